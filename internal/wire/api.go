@@ -2,25 +2,25 @@ package wire
 
 import "iter"
 
-// API describes an API: its key, its name, and the versions that this Kafka release has.
-// package api decides which of them are served.
+// API describes a Kafka API: its key, its name, and its versions in the pinned Kafka release. Package api decides which
+// of them are served.
 type API struct {
 	Key  int16
-	Name string // "Produce"
-	// MinVersion and MaxVersion are the valid versions, both included.
+	Name string // for example "Produce"
+	// MinVersion and MaxVersion are the inclusive range of valid versions.
 	MinVersion, MaxVersion int16
 	// FlexibleFrom is the first version with compact lengths and tagged fields (KIP-482), or -1.
 	FlexibleFrom int16
-	// Listeners says which kinds of listeners accept requests of this API.
+	// Listeners is the set of listener types that accept this API.
 	Listeners Listeners
 	// LatestVersionUnstable marks a MaxVersion that is under development.
 	LatestVersionUnstable bool
 }
 
-// Listeners is a set of kinds of listeners.
+// Listeners is a set of listener types.
 type Listeners uint8
 
-// The kinds of listeners.
+// The listener types.
 const (
 	BrokerListener Listeners = 1 << iota
 	ControllerListener
@@ -31,7 +31,7 @@ func (l Listeners) Has(other Listeners) bool {
 	return l&other == other
 }
 
-// LookupAPI returns the API with that key, including private ones.
+// LookupAPI returns the API with the given key, which may be a private one.
 func LookupAPI(key int16) (API, bool) {
 	low, high := 0, len(apis)
 	for low < high {
@@ -77,9 +77,8 @@ func (a API) RequestHeaderVersion(version int16) int16 {
 	return 1
 }
 
-// ResponseHeaderVersion returns the header version of a response: 0, or 1 for flexible
-// versions. For ApiVersions it is always 0, because the client does not know yet what the
-// server supports (KIP-511).
+// ResponseHeaderVersion returns the header version of a response: 0, or 1 for flexible versions. It is always 0 for
+// ApiVersions, because the client does not yet know which versions the server supports (KIP-511).
 func (a API) ResponseHeaderVersion(version int16) int16 {
 	if a.Flexible(version) && a.Key != APIKeyApiVersions {
 		return 1

@@ -22,7 +22,7 @@ func TestLookupAPI(t *testing.T) {
 	}
 }
 
-// The table is in order, and request and response agree with it.
+// TestAPITable verifies that the API table is sorted and consistent with the request and response types.
 func TestAPITable(t *testing.T) {
 	last, unstable := int16(-1), 0
 	for api := range APIs() {

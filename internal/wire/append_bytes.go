@@ -10,38 +10,38 @@ func AppendCompactString(dst []byte, s string) []byte {
 	return appendString(dst, s, true)
 }
 
-// AppendNullableString appends a string with a two-byte length; nil is null.
+// AppendNullableString appends a string with a two-byte length. A nil s is encoded as null.
 func AppendNullableString(dst []byte, s *string) []byte {
 	return appendNullableString(dst, s, false, true)
 }
 
-// AppendNullableCompactString appends a string with a varint length; nil is null.
+// AppendNullableCompactString appends a string with a varint length. A nil s is encoded as null.
 func AppendNullableCompactString(dst []byte, s *string) []byte {
 	return appendNullableString(dst, s, true, true)
 }
 
-// AppendBytes appends bytes with a four-byte length; nil is empty.
+// AppendBytes appends b with a four-byte length. A nil b is encoded as empty.
 func AppendBytes(dst, b []byte) []byte {
 	return appendBytes(dst, b, false, false)
 }
 
-// AppendCompactBytes appends bytes with a varint length; nil is empty.
+// AppendCompactBytes appends b with a varint length. A nil b is encoded as empty.
 func AppendCompactBytes(dst, b []byte) []byte {
 	return appendBytes(dst, b, true, false)
 }
 
-// AppendNullableBytes appends bytes with a four-byte length; nil is null.
+// AppendNullableBytes appends b with a four-byte length. A nil b is encoded as null.
 func AppendNullableBytes(dst, b []byte) []byte {
 	return appendBytes(dst, b, false, true)
 }
 
-// AppendNullableCompactBytes appends bytes with a varint length; nil is null.
+// AppendNullableCompactBytes appends b with a varint length. A nil b is encoded as null.
 func AppendNullableCompactBytes(dst, b []byte) []byte {
 	return appendBytes(dst, b, true, true)
 }
 
-// appendString truncates s to MaxStringLength: the length field of old versions cannot hold
-// more, and in the new ones no decoder accepts more.
+// appendString appends s, truncated to MaxStringLength. The length field of non-flexible versions cannot hold more, and
+// decoders reject more in flexible versions too.
 func appendString(dst []byte, s string, flexible bool) []byte {
 	if len(s) > MaxStringLength {
 		s = s[:MaxStringLength]
@@ -84,7 +84,7 @@ func appendLength(dst []byte, n int, null, flexible bool) []byte {
 	return AppendInt32(dst, int32(n))
 }
 
-// appendStructPresent appends the byte before a nullable struct.
+// appendStructPresent appends the presence marker of a nullable struct.
 func appendStructPresent(dst []byte, present bool) []byte {
 	if present {
 		return append(dst, 1)

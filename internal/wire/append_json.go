@@ -7,8 +7,7 @@ import (
 	"strings"
 )
 
-// The pieces of which the generated AppendJSON methods are made. The text is
-// what Jackson writes, on which Kafka's tools rely.
+// Helpers for the generated AppendJSON methods. The output matches that of Jackson, which Kafka's tools use.
 
 // jsonKey appends the key of a field, after a comma if it is not the first.
 func jsonKey(dst []byte, name string) []byte {
@@ -90,9 +89,8 @@ func jsonNumbers[T int8 | int16 | int32 | int64](dst []byte, v []T, null bool) [
 	return jsonArray(dst, null, len(v), func(dst []byte, i int) []byte { return strconv.AppendInt(dst, int64(v[i]), 10) })
 }
 
-// jsonFloat appends a number like Java's Double.toString: plain between 0.001 and 10 million,
-// else with an exponent, and always with a digit after the point. NaN and infinity are
-// strings.
+// jsonFloat formats a number like Java's Double.toString: in decimal notation between 0.001 and 10 million, otherwise
+// with an exponent, and always with a fractional digit. NaN and infinities are quoted.
 func jsonFloat(dst []byte, v float64) []byte {
 	switch abs := math.Abs(v); {
 	case math.IsNaN(v):

@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// A fetch response whose records stay in a file results in the same bytes as one that contains
-// them.
-func TestRecordsFromElsewhere(t *testing.T) {
+// TestExternalRecords verifies that a fetch response encodes to the same bytes whether its records are in memory
+// or in a file.
+func TestExternalRecords(t *testing.T) {
 	batches := [][]byte{bytes.Repeat([]byte{1}, 200), {}, bytes.Repeat([]byte{2}, 70)}
 	api, _ := LookupAPI(APIKeyFetch)
 	for version := api.MinVersion; version <= api.MaxVersion; version++ {

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// The rows of test/lint/testdata/bad-input.md that concern the codec, for all messages to which
-// they apply. Rows 24 and 25 are in tags_test.go and varint_test.go.
+// Tests for the codec cases in test/lint/testdata/bad-input.md, applied to every relevant message. Rows 24 and 25 are
+// covered in tags_test.go and varint_test.go.
 
 // defaultsUpToTags encodes a message with default values and leaves out the tagged fields.
 func defaultsUpToTags(info messageInfo, version int16) []byte {
@@ -36,8 +36,8 @@ func forEachFlexible(t *testing.T, test func(t *testing.T, info messageInfo, ver
 	})
 }
 
-// A count of tagged fields that exceeds the input is rejected immediately. Codecs that
-// trust the count are busy for seconds.
+// TestExcessiveTagCountIsRejected verifies that a tagged field count larger than the input is rejected immediately. A
+// codec that trusts the count would spin for seconds.
 func TestExcessiveTagCountIsRejected(t *testing.T) {
 	counts := [][]byte{
 		{0xff, 0xff, 0xff, 0x7f, 0, 0},
@@ -47,7 +47,7 @@ func TestExcessiveTagCountIsRejected(t *testing.T) {
 	forEachFlexible(t, func(t *testing.T, info messageInfo, version int16) {
 		for _, count := range counts {
 			bodies++
-			mustRefuse(t, info, version, append(defaultsUpToTags(info, version), count...))
+			mustReject(t, info, version, append(defaultsUpToTags(info, version), count...))
 		}
 	})
 	if each := time.Since(start) / time.Duration(bodies); each > 100*time.Millisecond {
@@ -55,8 +55,8 @@ func TestExcessiveTagCountIsRejected(t *testing.T) {
 	}
 }
 
-// mustRefuse decodes invalid data, which must return an error and use hardly any memory.
-func mustRefuse(t *testing.T, info messageInfo, version int16, body []byte) {
+// mustReject checks that decoding invalid data returns an error and allocates very little.
+func mustReject(t *testing.T, info messageInfo, version int16, body []byte) {
 	t.Helper()
 	r := NewReader(body)
 	info.new().Decode(r, version)
@@ -65,7 +65,8 @@ func mustRefuse(t *testing.T, info messageInfo, version int16, body []byte) {
 	}
 }
 
-// Duplicate and descending tags, and a tag that is larger than the remaining data.
+// TestDuplicateDescendingAndOversizedTagsAreRejected covers duplicate tags, descending tags, and a tag size larger than
+// the remaining input.
 func TestDuplicateDescendingAndOversizedTagsAreRejected(t *testing.T) {
 	forEachFlexible(t, func(t *testing.T, info messageInfo, version int16) {
 		for _, tags := range [][]byte{
@@ -73,12 +74,12 @@ func TestDuplicateDescendingAndOversizedTagsAreRejected(t *testing.T) {
 			{2, 101, 0, 100, 0},
 			{1, 100, 1},
 		} {
-			mustRefuse(t, info, version, append(defaultsUpToTags(info, version), tags...))
+			mustReject(t, info, version, append(defaultsUpToTags(info, version), tags...))
 		}
 	})
 }
 
-// Unknown tags come from newer clients and are skipped (KIP-482).
+// TestUnknownTagsAreSkipped verifies that tags sent by newer clients are skipped (KIP-482).
 func TestUnknownTagsAreSkipped(t *testing.T) {
 	forEachFlexible(t, func(t *testing.T, info messageInfo, version int16) {
 		body := append(defaultsUpToTags(info, version), 2, 100, 3, 1, 2, 3, 101, 0)
@@ -92,7 +93,7 @@ func TestUnknownTagsAreSkipped(t *testing.T) {
 	})
 }
 
-// An array of 2^31-1 elements in 20 bytes.
+// TestExcessiveArrayCountIsRejected decodes a 20-byte input that declares 2^31-1 array elements.
 func TestExcessiveArrayCountIsRejected(t *testing.T) {
 	body := append([]byte{0x7f, 0xff, 0xff, 0xff}, make([]byte, 16)...)
 	compact := append([]byte{0xff, 0xff, 0xff, 0xff, 0x0f}, make([]byte, 15)...)
@@ -114,7 +115,7 @@ func TestExcessiveArrayCountIsRejected(t *testing.T) {
 			r = NewReader(c.body)
 			info.new().Decode(r, c.version)
 		})
-		if !errors.Is(r.Err(), ErrMalformed) || !strings.Contains(r.Err().Error(), "array of") {
+		if !errors.Is(r.Err(), ErrMalformed) || !strings.Contains(r.Err().Error(), "array length") {
 			t.Errorf("%s version %d: %v", c.name, c.version, r.Err())
 		}
 		if allocated > 16<<10 {
@@ -123,8 +124,8 @@ func TestExcessiveArrayCountIsRejected(t *testing.T) {
 	}
 }
 
-// The count is compared with the minimum size of the elements, not with one byte each: 17
-// bytes only have room for one UUID.
+// TestArrayCountIsCheckedAgainstElementSize verifies that the count is checked against the minimum element size. For
+// example, 17 bytes can hold only one UUID.
 func TestArrayCountIsCheckedAgainstElementSize(t *testing.T) {
 	r := NewReader(append([]byte{0, 0, 0, 2}, make([]byte, 31)...))
 	if s := r.uuids(nil, false, false); len(s) != 0 || r.Err() == nil {
@@ -132,7 +133,7 @@ func TestArrayCountIsCheckedAgainstElementSize(t *testing.T) {
 	}
 }
 
-// Kafka 4.4 has its own limit for arrays.
+// TestArrayLimit verifies the array length limit of Kafka 4.4.
 func TestArrayLimit(t *testing.T) {
 	for _, n := range []int{MaxArrayLength, MaxArrayLength + 1} {
 		body := append(AppendInt32(nil, int32(n)), make([]byte, n)...)
@@ -144,7 +145,7 @@ func TestArrayLimit(t *testing.T) {
 	}
 }
 
-// Negative lengths other than null, and null where it is not allowed.
+// TestNegativeLengthsAreRejected covers negative lengths other than null, and null in non-nullable fields.
 func TestNegativeLengthsAreRejected(t *testing.T) {
 	for name, c := range map[string]struct {
 		body []byte
@@ -171,7 +172,7 @@ func TestNegativeLengthsAreRejected(t *testing.T) {
 	}
 }
 
-// Null as a compact string, in complete requests.
+// TestNullForRequiredStringIsRejected covers a null compact string in otherwise valid requests.
 func TestNullForRequiredStringIsRejected(t *testing.T) {
 	for name, c := range map[string]struct {
 		version int16
@@ -182,11 +183,11 @@ func TestNullForRequiredStringIsRejected(t *testing.T) {
 		"SaslHandshakeRequest":   {1, []byte{0xff, 0xff}},
 		"ApiVersionsRequest":     {3, []byte{0, 0, 0}},
 	} {
-		mustRefuse(t, lookupMessage(t, name), c.version, c.body)
+		mustReject(t, lookupMessage(t, name), c.version, c.body)
 	}
 }
 
-// Bytes after a valid body are ignored, like in Kafka.
+// TestTrailingBytesAreIgnored verifies that bytes after a valid body are ignored, as in Kafka.
 func TestTrailingBytesAreIgnored(t *testing.T) {
 	extra := []byte{1, 2, 3}
 	forEachVersion(t, func(t *testing.T, info messageInfo, version int16) {

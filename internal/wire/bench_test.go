@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Messages of the hot path, as sent by a client with 10 partitions.
+// benchFetch returns a typical fetch request for 10 partitions.
 
 func benchFetch() *FetchRequest {
 	m := new(FetchRequest)
@@ -65,7 +65,7 @@ func BenchmarkDecodeProduce9(b *testing.B)  { benchmarkDecode(b, benchProduce(),
 func BenchmarkAppendFetch18(b *testing.B)   { benchmarkAppend(b, benchFetch(), 18) }
 func BenchmarkAppendResponse(b *testing.B)  { benchmarkAppend(b, fetchResponse(make([][]byte, 10)), 18) }
 func BenchmarkDecodeHeader(b *testing.B)    { benchmarkHeader(b) }
-func BenchmarkRefuseTagCount(b *testing.B)  { benchmarkRefuse(b) }
+func BenchmarkRejectTagCount(b *testing.B)  { benchmarkReject(b) }
 
 func benchmarkHeader(b *testing.B) {
 	id := "client-1"
@@ -81,8 +81,8 @@ func benchmarkHeader(b *testing.B) {
 	}
 }
 
-// benchmarkRefuse is the ApiVersions body of six bytes in row 23.
-func benchmarkRefuse(b *testing.B) {
+// benchmarkReject measures rejecting a six-byte ApiVersions body with an excessive tag count.
+func benchmarkReject(b *testing.B) {
 	var m ApiVersionsRequest
 	body := []byte{0xff, 0xff, 0xff, 0xff, 0x0f, 0}
 	r := NewReader(nil)
@@ -95,7 +95,7 @@ func benchmarkRefuse(b *testing.B) {
 	}
 }
 
-// In the hot path, messages are reused for decoding, which does not allocate.
+// TestHotPathDoesNotAllocate verifies that decoding into a reused message does not allocate.
 func TestHotPathDoesNotAllocate(t *testing.T) {
 	for _, c := range []struct {
 		m       Message

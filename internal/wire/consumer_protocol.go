@@ -8,16 +8,15 @@ const (
 	maxAssignmentVersion   = 3
 )
 
-// DecodeSubscription decodes the metadata of a consumer in a classic group: a version and a
-// ConsumerProtocolSubscription. Like Kafka's clients it reads later versions as the newest
-// known one.
+// DecodeSubscription decodes the metadata of a classic group member: a version followed by a
+// ConsumerProtocolSubscription. Like Kafka's clients, it decodes later versions as the newest known one.
 func DecodeSubscription(b []byte) (ConsumerProtocolSubscription, error) {
 	var s ConsumerProtocolSubscription
 	err := decodeEmbedded(b, &s, maxSubscriptionVersion)
 	return s, err
 }
 
-// AppendSubscription is the reverse of DecodeSubscription.
+// AppendSubscription is the inverse of DecodeSubscription.
 func AppendSubscription(dst []byte, s *ConsumerProtocolSubscription, version int16) []byte {
 	return s.Append(AppendInt16(dst, version), version)
 }
@@ -30,7 +29,7 @@ func DecodeAssignment(b []byte) (ConsumerProtocolAssignment, error) {
 	return a, err
 }
 
-// AppendAssignment is the reverse of DecodeAssignment.
+// AppendAssignment is the inverse of DecodeAssignment.
 func AppendAssignment(dst []byte, a *ConsumerProtocolAssignment, version int16) []byte {
 	return a.Append(AppendInt16(dst, version), version)
 }
@@ -39,7 +38,7 @@ func decodeEmbedded(b []byte, m Message, newest int16) error {
 	r := NewReader(b)
 	version := r.Int16()
 	if version < 0 {
-		return fmt.Errorf("%w: consumer protocol version %d", ErrMalformed, version)
+		return fmt.Errorf("%w: invalid consumer protocol version %d", ErrMalformed, version)
 	}
 	m.Decode(r, min(version, newest))
 	return r.err

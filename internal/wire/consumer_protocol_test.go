@@ -25,8 +25,8 @@ func TestSubscription(t *testing.T) {
 	}
 }
 
-// Data from a newer client is decoded as far as we know it.
-func TestSubscriptionOfTheFuture(t *testing.T) {
+// TestSubscriptionWithFutureVersion verifies that the known fields of a newer subscription version are decoded.
+func TestSubscriptionWithFutureVersion(t *testing.T) {
 	s := ConsumerProtocolSubscription{Topics: []string{"a"}, GenerationId: 4}
 	b := AppendSubscription(nil, &s, 3)
 	b[1] = 9
@@ -46,7 +46,7 @@ func TestAssignment(t *testing.T) {
 	}
 }
 
-// Data that is not the consumer protocol at all.
+// TestMalformedConsumerProtocolIsRejected covers data that is not in the consumer protocol format.
 func TestMalformedConsumerProtocolIsRejected(t *testing.T) {
 	for _, b := range [][]byte{nil, {0}, {0xff, 0xff}, {0, 1, 0x7f, 0xff, 0xff, 0xff}, []byte("not a subscription")} {
 		if _, err := DecodeSubscription(b); !errors.Is(err, ErrMalformed) {
@@ -58,7 +58,7 @@ func TestMalformedConsumerProtocolIsRejected(t *testing.T) {
 	}
 }
 
-// The latest versions in the definitions are supported.
+// TestEmbeddedProtocolVersions verifies that the latest versions in the definitions are supported.
 func TestEmbeddedProtocolVersions(t *testing.T) {
 	if high := lookupMessage(t, "ConsumerProtocolSubscription").high; high != maxSubscriptionVersion {
 		t.Errorf("subscription %d", high)

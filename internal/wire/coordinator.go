@@ -20,36 +20,36 @@ func AppendCoordinatorValue(dst []byte, value Record, version int16) []byte {
 	return value.Append(dst, version)
 }
 
-// DecodeGroupRecordKey decodes a key of __consumer_offsets. For types of later releases, which
-// readers skip, the error is ErrUnknownRecordType.
+// DecodeGroupRecordKey decodes a __consumer_offsets key. It returns ErrUnknownRecordType for types added by later
+// releases, which callers should skip.
 func DecodeGroupRecordKey(b []byte) (Record, error) {
 	return decodeCoordinatorKey(b, NewGroupKey)
 }
 
-// DecodeGroupRecordValue decodes a value of __consumer_offsets whose key has that type. It
-// returns the value and its version.
+// DecodeGroupRecordValue decodes a __consumer_offsets value of the given record type. It returns the value and its
+// version.
 func DecodeGroupRecordValue(recordType int16, b []byte) (Record, int16, error) {
 	return decodeCoordinatorValue(recordType, b, NewGroupValue)
 }
 
-// DecodeTransactionRecordKey decodes a key of __transaction_state.
+// DecodeTransactionRecordKey decodes a __transaction_state key.
 func DecodeTransactionRecordKey(b []byte) (Record, error) {
 	return decodeCoordinatorKey(b, NewTransactionKey)
 }
 
-// DecodeTransactionRecordValue decodes a value of __transaction_state whose key has that type.
-// It returns the value and its version.
+// DecodeTransactionRecordValue decodes a __transaction_state value of the given record type. It returns the value and
+// its version.
 func DecodeTransactionRecordValue(recordType int16, b []byte) (Record, int16, error) {
 	return decodeCoordinatorValue(recordType, b, NewTransactionValue)
 }
 
-// DecodeShareRecordKey decodes a key of __share_group_state.
+// DecodeShareRecordKey decodes a __share_group_state key.
 func DecodeShareRecordKey(b []byte) (Record, error) {
 	return decodeCoordinatorKey(b, NewShareKey)
 }
 
-// DecodeShareRecordValue decodes a value of __share_group_state whose key has that type. It
-// returns the value and its version.
+// DecodeShareRecordValue decodes a __share_group_state value of the given record type. It returns the value and its
+// version.
 func DecodeShareRecordValue(recordType int16, b []byte) (Record, int16, error) {
 	return decodeCoordinatorValue(recordType, b, NewShareValue)
 }

@@ -2,8 +2,8 @@ package wire
 
 import "strconv"
 
-// ErrorCode is the error code of a response. It is also an error, with the message that
-// Kafka's tools and clients show for the code.
+// ErrorCode is a protocol error code. It implements error, using the message that Kafka's tools and clients show for
+// the code.
 type ErrorCode int16
 
 type errorCodeInfo struct {
@@ -12,7 +12,7 @@ type errorCodeInfo struct {
 	message   string
 }
 
-// info returns false for an unknown code.
+// info returns the table entry for e, or false if the code is unknown.
 func (e ErrorCode) info() (errorCodeInfo, bool) {
 	i := int(e) - int(UnknownServerError)
 	if i < 0 || i >= len(errorCodes) {

@@ -50,8 +50,8 @@ func TestErrorCodeIsAnError(t *testing.T) {
 	}
 }
 
-// franz-go has the same names from another source. A few codes intentionally differ from Kafka
-// in whether they are retriable.
+// TestErrorCodesAgainstKerr compares the error codes with franz-go's independent table, in which a few codes
+// intentionally differ from Kafka in retriability.
 func TestErrorCodesAgainstKerr(t *testing.T) {
 	for code := UnknownServerError; int(code) < len(errorCodes)-1; code++ {
 		theirs := kerr.TypedErrorForCode(int16(code))

@@ -17,8 +17,8 @@ func newFiller(seed uint64) filler {
 	return filler{random: rand.New(rand.NewPCG(seed, 1))}
 }
 
-// notOnTheWire are fields that are not encoded in any version: internal ones of kmsg, and
-// information about records that a server sends from a file.
+// notOnTheWire lists the fields that are never encoded: kmsg's internal fields, and the size and position of records
+// that a server sends from a file.
 var notOnTheWire = map[string]bool{
 	"Version": true, "UnknownTags": true, "RecordsSize": true, "RecordsAt": true,
 	"UnalignedRecordsSize": true, "UnalignedRecordsAt": true,
@@ -67,8 +67,7 @@ func (f filler) fill(v reflect.Value) {
 	}
 }
 
-// fillSlice returns null, an empty slice, a short one and, sometimes, one whose length needs a
-// second byte.
+// fillSlice makes v null, empty, short or, occasionally, long enough to need a two-byte length.
 func (f filler) fillSlice(v reflect.Value) {
 	n := f.random.IntN(5) - 1
 	if n < 0 {

@@ -2,7 +2,7 @@
 
 package wire
 
-// AbortTransactionRecord is the record 25 of the metadata log (versions 0, flexible from 0).
+// AbortTransactionRecord is the record of type 25 in the metadata log (version 0, flexible from version 0).
 type AbortTransactionRecord struct {
 	Reason *string // nullable, tag 0, default null
 }

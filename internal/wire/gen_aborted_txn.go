@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// AbortedTxn is the data structure of that name (versions 0).
+// AbortedTxn is the Kafka data structure of the same name (version 0).
 type AbortedTxn struct {
 	ProducerId       int64
 	FirstOffset      int64

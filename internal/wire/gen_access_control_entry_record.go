@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// AccessControlEntryRecord is the record 18 of the metadata log (versions 0, flexible from 0).
+// AccessControlEntryRecord is the record of type 18 in the metadata log (version 0, flexible from version 0).
 type AccessControlEntryRecord struct {
 	Id             UUID
 	ResourceType   int8

@@ -2,7 +2,7 @@
 
 package wire
 
-// AddOffsetsToTxnRequest is the body of the request of API 25 (versions 0-4, flexible from 3).
+// AddOffsetsToTxnRequest is the request body for API key 25 (versions 0-4, flexible from version 3).
 type AddOffsetsToTxnRequest struct {
 	TransactionalId string
 	ProducerId      int64

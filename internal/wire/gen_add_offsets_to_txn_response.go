@@ -2,7 +2,7 @@
 
 package wire
 
-// AddOffsetsToTxnResponse is the body of the response of API 25 (versions 0-4, flexible from 3).
+// AddOffsetsToTxnResponse is the response body for API key 25 (versions 0-4, flexible from version 3).
 type AddOffsetsToTxnResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode

@@ -2,7 +2,7 @@
 
 package wire
 
-// AddPartitionsToTxnRequest is the body of the request of API 24 (versions 0-5, flexible from 3).
+// AddPartitionsToTxnRequest is the request body for API key 24 (versions 0-5, flexible from version 3).
 type AddPartitionsToTxnRequest struct {
 	Transactions              []AddPartitionsToTxnRequestAddPartitionsToTxnTransaction // versions 4+
 	V3AndBelowTransactionalId string                                                   // versions 0-3
@@ -71,7 +71,7 @@ func (m *AddPartitionsToTxnRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// AddPartitionsToTxnRequestAddPartitionsToTxnTransaction is part of AddPartitionsToTxnRequest.
+// AddPartitionsToTxnRequestAddPartitionsToTxnTransaction is a nested struct of AddPartitionsToTxnRequest.
 type AddPartitionsToTxnRequestAddPartitionsToTxnTransaction struct {
 	TransactionalId string                                             // versions 4+
 	ProducerId      int64                                              // versions 4+
@@ -80,7 +80,7 @@ type AddPartitionsToTxnRequestAddPartitionsToTxnTransaction struct {
 	Topics          []AddPartitionsToTxnRequestAddPartitionsToTxnTopic // versions 4+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AddPartitionsToTxnRequestAddPartitionsToTxnTransaction) SetDefaults() {
 	m.TransactionalId = ""
 	m.ProducerId = 0
@@ -125,13 +125,13 @@ func (m *AddPartitionsToTxnRequestAddPartitionsToTxnTransaction) append(dst []by
 	return dst
 }
 
-// AddPartitionsToTxnRequestAddPartitionsToTxnTopic is part of AddPartitionsToTxnRequest.
+// AddPartitionsToTxnRequestAddPartitionsToTxnTopic is a nested struct of AddPartitionsToTxnRequest.
 type AddPartitionsToTxnRequestAddPartitionsToTxnTopic struct {
 	Name       string
 	Partitions []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AddPartitionsToTxnRequestAddPartitionsToTxnTopic) SetDefaults() {
 	m.Name = ""
 	m.Partitions = m.Partitions[:0]

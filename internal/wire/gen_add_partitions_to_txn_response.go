@@ -2,7 +2,7 @@
 
 package wire
 
-// AddPartitionsToTxnResponse is the body of the response of API 24 (versions 0-5, flexible from 3).
+// AddPartitionsToTxnResponse is the response body for API key 24 (versions 0-5, flexible from version 3).
 type AddPartitionsToTxnResponse struct {
 	ThrottleTimeMs           int32
 	ErrorCode                ErrorCode                                                 // versions 4+
@@ -64,13 +64,13 @@ func (m *AddPartitionsToTxnResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// AddPartitionsToTxnResponseAddPartitionsToTxnResult is part of AddPartitionsToTxnResponse.
+// AddPartitionsToTxnResponseAddPartitionsToTxnResult is a nested struct of AddPartitionsToTxnResponse.
 type AddPartitionsToTxnResponseAddPartitionsToTxnResult struct {
 	TransactionalId string                                                    // versions 4+
 	TopicResults    []AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult // versions 4+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AddPartitionsToTxnResponseAddPartitionsToTxnResult) SetDefaults() {
 	m.TransactionalId = ""
 	m.TopicResults = m.TopicResults[:0]
@@ -106,13 +106,13 @@ func (m *AddPartitionsToTxnResponseAddPartitionsToTxnResult) append(dst []byte, 
 	return dst
 }
 
-// AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult is part of AddPartitionsToTxnResponse.
+// AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult is a nested struct of AddPartitionsToTxnResponse.
 type AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult struct {
 	Name               string
 	ResultsByPartition []AddPartitionsToTxnResponseAddPartitionsToTxnPartitionResult
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult) SetDefaults() {
 	m.Name = ""
 	m.ResultsByPartition = m.ResultsByPartition[:0]
@@ -144,13 +144,13 @@ func (m *AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult) append(dst []b
 	return dst
 }
 
-// AddPartitionsToTxnResponseAddPartitionsToTxnPartitionResult is part of AddPartitionsToTxnResponse.
+// AddPartitionsToTxnResponseAddPartitionsToTxnPartitionResult is a nested struct of AddPartitionsToTxnResponse.
 type AddPartitionsToTxnResponseAddPartitionsToTxnPartitionResult struct {
 	PartitionIndex     int32
 	PartitionErrorCode ErrorCode
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AddPartitionsToTxnResponseAddPartitionsToTxnPartitionResult) SetDefaults() {
 	m.PartitionIndex = 0
 	m.PartitionErrorCode = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// AddRaftVoterRequest is the body of the request of API 80 (versions 0-1, flexible from 0).
+// AddRaftVoterRequest is the request body for API key 80 (versions 0-1, flexible from version 0).
 type AddRaftVoterRequest struct {
 	ClusterId        *string // nullable
 	TimeoutMs        int32
@@ -59,14 +59,14 @@ func (m *AddRaftVoterRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// AddRaftVoterRequestListener is part of AddRaftVoterRequest.
+// AddRaftVoterRequestListener is a nested struct of AddRaftVoterRequest.
 type AddRaftVoterRequestListener struct {
 	Name string
 	Host string
 	Port uint16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AddRaftVoterRequestListener) SetDefaults() {
 	m.Name = ""
 	m.Host = ""

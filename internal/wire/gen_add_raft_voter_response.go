@@ -2,7 +2,7 @@
 
 package wire
 
-// AddRaftVoterResponse is the body of the response of API 80 (versions 0-1, flexible from 0).
+// AddRaftVoterResponse is the response body for API key 80 (versions 0-1, flexible from version 0).
 type AddRaftVoterResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode

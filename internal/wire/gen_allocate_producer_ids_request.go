@@ -2,7 +2,7 @@
 
 package wire
 
-// AllocateProducerIdsRequest is the body of the request of API 67 (versions 0, flexible from 0).
+// AllocateProducerIdsRequest is the request body for API key 67 (version 0, flexible from version 0).
 type AllocateProducerIdsRequest struct {
 	BrokerId    int32
 	BrokerEpoch int64 // default -1

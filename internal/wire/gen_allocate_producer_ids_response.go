@@ -2,7 +2,7 @@
 
 package wire
 
-// AllocateProducerIdsResponse is the body of the response of API 67 (versions 0, flexible from 0).
+// AllocateProducerIdsResponse is the response body for API key 67 (version 0, flexible from version 0).
 type AllocateProducerIdsResponse struct {
 	ThrottleTimeMs  int32
 	ErrorCode       ErrorCode

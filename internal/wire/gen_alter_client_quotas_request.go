@@ -2,7 +2,7 @@
 
 package wire
 
-// AlterClientQuotasRequest is the body of the request of API 49 (versions 0-1, flexible from 1).
+// AlterClientQuotasRequest is the request body for API key 49 (versions 0-1, flexible from version 1).
 type AlterClientQuotasRequest struct {
 	Entries      []AlterClientQuotasRequestEntryData
 	ValidateOnly bool
@@ -45,13 +45,13 @@ func (m *AlterClientQuotasRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// AlterClientQuotasRequestEntryData is part of AlterClientQuotasRequest.
+// AlterClientQuotasRequestEntryData is a nested struct of AlterClientQuotasRequest.
 type AlterClientQuotasRequestEntryData struct {
 	Entity []AlterClientQuotasRequestEntityData
 	Ops    []AlterClientQuotasRequestOpData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterClientQuotasRequestEntryData) SetDefaults() {
 	m.Entity = m.Entity[:0]
 	m.Ops = m.Ops[:0]
@@ -89,13 +89,13 @@ func (m *AlterClientQuotasRequestEntryData) append(dst []byte, version int16) []
 	return dst
 }
 
-// AlterClientQuotasRequestEntityData is part of AlterClientQuotasRequest.
+// AlterClientQuotasRequestEntityData is a nested struct of AlterClientQuotasRequest.
 type AlterClientQuotasRequestEntityData struct {
 	EntityType string
 	EntityName *string // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterClientQuotasRequestEntityData) SetDefaults() {
 	m.EntityType = ""
 	m.EntityName = nil
@@ -121,14 +121,14 @@ func (m *AlterClientQuotasRequestEntityData) append(dst []byte, version int16) [
 	return dst
 }
 
-// AlterClientQuotasRequestOpData is part of AlterClientQuotasRequest.
+// AlterClientQuotasRequestOpData is a nested struct of AlterClientQuotasRequest.
 type AlterClientQuotasRequestOpData struct {
 	Key    string
 	Value  float64
 	Remove bool
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterClientQuotasRequestOpData) SetDefaults() {
 	m.Key = ""
 	m.Value = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// AlterClientQuotasResponse is the body of the response of API 49 (versions 0-1, flexible from 1).
+// AlterClientQuotasResponse is the response body for API key 49 (versions 0-1, flexible from version 1).
 type AlterClientQuotasResponse struct {
 	ThrottleTimeMs int32
 	Entries        []AlterClientQuotasResponseEntryData
@@ -42,14 +42,14 @@ func (m *AlterClientQuotasResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// AlterClientQuotasResponseEntryData is part of AlterClientQuotasResponse.
+// AlterClientQuotasResponseEntryData is a nested struct of AlterClientQuotasResponse.
 type AlterClientQuotasResponseEntryData struct {
 	ErrorCode    ErrorCode
 	ErrorMessage *string // nullable
 	Entity       []AlterClientQuotasResponseEntityData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterClientQuotasResponseEntryData) SetDefaults() {
 	m.ErrorCode = 0
 	m.ErrorMessage = nil
@@ -84,13 +84,13 @@ func (m *AlterClientQuotasResponseEntryData) append(dst []byte, version int16) [
 	return dst
 }
 
-// AlterClientQuotasResponseEntityData is part of AlterClientQuotasResponse.
+// AlterClientQuotasResponseEntityData is a nested struct of AlterClientQuotasResponse.
 type AlterClientQuotasResponseEntityData struct {
 	EntityType string
 	EntityName *string // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterClientQuotasResponseEntityData) SetDefaults() {
 	m.EntityType = ""
 	m.EntityName = nil

@@ -2,7 +2,7 @@
 
 package wire
 
-// AlterConfigsRequest is the body of the request of API 33 (versions 0-2, flexible from 2).
+// AlterConfigsRequest is the request body for API key 33 (versions 0-2, flexible from version 2).
 type AlterConfigsRequest struct {
 	Resources    []AlterConfigsRequestAlterConfigsResource
 	ValidateOnly bool
@@ -45,14 +45,14 @@ func (m *AlterConfigsRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// AlterConfigsRequestAlterConfigsResource is part of AlterConfigsRequest.
+// AlterConfigsRequestAlterConfigsResource is a nested struct of AlterConfigsRequest.
 type AlterConfigsRequestAlterConfigsResource struct {
 	ResourceType int8
 	ResourceName string
 	Configs      []AlterConfigsRequestAlterableConfig
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterConfigsRequestAlterConfigsResource) SetDefaults() {
 	m.ResourceType = 0
 	m.ResourceName = ""
@@ -87,13 +87,13 @@ func (m *AlterConfigsRequestAlterConfigsResource) append(dst []byte, version int
 	return dst
 }
 
-// AlterConfigsRequestAlterableConfig is part of AlterConfigsRequest.
+// AlterConfigsRequestAlterableConfig is a nested struct of AlterConfigsRequest.
 type AlterConfigsRequestAlterableConfig struct {
 	Name  string
 	Value *string // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterConfigsRequestAlterableConfig) SetDefaults() {
 	m.Name = ""
 	m.Value = nil

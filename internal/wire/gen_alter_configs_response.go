@@ -2,7 +2,7 @@
 
 package wire
 
-// AlterConfigsResponse is the body of the response of API 33 (versions 0-2, flexible from 2).
+// AlterConfigsResponse is the response body for API key 33 (versions 0-2, flexible from version 2).
 type AlterConfigsResponse struct {
 	ThrottleTimeMs int32
 	Responses      []AlterConfigsResponseAlterConfigsResourceResponse
@@ -42,7 +42,7 @@ func (m *AlterConfigsResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// AlterConfigsResponseAlterConfigsResourceResponse is part of AlterConfigsResponse.
+// AlterConfigsResponseAlterConfigsResourceResponse is a nested struct of AlterConfigsResponse.
 type AlterConfigsResponseAlterConfigsResourceResponse struct {
 	ErrorCode    ErrorCode
 	ErrorMessage *string // nullable
@@ -50,7 +50,7 @@ type AlterConfigsResponseAlterConfigsResourceResponse struct {
 	ResourceName string
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterConfigsResponseAlterConfigsResourceResponse) SetDefaults() {
 	m.ErrorCode = 0
 	m.ErrorMessage = nil

@@ -2,7 +2,7 @@
 
 package wire
 
-// AlterPartitionReassignmentsRequest is the body of the request of API 45 (versions 0-1, flexible from 0).
+// AlterPartitionReassignmentsRequest is the request body for API key 45 (versions 0-1, flexible from version 0).
 type AlterPartitionReassignmentsRequest struct {
 	TimeoutMs                    int32 // default 60000
 	AllowReplicationFactorChange bool  // versions 1+, default true
@@ -47,13 +47,13 @@ func (m *AlterPartitionReassignmentsRequest) Append(dst []byte, version int16) [
 	return dst
 }
 
-// AlterPartitionReassignmentsRequestReassignableTopic is part of AlterPartitionReassignmentsRequest.
+// AlterPartitionReassignmentsRequestReassignableTopic is a nested struct of AlterPartitionReassignmentsRequest.
 type AlterPartitionReassignmentsRequestReassignableTopic struct {
 	Name       string
 	Partitions []AlterPartitionReassignmentsRequestReassignablePartition
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterPartitionReassignmentsRequestReassignableTopic) SetDefaults() {
 	m.Name = ""
 	m.Partitions = m.Partitions[:0]
@@ -79,13 +79,13 @@ func (m *AlterPartitionReassignmentsRequestReassignableTopic) append(dst []byte,
 	return dst
 }
 
-// AlterPartitionReassignmentsRequestReassignablePartition is part of AlterPartitionReassignmentsRequest.
+// AlterPartitionReassignmentsRequestReassignablePartition is a nested struct of AlterPartitionReassignmentsRequest.
 type AlterPartitionReassignmentsRequestReassignablePartition struct {
 	PartitionIndex int32
 	Replicas       []int32 // nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterPartitionReassignmentsRequestReassignablePartition) SetDefaults() {
 	m.PartitionIndex = 0
 	m.Replicas = nil

@@ -2,7 +2,7 @@
 
 package wire
 
-// AlterPartitionReassignmentsResponse is the body of the response of API 45 (versions 0-1, flexible from 0).
+// AlterPartitionReassignmentsResponse is the response body for API key 45 (versions 0-1, flexible from version 0).
 type AlterPartitionReassignmentsResponse struct {
 	ThrottleTimeMs               int32
 	AllowReplicationFactorChange bool // versions 1+, default true
@@ -52,13 +52,13 @@ func (m *AlterPartitionReassignmentsResponse) Append(dst []byte, version int16) 
 	return dst
 }
 
-// AlterPartitionReassignmentsResponseReassignableTopicResponse is part of AlterPartitionReassignmentsResponse.
+// AlterPartitionReassignmentsResponseReassignableTopicResponse is a nested struct of AlterPartitionReassignmentsResponse.
 type AlterPartitionReassignmentsResponseReassignableTopicResponse struct {
 	Name       string
 	Partitions []AlterPartitionReassignmentsResponseReassignablePartitionResponse
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterPartitionReassignmentsResponseReassignableTopicResponse) SetDefaults() {
 	m.Name = ""
 	m.Partitions = m.Partitions[:0]
@@ -84,14 +84,14 @@ func (m *AlterPartitionReassignmentsResponseReassignableTopicResponse) append(ds
 	return dst
 }
 
-// AlterPartitionReassignmentsResponseReassignablePartitionResponse is part of AlterPartitionReassignmentsResponse.
+// AlterPartitionReassignmentsResponseReassignablePartitionResponse is a nested struct of AlterPartitionReassignmentsResponse.
 type AlterPartitionReassignmentsResponseReassignablePartitionResponse struct {
 	PartitionIndex int32
 	ErrorCode      ErrorCode
 	ErrorMessage   *string // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterPartitionReassignmentsResponseReassignablePartitionResponse) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ErrorCode = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// AlterPartitionRequest is the body of the request of API 56 (versions 2-3, flexible from 2).
+// AlterPartitionRequest is the request body for API key 56 (versions 2-3, flexible from version 2).
 type AlterPartitionRequest struct {
 	BrokerId    int32
 	BrokerEpoch int64 // default -1
@@ -43,13 +43,13 @@ func (m *AlterPartitionRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// AlterPartitionRequestTopicData is part of AlterPartitionRequest.
+// AlterPartitionRequestTopicData is a nested struct of AlterPartitionRequest.
 type AlterPartitionRequestTopicData struct {
 	TopicId    UUID
 	Partitions []AlterPartitionRequestPartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterPartitionRequestTopicData) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]
@@ -75,7 +75,7 @@ func (m *AlterPartitionRequestTopicData) append(dst []byte, version int16) []byt
 	return dst
 }
 
-// AlterPartitionRequestPartitionData is part of AlterPartitionRequest.
+// AlterPartitionRequestPartitionData is a nested struct of AlterPartitionRequest.
 type AlterPartitionRequestPartitionData struct {
 	PartitionIndex      int32
 	LeaderEpoch         int32
@@ -85,7 +85,7 @@ type AlterPartitionRequestPartitionData struct {
 	PartitionEpoch      int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterPartitionRequestPartitionData) SetDefaults() {
 	m.PartitionIndex = 0
 	m.LeaderEpoch = 0
@@ -131,13 +131,13 @@ func (m *AlterPartitionRequestPartitionData) append(dst []byte, version int16) [
 	return dst
 }
 
-// AlterPartitionRequestBrokerState is part of AlterPartitionRequest.
+// AlterPartitionRequestBrokerState is a nested struct of AlterPartitionRequest.
 type AlterPartitionRequestBrokerState struct {
 	BrokerId    int32 // versions 3+
 	BrokerEpoch int64 // versions 3+, default -1
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterPartitionRequestBrokerState) SetDefaults() {
 	m.BrokerId = 0
 	m.BrokerEpoch = -1

@@ -2,7 +2,7 @@
 
 package wire
 
-// AlterPartitionResponse is the body of the response of API 56 (versions 2-3, flexible from 2).
+// AlterPartitionResponse is the response body for API key 56 (versions 2-3, flexible from version 2).
 type AlterPartitionResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode
@@ -40,13 +40,13 @@ func (m *AlterPartitionResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// AlterPartitionResponseTopicData is part of AlterPartitionResponse.
+// AlterPartitionResponseTopicData is a nested struct of AlterPartitionResponse.
 type AlterPartitionResponseTopicData struct {
 	TopicId    UUID
 	Partitions []AlterPartitionResponsePartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterPartitionResponseTopicData) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]
@@ -72,7 +72,7 @@ func (m *AlterPartitionResponseTopicData) append(dst []byte, version int16) []by
 	return dst
 }
 
-// AlterPartitionResponsePartitionData is part of AlterPartitionResponse.
+// AlterPartitionResponsePartitionData is a nested struct of AlterPartitionResponse.
 type AlterPartitionResponsePartitionData struct {
 	PartitionIndex      int32
 	ErrorCode           ErrorCode
@@ -83,7 +83,7 @@ type AlterPartitionResponsePartitionData struct {
 	PartitionEpoch      int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterPartitionResponsePartitionData) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ErrorCode = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// AlterReplicaLogDirsRequest is the body of the request of API 34 (versions 1-2, flexible from 2).
+// AlterReplicaLogDirsRequest is the request body for API key 34 (versions 1-2, flexible from version 2).
 type AlterReplicaLogDirsRequest struct {
 	Dirs []AlterReplicaLogDirsRequestAlterReplicaLogDir
 }
@@ -41,13 +41,13 @@ func (m *AlterReplicaLogDirsRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// AlterReplicaLogDirsRequestAlterReplicaLogDir is part of AlterReplicaLogDirsRequest.
+// AlterReplicaLogDirsRequestAlterReplicaLogDir is a nested struct of AlterReplicaLogDirsRequest.
 type AlterReplicaLogDirsRequestAlterReplicaLogDir struct {
 	Path   string
 	Topics []AlterReplicaLogDirsRequestAlterReplicaLogDirTopic
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterReplicaLogDirsRequestAlterReplicaLogDir) SetDefaults() {
 	m.Path = ""
 	m.Topics = m.Topics[:0]
@@ -79,13 +79,13 @@ func (m *AlterReplicaLogDirsRequestAlterReplicaLogDir) append(dst []byte, versio
 	return dst
 }
 
-// AlterReplicaLogDirsRequestAlterReplicaLogDirTopic is part of AlterReplicaLogDirsRequest.
+// AlterReplicaLogDirsRequestAlterReplicaLogDirTopic is a nested struct of AlterReplicaLogDirsRequest.
 type AlterReplicaLogDirsRequestAlterReplicaLogDirTopic struct {
 	Name       string
 	Partitions []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterReplicaLogDirsRequestAlterReplicaLogDirTopic) SetDefaults() {
 	m.Name = ""
 	m.Partitions = m.Partitions[:0]

@@ -2,7 +2,7 @@
 
 package wire
 
-// AlterReplicaLogDirsResponse is the body of the response of API 34 (versions 1-2, flexible from 2).
+// AlterReplicaLogDirsResponse is the response body for API key 34 (versions 1-2, flexible from version 2).
 type AlterReplicaLogDirsResponse struct {
 	ThrottleTimeMs int32
 	Results        []AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult
@@ -42,13 +42,13 @@ func (m *AlterReplicaLogDirsResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult is part of AlterReplicaLogDirsResponse.
+// AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult is a nested struct of AlterReplicaLogDirsResponse.
 type AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult struct {
 	TopicName  string
 	Partitions []AlterReplicaLogDirsResponseAlterReplicaLogDirPartitionResult
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult) SetDefaults() {
 	m.TopicName = ""
 	m.Partitions = m.Partitions[:0]
@@ -80,13 +80,13 @@ func (m *AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult) append(dst []
 	return dst
 }
 
-// AlterReplicaLogDirsResponseAlterReplicaLogDirPartitionResult is part of AlterReplicaLogDirsResponse.
+// AlterReplicaLogDirsResponseAlterReplicaLogDirPartitionResult is a nested struct of AlterReplicaLogDirsResponse.
 type AlterReplicaLogDirsResponseAlterReplicaLogDirPartitionResult struct {
 	PartitionIndex int32
 	ErrorCode      ErrorCode
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterReplicaLogDirsResponseAlterReplicaLogDirPartitionResult) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ErrorCode = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// AlterShareGroupOffsetsRequest is the body of the request of API 91 (versions 0, flexible from 0).
+// AlterShareGroupOffsetsRequest is the request body for API key 91 (version 0, flexible from version 0).
 type AlterShareGroupOffsetsRequest struct {
 	GroupId string
 	Topics  []AlterShareGroupOffsetsRequestTopic
@@ -39,13 +39,13 @@ func (m *AlterShareGroupOffsetsRequest) Append(dst []byte, version int16) []byte
 	return dst
 }
 
-// AlterShareGroupOffsetsRequestTopic is part of AlterShareGroupOffsetsRequest.
+// AlterShareGroupOffsetsRequestTopic is a nested struct of AlterShareGroupOffsetsRequest.
 type AlterShareGroupOffsetsRequestTopic struct {
 	TopicName  string
 	Partitions []AlterShareGroupOffsetsRequestPartition
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterShareGroupOffsetsRequestTopic) SetDefaults() {
 	m.TopicName = ""
 	m.Partitions = m.Partitions[:0]
@@ -71,13 +71,13 @@ func (m *AlterShareGroupOffsetsRequestTopic) append(dst []byte, version int16) [
 	return dst
 }
 
-// AlterShareGroupOffsetsRequestPartition is part of AlterShareGroupOffsetsRequest.
+// AlterShareGroupOffsetsRequestPartition is a nested struct of AlterShareGroupOffsetsRequest.
 type AlterShareGroupOffsetsRequestPartition struct {
 	PartitionIndex int32
 	StartOffset    int64
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterShareGroupOffsetsRequestPartition) SetDefaults() {
 	m.PartitionIndex = 0
 	m.StartOffset = 0

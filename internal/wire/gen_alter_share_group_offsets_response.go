@@ -2,7 +2,7 @@
 
 package wire
 
-// AlterShareGroupOffsetsResponse is the body of the response of API 91 (versions 0, flexible from 0).
+// AlterShareGroupOffsetsResponse is the response body for API key 91 (version 0, flexible from version 0).
 type AlterShareGroupOffsetsResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode
@@ -44,14 +44,14 @@ func (m *AlterShareGroupOffsetsResponse) Append(dst []byte, version int16) []byt
 	return dst
 }
 
-// AlterShareGroupOffsetsResponseTopic is part of AlterShareGroupOffsetsResponse.
+// AlterShareGroupOffsetsResponseTopic is a nested struct of AlterShareGroupOffsetsResponse.
 type AlterShareGroupOffsetsResponseTopic struct {
 	TopicName  string
 	TopicId    UUID
 	Partitions []AlterShareGroupOffsetsResponsePartition
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterShareGroupOffsetsResponseTopic) SetDefaults() {
 	m.TopicName = ""
 	m.TopicId = ZeroUUID
@@ -80,14 +80,14 @@ func (m *AlterShareGroupOffsetsResponseTopic) append(dst []byte, version int16) 
 	return dst
 }
 
-// AlterShareGroupOffsetsResponsePartition is part of AlterShareGroupOffsetsResponse.
+// AlterShareGroupOffsetsResponsePartition is a nested struct of AlterShareGroupOffsetsResponse.
 type AlterShareGroupOffsetsResponsePartition struct {
 	PartitionIndex int32
 	ErrorCode      ErrorCode
 	ErrorMessage   *string // nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterShareGroupOffsetsResponsePartition) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ErrorCode = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// AlterUserScramCredentialsRequest is the body of the request of API 51 (versions 0, flexible from 0).
+// AlterUserScramCredentialsRequest is the request body for API key 51 (version 0, flexible from version 0).
 type AlterUserScramCredentialsRequest struct {
 	Deletions  []AlterUserScramCredentialsRequestScramCredentialDeletion
 	Upsertions []AlterUserScramCredentialsRequestScramCredentialUpsertion
@@ -45,13 +45,13 @@ func (m *AlterUserScramCredentialsRequest) Append(dst []byte, version int16) []b
 	return dst
 }
 
-// AlterUserScramCredentialsRequestScramCredentialDeletion is part of AlterUserScramCredentialsRequest.
+// AlterUserScramCredentialsRequestScramCredentialDeletion is a nested struct of AlterUserScramCredentialsRequest.
 type AlterUserScramCredentialsRequestScramCredentialDeletion struct {
 	Name      string
 	Mechanism int8
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterUserScramCredentialsRequestScramCredentialDeletion) SetDefaults() {
 	m.Name = ""
 	m.Mechanism = 0
@@ -71,7 +71,7 @@ func (m *AlterUserScramCredentialsRequestScramCredentialDeletion) append(dst []b
 	return dst
 }
 
-// AlterUserScramCredentialsRequestScramCredentialUpsertion is part of AlterUserScramCredentialsRequest.
+// AlterUserScramCredentialsRequestScramCredentialUpsertion is a nested struct of AlterUserScramCredentialsRequest.
 type AlterUserScramCredentialsRequestScramCredentialUpsertion struct {
 	Name           string
 	Mechanism      int8
@@ -80,7 +80,7 @@ type AlterUserScramCredentialsRequestScramCredentialUpsertion struct {
 	SaltedPassword []byte
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterUserScramCredentialsRequestScramCredentialUpsertion) SetDefaults() {
 	m.Name = ""
 	m.Mechanism = 0

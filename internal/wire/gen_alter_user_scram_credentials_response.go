@@ -2,7 +2,7 @@
 
 package wire
 
-// AlterUserScramCredentialsResponse is the body of the response of API 51 (versions 0, flexible from 0).
+// AlterUserScramCredentialsResponse is the response body for API key 51 (version 0, flexible from version 0).
 type AlterUserScramCredentialsResponse struct {
 	ThrottleTimeMs int32
 	Results        []AlterUserScramCredentialsResponseAlterUserScramCredentialsResult
@@ -36,14 +36,14 @@ func (m *AlterUserScramCredentialsResponse) Append(dst []byte, version int16) []
 	return dst
 }
 
-// AlterUserScramCredentialsResponseAlterUserScramCredentialsResult is part of AlterUserScramCredentialsResponse.
+// AlterUserScramCredentialsResponseAlterUserScramCredentialsResult is a nested struct of AlterUserScramCredentialsResponse.
 type AlterUserScramCredentialsResponseAlterUserScramCredentialsResult struct {
 	User         string
 	ErrorCode    ErrorCode
 	ErrorMessage *string // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AlterUserScramCredentialsResponseAlterUserScramCredentialsResult) SetDefaults() {
 	m.User = ""
 	m.ErrorCode = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// ApiVersionsRequest is the body of the request of API 18 (versions 0-5, flexible from 3).
+// ApiVersionsRequest is the request body for API key 18 (versions 0-5, flexible from version 3).
 type ApiVersionsRequest struct {
 	ClientSoftwareName    string  // versions 3+
 	ClientSoftwareVersion string  // versions 3+

@@ -2,7 +2,7 @@
 
 package wire
 
-// ApiVersionsResponse is the body of the response of API 18 (versions 0-5, flexible from 3).
+// ApiVersionsResponse is the response body for API key 18 (versions 0-5, flexible from version 3).
 type ApiVersionsResponse struct {
 	ErrorCode              ErrorCode
 	ApiKeys                []ApiVersionsResponseApiVersion
@@ -108,14 +108,14 @@ func (m *ApiVersionsResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ApiVersionsResponseApiVersion is part of ApiVersionsResponse.
+// ApiVersionsResponseApiVersion is a nested struct of ApiVersionsResponse.
 type ApiVersionsResponseApiVersion struct {
 	ApiKey     int16
 	MinVersion int16
 	MaxVersion int16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ApiVersionsResponseApiVersion) SetDefaults() {
 	m.ApiKey = 0
 	m.MinVersion = 0
@@ -144,14 +144,14 @@ func (m *ApiVersionsResponseApiVersion) append(dst []byte, version int16) []byte
 	return dst
 }
 
-// ApiVersionsResponseSupportedFeatureKey is part of ApiVersionsResponse.
+// ApiVersionsResponseSupportedFeatureKey is a nested struct of ApiVersionsResponse.
 type ApiVersionsResponseSupportedFeatureKey struct {
 	Name       string // versions 3+
 	MinVersion int16  // versions 3+
 	MaxVersion int16  // versions 3+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ApiVersionsResponseSupportedFeatureKey) SetDefaults() {
 	m.Name = ""
 	m.MinVersion = 0
@@ -184,14 +184,14 @@ func (m *ApiVersionsResponseSupportedFeatureKey) append(dst []byte, version int1
 	return dst
 }
 
-// ApiVersionsResponseFinalizedFeatureKey is part of ApiVersionsResponse.
+// ApiVersionsResponseFinalizedFeatureKey is a nested struct of ApiVersionsResponse.
 type ApiVersionsResponseFinalizedFeatureKey struct {
 	Name            string // versions 3+
 	MaxVersionLevel int16  // versions 3+
 	MinVersionLevel int16  // versions 3+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ApiVersionsResponseFinalizedFeatureKey) SetDefaults() {
 	m.Name = ""
 	m.MaxVersionLevel = 0

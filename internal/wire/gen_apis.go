@@ -2,7 +2,7 @@
 
 package wire
 
-// The keys of the APIs.
+// API keys.
 const (
 	APIKeyProduce                               int16 = 0
 	APIKeyFetch                                 int16 = 1
@@ -97,7 +97,7 @@ const (
 	APIKeyUnregisterController                  int16 = 94
 )
 
-// apis is in the order of the keys; keys that Kafka has retired are missing.
+// apis is sorted by key. APIs that Kafka has removed are omitted.
 var apis = [...]API{
 	{APIKeyProduce, "Produce", 3, 13, 9, BrokerListener, false},
 	{APIKeyFetch, "Fetch", 4, 18, 12, BrokerListener | ControllerListener, false},

@@ -2,7 +2,7 @@
 
 package wire
 
-// AssignReplicasToDirsRequest is the body of the request of API 73 (versions 0, flexible from 0).
+// AssignReplicasToDirsRequest is the request body for API key 73 (version 0, flexible from version 0).
 type AssignReplicasToDirsRequest struct {
 	BrokerId    int32
 	BrokerEpoch int64 // default -1
@@ -43,13 +43,13 @@ func (m *AssignReplicasToDirsRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// AssignReplicasToDirsRequestDirectoryData is part of AssignReplicasToDirsRequest.
+// AssignReplicasToDirsRequestDirectoryData is a nested struct of AssignReplicasToDirsRequest.
 type AssignReplicasToDirsRequestDirectoryData struct {
 	Id     UUID
 	Topics []AssignReplicasToDirsRequestTopicData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AssignReplicasToDirsRequestDirectoryData) SetDefaults() {
 	m.Id = ZeroUUID
 	m.Topics = m.Topics[:0]
@@ -75,13 +75,13 @@ func (m *AssignReplicasToDirsRequestDirectoryData) append(dst []byte, version in
 	return dst
 }
 
-// AssignReplicasToDirsRequestTopicData is part of AssignReplicasToDirsRequest.
+// AssignReplicasToDirsRequestTopicData is a nested struct of AssignReplicasToDirsRequest.
 type AssignReplicasToDirsRequestTopicData struct {
 	TopicId    UUID
 	Partitions []AssignReplicasToDirsRequestPartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AssignReplicasToDirsRequestTopicData) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]
@@ -107,12 +107,12 @@ func (m *AssignReplicasToDirsRequestTopicData) append(dst []byte, version int16)
 	return dst
 }
 
-// AssignReplicasToDirsRequestPartitionData is part of AssignReplicasToDirsRequest.
+// AssignReplicasToDirsRequestPartitionData is a nested struct of AssignReplicasToDirsRequest.
 type AssignReplicasToDirsRequestPartitionData struct {
 	PartitionIndex int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AssignReplicasToDirsRequestPartitionData) SetDefaults() {
 	m.PartitionIndex = 0
 }

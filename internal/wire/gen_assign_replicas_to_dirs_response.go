@@ -2,7 +2,7 @@
 
 package wire
 
-// AssignReplicasToDirsResponse is the body of the response of API 73 (versions 0, flexible from 0).
+// AssignReplicasToDirsResponse is the response body for API key 73 (version 0, flexible from version 0).
 type AssignReplicasToDirsResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode
@@ -40,13 +40,13 @@ func (m *AssignReplicasToDirsResponse) Append(dst []byte, version int16) []byte 
 	return dst
 }
 
-// AssignReplicasToDirsResponseDirectoryData is part of AssignReplicasToDirsResponse.
+// AssignReplicasToDirsResponseDirectoryData is a nested struct of AssignReplicasToDirsResponse.
 type AssignReplicasToDirsResponseDirectoryData struct {
 	Id     UUID
 	Topics []AssignReplicasToDirsResponseTopicData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AssignReplicasToDirsResponseDirectoryData) SetDefaults() {
 	m.Id = ZeroUUID
 	m.Topics = m.Topics[:0]
@@ -72,13 +72,13 @@ func (m *AssignReplicasToDirsResponseDirectoryData) append(dst []byte, version i
 	return dst
 }
 
-// AssignReplicasToDirsResponseTopicData is part of AssignReplicasToDirsResponse.
+// AssignReplicasToDirsResponseTopicData is a nested struct of AssignReplicasToDirsResponse.
 type AssignReplicasToDirsResponseTopicData struct {
 	TopicId    UUID
 	Partitions []AssignReplicasToDirsResponsePartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AssignReplicasToDirsResponseTopicData) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]
@@ -104,13 +104,13 @@ func (m *AssignReplicasToDirsResponseTopicData) append(dst []byte, version int16
 	return dst
 }
 
-// AssignReplicasToDirsResponsePartitionData is part of AssignReplicasToDirsResponse.
+// AssignReplicasToDirsResponsePartitionData is a nested struct of AssignReplicasToDirsResponse.
 type AssignReplicasToDirsResponsePartitionData struct {
 	PartitionIndex int32
 	ErrorCode      ErrorCode
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *AssignReplicasToDirsResponsePartitionData) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ErrorCode = 0

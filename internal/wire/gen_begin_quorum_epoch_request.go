@@ -2,7 +2,7 @@
 
 package wire
 
-// BeginQuorumEpochRequest is the body of the request of API 53 (versions 0-1, flexible from 1).
+// BeginQuorumEpochRequest is the request body for API key 53 (versions 0-1, flexible from version 1).
 type BeginQuorumEpochRequest struct {
 	ClusterId       *string // nullable, default null
 	VoterId         int32   // versions 1+, default -1
@@ -67,13 +67,13 @@ func (m *BeginQuorumEpochRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// BeginQuorumEpochRequestTopicData is part of BeginQuorumEpochRequest.
+// BeginQuorumEpochRequestTopicData is a nested struct of BeginQuorumEpochRequest.
 type BeginQuorumEpochRequestTopicData struct {
 	TopicName  string
 	Partitions []BeginQuorumEpochRequestPartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *BeginQuorumEpochRequestTopicData) SetDefaults() {
 	m.TopicName = ""
 	m.Partitions = m.Partitions[:0]
@@ -105,7 +105,7 @@ func (m *BeginQuorumEpochRequestTopicData) append(dst []byte, version int16) []b
 	return dst
 }
 
-// BeginQuorumEpochRequestPartitionData is part of BeginQuorumEpochRequest.
+// BeginQuorumEpochRequestPartitionData is a nested struct of BeginQuorumEpochRequest.
 type BeginQuorumEpochRequestPartitionData struct {
 	PartitionIndex   int32
 	VoterDirectoryId UUID // versions 1+
@@ -113,7 +113,7 @@ type BeginQuorumEpochRequestPartitionData struct {
 	LeaderEpoch      int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *BeginQuorumEpochRequestPartitionData) SetDefaults() {
 	m.PartitionIndex = 0
 	m.VoterDirectoryId = ZeroUUID
@@ -149,14 +149,14 @@ func (m *BeginQuorumEpochRequestPartitionData) append(dst []byte, version int16)
 	return dst
 }
 
-// BeginQuorumEpochRequestLeaderEndpoint is part of BeginQuorumEpochRequest.
+// BeginQuorumEpochRequestLeaderEndpoint is a nested struct of BeginQuorumEpochRequest.
 type BeginQuorumEpochRequestLeaderEndpoint struct {
 	Name string // versions 1+
 	Host string // versions 1+
 	Port uint16 // versions 1+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *BeginQuorumEpochRequestLeaderEndpoint) SetDefaults() {
 	m.Name = ""
 	m.Host = ""

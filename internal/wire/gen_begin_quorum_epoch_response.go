@@ -2,7 +2,7 @@
 
 package wire
 
-// BeginQuorumEpochResponse is the body of the response of API 53 (versions 0-1, flexible from 1).
+// BeginQuorumEpochResponse is the response body for API key 53 (versions 0-1, flexible from version 1).
 type BeginQuorumEpochResponse struct {
 	ErrorCode     ErrorCode
 	Topics        []BeginQuorumEpochResponseTopicData
@@ -64,13 +64,13 @@ func (m *BeginQuorumEpochResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// BeginQuorumEpochResponseTopicData is part of BeginQuorumEpochResponse.
+// BeginQuorumEpochResponseTopicData is a nested struct of BeginQuorumEpochResponse.
 type BeginQuorumEpochResponseTopicData struct {
 	TopicName  string
 	Partitions []BeginQuorumEpochResponsePartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *BeginQuorumEpochResponseTopicData) SetDefaults() {
 	m.TopicName = ""
 	m.Partitions = m.Partitions[:0]
@@ -102,7 +102,7 @@ func (m *BeginQuorumEpochResponseTopicData) append(dst []byte, version int16) []
 	return dst
 }
 
-// BeginQuorumEpochResponsePartitionData is part of BeginQuorumEpochResponse.
+// BeginQuorumEpochResponsePartitionData is a nested struct of BeginQuorumEpochResponse.
 type BeginQuorumEpochResponsePartitionData struct {
 	PartitionIndex int32
 	ErrorCode      ErrorCode
@@ -110,7 +110,7 @@ type BeginQuorumEpochResponsePartitionData struct {
 	LeaderEpoch    int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *BeginQuorumEpochResponsePartitionData) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ErrorCode = 0
@@ -142,14 +142,14 @@ func (m *BeginQuorumEpochResponsePartitionData) append(dst []byte, version int16
 	return dst
 }
 
-// BeginQuorumEpochResponseNodeEndpoint is part of BeginQuorumEpochResponse.
+// BeginQuorumEpochResponseNodeEndpoint is a nested struct of BeginQuorumEpochResponse.
 type BeginQuorumEpochResponseNodeEndpoint struct {
 	NodeId int32  // versions 1+
 	Host   string // versions 1+
 	Port   uint16 // versions 1+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *BeginQuorumEpochResponseNodeEndpoint) SetDefaults() {
 	m.NodeId = 0
 	m.Host = ""

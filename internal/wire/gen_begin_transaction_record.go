@@ -2,7 +2,7 @@
 
 package wire
 
-// BeginTransactionRecord is the record 23 of the metadata log (versions 0, flexible from 0).
+// BeginTransactionRecord is the record of type 23 in the metadata log (version 0, flexible from version 0).
 type BeginTransactionRecord struct {
 	Name *string // nullable, tag 0, default null
 }

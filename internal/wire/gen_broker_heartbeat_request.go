@@ -2,7 +2,7 @@
 
 package wire
 
-// BrokerHeartbeatRequest is the body of the request of API 63 (versions 0-2, flexible from 0).
+// BrokerHeartbeatRequest is the request body for API key 63 (versions 0-2, flexible from version 0).
 type BrokerHeartbeatRequest struct {
 	BrokerId              int32
 	BrokerEpoch           int64 // default -1

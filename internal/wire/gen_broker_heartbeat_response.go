@@ -2,7 +2,7 @@
 
 package wire
 
-// BrokerHeartbeatResponse is the body of the response of API 63 (versions 0-2, flexible from 0).
+// BrokerHeartbeatResponse is the response body for API key 63 (versions 0-2, flexible from version 0).
 type BrokerHeartbeatResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// BrokerRegistrationChangeRecord is the record 17 of the metadata log (versions 0-3, flexible from 0).
+// BrokerRegistrationChangeRecord is the record of type 17 in the metadata log (versions 0-3, flexible from version 0).
 type BrokerRegistrationChangeRecord struct {
 	BrokerId             int32
 	BrokerEpoch          int64

@@ -2,7 +2,7 @@
 
 package wire
 
-// BrokerRegistrationRequest is the body of the request of API 62 (versions 0-4, flexible from 0).
+// BrokerRegistrationRequest is the request body for API key 62 (versions 0-4, flexible from version 0).
 type BrokerRegistrationRequest struct {
 	BrokerId            int32
 	ClusterId           string
@@ -85,7 +85,7 @@ func (m *BrokerRegistrationRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// BrokerRegistrationRequestListener is part of BrokerRegistrationRequest.
+// BrokerRegistrationRequestListener is a nested struct of BrokerRegistrationRequest.
 type BrokerRegistrationRequestListener struct {
 	Name             string
 	Host             string
@@ -93,7 +93,7 @@ type BrokerRegistrationRequestListener struct {
 	SecurityProtocol int16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *BrokerRegistrationRequestListener) SetDefaults() {
 	m.Name = ""
 	m.Host = ""
@@ -119,14 +119,14 @@ func (m *BrokerRegistrationRequestListener) append(dst []byte, version int16) []
 	return dst
 }
 
-// BrokerRegistrationRequestFeature is part of BrokerRegistrationRequest.
+// BrokerRegistrationRequestFeature is a nested struct of BrokerRegistrationRequest.
 type BrokerRegistrationRequestFeature struct {
 	Name                string
 	MinSupportedVersion int16
 	MaxSupportedVersion int16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *BrokerRegistrationRequestFeature) SetDefaults() {
 	m.Name = ""
 	m.MinSupportedVersion = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// BrokerRegistrationResponse is the body of the response of API 62 (versions 0-4, flexible from 0).
+// BrokerRegistrationResponse is the response body for API key 62 (versions 0-4, flexible from version 0).
 type BrokerRegistrationResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode

@@ -2,7 +2,7 @@
 
 package wire
 
-// ClearElrRecord is the record 28 of the metadata log (versions 0, flexible from 0).
+// ClearElrRecord is the record of type 28 in the metadata log (version 0, flexible from version 0).
 type ClearElrRecord struct {
 	TopicName string
 }

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ClientQuotaRecord is the record 14 of the metadata log (versions 0, flexible from 0).
+// ClientQuotaRecord is the record of type 14 in the metadata log (version 0, flexible from version 0).
 type ClientQuotaRecord struct {
 	Entity []ClientQuotaRecordEntityData
 	Key    string
@@ -66,13 +66,13 @@ func (m *ClientQuotaRecord) AppendJSON(dst []byte, version int16) []byte {
 	return append(dst, '}')
 }
 
-// ClientQuotaRecordEntityData is part of ClientQuotaRecord.
+// ClientQuotaRecordEntityData is a nested struct of ClientQuotaRecord.
 type ClientQuotaRecordEntityData struct {
 	EntityType string
 	EntityName *string // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ClientQuotaRecordEntityData) SetDefaults() {
 	m.EntityType = ""
 	m.EntityName = nil

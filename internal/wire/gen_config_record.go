@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ConfigRecord is the record 4 of the metadata log (versions 0, flexible from 0).
+// ConfigRecord is the record of type 4 in the metadata log (version 0, flexible from version 0).
 type ConfigRecord struct {
 	ResourceType int8
 	ResourceName string

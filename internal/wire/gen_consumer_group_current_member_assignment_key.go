@@ -2,7 +2,7 @@
 
 package wire
 
-// ConsumerGroupCurrentMemberAssignmentKey is the key of record 8 of the group coordinator (versions 0).
+// ConsumerGroupCurrentMemberAssignmentKey is the key for record type 8 of the group coordinator (version 0).
 type ConsumerGroupCurrentMemberAssignmentKey struct {
 	GroupId  string
 	MemberId string

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ConsumerGroupCurrentMemberAssignmentValue is the value of record 8 of the group coordinator (versions 0, flexible from 0).
+// ConsumerGroupCurrentMemberAssignmentValue is the value for record type 8 of the group coordinator (version 0, flexible from version 0).
 type ConsumerGroupCurrentMemberAssignmentValue struct {
 	MemberEpoch                 int32
 	PreviousMemberEpoch         int32
@@ -80,14 +80,14 @@ func (m *ConsumerGroupCurrentMemberAssignmentValue) AppendJSON(dst []byte, versi
 	return append(dst, '}')
 }
 
-// ConsumerGroupCurrentMemberAssignmentValueTopicPartitions is part of ConsumerGroupCurrentMemberAssignmentValue.
+// ConsumerGroupCurrentMemberAssignmentValueTopicPartitions is a nested struct of ConsumerGroupCurrentMemberAssignmentValue.
 type ConsumerGroupCurrentMemberAssignmentValueTopicPartitions struct {
 	TopicId          UUID
 	Partitions       []int32
 	AssignmentEpochs []int32 // nullable, tag 0
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ConsumerGroupCurrentMemberAssignmentValueTopicPartitions) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]

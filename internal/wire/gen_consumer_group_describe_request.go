@@ -2,7 +2,7 @@
 
 package wire
 
-// ConsumerGroupDescribeRequest is the body of the request of API 69 (versions 0-1, flexible from 0).
+// ConsumerGroupDescribeRequest is the request body for API key 69 (versions 0-1, flexible from version 0).
 type ConsumerGroupDescribeRequest struct {
 	GroupIds                    []string
 	IncludeAuthorizedOperations bool

@@ -2,7 +2,7 @@
 
 package wire
 
-// ConsumerGroupDescribeResponse is the body of the response of API 69 (versions 0-1, flexible from 0).
+// ConsumerGroupDescribeResponse is the response body for API key 69 (versions 0-1, flexible from version 0).
 type ConsumerGroupDescribeResponse struct {
 	ThrottleTimeMs int32
 	Groups         []ConsumerGroupDescribeResponseDescribedGroup
@@ -36,7 +36,7 @@ func (m *ConsumerGroupDescribeResponse) Append(dst []byte, version int16) []byte
 	return dst
 }
 
-// ConsumerGroupDescribeResponseDescribedGroup is part of ConsumerGroupDescribeResponse.
+// ConsumerGroupDescribeResponseDescribedGroup is a nested struct of ConsumerGroupDescribeResponse.
 type ConsumerGroupDescribeResponseDescribedGroup struct {
 	ErrorCode            ErrorCode
 	ErrorMessage         *string // nullable, default null
@@ -49,7 +49,7 @@ type ConsumerGroupDescribeResponseDescribedGroup struct {
 	AuthorizedOperations int32 // default -2147483648
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ConsumerGroupDescribeResponseDescribedGroup) SetDefaults() {
 	m.ErrorCode = 0
 	m.ErrorMessage = nil
@@ -96,7 +96,7 @@ func (m *ConsumerGroupDescribeResponseDescribedGroup) append(dst []byte, version
 	return dst
 }
 
-// ConsumerGroupDescribeResponseMember is part of ConsumerGroupDescribeResponse.
+// ConsumerGroupDescribeResponseMember is a nested struct of ConsumerGroupDescribeResponse.
 type ConsumerGroupDescribeResponseMember struct {
 	MemberId             string
 	InstanceId           *string // nullable, default null
@@ -111,7 +111,7 @@ type ConsumerGroupDescribeResponseMember struct {
 	MemberType           int8 // versions 1+, default -1
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ConsumerGroupDescribeResponseMember) SetDefaults() {
 	m.MemberId = ""
 	m.InstanceId = nil
@@ -162,12 +162,12 @@ func (m *ConsumerGroupDescribeResponseMember) append(dst []byte, version int16) 
 	return dst
 }
 
-// ConsumerGroupDescribeResponseAssignment is part of ConsumerGroupDescribeResponse.
+// ConsumerGroupDescribeResponseAssignment is a nested struct of ConsumerGroupDescribeResponse.
 type ConsumerGroupDescribeResponseAssignment struct {
 	TopicPartitions []ConsumerGroupDescribeResponseTopicPartitions
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ConsumerGroupDescribeResponseAssignment) SetDefaults() {
 	m.TopicPartitions = m.TopicPartitions[:0]
 }
@@ -190,14 +190,14 @@ func (m *ConsumerGroupDescribeResponseAssignment) append(dst []byte, version int
 	return dst
 }
 
-// ConsumerGroupDescribeResponseTopicPartitions is part of ConsumerGroupDescribeResponse.
+// ConsumerGroupDescribeResponseTopicPartitions is a nested struct of ConsumerGroupDescribeResponse.
 type ConsumerGroupDescribeResponseTopicPartitions struct {
 	TopicId    UUID
 	TopicName  string
 	Partitions []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ConsumerGroupDescribeResponseTopicPartitions) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.TopicName = ""

@@ -2,7 +2,7 @@
 
 package wire
 
-// ConsumerGroupHeartbeatRequest is the body of the request of API 68 (versions 0-1, flexible from 0).
+// ConsumerGroupHeartbeatRequest is the request body for API key 68 (versions 0-1, flexible from version 0).
 type ConsumerGroupHeartbeatRequest struct {
 	GroupId              string
 	MemberId             string
@@ -80,13 +80,13 @@ func (m *ConsumerGroupHeartbeatRequest) Append(dst []byte, version int16) []byte
 	return dst
 }
 
-// ConsumerGroupHeartbeatRequestTopicPartitions is part of ConsumerGroupHeartbeatRequest.
+// ConsumerGroupHeartbeatRequestTopicPartitions is a nested struct of ConsumerGroupHeartbeatRequest.
 type ConsumerGroupHeartbeatRequestTopicPartitions struct {
 	TopicId    UUID
 	Partitions []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ConsumerGroupHeartbeatRequestTopicPartitions) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]

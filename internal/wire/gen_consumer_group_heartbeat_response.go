@@ -2,7 +2,7 @@
 
 package wire
 
-// ConsumerGroupHeartbeatResponse is the body of the response of API 68 (versions 0-1, flexible from 0).
+// ConsumerGroupHeartbeatResponse is the response body for API key 68 (versions 0-1, flexible from version 0).
 type ConsumerGroupHeartbeatResponse struct {
 	ThrottleTimeMs      int32
 	ErrorCode           ErrorCode
@@ -57,12 +57,12 @@ func (m *ConsumerGroupHeartbeatResponse) Append(dst []byte, version int16) []byt
 	return dst
 }
 
-// ConsumerGroupHeartbeatResponseAssignment is part of ConsumerGroupHeartbeatResponse.
+// ConsumerGroupHeartbeatResponseAssignment is a nested struct of ConsumerGroupHeartbeatResponse.
 type ConsumerGroupHeartbeatResponseAssignment struct {
 	TopicPartitions []ConsumerGroupHeartbeatResponseTopicPartitions
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ConsumerGroupHeartbeatResponseAssignment) SetDefaults() {
 	m.TopicPartitions = m.TopicPartitions[:0]
 }
@@ -85,13 +85,13 @@ func (m *ConsumerGroupHeartbeatResponseAssignment) append(dst []byte, version in
 	return dst
 }
 
-// ConsumerGroupHeartbeatResponseTopicPartitions is part of ConsumerGroupHeartbeatResponse.
+// ConsumerGroupHeartbeatResponseTopicPartitions is a nested struct of ConsumerGroupHeartbeatResponse.
 type ConsumerGroupHeartbeatResponseTopicPartitions struct {
 	TopicId    UUID
 	Partitions []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ConsumerGroupHeartbeatResponseTopicPartitions) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]

@@ -2,7 +2,7 @@
 
 package wire
 
-// ConsumerGroupMemberMetadataKey is the key of record 5 of the group coordinator (versions 0).
+// ConsumerGroupMemberMetadataKey is the key for record type 5 of the group coordinator (version 0).
 type ConsumerGroupMemberMetadataKey struct {
 	GroupId  string
 	MemberId string

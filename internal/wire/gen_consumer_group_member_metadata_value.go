@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ConsumerGroupMemberMetadataValue is the value of record 5 of the group coordinator (versions 0, flexible from 0).
+// ConsumerGroupMemberMetadataValue is the value for record type 5 of the group coordinator (version 0, flexible from version 0).
 type ConsumerGroupMemberMetadataValue struct {
 	InstanceId            *string // nullable
 	RackId                *string // nullable
@@ -116,13 +116,13 @@ func (m *ConsumerGroupMemberMetadataValue) AppendJSON(dst []byte, version int16)
 	return append(dst, '}')
 }
 
-// ConsumerGroupMemberMetadataValueClassicMemberMetadata is part of ConsumerGroupMemberMetadataValue.
+// ConsumerGroupMemberMetadataValueClassicMemberMetadata is a nested struct of ConsumerGroupMemberMetadataValue.
 type ConsumerGroupMemberMetadataValueClassicMemberMetadata struct {
 	SessionTimeoutMs   int32
 	SupportedProtocols []ConsumerGroupMemberMetadataValueClassicProtocol
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ConsumerGroupMemberMetadataValueClassicMemberMetadata) SetDefaults() {
 	m.SessionTimeoutMs = 0
 	m.SupportedProtocols = m.SupportedProtocols[:0]
@@ -162,13 +162,13 @@ func (m *ConsumerGroupMemberMetadataValueClassicMemberMetadata) isDefault() bool
 		len(m.SupportedProtocols) == 0
 }
 
-// ConsumerGroupMemberMetadataValueClassicProtocol is part of ConsumerGroupMemberMetadataValue.
+// ConsumerGroupMemberMetadataValueClassicProtocol is a nested struct of ConsumerGroupMemberMetadataValue.
 type ConsumerGroupMemberMetadataValueClassicProtocol struct {
 	Name     string
 	Metadata []byte
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ConsumerGroupMemberMetadataValueClassicProtocol) SetDefaults() {
 	m.Name = ""
 	m.Metadata = nil

@@ -2,7 +2,7 @@
 
 package wire
 
-// ConsumerGroupMetadataKey is the key of record 3 of the group coordinator (versions 0).
+// ConsumerGroupMetadataKey is the key for record type 3 of the group coordinator (version 0).
 type ConsumerGroupMetadataKey struct {
 	GroupId string
 }

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ConsumerGroupMetadataValue is the value of record 3 of the group coordinator (versions 0, flexible from 0).
+// ConsumerGroupMetadataValue is the value for record type 3 of the group coordinator (version 0, flexible from version 0).
 type ConsumerGroupMetadataValue struct {
 	Epoch        int32
 	MetadataHash int64 // tag 0

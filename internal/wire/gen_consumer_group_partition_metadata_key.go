@@ -2,7 +2,7 @@
 
 package wire
 
-// ConsumerGroupPartitionMetadataKey is the key of record 4 of the group coordinator (versions 0).
+// ConsumerGroupPartitionMetadataKey is the key for record type 4 of the group coordinator (version 0).
 type ConsumerGroupPartitionMetadataKey struct {
 	GroupId string
 }

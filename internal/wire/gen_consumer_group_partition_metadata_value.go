@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ConsumerGroupPartitionMetadataValue is the value of record 4 of the group coordinator (versions 0, flexible from 0).
+// ConsumerGroupPartitionMetadataValue is the value for record type 4 of the group coordinator (version 0, flexible from version 0).
 type ConsumerGroupPartitionMetadataValue struct {
 	Topics []ConsumerGroupPartitionMetadataValueTopicMetadata
 }
@@ -48,7 +48,7 @@ func (m *ConsumerGroupPartitionMetadataValue) AppendJSON(dst []byte, version int
 	return append(dst, '}')
 }
 
-// ConsumerGroupPartitionMetadataValueTopicMetadata is part of ConsumerGroupPartitionMetadataValue.
+// ConsumerGroupPartitionMetadataValueTopicMetadata is a nested struct of ConsumerGroupPartitionMetadataValue.
 type ConsumerGroupPartitionMetadataValueTopicMetadata struct {
 	TopicId           UUID
 	TopicName         string
@@ -56,7 +56,7 @@ type ConsumerGroupPartitionMetadataValueTopicMetadata struct {
 	PartitionMetadata []ConsumerGroupPartitionMetadataValuePartitionMetadata
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ConsumerGroupPartitionMetadataValueTopicMetadata) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.TopicName = ""
@@ -101,13 +101,13 @@ func (m *ConsumerGroupPartitionMetadataValueTopicMetadata) appendJSON(dst []byte
 	return append(dst, '}')
 }
 
-// ConsumerGroupPartitionMetadataValuePartitionMetadata is part of ConsumerGroupPartitionMetadataValue.
+// ConsumerGroupPartitionMetadataValuePartitionMetadata is a nested struct of ConsumerGroupPartitionMetadataValue.
 type ConsumerGroupPartitionMetadataValuePartitionMetadata struct {
 	Partition int32
 	Racks     []string
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ConsumerGroupPartitionMetadataValuePartitionMetadata) SetDefaults() {
 	m.Partition = 0
 	m.Racks = m.Racks[:0]

@@ -2,7 +2,7 @@
 
 package wire
 
-// ConsumerGroupRegularExpressionKey is the key of record 16 of the group coordinator (versions 0).
+// ConsumerGroupRegularExpressionKey is the key for record type 16 of the group coordinator (version 0).
 type ConsumerGroupRegularExpressionKey struct {
 	GroupId           string
 	RegularExpression string

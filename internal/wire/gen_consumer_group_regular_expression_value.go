@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ConsumerGroupRegularExpressionValue is the value of record 16 of the group coordinator (versions 0, flexible from 0).
+// ConsumerGroupRegularExpressionValue is the value for record type 16 of the group coordinator (version 0, flexible from version 0).
 type ConsumerGroupRegularExpressionValue struct {
 	Topics    []string
 	Version   int64

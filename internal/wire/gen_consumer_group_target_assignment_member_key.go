@@ -2,7 +2,7 @@
 
 package wire
 
-// ConsumerGroupTargetAssignmentMemberKey is the key of record 7 of the group coordinator (versions 0).
+// ConsumerGroupTargetAssignmentMemberKey is the key for record type 7 of the group coordinator (version 0).
 type ConsumerGroupTargetAssignmentMemberKey struct {
 	GroupId  string
 	MemberId string

@@ -2,7 +2,7 @@
 
 package wire
 
-// ConsumerGroupTargetAssignmentMemberValue is the value of record 7 of the group coordinator (versions 0, flexible from 0).
+// ConsumerGroupTargetAssignmentMemberValue is the value for record type 7 of the group coordinator (version 0, flexible from version 0).
 type ConsumerGroupTargetAssignmentMemberValue struct {
 	TopicPartitions []ConsumerGroupTargetAssignmentMemberValueTopicPartition
 }
@@ -48,13 +48,13 @@ func (m *ConsumerGroupTargetAssignmentMemberValue) AppendJSON(dst []byte, versio
 	return append(dst, '}')
 }
 
-// ConsumerGroupTargetAssignmentMemberValueTopicPartition is part of ConsumerGroupTargetAssignmentMemberValue.
+// ConsumerGroupTargetAssignmentMemberValueTopicPartition is a nested struct of ConsumerGroupTargetAssignmentMemberValue.
 type ConsumerGroupTargetAssignmentMemberValueTopicPartition struct {
 	TopicId    UUID
 	Partitions []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ConsumerGroupTargetAssignmentMemberValueTopicPartition) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]

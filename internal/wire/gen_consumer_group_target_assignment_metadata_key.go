@@ -2,7 +2,7 @@
 
 package wire
 
-// ConsumerGroupTargetAssignmentMetadataKey is the key of record 6 of the group coordinator (versions 0).
+// ConsumerGroupTargetAssignmentMetadataKey is the key for record type 6 of the group coordinator (version 0).
 type ConsumerGroupTargetAssignmentMetadataKey struct {
 	GroupId string
 }

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ConsumerGroupTargetAssignmentMetadataValue is the value of record 6 of the group coordinator (versions 0, flexible from 0).
+// ConsumerGroupTargetAssignmentMetadataValue is the value for record type 6 of the group coordinator (version 0, flexible from version 0).
 type ConsumerGroupTargetAssignmentMetadataValue struct {
 	AssignmentEpoch     int32
 	AssignmentTimestamp int64 // tag 0

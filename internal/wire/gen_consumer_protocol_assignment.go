@@ -2,7 +2,7 @@
 
 package wire
 
-// ConsumerProtocolAssignment is the data structure of that name (versions 0-3).
+// ConsumerProtocolAssignment is the Kafka data structure of the same name (versions 0-3).
 type ConsumerProtocolAssignment struct {
 	AssignedPartitions []ConsumerProtocolAssignmentTopicPartition
 	UserData           []byte // nullable, default null
@@ -44,13 +44,13 @@ func (m *ConsumerProtocolAssignment) AppendJSON(dst []byte, version int16) []byt
 	return append(dst, '}')
 }
 
-// ConsumerProtocolAssignmentTopicPartition is part of ConsumerProtocolAssignment.
+// ConsumerProtocolAssignmentTopicPartition is a nested struct of ConsumerProtocolAssignment.
 type ConsumerProtocolAssignmentTopicPartition struct {
 	Topic      string
 	Partitions []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ConsumerProtocolAssignmentTopicPartition) SetDefaults() {
 	m.Topic = ""
 	m.Partitions = m.Partitions[:0]

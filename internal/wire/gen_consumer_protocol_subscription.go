@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ConsumerProtocolSubscription is the data structure of that name (versions 0-3).
+// ConsumerProtocolSubscription is the Kafka data structure of the same name (versions 0-3).
 type ConsumerProtocolSubscription struct {
 	Topics          []string
 	UserData        []byte                                       // nullable, default null
@@ -82,13 +82,13 @@ func (m *ConsumerProtocolSubscription) AppendJSON(dst []byte, version int16) []b
 	return append(dst, '}')
 }
 
-// ConsumerProtocolSubscriptionTopicPartition is part of ConsumerProtocolSubscription.
+// ConsumerProtocolSubscriptionTopicPartition is a nested struct of ConsumerProtocolSubscription.
 type ConsumerProtocolSubscriptionTopicPartition struct {
 	Topic      string  // versions 1+
 	Partitions []int32 // versions 1+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ConsumerProtocolSubscriptionTopicPartition) SetDefaults() {
 	m.Topic = ""
 	m.Partitions = m.Partitions[:0]

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ControlRecordTypeSchema is the data structure of that name (versions 0).
+// ControlRecordTypeSchema is the Kafka data structure of the same name (version 0).
 type ControlRecordTypeSchema struct {
 	Type int16
 }

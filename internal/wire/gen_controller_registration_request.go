@@ -2,7 +2,7 @@
 
 package wire
 
-// ControllerRegistrationRequest is the body of the request of API 70 (versions 0, flexible from 0).
+// ControllerRegistrationRequest is the request body for API key 70 (version 0, flexible from version 0).
 type ControllerRegistrationRequest struct {
 	ControllerId     int32
 	IncarnationId    UUID
@@ -57,7 +57,7 @@ func (m *ControllerRegistrationRequest) Append(dst []byte, version int16) []byte
 	return dst
 }
 
-// ControllerRegistrationRequestListener is part of ControllerRegistrationRequest.
+// ControllerRegistrationRequestListener is a nested struct of ControllerRegistrationRequest.
 type ControllerRegistrationRequestListener struct {
 	Name             string
 	Host             string
@@ -65,7 +65,7 @@ type ControllerRegistrationRequestListener struct {
 	SecurityProtocol int16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ControllerRegistrationRequestListener) SetDefaults() {
 	m.Name = ""
 	m.Host = ""
@@ -91,14 +91,14 @@ func (m *ControllerRegistrationRequestListener) append(dst []byte, version int16
 	return dst
 }
 
-// ControllerRegistrationRequestFeature is part of ControllerRegistrationRequest.
+// ControllerRegistrationRequestFeature is a nested struct of ControllerRegistrationRequest.
 type ControllerRegistrationRequestFeature struct {
 	Name                string
 	MinSupportedVersion int16
 	MaxSupportedVersion int16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ControllerRegistrationRequestFeature) SetDefaults() {
 	m.Name = ""
 	m.MinSupportedVersion = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// ControllerRegistrationResponse is the body of the response of API 70 (versions 0, flexible from 0).
+// ControllerRegistrationResponse is the response body for API key 70 (version 0, flexible from version 0).
 type ControllerRegistrationResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode

@@ -2,7 +2,7 @@
 
 package wire
 
-// CreateAclsRequest is the body of the request of API 30 (versions 1-3, flexible from 2).
+// CreateAclsRequest is the request body for API key 30 (versions 1-3, flexible from version 2).
 type CreateAclsRequest struct {
 	Creations []CreateAclsRequestAclCreation
 }
@@ -41,7 +41,7 @@ func (m *CreateAclsRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// CreateAclsRequestAclCreation is part of CreateAclsRequest.
+// CreateAclsRequestAclCreation is a nested struct of CreateAclsRequest.
 type CreateAclsRequestAclCreation struct {
 	ResourceType        int8
 	ResourceName        string
@@ -52,7 +52,7 @@ type CreateAclsRequestAclCreation struct {
 	PermissionType      int8
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *CreateAclsRequestAclCreation) SetDefaults() {
 	m.ResourceType = 0
 	m.ResourceName = ""

@@ -2,7 +2,7 @@
 
 package wire
 
-// CreateAclsResponse is the body of the response of API 30 (versions 1-3, flexible from 2).
+// CreateAclsResponse is the response body for API key 30 (versions 1-3, flexible from version 2).
 type CreateAclsResponse struct {
 	ThrottleTimeMs int32
 	Results        []CreateAclsResponseAclCreationResult
@@ -42,13 +42,13 @@ func (m *CreateAclsResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// CreateAclsResponseAclCreationResult is part of CreateAclsResponse.
+// CreateAclsResponseAclCreationResult is a nested struct of CreateAclsResponse.
 type CreateAclsResponseAclCreationResult struct {
 	ErrorCode    ErrorCode
 	ErrorMessage *string // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *CreateAclsResponseAclCreationResult) SetDefaults() {
 	m.ErrorCode = 0
 	m.ErrorMessage = nil

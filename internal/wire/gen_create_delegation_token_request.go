@@ -2,7 +2,7 @@
 
 package wire
 
-// CreateDelegationTokenRequest is the body of the request of API 38 (versions 1-3, flexible from 2).
+// CreateDelegationTokenRequest is the request body for API key 38 (versions 1-3, flexible from version 2).
 type CreateDelegationTokenRequest struct {
 	OwnerPrincipalType *string // versions 3+, nullable
 	OwnerPrincipalName *string // versions 3+, nullable
@@ -57,13 +57,13 @@ func (m *CreateDelegationTokenRequest) Append(dst []byte, version int16) []byte 
 	return dst
 }
 
-// CreateDelegationTokenRequestCreatableRenewers is part of CreateDelegationTokenRequest.
+// CreateDelegationTokenRequestCreatableRenewers is a nested struct of CreateDelegationTokenRequest.
 type CreateDelegationTokenRequestCreatableRenewers struct {
 	PrincipalType string
 	PrincipalName string
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *CreateDelegationTokenRequestCreatableRenewers) SetDefaults() {
 	m.PrincipalType = ""
 	m.PrincipalName = ""

@@ -2,7 +2,7 @@
 
 package wire
 
-// CreateDelegationTokenResponse is the body of the response of API 38 (versions 1-3, flexible from 2).
+// CreateDelegationTokenResponse is the response body for API key 38 (versions 1-3, flexible from version 2).
 type CreateDelegationTokenResponse struct {
 	ErrorCode                   ErrorCode
 	PrincipalType               string

@@ -2,7 +2,7 @@
 
 package wire
 
-// CreatePartitionsRequest is the body of the request of API 37 (versions 0-3, flexible from 2).
+// CreatePartitionsRequest is the request body for API key 37 (versions 0-3, flexible from version 2).
 type CreatePartitionsRequest struct {
 	Topics       []CreatePartitionsRequestCreatePartitionsTopic
 	TimeoutMs    int32
@@ -49,14 +49,14 @@ func (m *CreatePartitionsRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// CreatePartitionsRequestCreatePartitionsTopic is part of CreatePartitionsRequest.
+// CreatePartitionsRequestCreatePartitionsTopic is a nested struct of CreatePartitionsRequest.
 type CreatePartitionsRequestCreatePartitionsTopic struct {
 	Name        string
 	Count       int32
 	Assignments []CreatePartitionsRequestCreatePartitionsAssignment // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *CreatePartitionsRequestCreatePartitionsTopic) SetDefaults() {
 	m.Name = ""
 	m.Count = 0
@@ -96,12 +96,12 @@ func (m *CreatePartitionsRequestCreatePartitionsTopic) append(dst []byte, versio
 	return dst
 }
 
-// CreatePartitionsRequestCreatePartitionsAssignment is part of CreatePartitionsRequest.
+// CreatePartitionsRequestCreatePartitionsAssignment is a nested struct of CreatePartitionsRequest.
 type CreatePartitionsRequestCreatePartitionsAssignment struct {
 	BrokerIds []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *CreatePartitionsRequestCreatePartitionsAssignment) SetDefaults() {
 	m.BrokerIds = m.BrokerIds[:0]
 }

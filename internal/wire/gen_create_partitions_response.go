@@ -2,7 +2,7 @@
 
 package wire
 
-// CreatePartitionsResponse is the body of the response of API 37 (versions 0-3, flexible from 2).
+// CreatePartitionsResponse is the response body for API key 37 (versions 0-3, flexible from version 2).
 type CreatePartitionsResponse struct {
 	ThrottleTimeMs int32
 	Results        []CreatePartitionsResponseCreatePartitionsTopicResult
@@ -42,14 +42,14 @@ func (m *CreatePartitionsResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// CreatePartitionsResponseCreatePartitionsTopicResult is part of CreatePartitionsResponse.
+// CreatePartitionsResponseCreatePartitionsTopicResult is a nested struct of CreatePartitionsResponse.
 type CreatePartitionsResponseCreatePartitionsTopicResult struct {
 	Name         string
 	ErrorCode    ErrorCode
 	ErrorMessage *string // nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *CreatePartitionsResponseCreatePartitionsTopicResult) SetDefaults() {
 	m.Name = ""
 	m.ErrorCode = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// CreateTopicsRequest is the body of the request of API 19 (versions 2-7, flexible from 5).
+// CreateTopicsRequest is the request body for API key 19 (versions 2-7, flexible from version 5).
 type CreateTopicsRequest struct {
 	Topics       []CreateTopicsRequestCreatableTopic
 	TimeoutMs    int32 // default 60000
@@ -49,7 +49,7 @@ func (m *CreateTopicsRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// CreateTopicsRequestCreatableTopic is part of CreateTopicsRequest.
+// CreateTopicsRequestCreatableTopic is a nested struct of CreateTopicsRequest.
 type CreateTopicsRequestCreatableTopic struct {
 	Name              string
 	NumPartitions     int32
@@ -58,7 +58,7 @@ type CreateTopicsRequestCreatableTopic struct {
 	Configs           []CreateTopicsRequestCreatableTopicConfig
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *CreateTopicsRequestCreatableTopic) SetDefaults() {
 	m.Name = ""
 	m.NumPartitions = 0
@@ -105,13 +105,13 @@ func (m *CreateTopicsRequestCreatableTopic) append(dst []byte, version int16) []
 	return dst
 }
 
-// CreateTopicsRequestCreatableReplicaAssignment is part of CreateTopicsRequest.
+// CreateTopicsRequestCreatableReplicaAssignment is a nested struct of CreateTopicsRequest.
 type CreateTopicsRequestCreatableReplicaAssignment struct {
 	PartitionIndex int32
 	BrokerIds      []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *CreateTopicsRequestCreatableReplicaAssignment) SetDefaults() {
 	m.PartitionIndex = 0
 	m.BrokerIds = m.BrokerIds[:0]
@@ -137,13 +137,13 @@ func (m *CreateTopicsRequestCreatableReplicaAssignment) append(dst []byte, versi
 	return dst
 }
 
-// CreateTopicsRequestCreatableTopicConfig is part of CreateTopicsRequest.
+// CreateTopicsRequestCreatableTopicConfig is a nested struct of CreateTopicsRequest.
 type CreateTopicsRequestCreatableTopicConfig struct {
 	Name  string
 	Value *string // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *CreateTopicsRequestCreatableTopicConfig) SetDefaults() {
 	m.Name = ""
 	m.Value = nil

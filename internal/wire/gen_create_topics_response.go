@@ -2,7 +2,7 @@
 
 package wire
 
-// CreateTopicsResponse is the body of the response of API 19 (versions 2-7, flexible from 5).
+// CreateTopicsResponse is the response body for API key 19 (versions 2-7, flexible from version 5).
 type CreateTopicsResponse struct {
 	ThrottleTimeMs int32
 	Topics         []CreateTopicsResponseCreatableTopicResult
@@ -42,7 +42,7 @@ func (m *CreateTopicsResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// CreateTopicsResponseCreatableTopicResult is part of CreateTopicsResponse.
+// CreateTopicsResponseCreatableTopicResult is a nested struct of CreateTopicsResponse.
 type CreateTopicsResponseCreatableTopicResult struct {
 	Name                 string
 	TopicId              UUID // versions 7+
@@ -54,7 +54,7 @@ type CreateTopicsResponseCreatableTopicResult struct {
 	Configs              []CreateTopicsResponseCreatableTopicConfigs // versions 5+, nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *CreateTopicsResponseCreatableTopicResult) SetDefaults() {
 	m.Name = ""
 	m.TopicId = ZeroUUID
@@ -129,7 +129,7 @@ func (m *CreateTopicsResponseCreatableTopicResult) append(dst []byte, version in
 	return dst
 }
 
-// CreateTopicsResponseCreatableTopicConfigs is part of CreateTopicsResponse.
+// CreateTopicsResponseCreatableTopicConfigs is a nested struct of CreateTopicsResponse.
 type CreateTopicsResponseCreatableTopicConfigs struct {
 	Name         string  // versions 5+
 	Value        *string // versions 5+, nullable
@@ -138,7 +138,7 @@ type CreateTopicsResponseCreatableTopicConfigs struct {
 	IsSensitive  bool    // versions 5+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *CreateTopicsResponseCreatableTopicConfigs) SetDefaults() {
 	m.Name = ""
 	m.Value = nil

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// DefaultPrincipalData is the data structure of that name (versions 0, flexible from 0).
+// DefaultPrincipalData is the Kafka data structure of the same name (version 0, flexible from version 0).
 type DefaultPrincipalData struct {
 	Type               string
 	Name               string

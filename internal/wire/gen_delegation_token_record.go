@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// DelegationTokenRecord is the record 10 of the metadata log (versions 0, flexible from 0).
+// DelegationTokenRecord is the record of type 10 in the metadata log (version 0, flexible from version 0).
 type DelegationTokenRecord struct {
 	Owner               string
 	Requester           string

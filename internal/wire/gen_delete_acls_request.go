@@ -2,7 +2,7 @@
 
 package wire
 
-// DeleteAclsRequest is the body of the request of API 31 (versions 1-3, flexible from 2).
+// DeleteAclsRequest is the request body for API key 31 (versions 1-3, flexible from version 2).
 type DeleteAclsRequest struct {
 	Filters []DeleteAclsRequestDeleteAclsFilter
 }
@@ -41,7 +41,7 @@ func (m *DeleteAclsRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DeleteAclsRequestDeleteAclsFilter is part of DeleteAclsRequest.
+// DeleteAclsRequestDeleteAclsFilter is a nested struct of DeleteAclsRequest.
 type DeleteAclsRequestDeleteAclsFilter struct {
 	ResourceTypeFilter int8
 	ResourceNameFilter *string // nullable
@@ -52,7 +52,7 @@ type DeleteAclsRequestDeleteAclsFilter struct {
 	PermissionType     int8
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DeleteAclsRequestDeleteAclsFilter) SetDefaults() {
 	m.ResourceTypeFilter = 0
 	m.ResourceNameFilter = nil

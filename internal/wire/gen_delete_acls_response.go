@@ -2,7 +2,7 @@
 
 package wire
 
-// DeleteAclsResponse is the body of the response of API 31 (versions 1-3, flexible from 2).
+// DeleteAclsResponse is the response body for API key 31 (versions 1-3, flexible from version 2).
 type DeleteAclsResponse struct {
 	ThrottleTimeMs int32
 	FilterResults  []DeleteAclsResponseDeleteAclsFilterResult
@@ -42,14 +42,14 @@ func (m *DeleteAclsResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DeleteAclsResponseDeleteAclsFilterResult is part of DeleteAclsResponse.
+// DeleteAclsResponseDeleteAclsFilterResult is a nested struct of DeleteAclsResponse.
 type DeleteAclsResponseDeleteAclsFilterResult struct {
 	ErrorCode    ErrorCode
 	ErrorMessage *string // nullable
 	MatchingAcls []DeleteAclsResponseDeleteAclsMatchingAcl
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DeleteAclsResponseDeleteAclsFilterResult) SetDefaults() {
 	m.ErrorCode = 0
 	m.ErrorMessage = nil
@@ -84,7 +84,7 @@ func (m *DeleteAclsResponseDeleteAclsFilterResult) append(dst []byte, version in
 	return dst
 }
 
-// DeleteAclsResponseDeleteAclsMatchingAcl is part of DeleteAclsResponse.
+// DeleteAclsResponseDeleteAclsMatchingAcl is a nested struct of DeleteAclsResponse.
 type DeleteAclsResponseDeleteAclsMatchingAcl struct {
 	ErrorCode      ErrorCode
 	ErrorMessage   *string // nullable
@@ -97,7 +97,7 @@ type DeleteAclsResponseDeleteAclsMatchingAcl struct {
 	PermissionType int8
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DeleteAclsResponseDeleteAclsMatchingAcl) SetDefaults() {
 	m.ErrorCode = 0
 	m.ErrorMessage = nil

@@ -2,7 +2,7 @@
 
 package wire
 
-// DeleteGroupsRequest is the body of the request of API 42 (versions 0-3, flexible from 2).
+// DeleteGroupsRequest is the request body for API key 42 (versions 0-3, flexible from version 2).
 type DeleteGroupsRequest struct {
 	GroupsNames []string
 }

@@ -2,7 +2,7 @@
 
 package wire
 
-// DeleteGroupsResponse is the body of the response of API 42 (versions 0-3, flexible from 2).
+// DeleteGroupsResponse is the response body for API key 42 (versions 0-3, flexible from version 2).
 type DeleteGroupsResponse struct {
 	ThrottleTimeMs int32
 	Results        []DeleteGroupsResponseDeletableGroupResult
@@ -42,14 +42,14 @@ func (m *DeleteGroupsResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DeleteGroupsResponseDeletableGroupResult is part of DeleteGroupsResponse.
+// DeleteGroupsResponseDeletableGroupResult is a nested struct of DeleteGroupsResponse.
 type DeleteGroupsResponseDeletableGroupResult struct {
 	GroupId      string
 	ErrorCode    ErrorCode
 	ErrorMessage *string // versions 3+, nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DeleteGroupsResponseDeletableGroupResult) SetDefaults() {
 	m.GroupId = ""
 	m.ErrorCode = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// DeleteRecordsRequest is the body of the request of API 21 (versions 0-2, flexible from 2).
+// DeleteRecordsRequest is the request body for API key 21 (versions 0-2, flexible from version 2).
 type DeleteRecordsRequest struct {
 	Topics    []DeleteRecordsRequestDeleteRecordsTopic
 	TimeoutMs int32
@@ -45,13 +45,13 @@ func (m *DeleteRecordsRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DeleteRecordsRequestDeleteRecordsTopic is part of DeleteRecordsRequest.
+// DeleteRecordsRequestDeleteRecordsTopic is a nested struct of DeleteRecordsRequest.
 type DeleteRecordsRequestDeleteRecordsTopic struct {
 	Name       string
 	Partitions []DeleteRecordsRequestDeleteRecordsPartition
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DeleteRecordsRequestDeleteRecordsTopic) SetDefaults() {
 	m.Name = ""
 	m.Partitions = m.Partitions[:0]
@@ -83,13 +83,13 @@ func (m *DeleteRecordsRequestDeleteRecordsTopic) append(dst []byte, version int1
 	return dst
 }
 
-// DeleteRecordsRequestDeleteRecordsPartition is part of DeleteRecordsRequest.
+// DeleteRecordsRequestDeleteRecordsPartition is a nested struct of DeleteRecordsRequest.
 type DeleteRecordsRequestDeleteRecordsPartition struct {
 	PartitionIndex int32
 	Offset         int64
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DeleteRecordsRequestDeleteRecordsPartition) SetDefaults() {
 	m.PartitionIndex = 0
 	m.Offset = 0

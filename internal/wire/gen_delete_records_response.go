@@ -2,7 +2,7 @@
 
 package wire
 
-// DeleteRecordsResponse is the body of the response of API 21 (versions 0-2, flexible from 2).
+// DeleteRecordsResponse is the response body for API key 21 (versions 0-2, flexible from version 2).
 type DeleteRecordsResponse struct {
 	ThrottleTimeMs int32
 	Topics         []DeleteRecordsResponseDeleteRecordsTopicResult
@@ -42,13 +42,13 @@ func (m *DeleteRecordsResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DeleteRecordsResponseDeleteRecordsTopicResult is part of DeleteRecordsResponse.
+// DeleteRecordsResponseDeleteRecordsTopicResult is a nested struct of DeleteRecordsResponse.
 type DeleteRecordsResponseDeleteRecordsTopicResult struct {
 	Name       string
 	Partitions []DeleteRecordsResponseDeleteRecordsPartitionResult
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DeleteRecordsResponseDeleteRecordsTopicResult) SetDefaults() {
 	m.Name = ""
 	m.Partitions = m.Partitions[:0]
@@ -80,14 +80,14 @@ func (m *DeleteRecordsResponseDeleteRecordsTopicResult) append(dst []byte, versi
 	return dst
 }
 
-// DeleteRecordsResponseDeleteRecordsPartitionResult is part of DeleteRecordsResponse.
+// DeleteRecordsResponseDeleteRecordsPartitionResult is a nested struct of DeleteRecordsResponse.
 type DeleteRecordsResponseDeleteRecordsPartitionResult struct {
 	PartitionIndex int32
 	LowWatermark   int64
 	ErrorCode      ErrorCode
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DeleteRecordsResponseDeleteRecordsPartitionResult) SetDefaults() {
 	m.PartitionIndex = 0
 	m.LowWatermark = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// DeleteShareGroupOffsetsRequest is the body of the request of API 92 (versions 0, flexible from 0).
+// DeleteShareGroupOffsetsRequest is the request body for API key 92 (version 0, flexible from version 0).
 type DeleteShareGroupOffsetsRequest struct {
 	GroupId string
 	Topics  []DeleteShareGroupOffsetsRequestTopic
@@ -39,12 +39,12 @@ func (m *DeleteShareGroupOffsetsRequest) Append(dst []byte, version int16) []byt
 	return dst
 }
 
-// DeleteShareGroupOffsetsRequestTopic is part of DeleteShareGroupOffsetsRequest.
+// DeleteShareGroupOffsetsRequestTopic is a nested struct of DeleteShareGroupOffsetsRequest.
 type DeleteShareGroupOffsetsRequestTopic struct {
 	TopicName string
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DeleteShareGroupOffsetsRequestTopic) SetDefaults() {
 	m.TopicName = ""
 }

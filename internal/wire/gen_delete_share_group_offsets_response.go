@@ -2,7 +2,7 @@
 
 package wire
 
-// DeleteShareGroupOffsetsResponse is the body of the response of API 92 (versions 0, flexible from 0).
+// DeleteShareGroupOffsetsResponse is the response body for API key 92 (version 0, flexible from version 0).
 type DeleteShareGroupOffsetsResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode
@@ -44,7 +44,7 @@ func (m *DeleteShareGroupOffsetsResponse) Append(dst []byte, version int16) []by
 	return dst
 }
 
-// DeleteShareGroupOffsetsResponseTopic is part of DeleteShareGroupOffsetsResponse.
+// DeleteShareGroupOffsetsResponseTopic is a nested struct of DeleteShareGroupOffsetsResponse.
 type DeleteShareGroupOffsetsResponseTopic struct {
 	TopicName    string
 	TopicId      UUID
@@ -52,7 +52,7 @@ type DeleteShareGroupOffsetsResponseTopic struct {
 	ErrorMessage *string // nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DeleteShareGroupOffsetsResponseTopic) SetDefaults() {
 	m.TopicName = ""
 	m.TopicId = ZeroUUID

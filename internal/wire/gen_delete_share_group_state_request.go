@@ -2,7 +2,7 @@
 
 package wire
 
-// DeleteShareGroupStateRequest is the body of the request of API 86 (versions 0, flexible from 0).
+// DeleteShareGroupStateRequest is the request body for API key 86 (version 0, flexible from version 0).
 type DeleteShareGroupStateRequest struct {
 	GroupId string
 	Topics  []DeleteShareGroupStateRequestDeleteStateData
@@ -39,13 +39,13 @@ func (m *DeleteShareGroupStateRequest) Append(dst []byte, version int16) []byte 
 	return dst
 }
 
-// DeleteShareGroupStateRequestDeleteStateData is part of DeleteShareGroupStateRequest.
+// DeleteShareGroupStateRequestDeleteStateData is a nested struct of DeleteShareGroupStateRequest.
 type DeleteShareGroupStateRequestDeleteStateData struct {
 	TopicId    UUID
 	Partitions []DeleteShareGroupStateRequestPartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DeleteShareGroupStateRequestDeleteStateData) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]
@@ -71,12 +71,12 @@ func (m *DeleteShareGroupStateRequestDeleteStateData) append(dst []byte, version
 	return dst
 }
 
-// DeleteShareGroupStateRequestPartitionData is part of DeleteShareGroupStateRequest.
+// DeleteShareGroupStateRequestPartitionData is a nested struct of DeleteShareGroupStateRequest.
 type DeleteShareGroupStateRequestPartitionData struct {
 	Partition int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DeleteShareGroupStateRequestPartitionData) SetDefaults() {
 	m.Partition = 0
 }

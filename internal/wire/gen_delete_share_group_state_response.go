@@ -2,7 +2,7 @@
 
 package wire
 
-// DeleteShareGroupStateResponse is the body of the response of API 86 (versions 0, flexible from 0).
+// DeleteShareGroupStateResponse is the response body for API key 86 (version 0, flexible from version 0).
 type DeleteShareGroupStateResponse struct {
 	Results []DeleteShareGroupStateResponseDeleteStateResult
 }
@@ -32,13 +32,13 @@ func (m *DeleteShareGroupStateResponse) Append(dst []byte, version int16) []byte
 	return dst
 }
 
-// DeleteShareGroupStateResponseDeleteStateResult is part of DeleteShareGroupStateResponse.
+// DeleteShareGroupStateResponseDeleteStateResult is a nested struct of DeleteShareGroupStateResponse.
 type DeleteShareGroupStateResponseDeleteStateResult struct {
 	TopicId    UUID
 	Partitions []DeleteShareGroupStateResponsePartitionResult
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DeleteShareGroupStateResponseDeleteStateResult) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]
@@ -64,14 +64,14 @@ func (m *DeleteShareGroupStateResponseDeleteStateResult) append(dst []byte, vers
 	return dst
 }
 
-// DeleteShareGroupStateResponsePartitionResult is part of DeleteShareGroupStateResponse.
+// DeleteShareGroupStateResponsePartitionResult is a nested struct of DeleteShareGroupStateResponse.
 type DeleteShareGroupStateResponsePartitionResult struct {
 	Partition    int32
 	ErrorCode    ErrorCode
 	ErrorMessage *string // nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DeleteShareGroupStateResponsePartitionResult) SetDefaults() {
 	m.Partition = 0
 	m.ErrorCode = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// DeleteTopicsRequest is the body of the request of API 20 (versions 1-6, flexible from 4).
+// DeleteTopicsRequest is the request body for API key 20 (versions 1-6, flexible from version 4).
 type DeleteTopicsRequest struct {
 	Topics     []DeleteTopicsRequestDeleteTopicState // versions 6+
 	TopicNames []string                              // versions 1-5
@@ -57,13 +57,13 @@ func (m *DeleteTopicsRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DeleteTopicsRequestDeleteTopicState is part of DeleteTopicsRequest.
+// DeleteTopicsRequestDeleteTopicState is a nested struct of DeleteTopicsRequest.
 type DeleteTopicsRequestDeleteTopicState struct {
 	Name    *string // versions 6+, nullable, default null
 	TopicId UUID    // versions 6+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DeleteTopicsRequestDeleteTopicState) SetDefaults() {
 	m.Name = nil
 	m.TopicId = ZeroUUID

@@ -2,7 +2,7 @@
 
 package wire
 
-// DeleteTopicsResponse is the body of the response of API 20 (versions 1-6, flexible from 4).
+// DeleteTopicsResponse is the response body for API key 20 (versions 1-6, flexible from version 4).
 type DeleteTopicsResponse struct {
 	ThrottleTimeMs int32
 	Responses      []DeleteTopicsResponseDeletableTopicResult
@@ -42,7 +42,7 @@ func (m *DeleteTopicsResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DeleteTopicsResponseDeletableTopicResult is part of DeleteTopicsResponse.
+// DeleteTopicsResponseDeletableTopicResult is a nested struct of DeleteTopicsResponse.
 type DeleteTopicsResponseDeletableTopicResult struct {
 	Name         *string // nullable 6+
 	TopicId      UUID    // versions 6+
@@ -50,7 +50,7 @@ type DeleteTopicsResponseDeletableTopicResult struct {
 	ErrorMessage *string // versions 5+, nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DeleteTopicsResponseDeletableTopicResult) SetDefaults() {
 	m.Name = nil
 	m.TopicId = ZeroUUID

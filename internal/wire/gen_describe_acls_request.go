@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeAclsRequest is the body of the request of API 29 (versions 1-3, flexible from 2).
+// DescribeAclsRequest is the request body for API key 29 (versions 1-3, flexible from version 2).
 type DescribeAclsRequest struct {
 	ResourceTypeFilter int8
 	ResourceNameFilter *string // nullable

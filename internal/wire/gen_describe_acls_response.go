@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeAclsResponse is the body of the response of API 29 (versions 1-3, flexible from 2).
+// DescribeAclsResponse is the response body for API key 29 (versions 1-3, flexible from version 2).
 type DescribeAclsResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode
@@ -50,7 +50,7 @@ func (m *DescribeAclsResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DescribeAclsResponseDescribeAclsResource is part of DescribeAclsResponse.
+// DescribeAclsResponseDescribeAclsResource is a nested struct of DescribeAclsResponse.
 type DescribeAclsResponseDescribeAclsResource struct {
 	ResourceType int8
 	ResourceName string
@@ -58,7 +58,7 @@ type DescribeAclsResponseDescribeAclsResource struct {
 	Acls         []DescribeAclsResponseAclDescription
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeAclsResponseDescribeAclsResource) SetDefaults() {
 	m.ResourceType = 0
 	m.ResourceName = ""
@@ -96,7 +96,7 @@ func (m *DescribeAclsResponseDescribeAclsResource) append(dst []byte, version in
 	return dst
 }
 
-// DescribeAclsResponseAclDescription is part of DescribeAclsResponse.
+// DescribeAclsResponseAclDescription is a nested struct of DescribeAclsResponse.
 type DescribeAclsResponseAclDescription struct {
 	Principal      string
 	Host           string
@@ -104,7 +104,7 @@ type DescribeAclsResponseAclDescription struct {
 	PermissionType int8
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeAclsResponseAclDescription) SetDefaults() {
 	m.Principal = ""
 	m.Host = ""

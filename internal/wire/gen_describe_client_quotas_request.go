@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeClientQuotasRequest is the body of the request of API 48 (versions 0-1, flexible from 1).
+// DescribeClientQuotasRequest is the request body for API key 48 (versions 0-1, flexible from version 1).
 type DescribeClientQuotasRequest struct {
 	Components []DescribeClientQuotasRequestComponentData
 	Strict     bool
@@ -45,14 +45,14 @@ func (m *DescribeClientQuotasRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DescribeClientQuotasRequestComponentData is part of DescribeClientQuotasRequest.
+// DescribeClientQuotasRequestComponentData is a nested struct of DescribeClientQuotasRequest.
 type DescribeClientQuotasRequestComponentData struct {
 	EntityType string
 	MatchType  int8
 	Match      *string // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeClientQuotasRequestComponentData) SetDefaults() {
 	m.EntityType = ""
 	m.MatchType = 0

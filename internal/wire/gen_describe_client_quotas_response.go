@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeClientQuotasResponse is the body of the response of API 48 (versions 0-1, flexible from 1).
+// DescribeClientQuotasResponse is the response body for API key 48 (versions 0-1, flexible from version 1).
 type DescribeClientQuotasResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode
@@ -55,13 +55,13 @@ func (m *DescribeClientQuotasResponse) Append(dst []byte, version int16) []byte 
 	return dst
 }
 
-// DescribeClientQuotasResponseEntryData is part of DescribeClientQuotasResponse.
+// DescribeClientQuotasResponseEntryData is a nested struct of DescribeClientQuotasResponse.
 type DescribeClientQuotasResponseEntryData struct {
 	Entity []DescribeClientQuotasResponseEntityData
 	Values []DescribeClientQuotasResponseValueData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeClientQuotasResponseEntryData) SetDefaults() {
 	m.Entity = m.Entity[:0]
 	m.Values = m.Values[:0]
@@ -99,13 +99,13 @@ func (m *DescribeClientQuotasResponseEntryData) append(dst []byte, version int16
 	return dst
 }
 
-// DescribeClientQuotasResponseEntityData is part of DescribeClientQuotasResponse.
+// DescribeClientQuotasResponseEntityData is a nested struct of DescribeClientQuotasResponse.
 type DescribeClientQuotasResponseEntityData struct {
 	EntityType string
 	EntityName *string // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeClientQuotasResponseEntityData) SetDefaults() {
 	m.EntityType = ""
 	m.EntityName = nil
@@ -131,13 +131,13 @@ func (m *DescribeClientQuotasResponseEntityData) append(dst []byte, version int1
 	return dst
 }
 
-// DescribeClientQuotasResponseValueData is part of DescribeClientQuotasResponse.
+// DescribeClientQuotasResponseValueData is a nested struct of DescribeClientQuotasResponse.
 type DescribeClientQuotasResponseValueData struct {
 	Key   string
 	Value float64
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeClientQuotasResponseValueData) SetDefaults() {
 	m.Key = ""
 	m.Value = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeClusterRequest is the body of the request of API 60 (versions 0-2, flexible from 0).
+// DescribeClusterRequest is the request body for API key 60 (versions 0-2, flexible from version 0).
 type DescribeClusterRequest struct {
 	IncludeClusterAuthorizedOperations bool
 	EndpointType                       int8 // versions 1+, default 1

@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeClusterResponse is the body of the response of API 60 (versions 0-2, flexible from 0).
+// DescribeClusterResponse is the response body for API key 60 (versions 0-2, flexible from version 0).
 type DescribeClusterResponse struct {
 	ThrottleTimeMs              int32
 	ErrorCode                   ErrorCode
@@ -64,7 +64,7 @@ func (m *DescribeClusterResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DescribeClusterResponseDescribeClusterBroker is part of DescribeClusterResponse.
+// DescribeClusterResponseDescribeClusterBroker is a nested struct of DescribeClusterResponse.
 type DescribeClusterResponseDescribeClusterBroker struct {
 	BrokerId int32
 	Host     string
@@ -73,7 +73,7 @@ type DescribeClusterResponseDescribeClusterBroker struct {
 	IsFenced bool    // versions 2+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeClusterResponseDescribeClusterBroker) SetDefaults() {
 	m.BrokerId = 0
 	m.Host = ""

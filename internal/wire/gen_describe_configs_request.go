@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeConfigsRequest is the body of the request of API 32 (versions 1-4, flexible from 4).
+// DescribeConfigsRequest is the request body for API key 32 (versions 1-4, flexible from version 4).
 type DescribeConfigsRequest struct {
 	Resources            []DescribeConfigsRequestDescribeConfigsResource
 	IncludeSynonyms      bool
@@ -53,14 +53,14 @@ func (m *DescribeConfigsRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DescribeConfigsRequestDescribeConfigsResource is part of DescribeConfigsRequest.
+// DescribeConfigsRequestDescribeConfigsResource is a nested struct of DescribeConfigsRequest.
 type DescribeConfigsRequestDescribeConfigsResource struct {
 	ResourceType      int8
 	ResourceName      string
 	ConfigurationKeys []string // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeConfigsRequestDescribeConfigsResource) SetDefaults() {
 	m.ResourceType = 0
 	m.ResourceName = ""

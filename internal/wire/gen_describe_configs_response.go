@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeConfigsResponse is the body of the response of API 32 (versions 1-4, flexible from 4).
+// DescribeConfigsResponse is the response body for API key 32 (versions 1-4, flexible from version 4).
 type DescribeConfigsResponse struct {
 	ThrottleTimeMs int32
 	Results        []DescribeConfigsResponseDescribeConfigsResult
@@ -42,7 +42,7 @@ func (m *DescribeConfigsResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DescribeConfigsResponseDescribeConfigsResult is part of DescribeConfigsResponse.
+// DescribeConfigsResponseDescribeConfigsResult is a nested struct of DescribeConfigsResponse.
 type DescribeConfigsResponseDescribeConfigsResult struct {
 	ErrorCode    ErrorCode
 	ErrorMessage *string // nullable
@@ -51,7 +51,7 @@ type DescribeConfigsResponseDescribeConfigsResult struct {
 	Configs      []DescribeConfigsResponseDescribeConfigsResourceResult
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeConfigsResponseDescribeConfigsResult) SetDefaults() {
 	m.ErrorCode = 0
 	m.ErrorMessage = nil
@@ -92,7 +92,7 @@ func (m *DescribeConfigsResponseDescribeConfigsResult) append(dst []byte, versio
 	return dst
 }
 
-// DescribeConfigsResponseDescribeConfigsResourceResult is part of DescribeConfigsResponse.
+// DescribeConfigsResponseDescribeConfigsResourceResult is a nested struct of DescribeConfigsResponse.
 type DescribeConfigsResponseDescribeConfigsResourceResult struct {
 	Name          string
 	Value         *string // nullable
@@ -104,7 +104,7 @@ type DescribeConfigsResponseDescribeConfigsResourceResult struct {
 	Documentation *string // versions 3+, nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeConfigsResponseDescribeConfigsResourceResult) SetDefaults() {
 	m.Name = ""
 	m.Value = nil
@@ -158,14 +158,14 @@ func (m *DescribeConfigsResponseDescribeConfigsResourceResult) append(dst []byte
 	return dst
 }
 
-// DescribeConfigsResponseDescribeConfigsSynonym is part of DescribeConfigsResponse.
+// DescribeConfigsResponseDescribeConfigsSynonym is a nested struct of DescribeConfigsResponse.
 type DescribeConfigsResponseDescribeConfigsSynonym struct {
 	Name   string
 	Value  *string // nullable
 	Source int8
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeConfigsResponseDescribeConfigsSynonym) SetDefaults() {
 	m.Name = ""
 	m.Value = nil

@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeDelegationTokenRequest is the body of the request of API 41 (versions 1-3, flexible from 2).
+// DescribeDelegationTokenRequest is the request body for API key 41 (versions 1-3, flexible from version 2).
 type DescribeDelegationTokenRequest struct {
 	Owners []DescribeDelegationTokenRequestDescribeDelegationTokenOwner // nullable
 }
@@ -46,13 +46,13 @@ func (m *DescribeDelegationTokenRequest) Append(dst []byte, version int16) []byt
 	return dst
 }
 
-// DescribeDelegationTokenRequestDescribeDelegationTokenOwner is part of DescribeDelegationTokenRequest.
+// DescribeDelegationTokenRequestDescribeDelegationTokenOwner is a nested struct of DescribeDelegationTokenRequest.
 type DescribeDelegationTokenRequestDescribeDelegationTokenOwner struct {
 	PrincipalType string
 	PrincipalName string
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeDelegationTokenRequestDescribeDelegationTokenOwner) SetDefaults() {
 	m.PrincipalType = ""
 	m.PrincipalName = ""

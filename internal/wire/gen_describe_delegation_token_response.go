@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeDelegationTokenResponse is the body of the response of API 41 (versions 1-3, flexible from 2).
+// DescribeDelegationTokenResponse is the response body for API key 41 (versions 1-3, flexible from version 2).
 type DescribeDelegationTokenResponse struct {
 	ErrorCode      ErrorCode
 	Tokens         []DescribeDelegationTokenResponseDescribedDelegationToken
@@ -46,7 +46,7 @@ func (m *DescribeDelegationTokenResponse) Append(dst []byte, version int16) []by
 	return dst
 }
 
-// DescribeDelegationTokenResponseDescribedDelegationToken is part of DescribeDelegationTokenResponse.
+// DescribeDelegationTokenResponseDescribedDelegationToken is a nested struct of DescribeDelegationTokenResponse.
 type DescribeDelegationTokenResponseDescribedDelegationToken struct {
 	PrincipalType               string
 	PrincipalName               string
@@ -60,7 +60,7 @@ type DescribeDelegationTokenResponseDescribedDelegationToken struct {
 	Renewers                    []DescribeDelegationTokenResponseDescribedDelegationTokenRenewer
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeDelegationTokenResponseDescribedDelegationToken) SetDefaults() {
 	m.PrincipalType = ""
 	m.PrincipalName = ""
@@ -120,13 +120,13 @@ func (m *DescribeDelegationTokenResponseDescribedDelegationToken) append(dst []b
 	return dst
 }
 
-// DescribeDelegationTokenResponseDescribedDelegationTokenRenewer is part of DescribeDelegationTokenResponse.
+// DescribeDelegationTokenResponseDescribedDelegationTokenRenewer is a nested struct of DescribeDelegationTokenResponse.
 type DescribeDelegationTokenResponseDescribedDelegationTokenRenewer struct {
 	PrincipalType string
 	PrincipalName string
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeDelegationTokenResponseDescribedDelegationTokenRenewer) SetDefaults() {
 	m.PrincipalType = ""
 	m.PrincipalName = ""

@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeGroupsRequest is the body of the request of API 15 (versions 0-6, flexible from 5).
+// DescribeGroupsRequest is the request body for API key 15 (versions 0-6, flexible from version 5).
 type DescribeGroupsRequest struct {
 	Groups                      []string
 	IncludeAuthorizedOperations bool // versions 3+

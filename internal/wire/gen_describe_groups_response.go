@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeGroupsResponse is the body of the response of API 15 (versions 0-6, flexible from 5).
+// DescribeGroupsResponse is the response body for API key 15 (versions 0-6, flexible from version 5).
 type DescribeGroupsResponse struct {
 	ThrottleTimeMs int32 // versions 1+
 	Groups         []DescribeGroupsResponseDescribedGroup
@@ -46,7 +46,7 @@ func (m *DescribeGroupsResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DescribeGroupsResponseDescribedGroup is part of DescribeGroupsResponse.
+// DescribeGroupsResponseDescribedGroup is a nested struct of DescribeGroupsResponse.
 type DescribeGroupsResponseDescribedGroup struct {
 	ErrorCode            ErrorCode
 	ErrorMessage         *string // versions 6+, nullable, default null
@@ -58,7 +58,7 @@ type DescribeGroupsResponseDescribedGroup struct {
 	AuthorizedOperations int32 // versions 3+, default -2147483648
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeGroupsResponseDescribedGroup) SetDefaults() {
 	m.ErrorCode = 0
 	m.ErrorMessage = nil
@@ -116,7 +116,7 @@ func (m *DescribeGroupsResponseDescribedGroup) append(dst []byte, version int16)
 	return dst
 }
 
-// DescribeGroupsResponseDescribedGroupMember is part of DescribeGroupsResponse.
+// DescribeGroupsResponseDescribedGroupMember is a nested struct of DescribeGroupsResponse.
 type DescribeGroupsResponseDescribedGroupMember struct {
 	MemberId         string
 	GroupInstanceId  *string // versions 4+, nullable, default null
@@ -126,7 +126,7 @@ type DescribeGroupsResponseDescribedGroupMember struct {
 	MemberAssignment []byte
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeGroupsResponseDescribedGroupMember) SetDefaults() {
 	m.MemberId = ""
 	m.GroupInstanceId = nil

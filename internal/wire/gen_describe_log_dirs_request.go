@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeLogDirsRequest is the body of the request of API 35 (versions 1-5, flexible from 2).
+// DescribeLogDirsRequest is the request body for API key 35 (versions 1-5, flexible from version 2).
 type DescribeLogDirsRequest struct {
 	Topics []DescribeLogDirsRequestDescribableLogDirTopic // nullable
 }
@@ -46,13 +46,13 @@ func (m *DescribeLogDirsRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DescribeLogDirsRequestDescribableLogDirTopic is part of DescribeLogDirsRequest.
+// DescribeLogDirsRequestDescribableLogDirTopic is a nested struct of DescribeLogDirsRequest.
 type DescribeLogDirsRequestDescribableLogDirTopic struct {
 	Topic      string
 	Partitions []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeLogDirsRequestDescribableLogDirTopic) SetDefaults() {
 	m.Topic = ""
 	m.Partitions = m.Partitions[:0]

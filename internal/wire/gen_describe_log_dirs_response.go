@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeLogDirsResponse is the body of the response of API 35 (versions 1-5, flexible from 2).
+// DescribeLogDirsResponse is the response body for API key 35 (versions 1-5, flexible from version 2).
 type DescribeLogDirsResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode // versions 3+
@@ -50,7 +50,7 @@ func (m *DescribeLogDirsResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DescribeLogDirsResponseDescribeLogDirsResult is part of DescribeLogDirsResponse.
+// DescribeLogDirsResponseDescribeLogDirsResult is a nested struct of DescribeLogDirsResponse.
 type DescribeLogDirsResponseDescribeLogDirsResult struct {
 	ErrorCode   ErrorCode
 	LogDir      string
@@ -60,7 +60,7 @@ type DescribeLogDirsResponseDescribeLogDirsResult struct {
 	IsCordoned  bool  // versions 5+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeLogDirsResponseDescribeLogDirsResult) SetDefaults() {
 	m.ErrorCode = 0
 	m.LogDir = ""
@@ -112,13 +112,13 @@ func (m *DescribeLogDirsResponseDescribeLogDirsResult) append(dst []byte, versio
 	return dst
 }
 
-// DescribeLogDirsResponseDescribeLogDirsTopic is part of DescribeLogDirsResponse.
+// DescribeLogDirsResponseDescribeLogDirsTopic is a nested struct of DescribeLogDirsResponse.
 type DescribeLogDirsResponseDescribeLogDirsTopic struct {
 	Name       string
 	Partitions []DescribeLogDirsResponseDescribeLogDirsPartition
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeLogDirsResponseDescribeLogDirsTopic) SetDefaults() {
 	m.Name = ""
 	m.Partitions = m.Partitions[:0]
@@ -150,7 +150,7 @@ func (m *DescribeLogDirsResponseDescribeLogDirsTopic) append(dst []byte, version
 	return dst
 }
 
-// DescribeLogDirsResponseDescribeLogDirsPartition is part of DescribeLogDirsResponse.
+// DescribeLogDirsResponseDescribeLogDirsPartition is a nested struct of DescribeLogDirsResponse.
 type DescribeLogDirsResponseDescribeLogDirsPartition struct {
 	PartitionIndex int32
 	PartitionSize  int64
@@ -158,7 +158,7 @@ type DescribeLogDirsResponseDescribeLogDirsPartition struct {
 	IsFutureKey    bool
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeLogDirsResponseDescribeLogDirsPartition) SetDefaults() {
 	m.PartitionIndex = 0
 	m.PartitionSize = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeProducersRequest is the body of the request of API 61 (versions 0, flexible from 0).
+// DescribeProducersRequest is the request body for API key 61 (version 0, flexible from version 0).
 type DescribeProducersRequest struct {
 	Topics []DescribeProducersRequestTopicRequest
 }
@@ -35,13 +35,13 @@ func (m *DescribeProducersRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DescribeProducersRequestTopicRequest is part of DescribeProducersRequest.
+// DescribeProducersRequestTopicRequest is a nested struct of DescribeProducersRequest.
 type DescribeProducersRequestTopicRequest struct {
 	Name             string
 	PartitionIndexes []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeProducersRequestTopicRequest) SetDefaults() {
 	m.Name = ""
 	m.PartitionIndexes = m.PartitionIndexes[:0]

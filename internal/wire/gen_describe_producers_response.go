@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeProducersResponse is the body of the response of API 61 (versions 0, flexible from 0).
+// DescribeProducersResponse is the response body for API key 61 (version 0, flexible from version 0).
 type DescribeProducersResponse struct {
 	ThrottleTimeMs int32
 	Topics         []DescribeProducersResponseTopicResponse
@@ -36,13 +36,13 @@ func (m *DescribeProducersResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DescribeProducersResponseTopicResponse is part of DescribeProducersResponse.
+// DescribeProducersResponseTopicResponse is a nested struct of DescribeProducersResponse.
 type DescribeProducersResponseTopicResponse struct {
 	Name       string
 	Partitions []DescribeProducersResponsePartitionResponse
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeProducersResponseTopicResponse) SetDefaults() {
 	m.Name = ""
 	m.Partitions = m.Partitions[:0]
@@ -68,7 +68,7 @@ func (m *DescribeProducersResponseTopicResponse) append(dst []byte, version int1
 	return dst
 }
 
-// DescribeProducersResponsePartitionResponse is part of DescribeProducersResponse.
+// DescribeProducersResponsePartitionResponse is a nested struct of DescribeProducersResponse.
 type DescribeProducersResponsePartitionResponse struct {
 	PartitionIndex  int32
 	ErrorCode       ErrorCode
@@ -76,7 +76,7 @@ type DescribeProducersResponsePartitionResponse struct {
 	ActiveProducers []DescribeProducersResponseProducerState
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeProducersResponsePartitionResponse) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ErrorCode = 0
@@ -108,7 +108,7 @@ func (m *DescribeProducersResponsePartitionResponse) append(dst []byte, version 
 	return dst
 }
 
-// DescribeProducersResponseProducerState is part of DescribeProducersResponse.
+// DescribeProducersResponseProducerState is a nested struct of DescribeProducersResponse.
 type DescribeProducersResponseProducerState struct {
 	ProducerId            int64
 	ProducerEpoch         int32
@@ -118,7 +118,7 @@ type DescribeProducersResponseProducerState struct {
 	CurrentTxnStartOffset int64 // default -1
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeProducersResponseProducerState) SetDefaults() {
 	m.ProducerId = 0
 	m.ProducerEpoch = 0

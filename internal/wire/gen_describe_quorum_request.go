@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeQuorumRequest is the body of the request of API 55 (versions 0-2, flexible from 0).
+// DescribeQuorumRequest is the request body for API key 55 (versions 0-2, flexible from version 0).
 type DescribeQuorumRequest struct {
 	Topics []DescribeQuorumRequestTopicData
 }
@@ -35,13 +35,13 @@ func (m *DescribeQuorumRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DescribeQuorumRequestTopicData is part of DescribeQuorumRequest.
+// DescribeQuorumRequestTopicData is a nested struct of DescribeQuorumRequest.
 type DescribeQuorumRequestTopicData struct {
 	TopicName  string
 	Partitions []DescribeQuorumRequestPartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeQuorumRequestTopicData) SetDefaults() {
 	m.TopicName = ""
 	m.Partitions = m.Partitions[:0]
@@ -67,12 +67,12 @@ func (m *DescribeQuorumRequestTopicData) append(dst []byte, version int16) []byt
 	return dst
 }
 
-// DescribeQuorumRequestPartitionData is part of DescribeQuorumRequest.
+// DescribeQuorumRequestPartitionData is a nested struct of DescribeQuorumRequest.
 type DescribeQuorumRequestPartitionData struct {
 	PartitionIndex int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeQuorumRequestPartitionData) SetDefaults() {
 	m.PartitionIndex = 0
 }

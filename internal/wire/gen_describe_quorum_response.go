@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeQuorumResponse is the body of the response of API 55 (versions 0-2, flexible from 0).
+// DescribeQuorumResponse is the response body for API key 55 (versions 0-2, flexible from version 0).
 type DescribeQuorumResponse struct {
 	ErrorCode    ErrorCode
 	ErrorMessage *string // versions 2+, nullable
@@ -58,13 +58,13 @@ func (m *DescribeQuorumResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DescribeQuorumResponseTopicData is part of DescribeQuorumResponse.
+// DescribeQuorumResponseTopicData is a nested struct of DescribeQuorumResponse.
 type DescribeQuorumResponseTopicData struct {
 	TopicName  string
 	Partitions []DescribeQuorumResponsePartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeQuorumResponseTopicData) SetDefaults() {
 	m.TopicName = ""
 	m.Partitions = m.Partitions[:0]
@@ -90,7 +90,7 @@ func (m *DescribeQuorumResponseTopicData) append(dst []byte, version int16) []by
 	return dst
 }
 
-// DescribeQuorumResponsePartitionData is part of DescribeQuorumResponse.
+// DescribeQuorumResponsePartitionData is a nested struct of DescribeQuorumResponse.
 type DescribeQuorumResponsePartitionData struct {
 	PartitionIndex int32
 	ErrorCode      ErrorCode
@@ -102,7 +102,7 @@ type DescribeQuorumResponsePartitionData struct {
 	Observers      []DescribeQuorumResponseReplicaState
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeQuorumResponsePartitionData) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ErrorCode = 0
@@ -156,7 +156,7 @@ func (m *DescribeQuorumResponsePartitionData) append(dst []byte, version int16) 
 	return dst
 }
 
-// DescribeQuorumResponseReplicaState is part of DescribeQuorumResponse.
+// DescribeQuorumResponseReplicaState is a nested struct of DescribeQuorumResponse.
 type DescribeQuorumResponseReplicaState struct {
 	ReplicaId             int32
 	ReplicaDirectoryId    UUID // versions 2+
@@ -165,7 +165,7 @@ type DescribeQuorumResponseReplicaState struct {
 	LastCaughtUpTimestamp int64 // versions 1+, default -1
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeQuorumResponseReplicaState) SetDefaults() {
 	m.ReplicaId = 0
 	m.ReplicaDirectoryId = ZeroUUID
@@ -202,13 +202,13 @@ func (m *DescribeQuorumResponseReplicaState) append(dst []byte, version int16) [
 	return dst
 }
 
-// DescribeQuorumResponseNode is part of DescribeQuorumResponse.
+// DescribeQuorumResponseNode is a nested struct of DescribeQuorumResponse.
 type DescribeQuorumResponseNode struct {
 	NodeId    int32                            // versions 2+
 	Listeners []DescribeQuorumResponseListener // versions 2+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeQuorumResponseNode) SetDefaults() {
 	m.NodeId = 0
 	m.Listeners = m.Listeners[:0]
@@ -238,14 +238,14 @@ func (m *DescribeQuorumResponseNode) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// DescribeQuorumResponseListener is part of DescribeQuorumResponse.
+// DescribeQuorumResponseListener is a nested struct of DescribeQuorumResponse.
 type DescribeQuorumResponseListener struct {
 	Name string // versions 2+
 	Host string // versions 2+
 	Port uint16 // versions 2+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeQuorumResponseListener) SetDefaults() {
 	m.Name = ""
 	m.Host = ""

@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeShareGroupOffsetsRequest is the body of the request of API 90 (versions 0-1, flexible from 0).
+// DescribeShareGroupOffsetsRequest is the request body for API key 90 (versions 0-1, flexible from version 0).
 type DescribeShareGroupOffsetsRequest struct {
 	Groups []DescribeShareGroupOffsetsRequestGroup
 }
@@ -35,13 +35,13 @@ func (m *DescribeShareGroupOffsetsRequest) Append(dst []byte, version int16) []b
 	return dst
 }
 
-// DescribeShareGroupOffsetsRequestGroup is part of DescribeShareGroupOffsetsRequest.
+// DescribeShareGroupOffsetsRequestGroup is a nested struct of DescribeShareGroupOffsetsRequest.
 type DescribeShareGroupOffsetsRequestGroup struct {
 	GroupId string
 	Topics  []DescribeShareGroupOffsetsRequestTopic // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeShareGroupOffsetsRequestGroup) SetDefaults() {
 	m.GroupId = ""
 	m.Topics = emptied(m.Topics)
@@ -72,13 +72,13 @@ func (m *DescribeShareGroupOffsetsRequestGroup) append(dst []byte, version int16
 	return dst
 }
 
-// DescribeShareGroupOffsetsRequestTopic is part of DescribeShareGroupOffsetsRequest.
+// DescribeShareGroupOffsetsRequestTopic is a nested struct of DescribeShareGroupOffsetsRequest.
 type DescribeShareGroupOffsetsRequestTopic struct {
 	TopicName  string
 	Partitions []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeShareGroupOffsetsRequestTopic) SetDefaults() {
 	m.TopicName = ""
 	m.Partitions = m.Partitions[:0]

@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeShareGroupOffsetsResponse is the body of the response of API 90 (versions 0-1, flexible from 0).
+// DescribeShareGroupOffsetsResponse is the response body for API key 90 (versions 0-1, flexible from version 0).
 type DescribeShareGroupOffsetsResponse struct {
 	ThrottleTimeMs int32
 	Groups         []DescribeShareGroupOffsetsResponseGroup
@@ -36,7 +36,7 @@ func (m *DescribeShareGroupOffsetsResponse) Append(dst []byte, version int16) []
 	return dst
 }
 
-// DescribeShareGroupOffsetsResponseGroup is part of DescribeShareGroupOffsetsResponse.
+// DescribeShareGroupOffsetsResponseGroup is a nested struct of DescribeShareGroupOffsetsResponse.
 type DescribeShareGroupOffsetsResponseGroup struct {
 	GroupId      string
 	Topics       []DescribeShareGroupOffsetsResponseTopic
@@ -44,7 +44,7 @@ type DescribeShareGroupOffsetsResponseGroup struct {
 	ErrorMessage *string // nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeShareGroupOffsetsResponseGroup) SetDefaults() {
 	m.GroupId = ""
 	m.Topics = m.Topics[:0]
@@ -76,14 +76,14 @@ func (m *DescribeShareGroupOffsetsResponseGroup) append(dst []byte, version int1
 	return dst
 }
 
-// DescribeShareGroupOffsetsResponseTopic is part of DescribeShareGroupOffsetsResponse.
+// DescribeShareGroupOffsetsResponseTopic is a nested struct of DescribeShareGroupOffsetsResponse.
 type DescribeShareGroupOffsetsResponseTopic struct {
 	TopicName  string
 	TopicId    UUID
 	Partitions []DescribeShareGroupOffsetsResponsePartition
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeShareGroupOffsetsResponseTopic) SetDefaults() {
 	m.TopicName = ""
 	m.TopicId = ZeroUUID
@@ -112,7 +112,7 @@ func (m *DescribeShareGroupOffsetsResponseTopic) append(dst []byte, version int1
 	return dst
 }
 
-// DescribeShareGroupOffsetsResponsePartition is part of DescribeShareGroupOffsetsResponse.
+// DescribeShareGroupOffsetsResponsePartition is a nested struct of DescribeShareGroupOffsetsResponse.
 type DescribeShareGroupOffsetsResponsePartition struct {
 	PartitionIndex int32
 	StartOffset    int64
@@ -122,7 +122,7 @@ type DescribeShareGroupOffsetsResponsePartition struct {
 	ErrorMessage   *string // nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeShareGroupOffsetsResponsePartition) SetDefaults() {
 	m.PartitionIndex = 0
 	m.StartOffset = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeTopicPartitionsRequest is the body of the request of API 75 (versions 0, flexible from 0).
+// DescribeTopicPartitionsRequest is the request body for API key 75 (version 0, flexible from version 0).
 type DescribeTopicPartitionsRequest struct {
 	Topics                 []DescribeTopicPartitionsRequestTopicRequest
 	ResponsePartitionLimit int32                                 // default 2000
@@ -50,12 +50,12 @@ func (m *DescribeTopicPartitionsRequest) Append(dst []byte, version int16) []byt
 	return dst
 }
 
-// DescribeTopicPartitionsRequestTopicRequest is part of DescribeTopicPartitionsRequest.
+// DescribeTopicPartitionsRequestTopicRequest is a nested struct of DescribeTopicPartitionsRequest.
 type DescribeTopicPartitionsRequestTopicRequest struct {
 	Name string
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeTopicPartitionsRequestTopicRequest) SetDefaults() {
 	m.Name = ""
 }
@@ -72,13 +72,13 @@ func (m *DescribeTopicPartitionsRequestTopicRequest) append(dst []byte, version 
 	return dst
 }
 
-// DescribeTopicPartitionsRequestCursor is part of DescribeTopicPartitionsRequest.
+// DescribeTopicPartitionsRequestCursor is a nested struct of DescribeTopicPartitionsRequest.
 type DescribeTopicPartitionsRequestCursor struct {
 	TopicName      string
 	PartitionIndex int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeTopicPartitionsRequestCursor) SetDefaults() {
 	m.TopicName = ""
 	m.PartitionIndex = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeTopicPartitionsResponse is the body of the response of API 75 (versions 0, flexible from 0).
+// DescribeTopicPartitionsResponse is the response body for API key 75 (version 0, flexible from version 0).
 type DescribeTopicPartitionsResponse struct {
 	ThrottleTimeMs int32
 	Topics         []DescribeTopicPartitionsResponseTopic
@@ -47,7 +47,7 @@ func (m *DescribeTopicPartitionsResponse) Append(dst []byte, version int16) []by
 	return dst
 }
 
-// DescribeTopicPartitionsResponseTopic is part of DescribeTopicPartitionsResponse.
+// DescribeTopicPartitionsResponseTopic is a nested struct of DescribeTopicPartitionsResponse.
 type DescribeTopicPartitionsResponseTopic struct {
 	ErrorCode                 ErrorCode
 	Name                      *string // nullable
@@ -57,7 +57,7 @@ type DescribeTopicPartitionsResponseTopic struct {
 	TopicAuthorizedOperations int32 // default -2147483648
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeTopicPartitionsResponseTopic) SetDefaults() {
 	m.ErrorCode = 0
 	m.Name = nil
@@ -95,7 +95,7 @@ func (m *DescribeTopicPartitionsResponseTopic) append(dst []byte, version int16)
 	return dst
 }
 
-// DescribeTopicPartitionsResponsePartition is part of DescribeTopicPartitionsResponse.
+// DescribeTopicPartitionsResponsePartition is a nested struct of DescribeTopicPartitionsResponse.
 type DescribeTopicPartitionsResponsePartition struct {
 	ErrorCode              ErrorCode
 	PartitionIndex         int32
@@ -108,7 +108,7 @@ type DescribeTopicPartitionsResponsePartition struct {
 	OfflineReplicas        []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeTopicPartitionsResponsePartition) SetDefaults() {
 	m.ErrorCode = 0
 	m.PartitionIndex = 0
@@ -149,13 +149,13 @@ func (m *DescribeTopicPartitionsResponsePartition) append(dst []byte, version in
 	return dst
 }
 
-// DescribeTopicPartitionsResponseCursor is part of DescribeTopicPartitionsResponse.
+// DescribeTopicPartitionsResponseCursor is a nested struct of DescribeTopicPartitionsResponse.
 type DescribeTopicPartitionsResponseCursor struct {
 	TopicName      string
 	PartitionIndex int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeTopicPartitionsResponseCursor) SetDefaults() {
 	m.TopicName = ""
 	m.PartitionIndex = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeTransactionsRequest is the body of the request of API 65 (versions 0, flexible from 0).
+// DescribeTransactionsRequest is the request body for API key 65 (version 0, flexible from version 0).
 type DescribeTransactionsRequest struct {
 	TransactionalIds []string
 }

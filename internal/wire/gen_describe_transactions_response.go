@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeTransactionsResponse is the body of the response of API 65 (versions 0, flexible from 0).
+// DescribeTransactionsResponse is the response body for API key 65 (version 0, flexible from version 0).
 type DescribeTransactionsResponse struct {
 	ThrottleTimeMs    int32
 	TransactionStates []DescribeTransactionsResponseTransactionState
@@ -36,7 +36,7 @@ func (m *DescribeTransactionsResponse) Append(dst []byte, version int16) []byte 
 	return dst
 }
 
-// DescribeTransactionsResponseTransactionState is part of DescribeTransactionsResponse.
+// DescribeTransactionsResponseTransactionState is a nested struct of DescribeTransactionsResponse.
 type DescribeTransactionsResponseTransactionState struct {
 	ErrorCode              ErrorCode
 	TransactionalId        string
@@ -48,7 +48,7 @@ type DescribeTransactionsResponseTransactionState struct {
 	Topics                 []DescribeTransactionsResponseTopicData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeTransactionsResponseTransactionState) SetDefaults() {
 	m.ErrorCode = 0
 	m.TransactionalId = ""
@@ -92,13 +92,13 @@ func (m *DescribeTransactionsResponseTransactionState) append(dst []byte, versio
 	return dst
 }
 
-// DescribeTransactionsResponseTopicData is part of DescribeTransactionsResponse.
+// DescribeTransactionsResponseTopicData is a nested struct of DescribeTransactionsResponse.
 type DescribeTransactionsResponseTopicData struct {
 	Topic      string
 	Partitions []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeTransactionsResponseTopicData) SetDefaults() {
 	m.Topic = ""
 	m.Partitions = m.Partitions[:0]

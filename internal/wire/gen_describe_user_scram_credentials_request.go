@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeUserScramCredentialsRequest is the body of the request of API 50 (versions 0, flexible from 0).
+// DescribeUserScramCredentialsRequest is the request body for API key 50 (version 0, flexible from version 0).
 type DescribeUserScramCredentialsRequest struct {
 	Users []DescribeUserScramCredentialsRequestUserName // nullable
 }
@@ -40,12 +40,12 @@ func (m *DescribeUserScramCredentialsRequest) Append(dst []byte, version int16) 
 	return dst
 }
 
-// DescribeUserScramCredentialsRequestUserName is part of DescribeUserScramCredentialsRequest.
+// DescribeUserScramCredentialsRequestUserName is a nested struct of DescribeUserScramCredentialsRequest.
 type DescribeUserScramCredentialsRequestUserName struct {
 	Name string
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeUserScramCredentialsRequestUserName) SetDefaults() {
 	m.Name = ""
 }

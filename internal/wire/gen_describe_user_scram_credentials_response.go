@@ -2,7 +2,7 @@
 
 package wire
 
-// DescribeUserScramCredentialsResponse is the body of the response of API 50 (versions 0, flexible from 0).
+// DescribeUserScramCredentialsResponse is the response body for API key 50 (version 0, flexible from version 0).
 type DescribeUserScramCredentialsResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode
@@ -44,7 +44,7 @@ func (m *DescribeUserScramCredentialsResponse) Append(dst []byte, version int16)
 	return dst
 }
 
-// DescribeUserScramCredentialsResponseDescribeUserScramCredentialsResult is part of DescribeUserScramCredentialsResponse.
+// DescribeUserScramCredentialsResponseDescribeUserScramCredentialsResult is a nested struct of DescribeUserScramCredentialsResponse.
 type DescribeUserScramCredentialsResponseDescribeUserScramCredentialsResult struct {
 	User            string
 	ErrorCode       ErrorCode
@@ -52,7 +52,7 @@ type DescribeUserScramCredentialsResponseDescribeUserScramCredentialsResult stru
 	CredentialInfos []DescribeUserScramCredentialsResponseCredentialInfo
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeUserScramCredentialsResponseDescribeUserScramCredentialsResult) SetDefaults() {
 	m.User = ""
 	m.ErrorCode = 0
@@ -84,13 +84,13 @@ func (m *DescribeUserScramCredentialsResponseDescribeUserScramCredentialsResult)
 	return dst
 }
 
-// DescribeUserScramCredentialsResponseCredentialInfo is part of DescribeUserScramCredentialsResponse.
+// DescribeUserScramCredentialsResponseCredentialInfo is a nested struct of DescribeUserScramCredentialsResponse.
 type DescribeUserScramCredentialsResponseCredentialInfo struct {
 	Mechanism  int8
 	Iterations int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *DescribeUserScramCredentialsResponseCredentialInfo) SetDefaults() {
 	m.Mechanism = 0
 	m.Iterations = 0

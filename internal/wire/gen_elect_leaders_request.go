@@ -2,7 +2,7 @@
 
 package wire
 
-// ElectLeadersRequest is the body of the request of API 43 (versions 0-2, flexible from 2).
+// ElectLeadersRequest is the request body for API key 43 (versions 0-2, flexible from version 2).
 type ElectLeadersRequest struct {
 	ElectionType    int8                                 // versions 1+
 	TopicPartitions []ElectLeadersRequestTopicPartitions // nullable
@@ -58,13 +58,13 @@ func (m *ElectLeadersRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ElectLeadersRequestTopicPartitions is part of ElectLeadersRequest.
+// ElectLeadersRequestTopicPartitions is a nested struct of ElectLeadersRequest.
 type ElectLeadersRequestTopicPartitions struct {
 	Topic      string
 	Partitions []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ElectLeadersRequestTopicPartitions) SetDefaults() {
 	m.Topic = ""
 	m.Partitions = m.Partitions[:0]

@@ -2,7 +2,7 @@
 
 package wire
 
-// ElectLeadersResponse is the body of the response of API 43 (versions 0-2, flexible from 2).
+// ElectLeadersResponse is the response body for API key 43 (versions 0-2, flexible from version 2).
 type ElectLeadersResponse struct {
 	ThrottleTimeMs         int32
 	ErrorCode              ErrorCode // versions 1+
@@ -50,13 +50,13 @@ func (m *ElectLeadersResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ElectLeadersResponseReplicaElectionResult is part of ElectLeadersResponse.
+// ElectLeadersResponseReplicaElectionResult is a nested struct of ElectLeadersResponse.
 type ElectLeadersResponseReplicaElectionResult struct {
 	Topic           string
 	PartitionResult []ElectLeadersResponsePartitionResult
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ElectLeadersResponseReplicaElectionResult) SetDefaults() {
 	m.Topic = ""
 	m.PartitionResult = m.PartitionResult[:0]
@@ -88,14 +88,14 @@ func (m *ElectLeadersResponseReplicaElectionResult) append(dst []byte, version i
 	return dst
 }
 
-// ElectLeadersResponsePartitionResult is part of ElectLeadersResponse.
+// ElectLeadersResponsePartitionResult is a nested struct of ElectLeadersResponse.
 type ElectLeadersResponsePartitionResult struct {
 	PartitionId  int32
 	ErrorCode    ErrorCode
 	ErrorMessage *string // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ElectLeadersResponsePartitionResult) SetDefaults() {
 	m.PartitionId = 0
 	m.ErrorCode = 0

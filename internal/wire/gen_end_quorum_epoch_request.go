@@ -2,7 +2,7 @@
 
 package wire
 
-// EndQuorumEpochRequest is the body of the request of API 54 (versions 0-1, flexible from 1).
+// EndQuorumEpochRequest is the request body for API key 54 (versions 0-1, flexible from version 1).
 type EndQuorumEpochRequest struct {
 	ClusterId       *string // nullable, default null
 	Topics          []EndQuorumEpochRequestTopicData
@@ -59,13 +59,13 @@ func (m *EndQuorumEpochRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// EndQuorumEpochRequestTopicData is part of EndQuorumEpochRequest.
+// EndQuorumEpochRequestTopicData is a nested struct of EndQuorumEpochRequest.
 type EndQuorumEpochRequestTopicData struct {
 	TopicName  string
 	Partitions []EndQuorumEpochRequestPartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *EndQuorumEpochRequestTopicData) SetDefaults() {
 	m.TopicName = ""
 	m.Partitions = m.Partitions[:0]
@@ -97,7 +97,7 @@ func (m *EndQuorumEpochRequestTopicData) append(dst []byte, version int16) []byt
 	return dst
 }
 
-// EndQuorumEpochRequestPartitionData is part of EndQuorumEpochRequest.
+// EndQuorumEpochRequestPartitionData is a nested struct of EndQuorumEpochRequest.
 type EndQuorumEpochRequestPartitionData struct {
 	PartitionIndex      int32
 	LeaderId            int32
@@ -106,7 +106,7 @@ type EndQuorumEpochRequestPartitionData struct {
 	PreferredCandidates []EndQuorumEpochRequestReplicaInfo // versions 1+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *EndQuorumEpochRequestPartitionData) SetDefaults() {
 	m.PartitionIndex = 0
 	m.LeaderId = 0
@@ -155,13 +155,13 @@ func (m *EndQuorumEpochRequestPartitionData) append(dst []byte, version int16) [
 	return dst
 }
 
-// EndQuorumEpochRequestReplicaInfo is part of EndQuorumEpochRequest.
+// EndQuorumEpochRequestReplicaInfo is a nested struct of EndQuorumEpochRequest.
 type EndQuorumEpochRequestReplicaInfo struct {
 	CandidateId          int32 // versions 1+
 	CandidateDirectoryId UUID  // versions 1+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *EndQuorumEpochRequestReplicaInfo) SetDefaults() {
 	m.CandidateId = 0
 	m.CandidateDirectoryId = ZeroUUID
@@ -191,14 +191,14 @@ func (m *EndQuorumEpochRequestReplicaInfo) append(dst []byte, version int16) []b
 	return dst
 }
 
-// EndQuorumEpochRequestLeaderEndpoint is part of EndQuorumEpochRequest.
+// EndQuorumEpochRequestLeaderEndpoint is a nested struct of EndQuorumEpochRequest.
 type EndQuorumEpochRequestLeaderEndpoint struct {
 	Name string // versions 1+
 	Host string // versions 1+
 	Port uint16 // versions 1+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *EndQuorumEpochRequestLeaderEndpoint) SetDefaults() {
 	m.Name = ""
 	m.Host = ""

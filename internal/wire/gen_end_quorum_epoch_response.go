@@ -2,7 +2,7 @@
 
 package wire
 
-// EndQuorumEpochResponse is the body of the response of API 54 (versions 0-1, flexible from 1).
+// EndQuorumEpochResponse is the response body for API key 54 (versions 0-1, flexible from version 1).
 type EndQuorumEpochResponse struct {
 	ErrorCode     ErrorCode
 	Topics        []EndQuorumEpochResponseTopicData
@@ -64,13 +64,13 @@ func (m *EndQuorumEpochResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// EndQuorumEpochResponseTopicData is part of EndQuorumEpochResponse.
+// EndQuorumEpochResponseTopicData is a nested struct of EndQuorumEpochResponse.
 type EndQuorumEpochResponseTopicData struct {
 	TopicName  string
 	Partitions []EndQuorumEpochResponsePartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *EndQuorumEpochResponseTopicData) SetDefaults() {
 	m.TopicName = ""
 	m.Partitions = m.Partitions[:0]
@@ -102,7 +102,7 @@ func (m *EndQuorumEpochResponseTopicData) append(dst []byte, version int16) []by
 	return dst
 }
 
-// EndQuorumEpochResponsePartitionData is part of EndQuorumEpochResponse.
+// EndQuorumEpochResponsePartitionData is a nested struct of EndQuorumEpochResponse.
 type EndQuorumEpochResponsePartitionData struct {
 	PartitionIndex int32
 	ErrorCode      ErrorCode
@@ -110,7 +110,7 @@ type EndQuorumEpochResponsePartitionData struct {
 	LeaderEpoch    int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *EndQuorumEpochResponsePartitionData) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ErrorCode = 0
@@ -142,14 +142,14 @@ func (m *EndQuorumEpochResponsePartitionData) append(dst []byte, version int16) 
 	return dst
 }
 
-// EndQuorumEpochResponseNodeEndpoint is part of EndQuorumEpochResponse.
+// EndQuorumEpochResponseNodeEndpoint is a nested struct of EndQuorumEpochResponse.
 type EndQuorumEpochResponseNodeEndpoint struct {
 	NodeId int32  // versions 1+
 	Host   string // versions 1+
 	Port   uint16 // versions 1+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *EndQuorumEpochResponseNodeEndpoint) SetDefaults() {
 	m.NodeId = 0
 	m.Host = ""

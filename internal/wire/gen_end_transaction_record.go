@@ -2,7 +2,7 @@
 
 package wire
 
-// EndTransactionRecord is the record 24 of the metadata log (versions 0, flexible from 0).
+// EndTransactionRecord is the record of type 24 in the metadata log (version 0, flexible from version 0).
 type EndTransactionRecord struct {
 }
 

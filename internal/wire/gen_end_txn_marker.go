@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// EndTxnMarker is the data structure of that name (versions 0).
+// EndTxnMarker is the Kafka data structure of the same name (version 0).
 type EndTxnMarker struct {
 	CoordinatorEpoch int32
 }

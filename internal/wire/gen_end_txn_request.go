@@ -2,7 +2,7 @@
 
 package wire
 
-// EndTxnRequest is the body of the request of API 26 (versions 0-5, flexible from 3).
+// EndTxnRequest is the request body for API key 26 (versions 0-5, flexible from version 3).
 type EndTxnRequest struct {
 	TransactionalId string
 	ProducerId      int64

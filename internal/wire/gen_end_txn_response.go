@@ -2,7 +2,7 @@
 
 package wire
 
-// EndTxnResponse is the body of the response of API 26 (versions 0-5, flexible from 3).
+// EndTxnResponse is the response body for API key 26 (versions 0-5, flexible from version 3).
 type EndTxnResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode

@@ -2,7 +2,7 @@
 
 package wire
 
-// EnvelopeRequest is the body of the request of API 58 (versions 0, flexible from 0).
+// EnvelopeRequest is the request body for API key 58 (version 0, flexible from version 0).
 type EnvelopeRequest struct {
 	RequestData       []byte
 	RequestPrincipal  []byte // nullable

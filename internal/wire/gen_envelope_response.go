@@ -2,7 +2,7 @@
 
 package wire
 
-// EnvelopeResponse is the body of the response of API 58 (versions 0, flexible from 0).
+// EnvelopeResponse is the response body for API key 58 (version 0, flexible from version 0).
 type EnvelopeResponse struct {
 	ResponseData []byte // nullable, default null
 	ErrorCode    ErrorCode

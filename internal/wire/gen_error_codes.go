@@ -2,7 +2,7 @@
 
 package wire
 
-// The error codes of the protocol, under the names Kafka gives them.
+// Protocol error codes, named as in Kafka.
 const (
 	UnknownServerError                     ErrorCode = -1
 	None                                   ErrorCode = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// ExpireDelegationTokenRequest is the body of the request of API 40 (versions 1-2, flexible from 2).
+// ExpireDelegationTokenRequest is the request body for API key 40 (versions 1-2, flexible from version 2).
 type ExpireDelegationTokenRequest struct {
 	Hmac               []byte
 	ExpiryTimePeriodMs int64

@@ -2,7 +2,7 @@
 
 package wire
 
-// ExpireDelegationTokenResponse is the body of the response of API 40 (versions 1-2, flexible from 2).
+// ExpireDelegationTokenResponse is the response body for API key 40 (versions 1-2, flexible from version 2).
 type ExpireDelegationTokenResponse struct {
 	ErrorCode         ErrorCode
 	ExpiryTimestampMs int64

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// FeatureLevelRecord is the record 12 of the metadata log (versions 0, flexible from 0).
+// FeatureLevelRecord is the record of type 12 in the metadata log (version 0, flexible from version 0).
 type FeatureLevelRecord struct {
 	Name         string
 	FeatureLevel int16

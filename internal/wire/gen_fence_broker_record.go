@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// FenceBrokerRecord is the record 7 of the metadata log (versions 0, flexible from 0).
+// FenceBrokerRecord is the record of type 7 in the metadata log (version 0, flexible from version 0).
 type FenceBrokerRecord struct {
 	Id    int32
 	Epoch int64

@@ -2,7 +2,7 @@
 
 package wire
 
-// FetchRequest is the body of the request of API 1 (versions 4-18, flexible from 12).
+// FetchRequest is the request body for API key 1 (versions 4-18, flexible from version 12).
 type FetchRequest struct {
 	ClusterId           *string                  // versions 12+, nullable, tag 0, default null
 	ReplicaId           int32                    // versions 4-14, default -1
@@ -129,13 +129,13 @@ func (m *FetchRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// FetchRequestReplicaState is part of FetchRequest.
+// FetchRequestReplicaState is a nested struct of FetchRequest.
 type FetchRequestReplicaState struct {
 	ReplicaId    int32 // versions 15+, default -1
 	ReplicaEpoch int64 // versions 15+, default -1
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchRequestReplicaState) SetDefaults() {
 	m.ReplicaId = -1
 	m.ReplicaEpoch = -1
@@ -170,14 +170,14 @@ func (m *FetchRequestReplicaState) isDefault() bool {
 		m.ReplicaEpoch == -1
 }
 
-// FetchRequestFetchTopic is part of FetchRequest.
+// FetchRequestFetchTopic is a nested struct of FetchRequest.
 type FetchRequestFetchTopic struct {
 	Topic      string // versions 4-12
 	TopicId    UUID   // versions 13+
 	Partitions []FetchRequestFetchPartition
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchRequestFetchTopic) SetDefaults() {
 	m.Topic = ""
 	m.TopicId = ZeroUUID
@@ -220,7 +220,7 @@ func (m *FetchRequestFetchTopic) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// FetchRequestFetchPartition is part of FetchRequest.
+// FetchRequestFetchPartition is a nested struct of FetchRequest.
 type FetchRequestFetchPartition struct {
 	Partition          int32
 	CurrentLeaderEpoch int32 // versions 9+, default -1
@@ -232,7 +232,7 @@ type FetchRequestFetchPartition struct {
 	HighWatermark      int64 // versions 18+, tag 1, default 9223372036854775807
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchRequestFetchPartition) SetDefaults() {
 	m.Partition = 0
 	m.CurrentLeaderEpoch = -1
@@ -314,14 +314,14 @@ func (m *FetchRequestFetchPartition) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// FetchRequestForgottenTopic is part of FetchRequest.
+// FetchRequestForgottenTopic is a nested struct of FetchRequest.
 type FetchRequestForgottenTopic struct {
 	Topic      string  // versions 7-12
 	TopicId    UUID    // versions 13+
 	Partitions []int32 // versions 7+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchRequestForgottenTopic) SetDefaults() {
 	m.Topic = ""
 	m.TopicId = ZeroUUID

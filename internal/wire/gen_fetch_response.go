@@ -2,7 +2,7 @@
 
 package wire
 
-// FetchResponse is the body of the response of API 1 (versions 4-18, flexible from 12).
+// FetchResponse is the response body for API key 1 (versions 4-18, flexible from version 12).
 type FetchResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode // versions 7+
@@ -80,14 +80,14 @@ func (m *FetchResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// FetchResponseFetchableTopicResponse is part of FetchResponse.
+// FetchResponseFetchableTopicResponse is a nested struct of FetchResponse.
 type FetchResponseFetchableTopicResponse struct {
 	Topic      string // versions 4-12
 	TopicId    UUID   // versions 13+
 	Partitions []FetchResponsePartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchResponseFetchableTopicResponse) SetDefaults() {
 	m.Topic = ""
 	m.TopicId = ZeroUUID
@@ -130,7 +130,7 @@ func (m *FetchResponseFetchableTopicResponse) append(dst []byte, version int16) 
 	return dst
 }
 
-// FetchResponsePartitionData is part of FetchResponse.
+// FetchResponsePartitionData is a nested struct of FetchResponse.
 type FetchResponsePartitionData struct {
 	PartitionIndex       int32
 	ErrorCode            ErrorCode
@@ -143,14 +143,14 @@ type FetchResponsePartitionData struct {
 	AbortedTransactions  []FetchResponseAbortedTransaction // nullable
 	PreferredReadReplica int32                             // versions 11+, default -1
 	Records              []byte                            // nullable
-	// RecordsSize is the number of bytes of Records that are not in memory. If Records is
-	// nil and the size is not 0, Append writes the length only, and sets
-	// RecordsAt to the place in the encoded message where the bytes belong.
+	// RecordsSize is the size of Records if it is not held in memory. If Records is
+	// nil and the size is not 0, Append writes only the length, and sets
+	// RecordsAt to the position at which the bytes must be inserted.
 	RecordsSize int32
 	RecordsAt   int
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchResponsePartitionData) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ErrorCode = 0
@@ -247,13 +247,13 @@ func (m *FetchResponsePartitionData) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// FetchResponseEpochEndOffset is part of FetchResponse.
+// FetchResponseEpochEndOffset is a nested struct of FetchResponse.
 type FetchResponseEpochEndOffset struct {
 	Epoch     int32 // versions 12+, default -1
 	EndOffset int64 // versions 12+, default -1
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchResponseEpochEndOffset) SetDefaults() {
 	m.Epoch = -1
 	m.EndOffset = -1
@@ -288,13 +288,13 @@ func (m *FetchResponseEpochEndOffset) isDefault() bool {
 		m.EndOffset == -1
 }
 
-// FetchResponseLeaderIdAndEpoch is part of FetchResponse.
+// FetchResponseLeaderIdAndEpoch is a nested struct of FetchResponse.
 type FetchResponseLeaderIdAndEpoch struct {
 	LeaderId    int32 // versions 12+, default -1
 	LeaderEpoch int32 // versions 12+, default -1
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchResponseLeaderIdAndEpoch) SetDefaults() {
 	m.LeaderId = -1
 	m.LeaderEpoch = -1
@@ -329,13 +329,13 @@ func (m *FetchResponseLeaderIdAndEpoch) isDefault() bool {
 		m.LeaderEpoch == -1
 }
 
-// FetchResponseSnapshotId is part of FetchResponse.
+// FetchResponseSnapshotId is a nested struct of FetchResponse.
 type FetchResponseSnapshotId struct {
 	EndOffset int64 // default -1
 	Epoch     int32 // default -1
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchResponseSnapshotId) SetDefaults() {
 	m.EndOffset = -1
 	m.Epoch = -1
@@ -366,13 +366,13 @@ func (m *FetchResponseSnapshotId) isDefault() bool {
 		m.Epoch == -1
 }
 
-// FetchResponseAbortedTransaction is part of FetchResponse.
+// FetchResponseAbortedTransaction is a nested struct of FetchResponse.
 type FetchResponseAbortedTransaction struct {
 	ProducerId  int64
 	FirstOffset int64
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchResponseAbortedTransaction) SetDefaults() {
 	m.ProducerId = 0
 	m.FirstOffset = 0
@@ -398,7 +398,7 @@ func (m *FetchResponseAbortedTransaction) append(dst []byte, version int16) []by
 	return dst
 }
 
-// FetchResponseNodeEndpoint is part of FetchResponse.
+// FetchResponseNodeEndpoint is a nested struct of FetchResponse.
 type FetchResponseNodeEndpoint struct {
 	NodeId int32   // versions 16+
 	Host   string  // versions 16+
@@ -406,7 +406,7 @@ type FetchResponseNodeEndpoint struct {
 	Rack   *string // versions 16+, nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchResponseNodeEndpoint) SetDefaults() {
 	m.NodeId = 0
 	m.Host = ""

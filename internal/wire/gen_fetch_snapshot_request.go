@@ -2,7 +2,7 @@
 
 package wire
 
-// FetchSnapshotRequest is the body of the request of API 59 (versions 0-1, flexible from 0).
+// FetchSnapshotRequest is the request body for API key 59 (versions 0-1, flexible from version 0).
 type FetchSnapshotRequest struct {
 	ClusterId *string // nullable, tag 0, default null
 	ReplicaId int32   // default -1
@@ -59,13 +59,13 @@ func (m *FetchSnapshotRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// FetchSnapshotRequestTopicSnapshot is part of FetchSnapshotRequest.
+// FetchSnapshotRequestTopicSnapshot is a nested struct of FetchSnapshotRequest.
 type FetchSnapshotRequestTopicSnapshot struct {
 	Name       string
 	Partitions []FetchSnapshotRequestPartitionSnapshot
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchSnapshotRequestTopicSnapshot) SetDefaults() {
 	m.Name = ""
 	m.Partitions = m.Partitions[:0]
@@ -91,7 +91,7 @@ func (m *FetchSnapshotRequestTopicSnapshot) append(dst []byte, version int16) []
 	return dst
 }
 
-// FetchSnapshotRequestPartitionSnapshot is part of FetchSnapshotRequest.
+// FetchSnapshotRequestPartitionSnapshot is a nested struct of FetchSnapshotRequest.
 type FetchSnapshotRequestPartitionSnapshot struct {
 	Partition          int32
 	CurrentLeaderEpoch int32
@@ -100,7 +100,7 @@ type FetchSnapshotRequestPartitionSnapshot struct {
 	ReplicaDirectoryId UUID // versions 1+, tag 0
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchSnapshotRequestPartitionSnapshot) SetDefaults() {
 	m.Partition = 0
 	m.CurrentLeaderEpoch = 0
@@ -145,13 +145,13 @@ func (m *FetchSnapshotRequestPartitionSnapshot) append(dst []byte, version int16
 	return dst
 }
 
-// FetchSnapshotRequestSnapshotId is part of FetchSnapshotRequest.
+// FetchSnapshotRequestSnapshotId is a nested struct of FetchSnapshotRequest.
 type FetchSnapshotRequestSnapshotId struct {
 	EndOffset int64
 	Epoch     int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchSnapshotRequestSnapshotId) SetDefaults() {
 	m.EndOffset = 0
 	m.Epoch = 0

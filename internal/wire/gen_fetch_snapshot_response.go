@@ -2,7 +2,7 @@
 
 package wire
 
-// FetchSnapshotResponse is the body of the response of API 59 (versions 0-1, flexible from 0).
+// FetchSnapshotResponse is the response body for API key 59 (versions 0-1, flexible from version 0).
 type FetchSnapshotResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode
@@ -66,13 +66,13 @@ func (m *FetchSnapshotResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// FetchSnapshotResponseTopicSnapshot is part of FetchSnapshotResponse.
+// FetchSnapshotResponseTopicSnapshot is a nested struct of FetchSnapshotResponse.
 type FetchSnapshotResponseTopicSnapshot struct {
 	Name       string
 	Partitions []FetchSnapshotResponsePartitionSnapshot
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchSnapshotResponseTopicSnapshot) SetDefaults() {
 	m.Name = ""
 	m.Partitions = m.Partitions[:0]
@@ -98,7 +98,7 @@ func (m *FetchSnapshotResponseTopicSnapshot) append(dst []byte, version int16) [
 	return dst
 }
 
-// FetchSnapshotResponsePartitionSnapshot is part of FetchSnapshotResponse.
+// FetchSnapshotResponsePartitionSnapshot is a nested struct of FetchSnapshotResponse.
 type FetchSnapshotResponsePartitionSnapshot struct {
 	Index            int32
 	ErrorCode        ErrorCode
@@ -107,14 +107,14 @@ type FetchSnapshotResponsePartitionSnapshot struct {
 	Size             int64
 	Position         int64
 	UnalignedRecords []byte
-	// UnalignedRecordsSize is the number of bytes of UnalignedRecords that are not in memory. If UnalignedRecords is
-	// nil and the size is not 0, Append writes the length only, and sets
-	// UnalignedRecordsAt to the place in the encoded message where the bytes belong.
+	// UnalignedRecordsSize is the size of UnalignedRecords if it is not held in memory. If UnalignedRecords is
+	// nil and the size is not 0, Append writes only the length, and sets
+	// UnalignedRecordsAt to the position at which the bytes must be inserted.
 	UnalignedRecordsSize int32
 	UnalignedRecordsAt   int
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchSnapshotResponsePartitionSnapshot) SetDefaults() {
 	m.Index = 0
 	m.ErrorCode = 0
@@ -162,13 +162,13 @@ func (m *FetchSnapshotResponsePartitionSnapshot) append(dst []byte, version int1
 	return dst
 }
 
-// FetchSnapshotResponseSnapshotId is part of FetchSnapshotResponse.
+// FetchSnapshotResponseSnapshotId is a nested struct of FetchSnapshotResponse.
 type FetchSnapshotResponseSnapshotId struct {
 	EndOffset int64
 	Epoch     int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchSnapshotResponseSnapshotId) SetDefaults() {
 	m.EndOffset = 0
 	m.Epoch = 0
@@ -188,13 +188,13 @@ func (m *FetchSnapshotResponseSnapshotId) append(dst []byte, version int16) []by
 	return dst
 }
 
-// FetchSnapshotResponseLeaderIdAndEpoch is part of FetchSnapshotResponse.
+// FetchSnapshotResponseLeaderIdAndEpoch is a nested struct of FetchSnapshotResponse.
 type FetchSnapshotResponseLeaderIdAndEpoch struct {
 	LeaderId    int32
 	LeaderEpoch int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchSnapshotResponseLeaderIdAndEpoch) SetDefaults() {
 	m.LeaderId = 0
 	m.LeaderEpoch = 0
@@ -219,14 +219,14 @@ func (m *FetchSnapshotResponseLeaderIdAndEpoch) isDefault() bool {
 		m.LeaderEpoch == 0
 }
 
-// FetchSnapshotResponseNodeEndpoint is part of FetchSnapshotResponse.
+// FetchSnapshotResponseNodeEndpoint is a nested struct of FetchSnapshotResponse.
 type FetchSnapshotResponseNodeEndpoint struct {
 	NodeId int32  // versions 1+
 	Host   string // versions 1+
 	Port   uint16 // versions 1+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FetchSnapshotResponseNodeEndpoint) SetDefaults() {
 	m.NodeId = 0
 	m.Host = ""

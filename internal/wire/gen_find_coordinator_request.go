@@ -2,7 +2,7 @@
 
 package wire
 
-// FindCoordinatorRequest is the body of the request of API 10 (versions 0-6, flexible from 3).
+// FindCoordinatorRequest is the request body for API key 10 (versions 0-6, flexible from version 3).
 type FindCoordinatorRequest struct {
 	Key             string   // versions 0-3
 	KeyType         int8     // versions 1+

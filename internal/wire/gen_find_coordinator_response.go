@@ -2,7 +2,7 @@
 
 package wire
 
-// FindCoordinatorResponse is the body of the response of API 10 (versions 0-6, flexible from 3).
+// FindCoordinatorResponse is the response body for API key 10 (versions 0-6, flexible from version 3).
 type FindCoordinatorResponse struct {
 	ThrottleTimeMs int32                                // versions 1+
 	ErrorCode      ErrorCode                            // versions 0-3
@@ -82,7 +82,7 @@ func (m *FindCoordinatorResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// FindCoordinatorResponseCoordinator is part of FindCoordinatorResponse.
+// FindCoordinatorResponseCoordinator is a nested struct of FindCoordinatorResponse.
 type FindCoordinatorResponseCoordinator struct {
 	Key          string    // versions 4+
 	NodeId       int32     // versions 4+
@@ -92,7 +92,7 @@ type FindCoordinatorResponseCoordinator struct {
 	ErrorMessage *string   // versions 4+, nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *FindCoordinatorResponseCoordinator) SetDefaults() {
 	m.Key = ""
 	m.NodeId = 0

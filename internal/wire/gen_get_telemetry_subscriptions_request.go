@@ -2,7 +2,7 @@
 
 package wire
 
-// GetTelemetrySubscriptionsRequest is the body of the request of API 71 (versions 0, flexible from 0).
+// GetTelemetrySubscriptionsRequest is the request body for API key 71 (version 0, flexible from version 0).
 type GetTelemetrySubscriptionsRequest struct {
 	ClientInstanceId UUID
 }

@@ -2,7 +2,7 @@
 
 package wire
 
-// GetTelemetrySubscriptionsResponse is the body of the response of API 71 (versions 0, flexible from 0).
+// GetTelemetrySubscriptionsResponse is the response body for API key 71 (version 0, flexible from version 0).
 type GetTelemetrySubscriptionsResponse struct {
 	ThrottleTimeMs           int32
 	ErrorCode                ErrorCode

@@ -2,7 +2,7 @@
 
 package wire
 
-// GroupMetadataKey is the key of record 2 of the group coordinator (versions 0).
+// GroupMetadataKey is the key for record type 2 of the group coordinator (version 0).
 type GroupMetadataKey struct {
 	Group string
 }

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// GroupMetadataValue is the value of record 2 of the group coordinator (versions 0-4, flexible from 4).
+// GroupMetadataValue is the value for record type 2 of the group coordinator (versions 0-4, flexible from version 4).
 type GroupMetadataValue struct {
 	ProtocolType          string
 	Generation            int32
@@ -90,7 +90,7 @@ func (m *GroupMetadataValue) AppendJSON(dst []byte, version int16) []byte {
 	return append(dst, '}')
 }
 
-// GroupMetadataValueMemberMetadata is part of GroupMetadataValue.
+// GroupMetadataValueMemberMetadata is a nested struct of GroupMetadataValue.
 type GroupMetadataValueMemberMetadata struct {
 	MemberId         string
 	GroupInstanceId  *string // versions 3+, nullable, default null
@@ -102,7 +102,7 @@ type GroupMetadataValueMemberMetadata struct {
 	Assignment       []byte
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *GroupMetadataValueMemberMetadata) SetDefaults() {
 	m.MemberId = ""
 	m.GroupInstanceId = nil

@@ -2,7 +2,7 @@
 
 package wire
 
-// HeartbeatRequest is the body of the request of API 12 (versions 0-4, flexible from 4).
+// HeartbeatRequest is the request body for API key 12 (versions 0-4, flexible from version 4).
 type HeartbeatRequest struct {
 	GroupId         string
 	GenerationId    int32

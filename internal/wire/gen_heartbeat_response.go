@@ -2,7 +2,7 @@
 
 package wire
 
-// HeartbeatResponse is the body of the response of API 12 (versions 0-4, flexible from 4).
+// HeartbeatResponse is the response body for API key 12 (versions 0-4, flexible from version 4).
 type HeartbeatResponse struct {
 	ThrottleTimeMs int32 // versions 1+
 	ErrorCode      ErrorCode

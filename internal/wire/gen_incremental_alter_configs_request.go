@@ -2,7 +2,7 @@
 
 package wire
 
-// IncrementalAlterConfigsRequest is the body of the request of API 44 (versions 0-1, flexible from 1).
+// IncrementalAlterConfigsRequest is the request body for API key 44 (versions 0-1, flexible from version 1).
 type IncrementalAlterConfigsRequest struct {
 	Resources    []IncrementalAlterConfigsRequestAlterConfigsResource
 	ValidateOnly bool
@@ -45,14 +45,14 @@ func (m *IncrementalAlterConfigsRequest) Append(dst []byte, version int16) []byt
 	return dst
 }
 
-// IncrementalAlterConfigsRequestAlterConfigsResource is part of IncrementalAlterConfigsRequest.
+// IncrementalAlterConfigsRequestAlterConfigsResource is a nested struct of IncrementalAlterConfigsRequest.
 type IncrementalAlterConfigsRequestAlterConfigsResource struct {
 	ResourceType int8
 	ResourceName string
 	Configs      []IncrementalAlterConfigsRequestAlterableConfig
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *IncrementalAlterConfigsRequestAlterConfigsResource) SetDefaults() {
 	m.ResourceType = 0
 	m.ResourceName = ""
@@ -87,14 +87,14 @@ func (m *IncrementalAlterConfigsRequestAlterConfigsResource) append(dst []byte, 
 	return dst
 }
 
-// IncrementalAlterConfigsRequestAlterableConfig is part of IncrementalAlterConfigsRequest.
+// IncrementalAlterConfigsRequestAlterableConfig is a nested struct of IncrementalAlterConfigsRequest.
 type IncrementalAlterConfigsRequestAlterableConfig struct {
 	Name            string
 	ConfigOperation int8
 	Value           *string // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *IncrementalAlterConfigsRequestAlterableConfig) SetDefaults() {
 	m.Name = ""
 	m.ConfigOperation = 0

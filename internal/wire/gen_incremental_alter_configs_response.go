@@ -2,7 +2,7 @@
 
 package wire
 
-// IncrementalAlterConfigsResponse is the body of the response of API 44 (versions 0-1, flexible from 1).
+// IncrementalAlterConfigsResponse is the response body for API key 44 (versions 0-1, flexible from version 1).
 type IncrementalAlterConfigsResponse struct {
 	ThrottleTimeMs int32
 	Responses      []IncrementalAlterConfigsResponseAlterConfigsResourceResponse
@@ -42,7 +42,7 @@ func (m *IncrementalAlterConfigsResponse) Append(dst []byte, version int16) []by
 	return dst
 }
 
-// IncrementalAlterConfigsResponseAlterConfigsResourceResponse is part of IncrementalAlterConfigsResponse.
+// IncrementalAlterConfigsResponseAlterConfigsResourceResponse is a nested struct of IncrementalAlterConfigsResponse.
 type IncrementalAlterConfigsResponseAlterConfigsResourceResponse struct {
 	ErrorCode    ErrorCode
 	ErrorMessage *string // nullable
@@ -50,7 +50,7 @@ type IncrementalAlterConfigsResponseAlterConfigsResourceResponse struct {
 	ResourceName string
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *IncrementalAlterConfigsResponseAlterConfigsResourceResponse) SetDefaults() {
 	m.ErrorCode = 0
 	m.ErrorMessage = nil

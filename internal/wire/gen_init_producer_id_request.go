@@ -2,7 +2,7 @@
 
 package wire
 
-// InitProducerIdRequest is the body of the request of API 22 (versions 0-6, flexible from 2; the latest one is not stable).
+// InitProducerIdRequest is the request body for API key 22 (versions 0-6, flexible from version 2; the latest version is unstable).
 type InitProducerIdRequest struct {
 	TransactionalId      *string // nullable
 	TransactionTimeoutMs int32

@@ -2,7 +2,7 @@
 
 package wire
 
-// InitProducerIdResponse is the body of the response of API 22 (versions 0-6, flexible from 2).
+// InitProducerIdResponse is the response body for API key 22 (versions 0-6, flexible from version 2).
 type InitProducerIdResponse struct {
 	ThrottleTimeMs          int32
 	ErrorCode               ErrorCode

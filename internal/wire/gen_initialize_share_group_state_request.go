@@ -2,7 +2,7 @@
 
 package wire
 
-// InitializeShareGroupStateRequest is the body of the request of API 83 (versions 0, flexible from 0).
+// InitializeShareGroupStateRequest is the request body for API key 83 (version 0, flexible from version 0).
 type InitializeShareGroupStateRequest struct {
 	GroupId string
 	Topics  []InitializeShareGroupStateRequestInitializeStateData
@@ -39,13 +39,13 @@ func (m *InitializeShareGroupStateRequest) Append(dst []byte, version int16) []b
 	return dst
 }
 
-// InitializeShareGroupStateRequestInitializeStateData is part of InitializeShareGroupStateRequest.
+// InitializeShareGroupStateRequestInitializeStateData is a nested struct of InitializeShareGroupStateRequest.
 type InitializeShareGroupStateRequestInitializeStateData struct {
 	TopicId    UUID
 	Partitions []InitializeShareGroupStateRequestPartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *InitializeShareGroupStateRequestInitializeStateData) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]
@@ -71,14 +71,14 @@ func (m *InitializeShareGroupStateRequestInitializeStateData) append(dst []byte,
 	return dst
 }
 
-// InitializeShareGroupStateRequestPartitionData is part of InitializeShareGroupStateRequest.
+// InitializeShareGroupStateRequestPartitionData is a nested struct of InitializeShareGroupStateRequest.
 type InitializeShareGroupStateRequestPartitionData struct {
 	Partition   int32
 	StateEpoch  int32
 	StartOffset int64
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *InitializeShareGroupStateRequestPartitionData) SetDefaults() {
 	m.Partition = 0
 	m.StateEpoch = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// InitializeShareGroupStateResponse is the body of the response of API 83 (versions 0, flexible from 0).
+// InitializeShareGroupStateResponse is the response body for API key 83 (version 0, flexible from version 0).
 type InitializeShareGroupStateResponse struct {
 	Results []InitializeShareGroupStateResponseInitializeStateResult
 }
@@ -32,13 +32,13 @@ func (m *InitializeShareGroupStateResponse) Append(dst []byte, version int16) []
 	return dst
 }
 
-// InitializeShareGroupStateResponseInitializeStateResult is part of InitializeShareGroupStateResponse.
+// InitializeShareGroupStateResponseInitializeStateResult is a nested struct of InitializeShareGroupStateResponse.
 type InitializeShareGroupStateResponseInitializeStateResult struct {
 	TopicId    UUID
 	Partitions []InitializeShareGroupStateResponsePartitionResult
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *InitializeShareGroupStateResponseInitializeStateResult) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]
@@ -64,14 +64,14 @@ func (m *InitializeShareGroupStateResponseInitializeStateResult) append(dst []by
 	return dst
 }
 
-// InitializeShareGroupStateResponsePartitionResult is part of InitializeShareGroupStateResponse.
+// InitializeShareGroupStateResponsePartitionResult is a nested struct of InitializeShareGroupStateResponse.
 type InitializeShareGroupStateResponsePartitionResult struct {
 	Partition    int32
 	ErrorCode    ErrorCode
 	ErrorMessage *string // nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *InitializeShareGroupStateResponsePartitionResult) SetDefaults() {
 	m.Partition = 0
 	m.ErrorCode = 0

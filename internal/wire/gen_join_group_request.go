@@ -2,7 +2,7 @@
 
 package wire
 
-// JoinGroupRequest is the body of the request of API 11 (versions 0-9, flexible from 6).
+// JoinGroupRequest is the request body for API key 11 (versions 0-9, flexible from version 6).
 type JoinGroupRequest struct {
 	GroupId            string
 	SessionTimeoutMs   int32
@@ -81,13 +81,13 @@ func (m *JoinGroupRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// JoinGroupRequestProtocol is part of JoinGroupRequest.
+// JoinGroupRequestProtocol is a nested struct of JoinGroupRequest.
 type JoinGroupRequestProtocol struct {
 	Name     string
 	Metadata []byte
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *JoinGroupRequestProtocol) SetDefaults() {
 	m.Name = ""
 	m.Metadata = nil

@@ -2,7 +2,7 @@
 
 package wire
 
-// JoinGroupResponse is the body of the response of API 11 (versions 0-9, flexible from 6).
+// JoinGroupResponse is the response body for API key 11 (versions 0-9, flexible from version 6).
 type JoinGroupResponse struct {
 	ThrottleTimeMs int32 // versions 2+
 	ErrorCode      ErrorCode
@@ -82,14 +82,14 @@ func (m *JoinGroupResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// JoinGroupResponseMember is part of JoinGroupResponse.
+// JoinGroupResponseMember is a nested struct of JoinGroupResponse.
 type JoinGroupResponseMember struct {
 	MemberId        string
 	GroupInstanceId *string // versions 5+, nullable, default null
 	Metadata        []byte
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *JoinGroupResponseMember) SetDefaults() {
 	m.MemberId = ""
 	m.GroupInstanceId = nil

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// KRaftVersionRecord is the data structure of that name (versions 0, flexible from 0).
+// KRaftVersionRecord is the Kafka data structure of the same name (version 0, flexible from version 0).
 type KRaftVersionRecord struct {
 	Version      int16
 	KRaftVersion int16

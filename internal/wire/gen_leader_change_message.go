@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// LeaderChangeMessage is the data structure of that name (versions 0-1, flexible from 0).
+// LeaderChangeMessage is the Kafka data structure of the same name (versions 0-1, flexible from version 0).
 type LeaderChangeMessage struct {
 	Version        int16
 	LeaderId       int32
@@ -66,13 +66,13 @@ func (m *LeaderChangeMessage) AppendJSON(dst []byte, version int16) []byte {
 	return append(dst, '}')
 }
 
-// LeaderChangeMessageVoter is part of LeaderChangeMessage.
+// LeaderChangeMessageVoter is a nested struct of LeaderChangeMessage.
 type LeaderChangeMessageVoter struct {
 	VoterId          int32
 	VoterDirectoryId UUID // versions 1+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *LeaderChangeMessageVoter) SetDefaults() {
 	m.VoterId = 0
 	m.VoterDirectoryId = ZeroUUID

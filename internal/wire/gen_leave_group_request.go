@@ -2,7 +2,7 @@
 
 package wire
 
-// LeaveGroupRequest is the body of the request of API 13 (versions 0-5, flexible from 4).
+// LeaveGroupRequest is the request body for API key 13 (versions 0-5, flexible from version 4).
 type LeaveGroupRequest struct {
 	GroupId  string
 	MemberId string                            // versions 0-2
@@ -57,14 +57,14 @@ func (m *LeaveGroupRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// LeaveGroupRequestMemberIdentity is part of LeaveGroupRequest.
+// LeaveGroupRequestMemberIdentity is a nested struct of LeaveGroupRequest.
 type LeaveGroupRequestMemberIdentity struct {
 	MemberId        string  // versions 3+
 	GroupInstanceId *string // versions 3+, nullable, default null
 	Reason          *string // versions 5+, nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *LeaveGroupRequestMemberIdentity) SetDefaults() {
 	m.MemberId = ""
 	m.GroupInstanceId = nil

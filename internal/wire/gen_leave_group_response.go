@@ -2,7 +2,7 @@
 
 package wire
 
-// LeaveGroupResponse is the body of the response of API 13 (versions 0-5, flexible from 4).
+// LeaveGroupResponse is the response body for API key 13 (versions 0-5, flexible from version 4).
 type LeaveGroupResponse struct {
 	ThrottleTimeMs int32 // versions 1+
 	ErrorCode      ErrorCode
@@ -54,14 +54,14 @@ func (m *LeaveGroupResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// LeaveGroupResponseMemberResponse is part of LeaveGroupResponse.
+// LeaveGroupResponseMemberResponse is a nested struct of LeaveGroupResponse.
 type LeaveGroupResponseMemberResponse struct {
 	MemberId        string    // versions 3+
 	GroupInstanceId *string   // versions 3+, nullable
 	ErrorCode       ErrorCode // versions 3+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *LeaveGroupResponseMemberResponse) SetDefaults() {
 	m.MemberId = ""
 	m.GroupInstanceId = nil

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// LegacyOffsetCommitKey is the key of record 0 of the group coordinator (versions 0).
+// LegacyOffsetCommitKey is the key for record type 0 of the group coordinator (version 0).
 type LegacyOffsetCommitKey struct {
 	Group     string
 	Topic     string

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// LegacyOffsetCommitValue is the value of record 0 of the group coordinator (versions 0).
+// LegacyOffsetCommitValue is the value for record type 0 of the group coordinator (version 0).
 type LegacyOffsetCommitValue struct {
 	Offset          int64
 	Metadata        string

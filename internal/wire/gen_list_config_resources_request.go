@@ -2,7 +2,7 @@
 
 package wire
 
-// ListConfigResourcesRequest is the body of the request of API 74 (versions 0-1, flexible from 0).
+// ListConfigResourcesRequest is the request body for API key 74 (versions 0-1, flexible from version 0).
 type ListConfigResourcesRequest struct {
 	ResourceTypes []int8 // versions 1+
 }

@@ -2,7 +2,7 @@
 
 package wire
 
-// ListConfigResourcesResponse is the body of the response of API 74 (versions 0-1, flexible from 0).
+// ListConfigResourcesResponse is the response body for API key 74 (versions 0-1, flexible from version 0).
 type ListConfigResourcesResponse struct {
 	ThrottleTimeMs  int32
 	ErrorCode       ErrorCode
@@ -40,13 +40,13 @@ func (m *ListConfigResourcesResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ListConfigResourcesResponseConfigResource is part of ListConfigResourcesResponse.
+// ListConfigResourcesResponseConfigResource is a nested struct of ListConfigResourcesResponse.
 type ListConfigResourcesResponseConfigResource struct {
 	ResourceName string
 	ResourceType int8 // versions 1+, default 16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ListConfigResourcesResponseConfigResource) SetDefaults() {
 	m.ResourceName = ""
 	m.ResourceType = 16

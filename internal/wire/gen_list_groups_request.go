@@ -2,7 +2,7 @@
 
 package wire
 
-// ListGroupsRequest is the body of the request of API 16 (versions 0-5, flexible from 3).
+// ListGroupsRequest is the request body for API key 16 (versions 0-5, flexible from version 3).
 type ListGroupsRequest struct {
 	StatesFilter []string // versions 4+
 	TypesFilter  []string // versions 5+

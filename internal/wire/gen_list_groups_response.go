@@ -2,7 +2,7 @@
 
 package wire
 
-// ListGroupsResponse is the body of the response of API 16 (versions 0-5, flexible from 3).
+// ListGroupsResponse is the response body for API key 16 (versions 0-5, flexible from version 3).
 type ListGroupsResponse struct {
 	ThrottleTimeMs int32 // versions 1+
 	ErrorCode      ErrorCode
@@ -50,7 +50,7 @@ func (m *ListGroupsResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ListGroupsResponseListedGroup is part of ListGroupsResponse.
+// ListGroupsResponseListedGroup is a nested struct of ListGroupsResponse.
 type ListGroupsResponseListedGroup struct {
 	GroupId      string
 	ProtocolType string
@@ -58,7 +58,7 @@ type ListGroupsResponseListedGroup struct {
 	GroupType    string // versions 5+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ListGroupsResponseListedGroup) SetDefaults() {
 	m.GroupId = ""
 	m.ProtocolType = ""

@@ -2,7 +2,7 @@
 
 package wire
 
-// ListOffsetsRequest is the body of the request of API 2 (versions 1-11, flexible from 6).
+// ListOffsetsRequest is the request body for API key 2 (versions 1-11, flexible from version 6).
 type ListOffsetsRequest struct {
 	ReplicaId      int32
 	IsolationLevel int8 // versions 2+
@@ -61,13 +61,13 @@ func (m *ListOffsetsRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ListOffsetsRequestListOffsetsTopic is part of ListOffsetsRequest.
+// ListOffsetsRequestListOffsetsTopic is a nested struct of ListOffsetsRequest.
 type ListOffsetsRequestListOffsetsTopic struct {
 	Name       string
 	Partitions []ListOffsetsRequestListOffsetsPartition
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ListOffsetsRequestListOffsetsTopic) SetDefaults() {
 	m.Name = ""
 	m.Partitions = m.Partitions[:0]
@@ -99,14 +99,14 @@ func (m *ListOffsetsRequestListOffsetsTopic) append(dst []byte, version int16) [
 	return dst
 }
 
-// ListOffsetsRequestListOffsetsPartition is part of ListOffsetsRequest.
+// ListOffsetsRequestListOffsetsPartition is a nested struct of ListOffsetsRequest.
 type ListOffsetsRequestListOffsetsPartition struct {
 	PartitionIndex     int32
 	CurrentLeaderEpoch int32 // versions 4+, default -1
 	Timestamp          int64
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ListOffsetsRequestListOffsetsPartition) SetDefaults() {
 	m.PartitionIndex = 0
 	m.CurrentLeaderEpoch = -1

@@ -2,7 +2,7 @@
 
 package wire
 
-// ListOffsetsResponse is the body of the response of API 2 (versions 1-11, flexible from 6).
+// ListOffsetsResponse is the response body for API key 2 (versions 1-11, flexible from version 6).
 type ListOffsetsResponse struct {
 	ThrottleTimeMs int32 // versions 2+
 	Topics         []ListOffsetsResponseListOffsetsTopicResponse
@@ -46,13 +46,13 @@ func (m *ListOffsetsResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ListOffsetsResponseListOffsetsTopicResponse is part of ListOffsetsResponse.
+// ListOffsetsResponseListOffsetsTopicResponse is a nested struct of ListOffsetsResponse.
 type ListOffsetsResponseListOffsetsTopicResponse struct {
 	Name       string
 	Partitions []ListOffsetsResponseListOffsetsPartitionResponse
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ListOffsetsResponseListOffsetsTopicResponse) SetDefaults() {
 	m.Name = ""
 	m.Partitions = m.Partitions[:0]
@@ -84,7 +84,7 @@ func (m *ListOffsetsResponseListOffsetsTopicResponse) append(dst []byte, version
 	return dst
 }
 
-// ListOffsetsResponseListOffsetsPartitionResponse is part of ListOffsetsResponse.
+// ListOffsetsResponseListOffsetsPartitionResponse is a nested struct of ListOffsetsResponse.
 type ListOffsetsResponseListOffsetsPartitionResponse struct {
 	PartitionIndex int32
 	ErrorCode      ErrorCode
@@ -93,7 +93,7 @@ type ListOffsetsResponseListOffsetsPartitionResponse struct {
 	LeaderEpoch    int32 // versions 4+, default -1
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ListOffsetsResponseListOffsetsPartitionResponse) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ErrorCode = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// ListPartitionReassignmentsRequest is the body of the request of API 46 (versions 0, flexible from 0).
+// ListPartitionReassignmentsRequest is the request body for API key 46 (version 0, flexible from version 0).
 type ListPartitionReassignmentsRequest struct {
 	TimeoutMs int32                                                               // default 60000
 	Topics    []ListPartitionReassignmentsRequestListPartitionReassignmentsTopics // nullable, default null
@@ -44,13 +44,13 @@ func (m *ListPartitionReassignmentsRequest) Append(dst []byte, version int16) []
 	return dst
 }
 
-// ListPartitionReassignmentsRequestListPartitionReassignmentsTopics is part of ListPartitionReassignmentsRequest.
+// ListPartitionReassignmentsRequestListPartitionReassignmentsTopics is a nested struct of ListPartitionReassignmentsRequest.
 type ListPartitionReassignmentsRequestListPartitionReassignmentsTopics struct {
 	Name             string
 	PartitionIndexes []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ListPartitionReassignmentsRequestListPartitionReassignmentsTopics) SetDefaults() {
 	m.Name = ""
 	m.PartitionIndexes = m.PartitionIndexes[:0]

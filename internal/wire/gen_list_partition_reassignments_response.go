@@ -2,7 +2,7 @@
 
 package wire
 
-// ListPartitionReassignmentsResponse is the body of the response of API 46 (versions 0, flexible from 0).
+// ListPartitionReassignmentsResponse is the response body for API key 46 (version 0, flexible from version 0).
 type ListPartitionReassignmentsResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode
@@ -44,13 +44,13 @@ func (m *ListPartitionReassignmentsResponse) Append(dst []byte, version int16) [
 	return dst
 }
 
-// ListPartitionReassignmentsResponseOngoingTopicReassignment is part of ListPartitionReassignmentsResponse.
+// ListPartitionReassignmentsResponseOngoingTopicReassignment is a nested struct of ListPartitionReassignmentsResponse.
 type ListPartitionReassignmentsResponseOngoingTopicReassignment struct {
 	Name       string
 	Partitions []ListPartitionReassignmentsResponseOngoingPartitionReassignment
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ListPartitionReassignmentsResponseOngoingTopicReassignment) SetDefaults() {
 	m.Name = ""
 	m.Partitions = m.Partitions[:0]
@@ -76,7 +76,7 @@ func (m *ListPartitionReassignmentsResponseOngoingTopicReassignment) append(dst 
 	return dst
 }
 
-// ListPartitionReassignmentsResponseOngoingPartitionReassignment is part of ListPartitionReassignmentsResponse.
+// ListPartitionReassignmentsResponseOngoingPartitionReassignment is a nested struct of ListPartitionReassignmentsResponse.
 type ListPartitionReassignmentsResponseOngoingPartitionReassignment struct {
 	PartitionIndex   int32
 	Replicas         []int32
@@ -84,7 +84,7 @@ type ListPartitionReassignmentsResponseOngoingPartitionReassignment struct {
 	RemovingReplicas []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ListPartitionReassignmentsResponseOngoingPartitionReassignment) SetDefaults() {
 	m.PartitionIndex = 0
 	m.Replicas = m.Replicas[:0]

@@ -2,7 +2,7 @@
 
 package wire
 
-// ListTransactionsRequest is the body of the request of API 66 (versions 0-2, flexible from 0).
+// ListTransactionsRequest is the request body for API key 66 (versions 0-2, flexible from version 0).
 type ListTransactionsRequest struct {
 	StateFilters           []string
 	ProducerIdFilters      []int64

@@ -2,7 +2,7 @@
 
 package wire
 
-// ListTransactionsResponse is the body of the response of API 66 (versions 0-2, flexible from 0).
+// ListTransactionsResponse is the response body for API key 66 (versions 0-2, flexible from version 0).
 type ListTransactionsResponse struct {
 	ThrottleTimeMs      int32
 	ErrorCode           ErrorCode
@@ -44,14 +44,14 @@ func (m *ListTransactionsResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ListTransactionsResponseTransactionState is part of ListTransactionsResponse.
+// ListTransactionsResponseTransactionState is a nested struct of ListTransactionsResponse.
 type ListTransactionsResponseTransactionState struct {
 	TransactionalId  string
 	ProducerId       int64
 	TransactionState string
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ListTransactionsResponseTransactionState) SetDefaults() {
 	m.TransactionalId = ""
 	m.ProducerId = 0

@@ -282,8 +282,8 @@ var allMessages = []messageInfo{
 	{"ZkMigrationStateRecord", "metadata", 21, 0, 0, 0, func() Message { return new(ZkMigrationStateRecord) }},
 }
 
-// fieldVersions tells in which versions a field is present and nullable, for
-// all fields that are not present or are nullable in some version.
+// fieldVersions lists the versions in which a field is present and nullable, for
+// every field that is absent or nullable in some version.
 var fieldVersions = map[string]fieldInfo{
 	"AbortTransactionRecord.Reason":                                                       {versionRange{0, 0}, versionRange{0, 0}},
 	"AddPartitionsToTxnRequest.Transactions":                                              {versionRange{4, 5}, never},

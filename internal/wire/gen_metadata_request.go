@@ -2,7 +2,7 @@
 
 package wire
 
-// MetadataRequest is the body of the request of API 3 (versions 0-13, flexible from 9).
+// MetadataRequest is the request body for API key 3 (versions 0-13, flexible from version 9).
 type MetadataRequest struct {
 	Topics                             []MetadataRequestTopic // nullable 1+
 	AllowAutoTopicCreation             bool                   // versions 4+, default true
@@ -70,13 +70,13 @@ func (m *MetadataRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// MetadataRequestTopic is part of MetadataRequest.
+// MetadataRequestTopic is a nested struct of MetadataRequest.
 type MetadataRequestTopic struct {
 	TopicId UUID    // versions 10+
 	Name    *string // nullable 10+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *MetadataRequestTopic) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Name = nil

@@ -2,7 +2,7 @@
 
 package wire
 
-// MetadataResponse is the body of the response of API 3 (versions 0-13, flexible from 9).
+// MetadataResponse is the response body for API key 3 (versions 0-13, flexible from version 9).
 type MetadataResponse struct {
 	ThrottleTimeMs              int32 // versions 3+
 	Brokers                     []MetadataResponseBroker
@@ -88,7 +88,7 @@ func (m *MetadataResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// MetadataResponseBroker is part of MetadataResponse.
+// MetadataResponseBroker is a nested struct of MetadataResponse.
 type MetadataResponseBroker struct {
 	NodeId int32
 	Host   string
@@ -96,7 +96,7 @@ type MetadataResponseBroker struct {
 	Rack   *string // versions 1+, nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *MetadataResponseBroker) SetDefaults() {
 	m.NodeId = 0
 	m.Host = ""
@@ -132,7 +132,7 @@ func (m *MetadataResponseBroker) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// MetadataResponseTopic is part of MetadataResponse.
+// MetadataResponseTopic is a nested struct of MetadataResponse.
 type MetadataResponseTopic struct {
 	ErrorCode                 ErrorCode
 	Name                      *string // nullable 12+
@@ -142,7 +142,7 @@ type MetadataResponseTopic struct {
 	TopicAuthorizedOperations int32 // versions 8+, default -2147483648
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *MetadataResponseTopic) SetDefaults() {
 	m.ErrorCode = 0
 	m.Name = nil
@@ -198,7 +198,7 @@ func (m *MetadataResponseTopic) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// MetadataResponsePartition is part of MetadataResponse.
+// MetadataResponsePartition is a nested struct of MetadataResponse.
 type MetadataResponsePartition struct {
 	ErrorCode       ErrorCode
 	PartitionIndex  int32
@@ -209,7 +209,7 @@ type MetadataResponsePartition struct {
 	OfflineReplicas []int32 // versions 5+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *MetadataResponsePartition) SetDefaults() {
 	m.ErrorCode = 0
 	m.PartitionIndex = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// NoOpRecord is the record 20 of the metadata log (versions 0, flexible from 0).
+// NoOpRecord is the record of type 20 in the metadata log (version 0, flexible from version 0).
 type NoOpRecord struct {
 }
 

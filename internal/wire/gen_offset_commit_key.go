@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// OffsetCommitKey is the key of record 1 of the group coordinator (versions 0).
+// OffsetCommitKey is the key for record type 1 of the group coordinator (version 0).
 type OffsetCommitKey struct {
 	Group     string
 	Topic     string

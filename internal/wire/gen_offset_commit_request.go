@@ -2,7 +2,7 @@
 
 package wire
 
-// OffsetCommitRequest is the body of the request of API 8 (versions 2-10, flexible from 8).
+// OffsetCommitRequest is the request body for API key 8 (versions 2-10, flexible from version 8).
 type OffsetCommitRequest struct {
 	GroupId                   string
 	GenerationIdOrMemberEpoch int32 // default -1
@@ -69,14 +69,14 @@ func (m *OffsetCommitRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// OffsetCommitRequestTopic is part of OffsetCommitRequest.
+// OffsetCommitRequestTopic is a nested struct of OffsetCommitRequest.
 type OffsetCommitRequestTopic struct {
 	Name       string // versions 2-9
 	TopicId    UUID   // versions 10+
 	Partitions []OffsetCommitRequestPartition
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetCommitRequestTopic) SetDefaults() {
 	m.Name = ""
 	m.TopicId = ZeroUUID
@@ -119,7 +119,7 @@ func (m *OffsetCommitRequestTopic) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// OffsetCommitRequestPartition is part of OffsetCommitRequest.
+// OffsetCommitRequestPartition is a nested struct of OffsetCommitRequest.
 type OffsetCommitRequestPartition struct {
 	PartitionIndex       int32
 	CommittedOffset      int64
@@ -127,7 +127,7 @@ type OffsetCommitRequestPartition struct {
 	CommittedMetadata    *string // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetCommitRequestPartition) SetDefaults() {
 	m.PartitionIndex = 0
 	m.CommittedOffset = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// OffsetCommitResponse is the body of the response of API 8 (versions 2-10, flexible from 8).
+// OffsetCommitResponse is the response body for API key 8 (versions 2-10, flexible from version 8).
 type OffsetCommitResponse struct {
 	ThrottleTimeMs int32 // versions 3+
 	Topics         []OffsetCommitResponseTopic
@@ -46,14 +46,14 @@ func (m *OffsetCommitResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// OffsetCommitResponseTopic is part of OffsetCommitResponse.
+// OffsetCommitResponseTopic is a nested struct of OffsetCommitResponse.
 type OffsetCommitResponseTopic struct {
 	Name       string // versions 2-9
 	TopicId    UUID   // versions 10+
 	Partitions []OffsetCommitResponsePartition
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetCommitResponseTopic) SetDefaults() {
 	m.Name = ""
 	m.TopicId = ZeroUUID
@@ -96,13 +96,13 @@ func (m *OffsetCommitResponseTopic) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// OffsetCommitResponsePartition is part of OffsetCommitResponse.
+// OffsetCommitResponsePartition is a nested struct of OffsetCommitResponse.
 type OffsetCommitResponsePartition struct {
 	PartitionIndex int32
 	ErrorCode      ErrorCode
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetCommitResponsePartition) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ErrorCode = 0

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// OffsetCommitValue is the value of record 1 of the group coordinator (versions 0-4, flexible from 4).
+// OffsetCommitValue is the value for record type 1 of the group coordinator (versions 0-4, flexible from version 4).
 type OffsetCommitValue struct {
 	Offset          int64
 	LeaderEpoch     int32 // versions 3+, default -1

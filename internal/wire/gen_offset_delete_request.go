@@ -2,7 +2,7 @@
 
 package wire
 
-// OffsetDeleteRequest is the body of the request of API 47 (versions 0).
+// OffsetDeleteRequest is the request body for API key 47 (version 0).
 type OffsetDeleteRequest struct {
 	GroupId string
 	Topics  []OffsetDeleteRequestTopic
@@ -37,13 +37,13 @@ func (m *OffsetDeleteRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// OffsetDeleteRequestTopic is part of OffsetDeleteRequest.
+// OffsetDeleteRequestTopic is a nested struct of OffsetDeleteRequest.
 type OffsetDeleteRequestTopic struct {
 	Name       string
 	Partitions []OffsetDeleteRequestPartition
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetDeleteRequestTopic) SetDefaults() {
 	m.Name = ""
 	m.Partitions = m.Partitions[:0]
@@ -67,12 +67,12 @@ func (m *OffsetDeleteRequestTopic) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// OffsetDeleteRequestPartition is part of OffsetDeleteRequest.
+// OffsetDeleteRequestPartition is a nested struct of OffsetDeleteRequest.
 type OffsetDeleteRequestPartition struct {
 	PartitionIndex int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetDeleteRequestPartition) SetDefaults() {
 	m.PartitionIndex = 0
 }

@@ -2,7 +2,7 @@
 
 package wire
 
-// OffsetDeleteResponse is the body of the response of API 47 (versions 0).
+// OffsetDeleteResponse is the response body for API key 47 (version 0).
 type OffsetDeleteResponse struct {
 	ErrorCode      ErrorCode
 	ThrottleTimeMs int32
@@ -38,13 +38,13 @@ func (m *OffsetDeleteResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// OffsetDeleteResponseTopic is part of OffsetDeleteResponse.
+// OffsetDeleteResponseTopic is a nested struct of OffsetDeleteResponse.
 type OffsetDeleteResponseTopic struct {
 	Name       string
 	Partitions []OffsetDeleteResponsePartition
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetDeleteResponseTopic) SetDefaults() {
 	m.Name = ""
 	m.Partitions = m.Partitions[:0]
@@ -68,13 +68,13 @@ func (m *OffsetDeleteResponseTopic) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// OffsetDeleteResponsePartition is part of OffsetDeleteResponse.
+// OffsetDeleteResponsePartition is a nested struct of OffsetDeleteResponse.
 type OffsetDeleteResponsePartition struct {
 	PartitionIndex int32
 	ErrorCode      ErrorCode
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetDeleteResponsePartition) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ErrorCode = 0

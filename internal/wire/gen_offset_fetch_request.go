@@ -2,7 +2,7 @@
 
 package wire
 
-// OffsetFetchRequest is the body of the request of API 9 (versions 1-10, flexible from 6).
+// OffsetFetchRequest is the request body for API key 9 (versions 1-10, flexible from version 6).
 type OffsetFetchRequest struct {
 	GroupId       string                    // versions 1-7
 	Topics        []OffsetFetchRequestTopic // versions 1-7, nullable 2-7
@@ -76,13 +76,13 @@ func (m *OffsetFetchRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// OffsetFetchRequestTopic is part of OffsetFetchRequest.
+// OffsetFetchRequestTopic is a nested struct of OffsetFetchRequest.
 type OffsetFetchRequestTopic struct {
 	Name             string  // versions 1-7
 	PartitionIndexes []int32 // versions 1-7
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetFetchRequestTopic) SetDefaults() {
 	m.Name = ""
 	m.PartitionIndexes = m.PartitionIndexes[:0]
@@ -112,7 +112,7 @@ func (m *OffsetFetchRequestTopic) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// OffsetFetchRequestGroup is part of OffsetFetchRequest.
+// OffsetFetchRequestGroup is a nested struct of OffsetFetchRequest.
 type OffsetFetchRequestGroup struct {
 	GroupId     string                     // versions 8+
 	MemberId    *string                    // versions 9+, nullable, default null
@@ -120,7 +120,7 @@ type OffsetFetchRequestGroup struct {
 	Topics      []OffsetFetchRequestTopics // versions 8+, nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetFetchRequestGroup) SetDefaults() {
 	m.GroupId = ""
 	m.MemberId = nil
@@ -175,14 +175,14 @@ func (m *OffsetFetchRequestGroup) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// OffsetFetchRequestTopics is part of OffsetFetchRequest.
+// OffsetFetchRequestTopics is a nested struct of OffsetFetchRequest.
 type OffsetFetchRequestTopics struct {
 	Name             string  // versions 8-9
 	TopicId          UUID    // versions 10+
 	PartitionIndexes []int32 // versions 8+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetFetchRequestTopics) SetDefaults() {
 	m.Name = ""
 	m.TopicId = ZeroUUID

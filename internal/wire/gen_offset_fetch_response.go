@@ -2,7 +2,7 @@
 
 package wire
 
-// OffsetFetchResponse is the body of the response of API 9 (versions 1-10, flexible from 6).
+// OffsetFetchResponse is the response body for API key 9 (versions 1-10, flexible from version 6).
 type OffsetFetchResponse struct {
 	ThrottleTimeMs int32                      // versions 3+
 	Topics         []OffsetFetchResponseTopic // versions 1-7
@@ -72,13 +72,13 @@ func (m *OffsetFetchResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// OffsetFetchResponseTopic is part of OffsetFetchResponse.
+// OffsetFetchResponseTopic is a nested struct of OffsetFetchResponse.
 type OffsetFetchResponseTopic struct {
 	Name       string                         // versions 1-7
 	Partitions []OffsetFetchResponsePartition // versions 1-7
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetFetchResponseTopic) SetDefaults() {
 	m.Name = ""
 	m.Partitions = m.Partitions[:0]
@@ -114,7 +114,7 @@ func (m *OffsetFetchResponseTopic) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// OffsetFetchResponsePartition is part of OffsetFetchResponse.
+// OffsetFetchResponsePartition is a nested struct of OffsetFetchResponse.
 type OffsetFetchResponsePartition struct {
 	PartitionIndex       int32     // versions 1-7
 	CommittedOffset      int64     // versions 1-7
@@ -123,7 +123,7 @@ type OffsetFetchResponsePartition struct {
 	ErrorCode            ErrorCode // versions 1-7
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetFetchResponsePartition) SetDefaults() {
 	m.PartitionIndex = 0
 	m.CommittedOffset = 0
@@ -170,14 +170,14 @@ func (m *OffsetFetchResponsePartition) append(dst []byte, version int16) []byte 
 	return dst
 }
 
-// OffsetFetchResponseGroup is part of OffsetFetchResponse.
+// OffsetFetchResponseGroup is a nested struct of OffsetFetchResponse.
 type OffsetFetchResponseGroup struct {
 	GroupId   string                      // versions 8+
 	Topics    []OffsetFetchResponseTopics // versions 8+
 	ErrorCode ErrorCode                   // versions 8+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetFetchResponseGroup) SetDefaults() {
 	m.GroupId = ""
 	m.Topics = m.Topics[:0]
@@ -216,14 +216,14 @@ func (m *OffsetFetchResponseGroup) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// OffsetFetchResponseTopics is part of OffsetFetchResponse.
+// OffsetFetchResponseTopics is a nested struct of OffsetFetchResponse.
 type OffsetFetchResponseTopics struct {
 	Name       string                          // versions 8-9
 	TopicId    UUID                            // versions 10+
 	Partitions []OffsetFetchResponsePartitions // versions 8+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetFetchResponseTopics) SetDefaults() {
 	m.Name = ""
 	m.TopicId = ZeroUUID
@@ -270,7 +270,7 @@ func (m *OffsetFetchResponseTopics) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// OffsetFetchResponsePartitions is part of OffsetFetchResponse.
+// OffsetFetchResponsePartitions is a nested struct of OffsetFetchResponse.
 type OffsetFetchResponsePartitions struct {
 	PartitionIndex       int32     // versions 8+
 	CommittedOffset      int64     // versions 8+
@@ -279,7 +279,7 @@ type OffsetFetchResponsePartitions struct {
 	ErrorCode            ErrorCode // versions 8+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetFetchResponsePartitions) SetDefaults() {
 	m.PartitionIndex = 0
 	m.CommittedOffset = 0

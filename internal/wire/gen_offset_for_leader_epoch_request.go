@@ -2,7 +2,7 @@
 
 package wire
 
-// OffsetForLeaderEpochRequest is the body of the request of API 23 (versions 2-4, flexible from 4).
+// OffsetForLeaderEpochRequest is the request body for API key 23 (versions 2-4, flexible from version 4).
 type OffsetForLeaderEpochRequest struct {
 	ReplicaId int32 // versions 3+, default -2
 	Topics    []OffsetForLeaderEpochRequestOffsetForLeaderTopic
@@ -49,13 +49,13 @@ func (m *OffsetForLeaderEpochRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// OffsetForLeaderEpochRequestOffsetForLeaderTopic is part of OffsetForLeaderEpochRequest.
+// OffsetForLeaderEpochRequestOffsetForLeaderTopic is a nested struct of OffsetForLeaderEpochRequest.
 type OffsetForLeaderEpochRequestOffsetForLeaderTopic struct {
 	Topic      string
 	Partitions []OffsetForLeaderEpochRequestOffsetForLeaderPartition
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetForLeaderEpochRequestOffsetForLeaderTopic) SetDefaults() {
 	m.Topic = ""
 	m.Partitions = m.Partitions[:0]
@@ -87,14 +87,14 @@ func (m *OffsetForLeaderEpochRequestOffsetForLeaderTopic) append(dst []byte, ver
 	return dst
 }
 
-// OffsetForLeaderEpochRequestOffsetForLeaderPartition is part of OffsetForLeaderEpochRequest.
+// OffsetForLeaderEpochRequestOffsetForLeaderPartition is a nested struct of OffsetForLeaderEpochRequest.
 type OffsetForLeaderEpochRequestOffsetForLeaderPartition struct {
 	Partition          int32
 	CurrentLeaderEpoch int32 // default -1
 	LeaderEpoch        int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetForLeaderEpochRequestOffsetForLeaderPartition) SetDefaults() {
 	m.Partition = 0
 	m.CurrentLeaderEpoch = -1

@@ -2,7 +2,7 @@
 
 package wire
 
-// OffsetForLeaderEpochResponse is the body of the response of API 23 (versions 2-4, flexible from 4).
+// OffsetForLeaderEpochResponse is the response body for API key 23 (versions 2-4, flexible from version 4).
 type OffsetForLeaderEpochResponse struct {
 	ThrottleTimeMs int32
 	Topics         []OffsetForLeaderEpochResponseOffsetForLeaderTopicResult
@@ -42,13 +42,13 @@ func (m *OffsetForLeaderEpochResponse) Append(dst []byte, version int16) []byte 
 	return dst
 }
 
-// OffsetForLeaderEpochResponseOffsetForLeaderTopicResult is part of OffsetForLeaderEpochResponse.
+// OffsetForLeaderEpochResponseOffsetForLeaderTopicResult is a nested struct of OffsetForLeaderEpochResponse.
 type OffsetForLeaderEpochResponseOffsetForLeaderTopicResult struct {
 	Topic      string
 	Partitions []OffsetForLeaderEpochResponseEpochEndOffset
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetForLeaderEpochResponseOffsetForLeaderTopicResult) SetDefaults() {
 	m.Topic = ""
 	m.Partitions = m.Partitions[:0]
@@ -80,7 +80,7 @@ func (m *OffsetForLeaderEpochResponseOffsetForLeaderTopicResult) append(dst []by
 	return dst
 }
 
-// OffsetForLeaderEpochResponseEpochEndOffset is part of OffsetForLeaderEpochResponse.
+// OffsetForLeaderEpochResponseEpochEndOffset is a nested struct of OffsetForLeaderEpochResponse.
 type OffsetForLeaderEpochResponseEpochEndOffset struct {
 	ErrorCode   ErrorCode
 	Partition   int32
@@ -88,7 +88,7 @@ type OffsetForLeaderEpochResponseEpochEndOffset struct {
 	EndOffset   int64 // default -1
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *OffsetForLeaderEpochResponseEpochEndOffset) SetDefaults() {
 	m.ErrorCode = 0
 	m.Partition = 0

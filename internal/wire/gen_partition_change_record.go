@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// PartitionChangeRecord is the record 5 of the metadata log (versions 0-2, flexible from 0).
+// PartitionChangeRecord is the record of type 5 in the metadata log (versions 0-2, flexible from version 0).
 type PartitionChangeRecord struct {
 	PartitionId            int32 // default -1
 	TopicId                UUID

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// PartitionRecord is the record 3 of the metadata log (versions 0-2, flexible from 0).
+// PartitionRecord is the record of type 3 in the metadata log (versions 0-2, flexible from version 0).
 type PartitionRecord struct {
 	PartitionId            int32 // default -1
 	TopicId                UUID

@@ -2,7 +2,7 @@
 
 package wire
 
-// ProduceRequest is the body of the request of API 0 (versions 3-13, flexible from 9).
+// ProduceRequest is the request body for API key 0 (versions 3-13, flexible from version 9).
 type ProduceRequest struct {
 	TransactionalId *string // nullable, default null
 	Acks            int16
@@ -53,14 +53,14 @@ func (m *ProduceRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ProduceRequestTopicProduceData is part of ProduceRequest.
+// ProduceRequestTopicProduceData is a nested struct of ProduceRequest.
 type ProduceRequestTopicProduceData struct {
 	Name          string // versions 3-12
 	TopicId       UUID   // versions 13+
 	PartitionData []ProduceRequestPartitionProduceData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ProduceRequestTopicProduceData) SetDefaults() {
 	m.Name = ""
 	m.TopicId = ZeroUUID
@@ -103,13 +103,13 @@ func (m *ProduceRequestTopicProduceData) append(dst []byte, version int16) []byt
 	return dst
 }
 
-// ProduceRequestPartitionProduceData is part of ProduceRequest.
+// ProduceRequestPartitionProduceData is a nested struct of ProduceRequest.
 type ProduceRequestPartitionProduceData struct {
 	Index   int32
 	Records []byte // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ProduceRequestPartitionProduceData) SetDefaults() {
 	m.Index = 0
 	m.Records = nil

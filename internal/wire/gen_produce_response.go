@@ -2,7 +2,7 @@
 
 package wire
 
-// ProduceResponse is the body of the response of API 0 (versions 3-13, flexible from 9).
+// ProduceResponse is the response body for API key 0 (versions 3-13, flexible from version 9).
 type ProduceResponse struct {
 	Responses      []ProduceResponseTopicProduceResponse
 	ThrottleTimeMs int32
@@ -68,14 +68,14 @@ func (m *ProduceResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ProduceResponseTopicProduceResponse is part of ProduceResponse.
+// ProduceResponseTopicProduceResponse is a nested struct of ProduceResponse.
 type ProduceResponseTopicProduceResponse struct {
 	Name               string // versions 3-12
 	TopicId            UUID   // versions 13+
 	PartitionResponses []ProduceResponsePartitionProduceResponse
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ProduceResponseTopicProduceResponse) SetDefaults() {
 	m.Name = ""
 	m.TopicId = ZeroUUID
@@ -118,7 +118,7 @@ func (m *ProduceResponseTopicProduceResponse) append(dst []byte, version int16) 
 	return dst
 }
 
-// ProduceResponsePartitionProduceResponse is part of ProduceResponse.
+// ProduceResponsePartitionProduceResponse is a nested struct of ProduceResponse.
 type ProduceResponsePartitionProduceResponse struct {
 	Index           int32
 	ErrorCode       ErrorCode
@@ -130,7 +130,7 @@ type ProduceResponsePartitionProduceResponse struct {
 	CurrentLeader   ProduceResponseLeaderIdAndEpoch            // versions 10+, tag 0
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ProduceResponsePartitionProduceResponse) SetDefaults() {
 	m.Index = 0
 	m.ErrorCode = 0
@@ -204,13 +204,13 @@ func (m *ProduceResponsePartitionProduceResponse) append(dst []byte, version int
 	return dst
 }
 
-// ProduceResponseBatchIndexAndErrorMessage is part of ProduceResponse.
+// ProduceResponseBatchIndexAndErrorMessage is a nested struct of ProduceResponse.
 type ProduceResponseBatchIndexAndErrorMessage struct {
 	BatchIndex             int32   // versions 8+
 	BatchIndexErrorMessage *string // versions 8+, nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ProduceResponseBatchIndexAndErrorMessage) SetDefaults() {
 	m.BatchIndex = 0
 	m.BatchIndexErrorMessage = nil
@@ -240,13 +240,13 @@ func (m *ProduceResponseBatchIndexAndErrorMessage) append(dst []byte, version in
 	return dst
 }
 
-// ProduceResponseLeaderIdAndEpoch is part of ProduceResponse.
+// ProduceResponseLeaderIdAndEpoch is a nested struct of ProduceResponse.
 type ProduceResponseLeaderIdAndEpoch struct {
 	LeaderId    int32 // versions 10+, default -1
 	LeaderEpoch int32 // versions 10+, default -1
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ProduceResponseLeaderIdAndEpoch) SetDefaults() {
 	m.LeaderId = -1
 	m.LeaderEpoch = -1
@@ -281,7 +281,7 @@ func (m *ProduceResponseLeaderIdAndEpoch) isDefault() bool {
 		m.LeaderEpoch == -1
 }
 
-// ProduceResponseNodeEndpoint is part of ProduceResponse.
+// ProduceResponseNodeEndpoint is a nested struct of ProduceResponse.
 type ProduceResponseNodeEndpoint struct {
 	NodeId int32   // versions 10+
 	Host   string  // versions 10+
@@ -289,7 +289,7 @@ type ProduceResponseNodeEndpoint struct {
 	Rack   *string // versions 10+, nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ProduceResponseNodeEndpoint) SetDefaults() {
 	m.NodeId = 0
 	m.Host = ""

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ProducerIdsRecord is the record 15 of the metadata log (versions 0, flexible from 0).
+// ProducerIdsRecord is the record of type 15 in the metadata log (version 0, flexible from version 0).
 type ProducerIdsRecord struct {
 	BrokerId       int32
 	BrokerEpoch    int64 // default -1

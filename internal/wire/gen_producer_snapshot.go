@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ProducerSnapshot is the data structure of that name (versions 1).
+// ProducerSnapshot is the Kafka data structure of the same name (version 1).
 type ProducerSnapshot struct {
 	Crc             uint32
 	ProducerEntries []ProducerSnapshotProducerEntry
@@ -46,7 +46,7 @@ func (m *ProducerSnapshot) AppendJSON(dst []byte, version int16) []byte {
 	return append(dst, '}')
 }
 
-// ProducerSnapshotProducerEntry is part of ProducerSnapshot.
+// ProducerSnapshotProducerEntry is a nested struct of ProducerSnapshot.
 type ProducerSnapshotProducerEntry struct {
 	ProducerId            int64
 	Epoch                 int16
@@ -58,7 +58,7 @@ type ProducerSnapshotProducerEntry struct {
 	CurrentTxnFirstOffset int64
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ProducerSnapshotProducerEntry) SetDefaults() {
 	m.ProducerId = 0
 	m.Epoch = 0

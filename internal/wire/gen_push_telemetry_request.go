@@ -2,7 +2,7 @@
 
 package wire
 
-// PushTelemetryRequest is the body of the request of API 72 (versions 0, flexible from 0).
+// PushTelemetryRequest is the request body for API key 72 (version 0, flexible from version 0).
 type PushTelemetryRequest struct {
 	ClientInstanceId UUID
 	SubscriptionId   int32

@@ -2,7 +2,7 @@
 
 package wire
 
-// PushTelemetryResponse is the body of the response of API 72 (versions 0, flexible from 0).
+// PushTelemetryResponse is the response body for API key 72 (version 0, flexible from version 0).
 type PushTelemetryResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode

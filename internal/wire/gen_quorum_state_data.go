@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// QuorumStateData is the data structure of that name (versions 0-1, flexible from 0).
+// QuorumStateData is the Kafka data structure of the same name (versions 0-1, flexible from version 0).
 type QuorumStateData struct {
 	ClusterId        string                 // versions 0
 	LeaderId         int32                  // default -1
@@ -103,12 +103,12 @@ func (m *QuorumStateData) AppendJSON(dst []byte, version int16) []byte {
 	return append(dst, '}')
 }
 
-// QuorumStateDataVoter is part of QuorumStateData.
+// QuorumStateDataVoter is a nested struct of QuorumStateData.
 type QuorumStateDataVoter struct {
 	VoterId int32 // versions 0
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *QuorumStateDataVoter) SetDefaults() {
 	m.VoterId = 0
 }

@@ -2,7 +2,7 @@
 
 package wire
 
-// ReadShareGroupStateRequest is the body of the request of API 84 (versions 0, flexible from 0).
+// ReadShareGroupStateRequest is the request body for API key 84 (version 0, flexible from version 0).
 type ReadShareGroupStateRequest struct {
 	GroupId string
 	Topics  []ReadShareGroupStateRequestReadStateData
@@ -39,13 +39,13 @@ func (m *ReadShareGroupStateRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ReadShareGroupStateRequestReadStateData is part of ReadShareGroupStateRequest.
+// ReadShareGroupStateRequestReadStateData is a nested struct of ReadShareGroupStateRequest.
 type ReadShareGroupStateRequestReadStateData struct {
 	TopicId    UUID
 	Partitions []ReadShareGroupStateRequestPartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ReadShareGroupStateRequestReadStateData) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]
@@ -71,13 +71,13 @@ func (m *ReadShareGroupStateRequestReadStateData) append(dst []byte, version int
 	return dst
 }
 
-// ReadShareGroupStateRequestPartitionData is part of ReadShareGroupStateRequest.
+// ReadShareGroupStateRequestPartitionData is a nested struct of ReadShareGroupStateRequest.
 type ReadShareGroupStateRequestPartitionData struct {
 	Partition   int32
 	LeaderEpoch int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ReadShareGroupStateRequestPartitionData) SetDefaults() {
 	m.Partition = 0
 	m.LeaderEpoch = 0

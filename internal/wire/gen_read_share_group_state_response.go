@@ -2,7 +2,7 @@
 
 package wire
 
-// ReadShareGroupStateResponse is the body of the response of API 84 (versions 0, flexible from 0).
+// ReadShareGroupStateResponse is the response body for API key 84 (version 0, flexible from version 0).
 type ReadShareGroupStateResponse struct {
 	Results []ReadShareGroupStateResponseReadStateResult
 }
@@ -32,13 +32,13 @@ func (m *ReadShareGroupStateResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ReadShareGroupStateResponseReadStateResult is part of ReadShareGroupStateResponse.
+// ReadShareGroupStateResponseReadStateResult is a nested struct of ReadShareGroupStateResponse.
 type ReadShareGroupStateResponseReadStateResult struct {
 	TopicId    UUID
 	Partitions []ReadShareGroupStateResponsePartitionResult
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ReadShareGroupStateResponseReadStateResult) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]
@@ -64,7 +64,7 @@ func (m *ReadShareGroupStateResponseReadStateResult) append(dst []byte, version 
 	return dst
 }
 
-// ReadShareGroupStateResponsePartitionResult is part of ReadShareGroupStateResponse.
+// ReadShareGroupStateResponsePartitionResult is a nested struct of ReadShareGroupStateResponse.
 type ReadShareGroupStateResponsePartitionResult struct {
 	Partition    int32
 	ErrorCode    ErrorCode
@@ -74,7 +74,7 @@ type ReadShareGroupStateResponsePartitionResult struct {
 	StateBatches []ReadShareGroupStateResponseStateBatch
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ReadShareGroupStateResponsePartitionResult) SetDefaults() {
 	m.Partition = 0
 	m.ErrorCode = 0
@@ -112,7 +112,7 @@ func (m *ReadShareGroupStateResponsePartitionResult) append(dst []byte, version 
 	return dst
 }
 
-// ReadShareGroupStateResponseStateBatch is part of ReadShareGroupStateResponse.
+// ReadShareGroupStateResponseStateBatch is a nested struct of ReadShareGroupStateResponse.
 type ReadShareGroupStateResponseStateBatch struct {
 	FirstOffset   int64
 	LastOffset    int64
@@ -120,7 +120,7 @@ type ReadShareGroupStateResponseStateBatch struct {
 	DeliveryCount int16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ReadShareGroupStateResponseStateBatch) SetDefaults() {
 	m.FirstOffset = 0
 	m.LastOffset = 0

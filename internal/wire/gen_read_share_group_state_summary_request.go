@@ -2,7 +2,7 @@
 
 package wire
 
-// ReadShareGroupStateSummaryRequest is the body of the request of API 87 (versions 0-1, flexible from 0).
+// ReadShareGroupStateSummaryRequest is the request body for API key 87 (versions 0-1, flexible from version 0).
 type ReadShareGroupStateSummaryRequest struct {
 	GroupId string
 	Topics  []ReadShareGroupStateSummaryRequestReadStateSummaryData
@@ -39,13 +39,13 @@ func (m *ReadShareGroupStateSummaryRequest) Append(dst []byte, version int16) []
 	return dst
 }
 
-// ReadShareGroupStateSummaryRequestReadStateSummaryData is part of ReadShareGroupStateSummaryRequest.
+// ReadShareGroupStateSummaryRequestReadStateSummaryData is a nested struct of ReadShareGroupStateSummaryRequest.
 type ReadShareGroupStateSummaryRequestReadStateSummaryData struct {
 	TopicId    UUID
 	Partitions []ReadShareGroupStateSummaryRequestPartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ReadShareGroupStateSummaryRequestReadStateSummaryData) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]
@@ -71,13 +71,13 @@ func (m *ReadShareGroupStateSummaryRequestReadStateSummaryData) append(dst []byt
 	return dst
 }
 
-// ReadShareGroupStateSummaryRequestPartitionData is part of ReadShareGroupStateSummaryRequest.
+// ReadShareGroupStateSummaryRequestPartitionData is a nested struct of ReadShareGroupStateSummaryRequest.
 type ReadShareGroupStateSummaryRequestPartitionData struct {
 	Partition   int32
 	LeaderEpoch int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ReadShareGroupStateSummaryRequestPartitionData) SetDefaults() {
 	m.Partition = 0
 	m.LeaderEpoch = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// ReadShareGroupStateSummaryResponse is the body of the response of API 87 (versions 0-1, flexible from 0).
+// ReadShareGroupStateSummaryResponse is the response body for API key 87 (versions 0-1, flexible from version 0).
 type ReadShareGroupStateSummaryResponse struct {
 	Results []ReadShareGroupStateSummaryResponseReadStateSummaryResult
 }
@@ -32,13 +32,13 @@ func (m *ReadShareGroupStateSummaryResponse) Append(dst []byte, version int16) [
 	return dst
 }
 
-// ReadShareGroupStateSummaryResponseReadStateSummaryResult is part of ReadShareGroupStateSummaryResponse.
+// ReadShareGroupStateSummaryResponseReadStateSummaryResult is a nested struct of ReadShareGroupStateSummaryResponse.
 type ReadShareGroupStateSummaryResponseReadStateSummaryResult struct {
 	TopicId    UUID
 	Partitions []ReadShareGroupStateSummaryResponsePartitionResult
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ReadShareGroupStateSummaryResponseReadStateSummaryResult) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]
@@ -64,7 +64,7 @@ func (m *ReadShareGroupStateSummaryResponseReadStateSummaryResult) append(dst []
 	return dst
 }
 
-// ReadShareGroupStateSummaryResponsePartitionResult is part of ReadShareGroupStateSummaryResponse.
+// ReadShareGroupStateSummaryResponsePartitionResult is a nested struct of ReadShareGroupStateSummaryResponse.
 type ReadShareGroupStateSummaryResponsePartitionResult struct {
 	Partition             int32
 	ErrorCode             ErrorCode
@@ -75,7 +75,7 @@ type ReadShareGroupStateSummaryResponsePartitionResult struct {
 	DeliveryCompleteCount int32 // versions 1+, default -1
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ReadShareGroupStateSummaryResponsePartitionResult) SetDefaults() {
 	m.Partition = 0
 	m.ErrorCode = 0

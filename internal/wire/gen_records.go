@@ -2,8 +2,7 @@
 
 package wire
 
-// NewMetadataRecord returns an empty record of the metadata log, or nil if the type is
-// unknown.
+// NewMetadataRecord returns an empty metadata log record, or nil if the type is unknown.
 func NewMetadataRecord(recordType int16) Record {
 	switch recordType {
 	case 0:
@@ -64,8 +63,7 @@ func NewMetadataRecord(recordType int16) Record {
 	return nil
 }
 
-// NewRemoteLogRecord returns an empty record of the topic of remote log metadata, or nil if the type is
-// unknown.
+// NewRemoteLogRecord returns an empty remote log metadata record, or nil if the type is unknown.
 func NewRemoteLogRecord(recordType int16) Record {
 	switch recordType {
 	case 0:
@@ -80,8 +78,7 @@ func NewRemoteLogRecord(recordType int16) Record {
 	return nil
 }
 
-// NewGroupKey returns an empty key of a record of the group coordinator, or nil if the type is
-// unknown.
+// NewGroupKey returns an empty group coordinator record key, or nil if the type is unknown.
 func NewGroupKey(recordType int16) Record {
 	switch recordType {
 	case 0:
@@ -132,8 +129,7 @@ func NewGroupKey(recordType int16) Record {
 	return nil
 }
 
-// NewGroupValue returns an empty value of a record of the group coordinator, or nil if the type is
-// unknown.
+// NewGroupValue returns an empty group coordinator record value, or nil if the type is unknown.
 func NewGroupValue(recordType int16) Record {
 	switch recordType {
 	case 0:
@@ -184,8 +180,7 @@ func NewGroupValue(recordType int16) Record {
 	return nil
 }
 
-// NewTransactionKey returns an empty key of a record of the transaction coordinator, or nil if the type is
-// unknown.
+// NewTransactionKey returns an empty transaction coordinator record key, or nil if the type is unknown.
 func NewTransactionKey(recordType int16) Record {
 	switch recordType {
 	case 0:
@@ -194,8 +189,7 @@ func NewTransactionKey(recordType int16) Record {
 	return nil
 }
 
-// NewTransactionValue returns an empty value of a record of the transaction coordinator, or nil if the type is
-// unknown.
+// NewTransactionValue returns an empty transaction coordinator record value, or nil if the type is unknown.
 func NewTransactionValue(recordType int16) Record {
 	switch recordType {
 	case 0:
@@ -204,8 +198,7 @@ func NewTransactionValue(recordType int16) Record {
 	return nil
 }
 
-// NewShareKey returns an empty key of a record of the share coordinator, or nil if the type is
-// unknown.
+// NewShareKey returns an empty share coordinator record key, or nil if the type is unknown.
 func NewShareKey(recordType int16) Record {
 	switch recordType {
 	case 0:
@@ -216,8 +209,7 @@ func NewShareKey(recordType int16) Record {
 	return nil
 }
 
-// NewShareValue returns an empty value of a record of the share coordinator, or nil if the type is
-// unknown.
+// NewShareValue returns an empty share coordinator record value, or nil if the type is unknown.
 func NewShareValue(recordType int16) Record {
 	switch recordType {
 	case 0:

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// RegisterBrokerRecord is the record 0 of the metadata log (versions 0-4, flexible from 0).
+// RegisterBrokerRecord is the record of type 0 in the metadata log (versions 0-4, flexible from version 0).
 type RegisterBrokerRecord struct {
 	BrokerId             int32
 	IsMigratingZkBroker  bool // versions 2+
@@ -156,7 +156,7 @@ func (m *RegisterBrokerRecord) AppendJSON(dst []byte, version int16) []byte {
 	return append(dst, '}')
 }
 
-// RegisterBrokerRecordBrokerEndpoint is part of RegisterBrokerRecord.
+// RegisterBrokerRecordBrokerEndpoint is a nested struct of RegisterBrokerRecord.
 type RegisterBrokerRecordBrokerEndpoint struct {
 	Name             string
 	Host             string
@@ -164,7 +164,7 @@ type RegisterBrokerRecordBrokerEndpoint struct {
 	SecurityProtocol int16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *RegisterBrokerRecordBrokerEndpoint) SetDefaults() {
 	m.Name = ""
 	m.Host = ""
@@ -203,14 +203,14 @@ func (m *RegisterBrokerRecordBrokerEndpoint) appendJSON(dst []byte, version int1
 	return append(dst, '}')
 }
 
-// RegisterBrokerRecordBrokerFeature is part of RegisterBrokerRecord.
+// RegisterBrokerRecordBrokerFeature is a nested struct of RegisterBrokerRecord.
 type RegisterBrokerRecordBrokerFeature struct {
 	Name                string
 	MinSupportedVersion int16
 	MaxSupportedVersion int16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *RegisterBrokerRecordBrokerFeature) SetDefaults() {
 	m.Name = ""
 	m.MinSupportedVersion = 0

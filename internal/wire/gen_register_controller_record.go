@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// RegisterControllerRecord is the record 27 of the metadata log (versions 0, flexible from 0).
+// RegisterControllerRecord is the record of type 27 in the metadata log (version 0, flexible from version 0).
 type RegisterControllerRecord struct {
 	ControllerId     int32
 	IncarnationId    UUID
@@ -78,7 +78,7 @@ func (m *RegisterControllerRecord) AppendJSON(dst []byte, version int16) []byte 
 	return append(dst, '}')
 }
 
-// RegisterControllerRecordControllerEndpoint is part of RegisterControllerRecord.
+// RegisterControllerRecordControllerEndpoint is a nested struct of RegisterControllerRecord.
 type RegisterControllerRecordControllerEndpoint struct {
 	Name             string
 	Host             string
@@ -86,7 +86,7 @@ type RegisterControllerRecordControllerEndpoint struct {
 	SecurityProtocol int16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *RegisterControllerRecordControllerEndpoint) SetDefaults() {
 	m.Name = ""
 	m.Host = ""
@@ -125,14 +125,14 @@ func (m *RegisterControllerRecordControllerEndpoint) appendJSON(dst []byte, vers
 	return append(dst, '}')
 }
 
-// RegisterControllerRecordControllerFeature is part of RegisterControllerRecord.
+// RegisterControllerRecordControllerFeature is a nested struct of RegisterControllerRecord.
 type RegisterControllerRecordControllerFeature struct {
 	Name                string
 	MinSupportedVersion int16
 	MaxSupportedVersion int16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *RegisterControllerRecordControllerFeature) SetDefaults() {
 	m.Name = ""
 	m.MinSupportedVersion = 0

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// RemoteLogSegmentMetadataRecord is the record 0 of the remote log metadata topic (versions 0, flexible from 0).
+// RemoteLogSegmentMetadataRecord is the record of type 0 in the remote log metadata topic (version 0, flexible from version 0).
 type RemoteLogSegmentMetadataRecord struct {
 	RemoteLogSegmentId    RemoteLogSegmentMetadataRecordRemoteLogSegmentIdEntry
 	StartOffset           int64
@@ -122,13 +122,13 @@ func (m *RemoteLogSegmentMetadataRecord) AppendJSON(dst []byte, version int16) [
 	return append(dst, '}')
 }
 
-// RemoteLogSegmentMetadataRecordRemoteLogSegmentIdEntry is part of RemoteLogSegmentMetadataRecord.
+// RemoteLogSegmentMetadataRecordRemoteLogSegmentIdEntry is a nested struct of RemoteLogSegmentMetadataRecord.
 type RemoteLogSegmentMetadataRecordRemoteLogSegmentIdEntry struct {
 	TopicIdPartition RemoteLogSegmentMetadataRecordTopicIdPartitionEntry
 	Id               UUID
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *RemoteLogSegmentMetadataRecordRemoteLogSegmentIdEntry) SetDefaults() {
 	m.TopicIdPartition.SetDefaults()
 	m.Id = ZeroUUID
@@ -157,14 +157,14 @@ func (m *RemoteLogSegmentMetadataRecordRemoteLogSegmentIdEntry) appendJSON(dst [
 	return append(dst, '}')
 }
 
-// RemoteLogSegmentMetadataRecordTopicIdPartitionEntry is part of RemoteLogSegmentMetadataRecord.
+// RemoteLogSegmentMetadataRecordTopicIdPartitionEntry is a nested struct of RemoteLogSegmentMetadataRecord.
 type RemoteLogSegmentMetadataRecordTopicIdPartitionEntry struct {
 	Name      string
 	Id        UUID
 	Partition int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *RemoteLogSegmentMetadataRecordTopicIdPartitionEntry) SetDefaults() {
 	m.Name = ""
 	m.Id = ZeroUUID
@@ -198,13 +198,13 @@ func (m *RemoteLogSegmentMetadataRecordTopicIdPartitionEntry) appendJSON(dst []b
 	return append(dst, '}')
 }
 
-// RemoteLogSegmentMetadataRecordSegmentLeaderEpochEntry is part of RemoteLogSegmentMetadataRecord.
+// RemoteLogSegmentMetadataRecordSegmentLeaderEpochEntry is a nested struct of RemoteLogSegmentMetadataRecord.
 type RemoteLogSegmentMetadataRecordSegmentLeaderEpochEntry struct {
 	LeaderEpoch int32
 	Offset      int64
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *RemoteLogSegmentMetadataRecordSegmentLeaderEpochEntry) SetDefaults() {
 	m.LeaderEpoch = 0
 	m.Offset = 0

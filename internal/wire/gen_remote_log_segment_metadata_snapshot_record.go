@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// RemoteLogSegmentMetadataSnapshotRecord is the record 3 of the remote log metadata topic (versions 0, flexible from 0).
+// RemoteLogSegmentMetadataSnapshotRecord is the record of type 3 in the remote log metadata topic (version 0, flexible from version 0).
 type RemoteLogSegmentMetadataSnapshotRecord struct {
 	SegmentId             UUID
 	StartOffset           int64
@@ -122,13 +122,13 @@ func (m *RemoteLogSegmentMetadataSnapshotRecord) AppendJSON(dst []byte, version 
 	return append(dst, '}')
 }
 
-// RemoteLogSegmentMetadataSnapshotRecordSegmentLeaderEpochEntry is part of RemoteLogSegmentMetadataSnapshotRecord.
+// RemoteLogSegmentMetadataSnapshotRecordSegmentLeaderEpochEntry is a nested struct of RemoteLogSegmentMetadataSnapshotRecord.
 type RemoteLogSegmentMetadataSnapshotRecordSegmentLeaderEpochEntry struct {
 	LeaderEpoch int32
 	Offset      int64
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *RemoteLogSegmentMetadataSnapshotRecordSegmentLeaderEpochEntry) SetDefaults() {
 	m.LeaderEpoch = 0
 	m.Offset = 0

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// RemoteLogSegmentMetadataUpdateRecord is the record 1 of the remote log metadata topic (versions 0, flexible from 0).
+// RemoteLogSegmentMetadataUpdateRecord is the record of type 1 in the remote log metadata topic (version 0, flexible from version 0).
 type RemoteLogSegmentMetadataUpdateRecord struct {
 	RemoteLogSegmentId    RemoteLogSegmentMetadataUpdateRecordRemoteLogSegmentIdEntry
 	BrokerId              int32
@@ -66,13 +66,13 @@ func (m *RemoteLogSegmentMetadataUpdateRecord) AppendJSON(dst []byte, version in
 	return append(dst, '}')
 }
 
-// RemoteLogSegmentMetadataUpdateRecordRemoteLogSegmentIdEntry is part of RemoteLogSegmentMetadataUpdateRecord.
+// RemoteLogSegmentMetadataUpdateRecordRemoteLogSegmentIdEntry is a nested struct of RemoteLogSegmentMetadataUpdateRecord.
 type RemoteLogSegmentMetadataUpdateRecordRemoteLogSegmentIdEntry struct {
 	TopicIdPartition RemoteLogSegmentMetadataUpdateRecordTopicIdPartitionEntry
 	Id               UUID
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *RemoteLogSegmentMetadataUpdateRecordRemoteLogSegmentIdEntry) SetDefaults() {
 	m.TopicIdPartition.SetDefaults()
 	m.Id = ZeroUUID
@@ -101,14 +101,14 @@ func (m *RemoteLogSegmentMetadataUpdateRecordRemoteLogSegmentIdEntry) appendJSON
 	return append(dst, '}')
 }
 
-// RemoteLogSegmentMetadataUpdateRecordTopicIdPartitionEntry is part of RemoteLogSegmentMetadataUpdateRecord.
+// RemoteLogSegmentMetadataUpdateRecordTopicIdPartitionEntry is a nested struct of RemoteLogSegmentMetadataUpdateRecord.
 type RemoteLogSegmentMetadataUpdateRecordTopicIdPartitionEntry struct {
 	Name      string
 	Id        UUID
 	Partition int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *RemoteLogSegmentMetadataUpdateRecordTopicIdPartitionEntry) SetDefaults() {
 	m.Name = ""
 	m.Id = ZeroUUID

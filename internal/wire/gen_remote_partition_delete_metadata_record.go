@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// RemotePartitionDeleteMetadataRecord is the record 2 of the remote log metadata topic (versions 0, flexible from 0).
+// RemotePartitionDeleteMetadataRecord is the record of type 2 in the remote log metadata topic (version 0, flexible from version 0).
 type RemotePartitionDeleteMetadataRecord struct {
 	TopicIdPartition           RemotePartitionDeleteMetadataRecordTopicIdPartitionEntry
 	BrokerId                   int32
@@ -60,14 +60,14 @@ func (m *RemotePartitionDeleteMetadataRecord) AppendJSON(dst []byte, version int
 	return append(dst, '}')
 }
 
-// RemotePartitionDeleteMetadataRecordTopicIdPartitionEntry is part of RemotePartitionDeleteMetadataRecord.
+// RemotePartitionDeleteMetadataRecordTopicIdPartitionEntry is a nested struct of RemotePartitionDeleteMetadataRecord.
 type RemotePartitionDeleteMetadataRecordTopicIdPartitionEntry struct {
 	Name      string
 	Id        UUID
 	Partition int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *RemotePartitionDeleteMetadataRecordTopicIdPartitionEntry) SetDefaults() {
 	m.Name = ""
 	m.Id = ZeroUUID

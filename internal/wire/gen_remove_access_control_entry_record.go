@@ -2,7 +2,7 @@
 
 package wire
 
-// RemoveAccessControlEntryRecord is the record 19 of the metadata log (versions 0, flexible from 0).
+// RemoveAccessControlEntryRecord is the record of type 19 in the metadata log (version 0, flexible from version 0).
 type RemoveAccessControlEntryRecord struct {
 	Id UUID
 }

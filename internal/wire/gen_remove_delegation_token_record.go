@@ -2,7 +2,7 @@
 
 package wire
 
-// RemoveDelegationTokenRecord is the record 26 of the metadata log (versions 0, flexible from 0).
+// RemoveDelegationTokenRecord is the record of type 26 in the metadata log (version 0, flexible from version 0).
 type RemoveDelegationTokenRecord struct {
 	TokenId string
 }

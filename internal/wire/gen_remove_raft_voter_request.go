@@ -2,7 +2,7 @@
 
 package wire
 
-// RemoveRaftVoterRequest is the body of the request of API 81 (versions 0, flexible from 0).
+// RemoveRaftVoterRequest is the request body for API key 81 (version 0, flexible from version 0).
 type RemoveRaftVoterRequest struct {
 	ClusterId        *string // nullable
 	VoterId          int32

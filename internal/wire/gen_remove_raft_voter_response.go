@@ -2,7 +2,7 @@
 
 package wire
 
-// RemoveRaftVoterResponse is the body of the response of API 81 (versions 0, flexible from 0).
+// RemoveRaftVoterResponse is the response body for API key 81 (version 0, flexible from version 0).
 type RemoveRaftVoterResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode

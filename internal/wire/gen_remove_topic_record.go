@@ -2,7 +2,7 @@
 
 package wire
 
-// RemoveTopicRecord is the record 9 of the metadata log (versions 0, flexible from 0).
+// RemoveTopicRecord is the record of type 9 in the metadata log (version 0, flexible from version 0).
 type RemoveTopicRecord struct {
 	TopicId UUID
 }

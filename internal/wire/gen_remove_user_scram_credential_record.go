@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// RemoveUserScramCredentialRecord is the record 22 of the metadata log (versions 0, flexible from 0).
+// RemoveUserScramCredentialRecord is the record of type 22 in the metadata log (version 0, flexible from version 0).
 type RemoveUserScramCredentialRecord struct {
 	Name      string
 	Mechanism int8

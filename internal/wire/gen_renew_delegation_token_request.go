@@ -2,7 +2,7 @@
 
 package wire
 
-// RenewDelegationTokenRequest is the body of the request of API 39 (versions 1-2, flexible from 2).
+// RenewDelegationTokenRequest is the request body for API key 39 (versions 1-2, flexible from version 2).
 type RenewDelegationTokenRequest struct {
 	Hmac          []byte
 	RenewPeriodMs int64

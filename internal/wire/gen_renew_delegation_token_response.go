@@ -2,7 +2,7 @@
 
 package wire
 
-// RenewDelegationTokenResponse is the body of the response of API 39 (versions 1-2, flexible from 2).
+// RenewDelegationTokenResponse is the response body for API key 39 (versions 1-2, flexible from version 2).
 type RenewDelegationTokenResponse struct {
 	ErrorCode         ErrorCode
 	ExpiryTimestampMs int64

@@ -2,7 +2,7 @@
 
 package wire
 
-// SaslAuthenticateRequest is the body of the request of API 36 (versions 0-2, flexible from 2).
+// SaslAuthenticateRequest is the request body for API key 36 (versions 0-2, flexible from version 2).
 type SaslAuthenticateRequest struct {
 	AuthBytes []byte
 }

@@ -2,7 +2,7 @@
 
 package wire
 
-// SaslAuthenticateResponse is the body of the response of API 36 (versions 0-2, flexible from 2).
+// SaslAuthenticateResponse is the response body for API key 36 (versions 0-2, flexible from version 2).
 type SaslAuthenticateResponse struct {
 	ErrorCode         ErrorCode
 	ErrorMessage      *string // nullable

@@ -2,7 +2,7 @@
 
 package wire
 
-// SaslHandshakeRequest is the body of the request of API 17 (versions 0-1).
+// SaslHandshakeRequest is the request body for API key 17 (versions 0-1).
 type SaslHandshakeRequest struct {
 	Mechanism string
 }

@@ -2,7 +2,7 @@
 
 package wire
 
-// SaslHandshakeResponse is the body of the response of API 17 (versions 0-1).
+// SaslHandshakeResponse is the response body for API key 17 (versions 0-1).
 type SaslHandshakeResponse struct {
 	ErrorCode  ErrorCode
 	Mechanisms []string

@@ -2,7 +2,7 @@
 
 package wire
 
-// ShareAcknowledgeRequest is the body of the request of API 79 (versions 1-2, flexible from 1).
+// ShareAcknowledgeRequest is the request body for API key 79 (versions 1-2, flexible from version 1).
 type ShareAcknowledgeRequest struct {
 	GroupId           *string // nullable, default null
 	MemberId          *string // nullable
@@ -55,13 +55,13 @@ func (m *ShareAcknowledgeRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ShareAcknowledgeRequestAcknowledgeTopic is part of ShareAcknowledgeRequest.
+// ShareAcknowledgeRequestAcknowledgeTopic is a nested struct of ShareAcknowledgeRequest.
 type ShareAcknowledgeRequestAcknowledgeTopic struct {
 	TopicId    UUID
 	Partitions []ShareAcknowledgeRequestAcknowledgePartition
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareAcknowledgeRequestAcknowledgeTopic) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]
@@ -87,13 +87,13 @@ func (m *ShareAcknowledgeRequestAcknowledgeTopic) append(dst []byte, version int
 	return dst
 }
 
-// ShareAcknowledgeRequestAcknowledgePartition is part of ShareAcknowledgeRequest.
+// ShareAcknowledgeRequestAcknowledgePartition is a nested struct of ShareAcknowledgeRequest.
 type ShareAcknowledgeRequestAcknowledgePartition struct {
 	PartitionIndex         int32
 	AcknowledgementBatches []ShareAcknowledgeRequestAcknowledgementBatch
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareAcknowledgeRequestAcknowledgePartition) SetDefaults() {
 	m.PartitionIndex = 0
 	m.AcknowledgementBatches = m.AcknowledgementBatches[:0]
@@ -119,14 +119,14 @@ func (m *ShareAcknowledgeRequestAcknowledgePartition) append(dst []byte, version
 	return dst
 }
 
-// ShareAcknowledgeRequestAcknowledgementBatch is part of ShareAcknowledgeRequest.
+// ShareAcknowledgeRequestAcknowledgementBatch is a nested struct of ShareAcknowledgeRequest.
 type ShareAcknowledgeRequestAcknowledgementBatch struct {
 	FirstOffset      int64
 	LastOffset       int64
 	AcknowledgeTypes []int8
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareAcknowledgeRequestAcknowledgementBatch) SetDefaults() {
 	m.FirstOffset = 0
 	m.LastOffset = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// ShareAcknowledgeResponse is the body of the response of API 79 (versions 1-2, flexible from 1).
+// ShareAcknowledgeResponse is the response body for API key 79 (versions 1-2, flexible from version 1).
 type ShareAcknowledgeResponse struct {
 	ThrottleTimeMs           int32
 	ErrorCode                ErrorCode
@@ -62,13 +62,13 @@ func (m *ShareAcknowledgeResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ShareAcknowledgeResponseShareAcknowledgeTopicResponse is part of ShareAcknowledgeResponse.
+// ShareAcknowledgeResponseShareAcknowledgeTopicResponse is a nested struct of ShareAcknowledgeResponse.
 type ShareAcknowledgeResponseShareAcknowledgeTopicResponse struct {
 	TopicId    UUID
 	Partitions []ShareAcknowledgeResponsePartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareAcknowledgeResponseShareAcknowledgeTopicResponse) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]
@@ -94,7 +94,7 @@ func (m *ShareAcknowledgeResponseShareAcknowledgeTopicResponse) append(dst []byt
 	return dst
 }
 
-// ShareAcknowledgeResponsePartitionData is part of ShareAcknowledgeResponse.
+// ShareAcknowledgeResponsePartitionData is a nested struct of ShareAcknowledgeResponse.
 type ShareAcknowledgeResponsePartitionData struct {
 	PartitionIndex int32
 	ErrorCode      ErrorCode
@@ -102,7 +102,7 @@ type ShareAcknowledgeResponsePartitionData struct {
 	CurrentLeader  ShareAcknowledgeResponseLeaderIdAndEpoch
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareAcknowledgeResponsePartitionData) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ErrorCode = 0
@@ -128,13 +128,13 @@ func (m *ShareAcknowledgeResponsePartitionData) append(dst []byte, version int16
 	return dst
 }
 
-// ShareAcknowledgeResponseLeaderIdAndEpoch is part of ShareAcknowledgeResponse.
+// ShareAcknowledgeResponseLeaderIdAndEpoch is a nested struct of ShareAcknowledgeResponse.
 type ShareAcknowledgeResponseLeaderIdAndEpoch struct {
 	LeaderId    int32
 	LeaderEpoch int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareAcknowledgeResponseLeaderIdAndEpoch) SetDefaults() {
 	m.LeaderId = 0
 	m.LeaderEpoch = 0
@@ -154,7 +154,7 @@ func (m *ShareAcknowledgeResponseLeaderIdAndEpoch) append(dst []byte, version in
 	return dst
 }
 
-// ShareAcknowledgeResponseNodeEndpoint is part of ShareAcknowledgeResponse.
+// ShareAcknowledgeResponseNodeEndpoint is a nested struct of ShareAcknowledgeResponse.
 type ShareAcknowledgeResponseNodeEndpoint struct {
 	NodeId int32
 	Host   string
@@ -162,7 +162,7 @@ type ShareAcknowledgeResponseNodeEndpoint struct {
 	Rack   *string // nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareAcknowledgeResponseNodeEndpoint) SetDefaults() {
 	m.NodeId = 0
 	m.Host = ""

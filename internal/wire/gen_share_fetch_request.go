@@ -2,7 +2,7 @@
 
 package wire
 
-// ShareFetchRequest is the body of the request of API 78 (versions 1-2, flexible from 1).
+// ShareFetchRequest is the request body for API key 78 (versions 1-2, flexible from version 1).
 type ShareFetchRequest struct {
 	GroupId             *string // nullable, default null
 	MemberId            *string // nullable
@@ -89,13 +89,13 @@ func (m *ShareFetchRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ShareFetchRequestFetchTopic is part of ShareFetchRequest.
+// ShareFetchRequestFetchTopic is a nested struct of ShareFetchRequest.
 type ShareFetchRequestFetchTopic struct {
 	TopicId    UUID
 	Partitions []ShareFetchRequestFetchPartition
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareFetchRequestFetchTopic) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]
@@ -121,13 +121,13 @@ func (m *ShareFetchRequestFetchTopic) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ShareFetchRequestFetchPartition is part of ShareFetchRequest.
+// ShareFetchRequestFetchPartition is a nested struct of ShareFetchRequest.
 type ShareFetchRequestFetchPartition struct {
 	PartitionIndex         int32
 	AcknowledgementBatches []ShareFetchRequestAcknowledgementBatch
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareFetchRequestFetchPartition) SetDefaults() {
 	m.PartitionIndex = 0
 	m.AcknowledgementBatches = m.AcknowledgementBatches[:0]
@@ -153,14 +153,14 @@ func (m *ShareFetchRequestFetchPartition) append(dst []byte, version int16) []by
 	return dst
 }
 
-// ShareFetchRequestAcknowledgementBatch is part of ShareFetchRequest.
+// ShareFetchRequestAcknowledgementBatch is a nested struct of ShareFetchRequest.
 type ShareFetchRequestAcknowledgementBatch struct {
 	FirstOffset      int64
 	LastOffset       int64
 	AcknowledgeTypes []int8
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareFetchRequestAcknowledgementBatch) SetDefaults() {
 	m.FirstOffset = 0
 	m.LastOffset = 0
@@ -183,13 +183,13 @@ func (m *ShareFetchRequestAcknowledgementBatch) append(dst []byte, version int16
 	return dst
 }
 
-// ShareFetchRequestForgottenTopic is part of ShareFetchRequest.
+// ShareFetchRequestForgottenTopic is a nested struct of ShareFetchRequest.
 type ShareFetchRequestForgottenTopic struct {
 	TopicId    UUID
 	Partitions []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareFetchRequestForgottenTopic) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]

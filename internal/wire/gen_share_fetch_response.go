@@ -2,7 +2,7 @@
 
 package wire
 
-// ShareFetchResponse is the body of the response of API 78 (versions 1-2, flexible from 1).
+// ShareFetchResponse is the response body for API key 78 (versions 1-2, flexible from version 1).
 type ShareFetchResponse struct {
 	ThrottleTimeMs           int32
 	ErrorCode                ErrorCode
@@ -58,13 +58,13 @@ func (m *ShareFetchResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ShareFetchResponseShareFetchableTopicResponse is part of ShareFetchResponse.
+// ShareFetchResponseShareFetchableTopicResponse is a nested struct of ShareFetchResponse.
 type ShareFetchResponseShareFetchableTopicResponse struct {
 	TopicId    UUID
 	Partitions []ShareFetchResponsePartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareFetchResponseShareFetchableTopicResponse) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]
@@ -90,7 +90,7 @@ func (m *ShareFetchResponseShareFetchableTopicResponse) append(dst []byte, versi
 	return dst
 }
 
-// ShareFetchResponsePartitionData is part of ShareFetchResponse.
+// ShareFetchResponsePartitionData is a nested struct of ShareFetchResponse.
 type ShareFetchResponsePartitionData struct {
 	PartitionIndex          int32
 	ErrorCode               ErrorCode
@@ -99,15 +99,15 @@ type ShareFetchResponsePartitionData struct {
 	AcknowledgeErrorMessage *string // nullable, default null
 	CurrentLeader           ShareFetchResponseLeaderIdAndEpoch
 	Records                 []byte
-	// RecordsSize is the number of bytes of Records that are not in memory. If Records is
-	// nil and the size is not 0, Append writes the length only, and sets
-	// RecordsAt to the place in the encoded message where the bytes belong.
+	// RecordsSize is the size of Records if it is not held in memory. If Records is
+	// nil and the size is not 0, Append writes only the length, and sets
+	// RecordsAt to the position at which the bytes must be inserted.
 	RecordsSize     int32
 	RecordsAt       int
 	AcquiredRecords []ShareFetchResponseAcquiredRecords
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareFetchResponsePartitionData) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ErrorCode = 0
@@ -152,13 +152,13 @@ func (m *ShareFetchResponsePartitionData) append(dst []byte, version int16) []by
 	return dst
 }
 
-// ShareFetchResponseLeaderIdAndEpoch is part of ShareFetchResponse.
+// ShareFetchResponseLeaderIdAndEpoch is a nested struct of ShareFetchResponse.
 type ShareFetchResponseLeaderIdAndEpoch struct {
 	LeaderId    int32
 	LeaderEpoch int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareFetchResponseLeaderIdAndEpoch) SetDefaults() {
 	m.LeaderId = 0
 	m.LeaderEpoch = 0
@@ -178,14 +178,14 @@ func (m *ShareFetchResponseLeaderIdAndEpoch) append(dst []byte, version int16) [
 	return dst
 }
 
-// ShareFetchResponseAcquiredRecords is part of ShareFetchResponse.
+// ShareFetchResponseAcquiredRecords is a nested struct of ShareFetchResponse.
 type ShareFetchResponseAcquiredRecords struct {
 	FirstOffset   int64
 	LastOffset    int64
 	DeliveryCount int16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareFetchResponseAcquiredRecords) SetDefaults() {
 	m.FirstOffset = 0
 	m.LastOffset = 0
@@ -208,7 +208,7 @@ func (m *ShareFetchResponseAcquiredRecords) append(dst []byte, version int16) []
 	return dst
 }
 
-// ShareFetchResponseNodeEndpoint is part of ShareFetchResponse.
+// ShareFetchResponseNodeEndpoint is a nested struct of ShareFetchResponse.
 type ShareFetchResponseNodeEndpoint struct {
 	NodeId int32
 	Host   string
@@ -216,7 +216,7 @@ type ShareFetchResponseNodeEndpoint struct {
 	Rack   *string // nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareFetchResponseNodeEndpoint) SetDefaults() {
 	m.NodeId = 0
 	m.Host = ""

@@ -2,7 +2,7 @@
 
 package wire
 
-// ShareGroupCurrentMemberAssignmentKey is the key of record 14 of the group coordinator (versions 0).
+// ShareGroupCurrentMemberAssignmentKey is the key for record type 14 of the group coordinator (version 0).
 type ShareGroupCurrentMemberAssignmentKey struct {
 	GroupId  string
 	MemberId string

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ShareGroupCurrentMemberAssignmentValue is the value of record 14 of the group coordinator (versions 0, flexible from 0).
+// ShareGroupCurrentMemberAssignmentValue is the value for record type 14 of the group coordinator (version 0, flexible from version 0).
 type ShareGroupCurrentMemberAssignmentValue struct {
 	MemberEpoch         int32
 	PreviousMemberEpoch int32
@@ -66,13 +66,13 @@ func (m *ShareGroupCurrentMemberAssignmentValue) AppendJSON(dst []byte, version 
 	return append(dst, '}')
 }
 
-// ShareGroupCurrentMemberAssignmentValueTopicPartitions is part of ShareGroupCurrentMemberAssignmentValue.
+// ShareGroupCurrentMemberAssignmentValueTopicPartitions is a nested struct of ShareGroupCurrentMemberAssignmentValue.
 type ShareGroupCurrentMemberAssignmentValueTopicPartitions struct {
 	TopicId    UUID
 	Partitions []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareGroupCurrentMemberAssignmentValueTopicPartitions) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]

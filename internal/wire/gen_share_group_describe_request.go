@@ -2,7 +2,7 @@
 
 package wire
 
-// ShareGroupDescribeRequest is the body of the request of API 77 (versions 1, flexible from 1).
+// ShareGroupDescribeRequest is the request body for API key 77 (version 1, flexible from version 1).
 type ShareGroupDescribeRequest struct {
 	GroupIds                    []string
 	IncludeAuthorizedOperations bool

@@ -2,7 +2,7 @@
 
 package wire
 
-// ShareGroupDescribeResponse is the body of the response of API 77 (versions 1, flexible from 1).
+// ShareGroupDescribeResponse is the response body for API key 77 (version 1, flexible from version 1).
 type ShareGroupDescribeResponse struct {
 	ThrottleTimeMs int32
 	Groups         []ShareGroupDescribeResponseDescribedGroup
@@ -36,7 +36,7 @@ func (m *ShareGroupDescribeResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ShareGroupDescribeResponseDescribedGroup is part of ShareGroupDescribeResponse.
+// ShareGroupDescribeResponseDescribedGroup is a nested struct of ShareGroupDescribeResponse.
 type ShareGroupDescribeResponseDescribedGroup struct {
 	ErrorCode            ErrorCode
 	ErrorMessage         *string // nullable, default null
@@ -49,7 +49,7 @@ type ShareGroupDescribeResponseDescribedGroup struct {
 	AuthorizedOperations int32 // default -2147483648
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareGroupDescribeResponseDescribedGroup) SetDefaults() {
 	m.ErrorCode = 0
 	m.ErrorMessage = nil
@@ -96,7 +96,7 @@ func (m *ShareGroupDescribeResponseDescribedGroup) append(dst []byte, version in
 	return dst
 }
 
-// ShareGroupDescribeResponseMember is part of ShareGroupDescribeResponse.
+// ShareGroupDescribeResponseMember is a nested struct of ShareGroupDescribeResponse.
 type ShareGroupDescribeResponseMember struct {
 	MemberId             string
 	RackId               *string // nullable, default null
@@ -107,7 +107,7 @@ type ShareGroupDescribeResponseMember struct {
 	Assignment           ShareGroupDescribeResponseAssignment
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareGroupDescribeResponseMember) SetDefaults() {
 	m.MemberId = ""
 	m.RackId = nil
@@ -142,12 +142,12 @@ func (m *ShareGroupDescribeResponseMember) append(dst []byte, version int16) []b
 	return dst
 }
 
-// ShareGroupDescribeResponseAssignment is part of ShareGroupDescribeResponse.
+// ShareGroupDescribeResponseAssignment is a nested struct of ShareGroupDescribeResponse.
 type ShareGroupDescribeResponseAssignment struct {
 	TopicPartitions []ShareGroupDescribeResponseTopicPartitions
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareGroupDescribeResponseAssignment) SetDefaults() {
 	m.TopicPartitions = m.TopicPartitions[:0]
 }
@@ -170,14 +170,14 @@ func (m *ShareGroupDescribeResponseAssignment) append(dst []byte, version int16)
 	return dst
 }
 
-// ShareGroupDescribeResponseTopicPartitions is part of ShareGroupDescribeResponse.
+// ShareGroupDescribeResponseTopicPartitions is a nested struct of ShareGroupDescribeResponse.
 type ShareGroupDescribeResponseTopicPartitions struct {
 	TopicId    UUID
 	TopicName  string
 	Partitions []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareGroupDescribeResponseTopicPartitions) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.TopicName = ""

@@ -2,7 +2,7 @@
 
 package wire
 
-// ShareGroupHeartbeatRequest is the body of the request of API 76 (versions 1, flexible from 1).
+// ShareGroupHeartbeatRequest is the request body for API key 76 (version 1, flexible from version 1).
 type ShareGroupHeartbeatRequest struct {
 	GroupId              string
 	MemberId             string

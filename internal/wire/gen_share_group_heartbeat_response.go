@@ -2,7 +2,7 @@
 
 package wire
 
-// ShareGroupHeartbeatResponse is the body of the response of API 76 (versions 1, flexible from 1).
+// ShareGroupHeartbeatResponse is the response body for API key 76 (version 1, flexible from version 1).
 type ShareGroupHeartbeatResponse struct {
 	ThrottleTimeMs      int32
 	ErrorCode           ErrorCode
@@ -57,12 +57,12 @@ func (m *ShareGroupHeartbeatResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// ShareGroupHeartbeatResponseAssignment is part of ShareGroupHeartbeatResponse.
+// ShareGroupHeartbeatResponseAssignment is a nested struct of ShareGroupHeartbeatResponse.
 type ShareGroupHeartbeatResponseAssignment struct {
 	TopicPartitions []ShareGroupHeartbeatResponseTopicPartitions
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareGroupHeartbeatResponseAssignment) SetDefaults() {
 	m.TopicPartitions = m.TopicPartitions[:0]
 }
@@ -85,13 +85,13 @@ func (m *ShareGroupHeartbeatResponseAssignment) append(dst []byte, version int16
 	return dst
 }
 
-// ShareGroupHeartbeatResponseTopicPartitions is part of ShareGroupHeartbeatResponse.
+// ShareGroupHeartbeatResponseTopicPartitions is a nested struct of ShareGroupHeartbeatResponse.
 type ShareGroupHeartbeatResponseTopicPartitions struct {
 	TopicId    UUID
 	Partitions []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareGroupHeartbeatResponseTopicPartitions) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]

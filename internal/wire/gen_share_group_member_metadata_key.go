@@ -2,7 +2,7 @@
 
 package wire
 
-// ShareGroupMemberMetadataKey is the key of record 10 of the group coordinator (versions 0).
+// ShareGroupMemberMetadataKey is the key for record type 10 of the group coordinator (version 0).
 type ShareGroupMemberMetadataKey struct {
 	GroupId  string
 	MemberId string

@@ -2,7 +2,7 @@
 
 package wire
 
-// ShareGroupMemberMetadataValue is the value of record 10 of the group coordinator (versions 0, flexible from 0).
+// ShareGroupMemberMetadataValue is the value for record type 10 of the group coordinator (version 0, flexible from version 0).
 type ShareGroupMemberMetadataValue struct {
 	RackId               *string // nullable
 	ClientId             string

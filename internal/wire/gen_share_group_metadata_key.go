@@ -2,7 +2,7 @@
 
 package wire
 
-// ShareGroupMetadataKey is the key of record 11 of the group coordinator (versions 0).
+// ShareGroupMetadataKey is the key for record type 11 of the group coordinator (version 0).
 type ShareGroupMetadataKey struct {
 	GroupId string
 }

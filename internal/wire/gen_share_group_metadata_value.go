@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ShareGroupMetadataValue is the value of record 11 of the group coordinator (versions 0, flexible from 0).
+// ShareGroupMetadataValue is the value for record type 11 of the group coordinator (version 0, flexible from version 0).
 type ShareGroupMetadataValue struct {
 	Epoch        int32
 	MetadataHash int64

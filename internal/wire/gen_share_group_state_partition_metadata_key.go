@@ -2,7 +2,7 @@
 
 package wire
 
-// ShareGroupStatePartitionMetadataKey is the key of record 15 of the group coordinator (versions 0).
+// ShareGroupStatePartitionMetadataKey is the key for record type 15 of the group coordinator (version 0).
 type ShareGroupStatePartitionMetadataKey struct {
 	GroupId string
 }

@@ -2,7 +2,7 @@
 
 package wire
 
-// ShareGroupStatePartitionMetadataValue is the value of record 15 of the group coordinator (versions 0, flexible from 0).
+// ShareGroupStatePartitionMetadataValue is the value for record type 15 of the group coordinator (version 0, flexible from version 0).
 type ShareGroupStatePartitionMetadataValue struct {
 	InitializingTopics []ShareGroupStatePartitionMetadataValueTopicPartitionsInfo
 	InitializedTopics  []ShareGroupStatePartitionMetadataValueTopicPartitionsInfo
@@ -70,14 +70,14 @@ func (m *ShareGroupStatePartitionMetadataValue) AppendJSON(dst []byte, version i
 	return append(dst, '}')
 }
 
-// ShareGroupStatePartitionMetadataValueTopicPartitionsInfo is part of ShareGroupStatePartitionMetadataValue.
+// ShareGroupStatePartitionMetadataValueTopicPartitionsInfo is a nested struct of ShareGroupStatePartitionMetadataValue.
 type ShareGroupStatePartitionMetadataValueTopicPartitionsInfo struct {
 	TopicId    UUID
 	TopicName  string
 	Partitions []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareGroupStatePartitionMetadataValueTopicPartitionsInfo) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.TopicName = ""
@@ -111,13 +111,13 @@ func (m *ShareGroupStatePartitionMetadataValueTopicPartitionsInfo) appendJSON(ds
 	return append(dst, '}')
 }
 
-// ShareGroupStatePartitionMetadataValueTopicInfo is part of ShareGroupStatePartitionMetadataValue.
+// ShareGroupStatePartitionMetadataValueTopicInfo is a nested struct of ShareGroupStatePartitionMetadataValue.
 type ShareGroupStatePartitionMetadataValueTopicInfo struct {
 	TopicId   UUID
 	TopicName string
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareGroupStatePartitionMetadataValueTopicInfo) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.TopicName = ""

@@ -2,7 +2,7 @@
 
 package wire
 
-// ShareGroupTargetAssignmentMemberKey is the key of record 13 of the group coordinator (versions 0).
+// ShareGroupTargetAssignmentMemberKey is the key for record type 13 of the group coordinator (version 0).
 type ShareGroupTargetAssignmentMemberKey struct {
 	GroupId  string
 	MemberId string

@@ -2,7 +2,7 @@
 
 package wire
 
-// ShareGroupTargetAssignmentMemberValue is the value of record 13 of the group coordinator (versions 0, flexible from 0).
+// ShareGroupTargetAssignmentMemberValue is the value for record type 13 of the group coordinator (version 0, flexible from version 0).
 type ShareGroupTargetAssignmentMemberValue struct {
 	TopicPartitions []ShareGroupTargetAssignmentMemberValueTopicPartition
 }
@@ -46,13 +46,13 @@ func (m *ShareGroupTargetAssignmentMemberValue) AppendJSON(dst []byte, version i
 	return append(dst, '}')
 }
 
-// ShareGroupTargetAssignmentMemberValueTopicPartition is part of ShareGroupTargetAssignmentMemberValue.
+// ShareGroupTargetAssignmentMemberValueTopicPartition is a nested struct of ShareGroupTargetAssignmentMemberValue.
 type ShareGroupTargetAssignmentMemberValueTopicPartition struct {
 	TopicId    UUID
 	Partitions []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareGroupTargetAssignmentMemberValueTopicPartition) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]

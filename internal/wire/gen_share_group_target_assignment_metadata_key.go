@@ -2,7 +2,7 @@
 
 package wire
 
-// ShareGroupTargetAssignmentMetadataKey is the key of record 12 of the group coordinator (versions 0).
+// ShareGroupTargetAssignmentMetadataKey is the key for record type 12 of the group coordinator (version 0).
 type ShareGroupTargetAssignmentMetadataKey struct {
 	GroupId string
 }

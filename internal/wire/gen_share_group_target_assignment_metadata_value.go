@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ShareGroupTargetAssignmentMetadataValue is the value of record 12 of the group coordinator (versions 0, flexible from 0).
+// ShareGroupTargetAssignmentMetadataValue is the value for record type 12 of the group coordinator (version 0, flexible from version 0).
 type ShareGroupTargetAssignmentMetadataValue struct {
 	AssignmentEpoch     int32
 	AssignmentTimestamp int64 // tag 0

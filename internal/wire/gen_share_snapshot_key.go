@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ShareSnapshotKey is the key of record 0 of the share coordinator (versions 0).
+// ShareSnapshotKey is the key for record type 0 of the share coordinator (version 0).
 type ShareSnapshotKey struct {
 	GroupId   string
 	TopicId   UUID

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ShareSnapshotValue is the value of record 0 of the share coordinator (versions 0, flexible from 0).
+// ShareSnapshotValue is the value for record type 0 of the share coordinator (version 0, flexible from version 0).
 type ShareSnapshotValue struct {
 	SnapshotEpoch         int32
 	StateEpoch            int32
@@ -104,7 +104,7 @@ func (m *ShareSnapshotValue) AppendJSON(dst []byte, version int16) []byte {
 	return append(dst, '}')
 }
 
-// ShareSnapshotValueStateBatch is part of ShareSnapshotValue.
+// ShareSnapshotValueStateBatch is a nested struct of ShareSnapshotValue.
 type ShareSnapshotValueStateBatch struct {
 	FirstOffset   int64
 	LastOffset    int64
@@ -112,7 +112,7 @@ type ShareSnapshotValueStateBatch struct {
 	DeliveryCount int16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareSnapshotValueStateBatch) SetDefaults() {
 	m.FirstOffset = 0
 	m.LastOffset = 0

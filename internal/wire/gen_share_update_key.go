@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ShareUpdateKey is the key of record 1 of the share coordinator (versions 0).
+// ShareUpdateKey is the key for record type 1 of the share coordinator (version 0).
 type ShareUpdateKey struct {
 	GroupId   string
 	TopicId   UUID

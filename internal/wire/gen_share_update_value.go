@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ShareUpdateValue is the value of record 1 of the share coordinator (versions 0, flexible from 0).
+// ShareUpdateValue is the value for record type 1 of the share coordinator (version 0, flexible from version 0).
 type ShareUpdateValue struct {
 	SnapshotEpoch         int32
 	LeaderEpoch           int32
@@ -86,7 +86,7 @@ func (m *ShareUpdateValue) AppendJSON(dst []byte, version int16) []byte {
 	return append(dst, '}')
 }
 
-// ShareUpdateValueStateBatch is part of ShareUpdateValue.
+// ShareUpdateValueStateBatch is a nested struct of ShareUpdateValue.
 type ShareUpdateValueStateBatch struct {
 	FirstOffset   int64
 	LastOffset    int64
@@ -94,7 +94,7 @@ type ShareUpdateValueStateBatch struct {
 	DeliveryCount int16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *ShareUpdateValueStateBatch) SetDefaults() {
 	m.FirstOffset = 0
 	m.LastOffset = 0

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// SnapshotFooterRecord is the data structure of that name (versions 0, flexible from 0).
+// SnapshotFooterRecord is the Kafka data structure of the same name (version 0, flexible from version 0).
 type SnapshotFooterRecord struct {
 	Version int16
 }

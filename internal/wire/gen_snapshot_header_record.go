@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// SnapshotHeaderRecord is the data structure of that name (versions 0, flexible from 0).
+// SnapshotHeaderRecord is the Kafka data structure of the same name (version 0, flexible from version 0).
 type SnapshotHeaderRecord struct {
 	Version                   int16
 	LastContainedLogTimestamp int64

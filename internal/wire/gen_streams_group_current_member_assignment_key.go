@@ -2,7 +2,7 @@
 
 package wire
 
-// StreamsGroupCurrentMemberAssignmentKey is the key of record 22 of the group coordinator (versions 0).
+// StreamsGroupCurrentMemberAssignmentKey is the key for record type 22 of the group coordinator (version 0).
 type StreamsGroupCurrentMemberAssignmentKey struct {
 	GroupId  string
 	MemberId string

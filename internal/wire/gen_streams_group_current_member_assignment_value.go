@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// StreamsGroupCurrentMemberAssignmentValue is the value of record 22 of the group coordinator (versions 0, flexible from 0).
+// StreamsGroupCurrentMemberAssignmentValue is the value for record type 22 of the group coordinator (version 0, flexible from version 0).
 type StreamsGroupCurrentMemberAssignmentValue struct {
 	MemberEpoch                   int32
 	PreviousMemberEpoch           int32
@@ -128,14 +128,14 @@ func (m *StreamsGroupCurrentMemberAssignmentValue) AppendJSON(dst []byte, versio
 	return append(dst, '}')
 }
 
-// StreamsGroupCurrentMemberAssignmentValueTaskIds is part of StreamsGroupCurrentMemberAssignmentValue.
+// StreamsGroupCurrentMemberAssignmentValueTaskIds is a nested struct of StreamsGroupCurrentMemberAssignmentValue.
 type StreamsGroupCurrentMemberAssignmentValueTaskIds struct {
 	SubtopologyId    string
 	Partitions       []int32
 	AssignmentEpochs []int32 // nullable, tag 0
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupCurrentMemberAssignmentValueTaskIds) SetDefaults() {
 	m.SubtopologyId = ""
 	m.Partitions = m.Partitions[:0]

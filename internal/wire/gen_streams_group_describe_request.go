@@ -2,7 +2,7 @@
 
 package wire
 
-// StreamsGroupDescribeRequest is the body of the request of API 89 (versions 0-1, flexible from 0).
+// StreamsGroupDescribeRequest is the request body for API key 89 (versions 0-1, flexible from version 0).
 type StreamsGroupDescribeRequest struct {
 	GroupIds                    []string
 	IncludeAuthorizedOperations bool

@@ -2,7 +2,7 @@
 
 package wire
 
-// StreamsGroupDescribeResponse is the body of the response of API 89 (versions 0-1, flexible from 0).
+// StreamsGroupDescribeResponse is the response body for API key 89 (versions 0-1, flexible from version 0).
 type StreamsGroupDescribeResponse struct {
 	ThrottleTimeMs int32
 	Groups         []StreamsGroupDescribeResponseDescribedGroup
@@ -36,7 +36,7 @@ func (m *StreamsGroupDescribeResponse) Append(dst []byte, version int16) []byte 
 	return dst
 }
 
-// StreamsGroupDescribeResponseDescribedGroup is part of StreamsGroupDescribeResponse.
+// StreamsGroupDescribeResponseDescribedGroup is a nested struct of StreamsGroupDescribeResponse.
 type StreamsGroupDescribeResponseDescribedGroup struct {
 	ErrorCode                 ErrorCode
 	ErrorMessage              *string // nullable, default null
@@ -52,7 +52,7 @@ type StreamsGroupDescribeResponseDescribedGroup struct {
 	AssignorName              *string                                          // versions 1+, nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupDescribeResponseDescribedGroup) SetDefaults() {
 	m.ErrorCode = 0
 	m.ErrorMessage = nil
@@ -126,13 +126,13 @@ func (m *StreamsGroupDescribeResponseDescribedGroup) append(dst []byte, version 
 	return dst
 }
 
-// StreamsGroupDescribeResponseTopology is part of StreamsGroupDescribeResponse.
+// StreamsGroupDescribeResponseTopology is a nested struct of StreamsGroupDescribeResponse.
 type StreamsGroupDescribeResponseTopology struct {
 	Epoch         int32
 	Subtopologies []StreamsGroupDescribeResponseSubtopology // nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupDescribeResponseTopology) SetDefaults() {
 	m.Epoch = 0
 	m.Subtopologies = nil
@@ -163,7 +163,7 @@ func (m *StreamsGroupDescribeResponseTopology) append(dst []byte, version int16)
 	return dst
 }
 
-// StreamsGroupDescribeResponseSubtopology is part of StreamsGroupDescribeResponse.
+// StreamsGroupDescribeResponseSubtopology is a nested struct of StreamsGroupDescribeResponse.
 type StreamsGroupDescribeResponseSubtopology struct {
 	SubtopologyId           string
 	SourceTopics            []string
@@ -172,7 +172,7 @@ type StreamsGroupDescribeResponseSubtopology struct {
 	RepartitionSourceTopics []StreamsGroupDescribeResponseTopicInfo
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupDescribeResponseSubtopology) SetDefaults() {
 	m.SubtopologyId = ""
 	m.SourceTopics = m.SourceTopics[:0]
@@ -213,7 +213,7 @@ func (m *StreamsGroupDescribeResponseSubtopology) append(dst []byte, version int
 	return dst
 }
 
-// StreamsGroupDescribeResponseTopicInfo is part of StreamsGroupDescribeResponse.
+// StreamsGroupDescribeResponseTopicInfo is a nested struct of StreamsGroupDescribeResponse.
 type StreamsGroupDescribeResponseTopicInfo struct {
 	Name              string
 	Partitions        int32
@@ -221,7 +221,7 @@ type StreamsGroupDescribeResponseTopicInfo struct {
 	TopicConfigs      []StreamsGroupDescribeResponseKeyValue
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupDescribeResponseTopicInfo) SetDefaults() {
 	m.Name = ""
 	m.Partitions = 0
@@ -253,13 +253,13 @@ func (m *StreamsGroupDescribeResponseTopicInfo) append(dst []byte, version int16
 	return dst
 }
 
-// StreamsGroupDescribeResponseKeyValue is part of StreamsGroupDescribeResponse.
+// StreamsGroupDescribeResponseKeyValue is a nested struct of StreamsGroupDescribeResponse.
 type StreamsGroupDescribeResponseKeyValue struct {
 	Key   string
 	Value string
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupDescribeResponseKeyValue) SetDefaults() {
 	m.Key = ""
 	m.Value = ""
@@ -279,7 +279,7 @@ func (m *StreamsGroupDescribeResponseKeyValue) append(dst []byte, version int16)
 	return dst
 }
 
-// StreamsGroupDescribeResponseMember is part of StreamsGroupDescribeResponse.
+// StreamsGroupDescribeResponseMember is a nested struct of StreamsGroupDescribeResponse.
 type StreamsGroupDescribeResponseMember struct {
 	MemberId         string
 	MemberEpoch      int32
@@ -298,7 +298,7 @@ type StreamsGroupDescribeResponseMember struct {
 	IsClassic        bool
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupDescribeResponseMember) SetDefaults() {
 	m.MemberId = ""
 	m.MemberEpoch = 0
@@ -382,13 +382,13 @@ func (m *StreamsGroupDescribeResponseMember) append(dst []byte, version int16) [
 	return dst
 }
 
-// StreamsGroupDescribeResponseEndpoint is part of StreamsGroupDescribeResponse.
+// StreamsGroupDescribeResponseEndpoint is a nested struct of StreamsGroupDescribeResponse.
 type StreamsGroupDescribeResponseEndpoint struct {
 	Host string
 	Port uint16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupDescribeResponseEndpoint) SetDefaults() {
 	m.Host = ""
 	m.Port = 0
@@ -408,14 +408,14 @@ func (m *StreamsGroupDescribeResponseEndpoint) append(dst []byte, version int16)
 	return dst
 }
 
-// StreamsGroupDescribeResponseTaskOffset is part of StreamsGroupDescribeResponse.
+// StreamsGroupDescribeResponseTaskOffset is a nested struct of StreamsGroupDescribeResponse.
 type StreamsGroupDescribeResponseTaskOffset struct {
 	SubtopologyId string
 	Partition     int32
 	Offset        int64
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupDescribeResponseTaskOffset) SetDefaults() {
 	m.SubtopologyId = ""
 	m.Partition = 0
@@ -438,14 +438,14 @@ func (m *StreamsGroupDescribeResponseTaskOffset) append(dst []byte, version int1
 	return dst
 }
 
-// StreamsGroupDescribeResponseAssignment is part of StreamsGroupDescribeResponse.
+// StreamsGroupDescribeResponseAssignment is a nested struct of StreamsGroupDescribeResponse.
 type StreamsGroupDescribeResponseAssignment struct {
 	ActiveTasks  []StreamsGroupDescribeResponseTaskIds
 	StandbyTasks []StreamsGroupDescribeResponseTaskIds
 	WarmupTasks  []StreamsGroupDescribeResponseTaskIds
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupDescribeResponseAssignment) SetDefaults() {
 	m.ActiveTasks = m.ActiveTasks[:0]
 	m.StandbyTasks = m.StandbyTasks[:0]
@@ -486,13 +486,13 @@ func (m *StreamsGroupDescribeResponseAssignment) append(dst []byte, version int1
 	return dst
 }
 
-// StreamsGroupDescribeResponseTaskIds is part of StreamsGroupDescribeResponse.
+// StreamsGroupDescribeResponseTaskIds is a nested struct of StreamsGroupDescribeResponse.
 type StreamsGroupDescribeResponseTaskIds struct {
 	SubtopologyId string
 	Partitions    []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupDescribeResponseTaskIds) SetDefaults() {
 	m.SubtopologyId = ""
 	m.Partitions = m.Partitions[:0]
@@ -512,13 +512,13 @@ func (m *StreamsGroupDescribeResponseTaskIds) append(dst []byte, version int16) 
 	return dst
 }
 
-// StreamsGroupDescribeResponseTopologyDescription is part of StreamsGroupDescribeResponse.
+// StreamsGroupDescribeResponseTopologyDescription is a nested struct of StreamsGroupDescribeResponse.
 type StreamsGroupDescribeResponseTopologyDescription struct {
 	Subtopologies []StreamsGroupDescribeResponseTopologyDescriptionSubtopology // versions 1+
 	GlobalStores  []StreamsGroupDescribeResponseTopologyDescriptionGlobalStore // versions 1+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupDescribeResponseTopologyDescription) SetDefaults() {
 	m.Subtopologies = m.Subtopologies[:0]
 	m.GlobalStores = m.GlobalStores[:0]
@@ -554,13 +554,13 @@ func (m *StreamsGroupDescribeResponseTopologyDescription) append(dst []byte, ver
 	return dst
 }
 
-// StreamsGroupDescribeResponseTopologyDescriptionSubtopology is part of StreamsGroupDescribeResponse.
+// StreamsGroupDescribeResponseTopologyDescriptionSubtopology is a nested struct of StreamsGroupDescribeResponse.
 type StreamsGroupDescribeResponseTopologyDescriptionSubtopology struct {
 	SubtopologyId string                                                // versions 1+
 	Nodes         []StreamsGroupDescribeResponseTopologyDescriptionNode // versions 1+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupDescribeResponseTopologyDescriptionSubtopology) SetDefaults() {
 	m.SubtopologyId = ""
 	m.Nodes = m.Nodes[:0]
@@ -590,7 +590,7 @@ func (m *StreamsGroupDescribeResponseTopologyDescriptionSubtopology) append(dst 
 	return dst
 }
 
-// StreamsGroupDescribeResponseTopologyDescriptionNode is part of StreamsGroupDescribeResponse.
+// StreamsGroupDescribeResponseTopologyDescriptionNode is a nested struct of StreamsGroupDescribeResponse.
 type StreamsGroupDescribeResponseTopologyDescriptionNode struct {
 	Name         string   // versions 1+
 	NodeType     int8     // versions 1+
@@ -600,7 +600,7 @@ type StreamsGroupDescribeResponseTopologyDescriptionNode struct {
 	Successors   []string // versions 1+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupDescribeResponseTopologyDescriptionNode) SetDefaults() {
 	m.Name = ""
 	m.NodeType = 0
@@ -636,13 +636,13 @@ func (m *StreamsGroupDescribeResponseTopologyDescriptionNode) append(dst []byte,
 	return dst
 }
 
-// StreamsGroupDescribeResponseTopologyDescriptionGlobalStore is part of StreamsGroupDescribeResponse.
+// StreamsGroupDescribeResponseTopologyDescriptionGlobalStore is a nested struct of StreamsGroupDescribeResponse.
 type StreamsGroupDescribeResponseTopologyDescriptionGlobalStore struct {
 	Source    StreamsGroupDescribeResponseTopologyDescriptionNode // versions 1+
 	Processor StreamsGroupDescribeResponseTopologyDescriptionNode // versions 1+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupDescribeResponseTopologyDescriptionGlobalStore) SetDefaults() {
 	m.Source.SetDefaults()
 	m.Processor.SetDefaults()

@@ -2,7 +2,7 @@
 
 package wire
 
-// StreamsGroupHeartbeatRequest is the body of the request of API 88 (versions 0-1, flexible from 0).
+// StreamsGroupHeartbeatRequest is the request body for API key 88 (versions 0-1, flexible from version 0).
 type StreamsGroupHeartbeatRequest struct {
 	GroupId                  string
 	MemberId                 string
@@ -173,13 +173,13 @@ func (m *StreamsGroupHeartbeatRequest) Append(dst []byte, version int16) []byte 
 	return dst
 }
 
-// StreamsGroupHeartbeatRequestTopology is part of StreamsGroupHeartbeatRequest.
+// StreamsGroupHeartbeatRequestTopology is a nested struct of StreamsGroupHeartbeatRequest.
 type StreamsGroupHeartbeatRequestTopology struct {
 	Epoch         int32
 	Subtopologies []StreamsGroupHeartbeatRequestSubtopology
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupHeartbeatRequestTopology) SetDefaults() {
 	m.Epoch = 0
 	m.Subtopologies = m.Subtopologies[:0]
@@ -205,7 +205,7 @@ func (m *StreamsGroupHeartbeatRequestTopology) append(dst []byte, version int16)
 	return dst
 }
 
-// StreamsGroupHeartbeatRequestSubtopology is part of StreamsGroupHeartbeatRequest.
+// StreamsGroupHeartbeatRequestSubtopology is a nested struct of StreamsGroupHeartbeatRequest.
 type StreamsGroupHeartbeatRequestSubtopology struct {
 	SubtopologyId           string
 	SourceTopics            []string
@@ -216,7 +216,7 @@ type StreamsGroupHeartbeatRequestSubtopology struct {
 	CopartitionGroups       []StreamsGroupHeartbeatRequestCopartitionGroup
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupHeartbeatRequestSubtopology) SetDefaults() {
 	m.SubtopologyId = ""
 	m.SourceTopics = m.SourceTopics[:0]
@@ -269,7 +269,7 @@ func (m *StreamsGroupHeartbeatRequestSubtopology) append(dst []byte, version int
 	return dst
 }
 
-// StreamsGroupHeartbeatRequestTopicInfo is part of StreamsGroupHeartbeatRequest.
+// StreamsGroupHeartbeatRequestTopicInfo is a nested struct of StreamsGroupHeartbeatRequest.
 type StreamsGroupHeartbeatRequestTopicInfo struct {
 	Name              string
 	Partitions        int32
@@ -277,7 +277,7 @@ type StreamsGroupHeartbeatRequestTopicInfo struct {
 	TopicConfigs      []StreamsGroupHeartbeatRequestKeyValue
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupHeartbeatRequestTopicInfo) SetDefaults() {
 	m.Name = ""
 	m.Partitions = 0
@@ -309,13 +309,13 @@ func (m *StreamsGroupHeartbeatRequestTopicInfo) append(dst []byte, version int16
 	return dst
 }
 
-// StreamsGroupHeartbeatRequestKeyValue is part of StreamsGroupHeartbeatRequest.
+// StreamsGroupHeartbeatRequestKeyValue is a nested struct of StreamsGroupHeartbeatRequest.
 type StreamsGroupHeartbeatRequestKeyValue struct {
 	Key   string
 	Value string
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupHeartbeatRequestKeyValue) SetDefaults() {
 	m.Key = ""
 	m.Value = ""
@@ -335,14 +335,14 @@ func (m *StreamsGroupHeartbeatRequestKeyValue) append(dst []byte, version int16)
 	return dst
 }
 
-// StreamsGroupHeartbeatRequestCopartitionGroup is part of StreamsGroupHeartbeatRequest.
+// StreamsGroupHeartbeatRequestCopartitionGroup is a nested struct of StreamsGroupHeartbeatRequest.
 type StreamsGroupHeartbeatRequestCopartitionGroup struct {
 	SourceTopics            []int16
 	SourceTopicRegex        []int16
 	RepartitionSourceTopics []int16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupHeartbeatRequestCopartitionGroup) SetDefaults() {
 	m.SourceTopics = m.SourceTopics[:0]
 	m.SourceTopicRegex = m.SourceTopicRegex[:0]
@@ -365,13 +365,13 @@ func (m *StreamsGroupHeartbeatRequestCopartitionGroup) append(dst []byte, versio
 	return dst
 }
 
-// StreamsGroupHeartbeatRequestTaskIds is part of StreamsGroupHeartbeatRequest.
+// StreamsGroupHeartbeatRequestTaskIds is a nested struct of StreamsGroupHeartbeatRequest.
 type StreamsGroupHeartbeatRequestTaskIds struct {
 	SubtopologyId string
 	Partitions    []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupHeartbeatRequestTaskIds) SetDefaults() {
 	m.SubtopologyId = ""
 	m.Partitions = m.Partitions[:0]
@@ -391,13 +391,13 @@ func (m *StreamsGroupHeartbeatRequestTaskIds) append(dst []byte, version int16) 
 	return dst
 }
 
-// StreamsGroupHeartbeatRequestEndpoint is part of StreamsGroupHeartbeatRequest.
+// StreamsGroupHeartbeatRequestEndpoint is a nested struct of StreamsGroupHeartbeatRequest.
 type StreamsGroupHeartbeatRequestEndpoint struct {
 	Host string
 	Port uint16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupHeartbeatRequestEndpoint) SetDefaults() {
 	m.Host = ""
 	m.Port = 0
@@ -417,14 +417,14 @@ func (m *StreamsGroupHeartbeatRequestEndpoint) append(dst []byte, version int16)
 	return dst
 }
 
-// StreamsGroupHeartbeatRequestTaskOffset is part of StreamsGroupHeartbeatRequest.
+// StreamsGroupHeartbeatRequestTaskOffset is a nested struct of StreamsGroupHeartbeatRequest.
 type StreamsGroupHeartbeatRequestTaskOffset struct {
 	SubtopologyId string
 	Partition     int32
 	Offset        int64
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupHeartbeatRequestTaskOffset) SetDefaults() {
 	m.SubtopologyId = ""
 	m.Partition = 0

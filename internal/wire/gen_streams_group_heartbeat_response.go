@@ -2,7 +2,7 @@
 
 package wire
 
-// StreamsGroupHeartbeatResponse is the body of the response of API 88 (versions 0-1, flexible from 0).
+// StreamsGroupHeartbeatResponse is the response body for API key 88 (versions 0-1, flexible from version 0).
 type StreamsGroupHeartbeatResponse struct {
 	ThrottleTimeMs              int32
 	ErrorCode                   ErrorCode
@@ -153,13 +153,13 @@ func (m *StreamsGroupHeartbeatResponse) Append(dst []byte, version int16) []byte
 	return dst
 }
 
-// StreamsGroupHeartbeatResponseStatus is part of StreamsGroupHeartbeatResponse.
+// StreamsGroupHeartbeatResponseStatus is a nested struct of StreamsGroupHeartbeatResponse.
 type StreamsGroupHeartbeatResponseStatus struct {
 	StatusCode   int8
 	StatusDetail string
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupHeartbeatResponseStatus) SetDefaults() {
 	m.StatusCode = 0
 	m.StatusDetail = ""
@@ -179,13 +179,13 @@ func (m *StreamsGroupHeartbeatResponseStatus) append(dst []byte, version int16) 
 	return dst
 }
 
-// StreamsGroupHeartbeatResponseTaskIds is part of StreamsGroupHeartbeatResponse.
+// StreamsGroupHeartbeatResponseTaskIds is a nested struct of StreamsGroupHeartbeatResponse.
 type StreamsGroupHeartbeatResponseTaskIds struct {
 	SubtopologyId string
 	Partitions    []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupHeartbeatResponseTaskIds) SetDefaults() {
 	m.SubtopologyId = ""
 	m.Partitions = m.Partitions[:0]
@@ -205,14 +205,14 @@ func (m *StreamsGroupHeartbeatResponseTaskIds) append(dst []byte, version int16)
 	return dst
 }
 
-// StreamsGroupHeartbeatResponseEndpointToPartitions is part of StreamsGroupHeartbeatResponse.
+// StreamsGroupHeartbeatResponseEndpointToPartitions is a nested struct of StreamsGroupHeartbeatResponse.
 type StreamsGroupHeartbeatResponseEndpointToPartitions struct {
 	UserEndpoint      StreamsGroupHeartbeatResponseEndpoint
 	ActivePartitions  []StreamsGroupHeartbeatResponseTopicPartition
 	StandbyPartitions []StreamsGroupHeartbeatResponseTopicPartition
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupHeartbeatResponseEndpointToPartitions) SetDefaults() {
 	m.UserEndpoint.SetDefaults()
 	m.ActivePartitions = m.ActivePartitions[:0]
@@ -247,13 +247,13 @@ func (m *StreamsGroupHeartbeatResponseEndpointToPartitions) append(dst []byte, v
 	return dst
 }
 
-// StreamsGroupHeartbeatResponseEndpoint is part of StreamsGroupHeartbeatResponse.
+// StreamsGroupHeartbeatResponseEndpoint is a nested struct of StreamsGroupHeartbeatResponse.
 type StreamsGroupHeartbeatResponseEndpoint struct {
 	Host string
 	Port uint16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupHeartbeatResponseEndpoint) SetDefaults() {
 	m.Host = ""
 	m.Port = 0
@@ -273,13 +273,13 @@ func (m *StreamsGroupHeartbeatResponseEndpoint) append(dst []byte, version int16
 	return dst
 }
 
-// StreamsGroupHeartbeatResponseTopicPartition is part of StreamsGroupHeartbeatResponse.
+// StreamsGroupHeartbeatResponseTopicPartition is a nested struct of StreamsGroupHeartbeatResponse.
 type StreamsGroupHeartbeatResponseTopicPartition struct {
 	Topic      string
 	Partitions []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupHeartbeatResponseTopicPartition) SetDefaults() {
 	m.Topic = ""
 	m.Partitions = m.Partitions[:0]

@@ -2,7 +2,7 @@
 
 package wire
 
-// StreamsGroupMemberMetadataKey is the key of record 19 of the group coordinator (versions 0).
+// StreamsGroupMemberMetadataKey is the key for record type 19 of the group coordinator (version 0).
 type StreamsGroupMemberMetadataKey struct {
 	GroupId  string
 	MemberId string

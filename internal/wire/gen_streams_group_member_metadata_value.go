@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// StreamsGroupMemberMetadataValue is the value of record 19 of the group coordinator (versions 0, flexible from 0).
+// StreamsGroupMemberMetadataValue is the value for record type 19 of the group coordinator (version 0, flexible from version 0).
 type StreamsGroupMemberMetadataValue struct {
 	InstanceId         *string // nullable
 	RackId             *string // nullable
@@ -107,13 +107,13 @@ func (m *StreamsGroupMemberMetadataValue) AppendJSON(dst []byte, version int16) 
 	return append(dst, '}')
 }
 
-// StreamsGroupMemberMetadataValueEndpoint is part of StreamsGroupMemberMetadataValue.
+// StreamsGroupMemberMetadataValueEndpoint is a nested struct of StreamsGroupMemberMetadataValue.
 type StreamsGroupMemberMetadataValueEndpoint struct {
 	Host string
 	Port uint16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupMemberMetadataValueEndpoint) SetDefaults() {
 	m.Host = ""
 	m.Port = 0
@@ -142,13 +142,13 @@ func (m *StreamsGroupMemberMetadataValueEndpoint) appendJSON(dst []byte, version
 	return append(dst, '}')
 }
 
-// StreamsGroupMemberMetadataValueKeyValue is part of StreamsGroupMemberMetadataValue.
+// StreamsGroupMemberMetadataValueKeyValue is a nested struct of StreamsGroupMemberMetadataValue.
 type StreamsGroupMemberMetadataValueKeyValue struct {
 	Key   string
 	Value string
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupMemberMetadataValueKeyValue) SetDefaults() {
 	m.Key = ""
 	m.Value = ""

@@ -2,7 +2,7 @@
 
 package wire
 
-// StreamsGroupMetadataKey is the key of record 17 of the group coordinator (versions 0).
+// StreamsGroupMetadataKey is the key for record type 17 of the group coordinator (version 0).
 type StreamsGroupMetadataKey struct {
 	GroupId string
 }

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// StreamsGroupMetadataValue is the value of record 17 of the group coordinator (versions 0, flexible from 0).
+// StreamsGroupMetadataValue is the value for record type 17 of the group coordinator (version 0, flexible from version 0).
 type StreamsGroupMetadataValue struct {
 	Epoch                          int32
 	MetadataHash                   int64
@@ -121,13 +121,13 @@ func (m *StreamsGroupMetadataValue) AppendJSON(dst []byte, version int16) []byte
 	return append(dst, '}')
 }
 
-// StreamsGroupMetadataValueLastAssignmentConfig is part of StreamsGroupMetadataValue.
+// StreamsGroupMetadataValueLastAssignmentConfig is a nested struct of StreamsGroupMetadataValue.
 type StreamsGroupMetadataValueLastAssignmentConfig struct {
 	Key   string
 	Value string
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupMetadataValueLastAssignmentConfig) SetDefaults() {
 	m.Key = ""
 	m.Value = ""

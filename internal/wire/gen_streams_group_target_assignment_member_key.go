@@ -2,7 +2,7 @@
 
 package wire
 
-// StreamsGroupTargetAssignmentMemberKey is the key of record 21 of the group coordinator (versions 0).
+// StreamsGroupTargetAssignmentMemberKey is the key for record type 21 of the group coordinator (version 0).
 type StreamsGroupTargetAssignmentMemberKey struct {
 	GroupId  string
 	MemberId string

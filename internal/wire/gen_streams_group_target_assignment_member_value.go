@@ -2,7 +2,7 @@
 
 package wire
 
-// StreamsGroupTargetAssignmentMemberValue is the value of record 21 of the group coordinator (versions 0, flexible from 0).
+// StreamsGroupTargetAssignmentMemberValue is the value for record type 21 of the group coordinator (version 0, flexible from version 0).
 type StreamsGroupTargetAssignmentMemberValue struct {
 	ActiveTasks  []StreamsGroupTargetAssignmentMemberValueTaskIds
 	StandbyTasks []StreamsGroupTargetAssignmentMemberValueTaskIds
@@ -70,13 +70,13 @@ func (m *StreamsGroupTargetAssignmentMemberValue) AppendJSON(dst []byte, version
 	return append(dst, '}')
 }
 
-// StreamsGroupTargetAssignmentMemberValueTaskIds is part of StreamsGroupTargetAssignmentMemberValue.
+// StreamsGroupTargetAssignmentMemberValueTaskIds is a nested struct of StreamsGroupTargetAssignmentMemberValue.
 type StreamsGroupTargetAssignmentMemberValueTaskIds struct {
 	SubtopologyId string
 	Partitions    []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupTargetAssignmentMemberValueTaskIds) SetDefaults() {
 	m.SubtopologyId = ""
 	m.Partitions = m.Partitions[:0]

@@ -2,7 +2,7 @@
 
 package wire
 
-// StreamsGroupTargetAssignmentMetadataKey is the key of record 20 of the group coordinator (versions 0).
+// StreamsGroupTargetAssignmentMetadataKey is the key for record type 20 of the group coordinator (version 0).
 type StreamsGroupTargetAssignmentMetadataKey struct {
 	GroupId string
 }

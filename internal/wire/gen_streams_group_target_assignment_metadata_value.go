@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// StreamsGroupTargetAssignmentMetadataValue is the value of record 20 of the group coordinator (versions 0, flexible from 0).
+// StreamsGroupTargetAssignmentMetadataValue is the value for record type 20 of the group coordinator (version 0, flexible from version 0).
 type StreamsGroupTargetAssignmentMetadataValue struct {
 	AssignmentEpoch     int32
 	AssignmentTimestamp int64 // tag 0

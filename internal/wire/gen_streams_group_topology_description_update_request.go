@@ -2,7 +2,7 @@
 
 package wire
 
-// StreamsGroupTopologyDescriptionUpdateRequest is the body of the request of API 93 (versions 0, flexible from 0).
+// StreamsGroupTopologyDescriptionUpdateRequest is the request body for API key 93 (version 0, flexible from version 0).
 type StreamsGroupTopologyDescriptionUpdateRequest struct {
 	GroupId             string
 	MemberId            string
@@ -41,13 +41,13 @@ func (m *StreamsGroupTopologyDescriptionUpdateRequest) Append(dst []byte, versio
 	return dst
 }
 
-// StreamsGroupTopologyDescriptionUpdateRequestTopologyDescription is part of StreamsGroupTopologyDescriptionUpdateRequest.
+// StreamsGroupTopologyDescriptionUpdateRequestTopologyDescription is a nested struct of StreamsGroupTopologyDescriptionUpdateRequest.
 type StreamsGroupTopologyDescriptionUpdateRequestTopologyDescription struct {
 	Subtopologies []StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionSubtopology
 	GlobalStores  []StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionGlobalStore
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupTopologyDescriptionUpdateRequestTopologyDescription) SetDefaults() {
 	m.Subtopologies = m.Subtopologies[:0]
 	m.GlobalStores = m.GlobalStores[:0]
@@ -79,13 +79,13 @@ func (m *StreamsGroupTopologyDescriptionUpdateRequestTopologyDescription) append
 	return dst
 }
 
-// StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionSubtopology is part of StreamsGroupTopologyDescriptionUpdateRequest.
+// StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionSubtopology is a nested struct of StreamsGroupTopologyDescriptionUpdateRequest.
 type StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionSubtopology struct {
 	SubtopologyId string
 	Nodes         []StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionNode
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionSubtopology) SetDefaults() {
 	m.SubtopologyId = ""
 	m.Nodes = m.Nodes[:0]
@@ -111,7 +111,7 @@ func (m *StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionSubtopol
 	return dst
 }
 
-// StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionNode is part of StreamsGroupTopologyDescriptionUpdateRequest.
+// StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionNode is a nested struct of StreamsGroupTopologyDescriptionUpdateRequest.
 type StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionNode struct {
 	Name         string
 	NodeType     int8
@@ -121,7 +121,7 @@ type StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionNode struct 
 	Successors   []string
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionNode) SetDefaults() {
 	m.Name = ""
 	m.NodeType = 0
@@ -153,13 +153,13 @@ func (m *StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionNode) ap
 	return dst
 }
 
-// StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionGlobalStore is part of StreamsGroupTopologyDescriptionUpdateRequest.
+// StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionGlobalStore is a nested struct of StreamsGroupTopologyDescriptionUpdateRequest.
 type StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionGlobalStore struct {
 	Source    StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionNode
 	Processor StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionNode
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupTopologyDescriptionUpdateRequestTopologyDescriptionGlobalStore) SetDefaults() {
 	m.Source.SetDefaults()
 	m.Processor.SetDefaults()

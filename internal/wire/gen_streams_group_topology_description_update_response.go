@@ -2,7 +2,7 @@
 
 package wire
 
-// StreamsGroupTopologyDescriptionUpdateResponse is the body of the response of API 93 (versions 0, flexible from 0).
+// StreamsGroupTopologyDescriptionUpdateResponse is the response body for API key 93 (version 0, flexible from version 0).
 type StreamsGroupTopologyDescriptionUpdateResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode

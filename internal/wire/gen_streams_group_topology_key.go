@@ -2,7 +2,7 @@
 
 package wire
 
-// StreamsGroupTopologyKey is the key of record 23 of the group coordinator (versions 0).
+// StreamsGroupTopologyKey is the key for record type 23 of the group coordinator (version 0).
 type StreamsGroupTopologyKey struct {
 	GroupId string
 }

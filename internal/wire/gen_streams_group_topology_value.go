@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// StreamsGroupTopologyValue is the value of record 23 of the group coordinator (versions 0, flexible from 0).
+// StreamsGroupTopologyValue is the value for record type 23 of the group coordinator (version 0, flexible from version 0).
 type StreamsGroupTopologyValue struct {
 	Epoch         int32
 	Subtopologies []StreamsGroupTopologyValueSubtopology
@@ -54,7 +54,7 @@ func (m *StreamsGroupTopologyValue) AppendJSON(dst []byte, version int16) []byte
 	return append(dst, '}')
 }
 
-// StreamsGroupTopologyValueSubtopology is part of StreamsGroupTopologyValue.
+// StreamsGroupTopologyValueSubtopology is a nested struct of StreamsGroupTopologyValue.
 type StreamsGroupTopologyValueSubtopology struct {
 	SubtopologyId           string
 	SourceTopics            []string
@@ -65,7 +65,7 @@ type StreamsGroupTopologyValueSubtopology struct {
 	CopartitionGroups       []StreamsGroupTopologyValueCopartitionGroup
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupTopologyValueSubtopology) SetDefaults() {
 	m.SubtopologyId = ""
 	m.SourceTopics = m.SourceTopics[:0]
@@ -137,7 +137,7 @@ func (m *StreamsGroupTopologyValueSubtopology) appendJSON(dst []byte, version in
 	return append(dst, '}')
 }
 
-// StreamsGroupTopologyValueTopicInfo is part of StreamsGroupTopologyValue.
+// StreamsGroupTopologyValueTopicInfo is a nested struct of StreamsGroupTopologyValue.
 type StreamsGroupTopologyValueTopicInfo struct {
 	Name              string
 	Partitions        int32
@@ -145,7 +145,7 @@ type StreamsGroupTopologyValueTopicInfo struct {
 	TopicConfigs      []StreamsGroupTopologyValueTopicConfig
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupTopologyValueTopicInfo) SetDefaults() {
 	m.Name = ""
 	m.Partitions = 0
@@ -190,13 +190,13 @@ func (m *StreamsGroupTopologyValueTopicInfo) appendJSON(dst []byte, version int1
 	return append(dst, '}')
 }
 
-// StreamsGroupTopologyValueTopicConfig is part of StreamsGroupTopologyValue.
+// StreamsGroupTopologyValueTopicConfig is a nested struct of StreamsGroupTopologyValue.
 type StreamsGroupTopologyValueTopicConfig struct {
 	Key   string
 	Value string
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupTopologyValueTopicConfig) SetDefaults() {
 	m.Key = ""
 	m.Value = ""
@@ -225,14 +225,14 @@ func (m *StreamsGroupTopologyValueTopicConfig) appendJSON(dst []byte, version in
 	return append(dst, '}')
 }
 
-// StreamsGroupTopologyValueCopartitionGroup is part of StreamsGroupTopologyValue.
+// StreamsGroupTopologyValueCopartitionGroup is a nested struct of StreamsGroupTopologyValue.
 type StreamsGroupTopologyValueCopartitionGroup struct {
 	SourceTopics            []int16
 	SourceTopicRegex        []int16
 	RepartitionSourceTopics []int16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *StreamsGroupTopologyValueCopartitionGroup) SetDefaults() {
 	m.SourceTopics = m.SourceTopics[:0]
 	m.SourceTopicRegex = m.SourceTopicRegex[:0]

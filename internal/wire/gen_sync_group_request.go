@@ -2,7 +2,7 @@
 
 package wire
 
-// SyncGroupRequest is the body of the request of API 14 (versions 0-5, flexible from 4).
+// SyncGroupRequest is the request body for API key 14 (versions 0-5, flexible from version 4).
 type SyncGroupRequest struct {
 	GroupId         string
 	GenerationId    int32
@@ -73,13 +73,13 @@ func (m *SyncGroupRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// SyncGroupRequestAssignment is part of SyncGroupRequest.
+// SyncGroupRequestAssignment is a nested struct of SyncGroupRequest.
 type SyncGroupRequestAssignment struct {
 	MemberId   string
 	Assignment []byte
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *SyncGroupRequestAssignment) SetDefaults() {
 	m.MemberId = ""
 	m.Assignment = nil

@@ -2,7 +2,7 @@
 
 package wire
 
-// SyncGroupResponse is the body of the response of API 14 (versions 0-5, flexible from 4).
+// SyncGroupResponse is the response body for API key 14 (versions 0-5, flexible from version 4).
 type SyncGroupResponse struct {
 	ThrottleTimeMs int32 // versions 1+
 	ErrorCode      ErrorCode

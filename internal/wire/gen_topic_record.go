@@ -2,7 +2,7 @@
 
 package wire
 
-// TopicRecord is the record 2 of the metadata log (versions 0, flexible from 0).
+// TopicRecord is the record of type 2 in the metadata log (version 0, flexible from version 0).
 type TopicRecord struct {
 	Name    string
 	TopicId UUID

@@ -2,7 +2,7 @@
 
 package wire
 
-// TransactionLogKey is the key of record 0 of the transaction coordinator (versions 0).
+// TransactionLogKey is the key for record type 0 of the transaction coordinator (version 0).
 type TransactionLogKey struct {
 	TransactionalId string
 }

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// TransactionLogValue is the value of record 0 of the transaction coordinator (versions 0-1, flexible from 1).
+// TransactionLogValue is the value for record type 0 of the transaction coordinator (versions 0-1, flexible from version 1).
 type TransactionLogValue struct {
 	ProducerId                       int64
 	PreviousProducerId               int64 // versions 1+, tag 0, default -1
@@ -157,13 +157,13 @@ func (m *TransactionLogValue) AppendJSON(dst []byte, version int16) []byte {
 	return append(dst, '}')
 }
 
-// TransactionLogValuePartitionsSchema is part of TransactionLogValue.
+// TransactionLogValuePartitionsSchema is a nested struct of TransactionLogValue.
 type TransactionLogValuePartitionsSchema struct {
 	Topic        string
 	PartitionIds []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *TransactionLogValuePartitionsSchema) SetDefaults() {
 	m.Topic = ""
 	m.PartitionIds = m.PartitionIds[:0]

@@ -2,7 +2,7 @@
 
 package wire
 
-// TxnOffsetCommitRequest is the body of the request of API 28 (versions 0-6, flexible from 3).
+// TxnOffsetCommitRequest is the request body for API key 28 (versions 0-6, flexible from version 3).
 type TxnOffsetCommitRequest struct {
 	TransactionalId           string
 	GroupId                   string
@@ -73,14 +73,14 @@ func (m *TxnOffsetCommitRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// TxnOffsetCommitRequestTopic is part of TxnOffsetCommitRequest.
+// TxnOffsetCommitRequestTopic is a nested struct of TxnOffsetCommitRequest.
 type TxnOffsetCommitRequestTopic struct {
 	Name       string // versions 0-5
 	TopicId    UUID   // versions 6+
 	Partitions []TxnOffsetCommitRequestPartition
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *TxnOffsetCommitRequestTopic) SetDefaults() {
 	m.Name = ""
 	m.TopicId = ZeroUUID
@@ -123,7 +123,7 @@ func (m *TxnOffsetCommitRequestTopic) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// TxnOffsetCommitRequestPartition is part of TxnOffsetCommitRequest.
+// TxnOffsetCommitRequestPartition is a nested struct of TxnOffsetCommitRequest.
 type TxnOffsetCommitRequestPartition struct {
 	PartitionIndex       int32
 	CommittedOffset      int64
@@ -131,7 +131,7 @@ type TxnOffsetCommitRequestPartition struct {
 	CommittedMetadata    *string // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *TxnOffsetCommitRequestPartition) SetDefaults() {
 	m.PartitionIndex = 0
 	m.CommittedOffset = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// TxnOffsetCommitResponse is the body of the response of API 28 (versions 0-6, flexible from 3).
+// TxnOffsetCommitResponse is the response body for API key 28 (versions 0-6, flexible from version 3).
 type TxnOffsetCommitResponse struct {
 	ThrottleTimeMs int32
 	Topics         []TxnOffsetCommitResponseTopic
@@ -42,14 +42,14 @@ func (m *TxnOffsetCommitResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// TxnOffsetCommitResponseTopic is part of TxnOffsetCommitResponse.
+// TxnOffsetCommitResponseTopic is a nested struct of TxnOffsetCommitResponse.
 type TxnOffsetCommitResponseTopic struct {
 	Name       string // versions 0-5
 	TopicId    UUID   // versions 6+
 	Partitions []TxnOffsetCommitResponsePartition
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *TxnOffsetCommitResponseTopic) SetDefaults() {
 	m.Name = ""
 	m.TopicId = ZeroUUID
@@ -92,13 +92,13 @@ func (m *TxnOffsetCommitResponseTopic) append(dst []byte, version int16) []byte 
 	return dst
 }
 
-// TxnOffsetCommitResponsePartition is part of TxnOffsetCommitResponse.
+// TxnOffsetCommitResponsePartition is a nested struct of TxnOffsetCommitResponse.
 type TxnOffsetCommitResponsePartition struct {
 	PartitionIndex int32
 	ErrorCode      ErrorCode
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *TxnOffsetCommitResponsePartition) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ErrorCode = 0

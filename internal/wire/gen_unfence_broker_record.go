@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// UnfenceBrokerRecord is the record 8 of the metadata log (versions 0, flexible from 0).
+// UnfenceBrokerRecord is the record of type 8 in the metadata log (version 0, flexible from version 0).
 type UnfenceBrokerRecord struct {
 	Id    int32
 	Epoch int64

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// UnregisterBrokerRecord is the record 1 of the metadata log (versions 0, flexible from 0).
+// UnregisterBrokerRecord is the record of type 1 in the metadata log (version 0, flexible from version 0).
 type UnregisterBrokerRecord struct {
 	BrokerId    int32
 	BrokerEpoch int64

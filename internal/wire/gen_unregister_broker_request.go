@@ -2,7 +2,7 @@
 
 package wire
 
-// UnregisterBrokerRequest is the body of the request of API 64 (versions 0, flexible from 0).
+// UnregisterBrokerRequest is the request body for API key 64 (version 0, flexible from version 0).
 type UnregisterBrokerRequest struct {
 	BrokerId int32
 }

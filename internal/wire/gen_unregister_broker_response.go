@@ -2,7 +2,7 @@
 
 package wire
 
-// UnregisterBrokerResponse is the body of the response of API 64 (versions 0, flexible from 0).
+// UnregisterBrokerResponse is the response body for API key 64 (version 0, flexible from version 0).
 type UnregisterBrokerResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// UnregisterControllerRecord is the record 29 of the metadata log (versions 0, flexible from 0).
+// UnregisterControllerRecord is the record of type 29 in the metadata log (version 0, flexible from version 0).
 type UnregisterControllerRecord struct {
 	ControllerId int32
 }

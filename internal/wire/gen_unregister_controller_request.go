@@ -2,7 +2,7 @@
 
 package wire
 
-// UnregisterControllerRequest is the body of the request of API 94 (versions 0, flexible from 0).
+// UnregisterControllerRequest is the request body for API key 94 (version 0, flexible from version 0).
 type UnregisterControllerRequest struct {
 	ControllerId int32
 }

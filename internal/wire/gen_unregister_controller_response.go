@@ -2,7 +2,7 @@
 
 package wire
 
-// UnregisterControllerResponse is the body of the response of API 94 (versions 0, flexible from 0).
+// UnregisterControllerResponse is the response body for API key 94 (version 0, flexible from version 0).
 type UnregisterControllerResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode

@@ -2,7 +2,7 @@
 
 package wire
 
-// UpdateFeaturesRequest is the body of the request of API 57 (versions 0-2, flexible from 0).
+// UpdateFeaturesRequest is the request body for API key 57 (versions 0-2, flexible from version 0).
 type UpdateFeaturesRequest struct {
 	TimeoutMs      int32 // default 60000
 	FeatureUpdates []UpdateFeaturesRequestFeatureUpdateKey
@@ -47,7 +47,7 @@ func (m *UpdateFeaturesRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// UpdateFeaturesRequestFeatureUpdateKey is part of UpdateFeaturesRequest.
+// UpdateFeaturesRequestFeatureUpdateKey is a nested struct of UpdateFeaturesRequest.
 type UpdateFeaturesRequestFeatureUpdateKey struct {
 	Feature         string
 	MaxVersionLevel int16
@@ -55,7 +55,7 @@ type UpdateFeaturesRequestFeatureUpdateKey struct {
 	UpgradeType     int8 // versions 1+, default 1
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *UpdateFeaturesRequestFeatureUpdateKey) SetDefaults() {
 	m.Feature = ""
 	m.MaxVersionLevel = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// UpdateFeaturesResponse is the body of the response of API 57 (versions 0-2, flexible from 0).
+// UpdateFeaturesResponse is the response body for API key 57 (versions 0-2, flexible from version 0).
 type UpdateFeaturesResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode
@@ -48,14 +48,14 @@ func (m *UpdateFeaturesResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// UpdateFeaturesResponseUpdatableFeatureResult is part of UpdateFeaturesResponse.
+// UpdateFeaturesResponseUpdatableFeatureResult is a nested struct of UpdateFeaturesResponse.
 type UpdateFeaturesResponseUpdatableFeatureResult struct {
 	Feature      string
 	ErrorCode    ErrorCode
 	ErrorMessage *string // nullable
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *UpdateFeaturesResponseUpdatableFeatureResult) SetDefaults() {
 	m.Feature = ""
 	m.ErrorCode = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// UpdateRaftVoterRequest is the body of the request of API 82 (versions 0, flexible from 0).
+// UpdateRaftVoterRequest is the request body for API key 82 (version 0, flexible from version 0).
 type UpdateRaftVoterRequest struct {
 	ClusterId           *string // nullable
 	CurrentLeaderEpoch  int32
@@ -55,14 +55,14 @@ func (m *UpdateRaftVoterRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// UpdateRaftVoterRequestListener is part of UpdateRaftVoterRequest.
+// UpdateRaftVoterRequestListener is a nested struct of UpdateRaftVoterRequest.
 type UpdateRaftVoterRequestListener struct {
 	Name string
 	Host string
 	Port uint16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *UpdateRaftVoterRequestListener) SetDefaults() {
 	m.Name = ""
 	m.Host = ""
@@ -85,13 +85,13 @@ func (m *UpdateRaftVoterRequestListener) append(dst []byte, version int16) []byt
 	return dst
 }
 
-// UpdateRaftVoterRequestKRaftVersionFeature is part of UpdateRaftVoterRequest.
+// UpdateRaftVoterRequestKRaftVersionFeature is a nested struct of UpdateRaftVoterRequest.
 type UpdateRaftVoterRequestKRaftVersionFeature struct {
 	MinSupportedVersion int16
 	MaxSupportedVersion int16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *UpdateRaftVoterRequestKRaftVersionFeature) SetDefaults() {
 	m.MinSupportedVersion = 0
 	m.MaxSupportedVersion = 0

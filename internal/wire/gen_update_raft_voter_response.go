@@ -2,7 +2,7 @@
 
 package wire
 
-// UpdateRaftVoterResponse is the body of the response of API 82 (versions 0, flexible from 0).
+// UpdateRaftVoterResponse is the response body for API key 82 (version 0, flexible from version 0).
 type UpdateRaftVoterResponse struct {
 	ThrottleTimeMs int32
 	ErrorCode      ErrorCode
@@ -46,7 +46,7 @@ func (m *UpdateRaftVoterResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// UpdateRaftVoterResponseCurrentLeader is part of UpdateRaftVoterResponse.
+// UpdateRaftVoterResponseCurrentLeader is a nested struct of UpdateRaftVoterResponse.
 type UpdateRaftVoterResponseCurrentLeader struct {
 	LeaderId    int32 // default -1
 	LeaderEpoch int32 // default -1
@@ -54,7 +54,7 @@ type UpdateRaftVoterResponseCurrentLeader struct {
 	Port        int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *UpdateRaftVoterResponseCurrentLeader) SetDefaults() {
 	m.LeaderId = -1
 	m.LeaderEpoch = -1

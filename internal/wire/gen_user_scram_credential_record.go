@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// UserScramCredentialRecord is the record 11 of the metadata log (versions 0, flexible from 0).
+// UserScramCredentialRecord is the record of type 11 in the metadata log (version 0, flexible from version 0).
 type UserScramCredentialRecord struct {
 	Name       string
 	Mechanism  int8

@@ -2,7 +2,7 @@
 
 package wire
 
-// VoteRequest is the body of the request of API 52 (versions 0-2, flexible from 0).
+// VoteRequest is the request body for API key 52 (versions 0-2, flexible from version 0).
 type VoteRequest struct {
 	ClusterId *string // nullable, default null
 	VoterId   int32   // versions 1+, default -1
@@ -47,13 +47,13 @@ func (m *VoteRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// VoteRequestTopicData is part of VoteRequest.
+// VoteRequestTopicData is a nested struct of VoteRequest.
 type VoteRequestTopicData struct {
 	TopicName  string
 	Partitions []VoteRequestPartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *VoteRequestTopicData) SetDefaults() {
 	m.TopicName = ""
 	m.Partitions = m.Partitions[:0]
@@ -79,7 +79,7 @@ func (m *VoteRequestTopicData) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// VoteRequestPartitionData is part of VoteRequest.
+// VoteRequestPartitionData is a nested struct of VoteRequest.
 type VoteRequestPartitionData struct {
 	PartitionIndex     int32
 	ReplicaEpoch       int32
@@ -91,7 +91,7 @@ type VoteRequestPartitionData struct {
 	PreVote            bool // versions 2+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *VoteRequestPartitionData) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ReplicaEpoch = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// VoteResponse is the body of the response of API 52 (versions 0-2, flexible from 0).
+// VoteResponse is the response body for API key 52 (versions 0-2, flexible from version 0).
 type VoteResponse struct {
 	ErrorCode     ErrorCode
 	Topics        []VoteResponseTopicData
@@ -62,13 +62,13 @@ func (m *VoteResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// VoteResponseTopicData is part of VoteResponse.
+// VoteResponseTopicData is a nested struct of VoteResponse.
 type VoteResponseTopicData struct {
 	TopicName  string
 	Partitions []VoteResponsePartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *VoteResponseTopicData) SetDefaults() {
 	m.TopicName = ""
 	m.Partitions = m.Partitions[:0]
@@ -94,7 +94,7 @@ func (m *VoteResponseTopicData) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// VoteResponsePartitionData is part of VoteResponse.
+// VoteResponsePartitionData is a nested struct of VoteResponse.
 type VoteResponsePartitionData struct {
 	PartitionIndex int32
 	ErrorCode      ErrorCode
@@ -103,7 +103,7 @@ type VoteResponsePartitionData struct {
 	VoteGranted    bool
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *VoteResponsePartitionData) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ErrorCode = 0
@@ -132,14 +132,14 @@ func (m *VoteResponsePartitionData) append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// VoteResponseNodeEndpoint is part of VoteResponse.
+// VoteResponseNodeEndpoint is a nested struct of VoteResponse.
 type VoteResponseNodeEndpoint struct {
 	NodeId int32  // versions 1+
 	Host   string // versions 1+
 	Port   uint16 // versions 1+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *VoteResponseNodeEndpoint) SetDefaults() {
 	m.NodeId = 0
 	m.Host = ""

@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// VotersRecord is the data structure of that name (versions 0, flexible from 0).
+// VotersRecord is the Kafka data structure of the same name (version 0, flexible from version 0).
 type VotersRecord struct {
 	Version int16
 	Voters  []VotersRecordVoter
@@ -48,7 +48,7 @@ func (m *VotersRecord) AppendJSON(dst []byte, version int16) []byte {
 	return append(dst, '}')
 }
 
-// VotersRecordVoter is part of VotersRecord.
+// VotersRecordVoter is a nested struct of VotersRecord.
 type VotersRecordVoter struct {
 	VoterId             int32
 	VoterDirectoryId    UUID
@@ -56,7 +56,7 @@ type VotersRecordVoter struct {
 	KRaftVersionFeature VotersRecordKRaftVersionFeature
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *VotersRecordVoter) SetDefaults() {
 	m.VoterId = 0
 	m.VoterDirectoryId = ZeroUUID
@@ -101,14 +101,14 @@ func (m *VotersRecordVoter) appendJSON(dst []byte, version int16) []byte {
 	return append(dst, '}')
 }
 
-// VotersRecordEndpoint is part of VotersRecord.
+// VotersRecordEndpoint is a nested struct of VotersRecord.
 type VotersRecordEndpoint struct {
 	Name string
 	Host string
 	Port uint16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *VotersRecordEndpoint) SetDefaults() {
 	m.Name = ""
 	m.Host = ""
@@ -142,13 +142,13 @@ func (m *VotersRecordEndpoint) appendJSON(dst []byte, version int16) []byte {
 	return append(dst, '}')
 }
 
-// VotersRecordKRaftVersionFeature is part of VotersRecord.
+// VotersRecordKRaftVersionFeature is a nested struct of VotersRecord.
 type VotersRecordKRaftVersionFeature struct {
 	MinSupportedVersion int16
 	MaxSupportedVersion int16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *VotersRecordKRaftVersionFeature) SetDefaults() {
 	m.MinSupportedVersion = 0
 	m.MaxSupportedVersion = 0

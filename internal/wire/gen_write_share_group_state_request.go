@@ -2,7 +2,7 @@
 
 package wire
 
-// WriteShareGroupStateRequest is the body of the request of API 85 (versions 0-1, flexible from 0).
+// WriteShareGroupStateRequest is the request body for API key 85 (versions 0-1, flexible from version 0).
 type WriteShareGroupStateRequest struct {
 	GroupId string
 	Topics  []WriteShareGroupStateRequestWriteStateData
@@ -39,13 +39,13 @@ func (m *WriteShareGroupStateRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// WriteShareGroupStateRequestWriteStateData is part of WriteShareGroupStateRequest.
+// WriteShareGroupStateRequestWriteStateData is a nested struct of WriteShareGroupStateRequest.
 type WriteShareGroupStateRequestWriteStateData struct {
 	TopicId    UUID
 	Partitions []WriteShareGroupStateRequestPartitionData
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *WriteShareGroupStateRequestWriteStateData) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]
@@ -71,7 +71,7 @@ func (m *WriteShareGroupStateRequestWriteStateData) append(dst []byte, version i
 	return dst
 }
 
-// WriteShareGroupStateRequestPartitionData is part of WriteShareGroupStateRequest.
+// WriteShareGroupStateRequestPartitionData is a nested struct of WriteShareGroupStateRequest.
 type WriteShareGroupStateRequestPartitionData struct {
 	Partition             int32
 	StateEpoch            int32
@@ -81,7 +81,7 @@ type WriteShareGroupStateRequestPartitionData struct {
 	StateBatches          []WriteShareGroupStateRequestStateBatch
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *WriteShareGroupStateRequestPartitionData) SetDefaults() {
 	m.Partition = 0
 	m.StateEpoch = 0
@@ -123,7 +123,7 @@ func (m *WriteShareGroupStateRequestPartitionData) append(dst []byte, version in
 	return dst
 }
 
-// WriteShareGroupStateRequestStateBatch is part of WriteShareGroupStateRequest.
+// WriteShareGroupStateRequestStateBatch is a nested struct of WriteShareGroupStateRequest.
 type WriteShareGroupStateRequestStateBatch struct {
 	FirstOffset   int64
 	LastOffset    int64
@@ -131,7 +131,7 @@ type WriteShareGroupStateRequestStateBatch struct {
 	DeliveryCount int16
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *WriteShareGroupStateRequestStateBatch) SetDefaults() {
 	m.FirstOffset = 0
 	m.LastOffset = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// WriteShareGroupStateResponse is the body of the response of API 85 (versions 0-1, flexible from 0).
+// WriteShareGroupStateResponse is the response body for API key 85 (versions 0-1, flexible from version 0).
 type WriteShareGroupStateResponse struct {
 	Results []WriteShareGroupStateResponseWriteStateResult
 }
@@ -32,13 +32,13 @@ func (m *WriteShareGroupStateResponse) Append(dst []byte, version int16) []byte 
 	return dst
 }
 
-// WriteShareGroupStateResponseWriteStateResult is part of WriteShareGroupStateResponse.
+// WriteShareGroupStateResponseWriteStateResult is a nested struct of WriteShareGroupStateResponse.
 type WriteShareGroupStateResponseWriteStateResult struct {
 	TopicId    UUID
 	Partitions []WriteShareGroupStateResponsePartitionResult
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *WriteShareGroupStateResponseWriteStateResult) SetDefaults() {
 	m.TopicId = ZeroUUID
 	m.Partitions = m.Partitions[:0]
@@ -64,14 +64,14 @@ func (m *WriteShareGroupStateResponseWriteStateResult) append(dst []byte, versio
 	return dst
 }
 
-// WriteShareGroupStateResponsePartitionResult is part of WriteShareGroupStateResponse.
+// WriteShareGroupStateResponsePartitionResult is a nested struct of WriteShareGroupStateResponse.
 type WriteShareGroupStateResponsePartitionResult struct {
 	Partition    int32
 	ErrorCode    ErrorCode
 	ErrorMessage *string // nullable, default null
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *WriteShareGroupStateResponsePartitionResult) SetDefaults() {
 	m.Partition = 0
 	m.ErrorCode = 0

@@ -2,7 +2,7 @@
 
 package wire
 
-// WriteTxnMarkersRequest is the body of the request of API 27 (versions 1-2, flexible from 1).
+// WriteTxnMarkersRequest is the request body for API key 27 (versions 1-2, flexible from version 1).
 type WriteTxnMarkersRequest struct {
 	Markers []WriteTxnMarkersRequestWritableTxnMarker
 }
@@ -35,7 +35,7 @@ func (m *WriteTxnMarkersRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// WriteTxnMarkersRequestWritableTxnMarker is part of WriteTxnMarkersRequest.
+// WriteTxnMarkersRequestWritableTxnMarker is a nested struct of WriteTxnMarkersRequest.
 type WriteTxnMarkersRequestWritableTxnMarker struct {
 	ProducerId         int64
 	ProducerEpoch      int16
@@ -45,7 +45,7 @@ type WriteTxnMarkersRequestWritableTxnMarker struct {
 	TransactionVersion int8 // versions 2+
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *WriteTxnMarkersRequestWritableTxnMarker) SetDefaults() {
 	m.ProducerId = 0
 	m.ProducerEpoch = 0
@@ -87,13 +87,13 @@ func (m *WriteTxnMarkersRequestWritableTxnMarker) append(dst []byte, version int
 	return dst
 }
 
-// WriteTxnMarkersRequestWritableTxnMarkerTopic is part of WriteTxnMarkersRequest.
+// WriteTxnMarkersRequestWritableTxnMarkerTopic is a nested struct of WriteTxnMarkersRequest.
 type WriteTxnMarkersRequestWritableTxnMarkerTopic struct {
 	Name             string
 	PartitionIndexes []int32
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *WriteTxnMarkersRequestWritableTxnMarkerTopic) SetDefaults() {
 	m.Name = ""
 	m.PartitionIndexes = m.PartitionIndexes[:0]

@@ -2,7 +2,7 @@
 
 package wire
 
-// WriteTxnMarkersResponse is the body of the response of API 27 (versions 1-2, flexible from 1).
+// WriteTxnMarkersResponse is the response body for API key 27 (versions 1-2, flexible from version 1).
 type WriteTxnMarkersResponse struct {
 	Markers []WriteTxnMarkersResponseWritableTxnMarkerResult
 }
@@ -32,13 +32,13 @@ func (m *WriteTxnMarkersResponse) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// WriteTxnMarkersResponseWritableTxnMarkerResult is part of WriteTxnMarkersResponse.
+// WriteTxnMarkersResponseWritableTxnMarkerResult is a nested struct of WriteTxnMarkersResponse.
 type WriteTxnMarkersResponseWritableTxnMarkerResult struct {
 	ProducerId int64
 	Topics     []WriteTxnMarkersResponseWritableTxnMarkerTopicResult
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *WriteTxnMarkersResponseWritableTxnMarkerResult) SetDefaults() {
 	m.ProducerId = 0
 	m.Topics = m.Topics[:0]
@@ -64,13 +64,13 @@ func (m *WriteTxnMarkersResponseWritableTxnMarkerResult) append(dst []byte, vers
 	return dst
 }
 
-// WriteTxnMarkersResponseWritableTxnMarkerTopicResult is part of WriteTxnMarkersResponse.
+// WriteTxnMarkersResponseWritableTxnMarkerTopicResult is a nested struct of WriteTxnMarkersResponse.
 type WriteTxnMarkersResponseWritableTxnMarkerTopicResult struct {
 	Name       string
 	Partitions []WriteTxnMarkersResponseWritableTxnMarkerPartitionResult
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *WriteTxnMarkersResponseWritableTxnMarkerTopicResult) SetDefaults() {
 	m.Name = ""
 	m.Partitions = m.Partitions[:0]
@@ -96,13 +96,13 @@ func (m *WriteTxnMarkersResponseWritableTxnMarkerTopicResult) append(dst []byte,
 	return dst
 }
 
-// WriteTxnMarkersResponseWritableTxnMarkerPartitionResult is part of WriteTxnMarkersResponse.
+// WriteTxnMarkersResponseWritableTxnMarkerPartitionResult is a nested struct of WriteTxnMarkersResponse.
 type WriteTxnMarkersResponseWritableTxnMarkerPartitionResult struct {
 	PartitionIndex int32
 	ErrorCode      ErrorCode
 }
 
-// SetDefaults gives every field its default.
+// SetDefaults sets every field to its default value.
 func (m *WriteTxnMarkersResponseWritableTxnMarkerPartitionResult) SetDefaults() {
 	m.PartitionIndex = 0
 	m.ErrorCode = 0

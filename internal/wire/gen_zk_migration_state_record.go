@@ -4,7 +4,7 @@ package wire
 
 import "strconv"
 
-// ZkMigrationStateRecord is the record 21 of the metadata log (versions 0, flexible from 0).
+// ZkMigrationStateRecord is the record of type 21 in the metadata log (version 0, flexible from version 0).
 type ZkMigrationStateRecord struct {
 	ZkMigrationState int8
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// ErrUnknownAPIKey is the error for a request header with an unknown API key.
+// ErrUnknownAPIKey is returned for a request header with an unknown API key.
 var ErrUnknownAPIKey = errors.New("unknown API key")
 
 // RequestHeader is the header of a request, which follows the frame's length.
@@ -13,20 +13,18 @@ type RequestHeader struct {
 	APIKey        int16
 	APIVersion    int16
 	CorrelationID int32
-	ClientID      *string // nil is null
+	ClientID      *string // nil means null
 }
 
-// DecodeRequestHeader decodes a header. The header's version depends on the key and version of
-// the API. That version need not exist, so that an ApiVersions request of a future version can
-// be answered (KIP-511).
+// DecodeRequestHeader decodes a request header, whose version depends on the API key and API version. The API version
+// need not be valid, so that the server can respond to an ApiVersions request with a future version (KIP-511).
 func DecodeRequestHeader(r *Reader) (RequestHeader, error) {
 	var h RequestHeader
 	err := h.Decode(r)
 	return h, err
 }
 
-// Decode is DecodeRequestHeader into a reused header: if the client id is the same as before,
-// nothing is allocated.
+// Decode is like DecodeRequestHeader, but reuses h. It does not allocate if the client ID is unchanged.
 func (h *RequestHeader) Decode(r *Reader) error {
 	h.APIKey = r.Int16()
 	h.APIVersion = r.Int16()
@@ -45,8 +43,8 @@ func (h *RequestHeader) Decode(r *Reader) error {
 	return r.err
 }
 
-// decodeClientID decodes the client id, which has a two-byte length in all header versions. It
-// is always copied, because it outlives the request.
+// decodeClientID decodes the client ID, which has a two-byte length in all header versions. It never aliases the input,
+// because it outlives the request.
 func (h *RequestHeader) decodeClientID(r *Reader) {
 	b := r.stringBytes(false, true)
 	switch {
@@ -63,7 +61,7 @@ func (h *RequestHeader) decodeClientID(r *Reader) {
 func (h RequestHeader) Append(dst []byte) []byte {
 	api, known := LookupAPI(h.APIKey)
 	if !known {
-		panic(fmt.Sprintf("BUG: request header with API key %d", h.APIKey))
+		panic(fmt.Sprintf("BUG: request header has unknown API key %d", h.APIKey))
 	}
 	dst = AppendInt16(dst, h.APIKey)
 	dst = AppendInt16(dst, h.APIVersion)
@@ -75,8 +73,7 @@ func (h RequestHeader) Append(dst []byte) []byte {
 	return dst
 }
 
-// AppendResponseHeader appends the header of a response to a request with that key and
-// version.
+// AppendResponseHeader appends the response header for the given API key and version.
 func AppendResponseHeader(dst []byte, apiKey, version int16, correlationID int32) []byte {
 	dst = AppendInt32(dst, correlationID)
 	if api, _ := LookupAPI(apiKey); api.ResponseHeaderVersion(version) == 1 {
@@ -85,8 +82,7 @@ func AppendResponseHeader(dst []byte, apiKey, version int16, correlationID int32
 	return dst
 }
 
-// DecodeResponseHeader decodes the header of a response to a request with that key and
-// version, and returns its correlation id.
+// DecodeResponseHeader decodes the response header for the given API key and version, and returns its correlation ID.
 func DecodeResponseHeader(r *Reader, apiKey, version int16) (correlationID int32, err error) {
 	correlationID = r.Int32()
 	if api, _ := LookupAPI(apiKey); api.ResponseHeaderVersion(version) == 1 {

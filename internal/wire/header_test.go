@@ -32,7 +32,7 @@ func TestRequestHeaderBytes(t *testing.T) {
 	}
 }
 
-// Headers that close the connection.
+// TestBadRequestHeaders covers invalid headers, which make the server close the connection.
 func TestBadRequestHeaders(t *testing.T) {
 	for name, c := range map[string]struct {
 		bytes []byte
@@ -55,7 +55,7 @@ func TestBadRequestHeaders(t *testing.T) {
 	}
 }
 
-// Unusual client ids are returned unchanged.
+// TestUnusualClientIDsArePreserved verifies that unusual client IDs are decoded unchanged.
 func TestUnusualClientIDsArePreserved(t *testing.T) {
 	for _, id := range []string{"", "\xff\xfe", "a\nb", "\x1b[31m", string(make([]byte, MaxStringLength))} {
 		h, err := DecodeRequestHeader(NewReader(RequestHeader{APIKeyFetch, 12, 1, &id}.Append(nil)))
@@ -65,7 +65,7 @@ func TestUnusualClientIDsArePreserved(t *testing.T) {
 	}
 }
 
-// Any correlation id is returned.
+// TestAnyCorrelationIDIsPreserved verifies that every correlation ID is valid.
 func TestAnyCorrelationIDIsPreserved(t *testing.T) {
 	for _, id := range []int32{0, -1, 1, 1<<31 - 1, -1 << 31} {
 		b := AppendResponseHeader(nil, APIKeyFetch, 12, id)
@@ -96,8 +96,7 @@ func TestResponseHeaderBytes(t *testing.T) {
 	}
 }
 
-// All headers of a connection are decoded into the same value, because the client id stays the
-// same.
+// TestHeaderDecodeKeepsClientID verifies that decoding into a reused header keeps an unchanged client ID.
 func TestHeaderDecodeKeepsClientID(t *testing.T) {
 	id := "a client with a name of its own"
 	b := RequestHeader{APIKeyFetch, 12, 1, &id}.Append(nil)

@@ -1,6 +1,6 @@
 package wire
 
-// Limits of the decoder for all messages, the same as Kafka's (4.4).
+// Decoder limits for all messages. They match those of Kafka 4.4.
 const (
 	// MaxArrayLength is the maximum number of elements in an array.
 	MaxArrayLength = 1_000_000

@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// amplification is the maximum number of bytes in memory per byte of input.
-// TestElementsCostLittle verifies it.
+// amplification is the maximum number of bytes allocated per byte of input. TestElementAmplification verifies it.
 const amplification = 48
 
 // budget returns the maximum memory for the fields of a message after decoding this number of
@@ -44,8 +43,8 @@ func heldBytes(v reflect.Value) int {
 	return total
 }
 
-// hostileBodies try to use as much memory as possible: their counts fit the remaining bytes,
-// and are followed by elements of every small size.
+// hostileBodies returns inputs that maximize memory use: their counts fit the remaining bytes, and are followed by
+// elements of every small size.
 func hostileBodies(size int) [][]byte {
 	var bodies [][]byte
 	for _, fill := range []byte{0x00, 0x01, 0x02, 0x7f, 0x80, 0xff} {
@@ -69,8 +68,8 @@ func hostileBodies(size int) [][]byte {
 	return bodies
 }
 
-// Nested counts must not multiply. All allocations together, including garbage, are
-// limited by a multiple of the input.
+// TestNestedCountsDoNotMultiplyAllocations verifies that total allocations, including garbage, are bounded by a
+// multiple of the input size, even with nested arrays.
 func TestNestedCountsDoNotMultiplyAllocations(t *testing.T) {
 	bodies := hostileBodies(1 << 15)
 	limit := 2 * budget(1<<15)
@@ -80,7 +79,7 @@ func TestNestedCountsDoNotMultiplyAllocations(t *testing.T) {
 				info.new().Decode(NewReader(body), version)
 			}
 		}
-		if allocatedBytes(all) <= limit { // most allocate hardly anything
+		if allocatedBytes(all) <= limit { // most messages allocate very little
 			return
 		}
 		for _, body := range bodies {
@@ -91,9 +90,9 @@ func TestNestedCountsDoNotMultiplyAllocations(t *testing.T) {
 	})
 }
 
-// TestElementsCostLittle verifies the constant amplification: it compares the size of the Go
+// TestElementAmplification verifies the constant amplification: it compares the size of the Go
 // struct for an array's element with its minimum size in encoded form, for all versions.
-func TestElementsCostLittle(t *testing.T) {
+func TestElementAmplification(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, info messageInfo, version int16) {
 		checkElements(t, reflect.TypeOf(info.new()).Elem(), version)
 	})
@@ -118,21 +117,21 @@ func checkElements(t *testing.T, structType reflect.Type, version int16) {
 			continue
 		}
 		// The capacity is at most twice the number of elements read.
-		if least := leastBytes(element, version); 2*int(element.Size()) > amplification*least {
+		if least := minEncodedBytes(element, version); 2*int(element.Size()) > amplification*least {
 			t.Errorf("version %d: %s takes %d bytes of memory for %d", version, element.Name(), element.Size(), least)
 		}
 	}
 }
 
-// leastBytes returns the minimum encoded size of a struct.
-func leastBytes(structType reflect.Type, version int16) int {
+// minEncodedBytes returns the minimum encoded size of a struct.
+func minEncodedBytes(structType reflect.Type, version int16) int {
 	type nested interface {
 		SetDefaults()
 		append(dst []byte, version int16) []byte
 	}
 	m := reflect.New(structType).Interface().(nested)
 	zero := len(m.append(nil, version)) // nullable strings and arrays are null
-	m.SetDefaults()                     // and tagged fields are missing
+	m.SetDefaults()                     // tagged fields are omitted
 	return min(zero, len(m.append(nil, version)))
 }
 

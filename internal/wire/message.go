@@ -2,9 +2,8 @@ package wire
 
 // Message is the body of a request, response or record.
 //
-// Decode and Append take the version of the message. It must be valid for the API (see
-// LookupAPI) or the record (RecordVersions). Any other version gives garbage, but never a
-// panic.
+// Decode and Append take the message version, which must be valid for the API (see LookupAPI) or record (see
+// RecordVersions). An invalid version produces undefined results, but never a panic.
 type Message interface {
 	// SetDefaults sets every field to its default. Slices become empty and keep their capacity, so
 	// that a message can be reused.
@@ -12,9 +11,8 @@ type Message interface {
 	// Decode calls SetDefaults and decodes the body. Check r.Err() for errors. []byte fields alias
 	// the input of r. Bytes after the body are not read.
 	Decode(r *Reader, version int16)
-	// Append appends the body to dst. Fields that the version does not have are left out. A nil
-	// that cannot be null in the version is written as empty, and strings are truncated to
-	// MaxStringLength bytes.
+	// Append appends the body to dst, omitting fields that the version does not have. A nil value that is not nullable
+	// in the version is written as empty, and strings are truncated to MaxStringLength bytes.
 	Append(dst []byte, version int16) []byte
 }
 
@@ -29,7 +27,7 @@ type Request interface {
 // within that log.
 type Record interface {
 	Message
-	// RecordType returns the number at the start of the stored record.
+	// RecordType returns the type ID that precedes the stored record.
 	RecordType() int16
 	// RecordVersions returns the lowest and the highest version of the record.
 	RecordVersions() (lowest, highest int16)

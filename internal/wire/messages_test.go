@@ -8,7 +8,7 @@ type messageInfo struct {
 	kind         string // type in the definition: request, response, metadata, …
 	key          int    // API key or record type, -1 for none
 	low, high    int16  // valid versions
-	flexibleFrom int16  // -1 for never
+	flexibleFrom int16  // -1 if no version is flexible
 	new          func() Message
 }
 

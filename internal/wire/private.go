@@ -1,15 +1,14 @@
 package wire
 
-// APIKeyRaftMessages is used only between the controllers of a cluster. Keys from
-// PrivateAPIKeys on are brolga's own: ApiVersions never lists them to clients, and Kafka's
-// numbers are far below.
+// APIKeyRaftMessages is used only between the controllers of a cluster. Keys at or above PrivateAPIKeys are specific to
+// brolga: ApiVersions never lists them to clients, and Kafka's keys are far lower.
 const (
 	PrivateAPIKeys     int16 = 10000
 	APIKeyRaftMessages int16 = PrivateAPIKeys
 )
 
-// NodeSoftwareName is the client software name that nodes use in ApiVersions among themselves;
-// the response then includes private APIs.
+// NodeSoftwareName is the client software name that nodes send to each other in ApiVersions. The response then includes
+// private APIs.
 const NodeSoftwareName = "brolga-node"
 
 // privateAPI returns the private API with that key.
@@ -23,8 +22,8 @@ func privateAPI(key int16) (API, bool) {
 	return API{Key: key, Name: "RaftMessages", Listeners: ControllerListener}, true
 }
 
-// RaftMessagesRequest carries messages of one controller's raft core to another's. A request without messages asks for
-// the receiver's RaftState. Releases that do not know a tagged field skip it.
+// RaftMessagesRequest carries Raft messages between controllers. A request without messages queries the receiver's
+// RaftState. Older releases skip unknown tagged fields.
 type RaftMessagesRequest struct {
 	ClusterId   string
 	NodeId      int32
@@ -82,21 +81,21 @@ func appendBytesTag(dst []byte, tag byte, value []byte) []byte {
 	return append(AppendUVarint(append(dst, tag), uint32(len(field))), field...)
 }
 
-// RaftMessagesResponse reports whether the messages were accepted. Raft's own replies are
-// messages too.
+// RaftMessagesResponse reports whether the messages were accepted. Raft-level replies are sent as separate messages.
 type RaftMessagesResponse struct {
 	ErrorCode    ErrorCode
 	ErrorMessage *string
-	// State is the response to a request without messages; nil from releases that do not report it.
+	// State is set in response to a request without messages. It is nil if the peer's release does not report it.
 	State *RaftState
 }
 
 // RaftState describes a controller's metadata log.
 type RaftState struct {
-	LeaderId  int32 // node id of the leader it follows, -1 for none
-	LastEpoch int32 // of its last entry
+	LeaderId  int32 // node ID of the current leader, or -1
+	LastEpoch int32 // epoch of the last entry
 	LastIndex int64
-	// Detail is a tagged field of its own, nil from releases that do not have it. Package quorum defines its content.
+	// Detail is a separate tagged field, nil if the peer's release does not send it. Package quorum defines its
+	// content.
 	Detail []byte
 }
 
@@ -106,7 +105,8 @@ const (
 
 	tagState  = 0
 	tagDetail = 1
-	// stateBytes is the size of tagState. It ends in stateReserved zero bytes, which earlier releases read.
+	// stateBytes is the size of the tagState field. It ends with stateReserved zero bytes, which earlier releases
+	// expect.
 	stateBytes    = 4 + 4 + 8 + stateReserved
 	stateReserved = 13
 )

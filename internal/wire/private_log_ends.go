@@ -1,13 +1,13 @@
 package wire
 
-// APIKeyReportLogEnds is sent by brokers to the active controller. Like APIKeyRaftMessages, it is brolga's own.
+// APIKeyReportLogEnds is a private API that brokers send to the active controller.
 const APIKeyReportLogEnds int16 = PrivateAPIKeys + 10
 
 // MaxLogEnds is the largest number of partitions in a ReportLogEndsRequest that a controller accepts.
 const MaxLogEnds = 10_000
 
-// ReportLogEndsRequest tells the controller how far a broker's replicas of leaderless partitions reach, so that an
-// unclean election can choose the most complete one (the idea of KIP-966's GetReplicaLogInfo).
+// ReportLogEndsRequest reports the log end offsets of a broker's replicas of leaderless partitions, so that an unclean
+// election can choose the most complete replica. It is similar to GetReplicaLogInfo in KIP-966.
 type ReportLogEndsRequest struct {
 	BrokerId    int32
 	BrokerEpoch int64

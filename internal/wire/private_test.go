@@ -41,8 +41,7 @@ func TestRaftMessagesAreReadAsWritten(t *testing.T) {
 	}
 }
 
-// FuzzRaftMessages: data from the network is decoded or rejected, and decoded messages are
-// encoded to the same bytes.
+// FuzzRaftMessages verifies that arbitrary input is either rejected or survives a round trip.
 func FuzzRaftMessages(f *testing.F) {
 	f.Add((&RaftMessagesRequest{ClusterId: "c", Messages: [][]byte{{1, 2}}}).Append(nil, 0))
 	f.Fuzz(func(t *testing.T, b []byte) {

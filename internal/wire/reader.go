@@ -11,14 +11,14 @@ import (
 // ErrMalformed is wrapped by all errors about bytes that violate the protocol.
 var ErrMalformed = errors.New("malformed message")
 
-// Reader reads the protocol's primitive types from a byte slice. Its error is sticky: after
-// the first one all reads return zero values, so a decoder checks Err once at the end.
+// Reader reads the protocol's primitive types from a byte slice. Errors are sticky: after the first one, all reads
+// return zero values, so a decoder needs to check Err only once.
 type Reader struct {
-	buf          []byte // ends at the end of the innermost tagged field
+	buf          []byte // limited to the innermost open tagged field
 	off          int
 	err          error
 	aliasStrings bool
-	// elements counts the elements of all arrays so far; maxElements limits it unless it is 0.
+	// elements counts the elements of all arrays read so far. maxElements limits it, unless it is 0.
 	elements, maxElements int
 }
 
@@ -38,7 +38,7 @@ func (r *Reader) AliasStrings() {
 	r.aliasStrings = true
 }
 
-// LimitElements makes it an error if all arrays of the input together have more than n elements. Reset removes the limit.
+// LimitElements limits the total number of array elements in the input to n. Reset removes the limit.
 func (r *Reader) LimitElements(n int) { r.maxElements = n }
 
 // Elements returns the number of array elements that the input has announced so far.
@@ -67,7 +67,7 @@ func (r *Reader) fail(format string, args ...any) {
 	r.off = len(r.buf)
 }
 
-// next returns the next n bytes, or nil if there are not as many.
+// next returns the next n bytes, or nil if fewer remain.
 func (r *Reader) next(n int) []byte {
 	if n < 0 || n > len(r.buf)-r.off {
 		r.failShort(n)
@@ -78,9 +78,9 @@ func (r *Reader) next(n int) []byte {
 	return b
 }
 
-// failShort is separate so that take stays small enough to be inlined.
+// failShort is a separate function so that next stays small enough to be inlined.
 func (r *Reader) failShort(n int) {
-	r.fail("%d bytes wanted, %d left", n, r.Remaining())
+	r.fail("expected %d bytes, but only %d remain", n, r.Remaining())
 }
 
 // Bool reads one byte; any value but zero is true.
@@ -97,12 +97,12 @@ func (r *Reader) Int8() int8 {
 	return int8(b[0])
 }
 
-// Int16 reads two bytes.
+// Int16 reads a big-endian int16.
 func (r *Reader) Int16() int16 {
 	return int16(r.Uint16())
 }
 
-// Uint16 reads two bytes.
+// Uint16 reads a big-endian uint16.
 func (r *Reader) Uint16() uint16 {
 	b := r.next(2)
 	if b == nil {
@@ -111,12 +111,12 @@ func (r *Reader) Uint16() uint16 {
 	return binary.BigEndian.Uint16(b)
 }
 
-// Int32 reads four bytes.
+// Int32 reads a big-endian int32.
 func (r *Reader) Int32() int32 {
 	return int32(r.Uint32())
 }
 
-// Uint32 reads four bytes.
+// Uint32 reads a big-endian uint32.
 func (r *Reader) Uint32() uint32 {
 	b := r.next(4)
 	if b == nil {
@@ -125,7 +125,7 @@ func (r *Reader) Uint32() uint32 {
 	return binary.BigEndian.Uint32(b)
 }
 
-// Int64 reads eight bytes.
+// Int64 reads a big-endian int64.
 func (r *Reader) Int64() int64 {
 	b := r.next(8)
 	if b == nil {
@@ -134,19 +134,19 @@ func (r *Reader) Int64() int64 {
 	return int64(binary.BigEndian.Uint64(b))
 }
 
-// Float64 reads eight bytes.
+// Float64 reads a big-endian IEEE 754 double.
 func (r *Reader) Float64() float64 {
 	return math.Float64frombits(uint64(r.Int64()))
 }
 
-// UUID reads 16 bytes.
+// UUID reads a 16-byte UUID.
 func (r *Reader) UUID() UUID {
 	var u UUID
 	copy(u[:], r.next(len(u)))
 	return u
 }
 
-// text converts bytes from take to a string.
+// text converts input bytes to a string, without copying if AliasStrings was called.
 func (r *Reader) text(b []byte) string {
 	if r.aliasStrings && len(b) > 0 {
 		return unsafe.String(&b[0], len(b))

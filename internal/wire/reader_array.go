@@ -2,8 +2,8 @@ package wire
 
 import "unsafe"
 
-// extend returns s with one more element, which may contain old values. It grows s step by
-// step, up to count, so that a count alone allocates nothing.
+// extend returns s with one more element, which may contain stale values. It grows s incrementally, up to count, so
+// that a large declared count alone causes no large allocation.
 func extend[T any](s []T, count int) []T {
 	if len(s) < cap(s) {
 		return s[:len(s)+1]
@@ -15,8 +15,7 @@ func extend[T any](s []T, count int) []T {
 	return larger
 }
 
-// sized returns s with length n. Use it for elements whose bytes arrayLength has already
-// checked.
+// sized returns s with length n. Use it only when arrayLength has verified that the input holds all n elements.
 func sized[T any](s []T, n int) []T {
 	if s == nil || n > cap(s) {
 		return make([]T, n)

@@ -13,12 +13,12 @@ func (r *Reader) CompactString() string {
 	return r.string(true)
 }
 
-// NullableString reads a string with a two-byte length; nil is null.
+// NullableString reads a string with a two-byte length. It returns nil for null.
 func (r *Reader) NullableString() *string {
 	return r.nullableString(false, true)
 }
 
-// NullableCompactString reads a string with a varint length; nil is null.
+// NullableCompactString reads a string with a varint length. It returns nil for null.
 func (r *Reader) NullableCompactString() *string {
 	return r.nullableString(true, true)
 }
@@ -33,14 +33,12 @@ func (r *Reader) CompactBytes() []byte {
 	return r.bytes(true, false)
 }
 
-// NullableBytes reads bytes with a four-byte length; nil is null, and bytes of
-// length zero are not nil. They alias the input.
+// NullableBytes reads bytes with a four-byte length. It returns nil only for null. The result aliases the input.
 func (r *Reader) NullableBytes() []byte {
 	return r.bytes(false, true)
 }
 
-// NullableCompactBytes reads bytes with a varint length; nil is null, and bytes
-// of length zero are not nil. They alias the input.
+// NullableCompactBytes reads bytes with a varint length. It returns nil only for null. The result aliases the input.
 func (r *Reader) NullableCompactBytes() []byte {
 	return r.bytes(true, true)
 }
@@ -58,7 +56,7 @@ func (r *Reader) nullableString(flexible, nullable bool) *string {
 	return &s
 }
 
-// stringBytes returns nil for null and for an error.
+// stringBytes reads the bytes of a string. It returns nil for null and on error.
 func (r *Reader) stringBytes(flexible, nullable bool) []byte {
 	var n int
 	if flexible {
@@ -67,7 +65,7 @@ func (r *Reader) stringBytes(flexible, nullable bool) []byte {
 		n = int(r.Int16())
 	}
 	if n > MaxStringLength {
-		r.fail("string of %d bytes", n)
+		r.fail("string length %d exceeds the limit", n)
 		return nil
 	}
 	return r.lengthChecked(n, nullable)
@@ -100,14 +98,13 @@ func (r *Reader) lengthChecked(n int, nullable bool) []byte {
 
 func (r *Reader) failNegative(n int) {
 	if n == nullLength {
-		r.fail("null where there must be a value")
+		r.fail("unexpected null")
 		return
 	}
-	r.fail("length %d", n)
+	r.fail("invalid length %d", n)
 }
 
-// compactLength reads a length of a flexible version, which is stored plus one, with 0 for
-// null.
+// compactLength reads a compact length, which is encoded as the length plus one, with 0 for null.
 func (r *Reader) compactLength() int {
 	return int(int64(r.UVarint()) - 1)
 }
@@ -130,7 +127,7 @@ func (r *Reader) arrayLength(flexible, nullable bool, minElementBytes int) int {
 		r.failNegative(n)
 		return 0
 	case n > MaxArrayLength || n*minElementBytes > r.Remaining():
-		r.fail("array of %d elements with %d bytes left", n, r.Remaining())
+		r.fail("array length %d is too large (%d bytes remaining)", n, r.Remaining())
 		return 0
 	}
 	if r.elements += n; r.maxElements > 0 && r.elements > r.maxElements {
@@ -140,7 +137,7 @@ func (r *Reader) arrayLength(flexible, nullable bool, minElementBytes int) int {
 	return n
 }
 
-// structPresent reads the byte before a nullable struct.
+// structPresent reads the presence marker of a nullable struct.
 func (r *Reader) structPresent() bool {
 	marker := r.Int8()
 	if marker < nullLength {
@@ -149,7 +146,7 @@ func (r *Reader) structPresent() bool {
 	return marker >= 0 && r.err == nil
 }
 
-// taggedStructPresent reads the varint before a nullable struct in a tagged field.
+// taggedStructPresent reads the presence marker of a nullable struct in a tagged field, where it is a varint.
 func (r *Reader) taggedStructPresent() bool {
 	return r.UVarint() != 0 && r.err == nil
 }

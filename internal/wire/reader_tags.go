@@ -25,7 +25,7 @@ func (r *Reader) tags() tagSection {
 	n := r.UVarint()
 	// A field has at least two bytes, its tag and its size.
 	if n > MaxTaggedFields || int(n) > r.Remaining()/2 {
-		r.fail("%d tagged fields with %d bytes left", n, r.Remaining())
+		r.fail("tagged field count %d is too large (%d bytes remaining)", n, r.Remaining())
 		n = 0
 	}
 	return tagSection{left: n, last: -1}
@@ -46,11 +46,11 @@ func (t *tagSection) next(r *Reader) bool {
 		return false
 	}
 	if int64(t.tag) <= t.last {
-		r.fail("tag %d after tag %d", t.tag, t.last)
+		r.fail("tag %d is out of order after tag %d", t.tag, t.last)
 		return false
 	}
 	if int64(size) > int64(r.Remaining()) {
-		r.fail("tag %d of %d bytes with %d left", t.tag, size, r.Remaining())
+		r.fail("tag %d has size %d, but only %d bytes remain", t.tag, size, r.Remaining())
 		return false
 	}
 	t.last = int64(t.tag)
@@ -66,7 +66,7 @@ func (t *tagSection) skip(r *Reader) {
 
 func (t *tagSection) close(r *Reader) {
 	if r.err == nil && r.off != len(r.buf) {
-		r.fail("tag %d has %d bytes too many", t.tag, r.Remaining())
+		r.fail("tag %d has %d trailing bytes", t.tag, r.Remaining())
 	}
 	r.buf, t.open = t.outer, false
 	if r.err != nil {
@@ -76,7 +76,7 @@ func (t *tagSection) close(r *Reader) {
 
 // skipTags skips all tagged fields of a struct that defines none.
 func (r *Reader) skipTags() {
-	if r.off < len(r.buf) && r.buf[r.off] == 0 { // the usual case
+	if r.off < len(r.buf) && r.buf[r.off] == 0 { // fast path: no tagged fields
 		r.off++
 		return
 	}

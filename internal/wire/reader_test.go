@@ -93,7 +93,7 @@ func TestBytesAliasTheInput(t *testing.T) {
 	}
 }
 
-func TestStringsAliasOnlyWhenAsked(t *testing.T) {
+func TestStringsAliasOnlyOnRequest(t *testing.T) {
 	input := AppendString(nil, "abc")
 	copied := NewReader(input).String()
 	r := NewReader(input)
@@ -105,8 +105,8 @@ func TestStringsAliasOnlyWhenAsked(t *testing.T) {
 	}
 }
 
-// Strings that no decoder would accept must not be sent.
-func TestAppendCutsLongStrings(t *testing.T) {
+// TestAppendTruncatesLongStrings verifies that strings are truncated to a length that decoders accept.
+func TestAppendTruncatesLongStrings(t *testing.T) {
 	long := strings.Repeat("x", MaxStringLength+10)
 	for name, b := range map[string][]byte{
 		"String":        AppendString(nil, long),

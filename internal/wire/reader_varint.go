@@ -2,7 +2,7 @@ package wire
 
 // UVarint reads an unsigned varint of at most five bytes and 32 bits.
 func (r *Reader) UVarint() uint32 {
-	if r.off < len(r.buf) && r.buf[r.off] < 0x80 { // most are one byte
+	if r.off < len(r.buf) && r.buf[r.off] < 0x80 { // fast path: a single byte
 		r.off++
 		return uint32(r.buf[r.off-1])
 	}
@@ -21,7 +21,7 @@ func (r *Reader) Varlong() int64 {
 	return int64(u>>1) ^ -int64(u&1)
 }
 
-// varint reads an unsigned varint and fails if it does not fit into that many bits.
+// varint reads an unsigned varint and fails if it does not fit in the given number of bits.
 func (r *Reader) varint(bits uint) uint64 {
 	var value uint64
 	for shift := uint(0); ; shift += 7 {
@@ -31,7 +31,7 @@ func (r *Reader) varint(bits uint) uint64 {
 		}
 		part := uint64(b[0] & 0x7f)
 		if shift+7 > bits && part>>(bits-shift) != 0 {
-			r.fail("varint of more than %d bits", bits)
+			r.fail("varint overflows %d bits", bits)
 			return 0
 		}
 		value |= part << shift
@@ -39,7 +39,7 @@ func (r *Reader) varint(bits uint) uint64 {
 			return value
 		}
 		if shift+7 >= bits {
-			r.fail("varint of too many bytes")
+			r.fail("varint is too long")
 			return 0
 		}
 	}

@@ -6,10 +6,9 @@ import (
 )
 
 var (
-	// ErrUnknownRecordType is the error for a stored record of an unknown type.
+	// ErrUnknownRecordType is returned for a stored record of an unknown type.
 	ErrUnknownRecordType = errors.New("unknown record type")
-	// ErrUnsupportedRecordVersion is the error for a stored record of a known type in an unknown
-	// version.
+	// ErrUnsupportedRecordVersion is returned for a stored record of a known type but an unknown version.
 	ErrUnsupportedRecordVersion = errors.New("unsupported record version")
 )
 
@@ -26,14 +25,13 @@ func AppendMetadataRecord(dst []byte, record Record, version int16) []byte {
 	return record.Append(dst, version)
 }
 
-// DecodeMetadataRecord is the reverse of AppendMetadataRecord for the metadata log. It returns
-// the record and its version. Unlike requests, records must not have extra bytes: in our own
-// log these mean damage.
+// DecodeMetadataRecord is the inverse of AppendMetadataRecord for the metadata log. It returns the record and its
+// version. Unlike in requests, trailing bytes are an error, because in the log they indicate corruption.
 func DecodeMetadataRecord(b []byte) (Record, int16, error) {
 	return decodeFramed(b, NewMetadataRecord)
 }
 
-// DecodeRemoteLogRecord is DecodeMetadataRecord for the remote log metadata topic.
+// DecodeRemoteLogRecord is like DecodeMetadataRecord, for the remote log metadata topic.
 func DecodeRemoteLogRecord(b []byte) (Record, int16, error) {
 	return decodeFramed(b, NewRemoteLogRecord)
 }
@@ -45,10 +43,10 @@ func decodeFramed(b []byte, newRecord func(recordType int16) Record) (Record, in
 		return nil, 0, r.err
 	}
 	if frame != metadataFrameVersion {
-		return nil, 0, fmt.Errorf("%w: metadata frame version %d", ErrMalformed, frame)
+		return nil, 0, fmt.Errorf("%w: unsupported metadata frame version %d", ErrMalformed, frame)
 	}
 	if recordType > maxInt16 || version > maxInt16 {
-		return nil, 0, fmt.Errorf("%w: record type %d version %d", ErrMalformed, recordType, version)
+		return nil, 0, fmt.Errorf("%w: record type %d or version %d is out of range", ErrMalformed, recordType, version)
 	}
 	record := newRecord(int16(recordType))
 	if record == nil {
@@ -58,7 +56,7 @@ func decodeFramed(b []byte, newRecord func(recordType int16) Record) (Record, in
 		return nil, 0, err
 	}
 	if r.Remaining() > 0 {
-		return nil, 0, fmt.Errorf("%w: %d bytes after record type %d", ErrMalformed, r.Remaining(), recordType)
+		return nil, 0, fmt.Errorf("%w: %d trailing bytes after record type %d", ErrMalformed, r.Remaining(), recordType)
 	}
 	return record, int16(version), nil
 }

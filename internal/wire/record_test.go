@@ -164,7 +164,7 @@ func TestBadCoordinatorRecords(t *testing.T) {
 	}
 }
 
-// Every record type can be looked up by its number, and vice versa.
+// TestRecordConstructors verifies that record types and their numbers map to each other.
 func TestRecordConstructors(t *testing.T) {
 	constructors := map[string][]func(int16) Record{
 		"metadata":          {NewMetadataRecord, NewRemoteLogRecord},

@@ -27,7 +27,7 @@ func TestRoundTripKeepsEveryFieldOfTheVersion(t *testing.T) {
 	})
 }
 
-// Decoding into a message that was used before must not leave old values.
+// TestDecodeIntoUsedMessage verifies that decoding into a used message leaves no stale values.
 func TestDecodeIntoUsedMessage(t *testing.T) {
 	fill := newFiller(8)
 	forEachVersion(t, func(t *testing.T, info messageInfo, version int16) {
@@ -44,7 +44,7 @@ func TestDecodeIntoUsedMessage(t *testing.T) {
 	})
 }
 
-// A truncated message is an error, wherever it ends.
+// TestTruncatedBody verifies that a message truncated at any position is rejected.
 func TestTruncatedBody(t *testing.T) {
 	fill := newFiller(9)
 	forEachVersion(t, func(t *testing.T, info messageInfo, version int16) {
@@ -61,7 +61,7 @@ func TestTruncatedBody(t *testing.T) {
 	})
 }
 
-// Append must neither overwrite nor depend on the existing bytes.
+// TestAppendKeepsPrefix verifies that Append neither overwrites nor depends on the existing bytes.
 func TestAppendKeepsPrefix(t *testing.T) {
 	fill := newFiller(10)
 	forEachVersion(t, func(t *testing.T, info messageInfo, version int16) {
@@ -75,7 +75,7 @@ func TestAppendKeepsPrefix(t *testing.T) {
 	})
 }
 
-// Invalid versions have no meaning but must not panic.
+// TestInvalidVersions verifies that invalid versions do not cause a panic.
 func TestInvalidVersions(t *testing.T) {
 	fill := newFiller(11)
 	for _, info := range allMessages {

@@ -29,7 +29,7 @@ func TestTags(t *testing.T) {
 	}
 }
 
-// Invalid tagged fields.
+// TestBadTags verifies that invalid tagged fields are rejected.
 func TestBadTags(t *testing.T) {
 	for name, b := range map[string][]byte{
 		"count 2^28-1":                   {0xff, 0xff, 0xff, 0x7f, 0, 0},
@@ -60,7 +60,7 @@ func TestSkipTags(t *testing.T) {
 	}
 }
 
-// The size of tagged fields longer than 127 bytes needs more room than was reserved.
+// TestLongTaggedField covers fields longer than 127 bytes, whose size needs more than the reserved byte.
 func TestLongTaggedField(t *testing.T) {
 	for _, n := range []int{0, 126, 127, 128, 16383, 16384, 30000} {
 		long := strings.Repeat("x", n)

@@ -9,7 +9,7 @@ import (
 // Kafka's: 22 characters of base64url without padding.
 type UUID [16]byte
 
-// ZeroUUID means "no id".
+// ZeroUUID represents the absence of an ID.
 var ZeroUUID = UUID{}
 
 // String returns the 22-character form.
@@ -22,19 +22,19 @@ func (u UUID) IsZero() bool {
 	return u == UUID{}
 }
 
-// ParseUUID parses the 22-character form. Like Kafka it ignores the last four bits, which do
-// not fit into 16 bytes: hand-made cluster ids often have them set.
+// ParseUUID parses the 22-character form. Like Kafka, it ignores the last four bits, which do not fit in 16 bytes and
+// are often set in handwritten cluster IDs.
 func ParseUUID(s string) (UUID, error) {
 	var u UUID
 	if len(s) != base64.RawURLEncoding.EncodedLen(len(u)) {
-		return UUID{}, fmt.Errorf("uuid %q does not have 22 characters", s)
+		return UUID{}, fmt.Errorf("invalid UUID %q: expected 22 characters", s)
 	}
 	n, err := base64.RawURLEncoding.Decode(u[:], []byte(s))
 	if err != nil {
-		return UUID{}, fmt.Errorf("uuid %q: %w", s, err)
+		return UUID{}, fmt.Errorf("invalid UUID %q: %w", s, err)
 	}
 	if n != len(u) { // the decoder skips line breaks
-		return UUID{}, fmt.Errorf("uuid %q does not have 22 characters of base64url", s)
+		return UUID{}, fmt.Errorf("invalid UUID %q: expected 22 base64url characters", s)
 	}
 	return u, nil
 }

@@ -9,7 +9,7 @@ import (
 func TestUUIDText(t *testing.T) {
 	for text, u := range map[string]UUID{
 		"AAAAAAAAAAAAAAAAAAAAAA": ZeroUUID,
-		"AAAAAAAAAAAAAAAAAAAAAQ": {15: 1}, // topic id of __cluster_metadata
+		"AAAAAAAAAAAAAAAAAAAAAQ": {15: 1}, // topic ID of __cluster_metadata
 		"_____________________w": {255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255},
 		"-AAAAAAAAAAAAAAAAAAAAA": {0: 0xf8},
 	} {
@@ -22,7 +22,7 @@ func TestUUIDText(t *testing.T) {
 	}
 }
 
-func TestParseUUIDRefuses(t *testing.T) {
+func TestParseUUIDRejectsInvalidInput(t *testing.T) {
 	for _, text := range []string{
 		"", "AAAAAAAAAAAAAAAAAAAAA", "AAAAAAAAAAAAAAAAAAAAAAA", "AAAAAAAAAAAAAAAAAAAA==", "+AAAAAAAAAAAAAAAAAAAAA",
 		"AAAAAAAAAAA\nAAAAAAAAAA", "AAAAAAAAAAAAAAAAAAAA\r\n",
@@ -33,7 +33,8 @@ func TestParseUUIDRefuses(t *testing.T) {
 	}
 }
 
-// Many compose files contain hand-written cluster ids whose unused last bits are set.
+// TestParseUUIDIgnoresUnusedBits covers handwritten cluster IDs, common in Compose files, whose unused last bits are
+// set.
 func TestParseUUIDIgnoresUnusedBits(t *testing.T) {
 	u, err := ParseUUID("MkU3OEVBNTcwNTJENDM2Qk")
 	if err != nil || string(u[:]) != "2E78EA57052D436B" {

@@ -60,7 +60,7 @@ func TestVarintsRoundTrip(t *testing.T) {
 	})
 }
 
-// Varints with too many bytes or bits are rejected.
+// TestVarintOverflowIsRejected covers varints with too many bytes or bits.
 func TestVarintOverflowIsRejected(t *testing.T) {
 	readers := map[string]func(*Reader){
 		"UVarint": func(r *Reader) { r.UVarint() },

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// definition is one JSON file.
+// definition is a message definition, parsed from one JSON file.
 type definition struct {
 	APIKey                *int16            `json:"apiKey"`
 	Type                  string            `json:"type"`
@@ -35,9 +35,8 @@ type fieldDefinition struct {
 	Fields           []fieldDefinition `json:"fields"`
 }
 
-// defaultValue is the text of a default: JSON strings, numbers and booleans all
-// occur. A JSON null is the same as no default, as it is for Kafka; the default
-// null is the string "null".
+// defaultValue is the text of a default, which may be a JSON string, number or boolean. As in Kafka, a JSON null means
+// no default; a null default is written as the string "null".
 type defaultValue string
 
 func (d *defaultValue) UnmarshalJSON(text []byte) error {
@@ -59,8 +58,7 @@ func (d *defaultValue) UnmarshalJSON(text []byte) error {
 // maxVersion is the end of a range like "3+".
 const maxVersion = 1<<15 - 1
 
-// versions is a range of versions, both ends included. The zero value is empty,
-// which is why the lower end is stored plus one.
+// versions is an inclusive range of versions. The lower bound is stored plus one, so that the zero value is empty.
 type versions struct {
 	lowPlusOne, high int
 }
@@ -95,13 +93,13 @@ func (v *versions) UnmarshalJSON(text []byte) error {
 	low, errLow := strconv.Atoi(lowText)
 	high, errHigh := strconv.Atoi(highText)
 	if errLow != nil || errHigh != nil || low < 0 || low > high {
-		return fmt.Errorf("versions %q", s)
+		return fmt.Errorf("invalid version range %q", s)
 	}
 	*v = versionRange(low, high)
 	return nil
 }
 
-// and returns the versions in both ranges.
+// and returns the intersection of two ranges.
 func (v versions) and(o versions) versions {
 	if v.empty() || o.empty() {
 		return versions{}
@@ -122,7 +120,7 @@ func (v versions) has(version int) bool {
 	return !v.empty() && v.low() <= version && version <= v.high
 }
 
-// String returns the range as the definitions write it.
+// String formats the range as in the message definitions.
 func (v versions) String() string {
 	switch {
 	case v.empty():
@@ -135,8 +133,8 @@ func (v versions) String() string {
 	return fmt.Sprintf("%d-%d", v.low(), v.high)
 }
 
-// condition returns the Go expression that reports whether the variable version
-// is in v, given that it is in valid: "true", "false", or a comparison.
+// condition returns a Go expression that tests whether the variable version is in v, assuming that it is in valid. The
+// result is "true", "false" or a comparison.
 func (v versions) condition(valid versions) string {
 	in := v.and(valid)
 	low := fmt.Sprintf("version >= %d", in.low())

@@ -34,7 +34,7 @@ func (e *encoder) fields() {
 	emitFixedPart(e.writer, e.s, e.field)
 }
 
-// field writes a field. in are the versions that are possible at this point.
+// field emits the code that encodes f. in is the range of versions possible at this point.
 func (e *encoder) field(f *field, in versions, flexible string, tagged bool) {
 	nullable := f.nullable.and(in).condition(in)
 	name := "m." + f.goName
@@ -78,8 +78,7 @@ func (e *encoder) structArray(f *field, flexible, nullable string) {
 	e.line("}")
 }
 
-// nullableStruct writes a struct behind the mark of its presence, which in a
-// tagged field is a varint.
+// nullableStruct emits the code that encodes a struct after its presence marker, which is a varint in a tagged field.
 func (e *encoder) nullableStruct(f *field, tagged bool) {
 	name := "m." + f.goName
 	if tagged {

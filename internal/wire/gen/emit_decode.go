@@ -34,8 +34,8 @@ func (d *decoder) fields() {
 	emitFixedPart(d.writer, d.s, d.field)
 }
 
-// emitFixedPart calls emit for the untagged fields, inside of a condition where
-// they are not in all versions. Neighbours share a condition.
+// emitFixedPart calls emit for each untagged field, inside a version check if the field is not in all versions.
+// Adjacent fields share a check.
 func emitFixedPart(w *writer, s *structType, emit func(*field, versions, string, bool)) {
 	open := "true"
 	for _, f := range s.fields {
@@ -59,7 +59,7 @@ func emitFixedPart(w *writer, s *structType, emit func(*field, versions, string,
 	}
 }
 
-// field reads a field. in are the versions that are possible at this point.
+// field emits the code that decodes f. in is the range of versions possible at this point.
 func (d *decoder) field(f *field, in versions, flexible string, tagged bool) {
 	nullable := f.nullable.and(in).condition(in)
 	name := "m." + f.goName
@@ -161,8 +161,8 @@ func (s *structType) taggedFields() []*field {
 	return tagged
 }
 
-// flexibleIn is the Go expression that reports whether a version is flexible,
-// given that it is in a range.
+// flexibleIn returns a Go expression that tests whether the version is flexible, assuming that it is in the given
+// range.
 func (s *structType) flexibleIn(in versions) string {
 	switch condition := s.flexible.and(in).condition(in); condition {
 	case "true", "false":

@@ -10,7 +10,7 @@ func emitSetDefaults(w *writer, s *structType) {
 	if s.top {
 		w.line("// SetDefaults implements Message.")
 	} else {
-		w.line("// SetDefaults gives every field its default.")
+		w.line("// SetDefaults sets every field to its default value.")
 	}
 	w.line("func (m *%s) SetDefaults() {", s.goName)
 	for _, f := range s.fields {
@@ -44,9 +44,8 @@ func emitFieldDefault(w *writer, f *field) {
 	}
 }
 
-// defaultsToNil reports whether the default is a Go nil. It is for nullable
-// strings, too, that have no default in the definition: Kafka gives them the
-// empty string in versions that do not carry them.
+// defaultsToNil reports whether the field's default is nil in Go. This includes nullable strings without an explicit
+// default, for which Kafka uses the empty string in versions that lack the field.
 func (f *field) defaultsToNil() bool {
 	switch {
 	case f.def == "null", f.kind == kindRecords:
@@ -57,7 +56,7 @@ func (f *field) defaultsToNil() bool {
 	return f.kind == kindBytes && f.nullable.empty() || f.kind == kindString && f.pointer()
 }
 
-// defaultLiteral is the Go form of the default of a field that is not nil.
+// defaultLiteral returns the Go literal for a non-nil default.
 func (f *field) defaultLiteral() string {
 	switch f.kind {
 	case kindBool:
@@ -87,8 +86,7 @@ func emitIsDefault(w *writer, s *structType) {
 	w.line("")
 }
 
-// equalsDefault is the Go expression that reports whether the field has its
-// default.
+// equalsDefault returns a Go expression that tests whether the field has its default value.
 func (f *field) equalsDefault() string {
 	name := "m." + f.goName
 	switch {
@@ -111,8 +109,7 @@ func (f *field) equalsDefault() string {
 	return fmt.Sprintf("%s == %s", name, f.defaultLiteral())
 }
 
-// differsFromDefault is the opposite of equalsDefault. A tagged field is
-// written when it is true.
+// differsFromDefault returns the negation of equalsDefault. A tagged field is written only if it is true.
 func (f *field) differsFromDefault() string {
 	same := f.equalsDefault()
 	switch {

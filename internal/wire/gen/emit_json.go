@@ -2,8 +2,8 @@ package main
 
 import "strings"
 
-// hasJSON tells the messages that are printed as JSON: records of the internal
-// topics, and what control records and group records have inside.
+// hasJSON reports whether the message needs an AppendJSON method: records of the internal topics, and the data embedded
+// in control records and group records.
 func (m *message) hasJSON() bool {
 	switch m.Type {
 	case "metadata", "coordinator-key", "coordinator-value", "data":
@@ -12,9 +12,8 @@ func (m *message) hasJSON() bool {
 	return false
 }
 
-// emitJSON writes the method that prints a struct as Kafka's tools do: fields in
-// order of their definition, those that the version does not have left out, and
-// tagged ones only where they differ from their default.
+// emitJSON writes the method that prints a struct as Kafka's tools do: in definition order, omitting fields that the
+// version lacks and tagged fields that have their default value.
 func emitJSON(w *writer, s *structType) {
 	method := "appendJSON"
 	if s.top {
@@ -56,7 +55,7 @@ func emitJSONIf(w *writer, condition string, f *field) {
 
 func emitJSONValue(w *writer, f *field) {
 	name := "m." + f.goName
-	// An empty array or byte string that cannot be null may be a nil in Go.
+	// An empty non-nullable array or byte string may be nil in Go.
 	null := "false"
 	if !f.nullable.empty() {
 		null = name + " == nil"
@@ -95,5 +94,5 @@ func emitJSONValue(w *writer, f *field) {
 	}
 }
 
-// camelCase is the name of a field in JSON.
+// camelCase returns the JSON name of a field.
 func camelCase(name string) string { return strings.ToLower(name[:1]) + name[1:] }

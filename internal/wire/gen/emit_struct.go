@@ -26,7 +26,7 @@ func emitStruct(w *writer, m *message, s *structType) {
 	if s.top {
 		emitTopComment(w, m, s)
 	} else {
-		w.line("// %s is part of %s.", s.goName, m.Name)
+		w.line("// %s is a nested struct of %s.", s.goName, m.Name)
 	}
 	w.line("type %s struct {", s.goName)
 	for _, f := range s.fields {
@@ -42,46 +42,49 @@ func emitStruct(w *writer, m *message, s *structType) {
 	}
 }
 
-// emitExternalRecords declares what a server needs to send the records of a
-// response from a file instead of from memory. Neither field is on the wire.
+// emitExternalRecords declares the fields that let a server send a response's records from a file instead of memory.
+// Neither field is encoded.
 func emitExternalRecords(w *writer, f *field) {
-	w.line("// %sSize is the number of bytes of %s that are not in memory. If %s is", f.goName, f.goName, f.goName)
-	w.line("// nil and the size is not 0, Append writes the length only, and sets")
-	w.line("// %sAt to the place in the encoded message where the bytes belong.", f.goName)
+	w.line("// %sSize is the size of %s if it is not held in memory. If %s is", f.goName, f.goName, f.goName)
+	w.line("// nil and the size is not 0, Append writes only the length, and sets")
+	w.line("// %sAt to the position at which the bytes must be inserted.", f.goName)
 	w.line("%sSize int32", f.goName)
 	w.line("%sAt int", f.goName)
 }
 
 func emitTopComment(w *writer, m *message, s *structType) {
 	versions := fmt.Sprintf("versions %s", s.valid)
+	if s.valid.low() == s.valid.high {
+		versions = fmt.Sprintf("version %s", s.valid)
+	}
 	if !s.flexible.empty() {
-		versions += fmt.Sprintf(", flexible from %d", s.flexible.low())
+		versions += fmt.Sprintf(", flexible from version %d", s.flexible.low())
 	}
 	if m.LatestVersionUnstable {
-		versions += "; the latest one is not stable"
+		versions += "; the latest version is unstable"
 	}
 	w.line("// %s is the %s (%s).", m.Name, m.role(), versions)
 }
 
-// role says in words what kind of message it is.
+// role describes the message's purpose, for its doc comment.
 func (m *message) role() string {
 	switch m.Type {
 	case "request", "response":
-		return fmt.Sprintf("body of the %s of API %d", m.Type, *m.APIKey)
+		return fmt.Sprintf("%s body for API key %d", m.Type, *m.APIKey)
 	case "metadata":
 		log := "metadata log"
 		if m.family == familyRemoteLog {
 			log = "remote log metadata topic"
 		}
-		return fmt.Sprintf("record %d of the %s", *m.APIKey, log)
+		return fmt.Sprintf("record of type %d in the %s", *m.APIKey, log)
 	case "coordinator-key", "coordinator-value":
 		part := strings.TrimPrefix(m.Type, "coordinator-")
-		return fmt.Sprintf("%s of record %d of the %s coordinator", part, *m.APIKey, m.family)
+		return fmt.Sprintf("%s for record type %d of the %s coordinator", part, *m.APIKey, m.family)
 	}
-	return "data structure of that name"
+	return "Kafka data structure of the same name"
 }
 
-// emitIdentity writes the methods that tell which message it is.
+// emitIdentity writes the methods that return the message's API key or record type.
 func emitIdentity(w *writer, m *message, s *structType) {
 	switch m.Type {
 	case "request":
@@ -99,7 +102,7 @@ func emitIdentity(w *writer, m *message, s *structType) {
 	}
 }
 
-// valueType is the Go type of one value of the field.
+// valueType returns the Go type of the field's value or, for an array, of its elements.
 func (f *field) valueType() string {
 	switch {
 	case f.errors:
@@ -124,8 +127,8 @@ func (f *field) goType() string {
 	return f.valueType()
 }
 
-// remark is the comment behind a field: where it is present, nullable and
-// tagged, if not everywhere or never, and its default, if not the zero value.
+// remark returns a field's trailing comment. It lists the versions in which the field is present, nullable and tagged,
+// and any non-zero default.
 func (f *field) remark(valid versions) string {
 	var parts []string
 	if f.present != valid {
@@ -152,7 +155,7 @@ func (f *field) remark(valid versions) string {
 	return " // " + strings.Join(parts, ", ")
 }
 
-// open writes a range that lasts until the highest valid version as "3+".
+// open formats the range, writing one that extends to the highest valid version as "3+".
 func (v versions) open(valid versions) string {
 	if v.high == valid.high {
 		v.high = maxVersion

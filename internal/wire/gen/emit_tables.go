@@ -21,14 +21,14 @@ func byKey(messages []*message, messageType string, f family) []*message {
 // emitAPIs writes the keys and the table of the APIs.
 func emitAPIs(w *writer, messages []*message) {
 	requests := byKey(messages, "request", noFamily)
-	w.line("// The keys of the APIs.")
+	w.line("// API keys.")
 	w.line("const (")
 	for _, m := range requests {
 		w.line("APIKey%s int16 = %d", apiName(m), *m.APIKey)
 	}
 	w.line(")")
 	w.line("")
-	w.line("// apis is in the order of the keys; keys that Kafka has retired are missing.")
+	w.line("// apis is sorted by key. APIs that Kafka has removed are omitted.")
 	w.line("var apis = [...]API{")
 	for _, m := range requests {
 		flexibleFrom := -1
@@ -67,28 +67,26 @@ func emitBodies(w *writer, messages []*message) {
 // emitRecords writes the constructors of records by type.
 func emitRecords(w *writer, messages []*message) {
 	constructors := []struct{ name, what, messageType string }{
-		{"NewMetadataRecord", "record of the metadata log", "metadata"},
-		{"NewRemoteLogRecord", "record of the topic of remote log metadata", "metadata"},
-		{"NewGroupKey", "key of a record of the group coordinator", "coordinator-key"},
-		{"NewGroupValue", "value of a record of the group coordinator", "coordinator-value"},
-		{"NewTransactionKey", "key of a record of the transaction coordinator", "coordinator-key"},
-		{"NewTransactionValue", "value of a record of the transaction coordinator", "coordinator-value"},
-		{"NewShareKey", "key of a record of the share coordinator", "coordinator-key"},
-		{"NewShareValue", "value of a record of the share coordinator", "coordinator-value"},
+		{"NewMetadataRecord", "metadata log record", "metadata"},
+		{"NewRemoteLogRecord", "remote log metadata record", "metadata"},
+		{"NewGroupKey", "group coordinator record key", "coordinator-key"},
+		{"NewGroupValue", "group coordinator record value", "coordinator-value"},
+		{"NewTransactionKey", "transaction coordinator record key", "coordinator-key"},
+		{"NewTransactionValue", "transaction coordinator record value", "coordinator-value"},
+		{"NewShareKey", "share coordinator record key", "coordinator-key"},
+		{"NewShareValue", "share coordinator record value", "coordinator-value"},
 	}
 	families := []family{
 		familyMetadata, familyRemoteLog, familyGroup, familyGroup,
 		familyTransaction, familyTransaction, familyShare, familyShare,
 	}
 	for i, c := range constructors {
-		w.line("// %s returns an empty %s, or nil if the type is", c.name, c.what)
-		w.line("// unknown.")
+		w.line("// %s returns an empty %s, or nil if the type is unknown.", c.name, c.what)
 		emitConstructor(w, c.name, "Record", byKey(messages, c.messageType, families[i]))
 	}
 }
 
-// emitConstructor writes a switch rather than a map, so that the start of the
-// program does not pay for it.
+// emitConstructor writes a constructor as a switch rather than a map, which would have to be initialized at startup.
 func emitConstructor(w *writer, name, result string, messages []*message) {
 	parameter := "recordType"
 	if result != "Record" {

@@ -2,8 +2,7 @@ package main
 
 import "fmt"
 
-// emitMessageList writes what the tests have to know about the messages: the
-// list of all of them, and the fields that are not the same in all versions.
+// emitMessageList writes the tables that the tests need: all messages, and the fields that differ between versions.
 func emitMessageList(w *writer, messages []*message) {
 	w.line("// allMessages lists every generated message.")
 	w.line("var allMessages = []messageInfo{")
@@ -20,8 +19,8 @@ func emitMessageList(w *writer, messages []*message) {
 	}
 	w.line("}")
 	w.line("")
-	w.line("// fieldVersions tells in which versions a field is present and nullable, for")
-	w.line("// all fields that are not present or are nullable in some version.")
+	w.line("// fieldVersions lists the versions in which a field is present and nullable, for")
+	w.line("// every field that is absent or nullable in some version.")
 	w.line("var fieldVersions = map[string]fieldInfo{")
 	for _, m := range messages {
 		for _, s := range m.structs {
@@ -35,7 +34,7 @@ func emitMessageList(w *writer, messages []*message) {
 	w.line("}")
 }
 
-// literal is the range as the tests write it.
+// literal returns the range as a Go literal for the tests.
 func (v versions) literal() string {
 	if v.empty() {
 		return "never"

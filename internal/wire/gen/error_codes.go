@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// errorCode is one constant of Kafka's enum Errors.
+// errorCode is one constant of Kafka's Errors enum.
 type errorCode struct {
 	code      int
-	name      string // OFFSET_OUT_OF_RANGE
+	name      string // for example OFFSET_OUT_OF_RANGE
 	retriable bool
 	message   string
 }
@@ -30,9 +30,9 @@ func loadErrorCodes(name string) ([]errorCode, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		// The table is indexed by code, from -1 on.
+		// The table is indexed by code, starting at -1.
 		if c.code != len(codes)-1 {
-			return nil, fmt.Errorf("%s: code %d in place %d", name, c.code, len(codes))
+			return nil, fmt.Errorf("%s: unexpected code %d at index %d", name, c.code, len(codes))
 		}
 		codes = append(codes, c)
 	}
@@ -62,7 +62,7 @@ func parseErrorCode(line string) (errorCode, error) {
 }
 
 func emitErrorCodes(w *writer, codes []errorCode) {
-	w.line("// The error codes of the protocol, under the names Kafka gives them.")
+	w.line("// Protocol error codes, named as in Kafka.")
 	w.line("const (")
 	for _, c := range codes {
 		w.line("%s ErrorCode = %d", camel(c.name), c.code)

@@ -1,15 +1,14 @@
-// Command gen writes the generated files of package wire from the message
-// definitions inside Kafka's jars. It is run by scripts/generate.sh, which
-// fetches the jars of the release that KAFKA_VERSION names.
+// Command gen generates the gen_*.go files of package wire from the message definitions in Kafka's jars. It is run by
+// scripts/generate.sh, which fetches the jars of the release named in KAFKA_VERSION.
 //
-// usage: gen -jars <dir> -errors <file> -kafka <version> -out <dir>
+// Usage:
 //
-// A definition is JSON: a tree of fields, each with a type and the ranges of
-// versions in which it is present, nullable and tagged. loadSources reads the
-// definitions (source.go, definition.go), resolve turns one of them into Go
-// structs (model.go, names.go), and the emit files write the code. Everything
-// that depends only on the range of valid versions is decided here, so that the
-// generated code tests a version only where it makes a difference.
+//	gen -jars <dir> -errors <file> -kafka <version> -out <dir>
+//
+// A definition is a JSON tree of fields, each with a type and the version ranges in which it is present, nullable and
+// tagged. loadSources reads the definitions (source.go, definition.go), resolve converts each to Go structs (model.go,
+// names.go), and the emit_*.go files write the code. Conditions that depend only on the range of valid versions are
+// evaluated here, so the generated code checks the version only where it matters.
 package main
 
 import (
@@ -21,10 +20,10 @@ import (
 )
 
 func main() {
-	jars := flag.String("jars", "", "directory that holds Kafka's jars")
-	errorsFile := flag.String("errors", "", "table of error codes: code, name, retriable, message, separated by tabs")
-	kafka := flag.String("kafka", "", "version of Kafka the jars belong to")
-	out := flag.String("out", "", "directory of package wire")
+	jars := flag.String("jars", "", "directory that contains Kafka's jars")
+	errorsFile := flag.String("errors", "", "tab-separated file of error codes: code, name, retriable, message")
+	kafka := flag.String("kafka", "", "Kafka version of the jars")
+	out := flag.String("out", "", "output directory (package wire)")
 	flag.Parse()
 	if err := run(*jars, *errorsFile, *kafka, *out); err != nil {
 		fmt.Fprintln(os.Stderr, "gen:", err)

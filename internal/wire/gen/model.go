@@ -8,32 +8,31 @@ import (
 // message is a definition with its Go structs.
 type message struct {
 	definition
-	structs []*structType // the message itself first
+	structs []*structType // the top-level struct comes first
 }
 
 // structType is one Go struct.
 type structType struct {
 	goName   string
 	top      bool
-	valid    versions // of the message
-	flexible versions // within valid
+	valid    versions // valid versions of the message
+	flexible versions // flexible subset of valid
 	fields   []*field
-	// needsIsDefault is set when a field needs to know whether the struct has
-	// its default value.
+	// needsIsDefault is set if the struct needs an isDefault method.
 	needsIsDefault bool
 }
 
 // field is one field of a struct that is present in at least one valid version.
 type field struct {
 	goName   string
-	kind     kind // of the value, or of the elements of the array
+	kind     kind // kind of the value, or of the array's elements
 	array    bool
 	elem     *structType // for kindStruct
 	errors   bool        // the value is an ErrorCode
-	external bool        // the bytes may be sent from a file, see emitExternalRecords
-	present  versions    // within the valid versions of the message
-	untagged versions    // of these, those that have it in the fixed part
-	tagged   versions    // and those that have it as a tagged field
+	external bool        // the bytes may be sent from a file; see emitExternalRecords
+	present  versions    // valid versions that have the field
+	untagged versions    // subset of present in which the field is untagged
+	tagged   versions    // subset of present in which the field is tagged
 	nullable versions
 	tag      int
 	def      string
@@ -57,7 +56,7 @@ const (
 	kindStruct  kind = "struct"
 )
 
-// wireBytes is the size of the kinds that have a fixed one.
+// wireBytes holds the encoded sizes of the fixed-size kinds.
 var wireBytes = map[kind]int{
 	kindBool: 1, kindInt8: 1, kindInt16: 2, kindUint16: 2, kindInt32: 4, kindUint32: 4,
 	kindInt64: 8, kindFloat64: 8, kindUUID: 16,
@@ -68,17 +67,17 @@ type resolver struct {
 	def     definition
 	out     *message
 	common  map[string]fieldDefinition
-	structs map[string]*structType // by name in the definition
+	structs map[string]*structType // keyed by name in the definition
 }
 
-// resolve returns nil for definitions that have no code: the headers, which are
-// written by hand, and messages without any valid version.
+// resolve converts a definition to Go structs. It returns nil for definitions that generate no code: the headers, which
+// are handwritten, and messages without a valid version.
 func resolve(d definition) (*message, error) {
 	if d.Type == "header" || d.ValidVersions.empty() {
 		return nil, nil
 	}
 	if d.ValidVersions.high == maxVersion {
-		return nil, fmt.Errorf("valid versions %s have no end", d.ValidVersions)
+		return nil, fmt.Errorf("valid versions %s have no upper bound", d.ValidVersions)
 	}
 	r := &resolver{
 		def:     d,
@@ -136,10 +135,10 @@ func (r *resolver) fieldOf(d fieldDefinition) (*field, error) {
 		f.tag = *d.Tag
 	}
 	if d.FlexibleVersions != nil {
-		return nil, fmt.Errorf("flexible versions of a single field are not supported")
+		return nil, fmt.Errorf("per-field flexible versions are not supported")
 	}
 	if !f.tagged.empty() && f.tagged.high != r.def.ValidVersions.high {
-		return nil, fmt.Errorf("tagged versions %s end before the valid ones", d.TaggedVersions)
+		return nil, fmt.Errorf("tagged versions %s end before the highest valid version", d.TaggedVersions)
 	}
 	typeName, array := strings.CutPrefix(d.Type, "[]")
 	f.array = array
@@ -157,8 +156,8 @@ func (r *resolver) fieldOf(d fieldDefinition) (*field, error) {
 	return f, f.check()
 }
 
-// elemOf returns the struct with the given name, which is defined in place, by
-// an earlier field, or among the common structs.
+// elemOf returns the struct with the given name, which is defined inline, by an earlier field, or among the common
+// structs.
 func (r *resolver) elemOf(name string, fields []fieldDefinition) (*structType, error) {
 	if s, ok := r.structs[name]; ok {
 		return s, nil
@@ -173,22 +172,22 @@ func (r *resolver) elemOf(name string, fields []fieldDefinition) (*structType, e
 	return r.structOf(name, nestedName(r.def.Name, name), fields)
 }
 
-// check refuses what the emitters have no code for.
+// check rejects field types that the generator does not support.
 func (f *field) check() error {
 	fixed := wireBytes[f.kind] != 0
 	switch {
 	case f.kind == kindRecords && !f.tagged.empty():
-		return fmt.Errorf("tagged records")
+		return fmt.Errorf("tagged records are not supported")
 	case f.array && (f.kind == kindBytes || f.kind == kindRecords):
-		return fmt.Errorf("array of %s", f.kind)
+		return fmt.Errorf("arrays of %s are not supported", f.kind)
 	case fixed && !f.array && !f.nullable.empty():
-		return fmt.Errorf("nullable %s", f.kind)
+		return fmt.Errorf("nullable %s is not supported", f.kind)
 	case f.kind == kindStruct && !f.array && !f.nullable.empty() && f.nullable != f.present:
-		return fmt.Errorf("struct that is nullable in some versions only")
+		return fmt.Errorf("a struct that is nullable in only some versions is not supported")
 	case f.kind == kindString && !f.array && !f.nullable.empty() && !f.tagged.empty() && f.def != "null":
-		return fmt.Errorf("tagged nullable string without the default null")
+		return fmt.Errorf("a tagged nullable string must default to null")
 	case !f.tagged.empty() && f.tag < 0:
-		return fmt.Errorf("tagged versions without a tag")
+		return fmt.Errorf("field has tagged versions but no tag")
 	}
 	return nil
 }
@@ -198,8 +197,8 @@ func (f *field) pointer() bool {
 	return !f.array && !f.nullable.empty() && (f.kind == kindString || f.kind == kindStruct)
 }
 
-// minBytes returns the least number of bytes of one element or of the value,
-// over all versions in which it is present.
+// minBytes returns the minimum encoded size of the value, or of one array element, across all versions that have the
+// field.
 func (f *field) minBytes(flexible versions) int {
 	least := 0
 	for v := f.present.low(); v <= f.present.high; v++ {
@@ -210,8 +209,7 @@ func (f *field) minBytes(flexible versions) int {
 	return max(1, least)
 }
 
-// elementBytes returns the least size of one value at a version; for arrays,
-// of one element.
+// elementBytes returns the minimum encoded size of the value, or of one array element, in a version.
 func (f *field) elementBytes(version int, flexible bool) int {
 	if n := wireBytes[f.kind]; n != 0 {
 		return n
@@ -227,7 +225,7 @@ func (f *field) elementBytes(version int, flexible bool) int {
 	return 4
 }
 
-// bytes returns the least size of a struct at a version.
+// bytes returns the minimum encoded size of the struct in a version.
 func (s *structType) bytes(version int) int {
 	flexible := s.flexible.has(version)
 	total := 0
@@ -248,8 +246,8 @@ func (s *structType) bytes(version int) int {
 	return total
 }
 
-// markComparable notes which structs need a method that reports whether they have
-// their default value: those that are a tagged field, and what these contain.
+// markComparable marks the structs that need an isDefault method: those used as tagged fields, and the structs nested
+// in them.
 func (m *message) markComparable() {
 	for _, s := range m.structs {
 		for _, f := range s.fields {

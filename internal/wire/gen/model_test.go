@@ -50,7 +50,7 @@ func TestEmitSample(t *testing.T) {
 		t.Fatalf("%v in\n%s", err, w)
 	}
 	for _, want := range []string{
-		"// SampleRequest is the body of the request of API 1 (versions 2-5, flexible from 4).",
+		"// SampleRequest is the request body for API key 1 (versions 2-5, flexible from version 4).",
 		"m.Name = r.nullableString(flexible, version >= 3)",
 		"m.ErrorCode = ErrorCode(r.Int16())",
 		"for n := r.arrayLength(flexible, false, 4); len(m.Items) < n && r.err == nil; {",
@@ -70,8 +70,8 @@ func TestEmitSample(t *testing.T) {
 	}
 }
 
-// The minimum size of an element determines which counts are plausible.
-func TestLeastSizes(t *testing.T) {
+// TestMinimumSizes verifies the minimum element sizes, which bound the plausible array counts.
+func TestMinimumSizes(t *testing.T) {
 	m, err := resolveText(t, sample)
 	if err != nil {
 		t.Fatal(err)
@@ -79,7 +79,7 @@ func TestLeastSizes(t *testing.T) {
 	item := m.structs[1]
 	for version, want := range map[int]int{
 		2: 4,          // length of Parts
-		3: 16 + 4,     // and the id
+		3: 16 + 4,     // plus the ID
 		4: 16 + 1 + 1, // compact length and tagged fields
 	} {
 		if got := item.bytes(version); got != want {
@@ -88,7 +88,7 @@ func TestLeastSizes(t *testing.T) {
 	}
 }
 
-func TestRefusedDefinitions(t *testing.T) {
+func TestRejectedDefinitions(t *testing.T) {
 	for name, field := range map[string]string{
 		"unknown type":         `{"name": "A", "type": "Missing", "versions": "0+"}`,
 		"array of bytes":       `{"name": "A", "type": "[]bytes", "versions": "0+"}`,

@@ -6,14 +6,13 @@ import (
 	"unicode"
 )
 
-// exported returns the name of a definition as Go exports it.
+// exported converts a name from a definition to an exported Go name.
 func exported(name string) string {
 	return strings.ToUpper(name[:1]) + name[1:]
 }
 
-// nestedName returns the Go name of a struct inside a message. Go has no nested
-// types, so the name of the message stands in front, but not twice:
-// MetadataResponse and MetadataResponseTopic give MetadataResponseTopic.
+// nestedName returns the Go name of a struct inside a message. Go has no nested types, so the message name is used as a
+// prefix, unless the struct name already starts with it, as MetadataResponseTopic does.
 func nestedName(messageName, structName string) string {
 	if strings.HasPrefix(structName, messageName) && structName != messageName {
 		return structName
@@ -21,13 +20,13 @@ func nestedName(messageName, structName string) string {
 	return messageName + structName
 }
 
-// checkNames refuses two structs with the same name.
+// checkNames returns an error if two structs have the same name.
 func checkNames(messages []*message) error {
 	owner := map[string]string{}
 	for _, m := range messages {
 		for _, s := range m.structs {
 			if other, taken := owner[s.goName]; taken {
-				return fmt.Errorf("%s is in %s and in %s", s.goName, other, m.Name)
+				return fmt.Errorf("%s is defined in both %s and %s", s.goName, other, m.Name)
 			}
 			owner[s.goName] = m.Name
 		}

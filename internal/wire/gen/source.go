@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// A family is a set of records whose types do not clash.
+// A family is a set of records that share one space of type IDs.
 type family string
 
 const (
@@ -23,8 +23,7 @@ const (
 	familyShare       family = "share"
 )
 
-// sources lists the jars that hold definitions, and what kind of records the
-// ones with a record type are.
+// sources lists the jars that contain definitions, and the family of the records in each.
 var sources = []struct {
 	artifact string
 	family   family
@@ -42,14 +41,14 @@ var sources = []struct {
 func loadSources(dir string) ([]definition, error) {
 	var all []definition
 	for _, s := range sources {
-		// The version begins with a digit, which tells kafka-clients-4.4.0.jar
-		// from kafka-clients-something-4.4.0.jar.
+		// Require the version to start with a digit, so that kafka-clients-4.4.0.jar matches but
+		// kafka-clients-something-4.4.0.jar does not.
 		jars, err := filepath.Glob(filepath.Join(dir, s.artifact+"-[0-9]*.jar"))
 		if err != nil {
 			return nil, err
 		}
 		if len(jars) != 1 {
-			return nil, fmt.Errorf("%d jars of %s in %s, want one", len(jars), s.artifact, dir)
+			return nil, fmt.Errorf("found %d jars for %s in %s, expected one", len(jars), s.artifact, dir)
 		}
 		found, err := loadJar(jars[0])
 		if err != nil {
@@ -83,12 +82,12 @@ func loadJar(name string) ([]definition, error) {
 		found = append(found, d)
 	}
 	if len(found) == 0 {
-		return nil, fmt.Errorf("no message definitions")
+		return nil, fmt.Errorf("no message definitions found")
 	}
 	return found, nil
 }
 
-// commentLine matches what the definitions have and JSON does not.
+// commentLine matches the comments in a definition, which are not valid JSON.
 var commentLine = regexp.MustCompile(`(?m)^\s*//.*$`)
 
 func loadDefinition(f *zip.File) (definition, error) {

@@ -18,15 +18,14 @@ func (w *writer) line(text string, args ...any) {
 	fmt.Fprintf(w, text+"\n", args...)
 }
 
-// output is the directory the files go to.
+// output is the directory to which the generated files are written.
 type output struct {
 	dir     string
 	kafka   string
 	written map[string]bool
 }
 
-// writeAll writes all generated files and removes the ones of earlier runs that
-// are not written any more.
+// writeAll writes all generated files and removes obsolete ones from earlier runs.
 func writeAll(dir, kafka string, messages []*message, codes []errorCode) error {
 	out := &output{dir: dir, kafka: kafka, written: map[string]bool{}}
 	for _, m := range messages {
