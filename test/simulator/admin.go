@@ -8,22 +8,22 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// admin creates topics and makes the changes that faults request.
+// admin is the client that creates topics and makes the administrative changes that faults require.
 type admin struct {
 	client
 	c *clients
 }
 
-// ask sends a request to the controllers until one accepts it. It calls then with the
-// response, or with nil after a timeout.
-func (a *admin) ask(tries int, handle func(c *controller.Controller, who controller.Caller) (any, error), then func(answer any)) {
+// request sends a request to random controllers until one handles it. It calls then with the response, or with nil once the
+// retries are exhausted.
+func (a *admin) request(tries int, handle func(c *controller.Controller, who controller.Caller) (any, error), then func(response any)) {
 	to := 1 + int32(a.rng.IntN(voters))
-	a.w.askController(a.id, nil, to, "admin", handle, func(answer any, err error) {
+	a.w.callController(a.id, nil, to, "admin", handle, func(response any, err error) {
 		switch {
 		case err == nil:
-			then(answer)
+			then(response)
 		case tries > 0:
-			a.w.after(a.pause(5*time.Millisecond, 60*time.Millisecond), nil, "admin", func() { a.ask(tries-1, handle, then) })
+			a.w.after(a.pause(5*time.Millisecond, 60*time.Millisecond), nil, "admin", func() { a.request(tries-1, handle, then) })
 		default:
 			then(nil)
 		}
@@ -48,17 +48,17 @@ func (a *admin) create(s topicSpec, then func()) {
 			t.Configs = append(t.Configs, wire.CreateTopicsRequestCreatableTopicConfig{Name: key, Value: &value})
 		}
 	}
-	a.ask(200, func(c *controller.Controller, who controller.Caller) (any, error) {
+	a.request(200, func(c *controller.Controller, who controller.Caller) (any, error) {
 		req := new(wire.CreateTopicsRequest)
 		req.SetDefaults()
 		req.Topics = []wire.CreateTopicsRequestCreatableTopic{t}
 		resp, err := c.CreateTopics(who, req)
 		return resp, err
-	}, func(answer any) {
-		resp, _ := answer.(*wire.CreateTopicsResponse)
+	}, func(response any) {
+		resp, _ := response.(*wire.CreateTopicsResponse)
 		if resp == nil || resp.Topics[0].ErrorCode != wire.None && resp.Topics[0].ErrorCode != wire.TopicAlreadyExists {
 			if resp != nil {
-				a.w.note("topic %s is not made: %v", s.name, resp.Topics[0].ErrorCode)
+				a.w.note("failed to create topic %s: %v", s.name, resp.Topics[0].ErrorCode)
 			}
 			a.w.after(100*time.Millisecond, nil, "create again", func() { a.create(s, then) })
 			return
@@ -78,7 +78,7 @@ func (a *admin) await(name string, then func()) {
 
 // remove deletes a topic.
 func (a *admin) remove(name string, then func()) {
-	a.ask(20, func(c *controller.Controller, who controller.Caller) (any, error) {
+	a.request(20, func(c *controller.Controller, who controller.Caller) (any, error) {
 		req := new(wire.DeleteTopicsRequest)
 		req.SetDefaults()
 		req.Topics = []wire.DeleteTopicsRequestDeleteTopicState{{Name: &name}}
@@ -89,14 +89,14 @@ func (a *admin) remove(name string, then func()) {
 
 // configure sets a config.
 func (a *admin) configure(kind int8, name, key, value string, then func()) {
-	a.ask(5, func(c *controller.Controller, who controller.Caller) (any, error) {
+	a.request(5, func(c *controller.Controller, who controller.Caller) (any, error) {
 		resp, err := c.IncrementalAlterConfigs(who,
 			&wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{
 				{ResourceType: kind, ResourceName: name, Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: key, Value: &value}}}}})
 		return resp, err
-	}, func(answer any) {
-		if resp, _ := answer.(*wire.IncrementalAlterConfigsResponse); resp != nil && resp.Responses[0].ErrorCode != wire.None {
-			a.w.fail("%s=%s of %s is refused: %v", key, value, name, resp.Responses[0].ErrorCode)
+	}, func(response any) {
+		if resp, _ := response.(*wire.IncrementalAlterConfigsResponse); resp != nil && resp.Responses[0].ErrorCode != wire.None {
+			a.w.fail("setting %s=%s on %s was rejected: %v", key, value, name, resp.Responses[0].ErrorCode)
 		}
 		then()
 	})
@@ -104,7 +104,7 @@ func (a *admin) configure(kind int8, name, key, value string, then func()) {
 
 // reassign changes the replicas of a partition.
 func (a *admin) reassign(topic string, number int32, replicas []int32) {
-	a.ask(20, func(c *controller.Controller, who controller.Caller) (any, error) {
+	a.request(20, func(c *controller.Controller, who controller.Caller) (any, error) {
 		req := new(wire.AlterPartitionReassignmentsRequest)
 		req.SetDefaults()
 		req.Topics = []wire.AlterPartitionReassignmentsRequestReassignableTopic{{Name: topic,
@@ -116,13 +116,13 @@ func (a *admin) reassign(topic string, number int32, replicas []int32) {
 
 // elect triggers a preferred leader election.
 func (a *admin) elect() {
-	a.ask(3, func(c *controller.Controller, who controller.Caller) (any, error) {
+	a.request(3, func(c *controller.Controller, who controller.Caller) (any, error) {
 		resp, err := c.ElectLeaders(who, &wire.ElectLeadersRequest{TimeoutMs: 1000})
 		return resp, err
 	}, func(any) {})
 }
 
-// shortened reports whether records of the topic may be deleted by retention or request.
+// shortened reports whether the topic's records may be removed by retention, compaction or DeleteRecords.
 func (c *clients) shortened(topic string) bool {
 	return topic == shortTopic || topic == keyedTopic || replica.IsInternal(topic)
 }

@@ -14,15 +14,15 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// registrar registers the broker and sends heartbeats, like the one in package membership.
+// registrar registers the broker and sends heartbeats, as package membership does.
 type registrar struct {
-	p        *process
-	request  wire.BrokerRegistrationRequest
-	epoch    int64
-	heard    time.Duration // when the last answered heartbeat was sent
-	leaving  bool
-	left     func()
-	unfenced bool
+	p             *process
+	request       wire.BrokerRegistrationRequest
+	epoch         int64
+	lastHeartbeat time.Duration // send time of the last acknowledged heartbeat
+	leaving       bool
+	left          func()
+	unfenced      bool
 }
 
 const (
@@ -32,9 +32,9 @@ const (
 )
 
 func newRegistrar(p *process) *registrar {
-	r := &registrar{p: p, epoch: -1, heard: -1}
+	r := &registrar{p: p, epoch: -1, lastHeartbeat: -1}
 	previous := p.dirs.PreviousBrokerEpoch()
-	id, _ := p.dirs.Registering(logdir.UUID(p.newUUID())) // a failed directory reports itself
+	id, _ := p.dirs.Registering(logdir.UUID(p.newUUID())) // a failure is reported through OnFailure
 	r.request = wire.BrokerRegistrationRequest{BrokerId: p.node.id, ClusterId: clusterID, IncarnationId: wire.UUID(id),
 		PreviousBrokerEpoch: previous,
 		Listeners:           []wire.BrokerRegistrationRequestListener{{Name: "PLAINTEXT", Host: "node", Port: uint16(9000 + p.node.id)}}}
@@ -54,55 +54,54 @@ func (r *registrar) registered(image *metadata.Image) bool {
 	return b != nil && b.IncarnationID == r.request.IncarnationId
 }
 
-// alive reports whether the controller has answered within a session and considers this broker
-// unfenced.
+// alive reports whether the controller has responded within the session timeout and considers this broker unfenced.
 func (r *registrar) alive() bool {
-	return r.heard >= 0 && r.unfenced && r.p.w.now()-r.heard < session
+	return r.lastHeartbeat >= 0 && r.unfenced && r.p.w.now()-r.lastHeartbeat < session
 }
 
-// askController sends a request to the node that is believed to be the active controller.
-func (p *process) askController(
-	what string, handle func(c *controller.Controller, who controller.Caller) (any, error), done func(answer any, err error),
+// callController sends a request to the node that p believes to be the active controller.
+func (p *process) callController(
+	what string, handle func(c *controller.Controller, who controller.Caller) (any, error), done func(response any, err error),
 ) {
 	to := int32(p.quorum.rn.BasicStatus().Lead)
 	if to == 0 || p.rng.IntN(30) == 0 {
 		to = 1 + int32(p.rng.IntN(voters))
 	}
-	p.w.askController(p.node.id, p, to, what, handle, done)
+	p.w.callController(p.node.id, p, to, what, handle, done)
 }
 
-// askController sends a request to a controller, which handles it in a coroutine.
-func (w *world) askController(from int32, sender *process, to int32, what string,
-	handle func(c *controller.Controller, who controller.Caller) (any, error), done func(answer any, err error)) {
-	w.ask(from, sender, to, what, requestLimit, func(p *process, reply func(any)) {
+// callController sends a request to a controller, which handles it in a coroutine.
+func (w *simulation) callController(from int32, sender *process, to int32, what string,
+	handle func(c *controller.Controller, who controller.Caller) (any, error), done func(response any, err error)) {
+	w.request(from, sender, to, what, requestLimit, func(p *process, reply func(any)) {
 		who := controller.Caller{Version: 99, Broker: controller.NoBroker, InProcess: from == p.node.id}
 		p.call(func() {
-			answer, err := handle(p.controller, who)
+			response, err := handle(p.controller, who)
 			if err != nil {
-				answer = err
+				response = err
 			}
-			reply(answer)
+			reply(response)
 		})
-	}, func(answer any, err error) {
-		if refusal, ok := answer.(error); ok && err == nil {
-			answer, err = nil, refusal
+	}, func(response any, err error) {
+		if rejection, ok := response.(error); ok && err == nil {
+			response, err = nil, rejection
 		}
-		done(answer, err)
+		done(response, err)
 	})
 }
 
 func (r *registrar) register() {
 	p := r.p
-	p.askController("registration", func(c *controller.Controller, who controller.Caller) (any, error) {
+	p.callController("registration", func(c *controller.Controller, who controller.Caller) (any, error) {
 		req := r.request
 		resp, err := c.BrokerRegistration(who, &req)
 		return resp, err
-	}, func(answer any, err error) {
-		resp, _ := answer.(*wire.BrokerRegistrationResponse)
+	}, func(response any, err error) {
+		resp, _ := response.(*wire.BrokerRegistrationResponse)
 		if err != nil || resp.ErrorCode != wire.None {
 			if err == nil && resp.ErrorCode != wire.DuplicateBrokerRegistration && resp.ErrorCode != wire.NotController &&
 				!resp.ErrorCode.Retriable() {
-				p.w.fail("node %d: its registration was refused: %v", p.node.id, resp.ErrorCode)
+				p.w.fail("node %d: registration was rejected: %v", p.node.id, resp.ErrorCode)
 			}
 			p.w.after(20*time.Millisecond+p.shortDelay(), p, "register", r.register)
 			return
@@ -111,7 +110,7 @@ func (r *registrar) register() {
 			return // the directory is offline
 		}
 		r.epoch = resp.BrokerEpoch
-		p.w.note("node %d is broker epoch %d, its last was %d", p.node.id, r.epoch, r.request.PreviousBrokerEpoch)
+		p.w.note("node %d registered with broker epoch %d (previous epoch %d)", p.node.id, r.epoch, r.request.PreviousBrokerEpoch)
 		r.awaitImage()
 	})
 }
@@ -130,23 +129,23 @@ func (r *registrar) heartbeat() {
 	req := wire.BrokerHeartbeatRequest{}
 	req.SetDefaults()
 	req.BrokerId, req.BrokerEpoch, req.CurrentMetadataOffset, req.WantShutDown = p.node.id, r.epoch, p.feed.image.Offset(), r.leaving
-	p.askController("heartbeat", func(c *controller.Controller, who controller.Caller) (any, error) {
+	p.callController("heartbeat", func(c *controller.Controller, who controller.Caller) (any, error) {
 		hb := req
 		resp, err := c.BrokerHeartbeat(who, &hb)
 		return resp, err
-	}, func(answer any, err error) {
-		resp, _ := answer.(*wire.BrokerHeartbeatResponse)
+	}, func(response any, err error) {
+		resp, _ := response.(*wire.BrokerHeartbeatResponse)
 		wait := 20 * time.Millisecond
 		switch {
 		case err == nil && resp.ErrorCode == wire.StaleBrokerEpoch:
-			p.w.note("node %d: another process took its place", p.node.id)
+			p.w.note("node %d: broker epoch is stale", p.node.id)
 			p.die()
 			return
 		case err == nil && resp.ErrorCode == wire.None && resp.ShouldShutDown && r.left != nil:
 			r.left()
 			return
 		case err == nil && resp.ErrorCode == wire.None:
-			r.heard, r.unfenced = began, !resp.IsFenced
+			r.lastHeartbeat, r.unfenced = began, !resp.IsFenced
 			if !resp.IsFenced && !r.leaving {
 				wait = heartbeatEvery
 			}
@@ -170,10 +169,10 @@ func (p *process) publish(image *metadata.Image, delta *metadata.Delta) {
 	for _, f := range p.followers {
 		f.kick()
 	}
-	p.news()
+	p.wakeFetches()
 }
 
-// handleStrays does the same as package directories with logs whose partition has moved.
+// handleStrays deletes or renames the logs of unassigned partitions, as package directories does.
 func (p *process) handleStrays(image *metadata.Image) {
 	all := p.dirs.All()
 	slices.SortFunc(all, comparePartitions)
@@ -187,7 +186,7 @@ func (p *process) handleStrays(image *metadata.Image) {
 			t = image.TopicByName(tp.Topic)
 		}
 		known := t != nil && t.Name == tp.Topic && tp.Partition < int32(t.PartitionCount())
-		switch { // a failed directory reports itself
+		switch { // a failure is reported through OnFailure
 		case known && slices.Contains(t.Partition(tp.Partition).Replicas, p.node.id):
 		case known && id != (logdir.UUID{}):
 			_ = p.dirs.Delete(tp, id)

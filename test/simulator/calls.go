@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/shard"
 )
 
-// call is a call of product code that may block. It runs as a coroutine: while it waits, the
-// simulation continues, and it is resumed when the event it waits for has happened.
+// call is an invocation of production code that may block. It runs as a coroutine: the simulation continues while it
+// waits, and resumes it once its condition is met.
 type call struct {
 	of    *process
 	next  func() (struct{}, bool)
@@ -18,11 +18,11 @@ type call struct {
 	yield func(struct{}) bool
 	ready func() bool
 	ended bool
-	gave  map[sharedPartition]moment // what a share fetch has got
+	gave  map[sharedPartition]moment // records acquired by a share fetch in this call
 }
 
-// processEnded is the panic that ends a coroutine whose process has ended.
-const processEnded = "a call ends with its process"
+// processEnded is the panic value that unwinds a coroutine after its process has died.
+const processEnded = "call aborted because its process died"
 
 // call runs fn, which may call Park.
 func (p *process) call(fn func()) {
@@ -48,8 +48,8 @@ func (p *process) run(c *call) {
 	p.calling = before
 }
 
-// resume resumes all coroutines that can continue, until none can.
-func (w *world) resume() {
+// resume resumes runnable coroutines until none is left.
+func (w *simulation) resume() {
 	for again := true; again; {
 		again = false
 		for i := 0; i < len(w.parked); i++ {
@@ -89,7 +89,7 @@ func (s stepper) Park(ready func() bool) {
 	}
 	c := s.p.calling
 	if c == nil {
-		panic("BUG: a call that blocks is not run as one")
+		panic("BUG: blocking call outside a coroutine")
 	}
 	c.ready = ready
 	if !c.yield(struct{}{}) {

@@ -9,9 +9,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// clients are all clients of the cluster in a run.
+// clients holds all clients of the cluster in a run.
 type clients struct {
-	w         *world
+	w         *simulation
 	nextID    int32
 	nextPID   int64
 	nextValue int
@@ -23,16 +23,16 @@ type clients struct {
 	nextTxn    int
 	nextConn   uint64
 
-	keys           map[string]string // in the values of the compacted topic
-	groupPartition int32             // of __consumer_offsets, as reported by a coordinator
+	keys           map[string]string // key of each value in the compacted topic
+	groupPartition int32             // __consumer_offsets partition of the classic group, as reported by a coordinator
 	nextCommit     int64
 
 	consumers          []*consumer
-	consumersPartition int32 // of __consumer_offsets
-	consumerCommits    int   // that were acknowledged
+	consumersPartition int32 // __consumer_offsets partition of the consumer group
+	consumerCommits    int   // number of acknowledged commits
 
-	sharers          []*sharer
-	sharersPartition int32 // of __consumer_offsets
+	shareMembers     []*shareMember
+	sharersPartition int32 // __consumer_offsets partition of the share group
 
 	scripts []*script
 	keeper  *keeper
@@ -41,8 +41,8 @@ type clients struct {
 
 // client is a program with its own, possibly outdated view of the cluster.
 type client struct {
-	w     *world
-	id    int32 // of its machine
+	w     *simulation
+	id    int32 // ID of the client's machine
 	rng   *rand.Rand
 	image *metadata.Image
 }
@@ -58,12 +58,12 @@ func (c *client) anyNode() int32 { return 1 + int32(c.rng.IntN(len(c.w.nodes))) 
 
 // refresh requests the metadata from a random node.
 func (c *client) refresh(then func()) {
-	c.w.ask(c.id, nil, c.anyNode(), "metadata", requestLimit, func(p *process, reply func(any)) {
+	c.w.request(c.id, nil, c.anyNode(), "metadata", requestLimit, func(p *process, reply func(any)) {
 		if p.feed.published {
 			reply(p.feed.image)
 		}
-	}, func(answer any, err error) {
-		if image, ok := answer.(*metadata.Image); ok && image.EndOffset() >= c.image.EndOffset() {
+	}, func(response any, err error) {
+		if image, ok := response.(*metadata.Image); ok && image.EndOffset() >= c.image.EndOffset() {
 			c.image = image
 		}
 		then()

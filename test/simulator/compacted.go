@@ -8,15 +8,15 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// lastValue is the newest record with a key.
+// lastValue is the latest record for a key.
 type lastValue struct {
 	offset int64
 	value  string
 }
 
-// checkCompacted checks I22 for the compacted topic: each replica has the latest value of each
-// key, which is not older than the last acknowledged one.
-func (w *world) checkCompacted() {
+// checkCompacted checks invariant I22 on the compacted topic: all replicas have the same latest value for each key, and
+// it is no older than the last acknowledged one.
+func (w *simulation) checkCompacted() {
 	t := w.newest().TopicByName(keyedTopic)
 	if t == nil {
 		return
@@ -32,11 +32,12 @@ func (w *world) checkCompacted() {
 		last, err := lastValues(part)
 		switch {
 		case err != nil:
-			w.fail("%s on %d cannot be read: %v", keyedTopic, id, err)
+			w.fail("failed to read %s on node %d: %v", keyedTopic, id, err)
 		case newest == nil:
 			newest = last
 		case !maps.Equal(newest, last):
-			w.fail("I22 compaction: %s on %d has other newest values than its leader %d: %v and %v", keyedTopic, id, mp.Leader, last, newest)
+			w.fail("I22 compaction: latest values of %s on node %d differ from those on leader %d: %v vs. "+
+				"%v", keyedTopic, id, mp.Leader, last, newest)
 		}
 	}
 	at := w.seen.at(t.Name, t.ID, 0)
@@ -46,7 +47,7 @@ func (w *world) checkCompacted() {
 		}
 		key := w.clients.keys[p.Value]
 		if last, ok := newest[key]; !ok || last.offset < p.Offset || last.offset == p.Offset && last.value != p.Value {
-			w.fail("I22 compaction: %s was acknowledged for %s at %d, the newest is %v", p.Value, key, p.Offset, last)
+			w.fail("I22 compaction: %s was acknowledged for key %s at offset %d, but the latest record is %v", p.Value, key, p.Offset, last)
 		}
 	}
 }

@@ -13,9 +13,9 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// consumer is a member of a group with the consumer protocol (KIP-848). It does what a Java
-// consumer does: it says what it owns, gives up at once what it shall not have, and commits
-// increasing offsets for what it has. Now and then its process ends and another takes its place.
+// consumer is a member of a group that uses the consumer protocol (KIP-848). Like a Java consumer, it reports its owned
+// partitions, releases revoked ones immediately, and commits increasing offsets for those it owns. It occasionally
+// restarts as a new member.
 type consumer struct {
 	client
 	c     *clients
@@ -23,16 +23,16 @@ type consumer struct {
 	lives int
 	epoch int32
 	owned map[wire.UUID][]int32
-	full  bool          // the next heartbeat says everything, because an answer was lost
-	alive time.Duration // when it sent the last heartbeat that was answered
+	full  bool          // a response was lost, so the next heartbeat must include all fields
+	alive time.Duration // send time of the last acknowledged heartbeat
 }
 
 const (
 	consumersID     = "consumers"
 	consumerSession = 4 * time.Second
-	// A coordinator that was replaced without its knowledge may still answer for this long.
-	staleAnswers = 2500 * time.Millisecond
-	leaves       = -1 // member epoch of a consumer that leaves
+	// staleResponseWindow is how long a deposed coordinator may keep serving stale responses.
+	staleResponseWindow = 2500 * time.Millisecond
+	leaveEpoch          = -1 // member epoch sent to leave the group
 )
 
 func (c *clients) addConsumer() {
@@ -59,36 +59,38 @@ func (m *consumer) tick() {
 	}
 }
 
-// restart ends the consumer's process and starts another, which is a new member. One that leaves
-// orderly must not be able to commit any more.
-func (m *consumer) restart(orderly bool, then func()) {
+// restart restarts the consumer as a new member. After a graceful leave, it verifies that the old member can no longer
+// commit.
+func (m *consumer) restart(graceful bool, then func()) {
 	old, epoch, owned := m.id(), m.epoch, m.owned
 	m.lives++
 	m.epoch, m.owned, m.full = 0, map[wire.UUID][]int32{}, false
-	if !orderly || epoch <= 0 {
+	if !graceful || epoch <= 0 {
 		m.refresh(then)
 		return
 	}
-	req := &wire.ConsumerGroupHeartbeatRequest{GroupId: consumersID, MemberId: old, MemberEpoch: leaves, RebalanceTimeoutMs: -1}
-	m.ask("leave", func(g *group.Coordinator) any { return m.beat(g, req) }, func(answer any) {
-		resp, _ := answer.(*wire.ConsumerGroupHeartbeatResponse)
+	req := &wire.ConsumerGroupHeartbeatRequest{GroupId: consumersID, MemberId: old, MemberEpoch: leaveEpoch, RebalanceTimeoutMs: -1}
+	m.request("leave", func(g *group.Coordinator) any { return m.beat(g, req) }, func(response any) {
+		resp, _ := response.(*wire.ConsumerGroupHeartbeatResponse)
 		steady := m.partitionsOf(owned)
 		if resp == nil || resp.ErrorCode != wire.None || len(steady) == 0 {
 			m.refresh(then)
 			return
 		}
-		m.ask("late commit", func(g *group.Coordinator) any { return g.OffsetCommit(9, m.commitOf(old, epoch, steady[0], 1)) }, func(answer any) {
-			if resp, _ := answer.(*wire.OffsetCommitResponse); resp != nil && resp.Topics[0].Partitions[0].ErrorCode == wire.None {
-				m.w.fail("I13 exclusive ownership: %s has left and still commits", old)
+		m.request("late commit", func(g *group.Coordinator) any {
+			return g.OffsetCommit(9, m.commitOf(old, epoch, steady[0], 1))
+		}, func(response any) {
+			if resp, _ := response.(*wire.OffsetCommitResponse); resp != nil && resp.Topics[0].Partitions[0].ErrorCode == wire.None {
+				m.w.fail("I13 exclusive ownership: %s committed after leaving the group", old)
 			}
 			m.refresh(then)
 		})
 	})
 }
 
-// ask sends a request to the node that the consumer believes to be the coordinator.
-func (m *consumer) ask(what string, handle func(g *group.Coordinator) any, done func(answer any)) {
-	m.askCoordinator(consumersID, &m.c.consumersPartition, what, handle, done)
+// request sends a request to the node that the consumer believes to be the coordinator.
+func (m *consumer) request(what string, handle func(g *group.Coordinator) any, done func(response any)) {
+	m.callCoordinator(consumersID, &m.c.consumersPartition, what, handle, done)
 }
 
 func (m *consumer) beat(g *group.Coordinator, req *wire.ConsumerGroupHeartbeatRequest) any {
@@ -99,7 +101,7 @@ func (m *consumer) heartbeat(then func()) {
 	req := &wire.ConsumerGroupHeartbeatRequest{GroupId: consumersID, MemberId: m.id(), MemberEpoch: m.epoch, RebalanceTimeoutMs: -1,
 		TopicPartitions: []wire.ConsumerGroupHeartbeatRequestTopicPartitions{}}
 	if m.epoch == 0 || m.full {
-		req.RebalanceTimeoutMs, req.SubscribedTopicNames = 60_000, []string{steadyTopic, oftenTopic}
+		req.RebalanceTimeoutMs, req.SubscribedTopicNames = 60_000, []string{steadyTopic, recreatedTopic}
 	}
 	for _, topic := range slices.SortedFunc(maps.Keys(m.owned), func(a, b wire.UUID) int { return bytes.Compare(a[:], b[:]) }) {
 		req.TopicPartitions = append(req.TopicPartitions, wire.ConsumerGroupHeartbeatRequestTopicPartitions{
@@ -107,8 +109,8 @@ func (m *consumer) heartbeat(then func()) {
 		})
 	}
 	sent := m.w.now()
-	m.ask("consumer heartbeat", func(g *group.Coordinator) any { return m.beat(g, req) }, func(answer any) {
-		resp, _ := answer.(*wire.ConsumerGroupHeartbeatResponse)
+	m.request("consumer heartbeat", func(g *group.Coordinator) any { return m.beat(g, req) }, func(response any) {
+		resp, _ := response.(*wire.ConsumerGroupHeartbeatResponse)
 		switch {
 		case resp == nil:
 			m.full = true
@@ -126,30 +128,30 @@ func (m *consumer) heartbeat(then func()) {
 		}
 		m.epoch, m.alive, m.full = resp.MemberEpoch, sent, false
 		if resp.Assignment != nil {
-			m.takes(resp.Assignment)
+			m.applyAssignment(resp.Assignment)
 		}
 		then()
 	})
 }
 
-// takes follows an assignment. Nobody who is alive may still have a partition of it.
-func (m *consumer) takes(a *wire.ConsumerGroupHeartbeatResponseAssignment) {
+// applyAssignment applies an assignment and verifies that no other live member still owns any of its partitions.
+func (m *consumer) applyAssignment(a *wire.ConsumerGroupHeartbeatResponseAssignment) {
 	m.owned = map[wire.UUID][]int32{}
 	for _, topic := range a.TopicPartitions {
 		m.owned[topic.TopicId] = topic.Partitions
 		for _, other := range m.c.consumers {
-			if other == m || m.w.now()-other.alive > consumerSession-staleAnswers {
+			if other == m || m.w.now()-other.alive > consumerSession-staleResponseWindow {
 				continue
 			}
 			for _, p := range topic.Partitions {
 				if slices.Contains(other.owned[topic.TopicId], p) {
-					m.w.fail("I13 exclusive ownership: %s gets partition %d of %v in epoch %d, which %s has in epoch %d",
+					m.w.fail("I13 exclusive ownership: %s was assigned partition %d of %v in epoch %d, but %s still owns it in epoch %d",
 						m.id(), p, topic.TopicId, m.epoch, other.id(), other.epoch)
 				}
 			}
 		}
 	}
-	m.w.note("%s has %v in epoch %d", m.id(), a.TopicPartitions, m.epoch)
+	m.w.note("%s owns %v in epoch %d", m.id(), a.TopicPartitions, m.epoch)
 }
 
 // partitionsOf returns the partitions of the steady topic.
@@ -166,8 +168,8 @@ func (m *consumer) commitOf(member string, epoch, partition int32, offset int64)
 		Topics: []wire.OffsetCommitRequestTopic{{Name: steadyTopic, Partitions: []wire.OffsetCommitRequestPartition{p}}}}
 }
 
-// commit commits an offset larger than all earlier ones for a partition that it has. If it does not
-// learn the outcome, the commit may still be under way: it then goes on as a new member.
+// commit commits an offset, larger than all earlier ones, for an owned partition. If the outcome is unknown, the commit
+// may still be in flight, so the consumer restarts as a new member.
 func (m *consumer) commit(then func()) {
 	has := m.partitionsOf(m.owned)
 	if len(has) == 0 {
@@ -182,8 +184,8 @@ func (m *consumer) commit(then func()) {
 		Partition: history.Partition{Topic: steadyTopic, Number: partition}, Group: consumersID, Offset: offset, Invoked: m.w.now(),
 	})
 	req := m.commitOf(m.id(), m.epoch, partition, offset)
-	m.ask("consumer commit", func(g *group.Coordinator) any { return g.OffsetCommit(9, req) }, func(answer any) {
-		resp, _ := answer.(*wire.OffsetCommitResponse)
+	m.request("consumer commit", func(g *group.Coordinator) any { return g.OffsetCommit(9, req) }, func(response any) {
+		resp, _ := response.(*wire.OffsetCommitResponse)
 		one := &h.Commits[place]
 		one.Ended = m.w.now()
 		if resp == nil {
@@ -210,8 +212,8 @@ func (m *consumer) fetch(then func()) {
 	req := &wire.OffsetFetchRequest{
 		GroupId: consumersID, Topics: []wire.OffsetFetchRequestTopic{{Name: steadyTopic, PartitionIndexes: []int32{partition}}},
 	}
-	m.ask("committed", func(g *group.Coordinator) any { return g.OffsetFetch(5, req) }, func(answer any) {
-		resp, _ := answer.(*wire.OffsetFetchResponse)
+	m.request("committed", func(g *group.Coordinator) any { return g.OffsetFetch(5, req) }, func(response any) {
+		resp, _ := response.(*wire.OffsetFetchResponse)
 		if resp == nil || resp.ErrorCode != wire.None || resp.Topics[0].Partitions[0].ErrorCode != wire.None {
 			m.refresh(then)
 			return
@@ -223,8 +225,8 @@ func (m *consumer) fetch(then func()) {
 	})
 }
 
-// unsettled is I28: all consumers are in the newest epoch, and share all partitions evenly. It returns
-// "" when that is so.
+// unsettled checks invariant I28: all consumers are in the same epoch, and the partitions are evenly assigned. It
+// returns a description of the violation, or "".
 func (c *clients) unsettled() string {
 	least, most, epoch := math.MaxInt, 0, c.consumers[0].epoch
 	holders := map[string]int{}
@@ -237,21 +239,21 @@ func (c *clients) unsettled() string {
 			}
 		}
 		if least, most = min(least, n), max(most, n); m.epoch != epoch || epoch == 0 {
-			return fmt.Sprintf("%s is in epoch %d, %s in %d", m.id(), m.epoch, c.consumers[0].id(), epoch)
+			return fmt.Sprintf("%s is in epoch %d, but %s is in epoch %d", m.id(), m.epoch, c.consumers[0].id(), epoch)
 		}
 	}
 	all := 0
-	for _, name := range []string{steadyTopic, oftenTopic} {
+	for _, name := range []string{steadyTopic, recreatedTopic} {
 		if t := c.w.newest().TopicByName(name); t != nil {
 			for p := range int32(t.PartitionCount()) {
 				if all++; holders[fmt.Sprint(t.ID, p)] != 1 {
-					return fmt.Sprintf("%d consumers have %s-%d", holders[fmt.Sprint(t.ID, p)], name, p)
+					return fmt.Sprintf("%d consumers own %s-%d", holders[fmt.Sprint(t.ID, p)], name, p)
 				}
 			}
 		}
 	}
 	if len(holders) != all || most-least > 1 {
-		return fmt.Sprintf("the consumers have %d of %d partitions, from %d to %d each", len(holders), all, least, most)
+		return fmt.Sprintf("the consumers own %d of %d partitions, between %d and %d each", len(holders), all, least, most)
 	}
 	return ""
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// reportDirectories reports the directories of replicas to the controller if the metadata is
-// wrong, like package directories (KIP-858).
+// reportDirectories reports replica directories that differ from the metadata to the controller, as package directories
+// does (KIP-858).
 func (p *process) reportDirectories() {
 	if !p.wrongDirs || p.reportingDirs || p.registrar.epoch < 0 {
 		return
@@ -20,7 +20,7 @@ func (p *process) reportDirectories() {
 		return
 	}
 	p.reportingDirs = true
-	p.askController("AssignReplicasToDirs", func(c *controller.Controller, who controller.Caller) (any, error) {
+	p.callController("AssignReplicasToDirs", func(c *controller.Controller, who controller.Caller) (any, error) {
 		resp, err := c.AssignReplicasToDirs(who, req)
 		return resp, err
 	}, func(any, error) { p.reportingDirs, p.wrongDirs = false, true })

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// event is a future event. It is dropped if the process it belongs to ends first.
+// event is a scheduled event. It is dropped if its process dies first.
 type event struct {
 	at    time.Duration
-	seq   uint64 // among events at the same time, the one created first comes first
+	seq   uint64 // breaks ties between simultaneous events, in creation order
 	of    *process
 	what  string
 	run   func()
@@ -22,7 +22,7 @@ type events struct {
 }
 
 // after schedules run after a duration. If of is nil, the event belongs to no process.
-func (w *world) after(d time.Duration, of *process, what string, run func()) *event {
+func (w *simulation) after(d time.Duration, of *process, what string, run func()) *event {
 	w.seq++
 	e := &event{at: w.now() + max(d, 0), seq: w.seq, of: of, what: what, run: run}
 	heap.Push(&w.queue, e)
@@ -30,14 +30,14 @@ func (w *world) after(d time.Duration, of *process, what string, run func()) *ev
 }
 
 // cancel removes an event from the queue.
-func (w *world) cancel(e *event) {
+func (w *simulation) cancel(e *event) {
 	if e != nil && e.place >= 0 {
 		heap.Remove(&w.queue, e.place)
 	}
 }
 
 // every schedules run periodically while the process is alive.
-func (w *world) every(d time.Duration, of *process, what string, run func()) {
+func (w *simulation) every(d time.Duration, of *process, what string, run func()) {
 	var again func()
 	again = func() {
 		run()
@@ -48,7 +48,7 @@ func (w *world) every(d time.Duration, of *process, what string, run func()) {
 	w.after(d, of, what, again)
 }
 
-// pop removes and returns the next event, unless it is later than until.
+// pop removes and returns the next event, or nil if there is none at or before until.
 func (e *events) pop(until time.Duration) *event {
 	if len(e.queue) == 0 || e.queue[0].at > until {
 		return nil

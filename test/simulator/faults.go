@@ -6,21 +6,20 @@ import (
 	"time"
 )
 
-// fault is something that can go wrong in a cluster. strike causes it and reports whether it
-// had an effect. Some faults are not allowed at every moment, so that a run never exceeds what
-// the cluster promises to survive (docs/guarantees.md).
+// fault is a failure that can be injected into a cluster. strike injects it and reports whether it had an effect. Some
+// faults are skipped when they would exceed what the cluster guarantees to survive (see docs/guarantees.md).
 type fault struct {
 	name   string
 	weight int
-	strike func(w *world, rng *rand.Rand) bool
+	inject func(w *simulation, rng *rand.Rand) bool
 }
 
 // faults lists all faults.
 func faults() []fault {
 	return []fault{
-		{"kill", 10, kill}, {"kill all", 2, killAll}, {"kill leader", 6, killLeader}, {"die in an operation", 10, dieInOperation},
+		{"kill", 10, kill}, {"kill all", 2, killAll}, {"kill leader", 6, killLeader}, {"crash during I/O", 10, dieInOperation},
 		{"power loss", 6, losePowerOfOne}, {"power loss of all", 3, losePowerOfAll}, {"disk error", 3, diskError},
-		{"orderly stop", 3, orderlyStop}, {"wipe", 2, wipe}, {"pause", 5, pause},
+		{"graceful stop", 3, gracefulStop}, {"wipe", 2, wipe}, {"pause", 5, pause},
 		{"isolate", 6, isolate}, {"one-way cut", 6, cutOneWay}, {"split", 3, split}, {"isolate from clients", 2, isolateFromClients},
 		{"loss", 3, lose}, {"slow network", 3, slowNetwork}, {"slow disk", 3, slowDisk}, {"late metadata", 4, lateMetadata},
 		{"clock jump", 2, clockJump}, {"new controller", 5, newController}, {"preferred leaders", 2, preferredLeaders},
@@ -28,16 +27,16 @@ func faults() []fault {
 	}
 }
 
-// plan schedules faults at random times. Each fault has its own random source, so that leaving
-// one out does not change the others.
-func (w *world) plan() {
+// plan schedules faults at random times. Each fault has its own random source, so that omitting one does not change the
+// others.
+func (w *simulation) plan() {
 	rng := w.rng("plan")
 	all := faults()
 	weights := 0
 	for _, f := range all {
 		weights += f.weight
 	}
-	w.bitten = map[string]int{}
+	w.effective = map[string]int{}
 	at := time.Duration(0)
 	for place := 0; ; place++ {
 		at += 10*time.Millisecond + time.Duration(rng.ExpFloat64()*float64(w.run.traits.calm))
@@ -57,8 +56,8 @@ func (w *world) plan() {
 		}
 		w.after(at, nil, f.name, func() {
 			w.note("FAULT %d: %s", place, f.name)
-			if f.strike(w, rand.New(rand.NewPCG(w.run.Seed, own))) {
-				w.bitten[f.name]++
+			if f.inject(w, rand.New(rand.NewPCG(w.run.Seed, own))) {
+				w.effective[f.name]++
 				w.struck = append(w.struck, place)
 			}
 		})
@@ -66,7 +65,7 @@ func (w *world) plan() {
 }
 
 // endAfter schedules the end of a fault, unless the run ends first.
-func (w *world) endAfter(rng *rand.Rand, least, most time.Duration, undo func()) {
+func (w *simulation) endAfter(rng *rand.Rand, least, most time.Duration, undo func()) {
 	d := least + time.Duration(rng.Int64N(int64(most-least)))
 	w.after(d, nil, "back", func() {
 		if !w.stopped {
@@ -75,7 +74,7 @@ func (w *world) endAfter(rng *rand.Rand, least, most time.Duration, undo func())
 	})
 }
 
-func (w *world) anyNode(rng *rand.Rand) *node { return w.nodes[rng.IntN(len(w.nodes))] }
+func (w *simulation) anyNode(rng *rand.Rand) *node { return w.nodes[rng.IntN(len(w.nodes))] }
 
 func restartDelay(rng *rand.Rand) time.Duration {
 	if rng.IntN(5) == 0 {
@@ -84,27 +83,27 @@ func restartDelay(rng *rand.Rand) time.Duration {
 	return time.Duration(5+rng.IntN(300)) * time.Millisecond
 }
 
-func kill(w *world, rng *rand.Rand) bool {
+func kill(w *simulation, rng *rand.Rand) bool {
 	n := w.anyNode(rng)
-	bites := n.proc != nil
+	running := n.proc != nil
 	n.kill("fault")
 	n.startIn(restartDelay(rng))
-	return bites
+	return running
 }
 
-func killAll(w *world, rng *rand.Rand) bool {
+func killAll(w *simulation, rng *rand.Rand) bool {
 	for _, n := range w.nodes {
-		n.kill("all at once")
+		n.kill("all nodes")
 		n.startIn(restartDelay(rng))
 	}
 	return true
 }
 
-func killLeader(w *world, rng *rand.Rand) bool {
+func killLeader(w *simulation, rng *rand.Rand) bool {
 	image := w.newest()
 	for t := range image.Topics() {
 		if p := t.Partition(int32(rng.IntN(t.PartitionCount()))); rng.IntN(2) == 0 && p.Leader > 0 && w.node(p.Leader).proc != nil {
-			w.node(p.Leader).kill("it leads " + t.Name)
+			w.node(p.Leader).kill("leader of " + t.Name)
 			w.node(p.Leader).startIn(restartDelay(rng))
 			return true
 		}
@@ -113,7 +112,7 @@ func killLeader(w *world, rng *rand.Rand) bool {
 }
 
 // dieInOperation kills a process during one of its next file operations.
-func dieInOperation(w *world, rng *rand.Rand) bool {
+func dieInOperation(w *simulation, rng *rand.Rand) bool {
 	n := w.anyNode(rng)
 	if n.proc == nil {
 		return false
@@ -123,19 +122,18 @@ func dieInOperation(w *world, rng *rand.Rand) bool {
 	return true
 }
 
-// mayLose reports whether a machine may lose its unsynced data, or all data. With
-// log.durability=os only one machine at a time may.
-func (w *world) mayLose(n *node) bool {
+// mayLose reports whether n may lose its unsynced data, or all its data. Only one machine at a time may do so.
+func (w *simulation) mayLose(n *node) bool {
 	for _, other := range w.nodes {
-		if other != n && other.frail && !w.inSyncAgain(other) {
+		if other != n && other.lostData && !w.inSyncAgain(other) {
 			return false
 		}
 	}
 	return true
 }
 
-// inSyncAgain reports whether a node is in sync for all its partitions again.
-func (w *world) inSyncAgain(n *node) bool {
+// inSyncAgain reports whether a node has rejoined the ISR of all its partitions.
+func (w *simulation) inSyncAgain(n *node) bool {
 	p := n.proc
 	if p == nil || !p.registrar.alive() || p.files.failAt > p.files.ops { // a disk error is still pending
 		return false
@@ -151,11 +149,11 @@ func (w *world) inSyncAgain(n *node) bool {
 			}
 		}
 	}
-	n.frail = false
+	n.lostData = false
 	return true
 }
 
-func losePowerOfOne(w *world, rng *rand.Rand) bool {
+func losePowerOfOne(w *simulation, rng *rand.Rand) bool {
 	n := w.anyNode(rng)
 	if !w.run.Fsync && !w.mayLose(n) {
 		return false
@@ -165,14 +163,13 @@ func losePowerOfOne(w *world, rng *rand.Rand) bool {
 	return true
 }
 
-// losePowerOfAll switches off all machines. Acknowledged records only survive this with
-// log.durability=fsync.
-func losePowerOfAll(w *world, rng *rand.Rand) bool {
+// losePowerOfAll cuts the power to all machines. Acknowledged records survive this only with log.durability=fsync.
+func losePowerOfAll(w *simulation, rng *rand.Rand) bool {
 	if !w.run.Fsync {
 		return false
 	}
 	for _, n := range w.nodes {
-		n.losePower("all at once")
+		n.losePower("all nodes")
 		n.startIn(restartDelay(rng))
 	}
 	return true
@@ -180,20 +177,20 @@ func losePowerOfAll(w *world, rng *rand.Rand) bool {
 
 // diskError makes one of a process's next file operations fail. Its only directory then goes
 // offline, and unsynced data may be lost.
-func diskError(w *world, rng *rand.Rand) bool {
+func diskError(w *simulation, rng *rand.Rand) bool {
 	n := w.anyNode(rng)
-	// This also applies to log.durability=fsync: a replica with a failed disk may lack records,
-	// and if another replica was wiped, only one per partition may.
+	// This restriction also applies with log.durability=fsync: a replica with a failed disk may be missing records, and
+	// only one replica per partition may lose data at a time.
 	if n.proc == nil || !w.mayLose(n) {
 		return false
 	}
-	n.frail = true
+	n.lostData = true
 	f := n.proc.files
 	f.failAt, f.torn = f.ops+1+rng.IntN(20), rng.IntN(2) == 0
 	return true
 }
 
-func orderlyStop(w *world, rng *rand.Rand) bool {
+func gracefulStop(w *simulation, rng *rand.Rand) bool {
 	n := w.anyNode(rng)
 	p := n.proc
 	if p == nil || p.registrar.leaving || p.registrar.epoch < 0 {
@@ -207,10 +204,10 @@ func orderlyStop(w *world, rng *rand.Rand) bool {
 		w.seen.dump(p, "when stopped", false)
 		err := p.dirs.Close(true)
 		if err != nil && !p.dead && !p.failedIO {
-			w.fail("node %d cannot close its logs: %v", n.id, err)
+			w.fail("node %d failed to close its logs: %v", n.id, err)
 		}
 		if p.dead {
-			return // in the middle of an operation
+			return // the process crashed during the close
 		}
 		p.die()
 		p.files.unlock()
@@ -220,24 +217,24 @@ func orderlyStop(w *world, rng *rand.Rand) bool {
 		n.startIn(down)
 	}
 	p.registrar.leaving, p.registrar.left = true, end
-	w.after(2*time.Second, p, "stop anyway", end)
+	w.after(2*time.Second, p, "shutdown timeout", end)
 	return true
 }
 
-func wipe(w *world, rng *rand.Rand) bool {
+func wipe(w *simulation, rng *rand.Rand) bool {
 	n := w.anyNode(rng)
 	if !w.mayLose(n) {
 		return false
 	}
-	n.kill("its disk is exchanged")
+	n.kill("disk replaced")
 	n.wipe()
-	n.frail = true
+	n.lostData = true
 	n.startIn(restartDelay(rng))
 	return true
 }
 
-// pause suspends a process for a while, which it does not notice.
-func pause(w *world, rng *rand.Rand) bool {
+// pause suspends a process for a while, without its knowledge.
+func pause(w *simulation, rng *rand.Rand) bool {
 	n := w.anyNode(rng)
 	if n.proc == nil {
 		return false
@@ -246,21 +243,21 @@ func pause(w *world, rng *rand.Rand) bool {
 	return true
 }
 
-func clockJump(w *world, rng *rand.Rand) bool {
+func clockJump(w *simulation, rng *rand.Rand) bool {
 	n := w.anyNode(rng)
 	n.skew += time.Duration(rng.Int64N(int64(48*time.Hour))) - 24*time.Hour
 	return true
 }
 
-func slowDisk(w *world, rng *rand.Rand) bool {
+func slowDisk(w *simulation, rng *rand.Rand) bool {
 	n := w.anyNode(rng)
 	n.slow = time.Duration(10+rng.IntN(400)) * time.Millisecond
 	w.endAfter(rng, 200*time.Millisecond, 3*time.Second, func() { n.slow = 0 })
 	return true
 }
 
-// lateMetadata delays the committed metadata for a node.
-func lateMetadata(w *world, rng *rand.Rand) bool {
+// lateMetadata delays the delivery of committed metadata to a node.
+func lateMetadata(w *simulation, rng *rand.Rand) bool {
 	p := w.anyNode(rng).proc
 	if p == nil || p.feed == nil {
 		return false

@@ -11,7 +11,7 @@ import (
 )
 
 // healAfter schedules the end of a network fault.
-func (w *world) healAfter(rng *rand.Rand, links []link) bool {
+func (w *simulation) healAfter(rng *rand.Rand, links []link) bool {
 	for _, l := range links {
 		w.net.set(l.from, l.to, true)
 	}
@@ -24,7 +24,7 @@ func (w *world) healAfter(rng *rand.Rand, links []link) bool {
 }
 
 // isolate disconnects a node from all others, or from all but one. Clients can still reach it.
-func isolate(w *world, rng *rand.Rand) bool {
+func isolate(w *simulation, rng *rand.Rand) bool {
 	n, spared := w.anyNode(rng), w.anyNode(rng)
 	var links []link
 	for _, other := range w.nodes {
@@ -36,7 +36,7 @@ func isolate(w *world, rng *rand.Rand) bool {
 }
 
 // cutOneWay drops what a node sends to the others, or what they send to it.
-func cutOneWay(w *world, rng *rand.Rand) bool {
+func cutOneWay(w *simulation, rng *rand.Rand) bool {
 	n := w.anyNode(rng)
 	out, most := rng.IntN(2) == 0, 1+rng.IntN(len(w.nodes))
 	var links []link
@@ -54,7 +54,7 @@ func cutOneWay(w *world, rng *rand.Rand) bool {
 }
 
 // split divides the nodes into two groups.
-func split(w *world, rng *rand.Rand) bool {
+func split(w *simulation, rng *rand.Rand) bool {
 	var links []link
 	side := rng.Uint32()
 	for _, a := range w.nodes {
@@ -67,33 +67,33 @@ func split(w *world, rng *rand.Rand) bool {
 	return len(links) > 0 && w.healAfter(rng, links)
 }
 
-func isolateFromClients(w *world, rng *rand.Rand) bool {
+func isolateFromClients(w *simulation, rng *rand.Rand) bool {
 	n := w.anyNode(rng)
 	var links []link
-	answers := rng.IntN(2) == 0 // only these messages are lost
+	responsesOnly := rng.IntN(2) == 0 // drop only the responses
 	for id := int32(firstClient); id < firstClient+w.clients.nextID; id++ {
 		links = append(links, link{n.id, id})
-		if !answers {
+		if !responsesOnly {
 			links = append(links, link{id, n.id})
 		}
 	}
 	return w.healAfter(rng, links)
 }
 
-func lose(w *world, rng *rand.Rand) bool {
+func lose(w *simulation, rng *rand.Rand) bool {
 	w.net.loss = 0.01 + 0.2*rng.Float64()
 	w.endAfter(rng, 200*time.Millisecond, 3*time.Second, func() { w.net.loss = 0 })
 	return true
 }
 
-func slowNetwork(w *world, rng *rand.Rand) bool {
+func slowNetwork(w *simulation, rng *rand.Rand) bool {
 	w.net.slow = time.Duration(5+rng.IntN(300)) * time.Millisecond
 	w.endAfter(rng, 200*time.Millisecond, 3*time.Second, func() { w.net.slow = 0 })
 	return true
 }
 
 // newController makes another voter start an election, or the leader transfer its leadership.
-func newController(w *world, rng *rand.Rand) bool {
+func newController(w *simulation, rng *rand.Rand) bool {
 	n := w.nodes[rng.IntN(voters)]
 	if n.proc == nil || n.proc.quorum == nil {
 		return false
@@ -101,8 +101,8 @@ func newController(w *world, rng *rand.Rand) bool {
 	q := n.proc.quorum
 	if q.leads {
 		q.rn.TransferLeader(uint64(1 + rng.IntN(voters)))
-		// Raft's core would give up a transfer after an election timeout, which never happens
-		// here. On a follower, the request would be forwarded to the leader of that time.
+		// The Raft core would abort a transfer after an election timeout, which never fires here. Abort it explicitly,
+		// but only on a leader, because a follower would forward the request to the current leader.
 		w.after(400*time.Millisecond, n.proc, "keep leading", func() {
 			if q.rn.BasicStatus().RaftState == raft.StateLeader {
 				q.rn.TransferLeader(uint64(n.id))
@@ -115,14 +115,14 @@ func newController(w *world, rng *rand.Rand) bool {
 	return true
 }
 
-func preferredLeaders(w *world, _ *rand.Rand) bool {
+func preferredLeaders(w *simulation, _ *rand.Rand) bool {
 	w.clients.admin.elect()
 	return true
 }
 
 // reassign reassigns a partition to other brokers, changes the order of its replicas, or
 // cancels the reassignment halfway.
-func reassign(w *world, rng *rand.Rand) bool {
+func reassign(w *simulation, rng *rand.Rand) bool {
 	var topics []*metadata.Topic
 	for t := range w.newest().Topics() {
 		topics = append(topics, t)
@@ -144,16 +144,16 @@ func reassign(w *world, rng *rand.Rand) bool {
 }
 
 // recreate deletes a topic and creates it again with the same name.
-func recreate(w *world, rng *rand.Rand) bool {
+func recreate(w *simulation, rng *rand.Rand) bool {
 	pause := time.Duration(rng.IntN(300)) * time.Millisecond
-	w.clients.admin.remove(oftenTopic, func() {
-		w.after(pause, nil, "recreate", func() { w.clients.admin.create(w.spec(oftenTopic), func() {}) })
+	w.clients.admin.remove(recreatedTopic, func() {
+		w.after(pause, nil, "recreate", func() { w.clients.admin.create(w.spec(recreatedTopic), func() {}) })
 	})
 	return true
 }
 
 // deleteRecords deletes records at the start of a topic that allows it.
-func deleteRecords(w *world, rng *rand.Rand) bool {
+func deleteRecords(w *simulation, rng *rand.Rand) bool {
 	t := w.newest().TopicByName(shortTopic)
 	if t == nil || t.Partition(0).Leader < 0 || w.node(t.Partition(0).Leader).proc == nil {
 		return false
@@ -164,6 +164,6 @@ func deleteRecords(w *world, rng *rand.Rand) bool {
 		return false
 	}
 	_, err = part.DeleteRecords(rng.Int64N(part.HighWatermark() + 1))
-	p.news()
+	p.wakeFetches()
 	return err == nil
 }

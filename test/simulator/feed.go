@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// batchOf is a committed entry or a snapshot.
+// batchOf is a committed metadata entry or a snapshot.
 type batchOf struct {
 	end      int64
 	epoch    int32
@@ -16,8 +16,8 @@ type batchOf struct {
 	snapshot bool
 }
 
-// feed builds images from committed metadata and notifies a broker's packages in order, some
-// time after the commit, like package node's publisher.
+// feed builds images from committed metadata and publishes them to a broker's components in order, after a delay, like
+// the publisher in package node.
 type feed struct {
 	p       *process
 	waiting []batchOf
@@ -57,7 +57,7 @@ func (f *feed) later() {
 	f.p.w.after(d, f.p, "publish", f.publish)
 }
 
-// publish applies pending metadata: one batch or, like a node that is behind, all of them.
+// publish applies a random number of pending metadata batches.
 func (f *feed) publish() {
 	f.busy = false
 	for n := 1 + f.p.rng.IntN(3); n > 0 && len(f.waiting) > 0 && !f.p.dead; n-- {

@@ -9,21 +9,20 @@ import (
 )
 
 var (
-	errDead = errors.New("the process has ended")
+	errDead = errors.New("the process has died")
 	errIO   = errors.New("input/output error")
 )
 
-// files is a machine's file system as seen by one process. It stops working when the process
-// ends, and can return an error or kill the process at a random operation.
+// files is a machine's file system as seen by one process. It stops working when the process dies, and can inject an
+// error or kill the process at a chosen operation.
 type files struct {
 	vfs.FS
 	p     *process
 	locks []io.Closer
-	ops   int // number of modifying operations
-	// dieAt and failAt are the operations at which the process is killed or gets an error. 0 means
-	// none.
+	ops   int // number of mutating operations so far
+	// dieAt and failAt are the operation numbers at which the process is killed or gets an error; 0 disables them.
 	dieAt, failAt int
-	torn          bool // the write at dieAt is only partly done
+	torn          bool // the failing write is torn
 }
 
 func newFiles(p *process) *files {
@@ -42,14 +41,14 @@ func (f *files) inject(op vfs.Op, name string) error {
 	f.ops++
 	switch f.ops {
 	case f.dieAt:
-		f.p.w.note("node %d dies in its operation %d on files", f.p.node.id, f.ops)
+		f.p.w.note("node %d crashes at file operation %d", f.p.node.id, f.ops)
 		f.p.die()
 		if f.torn && op == vfs.OpWrite {
 			return vfs.ErrTorn
 		}
 		return errDead
 	case f.failAt:
-		f.p.w.note("node %d: error in operation %d on files", f.p.node.id, f.ops)
+		f.p.w.note("node %d: I/O error at file operation %d", f.p.node.id, f.ops)
 		f.p.failedIO = true
 		if f.torn && op == vfs.OpWrite {
 			return vfs.ErrTorn
@@ -59,7 +58,7 @@ func (f *files) inject(op vfs.Op, name string) error {
 	return nil
 }
 
-// Lock implements vfs.FS. A lock ends with its process.
+// Lock implements vfs.FS. Locks are released when the process dies.
 func (f *files) Lock(path string) (io.Closer, error) {
 	c, err := f.FS.Lock(path)
 	if err == nil {
@@ -70,16 +69,14 @@ func (f *files) Lock(path string) (io.Closer, error) {
 
 func (f *files) unlock() {
 	for _, l := range f.locks {
-		_ = l.Close() // of vfs.Mem, never fails
+		_ = l.Close() // vfs.Mem never fails here
 	}
 	f.locks = nil
 }
 
-// losePower returns the files that a machine finds after a power loss: everything that was
-// synced, and a random part of the rest. That may be nothing, everything, single operations
-// (so that a later write survives but an earlier one does not, which leaves zeros), or
-// truncated writes. The choice depends on file names and positions, not on the order of the
-// calls.
+// losePower returns a machine's files after a power loss: all synced data, and a random subset of the rest. That subset
+// may be nothing, everything, individual operations (so a lost write before a surviving one leaves zeros), or torn
+// writes. The choice depends on file names and positions, not on call order.
 func losePower(mem *vfs.Mem, rng *rand.Rand) *vfs.Mem {
 	salt, mode, keep := rng.Uint64(), rng.IntN(4), rng.Float64()
 	chance := func(name string, at, n int64) float64 {

@@ -14,11 +14,11 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// healLimit is how long replicas may take to be in sync again after all faults.
+// healLimit is how long replicas may take to get back in sync after all faults have ended.
 const healLimit = 60 * time.Second
 
 // newest returns the newest image of any node.
-func (w *world) newest() *metadata.Image {
+func (w *simulation) newest() *metadata.Image {
 	best := metadata.Empty()
 	for _, n := range w.nodes {
 		if p := n.proc; p != nil && p.feed != nil && p.feed.image.EndOffset() > best.EndOffset() {
@@ -30,7 +30,7 @@ func (w *world) newest() *metadata.Image {
 
 // finish ends all faults, waits until everything is in sync, reads all records and runs the
 // checkers.
-func (w *world) finish() {
+func (w *simulation) finish() {
 	w.stopped = true
 	w.net.heal()
 	for _, n := range w.nodes {
@@ -46,7 +46,7 @@ func (w *world) finish() {
 	}
 	w.note("HEAL")
 	if !w.await(healLimit, func() bool { return w.unfinished() == "" }) {
-		w.fail("I24 liveness: %v after all faults ended: %s", healLimit, w.unfinished())
+		w.fail("I24 liveness: not recovered %v after all faults ended: %s", healLimit, w.unfinished())
 		return
 	}
 	w.readAll()
@@ -56,23 +56,23 @@ func (w *world) finish() {
 		w.seen.dump(n.proc, "at the end", true)
 	}
 	w.checkCompacted()
-	w.judge()
+	w.runCheckers()
 	w.shared.check()
-	w.checkCoordinators() // last, because time passes meanwhile
+	w.checkCoordinators() // last, because it advances time
 	w.clients.keeper.check()
 	w.clients.mover.check()
 }
 
-// unfinished describes what is not in its final state yet. It returns "" if there is nothing.
-func (w *world) unfinished() string {
+// unfinished describes why the cluster has not converged yet, or returns "" if it has.
+func (w *simulation) unfinished() string {
 	image := w.newest()
 	for _, n := range w.nodes {
 		p := n.proc
 		switch {
 		case p == nil:
-			return fmt.Sprintf("node %d does not run", n.id)
+			return fmt.Sprintf("node %d is not running", n.id)
 		case p.feed.image != image && p.feed.image.EndOffset() != image.EndOffset():
-			return fmt.Sprintf("node %d is behind in the metadata", n.id)
+			return fmt.Sprintf("node %d has stale metadata", n.id)
 		case !p.registrar.alive() || !p.registrar.unfenced || image.Broker(n.id).Fenced:
 			return fmt.Sprintf("node %d is fenced", n.id)
 		}
@@ -80,7 +80,7 @@ func (w *world) unfinished() string {
 	for t := range image.Topics() {
 		for number, mp := range t.Partitions() {
 			if mp.Leader < 0 || len(mp.ISR) != len(mp.Replicas) || len(mp.AddingReplicas)+len(mp.RemovingReplicas) > 0 {
-				return fmt.Sprintf("%s-%d is led by %d, in sync are %v of %v", t.Name, number, mp.Leader, mp.ISR, mp.Replicas)
+				return fmt.Sprintf("%s-%d has leader %d, ISR %v and replicas %v", t.Name, number, mp.Leader, mp.ISR, mp.Replicas)
 			}
 			if why := w.laggingReplica(t, number, mp); why != "" {
 				return why
@@ -93,21 +93,21 @@ func (w *world) unfinished() string {
 	return w.clients.unfinished()
 }
 
-// laggingReplica returns which replica lacks records of its leader, or has not learned the high
-// watermark yet.
-func (w *world) laggingReplica(t *metadata.Topic, number int32, mp *metadata.Partition) string {
+// laggingReplica describes a replica that is behind its leader's log or high watermark, or returns "" if there is none.
+func (w *simulation) laggingReplica(t *metadata.Topic, number int32, mp *metadata.Partition) string {
 	leader, err := w.node(mp.Leader).proc.replicas.FindByID(w.newest(), t.ID, number)
 	if err != nil || leader.Log() == nil {
-		return fmt.Sprintf("%s-%d is not on its leader %d: %v", t.Name, number, mp.Leader, err)
+		return fmt.Sprintf("%s-%d is missing on its leader, node %d: %v", t.Name, number, mp.Leader, err)
 	}
 	end := leader.Log().EndOffset()
 	for _, id := range mp.Replicas {
 		part, err := w.node(id).proc.replicas.FindByID(w.newest(), t.ID, number)
 		if err != nil || part.Log() == nil {
-			return fmt.Sprintf("%s-%d is not on %d: %v", t.Name, number, id, err)
+			return fmt.Sprintf("%s-%d is missing on node %d: %v", t.Name, number, id, err)
 		}
 		if part.HighWatermark() != end || part.Log().EndOffset() != end || part.Log().StartOffset() < leader.Log().StartOffset() {
-			return fmt.Sprintf("%s-%d on %d begins at %d, ends at %d and is committed up to %d, its leader's begins at %d and ends at %d",
+			return fmt.Sprintf("%s-%d on node %d has start offset %d, end offset %d and high watermark %d; the leader has start offset %d and "+
+				"end offset %d",
 				t.Name, number, id,
 				part.Log().StartOffset(), part.Log().EndOffset(), part.HighWatermark(), leader.Log().StartOffset(), end)
 		}
@@ -116,7 +116,7 @@ func (w *world) laggingReplica(t *metadata.Topic, number int32, mp *metadata.Par
 }
 
 // readAll reads every topic from start to end, from the leaders.
-func (w *world) readAll() {
+func (w *simulation) readAll() {
 	for t := range w.newest().Topics() {
 		if replica.IsInternal(t.Name) || t.Name == keyedTopic || t.Name == deadTopic {
 			continue
@@ -127,11 +127,11 @@ func (w *world) readAll() {
 	}
 }
 
-func (w *world) readPartition(t *metadata.Topic, number int32, mp *metadata.Partition) {
+func (w *simulation) readPartition(t *metadata.Topic, number int32, mp *metadata.Partition) {
 	p := w.node(mp.Leader).proc
 	part, err := p.replicas.FindByID(w.newest(), t.ID, number)
 	if err != nil {
-		w.fail("the last read of %s-%d: %v", t.Name, number, err)
+		w.fail("final read of %s-%d failed: %v", t.Name, number, err)
 		return
 	}
 	at := w.seen.at(t.Name, t.ID, number)
@@ -144,11 +144,11 @@ func (w *world) readPartition(t *metadata.Topic, number int32, mp *metadata.Part
 			d := &p.serveConsumer(req).Responses[0].Partitions[0]
 			err := each(d, next, func(b batch.Header, rec batch.Record) {
 				*into = append(*into, history.Poll{
-					Partition: at, Consumer: "the last read", Offset: rec.Offset, Epoch: b.PartitionLeaderEpoch, Value: string(rec.Value), At: w.now(),
+					Partition: at, Consumer: "final read", Offset: rec.Offset, Epoch: b.PartitionLeaderEpoch, Value: string(rec.Value), At: w.now(),
 				})
 			}, &next)
 			if err != nil || d.ErrorCode != 0 || next == before {
-				w.fail("the last read of %v ends at %d of %d: %v %v", at, next, part.HighWatermark(), d.ErrorCode, err)
+				w.fail("final read of %v stopped at offset %d of %d: %v %v", at, next, part.HighWatermark(), d.ErrorCode, err)
 				return
 			}
 		}
@@ -161,29 +161,29 @@ func (w *world) readPartition(t *metadata.Topic, number int32, mp *metadata.Part
 	}
 }
 
-// readOffsets records the committed offsets of the transactional ids' groups.
-func (w *world) readOffsets() {
+// readOffsets records the committed offsets of each transactional ID's group.
+func (w *simulation) readOffsets() {
 	for _, id := range w.txnIDs() {
 		leader := w.newest().TopicByName(metadata.OffsetsTopic).Partition(shard.PartitionOf(groupOf(id), 2)).Leader
-		p, told := w.node(leader).proc, false
+		p, fetched := w.node(leader).proc, false
 		p.call(func() {
 			req := &wire.OffsetFetchRequest{GroupId: groupOf(id), RequireStable: true,
 				Topics: []wire.OffsetFetchRequestTopic{{Name: steadyTopic, PartitionIndexes: []int32{0}}}}
 			resp := p.groups.OffsetFetch(7, req)
-			told = resp.ErrorCode == wire.None && resp.Topics[0].Partitions[0].ErrorCode == wire.None
-			if told {
+			fetched = resp.ErrorCode == wire.None && resp.Topics[0].Partitions[0].ErrorCode == wire.None
+			if fetched {
 				w.seen.h.TxnOffsets = append(w.seen.h.TxnOffsets, history.TxnOffset{ID: id, Offset: resp.Topics[0].Partitions[0].CommittedOffset})
 			}
 		})
-		if !w.await(10*time.Second, func() bool { return told }) {
-			w.fail("I10: nobody tells the offset that %s has committed", id)
+		if !w.await(10*time.Second, func() bool { return fetched }) {
+			w.fail("I10: failed to fetch the offset committed by %s", id)
 		}
 	}
 }
 
-// judge runs the checkers. Before that, it removes from the history what was deleted
-// legitimately: deleted topics, and records before a log's start offset.
-func (w *world) judge() {
+// runCheckers runs the checkers, after removing legitimately deleted data from the history: deleted topics, and records below
+// a log's start offset.
+func (w *simulation) runCheckers() {
 	h := &w.seen.h
 	starts := map[history.Partition]int64{}
 	for t := range w.newest().Topics() {

@@ -12,28 +12,28 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// keeper is an administrator who commits, lists and deletes the offsets of groups without members. When it does not
-// learn the outcome of a change, the change may still come, and it goes on with another group. It also tries to
-// delete what a group with members needs.
+// keeper is an admin client that commits, lists and deletes the offsets of groups without members. If the outcome of a
+// change is unknown, the change may still be applied later, so it switches to a new group. It also attempts deletions
+// on a group with members, which must fail.
 type keeper struct {
 	script
 	c      *clients
 	groups []*keptGroup // the last one is in use
-	denied int          // attempts on a group with members that were refused
+	denied int          // number of rejected attempts on a group with members
 }
 
-// keptGroup is what a group may have committed, for each partition of the steady topic.
+// keptGroup tracks the possible committed offsets of a group, for each partition of the steady topic.
 type keptGroup struct {
 	id      string
 	offsets [2]keptOffsets
 }
 
-// keptOffsets are the offsets that a partition had or may have, noOffset if it has none.
+// keptOffsets lists the past and possible offsets of a partition. noOffset means that none is committed.
 type keptOffsets []keptOffset
 
 type keptOffset struct {
 	offset int64
-	until  time.Duration // when it was certainly replaced
+	until  time.Duration // time by which it was definitely superseded
 }
 
 const (
@@ -41,21 +41,21 @@ const (
 	still    = time.Duration(math.MaxInt64)
 )
 
-// set replaces all offsets by one, which the coordinator has confirmed.
+// set records an offset that the coordinator has confirmed, which supersedes all earlier ones.
 func (k *keptOffsets) set(offset int64, now time.Duration) {
 	for i := range *k {
 		(*k)[i].until = min((*k)[i].until, now)
 	}
-	k.perhaps(offset)
+	k.addPossible(offset)
 }
 
-// perhaps adds an offset whose fate is unknown.
-func (k *keptOffsets) perhaps(offset int64) { *k = append(*k, keptOffset{offset, still}) }
+// addPossible adds an offset whose commit has an unknown outcome.
+func (k *keptOffsets) addPossible(offset int64) { *k = append(*k, keptOffset{offset, still}) }
 
-// may reports whether a coordinator that was asked at that time may tell the offset.
-func (k keptOffsets) may(offset int64, asked time.Duration) bool {
+// allows reports whether offset is a valid response to a request sent at the given time.
+func (k keptOffsets) allows(offset int64, asked time.Duration) bool {
 	return slices.ContainsFunc(k, func(o keptOffset) bool {
-		return o.offset == offset && (o.until == still || o.until+staleAnswers > asked)
+		return o.offset == offset && (o.until == still || o.until+staleResponseWindow > asked)
 	})
 }
 
@@ -80,17 +80,17 @@ func (k *keeper) run() {
 		case choice < 18:
 			k.deleteGroup(g)
 		default:
-			k.trespass()
+			k.tryForbiddenChange()
 		}
 		k.sleep(10*time.Millisecond, 120*time.Millisecond)
 	}
 }
 
-// next goes on with a new group.
+// next switches to a new group.
 func (k *keeper) next() {
 	g := &keptGroup{id: fmt.Sprint("kept-", len(k.groups))}
 	for i := range g.offsets {
-		g.offsets[i].perhaps(noOffset)
+		g.offsets[i].addPossible(noOffset)
 	}
 	k.groups = append(k.groups, g)
 }
@@ -101,9 +101,11 @@ func (k *keeper) commit(g *keptGroup) {
 	p := wire.OffsetCommitRequestPartition{PartitionIndex: number, CommittedOffset: offset, CommittedLeaderEpoch: -1}
 	req := &wire.OffsetCommitRequest{GroupId: g.id, GenerationIdOrMemberEpoch: -1, RetentionTimeMs: -1,
 		Topics: []wire.OffsetCommitRequestTopic{{Name: steadyTopic, Partitions: []wire.OffsetCommitRequestPartition{p}}}}
-	resp, _ := k.askGroup(g.id, "admin commits", func(c *group.Coordinator) any { return c.OffsetCommit(9, req) }).(*wire.OffsetCommitResponse)
+	resp, _ := k.callGroup(g.id, "admin commits", func(c *group.Coordinator) any {
+		return c.OffsetCommit(9, req)
+	}).(*wire.OffsetCommitResponse)
 	if resp == nil || resp.Topics[0].Partitions[0].ErrorCode != wire.None {
-		g.offsets[number].perhaps(offset)
+		g.offsets[number].addPossible(offset)
 		k.next()
 		k.update()
 		return
@@ -111,7 +113,7 @@ func (k *keeper) commit(g *keptGroup) {
 	g.offsets[number].set(offset, k.w.now())
 }
 
-// offsetsOf asks for all offsets of a group.
+// offsetsOf fetches all offsets of a group.
 func offsetsOf(c *group.Coordinator, id string) *wire.OffsetFetchResponse {
 	return c.OffsetFetch(5, &wire.OffsetFetchRequest{
 		GroupId: id, Topics: []wire.OffsetFetchRequestTopic{{Name: steadyTopic, PartitionIndexes: []int32{0, 1}}},
@@ -120,7 +122,7 @@ func offsetsOf(c *group.Coordinator, id string) *wire.OffsetFetchResponse {
 
 func (k *keeper) list(g *keptGroup) {
 	asked := k.w.now()
-	resp, _ := k.askGroup(g.id, "admin lists", func(c *group.Coordinator) any { return offsetsOf(c, g.id) }).(*wire.OffsetFetchResponse)
+	resp, _ := k.callGroup(g.id, "admin lists", func(c *group.Coordinator) any { return offsetsOf(c, g.id) }).(*wire.OffsetFetchResponse)
 	if resp == nil || resp.ErrorCode != wire.None {
 		k.update()
 		return
@@ -128,38 +130,39 @@ func (k *keeper) list(g *keptGroup) {
 	k.compare(g, resp, asked)
 }
 
-// compare is I12: offsets are neither lost nor invented, and those that were deleted are gone.
+// compare checks invariant I12: offsets are neither lost nor fabricated, and deleted offsets stay deleted.
 func (k *keeper) compare(g *keptGroup, resp *wire.OffsetFetchResponse, asked time.Duration) {
 	for _, p := range resp.Topics[0].Partitions {
-		if may := g.offsets[p.PartitionIndex]; p.ErrorCode == wire.None && !may.may(p.CommittedOffset, asked) {
-			k.w.fail("I12 group offsets: %s has %d for partition %d at %v, it had %v", g.id, p.CommittedOffset, p.PartitionIndex, asked, may)
+		if may := g.offsets[p.PartitionIndex]; p.ErrorCode == wire.None && !may.allows(p.CommittedOffset, asked) {
+			k.w.fail("I12 group offsets: %s has offset %d for partition %d at %v, expected one of "+
+				"%v", g.id, p.CommittedOffset, p.PartitionIndex, asked, may)
 		}
 	}
 }
 
 func (k *keeper) deleteOffset(g *keptGroup) {
 	number, asked := int32(k.rng.IntN(2)), k.w.now()
-	code := k.forget(g.id, number)
+	code := k.deleteGroupOffset(g.id, number)
 	switch code {
 	case wire.None:
 		g.offsets[number].set(noOffset, k.w.now())
 	case wire.GroupIdNotFound:
 		k.missing(g, asked)
 	default:
-		g.offsets[number].perhaps(noOffset)
+		g.offsets[number].addPossible(noOffset)
 		k.next()
 		k.update()
 	}
 }
 
-// forget deletes the offset of a partition.
-func (k *keeper) forget(id string, number int32) wire.ErrorCode {
+// deleteGroupOffset deletes the offset of a partition.
+func (k *keeper) deleteGroupOffset(id string, number int32) wire.ErrorCode {
 	req := &wire.OffsetDeleteRequest{
 		GroupId: id, Topics: []wire.OffsetDeleteRequestTopic{
 			{Name: steadyTopic, Partitions: []wire.OffsetDeleteRequestPartition{{PartitionIndex: number}}},
 		},
 	}
-	resp, _ := k.askGroup(id, "admin deletes offsets", func(c *group.Coordinator) any {
+	resp, _ := k.callGroup(id, "admin deletes offsets", func(c *group.Coordinator) any {
 		return c.OffsetDelete(req)
 	}).(*wire.OffsetDeleteResponse)
 	switch {
@@ -171,11 +174,11 @@ func (k *keeper) forget(id string, number int32) wire.ErrorCode {
 	return resp.Topics[0].Partitions[0].ErrorCode
 }
 
-// missing is called when a coordinator knows no such group. It must not have offsets.
+// missing is called when the coordinator returns GROUP_ID_NOT_FOUND. It verifies that the group may have no offsets.
 func (k *keeper) missing(g *keptGroup, asked time.Duration) {
 	for number, may := range g.offsets {
-		if !may.may(noOffset, asked) {
-			k.w.fail("I12 group offsets: %s is not there at %v, but had %v for partition %d", g.id, asked, may, number)
+		if !may.allows(noOffset, asked) {
+			k.w.fail("I12 group offsets: %s was not found at %v, but had %v for partition %d", g.id, asked, may, number)
 		}
 	}
 }
@@ -191,7 +194,7 @@ func (k *keeper) deleteGroup(g *keptGroup) {
 		k.missing(g, asked)
 	default:
 		for i := range g.offsets {
-			g.offsets[i].perhaps(noOffset)
+			g.offsets[i].addPossible(noOffset)
 		}
 		k.next()
 		k.update()
@@ -200,7 +203,7 @@ func (k *keeper) deleteGroup(g *keptGroup) {
 
 // remove deletes a group.
 func (s *script) remove(id string) wire.ErrorCode {
-	resp, _ := s.askGroup(id, "admin deletes a group", func(c *group.Coordinator) any {
+	resp, _ := s.callGroup(id, "admin deletes a group", func(c *group.Coordinator) any {
 		return c.DeleteGroups(&wire.DeleteGroupsRequest{GroupsNames: []string{id}})
 	}).(*wire.DeleteGroupsResponse)
 	if resp == nil {
@@ -209,9 +212,9 @@ func (s *script) remove(id string) wire.ErrorCode {
 	return resp.Results[0].ErrorCode
 }
 
-// trespass tries to delete the consumers' group, or an offset of theirs. They are several, so that never all of
-// them have left.
-func (k *keeper) trespass() {
+// tryForbiddenChange attempts to delete the consumer group or one of its offsets, which must be rejected. It requires two live
+// members, so that the group cannot be empty.
+func (k *keeper) tryForbiddenChange() {
 	present := func() (n int) {
 		for _, m := range k.c.consumers {
 			if m.epoch > 0 && k.w.now()-m.alive < consumerSession/4 {
@@ -228,17 +231,17 @@ func (k *keeper) trespass() {
 	if k.rng.IntN(2) == 0 {
 		code = k.remove(consumersID)
 	} else {
-		what, code = "an offset", k.forget(consumersID, int32(k.rng.IntN(2)))
+		what, code = "an offset", k.deleteGroupOffset(consumersID, int32(k.rng.IntN(2)))
 	}
 	switch code {
 	case wire.None:
-		k.w.fail("I12 group offsets: %s of consumers that are there was deleted", what)
+		k.w.fail("I12 group offsets: %s was deleted although the group has members", what)
 	case wire.NonEmptyGroup, wire.GroupSubscribedToTopic:
 		k.denied++
 	}
 }
 
-// check compares all groups at the end, also as whoever replays the log of any replica sees them.
+// check verifies the final offsets of all groups, both on the coordinator and by replaying each replica's log.
 func (k *keeper) check() {
 	groups := func(p *process) *group.Coordinator { return p.groups }
 	for number := range int32(2) {
@@ -264,7 +267,7 @@ func (k *keeper) check() {
 				return all, wire.None
 			}).([]*wire.OffsetFetchResponse)
 		for i, resp := range all {
-			k.compare(mine[i], resp, k.w.now()+staleAnswers)
+			k.compare(mine[i], resp, k.w.now()+staleResponseWindow)
 		}
 	}
 }

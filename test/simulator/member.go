@@ -9,9 +9,9 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// member is a member of a classic consumer group. The group's leader assigns all partitions to
-// itself, and commits increasing offsets as long as it owns them. After any unexpected
-// response it rejoins, so that commits still in transit belong to an older generation.
+// member is a member of a classic consumer group. The group leader assigns all partitions to itself and commits
+// increasing offsets while it owns them. After any unexpected response the member rejoins, so that commits still in
+// flight belong to an older generation.
 type member struct {
 	client
 	c          *clients
@@ -32,28 +32,28 @@ func (c *clients) addMember() {
 	m.refresh(m.tick)
 }
 
-// ask sends a request to the node that the member believes to be the coordinator, which
+// request sends a request to the node that the member believes to be the coordinator, which
 // handles it in a coroutine.
-func (m *member) ask(what string, handle func(g *group.Coordinator) any, done func(answer any)) {
-	m.askCoordinator(groupID, &m.c.groupPartition, what, handle, done)
+func (m *member) request(what string, handle func(g *group.Coordinator) any, done func(response any)) {
+	m.callCoordinator(groupID, &m.c.groupPartition, what, handle, done)
 }
 
-// askCoordinator asks the leader of the partition of __consumer_offsets that a broker has named, or any
-// broker.
-func (c *client) askCoordinator(id string, partition *int32, what string, handle func(g *group.Coordinator) any, done func(answer any)) {
+// callCoordinator sends a request to the leader of the group's __consumer_offsets partition or, occasionally, to a
+// random broker.
+func (c *client) callCoordinator(id string, partition *int32, what string, handle func(g *group.Coordinator) any, done func(response any)) {
 	to := c.anyNode()
 	if t := c.image.TopicByName(metadata.OffsetsTopic); t != nil && t.Partition(*partition).Leader > 0 && c.rng.IntN(8) > 0 {
 		to = t.Partition(*partition).Leader
 	}
-	c.w.ask(c.id, nil, to, what, groupWait, func(p *process, reply func(any)) {
+	c.w.request(c.id, nil, to, what, groupWait, func(p *process, reply func(any)) {
 		*partition = p.groups.PartitionFor(id)
 		p.call(func() {
-			answer := handle(p.groups)
-			p.news()
-			reply(answer)
+			response := handle(p.groups)
+			p.wakeFetches()
+			reply(response)
 		})
-		p.news()
-	}, func(answer any, _ error) { done(answer) })
+		p.wakeFetches()
+	}, func(response any, _ error) { done(response) })
 }
 
 func (m *member) tick() {
@@ -86,8 +86,10 @@ func (m *member) join(then func()) {
 		RebalanceTimeoutMs: 900, MemberId: m.id,
 		ProtocolType: "consumer", Protocols: []wire.JoinGroupRequestProtocol{{Name: "range"}}}
 	m.owner = false
-	m.ask("join", func(g *group.Coordinator) any { return g.JoinGroup(group.Client{ID: "c", Host: "10.0.0.1"}, 3, req) }, func(answer any) {
-		resp, _ := answer.(*wire.JoinGroupResponse)
+	m.request("join", func(g *group.Coordinator) any {
+		return g.JoinGroup(group.Client{ID: "c", Host: "10.0.0.1"}, 3, req)
+	}, func(response any) {
+		resp, _ := response.(*wire.JoinGroupResponse)
 		if resp == nil || resp.ErrorCode != wire.None {
 			m.lost(then)
 			return
@@ -102,8 +104,8 @@ func (m *member) sync(joined *wire.JoinGroupResponse, then func()) {
 	if joined.Leader == m.id {
 		req.Assignments = []wire.SyncGroupRequestAssignment{{MemberId: m.id, Assignment: []byte("all")}}
 	}
-	m.ask("sync", func(g *group.Coordinator) any { return g.SyncGroup(2, req) }, func(answer any) {
-		resp, _ := answer.(*wire.SyncGroupResponse)
+	m.request("sync", func(g *group.Coordinator) any { return g.SyncGroup(2, req) }, func(response any) {
+		resp, _ := response.(*wire.SyncGroupResponse)
 		if resp == nil || resp.ErrorCode != wire.None {
 			m.lost(then)
 			return
@@ -116,8 +118,8 @@ func (m *member) sync(joined *wire.JoinGroupResponse, then func()) {
 
 func (m *member) heartbeat(then func()) {
 	req := &wire.HeartbeatRequest{GroupId: groupID, GenerationId: m.generation, MemberId: m.id}
-	m.ask("member heartbeat", func(g *group.Coordinator) any { return g.Heartbeat(req) }, func(answer any) {
-		if resp, _ := answer.(*wire.HeartbeatResponse); resp == nil || resp.ErrorCode != wire.None {
+	m.request("member heartbeat", func(g *group.Coordinator) any { return g.Heartbeat(req) }, func(response any) {
+		if resp, _ := response.(*wire.HeartbeatResponse); resp == nil || resp.ErrorCode != wire.None {
 			m.lost(then)
 			return
 		}
@@ -141,8 +143,8 @@ func (m *member) commit(then func()) {
 	p := wire.OffsetCommitRequestPartition{CommittedOffset: offset, CommittedLeaderEpoch: -1}
 	req := &wire.OffsetCommitRequest{GroupId: groupID, GenerationIdOrMemberEpoch: generation, MemberId: m.id, RetentionTimeMs: -1,
 		Topics: []wire.OffsetCommitRequestTopic{{Name: steadyTopic, Partitions: []wire.OffsetCommitRequestPartition{p}}}}
-	m.ask("commit", func(g *group.Coordinator) any { return g.OffsetCommit(8, req) }, func(answer any) {
-		resp, _ := answer.(*wire.OffsetCommitResponse)
+	m.request("commit", func(g *group.Coordinator) any { return g.OffsetCommit(8, req) }, func(response any) {
+		resp, _ := response.(*wire.OffsetCommitResponse)
 		one := &h.Commits[place]
 		one.Ended = m.w.now()
 		switch {
@@ -150,7 +152,7 @@ func (m *member) commit(then func()) {
 			one.Outcome = history.OK
 			m.w.note("committed %d in generation %d", offset, generation)
 			if generation != m.generation {
-				m.w.fail("I13 exclusive ownership: a commit of generation %d was taken in generation %d", generation, m.generation)
+				m.w.fail("I13 exclusive ownership: a commit from generation %d was accepted in generation %d", generation, m.generation)
 			}
 			then()
 		case resp != nil && generation != m.generation:
@@ -168,8 +170,8 @@ func (m *member) fetch(then func()) {
 	req := &wire.OffsetFetchRequest{
 		GroupId: groupID, Topics: []wire.OffsetFetchRequestTopic{{Name: steadyTopic, PartitionIndexes: []int32{0}}},
 	}
-	m.ask("committed", func(g *group.Coordinator) any { return g.OffsetFetch(5, req) }, func(answer any) {
-		resp, _ := answer.(*wire.OffsetFetchResponse)
+	m.request("committed", func(g *group.Coordinator) any { return g.OffsetFetch(5, req) }, func(response any) {
+		resp, _ := response.(*wire.OffsetFetchResponse)
 		if resp == nil || resp.ErrorCode != wire.None || resp.Topics[0].Partitions[0].ErrorCode != wire.None {
 			m.refresh(then)
 			return

@@ -17,38 +17,38 @@ import (
 // movedGroup is a share group whose offsets are altered.
 type movedGroup struct {
 	id   string
-	open bool // a change has no known outcome, so that nothing is certain any more
+	open bool // a change had an unknown outcome, so the group's state is no longer known
 	eras []*era
-	// changing is set while a change of the offsets is under way, strayed if a late fetch came meanwhile.
+	// changing is set while an offset change is in flight. strayed is set if a late fetch arrived during it.
 	changing, strayed bool
 }
 
-// era is the time between two changes of where a share group begins.
+// era is the period between two changes to a share group's start offsets.
 type era struct {
-	w      *world
+	w      *simulation
 	since  time.Duration
-	starts []int64  // nil if they were deleted, and share.auto.offset.reset decides
-	ends   [2]int64 // of the partitions, when it began
-	worked bool     // it has had a member
-	resets []string // by which share.auto.offset.reset was decided
+	starts []int64  // nil if the offsets were deleted, so share.auto.offset.reset applies
+	ends   [2]int64 // end offsets of the partitions at the start of the era
+	worked bool     // the group has had a member in this era
+	resets []string // values of share.auto.offset.reset that were applied
 	parts  [2]eraPart
-	// doubt says that an answer was lost: records may have been delivered that nobody knows of.
+	// doubt is set if a response was lost, so records may have been delivered without being tracked.
 	doubt bool
 }
 
-// eraPart is what the member got of a partition.
+// eraPart tracks the records of one partition that were delivered in an era.
 type eraPart struct {
-	first  int64 // the lowest offset, noOffset if nothing came
+	first  int64 // lowest delivered offset, or noOffset
 	counts map[int64]int16
-	over   map[int64]bool // accepted or given up; false if that is unknown
+	over   map[int64]bool // true if accepted or archived; false if the outcome is unknown
 }
 
 func (g *movedGroup) era() *era { return g.eras[len(g.eras)-1] }
 
-// lose is called when nobody knows any more where the group begins, or who is in it.
+// lose marks the group's start offsets and membership as unknown.
 func (g *movedGroup) lose() { g.open, g.era().doubt = true, true }
 
-func (g *movedGroup) begin(w *world, starts []int64) {
+func (g *movedGroup) begin(w *simulation, starts []int64) {
 	e := &era{w: w, since: w.now(), starts: starts, doubt: g.strayed}
 	g.strayed = false
 	for number := range e.parts {
@@ -58,7 +58,8 @@ func (g *movedGroup) begin(w *world, starts []int64) {
 	g.eras = append(g.eras, e)
 }
 
-// differs compares the offsets that an administrator lists with the era's, which no member has changed yet.
+// differs compares the listed offsets with the era's start offsets, before any member has changed them. It returns the
+// difference, or "".
 func (e *era) differs(row *wire.DescribeShareGroupOffsetsResponseGroup) string {
 	listed := []int64{noOffset, noOffset}
 	for _, t := range row.Topics {
@@ -73,10 +74,10 @@ func (e *era) differs(row *wire.DescribeShareGroupOffsetsResponseGroup) string {
 	if slices.Equal(listed, wanted) {
 		return ""
 	}
-	return fmt.Sprintf("it begins at %v and not at %v", listed, wanted)
+	return fmt.Sprintf("start offsets are %v, expected %v", listed, wanted)
 }
 
-// start returns before which offset nothing may come.
+// start returns the lowest offset that may be delivered.
 func (e *era) start(number int32) int64 {
 	switch {
 	case e.starts != nil:
@@ -87,7 +88,7 @@ func (e *era) start(number int32) int64 {
 	return 0
 }
 
-// unsure is called when nobody knows whether results count.
+// unsure records acknowledgements whose outcome is unknown.
 func (e *era) unsure(results []delivery) {
 	for _, d := range results {
 		if part := &e.parts[d.number]; !part.over[d.offset] {
@@ -96,7 +97,7 @@ func (e *era) unsure(results []delivery) {
 	}
 }
 
-// serveMover handles a ShareFetch of the administrator like package api.
+// serveMover handles a ShareFetch from the mover, as package api does.
 func (p *process) serveMover(g *movedGroup, e *era, s *shareSession, q *shareRequest) *shared {
 	before := p.shareConfig(g.id)
 	got, err := p.shares.Fetch(s, &q.ShareFetchRequest, func(string) bool { return true })
@@ -105,23 +106,23 @@ func (p *process) serveMover(g *movedGroup, e *era, s *shareSession, q *shareReq
 	}
 	defer got.Release()
 	after, out := p.shareConfig(g.id), &shared{}
-	if g.open || g.changing || g.era() != e { // the member has gone
+	if g.open || g.changing || g.era() != e { // the member has left
 		g.strayed, g.era().doubt = true, true
 		return out
 	}
 	for i := range got.Parts {
 		part := &got.Parts[i]
 		out.moved = out.moved || part.Err != nil || part.ResultErr != nil
-		e.decided(part, q.results, min(before.Deliveries, after.Deliveries), max(before.Deliveries, after.Deliveries))
-		records := e.given(g.id, s, part, before.CommittedOnly && after.CommittedOnly)
+		e.acksCompleted(part, q.results, min(before.Deliveries, after.Deliveries), max(before.Deliveries, after.Deliveries))
+		records := e.delivered(g.id, s, part, before.CommittedOnly && after.CommittedOnly)
 		out.records = append(out.records, records...)
 		out.gaps = append(out.gaps, gapsOf(sharedPartition{part.Topic, part.Number}, part.Acquired, records)...)
 	}
 	return out
 }
 
-// decided notes what became of a partition's results. The limit of deliveries was between least and most.
-func (e *era) decided(got *share.FetchedPart, results []delivery, least, most int16) {
+// acksCompleted records the outcome of a partition's acknowledgements. The delivery count limit was between least and most.
+func (e *era) acksCompleted(got *share.FetchedPart, results []delivery, least, most int16) {
 	part := &e.parts[got.Number]
 	for i := range results {
 		d := &results[i]
@@ -136,13 +137,13 @@ func (e *era) decided(got *share.FetchedPart, results []delivery, least, most in
 	}
 }
 
-// given checks what a member gets.
-func (e *era) given(id string, s *shareSession, got *share.FetchedPart, committed bool) (all []delivery) {
+// delivered checks the records delivered to a member.
+func (e *era) delivered(id string, s *shareSession, got *share.FetchedPart, committed bool) (all []delivery) {
 	if len(got.Acquired) == 0 {
 		return nil
 	}
 	part, at := &e.parts[got.Number], sharedPartition{got.Topic, got.Number}
-	e.w.note("%s of %s got %v of partition %d", s.member, id, got.Acquired, got.Number)
+	e.w.note("%s of %s acquired %v in partition %d", s.member, id, got.Acquired, got.Number)
 	b, err := got.Records.Bytes()
 	if err != nil {
 		return nil // the disk has failed
@@ -164,11 +165,14 @@ func (e *era) given(id string, s *shareSession, got *share.FetchedPart, committe
 			known, again := part.counts[rec.Offset]
 			switch {
 			case rec.Offset < e.start(got.Number):
-				e.w.fail("I30 one lock: %s begins at %d, and %s got %v@%d", id, e.start(got.Number), s.member, e.w.shared.at(at), rec.Offset)
+				e.w.fail("I30 one lock: %s starts at offset %d, but %s acquired "+
+					"%v@%d", id, e.start(got.Number), s.member, e.w.shared.at(at), rec.Offset)
 			case part.over[rec.Offset]:
-				e.w.fail("I30 one lock: %s of %s got %v@%d, which was accepted or given up", s.member, id, e.w.shared.at(at), rec.Offset)
+				e.w.fail("I30 one lock: %s of %s acquired %v@%d, which was already accepted or "+
+					"archived", s.member, id, e.w.shared.at(at), rec.Offset)
 			case !again && a.Count > 1 && !e.doubt:
-				e.w.fail("I30 one lock: %s of %s got %v@%d for the %d. time since its offsets were altered, and had never got it",
+				e.w.fail("I30 one lock: %s of %s acquired %v@%d with delivery count %d, but it is the first delivery since the offsets were "+
+					"altered",
 					s.member, id, e.w.shared.at(at), rec.Offset, a.Count)
 			}
 			part.counts[rec.Offset] = max(known, a.Count)
@@ -178,12 +182,12 @@ func (e *era) given(id string, s *shareSession, got *share.FetchedPart, committe
 		}
 	}, &next)
 	if err != nil {
-		e.w.fail("%s got bytes that are no records: %v", s.member, err)
+		e.w.fail("%s received invalid records: %v", s.member, err)
 	}
 	return all
 }
 
-// check judges at the end what came, and where the last group is.
+// check verifies the deliveries of all eras and the final start offsets of the last group.
 func (m *mover) check() {
 	committed := [2][]int64{}
 	for _, p := range m.w.seen.h.FinalCommitted {
@@ -209,7 +213,7 @@ func (m *mover) check() {
 					Topics: []wire.ReadShareGroupStateSummaryRequestReadStateSummaryData{
 						{TopicId: t.ID, Partitions: []wire.ReadShareGroupStateSummaryRequestPartitionData{{Partition: number}}}}}).Results[0].Partitions[0]
 				if row.StartOffset == noOffset {
-					row.StateEpoch = 0 // of a deleted state, which is remembered for a while only
+					row.StateEpoch = 0 // the epoch of deleted state is retained only temporarily
 				}
 				return row, row.ErrorCode
 			}).(*wire.ReadShareGroupStateSummaryResponsePartitionResult)
@@ -219,7 +223,7 @@ func (m *mover) check() {
 	}
 }
 
-// checkFirst is I29 for the first record after offsets were altered or deleted.
+// checkFirst checks that no record was skipped before the first delivery after offsets were altered or deleted (I29).
 func (e *era) checkFirst(id string, number int, committed []int64) {
 	first, start := e.parts[number].first, e.start(int32(number))
 	latest := e.starts == nil && slices.ContainsFunc(e.resets, func(r string) bool { return r != "earliest" })
@@ -228,25 +232,25 @@ func (e *era) checkFirst(id string, number int, committed []int64) {
 	}
 	for _, offset := range committed {
 		if start <= offset && offset < first {
-			e.w.fail("I29 no record skipped: %s began at %d of partition %d at %v, and its first record is %d, not %d",
+			e.w.fail("I29 no record skipped: %s started at offset %d of partition %d at %v, but its first record was %d, expected %d",
 				id, start, number, e.since, first, offset)
 			return
 		}
 	}
 }
 
-// checkStart is I29 for the records before the place where a group is.
+// checkStart checks that no record below the group's start offset was skipped (I29).
 func (e *era) checkStart(id string, number int32, start int64, committed []int64) {
 	for _, offset := range committed {
 		if _, known := e.parts[number].over[offset]; e.start(number) <= offset && offset < start && !known && !e.doubt &&
 			(e.starts != nil || !slices.Contains(e.resets, "latest")) {
-			e.w.fail("I29 no record skipped: %s is at %d of partition %d, and nobody has accepted %d", id, start, number, offset)
+			e.w.fail("I29 no record skipped: %s is at offset %d of partition %d, but offset %d was never accepted", id, start, number, offset)
 			return
 		}
 	}
 }
 
-// begins is called when a leader decides where a share group begins, because nobody has.
+// begins is called when a leader applies share.auto.offset.reset because the group has no start offset.
 func (m *mover) begins(id, reset string) {
 	for _, g := range m.groups {
 		if g.id == id {

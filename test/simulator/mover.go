@@ -13,9 +13,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// mover is an administrator who lists, alters and deletes the offsets of share groups, and their only member in
-// between. It changes their settings, also those of the group with several members, while these work. When it does not
-// learn the outcome of a change, the change may still come, and it goes on with another group.
+// mover is an admin client that lists, alters and deletes the offsets of share groups, and acts as their only member in
+// between. It also changes the configs of active share groups, including the multi-member one. If the outcome of a
+// change is unknown, the change may still be applied later, so it switches to a new group.
 type mover struct {
 	script
 	c        *clients
@@ -24,8 +24,8 @@ type mover struct {
 	member   string
 	epoch    int32
 	sessions map[int32]*shareSession
-	denied   int // changes that were refused because of the member
-	moves    int // that were accepted
+	denied   int // number of changes rejected because the group had a member
+	moves    int // number of accepted changes
 }
 
 func (c *clients) addMover() {
@@ -56,18 +56,18 @@ func (m *mover) run() {
 	}
 }
 
-// next goes on with a new group.
+// next switches to a new group.
 func (m *mover) next() {
 	g := &movedGroup{id: fmt.Sprint("moved-", len(m.groups))}
 	g.begin(m.w, nil)
 	m.groups = append(m.groups, g)
 }
 
-// move alters or deletes the offsets of a group without members, or the group.
+// move alters or deletes the offsets of an empty group, or deletes the group.
 func (m *mover) move(g *movedGroup) {
 	choice := m.rng.IntN(8)
 	if choice == 7 && len(g.eras) > 1 {
-		return // the next member goes on
+		return // the next member resumes from the current offsets
 	}
 	g.changing = true
 	code, starts := m.change(g.id, choice)
@@ -76,26 +76,27 @@ func (m *mover) move(g *movedGroup) {
 	case code == wire.None:
 		m.moves++
 		g.begin(m.w, starts)
-		m.w.note("%s begins at %v", g.id, starts)
+		m.w.note("%s starts at %v", g.id, starts)
 	case code == wire.GroupIdNotFound && choice > 3, code == wire.UnknownTopicOrPartition && choice > 3 && g.eras[len(g.eras)-1].starts == nil:
 		// There was nothing to delete.
 	case code == wire.NonEmptyGroup:
-		m.sleep(10*time.Millisecond, 100*time.Millisecond) // who was replaced does not know better
+		m.sleep(10*time.Millisecond, 100*time.Millisecond) // a deposed coordinator may still see the old member
 	default:
-		m.w.note("%s: change %d ends with %v", g.id, choice, code)
+		m.w.note("%s: change %d failed: %v", g.id, choice, code)
 		g.lose()
 		m.update()
 	}
 }
 
-// change alters the offsets to the returned starts, or deletes them or the group.
+// change alters the group's offsets, deletes them, or deletes the group, depending on choice. It returns the new start
+// offsets, if any.
 func (m *mover) change(id string, choice int) (code wire.ErrorCode, starts []int64) {
 	switch {
 	case choice > 5:
 		return m.remove(id), nil
 	case choice > 3:
 		req := &wire.DeleteShareGroupOffsetsRequest{GroupId: id, Topics: []wire.DeleteShareGroupOffsetsRequestTopic{{TopicName: steadyTopic}}}
-		resp, _ := m.askGroup(id, "admin deletes shares", func(c *group.Coordinator) any {
+		resp, _ := m.callGroup(id, "admin deletes shares", func(c *group.Coordinator) any {
 			return c.DeleteShareGroupOffsets(req)
 		}).(*wire.DeleteShareGroupOffsetsResponse)
 		if resp == nil {
@@ -113,7 +114,7 @@ func (m *mover) change(id string, choice int) (code wire.ErrorCode, starts []int
 		topic.Partitions = append(topic.Partitions, wire.AlterShareGroupOffsetsRequestPartition{PartitionIndex: number, StartOffset: start})
 	}
 	req := &wire.AlterShareGroupOffsetsRequest{GroupId: id, Topics: []wire.AlterShareGroupOffsetsRequestTopic{topic}}
-	resp, _ := m.askGroup(id, "admin alters shares", func(c *group.Coordinator) any {
+	resp, _ := m.callGroup(id, "admin alters shares", func(c *group.Coordinator) any {
 		return c.AlterShareGroupOffsets(req)
 	}).(*wire.AlterShareGroupOffsetsResponse)
 	if resp == nil {
@@ -128,7 +129,7 @@ func (m *mover) change(id string, choice int) (code wire.ErrorCode, starts []int
 }
 
 // endOf returns an offset up to which committed records of the steady topic may be read.
-func (w *world) endOf(number int32) int64 {
+func (w *simulation) endOf(number int32) int64 {
 	image, end := w.newest(), int64(0)
 	t := image.TopicByName(steadyTopic)
 	for _, n := range w.nodes {
@@ -143,14 +144,14 @@ func (w *world) endOf(number int32) int64 {
 	return end
 }
 
-// list compares what the coordinators tell with what was decided last. A replaced one may tell what was before.
+// list verifies the listed offsets against the last change. A deposed coordinator may briefly return stale ones.
 func (m *mover) list(g *movedGroup) {
 	for e := g.era(); !e.worked && !g.open && !m.w.stopped; m.sleep(20*time.Millisecond, 200*time.Millisecond) {
 		asked := m.w.now()
 		row := m.startsOf(g.id)
 		if row == nil {
-			if m.w.now()-e.since > staleAnswers {
-				return // faults prevent it
+			if m.w.now()-e.since > staleResponseWindow {
+				return // faults are preventing a response
 			}
 			continue
 		}
@@ -158,17 +159,17 @@ func (m *mover) list(g *movedGroup) {
 		if why == "" {
 			return
 		}
-		if asked-e.since > staleAnswers {
+		if asked-e.since > staleResponseWindow {
 			m.w.fail("I12 group offsets: %s at %v, altered at %v: %s", g.id, asked, e.since, why)
 			return
 		}
 	}
 }
 
-// startsOf lists the offsets of a share group. It returns nil without a complete answer.
+// startsOf lists the offsets of a share group. It returns nil if the request fails for any partition.
 func (m *mover) startsOf(id string) *wire.DescribeShareGroupOffsetsResponseGroup {
 	req := &wire.DescribeShareGroupOffsetsRequest{Groups: []wire.DescribeShareGroupOffsetsRequestGroup{{GroupId: id}}}
-	resp, _ := m.askGroup(id, "admin lists shares", func(c *group.Coordinator) any {
+	resp, _ := m.callGroup(id, "admin lists shares", func(c *group.Coordinator) any {
 		return c.DescribeShareGroupOffsets(req)
 	}).(*wire.DescribeShareGroupOffsetsResponse)
 	if resp == nil || resp.Groups[0].ErrorCode != wire.None {
@@ -184,7 +185,7 @@ func (m *mover) startsOf(id string) *wire.DescribeShareGroupOffsetsResponseGroup
 	return &resp.Groups[0]
 }
 
-// configure changes a setting of a group. Where it begins is asked for only before it has members.
+// configure changes a random config of a group. It changes share.auto.offset.reset only while the group is empty.
 func (m *mover) configure(id string, empty bool) {
 	settings := [][]string{
 		{"share.delivery.count.limit", "2", "3", "4", "6"},
@@ -193,9 +194,9 @@ func (m *mover) configure(id string, empty bool) {
 		{"share.auto.offset.reset", "earliest", "latest"},
 	}
 	switch {
-	case id == sharersID:
-		// Its checker wants committed records from the beginning. The last delivery of a record is one of it alone, which
-		// takes too long if it is the second.
+	case id == shareGroupID:
+		// This group's checker requires read_committed from the earliest offset. It also needs a high delivery limit,
+		// because the final attempt delivers a record on its own, which is too slow if it is the second attempt.
 		settings = [][]string{{"share.delivery.count.limit", strconv.Itoa(shareDeliveries), "6"}, settings[1]}
 	case !empty:
 		settings = settings[:3]
@@ -206,7 +207,7 @@ func (m *mover) configure(id string, empty bool) {
 	m.w.note("%s of %s is %s", s[0], id, value)
 }
 
-// work is the life of the group's only member.
+// work joins the group as its only member, consumes for a while, and leaves.
 func (m *mover) work(g *movedGroup) {
 	m.members++
 	g.era().worked = true
@@ -220,11 +221,11 @@ func (m *mover) work(g *movedGroup) {
 	for rounds := 3 + m.rng.IntN(10); ready && rounds > 0 && !m.w.stopped && m.w.now()-joined < consumerSession/2; rounds-- {
 		switch m.rng.IntN(12) {
 		case 0:
-			m.trespass(g)
+			m.tryForbiddenChange(g)
 		case 1:
 			m.configure(g.id, false)
 		case 2:
-			m.configure(sharersID, false)
+			m.configure(shareGroupID, false)
 		default:
 			m.fetch(g)
 		}
@@ -237,9 +238,9 @@ func (m *mover) work(g *movedGroup) {
 	m.leave(g)
 }
 
-// leave makes the group empty, unless nobody answers.
+// leave leaves the group. If no attempt succeeds, the group's state becomes unknown.
 func (m *mover) leave(g *movedGroup) {
-	req := &wire.ShareGroupHeartbeatRequest{GroupId: g.id, MemberId: m.member, MemberEpoch: leaves}
+	req := &wire.ShareGroupHeartbeatRequest{GroupId: g.id, MemberId: m.member, MemberEpoch: leaveEpoch}
 	for range 3 {
 		resp := m.heartbeat(req)
 		if resp != nil && (resp.ErrorCode == wire.None || resp.ErrorCode == wire.UnknownMemberId) {
@@ -251,13 +252,13 @@ func (m *mover) leave(g *movedGroup) {
 }
 
 func (m *mover) heartbeat(req *wire.ShareGroupHeartbeatRequest) *wire.ShareGroupHeartbeatResponse {
-	resp, _ := m.askGroup(req.GroupId, "mover heartbeat", func(c *group.Coordinator) any {
+	resp, _ := m.callGroup(req.GroupId, "mover heartbeat", func(c *group.Coordinator) any {
 		return c.ShareGroupHeartbeat(group.Client{ID: "c", Host: "10.0.0.1"}, req)
 	}).(*wire.ShareGroupHeartbeatResponse)
 	return resp
 }
 
-// beat sends a heartbeat. It returns true once the member has all partitions.
+// beat sends a heartbeat. It returns true once the member is assigned all partitions.
 func (m *mover) beat(id string) bool {
 	resp := m.heartbeat(&wire.ShareGroupHeartbeatRequest{
 		GroupId: id, MemberId: m.member, MemberEpoch: m.epoch, SubscribedTopicNames: []string{steadyTopic},
@@ -274,18 +275,18 @@ func (m *mover) beat(id string) bool {
 	return resp.Assignment != nil && len(resp.Assignment.TopicPartitions) == 1 && len(resp.Assignment.TopicPartitions[0].Partitions) == 2
 }
 
-// trespass tries to alter or delete what the member needs.
-func (m *mover) trespass(g *movedGroup) {
+// tryForbiddenChange attempts to alter or delete the offsets of the non-empty group, which must be rejected.
+func (m *mover) tryForbiddenChange(g *movedGroup) {
 	if !m.beat(g.id) {
 		return
 	}
 	switch code, _ := m.change(g.id, m.rng.IntN(8)); code {
 	case wire.None:
-		m.w.fail("I12 group offsets: those of %s were altered or deleted although %s is there", g.id, m.member)
+		m.w.fail("I12 group offsets: the offsets of %s were altered or deleted although %s is a member", g.id, m.member)
 	case wire.NonEmptyGroup:
 		m.denied++
 	default:
-		g.lose() // the change may still come, when the member has left
+		g.lose() // the change may still be applied after the member leaves
 	}
 }
 
@@ -299,7 +300,7 @@ func (m *mover) brokers() (all []int32) {
 	return all
 }
 
-// fetch asks one of the leaders for records, and says what became of those that it gave before.
+// fetch fetches records from one of the leaders and acknowledges the previous ones.
 func (m *mover) fetch(g *movedGroup) {
 	brokers := m.brokers()
 	if len(brokers) == 0 {
@@ -336,7 +337,7 @@ func (m *mover) fetch(g *movedGroup) {
 	}
 	q.fill(s, wanted)
 	e := g.era()
-	got, _ := m.ask(broker, "mover fetch", groupWait, func(p *process) any { return p.serveMover(g, e, s, q) }).(*shared)
+	got, _ := m.request(broker, "mover fetch", groupWait, func(p *process) any { return p.serveMover(g, e, s, q) }).(*shared)
 	if got == nil || got.err != nil {
 		e.unsure(q.results)
 		e.doubt = true

@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// network connects the machines. Clients count as machines too, with ids from firstClient on.
+// network connects the machines. Clients are machines too, with IDs starting at firstClient.
 type network struct {
 	rng  *rand.Rand
 	cut  map[link]bool
-	loss float64       // of all messages
+	loss float64       // probability that a message is lost
 	slow time.Duration // maximum additional latency of each link
 }
 
@@ -18,11 +18,10 @@ type link struct{ from, to int32 }
 
 const firstClient = 100
 
-// Errors for a request without a response. In both cases it is unknown whether the request was
-// handled.
+// Errors for a request that got no response. In both cases, it may have been handled.
 var (
 	errRefused = errors.New("connection refused")
-	errLost    = errors.New("no answer")
+	errLost    = errors.New("request timed out")
 )
 
 // set blocks or unblocks the link from one machine to another.
@@ -53,7 +52,7 @@ func (n *network) lost(from, to int32) bool {
 }
 
 // send delivers a message to the process that runs on a node when the message arrives.
-func (w *world) send(from, to int32, what string, deliver func(p *process)) {
+func (w *simulation) send(from, to int32, what string, deliver func(p *process)) {
 	d := w.net.delay()
 	if w.net.lost(from, to) {
 		return
@@ -71,29 +70,28 @@ func (w *world) send(from, to int32, what string, deliver func(p *process)) {
 	})
 }
 
-// exchange is a request that waits for its response.
+// exchange is a request in flight.
 type exchange struct {
-	w        *world
+	w        *simulation
 	from, to int32
 	sender   *process // nil for a client
-	done     func(answer any, err error)
+	done     func(response any, err error)
 	limit    *event
 	over     bool
 }
 
-func (x *exchange) end(answer any, err error) {
+func (x *exchange) end(response any, err error) {
 	if !x.over && (x.sender == nil || !x.sender.dead) {
 		x.over = true
 		x.w.cancel(x.limit)
-		x.done(answer, err)
+		x.done(response, err)
 	}
 }
 
-// ask sends a request to a node and returns the response. handle is called on that node. done
-// is called once on the sender's side, with the response, or with an error that leaves open
-// whether handle was called.
-func (w *world) ask(from int32, sender *process, to int32, what string, limit time.Duration,
-	handle func(p *process, reply func(answer any)), done func(answer any, err error)) {
+// request sends a request to a node, where handle is called. done is called exactly once on the sender's side, with the
+// response or an error. After an error, handle may or may not have been called.
+func (w *simulation) request(from int32, sender *process, to int32, what string, limit time.Duration,
+	handle func(p *process, reply func(response any)), done func(response any, err error)) {
 	x := &exchange{w: w, from: from, to: to, sender: sender, done: done}
 	x.limit = w.after(limit, sender, "limit", func() { x.end(nil, errLost) })
 	if p := w.node(to).proc; (p == nil || p.dead) && !w.net.lost(from, to) && !w.net.lost(to, from) {
@@ -102,11 +100,11 @@ func (w *world) ask(from int32, sender *process, to int32, what string, limit ti
 	}
 	w.send(from, to, what, func(p *process) {
 		p.open = append(p.open, x)
-		handle(p, func(answer any) { x.reply(p, answer) })
+		handle(p, func(response any) { x.reply(p, response) })
 	})
 }
 
-func (x *exchange) reply(p *process, answer any) {
+func (x *exchange) reply(p *process, response any) {
 	if p.dead || x.over {
 		return
 	}
@@ -116,13 +114,13 @@ func (x *exchange) reply(p *process, answer any) {
 	}
 	x.w.after(d, x.sender, "answer", func() {
 		if !x.w.net.cut[link{x.to, x.from}] {
-			x.end(answer, nil)
+			x.end(response, nil)
 		}
 	})
 }
 
-// disconnectPeers notifies those who wait for a killed process. If a machine loses power, nobody is
-// notified.
+// disconnectPeers fails the requests in flight to a killed process. It is not called after a power loss, where peers
+// see only a timeout.
 func (p *process) disconnectPeers() {
 	for _, x := range p.open {
 		if !x.over && !p.w.net.lost(x.to, x.from) {

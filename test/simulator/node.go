@@ -16,25 +16,25 @@ const dataDir = "/data"
 
 const clusterID = "simulatedAAAAAAAAAAAAA"
 
-// node is a machine: everything that survives its processes.
+// node is a simulated machine. It holds the state that survives a process restart.
 type node struct {
-	w       *world
-	id      int32
-	mem     *vfs.Mem
-	storage *raft.MemoryStorage
-	rng     *rand.Rand
-	boots   int           // number of boots of the machine
-	lives   int           // processes so far
-	proc    *process      // nil if none is running
-	skew    time.Duration // of the wall clock
-	slow    time.Duration // maximum duration of a sync
-	frail   bool          // lost power or files and is not in sync for all partitions yet
-	holdOff bool          // a fault prevents it from being started
+	w        *simulation
+	id       int32
+	mem      *vfs.Mem
+	storage  *raft.MemoryStorage
+	rng      *rand.Rand
+	boots    int           // number of boots of the machine
+	lives    int           // number of processes started
+	proc     *process      // nil if none is running
+	skew     time.Duration // offset of the wall clock
+	slow     time.Duration // maximum duration of a sync
+	lostData bool          // lost data and has not rejoined all its ISRs yet
+	holdOff  bool          // a fault prevents it from being started
 }
 
-func (w *world) node(id int32) *node { return w.nodes[id-1] }
+func (w *simulation) node(id int32) *node { return w.nodes[id-1] }
 
-func (w *world) addNode(id int32, of int) {
+func (w *simulation) addNode(id int32, of int) {
 	n := &node{w: w, id: id, storage: newStorage(of), rng: w.rng(fmt.Sprint("node ", id))}
 	n.wipe()
 	w.nodes = append(w.nodes, n)
@@ -62,10 +62,10 @@ func must(err error) {
 	}
 }
 
-// bootID returns an id that changes when the machine is rebooted.
+// bootID returns an ID that changes when the machine reboots.
 func (n *node) bootID(string) string { return fmt.Sprint("boot ", n.boots) }
 
-// kill ends the process. Everything it has written survives, synced or not.
+// kill kills the process. All its writes survive, synced or not.
 func (n *node) kill(why string) {
 	if n.proc == nil {
 		return
@@ -83,13 +83,13 @@ func (n *node) kill(why string) {
 func (n *node) losePower(why string) {
 	n.w.note("node %d loses power: %s", n.id, why)
 	if p := n.proc; p != nil {
-		n.w.seen.dump(p, fmt.Sprintf("before its power was lost at %v", n.w.now()), false)
+		n.w.seen.dump(p, fmt.Sprintf("before losing power at %v", n.w.now()), false)
 		p.die()
 		n.proc = nil
 	}
 	n.mem = losePower(n.mem, n.rng)
 	n.boots++
-	n.frail = true
+	n.lostData = true
 }
 
 // startIn starts a process after a while, unless one is running by then.
@@ -101,7 +101,7 @@ func (n *node) startIn(d time.Duration) {
 	})
 }
 
-// die ends a process and drops all its future events.
+// die marks a process as dead, which drops all its future events.
 func (p *process) die() {
 	if !p.dead {
 		p.dead = true
@@ -109,17 +109,17 @@ func (p *process) die() {
 	}
 }
 
-// cleanUpAfterDeath handles the rest after a process has died by itself.
+// cleanUpAfterDeath releases the resources of a process that died on its own, and schedules a restart.
 func (p *process) cleanUpAfterDeath() {
 	n := p.node
 	if n.proc != p {
-		return // a fault ended the process and decides how to continue
+		return // a fault killed the process and handles the restart
 	}
 	n.proc = nil
 	p.files.unlock()
 	p.disconnectPeers()
 	if p.failedIO { // pages that could not be written are lost
-		n.losePower("after an error of its disk")
+		n.losePower("disk error")
 	}
 	n.startIn(time.Duration(10+n.rng.IntN(500)) * time.Millisecond)
 }

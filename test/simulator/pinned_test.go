@@ -5,9 +5,8 @@ import (
 	"time"
 )
 
-// pinned is a run that once found a bug. only and lasting reduce it to what is needed to
-// reproduce it. If the plan changes, or anything that uses random numbers, it becomes a
-// different run. So each bug also has a test of its own, next to the fix.
+// pinned returns a run that once found a bug; only and lasting reduce it to a minimal reproduction. Any change to the
+// plan or to the use of random numbers makes it a different run, so each bug also has its own test next to the fix.
 func pinned(seed uint64) Run { return Of(seed) }
 
 func (r Run) only(places ...int) Run {

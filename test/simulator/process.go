@@ -19,49 +19,49 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// process is one process of a node. It consists of the product's packages, connected as in
-// package node, and of what drives them.
+// process is one incarnation of a node. It consists of the production components, wired as in package node, and the
+// drivers that step them.
 type process struct {
-	w        *world
+	w        *simulation
 	node     *node
 	rng      *rand.Rand
 	life     int
 	dead     bool
 	failedIO bool
-	// pausedUntil is when a paused process continues.
+	// pausedUntil is the time at which a paused process resumes.
 	pausedUntil time.Duration
 	calling     *call
-	open        []*exchange // requests that arrived while the process was paused
+	open        []*exchange // requests received by this process
 
-	static      *config.Static
-	files       *files
-	dirs        *logdir.Dirs
-	runtime     *shard.Runtime
-	quorum      *quorum
-	feed        *feed
-	controller  *controller.Controller // nil on a node outside the quorum
-	replicas    *replica.Set
-	groups      *group.Coordinator
-	shareStates *share.Coordinator
-	persister   *share.Persister
-	shares      *share.Leader
-	txns        *txn.Coordinator
-	verifier    *txn.Verifier
-	registrar   *registrar
-	followers   []*follower
-	held        []*heldFetch
-	looking     bool
-	committing  bool
-	asking      bool // connection to the controller, for changes of ISRs
-	tickets     map[uint64]func(code int16)
-	lastTicket  uint64
-	strays      bool // handled
+	static        *config.Static
+	files         *files
+	dirs          *logdir.Dirs
+	runtime       *shard.Runtime
+	quorum        *quorum
+	feed          *feed
+	controller    *controller.Controller // nil on a node outside the quorum
+	replicas      *replica.Set
+	groups        *group.Coordinator
+	shareStates   *share.Coordinator
+	persister     *share.Persister
+	shares        *share.Leader
+	txns          *txn.Coordinator
+	verifier      *txn.Verifier
+	registrar     *registrar
+	followers     []*follower
+	held          []*heldFetch
+	pollScheduled bool
+	committing    bool
+	asking        bool // an AlterPartition request is in flight
+	tickets       map[uint64]func(code int16)
+	lastTicket    uint64
+	strays        bool // stray logs have been handled
 	// wrongDirs means that the metadata may have a wrong directory for some replica, and
 	// reportingDirs that a report to the controller is in progress.
 	wrongDirs, reportingDirs bool
 }
 
-// start starts a process on the node's files. A start that fails is repeated.
+// start starts a process on the node's files. A failed start is retried.
 func (n *node) start() {
 	n.lives++
 	w := n.w
@@ -76,7 +76,7 @@ func (n *node) start() {
 	p.static = static
 	if err := p.openDirs(); err != nil {
 		if !p.dead && !p.failedIO {
-			w.fail("node %d cannot start: %v", n.id, err)
+			w.fail("node %d failed to start: %v", n.id, err)
 		}
 		p.die()
 		return
@@ -85,7 +85,7 @@ func (n *node) start() {
 	w.note("node %d starts", n.id)
 }
 
-func (w *world) settings(id int32) []string {
+func (w *simulation) settings(id int32) []string {
 	s := []string{
 		fmt.Sprintf("node.id=%d", id), "offsets.topic.num.partitions=2", "offsets.topic.replication.factor=3",
 		"default.replication.factor=3", "min.insync.replicas=2", "group.initial.rebalance.delay.ms=0",
@@ -118,19 +118,19 @@ func (p *process) openDirs() error {
 	return p.dirs.SyncAll()
 }
 
-// directoryFailed ends a process whose only directory is offline.
+// directoryFailed stops a process whose only directory is offline.
 func (p *process) directoryFailed(f logdir.Failure) {
 	if p.dead {
 		return
 	}
-	p.w.note("node %d: its directory is offline: %v", p.node.id, f.Err)
+	p.w.note("node %d: data directory is offline: %v", p.node.id, f.Err)
 	if !p.failedIO {
-		p.w.fail("node %d: its directory is offline for no reason: %v", p.node.id, f.Err)
+		p.w.fail("node %d: data directory went offline without an injected fault: %v", p.node.id, f.Err)
 	}
 	p.w.after(p.shortDelay(), p, "offline", p.die)
 }
 
-// build creates the packages' objects and starts to drive them.
+// build creates the process's components and starts driving them.
 func (p *process) build() {
 	p.runtime = shard.NewSteppedRuntime(clock{p}, stepper{p})
 	p.registrar = newRegistrar(p)
@@ -174,7 +174,7 @@ func (p *process) buildReplicas() {
 		BrokerID: p.node.id, Logs: replicaLogs{p.dirs}, Rebuilder: p.dirs, Settings: p.topicSettings, MaxSessions: 100,
 		RandomInt32: p.rng.Int32, Connect: func(id int32) replica.Leader { return leaderConn{p, id} },
 		AlterPartition: func(*wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error) {
-			panic("BUG: the set is stepped")
+			panic("BUG: AlterPartition called on a stepped Set")
 		},
 		BrokerEpoch: func() int64 { return p.registrar.epoch }, Alive: p.registrar.alive, Stepper: p,
 		Replication: replica.ReplicationConfig{WaitMax: 300 * time.Millisecond, BackoffMax: 200 * time.Millisecond,
@@ -187,7 +187,7 @@ func (p *process) buildReplicas() {
 	p.dirs.SetReplicas(p.replicas)
 	p.dirs.SetOnShortened(func(tp commitlog.TopicPartition) {
 		p.replicas.LogShortened(tp)
-		p.news()
+		p.wakeFetches()
 	})
 	p.dirs.SetHighWatermarks(func(tp commitlog.TopicPartition) (int64, bool) {
 		part, err := p.replicas.Find(p.feed.image, tp.Topic, tp.Partition)
@@ -198,20 +198,20 @@ func (p *process) buildReplicas() {
 	})
 }
 
-// background does what goroutines and tickers do in a node.
+// background schedules the periodic work that goroutines perform in a real node.
 func (p *process) background() {
 	p.w.every(1000*time.Millisecond, p, "flush", p.dirs.StepFlusher)
 	p.w.every(1000*time.Millisecond, p, "housekeep", p.dirs.StepHousekeeper)
 	p.w.every(700*time.Millisecond, p, "clean", p.dirs.StepCleaner)
 	p.w.every(p.w.run.lag()/2, p, "review", p.replicas.ReviewISR)
-	p.w.every(50*time.Millisecond, p, "ask for ISRs", p.askForISRs)
+	p.w.every(50*time.Millisecond, p, "ask for ISRs", p.sendAlterPartition)
 	p.w.every(200*time.Millisecond, p, "directories", p.reportDirectories)
 }
 
 // wallMs returns the wall clock, which may jump.
 func (p *process) wallMs() int64 { return time.Now().Add(p.node.skew).UnixMilli() }
 
-// shortDelay is the delay until something happens that nothing prevents.
+// shortDelay returns a random scheduling delay.
 func (p *process) shortDelay() time.Duration {
 	d := time.Duration(p.rng.IntN(300)) * time.Microsecond
 	if p.rng.IntN(40) == 0 {

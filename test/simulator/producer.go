@@ -19,13 +19,13 @@ type producer struct {
 	idempotent bool
 	all        bool // acks=all
 
-	name     string // name in the history; changes with the producer id
+	name     string // name in the history; changes with the producer ID
 	topicID  wire.UUID
 	pid      int64
 	sequence int32
 	queue    []*sentBatch // batches without a final outcome, oldest first
 	retrying bool         // send one at a time until the queue is empty
-	waiting  bool         // for the next attempt
+	waiting  bool         // backing off before the next attempt
 	keys     int          // number of distinct keys, 0 for records without keys
 }
 
@@ -53,7 +53,7 @@ func (c *clients) addProducer(topic string, number int32, idempotent, all bool, 
 	p.refresh(p.tick)
 }
 
-// rename starts again with a new producer id.
+// rename switches to a new producer ID.
 func (p *producer) rename() {
 	p.pid, p.sequence = p.c.nextPID, 0
 	p.c.nextPID++
@@ -114,7 +114,7 @@ func (p *producer) make() {
 	p.queue = append(p.queue, s)
 }
 
-// pump sends as many batches as may be in flight.
+// pump sends queued batches, up to the in-flight limit.
 func (p *producer) pump() {
 	if p.waiting {
 		return
@@ -131,7 +131,7 @@ func (p *producer) pump() {
 	}
 }
 
-// giveUp leaves the outcome of all pending batches open.
+// giveUp abandons all pending batches, leaving their outcome unknown.
 func (p *producer) giveUp() {
 	p.queue, p.retrying = nil, false
 	p.rename()
@@ -146,19 +146,19 @@ func (p *producer) send(s *sentBatch) {
 	s.flying = true
 	s.tries++
 	req := &produceRequest{topic: p.topicID, number: p.number, batch: s.b, all: p.all, waitMs: produceWait.Milliseconds()}
-	p.w.ask(p.id, nil, to, "produce", produceWait+300*time.Millisecond,
+	p.w.request(p.id, nil, to, "produce", produceWait+300*time.Millisecond,
 		func(node *process, reply func(any)) { node.serveProduce(req, reply) },
-		func(answer any, err error) {
+		func(response any, err error) {
 			s.flying = false
-			got, ok := answer.(produced)
+			got, ok := response.(produced)
 			if !ok {
 				got.code = wire.RequestTimedOut
 			}
-			p.answered(s, got)
+			p.handleResponse(s, got)
 		})
 }
 
-func (p *producer) answered(s *sentBatch, got produced) {
+func (p *producer) handleResponse(s *sentBatch, got produced) {
 	place := -1
 	for i, q := range p.queue {
 		if q == s {
@@ -166,7 +166,7 @@ func (p *producer) answered(s *sentBatch, got produced) {
 		}
 	}
 	if place < 0 {
-		return // given up
+		return // the batch was abandoned
 	}
 	switch {
 	case got.code == wire.None:
@@ -201,7 +201,7 @@ func (p *producer) tryAgain(tries int) {
 	})
 }
 
-// record records the outcome of a batch. Without acks=all nothing is promised.
+// record records the outcome of a batch. Only acks=all guarantees durability.
 func (p *producer) record(s *sentBatch, outcome history.Outcome, offset int64) {
 	for i := range s.n {
 		r := &p.w.seen.h.Produces[s.first+i]

@@ -14,38 +14,36 @@ import (
 
 const (
 	voters = 3 // number of voters; further nodes are learners
-	// entryOffsets is the number of offsets that each entry of raft's log reserves for its
-	// records.
+	// entryOffsets is the number of offsets that each Raft log entry reserves for its records.
 	entryOffsets = 1 << 14
 	tick         = 100 * time.Millisecond
-	// never is an election timeout that raft's core does not reach, because the simulation starts
-	// the elections.
+	// never is an election timeout that the Raft core never reaches, because the simulation triggers elections itself.
 	never = 1 << 30
 )
 
-// quorum is a process's part in the metadata quorum, based on raft's core. For the controller
-// it implements shard.Log and shard.Confirmer. Its storage counts as synced.
+// quorum is a process's member of the metadata quorum, built on the Raft core. It implements shard.Log and
+// shard.Confirmer for the controller. Its storage is treated as synced.
 type quorum struct {
 	p       *process
 	rn      *raft.RawNode
 	storage *raft.MemoryStorage
 
-	writing  bool   // a Ready is being stored
-	last     uint64 // index of the last entry in raft's log
-	term     uint64
-	lead     uint64
-	leads    bool
-	heard    time.Duration // of a leader
-	patience time.Duration // until an election
+	writing           bool   // a Ready is being stored
+	last              uint64 // index of the last entry in the Raft log
+	term              uint64
+	lead              uint64
+	leads             bool
+	lastLeaderContact time.Duration // time of the last message from a leader
+	electionTimeout   time.Duration // current election timeout
 
-	applied   uint64
-	end       int64           // exclusive offset of the last applied record
-	ended     map[int32]int64 // the same from the view of each epoch's leader
-	onCommit  []func()
-	confirms  map[uint64]confirm
-	confirmed uint64
-	told      int32 // epoch for which the controller was notified of its leadership; 0 if it was told to resign
-	telling   bool
+	applied       uint64
+	end           int64           // exclusive offset of the last applied record
+	ended         map[int32]int64 // value of end for each epoch in which this node led
+	onCommit      []func()
+	confirms      map[uint64]confirm
+	confirmed     uint64
+	notifiedEpoch int32 // epoch in which the controller was last made active, or 0 after it resigned
+	notifying     bool
 }
 
 type confirm struct {
@@ -70,8 +68,7 @@ func newStorage(nodes int) *raft.MemoryStorage {
 	return s
 }
 
-// newQuorum starts raft's core with the stored state. Entries after the snapshot are applied
-// again.
+// newQuorum starts the Raft core from the stored state. Entries after the snapshot are applied again.
 func newQuorum(p *process) *quorum {
 	q := &quorum{p: p, storage: p.node.storage, ended: map[int32]int64{}, confirms: map[uint64]confirm{}}
 	snapshot, err := q.storage.Snapshot()
@@ -84,28 +81,28 @@ func newQuorum(p *process) *quorum {
 	})
 	must(err)
 	q.applySnapshot(snapshot)
-	q.heard = p.w.now()
-	q.beImpatient()
+	q.lastLeaderContact = p.w.now()
+	q.resetElectionTimeout()
 	p.w.every(tick, p, "tick", q.tick)
 	return q
 }
 
-func (q *quorum) beImpatient() {
-	q.patience = 300*time.Millisecond + time.Duration(q.p.rng.IntN(600))*time.Millisecond
+func (q *quorum) resetElectionTimeout() {
+	q.electionTimeout = 300*time.Millisecond + time.Duration(q.p.rng.IntN(600))*time.Millisecond
 }
 
 // tick makes a leader send heartbeats, and starts an election if there is no leader.
 func (q *quorum) tick() {
 	q.rn.Tick()
-	if !q.leads && q.p.node.id <= voters && q.p.w.now()-q.heard > q.patience {
+	if !q.leads && q.p.node.id <= voters && q.p.w.now()-q.lastLeaderContact > q.electionTimeout {
 		q.campaign()
 	}
 	q.pump()
 }
 
 func (q *quorum) campaign() {
-	q.heard = q.p.w.now()
-	q.beImpatient()
+	q.lastLeaderContact = q.p.w.now()
+	q.resetElectionTimeout()
 	must(q.rn.Campaign())
 }
 
@@ -113,7 +110,7 @@ func (q *quorum) campaign() {
 func (q *quorum) receive(m *raftpb.Message) {
 	switch m.GetType() {
 	case raftpb.MsgApp, raftpb.MsgHeartbeat, raftpb.MsgSnap:
-		q.heard = q.p.w.now()
+		q.lastLeaderContact = q.p.w.now()
 	}
 	if err := q.rn.Step(m); err != nil && err != raft.ErrStepPeerNotFound && err != raft.ErrProposalDropped {
 		panic("BUG: raft: " + err.Error())
@@ -121,7 +118,7 @@ func (q *quorum) receive(m *raftpb.Message) {
 	q.pump()
 }
 
-// pump stores what raft's core wants to store, which takes a moment, and then does the rest.
+// pump takes the next Ready from the Raft core and processes it after a simulated disk delay.
 func (q *quorum) pump() {
 	if q.writing || !q.rn.HasReady() {
 		return
@@ -173,7 +170,7 @@ func (q *quorum) stored(rd raft.Ready) {
 	q.pump()
 }
 
-// apply passes committed entries to those who follow the metadata.
+// apply passes committed entries to the metadata feed.
 func (q *quorum) apply(entries []*raftpb.Entry) {
 	for _, e := range entries {
 		q.applied = e.GetIndex()
@@ -203,26 +200,26 @@ func (q *quorum) active() int32 {
 // notifyController notifies the controller when a leadership begins or ends. The notification is
 // delayed, and contains the state at the time of delivery.
 func (q *quorum) notifyController() {
-	if q.telling || q.active() == q.told || q.p.controller == nil {
+	if q.notifying || q.active() == q.notifiedEpoch || q.p.controller == nil {
 		return
 	}
-	q.telling = true
+	q.notifying = true
 	late := q.p.shortDelay()
 	if q.p.rng.IntN(4) == 0 {
 		late = time.Duration(q.p.rng.IntN(400)) * time.Millisecond
 	}
 	q.p.w.after(late, q.p, "leadership", func() {
-		q.telling, q.told = false, q.active()
-		if q.told == 0 {
+		q.notifying, q.notifiedEpoch = false, q.active()
+		if q.notifiedEpoch == 0 {
 			q.p.controller.Resign()
 		} else {
-			q.p.w.note("node %d is the controller of epoch %d", q.p.node.id, q.told)
-			q.p.controller.Lead(q.told)
+			q.p.w.note("node %d is the controller of epoch %d", q.p.node.id, q.notifiedEpoch)
+			q.p.controller.Lead(q.notifiedEpoch)
 		}
 	})
 }
 
-// confirmReads answers calls of Confirm.
+// confirmReads completes pending calls to Confirm.
 func (q *quorum) confirmReads(states []raft.ReadState) {
 	for _, s := range states {
 		id := binary.LittleEndian.Uint64(s.RequestCtx)

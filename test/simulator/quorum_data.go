@@ -84,7 +84,7 @@ func (q *quorum) compact() {
 	}
 }
 
-// quietLogger suppresses the log of raft's core. A panic there is a bug.
+// quietLogger discards the Raft core's log output, and panics on fatal errors.
 type quietLogger struct{}
 
 func (quietLogger) Debug(...any)            {}
@@ -95,9 +95,9 @@ func (quietLogger) Warning(...any)          {}
 func (quietLogger) Warningf(string, ...any) {}
 func (quietLogger) Error(...any)            {}
 func (quietLogger) Errorf(string, ...any)   {}
-func (quietLogger) Fatal(...any)            { panic("BUG: raft gave up") }
+func (quietLogger) Fatal(...any)            { panic("BUG: fatal raft error") }
 func (quietLogger) Fatalf(s string, v ...any) {
-	panic("BUG: raft gave up: " + s)
+	panic("BUG: fatal raft error: " + s)
 }
 func (quietLogger) Panic(...any) { panic("BUG: raft panicked") }
 func (quietLogger) Panicf(s string, v ...any) {

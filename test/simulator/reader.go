@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// reader consumes a partition from the start and later repeats this from a random offset. It
-// mostly reads from the leader, sometimes from a follower, and also asks for the end offset.
+// reader consumes a partition from the start, and occasionally rewinds to a random offset. It reads mostly from the
+// leader and sometimes from a follower, and also queries the end offset.
 type reader struct {
 	client
 	name    string
@@ -33,7 +33,7 @@ func (c *clients) addReader(topic string, number int32) {
 func (c *clients) addCommittedReader(topic string, number int32) {
 	c.addReader(topic, number)
 	r := c.readers[len(c.readers)-1]
-	r.name, r.committed = "reader of committed "+topic, true
+	r.name, r.committed = "read_committed reader of "+topic, true
 }
 
 func (r *reader) tick() {
@@ -47,7 +47,7 @@ func (r *reader) tick() {
 		r.topicID, r.offset = t.ID, 0
 	}
 	if r.rng.IntN(4) == 0 {
-		r.askEnd(mp.Leader, again)
+		r.queryEndOffset(mp.Leader, again)
 		return
 	}
 	from := mp.Leader
@@ -65,13 +65,13 @@ func (r *reader) fetch(from int32, then func()) {
 		req.IsolationLevel = readCommitted
 	}
 	led := false
-	r.w.ask(r.id, nil, from, "consume", requestLimit, func(p *process, reply func(any)) {
+	r.w.request(r.id, nil, from, "consume", requestLimit, func(p *process, reply func(any)) {
 		if part, err := p.replicas.FindByID(p.feed.image, id, r.number); err == nil {
 			_, led = part.Leads()
 		}
 		reply(p.serveConsumer(req))
-	}, func(answer any, err error) {
-		resp, _ := answer.(*wire.FetchResponse)
+	}, func(response any, err error) {
+		resp, _ := response.(*wire.FetchResponse)
 		if resp == nil || len(resp.Responses) == 0 || r.topicID != id {
 			r.refresh(then)
 			return
@@ -99,7 +99,7 @@ func (r *reader) outOfRange(at history.Partition, offset int64, invoked time.Dur
 	r.offset = 0
 }
 
-// record records what was read.
+// record adds the fetched records to the history.
 func (r *reader) record(at history.Partition, d *wire.FetchResponsePartitionData) {
 	if len(d.Records) == 0 {
 		if r.rng.IntN(10) == 0 {
@@ -121,13 +121,13 @@ func (r *reader) record(at history.Partition, d *wire.FetchResponsePartitionData
 		})
 	}, &r.offset)
 	if err != nil {
-		r.w.fail("%s got bytes that are no records at %v@%d: %v", r.name, at, r.offset, err)
+		r.w.fail("%s received invalid records at %v@%d: %v", r.name, at, r.offset, err)
 	}
 }
 
-func (r *reader) askEnd(leader int32, then func()) {
+func (r *reader) queryEndOffset(leader int32, then func()) {
 	invoked, id := r.w.now(), r.topicID
-	r.w.ask(r.id, nil, leader, "end", requestLimit, func(p *process, reply func(any)) {
+	r.w.request(r.id, nil, leader, "end", requestLimit, func(p *process, reply func(any)) {
 		part, err := p.replicas.FindByID(p.feed.image, id, r.number)
 		var found replica.FoundOffset
 		if err == nil {
@@ -138,8 +138,8 @@ func (r *reader) askEnd(leader int32, then func()) {
 		} else {
 			reply(codeOf(err))
 		}
-	}, func(answer any, err error) {
-		end, ok := answer.(int64)
+	}, func(response any, err error) {
+		end, ok := response.(int64)
 		if !ok {
 			r.refresh(then)
 			return
@@ -166,7 +166,7 @@ func fetchOf(id wire.UUID, number int32, offset int64) *wire.FetchRequest {
 	return req
 }
 
-// serveConsumer answers a consumer's fetch immediately.
+// serveConsumer handles a consumer's fetch without waiting.
 func (p *process) serveConsumer(req *wire.FetchRequest) *wire.FetchResponse {
 	f, err := p.replicas.BeginFetch(p.feed.image, fetchVersion, req, p.wallMs())
 	if err != nil {
@@ -178,7 +178,7 @@ func (p *process) serveConsumer(req *wire.FetchRequest) *wire.FetchResponse {
 	return resp
 }
 
-// eachRecordOf calls fn for the records from *next on, and advances *next.
+// eachRecordOf calls fn for each record at or after offset from, and advances *next past the last batch.
 func eachRecordOf(records []byte, from int64, fn func(batch.Header, batch.Record), next *int64) error {
 	return batch.ForEach(records, func(h batch.Header, raw []byte) error {
 		r, err := batch.NewReader(raw, batch.OutputCap(len(raw)))

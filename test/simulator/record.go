@@ -15,17 +15,16 @@ import (
 
 // record collects the history for the checkers.
 type record struct {
-	w *world
+	w *simulation
 	h history.History
-	// names maps topic ids to unique names, because a topic that was created again counts as a
-	// different one.
+	// names maps topic IDs to unique names, because a recreated topic is a different topic.
 	names map[wire.UUID]string
 	count map[string]int
 	state int64                       // metadata offset up to which states were recorded
 	last  map[history.Partition]int32 // the last recorded partition epoch
 }
 
-func newRecord(w *world) *record {
+func newRecord(w *simulation) *record {
 	return &record{
 		w: w, h: history.History{MinISR: 2}, names: map[wire.UUID]string{}, count: map[string]int{}, last: map[history.Partition]int32{},
 	}
@@ -42,7 +41,7 @@ func (r *record) at(name string, id wire.UUID, number int32) history.Partition {
 	return history.Partition{Topic: known, Number: number}
 }
 
-// image sometimes records a node's metadata image.
+// image records a sample of a node's metadata images in the history.
 func (r *record) image(p *process, how string, image *metadata.Image) {
 	if (image.EndOffset()/entryOffsets)%16 != 0 && !r.w.stopped {
 		return
@@ -98,7 +97,7 @@ func (r *record) dump(p *process, when string, final bool) {
 		one := history.Replica{Partition: r.at(part.Topic(), part.TopicID(), part.Number()), Node: p.node.id, When: when, Final: final}
 		if err := readReplica(part, &one); err != nil {
 			if !p.failedIO && !p.dead {
-				r.w.fail("%v on %d cannot be read: %v", one.Partition, p.node.id, err)
+				r.w.fail("failed to read %v on node %d: %v", one.Partition, p.node.id, err)
 			}
 			continue
 		}
@@ -150,7 +149,7 @@ func readReplica(part *replica.Partition, into *history.Replica) error {
 func eachBatch(b []byte, fn func(h batch.Header, raw []byte, values []string)) error {
 	return batch.ForEach(b, func(h batch.Header, raw []byte) error {
 		if !batch.CheckCRC(raw) {
-			return fmt.Errorf("the batch at %d has a wrong CRC", h.BaseOffset)
+			return fmt.Errorf("the batch at offset %d has an invalid CRC", h.BaseOffset)
 		}
 		r, err := batch.NewReader(raw, batch.OutputCap(len(raw)))
 		if err != nil {

@@ -28,7 +28,7 @@ func (p *process) Follow(f replica.Fetcher) {
 	p.followers = append(p.followers, &follower{p: p, f: f})
 }
 
-// kick makes an idle fetcher check soon whether there is something to fetch.
+// kick schedules an idle fetcher to check for work.
 func (f *follower) kick() { f.wakeIn(f.p.shortDelay()) }
 
 func (f *follower) wakeIn(d time.Duration) {
@@ -56,15 +56,15 @@ func (f *follower) step() {
 	f.busy = true
 	sent := cloneFetch(req)
 	limit := time.Duration(req.MaxWaitMs)*time.Millisecond + 500*time.Millisecond
-	p.w.ask(p.node.id, p, f.f.Leader(), "fetch", limit, func(leader *process, reply func(any)) {
+	p.w.request(p.node.id, p, f.f.Leader(), "fetch", limit, func(leader *process, reply func(any)) {
 		leader.serveFollower(sent, reply)
-	}, func(answer any, err error) {
+	}, func(response any, err error) {
 		if err == nil {
-			*resp = *answer.(*wire.FetchResponse)
+			*resp = *response.(*wire.FetchResponse)
 		}
 		f.busy = false
 		f.f.Answered(err)
-		p.news()
+		p.wakeFetches()
 		f.wakeIn(p.appendDelay())
 	})
 }
@@ -107,7 +107,7 @@ const fetchVersion = 18
 
 func (p *process) serveFollower(req *wire.FetchRequest, reply func(any)) {
 	if !p.feed.published {
-		return // the broker does not listen yet
+		return // the broker is not listening yet
 	}
 	f, err := p.replicas.BeginFetch(p.feed.image, fetchVersion, req, p.wallMs())
 	if err != nil {
@@ -115,16 +115,16 @@ func (p *process) serveFollower(req *wire.FetchRequest, reply func(any)) {
 		return
 	}
 	h := &heldFetch{f: f, begin: time.Now(), until: p.w.now() + time.Duration(req.MaxWaitMs)*time.Millisecond, reply: reply}
-	p.news() // the follower's offset may advance the high watermark
-	if p.look(h, false) {
+	p.wakeFetches() // the follower's offset may advance the high watermark
+	if p.pollFetch(h, false) {
 		return
 	}
 	p.held = append(p.held, h)
-	h.late = p.w.after(h.until-p.w.now(), p, "held long enough", p.lookAtHeld)
+	h.late = p.w.after(h.until-p.w.now(), p, "fetch wait expired", p.pollHeldFetches)
 }
 
-// look answers a held fetch if there is something to return.
-func (p *process) look(h *heldFetch, expired bool) (answered bool) {
+// pollFetch completes a parked fetch if it has something to return.
+func (p *process) pollFetch(h *heldFetch, expired bool) (done bool) {
 	if !h.f.Look(h.begin, expired) {
 		return false
 	}
@@ -135,18 +135,18 @@ func (p *process) look(h *heldFetch, expired bool) (answered bool) {
 	return true
 }
 
-// news makes held fetches check soon whether something has changed.
-func (p *process) news() {
-	if len(p.held) == 0 || p.looking {
+// wakeFetches schedules a check of the parked fetches.
+func (p *process) wakeFetches() {
+	if len(p.held) == 0 || p.pollScheduled {
 		return
 	}
-	p.looking = true
-	p.w.after(p.shortDelay()/2, p, "look", p.lookAtHeld)
+	p.pollScheduled = true
+	p.w.after(p.shortDelay()/2, p, "look", p.pollHeldFetches)
 }
 
-func (p *process) lookAtHeld() {
-	p.looking = false
-	p.held = slices.DeleteFunc(p.held, func(h *heldFetch) bool { return p.look(h, p.w.now() >= h.until) })
+func (p *process) pollHeldFetches() {
+	p.pollScheduled = false
+	p.held = slices.DeleteFunc(p.held, func(h *heldFetch) bool { return p.pollFetch(h, p.w.now() >= h.until) })
 }
 
 // fetchResponse builds the response to a fetch.
@@ -215,8 +215,8 @@ func codeOf(err error) wire.ErrorCode {
 	return wire.KafkaStorageError
 }
 
-// leaderConn is a fetcher's connection to its leader. Fetches go through follower.step; the
-// rare request for the end of an epoch is answered immediately.
+// leaderConn is a fetcher's connection to its leader. Fetches go through follower.step; the rare OffsetForLeaderEpoch
+// request is handled synchronously.
 type leaderConn struct {
 	p  *process
 	id int32
@@ -224,7 +224,7 @@ type leaderConn struct {
 
 // Fetch implements replica.Leader.
 func (c leaderConn) Fetch(*wire.FetchRequest, *wire.FetchResponse) error {
-	panic("BUG: the fetcher is stepped")
+	panic("BUG: Fetch called on a stepped fetcher")
 }
 
 // OffsetForLeaderEpoch implements replica.Leader.
@@ -235,7 +235,7 @@ func (c leaderConn) OffsetForLeaderEpoch(req *wire.OffsetForLeaderEpochRequest, 
 		return errLost
 	}
 	for _, t := range req.Topics {
-		answer := wire.OffsetForLeaderEpochResponseOffsetForLeaderTopicResult{Topic: t.Topic}
+		response := wire.OffsetForLeaderEpochResponseOffsetForLeaderTopicResult{Topic: t.Topic}
 		for _, asked := range t.Partitions {
 			d := wire.OffsetForLeaderEpochResponseEpochEndOffset{Partition: asked.Partition, LeaderEpoch: -1, EndOffset: -1}
 			part, err := leader.replicas.Find(leader.feed.image, t.Topic, asked.Partition)
@@ -243,9 +243,9 @@ func (c leaderConn) OffsetForLeaderEpoch(req *wire.OffsetForLeaderEpochRequest, 
 				d.LeaderEpoch, d.EndOffset, err = part.EndOfEpoch(asked.CurrentLeaderEpoch, asked.LeaderEpoch)
 			}
 			d.ErrorCode = codeOf(err)
-			answer.Partitions = append(answer.Partitions, d)
+			response.Partitions = append(response.Partitions, d)
 		}
-		resp.Topics = append(resp.Topics, answer)
+		resp.Topics = append(resp.Topics, response)
 	}
 	return nil
 }
@@ -253,8 +253,8 @@ func (c leaderConn) OffsetForLeaderEpoch(req *wire.OffsetForLeaderEpochRequest, 
 // Close implements replica.Leader.
 func (c leaderConn) Close() error { return nil }
 
-// askForISRs sends the ISR changes that the replicas request to the controller.
-func (p *process) askForISRs() {
+// sendAlterPartition sends the pending ISR changes to the controller.
+func (p *process) sendAlterPartition() {
 	if p.asking {
 		return
 	}
@@ -263,28 +263,28 @@ func (p *process) askForISRs() {
 		return
 	}
 	p.asking = true
-	p.askController("AlterPartition", func(c *controller.Controller, who controller.Caller) (any, error) {
+	p.callController("AlterPartition", func(c *controller.Controller, who controller.Caller) (any, error) {
 		resp, err := c.AlterPartition(who, req)
 		return resp, err
-	}, func(answer any, err error) {
-		resp, _ := answer.(*wire.AlterPartitionResponse)
+	}, func(response any, err error) {
+		resp, _ := response.(*wire.AlterPartitionResponse)
 		handle(resp, err)
 		p.asking = false
-		p.news()
+		p.wakeFetches()
 	})
 }
 
-// flusher makes logs durable after the duration of a sync.
+// flusher syncs logs after a simulated disk delay.
 type flusher struct{ p *process }
 
-// SyncSoon implements replica.Flusher. On a follower the sync is done at once, and its
-// duration delays the next fetch.
+// SyncSoon implements replica.Flusher. On a follower, the sync completes immediately and its duration delays the next
+// fetch instead.
 func (f flusher) SyncSoon(l *commitlog.Log, to logdir.Waiter) {
 	p := f.p
 	p.dirs.SyncSoon(l, to)
 	if _, leader := to.(*replica.Partition); !leader {
 		p.dirs.StepCommits()
-		p.news()
+		p.wakeFetches()
 		return
 	}
 	if !p.committing {
@@ -292,7 +292,7 @@ func (f flusher) SyncSoon(l *commitlog.Log, to logdir.Waiter) {
 		p.w.after(p.diskDelay(), p, "sync", func() {
 			p.committing = false
 			p.dirs.StepCommits()
-			p.news()
+			p.wakeFetches()
 		})
 	}
 }

@@ -13,25 +13,25 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// Run describes a run: a seed and, for a shrunk run, the remaining faults. The same Run and
-// the same code lead to the same Result.
+// Run describes a simulation run: a seed and, after shrinking, the remaining faults. The same Run and code always
+// produce the same Result.
 type Run struct {
 	Seed uint64
 	// Only selects faults by their index in the seed's plan. nil selects all.
 	Only []int
-	// Span is how long faults and load last. 0 leaves it to the seed.
+	// Span is the duration of the faults and the load.
 	Span time.Duration
 
-	// MoreTxns is the number of transactional ids in addition to the two that every run has.
+	// MoreTxns is the number of transactional IDs in addition to the two that every run has.
 	MoreTxns int
 
 	Nodes      int  // 3 to 5
 	Fsync      bool // log.durability=fsync
-	DieInStart bool // processes may be killed while they start
+	DieInStart bool // processes may crash during startup
 	traits     traits
 }
 
-// traits are the settings of the product that the seed chooses.
+// traits holds the parameters that are derived from the seed.
 type traits struct {
 	lag        time.Duration
 	interval   time.Duration // maximum pause between batches of a producer
@@ -80,22 +80,22 @@ type Result struct {
 	Events    int
 	Simulated time.Duration
 	Found     []string
-	Bitten    map[string]int // number of faults that had an effect
-	Planned   int            // faults in the plan
+	Effective map[string]int // number of faults that had an effect
+	Planned   int            // number of planned faults
 	Acked     int
 	Sent      int
 	Read      int
 	Elections int
 	Txns      int // number of transactions that were started
-	TxnsEnded int // number whose end was confirmed to the producer
-	Moves     int // number of times that the start of a share group was altered or deleted
-	Denied    int // number of such changes, and of offsets, that were refused because of members
+	TxnsEnded int // number of transactions whose outcome was confirmed to the producer
+	Moves     int // number of times that a share group's offsets were altered or deleted
+	Denied    int // number of offset changes rejected because the group had members
 }
 
 // Do executes the run. The trace is written to sink, unless it is nil.
 func (r Run) Do(t *testing.T, sink func(string)) (result Result) {
 	synctest.Test(t, func(*testing.T) {
-		w := newWorld(r)
+		w := newSimulation(r)
 		w.sink = sink
 		w.reportPanics(w.play)
 		w.close()
@@ -104,8 +104,8 @@ func (r Run) Do(t *testing.T, sink func(string)) (result Result) {
 	return result
 }
 
-// reportPanics reports a panic of the product as a violation.
-func (w *world) reportPanics(fn func()) {
+// reportPanics reports a panic in production code as a violation.
+func (w *simulation) reportPanics(fn func()) {
 	defer func() {
 		if r := recover(); r != nil {
 			w.fail("panic: %v\n%s", r, debug.Stack())
@@ -114,8 +114,8 @@ func (w *world) reportPanics(fn func()) {
 	fn()
 }
 
-// play is the sequence of events in every run.
-func (w *world) play() {
+// play executes the phases of a run: startup, load with faults, and the final checks.
+func (w *simulation) play() {
 	for id := range w.run.Nodes {
 		w.addNode(int32(id+1), w.run.Nodes)
 	}
@@ -125,7 +125,7 @@ func (w *world) play() {
 	w.clients = &clients{w: w, nextPID: 1000, keys: map[string]string{}}
 	w.clients.begin()
 	if !w.await(20*time.Second, w.clients.ready) {
-		w.fail("the cluster does not form: %s", w.unfinished())
+		w.fail("the cluster failed to start: %s", w.unfinished())
 		return
 	}
 	w.plan()
@@ -133,8 +133,8 @@ func (w *world) play() {
 	w.finish()
 }
 
-// await processes events until cond is true or the time is over.
-func (w *world) await(most time.Duration, cond func() bool) bool {
+// await processes events until cond is true or the timeout expires.
+func (w *simulation) await(most time.Duration, cond func() bool) bool {
 	for end := w.now() + most; w.now() < end; {
 		if cond() {
 			return true
@@ -144,8 +144,8 @@ func (w *world) await(most time.Duration, cond func() bool) bool {
 	return cond()
 }
 
-// close ends what is left, because no coroutine may outlive the bubble.
-func (w *world) close() {
+// close stops the remaining coroutines, because none may outlive the synctest bubble.
+func (w *simulation) close() {
 	for _, c := range w.parked {
 		if !c.ended {
 			c.stop()
@@ -154,9 +154,9 @@ func (w *world) close() {
 	w.parked = nil
 }
 
-func (w *world) result() Result {
+func (w *simulation) result() Result {
 	r := Result{Hash: w.hash, Events: w.count, Simulated: w.now(), Found: slices.Clone(w.found),
-		Bitten: w.bitten, Planned: w.planned, Sent: len(w.seen.h.Produces), Acked: w.seen.h.Acked(), Read: len(w.seen.h.Polls)}
+		Effective: w.effective, Planned: w.planned, Sent: len(w.seen.h.Produces), Acked: w.seen.h.Acked(), Read: len(w.seen.h.Polls)}
 	r.Txns = len(w.seen.h.Txns)
 	if c := w.clients; c.mover != nil {
 		r.Moves, r.Denied = c.mover.moves, c.mover.denied+c.keeper.denied

@@ -8,14 +8,14 @@ import (
 	"github.com/brolga-io/brolga/internal/shard"
 )
 
-// script is a client whose steps stand one after the other in the code: it waits for each answer.
+// script is a client written as sequential code, which blocks on each response.
 type script struct {
 	client
-	p    *process // its coroutine belongs to this process, which runs on no node
+	p    *process // pseudo-process that owns the script's coroutine; it runs on no node
 	over bool
 }
 
-// perform runs a script until it ends, which it must do soon after the end of all faults.
+// perform starts a script. The script must return soon after all faults have ended.
 func (c *clients) perform(s *script, run func()) {
 	s.client = c.client()
 	s.p = &process{w: c.w, node: &node{w: c.w, id: s.id}}
@@ -28,7 +28,7 @@ func (c *clients) perform(s *script, run func()) {
 	})
 }
 
-// wait calls begin and waits until that has called done.
+// wait calls begin and blocks until its done callback is called.
 func (s *script) wait(begin func(done func())) {
 	over := false
 	begin(func() { over = true })
@@ -39,39 +39,39 @@ func (s *script) sleep(least, most time.Duration) {
 	s.wait(func(done func()) { s.w.after(s.pause(least, most), nil, "script", done) })
 }
 
-// update gets the metadata from a random node.
+// update refreshes the metadata from a random node.
 func (s *script) update() { s.wait(s.refresh) }
 
-// ask sends a request to a node, which handles it in a coroutine. It returns nil if no answer comes, which leaves open
-// whether the request was handled.
-func (s *script) ask(to int32, what string, limit time.Duration, handle func(p *process) any) (answer any) {
+// request sends a request to a node, which handles it in a coroutine. It returns nil if there is no response, in which case
+// the request may still have been handled.
+func (s *script) request(to int32, what string, limit time.Duration, handle func(p *process) any) (response any) {
 	s.wait(func(done func()) {
-		s.w.ask(s.id, nil, to, what, limit, func(p *process, reply func(any)) {
+		s.w.request(s.id, nil, to, what, limit, func(p *process, reply func(any)) {
 			p.call(func() {
 				got := handle(p)
-				p.news()
+				p.wakeFetches()
 				reply(got)
 			})
-			p.news()
+			p.wakeFetches()
 		}, func(got any, _ error) {
-			answer = got
+			response = got
 			done()
 		})
 	})
-	return answer
+	return response
 }
 
-// askGroup asks the coordinator of a group. Without an answer it also updates the metadata.
-func (s *script) askGroup(id, what string, handle func(g *group.Coordinator) any) any {
+// callGroup sends a request to a group's coordinator. If there is no response, it refreshes the metadata.
+func (s *script) callGroup(id, what string, handle func(g *group.Coordinator) any) any {
 	to := s.anyNode()
 	if t := s.image.TopicByName(metadata.OffsetsTopic); t != nil {
 		if leader := t.Partition(shard.PartitionOf(id, 2)).Leader; leader > 0 {
 			to = leader
 		}
 	}
-	answer := s.ask(to, what, groupWait, func(p *process) any { return handle(p.groups) })
-	if answer == nil {
+	response := s.request(to, what, groupWait, func(p *process) any { return handle(p.groups) })
+	if response == nil {
 		s.update()
 	}
-	return answer
+	return response
 }

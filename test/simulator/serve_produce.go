@@ -15,33 +15,32 @@ type produceRequest struct {
 	all    bool // acks=all if true, otherwise acks=1
 	waitMs int64
 
-	transactional string // transactional id
+	transactional string // transactional ID
 	adds          bool   // the request also adds the partition to the transaction, as in the new protocol
 }
 
-// serveProduce handles a Produce request like package api: it stages the batch, commits it,
-// and answers when the high watermark has passed it. Since no lock is held between these
-// steps, anything can happen there.
+// serveProduce handles a Produce request as package api does: it stages the batch, commits it, and responds once the
+// high watermark has passed it. No lock is held between these steps, so other events may interleave.
 func (p *process) serveProduce(req *produceRequest, reply func(any)) {
-	refuse := func(err error) { reply(produced{code: codeOf(err), offset: -1}) }
+	reject := func(err error) { reply(produced{code: codeOf(err), offset: -1}) }
 	part, err := p.replicas.FindByID(p.feed.image, req.topic, req.number)
 	if err != nil {
-		refuse(err)
+		reject(err)
 		return
 	}
 	at := new(replica.Staged)
 	b := append([]byte(nil), req.batch...)
 	if err := part.Stage(b, replica.StageOptions{NowMs: p.wallMs(), AllAcks: req.all,
 		Guarded: req.transactional != "", FromZero: req.adds}, at); err != nil {
-		refuse(err)
+		reject(err)
 		return
 	}
 	p.between("commit", func() {
 		if err := part.Commit(); err != nil {
-			refuse(err)
+			reject(err)
 			return
 		}
-		p.news()
+		p.wakeFetches()
 		if !req.all {
 			reply(produced{offset: at.BaseOffset})
 			return
@@ -50,7 +49,7 @@ func (p *process) serveProduce(req *produceRequest, reply func(any)) {
 	})
 }
 
-// awaitProduce answers once everything up to the batch is committed.
+// awaitProduce responds once the batch is committed.
 func (p *process) awaitProduce(part *replica.Partition, at *replica.Staged, waitMs int64, reply func(any)) {
 	if code, known := part.Committed(at.Required(), at.Epoch); known {
 		reply(produced{code: code, offset: at.BaseOffset})

@@ -11,19 +11,19 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// The settings of the share group of a run.
+// Share group settings used in every run.
 const (
 	shareLock       = time.Second // share.record.lock.duration.ms
 	shareDeliveries = 4           // share.delivery.count.limit, until it is raised
 	shareStates     = 2           // partitions of __share_group_state
-	sharePatience   = 2 * time.Second
+	shareTimeout    = 2 * time.Second
 )
 
-// buildShares creates what share groups need, like package node.
+// buildShares creates the share group components, as package node does.
 func (p *process) buildShares() {
 	image := func() *metadata.Image { return p.feed.image }
 	p.shareStates = p.newShareStates()
-	p.persister = share.NewPersister(share.PersisterOptions{Runtime: p.runtime, Image: image, Sender: shareSender{p}, Patience: sharePatience})
+	p.persister = share.NewPersister(share.PersisterOptions{Runtime: p.runtime, Image: image, Sender: shareSender{p}, Patience: shareTimeout})
 	p.shares = share.NewLeader(share.LeaderOptions{
 		Runtime: p.runtime, States: p.persister, MaxSessions: 100, MaxBytes: 1 << 20, DeadLetters: deadLetters{p},
 		Find: func(topic wire.UUID, number int32) (share.Source, error) {
@@ -37,7 +37,7 @@ func (p *process) buildShares() {
 	})
 }
 
-// shareConfig returns the settings of a share group as this process knows them, like package node.
+// shareConfig returns a share group's config from this process's metadata, as package node does.
 func (p *process) shareConfig(id string) share.GroupConfig {
 	set := p.feed.image.Config(metadata.GroupResource, id)
 	text := func(name, otherwise string) string {
@@ -61,13 +61,13 @@ func (p *process) shareConfig(id string) share.GroupConfig {
 			return config.ResetTimestamp(reset, nowMs)
 		},
 	}
-	if id == sharersID {
+	if id == shareGroupID {
 		c.DeadLetters, c.CopyDeadLetters = deadTopic, true
 	}
 	return c
 }
 
-// listOffsets asks the leaders of partitions for their ends, like package node.
+// listOffsets requests the end offsets of partitions from their leaders, as package node does.
 func (p *process) listOffsets(q *wire.ListOffsetsRequest) *wire.ListOffsetsResponse {
 	resp := &wire.ListOffsetsResponse{}
 	for _, t := range q.Topics {
@@ -107,18 +107,18 @@ func (p *process) newShareStates() *share.Coordinator {
 // shareSender implements share.Sender. As in a node, its calls block.
 type shareSender struct{ p *process }
 
-// askShare asks the share coordinator of a broker, which may be this one.
-func askShare[Q, R any](s shareSender, broker int32, q Q, handle func(*share.Coordinator, Q) R) (R, error) {
+// callShareCoordinator sends a request to the share coordinator on a broker, which may be this one.
+func callShareCoordinator[Q, R any](s shareSender, broker int32, q Q, handle func(*share.Coordinator, Q) R) (R, error) {
 	if broker == s.p.node.id {
 		return handle(s.p.shareStates, q), nil
 	}
 	return roundTrip[R](s.p, broker, "share state", func(to *process, reply func(any)) {
 		to.call(func() {
-			answer := handle(to.shareStates, q)
-			to.news()
-			reply(answer)
+			response := handle(to.shareStates, q)
+			to.wakeFetches()
+			reply(response)
 		})
-		to.news()
+		to.wakeFetches()
 	})
 }
 
@@ -126,31 +126,31 @@ func askShare[Q, R any](s shareSender, broker int32, q Q, handle func(*share.Coo
 func (s shareSender) InitializeShareGroupState(
 	broker int32, q *wire.InitializeShareGroupStateRequest,
 ) (*wire.InitializeShareGroupStateResponse, error) {
-	return askShare(s, broker, q, (*share.Coordinator).Initialize)
+	return callShareCoordinator(s, broker, q, (*share.Coordinator).Initialize)
 }
 
 // ReadShareGroupState implements share.Sender.
 func (s shareSender) ReadShareGroupState(broker int32, q *wire.ReadShareGroupStateRequest) (*wire.ReadShareGroupStateResponse, error) {
-	return askShare(s, broker, q, (*share.Coordinator).Read)
+	return callShareCoordinator(s, broker, q, (*share.Coordinator).Read)
 }
 
 // WriteShareGroupState implements share.Sender.
 func (s shareSender) WriteShareGroupState(broker int32, q *wire.WriteShareGroupStateRequest) (*wire.WriteShareGroupStateResponse, error) {
-	return askShare(s, broker, q, (*share.Coordinator).Write)
+	return callShareCoordinator(s, broker, q, (*share.Coordinator).Write)
 }
 
 // DeleteShareGroupState implements share.Sender.
 func (s shareSender) DeleteShareGroupState(
 	broker int32, q *wire.DeleteShareGroupStateRequest,
 ) (*wire.DeleteShareGroupStateResponse, error) {
-	return askShare(s, broker, q, (*share.Coordinator).Delete)
+	return callShareCoordinator(s, broker, q, (*share.Coordinator).Delete)
 }
 
 // ReadShareGroupStateSummary implements share.Sender.
 func (s shareSender) ReadShareGroupStateSummary(
 	broker int32, q *wire.ReadShareGroupStateSummaryRequest,
 ) (*wire.ReadShareGroupStateSummaryResponse, error) {
-	return askShare(s, broker, q, (*share.Coordinator).ReadSummary)
+	return callShareCoordinator(s, broker, q, (*share.Coordinator).ReadSummary)
 }
 
 // deadLetters implements share.DeadLetterWriter like package node.
@@ -168,9 +168,9 @@ func (d deadLetters) WriteDeadLetters(topic string, _ int32, b []byte) error {
 	})
 	switch {
 	case err != nil:
-		return wire.NetworkException // perhaps written, and written again
+		return wire.NetworkException // the batch may have been written, and will be retried
 	case got.code != wire.None:
-		d.p.w.note("dead letters are refused: %v", got.code)
+		d.p.w.note("dead-letter batch was rejected: %v", got.code)
 		return got.code
 	}
 	return nil

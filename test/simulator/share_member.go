@@ -12,31 +12,30 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// sharer is a member of a share group (KIP-932). It fetches from the leaders of its partitions, and
-// accepts, releases, rejects, renews or forgets what it gets. Now and then its process ends and another
-// takes its place.
-type sharer struct {
+// shareMember is a member of a share group (KIP-932). It fetches from the leaders of its partitions and accepts, releases,
+// rejects, renews or ignores the records. It occasionally restarts as a new member.
+type shareMember struct {
 	client
-	c        *clients
-	name     string
-	topics   []string
-	lives    int
-	epoch    int32
-	beaten   time.Duration // when it sent the last heartbeat
-	owned    map[wire.UUID][]int32
-	sessions map[int32]*shareSession // by broker
+	c             *clients
+	name          string
+	topics        []string
+	lives         int
+	epoch         int32
+	lastHeartbeat time.Duration // send time of the last heartbeat
+	owned         map[wire.UUID][]int32
+	sessions      map[int32]*shareSession // keyed by broker
 }
 
-// shareSession is a member's session with a broker, on a connection of its own.
+// shareSession is a member's session with a broker, on a dedicated connection.
 type shareSession struct {
 	member string
 	broker int32
 	epoch  int32
 	asked  map[sharedPartition]bool
 	held   []delivery
-	gaps   []delivery // offsets that it got without a record, such as the end of a transaction
-	gone   func()     // what a fetch that waits wants to be called when the connection ends
-	over   bool       // its records may be available again
+	gaps   []delivery // acquired offsets that have no record, such as transaction markers
+	gone   func()     // callback of a waiting fetch, called when the connection closes
+	over   bool       // the session has ended, so its records may be redelivered
 }
 
 // Stopping implements share.Conn.
@@ -53,19 +52,19 @@ type sharedPartition struct {
 	number int32
 }
 
-// delivery is a record that a member got, and what it has decided about it.
+// delivery is a record delivered to a member, and the member's acknowledgement of it.
 type delivery struct {
 	sharedPartition
 	offset int64
 	kind   int8
-	mine   bool // nobody had got it since when the decision was sent
-	late   bool // the lock may have ended by then
-	open   bool // the decision made the record's fate uncertain
+	mine   bool // the record had not been redelivered when the acknowledgement was sent
+	late   bool // the lock may have expired by then
+	open   bool // the acknowledgement made the record's state uncertain
 }
 
-const sharersID = "sharers"
+const shareGroupID = "sharers"
 
-// Kinds of results in the protocol.
+// Acknowledgement types in the protocol.
 const (
 	noRecord      int8 = 0
 	acceptRecord  int8 = 1
@@ -74,25 +73,25 @@ const (
 	renewRecord   int8 = 4
 )
 
-func (c *clients) addSharer(topics ...string) {
-	m := &sharer{
-		client: c.client(), c: c, name: fmt.Sprint("sharer", len(c.sharers)), topics: topics, owned: map[wire.UUID][]int32{},
+func (c *clients) addShareMember(topics ...string) {
+	m := &shareMember{
+		client: c.client(), c: c, name: fmt.Sprint("sharer", len(c.shareMembers)), topics: topics, owned: map[wire.UUID][]int32{},
 		sessions: map[int32]*shareSession{},
 	}
-	c.sharers = append(c.sharers, m)
+	c.shareMembers = append(c.shareMembers, m)
 	m.refresh(m.tick)
 }
 
-func (m *sharer) id() string { return fmt.Sprint(m.name, "-", m.lives) }
+func (m *shareMember) id() string { return fmt.Sprint(m.name, "-", m.lives) }
 
-func (m *sharer) tick() {
+func (m *shareMember) tick() {
 	least, most := 20*time.Millisecond, 400*time.Millisecond
 	if m.w.stopped {
-		most = 60 * time.Millisecond // what is left is soon done
+		most = 60 * time.Millisecond // drain the remaining records quickly
 	}
 	again := func() { m.w.after(m.pause(least, most), nil, "sharer", m.tick) }
 	switch {
-	case m.epoch == 0 || m.w.now()-m.beaten > consumerSession/5:
+	case m.epoch == 0 || m.w.now()-m.lastHeartbeat > consumerSession/5:
 		m.heartbeat(again)
 	case !m.w.stopped && m.rng.IntN(60) == 0:
 		m.restart(m.rng.IntN(2) == 0, again)
@@ -101,30 +100,31 @@ func (m *sharer) tick() {
 	}
 }
 
-// restart ends the member's process and starts another, which is a new member.
-func (m *sharer) restart(orderly bool, then func()) {
+// restart restarts the client as a new member.
+func (m *shareMember) restart(graceful bool, then func()) {
 	old := m.id()
 	for _, broker := range slices.Sorted(maps.Keys(m.sessions)) {
 		m.disconnect(m.sessions[broker])
 	}
 	m.lives++
 	m.epoch, m.owned = 0, map[wire.UUID][]int32{}
-	if !orderly {
+	if !graceful {
 		m.refresh(then)
 		return
 	}
-	m.beat(&wire.ShareGroupHeartbeatRequest{GroupId: sharersID, MemberId: old, MemberEpoch: leaves}, func(*wire.ShareGroupHeartbeatResponse) {
+	leave := &wire.ShareGroupHeartbeatRequest{GroupId: shareGroupID, MemberId: old, MemberEpoch: leaveEpoch}
+	m.beat(leave, func(*wire.ShareGroupHeartbeatResponse) {
 		m.refresh(then)
 	})
 }
 
 // disconnect closes the connection of a session.
-func (m *sharer) disconnect(s *shareSession) {
+func (m *shareMember) disconnect(s *shareSession) {
 	delete(m.sessions, s.broker)
 	m.hangUp(s)
 }
 
-// hangUp closes a connection. Its broker hears of it unless the network is cut.
+// hangUp closes a connection. The broker is notified unless the network drops the message.
 func (c *client) hangUp(s *shareSession) {
 	c.w.send(c.id, s.broker, "disconnected", func(p *process) {
 		s.over = true
@@ -135,18 +135,18 @@ func (c *client) hangUp(s *shareSession) {
 	})
 }
 
-func (m *sharer) beat(req *wire.ShareGroupHeartbeatRequest, done func(*wire.ShareGroupHeartbeatResponse)) {
-	m.askCoordinator(sharersID, &m.c.sharersPartition, "share heartbeat", func(g *group.Coordinator) any {
+func (m *shareMember) beat(req *wire.ShareGroupHeartbeatRequest, done func(*wire.ShareGroupHeartbeatResponse)) {
+	m.callCoordinator(shareGroupID, &m.c.sharersPartition, "share heartbeat", func(g *group.Coordinator) any {
 		return g.ShareGroupHeartbeat(group.Client{ID: "c", Host: "10.0.0.1"}, req)
-	}, func(answer any) {
-		resp, _ := answer.(*wire.ShareGroupHeartbeatResponse)
+	}, func(response any) {
+		resp, _ := response.(*wire.ShareGroupHeartbeatResponse)
 		done(resp)
 	})
 }
 
-func (m *sharer) heartbeat(then func()) {
-	req := &wire.ShareGroupHeartbeatRequest{GroupId: sharersID, MemberId: m.id(), MemberEpoch: m.epoch, SubscribedTopicNames: m.topics}
-	m.beaten = m.w.now()
+func (m *shareMember) heartbeat(then func()) {
+	req := &wire.ShareGroupHeartbeatRequest{GroupId: shareGroupID, MemberId: m.id(), MemberEpoch: m.epoch, SubscribedTopicNames: m.topics}
+	m.lastHeartbeat = m.w.now()
 	m.beat(req, func(resp *wire.ShareGroupHeartbeatResponse) {
 		switch {
 		case resp == nil:
@@ -170,8 +170,8 @@ func (m *sharer) heartbeat(then func()) {
 	})
 }
 
-// leaders returns the partitions that the member has, by their leaders.
-func (m *sharer) leaders() map[int32][]sharedPartition {
+// leaders returns the member's assigned partitions, grouped by leader.
+func (m *shareMember) leaders() map[int32][]sharedPartition {
 	all := map[int32][]sharedPartition{}
 	for _, topic := range slices.SortedFunc(maps.Keys(m.owned), func(a, b wire.UUID) int { return bytes.Compare(a[:], b[:]) }) {
 		t := m.image.TopicByID(topic)
@@ -185,8 +185,8 @@ func (m *sharer) leaders() map[int32][]sharedPartition {
 	return all
 }
 
-// fetch asks one of the leaders for records, and says what became of earlier ones.
-func (m *sharer) fetch(then func()) {
+// fetch fetches records from one of the leaders and acknowledges earlier ones.
+func (m *shareMember) fetch(then func()) {
 	wanted := m.leaders()
 	brokers := slices.Collect(maps.Keys(wanted))
 	for broker := range m.sessions {
@@ -206,13 +206,13 @@ func (m *sharer) fetch(then func()) {
 		m.sessions[broker] = s
 	}
 	q := m.request(s, wanted[broker])
-	m.w.ask(m.client.id, nil, broker, "share fetch", groupWait, func(p *process, reply func(any)) {
+	m.w.request(m.client.id, nil, broker, "share fetch", groupWait, func(p *process, reply func(any)) {
 		p.call(func() { reply(p.serveShareFetch(s, q)) })
-	}, func(answer any, err error) {
-		got, _ := answer.(*shared)
+	}, func(response any, err error) {
+		got, _ := response.(*shared)
 		switch {
 		case got == nil || got.err != nil:
-			m.w.note("%s asked node %d and got %+v, %v", s.member, broker, got, err)
+			m.w.note("share fetch by %s on node %d failed: %+v, %v", s.member, broker, got, err)
 			m.disconnect(s)
 			m.refresh(then)
 		default:
@@ -228,15 +228,15 @@ func (m *sharer) fetch(then func()) {
 	})
 }
 
-// shareRequest is a ShareFetch, and the decisions in it.
+// shareRequest is a ShareFetch request and the acknowledgements in it.
 type shareRequest struct {
 	wire.ShareFetchRequest
 	results []delivery
 }
 
-// request decides about some of the records that the member holds.
-func (m *sharer) request(s *shareSession, wanted []sharedPartition) *shareRequest {
-	groupID, member := sharersID, s.member
+// request builds a ShareFetch request that acknowledges a random subset of the member's records.
+func (m *shareMember) request(s *shareSession, wanted []sharedPartition) *shareRequest {
+	groupID, member := shareGroupID, s.member
 	q := &shareRequest{}
 	q.GroupId, q.MemberId, q.ShareSessionEpoch = &groupID, &member, s.epoch
 	q.MaxWaitMs, q.MinBytes, q.MaxBytes, q.MaxRecords = int32(m.rng.IntN(300)), 1, 1<<16, int32(1+m.rng.IntN(50))
@@ -262,7 +262,7 @@ func (m *sharer) request(s *shareSession, wanted []sharedPartition) *shareReques
 		case choice < 84:
 			d.kind = rejectRecord
 		default:
-			return choice == 99 // it is forgotten, so that its lock ends
+			return choice == 99 // drop the record without acknowledging it, so that its lock expires
 		}
 		q.results = append(q.results, d)
 		return true
@@ -274,7 +274,7 @@ func (m *sharer) request(s *shareSession, wanted []sharedPartition) *shareReques
 	return q
 }
 
-// fill adds the partitions that the session does not have yet, and the results.
+// fill adds the acknowledgements, and the partitions that are not in the session yet, to the request.
 func (q *shareRequest) fill(s *shareSession, wanted []sharedPartition) {
 	rows := map[sharedPartition]*wire.ShareFetchRequestFetchPartition{}
 	row := func(at sharedPartition) *wire.ShareFetchRequestFetchPartition {
@@ -286,7 +286,7 @@ func (q *shareRequest) fill(s *shareSession, wanted []sharedPartition) {
 		}
 		return rows[at]
 	}
-	q.Topics = make([]wire.ShareFetchRequestFetchTopic, 0, 16) // rows point into it
+	q.Topics = make([]wire.ShareFetchRequestFetchTopic, 0, 16) // preallocated, because rows points into it
 	for _, at := range wanted {
 		if !s.asked[at] {
 			s.asked[at] = true
@@ -304,11 +304,11 @@ func (q *shareRequest) fill(s *shareSession, wanted []sharedPartition) {
 	}
 }
 
-// shared is the answer to a ShareFetch.
+// shared is the response to a ShareFetch.
 type shared struct {
 	records []delivery
 	gaps    []delivery
-	moved   bool // a partition has another leader
+	moved   bool // a partition's leader has changed
 	err     error
 }
 
@@ -319,10 +319,10 @@ func (p *process) serveShareFetch(s *shareSession, q *shareRequest) *shared {
 		seen.begins(s)
 	}
 	began := p.w.now()
-	seen.asked(s, q.results)
+	seen.acksSent(s, q.results)
 	got, err := p.shares.Fetch(s, &q.ShareFetchRequest, func(string) bool { return true })
 	if err != nil {
-		seen.refused(q.results)
+		seen.rejected(q.results)
 		return &shared{err: err}
 	}
 	defer got.Release()
@@ -331,15 +331,15 @@ func (p *process) serveShareFetch(s *shareSession, q *shareRequest) *shared {
 		part := &got.Parts[i]
 		at := sharedPartition{part.Topic, part.Number}
 		out.moved = out.moved || part.Err != nil || part.ResultErr != nil
-		seen.decided(s, at, q.results, part.ResultErr, began)
-		records := seen.given(p, s, part, time.Duration(got.LockMs)*time.Millisecond)
+		seen.acksCompleted(s, at, q.results, part.ResultErr, began)
+		records := seen.delivered(p, s, part, time.Duration(got.LockMs)*time.Millisecond)
 		out.records = append(out.records, records...)
 		out.gaps = append(out.gaps, gapsOf(at, part.Acquired, records)...)
 	}
 	return out
 }
 
-// gapsOf returns what a member got without a record.
+// gapsOf returns the acquired offsets that have no record.
 func gapsOf(at sharedPartition, acquired []share.Acquired, records []delivery) (gaps []delivery) {
 	for _, a := range acquired {
 		for offset := a.First; offset <= a.Last; offset++ {
@@ -351,13 +351,14 @@ func gapsOf(at sharedPartition, acquired []share.Acquired, records []delivery) (
 	return gaps
 }
 
-// unsettledSharers is I28: all members of the share group are in the newest epoch, and each partition has
-// some. It returns "" when that is so.
-func (c *clients) unsettledSharers() string {
+// unsettledShareMembers checks invariant I28: all members of the share group are in the same epoch, and every partition is
+// assigned. It returns a description of the violation, or "".
+func (c *clients) unsettledShareMembers() string {
 	held := map[sharedPartition]int{}
-	for _, m := range c.sharers {
-		if m.epoch != c.sharers[0].epoch || m.epoch == 0 || len(m.owned) == 0 {
-			return fmt.Sprintf("%s is in epoch %d with %v, %s in %d", m.id(), m.epoch, m.owned, c.sharers[0].id(), c.sharers[0].epoch)
+	for _, m := range c.shareMembers {
+		if m.epoch != c.shareMembers[0].epoch || m.epoch == 0 || len(m.owned) == 0 {
+			return fmt.Sprintf("%s is in epoch %d with assignment %v, and %s is in epoch "+
+				"%d", m.id(), m.epoch, m.owned, c.shareMembers[0].id(), c.shareMembers[0].epoch)
 		}
 		for topic, numbers := range m.owned {
 			for _, number := range numbers {
@@ -365,11 +366,11 @@ func (c *clients) unsettledSharers() string {
 			}
 		}
 	}
-	for _, name := range []string{steadyTopic, oftenTopic} {
+	for _, name := range []string{steadyTopic, recreatedTopic} {
 		if t := c.w.newest().TopicByName(name); t != nil {
 			for number := range int32(t.PartitionCount()) {
 				if held[sharedPartition{t.ID, number}] == 0 {
-					return fmt.Sprintf("nobody shares %s-%d", name, number)
+					return fmt.Sprintf("%s-%d is not assigned to any share group member", name, number)
 				}
 			}
 		}

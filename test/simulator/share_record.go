@@ -12,40 +12,41 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// fate is what is known to have become of a record in the share group.
-type fate int
+// recordState is the known state of a record in the share group.
+type recordState int
 
 const (
-	open     fate = iota // it has to come again
-	perhaps              // a result is under way, or its outcome is unknown
-	accepted             // the coordinator has it
-	givenUp              // likewise; it has to be in the dead-letter topic
+	open     recordState = iota // the record must be redelivered
+	perhaps                     // an acknowledgement is in flight, or its outcome is unknown
+	accepted                    // the coordinator has persisted the acceptance
+	archived                    // the coordinator has persisted the rejection; the record must be in the dead-letter topic
 )
 
-// sharedRecord is a record that the share group was given.
+// sharedRecord is a record that was delivered to the share group.
 type sharedRecord struct {
-	value string
-	fate  fate
-	since time.Duration // when the fate was known
-	last  moment        // the newest delivery
-	by    *shareSession // who got it
-	until time.Duration // when that one's lock ends, 0 if it may have ended
-	count int16
-	sure  int16 // the deliveries that the coordinator knows of
+	value       string
+	recordState recordState
+	since       time.Duration // when its state became known
+	last        moment        // the latest delivery
+	by          *shareSession // session of the latest delivery
+	until       time.Duration // when the latest lock expires, or 0 if it may have been released
+	count       int16
+	sure        int16 // delivery count known to be persisted
 }
 
-// moment is when a leader gave records away. They are numbered, because their receivers tell of them later.
+// moment describes an acquisition of records on a leader. Acquisitions are numbered, because they may be reported out
+// of order.
 type moment struct {
 	leader *process
 	epoch  int32
 	at     time.Duration
 	number int
-	until  time.Duration // when the locks end
+	until  time.Duration // when the locks expire
 }
 
-// sharedRecords watches the leaders and checks what they do with a share group's records.
+// sharedRecords observes the leaders and checks their handling of a share group's records.
 type sharedRecords struct {
-	w        *world
+	w        *simulation
 	records  map[history.Partition]map[int64]*sharedRecord
 	sessions map[sessionAt]*shareSession
 	moments  int
@@ -59,19 +60,19 @@ type sessionAt struct {
 	member string
 }
 
-func newSharedRecords(w *world) *sharedRecords {
+func newSharedRecords(w *simulation) *sharedRecords {
 	return &sharedRecords{
 		w: w, records: map[history.Partition]map[int64]*sharedRecord{}, sessions: map[sessionAt]*shareSession{}, dead: map[string]bool{},
 	}
 }
 
-// watchedSource is a partition that tells when its records are given away.
+// watchedSource is a partition that records when its records are acquired.
 type watchedSource struct {
 	*replica.Partition
 	p *process
 }
 
-// Sent implements share.Source. It is called while the leader locks what a member gets.
+// Sent implements share.Source. It is called while the leader acquires records for a member.
 func (s watchedSource) Sent(bytes int) {
 	s.Partition.Sent(bytes)
 	seen, c := s.p.w.shared, s.p.calling
@@ -83,7 +84,7 @@ func (s watchedSource) Sent(bytes int) {
 	c.gave[sharedPartition{s.TopicID(), s.Number()}] = moment{leader: s.p, epoch: epoch, at: s.p.w.now(), number: seen.moments}
 }
 
-// begins is called before a session begins, which ends the member's earlier one with the same broker.
+// begins is called before a session starts, which closes the member's previous session on the same broker.
 func (r *sharedRecords) begins(s *shareSession) {
 	key := sessionAt{s.broker, s.member}
 	if old := r.sessions[key]; old != nil {
@@ -100,77 +101,79 @@ func (r *sharedRecords) of(d *delivery) *sharedRecord {
 	return r.records[r.at(d.sharedPartition)][d.offset]
 }
 
-// asked is called before the leader gets a member's results. From then on they may count.
-func (r *sharedRecords) asked(s *shareSession, results []delivery) {
+// acksSent is called before a member's acknowledgements reach the leader. From then on, they may take effect.
+func (r *sharedRecords) acksSent(s *shareSession, results []delivery) {
 	for i := range results {
 		d, rec := &results[i], r.of(&results[i])
 		d.mine, d.late = rec.by == s, rec.until <= r.w.now()
-		if d.kind == renewRecord || !d.mine || rec.fate != open {
+		if d.kind == renewRecord || !d.mine || rec.recordState != open {
 			continue
 		}
 		rec.until = 0
 		if d.kind != releaseRecord {
-			rec.fate, d.open = perhaps, true
+			rec.recordState, d.open = perhaps, true
 		}
 	}
 }
 
-// refused is called when results certainly did not count.
-func (r *sharedRecords) refused(results []delivery) {
+// rejected is called for acknowledgements that definitely did not take effect.
+func (r *sharedRecords) rejected(results []delivery) {
 	for i := range results {
-		if rec := r.of(&results[i]); results[i].open && rec.fate == perhaps {
-			rec.fate = open
+		if rec := r.of(&results[i]); results[i].open && rec.recordState == perhaps {
+			rec.recordState = open
 		}
 	}
 }
 
-// decided is called when a leader has answered results. No error means that the coordinator knows them.
-func (r *sharedRecords) decided(s *shareSession, at sharedPartition, results []delivery, err error, began time.Duration) {
-	var refusal *share.Refusal
-	refused := errors.As(err, &refusal)
+// acksCompleted is called when a leader has responded to acknowledgements. A nil error means that the coordinator has
+// persisted them.
+func (r *sharedRecords) acksCompleted(s *shareSession, at sharedPartition, results []delivery, err error, began time.Duration) {
+	var rejection *share.Refusal
+	refused := errors.As(err, &rejection)
 	for i := range results {
 		d := &results[i]
 		if d.sharedPartition != at {
 			continue
 		}
 		rec := r.of(d)
-		r.w.note("%s: result %d for %v@%d, asked at %v: %v", s.member, d.kind, r.at(at), d.offset, began, err)
+		r.w.note("%s: acknowledgement type %d for %v@%d, sent at %v: %v", s.member, d.kind, r.at(at), d.offset, began, err)
 		switch {
 		case refused:
-			r.refused(results[i : i+1])
+			r.rejected(results[i : i+1])
 			continue
-		case err != nil || rec.fate == accepted || rec.fate == givenUp || rec.fate == perhaps && !d.open:
-			continue // what is over, before the start offset, may be decided again
+		case err != nil || rec.recordState == accepted || rec.recordState == archived || rec.recordState == perhaps && !d.open:
+			continue // records below the start offset may be acknowledged again
 		case d.late && rec.count >= shareDeliveries:
-			continue // it may have been given up when its lock ended, and is over then
+			continue // the record may have been archived when its lock expired
 		case !d.mine || rec.by != s && d.kind != releaseRecord:
-			r.w.fail("I30 one lock: the result %d of %s for %v@%d was taken, but %s has it", d.kind, s.member, r.at(at), d.offset, rec.by.member)
+			r.w.fail("I30 one lock: acknowledgement type %d from %s for %v@%d was accepted, but %s holds the "+
+				"lock", d.kind, s.member, r.at(at), d.offset, rec.by.member)
 			continue
 		case d.late || rec.by != s:
-			continue // the record may have been archived before, or somebody has it since
+			continue // the record may have been archived or redelivered since
 		}
 		switch d.kind {
 		case acceptRecord:
-			rec.fate, rec.since = accepted, r.w.now()
+			rec.recordState, rec.since = accepted, r.w.now()
 		case rejectRecord:
-			rec.fate, rec.since = givenUp, r.w.now()
+			rec.recordState, rec.since = archived, r.w.now()
 		case releaseRecord:
 			rec.sure = rec.count
 		case renewRecord:
-			rec.until = began + shareLock // at least
+			rec.until = began + shareLock // a lower bound
 		}
 	}
 }
 
-// given is called when a member is about to get records.
-func (r *sharedRecords) given(p *process, s *shareSession, part *share.FetchedPart, lock time.Duration) (got []delivery) {
+// delivered is called just before records are delivered to a member.
+func (r *sharedRecords) delivered(p *process, s *shareSession, part *share.FetchedPart, lock time.Duration) (got []delivery) {
 	if len(part.Acquired) == 0 {
 		return nil
 	}
 	at := sharedPartition{part.Topic, part.Number}
 	when := p.calling.gave[at]
 	when.until = when.at + lock - time.Millisecond
-	r.w.note("%s got %v of %v on node %d in epoch %d at %v", s.member, part.Acquired, r.at(at), p.node.id, when.epoch, when.at)
+	r.w.note("%s acquired %v of %v on node %d in epoch %d at %v", s.member, part.Acquired, r.at(at), p.node.id, when.epoch, when.at)
 	b, err := part.Records.Bytes()
 	if err != nil {
 		return nil // the disk has failed
@@ -185,14 +188,14 @@ func (r *sharedRecords) given(p *process, s *shareSession, part *share.FetchedPa
 		}
 	}, &next)
 	if err != nil {
-		r.w.fail("%s got bytes that are no records at %v: %v", s.member, r.at(at), err)
+		r.w.fail("%s received invalid records from %v: %v", s.member, r.at(at), err)
 	}
 	return got
 }
 
 func (r *sharedRecords) one(s *shareSession, at history.Partition, h *batch.Header, got *batch.Record, count int16, when moment) {
 	w := r.w
-	if strings.HasPrefix(at.Topic, steadyTopic) { // the others have no transactions
+	if strings.HasPrefix(at.Topic, steadyTopic) { // the other topics have no transactions
 		w.seen.h.PollsCommitted = append(w.seen.h.PollsCommitted, history.Poll{
 			Partition: at, Consumer: s.member, Offset: got.Offset, Epoch: h.PartitionLeaderEpoch, Value: string(got.Value), At: w.now(),
 		})
@@ -206,20 +209,23 @@ func (r *sharedRecords) one(s *shareSession, at history.Partition, h *batch.Head
 		r.records[at][got.Offset] = rec
 	}
 	switch {
-	case (rec.fate == accepted || rec.fate == givenUp) && rec.since < when.at:
-		w.fail("I30 one lock: %v@%d was given to %s at %v, after its fate %d was written at %v",
-			at, got.Offset, s.member, when.at, rec.fate, rec.since)
+	case (rec.recordState == accepted || rec.recordState == archived) && rec.since < when.at:
+		w.fail("I30 one lock: %v@%d was delivered to %s at %v, after its final state %d was written at %v",
+			at, got.Offset, s.member, when.at, rec.recordState, rec.since)
 	case when.number < rec.last.number:
-		return // somebody else has had it since
+		return // a later delivery has already been recorded
 	case rec.until > when.at && !rec.by.over && rec.last.leader == when.leader && rec.last.epoch == when.epoch:
-		w.fail("I30 one lock: %v@%d was given to %s at %v, and %s has it until %v", at, got.Offset, s.member, when.at, rec.by.member, rec.until)
+		w.fail("I30 one lock: %v@%d was delivered to %s at %v, but %s holds its lock until "+
+			"%v", at, got.Offset, s.member, when.at, rec.by.member, rec.until)
 	case count <= rec.sure:
-		w.fail("I29 no record skipped: %v@%d is delivery %d for %s, there were %d before", at, got.Offset, count, s.member, rec.sure)
+		w.fail("I29 no record skipped: %v@%d has delivery count %d for %s, but had already been delivered %d "+
+			"times", at, got.Offset, count, s.member, rec.sure)
 	}
-	rec.fate, rec.last, rec.by, rec.until, rec.count = open, when, s, when.until, count
+	rec.recordState, rec.last, rec.by, rec.until, rec.count = open, when, s, when.until, count
 }
 
-// check is I29 and I31 at the end: the group gets everything, and what it gave up is in the dead-letter topic.
+// check verifies at the end of a run that every record was delivered (I29), and that every archived record is in the
+// dead-letter topic (I31).
 func (r *sharedRecords) check() {
 	var why string
 	if !r.w.await(healLimit, func() bool { why = r.missing(); return why == "" }) {
@@ -227,11 +233,11 @@ func (r *sharedRecords) check() {
 	}
 }
 
-// missing returns what the group still has to get, or "".
+// missing describes a record that the group has not finished, or returns "" if there is none.
 func (r *sharedRecords) missing() string {
 	r.readDead()
 	h := &r.w.seen.h
-	often := r.w.newest().TopicByName(oftenTopic)
+	often := r.w.newest().TopicByName(recreatedTopic)
 	for _, p := range h.FinalCommitted {
 		if why := r.fateOf(&p); why != "" {
 			return why
@@ -247,24 +253,27 @@ func (r *sharedRecords) missing() string {
 	return ""
 }
 
-// fateOf returns "" if the group is done with a record.
+// fateOf returns "" if the group is done with a record, and otherwise a description of the violation.
 func (r *sharedRecords) fateOf(p *history.Poll) string {
 	rec := r.records[p.Partition][p.Offset]
 	switch {
 	case rec == nil:
-		return fmt.Sprintf("I29 no record skipped: %v@%d never came", p.Partition, p.Offset)
-	case rec.fate == accepted && r.dead[rec.value]:
-		return fmt.Sprintf("I31 dead letters: %v@%d is one, although %s has accepted it", p.Partition, p.Offset, rec.by.member)
-	case rec.fate == accepted, rec.fate == perhaps, r.dead[rec.value]:
+		return fmt.Sprintf("I29 no record skipped: %v@%d was never delivered", p.Partition, p.Offset)
+	case rec.recordState == accepted && r.dead[rec.value]:
+		return fmt.Sprintf("I31 dead letters: %v@%d is in the dead-letter topic although %s accepted "+
+			"it", p.Partition, p.Offset, rec.by.member)
+	case rec.recordState == accepted, rec.recordState == perhaps, r.dead[rec.value]:
 		return ""
-	case rec.fate == givenUp:
-		return fmt.Sprintf("I31 dead letters: %v@%d was rejected by %s and is none", p.Partition, p.Offset, rec.by.member)
+	case rec.recordState == archived:
+		return fmt.Sprintf("I31 dead letters: %v@%d was rejected by %s but is not in the dead-letter "+
+			"topic", p.Partition, p.Offset, rec.by.member)
 	}
-	return fmt.Sprintf("I29 no record skipped: %v@%d was given to %s at %v for the %d. time, not accepted, and does not come again",
+	return fmt.Sprintf("I29 no record skipped: %v@%d was delivered to %s at %v with delivery count %d, but was neither accepted nor "+
+		"redelivered",
 		p.Partition, p.Offset, rec.by.member, rec.last.at, rec.count)
 }
 
-// readDead reads what is new in the dead-letter topic.
+// readDead reads the new records in the dead-letter topic.
 func (r *sharedRecords) readDead() {
 	t := r.w.newest().TopicByName(deadTopic)
 	p := r.w.node(t.Partition(0).Leader).proc

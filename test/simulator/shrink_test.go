@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// shrink removes what is not needed to reproduce a failure: the end of the run, and faults.
+// shrink minimizes a failing run by shortening it and removing faults.
 func shrink(t *testing.T, r Run) (Run, []string) {
 	var why []string
 	fails := func(try Run) bool {

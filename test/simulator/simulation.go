@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// world is the state of one run: the future events in order, and what has happened so far.
-type world struct {
+// simulation is the state of one run: the scheduled events and the history so far.
+type simulation struct {
 	run   Run
 	begin time.Time
 	events
@@ -22,19 +22,19 @@ type world struct {
 	clients     *clients
 	seen        *record
 	shared      *sharedRecords
-	producerIDs int64 // that brokers got
-	stopped     bool  // no new faults or records, because the run is about to end
+	producerIDs int64 // highest producer ID block allocated to a broker
+	stopped     bool  // the run is ending, so no new faults or records are generated
 	found       []string
-	planned     int            // faults
-	bitten      map[string]int // faults that had an effect
-	struck      []int          // their indexes in the plan
+	planned     int            // number of planned faults
+	effective   map[string]int // faults that had an effect
+	struck      []int          // plan indexes of the faults that had an effect
 
 	sink func(line string) // nil if no trace is wanted
 }
 
-// newWorld returns a world without events. It must be called in a bubble.
-func newWorld(r Run) *world {
-	w := &world{run: r, begin: time.Now(), hash: fnvOffset}
+// newSimulation returns a simulation without events. It must be called in a synctest bubble.
+func newSimulation(r Run) *simulation {
+	w := &simulation{run: r, begin: time.Now(), hash: fnvOffset}
 	w.net.rng = w.rng("network")
 	w.seen, w.shared = newRecord(w), newSharedRecords(w)
 	return w
@@ -42,7 +42,7 @@ func newWorld(r Run) *world {
 
 // rng returns a separate random source for each purpose, so that an additional random number
 // in one place does not change the others.
-func (w *world) rng(purpose string) *rand.Rand {
+func (w *simulation) rng(purpose string) *rand.Rand {
 	h := uint64(fnvOffset)
 	for i := range len(purpose) {
 		h = (h ^ uint64(purpose[i])) * fnvPrime
@@ -56,10 +56,10 @@ const (
 )
 
 // now returns the time since the start of the run.
-func (w *world) now() time.Duration { return time.Since(w.begin) }
+func (w *simulation) now() time.Duration { return time.Since(w.begin) }
 
 // note adds an event to the hash, and to the trace if there is one.
-func (w *world) note(format string, args ...any) {
+func (w *simulation) note(format string, args ...any) {
 	line := fmt.Sprintf(format, args...)
 	w.mix(uint64(w.now()))
 	for i := range len(line) {
@@ -70,7 +70,7 @@ func (w *world) note(format string, args ...any) {
 	}
 }
 
-func (w *world) mix(v uint64) {
+func (w *simulation) mix(v uint64) {
 	var b [8]byte
 	binary.LittleEndian.PutUint64(b[:], v)
 	for _, x := range b {
@@ -79,13 +79,13 @@ func (w *world) mix(v uint64) {
 }
 
 // fail records a violation.
-func (w *world) fail(format string, args ...any) {
+func (w *simulation) fail(format string, args ...any) {
 	w.found = append(w.found, fmt.Sprintf(format, args...))
 	w.note("FOUND "+format, args...)
 }
 
 // step processes the next event. It returns false if there is none before the end.
-func (w *world) step(until time.Duration) bool {
+func (w *simulation) step(until time.Duration) bool {
 	e := w.pop(until)
 	if e == nil {
 		if d := until - w.now(); d > 0 {
@@ -118,7 +118,7 @@ func (w *world) step(until time.Duration) bool {
 }
 
 // runUntil processes all events up to a time.
-func (w *world) runUntil(t time.Duration) {
+func (w *simulation) runUntil(t time.Duration) {
 	for w.step(t) {
 	}
 }

@@ -12,8 +12,8 @@ import (
 
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400) // many short-lived objects, little live memory
-	// sync.Pools of the product keep a run's memory until the second garbage collection after it.
-	// With so few collections, memory would grow without limit.
+	// The sync.Pools in production code retain a run's memory until the second garbage collection after it. With so few
+	// collections, memory would grow without bound.
 	debug.SetMemoryLimit(1 << 30)
 	os.Exit(m.Run())
 }
@@ -70,7 +70,7 @@ func TestSeeds(t *testing.T) {
 	sum.checkEffects(t)
 }
 
-// TestReplay: repeating a seed results in the same events.
+// TestReplay verifies that repeating a seed produces the same events.
 func TestReplay(t *testing.T) {
 	for seed := uint64(1); seed <= bySize(1, 2, 6); seed++ {
 		one, two := Of(seed).Do(t, nil), Of(seed).Do(t, nil)
@@ -83,12 +83,12 @@ func TestReplay(t *testing.T) {
 	}
 }
 
-// TestTrace prints the events of the run BROLGA_SIM_TRACE. BROLGA_SIM_MILLIS and
-// BROLGA_SIM_ONLY reduce it to what shrinking left.
+// TestTrace prints the events of the seed in BROLGA_SIM_TRACE. BROLGA_SIM_MILLIS and BROLGA_SIM_ONLY restrict it to a
+// shrunk run.
 func TestTrace(t *testing.T) {
 	seed := number(t, "BROLGA_SIM_TRACE", 0)
 	if seed == 0 {
-		t.Skip("BROLGA_SIM_TRACE names no seed to tell about")
+		t.Skip("set BROLGA_SIM_TRACE to the seed to trace")
 	}
 	r := Of(seed)
 	r.MoreTxns = int(number(t, "BROLGA_SIM_TXNS", 0))

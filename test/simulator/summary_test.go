@@ -18,11 +18,11 @@ type summary struct {
 	txns, txnsEnded                 int
 	moves, denied                   int
 	simulated                       time.Duration
-	bitten                          map[string]int
-	cpu                             time.Duration // that had been used before
+	effective                       map[string]int
+	cpu                             time.Duration // CPU time used before the runs
 }
 
-func newSummary() *summary { return &summary{bitten: map[string]int{}, cpu: processorTime()} }
+func newSummary() *summary { return &summary{effective: map[string]int{}, cpu: processorTime()} }
 
 // processorTime returns the CPU time that this process has used.
 func processorTime() time.Duration {
@@ -46,16 +46,16 @@ func (s *summary) add(r Result) {
 	s.moves += r.Moves
 	s.denied += r.Denied
 	s.simulated += r.Simulated
-	for name, n := range r.Bitten {
-		s.bitten[name] += n
+	for name, n := range r.Effective {
+		s.effective[name] += n
 	}
 }
 
 func (s *summary) line(took time.Duration) string {
 	cpu := processorTime() - s.cpu
-	return fmt.Sprintf("%d failed; %.1f simulated hours in %v (%v of processors), %.0f times real time (%.0f per processor), %d events; "+
-		"%d records sent, %d acknowledged, %d read, %d transactions, %d of known end, offsets of share groups moved "+
-		"%d times and %d times refused, %d elections, %d faults planned: %s",
+	return fmt.Sprintf("%d failed; %.1f simulated hours in %v (%v CPU), %.0f times real time (%.0f per processor), %d events; "+
+		"%d records sent, %d acknowledged, %d read, %d transactions, %d with a known outcome, share group offsets changed "+
+		"%d times and rejected %d times, %d elections, %d faults planned: %s",
 		s.failed, s.simulated.Hours(), took.Round(time.Millisecond), cpu.Round(time.Millisecond), s.simulated.Seconds()/took.Seconds(),
 		s.simulated.Seconds()/cpu.Seconds(), s.events, s.sent, s.acked, s.read, s.txns, s.txnsEnded, s.moves, s.denied,
 		s.led, s.planned, s.faults())
@@ -63,8 +63,8 @@ func (s *summary) line(took time.Duration) string {
 
 func (s *summary) faults() string {
 	var all []string
-	for _, name := range slices.Sorted(maps.Keys(s.bitten)) {
-		all = append(all, fmt.Sprintf("%s %d", name, s.bitten[name]))
+	for _, name := range slices.Sorted(maps.Keys(s.effective)) {
+		all = append(all, fmt.Sprintf("%s %d", name, s.effective[name]))
 	}
 	return strings.Join(all, ", ")
 }
@@ -75,7 +75,7 @@ func (s *summary) checkEffects(t *testing.T) {
 		return
 	}
 	for _, f := range faults() {
-		if s.bitten[f.name] == 0 {
+		if s.effective[f.name] == 0 {
 			t.Errorf("the fault %q never took effect", f.name)
 		}
 	}
@@ -83,10 +83,10 @@ func (s *summary) checkEffects(t *testing.T) {
 		t.Errorf("only %d of %d records were acknowledged", s.acked, s.sent)
 	}
 	if s.txnsEnded*2 < s.txns {
-		t.Errorf("the end of only %d of %d transactions is known", s.txnsEnded, s.txns)
+		t.Errorf("only %d of %d transactions have a known outcome", s.txnsEnded, s.txns)
 	}
 	if s.moves < 2*s.runs || s.denied < s.runs {
-		t.Errorf("share groups were moved %d times in %d runs, and %d times that was refused", s.moves, s.runs, s.denied)
+		t.Errorf("share group offsets were changed %d times in %d runs, and %d changes were rejected", s.moves, s.runs, s.denied)
 	}
 	if s.led < s.runs {
 		t.Errorf("%d elections in %d runs", s.led, s.runs)

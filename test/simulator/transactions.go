@@ -20,7 +20,7 @@ func (p *process) buildTransactions() {
 		p.w.producerIDs += 1 << 20
 		return txn.Block{First: p.w.producerIDs, Count: 1 << 20}, nil
 	})
-	_, err := ids.Next() // so that none has to be requested later
+	_, err := ids.Next() // prefetch a block, so that no request is needed later
 	must(err)
 	p.txns = txn.New(txn.Options{
 		Runtime: p.runtime, Image: image, IDs: ids, Sender: txnSender{p}, Alive: p.registrar.alive,
@@ -32,9 +32,8 @@ func (p *process) buildTransactions() {
 	})
 }
 
-// txnIDs returns the transactional ids of a run. Those with an even index use the new
-// protocol.
-func (w *world) txnIDs() []string {
+// txnIDs returns the transactional IDs of a run. Those with an even index use the new protocol.
+func (w *simulation) txnIDs() []string {
 	ids := []string{"new", "old"}
 	for i := range w.run.MoreTxns {
 		ids = append(ids, fmt.Sprintf("%s %d", ids[i%2], i))
@@ -63,13 +62,13 @@ func (s txnSender) AddPartitionsToTxn(broker int32, req *wire.AddPartitionsToTxn
 // roundTrip sends a request from a coroutine and waits for the response.
 func roundTrip[R any](p *process, broker int32, what string, handle func(to *process, reply func(any))) (R, error) {
 	type outcome struct {
-		answer any
-		err    error
+		response any
+		err      error
 	}
 	var got *outcome
-	p.w.ask(p.node.id, p, broker, what, requestLimit, handle, func(answer any, err error) { got = &outcome{answer, err} })
+	p.w.request(p.node.id, p, broker, what, requestLimit, handle, func(response any, err error) { got = &outcome{response, err} })
 	stepper{p}.Park(func() bool { return got != nil })
-	resp, ok := got.answer.(R)
+	resp, ok := got.response.(R)
 	if !ok && got.err == nil {
 		got.err = errLost
 	}
@@ -111,7 +110,7 @@ func (p *process) serveMarkers(req *wire.WriteTxnMarkersRequest, reply func(any)
 		}
 	}
 	if left > 1 {
-		late = p.w.after(markersWait, p, "markers take long", func() {
+		late = p.w.after(markersWait, p, "marker timeout", func() {
 			if left > 0 {
 				left = -1
 				reply(resp)
@@ -126,7 +125,7 @@ func (p *process) writeMarker(m *wire.WriteTxnMarkersRequestWritableTxnMarker, t
 	if topic == metadata.OffsetsTopic {
 		p.groups.EndTransaction(number, group.Marker{ProducerID: m.ProducerId, ProducerEpoch: m.ProducerEpoch, Commit: m.TransactionResult,
 			CoordinatorEpoch: m.CoordinatorEpoch, Bumped: bumped}, done)
-		p.news()
+		p.wakeFetches()
 		return
 	}
 	part, err := p.replicas.Find(p.feed.image, topic, number)
@@ -141,7 +140,7 @@ func (p *process) writeMarker(m *wire.WriteTxnMarkersRequestWritableTxnMarker, t
 		done(codeOf(err))
 		return
 	}
-	p.news()
+	p.wakeFetches()
 	p.lastTicket++
 	p.tickets[p.lastTicket] = func(code int16) { done(wire.ErrorCode(code)) }
 	part.Await(required, epoch, p, p.lastTicket, p.wallMs(), p.wallMs()+markersWait.Milliseconds())
@@ -163,7 +162,7 @@ func (p *process) addForLeaders(req *wire.AddPartitionsToTxnRequest) *wire.AddPa
 	}
 	resp := &wire.AddPartitionsToTxnResponse{}
 	codes := p.txns.AddForLeaders(adds)
-	p.news()
+	p.wakeFetches()
 	for i, add := range adds {
 		result := wire.AddPartitionsToTxnResponseAddPartitionsToTxnResult{TransactionalId: add.TransactionalID}
 		for k, at := range add.Partitions {

@@ -16,32 +16,30 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// txnClient writes one transaction after the other: records for one or two partitions,
-// sometimes an offset, and then a commit or abort. Each transactional id has two clients,
-// which fence each other.
+// txnClient runs transactions sequentially. Each writes records to one or two partitions, sometimes commits an offset,
+// and then commits or aborts. Each transactional ID has two clients, which fence each other.
 type txnClient struct {
 	client
 	c        *clients
-	id       string // transactional id
-	instance int    // number of the client among those with this id
+	id       string // transactional ID
+	instance int    // index among the clients with this ID
 	adds     bool   // uses the new protocol (KIP-890, part 2)
 
 	producer txn.Producer
-	begun    bool // producer is known
+	begun    bool // the producer ID has been initialized
 	sequence map[int32]int32
-	conn     uint64 // number of its connection, which increases after each missing response
+	conn     uint64 // connection number; changes after each lost response
 	idle     bool   // waiting for the next transaction
 
 	at    int // index of the open transaction in the history
 	steps []func()
-	until time.Duration // time to give up the current step
+	until time.Duration // deadline for retries
 }
 
-// txnTimeout is the producers' transaction timeout. txnPatience is how long a client retries a
-// single step.
+// txnTimeout is the producers' transaction timeout. txnRetryTimeout is how long a client keeps retrying.
 const (
-	txnTimeout  = 3 * time.Second
-	txnPatience = 4 * time.Second
+	txnTimeout      = 3 * time.Second
+	txnRetryTimeout = 4 * time.Second
 )
 
 func (c *clients) addTxnClients(id string, adds bool) {
@@ -72,7 +70,7 @@ func (t *txnClient) start() {
 		t.idle = true
 		return
 	}
-	t.idle, t.until = false, t.w.now()+txnPatience
+	t.idle, t.until = false, t.w.now()+txnRetryTimeout
 	if t.begun {
 		t.begin()
 		return
@@ -80,51 +78,51 @@ func (t *txnClient) start() {
 	t.init()
 }
 
-// ask sends a request to the node that the client believes to be the coordinator, which
+// request sends a request to the node that the client believes to be the coordinator, which
 // handles it in a coroutine.
-func (t *txnClient) ask(what string, handle func(p *process) any, done func(answer any)) {
+func (t *txnClient) request(what string, handle func(p *process) any, done func(response any)) {
 	to := t.anyNode()
 	if topic := t.image.TopicByName(metadata.TransactionTopic); topic != nil {
 		if leader := topic.Partition(shard.PartitionOf(t.id, transactionPartitions)).Leader; leader > 0 && t.rng.IntN(20) > 0 {
 			to = leader
 		}
 	}
-	t.w.ask(t.client.id, nil, to, what, groupWait, func(p *process, reply func(any)) {
+	t.w.request(t.client.id, nil, to, what, groupWait, func(p *process, reply func(any)) {
 		p.call(func() {
-			answer := handle(p)
-			p.news()
-			reply(answer)
+			response := handle(p)
+			p.wakeFetches()
+			reply(response)
 		})
-		p.news()
-	}, func(answer any, _ error) {
-		if answer == nil {
+		p.wakeFetches()
+	}, func(response any, _ error) {
+		if response == nil {
 			t.c.nextConn++
 			t.conn = t.c.nextConn
 		}
-		done(answer)
+		done(response)
 	})
 }
 
-// txnAnswer is a coordinator's response.
-type txnAnswer struct {
+// txnResponse is a coordinator's response.
+type txnResponse struct {
 	producer txn.Producer
 	code     wire.ErrorCode
 }
 
 func (t *txnClient) again(fn func()) {
-	t.refresh(func() { t.w.after(t.pause(5*time.Millisecond, 80*time.Millisecond), nil, "ask again", fn) })
+	t.refresh(func() { t.w.after(t.pause(5*time.Millisecond, 80*time.Millisecond), nil, "retry", fn) })
 }
 
-// init initialises the producer for the transactional id.
+// init initializes the producer for the transactional ID.
 func (t *txnClient) init() {
 	t.c.nextConn++
 	t.conn = t.c.nextConn
 	invoked := t.w.now()
-	t.ask("init", func(p *process) any {
+	t.request("init", func(p *process) any {
 		got, code := p.txns.InitProducerID(t.conn, t.id, int32(txnTimeout.Milliseconds()), txn.Producer{ID: -1, Epoch: -1})
-		return txnAnswer{got, code}
-	}, func(answer any) {
-		a, ok := answer.(txnAnswer)
+		return txnResponse{got, code}
+	}, func(response any) {
+		a, ok := response.(txnResponse)
 		switch {
 		case ok && a.code == wire.None:
 			t.producer, t.begun, t.sequence = a.producer, true, map[int32]int32{}
@@ -139,13 +137,13 @@ func (t *txnClient) init() {
 	})
 }
 
-// begin plans a transaction and does its first step.
+// begin plans a transaction and runs its first step.
 func (t *txnClient) begin() {
 	t.at = len(t.w.seen.h.Txns)
 	t.c.nextTxn++
 	one := history.Txn{ID: t.id, Instance: t.instance, Number: t.c.nextTxn, Begun: t.w.now()}
 	t.w.seen.h.Txns = append(t.w.seen.h.Txns, one)
-	t.until = t.w.now() + txnPatience
+	t.until = t.w.now() + txnRetryTimeout
 	t.steps = nil
 	first := int32(t.rng.IntN(2))
 	parts := []int32{first}
@@ -178,11 +176,10 @@ func (t *txnClient) next() {
 // it.
 func (t *txnClient) abandon() { t.broken() }
 
-// broken gives up the transaction. Since no commit was requested, its records must never
-// become visible.
+// broken abandons the transaction. Unless a commit was already requested, its records must never become visible.
 func (t *txnClient) broken() {
 	t.begun = false
-	t.w.note("%s/%d gives transaction %d up", t.id, t.instance, t.w.seen.h.Txns[t.at].Number)
+	t.w.note("%s/%d abandons transaction %d", t.id, t.instance, t.w.seen.h.Txns[t.at].Number)
 	t.rest()
 }
 
@@ -193,14 +190,14 @@ func (t *txnClient) add(number int32, then func()) {
 		return
 	}
 	producer, conn := t.producer, t.conn
-	t.ask("add", func(p *process) any {
-		return txnAnswer{
+	t.request("add", func(p *process) any {
+		return txnResponse{
 			code: p.txns.AddPartitions(conn, txn.Addition{
 				TransactionalID: t.id, Producer: producer, Partitions: []txn.Partition{{Topic: steadyTopic, Number: number}},
 			}),
 		}
-	}, func(answer any) {
-		a, ok := answer.(txnAnswer)
+	}, func(response any) {
+		a, ok := response.(txnResponse)
 		switch {
 		case ok && a.code == wire.None:
 			then()
@@ -241,11 +238,11 @@ func (t *txnClient) send(req *produceRequest, place int) {
 	if _, mp := t.partition(steadyTopic, req.number); mp != nil && mp.Leader > 0 {
 		to = mp.Leader
 	}
-	t.w.ask(t.client.id, nil, to, "produce", produceWait+300*time.Millisecond, func(p *process, reply func(any)) {
+	t.w.request(t.client.id, nil, to, "produce", produceWait+300*time.Millisecond, func(p *process, reply func(any)) {
 		p.serveTransactional(req, reply)
 	},
-		func(answer any, _ error) {
-			got, ok := answer.(produced)
+		func(response any, _ error) {
+			got, ok := response.(produced)
 			switch {
 			case ok && got.code == wire.None:
 				r := &t.w.seen.h.Produces[place]
@@ -259,7 +256,7 @@ func (t *txnClient) send(req *produceRequest, place int) {
 		})
 }
 
-// groupOf returns the group for which a transactional id commits offsets.
+// groupOf returns the group for which a transactional ID commits offsets.
 func groupOf(id string) string { return "group of " + id }
 
 // commitOffset adds an offset to the transaction. Its value is the transaction's number.
@@ -278,12 +275,12 @@ func (t *txnClient) sendOffset(req *wire.TxnOffsetCommitRequest) {
 	at := txn.Partition{Topic: metadata.OffsetsTopic, Number: keeper}
 	if !t.adds {
 		producer, conn := t.producer, t.conn
-		t.ask("add offsets", func(p *process) any {
-			return txnAnswer{
+		t.request("add offsets", func(p *process) any {
+			return txnResponse{
 				code: p.txns.AddPartitions(conn, txn.Addition{TransactionalID: t.id, Producer: producer, Partitions: []txn.Partition{at}}),
 			}
-		}, func(answer any) {
-			if a, ok := answer.(txnAnswer); !ok || a.code != wire.None {
+		}, func(response any) {
+			if a, ok := response.(txnResponse); !ok || a.code != wire.None {
 				t.retryOffset(req, ok && !a.code.Retriable())
 				return
 			}
@@ -310,19 +307,19 @@ func (t *txnClient) putOffset(req *wire.TxnOffsetCommitRequest, at txn.Partition
 	if _, mp := t.partition(metadata.OffsetsTopic, at.Number); mp != nil && mp.Leader > 0 {
 		to = mp.Leader
 	}
-	t.w.ask(t.client.id, nil, to, "offset", groupWait, func(p *process, reply func(any)) {
+	t.w.request(t.client.id, nil, to, "offset", groupWait, func(p *process, reply func(any)) {
 		p.call(func() {
 			resp := p.groups.TxnOffsetCommit(version, req, func(int32) wire.ErrorCode {
 				return p.verifier.Ask(txn.Addition{TransactionalID: req.TransactionalId,
 					Producer:   txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch},
 					Partitions: []txn.Partition{at}, VerifyOnly: version < 5})[0]
 			})
-			p.news()
+			p.wakeFetches()
 			reply(resp.Topics[0].Partitions[0].ErrorCode)
 		})
-		p.news()
-	}, func(answer any, _ error) {
-		code, ok := answer.(wire.ErrorCode)
+		p.wakeFetches()
+	}, func(response any, _ error) {
+		code, ok := response.(wire.ErrorCode)
 		if ok && code == wire.None {
 			t.next()
 			return
@@ -338,11 +335,11 @@ func (t *txnClient) end(commit bool) {
 		one.Asked, one.Commits = t.w.now(), commit
 	}
 	producer, conn := t.producer, t.conn
-	t.ask("end", func(p *process) any {
+	t.request("end", func(p *process) any {
 		got, code := p.txns.End(conn, t.id, producer, commit, t.adds)
-		return txnAnswer{got, code}
-	}, func(answer any) {
-		a, ok := answer.(txnAnswer)
+		return txnResponse{got, code}
+	}, func(response any) {
+		a, ok := response.(txnResponse)
 		one := &t.w.seen.h.Txns[t.at]
 		switch {
 		case ok && a.code == wire.None:
@@ -350,10 +347,10 @@ func (t *txnClient) end(commit bool) {
 			if t.adds {
 				t.producer, t.sequence = a.producer, map[int32]int32{}
 			}
-			t.w.note("%s/%d: transaction %d is over, committed %v", t.id, t.instance, one.Number, commit)
+			t.w.note("%s/%d: transaction %d completed, committed=%v", t.id, t.instance, one.Number, commit)
 			t.rest()
 		case t.w.now() > t.until || ok && !a.code.Retriable():
-			t.broken() // the outcome is open
+			t.broken() // the outcome is unknown
 		default:
 			t.again(func() { t.end(commit) })
 		}
@@ -361,7 +358,7 @@ func (t *txnClient) end(commit bool) {
 }
 
 // unfinishedTransactions describes what still blocks read_committed consumers.
-func (w *world) unfinishedTransactions() string {
+func (w *simulation) unfinishedTransactions() string {
 	for _, t := range w.clients.txnClients {
 		if !t.idle {
 			return fmt.Sprintf("%s/%d is in a transaction", t.id, t.instance)
@@ -378,7 +375,7 @@ func (w *world) unfinishedTransactions() string {
 				return err.Error()
 			}
 			if stable, err := part.Log().LastStableOffset(part.HighWatermark()); err != nil || stable != part.HighWatermark() {
-				return fmt.Sprintf("I10: a transaction is open in %s-%d at %d of %d, by %v: %v",
+				return fmt.Sprintf("I10: a transaction is still open in %s-%d (last stable offset %d, high watermark %d, producers %v): %v",
 					t.Name, number, stable, part.HighWatermark(), openProducers(part), err)
 			}
 		}

@@ -10,15 +10,15 @@ import (
 
 // The topics of a run.
 const (
-	steadyTopic = "steady" // never deleted, unlimited retention
-	oftenTopic  = "often"  // deleted and created again
-	shortTopic  = "short"  // loses records at the start through retention and DeleteRecords
-	keyedTopic  = "keyed"  // is compacted
-	deadTopic   = "dead"   // has what the share group gave up
+	steadyTopic    = "steady" // never deleted, unlimited retention
+	recreatedTopic = "often"  // repeatedly deleted and recreated
+	shortTopic     = "short"  // loses records at the start through retention and DeleteRecords
+	keyedTopic     = "keyed"  // compacted
+	deadTopic      = "dead"   // dead-letter topic of the share group
 )
 
 // spec returns the settings of a topic.
-func (w *world) spec(name string) topicSpec {
+func (w *simulation) spec(name string) topicSpec {
 	s := topicSpec{name: name, partitions: 1, configs: map[string]string{
 		"internal.segment.bytes": strconv.Itoa(w.run.traits.segment), "index.interval.bytes": "100", "file.delete.delay.ms": "500"}}
 	switch name {
@@ -40,7 +40,8 @@ func (w *world) spec(name string) topicSpec {
 func (c *clients) begin() {
 	c.admin = &admin{client: c.client(), c: c}
 	names := []string{
-		steadyTopic, metadata.OffsetsTopic, metadata.TransactionTopic, metadata.ShareStateTopic, deadTopic, oftenTopic, shortTopic, keyedTopic,
+		steadyTopic, metadata.OffsetsTopic, metadata.TransactionTopic, metadata.ShareStateTopic,
+		deadTopic, recreatedTopic, shortTopic, keyedTopic,
 	}
 	var next func()
 	next = func() {
@@ -55,7 +56,7 @@ func (c *clients) begin() {
 	c.w.after(0, nil, "begin", next)
 }
 
-// load starts the load.
+// load starts the clients that generate the load.
 func (c *clients) load() {
 	for number := range int32(2) {
 		c.addProducer(steadyTopic, number, true, true, 0)
@@ -64,8 +65,8 @@ func (c *clients) load() {
 	}
 	c.addProducer(steadyTopic, 0, false, true, 0)
 	c.addProducer(steadyTopic, 1, true, false, 0)
-	c.addProducer(oftenTopic, 0, true, true, 0)
-	c.addReader(oftenTopic, 0)
+	c.addProducer(recreatedTopic, 0, true, true, 0)
+	c.addReader(recreatedTopic, 0)
 	c.addProducer(shortTopic, 0, true, true, 0)
 	c.addReader(shortTopic, 0)
 	c.addProducer(keyedTopic, 0, true, true, 6)
@@ -77,10 +78,10 @@ func (c *clients) load() {
 	for range 3 {
 		c.addConsumer()
 	}
-	for range 3 { // more than partitions, so that some share one
-		c.addSharer(steadyTopic)
+	for range 3 { // more members than partitions, so that some share one
+		c.addShareMember(steadyTopic)
 	}
-	c.addSharer(steadyTopic, oftenTopic)
+	c.addShareMember(steadyTopic, recreatedTopic)
 	c.addKeeper()
 	c.addMover()
 }
@@ -88,10 +89,10 @@ func (c *clients) load() {
 // ready reports whether the load has started and a record was acknowledged.
 func (c *clients) ready() bool { return len(c.producers) > 0 && c.w.seen.h.Acked() > 10 }
 
-// unfinished describes which clients are not at rest yet.
+// unfinished describes a client that has not settled yet, or returns "" if there is none.
 func (c *clients) unfinished() string {
 	if slices.ContainsFunc(c.scripts, func(s *script) bool { return !s.over }) {
-		return "a script goes on"
+		return "a script is still running"
 	}
-	return cmp.Or(c.unsettled(), c.unsettledSharers())
+	return cmp.Or(c.unsettled(), c.unsettledShareMembers())
 }
