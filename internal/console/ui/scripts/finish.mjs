@@ -33,6 +33,6 @@ const first = sum([...new Set(firstRoute())]);
 const all = sum([...sizes.keys()]);
 console.log(`first route ${first} B of ${limits.firstRoute}, all ${all} B of ${limits.all} (gzip)`);
 if (first > limits.firstRoute || all > limits.all) {
-  console.error("The page has grown too heavy.");
+  console.error("The build exceeds its size budget.");
   process.exit(1);
 }
