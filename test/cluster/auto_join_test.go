@@ -14,10 +14,10 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestControllersJoinByThemselves: with controller.quorum.auto.join.enable, two new nodes join
-// the quorum of the first one (KIP-1186). One of them rejoins with an empty disk, and one is
-// reached at its new address (KIP-853). The tool shows the current addresses.
-func TestControllersJoinByThemselves(t *testing.T) {
+// TestControllersAutoJoin verifies that with controller.quorum.auto.join.enable, two new nodes join the quorum
+// of the first one (KIP-1186). One of them rejoins with an empty disk, and one is reached at its new address (KIP-853).
+// kafka-metadata-quorum shows the current addresses.
+func TestControllersAutoJoin(t *testing.T) {
 	t.Parallel()
 	f := dynamic(t, 3)
 	first, second, third := f.Nodes[0], f.Nodes[1], f.Nodes[2]

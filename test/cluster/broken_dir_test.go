@@ -18,9 +18,9 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestBrokenDirectory: one of a broker's two data directories is broken when it restarts. The
-// broker continues with the other one, while other brokers lead the partitions in the broken
-// directory and accept records for them. After the repair its replicas catch up.
+// TestBrokenDirectory restarts a broker with one of its two data directories broken. The broker continues with the
+// other directory, while other brokers lead the affected partitions and accept records for them. After the repair its
+// replicas catch up.
 func TestBrokenDirectory(t *testing.T) {
 	t.Parallel()
 	f := fleet.New(t, 3)

@@ -15,8 +15,8 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestFetchersForTheWholeCluster: kafka-configs changes the number of fetchers per leader for
-// all brokers under load, and shows it as a dynamic config.
+// TestFetchersForTheWholeCluster verifies that kafka-configs changes the number of fetchers per leader for all brokers
+// under load, and shows it as a dynamic config.
 func TestFetchersForTheWholeCluster(t *testing.T) {
 	t.Parallel()
 	f := fleet.New(t, 2)

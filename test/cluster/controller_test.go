@@ -57,8 +57,8 @@ func TestActiveControllerIsKilled(t *testing.T) {
 	report(t, "kill -9 of the active controller to the next topic", times, killBound)
 }
 
-// TestGroupMovesWithItsCoordinator: when a group's coordinator is killed, another broker takes
-// over with the committed offsets.
+// TestGroupMovesWithItsCoordinator verifies that when a group's coordinator is killed, another broker takes over with
+// the committed offsets.
 func TestGroupMovesWithItsCoordinator(t *testing.T) {
 	t.Parallel()
 	f := fleet.Start(t, 3)

@@ -1,11 +1,7 @@
-// Package cluster tests clusters of several brolga processes: they form, stay together and
-// lose nothing while nodes are stopped, killed and suspended.
+// Package cluster tests clusters of several brolga processes. They must form, stay available and lose no data while
+// nodes are stopped, killed and suspended. The tests use the built executable and a client library that shares no code
+// with brolga.
 //
-// Invariants: every timeout is long enough for a busy machine. Measured times are logged, but
-// only compared with a limit if that is a promise.
-//
-// Concurrency: tests run in parallel, except those that assert a latency.
-//
-// It deliberately uses the built executable and a client library that shares no code with
-// brolga.
+// Every timeout is long enough for a busy machine. Measured times are logged, and are compared with a limit only where
+// the product guarantees one. Tests run in parallel, except those that assert a latency.
 package cluster

@@ -11,8 +11,8 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestFsync: with log.durability=fsync, no acknowledged record is lost when the leader is
-// killed, and then all three nodes.
+// TestFsync verifies that with log.durability=fsync, no acknowledged record is lost when the leader is killed, and then
+// all three nodes.
 func TestFsync(t *testing.T) {
 	t.Parallel()
 	f := fleet.Start(t, 3, "log.durability=fsync")
@@ -27,9 +27,8 @@ func TestFsync(t *testing.T) {
 	mustHold(t, f, "t", append(acked, more...))
 }
 
-// TestAllAreKilled: three killed nodes come back with everything they have written, and report
-// that to the controller. No acknowledged record is lost, and each partition soon has a
-// leader.
+// TestAllAreKilled verifies that three killed nodes restart with everything that they wrote and report this to the
+// controller. No acknowledged record is lost, and each partition soon has a leader.
 func TestAllAreKilled(t *testing.T) {
 	t.Parallel()
 	f := fleet.Start(t, 3)
@@ -57,7 +56,7 @@ func TestAllAreKilled(t *testing.T) {
 	for _, n := range f.Nodes {
 		log := n.Log()
 		intact += strings.Count(log, "intact=true")
-		if unclean := strings.Count(log, "intact=false"); unclean > 3 { // the first registrations
+		if unclean := strings.Count(log, "intact=false"); unclean > 3 { // allow for the initial registrations
 			t.Errorf("node %d took %d registrations for those of brokers that lost something", n.ID, unclean)
 		}
 	}
@@ -66,7 +65,7 @@ func TestAllAreKilled(t *testing.T) {
 	}
 }
 
-// killAll kills all nodes at once and restarts them.
+// killAll kills all nodes simultaneously and restarts them.
 func killAll(t *testing.T, f *fleet.Fleet) {
 	for _, n := range f.Nodes {
 		n.Kill()
@@ -76,8 +75,8 @@ func killAll(t *testing.T, f *fleet.Fleet) {
 	}
 }
 
-// TestDurabilityForTheWholeCluster: kafka-configs enables fsync on all running nodes and shows
-// the setting. A node with another value in its file logs that it ignores it.
+// TestDurabilityForTheWholeCluster verifies that kafka-configs enables fsync on all running nodes and shows the
+// setting. A node with a different value in its file logs that it ignores it.
 func TestDurabilityForTheWholeCluster(t *testing.T) {
 	t.Parallel()
 	f := fleet.Start(t, 3)

@@ -88,8 +88,7 @@ func removeController(t *testing.T, f *fleet.Fleet, n *fleet.Node) error {
 	return err
 }
 
-// TestControllersAreAddedAndRemoved: one node is formatted as the only voter. Two more join
-// the quorum, and the first one is removed.
+// TestControllersAreAddedAndRemoved formats one node as the only voter, adds two more, and then removes the first.
 func TestControllersAreAddedAndRemoved(t *testing.T) {
 	t.Parallel()
 	f := dynamic(t, 3)
@@ -143,8 +142,8 @@ func TestControllersAreAddedAndRemoved(t *testing.T) {
 	mustVote(t, f, 1, 2, 3)
 }
 
-// TestControllerIsRemovedWhileItIsDown: when it restarts, it learns about its removal,
-// continues as a broker, and can be added again.
+// TestControllerIsRemovedWhileItIsDown verifies that on restart the controller learns of its removal, continues as a
+// broker, and can be added again.
 func TestControllerIsRemovedWhileItIsDown(t *testing.T) {
 	t.Parallel()
 	f := dynamic(t, 3)
@@ -176,7 +175,7 @@ func TestControllerIsRemovedWhileItIsDown(t *testing.T) {
 	f.AwaitBrokers(t, 3)
 }
 
-// TestInitialControllers: three nodes are formatted with the same list.
+// TestInitialControllers formats three nodes with the same list of initial controllers.
 func TestInitialControllers(t *testing.T) {
 	t.Parallel()
 	f := dynamic(t, 3)

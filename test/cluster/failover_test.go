@@ -19,11 +19,11 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// producer sends one record after the other with acks=all. It remembers the time of the last
-// acknowledgement and the longest interval between two.
+// producer sends records one at a time with acks=all. It tracks the time of the last acknowledgement and the longest
+// gap between acknowledgements.
 type producer struct {
 	prefix string
-	count  atomic.Int64 // acknowledged
+	count  atomic.Int64 // number of acknowledged records
 	acked  []string
 	gap    time.Duration
 	stop   context.CancelFunc
@@ -149,8 +149,8 @@ func leaderOf(t *testing.T, f *fleet.Fleet, topic string, isr int) *fleet.Node {
 	return f.Node(p.Leader)
 }
 
-// The promise is 1.5 s in the median and never more than 4 s without a leader. This limit
-// leaves room for a busy machine.
+// killBound limits the time without a leader. The guarantee is a median of 1.5 s and a maximum of 4 s; the limit allows
+// for a busy machine.
 const killBound = 6 * time.Second
 
 func TestLeaderIsKilled(t *testing.T) {
@@ -168,7 +168,7 @@ func TestLeaderIsKilled(t *testing.T) {
 	mustHold(t, f, "t", acked)
 }
 
-// TestLeaderIsStopped: during a clean stop the leaderships are handed over first.
+// TestLeaderIsStopped verifies that a controlled shutdown hands over leaderships first.
 func TestLeaderIsStopped(t *testing.T) {
 	f := fleet.Start(t, 3)
 	oneTopic(t, f, "t")
@@ -184,9 +184,8 @@ func TestLeaderIsStopped(t *testing.T) {
 	mustHold(t, f, "t", acked)
 }
 
-// TestLeaderIsFrozen: the leader is suspended until there is another one. The measured time is
-// that of new connections, because a client that waits for a response from the suspended
-// process only continues after its own timeout.
+// TestLeaderIsFrozen suspends the leader until a new one is elected. It measures with new connections, because a client
+// that waits for the suspended process continues only after its own timeout.
 func TestLeaderIsFrozen(t *testing.T) {
 	f := fleet.Start(t, 3)
 	oneTopic(t, f, "t")
@@ -197,7 +196,7 @@ func TestLeaderIsFrozen(t *testing.T) {
 		value := fmt.Sprint(i)
 		leader.Freeze(t)
 		begin := time.Now()
-		harness.Eventually(t, 30*time.Second, func() error { return produceAnew(t, f, leader, "t", value) })
+		harness.Eventually(t, 30*time.Second, func() error { return produceWithNewClient(t, f, leader, "t", value) })
 		times, acked = append(times, time.Since(begin)), append(acked, value)
 		leader.Signal(syscall.SIGCONT)
 	}
@@ -206,11 +205,11 @@ func TestLeaderIsFrozen(t *testing.T) {
 	mustContain(t, f, "t", acked)
 }
 
-// produceAnew sends a record with a new client through any node except one.
-func produceAnew(t *testing.T, f *fleet.Fleet, but *fleet.Node, topic, value string) error {
+// produceWithNewClient sends a record with a new client through any node except one.
+func produceWithNewClient(t *testing.T, f *fleet.Fleet, except *fleet.Node, topic, value string) error {
 	var seeds []string
 	for _, n := range f.Nodes {
-		if n != but {
+		if n != except {
 			seeds = append(seeds, n.Address)
 		}
 	}

@@ -32,9 +32,9 @@ func mustAgree(t *testing.T, f *fleet.Fleet) string {
 	return id
 }
 
-// TestFirstStart: three nodes with only a server.properties form a cluster without
-// kafka-storage. Until all three are running, the others wait and log for whom. If most of
-// them lose their data later, they do not start a new cluster with the same id.
+// TestFirstStart verifies that three nodes with only a server.properties form a cluster without kafka-storage. Until
+// all three are running, they log which nodes they are waiting for. If a majority later loses its data, it does not
+// start a new cluster with the same ID.
 func TestFirstStart(t *testing.T) {
 	t.Parallel()
 	f := fleet.New(t, 3)
@@ -85,8 +85,8 @@ func TestFirstStart(t *testing.T) {
 	leaderOf(t, f, "t", 3)
 }
 
-// TestFirstStartBesideAFormattedNode: the others adopt its cluster id.
-func TestFirstStartBesideAFormattedNode(t *testing.T) {
+// TestFirstStartWithOneFormattedNode verifies that unformatted nodes adopt the cluster ID of a formatted one.
+func TestFirstStartWithOneFormattedNode(t *testing.T) {
 	t.Parallel()
 	f := fleet.New(t, 3)
 	f.Format(t, f.Nodes[1])
@@ -99,8 +99,7 @@ func TestFirstStartBesideAFormattedNode(t *testing.T) {
 	}
 }
 
-// TestFirstStartOfOtherVoters: a node with a different controller.quorum.voters does not take
-// part.
+// TestFirstStartOfOtherVoters verifies that a node with a different controller.quorum.voters does not take part.
 func TestFirstStartOfOtherVoters(t *testing.T) {
 	t.Parallel()
 	f := fleet.New(t, 3)

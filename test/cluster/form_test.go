@@ -15,14 +15,14 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// limit is the timeout for everything that a test waits for.
+// limit returns a context with the timeout for everything that a test waits for.
 func limit(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-// TestThreeNodesForm: from three server.properties files to records on every replica.
+// TestThreeNodesForm starts a cluster from three server.properties files and verifies that records reach every replica.
 func TestThreeNodesForm(t *testing.T) {
 	t.Parallel()
 	f := fleet.Start(t, 3)

@@ -13,9 +13,8 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestUnformattedNodes: nodes that get the cluster id from CLUSTER_ID format themselves. One
-// that loses its directory learns the id from the others. Old data with another id is rejected
-// with an error that names both.
+// TestUnformattedNodes verifies that nodes that get the cluster id from CLUSTER_ID format themselves. One that loses
+// its directory learns the id from the others. Old data with another id is rejected with an error that names both.
 func TestUnformattedNodes(t *testing.T) {
 	t.Parallel()
 	f := fleet.New(t, 3)
@@ -55,8 +54,8 @@ func TestUnformattedNodes(t *testing.T) {
 	}
 }
 
-// TestUnregisteredWhileItRuns: a broker that is unregistered while running stops and says why.
-// After a restart it is registered again.
+// TestUnregisteredWhileItRuns verifies that a broker that is unregistered while running exits with a clear error, and
+// registers again after a restart.
 func TestUnregisteredWhileItRuns(t *testing.T) {
 	t.Parallel()
 	f := fleet.Start(t, 3)

@@ -12,8 +12,8 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestWrongIdentitiesAreExplained: a node that does not belong to the cluster says why, and
-// what to do about it.
+// TestWrongIdentitiesAreExplained verifies that a node that does not belong to the cluster reports the cause and a
+// remedy.
 func TestWrongIdentitiesAreExplained(t *testing.T) {
 	t.Parallel()
 	f := fleet.Start(t, 3)

@@ -36,7 +36,7 @@ func mustExit(t *testing.T, n *fleet.Node, text string) {
 	}
 }
 
-// mustReject starts a node that has to exit with the text and change no file.
+// mustReject starts a node that must exit with the given text, without modifying any file.
 func mustReject(t *testing.T, n *fleet.Node, text string) {
 	t.Helper()
 	const sums = `cd "$1"; find . -type f -exec cksum {} + | sort -k3`
@@ -57,7 +57,7 @@ func mustRun(t *testing.T, stdin, tool string, args ...string) string {
 	return r.Stdout
 }
 
-// makeDynamic is the documented upgrade of a running static quorum.
+// makeDynamic performs the documented upgrade of a running static quorum.
 func makeDynamic(t *testing.T, f *fleet.Fleet, running ...*fleet.Node) {
 	t.Helper()
 	at := running[0].Address
@@ -83,7 +83,8 @@ func makeDynamic(t *testing.T, f *fleet.Fleet, running ...*fleet.Node) {
 	}
 }
 
-// round is one mistake on the stopped victim. Each leaves it stopped, with the advice of a rejection followed.
+// round is one mistake on the stopped victim. Each round follows the advice of any startup error and leaves the victim
+// stopped.
 type round struct {
 	*testing.T
 	f             *fleet.Fleet
@@ -120,7 +121,7 @@ var processMistakes = []struct {
 		mustReject(r.T, r.victim, "set CLUSTER_ID="+r.f.ClusterID)
 		r.f.ExportClusterID(r.f.ClusterID)
 	}},
-	{"duplicate node id", func(round) {}}, // started when the cluster runs again
+	{"duplicate node id", func(round) {}}, // the duplicate is started once the cluster is running again
 }
 
 // TestOperatorMistakes is the counterpart of the test in test/testcluster, with processes and the real tools: three rounds,

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestConsumersReadInTheirRack: members with the consumer protocol get the partitions in their rack. The
-// first one had all and gives up those that are far away.
+// TestConsumersReadInTheirRack verifies that members of a consumer protocol group are assigned the partitions in their
+// rack. The first member starts with all partitions and releases those in other racks.
 func TestConsumersReadInTheirRack(t *testing.T) {
 	t.Parallel()
 	if harness.Kafka() {

@@ -36,8 +36,8 @@ func separate(t *testing.T, brokers int) *fleet.Fleet {
 	return f
 }
 
-// TestSeparateRoles: dedicated brokers follow dedicated controllers as observers, store the
-// metadata on their own disks, and continue when any controller is lost.
+// TestSeparateRoles verifies that dedicated brokers follow dedicated controllers as observers, store the metadata on
+// their own disks, and continue when any controller is lost.
 func TestSeparateRoles(t *testing.T) {
 	t.Parallel()
 	f := separate(t, 2)
@@ -118,8 +118,8 @@ func describeQuorum(t *testing.T, f *fleet.Fleet) (*kmsg.DescribeQuorumResponseT
 	return &resp.Topics[0].Partitions[0], nil
 }
 
-// TestRestarts: all nodes at once, one after the other in any order, and one that comes back
-// after the cluster has changed.
+// TestRestarts restarts all nodes simultaneously, one at a time in any order, and one node after the cluster has
+// changed.
 func TestRestarts(t *testing.T) {
 	t.Parallel()
 	f := fleet.Start(t, 3)
@@ -140,7 +140,7 @@ func TestRestarts(t *testing.T) {
 	p.end(t)
 	f.Nodes[2].Start(t)
 	leaderOf(t, f, "t", 3)
-	for _, n := range f.Nodes { // all at once, like a power failure
+	for _, n := range f.Nodes { // simultaneously, like a power failure
 		n.Kill()
 	}
 	for _, n := range f.Nodes {
@@ -154,8 +154,7 @@ func TestRestarts(t *testing.T) {
 	}
 }
 
-// TestControllersDescribeThemselves: with --bootstrap-controller, tools find the other
-// controllers.
+// TestControllersDescribeThemselves verifies that with --bootstrap-controller, tools find the other controllers.
 func TestControllersDescribeThemselves(t *testing.T) {
 	t.Parallel()
 	f := fleet.Start(t, 3)

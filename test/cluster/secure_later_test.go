@@ -26,7 +26,7 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// load writes numbered records, one after the other, until it is stopped.
+// load writes numbered records, one at a time, until it is stopped.
 type load struct {
 	stop    context.CancelFunc
 	done    sync.WaitGroup
@@ -41,7 +41,7 @@ func startLoad(t *testing.T, f *fleet.Fleet, name string, opts ...kgo.Opt) *load
 	client := f.Client(t, append(opts, kgo.DefaultProduceTopic("t"), kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))...)
 	l.done.Go(func() {
 		for ctx.Err() == nil {
-			// The client repeats what can be repeated. An error here is one that an application sees.
+			// The client retries all retriable errors, so an application would see any error here.
 			if l.err = client.ProduceSync(context.WithoutCancel(ctx),
 				kgo.StringRecord(fmt.Sprintf("%s-%d", name, l.written))).FirstErr(); l.err != nil {
 				return
@@ -65,12 +65,12 @@ func (l *load) end(t *testing.T, name string) {
 	}
 }
 
-// A plain cluster becomes a secured one by rolling restarts, as docs/operate/secure-a-cluster.md
-// describes. Clients write all the time: no application sees an error, and no record is lost.
+// TestFromPlainToSecured secures a plaintext cluster with rolling restarts, as docs/operate/secure-a-cluster.md
+// describes. Clients write throughout; no application may see an error, and no record may be lost.
 func TestFromPlainToSecured(t *testing.T) {
 	t.Parallel()
 	f := fleet.Start(t, 3, "offsets.topic.replication.factor=3", "min.insync.replicas=2")
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute) // twelve restarts, maybe on a busy machine
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute) // twelve restarts, possibly on a busy machine
 	defer cancel()
 	if _, err := f.Admin(t).CreateTopic(ctx, 3, 3, nil, "t"); err != nil {
 		t.Fatal(err)
@@ -93,11 +93,11 @@ func TestFromPlainToSecured(t *testing.T) {
 			transport = append(transport, line)
 		}
 	}
-	login := loginOfAdmin(t, made, clients)
+	login := adminOptions(t, made, clients)
 	admin := f.Admin(t, login...)
 
 	plainLoad := startLoad(t, f, "plain")
-	// Step 1: each node gets secured listeners beside its plain ones.
+	// Step 1: add secured listeners next to the plaintext ones.
 	roll(t, f, f.Admin(t), func(n *fleet.Node) {
 		n.Set(transport...)
 		n.Set("listeners=PLAINTEXT://"+n.Address+",CONTROLLER://"+n.Controller+",SECURED://"+clients[n.ID-1]+",CONTROL://"+ports[n.ID-1],
@@ -105,13 +105,13 @@ func TestFromPlainToSecured(t *testing.T) {
 			"controller.listener.names=CONTROLLER,CONTROL", "sasl.node.migration.listeners=SECURED")
 	})
 	securedLoad := startLoad(t, f, "secured", login...)
-	// Step 2: the nodes reach each other by the secured listeners.
+	// Step 2: switch inter-node traffic to the secured listeners.
 	roll(t, f, admin, func(n *fleet.Node) {
 		n.Set("inter.broker.listener.name=SECURED", "controller.listener.names=CONTROL,CONTROLLER",
 			"controller.quorum.voters="+strings.Join(voters, ","))
 	})
 	plainLoad.end(t, "the client of the plain listener") // all clients have moved
-	// The last option is the administrator's login.
+	// The last option is the administrator's SASL credentials.
 	as := func(user string) []kgo.Opt {
 		return append(slices.Clone(login[:len(login)-1]), kgo.SASL(scram.Auth{User: user, Pass: "pw"}.AsSha512Mechanism()))
 	}
@@ -122,7 +122,7 @@ func TestFromPlainToSecured(t *testing.T) {
 		}
 	}
 	appLoad := startLoad(t, f, "app", as("app")...)
-	// Step 3: the plain listeners go, and rights begin with what no ACL is about.
+	// Step 3: remove the plaintext listeners and enable the authorizer, allowing resources without ACLs.
 	roll(t, f, admin, func(n *fleet.Node) {
 		n.Set(rights...)
 		n.Set("allow.everyone.if.no.acl.found=true", "sasl.node.migration.listeners=")
@@ -136,7 +136,7 @@ func TestFromPlainToSecured(t *testing.T) {
 	if made, err := admin.CreateACLs(ctx, acl); err != nil || made[0].Err != nil {
 		t.Fatal(err, made)
 	}
-	// Step 4: nobody may do anything without an ACL.
+	// Step 4: deny everything that no ACL allows.
 	roll(t, f, admin, func(n *fleet.Node) { n.Set("allow.everyone.if.no.acl.found=false") })
 	securedLoad.end(t, "the administrator")
 	appLoad.end(t, "a client with an ACL")
@@ -158,8 +158,8 @@ func TestFromPlainToSecured(t *testing.T) {
 	}
 }
 
-// loginOfAdmin returns how a client connects as the administrator.
-func loginOfAdmin(t *testing.T, made *secure.Directory, addresses []string) []kgo.Opt {
+// adminOptions returns the options with which a client connects as the administrator.
+func adminOptions(t *testing.T, made *secure.Directory, addresses []string) []kgo.Opt {
 	t.Helper()
 	props := made.ClientProperties()
 	entry, err := auth.ParseJAAS(props["sasl.jaas.config"])
@@ -174,8 +174,7 @@ func loginOfAdmin(t *testing.T, made *secure.Directory, addresses []string) []kg
 	}
 }
 
-// roll restarts one node after the other with changed properties. Each may go when all replicas
-// are in sync again.
+// roll performs a rolling restart with changed properties. It stops each node only when all replicas are in sync.
 func roll(t *testing.T, f *fleet.Fleet, admin *kadm.Client, change func(*fleet.Node)) {
 	t.Helper()
 	for _, n := range f.Nodes {

@@ -25,21 +25,20 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestNodesAmongThemselves: brokers and controllers connect through listeners that require
-// certificates or SASL, while clients use a plaintext listener. Requests are forwarded,
-// records are replicated, and leaders change.
-func TestNodesAmongThemselves(t *testing.T) {
+// TestInterNodeSecurity verifies that brokers and controllers connect through listeners that require certificates or
+// SASL, while clients use a plaintext listener. Requests are forwarded, records are replicated, and leaders change.
+func TestInterNodeSecurity(t *testing.T) {
 	t.Parallel()
-	t.Run("SSL", func(t *testing.T) { amongThemselves(t, "SSL", "ssl.client.auth=required") })
+	t.Run("SSL", func(t *testing.T) { testInterNodeSecurity(t, "SSL", "ssl.client.auth=required") })
 	t.Run("SASL_SSL", func(t *testing.T) {
 		const entry = `.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="node" password="s";`
-		amongThemselves(t, "SASL_SSL", "sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512",
+		testInterNodeSecurity(t, "SASL_SSL", "sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512",
 			"sasl.mechanism.inter.broker.protocol=SCRAM-SHA-256",
 			"sasl.mechanism.controller.protocol=SCRAM-SHA-512", "listener.name.among.scram-sha-256"+entry,
 			"listener.name.controller.scram-sha-512"+entry)
 	})
 	t.Run("OAUTHBEARER", func(t *testing.T) {
-		// The tokens end while the cluster works, and the nodes get them for a signed assertion.
+		// The nodes obtain tokens with a signed assertion, and the tokens expire while the cluster is running.
 		p := oauthtest.Start(t, 4*time.Second)
 		key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 		if err != nil {
@@ -55,7 +54,7 @@ func TestNodesAmongThemselves(t *testing.T) {
 		}
 		p.Trust(key.Public())
 		const at = "sasl.oauthbearer."
-		amongThemselves(t, "SASL_SSL", "sasl.enabled.mechanisms=OAUTHBEARER", "sasl.mechanism.inter.broker.protocol=OAUTHBEARER",
+		testInterNodeSecurity(t, "SASL_SSL", "sasl.enabled.mechanisms=OAUTHBEARER", "sasl.mechanism.inter.broker.protocol=OAUTHBEARER",
 			"sasl.mechanism.controller.protocol=OAUTHBEARER",
 			at+"jwks.endpoint.url="+p.KeysURL(), at+"expected.issuer="+p.URL, at+"expected.audience="+oauthtest.Audience, at+"clock.skew.seconds=4",
 			at+"token.endpoint.url="+p.TokenURL(), at+"assertion.claim.iss=node", at+"assertion.claim.sub=node",
@@ -64,7 +63,7 @@ func TestNodesAmongThemselves(t *testing.T) {
 	})
 }
 
-func amongThemselves(t *testing.T, protocol string, overrides ...string) {
+func testInterNodeSecurity(t *testing.T, protocol string, overrides ...string) {
 	stores, err := filepath.Abs("../../internal/auth/testdata")
 	if err != nil {
 		t.Fatal(err)

@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// slowly forwards connections to an address and limits the rate of the responses.
-func slowly(t *testing.T, to string, bytesPerSecond int) (address string) {
+// startSlowProxy forwards connections to an address and limits the rate of the responses.
+func startSlowProxy(t *testing.T, to string, bytesPerSecond int) (address string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +31,7 @@ func slowly(t *testing.T, to string, bytesPerSecond int) (address string) {
 		defer far.Close()
 		defer context.AfterFunc(ctx, func() { near.Close(); far.Close() })()
 		running.Go(func() {
-			_, _ = io.Copy(far, near) // ends with the connection
+			_, _ = io.Copy(far, near) // returns when the connection closes
 			far.Close()
 		})
 		tick := time.NewTicker(20 * time.Millisecond)
@@ -58,8 +58,8 @@ func slowly(t *testing.T, to string, bytesPerSecond int) (address string) {
 	return l.Addr().String()
 }
 
-// TestBrokerBehindASlowLink: transferring some of the metadata takes longer than a controller
-// may be silent. Because data keeps arriving, the broker still joins the cluster.
+// TestBrokerBehindASlowLink verifies that a broker joins the cluster even if transferring the metadata takes longer
+// than the controller timeout, as long as data keeps arriving.
 func TestBrokerBehindASlowLink(t *testing.T) {
 	t.Parallel()
 	f := separate(t, 2)
@@ -84,7 +84,7 @@ func TestBrokerBehindASlowLink(t *testing.T) {
 	late := f.Nodes[4]
 	var voters []string
 	for _, n := range f.Nodes[:3] {
-		voters = append(voters, fmt.Sprintf("%d@%s", n.ID, slowly(t, n.Controller, 300_000)))
+		voters = append(voters, fmt.Sprintf("%d@%s", n.ID, startSlowProxy(t, n.Controller, 300_000)))
 	}
 	late.Set("controller.quorum.voters=" + strings.Join(voters, ","))
 	f.Format(t, late)

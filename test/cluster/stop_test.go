@@ -11,8 +11,8 @@ import (
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 )
 
-// TestAllStop: three nodes that are stopped at the same time wait for each other. So the
-// quorum lasts long enough for each to complete its controlled shutdown.
+// TestAllStop verifies that three nodes that are stopped simultaneously wait for each other, so that the quorum lasts
+// until each has completed its controlled shutdown.
 func TestAllStop(t *testing.T) {
 	f := fleet.Start(t, 3)
 	oneTopic(t, f, "t")

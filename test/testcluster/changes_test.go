@@ -11,12 +11,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestRollingRestarts stops and starts one node after the other.
+// TestRollingRestarts restarts the nodes one at a time.
 func TestRollingRestarts(t *testing.T) {
 	runScenario(t, scenario{want: []string{"a leader stopped"}, happens: func(w *Workload, did faultCounts) {
 		for _, m := range w.c.Members {
 			did["a leader stopped"] += w.leads(m)
-			w.c.say("stop node %d", m.ID)
+			w.c.logf("stop node %d", m.ID)
 			m.Stop()
 			time.Sleep(w.c.randomDuration(100*time.Millisecond, 2*time.Second))
 			m.Start()
@@ -35,12 +35,12 @@ func (c *Cluster) controller() *Member {
 	return nil
 }
 
-// TestControllerLoss: the active controller is killed, disconnected or loses power while
-// topics are created. Every acknowledged topic exists at the end.
+// TestControllerLoss kills, disconnects or powers off the active controller while topics are being created. Every
+// acknowledged topic must exist at the end.
 func TestControllerLoss(t *testing.T) {
 	runScenario(t, scenario{want: []string{"the controller was lost", "topics were made"}, happens: func(w *Workload, did faultCounts) {
 		c := w.c
-		made := &maker{c: c, stop: make(chan struct{})}
+		made := &topicCreator{c: c, stop: make(chan struct{})}
 		made.running.Go(made.run)
 		for i := range 4 {
 			m := c.controller()
@@ -49,7 +49,7 @@ func TestControllerLoss(t *testing.T) {
 				continue
 			}
 			did["the controller was lost"]++
-			c.say("node %d, the controller, is lost", m.ID)
+			c.logf("node %d, the controller, is lost", m.ID)
 			switch i % 2 {
 			case 0:
 				m.Kill()
@@ -107,13 +107,13 @@ func (c *Cluster) pick(n int) []int32 {
 	return ids[:n]
 }
 
-// TestTopicIsCreatedAnew deletes a topic and creates it again, under load and with faults. No
-// record of the old topic appears in the new one (I21).
-func TestTopicIsCreatedAnew(t *testing.T) {
+// TestTopicIsRecreated deletes a topic and creates it again, under load and with faults. No record of the old topic
+// may appear in the new one (I21).
+func TestTopicIsRecreated(t *testing.T) {
 	runScenario(t, scenario{want: []string{"created anew"}, happens: func(w *Workload, did faultCounts) {
 		c := w.c
 		const topic = "again"
-		var asleep *Member // runs during the deletion, and must not recreate the old topic
+		var asleep *Member // is paused during the deletion and must not recreate the old topic
 		for life := range 3 {
 			c.CreateTopic(topic, 1)
 			if asleep != nil {
@@ -141,7 +141,7 @@ func TestTopicIsCreatedAnew(t *testing.T) {
 func (c *Cluster) mustProduce(topic, value string, i int) {
 	client := c.Client(kgo.DisableIdempotentWrite())
 	defer client.Close()
-	c.Eventually(formLimit, "a record for "+topic, func() error {
+	c.Eventually(formTimeout, "a record for "+topic, func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
 		return client.ProduceSync(ctx, &kgo.Record{Topic: topic, Key: fmt.Append(nil, i), Value: []byte(value)}).FirstErr()
@@ -150,7 +150,7 @@ func (c *Cluster) mustProduce(topic, value string, i int) {
 
 func (c *Cluster) deleteTopic(topic string) {
 	admin := c.Admin()
-	c.Eventually(formLimit, "deleting "+topic, func() error {
+	c.Eventually(formTimeout, "deleting "+topic, func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
 		_, err := admin.DeleteTopic(ctx, topic)
@@ -166,13 +166,13 @@ func (c *Cluster) deleteTopic(topic string) {
 func (c *Cluster) mustRead(topic, value string) {
 	client := c.Client(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: kgo.NewOffset().AtStart()}}))
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), formLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), formTimeout)
 	defer cancel()
 	var values []string
 	for len(values) < 5 && ctx.Err() == nil {
 		client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { values = append(values, string(r.Value)) })
 	}
 	if len(values) < 5 || slices.ContainsFunc(values, func(v string) bool { return v != value }) {
-		c.found("topic %s holds %v, want only %q", topic, values, value)
+		c.failf("topic %s holds %v, want only %q", topic, values, value)
 	}
 }

@@ -22,10 +22,10 @@ import (
 
 const (
 	clusterID = "4L6g3nShT-eMCtK--X86sw"
-	// trip is the minimum network latency; the maximum is twice as much.
-	trip = 200 * time.Microsecond
-	// formLimit is how long a cluster may take to form, in simulated time.
-	formLimit = 30 * time.Second
+	// latency is the minimum one-way network latency. The maximum is twice that.
+	latency = 200 * time.Microsecond
+	// formTimeout is the timeout for a cluster to form, in simulated time.
+	formTimeout = 30 * time.Second
 )
 
 // Cluster is a cluster of members, which are brokers and controllers, and their network.
@@ -40,18 +40,18 @@ type Cluster struct {
 	log       *journal
 	overrides []string
 	observers int // number of members at the end of the list that are not in the quorum
-	// noGroup leaves the group consumer out of workloads. While no broker is up, its client may wait for the network with a
-	// mutex held, which stops the bubble's clock.
+	// noGroup omits the group consumer from workloads. While no broker is up, its client may wait for the network with
+	// a mutex held, which stops the bubble's clock.
 	noGroup  bool
 	compacts bool // metadata logs may begin at a snapshot
 	dynamic  bool // the quorum is formatted with initial controllers
 	running  sync.WaitGroup
 
-	mu       sync.Mutex
-	findings []string
-	clients  int
-	open     []*kgo.Client
-	work     []*Workload
+	mu         sync.Mutex
+	violations []string
+	clients    int
+	open       []*kgo.Client
+	work       []*Workload
 }
 
 // Run starts a cluster of n members in a synctest bubble and calls f once it has formed.
@@ -78,7 +78,7 @@ func run(t *testing.T, c *Cluster, n int, f func(c *Cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		c.T, c.Begin, c.log = t, time.Now(), newJournal(time.Now())
-		c.rng, c.Net = rand.New(rand.NewPCG(c.Seed, 1)), NewNetwork(rand.New(rand.NewPCG(c.Seed, 2)), trip)
+		c.rng, c.Net = rand.New(rand.NewPCG(c.Seed, 1)), NewNetwork(rand.New(rand.NewPCG(c.Seed, 2)), latency)
 		for id := 1; id <= n; id++ {
 			c.Members = append(c.Members, &Member{ID: int32(id), Host: fmt.Sprintf("10.0.0.%d", id), c: c, files: vfs.NewMem()})
 		}
@@ -124,7 +124,7 @@ func (m *Member) settings() []string {
 // end stops everything, because a remaining goroutine would keep the bubble open.
 func (c *Cluster) end() {
 	c.Net.Heal()
-	for _, w := range c.work { // for a workload that was not judged
+	for _, w := range c.work { // stop workloads that were not verified
 		w.stop()
 	}
 	for _, client := range c.open {
@@ -142,29 +142,29 @@ func (c *Cluster) end() {
 		w.running.Wait()
 	}
 	for _, text := range c.log.bugs() {
-		c.found("the log says %s", text)
+		c.failf("unexpected log line: %s", text)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, f := range c.findings {
+	for _, f := range c.violations {
 		c.T.Errorf("seed %d: %s", c.Seed, f)
 	}
 	if c.T.Failed() {
-		c.T.Logf("seed %d, the end of the nodes' logs:\n%s", c.Seed, c.log.tail())
+		c.T.Logf("seed %d, tail of the nodes' logs:\n%s", c.Seed, c.log.tail())
 	}
 }
 
-// found reports a violation.
-func (c *Cluster) found(format string, args ...any) {
+// failf records a violation, which fails the test when the cluster stops.
+func (c *Cluster) failf(format string, args ...any) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.findings) < 30 {
-		c.findings = append(c.findings, fmt.Sprintf(format, args...))
+	if len(c.violations) < 30 {
+		c.violations = append(c.violations, fmt.Sprintf(format, args...))
 	}
 }
 
-// say writes a line of the test into the log, among those of the nodes.
-func (c *Cluster) say(format string, args ...any) { c.log.note(fmt.Sprintf(format, args...)) }
+// logf adds a line from the test to the combined log of the nodes.
+func (c *Cluster) logf(format string, args ...any) { c.log.note(fmt.Sprintf(format, args...)) }
 
 // newestImage returns the newest image that any running node has.
 func (c *Cluster) newestImage() *metadata.Image {
@@ -177,10 +177,10 @@ func (c *Cluster) newestImage() *metadata.Image {
 	return newest
 }
 
-// now is the time since the cluster was started.
+// now returns the simulated time since the cluster started.
 func (c *Cluster) now() time.Duration { return time.Since(c.Begin) }
 
-// Client returns a client on a host of its own. It is closed with the cluster.
+// Client returns a client on its own host. It is closed with the cluster.
 func (c *Cluster) Client(opts ...kgo.Opt) *kgo.Client {
 	c.T.Helper()
 	c.mu.Lock()
@@ -216,7 +216,7 @@ func (c *Cluster) CreateTopic(name string, partitions int32, configs ...string) 
 		settings[key] = &value
 	}
 	admin, tried := c.Admin(), false
-	c.Eventually(formLimit, "the topic "+name, func() error {
+	c.Eventually(formTimeout, "the topic "+name, func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
 		r, err := admin.CreateTopics(ctx, partitions, 3, settings, name)
@@ -224,14 +224,14 @@ func (c *Cluster) CreateTopic(name string, partitions int32, configs ...string) 
 			err = r[name].Err
 		}
 		if errors.Is(err, kerr.TopicAlreadyExists) && tried {
-			return nil // by a request whose answer was lost
+			return nil // created by an earlier request whose response was lost
 		}
 		tried = true
 		return err
 	})
 }
 
-// Eventually retries until there is no error, in simulated time.
+// Eventually retries try until it succeeds, and fails the test after limit in simulated time.
 func (c *Cluster) Eventually(limit time.Duration, what string, try func() error) {
 	c.T.Helper()
 	for end := time.Now().Add(limit); ; time.Sleep(50 * time.Millisecond) {
@@ -240,7 +240,7 @@ func (c *Cluster) Eventually(limit time.Duration, what string, try func() error)
 			return
 		}
 		if time.Now().After(end) {
-			c.found("%s: %v after %v", what, err, limit)
+			c.failf("%s: %v after %v", what, err, limit)
 			c.T.FailNow()
 		}
 	}
@@ -249,7 +249,7 @@ func (c *Cluster) Eventually(limit time.Duration, what string, try func() error)
 // AwaitBrokers waits until every running member sees this number of unfenced brokers.
 func (c *Cluster) AwaitBrokers(want int) {
 	c.T.Helper()
-	c.Eventually(formLimit, fmt.Sprintf("%d brokers", want), func() error {
+	c.Eventually(formTimeout, fmt.Sprintf("%d brokers", want), func() error {
 		for _, m := range c.Members {
 			if !m.Running() {
 				continue
@@ -265,7 +265,7 @@ func (c *Cluster) AwaitBrokers(want int) {
 				}
 			}
 			if n != want {
-				return fmt.Errorf("node %d sees %d", m.ID, n)
+				return fmt.Errorf("node %d sees %d unfenced brokers", m.ID, n)
 			}
 		}
 		return nil

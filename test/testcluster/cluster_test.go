@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestThreeNodesInABubble: a cluster forms, accepts records and stops.
+// TestThreeNodesInABubble verifies that a cluster forms, accepts records and stops.
 func TestThreeNodesInABubble(t *testing.T) {
 	Run(t, 1, 3, nil, func(c *Cluster) {
 		c.CreateTopic("t", 3)

@@ -18,15 +18,15 @@ type stream struct {
 	chunks  []chunk
 	bytes   int
 	last    time.Time // arrival time of the newest chunk
-	err     error     // returned after the last chunk: io.EOF or a reset; net.ErrClosed is returned at once
+	err     error     // returned after the last chunk: io.EOF or a reset; net.ErrClosed is returned immediately
 	errAt   time.Time
 	changed chan struct{} // closed and replaced at every change
-	counted bool          // the reader waits because of a fault, and this has been counted
+	counted bool          // the reader is blocked by a fault, which was already counted in Network.held
 }
 
 type chunk struct {
 	b  []byte
-	at time.Time // when it arrives
+	at time.Time // arrival time
 }
 
 // conn is one end of a connection.
@@ -50,7 +50,7 @@ func (n *Network) pairLocked(l link, near, far net.Addr) (*conn, *conn) {
 	return a, b
 }
 
-func (s *stream) alterLocked() {
+func (s *stream) notifyLocked() {
 	close(s.changed)
 	s.changed = make(chan struct{})
 }
@@ -67,7 +67,7 @@ func (s *stream) endLocked(err error) {
 	if err != io.EOF {
 		s.chunks, s.bytes = nil, 0
 	}
-	s.alterLocked()
+	s.notifyLocked()
 }
 
 // arrivalLocked returns when data sent now arrives. Chunks never overtake each other.
@@ -80,8 +80,8 @@ func (s *stream) arrivalLocked() time.Time {
 	return at
 }
 
-// readLocked reads data that has arrived. If there is none, it returns how long to wait, or a
-// negative duration if the wait only ends with a change.
+// readLocked reads data that has arrived. If there is none, it returns how long to wait, or a negative duration to wait
+// until the next state change.
 func (s *stream) readLocked(p []byte) (n int, wait time.Duration, err error) {
 	if s.err == net.ErrClosed {
 		return 0, 0, s.err
@@ -114,7 +114,7 @@ func (s *stream) readLocked(p []byte) (n int, wait time.Duration, err error) {
 		}
 	}
 	s.bytes -= n
-	s.alterLocked()
+	s.notifyLocked()
 	return n, 0, nil
 }
 
@@ -151,7 +151,7 @@ func (c *conn) Write(p []byte) (int, error) {
 			s.chunks = append(s.chunks, chunk{append([]byte{}, p[:m]...), s.arrivalLocked()})
 			s.bytes += m
 			done, p = done+m, p[m:]
-			s.alterLocked()
+			s.notifyLocked()
 		}
 		mine, all := s.changed, c.n.changed
 		c.n.mu.Unlock()
@@ -164,8 +164,7 @@ func (c *conn) Write(p []byte) (int, error) {
 	}
 }
 
-// writeErrLocked returns why nothing can be sent: this end is closed, or the other end is and
-// that has become known here.
+// writeErrLocked returns an error if this end is closed, or if the other end's reset has arrived.
 func (c *conn) writeErrLocked() error {
 	switch {
 	case c.out.err != nil:
@@ -176,7 +175,7 @@ func (c *conn) writeErrLocked() error {
 	return nil
 }
 
-// await waits for a change, or for the given time. It returns false at the deadline.
+// await waits for a state change or the given duration. It returns false at the deadline.
 func (c *conn) await(mine, all <-chan struct{}, wait time.Duration, deadline *time.Time) bool {
 	c.mu.Lock()
 	until, moved := *deadline, c.moved

@@ -15,14 +15,13 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestNATS7549DamagedLog: in NATS, a server whose disk had damaged data could become leader
-// with what was left. Here the logs of one broker at a time are damaged while it is down, in
-// ways that recovery can detect, before and after the point up to which they are known to be
-// synced.
+// TestNATS7549DamagedLog covers a NATS bug in which a server with corrupt data could become leader with the remaining
+// data. It damages the logs of one stopped broker at a time, in ways that recovery can detect, both before and after
+// the recovery point.
 func TestNATS7549DamagedLog(t *testing.T) {
 	type corruption struct {
-		name  string
-		spoil func(c *Cluster, b []byte) []byte
+		name    string
+		corrupt func(c *Cluster, b []byte) []byte
 	}
 	for _, k := range sample([]corruption{
 		{"cut short", func(c *Cluster, b []byte) []byte { return b[:c.rng.IntN(len(b)/4)] }},
@@ -37,11 +36,11 @@ func TestNATS7549DamagedLog(t *testing.T) {
 					time.Sleep(w.c.randomDuration(6*time.Second, 12*time.Second)) // so that the checkpoints cover it
 					m.Kill()
 					for p := range w.partitions {
-						if m.spoilLog(fmt.Sprintf("%s-%d", w.topic, p), k.spoil) {
+						if m.corruptLog(fmt.Sprintf("%s-%d", w.topic, p), k.corrupt) {
 							did["damaged"]++
 						}
 					}
-					w.c.say("node %d has damaged logs", m.ID)
+					w.c.logf("node %d has damaged logs", m.ID)
 					time.Sleep(w.c.randomDuration(0, 2*time.Second))
 					m.Start()
 					w.c.Heal(w.topic) // only one replica may lose data at a time
@@ -72,8 +71,8 @@ func flipLastByte(_ *Cluster, b []byte) []byte {
 	return b
 }
 
-// spoilLog modifies the last segment of a log. The member must be stopped.
-func (m *Member) spoilLog(dir string, spoil func(c *Cluster, b []byte) []byte) bool {
+// corruptLog modifies the last segment of a log. The member must be stopped.
+func (m *Member) corruptLog(dir string, corrupt func(c *Cluster, b []byte) []byte) bool {
 	dir = path.Join(dataDir, dir)
 	entries, err := m.files.ReadDir(dir)
 	if err != nil {
@@ -85,11 +84,11 @@ func (m *Member) spoilLog(dir string, spoil func(c *Cluster, b []byte) []byte) b
 			last = path.Join(dir, e.Name())
 		}
 	}
-	return m.spoil(last, spoil)
+	return m.corrupt(last, corrupt)
 }
 
-// spoil modifies a file durably. An empty file stays unchanged.
-func (m *Member) spoil(name string, spoil func(c *Cluster, b []byte) []byte) bool {
+// corrupt modifies a file durably. An empty file stays unchanged.
+func (m *Member) corrupt(name string, corrupt func(c *Cluster, b []byte) []byte) bool {
 	b, err := vfs.ReadFile(m.files, name, maxDumpBytes)
 	if err != nil {
 		m.c.T.Fatal(err)
@@ -97,7 +96,7 @@ func (m *Member) spoil(name string, spoil func(c *Cluster, b []byte) []byte) boo
 	if len(b) == 0 {
 		return false
 	}
-	b = spoil(m.c, slices.Clone(b))
+	b = corrupt(m.c, slices.Clone(b))
 	f, err := m.files.Open(name, os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
 		m.c.T.Fatal(err)
@@ -112,10 +111,9 @@ func (m *Member) spoil(name string, spoil func(c *Cluster, b []byte) []byte) boo
 	return true
 }
 
-// TestNATS7556DamagedSnapshot: a NATS server with a damaged snapshot became metadata leader,
-// considered all streams orphaned and deleted them. Here all metadata snapshots of a node are
-// damaged while it is down, and it may become active controller afterwards. Whatever happens
-// to the node, no replica is deleted.
+// TestNATS7556DamagedSnapshot covers a NATS bug in which a server with a damaged snapshot became metadata leader,
+// considered all streams orphaned and deleted them. It damages all metadata snapshots of a stopped node, which may then
+// become the active controller. No replica may be deleted.
 func TestNATS7556DamagedSnapshot(t *testing.T) {
 	runScenario(t, scenario{overrides: []string{"metadata.log.max.record.bytes.between.snapshots=500"},
 		want: []string{"damaged"}, happens: func(w *Workload, did faultCounts) {
@@ -129,7 +127,7 @@ func TestNATS7556DamagedSnapshot(t *testing.T) {
 				before := m.directories(w.topic)
 				m.Kill()
 				for _, name := range m.snapshotFiles() {
-					m.spoil(name, func(c *Cluster, b []byte) []byte {
+					m.corrupt(name, func(c *Cluster, b []byte) []byte {
 						b[c.rng.IntN(len(b))] ^= 1 << c.rng.IntN(8)
 						return b
 					})
@@ -138,7 +136,7 @@ func TestNATS7556DamagedSnapshot(t *testing.T) {
 				m.Start()
 				c.Heal(w.topic)
 				if after := m.directories(w.topic); !slices.Equal(before, after) {
-					c.found("node %d had %v and has %v", m.ID, before, after)
+					c.failf("node %d had %v and has %v", m.ID, before, after)
 				}
 				time.Sleep(c.randomDuration(0, 2*time.Second))
 			}
@@ -161,8 +159,8 @@ func (m *Member) snapshotFiles() []string {
 	return all
 }
 
-// TestNATS7567PowerLossAndPauses: a NATS server lost power and with it a vote and part of its
-// log. Together with servers that had been paused, it formed a second majority.
+// TestNATS7567PowerLossAndPauses covers a NATS bug in which a server lost a vote and part of its log in a power
+// failure, and then formed a second majority with servers that had been paused.
 func TestNATS7567PowerLossAndPauses(t *testing.T) {
 	runScenario(t, scenario{want: []string{"lost power"}, happens: func(w *Workload, did faultCounts) {
 		c := w.c

@@ -32,7 +32,7 @@ func (m *Member) damage(k damage.Kind) string {
 		t.Fatal(err)
 	}
 	if what != "" {
-		m.c.say("node %d is damaged: %s: %s", m.ID, k, what)
+		m.c.logf("node %d is damaged: %s: %s", m.ID, k, what)
 		t.Logf("%s: %s", k, what)
 	}
 	return what
@@ -118,8 +118,7 @@ func damaged(t *testing.T, f damage.Family, n int) {
 	}})
 }
 
-// without returns a partition of the topic for which the member is still in sync, if there is
-// one.
+// without returns an error if the member is still in the ISR of any partition of the topic.
 func (w *Workload) without(m *Member) error {
 	for number, p := range w.c.newestImage().TopicByName(w.topic).Partitions() {
 		for _, id := range p.ISR {
@@ -131,41 +130,38 @@ func (w *Workload) without(m *Member) error {
 	return nil
 }
 
-// TestDamagedTails: everything after the last valid batch is truncated, and the lost records
-// are copied from the other replicas.
+// TestDamagedTails verifies that everything after the last valid batch is truncated, and the lost records are copied
+// from the other replicas.
 func TestDamagedTails(t *testing.T) { damaged(t, damage.Tail, 2) }
 
-// TestDamagedFiles: files that can be rebuilt are rebuilt.
+// TestDamagedFiles verifies that damaged auxiliary files are rebuilt.
 func TestDamagedFiles(t *testing.T) { damaged(t, damage.Auxiliary, 7) }
 
-// TestDamagedBatches: bits are flipped in old data that was flushed and replicated long ago,
-// which recovery does not read.
+// TestDamagedBatches flips bits in old data that was flushed and replicated long ago, which recovery does not read.
 func TestDamagedBatches(t *testing.T) { damaged(t, damage.Flip, 2) }
 
-// TestLostFiles: partitions, logs or the whole content of a disk are missing or have been
-// reset to an earlier state.
+// TestLostFiles removes partitions, logs or the whole content of a disk, or resets them to an earlier state.
 func TestLostFiles(t *testing.T) { damaged(t, damage.Loss, 1) }
 
-// TestDamagedQuorum: damage to the metadata log's directory that can be repaired.
+// TestDamagedQuorum applies repairable damage to the metadata log's directory.
 func TestDamagedQuorum(t *testing.T) { damaged(t, damage.Quorum, 2) }
 
-// TestRefusals: a node with a damaged identity or damaged quorum state does not start, and
-// says why. With its files restored, it rejoins the cluster. Meanwhile the other nodes
-// continue.
-func TestRefusals(t *testing.T) {
+// TestUnrecoverableDamageAbortsStart verifies that a node with a damaged identity or quorum state fails to start with a clear error, and
+// rejoins the cluster once its files are restored. The other nodes keep running.
+func TestUnrecoverableDamageAbortsStart(t *testing.T) {
 	kinds := slices.Concat(damage.InFamily(damage.Identity), damage.InFamily(damage.Quorum), damage.InFamily(damage.Loss))
 	kinds = slices.DeleteFunc(kinds, func(k damage.Kind) bool { return k.Promise() != damage.Refuses })
 	for _, k := range sample(kinds, 5) {
 		t.Run(string(k), func(t *testing.T) {
 			runScenario(t, scenario{want: []string{"refused"}, happens: func(w *Workload, did faultCounts) {
-				t := w.c.T // of the seed
+				t := w.c.T // the subtest for this seed
 				m := w.c.randomMember()
 				m.Stop()
 				good := m.files.CrashClone(vfs.CrashOptions{})
 				if m.damage(k) == "" {
 					return
 				}
-				err := m.refusal()
+				err := m.startupError()
 				if err == nil {
 					t.Fatalf("%s: the node starts, or says nothing", k)
 				}
@@ -182,20 +178,20 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// refusal starts a process that must not succeed. It returns the error with which it ended, or
-// the error it logged while waiting for help; the latter happens if the others do not know a
-// controller's new directory. It returns nil if the node started.
-func (m *Member) refusal() error {
+// startupError starts a process that is expected to fail. It returns the error with which the process exited or, if it waits
+// for operator action, the error that it logged. The latter happens if the other nodes do not know a controller's new
+// directory. It returns nil if the node started.
+func (m *Member) startupError() error {
 	said := len(m.c.log.errorsOf(m.ID))
 	m.start(true)
 	p := m.proc
 	select {
 	case <-p.started:
-	case <-time.After(formLimit):
+	case <-time.After(formTimeout):
 		lines := m.c.log.errorsOf(m.ID)[said:]
 		m.Kill()
 		if len(lines) == 0 {
-			return nil // it is waiting but has not said for what
+			return nil // it is waiting but has not logged a reason
 		}
 		return errors.New(lines[0])
 	}

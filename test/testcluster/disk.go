@@ -20,7 +20,7 @@ type disk struct {
 	dead    bool
 	slow    time.Duration // duration of each sync
 	stalled chan struct{} // if not nil, syncs block until it is closed
-	held    int           // syncs that waited
+	held    int           // number of syncs that were delayed
 	locks   []io.Closer
 }
 
@@ -30,9 +30,9 @@ func newDisk(files *vfs.Mem) *disk {
 	return d
 }
 
-// before is called before each operation and blocks if syncs are slow. This only affects the
-// syncs of logs and of raft's hard state. Others are rare, and some happen while a mutex is
-// held. Goroutines that wait for a mutex would stop the bubble's clock.
+// before is called before each operation and blocks if syncs are slow. It delays only the syncs of logs and of Raft's
+// hard state. Other syncs are rare and may happen with a mutex held, and goroutines that wait for a mutex would stop
+// the bubble's clock.
 func (d *disk) before(op vfs.Op, name string) error {
 	d.mu.Lock()
 	dead, wait, stalled := d.dead, d.slow, d.stalled
@@ -43,7 +43,7 @@ func (d *disk) before(op vfs.Op, name string) error {
 	d.mu.Unlock()
 	if sync && !dead {
 		if wait > 0 {
-			time.Sleep(wait) // the bubble's time
+			time.Sleep(wait) // simulated time
 		}
 		if stalled != nil {
 			<-stalled
@@ -58,7 +58,7 @@ func (d *disk) before(op vfs.Op, name string) error {
 	return nil
 }
 
-// Lock implements vfs.FS. A lock ends with its process.
+// Lock implements vfs.FS. The lock is released when the process dies.
 func (d *disk) Lock(path string) (io.Closer, error) {
 	c, err := d.FS.Lock(path)
 	if err == nil {
@@ -90,7 +90,7 @@ func (d *disk) stall() (resume func()) {
 	})
 }
 
-// Held returns the number of syncs that were delayed.
+// heldSyncs returns the number of syncs that were delayed.
 func (d *disk) heldSyncs() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -105,14 +105,14 @@ func (d *disk) die() {
 	d.locks = nil
 	d.mu.Unlock()
 	for _, l := range locks {
-		_ = l.Close() // of vfs.Mem, which never fails
+		_ = l.Close() // vfs.Mem never fails here
 	}
 }
 
 // losePower returns the files after a power loss: everything that was synced, and a random
 // part of the rest. Writes may be cut at any byte.
 func losePower(files *vfs.Mem, rng *rand.Rand) *vfs.Mem {
-	keep := rng.Float64() // of this power loss: from nearly nothing to nearly everything
+	keep := rng.Float64() // fraction of unsynced data that survives this power loss
 	return files.CrashClone(vfs.CrashOptions{
 		KeepChange: func(vfs.Change) bool { return rng.Float64() < keep },
 		KeepWrite: func(_ string, _ int64, n int) int {

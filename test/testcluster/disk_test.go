@@ -28,8 +28,7 @@ func write(t *testing.T, fsys vfs.FS, name, text string, sync bool) {
 	}
 }
 
-// TestDiskOfADeadProcess: writes of a dead process have no effect, and the next process sees
-// its files.
+// TestDiskOfADeadProcess verifies that writes of a dead process have no effect, and the next process sees its files.
 func TestDiskOfADeadProcess(t *testing.T) {
 	files := vfs.NewMem()
 	d := newDisk(files)
@@ -50,7 +49,7 @@ func TestDiskOfADeadProcess(t *testing.T) {
 	}
 }
 
-// TestPowerLossKeepsWhatWasSynced, no matter which part of the rest survives.
+// TestPowerLossKeepsWhatWasSynced verifies that synced data survives, regardless of how much unsynced data does.
 func TestPowerLossKeepsWhatWasSynced(t *testing.T) {
 	lost, kept := 0, 0
 	for seed := range uint64(50) {
@@ -75,7 +74,7 @@ func TestPowerLossKeepsWhatWasSynced(t *testing.T) {
 	}
 }
 
-// TestSlowAndStalledSyncs: slow syncs take simulated time.
+// TestSlowAndStalledSyncs verifies that slow syncs take simulated time.
 func TestSlowAndStalledSyncs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDisk(vfs.NewMem())

@@ -10,7 +10,7 @@ import (
 
 const maxDumpBytes = 256 << 20
 
-// dump reads the logs of some topics from a member's files, without asking the member.
+// dump reads the logs of some topics directly from a member's files.
 func (m *Member) dump(when string, final bool, topics ...string) ([]history.Replica, error) {
 	return dump.Replicas(m.files, dataDir, m.ID, when, final, topics...)
 }
@@ -19,7 +19,7 @@ func (m *Member) dump(when string, final bool, topics ...string) ([]history.Repl
 // partition, and for each node the image that results from replaying its log.
 func (c *Cluster) recordMetadata(h *history.History) error {
 	for _, m := range c.Members {
-		states := h.TopicIDs == nil // from the first log that is complete
+		states := h.TopicIDs == nil // take the partition states from the first complete log
 		err := dump.Metadata(h, m.files, dataDir, m.ID, states)
 		if errors.Is(err, fs.ErrNotExist) {
 			err = dump.Metadata(h, m.files, metaDir, m.ID, states)

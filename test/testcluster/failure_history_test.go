@@ -10,12 +10,11 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// The tests in this file are named after failures in Kafka that led to a rule. Most tests of
-// this kind are next to the code concerned; these need complete nodes.
+// The tests in this file are named after past failures in Kafka. Most such tests are next to the code that they cover;
+// these need complete nodes.
 
-// TestKIP966LastReplicaStanding: two of three replicas are down. The last one leads alone and
-// loses power, and then the other two come back before it. The other two nodes keep the
-// quorum.
+// TestKIP966LastReplicaStanding stops two of three replicas. The last one leads alone and loses power, and the other
+// two come back before it does. Two additional nodes maintain the quorum.
 func TestKIP966LastReplicaStanding(t *testing.T) {
 	runScenario(t, scenario{nodes: 5, want: []string{"stood alone"}, happens: func(w *Workload, did faultCounts) {
 		c := w.c
@@ -46,8 +45,8 @@ func TestKIP966LastReplicaStanding(t *testing.T) {
 	}})
 }
 
-// TestKIP903EmptyDisk: a broker is killed and comes back at once with an empty data disk.
-// Whatever the controller knew about its replicas is no longer valid.
+// TestKIP903EmptyDisk kills a broker and restarts it immediately with an empty data disk, which invalidates the
+// controller's view of its replicas.
 func TestKIP903EmptyDisk(t *testing.T) {
 	runScenario(t, scenario{overrides: []string{"metadata.log.dir=/meta"}, want: []string{"wiped"},
 		happens: func(w *Workload, did faultCounts) {
@@ -57,7 +56,7 @@ func TestKIP903EmptyDisk(t *testing.T) {
 				if err := m.wipeData(byte(i + 1)); err != nil {
 					t.Fatal(err)
 				}
-				w.c.say("node %d has an empty disk", m.ID)
+				w.c.logf("node %d has an empty disk", m.ID)
 				did["wiped"]++
 				time.Sleep(w.c.randomDuration(0, 300*time.Millisecond))
 				m.Start()
@@ -79,8 +78,8 @@ func (m *Member) wipeData(number byte) error {
 	return logdir.WriteMetaProperties(m.files, dataDir, logdir.MetaProperties{NodeID: m.ID, ClusterID: clusterID, DirectoryID: id})
 }
 
-// TestKAFKA13315KilledWhileItRecovers: a broker is killed several times while it starts, so
-// that each recovery continues an interrupted one.
+// TestKAFKA13315KilledWhileItRecovers kills a broker several times during startup, so that each recovery resumes an
+// interrupted one.
 func TestKAFKA13315KilledWhileItRecovers(t *testing.T) {
 	runScenario(t, scenario{want: []string{"killed while it started"}, happens: func(w *Workload, did faultCounts) {
 		m := w.c.randomMember()
@@ -96,7 +95,7 @@ func TestKAFKA13315KilledWhileItRecovers(t *testing.T) {
 	}})
 }
 
-// TestKIP279FastFailovers: leaders change faster than followers fetch.
+// TestKIP279FastFailovers changes leaders faster than followers can fetch.
 func TestKIP279FastFailovers(t *testing.T) {
 	runScenario(t, scenario{want: []string{"leaders"}, happens: func(w *Workload, did faultCounts) {
 		before := w.c.newestImage().TopicByName(w.topic).Partition(0).LeaderEpoch
@@ -117,8 +116,8 @@ func TestKIP279FastFailovers(t *testing.T) {
 	}})
 }
 
-// TestKAFKA14704FollowerBehind: a follower that is far behind learns the leader's high
-// watermark, but never reports one beyond its own log.
+// TestKAFKA14704FollowerBehind verifies that a follower that is far behind learns the leader's high watermark, but
+// never reports one beyond its own log.
 func TestKAFKA14704FollowerBehind(t *testing.T) {
 	runScenario(t, scenario{overrides: []string{"replica.fetch.max.bytes=1024", "replica.fetch.response.max.bytes=1024"},
 		want: []string{"told from behind"}, happens: func(w *Workload, did faultCounts) {

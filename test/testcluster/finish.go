@@ -12,9 +12,9 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// healLimit is how long replicas may take to be in sync again after all faults, in simulated
-// time. (Invariant I24 allows 60 s.)
-const healLimit = 60 * time.Second
+// healTimeout is the timeout for replicas to be in sync again after all faults are healed, in simulated time (invariant
+// I24).
+const healTimeout = 60 * time.Second
 
 // Heal ends all faults, starts all stopped members and waits until all replicas of the topics
 // are in sync.
@@ -29,7 +29,7 @@ func (c *Cluster) Heal(topics ...string) {
 		}
 	}
 	c.AwaitBrokers(len(c.Members))
-	c.Eventually(healLimit, "all replicas in sync", func() error { return c.inSync(topics) })
+	c.Eventually(healTimeout, "all replicas in sync", func() error { return c.inSync(topics) })
 }
 
 func (c *Cluster) inSync(topics []string) error {
@@ -38,7 +38,7 @@ func (c *Cluster) inSync(topics []string) error {
 		for _, name := range topics {
 			t := image.TopicByName(name)
 			if t == nil {
-				return fmt.Errorf("node %d does not know %s", m.ID, name)
+				return fmt.Errorf("node %d has no metadata for topic %s", m.ID, name)
 			}
 			for number, p := range t.Partitions() {
 				if p.Leader < 0 || len(p.ISR) != len(p.Replicas) || len(p.AddingReplicas)+len(p.RemovingReplicas) > 0 {
@@ -50,40 +50,39 @@ func (c *Cluster) inSync(topics []string) error {
 	return nil
 }
 
-// Judge ends a workload. All faults are healed, a new consumer reads everything, the nodes are
-// stopped, and the checkers examine the history, including the nodes' files. It returns the
-// history.
-func (w *Workload) Judge() *history.History {
+// Verify ends a workload and verifies it. It heals all faults, reads everything with a new consumer, stops the nodes,
+// and runs the checkers on the history and the nodes' files. It returns the history.
+func (w *Workload) Verify() *history.History {
 	c := w.c
 	c.T.Helper()
 	begin := c.now()
 	c.Heal(w.topic)
 	w.h.Waits = append(w.h.Waits, history.Wait{What: "all replicas in sync", Took: c.now() - begin, Limit: history.ISRLimit, Done: true})
 	w.h.Healed = c.now()
-	w.pause(3 * time.Second) // everybody can reach each other again
+	w.pause(3 * time.Second) // let the clients run against the healed cluster
 	w.Stop()
 	if !c.noGroup {
-		w.askCommitted(c.Admin())
+		w.recordCommittedOffsets(c.Admin())
 	}
 	w.readAll()
 	w.recordImages("live")
 	for _, m := range c.Members {
 		m.Stop()
 		if _, err := m.files.Stat(dataDir + "/.kafka_cleanshutdown"); err != nil {
-			c.found("node %d was stopped and has no mark of a clean shutdown: %v", m.ID, err)
+			c.failf("node %d was stopped but has no clean-shutdown file: %v", m.ID, err)
 		}
 	}
-	c.T.Logf("seed %d: %v of its own time, %d records sent, %d acknowledged, %d read, %d recoveries rehearsed",
+	c.T.Logf("seed %d: %v of simulated time, %d records sent, %d acknowledged, %d read, %d trial recoveries",
 		c.Seed, c.now().Round(time.Millisecond),
 		len(w.h.Produces), w.h.Acked(), len(w.h.Polls), len(w.h.Recoveries))
 	for _, m := range c.Members {
 		w.dump(m, "at the end", true)
 	}
 	if err := c.recordMetadata(w.h); err != nil {
-		c.found("%v", err)
+		c.failf("%v", err)
 	}
 	for _, f := range w.h.Check() {
-		c.found("%s", f)
+		c.failf("%s", f)
 	}
 	return w.h
 }
@@ -92,11 +91,11 @@ func (w *Workload) Judge() *history.History {
 func (w *Workload) dump(m *Member, when string, final bool) {
 	replicas, err := m.dump(when, final, w.topic)
 	if err != nil {
-		w.c.found("%v", err)
+		w.c.failf("%v", err)
 	}
 	w.h.Record(func(h *history.History) { h.Replicas = append(h.Replicas, replicas...) })
 	if !final {
-		w.rehearse(m, when)
+		w.trialRecovery(m, when)
 	}
 }
 
@@ -115,7 +114,7 @@ func (w *Workload) readAll() {
 	w.c.T.Helper()
 	var ends map[int32]int64
 	admin := w.c.Admin()
-	w.c.Eventually(healLimit, "the last end offsets", func() error {
+	w.c.Eventually(healTimeout, "the final end offsets", func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
 		listed, err := admin.ListEndOffsets(ctx, w.topic)
@@ -133,12 +132,12 @@ func (w *Workload) readAll() {
 		offsets[p] = kgo.NewOffset().AtStart()
 	}
 	client := w.c.Client(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{w.topic: offsets}), kgo.ConsumeResetOffset(kgo.NoResetOffset()))
-	ctx, cancel := context.WithTimeout(context.Background(), healLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), healTimeout)
 	defer cancel()
 	for next := map[int32]int64{}; !reached(next, ends); {
 		fetches := client.PollFetches(ctx)
 		if ctx.Err() != nil {
-			w.c.found("the last read came to %v of %v: %v", next, ends, fetches.Err())
+			w.c.failf("the final read reached %v of %v: %v", next, ends, fetches.Err())
 			return
 		}
 		fetches.EachRecord(func(r *kgo.Record) {

@@ -14,9 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// TestFlippedReplicaLeadsLater flips bits in all kinds of files of one replica while its
-// broker is down. The broker comes back, gets in sync and then leads everything. All
-// acknowledged records can be read from it.
+// TestFlippedReplicaLeadsLater flips bits in all kinds of files of one replica while its broker is down. The broker
+// restarts, catches up and then leads all partitions. All acknowledged records must be readable from it.
 func TestFlippedReplicaLeadsLater(t *testing.T) {
 	runScenario(t, scenario{want: []string{"flipped", "it leads"}, happens: func(w *Workload, did faultCounts) {
 		c := w.c
@@ -66,21 +65,21 @@ func (w *Workload) flipOne(m *Member) int {
 	slices.Sort(names)
 	name := names[c.rng.IntN(len(names))]
 	at := -1
-	if !m.spoil(name, func(c *Cluster, b []byte) []byte {
+	if !m.corrupt(name, func(c *Cluster, b []byte) []byte {
 		at = c.rng.IntN(len(b))
 		if strings.HasSuffix(name, ".log") && uncheckable(b, at) {
-			at += batch.HeaderSize // into the records
+			at += batch.HeaderSize // skip the batch header
 		}
 		bit := c.rng.IntN(8)
 		if strings.HasSuffix(name, "leader-epoch-checkpoint") {
-			bit = 7 // an invalid number is detected, a wrong one is not (docs/guarantees.md)
+			bit = 7 // a non-numeric value is detected, but a wrong number is not (docs/guarantees.md)
 		}
 		b[at] ^= 1 << bit
 		return b
 	}) {
 		return 0
 	}
-	c.say("node %d: a bit of byte %d of %s is flipped", m.ID, at, name)
+	c.logf("node %d: a bit of byte %d of %s is flipped", m.ID, at, name)
 	c.T.Logf("node %d: byte %d of %s", m.ID, at, name)
 	return 1
 }

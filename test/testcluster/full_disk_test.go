@@ -27,7 +27,7 @@ func (c *Cluster) useSmallDisks() {
 	time.Sleep(3 * time.Second)
 }
 
-// fillDisk makes another process use every free byte of the member's disk.
+// fillDisk simulates another process that uses all free space on the member's disk.
 func (m *Member) fillDisk() {
 	m.freeDisk()
 	if err := vfs.WriteFile(m.files, "/other", make([]byte, smallDisk)); !vfs.IsNoSpace(err) {
@@ -106,7 +106,8 @@ var singleNode = []string{
 	"transaction.state.log.min.isr=1", "transaction.state.log.num.partitions=1",
 }
 
-// A producer fills the disk that also has the metadata, and another process takes the rest.
+// TestFullDiskRejectsOnlyClientWrites lets a producer fill the disk that also holds the metadata, and then another
+// process take the remaining space.
 func TestFullDiskRejectsOnlyClientWrites(t *testing.T) {
 	ctx := context.Background()
 	for name, free := range map[string]func(*kadm.Client) error{

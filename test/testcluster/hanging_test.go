@@ -16,9 +16,8 @@ func (c *Cluster) active() *Member {
 	return nil
 }
 
-// TestHangingDisk: the disk of a node, which may be the active controller, does not complete
-// any fsync for a while. The node hands over all its leaderships, including that of the
-// quorum, and continues when the disk does. No write during that time counts as failed.
+// TestHangingDisk blocks every fsync on a node, which may be the active controller. The node must hand over all its
+// leaderships, including that of the quorum, and resume when the disk does. No write may fail in the meantime.
 func TestHangingDisk(t *testing.T) {
 	runScenario(t, scenario{
 		overrides: []string{"log.durability=fsync"}, want: []string{"a controller gave way", "leaderships moved"},
@@ -26,11 +25,11 @@ func TestHangingDisk(t *testing.T) {
 			for range 3 {
 				m := w.c.active()
 				if m == nil {
-					w.c.found("no active controller")
+					w.c.failf("no active controller")
 					return
 				}
 				led := w.leads(m)
-				w.c.say("the disk of node %d hangs", m.ID)
+				w.c.logf("the disk of node %d hangs", m.ID)
 				m.HangDisk()
 				began := time.Now()
 				w.c.Eventually(5*time.Second, "another controller fences who cannot write", func() error {
@@ -41,7 +40,7 @@ func TestHangingDisk(t *testing.T) {
 					}
 					return fmt.Errorf("node %d is not fenced", m.ID)
 				})
-				w.c.say("node %d was fenced after %v", m.ID, time.Since(began))
+				w.c.logf("node %d was fenced after %v", m.ID, time.Since(began))
 				did["a controller gave way"]++
 				did["leaderships moved"] += led
 				time.Sleep(w.c.randomDuration(time.Second, 20*time.Second))

@@ -54,8 +54,8 @@ func beginAndProduce(ctx context.Context, client *kgo.Client, topic string) erro
 // isolationSettings keep a paused broker registered and in the ISR.
 var isolationSettings = []string{"broker.session.timeout.ms=120000", "replica.lag.time.max.ms=120000"}
 
-// Transactions on healthy partitions keep their speed while broker 3 is stopped or frozen, and others
-// wait for it: with their markers in a topic, or with their verification in __transaction_state.
+// TestStuckPartitionDoesNotDelayOtherTransactions stops or freezes broker 3, so that some transactions block on their
+// markers or on verification in __transaction_state. Transactions on healthy partitions must not slow down.
 func TestStuckPartitionDoesNotDelayOtherTransactions(t *testing.T) {
 	for _, tc := range []struct {
 		name        string
@@ -115,8 +115,8 @@ func TestStuckPartitionDoesNotDelayOtherTransactions(t *testing.T) {
 	}
 }
 
-// Acknowledgements keep their speed while other share groups wait for a partition of __share_group_state
-// on the same broker, whose follower is frozen.
+// TestStuckPartitionDoesNotDelayOtherShareGroups verifies that acknowledgements do not slow down while other share
+// groups on the same broker wait for a __share_group_state partition with a frozen follower.
 func TestStuckPartitionDoesNotDelayOtherShareGroups(t *testing.T) {
 	RunWithObservers(t, 1, 3, 2, isolationSettings, func(c *Cluster) {
 		ctx, cancel := context.WithTimeout(context.Background(), 100*time.Second)
@@ -130,7 +130,7 @@ func TestStuckPartitionDoesNotDelayOtherShareGroups(t *testing.T) {
 		for _, group := range append(namesInPartition(0, 1, "healthy", key), namesInPartition(1, 6, "stuck", key)...) {
 			consumers = append(consumers, c.Client(kgo.ShareGroup(group), kgo.ConsumeTopics("t"), kgo.FetchMaxWait(50*time.Millisecond)))
 		}
-		// accept produces until the consumer gets a record, and accepts what it got.
+		// accept produces until the consumer gets a record, and acknowledges the records.
 		accept := func(consumer *kgo.Client) {
 			for got := false; !got; {
 				if err := producer.ProduceSync(ctx, &kgo.Record{Topic: "t"}).FirstErr(); err != nil {

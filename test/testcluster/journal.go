@@ -40,7 +40,7 @@ func (j *journal) add(id int32, level slog.Level, text string) {
 	j.lines = append(j.lines, line)
 }
 
-// bugs matches lines in which a node reports a bug.
+// bugs returns the lines in which a node reported a bug.
 func (j *journal) bugs() []string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -65,7 +65,7 @@ func (j *journal) tail() string {
 	return strings.Join(j.lines[max(0, len(j.lines)-shownLines):], "\n")
 }
 
-// note adds a line of the test itself.
+// note adds a line from the test itself.
 func (j *journal) note(text string) { j.add(0, slog.LevelInfo, text) }
 
 // of returns the log handler for a node.

@@ -39,7 +39,7 @@ func (l *listener) Close() error {
 	return nil
 }
 
-// endLocked closes the port and the connections that nobody has accepted.
+// endLocked closes the port and any connections that were not accepted.
 func (l *listener) endLocked() {
 	if l.ended {
 		return

@@ -23,7 +23,7 @@ import (
 // dataDir is the data directory in each member's file system.
 const dataDir = "/data"
 
-// metadataLogDir is the default place of the metadata log.
+// metadataLogDir is the default location of the metadata log.
 const metadataLogDir = dataDir + "/__cluster_metadata-0"
 
 // metaDir is a separate directory for metadata.log.dir.
@@ -43,7 +43,7 @@ type Member struct {
 	disks  byte         // number of disks that were replaced
 	boots  int          // number of boots of the machine
 	lives  atomic.Int64 // changes whenever a process starts or ends; odd while one is running
-	proc   *process     // nil: none runs
+	proc   *process     // nil if no process is running
 	resume func()       // ends a stalled disk; nil if it is not stalled
 }
 
@@ -54,18 +54,18 @@ type process struct {
 	settings  []string
 	clusterID string
 	disk      *disk
-	ctx       context.Context // ends when the process is told to stop
+	ctx       context.Context // canceled when the process is asked to stop
 	cancel    context.CancelFunc
 	started   chan struct{} // closed when node or err is set
-	ended     chan struct{} // closed when the process has ended
-	mayEnd    bool          // the test expects the process to end by itself
+	ended     chan struct{} // closed when the process has exited
+	mayExit   bool          // the test allows the process to exit on its own
 
 	mu   sync.Mutex
 	dead bool // the process was killed, and its remaining goroutines have no effect
-	done bool // asked to end
+	done bool // the process was asked to stop
 	node *node.Node
 
-	err error // why it ended by itself
+	err error // the error with which it exited on its own
 }
 
 // Address is the member's address for clients.
@@ -95,7 +95,7 @@ func (m *Member) format() error {
 	return nil
 }
 
-// formatVoters is `kafka-storage format --initial-controllers`.
+// formatVoters simulates `kafka-storage format --initial-controllers`.
 func (m *Member) formatVoters(voters []*Member) error {
 	var record wire.VotersRecord
 	for _, v := range voters {
@@ -124,12 +124,12 @@ func (m *Member) bootID(string) string { return fmt.Sprint("boot ", m.boots) }
 // Start starts a new process on the member's files without waiting for it.
 func (m *Member) Start() { m.start(false) }
 
-func (m *Member) start(mayEnd bool) {
+func (m *Member) start(mayExit bool) {
 	if m.proc != nil {
-		panic("BUG: the member runs already")
+		panic("BUG: the member is already running")
 	}
 	p := &process{m: m, files: m.files, disk: newDisk(m.files),
-		started: make(chan struct{}), ended: make(chan struct{}), mayEnd: mayEnd}
+		started: make(chan struct{}), ended: make(chan struct{}), mayExit: mayExit}
 	p.settings, p.clusterID = m.settings(), m.ClusterID
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	m.proc = p
@@ -145,7 +145,7 @@ func (p *process) run() {
 	for {
 		err := p.runOnce(begun)
 		if !node.Restarts(err) {
-			if err != nil && !p.asked() {
+			if err != nil && !p.stopRequested() {
 				p.recordExit(err)
 			}
 			begun()
@@ -154,14 +154,14 @@ func (p *process) run() {
 	}
 }
 
-// recordExit records why a process has ended without being asked to.
+// recordExit records the error of a process that exited on its own.
 func (p *process) recordExit(err error) {
 	p.mu.Lock()
 	p.err = err
 	p.mu.Unlock()
-	p.m.c.say("node %d exited: %v", p.m.ID, err)
-	if !p.mayEnd {
-		p.m.c.found("node %d ended by itself: %v", p.m.ID, err)
+	p.m.c.logf("node %d exited: %v", p.m.ID, err)
+	if !p.mayExit {
+		p.m.c.failf("node %d exited unexpectedly: %v", p.m.ID, err)
 	}
 }
 
@@ -185,19 +185,19 @@ func (p *process) runOnce(begun func()) error {
 	case <-p.ctx.Done():
 	case err = <-n.Failed():
 	}
-	if closeErr := n.Close(); closeErr != nil && err == nil && !p.ghost() {
+	if closeErr := n.Close(); closeErr != nil && err == nil && !p.killed() {
 		return closeErr
 	}
 	return err
 }
 
-func (p *process) ghost() bool {
+func (p *process) killed() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.dead
 }
 
-func (p *process) asked() bool {
+func (p *process) stopRequested() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.dead || p.done
@@ -215,18 +215,18 @@ func (p *process) end(dead bool) {
 }
 
 func (p *process) listen(address string) (net.Listener, error) {
-	if p.ghost() {
+	if p.killed() {
 		return nil, net.ErrClosed
 	}
 	return p.m.c.Net.Listen(p.m.Host, address)
 }
 
 func (p *process) dial(address string, timeout time.Duration) (net.Conn, error) {
-	if p.ghost() {
+	if p.killed() {
 		return nil, net.ErrClosed
 	}
 	nc, err := p.m.c.Net.Dial(p.m.Host, address, timeout)
-	if err == nil && p.ghost() {
+	if err == nil && p.killed() {
 		nc.Close()
 		return nil, net.ErrClosed
 	}
@@ -261,7 +261,7 @@ func (m *Member) Kill() {
 	p.end(true)
 	m.c.Net.Kill(m.Host)
 	p.disk.die()
-	m.endGhosts()
+	m.releaseKilled()
 }
 
 // LosePower switches the machine off. Part of the unsynced data is lost, and other machines
@@ -273,11 +273,11 @@ func (m *Member) LosePower() {
 	p.disk.die()
 	m.files = losePower(m.files, m.c.rng)
 	m.boots++
-	m.endGhosts()
+	m.releaseKilled()
 }
 
-// endGhosts lets the remaining goroutines of a dead process run into errors and end.
-func (m *Member) endGhosts() {
+// releaseKilled lets the remaining goroutines of a dead process fail and exit.
+func (m *Member) releaseKilled() {
 	m.unstall()
 	m.proc = nil
 	m.lives.Add(1)

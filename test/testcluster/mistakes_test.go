@@ -12,21 +12,21 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// mistake is one mistake of an operator.
+// mistake is an operator error.
 type mistake struct {
 	name string
-	// make makes it, while the victim is stopped. It may stop other members.
-	make func(s *mishap)
+	// make commits the mistake while the victim is stopped. It may stop other members.
+	make func(s *incident)
 }
 
-// mishap is one scenario: a mistake with a victim, and what the operator knows in order to follow advice.
-type mishap struct {
+// incident is one scenario: a mistake, its victim, and the state needed to follow the nodes' advice.
+type incident struct {
 	*Cluster
 	victim  *Member
-	oldCopy *vfs.Mem // of the victim's disk
-	// remedies maps a text in a node's exit error to what that advice tells the operator to do.
+	oldCopy *vfs.Mem // an earlier copy of the victim's disk
+	// remedies maps a text in a node's exit error to the action that the error recommends.
 	remedies map[string]func(m *Member)
-	// mustExit are the members that have to reject their start, with the files that they have to leave unchanged.
+	// mustExit maps the members that must fail to start to the files that they must leave unchanged.
 	mustExit map[*Member]map[string]string
 	// after runs when all members have been started.
 	after func()
@@ -35,19 +35,19 @@ type mishap struct {
 const otherClusterID = "q1Sh-9_ISia_zwGINzRvyQ"
 
 var mistakes = []mistake{
-	{"start order", func(*mishap) {}},
-	{"wiped disk", func(s *mishap) {
+	{"start order", func(*incident) {}},
+	{"wiped disk", func(s *incident) {
 		s.victim.wipe()
 		s.remedies["Format the data directory"] = func(m *Member) { m.formatPlain(clusterID) }
 	}},
-	{"wiped disk with CLUSTER_ID", func(s *mishap) { s.victim.wipe(); s.victim.ClusterID = clusterID }},
-	{"wiped and formatted as before", func(s *mishap) {
-		s.victim.files = vfs.NewMem() // so the directory id is the same
+	{"wiped disk with CLUSTER_ID", func(s *incident) { s.victim.wipe(); s.victim.ClusterID = clusterID }},
+	{"wiped and formatted as before", func(s *incident) {
+		s.victim.files = vfs.NewMem() // keep the same directory ID
 		s.must(s.victim.format())
 	}},
-	{"deleted metadata log", func(s *mishap) { s.victim.setLogAside() }},
-	{"restored old copy", func(s *mishap) { s.victim.files = s.oldCopy }},
-	{"swapped disks", func(s *mishap) {
+	{"deleted metadata log", func(s *incident) { s.victim.setLogAside() }},
+	{"restored old copy", func(s *incident) { s.victim.files = s.oldCopy }},
+	{"swapped disks", func(s *incident) {
 		a, b := s.victim, s.Members[int(s.victim.ID)%3]
 		s.stop(b)
 		a.files, b.files = b.files, a.files
@@ -61,21 +61,21 @@ var mistakes = []mistake{
 			a.files, b.files = ownA, ownB
 		}
 	}},
-	{"wrong cluster id", func(s *mishap) {
+	{"wrong cluster id", func(s *incident) {
 		s.victim.ClusterID = otherClusterID
 		s.expectRejection(s.victim)
 		s.remedies["set CLUSTER_ID="+clusterID] = func(m *Member) { m.ClusterID = clusterID }
 	}},
-	{"new disk formatted for another cluster", func(s *mishap) {
+	{"new disk formatted for another cluster", func(s *incident) {
 		s.victim.wipe()
 		s.victim.formatPlain(otherClusterID)
 		s.remedies["empty the data directories"] = func(m *Member) { m.wipe(); m.ClusterID = clusterID }
 	}},
-	{"only itself as voter", func(s *mishap) { s.listVoters(s.victim) }},
-	{"a voter missing", func(s *mishap) { s.listVoters(s.victim, s.Members[int(s.victim.ID)%3]) }},
-	{"a voter too many", func(s *mishap) { s.listVoters(append(slices.Clone(s.Members), &Member{ID: 7, Host: "10.0.0.7"})...) }},
-	{"duplicate node id", func(s *mishap) { s.after = func() { s.runDuplicate(vfs.NewMem()) } }},
-	{"cloned disk", func(s *mishap) {
+	{"only itself as voter", func(s *incident) { s.listVoters(s.victim) }},
+	{"a voter missing", func(s *incident) { s.listVoters(s.victim, s.Members[int(s.victim.ID)%3]) }},
+	{"a voter too many", func(s *incident) { s.listVoters(append(slices.Clone(s.Members), &Member{ID: 7, Host: "10.0.0.7"})...) }},
+	{"duplicate node id", func(s *incident) { s.after = func() { s.runDuplicate(vfs.NewMem()) } }},
+	{"cloned disk", func(s *incident) {
 		clone := copyOf(s.victim.files)
 		s.after = func() { s.runDuplicate(clone) }
 	}},
@@ -85,11 +85,11 @@ var mistakes = []mistake{
 const (
 	static = iota
 	dynamic
-	upgraded // to dynamic, with controller.quorum.voters still in the configuration
+	upgraded // upgraded to dynamic, with controller.quorum.voters still configured
 )
 
-// TestOperatorMistakes makes one mistake at a time under load. The cluster has to heal, or the affected node has to stop
-// with advice that works. The checks of Workload.Judge then find lost records and merged histories.
+// TestOperatorMistakes makes one mistake at a time under load. The cluster must heal, or the affected node must stop
+// with advice that works. The checks of Workload.Verify then find lost records and merged histories.
 //
 // The seed selects the mistake, the kind of quorum and whether there are snapshots; consecutive seeds cover all
 // combinations. By default each mistake runs twice, and with BROLGA_TEST_FULL=1 there are 1,008 scenarios.
@@ -117,7 +117,7 @@ func TestOperatorMistakes(t *testing.T) {
 }
 
 func runMistake(c *Cluster, m mistake, kind int) {
-	s := &mishap{Cluster: c, victim: c.Members[c.rng.IntN(3)], mustExit: map[*Member]map[string]string{}, remedies: map[string]func(*Member){
+	s := &incident{Cluster: c, victim: c.Members[c.rng.IntN(3)], mustExit: map[*Member]map[string]string{}, remedies: map[string]func(*Member){
 		"and start this node again; it will keep its partitions": (*Member).setLogAside,
 	}}
 	s.startInAnyOrder()
@@ -128,7 +128,7 @@ func runMistake(c *Cluster, m mistake, kind int) {
 	c.CreateTopic("t", 2)
 	w := c.Workload("t", 2, 2, 25)
 	time.Sleep(time.Second)
-	if s.oldCopy = copyOf(s.victim.files); c.rng.IntN(2) == 0 { // a snapshot of the running volume, or a copy at rest
+	if s.oldCopy = copyOf(s.victim.files); c.rng.IntN(2) == 0 { // a snapshot of the live volume, or a copy of the stopped one
 		s.victim.Stop()
 		s.oldCopy = copyOf(s.victim.files)
 		c.Heal("t")
@@ -144,7 +144,7 @@ func runMistake(c *Cluster, m mistake, kind int) {
 		}
 	}
 	s.stop(s.victim)
-	c.say("mistake on node %d: %s", s.victim.ID, m.name)
+	c.logf("mistake on node %d: %s", s.victim.ID, m.name)
 	m.make(s)
 	if kind != static && len(s.victim.Overrides) > 0 {
 		delete(s.mustExit, s.victim) // a wrong voter list is only a warning
@@ -155,7 +155,7 @@ func runMistake(c *Cluster, m mistake, kind int) {
 		s.after()
 	}
 	if len(s.mustExit) > 0 {
-		c.found("%d nodes did not reject their start", len(s.mustExit))
+		c.failf("%d nodes did not reject their start", len(s.mustExit))
 	}
 
 	// The quorum needs the victim's vote now.
@@ -163,42 +163,42 @@ func runMistake(c *Cluster, m mistake, kind int) {
 	other.Kill()
 	c.createAt(s.victim, "last")
 	c.Heal("t", "later", "last")
-	if h := w.Judge(); h.Acked() < 20 {
+	if h := w.Verify(); h.Acked() < 20 {
 		c.T.Errorf("inconclusive: %d records were acknowledged", h.Acked())
 	}
 }
 
-func (s *mishap) stop(m *Member) {
+func (s *incident) stop(m *Member) {
 	switch {
 	case !m.Running():
 	case s.rng.IntN(2) == 0:
-		s.say("stop node %d", m.ID)
+		s.logf("stop node %d", m.ID)
 		m.Stop()
 	default:
-		s.say("kill node %d", m.ID)
+		s.logf("kill node %d", m.ID)
 		m.Kill()
 	}
 }
 
-// startInAnyOrder starts the stopped members. Some pauses are longer than any of them waits for the others.
-func (s *mishap) startInAnyOrder() {
+// startInAnyOrder starts the stopped members. Some pauses are longer than their startup timeouts.
+func (s *incident) startInAnyOrder() {
 	for _, i := range s.rng.Perm(3) {
 		if m := s.Members[i]; !m.Running() {
 			time.Sleep([]time.Duration{0, 0, 30 * time.Millisecond, time.Second, 6 * time.Second, 13 * time.Second}[s.rng.IntN(6)])
-			s.say("start node %d", m.ID)
+			s.logf("start node %d", m.ID)
 			m.start(true)
 		}
 	}
 }
 
-func (s *mishap) expectRejection(members ...*Member) {
+func (s *incident) expectRejection(members ...*Member) {
 	for _, m := range members {
 		s.mustExit[m] = m.contents(dataDir)
 	}
 }
 
 // listVoters gives the victim a wrong controller.quorum.voters.
-func (s *mishap) listVoters(members ...*Member) {
+func (s *incident) listVoters(members ...*Member) {
 	var list []string
 	for _, m := range members {
 		list = append(list, fmt.Sprintf("%d@%s", m.ID, m.controllerAddress()))
@@ -208,10 +208,10 @@ func (s *mishap) listVoters(members ...*Member) {
 	s.remedies["Restore the previous setting"] = func(m *Member) { m.Overrides = nil }
 }
 
-// followAdvice does what exited nodes and warnings say, until all members are voters and brokers.
-func (s *mishap) followAdvice() {
+// followAdvice applies the advice in exit errors and warnings until all members are voters and brokers.
+func (s *incident) followAdvice() {
 	done := map[string]bool{}
-	s.Eventually(3*healLimit, "a healthy cluster", func() error {
+	s.Eventually(3*healTimeout, "a healthy cluster", func() error {
 		time.Sleep(500 * time.Millisecond)
 		for _, m := range s.Members {
 			if err := m.exited(); err != nil {
@@ -231,10 +231,10 @@ func (s *mishap) followAdvice() {
 	})
 }
 
-func (s *mishap) remedy(m *Member, err error) {
+func (s *incident) remedy(m *Member, err error) {
 	s.checkUnchanged(m)
 	if _, swapped := s.remedies["point log.dirs to the correct directory"]; m != s.victim && !swapped {
-		s.found("node %d stopped for a mistake on node %d: %v", m.ID, s.victim.ID, err)
+		s.failf("node %d stopped for a mistake on node %d: %v", m.ID, s.victim.ID, err)
 	}
 	for text, remedy := range s.remedies {
 		if strings.Contains(err.Error(), text) {
@@ -245,15 +245,16 @@ func (s *mishap) remedy(m *Member, err error) {
 	s.T.Fatalf("node %d exited without advice that fits: %v", m.ID, err)
 }
 
-func (s *mishap) checkUnchanged(m *Member) {
+func (s *incident) checkUnchanged(m *Member) {
 	if before, ok := s.mustExit[m]; ok && !maps.Equal(before, m.contents(dataDir)) {
-		s.found("node %d changed files although its start was rejected", m.ID)
+		s.failf("node %d changed files although its start was rejected", m.ID)
 	}
 	delete(s.mustExit, m)
 }
 
-// runDuplicate starts a second process with the victim's node id on another machine. It has to stop, and only it.
-func (s *mishap) runDuplicate(files *vfs.Mem) {
+// runDuplicate starts a second process with the victim's node id on another machine. Only the duplicate may exit, and
+// it must.
+func (s *incident) runDuplicate(files *vfs.Mem) {
 	dup := &Member{ID: s.victim.ID, Host: "10.0.0.9", c: s.Cluster, files: files, ClusterID: clusterID}
 	dup.start(true)
 	defer func() {

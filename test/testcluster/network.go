@@ -43,8 +43,8 @@ func NewNetwork(rng *rand.Rand, base time.Duration) *Network {
 	}
 }
 
-// alterLocked wakes everybody who waits for a change.
-func (n *Network) alterLocked() {
+// notifyLocked wakes all goroutines that are waiting for a state change.
+func (n *Network) notifyLocked() {
 	close(n.changed)
 	n.changed = make(chan struct{})
 }
@@ -87,7 +87,7 @@ func (n *Network) set(f func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	f()
-	n.alterLocked()
+	n.notifyLocked()
 }
 
 // Held returns the number of reads and dials that faults have delayed so far.
@@ -110,13 +110,12 @@ func (n *Network) Kill(host string) {
 	n.endLocked(host, syscall.ECONNRESET)
 }
 
-// PowerOff makes a host disappear without notifying anybody. It does not respond until
-// PowerOn.
+// PowerOff makes a host disappear without closing its connections. It does not respond until PowerOn.
 func (n *Network) PowerOff(host string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.down[host] = true
-	n.endLocked(host, syscall.ECONNRESET) // reset by the machine once it is back
+	n.endLocked(host, syscall.ECONNRESET) // the machine sends the reset when it is back up
 }
 
 // PowerOn ends PowerOff.
@@ -136,7 +135,7 @@ func (n *Network) endLocked(host string, err error) {
 			delete(n.conns, c)
 		}
 	}
-	n.alterLocked()
+	n.notifyLocked()
 }
 
 // Listen implements node.Options.Listen for a host.
@@ -183,8 +182,8 @@ func (n *Network) Dial(host, address string, timeout time.Duration) (net.Conn, e
 	}
 }
 
-// pauseUntil waits for a change, or for the given time if that is not negative. It returns
-// false after the deadline.
+// pauseUntil waits for a state change or, if it is not negative, the given duration. It returns false after the
+// deadline.
 func pauseUntil(changed <-chan struct{}, wait time.Duration, late <-chan time.Time) bool {
 	var due <-chan time.Time
 	if wait >= 0 {
@@ -201,8 +200,8 @@ func pauseUntil(changed <-chan struct{}, wait time.Duration, late <-chan time.Ti
 	return true
 }
 
-// dialLocked connects. If it cannot yet, it returns how long to wait, or a negative duration
-// if the wait only ends with a change.
+// dialLocked connects. If it cannot yet, it returns how long to wait, or a negative duration to wait until the next
+// state change.
 func (n *Network) dialLocked(host, address string, waited time.Duration) (*conn, time.Duration, error) {
 	to := hostOf(address)
 	l := n.listeners[address]
@@ -210,8 +209,8 @@ func (n *Network) dialLocked(host, address string, waited time.Duration) (*conn,
 	if n.cut[there] || n.cut[back] || n.down[to] || n.down[host] || n.paused[host] {
 		return nil, -1, nil
 	}
-	if trip := 2*n.base + n.delay[there] + n.delay[back]; waited < trip {
-		return nil, trip - waited, nil
+	if latency := 2*n.base + n.delay[there] + n.delay[back]; waited < latency {
+		return nil, latency - waited, nil
 	}
 	if l == nil {
 		return nil, 0, syscall.ECONNREFUSED

@@ -17,7 +17,7 @@ import (
 // pair returns a network with a connection from 10.0.0.1 to 10.0.0.2.
 func pair(t *testing.T) (n *Network, near, far net.Conn) {
 	t.Helper()
-	n = NewNetwork(rand.New(rand.NewPCG(1, 1)), trip)
+	n = NewNetwork(rand.New(rand.NewPCG(1, 1)), latency)
 	l, err := n.Listen("10.0.0.2", "10.0.0.2:9092")
 	if err != nil {
 		t.Fatal(err)
@@ -49,7 +49,7 @@ func TestNetworkCarriesBytesInTime(t *testing.T) {
 		if err := arrives(t, near, far); err != nil {
 			t.Fatal(err)
 		}
-		if took := time.Since(begin); took < trip || took > 2*trip {
+		if took := time.Since(begin); took < latency || took > 2*latency {
 			t.Errorf("took %v", took)
 		}
 		n.Delay("10.0.0.2", "10.0.0.1", 500*time.Millisecond)
@@ -63,8 +63,8 @@ func TestNetworkCarriesBytesInTime(t *testing.T) {
 	})
 }
 
-// TestCutLinks: a blocked direction delivers nothing, the other one still works, and the data
-// arrives once the link is back.
+// TestCutLinks verifies that a blocked direction delivers nothing, the other one still works, and the data arrives once
+// the link is back.
 func TestCutLinks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, near, far := pair(t)
@@ -90,9 +90,9 @@ func TestCutLinks(t *testing.T) {
 	})
 }
 
-// TestHowAHostEnds: a dead process refuses and resets connections, a machine without power
-// does not respond, and a paused process accepts connections but sends nothing.
-func TestHowAHostEnds(t *testing.T) {
+// TestHostFailureModes verifies that a dead process refuses and resets connections, a machine without power does not
+// respond, and a paused process accepts connections but sends nothing.
+func TestHostFailureModes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, near, _ := pair(t)
 		n.Kill("10.0.0.2")
@@ -128,8 +128,7 @@ func TestHowAHostEnds(t *testing.T) {
 	})
 }
 
-// TestWindow: if one end does not read, writes at the other end block. A deadline that is set
-// in the meantime ends that.
+// TestWindow verifies that writes block if the other end does not read, and that setting a deadline unblocks them.
 func TestWindow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, near, far := pair(t)

@@ -12,13 +12,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestObserverLeavesAFrozenController: a broker outside the quorum fetches the metadata from
-// one of the controllers. If that one freezes, the connection stays open, but after a second
-// the broker uses another one.
+// TestObserverLeavesAFrozenController verifies that a broker that fetches metadata from a frozen controller switches to
+// another one after a second, although the connection stays open.
 func TestObserverLeavesAFrozenController(t *testing.T) {
 	RunWithObservers(t, 1, 4, 1, nil, func(c *Cluster) {
 		observer := c.Members[3]
-		for i := range 6 { // by turns the leader, and others
+		for i := range 6 { // alternate between the leader and the followers
 			at := slices.Index(c.Members, c.controller())
 			if i%2 == 1 {
 				at = (at + 1 + i/2%2) % 3
@@ -29,7 +28,7 @@ func TestObserverLeavesAFrozenController(t *testing.T) {
 			name := fmt.Sprint("t", i)
 			c.createAt(c.Members[(at+1)%3], name)
 			created := c.now()
-			c.Eventually(formLimit, "the topic at the observer", func() error {
+			c.Eventually(formTimeout, "the topic at the observer", func() error {
 				if observer.image().TopicByName(name) == nil {
 					return fmt.Errorf("%s is not there", name)
 				}
@@ -50,7 +49,7 @@ func TestObserverLeavesAFrozenController(t *testing.T) {
 func (c *Cluster) createAt(m *Member, name string) {
 	client := c.Client()
 	defer client.Close()
-	c.Eventually(formLimit, "the topic "+name, func() error {
+	c.Eventually(formTimeout, "the topic "+name, func() error {
 		req := kmsg.NewPtrCreateTopicsRequest()
 		topic := kmsg.NewCreateTopicsRequestTopic()
 		topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, 1, 2

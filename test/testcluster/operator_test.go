@@ -21,7 +21,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// This file has what an operator does to a cluster: commands, and changes to disks.
+// This file simulates operator actions: commands and changes to disks.
 
 // exited returns the error with which the member's process has exited, and forgets the process. It returns nil
 // while the process runs.
@@ -60,13 +60,13 @@ func (m *Member) mustExit(texts ...string) {
 // wipe gives a stopped member an empty, unformatted disk.
 func (m *Member) wipe() { m.files, m.disks = vfs.NewMem(), m.disks+1 }
 
-// formatPlain is `kafka-storage format` without initial controllers.
+// formatPlain simulates `kafka-storage format` without initial controllers.
 func (m *Member) formatPlain(id string) {
 	meta := logdir.MetaProperties{NodeID: m.ID, ClusterID: id, DirectoryID: m.directoryID(0)}
 	m.c.must(errors.Join(m.files.MkdirAll(dataDir, 0o755), logdir.WriteMetaProperties(m.files, dataDir, meta)))
 }
 
-// setLogAside renames the metadata log, as the advice of several errors says.
+// setLogAside renames the metadata log, as several error messages recommend.
 func (m *Member) setLogAside() {
 	m.c.must(errors.Join(m.files.RemoveAll(metadataLogDir+".old"), m.files.Rename(metadataLogDir, metadataLogDir+".old")))
 }
@@ -102,7 +102,7 @@ func (m *Member) recoverQuorum(stdin string, args ...string) (int, string) {
 		Stdin: strings.NewReader(stdin), Stdout: &out, Stderr: &out, FS: m.files, Now: time.Now, Dial: (&process{m: m}).dial,
 		Load: func([]string) (*config.Static, error) { return config.Load(config.Standalone(), m.settings()) },
 	})
-	m.c.say("brolga quorum recover on node %d:\n%s", m.ID, &out)
+	m.c.logf("brolga quorum recover on node %d:\n%s", m.ID, &out)
 	return code, out.String()
 }
 
@@ -131,7 +131,7 @@ func (c *Cluster) request(req kmsg.Request) (kmsg.Response, error) {
 	return client.Request(ctx, req)
 }
 
-// setKRaftVersion is `kafka-features upgrade` or `downgrade`.
+// setKRaftVersion simulates `kafka-features upgrade` or `downgrade`.
 func (c *Cluster) setKRaftVersion(level int16) error {
 	req := kmsg.NewPtrUpdateFeaturesRequest()
 	req.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{
@@ -145,12 +145,12 @@ func (c *Cluster) setKRaftVersion(level int16) error {
 }
 
 func (c *Cluster) upgradeToDynamic() {
-	c.Eventually(formLimit, "the upgrade of kraft.version", func() error { return c.setKRaftVersion(1) })
+	c.Eventually(formTimeout, "the upgrade of kraft.version", func() error { return c.setKRaftVersion(1) })
 }
 
-// addController is `kafka-metadata-quorum add-controller`. The new voter restarts, so the response may get lost.
+// addController simulates `kafka-metadata-quorum add-controller`. The new voter restarts, so the response may get lost.
 func (c *Cluster) addController(m *Member) {
-	c.Eventually(healLimit, "add-controller", func() error {
+	c.Eventually(healTimeout, "add-controller", func() error {
 		req := kmsg.NewPtrAddRaftVoterRequest()
 		req.TimeoutMillis, req.VoterID, req.VoterDirectoryID = 8000, m.ID, m.storedDirectoryID()
 		req.Listeners = []kmsg.AddRaftVoterRequestListener{{Name: "CONTROLLER", Host: m.Host, Port: 9093}}
@@ -162,9 +162,9 @@ func (c *Cluster) addController(m *Member) {
 	})
 }
 
-// removeController is `kafka-metadata-quorum remove-controller`.
+// removeController simulates `kafka-metadata-quorum remove-controller`.
 func (c *Cluster) removeController(id int32, directory [16]byte) {
-	c.Eventually(healLimit, "remove-controller", func() error {
+	c.Eventually(healTimeout, "remove-controller", func() error {
 		req := kmsg.NewPtrRemoveRaftVoterRequest()
 		req.VoterID, req.VoterDirectoryID = id, directory
 		resp, err := c.request(req)
@@ -202,7 +202,7 @@ func (c *Cluster) checkVoters(want ...*Member) error {
 
 func (c *Cluster) awaitVoters(want ...*Member) {
 	c.T.Helper()
-	c.Eventually(healLimit, "the voters", func() error {
+	c.Eventually(healTimeout, "the voters", func() error {
 		time.Sleep(200 * time.Millisecond)
 		return c.checkVoters(want...)
 	})
@@ -210,7 +210,7 @@ func (c *Cluster) awaitVoters(want ...*Member) {
 
 var replaceAdvice = regexp.MustCompile(`remove-controller --controller-id (\d) --controller-directory-id=(\S+), and then .* add-controller`)
 
-// followReplaceAdvice runs the commands that a controller with a new disk has logged, unless done has them already.
+// followReplaceAdvice runs the commands that a controller with a new disk has logged, unless they are already in done.
 func (c *Cluster) followReplaceAdvice(done map[string]bool) {
 	for _, advice := range c.log.matching(replaceAdvice) {
 		if done[advice[0]] {

@@ -19,16 +19,16 @@ func (c *Cluster) others(m *Member) []string {
 // held runs a network fault and returns how many operations it delayed.
 func (w *Workload) held(did faultCounts, name string, lasts time.Duration, begin, end func()) {
 	before := w.c.Net.Held()
-	w.c.say("%s begins", name)
+	w.c.logf("%s begins", name)
 	begin()
 	time.Sleep(lasts)
 	end()
-	w.c.say("%s ends", name)
+	w.c.logf("%s ends", name)
 	did[name] += w.c.Net.Held() - before
 }
 
-// TestSymmetricPartitions: a node is disconnected from the others, but not from the clients.
-// It still believes that it is the leader.
+// TestSymmetricPartitions disconnects a node from the other nodes but not from the clients, while it still considers
+// itself the leader.
 func TestSymmetricPartitions(t *testing.T) {
 	runScenario(t, scenario{want: []string{"partition"}, happens: func(w *Workload, did faultCounts) {
 		for range 3 {
@@ -40,8 +40,7 @@ func TestSymmetricPartitions(t *testing.T) {
 	}})
 }
 
-// TestAsymmetricPartitions: a node can only receive or only send, or two nodes cannot reach
-// each other.
+// TestAsymmetricPartitions lets a node only receive or only send, or cuts the link between two nodes.
 func TestAsymmetricPartitions(t *testing.T) {
 	runScenario(t, scenario{want: []string{"mute", "deaf", "ring"}, happens: func(w *Workload, did faultCounts) {
 		c := w.c
@@ -67,7 +66,7 @@ func TestAsymmetricPartitions(t *testing.T) {
 	}})
 }
 
-// TestPauses: a node is suspended for longer than its session, as with SIGSTOP and SIGCONT.
+// TestPauses suspends a node for longer than its session timeout, as with SIGSTOP and SIGCONT.
 func TestPauses(t *testing.T) {
 	runScenario(t, scenario{want: []string{"pause"}, happens: func(w *Workload, did faultCounts) {
 		for range 3 {
@@ -78,7 +77,7 @@ func TestPauses(t *testing.T) {
 	}})
 }
 
-// TestSlowNetwork: responses take longer than heartbeats may.
+// TestSlowNetwork delays responses beyond the heartbeat timeout.
 func TestSlowNetwork(t *testing.T) {
 	runScenario(t, scenario{want: []string{"late leader"}, happens: func(w *Workload, did faultCounts) {
 		for range 2 {
@@ -95,7 +94,7 @@ func TestSlowNetwork(t *testing.T) {
 	}})
 }
 
-// TestSlowDisks: syncs are slow, first on one node, then on all.
+// TestSlowDisks slows down syncs, first on one node and then on all.
 func TestSlowDisks(t *testing.T) {
 	for _, durability := range []string{"os", "fsync"} {
 		t.Run(durability, func(t *testing.T) {

@@ -51,7 +51,7 @@ func (c *Cluster) putNumbers(topic string, first, end int) {
 	c.T.Helper()
 	client := c.Client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1))
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), healLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), healTimeout)
 	defer cancel()
 	_, _, err := client.ProducerID(ctx)
 	for i := first; i < end && err == nil; i++ {
@@ -65,7 +65,7 @@ func (c *Cluster) mustHaveNumbers(topic string, end int) {
 	c.T.Helper()
 	client := c.Client(kgo.ConsumeTopics(topic))
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), healLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), healTimeout)
 	defer cancel()
 	for next := 0; next < end; {
 		for _, r := range client.PollFetches(ctx).Records() {
@@ -96,7 +96,8 @@ func (c *Cluster) kraftVersion() int16 {
 
 var quorumKinds = map[string]bool{"static": false, "dynamic": true}
 
-// Two of three nodes lose their disks. The third one is recovered, and the others rejoin it.
+// TestRecoverLostMajority wipes the disks of two of three nodes, recovers the quorum on the third, and lets the others
+// rejoin.
 func TestRecoverLostMajority(t *testing.T) {
 	for name, isDynamic := range quorumKinds {
 		t.Run(name, func(t *testing.T) {
@@ -142,7 +143,7 @@ func TestRecoverLostMajority(t *testing.T) {
 				}
 
 				startAll(survivor)
-				if isDynamic { // it had left the ISR, and no other replica is there to compare it with
+				if isDynamic { // it had left the ISR, and no other replica is available for comparison
 					c.AwaitBrokers(1)
 					_, err := c.Admin().ElectLeaders(context.Background(), kadm.ElectLiveReplica, nil)
 					c.must(err)
@@ -171,7 +172,8 @@ func TestRecoverLostMajority(t *testing.T) {
 	}
 }
 
-// Two nodes lose only their metadata logs, and have records that the survivor lacks.
+// TestRecoveryKeepsRecordsOfReturningReplicas covers two nodes that lose only their metadata logs and have records that
+// the survivor lacks.
 func TestRecoveryKeepsRecordsOfReturningReplicas(t *testing.T) {
 	runStoppable(t, &Cluster{}, 3, func(c *Cluster) {
 		lost, survivor := c.Members[:2], c.Members[2]
@@ -189,7 +191,8 @@ func TestRecoveryKeepsRecordsOfReturningReplicas(t *testing.T) {
 	})
 }
 
-// The recovered controller was behind. The brokers keep what its metadata does not know, and an old voter stops.
+// TestRecoverFromAnOutdatedController recovers from a controller that was behind. The brokers must keep the logs that
+// are missing from its metadata, and an old voter must stop.
 func TestRecoverFromAnOutdatedController(t *testing.T) {
 	runStoppable(t, &Cluster{observers: 3}, 6, func(c *Cluster) {
 		old, survivor, brokers := c.Members[:2], c.Members[2], c.Members[3:]
@@ -232,8 +235,8 @@ func TestRecoverFromAnOutdatedController(t *testing.T) {
 	})
 }
 
-// The recovered metadata names a leader that has since fallen behind. That broker never crashed, so only a comparison of
-// the logs keeps it from being elected.
+// TestRecoveryDoesNotElectAnOutdatedLeader recovers metadata that names a leader which has since fallen behind. That
+// broker never crashed, so only comparing the logs prevents its election.
 func TestRecoveryDoesNotElectAnOutdatedLeader(t *testing.T) {
 	runStoppable(t, &Cluster{observers: 3}, 6, func(c *Cluster) {
 		old, survivor, leader := c.Members[:2], c.Members[2], c.Members[3]
@@ -258,7 +261,7 @@ func TestRecoveryDoesNotElectAnOutdatedLeader(t *testing.T) {
 // assignNumbers creates a topic with one partition on the given replicas and writes the numbers 0 to 4.
 func (c *Cluster) assignNumbers(topic string, replicas ...int32) {
 	c.T.Helper()
-	c.Eventually(formLimit, "the topic "+topic, func() error {
+	c.Eventually(formTimeout, "the topic "+topic, func() error {
 		req := kmsg.NewPtrCreateTopicsRequest()
 		req.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: topic, NumPartitions: -1, ReplicationFactor: -1,
 			ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: replicas}}}}
@@ -271,7 +274,8 @@ func (c *Cluster) assignNumbers(topic string, replicas ...int32) {
 	c.putNumbers(topic, 0, 5)
 }
 
-// The only controller loses its metadata. The brokers stop instead of following it, and one's copy repairs the cluster.
+// TestOnlyControllerLosesItsMetadata verifies that the brokers stop instead of following the empty controller, and that
+// a broker's copy of the metadata can repair the cluster.
 func TestOnlyControllerLosesItsMetadata(t *testing.T) {
 	for name, lose := range map[string]func(m *Member, old *vfs.Mem){
 		"new disk": func(m *Member, _ *vfs.Mem) { m.wipe(); m.ClusterID = clusterID },
@@ -304,7 +308,7 @@ func TestOnlyControllerLosesItsMetadata(t *testing.T) {
 	}
 }
 
-// A node that has run alone, or as the only voter, grows to a quorum of three and shrinks again.
+// TestGrowFromOneNodeToThree grows a standalone node or a single voter to a quorum of three, and shrinks it again.
 func TestGrowFromOneNodeToThree(t *testing.T) {
 	for name, first := range map[string][]string{
 		"only voter": {"controller.quorum.voters=1@10.0.0.1:9093"},
@@ -365,13 +369,13 @@ func TestGrowFromOneNodeToThree(t *testing.T) {
 				c.removeController(one.ID, one.storedDirectoryID())
 				c.awaitVoters(others...)
 				time.Sleep(10 * time.Second)
-				c.must(c.checkVoters(others...)) // its list does not bring it back
+				c.must(c.checkVoters(others...)) // its configured voter list does not add it back
 			})
 		})
 	}
 }
 
-// Changed addresses are not a change of the membership.
+// TestStaticVotersMove verifies that a change of addresses is not a membership change.
 func TestStaticVotersMove(t *testing.T) {
 	runStoppable(t, &Cluster{}, 3, func(c *Cluster) {
 		c.CreateTopic("t", 1)

@@ -67,8 +67,8 @@ func (c *Cluster) produceValues(values ...string) {
 	}
 }
 
-// TestReplicaMissesMarkerAndTombstone: a replica is offline for longer than delete.retention.ms, and
-// leads later.
+// TestReplicaMissesMarkerAndTombstone keeps a replica offline for longer than delete.retention.ms and later makes it
+// the leader.
 func TestReplicaMissesMarkerAndTombstone(t *testing.T) {
 	t.Parallel()
 	settings := []string{"log.cleaner.backoff.ms=200", "transaction.state.log.num.partitions=1", "transaction.state.log.replication.factor=3"}
@@ -110,8 +110,8 @@ func TestReplicaMissesMarkerAndTombstone(t *testing.T) {
 	})
 }
 
-// TestCorruptBatchIsRepaired: a consumer finds the corrupt batch of a leader and sees no error. A later
-// pass of the scrubber finds that of a follower. No node restarts.
+// TestCorruptBatchIsRepaired verifies that a consumer that hits a leader's corrupt batch sees no error, and that the
+// scrubber later finds a follower's corrupt batch. No node restarts.
 func TestCorruptBatchIsRepaired(t *testing.T) {
 	t.Parallel()
 	Run(t, 1, 3, []string{"log.scrub.interval.ms=20000"}, func(c *Cluster) {
@@ -145,7 +145,7 @@ func TestCorruptBatchIsRepaired(t *testing.T) {
 	})
 }
 
-// TestCorruptBatchOfOnlyCopy: fetches fail with CORRUPT_MESSAGE, and no restart truncates the log.
+// TestCorruptBatchOfOnlyCopy verifies that fetches fail with CORRUPT_MESSAGE, and no restart truncates the log.
 func TestCorruptBatchOfOnlyCopy(t *testing.T) {
 	t.Parallel()
 	Run(t, 1, 1, []string{"min.insync.replicas=1"}, func(c *Cluster) {

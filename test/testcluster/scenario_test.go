@@ -15,10 +15,10 @@ const seedsVariable = "BROLGA_CLUSTER_SEEDS"
 // firstSeedVariable sets the first seed, to continue a series or to repeat a run.
 const firstSeedVariable = "BROLGA_CLUSTER_FIRST_SEED"
 
-func number(t *testing.T, name string, otherwise uint64) uint64 {
+func number(t *testing.T, name string, fallback uint64) uint64 {
 	text := os.Getenv(name)
 	if text == "" {
-		return otherwise
+		return fallback
 	}
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
@@ -51,12 +51,12 @@ func sample[T any](cases []T, n int) []T {
 	return some
 }
 
-// faultCounts counts the effects of each fault in a run. A fault that is missing had none.
+// faultCounts counts the effects of each fault in a run. A fault without an entry had no effect.
 type faultCounts map[string]int
 
-// scenario is a workload and what happens during it.
+// scenario describes a workload and the faults injected during it.
 type scenario struct {
-	nodes     int // 0: three
+	nodes     int // defaults to three
 	overrides []string
 	want      []string // faults that must have had an effect
 	happens   func(w *Workload, did faultCounts)
@@ -64,8 +64,8 @@ type scenario struct {
 
 const quietTime = 2 * time.Second
 
-// shortScenarios are the scenarios that run with -short. Under the race detector they take ten
-// times as long, and any of them would reveal a race.
+// shortScenarios are the scenarios that run with -short. Under the race detector scenarios take ten times as long, and
+// any of them would reveal a race.
 var shortScenarios = []string{
 	"TestKills", "TestRollingRestarts", "TestControllerLoss", "TestReassignmentUnderLoad", "TestAsymmetricPartitions", "TestHangingDisk",
 }
@@ -86,7 +86,7 @@ func runScenario(t *testing.T, s scenario) {
 				time.Sleep(quietTime)
 				did := faultCounts{}
 				s.happens(w, did)
-				h := w.Judge()
+				h := w.Verify()
 				t.Logf("seed %d: faults %v", seed, did)
 				for _, want := range s.want {
 					if did[want] == 0 {
@@ -101,6 +101,6 @@ func runScenario(t *testing.T, s scenario) {
 	}
 }
 
-func TestQuiet(t *testing.T) {
+func TestNoFaults(t *testing.T) {
 	runScenario(t, scenario{happens: func(w *Workload, _ faultCounts) { time.Sleep(5 * time.Second) }})
 }

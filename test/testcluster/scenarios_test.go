@@ -41,12 +41,11 @@ func (w *Workload) randomLeader() *Member {
 		if m := w.c.randomMember(); w.leads(m) > 0 {
 			return m
 		}
-		time.Sleep(100 * time.Millisecond) // perhaps an election is under way
+		time.Sleep(100 * time.Millisecond) // an election may be in progress
 	}
 }
 
-// TestKills: processes are killed with kill -9 and restarted. Everything they have written
-// survives.
+// TestKills kills processes with the equivalent of kill -9 and restarts them. Everything that they wrote must survive.
 func TestKills(t *testing.T) {
 	runScenario(t, scenario{want: []string{"a leader died"}, happens: func(w *Workload, did faultCounts) {
 		for i := range 4 {
@@ -55,7 +54,7 @@ func TestKills(t *testing.T) {
 				m = w.randomLeader()
 			}
 			did["a leader died"] += w.leads(m)
-			w.c.say("kill node %d", m.ID)
+			w.c.logf("kill node %d", m.ID)
 			m.Kill()
 			w.dump(m, fmt.Sprintf("when killed at %v", w.c.now()), false)
 			time.Sleep(w.c.randomDuration(200*time.Millisecond, 5*time.Second))
@@ -65,8 +64,8 @@ func TestKills(t *testing.T) {
 	}})
 }
 
-// TestAllAreKilled: all processes are killed at once, and again while they recover. Everything
-// they have written survives, synced or not.
+// TestAllAreKilled kills all processes simultaneously, and again during recovery. Everything that they wrote must
+// survive, synced or not.
 func TestAllAreKilled(t *testing.T) {
 	runScenario(t, scenario{want: []string{"all died"}, happens: func(w *Workload, did faultCounts) {
 		for range 3 {
@@ -84,8 +83,8 @@ func TestAllAreKilled(t *testing.T) {
 	}})
 }
 
-// TestPowerLossOfOne: with log.durability=os, one machine at a time may lose its unsynced
-// data, as long as all replicas are in sync (min.insync.replicas is 2).
+// TestPowerLossOfOne verifies that with log.durability=os, one machine at a time may lose its unsynced data, as long as
+// all replicas are in sync (min.insync.replicas is 2).
 func TestPowerLossOfOne(t *testing.T) {
 	runScenario(t, scenario{want: []string{"a leader died"}, happens: func(w *Workload, did faultCounts) {
 		for i := range 4 {
@@ -103,13 +102,13 @@ func TestPowerLossOfOne(t *testing.T) {
 
 func (w *Workload) losePower(m *Member, did faultCounts) {
 	did["a leader died"] += w.leads(m)
-	w.c.say("node %d loses power", m.ID)
+	w.c.logf("node %d loses power", m.ID)
 	m.LosePower()
 	w.dump(m, fmt.Sprintf("after it lost power at %v", w.c.now()), false)
 }
 
-// TestPowerLoss: with log.durability=fsync, any machines may lose their unsynced data, even
-// all at once.
+// TestPowerLoss verifies that with log.durability=fsync, any number of machines may lose their unsynced data, even
+// simultaneously.
 func TestPowerLoss(t *testing.T) {
 	runScenario(t, scenario{overrides: []string{"log.durability=fsync"}, want: []string{"a leader died", "all died"},
 		happens: func(w *Workload, did faultCounts) {
@@ -132,9 +131,9 @@ func TestPowerLoss(t *testing.T) {
 		}})
 }
 
-// TestPowerLossAfterFsyncWasTurnedOn: log.durability=fsync is enabled in a running cluster.
-// From then on, all machines may lose power at once, and even records written before that
-// survive. Processes started later get the setting from the metadata.
+// TestPowerLossAfterFsyncWasTurnedOn enables log.durability=fsync in a running cluster. All machines may then lose
+// power simultaneously without losing records, including earlier ones. Restarted processes get the setting from the
+// metadata.
 func TestPowerLossAfterFsyncWasTurnedOn(t *testing.T) {
 	runScenario(t, scenario{want: []string{"all died"}, happens: func(w *Workload, did faultCounts) {
 		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
@@ -142,7 +141,7 @@ func TestPowerLossAfterFsyncWasTurnedOn(t *testing.T) {
 		value := "fsync"
 		_, err := w.c.Admin().AlterBrokerConfigs(ctx, []kadm.AlterConfig{{Name: "log.durability", Value: &value}})
 		if err != nil {
-			w.c.found("turning fsync on: %v", err)
+			w.c.failf("turning fsync on: %v", err)
 		}
 		for range 2 {
 			time.Sleep(w.c.randomDuration(time.Second, 3*time.Second))

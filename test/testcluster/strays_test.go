@@ -11,14 +11,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// TestReplicasThatLeftMeanwhile: while a broker is down, one of its partitions is moved to
-// other brokers, and one of its topics is deleted. When the broker is back, it deletes the log
-// of the first, renames that of the second, and keeps the rest.
-func TestReplicasThatLeftMeanwhile(t *testing.T) {
+// TestStrayReplicasAreRemovedOnRestart reassigns one partition and deletes one topic while a broker is down. On restart, the
+// broker must delete the first log, rename the second, and keep the rest.
+func TestStrayReplicasAreRemovedOnRestart(t *testing.T) {
 	Run(t, 1, 4, nil, func(c *Cluster) {
 		admin := c.Admin()
 		assign := func(topic string, replicas ...int32) {
-			c.Eventually(formLimit, topic, func() error {
+			c.Eventually(formTimeout, topic, func() error {
 				ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 				defer cancel()
 				var req kadm.AlterPartitionAssignmentsReq
@@ -29,7 +28,7 @@ func TestReplicasThatLeftMeanwhile(t *testing.T) {
 				}
 				return err
 			})
-			c.Eventually(healLimit, topic, func() error {
+			c.Eventually(healTimeout, topic, func() error {
 				p := c.newestImage().TopicByName(topic).Partition(0)
 				if !slices.Equal(p.Replicas, replicas) || len(p.AddingReplicas)+len(p.RemovingReplicas) > 0 {
 					return fmt.Errorf("replicas %v", p.Replicas)

@@ -17,7 +17,7 @@ import (
 // replicaSet is partition 0 of topic t on three brokers. A fourth node is the only controller and always runs.
 type replicaSet struct {
 	*Cluster
-	first, second, third *Member // in the order of the assignment
+	first, second, third *Member // in assignment order
 }
 
 func withReplicaSet(t *testing.T, configs []string, f func(s *replicaSet)) {
@@ -41,7 +41,7 @@ func (s *replicaSet) produce(n int, opts ...kgo.Opt) {
 	time.Sleep(time.Second)
 }
 
-// stopInTurn stops brokers one after the other, so that the last one is the last leader.
+// stopInTurn stops brokers one at a time, so that the last one is the last leader.
 func (s *replicaSet) stopInTurn(members ...*Member) {
 	for _, m := range members {
 		m.Stop()
@@ -74,7 +74,7 @@ func (s *replicaSet) electUnclean() {
 	s.noError(results["t"][0].Err)
 }
 
-// forgetShutdown makes the next process look like one after a power failure, with all its records.
+// forgetShutdown makes the next start look like one after a power failure, without losing any records.
 func (s *replicaSet) forgetShutdown(m *Member) {
 	s.noError(m.files.RemoveAll(dataDir + "/.kafka_cleanshutdown"))
 	m.boots++
@@ -139,7 +139,7 @@ func TestAutomaticUncleanElectionWaitsForOtherReplicas(t *testing.T) {
 	})
 }
 
-// Both followers run but have fallen behind when the leader dies.
+// TestAutomaticUncleanElectionAfterTheLeaderDies kills the leader while both followers are running but lagging.
 func TestAutomaticUncleanElectionAfterTheLeaderDies(t *testing.T) {
 	withReplicaSet(t, []string{"unclean.leader.election.enable=true", "min.insync.replicas=1"}, func(s *replicaSet) {
 		s.stopInTurn(s.second) // so that the first replica leads
@@ -166,8 +166,9 @@ func TestAutomaticUncleanElectionAfterTheLeaderDies(t *testing.T) {
 	})
 }
 
-// The last leader's directory is damaged by the operator while the cluster is down, and it starts first. No acknowledged
-// record is lost, even if the other complete replica cannot prove that it is complete.
+// TestReplacedDirectoryOfTheLastLeaderLosesNothing damages the last leader's directory while the cluster is down, and
+// starts that broker first. No acknowledged record may be lost, even if the other complete replica cannot prove that it
+// is complete.
 func TestReplacedDirectoryOfTheLastLeaderLosesNothing(t *testing.T) {
 
 	for name, mistake := range map[string]func(s *replicaSet, backup *vfs.Mem){

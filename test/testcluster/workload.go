@@ -18,8 +18,7 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// Workload is a set of clients that use a topic until they are stopped, and the history of
-// what they have seen.
+// Workload is a set of clients that use a topic until they are stopped, and the history of their observations.
 type Workload struct {
 	c          *Cluster
 	topic      string
@@ -31,9 +30,9 @@ type Workload struct {
 	slowdown   int
 }
 
-// Workload starts producers, one of them not idempotent, and consumers, one of them in a
-// group. Other clients ask for the end of the log, and each broker for its high watermark.
-// slowdown, at least 1, multiplies the pauses between requests; at 1 each producer pauses for 20 ms.
+// Workload starts producers, one of them not idempotent, and consumers, one of them in a group. Other clients query the
+// log end offsets and each broker's high watermark. slowdown, at least 1, multiplies the pauses between requests; at 1
+// each producer pauses for 20 ms.
 func (c *Cluster) Workload(topic string, partitions int32, minISR, slowdown int) *Workload {
 	ctx, cancel := context.WithCancel(context.Background())
 	w := &Workload{c: c, topic: topic, partitions: partitions, h: &history.History{MinISR: minISR}, ctx: ctx, stop: cancel, slowdown: slowdown}
@@ -53,10 +52,9 @@ func (c *Cluster) Workload(topic string, partitions int32, minISR, slowdown int)
 	return w
 }
 
-// produce sends a record to each partition and continues when the outcome of all is known, so
-// that the order of a producer's records in a partition is certain. Each partition has its own
-// client, which requests its producer id before it sends. kgo.Client holds a mutex during that
-// request, and goroutines that wait for it would stop the clock.
+// produce starts a producer for each partition. Each waits for the outcome of a record before it sends the next, so
+// that the order of its records is known. It also requests its producer ID up front, because kgo.Client holds a mutex
+// during that request, and goroutines that wait for the mutex would stop the clock.
 func (w *Workload) produce(name string, pause time.Duration, opts ...kgo.Opt) {
 	for p := range w.partitions {
 		client := w.c.Client(append([]kgo.Opt{
@@ -92,7 +90,7 @@ func (w *Workload) at(p int32) history.Partition {
 	return history.Partition{Topic: w.topic, Number: p}
 }
 
-// pause waits for d times the slowdown. It returns false when the workload has to end.
+// pause waits for d times the slowdown. It returns false when the workload is stopped.
 func (w *Workload) pause(d time.Duration) bool {
 	t := time.NewTimer(d * time.Duration(w.slowdown))
 	defer t.Stop()
@@ -150,12 +148,12 @@ func (w *Workload) runGroup() {
 		kgo.FetchMaxWait(500*time.Millisecond), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.SessionTimeout(6*time.Second),
 		kgo.HeartbeatInterval(time.Second),
 		kgo.OnPartitionsAssigned(func(context.Context, *kgo.Client, map[string][]int32) { assignments.Add(1) }))
-	committer := w.c.Client(kgo.MaxVersions(kversion.V3_8_0())) // topics by name
+	committer := w.c.Client(kgo.MaxVersions(kversion.V3_8_0())) // a version that identifies topics by name
 	for w.pause(200 * time.Millisecond) {
 		session := assignments.Load()
 		fetches := client.PollRecords(w.ctx, 200)
 		if session != assignments.Load() {
-			session = 0 // it is unknown to which assignment these records belong
+			session = 0 // the assignment that these records belong to is unknown
 		}
 		next := map[int32]int64{}
 		at := w.c.now()
@@ -174,8 +172,8 @@ func (w *Workload) runGroup() {
 	}
 }
 
-// commit commits the member's position. The request is sent by another client in the member's
-// name, because kgo holds a mutex until its own commit is answered.
+// commit commits the member's position. A separate client sends the request on the member's behalf, because kgo holds a
+// mutex until its own commit completes.
 func (w *Workload) commit(member, committer *kgo.Client, next map[int32]int64) {
 	req := kmsg.NewPtrOffsetCommitRequest()
 	req.Group = groupName
@@ -208,10 +206,10 @@ func (w *Workload) commit(member, committer *kgo.Client, next map[int32]int64) {
 	})
 }
 
-// commitError returns why a commit may not have happened for some partition.
+// commitError returns an error if the commit may have failed for any partition.
 func commitError(resp *kmsg.OffsetCommitResponse, err error) error {
 	if err != nil || resp == nil {
-		return errors.Join(errors.New("no answer"), err)
+		return errors.Join(errors.New("no response"), err)
 	}
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
@@ -227,13 +225,13 @@ func commitError(resp *kmsg.OffsetCommitResponse, err error) error {
 func (w *Workload) runEnds() {
 	admin := w.c.Admin(kgo.RequestRetries(1))
 	for w.pause(300 * time.Millisecond) {
-		w.askEnds(admin)
-		w.askStarts(admin)
-		w.askCommitted(admin)
+		w.recordEndOffsets(admin)
+		w.recordStartOffsets(admin)
+		w.recordCommittedOffsets(admin)
 	}
 }
 
-func (w *Workload) askStarts(admin *kadm.Client) {
+func (w *Workload) recordStartOffsets(admin *kadm.Client) {
 	ctx, cancel := context.WithTimeout(w.ctx, 2*time.Second)
 	defer cancel()
 	invoked := w.c.now()
@@ -251,7 +249,7 @@ func (w *Workload) askStarts(admin *kadm.Client) {
 	})
 }
 
-func (w *Workload) askEnds(admin *kadm.Client) {
+func (w *Workload) recordEndOffsets(admin *kadm.Client) {
 	ctx, cancel := context.WithTimeout(w.ctx, 2*time.Second)
 	defer cancel()
 	invoked := w.c.now()
@@ -269,7 +267,7 @@ func (w *Workload) askEnds(admin *kadm.Client) {
 	})
 }
 
-func (w *Workload) askCommitted(admin *kadm.Client) {
+func (w *Workload) recordCommittedOffsets(admin *kadm.Client) {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
 	invoked := w.c.now()

@@ -12,10 +12,10 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// runWatermarks repeatedly asks a broker for the high watermarks, and then for the last record
-// below them. Followers answer like leaders (KIP-392).
+// runWatermarks repeatedly fetches a broker's high watermarks, and then the last record below each. Followers serve
+// these fetches too (KIP-392).
 func (w *Workload) runWatermarks(m *Member) {
-	client := w.c.Client(kgo.MaxVersions(kversion.V3_0_0()), kgo.RequestRetries(0)) // topics by name
+	client := w.c.Client(kgo.MaxVersions(kversion.V3_0_0()), kgo.RequestRetries(0)) // a version that identifies topics by name
 	for w.pause(150 * time.Millisecond) {
 		life := m.lives.Load()
 		for p := range w.partitions {
@@ -46,11 +46,11 @@ func (w *Workload) fetchAt(client *kgo.Client, m *Member, p int32, offset int64)
 	req.Topics = append(req.Topics, topic)
 	ctx, cancel := context.WithTimeout(w.ctx, 2*time.Second)
 	defer cancel()
-	answer, err := client.Broker(int(m.ID)).Request(ctx, req)
+	reply, err := client.Broker(int(m.ID)).Request(ctx, req)
 	if err != nil {
 		return 0, 0, 0, false
 	}
-	resp, isFetch := answer.(*kmsg.FetchResponse)
+	resp, isFetch := reply.(*kmsg.FetchResponse)
 	if !isFetch || len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
 		return 0, 0, 0, false
 	}

@@ -19,19 +19,19 @@ import (
 
 const group = "readers"
 
-// readers are the members of a group, which commit what they have read. Nothing that was committed may
-// be read again and nothing may be left out, whatever becomes of the nodes and of the group's protocol.
+// readers are the members of a group, which commit what they read. No committed record may be read again and no record
+// may be skipped, regardless of node restarts and protocol changes.
 type readers struct {
 	f         *fleet.Fleet
-	next      [partitions]atomic.Int64 // after the last record that any member has read
+	next      [partitions]atomic.Int64 // the offset after the last record that any member has read
 	committed [partitions]atomic.Int64
 	stop      context.CancelFunc
 	members   sync.WaitGroup
 }
 
-// TestGroupAcrossAnUpgrade: a group keeps consuming while the nodes and its members are replaced. It gets the
-// consumer protocol when the last node has been upgraded. Before the rollback its members return to the classic
-// protocol, as docs/operate/upgrades.md says.
+// TestGroupAcrossAnUpgrade verifies that a group keeps consuming while the nodes and its members are replaced. It
+// switches to the consumer protocol when the last node has been upgraded, and back to the classic protocol before the
+// rollback, as docs/operate/upgrades.md describes.
 func TestGroupAcrossAnUpgrade(t *testing.T) {
 	t.Parallel()
 	harness.NightlyOnly(t)
@@ -97,8 +97,8 @@ func awaitConsumerProtocol(t *testing.T, ctx context.Context, admin *kadm.Client
 	})
 }
 
-// replace ends the members and starts two others. Those with the consumer protocol fall back to the
-// classic one as long as the cluster refuses them.
+// replace stops the members and starts two new ones. Members that use the consumer protocol fall back to the classic
+// one while the cluster rejects it.
 func (r *readers) replace(t *testing.T, ctx context.Context, opts ...kgo.Opt) {
 	if r.stop != nil {
 		r.stop()
@@ -156,12 +156,12 @@ func (r *readers) awaitProgress(t *testing.T) {
 	})
 }
 
-// awaitType waits until the group has that protocol.
+// awaitType waits until the group uses the given protocol.
 func (r *readers) awaitType(t *testing.T, ctx context.Context, want string) {
 	t.Helper()
 	client := r.f.Client(t)
 	harness.Eventually(t, patience, func() error {
-		resp, err := kmsg.NewPtrListGroupsRequest().RequestWith(ctx, client) // asks every broker
+		resp, err := kmsg.NewPtrListGroupsRequest().RequestWith(ctx, client) // sent to every broker
 		if err != nil {
 			return err
 		}

@@ -28,7 +28,7 @@ const (
 	patience   = 90 * time.Second
 )
 
-// TestRollingUpgrade: from each release in releases.txt to this one and back.
+// TestRollingUpgrade upgrades from each release in releases.txt to this one and rolls back.
 func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("releases.txt")
@@ -85,7 +85,7 @@ func upgrade(t *testing.T, from, to string) {
 			n.Start(t)
 			awaitInSync(t, ctx, admin)
 			load.awaitProgress(t)
-			// The active controller may run either release and answers in all cases.
+			// Requests must succeed whichever release the active controller runs.
 			for _, asked := range f.Nodes {
 				name := fmt.Sprintf("made-%d-%d-%d", step, n.ID, asked.ID)
 				if _, err := f.Admin(t, kgo.SeedBrokers(asked.Address)).CreateTopic(ctx, 1, 3, map[string]*string{"retention.ms": new("100000")},
@@ -139,13 +139,12 @@ func begin(t *testing.T, ctx context.Context, f *fleet.Fleet) *load {
 	ctx, stop := context.WithCancel(ctx)
 	l := &load{stop: stop}
 	for p := range int32(partitions) {
-		// A node that stops may close a new connection before it has answered anything, which the library
-		// takes for a missing login and gives up.
+		// A stopping node may close a new connection before its first response, which the client would treat as a fatal
+		// SASL error.
 		client := f.Client(t, kgo.AlwaysRetryEOF(), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DefaultProduceTopic(topic))
 		l.writers.Go(func() {
 			for n := int64(1); ctx.Err() == nil; n++ {
-				// Wait for records in flight, because otherwise nobody knows whether they were
-				// stored.
+				// Wait for in-flight records, because their outcome would otherwise be unknown.
 				r := &kgo.Record{Partition: p, Value: fmt.Append(nil, n)}
 				if err := client.ProduceSync(context.WithoutCancel(ctx), r).FirstErr(); err != nil {
 					if l.errs[p] = err; ctx.Err() == nil {

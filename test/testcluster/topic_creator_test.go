@@ -10,8 +10,8 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// maker creates one topic after the other and remembers the acknowledged ones.
-type maker struct {
+// topicCreator creates topics one at a time and records which ones were acknowledged.
+type topicCreator struct {
 	c       *Cluster
 	stop    chan struct{}
 	running sync.WaitGroup
@@ -19,7 +19,7 @@ type maker struct {
 	h       history.History
 }
 
-func (m *maker) run() {
+func (m *topicCreator) run() {
 	admin := m.c.Admin()
 	for i := 0; ; i++ {
 		select {
@@ -41,8 +41,8 @@ func (m *maker) run() {
 	}
 }
 
-// end stops and checks that every node soon knows all acknowledged topics (I17).
-func (m *maker) end() int {
+// end stops creating topics and checks that all acknowledged topics soon appear on every node (I17).
+func (m *topicCreator) end() int {
 	close(m.stop)
 	m.running.Wait()
 	c := m.c
@@ -59,13 +59,13 @@ func (m *maker) end() int {
 	})
 	m.look()
 	for _, f := range history.Linearizability(&m.h) {
-		c.found("I17 metadata linearizable: %s", f)
+		c.failf("I17 metadata linearizable: %s", f)
 	}
 	return len(m.acked)
 }
 
 // look adds the final list of topics of each node to the history.
-func (m *maker) look() {
+func (m *topicCreator) look() {
 	for _, member := range m.c.Members {
 		image := member.image()
 		for _, made := range m.h.Changes {

@@ -6,12 +6,12 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// rehearse recovers a copy of a member's files, as the next process will do with the files
-// themselves. It adds the resulting end of each log to the history.
-func (w *Workload) rehearse(m *Member, when string) {
+// trialRecovery runs recovery on a copy of a member's files, as the next process will on the originals. It adds the
+// resulting end offset of each log to the history.
+func (w *Workload) trialRecovery(m *Member, when string) {
 	all, err := dump.Recover(copyOf(m.files), dataDir, clusterID, m.ID, when, w.topic)
 	if err != nil {
-		w.c.found("%v", err)
+		w.c.failf("%v", err)
 	}
 	w.h.Record(func(h *history.History) { h.Recoveries = append(h.Recoveries, all...) })
 }

@@ -19,9 +19,9 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestRightsInACluster: only the nodes' own user and the admin may do everything. What any broker is
-// told about rights counts on all of them, whoever passes a request on, and after a restart.
-func TestRightsInACluster(t *testing.T) {
+// TestACLsApplyClusterWide makes only the nodes' user and the administrator super users. ACLs created through any broker
+// must apply on all brokers, to forwarded requests, and after a restart.
+func TestACLsApplyClusterWide(t *testing.T) {
 	t.Parallel()
 	const entry = `.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required ` +
 		`username="node" password="s";`
@@ -103,7 +103,7 @@ func TestRightsInACluster(t *testing.T) {
 		}
 	}
 	read()
-	// Passed on to the active controller, or not, a request is that of who sent it.
+	// A request is authorized for its sender, whether or not it is forwarded to the active controller.
 	for _, n := range users {
 		one := kadm.NewClient(f.Client(t, kgo.SeedBrokers(n), kgo.SASL(scram.Auth{User: "alice", Pass: "a"}.AsSha256Mechanism())))
 		if _, err := one.CreateTopic(ctx, 1, 1, nil, "mine"); !errors.Is(err, kerr.TopicAuthorizationFailed) {
