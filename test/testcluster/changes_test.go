@@ -113,7 +113,7 @@ func TestTopicIsRecreated(t *testing.T) {
 	runScenario(t, scenario{want: []string{"created anew"}, happens: func(w *Workload, did faultCounts) {
 		c := w.c
 		const topic = "again"
-		var asleep *Member // is paused during the deletion and must not recreate the old topic
+		var asleep *Member // is down during the deletion and must not recreate the old topic
 		for life := range 3 {
 			c.CreateTopic(topic, 1)
 			if asleep != nil {

@@ -1,4 +1,4 @@
-// Package oauthtest is an OAuth identity provider for tests: it has a token endpoint for client
-// credentials and publishes its keys. The secret of each client is its own id;
-// it may also sign an assertion with a key that the provider trusts.
+// Package oauthtest is an OAuth identity provider for tests. It has a token endpoint for client credentials and
+// publishes its keys. A client authenticates with its own ID as the secret, or with an assertion signed by a trusted
+// key.
 package oauthtest

@@ -16,7 +16,7 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 )
 
-// Audience is what the provider's tokens are for.
+// Audience is the audience of the provider's tokens.
 const Audience = "kafka"
 
 // Provider is a running identity provider. URL is its issuer.
@@ -25,8 +25,8 @@ type Provider struct {
 
 	mu      sync.Mutex
 	life    time.Duration
-	keys    []*ecdsa.PrivateKey // the last one signs
-	clients []any               // public keys that sign assertions
+	keys    []*ecdsa.PrivateKey // the last key signs new tokens
+	clients []any               // public keys that verify assertions
 	fetches int
 	issued  int
 }
@@ -45,10 +45,10 @@ func Start(t testing.TB, life time.Duration) *Provider {
 	return p
 }
 
-// KeysURL is for sasl.oauthbearer.jwks.endpoint.url.
+// KeysURL returns the value for sasl.oauthbearer.jwks.endpoint.url.
 func (p *Provider) KeysURL() string { return p.URL + "/keys" }
 
-// TokenURL is for sasl.oauthbearer.token.endpoint.url.
+// TokenURL returns the value for sasl.oauthbearer.token.endpoint.url.
 func (p *Provider) TokenURL() string { return p.URL + "/token" }
 
 // Rotate makes the provider sign with a new key. The old ones stay valid.
@@ -70,7 +70,7 @@ func (p *Provider) Counts() (fetches, issued int) {
 	return p.fetches, p.issued
 }
 
-// Claims returns what a token for a user says.
+// Claims returns the claims of a token for a user.
 func (p *Provider) Claims(user string) map[string]any {
 	now := time.Now()
 	return map[string]any{
@@ -92,14 +92,14 @@ func (p *Provider) Sign(claims map[string]any) (string, error) {
 	return jwt.Signed(signer).Claims(claims).Serialize()
 }
 
-// Trust accepts assertions that are signed with the private key of a public one.
+// Trust makes the provider accept assertions that verify with the given public key.
 func (p *Provider) Trust(public any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.clients = append(p.clients, public)
 }
 
-// asserted returns who an assertion is about (RFC 7523), or "" if it is not valid.
+// asserted returns the subject of an assertion (RFC 7523), or "" if the assertion is invalid.
 func (p *Provider) asserted(assertion string) string {
 	parsed, err := jwt.ParseSigned(assertion, []jose.SignatureAlgorithm{jose.RS256, jose.ES256})
 	if err != nil {
@@ -117,8 +117,9 @@ func (p *Provider) asserted(assertion string) string {
 	return ""
 }
 
-// client returns who asks for a token: by a secret or an assertion, which may be the grant itself.
-func (p *Provider) client(r *http.Request) (id, refusal string) {
+// client authenticates a token request by its secret or assertion. It returns the client ID, or "" and an OAuth error
+// code.
+func (p *Provider) client(r *http.Request) (id, errorCode string) {
 	switch r.FormValue("grant_type") {
 	case "urn:ietf:params:oauth:grant-type:jwt-bearer":
 		return p.asserted(r.FormValue("assertion")), "invalid_grant"
@@ -144,28 +145,28 @@ func (p *Provider) serveKeys(w http.ResponseWriter, _ *http.Request) {
 	for i, key := range p.keys {
 		set.Keys = append(set.Keys, jose.JSONWebKey{Key: key.Public(), KeyID: keyID(i), Algorithm: string(jose.ES256), Use: "sig"})
 	}
-	answer(w, http.StatusOK, set)
+	writeJSON(w, http.StatusOK, set)
 }
 
 func (p *Provider) serveToken(w http.ResponseWriter, r *http.Request) {
-	id, refusal := p.client(r)
+	id, errorCode := p.client(r)
 	if id == "" {
-		answer(w, http.StatusUnauthorized, map[string]string{"error": refusal})
+		writeJSON(w, http.StatusUnauthorized, map[string]string{"error": errorCode})
 		return
 	}
 	token, err := p.Sign(p.Claims(id))
 	if err != nil {
-		answer(w, http.StatusInternalServerError, map[string]string{"error": err.Error()})
+		writeJSON(w, http.StatusInternalServerError, map[string]string{"error": err.Error()})
 		return
 	}
 	p.mu.Lock()
 	p.issued++
 	p.mu.Unlock()
-	answer(w, http.StatusOK, map[string]any{"access_token": token, "token_type": "Bearer", "expires_in": int(p.life.Seconds())})
+	writeJSON(w, http.StatusOK, map[string]any{"access_token": token, "token_type": "Bearer", "expires_in": int(p.life.Seconds())})
 }
 
-func answer(w http.ResponseWriter, code int, body any) {
+func writeJSON(w http.ResponseWriter, code int, body any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(code)
-	_ = json.NewEncoder(w).Encode(body) // fails only if the client is gone
+	_ = json.NewEncoder(w).Encode(body) // fails only if the client has disconnected
 }

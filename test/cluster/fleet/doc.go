@@ -1,11 +1,7 @@
-// Package fleet runs clusters of several processes for tests, either brolga's or, with
-// COMPAT_TARGET=kafka, Apache Kafka's. Each node has its own directory, free loopback ports
-// and a server.properties like one that a person would write.
+// Package fleet runs multi-process clusters for tests, using either brolga or, with COMPAT_TARGET=kafka, Apache Kafka.
+// Each node has its own directory, free loopback ports and a typical server.properties. The package uses only the
+// command line and the Kafka protocol.
 //
-// Invariants: data survives when a node stops, and a node always keeps its ports. If a test
-// fails, the end of each node's log is printed.
-//
-// Concurrency: a Fleet belongs to the goroutine of its test.
-//
-// It deliberately uses only the command line and the Kafka protocol.
+// A node keeps its data and its ports across restarts. If a test fails, the tail of each node's log is printed. A Fleet
+// is not safe for concurrent use.
 package fleet

@@ -19,17 +19,17 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// startLimit is how long a cluster may take to form on a busy machine.
-const startLimit = 60 * time.Second
+// startTimeout is the timeout for a cluster to form on a busy machine.
+const startTimeout = 60 * time.Second
 
 // Node is a process of a cluster.
 type Node struct {
 	ID         int
-	Address    string // for clients; "" without the broker role
-	Controller string // of the controller listener; "" without the controller role
+	Address    string // client address; "" without the broker role
+	Controller string // controller address; "" without the controller role
 	Dir        string
 
-	server  *harness.Server // the Fleet's
+	server  *harness.Server // points to Fleet.Server
 	props   map[string]string
 	process *harness.Process
 	log     string // output of earlier processes
@@ -75,8 +75,7 @@ func New(t testing.TB, n int, overrides ...string) *Fleet {
 	return f
 }
 
-// Seen returns a Fleet for a broker that was started elsewhere. Only its client functions
-// work.
+// Seen returns a Fleet for a broker that was started elsewhere. Only its client methods may be used.
 func Seen(address string) *Fleet { return &Fleet{Nodes: []*Node{{ID: 1, Address: address}}} }
 
 // Start starts n formatted nodes and waits until all brokers are registered.
@@ -167,8 +166,7 @@ func (n *Node) Kill() { n.process.Kill() }
 // Signal sends a signal to the process.
 func (n *Node) Signal(s syscall.Signal) { n.process.Signal(s) }
 
-// Freeze suspends the process with SIGSTOP and waits until it has stopped. Signal(SIGCONT)
-// continues it.
+// Freeze suspends the process with SIGSTOP and waits until it has stopped. Signal(SIGCONT) resumes it.
 func (n *Node) Freeze(t testing.TB) {
 	t.Helper()
 	n.process.Signal(syscall.SIGSTOP)
@@ -178,20 +176,20 @@ func (n *Node) Freeze(t testing.TB) {
 		for _, e := range entries {
 			stat, err := os.ReadFile(filepath.Join(threads, e.Name(), "stat"))
 			if err == nil && !strings.Contains(string(stat), ") T ") {
-				return fmt.Errorf("thread %s of node %d still runs", e.Name(), n.ID)
+				return fmt.Errorf("thread %s of node %d is still running", e.Name(), n.ID)
 			}
 		}
 		return err
 	})
 }
 
-// Wait waits for the process to end and returns its exit code.
+// Wait waits for the process to exit and returns its exit code.
 func (n *Node) Wait(t testing.TB, limit time.Duration) int {
 	t.Helper()
 	return n.process.Wait(t, limit)
 }
 
-// Stop stops the process with SIGTERM and fails the test unless it ends in order.
+// Stop stops the process with SIGTERM and fails the test unless it exits cleanly.
 func (n *Node) Stop(t testing.TB) {
 	t.Helper()
 	n.process.Signal(syscall.SIGTERM)
@@ -200,7 +198,7 @@ func (n *Node) Stop(t testing.TB) {
 		want = 143 // exit code of a JVM after SIGTERM
 	}
 	if code := n.process.Wait(t, 20*time.Second); code != want {
-		t.Fatalf("node %d ended with %d", n.ID, code)
+		t.Fatalf("node %d exited with code %d", n.ID, code)
 	}
 }
 
@@ -236,7 +234,7 @@ func (f *Fleet) Admin(t testing.TB, opts ...kgo.Opt) *kadm.Client {
 	return kadm.NewClient(f.Client(t, opts...))
 }
 
-// AwaitBrokers waits until every running broker knows this number of brokers.
+// AwaitBrokers waits until every running broker reports the given number of brokers.
 func (f *Fleet) AwaitBrokers(t testing.TB, want int) {
 	t.Helper()
 	for _, n := range f.Nodes {
@@ -244,9 +242,9 @@ func (f *Fleet) AwaitBrokers(t testing.TB, want int) {
 			continue
 		}
 		client := f.Client(t, kgo.SeedBrokers(n.Address), kgo.RequestRetries(0))
-		harness.Eventually(t, startLimit, func() error {
+		harness.Eventually(t, startTimeout, func() error {
 			if n.Ended() {
-				return nil // reported by whoever needs it
+				return nil // the caller reports an unexpected exit
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
@@ -260,7 +258,7 @@ func (f *Fleet) AwaitBrokers(t testing.TB, want int) {
 	}
 }
 
-// Ended reports whether the node's last process has ended.
+// Ended reports whether the node's last process has exited.
 func (n *Node) Ended() bool {
 	select {
 	case <-n.process.Done():

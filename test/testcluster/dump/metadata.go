@@ -29,7 +29,7 @@ func HashImage(i *metadata.Image) [32]byte {
 
 // ErrLaterBeginning means that the beginning of the log only exists as a snapshot, as in the
 // copy of a node that became an observer.
-var ErrLaterBeginning = errors.New("the metadata log begins later")
+var ErrLaterBeginning = errors.New("the metadata log does not start at offset 0")
 
 // Metadata adds the content of the metadata log in dataDir to the history: the images of its
 // snapshots, and those that result from replaying the log. With states, it also adds every

@@ -47,8 +47,8 @@ func write(t *testing.T, files vfs.FS, name string, b []byte) {
 	}
 }
 
-// TestMetadataFromSnapshots: a log without its beginning is replayed from a snapshot, and
-// every snapshot is compared with the image that results from replaying.
+// TestMetadataFromSnapshots verifies that a log that does not start at offset 0 is replayed from a snapshot, and that
+// every snapshot is compared with the replayed image.
 func TestMetadataFromSnapshots(t *testing.T) {
 	whole := map[string][]byte{"00000000000000000000.log": topics(0, 6)}
 	three := topics(0, 3)

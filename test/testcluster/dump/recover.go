@@ -12,8 +12,8 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// Recover recovers the logs of some topics like the next start of the node would, and returns
-// where each log ends afterwards. It modifies the files, so they must be a copy.
+// Recover recovers the logs of some topics as the next start of the node would, and returns the resulting end offset of
+// each log. It modifies the files, so they must be a copy.
 func Recover(files vfs.FS, dataDir, clusterID string, node int32, when string, topics ...string) ([]history.Recovery, error) {
 	synced, err := Synced(files, dataDir)
 	if err != nil {
@@ -22,7 +22,7 @@ func Recover(files vfs.FS, dataDir, clusterID string, node int32, when string, t
 	dirs, err := logdir.Open(logdir.Config{Dirs: []string{dataDir}, NodeID: node, ClusterID: clusterID, Replicated: true},
 		files, func() int64 { return time.Now().UnixMilli() })
 	if err != nil {
-		return nil, fmt.Errorf("node %d cannot recover %s: %w", node, when, err)
+		return nil, fmt.Errorf("node %d failed to recover %s: %w", node, when, err)
 	}
 	var all []history.Recovery
 	var errs []error
@@ -40,13 +40,13 @@ func Recover(files vfs.FS, dataDir, clusterID string, node int32, when string, t
 		case err == nil:
 			one.Start, one.End = log.StartOffset(), log.EndOffset()
 		case !one.Refused:
-			errs = append(errs, fmt.Errorf("node %d cannot open %v %s: %w", node, tp, when, err))
+			errs = append(errs, fmt.Errorf("node %d failed to open %v %s: %w", node, tp, when, err))
 			continue
 		}
 		all = append(all, one)
 	}
 	if err := dirs.Close(false); err != nil && !strings.Contains(err.Error(), "closed") {
-		errs = append(errs, fmt.Errorf("node %d, after a rehearsed recovery: %w", node, err))
+		errs = append(errs, fmt.Errorf("node %d, after a trial recovery: %w", node, err))
 	}
 	return all, errors.Join(errs...)
 }

@@ -64,8 +64,7 @@ func partitionOf(dir string, topics []string) (history.Partition, bool) {
 	return history.Partition{}, false
 }
 
-// Synced returns the recovery points by partition directory. A broker knows that its logs are
-// synced up to there.
+// Synced returns the recovery points by partition directory. Each log is known to be synced up to its recovery point.
 func Synced(files vfs.FS, dataDir string) (map[string]int64, error) {
 	return readOffsets(files, dataDir, "recovery-point-offset-checkpoint")
 }

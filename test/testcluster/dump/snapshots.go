@@ -40,7 +40,7 @@ func snapshotImage(b []byte, end int64, epoch int32) (*metadata.Image, error) {
 	var records []wire.Record
 	err := batch.ForEach(b, func(h batch.Header, raw []byte) error {
 		if !batch.CheckCRC(raw) {
-			return fmt.Errorf("the batch at %d has a wrong CRC", h.BaseOffset)
+			return fmt.Errorf("the batch at offset %d has an invalid CRC", h.BaseOffset)
 		}
 		some, err := recordsOf(h, raw)
 		records = append(records, some...)

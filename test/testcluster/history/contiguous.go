@@ -2,9 +2,9 @@ package history
 
 import "slices"
 
-// Contiguity is I6: a consumer that continues at its position reads everything in order.
-// Offsets that it skips do not exist at the end either, because they belonged to a marker or
-// to records that were aborted, compacted or deleted.
+// Contiguity checks I6: a consumer that continues from its position reads every record in order. It may skip only
+// offsets that are also absent at the end, because they belonged to a marker or to aborted, compacted or deleted
+// records.
 func Contiguity(h *History) []string {
 	var f found
 	type reading struct {
@@ -25,9 +25,9 @@ func Contiguity(h *History) []string {
 			continue
 		}
 		r := reading{p.Partition, p.Consumer, p.Session}
-		before, goesOn := last[r]
+		before, continues := last[r]
 		last[r] = p.Offset
-		if !goesOn {
+		if !continues {
 			continue
 		}
 		if p.Offset <= before {
@@ -36,7 +36,7 @@ func Contiguity(h *History) []string {
 		}
 		offsets := there[p.Partition]
 		if i, _ := slices.BinarySearch(offsets, before+1); i < len(offsets) && offsets[i] < p.Offset {
-			f.add("%s got %v@%d after %d and never the record at %d", p.Consumer, p.Partition, p.Offset, before, offsets[i])
+			f.add("%s got %v@%d after %d and skipped the record at %d", p.Consumer, p.Partition, p.Offset, before, offsets[i])
 		}
 	}
 	return f

@@ -2,21 +2,21 @@ package history
 
 import "fmt"
 
-// Checker is a check of a history.
+// Checker checks one invariant of a history.
 type Checker struct {
-	Name  string // of the invariant
+	Name  string // name of the invariant
 	Check func(h *History) []string
 	// tail means that the check does not apply if acknowledged records may be lost, because other
 	// records then get their offsets.
 	tail bool
-	// facts counts the facts that the checker examines.
+	// facts counts the observations that the checker examines.
 	facts func(h *History) int
 }
 
 // Checkers lists all checkers.
 func Checkers() []Checker {
 	return []Checker{
-		{"I1 durability", Durability, true, (*History).Acked}, {"I2 offset identity", Identity, true, sights},
+		{"I1 durability", Durability, true, (*History).Acked}, {"I2 offset identity", Identity, true, observations},
 		{"I3 no invention", Invention, false, polled}, {"I4 no duplicates", Duplicates, false, idempotent},
 		{"I5 order", Order, true, (*History).Acked}, {"I6 contiguous polls", Contiguity, true, ongoing},
 		{"I7 high watermark", Watermark, true, watermarks}, {"I8 no read then lost", ReadThenLost, true, func(h *History) int {
@@ -33,15 +33,14 @@ func Checkers() []Checker {
 		{"I24 liveness after heal", Liveness, false, awaited}, {"I25 hygiene", Hygiene, false, grownSamples},
 		{"I29 no record skipped", Skipped, true, func(h *History) int {
 			return len(h.QueueStarts)
-		}}, {"I30 nothing accepted comes again", ComesAgain, true, func(h *History) int { return len(h.Deliveries) }},
+		}}, {"I30 nothing accepted comes again", Redelivery, true, func(h *History) int { return len(h.Deliveries) }},
 	}
 }
 
-// Envelope describes what the faults of a run may cause.
+// Envelope describes the damage that the faults of a run are allowed to cause.
 type Envelope struct {
-	// MayLose is set if all nodes lost power at once with log.durability=os, or if there was an
-	// unclean leader election. The last acknowledged records may then be missing; only their
-	// number is recorded.
+	// MayLose is set if all nodes lost power simultaneously with log.durability=os, or if there was an unclean leader
+	// election. The last acknowledged records may then be missing; only their number is recorded.
 	MayLose bool
 }
 
@@ -49,11 +48,11 @@ type Envelope struct {
 // of a checker with a very large number of violations is truncated.
 func CheckAll(h *History, e Envelope) (found, measured []string) {
 	for _, c := range Checkers() {
-		says := cutShort(c.Name, c.Check(h))
+		messages := truncate(c.Name, c.Check(h))
 		if c.tail && e.MayLose {
-			measured = append(measured, says...)
+			measured = append(measured, messages...)
 		} else {
-			found = append(found, says...)
+			found = append(found, messages...)
 		}
 	}
 	return found, measured
@@ -65,7 +64,7 @@ func (h *History) Check() []string {
 	return found
 }
 
-func cutShort(name string, found []string) []string {
+func truncate(name string, found []string) []string {
 	const most = 5
 	var all []string
 	for _, f := range found[:min(most, len(found))] {

@@ -24,21 +24,21 @@ const (
 	Create                 // only succeeds if the resource does not exist
 	Remove                 // only succeeds if the resource exists
 	Read                   // returned Value, either from the active controller or after the end of the run
-	Exists                 // something is there
+	Exists                 // observed that the resource exists
 )
 
-// Recovery is the start of a node with the files of an earlier process.
+// Recovery is the result of recovering a log from the files of an earlier process.
 type Recovery struct {
 	Partition
 	Node    int32
 	When    string
-	Start   int64 // of the log
+	Start   int64 // log start offset
 	Synced  int64 // recovery point from the checkpoint; everything before it was synced
 	End     int64 // end of the log after recovery
 	Refused bool  // the log was reported as damaged, and will be copied from another replica before it can lead
 }
 
-// BadRead is a batch with a wrong CRC that a client received.
+// BadRead is a batch with an invalid CRC that a client received.
 type BadRead struct {
 	Partition
 	Consumer string
@@ -61,11 +61,11 @@ type Delete struct {
 	Outcome        Outcome
 }
 
-// Wait is how long something took that must happen by itself after all faults.
+// Wait is the time that the cluster took to reach a required state after all faults were healed.
 type Wait struct {
 	What        string
 	Took, Limit time.Duration
-	Done        bool // false if it had not happened when the wait was given up
+	Done        bool // false if the wait timed out
 }
 
 // Line is a line of a node's log.
@@ -76,10 +76,10 @@ type Line struct {
 
 // Sample is the resource usage of a node's process.
 type Sample struct {
-	Node, Life  int32 // number of this process of the node, counted from the first
+	Node, Life  int32 // Life is the sequence number of the node's process
 	At          time.Duration
 	Quiet       bool // no fault had affected the node for a while, so this is a baseline or the final state
-	Goroutines  int  // 0: nobody knows
-	Files       int  // open file descriptors, without one for each log file
+	Goroutines  int  // 0 if unknown
+	Files       int  // open file descriptors, excluding one for each log file
 	MemoryBytes int64
 }

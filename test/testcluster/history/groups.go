@@ -1,7 +1,6 @@
 package history
 
-// GroupOffsets is I12, for groups with one owner: committed offsets are neither lost nor
-// invented.
+// GroupOffsets checks I12, for groups with one owner: committed offsets are neither lost nor invented.
 func GroupOffsets(h *History) []string {
 	var f found
 	for _, fetched := range h.Commits {

@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// Partition identifies a partition. A topic that was deleted and created again has another
-// name in the history.
+// Partition identifies a partition. A topic that was deleted and recreated has a different name in the history.
 type Partition struct {
 	Topic  string
 	Number int32
@@ -20,9 +19,9 @@ type Outcome uint8
 
 // Outcomes.
 const (
-	Unknown Outcome = iota // there was no response, or the response leaves it open
+	Unknown Outcome = iota // there was no response, or the response is inconclusive
 	OK
-	Failed // certainly not done
+	Failed // definitely had no effect
 )
 
 // Produce is a record that a producer sent with acks=all.
@@ -58,8 +57,8 @@ type End struct {
 	Offset         int64
 }
 
-// Shown is a high watermark reported by a leader or follower, and whether the same process
-// returned the record right before it when asked.
+// Shown is a high watermark reported by a leader or follower. Given is whether the same process could serve the record
+// just below it.
 type Shown struct {
 	Partition
 	Node          int32
@@ -79,7 +78,7 @@ type OutOfRange struct {
 type Batch struct {
 	Base, Last int64
 	Epoch      int32
-	Hash       [32]byte // of all its bytes
+	Hash       [32]byte // hash of the whole batch
 	Values     []string // values of its records; nil for control batches
 	Sender     Sender
 }
@@ -113,7 +112,7 @@ type Replica struct {
 type State struct {
 	Partition
 	Offset int64 // offset in the metadata log
-	Leader int32 // -1: none
+	Leader int32 // -1 if there is no leader
 	Epoch  int32
 	ISR    []int32
 }
@@ -133,7 +132,7 @@ type Commit struct {
 	Partition
 	Group          string
 	Fetched        bool
-	Offset         int64 // -1: none
+	Offset         int64 // -1 if no offset is committed
 	Invoked, Ended time.Duration
 	Outcome        Outcome
 }
@@ -161,7 +160,7 @@ type History struct {
 	TxnOffsets     []TxnOffset
 
 	Deliveries  []Delivery
-	QueueStarts []QueueStart // in the order of the answers
+	QueueStarts []QueueStart // in response order
 
 	Changes    []Change
 	Recoveries []Recovery
@@ -173,10 +172,10 @@ type History struct {
 	Waits      []Wait
 	Lines      []Line // lines selected by Suspicious
 	Samples    []Sample
-	MemoryCap  int64 // bytes; 0: none
+	MemoryCap  int64 // in bytes; 0 for no limit
 }
 
-// Record lets f add to the history.
+// Record calls f with the history locked, so that f can add to it.
 func (h *History) Record(f func(h *History)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -83,7 +83,7 @@ func TestGoodHistory(t *testing.T) {
 	}
 }
 
-// violations turn the good history into a bad one, and name the finding that must be reported.
+// violations each turn the good history into a bad one, and name the finding that must be reported.
 var violations = map[string]struct {
 	spoil func(h *History)
 	want  string
@@ -113,7 +113,7 @@ var violations = map[string]struct {
 	"a good offset out of range": {func(h *History) {
 		h.OutOfRanges = []OutOfRange{{t0, 2, 4 * time.Second}}
 	}, "I7 high watermark: t-0@2 was out of range"},
-	"more than a follower has": {func(h *History) { h.Shown[1].Given = false }, "I7 high watermark: 2 told that t-0 is committed up to 2"},
+	"more than a follower has": {func(h *History) { h.Shown[1].Given = false }, "I7 high watermark: node 2 reported that t-0 is committed up to 2"},
 	"an answer by too few": {func(h *History) {
 		h.States[3].ISR = []int32{2}
 	}, "I7 high watermark: a2 was acknowledged at t-0@2 in epoch 4"},
@@ -147,13 +147,13 @@ var violations = map[string]struct {
 	}, "I16 one leader per epoch: t-0 on 1 at the end has a batch at 2 of epoch 4"},
 	"an epoch with two contents": {func(h *History) {
 		h.Replicas[2].Batches[1].Epoch = 4
-	}, "I16 one leader per epoch: t-0@2 of epoch 4 has another content"},
+	}, "I16 one leader per epoch: t-0@2 of epoch 4 differs"},
 	"a consumer that goes back": {func(h *History) {
 		h.Polls[0], h.Polls[1] = h.Polls[1], h.Polls[0]
 	}, "I6 contiguous polls: c got t-0@0 after 1"},
 	"a record that is skipped": {func(h *History) {
 		h.Polls[1].Offset, h.Polls[1].Value = 2, "a2"
-	}, "I6 contiguous polls: c got t-0@2 after 0 and never the record at 1"},
+	}, "I6 contiguous polls: c got t-0@2 after 0 and skipped the record at 1"},
 	"an acknowledged topic that is missing": {func(h *History) {
 		h.Changes[5].Value = ""
 	}, "I17 metadata linearizable: topic t: no order of its 5 changes"},
@@ -179,11 +179,11 @@ var violations = map[string]struct {
 	}, "I21 topic identity: b1 was sent to t#1-0"},
 	"a replica of the life before": {func(h *History) {
 		h.Replicas[1].TopicID = "id1"
-	}, "I21 topic identity: t-0 on 2 is of the topic id id1"},
+	}, "I21 topic identity: t-0 on 2 has the topic ID id1"},
 	"a leader that comes late": {func(h *History) {
 		h.Waits[0].Took = time.Minute
-	}, "I24 liveness after heal: a leader: only after 1m0s"},
-	"a leader that does not come": {func(h *History) { h.Waits[0].Done = false }, "I24 liveness after heal: a leader: not after"},
+	}, "I24 liveness after heal: a leader: took 1m0s"},
+	"a leader that does not come": {func(h *History) { h.Waits[0].Done = false }, "I24 liveness after heal: a leader: timed out after"},
 	"no answer after the faults": {func(h *History) {
 		h.Produces[3].Invoked, h.Produces[3].Ended = time.Minute, 2*time.Minute
 	}, "I24 liveness after heal: a3 was sent to t-0 at 1m0s"},
@@ -217,11 +217,10 @@ var violations = map[string]struct {
 	"a queue that goes back": {func(h *History) {
 		h.QueueStarts[2].Offset = 0
 	}, "I30 nothing accepted comes again: group q began at t-0@0"},
-	"metadata that differs": {func(h *History) { h.Metadata[1].Hash[0] = 5 }, "I18 determinism: at 15 node 2 (live)"},
+	"metadata that differs": {func(h *History) { h.Metadata[1].Hash[0] = 5 }, "I18 determinism: at 15 the metadata of node 2 (live)"},
 }
 
-// TestBadHistories: each violation is found by the checker that is responsible, which
-// describes it.
+// TestBadHistories verifies that each violation is reported by the responsible checker.
 func TestBadHistories(t *testing.T) {
 	for name, bad := range violations {
 		t.Run(name, func(t *testing.T) {
@@ -235,8 +234,8 @@ func TestBadHistories(t *testing.T) {
 	}
 }
 
-// TestWhatIsAllowedIsNoFault uses the same histories with a change that makes them valid.
-func TestWhatIsAllowedIsNoFault(t *testing.T) {
+// TestValidHistoriesPass uses the same histories with a change that makes them valid.
+func TestValidHistoriesPass(t *testing.T) {
 	for name, change := range map[string]func(h *History){
 		"a new assignment goes back": func(h *History) {
 			h.Polls[0], h.Polls[1] = h.Polls[1], h.Polls[0]
@@ -273,8 +272,8 @@ func TestWhatIsAllowedIsNoFault(t *testing.T) {
 	}
 }
 
-// TestEnvelope: lost records at the end of a log are only counted if the envelope allows them.
-// Nothing else is excused.
+// TestEnvelope verifies that records lost at the end of a log are tolerated only if the envelope allows it, and that no
+// other violation is.
 func TestEnvelope(t *testing.T) {
 	h := good()
 	h.Final = h.Final[:2]
@@ -285,7 +284,7 @@ func TestEnvelope(t *testing.T) {
 	}
 }
 
-func TestManyFindingsAreCutShort(t *testing.T) {
+func TestManyFindingsAreTruncated(t *testing.T) {
 	h := good()
 	for range 10 {
 		h.Polls = append(h.Polls, Poll{t0, "c", 9, 4, "z", 0, 0})

@@ -13,8 +13,8 @@ func Suspicious(line string) bool {
 	return false
 }
 
-// How much more a process may use at the end than at the start: 5 %, and a few descriptors and
-// goroutines for short-lived connections.
+// Allowed growth of a process's resource usage during a run: 5%, plus a few descriptors and goroutines for short-lived
+// connections.
 const (
 	growthPercent   = 5
 	spareGoroutines = 40
@@ -23,8 +23,8 @@ const (
 	sharePerNode = 10
 )
 
-// Hygiene is I25: no process panics, has a data race or reports a bug of its own. After the
-// faults, no process of a node uses more resources than before.
+// Hygiene checks I25: no process panics, has a data race or reports a bug of its own. After the faults, no process of a
+// node uses more resources than before.
 func Hygiene(h *History) []string {
 	var f found
 	for _, l := range h.Lines {

@@ -8,10 +8,9 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Linearizability is I17: the changes of each resource fit into one order. In this order, each
-// change finds the state that it reported, and no change precedes one that had ended before it
-// began. No acknowledged change is missing. A change without a response may be anywhere after
-// its start, or missing.
+// Linearizability checks I17: the changes of each resource fit into one order. In this order, each change finds the
+// state that it reported, and no change precedes one that had ended before it began. No acknowledged change is missing.
+// A change without a response may be anywhere after its start, or missing.
 func Linearizability(h *History) []string {
 	var f found
 	changes := map[string][]Change{}
@@ -35,7 +34,7 @@ func Linearizability(h *History) []string {
 }
 
 func (op ChangeOp) String() string {
-	return [...]string{"the write", "the creation", "the removal", "the read", "the sight"}[op]
+	return [...]string{"the write", "the creation", "the removal", "the read", "the existence check"}[op]
 }
 
 // apply applies a change to the value of a resource. It returns false if the value contradicts
@@ -68,9 +67,9 @@ var register = porcupine.Model{
 	},
 }
 
-// longestSearch limits the search for an order. If the limit is reached, that is reported as a
-// violation, because nothing proves that the history is valid.
-const longestSearch = time.Minute
+// searchTimeout is the timeout for finding a linearization. A timeout is reported as a violation, because the history
+// has not been shown to be valid.
+const searchTimeout = time.Minute
 
 // unexplained returns a change that does not fit into any order, or nil.
 func unexplained(changes []Change) *Change {
@@ -81,7 +80,7 @@ func unexplained(changes []Change) *Change {
 			operations[i].Return = math.MaxInt64
 		}
 	}
-	result, info := porcupine.CheckOperationsVerbose(register, operations, longestSearch)
+	result, info := porcupine.CheckOperationsVerbose(register, operations, searchTimeout)
 	if result == porcupine.Ok {
 		return nil
 	}

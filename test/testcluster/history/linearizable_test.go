@@ -52,9 +52,9 @@ func explained(changes []Change, value string) bool {
 	return false
 }
 
-// TestLinearizabilityIsWhatTryingEverythingSays compares the checker with a search through all
+// TestLinearizabilityMatchesBruteForce compares the checker with a search through all
 // orders.
-func TestLinearizabilityIsWhatTryingEverythingSays(t *testing.T) {
+func TestLinearizabilityMatchesBruteForce(t *testing.T) {
 	yes, no := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		changes := anyChanges(t)
@@ -73,7 +73,7 @@ func TestLinearizabilityIsWhatTryingEverythingSays(t *testing.T) {
 	}
 }
 
-// TestManyChanges: checking a long history of one resource is fast.
+// TestManyChanges verifies that checking a long history of one resource is fast.
 func TestManyChanges(t *testing.T) {
 	h := &History{}
 	for i := range 2000 {

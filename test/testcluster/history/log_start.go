@@ -5,21 +5,20 @@ import (
 	"slices"
 )
 
-// LogStart is I20: the start offset of a log never decreases, and deleted records do not come
-// back.
+// LogStart checks I20: the start offset of a log never decreases, and deleted records do not come back.
 func LogStart(h *History) []string {
 	var f found
-	least := map[Partition][]sighting{}
+	least := map[Partition][]observation{}
 	for _, d := range h.Deletes {
 		if d.Outcome == OK {
-			least[d.Partition] = append(least[d.Partition], sighting{d.Ended, d.Before})
+			least[d.Partition] = append(least[d.Partition], observation{d.Ended, d.Before})
 		}
 	}
 	for _, s := range h.Starts {
-		least[s.Partition] = append(least[s.Partition], sighting{s.Ended, s.Offset})
+		least[s.Partition] = append(least[s.Partition], observation{s.Ended, s.Offset})
 	}
 	for _, s := range least {
-		climb(s)
+		runningMax(s)
 	}
 	for _, s := range h.Starts {
 		if lowest := highest(least[s.Partition], s.Invoked); s.Offset < lowest {
@@ -34,9 +33,9 @@ func LogStart(h *History) []string {
 	return f
 }
 
-// climb sorts sightings by time and replaces each offset by the highest so far.
-func climb(s []sighting) {
-	slices.SortFunc(s, func(a, b sighting) int { return cmp.Compare(a.at, b.at) })
+// runningMax sorts sightings by time and replaces each offset by the highest so far.
+func runningMax(s []observation) {
+	slices.SortFunc(s, func(a, b observation) int { return cmp.Compare(a.at, b.at) })
 	for i := 1; i < len(s); i++ {
 		s[i].offset = max(s[i].offset, s[i-1].offset)
 	}

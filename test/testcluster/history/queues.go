@@ -2,21 +2,20 @@ package history
 
 import "time"
 
-// Delivery is a record that a member of a share group received, and its result.
+// Delivery is a record that a member of a share group received, and its acknowledgement.
 type Delivery struct {
 	Partition
 	Group, Member string
 	Offset        int64
-	Asked         time.Duration // the fetch that brought it was sent after this
+	Asked         time.Duration // a time before the fetch that returned it was sent
 	At            time.Duration
-	Settled       bool          // accepted or rejected, so it must not come again
-	Answered      time.Duration // when the member sent the result; 0: never
+	Settled       bool          // accepted or rejected, so it must not be redelivered
+	Answered      time.Duration // when the member sent the acknowledgement; 0 if it never did
 	Ended         time.Duration
-	Outcome       Outcome // of the result
+	Outcome       Outcome // outcome of the acknowledgement
 }
 
-// QueueStart is the start offset of a share group, as an administrator sees it. Everything before it
-// is done.
+// QueueStart is the start offset of a share group, as an administrator sees it. All earlier records are complete.
 type QueueStart struct {
 	Partition
 	Group          string
@@ -30,10 +29,10 @@ type queue struct {
 	group string
 }
 
-// settled is what is known of a record's result.
+// settled summarizes the acknowledgements of a record.
 type settled struct {
-	sent      time.Duration // the first result was sent then
-	confirmed time.Duration // the first result was confirmed then; 0: none
+	sent      time.Duration // when the first acknowledgement was sent
+	confirmed time.Duration // when an acknowledgement was first confirmed; 0 if none was
 	by        string
 }
 
@@ -59,17 +58,17 @@ func (h *History) settled() map[queue]map[int64]settled {
 	return all
 }
 
-// Skipped is I29: a share group passes a record only after a member has accepted or rejected it.
+// Skipped checks I29: a share group passes a record only after a member has accepted or rejected it.
 func Skipped(h *History) []string {
 	var f found
 	all, gone := h.settled(), h.gone()
-	next := map[queue]int64{} // everything before is examined
+	next := map[queue]int64{} // first offset that has not been examined
 	for _, s := range h.QueueStarts {
 		q := queue{s.Partition, s.Group}
 		for at := max(next[q], gone[s.Partition]); at < s.Offset; at++ {
 			switch result, ok := all[q][at]; {
 			case !ok:
-				f.add("group %s was past %v@%d at %v, which nobody has accepted or rejected", s.Group, s.Partition, at, s.Ended)
+				f.add("group %s was past %v@%d at %v, which no member has accepted or rejected", s.Group, s.Partition, at, s.Ended)
 			case result.sent > s.Ended:
 				f.add("group %s was past %v@%d at %v, which was accepted or rejected only at %v", s.Group, s.Partition, at, s.Ended, result.sent)
 			}
@@ -79,9 +78,9 @@ func Skipped(h *History) []string {
 	return f
 }
 
-// ComesAgain is I30: what a member has accepted or rejected never comes again, and the start offset of
-// its group never goes back.
-func ComesAgain(h *History) []string {
+// Redelivery checks I30: an accepted or rejected record is never redelivered, and the start offset of a share group
+// never decreases.
+func Redelivery(h *History) []string {
 	var f found
 	all := h.settled()
 	for _, d := range h.Deliveries {
@@ -89,7 +88,7 @@ func ComesAgain(h *History) []string {
 			f.add("%s got %v@%d at %v, which %s had accepted or rejected at %v", d.Member, d.Partition, d.Offset, d.At, s.by, s.confirmed)
 		}
 	}
-	highest := map[queue]QueueStart{} // by the time that it was told
+	highest := map[queue]QueueStart{} // the highest start offset observed so far
 	for _, s := range h.QueueStarts {
 		q := queue{s.Partition, s.Group}
 		before, ok := highest[q]

@@ -27,8 +27,7 @@ func (h *History) finalRead() map[place]string {
 	return all
 }
 
-// Durability is I1: every acknowledged record is found at its offset at the end, unless it was
-// deleted.
+// Durability checks I1: every acknowledged record is found at its offset at the end, unless it was deleted.
 func Durability(h *History) []string {
 	var f found
 	final, gone := h.finalRead(), h.gone()
@@ -47,7 +46,7 @@ func Durability(h *History) []string {
 	return f
 }
 
-// Identity is I2: everybody who reads an offset gets the same record.
+// Identity checks I2: everybody who reads an offset gets the same record.
 func Identity(h *History) []string {
 	var f found
 	type sight struct{ value, by string }
@@ -79,13 +78,13 @@ func Identity(h *History) []string {
 	return f
 }
 
-// Invention is I3: every record that is read was sent to this partition.
+// Invention checks I3: every record that is read was sent to this partition.
 func Invention(h *History) []string {
 	var f found
 	sent := map[string]Partition{}
 	for _, p := range h.Produces {
 		if _, twice := sent[p.Value]; twice {
-			f.add("%s was sent twice: the test is wrong", p.Value)
+			f.add("%s was sent twice, which is a bug in the test", p.Value)
 		}
 		sent[p.Value] = p.Partition
 		if p.Outcome == OK && p.Offset < 0 {
@@ -115,24 +114,23 @@ func (h *History) onceOnly() map[string]bool {
 	return once
 }
 
-// Duplicates is I4 without transactions: a record of an idempotent producer exists at most
-// once.
+// Duplicates checks I4 without transactions: a record of an idempotent producer exists at most once.
 func Duplicates(h *History) []string {
 	var f found
 	for _, d := range h.duplicates() {
-		if !d.anew() {
+		if !d.resent() {
 			f.add("%s is at %v@%d and %d%v", d.value, d.Partition, d.first.offset, d.second.offset, d.senders())
 		}
 	}
 	return f
 }
 
-// SentAnew counts the records that producers sent twice under different epochs; see
-// Produce.Anew. A broker cannot recognise these as duplicates.
+// SentAnew counts the records that producers sent twice under different epochs; see Produce.Anew. A broker cannot
+// recognize these as duplicates.
 func (h *History) SentAnew() int {
 	n := 0
 	for _, d := range h.duplicates() {
-		if d.anew() {
+		if d.resent() {
 			n++
 		}
 	}
@@ -143,7 +141,7 @@ func (h *History) SentAnew() int {
 type duplicate struct {
 	Partition
 	value         string
-	mayAnew       bool
+	mayResend     bool
 	first, second copied
 }
 
@@ -154,9 +152,9 @@ type copied struct {
 	known  bool
 }
 
-// anew reports whether the producer itself sent the record twice under different epochs.
-func (d *duplicate) anew() bool {
-	return d.mayAnew && d.first.known && d.second.known && d.first.sender != d.second.sender
+// resent reports whether the producer itself sent the record twice under different epochs.
+func (d *duplicate) resent() bool {
+	return d.mayResend && d.first.known && d.second.known && d.first.sender != d.second.sender
 }
 
 func (d *duplicate) senders() string {
@@ -169,9 +167,9 @@ func (d *duplicate) senders() string {
 
 func (h *History) duplicates() []duplicate {
 	var all []duplicate
-	once, anew, senders := h.onceOnly(), map[string]bool{}, map[place]Sender{}
+	once, resent, senders := h.onceOnly(), map[string]bool{}, map[place]Sender{}
 	for _, p := range h.Produces {
-		anew[p.Value] = p.Anew
+		resent[p.Value] = p.Anew
 	}
 	for _, r := range h.Replicas {
 		for _, b := range r.Batches {
@@ -185,7 +183,7 @@ func (h *History) duplicates() []duplicate {
 	first := map[string]int64{}
 	for _, p := range h.Final {
 		if at, again := first[p.Value]; again && at != p.Offset && once[p.Value] {
-			d := duplicate{Partition: p.Partition, value: p.Value, mayAnew: anew[p.Value]}
+			d := duplicate{Partition: p.Partition, value: p.Value, mayResend: resent[p.Value]}
 			d.first.offset, d.second.offset = at, p.Offset
 			d.first.sender, d.first.known = senders[place{p.Partition, at}]
 			d.second.sender, d.second.known = senders[place{p.Partition, p.Offset}]
@@ -196,8 +194,7 @@ func (h *History) duplicates() []duplicate {
 	return all
 }
 
-// Order is I5: records that a producer sent to a partition one after the other are stored in
-// this order.
+// Order checks I5: records that a producer sent to a partition one after the other are stored in this order.
 func Order(h *History) []string {
 	var f found
 	type sender struct {
@@ -218,7 +215,7 @@ func Order(h *History) []string {
 	return f
 }
 
-// ReadThenLost is I8: a record that somebody has read is never lost.
+// ReadThenLost checks I8: a record that somebody has read is never lost.
 func ReadThenLost(h *History) []string {
 	var f found
 	final, gone := h.finalRead(), h.gone()

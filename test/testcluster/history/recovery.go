@@ -1,7 +1,7 @@
 package history
 
-// RecoverySafety is I19: a restart never drops synced records without reporting the log as
-// damaged, and no client receives a batch with a wrong CRC.
+// RecoverySafety checks I19: a restart never drops synced records without reporting the log as damaged, and no client
+// receives a batch with a wrong CRC.
 func RecoverySafety(h *History) []string {
 	var f found
 	for _, r := range h.Recoveries {

@@ -2,8 +2,8 @@ package history
 
 import "fmt"
 
-// Replication is I15: at the end all replicas are identical up to the high watermark, and the
-// leader epoch cache of each matches its batches.
+// Replication checks I15: at the end all replicas are identical up to the high watermark, and the leader epoch cache of
+// each matches its batches.
 func Replication(h *History) []string {
 	var f found
 	groups := map[Partition][]Replica{}
@@ -82,8 +82,7 @@ func checkEpochs(f *found, r Replica) {
 	}
 }
 
-// Leadership is I16: each epoch has a single leader, and only that one writes batches with
-// this epoch.
+// Leadership checks I16: each epoch has a single leader, and only that one writes batches with this epoch.
 func Leadership(h *History) []string {
 	var f found
 	type term struct {
@@ -114,21 +113,20 @@ func Leadership(h *History) []string {
 		for _, b := range r.Batches {
 			t := term{r.Partition, b.Epoch}
 			if _, ok := leaders[t]; !ok && len(h.States) > 0 {
-				f.add("%v on %d %s has a batch at %d of epoch %d, which nobody led", r.Partition, r.Node, r.When, b.Base, b.Epoch)
+				f.add("%v on %d %s has a batch at %d of epoch %d, which had no leader", r.Partition, r.Node, r.When, b.Base, b.Epoch)
 			}
 			by := fmt.Sprintf("%d %s", r.Node, r.When)
 			if first, ok := seen[spot{t, b.Base}]; !ok {
 				seen[spot{t, b.Base}] = sight{b.Hash, by}
 			} else if first.hash != b.Hash {
-				f.add("%v@%d of epoch %d has another content on %s than on %s", r.Partition, b.Base, b.Epoch, first.by, by)
+				f.add("%v@%d of epoch %d differs between %s and %s", r.Partition, b.Base, b.Epoch, first.by, by)
 			}
 		}
 	}
 	return f
 }
 
-// Determinism is I18: the same log results in the same metadata image, on every node and
-// however it is built.
+// Determinism checks I18: the same log results in the same metadata image, on every node and however it is built.
 func Determinism(h *History) []string {
 	var f found
 	first := map[int64]Metadata{}
@@ -136,7 +134,7 @@ func Determinism(h *History) []string {
 		if other, ok := first[m.EndOffset]; !ok {
 			first[m.EndOffset] = m
 		} else if other.Hash != m.Hash {
-			f.add("at %d node %d (%s) has other metadata than node %d (%s)", m.EndOffset, m.Node, m.How, other.Node, other.How)
+			f.add("at %d the metadata of node %d (%s) differs from that of node %d (%s)", m.EndOffset, m.Node, m.How, other.Node, other.How)
 		}
 	}
 	return f

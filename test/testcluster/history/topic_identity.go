@@ -17,8 +17,8 @@ func nameOf(topic string) string {
 	return name
 }
 
-// TopicIdentity is I21: no data of a deleted topic appears in another one of the same name,
-// and what a broker stores for a topic belongs to this incarnation.
+// TopicIdentity checks I21: no data of a deleted topic appears in another one of the same name, and what a broker
+// stores for a topic belongs to this incarnation.
 func TopicIdentity(h *History) []string {
 	var f found
 	sent := map[string]Partition{}
@@ -40,7 +40,7 @@ func TopicIdentity(h *History) []string {
 			}
 		}
 		if id, ok := h.TopicIDs[r.Topic]; r.Final && ok && r.TopicID != "" && r.TopicID != id {
-			f.add("%v on %d is of the topic id %s, and that of the topic is %s", r.Partition, r.Node, r.TopicID, id)
+			f.add("%v on %d has the topic ID %s, but the topic's ID is %s", r.Partition, r.Node, r.TopicID, id)
 		}
 	}
 	return f

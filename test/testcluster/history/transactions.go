@@ -2,8 +2,8 @@ package history
 
 import "time"
 
-// Txn is a transaction. Outcome is the result of its end, which was requested at the time
-// Asked. If Asked is 0, the end was never requested, and nobody may see any of its records.
+// Txn is a transaction. Outcome is the result of its EndTxn, which was sent at the time Asked. If Asked is 0, EndTxn
+// was never sent, and none of its records may be visible.
 type Txn struct {
 	ID                  string // transactional id
 	Instance            int    // producer epoch
@@ -49,9 +49,8 @@ func (h *History) committedValues() map[string]bool {
 	return values
 }
 
-// Isolation is I9 and I27: a transaction has the same outcome in all partitions and for its
-// offsets, and this is what the producer was told. Records of open or aborted transactions are
-// never read as committed.
+// Isolation checks I9 and I27: a transaction has the same outcome in all partitions and for its offsets, and this is
+// what the producer was told. Records of open or aborted transactions are never read as committed.
 func Isolation(h *History) []string {
 	var f found
 	committed := h.committedValues()
@@ -84,8 +83,8 @@ func Isolation(h *History) []string {
 	return f
 }
 
-// Fencing is I11: after another producer has taken over a transactional id, the old one cannot
-// commit anything it began before.
+// Fencing checks I11: after another producer has taken over a transactional id, the old one cannot commit anything it
+// began before.
 func Fencing(h *History) []string {
 	var f found
 	committed := h.committedValues()

@@ -6,18 +6,17 @@ import (
 	"time"
 )
 
-// sighting proves that the high watermark had reached an offset at a certain time.
-type sighting struct {
+// observation is evidence that the high watermark had reached an offset at a certain time.
+type observation struct {
 	at     time.Duration
 	offset int64
 }
 
-// Watermark is I7: the high watermark never decreases for any client, and no offset below it
-// is out of range. It does not advance while the ISR is too small. No replica reports a high
-// watermark beyond its own log.
+// Watermark checks I7: the high watermark never decreases for any client, and no offset below it is out of range. It
+// does not advance while the ISR is too small. No replica reports a high watermark beyond its own log.
 func Watermark(h *History) []string {
 	var f found
-	high := h.sightings()
+	high := h.observedWatermarks()
 	for _, e := range h.Ends {
 		if least := highest(high[e.Partition], e.Invoked); e.Offset < least {
 			f.add("the end of %v was %d at %v, after %d had been seen", e.Partition, e.Offset, e.Invoked, least)
@@ -34,7 +33,7 @@ func Watermark(h *History) []string {
 	}
 	for _, s := range h.Shown {
 		if !s.Given {
-			f.add("%d told that %v is committed up to %d at %v, and does not have the record before that",
+			f.add("node %d reported that %v is committed up to %d at %v, but does not have the preceding record",
 				s.Node, s.Partition, s.HighWatermark, s.At)
 		}
 	}
@@ -45,7 +44,7 @@ func Watermark(h *History) []string {
 // Behind counts how often a broker reported a high watermark that was lower than an earlier
 // one by at least this many records, which means that it was a lagging follower.
 func (h *History) Behind(records int64) int {
-	high := h.sightings()
+	high := h.observedWatermarks()
 	n := 0
 	for _, s := range h.Shown {
 		if s.HighWatermark+records <= highest(high[s.Partition], s.At) {
@@ -55,29 +54,30 @@ func (h *History) Behind(records int64) int {
 	return n
 }
 
-// sightings sorts them by time and replaces each offset by the highest so far.
-func (h *History) sightings() map[Partition][]sighting {
-	all := map[Partition][]sighting{}
+// observedWatermarks returns the observed high watermarks by partition, sorted by time, with each offset replaced by the highest
+// so far.
+func (h *History) observedWatermarks() map[Partition][]observation {
+	all := map[Partition][]observation{}
 	for _, e := range h.Ends {
-		all[e.Partition] = append(all[e.Partition], sighting{e.Ended, e.Offset})
+		all[e.Partition] = append(all[e.Partition], observation{e.Ended, e.Offset})
 	}
 	for _, p := range h.Polls {
-		all[p.Partition] = append(all[p.Partition], sighting{p.At, p.Offset + 1})
+		all[p.Partition] = append(all[p.Partition], observation{p.At, p.Offset + 1})
 	}
 	for _, p := range h.Produces {
 		if p.Outcome == OK {
-			all[p.Partition] = append(all[p.Partition], sighting{p.Ended, p.Offset + 1})
+			all[p.Partition] = append(all[p.Partition], observation{p.Ended, p.Offset + 1})
 		}
 	}
 	for _, s := range all {
-		climb(s)
+		runningMax(s)
 	}
 	return all
 }
 
 // highest returns the highest high watermark seen before a time.
-func highest(all []sighting, before time.Duration) int64 {
-	i, _ := slices.BinarySearchFunc(all, before, func(s sighting, t time.Duration) int { return cmp.Compare(s.at, t) })
+func highest(all []observation, before time.Duration) int64 {
+	i, _ := slices.BinarySearchFunc(all, before, func(s observation, t time.Duration) int { return cmp.Compare(s.at, t) })
 	if i == 0 {
 		return 0
 	}

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestJudgedOfNothing: an empty history contains no facts for any checker.
-func TestJudgedOfNothing(t *testing.T) {
+// TestEmptyHistoryHasNoObservations verifies that an empty history contains no observations for any checker.
+func TestEmptyHistoryHasNoObservations(t *testing.T) {
 	h := &History{}
 	for id, facts := range Judged(h) {
 		if facts != 0 {
@@ -18,7 +18,7 @@ func TestJudgedOfNothing(t *testing.T) {
 	}
 }
 
-// TestJudged: a fact only counts if it could violate the invariant.
+// TestJudged verifies that an observation is counted only if it could violate the invariant.
 func TestJudged(t *testing.T) {
 	for id, want := range map[string]int{
 		"I1": 3, "I2": 14, "I3": 5, "I4": 2, "I5": 3, "I6": 2, "I7": 4, "I8": 2, "I12": 1, "I15": 4, "I16": 11,
@@ -51,19 +51,19 @@ func TestJudged(t *testing.T) {
 	}
 }
 
-// TestIdle: checkers without any facts are listed.
+// TestIdle verifies that checkers without any observations are listed.
 func TestIdle(t *testing.T) {
 	if got := Idle(good()); !slices.Equal(got, []string{"I20", "I21"}) {
 		t.Errorf("idle are %v", got)
 	}
 }
 
-// TestSentAnew: a client library may send a record twice under different producer epochs.
-// Records of other producers, or with the same id and epoch, must not be duplicated.
-func TestSentAnew(t *testing.T) {
-	again := func(anew bool, first, second Sender) *History {
+// TestResentRecords verifies that a client library may send a record twice under different producer epochs. Records of other
+// producers, or with the same id and epoch, must not be duplicated.
+func TestResentRecords(t *testing.T) {
+	again := func(resent bool, first, second Sender) *History {
 		h := good()
-		h.Produces[2].Anew = anew
+		h.Produces[2].Anew = resent
 		h.Final = append(h.Final, Poll{t0, "last", 3, 4, "a2", 0, 0})
 		for i := range h.Replicas[:2] {
 			b := h.Replicas[i].Batches
@@ -74,15 +74,15 @@ func TestSentAnew(t *testing.T) {
 		return h
 	}
 	for name, c := range map[string]struct {
-		h    *History
-		anew int
+		h      *History
+		resent int
 	}{
 		"anew":             {again(true, Sender{7, 0}, Sender{7, 1}), 1},
 		"another id":       {again(true, Sender{7, 0}, Sender{8, 0}), 1},
 		"the same":         {again(true, Sender{7, 1}, Sender{7, 1}), 0},
 		"not this library": {again(false, Sender{7, 0}, Sender{7, 1}), 0},
 	} {
-		if got, found := c.h.SentAnew(), len(Duplicates(c.h)); got != c.anew || found != 1-c.anew {
+		if got, found := c.h.SentAnew(), len(Duplicates(c.h)); got != c.resent || found != 1-c.resent {
 			t.Errorf("%s: %d sent anew, %d duplicates", name, got, found)
 		}
 	}

@@ -1,10 +1,9 @@
 package history
 
-// A checker that reports nothing may have found no violation, or had nothing to examine. To
-// tell these apart, the facts that each checker examines are counted here.
+// A checker that reports nothing either found no violation or had nothing to examine. To distinguish the two, this file
+// counts the observations that each checker examines.
 
-// Judged returns, for each checker, the number of facts that it examined. Checkers that cannot
-// be counted are missing.
+// Judged returns the number of observations that each checker examined, by invariant ID.
 func Judged(h *History) map[string]int {
 	all := map[string]int{}
 	for _, c := range Checkers() {
@@ -13,7 +12,7 @@ func Judged(h *History) map[string]int {
 	return all
 }
 
-// ID returns the number of the invariant: "I1".
+// ID returns the ID of the invariant, such as "I1".
 func (c *Checker) ID() string {
 	for i, r := range c.Name {
 		if r == ' ' {
@@ -36,8 +35,8 @@ func Idle(h *History) []string {
 
 func polled(h *History) int { return len(h.Polls) + len(h.Final) }
 
-// sights counts the facts that Identity compares.
-func sights(h *History) int {
+// observations counts the observations that Identity compares.
+func observations(h *History) int {
 	n := h.Acked() + polled(h)
 	for _, r := range h.Replicas {
 		n += len(r.Batches)
@@ -57,7 +56,7 @@ func idempotent(h *History) int {
 	return n
 }
 
-// ongoing counts the polls that continue at the position of another.
+// ongoing counts the polls that continue from the position of a previous poll.
 func ongoing(h *History) int {
 	n := 0
 	for _, p := range h.Polls {
@@ -107,7 +106,7 @@ func terms(h *History) int {
 	return n
 }
 
-// changes counts the operations that must fit into one order.
+// changes counts the operations that must be linearizable.
 func changes(h *History) int {
 	n := 0
 	for _, c := range h.Changes {
@@ -133,8 +132,8 @@ func repeated(h *History) int {
 	return n
 }
 
-// risen counts start offsets and complete reads of partitions whose start has moved. For the
-// others, the start is 0 and cannot go back.
+// risen counts start offsets and complete reads of partitions whose start has moved. In other partitions the start
+// offset is 0 and cannot decrease.
 func risen(h *History) int {
 	moved := map[Partition]bool{}
 	for _, d := range h.Deletes {
@@ -176,7 +175,7 @@ func identified(h *History) int {
 	return n
 }
 
-// awaited counts what had to happen by itself, and the records sent after all faults.
+// awaited counts the recovery waits and the records sent after all faults were healed.
 func awaited(h *History) int {
 	n := len(h.Waits)
 	for _, p := range h.Produces {
