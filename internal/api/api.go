@@ -24,7 +24,7 @@ import (
 // Options configures an API. Fields are required unless their comment says otherwise.
 type Options struct {
 	BrokerID int32
-	// ClusterID is the cluster id in this node's data directories.
+	// ClusterID is the cluster ID in this node's data directories.
 	ClusterID string
 	// Image returns the newest metadata image. It is called once per request.
 	Image func() *metadata.Image
@@ -41,7 +41,7 @@ type Options struct {
 	Groups  *group.Coordinator
 	// GroupProtocols are the protocols that are enabled (group.coordinator.rebalance.protocols).
 	GroupProtocols []string
-	// Transactions coordinates transactional ids. Verifier queries their coordinators on behalf of the partitions that
+	// Transactions coordinates transactional IDs. Verifier queries their coordinators on behalf of the partitions that
 	// this broker leads.
 	Transactions *txn.Coordinator
 	Verifier     *txn.Verifier
@@ -49,7 +49,7 @@ type Options struct {
 	ShareStates *share.Coordinator
 	// Shares delivers the records of the partitions that this broker leads to share groups.
 	Shares *share.Leader
-	// ProducerIDs provides the ids of idempotent producers.
+	// ProducerIDs provides the IDs of idempotent producers.
 	ProducerIDs *txn.ProducerIDs
 	// LogDirs returns the data directories of this broker, with the replicas for which wanted
 	// returns true.

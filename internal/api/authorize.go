@@ -16,7 +16,7 @@ import (
 // finish, if not nil, adds the denied parts to the handler's response.
 type authorization[Q, R any] func(a *API, c *Call, req *Q) (denied *R, finish func(*R))
 
-// authorized runs an authorization before a handler.
+// authorized wraps a handler with an authorization check.
 func authorized[Q, R any](check authorization[Q, R], method func(*API, *Call, *Q) *R) func(*API, *Call, *Q) *R {
 	return func(a *API, c *Call, req *Q) *R {
 		if a.Authorizer == nil {

@@ -12,7 +12,7 @@ func (a *API) mayTopic(c *Call, op auth.Operation, name string) bool {
 	return a.may(c, op, auth.Topic, name)
 }
 
-// nameOf returns the name of a topic, or "" for an unknown id. Unknown ids need no authorization,
+// nameOf returns the name of a topic, or "" for an unknown ID. Unknown IDs need no authorization,
 // because the response reveals nothing.
 func nameOf(image *metadata.Image, name string, id wire.UUID) string {
 	if !id.IsZero() {

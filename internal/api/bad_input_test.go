@@ -24,7 +24,7 @@ func rawFrame(parts ...[]byte) []byte {
 	return b
 }
 
-// rawHeader is a request header with an arbitrary client id.
+// rawHeader is a request header with an arbitrary client ID.
 func rawHeader(key, version int16, rest ...byte) []byte {
 	b := wire.AppendInt16(nil, key)
 	b = wire.AppendInt16(b, version)
@@ -32,7 +32,7 @@ func rawHeader(key, version int16, rest ...byte) []byte {
 	return append(b, rest...)
 }
 
-// noClient is a null client id, without and with tagged fields after it.
+// noClient is a null client ID, without and with tagged fields after it.
 var (
 	noClient       = []byte{0xff, 0xff}
 	noClientNoTags = []byte{0xff, 0xff, 0}

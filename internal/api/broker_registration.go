@@ -4,7 +4,7 @@ import "github.com/brolga-io/brolga/internal/wire"
 
 // BrokerRegistration (key 62), versions 0–4 (KIP-631).
 //
-//	v1: whether the broker migrates from ZooKeeper; such ones are refused
+//	v1: whether the broker migrates from ZooKeeper; such brokers are rejected
 //	v2: directory ids (KIP-858)
 //	v3: previous broker epoch (KIP-966)
 //	v4: a feature's lowest level may be 0 (KIP-584)

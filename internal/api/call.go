@@ -62,7 +62,7 @@ func (c *Call) resetRows() {
 	}
 }
 
-// ClientID returns the client id, "" if there is none.
+// ClientID returns the client ID, "" if there is none.
 func (c *Call) ClientID() string {
 	if c.Header.ClientID == nil {
 		return ""

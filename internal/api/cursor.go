@@ -81,7 +81,7 @@ const (
 	otherLengthBytes  = 4
 )
 
-// maxStringBytes is the longest string in versions without compact lengths and, by Kafka's
+// maxStringBytes is the maximum string length in non-flexible versions and, by Kafka's
 // rule, in the others too.
 const maxStringBytes = 1<<15 - 1
 

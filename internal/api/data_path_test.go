@@ -151,7 +151,7 @@ func (b *dataBroker) apply(recs ...wire.Record) {
 	b.set.Apply(img, delta)
 }
 
-// topicID derives the id of a test topic from its name.
+// topicID derives the ID of a test topic from its name.
 func topicID(name string) (id wire.UUID) {
 	copy(id[:], name)
 	id[15] = 7
@@ -227,7 +227,7 @@ func (l *pipeListener) dial() net.Conn {
 type client struct {
 	t  testing.TB
 	c  net.Conn
-	id int32 // correlation id of the last request
+	id int32 // correlation ID of the last request
 }
 
 func (b *dataBroker) client() *client {
@@ -253,7 +253,7 @@ func (c *client) write(b []byte) {
 	}()
 }
 
-// readResponse reads a response into resp and returns its correlation id.
+// readResponse reads a response into resp and returns its correlation ID.
 func (c *client) readResponse(resp wire.Message, key, version int16) int32 {
 	c.t.Helper()
 	var size [4]byte
@@ -311,7 +311,7 @@ func records(values ...string) []byte {
 	return b.Build(nil)
 }
 
-// produceTo returns a Produce request for one partition, with the topic's name and id.
+// produceTo returns a Produce request for one partition, with the topic's name and ID.
 func produceTo(topic string, partition int32, acks int16, recs []byte) *wire.ProduceRequest {
 	req := &wire.ProduceRequest{}
 	req.SetDefaults()

@@ -136,7 +136,7 @@ func (f *fetchCall) check(c *Call) error {
 	return nil
 }
 
-// isBroker reports whether the request comes from the process that is registered with that id:
+// isBroker reports whether the request comes from the process that is registered with that ID:
 // only that process and the controllers know its epoch (KIP-903). An epoch is the end offset
 // of the metadata log at the registration. If the follower is ahead of this broker's metadata,
 // isBroker waits for that offset.

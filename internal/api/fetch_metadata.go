@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// metadataTopicID is the topic id of __cluster_metadata.
+// metadataTopicID is the topic ID of __cluster_metadata.
 var metadataTopicID = wire.UUID{15: 1}
 
 // maxMetadataFetch limits the size of a response, regardless of the requested size.

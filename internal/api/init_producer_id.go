@@ -7,8 +7,8 @@ package api
 //	v4  PRODUCER_FENCED
 //	v5  TRANSACTION_ABORTABLE (KIP-890)
 //
-// Version 6 (two-phase commit, KIP-939) is unstable in Kafka and not supported. A producer without a transactional id
-// always gets a new producer id with epoch 0, regardless of its previous ID.
+// Version 6 (two-phase commit, KIP-939) is unstable in Kafka and not supported. A producer without a transactional ID
+// always gets a new producer ID with epoch 0, regardless of its previous ID.
 
 import (
 	"github.com/brolga-io/brolga/internal/txn"

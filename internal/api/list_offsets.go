@@ -19,7 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// consumerReplicaID is the replica id of clients that are not brokers.
+// consumerReplicaID is the replica ID of clients that are not brokers.
 const consumerReplicaID = -1
 
 // timestampServed reports whether a version supports a special timestamp.

@@ -295,9 +295,9 @@ func (s *Logins) find(mechanism string) auth.ScramLookup {
 // processSecret is the secret for fake salts while the metadata contains no broker.
 var processSecret = sync.OnceValue(rand.Text)
 
-// unknownUsers returns the source of fake salts for unknown users. Its secret is the id of a log directory of the first
+// unknownUsers returns the source of fake salts for unknown users. Its secret is the ID of a log directory of the first
 // broker, which is random, independent of passwords, the same on all nodes and stable across restarts. A client needs
-// DESCRIBE on the cluster to see such an id, and with that permission it can list the users anyway.
+// DESCRIBE on the cluster to see such an ID, and with that permission it can list the users anyway.
 func (s *Logins) unknownUsers(mechanism string) auth.Strangers {
 	number := auth.ScramNumber(mechanism)
 	if number == 0 {

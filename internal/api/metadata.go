@@ -15,8 +15,8 @@ import (
 //	v8–10: authorized operations of the cluster, since v8 of topics
 //	v10: topic ids in the response, v12: in the request
 //
-// A missing topic that may be created is created at once and included in the response (auto_create.go). The controller
-// id is that of a live broker, because every broker forwards requests for the controller.
+// A missing topic that may be created is created immediately and included in the response (auto_create.go). The
+// controller ID is that of a live broker, because every broker forwards requests for the controller.
 func (a *API) metadata(c *Call, req *wire.MetadataRequest) *wire.MetadataResponse {
 	resp := &wire.MetadataResponse{}
 	resp.SetDefaults()
@@ -39,7 +39,7 @@ func (a *API) metadata(c *Call, req *wire.MetadataRequest) *wire.MetadataRespons
 	return resp
 }
 
-// metadataNamed returns the topics that were requested by name or id, and creates missing ones
+// metadataNamed returns the topics that were requested by name or ID, and creates missing ones
 // if that is allowed.
 func (a *API) metadataNamed(c *Call, req *wire.MetadataRequest) []wire.MetadataResponseTopic {
 	out := make([]wire.MetadataResponseTopic, 0, len(req.Topics))
@@ -88,7 +88,7 @@ type metadataTopicKey struct {
 func (a *API) findMetadataTopic(c *Call, key metadataTopicKey) (*metadata.Topic, wire.ErrorCode) {
 	switch {
 	case c.Version < 12 && (key.null || !key.id.IsZero()):
-		return nil, wire.InvalidRequest // versions 10 and 11 have the fields, but requests by id begin with version 12
+		return nil, wire.InvalidRequest // versions 10 and 11 have the fields, but requests by ID begin with version 12
 	case !key.id.IsZero(): // the ID takes precedence over the name
 		if t := c.Image.TopicByID(key.id); t != nil {
 			return t, wire.None

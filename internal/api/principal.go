@@ -20,7 +20,7 @@ var errPrincipal = errors.New("malformed principal")
 
 const (
 	principalVersion = 0
-	// brokerTag is our own tagged field after the principal: the id of the forwarding broker.
+	// brokerTag is our own tagged field after the principal: the ID of the forwarding broker.
 	// Kafka skips it.
 	brokerTag      = 10_000
 	brokerTagBytes = 4

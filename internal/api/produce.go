@@ -133,7 +133,7 @@ func (r *produceRun) Stage(frame []byte) error {
 	return nil
 }
 
-// noteClient remembers the client id.
+// noteClient remembers the client ID.
 func (r *produceRun) noteClient() {
 	st, id := state(r.conn), r.req.clientID
 	switch {

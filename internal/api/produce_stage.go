@@ -74,7 +74,7 @@ func (r *produceRun) find(t *produceTopic, index int32) (*replica.Partition, err
 	return part, err
 }
 
-// mayUseTransactionalID authorizes the request's transactional id. It copies the id only if the last decision was for another one.
+// mayUseTransactionalID authorizes the request's transactional ID. It copies the ID only if the last decision was for another one.
 func (r *produceRun) mayUseTransactionalID() bool {
 	if last := &r.mayTransact; last.known && last.name == string(r.req.transactional) {
 		return last.allowed

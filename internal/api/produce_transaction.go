@@ -37,7 +37,7 @@ func (r *produceRun) prepared() bool {
 	return len(r.api.unguarded(&r.req, r)) == 0
 }
 
-// clearPrepared is called when the prepared request is staged.
+// clearPrepared discards the result of Prepare once its request has been staged.
 func (r *produceRun) clearPrepared() {
 	if r.req.transactional != nil {
 		state(r.conn).prepared = preparedProduce{}

@@ -89,7 +89,7 @@ func TestTransactionalProduceIsVerifiedWithCoordinator(t *testing.T) {
 	})
 }
 
-// TestTransactionalBatchRequiresTransactionalID verifies that a batch with the transactional flag requires a transactional id
+// TestTransactionalBatchRequiresTransactionalID verifies that a batch with the transactional flag requires a transactional ID
 // (CVE-2018-17196).
 func TestTransactionalBatchRequiresTransactionalID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

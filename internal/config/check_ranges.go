@@ -86,10 +86,10 @@ func ParseIPLimits(value string) (map[string]int, error) {
 	return limits, nil
 }
 
-// lastCodec is the highest id of a compression codec: zstd.
+// lastCodec is the highest ID of a compression codec: zstd.
 const lastCodec = 4
 
-// checkCodecs checks the codec ids for the internal topics.
+// checkCodecs checks the codec IDs for the internal topics.
 func (s *Static) checkCodecs() error {
 	for _, name := range []string{"offsets.topic.compression.codec", "share.coordinator.state.topic.compression.codec"} {
 		if id := s.Int(name); id < 0 || id > lastCodec {

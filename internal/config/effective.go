@@ -4,7 +4,7 @@ package config
 // dynamic configs from the metadata log. The maps must not be modified and may be nil.
 type Effective struct {
 	Static    *Static
-	PerBroker map[string]string // resource BROKER, this node's id
+	PerBroker map[string]string // resource BROKER, this node's ID
 	Cluster   map[string]string // resource BROKER, empty name
 }
 

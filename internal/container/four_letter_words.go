@@ -12,7 +12,7 @@ import (
 // as standalone, leader or follower.
 type keeperWords struct {
 	address   string // the controller's address
-	self      int    // the controller's node id
+	self      int    // the controller's node ID
 	voters    int
 	roundTrip func(address string, req wire.Request, version int16, resp wire.Message) error
 }

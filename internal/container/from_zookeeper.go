@@ -53,12 +53,12 @@ func (t *translation) fromZooKeeper(o containerHost) {
 }
 
 // zooServer matches an entry of the official image, `server.1=zoo1:2888:3888;2181`, or of
-// Bitnami's, `zoo1:2888:3888`, followed by `::1` if the id is not the position.
+// Bitnami's, `zoo1:2888:3888`, followed by `::1` if the ID is not the position.
 var zooServer = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(?:server\.(\d+)=)?([^:;]+(?::\d+){0,2})(?:::(\d+))?(?::(?:participant|observer))?(?:;.*)?$`)
 })
 
-// zooServers converts ZOO_SERVERS into the form of ZOOKEEPER_SERVERS, sorted by id. Entries that it cannot parse are
+// zooServers converts ZOO_SERVERS into the form of ZOOKEEPER_SERVERS, sorted by ID. Entries that it cannot parse are
 // kept unchanged, so that the error message shows them.
 func zooServers(list string) string {
 	type server struct {

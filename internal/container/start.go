@@ -20,7 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-// apacheClusterID is the default cluster id of Apache's image.
+// apacheClusterID is the default cluster ID of Apache's image.
 const apacheClusterID = "5L6g3nShT-eMCtK--X86sw"
 
 // container holds the state of a starting container.

@@ -73,7 +73,7 @@ func voters(all []keeper) string {
 	return strings.Join(list, ",")
 }
 
-// agreedClusterID derives a cluster id from the voters, so that several controllers get the
+// agreedClusterID derives a cluster ID from the voters, so that several controllers get the
 // same one without communicating.
 func agreedClusterID(voters string) string {
 	sum := sha256.Sum256([]byte("brolga cluster of " + voters))

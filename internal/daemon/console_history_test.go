@@ -87,7 +87,7 @@ func TestHistoryIsCollectedWithoutALogin(t *testing.T) {
 	}
 	awaitFile(`"groups":true`)
 	client := producePayroll(t, n)
-	setACL(t, client, "alice", "*", kmsg.ACLOperationRead, allow) // hides the topic from everybody else
+	setACL(t, client, "alice", "*", kmsg.ACLOperationRead, allow) // hides the topic from all other users
 	awaitFile("payroll")
 	newBrowser(t, n, "127.0.0.1").login("alice").await(ownCluster+"/events", containing("Topic payroll was created"))
 }

@@ -98,7 +98,7 @@ func (o *Options) bootstrap() []string {
 	return all
 }
 
-// clusterID returns the lab's cluster id, which the first start generates.
+// clusterID returns the lab's cluster ID, which the first start generates.
 func (o *Options) clusterID() (string, error) {
 	path := filepath.Join(o.Dir, "cluster.id")
 	b, err := os.ReadFile(path)

@@ -35,7 +35,7 @@ type AuditFile struct {
 	done      sync.WaitGroup
 }
 
-// OpenAuditFile opens or creates the file at path for appending. Every event carries the node id.
+// OpenAuditFile opens or creates the file at path for appending. Every event carries the node ID.
 // Later write errors are reported to log.
 func OpenAuditFile(path string, node int32, log *slog.Logger) (*AuditFile, error) {
 	f := &AuditFile{path: path, log: log, queue: make(chan []byte, auditQueue), stop: make(chan struct{}), lastCheck: time.Now()}

@@ -18,8 +18,8 @@ type Quorum struct {
 
 // QuorumCounts describes the quorum as a node sees it.
 type QuorumCounts struct {
-	Leader, Epoch int32 // node id of the leader, -1 if unknown
-	Vote          int32 // node id that this node voted for in the epoch, -1 for none
+	Leader, Epoch int32 // node ID of the leader, -1 if unknown
+	Vote          int32 // node ID that this node voted for in the epoch, -1 for none
 	// VoteDirectory is the metadata directory ID of the node that was voted for.
 	VoteDirectory string
 	// State is "leader", "follower", "candidate", "prospective", "unattached" (no known leader) or "observer".

@@ -134,7 +134,7 @@ func closedByNullName(n *running, version int16) {
 	n.t.Helper()
 	b := wire.AppendInt16(make([]byte, 4), wire.APIKeyMetadata)
 	b = wire.AppendInt32(wire.AppendInt16(b, version), 1)
-	b = wire.AppendInt16(b, -1) // client id
+	b = wire.AppendInt16(b, -1) // client ID
 	if version >= 9 {
 		b = append(b, 0, 2, 0, 0)
 	} else {

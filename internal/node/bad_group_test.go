@@ -153,7 +153,7 @@ func (r *running) fetchOffset(version int16, group string) (int64, wire.ErrorCod
 	return p.CommittedOffset, p.ErrorCode
 }
 
-// hostileGroups are group ids with special characters. They are never used as file names, and
+// hostileGroups are group IDs with special characters. They are never used as file names, and
 // are escaped wherever they are displayed.
 func hostileGroups() []string {
 	return []string{"../x", "a\x00b", "\x1b[31mred\n[2026-01-01] FATAL forged", "<script>", "\"", strings.Repeat("g", 32_767)}
@@ -194,7 +194,7 @@ func TestUnusualGroupIDsAreTreatedAsData(t *testing.T) {
 			return
 		}
 		b := wire.AppendInt32(wire.AppendInt16(wire.AppendInt16(make([]byte, 4), wire.APIKeyJoinGroup), version), 1)
-		b = append(b, 0xff, 0xff, 0) // no client id, no tagged fields
+		b = append(b, 0xff, 0xff, 0) // no client ID, no tagged fields
 		b = append(wire.AppendUVarint(b, 1<<20+1), make([]byte, 1<<20+100)...)
 		binary.BigEndian.PutUint32(b, uint32(len(b)-4))
 		c := n.raw()

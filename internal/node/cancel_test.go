@@ -16,7 +16,7 @@ import (
 )
 
 // TestCancelAbortsAWaitingStart uses controllers that never respond. At each point where Start waits for them,
-// cancelling the context must abort it and release its ports, directories and goroutines.
+// canceling the context must abort it and release its ports, directories and goroutines.
 func TestCancelAbortsAWaitingStart(t *testing.T) { // not parallel, because it inspects all goroutines
 	const voters = "controller.quorum.voters=2@127.0.0.1:2,3@127.0.0.1:3"
 	broker := []string{"process.roles=broker", voters}

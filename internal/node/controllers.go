@@ -31,7 +31,7 @@ type metadataLog interface {
 	WriteSnapshot(endOffset int64, epoch int32, write func(add func(value []byte) error) error) error
 	Status() quorum.Status
 	Mode() quorum.Mode
-	// Leader returns the node id of the active controller, -1 if unknown, and its epoch.
+	// Leader returns the node ID of the active controller, -1 if unknown, and its epoch.
 	Leader() (nodeID, epoch int32)
 	Close() error
 }
@@ -157,7 +157,7 @@ func (n *Node) raftAddress(raftID uint64) (string, bool) {
 	return "", false
 }
 
-// controllerAddress returns the address of the controller with that node id.
+// controllerAddress returns the address of the controller with that node ID.
 func (n *Node) controllerAddress(nodeID int32) (string, bool) {
 	for _, v := range n.cfg.Voters() {
 		if v.ID == nodeID {

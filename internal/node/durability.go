@@ -159,7 +159,7 @@ func (n *Node) runRecordDurability() {
 	own := n.cfg.String(durabilityKey)
 	for {
 		if value, recorded := n.publisher.Image().Config(metadata.BrokerResource, "")[durabilityKey]; recorded {
-			n.log.Info("Cluster-wide durability setting recorded", durabilityKey, value)
+			n.log.Info("Using the cluster-wide durability setting", durabilityKey, value)
 			return
 		}
 		if err := n.recordDurability(own); err != nil {

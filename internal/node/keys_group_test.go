@@ -264,7 +264,7 @@ func offsetsCodecs(t *testing.T, n *running) map[batch.Codec]int {
 	return found
 }
 
-// initProducerID requests a producer id for a transactional id, as soon as the coordinator is ready.
+// initProducerID requests a producer ID for a transactional ID, as soon as the coordinator is ready.
 func (r *running) initProducerID(id string) wire.ErrorCode {
 	r.t.Helper()
 	code := wire.None
@@ -283,7 +283,7 @@ func rejectsTimeout(t *testing.T, n *running) {
 	mustEqual(t, n.initProducerID("x"), wire.InvalidTransactionTimeout)
 }
 
-// expiresTransactionalID checks that an unused transactional id is deleted.
+// expiresTransactionalID checks that an unused transactional ID is deleted.
 func expiresTransactionalID(t *testing.T, n *running) {
 	mustEqual(t, n.initProducerID("x"), wire.None)
 	eventually(t, "the transactional id expires", func() bool {

@@ -203,7 +203,7 @@ func deletesNothing(t *testing.T, n *running) {
 	}
 }
 
-// expiresProducerID checks that an idle producer id is deleted as soon as it expires.
+// expiresProducerID checks that an idle producer ID is deleted as soon as it expires.
 func expiresProducerID(t *testing.T, n *running) {
 	n.create("t")
 	o := batch.NoProducer()

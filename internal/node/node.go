@@ -117,7 +117,7 @@ type Node struct {
 // Start starts a node and returns once it is serving clients. On failure it closes everything that it opened and
 // returns a one-line error for the operator. If a preflight check fails, no file is modified.
 //
-// Cancelling ctx aborts a start that waits for other nodes; the error then wraps ctx.Err(). A file operation or a
+// Canceling ctx aborts a start that waits for other nodes; the error then wraps ctx.Err(). A file operation or a
 // request that is in progress is not interrupted. After Start has returned, ctx has no effect: call Close.
 func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 	n := &Node{
@@ -130,7 +130,7 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 		ReserveBytes: cfg.Long("log.dir.reserve.bytes"), Optional: commitlog.IsCompactionOutput, Log: n.logger(logging.Logs),
 	})
 	n.o.FS = n.space.FS()
-	defer context.AfterFunc(ctx, n.space.Stop)() // a start that waits for space can be cancelled
+	defer context.AfterFunc(ctx, n.space.Stop)() // a start that waits for space can be canceled
 	n.descriptors = budgetDescriptors(descriptorLimit(), len(cfg.ControllerListeners()) > 0)
 	n.effective.Store(&config.Effective{Static: cfg})
 	n.cachedBufferBytes.Store(cachedBufferBytes(n.effective.Load(), groupBufferKey))
@@ -160,7 +160,7 @@ func (n *Node) Failed() <-chan error { return n.failed }
 // Image returns the metadata that requests see.
 func (n *Node) Image() *metadata.Image { return n.publisher.Image() }
 
-// ActiveController returns the id of the node that leads the quorum, -1 if unknown.
+// ActiveController returns the ID of the node that leads the quorum, -1 if unknown.
 func (n *Node) ActiveController() int32 {
 	id, _ := n.metadataLog.Leader()
 	return id

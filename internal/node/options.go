@@ -28,7 +28,7 @@ type Options struct {
 	// Preflight, if not nil, runs the caller's own checks before the first write. An error aborts the start.
 	Preflight func(*security.Listeners) error
 
-	// ClusterID is the configured cluster id, or "".
+	// ClusterID is the configured cluster ID, or "".
 	ClusterID string
 }
 

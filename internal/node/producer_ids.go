@@ -5,7 +5,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// allocateProducerIDs requests a block of producer ids from the controller (KIP-730).
+// allocateProducerIDs requests a block of producer IDs from the controller (KIP-730).
 func (n *Node) allocateProducerIDs() (txn.Block, error) {
 	id := n.cfg.NodeID()
 	b := n.publisher.Image().Broker(id)

@@ -86,8 +86,8 @@ func replicationConfig(cfg *config.Static) replica.ReplicationConfig {
 }
 
 // quotaWindow returns the period over which replication traffic is measured, or 0 if it is not
-// configured. Kafka's default allows the traffic of ten seconds at once; ours is shorter to
-// avoid such bursts.
+// configured. Kafka's default allows bursts of ten seconds of traffic; ours is shorter to
+// avoid them.
 func quotaWindow(cfg *config.Static, prefix string) time.Duration {
 	samples, sample := prefix+".num", prefix+".size.seconds"
 	if !cfg.IsSet(samples) && !cfg.IsSet(sample) {

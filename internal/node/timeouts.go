@@ -71,7 +71,7 @@ func setBacklog(l net.Listener, backlog int) error {
 	return failed
 }
 
-// withReceiveBuffer sets the receive buffer of dialled connections.
+// withReceiveBuffer sets the receive buffer of dialed connections.
 func withReceiveBuffer(dial peer.Dial, bytes int) peer.Dial {
 	return func(address string, timeout time.Duration) (net.Conn, error) {
 		c, err := dial(address, timeout)

@@ -64,7 +64,7 @@ func (s *txnSender) WriteTxnMarkers(broker, lane int32, req *wire.WriteTxnMarker
 		return s.n.api.WriteTxnMarkers(s.n.nowMs(), req), nil
 	}
 	resp := new(wire.WriteTxnMarkersResponse)
-	// The purpose is part of the client id, by which the leader recognizes replaced connections.
+	// The purpose is part of the client ID, by which the leader recognizes replaced connections.
 	return resp, s.send(broker, "markers-"+strconv.Itoa(int(lane)), "", req, resp)
 }
 

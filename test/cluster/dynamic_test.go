@@ -35,7 +35,7 @@ func dynamic(t *testing.T, n int) *fleet.Fleet {
 	return f
 }
 
-// directory returns the id of the node's metadata directory.
+// directory returns the ID of the node's metadata directory.
 func directory(t *testing.T, n *fleet.Node) [16]byte {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(n.Dir, "data", "meta.properties"))

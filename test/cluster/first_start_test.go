@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 )
 
-// clusterIDOf returns the cluster id in a node's data directory, or "".
+// clusterIDOf returns the cluster ID in a node's data directory, or "".
 func clusterIDOf(n *fleet.Node) string {
 	text, _ := os.ReadFile(filepath.Join(n.Dir, "data", "meta.properties"))
 	if m := regexp.MustCompile(`(?m)^cluster\.id=(\S+)`).FindSubmatch(text); m != nil {
@@ -20,7 +20,7 @@ func clusterIDOf(n *fleet.Node) string {
 	return ""
 }
 
-// mustAgree checks that all nodes have the same cluster id.
+// mustAgree checks that all nodes have the same cluster ID.
 func mustAgree(t *testing.T, f *fleet.Fleet) string {
 	t.Helper()
 	id := clusterIDOf(f.Nodes[0])

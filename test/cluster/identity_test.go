@@ -13,8 +13,8 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestUnformattedNodes verifies that nodes that get the cluster id from CLUSTER_ID format themselves. One that loses
-// its directory learns the id from the others. Old data with another id is rejected with an error that names both.
+// TestUnformattedNodes verifies that nodes that get the cluster ID from CLUSTER_ID format themselves. One that loses
+// its directory learns the ID from the others. Old data with another ID is rejected with an error that names both.
 func TestUnformattedNodes(t *testing.T) {
 	t.Parallel()
 	f := fleet.New(t, 3)

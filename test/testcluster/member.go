@@ -111,14 +111,14 @@ func (m *Member) formatVoters(voters []*Member) error {
 	return errors.Join(vfs.WriteFileAtomic(m.files, metadataLogDir+"/"+quorum.SnapshotID{}.String(), snapshot), m.files.SyncDir(dataDir))
 }
 
-// directoryID returns the id with which format creates the member's ith directory.
+// directoryID returns the ID with which format creates the member's ith directory.
 func (m *Member) directoryID(i int) logdir.UUID {
 	return logdir.UUID{15: byte(m.ID), 14: m.disks, 13: byte(i), 0: 1, 6: 0x40, 8: 0x80}
 }
 
 func (m *Member) isController() bool { return int(m.ID) <= len(m.c.controllers()) }
 
-// bootID returns an id that changes when the machine is rebooted.
+// bootID returns an ID that changes when the machine is rebooted.
 func (m *Member) bootID(string) string { return fmt.Sprint("boot ", m.boots) }
 
 // Start starts a new process on the member's files without waiting for it.

@@ -252,7 +252,7 @@ func (s *incident) checkUnchanged(m *Member) {
 	delete(s.mustExit, m)
 }
 
-// runDuplicate starts a second process with the victim's node id on another machine. Only the duplicate may exit, and
+// runDuplicate starts a second process with the victim's node ID on another machine. Only the duplicate may exit, and
 // it must.
 func (s *incident) runDuplicate(files *vfs.Mem) {
 	dup := &Member{ID: s.victim.ID, Host: "10.0.0.9", c: s.Cluster, files: files, ClusterID: clusterID}

@@ -268,5 +268,5 @@ func (n *Node) Ended() bool {
 	}
 }
 
-// Node returns the node with this id.
+// Node returns the node with this ID.
 func (f *Fleet) Node(id int32) *Node { return f.Nodes[id-1] }

@@ -33,7 +33,7 @@ var ErrLaterBeginning = errors.New("the metadata log does not start at offset 0"
 
 // Metadata adds the content of the metadata log in dataDir to the history: the images of its
 // snapshots, and those that result from replaying the log. With states, it also adds every
-// version of every partition and the topics' ids. If the log does not start at offset 0, it is
+// version of every partition and the topics' IDs. If the log does not start at offset 0, it is
 // replayed from a snapshot without adding states, and the error is ErrLaterBeginning.
 func Metadata(h *history.History, files vfs.FS, dataDir string, node int32, states bool) error {
 	dir := path.Join(dataDir, metadata.ClusterMetadataTopic+"-0")

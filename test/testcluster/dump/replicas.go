@@ -69,7 +69,7 @@ func Synced(files vfs.FS, dataDir string) (map[string]int64, error) {
 	return readOffsets(files, dataDir, "recovery-point-offset-checkpoint")
 }
 
-// readTopicID returns the topic id stored in a partition's directory, or "".
+// readTopicID returns the topic ID stored in a partition's directory, or "".
 func readTopicID(files vfs.FS, name string) string {
 	b, err := vfs.ReadFile(files, name, maxFileBytes)
 	if err != nil {

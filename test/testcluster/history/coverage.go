@@ -158,7 +158,7 @@ func risen(h *History) int {
 	return n
 }
 
-// identified counts the replicas whose topic id is checked, and the values of topics that were
+// identified counts the replicas whose topic ID is checked, and the values of topics that were
 // deleted and created again.
 func identified(h *History) int {
 	n := 0

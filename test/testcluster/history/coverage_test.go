@@ -59,7 +59,7 @@ func TestIdle(t *testing.T) {
 }
 
 // TestResentRecords verifies that a client library may send a record twice under different producer epochs. Records of other
-// producers, or with the same id and epoch, must not be duplicated.
+// producers, or with the same ID and epoch, must not be duplicated.
 func TestResentRecords(t *testing.T) {
 	again := func(resent bool, first, second Sender) *History {
 		h := good()

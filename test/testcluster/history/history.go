@@ -83,7 +83,7 @@ type Batch struct {
 	Sender     Sender
 }
 
-// Sender is the producer id and epoch in a batch.
+// Sender is the producer ID and epoch in a batch.
 type Sender struct {
 	ID    int64
 	Epoch int16

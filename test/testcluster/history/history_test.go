@@ -113,7 +113,8 @@ var violations = map[string]struct {
 	"a good offset out of range": {func(h *History) {
 		h.OutOfRanges = []OutOfRange{{t0, 2, 4 * time.Second}}
 	}, "I7 high watermark: t-0@2 was out of range"},
-	"more than a follower has": {func(h *History) { h.Shown[1].Given = false }, "I7 high watermark: node 2 reported that t-0 is committed up to 2"},
+	"more than a follower has": {func(h *History) { h.Shown[1].Given = false },
+		"I7 high watermark: node 2 reported that t-0 is committed up to 2"},
 	"an answer by too few": {func(h *History) {
 		h.States[3].ISR = []int32{2}
 	}, "I7 high watermark: a2 was acknowledged at t-0@2 in epoch 4"},

@@ -5,7 +5,7 @@ import "time"
 // Txn is a transaction. Outcome is the result of its EndTxn, which was sent at the time Asked. If Asked is 0, EndTxn
 // was never sent, and none of its records may be visible.
 type Txn struct {
-	ID                  string // transactional id
+	ID                  string // transactional ID
 	Instance            int    // producer epoch
 	Number              int    // increases with each transaction; also the value that Offset commits
 	Values              []string
@@ -15,14 +15,14 @@ type Txn struct {
 	Outcome             Outcome
 }
 
-// Takeover is a successful InitProducerId for a transactional id.
+// Takeover is a successful InitProducerId for a transactional ID.
 type Takeover struct {
 	ID             string
 	Instance       int
 	Invoked, Ended time.Duration
 }
 
-// TxnOffset is the offset that the group of a transactional id had committed at the end, or
+// TxnOffset is the offset that the group of a transactional ID had committed at the end, or
 // -1.
 type TxnOffset struct {
 	ID     string
@@ -83,7 +83,7 @@ func Isolation(h *History) []string {
 	return f
 }
 
-// Fencing checks I11: after another producer has taken over a transactional id, the old one cannot commit anything it
+// Fencing checks I11: after another producer has taken over a transactional ID, the old one cannot commit anything it
 // began before.
 func Fencing(h *History) []string {
 	var f found
