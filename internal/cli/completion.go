@@ -64,7 +64,7 @@ const completionTimeout = 2 * time.Second
 // complete returns a function that suggests a tool's subcommands and options or, after --topic or --group, the
 // cluster's topics or groups.
 func (t tool) complete(env *process.Env) cobra.CompletionFunc {
-	return func(_ *cobra.Command, args []string, begun string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	return func(_ *cobra.Command, args []string, started string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		help := t.help(env)
 		commands := helpCommand().FindAllStringSubmatch(help, -1)
 		chosen := ""
@@ -82,18 +82,18 @@ func (t tool) complete(env *process.Env) cobra.CompletionFunc {
 			}
 		}
 		var offered []cobra.Completion
-		if chosen == "" && !strings.HasPrefix(begun, "-") {
+		if chosen == "" && !strings.HasPrefix(started, "-") {
 			for _, c := range commands {
 				offered = append(offered, c[1])
 			}
 		}
-		if len(commands) == 0 || strings.HasPrefix(begun, "-") {
+		if len(commands) == 0 || strings.HasPrefix(started, "-") {
 			for _, o := range options {
 				offered = append(offered, o[1])
 			}
 		}
 		slices.Sort(offered)
-		offered = slices.DeleteFunc(slices.Compact(offered), func(name string) bool { return !strings.HasPrefix(name, begun) })
+		offered = slices.DeleteFunc(slices.Compact(offered), func(name string) bool { return !strings.HasPrefix(name, started) })
 		return offered, cobra.ShellCompDirectiveNoFileComp
 	}
 }

@@ -263,13 +263,13 @@ func slowToStop(t *testing.T, lines []string, signal syscall.Signal, begin func(
 
 // stoppedTool is a running tool that will be sent a signal.
 type stoppedTool struct {
-	line   string
-	cmd    *exec.Cmd
-	stdout clitest.Buffer
-	stderr clitest.Buffer
-	ended  chan struct{}
-	before bool // ended before the signal
-	begun  bool // started to connect before the signal
+	line    string
+	cmd     *exec.Cmd
+	stdout  clitest.Buffer
+	stderr  clitest.Buffer
+	ended   chan struct{}
+	before  bool // ended before the signal
+	started bool // started to connect before the signal
 }
 
 func startStopped(t *testing.T, line string, at clusterFault) *stoppedTool {
@@ -282,7 +282,7 @@ func startStopped(t *testing.T, line string, at clusterFault) *stoppedTool {
 		}
 	}
 	command := append(append(at.within, clitest.Binary(t)), strings.Fields(fill.Replace(line))...)
-	s := &stoppedTool{line: line, cmd: exec.Command(command[0], command[1:]...), ended: make(chan struct{}), begun: at.within == nil}
+	s := &stoppedTool{line: line, cmd: exec.Command(command[0], command[1:]...), ended: make(chan struct{}), started: at.within == nil}
 	s.cmd.Dir = dir
 	s.cmd.Stdout, s.cmd.Stderr = &s.stdout, &s.stderr
 	stdin, err := s.cmd.StdinPipe() // stays open, as on a terminal
@@ -313,7 +313,7 @@ func (s *stoppedTool) check(t *testing.T, signal syscall.Signal) {
 	default:
 		t.Errorf("brolga %s exited with %d\n%s%s", s.line, code, &s.stdout, &s.stderr)
 	}
-	if s.begun && strings.HasPrefix(s.line, "kafka-console-consumer") && !strings.Contains(s.stderr.String(), "Processed a total of ") {
+	if s.started && strings.HasPrefix(s.line, "kafka-console-consumer") && !strings.Contains(s.stderr.String(), "Processed a total of ") {
 		t.Errorf("brolga %s did not print the record count:\n%s%s", s.line, &s.stdout, &s.stderr)
 	}
 }
@@ -376,9 +376,9 @@ func TestEveryToolWaits(t *testing.T) {
 			for name, lines := range stopCommands {
 				for _, args := range lines {
 					if strings.HasPrefix(name, "kafka-") && strings.Contains(args, "ADDRESS") && name != "kafka-broker-api-versions" {
-						begun := time.Now()
+						started := time.Now()
 						s := startStopped(t, name+" "+args, clusterFault{address: address})
-						tools.Go(func() { toolWaits(t, s, begun) })
+						tools.Go(func() { toolWaits(t, s, started) })
 					}
 				}
 			}
@@ -388,7 +388,7 @@ func TestEveryToolWaits(t *testing.T) {
 
 // toolWaits waits for a tool's sixth warning. It checks only that the warning is not too early, because a busy machine
 // may delay it.
-func toolWaits(t *testing.T, s *stoppedTool, begun time.Time) {
+func toolWaits(t *testing.T, s *stoppedTool, started time.Time) {
 	const warnings, soonest = 6, 1240 * time.Millisecond // backoff from 50 ms, doubling each time, minus 20% jitter
 	limit := time.After(2 * time.Minute)
 	for strings.Count(s.stderr.String(), " Connection to node ") < warnings {
@@ -402,7 +402,7 @@ func toolWaits(t *testing.T, s *stoppedTool, begun time.Time) {
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
-	took := time.Since(begun)
+	took := time.Since(started)
 	_ = s.cmd.Process.Kill()
 	<-s.ended
 	if took < soonest {

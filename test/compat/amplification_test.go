@@ -210,7 +210,7 @@ func (n *attackedNode) attackAPIs(t *testing.T) {
 			case wire.APIKeyOffsetCommit, wire.APIKeyOffsetFetch:
 				version = 9
 			case wire.APIKeyJoinGroup:
-				version = 4 // the coordinator responds with a member id instead of waiting for a rebalance
+				version = 4 // the coordinator responds with a member ID instead of waiting for a rebalance
 			}
 			req := wire.NewRequest(api.ApiKey)
 			a.fill(reflect.ValueOf(req).Elem(), 0, 0)

@@ -70,7 +70,7 @@ func produce(t *testing.T, client *kgo.Client, topic string, records []byte) (in
 	return p.BaseOffset, kerr.ErrorForCode(p.ErrorCode)
 }
 
-// newProducerID requests a producer id.
+// newProducerID requests a producer ID.
 func newProducerID(t *testing.T, client *kgo.Client) sequence {
 	t.Helper()
 	req := kmsg.NewPtrInitProducerIDRequest()

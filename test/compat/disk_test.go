@@ -26,7 +26,7 @@ type writtenData struct {
 	once  sequence // the producer of the topic "once"; first is the first sequence of its last batch
 	last  int64    // offset of that batch
 	start int64    // start offset of the topic "mixed" after DeleteRecords
-	ids   int64    // highest producer id used
+	ids   int64    // highest producer ID used
 }
 
 // diskTopics returns the names of the test topics, each of which has one partition.

@@ -16,7 +16,7 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// movePartition replaces the files of a partition, but keeps the topic id, which belongs to
+// movePartition replaces the files of a partition, but keeps the topic ID, which belongs to
 // the cluster.
 func movePartition(t *testing.T, from, to *harness.Broker, partition string) {
 	t.Helper()

@@ -74,7 +74,7 @@ func (p securityProbe) outcome(t *testing.T, address string) string {
 	session := map[time.Duration]string{10 * time.Minute: shortSession, 30 * time.Minute: longSession}[life.Round(time.Minute)]
 	req := &kmsg.DescribeACLsRequest{Version: 1, ResourceType: 1, ResourcePatternType: 1, Operation: 1, PermissionType: 1}
 	nc.Write(kmsg.NewRequestFormatter().AppendRequest(nil, req, 1))
-	var head [14]byte // size, correlation id, throttle time, error code
+	var head [14]byte // size, correlation ID, throttle time, error code
 	if _, err := io.ReadFull(nc, head[:]); err != nil {
 		return clientRejected
 	}

@@ -62,8 +62,8 @@ type result struct {
 // run runs a command to completion.
 func run(t *testing.T, stdin string, words ...string) result {
 	t.Helper()
-	const most = 5 * time.Minute // enough to build from source on a busy machine
-	ctx, cancel := context.WithTimeout(t.Context(), most)
+	const timeout = 5 * time.Minute // enough to build from source on a busy machine
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	var stdout, stderr bytes.Buffer
 	c := exec.CommandContext(ctx, words[0], words[1:]...)
@@ -173,10 +173,10 @@ func stop(t *testing.T, container string) {
 	begun := time.Now()
 	must(t, "docker", "stop", container)
 	whole := time.Since(begun)
-	signalled, ended := stopTimes(t, container, begun)
-	took := ended.Sub(signalled)
+	signaled, ended := stopTimes(t, container, begun)
+	took := ended.Sub(signaled)
 	t.Logf("%s exited %s after SIGTERM; docker stop took %s", container, took.Round(time.Millisecond), whole.Round(time.Millisecond))
-	if most := 2 * time.Second; took > most || took < 0 {
+	if timeout := 2 * time.Second; took > timeout || took < 0 {
 		t.Errorf("%s exited %s after SIGTERM: %s", container, took, must(t, "docker", "logs", "--timestamps", "--tail", "10", container))
 	}
 	if code := strings.TrimSpace(must(t, "docker", "inspect", "--format", "{{.State.ExitCode}}", container)); code != "0" {
@@ -185,7 +185,7 @@ func stop(t *testing.T, container string) {
 }
 
 // stopTimes returns the times at which the engine sent SIGTERM to a container and at which the container exited.
-func stopTimes(t *testing.T, container string, since time.Time) (signalled, ended time.Time) {
+func stopTimes(t *testing.T, container string, since time.Time) (signaled, ended time.Time) {
 	t.Helper()
 	events := must(t, "docker", "events", "--since", fmt.Sprintf("%d", since.Unix()), "--until", fmt.Sprintf("%d", time.Now().Unix()+1),
 		"--filter", "container="+container, "--filter", "event=kill", "--format", "{{.TimeNano}} {{.Actor.Attributes.signal}}")
@@ -193,18 +193,18 @@ func stopTimes(t *testing.T, container string, since time.Time) (signalled, ende
 		var nanos int64
 		var signal int
 		if n, err := fmt.Sscan(line, &nanos, &signal); n == 2 && err == nil && signal == int(syscall.SIGTERM) && nanos >= since.UnixNano() {
-			signalled = time.Unix(0, nanos)
+			signaled = time.Unix(0, nanos)
 			break
 		}
 	}
-	if signalled.IsZero() {
+	if signaled.IsZero() {
 		t.Fatalf("%s got no SIGTERM: %q", container, events)
 	}
 	ended, err := time.Parse(time.RFC3339Nano, strings.TrimSpace(must(t, "docker", "inspect", "--format", "{{.State.FinishedAt}}", container)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return signalled, ended
+	return signaled, ended
 }
 
 // page fetches a console page.
@@ -217,8 +217,8 @@ func page(t *testing.T, url string) string {
 			return err
 		}
 		defer resp.Body.Close()
-		const most = 1 << 20
-		b, err := io.ReadAll(io.LimitReader(resp.Body, most))
+		const timeout = 1 << 20
+		b, err := io.ReadAll(io.LimitReader(resp.Body, timeout))
 		if err != nil || resp.StatusCode != http.StatusOK {
 			return fmt.Errorf("%s: %s, %v: %s", url, resp.Status, err, b)
 		}

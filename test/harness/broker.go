@@ -121,7 +121,7 @@ func ping(ctx context.Context, address string) error {
 	return client.Ping(ctx)
 }
 
-// Pid returns the process id.
+// Pid returns the process ID.
 func (b *Broker) Pid() int { return b.process.cmd.Process.Pid }
 
 // Log returns the output of the broker, including earlier processes.

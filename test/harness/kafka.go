@@ -20,7 +20,7 @@ type apacheKafka struct {
 // brokerClass is Kafka's main class.
 const brokerClass = "kafka.Kafka"
 
-// clusterID can be any valid id, because the directory is always new.
+// clusterID can be any valid ID, because the directory is always new.
 const clusterID = "MkU3OEVBNTcwNTJENDM2Qg"
 
 func (apacheKafka) startTimeout() time.Duration { return time.Minute }

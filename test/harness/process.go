@@ -62,7 +62,7 @@ func (p *Process) launch(t testing.TB) {
 // Signal sends a signal.
 func (p *Process) Signal(s os.Signal) { p.cmd.Process.Signal(s) }
 
-// Pid returns the process id.
+// Pid returns the process ID.
 func (p *Process) Pid() int { return p.cmd.Process.Pid }
 
 // Kill kills the program and waits for it to exit.

@@ -77,7 +77,7 @@ func (w *failoverLab) failBroker(name string, begin, restore func(*fleet.Node)) 
 			victim = p.leader
 		}
 	}
-	begun := time.Now()
+	started := time.Now()
 	begin(w.fleet.Node(int32(victim)))
 	harness.Eventually(w, limit, func() error {
 		for _, p := range w.describe() {
@@ -88,7 +88,7 @@ func (w *failoverLab) failBroker(name string, begin, restore func(*fleet.Node)) 
 		return nil
 	})
 	w.loop.await(w.T, 2)
-	w.Logf("%s of broker %d: reported offline and two more lines written after %s", name, victim, time.Since(begun).Round(time.Millisecond))
+	w.Logf("%s of broker %d: reported offline and two more lines written after %s", name, victim, time.Since(started).Round(time.Millisecond))
 	if under := w.run("kafka-topics", "--describe", "--under-replicated-partitions").
 		Stdout; strings.Count(under, "Topic: "+replicated+"\t") != 2 {
 		w.Errorf("%s: under-replicated: %s", name, under)

@@ -33,7 +33,7 @@ type Node struct {
 	Fenced bool
 }
 
-// DescribeCluster returns the cluster's id and its brokers. It returns an UnsupportedVersionException
+// DescribeCluster returns the cluster's ID and its brokers. It returns an UnsupportedVersionException
 // if q.Fenced is set and the cluster cannot list fenced brokers.
 func (a *Client) DescribeCluster(q ClusterQuery) (*Cluster, error) {
 	req := kmsg.NewPtrDescribeClusterRequest()

@@ -28,7 +28,7 @@ func Run[Plan any](
 
 // EndTool prints an error and returns the exit code, for tools whose Java version catches only parser errors.
 func (p *Parser) EndTool(env *process.Env, err error) int {
-	var wrong *Error
+	var usageErr *Error
 	var help *HelpWanted
 	var exit *process.ExitError
 	switch {
@@ -36,7 +36,7 @@ func (p *Parser) EndTool(env *process.Env, err error) int {
 		return 0
 	case errors.As(err, &exit):
 		return exit.Code
-	case errors.As(err, &wrong), errors.As(err, &help):
+	case errors.As(err, &usageErr), errors.As(err, &help):
 		p.Stop(env, err)
 	default:
 		env.Errln(err.Error())

@@ -24,12 +24,12 @@ func (p *Parser) Stop(env *process.Env, err error) int {
 		help.Parser.PrintHelp(env.Stdout)
 		return 0
 	}
-	var wrong *Error
-	if errors.As(err, &wrong) {
-		wrong.parser.printUsage(env.Stderr)
+	var usageErr *Error
+	if errors.As(err, &usageErr) {
+		usageErr.parser.printUsage(env.Stderr)
 		// argparse4j counts the trailing newline when it wraps the text.
-		_, _ = io.WriteString(env.Stderr, justify(p.Prog+": error: "+wrong.Text+"\n", 0))
-		wrong.printSuggestions(env.Stderr)
+		_, _ = io.WriteString(env.Stderr, justify(p.Prog+": error: "+usageErr.Text+"\n", 0))
+		usageErr.printSuggestions(env.Stderr)
 		return 1
 	}
 	env.Errln(err.Error())

@@ -94,7 +94,7 @@ func ClientLabel(kind string, props Props) string {
 // OnBrokerConnect logs failed connections like Java's NetworkClient. Admin clients do not warn
 // about bootstrap brokers.
 func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, conn net.Conn, err error) {
-	begun := time.Now().Add(-took)
+	started := time.Now().Add(-took)
 	address := net.JoinHostPort(meta.Host, strconv.Itoa(int(meta.Port)))
 	if err == nil {
 		c.Connected.Store(true)
@@ -112,7 +112,7 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 			c.Name, id, javaAddress(c.Env.UntilCut(), meta.Host, meta.Port), authErr.Text), logger)
 		return
 	}
-	if !c.reconnects.failed(address, begun) {
+	if !c.reconnects.failed(address, started) {
 		return
 	}
 	why := "could not be established. Node may not be available."
@@ -144,12 +144,12 @@ func authenticationError(err error) *java.Exception {
 
 // PollRecords waits for records. If authentication has failed, it returns that error, because the library would retry
 // indefinitely.
-func (c *Client) PollRecords(ctx context.Context, most int) kgo.Fetches {
+func (c *Client) PollRecords(ctx context.Context, limit int) kgo.Fetches {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stop := context.AfterFunc(c.authFailed, cancel)
 	defer stop()
-	fetches := c.Client.PollRecords(ctx, most)
+	fetches := c.Client.PollRecords(ctx, limit)
 	if err := context.Cause(c.authFailed); err != nil && fetches.NumRecords() == 0 {
 		return kgo.NewErrFetch(err)
 	}
@@ -170,7 +170,7 @@ func (c *Client) Close() {
 	c.cancel()
 }
 
-// nodeID converts the library's ids for bootstrap brokers, which count up from the smallest
+// nodeID converts the library's IDs for bootstrap brokers, which count up from the smallest
 // int32, to Java's, which count down from -1.
 func nodeID(id int32) (int32, bool) {
 	if id < 0 {

@@ -44,11 +44,11 @@ func (r *reconnects) wait(ctx context.Context, address string) error {
 // failed records the failure of an attempt that started at begun. It reports whether to log the failure, which is true
 // once per backoff period. Attempts that started before the last successful connection are ignored, because the library
 // reports its three tries newest first.
-func (r *reconnects) failed(address string, begun time.Time) bool {
+func (r *reconnects) failed(address string, started time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	last := r.after[address]
-	if time.Until(last.next) > 0 || begun.Before(last.connectedAt) {
+	if time.Until(last.next) > 0 || started.Before(last.connectedAt) {
 		return false
 	}
 	last.fails++

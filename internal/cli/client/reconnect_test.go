@@ -19,7 +19,7 @@ import (
 func TestReconnects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var r reconnects
-		begun, reported := time.Now(), 0
+		started, reported := time.Now(), 0
 		for range 10 {
 			if err := r.wait(t.Context(), "a:1"); err != nil {
 				t.Fatal(err)
@@ -30,7 +30,7 @@ func TestReconnects(t *testing.T) {
 				}
 			}
 		}
-		if took := time.Since(begun); reported != 10 || took < 4*time.Second || took > 8*time.Second {
+		if took := time.Since(started); reported != 10 || took < 4*time.Second || took > 8*time.Second {
 			t.Errorf("%d warnings logged in %v, want 10 in about 5 s", reported, took)
 		}
 		ctx, cancel := context.WithCancel(t.Context())
@@ -94,7 +94,7 @@ func TestThirdTrySucceeds(t *testing.T) {
 // serveAPIVersions serves a connection like a broker that supports only version 0 of ApiVersions.
 func serveAPIVersions(conn net.Conn) {
 	for {
-		header := make([]byte, 12) // length, key, version, correlation id
+		header := make([]byte, 12) // length, key, version, correlation ID
 		if _, err := io.ReadFull(conn, header); err != nil {
 			return
 		}

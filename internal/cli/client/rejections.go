@@ -86,7 +86,7 @@ type watchedConn struct {
 	net.Conn
 	rejections *rejections
 	mu         sync.Mutex
-	sent       map[int32]sentProduce // by correlation id
+	sent       map[int32]sentProduce // by correlation ID
 	response   []byte                // bytes of the response received so far
 }
 
@@ -103,7 +103,7 @@ func (c *watchedConn) Write(b []byte) (int, error) {
 	r.Int32() // the length
 	key, version, correlation := r.Int16(), r.Int16(), r.Int32()
 	if r.Ok() && key == produceKey {
-		r.NullableString() // the client id
+		r.NullableString() // the client ID
 		req := kmsg.NewPtrProduceRequest()
 		req.SetVersion(version)
 		if req.IsFlexible() {

@@ -21,18 +21,18 @@ func RunFeatures(env *process.Env, args []string) int {
 	p := newFeatureArgs()
 	given, err := p.Parse(args)
 	var help *argparse.HelpWanted
-	var wrong *argparse.Error
+	var usageErr *argparse.Error
 	switch {
 	case errors.As(err, &help):
 		help.Parser.PrintHelp(env.Stdout)
 		return 0
-	case errors.As(err, &wrong):
-		env.Errf("Command line error: %s. Type --help for help.", wrong.Text)
+	case errors.As(err, &usageErr):
+		env.Errf("Command line error: %s. Type --help for help.", usageErr.Text)
 		return 1
 	}
 	if err := (&featureTool{env: env, args: p, given: given}).run(); err != nil {
-		if errors.As(err, &wrong) {
-			env.Errf("Command line error: %s. Type --help for help.", wrong.Text)
+		if errors.As(err, &usageErr) {
+			env.Errf("Command line error: %s. Type --help for help.", usageErr.Text)
 			return 1
 		}
 		env.Errln(err.Error())

@@ -62,7 +62,7 @@ func (t *featureTool) change(verb string, kind int8) error {
 		if err != nil {
 			return err
 		}
-		if _, twice := levels[name]; twice {
+		if _, duplicate := levels[name]; duplicate {
 			return fmt.Errorf("Feature %s was specified more than once.", name)
 		}
 		levels[name] = level
@@ -73,7 +73,7 @@ func (t *featureTool) change(verb string, kind int8) error {
 func (t *featureTool) disable() error {
 	levels := map[string]int16{}
 	for _, name := range t.given.Given(t.args.feature) {
-		if _, twice := levels[name]; twice {
+		if _, duplicate := levels[name]; duplicate {
 			return fmt.Errorf("Feature %s was specified more than once.", name)
 		}
 		levels[name] = 0

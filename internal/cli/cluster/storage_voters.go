@@ -22,7 +22,7 @@ func parseInitialControllers(text string) (map[int32]wire.VotersRecordVoter, err
 		if err != nil {
 			return nil, err
 		}
-		if _, twice := voters[voter.VoterId]; twice {
+		if _, duplicate := voters[voter.VoterId]; duplicate {
 			return nil, java.IllegalArgument("Duplicate node id: " + strconv.Itoa(int(voter.VoterId)))
 		}
 		voters[voter.VoterId] = voter

@@ -52,15 +52,15 @@ func (o *configsOptions) check(env *process.Env, args []string) (*configsRequest
 
 func (o *configsOptions) checkTypes() error {
 	types := o.givenTypes()
-	var twice []string
+	var duplicates []string
 	for i, t := range types {
 		if slices.Contains(types[:i], t) {
-			twice = append(twice, t)
+			duplicates = append(duplicates, t)
 		}
 	}
 	switch {
-	case len(twice) > 0:
-		return java.IllegalArgument("Duplicate entity type(s) specified: " + strings.Join(twice, ","))
+	case len(duplicates) > 0:
+		return java.IllegalArgument("Duplicate entity type(s) specified: " + strings.Join(duplicates, ","))
 	case !o.set.Has(o.bootstrap) && !o.set.Has(o.controller):
 		return java.IllegalArgument("Either --bootstrap-server or --bootstrap-controller must be specified.")
 	}

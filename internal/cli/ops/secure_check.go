@@ -191,7 +191,7 @@ func (n *nodeAccess) authorizationSummary() string {
 	if n.value("", "authorizer.class.name") == "" {
 		return "All clients that can connect have full access: authorizer.class.name is not set."
 	}
-	super := "The super users"
+	super := "Super users"
 	if names := n.value("", "super.users"); names != "" {
 		super = strings.ReplaceAll(names, ";", ", ")
 	}
@@ -202,7 +202,7 @@ func (n *nodeAccess) authorizationSummary() string {
 		return super + " may do everything; other users may have full access to resources that have no ACLs: the broker hides the value " +
 			"of " + allowEveryoneKey + "."
 	}
-	return super + " may do everything, others what ACLs allow them."
+	return super + " may do everything; the authorizer grants others what ACLs allow them."
 }
 
 // endpoints returns a node's listeners, its console and metrics endpoints and, for a broker-only node, its controllers.

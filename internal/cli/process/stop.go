@@ -20,9 +20,9 @@ const (
 
 // stopping notifies a tool that its process is shutting down.
 type stopping struct {
-	// requested is canceled when the signal arrives, and cancelled when in-flight requests must be abandoned.
-	requested, cancelled context.Context
-	mode                 atomic.Int32
+	// requested is canceled when the signal arrives, and canceled when in-flight requests must be abandoned.
+	requested, canceled context.Context
+	mode                atomic.Int32
 }
 
 // Shutdown modes. On a signal, a tool exits immediately, finishes its work within the grace period, or handles the
@@ -57,7 +57,7 @@ func (e *Env) UntilCut() context.Context {
 	if e.stopping == nil {
 		return context.Background()
 	}
-	return e.stopping.cancelled
+	return e.stopping.canceled
 }
 
 // RunsServer disables output buffering and leaves signal handling to the server that the tool is about to run.
@@ -90,7 +90,7 @@ func runStoppable(env *Env, run func(*Env) int) (code int, ended bool) {
 	cut, cutOff := context.WithCancelCause(context.Background())
 	defer requestStop(nil)
 	defer cutOff(nil)
-	s := &stopping{requested: requested, cancelled: cut}
+	s := &stopping{requested: requested, canceled: cut}
 	inner := *env
 	inner.stopping = s
 	done := make(chan int, 1)
@@ -108,13 +108,13 @@ func runStoppable(env *Env, run func(*Env) int) (code int, ended bool) {
 		return <-done, true
 	}
 	requestStop(&SignalError{received})
-	begun, late, end := time.Now(), time.After(gracePeriod), time.After(gracePeriod+closePeriod)
+	signaledAt, late, end := time.Now(), time.After(gracePeriod), time.After(gracePeriod+closePeriod)
 	for {
 		select {
 		case code = <-done:
 			return code, true
 		case <-signals:
-			if time.Since(begun) > duplicateSignalWindow { // a second signal forces an immediate exit
+			if time.Since(signaledAt) > duplicateSignalWindow { // a second signal forces an immediate exit
 				return SignalExit(received), false
 			}
 		case <-late:

@@ -113,7 +113,7 @@ func (m *moves) add(item java.JSONValue) error {
 			}
 		}
 	}
-	if _, twice := m.replicas[tp]; twice {
+	if _, duplicates := m.replicas[tp]; duplicates {
 		m.duplicates = append(m.duplicates, tp.String())
 	} else {
 		m.partitions = append(m.partitions, tp)
@@ -127,34 +127,34 @@ func (m *moves) checkExecutable() error {
 	if len(m.partitions) == 0 {
 		return adminCommandFailed("Partition reassignment list cannot be empty")
 	}
-	var twice []string
+	var duplicates []string
 	for _, tp := range m.partitions {
 		if len(m.replicas[tp]) == 0 {
 			return adminCommandFailed("Partition replica list cannot be empty")
 		}
 		if ids := repeated(m.replicas[tp]); len(ids) > 0 {
-			twice = append(twice, fmt.Sprintf("%s contains multiple entries for %s", tp, admin.JoinIDs(ids, ",")))
+			duplicates = append(duplicates, fmt.Sprintf("%s contains multiple entries for %s", tp, admin.JoinIDs(ids, ",")))
 		}
 	}
 	if len(m.duplicates) > 0 {
 		return adminCommandFailed("Partition reassignment contains duplicate topic partitions: " +
 			strings.Join(slices.Compact(m.duplicates), ","))
 	}
-	if len(twice) > 0 {
-		return adminCommandFailed("Partition replica lists may not contain duplicate entries: " + strings.Join(twice, ". "))
+	if len(duplicates) > 0 {
+		return adminCommandFailed("Partition replica lists may not contain duplicate entries: " + strings.Join(duplicates, ". "))
 	}
 	return nil
 }
 
 // repeated returns the values that occur more than once.
 func repeated[T comparable](list []T) []T {
-	var twice []T
+	var duplicates []T
 	for i, v := range list {
-		if slices.Contains(list[:i], v) && !slices.Contains(twice, v) {
-			twice = append(twice, v)
+		if slices.Contains(list[:i], v) && !slices.Contains(duplicates, v) {
+			duplicates = append(duplicates, v)
 		}
 	}
-	return twice
+	return duplicates
 }
 
 // assignmentJSON formats partitions as a reassignment file.

@@ -61,8 +61,8 @@ func (t *reassignTool) brokerList() ([]int32, error) {
 		}
 		ids = append(ids, int32(id))
 	}
-	if twice := repeated(ids); len(twice) > 0 {
-		return nil, adminCommandFailed("Broker list contains duplicate entries: [" + admin.JoinIDs(twice, ", ") + "]")
+	if duplicates := repeated(ids); len(duplicates) > 0 {
+		return nil, adminCommandFailed("Broker list contains duplicate entries: [" + admin.JoinIDs(duplicates, ", ") + "]")
 	}
 	return ids, nil
 }
@@ -100,8 +100,8 @@ func (t *reassignTool) topicsToMove() ([]string, error) {
 		}
 		topics = append(topics, topic)
 	}
-	if twice := repeated(topics); len(twice) > 0 {
-		return nil, adminCommandFailed("List of topics to reassign contains duplicate entries: [" + strings.Join(twice, ", ") + "]")
+	if duplicates := repeated(topics); len(duplicates) > 0 {
+		return nil, adminCommandFailed("List of topics to reassign contains duplicate entries: [" + strings.Join(duplicates, ", ") + "]")
 	}
 	return topics, nil
 }

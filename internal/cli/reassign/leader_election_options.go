@@ -144,22 +144,22 @@ func readElectionFile(path string) ([]admin.TopicPartition, error) {
 		return nil, err
 	}
 	partitions := []admin.TopicPartition{}
-	var twice []string
+	var duplicates []string
 	for _, item := range items {
 		tp, err := readTopicPartition(item)
 		if err != nil {
 			return nil, err
 		}
 		if slices.Contains(partitions, tp) {
-			twice = append(twice, tp.String())
+			duplicates = append(duplicates, tp.String())
 			continue
 		}
 		partitions = append(partitions, tp)
 	}
-	if len(twice) > 0 {
-		slices.Sort(twice)
+	if len(duplicates) > 0 {
+		slices.Sort(duplicates)
 		return nil, adminOperationFailed("Replica election data contains duplicate partitions: [" +
-			strings.Join(slices.Compact(twice), ", ") + "]")
+			strings.Join(slices.Compact(duplicates), ", ") + "]")
 	}
 	return partitions, nil
 }

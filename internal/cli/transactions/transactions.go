@@ -226,7 +226,7 @@ func (t *transactionTool) describe() error {
 }
 
 // forceTerminate aborts the open transaction of a transactional ID by fencing its producer, as
-// a new producer with this id would.
+// a new producer with this ID would.
 func (t *transactionTool) forceTerminate() error {
 	id := t.given.Value(t.args.terminatedID)
 	req := kmsg.NewPtrInitProducerIDRequest()
