@@ -1,73 +1,181 @@
-# Alerts for Prometheus (rule_files). They work for Apache Kafka behind jmx_exporter too, except
-# the group "brolga". docs/operate/monitoring.md says what to do.
+# Prometheus alerting rules for brolga. Add this file to rule_files, and scrape every node in a job
+# named "brolga". docs/operate/monitoring.md describes the alerts.
 groups:
-  - name: kafka
+  # One rule for each finding of the health model, which the console and `brolga doctor` also use.
+  # The thresholds are part of the model. `brolga doctor` shows the affected resources and the cause.
+  - name: health
     rules:
-      - alert: KafkaNodeDown
+      - alert: KafkaClusterUnreachable
+        expr: max by (job) (up{job="brolga"}) == 0
+        labels: {severity: critical, finding: cluster_unreachable}
+        annotations:
+          summary: "No node is reachable"
+          description: "Start the nodes, or repair the network."
+
+      - alert: BrolgaCertificateExpired
+        expr: brolga_health_finding{finding="certificate_expired"} > 0
+        labels: {severity: critical, finding: certificate_expired}
+        annotations:
+          summary: "A TLS certificate on {{ $labels.instance }} has expired"
+          description: "Replace the certificate in the key store, or run brolga secure again."
+
+      - alert: KafkaBrokerDown
+        expr: max by (job) (brolga_health_finding{finding="broker_down"}) > 0
+        labels: {severity: critical, finding: broker_down}
+        annotations:
+          summary: "{{ $value }} brokers are down"
+          description: "Start the broker, or repair the network. If it was removed permanently, run kafka-cluster unregister."
+
+      - alert: KafkaNoQuorum
+        expr: min by (job) (brolga_health_finding{finding="no_quorum"}) > 0
+        for: 5s
+        labels: {severity: critical, finding: no_quorum}
+        annotations:
+          summary: "There is no active controller"
+          description: "Start the stopped controllers, or repair the network between them."
+
+      - alert: KafkaNodeIsolated
+        expr: brolga_health_finding{finding="no_quorum"} > 0 and on (job) min by (job) (brolga_health_finding{finding="no_quorum"}) == 0
+        for: 5s
+        labels: {severity: critical, finding: broker_isolated}
+        annotations:
+          summary: "{{ $labels.instance }} is cut off from the active controller"
+          description: "Restore the network between the node and the controller listeners."
+
+      - alert: KafkaNodeUnreachable
         expr: up{job="brolga"} == 0
-        for: 1m
-        labels: {severity: critical}
+        labels: {severity: critical, finding: broker_unreachable}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-
-      - alert: KafkaNoActiveController
-        expr: sum(kafka_controller_kafkacontroller_activecontrollercount) != 1
-        for: 1m
-        labels: {severity: critical}
-        annotations:
-          summary: "The cluster has {{ $value }} active controllers"
-          description: "Topics cannot be changed and no leader can be elected."
-
-      - alert: KafkaPartitionsOffline
-        expr: max(kafka_controller_kafkacontroller_offlinepartitionscount) > 0
-        for: 1m
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $value }} partitions have no leader"
-          description: "Nobody can read or write them until a replica in sync is back."
-
-      - alert: KafkaPartitionsBelowMinISR
-        expr: sum(kafka_server_replicamanager_underminisrpartitioncount) > 0
-        for: 1m
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $value }} partitions have fewer replicas in sync than min.insync.replicas"
-          description: "Producers with acks=all are refused."
-
-      - alert: KafkaPartitionsUnderReplicated
-        expr: sum(kafka_server_replicamanager_underreplicatedpartitions) > 0
-        for: 10m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $value }} partitions have replicas that are not in sync"
-          description: "One more failure may take them offline."
-
-      - alert: KafkaBrokerFenced
-        expr: max(kafka_controller_kafkacontroller_fencedbrokercount) > 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $value }} brokers are registered and do not serve"
+          summary: "{{ $labels.instance }} is not responding"
+          description: "Check that the node is running and that its address is reachable."
 
       - alert: KafkaLogDirectoryOffline
-        expr: kafka_log_logmanager_offlinelogdirectorycount > 0
-        labels: {severity: critical}
+        expr: brolga_health_finding{finding="log_dir_offline"} > 0
+        labels: {severity: critical, finding: log_dir_offline}
         annotations:
-          summary: "{{ $labels.instance }} has lost {{ $value }} data directories"
-          description: "Its log names them. Repair the disk and start the broker again."
+          summary: "{{ $labels.instance }} has {{ $value }} offline log directories"
+          description: "Check the broker's log for the I/O error, repair or replace the disk, and restart the broker."
 
+      - alert: BrolgaDiskFull
+        expr: brolga_health_finding{finding="disk_full"} > 0
+        labels: {severity: critical, finding: disk_full}
+        annotations:
+          summary: "A disk on {{ $labels.instance }} is full, and produce requests are rejected"
+          description: "Delete topics, reduce their retention or enlarge the disk."
+
+      - alert: KafkaPartitionsOffline
+        expr: max by (job) (brolga_health_finding{finding="offline_partitions"}) > 0
+        labels: {severity: critical, finding: offline_partitions}
+        annotations:
+          summary: "{{ $value }} partitions are offline"
+          description: "Bring their replicas back online. If they are permanently lost, run an unclean leader election."
+
+      - alert: KafkaPartitionsBelowMinISR
+        expr: max by (job) (brolga_health_finding{finding="under_min_isr"}) > 0
+        labels: {severity: critical, finding: under_min_isr}
+        annotations:
+          summary: "{{ $value }} partitions are below min.insync.replicas and reject produce requests with acks=all"
+          description: "Bring the missing replicas back in sync."
+
+      - alert: KafkaControllerDown
+        expr: max by (job) (brolga_health_finding{finding="controller_down"}) > 0
+        for: 1m
+        labels: {severity: warning, finding: controller_down}
+        annotations:
+          summary: "{{ $value }} controllers are down or lagging"
+          description: "Start the controller, or repair its network."
+
+      - alert: KafkaBrokerFenced
+        expr: brolga_health_finding{finding="broker_fenced"} > 0
+        for: 1m
+        labels: {severity: warning, finding: broker_fenced}
+        annotations:
+          summary: "{{ $labels.instance }} is running but fenced"
+          description: "Check the broker's log and its connection to the controllers."
+
+      - alert: KafkaPartitionsUnderReplicated
+        expr: max by (job) (brolga_health_finding{finding="under_replicated"}) > 0
+        for: 10m
+        labels: {severity: warning, finding: under_replicated}
+        annotations:
+          summary: "{{ $value }} partitions are under-replicated"
+          description: "Check the logs, disks and network of the brokers that are missing from the ISR."
+
+      - alert: BrolgaDiskLow
+        expr: brolga_health_finding{finding="disk_low"} > 0
+        for: 1m
+        labels: {severity: warning, finding: disk_low}
+        annotations:
+          summary: "A disk on {{ $labels.instance }} is low on space"
+          description: "Delete topics, reduce their retention or enlarge the disk."
+
+      - alert: BrolgaCertificateExpiring
+        expr: brolga_health_finding{finding="certificate_expiring"} > 0
+        labels: {severity: warning, finding: certificate_expiring}
+        annotations:
+          summary: "A TLS certificate on {{ $labels.instance }} expires within 14 days"
+          description: "Replace the certificate in the key store, or run brolga secure again."
+
+      - alert: KafkaGroupBlocked
+        expr: max by (job) (brolga_health_finding{finding="group_blocked"}) > 0
+        labels: {severity: warning, finding: group_blocked}
+        annotations:
+          summary: "{{ $value }} consumer groups are blocked by an open transaction"
+          description: "Commit or abort the transaction, or terminate it with kafka-transactions."
+
+      - alert: KafkaGroupStalled
+        expr: max by (job) (brolga_health_finding{finding="group_stalled"}) > 0
+        labels: {severity: warning, finding: group_stalled}
+        annotations:
+          summary: "{{ $value }} consumer groups have stopped committing offsets"
+          description: "Check that the consumers are processing records and committing offsets."
+
+      - alert: KafkaGroupLagGrowing
+        expr: max by (job) (brolga_health_finding{finding="lag_growing"}) > 0
+        for: 5m
+        labels: {severity: warning, finding: lag_growing}
+        annotations:
+          summary: "{{ $value }} consumer groups are falling behind"
+          description: "Add consumers, up to one per partition, or speed up record processing."
+
+      - alert: KafkaConnectorFailed
+        expr: max by (job) (brolga_health_finding{finding="connector_failed"}) > 0
+        labels: {severity: warning, finding: connector_failed}
+        annotations:
+          summary: "{{ $value }} connectors have failed"
+          description: "Read the stack trace in the connector's status, fix the cause and restart the failed tasks."
+
+      - alert: KafkaConnectUnreachable
+        expr: max by (job) (brolga_health_finding{finding="connect_unreachable"}) > 0
+        for: 1m
+        labels: {severity: warning, finding: connect_unreachable}
+        annotations:
+          summary: "Kafka Connect is unreachable"
+          description: "Start the Connect workers, or correct console.connect.urls."
+
+      - alert: BrolgaStatusUnknown
+        expr: brolga_health_finding{finding="status_unknown"} > 0
+        for: 5m
+        labels: {severity: warning, finding: status_unknown}
+        annotations:
+          summary: "{{ $labels.instance }} lacks current data for some health checks"
+          description: "Resolve any other findings first, then check the brokers for overload and slow disks."
+
+  # Events, trends and process limits, which are not part of the health model.
+  - name: operations
+    rules:
       - alert: KafkaUncleanElection
         expr: increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "A replica that was not in sync became a leader: records may be lost"
+          summary: "An out-of-sync replica was elected leader; records may have been lost"
 
       - alert: KafkaProduceSlow
         expr: kafka_network_requestmetrics_totaltimems{request="Produce",quantile="0.99"} > 1000
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "One produce request in a hundred takes {{ $value }} ms on {{ $labels.instance }}"
+          summary: "The p99 produce latency on {{ $labels.instance }} is {{ $value }} ms"
 
       - alert: KafkaCompactionStuck
         expr: sum by (instance) (kafka_log_logcleanermanager_uncleanable_partitions_count) > 0
@@ -76,41 +184,32 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot compact {{ $value }} partitions"
 
-      - alert: KafkaFileDescriptorsRunOut
+      - alert: KafkaFileDescriptorsHigh
         expr: process_open_fds{job="brolga"} / process_max_fds > 0.8
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its file descriptors"
+          summary: "{{ $labels.instance }} is using {{ $value | humanizePercentage }} of its file descriptors"
 
-  - name: brolga
-    rules:
       - alert: BrolgaDiskFillingUp
-        expr: brolga_log_dir_usable_bytes < 0.1 * brolga_log_dir_total_bytes or predict_linear(brolga_log_dir_usable_bytes[1h], 4 * 3600) < brolga_log_dir_reserve_bytes
+        expr: predict_linear(brolga_log_dir_usable_bytes[1h], 4 * 3600) < brolga_log_dir_reserve_bytes
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} is running out of space"
-
-      - alert: BrolgaDiskFull
-        expr: brolga_log_dir_full > 0
-        for: 1m
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} is full, and produce requests are rejected"
+          summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} is projected to be full within 4 hours"
 
       - alert: BrolgaCommittedRecordsLost
         expr: increase(brolga_replica_committedtruncations_total[10m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} had to drop committed records that its leader does not have"
+          summary: "{{ $labels.instance }} truncated committed records that are missing on the leader"
 
       - alert: BrolgaCorruptionFound
         expr: increase(brolga_replica_corruptions_total[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} found a corrupt batch"
-          description: "The disk may be failing. The log of the broker names the file."
+          description: "The disk may be failing. See the broker's log for the affected file."
 
       - alert: BrolgaReplicaCorrupt
         expr: brolga_replica_corrupt_replicas > 0
@@ -124,12 +223,5 @@ groups:
         expr: increase(brolga_replica_salvagedlogs_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} found a damaged log and goes on with what is left of it"
-          description: "The disk may be failing. The log of the broker names the partition."
-
-      - alert: BrolgaCertificateExpiring
-        expr: brolga_server_certificate_expiry_timestamp_seconds - time() < 14 * 24 * 3600
-        labels: {severity: warning}
-        annotations:
-          summary: "The certificate of listener {{ $labels.listener }} on {{ $labels.instance }} expires in less than 14 days"
-          description: "Replace the key store, or run brolga secure again. The node reloads it within ten seconds."
+          summary: "{{ $labels.instance }} found a damaged log and recovered its readable records"
+          description: "The disk may be failing. See the broker's log for the affected partition."

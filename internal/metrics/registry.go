@@ -21,6 +21,7 @@ type Registry struct {
 	Quorum     Quorum
 	Log        Log
 	Server     Server
+	Health     Source[[]Finding]
 
 	now  func() time.Time
 	once sync.Once
@@ -85,6 +86,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	c.r.Quorum.collect(out, now)
 	c.r.Log.collect(out, now)
 	c.r.Server.collect(out)
+	collectFindings(out, &c.r.Health)
 }
 
 // isComputedAtScrape reports whether a metric is computed at scrape time instead of being counted per request. Computing it is

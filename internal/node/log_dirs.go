@@ -21,8 +21,11 @@ func (n *Node) logDirs(wanted func(topic string, partition int32) bool) []api.Lo
 		}
 	}
 	for _, tp := range n.dirs.All() {
+		if !wanted(tp.Topic, tp.Partition) {
+			continue
+		}
 		place, ok := n.dirs.Describe(tp)
-		if !ok || place.Err != nil || !wanted(tp.Topic, tp.Partition) {
+		if !ok || place.Err != nil {
 			continue
 		}
 		log, err := n.dirs.Get(tp)

@@ -26,6 +26,7 @@ func (n *Node) connectMetrics() {
 		}
 		return metrics.BrokerRunning
 	})
+	n.metrics.Health.Set(n.healthFindings)
 	n.metrics.Replica.Led.Set(n.ledPartitions)
 	n.metrics.Server.CertificateExpiry.Set(func() map[string]int64 { return n.security.CertificateExpiry() })
 	n.metrics.Server.Connections.Set(func() map[string]int { return n.server.ConnectionsByListener() })

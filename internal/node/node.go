@@ -20,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/directories"
 	"github.com/brolga-io/brolga/internal/diskspace"
 	"github.com/brolga-io/brolga/internal/group"
+	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/membership"
@@ -49,6 +50,8 @@ type Node struct {
 	groupDefaults atomic.Pointer[groupDefaults]
 	// brokerConfigs caches the most recently resolved dynamic configs.
 	brokerConfigs atomic.Pointer[brokerConfigs]
+	// observeClients is set by ObserveClientsWith.
+	observeClients atomic.Pointer[func(*health.Observations)]
 
 	listeners, controllerListeners []bound
 	security                       *security.Listeners

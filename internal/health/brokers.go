@@ -1,0 +1,143 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// String describes the failure and its likely cause in a clause that starts with the address.
+func (f *Failure) String() string {
+	switch f.Kind {
+	case FailedRefused:
+		return f.Address + " refused the connection (nothing is listening on that port)"
+	case FailedTimeout:
+		return f.Address + " does not respond (the process is frozen or overloaded, or the network is partitioned)"
+	case FailedLookup:
+		return f.Address + " cannot be resolved"
+	case FailedCertificate:
+		return f.Address + " presents an expired certificate"
+	}
+	return f.Address + " failed the request (" + f.Detail + ")"
+}
+
+func (e *evaluation) checkUnreachable(b Brokers) {
+	f := Finding{Name: ClusterUnreachable, Count: 1, Summary: "no broker is reachable",
+		Remedy: "Start the brokers. If they are running, check the bootstrap address, the security settings and the network."}
+	var causes []string
+	for _, broker := range b.List {
+		if broker.Failure != nil {
+			f.Brokers = append(f.Brokers, broker.ID)
+			causes = append(causes, fmt.Sprintf("Broker %d at %s.", broker.ID, broker.Failure))
+		}
+	}
+	if f.Cause = sentences(causes); len(causes) == 0 {
+		f.Cause = fmt.Sprintf("Bootstrap server %s.", b.Unreachable)
+	}
+	if b.Unreachable.Kind == FailedCertificate {
+		f.Remedy = "Renew the expired certificate."
+	}
+	e.add(f)
+}
+
+// checkBrokers reports the brokers that are not online and returns the IDs of all brokers by state.
+func (e *evaluation) checkBrokers(brokers []Broker, hasController bool) map[BrokerState][]int32 {
+	ids, causes, leaders := map[BrokerState][]int32{}, map[BrokerState][]string{}, map[BrokerState]int{}
+	for _, b := range brokers {
+		state := b.State(hasController)
+		ids[state] = append(ids[state], b.ID)
+		leaders[state] += b.Leaders
+		if b.Failure != nil {
+			causes[state] = append(causes[state], fmt.Sprintf("Broker %d at %s.", b.ID, b.Failure))
+		} else if state == StateDown {
+			causes[state] = append(causes[state], fmt.Sprintf("Broker %d is not sending heartbeats to the controller.", b.ID))
+		}
+	}
+	add := func(name Name, state BrokerState, predicate, cause, remedy string) {
+		if len(ids[state]) > 0 {
+			e.add(Finding{Name: name, Brokers: ids[state], Count: len(ids[state]), Summary: nodesAre("broker", ids[state]) + " " + predicate,
+				Cause: cause, Remedy: remedy})
+		}
+	}
+	down := sentences(causes[StateDown])
+	if n := leaders[StateDown]; n > 0 {
+		down += fmt.Sprintf(" %s %s unavailable until a new leader is elected.", count(n, "partition"), pick(n, "is", "are"))
+	}
+	add(BrokerDown, StateDown, "down", down,
+		"Start or restart "+nodes("broker", ids[StateDown])+", or repair the network. "+
+			"To remove a broker permanently, reassign its replicas and run kafka-cluster unregister.")
+	add(BrokerUnreachable, StateUnreachable, "running but unreachable",
+		sentences(causes[StateUnreachable]),
+		"Check that the advertised address is correct, that its certificate is valid and that no firewall blocks it.")
+	add(BrokerIsolated, StateIsolated, "cut off from the active controller",
+		"Other brokers can reach the active controller, which indicates a network partition.",
+		"Restore the network between "+nodes("broker", ids[StateIsolated])+" and the controller listeners.")
+	add(BrokerFenced, StateFenced, "fenced",
+		"A fenced broker is running but leads no partitions: it is starting, shutting down or missing heartbeats.",
+		"If this persists, check the broker's log and its connection to the controllers.")
+	return ids
+}
+
+// maxVoterLag is how long a controller may be behind the leader before it is reported.
+const maxVoterLag = 5 * time.Second
+
+func (e *evaluation) checkQuorum(q Quorum, brokers map[BrokerState][]int32) {
+	command := []string{"kafka-metadata-quorum", "describe", "--replication"}
+	if q.Leader < 0 {
+		e.add(Finding{Name: NoQuorum, Count: 1, Summary: "no quorum of controllers",
+			Cause: "There is no active controller, because a majority of the controllers is down or unreachable. " +
+				"Partition leaders cannot be elected and metadata cannot be changed.",
+			Remedy: "Start the stopped controllers or repair the network between them. " +
+				"If a majority is permanently lost, run brolga quorum recover."})
+		return
+	}
+	var ids []int32
+	for _, v := range q.Voters {
+		// A combined node that is down or isolated has been reported as a broker.
+		reported := slices.Contains(brokers[StateDown], v.ID) || slices.Contains(brokers[StateIsolated], v.ID)
+		if v.ID != q.Leader && (v.Behind < 0 || v.Behind > maxVoterLag) && !reported {
+			ids = append(ids, v.ID)
+		}
+	}
+	if len(ids) > 0 {
+		e.add(Finding{Name: ControllerDown, Count: len(ids), Summary: nodesAre("controller", ids) + " down or lagging", Command: command,
+			Cause: fmt.Sprintf("%s not replicating the metadata log. The quorum needs %d of its %d voters.",
+				capitalize(nodesAre("controller", ids)), len(q.Voters)/2+1, len(q.Voters)),
+			Remedy: fmt.Sprintf("Start %s, or repair the network to controller %d.", nodes("controller", ids), q.Leader)})
+	}
+}
+
+// certificateNotice is how long before its expiry a certificate is reported.
+const certificateNotice = 14 * 24 * time.Hour
+
+func (e *evaluation) checkCertificates(all []Certificate) {
+	add := func(name Name, singular, plural, verb string, matches func(Certificate) bool) {
+		f := Finding{Name: name,
+			Remedy: "Replace the certificate in the key store, or run brolga secure again. A brolga node reloads it without a restart."}
+		var causes []string
+		for _, c := range all {
+			if !matches(c) {
+				continue
+			}
+			where := c.Listener
+			if c.Broker >= 0 {
+				where += fmt.Sprintf(" (broker %d)", c.Broker)
+				if !slices.Contains(f.Brokers, c.Broker) {
+					f.Brokers = append(f.Brokers, c.Broker)
+				}
+			}
+			causes = append(causes, fmt.Sprintf("The certificate of %s %s at %s UTC.", where, verb, c.NotAfter.UTC().Format(time.DateTime)))
+		}
+		if f.Count = len(causes); f.Count > 0 {
+			f.Summary, f.Cause = count(f.Count, "TLS certificate")+" "+pick(f.Count, singular, plural), sentences(causes)
+			if name == CertificateExpired {
+				f.Cause += " New connections fail the TLS handshake."
+			}
+			e.add(f)
+		}
+	}
+	add(CertificateExpired, "has expired", "have expired", "expired", func(c Certificate) bool { return e.now.After(c.NotAfter) })
+	add(CertificateExpiring, "expires soon", "expire soon", "expires", func(c Certificate) bool {
+		return !e.now.After(c.NotAfter) && c.NotAfter.Sub(e.now) < certificateNotice
+	})
+}

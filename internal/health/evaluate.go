@@ -1,0 +1,108 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// evaluation is a Report under construction.
+type evaluation struct {
+	Report
+	now time.Time
+}
+
+func (e *evaluation) add(f Finding) { e.Findings = append(e.Findings, f) }
+
+// use returns the value of a sample if it is current, and records the findings that are based on it as
+// checked. Otherwise it records why the sample is unavailable.
+func use[T any](e *evaluation, source string, s Sample[T], findings ...Name) (value T, ok bool) {
+	switch {
+	case s.Denied:
+		e.Unchecked = append(e.Unchecked, source)
+	case s.MaxAge == 0:
+	case s.At.IsZero() || e.now.Sub(s.At) > s.MaxAge:
+		e.Stale = append(e.Stale, Stale{source, s.At})
+	default:
+		e.Checked = append(e.Checked, findings...)
+		return s.Value, true
+	}
+	return value, false
+}
+
+// Evaluate returns the findings that follow from the observations.
+func Evaluate(o Observations) Report {
+	e := &evaluation{now: o.Now}
+	brokers, _ := use(e, "brokers", o.Brokers, BrokerDown, BrokerFenced)
+	quorum, quorumKnown := use(e, "controllers", o.Quorum, NoQuorum, ControllerDown)
+	partitions, _ := use(e, "partitions", o.Partitions, OfflinePartitions, UnderMinISR, UnderReplicated)
+	dirs, _ := use(e, "log directories", o.LogDirs, LogDirOffline, DiskFull, DiskLow)
+	certificates, _ := use(e, "certificates", o.Certificates, CertificateExpired, CertificateExpiring)
+	groups, _ := use(e, "consumer groups", o.Groups, GroupStalled, LagGrowing)
+	blocked, _ := use(e, "transactions", o.Blocked, GroupBlocked)
+	connect, _ := use(e, "connectors", o.Connect, ConnectorFailed, ConnectUnreachable)
+	if e.Checked = append(e.Checked, StatusUnknown); brokers.Probed {
+		e.Checked = append(e.Checked, ClusterUnreachable, BrokerUnreachable, BrokerIsolated)
+	}
+
+	e.checkCertificates(certificates)
+	if brokers.Unreachable != nil {
+		e.checkUnreachable(brokers)
+	} else {
+		states := e.checkBrokers(brokers.List, quorumKnown && quorum.Leader >= 0)
+		if quorumKnown {
+			e.checkQuorum(quorum, states)
+		}
+		e.checkPartitions(partitions.Degraded)
+		e.checkLogDirs(dirs)
+		e.checkGroups(groups, blocked)
+	}
+	e.checkConnect(connect)
+	e.checkStale()
+	slices.SortFunc(e.Findings, func(a, b Finding) int { return cmp.Compare(a.Name.rank(), b.Name.rank()) })
+	e.summarize(len(brokers.List), partitions.Total)
+	return e.Report
+}
+
+func (e *evaluation) checkStale() {
+	if len(e.Stale) == 0 {
+		return
+	}
+	var sources, ages []string
+	for _, s := range e.Stale {
+		sources = append(sources, s.Source)
+		if s.At.IsZero() {
+			ages = append(ages, s.Source)
+		} else {
+			ages = append(ages, fmt.Sprintf("%s (last sampled %s ago)", s.Source, FormatDuration(e.now.Sub(s.At))))
+		}
+	}
+	e.add(Finding{Name: StatusUnknown, Count: len(sources), Summary: "the status of " + list(sources) + " is unknown",
+		Cause:  "There is no current data on " + strings.Join(ages, ", ") + ".",
+		Remedy: "Resolve any other findings first. If this persists, check the brokers for overload and slow disks."})
+}
+
+func (e *evaluation) summarize(brokers, partitions int) {
+	var clauses []string
+	for _, f := range e.Findings {
+		// An outage explains why data is missing.
+		if f.Name != StatusUnknown || !e.Critical() {
+			clauses = append(clauses, f.Summary)
+		}
+	}
+	if len(clauses) > 0 {
+		e.Summary = capitalize(strings.Join(clauses, "; ")) + "."
+		return
+	}
+	state := count(brokers, "broker") + ", no topics yet."
+	if partitions > 0 {
+		state = fmt.Sprintf("%s, %s, every replica in sync.", count(brokers, "broker"), count(partitions, "partition"))
+	}
+	e.Summary = "Healthy: " + state
+	if len(e.Unchecked) > 0 {
+		e.Summary = fmt.Sprintf("No problems found: %s online. Not authorized to check %s.",
+			count(brokers, "broker"), strings.Join(e.Unchecked, ", "))
+	}
+}

@@ -1,0 +1,143 @@
+package health
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+var now = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+
+func healthy() Observations {
+	brokers := []Broker{{ID: 1, Responds: true}, {ID: 2, Responds: true}, {ID: 3, Responds: true}}
+	return Observations{
+		Now:          now,
+		Brokers:      Current(Brokers{Probed: true, List: brokers}, now),
+		Quorum:       Current(Quorum{Leader: 1, Voters: []Voter{{ID: 1}, {ID: 2}, {ID: 3, Behind: time.Second}}}, now),
+		Partitions:   Current(Partitions{Total: 6}, now),
+		LogDirs:      Current([]LogDir{{Broker: 1, Path: "/data", Total: 100 << 30, Usable: 50 << 30, Reserve: 100 << 20}}, now),
+		Certificates: Current([]Certificate{{Broker: 1, Listener: "listener SSL", NotAfter: now.AddDate(0, 1, 0)}}, now),
+		Groups:       Current([]Group{{Name: "g", Stalled: time.Minute}}, now),
+		Blocked:      Current([]BlockedGroup(nil), now),
+		Connect:      Current([]ConnectCluster{{Name: "etl"}}, now),
+	}
+}
+
+func fail(o *Observations, id int32, kind FailureKind) *Broker {
+	o.Brokers.Value.List[id-1] = Broker{ID: id, Failure: &Failure{Kind: kind, Address: fmt.Sprintf("kafka%d:9092", id)}}
+	return &o.Brokers.Value.List[id-1]
+}
+
+func degrade(o *Observations, leader int32, isr ...int32) {
+	o.Partitions.Value.Degraded = []Partition{{Topic: "t", Leader: leader, Replicas: []int32{1, 2, 3}, ISR: isr, MinISR: 2}}
+}
+
+var faults = []struct {
+	inject         func(o *Observations)
+	summary, cause string
+}{
+	{func(*Observations) {}, "Healthy: 3 brokers, 6 partitions, every replica in sync.", ""},
+	{func(o *Observations) { fail(o, 2, FailedRefused); o.Quorum.Value.Voters[1].Behind = time.Minute },
+		"Broker 2 is down.", "kafka2:9092 refused the connection"},
+	{func(o *Observations) { fail(o, 2, FailedTimeout).Leaders = 2 }, "Broker 2 is down.", "2 partitions are unavailable"},
+	{func(o *Observations) { o.Brokers.Value.List[1] = Broker{ID: 2, Fenced: true} }, "Broker 2 is down.", "heartbeats"},
+	{func(o *Observations) { o.Brokers.Value.List[1].Fenced = true }, "Broker 2 is fenced.", "starting"},
+	{func(o *Observations) { fail(o, 2, FailedLookup).SeenByController = true }, "Broker 2 is running but unreachable.", "resolved"},
+	{func(o *Observations) { o.Brokers.Value.List[2].NoController = true }, "Broker 3 is cut off from the active controller.", "partition"},
+	{func(o *Observations) {
+		fail(o, 2, FailedRefused)
+		fail(o, 3, FailedRefused)
+		o.Brokers.Value.List[0].NoController, o.Quorum.Value, o.Groups.At = true, Quorum{Leader: -1}, time.Time{}
+	}, "Brokers 2, 3 are down; no quorum of controllers.", "kafka3:9092"},
+	{func(o *Observations) { o.Brokers.Value.Unreachable = fail(o, 1, FailedTimeout).Failure }, "No broker is reachable.", "frozen"},
+	{func(o *Observations) { o.Quorum.Value.Voters[1] = NewVoter(100, -1, 5) }, "Controller 100 is down or lagging.", "2 of its 3 voters"},
+	{func(o *Observations) { degrade(o, 1, 1, 2) }, "1 under-replicated partition.", "broker 3 are missing from the ISR of t-0"},
+	{func(o *Observations) { degrade(o, 1, 1) }, "1 partition below min.insync.replicas; 1 under-replicated partition.", "acks=all"},
+	{func(o *Observations) { degrade(o, -1, 1, 2, 3) }, "1 offline partition.", "t-0"},
+	{func(o *Observations) { o.LogDirs.Value[0].Offline = true }, "Offline log directory on broker 1.", "/data"},
+	{func(o *Observations) { o.LogDirs.Value[0].Usable = 50 << 20 }, "Disk full on broker 1.", "50.0 MiB of 100 GiB"},
+	{func(o *Observations) { o.LogDirs.Value[0].Reserve = 60 << 30 }, "Disk full on broker 1.", "log.dir.reserve.bytes is 60.0 GiB"},
+	{func(o *Observations) { o.LogDirs.Value[0].Usable = 5 << 30 }, "Low disk space on broker 1.", "5.0 GiB"},
+	{func(o *Observations) { o.Certificates.Value[0].NotAfter = now.Add(-time.Second) }, "1 TLS certificate has expired.", "2025-12-31"},
+	{func(o *Observations) { o.Certificates.Value[0].NotAfter = now.Add(time.Hour) }, "1 TLS certificate expires soon.", "listener SSL"},
+	{func(o *Observations) { o.Groups.Value[0].Growing = true }, "Group g is falling behind.", "commits"},
+	{func(o *Observations) { o.Groups.Value[0].Stalled = StalledAfter }, "Group g is stalled.", "2 minutes"},
+	{func(o *Observations) {
+		o.Groups.Value[0].Stalled = time.Hour
+		o.Blocked.Value = []BlockedGroup{{Group: "g", Partitions: []string{"t-0"}, Producer: 7, TransactionalID: "shop", Open: 5 * time.Minute}}
+	}, "Group g is blocked by an open transaction.", "t-0 by transaction shop of producer 7, which has been open for 5 minutes"},
+	{func(o *Observations) { o.Connect.Value[0].Failed = []string{"sink"} }, "Connector sink has failed.", "FAILED"},
+	{func(o *Observations) { o.Connect.Value[0].Error = "connection refused" }, "Kafka Connect is unreachable.", "etl"},
+	{func(o *Observations) { o.Partitions.At = now.Add(-84 * time.Second) }, "The status of partitions is unknown.", "84 seconds ago"},
+	{func(o *Observations) { o.Brokers.At = time.Time{} }, "The status of brokers is unknown.", "no current data"},
+	{func(o *Observations) { o.Quorum.Denied = true }, "No problems found: 3 brokers online. Not authorized to check controllers.", ""},
+}
+
+func TestEvaluate(t *testing.T) {
+	missing := Names()
+	for _, fault := range faults {
+		o := healthy()
+		fault.inject(&o)
+		r := Evaluate(o)
+		if r.Summary != fault.summary || (len(r.Findings) == 0) != (fault.cause == "") ||
+			fault.cause != "" && !strings.Contains(r.Findings[0].Cause, fault.cause) {
+			t.Errorf("want %q with cause %q, got %+v", fault.summary, fault.cause, r)
+		}
+		for _, f := range r.Findings {
+			missing = slices.DeleteFunc(missing, func(n Name) bool { return n == f.Name })
+			if f.Cause == "" || f.Remedy == "" || f.Count < 1 || !slices.Contains(r.Checked, f.Name) {
+				t.Errorf("incomplete finding %+v", f)
+			}
+		}
+	}
+	if len(missing) > 0 {
+		t.Errorf("no test produces %v", missing)
+	}
+}
+
+func TestExpiredSamplesAreNotChecked(t *testing.T) {
+	o := healthy()
+	o.Now = now.Add(time.Minute)
+	if r := Evaluate(o); !slices.Equal(r.Checked, []Name{StatusUnknown}) || len(r.Stale) != 8 || r.Critical() {
+		t.Errorf("got %+v", r)
+	}
+}
+
+func TestEveryFindingHasAlertRuleAndDocumentation(t *testing.T) {
+	read := func(path string) string {
+		b, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(b)
+	}
+	rules, docs := read("../../deploy/monitoring/alerts.yml"), read("../../docs/operate/monitoring.md")
+	// Reachability depends on the observer, so these rules cannot use the finding's own series.
+	derived := map[Name]string{ClusterUnreachable: "up{", BrokerUnreachable: "up{", BrokerIsolated: `{finding="no_quorum"}`}
+	for _, name := range Names() {
+		severity := name.Severity()
+		if severity == Unknown {
+			severity = Warning
+		}
+		rule := regexp.MustCompile(fmt.Sprintf(`alert: (\w+)\n +expr: (.*)\n(?: +for: .*\n)? +labels: \{severity: %s, finding: %s\}`,
+			severity, name)).FindStringSubmatch(rules)
+		series, ok := derived[name]
+		if !ok {
+			series = fmt.Sprintf("brolga_health_finding{finding=%q}", name)
+		}
+		if rule == nil || !strings.Contains(rule[2], series) {
+			t.Errorf("no %s rule for %s on %s", severity, name, series)
+		} else if !regexp.MustCompile(fmt.Sprintf("(?m)^\\| `%s` \\| %s \\|.*`%s` \\|$", name, name.Severity(), rule[1])).MatchString(docs) {
+			t.Errorf("monitoring.md has no row for %s and %s", name, rule[1])
+		}
+	}
+	for _, used := range regexp.MustCompile(`finding="(\w+)"`).FindAllStringSubmatch(rules, -1) {
+		if !slices.Contains(Names(), Name(used[1])) {
+			t.Errorf("a rule uses the unknown finding %s", used[1])
+		}
+	}
+}

@@ -1,0 +1,196 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Name identifies a type of finding. Names are stable: they appear in the console's API, in the output
+// of `brolga doctor --json` and in the label of brolga_health_finding.
+type Name string
+
+// Finding names. docs/operate/monitoring.md describes them.
+const (
+	ClusterUnreachable  Name = "cluster_unreachable"
+	CertificateExpired  Name = "certificate_expired"
+	BrokerDown          Name = "broker_down"
+	NoQuorum            Name = "no_quorum"
+	BrokerIsolated      Name = "broker_isolated"
+	BrokerUnreachable   Name = "broker_unreachable"
+	LogDirOffline       Name = "log_dir_offline"
+	DiskFull            Name = "disk_full"
+	OfflinePartitions   Name = "offline_partitions"
+	UnderMinISR         Name = "under_min_isr"
+	ControllerDown      Name = "controller_down"
+	BrokerFenced        Name = "broker_fenced"
+	UnderReplicated     Name = "under_replicated"
+	DiskLow             Name = "disk_low"
+	CertificateExpiring Name = "certificate_expiring"
+	GroupBlocked        Name = "group_blocked"
+	GroupStalled        Name = "group_stalled"
+	LagGrowing          Name = "lag_growing"
+	ConnectorFailed     Name = "connector_failed"
+	ConnectUnreachable  Name = "connect_unreachable"
+	StatusUnknown       Name = "status_unknown"
+)
+
+// Names returns all finding names in the order in which they are reported: by severity, and causes
+// before their consequences.
+func Names() []Name {
+	return []Name{
+		ClusterUnreachable, CertificateExpired, BrokerDown, NoQuorum, BrokerIsolated, BrokerUnreachable, LogDirOffline, DiskFull,
+		OfflinePartitions, UnderMinISR,
+		ControllerDown, BrokerFenced, UnderReplicated, DiskLow, CertificateExpiring, GroupBlocked, GroupStalled, LagGrowing,
+		ConnectorFailed, ConnectUnreachable,
+		StatusUnknown,
+	}
+}
+
+// Severity is the urgency of a finding.
+type Severity string
+
+// Severities.
+const (
+	Critical Severity = "critical" // clients are failing, or a broker is lost
+	Warning  Severity = "warning"  // redundancy is reduced, an application is stuck, or a failure is imminent
+	Unknown  Severity = "unknown"  // observations are missing
+)
+
+// Severity returns the severity of all findings with this name.
+func (n Name) Severity() Severity {
+	switch {
+	case n == StatusUnknown:
+		return Unknown
+	case n.rank() < ControllerDown.rank():
+		return Critical
+	}
+	return Warning
+}
+
+func (n Name) rank() int { return slices.Index(Names(), n) }
+
+// Finding is a problem of a cluster.
+type Finding struct {
+	Name    Name
+	Summary string // a lower-case clause, such as "broker 2 is down"
+	Cause   string // complete sentences
+	Remedy  string // complete sentences
+	// Command is a kafka-* tool and its arguments, without connection options, that shows details.
+	// It may be nil.
+	Command []string
+
+	// Count is the number of affected brokers, partitions, directories, groups or connectors.
+	Count    int
+	Brokers  []int32
+	Topic    string // the first affected topic
+	Group    string // the first affected group
+	Producer *int64 // the producer of a blocking transaction
+}
+
+// Title returns the summary with an initial capital.
+func (f Finding) Title() string { return capitalize(f.Summary) }
+
+// Report is the result of an evaluation.
+type Report struct {
+	Findings []Finding // at most one per name, in the order of Names
+	// Summary is one sentence that lists all findings, or describes the cluster if there are none.
+	Summary string
+	// Checked lists the findings whose observations were available. The absence of any other means nothing.
+	Checked []Name
+	// Unchecked names the observations that the observer is not authorized to collect.
+	Unchecked []string
+	// Stale lists the observations that are missing or have expired.
+	Stale []Stale
+}
+
+// Stale is an observation that is missing or has expired.
+type Stale struct {
+	Source string    // a plural noun, such as "consumer groups"
+	At     time.Time // time of the last sample; zero if there is none
+}
+
+// Find returns the finding with this name, or nil.
+func (r Report) Find(name Name) *Finding {
+	if i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Name == name }); i >= 0 {
+		return &r.Findings[i]
+	}
+	return nil
+}
+
+// Critical reports whether the report has a critical finding.
+func (r Report) Critical() bool {
+	return len(r.Findings) > 0 && r.Findings[0].Name.Severity() == Critical
+}
+
+func capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
+
+// count returns "1 partition" or "2 partitions".
+func count(n int, noun string) string { return fmt.Sprintf("%d %s", n, pick(n, noun, noun+"s")) }
+
+func pick(n int, singular, plural string) string {
+	if n == 1 {
+		return singular
+	}
+	return plural
+}
+
+// maxListed limits the items that a finding names, so that its size does not depend on the cluster's.
+const maxListed = 3
+
+// list returns "a, b, c and 2 more".
+func list(items []string) string {
+	if len(items) <= maxListed {
+		return strings.Join(items, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(items[:maxListed], ", "), len(items)-maxListed)
+}
+
+// sentences joins the first few sentences.
+func sentences(all []string) string {
+	if len(all) <= maxListed {
+		return strings.Join(all, " ")
+	}
+	return fmt.Sprintf("%s (%d more not shown.)", strings.Join(all[:maxListed], " "), len(all)-maxListed)
+}
+
+// nodes returns "broker 2" or "brokers 2, 3".
+func nodes(noun string, ids []int32) string {
+	words := make([]string, len(ids))
+	for i, id := range ids {
+		words[i] = fmt.Sprint(id)
+	}
+	return pick(len(ids), noun, noun+"s") + " " + strings.Join(words, ", ")
+}
+
+// nodesAre returns "broker 2 is" or "brokers 2, 3 are".
+func nodesAre(noun string, ids []int32) string {
+	return nodes(noun, ids) + pick(len(ids), " is", " are")
+}
+
+// FormatDuration rounds a duration down to one unit, as in "3 minutes". The minimum is "1 second".
+func FormatDuration(d time.Duration) string {
+	switch {
+	case d < 2*time.Minute:
+		return count(max(1, int(d.Seconds())), "second")
+	case d < 2*time.Hour:
+		return count(int(d.Minutes()), "minute")
+	case d < 48*time.Hour:
+		return count(int(d.Hours()), "hour")
+	}
+	return count(int(d.Hours()/24), "day")
+}
+
+// FormatBytes formats a size with a binary unit, as in "1.5 GiB".
+func FormatBytes(n int64) string {
+	units := []string{"bytes", "KiB", "MiB", "GiB", "TiB"}
+	i, f := 0, float64(n)
+	for ; f >= 1024 && i < len(units)-1; i++ {
+		f /= 1024
+	}
+	if i == 0 || f >= 100 {
+		return fmt.Sprintf("%.0f %s", f, units[i])
+	}
+	return fmt.Sprintf("%.1f %s", f, units[i])
+}

@@ -1,0 +1,96 @@
+package node
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/metrics"
+)
+
+// ObserveClientsWith sets the function that adds consumer groups and connectors to the observations
+// of Health. A node does not know the state of groups that other brokers coordinate.
+func (n *Node) ObserveClientsWith(add func(*health.Observations)) { n.observeClients.Store(&add) }
+
+// Health evaluates the health model on this node's view of the cluster. It sends no requests.
+func (n *Node) Health() health.Report {
+	now, image := time.Now(), n.publisher.Image()
+	var brokers health.Brokers
+	for b := range image.Brokers() {
+		brokers.List = append(brokers.List, health.Broker{ID: b.ID, Fenced: b.Fenced, Responds: b.ID == n.cfg.NodeID()})
+	}
+	o := health.Observations{Now: now, Brokers: health.Current(brokers, now), Quorum: health.Current(n.quorumHealth(now), now),
+		Partitions: health.Current(n.partitionHealth(image), now), LogDirs: health.Current(n.logDirHealth(), now),
+		Certificates: health.Current(n.Certificates(), now)}
+	if o.Quorum.Value.Leader < 0 {
+		o.Brokers.At, o.Partitions.At = time.Time{}, time.Time{} // the metadata is no longer being updated
+	}
+	if add := n.observeClients.Load(); add != nil {
+		(*add)(&o)
+	}
+	return health.Evaluate(o)
+}
+
+// healthFindings returns the values of brolga_health_finding. It omits the findings that this node
+// cannot determine, rather than reporting them as 0.
+func (n *Node) healthFindings() []metrics.Finding {
+	report := n.Health()
+	var all []metrics.Finding
+	for _, name := range report.Checked {
+		f := metrics.Finding{Name: string(name), Severity: string(name.Severity())}
+		if found := report.Find(name); found != nil {
+			f.Count = found.Count
+		}
+		all = append(all, f)
+	}
+	return all
+}
+
+func (n *Node) quorumHealth(now time.Time) health.Quorum {
+	status := n.metadataLog.Status()
+	q := health.Quorum{Leader: status.LeaderID}
+	if status.LeaderID == n.cfg.NodeID() { // only the leader tracks the other voters
+		for _, v := range status.Voters {
+			q.Voters = append(q.Voters, health.NewVoter(v.NodeID, v.LastCaughtUpMs, now.UnixMilli()))
+		}
+	}
+	return q
+}
+
+func (n *Node) partitionHealth(image *metadata.Image) health.Partitions {
+	var all health.Partitions // Total is only needed for the summary
+	for t := range image.Topics() {
+		for number, p := range t.Partitions() {
+			if p.Leader == metadata.NoLeader || len(p.ISR) < len(p.Replicas) {
+				all.Degraded = append(all.Degraded, health.Partition{Topic: t.Name, Number: int32(number), Leader: p.Leader,
+					Replicas: p.Replicas, ISR: p.ISR, MinISR: int(n.topicSettings(image, t.Name).MinInsyncReplicas)})
+			}
+		}
+	}
+	return all
+}
+
+func (n *Node) logDirHealth() []health.LogDir {
+	var all []health.LogDir
+	for _, d := range n.dirs.Dirs() {
+		if d.Offline {
+			all = append(all, health.LogDir{Broker: n.cfg.NodeID(), Path: d.Path, Offline: true})
+		}
+	}
+	for _, d := range n.space.Spaces() {
+		all = append(all, health.LogDir{Broker: n.cfg.NodeID(), Path: d.Path, Total: d.Total, Usable: d.Usable, Reserve: d.Reserve, Full: d.Full})
+	}
+	return all
+}
+
+// Certificates returns the server certificates of all listeners, including those of the console and the metrics.
+func (n *Node) Certificates() []health.Certificate {
+	var all []health.Certificate
+	expiry := n.security.CertificateExpiry()
+	for _, name := range slices.Sorted(maps.Keys(expiry)) {
+		all = append(all, health.Certificate{Broker: n.cfg.NodeID(), Listener: "listener " + name, NotAfter: time.Unix(expiry[name], 0)})
+	}
+	return all
+}
