@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/health"
 )
 
 // abortTransaction aborts an open transaction through its coordinator. A hanging transaction, which no coordinator
@@ -169,7 +170,7 @@ func (c *call) abortHanging(k *cluster, s *sampler.Transaction) (view.AbortedTra
 			"The transaction was last written to less than %s ago. No coordinator lists it, but the console may lack permission to describe "+
 				"every transaction, and aborting part of an active transaction would break its atomicity. Try again after "+
 				"transaction.max.timeout.ms has elapsed.",
-			duration(maxMs))
+			health.FormatDuration(time.Duration(maxMs)*time.Millisecond))
 		return done, nil
 	}
 	if c.dryRun {

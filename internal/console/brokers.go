@@ -18,18 +18,19 @@ func (c *call) listBrokers() (view.BrokerList, error) {
 	if err != nil {
 		return view.BrokerList{}, err
 	}
+	k.AwaitSamples(c)
 	m, err := k.Metadata(c)
 	if err != nil {
 		return view.BrokerList{}, err
 	}
-	return view.BrokerList{Brokers: k.brokerRows(m), Controller: m.Controller, ClusterID: m.ClusterID,
+	return view.BrokerList{Brokers: k.brokerRows(m), Controller: k.ActiveController(m), ClusterID: m.ClusterID,
 		Version: k.VersionGuess(), AsOf: view.Millis(m.At.UnixMilli())}, nil
 }
 
 func (k *cluster) brokerRows(m *sampler.Metadata) []view.BrokerRow {
 	e, d := k.Ends.Newest.Load(), k.LogDirs.Newest.Load()
 	rows := make([]view.BrokerRow, 0, len(m.Brokers))
-	at := map[int32]int{}
+	at, fresh := map[int32]int{}, k.Freshness()
 	for i, tile := range brokerTiles(m, d) {
 		row := view.BrokerRow{BrokerTile: tile, FreeBytes: -1, TotalBytes: -1}
 		if online := m.Online(); online > 0 && m.Partitions > 0 {
@@ -38,16 +39,16 @@ func (k *cluster) brokerRows(m *sampler.Metadata) []view.BrokerRow {
 		if d != nil {
 			addDirs(&row, d.Brokers[tile.ID])
 		}
-		if !tile.Online {
-			row.Problem = "The broker is offline."
-		}
+		k.markBrokerRow(fresh, m.Brokers[i], &row)
 		at[tile.ID] = i
 		rows = append(rows, row)
 	}
 	for _, t := range m.Topics {
 		for number, p := range t.Partitions {
-			if i, ok := at[p.Leader]; ok {
-				rows[i].In += e.Get(t.Name, int32(number)).In
+			if i, ok := at[p.Leader]; ok && rows[i].In != unknownRate {
+				if rows[i].In += e.Get(t.Name, int32(number)).In; fresh.Partition(t, int32(number)).Stale {
+					rows[i].In = unknownRate
+				}
 			}
 			if len(p.Replicas) > 0 {
 				if i, ok := at[p.Replicas[0]]; ok {
@@ -85,7 +86,7 @@ func (c *call) broker() (view.Broker, error) {
 	i := slices.IndexFunc(rows, func(r view.BrokerRow) bool { return r.ID == id })
 	v := view.Broker{BrokerRow: rows[i], AsOf: view.Millis(m.At.UnixMilli())}
 	d := k.LogDirs.Newest.Load()
-	if d == nil {
+	if d == nil || k.Freshness().Sizes(id).Stale {
 		return v, nil
 	}
 	const largest = 50

@@ -28,7 +28,7 @@ func (k *cluster) row() view.Cluster {
 	v := view.Cluster{ID: k.ID, Name: k.Name, Source: k.Source, BootstrapServers: k.Bootstrap, ReadOnly: k.ReadOnly}
 	v.Status, v.Problem = k.Status()
 	if m := k.Meta.Newest.Load(); m != nil {
-		v.ClusterID, v.Brokers, v.Topics, v.Partitions = m.ClusterID, m.Online(), len(m.Names)-m.Internal, m.Partitions
+		v.ClusterID, v.Brokers, v.Topics, v.Partitions = m.ClusterID, k.OnlineBrokers(m), len(m.Names)-m.Internal, m.Partitions
 	}
 	v.Version, v.Transactions = k.VersionGuess(), k.ListsTransactions.Load()
 	v.Connect = len(k.Connect) > 0

@@ -60,7 +60,8 @@ func (c *call) group() (view.Group, error) {
 		v.DrainMs = &drain
 	}
 	v.History = c.groupCharts(k, time.Hour, s.Name)[s.Name].Lag
-	v.Why = explainLag(k, s, e, c.blockingTransactions(k, s, e), &v)
+	markGroup(k.Freshness(), s, &v)
+	v.Why = explainLag(k, s, e, blockingTransactions(k, s), &v)
 	return v, nil
 }
 

@@ -12,6 +12,7 @@ import (
 
 // latestGroups returns the groups, and the offsets needed to compute their lag.
 func (c *call) latestGroups(k *cluster) (*sampler.Groups, *sampler.Ends, error) {
+	k.AwaitSamples(c)
 	g := k.Groups.Fresh(c, k.Now, sampler.LiveAge)
 	if g == nil {
 		if err := k.Groups.Problem(); err != nil {
@@ -64,7 +65,9 @@ func (c *call) topicGroups(q view.GroupQuery) (view.GroupPage, error) {
 	q.Topic = t.Name
 	rows, states := k.groupRows(g, e, q)
 	for i := range rows {
-		rows[i].Lag = view.Int64(g.Groups[rows[i].Name].Lag(e, t.Name))
+		if rows[i].Lag >= 0 {
+			rows[i].Lag = view.Int64(g.Groups[rows[i].Name].Lag(e, t.Name))
+		}
 	}
 	c.addTimesBehind(k, g, rows[:min(len(rows), pageSize)])
 	sortGroups(rows, q.Sort, q.Desc)
@@ -74,7 +77,7 @@ func (c *call) topicGroups(q view.GroupQuery) (view.GroupPage, error) {
 
 // groupRows returns the groups that match, sorted by name, and the states of all groups.
 func (k *cluster) groupRows(g *sampler.Groups, e *sampler.Ends, q view.GroupQuery) (rows []view.GroupRow, states []string) {
-	words := strings.Fields(strings.ToLower(q.Search))
+	words, fresh := strings.Fields(strings.ToLower(q.Search)), k.Freshness()
 	for _, name := range g.Names {
 		s := g.Groups[name]
 		if s.State != "" && !slices.Contains(states, s.State) {
@@ -87,6 +90,7 @@ func (k *cluster) groupRows(g *sampler.Groups, e *sampler.Ends, q view.GroupQuer
 		}
 		row := groupRow(s, e, k.History.TrendOf(name))
 		row.Topics = len(topics)
+		markGroupRow(fresh, s, &row)
 		rows = append(rows, row)
 	}
 	slices.Sort(states)
@@ -136,7 +140,7 @@ const maxTimedGroups = 100
 func (c *call) addTimesBehind(k *cluster, g *sampler.Groups, rows []view.GroupRow) {
 	var behind []string
 	for _, r := range rows {
-		if r.Lag > 0 && len(behind) < maxTimedGroups {
+		if r.Lag > 0 && r.StaleSince == nil && len(behind) < maxTimedGroups {
 			behind = append(behind, r.Name)
 		}
 	}
@@ -144,7 +148,7 @@ func (c *call) addTimesBehind(k *cluster, g *sampler.Groups, rows []view.GroupRo
 	for i, r := range rows {
 		if age, ok := ages[r.Name]; ok {
 			rows[i].TimeBehind = &age
-		} else if r.Lag == 0 {
+		} else if r.Lag == 0 && r.StaleSince == nil {
 			zero := view.Millis(0)
 			rows[i].TimeBehind = &zero
 		}

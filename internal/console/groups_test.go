@@ -13,6 +13,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/health"
 )
 
 // consume reads n records in a group and commits its position.
@@ -192,11 +193,12 @@ func TestWhy(t *testing.T) {
 		}
 		return m
 	}
+	waiting, growing := sampler.GroupProgress{Waiting: time.Minute}, sampler.GroupProgress{Growing: true}
 	members := []sampler.Member{{ID: "m", Assigned: []sampler.TopicPartition{{Topic: "t", Partition: 0}, {Topic: "t", Partition: 1}}}}
 	for name, c := range map[string]struct {
 		s    sampler.Group
 		e    *sampler.Ends
-		held []sampler.BlockingTransaction
+		held []health.BlockedGroup
 		v    view.Group
 		want string
 	}{
@@ -206,20 +208,22 @@ func TestWhy(t *testing.T) {
 			view.Group{GroupRow: view.GroupRow{Lag: 5}}, "no_members"},
 		"rebalancing": {sampler.Group{State: "PreparingRebalance", Members: members, Commits: at(0)}, ends(5),
 			nil, view.Group{GroupRow: view.GroupRow{Lag: 5}}, "rebalancing"},
-		"silent": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0)}, ends(5, 5), nil,
+		"silent": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0), Progress: waiting}, ends(5, 5), nil,
 			view.Group{GroupRow: view.GroupRow{Lag: 10}}, "not_committing"},
-		"slow queue": {sampler.Group{Kind: kindShare, State: "Stable", Members: members, Commits: at(0, 0)},
+		"slow queue": {sampler.Group{Kind: kindShare, State: "Stable", Members: members, Commits: at(0, 0), Progress: waiting},
 			ends(5, 5), nil, view.Group{GroupRow: view.GroupRow{Lag: 10}}, "not_accepting"},
 		"transaction": {sampler.Group{State: "Stable", Members: members, Commits: at(3)}, ends(5),
-			[]sampler.BlockingTransaction{{TopicPartition: sampler.TopicPartition{Topic: "t", Partition: 0}, Stable: 3,
-				End: 5, Transaction: &sampler.Transaction{ID: "x"}, OpenMs: 180_000}},
+			[]health.BlockedGroup{{Group: "g", Partitions: []string{"t-0"}, TransactionalID: "x", Open: 3 * time.Minute}},
 			view.Group{GroupRow: view.GroupRow{Lag: 2}}, "open_transaction"},
-		"hot": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0)}, ends(1000, 5), nil,
+		"hot": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0), Progress: growing}, ends(1000, 5), nil,
 			view.Group{GroupRow: view.GroupRow{Lag: 1005}, Out: 5}, "hot_partition"},
-		"few": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0)}, ends(50, 50), nil,
+		"few": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0), Progress: growing}, ends(50, 50), nil,
 			view.Group{GroupRow: view.GroupRow{Lag: 100}, Out: 5}, "few_members"},
-		"slow": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0)}, ends(50, 50), nil,
+		"slow": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0), Progress: growing}, ends(50, 50), nil,
 			view.Group{GroupRow: view.GroupRow{Lag: 100}, Out: 5, In: 10}, "too_slow"},
+		"between commits": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0)}, ends(500, 5), nil,
+			view.Group{GroupRow: view.GroupRow{Lag: 505}, Out: 5, In: 10}, "behind"},
+		"stale": {sampler.Group{}, ends(5), nil, view.Group{GroupRow: view.GroupRow{StaleSince: new(view.Millis(1))}}, "status_unknown"},
 		"no leader": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0, 0)}, ends(50, 50, 50), nil,
 			view.Group{GroupRow: view.GroupRow{Lag: 150}, Out: 5}, "no_leader"},
 	} {

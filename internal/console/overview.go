@@ -14,12 +14,13 @@ func (c *call) overview() (view.Overview, error) {
 	if err != nil {
 		return view.Overview{}, err
 	}
+	report := c.evaluateHealth(k)
 	m, err := k.Metadata(c)
 	if err != nil {
-		return view.Overview{}, err
+		return view.Overview{}, explainOutage(report, err)
 	}
 	e, d, g := k.Ends.Newest.Load(), k.LogDirs.Newest.Load(), k.Groups.Newest.Load()
-	v := view.Overview{ClusterID: m.ClusterID, Version: k.VersionGuess(), Controller: m.Controller,
+	v := view.Overview{ClusterID: m.ClusterID, Version: k.VersionGuess(),
 		InternalTopics: m.Internal, Topics: len(m.Names) - m.Internal,
 		Brokers: brokerTiles(m, d), Bytes: -1, AsOf: view.Millis(m.At.UnixMilli())}
 	var nonEmpty []view.TopicRow
@@ -59,7 +60,8 @@ func (c *call) overview() (view.Overview, error) {
 	const newest = 20
 	v.Events = k.Store.Events(c.viewer(k), k.Now(), view.EventQuery{Limit: newest}).Events
 	v.FirstRun = v.Topics == 0
-	v.Verdict = c.verdict(k, m, g, e)
+	v.Verdict, v.Controller = k.verdict(report), k.ActiveController(m)
+	k.markOverview(m, report, &v)
 	return v, nil
 }
 
@@ -93,7 +95,7 @@ func brokerTiles(m *sampler.Metadata, d *sampler.LogDirs) []view.BrokerTile {
 	tiles := make([]view.BrokerTile, len(m.Brokers))
 	for i, b := range m.Brokers {
 		tiles[i] = view.BrokerTile{ID: b.ID, Host: b.Host, Port: b.Port, Rack: b.Rack, Online: b.Online,
-			Controller: b.ID == m.Controller, Bytes: view.Int64(d.BrokerBytes(b.ID))}
+			Bytes: view.Int64(d.BrokerBytes(b.ID))}
 		at[b.ID] = &tiles[i]
 	}
 	for _, t := range m.Topics {

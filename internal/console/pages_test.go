@@ -12,7 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
@@ -106,31 +105,6 @@ func TestOverviewAndBrokers(t *testing.T) {
 	}
 	move.Partitions[0].Replicas = []int32{99}
 	w.refused("POST", "reassignments", move, 400, "INVALID_REQUEST")
-}
-
-// TestVerdict verifies that the summary lists all problems in one sentence, most severe first.
-func TestVerdict(t *testing.T) {
-	w := newWorld(t)
-	k := w.s.clusters.find("fake")
-	topic := &sampler.Topic{
-		Name: "t", ReplicationFactor: 2, UnderReplicated: 2, Offline: 1, Partitions: []sampler.Partition{
-			{Leader: -1, Replicas: []int32{2, 1}}, {Leader: 1, Replicas: []int32{1, 2}, ISR: []int32{1}},
-		},
-	}
-	m := &sampler.Metadata{
-		Controller: 1, Topics: map[string]*sampler.Topic{"t": topic}, Names: []string{"t"},
-		Brokers: []sampler.Broker{{ID: 1, Online: true}, {ID: 2}},
-	}
-	c := &call{Context: t.Context(), s: w.s, route: &route{}}
-	v := c.verdict(k, m, nil, nil)
-	var codes []string
-	for _, f := range v.Findings {
-		codes = append(codes, f.Code)
-	}
-	if got := strings.Join(codes, " "); v.Status != view.LevelBad || got != "broker_down offline_partitions under_replicated" ||
-		v.Sentence != "Broker 2 is down; 1 partition has no leader; 2 partitions lack replicas." {
-		t.Errorf("%s: %s (%s)", v.Status, v.Sentence, got)
-	}
 }
 
 func TestClustersAreKept(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 // Intervals and limits of a push channel.
 const (
 	pushEvery      = 250 * time.Millisecond
-	heartbeatEvery = 15 * time.Second
-	maxSubs        = 400 // in all tabs of a browser
+	heartbeatEvery = 3 * time.Second // the UI marks its data as stale after 8 s of silence
+	maxSubs        = 400             // in all tabs of a browser
 )
 
 // pushStream is an open push channel, used only by its own goroutine. It has no queue: once the client has received the

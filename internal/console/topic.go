@@ -27,6 +27,7 @@ func (c *call) topic() (view.Topic, error) {
 	if err != nil {
 		return view.Topic{}, err
 	}
+	k.AwaitSamples(c)
 	e, d, g := k.Ends.Fresh(c, k.Now, sampler.LiveAge), k.LogDirs.Newest.Load(), k.Groups.Newest.Load()
 	if e.Get(t.Name, 0).End < 0 && len(t.Partitions) > 0 && t.Offline == 0 {
 		k.AwaitRefresh(c, k.Ends) // the topic is newer than the cached offsets
@@ -40,6 +41,7 @@ func (c *call) topic() (view.Topic, error) {
 	for p := range t.Partitions {
 		v.PartitionList = append(v.PartitionList, partitionView(t, int32(p), e, d))
 	}
+	markTopic(k.Freshness(), t, &v)
 	c.addTopicConfigs(k, &v)
 	c.addMoves(k, t, &v)
 	v.DeletionDisabled = k.NoDeletion.Load()

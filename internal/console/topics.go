@@ -22,6 +22,7 @@ func (c *call) listTopics(q view.TopicQuery) (view.TopicPage, error) {
 	if err != nil {
 		return view.TopicPage{}, err
 	}
+	k.AwaitSamples(c)
 	rows, total := k.topicRows(m, q)
 	page := view.TopicPage{Total: total, Matched: len(rows), AsOf: view.Millis(m.At.UnixMilli())}
 	page.Topics = pageOf(rows, q.Offset, q.Limit)
@@ -41,7 +42,7 @@ func pageOf[T any](list []T, offset, limit int) []T {
 // topicRows returns the topics that match, sorted, and the total number.
 func (k *cluster) topicRows(m *sampler.Metadata, q view.TopicQuery) (rows []view.TopicRow, total int) {
 	e, d, g := k.Ends.Newest.Load(), k.LogDirs.Newest.Load(), k.Groups.Newest.Load()
-	readers := readersByTopic(g, e)
+	readers, fresh := readersByTopic(g, e), k.Freshness()
 	words := strings.Fields(strings.ToLower(q.Search))
 	for _, name := range m.Names {
 		t := m.Topics[name]
@@ -53,6 +54,7 @@ func (k *cluster) topicRows(m *sampler.Metadata, q view.TopicQuery) (rows []view
 			continue
 		}
 		rows = append(rows, topicRow(t, e, d, readers))
+		markTopicRow(fresh, t, &rows[len(rows)-1])
 	}
 	sortTopics(rows, q.Sort, q.Desc)
 	return rows, total

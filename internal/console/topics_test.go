@@ -131,8 +131,10 @@ func many(n int) (*cluster, *sampler.Metadata) {
 	k := &cluster{
 		Cluster: &sampler.Cluster{
 			Ends: &sampler.Poller[sampler.Ends]{}, LogDirs: &sampler.Poller[sampler.LogDirs]{}, Groups: &sampler.Poller[sampler.Groups]{},
+			Meta: &sampler.Poller[sampler.Metadata]{}, Now: time.Now,
 		},
 	}
+	k.Probes = &sampler.Poller[sampler.Probe]{}
 	k.Ends.Newest.Store(e)
 	k.LogDirs.Newest.Store(d)
 	return k, m

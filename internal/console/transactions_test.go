@@ -84,7 +84,8 @@ func TestOpenTransactions(t *testing.T) {
 		return why.Producer != nil
 	})
 	if *why.Producer != shop.ProducerID ||
-		!strings.Contains(why.Sentence, "Held up by transaction shop of producer "+text(shop.ProducerID)+" for 3 minutes, in t-0, t-2.") {
+		!strings.Contains(why.Sentence,
+			"on t-0, t-2 by transaction shop of producer "+text(shop.ProducerID)+", which has been open for 3 minutes") {
 		t.Errorf("why %+v", why)
 	}
 

@@ -102,7 +102,10 @@ func (n *instance) serveConsole() error {
 	// Without its own cluster, the console cannot verify passwords.
 	o.Locked = o.Locked || !ok && access.Mode == config.ConsoleClusterLogin && o.UsersFile == ""
 	if ok {
-		own.Connect = connect
+		own.Connect, own.Certificates = connect, n.Certificates
+		if own.CollectAs != nil {
+			own.CollectAs.Connect = connect
+		}
 		o.Clusters = append([]console.ClusterOptions{own}, o.Clusters...)
 	}
 	n.logConsoleAccess(access, ok)
@@ -115,6 +118,7 @@ func (n *instance) serveConsole() error {
 		return err
 	}
 	n.console = s
+	n.ObserveClientsWith(s.ObserveClients)
 	n.log.Info("The console is available at " + found)
 	if host, _, err := console.ParseListener(where); err == nil && strings.HasPrefix(found, "http://") &&
 		s.LoginRequired() && !isLoopback(host) {

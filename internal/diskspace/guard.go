@@ -174,8 +174,11 @@ func (g *Guard) reserve(u vfs.Usage) int64 {
 	if g.o.ReserveBytes >= 0 {
 		return g.o.ReserveBytes
 	}
-	return min(u.Total/20, maxDefaultReserve)
+	return DefaultReserve(u.Total)
 }
+
+// DefaultReserve returns the default of log.dir.reserve.bytes for a volume of the given size in bytes.
+func DefaultReserve(total int64) int64 { return min(total/20, maxDefaultReserve) }
 
 // sameVolume returns the directories on the same volume as d, starting with d.
 func (g *Guard) sameVolume(d *dir) []*dir {

@@ -52,7 +52,9 @@ const minReadRate = 0.5
 func (k *Cluster) IsWaiting(ctx context.Context, s *Group, h BlockingTransaction) bool {
 	c, ok := s.Commits[h.TopicPartition]
 	switch {
-	case !ok || len(s.Members) == 0 || c.Offset > h.Stable || c.Offset >= h.End:
+	case !ok:
+		return h.Stable == 0 && s.isAssigned(h.TopicPartition) // there is nothing to commit yet
+	case len(s.Members) == 0 || c.Offset > h.Stable || c.Offset >= h.End:
 		return false
 	case c.Offset == h.Stable:
 		return true

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -42,6 +43,8 @@ type Cluster struct {
 	History          *History
 	Denials          Denials
 	Changes          atomic.Int64 // number of updates
+
+	healthSamplers
 
 	NoDeletion        atomic.Bool  // delete.topic.enable is false
 	ListsTransactions atomic.Bool  // the brokers answer ListTransactions
@@ -95,7 +98,7 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 		kgo.MetadataMinAge(100 * time.Millisecond),
 		kgo.ConnIdleTimeout(3 * unwatchedInterval), // or each look at an unwatched cluster would connect anew
 		kgo.BrokerMaxReadBytes(maxResponseBytes),
-	}, security...)
+	}, slices.Concat(security, o.Security)...)
 	if o.Login != nil {
 		k.ClientOptions = append(k.ClientOptions, o.Login.option())
 	}
@@ -131,6 +134,7 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 	k.LogDirs.onUpdate = func(_, _ *LogDirs) { k.Changes.Add(1) }
 	k.Transactions.onUpdate = func(_, _ *Transactions) { k.Changes.Add(1) }
 	k.TransactionalIDs.onUpdate = func(_, _ *TransactionalIDs) { k.Changes.Add(1) }
+	k.openHealth()
 	k.ctx, k.stop = context.WithCancel(ctx)
 	return k, nil
 }
@@ -168,15 +172,16 @@ func (k *Cluster) Start() {
 		k.running.Go(func() { run(k.ctx, k.Now, k.watched) })
 	}
 	k.running.Go(func() { k.Producers.run(k.ctx) })
+	k.startHealth()
 }
 
 // Close stops polling and closes the connections.
 func (k *Cluster) Close() {
 	k.stop()
+	k.Client.Close() // interrupts requests to unresponsive brokers
 	k.running.Wait()
 	k.Producers.close()
 	k.metrics.http.CloseIdleConnections()
-	k.Client.Close()
 }
 
 // Touch keeps the pollers fast for a while, because somebody is watching.
@@ -189,6 +194,7 @@ func (k *Cluster) Touch() {
 		k.Groups.PollNow()
 		k.LogDirs.PollNow()
 		k.BrokerMetrics.PollNow()
+		k.wakeHealth()
 	}
 }
 

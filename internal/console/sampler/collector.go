@@ -114,6 +114,8 @@ func (k *Cluster) runSamples(ctx context.Context) {
 		}
 		k.Store.AddSample(current.sampleSince(previous))
 		previous = current
+		k.Blocked.PollNow()
+		k.connectors.PollNow()
 		if current.ends == nil {
 			timer.Reset(watchedSampleInterval)
 		} else {

@@ -22,7 +22,8 @@ type Ends struct {
 type PartitionEnds struct {
 	Start, End int64 // -1 if unknown
 	In         float64
-	Err        error
+	Err        error     // of the latest request
+	At         time.Time // when End was last sampled
 }
 
 // startsAge is the maximum age of start offsets, which rarely change.
@@ -65,7 +66,9 @@ func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 					was.End = start.Offset // all its records were appended since the previous response
 				}
 			}
-			list[p] = nextEnds(was, first, last, at, prev.age(now))
+			if list[p] = nextEnds(was, first, last, at, prev.age(now)); list[p].Err == nil {
+				list[p].At = now
+			}
 		}
 		e.Topics[t.Name] = list
 	}

@@ -33,6 +33,7 @@ type Group struct {
 	Members      []Member
 	Commits      map[TopicPartition]Commit
 	At           time.Time // when members and commits were requested
+	Progress     GroupProgress
 	err          error
 }
 
@@ -85,10 +86,12 @@ func (k *Cluster) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error
 		return err != nil
 	})
 	k.addMembers(ctx, g, round)
+	ends := k.Ends.Newest.Load()
 	k.addCommits(ctx, g, prev, round)
 	for _, name := range round {
 		k.Denials.Record(GroupDenial(name), g.At, g.Groups[name].err)
 	}
+	g.trackProgress(prev, ends)
 	return g, nil
 }
 

@@ -81,8 +81,8 @@ func (k *Cluster) FetchMetadata(ctx context.Context, prev *Metadata) (*Metadata,
 		m.addTopic(newTopic(t))
 	}
 	slices.Sort(m.Names)
-	m.addBrokers(resp, prev)
-	m.Controller = k.activeController(ctx, resp, prev)
+	m.addBrokers(resp, prev, k.Probes.Newest.Load())
+	m.Controller = k.activeController(ctx, resp)
 	return m, nil
 }
 
@@ -116,9 +116,9 @@ func (m *Metadata) addTopic(t *Topic) {
 	}
 }
 
-// addBrokers adds the brokers in the response. Those that were known before or still have
-// replicas are added as offline.
-func (m *Metadata) addBrokers(resp *kmsg.MetadataResponse, prev *Metadata) {
+// addBrokers adds the brokers in the response. Brokers that still have replicas or are still registered
+// are added as offline. If the registrations are unknown, those that were seen before are added instead.
+func (m *Metadata) addBrokers(resp *kmsg.MetadataResponse, prev *Metadata, probe *Probe) {
 	known := map[int32]Broker{}
 	for _, t := range m.Topics {
 		for _, p := range t.Partitions {
@@ -127,11 +127,16 @@ func (m *Metadata) addBrokers(resp *kmsg.MetadataResponse, prev *Metadata) {
 			}
 		}
 	}
-	if prev != nil && prev.ClusterID == m.ClusterID {
-		for _, b := range prev.Brokers {
-			b.Online = false
-			known[b.ID] = b
-		}
+	var others []Broker
+	switch {
+	case probe != nil && probe.Registered != nil && m.At.Sub(probe.At) <= maxProbeAge:
+		others = probe.Registered
+	case prev != nil && prev.ClusterID == m.ClusterID:
+		others = prev.Brokers
+	}
+	for _, b := range others {
+		b.Online = false
+		known[b.ID] = b
 	}
 	for _, b := range resp.Brokers {
 		rack := ""

@@ -6,9 +6,12 @@ import (
 	"net"
 	"net/netip"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/connectors"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/health"
 )
 
 // Options configure a cluster.
@@ -21,6 +24,10 @@ type Options struct {
 	Version string
 	// Properties are a Java client's: security.protocol and so on.
 	Properties map[string]string
+	// Security, if set, replaces Properties with ready-made client options.
+	Security []kgo.Opt
+	// Certificates, if set, returns the server certificates of the node in this process.
+	Certificates func() []health.Certificate
 	// Mechanisms are the SASL mechanisms by which people log in to the cluster themselves. If there
 	// are any, nobody sees it through a connection that is not his own.
 	Mechanisms []string

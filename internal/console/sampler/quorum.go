@@ -2,7 +2,6 @@ package sampler
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -16,13 +15,19 @@ const metadataTopic = "__cluster_metadata"
 
 // DescribeQuorum requests the state of the metadata quorum.
 func (k *Cluster) DescribeQuorum(ctx context.Context) (*kmsg.DescribeQuorumResponse, kmsg.DescribeQuorumResponseTopicPartition, error) {
+	return describeQuorum(ctx, k.requestAny)
+}
+
+func describeQuorum(
+	ctx context.Context, send func(context.Context, kmsg.Request) (kmsg.Response, error),
+) (*kmsg.DescribeQuorumResponse, kmsg.DescribeQuorumResponseTopicPartition, error) {
 	var none kmsg.DescribeQuorumResponseTopicPartition
 	req := kmsg.NewPtrDescribeQuorumRequest()
 	t := kmsg.NewDescribeQuorumRequestTopic()
 	t.Topic = metadataTopic
 	t.Partitions = append(t.Partitions, kmsg.NewDescribeQuorumRequestTopicPartition())
 	req.Topics = append(req.Topics, t)
-	answer, err := k.requestAny(ctx, req)
+	answer, err := send(ctx, req)
 	if err != nil {
 		return nil, none, err
 	}
@@ -37,15 +42,16 @@ func (k *Cluster) DescribeQuorum(ctx context.Context) (*kmsg.DescribeQuorumRespo
 	return resp, p, failure.OfBroker(p.ErrorCode, p.ErrorMessage)
 }
 
-// activeController returns the leader of the quorum. The controller in the metadata is only
-// correct for clusters without a quorum; otherwise it is a random broker (KIP-590).
-func (k *Cluster) activeController(ctx context.Context, m *kmsg.MetadataResponse, prev *Metadata) int32 {
-	last := m.ControllerID
-	if prev != nil && !k.noQuorum.Load() {
-		last = prev.Controller
-	}
-	if k.noQuorum.Load() || k.Now().UnixNano() < k.quorumDeniedUntil.Load() {
-		return last
+// activeController returns the leader of the quorum, or -1 if there is none or it is unknown. The
+// controller in the metadata is only correct with ZooKeeper; otherwise it is a random broker (KIP-590).
+func (k *Cluster) activeController(ctx context.Context, m *kmsg.MetadataResponse) int32 {
+	switch p := k.Probes.Newest.Load(); {
+	case p != nil && k.Now().Sub(p.At) <= maxProbeAge:
+		return p.quorum().Value.Leader
+	case k.noQuorum.Load():
+		return m.ControllerID
+	case k.Now().UnixNano() < k.quorumDeniedUntil.Load():
+		return -1
 	}
 	const timeout = 2 * time.Second
 	requestCtx, cancel := context.WithTimeout(ctx, timeout)
@@ -54,11 +60,11 @@ func (k *Cluster) activeController(ctx context.Context, m *kmsg.MetadataResponse
 	switch {
 	case err == nil:
 		return p.LeaderID
-	case failure.Unsupported(err) || errors.Is(err, kerr.UnsupportedVersion):
+	case isUnsupported(err):
 		k.noQuorum.Store(true)
 		return m.ControllerID
 	case failure.Denied(err):
 		k.quorumDeniedUntil.Store(k.Now().Add(DeniedPause).UnixNano())
 	}
-	return last
+	return -1
 }

@@ -17,7 +17,7 @@ type BrokerRow struct {
 	LogDirs     int     `json:"logDirs"`
 	FreeBytes   Int64   `json:"freeBytes" doc:"Free disk space; -1 if unknown."`
 	TotalBytes  Int64   `json:"totalBytes" doc:"Total disk space; -1 if unknown."`
-	In          float64 `json:"in" doc:"Records written per second to the partitions that the broker leads."`
+	In          float64 `json:"in" doc:"Records written per second to the partitions that the broker leads; -1 if unknown."`
 	Problem     string  `json:"problem,omitempty"`
 }
 

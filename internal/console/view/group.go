@@ -38,11 +38,13 @@ type GroupRow struct {
 	Coordinator int32   `json:"coordinator" doc:"-1 if unknown."`
 	Members     int     `json:"members"`
 	Topics      int     `json:"topics"`
-	Lag         Int64   `json:"lag" doc:"Total lag; -1 if the group has no committed offsets."`
+	Lag         Int64   `json:"lag" doc:"Total lag; -1 if it is unknown or the group has no committed offsets."`
 	TimeBehind  *Millis `json:"timeBehind,omitempty" doc:"Age of the oldest unconsumed record; absent if unknown."`
 	Trend       Trend   `json:"trend"`
 
 	LagHistory []float64 `json:"lagHistory" doc:"Lag over the last hour, as at most 30 points. Set only in lists."`
+
+	StaleSince *Millis `json:"staleSince,omitempty" doc:"Set if the lag is outdated: the time of the last sample, or 0 if there is none."`
 }
 
 // Trend is the direction in which a lag changes.
@@ -66,8 +68,8 @@ type Group struct {
 	Epoch      *int32        `json:"epoch,omitempty" doc:"Group epoch. Set only for groups of type consumer."`
 	MemberList []Member      `json:"memberList"`
 	Offsets    []GroupOffset `json:"offsets" doc:"One row per partition, sorted by topic and partition."`
-	In         float64       `json:"in" doc:"Records written per second to the partitions that the group consumes."`
-	Out        float64       `json:"out" doc:"Records committed per second."`
+	In         float64       `json:"in" doc:"Records written per second to the partitions that the group consumes; -1 if unknown."`
+	Out        float64       `json:"out" doc:"Records committed per second; -1 if unknown."`
 	DrainMs    *Millis       `json:"drainMs,omitempty" doc:"Estimated time to reach zero lag at the current rates. Absent if the lag is not decreasing."`
 	Why        []Finding     `json:"why" doc:"Reasons for the lag, most likely first. A group without lag has one finding with status good."`
 	History    Series        `json:"history" doc:"Lag over time."`
@@ -104,6 +106,8 @@ type TopicPartitions struct {
 
 // GroupOffset is the committed offset of a group in a partition.
 type GroupOffset struct {
+	StaleSince *Millis `json:"staleSince,omitempty" doc:"Set if the offsets are outdated: the time of the last sample, or 0 if there is none."`
+
 	Topic      string  `json:"topic"`
 	Partition  int32   `json:"partition"`
 	Committed  *Int64  `json:"committed" doc:"Next offset to consume; null if there is no committed offset."`
@@ -115,8 +119,8 @@ type GroupOffset struct {
 	Member     string  `json:"member,omitempty" doc:"ID of the member that owns the partition."`
 	ClientID   string  `json:"clientId,omitempty"`
 	Host       string  `json:"host,omitempty"`
-	Out        float64 `json:"out" doc:"Records committed per second."`
-	In         float64 `json:"in" doc:"Records written per second."`
+	Out        float64 `json:"out" doc:"Records committed per second; -1 if unknown."`
+	In         float64 `json:"in" doc:"Records written per second; -1 if unknown."`
 	Problem    string  `json:"problem,omitempty" doc:"Problem with the committed offset, for example that it is below the log start offset."`
 }
 
@@ -141,7 +145,7 @@ type QueuePartition struct {
 type GroupHistory struct {
 	Lag     Series `json:"lag"`
 	Members Series `json:"members"`
-	Out     Series `json:"out" doc:"Records committed per second."`
+	Out     Series `json:"out" doc:"Records committed per second; -1 if unknown."`
 }
 
 // DeleteGroups names groups to delete.

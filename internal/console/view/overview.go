@@ -22,23 +22,34 @@ type Overview struct {
 	Events             []Event      `json:"events" doc:"The 20 most recent events."`
 	FirstRun           bool         `json:"firstRun" doc:"Whether the cluster has no user topics yet, in which case the UI shows how to connect."`
 	AsOf               Millis       `json:"asOf"`
+
+	Stale           OverviewStaleness `json:"stale"`
+	BytesIncomplete bool              `json:"bytesIncomplete" doc:"Set if bytes lacks the current sizes of a broker."`
 }
 
-// Verdict describes the state of a cluster.
+// OverviewStaleness marks outdated totals with the time of their last sample, or 0 if there is none.
+type OverviewStaleness struct {
+	Records *Millis `json:"records,omitempty"`
+	Groups  *Millis `json:"groups,omitempty"`
+}
+
+// Verdict is the health of a cluster.
 type Verdict struct {
-	Status   Level     `json:"status"`
-	Sentence string    `json:"sentence" doc:"Healthy, or a summary of all problems, most severe first."`
-	Findings []Finding `json:"findings"`
+	Status   Level     `json:"status" doc:"The status of the first finding. Without findings it is good, or info if the user lacks permissions."`
+	Sentence string    `json:"sentence" doc:"A summary of all findings."`
+	Findings []Finding `json:"findings" doc:"Findings, most severe first."`
+
+	StaleSince *Millis `json:"staleSince,omitempty" doc:"Set if the metadata is outdated: the time of the last sample, or 0 if there is none."`
 }
 
-// Finding is a problem, or an explanation of one.
+// Finding is a problem of a cluster, or a reason for the lag of a group.
 type Finding struct {
 	Status   Level  `json:"status"`
-	Code     string `json:"code" doc:"offline_partitions, under_replicated, broker_down, no_controller, under_min_isr, lag_growing, …"`
-	Brief    string `json:"brief,omitempty" doc:"Short form of the finding, used in the summary."`
-	Sentence string `json:"sentence"`
+	Code     string `json:"code" doc:"A stable name such as broker_down, no_quorum or under_replicated. See docs/operate/monitoring.md."`
+	Brief    string `json:"brief,omitempty" doc:"Short title of the finding."`
+	Sentence string `json:"sentence" doc:"Cause of the finding."`
 	Fix      string `json:"fix,omitempty" doc:"Suggested remedy."`
-	Command  string `json:"command,omitempty" doc:"Command line that shows more details."`
+	Command  string `json:"command,omitempty" doc:"A command that shows details."`
 	Topic    string `json:"topic,omitempty"`
 	Group    string `json:"group,omitempty"`
 	Broker   *int32 `json:"broker,omitempty"`
@@ -54,23 +65,33 @@ const (
 	LevelInfo    Level = "info"
 	LevelWarning Level = "warning"
 	LevelBad     Level = "bad"
+	LevelUnknown Level = "unknown"
 )
 
 // Values implements Enum.
-func (Level) Values() []string { return []string{"good", "info", "warning", "bad"} }
+func (Level) Values() []string { return []string{"good", "info", "warning", "bad", "unknown"} }
+
+// BrokerState is the observed state of a broker; see health.BrokerState.
+type BrokerState string
+
+// Values implements Enum.
+func (BrokerState) Values() []string {
+	return []string{"online", "down", "unreachable", "isolated", "fenced"}
+}
 
 // BrokerTile is a broker on the overview.
 type BrokerTile struct {
-	ID         int32  `json:"id"`
-	Host       string `json:"host"`
-	Port       int32  `json:"port"`
-	Rack       string `json:"rack,omitempty"`
-	Online     bool   `json:"online" doc:"False for a broker that was seen earlier but is now offline."`
-	Controller bool   `json:"controller"`
-	Leaders    int    `json:"leaders"`
-	Replicas   int    `json:"replicas"`
-	OutOfSync  int    `json:"outOfSync" doc:"Number of the broker's replicas that are not in the ISR."`
-	Bytes      Int64  `json:"bytes" doc:"Disk usage; -1 if unknown."`
+	ID         int32       `json:"id"`
+	Host       string      `json:"host"`
+	Port       int32       `json:"port"`
+	Rack       string      `json:"rack,omitempty"`
+	Online     bool        `json:"online" doc:"Whether state is online."`
+	State      BrokerState `json:"state"`
+	Controller bool        `json:"controller"`
+	Leaders    int         `json:"leaders"`
+	Replicas   int         `json:"replicas"`
+	OutOfSync  int         `json:"outOfSync" doc:"Number of the broker's replicas that are not in the ISR."`
+	Bytes      Int64       `json:"bytes" doc:"Disk usage; -1 if unknown."`
 }
 
 // Series is a time series, oldest value first. Times and Values have the same length.
@@ -112,6 +133,7 @@ type GroupLag struct {
 	Lag        Int64   `json:"lag"`
 	TimeBehind *Millis `json:"timeBehind,omitempty" doc:"Milliseconds."`
 	Trend      Trend   `json:"trend"`
+	StaleSince *Millis `json:"staleSince,omitempty" doc:"Set if the lag is outdated: the time of the last sample, or 0 if there is none."`
 }
 
 // Connect contains what users need to connect their own clients.

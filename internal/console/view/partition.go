@@ -2,6 +2,8 @@ package view
 
 // Partition is one partition of a topic.
 type Partition struct {
+	StaleSince *Millis `json:"staleSince,omitempty" doc:"Set if the offsets are outdated: the time of the last sample, or 0 if there is none."`
+
 	Partition   int32     `json:"partition"`
 	Leader      int32     `json:"leader" doc:"-1 if there is none."`
 	LeaderEpoch int32     `json:"leaderEpoch"`
@@ -11,7 +13,7 @@ type Partition struct {
 	End         Int64     `json:"end" doc:"Log end offset; -1 if unknown."`
 	Records     Int64     `json:"records" doc:"End offset minus start offset; -1 if unknown."`
 	Bytes       Int64     `json:"bytes" doc:"Size of the leader's log; -1 if unknown."`
-	In          float64   `json:"in" doc:"Records written per second."`
+	In          float64   `json:"in" doc:"Records written per second; -1 if unknown."`
 	Problem     string    `json:"problem,omitempty" doc:"Reason why the offsets are unknown."`
 }
 

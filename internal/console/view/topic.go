@@ -38,10 +38,12 @@ type TopicRow struct {
 	Records           Int64   `json:"records" doc:"Sum of end offset minus start offset over all partitions; -1 if unknown."`
 	Exact             bool    `json:"exact" doc:"Whether records is the exact number, because the topic is not compacted and has no transaction markers."`
 	Bytes             Int64   `json:"bytes" doc:"Disk usage of all replicas; -1 if unknown."`
-	In                float64 `json:"in" doc:"Records written per second."`
+	In                float64 `json:"in" doc:"Records written per second; -1 if unknown."`
 	Groups            int     `json:"groups" doc:"Number of groups with committed offsets in the topic."`
 	Lag               Int64   `json:"lag" doc:"Largest lag of any group; -1 if there are no groups."`
 	CleanupPolicy     string  `json:"cleanupPolicy,omitempty"`
+
+	StaleSince *Millis `json:"staleSince,omitempty" doc:"Set if the offsets are outdated: the time of the last sample, or 0 if there is none."`
 }
 
 // NewTopic is a topic to be created.

@@ -107,7 +107,7 @@ test("overview counts match the other pages", { timeout: 180_000 }, async (t) =>
       .nth(heads.findIndex((h) => h.startsWith("Topics")))
       .innerText();
     await visit(page, "overview", "Overview");
-    const group = page.getByRole("table", { name: "Groups that are behind" }).getByRole("row").filter({ hasText: "Pizza" });
+    const group = page.getByRole("table", { name: "Groups with lag" }).getByRole("row").filter({ hasText: "Pizza" });
     await group.getByText(/\d+ (ms|s|min)/).waitFor(slow);
     const there = await page
       .locator("dt", { hasText: /^Topics$/ })

@@ -53,7 +53,7 @@ test("a broker can be stopped and started", { timeout: 240_000 }, async (t) => {
 
     // The health summary appears once, and the ISR changes are grouped under one event.
     await page.getByRole("link", { name: "Overview", exact: true }).click();
-    const verdict = page.getByText(/Broker 2 is down; \d+ partitions have a replica less/);
+    const verdict = page.getByText(/Broker 2 is down; \d+ under-replicated partitions/);
     await verdict.waitFor(slow);
     assert.equal(await verdict.count(), 1);
     const event = page.getByText(/^Broker 2 went offline: .*replicas left the ISR/);

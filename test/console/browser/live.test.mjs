@@ -41,6 +41,7 @@ test("the page recovers after a broker restart", { timeout: 180_000 }, async (t)
     await page.getByRole("table", { name: "Partitions" }).getByText("in sync").first().waitFor();
     await controlBroker("stop");
     await page.getByText("not responding").first().waitFor({ timeout: 180_000 });
+    await page.locator("[data-stale-page]").getByText("Stale data.").waitFor();
     await controlBroker("start");
     await page.getByText("not responding").first().waitFor({ state: "detached", timeout: 180_000 });
     await page.getByRole("table", { name: "Partitions" }).getByText("in sync").first().waitFor();

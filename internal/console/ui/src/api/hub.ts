@@ -2,7 +2,7 @@
 // per server, so one stream per tab would eventually block all requests. The worker exits with the last tab.
 import { address, ApiError, post, seg } from "./client.ts";
 import type { FromHub, ToHub } from "./port.ts";
-import { readEvents } from "./sse.ts";
+import { readEvents, stalledAfterMs } from "./sse.ts";
 import type { Follow, StreamEvent, Subscribe, Subscription } from "./types.ts";
 
 interface Tab {
@@ -64,6 +64,21 @@ function onEvent(event: StreamEvent): void {
   });
 }
 
+let stallTimer: ReturnType<typeof setTimeout> | undefined;
+
+/** Reports a server that is frozen or unreachable, long before the stream times out. */
+function onLine(): void {
+  if (connection === "stalled") {
+    connection = "open";
+    broadcast({ connection });
+  }
+  clearTimeout(stallTimer);
+  stallTimer = setTimeout(() => {
+    connection = "stalled";
+    broadcast({ connection });
+  }, stalledAfterMs);
+}
+
 /** Keeps the stream open while any tab is connected, reconnecting with exponential backoff. */
 async function run(): Promise<void> {
   for (let wait = 250; ; wait = Math.min(wait * 2, 5000)) {
@@ -74,10 +89,11 @@ async function run(): Promise<void> {
     const since = performance.now();
     channel = new AbortController();
     try {
-      await readEvents(address("/stream"), channel.signal, (data) => onEvent(JSON.parse(data) as StreamEvent));
+      await readEvents(address("/stream"), channel.signal, (data) => onEvent(JSON.parse(data) as StreamEvent), onLine);
     } catch {
       // Retry after any error. The tabs show that the connection is lost.
     }
+    clearTimeout(stallTimer);
     streamId = "";
     connection = "lost";
     broadcast({ connection });

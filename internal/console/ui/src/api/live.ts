@@ -9,7 +9,8 @@ import type { Follow, StreamEvent, Subscription, TailEvent, TailQuery } from "./
 // Live data for this tab. Components subscribe to a view; the server sends a snapshot followed by deltas through
 // the shared worker.
 
-export type Connection = "connecting" | "open" | "lost";
+/** A stalled connection is still open, but has missed several heartbeats. */
+export type Connection = "connecting" | "open" | "stalled" | "lost";
 
 /** The current state of a subscription. */
 export interface Live<T> {

@@ -2,6 +2,7 @@
 // responsive, at the cost of slower updates.
 import { ApiError, get, post, seg } from "./client.ts";
 import type { FromHub, HubPort, ToHub } from "./port.ts";
+import { stalledAfterMs } from "./sse.ts";
 import type { Follow, Looks, Message, MessagePage, StreamEvent, Subscription, TailEvent } from "./types.ts";
 
 const intervalMs = 2000;
@@ -27,13 +28,16 @@ export function pollingPort(): HubPort {
 
   const pollViews = async (at: Subscription[]) => {
     if (at.length === 0) return;
+    const stallTimer = setTimeout(() => emit({ connection: "stalled" }), stalledAfterMs);
     try {
       const { events } = await post<Looks>("/look", { at });
       emit({ connection: "open" });
       for (const event of events) emit({ event });
     } catch (e) {
       const problem = ApiError.of(e);
-      if (problem.code === "UNREACHABLE") emit({ connection: "lost" });
+      emit({ connection: problem.code === "UNREACHABLE" ? "lost" : "stalled" });
+    } finally {
+      clearTimeout(stallTimer);
     }
   };
   const poll = async () => {

@@ -16,7 +16,7 @@ export interface ToHub {
 /** A message from the hub to a tab. */
 export interface FromHub {
   event?: StreamEvent;
-  connection?: "open" | "lost";
+  connection?: "open" | "stalled" | "lost";
   /** The server requires authentication. */
   login?: boolean;
   /** The hub has removed the tab, which must register again. */

@@ -1,13 +1,15 @@
 import { ApiError, failure } from "./client.ts";
 
-/** The server sends a heartbeat every 15 s. The connection is considered lost after this long without data. */
+/** The server sends a heartbeat every 3 s. The connection is considered lost after this long without data. */
 const idleTimeoutMs = 40_000;
+/** After this long without a response, the displayed data is marked as stale. */
+export const stalledAfterMs = 8000;
 
 /**
  * Reads server-sent events with fetch, because EventSource does not expose error responses. Returns when the
- * server ends the stream, and throws if the connection is lost.
+ * server ends the stream, and throws if the connection is lost. onLine is called for every line, including heartbeats.
  */
-export async function readEvents(url: string, signal: AbortSignal, onItem: (data: string) => void): Promise<void> {
+export async function readEvents(url: string, signal: AbortSignal, onItem: (data: string) => void, onLine?: () => void): Promise<void> {
   const timeout = new AbortController();
   const resetTimeout = () => setTimeout(() => timeout.abort(), idleTimeoutMs);
   let timer = resetTimeout();
@@ -21,6 +23,7 @@ export async function readEvents(url: string, signal: AbortSignal, onItem: (data
     await readLines(response.body, (line) => {
       clearTimeout(timer);
       timer = resetTimeout();
+      onLine?.();
       if (line.startsWith("data:")) onItem(line.slice(line.startsWith("data: ") ? 6 : 5));
     });
   } finally {

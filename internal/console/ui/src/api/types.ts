@@ -134,27 +134,35 @@ export interface Overview {
   /** Whether the cluster has no user topics yet, in which case the UI shows how to connect. */
   firstRun: boolean;
   asOf: number;
+  stale: OverviewStaleness;
+  /** Set if bytes lacks the current sizes of a broker. */
+  bytesIncomplete: boolean;
 }
 
 export interface Verdict {
+  /** The status of the first finding. Without findings it is good, or info if the user lacks permissions. */
   status: Level;
-  /** Healthy, or a summary of all problems, most severe first. */
+  /** A summary of all findings. */
   sentence: string;
+  /** Findings, most severe first. */
   findings: Finding[];
+  /** Set if the metadata is outdated: the time of the last sample, or 0 if there is none. */
+  staleSince?: number;
 }
 
-export type Level = "good" | "info" | "warning" | "bad";
+export type Level = "good" | "info" | "warning" | "bad" | "unknown";
 
 export interface Finding {
   status: Level;
-  /** offline_partitions, under_replicated, broker_down, no_controller, under_min_isr, lag_growing, … */
+  /** A stable name such as broker_down, no_quorum or under_replicated. See docs/operate/monitoring.md. */
   code: string;
-  /** Short form of the finding, used in the summary. */
+  /** Short title of the finding. */
   brief?: string;
+  /** Cause of the finding. */
   sentence: string;
   /** Suggested remedy. */
   fix?: string;
-  /** Command line that shows more details. */
+  /** A command that shows details. */
   command?: string;
   topic?: string;
   group?: string;
@@ -168,8 +176,9 @@ export interface BrokerTile {
   host: string;
   port: number;
   rack?: string;
-  /** False for a broker that was seen earlier but is now offline. */
+  /** Whether state is online. */
   online: boolean;
+  state: BrokerState;
   controller: boolean;
   leaders: number;
   replicas: number;
@@ -178,6 +187,8 @@ export interface BrokerTile {
   /** Disk usage; -1 if unknown. */
   bytes: Int64;
 }
+
+export type BrokerState = "online" | "down" | "unreachable" | "isolated" | "fenced";
 
 export interface TopicRate {
   topic: string;
@@ -192,6 +203,8 @@ export interface GroupLag {
   /** Milliseconds. */
   timeBehind?: number;
   trend: Trend;
+  /** Set if the lag is outdated: the time of the last sample, or 0 if there is none. */
+  staleSince?: number;
 }
 
 export type Trend = "unknown" | "steady" | "growing" | "falling";
@@ -221,6 +234,11 @@ export interface EventDetail {
   topic?: string;
   partition?: number;
   sentence: string;
+}
+
+export interface OverviewStaleness {
+  records?: number;
+  groups?: number;
 }
 
 export interface HistoryQuery {
@@ -330,13 +348,15 @@ export interface TopicRow {
   exact: boolean;
   /** Disk usage of all replicas; -1 if unknown. */
   bytes: Int64;
-  /** Records written per second. */
+  /** Records written per second; -1 if unknown. */
   in: number;
   /** Number of groups with committed offsets in the topic. */
   groups: number;
   /** Largest lag of any group; -1 if there are no groups. */
   lag: Int64;
   cleanupPolicy?: string;
+  /** Set if the offsets are outdated: the time of the last sample, or 0 if there is none. */
+  staleSince?: number;
 }
 
 export interface TopicDefaults {
@@ -420,13 +440,15 @@ export interface Topic {
   exact: boolean;
   /** Disk usage of all replicas; -1 if unknown. */
   bytes: Int64;
-  /** Records written per second. */
+  /** Records written per second; -1 if unknown. */
   in: number;
   /** Number of groups with committed offsets in the topic. */
   groups: number;
   /** Largest lag of any group; -1 if there are no groups. */
   lag: Int64;
   cleanupPolicy?: string;
+  /** Set if the offsets are outdated: the time of the last sample, or 0 if there is none. */
+  staleSince?: number;
   id: string;
   /** min.insync.replicas; 0 if unknown. */
   minIsr: number;
@@ -438,6 +460,8 @@ export interface Topic {
 }
 
 export interface Partition {
+  /** Set if the offsets are outdated: the time of the last sample, or 0 if there is none. */
+  staleSince?: number;
   partition: number;
   /** -1 if there is none. */
   leader: number;
@@ -454,7 +478,7 @@ export interface Partition {
   records: Int64;
   /** Size of the leader's log; -1 if unknown. */
   bytes: Int64;
-  /** Records written per second. */
+  /** Records written per second; -1 if unknown. */
   in: number;
   /** Reason why the offsets are unknown. */
   problem?: string;
@@ -627,13 +651,15 @@ export interface GroupRow {
   coordinator: number;
   members: number;
   topics: number;
-  /** Total lag; -1 if the group has no committed offsets. */
+  /** Total lag; -1 if it is unknown or the group has no committed offsets. */
   lag: Int64;
   /** Age of the oldest unconsumed record; absent if unknown. */
   timeBehind?: number;
   trend: Trend;
   /** Lag over the last hour, as at most 30 points. Set only in lists. */
   lagHistory: number[];
+  /** Set if the lag is outdated: the time of the last sample, or 0 if there is none. */
+  staleSince?: number;
 }
 
 export interface ProducerList {
@@ -1399,22 +1425,24 @@ export interface Group {
   coordinator: number;
   members: number;
   topics: number;
-  /** Total lag; -1 if the group has no committed offsets. */
+  /** Total lag; -1 if it is unknown or the group has no committed offsets. */
   lag: Int64;
   /** Age of the oldest unconsumed record; absent if unknown. */
   timeBehind?: number;
   trend: Trend;
   /** Lag over the last hour, as at most 30 points. Set only in lists. */
   lagHistory: number[];
+  /** Set if the lag is outdated: the time of the last sample, or 0 if there is none. */
+  staleSince?: number;
   assignor?: string;
   /** Group epoch. Set only for groups of type consumer. */
   epoch?: number;
   memberList: Member[];
   /** One row per partition, sorted by topic and partition. */
   offsets: GroupOffset[];
-  /** Records written per second to the partitions that the group consumes. */
+  /** Records written per second to the partitions that the group consumes; -1 if unknown. */
   in: number;
-  /** Records committed per second. */
+  /** Records committed per second; -1 if unknown. */
   out: number;
   /** Estimated time to reach zero lag at the current rates. Absent if the lag is not decreasing. */
   drainMs?: number;
@@ -1457,6 +1485,8 @@ export interface Waiting {
 }
 
 export interface GroupOffset {
+  /** Set if the offsets are outdated: the time of the last sample, or 0 if there is none. */
+  staleSince?: number;
   topic: string;
   partition: number;
   /** Next offset to consume; null if there is no committed offset. */
@@ -1474,9 +1504,9 @@ export interface GroupOffset {
   member?: string;
   clientId?: string;
   host?: string;
-  /** Records committed per second. */
+  /** Records committed per second; -1 if unknown. */
   out: number;
-  /** Records written per second. */
+  /** Records written per second; -1 if unknown. */
   in: number;
   /** Problem with the committed offset, for example that it is below the log start offset. */
   problem?: string;
@@ -1485,7 +1515,7 @@ export interface GroupOffset {
 export interface GroupHistory {
   lag: Series;
   members: Series;
-  /** Records committed per second. */
+  /** Records committed per second; -1 if unknown. */
   out: Series;
 }
 
@@ -1685,8 +1715,9 @@ export interface BrokerRow {
   host: string;
   port: number;
   rack?: string;
-  /** False for a broker that was seen earlier but is now offline. */
+  /** Whether state is online. */
   online: boolean;
+  state: BrokerState;
   controller: boolean;
   leaders: number;
   replicas: number;
@@ -1703,7 +1734,7 @@ export interface BrokerRow {
   freeBytes: Int64;
   /** Total disk space; -1 if unknown. */
   totalBytes: Int64;
-  /** Records written per second to the partitions that the broker leads. */
+  /** Records written per second to the partitions that the broker leads; -1 if unknown. */
   in: number;
   problem?: string;
 }
@@ -1713,8 +1744,9 @@ export interface Broker {
   host: string;
   port: number;
   rack?: string;
-  /** False for a broker that was seen earlier but is now offline. */
+  /** Whether state is online. */
   online: boolean;
+  state: BrokerState;
   controller: boolean;
   leaders: number;
   replicas: number;
@@ -1731,7 +1763,7 @@ export interface Broker {
   freeBytes: Int64;
   /** Total disk space; -1 if unknown. */
   totalBytes: Int64;
-  /** Records written per second to the partitions that the broker leads. */
+  /** Records written per second to the partitions that the broker leads; -1 if unknown. */
   in: number;
   problem?: string;
   logDirList: LogDir[];

@@ -40,9 +40,9 @@ export function bytes(value: string | number | null | undefined): string {
   return `${unit === 0 || n >= 100 || Number.isInteger(n) ? Math.round(n) : n.toFixed(1)} ${units[unit]}`;
 }
 
-/** Formats a per-second rate. */
+/** Formats a per-second rate. The API uses -1 for an unknown rate. */
 export function rate(value: number | null | undefined, unit = ""): string {
-  if (value === null || value === undefined || !Number.isFinite(value)) return "–";
+  if (value === null || value === undefined || !Number.isFinite(value) || value === -1) return "–";
   const n = value >= 100 || Number.isInteger(value) ? plain.format(Math.round(value)) : value.toFixed(1);
   return `${n}${unit}/s`;
 }

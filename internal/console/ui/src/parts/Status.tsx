@@ -3,9 +3,9 @@ import { Icon, type IconName } from "./Icon.tsx";
 import css from "./Status.module.css";
 
 /** A severity level. "none" is neutral. */
-export type Level = "good" | "info" | "warning" | "bad" | "none";
+export type Level = "good" | "info" | "warning" | "bad" | "unknown" | "none";
 
-const icons: Record<Level, IconName> = { good: "good", warning: "warn", bad: "bad", info: "info", none: "none" };
+const icons: Record<Level, IconName> = { good: "good", warning: "warn", bad: "bad", info: "info", unknown: "none", none: "none" };
 
 /** Shows a status with a color, an icon and a label. */
 export function Status({ level, children, pill = false }: { level: Level; children: ReactNode; pill?: boolean }) {

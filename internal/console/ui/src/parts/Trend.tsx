@@ -7,7 +7,7 @@ export function Trend({ trend }: { trend: Kind }) {
   switch (trend) {
     case "growing":
       return (
-        <Status level="warning">
+        <Status level="info">
           growing <Icon name="up" size={12} />
         </Status>
       );

@@ -12,6 +12,7 @@ import { Boundary } from "../parts/Boundary.tsx";
 import { Show } from "../parts/Page.tsx";
 import { ClustersPage } from "../pages/ClustersPage.tsx";
 import { ClusterPages } from "../pages/ClusterPages.tsx";
+import { StaleGuard } from "./Health.tsx";
 import { Login, useLogin } from "./Login.tsx";
 import { Palette } from "./Palette.tsx";
 import { navItems, Sidebar } from "./Sidebar.tsx";
@@ -94,15 +95,17 @@ function Shell({ meta }: { meta: Meta }) {
         <div className={css.main}>
           <TopBar clusters={clusters} onMenu={() => setMenu(true)} onPalette={() => setPalette(true)} />
           <main id="main" tabIndex={-1}>
-            <Boundary at={`${path}?${search}`}>
-              <Switch>
-                <Route path="/clusters">
-                  <ClustersPage list={list} meta={meta} />
-                </Route>
-                <Route path="/clusters/:id/*?">{cluster.id && <ClusterPages key={cluster.id} />}</Route>
-                <Route>{id ? <Redirect to={to.cluster(id)} replace /> : list.data && <Redirect to="/clusters" replace />}</Route>
-              </Switch>
-            </Boundary>
+            <StaleGuard>
+              <Boundary at={`${path}?${search}`}>
+                <Switch>
+                  <Route path="/clusters">
+                    <ClustersPage list={list} meta={meta} />
+                  </Route>
+                  <Route path="/clusters/:id/*?">{cluster.id && <ClusterPages key={cluster.id} />}</Route>
+                  <Route>{id ? <Redirect to={to.cluster(id)} replace /> : list.data && <Redirect to="/clusters" replace />}</Route>
+                </Switch>
+              </Boundary>
+            </StaleGuard>
           </main>
         </div>
       </div>

@@ -4,7 +4,7 @@ import { Icon } from "../parts/Icon.tsx";
 import { Status } from "../parts/Status.tsx";
 import css from "./Toasts.module.css";
 
-const levelLabels = { good: "Done", info: "Note", warning: "Warning", bad: "Failed", none: "" };
+const levelLabels = { good: "Done", info: "Note", warning: "Warning", bad: "Failed", unknown: "", none: "" };
 
 /** Shows notifications in a live region, so that screen readers announce them. */
 export function Toasts() {

@@ -1,10 +1,10 @@
-import { Link, useLocation } from "wouter";
-import type { Cluster as ClusterRow, Overview } from "../api/types.ts";
-import { setPaused, useConnection, useLive, usePaused } from "../api/live.ts";
+import { useLocation } from "wouter";
+import type { Cluster as ClusterRow } from "../api/types.ts";
+import { setPaused, usePaused } from "../api/live.ts";
 import { to, useCluster } from "../lib/cluster.ts";
 import { change, useSettings } from "../lib/settings.ts";
 import { Icon } from "../parts/Icon.tsx";
-import { Status } from "../parts/Status.tsx";
+import { HealthBanner } from "./Health.tsx";
 import css from "./Shell.module.css";
 
 const nextTheme = { auto: "light", light: "dark", dark: "auto" } as const;
@@ -33,7 +33,7 @@ export function TopBar({ clusters, onMenu, onPalette }: { clusters: ClusterRow[]
         ))}
       </select>
       <div className={css.health}>
-        <Health />
+        <HealthBanner />
       </div>
       <div className={css.tools}>
         <button type="button" className={`btn ${css.palette}`} onClick={onPalette} aria-keyshortcuts="Control+K">
@@ -73,27 +73,5 @@ export function TopBar({ clusters, onMenu, onPalette }: { clusters: ClusterRow[]
         </button>
       </div>
     </header>
-  );
-}
-
-/** Shows the cluster's health, or that the console server is unreachable. */
-function Health() {
-  const connection = useConnection();
-  const { id } = useCluster();
-  const [path] = useLocation();
-  const verdict = useLive<Overview>(id ? { kind: "overview", cluster: id } : undefined).data?.verdict;
-  if (connection === "lost")
-    return (
-      <Status level="bad" pill>
-        Console server not responding; retrying
-      </Status>
-    );
-  if (!verdict || path === to.cluster(id, "overview")) return null; // the overview shows it in full
-  return (
-    <Link href={to.cluster(id, "overview")} className={`clip ${css.verdict}`} aria-live="polite">
-      <Status level={verdict.status} pill>
-        <span className="clip">{verdict.sentence}</span>
-      </Status>
-    </Link>
   );
 }

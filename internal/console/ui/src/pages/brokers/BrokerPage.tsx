@@ -10,6 +10,7 @@ import { useQuery } from "../../lib/url.ts";
 import { ConfigTable } from "../../parts/ConfigTable.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
 import { Empty, PlainTable } from "../../parts/Plain.tsx";
+import { BrokerStatus } from "../../parts/Sampled.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import { Tabs } from "../../parts/Tabs.tsx";
 
@@ -27,16 +28,7 @@ export default function BrokerPage({ broker, tab }: { broker: number; tab: strin
       beside={
         b && (
           <span className="row muted">
-            {b.online ? (
-              <Status level="good" pill>
-                online
-              </Status>
-            ) : (
-              <Status level="bad" pill>
-                offline
-              </Status>
-            )}{" "}
-            {b.host}:{b.port}
+            <BrokerStatus state={b.state} pill /> {b.host}:{b.port}
             {b.controller && " · controller"}
           </span>
         )

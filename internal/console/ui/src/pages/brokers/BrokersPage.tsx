@@ -10,6 +10,7 @@ import { disabledBy } from "../../lib/permissions.ts";
 import { Command } from "../../parts/Command.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
+import { BrokerStatus } from "../../parts/Sampled.tsx";
 import { Status } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { ReassignmentList } from "./ReassignmentList.tsx";
@@ -72,15 +73,7 @@ function Row({ broker: b }: { broker: BrokerRow }) {
         <Link href={to.broker(id, b.id)}>Broker {b.id}</Link>
         {b.controller && <span className="muted"> controller</span>}
       </td>
-      <td>
-        {!b.online ? (
-          <Status level="bad">offline</Status>
-        ) : b.problem ? (
-          <Status level="warning">{b.problem}</Status>
-        ) : (
-          <Status level="good">online</Status>
-        )}
-      </td>
+      <td>{b.online && b.problem ? <Status level="warning">{b.problem}</Status> : <BrokerStatus state={b.state} />}</td>
       <td className="mono">
         {b.host}:{b.port}
       </td>

@@ -3,6 +3,7 @@ import type { GroupOffset } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
 import { count, duration, rate } from "../../lib/format.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
+import { Sampled } from "../../parts/Sampled.tsx";
 import { Status } from "../../parts/Status.tsx";
 
 /** Lists a group's committed offsets by partition. */
@@ -20,9 +21,21 @@ export function GroupOffsets({ offsets }: { offsets: GroupOffset[] }) {
       ),
     },
     { id: "partition", title: "Partition", width: "68px", num: true, cell: (o) => o.partition },
-    { id: "committed", title: "Committed", width: "104px", num: true, cell: (o) => count(o.committed) },
-    { id: "end", title: "End offset", width: "104px", num: true, cell: (o) => (o.end === "-1" ? "–" : count(o.end)) },
-    { id: "lag", title: "Lag", width: "96px", num: true, cell: (o) => count(o.lag) },
+    {
+      id: "committed",
+      title: "Committed",
+      width: "104px",
+      num: true,
+      cell: (o) => <Sampled staleSince={o.staleSince}>{count(o.committed)}</Sampled>,
+    },
+    {
+      id: "end",
+      title: "End offset",
+      width: "104px",
+      num: true,
+      cell: (o) => <Sampled staleSince={o.staleSince}>{o.end === "-1" ? "–" : count(o.end)}</Sampled>,
+    },
+    { id: "lag", title: "Lag", width: "96px", num: true, cell: (o) => <Sampled staleSince={o.staleSince}>{count(o.lag)}</Sampled> },
     { id: "behind", title: "Time lag", width: "96px", num: true, cell: (o) => duration(o.timeBehind) },
     { id: "rates", title: "In / out", width: "112px", num: true, cell: (o) => `${rate(o.in)} / ${rate(o.out)}` },
     {

@@ -11,6 +11,7 @@ import { Command } from "../../parts/Command.tsx";
 import { Menu } from "../../parts/Menu.tsx";
 import { Gone, Page, Section, Show } from "../../parts/Page.tsx";
 import { Facts } from "../../parts/Plain.tsx";
+import { Sampled } from "../../parts/Sampled.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { Trend } from "../../parts/Trend.tsx";
@@ -131,7 +132,13 @@ function Summary({ group: g }: { group: Group }) {
   return (
     <Facts
       facts={[
-        [<Term name="lag">Lag</Term>, g.lag === "-1" ? "no committed offsets" : count(g.lag), "lag"],
+        [
+          <Term name="lag">Lag</Term>,
+          <Sampled staleSince={g.staleSince}>
+            {g.lag !== "-1" ? count(g.lag) : g.staleSince === undefined ? "no committed offsets" : "unknown"}
+          </Sampled>,
+          "lag",
+        ],
         [<Term name="timeBehind">Time lag</Term>, duration(g.timeBehind), "behind"],
         ["Trend", <Trend trend={g.trend} />],
         ...(g.drainMs === undefined ? [] : [["Estimated catch-up time", duration(g.drainMs)] as [string, string]]),

@@ -4,6 +4,7 @@ import { to, useCluster } from "../../lib/cluster.ts";
 import { count, duration } from "../../lib/format.ts";
 import { withGaps } from "../../lib/series.ts";
 import { type Column, DataTable, type Sort } from "../../parts/DataTable.tsx";
+import { Sampled } from "../../parts/Sampled.tsx";
 import { Sparkline } from "../../parts/Sparkline.tsx";
 import { type Level, Status } from "../../parts/Status.tsx";
 import { Trend } from "../../parts/Trend.tsx";
@@ -85,7 +86,14 @@ function columns(cluster: string): Column<GroupRow>[] {
     { id: "type", title: "Type", width: "72px", cell: (g) => g.type || g.protocol || "–" },
     { id: "members", title: "Members", width: "64px", num: true, sortable: true, cell: (g) => count(g.members) },
     { id: "topics", title: "Topics", width: "56px", num: true, sortable: true, cell: (g) => count(g.topics) },
-    { id: "lag", title: "Lag", width: "80px", num: true, sortable: true, cell: (g) => (g.lag === "-1" ? "–" : count(g.lag)) },
+    {
+      id: "lag",
+      title: "Lag",
+      width: "80px",
+      num: true,
+      sortable: true,
+      cell: (g) => <Sampled staleSince={g.staleSince}>{g.lag === "-1" ? "–" : count(g.lag)}</Sampled>,
+    },
     { id: "timeBehind", title: "Time lag", width: "88px", num: true, sortable: true, cell: (g) => duration(g.timeBehind) },
     {
       id: "history",

@@ -8,7 +8,7 @@ import { CommandLine, CopyButton } from "../../parts/Command.tsx";
 import { Section, Show } from "../../parts/Page.tsx";
 import css from "./Overview.module.css";
 
-/** How to reach the cluster with one's own client, ready to be copied. */
+/** Bootstrap addresses and client snippets for the cluster. */
 export function ConnectCard({ firstRun }: { firstRun: boolean }) {
   const { id } = useCluster();
   const loaded = useLoad(`connect/${id}`, (signal) => get<Connect>(api(id, "/connect"), {}, signal));
@@ -32,7 +32,7 @@ export function ConnectCard({ firstRun }: { firstRun: boolean }) {
               <CommandLine text={c.bootstrap} />
               {c.advertised.map((a) => (
                 <p key={`${a.host}:${a.port}`} className="muted">
-                  Broker {a.broker} tells clients to connect to{" "}
+                  Broker {a.broker} advertises{" "}
                   <code>
                     {a.host}:{a.port}
                   </code>
@@ -58,7 +58,7 @@ export function ConnectCard({ firstRun }: { firstRun: boolean }) {
                     {snippet.text}
                   </pre>
                   <span className={css.snippetCopy}>
-                    <CopyButton text={snippet.text} label="Copy the snippet" />
+                    <CopyButton text={snippet.text} label="Copy snippet" />
                   </span>
                 </div>
               )}

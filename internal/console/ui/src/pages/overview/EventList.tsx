@@ -4,10 +4,10 @@ import { useSettings } from "../../lib/settings.ts";
 import { Status } from "../../parts/Status.tsx";
 import css from "./Overview.module.css";
 
-/** What was noticed lately, newest first: one line for each cause, with what it led to behind it. */
+/** Recent events, newest first. An event expands to show its consequences. */
 export function EventList({ events }: { events: Event[] }) {
   const { zone } = useSettings();
-  if (events.length === 0) return <p className="muted">Nothing has happened since the console began to look.</p>;
+  if (events.length === 0) return <p className="muted">No events in the last 24 hours.</p>;
   return (
     <ol className={css.events}>
       {events.map((e) => (

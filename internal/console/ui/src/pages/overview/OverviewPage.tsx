@@ -4,20 +4,23 @@ import { useLive } from "../../api/live.ts";
 import type { BrokerTile, Overview } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
 import { bytes, count, duration, rate } from "../../lib/format.ts";
+import { displayedHealth } from "../../lib/health.ts";
 import { useQuery } from "../../lib/url.ts";
 import { Command } from "../../parts/Command.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
 import { Empty, Facts, PlainTable } from "../../parts/Plain.tsx";
+import { BrokerStatus, Sampled } from "../../parts/Sampled.tsx";
 import { Status } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { Trend } from "../../parts/Trend.tsx";
+import { useLiveness } from "../../shell/Health.tsx";
 import { ConnectCard } from "./ConnectCard.tsx";
 import { EventList } from "./EventList.tsx";
 import css from "./Overview.module.css";
 
-const Charts = lazy(() => import("./Charts.tsx")); // the page can be used before they are there
+const Charts = lazy(() => import("./Charts.tsx")); // loaded separately, so that the page renders sooner
 
-/** How the cluster is: a verdict first, then what it rests on. */
+/** The cluster's health, totals, charts, brokers and recent events. */
 export function OverviewPage() {
   const { id } = useCluster();
   const live = useLive<Overview>({ kind: "overview", cluster: id });
@@ -38,10 +41,10 @@ export function OverviewPage() {
       <Show of={{ ...live, loading: false, reload: () => undefined }}>
         {(o) => (
           <>
-            <Verdict overview={o} />
+            <Health overview={o} />
             {(firstRun || connect) && <ConnectCard firstRun={firstRun} />}
             <Counts overview={o} />
-            <Lately />
+            <Activity />
             <Section title="Brokers">
               <Brokers brokers={o.brokers} />
             </Section>
@@ -61,22 +64,28 @@ export function OverviewPage() {
   );
 }
 
-/** The verdict with all of it; what to do about it is behind it. */
-function Verdict({ overview: o }: { overview: Overview }) {
+/** The health summary, followed by the cause and remedy of each finding. */
+function Health({ overview: o }: { overview: Overview }) {
+  const { id } = useCluster();
+  const health = displayedHealth(useLiveness()) ?? o.verdict;
   const { findings } = o.verdict;
   return (
     <div className={css.verdict}>
       <p>
-        <Status level={o.verdict.status}>{o.verdict.sentence}</Status>
+        <Status level={health.status}>{health.sentence}</Status>
       </p>
       {findings.length > 0 && (
-        <details>
-          <summary>What to do</summary>
+        <details open>
+          <summary>Causes and remedies</summary>
           <ul className={css.findings}>
             {findings.map((f) => (
               <li key={f.code}>
                 <p>
-                  {f.sentence} {f.fix}
+                  <strong>{f.brief}.</strong> {f.sentence}
+                </p>
+                <p>
+                  {f.fix} {f.group && <Link href={to.group(id, f.group)}>View group</Link>}{" "}
+                  {f.producer && <Link href={to.transaction(id, f.producer)}>View transaction</Link>}
                 </p>
                 {f.command && <Command text={f.command} />}
               </li>
@@ -95,12 +104,12 @@ const ranges: [number, string][] = [
   [1440, "24 h"],
 ];
 
-function Lately() {
+function Activity() {
   const [query, set] = useQuery();
   const minutes = ranges.find(([m]) => String(m) === query.get("minutes"))?.[0] ?? 60;
   return (
     <Section
-      title="Lately"
+      title="Activity"
       end={
         <div className="choices" role="group" aria-label="Time range">
           {ranges.map(([m, name]) => (
@@ -133,10 +142,19 @@ function Counts({ overview: o }: { overview: Overview }) {
       facts={[
         ["Topics", <Link href={to.cluster(id, "topics")}>{count(o.topics)}</Link>],
         ["Partitions", count(o.partitions)],
-        ["Groups", <Link href={to.cluster(id, "groups")}>{count(o.groups)}</Link>],
-        ["Records", count(o.records)],
-        ["On disk", bytes(o.bytes)],
-        [<Term name="controller">Controller</Term>, o.controller < 0 ? "unknown" : `node ${o.controller}`, "controller"],
+        [
+          "Groups",
+          <Link href={to.cluster(id, "groups")}>
+            <Sampled staleSince={o.stale.groups}>{o.groups < 0 ? "–" : count(o.groups)}</Sampled>
+          </Link>,
+        ],
+        ["Records", <Sampled staleSince={o.stale.records}>{o.records === "-1" ? "–" : count(o.records)}</Sampled>],
+        ["Disk usage", <Sampled staleSince={o.bytesIncomplete ? 0 : undefined}>{bytes(o.bytes)}</Sampled>],
+        [
+          <Term name="controller">Controller</Term>,
+          o.controller < 0 ? (o.verdict.findings.some((f) => f.code === "no_quorum") ? "none" : "unknown") : `node ${o.controller}`,
+          "controller",
+        ],
       ]}
     />
   );
@@ -155,7 +173,7 @@ function Brokers({ brokers }: { brokers: BrokerTile[] }) {
           <th className="num">Leaders</th>
           <th className="num">Replicas</th>
           <th className="num">Out of sync</th>
-          <th className="num">On disk</th>
+          <th className="num">Disk usage</th>
         </tr>
       }
     >
@@ -165,7 +183,9 @@ function Brokers({ brokers }: { brokers: BrokerTile[] }) {
             <Link href={to.broker(id, b.id)}>Broker {b.id}</Link>
             {b.controller && <span className="muted"> controller</span>}
           </td>
-          <td>{b.online ? <Status level="good">online</Status> : <Status level="bad">offline</Status>}</td>
+          <td>
+            <BrokerStatus state={b.state} />
+          </td>
           <td className="mono">
             {b.host}:{b.port}
           </td>
@@ -183,9 +203,9 @@ function Lagging({ overview: o }: { overview: Overview }) {
   const { id } = useCluster();
   if (o.laggingGroups.length === 0) return null;
   return (
-    <Section title="Groups that are behind">
+    <Section title="Groups with lag">
       <PlainTable
-        label="Groups that are behind"
+        label="Groups with lag"
         head={
           <tr>
             <th>Group</th>
@@ -194,7 +214,7 @@ function Lagging({ overview: o }: { overview: Overview }) {
               <Term name="lag">Lag</Term>
             </th>
             <th className="num">
-              <Term name="timeBehind">Behind</Term>
+              <Term name="timeBehind">Time lag</Term>
             </th>
             <th>Trend</th>
           </tr>
@@ -206,7 +226,9 @@ function Lagging({ overview: o }: { overview: Overview }) {
               <Link href={to.group(id, g.group)}>{g.group}</Link>
             </td>
             <td>{g.state}</td>
-            <td className="num">{count(g.lag)}</td>
+            <td className="num">
+              <Sampled staleSince={g.staleSince}>{count(g.lag)}</Sampled>
+            </td>
             <td className="num">{duration(g.timeBehind)}</td>
             <td>
               <Trend trend={g.trend} />
@@ -237,7 +259,7 @@ function Busiest({ overview: o }: { overview: Overview }) {
         head={
           <tr>
             <th>Topic</th>
-            <th className="num">Written</th>
+            <th className="num">Records in</th>
           </tr>
         }
       >

@@ -8,6 +8,7 @@ import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Check } from "../../parts/Field.tsx";
+import { Sampled } from "../../parts/Sampled.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { type Blocker, BlockingTransactions, useBlockers } from "./BlockingTransactions.tsx";
@@ -61,9 +62,27 @@ const columns = (blockers: ReadonlyMap<number, Blocker>): Column<Partition>[] =>
         .map((r) => r.broker)
         .join(", "),
   },
-  { id: "start", title: "Start offset", width: "88px", num: true, cell: (p) => (p.start === "-1" ? "–" : count(p.start)) },
-  { id: "end", title: "End offset", width: "88px", num: true, cell: (p) => (p.end === "-1" ? "–" : count(p.end)) },
-  { id: "records", title: "Records", width: "80px", num: true, cell: (p) => (p.records === "-1" ? "–" : count(p.records)) },
+  {
+    id: "start",
+    title: "Start offset",
+    width: "88px",
+    num: true,
+    cell: (p) => <Sampled staleSince={p.staleSince}>{p.start === "-1" ? "–" : count(p.start)}</Sampled>,
+  },
+  {
+    id: "end",
+    title: "End offset",
+    width: "88px",
+    num: true,
+    cell: (p) => <Sampled staleSince={p.staleSince}>{p.end === "-1" ? "–" : count(p.end)}</Sampled>,
+  },
+  {
+    id: "records",
+    title: "Records",
+    width: "80px",
+    num: true,
+    cell: (p) => <Sampled staleSince={p.staleSince}>{p.records === "-1" ? "–" : count(p.records)}</Sampled>,
+  },
   { id: "bytes", title: "Size", width: "72px", num: true, cell: (p) => bytes(p.bytes) },
   { id: "in", title: "Records in", width: "80px", num: true, cell: (p) => rate(p.in) },
 ];

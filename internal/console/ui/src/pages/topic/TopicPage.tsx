@@ -11,6 +11,7 @@ import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Menu } from "../../parts/Menu.tsx";
 import { Gone, Page } from "../../parts/Page.tsx";
+import { Sampled } from "../../parts/Sampled.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import { Tabs } from "../../parts/Tabs.tsx";
 import { AccessCheck } from "../access/AccessCheck.tsx";
@@ -125,12 +126,17 @@ function Summary({ topic: t }: { topic: Topic }) {
         <Status level="warning" pill>
           {t.underReplicated} under-replicated
         </Status>
+      ) : t.staleSince !== undefined ? (
+        <Status level="unknown" pill>
+          status unknown
+        </Status>
       ) : (
         <Status level="good" pill>
           in sync
         </Status>
       )}
-      {plural(t.partitions, "partition")} × {plural(t.replicationFactor, "replica")} · {records}
+      {plural(t.partitions, "partition")} × {plural(t.replicationFactor, "replica")} ·{" "}
+      <Sampled staleSince={t.staleSince}>{records}</Sampled>
       {t.bytes !== "-1" && `${bytes(t.bytes)} · `}
       {rate(t.in, " records")}
     </span>

@@ -12,6 +12,7 @@ import { BulkDelete } from "../../parts/BulkDelete.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Check } from "../../parts/Field.tsx";
 import { Page } from "../../parts/Page.tsx";
+import { Sampled } from "../../parts/Sampled.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import { BulkDialog } from "./BulkDialog.tsx";
 import { CreateTopic } from "./CreateTopic.tsx";
@@ -177,7 +178,7 @@ function columns(cluster: string, selected: ReadonlySet<string>, toggle: (name: 
         <span
           title={t.exact ? "" : "Upper bound: end offsets minus start offsets, which includes compacted records and transaction markers"}
         >
-          {t.records === "-1" ? "–" : `${t.exact ? "" : "≤ "}${count(t.records)}`}
+          <Sampled staleSince={t.staleSince}>{t.records === "-1" ? "–" : `${t.exact ? "" : "≤ "}${count(t.records)}`}</Sampled>
         </span>
       ),
     },
@@ -188,10 +189,17 @@ function columns(cluster: string, selected: ReadonlySet<string>, toggle: (name: 
       width: "88px",
       num: true,
       sortable: true,
-      cell: (t) => (t.in > 0 ? rate(t.in) : <span className="muted">–</span>),
+      cell: (t) => <span className={t.in > 0 ? undefined : "muted"}>{rate(t.in)}</span>,
     },
     { id: "groups", title: "Groups", width: "64px", num: true, sortable: true, cell: (t) => count(t.groups) },
-    { id: "lag", title: "Lag", width: "88px", num: true, sortable: true, cell: (t) => (t.lag === "-1" ? "–" : count(t.lag)) },
+    {
+      id: "lag",
+      title: "Lag",
+      width: "88px",
+      num: true,
+      sortable: true,
+      cell: (t) => <Sampled staleSince={t.staleSince}>{t.lag === "-1" ? "–" : count(t.lag)}</Sampled>,
+    },
   ];
 }
 

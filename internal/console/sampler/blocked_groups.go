@@ -1,0 +1,182 @@
+package sampler
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/health"
+)
+
+// BlockedGroups lists the groups that are blocked by open transactions. It is immutable.
+type BlockedGroups struct {
+	At     time.Time
+	Groups []health.BlockedGroup // the oldest transaction first
+	// stable holds the last stable offsets of the partitions in which an active group has unread records.
+	stable map[TopicPartition]stableOffset
+	// undecided is set if a group waits behind a transaction whose age is not known yet.
+	undecided bool
+}
+
+type stableOffset struct {
+	offset int64
+	since  time.Time // when this offset was first observed
+}
+
+// errNotSampled is returned by a poller whose input has not been sampled yet.
+var errNotSampled = errors.New("groups and offsets have not been sampled yet")
+
+// fetchBlockedGroups requests transactions only if the last stable offset of a partition with unread
+// records has stopped advancing. It sends no requests if all active groups are caught up.
+func (k *Cluster) fetchBlockedGroups(ctx context.Context, prev *BlockedGroups) (*BlockedGroups, error) {
+	awaitCondition(ctx, awaitLimit, func() bool { return k.Groups.sampled(k.Now(), staleAfter) && k.Ends.sampled(k.Now(), staleAfter) })
+	g, e := k.Groups.Newest.Load(), k.Ends.Newest.Load()
+	if g == nil || e == nil {
+		return nil, errNotSampled
+	}
+	b := &BlockedGroups{At: k.Now(), stable: map[TopicPartition]stableOffset{}}
+	if prev == nil {
+		prev = &BlockedGroups{}
+	}
+	want := map[TopicPartition]int64{}
+	for _, s := range g.Groups {
+		for _, p := range s.unread(e) {
+			if was, ok := prev.stable[p]; ok && was.offset == e.Get(p.Topic, p.Partition).End {
+				b.stable[p] = was
+			} else {
+				want[p] = AtEnd
+			}
+		}
+	}
+	const readCommitted = 1
+	held := map[TopicPartition]BlockingTransaction{}
+	for p, l := range k.ListOffsets(ctx, readCommitted, want) {
+		if l.Err != nil {
+			continue // reported as an offline partition or an unavailable broker
+		}
+		was, known := prev.stable[p]
+		if b.stable[p] = was; !known || was.offset != l.Offset {
+			b.stable[p] = stableOffset{l.Offset, b.At}
+		}
+		if end := e.Get(p.Topic, p.Partition).End; l.Offset < end && (!known || was.offset == l.Offset) {
+			held[p] = BlockingTransaction{TopicPartition: p, Stable: l.Offset, End: end, OpenMs: -1}
+		}
+	}
+	if len(held) > 0 {
+		k.addBlockedGroups(ctx, b, g, held)
+	}
+	return b, nil
+}
+
+// unread returns the assigned partitions that may have records that the group has not read.
+func (s *Group) unread(e *Ends) []TopicPartition {
+	var all []TopicPartition
+	for _, m := range s.Members {
+		for _, p := range m.Assigned {
+			if ends := e.Get(p.Topic, p.Partition); ends.Err == nil && s.Commits[p].Offset < ends.End {
+				all = append(all, p)
+			}
+		}
+	}
+	return all
+}
+
+func (k *Cluster) addBlockedGroups(ctx context.Context, b *BlockedGroups, g *Groups, held map[TopicPartition]BlockingTransaction) {
+	if t := k.LatestTransactions(ctx); t != nil {
+		for _, open := range t.Open {
+			for _, p := range open.Partitions {
+				if h, ok := held[p.TopicPartition]; ok && p.From == h.Stable && open.Began >= 0 {
+					h.Transaction, h.OpenMs = open, b.At.UnixMilli()-open.Began
+					held[p.TopicPartition] = h
+				}
+			}
+		}
+	}
+	partitions := slices.SortedFunc(maps.Keys(held), ComparePartitions)
+	for _, name := range g.Names {
+		s, first := g.Groups[name], len(b.Groups)
+		for _, p := range partitions {
+			h := held[p]
+			open := max(time.Duration(h.OpenMs)*time.Millisecond, b.At.Sub(b.stable[p].since))
+			if open < blockingAfter && h.Transaction != nil || !k.IsWaiting(ctx, s, h) {
+				continue
+			}
+			if open < blockingAfter {
+				b.undecided = true
+				continue
+			}
+			found := health.BlockedGroup{Group: name, Producer: -1}
+			if t := h.Transaction; t != nil {
+				found.Producer, found.TransactionalID, found.Open, found.Hanging = t.Producer, t.ID, open, t.Hanging()
+			}
+			i := slices.IndexFunc(b.Groups[first:], func(other health.BlockedGroup) bool { return other.Producer == found.Producer })
+			if i < 0 {
+				i, b.Groups = len(b.Groups)-first, append(b.Groups, found)
+			}
+			b.Groups[first+i].Partitions = append(b.Groups[first+i].Partitions, fmt.Sprintf("%s-%d", p.Topic, p.Partition))
+		}
+	}
+	slices.SortStableFunc(b.Groups, func(x, y health.BlockedGroup) int { return cmp.Compare(y.Open, x.Open) })
+}
+
+// isAssigned reports whether a partition is assigned to a member.
+func (s *Group) isAssigned(p TopicPartition) bool {
+	return slices.ContainsFunc(s.Members, func(m Member) bool { return slices.Contains(m.Assigned, p) })
+}
+
+// GroupProgress summarizes the health.Progress of a group's partitions.
+type GroupProgress struct {
+	Growing bool          // the backlog of a partition has grown over several commits
+	Waiting time.Duration // the longest time that an assigned partition has had unread records without a commit
+	Stalled time.Duration // the same, among partitions that still receive records
+
+	partitions map[TopicPartition]health.Progress
+}
+
+// maxStandalonePause is how long a group without members, whose consumers assign partitions manually,
+// counts as running after its last commit.
+const maxStandalonePause = 30 * time.Second
+
+// trackProgress updates the progress of all groups. e must have been sampled before their offsets.
+func (g *Groups) trackProgress(prev *Groups, e *Ends) {
+	for name, s := range g.Groups {
+		was := prev.Get(name)
+		switch {
+		case was == nil || (len(was.Members) == 0) != (len(s.Members) == 0):
+			was = &Group{Commits: s.Commits}
+		case !s.At.After(was.At):
+			s.Progress = was.Progress
+			continue
+		}
+		s.trackProgress(was, e)
+	}
+}
+
+func (s *Group) trackProgress(was *Group, e *Ends) {
+	assigned := map[TopicPartition]bool{}
+	for _, m := range s.Members {
+		for _, p := range m.Assigned {
+			assigned[p] = true
+		}
+	}
+	s.Progress = GroupProgress{partitions: map[TopicPartition]health.Progress{}}
+	for p, c := range s.Commits {
+		progress, tracked := was.Progress.partitions[p]
+		ends := e.Get(p.Topic, p.Partition)
+		if ends.Err != nil || ends.End < 0 || !assigned[p] && !tracked && c.Offset == was.Commits[p].Offset {
+			continue
+		}
+		progress = progress.Observe(s.At, c.Offset, ends.End)
+		if assigned[p] {
+			s.Progress.Waiting, s.Progress.Stalled = max(s.Progress.Waiting, progress.Waiting()), max(s.Progress.Stalled, progress.Stalled())
+		} else if progress.Waiting() > maxStandalonePause {
+			continue
+		}
+		s.Progress.partitions[p] = progress
+		s.Progress.Growing = s.Progress.Growing || progress.Growing()
+	}
+}

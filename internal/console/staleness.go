@@ -1,0 +1,124 @@
+package console
+
+import (
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/health"
+)
+
+// The functions in this file mark the stale values of a response. Offsets and counts keep their last
+// known value and get a timestamp. Rates and trends describe the present, so they become unknown.
+
+const unknownRate = -1
+
+// staleSince returns nil for current values, and 0 for values that have never been sampled.
+func staleSince(s sampler.Staleness) *view.Millis {
+	switch {
+	case !s.Stale:
+		return nil
+	case s.Since.IsZero():
+		return new(view.Millis(0))
+	}
+	return new(view.Millis(s.Since.UnixMilli()))
+}
+
+func markTopicRow(f *sampler.Freshness, t *sampler.Topic, row *view.TopicRow) {
+	if row.StaleSince = staleSince(f.Topic(t)); row.StaleSince != nil || row.Records < 0 {
+		row.In = unknownRate
+	}
+	if row.StaleSince != nil && row.Lag == 0 {
+		row.Lag = -1
+	}
+}
+
+func markTopic(f *sampler.Freshness, t *sampler.Topic, v *view.Topic) {
+	markTopicRow(f, t, &v.TopicRow)
+	for i := range v.PartitionList {
+		p := &v.PartitionList[i]
+		if p.StaleSince = staleSince(f.Partition(t, p.Partition)); p.StaleSince != nil || p.End < 0 {
+			p.In = unknownRate
+		}
+	}
+}
+
+func markGroupRow(f *sampler.Freshness, s *sampler.Group, row *view.GroupRow) {
+	if row.StaleSince = staleSince(f.Lag(s)); row.StaleSince == nil {
+		return
+	}
+	row.Trend, row.TimeBehind = view.TrendUnknown, nil
+	if row.Lag == 0 {
+		row.Lag = -1 // it would claim that the group is caught up
+	}
+}
+
+func markGroup(f *sampler.Freshness, s *sampler.Group, v *view.Group) {
+	if markGroupRow(f, s, &v.GroupRow); v.StaleSince == nil {
+		return
+	}
+	v.In, v.Out, v.DrainMs = unknownRate, unknownRate, nil
+	for i := range v.Offsets {
+		o := &v.Offsets[i]
+		stale := f.Commits(s).With(f.End(sampler.TopicPartition{Topic: o.Topic, Partition: o.Partition}))
+		if o.StaleSince = staleSince(stale); stale.Stale {
+			o.In, o.Out, o.TimeBehind = unknownRate, unknownRate, nil
+		}
+	}
+}
+
+// markBroker replaces the state in the metadata by the observed one.
+func (k *cluster) markBroker(f *sampler.Freshness, b sampler.Broker, tile *view.BrokerTile) {
+	state := k.BrokerState(b)
+	tile.State, tile.Online = view.BrokerState(state), state == health.StateOnline
+	tile.Controller = b.ID == k.ActiveController(k.Meta.Newest.Load())
+	if f.Sizes(b.ID).Stale {
+		tile.Bytes = -1
+	}
+}
+
+func (k *cluster) markBrokerRow(f *sampler.Freshness, b sampler.Broker, row *view.BrokerRow) {
+	k.markBroker(f, b, &row.BrokerTile)
+	if f.Sizes(b.ID).Stale {
+		row.FreeBytes, row.TotalBytes = -1, -1
+	}
+	if !row.Online {
+		row.In, row.Problem = unknownRate, "The broker is "+string(row.State)+"."
+	}
+}
+
+func (k *cluster) markOverview(m *sampler.Metadata, r health.Report, v *view.Overview) {
+	f := k.Freshness()
+	var records, bytes sampler.Staleness
+	for _, t := range m.Topics {
+		if !t.IsInternal() {
+			records = records.With(f.Topic(t))
+		}
+	}
+	for i, b := range m.Brokers {
+		k.markBroker(f, b, &v.Brokers[i])
+		if bytes = bytes.With(f.Sizes(b.ID)); !b.Online {
+			bytes = bytes.With(sampler.Staleness{Stale: true})
+		}
+	}
+	v.Stale = view.OverviewStaleness{Records: staleSince(records), Groups: staleSince(f.GroupList())}
+	if records.Stale && v.Records == 0 {
+		v.Records = -1
+	}
+	if k.Groups.Newest.Load() == nil {
+		v.Groups = -1
+	}
+	if v.BytesIncomplete = bytes.Stale; bytes.Stale && v.Bytes == 0 {
+		v.Bytes = -1
+	}
+	v.TopTopics = slices.DeleteFunc(v.TopTopics, func(t view.TopicRate) bool { return f.Topic(m.Topics[t.Topic]).Stale })
+	for i := range v.LaggingGroups {
+		l := &v.LaggingGroups[i]
+		if s := k.Groups.Newest.Load().Get(l.Group); s != nil {
+			if l.StaleSince = staleSince(f.Lag(s)); l.StaleSince != nil {
+				l.Trend, l.TimeBehind = view.TrendUnknown, nil
+			}
+		}
+	}
+	v.Verdict.StaleSince = staleSince(f.Metadata(r))
+}

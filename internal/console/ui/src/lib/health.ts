@@ -1,0 +1,27 @@
+import type { Verdict } from "../api/types.ts";
+
+/** What determines whether the page shows the current state of the cluster. */
+export interface Liveness {
+  /** The console server is not responding. */
+  disconnected: boolean;
+  paused: boolean;
+  /** The message of the error that interrupted the updates. */
+  error?: string;
+  verdict?: Verdict;
+}
+
+/** The status to display. A verdict that is no longer being updated is replaced by "unknown". */
+export function displayedHealth({ disconnected, paused, error, verdict }: Liveness): Pick<Verdict, "status" | "sentence"> | undefined {
+  if (disconnected) return { status: "unknown", sentence: "Status unknown: the console server is not responding." };
+  if (error) return { status: "bad", sentence: error };
+  if (paused && verdict) return { status: "unknown", sentence: "Status unknown: live updates are paused." };
+  return verdict;
+}
+
+/** Why all values on the page may be outdated, or undefined if they are current. */
+export function staleReason({ disconnected, paused, error, verdict }: Liveness): string | undefined {
+  if (disconnected) return "The connection to the console server was lost. Reconnecting.";
+  if (!verdict || paused) return undefined;
+  if (error || verdict.staleSince !== undefined) return "The cluster is not providing current metadata.";
+  return undefined;
+}

@@ -1,0 +1,29 @@
+import type { ReactNode } from "react";
+import type { BrokerState } from "../api/types.ts";
+import { recent } from "../lib/format.ts";
+import { useSettings } from "../lib/settings.ts";
+import { Status } from "./Status.tsx";
+import css from "./Status.module.css";
+
+/** Shows a sampled value. If staleSince is set, the value is marked as stale, with the time of the sample. */
+export function Sampled({ staleSince, children }: { staleSince: number | undefined; children: ReactNode }) {
+  const { zone } = useSettings();
+  if (staleSince === undefined) return children;
+  const label = staleSince > 0 ? `Stale: last updated ${recent(staleSince, zone)}` : "Incomplete: no current data";
+  return (
+    <span className={css.stale} title={label} data-stale>
+      {children}
+      <sup aria-hidden>?</sup>
+      <span className="sr"> ({label})</span>
+    </span>
+  );
+}
+
+/** The observed state of a broker. */
+export function BrokerStatus({ state, pill = false }: { state: BrokerState; pill?: boolean }) {
+  return (
+    <Status level={state === "online" ? "good" : state === "fenced" ? "warning" : "bad"} pill={pill}>
+      {state === "down" ? "offline" : state}
+    </Status>
+  );
+}

@@ -1,0 +1,55 @@
+import type { ReactNode } from "react";
+import { Link, useLocation } from "wouter";
+import { useConnection, useLive, usePaused } from "../api/live.ts";
+import type { Overview } from "../api/types.ts";
+import { to, useCluster } from "../lib/cluster.ts";
+import { recent } from "../lib/format.ts";
+import { displayedHealth, type Liveness, staleReason } from "../lib/health.ts";
+import { useSettings } from "../lib/settings.ts";
+import { Note, Status } from "../parts/Status.tsx";
+import css from "./Shell.module.css";
+
+/** Subscribes to the health of the selected cluster. asOf is the time of its metadata. */
+export function useLiveness(): Liveness & { asOf?: number } {
+  const connection = useConnection();
+  const paused = usePaused();
+  const { id } = useCluster();
+  const { data, error } = useLive<Overview>(id ? { kind: "overview", cluster: id } : undefined);
+  const disconnected = connection === "lost" || connection === "stalled";
+  return { disconnected, paused, error: error?.message, verdict: data?.verdict, asOf: data?.verdict.staleSince ?? data?.asOf };
+}
+
+/** The health summary in the top bar. The overview shows it in full instead. */
+export function HealthBanner() {
+  const { id } = useCluster();
+  const [path] = useLocation();
+  const health = displayedHealth(useLiveness());
+  if (!health || path === to.cluster(id, "overview")) return null;
+  return (
+    <Link href={to.cluster(id, "overview")} className={`clip ${css.verdict}`} aria-live="polite" title={health.sentence}>
+      <Status level={health.status} pill>
+        <span className="clip">{health.sentence}</span>
+      </Status>
+    </Link>
+  );
+}
+
+/** Adds a notice and removes all green indicators while the page shows the last known state. */
+export function StaleGuard({ children }: { children: ReactNode }) {
+  const liveness = useLiveness();
+  const { zone } = useSettings();
+  const reason = staleReason(liveness);
+  return (
+    <div className={css.guard} data-stale-page={reason ? "" : undefined}>
+      {reason && (
+        <div className={css.staleNotice} role="status">
+          <Note level="unknown">
+            <strong>Stale data.</strong> {reason} This page shows the last known state
+            {liveness.asOf ? `, as of ${recent(liveness.asOf, zone)}` : ""}.
+          </Note>
+        </div>
+      )}
+      {children}
+    </div>
+  );
+}
