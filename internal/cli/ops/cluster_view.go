@@ -40,14 +40,23 @@ type clusterView struct {
 	self    int32          // the broker at the bootstrap address, -1 if unknown
 }
 
+// readProps reads the file given with --command-config.
+func (a *connectionArgs) readProps() (client.Props, error) {
+	if a.commandConfig == "" {
+		return client.Props{}, nil
+	}
+	props, err := client.ReadProps(a.commandConfig)
+	if err != nil {
+		return nil, fmt.Errorf("Failed to read %s: %w", a.commandConfig, err)
+	}
+	return props, nil
+}
+
 // open connects to the cluster. Its errors are suitable for printing to the user.
 func (a *connectionArgs) open(env *process.Env) (*clusterView, error) {
-	props := client.Props{}
-	if a.commandConfig != "" {
-		var err error
-		if props, err = client.ReadProps(a.commandConfig); err != nil {
-			return nil, fmt.Errorf("Failed to read %s: %w", a.commandConfig, err)
-		}
+	props, err := a.readProps()
+	if err != nil {
+		return nil, err
 	}
 	if err := reachable(a.servers, props); err != nil {
 		return nil, err
@@ -60,6 +69,10 @@ func (a *connectionArgs) open(env *process.Env) (*clusterView, error) {
 		return nil, err
 	}
 	t := &clusterView{Client: client, props: props, self: -1}
+	if !strings.Contains(a.servers, ",") {
+		t.Only = t.SeedBrokers()[0] // other brokers may be down
+		defer func() { t.Only = nil }()
+	}
 	if t.cluster, err = t.DescribeCluster(admin.ClusterQuery{}); err != nil {
 		t.Close()
 		return nil, fmt.Errorf("Connected to %s, but failed to describe the cluster: %w", a.servers, err)

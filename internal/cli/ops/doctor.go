@@ -12,55 +12,64 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/health"
 )
 
-// The severity of a finding. A serious one loses data or keeps clients from working.
+// Severities of findings. A serious finding means that records can be lost or that clients are failing.
 const (
 	serious = "serious"
 	warning = "warning"
+	unknown = "unknown"
 )
 
-// finding is a problem, present or foreseeable, with the commands that fix it.
+// finding is a current or imminent problem. Name, Cause and Remedy are set for findings of the health model.
 type finding struct {
-	Level   string   `json:"level"`
-	What    string   `json:"what"`
-	Brokers []int32  `json:"brokers,omitempty"` // affected brokers; empty means all
-	Fix     []string `json:"fix"`               // commands to copy; lines that begin with # are comments
+	Name    health.Name `json:"name,omitempty"`
+	Level   string      `json:"level"`
+	What    string      `json:"what"`
+	Cause   string      `json:"cause,omitempty"`
+	Remedy  string      `json:"remedy,omitempty"`
+	Brokers []int32     `json:"brokers,omitempty"` // affected brokers; empty means all
+	Fix     []string    `json:"fix"`               // shell commands; lines that start with # are comments
 }
 
 // doctor is one run of `brolga doctor`.
 type doctor struct {
-	env        *process.Env
-	local      localArgs
-	connection connectionArgs
-	json       bool
+	env         *process.Env
+	local       localArgs
+	connection  connectionArgs
+	connectURLs string
+	json        bool
 
-	topics      []*partitionView
-	names       []string      // of topics
-	connections map[int32]int // max.connections by broker
+	observed       health.Observations
+	extraFixes     map[health.Name][]string // commands to add to findings of the health model
+	partitions     []*partitionView
+	topics         []string
+	maxConnections map[int32]int // max.connections by broker
 
 	report struct {
 		About     string         `json:"about"`
+		Health    string         `json:"health,omitempty"`
 		Listeners []*clientRoute `json:"listeners"`
 		Findings  []*finding     `json:"findings"`
 	}
 }
 
-// RunDoctor runs `brolga doctor`.
+// RunDoctor runs `brolga doctor`. The exit code is 1 if there is a serious finding.
 func RunDoctor(env *process.Env, args []string) int {
-	d := doctor{env: env, connections: map[int32]int{}}
+	d := doctor{env: env, maxConnections: map[int32]int{}, extraFixes: map[health.Name][]string{}}
 	d.report.Listeners, d.report.Findings = []*clientRoute{}, []*finding{}
 	cmd := &cobra.Command{
 		Use:   "doctor [server.properties]",
-		Short: "Tell what clients will be told, what is unsafe and what is about to run out",
-		Long: `Looks at a running cluster, brolga's or Kafka's, or at a configuration before a server is
-started with it, and tells:
+		Short: "Diagnose outages, connection problems, unsafe settings and resource limits",
+		Long: `Checks a running brolga or Apache Kafka cluster, or a configuration file before startup:
 
-  where clients of each listener are sent, and whether they can follow from this machine
-  what is unsafe: replicas, elections, controllers, data directories, clocks, security
-  what is about to run out: disk, memory, file descriptors, partitions, connections
+  health        brokers, controller quorum, partitions, disks, certificates, blocked groups
+  connectivity  whether the advertised listeners are reachable from this machine
+  safety        replication, leader election, controllers, data directories, clocks, security
+  capacity      memory, file descriptors, connections, partitions
 
-Each finding comes with the command that mends it. The exit code is 0 if nothing is serious.`,
+Each finding includes a remedy. The exit code is 1 if any finding is serious.`,
 		Example: `  brolga doctor --bootstrap-server localhost:9092
   brolga doctor server.properties`,
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -72,7 +81,8 @@ Each finding comes with the command that mends it. The exit code is 0 if nothing
 	}
 	d.connection.flags(cmd)
 	d.local.flags(cmd)
-	cmd.Flags().BoolVar(&d.json, "json", false, "print JSON")
+	cmd.Flags().BoolVar(&d.json, "json", false, "print the report as JSON")
+	cmd.Flags().StringVar(&d.connectURLs, "connect-url", "", "comma-separated `URLs` of Kafka Connect clusters to check")
 	return runCobra(env, cmd, args)
 }
 
@@ -84,6 +94,7 @@ func (d *doctor) run() error {
 	if err := examine(); err != nil {
 		return err
 	}
+	d.addHealthFindings()
 	slices.SortStableFunc(d.report.Findings, func(a, b *finding) int { return strings.Compare(a.Level, b.Level) })
 	if err := d.print(); err != nil {
 		return err
@@ -114,17 +125,23 @@ func (d *doctor) print() error {
 		return out.Encode(d.report)
 	}
 	d.env.Outln(d.report.About)
+	if d.report.Health != "" {
+		d.env.Outln(d.report.Health)
+	}
 	d.printRoutes()
 	if len(d.report.Findings) == 0 {
-		d.env.Outln("\nNothing is wrong that can be seen from here.")
+		d.env.Outln("\nNo problems found.")
 		return nil
 	}
 	for _, f := range d.report.Findings {
 		d.env.Outf("\n%-8s %s", strings.ToUpper(f.Level), f.What)
-		if len(f.Brokers) > 0 {
+		if len(f.Brokers) > 0 && f.Cause == "" {
 			d.env.Outf(" (%s)", brokersText(f.Brokers))
 		}
 		d.env.Outln("")
+		if f.Cause != "" {
+			d.env.Outf("         Cause:  %s\n         Remedy: %s\n", f.Cause, f.Remedy)
+		}
 		for _, command := range f.Fix {
 			d.env.Outln("         " + command)
 		}
@@ -139,8 +156,7 @@ func brokersText(ids []int32) string {
 	return "brokers " + admin.JoinIDs(ids, ", ")
 }
 
-// ownTool returns the beginning of a command that runs one of our tools, using the path that
-// this program was started with.
+// ownTool returns the command for a brolga subcommand, using the path of the running binary.
 func ownTool(name string) string {
 	if self := os.Args[0]; filepath.Base(self) == "brolga" {
 		return self + " " + name

@@ -8,25 +8,24 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/admin"
-	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/health"
 )
 
-// examineCapacity looks for resources that are running out. Brokers report the state of their
-// disks; for those on this machine, the system also has figures about their processes.
+// examineCapacity finds the largest topic on a disk that is running out of space, and checks the
+// resource usage of the brokers on this machine.
 func (d *doctor) examineCapacity(t *clusterView) error {
-	dirs, err := t.DescribeLogDirs(t.cluster.IDs())
-	if err != nil {
-		return err
-	}
-	for _, id := range t.cluster.IDs() {
-		for _, dir := range dirs[id] {
-			if dir.ErrorCode != 0 {
-				d.addFinding(serious, []int32{id}, "The data directory "+dir.Dir+" is offline: "+java.BrokerError(dir.ErrorCode, nil).Error(),
-					"# repair or replace the disk, then restart the broker; its log says what failed", "dmesg | tail")
-				continue
-			}
-			if dir.TotalBytes > 0 {
-				d.checkDisk([]int32{id}, dir.Dir, dir.TotalBytes, dir.UsableBytes, d.largestTopic(dir))
+	for _, full := range d.observed.LogDirs.Value {
+		problem := full.Problem()
+		if problem != health.DiskFull && problem != health.DiskLow || d.extraFixes[problem] != nil {
+			continue
+		}
+		dirs, err := t.DescribeLogDirs([]int32{full.Broker})
+		if err != nil {
+			return err
+		}
+		for _, dir := range dirs[full.Broker] {
+			if dir.Dir == full.Path {
+				d.extraFixes[problem] = d.largestTopic(dir)
 			}
 		}
 	}
@@ -44,79 +43,67 @@ func (d *doctor) examineCapacity(t *clusterView) error {
 // largestTopic returns the command that shortens the retention of the largest topic in a
 // directory.
 func (d *doctor) largestTopic(dir kmsg.DescribeLogDirsResponseDir) []string {
-	name, most := "", int64(-1)
+	name, largest := "", int64(-1)
 	for _, topic := range dir.Topics {
 		var size int64
 		for _, p := range topic.Partitions {
 			size += p.Size
 		}
-		if size > most {
-			name, most = topic.Topic, size
+		if size > largest {
+			name, largest = topic.Topic, size
 		}
 	}
-	if most <= 0 {
+	if largest <= 0 {
 		return []string{"df -h " + dir.Dir}
 	}
-	const hours24 = 24 * 3600 * 1000
-	return []string{fmt.Sprintf("# the largest topic there is %s with %s; to keep a day of it:", name, bytesText(most)),
-		fmt.Sprintf("%s --alter --entity-type topics --entity-name %s --add-config retention.ms=%d", d.tool("configs"), name, hours24)}
+	const dayMs = 24 * 3600 * 1000
+	return []string{fmt.Sprintf("# The largest topic is %s (%s). To reduce its retention to one day:", name, health.FormatBytes(largest)),
+		fmt.Sprintf("%s --alter --entity-type topics --entity-name %s --add-config retention.ms=%d", d.tool("configs"), name, dayMs)}
 }
 
-// checkDisk reports a disk that is nearly full. When it is full, the directory goes offline.
-func (d *doctor) checkDisk(of []int32, dir string, total, usable int64, fix []string) {
-	const little, tooLittle = 15, 5 // percent
-	percent := int(100 * usable / total)
-	if percent >= little {
-		return
-	}
-	level := warning
-	if percent < tooLittle {
-		level = serious
-	}
-	d.addFinding(level, of, fmt.Sprintf("The disk of %s has %s left, %d %%; when it is full, the directory goes offline",
-		dir, bytesText(usable), percent), fix...)
-}
+// highUsagePercent is the share of a resource limit at which its usage is reported.
+const highUsagePercent = 80
+
+// minOpenFiles is the open file limit below which a warning is reported.
+const minOpenFiles = 4096
 
 // checkProcess compares the resources that a broker's process uses with its limits.
 func (d *doctor) checkProcess(broker int32, p *localProcess) {
-	const nearly = 80 // percent
-	if p.maxFiles > 0 && 100*p.files/p.maxFiles >= nearly {
+	if p.maxFiles > 0 && 100*p.files/p.maxFiles >= highUsagePercent {
 		d.addFinding(serious, []int32{broker},
-			fmt.Sprintf("%d of %d file descriptors are in use: without any left the broker takes no connections and opens no logs",
+			fmt.Sprintf("%d of %d file descriptors are in use; at the limit, the broker cannot accept connections or open logs",
 				p.files, p.maxFiles),
 			fmt.Sprintf("sudo prlimit --pid %d --nofile=%d", p.pid, max(100_000, 2*p.maxFiles)))
 	}
-	if p.memoryLimit > 0 && 100*p.memory/p.memoryLimit >= nearly {
+	if p.memoryLimit > 0 && 100*p.memory/p.memoryLimit >= highUsagePercent {
 		d.addFinding(serious, []int32{broker},
-			fmt.Sprintf("The process uses %s of the %s of memory that it may: the system kills it when they are used up",
-				bytesText(p.memory), bytesText(p.memoryLimit)),
+			fmt.Sprintf("The process uses %s of its %s memory limit and will be killed if it exceeds it",
+				health.FormatBytes(p.memory), health.FormatBytes(p.memoryLimit)),
 			p.memoryFix()...)
 	}
-	const fewFiles = 4096
-	if p.maxFiles > 0 && p.maxFiles < fewFiles {
+	if p.maxFiles > 0 && p.maxFiles < minOpenFiles {
 		d.addFinding(warning, []int32{broker},
-			fmt.Sprintf("The broker may have %d files and connections open at once, which does not last long", p.maxFiles),
+			fmt.Sprintf("The open file limit of %d is too low for a broker", p.maxFiles),
 			fmt.Sprintf("sudo prlimit --pid %d --nofile=100000", p.pid),
-			"# and for the next start: ulimit -n 100000, or LimitNOFILE=100000 in its unit")
+			"# To make this permanent, use ulimit -n 100000, or LimitNOFILE=100000 in the systemd unit.")
 	}
 }
 
 // checkConnections compares the number of connections to a listener on this machine with the
 // broker's limit.
 func (d *doctor) checkConnections(broker int32, port int) {
-	const nearly = 80 // percent
-	if n, limit := len(socketsOf(port, established)), d.connections[broker]; limit > 0 && 100*n/limit >= nearly {
-		d.addFinding(serious, []int32{broker}, fmt.Sprintf("%d of max.connections=%d are open; clients beyond it are turned away", n, limit),
+	if n, limit := len(socketsOf(port, established)), d.maxConnections[broker]; limit > 0 && 100*n/limit >= highUsagePercent {
+		d.addFinding(serious, []int32{broker}, fmt.Sprintf("%d connections are open, close to the limit of max.connections=%d", n, limit),
 			fmt.Sprintf("%s --alter --entity-type brokers --entity-name %d --add-config max.connections=%d", d.tool("configs"), broker, 2*limit))
 	}
 }
 
-// examineProducers looks for partitions that remember a great many producers. Programs that
-// create a new producer for each record cause that.
+// examineProducers reports partitions with excessive producer state, which is usually caused by
+// an application that creates a producer for each record.
 func (d *doctor) examineProducers(t *clusterView) error {
-	const most, many = 1000, 5000 // partitions to ask about, producers per partition
+	const maxPartitions, maxProducers = 1000, 5000
 	req := kmsg.NewPtrDescribeProducersRequest()
-	for _, p := range d.topics[:min(most, len(d.topics))] {
+	for _, p := range d.partitions[:min(maxPartitions, len(d.partitions))] {
 		if p.leader < 0 {
 			continue
 		}
@@ -134,28 +121,16 @@ func (d *doctor) examineProducers(t *clusterView) error {
 	return admin.CallEach(t.Client, "describeProducers", req, func(_ kgo.BrokerMetadata, resp *kmsg.DescribeProducersResponse) {
 		for _, topic := range resp.Topics {
 			for _, p := range topic.Partitions {
-				if n := len(p.ActiveProducers); n > many {
+				if n := len(p.ActiveProducers); n > maxProducers {
 					d.addFinding(warning, nil, fmt.Sprintf(
-						"%s-%d remembers %d producer ids, which take memory: a program opens new producers again and again", topic.Topic, p.Partition, n),
-						"# mend the program; meanwhile have them forgotten after an hour:",
+						"%s-%d holds state for %d producer IDs; an application is probably creating producers repeatedly",
+						topic.Topic, p.Partition, n),
+						"# Reuse producers in the application. Until then, expire producer IDs after one hour:",
 						d.tool("configs")+" --alter --entity-type brokers --entity-default --add-config producer.id.expiration.ms=3600000")
 				}
 			}
 		}
 	})
-}
-
-// bytesText formats a number of bytes with a suitable unit.
-func bytesText(n int64) string {
-	units := []string{"bytes", "KiB", "MiB", "GiB", "TiB"}
-	i, f := 0, float64(n)
-	for ; f >= 1024 && i < len(units)-1; i++ {
-		f /= 1024
-	}
-	if i == 0 || f >= 100 {
-		return fmt.Sprintf("%.0f %s", f, units[i])
-	}
-	return fmt.Sprintf("%.1f %s", f, units[i])
 }
 
 // isLocal reports whether the address belongs to this machine.

@@ -11,33 +11,37 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/health"
 )
 
-// examineCluster examines a running cluster through the Kafka protocol. What the protocol does
-// not tell is looked up on this machine, for brokers that run here.
+// examineCluster examines a running cluster over the Kafka protocol. For brokers on this machine, it
+// also reads process statistics from the operating system.
 func (d *doctor) examineCluster() error {
-	t, err := d.connection.open(d.env)
-	if err != nil {
+	d.report.About = "Cluster at " + d.connection.servers
+	server, err := d.observe()
+	if err != nil || server == "" {
 		return err
+	}
+	t, err := (&connectionArgs{servers: server, commandConfig: d.connection.commandConfig}).open(d.env)
+	if err != nil {
+		d.addIncomplete(err)
+		return nil
 	}
 	defer t.Close()
-	d.report.About = fmt.Sprintf("Cluster %s, broker %s, through %s", t.cluster.ID, admin.JoinIDs(t.cluster.IDs(), ", "),
-		d.connection.servers)
-	if err := d.readTopics(t); err != nil {
-		return err
-	}
-	for _, id := range t.fenced {
-		d.addFinding(serious, nil, fmt.Sprintf("Broker %d belongs to the cluster and is away", id),
-			"# start it; if it never comes back, move its replicas away and then:", d.tool("cluster unregister")+fmt.Sprintf(" --id %d", id))
-	}
+	d.report.About = fmt.Sprintf("Cluster %s at %s", t.cluster.ID, d.connection.servers)
+	d.skipUnavailableBrokers(t)
+	outage := health.Evaluate(d.observed)
 	lost := t.unreachable()
+	if err := d.readTopics(t); err != nil {
+		d.addIncomplete(err)
+	}
 	for _, n := range t.cluster.Nodes {
 		if lost[n.ID] && n.ID != t.self {
 			d.report.Listeners = append(d.report.Listeners, unnamedRoute(n))
 			continue
 		}
 		if err := d.examineBroker(t, n); err != nil {
-			d.addFinding(serious, []int32{n.ID}, "A broker does not describe itself: "+firstLine(err),
+			d.addFinding(serious, []int32{n.ID}, "Failed to read the broker configuration: "+firstLine(err),
 				d.tool("configs")+fmt.Sprintf(" --describe --all --entity-type brokers --entity-name %d", n.ID))
 		}
 	}
@@ -47,16 +51,27 @@ func (d *doctor) examineCluster() error {
 		r.explain(t.cluster.ID)
 		d.checkRoute(r, t.self)
 	}
-	looks := []func(*clusterView) error{d.examineQuorum, d.examineTopics}
-	if len(lost) == 0 {
-		looks = append(looks, d.examineCapacity, d.examineProducers)
+	checks := []func(*clusterView) error{d.examineTopics}
+	if outage.Find(health.NoQuorum) == nil && outage.Find(health.BrokerIsolated) == nil {
+		checks = append(checks, d.examineQuorum)
 	}
-	for _, look := range looks {
-		if err := look(t); err != nil && !admin.IsUnsupported(err) {
-			d.addFinding(warning, nil, "A part of the cluster could not be looked at: "+firstLine(err), d.tool("broker-api-versions"))
+	if len(lost) == 0 {
+		checks = append(checks, d.examineCapacity)
+	}
+	if !outage.Critical() {
+		checks = append(checks, d.examineProducers)
+	}
+	for _, check := range checks {
+		if err := check(t); err != nil && !admin.IsUnsupported(err) {
+			d.addIncomplete(err)
 		}
 	}
 	return nil
+}
+
+// addIncomplete reports a check that failed to run.
+func (d *doctor) addIncomplete(err error) {
+	d.addFinding(warning, nil, "Failed to complete a check: "+firstLine(err), d.tool("broker-api-versions"))
 }
 
 func firstLine(err error) string {
@@ -64,7 +79,7 @@ func firstLine(err error) string {
 	return text
 }
 
-// examineBroker examines the configuration that a broker runs with.
+// examineBroker examines the effective configuration of a broker.
 func (d *doctor) examineBroker(t *clusterView, n admin.Node) error {
 	entries, err := t.brokerConfigs(n.ID)
 	if err != nil {
@@ -76,21 +91,21 @@ func (d *doctor) examineBroker(t *clusterView, n admin.Node) error {
 			values[e.Name] = *e.Value
 		}
 	}
-	j := &nodeSettings{get: func(key string) string { return values[key] }, brokerCount: len(t.cluster.Nodes) + len(t.fenced),
+	s := &nodeSettings{get: func(key string) string { return values[key] }, brokerCount: len(t.cluster.Nodes) + len(t.fenced),
 		brokerIDs: []int32{n.ID}, hasOffsetsTopic: d.hasTopic("__consumer_offsets")}
-	if j.brokerCount == 1 {
-		j.brokerIDs = nil
+	if s.brokerCount == 1 {
+		s.brokerIDs = nil
 	}
-	j.set = func(key, value string) []string {
+	s.set = func(key, value string) []string {
 		return []string{d.tool("configs") + " --alter --entity-type brokers --entity-default --add-config " + key + "=" + value}
 	}
-	j.setAtStart = func(key, value string, all bool) []string {
-		if all && j.brokerCount > 1 {
+	s.setAtStart = func(key, value string, all bool) []string {
+		if all && s.brokerCount > 1 {
 			return []string{setInFile("", key, value)}
 		}
 		return t.localServerArgs(n.ID).setCommands(key, value)
 	}
-	j.inContainer = func(dir string) bool {
+	s.inContainer = func(dir string) bool {
 		if t.localPort(n.ID) == 0 {
 			return false
 		}
@@ -102,7 +117,7 @@ func (d *doctor) examineBroker(t *clusterView, n admin.Node) error {
 		// port.
 		return errors.Is(err, fs.ErrNotExist) || d.env.ContainerConfig != nil
 	}
-	d.checkSettings(j)
+	d.checkSettings(s)
 	routes := d.brokerRoutes(values, n)
 	var open []string
 	for _, r := range routes {
@@ -112,17 +127,17 @@ func (d *doctor) examineBroker(t *clusterView, n admin.Node) error {
 		}
 	}
 	if values["authorizer.class.name"] == "" || len(open) > 0 {
-		d.checkSecurity(j.brokerIDs, open)
+		d.checkSecurity(s.brokerIDs, open)
 	}
 	access := newRemoteAccess(n, values)
-	d.checkEntrances(j.brokerIDs, &access, func(key, value string) []string { return j.setAtStart(key, value, false) })
+	d.checkEndpoints(n.ID, s.brokerIDs, &access, func(key, value string) []string { return s.setAtStart(key, value, false) })
 	d.report.Listeners = append(d.report.Listeners, routes...)
-	d.connections[n.ID] = j.number("max.connections")
+	d.maxConnections[n.ID] = s.number("max.connections")
 	return nil
 }
 
-// brokerRoutes derives the addresses that a broker gives to clients from its configuration. If
-// it is not available, the result is the address that the broker gave to us.
+// brokerRoutes returns the advertised listeners in a broker's configuration. If they cannot be
+// determined, it returns the address in the metadata.
 func (d *doctor) brokerRoutes(values map[string]string, n admin.Node) []*clientRoute {
 	props := config.Properties{"process.roles": "broker", "node.id": fmt.Sprint(n.ID), "controller.listener.names": "CONTROLLER",
 		"controller.quorum.bootstrap.servers": "unknown:1"}
@@ -135,8 +150,7 @@ func (d *doctor) brokerRoutes(values map[string]string, n admin.Node) []*clientR
 	if props["inter.broker.listener.name"] != "" {
 		delete(props, "security.inter.broker.protocol")
 	}
-	// A combined node also listens for controllers, which the configuration of a broker alone must
-	// not contain.
+	// A combined node has a controller listener, which is invalid in a broker-only configuration.
 	if m := props["listener.security.protocol.map"]; m != "" && !strings.Contains(","+m, ","+props["controller.listener.names"]+":") {
 		props["listener.security.protocol.map"] = m + "," + props["controller.listener.names"] + ":PLAINTEXT"
 	}
@@ -150,15 +164,14 @@ func (d *doctor) brokerRoutes(values map[string]string, n admin.Node) []*clientR
 
 const unnamed = "?"
 
-// unnamedRoute returns the address that the metadata has for a broker, whose listeners are
-// unknown.
+// unnamedRoute returns the address in the metadata for a broker whose listeners are unknown.
 func unnamedRoute(n admin.Node) *clientRoute {
 	return &clientRoute{Listener: unnamed, Protocol: "PLAINTEXT", Broker: n.ID, Address: net.JoinHostPort(n.Host, fmt.Sprint(n.Port)),
 		used: true}
 }
 
-// nameRoutes fills in the listener names of brokers that could not be asked. Clients are sent
-// to the listener of the same name on every broker.
+// nameRoutes fills in the listener names of brokers that could not be queried. The metadata
+// lists the same listener for every broker.
 func (d *doctor) nameRoutes() {
 	for _, known := range d.report.Listeners {
 		for _, r := range d.report.Listeners {
@@ -181,8 +194,8 @@ func withoutListeners(listeners, names string) string {
 	return strings.Join(kept, ",")
 }
 
-// checkRoute reports an address that clients on this machine get but cannot reach. Only the
-// listener in use counts, as others may be for other networks. here is the broker at the
+// checkRoute reports an advertised address that is unreachable from this machine. It ignores
+// listeners other than the one in use, which may serve other networks. here is the broker at the
 // bootstrap address.
 func (d *doctor) checkRoute(r *clientRoute, here int32) {
 	if r.Reached || !r.used {
@@ -191,60 +204,59 @@ func (d *doctor) checkRoute(r *clientRoute, here int32) {
 	host, port, _ := net.SplitHostPort(r.Address)
 	advertise := func(host string) []string {
 		return []string{
-			fmt.Sprintf("# on broker %d, then restart it:", r.Broker), setInFile("", "advertised.listeners", r.Listener+"://"+host+":"+port),
+			fmt.Sprintf("# Run on broker %d, then restart it:", r.Broker), setInFile("", "advertised.listeners", r.Listener+"://"+host+":"+port),
 		}
 	}
-	fix := advertise("<address that clients reach>")
+	fix := advertise("<reachable host>")
 	if reached, _, err := net.SplitHostPort(strings.Split(d.connection.servers, ",")[0]); err == nil {
 		ips, _ := net.LookupHost(reached)
 		same := r.Broker == here || loopback(d.connection.servers) // containers have the machine's address
 		switch {
 		case r.path.resolved == nil && len(ips) > 0 && same:
 			fix = []string{fmt.Sprintf("echo '%s %s' | sudo tee -a /etc/hosts", ips[0], host)}
+		case reached == host:
+			fix = []string{fmt.Sprintf("# Check that port %s of broker %d is published and not blocked by a firewall, or correct it in "+
+				"advertised.listeners.", port, r.Broker)}
 		case same:
 			fix = advertise(reached)
 		}
 	}
-	d.addFinding(serious, []int32{r.Broker},
-		fmt.Sprintf("Clients that come through %s are sent to %s, which %s", d.connection.servers, r.Address, r.Result), fix...)
+	d.report.Findings = append(d.report.Findings, &finding{
+		Name: health.BrokerUnreachable, Level: serious, Brokers: []int32{r.Broker}, Fix: fix,
+		What:   fmt.Sprintf("Broker %d is running but unreachable", r.Broker),
+		Cause:  fmt.Sprintf("The broker advertises %s, which %s.", r.Address, r.Result),
+		Remedy: "Make the advertised address reachable from this machine, or advertise a different one.",
+	})
 }
 
-// examineQuorum examines the controllers. The leader's clock is the only one in the cluster
-// that can be read.
+// examineQuorum checks the number of controllers and the clock of the active one, which is the only
+// clock that the protocol exposes.
 func (d *doctor) examineQuorum(t *clusterView) error {
-	asked := d.env.Now()
+	sent := d.env.Now()
 	q, err := t.DescribeQuorum()
 	if err != nil {
 		return err
 	}
-	answered := d.env.Now()
+	received := d.env.Now()
 	if len(t.cluster.Nodes)+len(t.fenced) > 1 {
 		d.checkVoters(len(q.CurrentVoters))
 	}
-	for _, v := range q.CurrentVoters {
-		const tooLate = 10 * time.Second
-		late := time.Duration(q.Leader.LastCaughtUpTimestamp-v.LastCaughtUpTimestamp) * time.Millisecond
-		if v.ReplicaID != q.LeaderID && q.Leader.LastCaughtUpTimestamp > 0 && late > tooLate {
-			d.addFinding(serious, nil,
-				fmt.Sprintf("Controller %d is away or behind: without a majority of them no leader is elected and no topic created", v.ReplicaID),
-				d.tool("metadata-quorum")+" describe --replication --human-readable", "# then start controller "+fmt.Sprint(v.ReplicaID)+" again")
-		}
-	}
-	d.checkClock(q, asked, answered)
+	d.checkClock(q, sent, received)
 	return nil
 }
 
-func (d *doctor) checkClock(q *admin.QuorumState, asked, answered time.Time) {
+func (d *doctor) checkClock(q *admin.QuorumState, sent, received time.Time) {
 	const allowed = time.Second
-	there := time.UnixMilli(q.Leader.LastCaughtUpTimestamp)
-	off := max(asked.Sub(there), there.Sub(answered))
-	if q.Leader.LastCaughtUpTimestamp > 0 && off > allowed {
+	remote := time.UnixMilli(q.Leader.LastCaughtUpTimestamp)
+	skew := max(sent.Sub(remote), remote.Sub(received))
+	if q.Leader.LastCaughtUpTimestamp > 0 && skew > allowed {
 		level := warning
-		if off > time.Hour { // message.timestamp.after.max.ms
+		if skew > time.Hour { // message.timestamp.after.max.ms
 			level = serious
 		}
-		d.addFinding(level, nil, fmt.Sprintf("The clocks of controller %d and of this machine differ by %v: retention and timestamps go by them",
-			q.LeaderID, off.Round(time.Second)),
+		d.addFinding(level, nil, fmt.Sprintf(
+			"The clock of controller %d differs from the local clock by %v, which affects timestamps and retention",
+			q.LeaderID, skew.Round(time.Second)),
 			"sudo timedatectl set-ntp true")
 	}
 }

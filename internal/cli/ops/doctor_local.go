@@ -11,24 +11,27 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/diskspace"
+	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// examineLocal examines a configuration before a server is started with it.
+// examineLocal examines a configuration before the server is started.
 func (d *doctor) examineLocal() error {
 	cfg, err := loadLocal(d.env, &d.local)
 	if err != nil {
 		return err
 	}
-	d.report.About = fmt.Sprintf("Node %d as it would start by %s", cfg.NodeID(), cfg.about)
-	j := &nodeSettings{get: cfg.String, set: func(key, value string) []string { return d.setLocally(cfg, key, value) }}
-	j.setAtStart = func(key, value string, _ bool) []string { return j.set(key, value) }
-	j.inContainer = func(string) bool { return d.env.ContainerConfig != nil } // checkDirectory looks at the file system instead
+	d.report.About = fmt.Sprintf("Node %d, configured by %s", cfg.NodeID(), cfg.about)
+	d.observed.Now = d.env.Now()
+	s := &nodeSettings{get: cfg.String, set: func(key, value string) []string { return d.setLocally(cfg, key, value) }}
+	s.setAtStart = func(key, value string, _ bool) []string { return s.set(key, value) }
+	s.inContainer = func(string) bool { return d.env.ContainerConfig != nil } // checkDirectory inspects the file system instead
 	if cfg.Alone() || len(cfg.Voters()) == 1 && cfg.HasRole(config.RoleBroker) {
-		j.brokerCount = 1
+		s.brokerCount = 1
 	}
-	d.checkSettings(j)
+	d.checkSettings(s)
 	running := d.examineRoutes(cfg)
 	if !running {
 		d.checkPorts(cfg)
@@ -41,35 +44,33 @@ func (d *doctor) examineLocal() error {
 	}
 	d.checkSecurity(nil, open)
 	access := newLocalAccess(cfg)
-	d.checkEntrances(nil, &access, j.set)
+	d.checkEndpoints(cfg.NodeID(), nil, &access, s.set)
 	for _, dir := range cfg.LogDirs() {
-		d.checkDirectory(dir)
+		d.checkDirectory(cfg, dir)
 	}
 	d.checkIdentities(cfg)
-	const fewFiles = 4096
-	if n := procField("/proc/self/limits", "Max open files"); n > 0 && n < fewFiles {
-		d.addFinding(warning, nil, fmt.Sprintf("A program started here may have %d files and connections open at once, which does not last long",
-			n), "ulimit -n 100000")
+	if n := procField("/proc/self/limits", "Max open files"); n > 0 && n < minOpenFiles {
+		d.addFinding(warning, nil, fmt.Sprintf("The open file limit of %d is too low for a broker", n), "ulimit -n 100000")
 	}
 	return nil
 }
 
-// setLocally returns the command that sets a key in the place where this node is configured.
+// setLocally returns the command that sets a key in this node's configuration source.
 func (d *doctor) setLocally(cfg *localConfig, key, value string) []string {
 	switch {
 	case d.local.file != "":
 		return []string{setInFile(d.local.file, key, value)}
 	case cfg.given && len(cfg.from) > 0:
 		variable := "KAFKA_" + strings.ToUpper(strings.NewReplacer("-", "___", "_", "__", ".", "_").Replace(key))
-		return []string{"# in the environment of the container, or behind docker run:", "-e " + variable + "=" + value}
+		return []string{"# Set this in the container's environment, or add it to docker run:", "-e " + variable + "=" + value}
 	}
 	return []string{ownTool("server") + " --override " + key + "=" + value}
 }
 
-// examineRoutes tries the addresses that clients will be sent to. It reports whether the node
+// examineRoutes probes the advertised listeners. It reports whether the node
 // is already running.
 func (d *doctor) examineRoutes(cfg *localConfig) (running bool) {
-	host, _ := os.Hostname() // no client can reach an empty name either
+	host, _ := os.Hostname() // an empty name is reported as unresolvable
 	routes := routesOf(cfg.Static, host)
 	followRoutes(routes, client.Props{})
 	d.report.Listeners = routes
@@ -79,21 +80,21 @@ func (d *doctor) examineRoutes(cfg *localConfig) (running bool) {
 		case p.resolved == nil:
 			r.Result = p.trouble
 			name, _, _ := net.SplitHostPort(r.Address)
-			d.addFinding(serious, nil, fmt.Sprintf("Clients of listener %s will be sent to %s, a name that this machine does not know",
+			d.addFinding(serious, nil, fmt.Sprintf("Listener %s advertises %s, which cannot be resolved on this machine",
 				r.Listener, r.Address),
 				"echo '127.0.0.1 "+name+"' | sudo tee -a /etc/hosts")
 		case p.speaksKafka && p.node == cfg.NodeID():
 			running, r.Reached = true, true
-			r.Result = "a broker with this node id answers already: --bootstrap-server " + r.Address + " looks at it"
+			r.Result = "this node is already running; check it with --bootstrap-server " + r.Address
 		case p.connected:
-			r.Result = "something else answers there"
+			r.Result = "in use by another process"
 		case !p.isLocal():
-			r.Result = "is no address of this machine" + p.resolvedText() + ": something has to lead from there to here"
+			r.Result = "not a local address" + p.resolvedText() + "; requires port forwarding or a proxy"
 		default:
-			r.Reached, r.Result = true, "leads here"+p.resolvedText()
+			r.Reached, r.Result = true, "local address"+p.resolvedText()
 		}
 		if l := listenerNamed(cfg, r.Listener); loopback(r.Address) && !loopback(net.JoinHostPort(l.Host, "0")) && len(routes) == 1 {
-			d.addFinding(warning, nil, fmt.Sprintf("Clients of other machines can connect, and are then sent to %s, which is themselves", r.Address),
+			d.addFinding(warning, nil, fmt.Sprintf("The listener accepts remote connections but advertises the loopback address %s", r.Address),
 				d.setLocally(cfg, "advertised.listeners", fmt.Sprintf("%s://%s:%d", r.Listener, host, l.Port))...)
 		}
 	}
@@ -118,64 +119,69 @@ func (d *doctor) checkPorts(cfg *localConfig) {
 			socket.Close()
 			continue
 		}
-		fix := []string{"ip address # has the addresses of this machine"}
+		fix := []string{"ip address # lists the local addresses"}
 		if errors.Is(err, syscall.EADDRINUSE) {
-			fix = []string{fmt.Sprintf("sudo ss -ltnp 'sport = :%d' # shows which program has it", l.Port)}
+			fix = []string{fmt.Sprintf("sudo ss -ltnp 'sport = :%d' # shows the process that uses the port", l.Port)}
 		}
-		d.addFinding(serious, nil, fmt.Sprintf("Listener %s cannot be opened at %s: %s", l.Name, address, client.RootCause(err)), fix...)
+		d.addFinding(serious, nil, fmt.Sprintf("Cannot bind listener %s to %s: %s", l.Name, address, client.RootCause(err)), fix...)
 	}
 }
 
 // checkDirectory examines a data directory or, before it exists, its nearest parent.
-func (d *doctor) checkDirectory(dir string) {
-	place, err := filepath.Abs(dir)
+func (d *doctor) checkDirectory(cfg *localConfig, dir string) {
+	existing, err := filepath.Abs(dir)
 	for err == nil {
-		if _, missing := os.Stat(place); missing == nil || place == "/" {
+		if _, missing := os.Stat(existing); missing == nil || existing == "/" {
 			break
 		}
-		place = filepath.Dir(place)
+		existing = filepath.Dir(existing)
 	}
-	d.checkVolume(dir, place)
-	if u, err := vfs.Space(place); err == nil && u.Total > 0 {
-		d.checkDisk(nil, dir, u.Total, u.Usable, []string{"du -xh " + place + " | sort -h | tail"})
+	d.checkVolume(dir, existing)
+	if u, err := vfs.Space(existing); err == nil && u.Total > 0 {
+		space := health.LogDir{Broker: cfg.NodeID(), Path: dir, Total: u.Total, Usable: u.Usable, Reserve: cfg.Long("log.dir.reserve.bytes")}
+		if space.Reserve < 0 {
+			space.Reserve = diskspace.DefaultReserve(u.Total)
+		}
+		d.observed.LogDirs = health.Current(append(d.observed.LogDirs.Value, space), d.observed.Now)
+		d.extraFixes[space.Problem()] = append(d.extraFixes[space.Problem()], "du -xh "+existing+" | sort -h | tail")
 	}
-	probe, err := os.CreateTemp(place, ".doctor-*")
+	probe, err := os.CreateTemp(existing, ".doctor-*")
 	if err != nil {
-		d.addFinding(serious, nil, fmt.Sprintf("Nothing can be written in %s: %s", place, client.RootCause(err)),
-			fmt.Sprintf("sudo chown -R %d %s", os.Getuid(), place))
+		d.addFinding(serious, nil, fmt.Sprintf("Cannot write to %s: %s", existing, client.RootCause(err)),
+			fmt.Sprintf("sudo chown -R %d %s", os.Getuid(), existing))
 		return
 	}
 	probe.Close()
 	os.Remove(probe.Name()) // it is empty and harmless if left behind
 }
 
-// checkIdentities reports data directories of another node or cluster, with which a server does
-// not start.
+// checkIdentities reports data directories that belong to another node or cluster, which
+// prevent the server from starting.
 func (d *doctor) checkIdentities(cfg *localConfig) {
 	cluster, first := "", ""
 	for _, dir := range cfg.LogDirs() {
 		meta, err := logdir.ReadMetaProperties(vfs.OS, dir)
-		look := "cat " + filepath.Join(dir, "meta.properties")
+		inspect := "cat " + filepath.Join(dir, "meta.properties")
 		switch {
-		case errors.Is(err, logdir.ErrNotFormatted) || errors.Is(err, syscall.ENOTDIR): // checkDirectory has looked
+		case errors.Is(err, logdir.ErrNotFormatted) || errors.Is(err, syscall.ENOTDIR): // covered by checkDirectory
 		case err != nil:
-			d.addFinding(serious, nil, "It cannot be read whose the data directory is: "+err.Error(), look)
+			d.addFinding(serious, nil, "Cannot read the data directory's cluster ID: "+err.Error(), inspect)
 		case meta.NodeID != cfg.NodeID():
-			d.addFinding(serious, nil, fmt.Sprintf("The data directory %s belongs to node %d, but this node is %d", dir, meta.NodeID, cfg.NodeID()),
+			d.addFinding(serious, nil, fmt.Sprintf("The data directory %s belongs to node %d, but node.id is %d", dir, meta.NodeID, cfg.NodeID()),
 				d.setLocally(cfg, "node.id", fmt.Sprint(meta.NodeID))...)
 		case cluster != "" && meta.ClusterID != cluster:
-			d.addFinding(serious, nil, fmt.Sprintf("The data directories %s and %s belong to two clusters, %s and %s",
-				first, dir, cluster, meta.ClusterID), look)
+			d.addFinding(serious, nil, fmt.Sprintf("The data directories %s and %s belong to different clusters (%s and %s)",
+				first, dir, cluster, meta.ClusterID), inspect)
 		default:
 			cluster, first = meta.ClusterID, dir
 		}
 	}
 }
 
-func (d *doctor) checkVolume(dir, place string) {
-	if vfs.Ephemeral(place) {
+func (d *doctor) checkVolume(dir, existing string) {
+	if vfs.Ephemeral(existing) {
 		d.addFinding(serious, nil,
-			fmt.Sprintf("The data directory %s is on a file system that goes with the container or the next start of the system", dir),
-			"# for a container, behind docker run:", "-v kafka-data:"+dir)
+			fmt.Sprintf("The data directory %s is on an ephemeral file system and will be lost with the container or at the next reboot", dir),
+			"# For a container, add a volume to docker run:", "-v kafka-data:"+dir)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-// clientRoute is an address that a listener of a broker sends clients to.
+// clientRoute is an advertised listener of a broker, with the result of connecting to it.
 type clientRoute struct {
 	Listener string `json:"listener"`
 	Protocol string `json:"protocol"`
@@ -22,11 +22,11 @@ type clientRoute struct {
 	Reached bool   `json:"reached"`
 	Result  string `json:"result"`
 
-	used bool // this examination uses the same listener
+	used bool // doctor is connected through this listener
 	path *probeResult
 }
 
-// routesOf returns the addresses that a broker with this configuration gives to clients. host
+// routesOf returns the advertised listeners of a configuration. host
 // replaces an empty host name.
 func routesOf(cfg *config.Static, host string) []*clientRoute {
 	var routes []*clientRoute
@@ -40,7 +40,7 @@ func routesOf(cfg *config.Static, host string) []*clientRoute {
 	return routes
 }
 
-// followRoutes tries all addresses at once, as clients with these properties would.
+// followRoutes probes all addresses concurrently with the given client properties.
 func followRoutes(routes []*clientRoute, props client.Props) {
 	var all sync.WaitGroup
 	for _, r := range routes {
@@ -60,7 +60,7 @@ func protocolOf(props client.Props) string {
 	return "PLAINTEXT"
 }
 
-// explain sets Reached and Result after the address has been tried.
+// explain sets Reached and Result from the result of the probe.
 func (r *clientRoute) explain(clusterID string) {
 	p := r.path
 	r.Result = p.trouble
@@ -68,13 +68,13 @@ func (r *clientRoute) explain(clusterID string) {
 	case p.trouble != "":
 	case !p.speaksKafka:
 		r.Reached = true
-		r.Result = "accepts connections; --command-config with security.protocol=" + r.Protocol + " lets doctor see more"
+		r.Result = "accepts connections (use --command-config with security.protocol=" + r.Protocol + " for a full check)"
 	case p.clusterID != clusterID:
-		r.Result = "leads to another cluster, " + p.clusterID
+		r.Result = "belongs to a different cluster (" + p.clusterID + ")"
 	case p.node >= 0 && p.node != r.Broker:
-		r.Result = fmt.Sprintf("leads to broker %d instead", p.node)
+		r.Result = fmt.Sprintf("belongs to broker %d", p.node)
 	default:
-		r.Reached, r.Result = true, "can be followed from here"+p.resolvedText()
+		r.Reached, r.Result = true, "reachable"+p.resolvedText()
 	}
 }
 
@@ -82,7 +82,7 @@ func (d *doctor) printRoutes() {
 	if len(d.report.Listeners) == 0 {
 		return
 	}
-	rows := [][]string{{"LISTENER", "PROTOCOL", "BROKER", "CLIENTS ARE SENT TO", "FROM THIS MACHINE"}}
+	rows := [][]string{{"LISTENER", "PROTOCOL", "BROKER", "ADVERTISED ADDRESS", "STATUS"}}
 	for _, r := range d.report.Listeners {
 		rows = append(rows, []string{r.Listener, r.Protocol, fmt.Sprint(r.Broker), r.Address, r.Result})
 	}

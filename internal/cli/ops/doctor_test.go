@@ -35,30 +35,30 @@ func examine(t *testing.T, args ...string) (int, report) {
 }
 
 // finding returns the finding with this text, or fails the test.
-func (r *report) finding(t *testing.T, level, says string) finding {
+func (r *report) finding(t *testing.T, level, text string) finding {
 	t.Helper()
 	for _, f := range r.Findings {
-		if strings.Contains(f.What, says) {
+		if strings.Contains(f.What+" "+f.Cause, text) {
 			if f.Level != level || len(f.Fix) == 0 {
-				t.Errorf("%+v, want it %s and with a fix", f, level)
+				t.Errorf("%+v, want level %s and a fix", f, level)
 			}
 			return f
 		}
 	}
-	t.Errorf("nothing says %q in %+v", says, r.Findings)
+	t.Errorf("no finding contains %q in %+v", text, r.Findings)
 	return finding{}
 }
 
-func (r *report) not(t *testing.T, says string) {
+func (r *report) lacks(t *testing.T, text string) {
 	t.Helper()
 	for _, f := range r.Findings {
-		if strings.Contains(f.What, says) {
+		if strings.Contains(f.What+" "+f.Cause, text) {
 			t.Errorf("%+v", f)
 		}
 	}
 }
 
-func TestDoctorOfAFile(t *testing.T) {
+func TestDoctorChecksConfigFile(t *testing.T) {
 	t.Parallel()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -75,24 +75,24 @@ func TestDoctorOfAFile(t *testing.T) {
 		"listeners=IN://"+taken.Addr().String()+",OUT://127.0.0.1:"+free+"\nadvertised.listeners=IN://"+taken.Addr().String()+
 		",OUT://no.such.host.invalid:9092\n"+
 		"listener.security.protocol.map=IN:PLAINTEXT,OUT:PLAINTEXT,C:PLAINTEXT\ninter.broker.listener.name=IN\n"+
-		"unclean.leader.election.enable=true\nlog.dirs=/tmp/no-such-dir/data") // and the last line has no line end
+		"unclean.leader.election.enable=true\nlog.dirs=/tmp/no-such-dir/data") // no trailing newline
 	code, r := examine(t, file)
 	if code != 1 || len(r.Listeners) != 2 || r.Listeners[0].Reached || r.Listeners[1].Reached {
 		t.Errorf("exit %d, %+v", code, r.Listeners)
 	}
-	r.finding(t, serious, "Listener IN cannot be opened")
-	r.finding(t, serious, "no.such.host.invalid:9092, a name that this machine does not know")
-	r.finding(t, warning, "There are two controllers")
+	r.finding(t, serious, "Cannot bind listener IN")
+	r.finding(t, serious, "no.such.host.invalid:9092, which cannot be resolved")
+	r.finding(t, warning, "has two controllers")
 	r.finding(t, warning, "default.replication.factor=1")
 	r.finding(t, warning, "min.insync.replicas=1")
-	r.finding(t, serious, "The data is in /tmp/no-such-dir/data")
+	r.finding(t, serious, "temporary directory (/tmp/no-such-dir/data)")
 	fix := r.finding(t, serious, "unclean.leader.election.enable=true").Fix
 	if out, err := exec.Command("sh", "-c", strings.Join(fix, "\n")).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	_, r = examine(t, file)
-	r.not(t, "unclean")
-	r.finding(t, serious, "The data is in /tmp/no-such-dir/data")
+	r.lacks(t, "unclean")
+	r.finding(t, serious, "temporary directory (/tmp/no-such-dir/data)")
 }
 
 // A server does not start with the data of another node or cluster.
@@ -113,32 +113,31 @@ func TestDoctorFindsForeignData(t *testing.T) {
 	_, r := examine(t,
 		writeFile(t, "process.roles=broker,controller\nnode.id=1\ncontroller.listener.names=C\ncontroller.quorum.voters=1@localhost:1\n"+
 			"listeners=PLAINTEXT://127.0.0.1:0,C://127.0.0.1:0\nlog.dirs="+strings.Join(dirs, ",")+"\n"))
-	r.finding(t, serious, dirs[1]+" belongs to node 5, but this node is 1")
-	r.finding(t, serious, dirs[0]+" and "+dirs[2]+" belong to two clusters, one and two")
-	r.finding(t, serious, "It cannot be read whose the data directory is: "+dirs[3])
-	r.not(t, dirs[4]+"/meta.properties")
+	r.finding(t, serious, dirs[1]+" belongs to node 5, but node.id is 1")
+	r.finding(t, serious, dirs[0]+" and "+dirs[2]+" belong to different clusters (one and two)")
+	r.finding(t, serious, "Cannot read the data directory's cluster ID: "+dirs[3])
+	r.lacks(t, dirs[4]+"/meta.properties")
 }
 
-// The console and its certificate are looked at too.
-func TestDoctorOfAConsole(t *testing.T) {
+func TestDoctorChecksConsoleListener(t *testing.T) {
 	const node = "process.roles=broker,controller\nnode.id=1\nlisteners=PLAINTEXT://localhost:0\nconsole.listener="
 	_, r := examine(t, writeFile(t, node+"http://0.0.0.0:8080\n"))
-	r.finding(t, warning, "The console at http://0.0.0.0:8080: anyone who can connect can view and change the cluster")
+	r.finding(t, warning, "The console at http://0.0.0.0:8080 is not secured")
 	_, r = examine(t, writeFile(t, node+"https://localhost:8080\nlistener.name.console.ssl.keystore.location=/none\n"))
-	r.finding(t, warning, "Listener console: the certificate is unusable")
-	r.not(t, "The console at")
+	r.finding(t, warning, "Failed to read the certificate of listener console")
+	r.lacks(t, "The console at")
 }
 
-// TestDoctorOfARunningBroker follows doctor's advice and runs it again.
-func TestDoctorOfARunningBroker(t *testing.T) {
+// The suggested commands resolve the findings.
+func TestDoctorFixesApplyToRunningBroker(t *testing.T) {
 	t.Parallel()
 	b := clitest.StartBroker(t, 1)
 	_, r := examine(t, "--bootstrap-server", b.Bootstrap)
 	if len(r.Listeners) != 1 || !r.Listeners[0].Reached || r.Listeners[0].Listener != "PLAINTEXT" || r.Listeners[0].Address != b.Bootstrap {
 		t.Errorf("%+v", r.Listeners)
 	}
-	r.not(t, "could not be looked at")
-	r.not(t, "unclean")
+	r.lacks(t, "Failed to complete a check")
+	r.lacks(t, "unclean")
 	for _, args := range [][]string{
 		{"configs", "--alter", "--entity-type", "brokers", "--entity-default", "--add-config", "unclean.leader.election.enable=true"},
 		{"topics", "--create", "--topic", "strict", "--config", "min.insync.replicas=2"},
@@ -149,17 +148,17 @@ func TestDoctorOfARunningBroker(t *testing.T) {
 	if code != 1 {
 		t.Errorf("exit %d", code)
 	}
-	for _, says := range []string{"unclean.leader.election.enable=true", "min.insync.replicas is more than the replicas of strict-0"} {
-		for _, line := range r.finding(t, serious, says).Fix {
+	for _, text := range []string{"unclean.leader.election.enable=true", "min.insync.replicas exceeds the replication factor of strict-0"} {
+		for _, line := range r.finding(t, serious, text).Fix {
 			runBrolga(t, strings.Fields(line)[1:]...)
 		}
 	}
 	_, r = examine(t, "--bootstrap-server", b.Bootstrap)
-	r.not(t, "unclean")
-	r.not(t, "min.insync.replicas is more")
+	r.lacks(t, "unclean")
+	r.lacks(t, "min.insync.replicas exceeds")
 }
 
-func TestDoctorFindsClientsSentAstray(t *testing.T) {
+func TestDoctorFindsUnresolvableAdvertisedAddress(t *testing.T) {
 	t.Parallel()
 	bootstrap, controller := "127.0.0.1:"+clitest.ClosedPort(t), "127.0.0.1:"+clitest.ClosedPort(t)
 	clitest.StartNode(t, 1, bootstrap, controller, "1@"+controller, false, "advertised.listeners=PLAINTEXT://no.such.host.invalid:9092")
@@ -168,7 +167,7 @@ func TestDoctorFindsClientsSentAstray(t *testing.T) {
 	if code != 1 || len(r.Listeners) != 1 || r.Listeners[0].Reached || r.Listeners[0].Listener != "PLAINTEXT" {
 		t.Errorf("exit %d, %+v", code, r.Listeners)
 	}
-	f := r.finding(t, serious, "are sent to no.such.host.invalid:9092, which cannot be resolved")
+	f := r.finding(t, serious, "advertises no.such.host.invalid:9092")
 	if !strings.Contains(strings.Join(f.Fix, "\n"), "/etc/hosts") {
 		t.Errorf("%+v", f)
 	}
@@ -177,9 +176,8 @@ func TestDoctorFindsClientsSentAstray(t *testing.T) {
 	}
 }
 
-// TestDoctorFindsOneBrokerAstray: one broker with a wrong address does not stop the
-// examination of the others, and only that one needs a change.
-func TestDoctorFindsOneBrokerAstray(t *testing.T) {
+// A wrong advertised address is attributed to its broker, and the other brokers are still checked.
+func TestDoctorFindsOneMisadvertisedBroker(t *testing.T) {
 	t.Parallel()
 	var clients, controllers, voters []string
 	for id := 1; id <= 3; id++ {
@@ -187,11 +185,11 @@ func TestDoctorFindsOneBrokerAstray(t *testing.T) {
 		controllers = append(controllers, "127.0.0.1:"+clitest.ClosedPort(t))
 		voters = append(voters, fmt.Sprintf("%d@%s", id, controllers[id-1]))
 	}
-	away := "127.0.0.1:" + clitest.ClosedPort(t)
+	closed := "127.0.0.1:" + clitest.ClosedPort(t)
 	for i := range clients {
 		advertised := clients[i]
 		if i == 1 {
-			advertised = away
+			advertised = closed
 		}
 		clitest.StartNode(t, i+1, clients[i], controllers[i], strings.Join(voters, ","), true,
 			"advertised.listeners=PLAINTEXT://"+advertised)
@@ -208,19 +206,18 @@ func TestDoctorFindsOneBrokerAstray(t *testing.T) {
 			t.Errorf("%+v", l)
 		}
 	}
-	fix := strings.Join(r.finding(t, serious, "are sent to "+away).Fix, "\n")
-	if !strings.Contains(fix, "# on broker 2, then restart it") {
+	fix := strings.Join(r.finding(t, serious, "advertises "+closed).Fix, "\n")
+	if !strings.Contains(fix, "of broker 2") {
 		t.Error(fix)
 	}
 	if f := r.finding(t, warning, "default.replication.factor=1"); !slices.Equal(f.Brokers, []int32{1, 3}) {
-		t.Errorf("brokers %v describe themselves", f.Brokers)
+		t.Errorf("the finding lists brokers %v, want 1 and 3", f.Brokers)
 	}
 }
 
-// TestDoctorInAContainer: in a container the name of a data directory means nothing, and the
-// advice is for whoever starts the container.
+// In a container, the path of a data directory is irrelevant, and the fixes are options for docker run.
 func TestDoctorInAContainer(t *testing.T) {
-	for inside, want := range map[bool]string{false: "The data is in /tmp/kraft", true: "-p 127.0.0.1:9092:9092"} {
+	for inside, want := range map[bool]string{false: "temporary directory (/tmp/kraft)", true: "-p 127.0.0.1:9092:9092"} {
 		d := doctor{env: &process.Env{}}
 		if inside {
 			d.env.ContainerConfig = func() (config.Properties, map[string]string, error) { return nil, nil, nil }
@@ -240,20 +237,20 @@ func TestDoctorInAContainer(t *testing.T) {
 	}
 }
 
-func TestDoctorPrintsForPeople(t *testing.T) {
+func TestDoctorTextOutput(t *testing.T) {
 	var out bytes.Buffer
 	d := doctor{env: &process.Env{Stdout: &out}}
 	d.report.About = "Cluster x"
 	d.addFinding(warning, []int32{1}, "It is slow", "make it fast")
 	d.addFinding(warning, []int32{2}, "It is slow", "make it fast")
-	d.report.Listeners = []*clientRoute{{Listener: "PLAINTEXT", Protocol: "PLAINTEXT", Broker: 1, Address: "a:1", Result: "leads here"}}
+	d.report.Listeners = []*clientRoute{{Listener: "PLAINTEXT", Protocol: "PLAINTEXT", Broker: 1, Address: "a:1", Result: "reachable"}}
 	if err := d.print(); err != nil {
 		t.Fatal(err)
 	}
 	want := `Cluster x
 
-LISTENER   PROTOCOL   BROKER  CLIENTS ARE SENT TO  FROM THIS MACHINE
-PLAINTEXT  PLAINTEXT  1       a:1                  leads here
+LISTENER   PROTOCOL   BROKER  ADVERTISED ADDRESS  STATUS
+PLAINTEXT  PLAINTEXT  1       a:1                 reachable
 
 WARNING  It is slow (brokers 1, 2)
          make it fast

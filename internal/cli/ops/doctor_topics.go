@@ -18,12 +18,11 @@ type partitionView struct {
 	Partition int32   `json:"partition"`
 	Replicas  []int32 `json:"replicas"`
 	leader    int32
-	isr       int
 }
 
 func (p *partitionView) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.Partition) }
 
-// topicSettings are the configs of a topic that affect the safety of its records.
+// topicSettings are the configs of a topic that affect durability.
 type topicSettings struct {
 	minISR  int
 	unclean bool // set on the topic itself
@@ -39,25 +38,25 @@ func (d *doctor) readTopics(t *clusterView) error {
 		if topic.Topic == nil {
 			continue
 		}
-		d.names = append(d.names, *topic.Topic)
+		d.topics = append(d.topics, *topic.Topic)
 		for _, p := range topic.Partitions {
-			d.topics = append(d.topics, &partitionView{
-				Topic: *topic.Topic, Partition: p.Partition, Replicas: p.Replicas, leader: p.Leader, isr: len(p.ISR),
+			d.partitions = append(d.partitions, &partitionView{
+				Topic: *topic.Topic, Partition: p.Partition, Replicas: p.Replicas, leader: p.Leader,
 			})
 		}
 	}
 	return nil
 }
 
-func (d *doctor) hasTopic(name string) bool { return slices.Contains(d.names, name) }
+func (d *doctor) hasTopic(name string) bool { return slices.Contains(d.topics, name) }
 
 // examineTopics examines all partitions.
 func (d *doctor) examineTopics(t *clusterView) error {
-	settings, err := t.topicSettings(d.names)
+	settings, err := t.topicSettings(d.topics)
 	if err != nil {
 		return err
 	}
-	d.checkPartitions(d.topics, settings)
+	d.checkMinISR(d.partitions, settings)
 	var unclean []string
 	for name, s := range settings {
 		if s.unclean {
@@ -67,13 +66,13 @@ func (d *doctor) examineTopics(t *clusterView) error {
 	slices.Sort(unclean)
 	for _, name := range unclean {
 		d.addFinding(serious, nil,
-			fmt.Sprintf("Topic %s has unclean.leader.election.enable=true: a broker that lacks records may lead, and they are lost for good", name),
+			fmt.Sprintf("Topic %s has unclean.leader.election.enable=true: %s", name, uncleanRisk),
 			d.tool("configs")+" --alter --entity-type topics --entity-name "+name+" --delete-config unclean.leader.election.enable")
 	}
 	if len(t.cluster.Nodes) > 1 {
-		d.checkSingleReplicas(t, d.topics)
+		d.checkSingleReplicas(t, d.partitions)
 	}
-	d.checkPartitionCount(t, d.topics)
+	d.checkPartitionCount(t, d.partitions)
 	return nil
 }
 
@@ -108,43 +107,14 @@ func (t *clusterView) topicSettings(names []string) (map[string]topicSettings, e
 	return settings, nil
 }
 
-// checkPartitions reports partitions that cannot be used at the moment, or are
-// under-replicated.
-func (d *doctor) checkPartitions(all []*partitionView, settings map[string]topicSettings) {
-	describe := d.tool("topics") + " --describe "
-	var offline, refusing, behind, never []*partitionView
-	for _, p := range all {
-		minISR := settings[p.Topic].minISR
-		switch {
-		case p.leader < 0:
-			offline = append(offline, p)
-		case minISR > len(p.Replicas):
-			never = append(never, p)
-		case p.isr < minISR:
-			refusing = append(refusing, p)
-		case p.isr < len(p.Replicas):
-			behind = append(behind, p)
-		}
-	}
-	if len(offline) > 0 {
-		d.addFinding(serious, nil, "No broker leads "+partitionsText(offline)+": nobody can write or read there",
-			describe+"--unavailable-partitions", "# then start the brokers that it names as Replicas")
-	}
-	if len(never) > 0 {
-		topic := never[0].Topic
-		d.addFinding(serious, nil, "min.insync.replicas is more than the replicas of "+partitionsText(never)+
-			": nobody can write there with acks=all",
+// checkMinISR reports partitions whose min.insync.replicas exceeds their replication factor.
+func (d *doctor) checkMinISR(all []*partitionView, settings map[string]topicSettings) {
+	affected := slices.DeleteFunc(slices.Clone(all), func(p *partitionView) bool { return settings[p.Topic].minISR <= len(p.Replicas) })
+	if len(affected) > 0 {
+		d.addFinding(serious, nil, "min.insync.replicas exceeds the replication factor of "+partitionsText(affected)+
+			", so produce requests with acks=all are rejected",
 			fmt.Sprintf("%s --alter --entity-type topics --entity-name %s --add-config min.insync.replicas=%d",
-				d.tool("configs"), topic, max(1, len(never[0].Replicas)-1)))
-	}
-	if len(refusing) > 0 {
-		d.addFinding(serious, nil, "Fewer replicas than min.insync.replicas are in sync of "+partitionsText(refusing)+
-			": nobody can write there with acks=all",
-			describe+"--under-min-isr-partitions", "# then start the brokers that are in Replicas and not in Isr")
-	}
-	if len(behind) > 0 {
-		d.addFinding(warning, nil, "Replicas are away or behind of "+partitionsText(behind), describe+"--under-replicated-partitions",
-			"# then start the brokers that are in Replicas and not in Isr")
+				d.tool("configs"), affected[0].Topic, max(1, len(affected[0].Replicas)-1)))
 	}
 }
 
@@ -157,7 +127,7 @@ func partitionsText(all []*partitionView) string {
 	}
 	text := strings.Join(names, ", ")
 	if more := len(all) - shown; more > 0 {
-		text += fmt.Sprintf(" and %d more partitions", more)
+		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text
 }
@@ -173,13 +143,13 @@ func (d *doctor) checkSingleReplicas(t *clusterView, all []*partitionView) {
 	if len(single) == 0 {
 		return
 	}
-	const most = 100 // of one command
+	const limit = 100 // partitions per reassignment
 	ids := t.cluster.IDs()
 	moves := struct {
 		Version    int              `json:"version"`
 		Partitions []*partitionView `json:"partitions"`
 	}{Version: 1}
-	for i, p := range single[:min(most, len(single))] {
+	for i, p := range single[:min(limit, len(single))] {
 		spread := *p
 		spread.Replicas = slices.Clone(p.Replicas)
 		for k := 0; len(spread.Replicas) < min(3, len(ids)); k++ {
@@ -189,21 +159,21 @@ func (d *doctor) checkSingleReplicas(t *clusterView, all []*partitionView) {
 		}
 		moves.Partitions = append(moves.Partitions, &spread)
 	}
-	plan, _ := json.Marshal(moves) // names and numbers
+	plan, _ := json.Marshal(moves) // strings and numbers cannot fail
 	fix := []string{
 		"echo '" + string(plan) + "' > more-replicas.json",
 		d.tool("reassign-partitions") + " --execute --reassignment-json-file more-replicas.json",
 	}
-	if len(single) > most {
-		fix = append(fix, fmt.Sprintf("# these are the first %d; then look again", most))
+	if len(single) > limit {
+		fix = append(fix, fmt.Sprintf("# This covers the first %d partitions. Run brolga doctor again for the rest.", limit))
 	}
-	d.addFinding(warning, nil, "There is one replica only of "+partitionsText(single)+
-		": with its broker they are away, and with its disk lost", fix...)
+	d.addFinding(warning, nil, "Partitions with a single replica: "+partitionsText(single)+
+		". A broker failure takes them offline; a disk failure loses data", fix...)
 }
 
 // checkPartitionCount reports a broker with too many partitions.
 func (d *doctor) checkPartitionCount(t *clusterView, all []*partitionView) {
-	const many = 4000 // the limit that Kafka's documentation recommends
+	const recommended = 4000 // the customary limit for Apache Kafka brokers
 	count := map[int32]int{}
 	for _, p := range all {
 		for _, id := range p.Replicas {
@@ -212,10 +182,10 @@ func (d *doctor) checkPartitionCount(t *clusterView, all []*partitionView) {
 	}
 	ids := t.cluster.IDs()
 	slices.SortFunc(ids, func(a, b int32) int { return cmp.Compare(count[b], count[a]) })
-	if len(ids) > 0 && count[ids[0]] > many {
+	if len(ids) > 0 && count[ids[0]] > recommended {
 		d.addFinding(warning, []int32{ids[0]},
-			fmt.Sprintf("There are %d replicas on a broker; with more than %d a failover takes long and memory and descriptors run out",
-				count[ids[0]], many),
-			"# add a broker and move partitions to it, or delete topics that nobody uses:", d.tool("topics")+" --list")
+			fmt.Sprintf("A broker hosts %d replicas; more than %d slow down failover and increase memory and file descriptor usage",
+				count[ids[0]], recommended),
+			"# Add a broker and reassign partitions to it, or delete unused topics:", d.tool("topics")+" --list")
 	}
 }
