@@ -18,6 +18,7 @@ type disk struct {
 
 	mu      sync.Mutex
 	dead    bool
+	broken  string        // a directory in which all operations fail, or ""
 	slow    time.Duration // duration of each sync
 	stalled chan struct{} // if not nil, syncs block until it is closed
 	held    int           // number of syncs that were delayed
@@ -35,7 +36,7 @@ func newDisk(files *vfs.Mem) *disk {
 // the bubble's clock.
 func (d *disk) before(op vfs.Op, name string) error {
 	d.mu.Lock()
-	dead, wait, stalled := d.dead, d.slow, d.stalled
+	dead, wait, stalled := d.dead || d.broken != "" && strings.HasPrefix(name, d.broken), d.slow, d.stalled
 	sync := op == vfs.OpSync && (strings.HasSuffix(name, ".log") || strings.Contains(name, "raft-state"))
 	if sync && !dead && (wait > 0 || stalled != nil) {
 		d.held++
@@ -67,6 +68,13 @@ func (d *disk) Lock(path string) (io.Closer, error) {
 		d.mu.Unlock()
 	}
 	return c, err
+}
+
+// breakDir makes all operations in a directory fail with EIO.
+func (d *disk) breakDir(dir string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.broken = dir
 }
 
 // setSlow sets the duration of each sync.

@@ -1,6 +1,7 @@
 package authtest
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -22,6 +23,9 @@ type Authority struct {
 	Cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 	next int64
+
+	// NotAfter is the expiry of the certificates issued from now on. The default is in 100 days.
+	NotAfter time.Time
 }
 
 // NewAuthority returns a new certificate authority.
@@ -37,7 +41,7 @@ func (a *Authority) issue(name pkix.Name, hosts []string) (*x509.Certificate, *e
 	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(a.t)
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(a.next), Subject: name, NotBefore: time.Now().Add(-time.Hour),
-		NotAfter:    time.Now().Add(100 * 24 * time.Hour),
+		NotAfter:    cmp.Or(a.NotAfter, time.Now().Add(100*24*time.Hour)),
 		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, DNSNames: hosts, IsCA: a.Cert == nil, BasicConstraintsValid: true,
 	}
 	issuer, by := a.Cert, a.key
