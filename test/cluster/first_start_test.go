@@ -41,7 +41,7 @@ func TestFirstStart(t *testing.T) {
 	f.Nodes[0].Start(t)
 	f.Nodes[1].Start(t)
 	for _, n := range f.Nodes[:2] {
-		mustLog(t, n, "waits: the controllers 3 ("+f.Nodes[2].Controller+") of controller.quorum.voters do not respond")
+		mustLog(t, n, "is waiting to join a cluster: the controllers 3 ("+f.Nodes[2].Controller+") of controller.quorum.voters do not respond")
 		if id := clusterIDOf(n); id != "" {
 			t.Errorf("node %d has made up the id %s", n.ID, id)
 		}

@@ -70,7 +70,7 @@ func TestSecureCommand(t *testing.T) {
 	}
 
 	server.Stdout.Until(t, 30*time.Second, "reload", func(log string) bool {
-		return strings.Contains(log, "Listener SASL_SSL has new certificates")
+		return strings.Contains(log, "Reloaded the TLS certificates and settings of listener SASL_SSL")
 	})
 	if serial() == before {
 		t.Error("the node still presents the old certificate")
