@@ -187,7 +187,7 @@ func TestPatches(t *testing.T) {
 	SetBaseOffset(raw, 12345)
 	SetLeaderEpoch(raw, 7)
 	if !CheckCRC(raw) {
-		t.Fatal("the CRC covers offset or epoch")
+		t.Fatal("the CRC must not cover the offset or epoch")
 	}
 	SetLogAppendTime(raw, 99)
 	h, err := ParseHeader(raw)
@@ -211,7 +211,7 @@ func TestForEach(t *testing.T) {
 		t.Fatal(counts, err)
 	}
 	if err := ForEach(b[:len(b)-1], func(Header, []byte) error { return nil }); err == nil {
-		t.Fatal("a cut batch is no error")
+		t.Fatal("truncated batch was accepted")
 	}
 }
 
@@ -233,6 +233,6 @@ func TestMarkers(t *testing.T) {
 	bad := NewBuilder(func() BuilderOptions { o := NoProducer(); o.Control = true; return o }())
 	bad.Append(1, []byte{0}, nil)
 	if _, _, _, err := ParseMarker(bad.Build(nil)); err == nil {
-		t.Fatal("a key of one byte is a marker")
+		t.Fatal("one-byte key was accepted as a marker")
 	}
 }

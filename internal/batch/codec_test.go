@@ -113,7 +113,7 @@ func TestCorruptCompressedStreamsAreRejected(t *testing.T) {
 		wantKind(t, "47 trailing "+codec.String(), packed(codec, plain, more), lenient, InvalidRecord)
 	}
 	short := append([]byte{}, xerialHeader[:10]...)
-	wantKind(t, "47 xerial header cut", packed(Snappy, plain, short), lenient, InvalidRecord)
+	wantKind(t, "47 truncated xerial header", packed(Snappy, plain, short), lenient, InvalidRecord)
 }
 
 // TestCompressedRecordLargerThanWindow covers a compressed record that is larger than the decompression window.

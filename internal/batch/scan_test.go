@@ -53,7 +53,7 @@ func TestScanAgreesWithWalkRecord(t *testing.T) {
 		defer w.close()
 		gotOK, err := w.scan(&got, 0)
 		if gotOK && err != nil {
-			t.Fatalf("right and wrong: %v", err)
+			t.Fatalf("records were read successfully, but with error: %v", err)
 		}
 		if gotOK != wantOK || wantOK && got != want {
 			t.Fatalf("scan: %v %+v, %v; walk: %v %+v", gotOK, got, err, wantOK, want)
@@ -97,7 +97,7 @@ func TestLargeWindowsOneAtATime(t *testing.T) {
 	}
 	// A second frame must not require a larger window than the first.
 	if _, err := Decompress(Zstd, append(zstdFrame(20), zstdFrame(27)...), 100); err == nil {
-		t.Error("a large window behind a small one is accepted")
+		t.Error("a large window after a small one was accepted")
 	}
 	first, err := openDecompressor(Zstd, zstdFrame(27))
 	if err != nil {

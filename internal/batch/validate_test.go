@@ -98,19 +98,19 @@ func TestInvalidRecordLengthsAreRejected(t *testing.T) {
 	with := func(rec []byte) []byte { return edit(one, func(_ *Header, r *[]byte) { *r = rec }) }
 	attr := byte(0)
 	for name, rec := range map[string][]byte{
-		"key beyond":            rawRecord(attr, 0, 0, 100, "k", 1, "v", 0),
-		"value beyond":          rawRecord(attr, 0, 0, 1, "k", 100, "v", 0),
-		"header count negative": rawRecord(attr, 0, 0, 1, "k", 1, "v", -1),
-		"header count beyond":   rawRecord(attr, 0, 0, 1, "k", 1, "v", 1<<30),
-		"header key negative":   rawRecord(attr, 0, 0, 1, "k", 1, "v", 1, -1, -1),
-		"header key beyond":     rawRecord(attr, 0, 0, 1, "k", 1, "v", 1, 50, "h", -1),
-		"header value beyond":   rawRecord(attr, 0, 0, 1, "k", 1, "v", 1, 1, "h", 50),
-		"bytes after headers":   rawRecord(attr, 0, 0, 1, "k", 1, "v", 0, "xx"),
-		"empty body":            {0},
-		"negative length":       appendVarint(nil, -7),
-		"length beyond":         appendVarint(nil, 1000),
-		"length of 11 bytes":    bytes.Repeat([]byte{0xff}, 11),
-		"huge varint":           rawRecord(attr, 0, "\xff\xff\xff\xff\x7f", -1, -1, 0),
+		"key beyond":                 rawRecord(attr, 0, 0, 100, "k", 1, "v", 0),
+		"value beyond":               rawRecord(attr, 0, 0, 1, "k", 100, "v", 0),
+		"header count negative":      rawRecord(attr, 0, 0, 1, "k", 1, "v", -1),
+		"header count out of bounds": rawRecord(attr, 0, 0, 1, "k", 1, "v", 1<<30),
+		"header key negative":        rawRecord(attr, 0, 0, 1, "k", 1, "v", 1, -1, -1),
+		"header key out of bounds":   rawRecord(attr, 0, 0, 1, "k", 1, "v", 1, 50, "h", -1),
+		"header value out of bounds": rawRecord(attr, 0, 0, 1, "k", 1, "v", 1, 1, "h", 50),
+		"bytes after headers":        rawRecord(attr, 0, 0, 1, "k", 1, "v", 0, "xx"),
+		"empty body":                 {0},
+		"negative length":            appendVarint(nil, -7),
+		"length beyond":              appendVarint(nil, 1000),
+		"length of 11 bytes":         bytes.Repeat([]byte{0xff}, 11),
+		"huge varint":                rawRecord(attr, 0, "\xff\xff\xff\xff\x7f", -1, -1, 0),
 	} {
 		wantKind(t, name, with(rec), lenient, InvalidRecord)
 		// Repeat the check with a compressed batch.
@@ -176,7 +176,7 @@ func TestOversizedBatchesAndMissingKeysAreRejected(t *testing.T) {
 	b := NewBuilder(NoProducer())
 	b.Append(testNow, []byte{}, nil)
 	if _, err := Validate(b.Build(nil), keyed); err != nil {
-		t.Errorf("an empty key is a key: %v", err)
+		t.Errorf("empty key was rejected: %v", err)
 	}
 }
 
@@ -226,7 +226,7 @@ func TestTimestampsOutOfRangeAreRejected(t *testing.T) {
 	append1 := hour
 	append1.LogAppendTime = true
 	if _, err := Validate(build(0), append1); err != nil {
-		t.Errorf("LogAppendTime topics do not look at timestamps: %v", err)
+		t.Errorf("timestamps must not be validated for LogAppendTime topics: %v", err)
 	}
 }
 

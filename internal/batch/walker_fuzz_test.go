@@ -33,7 +33,7 @@ func FuzzWalker(f *testing.F) {
 			}
 			got := briefs[i]
 			if h.BaseOffset+int64(got.OffsetDelta) != rec.Offset || !bytes.Equal(got.Key, rec.Key) || got.HasValue != (rec.Value != nil) {
-				t.Fatalf("record %d: %+v, the reader says %+v", i, got, rec)
+				t.Fatalf("record %d: walker returned %+v, reader returned %+v", i, got, rec)
 			}
 			i++
 		}
@@ -41,7 +41,7 @@ func FuzzWalker(f *testing.F) {
 			readErr = r.Err()
 		}
 		if (err == nil) != (readErr == nil) {
-			t.Fatalf("the walker says %v, the reader %v", err, readErr)
+			t.Fatalf("walker returned %v, reader returned %v", err, readErr)
 		}
 	})
 }
@@ -58,7 +58,7 @@ func FuzzControl(f *testing.F) {
 		b.Append(1, key, value)
 		m, _, ok, markerErr := ParseMarker(b.Build(nil))
 		if err != nil && markerErr == nil {
-			t.Fatalf("the key is refused (%v) and the marker is not: %+v", err, m)
+			t.Fatalf("key was rejected (%v) but marker was accepted: %+v", err, m)
 		}
 		if ok && m.Commit != (kind == ControlCommit) {
 			t.Fatalf("%v became %+v", kind, m)

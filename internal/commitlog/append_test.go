@@ -48,7 +48,7 @@ func TestLogAppendTime(t *testing.T) {
 	at := w.nowMs
 	w.nowMs += 1000
 	if dup := w.append(l, 0, produced(1, 0, 0, 2, 5)); !dup.Duplicate || dup.LogAppendTimeMs != at {
-		t.Errorf("a duplicate has the time of the original: %+v", dup)
+		t.Errorf("duplicate should have the timestamp of the original: %+v", dup)
 	}
 	found, ok, err := l.OffsetForTime(at)
 	if err != nil || !ok || found.Offset != 0 || found.Timestamp != at {
@@ -253,7 +253,7 @@ func TestFollower(t *testing.T) {
 	}
 	fw.checked(follower)
 	if info := fw.append(follower, 9, produced(1, 0, 33, 3, w.nowMs)); !info.Duplicate {
-		t.Error("the follower does not know the producer")
+		t.Error("follower has no state for the producer")
 	}
 	old := records(1, 1, 0)
 	batch.SetBaseOffset(old, 36)

@@ -181,7 +181,7 @@ func (f *compactRun) recovered(w *testEnv, what string) *Log {
 		f.t.Fatalf("%s: open: %v", what, err)
 	}
 	if end := l.EndOffset(); end < f.synced {
-		f.t.Fatalf("%s: the log ends at %d, %d was durable", what, end, f.synced)
+		f.t.Fatalf("%s: log end offset is %d, but %d was durable", what, end, f.synced)
 	}
 	f.compare(l, what+", recovered")
 	return l
@@ -236,7 +236,7 @@ func (f *compactRun) compare(l *Log, what string) {
 	}
 	// Only a first segment that was never synced may be missing.
 	if start := l.StartOffset(); start > f.start && f.synced > f.start || start < f.startSaved {
-		f.t.Fatalf("%s: the log starts at %d, expected %d, saved is %d, %d was durable", what, start, f.start, f.startSaved, f.synced)
+		f.t.Fatalf("%s: log start offset is %d, want %d (checkpointed %d, durable %d)", what, start, f.start, f.startSaved, f.synced)
 	}
 	stable, err := l.LastStableOffset(l.EndOffset())
 	if err != nil {
@@ -291,7 +291,7 @@ func replayCommitted(l *Log, end int64, visit func(offset int64, epoch int32, r 
 			return nil, err
 		}
 		if len(b) == 0 || after <= next {
-			return nil, fmt.Errorf("nothing to read at %d, the end is %d", next, end)
+			return nil, fmt.Errorf("empty read at offset %d, log end offset is %d", next, end)
 		}
 		next = after
 		if err := replayBatches(b, txns, state, visit); err != nil {

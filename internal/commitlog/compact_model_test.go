@@ -95,7 +95,7 @@ func (m *compactModel) compactOnce(t *rapid.T) {
 		t.Fatal(err)
 	}
 	if done.Next < d.From {
-		t.Fatalf("went back from %d to %d", d.From, done.Next)
+		t.Fatalf("offset decreased from %d to %d", d.From, done.Next)
 	}
 	m.checkpoint = done.Next
 }

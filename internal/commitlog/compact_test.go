@@ -161,7 +161,7 @@ func TestCompactLeavesUntouchedBatchesVerbatim(t *testing.T) {
 			w.compact(l, Unknown)
 			raw := readAll(t, l, 0, 1<<20)
 			if !bytes.HasPrefix(raw, whole) {
-				t.Fatal("a batch that lost nothing changed")
+				t.Fatal("batch changed although no records were removed")
 			}
 			h, second, _, err := batch.Next(raw[len(whole):])
 			if err != nil || h.Codec() != codec || h.Count != 1 || h.BaseOffset != 2 || h.LastOffset() != 4 || h.MaxTimestamp != w.nowMs+5 {
@@ -273,7 +273,7 @@ func TestCompactKeepsLastBatchOfProducer(t *testing.T) {
 	w.compact(l, done.Next)
 	_ = batch.ForEach(readAll(t, l, 0, 1<<20), func(h batch.Header, _ []byte) error {
 		if h.Count == 0 {
-			t.Errorf("empty batch at %d stays", h.BaseOffset)
+			t.Errorf("empty batch at %d was not removed", h.BaseOffset)
 		}
 		return nil
 	})
@@ -403,11 +403,11 @@ func TestDirtBounds(t *testing.T) {
 		{"the first is old enough", Unknown, 4, t0 + 1000, 0, 1, false},
 		{"all but the active one", Unknown, 4, t0 + 5000, 0, 3, false},
 		{"not above the high watermark", Unknown, 2, t0 + 5000, 0, 2, false},
-		{"nor a segment it lies in", Unknown, 1, t0 + 5000, 0, 1, false},
-		{"from the checkpoint on", 2, 4, t0 + 5000, 2, 3, false},
+		{"segment containing the high watermark", Unknown, 1, t0 + 5000, 0, 1, false},
+		{"starts at the checkpoint", 2, 4, t0 + 5000, 2, 3, false},
 		{"nothing is dirty", 3, 4, t0 + 5000, 3, 3, false},
 		{"too long", 2, 4, t0 + 50_201, 2, 3, true},
-		{"too long, but clean", 3, 4, t0 + 90_000, 3, 3, false},
+		{"max lag exceeded but clean", 3, 4, t0 + 90_000, 3, 3, false},
 	} {
 		d, err := l.Dirt(tc.checkpoint, tc.hw, tc.nowMs)
 		if err != nil || d.From != tc.from || d.To != tc.to || d.Overdue != tc.overdue || d.Reset {

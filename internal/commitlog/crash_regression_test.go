@@ -91,7 +91,7 @@ func TestSyncAfterAKill(t *testing.T) {
 	}
 	w.losePower()
 	if l = open(3); l.EndOffset() != 3 {
-		t.Fatalf("the log ends at %d", l.EndOffset())
+		t.Fatalf("log end offset is %d", l.EndOffset())
 	}
 }
 
@@ -116,11 +116,11 @@ func TestEpochsOfRestoredRecords(t *testing.T) {
 	}
 	for offset, want := range []int32{1, 1, 1, 1, 2, 2, 2, 2, 3, 3, 3, 3, 3} {
 		if got := l.EpochAt(int64(offset)); got != want {
-			t.Errorf("offset %d is of epoch %d, not %d", offset, got, want)
+			t.Errorf("offset %d has epoch %d, want %d", offset, got, want)
 		}
 	}
 	if epoch, end := l.EndOffsetForEpoch(1); epoch != 1 || end != 4 {
-		t.Errorf("epoch 1 ends as %d at %d", epoch, end)
+		t.Errorf("end of epoch 1: got epoch %d, offset %d", epoch, end)
 	}
 }
 
@@ -166,7 +166,7 @@ func TestRestoredSegmentKeepsTxnIndex(t *testing.T) {
 		again := after.open(recoveryPoint(4))
 		if again.StartOffset() == 0 {
 			looks++
-			after.wantAborted(again, 1, "the segment is back")
+			after.wantAborted(again, 1, "deleted segment reappeared")
 		}
 	}}
 	l.env.FS = k.on(w.mem)
@@ -175,7 +175,7 @@ func TestRestoredSegmentKeepsTxnIndex(t *testing.T) {
 	}
 	k.point()
 	if looks < 3 {
-		t.Errorf("the segment was there %d times only", looks)
+		t.Errorf("segment was observed only %d times", looks)
 	}
 }
 
@@ -218,7 +218,7 @@ func TestEmptiedLogKeepsItsStart(t *testing.T) {
 		}
 		k.point()
 		if l.StartOffset() != to || l.EndOffset() != to {
-			t.Errorf("the log is from %d to %d", l.StartOffset(), l.EndOffset())
+			t.Errorf("log range is %d to %d", l.StartOffset(), l.EndOffset())
 		}
 	}
 }

@@ -128,7 +128,7 @@ func (f *randomRun) wantDuplicate(l *Log, end int64) error {
 	}
 	info, err := l.Append(f.epoch, f.again.raw, AppendCheck{})
 	if err != nil || !info.Duplicate || info.BaseOffset != f.again.base {
-		return fmt.Errorf("a repeated batch is not known as the one at %d: %+v, %w", f.again.base, info, err)
+		return fmt.Errorf("retried batch was not detected as a duplicate of offset %d: %+v, %w", f.again.base, info, err)
 	}
 	return nil
 }

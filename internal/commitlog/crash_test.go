@@ -144,7 +144,7 @@ func (f *crashRun) verify(mem *vfs.Mem, what string) {
 		f.t.Fatalf("%s: open: %v", what, err)
 	}
 	if end := l.EndOffset(); end < f.durable {
-		f.t.Fatalf("%s: the log ends at %d, %d was durable", what, end, f.durable)
+		f.t.Fatalf("%s: log end offset is %d, but %d was durable", what, end, f.durable)
 	}
 	if err := l.Check(); err != nil {
 		f.t.Fatalf("%s: %v", what, err)
@@ -167,7 +167,7 @@ func (f *crashRun) verify(mem *vfs.Mem, what string) {
 	}
 	for _, b := range f.live {
 		if b.next <= f.durable && b.base >= l.StartOffset() && !have[b.base] {
-			f.t.Fatalf("%s: the batch at %d was durable and is gone", what, b.base)
+			f.t.Fatalf("%s: durable batch at %d was lost", what, b.base)
 		}
 	}
 	f.checkUsable(&w, l, what)
@@ -190,7 +190,7 @@ func (f *crashRun) checkUsable(w *testEnv, l *Log, what string) {
 		err = again.Check()
 	}
 	if err != nil || again.EndOffset() != end {
-		f.t.Fatalf("%s: second open ends at %d, not %d: %v", what, again.EndOffset(), end, err)
+		f.t.Fatalf("%s: log end offset after second open is %d, want %d: %v", what, again.EndOffset(), end, err)
 	}
 }
 

@@ -54,7 +54,7 @@ func TestTopicPartitionNames(t *testing.T) {
 		"", "a", "-0", "a-", "a-01", "a-+1", "a-99999999999", "..-0", ".-0", "../x-0", "a/b-0", "ü-0", "a b-1", strings.Repeat("t", 250) + "-0",
 	} {
 		if tp, ok := ParseTopicPartition(name); ok {
-			t.Errorf("%q is accepted as %+v", name, tp)
+			t.Errorf("%q was accepted as %+v", name, tp)
 		}
 	}
 }

@@ -30,22 +30,22 @@ func TestGuards(t *testing.T) {
 			t.Fatal(err)
 		}
 		if needed, err := l.Guard(0, &h); err != nil || !needed {
-			t.Fatalf("a guard is needed: %v %v", needed, err)
+			t.Fatalf("verification required = %v, err = %v; want true", needed, err)
 		}
 	}
 	if err := begin(); !errors.Is(err, ErrUnguarded) {
-		t.Errorf("a batch that nobody has verified: %v", err)
+		t.Errorf("unverified batch: %v", err)
 	}
 	guard()
 	if err := begin(); !errors.Is(err, ErrUnguarded) {
-		t.Errorf("a batch that is being verified: %v", err)
+		t.Errorf("batch with verification in progress: %v", err)
 	}
 	l.Verified(7, 0)
 	if err := w.marker(l, 7, 0, false); err != nil {
 		t.Fatal(err)
 	}
 	if err := begin(); !errors.Is(err, ErrUnguarded) {
-		t.Errorf("a batch of a transaction that has ended: %v", err)
+		t.Errorf("batch of a completed transaction: %v", err)
 	}
 	guard()
 	l.Verified(7, 0)
@@ -67,6 +67,6 @@ func TestLateMarker(t *testing.T) {
 		t.Errorf("a late marker: %v", err)
 	}
 	if stable, err := l.LastStableOffset(l.EndOffset()); err != nil || stable != 2 {
-		t.Errorf("the next transaction is open from %d on, want 2: %v", stable, err)
+		t.Errorf("next transaction starts at %d, want 2: %v", stable, err)
 	}
 }

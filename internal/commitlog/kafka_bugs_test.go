@@ -357,13 +357,13 @@ func TestDeletedSegmentStaysReadable(t *testing.T) {
 	}
 	deleted := filepath.Join(testDir, logFileName(0)+deletedSuffix)
 	if _, err := w.mem.Stat(deleted); err != nil {
-		t.Errorf("the file is gone before its time: %v", err)
+		t.Errorf("file was removed too early: %v", err)
 	}
 	if err := l.RemoveDeleted(w.nowMs + 100); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := w.mem.Stat(deleted); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("the file stays: %v", err)
+		t.Errorf("file was not removed: %v", err)
 	}
 	if b, err := s.Bytes(); err != nil || !bytes.Equal(b, first) {
 		t.Errorf("the slice: %v", err)

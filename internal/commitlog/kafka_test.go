@@ -92,11 +92,11 @@ func TestKafkaKilled(t *testing.T) {
 	}
 	kafka := fromKafka(t, "clean/plain-0")
 	if !bytes.Equal(w.get(firstIndex), kafka.get(firstIndex)) {
-		t.Error("the offset index is not Kafka's")
+		t.Error("offset index differs from Kafka's")
 	}
 	// Kafka adds the final time index entry on a clean shutdown, whereas this log has not added it yet.
 	if ours := w.get(firstTime); !bytes.HasPrefix(kafka.get(firstTime), ours) || len(ours) < len(kafka.get(firstTime))-timeEntrySize {
-		t.Error("the time index is not Kafka's")
+		t.Error("time index differs from Kafka's")
 	}
 	ours, err := decodeProducers(w.get("00000000000000000600.snapshot"), 100)
 	if err != nil {
@@ -107,7 +107,7 @@ func TestKafkaKilled(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(ours.encode(), theirs.encode()) {
-		t.Error("the producer snapshot is not Kafka's")
+		t.Error("producer snapshot differs from Kafka's")
 	}
 	if !bytes.Equal(w.get(epochCheckpointName)[:8], []byte("0\n1\n0 0\n")) {
 		t.Errorf("%q", w.get(epochCheckpointName))
@@ -142,7 +142,7 @@ func TestKafkaTransactions(t *testing.T) {
 		}
 		kafka := fromKafka(t, "killed/txn-0")
 		if !bytes.Equal(w.get(firstTxn), kafka.get(firstTxn)) {
-			t.Error("the transaction index is not Kafka's")
+			t.Error("transaction index differs from Kafka's")
 		}
 		w.checked(l)
 	}

@@ -15,16 +15,16 @@ func TestFilesChangedAfterCleanShutdown(t *testing.T) {
 		cut     int64 // number of bytes
 		salvage int64 // log end offset after salvaging, or 0 if the log is intact
 	}{
-		"nothing":             {func(b []byte) []byte { return b }, 0, 0},
-		"garbage":             {func(b []byte) []byte { return append(b, bytes.Repeat([]byte{0xa5}, 300)...) }, 300, 0},
-		"zeros":               {func(b []byte) []byte { return append(b, make([]byte, 4096)...) }, 4096, 0},
-		"half a header":       {func(b []byte) []byte { return append(b, b[:20]...) }, 20, 0},
-		"the last batch anew": {func(b []byte) []byte { return append(b, b[len(b)-batchBytes:]...) }, batchBytes, 0},
-		"cut in the records":  {func(b []byte) []byte { return b[:len(b)-1] }, 0, 27},
-		"cut at a batch":      {func(b []byte) []byte { return b[:len(b)-batchBytes] }, 0, 27},
-		"a flipped bit":       {func(b []byte) []byte { b[len(b)-5] ^= 4; return b }, 0, 27},
-		"a flipped length":    {func(b []byte) []byte { b[len(b)-batchBytes+10] ^= 4; return b }, 0, 27},
-		"emptied":             {func([]byte) []byte { return nil }, 0, 24},
+		"nothing":                     {func(b []byte) []byte { return b }, 0, 0},
+		"garbage":                     {func(b []byte) []byte { return append(b, bytes.Repeat([]byte{0xa5}, 300)...) }, 300, 0},
+		"zeros":                       {func(b []byte) []byte { return append(b, make([]byte, 4096)...) }, 4096, 0},
+		"half a header":               {func(b []byte) []byte { return append(b, b[:20]...) }, 20, 0},
+		"last batch repeated":         {func(b []byte) []byte { return append(b, b[len(b)-batchBytes:]...) }, batchBytes, 0},
+		"truncated within records":    {func(b []byte) []byte { return b[:len(b)-1] }, 0, 27},
+		"truncated at batch boundary": {func(b []byte) []byte { return b[:len(b)-batchBytes] }, 0, 27},
+		"a flipped bit":               {func(b []byte) []byte { b[len(b)-5] ^= 4; return b }, 0, 27},
+		"a flipped length":            {func(b []byte) []byte { b[len(b)-batchBytes+10] ^= 4; return b }, 0, 27},
+		"emptied":                     {func([]byte) []byte { return nil }, 0, 24},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newTestEnv(t)
@@ -66,6 +66,6 @@ func TestFilesChangedAfterCleanShutdown(t *testing.T) {
 func TestCleanShutdownWithoutRecoveryPoint(t *testing.T) {
 	w := filled(t)
 	if l := w.open(cleanAt(Unknown)); l.EndOffset() != 30 {
-		t.Errorf("the end is %d", l.EndOffset())
+		t.Errorf("log end offset is %d", l.EndOffset())
 	}
 }

@@ -327,6 +327,6 @@ func (mc *machine) invariants(rt *rapid.T) {
 		}
 	}
 	if _, end := mc.l.EndOffsetForEpoch(math.MaxInt32); end != -1 {
-		rt.Fatalf("unknown epoch ends at %d", end)
+		rt.Fatalf("end offset of unknown epoch is %d", end)
 	}
 }

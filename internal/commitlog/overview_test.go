@@ -25,7 +25,7 @@ func TestOverviewOfUnloadedLog(t *testing.T) {
 	l = w.open(cleanAt(10), func(o *Options) { o.LogStartOffset = 3 })
 	for range 2 { // the first call lists the directory; the second uses the cache
 		if got := l.Overview(); got != want || l.Loaded() {
-			t.Errorf("at rest %+v, loaded %v; want %+v", got, l.Loaded(), want)
+			t.Errorf("idle log reports %+v, loaded = %v; want %+v", got, l.Loaded(), want)
 		}
 	}
 	if err := l.Load(); err != nil {

@@ -33,10 +33,10 @@ func TestClockJumpDoesNotExpireProducers(t *testing.T) {
 		l = w.open(cleanAt(2))
 		again("stopped")
 		l.ExpireProducers(5 * yearMs) // the first check since startup
-		again("stopped, and looked at once")
+		again("first check after restart")
 		l.ExpireProducers(5*yearMs + defaultProducerExpirationMs)
 		if n := len(l.producers.byID); n != 0 {
-			t.Errorf("%d ms: %d idle producers are remembered", jump, n)
+			t.Errorf("%d ms: %d idle producers are retained", jump, n)
 		}
 	}
 }

@@ -32,8 +32,8 @@ func TestSequences(t *testing.T) {
 		"55 wrap inside":  {{0, math.MaxInt32 - 1, 4, nil, none}, {0, 2, 1, nil, none}, {0, math.MaxInt32 - 1, 4, nil, 0}},
 		"56 older epoch": {{2, 0, 1, nil, none}, {1, 1, 1, ErrInvalidProducerEpoch, none},
 			{1, 0, 1, ErrInvalidProducerEpoch, none}},
-		"56 new epoch not at 0":        {{0, 0, 1, nil, none}, {1, 1, 1, ErrOutOfOrderSequence, none}, {1, 0, 1, nil, none}},
-		"new epoch forgets duplicates": {{0, 0, 1, nil, none}, {1, 0, 1, nil, none}, {1, 0, 1, nil, 1}},
+		"56 new epoch not at 0":                {{0, 0, 1, nil, none}, {1, 1, 1, ErrOutOfOrderSequence, none}, {1, 0, 1, nil, none}},
+		"new epoch resets duplicate detection": {{0, 0, 1, nil, none}, {1, 0, 1, nil, none}, {1, 0, 1, nil, 1}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newTestEnv(t)
@@ -47,7 +47,7 @@ func TestSequences(t *testing.T) {
 				switch {
 				case err != nil:
 					if l.EndOffset() != end {
-						t.Fatalf("step %d: refused and appended", i)
+						t.Fatalf("step %d: batch was rejected but appended", i)
 					}
 				case s.dup == none && (info.Duplicate || info.BaseOffset != end):
 					t.Fatalf("step %d: %+v", i, info)
@@ -90,7 +90,7 @@ func TestProducerStateMemoryIsBounded(t *testing.T) {
 		}
 	}
 	if info := w.append(l, 0, produced(999, 0, 0, 1, w.nowMs)); !info.Duplicate {
-		t.Error("the newest producer was forgotten")
+		t.Error("newest producer was evicted")
 	}
 }
 
@@ -232,7 +232,7 @@ func TestSnapshotRoundTrip(t *testing.T) {
 		bad := bytes.Clone(b)
 		bad[i] ^= 0x10
 		if _, err := decodeProducers(bad, 10); err == nil {
-			t.Errorf("byte %d changed, not noticed", i)
+			t.Errorf("change of byte %d was not detected", i)
 		}
 	}
 }

@@ -29,7 +29,7 @@ func TestTailReadDoesNotScan(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := reads.Load() - before; got > looks {
-			t.Errorf("read at %d looked %d times into the file, want %d", offset, got, looks)
+			t.Errorf("read at %d accessed the file %d times, want %d", offset, got, looks)
 		}
 		defer s.Release()
 		offset = s.NextOffset
@@ -62,6 +62,6 @@ func TestTailReadDoesNotScan(t *testing.T) {
 	}
 	want := batchOf(60)
 	if got := read(1); !bytes.Equal(got, want) {
-		t.Errorf("after the cut: %d bytes, want %d", len(got), len(want))
+		t.Errorf("after truncation: %d bytes, want %d", len(got), len(want))
 	}
 }

@@ -28,8 +28,8 @@ func TestWrongIndexes(t *testing.T) {
 	}
 	good := w.get(firstIndex)
 	for name, spoil := range map[string]func(b []byte){
-		"one position inside": func(b []byte) { b[8*3+7] += 9 },
-		"last position":       func(b []byte) { b[len(b)-1] -= 9 },
+		"position inside a batch": func(b []byte) { b[8*3+7] += 9 },
+		"last position":           func(b []byte) { b[len(b)-1] -= 9 },
 		"all positions": func(b []byte) {
 			for i := 0; i < len(b); i += 8 {
 				binary.BigEndian.PutUint32(b[i+4:], binary.BigEndian.Uint32(b[i+4:])-3)
@@ -144,7 +144,7 @@ func TestReadBounds(t *testing.T) {
 		t.Error(n, err)
 	}
 	if f, _, n := s.File(); f != nil || n != s.Len() {
-		t.Error("a file in memory has no descriptor")
+		t.Error("in-memory file should have no descriptor")
 	}
 }
 

@@ -56,12 +56,12 @@ func TestTornTail(t *testing.T) {
 		end    int64
 		torn   bool
 	}{
-		"nothing":            {func(b []byte) []byte { return b }, 30, false},
-		"cut in a header":    {func(b []byte) []byte { return b[:len(b)-batchBytes+20] }, 27, true},
-		"cut in the records": {func(b []byte) []byte { return b[:len(b)-1] }, 27, true},
-		"zeros":              {func(b []byte) []byte { return append(b, make([]byte, 5000)...) }, 30, false},
-		"garbage":            {func(b []byte) []byte { return append(b, bytes.Repeat([]byte{0xa5}, 300)...) }, 30, false},
-		"a flipped bit":      {func(b []byte) []byte { b[len(b)-5] ^= 4; return b }, 27, false},
+		"nothing":                   {func(b []byte) []byte { return b }, 30, false},
+		"truncated within a header": {func(b []byte) []byte { return b[:len(b)-batchBytes+20] }, 27, true},
+		"truncated within records":  {func(b []byte) []byte { return b[:len(b)-1] }, 27, true},
+		"zeros":                     {func(b []byte) []byte { return append(b, make([]byte, 5000)...) }, 30, false},
+		"garbage":                   {func(b []byte) []byte { return append(b, bytes.Repeat([]byte{0xa5}, 300)...) }, 30, false},
+		"a flipped bit":             {func(b []byte) []byte { b[len(b)-5] ^= 4; return b }, 27, false},
 		"an older epoch": {func(b []byte) []byte {
 			old := records(1, 1, 0)
 			batch.SetBaseOffset(old, 30)
@@ -99,9 +99,9 @@ func TestTornTail(t *testing.T) {
 // TestTornMiddle verifies that recovery also removes all segments after an incomplete one.
 func TestTornMiddle(t *testing.T) {
 	for name, damage := range map[string]func(b []byte) []byte{
-		"cut at a batch boundary": func(b []byte) []byte { return b[:len(b)-batchBytes] },
-		"cut inside a batch":      func(b []byte) []byte { return b[:len(b)-100] },
-		"flipped":                 func(b []byte) []byte { b[len(b)-batchBytes+70] ^= 1; return b },
+		"truncated at a batch boundary": func(b []byte) []byte { return b[:len(b)-batchBytes] },
+		"truncated within a batch":      func(b []byte) []byte { return b[:len(b)-100] },
+		"flipped":                       func(b []byte) []byte { b[len(b)-batchBytes+70] ^= 1; return b },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := filled(t)
@@ -203,7 +203,7 @@ func TestCompactionGapsAreNotCorruption(t *testing.T) {
 		}
 		s, err := l.Read(20, 1000, 62, true)
 		if err != nil || s.FirstOffset != 60 || s.NextOffset != 62 {
-			t.Errorf("read in the hole: %+v %v", s, err)
+			t.Errorf("read in the gap: %+v %v", s, err)
 		}
 		s.Release()
 	}
@@ -229,7 +229,7 @@ func TestReplicatedGapsSurviveKill(t *testing.T) {
 	}
 	l = w.open(recoveryPoint(0))
 	if got := readAll(t, l, 3, 1<<20); l.EndOffset() != 79 || !bytes.Equal(got, want) {
-		t.Errorf("the log ends at %d, %+v", l.EndOffset(), l.Recovered())
+		t.Errorf("log end offset is %d, %+v", l.EndOffset(), l.Recovered())
 	}
 }
 
@@ -241,7 +241,7 @@ func TestRecoveryIsBounded(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	if l.RecoveryPoint() != 27 {
-		t.Error("a scan is no fsync")
+		t.Error("scanning must not advance the recovery point")
 	}
 	w.checked(l)
 }
@@ -439,8 +439,8 @@ func TestCorruptOffsetOrEpoch(t *testing.T) {
 		"epoch":                          {1, epochAt, 1 << 2},
 		"offset at the end of a segment": {3, offsetAt, 1 << 6},
 		"epoch at the end of a segment":  {3, epochAt, 1 << 2},
-		"epoch that nobody had":          {1, epochAt - 3, 1 << 7},
-		"offset far beyond the rest":     {2, offsetAt - 2, 1 << 7},
+		"unknown epoch":                  {1, epochAt - 3, 1 << 7},
+		"offset far beyond the others":   {2, offsetAt - 2, 1 << 7},
 	} {
 		for _, salvage := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, " salvaged ", salvage), func(t *testing.T) {

@@ -151,7 +151,7 @@ func TestTruncateFully(t *testing.T) {
 			t.Errorf("[%d, %d)", l.StartOffset(), l.EndOffset())
 		}
 		if _, ok := l.LatestEpoch(); ok {
-			t.Error("an epoch is left")
+			t.Error("an epoch entry remains")
 		}
 		l = w.open(recoveryPoint(min(offset, 60)))
 		if l.StartOffset() != offset || l.EndOffset() != offset {

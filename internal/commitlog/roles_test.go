@@ -59,7 +59,7 @@ func TestEpochWithoutBatches(t *testing.T) {
 		t.Errorf("leading: %v", got)
 	}
 	if epoch, end := l.EndOffsetForEpoch(2); epoch != 1 || end != 1 {
-		t.Errorf("epoch 2 ends as %d at %d", epoch, end)
+		t.Errorf("end of epoch 2: got epoch %d, offset %d", epoch, end)
 	}
 	if _, epoch, err := l.BeginFollowing(5); epoch != 1 || err != nil {
 		t.Errorf("following: epoch %d %v", epoch, err)

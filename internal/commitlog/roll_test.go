@@ -26,7 +26,7 @@ func TestPowerLossKeepsFirstSegment(t *testing.T) {
 		_, gone := disk.Stat(filepath.Join(testDir, logFileName(base)))
 		_, later := disk.Stat(filepath.Join(testDir, logFileName(w.bases()[i+1])))
 		if gone != nil && later == nil {
-			t.Errorf("segment %d is gone and the next one is there", base)
+			t.Errorf("segment %d is missing but the next one exists", base)
 		}
 	}
 }

@@ -13,7 +13,7 @@ func TestSegmentSettingsAtRunTime(t *testing.T) {
 		{"nothing", func(*Config) {}, 1, false},
 		{"segment.bytes", func(c *Config) { c.SegmentBytes = 200 }, 1, true},
 		{"segment.ms", func(c *Config) { c.SegmentMs = 500 }, 1, true},
-		{"segment.ms, not over", func(c *Config) { c.SegmentMs = 5000 }, 1, false},
+		{"segment.ms not reached", func(c *Config) { c.SegmentMs = 5000 }, 1, false},
 		{"segment.jitter.ms", func(c *Config) { c.SegmentMs, c.SegmentJitterMs = 8_000, 8_000 }, 8, true},
 		{"segment.index.bytes", func(c *Config) { c.SegmentIndexBytes = 24 }, 1, true},
 		{"max.compaction.lag.ms", func(c *Config) { c.Compact, c.MaxCompactionLagMs = true, 500 }, 1, true},

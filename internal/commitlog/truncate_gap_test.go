@@ -35,7 +35,7 @@ func TestTruncateInsideCompactionGap(t *testing.T) {
 				t.Fatal(err)
 			}
 			if end := l.EndOffset(); end != tc.end {
-				t.Fatalf("the log ends at %d, not %d", end, tc.end)
+				t.Fatalf("log end offset is %d, want %d", end, tc.end)
 			}
 			if err := l.Check(); err != nil {
 				t.Fatal(err)
@@ -52,7 +52,7 @@ func TestTruncateInsideCompactionGap(t *testing.T) {
 				}
 				l = w.open(recoveryPoint(point))
 				if l.EndOffset() != tc.end {
-					t.Fatalf("synced %v: after a kill the log ends at %d, not %d", synced, l.EndOffset(), tc.end)
+					t.Fatalf("synced %v: log end offset after a kill is %d, want %d", synced, l.EndOffset(), tc.end)
 				}
 			}
 			w.append(l, 2, keyed(w.nowMs, put("new", "1")))

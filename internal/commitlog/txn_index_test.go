@@ -35,7 +35,7 @@ func TestReadCommittedWithoutAbortsOpensNoIndex(t *testing.T) {
 		return len(got)
 	}
 	if ask(); opened < 2 {
-		t.Fatalf("looked at %d segments", opened)
+		t.Fatalf("examined %d segments", opened)
 	}
 	opened = 0
 	if n := ask(); n != 0 || opened != 0 {

@@ -19,7 +19,7 @@ func TestAllMethodsOnUnloadedLog(t *testing.T) {
 			}
 			l = w.open(cleanAt(3))
 			if l.Loaded() {
-				t.Fatal("the log is loaded at once")
+				t.Fatal("log was loaded eagerly")
 			}
 			args := []reflect.Value{reflect.ValueOf(l)}
 			for j := 1; j < m.Type.NumIn(); j++ {

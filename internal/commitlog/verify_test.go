@@ -17,7 +17,7 @@ func TestVerifyFindsEveryFlippedBit(t *testing.T) {
 	l := w.open(recoveryPoint(30))
 	read := 0
 	if err := l.Verify(func(n int) bool { read += n; return true }); err != nil || read != 10*batchBytes {
-		t.Fatalf("a good log: %v after %d bytes", err, read)
+		t.Fatalf("intact log: %v after %d bytes", err, read)
 	}
 	l.Close(true)
 	name := logFileName(w.bases()[1])
@@ -74,6 +74,6 @@ func TestVerifyOfALogInUse(t *testing.T) {
 	}
 	l = w.open(recoveryPoint(24))
 	if err := l.Verify(func(int) bool { return false }); err != nil {
-		t.Errorf("ended at once: %v", err)
+		t.Errorf("canceled immediately: %v", err)
 	}
 }

@@ -92,7 +92,7 @@ func TestFlusherIsIdleWhenClean(t *testing.T) {
 		for end := int64(1); end < 4; end++ {
 			synctest.Wait()
 			if n := ticking.Load(); n != 0 {
-				t.Errorf("%d tickers at rest", n)
+				t.Errorf("%d tickers while idle", n)
 			}
 			w.fill(l, 1)
 			synctest.Wait()

@@ -213,7 +213,7 @@ func TestOffsetCommitsStaySmall(t *testing.T) {
 		key = wire.AppendCoordinatorKey(nil, &wire.OffsetCommitKey{Group: fmt.Sprint("group-", i%3), Topic: "orders", Partition: int32(i % 5)})
 		value = wire.AppendCoordinatorValue(nil, &wire.OffsetCommitValue{Offset: int64(i), LeaderEpoch: 1, CommitTimestamp: w.nowMs.Load()}, 4)
 		if got[string(key)] != string(value) {
-			t.Fatalf("the last commit %d is gone", i)
+			t.Fatalf("last commit %d was lost", i)
 		}
 	}
 	if err := l.Check(); err != nil {
@@ -283,7 +283,7 @@ func TestCleanerDirtyRatioAndDynamicSettings(t *testing.T) {
 	w.d.SetCleaner(CleanerConfig{}) // log.cleaner.enable=false
 	select {
 	case w.tick <- time.Time{}:
-		t.Fatal("a cleaner runs that was disabled")
+		t.Fatal("disabled cleaner is running")
 	default:
 	}
 	limited := w.cfg.Cleaner

@@ -29,10 +29,10 @@ func TestClockSetBack(t *testing.T) {
 	}
 	asked = 0
 	if h.pass(w.now()); asked < 2 || h.lastRetention != w.now() { // one of the calls is for the checkpoint
-		t.Errorf("retention was not looked at: the watermark was asked for %d times", asked)
+		t.Errorf("retention was not checked: high watermark was requested %d times", asked)
 	}
 	if !d.throttle(limiter, 1, nil) { // tickers never tick here
-		t.Error("the throttle has stopped")
+		t.Error("throttle returned false")
 	}
 }
 

@@ -17,8 +17,8 @@ func TestCloseUntil(t *testing.T) {
 		looks int64 // number of syncs before the deadline expires
 		clean bool
 	}{
-		{"no time at all", 0, false},
-		{"time is up on the way", 5, false},
+		{"zero timeout", 0, false},
+		{"timeout expires during close", 5, false},
 		{"time enough", 1000, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -32,7 +32,7 @@ func TestCloseUntil(t *testing.T) {
 				t.Fatal(err)
 			}
 			if w.exists("data/"+cleanShutdownName) != c.clean {
-				t.Errorf("the mark is there: %v", !c.clean)
+				t.Errorf("clean shutdown file exists: %v", !c.clean)
 			}
 			d = w.open()
 			for i := range int32(partitions) {
@@ -66,7 +66,7 @@ func TestFlusherStopsOnClose(t *testing.T) {
 	d.stop = make(chan struct{})
 	w.close(d, true)
 	if n := syncs.Load(); n < 3 {
-		t.Errorf("%d logs were synced in the end", n)
+		t.Errorf("%d logs were eventually synced", n)
 	}
 	w.loseUnsynced()
 	d = w.open()

@@ -210,7 +210,7 @@ func (f *crashRun) checkCrash() {
 		f.t.Fatalf("%s: open: %v", what, err)
 	}
 	if d.dirs[0].clean && !f.orderly {
-		f.t.Fatalf("%s: the crash looks like an orderly end", what)
+		f.t.Fatalf("%s: crash was treated as a clean shutdown", what)
 	}
 	if damaged := d.Damaged(); len(damaged) > 0 {
 		f.t.Fatalf("%s: %v", what, damaged)
@@ -236,7 +236,7 @@ func (f *crashRun) check(d *Dirs, p commitlog.TopicPartition, want *guarantee, w
 	}
 	if got, err := d.TopicID(p); err != nil || got != want.id {
 		if want.synced > 0 {
-			f.t.Fatalf("%s: it is topic %v, not %v: %v", what, got, want.id, err)
+			f.t.Fatalf("%s: topic ID is %v, want %v: %v", what, got, want.id, err)
 		}
 		return // the crash undid a change that was not yet guaranteed to be durable
 	}
@@ -244,10 +244,10 @@ func (f *crashRun) check(d *Dirs, p commitlog.TopicPartition, want *guarantee, w
 		f.t.Fatalf("%s: %v", what, err)
 	}
 	if end := l.EndOffset(); end < want.synced || end > want.end && p != f.busy {
-		f.t.Fatalf("%s: it ends at %d, synced is %d, appended %d", what, end, want.synced, want.end)
+		f.t.Fatalf("%s: log end offset is %d, synced %d, appended %d", what, end, want.synced, want.end)
 	}
 	if start := l.StartOffset(); start < want.start {
-		f.t.Fatalf("%s: it starts at %d, written down is %d", what, start, want.start)
+		f.t.Fatalf("%s: log start offset is %d, checkpointed %d", what, start, want.start)
 	}
 	f.compare(l, want, what)
 }

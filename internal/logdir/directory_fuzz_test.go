@@ -46,7 +46,7 @@ func FuzzDirectory(f *testing.F) {
 			case err != nil:
 				t.Fatal(err)
 			case l.EndOffset() < 5:
-				t.Fatalf("orderly %v: the log ends at %d", orderly, l.EndOffset())
+				t.Fatalf("clean shutdown %v: log end offset is %d", orderly, l.EndOffset())
 			}
 			_ = d.Close(false)
 		}
@@ -67,7 +67,7 @@ func FuzzDirName(f *testing.F) {
 			t.Fatalf("%q is %v", name, tp)
 		}
 		if kind != liveDir && kind != futureDir && tp.Topic != "" {
-			t.Fatalf("%q is no partition and called %v", name, tp)
+			t.Fatalf("invalid name %q was parsed as partition %v", name, tp)
 		}
 	})
 }

@@ -17,7 +17,7 @@ func TestCleanRestart(t *testing.T) {
 	w := newTestEnv(t)
 	d := w.open()
 	if d.PreviousBrokerEpoch() != UnknownBrokerEpoch {
-		t.Error("a new directory has a past")
+		t.Error("new directory reports a previous run")
 	}
 	w.fill(w.create(d, tp("a", 0), id(1)), 10)
 	w.create(d, tp("a", 1), id(1))
@@ -41,7 +41,7 @@ func TestCleanRestart(t *testing.T) {
 		t.Errorf("%+v", d.Dirs())
 	}
 	if w.exists("data/.kafka_cleanshutdown") {
-		t.Error("the mark is still there")
+		t.Error("clean shutdown file was not removed")
 	}
 	if w.get(d, tp("a", 0)).Loaded() {
 		t.Error("an idle log was loaded")
@@ -50,7 +50,7 @@ func TestCleanRestart(t *testing.T) {
 		t.Error(hw, ok)
 	}
 	if _, ok := d.HighWatermark(tp("a", 1)); ok {
-		t.Error("a high watermark from nowhere")
+		t.Error("unexpected high watermark")
 	}
 	w.end(d, tp("a", 0), 10)
 	w.end(d, tp("a", 1), 0)
@@ -65,7 +65,7 @@ func TestCleanRestart(t *testing.T) {
 	}
 	w.close(d, false)
 	if w.exists("data/.kafka_cleanshutdown") {
-		t.Error("a mark after a stop that was not orderly")
+		t.Error("clean shutdown file exists after an unclean shutdown")
 	}
 }
 
@@ -85,7 +85,7 @@ func TestKill(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	if d.PreviousBrokerEpoch() != UnknownBrokerEpoch {
-		t.Error("a kill is no orderly end")
+		t.Error("kill was treated as a clean shutdown")
 	}
 	w.close(d, true)
 }
@@ -132,7 +132,7 @@ func TestCleanShutdownFile(t *testing.T) {
 		}
 		marked := w.mem.CrashClone(vfs.CrashOptions{})
 		if _, serr := marked.Stat("data/.kafka_cleanshutdown"); serr == nil && d != nil && len(w.fails) == 0 {
-			t.Fatalf("operation %d: the mark comes back after logs were opened", stopAt)
+			t.Fatalf("operation %d: clean shutdown file reappeared after logs were opened", stopAt)
 		}
 		w.loseUnsynced()
 		d = w.open()
@@ -182,7 +182,7 @@ func TestIdentity(t *testing.T) {
 					t.Fatalf("%v", err)
 				}
 				if l, lerr := w.mem.Lock("data/.lock"); lerr != nil {
-					t.Errorf("the lock is kept: %v", lerr)
+					t.Errorf("lock was not released: %v", lerr)
 				} else {
 					l.Close()
 				}

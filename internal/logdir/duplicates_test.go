@@ -35,12 +35,12 @@ func TestDuplicatePartition(t *testing.T) {
 		aside        string // directories in which a copy was renamed
 		want         error
 	}{
-		"the topic was deleted and created again": {id(2), id(2), -1, 3, "one", nil},
-		"the new one was an error":                {id(2), id(1), -1, 5, "two", nil},
-		"both are another topic's":                {id(2), id(3), -1, 0, "one two", nil},
-		"one topic, the metadata names the new":   {id(1), id(1), 1, 3, "one", nil},
-		"one topic, the metadata names the old":   {id(1), id(1), 0, 5, "two", nil},
-		"one topic, the metadata names none":      {id(1), id(1), -1, 0, "", ErrDuplicate},
+		"topic was deleted and recreated":              {id(2), id(2), -1, 3, "one", nil},
+		"newer log has the wrong topic ID":             {id(2), id(1), -1, 5, "two", nil},
+		"both belong to another topic":                 {id(2), id(3), -1, 0, "one two", nil},
+		"same topic, metadata names the new directory": {id(1), id(1), 1, 3, "one", nil},
+		"same topic, metadata names the old directory": {id(1), id(1), 0, 5, "two", nil},
+		"same topic, metadata names no directory":      {id(1), id(1), -1, 0, "", ErrDuplicate},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := withDuplicate(t, c.newID)
@@ -69,7 +69,7 @@ func TestDuplicatePartition(t *testing.T) {
 				}
 			}
 			if got := strings.Join(aside, " "); got != c.aside {
-				t.Errorf("set aside in %q", got)
+				t.Errorf("stray log in %q", got)
 			}
 			if err == nil {
 				w.fill(l, 1)

@@ -74,7 +74,7 @@ func TestDirectoryFailure(t *testing.T) {
 	w.fs = w.mem
 	d = w.open()
 	if d.PreviousBrokerEpoch() != UnknownBrokerEpoch {
-		t.Error("a failed directory has no orderly end")
+		t.Error("failed directory was marked as cleanly shut down")
 	}
 	w.close(d, true)
 }
@@ -137,7 +137,7 @@ func TestNamesThatAreTooLong(t *testing.T) {
 		t.Errorf("a name of 256 characters: %v", err)
 	}
 	if _, err := d.Create(tp("short-limit", 0), id(2), Home{}, nil); !errors.Is(err, syscall.ENAMETOOLONG) {
-		t.Errorf("a name that this file system does not take: %v", err)
+		t.Errorf("name that the file system rejects: %v", err)
 	}
 	w.fill(w.create(d, tp(long, 99_999), id(1)), 1)
 	if len(w.fails) != 0 {

@@ -136,10 +136,10 @@ func readEverything(l *commitlog.Log) (all []byte, err error) {
 type outcome string
 
 const (
-	harmless      outcome = "harmless"            // all results are the same as before
-	detected      outcome = "detected"            // an error was returned at startup or during use
-	detectedByCRC outcome = "told by the CRC"     // clients can detect the damage in the batch
-	byCheck       outcome = "found by the checks" // undetected in normal use, but found by Check
+	harmless      outcome = "harmless"          // all results are the same as before
+	detected      outcome = "detected"          // an error was returned at startup or during use
+	detectedByCRC outcome = "detected by CRC"   // clients can detect the damage in the batch
+	byCheck       outcome = "detected by Check" // undetected in normal use, but found by Check
 	silent        outcome = "not noticed"
 )
 

@@ -73,7 +73,7 @@ func TestMoveTo(t *testing.T) {
 			synctest.Wait()
 			wantPlace(t, d, to)
 			if len(told) != i+1 || len(d.Futures()) != 0 {
-				t.Fatalf("told %v, %v under way", told, d.Futures())
+				t.Fatalf("notifications %v, moves in progress %v", told, d.Futures())
 			}
 			w.fill(l, 1)
 		}
@@ -84,7 +84,7 @@ func TestMoveTo(t *testing.T) {
 			t.Error(got)
 		}
 		if w.exists(filepath.Join("d2/a-0", movedName)) {
-			t.Error("the mark is left")
+			t.Error("marker file was not removed")
 		}
 		w.abandon(d)
 		d = w.open()
@@ -307,7 +307,7 @@ func TestConcurrentMoves(t *testing.T) {
 				}
 			}
 			if under != atOnce {
-				t.Errorf("%d threads: %d partitions move at once, want %d", threads, under, atOnce)
+				t.Errorf("%d threads: %d concurrent moves, want %d", threads, under, atOnce)
 			}
 			time.Sleep(31 * time.Second)
 			synctest.Wait()

@@ -95,6 +95,6 @@ func TestGroupCommitFails(t *testing.T) {
 	w.close(d, false)
 	d.SyncSoon(l, told)
 	if err := <-told; err == nil {
-		t.Error("synced after the end")
+		t.Error("synced after close")
 	}
 }

@@ -43,7 +43,7 @@ func TestIdlePartitionCost(t *testing.T) {
 	ops.Store(0)
 	d = w.open()
 	w.runMaintenance(d)
-	w.costs(d, "after an orderly stop", before, &ops, 0)
+	w.costs(d, "after a clean shutdown", before, &ops, 0)
 	w.abandon(d)
 
 	before = heap()

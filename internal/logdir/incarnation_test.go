@@ -20,19 +20,19 @@ func TestPreviousBrokerEpochAfterAKill(t *testing.T) {
 		"killed":                   {machine: "m", want: 7},
 		"killed, not synced since": {machine: "m", noSync: true, want: UnknownBrokerEpoch},
 		"another machine":          {machine: "n", want: UnknownBrokerEpoch},
-		"nobody knows the machine": {machine: "", want: UnknownBrokerEpoch},
+		"unknown machine":          {machine: "", want: UnknownBrokerEpoch},
 		"another machine, fsync":   {machine: "n", fsync: true, want: 7},
 		"power failure, fsync":     {machine: "n", fsync: true, noSync: true, meanwhile: (*testEnv).loseUnsynced, want: 7},
 		"one directory is older": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
 			w.put("b/"+incarnationName, `{"version":1,"brokerEpoch":6,"machine":"m"}`)
 		}},
-		"one directory says nothing": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
+		"one directory has no record": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
 			w.mem.Remove("b/" + incarnationName)
 		}},
-		"one directory says nonsense": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
+		"one directory has an invalid record": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
 			w.put("b/"+incarnationName, `{"vers`)
 		}},
-		"one is of a later version": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
+		"one record has a newer version": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
 			w.put("b/"+incarnationName, `{"version":2,"brokerEpoch":7,"machine":"m"}`)
 		}},
 		"a write was interrupted": {machine: "m", want: 7, meanwhile: func(w *testEnv) {
@@ -43,10 +43,10 @@ func TestPreviousBrokerEpochAfterAKill(t *testing.T) {
 			b := w.readFile("a/t-0/" + firstLog)
 			w.put("a/t-0/"+firstLog, b[:len(b)-1]+"?")
 		}},
-		"less than the watermark": {machine: "m", fsync: true, want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
+		"log end below high watermark": {machine: "m", fsync: true, want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
 			w.put("a/replication-offset-checkpoint", "0\n1\nt 0 4\n")
 		}},
-		"a directory failed meanwhile": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) { w.failOnce("b") }},
+		"directory failed while stopped": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) { w.failOnce("b") }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newTestEnv(t, "a", "b")
@@ -74,12 +74,12 @@ func TestPreviousBrokerEpochAfterAKill(t *testing.T) {
 				}
 			}
 			if got := d.PreviousBrokerEpoch(); got != tc.want {
-				t.Errorf("claims to have all of epoch %d, want %d", got, tc.want)
+				t.Errorf("previous broker epoch is %d, want %d", got, tc.want)
 			}
 			w.end(d, tp("t", 0), 3-tc.lost)
 			w.close(d, true)
 			if d = w.open(); d.PreviousBrokerEpoch() == 7 {
-				t.Error("an orderly end without a registration claims the epoch before it")
+				t.Error("clean shutdown without a registration reported the earlier epoch")
 			}
 			w.abandon(d)
 		})

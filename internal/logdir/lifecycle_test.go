@@ -117,10 +117,10 @@ func TestRecreatedTopic(t *testing.T) {
 		l := w.create("t")
 		w.append(l, "k", "new")
 		if _, err := old.Append(1, record("late"), commitlog.AppendCheck{}); !errors.Is(err, commitlog.ErrClosed) {
-			t.Errorf("the old log takes records: %v", err)
+			t.Errorf("append to the old log: %v", err)
 		}
 		if err := w.d.Delete(tp, oldID); !errors.Is(err, ErrWrongTopicID) {
-			t.Errorf("the new topic was deleted by the old one's id: %v", err)
+			t.Errorf("new topic was deleted by the old topic ID: %v", err)
 		}
 		if n := dirsLike(t, w.mem, "-delete"); n != 1 {
 			t.Errorf("%d deleted directories", n)
@@ -136,12 +136,12 @@ func TestRecreatedTopic(t *testing.T) {
 		} else {
 			pass(w, 59_999)
 			if n := dirsLike(t, w.mem, "-delete"); n != 1 {
-				t.Errorf("%d deleted directories before the delay is over", n)
+				t.Errorf("%d deleted directories before the delay elapsed", n)
 			}
 		}
 		pass(w, 1)
 		if n := dirsLike(t, w.mem, "-delete"); n != 0 {
-			t.Errorf("%d deleted directories after it", n)
+			t.Errorf("%d deleted directories after the delay", n)
 		}
 		if got := values(t, l); len(got) != 1 || got["k"] != "new" {
 			t.Errorf("%v", got)
@@ -185,7 +185,7 @@ func TestRetentionRemovesLater(t *testing.T) {
 		t.Fatalf("the log starts at %d", l.StartOffset())
 	}
 	if _, err := l.Read(0, 1000, l.EndOffset(), true); !errors.Is(err, commitlog.ErrOffsetOutOfRange) {
-		t.Errorf("deleted records are read: %v", err)
+		t.Errorf("read of deleted records: %v", err)
 	}
 	deleted := func() (n int) {
 		entries, err := w.mem.ReadDir("data/t-0")
@@ -200,7 +200,7 @@ func TestRetentionRemovesLater(t *testing.T) {
 		return n
 	}
 	if deleted() != 3 {
-		t.Errorf("%d segments wait for their removal", deleted())
+		t.Errorf("%d segments are pending removal", deleted())
 	}
 	w.nowMs.Add(4_999)
 	w.d.Retain(w.nowMs.Load())
@@ -210,7 +210,7 @@ func TestRetentionRemovesLater(t *testing.T) {
 	w.nowMs.Add(1)
 	w.d.Retain(w.nowMs.Load())
 	if deleted() != 0 {
-		t.Errorf("%d segments are still there", deleted())
+		t.Errorf("%d segments were not removed", deleted())
 	}
 }
 

@@ -35,7 +35,7 @@ func TestDirectoriesAreCreatedInBackground(t *testing.T) {
 		}
 		synctest.Wait() // the background goroutine has reached its first directory
 		if w.exists(fmt.Sprint("data/a-", syncCreatesPerSecond)) || !w.exists(fmt.Sprint("data/a-", syncCreatesPerSecond-1)) {
-			t.Error("the wrong directories are there")
+			t.Error("unexpected directories remain")
 		}
 		close(gate)
 		w.fill(w.get(d, tp("a", many-1)), 1)
@@ -90,7 +90,7 @@ func TestDeletedBeforeDirectoryExists(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 	if w.exists("data/" + unmade[1].String()) {
-		t.Error("a deleted partition was made")
+		t.Error("deleted partition was created")
 	}
 	w.fill(again, 1)
 	w.close(d, true)

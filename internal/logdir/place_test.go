@@ -16,20 +16,22 @@ func TestPlace(t *testing.T) {
 		cordoned []string
 		want     string // "" for ErrOffline
 	}{
-		"nothing is known":                          {func(*Dirs) Home { return Home{} }, false, nil, "one"},
-		"a new one while one is offline":            {func(*Dirs) Home { return Home{Dir: UUID{15: 1}} }, true, nil, "two"},
-		"an old one while one is offline":           {func(*Dirs) Home { return Home{Dir: UUID{15: 1}, Old: true} }, true, nil, ""},
-		"an old one of before KIP-858":              {func(*Dirs) Home { return Home{Old: true} }, true, nil, ""},
-		"an old one and all work":                   {func(*Dirs) Home { return Home{Dir: UUID{15: 1}, Old: true} }, false, nil, "one"},
-		"it is named":                               {func(d *Dirs) Home { return Home{Dir: d.dirs[2].id} }, false, nil, "three"},
-		"it is named while one is offline":          {func(d *Dirs) Home { return Home{Dir: d.dirs[2].id, Old: true} }, true, nil, "three"},
-		"another one is named while one is offline": {func(*Dirs) Home { return Home{Dir: unknown} }, true, nil, ""},
-		"another one is named, and all work":        {func(*Dirs) Home { return Home{Dir: unknown} }, false, nil, "one"},
-		"lost":                                      {func(*Dirs) Home { return Home{Dir: lostDir} }, false, nil, "one"},
-		"lost while one is offline":                 {func(*Dirs) Home { return Home{Dir: lostDir} }, true, nil, ""},
-		"some are cordoned":                         {func(*Dirs) Home { return Home{} }, false, []string{"one", "two"}, "three"},
-		"all are cordoned":                          {func(*Dirs) Home { return Home{} }, false, []string{"*"}, "one"},
-		"it is named and cordoned":                  {func(d *Dirs) Home { return Home{Dir: d.dirs[1].id} }, false, []string{"*"}, "two"},
+		"no assignment":                           {func(*Dirs) Home { return Home{} }, false, nil, "one"},
+		"new replica, one directory offline":      {func(*Dirs) Home { return Home{Dir: UUID{15: 1}} }, true, nil, "two"},
+		"existing replica, one directory offline": {func(*Dirs) Home { return Home{Dir: UUID{15: 1}, Old: true} }, true, nil, ""},
+		"existing replica from before KIP-858":    {func(*Dirs) Home { return Home{Old: true} }, true, nil, ""},
+		"existing replica, all directories " +
+			"online": {func(*Dirs) Home { return Home{Dir: UUID{15: 1}, Old: true} }, false, nil, "one"},
+		"assigned directory":                      {func(d *Dirs) Home { return Home{Dir: d.dirs[2].id} }, false, nil, "three"},
+		"assigned directory, one offline":         {func(d *Dirs) Home { return Home{Dir: d.dirs[2].id, Old: true} }, true, nil, "three"},
+		"unknown directory assigned, one offline": {func(*Dirs) Home { return Home{Dir: unknown} }, true, nil, ""},
+		"unknown directory assigned, all online":  {func(*Dirs) Home { return Home{Dir: unknown} }, false, nil, "one"},
+		"lost":                                    {func(*Dirs) Home { return Home{Dir: lostDir} }, false, nil, "one"},
+		"lost directory, one offline":             {func(*Dirs) Home { return Home{Dir: lostDir} }, true, nil, ""},
+		"some are cordoned":                       {func(*Dirs) Home { return Home{} }, false, []string{"one", "two"}, "three"},
+		"all are cordoned":                        {func(*Dirs) Home { return Home{} }, false, []string{"*"}, "one"},
+		"assigned directory is " +
+			"cordoned": {func(d *Dirs) Home { return Home{Dir: d.dirs[1].id} }, false, []string{"*"}, "two"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newTestEnv(t, "one", "two", "three")

@@ -11,17 +11,17 @@ func TestRegistering(t *testing.T) {
 		same      bool
 		claims    int64
 	}{
-		"killed":                          {machine: "m", same: true, claims: 7},
-		"killed after an orderly end":     {machine: "m", clean: true, same: true, claims: 7},
-		"power lost after an orderly end": {machine: "n", clean: true, same: true, claims: 7},
-		"power lost":                      {machine: "n", claims: UnknownBrokerEpoch},
-		"one directory says nothing": {machine: "m", claims: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
+		"killed":                            {machine: "m", same: true, claims: 7},
+		"killed after a clean shutdown":     {machine: "m", clean: true, same: true, claims: 7},
+		"power loss after a clean shutdown": {machine: "n", clean: true, same: true, claims: 7},
+		"power lost":                        {machine: "n", claims: UnknownBrokerEpoch},
+		"one directory has no record": {machine: "m", claims: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
 			w.mem.Remove("b/" + incarnationName)
 		}},
-		"one directory says another": {machine: "m", claims: 7, meanwhile: func(w *testEnv) {
+		"directories disagree": {machine: "m", claims: 7, meanwhile: func(w *testEnv) {
 			w.put("b/"+incarnationName, `{"version":1,"brokerEpoch":7,"machine":"m","registering":"`+FormatID(UUID{5})+`"}`)
 		}},
-		"one directory does not know yet": {machine: "m", claims: 7, meanwhile: func(w *testEnv) {
+		"one directory not yet updated": {machine: "m", claims: 7, meanwhile: func(w *testEnv) {
 			w.put("b/"+incarnationName, `{"version":1,"brokerEpoch":7,"machine":"m"}`)
 		}},
 	} {
@@ -38,7 +38,7 @@ func TestRegistering(t *testing.T) {
 			d = w.reopenSynced()
 			first := w.registering(d, UUID{1})
 			if first != (UUID{1}) {
-				t.Errorf("the first one registers as %v", first)
+				t.Errorf("first process registers as %v", first)
 			}
 			w.abandon(d)
 			if tc.meanwhile != nil {
@@ -47,17 +47,17 @@ func TestRegistering(t *testing.T) {
 			w.cfg.Machine = func(string) string { return tc.machine }
 			d = w.reopenSynced()
 			if got := d.PreviousBrokerEpoch(); got != tc.claims {
-				t.Errorf("it claims to have all of epoch %d, want %d", got, tc.claims)
+				t.Errorf("previous broker epoch is %d, want %d", got, tc.claims)
 			}
 			if second := w.registering(d, UUID{2}); (second == first) != tc.same {
-				t.Errorf("the second one registers as %v", second)
+				t.Errorf("second process registers as %v", second)
 			}
 			w.registered(d, 8)
 			w.abandon(d)
 			w.cfg.Machine = func(string) string { return tc.machine }
 			d = w.reopenSynced()
 			if third := w.registering(d, UUID{3}); third != (UUID{3}) {
-				t.Errorf("the third one, after one that knew its epoch, registers as %v", third)
+				t.Errorf("third process, whose predecessor knew its epoch, registers as %v", third)
 			}
 			w.close(d, false)
 		})
@@ -79,7 +79,7 @@ func TestPreviousEpochIsDiscardedPermanently(t *testing.T) {
 	for _, process := range []string{"that finds the damage", "after it"} {
 		d = w.reopenSynced()
 		if got := d.PreviousBrokerEpoch(); got != UnknownBrokerEpoch {
-			t.Errorf("the process %s claims to have all of epoch %d", process, got)
+			t.Errorf("the process %s reports previous broker epoch %d", process, got)
 		}
 		w.registering(d, UUID{1})
 		w.abandon(d)

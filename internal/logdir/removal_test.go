@@ -38,10 +38,10 @@ func TestDeletedSegmentsAreRemovedOnTime(t *testing.T) {
 	}
 	pass(w, 1)
 	if n := waiting(); n != 0 {
-		t.Fatalf("%d files are left when file.delete.delay.ms is over", n)
+		t.Fatalf("%d files remain after file.delete.delay.ms", n)
 	}
 	if n := len(w.d.deletesDue); n != 0 {
-		t.Fatalf("%d logs are still looked at", n)
+		t.Fatalf("%d logs are still being checked", n)
 	}
 	w.fill(l, 30_000)
 	w.nowMs.Add(10_001)
@@ -53,6 +53,6 @@ func TestDeletedSegmentsAreRemovedOnTime(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n := waiting(); n != 0 {
-		t.Fatalf("%d files are left to a log at rest", n)
+		t.Fatalf("%d files remain for an idle log", n)
 	}
 }

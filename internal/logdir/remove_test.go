@@ -77,7 +77,7 @@ func TestDeleteSurvivesRestart(t *testing.T) {
 	w.loseUnsynced()
 	d = w.open()
 	if len(d.All()) != 0 {
-		t.Error("the partition is back")
+		t.Error("deleted partition reappeared")
 	}
 	h := housekeeper{d: d}
 	h.pass(w.now())

@@ -34,7 +34,7 @@ func TestReplacedFilesAreNotComplete(t *testing.T) {
 			m, err := ReadMetaProperties(vfs.OS, dir)
 			return errors.Join(err, remove("[^.]*")(dir, ""), WriteMetaProperties(vfs.OS, dir, m))
 		},
-		"an older copy written over it": func(dir, _ string) error {
+		"overwritten with an older copy": func(dir, _ string) error {
 			return os.WriteFile(filepath.Join(dir, incarnationName), []byte(`{"version":1,"brokerEpoch":6,"machine":"m"}`), 0o600)
 		},
 		"a copy from the same process restored": func(dir, backup string) error {

@@ -22,7 +22,7 @@ func TestDamageAfterCleanShutdown(t *testing.T) {
 		w.create(d, tp("t", 2), id(1)) // an empty partition
 		w.close(d, true)
 		if d = w.open(); d.PreviousBrokerEpoch() != 7 {
-			t.Error("an orderly end is not believed")
+			t.Error("clean shutdown was not recognized")
 		}
 		d.SetBrokerEpoch(7)
 		w.close(d, true)
@@ -31,7 +31,7 @@ func TestDamageAfterCleanShutdown(t *testing.T) {
 		w.put("data/t-0/"+firstLog, b[:len(b)-1])
 		d = w.open()
 		if claims := d.PreviousBrokerEpoch() == 7; claims == replicated {
-			t.Errorf("replicated=%v: it claims to have everything: %v", replicated, claims)
+			t.Errorf("replicated=%v: previous broker epoch reported = %v", replicated, claims)
 		}
 		l, err := d.Get(tp("t", 0))
 		if err == nil {

@@ -93,7 +93,7 @@ func TestHangingTransactionIsLogged(t *testing.T) {
 		t.Fatal(err)
 	}
 	if d.Retain(w.now() + 5000); d.LateTransactions() != 0 {
-		t.Error("it still counts after its end")
+		t.Error("transaction is still counted as late after it ended")
 	}
 }
 

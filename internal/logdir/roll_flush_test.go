@@ -29,7 +29,7 @@ func TestRolledSegmentsAreSyncedEarly(t *testing.T) {
 		w.fill(other, 20)
 		synctest.Wait()
 		if l.RecoveryPoint() != 0 || other.RecoveryPoint() != 0 {
-			t.Fatalf("synced up to %d and %d without need", l.RecoveryPoint(), other.RecoveryPoint())
+			t.Fatalf("unnecessarily synced up to %d and %d", l.RecoveryPoint(), other.RecoveryPoint())
 		}
 		w.fill(l, 5)
 		synctest.Wait()
@@ -42,7 +42,7 @@ func TestRolledSegmentsAreSyncedEarly(t *testing.T) {
 		}
 		d.flush(nil)
 		if got := w.readFile("data/recovery-point-offset-checkpoint"); got == "0\n0\n" {
-			t.Error("the recovery point was forgotten")
+			t.Error("recovery point was lost")
 		}
 		w.close(d, true)
 	})

@@ -102,7 +102,7 @@ func TestMarkIncomplete(t *testing.T) {
 			w.abandon(d)
 		}
 		if d = w.open(); d.PreviousBrokerEpoch() != UnknownBrokerEpoch {
-			t.Errorf("orderly=%v: it claims the epoch %d", orderly, d.PreviousBrokerEpoch())
+			t.Errorf("clean=%v: previous broker epoch is %d", orderly, d.PreviousBrokerEpoch())
 		}
 		w.abandon(d)
 	}

@@ -5,7 +5,7 @@ import "testing"
 // TestRecreatedPartitionAfterKill verifies that a recreated partition does not inherit its predecessor's checkpoint entries,
 // whether they were written by this process or read at startup.
 func TestRecreatedPartitionAfterKill(t *testing.T) {
-	for name, restart := range map[string]bool{"the same process": false, "rows found at start": true} {
+	for name, restart := range map[string]bool{"the same process": false, "after a restart": true} {
 		t.Run(name, func(t *testing.T) {
 			w := newTestEnv(t)
 			d := w.open()
@@ -33,7 +33,7 @@ func TestRecreatedPartitionAfterKill(t *testing.T) {
 			d = w.open()
 			w.end(d, tp("a", 0), 3)
 			if start := w.get(d, tp("a", 0)).StartOffset(); start != 0 {
-				t.Errorf("it begins at %d", start)
+				t.Errorf("log start offset is %d", start)
 			}
 			w.close(d, true)
 		})

@@ -108,6 +108,6 @@ func TestStartsThatCannotBeSaved(t *testing.T) {
 		}
 	}
 	if len(w.fails) != 1 {
-		t.Errorf("told of %d failures", len(w.fails))
+		t.Errorf("notified of %d failures", len(w.fails))
 	}
 }

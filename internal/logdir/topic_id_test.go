@@ -11,7 +11,7 @@ import (
 // TestNoLogWithoutTopicID verifies that a log with synced records always has its topic ID after a power loss. Unsynced
 // records that survive without a topic ID must not be attributed to a new topic with the same name.
 func TestNoLogWithoutTopicID(t *testing.T) {
-	for name, synced := range map[string]bool{"synced": true, "got to the disk by chance": false} {
+	for name, synced := range map[string]bool{"synced": true, "persisted without sync": false} {
 		t.Run(name, func(t *testing.T) {
 			w := newTestEnv(t)
 			d := w.open()

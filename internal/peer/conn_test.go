@@ -36,7 +36,7 @@ func TestOverLoopback(t *testing.T) {
 	mustFindCoordinator(t, c, strings.Repeat("long", 5000))
 	a.on(func(net.Conn, wire.RequestHeader, *wire.FindCoordinatorRequest) bool { return false })
 	if _, err := findCoordinator(c, "two"); err == nil || Refused(err) || NotSent(err) {
-		t.Fatalf("asked and got no answer: %v", err)
+		t.Fatalf("request without a response: %v", err)
 	}
 	a.on(a.echo)
 	mustFindCoordinator(t, c, "three")
@@ -46,7 +46,7 @@ func TestOverLoopback(t *testing.T) {
 		t.Errorf("nobody listens: %v", err)
 	}
 	if len(told) != 2 || !lost(told[0]) || !lost(told[1]) {
-		t.Errorf("told of losses: %v", told)
+		t.Errorf("reported lost connections: %v", told)
 	}
 }
 
@@ -101,7 +101,7 @@ func TestBackoffGrowsAndEnds(t *testing.T) {
 		begin = time.Now()
 		mustFindCoordinator(t, c, "k")
 		if took := time.Since(begin); took != 0 {
-			t.Errorf("the first dial after a good one waited for %v", took)
+			t.Errorf("first dial after a successful one waited %v", took)
 		}
 	})
 }
@@ -169,12 +169,12 @@ func TestSlowResponsesDoNotTimeOut(t *testing.T) {
 		begin := time.Now()
 		mustFindCoordinator(t, c, key)
 		if took := time.Since(begin); took < 10*time.Second {
-			t.Errorf("the answer took only %v", took)
+			t.Errorf("response took only %v", took)
 		}
 		stuckAfter = 10_000
 		begin = time.Now()
 		if _, err := findCoordinator(c, key); err == nil || time.Since(begin) > 10*time.Second {
-			t.Errorf("half an answer ended with %v after %v", err, time.Since(begin))
+			t.Errorf("partial response failed with %v after %v", err, time.Since(begin))
 		}
 	})
 }
@@ -209,7 +209,7 @@ func TestCloseInterruptsRequest(t *testing.T) {
 	<-asked
 	c.Close()
 	if err := <-ended; !errors.Is(err, ErrClosed) {
-		t.Errorf("the request ended with %v", err)
+		t.Errorf("request returned %v", err)
 	}
 	if _, err := findCoordinator(c, "k"); !errors.Is(err, ErrClosed) {
 		t.Errorf("after Close: %v", err)
@@ -264,7 +264,7 @@ func TestInvalidResponsesCloseConnection(t *testing.T) {
 			a.on(a.echo)
 			mustFindCoordinator(t, c, "k")
 			if a.accepted() != 2 {
-				t.Error("the old connection was used again")
+				t.Error("old connection was reused")
 			}
 		})
 	}

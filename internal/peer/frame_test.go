@@ -48,7 +48,7 @@ func TestFrames(t *testing.T) {
 				t.Errorf("at the end: %v", err)
 			}
 			if len(in.buf) > keptBufferBytes {
-				t.Errorf("a buffer of %d bytes is kept", len(in.buf))
+				t.Errorf("buffer of %d bytes was retained", len(in.buf))
 			}
 		})
 	}

@@ -20,7 +20,7 @@ func FuzzResponse(f *testing.F) {
 				break
 			}
 			if len(frame) > in.maxBytes {
-				t.Fatalf("an answer of %d bytes", len(frame))
+				t.Fatalf("response of %d bytes", len(frame))
 			}
 			h := wire.RequestHeader{APIKey: wire.APIKeyFetch, APIVersion: 17, CorrelationID: 1}
 			_ = decodeResponse(frame, &h, &wire.FetchResponse{})

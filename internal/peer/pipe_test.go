@@ -73,7 +73,7 @@ func TestPipeReportsLossImmediately(t *testing.T) {
 		t.Errorf("told %v", err)
 	}
 	if _, err := OpenPipe(Options{}, address, wire.APIKeyFindCoordinator, testVersion, nil); !Refused(err) {
-		t.Errorf("dial to nobody: %v", err)
+		t.Errorf("dial without a listener: %v", err)
 	}
 }
 
@@ -85,7 +85,7 @@ func TestPipeCloseIsNotReportedAsLoss(t *testing.T) {
 		t.Errorf("ended with %v", p.Err())
 	}
 	if err := p.Write(&wire.FindCoordinatorRequest{}); err == nil {
-		t.Error("a closed pipe takes requests")
+		t.Error("closed pipe accepted a request")
 	}
 }
 

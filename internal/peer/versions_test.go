@@ -70,7 +70,7 @@ func TestVersionsAreNegotiated(t *testing.T) {
 		}
 		conn.Close()
 		if c.want >= 0 && (len(asked) != 2 || asked[0] != c.want || asked[1] != c.want) {
-			t.Errorf("%d to %d: asked in %v, want %d", c.lowest, c.highest, asked, c.want)
+			t.Errorf("%d to %d: sent versions %v, want %d", c.lowest, c.highest, asked, c.want)
 		}
 	}
 }

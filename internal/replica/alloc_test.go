@@ -22,7 +22,7 @@ func TestReplicationAllocatesNothing(t *testing.T) {
 		}
 		run()
 		if got := mallocsOf(run); got > rounds/2 {
-			t.Errorf("%d batches a fetch: %d allocations for %d fetches", batches, got, rounds)
+			t.Errorf("%d batches per fetch: %d allocations for %d fetches", batches, got, rounds)
 		}
 		if got, want := x.copies[3].log.EndOffset(), x.parts[3].log.EndOffset(); got != want {
 			t.Errorf("copied %d of %d", got, want)

@@ -220,7 +220,7 @@ func TestCompressionLevels(t *testing.T) {
 	}
 	w.apply(&wire.ConfigRecord{ResourceType: 2, ResourceName: "t", Name: "compression.type"})
 	if p.lead.Load().compression != nil {
-		t.Error("the producer's compression does not come back")
+		t.Error("producer's compression was not restored")
 	}
 }
 

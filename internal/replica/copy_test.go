@@ -206,7 +206,7 @@ func TestPairCopies(t *testing.T) {
 	}
 	x.round()
 	if hw := x.parts[2].HighWatermark(); hw != 6 {
-		t.Errorf("the leader's watermark is %d", hw)
+		t.Errorf("leader's high watermark is %d", hw)
 	}
 }
 

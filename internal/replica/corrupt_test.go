@@ -184,7 +184,7 @@ func TestInterruptedRebuild(t *testing.T) {
 			l.kill(dies)
 			time.Sleep(5 * time.Second)
 			if !slices.Equal(l.segment(2), before) || l.state("t").Leader == 2 {
-				t.Fatalf("after broker %d died, the old log has changed or leads", dies)
+				t.Fatalf("after broker %d died, the old log changed or became leader", dies)
 			}
 			l.restart(dies, false)
 			l.awaitIdle("t")
@@ -214,7 +214,7 @@ func TestRebuildKeepsRecordsAboveTheHighWatermark(t *testing.T) {
 		for range 30 {
 			time.Sleep(500*time.Millisecond + time.Microsecond)
 			if end := l.part(2, "t").log.EndOffset(); end != 10 {
-				t.Fatalf("the log ends at %d", end)
+				t.Fatalf("log end offset is %d", end)
 			}
 		}
 		l.wantRepaired(2)
@@ -338,7 +338,7 @@ func TestRebuildThatDoesNotFit(t *testing.T) {
 		full.Store(true)
 		time.Sleep(5 * time.Second)
 		if isr := l.state("t").ISR; l.rebuilding(2) || len(isr) != 2 {
-			t.Fatalf("the replacement is still there, or the ISR is %v", isr)
+			t.Fatalf("replacement log still exists, or ISR is %v", isr)
 		}
 		full.Store(false)
 		time.Sleep(noSpaceRetry)

@@ -36,7 +36,7 @@ func TestPowerFailureOfEveryBroker(t *testing.T) {
 		l.awaitIdle("t")
 		got := l.values(l.state("t").Leader, "t")
 		if len(got) < len(acked) || !slices.Equal(got[:len(acked)], acked) {
-			t.Errorf("after the failure there is %v", got)
+			t.Errorf("records after the failure: %v", got)
 		}
 	}, 1, 2, 3)
 }
@@ -52,7 +52,7 @@ func TestWatermarkWaitsForDisks(t *testing.T) {
 			begin := time.Now()
 			l.stageOnly(1, topic, "a")
 			if hw := l.part(1, topic).HighWatermark(); hw != 0 {
-				t.Errorf("%s: watermark %d before the disk has it", topic, hw)
+				t.Errorf("%s: high watermark is %d before the sync", topic, hw)
 			}
 			if c := l.consume(1, topic, 12, "", -1, 0, 0); c.values != nil {
 				t.Errorf("%s: consumers see %v", topic, c.values)
@@ -101,7 +101,7 @@ func TestFsyncIsTurnedOnAndOff(t *testing.T) {
 			for _, id := range fetcherCommand {
 				l.brokers[id].set.SetFlusher(l.brokers[id].logs)
 				if now := l.part(1, "t").HighWatermark(); now < hw {
-					t.Fatalf("the watermark went back from %d to %d", hw, now)
+					t.Fatalf("high watermark decreased from %d to %d", hw, now)
 				}
 			}
 			l.mustProduce(1, "t", "b") // waits for all replicas
@@ -109,7 +109,7 @@ func TestFsyncIsTurnedOnAndOff(t *testing.T) {
 			for _, id := range ids {
 				log := l.part(id, "t").log
 				if durable, want := log.RecoveryPoint(), l.part(1, "t").HighWatermark(); durable < want {
-					t.Errorf("broker %d has %d on its disk, acknowledged is %d", id, durable, want)
+					t.Errorf("broker %d has %d on disk, but %d was acknowledged", id, durable, want)
 				}
 			}
 			for _, id := range fetcherCommand {
@@ -118,7 +118,7 @@ func TestFsyncIsTurnedOnAndOff(t *testing.T) {
 			l.mustProduce(1, "t", "c")
 			l.awaitIdle("t")
 			if now := l.part(1, "t").HighWatermark(); now <= hw {
-				t.Fatalf("the watermark stands at %d", now)
+				t.Fatalf("high watermark is stuck at %d", now)
 			} else {
 				hw = now
 			}
@@ -144,7 +144,7 @@ func TestReportsBeforeFsyncIsTurnedOnCount(t *testing.T) {
 		l.stageOnly(1, "t", "a")
 		time.Sleep(time.Second)
 		if hw := l.part(1, "t").HighWatermark(); hw != 0 {
-			t.Fatalf("watermark %d before the leader's disk has it", hw)
+			t.Fatalf("high watermark is %d before the leader synced", hw)
 		}
 		leader.set.SetFlusher(leader.logs)
 		time.Sleep(time.Second)

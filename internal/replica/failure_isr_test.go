@@ -69,7 +69,7 @@ func TestKAFKA7128JoiningAfterAnElection(t *testing.T) {
 				if s.BrokerId == 3 {
 					joins++
 					if end := l.brokers[3].logs.open[commitlog.TopicPartition{Topic: "t"}].EndOffset(); end < 8 {
-						t.Errorf("3 is to join with %d records of 8", end)
+						t.Errorf("broker 3 was proposed for the ISR with %d of 8 records", end)
 					}
 				}
 			}
@@ -81,7 +81,7 @@ func TestKAFKA7128JoiningAfterAnElection(t *testing.T) {
 		l.mu.Unlock()
 		time.Sleep(10 * time.Second)
 		if hw := l.part(2, "t").HighWatermark(); hw != 0 {
-			t.Errorf("watermark %d, 4 has nothing", hw)
+			t.Errorf("high watermark is %d, but broker 4 has no records", hw)
 		}
 		if joins == 0 || len(l.values(3, "t")) != 8 {
 			t.Errorf("%d joins, 3 has %v", joins, l.values(3, "t"))
@@ -110,7 +110,7 @@ func TestKIP903EmptyDiskDuringAlterPartition(t *testing.T) {
 			if log := l.brokers[2].logs.open[commitlog.TopicPartition{Topic: "t"}]; log.EndOffset() < 10 {
 				for _, s := range req.Topics[0].Partitions[0].NewIsrWithEpochs {
 					if s.BrokerId == 2 && s.BrokerEpoch == l.brokers[2].epoch {
-						t.Errorf("the new process of 2 is to join with %d records", log.EndOffset())
+						t.Errorf("restarted broker 2 was proposed for the ISR with %d records", log.EndOffset())
 					}
 				}
 			}
@@ -182,7 +182,7 @@ func TestKAFKA13254CompletionsUseThePartition(t *testing.T) {
 		l.change("t", 2) // never committed
 		time.Sleep(time.Second)
 		if recordingCompleter != 4 {
-			t.Errorf("%d of 4 were told", recordingCompleter)
+			t.Errorf("%d of 4 were notified", recordingCompleter)
 		}
 		l.reconnect()
 		l.awaitIdle("t")

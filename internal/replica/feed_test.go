@@ -29,7 +29,7 @@ func TestAppendNotifiesAllFollowers(t *testing.T) {
 			third := &feedEntry{feed: f}
 			third.attach(p)
 			if !f.park(time.Hour, false) {
-				t.Fatal("there is something to fetch from an empty log")
+				t.Fatal("fetch from an empty log returned data")
 			}
 			if err := p.Stage(someBatch("a"), StageOptions{NowMs: testNowMs, AllAcks: true}, &Staged{}); err != nil {
 				t.Fatal(err)
@@ -45,7 +45,7 @@ func TestAppendNotifiesAllFollowers(t *testing.T) {
 				t.Error("the waiting fetch was not woken")
 			}
 			if entries := f.takeReady(nil); len(entries) != 1 {
-				t.Errorf("%d partitions to look at", len(entries))
+				t.Errorf("%d partitions to check", len(entries))
 			}
 		})
 	}

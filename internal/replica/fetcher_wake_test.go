@@ -47,7 +47,7 @@ func TestNoFollowerWakeIsLost(t *testing.T) {
 		for i := range topics {
 			for _, id := range []int32{1, 2, 3} {
 				if hw := l.part(id, fmt.Sprint("t", i)).HighWatermark(); hw != batches {
-					t.Errorf("%v later the watermark of t%d on %d is %d of %d", time.Since(begin), i, id, hw, batches)
+					t.Errorf("after %v, high watermark of t%d on broker %d is %d, want %d", time.Since(begin), i, id, hw, batches)
 				}
 			}
 		}
@@ -67,7 +67,7 @@ func TestFollowersWaitIsMeasured(t *testing.T) {
 		l.topic("idle", 1, 2)
 		time.Sleep(time.Minute)
 		if waited := time.Duration(l.waited.Load()); waited < 50*time.Second {
-			t.Errorf("in a minute without data a follower has waited %v", waited)
+			t.Errorf("follower waited %v during an idle minute", waited)
 		}
 	})
 }

@@ -160,7 +160,7 @@ func (h *history) check() {
 		}
 		key := markKey{b.set, epoch}
 		if hw < h.marks[key] {
-			h.failf("the watermark of %d in epoch %d went from %d to %d", id, epoch, h.marks[key], hw)
+			h.failf("high watermark of broker %d in epoch %d went from %d to %d", id, epoch, h.marks[key], hw)
 		}
 		h.marks[key] = hw
 		if hw <= 0 {
@@ -168,12 +168,12 @@ func (h *history) check() {
 		}
 		values := h.l.values(id, "t")
 		if int(hw) > len(values) {
-			h.failf("the watermark of %d is %d, it has %d records", id, hw, len(values))
+			h.failf("high watermark of broker %d is %d, but it has %d records", id, hw, len(values))
 			continue
 		}
 		both := min(int(hw), len(h.committed))
 		if !slices.Equal(values[:both], h.committed[:both]) {
-			h.failf("%d shows %v as committed, which was %v", id, values[:both], h.committed[:both])
+			h.failf("broker %d reports %v as committed, previously %v", id, values[:both], h.committed[:both])
 		}
 		if int(hw) > len(h.committed) {
 			h.committed = slices.Clone(values[:hw])
@@ -198,19 +198,19 @@ func (h *history) finish() {
 	h.check()
 	p := l.state("t")
 	if p.Leader == metadata.NoLeader || len(p.ISR) != 3 {
-		h.failf("in the end %d leads and the ISR is %v", p.Leader, p.ISR)
+		h.failf("final state: leader is %d, ISR is %v", p.Leader, p.ISR)
 		return
 	}
 	want := l.values(p.Leader, "t")
 	for id, b := range l.brokers {
 		if got := l.values(id, "t"); !slices.Equal(got, want) {
-			h.failf("in the end %d has %v, the leader %v", id, got, want)
+			h.failf("final state: broker %d has %v, leader has %v", id, got, want)
 		}
 		if hw := l.part(id, "t").HighWatermark(); hw != int64(len(want)) {
-			h.failf("in the end the watermark of %d is %d of %d", id, hw, len(want))
+			h.failf("final state: high watermark of broker %d is %d, want %d", id, hw, len(want))
 		}
 		if n := b.metrics.CommittedTruncations.Value(); n != 0 {
-			h.failf("%d had to give up committed records", id)
+			h.failf("broker %d truncated committed records", id)
 		}
 	}
 	h.mu.Lock()
@@ -218,7 +218,7 @@ func (h *history) finish() {
 	h.mu.Unlock()
 	for _, v := range acked {
 		if !slices.Contains(want, v) {
-			h.failf("%s was acknowledged and is gone: %v", v, want)
+			h.failf("%s was acknowledged but lost: %v", v, want)
 		}
 	}
 }

@@ -26,12 +26,12 @@ func TestWatermarkWaitsForLeavingReplica(t *testing.T) {
 		l.stageOnly(1, "t", "c") // broker 2 replicates it shortly
 		time.Sleep(2 * time.Second)
 		if hw := l.part(1, "t").HighWatermark(); hw != 1 || sent.Load() == 0 {
-			t.Errorf("asked %d times without an answer, and the watermark is %d", sent.Load(), hw)
+			t.Errorf("sent %d requests without a response; high watermark is %d", sent.Load(), hw)
 		}
 		l.onAlter(nil)
 		time.Sleep(time.Minute)
 		if hw := l.part(1, "t").HighWatermark(); hw != 3 {
-			t.Errorf("3 has left, and the watermark is %d", hw)
+			t.Errorf("high watermark is %d after broker 3 left", hw)
 		}
 	}, 1, 2, 3)
 }
@@ -48,13 +48,13 @@ func TestFollowerKeepsRecordsAboveWatermark(t *testing.T) {
 		l.stageOnly(1, "t", "b")
 		time.Sleep(time.Second)
 		if p := l.part(2, "t"); p.log.EndOffset() != 2 || p.HighWatermark() != 1 {
-			t.Fatalf("2 has %d records, watermark %d", p.log.EndOffset(), p.HighWatermark())
+			t.Fatalf("broker 2 has %d records, high watermark %d", p.log.EndOffset(), p.HighWatermark())
 		}
 		l.disconnect(2, 1)
 		l.change("t", 1, 1, 2, 3)
 		time.Sleep(time.Second)
 		if got := l.values(2, "t"); len(got) != 2 {
-			t.Errorf("2 has %v in the new epoch", got)
+			t.Errorf("broker 2 has %v in the new epoch", got)
 		}
 	}, 1, 2, 3)
 }

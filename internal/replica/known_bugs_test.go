@@ -68,7 +68,7 @@ func TestKIP704UncleanElection(t *testing.T) {
 		time.Sleep(time.Second)
 		p := l.state("t")
 		if p.Leader != 2 || p.LeaderRecoveryState != metadata.Recovered {
-			t.Errorf("led by %d, recovery state %d", p.Leader, p.LeaderRecoveryState)
+			t.Errorf("leader %d, recovery state %d", p.Leader, p.LeaderRecoveryState)
 		}
 		l.restart(1, false)
 		l.awaitIdle("t")
@@ -76,7 +76,7 @@ func TestKIP704UncleanElection(t *testing.T) {
 			t.Errorf("the log is %v", got)
 		}
 		if n := l.brokers[1].metrics.CommittedTruncations.Value(); n != 1 {
-			t.Errorf("%d truncations of committed records were told", n)
+			t.Errorf("%d truncations of committed records were reported", n)
 		}
 	}, 1, 2)
 }
@@ -90,7 +90,7 @@ func TestKIP101RestartBeforeTheWatermark(t *testing.T) {
 		l.mustProduce(1, "t", "b")
 		p := l.part(2, "t")
 		if hw := p.HighWatermark(); hw == 2 {
-			t.Fatal("the watermark was faster than the test")
+			t.Fatal("high watermark advanced before the test could observe it")
 		}
 		l.kill(2)
 		l.restart(2, false)
@@ -128,7 +128,7 @@ func TestKIP279FastFailovers(t *testing.T) {
 		l.awaitIdle("t")
 		for _, id := range []int32{1, 3} {
 			if !bytes.Equal(l.bytes(id, "t"), l.bytes(2, "t")) {
-				t.Errorf("the logs of %d and 2 are not the same bytes", id)
+				t.Errorf("logs of brokers %d and 2 differ", id)
 			}
 			if got, want := l.part(id, "t").log.Epochs(), l.part(2, "t").log.Epochs(); !slices.Equal(got, want) {
 				t.Errorf("epochs of %d: %v, of 2: %v", id, got, want)
@@ -164,18 +164,18 @@ func TestKIP320ZombieLeader(t *testing.T) {
 		}), 1, testNowMs, testNowMs+1)
 		time.Sleep(time.Minute)
 		if hw := p.HighWatermark(); hw != 1 {
-			t.Errorf("the watermark of the zombie is %d", hw)
+			t.Errorf("zombie's high watermark is %d", hw)
 		}
 		if c := l.consume(1, "t", 12, "", 1, 0, 0); c.err != ErrUnknownEpoch {
-			t.Errorf("who knows of the new leader is told %v", c.err)
+			t.Errorf("client with the new leader epoch got %v", c.err)
 		}
 		if c := l.consume(2, "t", 12, "", 0, 0, 0); c.err != ErrFencedEpoch {
-			t.Errorf("who knows the old leader only is told %v", c.err)
+			t.Errorf("client with the old leader epoch got %v", c.err)
 		}
 		l.thawed(1)
 		l.awaitIdle("t")
 		if recordingCompleter != 1 {
-			t.Errorf("the zombie's producer was told %d times", recordingCompleter)
+			t.Errorf("zombie's producer was notified %d times", recordingCompleter)
 		}
 		if got := l.values(1, "t"); !slices.Equal(got, []string{"a", "b"}) {
 			t.Errorf("the log is %v", got)
@@ -198,7 +198,7 @@ func TestKAFKA14704WatermarkAfterTruncation(t *testing.T) {
 		p.followWatermark(&followership{epoch: 9}, 2, 3)
 		p.followWatermark(role, 1, 3)
 		if hw := p.HighWatermark(); hw != 3 {
-			t.Errorf("it went back to %d", hw)
+			t.Errorf("high watermark decreased to %d", hw)
 		}
 	}, 1, 2)
 }
@@ -342,13 +342,13 @@ func TestRedpanda3039DuplicatesAfterFailovers(t *testing.T) {
 				}
 			}
 		}
-		again("the follower leads")
+		again("follower becomes leader")
 		l.kill(2)
 		l.restart(2, false)
 		time.Sleep(time.Second)
-		again("it died and leads again")
+		again("leader restarts and is re-elected")
 		if at, err := send(2, 7); err != nil || at.Duplicate || at.BaseOffset != 7 {
-			t.Errorf("the next one: %+v %v", at, err)
+			t.Errorf("next batch: %+v %v", at, err)
 		}
 		if _, err := send(2, 9); !errors.Is(err, ErrOutOfOrderSequence) {
 			t.Errorf("one that is too new: %v", err)
@@ -410,7 +410,7 @@ func TestOffsetsOutOfTheLeadersRange(t *testing.T) {
 		l.reconnect()
 		time.Sleep(10 * time.Second)
 		if log := l.part(2, "t").log; log.StartOffset() != 3 || log.EndOffset() != 5 {
-			t.Errorf("after it was cut the follower has %d to %d", log.StartOffset(), log.EndOffset())
+			t.Errorf("after truncation the follower has %d to %d", log.StartOffset(), log.EndOffset())
 		}
 	}, 1, 2)
 }

@@ -37,10 +37,10 @@ func (l *lab) awaitIdle(topic string) {
 	hw := l.part(p.Leader, topic).HighWatermark()
 	for _, id := range p.Replicas {
 		if got := l.values(id, topic); !slices.Equal(got, want) {
-			l.t.Errorf("%d has %v, the leader %v", id, got, want)
+			l.t.Errorf("broker %d has %v, leader has %v", id, got, want)
 		}
 		if got := l.part(id, topic).HighWatermark(); got != hw {
-			l.t.Errorf("the watermark of %d is %d, the leader's %d", id, got, hw)
+			l.t.Errorf("high watermark of broker %d is %d, leader's is %d", id, got, hw)
 		}
 	}
 }

@@ -24,7 +24,7 @@ func TestRetentionPropagatesToFollowers(t *testing.T) {
 		l.brokers[1].set.LogShortened(commitlog.TopicPartition{Topic: "t"})
 		time.Sleep(time.Second)
 		if start := l.part(2, "t").log.StartOffset(); start != 2 {
-			t.Errorf("the follower begins at %d", start)
+			t.Errorf("follower's log start offset is %d", start)
 		}
 		l.brokers[1].set.LogShortened(commitlog.TopicPartition{Topic: "unknown"})
 		l.brokers[1].set.LogShortened(commitlog.TopicPartition{Topic: "t", Partition: 7})
@@ -80,7 +80,7 @@ func TestFollowerSavesItsStart(t *testing.T) {
 		l.awaitIdle("t")
 		for _, id := range []int32{1, 2} {
 			if start := l.part(id, "t").log.StartOffset(); start != 3 {
-				t.Errorf("after the kill broker %d begins at %d", id, start)
+				t.Errorf("after the kill, log start offset of broker %d is %d", id, start)
 			}
 		}
 	}, 1, 2)
@@ -129,7 +129,7 @@ func TestJoiningReplicaAdoptsLeaderStartOffset(t *testing.T) {
 				if s.BrokerId == 2 {
 					joined = true
 					if start := l.brokers[2].logs.open[commitlog.TopicPartition{Topic: "t"}].StartOffset(); start != 3 {
-						t.Errorf("it joins with a log that begins at %d", start)
+						t.Errorf("replica joined with log start offset %d", start)
 					}
 				}
 			}
@@ -138,7 +138,7 @@ func TestJoiningReplicaAdoptsLeaderStartOffset(t *testing.T) {
 		l.restart(2, false)
 		l.awaitIdle("t")
 		if !joined {
-			t.Error("it did not join")
+			t.Error("replica did not join the ISR")
 		}
 	}, 1, 2)
 }

@@ -63,6 +63,6 @@ func TestTopicRecreated(t *testing.T) {
 		t.Errorf("first offset %d", at.BaseOffset)
 	}
 	if !old.Gone() || p.Gone() {
-		t.Errorf("old gone %v, new gone %v", old.Gone(), p.Gone())
+		t.Errorf("old deleted = %v, new deleted = %v", old.Gone(), p.Gone())
 	}
 }

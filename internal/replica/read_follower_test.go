@@ -96,7 +96,7 @@ func TestClosestReplica(t *testing.T) {
 		if hw := l.part(2, "t").HighWatermark(); hw != 1 {
 			synctest.Wait()
 			if hw = l.part(2, "t").HighWatermark(); hw != 1 {
-				t.Errorf("with closest replicas the watermark is told at once, but is %d", hw)
+				t.Errorf("high watermark is %d; it should propagate immediately with a replica selector", hw)
 			}
 		}
 		for rack, want := range map[string]int32{"rack 1": noReplica, "rack 2": 2, "rack 3": 3, "rack 9": noReplica, "": noReplica} {
@@ -106,7 +106,7 @@ func TestClosestReplica(t *testing.T) {
 			}
 		}
 		if c := l.consume(2, "t", 12, "rack 3", -1, 0, 0); c.preferred != noReplica || len(c.values) != 1 {
-			t.Errorf("a follower sends nobody away: %+v", c)
+			t.Errorf("follower must not redirect the consumer: %+v", c)
 		}
 		l.onAlter(func(*wire.AlterPartitionRequest) error { return errNoConnection }) // keeps the replica from rejoining
 		l.change("t", keepLeader, 1, 2)
@@ -174,7 +174,7 @@ func TestDeletedRecordsOnFollowers(t *testing.T) {
 		}
 		l.fence(3)
 		if low, err := p.AwaitLowWatermark(4, time.Now().Add(time.Second), nil); low != 4 || err != nil {
-			t.Errorf("low watermark of the live ones %d %v", low, err)
+			t.Errorf("low watermark of live replicas: %d %v", low, err)
 		}
 	}, 1, 2, 3)
 }

@@ -38,7 +38,7 @@ func TestReassignment(t *testing.T) {
 		}
 		l.moveTo("t", 2, []int32{2, 3}, 2, 3)
 		if _, err := l.brokers[1].logs.mem.Stat("/t-0"); err == nil {
-			t.Error("the removed replica's log is still there")
+			t.Error("removed replica's log still exists")
 		}
 		l.mustProduce(2, "t", "after")
 		l.awaitIdle("t")

@@ -29,7 +29,7 @@ func TestKAFKA14359RejectedBatchIsNotOvertaken(t *testing.T) {
 		begin, end func(w *testEnv)
 		want       error
 	}{
-		"too few in sync": {
+		"not enough in-sync replicas": {
 			func(w *testEnv) { w.config("t", "min.insync.replicas", "2"); w.change("t", keepLeader, 1) },
 			func(w *testEnv) { w.change("t", keepLeader, 1, 2) }, ErrNotEnoughReplicas},
 		"not the leader yet": {
@@ -39,7 +39,7 @@ func TestKAFKA14359RejectedBatchIsNotOvertaken(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newTestEnv(t)
 			p := w.topic("t", 1, 2)
-			w.append(p, "a record of somebody else")
+			w.append(p, "record from another producer")
 			hinder.begin(w)
 			if err := stageAll(p, numbered(7, 0, 0, "a", "b")); !errors.Is(err, hinder.want) {
 				t.Fatalf("the first batch: %v", err)
@@ -57,7 +57,7 @@ func TestKAFKA14359RejectedBatchIsNotOvertaken(t *testing.T) {
 				}
 			}
 			if p.rejected.notEmpty.Load() {
-				t.Error("it is remembered for good")
+				t.Error("rejected batch is still tracked")
 			}
 		})
 	}
@@ -80,15 +80,15 @@ func TestRejectedBatchExpires(t *testing.T) {
 		atMs int64
 		want bool
 	}{
-		"at once":           {nil, second, testNowMs, true},
-		"a later refusal":   {func(r *rejectedBatches) { r.note(numbered(7, 0, 2, "c"), testNowMs, ErrNotLeader) }, second, testNowMs, true},
-		"the same again":    {nil, header(numbered(7, 0, 0, "a")), testNowMs, false},
-		"a new epoch":       {nil, header(numbered(7, 1, 2, "c")), testNowMs, false},
-		"another producer":  {nil, header(numbered(8, 0, 2, "c")), testNowMs, false},
-		"no producer":       {nil, header(someBatch("c")), testNowMs, false},
-		"much later":        {nil, second, testNowMs + rejectedTTLMs, false},
-		"a clock set back":  {nil, second, testNowMs - 1, false},
-		"the log took some": {func(r *rejectedBatches) { r.forget(second) }, second, testNowMs, false},
+		"immediately":      {nil, second, testNowMs, true},
+		"later rejection":  {func(r *rejectedBatches) { r.note(numbered(7, 0, 2, "c"), testNowMs, ErrNotLeader) }, second, testNowMs, true},
+		"same batch":       {nil, header(numbered(7, 0, 0, "a")), testNowMs, false},
+		"a new epoch":      {nil, header(numbered(7, 1, 2, "c")), testNowMs, false},
+		"another producer": {nil, header(numbered(8, 0, 2, "c")), testNowMs, false},
+		"no producer":      {nil, header(someBatch("c")), testNowMs, false},
+		"much later":       {nil, second, testNowMs + rejectedTTLMs, false},
+		"clock rewound":    {nil, second, testNowMs - 1, false},
+		"appended":         {func(r *rejectedBatches) { r.forget(second) }, second, testNowMs, false},
 	} {
 		r := &rejectedBatches{}
 		r.note(numbered(7, 0, 0, "a", "b"), testNowMs, ErrNotEnoughReplicas)
@@ -106,7 +106,7 @@ func TestRejectedBatchExpires(t *testing.T) {
 	r.note(someBatch("a"), testNowMs, ErrNotLeader)
 	r.note(nil, testNowMs, ErrNotLeader)
 	if r.notEmpty.Load() {
-		t.Error("remembered what nobody sends again, or what is no batch")
+		t.Error("tracked a batch that is invalid or will not be retried")
 	}
 	for id := range int64(3 * maxRejected) {
 		r.note(numbered(id, 0, 0, "a"), testNowMs, ErrNotLeader)
@@ -116,6 +116,6 @@ func TestRejectedBatchExpires(t *testing.T) {
 	}
 	r.note(numbered(999, 0, 0, "a"), testNowMs+rejectedTTLMs, ErrNotLeader)
 	if len(r.by) != 1 {
-		t.Errorf("%d are remembered when the others are old", len(r.by))
+		t.Errorf("%d entries remain after the others expired", len(r.by))
 	}
 }

@@ -27,12 +27,12 @@ func TestFollowersCopyTheLeader(t *testing.T) {
 			l.mustProduce(1, "t", fmt.Sprint(i))
 		}
 		if d := time.Since(begin); d > 100*time.Millisecond {
-			t.Errorf("20 acknowledged produces took %v: somebody waits", d)
+			t.Errorf("20 acknowledged produce requests took %v: unexpected delay", d)
 		}
 		time.Sleep(20 * time.Millisecond)
 		for _, id := range []int32{2, 3} {
 			if hw := l.part(id, "t").HighWatermark(); hw != 20 {
-				t.Errorf("20 ms later the watermark of %d is %d", id, hw)
+				t.Errorf("after 20 ms, high watermark of broker %d is %d", id, hw)
 			}
 		}
 		l.awaitIdle("t")
@@ -142,7 +142,7 @@ func TestPreviousLeaderIsAwaitedForSessionTimeout(t *testing.T) {
 		l.stageOnly(2, "t", "b")
 		time.Sleep(8 * time.Second)
 		if hw := l.part(2, "t").HighWatermark(); hw != 1 || len(l.state("t").ISR) != 2 {
-			t.Errorf("watermark %d, ISR %v although 1 may lead still", hw, l.state("t").ISR)
+			t.Errorf("high watermark %d, ISR %v although broker 1 may still be leader", hw, l.state("t").ISR)
 		}
 		time.Sleep(3 * time.Second)
 		if hw := l.part(2, "t").HighWatermark(); hw != 2 || len(l.state("t").ISR) != 1 {
@@ -158,7 +158,7 @@ func TestPreviousLeaderIsAwaitedForSessionTimeout(t *testing.T) {
 			time.Sleep(100 * time.Millisecond)
 		}
 		if d := time.Since(begin); d > 3*time.Second {
-			t.Errorf("a follower that lags left after %v", d)
+			t.Errorf("lagging follower left the ISR after %v", d)
 		}
 	})
 }

@@ -92,7 +92,7 @@ func (s *scenario) command(t *testing.T, d *datadriven.TestData) string {
 	case "logs":
 		return s.logs()
 	default:
-		d.Fatalf(t, "there is no command %s", d.Cmd)
+		d.Fatalf(t, "unknown command %s", d.Cmd)
 	}
 	time.Sleep(time.Second)
 	synctest.Wait()

@@ -10,7 +10,7 @@ import (
 func TestSessionEpochWrapsAround(t *testing.T) {
 	for epoch, want := range map[int32]int32{0: 1, 1: 2, 1<<31 - 1: 1, -1: -1, -7: -1} {
 		if got := nextSessionEpoch(epoch); got != want {
-			t.Errorf("after %d comes %d, want %d", epoch, got, want)
+			t.Errorf("%d is followed by %d, want %d", epoch, got, want)
 		}
 	}
 }

@@ -209,7 +209,7 @@ func TestPartitionsAreAddedAndRemoved(t *testing.T) {
 		t.Errorf("deleted topic: %v", err)
 	}
 	if w.set.TopicByName([]byte("u")) != nil || w.set.TopicByID(id("u")) != nil {
-		t.Error("a deleted topic is found")
+		t.Error("deleted topic was found")
 	}
 }
 
@@ -231,14 +231,14 @@ func TestSettingsReachTheLogs(t *testing.T) {
 	w := newTestEnv(t)
 	a, b := w.topic("a", 1), w.topic("b", 1)
 	if a.Log().Config() != b.Log().Config() {
-		t.Error("topics without settings of their own do not share one value")
+		t.Error("topics without overrides do not share one config")
 	}
 	w.config("a", "max.message.bytes", "100")
 	if got := a.Log().Config().MaxMessageBytes; got != 100 {
 		t.Errorf("max.message.bytes of a is %d", got)
 	}
 	if got := b.Log().Config().MaxMessageBytes; got == 100 {
-		t.Error("b got the settings of a")
+		t.Error("topic b has the config of topic a")
 	}
 	w.apply(&wire.ConfigRecord{ResourceType: 2, ResourceName: "a", Name: "max.message.bytes"}) // removes the override
 	if got := a.Log().Config().MaxMessageBytes; got != b.Log().Config().MaxMessageBytes {
@@ -247,7 +247,7 @@ func TestSettingsReachTheLogs(t *testing.T) {
 	value := "1"
 	w.apply(&wire.ConfigRecord{ResourceType: 4, ResourceName: "1", Name: "min.insync.replicas", Value: &value})
 	if a.Log().Config() != b.Log().Config() {
-		t.Error("after a change of the defaults topics do not share one value")
+		t.Error("topics do not share one config after the defaults changed")
 	}
 }
 
@@ -256,18 +256,18 @@ func TestRoleFollowsTheMetadata(t *testing.T) {
 	p := w.topic("t", 1, 2)
 	w.append(p, "a", "b")
 	if epoch, ok := p.Leads(); epoch != 0 || !ok {
-		t.Errorf("leads %v in epoch %d", ok, epoch)
+		t.Errorf("leader = %v, epoch %d", ok, epoch)
 	}
 	w.change("t", 2, 1, 2)
 	if _, ok := p.Leads(); ok {
-		t.Error("leads after the leadership moved")
+		t.Error("still leader after leadership moved")
 	}
 	if err := p.Stage(someBatch("c"), StageOptions{}, &Staged{}); err != ErrNotLeader {
 		t.Errorf("append as a follower: %v", err)
 	}
 	w.change("t", 1, 1, 2)
 	if epoch, ok := p.Leads(); epoch != 2 || !ok {
-		t.Errorf("leads %v in epoch %d, want 2", ok, epoch)
+		t.Errorf("leader = %v, epoch %d, want epoch 2", ok, epoch)
 	}
 	for client, want := range map[int32]error{-1: nil, 2: nil, 1: ErrFencedEpoch, 3: ErrUnknownEpoch} {
 		if _, err := p.leaderFor(client); err != want && !(err == nil && want == nil) {

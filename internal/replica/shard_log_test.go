@@ -43,7 +43,7 @@ func TestShardLog(t *testing.T) {
 	l.OnCommit(func() {
 		moved++
 		if l.Committed(0) == 0 {
-			t.Error("told of a movement that is not to be seen")
+			t.Error("notified before the change was visible")
 		}
 	})
 	for i := range 20 {
@@ -53,7 +53,7 @@ func TestShardLog(t *testing.T) {
 		}
 	}
 	if moved != 20 {
-		t.Errorf("told %d times, want 20", moved)
+		t.Errorf("notified %d times, want 20", moved)
 	}
 	got, next := readAll(t, l, 0)
 	if len(got) != 40 || next != 40 || got[0] != "0 k=0" || got[39] != "39 d=gone" {
@@ -70,7 +70,7 @@ func TestShardLog(t *testing.T) {
 	}
 	stop := errors.New("stop")
 	if _, err := l.Read(0, func(int64, shard.Record) error { return stop }); !errors.Is(err, stop) {
-		t.Errorf("an error of the callback became %v", err)
+		t.Errorf("callback error was returned as %v", err)
 	}
 }
 
@@ -96,11 +96,11 @@ func TestShardLogAndLeadership(t *testing.T) {
 		t.Errorf("append after the leadership moved: %v", err)
 	}
 	if c := l.Committed(0); c != 1 {
-		t.Errorf("what was committed became %d", c)
+		t.Errorf("committed offset changed to %d", c)
 	}
 	w.change("__consumer_offsets", 1, 1, 2)
 	if c := l.Committed(0); c != 1 {
-		t.Errorf("what was committed in epoch 0 became %d in epoch 2", c)
+		t.Errorf("offset committed in epoch 0 changed to %d in epoch 2", c)
 	}
 	if _, err := l.Append(2, []shard.Record{record("a", "3")}); err != nil {
 		t.Fatal(err)
@@ -112,7 +112,7 @@ func TestShardLogAndLeadership(t *testing.T) {
 	w.config("__consumer_offsets", "min.insync.replicas", "2")
 	w.change("__consumer_offsets", keepLeader, 1)
 	if _, err := l.Append(2, []shard.Record{record("a", "4")}); !errors.Is(err, ErrNotEnoughReplicas) {
-		t.Errorf("append with too few in sync: %v", err)
+		t.Errorf("append with too few in-sync replicas: %v", err)
 	}
 }
 
@@ -154,6 +154,6 @@ func TestShardLogOnAFailingDisk(t *testing.T) {
 		t.Errorf("append: %v", err)
 	}
 	if len(w.logs.reports) == 0 {
-		t.Error("the directories were not told")
+		t.Error("data directories were not notified")
 	}
 }

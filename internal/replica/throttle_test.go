@@ -17,11 +17,11 @@ func TestThrottleWindow(t *testing.T) {
 			limit := newThrottle(func() int64 { return 100 }, window)
 			limit.record(atOnce)
 			if held := limit.delay(); held != 0 {
-				t.Errorf("window %v: held for %v after %d bytes", window, held, atOnce)
+				t.Errorf("window %v: throttled for %v after %d bytes", window, held, atOnce)
 			}
 			limit.record(50)
 			if held := limit.delay(); held.Round(10*time.Millisecond) != 500*time.Millisecond {
-				t.Errorf("window %v: held for %v after 50 bytes more", window, held)
+				t.Errorf("window %v: throttled for %v after 50 more bytes", window, held)
 			}
 		}
 	})

@@ -40,29 +40,29 @@ func TestAwait(t *testing.T) {
 	}
 	p.followerHas(2, 10)
 	if len(c.fetcherCommand) != 10 {
-		t.Fatalf("%d told at watermark 10", len(c.fetcherCommand))
+		t.Fatalf("%d notified at high watermark 10", len(c.fetcherCommand))
 	}
 	p.Await(5, 0, c, 1000, testNowMs, testNowMs+1000) // already committed
 	p.Await(100, 7, c, 1001, testNowMs, testNowMs+1000)
 	if c.codes[1000] != 0 || c.codes[1001] != ErrNotLeader {
-		t.Errorf("told %v and %v, want nothing wrong and another epoch", c.codes[1000], c.codes[1001])
+		t.Errorf("got %v and %v, want no error and an epoch change", c.codes[1000], c.codes[1001])
 	}
 	p.followerHas(2, 90) // completes more than waitBatch requests
 	if len(c.fetcherCommand) != 92 {
-		t.Fatalf("%d told at watermark 90", len(c.fetcherCommand))
+		t.Fatalf("%d notified at high watermark 90", len(c.fetcherCommand))
 	}
 	if _, ok := p.Committed(91, 0); ok {
-		t.Error("91 is not committed")
+		t.Error("offset 91 should not be committed")
 	}
 	if code, ok := p.Committed(90, 0); !ok || code != 0 {
 		t.Errorf("90 is committed: %v %v", code, ok)
 	}
 	if _, ok := p.Committed(90, 1); ok {
-		t.Error("what was appended in another epoch is not known to be committed")
+		t.Error("records appended in another epoch must not be reported as committed")
 	}
 	w.change("t", 2, 1, 2)
 	if len(c.fetcherCommand) != 102 || c.codes[99] != ErrNotLeader || c.codes[50] != 0 {
-		t.Errorf("%d told, the last one %v", len(c.fetcherCommand), c.codes[99])
+		t.Errorf("%d notified, last with %v", len(c.fetcherCommand), c.codes[99])
 	}
 	if n := len(p.produces.list); n != 0 {
 		t.Errorf("%d still wait", n)
@@ -84,7 +84,7 @@ func TestAwaitOutOfOrder(t *testing.T) {
 		}
 	}
 	if !slices.IsSorted(c.fetcherCommand) {
-		t.Errorf("told in the order %v", c.fetcherCommand)
+		t.Errorf("notified in order %v", c.fetcherCommand)
 	}
 }
 
@@ -96,7 +96,7 @@ func TestExpiredWaitsAreDropped(t *testing.T) {
 		p.Await(1, 0, newRecordingCompleter(), 1, testNowMs+i, testNowMs+i+5)
 	}
 	if n := len(p.produces.list); n > 100 {
-		t.Errorf("%d waits are kept, of which 5 matter", n)
+		t.Errorf("%d waiters are retained, but only 5 are live", n)
 	}
 }
 
@@ -134,11 +134,11 @@ func TestNoWakeIsLost(t *testing.T) {
 		}
 		wg.Wait()
 		if d := time.Since(begin); d > 10*time.Second {
-			t.Errorf("took %v: a fetch slept although it could be answered", d)
+			t.Errorf("took %v: a fetch waited although data was available", d)
 		}
 		for i, p := range parts {
 			if p.fetches != nil {
-				t.Errorf("a fetch is still in the list of %s", matchesReplica[i])
+				t.Errorf("a fetch is still registered with %s", matchesReplica[i])
 			}
 		}
 	})
@@ -174,7 +174,7 @@ func (w *testEnv) fetchAll(t *testing.T, matchesReplica []string, next map[strin
 	}
 	f.Finish(testNowMs)
 	if !read {
-		t.Error("a fetch came back with nothing")
+		t.Error("fetch returned no records")
 	}
 }
 

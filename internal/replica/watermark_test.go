@@ -25,7 +25,7 @@ func TestWatermarkOfTheOnlyReplicaIsTheEnd(t *testing.T) {
 	}
 	w.restart()
 	if hw, known := w.set.HighWatermarkOf(commitlog.TopicPartition{Topic: "t"}); known {
-		t.Errorf("known as %d before anybody asked: the log was loaded", hw)
+		t.Errorf("high watermark %d is known before first use: the log was loaded", hw)
 	}
 	if hw := w.partition("t").HighWatermark(); hw != 2 {
 		t.Errorf("after a restart: %d", hw)
@@ -42,24 +42,24 @@ func TestWatermarkIsMinimumOfISR(t *testing.T) {
 			t.Errorf("%s: watermark %d, want %d", what, hw, want)
 		}
 	}
-	expect("nobody has fetched", 0)
+	expect("no follower has fetched", 0)
 	p.followerHas(2, 3)
-	expect("one has not fetched", 0)
+	expect("one follower has not fetched", 0)
 	p.followerHas(3, 1)
-	expect("both have fetched", 1)
+	expect("both followers have fetched", 1)
 	p.followerHas(9, 0)
-	expect("a stranger has fetched", 1)
+	expect("a non-replica has fetched", 1)
 	p.followerHas(3, 0)
-	expect("one went back", 1)
+	expect("one follower's offset decreased", 1)
 	w.change("t", keepLeader, 1, 2)
-	expect("the slow one left the ISR", 3)
+	expect("the slow follower left the ISR", 3)
 	w.change("t", keepLeader, 1, 2, 3)
-	expect("it came back too early: no step back", 3)
+	expect("early rejoin does not lower the high watermark", 3)
 	w.append(p, "e")
 	p.followerHas(2, 5)
-	expect("it holds the watermark again", 3)
+	expect("rejoined follower holds back the high watermark", 3)
 	p.followerHas(3, 5)
-	expect("all have everything", 5)
+	expect("all followers are caught up", 5)
 }
 
 func TestWatermarkStallsBelowMinISR(t *testing.T) {
@@ -160,7 +160,7 @@ func TestWatermarkIsResentInNewEpoch(t *testing.T) {
 		l.mustProduce(1, "t", "a")
 		l.awaitIdle("t")
 		if !changed {
-			t.Error("nothing was told")
+			t.Error("no notification")
 		}
 	}, 1, 2)
 }
@@ -168,6 +168,6 @@ func TestWatermarkIsResentInNewEpoch(t *testing.T) {
 func TestErrorsAreCodes(t *testing.T) {
 	var err error = ErrNotLeader
 	if err != wire.NotLeaderOrFollower {
-		t.Error("the constant is not its code")
+		t.Error("error is not NOT_LEADER_OR_FOLLOWER")
 	}
 }

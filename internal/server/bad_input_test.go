@@ -27,7 +27,7 @@ func mustWork(t *testing.T, l *pipeListener, what string) {
 	defer c.Close()
 	mustWrite(t, c, frame(keyEcho, 42))
 	if id, _ := readResponse(t, c); id != 42 {
-		t.Errorf("%s: the next request is answered with %d", what, id)
+		t.Errorf("%s: next request got response %d", what, id)
 	}
 }
 
@@ -154,7 +154,7 @@ func TestIdleConnectionsAreClosed(t *testing.T) {
 		}
 		time.Sleep(10 * time.Minute)
 		if n := s.ConnectionCount(); n != 1 {
-			t.Errorf("%d connections, want the one with a request under way", n)
+			t.Errorf("%d connections, want only the one with a request in flight", n)
 		}
 		close(h.unblock)
 		if id, _ := readResponse(t, busy); id != 1 {
@@ -170,7 +170,7 @@ func TestPeerThatDoesNotReadIsClosed(t *testing.T) {
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		if n := s.ConnectionCount(); n != 0 {
-			t.Errorf("%d connections after a minute in which the answer was not read", n)
+			t.Errorf("%d connections after the response was unread for a minute", n)
 		}
 	})
 }

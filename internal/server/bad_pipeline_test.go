@@ -56,7 +56,7 @@ func TestAtMost100RequestsArePending(t *testing.T) {
 			}
 			perRequest := map[byte]int{stageWait: 1, stageTwoWait: 2}[kind]
 			if n := len(h.tickets); n != 100*perRequest {
-				t.Fatalf("%d requests taken while none was answered, want 100", n/perRequest)
+				t.Fatalf("%d requests accepted with no response sent, want 100", n/perRequest)
 			}
 			mustWork(t, l, "a connection waits")
 			done := collect(t, c, pipelined)
@@ -69,7 +69,7 @@ func TestAtMost100RequestsArePending(t *testing.T) {
 				synctest.Wait()
 			}
 			if got := <-done; len(got) != pipelined || !slices.IsSorted(got) {
-				t.Errorf("%d answers, in order: %v", len(got), slices.IsSorted(got))
+				t.Errorf("%d responses, in order: %v", len(got), slices.IsSorted(got))
 			}
 		})
 	}
@@ -98,7 +98,7 @@ func TestPipelinedImmediateAndDelayedRequestsAreServed(t *testing.T) {
 		}()
 		synctest.Wait()
 		if taken := len(h.tickets); taken > 100 {
-			t.Errorf("%d requests wait, want at most 100", taken)
+			t.Errorf("%d requests are pending, want at most 100", taken)
 		}
 		done := collect(t, c, want)
 		go func() {
@@ -108,7 +108,7 @@ func TestPipelinedImmediateAndDelayedRequestsAreServed(t *testing.T) {
 			}
 		}()
 		if got := <-done; !slices.IsSorted(got) {
-			t.Error("answers out of order")
+			t.Error("responses out of order")
 		}
 	})
 }
@@ -199,7 +199,7 @@ func TestHalfOpenConnectionIsClosedAsIdle(t *testing.T) {
 		gone := h.gone
 		h.mu.Unlock()
 		if s.ConnectionCount() != 0 || gone != 1 {
-			t.Errorf("%d connections, %d told gone", s.ConnectionCount(), gone)
+			t.Errorf("%d connections, %d close notifications", s.ConnectionCount(), gone)
 		}
 		mustWork(t, l, "half-open peer")
 	})

@@ -54,7 +54,7 @@ func TestInboxSplitsAnyStream(t *testing.T) {
 				in.park()
 				rest := in.pending()
 				if (in.buf == nil) != (rest == 0) {
-					t.Fatalf("%d bytes wait, buffer %v", rest, in.buf != nil)
+					t.Fatalf("%d bytes pending, buffer %v", rest, in.buf != nil)
 				}
 				if in.buf != nil && len(in.buf.b) > max(growFactor*rest, 1<<minClassBits) {
 					t.Fatalf("a buffer of %d bytes for %d", len(in.buf.b), rest)
@@ -76,7 +76,7 @@ func TestBufferClasses(t *testing.T) {
 	for _, n := range []int{0, 1, 512, 513, 4096, readBufBytes, readBufBytes + 1, 1 << 20, maxPooledBytes, maxPooledBytes + 1} {
 		b := p.get(n)
 		if len(b.b) < n || n > 512 && len(b.b) >= 2*n && n <= maxPooledBytes {
-			t.Errorf("%d bytes wanted, %d given", n, len(b.b))
+			t.Errorf("%d bytes requested, %d granted", n, len(b.b))
 		}
 		b.b = b.b[:0]
 		p.put(b)
@@ -84,6 +84,6 @@ func TestBufferClasses(t *testing.T) {
 	// A buffer that append has enlarged is put into the pool for its capacity.
 	p.put(&buffer{b: make([]byte, 0, 5000)})
 	if b := p.get(5000); len(b.b) < 5000 {
-		t.Errorf("%d bytes given of 5000", len(b.b))
+		t.Errorf("%d of 5000 bytes granted", len(b.b))
 	}
 }

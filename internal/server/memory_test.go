@@ -23,7 +23,7 @@ func TestRequestsHaveBoundedMemory(t *testing.T) {
 		}
 		synctest.Wait()
 		if !s.memory.contended() {
-			t.Fatal("nobody waits for memory")
+			t.Fatal("no connection is waiting for memory")
 		}
 		mustWrite(t, small, frame(keyEcho+10, 1))
 		mustBeClosed(t, small) // the handler's response to an unknown key
@@ -51,11 +51,11 @@ func TestResponsesHaveBoundedMemory(t *testing.T) {
 		}
 		synctest.Wait()
 		if !s.memory.contended() {
-			t.Fatal("nobody waits for memory")
+			t.Fatal("no connection is waiting for memory")
 		}
 		mustWrite(t, reader, request)
 		if _, body := readResponse(t, reader); len(body) != size-12 {
-			t.Errorf("an answer of %d bytes", len(body))
+			t.Errorf("response of %d bytes", len(body))
 		}
 		if high := s.memory.resetPeak(); high > most+2*size {
 			t.Errorf("%d bytes were held, of %d", high, most)
@@ -79,7 +79,7 @@ func TestOneConnectionMayExceedMemoryLimit(t *testing.T) {
 		m.acquire(b, 8, 100)
 		synctest.Wait()
 		if granted {
-			t.Error("two are beyond the bound")
+			t.Error("two requests were granted beyond the limit")
 		}
 		m.requestDone(b)
 		synctest.Wait()
@@ -103,7 +103,7 @@ func TestMemoryLimitDoesNotDeadlock(t *testing.T) {
 		go func() { _, _ = c.Write(request) }()
 		clients.Go(func() {
 			if n, err := io.CopyN(io.Discard, c, size); err != nil {
-				t.Errorf("%d bytes of an answer: %v", n, err)
+				t.Errorf("%d bytes of a response: %v", n, err)
 			}
 		})
 	}

@@ -46,7 +46,7 @@ func TestRequestsOfOneReadAreOneRun(t *testing.T) {
 		mustWrite(t, c, in)
 		got := <-done
 		if !slices.IsSorted(got) || len(got) != 50 {
-			t.Errorf("answers %v, want 0 to 49 in order", got)
+			t.Errorf("responses %v, want 0 to 49 in order", got)
 		}
 		if len(h.commits) != 1 || h.commits[0] != 50 {
 			t.Errorf("commits of %v requests, want one of 50", h.commits)
@@ -88,7 +88,7 @@ func TestResponsesStayOrderedBehindDelayedOne(t *testing.T) {
 		synctest.Wait()
 		select {
 		case got := <-done:
-			t.Fatalf("answers %v left before the first one was complete", got)
+			t.Fatalf("responses %v were sent before the first was complete", got)
 		default:
 		}
 		first.conn.Complete(first.ticket, 0)
@@ -137,7 +137,7 @@ func TestDelayedResponseTimesOut(t *testing.T) {
 		late := <-h.tickets
 		late.conn.Complete(late.ticket, 0)
 		if _, body := readResponse(t, c); !bytes.Equal(body, []byte{0, 0, 0, 7}) {
-			t.Errorf("body %v, want code 7 in the hole left open", body)
+			t.Errorf("body %v, want code 7 in the pending slot", body)
 		}
 		if waited := time.Since(begin); waited != time.Second {
 			t.Errorf("timed out after %v, want 1s", waited)
@@ -167,7 +167,7 @@ func TestReadingStopsAtMaxWaitingResponses(t *testing.T) {
 		}()
 		synctest.Wait()
 		if n := len(h.tickets); n != MaxWaitingResponses {
-			t.Fatalf("%d requests taken while none was answered, want %d", n, MaxWaitingResponses)
+			t.Fatalf("%d requests accepted with no response sent, want %d", n, MaxWaitingResponses)
 		}
 		done := collect(t, c, MaxWaitingResponses+500)
 		for range MaxWaitingResponses + 500 {
@@ -175,7 +175,7 @@ func TestReadingStopsAtMaxWaitingResponses(t *testing.T) {
 			w.conn.Complete(w.ticket, 0)
 		}
 		if got := <-done; !slices.IsSorted(got) {
-			t.Error("answers out of order")
+			t.Error("responses out of order")
 		}
 	})
 }
@@ -204,7 +204,7 @@ func TestServeErrorClosesAfterEarlierResponses(t *testing.T) {
 		mustBeClosed(t, c)
 		synctest.Wait()
 		if h.gone != 1 || s.ConnectionCount() != 0 {
-			t.Errorf("handler told %d times, %d connections counted", h.gone, s.ConnectionCount())
+			t.Errorf("handler notified %d times, %d connections counted", h.gone, s.ConnectionCount())
 		}
 	})
 }

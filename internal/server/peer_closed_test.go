@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// goneHandler records how connections have ended.
+// goneHandler records whether each connection was closed by its peer.
 type goneHandler struct {
 	*testHandler
 	ended chan bool // receives PeerClosed for each connection

@@ -21,7 +21,7 @@ func drain(t *testing.T, q *responseQueue, n int) {
 	}
 	out, _, done := q.takeComplete(nil)
 	if len(out) != 50*n || done {
-		t.Fatalf("%d bytes of %d answers, done %t", len(out), n, done)
+		t.Fatalf("%d bytes of %d responses, done %t", len(out), n, done)
 	}
 	if _, _, done := q.takeComplete(nil); !done {
 		t.Fatal("the queue is not drained")
@@ -34,15 +34,16 @@ func TestQueueKeepsMemoryInUse(t *testing.T) {
 	q := newResponseQueue()
 	drain(t, q, 100)
 	if n := len(q.responses.items); n < 100 || cap(q.b) < 5000 {
-		t.Errorf("room for %d answers and %d bytes was kept", n, cap(q.b))
+		t.Errorf("retained capacity for %d responses and %d bytes", n, cap(q.b))
 	}
 	q.shrinkIfIdle()
 	if len(q.responses.items) > 8 || len(q.pendingCodes.items) > 8 || cap(q.b) > keepQueueBytes {
-		t.Errorf("at rest it keeps room for %d answers, %d holes, %d bytes", len(q.responses.items), len(q.pendingCodes.items), cap(q.b))
+		t.Errorf("idle queue retains capacity for %d responses, %d pending codes, %d "+
+			"bytes", len(q.responses.items), len(q.pendingCodes.items), cap(q.b))
 	}
 	drain(t, q, 2*busyQueueResponses)
 	if len(q.responses.items) > busyQueueResponses || len(q.pendingCodes.items) > busyQueueResponses {
-		t.Errorf("after a burst it keeps room for %d answers", len(q.responses.items))
+		t.Errorf("queue retains capacity for %d responses after a burst", len(q.responses.items))
 	}
 }
 
@@ -55,6 +56,6 @@ func TestQueueShrinksOnlyWhenDrained(t *testing.T) {
 	q.shrinkIfIdle()
 	q.complete(0, 0)
 	if out, _, _ := q.takeComplete(nil); len(out) != 1000 {
-		t.Errorf("%d bytes of the answer are left", len(out))
+		t.Errorf("%d bytes of the response remain", len(out))
 	}
 }

@@ -27,7 +27,7 @@ func TestIdleConnectionGetsANewGoroutine(t *testing.T) {
 			readResponse(t, c)
 			synctest.Wait()
 			if !only(t, s).used.Load() {
-				t.Error("a request has been served, but nobody knows")
+				t.Error("connection is not marked as used after serving a request")
 			}
 			time.Sleep(time.Minute)
 			synctest.Wait()
@@ -59,7 +59,7 @@ func TestRenewedConnectionIsClosedWhenIdle(t *testing.T) {
 		}
 		synctest.Wait()
 		if s.ConnectionCount() != 0 || h.gone != 1 {
-			t.Errorf("%d connections, handler told %d times", s.ConnectionCount(), h.gone)
+			t.Errorf("%d connections, handler notified %d times", s.ConnectionCount(), h.gone)
 		}
 	})
 }
@@ -77,7 +77,7 @@ func TestShutdownOfRenewedConnections(t *testing.T) {
 		begin := time.Now()
 		s.Shutdown(time.Second)
 		if d := time.Since(begin); d != 0 || h.gone != 3 {
-			t.Errorf("stopped after %v, handler told of %d", d, h.gone)
+			t.Errorf("stopped after %v, handler notified of %d", d, h.gone)
 		}
 	})
 }

@@ -62,7 +62,7 @@ func TestTLS(t *testing.T) {
 			sent <- err
 		}()
 		if id, got := readResponse(t, c); id != int32(n) || !bytes.Equal(got, body) || <-sent != nil {
-			t.Fatalf("echo of %d bytes: answer %d of %d bytes", n, id, len(got))
+			t.Fatalf("echo of %d bytes: response %d has %d bytes", n, id, len(got))
 		}
 	}
 	several := frame(keyStaged, 1, stageOK)
@@ -77,7 +77,7 @@ func TestTLS(t *testing.T) {
 	}
 	mustWrite(t, c, frame(keyFile, 3))
 	if _, body := readResponse(t, c); !bytes.Equal(body[:len(content)], content) || string(body[len(content):]) != "tail" {
-		t.Error("a file arrives changed")
+		t.Error("file content was altered in transit")
 	}
 	c.Close()
 	waitFor(t, func() bool { return s.ConnectionCount() == 0 })

@@ -36,7 +36,7 @@ func TestShutdownSendsInFlightResponses(t *testing.T) {
 			t.Errorf("stopped after %v, want 500ms", d)
 		}
 		if n := s.ConnectionCount(); n != 0 || h.gone != 3 {
-			t.Errorf("%d connections left, handler told of %d", n, h.gone)
+			t.Errorf("%d connections remain, handler notified of %d", n, h.gone)
 		}
 	})
 }

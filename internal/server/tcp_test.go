@@ -39,7 +39,7 @@ func waitFor(t testing.TB, cond func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(25 * time.Second); !cond(); runtime.Gosched() {
 		if time.Now().After(deadline) {
-			t.Fatal("it did not happen within 10s")
+			t.Fatal("condition not met within 10s")
 		}
 	}
 }
@@ -88,7 +88,7 @@ func TestResponsesWithFiles(t *testing.T) {
 				mustWrite(t, c, frame(keyFile, i))
 				id, body := readResponse(t, c)
 				if id != i || !bytes.Equal(body[:n], content[3:3+n]) || string(body[n:]) != "tail" {
-					t.Fatalf("%d bytes, real descriptor %v: answer %d of %d bytes is wrong", n, real, id, len(body))
+					t.Fatalf("%d bytes, real descriptor %v: response %d with %d bytes is wrong", n, real, id, len(body))
 				}
 			}
 		}
@@ -161,7 +161,7 @@ func TestLargeFramesOverTCP(t *testing.T) {
 			done <- err
 		}()
 		if id, got := readResponse(t, c); id != int32(n) || !bytes.Equal(got, body) {
-			t.Fatalf("echo of %d bytes: answer %d of %d bytes", n, id, len(got))
+			t.Fatalf("echo of %d bytes: response %d has %d bytes", n, id, len(got))
 		}
 		if err := <-done; err != nil {
 			t.Fatal(err)

@@ -113,7 +113,7 @@ func (h *testHandler) Serve(c *Conn, frame []byte, out *Response) error {
 		out.AddFile(len(out.B), h.file)
 		out.B = append(out.B, h.fileTail...)
 	default:
-		return errors.New("asked to close")
+		return errors.New("close requested")
 	}
 	return nil
 }
@@ -181,11 +181,11 @@ func readResponse(t *testing.T, c io.Reader) (correlation int32, body []byte) {
 	t.Helper()
 	var size [4]byte
 	if _, err := io.ReadFull(c, size[:]); err != nil {
-		t.Fatalf("reading the length of an answer: %v", err)
+		t.Fatalf("read response length: %v", err)
 	}
 	b := make([]byte, binary.BigEndian.Uint32(size[:]))
 	if _, err := io.ReadFull(c, b); err != nil {
-		t.Fatalf("reading an answer of %d bytes: %v", len(b), err)
+		t.Fatalf("read response of %d bytes: %v", len(b), err)
 	}
 	return int32(binary.BigEndian.Uint32(b)), b[4:]
 }

@@ -58,7 +58,7 @@ func maxTestConns(t *testing.T) int {
 	}
 	n := min(10_000, int(min(limit.Cur, 1<<20))-3*maxUnauthConns)
 	if n < 2*maxUnauthConns {
-		t.Skipf("%d file descriptors are too few", limit.Cur)
+		t.Skipf("file descriptor limit %d is too low", limit.Cur)
 	}
 	return n
 }
@@ -78,9 +78,9 @@ func TestUnauthenticatedConnectionsDoNotLockOutClients(t *testing.T) {
 		sends   []byte
 	}{
 		{"silent", false, n, nil},
-		{"parts of requests", false, 2 * maxUnauthConns, part},
+		{"partial requests", false, 2 * maxUnauthConns, part},
 		{"silent with TLS", true, 3 * maxUnauthConns, nil},
-		{"parts of handshakes", true, 2 * maxUnauthConns, hello},
+		{"partial handshakes", true, 2 * maxUnauthConns, hello},
 	} {
 		t.Run(kind.name, func(t *testing.T) {
 			s, addr := startLogins(t, kind.secured)
@@ -103,7 +103,7 @@ func TestUnauthenticatedConnectionsDoNotLockOutClients(t *testing.T) {
 			held := heapInUse() - before
 			t.Logf("%d connections hold %d KiB, both ends; a login takes at most %v", kind.count, held>>10, longest)
 			if held > 64<<20 {
-				t.Errorf("they hold %d MiB", held>>20)
+				t.Errorf("connections hold %d MiB", held>>20)
 			}
 		})
 	}
@@ -118,7 +118,7 @@ func logIn(t *testing.T, addr string, secured bool) {
 	}
 	mustWrite(t, c, frame(keyEcho, 7, 1, 2, 3))
 	if id, body := readResponse(t, c); id != 7 || len(body) != 3 {
-		t.Fatalf("answer %d of %d bytes", id, len(body))
+		t.Fatalf("response %d has %d bytes", id, len(body))
 	}
 }
 

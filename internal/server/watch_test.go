@@ -36,7 +36,7 @@ func (h *waitingHandler) Serve(c *Conn, _ []byte, out *Response) error {
 
 func TestPeerDisconnectsDuringRequest(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("only Linux tells")
+		t.Skip("requires Linux")
 	}
 	request := binary.BigEndian.AppendUint32(nil, 8)
 	request = append(request, 0, keyEcho, 0, 0, 0, 0, 0, 1)
@@ -77,7 +77,7 @@ func TestPeerDisconnectsDuringRequest(t *testing.T) {
 			close(h.ended)
 			for e := range h.ended {
 				if want := e.peer.String() == c.LocalAddr().String(); e.gone != want {
-					t.Errorf("%s, TLS %v: told %v, want %v", name, secured, e.gone, want)
+					t.Errorf("%s, TLS %v: got %v, want %v", name, secured, e.gone, want)
 				}
 			}
 		}

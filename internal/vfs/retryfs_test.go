@@ -15,8 +15,8 @@ func TestRetryFS(t *testing.T) {
 		err   error
 		waits bool
 	}{
-		"no descriptor in the process":    {OpOpen, syscall.EMFILE, true},
-		"no descriptor in the system":     {OpOpen, syscall.ENFILE, true},
+		"process descriptor limit":        {OpOpen, syscall.EMFILE, true},
+		"system descriptor limit":         {OpOpen, syscall.ENFILE, true},
 		"no memory":                       {OpRename, syscall.ENOMEM, true},
 		"no descriptor for the directory": {OpSyncDir, syscall.EMFILE, true},
 		"a failed disk":                   {OpOpen, syscall.EIO, false},
@@ -40,12 +40,12 @@ func TestRetryFS(t *testing.T) {
 			err := errors.Join(p.MkdirAll("dir", 0o755), WriteFileAtomic(p, "dir/file", []byte("x")))
 			if !c.waits {
 				if !errors.Is(err, c.err) || slept != 0 || told != 0 {
-					t.Fatalf("got %v after %v, told %d times", err, slept, told)
+					t.Fatalf("got %v after %v, notified %d times", err, slept, told)
 				}
 				return
 			}
 			if err != nil || left != 0 || told != 1 || slept > tries*maxRetryPause {
-				t.Fatalf("got %v with %d failures left after %v, told %d times", err, left, slept, told)
+				t.Fatalf("got %v with %d failures left after %v, notified %d times", err, left, slept, told)
 			}
 		})
 	}
@@ -55,7 +55,7 @@ func TestRetryFS(t *testing.T) {
 // succeeds.
 func TestRetryFSDoesNotRetrySync(t *testing.T) {
 	err := &os.PathError{Op: "sync", Path: "dir", Err: syscall.ENOMEM}
-	p := &RetryFS{FS: failingSync{err: err}, Sleep: func(time.Duration) { t.Fatal("a failed sync was tried again") }}
+	p := &RetryFS{FS: failingSync{err: err}, Sleep: func(time.Duration) { t.Fatal("failed sync was retried") }}
 	if got := p.SyncDir("dir"); got != err {
 		t.Fatalf("got %v", got)
 	}

@@ -39,7 +39,7 @@ func TestWatchDetectsBlockedOperation(t *testing.T) {
 	}
 	for range 10 {
 		if syncs, others := look(); syncs+others != 0 {
-			t.Fatalf("%d and %d looks with nothing under way", syncs, others)
+			t.Fatalf("ages are %d and %d polls with no operation in progress", syncs, others)
 		}
 	}
 	for _, sync := range []bool{false, true} {
@@ -62,13 +62,13 @@ func TestWatchDetectsBlockedOperation(t *testing.T) {
 			hangs, not = syncs, others
 		}
 		if hangs < 18 || hangs > 20 || not != 0 {
-			t.Errorf("sync %v: after 20 looks %d of fsyncs and %d of others", sync, syncs, others)
+			t.Errorf("sync %v: after 20 polls, age is %d for fsyncs and %d for other operations", sync, syncs, others)
 		}
 		held <- struct{}{}
 		<-done
 		look()
 		if syncs, others := look(); syncs+others != 0 {
-			t.Errorf("sync %v: %d and %d looks after it ended", sync, syncs, others)
+			t.Errorf("sync %v: ages are %d and %d polls after the operation ended", sync, syncs, others)
 		}
 	}
 }

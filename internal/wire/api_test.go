@@ -31,7 +31,7 @@ func TestAPITable(t *testing.T) {
 		}
 		last = api.Key
 		if found, ok := LookupAPI(api.Key); !ok || found != api {
-			t.Errorf("%s is found as %+v", api.Name, found)
+			t.Errorf("lookup of %s returned %+v", api.Name, found)
 		}
 		if api.LatestVersionUnstable {
 			unstable++
@@ -66,7 +66,7 @@ func TestVersions(t *testing.T) {
 	}
 	if metadata.RequestHeaderVersion(8) != 1 || metadata.RequestHeaderVersion(9) != 2 ||
 		metadata.ResponseHeaderVersion(8) != 0 || metadata.ResponseHeaderVersion(9) != 1 {
-		t.Error("versions of headers")
+		t.Error("unexpected header versions")
 	}
 }
 

@@ -59,7 +59,7 @@ func TestErrorCodesAgainstKerr(t *testing.T) {
 			continue // kerr keeps the old name of NOT_LEADER_OR_FOLLOWER
 		}
 		if theirs.Message != code.Name() {
-			t.Errorf("%d is %s, for kerr %s", code, code.Name(), theirs.Message)
+			t.Errorf("code %d is %s, but %s in kerr", code, code.Name(), theirs.Message)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 // package and of kmsg.
 type filler struct {
 	random   *rand.Rand
-	onlyUTF8 bool // Java does not support other strings
+	onlyUTF8 bool // generate only valid UTF-8, which Java requires
 }
 
 func newFiller(seed uint64) filler {

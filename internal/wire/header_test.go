@@ -84,7 +84,7 @@ func TestResponseHeaderBytes(t *testing.T) {
 		{"version 0", APIKeyMetadata, 8, []byte{0, 0, 0, 7}},
 		{"version 1", APIKeyMetadata, 9, []byte{0, 0, 0, 7, 0}},
 		{"ApiVersions is never flexible", APIKeyApiVersions, 4, []byte{0, 0, 0, 7}},
-		{"ApiVersions of the future", APIKeyApiVersions, 99, []byte{0, 0, 0, 7}},
+		{"future ApiVersions version", APIKeyApiVersions, 99, []byte{0, 0, 0, 7}},
 	} {
 		if got := AppendResponseHeader(nil, c.key, c.version, 7); !bytes.Equal(got, c.want) {
 			t.Errorf("%s: % x", c.name, got)

@@ -73,7 +73,7 @@ func exchangeOurs(t *testing.T, fill filler, info messageInfo, version int16) {
 		t.Fatalf("version %d: kmsg: %v\n%+v\n% x", version, err, ours, body)
 	}
 	if again := theirs.AppendTo(nil); !bytes.Equal(again, body) {
-		t.Fatalf("version %d: kmsg makes\n% x of\n% x", version, again, body)
+		t.Fatalf("version %d: kmsg encodes\n% x from\n% x", version, again, body)
 	}
 }
 
@@ -86,6 +86,6 @@ func exchangeTheirs(t *testing.T, fill filler, info messageInfo, version int16) 
 	ours := info.new()
 	mustDecode(t, ours, body, version)
 	if again := ours.Append(nil, version); !bytes.Equal(again, body) {
-		t.Fatalf("version %d: we make\n% x of kmsg's\n% x", version, again, body)
+		t.Fatalf("version %d: we encode\n% x from kmsg's\n% x", version, again, body)
 	}
 }

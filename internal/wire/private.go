@@ -99,7 +99,7 @@ type RaftState struct {
 	Detail []byte
 }
 
-// Tags of the request and of the response.
+// Tag numbers used in the request and the response.
 const (
 	tagContext = 0
 

@@ -11,10 +11,10 @@ func TestPrivateAPIs(t *testing.T) {
 		t.Errorf("%+v, %v", a, ok)
 	}
 	if a.Listeners.Has(BrokerListener) {
-		t.Error("clients may send raft messages")
+		t.Error("raft messages are allowed on client listeners")
 	}
 	if _, ok := LookupAPI(PrivateAPIKeys + 1); ok {
-		t.Error("a key that nobody has")
+		t.Error("unknown API key was found")
 	}
 	for a := range APIs() {
 		if a.Key >= PrivateAPIKeys {

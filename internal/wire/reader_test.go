@@ -89,7 +89,7 @@ func TestBytesAliasTheInput(t *testing.T) {
 		t.Errorf("%q is a copy", b)
 	}
 	if cap(b) != 3 {
-		t.Errorf("an append to the bytes would write into the input, capacity %d", cap(b))
+		t.Errorf("appending to the result would overwrite the input, capacity %d", cap(b))
 	}
 }
 

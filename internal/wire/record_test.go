@@ -62,8 +62,8 @@ func TestBadMetadataRecords(t *testing.T) {
 		"type above int16":    {"01 80 80 04 00 00", ErrMalformed},
 		"version above int16": {"01 14 80 80 04 00", ErrMalformed},
 		"unknown version":     {"01 14 01 00", ErrUnsupportedRecordVersion},
-		"body cut short":      {"01 02 00 04 66 6f 6f", ErrMalformed},
-		"bytes left over":     {"01 14 00 00 00", ErrMalformed},
+		"truncated body":      {"01 02 00 04 66 6f 6f", ErrMalformed},
+		"trailing bytes":      {"01 14 00 00 00", ErrMalformed},
 	} {
 		if record, _, err := DecodeMetadataRecord(unhex(t, c.bytes)); !errors.Is(err, c.want) {
 			t.Errorf("%s: %T, %v", name, record, err)

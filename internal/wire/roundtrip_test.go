@@ -55,7 +55,7 @@ func TestTruncatedBody(t *testing.T) {
 			r := NewReader(body[:n])
 			info.new().Decode(r, version)
 			if r.Err() == nil {
-				t.Fatalf("version %d: %d of %d bytes are enough", version, n, len(body))
+				t.Fatalf("version %d: decoding succeeded with only %d of %d bytes", version, n, len(body))
 			}
 		}
 	})
@@ -70,7 +70,7 @@ func TestAppendKeepsPrefix(t *testing.T) {
 		body := m.Append(nil, version)
 		prefixed := m.Append([]byte("prefix"), version)
 		if string(prefixed) != "prefix"+string(body) {
-			t.Fatalf("version %d: % x behind a prefix is % x", version, body, prefixed)
+			t.Fatalf("version %d: % x appended to a prefix is % x", version, body, prefixed)
 		}
 	})
 }

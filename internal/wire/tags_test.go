@@ -32,19 +32,19 @@ func TestTags(t *testing.T) {
 // TestBadTags verifies that invalid tagged fields are rejected.
 func TestBadTags(t *testing.T) {
 	for name, b := range map[string][]byte{
-		"count 2^28-1":                   {0xff, 0xff, 0xff, 0x7f, 0, 0},
-		"count 2^32-1":                   {0xff, 0xff, 0xff, 0xff, 0x0f, 0},
-		"count above what is left":       {3, 0, 0, 1, 0, 2},
-		"count above MaxTaggedFields":    append(AppendUVarint(nil, MaxTaggedFields+1), make([]byte, 4*MaxTaggedFields)...),
-		"duplicate":                      {2, 5, 0, 5, 0},
-		"descending":                     {2, 5, 0, 4, 0},
-		"size above rest":                {1, 5, 3, 0, 0},
-		"size of 2^32-1":                 {1, 5, 0xff, 0xff, 0xff, 0xff, 0x0f},
-		"known field longer than size":   {1, 1, 1, 3, 'h', 'i'},
-		"known field shorter than size":  {1, 1, 4, 3, 'h', 'i', 0},
-		"string that ends in its parent": {1, 1, 2, 3, 'h', 'i', 'x', 'x'},
-		"section cut short":              {2, 5, 1, 0, 6},
-		"nothing":                        {},
+		"count 2^28-1":                  {0xff, 0xff, 0xff, 0x7f, 0, 0},
+		"count 2^32-1":                  {0xff, 0xff, 0xff, 0xff, 0x0f, 0},
+		"count exceeds remaining bytes": {3, 0, 0, 1, 0, 2},
+		"count above MaxTaggedFields":   append(AppendUVarint(nil, MaxTaggedFields+1), make([]byte, 4*MaxTaggedFields)...),
+		"duplicate":                     {2, 5, 0, 5, 0},
+		"descending":                    {2, 5, 0, 4, 0},
+		"size exceeds remaining bytes":  {1, 5, 3, 0, 0},
+		"size of 2^32-1":                {1, 5, 0xff, 0xff, 0xff, 0xff, 0x0f},
+		"known field longer than size":  {1, 1, 1, 3, 'h', 'i'},
+		"known field shorter than size": {1, 1, 4, 3, 'h', 'i', 0},
+		"string extends past its field": {1, 1, 2, 3, 'h', 'i', 'x', 'x'},
+		"truncated section":             {2, 5, 1, 0, 6},
+		"nothing":                       {},
 	} {
 		if _, _, r := readTags(b); !errors.Is(r.Err(), ErrMalformed) || r.Remaining() != 0 {
 			t.Errorf("%s: %v, %d left", name, r.Err(), r.Remaining())

@@ -17,7 +17,7 @@ import (
 // vectors for messages that kmsg does not have are stored.
 var (
 	writeVectors  = flag.String("write-vectors", "", "file to write vectors to")
-	vectorsToKeep = flag.Bool("vectors-to-keep", false, "write only what kmsg does not know")
+	vectorsToKeep = flag.Bool("vectors-to-keep", false, "write only messages that kmsg does not support")
 )
 
 const vectorsFile = "testdata/kafka.vectors"

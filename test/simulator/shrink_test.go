@@ -18,7 +18,7 @@ func shrink(t *testing.T, r Run) (Run, []string) {
 		return false
 	}
 	if !fails(r) {
-		t.Errorf("%v fails once and then not: it does not replay", r)
+		t.Errorf("%v failed once and then passed: the run is not deterministic", r)
 		return r, nil
 	}
 	for step := r.Span / 2; step >= 250*time.Millisecond; step /= 2 {

@@ -78,7 +78,7 @@ func TestReplay(t *testing.T) {
 			t.Errorf("seed %d: %d events with hash %x, and then %d with %x", seed, one.Events, one.Hash, two.Events, two.Hash)
 		}
 		if other := Of(seed+100).Do(t, nil); other.Hash == one.Hash {
-			t.Errorf("seeds %d and %d give the same run", seed, seed+100)
+			t.Errorf("seeds %d and %d produce the same run", seed, seed+100)
 		}
 	}
 }

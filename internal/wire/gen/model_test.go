@@ -63,7 +63,7 @@ func TestEmitSample(t *testing.T) {
 		}
 	}
 	if strings.Contains(string(code), "Old") {
-		t.Error("a field without a valid version is there")
+		t.Error("field without a valid version was generated")
 	}
 	if strings.Index(string(code), "case 1:") > strings.Index(string(code), "case 3:") {
 		t.Error("tags are not in order")
@@ -90,13 +90,13 @@ func TestMinimumSizes(t *testing.T) {
 
 func TestRejectedDefinitions(t *testing.T) {
 	for name, field := range map[string]string{
-		"unknown type":         `{"name": "A", "type": "Missing", "versions": "0+"}`,
-		"array of bytes":       `{"name": "A", "type": "[]bytes", "versions": "0+"}`,
-		"nullable number":      `{"name": "A", "type": "int8", "versions": "0+", "nullableVersions": "0+"}`,
-		"tag without number":   `{"name": "A", "type": "int8", "versions": "0+", "taggedVersions": "0+"}`,
-		"tagged records":       `{"name": "A", "type": "records", "versions": "0+", "taggedVersions": "0+", "tag": 0}`,
-		"tag that ends":        `{"name": "A", "type": "int8", "versions": "0+", "taggedVersions": "0-1", "tag": 0}`,
-		"own flexible version": `{"name": "A", "type": "string", "versions": "0+", "flexibleVersions": "none"}`,
+		"unknown type":              `{"name": "A", "type": "Missing", "versions": "0+"}`,
+		"array of bytes":            `{"name": "A", "type": "[]bytes", "versions": "0+"}`,
+		"nullable number":           `{"name": "A", "type": "int8", "versions": "0+", "nullableVersions": "0+"}`,
+		"tag without number":        `{"name": "A", "type": "int8", "versions": "0+", "taggedVersions": "0+"}`,
+		"tagged records":            `{"name": "A", "type": "records", "versions": "0+", "taggedVersions": "0+", "tag": 0}`,
+		"tag with bounded versions": `{"name": "A", "type": "int8", "versions": "0+", "taggedVersions": "0-1", "tag": 0}`,
+		"own flexible version":      `{"name": "A", "type": "string", "versions": "0+", "flexibleVersions": "none"}`,
 	} {
 		_, err := resolveText(t, `{"type": "data", "name": "D", "validVersions": "0-3", "flexibleVersions": "0+", "fields": [`+field+`]}`)
 		if err == nil {

@@ -64,7 +64,7 @@ func TestVersionSets(t *testing.T) {
 		t.Errorf("and: %s", got)
 	}
 	if got := versionRange(1, 2).and(versionRange(3, 9)); !got.empty() {
-		t.Errorf("and of disjoint ranges: %s", got)
+		t.Errorf("intersection of disjoint ranges: %s", got)
 	}
 	if got := versionRange(1, 9).before(versionRange(4, 9)); got != versionRange(1, 3) {
 		t.Errorf("before: %s", got)
