@@ -31,12 +31,12 @@ test("the list shows blocked groups and hanging transactions", { timeout: 180_00
 });
 
 test("topic and group pages name the blocking transaction", { timeout: 180_000 }, async (t) => {
-  const shop = /blocked by (the )?transaction shop/i;
-  await checkPage(t, "held-partitions", "topics/orders/partitions", "orders", (page) => page.getByText(shop).first().waitFor(long));
+  const shop = /blocked (on .* )?by transaction shop of producer \d+/;
+  await checkPage(t, "blocked-partitions", "topics/orders/partitions", "orders", (page) => page.getByText(shop).first().waitFor(long));
   await withPage(t, {}, async (page) => {
     await visit(page, "groups/Pizza", "Pizza");
     await page.getByText(shop).first().waitFor(long);
-    await shot(page, "held-group");
+    await shot(page, "blocked-group");
     await page.getByRole("link", { name: "View transaction" }).first().click();
     await page.getByRole("heading", { level: 1, name: "shop" }).waitFor();
   });

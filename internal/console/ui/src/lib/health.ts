@@ -1,6 +1,6 @@
 import type { Verdict } from "../api/types.ts";
 
-/** What determines whether the page shows the current state of the cluster. */
+/** The conditions that determine whether the page shows the current state of the cluster. */
 export interface Liveness {
   /** The console server is not responding. */
   disconnected: boolean;

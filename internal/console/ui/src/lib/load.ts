@@ -10,7 +10,7 @@ export interface Loaded<T> {
 }
 
 /**
- * Runs a request on mount, when key changes, on reload, and every everyMs while the page is visible. Superseded
+ * Runs a request on mount, when key changes, on reload, and every intervalMs while the page is visible. Superseded
  * requests are aborted. Polling stops after an authorization error.
  */
 export function useLoad<T>(key: string, request: (signal: AbortSignal) => Promise<T>, intervalMs?: number): Loaded<T> {

@@ -6,22 +6,22 @@ interface FieldProps {
   hint?: string;
   error?: string;
   /** Content shown to the right of the label. */
-  beside?: ReactNode;
+  aside?: ReactNode;
   children: ReactElement<{ id?: string; "aria-describedby"?: string; "aria-invalid"?: boolean }>;
 }
 
 /** An input with a label, a hint and a validation error. */
-export function Field({ label, hint, error, beside, children }: FieldProps) {
+export function Field({ label, hint, error, aside, children }: FieldProps) {
   const id = useId();
   const about = hint || error ? `${id}-about` : undefined;
   return (
     <div className={css.field}>
-      {beside ? (
+      {aside ? (
         <div className={css.head}>
           <label className={css.label} htmlFor={id}>
             {label}
           </label>
-          {beside}
+          {aside}
         </div>
       ) : (
         <label className={css.label} htmlFor={id}>

@@ -7,14 +7,14 @@ import { Empty } from "./Plain.tsx";
 interface PageProps {
   title: string;
   /** Content shown next to the title. */
-  beside?: ReactNode;
+  aside?: ReactNode;
   crumbs?: ReactNode;
   actions?: ReactNode;
   children: ReactNode;
 }
 
 /** The layout of a page: title, actions and content. */
-export function Page({ title, beside, crumbs, actions, children }: PageProps) {
+export function Page({ title, aside, crumbs, actions, children }: PageProps) {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
     document.title = `${title} – brolga`;
@@ -32,7 +32,7 @@ export function Page({ title, beside, crumbs, actions, children }: PageProps) {
             <h1 ref={heading} tabIndex={-1}>
               {title}
             </h1>
-            {beside}
+            {aside}
           </div>
           {actions && <div className={css.actions}>{actions}</div>}
         </div>
@@ -43,7 +43,7 @@ export function Page({ title, beside, crumbs, actions, children }: PageProps) {
 }
 
 /** The page for a resource that does not exist. */
-export function Gone({ title, crumbs, what }: { title: string; crumbs: ReactNode; what: string }) {
+export function NotFound({ title, crumbs, what }: { title: string; crumbs: ReactNode; what: string }) {
   return (
     <Page title={title} crumbs={crumbs}>
       <Empty title={`This ${what} does not exist`}>
@@ -54,12 +54,12 @@ export function Gone({ title, crumbs, what }: { title: string; crumbs: ReactNode
 }
 
 /** A page section with a heading. */
-export function Section({ title, beside, end, children }: { title: string; beside?: ReactNode; end?: ReactNode; children: ReactNode }) {
+export function Section({ title, aside, end, children }: { title: string; aside?: ReactNode; end?: ReactNode; children: ReactNode }) {
   return (
     <section className={css.section}>
       <div className={css.sectionHead}>
         <h2>{title}</h2>
-        {beside}
+        {aside}
         {end && <div className={css.sectionEnd}>{end}</div>}
       </div>
       {children}

@@ -25,7 +25,7 @@ export default function BrokerPage({ broker, tab }: { broker: number; tab: strin
     <Page
       title={`Broker ${broker}`}
       crumbs={<Link href={to.cluster(id, "brokers")}>Brokers</Link>}
-      beside={
+      aside={
         b && (
           <span className="row muted">
             <BrokerStatus state={b.state} pill /> {b.host}:{b.port}
@@ -80,7 +80,7 @@ function LogDirs({ broker: b }: { broker: Broker }) {
         <Section
           key={d.path}
           title={d.path}
-          beside={
+          aside={
             <span className="muted">
               {bytes(d.bytes)} in {count(d.replicas)} replicas, {bytes(d.freeBytes)} free of {bytes(d.totalBytes)}
             </span>

@@ -98,7 +98,7 @@ function QuorumSection() {
   return (
     <Section
       title="Metadata quorum"
-      beside={
+      aside={
         <span className="muted">
           active <Term name="controller">controller</Term>, voters and observers
         </span>

@@ -111,7 +111,7 @@ function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (
       />
       <Section
         title="Requests"
-        beside={<span className="muted">counts since startup; p50 and p99 of recent total time, including fetch wait</span>}
+        aside={<span className="muted">counts since startup; p50 and p99 of recent total time, including fetch wait</span>}
       >
         <PlainTable
           label="Requests"
@@ -142,7 +142,7 @@ function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (
       </Section>
       <Section
         title="All metrics"
-        beside={
+        aside={
           <span className="muted">
             {shown.length === m.values.length ? count(shown.length) : `${count(shown.length)} of ${count(m.values.length)}`}
           </span>

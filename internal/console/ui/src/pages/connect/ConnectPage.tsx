@@ -97,7 +97,7 @@ function Connectors({
   return (
     <Section
       title={c.name}
-      beside={
+      aside={
         <span className="muted">
           {c.url}
           {c.version && `, version ${c.version}`}

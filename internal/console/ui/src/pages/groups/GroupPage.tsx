@@ -9,7 +9,7 @@ import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Command } from "../../parts/Command.tsx";
 import { Menu } from "../../parts/Menu.tsx";
-import { Gone, Page, Section, Show } from "../../parts/Page.tsx";
+import { NotFound, Page, Section, Show } from "../../parts/Page.tsx";
 import { Facts } from "../../parts/Plain.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
 import { Note } from "../../parts/Status.tsx";
@@ -33,12 +33,12 @@ export default function GroupPage({ group }: { group: string }) {
   const live = useLive<Group>({ kind: "group", cluster: id, group });
   const close = () => setOpen(undefined);
   if (live.error?.code === "GROUP_ID_NOT_FOUND")
-    return <Gone title={group} crumbs={<Link href={to.cluster(id, "groups")}>Consumer groups</Link>} what="group" />;
+    return <NotFound title={group} crumbs={<Link href={to.cluster(id, "groups")}>Consumer groups</Link>} what="group" />;
   return (
     <Page
       title={group}
       crumbs={<Link href={to.cluster(id, "groups")}>Consumer groups</Link>}
-      beside={
+      aside={
         live.data && (
           <span className="row muted">
             <GroupState state={live.data.state} /> {about(live.data)}
@@ -84,7 +84,7 @@ export default function GroupPage({ group }: { group: string }) {
             <LagChart group={g} />
             <Section
               title="Members"
-              beside={<span className="muted">{g.memberList.length === 0 ? "no active members" : count(g.memberList.length)}</span>}
+              aside={<span className="muted">{g.memberList.length === 0 ? "no active members" : count(g.memberList.length)}</span>}
             >
               <Members group={g} />
             </Section>

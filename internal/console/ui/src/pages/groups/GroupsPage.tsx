@@ -50,7 +50,7 @@ export default function GroupsPage() {
   return (
     <Page
       title="Consumer groups"
-      beside={live.data && <span className="muted">{count(live.data.total)}</span>}
+      aside={live.data && <span className="muted">{count(live.data.total)}</span>}
       actions={
         <a className="btn" href={address(api(id, "/groups.csv"), filter)} download>
           CSV

@@ -7,12 +7,12 @@ import { useLoad } from "../../lib/load.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Section } from "../../parts/Page.tsx";
 
-const everyMs = 3000;
+const intervalMs = 3000;
 
 /** Shows the delivery state of each partition of a share group: acquired, released and archived records. */
 export function ShareQueue({ group: g }: { group: Group }) {
   const { id } = useCluster();
-  const loaded = useLoad(`queue/${id}/${g.name}`, (signal) => get<Queue>(api(id, `/groups/${seg(g.name)}/queue`), {}, signal), everyMs);
+  const loaded = useLoad(`queue/${id}/${g.name}`, (signal) => get<Queue>(api(id, `/groups/${seg(g.name)}/queue`), {}, signal), intervalMs);
   const q = loaded.data;
   const at = new Map(q?.partitions.map((p) => [`${p.topic}/${p.partition}`, p]));
   const of = (o: GroupOffset) => at.get(`${o.topic}/${o.partition}`);

@@ -37,7 +37,7 @@ export function LabTopic() {
   return (
     <Section
       title="Replica placement"
-      beside={
+      aside={
         <select className="input" aria-label="Topic to watch" value={shown.name} onChange={(e) => set({ topic: e.target.value }, true)}>
           {replicated.map((t) => (
             <option key={t.name}>{t.name}</option>

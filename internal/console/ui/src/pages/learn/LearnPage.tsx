@@ -32,7 +32,7 @@ export default function LearnPage() {
   return (
     <Page
       title="Learn"
-      beside={
+      aside={
         facts && (
           <span className="muted">
             {steps.filter(done).length} of {steps.length} done
@@ -64,7 +64,7 @@ export default function LearnPage() {
         <Show of={{ ...live, loading: false, reload: () => undefined }}>
           {(f) => (
             <div className="stack">
-              <Section title={current.title} beside={<span role="status">{done(current) && <Status level="good">done</Status>}</span>}>
+              <Section title={current.title} aside={<span role="status">{done(current) && <Status level="good">done</Status>}</span>}>
                 <p className={css.text}>{current.instructions(names)}</p>
                 <CommandLine text={current.command(names)} />
               </Section>

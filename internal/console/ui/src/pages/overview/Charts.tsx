@@ -14,11 +14,11 @@ import css from "./Overview.module.css";
 export default function Charts({ minutes }: { minutes: number }) {
   const { id } = useCluster();
   const paused = usePaused();
-  const everyMs = minutes <= 60 ? 5000 : 60_000;
+  const intervalMs = minutes <= 60 ? 5000 : 60_000;
   const loaded = useLoad(
     `history/${id}/${minutes}`,
     (signal) => get<ClusterHistory>(api(id, "/history"), { minutes }, signal),
-    paused ? undefined : everyMs,
+    paused ? undefined : intervalMs,
   );
   return <Show of={loaded}>{(h) => <ChartGrid history={h} />}</Show>;
 }

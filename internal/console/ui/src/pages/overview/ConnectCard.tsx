@@ -12,21 +12,21 @@ import css from "./Overview.module.css";
 export function ConnectCard({ firstRun }: { firstRun: boolean }) {
   const { id } = useCluster();
   const loaded = useLoad(`connect/${id}`, (signal) => get<Connect>(api(id, "/connect"), {}, signal));
-  const [chosen, setChosen] = useState("host");
+  const [selected, setSelected] = useState("host");
   return (
     <Section
       title={firstRun ? "Welcome. Connect your first client" : "Connect a client"}
-      beside={
+      aside={
         firstRun && (
           <span className="muted">
-            or <Link href={to.cluster(id, "learn")}>take the guided tour</Link>
+            or <Link href={to.cluster(id, "learn")}>open the tutorial</Link>
           </span>
         )
       }
     >
       <Show of={loaded}>
         {(c) => {
-          const snippet = c.snippets.find((s) => s.id === chosen) ?? c.snippets[0];
+          const snippet = c.snippets.find((s) => s.id === selected) ?? c.snippets[0];
           return (
             <>
               <CommandLine text={c.bootstrap} />
@@ -46,7 +46,7 @@ export function ConnectCard({ firstRun }: { firstRun: boolean }) {
                     type="button"
                     className="btn small"
                     aria-pressed={s.id === snippet?.id}
-                    onClick={() => setChosen(s.id)}
+                    onClick={() => setSelected(s.id)}
                   >
                     {s.title}
                   </button>

@@ -29,7 +29,7 @@ export function OverviewPage() {
   return (
     <Page
       title="Overview"
-      beside={live.data && <span className="muted">{live.data.version}</span>}
+      aside={live.data && <span className="muted">{live.data.version}</span>}
       actions={
         !firstRun && (
           <button type="button" className="btn" aria-expanded={connect} onClick={() => setConnect(!connect)}>

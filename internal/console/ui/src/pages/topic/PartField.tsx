@@ -36,8 +36,8 @@ export function PartField({ label, part: p, onChange, nullMeaning, hint, error, 
     onChange: (e: { target: { value: string } }) => type(e.target.value),
   };
   const input: ReactElement<object> = lines ? <textarea rows={rows} {...props} /> : <input {...props} />;
-  const beside = (
-    <span className={css.beside}>
+  const aside = (
+    <span className={css.aside}>
       {p.text === "" ? (
         <select
           className="input small"
@@ -67,7 +67,7 @@ export function PartField({ label, part: p, onChange, nullMeaning, hint, error, 
   return (
     <Field
       label={label}
-      beside={beside}
+      aside={aside}
       hint={p.hex ? "Hex, two digits per byte" : hint}
       error={error ?? (now === undefined ? "Invalid hex: use two digits (0-9, a-f) per byte" : undefined)}
     >

@@ -183,7 +183,7 @@ function Sizes({ title, sizes: s }: { title: string; sizes: SizeStatistics }) {
   return (
     <Section
       title={title}
-      beside={
+      aside={
         <span className="muted">
           p50 ≤ {bytes(s.median)}, p99 ≤ {bytes(s.p99)}, max {bytes(s.max)}
         </span>

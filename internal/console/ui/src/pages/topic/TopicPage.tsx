@@ -10,7 +10,7 @@ import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Menu } from "../../parts/Menu.tsx";
-import { Gone, Page } from "../../parts/Page.tsx";
+import { NotFound, Page } from "../../parts/Page.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import { Tabs } from "../../parts/Tabs.tsx";
@@ -40,12 +40,12 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
   const address = (name: string) => to.topic(id, topic, name);
   const [, navigate] = useLocation();
   if (live.error?.code === "UNKNOWN_TOPIC_OR_PARTITION")
-    return <Gone title={topic} crumbs={<Link href={to.cluster(id, "topics")}>Topics</Link>} what="topic" />;
+    return <NotFound title={topic} crumbs={<Link href={to.cluster(id, "topics")}>Topics</Link>} what="topic" />;
   return (
     <Page
       title={topic}
       crumbs={<Link href={to.cluster(id, "topics")}>Topics</Link>}
-      beside={t && <Summary topic={t} />}
+      aside={t && <Summary topic={t} />}
       actions={
         <>
           {!readOnly && denied("topic", "WRITE") && <span className="muted">{denied("topic", "WRITE")}</span>}

@@ -49,7 +49,7 @@ export function TopicsPage() {
   return (
     <Page
       title="Topics"
-      beside={
+      aside={
         live.data && (
           <span className="muted">
             {filter.q || filter.health ? `${count(total)} of ${count(live.data.total)}` : count(live.data.total)}

@@ -34,7 +34,7 @@ export default function TransactionPage({ producer }: { producer: string }) {
     <Page
       title={t ? nameOf(t) : `Producer ${producer}`}
       crumbs={crumbs}
-      beside={t && <State transaction={t} />}
+      aside={t && <State transaction={t} />}
       actions={
         <button type="button" className="btn danger" disabled={readOnly || !t || !isOpen(t)} onClick={() => setAborting(t)}>
           Abort…
@@ -53,7 +53,7 @@ export default function TransactionPage({ producer }: { producer: string }) {
             <Summary transaction={now} />
             <Section
               title="Partitions"
-              beside={<span className="muted">{now.partitions === 0 ? "no partitions" : count(now.partitions)}</span>}
+              aside={<span className="muted">{now.partitions === 0 ? "no partitions" : count(now.partitions)}</span>}
             >
               {now.partitions > 0 && (
                 <DataTable

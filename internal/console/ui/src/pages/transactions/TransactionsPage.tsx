@@ -42,7 +42,7 @@ export default function TransactionsPage() {
   return (
     <Page
       title="Transactions"
-      beside={
+      aside={
         live.data && (
           <span className="muted">
             {narrow ? `${count(live.data.matched)} of ` : ""}
