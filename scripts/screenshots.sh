@@ -8,7 +8,7 @@ captured=$(mktemp -d)
 trap 'rm -rf "$captured"' EXIT
 
 # The skipped tests are slow and capture nothing.
-CONSOLE_SCREENSHOTS=$captured scripts/test-external.sh ./test/console -timeout 30m -skip '^Test(Many|Live|Tabs|Keyboard|TenTasks)'
+CONSOLE_SCREENSHOTS=$captured scripts/test-external.sh ./test/console -timeout 30m -skip '^Test(Many|Live|Tabs|Keyboard|TenTasks|Numbers)'
 
 # Every page in the light theme, and one example each of the dark theme and a narrow screen.
 cp "$captured/message-light.png" docs/use/console.png
