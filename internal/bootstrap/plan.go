@@ -68,7 +68,7 @@ func (o Options) checkBroker(clusterID string) error {
 			return nil
 		case state.ClusterID != "" && state.LeaderID >= 0:
 			err = fmt.Errorf("broker %d belongs to cluster %s, but the controllers belong to another cluster (%s at %s): point log.dirs to "+
-				"the correct directory, or controller.quorum.voters to the correct controllers",
+				"the right directory, or controller.quorum.voters to the right controllers",
 				o.Config.NodeID(), clusterID, state.ClusterID, address)
 		}
 	}

@@ -125,7 +125,7 @@ func (r *Registrar) register() (epoch int64, err error) {
 			r.duplicate.Store(true)
 		case err == nil && resp.ErrorCode == wire.InconsistentClusterId:
 			return 0, fmt.Errorf("broker %d belongs to cluster %s, but the controllers belong to another cluster: point log.dirs to the "+
-				"correct directory, or controller.quorum.voters to the correct controllers",
+				"right directory, or controller.quorum.voters to the right controllers",
 				r.Request.BrokerId, r.Request.ClusterId)
 		case err == nil && !resp.ErrorCode.Retriable():
 			return 0, fmt.Errorf("the controller rejected the registration of broker %d: %w", r.Request.BrokerId, resp.ErrorCode)

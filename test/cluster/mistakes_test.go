@@ -112,8 +112,8 @@ var processMistakes = []struct {
 		}
 		const swap = `mv "$1" "$1.swap"; mv "$2" "$1"; mv "$1.swap" "$2"`
 		shell(r.T, swap, dataOf(r.victim), dataOf(r.other))
-		mustReject(r.T, r.victim, "point log.dirs to the correct directory")
-		mustReject(r.T, r.other, "point log.dirs to the correct directory")
+		mustReject(r.T, r.victim, "point log.dirs to the right directory")
+		mustReject(r.T, r.other, "point log.dirs to the right directory")
 		shell(r.T, swap, dataOf(r.victim), dataOf(r.other))
 	}},
 	{"wrong cluster id", func(r round) {

@@ -53,9 +53,9 @@ var mistakes = []mistake{
 		a.files, b.files = b.files, a.files
 		ownA, ownB := b.files, a.files
 		s.expectRejection(a, b)
-		s.remedies["point log.dirs to the correct directory"] = func(m *Member) {
+		s.remedies["point log.dirs to the right directory"] = func(m *Member) {
 			if other := map[*Member]*Member{a: b, b: a}[m]; other.Running() {
-				other.mustExit("point log.dirs to the correct directory")
+				other.mustExit("point log.dirs to the right directory")
 				s.checkUnchanged(other)
 			}
 			a.files, b.files = ownA, ownB
@@ -233,7 +233,7 @@ func (s *incident) followAdvice() {
 
 func (s *incident) remedy(m *Member, err error) {
 	s.checkUnchanged(m)
-	if _, swapped := s.remedies["point log.dirs to the correct directory"]; m != s.victim && !swapped {
+	if _, swapped := s.remedies["point log.dirs to the right directory"]; m != s.victim && !swapped {
 		s.failf("node %d stopped for a mistake on node %d: %v", m.ID, s.victim.ID, err)
 	}
 	for text, remedy := range s.remedies {
