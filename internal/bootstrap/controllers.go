@@ -121,7 +121,7 @@ func (o Options) checkJoin(controllers []controller, clusterID string) (err erro
 const joinAdvice = "Correct controller.quorum.voters. To add a controller, run kafka-features upgrade --feature kraft.version=1, " +
 	"configure the new node with controller.quorum.bootstrap.servers instead, and run kafka-metadata-quorum add-controller"
 
-// awaitOwnNodeID queries the controllers until the leader reports no other process under this node id, and returns their
+// awaitOwnNodeID queries the controllers until the leader reports no other process under this node ID, and returns their
 // last responses.
 func (o Options) awaitOwnNodeID(ctx context.Context, addresses []string) ([]controller, error) {
 	for began := time.Now(); ; {
@@ -197,7 +197,7 @@ func addressOf(v config.Voter) string { return net.JoinHostPort(v.Host, strconv.
 // isVoter reports whether this node is in controller.quorum.voters.
 func isVoter(cfg *config.Static) bool { return slices.Contains(idsOf(cfg.Voters()), cfg.NodeID()) }
 
-// idsOf returns the sorted node ids of controller.quorum.voters. Hosts are not compared, because they may change.
+// idsOf returns the sorted node IDs of controller.quorum.voters. Hosts are not compared, because they may change.
 func idsOf(voters []config.Voter) []int32 {
 	ids := make([]int32, len(voters))
 	for i, v := range voters {

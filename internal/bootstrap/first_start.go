@@ -20,7 +20,7 @@ import (
 // start requires all voters, one configuration never creates two clusters, even if voters are late, partitioned or
 // killed. A voter that has lost its disk stays unformatted until the others have a leader.
 
-// agreeOnClusterID waits until the cluster has an id.
+// agreeOnClusterID waits until the cluster has an ID.
 func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
 	u := &undecided{authenticate: o.Authenticate, state: quorum.PeerState{
 		LeaderID: -1, NodeID: o.Config.NodeID(), Members: ConfiguredVoters(o.Config),
@@ -102,7 +102,7 @@ func (o Options) chooseClusterID(controllers []controller, u *undecided) (id, wa
 	return id, ""
 }
 
-// undecided responds on the controller listeners until the cluster has an id. It implements server.Handler.
+// undecided responds on the controller listeners until the cluster has an ID. It implements server.Handler.
 type undecided struct {
 	state quorum.PeerState
 	// rejoining is set when another voter has a log in which this node took part.

@@ -18,7 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// NewUUID returns a random UUID (version 4) as Kafka generates them: never a reserved id, and
+// NewUUID returns a random UUID (version 4) as Kafka generates them: never a reserved ID, and
 // its text never starts with a dash, which a command line would read as an option.
 func NewUUID() wire.UUID {
 	for {
@@ -36,12 +36,12 @@ type Options struct {
 	Config *config.Static
 	FS     vfs.FS
 	Log    *slog.Logger
-	// ClusterID is the cluster id that the operator has configured, or "".
+	// ClusterID is the cluster ID that the operator has configured, or "".
 	ClusterID string
 	// Peer configures connections to other controllers.
 	Peer peer.Options
 	// Serve opens the controller listeners and passes their requests to h until stop is called. It is used by a voter
-	// that waits for the cluster id.
+	// that waits for the cluster ID.
 	Serve func(h server.Handler) (stop func(), err error)
 	// Authenticate handles the requests on a connection accepted by Serve until it is authenticated.
 	Authenticate func(c *server.Conn, frame []byte, out *server.Response) error
@@ -57,7 +57,7 @@ type Identity struct {
 }
 
 // Identify returns the identity of a node, from its data directories or else from the configuration or the other
-// controllers. A voter without data waits until the cluster has an id; if ctx ends first, the error is ctx.Err().
+// controllers. A voter without data waits until the cluster has an ID; if ctx ends first, the error is ctx.Err().
 // Other errors explain to the operator what to do.
 func Identify(ctx context.Context, o Options) (Identity, error) {
 	id, err := o.findClusterID(ctx)

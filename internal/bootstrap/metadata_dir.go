@@ -14,7 +14,7 @@ import (
 // metadataLogName is the directory of the metadata log, as in Kafka.
 const metadataLogName = metadata.ClusterMetadataTopic + "-0"
 
-// MetadataDir is metadata.log.dir with its directory id.
+// MetadataDir is metadata.log.dir with its directory ID.
 type MetadataDir struct {
 	Path string
 	ID   wire.UUID

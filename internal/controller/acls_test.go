@@ -36,7 +36,7 @@ func TestACLsAreCreatedAndDeleted(t *testing.T) {
 		}), acl(func(a *creation) { a.ResourceName = "" }), acl(func(a *creation) { a.ResourceType = 4 }),
 		acl(func(a *creation) { a.Principal = "alice" }), acl(func(a *creation) { a.Host = "10.0.0.0/33" }))
 	for i, r := range results {
-		if refused := i > 2; (r.ErrorCode == wire.InvalidRequest) != refused || (r.ErrorMessage != nil) != refused {
+		if rejected := i > 2; (r.ErrorCode == wire.InvalidRequest) != rejected || (r.ErrorMessage != nil) != rejected {
 			t.Errorf("%d: %+v", i, r)
 		}
 	}

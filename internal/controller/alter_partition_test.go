@@ -36,14 +36,14 @@ func (l *partitionFixture) alterISR(
 	if resp.ErrorCode != wire.None {
 		return partitionResponse{}, resp.ErrorCode
 	}
-	answer := resp.Topics[0].Partitions[0]
-	return answer, answer.ErrorCode
+	got := resp.Topics[0].Partitions[0]
+	return got, got.ErrorCode
 }
 
 func (l *partitionFixture) mustAlter(isr ...int32) {
 	l.t.Helper()
 	if _, code := l.alterISR(isr); code != wire.None {
-		l.t.Fatalf("in-sync set %v: %s", isr, code.Name())
+		l.t.Fatalf("ISR %v: %s", isr, code.Name())
 	}
 }
 
@@ -59,16 +59,16 @@ func TestAlterPartition(t *testing.T) {
 		{[]int32{2, 1, 3}, "leader 1 epoch 0 isr [2 1 3]"},
 	} {
 		before := l.image().TopicByName("t").Partition(0).PartitionEpoch
-		answer, code := l.alterISR(step.isr)
-		if code != wire.None || answer.LeaderId != 1 || answer.LeaderEpoch != 0 || answer.PartitionEpoch != before+1 ||
-			!slices.Equal(answer.Isr, step.isr) {
-			t.Fatalf("%v: %s, %+v", step.isr, code.Name(), answer)
+		got, code := l.alterISR(step.isr)
+		if code != wire.None || got.LeaderId != 1 || got.LeaderEpoch != 0 || got.PartitionEpoch != before+1 ||
+			!slices.Equal(got.Isr, step.isr) {
+			t.Fatalf("%v: %s, %+v", step.isr, code.Name(), got)
 		}
 		l.mustBe(fmt.Sprint(step.isr), step.want)
 	}
 	end := l.log.End()
-	if answer, code := l.alterISR([]int32{2, 1, 3}); code != wire.None || l.log.End() != end {
-		t.Fatalf("the same again: %s, %+v", code.Name(), answer)
+	if got, code := l.alterISR([]int32{2, 1, 3}); code != wire.None || l.log.End() != end {
+		t.Fatalf("the same again: %s, %+v", code.Name(), got)
 	}
 	l.check()
 }
@@ -232,11 +232,11 @@ func TestRecoveryEnds(t *testing.T) {
 		t.Errorf("a follower of a leader that recovers: %s", code.Name())
 	}
 	if _, code := l.alterISR([]int32{2}, recovers); code != wire.None {
-		t.Errorf("it still recovers: %s", code.Name())
+		t.Errorf("still recovering: %s", code.Name())
 	}
-	answer, code := l.alterISR([]int32{2})
-	if code != wire.None || answer.LeaderRecoveryState != metadata.Recovered {
-		t.Errorf("recovered: %s, %+v", code.Name(), answer)
+	got, code := l.alterISR([]int32{2})
+	if code != wire.None || got.LeaderRecoveryState != metadata.Recovered {
+		t.Errorf("recovered: %s, %+v", code.Name(), got)
 	}
 	l.mustBe("recovered", "leader 2 epoch 2 isr [2]")
 	l.mustAlter(2, 1)

@@ -63,7 +63,7 @@ func (d *decision) bootstrap() int16 {
 		d.records = first
 		return level
 	}
-	// The transaction's name carries the cluster id.
+	// The transaction's name carries the cluster ID.
 	name := metadata.BootstrapName(d.ClusterID)
 	d.add(&wire.BeginTransactionRecord{Name: &name})
 	d.records = append(d.records, first...)

@@ -50,7 +50,7 @@ func (f *fixture) checkIndex(brokers int32) {
 			}
 		}
 		if found := f.brokerIndex(id); !slices.Equal(found, all) {
-			f.t.Fatalf("broker %d: found %v, there are %v", id, found, all)
+			f.t.Fatalf("broker %d: got %v, want %v", id, found, all)
 		}
 	}
 }

@@ -105,7 +105,7 @@ func TestDuplicateRegistrationIsRejectedUntilSessionExpires(t *testing.T) {
 		}
 		time.Sleep(200 * time.Millisecond)
 		if code := try(Caller{Broker: 1}); code != wire.None {
-			t.Fatalf("a new process after a silent session: %v", code)
+			t.Fatalf("new process after session expiry: %v", code)
 		}
 		if resp := f.beat(1, epoch); resp.ErrorCode != wire.StaleBrokerEpoch {
 			t.Fatalf("a heartbeat of the replaced process: %+v", resp)
@@ -188,7 +188,7 @@ func TestHeartbeatStates(t *testing.T) {
 					got += "D"
 				}
 				if fenced := f.image().Broker(2).Fenced; fenced != resp.IsFenced {
-					t.Fatalf("the answer says fenced %v, the metadata %v", resp.IsFenced, fenced)
+					t.Fatalf("fenced = %v in the response, %v in the metadata", resp.IsFenced, fenced)
 				}
 			}
 			if got[1:] != c.want {
@@ -310,7 +310,7 @@ func TestCordonedDirectories(t *testing.T) {
 	f.beat(2, epochs[2], cordon([]wire.UUID{{2, 2}}))
 	f.beat(2, epochs[2], cordon(nil))
 	if f.log.End() != end {
-		t.Fatal("what is known was written again")
+		t.Fatal("unchanged state was written again")
 	}
 	for _, p := range f.create("t", 8, 1).Partitions() {
 		if p.Leader != 1 {

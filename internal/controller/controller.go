@@ -27,7 +27,7 @@ type Options struct {
 	Static    *config.Static
 	// Rand randomizes replica placement. It is only used on the shard's loop.
 	Rand *rand.Rand
-	// NewUUID generates topic ids.
+	// NewUUID generates topic IDs.
 	NewUUID func() wire.UUID
 
 	// Bootstrap holds the first records of a new cluster, such as the features given to

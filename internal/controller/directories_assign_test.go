@@ -44,14 +44,14 @@ func TestAssignReplicasToDirs(t *testing.T) {
 		want      wire.ErrorCode
 		state     string
 	}{
-		{"one of its directories", 1, wire.UUID{8}, topic, 0, wire.None, "leader 1 epoch 0 isr [1 2]"},
+		{"own directory", 1, wire.UUID{8}, topic, 0, wire.None, "leader 1 epoch 0 isr [1 2]"},
 		{"the same again", 1, wire.UUID{8}, topic, 0, wire.None, "leader 1 epoch 0 isr [1 2]"},
 		{"unknown topic", 1, wire.UUID{8}, wire.UUID{99}, 0, wire.UnknownTopicId, "leader 1 epoch 0 isr [1 2]"},
 		{"unknown partition", 1, wire.UUID{8}, topic, 9, wire.UnknownTopicOrPartition, "leader 1 epoch 0 isr [1 2]"},
 		{"not a replica", 3, wire.UUID{2, 3}, topic, 0, wire.NotLeaderOrFollower, "leader 1 epoch 0 isr [1 2]"},
 		{"a lost directory", 1, metadata.LostDir, topic, 0, wire.None, "leader 2 epoch 1 isr [2] elr [1]"},
-		{"a directory that is not its own", 2, wire.UUID{2, 3}, topic, 0, wire.None, "leader -1 epoch 2 isr [] elr [1 2] last [2]"},
-		{"moved to a good one", 2, wire.UUID{2, 2}, topic, 0, wire.None, "leader 2 epoch 3 isr [2] elr [1]"},
+		{"foreign directory", 2, wire.UUID{2, 3}, topic, 0, wire.None, "leader -1 epoch 2 isr [] elr [1 2] last [2]"},
+		{"moved to an online directory", 2, wire.UUID{2, 2}, topic, 0, wire.None, "leader 2 epoch 3 isr [2] elr [1]"},
 	} {
 		if codes := l.assign(c.id, c.dir, c.topic, c.partition); len(codes) != 1 || codes[0] != c.want {
 			t.Errorf("%s: %v, want %s", c.what, codes, c.want.Name())
@@ -101,7 +101,7 @@ func TestControllerRegistration(t *testing.T) {
 	}
 	end := f.image().EndOffset()
 	if resp, err := f.c.ControllerRegistration(Caller{}, req); err != nil || resp.ErrorCode != wire.None || f.image().EndOffset() != end {
-		t.Errorf("asked again: %+v, %v, records up to %d", resp, err, f.image().EndOffset())
+		t.Errorf("retry: %+v, %v, records up to %d", resp, err, f.image().EndOffset())
 	}
 	f.check()
 }
@@ -114,10 +114,10 @@ func TestRemovedDirectoryIsNotEligible(t *testing.T) {
 		dirs     []wire.UUID
 		want     string
 	}{
-		"all are there":          {wire.UUID{8}, []wire.UUID{{7}, {8}}, "leader 2 epoch 1 isr [2] elr [1]"},
-		"another one is missing": {wire.UUID{7}, []wire.UUID{{7}}, "leader 2 epoch 1 isr [2] elr [1]"},
-		"its own is missing":     {wire.UUID{8}, []wire.UUID{{7}}, "leader 2 epoch 1 isr [2]"},
-		"it had none yet":        {metadata.UnassignedDir, []wire.UUID{{7}}, "leader 2 epoch 1 isr [2] elr [1]"},
+		"all directories present":   {wire.UUID{8}, []wire.UUID{{7}, {8}}, "leader 2 epoch 1 isr [2] elr [1]"},
+		"other directory missing":   {wire.UUID{7}, []wire.UUID{{7}}, "leader 2 epoch 1 isr [2] elr [1]"},
+		"replica directory missing": {wire.UUID{8}, []wire.UUID{{7}}, "leader 2 epoch 1 isr [2]"},
+		"unassigned directory":      {metadata.UnassignedDir, []wire.UUID{{7}}, "leader 2 epoch 1 isr [2] elr [1]"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newPartitionFixture(t, []int32{1, 2}, "min.insync.replicas", "2")
@@ -156,7 +156,7 @@ func TestEmptyLeaderIsNotElected(t *testing.T) {
 			l.fence(2)
 			if c.fenced {
 				l.fence(1)
-				l.mustBe("its process ended", "leader -1 epoch 1 isr [] elr [1] last [1]")
+				l.mustBe("after the process exited", "leader -1 epoch 1 isr [] elr [1] last [1]")
 			}
 			req := registration(1, 9)
 			req.LogDirs = []wire.UUID{{9}}
@@ -165,11 +165,11 @@ func TestEmptyLeaderIsNotElected(t *testing.T) {
 				t.Fatalf("%+v, %v", resp, err)
 			}
 			l.epochs[1] = resp.BrokerEpoch
-			l.mustBe("it has another disk", c.want)
+			l.mustBe("with a new disk", c.want)
 			l.assign(1, wire.UUID{9}, topic, 0)
 			l.unfence(1)
 			l.unfence(2)
-			l.mustBe("all are there", c.want)
+			l.mustBe("all directories present", c.want)
 			l.fence(1)
 			if code := l.elect(electUnclean, "t", 0); code != wire.None {
 				t.Errorf("an operator chooses: %s", code.Name())

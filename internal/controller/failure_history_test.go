@@ -32,13 +32,13 @@ func TestKIP966LastReplicaStanding(t *testing.T) {
 	l := newPartitionFixture(t, []int32{1, 2, 3}, "min.insync.replicas", "2")
 	l.mustAlter(2, 1)
 	l.fence(1)
-	l.mustBe("one is left", "leader 2 epoch 1 isr [2] elr [1]")
+	l.mustBe("one replica left", "leader 2 epoch 1 isr [2] elr [1]")
 	l.restart(2, false)
-	l.mustBe("it lost power", "leader -1 epoch 2 isr [] elr [1] last [2]")
+	l.mustBe("after the power failure", "leader -1 epoch 2 isr [] elr [1] last [2]")
 	l.unfence(2)
-	l.mustBe("it is back", "leader -1 epoch 2 isr [] elr [1] last [2]")
+	l.mustBe("after the restart", "leader -1 epoch 2 isr [] elr [1] last [2]")
 	l.unfence(1)
-	l.mustBe("so is the one that has everything", "leader 1 epoch 3 isr [1]")
+	l.mustBe("after the complete replica restarts", "leader 1 epoch 3 isr [1]")
 }
 
 // A leader that does not know yet that a follower is fenced must not be able to add it to the ISR.
@@ -48,14 +48,14 @@ func TestKAFKA13916FencedReplicaJoins(t *testing.T) {
 	epoch := l.image().TopicByName("t").Partition(0).PartitionEpoch
 	l.fence(3)
 	if got := l.image().TopicByName("t").Partition(0).PartitionEpoch; got != epoch {
-		t.Fatal("the fence changed the partition: its epoch alone would refuse")
+		t.Fatal("fencing changed the partition, so the request would fail on its epoch alone")
 	}
 	if _, code := l.alterISR([]int32{1, 2, 3}); code != wire.IneligibleReplica {
 		t.Fatalf("a fenced follower: %s", code.Name())
 	}
 	l.fence(2)
 	l.fence(1)
-	l.mustBe("all are gone", "leader -1 epoch 1 isr [] elr [1] last [1]")
+	l.mustBe("all replicas down", "leader -1 epoch 1 isr [] elr [1] last [1]")
 }
 
 // A follower restarts with an empty disk while its leader's AlterPartition request is in flight. The request contains
@@ -72,7 +72,7 @@ func TestKAFKA14139EmptyDiskJoins(t *testing.T) {
 	if _, code := l.alterISR([]int32{1, 2, 3}, stale); code != wire.IneligibleReplica {
 		t.Fatalf("an empty follower: %s", code.Name())
 	}
-	l.mustBe("it is not in", "leader 1 epoch 0 isr [1 2]")
+	l.mustBe("not in the ISR", "leader 1 epoch 0 isr [1 2]")
 	l.mustAlter(1, 2, 3) // after it has caught up with its new epoch
 }
 
@@ -80,7 +80,7 @@ func TestKAFKA14139EmptyDiskJoins(t *testing.T) {
 func TestKIP841ShuttingDownReplicaJoins(t *testing.T) {
 	l := newPartitionFixture(t, []int32{2, 1, 3})
 	l.beat(2, l.epochs[2], func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true })
-	l.mustBe("it shuts down", "leader 1 epoch 1 isr [1 3]")
+	l.mustBe("shutting down", "leader 1 epoch 1 isr [1 3]")
 	if _, code := l.alterISR([]int32{1, 3, 2}); code != wire.IneligibleReplica {
 		t.Fatalf("%s", code.Name())
 	}
@@ -134,14 +134,14 @@ func TestZombieLeader(t *testing.T) {
 	}
 	l.unfence(1)
 	if _, code := l.alterISR([]int32{1}, zombie); code != wire.FencedLeaderEpoch {
-		t.Errorf("when it is back: %s", code.Name())
+		t.Errorf("after unfencing: %s", code.Name())
 	}
 	old := l.epochs[1]
 	l.restart(1, true)
 	if _, code := l.alterISR([]int32{1}, zombie, func(r *wire.AlterPartitionRequest, _ *partitionRequest) {
 		r.BrokerEpoch = old
 	}); code != wire.StaleBrokerEpoch {
-		t.Errorf("when another process took its id: %s", code.Name())
+		t.Errorf("after a new process registered: %s", code.Name())
 	}
 	l.mustBe("nothing changed", "leader 2 epoch 1 isr [2 3]")
 }

@@ -36,7 +36,7 @@ func TestRejectedAppend(t *testing.T) {
 		}
 		f.log.FailAppends(nil)
 		if f.image().TopicByName("t") != nil {
-			t.Fatal("the topic is there")
+			t.Fatal("the topic exists")
 		}
 	}
 	f.check()
@@ -47,21 +47,21 @@ func TestUnknownOutcome(t *testing.T) {
 	f := newFixture(t)
 	f.start(1)
 	f.log.Hold()
-	answer := make(chan error, 1)
+	result := make(chan error, 1)
 	go func() {
 		_, err := f.c.CreateTopics(Caller{}, oneTopic("t"))
-		answer <- err
+		result <- err
 	}()
 	for end := f.log.End(); f.log.End() == end; {
 		// Wait for the append; nothing else is running.
 	}
 	select {
-	case err := <-answer:
-		t.Fatalf("answered before the commit: %v", err)
+	case err := <-result:
+		t.Fatalf("responded before the commit: %v", err)
 	default:
 	}
 	f.c.Resign()
-	if err := <-answer; !errors.Is(err, wire.RequestTimedOut) || !errors.Is(err, shard.ErrUnknownOutcome) {
+	if err := <-result; !errors.Is(err, wire.RequestTimedOut) || !errors.Is(err, shard.ErrUnknownOutcome) {
 		t.Fatalf("err = %v", err)
 	}
 }
@@ -88,7 +88,7 @@ func TestResponseWaitsForUncommittedDependency(t *testing.T) {
 	go ask(second)
 	select {
 	case got := <-second:
-		t.Fatalf("answered %s before the commit", got)
+		t.Fatalf("responded with %s before the commit", got)
 	default:
 	}
 	f.log.Release()

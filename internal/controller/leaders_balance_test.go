@@ -52,12 +52,12 @@ func TestPreferredLeadersComeBack(t *testing.T) {
 		wait     time.Duration
 		back     bool
 	}{
-		"by default":         {nil, 301 * time.Second, true},
-		"not at once":        {nil, 299 * time.Second, false},
-		"configured":         {[]string{"leader.imbalance.check.interval.seconds=10"}, 11 * time.Second, true},
-		"switched off":       {[]string{"auto.leader.rebalance.enable=false"}, time.Hour, false},
-		"again and again":    {[]string{"leader.imbalance.check.interval.seconds=1"}, time.Hour, true},
-		"at the second look": {[]string{"leader.imbalance.check.interval.seconds=100"}, 250 * time.Second, true},
+		"by default":          {nil, 301 * time.Second, true},
+		"not immediately":     {nil, 299 * time.Second, false},
+		"configured":          {[]string{"leader.imbalance.check.interval.seconds=10"}, 11 * time.Second, true},
+		"switched off":        {[]string{"auto.leader.rebalance.enable=false"}, time.Hour, false},
+		"again and again":     {[]string{"leader.imbalance.check.interval.seconds=1"}, time.Hour, true},
+		"at the second check": {[]string{"leader.imbalance.check.interval.seconds=100"}, 250 * time.Second, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -112,9 +112,9 @@ func TestPreferredLeadersComeBackOnceInSync(t *testing.T) {
 		wait     time.Duration
 		back     bool
 	}{
-		"soon":             {nil, 6 * time.Second, true},
-		"when it is quiet": {nil, 4 * time.Second, false},
-		"switched off":     {[]string{"auto.leader.rebalance.enable=false"}, time.Hour, false},
+		"soon":                   {nil, 6 * time.Second, true},
+		"after the quiet period": {nil, 4 * time.Second, false},
+		"switched off":           {[]string{"auto.leader.rebalance.enable=false"}, time.Hour, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -160,11 +160,11 @@ func TestPeriodicCheckElectsLeaders(t *testing.T) {
 			return f.image().TopicByName("t").Partition(0).Leader
 		}
 		if leader() != -1 {
-			t.Fatal("there is a leader at once")
+			t.Fatal("a leader was elected immediately")
 		}
 		time.Sleep(7 * time.Second)
 		if got := leader(); got != 2 {
-			t.Errorf("leader %d after the look", got)
+			t.Errorf("leader %d after the check", got)
 		}
 		f.check()
 	})

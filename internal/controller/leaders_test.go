@@ -100,7 +100,7 @@ func TestLeaders(t *testing.T) {
 			{"process after the fence", func(l *partitionFixture) { l.restart(1, false) }, "leader -1 epoch 5 isr [1]"},
 			{"unfenced", func(l *partitionFixture) { l.unfence(1) }, "leader 1 epoch 6 isr [1]"},
 		}},
-		"large in-sync set": {[]int32{1, 2, 3}, []string{"min.insync.replicas", "2"}, []step{
+		"large ISR": {[]int32{1, 2, 3}, []string{"min.insync.replicas", "2"}, []step{
 			{"leader restarts", func(l *partitionFixture) { l.restart(1, true) }, "leader 2 epoch 1 isr [2 3]"},
 			{"unfenced", func(l *partitionFixture) { l.unfence(1) }, "leader 2 epoch 1 isr [2 3]"},
 			{"rejoins", func(l *partitionFixture) { l.rejoin(2, 3, 1) }, "leader 2 epoch 1 isr [2 3 1]"},
@@ -108,36 +108,37 @@ func TestLeaders(t *testing.T) {
 		}},
 		// If there are fewer than min.insync.replicas, replicas that leave the ISR stay eligible.
 		"intact ones stay eligible": {[]int32{1, 2, 3}, []string{"min.insync.replicas", "2"}, []step{
-			{"one leaves", func(l *partitionFixture) { l.fence(3) }, "leader 1 epoch 0 isr [1 2]"},
+			{"one replica leaves", func(l *partitionFixture) { l.fence(3) }, "leader 1 epoch 0 isr [1 2]"},
 			{"another leaves", func(l *partitionFixture) { l.fence(2) }, "leader 1 epoch 0 isr [1] elr [2]"},
 			{"the last leaves", func(l *partitionFixture) { l.fence(1) }, "leader -1 epoch 1 isr [] elr [1 2] last [1]"},
 			{"intact process", func(l *partitionFixture) { l.restart(2, true) }, "leader -1 epoch 1 isr [] elr [1 2] last [1]"},
 			{"is elected", func(l *partitionFixture) { l.unfence(2) }, "leader 2 epoch 2 isr [2] elr [1]"},
-			{"another comes", func(l *partitionFixture) { l.unfence(1) }, "leader 2 epoch 2 isr [2] elr [1]"},
+			{"another replica joins", func(l *partitionFixture) { l.unfence(1) }, "leader 2 epoch 2 isr [2] elr [1]"},
 			{"rejoins", func(l *partitionFixture) { l.rejoin(2, 1) }, "leader 2 epoch 2 isr [2 1]"},
 		}},
-		"those that lost something do not": {[]int32{1, 2, 3}, []string{"min.insync.replicas", "2"}, []step{
+		"replicas that lost data are not eligible": {[]int32{1, 2, 3}, []string{"min.insync.replicas", "2"}, []step{
 			{"two leave", func(l *partitionFixture) { l.fence(3); l.fence(2) }, "leader 1 epoch 0 isr [1] elr [2]"},
-			{"one lost", func(l *partitionFixture) { l.restart(2, false) }, "leader 1 epoch 0 isr [1]"},
+			{"one replica lost data", func(l *partitionFixture) { l.restart(2, false) }, "leader 1 epoch 0 isr [1]"},
 			{"the last leaves", func(l *partitionFixture) { l.fence(1) }, "leader -1 epoch 1 isr [] elr [1] last [1]"},
-			{"it may not lead", func(l *partitionFixture) { l.unfence(2); l.unfence(3) }, "leader -1 epoch 1 isr [] elr [1] last [1]"},
-			{"the eligible one may", func(l *partitionFixture) { l.unfence(1) }, "leader 1 epoch 2 isr [1]"},
+			{"the incomplete replica is not elected", func(l *partitionFixture) { l.unfence(2); l.unfence(3) },
+				"leader -1 epoch 1 isr [] elr [1] last [1]"},
+			{"the eligible replica is elected", func(l *partitionFixture) { l.unfence(1) }, "leader 1 epoch 2 isr [1]"},
 		}},
 		// No replica is certain to have everything, so the last leader is the best choice.
-		"the last leader leads with what is left": {[]int32{1, 2}, []string{"min.insync.replicas", "2"}, []step{
-			{"one leaves", func(l *partitionFixture) { l.fence(2) }, "leader 1 epoch 0 isr [1] elr [2]"},
+		"the last leader is elected as a fallback": {[]int32{1, 2}, []string{"min.insync.replicas", "2"}, []step{
+			{"one replica leaves", func(l *partitionFixture) { l.fence(2) }, "leader 1 epoch 0 isr [1] elr [2]"},
 			{"and lost", func(l *partitionFixture) { l.restart(2, false) }, "leader 1 epoch 0 isr [1]"},
 			{"the leader lost as well", func(l *partitionFixture) { l.restart(1, false) }, "leader -1 epoch 1 isr [] last [1]"},
 			{"the other may not lead", func(l *partitionFixture) { l.unfence(2) }, "leader -1 epoch 1 isr [] last [1]"},
 			{"the last leader may", func(l *partitionFixture) { l.unfence(1) }, "leader 1 epoch 2 isr [1] recovering"},
 		}},
 		"unclean election": {[]int32{1, 2}, []string{"min.insync.replicas", "1", "unclean.leader.election.enable", "true"}, []step{
-			{"one leaves", func(l *partitionFixture) { l.fence(2) }, "leader 1 epoch 0 isr [1]"},
+			{"one replica leaves", func(l *partitionFixture) { l.fence(2) }, "leader 1 epoch 0 isr [1]"},
 			{"the leader leaves", func(l *partitionFixture) { l.fence(1) }, "leader -1 epoch 1 isr [] elr [1] last [1]"},
 			{"the other leads", func(l *partitionFixture) { l.unfence(2) }, "leader 2 epoch 2 isr [2] recovering"},
 		}},
 		"enough eligible replicas clear": {[]int32{1, 2, 3}, []string{"min.insync.replicas", "3"}, []step{
-			{"one leaves", func(l *partitionFixture) { l.fence(3) }, "leader 1 epoch 0 isr [1 2] elr [3]"},
+			{"one replica leaves", func(l *partitionFixture) { l.fence(3) }, "leader 1 epoch 0 isr [1 2] elr [3]"},
 			{"smaller set", func(l *partitionFixture) {
 				l.alter(metadata.Resource{Type: metadata.TopicResource, Name: "t"}, "min.insync.replicas", "2")
 			}, "leader 1 epoch 0 isr [1 2]"},

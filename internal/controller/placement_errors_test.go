@@ -39,7 +39,7 @@ func TestTopicsWithFewBrokers(t *testing.T) {
 			"All brokers are currently fenced, or have all their log directories cordoned."},
 		"one shuts down":               {shutDown, 3, nil, wire.InvalidReplicationFactor, onlyTwo},
 		"one shuts down, two are left": {shutDown, 2, nil, wire.None, "2 of 2, 2 in sync"},
-		"one is gone in order": {func(l *partitionFixture) { shutDown(l); l.fence(1); fence(1)(l) }, 2, nil, wire.None,
+		"one has shut down": {func(l *partitionFixture) { shutDown(l); l.fence(1); fence(1)(l) }, 2, nil, wire.None,
 			"2 of 2, 2 in sync"},
 		"one is cordoned": {cordon, 3, nil, wire.InvalidReplicationFactor, onlyTwo},
 		"on a fenced one": {fence(3), -1, []int32{3}, wire.InvalidReplicaAssignment,

@@ -9,7 +9,7 @@ import (
 // producerIDBlock is the number of producer IDs in one allocation.
 const producerIDBlock = 1000
 
-// AllocateProducerIDs assigns a broker the next block of producer ids (KIP-730).
+// AllocateProducerIDs assigns a broker the next block of producer IDs (KIP-730).
 func (c *Controller) AllocateProducerIDs(_ Caller, req *wire.AllocateProducerIdsRequest) (*wire.AllocateProducerIdsResponse, error) {
 	return decide(c, func(d *decision) (*wire.AllocateProducerIdsResponse, error) {
 		if _, f := d.brokerOf(req.BrokerId, req.BrokerEpoch); f != nil {

@@ -162,7 +162,7 @@ func (w *model) registerAny(id int32) {
 	for t := range w.image().Topics() {
 		for p, part := range t.Partitions() {
 			if part.Leader == id {
-				w.rt.Fatalf("%s-%d is led by a process that has just come: %s", t.Name, p, partitionState(part))
+				w.rt.Fatalf("%s-%d is led by a newly registered process: %s", t.Name, p, partitionState(part))
 			}
 		}
 	}
@@ -312,7 +312,7 @@ func (w *model) checkPartition(image *metadata.Image, key partitionKey, p *metad
 	case p.Leader != metadata.NoLeader && !slices.Contains(p.ISR, p.Leader):
 		w.rt.Fatalf("%s: the leader is not in sync", state)
 	case p.Leader == metadata.NoLeader && !electable && len(p.LastKnownELR) == 0:
-		w.rt.Fatalf("%s: nobody can ever lead", state)
+		w.rt.Fatalf("%s: no replica can ever be elected", state)
 	case p.Leader == metadata.NoLeader && slices.ContainsFunc(p.ISR, active):
 		w.rt.Fatalf("%s: an active replica is in sync and does not lead", state)
 	case p.LeaderRecoveryState == metadata.Recovering && len(p.ISR) > 1:
@@ -320,7 +320,7 @@ func (w *model) checkPartition(image *metadata.Image, key partitionKey, p *metad
 	case containsOther(slices.Concat(p.AddingReplicas, p.RemovingReplicas, p.ISR, p.ELR), p.Replicas) || repeats(p.Replicas):
 		w.rt.Fatalf("%s: the lists do not fit", state)
 	case repeats(slices.Concat(p.ISR, p.ELR)):
-		w.rt.Fatalf("%s: in sync and eligible at once", state)
+		w.rt.Fatalf("%s: a replica is in both the ISR and the ELR", state)
 	}
 	was, ok := w.seen[key]
 	if !ok {

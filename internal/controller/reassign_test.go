@@ -52,7 +52,7 @@ func TestReassign(t *testing.T) {
 	}
 	newLeader := func(l *partitionFixture, isr ...int32) {
 		if _, code := l.alterISR(isr); code != wire.NewLeaderElected {
-			l.t.Errorf("the leader is told %s", code.Name())
+			l.t.Errorf("the leader got %s", code.Name())
 		}
 	}
 	for name, c := range map[string]struct {
@@ -73,11 +73,11 @@ func TestReassign(t *testing.T) {
 			{"done", func(l *partitionFixture) { l.mustAlter(1, 2, 3, 4) }, "[1 2 4] leader 1 epoch 1 isr [1 2 4]"},
 		}},
 		"other order": {[]int32{1, 2, 3}, nil, []step{
-			{"at once", func(l *partitionFixture) { l.mustReassign(3, 1, 2) }, "[3 1 2] leader 1 epoch 0 isr [1 2 3]"},
+			{"immediately", func(l *partitionFixture) { l.mustReassign(3, 1, 2) }, "[3 1 2] leader 1 epoch 0 isr [1 2 3]"},
 			{"the same again", func(l *partitionFixture) { l.mustReassign(3, 1, 2) }, "[3 1 2] leader 1 epoch 0 isr [1 2 3]"},
 		}},
 		"fewer": {[]int32{1, 2, 3}, nil, []step{
-			{"at once", func(l *partitionFixture) { l.mustReassign(2) }, "[2] leader 2 epoch 1 isr [2]"},
+			{"immediately", func(l *partitionFixture) { l.mustReassign(2) }, "[2] leader 2 epoch 1 isr [2]"},
 		}},
 		"fewer, of which none is in sync": {[]int32{1, 2, 3}, nil, []step{
 			{"alone", func(l *partitionFixture) { l.mustAlter(1) }, "[1 2 3] leader 1 epoch 0 isr [1]"},
@@ -99,7 +99,7 @@ func TestReassign(t *testing.T) {
 			{"begun", func(l *partitionFixture) { l.mustReassign(4, 5) }, "[4 5 1 2] adding [4 5] removing [1 2] leader 1 epoch 0 isr [1 2]"},
 			{"one is in sync", func(l *partitionFixture) { l.mustAlter(1, 2, 4) },
 				"[4 5 1 2] adding [4 5] removing [1 2] leader 1 epoch 0 isr [1 2 4]"},
-			{"the leader goes", func(l *partitionFixture) { l.fence(1) }, "[4 5 1 2] adding [4 5] removing [1 2] leader 4 epoch 1 isr [2 4]"},
+			{"the leader is removed", func(l *partitionFixture) { l.fence(1) }, "[4 5 1 2] adding [4 5] removing [1 2] leader 4 epoch 1 isr [2 4]"},
 			{"taken back", func(l *partitionFixture) { l.mustReassign() }, "[1 2] leader 2 epoch 2 isr [2]"},
 		}},
 		"another target on the way": {[]int32{1, 2, 3}, nil, []step{
@@ -112,7 +112,7 @@ func TestReassign(t *testing.T) {
 			{"other", func(l *partitionFixture) { l.mustReassign(5, 2, 3) }, "[5 2 3 1 4] adding [4 5] removing [1 4] leader 1 epoch 0 isr [1 2 3]"},
 			{"taken back", func(l *partitionFixture) { l.mustReassign() }, "[2 3 1] leader 1 epoch 1 isr [1 2 3]"},
 		}},
-		"back where it began": {[]int32{1, 2, 3}, nil, []step{
+		"back to the original replicas": {[]int32{1, 2, 3}, nil, []step{
 			{"begun", func(l *partitionFixture) { l.mustReassign(4, 2, 3) }, "[4 2 3 1] adding [4] removing [1] leader 1 epoch 0 isr [1 2 3]"},
 			{"back", func(l *partitionFixture) { l.mustReassign(1, 2, 3) }, "[1 2 3] leader 1 epoch 1 isr [1 2 3]"},
 		}},
@@ -195,7 +195,7 @@ func TestCancelUncleanly(t *testing.T) {
 	l.fence(2)
 	l.unfence(2)
 	l.mustReassign()
-	// As in Kafka, the replicas that were to be removed come back in the order of their ids.
+	// As in Kafka, the replicas that were to be removed come back in the order of their IDs.
 	if got := l.assigned(); got != "[1 2] leader 1 epoch 2 isr [1] recovering" {
 		t.Fatal(got)
 	}

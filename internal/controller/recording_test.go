@@ -30,16 +30,16 @@ type exchange struct {
 // TestResponsesMatchKafka sends a sequence of requests and compares the responses with those recorded from Apache
 // Kafka.
 func TestResponsesMatchKafka(t *testing.T) {
-	ask := controllerRoundTrip
+	connect := controllerRoundTrip
 	if *kafkaAddress != "" {
-		ask = kafkaRoundTrip
+		connect = kafkaRoundTrip
 	}
-	answer := ask(t)
+	roundTrip := connect(t)
 	ids := map[string]wire.UUID{}
 	var out strings.Builder
 	for _, e := range exchanges() {
 		req := e.request(func(name string) wire.UUID { return ids[name] })
-		resp := answer(req, e.version)
+		resp := roundTrip(req, e.version)
 		if created, ok := resp.(*wire.CreateTopicsResponse); ok && !req.(*wire.CreateTopicsRequest).ValidateOnly {
 			for _, topic := range created.Topics {
 				if topic.ErrorCode == wire.None {
@@ -70,7 +70,7 @@ func compareSections(t *testing.T, got, want string) {
 	}
 	for i := range wantParts {
 		if gotParts[i] != wantParts[i] {
-			t.Errorf("brolga answers\n%s\nKafka answers\n%s", gotParts[i], wantParts[i])
+			t.Errorf("brolga's response:\n%s\nKafka's response:\n%s", gotParts[i], wantParts[i])
 		}
 	}
 }

@@ -84,7 +84,7 @@ func (s *scenario) command(t *testing.T, d *datadriven.TestData) string {
 	case "config":
 		s.alter(metadata.Resource{Type: metadata.TopicResource, Name: "t"}, d.CmdArgs[0].Key, d.CmdArgs[0].Vals[0])
 	default:
-		d.Fatalf(t, "there is no command %s", d.Cmd)
+		d.Fatalf(t, "unknown command %s", d.Cmd)
 	}
 	if code != wire.None {
 		return code.Name() + "\n" + s.partition()

@@ -84,7 +84,7 @@ func TestInvalidScramCredentialsAreRejected(t *testing.T) {
 		users = append(users, c.User)
 	}
 	if len(users) != 2 || len(got) != len(want) {
-		t.Errorf("%d answers; stored: %v", len(got), users)
+		t.Errorf("%d results; stored: %v", len(got), users)
 	}
 	if got := f.alterScram([]scramDeletion{{Name: "known", Mechanism: 1}}); got["known"] != wire.None {
 		t.Error(got)

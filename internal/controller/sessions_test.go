@@ -86,7 +86,7 @@ func TestSilentBrokersAreFenced(t *testing.T) {
 		if resp := w.beat(3, w.epochs[3]); resp.ErrorCode != wire.None || resp.IsFenced {
 			t.Fatalf("a broker that is back: %+v", resp)
 		}
-		w.mustBe("when it is back")
+		w.mustBe("after it reconnects")
 		w.check()
 	})
 }
@@ -190,8 +190,8 @@ func TestLostConnections(t *testing.T) {
 		want    []int32
 	}{
 		"shorter session": {3, func(w *sessionFixture) { lose(w, 3) }, []int32{2}, 1200 * time.Millisecond, []int32{3}},
-		"not at once":     {3, func(w *sessionFixture) { lose(w, 3) }, []int32{2}, 800 * time.Millisecond, nil},
-		"heard of again":  {3, func(w *sessionFixture) { lose(w, 3); w.beat(3, w.epochs[3]) }, []int32{2}, 2700 * time.Millisecond, nil},
+		"not immediately": {3, func(w *sessionFixture) { lose(w, 3) }, []int32{2}, 800 * time.Millisecond, nil},
+		"reconnected":     {3, func(w *sessionFixture) { lose(w, 3); w.beat(3, w.epochs[3]) }, []int32{2}, 2700 * time.Millisecond, nil},
 		"of an old process": {3, func(w *sessionFixture) { w.c.BrokerConnectionLost(3, w.epochs[3]-1) }, []int32{2},
 			2700 * time.Millisecond, nil},
 		"of this process": {3, func(w *sessionFixture) { lose(w, 1) }, []int32{2, 3}, 5 * time.Second, nil},
@@ -217,7 +217,7 @@ func TestLostConnections(t *testing.T) {
 		"proof of death": {3, func(w *sessionFixture) { lose(w, 3); w.c.BrokerProcessDead(3, w.epochs[3]) }, nil, 100 * time.Millisecond,
 			[]int32{3}},
 		"proof without loss": {3, func(w *sessionFixture) { w.c.BrokerProcessDead(3, w.epochs[3]) }, nil, 100 * time.Millisecond, nil},
-		"proof that came too late": {3, func(w *sessionFixture) {
+		"late proof of death": {3, func(w *sessionFixture) {
 			lose(w, 3)
 			w.beat(3, w.epochs[3])
 			w.c.BrokerProcessDead(3, w.epochs[3])

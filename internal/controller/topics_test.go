@@ -100,7 +100,7 @@ func TestDeletedTopicLeavesNothing(t *testing.T) {
 	}
 	second := f.create("t", 1, 1)
 	if second.ID == first.ID || f.image().Config(metadata.TopicResource, "t") != nil {
-		t.Fatal("the new topic has something of the old one")
+		t.Fatal("the new topic inherited state from the deleted topic")
 	}
 	f.check()
 }
@@ -120,7 +120,7 @@ func TestDeletionDisabled(t *testing.T) {
 		}
 	}
 	if f.image().TopicByName("t") == nil {
-		t.Error("the topic is gone")
+		t.Error("the topic was deleted")
 	}
 }
 

@@ -57,7 +57,7 @@ func TestInvalidFeatureUpdateIsRejected(t *testing.T) {
 		}
 	}
 	if level := f.image().Feature(metadata.GroupVersion); level != 1 {
-		t.Errorf("group.version is %d after updates that were refused as a whole", level)
+		t.Errorf("group.version is %d after rejected updates", level)
 	}
 }
 
@@ -65,7 +65,7 @@ func TestUpdateFeatures(t *testing.T) {
 	f := newFixture(t)
 	down := featureUpdate{Feature: "streams.version", MaxVersionLevel: 0, UpgradeType: 2}
 	if resp := f.update(true, down); resp.ErrorCode != wire.None || f.image().Feature(metadata.StreamsVersion) != 1 {
-		t.Fatalf("validation alone: %s", describe(resp))
+		t.Fatalf("validate only: %s", describe(resp))
 	}
 	resp := f.update(false, down, featureUpdate{Feature: "group.version", MaxVersionLevel: 1, UpgradeType: 1})
 	if resp.ErrorCode != wire.None || len(resp.Results) != 2 || *resp.Results[0].ErrorMessage != "NONE" {

@@ -48,12 +48,12 @@ func TestLargeWork(t *testing.T) {
 	stop := func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true }
 	for name, do := range map[string]func(l *partitionFixture){
 		"silent":           func(l *partitionFixture) { time.Sleep(5 * time.Second) },
-		"wants its fence":  func(l *partitionFixture) { l.fence(1) },
+		"requests fencing": func(l *partitionFixture) { l.fence(1) },
 		"shuts down":       func(l *partitionFixture) { l.beat(1, l.epochs[1], stop) },
 		"restarts intact":  func(l *partitionFixture) { l.restart(1, true) },
 		"restarts and not": func(l *partitionFixture) { l.restart(1, false) },
 		"is unregistered":  func(l *partitionFixture) { l.unregister(1) },
-		"all silent, one back": func(l *partitionFixture) {
+		"all expire, one returns": func(l *partitionFixture) {
 			time.Sleep(5 * time.Second)
 			for _, id := range []int32{3, 1} {
 				l.beat(id, l.epochs[id])

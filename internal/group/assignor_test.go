@@ -76,7 +76,7 @@ func checkTargets(t *testing.T, what string, in *assignorInput, targets map[stri
 		}
 		for _, p := range target {
 			if other := holder[p.topicPartition]; other != "" || !slices.Contains(m.topics, p.topic) || p.number >= in.topics[p.topic].partitions {
-				t.Fatalf("%s: %s has %v, which is with %q; it wants %v", what, m.id, p, other, m.topics)
+				t.Fatalf("%s: %s has %v, which is assigned to %q; it subscribes to %v", what, m.id, p, other, m.topics)
 			}
 			holder[p.topicPartition] = m.id
 		}
@@ -89,7 +89,7 @@ func checkTargets(t *testing.T, what string, in *assignorInput, targets map[stri
 	for id := range wanted {
 		for number := range in.topics[id].partitions {
 			if holder[topicPartition{id, number}] == "" {
-				t.Fatalf("%s: nobody has %v-%d", what, id, number)
+				t.Fatalf("%s: %v-%d is unassigned", what, id, number)
 			}
 		}
 	}

@@ -112,7 +112,7 @@ func (g *classicGroup) supports(j *joinRequest) bool {
 	return false
 }
 
-// joinNew handles a member without a member id.
+// joinNew handles a member without a member ID.
 func (g *classicGroup) joinNew(t *shard.Turn, j *joinRequest) {
 	if j.GroupInstanceId != nil {
 		if old := g.members.static[*j.GroupInstanceId]; old != nil {
@@ -130,7 +130,7 @@ func (g *classicGroup) joinNew(t *shard.Turn, j *joinRequest) {
 	g.addMember(t, j, id)
 }
 
-// joinKnown handles a member with a member id.
+// joinKnown handles a member with a member ID.
 func (g *classicGroup) joinKnown(t *shard.Turn, j *joinRequest) {
 	if _, pending := g.pendingJoins[j.MemberId]; pending && j.GroupInstanceId == nil {
 		g.addMember(t, j, strings.Clone(j.MemberId))

@@ -34,7 +34,7 @@ func (g *classicGroup) addPending(t *shard.Turn, j *joinRequest, id string) {
 	j.reject(t, id, wire.MemberIdRequired)
 }
 
-// pendingExpired drops a member id that was never used.
+// pendingExpired drops a member ID that was never used.
 func (g *classicGroup) pendingExpired(t *shard.Turn, id string) {
 	if g.removePending(id) {
 		g.m.log.Info("Removed pending member that never joined", "group", g.id, "member", id)

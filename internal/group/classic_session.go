@@ -80,7 +80,7 @@ func (m *machine) leave(t *shard.Turn, groupID string, leaving []wire.LeaveGroup
 	return resp
 }
 
-// leaveOne removes one member. An administrator may name a static member by its instance id
+// leaveOne removes one member. An administrator may name a static member by its instance ID
 // alone.
 func (g *classicGroup) leaveOne(t *shard.Turn, identity *wire.LeaveGroupRequestMemberIdentity) wire.ErrorCode {
 	var mem *member

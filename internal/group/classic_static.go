@@ -56,7 +56,7 @@ func (g *classicGroup) replaceMember(t *shard.Turn, old, next *member) {
 }
 
 // replaceInLog replaces a member of a stable group without a rebalance (KIP-345): its
-// assignment moves to the new member id. The old member stays until the record is committed.
+// assignment moves to the new member ID. The old member stays until the record is committed.
 func (g *classicGroup) replaceInLog(t *shard.Turn, j *joinRequest, old, next *member) {
 	v := g.record()
 	for i, mem := range g.members.list {

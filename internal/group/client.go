@@ -11,7 +11,7 @@ import (
 
 // Client identifies the client of a request.
 type Client struct {
-	// ID is the client id of the request header, "" if there was none.
+	// ID is the client ID of the request header, "" if there was none.
 	ID string
 	// Host is the remote IP address without a port, as formatted by net/netip.
 	Host string

@@ -22,7 +22,7 @@ type Config struct {
 	// OffsetCommitTimeoutMs is how long a request waits for its records to be committed before it fails with a
 	// retriable error (offsets.commit.timeout.ms).
 	OffsetCommitTimeoutMs int64
-	// ConsumerMaxSize is the maximum number of members of a group with the consumer protocol
+	// ConsumerMaxSize is the maximum number of members of a consumer group
 	// (group.consumer.max.size).
 	ConsumerMaxSize int
 	// ConsumerAssignors lists the assignors that members may request. The first one is the default

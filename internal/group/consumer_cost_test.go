@@ -16,7 +16,7 @@ func heapBytes() uint64 {
 	return m.HeapAlloc
 }
 
-// A group with the consumer protocol and one member needs at most 2 KiB beyond its offsets, timers
+// A consumer group and one member needs at most 2 KiB beyond its offsets, timers
 // included.
 func TestConsumerGroupsAreSmall(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {

@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// consumerType is the type of groups with the consumer protocol.
+// consumerType is the type of consumer groups.
 const consumerType = "consumer"
 
 // consumerGroup is a view of a consumer group (KIP-848) for the duration of one turn. The members' soft state is in

@@ -49,7 +49,7 @@ func TestManyMembersStart(t *testing.T) {
 		}
 		t.Logf("%d heartbeats and %d assignments in %d ms", heartbeats, changes, nowMs)
 		if changes > count+count/10 || heartbeats > 5*count {
-			t.Errorf("%d members needed %d heartbeats, and what they have changed %d times", count, heartbeats, changes)
+			t.Errorf("%d members needed %d heartbeats, and their assignments changed %d times", count, heartbeats, changes)
 		}
 	})
 }
@@ -66,7 +66,7 @@ func TestSubscriptionChangeDefersRevocation(t *testing.T) {
 			req.SubscribedTopicNames = topics
 			resp := a.send(req)
 			if wantCode(t, "subscription", resp.ErrorCode, wire.None); resp.Assignment != nil || resp.HeartbeatIntervalMs > 100 {
-				t.Errorf("the answer to the subscription to %s: interval %d ms, assignment %v", topics, resp.HeartbeatIntervalMs, resp.Assignment)
+				t.Errorf("response to the subscription to %s: interval %d ms, assignment %v", topics, resp.HeartbeatIntervalMs, resp.Assignment)
 			}
 		}
 		for range 2 { // one heartbeat to revoke, one to assign

@@ -37,7 +37,7 @@ func TestTopicIndex(t *testing.T) {
 		}
 		wantCode(t, "leave a", a.leave(leaveEpoch), wire.None)
 		if n := len(w.machine().state.topics); n != 0 {
-			t.Errorf("%d topics are wanted by nobody", n)
+			t.Errorf("%d indexed topics have no subscriber", n)
 		}
 	})
 }

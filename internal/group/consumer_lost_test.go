@@ -15,12 +15,12 @@ func TestLostResponse(t *testing.T) {
 		wantCode(t, "join a", a.heartbeat(), wire.None)
 		wantCode(t, "join b", b.heartbeat(), wire.None)
 		w.advance(2 * time.Second)
-		wantCode(t, "a gives up", a.heartbeat(), wire.None)
-		wantCode(t, "a has given up", a.heartbeat(), wire.None)
+		wantCode(t, "a revokes", a.heartbeat(), wire.None)
+		wantCode(t, "a has revoked", a.heartbeat(), wire.None)
 		if lost := b.send(b.request()); lost.Assignment == nil || lost.MemberEpoch == b.epoch {
 			t.Fatalf("b gets %+v", lost)
 		}
-		wantCode(t, "b says again what it had", b.heartbeat(), wire.None)
+		wantCode(t, "b retries", b.heartbeat(), wire.None)
 		if a.has() != "t:0,1" || b.has() != "t:2,3" {
 			t.Errorf("a has %s, b has %s", a.has(), b.has())
 		}
@@ -33,26 +33,26 @@ func TestLostAssignmentIsResent(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		a, b := w.newConsumer("g", "a", "t"), w.newConsumer("g", "b", "t")
 		wantCode(t, "join a", a.heartbeat(), wire.None)
-		wantCode(t, "a has everything", a.heartbeat(), wire.None)
+		wantCode(t, "a owns all partitions", a.heartbeat(), wire.None)
 		wantCode(t, "join b", b.heartbeat(), wire.None)
 		w.advance(2 * time.Second)
 		short := a.request()
 		short.TopicPartitions = nil
 		if lost := a.send(short); lost.Assignment == nil {
-			t.Fatalf("a has nothing to give up: %+v", lost)
+			t.Fatalf("a has nothing to revoke: %+v", lost)
 		}
 		again := a.send(short)
 		if again.Assignment == nil || len(again.Assignment.TopicPartitions) != 1 || len(again.Assignment.TopicPartitions[0].Partitions) != 2 {
-			t.Fatalf("a is not told again: %+v", again)
+			t.Fatalf("the assignment was not resent to a: %+v", again)
 		}
-		wantCode(t, "a gives up", a.heartbeat(), wire.None)
-		wantCode(t, "a has given up", a.heartbeat(), wire.None)
+		wantCode(t, "a revokes", a.heartbeat(), wire.None)
+		wantCode(t, "a has revoked", a.heartbeat(), wire.None)
 		if still := a.send(func() *wire.ConsumerGroupHeartbeatRequest {
 			r := a.request()
 			r.TopicPartitions = nil
 			return r
 		}()); still.Assignment != nil {
-			t.Errorf("a is told what it has reported: %+v", still.Assignment)
+			t.Errorf("the assignment was resent after a reported it: %+v", still.Assignment)
 		}
 		wantCode(t, "b takes", b.heartbeat(), wire.None)
 		if a.has() != "t:0,1" || b.has() != "t:2,3" {
@@ -69,8 +69,8 @@ func TestMembersOfMissingGroup(t *testing.T) {
 		wantCode(t, "a consumer leaves", consumer.leave(leaveEpoch), wire.GroupIdNotFound)
 		wantCode(t, "a member of a share group leaves", shareMember.leave(), wire.GroupIdNotFound)
 		consumer.epoch, shareMember.epoch = 3, 3
-		wantCode(t, "a consumer comes back", consumer.heartbeat(), wire.UnknownMemberId)
-		wantCode(t, "a member of a share group comes back", shareMember.heartbeat(), wire.UnknownMemberId)
+		wantCode(t, "a consumer returns", consumer.heartbeat(), wire.UnknownMemberId)
+		wantCode(t, "a share group member returns", shareMember.heartbeat(), wire.UnknownMemberId)
 	})
 }
 

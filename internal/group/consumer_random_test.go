@@ -170,7 +170,7 @@ func (w *testEnv) checkSettled(consumers []*randomConsumer) {
 	w.t.Helper()
 	g := w.c.ConsumerGroupDescribe(&wire.ConsumerGroupDescribeRequest{GroupIds: []string{"g"}}).Groups[0]
 	if g.GroupState != "Stable" || g.GroupEpoch != g.AssignmentEpoch || len(g.Members) != len(consumers) {
-		w.t.Fatalf("the group does not come to rest: %s, epochs %d and %d, %d members",
+		w.t.Fatalf("the group did not stabilize: %s, epochs %d and %d, %d members",
 			g.GroupState, g.GroupEpoch, g.AssignmentEpoch, len(g.Members))
 	}
 	times, wanted := map[string]int{}, map[string]bool{}

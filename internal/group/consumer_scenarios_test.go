@@ -133,7 +133,7 @@ func (s *consumerScenario) command(t *testing.T, d *datadriven.TestData) string 
 		return fmt.Sprintf("%s, epoch %d, assigned in %d by %s, %d members\n",
 			d.GroupState, d.GroupEpoch, d.AssignmentEpoch, d.AssignorName, len(d.Members))
 	default:
-		d.Fatalf(t, "there is no command %s", d.Cmd)
+		d.Fatalf(t, "unknown command %s", d.Cmd)
 	}
 	return s.output.String()
 }

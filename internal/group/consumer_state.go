@@ -7,7 +7,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// consumerState is the replicated state of a group with the consumer protocol (KIP-848) or of a share
+// consumerState is the replicated state of a consumer group (KIP-848) or of a share
 // group. Only replay changes it.
 type consumerState struct {
 	id string

@@ -15,9 +15,9 @@ const offsetsTopic = "__consumer_offsets"
 type Options struct {
 	Runtime *shard.Runtime
 	Config  Config
-	// Topics returns the newest metadata image. It is called from any goroutine.
+	// Topics returns the latest metadata image. It is called from any goroutine.
 	Topics func() Topics
-	// ConsumerGroup returns the settings of a group with the consumer protocol. It is called from
+	// ConsumerGroup returns the settings of a consumer group. It is called from
 	// any goroutine.
 	ConsumerGroup func(id string) ConsumerGroupConfig
 	// ShareGroup returns the settings of a share group. ShareStates is the client for the share coordinators.

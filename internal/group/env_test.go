@@ -208,7 +208,7 @@ func (c *call[T]) result() T {
 func (c *call[T]) waiting() {
 	c.w.t.Helper()
 	if c.responded() {
-		c.w.t.Fatalf("%s was answered: %+v", c.name, <-c.ch)
+		c.w.t.Fatalf("%s got a response: %+v", c.name, <-c.ch)
 	}
 }
 
@@ -259,7 +259,7 @@ func (c *client) join() *call[*wire.JoinGroupResponse] {
 	})
 }
 
-// enter joins like a real client, which first gets its member id.
+// enter joins like a real client, which first gets its member ID.
 func (c *client) enter() *call[*wire.JoinGroupResponse] {
 	c.w.t.Helper()
 	if c.memberID == "" && c.version >= 4 && c.instanceID == nil {
@@ -311,7 +311,7 @@ func (c *client) leave() wire.ErrorCode {
 }
 
 // stableGroup returns a stable group with n dynamic members. The first one is the leader. Each
-// member's assignment is its client id.
+// member's assignment is its client ID.
 func (w *testEnv) stableGroup(group string, n int) []*client {
 	w.t.Helper()
 	clients := make([]*client, n)

@@ -29,7 +29,7 @@ func TestSimpleOffsetsExpireOneByOne(t *testing.T) {
 			t.Fatalf("offsets %s after two", got)
 		}
 		if got := w.listed(nil, nil); len(got) != 0 {
-			t.Fatalf("the group is still there: %v", got)
+			t.Fatalf("the group still exists: %v", got)
 		}
 		if got := w.counts.ExpiredGroups.Value(); got != 2 {
 			t.Errorf("counted %d", got)
@@ -51,11 +51,11 @@ func TestOffsetsExpireAfterGroupBecomesEmpty(t *testing.T) {
 		w.restart()
 		w.advance(0)
 		if got := w.offsetsOf("g"); got != "t-0=1 " {
-			t.Fatalf("offsets %s before the hour is over", got)
+			t.Fatalf("offsets %s before the retention has elapsed", got)
 		}
 		w.advance(2 * time.Minute)
 		if got := w.offsetsOf("g"); got != "" {
-			t.Fatalf("offsets %s after it", got)
+			t.Fatalf("offsets %s after the retention has elapsed", got)
 		}
 		if got := w.state("g"); got != "Dead" {
 			t.Fatalf("state %s", got)
@@ -163,7 +163,7 @@ func TestFailedExpiryIsRetried(t *testing.T) {
 	})
 }
 
-// The group is kept, because a member id was assigned and its member is about to join.
+// The group is kept, because a member ID was assigned and its member is about to join.
 func TestGroupWithAPendingMemberIsNotExpired(t *testing.T) {
 	withEnv(t, func(o *Options) { oneHour(o); o.Config.OffsetsRetentionCheckIntervalMs = 1000 }, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()

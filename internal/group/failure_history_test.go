@@ -261,7 +261,7 @@ func TestKAFKA9844MaxSizeIsEnforcedDuringJoin(t *testing.T) {
 			}
 		}
 		if in != 3 || rejected != 2 {
-			t.Fatalf("%d are in, %d refused", in, rejected)
+			t.Fatalf("%d joined, %d rejected", in, rejected)
 		}
 	})
 }

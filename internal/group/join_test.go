@@ -54,7 +54,7 @@ func TestPendingMemberIsForgotten(t *testing.T) {
 		w.advance(10 * time.Second)
 		wantCode(t, "late join", c.join().result().ErrorCode, wire.UnknownMemberId)
 		if len(w.machine().groups) != 0 || w.machine().pendingJoins != 0 {
-			t.Fatal("the group is still there")
+			t.Fatal("the group still exists")
 		}
 	})
 }
@@ -82,7 +82,7 @@ func TestJoinErrors(t *testing.T) {
 		{"no group id", func(c *client) { c.group = "" }, wire.InvalidGroupId},
 		{"session too short", func(c *client) { c.sessionMs = 5_999 }, wire.InvalidSessionTimeout},
 		{"session too long", func(c *client) { c.sessionMs = 1_800_001 }, wire.InvalidSessionTimeout},
-		{"negative rebalance time-out", func(c *client) { c.rebalance = -1 }, wire.InvalidRequest},
+		{"negative rebalance timeout", func(c *client) { c.rebalance = -1 }, wire.InvalidRequest},
 		{"no protocols", func(c *client) { c.protocols = nil }, wire.InconsistentGroupProtocol},
 		{"10,000 protocols", func(c *client) {
 			for i := range 10_000 {
@@ -90,8 +90,8 @@ func TestJoinErrors(t *testing.T) {
 			}
 		}, wire.InconsistentGroupProtocol},
 		{"no protocol type", func(c *client) { c.kind = "" }, wire.InconsistentGroupProtocol},
-		{"an id that nobody has", func(c *client) { c.memberID = "x" }, wire.UnknownMemberId},
-		{"an instance that nobody has", func(c *client) { c.memberID = "x"; c.static("i") }, wire.UnknownMemberId},
+		{"unknown member ID", func(c *client) { c.memberID = "x" }, wire.UnknownMemberId},
+		{"unknown instance ID", func(c *client) { c.memberID = "x"; c.static("i") }, wire.UnknownMemberId},
 		{"metadata that no record can hold", func(c *client) { c.protocols[0].Metadata = make([]byte, 1<<20) }, wire.InvalidRequest},
 		{"50 MB of metadata", func(c *client) { c.protocols[0].Metadata = make([]byte, 50<<20) }, wire.InvalidRequest},
 	} {
@@ -106,7 +106,7 @@ func TestJoinErrors(t *testing.T) {
 				}
 				wantCode(t, "join", resp.ErrorCode, tt.want)
 				if resp.MemberId != c.memberID && resp.MemberId != "" {
-					t.Errorf("member id %q in the refusal", resp.MemberId)
+					t.Errorf("member ID %q in the error response", resp.MemberId)
 				}
 				if w.log.End() != 0 {
 					t.Error("something was recorded")
@@ -125,7 +125,7 @@ func TestVersion0HasTheSessionTimeoutForRebalances(t *testing.T) {
 		c.version, c.rebalance = 0, -1
 		c.took(c.join().result())
 		if got := w.machine().groups["g"].rebalanceTimeoutMs(); got != int64(c.sessionMs) {
-			t.Fatalf("rebalance time-out %d", got)
+			t.Fatalf("rebalance timeout %d", got)
 		}
 	})
 }
@@ -163,7 +163,7 @@ func TestMembersVoteForTheProtocol(t *testing.T) {
 		for i, j := range joins {
 			resp := clients[i].took(j.result())
 			if *resp.ProtocolName != "sticky" {
-				t.Errorf("member %d was told %q", i, *resp.ProtocolName)
+				t.Errorf("member %d got %q", i, *resp.ProtocolName)
 			}
 			if resp.MemberId == resp.Leader && len(resp.Members) != len(joins) {
 				t.Errorf("the leader got %d members, want %d", len(resp.Members), len(joins))
@@ -275,12 +275,12 @@ func TestRejoinWithoutChange(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 2)
 		generation := clients[0].generation
-		t.Run("a follower of a stable group is told where it is", func(t *testing.T) {
+		t.Run("a follower of a stable group gets the current generation", func(t *testing.T) {
 			if resp := clients[1].took(clients[1].join().result()); resp.GenerationId != generation || len(resp.Members) != 0 {
 				t.Fatalf("joined as %+v", resp)
 			}
 		})
-		t.Run("the leader of a stable group asks for a rebalance", func(t *testing.T) {
+		t.Run("the leader of a stable group triggers a rebalance", func(t *testing.T) {
 			join := clients[0].join()
 			join.waiting()
 			clients[1].took(clients[1].join().result())
@@ -288,7 +288,7 @@ func TestRejoinWithoutChange(t *testing.T) {
 				t.Fatalf("joined as %+v", resp)
 			}
 		})
-		t.Run("before the assignment it is told again", func(t *testing.T) {
+		t.Run("the response is repeated before the assignment", func(t *testing.T) {
 			if resp := clients[0].took(clients[0].join().result()); resp.GenerationId != generation+1 || len(resp.Members) != 2 {
 				t.Fatalf("joined as %+v", resp)
 			}
@@ -368,7 +368,7 @@ func TestMetadataOfAllMembersIsBounded(t *testing.T) {
 			}
 		}
 		if rejected != 3 {
-			t.Fatalf("%d refused, want 3: five times 200 kB fit", rejected)
+			t.Fatalf("%d rejected, want 3: five times 200 kB fit", rejected)
 		}
 		w.advance(100 * time.Second)
 		for _, j := range joins {
@@ -390,7 +390,7 @@ func TestMetadataOfAllProtocolsIsBounded(t *testing.T) {
 			}
 		}
 		if rejected != 4 {
-			t.Errorf("%d refused, want 4", rejected)
+			t.Errorf("%d rejected, want 4", rejected)
 		}
 		w.advance(100 * time.Second)
 	})
@@ -406,7 +406,7 @@ func TestIdsThatAreNeverUsedAreBounded(t *testing.T) {
 			}
 		}
 		if rejected != 10 {
-			t.Errorf("%d refused, want 10", rejected)
+			t.Errorf("%d rejected, want 10", rejected)
 		}
 		for i := range maxPendingJoinsTotal - maxPendingJoins {
 			w.c.JoinGroup(Client{ID: "c"}, 9, w.newClient(fmt.Sprint(i), "c").joinRequest())

@@ -17,7 +17,7 @@ type machine struct {
 	partition int32
 	config    Config
 	topics    func() Topics
-	// groupConfig returns the settings of a group with the consumer protocol.
+	// groupConfig returns the settings of a consumer group.
 	groupConfig func(id string) ConsumerGroupConfig
 	// shareConfig returns the settings of a share group.
 	shareConfig func(id string) ConsumerGroupConfig

@@ -103,7 +103,7 @@ func tooLong(text string, most int) bool {
 	return units > most
 }
 
-// lookupTopic finds a topic by id or by name.
+// lookupTopic finds a topic by ID or by name.
 func (c *Coordinator) lookupTopic(byID bool, name string, id wire.UUID) (Topic, wire.ErrorCode) {
 	topics := c.opts.Topics()
 	if byID {
@@ -206,7 +206,7 @@ func expireTimestampMs(nowMs, retentionMs int64) int64 {
 func (m *machine) checkCommit(r *commitRequest) commitResult {
 	g := m.kind(r.groupID)
 	simple := r.generation < 0
-	// Old transactional clients send neither a member id nor a generation.
+	// Old transactional clients send neither a member ID nor a generation.
 	inTxn := r.txn.Kind == shard.InTransaction
 	switch {
 	case inTxn && (g == nil || r.memberID == "" && r.instanceID == nil) && simple:

@@ -211,7 +211,7 @@ func (m *machine) fetch(version int16, req *wire.OffsetFetchRequestGroup, stable
 }
 
 // sameTopic reports whether a committed offset belongs to the requested topic and not to
-// another of the same name. If either id is unknown, it assumes the same topic.
+// another of the same name. If either ID is unknown, it assumes the same topic.
 func sameTopic(committed, requested wire.UUID) bool {
 	return committed == requested || committed.IsZero() || requested.IsZero()
 }

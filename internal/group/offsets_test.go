@@ -23,7 +23,7 @@ func TestCommitAndFetchRoundTrip(t *testing.T) {
 			}
 			for _, p := range []wire.OffsetFetchResponsePartitions{none, other} {
 				if p.CommittedOffset != -1 || p.CommittedLeaderEpoch != -1 || *p.Metadata != "" || p.ErrorCode != wire.None {
-					t.Errorf("fetched %+v where nothing is", p)
+					t.Errorf("fetched %+v, want no offset", p)
 				}
 			}
 			w.restart()
@@ -232,13 +232,13 @@ func TestCommitsOfMembers(t *testing.T) {
 		clients := w.stableGroup("g", 2)
 		c := clients[0]
 		wantCode(t, "commit", c.commit("t", 0, 1), wire.None)
-		wantCode(t, "commit of nobody while there are members", w.commit("g", "t", 0, 2).code(), wire.UnknownMemberId)
+		wantCode(t, "commit without a member ID in a non-empty group", w.commit("g", "t", 0, 2).code(), wire.UnknownMemberId)
 		stale := *c
 		stale.generation--
 		wantCode(t, "commit of an old generation", stale.commit("t", 0, 2), wire.IllegalGeneration)
 		stranger := *c
 		stranger.memberID = "x"
-		wantCode(t, "commit of a stranger", stranger.commit("t", 0, 2), wire.UnknownMemberId)
+		wantCode(t, "commit of an unknown member", stranger.commit("t", 0, 2), wire.UnknownMemberId)
 		join := c.join()
 		wantCode(t, "commit while the group gathers", clients[1].commit("t", 0, 3), wire.None)
 		clients[1].took(clients[1].join().result())

@@ -104,7 +104,7 @@ type actor struct {
 	joinCall *call[*wire.JoinGroupResponse]
 	syncCall *call[*wire.SyncGroupResponse]
 	inSync   bool   // it has its assignment and only sends heartbeats
-	syncedAs string // its member id when it sent syncCall
+	syncedAs string // its member ID when it sent syncCall
 	leader   bool
 	peers    map[string]string // the leader assigns each member's own name
 }
@@ -336,7 +336,7 @@ func (w *testEnv) finish(actors []*actor) {
 	}
 	w.checkInvariants()
 	if n := len(w.machine().groups); n > 0 {
-		w.t.Fatalf("%d groups have members after all sessions are over", n)
+		w.t.Fatalf("%d groups have members after all sessions have expired", n)
 	}
 	w.checkReplay()
 }

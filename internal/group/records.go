@@ -7,7 +7,7 @@ import (
 
 // Value versions that Kafka 4.4 writes (GroupCoordinatorRecordHelpers).
 const (
-	// offsetCommitVersion is flexible and carries the topic id.
+	// offsetCommitVersion is flexible and carries the topic ID.
 	offsetCommitVersion = 4
 	// offsetCommitExpiryVersion is the only version with an expire timestamp.
 	offsetCommitExpiryVersion = 1

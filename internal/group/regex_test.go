@@ -56,7 +56,7 @@ func TestNamesComeBeforeARegex(t *testing.T) {
 			a.regex = &regex
 			wantCode(t, "join", a.heartbeat(), wire.None)
 			if got := a.has(); got != "u:0,1,2,3" {
-				t.Errorf("the consumer begins with %s", got)
+				t.Errorf("the consumer starts with %s", got)
 			}
 			wantCode(t, "second heartbeat", a.heartbeat(), wire.None)
 			if got := a.has(); got != "t:0,1,2,3 u:0,1,2,3" {

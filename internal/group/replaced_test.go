@@ -17,7 +17,7 @@ func TestTopicRecreatedWhileCoordinatorIsDown(t *testing.T) {
 		w.topics.put("t", 77, 4)
 		w.elect()
 		if got := w.committed("g", "t", 0); got != -1 {
-			t.Errorf("the new topic begins at %d", got)
+			t.Errorf("the new topic starts at %d", got)
 		}
 		if got := w.offsetsOf("g"); got != "u-0=3 " {
 			t.Errorf("all offsets: %s", got)
@@ -33,13 +33,13 @@ func TestTopicRecreatedWhileCoordinatorIsDown(t *testing.T) {
 	})
 }
 
-// An offset without a topic id is kept.
+// An offset without a topic ID is kept.
 func TestOffsetWithoutTopicIDOutlivesAReplacedTopic(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 8).code()
 		w.topics.put("t", 77, 4)
 		req := commitOf("g", "t", 1, 4)
-		req.RetentionTimeMs = 1e9 // stored in a version without topic ids
+		req.RetentionTimeMs = 1e9 // stored in a version without topic IDs
 		wantCode(t, "commit", w.commitRequest(4, req).result().Topics[0].Partitions[0].ErrorCode, wire.None)
 		w.restart()
 		if got := w.offsetsOf("g"); got != "t-1=4 " {

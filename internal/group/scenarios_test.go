@@ -105,13 +105,13 @@ func (s *scenario) command(t *testing.T, d *datadriven.TestData) string {
 	case "committed":
 		return fmt.Sprint(s.w.committed("g", "t", 0))
 	default:
-		d.Fatalf(t, "there is no command %s", d.Cmd)
+		d.Fatalf(t, "unknown command %s", d.Cmd)
 	}
 	s.recordResponses()
 	return s.output.String()
 }
 
-// assignment returns the leader's assignment, by member id.
+// assignment returns the leader's assignment, by member ID.
 func (s *scenario) assignment(args []datadriven.CmdArg) map[string]string {
 	assign := map[string]string{}
 	for _, arg := range args {

@@ -70,7 +70,7 @@ func TestShareGroupOffsets(t *testing.T) {
 			}
 		}
 		expect("the offsets of a missing group", w.shareOffsets("g"), "")
-		expect("deleting those", w.deleteShareOffsets("g", "t"), wire.GroupIdNotFound)
+		expect("deleting the offsets", w.deleteShareOffsets("g", "t"), wire.GroupIdNotFound)
 		expect("altering a missing partition", w.alterShare("g", "t", 4, 7), wire.UnknownTopicOrPartition)
 		expect("altering an offset", w.alterShare("g", "t", 1, 7), wire.None)
 		expect("the offsets", w.shareOffsets("g"), "t1@7+93 ")
@@ -115,7 +115,7 @@ func TestShareGroupOffsets(t *testing.T) {
 		w.restart() // the next coordinator resumes the deletion
 		w.advance(time.Second)
 		expect("the states after that", w.shares.starts("g"), "")
-		expect("deleting what is gone", w.deleteShareOffsets("g", "t"), wire.UnknownTopicOrPartition)
+		expect("deleting missing offsets", w.deleteShareOffsets("g", "t"), wire.UnknownTopicOrPartition)
 
 		expect("altering once more", w.alterShare("g", "u", 0, 1), wire.None)
 		expect("deleting the group", w.deleteGroup("g"), wire.None)
@@ -140,7 +140,7 @@ func TestShareGroupForgetsTopics(t *testing.T) {
 		w.beat(12*time.Second, a)
 		w.expectShares("t:0,1", a)
 		if c := w.machine().shareGroup("g"); len(c.share.all()) != 1 {
-			t.Errorf("the group knows the topics %v", c.share.all())
+			t.Errorf("the group has state for the topics %v", c.share.all())
 		}
 	})
 }

@@ -138,7 +138,7 @@ func (w *testEnv) checkShared(members []*randomShareMember) {
 	w.t.Helper()
 	g := w.c.ShareGroupDescribe(&wire.ShareGroupDescribeRequest{GroupIds: []string{"g"}}).Groups[0]
 	if g.GroupState != "Stable" || g.GroupEpoch != g.AssignmentEpoch || len(g.Members) != len(members) {
-		w.t.Fatalf("the group does not come to rest: %s, epochs %d and %d, %d members",
+		w.t.Fatalf("the group did not stabilize: %s, epochs %d and %d, %d members",
 			g.GroupState, g.GroupEpoch, g.AssignmentEpoch, len(g.Members))
 	}
 	times := map[topicPartition]int{}
@@ -157,7 +157,7 @@ func (w *testEnv) checkShared(members []*randomShareMember) {
 			topic, _ := w.topics.TopicByName(name)
 			for p := range topic.Partitions {
 				if times[topicPartition{topic.ID, p}] == 0 || w.shares.states[shareKey("g", topic.ID, p)] == nil {
-					w.t.Fatalf("nobody has %s-%d, or it has no state: %s", name, p, w.shares.starts("g"))
+					w.t.Fatalf("%s-%d is unassigned or uninitialized: %s", name, p, w.shares.starts("g"))
 				}
 			}
 		}

@@ -36,7 +36,7 @@ func TestShareGroupGetsPartitions(t *testing.T) {
 		w.beat(time.Second, a)
 		w.expectShares("t:0,1,2,3", a)
 		if got := w.shares.starts("g"); got != "1:0@-1 1:1@-1 1:2@-1 1:3@-1" {
-			t.Errorf("the states begin at %s", got)
+			t.Errorf("start offsets are %s", got)
 		}
 		w.beat(7*time.Second, a, b)
 		w.expectShares("t:0,1", a)
@@ -48,7 +48,7 @@ func TestShareGroupGetsPartitions(t *testing.T) {
 		w.expectShares("t:0,1,4", a)
 		w.expectShares("t:2,3,5", b)
 		if got := w.shares.starts("g"); got != "1:0@-1 1:1@-1 1:2@-1 1:3@-1 1:4@0 1:5@0" {
-			t.Errorf("the states of new partitions begin at %s", got)
+			t.Errorf("start offsets of new partitions are %s", got)
 		}
 		if code := a.leave(); code != wire.None {
 			t.Errorf("leaving: %v", code)
@@ -69,7 +69,7 @@ func TestRecreatedShareGroupIsInitialized(t *testing.T) {
 			before := w.shares.initCalls
 			w.beat(6*time.Second, a)
 			if w.expectShares(map[bool]string{false: "t:0,1,2,3", true: "t:0,1,2,3 u:0,1,2,3"}[life == 2], a); w.shares.initCalls-before > 2 {
-				t.Errorf("life %d: %d requests to begin the states", life, w.shares.initCalls-before)
+				t.Errorf("incarnation %d: %d Initialize requests", life, w.shares.initCalls-before)
 			}
 			if code := a.leave(); code != wire.None {
 				t.Fatal(code)
@@ -90,14 +90,14 @@ func TestShareInitializationBacksOff(t *testing.T) {
 		}
 		w.beat(time.Minute, w.newShareMember("g", "a", "t"))
 		if n := w.shares.initCalls; n < 2 || n > 2*60 {
-			t.Errorf("%d requests to begin the states in a minute", n)
+			t.Errorf("%d Initialize requests in a minute", n)
 		}
 		if code := w.alterShare("h", "t", 1, 7); code != wire.None {
 			t.Errorf("altering an offset: %v", code)
 		}
 		w.shares.ended[shareKey("h", topic.ID, 2)] = math.MaxInt32
 		if code := w.alterShare("h", "t", 2, 7); code != wire.FencedStateEpoch {
-			t.Errorf("altering an offset of a state that cannot begin: %v", code)
+			t.Errorf("altering an offset when initialization fails: %v", code)
 		}
 	})
 }

@@ -135,7 +135,7 @@ func TestStaticMemberReplacedWhileItSyncs(t *testing.T) {
 		next := b.again()
 		join := next.join()
 		wantCode(t, "sync of the old one", sync.result().ErrorCode, wire.FencedInstanceId)
-		join.waiting() // the leader must use the new id in its assignment
+		join.waiting() // the leader must use the new ID in its assignment
 		a.took(a.join().result())
 		next.took(join.result())
 	})
@@ -173,7 +173,7 @@ func TestStaticReplacementAppendFails(t *testing.T) {
 	})
 }
 
-// If two processes use the same instance id, the later one stays.
+// If two processes use the same instance ID, the later one stays.
 func TestTwoStaticReplacementsAtOnce(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		_, b := w.staticPair()
@@ -230,7 +230,7 @@ func TestStaticMembersThatDoNotRejoinStayUntilTheirSessionEnds(t *testing.T) {
 		ja := a.join()
 		w.advance(6 * time.Second)
 		if resp := a.took(ja.result()); len(resp.Members) != 2 {
-			t.Fatalf("%d members, the static one must still be there", len(resp.Members))
+			t.Fatalf("%d members, want the static member to remain", len(resp.Members))
 		}
 	})
 }

@@ -132,7 +132,7 @@ func (m *machine) deleteTopics(t *shard.Turn) {
 	})
 }
 
-// deleteTopic adds the tombstones of one group. Offsets without a topic id are deleted too;
+// deleteTopic adds the tombstones of one group. Offsets without a topic ID are deleted too;
 // those of a new topic with the same name are kept.
 func deleteTopic(groupID string, gs *groupState, topic *deletedTopic, batch *tombstones) {
 	for partition, c := range gs.offsets[topic.name] {

@@ -5,7 +5,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// txnOffsetTopicIDs is the first version of TxnOffsetCommit with topic ids (KIP-1319).
+// txnOffsetTopicIDs is the first version of TxnOffsetCommit with topic IDs (KIP-1319).
 const txnOffsetTopicIDs = 6
 
 // TxnOffsetCommit stores offsets that take effect when the producer's transaction commits. It supports versions 0–6:

@@ -22,7 +22,7 @@ const (
 type Channel struct {
 	Self   int32
 	Local  *controller.Controller // nil if this node is not a controller
-	Leader func() int32           // node id of the active controller, -1 if unknown
+	Leader func() int32           // node ID of the active controller, -1 if unknown
 	// Address returns the active controller's address, or false if it is unknown.
 	Address func() (string, bool)
 	// Heartbeats carries only registrations and heartbeats, so that other requests cannot delay them. If it breaks, the

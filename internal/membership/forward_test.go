@@ -127,19 +127,19 @@ func TestForwarderClose(t *testing.T) {
 	e := &envelopes{t: t, hold: make(chan struct{}), arrived: make(chan struct{})}
 	defer close(e.hold)
 	f := e.forwarder()
-	told := make(chan error, 1)
+	result := make(chan error, 1)
 	go func() {
 		_, err := f.Forward(&wire.EnvelopeRequest{RequestData: []byte("x")})
-		told <- err
+		result <- err
 	}()
 	<-e.arrived
 	f.Close()
 	select {
-	case err := <-told:
+	case err := <-result:
 		if err == nil || errors.Is(err, wire.NotController) {
 			t.Errorf("closed: %v", err)
 		}
 	case <-time.After(10 * time.Second):
-		t.Error("a request is still under way")
+		t.Error("a request is still in progress")
 	}
 }

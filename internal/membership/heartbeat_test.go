@@ -21,7 +21,7 @@ func TestAlive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := NewRegistrar(RegistrarOptions{Session: 7 * time.Second})
 		if r.Alive() {
-			t.Error("alive without an answer")
+			t.Error("alive without a heartbeat response")
 		}
 		r.recordResponse(time.Now(), false)
 		time.Sleep(6 * time.Second)
@@ -51,7 +51,7 @@ func TestUnreportedDirectoryFailure(t *testing.T) {
 		ends    bool
 	}{{1, 0, false}, {1, 6 * time.Millisecond, false}, {1, 7 * time.Millisecond, true}, {0, time.Hour, false}} {
 		if err := r.unreportedFailure(c.offline, now.Add(c.after)); (err != nil) != c.ends {
-			t.Errorf("%d directories that nobody knows of after %v: %v", c.offline, c.after, err)
+			t.Errorf("%d unreported directories after %v: %v", c.offline, c.after, err)
 		}
 	}
 }

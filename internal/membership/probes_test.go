@@ -64,7 +64,7 @@ func TestProbes(t *testing.T) {
 func TestProbesClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &Probes{stop: make(chan struct{}), dial: func(string, time.Duration) (net.Conn, error) { return nil, syscall.ECONNREFUSED },
-			dead: func(int32, int64) { t.Error("told of a death") }}
+			dead: func(int32, int64) { t.Error("reported as dead") }}
 		p.Begin(1, 1, []metadata.Endpoint{{Name: "B"}})
 		synctest.Wait()
 		begin := time.Now()

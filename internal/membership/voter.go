@@ -261,7 +261,7 @@ func (v *Voter) join() error {
 	return err
 }
 
-// checkNotInUse returns an error if the controller at an address is in contact with another process with this node id.
+// checkNotInUse returns an error if the controller at an address is in contact with another process with this node ID.
 func (v *Voter) checkNotInUse(address string) error {
 	return v.withConn(address, func(conn *peer.Conn) error {
 		state, err := quorum.QueryPeer(conn, v.Self, v.DirectoryID, quorum.Query{})
@@ -272,7 +272,7 @@ func (v *Voter) checkNotInUse(address string) error {
 	})
 }
 
-// removeFormer removes the member that has this node id and another directory, unless it is still running.
+// removeFormer removes the member that has this node ID and another directory, unless it is still running.
 func (v *Voter) removeFormer(m quorum.Member) error {
 	address, ok := v.LeaderAddress()
 	if !ok {

@@ -6,7 +6,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 )
 
-// Entry returns the access control entry without its id.
+// Entry returns the access control entry without its ID.
 func (a *ACL) Entry() auth.ACL {
 	return auth.ACL{
 		ResourceType: auth.ResourceType(a.ResourceType), PatternType: auth.PatternType(a.PatternType), ResourceName: a.ResourceName,

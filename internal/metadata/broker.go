@@ -35,7 +35,7 @@ type Broker struct {
 type Endpoint struct {
 	Name, Host string
 	Port       uint16
-	// Protocol is 0 PLAINTEXT, 1 SSL, 2 SASL_PLAINTEXT, 3 SASL_SSL.
+	// Protocol is the security protocol ID: 0 PLAINTEXT, 1 SSL, 2 SASL_PLAINTEXT or 3 SASL_SSL.
 	Protocol int16
 }
 
@@ -88,7 +88,7 @@ func (b *Broker) HasUncordonedDir() bool {
 func brokerID(b *Broker) int32         { return b.ID }
 func controllerID(c *Controller) int32 { return c.ID }
 
-// findID searches a list that is sorted by id.
+// findID searches a list that is sorted by ID.
 func findID[T any](list []T, id func(T) int32, want int32) (int, bool) {
 	return slices.BinarySearchFunc(list, want, func(e T, want int32) int {
 		switch got := id(e); {

@@ -79,7 +79,7 @@ func TestRecordVersions(t *testing.T) {
 		t.Errorf("3.7 is level %d", level)
 	}
 	if _, ok := MetadataVersionLevel("5.0"); ok || MetadataVersionName(34) != "" || MetadataVersionName(6) != "" {
-		t.Error("a level that is not there has a name")
+		t.Error("an unknown level has a name")
 	}
 }
 
@@ -114,7 +114,7 @@ func TestDefaultLevels(t *testing.T) {
 		}
 	}
 	if _, ok := LookupFeature("x"); ok {
-		t.Error("found a feature that is not there")
+		t.Error("found an unknown feature")
 	}
 }
 

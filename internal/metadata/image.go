@@ -98,7 +98,7 @@ func (i *Image) Broker(id int32) *Broker {
 	return nil
 }
 
-// Brokers returns all registered brokers, sorted by id.
+// Brokers returns all registered brokers, sorted by ID.
 func (i *Image) Brokers() iter.Seq[*Broker] { return list(i.brokers) }
 
 // BrokerCount returns the number of registered brokers, including fenced ones.
@@ -112,7 +112,7 @@ func (i *Image) Controller(id int32) *Controller {
 	return nil
 }
 
-// Controllers returns all registered controllers, sorted by id.
+// Controllers returns all registered controllers, sorted by ID.
 func (i *Image) Controllers() iter.Seq[*Controller] { return list(i.controllers) }
 
 // Config returns the resource's dynamic configs, without defaults or inherited values, or nil if there are none. The
@@ -145,13 +145,13 @@ func (i *Image) FinalizedFeatures() map[string]int16 { return i.features }
 // ELREnabled reports whether partitions have eligible leader replicas (KIP-966).
 func (i *Image) ELREnabled() bool { return i.features[ELRVersion] >= 1 }
 
-// NextProducerID returns the first unallocated producer id.
+// NextProducerID returns the first unallocated producer ID.
 func (i *Image) NextProducerID() int64 { return i.producerIDs.Next }
 
-// LastProducerIDs returns the last allocation of producer ids.
+// LastProducerIDs returns the last allocation of producer IDs.
 func (i *Image) LastProducerIDs() ProducerIDs { return i.producerIDs }
 
-// ACLs returns all access control entries, sorted by id.
+// ACLs returns all access control entries, sorted by ID.
 func (i *Image) ACLs() iter.Seq[*ACL] { return values(i.acls.all()) }
 
 // ACL returns an access control entry, or nil if it does not exist.
@@ -172,7 +172,7 @@ func (i *Image) ScramCredentials() iter.Seq[*ScramCredential] { return values(i.
 // ClientQuotas returns all entities with quotas, in a fixed order.
 func (i *Image) ClientQuotas() iter.Seq[*ClientQuota] { return values(i.quotas.all()) }
 
-// DelegationTokens returns all delegation tokens, sorted by id.
+// DelegationTokens returns all delegation tokens, sorted by ID.
 func (i *Image) DelegationTokens() iter.Seq[*DelegationToken] { return values(i.tokens.all()) }
 
 // Apply returns the image that results from applying recs, which end at endOffset, and the delta. An error means that

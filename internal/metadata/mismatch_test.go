@@ -147,7 +147,7 @@ func TestTopicRecreated(t *testing.T) {
 		t.Fatal(err)
 	}
 	if again.Config(TopicResource, "t") != nil {
-		t.Error("the configs of the deleted topic are still there")
+		t.Error("the configs of the deleted topic still exist")
 	}
 	if again.TopicByName("t").ID != (wire.UUID{2}) || again.TopicByID(wire.UUID{1}) != nil {
 		t.Error("the topic has its old id")

@@ -28,7 +28,7 @@ type model struct {
 
 	begun   *wire.BeginTransactionRecord
 	pending []wire.Record
-	made    int // number of topics and ACLs so far, for their ids
+	made    int // number of topics and ACLs so far, for their IDs
 }
 
 type modelTopic struct {
@@ -347,7 +347,7 @@ func sameState(t *rapid.T, i *Image, m *model) {
 		}
 	}
 	if i.Config(TopicResource, "none") != nil || i.Broker(99) != nil || i.TopicByName("none") != nil {
-		t.Fatal("found what is not there")
+		t.Fatal("lookup of a missing key succeeded")
 	}
 	if i.ClusterID() != m.clusterID || i.Feature(GroupVersion) != m.features[GroupVersion] {
 		t.Fatalf("cluster id %q, group.version %d", i.ClusterID(), i.Feature(GroupVersion))

@@ -7,7 +7,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Special leader ids.
+// Special leader IDs.
 const (
 	// NoLeader is the leader of a partition that has none.
 	NoLeader int32 = -1
@@ -28,7 +28,7 @@ const (
 // Partition is a partition in an Image. Neither it nor its slices may be modified.
 type Partition struct {
 	*Placement
-	// Leader is a broker id or NoLeader.
+	// Leader is a broker ID or NoLeader.
 	Leader int32
 	// LeaderEpoch increases with each election, and PartitionEpoch with each change.
 	LeaderEpoch, PartitionEpoch int32

@@ -88,7 +88,7 @@ func checkNode(t *rapid.T, n *node[int, int]) {
 	}
 	for i, child := range n.children {
 		if child.keys[0] != n.keys[i] {
-			t.Fatalf("key %d above a kid that begins with %d", n.keys[i], child.keys[0])
+			t.Fatalf("key %d above a child that begins with %d", n.keys[i], child.keys[0])
 		}
 		checkNode(t, child)
 	}

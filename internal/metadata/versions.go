@@ -57,7 +57,7 @@ func MetadataChanged(from, to int16) bool {
 // ScramSupported reports whether SCRAM credentials can be stored (KIP-900).
 func ScramSupported(metadataVersion int16) bool { return metadataVersion >= 11 }
 
-// DirectoriesSupported reports whether records have directory ids (KIP-858).
+// DirectoriesSupported reports whether records have directory IDs (KIP-858).
 func DirectoriesSupported(metadataVersion int16) bool { return metadataVersion >= 17 }
 
 // TransactionsSupported reports whether transactions of metadata records are supported

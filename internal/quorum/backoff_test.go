@@ -29,7 +29,7 @@ func TestLinger(t *testing.T) {
 		}
 		time.Sleep(10 * time.Millisecond)
 		if n.q.Committed(epoch) >= first {
-			t.Error("the first record was written at once")
+			t.Error("the first record was written without lingering")
 		}
 		end := n.write(epoch, "b")
 		if took := time.Since(began); end != first+1 || took != o.Linger {
@@ -49,7 +49,7 @@ func (n *blackHole) Send(msgs []*raftpb.Message) {
 }
 
 func (n *blackHole) FetchSnapshot(uint64, SnapshotID, int64, int) ([]byte, int64, error) {
-	return nil, 0, errors.New("nobody is there")
+	return nil, 0, errors.New("unreachable")
 }
 
 // TestElectionBackoff verifies that a candidate that receives no votes starts elections at increasing intervals.
@@ -149,7 +149,7 @@ func TestDeleteDelay(t *testing.T) {
 			n.fill(epoch, 300, 3)
 			n.snapshot()
 			if second := deleted(); (first > 0) != (delay > 0) || delay == 0 && second > 0 || delay > 0 && second >= first+5 {
-				t.Errorf("delay %d: %d deleted segments are there, %d later", delay, first, second)
+				t.Errorf("delay %d: %d deleted segments on disk, %d later", delay, first, second)
 			}
 			n.close()
 		})

@@ -17,9 +17,9 @@ var (
 	ErrChangePending = errors.New("another voter change is in progress")
 	// ErrNotCaughtUp means that a learner has not replicated the whole log yet.
 	ErrNotCaughtUp = errors.New("the controller has not caught up with the log")
-	// ErrUnknownMember means that no member of the quorum has that raft id.
+	// ErrUnknownMember means that no member of the quorum has that raft ID.
 	ErrUnknownMember = errors.New("no such controller in the quorum")
-	// ErrMemberExists means that the raft id is in the quorum already.
+	// ErrMemberExists means that the raft ID is in the quorum already.
 	ErrMemberExists = errors.New("the controller is already a member of the quorum")
 	// ErrStatic means that voters cannot be added or removed because kraft.version is 0.
 	ErrStatic = errors.New("the quorum is static")

@@ -28,7 +28,7 @@ func awaitResult(end chan error) error {
 	case err := <-end:
 		return err
 	case <-time.After(testTimeout):
-		return errors.New("nobody told how it ended")
+		return errors.New("the change never completed")
 	}
 }
 
@@ -54,7 +54,7 @@ func TestControllersJoinAndLeave(t *testing.T) {
 		leader.q.ObserverFetched(ObserverID{NodeID: m.NodeID, DirectoryID: m.DirectoryID}, 0)
 		leader.q.ObserverFetched(ObserverID{NodeID: 20}, 0)
 		if err := runChange(func(done func(error)) { leader.q.Promote(m.RaftID, done) }); !errors.Is(err, ErrUnknownMember) {
-			t.Errorf("promoted a stranger: %v", err)
+			t.Errorf("promoted a non-member: %v", err)
 		}
 		if err := runChange(func(done func(error)) { leader.q.AddLearner(m, done) }); err != nil {
 			t.Fatal(err)
@@ -67,7 +67,7 @@ func TestControllersJoinAndLeave(t *testing.T) {
 			t.Errorf("a second learner: %v", err)
 		}
 		if err := runChange(func(done func(error)) { leader.q.Promote(m.RaftID, done) }); !errors.Is(err, ErrNotCaughtUp) {
-			t.Errorf("promoted at once: %v", err)
+			t.Errorf("promoted before catching up: %v", err)
 		}
 		time.Sleep(time.Second)
 		expect(t, n.values(), want)
@@ -171,14 +171,14 @@ func TestRejectedChanges(t *testing.T) {
 			t.Errorf("at a follower: %v", err)
 		}
 		if err := runChange(func(done func(error)) { leader.q.Remove(77, done) }); !errors.Is(err, ErrUnknownMember) {
-			t.Errorf("of a stranger: %v", err)
+			t.Errorf("of a non-member: %v", err)
 		}
 		// If a leader is disconnected, the outcome of a change is unknown.
 		c.net.isolate(leader.id(), c.ids, true)
 		end := make(chan error, 1)
 		leader.q.Remove(follower.id(), func(err error) { end <- err })
 		if err := runChange(func(done func(error)) { leader.q.Remove(follower.id(), done) }); !errors.Is(err, ErrChangePending) {
-			t.Errorf("while another is under way: %v", err)
+			t.Errorf("while another change is in progress: %v", err)
 		}
 		if err := awaitResult(end); !errors.Is(err, shard.ErrUnknownOutcome) {
 			t.Errorf("of a leader that was cut off: %v", err)
@@ -277,7 +277,7 @@ func TestLoneLeaderDoesNotTick(t *testing.T) {
 			return n.q.ticking
 		}
 		if ticking() {
-			t.Error("ticks alone")
+			t.Error("a sole leader is ticking")
 		}
 		m := Member{RaftID: JoinedRaftID(testDir(2)), NodeID: 2, DirectoryID: testDir(2)}
 		if err := runChange(func(done func(error)) { n.q.AddLearner(m, done) }); err != nil {
@@ -312,7 +312,7 @@ func TestRejectedChangeBecomesAnEmptyEntry(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := awaitResult(end); !errors.Is(err, ErrChangePending) {
-			t.Errorf("a refused change: %v", err)
+			t.Errorf("a rejected change: %v", err)
 		}
 		leader.write(epoch, "b")
 	})
@@ -369,7 +369,7 @@ func TestVoterMoves(t *testing.T) {
 			t.Errorf("at a follower: %v", err)
 		}
 		if err := update(leader, 77); !errors.Is(err, ErrUnknownMember) {
-			t.Errorf("of a stranger: %v", err)
+			t.Errorf("of a non-member: %v", err)
 		}
 		end := leader.q.Status().LogEndOffset
 		for range 2 {

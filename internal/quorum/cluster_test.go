@@ -69,7 +69,7 @@ func TestStatusOfThree(t *testing.T) {
 			}
 		}
 		if st := c.followers(leader)[1].q.Status(); st.LeaderID != leader.opts.NodeID || st.LeaderEpoch != epoch {
-			t.Fatalf("a follower says %+v", st)
+			t.Fatalf("follower status: %+v", st)
 		}
 	})
 }
@@ -112,7 +112,7 @@ func TestLeaderHandsOver(t *testing.T) {
 				t.Errorf("epoch %d after epoch %d", newer, epoch)
 			}
 			if took := time.Since(began); took > 100*time.Millisecond {
-				t.Errorf("the hand-over took %v", took)
+				t.Errorf("the leadership transfer took %v", took)
 			}
 			c.start(id)
 			c.converge()
@@ -141,13 +141,13 @@ func TestPartitionedLeaderLosesItsTail(t *testing.T) {
 		}
 		leader.write(newer, "new")
 		if at := old.q.Committed(epoch); at >= lost {
-			t.Errorf("the old leader says %d is committed, its tail ends at %d", at, lost)
+			t.Errorf("the old leader reports %d as committed, but its tail ends at %d", at, lost)
 		}
 		c.net.isolate(old.id(), c.ids, false)
 		c.converge()
 		expect(t, old.values(), []string{"kept", "new"})
 		if at := old.q.Committed(epoch); at >= lost {
-			t.Errorf("what a newer leader put at offset %d counts as the old one's", at)
+			t.Errorf("a newer leader's entry at offset %d is attributed to the old leader", at)
 		}
 	})
 }
@@ -172,12 +172,12 @@ func TestOldLeaderLearnsOfItsCommit(t *testing.T) {
 		c.net.isolate(old.id(), c.ids, true)
 		time.Sleep(3 * time.Second)
 		if old.q.Committed(epoch) >= end {
-			t.Fatal("committed without an answer")
+			t.Fatal("committed without a response")
 		}
 		c.net.isolate(old.id(), c.ids, false)
 		c.converge()
 		if old.q.Committed(epoch) < end {
-			t.Errorf("the entry survived, and its old leader says %d of %d is committed", old.q.Committed(epoch), end)
+			t.Errorf("the entry survived, but its old leader reports %d of %d as committed", old.q.Committed(epoch), end)
 		}
 	})
 }
@@ -272,7 +272,7 @@ func TestWipedVoterIsIgnored(t *testing.T) {
 		leader.write(epoch, "b")
 		if err := leader.q.Step(testDir(99), &raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(wiped),
 			To: new(leader.id()), Term: new(uint64(epoch)), Index: new(uint64(2))}); !errors.Is(err, ErrWrongDirectory) {
-			t.Errorf("the wiped voter was heard: %v", err)
+			t.Errorf("the wiped voter's message was accepted: %v", err)
 		}
 		// Of the two voters that were not wiped, one alone is not a majority.
 		c.crash(leader.id(), vfs.CrashOptions{})
@@ -325,17 +325,17 @@ func TestInvalidMessagesAreRejected(t *testing.T) {
 		}
 		gap := entryOf(9, uint64(epoch), raftpb.EntryNormal, dataBatch("x"))
 		for name, m := range map[string]*raftpb.Message{
-			"empty":       {},
-			"local":       base(raftpb.MsgHup),
-			"proposal":    base(raftpb.MsgProp),
-			"storage":     base(raftpb.MsgStorageAppendResp),
-			"read index":  base(raftpb.MsgReadIndex),
-			"from nobody": with(raftpb.MsgHeartbeat, func(m *raftpb.Message) { m.From = nil }),
-			"from itself": with(raftpb.MsgHeartbeat, func(m *raftpb.Message) { m.From = m.To }),
-			"to another":  with(raftpb.MsgHeartbeat, func(m *raftpb.Message) { m.To = new(uint64(77)) }),
-			"term 0":      with(raftpb.MsgHeartbeat, func(m *raftpb.Message) { m.Term = nil }),
-			"huge term":   with(raftpb.MsgVote, func(m *raftpb.Message) { m.Term = new(uint64(1 << 40)) }),
-			"huge index":  with(raftpb.MsgApp, func(m *raftpb.Message) { m.Index = new(^uint64(0)) }),
+			"empty":          {},
+			"local":          base(raftpb.MsgHup),
+			"proposal":       base(raftpb.MsgProp),
+			"storage":        base(raftpb.MsgStorageAppendResp),
+			"read index":     base(raftpb.MsgReadIndex),
+			"from raft ID 0": with(raftpb.MsgHeartbeat, func(m *raftpb.Message) { m.From = nil }),
+			"from itself":    with(raftpb.MsgHeartbeat, func(m *raftpb.Message) { m.From = m.To }),
+			"to another":     with(raftpb.MsgHeartbeat, func(m *raftpb.Message) { m.To = new(uint64(77)) }),
+			"term 0":         with(raftpb.MsgHeartbeat, func(m *raftpb.Message) { m.Term = nil }),
+			"huge term":      with(raftpb.MsgVote, func(m *raftpb.Message) { m.Term = new(uint64(1 << 40)) }),
+			"huge index":     with(raftpb.MsgApp, func(m *raftpb.Message) { m.Index = new(^uint64(0)) }),
 			"gap": with(raftpb.MsgApp, func(m *raftpb.Message) {
 				m.Index, m.LogTerm, m.Entries = new(uint64(2)), new(uint64(epoch)), []*raftpb.Entry{gap}
 			}),

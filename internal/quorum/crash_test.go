@@ -139,7 +139,7 @@ func (l *life) check(t *testing.T, node *node) bool {
 		}
 	}
 	if i < len(l.acked) {
-		t.Fatalf("acknowledged value %d is gone: %d values in the log, %d acknowledged", i, len(got), len(l.acked))
+		t.Fatalf("acknowledged value %d was lost: %d values in the log, %d acknowledged", i, len(got), len(l.acked))
 	}
 	return true
 }
@@ -184,7 +184,7 @@ func killAloneAt(t *testing.T, at int, torn bool) bool {
 		smallSegments(&o)
 		again.live(t, o, 2)
 		if again.epoch == l.epoch || len(again.acked) != len(l.acked)+2 {
-			t.Errorf("killed at operation %d, %s: it does not work any more", at, name)
+			t.Errorf("killed at operation %d, %s: the node did not recover", at, name)
 		}
 	}
 	return false

@@ -33,12 +33,12 @@ type ballot struct {
 func (b ballot) vote(candidate, term uint64) bool {
 	n := mustOpen(b.t, joined(b.t, b.fs, b.net))
 	b.net.put(n.opts.RaftID, n)
-	var answered, yes atomic.Bool // responses are delivered by a separate goroutine
+	var responded, yes atomic.Bool // responses are delivered by a separate goroutine
 	b.net.mu.Lock()
 	b.net.spy = func(m *raftpb.Message) {
 		if m.GetType() == raftpb.MsgVoteResp && m.GetTo() == candidate {
 			yes.Store(!m.GetReject())
-			answered.Store(true)
+			responded.Store(true)
 		}
 	}
 	b.net.mu.Unlock()
@@ -46,8 +46,8 @@ func (b ballot) vote(candidate, term uint64) bool {
 		Term: new(term), LogTerm: new(term - 1), Index: new(uint64(100))})
 	time.Sleep(100 * time.Millisecond)
 	n.close()
-	if err != nil || !answered.Load() {
-		b.t.Fatalf("controller %d was not answered in term %d: %v", candidate-1, term, err)
+	if err != nil || !responded.Load() {
+		b.t.Fatalf("controller %d got no response in term %d: %v", candidate-1, term, err)
 	}
 	return yes.Load()
 }
@@ -68,7 +68,7 @@ func TestVoteSurvivesDiscard(t *testing.T) {
 			t.Error("a second vote in term 5")
 		}
 		if !b.vote(one, 5) || !b.vote(two, 6) {
-			t.Error("it votes no more")
+			t.Error("it no longer votes")
 		}
 	})
 }

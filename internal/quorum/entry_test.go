@@ -85,16 +85,16 @@ func TestInvalidEntriesAreRejected(t *testing.T) {
 	two := append(dataBatch("a"), dataBatch("b")...)
 	change := encodeChange(t, raftpb.ConfChangeAddNode, 4, testMembers(3))
 	for name, e := range map[string]*raftpb.Entry{
-		"term 0":            entryOf(1, 0, raftpb.EntryNormal, dataBatch("a")),
-		"term too large":    entryOf(1, maxTerm+1, raftpb.EntryNormal, dataBatch("a")),
-		"not a batch":       entryOf(1, 1, raftpb.EntryNormal, []byte("x")),
-		"checksum":          entryOf(1, 1, raftpb.EntryNormal, flipped),
-		"two batches":       entryOf(1, 1, raftpb.EntryNormal, two),
-		"control as data":   entryOf(1, 1, raftpb.EntryNormal, batch.BuildControl(batch.ControlKRaftVoters, []byte{0}, 0)),
-		"old change":        entryOf(1, 1, raftpb.EntryConfChange, change),
-		"change of nothing": entryOf(1, 1, raftpb.EntryConfChangeV2, nil),
-		"data as change":    entryOf(1, 1, raftpb.EntryConfChangeV2, dataBatch("a")),
-		"too large":         entryOf(1, 1, raftpb.EntryNormal, dataBatch(strings.Repeat("x", maxEntryBytes))),
+		"term 0":          entryOf(1, 0, raftpb.EntryNormal, dataBatch("a")),
+		"term too large":  entryOf(1, maxTerm+1, raftpb.EntryNormal, dataBatch("a")),
+		"not a batch":     entryOf(1, 1, raftpb.EntryNormal, []byte("x")),
+		"checksum":        entryOf(1, 1, raftpb.EntryNormal, flipped),
+		"two batches":     entryOf(1, 1, raftpb.EntryNormal, two),
+		"control as data": entryOf(1, 1, raftpb.EntryNormal, batch.BuildControl(batch.ControlKRaftVoters, []byte{0}, 0)),
+		"old change":      entryOf(1, 1, raftpb.EntryConfChange, change),
+		"empty change":    entryOf(1, 1, raftpb.EntryConfChangeV2, nil),
+		"data as change":  entryOf(1, 1, raftpb.EntryConfChangeV2, dataBatch("a")),
+		"too large":       entryOf(1, 1, raftpb.EntryNormal, dataBatch(strings.Repeat("x", maxEntryBytes))),
 	} {
 		if checkEntry(e) == nil {
 			t.Errorf("%s: accepted", name)

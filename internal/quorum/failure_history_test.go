@@ -40,7 +40,7 @@ func TestKAFKA12460CommittedEntriesAreNotTruncated(t *testing.T) {
 			}
 			victim.q.mu.Unlock()
 			if !ok {
-				t.Fatalf("entry %d is not there", index)
+				t.Fatalf("entry %d is missing", index)
 			}
 			victim.q.Step(from, &raftpb.Message{Type: raftpb.MsgApp.Enum(), From: new(leader.id()), To: new(victim.id()),
 				Term: new(newer), LogTerm: new(term), Index: new(index), Commit: new(index),
@@ -50,7 +50,7 @@ func TestKAFKA12460CommittedEntriesAreNotTruncated(t *testing.T) {
 		expect(t, victim.values(), want)
 		for base, raw := range before {
 			if victim.batches()[base] != raw {
-				t.Errorf("what was committed at offset %d has changed", base)
+				t.Errorf("the committed record at offset %d has changed", base)
 			}
 		}
 		c.net.isolate(victim.id(), c.ids, false)
@@ -80,7 +80,7 @@ func TestRaft477RemovedVoterHasNoVote(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		for _, n := range c.nodes {
 			if e, _ := n.role.leads(); e != 0 {
-				t.Errorf("controller %d leads with the vote of one that was removed", n.opts.NodeID)
+				t.Errorf("controller %d leads with the vote of a removed voter", n.opts.NodeID)
 			}
 		}
 		c.start(id)
@@ -112,7 +112,7 @@ func TestRaft308LearnerIsNoMajority(t *testing.T) {
 		}
 		time.Sleep(5 * time.Second)
 		if e, _ := leader.role.leads(); e != 0 || leader.q.Committed(epoch) >= end {
-			t.Errorf("with a learner alone it leads epoch %d, and %d is committed", e, leader.q.Committed(epoch))
+			t.Errorf("with only a learner it leads epoch %d, and %d is committed", e, leader.q.Committed(epoch))
 		}
 		expect(t, n.values(), []string{"a"})
 	})
@@ -234,7 +234,7 @@ func (x *exchange) finish() {
 	got := leader.values()
 	for _, v := range x.acked {
 		if !slices.Contains(got, v) {
-			x.t.Errorf("%q was acknowledged and is gone", v)
+			x.t.Errorf("%q was acknowledged and lost", v)
 		}
 	}
 	if len(x.acked) < 10 {

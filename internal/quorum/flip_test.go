@@ -99,7 +99,7 @@ func flipEach(t *testing.T, clean bool) {
 	if err != nil || !slices.Equal(values, want) {
 		t.Fatalf("without a flip: %v, %d values of %d", err, len(values), len(want))
 	}
-	harmless, refused, cut := map[string]int{}, map[string]int{}, 0
+	harmless, rejected, cut := map[string]int{}, map[string]int{}, 0
 	sure := len(want)
 	if !clean {
 		sure -= 6 // covered by the latest snapshot
@@ -122,7 +122,7 @@ func flipEach(t *testing.T, clean bool) {
 			case err == nil && epoch == led && slices.Equal(values, want):
 				harmless[kind]++
 			case err != nil && len(err.Error()) > 20 && !strings.Contains(err.Error(), "BUG"):
-				refused[kind]++
+				rejected[kind]++
 			case err == nil && epoch == led && kind == "log" && len(values) >= sure && slices.Equal(values, want[:len(values)]):
 				cut++
 			default:
@@ -131,9 +131,9 @@ func flipEach(t *testing.T, clean bool) {
 		}
 		t.Logf("%s: %d bytes", name, len(all[name]))
 	}
-	t.Logf("harmless %v, refused %v, cut as a torn tail %d", harmless, refused, cut)
-	if refused["log"] == 0 || refused[hardStateName] != len(all[path.Join(metadataDir, hardStateName)]) || harmless["checkpoint"] == 0 {
-		t.Error("the directory does not hold what it should")
+	t.Logf("harmless %v, rejected %v, truncated as a torn write %d", harmless, rejected, cut)
+	if rejected["log"] == 0 || rejected[hardStateName] != len(all[path.Join(metadataDir, hardStateName)]) || harmless["checkpoint"] == 0 {
+		t.Error("the directory lacks an expected file")
 	}
 }
 

@@ -23,7 +23,7 @@ func TestHardStateRoundTrip(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, found, err := loadHardState(fs, "d"); found || err != nil {
-		t.Fatalf("found %v (%v) where there is nothing", found, err)
+		t.Fatalf("found %v (%v) in an empty directory", found, err)
 	}
 	want := testHardState()
 	if err := want.save(fs, "d"); err != nil {
@@ -51,10 +51,10 @@ func TestCorruptHardStateIsRejected(t *testing.T) {
 		bad := append([]byte(nil), good...)
 		bad[i] ^= 0x40
 		if _, err := decodeHardState(bad); err == nil {
-			t.Fatalf("byte %d changed and nobody noticed", i)
+			t.Fatalf("change to byte %d was not detected", i)
 		}
 		if _, err := decodeHardState(good[:i]); err == nil {
-			t.Fatalf("cut off at %d and nobody noticed", i)
+			t.Fatalf("truncation at %d was not detected", i)
 		}
 	}
 	fs := vfs.NewMem()

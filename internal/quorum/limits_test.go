@@ -121,7 +121,7 @@ func TestStalledDisk(t *testing.T) {
 					time.Sleep(10 * time.Millisecond)
 				}
 				if leader.q.Committed(epoch) >= end {
-					t.Error("what is not on the leader's disk can be read there")
+					t.Error("a record that is not on the leader's disk is readable there")
 				}
 				next, newer := c.leader()
 				next.write(newer, "e")
@@ -130,7 +130,7 @@ func TestStalledDisk(t *testing.T) {
 				}
 				time.Sleep(10 * time.Second)
 				if now, _ := next.role.leads(); now != newer {
-					t.Errorf("leads epoch %d after epoch %d: somebody's disk hangs, not this one's", now, newer)
+					t.Errorf("leads epoch %d after epoch %d, although only another node's disk is hung", now, newer)
 				}
 				if id, _ := leader.q.Leader(); id != next.opts.NodeID {
 					t.Errorf("with a disk that hangs, %d is taken for the leader", id)
@@ -202,7 +202,7 @@ func TestNoLeaderWithoutItsOwnVote(t *testing.T) {
 		for range 500 {
 			time.Sleep(10 * time.Millisecond)
 			if st := hung.q.Status(); st.State == "leader" {
-				t.Errorf("leads epoch %d, and its disk does not answer", st.LeaderEpoch)
+				t.Errorf("leads epoch %d with an unresponsive disk", st.LeaderEpoch)
 				break
 			}
 		}
@@ -237,7 +237,7 @@ func TestStalledRead(t *testing.T) {
 	c.start(timeout) // requests entries that are not cached
 	for still := epoch; still == epoch; still, _ = leader.role.leads() {
 		if time.Since(began) > 20*time.Second {
-			t.Fatal("still leads, and nobody can read what it has")
+			t.Fatal("still leads although its log is unreadable")
 		}
 		time.Sleep(10 * time.Millisecond)
 	}

@@ -312,7 +312,7 @@ func TestLeadsOnlyWhenTheOldLogIsCommitted(t *testing.T) {
 			t.Error("leads without an entry of its own on disk")
 		}
 		if _, err := q.Append(epoch+1, records("x")); err == nil {
-			t.Error("takes a decision already")
+			t.Error("already accepts appends")
 		}
 		stall.hold(false)
 		if e := role.wait(); e != epoch+1 {

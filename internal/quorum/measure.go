@@ -22,7 +22,7 @@ type measure struct {
 	counted       int32      // the newest epoch whose leader was counted
 
 	leaderlessLogged time.Time            // time of the last warning about a missing leader
-	unreachable      map[uint64]time.Time // when a controller was last unreachable, by raft id
+	unreachable      map[uint64]time.Time // when a controller was last unreachable, by raft ID
 }
 
 func (q *Quorum) noteProposalLocked(index uint64) {

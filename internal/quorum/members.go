@@ -59,25 +59,25 @@ type Mode struct {
 // Explicit reports whether the stored membership overrides controller.quorum.voters.
 func (m Mode) Explicit() bool { return m != Mode{} }
 
-// InitialRaftID returns the raft id of a voter of the initial configuration.
+// InitialRaftID returns the raft ID of a voter of the initial configuration.
 func InitialRaftID(nodeID int32) uint64 { return uint64(nodeID) + 1 }
 
-// JoinedRaftID returns the raft id of a controller that joined a running quorum. It is derived
-// from the directory id, so that a controller that has lost its disk cannot vote again with
-// its old raft id.
+// JoinedRaftID returns the raft ID of a controller that joined a running quorum. It is derived
+// from the directory ID, so that a controller that has lost its disk cannot vote again with
+// its old raft ID.
 func JoinedRaftID(directoryID wire.UUID) uint64 {
 	id := binary.BigEndian.Uint64(directoryID[:8]) ^ binary.BigEndian.Uint64(directoryID[8:])
 	// Never one of raft's local targets, which are the two highest numbers.
 	return id&^(1<<63) | firstJoined
 }
 
-// firstJoined is the lowest raft id that JoinedRaftID returns.
+// firstJoined is the lowest raft ID that JoinedRaftID returns.
 const firstJoined = 1 << 62
 
-// members is a configuration, sorted by raft id.
+// members is a configuration, sorted by raft ID.
 type members []Member
 
-// find returns the member with that raft id, or nil.
+// find returns the member with that raft ID, or nil.
 func (ms members) find(raftID uint64) *Member {
 	for i := range ms {
 		if ms[i].RaftID == raftID {
@@ -87,7 +87,7 @@ func (ms members) find(raftID uint64) *Member {
 	return nil
 }
 
-// ofNode returns the member with that node id, or nil.
+// ofNode returns the member with that node ID, or nil.
 func (ms members) ofNode(nodeID int32) *Member {
 	for i := range ms {
 		if ms[i].NodeID == nodeID {
@@ -97,7 +97,7 @@ func (ms members) ofNode(nodeID int32) *Member {
 	return nil
 }
 
-// NodeIDs returns the sorted node ids of all members, including learners.
+// NodeIDs returns the sorted node IDs of all members, including learners.
 func NodeIDs(ms []Member) []int32 {
 	ids := make([]int32, len(ms))
 	for i, m := range ms {
@@ -144,7 +144,7 @@ func sortedConf(cs *raftpb.ConfState) *raftpb.ConfState {
 	return raftpb.EnsureConfState(cs)
 }
 
-// with returns a copy in which m replaces the member with the same raft id.
+// with returns a copy in which m replaces the member with the same raft ID.
 func (ms members) with(m Member) members {
 	out := ms.without(m.RaftID)
 	out = append(out, m)

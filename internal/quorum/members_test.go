@@ -10,10 +10,10 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// testDir derives a directory id from a number.
+// testDir derives a directory ID from a number.
 func testDir(n byte) wire.UUID { return wire.UUID{15: n, 3: 0xd1} }
 
-// testMembers returns controllers with the node ids 1 to n.
+// testMembers returns controllers with the node IDs 1 to n.
 func testMembers(n int) members {
 	var ms members
 	for i := int32(1); i <= int32(n); i++ {
@@ -87,7 +87,7 @@ func TestMembersWithAndWithout(t *testing.T) {
 
 func TestRaftIDs(t *testing.T) {
 	if InitialRaftID(0) != 1 {
-		t.Fatal("node 0 must not have raft id 0, which means nobody")
+		t.Fatal("node 0 must not have raft ID 0, which is reserved")
 	}
 	for _, dir := range []wire.UUID{{}, testDir(1), {0: 0xff, 1: 0xff, 2: 0xff, 3: 0xff, 4: 0xff, 5: 0xff, 6: 0xff, 7: 0xff}} {
 		if id := JoinedRaftID(dir); id <= InitialRaftID(1<<31-1) || id >= 1<<63 {

@@ -20,10 +20,10 @@ func nameOf(raftID uint64) string {
 	case raftID < firstJoined:
 		return fmt.Sprint(raftID - InitialRaftID(0))
 	}
-	return "unknown" // derived from a directory id, see JoinedRaftID
+	return "unknown" // derived from a directory ID; see JoinedRaftID
 }
 
-// name returns a controller's node id.
+// name returns a controller's node ID.
 func (ms members) name(raftID uint64) string {
 	if m := ms.find(raftID); m != nil {
 		return fmt.Sprint(m.NodeID)
@@ -31,7 +31,7 @@ func (ms members) name(raftID uint64) string {
 	return nameOf(raftID)
 }
 
-// nodes returns the node ids of the learners, or of the voters.
+// nodes returns the node IDs of the learners, or of the voters.
 func (ms members) nodes(learners bool) []int32 {
 	ids := []int32{}
 	for _, m := range ms {
@@ -43,7 +43,7 @@ func (ms members) nodes(learners bool) []int32 {
 	return ids
 }
 
-// Name returns the node id of a controller in the quorum.
+// Name returns the node ID of a controller in the quorum.
 func (q *Quorum) Name(raftID uint64) string {
 	q.mu.Lock()
 	defer q.mu.Unlock()

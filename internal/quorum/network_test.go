@@ -163,7 +163,7 @@ type cluster struct {
 	nodes map[uint64]*node // running ones
 	// tune changes the options of every controller that is started.
 	tune func(o *Options)
-	// dirs are the directory ids of controllers whose disk was replaced.
+	// dirs are the directory IDs of controllers whose disk was replaced.
 	dirs map[uint64]wire.UUID
 }
 
@@ -265,7 +265,7 @@ func (c *cluster) newestEpoch() (epoch int32) {
 	return epoch
 }
 
-// id returns the raft id of a running controller.
+// id returns the raft ID of a running controller.
 func (n *node) id() uint64 { return InitialRaftID(n.opts.NodeID) }
 
 // followers returns all running controllers except one.

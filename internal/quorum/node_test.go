@@ -17,7 +17,7 @@ import (
 type testRole struct {
 	mu      sync.Mutex
 	epoch   int32 // 0 if not the leader
-	told    []string
+	calls   []string
 	changed chan struct{}
 }
 
@@ -27,7 +27,7 @@ func (r *testRole) set(epoch int32, what string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.epoch = epoch
-	r.told = append(r.told, what)
+	r.calls = append(r.calls, what)
 	close(r.changed)
 	r.changed = make(chan struct{})
 }
@@ -56,7 +56,7 @@ func (r *testRole) wait() int32 {
 		select {
 		case <-changed:
 		case <-timeout:
-			panic("nobody leads")
+			panic("no leader")
 		}
 	}
 }
@@ -95,7 +95,7 @@ func openNode(t testing.TB, o Options) (*node, error) {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		if n.failed != nil {
-			t.Errorf("told twice that it failed: %v, then %v", n.failed, err)
+			t.Errorf("Failed was called twice: %v, then %v", n.failed, err)
 		}
 		n.failed = err
 	}

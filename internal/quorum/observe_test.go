@@ -20,7 +20,7 @@ type watcher struct {
 	batches   int
 	failed    error
 	problem   error // a violation of the Observer contract
-	refuse    func(b Batch) error
+	reject    func(b Batch) error
 }
 
 func (w *watcher) Snapshot(id SnapshotID, read func(each func(value []byte) error) error) error {
@@ -43,8 +43,8 @@ func (w *watcher) Batch(b Batch) error {
 	if b.BaseOffset != w.next || b.EndOffset <= b.BaseOffset || b.Epoch < 1 || b.SizeInBytes < 61 {
 		w.problem = fmt.Errorf("batch %+v for an observer at %d", b, w.next)
 	}
-	if w.refuse != nil {
-		if err := w.refuse(b); err != nil {
+	if w.reject != nil {
+		if err := w.reject(b); err != nil {
 			return err
 		}
 	}
@@ -128,7 +128,7 @@ func TestFailedObserverIsNotifiedAndRemoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := mustOpen(t, aloneOptions(t, vfs.NewMem()))
 		broken := errors.New("cannot apply")
-		w := &watcher{refuse: func(b Batch) error {
+		w := &watcher{reject: func(b Batch) error {
 			if b.BaseOffset == 3 {
 				return broken
 			}

@@ -49,14 +49,14 @@ type Options struct {
 
 	NodeID      int32
 	DirectoryID wire.UUID
-	// RaftID is this node's raft id; 0 means InitialRaftID(NodeID).
+	// RaftID is this node's raft ID; 0 means InitialRaftID(NodeID).
 	RaftID uint64
 	// Voters is the initial configuration, the same on every controller. It is only used while the
 	// log and the snapshots contain none. nil means that this node is the only voter.
 	Voters []Member
 
 	// Static means that Voters comes from controller.quorum.voters. Voters cannot be added or removed then, unless the log
-	// says that the quorum is dynamic. The caller has checked that Voters has the stored node ids; its endpoints override
+	// says that the quorum is dynamic. The caller has checked that Voters has the stored node IDs; its endpoints override
 	// the stored ones.
 	Static bool
 	// ClusterID is reported to other nodes and compared with theirs.

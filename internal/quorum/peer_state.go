@@ -88,7 +88,7 @@ const maxFingerprints = 64
 
 // PeerState is a controller's description of its metadata log.
 type PeerState struct {
-	LeaderID  int32 // node id of the leader that it follows, -1 for none
+	LeaderID  int32 // node ID of the leader that it follows, -1 for none
 	LastEpoch int32 // epoch of its last entry
 	LastIndex uint64
 
@@ -117,7 +117,7 @@ type PeerState struct {
 	Fingerprints []uint64
 }
 
-// Member returns the member with that node id, or nil.
+// Member returns the member with that node ID, or nil.
 func (s *PeerState) Member(nodeID int32) *Member { return members(s.Members).ofNode(nodeID) }
 
 // Unseen reports whether a node is a voter that the controller has never been in contact with. Such a voter cannot have

@@ -50,7 +50,7 @@ type Quorum struct {
 	pending         []appendWork
 	effects         effects
 
-	lead uint64 // raft id of the leader, 0 if unknown
+	lead uint64 // raft ID of the leader, 0 if unknown
 	// leaderNode and leaderEpoch identify the last leader reported to an observer.
 	leaderNode, leaderEpoch int32
 	state                   raft.StateType
@@ -262,8 +262,8 @@ func (q *Quorum) campaignLocked() {
 	}
 }
 
-// RaftID returns this node's raft id.
+// RaftID returns this node's raft ID.
 func (q *Quorum) RaftID() uint64 { return q.opts.RaftID }
 
-// DirectoryID returns the id of the metadata directory, which is sent with every message.
+// DirectoryID returns the ID of the metadata directory, which is sent with every message.
 func (q *Quorum) DirectoryID() wire.UUID { return q.opts.DirectoryID }

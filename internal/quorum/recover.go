@@ -19,7 +19,7 @@ const RecoveryOffsetGap = 1_000_000_000
 type Recovery struct {
 	// Old is the result of Salvage for the directory.
 	Old Stored
-	// Self becomes the only voter. Its raft id is ignored.
+	// Self becomes the only voter. Its raft ID is ignored.
 	Self Member
 	// Vacant lists lost voters that may rejoin when they start with an empty metadata log.
 	Vacant []Member

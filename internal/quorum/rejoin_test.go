@@ -48,7 +48,7 @@ func (c *cluster) commit(values ...string) {
 	time.Sleep(2 * replicatedInterval)
 }
 
-// wipe gives a stopped controller an empty disk with a new directory id.
+// wipe gives a stopped controller an empty disk with a new directory ID.
 func (c *cluster) wipe(id uint64) {
 	c.disks[id], c.dirs[id] = vfs.NewMem(), wire.UUID{0: 0x77, 1: byte(id), 2: c.dirs[id][2] + 1}
 }
@@ -306,7 +306,7 @@ func (c *collector) Batch(b Batch) error {
 
 func (*collector) Failed(error) {}
 
-// recoverDisk makes the controller with node id 3 the only voter.
+// recoverDisk makes the controller with node ID 3 the only voter.
 func recoverDisk(fsys vfs.FS) error {
 	var log collector
 	old, err := Salvage(fsys, metadataDir, &log)

@@ -192,11 +192,11 @@ func (s *schedule) burst(count int) {
 func (s *schedule) checkHistory() {
 	for id, n := range s.nodes {
 		if err := n.failure(); err != nil {
-			s.t.Fatalf("controller %d gave up: %v", id, err)
+			s.t.Fatalf("controller %d failed: %v", id, err)
 		}
 		for base, raw := range n.batches() {
 			if before, ok := s.history[base]; ok && before != raw {
-				s.t.Fatalf("controller %d changed what was committed at offset %d", id, base)
+				s.t.Fatalf("controller %d changed the committed record at offset %d", id, base)
 			}
 			s.history[base] = raw
 		}
@@ -246,7 +246,7 @@ func (s *schedule) checkAcked(got []string) {
 	}
 	for _, v := range s.acked {
 		if _, ok := at[v]; !ok {
-			s.t.Fatalf("%q was acknowledged and is gone", v)
+			s.t.Fatalf("%q was acknowledged and lost", v)
 		}
 	}
 	if !slices.IsSortedFunc(s.acked, func(a, b string) int { return at[a] - at[b] }) {

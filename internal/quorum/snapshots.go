@@ -37,7 +37,7 @@ func raftSnapshot(h *snapshotHeader, ms members) *raftpb.Snapshot {
 	}
 }
 
-// snapshotIDOf returns the id of raft's snapshot.
+// snapshotIDOf returns the ID of raft's snapshot.
 func snapshotIDOf(s *raftpb.Snapshot) (SnapshotID, error) {
 	b := s.GetData()
 	if len(b) != 12 {
@@ -137,7 +137,7 @@ func (q *Quorum) forgetConfLocked(index uint64) {
 	}
 }
 
-// Snapshots returns the ids of this node's snapshots, oldest first.
+// Snapshots returns the IDs of this node's snapshots, oldest first.
 func (q *Quorum) Snapshots() []SnapshotID {
 	q.mu.Lock()
 	defer q.mu.Unlock()

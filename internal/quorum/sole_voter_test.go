@@ -26,8 +26,8 @@ func TestSoleVoterLeadsAndCommits(t *testing.T) {
 		n.write(epoch, "c")
 		expect(t, n.values(), []string{"a", "b", "c"})
 		n.close()
-		if n.role.told[len(n.role.told)-1] != "resign" {
-			t.Fatalf("role was told %v", n.role.told)
+		if n.role.calls[len(n.role.calls)-1] != "resign" {
+			t.Fatalf("role calls: %v", n.role.calls)
 		}
 	})
 }
@@ -101,7 +101,7 @@ func TestAppendErrors(t *testing.T) {
 			}
 		}
 		if next := n.write(epoch, "b"); next != end+1 {
-			t.Errorf("a refused append moved the end from %d to %d", end, next-1)
+			t.Errorf("a rejected append moved the end from %d to %d", end, next-1)
 		}
 		n.close()
 		if _, err := n.q.Append(epoch, records("x")); err == nil {

@@ -32,7 +32,7 @@ type Source interface {
 // Fetched is the response to an observer's fetch.
 type Fetched struct {
 	Committed
-	// LeaderID is the node id of the active controller in LeaderEpoch, -1 if unknown.
+	// LeaderID is the node ID of the active controller in LeaderEpoch, -1 if unknown.
 	LeaderID, LeaderEpoch int32
 }
 
@@ -50,7 +50,7 @@ const (
 	fetchVersion = 17
 )
 
-// metadataTopicID is the topic id of the metadata log.
+// metadataTopicID is the topic ID of the metadata log.
 var metadataTopicID = wire.UUID{15: 1}
 
 // NetworkSource is a Source that connects to the controllers. It prefers the active controller, and otherwise uses the
@@ -94,7 +94,7 @@ type NetworkSourceOptions struct {
 	NodeID      int32
 	DirectoryID wire.UUID
 	// Candidates returns the addresses of controllers. AddressOf returns the address of the
-	// controller with a node id, or false if it is unknown.
+	// controller with a node ID, or false if it is unknown.
 	Candidates func() []string
 	AddressOf  func(nodeID int32) (string, bool)
 	Logger     *slog.Logger

@@ -14,7 +14,7 @@ import (
 // Status is the content of a DescribeQuorum response (KIP-595). Only the leader knows the
 // progress of the others.
 type Status struct {
-	// LeaderID is the leader's node id, -1 if unknown; LeaderEpoch is the newest epoch that this
+	// LeaderID is the leader's node ID, -1 if unknown; LeaderEpoch is the newest epoch that this
 	// node knows.
 	LeaderID      int32
 	LeaderEpoch   int32
@@ -24,7 +24,7 @@ type Status struct {
 	// State is one of Kafka's names: leader, follower, candidate, prospective,
 	// unattached, observer.
 	State string
-	// Vote is the node id that this node voted for in the epoch, -1 if none, and VoteDirectory its
+	// Vote is the node ID that this node voted for in the epoch, -1 if none, and VoteDirectory its
 	// directory.
 	Vote          int32
 	VoteDirectory wire.UUID
@@ -165,7 +165,7 @@ func (q *Quorum) replicaStatusLocked(m Member, match map[uint64]uint64) ReplicaS
 	return r
 }
 
-// leaderLocked returns the raft id of the leader, 0 if there is none.
+// leaderLocked returns the raft ID of the leader, 0 if there is none.
 func (q *Quorum) leaderLocked() uint64 {
 	if q.gaveUpLocked() {
 		return 0
@@ -173,7 +173,7 @@ func (q *Quorum) leaderLocked() uint64 {
 	return q.lead
 }
 
-// Leader returns the node id of the leader and its epoch; without a leader, -1 and the newest
+// Leader returns the node ID of the leader and its epoch; without a leader, -1 and the newest
 // known epoch.
 func (q *Quorum) Leader() (nodeID, epoch int32) {
 	q.mu.Lock()
@@ -188,7 +188,7 @@ func (q *Quorum) Leader() (nodeID, epoch int32) {
 	return nodeID, epoch
 }
 
-// Members returns the current configuration, sorted by raft id.
+// Members returns the current configuration, sorted by raft ID.
 func (q *Quorum) Members() []Member {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -28,9 +28,9 @@ var (
 	// ErrOtherVoters means that this controller has no log and that the quorum's voters differ from the configured
 	// ones.
 	ErrOtherVoters = errors.New("the quorum has different voters")
-	// ErrDuplicateNode means that another process is an active member of the quorum under this node id.
+	// ErrDuplicateNode means that another process is an active member of the quorum under this node ID.
 	ErrDuplicateNode = errors.New("another process is active in the quorum under this node id")
-	// ErrNotMember means that this controller has no usable log and is not a member under its raft id. It has to Discard
+	// ErrNotMember means that this controller has no usable log and is not a member under its raft ID. It has to Discard
 	// its log and restart.
 	ErrNotMember = errors.New("this controller is not a member of the quorum")
 )
@@ -193,7 +193,7 @@ func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uin
 	if q.lead != 0 {
 		return 0
 	}
-	if complete { // the leader may be the process with this node id
+	if complete { // the leader may be the process with this node ID
 		q.checkDuplicateLocked(slices.ContainsFunc(t.agreeing, func(r response) bool { return r.InUse }))
 	}
 	for _, r := range t.agreeing {

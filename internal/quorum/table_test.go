@@ -48,7 +48,7 @@ func (p *plainTable) compare(t *rapid.T, got *entryTable) {
 		}
 	}
 	if got.cachedBytes != cached {
-		t.Fatalf("the cache says %d bytes and holds %d", got.cachedBytes, cached)
+		t.Fatalf("the cache reports %d bytes but holds %d", got.cachedBytes, cached)
 	}
 	if at, ok := got.find(p.anchor.endOffset); !ok || at != p.anchor {
 		t.Fatalf("the anchor is %+v, %v, want %+v", at, ok, p.anchor)
@@ -90,7 +90,7 @@ func TestEntryTable(t *testing.T) {
 				got.trimCache(keep, rapid.IntRange(0, 300).Draw(t, "bytes"))
 				for i := max(keep, got.cacheFirst); i <= got.lastIndex(); i++ {
 					if i >= keep && len(want.entries) > 0 && got.cachedEntry(i) == nil && i >= got.cacheFirst {
-						t.Fatalf("entry %d is not cached any more", i)
+						t.Fatalf("entry %d is no longer cached", i)
 					}
 				}
 			},

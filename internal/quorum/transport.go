@@ -43,7 +43,7 @@ type Network struct {
 	o        NetworkOptions
 	stop     chan struct{}
 	running  sync.WaitGroup
-	querying sync.Map // raft ids with a query in progress
+	querying sync.Map // raft IDs with a query in progress
 
 	mu                    sync.Mutex
 	closed, queriesClosed bool

@@ -17,7 +17,7 @@ import (
 )
 
 // wires connects controllers with real Networks over in-memory connections. The address of a
-// controller is its raft id.
+// controller is its raft ID.
 type wires struct {
 	t       *testing.T
 	c       *cluster

@@ -80,7 +80,7 @@ func (s *survivor) read() (err error) {
 	return err
 }
 
-// otherVoters returns the node ids of the lost quorum's other members.
+// otherVoters returns the node IDs of the lost quorum's other members.
 func (s *survivor) otherVoters() (ids []int32) {
 	for _, m := range s.members {
 		if m.NodeID != s.cfg.NodeID() && !m.Vacant() {

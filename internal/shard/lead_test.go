@@ -75,7 +75,7 @@ func TestSecondLeadDuringLoadRestartsIt(t *testing.T) {
 	f.checkIdle()
 	responded(t, f.write("a", 1), nil)
 	if value, result := f.submitRead("a"); <-result != nil || *value != 11 {
-		t.Fatalf("sum %d, want 11: the first load's half must be gone", *value)
+		t.Fatalf("sum %d, want 11: the partial first load must be discarded", *value)
 	}
 	if f.machine.loads != 1 || len(f.machine.unloads) != 1 {
 		t.Fatalf("%d loads and %d unloads, want 1 and 1", f.machine.loads, len(f.machine.unloads))
@@ -100,18 +100,18 @@ func TestResignDuringLoad(t *testing.T) {
 	responded(t, f.write("a", 1), shard.ErrNotLeader)
 	f.shard.Close()
 	if f.machine.loads != 0 || len(f.machine.sums) != 0 {
-		t.Fatalf("loads %d, sums %v: a load given up leaves nothing", f.machine.loads, f.machine.sums)
+		t.Fatalf("loads %d, sums %v: an aborted load must leave no state", f.machine.loads, f.machine.sums)
 	}
 }
 
 func TestFailedLoadRejectsUntilNextLead(t *testing.T) {
 	log := filled(t, 10)
 	broken := errors.New("unreadable")
-	var told error
+	var reported error
 	rt := shard.NewRuntime(nil)
 	f := &fixture{t: t, rt: rt, log: log, machine: newTally()}
 	f.shard = shard.New(rt, shard.Options{Log: log, Machine: f.machine,
-		LoadFailed: func(_ int32, err error) { told = err }})
+		LoadFailed: func(_ int32, err error) { reported = err }})
 	defer func() { f.shard.Close(); rt.Close() }()
 	f.machine.onReplay = func(offset int64) error {
 		if offset == 7 {
@@ -122,8 +122,8 @@ func TestFailedLoadRejectsUntilNextLead(t *testing.T) {
 	f.lead(2)
 	responded(t, f.write("a", 1), shard.ErrLoadFailed)
 	responded(t, f.write("a", 1), broken)
-	if !errors.Is(told, broken) || len(f.machine.sums) != 0 {
-		t.Fatalf("told %v, state %v", told, f.machine.sums)
+	if !errors.Is(reported, broken) || len(f.machine.sums) != 0 {
+		t.Fatalf("reported %v, state %v", reported, f.machine.sums)
 	}
 	f.machine.onReplay = nil
 	f.lead(3)

@@ -138,7 +138,7 @@ func pending(t *testing.T, result chan error) {
 	t.Helper()
 	select {
 	case err := <-result:
-		t.Fatalf("answered (%v) before what it saw was committed", err)
+		t.Fatalf("responded (%v) before the commit", err)
 	default:
 	}
 }
@@ -146,6 +146,6 @@ func pending(t *testing.T, result chan error) {
 func responded(t *testing.T, result chan error, want error) {
 	t.Helper()
 	if err := <-result; !errors.Is(err, want) {
-		t.Fatalf("answer %v, want %v", err, want)
+		t.Fatalf("got %v, want %v", err, want)
 	}
 }

@@ -101,12 +101,12 @@ func (m *model) finish(rt *rapid.T) {
 		switch err := <-w.result; err {
 		case nil:
 			if !survived[w.key] {
-				rt.Fatalf("write %d was acknowledged and is gone", w.at)
+				rt.Fatalf("write %d was acknowledged and lost", w.at)
 			}
 		case shard.ErrUnknownOutcome:
 		default:
 			if survived[w.key] {
-				rt.Fatalf("write %d was refused (%v) and is in the log", w.at, err)
+				rt.Fatalf("write %d was rejected (%v) but is in the log", w.at, err)
 			}
 		}
 	}

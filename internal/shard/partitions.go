@@ -57,7 +57,7 @@ func NewPartitions[M Coordinating](o PartitionsOptions[M]) *Partitions[M] {
 	return &Partitions[M]{o: o, byNumber: map[int32]*Partition[M]{}}
 }
 
-// PartitionFor returns the partition whose leader coordinates the id.
+// PartitionFor returns the partition whose leader coordinates the ID.
 func (p *Partitions[M]) PartitionFor(id string) int32 {
 	return PartitionOf(id, max(p.o.Count(), 1))
 }
@@ -126,7 +126,7 @@ func (p *Partitions[M]) Leads(number int32) bool {
 	return part != nil && part.leads
 }
 
-// Lookup returns the partition that an id belongs to, or an error code if this broker does not
+// Lookup returns the partition that an ID belongs to, or an error code if this broker does not
 // coordinate it.
 func (p *Partitions[M]) Lookup(id string) (*Partition[M], wire.ErrorCode) {
 	return p.At(p.PartitionFor(id))

@@ -15,7 +15,7 @@ func TestResponsesWaitForCommit(t *testing.T) {
 	value, seen := f.submitRead("a")
 	f.flush()
 	if *value != 3 {
-		t.Fatalf("the head is at %d, want 3: records are replayed at once", *value)
+		t.Fatalf("the head is at %d, want 3: records are replayed immediately", *value)
 	}
 	pending(t, first)
 	f.log.CommitTo(1)
@@ -62,20 +62,20 @@ func TestCallReturnsTheDecisionsErrorAtCommit(t *testing.T) {
 	f := newFixture(t)
 	f.log.Hold()
 	f.write("a", 1)
-	refusal := errors.New("no")
+	wantErr := errors.New("no")
 	back := make(chan error, 1)
 	go func() {
 		_, err := shard.Call(f.shard, func(int64) ([]shard.Record, int, error) {
-			return add("a", 99), 7, refusal
+			return add("a", 99), 7, wantErr
 		})
 		back <- err
 	}()
 	f.flush()
 	pending(t, back)
 	f.log.Release()
-	responded(t, back, refusal)
+	responded(t, back, wantErr)
 	if value, result := f.submitRead("a"); <-result != nil || *value != 1 {
-		t.Fatalf("a refused decision appended its records: sum %d, want 1", *value)
+		t.Fatalf("a rejected decision appended its records: sum %d, want 1", *value)
 	}
 }
 

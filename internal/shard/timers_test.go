@@ -116,7 +116,7 @@ func TestExtendedTimerFiresOnce(t *testing.T) {
 		synctest.Wait()
 		f.onLoop(func() {
 			if !slices.Equal(rang, []time.Duration{102 * time.Second}) {
-				t.Errorf("rang at %v, want once at 102 s", rang)
+				t.Errorf("fired at %v, want once at 102 s", rang)
 			}
 		})
 	})

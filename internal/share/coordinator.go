@@ -31,7 +31,7 @@ type Config struct {
 type Options struct {
 	Runtime *shard.Runtime
 	Config  Config
-	// Exists reports whether a partition is in the newest metadata image. It is called from any
+	// Exists reports whether a partition is in the latest metadata image. It is called from any
 	// goroutine.
 	Exists func(topic wire.UUID, partition int32) bool
 	// Partitions returns the number of partitions of __share_group_state or, before the topic

@@ -120,7 +120,7 @@ func TestStateOfSharePartition(t *testing.T) {
 			wire.None)
 	}
 	expect("a later start", w.write(item{topic: topic, stateEpoch: 3, leaderEpoch: 5, start: 142, complete: 13}), wire.None)
-	expect("the beginning once more", w.initialize(topic, 3, noOffset).code, wire.None)
+	expect("repeated initialization", w.initialize(topic, 3, noOffset).code, wire.None)
 	want := runs{{142, 144, 2, 1}, {150, 154, 2, 1}, {160, 164, 2, 1}}
 	for range 2 {
 		if r := w.read(topic, 5); r.start != 142 || fmt.Sprint(r.runs) != fmt.Sprint(want) {
@@ -140,7 +140,7 @@ func TestStateOfSharePartition(t *testing.T) {
 		t.Fatalf("after a new beginning the leader reads %+v", r)
 	}
 	expect("the end", w.one(deletedItems(w.Delete(deleteRequest("g", []item{{topic: topic}})))).code, wire.None)
-	expect("the end once more", w.one(deletedItems(w.Delete(deleteRequest("g", []item{{topic: topic}})))).code, wire.None)
+	expect("repeated deletion", w.one(deletedItems(w.Delete(deleteRequest("g", []item{{topic: topic}})))).code, wire.None)
 	expect("a read after the end", w.read(topic, 5).code, wire.InvalidRequest)
 	w.checkReplay()
 	if n := len(w.partitions.All()[0].Machine.states); n != 0 {
@@ -181,7 +181,7 @@ func TestReinitializedStateFencesOldWrites(t *testing.T) {
 			synctest.Wait()
 		}
 		if m := w.partitions.All()[0].Machine; len(m.ended) != 0 {
-			t.Errorf("%d ended states are remembered for ever", len(m.ended))
+			t.Errorf("%d deleted states were never dropped", len(m.ended))
 		}
 	})
 }

@@ -168,7 +168,7 @@ func (c *consumer) poll(results ...result) string {
 			out += "error " + p.Err.Error()
 		}
 		if p.ResultErr != nil {
-			out += "refused " + p.ResultErr.Error()
+			out += "rejected " + p.ResultErr.Error()
 		}
 		for _, a := range p.Acquired {
 			out += fmt.Sprintf("%d-%d:%d ", a.First, a.Last, a.Count)
@@ -443,7 +443,7 @@ func (s *fakeStates) Write(q *wire.WriteShareGroupStateRequest) *wire.WriteShare
 // fakeDeadLetters is a dead-letter topic.
 type fakeDeadLetters struct {
 	mu      sync.Mutex
-	refuse  error
+	err     error
 	most    int  // maximum records per batch; 0 for no limit
 	undated bool // reject timestamps as invalid
 	letters []string
@@ -453,7 +453,7 @@ type fakeDeadLetters struct {
 func (d *fakeDeadLetters) failWith(err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.refuse = err
+	d.err = err
 }
 
 func (d *fakeDeadLetters) count() int {
@@ -465,8 +465,8 @@ func (d *fakeDeadLetters) count() int {
 func (d *fakeDeadLetters) WriteDeadLetters(topic string, _ int32, b []byte) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.refuse != nil {
-		return d.refuse
+	if d.err != nil {
+		return d.err
 	}
 	h, err := batch.ParseHeader(b)
 	switch {

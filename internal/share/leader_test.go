@@ -26,9 +26,9 @@ func TestMembersShare(t *testing.T) {
 		if all := w.l.Acquired(); len(all) != 1 || all[0].Records != 5 {
 			t.Errorf("members hold %+v", all)
 		}
-		w.expect(a.poll(result{25, 25, accept}), "refused "+errNotOwner.Message)
+		w.expect(a.poll(result{25, 25, accept}), "rejected "+errNotOwner.Message)
 		if w.states.start != 25 {
-			t.Errorf("the coordinator knows the start %d", w.states.start)
+			t.Errorf("persisted start offset is %d", w.states.start)
 		}
 	})
 }
@@ -90,7 +90,7 @@ func TestReplacedLeader(t *testing.T) {
 		a.wait = time.Second
 		w.expect(a.poll(), "0-9:1 ")
 		w.states.leaderEpoch = 4
-		w.expect(a.poll(result{0, 9, accept}), "error "+wire.NotLeaderOrFollower.Error()+"refused "+wire.NotLeaderOrFollower.Error())
+		w.expect(a.poll(result{0, 9, accept}), "error "+wire.NotLeaderOrFollower.Error()+"rejected "+wire.NotLeaderOrFollower.Error())
 	})
 }
 
@@ -273,7 +273,7 @@ func TestSettingsChangeWhileAFetchWaits(t *testing.T) {
 		f := <-got
 		defer f.Release()
 		if f.LockMs != 5000 {
-			t.Errorf("the member is told %d ms", f.LockMs)
+			t.Errorf("lock duration is %d ms", f.LockMs)
 		}
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
@@ -293,7 +293,7 @@ func TestMemberOfADeletedTopic(t *testing.T) {
 			begin := time.Now()
 			w.expect(a.poll(), "error "+wire.UnknownTopicId.Error())
 			if got := time.Since(begin); got != want {
-				t.Errorf("answer %d took %v, want %v", i, got, want)
+				t.Errorf("response %d took %v, want %v", i, got, want)
 			}
 		}
 		w.deleted = false
@@ -309,13 +309,13 @@ func TestDeadLetters(t *testing.T) {
 		a := w.consumer("a")
 		a.wait = time.Second
 		w.expect(a.poll(), "0-3:1 ")
-		w.dead.refuse = wire.NotLeaderOrFollower
+		w.dead.err = wire.NotLeaderOrFollower
 		w.expect(a.poll(result{1, 1, reject}), "")
 		if n := w.dead.count(); n != 0 {
 			t.Fatalf("%d letters", n)
 		}
 		w.restart() // the next leader resumes sending
-		w.dead.refuse = nil
+		w.dead.err = nil
 		b := w.consumer("b")
 		b.wait = time.Second
 		w.expect(b.poll(), "0-0:1 2-3:1 ")
@@ -373,7 +373,7 @@ func TestDeadLettersOfLastMember(t *testing.T) {
 			t.Errorf("%d letters, want 2", n)
 		}
 		if n := w.l.Counts().Partitions; n != 0 {
-			t.Errorf("%d partitions are kept for nobody", n)
+			t.Errorf("%d unused partitions are still open", n)
 		}
 	})
 }
@@ -413,7 +413,7 @@ func TestDeadLetterAfterItsResult(t *testing.T) {
 		w.dead.failWith(nil)
 		time.Sleep(500 * time.Millisecond)
 		if n := w.dead.count(); n != 1 {
-			t.Errorf("%d letters, the coordinator knows of 1", n)
+			t.Errorf("%d dead letters, but only 1 is persisted", n)
 		}
 		w.expect(<-said, "")
 		time.Sleep(5 * time.Second)
@@ -449,7 +449,7 @@ func TestLagFromTheBeginning(t *testing.T) {
 		a.wait = time.Second
 		w.expect(a.poll(), "")
 		if w.states.start != 0 || w.states.complete != 0 {
-			t.Errorf("start %d, %d records after it are done with", w.states.start, w.states.complete)
+			t.Errorf("start %d, %d completed records after it", w.states.start, w.states.complete)
 		}
 	})
 }

@@ -24,7 +24,7 @@ type Sender interface {
 // PersisterOptions configures a Persister.
 type PersisterOptions struct {
 	Runtime *shard.Runtime
-	// Image returns the newest metadata image.
+	// Image returns the latest metadata image.
 	Image  func() *metadata.Image
 	Sender Sender
 	// Patience is how long requests are retried while a coordinator is moving or loading.

@@ -335,11 +335,11 @@ func (w *randomRecords) acknowledge(m *member) {
 	err := w.r.acknowledge(m, []result{{first, last, kind}}, w.now, w.now+30, w.p)
 	switch {
 	case !held && err == nil:
-		w.t.Errorf("%s's result for %d-%d is taken, but it does not hold all of them", m.id, first, last)
+		w.t.Errorf("%s's acknowledgement of %d-%d was accepted, but it has not acquired all of them", m.id, first, last)
 	case !held && err != nil && (w.r.String() != before || !errors.Is(err, wire.InvalidRecordState)):
-		w.t.Errorf("a refused result has changed %s to %v: %v", before, w.r, err)
+		w.t.Errorf("a rejected acknowledgement changed %s to %v: %v", before, w.r, err)
 	case held && err != nil:
-		w.t.Errorf("%s's result for %d-%d is refused: %v", m.id, first, last, err)
+		w.t.Errorf("%s's acknowledgement of %d-%d was rejected: %v", m.id, first, last, err)
 	}
 	if err != nil {
 		return

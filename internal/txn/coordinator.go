@@ -15,7 +15,7 @@ const Topic = metadata.TransactionTopic
 type Config struct {
 	// MaxTimeoutMs is the longest transaction timeout that a producer may request (transaction.max.timeout.ms).
 	MaxTimeoutMs int64
-	// ExpirationMs is how long an unused transactional id is kept
+	// ExpirationMs is how long an unused transactional ID is kept
 	// (transactional.id.expiration.ms).
 	ExpirationMs int64
 	// ExpirationCheckMs is the interval between checks for expired transactional IDs
@@ -44,7 +44,7 @@ type Sender interface {
 type Options struct {
 	Runtime *shard.Runtime
 	Config  Config
-	// Image returns the newest metadata image.
+	// Image returns the latest metadata image.
 	Image func() *metadata.Image
 	// Partitions returns the number of partitions of __transaction_state or, before the topic
 	// exists, transaction.state.log.num.partitions.
@@ -84,7 +84,7 @@ func New(o Options) *Coordinator {
 }
 
 // PartitionFor returns the partition of __transaction_state whose leader coordinates the
-// transactional id.
+// transactional ID.
 func (c *Coordinator) PartitionFor(id string) int32 { return c.partitions.PartitionFor(id) }
 
 // Elected notifies the coordinator that this broker has become the leader of a partition of __transaction_state, whose

@@ -31,7 +31,7 @@ func TestCommitAndAbort(t *testing.T) {
 					})
 					again, code := w.c.End(1, "x", p, commit, bumps) // the response was lost
 					w.wantCode("end again", code, wire.None)
-					w.want("the same answer", again, next)
+					w.want("the same response", again, next)
 					w.want("markers of a repetition", w.taken(), []string{})
 					p = next
 				}
@@ -100,9 +100,9 @@ func TestTimeout(t *testing.T) {
 		w.want("late", w.state("x"), fmt.Sprintf("CompleteAbort %d/1", p.ID))
 		w.want("markers", w.taken(), []string{"a-2@3 false 1/2"})
 		_, code := w.c.End(1, "x", p, true, true)
-		w.wantCode("commit of what was aborted", code, wire.ProducerFenced)
+		w.wantCode("commit of an aborted transaction", code, wire.ProducerFenced)
 		next, code := w.c.End(1, "x", p, false, true)
-		w.wantCode("abort of what was aborted", code, wire.None)
+		w.wantCode("abort of an aborted transaction", code, wire.None)
 		w.want("next producer", next, Producer{p.ID, 1})
 		w.wantCode("the next transaction", w.add("x", next, Partition{"a", 2}), wire.None)
 	})
@@ -117,7 +117,7 @@ func TestTimeoutAfterFailedEnd(t *testing.T) {
 		w.advance(30 * time.Second)
 		w.log.FailAppends(wire.NotEnoughReplicas)
 		if _, code := w.c.End(1, "x", p, true, true); code == wire.None {
-			t.Error("the end is told before it is recorded")
+			t.Error("markers were sent before the outcome was committed")
 		}
 		w.log.FailAppends(nil)
 		w.advance(29 * time.Second)
@@ -172,7 +172,7 @@ func TestDeletedTopic(t *testing.T) {
 	})
 }
 
-// After the last epoch a new producer id is used, in all cases in which the epoch increases.
+// After the last epoch a new producer ID is used, in all cases in which the epoch increases.
 func TestLastEpoch(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		renewed := func(what string, got Producer, old int64) {
@@ -197,19 +197,19 @@ func TestLastEpoch(t *testing.T) {
 		w.want("marker", w.taken(), []string{"a-0@1 true 32767/2"})
 		again, code := w.c.End(1, "x", p, true, true)
 		w.wantCode("end again", code, wire.None)
-		w.want("the same answer", again, next)
+		w.want("the same response", again, next)
 		w.wantCode("add", w.add("x", next, Partition{"a", 0}), wire.None)
 
 		p = at(next)
 		w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
 		w.advance(61 * time.Second)
 		next, code = w.c.End(1, "x", p, false, true)
-		w.wantCode("abort after the time-out", code, wire.None)
+		w.wantCode("abort after the timeout", code, wire.None)
 		renewed("time-out", next, p.ID)
 
 		p = at(next)
 		w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
-		if got := w.init("x"); got.ID == p.ID || got.Epoch != 1 { // aborted by epoch 0 of the new id
+		if got := w.init("x"); got.ID == p.ID || got.Epoch != 1 { // aborted by epoch 0 of the new ID
 			t.Errorf("init that aborts: %v after id %d", got, p.ID)
 		}
 	})
@@ -231,7 +231,7 @@ func TestEndIsCommittedBeforeItsMarkers(t *testing.T) {
 		w.want("markers before the commit", w.taken(), []string{})
 		select {
 		case code := <-done:
-			t.Errorf("answered %s before the commit", code.Name())
+			t.Errorf("responded with %s before the commit", code.Name())
 		default:
 		}
 		w.log.Release()
@@ -346,7 +346,7 @@ func TestTimeoutAtNextCheck(t *testing.T) {
 		w.wantCode("init", code, wire.None)
 		w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
 		w.advance(19 * time.Second)
-		w.want("markers before the look", w.taken(), []string{})
+		w.want("markers before the check", w.taken(), []string{})
 		w.advance(time.Second)
 		w.want("markers", w.taken(), []string{"a-0@1 false 1/2"})
 	})

@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Description is the state of one transactional id.
+// Description is the state of one transactional ID.
 type Description struct {
 	ID         string
 	State      string
@@ -25,7 +25,7 @@ func (tx *transaction) describe(id string) Description {
 	}
 }
 
-// Describe returns the state of a transactional id, or TRANSACTIONAL_ID_NOT_FOUND.
+// Describe returns the state of a transactional ID, or TRANSACTIONAL_ID_NOT_FOUND.
 func (c *Coordinator) Describe(id string) (Description, wire.ErrorCode) {
 	found, code := shard.Execute(c.partitions, id, func(m *machine, _ *shard.Turn) *transaction { return m.ids[id] })
 	switch {
@@ -37,7 +37,7 @@ func (c *Coordinator) Describe(id string) (Description, wire.ErrorCode) {
 	return found.describe(id), wire.None
 }
 
-// Filter selects the transactional ids that List returns. Zero fields select all.
+// Filter selects the transactional IDs that List returns. Zero fields select all.
 type Filter struct {
 	States      []string
 	ProducerIDs []int64
@@ -70,7 +70,7 @@ func (f *Filter) matches(id string, tx *transaction, nowMs int64) bool {
 	return false
 }
 
-// List returns the transactional ids that this broker coordinates, sorted. It returns
+// List returns the transactional IDs that this broker coordinates, sorted. It returns
 // COORDINATOR_LOAD_IN_PROGRESS while one of its partitions is loading.
 func (c *Coordinator) List(f Filter) ([]Description, wire.ErrorCode) {
 	var waits []*shard.Reply[[]Description]

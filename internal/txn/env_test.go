@@ -120,7 +120,7 @@ func (w *testEnv) WriteTxnMarkers(broker, _ int32, req *wire.WriteTxnMarkersRequ
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.lost {
-		return nil, errors.New("no answer")
+		return nil, errors.New("no response")
 	}
 	resp := &wire.WriteTxnMarkersResponse{}
 	for _, m := range req.Markers {
@@ -149,7 +149,7 @@ func (w *testEnv) WriteTxnMarkers(broker, _ int32, req *wire.WriteTxnMarkersRequ
 
 // AddPartitionsToTxn implements Sender.
 func (w *testEnv) AddPartitionsToTxn(int32, *wire.AddPartitionsToTxnRequest) (*wire.AddPartitionsToTxnResponse, error) {
-	return nil, errors.New("nobody asks")
+	return nil, errors.New("unexpected request")
 }
 
 // taken returns the markers that brokers have received since the last call, sorted.

@@ -17,7 +17,7 @@ const (
 	waitMs = 1_000
 	// maxIDs limits the number of transactional IDs per partition, because each uses memory until it expires.
 	maxIDs = 100_000
-	// maxWaiting limits the requests that wait for one transactional id.
+	// maxWaiting limits the requests that wait for one transactional ID.
 	maxWaiting = 100
 )
 
@@ -34,12 +34,12 @@ type machine struct {
 
 	// ids is the replicated state. Only Replay changes it.
 	ids map[string]*transaction
-	// active holds the soft state of the transactional ids that have any.
+	// active holds the soft state of the transactional IDs that have any.
 	active map[string]*softState
 	sweep  []string // IDs still to check in the current expiration pass
 }
 
-// softState is the soft state of a transactional id.
+// softState is the soft state of a transactional ID.
 type softState struct {
 	// conn is the newest connection from which the producer sent a request.
 	conn uint64
@@ -121,7 +121,7 @@ func (m *machine) Unloaded(err error) {
 	m.reset()
 }
 
-// softStateOf returns the soft state of a transactional id and creates it if needed.
+// softStateOf returns the soft state of a transactional ID and creates it if needed.
 func (m *machine) softStateOf(id string) *softState {
 	a := m.active[id]
 	if a == nil {
@@ -170,7 +170,7 @@ func (m *machine) wake(id string) {
 	}
 }
 
-// txnRequest is the common part of all requests about a transactional id.
+// txnRequest is the common part of all requests about a transactional ID.
 type txnRequest struct {
 	id       string
 	producer Producer // the producer ID and epoch in the request
@@ -179,11 +179,11 @@ type txnRequest struct {
 	conn    uint64
 	mayWait bool
 	untilMs int64 // monotonic, set by the first wait
-	// spareID is a producer id to use if one is needed, or noProducerID.
+	// spareID is a producer ID to use if one is needed, or noProducerID.
 	spareID int64
 }
 
-// errNeedsID is the result of a request that needs a spare producer id and has none.
+// errNeedsID is the result of a request that needs a spare producer ID and has none.
 const errNeedsID wire.ErrorCode = -1000
 
 // Stale is the result of a request on a connection that the producer has since replaced. Such a request was delayed and

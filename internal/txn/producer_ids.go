@@ -54,7 +54,7 @@ func (p *ProducerIDs) Next() (int64, error) {
 	}
 }
 
-// TryNext returns an unused producer id without blocking, or noProducerID while a block is being
+// TryNext returns an unused producer ID without blocking, or noProducerID while a block is being
 // fetched.
 func (p *ProducerIDs) TryNext() int64 {
 	p.mu.Lock()

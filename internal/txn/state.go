@@ -61,7 +61,7 @@ func comparePartitions(a, b Partition) int {
 	return int(a.Number) - int(b.Number)
 }
 
-// transaction is the replicated state of a transactional id. It is immutable: a decision
+// transaction is the replicated state of a transactional ID. It is immutable: a decision
 // creates a new one, which the replay of its record stores.
 type transaction struct {
 	producer Producer

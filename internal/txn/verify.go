@@ -23,7 +23,7 @@ type Verifier struct {
 // VerifierOptions configures a Verifier.
 type VerifierOptions struct {
 	Runtime *shard.Runtime // nil means goroutines and the system clock
-	// Image returns the newest metadata image.
+	// Image returns the latest metadata image.
 	Image  func() *metadata.Image
 	Sender Sender
 	// Pause is the maximum backoff between attempts (add.partitions.to.txn.retry.backoff.ms). After GiveUpAfter, the
@@ -84,7 +84,7 @@ func (v *Verifier) verifyOnce(add Addition) []wire.ErrorCode {
 	return codes
 }
 
-// coordinatorOf returns the route to the coordinator of a transactional id. Each partition of
+// coordinatorOf returns the route to the coordinator of a transactional ID. Each partition of
 // __transaction_state has its own lane, because a response waits for the partition's commits.
 func (v *Verifier) coordinatorOf(id string) (to route, known bool) {
 	t := v.o.Image().TopicByName(Topic)
