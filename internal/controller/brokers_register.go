@@ -41,8 +41,8 @@ func (d *decision) register(caller Caller, req *wire.BrokerRegistrationRequest) 
 		d.add(r)
 		return r.BrokerEpoch, false, nil
 	}
-	// A broker sends its previous epoch only if it shut down cleanly and cannot have lost acknowledged records. A
-	// broker without a previous registration is assumed to have lost records.
+	// A broker sends its previous epoch only if it cannot have lost acknowledged records, such as after a clean
+	// shutdown. A broker without a previous registration is assumed to have lost records.
 	intact := old != nil && req.PreviousBrokerEpoch == old.Epoch
 	lost := func(p *metadata.Partition) bool { return !d.keepsDirectory(req, p) }
 	kept := func(p *metadata.Partition) bool { return d.keepsDirectory(req, p) }
@@ -52,8 +52,8 @@ func (d *decision) register(caller Caller, req *wire.BrokerRegistrationRequest) 
 	// The log end offset grows with each registration, so every epoch is unique.
 	r.BrokerEpoch = d.end
 	d.add(r)
-	d.Log.Info("Registering "+
-		"broker", "broker", req.BrokerId, "epoch", r.BrokerEpoch, "cleanShutdown", intact, "changedPartitions", len(d.records)-1)
+	d.Log.Info("Registering broker", "broker", req.BrokerId, "epoch", r.BrokerEpoch, "intact", intact,
+		"changedPartitions", len(d.records)-1)
 	return r.BrokerEpoch, false, nil
 }
 
