@@ -34,7 +34,7 @@ test("the top bar and the page are aligned at every width", { timeout: 180_000 }
       for (const width of [360, 1280, 1920, 2560]) {
         await page.setViewportSize({ width, height: 900 });
         const [bar, body] = await page.evaluate(() =>
-          [document.querySelector("header"), document.querySelector("main h1").closest("main > div")].map(
+          [document.querySelector("header"), document.querySelector("main h1").closest("main > div > div")].map(
             (e) => e.getBoundingClientRect().right - Number.parseFloat(getComputedStyle(e).paddingRight),
           ),
         );

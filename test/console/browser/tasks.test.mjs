@@ -40,7 +40,7 @@ const tasks = [
     0,
     async (p, page) => {
       await open(p, page, "Pizza");
-      await page.getByText("Nobody is reading: the group has no members.").waitFor();
+      await page.getByText("The group has no active members.").waitFor();
     },
   ],
   [
