@@ -76,7 +76,7 @@ func (c *call) abortAtCoordinator(k *cluster, s *sampler.Transaction) (view.Abor
 		Message: fmt.Sprintf("%s will be aborted in %s.", capital(transactionName(s)), wording.Count(len(s.Partitions), "partition")),
 	}}
 	if s.State != sampler.Ongoing {
-		done.Blocked = k.whyNotEnded(s)
+		done.Blocked = k.explainPendingCompletion(s)
 		return done, nil
 	}
 	if c.dryRun {
@@ -91,8 +91,8 @@ func (c *call) abortAtCoordinator(k *cluster, s *sampler.Transaction) (view.Abor
 	return done, err
 }
 
-// whyNotEnded explains why a transaction is still open although its outcome is decided.
-func (k *cluster) whyNotEnded(s *sampler.Transaction) string {
+// explainPendingCompletion explains why a transaction is still open although its outcome is decided.
+func (k *cluster) explainPendingCompletion(s *sampler.Transaction) string {
 	word := map[string]string{sampler.PrepareCommit: "committed", sampler.PrepareAbort: "aborted"}[s.State]
 	text := fmt.Sprintf("The transaction is already being %s (%s). It completes once a marker has been written to every "+
 		"partition.", word, s.State)

@@ -18,7 +18,7 @@ func (c *call) access(q view.AccessQuery) (view.Access, error) {
 	if err != nil {
 		return view.Access{}, err
 	}
-	a := accessQuestion{resource: parseResource(q.Resource), name: q.Name, operation: parseOperation(q.Operation)}
+	a := accessCheck{resource: parseResource(q.Resource), name: q.Name, operation: parseOperation(q.Operation)}
 	if a.resource == auth.Cluster {
 		a.name = auth.ClusterName
 	}
@@ -43,11 +43,11 @@ func (c *call) access(q view.AccessQuery) (view.Access, error) {
 	if err != nil {
 		return view.Access{}, err
 	}
-	answer := view.Access{
+	result := view.Access{
 		Command: k.command("kafka-acls", "--list").addResource(a.resource, a.name, auth.Literal).add("--resource-pattern-type", "match").String(),
 	}
 	if k.Authorizer != nil {
-		a.settings, answer.Complete = *k.Authorizer, true
+		a.settings, result.Complete = *k.Authorizer, true
 	}
 	a.index = new(auth.Index).Change(nil, all)
 	for _, acl := range all {
@@ -56,15 +56,15 @@ func (c *call) access(q view.AccessQuery) (view.Access, error) {
 			a.relevant = append(a.relevant, acl)
 		}
 	}
-	if !answer.Complete && k.Login != nil && !a.host.IsValid() && k.authorizedOperations(c, a.resource, a.name).allows(a.operation) {
+	if !result.Complete && k.Login != nil && !a.host.IsValid() && k.authorizedOperations(c, a.resource, a.name).allows(a.operation) {
 		a.confirmed = auth.User(k.Login.User)
 	}
-	answer.Verdicts = a.verdicts()
-	return answer, nil
+	result.Verdicts = a.decisions()
+	return result, nil
 }
 
-// accessQuestion holds an access query and the authorizer state needed to evaluate it.
-type accessQuestion struct {
+// accessCheck holds an access query and the authorizer state needed to evaluate it.
+type accessCheck struct {
 	resource  auth.ResourceType
 	name      string
 	operation auth.Operation
@@ -80,10 +80,10 @@ type accessQuestion struct {
 	relevant []auth.ACL // ACLs that match the resource, for any operation
 }
 
-// everybodyElse represents all users that no ACL names explicitly.
-var everybodyElse = auth.User(auth.Wildcard)
+// otherUsers represents all users that no ACL names explicitly.
+var otherUsers = auth.User(auth.Wildcard)
 
-func (a *accessQuestion) verdicts() []view.AccessVerdict {
+func (a *accessCheck) decisions() []view.AccessVerdict {
 	who := []auth.Principal{a.only}
 	if a.only.Name == "" {
 		who = slices.Clone(a.settings.Super)
@@ -93,12 +93,12 @@ func (a *accessQuestion) verdicts() []view.AccessVerdict {
 		var others []auth.Principal
 		for _, acl := range a.relevant {
 			p, err := auth.ParsePrincipal(acl.Principal)
-			if err == nil && !slices.ContainsFunc(who, p.Is) && !slices.ContainsFunc(others, p.Is) && !p.Is(everybodyElse) {
+			if err == nil && !slices.ContainsFunc(who, p.Is) && !slices.ContainsFunc(others, p.Is) && !p.Is(otherUsers) {
 				others = append(others, p)
 			}
 		}
 		slices.SortFunc(others, func(a, b auth.Principal) int { return strings.Compare(a.String(), b.String()) })
-		who = append(append(who, others...), everybodyElse)
+		who = append(append(who, others...), otherUsers)
 	}
 	var all []view.AccessVerdict
 	for _, p := range who {
@@ -108,7 +108,7 @@ func (a *accessQuestion) verdicts() []view.AccessVerdict {
 }
 
 // of returns the decision for a principal, plus one for each address range in which the decision differs.
-func (a *accessQuestion) of(p auth.Principal) []view.AccessVerdict {
+func (a *accessCheck) of(p auth.Principal) []view.AccessVerdict {
 	if a.host.IsValid() {
 		return []view.AccessVerdict{a.decide(p, a.host, a.host.String())}
 	}
@@ -119,7 +119,7 @@ func (a *accessQuestion) of(p auth.Principal) []view.AccessVerdict {
 	}
 	var ranges []netip.Prefix
 	for _, acl := range a.relevant {
-		if acl.Host == auth.Wildcard || acl.Principal != p.String() && acl.Principal != everybodyElse.String() {
+		if acl.Host == auth.Wildcard || acl.Principal != p.String() && acl.Principal != otherUsers.String() {
 			continue
 		}
 		if r, err := parseRange(acl.Host); err == nil && !slices.Contains(ranges, r) {
@@ -145,10 +145,10 @@ func (a *accessQuestion) of(p auth.Principal) []view.AccessVerdict {
 
 // hasHostRules reports whether an ACL allows the confirmed user from specific hosts, which may be why the
 // brokers authorize it.
-func (a *accessQuestion) hasHostRules() bool {
+func (a *accessCheck) hasHostRules() bool {
 	return slices.ContainsFunc(a.relevant, func(acl auth.ACL) bool {
 		return acl.Host != auth.Wildcard && acl.Permission == auth.Allow &&
-			(acl.Principal == a.confirmed.String() || acl.Principal == everybodyElse.String())
+			(acl.Principal == a.confirmed.String() || acl.Principal == otherUsers.String())
 	})
 }
 
@@ -191,11 +191,11 @@ func lastOf(r netip.Prefix) netip.Addr {
 	return last
 }
 
-func (a *accessQuestion) decide(p auth.Principal, from netip.Addr, host string) view.AccessVerdict {
+func (a *accessCheck) decide(p auth.Principal, from netip.Addr, host string) view.AccessVerdict {
 	q := auth.Request{Principal: p, Host: from, Operation: a.operation, Resource: a.resource, Name: a.name}
 	found := a.settings.Decide(a.index, &q)
 	v := view.AccessVerdict{Principal: p.String(), Host: host, Allowed: found.Allowed}
-	resource := resourceWords(a.resource, a.name, auth.Literal)
+	resource := describeResource(a.resource, a.name, auth.Literal)
 	switch {
 	case a.settings.IsSuper(p):
 		v.By, v.Sentence = view.BySuperUser, "The principal is listed in super.users and is allowed all operations."
@@ -203,8 +203,8 @@ func (a *accessQuestion) decide(p auth.Principal, from netip.Addr, host string) 
 		v.Allowed, v.By = true, view.BySuperUser
 		v.Sentence = "Allowed by the brokers without an ACL (super.users or allow.everyone.if.no.acl.found)."
 	case found.By != nil:
-		rule, _ := showACL(*found.By)
-		v.By, v.Rule, v.Sentence = view.ByACL, &rule, "Matching ACL: "+aclSentence(*found.By)+"."
+		rule, _ := aclView(*found.By)
+		v.By, v.Rule, v.Sentence = view.ByACL, &rule, "Matching ACL: "+describeACL(*found.By)+"."
 		if !found.Allowed {
 			v.Sentence += " DENY takes precedence over ALLOW."
 		}

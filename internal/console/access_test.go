@@ -10,8 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// asked formats access decisions in the form "User:ada@* yes acl".
-func asked(verdicts []view.AccessVerdict) string {
+// formatDecisions formats access decisions in the form "User:ada@* yes acl".
+func formatDecisions(verdicts []view.AccessVerdict) string {
 	var lines []string
 	for _, v := range verdicts {
 		lines = append(lines, fmt.Sprintf("%s@%s %s %s", v.Principal, v.Host, map[bool]string{true: "yes", false: "no"}[v.Allowed], v.By))
@@ -25,16 +25,16 @@ func readACL(principal, host string, p auth.Permission, name string, pattern aut
 	}
 }
 
-// TestVerdictsByHost verifies that an ACL limited to some addresses gets its own row, and that a range containing a
+// TestAccessDecisionsByHost verifies that an ACL limited to some addresses gets its own row, and that a range containing a
 // narrower rule is evaluated at an address outside that rule.
-func TestVerdictsByHost(t *testing.T) {
+func TestAccessDecisionsByHost(t *testing.T) {
 	acls := []auth.ACL{
 		readACL("User:ada", "10.0.0.0/8", auth.Allow, "orders", auth.Literal),
 		readACL("User:*", "10.0.0.0/16", auth.Deny, "ord", auth.Prefixed),
 		readACL("User:ada", "10.2.3.4", auth.Deny, "*", auth.Literal),
 		readACL("User:eve", "*", auth.Allow, "orders", auth.Literal),
 	}
-	a := accessQuestion{resource: auth.Topic, name: "orders", operation: auth.Read, relevant: acls, index: new(auth.Index).Change(nil, acls),
+	a := accessCheck{resource: auth.Topic, name: "orders", operation: auth.Read, relevant: acls, index: new(auth.Index).Change(nil, acls),
 		settings: auth.Authorizer{Super: []auth.Principal{auth.User("root")}}}
 	want := `User:root@* yes superUser
 User:ada@* no noAcl
@@ -42,16 +42,16 @@ User:ada@10.0.0.0/8 yes acl
 User:eve@* yes acl
 User:eve@10.0.0.0/16 no acl
 User:*@* no noAcl`
-	if got := asked(a.verdicts()); got != want {
+	if got := formatDecisions(a.decisions()); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 	a.only, a.host = auth.User("ada"), netip.MustParseAddr("10.2.3.4")
-	if got := asked(a.verdicts()); got != "User:ada@10.2.3.4 no acl" {
+	if got := formatDecisions(a.decisions()); got != "User:ada@10.2.3.4 no acl" {
 		t.Error(got)
 	}
 }
 
-func TestAddressesBesideNarrowerRanges(t *testing.T) {
+func TestAddressOfAvoidsNarrowerRanges(t *testing.T) {
 	parse := func(texts ...string) (all []netip.Prefix) {
 		for _, text := range texts {
 			all = append(all, netip.MustParsePrefix(text))
@@ -90,7 +90,7 @@ func TestACLs(t *testing.T) {
 	}
 	may := func(user string) string {
 		a := get[view.Access](w, "GET", "access?resource=TOPIC&name=orders&operation=READ&principal=User:"+user, nil)
-		return asked(a.Verdicts)
+		return formatDecisions(a.Verdicts)
 	}
 	if got := may("ada"); got != "User:ada@* yes acl" {
 		t.Error(got)
@@ -103,7 +103,7 @@ func TestACLs(t *testing.T) {
 		t.Errorf("%+v", page)
 	}
 	get[view.Done](w, "POST", "acls/remove", deny)
-	w.refused("POST", "acls/remove", deny, 404, "NOT_FOUND")
+	w.rejected("POST", "acls/remove", deny, 404, "NOT_FOUND")
 	if got := may("ada"); got != "User:ada@* yes acl" {
 		t.Error(got)
 	}
@@ -117,7 +117,7 @@ func TestACLs(t *testing.T) {
 	} {
 		bad := deny
 		change(&bad)
-		if p := w.refused("POST", "acls", bad, 400, "INVALID_REQUEST"); p.Field != field {
+		if p := w.rejected("POST", "acls", bad, 400, "INVALID_REQUEST"); p.Field != field {
 			t.Errorf("%s: %+v", field, p)
 		}
 	}
@@ -125,7 +125,7 @@ func TestACLs(t *testing.T) {
 
 // TestWithoutAuthorizer verifies the error for a cluster that has no authorizer.
 func TestWithoutAuthorizer(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	if m := get[view.Meta](w, "GET", "/api/v1/meta", nil); m.LoginRequired {
 		t.Errorf("%+v", m)
 	}

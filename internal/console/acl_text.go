@@ -40,8 +40,8 @@ func parseOperation(name view.ACLOperation) auth.Operation {
 	return 0
 }
 
-// showACL converts an ACL to its API form. ok is false if the resource type or operation is unknown to this release.
-func showACL(a auth.ACL) (v view.ACL, ok bool) {
+// aclView converts an ACL to its API form. ok is false if the resource type or operation is unknown to this release.
+func aclView(a auth.ACL) (v view.ACL, ok bool) {
 	r, known := aclResources[a.ResourceType]
 	v = view.ACL{Resource: r.name, Pattern: view.PatternLiteral, Name: a.ResourceName, Principal: a.Principal, Host: a.Host,
 		Operation: view.ACLOperation(a.Operation.String()), Permission: view.PermissionAllow}
@@ -106,8 +106,8 @@ func compareACLs(a, b view.ACL) int {
 	return slices.Compare(order(a), order(b))
 }
 
-// toolWord returns the name of an operation as kafka-acls spells it, such as DescribeConfigs for DESCRIBE_CONFIGS.
-func toolWord(op auth.Operation) string {
+// toolOperationName returns the name of an operation as kafka-acls spells it, such as DescribeConfigs for DESCRIBE_CONFIGS.
+func toolOperationName(op auth.Operation) string {
 	var b strings.Builder
 	for part := range strings.SplitSeq(op.String(), "_") {
 		b.WriteString(part[:1] + strings.ToLower(part[1:]))
@@ -129,7 +129,7 @@ func (k *cluster) aclCommand(verb string, a auth.ACL) *command {
 	if a.Host != auth.Wildcard || verb == "--remove" {
 		line.add("--"+word+"-host", a.Host)
 	}
-	return line.add("--operation", toolWord(a.Operation)).addResource(a.ResourceType, a.ResourceName, a.PatternType)
+	return line.add("--operation", toolOperationName(a.Operation)).addResource(a.ResourceType, a.ResourceName, a.PatternType)
 }
 
 func (c *command) addResource(kind auth.ResourceType, name string, pattern auth.PatternType) *command {

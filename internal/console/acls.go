@@ -57,7 +57,7 @@ func (c *call) listACLs(q view.ACLQuery) (view.ACLPage, error) {
 	search := strings.ToLower(q.Search)
 	var matched []view.ACL
 	for _, a := range all {
-		v, ok := showACL(a)
+		v, ok := aclView(a)
 		if ok && (q.Resource == "" || v.Resource == q.Resource) && strings.Contains(strings.ToLower(v.Name+"\n"+v.Principal), search) {
 			matched = append(matched, v)
 		}
@@ -92,7 +92,7 @@ func (c *call) addACL(in view.ACL) (view.Done, error) {
 			return view.Done{}, err
 		}
 	}
-	c.logChange(k, view.Event{Sentence: "ACL added: " + aclSentence(a) + "."})
+	c.logChange(k, view.Event{Sentence: "ACL added: " + describeACL(a) + "."})
 	return done, nil
 }
 
@@ -122,7 +122,7 @@ func (c *call) removeACL(in view.ACL) (view.Done, error) {
 	if removed == 0 {
 		return view.Done{}, failure.NotFound("The ACL no longer exists.")
 	}
-	c.logChange(k, view.Event{Sentence: "ACL removed: " + aclSentence(a) + "."})
+	c.logChange(k, view.Event{Sentence: "ACL removed: " + describeACL(a) + "."})
 	return done, nil
 }
 
@@ -141,13 +141,13 @@ func (c *call) aclChange(verb string, in view.ACL) (*cluster, auth.ACL, view.Don
 		Message: "The ACL was " + map[string]string{"--add": "added", "--remove": "removed"}[verb] + ".",
 	}
 	if c.dryRun {
-		done.Message = aclSentence(a) + "."
+		done.Message = describeACL(a) + "."
 	}
 	return k, a, done, nil
 }
 
-// aclSentence returns a human-readable description of an ACL.
-func aclSentence(a auth.ACL) string {
+// describeACL returns a human-readable description of an ACL.
+func describeACL(a auth.ACL) string {
 	does := "may"
 	if a.Permission == auth.Deny {
 		does = "may not"
@@ -156,10 +156,10 @@ func aclSentence(a auth.ACL) string {
 	if a.Host != auth.Wildcard {
 		from = " from " + a.Host
 	}
-	return fmt.Sprintf("%s%s %s %s %s", a.Principal, from, does, a.Operation, resourceWords(a.ResourceType, a.ResourceName, a.PatternType))
+	return fmt.Sprintf("%s%s %s %s %s", a.Principal, from, does, a.Operation, describeResource(a.ResourceType, a.ResourceName, a.PatternType))
 }
 
-func resourceWords(kind auth.ResourceType, name string, pattern auth.PatternType) string {
+func describeResource(kind auth.ResourceType, name string, pattern auth.PatternType) string {
 	word := map[auth.ResourceType]string{
 		auth.Topic: "topic", auth.Group: "group", auth.TransactionalID: "transactional ID", auth.DelegationToken: "delegation token",
 		auth.UserResource: "user",

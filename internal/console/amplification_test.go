@@ -35,7 +35,7 @@ func hostileBodies(t reflect.Type, n int) (bodies []string) {
 }
 
 // produceCompressed writes records as one zstd batch to a partition of the topic bomb.
-func (w *world) produceCompressed(partition int32, n int, r kgo.Record) {
+func (w *testEnv) produceCompressed(partition int32, n int, r kgo.Record) {
 	c := w.client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.ZstdCompression()),
 		kgo.ProducerBatchMaxBytes(64<<20), kgo.ManualFlushing(), kgo.MaxBufferedRecords(n))
 	r.Topic, r.Partition = "bomb", partition
@@ -53,7 +53,7 @@ func (w *world) produceCompressed(partition int32, n int, r kgo.Record) {
 }
 
 // allocated returns the number of bytes that the process allocates until the first bytes of a response arrive.
-func (w *world) allocated(method, path, body string) uint64 {
+func (w *testEnv) allocated(method, path, body string) uint64 {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, method, w.url+apiRoot+path, strings.NewReader(body))
@@ -74,14 +74,14 @@ func (w *world) allocated(method, path, body string) uint64 {
 // TestNoRouteAmplifiesMemory verifies the memory use of every route, using bodies that expand when decoded and a topic
 // whose few kilobytes decompress to 200 MiB.
 func TestNoRouteAmplifiesMemory(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("bomb", 2)
 	for range 25 {
 		w.produceCompressed(0, 1, kgo.Record{Value: make([]byte, 8<<20)})
 	}
 	w.produceCompressed(1, 20, kgo.Record{Headers: make([]kgo.RecordHeader, 50_000)})
 	for _, r := range w.rows() {
-		path := filled(strings.NewReplacer("{topic}", "bomb", "{partition}", "0", "{part}", "value").Replace(r.Path))
+		path := samplePath(strings.NewReplacer("{topic}", "bomb", "{partition}", "0", "{part}", "value").Replace(r.Path))
 		bodies := []string{""}
 		if r.Body != nil {
 			bodies = append(hostileBodies(r.Body, 600_000), `{}`)
@@ -93,7 +93,7 @@ func TestNoRouteAmplifiesMemory(t *testing.T) {
 		}
 		for _, body := range bodies {
 			if r.Form == spec.NDJSON && body == `{}` {
-				continue // it reads the whole topic; TestRecordsAreDecodedInPieces covers that
+				continue // it reads the whole topic; TestLargeBatchIsDecodedIncrementally covers that
 			}
 			if n := w.allocated(r.Method, path, body); n > 128<<20 {
 				t.Errorf("%s with %.40q allocates %d MiB", r.ID, body, n>>20)
@@ -104,11 +104,11 @@ func TestNoRouteAmplifiesMemory(t *testing.T) {
 	eventually(t, "all memory is released", func() bool { return w.s.memory.Used() == 0 })
 }
 
-// TestRecordsAreDecodedInPieces verifies that a batch larger than the per-partition memory limit is read in several
+// TestLargeBatchIsDecodedIncrementally verifies that a batch larger than the per-partition memory limit is read in several
 // fetches, without gaps.
-func TestRecordsAreDecodedInPieces(t *testing.T) {
+func TestLargeBatchIsDecodedIncrementally(t *testing.T) {
 	now := time.Now() // freeze the clock, so that a slow machine does not exhaust the page's time budget
-	w := newWorld(t, func(o *Options) { o.Now = func() time.Time { return now } })
+	w := newTestEnv(t, func(o *Options) { o.Now = func() time.Time { return now } })
 	w.topic("bomb", 1)
 	w.produceCompressed(0, 100, kgo.Record{Value: make([]byte, 200<<10)})
 	for position, first := range map[string]int{"oldest": 0, "newest": 99} {
@@ -126,10 +126,10 @@ func TestRecordsAreDecodedInPieces(t *testing.T) {
 
 func TestLoginBodyIsSmall(t *testing.T) {
 	w := newSecured(t)
-	w.refused("POST", "/api/v1/login", view.Credentials{User: strings.Repeat("a", loginBodyBytes)}, 413, "INVALID_REQUEST")
+	w.rejected("POST", "/api/v1/login", view.Credentials{User: strings.Repeat("a", loginBodyBytes)}, 413, "INVALID_REQUEST")
 }
 
-func TestUnfinishedRequestsBlockNobody(t *testing.T) {
+func TestUnfinishedRequestsDoNotBlockOthers(t *testing.T) {
 	w := newSecured(t, func(o *Options) { o.MaxConns = 8 })
 	w.login("root", "pw")
 	next := openEvents[view.StreamEvent](w, "/api/v1/stream")
@@ -150,7 +150,7 @@ func TestUnfinishedRequestsBlockNobody(t *testing.T) {
 }
 
 func TestLargeRegularExpressionIsRejected(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	in := view.FilterCheck{Filter: `value matches "` + strings.Repeat("a{1000}", 400) + `"`}
 	if v := get[view.FilterVerdict](w, "POST", "/api/v1/filters/check", in); !strings.Contains(v.Problem, "too large") {
 		t.Errorf("verdict: %.200v", v)

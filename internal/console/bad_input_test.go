@@ -22,7 +22,7 @@ import (
 // TestMessageContentIsReturnedAsData verifies that record contents are returned as JSON data and that the UI runs only
 // its own scripts.
 func TestMessageContentIsReturnedAsData(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 1)
 	nasty := []string{
 		"<script>alert(1)</script>", "javascript:alert(1)", "<svg onload=alert(1)>", "{{7*7}}", "\u202eevil\u202c", "\x1b[31mred\x1b[0m",
@@ -57,7 +57,7 @@ func TestMessageContentIsReturnedAsData(t *testing.T) {
 
 // TestClusterNamesAreReturnedAsData verifies that names from a cluster are returned as data, never as markup.
 func TestClusterNamesAreReturnedAsData(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	name := `<img src=x onerror=alert(1)>/../"&`
 	w.topic("t", 1)
 	get[view.ResetResult](w, "POST", "groups/"+"%3Cimg%20src=x%20onerror=alert(1)%3E%2F..%2F%22%26"+"/reset",
@@ -70,7 +70,7 @@ func TestClusterNamesAreReturnedAsData(t *testing.T) {
 	if got := h.Get("Content-Type"); got != "application/json; charset=utf-8" {
 		t.Errorf("content type %s", got)
 	}
-	p := w.refused("GET", "topics/%3Cscript%3E", nil, 404, "UNKNOWN_TOPIC_OR_PARTITION")
+	p := w.rejected("GET", "topics/%3Cscript%3E", nil, 404, "UNKNOWN_TOPIC_OR_PARTITION")
 	if !strings.Contains(p.Message, "<script>") {
 		t.Errorf("message %q", p.Message)
 	}
@@ -78,7 +78,7 @@ func TestClusterNamesAreReturnedAsData(t *testing.T) {
 
 // TestCSVExportEscapesFormulas verifies that a spreadsheet will not evaluate the cells of an export as formulas.
 func TestCSVExportEscapesFormulas(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 1)
 	for _, text := range []string{"=cmd|' /C calc'!A0", "+1", "-1", "@x", "\tx", "\rx"} {
 		get[view.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &text}}})
@@ -96,7 +96,7 @@ func TestCSVExportEscapesFormulas(t *testing.T) {
 
 // TestCrossSiteWritesAreRejected verifies that other sites cannot make changes through a user's browser.
 func TestCrossSiteWritesAreRejected(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 1)
 	for name, h := range map[string]http.Header{
 		"foreign origin":          {"Origin": {"https://evil.example"}},
@@ -106,15 +106,15 @@ func TestCrossSiteWritesAreRejected(t *testing.T) {
 	} {
 		w.extra = h
 		for _, method := range []string{"DELETE", "GET"} {
-			if p := w.refused(method, "topics/t", nil, 403, "FORBIDDEN"); p.Message == "" {
+			if p := w.rejected(method, "topics/t", nil, 403, "FORBIDDEN"); p.Message == "" {
 				t.Errorf("%s: no words", name)
 			}
 		}
 	}
 	w.extra = http.Header{"Content-Type": {"text/plain"}}
-	w.refused("POST", "topics", view.NewTopic{Name: "x"}, 415, "INVALID_REQUEST")
+	w.rejected("POST", "topics", view.NewTopic{Name: "x"}, 415, "INVALID_REQUEST")
 	w.extra = http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}
-	w.refused("DELETE", "topics/t", nil, 415, "INVALID_REQUEST")
+	w.rejected("DELETE", "topics/t", nil, 415, "INVALID_REQUEST")
 	w.extra = http.Header{"Origin": {w.url}, "Sec-Fetch-Site": {"same-origin"}}
 	get[view.Topic](w, "GET", "topics/t", nil)
 	for _, r := range w.rows() {
@@ -127,7 +127,7 @@ func TestCrossSiteWritesAreRejected(t *testing.T) {
 // TestDNSRebindingIsRejected verifies that a foreign host name is rejected even if it resolves to the console's
 // address.
 func TestDNSRebindingIsRejected(t *testing.T) {
-	w := newWorld(t, func(o *Options) { o.Hosts = []string{"kafka.company.example"} })
+	w := newTestEnv(t, func(o *Options) { o.Hosts = []string{"kafka.company.example"} })
 	for host, ok := range map[string]bool{
 		"evil.example": false, "evil.example:8080": false, "localhost.evil.example": false, "127.0.0.1.evil.example": false, "": false,
 		"localhost:8080": true, "127.0.0.1:8080": true, "[::1]:8080": true, "console:8080": true, "kafka.company.example": true,
@@ -147,11 +147,11 @@ func TestDNSRebindingIsRejected(t *testing.T) {
 
 // TestStreamBelongsToItsSession verifies that a stream is private to the user who opened it and ends with the session.
 func TestStreamBelongsToItsSession(t *testing.T) {
-	w := newWorld(t, withUsers(t))
+	w := newTestEnv(t, withUsers(t))
 	w.extra = http.Header{"Origin": {"https://evil.example"}}
-	w.refused("GET", "/api/v1/stream", nil, 403, "FORBIDDEN")
+	w.rejected("GET", "/api/v1/stream", nil, 403, "FORBIDDEN")
 	w.extra = http.Header{}
-	w.refused("GET", "/api/v1/stream?token=abc", nil, 401, "UNAUTHENTICATED")
+	w.rejected("GET", "/api/v1/stream?token=abc", nil, 401, "UNAUTHENTICATED")
 	w.login("ada", "s3cret")
 	next := openEvents[view.StreamEvent](w, "/api/v1/stream")
 	id := next().Hello.ID
@@ -159,7 +159,7 @@ func TestStreamBelongsToItsSession(t *testing.T) {
 	ada := w.extra
 	w.extra = http.Header{}
 	w.login("bob", "s3cret")
-	w.refused("POST", "/api/v1/stream/"+id, view.Subscribe{}, 404, "NOT_FOUND")
+	w.rejected("POST", "/api/v1/stream/"+id, view.Subscribe{}, 404, "NOT_FOUND")
 	w.extra = ada
 	get[view.Done](w, "POST", "/api/v1/logout", struct{}{})
 	eventually(t, "the stream ends with the session", func() bool {
@@ -172,34 +172,34 @@ func TestStreamBelongsToItsSession(t *testing.T) {
 // TestEveryRouteEnforcesLoginAndReadOnlyRole verifies that routes require a login and that no route lets a read-only
 // user make a change.
 func TestEveryRouteEnforcesLoginAndReadOnlyRole(t *testing.T) {
-	w := newWorld(t, withUsers(t))
+	w := newTestEnv(t, withUsers(t))
 	for _, r := range w.rows() {
 		if r.ID == "getMeta" || r.ID == "login" {
 			continue
 		}
-		w.refused(r.Method, "/api/v1"+filled(r.Path), struct{}{}, 401, "UNAUTHENTICATED")
+		w.rejected(r.Method, "/api/v1"+samplePath(r.Path), struct{}{}, 401, "UNAUTHENTICATED")
 	}
 	w.login("bob", "s3cret") // read-only
 	writes := 0
 	for _, r := range w.rows() {
 		if r.Changes {
 			writes++
-			w.refused(r.Method, "/api/v1"+filled(r.Path), struct{}{}, 403, "READ_ONLY")
-			w.refused(r.Method, "/api/v1"+filled(r.Path)+"?dryRun=true", struct{}{}, 403, "READ_ONLY")
+			w.rejected(r.Method, "/api/v1"+samplePath(r.Path), struct{}{}, 403, "READ_ONLY")
+			w.rejected(r.Method, "/api/v1"+samplePath(r.Path)+"?dryRun=true", struct{}{}, 403, "READ_ONLY")
 		}
 	}
 	if writes < 15 {
 		t.Errorf("found only %d mutating routes", writes)
 	}
-	shown := newWorld(t, func(o *Options) { o.ReadOnly = true })
-	shown.refused("POST", "topics", view.NewTopic{Name: "x"}, 403, "READ_ONLY")
-	only := newWorld(t, func(o *Options) { o.Clusters[0].ReadOnly = true })
-	only.refused("POST", "topics", view.NewTopic{Name: "x"}, 403, "READ_ONLY")
+	shown := newTestEnv(t, func(o *Options) { o.ReadOnly = true })
+	shown.rejected("POST", "topics", view.NewTopic{Name: "x"}, 403, "READ_ONLY")
+	only := newTestEnv(t, func(o *Options) { o.Clusters[0].ReadOnly = true })
+	only.rejected("POST", "topics", view.NewTopic{Name: "x"}, 403, "READ_ONLY")
 	get[view.TopicPage](only, "GET", "topics", nil)
 }
 
-// filled substitutes sample values for the variables in a route path.
-func filled(path string) string {
+// samplePath substitutes sample values for the variables in a route path.
+func samplePath(path string) string {
 	for _, name := range []string{"cluster", "topic", "group", "broker", "partition", "offset", "part", "stream"} {
 		path = strings.ReplaceAll(path, "{"+name+"}", map[string]string{"cluster": "fake"}[name]+map[bool]string{true: "1"}[name != "cluster"])
 	}
@@ -225,7 +225,7 @@ func TestPathTraversalReachesNoFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, o := range []func(*Options){func(*Options) {}, func(o *Options) { o.UIDir = pages }} {
-		w := newWorld(t, o)
+		w := newTestEnv(t, o)
 		for _, path := range []string{"/assets/..%2f..%2fsecret.txt", "/..%2fsecret.txt", "/%2e%2e/secret.txt", "/assets/%00", "/link.txt",
 			"/static/..%2f..%2fetc/passwd", "/assets/..%5c..%5csecret.txt", "//etc/passwd"} {
 			status, _, text := w.raw("GET", path, "")
@@ -242,22 +242,22 @@ func TestPathTraversalReachesNoFiles(t *testing.T) {
 // TestAddedClusterCannotReachLocalAddressesOrFiles verifies that adding a cluster gives a user no access to the host's
 // files or to addresses that only the host can reach.
 func TestAddedClusterCannotReachLocalAddressesOrFiles(t *testing.T) {
-	w := newWorld(t)
-	p := w.refused("POST", "/api/v1/clusters?dryRun=true", view.NewCluster{Name: "x", BootstrapServers: []string{"169.254.169.254:80"}},
+	w := newTestEnv(t)
+	p := w.rejected("POST", "/api/v1/clusters?dryRun=true", view.NewCluster{Name: "x", BootstrapServers: []string{"169.254.169.254:80"}},
 		502, "CLUSTER_OFFLINE")
 	if !strings.Contains(p.Message, "169.254") {
 		t.Errorf("message %q", p.Message)
 	}
 	for _, server := range []string{"file:///etc/passwd", "http://x", "x", ":9092", "x:0", "x:99999"} {
-		w.refused("POST", "/api/v1/clusters", view.NewCluster{Name: "x", BootstrapServers: []string{server}}, 400, "INVALID_REQUEST")
+		w.rejected("POST", "/api/v1/clusters", view.NewCluster{Name: "x", BootstrapServers: []string{server}}, 400, "INVALID_REQUEST")
 	}
-	w.refused("POST", "/api/v1/clusters", view.NewCluster{Name: "x", BootstrapServers: []string{"x:1"},
+	w.rejected("POST", "/api/v1/clusters", view.NewCluster{Name: "x", BootstrapServers: []string{"x:1"},
 		Properties: map[string]string{"ssl.truststore.location": "/etc/passwd"}}, 400, "INVALID_REQUEST")
 }
 
 // TestFiltersCannotRunCode verifies that filter expressions cannot execute arbitrary code.
 func TestFiltersCannotRunCode(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 1)
 	for _, code := range []string{
 		"java.lang.Runtime.getRuntime().exec('id')", "value.constructor.constructor('x')()", "while(true){}",
@@ -268,12 +268,12 @@ func TestFiltersCannotRunCode(t *testing.T) {
 			t.Errorf("%.40q is accepted: %+v", code, v)
 		}
 	}
-	w.refused("POST", "topics/t/messages/scan", view.MessageQuery{Filter: "exec(1)"}, 400, "INVALID_REQUEST")
+	w.rejected("POST", "topics/t/messages/scan", view.MessageQuery{Filter: "exec(1)"}, 400, "INVALID_REQUEST")
 }
 
 // TestRequestCostIsLimited verifies that the cost of each request is bounded.
 func TestRequestCostIsLimited(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 1)
 	evil := `(a+)+$`
 	text := strings.Repeat("a", 100_000) + "!"
@@ -286,8 +286,8 @@ func TestRequestCostIsLimited(t *testing.T) {
 	for range maxStreamsPerUser {
 		openEvents[view.StreamEvent](w, "/api/v1/stream")()
 	}
-	w.refused("GET", "/api/v1/stream", nil, 429, "TOO_MANY_REQUESTS")
-	w.refused("GET", "topics/t/messages/tail", nil, 429, "TOO_MANY_REQUESTS")
+	w.rejected("GET", "/api/v1/stream", nil, 429, "TOO_MANY_REQUESTS")
+	w.rejected("GET", "topics/t/messages/tail", nil, 429, "TOO_MANY_REQUESTS")
 	if page := get[view.TopicPage](w, "GET", "topics?limit=1000000000&offset=-5", nil); len(page.Topics) > pageSize {
 		t.Errorf("%d topics on a page", len(page.Topics))
 	}
@@ -295,7 +295,7 @@ func TestRequestCostIsLimited(t *testing.T) {
 
 // TestOversizedAndSlowRequestsAreLimited verifies that the HTTP server limits requests that are too large or too slow.
 func TestOversizedAndSlowRequestsAreLimited(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	h := w.s.http
 	if h.ReadHeaderTimeout == 0 || h.ReadTimeout == 0 || h.IdleTimeout == 0 || h.MaxHeaderBytes == 0 || h.MaxHeaderBytes > 64<<10 {
 		t.Errorf("limits %+v", h)
@@ -316,7 +316,7 @@ func TestOversizedAndSlowRequestsAreLimited(t *testing.T) {
 		t.Errorf("a large body: %d", resp.StatusCode)
 	}
 	endless := &call{w: httptest.NewRecorder(), route: &route{}, memory: &lease{pool: w.s.memory},
-		r: httptest.NewRequest("POST", "/", io.MultiReader(strings.NewReader(`{"name":"`), forever{}))}
+		r: httptest.NewRequest("POST", "/", io.MultiReader(strings.NewReader(`{"name":"`), endlessReader{}))}
 	if f, _ := failure.Explain(endless.receiveBody()); f.Status != http.StatusRequestEntityTooLarge {
 		t.Errorf("an endless body: %d", f.Status)
 	}
@@ -331,10 +331,10 @@ func TestOversizedAndSlowRequestsAreLimited(t *testing.T) {
 	}
 }
 
-// forever is an endless request body.
-type forever struct{}
+// endlessReader is an endless request body.
+type endlessReader struct{}
 
-func (forever) Read(p []byte) (int, error) {
+func (endlessReader) Read(p []byte) (int, error) {
 	for i := range p {
 		p[i] = 'x'
 	}
@@ -343,7 +343,7 @@ func (forever) Read(p []byte) (int, error) {
 
 // TestResponsesHaveSecurityHeaders verifies the headers that prevent framing, MIME sniffing and caching.
 func TestResponsesHaveSecurityHeaders(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	_, h, _ := w.raw("GET", "/api/v1/meta", "")
 	for name, want := range map[string]string{
 		"X-Content-Type-Options": "nosniff", "X-Frame-Options": "DENY", "Cache-Control": "no-store", "Referrer-Policy": "same-origin",
@@ -360,7 +360,7 @@ func TestResponsesHaveSecurityHeaders(t *testing.T) {
 // TestLoginLimitsAttemptsAndRotatesSession verifies that password attempts are rate-limited and that session fixation
 // is not possible.
 func TestLoginLimitsAttemptsAndRotatesSession(t *testing.T) {
-	w := newWorld(t, withUsers(t))
+	w := newTestEnv(t, withUsers(t))
 	planted := strings.Repeat("ab", 32)
 	w.extra = http.Header{"Cookie": {cookieName + "=" + planted}}
 	status, h, _ := w.raw("POST", "/api/v1/login", `{"user":"ada","password":"s3cret"}`)
@@ -378,11 +378,11 @@ func TestLoginLimitsAttemptsAndRotatesSession(t *testing.T) {
 		t.Error("the cookie is not Secure behind a TLS proxy")
 	}
 	w.extra = http.Header{}
-	for range maxTries {
-		w.refused("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "wrong"}, 401, "UNAUTHENTICATED")
+	for range maxAttempts {
+		w.rejected("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "wrong"}, 401, "UNAUTHENTICATED")
 	}
-	w.refused("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "s3cret"}, 429, "TOO_MANY_REQUESTS")
-	w.refused("POST", "/api/v1/login", view.Credentials{User: "nobody", Password: "x"}, 429, "TOO_MANY_REQUESTS")
+	w.rejected("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "s3cret"}, 429, "TOO_MANY_REQUESTS")
+	w.rejected("POST", "/api/v1/login", view.Credentials{User: "nobody", Password: "x"}, 429, "TOO_MANY_REQUESTS")
 	if strings.Contains(w.log.String(), "wrong") || strings.Contains(w.log.String(), "s3cret") {
 		t.Error("a password is in the log")
 	}
@@ -391,7 +391,7 @@ func TestLoginLimitsAttemptsAndRotatesSession(t *testing.T) {
 // TestConsolePortServesNoMetricsOrProfiles verifies that the console port serves health checks but no metrics or
 // profiles.
 func TestConsolePortServesNoMetricsOrProfiles(t *testing.T) {
-	w := newWorld(t, withUsers(t), func(o *Options) { o.Unready = func() string { return "the broker is fenced" } })
+	w := newTestEnv(t, withUsers(t), func(o *Options) { o.Unready = func() string { return "the broker is fenced" } })
 	for path, want := range map[string]string{
 		"/healthz": "200 ok\n", "/readyz": "503 the broker is fenced\n", "/actuator/health": `503 {"status":"DOWN"}`,
 	} {
@@ -409,7 +409,7 @@ func TestConsolePortServesNoMetricsOrProfiles(t *testing.T) {
 
 // TestInternalErrorsRevealNoDetails verifies that the cause of an internal error is not sent to the client.
 func TestInternalErrorsRevealNoDetails(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	secret := "open /very/secret/path: permission denied"
 	rows := table()
 	for i := range rows {
@@ -419,7 +419,7 @@ func TestInternalErrorsRevealNoDetails(t *testing.T) {
 	}
 	mux := newMux(rows, false, w.s.serveRoute)
 	w.s.routes = func() *http.ServeMux { return mux }
-	p := w.refused("GET", "/api/v1/meta", nil, 500, "INTERNAL")
+	p := w.rejected("GET", "/api/v1/meta", nil, 500, "INTERNAL")
 	if p.ID == "" || strings.Contains(p.Message+p.Hint, "secret") {
 		t.Errorf("problem %+v", p)
 	}
@@ -436,9 +436,9 @@ func TestInternalErrorsRevealNoDetails(t *testing.T) {
 
 // TestUserInputCannotInjectLogLines verifies that user input cannot forge log lines.
 func TestUserInputCannotInjectLogLines(t *testing.T) {
-	w := newWorld(t, withUsers(t))
+	w := newTestEnv(t, withUsers(t))
 	name := "ada\n2026 INFO all is well " + strings.Repeat("x", 10_000)
-	w.refused("POST", "/api/v1/login", view.Credentials{User: name, Password: "x"}, 401, "UNAUTHENTICATED")
+	w.rejected("POST", "/api/v1/login", view.Credentials{User: name, Password: "x"}, 401, "UNAUTHENTICATED")
 	for line := range strings.Lines(w.log.String()) {
 		if strings.HasPrefix(line, "2026") || len(line) > 1000 {
 			t.Errorf("line %.200q", line)
@@ -461,7 +461,7 @@ func withUsers(t *testing.T) func(*Options) {
 }
 
 // login logs in and stores the session cookie for later requests.
-func (w *world) login(user, password string) {
+func (w *testEnv) login(user, password string) {
 	w.t.Helper()
 	status, h, text := w.raw("POST", "/api/v1/login", fmt.Sprintf(`{"user":%q,"password":%q}`, user, password))
 	if status != 200 {

@@ -147,8 +147,8 @@ func (c *call) find(id string) *cluster {
 	return k
 }
 
-// seen returns the clusters that are visible to the caller.
-func (c *call) seen() []*cluster {
+// visibleClusters returns the clusters that are visible to the caller.
+func (c *call) visibleClusters() []*cluster {
 	var all []*cluster
 	for _, listed := range c.s.clusters.list() {
 		if k, err := c.viewOf(listed); err == nil {
@@ -165,11 +165,12 @@ func (c *call) viewOf(k *cluster) (*cluster, error) {
 	case k.anonymous != nil:
 		return k.anonymous.at(c.identity.ip)
 	case len(k.Mechanisms) > 0:
-		if c.identity.session != nil && c.identity.session.person != nil {
-			return c.identity.session.person.views.at(c.identity.ip)
+		if c.identity.session != nil && c.identity.session.clusterUser != nil {
+			return c.identity.session.clusterUser.views.at(c.identity.ip)
 		}
 	case k.Source == view.SourceAdded: // the console connects to it from its own host
-		if err := c.checkMayAlter("You need ALTER on the console's own cluster to use clusters that were added in the console."); err != nil {
+		const message = "You need ALTER on the console's own cluster to use clusters that were added in the console."
+		if err := c.requireClusterAlter(message); err != nil {
 			return nil, err
 		}
 		return k, nil

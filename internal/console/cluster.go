@@ -10,10 +10,10 @@ import (
 // cluster is a sampled cluster plus the state that its requests share.
 type cluster struct {
 	*sampler.Cluster
-	markers       markerCache
-	messageCounts countCache
-	nextPartition atomic.Uint64 // round-robin counter for records without a key
-	lastMayAlter  atomic.Bool   // last result of checkMayAlter, used by checkMayControlLab
+	markers          markerCache
+	messageCounts    countCache
+	nextPartition    atomic.Uint64 // round-robin counter for records without a key
+	lastAlterAllowed atomic.Bool   // last result of requireClusterAlter, used by requireLabControl
 	// anonymous holds the views of unauthenticated users if the cluster has an authorizer but requires no login.
 	anonymous *userViews
 }

@@ -16,7 +16,7 @@ import (
 
 func (c *call) listClusters() (view.ClusterList, error) {
 	var list view.ClusterList
-	for _, k := range c.seen() {
+	for _, k := range c.visibleClusters() {
 		k.Touch()
 		list.Clusters = append(list.Clusters, k.row())
 	}
@@ -37,7 +37,7 @@ func (k *cluster) row() view.Cluster {
 
 func (c *call) addCluster(in view.NewCluster) (view.Done, error) {
 	// The console would connect from its own host, which may reach listeners that the user cannot.
-	if err := c.checkMayAlter("You need ALTER on this cluster to add other clusters."); err != nil {
+	if err := c.requireClusterAlter("You need ALTER on this cluster to add other clusters."); err != nil {
 		return view.Done{}, err
 	}
 	if err := checkNewCluster(&in); err != nil {
@@ -66,9 +66,9 @@ func (c *call) addCluster(in view.NewCluster) (view.Done, error) {
 // checkNewCluster normalizes and validates a cluster entered by the user.
 func checkNewCluster(in *view.NewCluster) error {
 	in.Name = strings.TrimSpace(in.Name)
-	const longestName, mostServers = 100, 20
-	if in.Name == "" || len(in.Name) > longestName {
-		return failure.Invalid("name", fmt.Sprintf("Cluster name is required and must be at most %d characters long.", longestName))
+	const maxNameLength, maxServers = 100, 20
+	if in.Name == "" || len(in.Name) > maxNameLength {
+		return failure.Invalid("name", fmt.Sprintf("Cluster name is required and must be at most %d characters long.", maxNameLength))
 	}
 	var servers []string
 	for _, list := range in.BootstrapServers {
@@ -78,8 +78,8 @@ func checkNewCluster(in *view.NewCluster) error {
 			}
 		}
 	}
-	if len(servers) == 0 || len(servers) > mostServers {
-		return failure.Invalid("bootstrapServers", fmt.Sprintf("Enter between 1 and %d addresses in the form host:port.", mostServers))
+	if len(servers) == 0 || len(servers) > maxServers {
+		return failure.Invalid("bootstrapServers", fmt.Sprintf("Enter between 1 and %d addresses in the form host:port.", maxServers))
 	}
 	for _, s := range servers {
 		host, port, err := net.SplitHostPort(s)

@@ -27,7 +27,7 @@ func TestSASL(t *testing.T) {
 			"sasl.jaas.config": `org.apache.kafka.common.security.scram.ScramLoginModule required username="` + user +
 				`" password="` + quoted + `";`}
 	}
-	w := newWorld(t)
+	w := newTestEnv(t)
 	try := func(p map[string]string) (int, string) {
 		return w.send("POST", "/api/v1/clusters?dryRun=true", view.NewCluster{Name: "s", BootstrapServers: fake.ListenAddrs(), Properties: p})
 	}
@@ -48,7 +48,7 @@ func TestSASL(t *testing.T) {
 			"ssl.keystore.key": "y"},
 		"properties.sasl.login.callback.handler.class": {"sasl.login.callback.handler.class": "x"},
 	} {
-		if got := w.refused("POST", "/api/v1/clusters", view.NewCluster{Name: "s", BootstrapServers: []string{"x:1"}, Properties: p},
+		if got := w.rejected("POST", "/api/v1/clusters", view.NewCluster{Name: "s", BootstrapServers: []string{"x:1"}, Properties: p},
 			400, "INVALID_REQUEST"); got.Field != field {
 			t.Errorf("field %s, not %s", got.Field, field)
 		}
@@ -67,7 +67,7 @@ func TestTLS(t *testing.T) {
 	}
 	t.Cleanup(fake.Close)
 	root := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: pair.Certificate[0]}))
-	w := newWorld(t)
+	w := newTestEnv(t)
 	for name, c := range map[string]struct {
 		props map[string]string
 		ok    bool

@@ -102,7 +102,7 @@ func loginSnippets(k *cluster) []view.Snippet {
 	quoted := strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(k.Login.User)
 	settings := "security.protocol=" + k.Protocol + "\nsasl.mechanism=" + k.Login.Mechanism +
 		"\nsasl.jaas.config=org.apache.kafka.common.security." + module + ` required username="` + quoted + `" password="` +
-		shownPassword + `";` + "\n"
+		passwordPlaceholder + `";` + "\n"
 	tools := strings.ReplaceAll(strings.TrimPrefix(snippetTools, "\n"),
 		"BOOTSTRAP", strings.Join(k.Bootstrap, ",")+" --command-config client.properties")
 	return []view.Snippet{

@@ -33,7 +33,7 @@ func (c *call) connectClusters() (*cluster, []connectors.Cluster, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	return k, k.Connect, c.checkMayAlter("You need ALTER on the cluster to view and manage connectors.")
+	return k, k.Connect, c.requireClusterAlter("You need ALTER on the cluster to view and manage connectors.")
 }
 
 func (c *call) findConnectCluster() (*cluster, connectors.Cluster, error) {
@@ -107,15 +107,15 @@ func connectorView(name string, c connectors.Connector) view.Connector {
 
 // connectProblem converts the error of a Connect request to a user-facing error.
 func connectProblem(err error) error {
-	var refused *connectors.Error
-	if errors.As(err, &refused) {
+	var rejected *connectors.Error
+	if errors.As(err, &rejected) {
 		status := http.StatusBadGateway
-		if refused.Status == http.StatusNotFound || refused.Status == http.StatusConflict {
-			status = refused.Status
+		if rejected.Status == http.StatusNotFound || rejected.Status == http.StatusConflict {
+			status = rejected.Status
 		}
 		return &failure.Error{
 			Status: status, Code: failure.CodeNotAvailable,
-			Message: "Kafka Connect rejected the request: " + connectors.Redact(wording.Clip(refused.Message, 1000), nil),
+			Message: "Kafka Connect rejected the request: " + connectors.Redact(wording.Clip(rejected.Message, 1000), nil),
 		}
 	}
 	return &failure.Error{
@@ -146,31 +146,31 @@ func (c *call) changeConnector(in view.ConnectorChange) (view.Done, error) {
 	}
 	name := c.pathValue("connector")
 	var r connectors.Request
-	said := "Connector " + name + " "
+	message := "Connector " + name + " "
 	switch {
 	case in.Action == view.ConnectorRestart && in.Task != nil:
-		r, said = connectors.RestartTask(name, *in.Task), fmt.Sprintf("Task %d of connector %s will be restarted.", *in.Task, name)
+		r, message = connectors.RestartTask(name, *in.Task), fmt.Sprintf("Task %d of connector %s will be restarted.", *in.Task, name)
 	case in.Action == view.ConnectorRestart:
-		r, said = connectors.Restart(name, false), said+"and all its tasks will be restarted."
+		r, message = connectors.Restart(name, false), message+"and all its tasks will be restarted."
 	case in.Action == view.ConnectorRestartFailed:
-		r, said = connectors.Restart(name, true), said+"will restart its failed tasks."
+		r, message = connectors.Restart(name, true), message+"will restart its failed tasks."
 	case in.Action == view.ConnectorPause:
-		r, said = connectors.Put(name, "pause"), said+"will be paused."
+		r, message = connectors.Put(name, "pause"), message+"will be paused."
 	case in.Action == view.ConnectorResume:
-		r, said = connectors.Put(name, "resume"), said+"will be resumed."
+		r, message = connectors.Put(name, "resume"), message+"will be resumed."
 	case in.Action == view.ConnectorStop:
-		r, said = connectors.Put(name, "stop"), said+"will be stopped."
+		r, message = connectors.Put(name, "stop"), message+"will be stopped."
 	default:
 		return view.Done{}, failure.Invalid("action", "The action must be one of restart, restartFailed, pause, resume or stop.")
 	}
-	done := view.Done{DryRun: c.dryRun, Message: said, Command: curl(at, r)}
+	done := view.Done{DryRun: c.dryRun, Message: message, Command: curl(at, r)}
 	if c.dryRun {
 		return done, nil
 	}
 	if err := at.Do(c, r); err != nil {
 		return view.Done{}, connectProblem(err)
 	}
-	c.logChange(k, view.Event{Sentence: said})
+	c.logChange(k, view.Event{Sentence: message})
 	return done, nil
 }
 

@@ -31,7 +31,7 @@ func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, err
 		limit = min(50, pageSize)
 	}
 	page := view.DeadLetterPage{Memory: redriveGroup(p.topic.Name)}
-	memory, err := p.k.loadRedriveMemory(c, p.topic.Name, p.bounds)
+	memory, err := p.k.loadRedriveLog(c, p.topic.Name, p.bounds)
 	if err != nil {
 		f, _ := failure.Explain(err)
 		page.Problem = f.Message
@@ -57,7 +57,7 @@ func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, err
 	return page, nil
 }
 
-func deadLetter(r *kgo.Record, d recordDecoder, memory *redriveMemory) view.DeadLetter {
+func deadLetter(r *kgo.Record, d recordDecoder, memory *redriveLog) view.DeadLetter {
 	v := view.DeadLetter{Partition: r.Partition, Offset: view.Int64(r.Offset), Timestamp: view.Int64(r.Timestamp.UnixMilli()),
 		Key: payload(d.key.decode(r.Key), previewBytes), Value: payload(d.value.decode(r.Value), previewBytes),
 		SentBack: memory.has(r.Partition, r.Offset)}

@@ -15,7 +15,7 @@ import (
 )
 
 // produceHex writes one record to topic t for each hex string, with the same bytes as key and value.
-func produceHex(w *world, values ...string) {
+func produceHex(w *testEnv, values ...string) {
 	w.t.Helper()
 	client := w.client()
 	for _, value := range values {
@@ -30,7 +30,7 @@ func produceHex(w *world, values ...string) {
 }
 
 func TestDecodedValuesAreListedSearchedAndExported(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 1)
 	produceHex(w, "0000000000001267", "81a26964cd04d2", "a16269641910e1", "0123456789abcdef0123456789abcdef", "40b2678000000000")
 	for offset, c := range []struct{ choice, deserializer, text, field string }{
@@ -67,11 +67,11 @@ func TestDecodedValuesAreListedSearchedAndExported(t *testing.T) {
 	if len(page.Messages) != 1 || page.Messages[0].Value.Error != "Failed to decode as long: expected 8 bytes, got 7" {
 		t.Errorf("hex search in undecodable data returned %+v", page.Messages)
 	}
-	w.refused("POST", "topics/t/messages/scan", map[string]string{"keyDeserializer": "avro"}, 400, "INVALID_REQUEST")
+	w.rejected("POST", "topics/t/messages/scan", map[string]string{"keyDeserializer": "avro"}, 400, "INVALID_REQUEST")
 }
 
 func TestTailUsesDeserializers(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 1)
 	next := openEvents[view.TailEvent](w, "/api/v1/clusters/fake/topics/t/messages/tail?valueDeserializer=short&q=4711")
 	next()
@@ -87,7 +87,7 @@ func TestTailUsesDeserializers(t *testing.T) {
 }
 
 func TestUnavailablePartitionIsSkippedWithWarning(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 3)
 	w.topic("copy", 1)
 	w.fill("t", 3, 9, func(int) string { return "hello" })
@@ -128,6 +128,6 @@ func TestUnavailablePartitionIsSkippedWithWarning(t *testing.T) {
 	if strings.Count(body, "hello") != 6 || !strings.Contains(header.Get("Content-Disposition"), "t-partial.ndjson") {
 		t.Errorf("export: %v %s", header, body)
 	}
-	w.refused("GET", "topics/t/messages?partitions=2", nil, 503, "KAFKA_STORAGE_ERROR")
-	w.refused("POST", "topics/t/messages/copy", view.CopyRange{To: "copy"}, 503, "KAFKA_STORAGE_ERROR")
+	w.rejected("GET", "topics/t/messages?partitions=2", nil, 503, "KAFKA_STORAGE_ERROR")
+	w.rejected("POST", "topics/t/messages/copy", view.CopyRange{To: "copy"}, 503, "KAFKA_STORAGE_ERROR")
 }

@@ -85,7 +85,7 @@ func EnvironmentClusters(environ []string) ([]ClusterOptions, error) {
 			return nil, fmt.Errorf("invalid KAFKA_CLUSTERS_%d_KAFKACONNECT: %w", n, err)
 		}
 		if o.Properties["sasl.jaas.config"] == "" {
-			LetPeopleLogIn(o)
+			UseClusterLogin(o)
 		}
 		all = append(all, *o)
 	}
@@ -122,9 +122,9 @@ func (v connectVariables) clusters() ([]connectors.Cluster, error) {
 	return all, nil
 }
 
-// LetPeopleLogIn configures a SASL cluster so that console users log in with their own credentials. Any credentials in
+// UseClusterLogin configures a SASL cluster so that console users log in with their own credentials. Any credentials in
 // the client properties are discarded.
-func LetPeopleLogIn(o *ClusterOptions) {
+func UseClusterLogin(o *ClusterOptions) {
 	const protocol, mechanism = "security.protocol", "sasl.mechanism"
 	below, ok := strings.CutPrefix(strings.ToUpper(o.Properties[protocol]), "SASL_")
 	if !ok {

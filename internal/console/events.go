@@ -60,7 +60,7 @@ func (c *call) logObservedChange(k *cluster, change history.Change, sentence str
 
 func (c *call) audit(k *cluster, sentence string) {
 	k.Changes.Add(1)
-	k.Log.Info("Changed through the console", "what", wording.Clip(sentence, 256), "user", c.identity.name, "address", c.identity.address)
+	k.Log.Info("Changed through the console", "change", wording.Clip(sentence, 256), "user", c.identity.name, "address", c.identity.address)
 }
 
 // historyFile returns the path of a cluster's history, or "" if it is only kept in memory.

@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-func (w *world) eventSentences() (all []string) {
+func (w *testEnv) eventSentences() (all []string) {
 	for _, e := range get[view.EventPage](w, "GET", "events", nil).Events {
 		all = append(all, e.Sentence)
 	}
@@ -20,7 +20,7 @@ func (w *world) eventSentences() (all []string) {
 }
 
 func TestTopicChangesAreListedOnce(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	for _, name := range []string{"a", "b", "c"} {
 		w.topic(name, 1)
 	}

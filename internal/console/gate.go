@@ -118,7 +118,7 @@ func (c *call) serve() error {
 	if anonymous && rt.ID != "getMeta" && rt.ID != "login" {
 		return &failure.Error{Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "Authentication required."}
 	}
-	if err := c.checkMayChange(); err != nil {
+	if err := c.requireWritable(); err != nil {
 		return err
 	}
 	if rt.Method != http.MethodGet && !jsonBody(c.r) {
@@ -144,9 +144,9 @@ func (c *call) serve() error {
 	return rt.serve(c)
 }
 
-// checkMayChange rejects a mutating request if the console, the user or the cluster is read-only. Read-only mode is
+// requireWritable rejects a mutating request if the console, the user or the cluster is read-only. Read-only mode is
 // enforced only here.
-func (c *call) checkMayChange() error {
+func (c *call) requireWritable() error {
 	if !c.route.Changes {
 		return nil
 	}
@@ -171,11 +171,11 @@ func (c *call) checkMayChange() error {
 
 // checkSameSite rejects cross-site requests.
 func checkSameSite(r *http.Request) error {
-	refused := failure.Forbidden("Cross-site requests are not allowed.")
+	rejected := failure.Forbidden("Cross-site requests are not allowed.")
 	switch r.Header.Get("Sec-Fetch-Site") {
 	case "", "same-origin", "none":
 	default:
-		return refused
+		return rejected
 	}
 	origin := r.Header.Get("Origin")
 	if origin == "" {
@@ -183,10 +183,10 @@ func checkSameSite(r *http.Request) error {
 	}
 	u, err := url.Parse(origin)
 	if err != nil || u.Host == "" {
-		return refused
+		return rejected
 	}
 	if u.Host != r.Host && r.Header.Get("Sec-Fetch-Site") != "same-origin" {
-		return refused
+		return rejected
 	}
 	return nil
 }

@@ -170,7 +170,7 @@ func (c *call) deleteGroup() (view.Done, error) {
 	}
 	r, err := k.Admin.DeleteGroup(c, s.Name)
 	if err == nil {
-		err = withWords(r.Err, r.ErrMessage)
+		err = withBrokerMessage(r.Err, r.ErrMessage)
 	}
 	if err != nil {
 		return view.Done{}, err
@@ -211,14 +211,14 @@ func (c *call) deleteGroupOffsets(in view.DeleteOffsets) (view.DeletedOffsets, e
 		result.Message = fmt.Sprintf("%s will be removed.", wording.Count(len(set[in.Topic]), "committed offset"))
 		return result, nil
 	}
-	answers, err := k.deleteOffsets(c, s, in.Topic, set)
+	responses, err := k.deleteOffsets(c, s, in.Topic, set)
 	if err != nil {
 		return view.DeletedOffsets{}, err
 	}
 	removed := 0
 	for _, p := range slices.Sorted(maps.Keys(set[in.Topic])) {
 		row := view.PartitionResult{Topic: in.Topic, Partition: p, OK: true}
-		if err := answers[p]; err != nil {
+		if err := responses[p]; err != nil {
 			f, _ := failure.Explain(err)
 			row.OK, row.Problem = false, f.Message
 		} else {

@@ -40,8 +40,8 @@ func waitingViews(s *sampler.Group, m sampler.Member) []view.Waiting {
 func (k *cluster) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm.Offsets) (map[sampler.TopicPartition]error, error) {
 	failed := map[sampler.TopicPartition]error{}
 	if s.Kind == kindShare {
-		answers, err := k.Admin.AlterShareGroupOffsets(ctx, s.Name, offsets)
-		for topic, partitions := range answers {
+		responses, err := k.Admin.AlterShareGroupOffsets(ctx, s.Name, offsets)
+		for topic, partitions := range responses {
 			for partition, o := range partitions {
 				if o != nil {
 					failed[sampler.TopicPartition{Topic: topic, Partition: partition}] = o
@@ -50,8 +50,8 @@ func (k *cluster) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm
 		}
 		return failed, err
 	}
-	answers, err := k.Admin.CommitOffsets(ctx, s.Name, offsets)
-	answers.EachError(func(o kadm.OffsetResponse) {
+	responses, err := k.Admin.CommitOffsets(ctx, s.Name, offsets)
+	responses.EachError(func(o kadm.OffsetResponse) {
 		failed[sampler.TopicPartition{Topic: o.Topic, Partition: o.Partition}] = o.Err
 	})
 	return failed, err
@@ -61,13 +61,13 @@ func (k *cluster) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm
 // the whole topic, because the protocol offers nothing finer.
 func (k *cluster) deleteOffsets(ctx context.Context, s *sampler.Group, topic string, set kadm.TopicsSet) (map[int32]error, error) {
 	if s.Kind == kindShare {
-		answers, err := k.Admin.DeleteShareGroupOffsets(ctx, s.Name, topic)
+		responses, err := k.Admin.DeleteShareGroupOffsets(ctx, s.Name, topic)
 		failed := map[int32]error{}
 		for partition := range set[topic] {
-			failed[partition] = answers[topic]
+			failed[partition] = responses[topic]
 		}
 		return failed, err
 	}
-	answers, err := k.Admin.DeleteOffsets(ctx, s.Name, set)
-	return answers[topic], err
+	responses, err := k.Admin.DeleteOffsets(ctx, s.Name, set)
+	return responses[topic], err
 }

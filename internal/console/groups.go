@@ -18,13 +18,13 @@ func (c *call) latestGroups(k *cluster) (*sampler.Groups, *sampler.Ends, error) 
 		if err := k.Groups.Problem(); err != nil {
 			return nil, nil, err
 		}
-		return nil, nil, c.noAnswerYet()
+		return nil, nil, c.noResponseYet()
 	}
 	return g, k.Ends.Newest.Load(), nil
 }
 
-// noAnswerYet returns the error used until the cluster has responded for the first time.
-func (c *call) noAnswerYet() error {
+// noResponseYet returns the error used until the cluster has responded for the first time.
+func (c *call) noResponseYet() error {
 	return &failure.Error{Status: 503, Code: failure.CodeOffline, Message: "The cluster has not responded " +
 		"yet.", Hint: "Try again in a moment."}
 }

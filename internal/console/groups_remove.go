@@ -73,19 +73,19 @@ func (c *call) deleteGroups(in view.DeleteGroups) (view.BulkResult, error) {
 
 // removeGroups deletes groups with one request per coordinator and records the failures in problems.
 func (c *call) removeGroups(k *cluster, names []string, problems map[string]error) error {
-	answers, err := k.Admin.DeleteGroups(c, names...)
-	if err != nil && len(answers) == 0 {
+	responses, err := k.Admin.DeleteGroups(c, names...)
+	if err != nil && len(responses) == 0 {
 		return err
 	}
 	var removed []string
 	for _, name := range names {
-		switch r, ok := answers[name]; {
+		switch r, ok := responses[name]; {
 		case !ok && err != nil:
 			problems[name] = err
 		case !ok:
 			problems[name] = failure.NotFound("The cluster returned no result for this group.")
 		case r.Err != nil:
-			problems[name] = withWords(r.Err, r.ErrMessage)
+			problems[name] = withBrokerMessage(r.Err, r.ErrMessage)
 		default:
 			removed = append(removed, name)
 		}

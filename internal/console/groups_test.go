@@ -17,7 +17,7 @@ import (
 )
 
 // consume reads n records in a group and commits its position.
-func (w *world) consume(group, topic string, n int) *kgo.Client {
+func (w *testEnv) consume(group, topic string, n int) *kgo.Client {
 	w.t.Helper()
 	c := w.client(kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(), kgo.ClientID("reader"))
 	ctx, cancel := context.WithTimeout(w.t.Context(), 20*time.Second)
@@ -37,7 +37,7 @@ func (w *world) consume(group, topic string, n int) *kgo.Client {
 }
 
 func TestGroups(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 2)
 	w.fill("t", 2, 40, strconv.Itoa)
 	c := w.consume("Pizza", "t", 30)
@@ -63,8 +63,8 @@ func TestGroups(t *testing.T) {
 	}) {
 		t.Errorf("why: %+v", g.Why)
 	}
-	w.refused("POST", "groups/Pizza/reset", view.Reset{To: view.ResetEarliest}, 409, "NON_EMPTY_GROUP")
-	w.refused("DELETE", "groups/Pizza", nil, 409, "NON_EMPTY_GROUP")
+	w.rejected("POST", "groups/Pizza/reset", view.Reset{To: view.ResetEarliest}, 409, "NON_EMPTY_GROUP")
+	w.rejected("DELETE", "groups/Pizza", nil, 409, "NON_EMPTY_GROUP")
 	if r := get[view.ResetResult](w, "POST", "groups/Pizza/reset?dryRun=true", view.Reset{To: view.ResetEarliest}); r.Blocked == "" ||
 		r.Reread != 30 {
 		t.Errorf("the preview is %+v", r)
@@ -97,11 +97,11 @@ func TestGroups(t *testing.T) {
 		t.Errorf("after it %+v", g.Offsets)
 	}
 	get[view.Done](w, "DELETE", "groups/Pizza", nil)
-	w.refused("GET", "groups/Pizza", nil, 404, "GROUP_ID_NOT_FOUND")
+	w.rejected("GET", "groups/Pizza", nil, 404, "GROUP_ID_NOT_FOUND")
 }
 
-func TestResetForms(t *testing.T) {
-	w := newWorld(t)
+func TestResetTargets(t *testing.T) {
+	w := newTestEnv(t)
 	w.topic("t", 2)
 	w.fill("t", 2, 40, strconv.Itoa) // 20 in each partition, one every two seconds
 	w.consume("other", "t", 40).CloseAllowingRebalance()
@@ -164,11 +164,11 @@ func TestResetForms(t *testing.T) {
 		"durationMs": {To: view.ResetDuration}, "fromGroup": {To: view.ResetGroup, FromGroup: "nobody"}, "offsets": {To: view.ResetPlan},
 		"partitions": {To: view.ResetLatest, Scope: []view.TopicPartitions{{Topic: "t", Partitions: []int32{9}}}},
 	} {
-		if p := w.refused("POST", "groups/g/reset", in, 400, "INVALID_REQUEST"); p.Field != field {
+		if p := w.rejected("POST", "groups/g/reset", in, 400, "INVALID_REQUEST"); p.Field != field {
 			t.Errorf("field %q, not %q", p.Field, field)
 		}
 	}
-	if p := w.refused("POST", "groups/new/reset", view.Reset{To: view.ResetLatest}, 400, "INVALID_REQUEST"); p.Field != "scope" {
+	if p := w.rejected("POST", "groups/new/reset", view.Reset{To: view.ResetLatest}, 400, "INVALID_REQUEST"); p.Field != "scope" {
 		t.Errorf("a new group: %+v", p)
 	}
 }

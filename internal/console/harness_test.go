@@ -21,8 +21,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// world is a test environment consisting of a console and a fake cluster.
-type world struct {
+// testEnv is a test environment consisting of a console and a fake cluster.
+type testEnv struct {
 	t     *testing.T
 	s     *Server
 	fake  *kfake.Cluster
@@ -31,15 +31,15 @@ type world struct {
 	extra http.Header
 }
 
-// newWorld starts a three-broker cluster and a console that lists it as "fake".
-func newWorld(t *testing.T, change ...func(*Options)) *world {
+// newTestEnv starts a three-broker cluster and a console that lists it as "fake".
+func newTestEnv(t *testing.T, change ...func(*Options)) *testEnv {
 	t.Helper()
 	fake, err := kfake.NewCluster(kfake.NumBrokers(3), kfake.DefaultNumPartitions(5))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(fake.Close)
-	w := &world{t: t, fake: fake, log: &safeBuffer{}, extra: http.Header{}}
+	w := &testEnv{t: t, fake: fake, log: &safeBuffer{}, extra: http.Header{}}
 	o := Options{Log: slog.New(slog.NewTextHandler(w.log, nil)), Now: time.Now,
 		Clusters: []ClusterOptions{{Name: "fake", Source: view.SourceCommandLine, Bootstrap: fake.ListenAddrs()}}}
 	for _, c := range change {
@@ -60,7 +60,7 @@ func newWorld(t *testing.T, change ...func(*Options)) *world {
 }
 
 // raw sends a request and returns status, header and body.
-func (w *world) raw(method, path, body string) (int, http.Header, string) {
+func (w *testEnv) raw(method, path, body string) (int, http.Header, string) {
 	w.t.Helper()
 	req, err := http.NewRequestWithContext(w.t.Context(), method, w.url+path, strings.NewReader(body))
 	if err != nil {
@@ -89,7 +89,7 @@ func (w *world) raw(method, path, body string) (int, http.Header, string) {
 }
 
 // get sends a request below /api/v1/clusters/fake, which must succeed.
-func get[A any](w *world, method, path string, body any) A {
+func get[A any](w *testEnv, method, path string, body any) A {
 	w.t.Helper()
 	var a A
 	status, text := w.send(method, path, body)
@@ -102,8 +102,8 @@ func get[A any](w *world, method, path string, body any) A {
 	return a
 }
 
-// refused sends a request that must fail with the given status and error code.
-func (w *world) refused(method, path string, body any, status int, code string) view.Problem {
+// rejected sends a request that must fail with the given status and error code.
+func (w *testEnv) rejected(method, path string, body any, status int, code string) view.Problem {
 	w.t.Helper()
 	got, text := w.send(method, path, body)
 	var f view.Failure
@@ -116,7 +116,7 @@ func (w *world) refused(method, path string, body any, status int, code string) 
 	return f.Error
 }
 
-func (w *world) send(method, path string, body any) (int, string) {
+func (w *testEnv) send(method, path string, body any) (int, string) {
 	w.t.Helper()
 	text := ""
 	if body != nil {
@@ -134,13 +134,13 @@ func (w *world) send(method, path string, body any) (int, string) {
 }
 
 // topic creates a topic.
-func (w *world) topic(name string, partitions int) {
+func (w *testEnv) topic(name string, partitions int) {
 	w.t.Helper()
 	get[view.Done](w, "POST", "topics", view.NewTopic{Name: name, Partitions: int32(partitions), ReplicationFactor: 3})
 }
 
 // client returns a client of the cluster.
-func (w *world) client(opts ...kgo.Opt) *kgo.Client {
+func (w *testEnv) client(opts ...kgo.Opt) *kgo.Client {
 	w.t.Helper()
 	c, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(w.fake.ListenAddrs()...)}, opts...)...)
 	if err != nil {
@@ -151,7 +151,7 @@ func (w *world) client(opts ...kgo.Opt) *kgo.Client {
 }
 
 // fill writes n records. Record i is written to partition i mod partitions, with a timestamp offset of i seconds.
-func (w *world) fill(topic string, partitions, n int, value func(i int) string) {
+func (w *testEnv) fill(topic string, partitions, n int, value func(i int) string) {
 	w.t.Helper()
 	c := w.client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	var records []*kgo.Record
@@ -180,7 +180,7 @@ func readLines[E any](t *testing.T, text string) []E {
 }
 
 // openEvents opens an event stream and returns a function that reads the next event.
-func openEvents[E any](w *world, path string) func() E {
+func openEvents[E any](w *testEnv, path string) func() E {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(w.t.Context(), 30*time.Second)
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, w.url+path, nil)
@@ -266,6 +266,6 @@ func cheapHash(password string) (string, error) {
 }
 
 // rows returns the routes that this console serves.
-func (w *world) rows() []route {
+func (w *testEnv) rows() []route {
 	return slices.DeleteFunc(table(), func(r route) bool { return r.Lab && w.s.o.Lab == nil })
 }

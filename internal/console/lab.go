@@ -20,9 +20,9 @@ func (c *call) labStatus() (view.Lab, error) {
 	return view.Lab{Brokers: c.s.o.Lab.Brokers()}, nil
 }
 
-// checkMayAlter returns a 403 error unless the user has ALTER on the cluster that authorizes the console's users. The
+// requireClusterAlter returns a 403 error unless the user has ALTER on the cluster that authorizes the console's users. The
 // result is never cached. If there is no such cluster, all users are allowed.
-func (c *call) checkMayAlter(refusal string) error {
+func (c *call) requireClusterAlter(deniedMessage string) error {
 	home := c.s.clusters.secured()
 	if all := c.s.clusters.list(); home == nil && len(all) > 0 && all[0].anonymous != nil {
 		home = all[0]
@@ -41,22 +41,22 @@ func (c *call) checkMayAlter(refusal string) error {
 		return err
 	}
 	allowed := resp.ErrorCode == 0 && resp.ClusterAuthorizedOperations&(1<<auth.Alter) != 0
-	k.lastMayAlter.Store(allowed)
+	k.lastAlterAllowed.Store(allowed)
 	if !allowed {
-		return failure.Forbidden(refusal)
+		return failure.Forbidden(deniedMessage)
 	}
 	return nil
 }
 
-// checkMayControlLab is like checkMayAlter, but falls back to the last known result for starting or resuming a broker
+// requireLabControl is like requireClusterAlter, but falls back to the last known result for starting or resuming a broker
 // while the cluster is unreachable. Otherwise a lab whose brokers are all stopped could not be restarted.
-func (c *call) checkMayControlLab(action view.LabVerb) error {
-	err := c.checkMayAlter("You need ALTER on the cluster to stop and start brokers.")
+func (c *call) requireLabControl(action view.LabVerb) error {
+	err := c.requireClusterAlter("You need ALTER on the cluster to stop and start brokers.")
 	var denied *failure.Error
 	if err == nil || errors.As(err, &denied) || action != view.LabStart && action != view.LabResume {
 		return err
 	}
-	if k, _ := c.viewOf(c.s.clusters.secured()); k != nil && k.lastMayAlter.Load() {
+	if k, _ := c.viewOf(c.s.clusters.secured()); k != nil && k.lastAlterAllowed.Load() {
 		return nil
 	}
 	return err
@@ -74,7 +74,7 @@ func (c *call) labControl(in view.LabAction) (view.Done, error) {
 	if !slices.ContainsFunc(c.s.o.Lab.Brokers(), func(b view.LabBroker) bool { return b.ID == id }) {
 		return view.Done{}, failure.NotFound(fmt.Sprintf("Broker %d is not part of the lab.", id))
 	}
-	if err := c.checkMayControlLab(in.Action); err != nil {
+	if err := c.requireLabControl(in.Action); err != nil {
 		return view.Done{}, err
 	}
 	done := view.Done{DryRun: c.dryRun, Command: c.s.o.Lab.Command(id, in.Action), Message: fmt.Sprintf("%s: broker %d.", in.Action, id)}
@@ -84,7 +84,7 @@ func (c *call) labControl(in view.LabAction) (view.Done, error) {
 	if err := c.s.o.Lab.Control(c, id, in.Action); err != nil {
 		return view.Done{}, &failure.Error{Status: 409, Code: failure.CodeNotAvailable, Message: wording.Clip(err.Error(), 300)}
 	}
-	for _, k := range c.seen() {
+	for _, k := range c.visibleClusters() {
 		if k.Source == view.SourceBuiltIn {
 			c.logChange(k, view.Event{Broker: &id, Sentence: fmt.Sprintf("Lab: %s broker %d.", in.Action, id)})
 			k.Meta.PollNow()

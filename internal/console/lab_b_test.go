@@ -9,7 +9,7 @@ import (
 
 // TestLabPartB runs part B of the lab, using the same requests as the UI.
 func TestLabPartB(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	// 0. Create mytopic with 5 partitions.
 	made := get[view.Done](w, "POST", "topics", view.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 3})
 	if !strings.Contains(made.Command, "kafka-topics --bootstrap-server") ||

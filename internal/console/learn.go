@@ -15,12 +15,12 @@ import (
 
 // partitioner computes the partition for a key, step by step.
 func (c *call) partitioner(q view.PartitionerQuery) (view.Partitioner, error) {
-	const longestKey, mostPartitions = 4096, 1_000_000
+	const maxKeyBytes, maxPartitionCount = 4096, 1_000_000
 	key, err := bytesOf(&q.Key, q.Encoding)
 	if err != nil {
 		return view.Partitioner{}, failure.Invalid("key", err.Error())
 	}
-	if len(key) > longestKey {
+	if len(key) > maxKeyBytes {
 		return view.Partitioner{}, failure.Invalid("key", "The key is too long to display.")
 	}
 	n := q.Partitions
@@ -39,7 +39,7 @@ func (c *call) partitioner(q view.PartitionerQuery) (view.Partitioner, error) {
 		}
 		n = int32(len(t.Partitions))
 	}
-	if n < 1 || n > mostPartitions {
+	if n < 1 || n > maxPartitionCount {
 		return view.Partitioner{}, failure.Invalid("partitions", "Specify a partition count or a topic.")
 	}
 	return explainPartition(key, n), nil

@@ -22,9 +22,9 @@ const (
 	// requestMemory is the budget shared by the bodies, responses and subscriptions of all requests. Fetched records
 	// have a separate budget, sampler.ReadBudget.
 	requestMemory = 192 << 20
-	// freeMemory is the amount that each request may use without drawing on requestMemory, so that large requests never
+	// perRequestAllowance is the amount that each request may use without drawing on requestMemory, so that large requests never
 	// block small ones. The connection limit bounds the total.
-	freeMemory = 256 << 10
+	perRequestAllowance = 256 << 10
 	// bodyByteCost and bodyValueCost estimate the memory needed per byte and per JSON value to read, decode and process
 	// a body. The three bytes "{}," can decode to a struct of several hundred bytes.
 	bodyByteCost  = 5
@@ -55,7 +55,7 @@ type lease struct {
 func (l *lease) add(n int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	charge := max(0, l.bytes+n-freeMemory) - max(0, l.bytes-freeMemory)
+	charge := max(0, l.bytes+n-perRequestAllowance) - max(0, l.bytes-perRequestAllowance)
 	if charge <= 0 {
 		l.pool.Release(-charge)
 	} else if err := l.pool.Acquire(charge); err != nil {

@@ -23,9 +23,9 @@ type attempts struct {
 }
 
 const (
-	maxTries      = 10
-	triesWindow   = time.Minute
-	maxTriedNames = 10_000
+	maxAttempts    = 10
+	attemptWindow  = time.Minute
+	maxLockoutKeys = 10_000
 )
 
 func newLockout(now func() time.Time) *lockout {
@@ -52,10 +52,10 @@ func (l *lockout) begin(keys ...string) bool {
 		undecided := false
 		for _, key := range keys {
 			if a := l.byKey[key]; a != nil {
-				if l.recent(a) >= maxTries {
+				if l.recent(a) >= maxAttempts {
 					return false
 				}
-				undecided = undecided || len(a.failed)+a.running >= maxTries
+				undecided = undecided || len(a.failed)+a.running >= maxAttempts
 			}
 		}
 		if !undecided {
@@ -89,17 +89,17 @@ func (l *lockout) end(failed bool, keys ...string) {
 	l.finished.Broadcast()
 }
 
-// recent drops the failures older than triesWindow and returns the number that remain.
+// recent drops the failures older than attemptWindow and returns the number that remain.
 func (l *lockout) recent(a *attempts) int {
 	now := l.now()
-	a.failed = slices.DeleteFunc(a.failed, func(at time.Time) bool { return now.Sub(at) >= triesWindow })
+	a.failed = slices.DeleteFunc(a.failed, func(at time.Time) bool { return now.Sub(at) >= attemptWindow })
 	return len(a.failed)
 }
 
 // evict shrinks a full table. Keys with the fewest failures are evicted first, so that a flood of other names cannot
 // unlock an account that is under attack.
 func (l *lockout) evict() {
-	for failures := 0; len(l.byKey) >= maxTriedNames && failures <= maxTries; failures++ {
+	for failures := 0; len(l.byKey) >= maxLockoutKeys && failures <= maxAttempts; failures++ {
 		for key, a := range l.byKey {
 			if a.running == 0 && l.recent(a) <= failures {
 				delete(l.byKey, key)

@@ -10,7 +10,7 @@ import (
 )
 
 func TestLockoutCountsConcurrentAttempts(t *testing.T) {
-	for failed, want := range map[bool]int32{true: maxTries, false: 200} {
+	for failed, want := range map[bool]int32{true: maxAttempts, false: 200} {
 		synctest.Test(t, func(t *testing.T) {
 			l := newLockout(time.Now)
 			var checked atomic.Int32
@@ -41,14 +41,14 @@ func TestLockoutSurvivesAFloodOfNames(t *testing.T) {
 	for l.begin("admin") {
 		l.end(true, "admin")
 	}
-	for i := range 2 * maxTriedNames {
+	for i := range 2 * maxLockoutKeys {
 		l.begin(strconv.Itoa(i))
 		l.end(true, strconv.Itoa(i))
 	}
-	if l.begin("admin") || len(l.byKey) > maxTriedNames {
+	if l.begin("admin") || len(l.byKey) > maxLockoutKeys {
 		t.Errorf("admin is unlocked, or %d names are kept", len(l.byKey))
 	}
-	if now = now.Add(triesWindow); !l.begin("admin") {
+	if now = now.Add(attemptWindow); !l.begin("admin") {
 		t.Error("the lock does not expire")
 	}
 }

@@ -108,7 +108,7 @@ func (p *queryPlan) message(r *kgo.Record) view.Message {
 	m := message(decoded, previewBytes)
 	if p.query.Search != "" {
 		lower := strings.ToLower(p.query.Search)
-		m.Key.Hit, m.Value.Hit = surroundings(decoded.key.Text, lower, m.Key), surroundings(decoded.value.Text, lower, m.Value)
+		m.Key.Hit, m.Value.Hit = excerpt(decoded.key.Text, lower, m.Key), excerpt(decoded.value.Text, lower, m.Value)
 	}
 	if len(p.fields) == 0 {
 		return m
@@ -125,9 +125,9 @@ func (p *queryPlan) message(r *kgo.Record) view.Message {
 	return m
 }
 
-// surroundings returns an excerpt of b around the first match of lower. It returns "" if there is no match or the match
+// excerpt returns an excerpt of b around the first match of lower. It returns "" if there is no match or the match
 // is already visible in shown.
-func surroundings(b []byte, lower string, shown view.Payload) string {
+func excerpt(b []byte, lower string, shown view.Payload) string {
 	const before, behind = 40, 120
 	visible := cmp.Or(shown.Text, shown.Data)
 	if shown.Format == view.KindBinary || len(visible) == len(b) {

@@ -14,10 +14,10 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// TestPagesShowEverythingOnce verifies that paging in either direction returns every record once, in timestamp order,
+// TestPagingReturnsEveryRecordOnce verifies that paging in either direction returns every record once, in timestamp order,
 // and that paging back reaches the first page.
-func TestPagesShowEverythingOnce(t *testing.T) {
-	w := newWorld(t)
+func TestPagingReturnsEveryRecordOnce(t *testing.T) {
+	w := newTestEnv(t)
 	const partitions, n = 4, 157
 	w.topic("t", partitions)
 	w.fill("t", partitions, n, func(i int) string { return strconv.Itoa(i) })
@@ -67,7 +67,7 @@ func TestPagesShowEverythingOnce(t *testing.T) {
 }
 
 func TestPositions(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 2)
 	w.fill("t", 2, 40, strconv.Itoa)
 	first := func(query string) string {
@@ -105,13 +105,13 @@ func TestPositions(t *testing.T) {
 		"position=offset", "position=time", "position=nowhere", "partitions=7", "partitions=x", "cursor=abc", "cursor=e30",
 		"limit=x", "offset=1.5&position=offset", "filter=key",
 	} {
-		w.refused("GET", "topics/t/messages?"+query, nil, 400, "INVALID_REQUEST")
+		w.rejected("GET", "topics/t/messages?"+query, nil, 400, "INVALID_REQUEST")
 	}
-	w.refused("GET", "topics/nothing/messages", nil, 404, "UNKNOWN_TOPIC_OR_PARTITION")
+	w.rejected("GET", "topics/nothing/messages", nil, 404, "UNKNOWN_TOPIC_OR_PARTITION")
 }
 
-func TestScanTellsProgress(t *testing.T) {
-	w := newWorld(t)
+func TestScanReportsProgress(t *testing.T) {
+	w := newTestEnv(t)
 	w.topic("t", 3)
 	w.fill("t", 3, 600, func(i int) string { return fmt.Sprintf(`{"n":%d,"id":%d}`, i, 9007199254740993+int64(i)) })
 	_, text := w.send("POST", "topics/t/messages/scan", view.MessageQuery{
@@ -144,7 +144,7 @@ func TestScanTellsProgress(t *testing.T) {
 }
 
 func TestBigMessages(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 1)
 	big := strings.Repeat("é", 700_000)
 	get[view.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &big}}, Compression: "zstd"})
@@ -163,13 +163,13 @@ func TestBigMessages(t *testing.T) {
 	if text != big || h.Get("Content-Type") != "application/octet-stream" || !strings.HasPrefix(h.Get("Content-Disposition"), "attachment") {
 		t.Errorf("downloaded %d bytes as %s", len(text), h.Get("Content-Type"))
 	}
-	w.refused("GET", "topics/t/messages/0/1", nil, 404, "NOT_FOUND")
-	w.refused("GET", "topics/t/messages/9/0", nil, 404, "NOT_FOUND")
-	w.refused("GET", "topics/t/messages/0/0/header-0", nil, 404, "NOT_FOUND")
+	w.rejected("GET", "topics/t/messages/0/1", nil, 404, "NOT_FOUND")
+	w.rejected("GET", "topics/t/messages/9/0", nil, 404, "NOT_FOUND")
+	w.rejected("GET", "topics/t/messages/0/0/header-0", nil, 404, "NOT_FOUND")
 }
 
 func TestExport(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 2)
 	w.fill("t", 2, 10, func(i int) string { return fmt.Sprintf(`{"id":%d}`, 9007199254740993+int64(i)) })
 	raw := "AP8="
@@ -187,9 +187,9 @@ func TestExport(t *testing.T) {
 	}
 }
 
-// TestPartitionerIsJavas verifies that the console's partitioner agrees with the client library's, which other tests
+// TestPartitionerMatchesJava verifies that the console's partitioner agrees with the client library's, which other tests
 // compare with the Java client.
-func TestPartitionerIsJavas(t *testing.T) {
+func TestPartitionerMatchesJava(t *testing.T) {
 	theirs := kgo.StickyKeyPartitioner(nil).ForTopic("t")
 	rapid.Check(t, func(t *rapid.T) {
 		key := rapid.SliceOfN(rapid.Byte(), 1, 40).Draw(t, "key")
@@ -211,7 +211,7 @@ func TestPartitionerIsJavas(t *testing.T) {
 }
 
 func TestProduceChecks(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 2)
 	text, bad, p9, early := "x", "***", int32(9), view.Int64(-5)
 	for want, in := range map[string]view.Produce{
@@ -223,7 +223,7 @@ func TestProduceChecks(t *testing.T) {
 		"messages.0.partition": {Messages: []view.NewMessage{{Partition: &p9}}},
 		"messages.0.timestamp": {Messages: []view.NewMessage{{Timestamp: &early}}},
 	} {
-		if p := w.refused("POST", "topics/t/messages", in, 400, "INVALID_REQUEST"); p.Field != want {
+		if p := w.rejected("POST", "topics/t/messages", in, 400, "INVALID_REQUEST"); p.Field != want {
 			t.Errorf("field %q, not %q", p.Field, want)
 		}
 	}
@@ -244,7 +244,7 @@ func TestProduceChecks(t *testing.T) {
 }
 
 func TestResendAndCopy(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("a", 3)
 	w.topic("b", 3)
 	w.fill("a", 3, 60, strconv.Itoa)
@@ -273,7 +273,7 @@ func TestResendAndCopy(t *testing.T) {
 }
 
 func TestTail(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 2)
 	w.fill("t", 2, 10, strconv.Itoa)
 	next := openEvents[view.TailEvent](w, "/api/v1/clusters/fake/topics/t/messages/tail?back=3&perSecond=40")
@@ -321,7 +321,7 @@ func TestTail(t *testing.T) {
 	for status.Seen < 502 {
 		read()
 	}
-	w.refused("POST", "/api/v1/tails/nothing", view.TailControl{}, 404, "NOT_FOUND")
+	w.rejected("POST", "/api/v1/tails/nothing", view.TailControl{}, 404, "NOT_FOUND")
 }
 
 // FuzzCursor verifies that an arbitrary cursor is either rejected or harmless.
@@ -347,7 +347,7 @@ func FuzzCursor(f *testing.F) {
 
 // TestTransactions verifies that read_committed hides aborted records and that markers are shown on request.
 func TestTransactions(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 1)
 	c := w.client(kgo.TransactionalID("tx"), kgo.DefaultProduceTopic("t"))
 	for i, commit := range []kgo.TransactionEndTry{kgo.TryCommit, kgo.TryAbort} {
@@ -397,16 +397,16 @@ func TestTransactions(t *testing.T) {
 	if m := get[view.Message](w, "GET", "topics/t/messages/0/2", nil); m.Outcome != view.OutcomeAborted {
 		t.Errorf("single cluster: got %q", m.Outcome)
 	}
-	if p := w.refused("POST", "topics/t/messages/resend", view.Resend{Messages: []view.RecordRef{{Offset: 1}}}, 400,
+	if p := w.rejected("POST", "topics/t/messages/resend", view.Resend{Messages: []view.RecordRef{{Offset: 1}}}, 400,
 		"INVALID_REQUEST"); !strings.Contains(p.Message, "marker") {
 		t.Errorf("problem %+v", p)
 	}
 }
 
-// TestRowsShowWhatIsLookedFor verifies that a list includes the requested JSON fields and the search match, wherever it
+// TestListIncludesFieldsAndSearchMatch verifies that a list includes the requested JSON fields and the search match, wherever it
 // occurs in the record.
-func TestRowsShowWhatIsLookedFor(t *testing.T) {
-	w := newWorld(t)
+func TestListIncludesFieldsAndSearchMatch(t *testing.T) {
+	w := newTestEnv(t)
 	w.topic("t", 1)
 	w.fill("t", 1, 2, func(i int) string {
 		return fmt.Sprintf(`{"id":%d,"pad":%q,"end":"the Needle is here"}`, i, strings.Repeat("é", 500))
@@ -423,7 +423,7 @@ func TestRowsShowWhatIsLookedFor(t *testing.T) {
 	if len(page.Messages) != 2 {
 		t.Errorf("%d messages", len(page.Messages))
 	}
-	if p := w.refused("GET", "topics/t/messages?fields=%3D", nil, 400, "INVALID_REQUEST"); p.Field != "fields" {
+	if p := w.rejected("GET", "topics/t/messages?fields=%3D", nil, 400, "INVALID_REQUEST"); p.Field != "fields" {
 		t.Errorf("%+v", p)
 	}
 }

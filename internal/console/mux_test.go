@@ -7,18 +7,18 @@ import (
 	"testing"
 )
 
-// led describes the route that a request was dispatched to.
-type led struct {
+// routeMatch describes the route that a request was dispatched to.
+type routeMatch struct {
 	row  *route
 	vars func(name string) string
 }
 
-// leads returns a function that resolves a request to its route. known has the same meaning as in findRoute.
-func leads(lab bool) func(method, path string) (to led, known bool) {
-	var to led
-	mux := newMux(table(), lab, func(row *route, _ http.ResponseWriter, r *http.Request) { to = led{row, r.PathValue} })
-	return func(method, path string) (led, bool) {
-		to = led{}
+// routeResolver returns a function that resolves a request to its route. known has the same meaning as in findRoute.
+func routeResolver(lab bool) func(method, path string) (to routeMatch, known bool) {
+	var to routeMatch
+	mux := newMux(table(), lab, func(row *route, _ http.ResponseWriter, r *http.Request) { to = routeMatch{row, r.PathValue} })
+	return func(method, path string) (routeMatch, bool) {
+		to = routeMatch{}
 		r, ok := muxRequest(httptest.NewRequest(http.MethodGet, "/", nil), path)
 		if !ok {
 			return to, false
@@ -37,7 +37,7 @@ func leads(lab bool) func(method, path string) (to led, known bool) {
 
 // FuzzPaths verifies that any path resolves either to no route or to a route with all its variables set.
 func FuzzPaths(f *testing.F) {
-	find := leads(true)
+	find := routeResolver(true)
 	for _, p := range []string{
 		"/clusters/a/topics/b", "/clusters/a/topics/b%2Fc/messages/1/2/key", "/meta", "/clusters//topics", "/a/%zz",
 		"/clusters/x/topics/bulk", "//meta", "/x/../meta",
@@ -62,7 +62,7 @@ func FuzzPaths(f *testing.F) {
 
 // TestNamesInPaths verifies that names may contain characters that are special in URL paths.
 func TestNamesInPaths(t *testing.T) {
-	find := leads(false)
+	find := routeResolver(false)
 	if to, _ := find("GET", "/clusters/c/groups/a%2Fb%20%25c"); to.row == nil || to.row.ID != "getGroup" || to.vars("group") != "a/b %c" {
 		t.Errorf("%+v", to)
 	}

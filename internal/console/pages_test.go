@@ -34,7 +34,7 @@ func (l *labStub) Command(int32, view.LabVerb) string { return "brolga lab stop 
 
 func TestLab(t *testing.T) {
 	stub := &labStub{}
-	w := newWorld(t, func(o *Options) { o.Lab = stub })
+	w := newTestEnv(t, func(o *Options) { o.Lab = stub })
 	if lab := get[view.Lab](w, "GET", "/api/v1/lab", nil); len(lab.Brokers) != 1 {
 		t.Errorf("lab %+v", lab)
 	}
@@ -46,18 +46,18 @@ func TestLab(t *testing.T) {
 	if len(stub.done) != 1 {
 		t.Error("no action was performed")
 	}
-	w.refused("POST", "/api/v1/lab/brokers/1", view.LabAction{Action: view.LabKill}, 409, "NOT_AVAILABLE")
-	w.refused("POST", "/api/v1/lab/brokers/1", view.LabAction{Action: "burn"}, 400, "INVALID_REQUEST")
-	w.refused("POST", "/api/v1/lab/brokers/7", view.LabAction{Action: view.LabStop}, 404, "NOT_FOUND")
-	none := newWorld(t)
-	none.refused("GET", "/api/v1/lab", nil, 404, "NOT_FOUND")
+	w.rejected("POST", "/api/v1/lab/brokers/1", view.LabAction{Action: view.LabKill}, 409, "NOT_AVAILABLE")
+	w.rejected("POST", "/api/v1/lab/brokers/1", view.LabAction{Action: "burn"}, 400, "INVALID_REQUEST")
+	w.rejected("POST", "/api/v1/lab/brokers/7", view.LabAction{Action: view.LabStop}, 404, "NOT_FOUND")
+	none := newTestEnv(t)
+	none.rejected("GET", "/api/v1/lab", nil, 404, "NOT_FOUND")
 	if get[view.Meta](none, "GET", "/api/v1/meta", nil).Lab {
 		t.Error("the console reports lab mode")
 	}
 }
 
 func TestOverviewAndBrokers(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	empty := get[view.Overview](w, "GET", "overview", nil)
 	if !empty.FirstRun || empty.Verdict.Status != view.LevelGood || !strings.Contains(empty.Verdict.Sentence, "3 brokers") {
 		t.Errorf("overview %+v", empty.Verdict)
@@ -81,8 +81,8 @@ func TestOverviewAndBrokers(t *testing.T) {
 		t.Errorf("leaders %+v", p)
 	}
 	get[view.ConfigList](w, "GET", "brokers/"+id+"/configs", nil)
-	w.refused("GET", "brokers/77", nil, 404, "NOT_FOUND")
-	w.refused("GET", "brokers/x", nil, 404, "NOT_FOUND")
+	w.rejected("GET", "brokers/77", nil, 404, "NOT_FOUND")
+	w.rejected("GET", "brokers/x", nil, 404, "NOT_FOUND")
 	connect := get[view.Connect](w, "GET", "connect", nil)
 	if len(connect.Snippets) != 8 || len(connect.Advertised) != 3 || !strings.Contains(connect.Snippets[0].Text, connect.Bootstrap) {
 		t.Errorf("connect %+v", connect)
@@ -97,38 +97,38 @@ func TestOverviewAndBrokers(t *testing.T) {
 	if len(plan.Partitions) != 6 || !strings.Contains(plan.JSON, `"version":1`) {
 		t.Errorf("plan %+v", plan)
 	}
-	w.refused("POST", "reassignments/plan", view.PlanQuery{Topics: []string{"t"}, ReplicationFactor: 9}, 400, "INVALID_REQUEST")
+	w.rejected("POST", "reassignments/plan", view.PlanQuery{Topics: []string{"t"}, ReplicationFactor: 9}, 400, "INVALID_REQUEST")
 	move := view.Reassign{Partitions: []view.NewReplicas{{Topic: "t", Partition: 0, Replicas: plan.Partitions[0].After}}}
 	dry := get[view.Reassigned](w, "POST", "reassignments?dryRun=true", move)
 	if !strings.Contains(dry.Command, "kafka-reassign-partitions") {
 		t.Errorf("command %s", dry.Command)
 	}
 	move.Partitions[0].Replicas = []int32{99}
-	w.refused("POST", "reassignments", move, 400, "INVALID_REQUEST")
+	w.rejected("POST", "reassignments", move, 400, "INVALID_REQUEST")
 }
 
-func TestClustersAreKept(t *testing.T) {
+func TestAddedClustersSurviveRestart(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "deep", "clusters.json")
-	w := newWorld(t, func(o *Options) { o.StateFile = file })
+	w := newTestEnv(t, func(o *Options) { o.StateFile = file })
 	in := view.NewCluster{Name: "Other one", BootstrapServers: w.fake.ListenAddrs()[:1]}
 	if d := get[view.Done](w, "POST", "/api/v1/clusters?dryRun=true", in); !strings.Contains(d.Message, "3 brokers") {
 		t.Errorf("tried: %+v", d)
 	}
 	get[view.Done](w, "POST", "/api/v1/clusters", in)
-	w.refused("POST", "/api/v1/clusters", in, 409, "INVALID_REQUEST")
+	w.rejected("POST", "/api/v1/clusters", in, 409, "INVALID_REQUEST")
 	info, err := os.Stat(file)
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the file: %v %v", info, err)
 	}
-	again := newWorld(t, func(o *Options) { o.StateFile = file })
+	again := newTestEnv(t, func(o *Options) { o.StateFile = file })
 	list := get[view.ClusterList](again, "GET", "/api/v1/clusters", nil).Clusters
 	if len(list) != 2 || list[1].ID != "other-one" || list[1].Source != view.SourceAdded {
 		t.Fatalf("kept %+v", list)
 	}
 	get[view.TopicPage](again, "GET", "/api/v1/clusters/other-one/topics", nil)
-	again.refused("DELETE", "/api/v1/clusters/fake", nil, 403, "FORBIDDEN")
+	again.rejected("DELETE", "/api/v1/clusters/fake", nil, 403, "FORBIDDEN")
 	get[view.Done](again, "DELETE", "/api/v1/clusters/other-one", nil)
-	again.refused("GET", "/api/v1/clusters/other-one/topics", nil, 404, "NOT_FOUND")
+	again.rejected("GET", "/api/v1/clusters/other-one/topics", nil, 404, "NOT_FOUND")
 	if b, err := os.ReadFile(file); err != nil || strings.Contains(string(b), "Other") {
 		t.Errorf("the file still has %s (%v)", b, err)
 	}
@@ -147,10 +147,10 @@ func TestOfflineCluster(t *testing.T) {
 	}
 	address := l.Addr().String()
 	l.Close()
-	w := newWorld(t, func(o *Options) {
+	w := newTestEnv(t, func(o *Options) {
 		o.Clusters = append(o.Clusters, ClusterOptions{Name: "down", Bootstrap: []string{address}})
 	})
-	p := w.refused("GET", "/api/v1/clusters/down/overview", nil, 502, "CLUSTER_OFFLINE")
+	p := w.rejected("GET", "/api/v1/clusters/down/overview", nil, 502, "CLUSTER_OFFLINE")
 	if !strings.Contains(p.Message, "refused") || p.Hint == "" {
 		t.Errorf("problem %+v", p)
 	}
@@ -178,9 +178,9 @@ func TestEnvironment(t *testing.T) {
 	}
 }
 
-// TestAddressCanBeOpened verifies that the logged URL is usable in a browser when the console listens on all
+// TestLoggedURLIsUsable verifies that the logged URL is usable in a browser when the console listens on all
 // interfaces.
-func TestAddressCanBeOpened(t *testing.T) {
+func TestLoggedURLIsUsable(t *testing.T) {
 	for listener, want := range map[string]string{
 		"http://0.0.0.0:0/x": `^http://localhost:\d+/x$`, "http://[::]:0": `^http://localhost:\d+$`,
 		"http://127.0.0.1:0": `^http://127\.0\.0\.1:\d+$`,
@@ -238,7 +238,7 @@ func TestBasePath(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(pages, "index.html"), []byte("<html><head></head>"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	w := newWorld(t, func(o *Options) { o.BasePath, o.UIDir = "/kafka/", pages })
+	w := newTestEnv(t, func(o *Options) { o.BasePath, o.UIDir = "/kafka/", pages })
 	status, h, _ := w.raw("GET", "/", "")
 	if status != http.StatusFound || h.Get("Location") != "/kafka/" {
 		t.Errorf("/: %d %s", status, h.Get("Location"))

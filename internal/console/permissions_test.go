@@ -28,7 +28,7 @@ func TestDeniedActionsNameTheMissingACL(t *testing.T) {
 		{"POST", "topics", view.NewTopic{Name: "new", Partitions: 1, ReplicationFactor: 1}, "TOPIC", "You need CREATE on topic new."},
 		{"GET", "acls", nil, "CLUSTER", "You need DESCRIBE on the cluster."},
 	} {
-		if got := w.refused(c.method, c.path, c.body, 403, c.code+"_AUTHORIZATION_FAILED").Message; got != c.want {
+		if got := w.rejected(c.method, c.path, c.body, 403, c.code+"_AUTHORIZATION_FAILED").Message; got != c.want {
 			t.Errorf("%s %s: got %q, want %q", c.method, c.path, got, c.want)
 		}
 	}

@@ -203,11 +203,11 @@ func (c *call) writeRecords(k *cluster, records []*kgo.Record, options sampler.P
 	defer release()
 	writeCtx, cancel := context.WithTimeout(c, produceTimeout)
 	defer cancel()
-	answers := client.ProduceSync(writeCtx, records...)
+	responses := client.ProduceSync(writeCtx, records...)
 	var first error
 	// Results arrive in the order of the brokers' responses, but the UI needs them in request order.
-	failed := make(map[*kgo.Record]error, len(answers))
-	for _, a := range answers {
+	failed := make(map[*kgo.Record]error, len(responses))
+	for _, a := range responses {
 		failed[a.Record] = a.Err
 	}
 	for _, r := range records {

@@ -11,10 +11,10 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// TestKeptPartsAreExact verifies that the parts copied from a source record are byte-identical, regardless of content
+// TestReusedRecordPartsAreIdentical verifies that the parts copied from a source record are byte-identical, regardless of content
 // and length.
-func TestKeptPartsAreExact(t *testing.T) {
-	w := newWorld(t)
+func TestReusedRecordPartsAreIdentical(t *testing.T) {
+	w := newTestEnv(t)
 	w.topic("t", 1)
 	long := bytes.Repeat([]byte{0xff, 0, 'a', 0xc3}, 600_000)
 	old := &kgo.Record{Topic: "t", Key: []byte{}, Value: long, Headers: []kgo.RecordHeader{
@@ -76,11 +76,11 @@ func TestKeptPartsAreExact(t *testing.T) {
 		"messages.0.keep":      {From: from, Keep: []view.PayloadPart{"offset"}},
 		"messages.0.headers.0": {From: from, Headers: []view.NewHeader{{Keep: &five}}},
 	} {
-		if p := w.refused("POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{m}}, 400, "INVALID_REQUEST"); p.Field != field {
+		if p := w.rejected("POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{m}}, 400, "INVALID_REQUEST"); p.Field != field {
 			t.Errorf("field %q, not %q", p.Field, field)
 		}
 	}
-	w.refused("POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{From: &view.RecordRef{Offset: 99}}}}, 404, "NOT_FOUND")
+	w.rejected("POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{From: &view.RecordRef{Offset: 99}}}}, 404, "NOT_FOUND")
 }
 
 // TestProduceCommand verifies that the generated command line either writes the same records as the request or is

@@ -37,12 +37,12 @@ func (k *cluster) listReassignments(ctx context.Context, topics ...string) ([]ka
 			}
 		}
 	}
-	answers, err := k.Admin.ListPartitionReassignments(ctx, set)
+	responses, err := k.Admin.ListPartitionReassignments(ctx, set)
 	if err != nil {
 		k.Denials.Record(key, k.Now(), err)
 		return nil, err
 	}
-	return answers.Sorted(), nil
+	return responses.Sorted(), nil
 }
 
 func (c *call) reassignments() (view.Reassignments, error) {
@@ -203,24 +203,24 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 			req.Assign(p.Topic, p.Partition, p.Replicas)
 		}
 	}
-	answers, err := k.Admin.AlterPartitionAssignments(c, req)
+	responses, err := k.Admin.AlterPartitionAssignments(c, req)
 	if err != nil {
 		return view.Reassigned{}, err
 	}
-	begun := 0
-	for _, a := range answers.Sorted() {
+	started := 0
+	for _, a := range responses.Sorted() {
 		row := view.PartitionResult{Topic: a.Topic, Partition: a.Partition, OK: a.Err == nil}
 		if a.Err != nil {
-			f, _ := failure.Explain(withWords(a.Err, a.ErrMessage))
+			f, _ := failure.Explain(withBrokerMessage(a.Err, a.ErrMessage))
 			row.Problem = f.Message
 		} else {
-			begun++
+			started++
 		}
 		result.Partitions = append(result.Partitions, row)
 	}
-	result.Message = fmt.Sprintf("Reassignment of %s started.", wording.Count(begun, "partition"))
+	result.Message = fmt.Sprintf("Reassignment of %s started.", wording.Count(started, "partition"))
 	if len(in.Partitions[0].Replicas) == 0 {
-		result.Message = fmt.Sprintf("Reassignment of %s canceled.", wording.Count(begun, "partition"))
+		result.Message = fmt.Sprintf("Reassignment of %s canceled.", wording.Count(started, "partition"))
 	}
 	c.logChange(k, view.Event{Topic: in.Partitions[0].Topic, Sentence: result.Message})
 	k.AwaitRefresh(c, k.Meta)

@@ -31,7 +31,7 @@ func (c *call) redrive(in view.Redrive, write func(view.RedriveEvent) error) err
 	}
 	j := &redriveJob{c: c, p: p, in: in, send: write, targets: map[string]int64{}, reasons: map[string]int64{}}
 	var warnings []string
-	if j.memory, err = p.k.loadRedriveMemory(c, p.topic.Name, p.bounds); err != nil {
+	if j.log, err = p.k.loadRedriveLog(c, p.topic.Name, p.bounds); err != nil {
 		f, _ := failure.Explain(err)
 		warnings = append(warnings, "Failed to determine which records were already redriven: "+f.Message)
 	}
@@ -54,10 +54,10 @@ func (c *call) redrive(in view.Redrive, write func(view.RedriveEvent) error) err
 	if err != nil {
 		return err
 	}
-	if j.forgotten != nil {
-		f, _ := failure.Explain(j.forgotten)
+	if j.saveErr != nil {
+		f, _ := failure.Explain(j.saveErr)
 		warnings = append(warnings, "Failed to save the redrive progress: "+f.Message)
-	} else if !j.memory.whole {
+	} else if !j.log.whole {
 		warnings = append(warnings, "Too many individual records were redriven to track all of them.")
 	}
 	end := view.RedriveEnd{Done: view.Done{DryRun: c.dryRun, Warnings: warnings, Command: j.command()}, RedriveProgress: j.now()}
@@ -76,7 +76,7 @@ type redriveJob struct {
 	in       view.Redrive
 	send     func(view.RedriveEvent) error
 	client   *kgo.Client // nil in a dry run
-	memory   *redriveMemory
+	log      *redriveLog
 	metadata *sampler.Metadata
 
 	batch      []letter
@@ -85,7 +85,7 @@ type redriveJob struct {
 	targets    map[string]int64
 	reasons    map[string]int64
 	reported   time.Time
-	forgotten  error // first error from saving the progress
+	saveErr    error // first error from saving the progress
 }
 
 // letter pairs the position of a dead letter with the record to produce to its original topic.
@@ -138,7 +138,7 @@ func (j *redriveJob) add(r *kgo.Record) error {
 	j.progress.Seen++
 	back, err := j.restore(r)
 	switch {
-	case !j.in.Again && j.memory.has(r.Partition, r.Offset):
+	case !j.in.Again && j.log.has(r.Partition, r.Offset):
 		j.progress.Before++
 	case err != nil:
 		j.fail(err)
@@ -241,10 +241,10 @@ func (j *redriveJob) flush() error {
 		}
 		written++
 		j.count(l)
-		j.memory.add(l.partition, l.offset)
+		j.log.add(l.partition, l.offset)
 	}
-	if err := j.memory.save(j.c); err != nil && j.forgotten == nil {
-		j.forgotten = err
+	if err := j.log.save(j.c); err != nil && j.saveErr == nil {
+		j.saveErr = err
 	}
 	if written == 0 {
 		return explainProduceError(first) // the remaining batches would fail too

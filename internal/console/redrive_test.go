@@ -11,7 +11,7 @@ import (
 
 // letters writes n dead letters in the format of a Connect sink, with origins that alternate between the partitions of
 // orders.
-func (w *world) letters(topic string, n int) {
+func (w *testEnv) letters(topic string, n int) {
 	w.t.Helper()
 	var records []*kgo.Record
 	for i := range n {
@@ -26,7 +26,7 @@ func (w *world) letters(topic string, n int) {
 }
 
 // redrive runs a redrive to completion.
-func (w *world) redrive(query string, in view.Redrive) view.RedriveEnd {
+func (w *testEnv) redrive(query string, in view.Redrive) view.RedriveEnd {
 	w.t.Helper()
 	status, text := w.send("POST", "topics/orders-dlq/redrive"+query, in)
 	events := readLines[view.RedriveEvent](w.t, text)
@@ -37,7 +37,7 @@ func (w *world) redrive(query string, in view.Redrive) view.RedriveEnd {
 }
 
 func TestRedrive(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("orders", 3)
 	w.topic("orders-dlq", 1)
 	w.letters("orders-dlq", 7)

@@ -22,16 +22,16 @@ type routeTable struct {
 
 // endpoint describes the handler of a route.
 type endpoint struct {
-	form                spec.Form
-	query, body, answer reflect.Type
-	changes             bool
-	serve               func(*call) error
+	form                  spec.Form
+	query, body, response reflect.Type
+	changes               bool
+	serve                 func(*call) error
 }
 
 func (t *routeTable) add(method, path, id, doc string, e endpoint) *spec.Route {
 	t.routes = append(t.routes, route{serve: e.serve, Route: spec.Route{
 		Method: method, Path: path, ID: id, Doc: doc, Tag: t.tag,
-		Form: e.form, Query: e.query, Body: e.body, Answer: e.answer, Changes: e.changes,
+		Form: e.form, Query: e.query, Body: e.body, Response: e.response, Changes: e.changes,
 	}})
 	return &t.routes[len(t.routes)-1].Route
 }
@@ -63,7 +63,7 @@ func typeOf[T any]() reflect.Type {
 
 // noInput returns an endpoint that takes neither query parameters nor a body.
 func noInput[A any](fn func(*call) (A, error)) endpoint {
-	return endpoint{form: spec.JSON, answer: typeOf[A](), serve: func(c *call) error {
+	return endpoint{form: spec.JSON, response: typeOf[A](), serve: func(c *call) error {
 		a, err := fn(c)
 		return c.respond(a, err)
 	}}
@@ -71,7 +71,7 @@ func noInput[A any](fn func(*call) (A, error)) endpoint {
 
 // withQuery returns an endpoint that takes query parameters.
 func withQuery[Q, A any](fn func(*call, Q) (A, error)) endpoint {
-	return endpoint{form: spec.JSON, query: typeOf[Q](), answer: typeOf[A](), serve: func(c *call) error {
+	return endpoint{form: spec.JSON, query: typeOf[Q](), response: typeOf[A](), serve: func(c *call) error {
 		var q Q
 		if err := c.readQuery(&q); err != nil {
 			return err
@@ -83,7 +83,7 @@ func withQuery[Q, A any](fn func(*call, Q) (A, error)) endpoint {
 
 // withBody returns an endpoint that takes a request body but does not modify the cluster.
 func withBody[B, A any](fn func(*call, B) (A, error)) endpoint {
-	return endpoint{form: spec.JSON, body: typeOf[B](), answer: typeOf[A](), serve: func(c *call) error {
+	return endpoint{form: spec.JSON, body: typeOf[B](), response: typeOf[A](), serve: func(c *call) error {
 		var b B
 		if err := c.readBody(&b); err != nil {
 			return err
@@ -109,7 +109,7 @@ func changeWithoutBody[A any](fn func(*call) (A, error)) endpoint {
 
 // ndjson returns an endpoint that streams its response as one JSON object per line.
 func ndjson[B, E any](changes bool, fn func(*call, B, func(E) error) error) endpoint {
-	e := endpoint{form: spec.NDJSON, body: typeOf[B](), answer: typeOf[E](), changes: changes}
+	e := endpoint{form: spec.NDJSON, body: typeOf[B](), response: typeOf[E](), changes: changes}
 	if changes {
 		e.query = typeOf[view.DryRun]()
 	}
@@ -126,7 +126,7 @@ func ndjson[B, E any](changes bool, fn func(*call, B, func(E) error) error) endp
 
 // events returns an endpoint that sends server-sent events until the client disconnects.
 func events[Q, E any](fn func(*call, Q, *eventWriter) error) endpoint {
-	return endpoint{form: spec.SSE, query: typeOf[Q](), answer: typeOf[E](), serve: func(c *call) error {
+	return endpoint{form: spec.SSE, query: typeOf[Q](), response: typeOf[E](), serve: func(c *call) error {
 		var q Q
 		if err := c.readQuery(&q); err != nil {
 			return err

@@ -124,7 +124,7 @@ func (t *routeTable) groups() {
 	t.post(c+"/delete", "deleteGroups", "Delete multiple empty groups.", change((*call).deleteGroups))
 	t.get(c+"/{group}", "getGroup", "Get a group with its members, committed offsets and lag diagnosis.", noInput((*call).group))
 	t.del(c+"/{group}", "deleteGroup", "Delete an empty group.", changeWithoutBody((*call).deleteGroup))
-	t.get(c+"/{group}/history", "getGroupHistory", "How the group did lately.", withQuery((*call).groupHistory))
+	t.get(c+"/{group}/history", "getGroupHistory", "Get a group's recent history.", withQuery((*call).groupHistory))
 	t.get(c+"/{group}/queue", "getGroupQueue", "Get the acquired, released and archived record counts of a share group.",
 		noInput((*call).queue))
 	t.post(c+"/{group}/reset", "resetGroup", "Reset a group's offsets. With dryRun, preview the old and new offsets.",

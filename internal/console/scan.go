@@ -29,7 +29,7 @@ type scan struct {
 	unavailable unavailable
 	strict      bool // fail instead of skipping a partition that becomes unavailable
 
-	begun    time.Time
+	started  time.Time
 	progress view.Progress
 	stopped  string
 	report   func(view.Progress) error // nil if progress is not needed
@@ -58,7 +58,7 @@ var errStopScan = errors.New("enough")
 // run calls each for every matching record until each returns errStopScan, all records have been read, or the budget is
 // exhausted.
 func (s *scan) run(ctx context.Context, each func(*kgo.Record) error) error {
-	s.begun = s.now()
+	s.started = s.now()
 	for {
 		if err := s.fetchMissing(ctx); err != nil {
 			return err
@@ -87,7 +87,7 @@ func (s *scan) run(ctx context.Context, each func(*kgo.Record) error) error {
 		r.buf[0], r.buf = nil, r.buf[1:]
 	}
 	s.progress.Stopped = s.stopped
-	s.progress.Millis = view.Millis(s.now().Sub(s.begun).Milliseconds())
+	s.progress.Millis = view.Millis(s.now().Sub(s.started).Milliseconds())
 	return nil
 }
 
@@ -172,9 +172,9 @@ func (s *scan) skipUnavailable(r *partitionReader) bool {
 // checkBudget checks the budget and reports the progress.
 func (s *scan) checkBudget() error {
 	now := s.now()
-	s.progress.Millis = view.Millis(now.Sub(s.begun).Milliseconds())
+	s.progress.Millis = view.Millis(now.Sub(s.started).Milliseconds())
 	switch {
-	case now.Sub(s.begun) > s.budget.time:
+	case now.Sub(s.started) > s.budget.time:
 		s.stopped = "time"
 	case int64(s.progress.Bytes) > s.budget.bytes:
 		s.stopped = "bytes"

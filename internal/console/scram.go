@@ -99,8 +99,8 @@ func (k *cluster) saslMechanisms(ctx context.Context) (enabled []string) {
 // iterations is the SCRAM iteration count. It matches the default of kafka-configs.
 const iterations = 4096
 
-// shownPassword is the placeholder for a password in a displayed command line.
-const shownPassword = "PASSWORD"
+// passwordPlaceholder is the placeholder for a password in a displayed command line.
+const passwordPlaceholder = "PASSWORD"
 
 // setPassword creates a user or changes a user's password.
 func (c *call) setPassword(in view.NewPassword) (view.Done, error) {
@@ -124,7 +124,7 @@ func (c *call) setPassword(in view.NewPassword) (view.Done, error) {
 		return view.Done{}, failure.Invalid("password", fmt.Sprintf("The password must be at most %d bytes long.", maxClusterPassword))
 	}
 	done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism),
-		Command: k.userCommand(in.Name, "--add-config", fmt.Sprintf("%s=[password=%s]", in.Mechanism, shownPassword)).String()}
+		Command: k.userCommand(in.Name, "--add-config", fmt.Sprintf("%s=[password=%s]", in.Mechanism, passwordPlaceholder)).String()}
 	if !slices.Contains(enabled, in.Mechanism) {
 		done.Warnings = []string{fmt.Sprintf("%s cannot log in with %s until it is added to sasl.enabled.mechanisms.", in.Name, in.Mechanism)}
 	}
@@ -136,7 +136,7 @@ func (c *call) setPassword(in view.NewPassword) (view.Done, error) {
 		return view.Done{}, err
 	}
 	c.logChange(k, view.Event{Sentence: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism)})
-	c.s.people.recheck(in.Name)
+	c.s.clusterUsers.recheck(in.Name)
 	return done, nil
 }
 
@@ -173,7 +173,7 @@ func (c *call) deleteUser() (view.Done, error) {
 		}
 	}
 	c.logChange(k, view.Event{Sentence: fmt.Sprintf("User %s was deleted.", name)})
-	c.s.people.recheck(name)
+	c.s.clusterUsers.recheck(name)
 	return done, nil
 }
 

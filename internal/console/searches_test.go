@@ -9,10 +9,10 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// TestSearchesAreKept verifies that a saved search is available to all users and survives a restart.
-func TestSearchesAreKept(t *testing.T) {
+// TestSavedSearchesSurviveRestart verifies that a saved search is available to all users and survives a restart.
+func TestSavedSearchesSurviveRestart(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "state.json")
-	w := newWorld(t, func(o *Options) { o.StateFile = file })
+	w := newTestEnv(t, func(o *Options) { o.StateFile = file })
 	w.topic("t", 1)
 	for _, s := range []view.SavedSearch{
 		{Name: "late", Query: "q=a"}, {Name: " big ", Query: "filter=value.a%20%3E%205"}, {Name: "late", Query: "q=b"},
@@ -24,12 +24,12 @@ func TestSearchesAreKept(t *testing.T) {
 	if got := get[view.SavedSearches](w, "GET", "topics/t/searches", nil).Searches; fmt.Sprint(got) != want {
 		t.Errorf("saved %v", got)
 	}
-	w.refused("POST", "topics/t/searches", view.SavedSearch{Name: " "}, 400, "INVALID_REQUEST")
+	w.rejected("POST", "topics/t/searches", view.SavedSearch{Name: " "}, 400, "INVALID_REQUEST")
 	tooLong := view.SavedSearch{Name: "x", Query: strings.Repeat("x", maxSearchQueryBytes+1)}
-	w.refused("POST", "topics/t/searches", tooLong, 400, "INVALID_REQUEST")
-	w.refused("DELETE", "topics/t/searches/none", nil, 404, "NOT_FOUND")
+	w.rejected("POST", "topics/t/searches", tooLong, 400, "INVALID_REQUEST")
+	w.rejected("DELETE", "topics/t/searches/none", nil, 404, "NOT_FOUND")
 
-	again := newWorld(t, func(o *Options) { o.StateFile = file })
+	again := newTestEnv(t, func(o *Options) { o.StateFile = file })
 	if got := get[view.SavedSearches](again, "GET", "topics/t/searches", nil).Searches; fmt.Sprint(got) != want {
 		t.Errorf("after a restart %v", got)
 	}

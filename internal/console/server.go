@@ -18,27 +18,27 @@ import (
 
 // Server is the web console.
 type Server struct {
-	o        Options
-	log      *slog.Logger
-	now      func() time.Time
-	routes   func() *http.ServeMux // built lazily on the first request
-	pages    *ui.Pages
-	users    *users
-	sessions *sessions
-	lockout  *lockout
-	clusters *clusters
-	people   *people
-	streams  *streams
-	inFlight chan struct{}
-	memory   *budget.Pool
-	reads    *sampler.ReadBudget
+	o            Options
+	log          *slog.Logger
+	now          func() time.Time
+	routes       func() *http.ServeMux // built lazily on the first request
+	pages        *ui.Pages
+	users        *users
+	sessions     *sessions
+	lockout      *lockout
+	clusters     *clusters
+	clusterUsers *clusterUsers
+	streams      *streams
+	inFlight     chan struct{}
+	memory       *budget.Pool
+	reads        *sampler.ReadBudget
 
 	sharedSearches sharedSearches
 
-	http  *http.Server
-	done  chan struct{}
-	begun sync.Once
-	stop  context.CancelFunc
+	http    *http.Server
+	done    chan struct{}
+	started sync.Once
+	stop    context.CancelFunc
 }
 
 // maxInFlight is the maximum number of concurrent requests, including streams.
@@ -72,7 +72,7 @@ func New(o Options) (*Server, error) {
 	s.sharedSearches.changes = ratelimit.New(o.Now, searchChangesPerSecond, searchChangeWindow)
 	ctx, stop := context.WithCancel(context.Background())
 	s.stop = stop
-	s.people = &people{s: s}
+	s.clusterUsers = &clusterUsers{s: s}
 	if s.clusters, err = openClusters(ctx, s); err != nil {
 		stop()
 		return nil, err
@@ -92,7 +92,7 @@ func New(o Options) (*Server, error) {
 
 // Serve starts accepting connections from l in the background, until Close is called.
 func (s *Server) Serve(l net.Listener) {
-	s.begun.Do(func() {
+	s.started.Do(func() {
 		s.clusters.start()
 		l = server.LimitConns(l, s.o.MaxConns)
 		if s.o.TLS != nil {
@@ -111,9 +111,9 @@ func (s *Server) run(l net.Listener) {
 func (s *Server) Close() {
 	s.stop()
 	s.http.Close()
-	s.begun.Do(func() { close(s.done) }) // Serve was never called
+	s.started.Do(func() { close(s.done) }) // Serve was never called
 	<-s.done
-	s.people.wait()
+	s.clusterUsers.wait()
 	s.clusters.close()
 }
 

@@ -40,7 +40,7 @@ func (c *call) meta() (view.Meta, error) {
 		m.Version, m.KafkaVersion = "", ""
 		return m, nil
 	}
-	if all := c.seen(); len(all) > 0 {
+	if all := c.visibleClusters(); len(all) > 0 {
 		m.DefaultCluster = all[0].ID
 	}
 	return m, nil
@@ -54,23 +54,23 @@ func (c *call) login(in view.Credentials) (view.Session, error) {
 	if !c.s.lockout.begin(byUser, byAddress) {
 		return view.Session{}, failure.TooMany("Too many failed login attempts. Try again in a minute.")
 	}
-	refused := &failure.Error{Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "Invalid user name or " +
+	rejected := &failure.Error{Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "Invalid user name or " +
 		"password."}
-	u, person, ok, err := c.checkPassword(in)
+	u, clusterUser, ok, err := c.checkPassword(in)
 	c.s.lockout.end(!ok && err == nil, byUser, byAddress)
 	if err != nil {
 		return view.Session{}, err
 	}
 	if !ok {
 		c.s.log.Warn("Console login failed", "user", wording.Clip(in.User, 100), "address", c.identity.address)
-		return view.Session{}, refused
+		return view.Session{}, rejected
 	}
 	if c.identity.session != nil {
 		c.s.sessions.close(c.identity.session)
 	}
-	n := c.s.sessions.open(in.User, person)
-	if person != nil {
-		context.AfterFunc(n.ctx, func() { c.s.people.leave(person) })
+	n := c.s.sessions.open(in.User, clusterUser)
+	if clusterUser != nil {
+		context.AfterFunc(n.ctx, func() { c.s.clusterUsers.leave(clusterUser) })
 	}
 	c.s.log.Info("Console login succeeded", "user", wording.Clip(in.User, 100), "address", c.identity.address)
 	c.setCookie(n.token, int(sessionTime.Seconds()))
@@ -81,13 +81,13 @@ func (c *call) login(in view.Credentials) (view.Session, error) {
 func (s *Server) LoginRequired() bool { return s.clusters.secured() != nil || s.users.required() }
 
 // checkPassword verifies a password against the secured cluster or, if there is none, against the users file.
-func (c *call) checkPassword(in view.Credentials) (u user, p *person, ok bool, err error) {
+func (c *call) checkPassword(in view.Credentials) (u user, p *clusterUser, ok bool, err error) {
 	if k := c.s.clusters.secured(); k != nil {
 		// A client that disconnects must not cancel the check: a broker delays only failures, so the
 		// client would learn the result without being counted.
 		ctx, cancel := context.WithTimeout(c.s.clusters.ctx, loginTimeout)
 		defer cancel()
-		p, ok, err = c.s.people.logIn(ctx, k, in.User, in.Password, c.identity.ip)
+		p, ok, err = c.s.clusterUsers.logIn(ctx, k, in.User, in.Password, c.identity.ip)
 		return user{}, p, ok, err
 	}
 	if len(in.Password) > maxPasswordLen {

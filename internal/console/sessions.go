@@ -22,10 +22,10 @@ type session struct {
 	user  string
 	until time.Time // expiry: the login time plus sessionTime
 	seen  time.Time // time of the last request
-	// person holds the user's cluster connections. It is nil for users from the users file.
-	person *person
-	ctx    context.Context
-	end    context.CancelFunc
+	// clusterUser holds the user's cluster connections. It is nil for users from the users file.
+	clusterUser *clusterUser
+	ctx         context.Context
+	end         context.CancelFunc
 }
 
 const (
@@ -40,11 +40,13 @@ func newSessions(now func() time.Time) *sessions {
 	return &sessions{now: now, byToken: map[string]*session{}}
 }
 
-// open creates a session with a new token. It never reuses one sent by the browser. person may be
+// open creates a session with a new token. It never reuses one sent by the browser. clusterUser may be
 // nil.
-func (s *sessions) open(user string, person *person) *session {
+func (s *sessions) open(user string, clusterUser *clusterUser) *session {
 	ctx, end := context.WithCancel(context.Background())
-	n := &session{token: newToken(32), user: user, until: s.now().Add(sessionTime), seen: s.now(), person: person, ctx: ctx, end: end}
+	n := &session{
+		token: newToken(32), user: user, until: s.now().Add(sessionTime), seen: s.now(), clusterUser: clusterUser, ctx: ctx, end: end,
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.expireLocked()
@@ -62,7 +64,7 @@ func (s *sessions) find(token string) *session {
 	if n == nil {
 		return nil
 	}
-	if s.overLocked(n) {
+	if s.expiredLocked(n) {
 		s.closeLocked(n)
 		return nil
 	}
@@ -70,7 +72,7 @@ func (s *sessions) find(token string) *session {
 	return n
 }
 
-func (s *sessions) overLocked(n *session) bool {
+func (s *sessions) expiredLocked(n *session) bool {
 	return s.now().After(n.until) || s.now().Sub(n.seen) > idleTime
 }
 
@@ -86,11 +88,11 @@ func (s *sessions) closeLocked(n *session) {
 }
 
 // closeOf ends all sessions of a user.
-func (s *sessions) closeOf(p *person) {
+func (s *sessions) closeOf(p *clusterUser) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, n := range s.byToken {
-		if n.person == p {
+		if n.clusterUser == p {
 			s.closeLocked(n)
 		}
 	}
@@ -105,7 +107,7 @@ func (s *sessions) expire() {
 
 func (s *sessions) expireLocked() {
 	for _, n := range s.byToken {
-		if s.overLocked(n) {
+		if s.expiredLocked(n) {
 			s.closeLocked(n)
 		}
 	}
@@ -144,7 +146,7 @@ func (s *Server) identify(r *http.Request) identity {
 	if n == nil {
 		return who
 	}
-	if n.person != nil {
+	if n.clusterUser != nil {
 		who.name, who.session = n.user, n
 		return who
 	}

@@ -23,10 +23,10 @@ func (t *routeTable) statistics() {
 		ndjson[view.StatisticsQuery, view.StatisticsEvent](false, (*call).countRecords))
 }
 
-// counting is the state of a statistics scan.
-type counting struct {
+// statisticsScan is the state of a statistics scan.
+type statisticsScan struct {
 	decoder    recordDecoder
-	begun      time.Time
+	started    time.Time
 	v          view.Statistics
 	keys       *tally.Keys
 	sizes      struct{ key, value, headers tally.Sizes }
@@ -34,8 +34,8 @@ type counting struct {
 	partitions map[int32]*view.PartitionCount
 }
 
-// countingPartitions is the number of partitions fetched at a time. It bounds memory use.
-const countingPartitions = 16
+// statisticsPartitions is the number of partitions fetched at a time. It bounds memory use.
+const statisticsPartitions = 16
 
 func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEvent) error) error {
 	k, _, t, err := c.findTopic()
@@ -57,7 +57,7 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 	if err != nil {
 		return err
 	}
-	n := &counting{begun: c.s.now(), keys: tally.NewKeys(), times: tally.NewTimes(), partitions: map[int32]*view.PartitionCount{}}
+	n := &statisticsScan{started: c.s.now(), keys: tally.NewKeys(), times: tally.NewTimes(), partitions: map[int32]*view.PartitionCount{}}
 	n.v.Oldest, n.v.Newest = -1, -1
 	n.decoder, n.v.Unavailable = decoder, skipped.view()
 	var positions []sampler.FetchFrom
@@ -74,9 +74,9 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 	}
 	fetch := &sampler.Fetcher{Cluster: k.Cluster, Topic: t, MaxBytes: 1 << 20}
 	const reportEvery = 500 * time.Millisecond
-	reported := n.begun
+	reported := n.started
 	for len(positions) > 0 {
-		now := min(len(positions), countingPartitions)
+		now := min(len(positions), statisticsPartitions)
 		rest, err := n.read(c, fetch, positions[:now], bounds)
 		if err != nil {
 			return err
@@ -96,7 +96,7 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 
 // read fetches and counts the records at the given positions. It returns the next position of each partition that has
 // more records.
-func (n *counting) read(
+func (n *statisticsScan) read(
 	ctx context.Context, fetch *sampler.Fetcher, positions []sampler.FetchFrom, bounds map[int32]sampler.Bounds,
 ) ([]sampler.FetchFrom, error) {
 	got := fetch.Fetch(ctx, positions)
@@ -127,7 +127,7 @@ func (n *counting) read(
 	return rest, nil
 }
 
-func (n *counting) add(r *kgo.Record) {
+func (n *statisticsScan) add(r *kgo.Record) {
 	n.v.Records++
 	headers := 0
 	for _, h := range r.Headers {
@@ -161,10 +161,10 @@ func (n *counting) add(r *kgo.Record) {
 }
 
 // statistics returns the results so far.
-func (n *counting) statistics(now time.Time) view.Statistics {
+func (n *statisticsScan) statistics(now time.Time) view.Statistics {
 	const topKeys = 20
 	v := n.v
-	v.Millis = view.Millis(now.Sub(n.begun).Milliseconds())
+	v.Millis = view.Millis(now.Sub(n.started).Milliseconds())
 	v.Keys, v.Values, v.Headers = sizeStatistics(&n.sizes.key), sizeStatistics(&n.sizes.value), sizeStatistics(&n.sizes.headers)
 	distinct, exact := n.keys.Distinct()
 	v.Distinct, v.Estimated = view.Int64(distinct), !exact

@@ -9,7 +9,7 @@ import (
 )
 
 func TestStatistics(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("orders", 3)
 	w.fill("orders", 3, 700, func(i int) string { return strings.Repeat("x", i) })
 	count := func(q view.StatisticsQuery) view.Statistics {
@@ -38,5 +38,5 @@ func TestStatistics(t *testing.T) {
 	if v := count(view.StatisticsQuery{Newest: 30}); v.Records != 30 || v.Oldest < 1_700_000_600_000 {
 		t.Errorf("the newest: %+v", v)
 	}
-	w.refused("POST", "topics/nothing/statistics", view.StatisticsQuery{}, 404, "UNKNOWN_TOPIC_OR_PARTITION")
+	w.rejected("POST", "topics/nothing/statistics", view.StatisticsQuery{}, 404, "UNKNOWN_TOPIC_OR_PARTITION")
 }

@@ -98,16 +98,16 @@ func (ch *pushStream) send(e view.StreamEvent) error {
 	if err != nil {
 		return err
 	}
-	begun := ch.c.s.now()
+	started := ch.c.s.now()
 	err = ch.out.event(strconv.FormatInt(ch.seq, 10), b)
-	ch.waited += ch.c.s.now().Sub(begun)
+	ch.waited += ch.c.s.now().Sub(started)
 	return err
 }
 
 // subscribeRequest asks a channel's goroutine to change its subscriptions and reply with their names.
 type subscribeRequest struct {
 	view.Subscribe
-	answer chan []string
+	reply chan []string
 }
 
 func (ch *pushStream) updateSubscriptions(request any) {
@@ -145,19 +145,19 @@ func (ch *pushStream) updateSubscriptions(request any) {
 	for _, have := range ch.subs {
 		names = append(names, have.Name)
 	}
-	s.answer <- names
+	s.reply <- names
 }
 
 // subscribe changes the subscriptions of a stream.
 func (c *call) subscribe(in view.Subscribe) (view.Subscribed, error) {
-	const longestName, maxSubscriptionBytes, maxFollowBytes = 100, 1 << 10, 16 << 10
+	const maxNameLength, maxSubscriptionBytes, maxFollowBytes = 100, 1 << 10, 16 << 10
 	if len(in.Add) > maxSubs || len(in.Remove) > 2*maxSubs || len(in.Follow) > maxSubs {
 		return view.Subscribed{}, failure.Invalid("add", fmt.Sprintf("A stream can have at most %d subscriptions.", maxSubs))
 	}
 	for i, f := range in.Follow {
-		if f.Name == "" || len(f.Name) > longestName {
+		if f.Name == "" || len(f.Name) > maxNameLength {
 			return view.Subscribed{}, failure.Invalid(fmt.Sprintf("follow.%d.name", i),
-				fmt.Sprintf("Name is required and must be at most %d characters long.", longestName))
+				fmt.Sprintf("Name is required and must be at most %d characters long.", maxNameLength))
 		}
 		if err := checkRetained(fmt.Sprintf("follow.%d", i), f, maxFollowBytes); err != nil {
 			return view.Subscribed{}, err
@@ -166,9 +166,9 @@ func (c *call) subscribe(in view.Subscribe) (view.Subscribed, error) {
 	for i, s := range in.Add {
 		field := fmt.Sprintf("add.%d", i)
 		switch {
-		case s.Name == "" || len(s.Name) > longestName:
+		case s.Name == "" || len(s.Name) > maxNameLength:
 			return view.Subscribed{}, failure.Invalid(field+".name", fmt.Sprintf("Name is required and must be at most %d characters "+
-				"long.", longestName))
+				"long.", maxNameLength))
 		case !slices.Contains(s.Kind.Values(), string(s.Kind)):
 			return view.Subscribed{}, failure.Invalid(field+".kind", "Unknown subscription kind.")
 		}
@@ -176,12 +176,12 @@ func (c *call) subscribe(in view.Subscribe) (view.Subscribed, error) {
 			return view.Subscribed{}, err
 		}
 	}
-	answer := make(chan []string, 1)
-	if err := c.sendToStream(subscribeRequest{in, answer}); err != nil {
+	reply := make(chan []string, 1)
+	if err := c.sendToStream(subscribeRequest{in, reply}); err != nil {
 		return view.Subscribed{}, err
 	}
 	select {
-	case names := <-answer:
+	case names := <-reply:
 		return view.Subscribed{Names: names}, nil
 	case <-c.Done():
 		return view.Subscribed{}, c.Err()
@@ -191,11 +191,11 @@ func (c *call) subscribe(in view.Subscribe) (view.Subscribed, error) {
 // push sends an update for each subscription that has changed.
 func (ch *pushStream) push() error {
 	ch.waited = 0
-	begun := ch.c.s.now()
+	started := ch.c.s.now()
 	defer func() { // expensive subscriptions are updated less often
 		const pauseFactor, maxPause = 4, 2 * time.Second
 		now := ch.c.s.now()
-		ch.next = now.Add(min(pauseFactor*(now.Sub(begun)-ch.waited), maxPause))
+		ch.next = now.Add(min(pauseFactor*(now.Sub(started)-ch.waited), maxPause))
 	}()
 	for _, s := range ch.subs {
 		if err := ch.update(s); err != nil {

@@ -59,26 +59,26 @@ func put(t rapid.TB, to any, path []any, value any, remove bool) any {
 	return to
 }
 
-// anything returns a random JSON value.
-func anything(depth int) *rapid.Generator[any] {
+// anyJSON returns a random JSON value.
+func anyJSON(depth int) *rapid.Generator[any] {
 	leaf := rapid.OneOf(rapid.Just(any(nil)), rapid.Map(rapid.IntRange(0, 3), func(i int) any { return json.Number(fmt.Sprint(i)) }),
 		rapid.Map(rapid.SampledFrom([]string{"a", "b"}), func(s string) any { return s }))
 	if depth == 0 {
 		return leaf
 	}
 	return rapid.OneOf(leaf,
-		rapid.Map(rapid.SliceOfN(rapid.Deferred(func() *rapid.Generator[any] { return anything(depth - 1) }), 0, 3), func(l []any) any {
+		rapid.Map(rapid.SliceOfN(rapid.Deferred(func() *rapid.Generator[any] { return anyJSON(depth - 1) }), 0, 3), func(l []any) any {
 			return l
 		}),
 		rapid.Map(rapid.MapOfN(rapid.SampledFrom([]string{"x", "y", "z"}), rapid.Deferred(func() *rapid.Generator[any] {
-			return anything(depth - 1)
+			return anyJSON(depth - 1)
 		}), 0, 3), func(m map[string]any) any { return m }))
 }
 
 // TestDiffApplies verifies that applying the diff of two arbitrary values to the first yields the second.
 func TestDiffApplies(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		was, now := anything(3).Draw(t, "was"), anything(3).Draw(t, "now")
+		was, now := anyJSON(3).Draw(t, "was"), anyJSON(3).Draw(t, "now")
 		ops := diff(was, now, []any{})
 		b, err := json.Marshal(was)
 		if err != nil {
@@ -96,7 +96,7 @@ func TestDiffApplies(t *testing.T) {
 
 // TestStream verifies that a stream sends a snapshot followed by deltas.
 func TestStream(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 1)
 	next := openEvents[view.StreamEvent](w, "/api/v1/stream")
 	id := next().Hello.ID
@@ -137,13 +137,13 @@ func TestStream(t *testing.T) {
 		{Add: []view.Subscription{{Kind: view.SubTopics}}}, {Add: []view.Subscription{{Name: "x", Kind: "y"}}},
 		{Add: make([]view.Subscription, maxSubs+1)},
 	} {
-		w.refused("POST", "/api/v1/stream/"+id, in, 400, "INVALID_REQUEST")
+		w.rejected("POST", "/api/v1/stream/"+id, in, 400, "INVALID_REQUEST")
 	}
 }
 
-// TestEveryKindIsShown verifies that every subscription kind returns the same data as its route.
-func TestEveryKindIsShown(t *testing.T) {
-	w := newWorld(t, func(o *Options) { o.Lab = &labStub{} })
+// TestEverySubscriptionKindMatchesItsRoute verifies that every subscription kind returns the same data as its route.
+func TestEverySubscriptionKindMatchesItsRoute(t *testing.T) {
+	w := newTestEnv(t, func(o *Options) { o.Lab = &labStub{} })
 	w.topic("t", 1)
 	one := int32(1)
 	get[view.ResetResult](w, "POST", "groups/g/reset", view.Reset{To: view.ResetLatest, Scope: []view.TopicPartitions{{Topic: "t"}}})

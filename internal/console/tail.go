@@ -28,15 +28,15 @@ const (
 // tail streams the new records of a topic. It polls with a sampler.Fetcher, which bounds the memory for decoded
 // records. A tail is used only by its own goroutine.
 type tail struct {
-	c      *call
-	k      *cluster
-	topic  string
-	out    tailOutput
-	next   map[int32]int64 // offset by partition
-	filter *filter.Program
-	begun  time.Time
-	limit  *ratelimit.Limiter
-	query  *queryPlan
+	c       *call
+	k       *cluster
+	topic   string
+	out     tailOutput
+	next    map[int32]int64 // offset by partition
+	filter  *filter.Program
+	started time.Time
+	limit   *ratelimit.Limiter
+	query   *queryPlan
 
 	pending []view.Message
 	charged int64 // total messageBytes of the unsent records
@@ -54,13 +54,13 @@ type tailOutput interface {
 
 // tailMessages follows a topic until the client disconnects.
 func (c *call) tailMessages(q view.TailQuery, out *eventWriter) error {
-	return c.follow(q, ownTail{out})
+	return c.follow(q, dedicatedTail{out})
 }
 
-// ownTail is the output of a tail that has a dedicated connection.
-type ownTail struct{ *eventWriter }
+// dedicatedTail is the output of a tail that has a dedicated connection.
+type dedicatedTail struct{ *eventWriter }
 
-func (o ownTail) send(e view.TailEvent) error {
+func (o dedicatedTail) send(e view.TailEvent) error {
 	b, err := encode(e)
 	if err != nil {
 		return err
@@ -87,7 +87,7 @@ func (c *call) follow(q view.TailQuery, out tailOutput) error {
 		return err
 	}
 	defer end()
-	t.next, t.begun = map[int32]int64{}, c.s.now()
+	t.next, t.started = map[int32]int64{}, c.s.now()
 	t.status.Unavailable = p.unavailable.view()
 	for number, b := range p.bounds {
 		t.next[number] = b.End
@@ -182,30 +182,30 @@ func (t *tail) follow(st *stream) error {
 	}
 }
 
-// afterError is the backoff after a failed fetch.
-const afterError = time.Second
+// errorBackoff is the backoff after a failed fetch.
+const errorBackoff = time.Second
 
 // poll fetches new records and returns the delay before the next poll.
 func (t *tail) poll(ctx context.Context) (time.Duration, error) {
 	if t.status.Paused {
 		return pushEvery, nil
 	}
-	begun, seen := t.c.s.now(), t.status.Seen
+	started, seen := t.c.s.now(), t.status.Seen
 	failed := t.fetch(ctx)
 	switch {
 	case failure.Denied(failed):
 		return sampler.DeniedPause, t.sendError(failed)
 	case failed == nil && t.status.Seen > seen:
-		return min(t.c.s.now().Sub(begun), pushEvery), nil // leave CPU time for the broker
+		return min(t.c.s.now().Sub(started), pushEvery), nil // leave CPU time for the broker
 	case failed == nil:
 		return pushEvery / 2, nil
 	case ctx.Err() == nil && t.problem != failed.Error():
 		t.problem = failed.Error()
-		return afterError, t.sendError(failed)
+		return errorBackoff, t.sendError(failed)
 	case t.status.Seen > seen:
 		return pushEvery, nil
 	}
-	return afterError, nil
+	return errorBackoff, nil
 }
 
 // fetch reads every partition once. If any partitions fail, it returns one of their errors.
@@ -257,7 +257,7 @@ func (t *tail) addRecovered(ctx context.Context, topic *sampler.Topic) {
 	// The end is read first, so that no record is missed between the two requests.
 	ends := t.k.ListOffsets(ctx, 0, want)
 	for p, end := range ends {
-		if want[p] = t.begun.UnixMilli(); end.Err != nil {
+		if want[p] = t.started.UnixMilli(); end.Err != nil {
 			delete(want, p)
 		}
 	}

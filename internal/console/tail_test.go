@@ -15,7 +15,7 @@ import (
 // TestTailsInAStream verifies that tails share a stream with subscriptions and that a burst after a pause is delivered
 // in full.
 func TestTailsInAStream(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 3)
 	next := openEvents[view.StreamEvent](w, "/api/v1/stream")
 	id := next().Hello.ID
@@ -25,7 +25,7 @@ func TestTailsInAStream(t *testing.T) {
 		{Name: "none", Cluster: "fake", Topic: "none"}}})
 	hello, shown := map[string]string{}, map[string]int{}
 	var last view.TailStatus
-	listed, refused := false, false
+	listed, rejected := false, false
 	read := func() {
 		e := next()
 		listed = listed || e.Snapshot != nil
@@ -37,13 +37,13 @@ func TestTailsInAStream(t *testing.T) {
 			hello[e.Tail.Sub] = h.ID
 		}
 		if p := e.Tail.Event.Error; p != nil && e.Tail.Sub == "none" {
-			refused = true
+			rejected = true
 		}
 		if s := e.Tail.Event.Status; s != nil && e.Tail.Sub == "a" {
 			last = *s
 		}
 	}
-	for !listed || !refused || len(hello) < 2 {
+	for !listed || !rejected || len(hello) < 2 {
 		read()
 	}
 	const burst = 3000
@@ -64,21 +64,21 @@ func TestTailsInAStream(t *testing.T) {
 		defer w.s.streams.mu.Unlock()
 		return len(w.s.streams.byID) == 1
 	})
-	w.refused("POST", "/api/v1/stream/"+id, view.Subscribe{Follow: []view.Follow{{}}}, 400, "INVALID_REQUEST")
+	w.rejected("POST", "/api/v1/stream/"+id, view.Subscribe{Follow: []view.Follow{{}}}, 400, "INVALID_REQUEST")
 }
 
-// TestTailWithoutARight verifies that a user who loses READ on the topic gets one error and that the tail backs off
+// TestTailAfterPermissionIsRevoked verifies that a user who loses READ on the topic gets one error and that the tail backs off
 // between retries.
-func TestTailWithoutARight(t *testing.T) {
-	w := newWorld(t)
+func TestTailAfterPermissionIsRevoked(t *testing.T) {
+	w := newTestEnv(t)
 	w.topic("t", 1)
 	next := openEvents[view.TailEvent](w, "/api/v1/clusters/fake/topics/t/messages/tail")
 	for next().Status == nil {
 	}
-	var asked atomic.Int64
+	var formatDecisions atomic.Int64
 	w.fake.ControlKey(int16(kmsg.Fetch), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		w.fake.KeepControl()
-		asked.Add(1)
+		formatDecisions.Add(1)
 		resp := r.ResponseKind().(*kmsg.FetchResponse)
 		for _, topic := range r.(*kmsg.FetchRequest).Topics {
 			part := kmsg.NewFetchResponseTopicPartition()
@@ -99,12 +99,12 @@ func TestTailWithoutARight(t *testing.T) {
 			seconds++
 		}
 	}
-	if n := asked.Load(); told != 1 || n > 20 {
+	if n := formatDecisions.Load(); told != 1 || n > 20 {
 		t.Errorf("reported %d times, with %d requests to the broker", told, n)
 	}
 }
 
-func TestAllowance(t *testing.T) {
+func TestTailLimiter(t *testing.T) {
 	at := time.UnixMilli(0)
 	a := newTailLimiter(100, func() time.Time { return at })
 	if n := a.Available(); n != 1000 {
@@ -128,12 +128,12 @@ func TestAllowance(t *testing.T) {
 
 // TestLook verifies that a client that polls instead of using a shared stream gets the same data.
 func TestLook(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 1)
 	got := get[view.Looks](w, "POST", "/api/v1/look", view.Look{At: []view.Subscription{
 		{Name: "x", Kind: view.SubTopics, Cluster: "fake"}, {Name: "y", Kind: view.SubTopic, Cluster: "fake", Topic: "none"}}})
 	if len(got.Events) != 2 || got.Events[0].Snapshot == nil || got.Events[0].Snapshot.Sub != "x" || got.Events[1].Error == nil {
 		t.Errorf("%+v", got)
 	}
-	w.refused("POST", "/api/v1/look", view.Look{At: make([]view.Subscription, maxSubs+1)}, 400, "INVALID_REQUEST")
+	w.rejected("POST", "/api/v1/look", view.Look{At: make([]view.Subscription, maxSubs+1)}, 400, "INVALID_REQUEST")
 }

@@ -43,14 +43,14 @@ func (c *call) topic() (view.Topic, error) {
 	}
 	markTopic(k.Freshness(), t, &v)
 	c.addTopicConfigs(k, &v)
-	c.addMoves(k, t, &v)
+	c.addReassignments(k, t, &v)
 	v.DeletionDisabled = k.NoDeletion.Load()
 	return v, nil
 }
 
-// addMoves marks replicas that are being added or removed. If all replicas are in sync, none
+// addReassignments marks replicas that are being added or removed. If all replicas are in sync, none
 // is being added.
-func (c *call) addMoves(k *cluster, t *sampler.Topic, v *view.Topic) {
+func (c *call) addReassignments(k *cluster, t *sampler.Topic, v *view.Topic) {
 	if t.UnderReplicated == 0 {
 		return
 	}
@@ -160,12 +160,12 @@ func (c *call) addPartitions(in view.AddPartitions) (view.Done, error) {
 	if c.dryRun {
 		update = k.Admin.ValidateUpdatePartitions
 	}
-	answers, err := update(c, in.Total, t.Name)
+	responses, err := update(c, in.Total, t.Name)
 	if err != nil {
 		return view.Done{}, err
 	}
-	if r := answers[t.Name]; r.Err != nil {
-		return view.Done{}, withWords(r.Err, r.ErrMessage)
+	if r := responses[t.Name]; r.Err != nil {
+		return view.Done{}, withBrokerMessage(r.Err, r.ErrMessage)
 	}
 	done := view.Done{Command: k.command("kafka-topics", "--alter", "--topic", t.Name, "--partitions", strconv.Itoa(in.Total)).String(),
 		DryRun: c.dryRun, Message: fmt.Sprintf("Topic %s will have %s.", t.Name, wording.Count(in.Total, "partition")),
@@ -206,16 +206,16 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 	}
 	set := kadm.TopicsSet{}
 	set.Add(t.Name, partitions...)
-	answers, err := k.Admin.ElectLeaders(c, how, set)
+	responses, err := k.Admin.ElectLeaders(c, how, set)
 	if err != nil {
 		return view.Elected{}, err
 	}
-	moved, asItWas := 0, 0
+	moved, unchanged := 0, 0
 	for _, p := range partitions {
 		row := view.PartitionResult{Topic: t.Name, Partition: p, OK: true}
-		switch r := answers[t.Name][p]; {
+		switch r := responses[t.Name][p]; {
 		case errors.Is(r.Err, kerr.ElectionNotNeeded):
-			asItWas++
+			unchanged++
 		case r.Err != nil:
 			row.OK, row.Problem = false, electionProblem(r)
 		default:
@@ -223,7 +223,7 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 		}
 		result.Partitions = append(result.Partitions, row)
 	}
-	result.Message = fmt.Sprintf("Elected new leaders for %s; %d needed no election.", wording.Count(moved, "partition"), asItWas)
+	result.Message = fmt.Sprintf("Elected new leaders for %s; %d needed no election.", wording.Count(moved, "partition"), unchanged)
 	c.logChange(k, view.Event{Topic: t.Name, Sentence: result.Message})
 	k.AwaitRefresh(c, k.Meta)
 	return result, nil
@@ -261,8 +261,8 @@ func (c *call) topicProducers() (view.ProducerList, error) {
 	return list, nil
 }
 
-// withWords adds the broker's error message, if there is one.
-func withWords(err error, words string) error {
+// withBrokerMessage adds the broker's error message, if there is one.
+func withBrokerMessage(err error, words string) error {
 	var kafka *kerr.Error
 	if errors.As(err, &kafka) && words != "" {
 		return failure.OfBroker(kafka.Code, &words)
@@ -271,6 +271,6 @@ func withWords(err error, words string) error {
 }
 
 func electionProblem(r kadm.ElectLeadersResult) string {
-	f, _ := failure.Explain(withWords(r.Err, r.ErrMessage))
+	f, _ := failure.Explain(withBrokerMessage(r.Err, r.ErrMessage))
 	return f.Message
 }

@@ -86,11 +86,11 @@ func checkNewTopic(in view.NewTopic) error {
 	if err := checkTopicName(in.Name); err != nil {
 		return err
 	}
-	const mostPartitions = 100_000
+	const maxPartitionCount = 100_000
 	switch {
-	case in.Partitions < -1 || in.Partitions > mostPartitions:
+	case in.Partitions < -1 || in.Partitions > maxPartitionCount:
 		return failure.Invalid("partitions", fmt.Sprintf("The partition count must be between 1 and %d, or -1 for the broker "+
-			"default.", mostPartitions))
+			"default.", maxPartitionCount))
 	case in.ReplicationFactor < -1:
 		return failure.Invalid("replicationFactor", "The replication factor must be at least 1, or -1 for the broker default.")
 	}

@@ -141,20 +141,20 @@ func (c *call) deleteRecords(in view.DeleteRecords) (view.DeletedRecords, error)
 		return view.DeletedRecords{}, err
 	}
 	result := view.DeletedRecords{Done: view.Done{DryRun: c.dryRun, Command: deleteRecordsCommand(k, t.Name, targets)}}
-	var answers kadm.DeleteRecordsResponses
+	var responses kadm.DeleteRecordsResponses
 	if !c.dryRun {
 		offsets := kadm.Offsets{}
 		for p, at := range targets {
 			offsets.AddOffset(t.Name, p, at, -1)
 		}
-		if answers, err = k.Admin.DeleteRecords(c, offsets); err != nil && len(answers) == 0 {
+		if responses, err = k.Admin.DeleteRecords(c, offsets); err != nil && len(responses) == 0 {
 			return view.DeletedRecords{}, err
 		}
 	}
 	records := int64(0)
 	for _, p := range slices.Sorted(maps.Keys(targets)) {
 		row := view.DeletedRange{Partition: p, From: view.Int64(from[p]), To: view.Int64(targets[p])}
-		if r, ok := answers.Lookup(t.Name, p); ok && r.Err != nil {
+		if r, ok := responses.Lookup(t.Name, p); ok && r.Err != nil {
 			row.Problem = c.itemProblem(t.Name, r.Err)
 		} else if !c.dryRun && !ok {
 			row.Problem = kerr.LeaderNotAvailable.Description

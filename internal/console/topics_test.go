@@ -12,11 +12,11 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-func TestTopicLife(t *testing.T) {
-	w := newWorld(t)
+func TestTopicLifecycle(t *testing.T) {
+	w := newTestEnv(t)
 	w.topic("orders", 2)
 	w.fill("orders", 2, 20, func(int) string { return "x" })
-	w.refused("POST", "topics", view.NewTopic{Name: "orders"}, 409, "TOPIC_ALREADY_EXISTS")
+	w.rejected("POST", "topics", view.NewTopic{Name: "orders"}, 409, "TOPIC_ALREADY_EXISTS")
 	for field, in := range map[string]view.NewTopic{
 		"name":                   {Name: "a b"},
 		"partitions":             {Name: "x", Partitions: -7},
@@ -24,7 +24,7 @@ func TestTopicLife(t *testing.T) {
 		"configs.retention.ms":   {Name: "x", Configs: map[string]string{"retention.ms": "soon"}},
 		"configs.cleanup.policy": {Name: "x", Configs: map[string]string{"cleanup.policy": "burn"}},
 	} {
-		if p := w.refused("POST", "topics", in, 400, "INVALID_REQUEST"); p.Field != field {
+		if p := w.rejected("POST", "topics", in, 400, "INVALID_REQUEST"); p.Field != field {
 			t.Errorf("field %q, not %q", p.Field, field)
 		}
 	}
@@ -34,7 +34,7 @@ func TestTopicLife(t *testing.T) {
 	if !dry.DryRun || len(dry.Warnings) != 2 || !strings.HasSuffix(dry.Command, "--config min.insync.replicas=2 --config retention.ms=1000") {
 		t.Errorf("dry run %+v", dry)
 	}
-	w.refused("GET", "topics/x.y", nil, 404, "UNKNOWN_TOPIC_OR_PARTITION")
+	w.rejected("GET", "topics/x.y", nil, 404, "UNKNOWN_TOPIC_OR_PARTITION")
 
 	change := get[view.Done](w, "PATCH", "topics/orders/configs", view.ConfigChange{Set: map[string]string{"retention.ms": "1000"}})
 	if !strings.HasSuffix(change.Command, "--alter --entity-type topics --entity-name orders --add-config retention.ms=1000") {
@@ -45,15 +45,15 @@ func TestTopicLife(t *testing.T) {
 	if i < 0 || *configs[i].Value != "1000" || configs[i].Source != "topic" || configs[i].Doc == "" || configs[i].Unit != "ms" {
 		t.Errorf("configs %+v", configs)
 	}
-	w.refused("PATCH", "topics/orders/configs", view.ConfigChange{}, 400, "INVALID_REQUEST")
-	w.refused("PATCH", "topics/orders/configs", view.ConfigChange{Set: map[string]string{"a": "1"}, Unset: []string{"a"}},
+	w.rejected("PATCH", "topics/orders/configs", view.ConfigChange{}, 400, "INVALID_REQUEST")
+	w.rejected("PATCH", "topics/orders/configs", view.ConfigChange{Set: map[string]string{"a": "1"}, Unset: []string{"a"}},
 		400, "INVALID_REQUEST")
 
 	get[view.Done](w, "POST", "topics/orders/clone", view.CloneTopic{Name: "copy"})
 	if c := get[view.Topic](w, "GET", "topics/copy", nil); c.Partitions != 2 || c.ReplicationFactor != 3 || c.Records != 0 {
 		t.Errorf("the clone is %+v", c.TopicRow)
 	}
-	w.refused("POST", "topics/orders/partitions", view.AddPartitions{Total: 2}, 400, "INVALID_REQUEST")
+	w.rejected("POST", "topics/orders/partitions", view.AddPartitions{Total: 2}, 400, "INVALID_REQUEST")
 	get[view.Done](w, "POST", "topics/orders/partitions", view.AddPartitions{Total: 4})
 	if c := get[view.Topic](w, "GET", "topics/orders", nil); c.Partitions != 4 {
 		t.Errorf("%d partitions", c.Partitions)
@@ -79,7 +79,7 @@ func TestTopicLife(t *testing.T) {
 }
 
 func TestDeleteRecords(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.topic("t", 2)
 	w.fill("t", 2, 40, func(int) string { return "x" })
 	starts := func() string {
@@ -106,7 +106,7 @@ func TestDeleteRecords(t *testing.T) {
 	for _, in := range []view.DeleteRecords{
 		{}, {All: true, Timestamp: &at}, {Offsets: []view.BeforeOffset{{Partition: 0, Offset: 99}}}, {All: true, Partitions: []int32{5}},
 	} {
-		w.refused("POST", "topics/t/delete-records", in, 400, "INVALID_REQUEST")
+		w.rejected("POST", "topics/t/delete-records", in, 400, "INVALID_REQUEST")
 	}
 	purged := get[view.DeletedRecords](w, "POST", "topics/t/purge", nil)
 	if got := starts(); got != "[20 20]" || len(purged.Partitions) != 2 {
@@ -114,8 +114,8 @@ func TestDeleteRecords(t *testing.T) {
 	}
 }
 
-// many returns a cluster whose cached metadata contains n topics.
-func many(n int) (*cluster, *sampler.Metadata) {
+// clusterWithTopics returns a cluster whose cached metadata contains n topics.
+func clusterWithTopics(n int) (*cluster, *sampler.Metadata) {
 	m := &sampler.Metadata{Topics: map[string]*sampler.Topic{}, Brokers: []sampler.Broker{{ID: 1, Online: true}}}
 	e := &sampler.Ends{Topics: map[string][]sampler.PartitionEnds{}}
 	d := &sampler.LogDirs{Sizes: map[sampler.TopicPartition]map[int32]sampler.ReplicaSize{}}
@@ -141,7 +141,7 @@ func many(n int) (*cluster, *sampler.Metadata) {
 }
 
 func TestTopicRows(t *testing.T) {
-	k, m := many(500)
+	k, m := clusterWithTopics(500)
 	rows, total := k.topicRows(m, view.TopicQuery{Search: "topic 49", Sort: "records", Desc: true})
 	if total != 500 || len(rows) != 15 || rows[0].Name != "topic-00499" {
 		t.Errorf("%d of %d, first %+v", len(rows), total, rows[0])
@@ -163,8 +163,8 @@ func TestTenThousandTopicsAreFast(t *testing.T) {
 	if os.Getenv("BROLGA_TEST_FULL") != "1" {
 		t.Skip("measures elapsed time; runs with BROLGA_TEST_FULL=1")
 	}
-	k, m := many(10_000)
-	begun := time.Now()
+	k, m := clusterWithTopics(10_000)
+	started := time.Now()
 	const rounds = 5
 	for range rounds {
 		rows, _ := k.topicRows(m, view.TopicQuery{Search: "topic", Sort: "bytes", Desc: true})
@@ -172,7 +172,7 @@ func TestTenThousandTopicsAreFast(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if took := time.Since(begun) / rounds; took > 500*time.Millisecond { // the target is 100 ms, with a margin for busy machines
+	if took := time.Since(started) / rounds; took > 500*time.Millisecond { // the target is 100 ms, with a margin for busy machines
 		t.Errorf("a page takes %v", took)
 	} else {
 		t.Logf("a page takes %v", took)
@@ -180,7 +180,7 @@ func TestTenThousandTopicsAreFast(t *testing.T) {
 }
 
 func BenchmarkTopicPage(b *testing.B) {
-	k, m := many(10_000)
+	k, m := clusterWithTopics(10_000)
 	for b.Loop() {
 		rows, _ := k.topicRows(m, view.TopicQuery{Search: "topic", Sort: "bytes", Desc: true})
 		if _, err := encode(view.TopicPage{Topics: pageOf(rows, 0, 100)}); err != nil {

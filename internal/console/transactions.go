@@ -20,7 +20,7 @@ func (c *call) latestTransactions(k *cluster) (*sampler.Transactions, error) {
 	if t := k.LatestTransactions(c); t != nil {
 		return t, nil
 	}
-	return nil, cmp.Or(k.Transactions.Problem(), c.noAnswerYet())
+	return nil, cmp.Or(k.Transactions.Problem(), c.noResponseYet())
 }
 
 func (c *call) listTransactions(q view.TransactionQuery) (view.TransactionPage, error) {
@@ -39,7 +39,7 @@ func (c *call) listTransactions(q view.TransactionQuery) (view.TransactionPage, 
 	if q.All {
 		ids := k.TransactionalIDs.Fresh(c, k.Now, k.TransactionalIDs.Interval())
 		if ids == nil {
-			return view.TransactionPage{}, cmp.Or(k.TransactionalIDs.Problem(), c.noAnswerYet())
+			return view.TransactionPage{}, cmp.Or(k.TransactionalIDs.Problem(), c.noResponseYet())
 		}
 		all, missing = t.WithIdle(ids), cmp.Or(missing, ids.Missing)
 	}

@@ -14,17 +14,17 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// shifted is a clock that can be advanced.
-type shifted struct{ by atomic.Int64 }
+// fakeClock is a clock that can be advanced.
+type fakeClock struct{ by atomic.Int64 }
 
-func (s *shifted) now() time.Time { return time.Now().Add(time.Duration(s.by.Load())) }
+func (s *fakeClock) now() time.Time { return time.Now().Add(time.Duration(s.by.Load())) }
 
-func (s *shifted) forward(by time.Duration) { s.by.Add(int64(by)) }
+func (s *fakeClock) forward(by time.Duration) { s.by.Add(int64(by)) }
 
-func (s *shifted) use(o *Options) { o.Now = s.now }
+func (s *fakeClock) use(o *Options) { o.Now = s.now }
 
 // begin starts a transaction with a record in each partition and returns its client.
-func (w *world) begin(id, topic string, partitions ...int32) *kgo.Client {
+func (w *testEnv) begin(id, topic string, partitions ...int32) *kgo.Client {
 	w.t.Helper()
 	c := w.client(kgo.TransactionalID(id), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err := c.BeginTransaction(); err != nil {
@@ -39,8 +39,8 @@ func (w *world) begin(id, topic string, partitions ...int32) *kgo.Client {
 }
 
 func TestOpenTransactions(t *testing.T) {
-	clock := &shifted{}
-	w := newWorld(t, clock.use)
+	clock := &fakeClock{}
+	w := newTestEnv(t, clock.use)
 	w.topic("t", 3)
 	w.topic("other", 1)
 	w.fill("t", 3, 30, func(int) string { return "x" })
@@ -98,10 +98,10 @@ func TestOpenTransactions(t *testing.T) {
 	if list("").Total != 2 {
 		t.Error("the dry run aborted the transaction")
 	}
-	w.refused("POST", at+"/abort", view.AbortTransaction{Epoch: shop.Epoch + 1, Began: shop.Began}, 409, "INVALID_TXN_STATE")
+	w.rejected("POST", at+"/abort", view.AbortTransaction{Epoch: shop.Epoch + 1, Began: shop.Began}, 409, "INVALID_TXN_STATE")
 	earlier := *shop.Began - 1
-	w.refused("POST", at+"/abort", view.AbortTransaction{Epoch: shop.Epoch, Began: &earlier}, 409, "INVALID_TXN_STATE")
-	w.refused("POST", "transactions/x/abort", abort, 404, "NOT_FOUND")
+	w.rejected("POST", at+"/abort", view.AbortTransaction{Epoch: shop.Epoch, Began: &earlier}, 409, "INVALID_TXN_STATE")
+	w.rejected("POST", "transactions/x/abort", abort, 404, "NOT_FOUND")
 	get[view.AbortedTransaction](w, "POST", at+"/abort", abort)
 	if now := list("?all=true&q=shop&sort=id"); now.Total != 2 || now.Transactions[0].State != "Empty" ||
 		now.Transactions[1].State != "Ongoing" {
@@ -113,15 +113,15 @@ func TestOpenTransactions(t *testing.T) {
 	if err := producer.EndTransaction(t.Context(), kgo.TryCommit); err == nil {
 		t.Error("the producer was not fenced")
 	}
-	w.refused("POST", at+"/abort", abort, 409, "INVALID_TXN_STATE")
-	w.refused("GET", "transactions/77777777", nil, 404, "TRANSACTIONAL_ID_NOT_FOUND")
+	w.rejected("POST", at+"/abort", abort, 409, "INVALID_TXN_STATE")
+	w.rejected("GET", "transactions/77777777", nil, 404, "TRANSACTIONAL_ID_NOT_FOUND")
 }
 
-// TestWaitingBehindMarkers verifies that a group counts as blocked when only transaction markers lie between its
+// TestGroupIsBlockedBehindMarkers verifies that a group counts as blocked when only transaction markers lie between its
 // committed offset and the last stable offset, but not while it still has records to read.
-func TestWaitingBehindMarkers(t *testing.T) {
-	clock := &shifted{}
-	w := newWorld(t, clock.use)
+func TestGroupIsBlockedBehindMarkers(t *testing.T) {
+	clock := &fakeClock{}
+	w := newTestEnv(t, clock.use)
 	w.topic("t", 1)
 	for range 2 {
 		if err := w.begin("first", "t", 0).EndTransaction(t.Context(), kgo.TryCommit); err != nil {
@@ -147,8 +147,8 @@ func TestWaitingBehindMarkers(t *testing.T) {
 // TestHangingTransaction verifies that a transaction unknown to any coordinator is aborted directly in its partitions,
 // but only once no coordinator can still complete it.
 func TestHangingTransaction(t *testing.T) {
-	clock := &shifted{}
-	w := newWorld(t, clock.use)
+	clock := &fakeClock{}
+	w := newTestEnv(t, clock.use)
 	w.topic("t", 2)
 	w.begin("lost", "t", 0, 1)
 	w.fake.ControlKey(kmsg.ListTransactions.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
@@ -159,10 +159,10 @@ func TestHangingTransaction(t *testing.T) {
 		return get[view.TransactionPage](w, "GET", "transactions", nil).Transactions
 	}
 	k := w.s.clusters.find("fake")
-	begun := clock.now()
+	started := clock.now()
 	eventually(t, "it hangs", func() bool {
 		open := list()
-		if len(open) != 0 && clock.now().Sub(begun) < 5*time.Second {
+		if len(open) != 0 && clock.now().Sub(started) < 5*time.Second {
 			t.Errorf("reported as hanging before its coordinator could account for it: %+v", open)
 		}
 		clock.forward(time.Second)

@@ -62,7 +62,7 @@ func (vs *userViews) at(from netip.Addr) (*cluster, error) {
 		vs.all[0].close()
 		vs.all = slices.Delete(vs.all, 0, 1)
 	}
-	o, visitor := visiting(vs.options, from)
+	o, visitor := visitorOptions(vs.options, from)
 	v := &userView{from: from, visitor: visitor, permissions: visitor.Permissions()}
 	ctx, stop := context.WithCancel(vs.ctx)
 	k, err := vs.s.openCluster(ctx, vs.id, o)
@@ -71,7 +71,7 @@ func (vs *userViews) at(from netip.Addr) (*cluster, error) {
 		return nil, err
 	}
 	k.Start()
-	if !vs.s.people.start(func() { <-ctx.Done(); k.Close() }) {
+	if !vs.s.clusterUsers.start(func() { <-ctx.Done(); k.Close() }) {
 		stop()
 		k.Close()
 		return nil, context.Canceled
@@ -81,8 +81,8 @@ func (vs *userViews) at(from netip.Addr) (*cluster, error) {
 	return k, nil
 }
 
-// visiting returns the connection options for a user at a client address.
-func visiting(o ClusterOptions, from netip.Addr) (ClusterOptions, sampler.Visitor) {
+// visitorOptions returns the connection options for a user at a client address.
+func visitorOptions(o ClusterOptions, from netip.Addr) (ClusterOptions, sampler.Visitor) {
 	var v sampler.Visitor = remoteVisitor{from}
 	if o.Visit != nil {
 		who := auth.Anonymous

@@ -13,7 +13,7 @@ const writeTimeout = 20 * time.Second
 type lineWriter struct {
 	c       *call
 	control *http.ResponseController
-	begun   bool
+	started bool
 }
 
 func newLineWriter(c *call) *lineWriter {
@@ -26,8 +26,8 @@ func (l *lineWriter) write(event any) error {
 	if err != nil {
 		return err
 	}
-	if !l.begun {
-		l.begun = true
+	if !l.started {
+		l.started = true
 		h := l.c.w.Header()
 		h.Set("Content-Type", "application/x-ndjson; charset=utf-8")
 		h.Set("X-Accel-Buffering", "no")
@@ -44,7 +44,7 @@ func (l *lineWriter) write(event any) error {
 // finish ends the response. An error before the first line is returned as a regular error response; a later error is
 // written as the last line.
 func (l *lineWriter) finish(err error) error {
-	if err == nil || !l.begun || l.c.Err() != nil {
+	if err == nil || !l.started || l.c.Err() != nil {
 		return err
 	}
 	_, p := l.c.explainError(err)
@@ -55,7 +55,7 @@ func (l *lineWriter) finish(err error) error {
 type eventWriter struct {
 	c       *call
 	control *http.ResponseController
-	begun   bool
+	started bool
 }
 
 func newEventWriter(c *call) *eventWriter {
@@ -67,7 +67,7 @@ func (e *eventWriter) begin() error {
 	h := e.c.w.Header()
 	h.Set("Content-Type", "text/event-stream; charset=utf-8")
 	h.Set("X-Accel-Buffering", "no")
-	e.begun = true
+	e.started = true
 	return e.write([]byte(": hello\n\n"))
 }
 

@@ -27,7 +27,7 @@ func serveConsole(l *Lab) (stop func(), err error) {
 		own.CollectAs = &administrator
 	}
 	delete(own.Properties, "sasl.mechanism") // users may log in with any mechanism
-	console.LetPeopleLogIn(&own)             // do not share the administrator's credentials
+	console.UseClusterLogin(&own)            // do not share the administrator's credentials
 	if l.o.secured != nil {
 		own.Authorizer, own.Mechanisms = secure.Authorizer(), secure.Mechanisms()
 	}

@@ -152,13 +152,13 @@ func (c Cluster) do(ctx context.Context, method, path string, into any) error {
 		return err
 	}
 	if resp.StatusCode >= http.StatusBadRequest {
-		var refusal struct {
+		var errorBody struct {
 			Message string `json:"message"`
 		}
-		if json.Unmarshal(b, &refusal) != nil || refusal.Message == "" {
-			refusal.Message = resp.Status
+		if json.Unmarshal(b, &errorBody) != nil || errorBody.Message == "" {
+			errorBody.Message = resp.Status
 		}
-		return &Error{resp.StatusCode, refusal.Message}
+		return &Error{resp.StatusCode, errorBody.Message}
 	}
 	if into == nil {
 		return nil

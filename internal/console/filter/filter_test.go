@@ -99,7 +99,7 @@ func TestMatch(t *testing.T) {
 	}
 }
 
-func TestMistakes(t *testing.T) {
+func TestSyntaxErrors(t *testing.T) {
 	for expression, want := range map[string]struct {
 		pos  int
 		text string

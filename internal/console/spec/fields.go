@@ -114,7 +114,7 @@ func named(routes []Route) []reflect.Type {
 		}
 	}
 	for _, r := range routes {
-		for _, t := range []reflect.Type{r.Query, r.Body, r.Answer} {
+		for _, t := range []reflect.Type{r.Query, r.Body, r.Response} {
 			if t != nil {
 				visit(t)
 			}

@@ -89,8 +89,8 @@ func operation(r Route) object {
 	ok := object{{"description", "Success"}}
 	if r.Form != None {
 		content := object{}
-		if r.Answer != nil {
-			content = object{{"schema", schema(r.Answer)}}
+		if r.Response != nil {
+			content = object{{"schema", schema(r.Response)}}
 		}
 		ok = append(ok, pair{"content", object{{string(r.Form), content}}})
 	}

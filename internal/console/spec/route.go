@@ -21,15 +21,15 @@ const (
 
 // Route describes a route, without its handler.
 type Route struct {
-	Method string
-	Path   string // relative to the API's root, with variables in braces
-	ID     string // operationId
-	Doc    string // one or two sentences
-	Tag    string // OpenAPI tag, which names the resource
-	Form   Form
-	Query  reflect.Type // a struct, or nil for none
-	Body   reflect.Type
-	Answer reflect.Type // for streams, the type of an event
+	Method   string
+	Path     string // relative to the API's root, with variables in braces
+	ID       string // operationId
+	Doc      string // one or two sentences
+	Tag      string // OpenAPI tag, which names the resource
+	Form     Form
+	Query    reflect.Type // a struct, or nil for none
+	Body     reflect.Type
+	Response reflect.Type // for streams, the type of an event
 	// Changes is set for mutating routes, which are denied to read-only users.
 	Changes bool
 	// Lab is set if the route only exists in a lab.

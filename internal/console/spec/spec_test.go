@@ -29,9 +29,9 @@ type thing struct {
 func routes() []spec.Route {
 	return []spec.Route{
 		{Method: "GET", Path: "/a/{x}/b/{y}", ID: "getThing", Doc: "A thing.", Tag: "t", Form: spec.JSON,
-			Query: reflect.TypeFor[inner](), Answer: reflect.TypeFor[thing]()},
+			Query: reflect.TypeFor[inner](), Response: reflect.TypeFor[thing]()},
 		{Method: "POST", Path: "/a/{x}/b/{y}", ID: "setThing", Doc: "Set it.", Tag: "t", Form: spec.JSON,
-			Body: reflect.TypeFor[thing](), Answer: reflect.TypeFor[thing](), Changes: true},
+			Body: reflect.TypeFor[thing](), Response: reflect.TypeFor[thing](), Changes: true},
 	}
 }
 

@@ -23,7 +23,7 @@ func TypeScript(root string, routes []Route) []byte {
 	b.WriteString("} as const;\n\n/** What each route takes and answers. */\nexport interface Api {\n")
 	for _, r := range routes {
 		fmt.Fprintf(&b, "  /** %s */\n  %s: { params: %s; query: %s; body: %s; answer: %s };\n",
-			r.Doc, r.ID, params(r), orNothing(r.Query), orNothing(r.Body), orNothing(r.Answer))
+			r.Doc, r.ID, params(r), orNothing(r.Query), orNothing(r.Body), orNothing(r.Response))
 	}
 	b.WriteString("}\n")
 	return b.Bytes()

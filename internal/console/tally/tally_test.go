@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestKeysFindsTheFrequentOnes(t *testing.T) {
+func TestKeysFindsFrequentKeys(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	k := NewKeys()
 	const records, distinct = 300_000, 50_000

@@ -1,11 +1,8 @@
-// Package ui contains the built pages of the console and serves them.
+// Package ui embeds and serves the console's built web UI.
 //
-// The names of files in assets contain a hash of their content, so browsers may cache them
-// forever; everything else is revalidated. Files that were compressed during the build are
-// sent compressed. Only embedded files, or those in a directory given for development, can be
-// requested.
+// File names under assets contain a content hash, so browsers may cache them indefinitely; all other files are
+// revalidated. Files that were compressed at build time are served compressed. Only the embedded files, or those in a
+// development directory, can be requested.
 //
-// Pages is immutable after Open and safe for concurrent use.
-//
-// It knows nothing about the API or about users.
+// Pages is immutable after Open and safe for concurrent use. It performs no authentication.
 package ui

@@ -21,12 +21,12 @@ var built embed.FS
 // Pages serves the console's files.
 type Pages struct{ files fs.FS }
 
-// Open returns the embedded files, or those in a directory.
+// Open returns the UI files in the given directory, or the embedded files if the directory name is empty.
 func Open(dir string) (*Pages, error) {
 	if dir != "" {
 		root, err := os.OpenRoot(dir)
 		if err != nil {
-			return nil, fmt.Errorf("the pages of the console: %w", err)
+			return nil, fmt.Errorf("failed to open the console UI files: %w", err)
 		}
 		return &Pages{root.FS()}, nil
 	}
@@ -34,12 +34,11 @@ func Open(dir string) (*Pages, error) {
 	return &Pages{files}, err
 }
 
-// index is the page for all addresses of the console.
+// index is the HTML page that is served for every client-side route.
 const index = "index.html"
 
-// Serve responds with a file or, if there is none with this path, with the page, which then
-// evaluates the address itself. prefix is the path below which the browser sees the console.
-// ok is false if there is neither.
+// Serve responds with the file at a path or, if there is none, with the index page, which routes the path on the
+// client. prefix is the console's base path as the browser sees it. It returns false if it can serve neither.
 func (p *Pages) Serve(w http.ResponseWriter, r *http.Request, name, prefix string) bool {
 	name = strings.TrimPrefix(name, "/")
 	asset := strings.HasPrefix(name, "assets/")
@@ -92,10 +91,10 @@ func (p *Pages) send(w http.ResponseWriter, r *http.Request, name, encoding stri
 	if r.Method == http.MethodHead {
 		return
 	}
-	_, _ = w.Write(b) // the client has disconnected
+	_, _ = w.Write(b) // fails only if the client has disconnected
 }
 
-// contentType does not depend on the MIME types configured on the machine.
+// contentType returns the media type of a file. It does not depend on the host's MIME configuration.
 func contentType(name string) string {
 	switch path.Ext(name) {
 	case ".js", ".mjs":
@@ -126,7 +125,7 @@ func (p *Pages) readFile(name string) ([]byte, bool) {
 	return b, err == nil
 }
 
-// unpack decompresses a file for the rare clients without gzip.
+// unpack decompresses a file for clients that do not accept gzip.
 func (p *Pages) unpack(name string) ([]byte, bool) {
 	b, ok := p.readFile(name + ".gz")
 	if !ok {
@@ -140,7 +139,7 @@ func (p *Pages) unpack(name string) ([]byte, bool) {
 	return plain, err == nil
 }
 
-// page sends the page with its base path, so that all its links are relative.
+// page sends the index page with a base element, against which its relative links resolve.
 func (p *Pages) page(w http.ResponseWriter, r *http.Request, prefix string) bool {
 	b, ok := p.readFile(index)
 	if !ok {

@@ -30,8 +30,8 @@ func ask(p *Pages, path, accepts string) (*httptest.ResponseRecorder, bool) {
 	return w, p.Serve(w, r, path, "/base")
 }
 
-// A file is sent compressed if the client supports it.
-func TestForms(t *testing.T) {
+// TestContentEncoding verifies that a file is sent compressed if the client supports it.
+func TestContentEncoding(t *testing.T) {
 	p := &Pages{fstest.MapFS{
 		"index.html":         {Data: []byte("<html><head></head>page")},
 		"assets/a-1.js.br":   {Data: []byte("brotli")},
@@ -70,7 +70,7 @@ func TestForms(t *testing.T) {
 	}
 }
 
-// The embedded files are complete, and the page needs nothing from other sites.
+// TestEmbedded verifies that the embedded files are complete and that the UI loads nothing from other sites.
 func TestEmbedded(t *testing.T) {
 	p, err := Open("")
 	if err != nil {

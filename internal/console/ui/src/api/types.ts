@@ -2518,7 +2518,7 @@ export interface Api {
   getGroup: { params: { cluster: string; group: string }; query: undefined; body: undefined; answer: Group };
   /** Delete an empty group. */
   deleteGroup: { params: { cluster: string; group: string }; query: DryRun; body: undefined; answer: Done };
-  /** How the group did lately. */
+  /** Get a group's recent history. */
   getGroupHistory: { params: { cluster: string; group: string }; query: HistoryQuery; body: undefined; answer: GroupHistory };
   /** Get the acquired, released and archived record counts of a share group. */
   getGroupQueue: { params: { cluster: string; group: string }; query: undefined; body: undefined; answer: Queue };

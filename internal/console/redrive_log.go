@@ -12,9 +12,9 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 )
 
-// redriveMemory tracks which records of a dead letter topic have been redriven. It is stored as the committed offsets
+// redriveLog tracks which records of a dead letter topic have been redriven. It is stored as the committed offsets
 // of a group without members, so all consoles share it.
-type redriveMemory struct {
+type redriveLog struct {
 	k     *cluster
 	topic string
 	at    map[int32]*deadletter.Offsets
@@ -25,22 +25,22 @@ type redriveMemory struct {
 // redriveGroup returns the name of the group that stores a topic's redrive progress.
 func redriveGroup(topic string) string { return sampler.RedriveGroupPrefix + topic }
 
-// loadRedriveMemory fetches the redrive progress of the partitions in bounds.
-func (k *cluster) loadRedriveMemory(ctx context.Context, topic string, bounds map[int32]sampler.Bounds) (*redriveMemory, error) {
-	m := &redriveMemory{k: k, topic: topic, at: map[int32]*deadletter.Offsets{}, dirty: map[int32]bool{}, whole: true}
-	answers, err := k.Admin.FetchOffsets(ctx, redriveGroup(topic))
+// loadRedriveLog fetches the redrive progress of the partitions in bounds.
+func (k *cluster) loadRedriveLog(ctx context.Context, topic string, bounds map[int32]sampler.Bounds) (*redriveLog, error) {
+	m := &redriveLog{k: k, topic: topic, at: map[int32]*deadletter.Offsets{}, dirty: map[int32]bool{}, whole: true}
+	responses, err := k.Admin.FetchOffsets(ctx, redriveGroup(topic))
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 		return m.startAt(bounds), err
 	}
 	for partition := range bounds {
-		if o, ok := answers.Lookup(topic, partition); ok && o.Err == nil && o.At >= 0 {
+		if o, ok := responses.Lookup(topic, partition); ok && o.Err == nil && o.At >= 0 {
 			m.at[partition] = deadletter.ParseOffsets(o.At, o.Metadata)
 		}
 	}
 	return m.startAt(bounds), nil
 }
 
-func (m *redriveMemory) startAt(bounds map[int32]sampler.Bounds) *redriveMemory {
+func (m *redriveLog) startAt(bounds map[int32]sampler.Bounds) *redriveLog {
 	for partition, b := range bounds {
 		o := m.at[partition]
 		if o == nil {
@@ -52,16 +52,16 @@ func (m *redriveMemory) startAt(bounds map[int32]sampler.Bounds) *redriveMemory 
 	return m
 }
 
-func (m *redriveMemory) has(partition int32, offset int64) bool { return m.at[partition].Has(offset) }
+func (m *redriveLog) has(partition int32, offset int64) bool { return m.at[partition].Has(offset) }
 
-func (m *redriveMemory) add(partition int32, offset int64) {
+func (m *redriveLog) add(partition int32, offset int64) {
 	m.at[partition].Add(offset)
 	m.dirty[partition] = true
 }
 
 // save commits the offsets added since the last save. It ignores cancellation of ctx, because the records have already
 // been produced.
-func (m *redriveMemory) save(ctx context.Context) error {
+func (m *redriveLog) save(ctx context.Context) error {
 	if len(m.dirty) == 0 {
 		return nil
 	}
@@ -74,9 +74,9 @@ func (m *redriveMemory) save(ctx context.Context) error {
 		m.whole = m.whole && whole
 		offsets.Add(kadm.Offset{Topic: m.topic, Partition: partition, At: m.at[partition].Next, LeaderEpoch: -1, Metadata: text})
 	}
-	answers, err := m.k.Admin.CommitOffsets(ctx, redriveGroup(m.topic), offsets)
+	responses, err := m.k.Admin.CommitOffsets(ctx, redriveGroup(m.topic), offsets)
 	if err == nil {
-		err = answers.Error()
+		err = responses.Error()
 	}
 	if err == nil {
 		clear(m.dirty)

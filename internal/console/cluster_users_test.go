@@ -22,7 +22,7 @@ import (
 
 // newSecured starts a console for a secured cluster with three users: the super user root, ada, who can read the topic
 // orders, and bob, who has no permissions. All have the password pw.
-func newSecured(t *testing.T, change ...func(*Options)) *world {
+func newSecured(t *testing.T, change ...func(*Options)) *testEnv {
 	t.Helper()
 	read := kfake.ACL{
 		Resource: kmsg.ACLResourceTypeTopic, Name: "orders", Pattern: kmsg.ACLResourcePatternTypeLiteral,
@@ -34,14 +34,14 @@ func newSecured(t *testing.T, change ...func(*Options)) *world {
 		t.Fatal(err)
 	}
 	t.Cleanup(fake.Close)
-	return newWorld(t, append([]func(*Options){func(o *Options) {
+	return newTestEnv(t, append([]func(*Options){func(o *Options) {
 		o.Clusters = []ClusterOptions{
-			{Name: "fake", Source: view.SourceBuiltIn, Bootstrap: fake.ListenAddrs(), Mechanisms: sampler.LoginMechanisms, Dial: dialRefusing},
+			{Name: "fake", Source: view.SourceBuiltIn, Bootstrap: fake.ListenAddrs(), Mechanisms: sampler.LoginMechanisms, Dial: dialRejecting},
 		}
 	}}, change...)...)
 }
 
-func (w *world) topicNames() string {
+func (w *testEnv) topicNames() string {
 	w.t.Helper()
 	var names []string
 	for _, t := range get[view.TopicPage](w, "GET", "topics", nil).Topics {
@@ -50,15 +50,15 @@ func (w *world) topicNames() string {
 	return strings.Join(names, " ")
 }
 
-// TestPeopleSeeWhatTheyMay verifies that concurrent users each see the cluster with their own permissions.
-func TestPeopleSeeWhatTheyMay(t *testing.T) {
+// TestUsersSeeOnlyAuthorizedResources verifies that concurrent users each see the cluster with their own permissions.
+func TestUsersSeeOnlyAuthorizedResources(t *testing.T) {
 	w := newSecured(t)
 	if m := get[view.Meta](w, "GET", "/api/v1/meta", nil); !m.LoginRequired || !m.ClusterLogin || m.DefaultCluster != "" || m.Version != "" {
 		t.Errorf("before a login: %+v", m)
 	}
 	for _, r := range w.rows() {
 		if r.ID != "getMeta" && r.ID != "login" {
-			w.refused(r.Method, "/api/v1"+filled(r.Path), struct{}{}, 401, "UNAUTHENTICATED")
+			w.rejected(r.Method, "/api/v1"+samplePath(r.Path), struct{}{}, 401, "UNAUTHENTICATED")
 		}
 	}
 	cookies := map[string]http.Header{}
@@ -79,15 +79,15 @@ func TestPeopleSeeWhatTheyMay(t *testing.T) {
 	}
 	w.extra = cookies["ada"]
 	get[view.MessagePage](w, "GET", "topics/orders/messages", nil)
-	w.refused("GET", "topics/secret/messages", nil, 404, "UNKNOWN_TOPIC_OR_PARTITION")
-	w.refused("GET", "topics/secret/searches", nil, 404, "UNKNOWN_TOPIC_OR_PARTITION")
-	w.refused("GET", "acls", nil, 403, "CLUSTER_AUTHORIZATION_FAILED")
+	w.rejected("GET", "topics/secret/messages", nil, 404, "UNKNOWN_TOPIC_OR_PARTITION")
+	w.rejected("GET", "topics/secret/searches", nil, 404, "UNKNOWN_TOPIC_OR_PARTITION")
+	w.rejected("GET", "acls", nil, 403, "CLUSTER_AUTHORIZATION_FAILED")
 	get[view.Done](w, "POST", "/api/v1/logout", struct{}{})
-	w.refused("GET", "topics", nil, 401, "UNAUTHENTICATED")
+	w.rejected("GET", "topics", nil, 401, "UNAUTHENTICATED")
 	eventually(t, "connections end with the last session", func() bool {
-		w.s.people.mu.Lock()
-		defer w.s.people.mu.Unlock()
-		return len(w.s.people.all) == 2
+		w.s.clusterUsers.mu.Lock()
+		defer w.s.clusterUsers.mu.Unlock()
+		return len(w.s.clusterUsers.all) == 2
 	})
 }
 
@@ -95,25 +95,25 @@ func TestPeopleSeeWhatTheyMay(t *testing.T) {
 // password, and rate-limited.
 func TestBadClusterLogins(t *testing.T) {
 	w := newSecured(t)
-	wrong := w.refused("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "hunter2"}, 401, "UNAUTHENTICATED")
+	wrong := w.rejected("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "hunter2"}, 401, "UNAUTHENTICATED")
 	for _, c := range []view.Credentials{
 		{User: "nobody", Password: "pw"}, {User: "ada"}, {Password: "pw"}, {User: "ada", Password: strings.Repeat("x", maxClusterPassword+1)},
 	} {
-		if got := w.refused("POST", "/api/v1/login", c, 401, "UNAUTHENTICATED"); got.Message != wrong.Message {
+		if got := w.rejected("POST", "/api/v1/login", c, 401, "UNAUTHENTICATED"); got.Message != wrong.Message {
 			t.Errorf("%s: %q, not %q", c.User, got.Message, wrong.Message)
 		}
 	}
-	for range maxTries - 5 {
-		w.refused("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "wrong"}, 401, "UNAUTHENTICATED")
+	for range maxAttempts - 5 {
+		w.rejected("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "wrong"}, 401, "UNAUTHENTICATED")
 	}
-	w.refused("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "pw"}, 429, "TOO_MANY_REQUESTS")
+	w.rejected("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "pw"}, 429, "TOO_MANY_REQUESTS")
 	if log := w.log.String(); !strings.Contains(log, "Console login failed") || strings.Contains(log, "hunter2") {
 		t.Errorf("log:\n%s", log)
 	}
 }
 
-// TestANewPasswordEndsSessions verifies that changing a password ends the sessions that use the old one.
-func TestANewPasswordEndsSessions(t *testing.T) {
+// TestPasswordChangeEndsSessions verifies that changing a password ends the sessions that use the old one.
+func TestPasswordChangeEndsSessions(t *testing.T) {
 	w := newSecured(t)
 	w.login("ada", "pw")
 	ada := w.extra
@@ -132,7 +132,7 @@ func TestANewPasswordEndsSessions(t *testing.T) {
 		return status == 401
 	})
 	w.extra = http.Header{}
-	w.refused("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "pw"}, 401, "UNAUTHENTICATED")
+	w.rejected("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "pw"}, 401, "UNAUTHENTICATED")
 	w.login("ada", "n3w")
 	if got := w.topicNames(); got != "orders" {
 		t.Errorf("ada sees %q", got)
@@ -143,7 +143,7 @@ func TestANewPasswordEndsSessions(t *testing.T) {
 		t.Errorf("users %+v", got)
 	}
 	get[view.Done](w, "DELETE", "users/ada", nil)
-	w.refused("DELETE", "users/ada", nil, 404, "RESOURCE_NOT_FOUND")
+	w.rejected("DELETE", "users/ada", nil, 404, "RESOURCE_NOT_FOUND")
 }
 
 // TestSessionsEnd verifies that a session expires after one idle hour, and after twelve hours regardless of activity.
@@ -182,32 +182,32 @@ func TestAddedClustersArePrivate(t *testing.T) {
 	if all := get[view.ClusterList](w, "GET", "/api/v1/clusters", nil).Clusters; len(all) != 1 {
 		t.Errorf("bob sees %+v", all)
 	}
-	w.refused("GET", "/api/v1/clusters/mine/topics", nil, 404, "NOT_FOUND")
-	w.refused("DELETE", "/api/v1/clusters/mine", nil, 404, "NOT_FOUND")
+	w.rejected("GET", "/api/v1/clusters/mine/topics", nil, 404, "NOT_FOUND")
+	w.rejected("DELETE", "/api/v1/clusters/mine", nil, 404, "NOT_FOUND")
 	// bob may not add clusters, because the console's host could reach addresses that he cannot.
-	w.refused("POST", "/api/v1/clusters", view.NewCluster{Name: "his", BootstrapServers: []string{"localhost:1"}}, 403, "FORBIDDEN")
+	w.rejected("POST", "/api/v1/clusters", view.NewCluster{Name: "his", BootstrapServers: []string{"localhost:1"}}, 403, "FORBIDDEN")
 	again := newSecured(t, func(o *Options) { o.StateFile = file })
 	if k := again.s.clusters.find("mine"); k == nil || k.Owner != "root" {
 		t.Errorf("after a restart the cluster is %+v", k)
 	}
 }
 
-// refusingConn responds to a wrong password as a real broker does, whereas kfake closes the connection.
-type refusingConn struct {
+// rejectingConn responds to a wrong password as a real broker does, whereas kfake closes the connection.
+type rejectingConn struct {
 	net.Conn
 	mu      sync.Mutex
 	request []byte // header of the last request
 	answer  []byte
 }
 
-func (c *refusingConn) Write(b []byte) (int, error) {
+func (c *rejectingConn) Write(b []byte) (int, error) {
 	c.mu.Lock()
 	c.request = slices.Clone(b[4:12])
 	c.mu.Unlock()
 	return c.Conn.Write(b)
 }
 
-func (c *refusingConn) Read(b []byte) (int, error) {
+func (c *rejectingConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -233,12 +233,12 @@ func (c *refusingConn) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-func dialRefusing(ctx context.Context, network, address string) (net.Conn, error) {
+func dialRejecting(ctx context.Context, network, address string) (net.Conn, error) {
 	nc, err := (&net.Dialer{}).DialContext(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}
-	return &refusingConn{Conn: nc}, nil
+	return &rejectingConn{Conn: nc}, nil
 }
 
 // TestEnvironmentLogins verifies that a SASL cluster defined in the environment without credentials requires users to
@@ -262,13 +262,13 @@ func TestEnvironmentLogins(t *testing.T) {
 	}
 }
 
-// TestWhoStopsBrokers verifies that controlling the brokers of a secured lab requires ALTER on the cluster.
-func TestWhoStopsBrokers(t *testing.T) {
+// TestLabControlRequiresClusterAlter verifies that controlling the brokers of a secured lab requires ALTER on the cluster.
+func TestLabControlRequiresClusterAlter(t *testing.T) {
 	lab := &labStub{}
 	w := newSecured(t, func(o *Options) { o.Lab = lab })
 	stop := view.LabAction{Action: view.LabStop}
 	w.login("ada", "pw")
-	w.refused("POST", "/api/v1/lab/brokers/1", stop, 403, "FORBIDDEN")
+	w.rejected("POST", "/api/v1/lab/brokers/1", stop, 403, "FORBIDDEN")
 	w.extra = http.Header{}
 	w.login("root", "pw")
 	get[view.Done](w, "POST", "/api/v1/lab/brokers/1", stop)

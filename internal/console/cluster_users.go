@@ -13,20 +13,20 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// people tracks the users who are logged in with their cluster credentials. Each user accesses the cluster over
+// clusterUsers tracks the users who are logged in with their cluster credentials. Each user accesses the cluster over
 // connections authenticated with those credentials, so the cluster alone decides what the user may see and do.
-type people struct {
+type clusterUsers struct {
 	s *Server
 
 	mu      sync.Mutex
-	all     []*person
+	all     []*clusterUser
 	running sync.WaitGroup
 	closing sync.RWMutex // write-locked to set closed
 	closed  bool
 }
 
 // start runs f in a goroutine tracked by wait. Once the console is closing, it returns false without running f.
-func (ps *people) start(f func()) bool {
+func (ps *clusterUsers) start(f func()) bool {
 	ps.closing.RLock()
 	defer ps.closing.RUnlock()
 	if !ps.closed {
@@ -36,15 +36,15 @@ func (ps *people) start(f func()) bool {
 }
 
 // wait prevents further calls to start and waits for the running goroutines to exit.
-func (ps *people) wait() {
+func (ps *clusterUsers) wait() {
 	ps.closing.Lock()
 	ps.closed = true
 	ps.closing.Unlock()
 	ps.running.Wait()
 }
 
-// person is a cluster user with one set of credentials. Sessions with the same credentials share it.
-type person struct {
+// clusterUser is a cluster user with one set of credentials. Sessions with the same credentials share it.
+type clusterUser struct {
 	sampler.Login
 	views    *userViews
 	from     netip.Addr // client address of the first login
@@ -58,16 +58,18 @@ const (
 	// recheckEvery is the interval at which credentials are verified again. Open connections survive a password change,
 	// so without this check a session would too.
 	recheckEvery = time.Minute
-	// maxPeople is the maximum number of logged-in users. It bounds the total memory and request load of their
+	// maxClusterUsers is the maximum number of logged-in users. It bounds the total memory and request load of their
 	// samplers.
-	maxPeople = 100
+	maxClusterUsers = 100
 	// maxClusterPassword is the maximum length of a password in bytes.
 	maxClusterPassword = 1024
 )
 
 // logIn verifies a password against the cluster and returns the user, for whom the caller must open a session. ok is
 // false if the cluster rejects the credentials.
-func (ps *people) logIn(ctx context.Context, k *cluster, user, password string, from netip.Addr) (p *person, ok bool, err error) {
+func (ps *clusterUsers) logIn(
+	ctx context.Context, k *cluster, user, password string, from netip.Addr,
+) (p *clusterUser, ok bool, err error) {
 	if user == "" || password == "" || len(password) > maxClusterPassword {
 		return nil, false, nil
 	}
@@ -77,7 +79,7 @@ func (ps *people) logIn(ctx context.Context, k *cluster, user, password string, 
 		}
 		o := k.Options
 		o.Login = &sampler.Login{Mechanism: mechanism, User: user, Password: password}
-		direct, _ := visiting(o, from)
+		direct, _ := visitorOptions(o, from)
 		err := sampler.CheckLogin(ctx, direct, k.Log)
 		if errors.Is(err, sampler.ErrLogin) {
 			continue
@@ -92,19 +94,19 @@ func (ps *people) logIn(ctx context.Context, k *cluster, user, password string, 
 }
 
 // join finds or creates the user with the given credentials and increments its session count.
-func (ps *people) join(id string, o ClusterOptions, from netip.Addr) (*person, error) {
+func (ps *clusterUsers) join(id string, o ClusterOptions, from netip.Addr) (*clusterUser, error) {
 	ps.recheck(o.Login.User) // if the password has changed, end the sessions that use the old one
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
-	if i := slices.IndexFunc(ps.all, func(p *person) bool { return p.Login == *o.Login }); i >= 0 {
+	if i := slices.IndexFunc(ps.all, func(p *clusterUser) bool { return p.Login == *o.Login }); i >= 0 {
 		ps.all[i].sessions++
 		return ps.all[i], nil
 	}
-	if len(ps.all) >= maxPeople {
+	if len(ps.all) >= maxClusterUsers {
 		return nil, failure.TooMany("The maximum number of logged-in users has been reached. Try again later.")
 	}
 	ctx, stop := context.WithCancel(ps.s.clusters.ctx)
-	p := &person{Login: *o.Login, from: from, sessions: 1, recheck: make(chan struct{}, 1), ctx: ctx, stop: stop,
+	p := &clusterUser{Login: *o.Login, from: from, sessions: 1, recheck: make(chan struct{}, 1), ctx: ctx, stop: stop,
 		views: &userViews{s: ps.s, ctx: ctx, id: id, options: o, limit: maxUserAddresses}}
 	if _, err := p.views.at(from); err != nil {
 		stop()
@@ -116,19 +118,19 @@ func (ps *people) join(id string, o ClusterOptions, from netip.Addr) (*person, e
 }
 
 // leave decrements a user's session count. The user's connections are closed when it reaches zero.
-func (ps *people) leave(p *person) {
+func (ps *clusterUsers) leave(p *clusterUser) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	if p.sessions--; p.sessions > 0 {
 		return
 	}
-	ps.all = slices.DeleteFunc(ps.all, func(other *person) bool { return other == p })
+	ps.all = slices.DeleteFunc(ps.all, func(other *clusterUser) bool { return other == p })
 	p.stop()
 }
 
 // watch ends a user's sessions once the cluster no longer accepts the password.
-func (ps *people) watch(p *person) {
-	o, _ := visiting(p.views.options, p.from)
+func (ps *clusterUsers) watch(p *clusterUser) {
+	o, _ := visitorOptions(p.views.options, p.from)
 	tick := time.NewTicker(recheckEvery)
 	defer tick.Stop()
 	for {
@@ -148,7 +150,7 @@ func (ps *people) watch(p *person) {
 }
 
 // recheck triggers an immediate verification of a user's credentials.
-func (ps *people) recheck(user string) {
+func (ps *clusterUsers) recheck(user string) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	for _, p := range ps.all {
