@@ -56,10 +56,12 @@ func Lookup(name string) (Deserializer, bool) {
 
 var converters = map[string]func([]byte) ([]byte, error){
 	String: decodeString, UUID: decodeUUID, MessagePack: decodeMessagePack, CBOR: decodeCBOR, Hex: decodeHex,
-	Short:  fixed(2, func(b []byte) []byte { return strconv.AppendInt(nil, int64(int16(binary.BigEndian.Uint16(b))), 10) }),
-	Int:    fixed(4, func(b []byte) []byte { return strconv.AppendInt(nil, int64(int32(binary.BigEndian.Uint32(b))), 10) }),
-	Long:   fixed(8, func(b []byte) []byte { return strconv.AppendInt(nil, int64(binary.BigEndian.Uint64(b)), 10) }),
-	Float:  fixed(4, func(b []byte) []byte { return appendFloat(nil, float64(math.Float32frombits(binary.BigEndian.Uint32(b))), 32) }),
+	Short: fixed(2, func(b []byte) []byte { return strconv.AppendInt(nil, int64(int16(binary.BigEndian.Uint16(b))), 10) }),
+	Int:   fixed(4, func(b []byte) []byte { return strconv.AppendInt(nil, int64(int32(binary.BigEndian.Uint32(b))), 10) }),
+	Long:  fixed(8, func(b []byte) []byte { return strconv.AppendInt(nil, int64(binary.BigEndian.Uint64(b)), 10) }),
+	Float: fixed(4, func(b []byte) []byte {
+		return appendFloat(nil, float64(math.Float32frombits(binary.BigEndian.Uint32(b))), 32)
+	}),
 	Double: fixed(8, func(b []byte) []byte { return appendFloat(nil, math.Float64frombits(binary.BigEndian.Uint64(b)), 64) }),
 }
 

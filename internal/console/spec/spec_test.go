@@ -40,7 +40,7 @@ func TestTypeScript(t *testing.T) {
 	for _, want := range []string{
 		"export interface thing {\n  /** Where. */\n  offset: Int64;\n  names: string[];\n  level?: Level;\n" +
 			"  maybe: number | null;\n  absent?: number;\n  map: Record<string, string>;\n  raw: unknown;\n  path: unknown[];\n}",
-		`export type Level = "good" | "info" | "warning" | "bad";`,
+		`export type Level = "good" | "info" | "warning" | "bad" | "unknown";`,
 		`setThing: { method: "POST", path: "/a/{x}/b/{y}", form: "application/json", changes: true },`,
 		"getThing: { params: { x: string; y: string }; query: inner; body: undefined; answer: thing };",
 		"export interface Failure {",
@@ -50,7 +50,7 @@ func TestTypeScript(t *testing.T) {
 		}
 	}
 	if strings.Contains(got, "Hidden") {
-		t.Error("what JSON hides is shown")
+		t.Error("a field that is excluded from JSON was generated")
 	}
 }
 
