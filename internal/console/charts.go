@@ -22,6 +22,7 @@ func (c *call) clusterHistory(q view.HistoryQuery) (view.ClusterHistory, error) 
 	}
 	viewer := c.viewer(k)
 	h := k.Store.Cluster(viewer, k.Now(), period)
+	k.markHistory(&h)
 	switch {
 	case !viewer.DescribeConfigs:
 		h.LatencyProblem = failure.Need(auth.DescribeConfigs.String(), "the cluster")

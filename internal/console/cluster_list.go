@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/health"
 )
 
 func (c *call) listClusters() (view.ClusterList, error) {
@@ -29,6 +30,9 @@ func (k *cluster) row() view.Cluster {
 	v.Status, v.Problem = k.Status()
 	if m := k.Meta.Newest.Load(); m != nil {
 		v.ClusterID, v.Brokers, v.Topics, v.Partitions = m.ClusterID, k.OnlineBrokers(m), len(m.Names)-m.Internal, m.Partitions
+		if r := health.Evaluate(k.ObserveBrokers()); v.Status == view.StatusOnline && r.Critical() {
+			v.Status, v.Problem = view.StatusDegraded, r.Summary
+		}
 	}
 	v.Version, v.Transactions = k.VersionGuess(), k.ListsTransactions.Load()
 	v.Connect = len(k.Connect) > 0

@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// overview returns the state of the cluster. It only sends requests to replace outdated data.
+// overview returns the cluster's health and totals, mostly from cached samples.
 func (c *call) overview() (view.Overview, error) {
 	k, err := c.findCluster()
 	if err != nil {

@@ -67,6 +67,19 @@ func markGroup(f *sampler.Freshness, s *sampler.Group, v *view.Group) {
 	}
 }
 
+// markHistory ends the charts in a gap while the collector waits for an unresponsive broker, so that
+// their last values are not shown as the current ones.
+func (k *cluster) markHistory(h *view.ClusterHistory) {
+	now := view.Millis(k.Now().UnixMilli())
+	if n := len(h.Times); n == 0 || h.Times[n-1] >= now || !k.Freshness().Interrupted() {
+		return
+	}
+	h.Times = append(h.Times, now)
+	for _, line := range []*[]float64{&h.RecordsIn, &h.RecordsOut, &h.Lag, &h.LogGrowth, &h.BytesIn, &h.BytesOut, &h.ProduceMs, &h.FetchMs} {
+		*line = append(*line, unknownRate)
+	}
+}
+
 // markBroker replaces the state in the metadata by the observed one.
 func (k *cluster) markBroker(f *sampler.Freshness, b sampler.Broker, tile *view.BrokerTile) {
 	state := k.BrokerState(b)

@@ -79,8 +79,8 @@ func (e *evaluation) checkStale() {
 			ages = append(ages, fmt.Sprintf("%s (last sampled %s ago)", s.Source, FormatDuration(e.now.Sub(s.At))))
 		}
 	}
-	e.add(Finding{Name: StatusUnknown, Count: len(sources), Summary: "the status of " + list(sources) + " is unknown",
-		Cause:  "There is no current data on " + strings.Join(ages, ", ") + ".",
+	e.add(Finding{Name: StatusUnknown, Count: len(sources), Summary: "the status of " + joinAnd(sources) + " is unknown",
+		Cause:  "There is no current data on " + joinAnd(ages) + ".",
 		Remedy: "Resolve any other findings first. If this persists, check the brokers for overload and slow disks."})
 }
 
@@ -103,6 +103,6 @@ func (e *evaluation) summarize(brokers, partitions int) {
 	e.Summary = "Healthy: " + state
 	if len(e.Unchecked) > 0 {
 		e.Summary = fmt.Sprintf("No problems found: %s online. Not authorized to check %s.",
-			count(brokers, "broker"), strings.Join(e.Unchecked, ", "))
+			count(brokers, "broker"), joinAnd(e.Unchecked))
 	}
 }

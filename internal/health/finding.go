@@ -147,6 +147,15 @@ func list(items []string) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(items[:maxListed], ", "), len(items)-maxListed)
 }
 
+// joinAnd returns "a, b and c". items must not be empty.
+func joinAnd(items []string) string {
+	last := len(items) - 1
+	if last == 0 {
+		return items[0]
+	}
+	return strings.Join(items[:last], ", ") + " and " + items[last]
+}
+
 // sentences joins the first few sentences.
 func sentences(all []string) string {
 	if len(all) <= maxListed {

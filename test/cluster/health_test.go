@@ -132,6 +132,9 @@ func TestHealthThroughOutage(t *testing.T) {
 	if err != nil || json.Unmarshal(body, &topic) != nil || topic.StaleSince == nil || topic.In != -1 {
 		t.Errorf("the topic is not marked as stale: %s, %v", body, err)
 	}
+	if body, err := httpGet(o.console + "/api/v1/clusters"); err != nil || !strings.Contains(string(body), `"status":"degraded"`) {
+		t.Errorf("the cluster list does not show the outage: %s, %v", body, err)
+	}
 	o.awaitMetric(health.NoQuorum, 1)
 
 	f.Nodes[1].Signal(syscall.SIGCONT)

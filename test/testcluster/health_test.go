@@ -136,6 +136,20 @@ func TestHealthOfFrozenBroker(t *testing.T) {
 	})
 }
 
+func TestHealthOfFrozenMajority(t *testing.T) {
+	runObserved(t, nil, func(c *Cluster, h *healthObserver) {
+		c.Members[1].Pause()
+		c.Members[2].Pause()
+		h.await(health.NoQuorum, "no active controller")
+		if !h.console.Freshness().Interrupted() {
+			t.Error("sampling is not reported as interrupted")
+		}
+		c.Members[1].Resume()
+		c.Members[2].Resume()
+		h.awaitHealthy()
+	})
+}
+
 func TestHealthWithoutQuorum(t *testing.T) {
 	runObserved(t, nil, func(c *Cluster, h *healthObserver) {
 		c.Members[1].Kill()

@@ -99,7 +99,7 @@ func (d *doctor) examineBroker(t *clusterView, n admin.Node) error {
 	s.set = func(key, value string) []string {
 		return []string{d.tool("configs") + " --alter --entity-type brokers --entity-default --add-config " + key + "=" + value}
 	}
-	s.setAtStart = func(key, value string, all bool) []string {
+	s.setStatic = func(key, value string, all bool) []string {
 		if all && s.brokerCount > 1 {
 			return []string{setInFile("", key, value)}
 		}
@@ -130,7 +130,7 @@ func (d *doctor) examineBroker(t *clusterView, n admin.Node) error {
 		d.checkSecurity(s.brokerIDs, open)
 	}
 	access := newRemoteAccess(n, values)
-	d.checkEndpoints(n.ID, s.brokerIDs, &access, func(key, value string) []string { return s.setAtStart(key, value, false) })
+	d.checkEndpoints(n.ID, s.brokerIDs, &access, func(key, value string) []string { return s.setStatic(key, value, false) })
 	d.report.Listeners = append(d.report.Listeners, routes...)
 	d.maxConnections[n.ID] = s.number("max.connections")
 	return nil
@@ -195,9 +195,9 @@ func withoutListeners(listeners, names string) string {
 }
 
 // checkRoute reports an advertised address that is unreachable from this machine. It ignores
-// listeners other than the one in use, which may serve other networks. here is the broker at the
+// listeners other than the one in use, which may serve other networks. self is the broker at the
 // bootstrap address.
-func (d *doctor) checkRoute(r *clientRoute, here int32) {
+func (d *doctor) checkRoute(r *clientRoute, self int32) {
 	if r.Reached || !r.used {
 		return
 	}
@@ -210,7 +210,7 @@ func (d *doctor) checkRoute(r *clientRoute, here int32) {
 	fix := advertise("<reachable host>")
 	if reached, _, err := net.SplitHostPort(strings.Split(d.connection.servers, ",")[0]); err == nil {
 		ips, _ := net.LookupHost(reached)
-		same := r.Broker == here || loopback(d.connection.servers) // containers have the machine's address
+		same := r.Broker == self || loopback(d.connection.servers) // containers that publish ports on this machine
 		switch {
 		case r.path.resolved == nil && len(ips) > 0 && same:
 			fix = []string{fmt.Sprintf("echo '%s %s' | sudo tee -a /etc/hosts", ips[0], host)}

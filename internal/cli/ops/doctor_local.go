@@ -26,7 +26,7 @@ func (d *doctor) examineLocal() error {
 	d.report.About = fmt.Sprintf("Node %d, configured by %s", cfg.NodeID(), cfg.about)
 	d.observed.Now = d.env.Now()
 	s := &nodeSettings{get: cfg.String, set: func(key, value string) []string { return d.setLocally(cfg, key, value) }}
-	s.setAtStart = func(key, value string, _ bool) []string { return s.set(key, value) }
+	s.setStatic = func(key, value string, _ bool) []string { return s.set(key, value) }
 	s.inContainer = func(string) bool { return d.env.ContainerConfig != nil } // checkDirectory inspects the file system instead
 	if cfg.Alone() || len(cfg.Voters()) == 1 && cfg.HasRole(config.RoleBroker) {
 		s.brokerCount = 1

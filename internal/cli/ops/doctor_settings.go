@@ -19,8 +19,8 @@ type nodeSettings struct {
 	brokerIDs       []int32                 // this node; nil if it is the only broker
 	// set returns the commands that set a key, for all brokers if possible.
 	set func(key, value string) []string
-	// setAtStart returns the commands that set a static key, for this node or for all nodes.
-	setAtStart func(key, value string, all bool) []string
+	// setStatic returns the commands that set a static key, for this node or for all nodes.
+	setStatic func(key, value string, all bool) []string
 	// inContainer reports whether a data directory is in a container, where its path does not show
 	// whether it is persistent.
 	inContainer func(dir string) bool
@@ -65,7 +65,7 @@ func (d *doctor) checkTemporaryDirs(s *nodeSettings) {
 		fix := append([]string{"# Stop the broker, then run:"}, moves...)
 		d.addFinding(serious, s.brokerIDs, fmt.Sprintf("Data is stored in a temporary directory (%s), which the system may clear at any time",
 			strings.Join(temporary, ", ")),
-			append(fix, s.setAtStart("log.dirs", strings.Join(kept, ","), false)...)...)
+			append(fix, s.setStatic("log.dirs", strings.Join(kept, ","), false)...)...)
 	}
 }
 
@@ -74,7 +74,7 @@ func (d *doctor) checkReplication(s *nodeSettings) {
 	if key := "offsets.topic.replication.factor"; s.brokerCount == 1 && !s.hasOffsetsTopic && s.number(key) > 1 {
 		d.addFinding(serious, s.brokerIDs, key+"="+s.get(key)+
 			", but there is only one broker: __consumer_offsets cannot be created, so consumer groups will not work",
-			withRestart(s.setAtStart(key, "1", true)...)...)
+			withRestart(s.setStatic(key, "1", true)...)...)
 	}
 	if s.brokerCount == 1 {
 		fix := []string{"# Add two more brokers. Until then, sync records to disk before acknowledging them:"}
@@ -100,10 +100,10 @@ func (d *doctor) checkReplication(s *nodeSettings) {
 			d.addFinding(serious, s.brokerIDs,
 				fmt.Sprintf("%s=%d, but there are only %d brokers: __consumer_offsets cannot be created, so consumer groups will not work",
 					key, n, s.brokerCount),
-				withRestart(s.setAtStart(key, fmt.Sprint(s.brokerCount), true)...)...)
+				withRestart(s.setStatic(key, fmt.Sprint(s.brokerCount), true)...)...)
 		case n == 1 && want > 1:
 			d.addFinding(warning, s.brokerIDs, key+"=1: topics created with this default are not replicated",
-				withRestart(s.setAtStart(key, fmt.Sprint(want), true)...)...)
+				withRestart(s.setStatic(key, fmt.Sprint(want), true)...)...)
 		}
 	}
 	if want > 2 && s.number("min.insync.replicas") == 1 {

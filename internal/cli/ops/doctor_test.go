@@ -224,7 +224,7 @@ func TestDoctorInAContainer(t *testing.T) {
 		}
 		nothing := func(string, string, bool) []string { return nil }
 		d.checkTemporaryDirs(&nodeSettings{get: func(key string) string { return map[string]string{"log.dirs": "/tmp/kraft"}[key] },
-			inContainer: func(string) bool { return inside }, setAtStart: nothing})
+			inContainer: func(string) bool { return inside }, setStatic: nothing})
 		d.checkSecurity(nil, []string{"PLAINTEXT://0.0.0.0:9092"})
 		var all []string
 		for _, f := range d.report.Findings {

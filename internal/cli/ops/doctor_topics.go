@@ -159,7 +159,7 @@ func (d *doctor) checkSingleReplicas(t *clusterView, all []*partitionView) {
 		}
 		moves.Partitions = append(moves.Partitions, &spread)
 	}
-	plan, _ := json.Marshal(moves) // strings and numbers cannot fail
+	plan, _ := json.Marshal(moves) // encoding strings and numbers cannot fail
 	fix := []string{
 		"echo '" + string(plan) + "' > more-replicas.json",
 		d.tool("reassign-partitions") + " --execute --reassignment-json-file more-replicas.json",
@@ -184,7 +184,7 @@ func (d *doctor) checkPartitionCount(t *clusterView, all []*partitionView) {
 	slices.SortFunc(ids, func(a, b int32) int { return cmp.Compare(count[b], count[a]) })
 	if len(ids) > 0 && count[ids[0]] > recommended {
 		d.addFinding(warning, []int32{ids[0]},
-			fmt.Sprintf("A broker hosts %d replicas; more than %d slow down failover and increase memory and file descriptor usage",
+			fmt.Sprintf("A broker hosts %d replicas; above %d, failover is slower and memory and file descriptor usage is high",
 				count[ids[0]], recommended),
 			"# Add a broker and reassign partitions to it, or delete unused topics:", d.tool("topics")+" --list")
 	}

@@ -1,6 +1,7 @@
 package sampler
 
 import (
+	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
@@ -60,6 +61,12 @@ func (f *Freshness) age(at time.Time) Staleness {
 func (f *Freshness) broker(id int32) Staleness {
 	since, silent := f.silent[id]
 	return Staleness{silent, since}
+}
+
+// Interrupted reports whether a broker that the metadata lists as online does not respond. Requests for
+// cluster-wide samples then fail or time out.
+func (f *Freshness) Interrupted() bool {
+	return f.meta != nil && slices.ContainsFunc(f.meta.Brokers, func(b Broker) bool { return b.Online && f.broker(b.ID).Stale })
 }
 
 // Metadata returns the staleness of the leaders, ISRs and broker registrations. Without an active

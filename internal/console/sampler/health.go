@@ -18,8 +18,8 @@ const (
 	maxProbeAge  = 10 * time.Second
 	maxSampleAge = 30 * time.Second
 	// awaitLimit is how long AwaitSamples waits for new samples after a period without viewers. It covers a
-	// probe of an unresponsive broker.
-	awaitLimit = 2*probeTimeout + time.Second
+	// first probe of a cluster whose controllers are unresponsive.
+	awaitLimit = 3*probeTimeout + 500*time.Millisecond
 	// maxMinISRTopics limits the under-replicated topics whose min.insync.replicas is requested.
 	maxMinISRTopics = 200
 )
@@ -114,7 +114,7 @@ func (k *Cluster) Observe(ctx context.Context) health.Observations {
 	return k.observations(ctx)
 }
 
-// AwaitSamples waits up to five seconds for new samples after a period without viewers. Otherwise it
+// AwaitSamples waits up to awaitLimit for new samples after a period without viewers. Otherwise it
 // returns immediately.
 func (k *Cluster) AwaitSamples(ctx context.Context) {
 	k.Touch()
@@ -137,7 +137,7 @@ func (k *Cluster) hasRecentSamples() bool {
 		return true
 	case !k.Meta.sampled(now, awaitLimit):
 		return false
-	case slices.ContainsFunc(k.brokerStates(p, k.Meta.Newest.Load()), func(b health.Broker) bool { return b.Failure != nil && !b.Fenced }):
+	case slices.ContainsFunc(p.observeAll(k.Meta.Newest.Load()), func(b health.Broker) bool { return b.Failure != nil && !b.Fenced }):
 		return true // other requests are waiting for that broker
 	}
 	return k.Ends.sampled(now, awaitLimit) && k.Groups.sampled(now, awaitLimit) && k.Blocked.sampled(now, awaitLimit) &&
@@ -166,17 +166,30 @@ func (k *Cluster) Diagnose(ctx context.Context) health.Observations {
 	return k.observations(ctx)
 }
 
+// ObserveBrokers returns only the latest samples of the brokers and the quorum. Its cost does not depend
+// on the number of partitions.
+func (k *Cluster) ObserveBrokers() health.Observations {
+	return k.observeBrokers(k.Probes.Newest.Load(), k.Meta.Newest.Load())
+}
+
+func (k *Cluster) observeBrokers(p *Probe, m *Metadata) health.Observations {
+	o := health.Observations{Now: k.Now()}
+	if o.Brokers.MaxAge = maxProbeAge; p != nil {
+		o.Brokers.At, o.Brokers.Value = p.At, health.Brokers{Probed: true, List: p.observeAll(m), Unreachable: p.unreachable()}
+		o.Quorum = p.quorum()
+	}
+	return o
+}
+
 // observations returns the latest samples.
 func (k *Cluster) observations(ctx context.Context) health.Observations {
-	o := health.Observations{Now: k.Now()}
 	m, p := k.Meta.Newest.Load(), k.Probes.Newest.Load()
-	o.Brokers.MaxAge, o.Partitions.MaxAge = maxProbeAge, maxSampleAge
+	o := k.observeBrokers(p, m)
 	if p != nil {
-		o.Brokers.At, o.Brokers.Value = p.At, health.Brokers{Probed: true, List: k.brokerStates(p, m), Unreachable: p.unreachable()}
-		o.Quorum, o.LogDirs, o.Certificates = p.quorum(), p.logDirs(), k.certificates(p)
+		o.LogDirs, o.Certificates = p.logDirs(), k.certificates(p)
 		countLeaders(o.Brokers.Value.List, m)
 	}
-	if m != nil {
+	if o.Partitions.MaxAge = maxSampleAge; m != nil {
 		o.Partitions.At, o.Partitions.Value = k.Meta.SampledAt(), k.partitionStates(ctx, m)
 	}
 	k.observeClients(&o, maxSampleAge)
@@ -208,7 +221,7 @@ func (k *Cluster) observeClients(o *health.Observations, maxAge time.Duration) {
 	}
 }
 
-func (k *Cluster) brokerStates(p *Probe, m *Metadata) []health.Broker {
+func (p *Probe) observeAll(m *Metadata) []health.Broker {
 	var all []health.Broker
 	for _, b := range p.brokers(m) {
 		all = append(all, p.observe(b))

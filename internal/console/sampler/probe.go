@@ -88,15 +88,29 @@ func (k *Cluster) fetchProbe(ctx context.Context, prev *Probe) (_ *Probe, err er
 	if err != nil {
 		return nil, err
 	}
-	if e := p.source; e != nil && !e.noController {
-		if e.leaderClock() > 0 && p.At.Sub(e.quorumAt) > probeTimeout/2 {
-			// Another broker has timed out. Find out whether the controller has heard from it in the meantime.
-			_ = attempt(ctx, false, func(ctx context.Context) error { return e.describeQuorum(ctx, k) }) // the earlier response remains
-		}
+	if p.hasNewTimeout(prev) {
+		// The other responses are as old as the timeout. By now an election would be complete, and the
+		// controller knows whether the unresponsive broker is still in contact with it.
+		p.each(k, func(e *endpoint) {
+			if e.responds() && e.leaderClock() > 0 {
+				e.checkController(ctx, k, false)
+			}
+		})
+	}
+	if p.source != nil && !p.source.noController {
 		p.lastQuorum = p.At
 		k.avoidIsolatedBrokers(p)
 	}
 	return p, ctx.Err()
+}
+
+func (p *Probe) hasNewTimeout(prev *Probe) bool {
+	for address, e := range p.endpoints {
+		if was := prev.endpoints[address]; isTimeout(e.err) && (was == nil || was.responds()) {
+			return true
+		}
+	}
+	return false
 }
 
 // probeAll concurrently calls check with a copy of the previous result of each address.
@@ -116,7 +130,6 @@ func (k *Cluster) probeAll(ctx context.Context, prev *Probe, check func(*endpoin
 		return nil, err
 	}
 	p := &Probe{Registered: prev.Registered, lastQuorum: prev.lastQuorum, endpoints: map[string]*endpoint{}}
-	var probes sync.WaitGroup
 	for i, address := range addresses {
 		e := &endpoint{}
 		if was := prev.endpoints[address]; was != nil {
@@ -124,19 +137,24 @@ func (k *Cluster) probeAll(ctx context.Context, prev *Probe, check func(*endpoin
 		}
 		e.id, e.address, e.broker = targets[address], address, handles[i]
 		p.endpoints[address] = e
+	}
+	p.each(k, check)
+	return p, ctx.Err()
+}
+
+// each calls check for all endpoints concurrently, and then selects the source.
+func (p *Probe) each(k *Cluster, check func(*endpoint)) {
+	var probes sync.WaitGroup
+	for _, e := range p.endpoints {
 		probes.Go(func() { check(e) })
 	}
 	probes.Wait()
-	p.At = k.Now()
-	for _, address := range addresses {
-		if e := p.endpoints[address]; e.responds() && (p.source == nil || e.isBetterSource(p.source)) {
-			p.source = e
+	p.At, p.source = k.Now(), nil
+	for _, e := range p.sortedEndpoints() {
+		if e.responds() && (p.source == nil || e.isBetterSource(p.source)) {
+			p.source, p.Registered = e, e.registered
 		}
 	}
-	if p.source != nil {
-		p.Registered = p.source.registered
-	}
-	return p, ctx.Err()
 }
 
 func (p *Probe) hasUnprobed(m *Metadata) bool {

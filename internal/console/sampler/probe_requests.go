@@ -55,7 +55,12 @@ func (e *endpoint) probe(ctx context.Context, k *Cluster) {
 	if e.id != unknownBroker && started.Sub(e.dirsAt) >= slowProbeInterval {
 		_ = attempt(ctx, false, func(ctx context.Context) error { return e.describeLogDirs(ctx, k) }) // the last sample expires
 	}
-	switch err := attempt(ctx, hadController, func(ctx context.Context) error { return e.describeQuorum(ctx, k) }); {
+	e.checkController(ctx, k, hadController)
+}
+
+// checkController determines whether the broker can reach an active controller.
+func (e *endpoint) checkController(ctx context.Context, k *Cluster, retry bool) {
+	switch err := attempt(ctx, retry, func(ctx context.Context) error { return e.describeQuorum(ctx, k) }); {
 	case err == nil:
 	case isUnsupported(err):
 		e.noController = e.controller < 0 // with ZooKeeper, the metadata names the controller
@@ -67,7 +72,7 @@ func (e *endpoint) probe(ctx context.Context, k *Cluster) {
 	}
 }
 
-// describeQuorum checks that the broker can forward a request to the active controller.
+// describeQuorum sends a request that the broker has to forward to the active controller.
 func (e *endpoint) describeQuorum(ctx context.Context, k *Cluster) error {
 	sent := k.Now()
 	_, q, err := describeQuorum(ctx, e.broker.Request)

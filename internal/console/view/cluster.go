@@ -53,9 +53,12 @@ type ClusterStatus string
 // States of the connection to a cluster.
 const (
 	StatusOnline     ClusterStatus = "online"
+	StatusDegraded   ClusterStatus = "degraded" // reachable, but a broker or the controller quorum is unavailable
 	StatusConnecting ClusterStatus = "connecting"
 	StatusOffline    ClusterStatus = "offline"
 )
 
 // Values implements Enum.
-func (ClusterStatus) Values() []string { return []string{"online", "connecting", "offline"} }
+func (ClusterStatus) Values() []string {
+	return []string{"online", "degraded", "connecting", "offline"}
+}

@@ -91,7 +91,7 @@ export interface Cluster {
 
 export type ClusterSource = "builtin" | "environment" | "commandline" | "added";
 
-export type ClusterStatus = "online" | "connecting" | "offline";
+export type ClusterStatus = "online" | "degraded" | "connecting" | "offline";
 
 export interface NewCluster {
   name: string;

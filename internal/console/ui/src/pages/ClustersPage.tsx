@@ -12,7 +12,7 @@ import { PlainTable } from "../parts/Plain.tsx";
 import { Status } from "../parts/Status.tsx";
 
 const sources = { builtin: "this node", environment: "environment", commandline: "command line", added: "added in console" };
-const levels = { online: "good", connecting: "info", offline: "bad" } as const;
+const levels = { online: "good", degraded: "bad", connecting: "info", offline: "bad" } as const;
 
 /** Lists the configured clusters and lets the user add or remove them. */
 export function ClustersPage({ list, meta }: { list: Live<ClusterList>; meta: Meta }) {

@@ -41,7 +41,7 @@ export default function GroupPage({ group }: { group: string }) {
       aside={
         live.data && (
           <span className="row muted">
-            <GroupState state={live.data.state} /> {about(live.data)}
+            <GroupState state={live.data.state} stale={live.data.staleSince !== undefined} /> {about(live.data)}
           </span>
         )
       }

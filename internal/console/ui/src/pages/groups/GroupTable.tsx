@@ -60,9 +60,9 @@ const levels: Record<string, Level> = {
 const stateLabels: Record<string, string> = { PreparingRebalance: "rebalancing", CompletingRebalance: "rebalancing", Empty: "no members" };
 
 /** Shows a group's state, with a descriptive label for some of Kafka's state names. */
-export function GroupState({ state }: { state: string }) {
+export function GroupState({ state, stale }: { state: string; stale: boolean }) {
   return (
-    <Status level={levels[state.toLowerCase()] ?? "none"}>
+    <Status level={stale ? "unknown" : (levels[state.toLowerCase()] ?? "none")}>
       {state}
       {stateLabels[state] && <span className="muted"> {stateLabels[state]}</span>}
     </Status>
@@ -82,7 +82,13 @@ function columns(cluster: string): Column<GroupRow>[] {
         </Link>
       ),
     },
-    { id: "state", title: "State", width: "minmax(160px, 1fr)", sortable: true, cell: (g) => <GroupState state={g.state} /> },
+    {
+      id: "state",
+      title: "State",
+      width: "minmax(160px, 1fr)",
+      sortable: true,
+      cell: (g) => <GroupState state={g.state} stale={g.staleSince !== undefined} />,
+    },
     { id: "type", title: "Type", width: "72px", cell: (g) => g.type || g.protocol || "–" },
     { id: "members", title: "Members", width: "64px", num: true, sortable: true, cell: (g) => count(g.members) },
     { id: "topics", title: "Topics", width: "56px", num: true, sortable: true, cell: (g) => count(g.topics) },

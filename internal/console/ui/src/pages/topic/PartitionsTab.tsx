@@ -83,7 +83,7 @@ const columns = (blockers: ReadonlyMap<number, Blocker>): Column<Partition>[] =>
     num: true,
     cell: (p) => <Sampled staleSince={p.staleSince}>{p.records === "-1" ? "–" : count(p.records)}</Sampled>,
   },
-  { id: "bytes", title: "Size", width: "72px", num: true, cell: (p) => bytes(p.bytes) },
+  { id: "bytes", title: "Size", width: "72px", num: true, cell: (p) => <Sampled staleSince={p.staleSince}>{bytes(p.bytes)}</Sampled> },
   { id: "in", title: "Records in", width: "80px", num: true, cell: (p) => rate(p.in) },
 ];
 
@@ -99,6 +99,7 @@ function State({ partition: p, blocker }: { partition: Partition; blocker?: Bloc
         <Link href={to.transaction(id, blocker.transaction.producerId)}>blocked</Link>
       </Status>
     );
+  if (p.staleSince !== undefined) return <Status level="unknown">unknown</Status>;
   return <Status level="good">in sync</Status>;
 }
 

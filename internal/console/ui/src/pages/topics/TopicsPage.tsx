@@ -182,7 +182,14 @@ function columns(cluster: string, selected: ReadonlySet<string>, toggle: (name: 
         </span>
       ),
     },
-    { id: "bytes", title: "Disk usage", width: "88px", num: true, sortable: true, cell: (t) => bytes(t.bytes) },
+    {
+      id: "bytes",
+      title: "Disk usage",
+      width: "88px",
+      num: true,
+      sortable: true,
+      cell: (t) => <Sampled staleSince={t.staleSince}>{bytes(t.bytes)}</Sampled>,
+    },
     {
       id: "in",
       title: "Records in",
@@ -206,5 +213,6 @@ function columns(cluster: string, selected: ReadonlySet<string>, toggle: (name: 
 function Health({ topic: t }: { topic: TopicRow }) {
   if (t.offline > 0) return <Status level="bad">{t.offline} offline</Status>;
   if (t.underReplicated > 0) return <Status level="warning">{t.underReplicated} under-replicated</Status>;
+  if (t.staleSince !== undefined) return <Status level="unknown">unknown</Status>;
   return <Status level="good">in sync</Status>;
 }
