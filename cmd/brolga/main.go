@@ -58,7 +58,7 @@ func loadServerConfig(args []string) (*config.Static, error) {
 func runContainer(args []string, stdout, stderr io.Writer) int {
 	return container.Run(args, container.Host{
 		Stdin: os.Stdin, Stdout: stdout, Stderr: stderr, Environ: os.Environ(), Setenv: os.Setenv,
-		Server: func(args []string, s container.Surroundings, stdout, stderr io.Writer) int {
+		Server: func(args []string, s container.Options, stdout, stderr io.Writer) int {
 			return daemon.RunWith(args, daemon.Options(s), stdout, stderr)
 		},
 		Console: console.Run,

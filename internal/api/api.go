@@ -124,7 +124,7 @@ func New(o Options) *API {
 		a.log = slog.New(slog.DiscardHandler)
 	}
 	if a.Controller == nil {
-		a.Controller = controller.Refusing(wire.NotController)
+		a.Controller = controller.Rejecting(wire.NotController)
 	}
 	if a.Logins == nil {
 		a.Logins = &Logins{Of: func(string) *auth.Logins { return nil }, Image: a.Image}

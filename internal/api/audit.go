@@ -21,7 +21,7 @@ const (
 // logDecision logs an authorization decision at Kafka's levels: INFO if denied, DEBUG if allowed. Allowed changes are
 // also logged at INFO, because they are rare and needed for auditing. listener is the listener on which this node
 // received the request, which is the controller listener for forwarded requests.
-func (a *API) logDecision(listener string, key int16, q *auth.Request, v auth.Verdict) {
+func (a *API) logDecision(listener string, key int16, q *auth.Request, v auth.Decision) {
 	level, word := slog.LevelInfo, "Denied"
 	if v.Allowed {
 		word = "Allowed"
@@ -86,13 +86,13 @@ func changes(op auth.Operation) bool {
 }
 
 // ruleText describes the rule behind a decision, like Kafka's StandardAuthorizerData.
-func ruleText(v auth.Verdict) string {
+func ruleText(v auth.Decision) string {
 	switch {
 	case v.By != nil:
 		return "MatchingAcl(acl=" + v.By.String() + ")"
 	case !v.Allowed:
 		return "DefaultDeny"
-	case v.Unruled:
+	case v.NoACLs:
 		return "DefaultAllow"
 	}
 	return "SuperUser"

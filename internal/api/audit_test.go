@@ -22,16 +22,16 @@ func TestAuditLog(t *testing.T) {
 	const from = " from host = 10.0.0.7 on resource = Topic:LITERAL:orders for request = Fetch with resourceRefCount = 1 based on rule "
 	for _, c := range []struct {
 		op    auth.Operation
-		v     auth.Verdict
+		v     auth.Decision
 		level string
 		want  string
 	}{
-		{auth.Read, auth.Verdict{By: &rule}, "INFO", "Principal = User:bob is Denied operation = READ" + from +
+		{auth.Read, auth.Decision{By: &rule}, "INFO", "Principal = User:bob is Denied operation = READ" + from +
 			"MatchingAcl(acl=StandardAcl[resourceType=TOPIC, resourceName=ord, patternType=PREFIXED, principal=User:*, " +
 			"host=*, operation=READ, permissionType=DENY])"},
-		{auth.Read, auth.Verdict{}, "INFO", "Principal = User:bob is Denied operation = READ" + from + "DefaultDeny"},
-		{auth.Delete, auth.Verdict{Allowed: true}, "INFO", "Principal = User:bob is Allowed operation = DELETE" + from + "SuperUser"},
-		{auth.Read, auth.Verdict{Allowed: true, Unruled: true},
+		{auth.Read, auth.Decision{}, "INFO", "Principal = User:bob is Denied operation = READ" + from + "DefaultDeny"},
+		{auth.Delete, auth.Decision{Allowed: true}, "INFO", "Principal = User:bob is Allowed operation = DELETE" + from + "SuperUser"},
+		{auth.Read, auth.Decision{Allowed: true, NoACLs: true},
 			"DEBUG", "Principal = User:bob is Allowed operation = READ" + from + "DefaultAllow"},
 	} {
 		var out bytes.Buffer

@@ -163,7 +163,7 @@ func (s *Logins) begin(c *server.Conn, req *wire.SaslHandshakeRequest, version i
 		l.mechanism, l.bare = m, version == 0
 		l.exchange = sasl.Begin(m, s.find(m), s.unknownUsers(m))
 		if l.bare {
-			c.TakeTokens(true)
+			c.AcceptRawTokens(true)
 		}
 		return resp, true
 	}
@@ -213,9 +213,9 @@ func (s *Logins) step(c *server.Conn, l *login, token []byte) ([]byte, error) {
 	var rejected *auth.LoginError
 	errors.As(err, &rejected)
 	s.fail(c, err, rejected)
-	if rejected != nil && rejected.Answer != nil {
+	if rejected != nil && rejected.Response != nil {
 		l.rejected = err
-		return rejected.Answer, nil
+		return rejected.Response, nil
 	}
 	return nil, err
 }
@@ -266,7 +266,7 @@ func (s *Logins) admitted(c *server.Conn, l *login, principal auth.Principal, re
 		}
 	}
 	if l.bare {
-		c.TakeTokens(false)
+		c.AcceptRawTokens(false)
 	}
 	until := l.exchange.UntilMs()
 	if life := s.Of(c.Listener()).LifeMs[l.mechanism]; life > 0 && (until == 0 || c.NowMs()+life < until) {
@@ -298,13 +298,13 @@ var processSecret = sync.OnceValue(rand.Text)
 // unknownUsers returns the source of fake salts for unknown users. Its secret is the ID of a log directory of the first
 // broker, which is random, independent of passwords, the same on all nodes and stable across restarts. A client needs
 // DESCRIBE on the cluster to see such an ID, and with that permission it can list the users anyway.
-func (s *Logins) unknownUsers(mechanism string) auth.Strangers {
+func (s *Logins) unknownUsers(mechanism string) auth.UnknownUsers {
 	number := auth.ScramNumber(mechanism)
 	if number == 0 {
-		return auth.Strangers{}
+		return auth.UnknownUsers{}
 	}
 	image := s.Image()
-	fake := auth.Strangers{Secret: []byte(processSecret())}
+	fake := auth.UnknownUsers{Secret: []byte(processSecret())}
 	for b := range image.Brokers() {
 		id := b.IncarnationID // metadata versions before 3.7 have no directories
 		if len(b.LogDirs) > 0 {

@@ -21,7 +21,7 @@ const (
 // controller returns the controller that handles this request.
 func (a *API) controller(c *Call) *controller.Controller {
 	if c.unreachable != nil {
-		return controller.Refusing(c.unreachable)
+		return controller.Rejecting(c.unreachable)
 	}
 	return a.Controller
 }

@@ -245,12 +245,12 @@ func (r *produceRun) completeOrWait(s *stagedPart) wire.ErrorCode {
 		putCode(r.out.Bytes(), s.errorAt, code)
 		return code
 	}
-	s.ticket, s.pending = r.out.Hole(s.responseIndex, s.errorAt), true
+	s.ticket, s.pending = r.out.AddPendingCode(s.responseIndex, s.errorAt), true
 	return wire.None
 }
 
-// Armed implements server.Run.
-func (r *produceRun) Armed() {
+// OnQueued implements server.Run.
+func (r *produceRun) OnQueued() {
 	for i := range r.staged {
 		if s := &r.staged[i]; s.pending {
 			s.part.Await(s.required, s.epoch, r.conn, s.ticket, r.conn.NowMs(), r.conn.NowMs()+int64(s.waitMs))

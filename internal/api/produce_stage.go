@@ -19,7 +19,7 @@ func (r *produceRun) stagePart(t *produceTopic, j int) (*replica.Partition, erro
 	if err := q.check(t, j); err != nil {
 		return nil, err
 	}
-	o := replica.StageOptions{NowMs: r.conn.NowMs(), AllAcks: q.acks == acksAll, RefuseZstd: q.version < 7}
+	o := replica.StageOptions{NowMs: r.conn.NowMs(), AllAcks: q.acks == acksAll, RejectZstd: q.version < 7}
 	if q.transactional != nil {
 		if err := r.transactional(part, p.records, &o); err != nil {
 			return nil, err

@@ -57,7 +57,7 @@ func (r *produceRun) transactional(part *replica.Partition, records []byte, o *r
 	for _, rejected := range state(r.conn).prepared.rejected {
 		if rejected.part == part {
 			if rejected.code == wire.NotEnoughReplicas {
-				part.Refuse(records, o.NowMs)
+				part.RecordRejected(records, o.NowMs)
 			}
 			return rejected.code
 		}
@@ -124,7 +124,7 @@ func (a *API) verify(q *produceRequest, producer txn.Producer, parts []unguarded
 	for _, u := range parts {
 		add.Partitions = append(add.Partitions, txn.Partition{Topic: u.part.Topic(), Number: u.part.Number()})
 	}
-	for i, code := range a.Verifier.Ask(add) {
+	for i, code := range a.Verifier.Verify(add) {
 		if code == wire.None {
 			parts[i].part.Verified(producer.ID, producer.Epoch)
 			continue

@@ -51,7 +51,7 @@ func (a *API) shareAcknowledge(c *Call, req *wire.ShareAcknowledgeRequest) *wire
 
 // rejectionMessage returns the error message for rejected acknowledgements, or nil.
 func rejectionMessage(err error) *string {
-	var rejection *share.Refusal
+	var rejection *share.Error
 	if !errors.As(err, &rejection) {
 		return nil
 	}

@@ -22,7 +22,7 @@ func (a *API) txnOffsetCommit(c *Call, req *wire.TxnOffsetCommitRequest) *wire.T
 		return a.Groups.TxnOffsetCommit(c.Version, req, func(int32) wire.ErrorCode { return wire.None })
 	}
 	return a.Groups.TxnOffsetCommit(c.Version, req, func(partition int32) wire.ErrorCode {
-		code := a.Verifier.Ask(txn.Addition{
+		code := a.Verifier.Verify(txn.Addition{
 			TransactionalID: req.TransactionalId, Producer: txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch},
 			Partitions: []txn.Partition{{Topic: metadata.OffsetsTopic, Number: partition}}, VerifyOnly: c.Version < txnOffsetsAdd,
 		})[0]

@@ -143,13 +143,13 @@ func (r *rule) applies(q *Request) bool {
 	return !r.none && (r.anyUser || r.kind == q.Principal.Type) && (!r.from.IsValid() || r.from.Contains(q.Host)) && r.grants(q.Operation)
 }
 
-// Verdict is the result of looking up a request in the ACLs.
-type Verdict struct {
+// Decision is the result of looking up a request in the ACLs.
+type Decision struct {
 	Allowed bool
 	// By is the ACL that decided, or nil if none applies.
 	By *ACL
-	// Unruled is true if no ACL exists for the resource.
-	Unruled bool
+	// NoACLs is true if no ACL exists for the resource.
+	NoACLs bool
 }
 
 // String formats the type as Kafka's authorizer does.

@@ -11,12 +11,12 @@ type Authorizer struct {
 }
 
 // Decide reports whether a request is allowed by the settings and ACLs.
-func (a *Authorizer) Decide(x *Index, q *Request) Verdict {
+func (a *Authorizer) Decide(x *Index, q *Request) Decision {
 	if a.isSuper(&q.Principal) {
-		return Verdict{Allowed: true}
+		return Decision{Allowed: true}
 	}
-	v := x.Verdict(q)
-	if v.Unruled {
+	v := x.Decide(q)
+	if v.NoACLs {
 		v.Allowed = a.Everyone
 	}
 	return v

@@ -27,7 +27,7 @@ func (s *bearerServer) step(message []byte) (response []byte, user string, err e
 	}
 	user, untilMs, err := s.check(token)
 	if err != nil {
-		return nil, "", &LoginError{text: rejectedToken, Reason: err, Answer: []byte(rejectedToken)}
+		return nil, "", &LoginError{text: rejectedToken, Reason: err, Response: []byte(rejectedToken)}
 	}
 	if authzID != "" && authzID != user {
 		return nil, "",
@@ -94,5 +94,5 @@ func tokenText(s string) bool {
 // BearerMessage returns the client's first message.
 func BearerMessage(token string) []byte { return []byte("n,,\x01auth=Bearer " + token + "\x01\x01") }
 
-// BearerRefused is the message with which a client acknowledges that its token was rejected.
-var BearerRefused = []byte{1}
+// BearerRejected is the message with which a client acknowledges that its token was rejected.
+var BearerRejected = []byte{1}

@@ -54,10 +54,10 @@ func TestBearerExchange(t *testing.T) {
 		"x": {"", "",
 			"Authentication failed during authentication due to invalid credentials with SASL mechanism OAUTHBEARER"},
 	} {
-		x := logins.Begin(OAuthBearer, nil, Strangers{})
+		x := logins.Begin(OAuthBearer, nil, UnknownUsers{})
 		response, user, err := x.Step([]byte(message))
 		if e := (*LoginError)(nil); errors.As(err, &e) {
-			response = append(response, e.Answer...)
+			response = append(response, e.Response...)
 		}
 		if user != want.user || string(response) != want.response || (err == nil) != (want.err == "") ||
 			err != nil && !strings.HasPrefix(err.Error(), want.err) {

@@ -18,7 +18,7 @@ func TestScramAcceptsOnlyTheRepeatedNonce(t *testing.T) {
 	credential := scramOf(t, ScramSHA256, "pw", "salt")
 	const bare = "n=alice,r=abc"
 	begin := func() (*ScramServer, string) {
-		s := NewScramServer(ScramSHA256, func(string) (ScramCredential, bool) { return credential, true }, Strangers{})
+		s := NewScramServer(ScramSHA256, func(string) (ScramCredential, bool) { return credential, true }, UnknownUsers{})
 		first, _, err := s.Step([]byte("n,," + bare))
 		return s, string(must(first, err)(t))
 	}
@@ -58,7 +58,7 @@ func TestScramAcceptsOnlyTheRepeatedNonce(t *testing.T) {
 func TestFakeSaltLooksLikeRealOnes(t *testing.T) {
 	const digits = "0123456789abcdefghijklmnopqrstuvwxyz"
 	for _, model := range []string{strings.Repeat("\xff", 16), strings.Repeat("\x80", 64), "1abcdefghijklmnopqrstuvwxy"} {
-		s := Strangers{Secret: []byte("secret"), Iterations: []int{4096}, Salts: [][]byte{[]byte(model)}}
+		s := UnknownUsers{Secret: []byte("secret"), Iterations: []int{4096}, Salts: [][]byte{[]byte(model)}}
 		salt := string(s.credential(ScramSHA256, "nobody").Salt)
 		if len(salt) != len(model) || salt == model || (strings.Trim(salt, digits) == "") != (strings.Trim(model, digits) == "") {
 			t.Errorf("got %q for real salts like %q", salt, model)

@@ -36,17 +36,17 @@ type counts struct{ literal, prefixed int }
 // Len returns the number of ACLs.
 func (x *Index) Len() int { return x.count }
 
-// Verdict looks up a request. If any DENY applies, the request is denied; otherwise an ALLOW
+// Decide looks up a request. If any DENY applies, the request is denied; otherwise an ALLOW
 // is needed. It does not allocate.
-func (x *Index) Verdict(q *Request) Verdict {
+func (x *Index) Decide(q *Request) Decision {
 	if !known(q.Resource) {
-		return Verdict{Unruled: true}
+		return Decision{NoACLs: true}
 	}
 	r := &x.types[q.Resource]
 	if by := r.decide(q, Literal); by != nil {
-		return Verdict{Allowed: by.permission == Allow, By: by.acl}
+		return Decision{Allowed: by.permission == Allow, By: by.acl}
 	}
-	return Verdict{Unruled: !hasACLs(r.hasACLs, q.Name)}
+	return Decision{NoACLs: !hasACLs(r.hasACLs, q.Name)}
 }
 
 // decide returns the deciding rule for a name or, with Prefixed, for all names that begin with it. It returns nil if no

@@ -103,7 +103,7 @@ func TestIndexOfOverlappingACLsMatchesFullScan(t *testing.T) {
 		for range 30 {
 			q := randomRequest(r)
 			allowed, unruled := scanDecision(acls, q)
-			if v := x.Verdict(&q); v.Allowed != allowed || v.Unruled != unruled {
+			if v := x.Decide(&q); v.Allowed != allowed || v.NoACLs != unruled {
 				t.Fatalf("%+v: %+v, want allowed %v, unruled %v, by %+v", q, v, allowed, unruled, acls)
 			}
 		}
@@ -119,10 +119,10 @@ func TestPrincipalNamesAreNotWildcards(t *testing.T) {
 	})
 	for _, name := range []string{"*", "Alice", "alice ", "ANONYMOUS", "", "User:alice"} {
 		q := Request{Principal: User(name), Resource: Topic, Name: "t", Operation: Read}
-		if x.Verdict(&q).Allowed {
+		if x.Decide(&q).Allowed {
 			t.Errorf("%q reads what alice may", name)
 		}
-		if q.Operation = Write; !x.Verdict(&q).Allowed {
+		if q.Operation = Write; !x.Decide(&q).Allowed {
 			t.Errorf("%q may not do what everybody may", name)
 		}
 	}
@@ -142,7 +142,7 @@ func TestHosts(t *testing.T) {
 		x := new(Index).Change(nil, []ACL{
 			{ResourceType: Topic, PatternType: Literal, ResourceName: "t", Principal: "User:*", Host: tc.host, Operation: Read, Permission: Deny},
 		})
-		if v := x.Verdict(&Request{Principal: User("a"), Host: netip.MustParseAddr(tc.client), Operation: Read,
+		if v := x.Decide(&Request{Principal: User("a"), Host: netip.MustParseAddr(tc.client), Operation: Read,
 			Resource: Topic, Name: "t"}); (v.By != nil) != tc.applies {
 			t.Errorf("an ACL for %s applies to %s: %v", tc.host, tc.client, v.By != nil)
 		}
@@ -161,7 +161,7 @@ func TestRemovedACLsLeaveNothing(t *testing.T) {
 	for _, a := range all {
 		x = x.Change([]ACL{a}, nil)
 	}
-	if q := (Request{Principal: User("a"), Resource: Topic, Name: "a", Operation: Read}); x.Len() != 0 || !x.Verdict(&q).Unruled {
+	if q := (Request{Principal: User("a"), Resource: Topic, Name: "a", Operation: Read}); x.Len() != 0 || !x.Decide(&q).NoACLs {
 		t.Errorf("%d ACLs are left", x.Len())
 	}
 }

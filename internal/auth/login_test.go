@@ -64,7 +64,7 @@ func TestScramRejectsInvalidExchanges(t *testing.T) {
 			}
 			return scramOf(t, mechanism, "päss", "salt"), true
 		}
-		server := func() *ScramServer { return NewScramServer(mechanism, find, Strangers{Secret: []byte("secret")}) }
+		server := func() *ScramServer { return NewScramServer(mechanism, find, UnknownUsers{Secret: []byte("secret")}) }
 		if who, err := login(t, server(), mechanism, "a,b=c", "päss", nil); who != "a,b=c" || err != nil {
 			t.Errorf("%s: %q, %v", mechanism, who, err)
 		}
@@ -115,7 +115,7 @@ func TestScramRejectsInvalidExchanges(t *testing.T) {
 func TestScramRejectsReplayedExchange(t *testing.T) {
 	credential := scramOf(t, ScramSHA256, "pw", "salt")
 	server := func() *ScramServer {
-		return NewScramServer(ScramSHA256, func(string) (ScramCredential, bool) { return credential, true }, Strangers{})
+		return NewScramServer(ScramSHA256, func(string) (ScramCredential, bool) { return credential, true }, UnknownUsers{})
 	}
 	var sent []string
 	if who, err := login(t, server(), ScramSHA256, "alice", "pw", func(_ int, token string) string {
@@ -153,7 +153,7 @@ func TestFakeSaltIsStable(t *testing.T) {
 	ask := func(user, secret string, iterations ...int) string {
 		s := NewScramServer(ScramSHA256, func(string) (ScramCredential, bool) {
 			return ScramCredential{}, false
-		}, Strangers{Secret: []byte(secret), Iterations: iterations})
+		}, UnknownUsers{Secret: []byte(secret), Iterations: iterations})
 		response, _, err := s.Step([]byte("n,,n=" + user + ",r=nonce"))
 		if err != nil {
 			t.Fatal(err)
@@ -205,7 +205,7 @@ func FuzzLogins(f *testing.F) {
 	f.Add([]byte("\x00a\x00b"), []byte("y,a=x,n==2C,r=,tokenauth=true"))
 	known := ScramCredential{Salt: []byte("s"), StoredKey: make([]byte, 32), ServerKey: make([]byte, 32), Iterations: 4096}
 	f.Fuzz(func(t *testing.T, first, second []byte) {
-		s := NewScramServer(ScramSHA256, func(string) (ScramCredential, bool) { return known, true }, Strangers{})
+		s := NewScramServer(ScramSHA256, func(string) (ScramCredential, bool) { return known, true }, UnknownUsers{})
 		for _, token := range [][]byte{first, second} {
 			if _, who, err := s.Step(token); who != "" || err != nil {
 				if who != "" {

@@ -36,7 +36,7 @@ type Exchange struct {
 
 // Begin starts an exchange. find looks up SCRAM users in the metadata, and strangers provides fake credentials for
 // unknown users.
-func (l *Logins) Begin(mechanism string, find ScramLookup, strangers Strangers) *Exchange {
+func (l *Logins) Begin(mechanism string, find ScramLookup, strangers UnknownUsers) *Exchange {
 	switch mechanism {
 	case Plain:
 		return &Exchange{plain: l.Plain}

@@ -58,9 +58,9 @@ type LoginError struct {
 	text string
 	// Reason is the underlying cause, for the log only. It may be nil.
 	Reason error
-	// Answer, if not nil, is sent first; the error is then the response to the client's next
+	// Response, if not nil, is sent first; the error is then the response to the client's next
 	// message.
-	Answer []byte
+	Response []byte
 }
 
 // Error implements error.

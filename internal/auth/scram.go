@@ -58,9 +58,9 @@ type ScramServer struct {
 	clientFirst, serverFirst string
 }
 
-// Strangers generates a salt and an iteration count for users that do not exist, so that the first SCRAM response does
+// UnknownUsers generates a salt and an iteration count for users that do not exist, so that the first SCRAM response does
 // not reveal which users exist. The values for a name are stable.
-type Strangers struct {
+type UnknownUsers struct {
 	// Secret must be unknown to clients, and must not be derived from a password: the salts would allow offline guessing.
 	Secret []byte
 	// Iterations holds the iteration counts of a sample of real users. Unknown users get the same distribution; nil
@@ -71,7 +71,7 @@ type Strangers struct {
 }
 
 // NewScramServer starts an exchange.
-func NewScramServer(mechanism string, find ScramLookup, strangers Strangers) *ScramServer {
+func NewScramServer(mechanism string, find ScramLookup, strangers UnknownUsers) *ScramServer {
 	s := &ScramServer{mechanism: mechanism}
 	lookup := func(user string) (scram.StoredCredentials, error) {
 		c, ok := find(user)
@@ -99,7 +99,7 @@ const (
 )
 
 // credential returns a fake credential for an unknown user. No password matches it.
-func (s *Strangers) credential(mechanism, user string) ScramCredential {
+func (s *UnknownUsers) credential(mechanism, user string) ScramCredential {
 	mac := hmac.New(sha256.New, s.Secret)
 	mac.Write([]byte(mechanism + "\x00" + user))
 	seed, size := mac.Sum(nil), scramHash(mechanism)().Size()

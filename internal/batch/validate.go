@@ -8,7 +8,7 @@ import (
 type ValidateOptions struct {
 	MaxBytes    int  // limit on the batch size (max.message.bytes); 0 means unlimited
 	RequireKeys bool // compacted topics reject records without a key
-	RefuseZstd  bool // set for Produce versions below 7
+	RejectZstd  bool // set for Produce versions below 7
 
 	// Deep also decompresses and checks the records of compressed batches. RequireKeys implies it.
 	// OutputCap limits the output.
@@ -56,7 +56,7 @@ func ValidateTo(info *Info, b []byte, o *ValidateOptions) error {
 	if err := checkEnvelope(h, b, o.MaxBytes); err != nil {
 		return err
 	}
-	if err := checkProduced(h, o.RefuseZstd); err != nil {
+	if err := checkProduced(h, o.RejectZstd); err != nil {
 		return err
 	}
 	c := recordCheck{

@@ -139,7 +139,7 @@ func TestInvalidAttributesAndCodecsAreRejected(t *testing.T) {
 	wantKind(t, "44 transactional without producer", attrs(attrTransactional), lenient, InvalidRecord)
 	wantKind(t, "LogAppendTime", attrs(attrLogAppendTime), lenient, InvalidTimestamp)
 	old := lenient
-	old.RefuseZstd = true
+	old.RejectZstd = true
 	wantKind(t, "45 zstd", sample(Zstd, 2, 5), old, UnsupportedCompression)
 	for name, f := range map[string]func(h *Header){
 		"56 negative sequence": func(h *Header) { h.ProducerID, h.ProducerEpoch, h.BaseSequence = 1, 0, -1 },

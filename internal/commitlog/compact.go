@@ -10,9 +10,9 @@ import (
 
 // Errors that abort a compaction. None of them affects readers.
 var (
-	// ErrOvertaken indicates that retention or truncation deleted segments while they were being compacted. The next
+	// ErrSegmentsChanged indicates that retention or truncation deleted segments while they were being compacted. The next
 	// attempt starts from the remaining segments.
-	ErrOvertaken = errors.New("segments changed during compaction")
+	ErrSegmentsChanged = errors.New("segments changed during compaction")
 	// ErrKeyMapTooSmall indicates that the key map cannot hold the keys of a single batch (see
 	// log.cleaner.dedupe.buffer.size).
 	ErrKeyMapTooSmall = errors.New("the cleaner's key map is too small for the keys of a single batch")
@@ -78,9 +78,9 @@ type Compaction struct {
 // group by group, omitting superseded records. After a crash, each group is either unchanged or fully compacted.
 // Offsets never change.
 //
-// Only one compaction may run on a log at a time. Compact returns ErrOvertaken, ErrKeyMapTooSmall, ErrCorrupt,
+// Only one compaction may run on a log at a time. Compact returns ErrSegmentsChanged, ErrKeyMapTooSmall, ErrCorrupt,
 // ErrStorage, ErrClosed or the error from Pace.
-func (c *Compactor) Compact(l *Log, d Dirt, nowMs int64) (Compaction, error) {
+func (c *Compactor) Compact(l *Log, d CleanableRange, nowMs int64) (Compaction, error) {
 	cut, cuts := l.truncatedTo.Load(), l.truncations.Load()
 	p := &pass{Compactor: c, l: l, dirt: d, nowMs: nowMs, cfg: l.Config()}
 	defer c.releaseBuffers()
@@ -91,7 +91,7 @@ func (c *Compactor) Compact(l *Log, d Dirt, nowMs int64) (Compaction, error) {
 	case l.Closed():
 		err = ErrClosed
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, ErrCorrupt) && cuts != l.truncations.Load():
-		err = fmt.Errorf("%w: %w", ErrOvertaken, err)
+		err = fmt.Errorf("%w: %w", ErrSegmentsChanged, err)
 	}
 	return p.done, err
 }
@@ -111,7 +111,7 @@ type pass struct {
 	*Compactor
 	l      *Log
 	cfg    *Config
-	dirt   Dirt
+	dirt   CleanableRange
 	nowMs  int64
 	latest int64 // last offset whose key is in the map
 	txns   *cleanedTxns

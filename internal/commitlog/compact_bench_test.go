@@ -24,7 +24,7 @@ func BenchmarkCompact(b *testing.B) {
 					b.StopTimer()
 					l := fillForCompaction(b, records, keys, codec)
 					b.SetBytes(l.Size())
-					d, err := l.Dirt(Unknown, l.EndOffset(), 0)
+					d, err := l.CleanableRange(Unknown, l.EndOffset(), 0)
 					if err != nil {
 						b.Fatal(err)
 					}

@@ -37,7 +37,7 @@ func TestKAFKA7322RetentionDuringCompactionRestoresNoRecords(t *testing.T) {
 				w.append(l, 1, keyed(w.nowMs, put("a", fmt.Sprint(i))))
 			}
 			w.roll(l)
-			d, err := l.Dirt(Unknown, l.EndOffset(), w.nowMs)
+			d, err := l.CleanableRange(Unknown, l.EndOffset(), w.nowMs)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -57,7 +57,7 @@ func TestKAFKA7322RetentionDuringCompactionRestoresNoRecords(t *testing.T) {
 				}
 				return
 			}
-			if !errors.Is(err, ErrOvertaken) {
+			if !errors.Is(err, ErrSegmentsChanged) {
 				t.Fatal(err)
 			}
 			if err := l.Check(); err != nil {
@@ -94,7 +94,7 @@ func TestKAFKA9826CompactionHandlesLogStartInActiveSegment(t *testing.T) {
 		if err := l.AdvanceStartOffset(start); err != nil {
 			t.Fatal(err)
 		}
-		d, err := l.Dirt(Unknown, 9, w.nowMs)
+		d, err := l.CleanableRange(Unknown, 9, w.nowMs)
 		if err != nil || d.From != start || d.To < d.From || d.DirtyBytes < 0 || start > 6 && d.DirtyBytes != 0 {
 			t.Fatalf("start %d: %+v %v", start, d, err)
 		}
@@ -137,7 +137,7 @@ func TestKAFKA3330CompactionHandlesCheckpointAboveTruncatedLog(t *testing.T) {
 	if err := l.TruncateTo(18); err != nil {
 		t.Fatal(err)
 	}
-	if d, err := l.Dirt(done.Next, l.EndOffset(), w.nowMs); err != nil || !d.Reset || d.From != 18 {
+	if d, err := l.CleanableRange(done.Next, l.EndOffset(), w.nowMs); err != nil || !d.Reset || d.From != 18 {
 		t.Fatalf("%+v %v", d, err)
 	}
 	for i := range 9 {
@@ -152,7 +152,7 @@ func TestKAFKA3330CompactionHandlesCheckpointAboveTruncatedLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	l = w.open(cleanAt(end))
-	if d, err := l.Dirt(end+1, end, w.nowMs); err != nil || !d.Reset || d.From != 0 {
+	if d, err := l.CleanableRange(end+1, end, w.nowMs); err != nil || !d.Reset || d.From != 0 {
 		t.Fatalf("%+v %v", d, err)
 	}
 }
@@ -174,7 +174,7 @@ func TestFullMapKeepsAbortedTransactions(t *testing.T) {
 	}
 	w.append(l, 1, keyed(w.nowMs, put("k1", "w")))
 	w.roll(l)
-	d, err := l.Dirt(Unknown, l.EndOffset(), w.nowMs)
+	d, err := l.CleanableRange(Unknown, l.EndOffset(), w.nowMs)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -83,7 +83,7 @@ func (m *compactModel) end(t *rapid.T) {
 
 func (m *compactModel) compactOnce(t *rapid.T) {
 	m.roll(m.l)
-	d, err := m.l.Dirt(m.checkpoint, m.l.EndOffset(), m.nowMs)
+	d, err := m.l.CleanableRange(m.checkpoint, m.l.EndOffset(), m.nowMs)
 	if err != nil {
 		t.Fatal(err)
 	}

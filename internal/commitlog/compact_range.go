@@ -2,8 +2,8 @@ package commitlog
 
 import "math"
 
-// Dirt is the part of a log that can be compacted (Kafka's LogToClean).
-type Dirt struct {
+// CleanableRange is the part of a log that can be compacted (Kafka's LogToClean).
+type CleanableRange struct {
 	From int64 // first offset that has never been compacted
 	To   int64 // base offset of the first uncleanable segment
 
@@ -19,25 +19,25 @@ type Dirt struct {
 }
 
 // Ratio returns the dirty fraction of the cleanable bytes.
-func (d *Dirt) Ratio() float64 {
+func (d *CleanableRange) Ratio() float64 {
 	if total := d.CleanBytes + d.DirtyBytes; total > 0 {
 		return float64(d.DirtyBytes) / float64(total)
 	}
 	return 0
 }
 
-// Dirt returns the range that a compaction would process. checkpoint is the offset up to which the log has been
+// CleanableRange returns the range that a compaction would process. checkpoint is the offset up to which the log has been
 // compacted, or Unknown. Records are excluded if they are in the active segment, at or above highWatermark, unsynced,
 // part of an open transaction, or younger than min.compaction.lag.ms.
-func (l *Log) Dirt(checkpoint, highWatermark, nowMs int64) (Dirt, error) {
+func (l *Log) CleanableRange(checkpoint, highWatermark, nowMs int64) (CleanableRange, error) {
 	stable, err := l.LastStableOffset(highWatermark)
 	if err != nil {
-		return Dirt{}, err
+		return CleanableRange{}, err
 	}
 	if err := l.Load(); err != nil {
-		return Dirt{}, err
+		return CleanableRange{}, err
 	}
-	d := Dirt{From: checkpoint}
+	d := CleanableRange{From: checkpoint}
 	start, end := l.start.Load(), l.end.Load()
 	if cut := l.truncatedTo.Load(); d.From > cut {
 		d.From, d.Reset = cut, true
@@ -57,7 +57,7 @@ func (l *Log) Dirt(checkpoint, highWatermark, nowMs int64) (Dirt, error) {
 		}
 		recent, overdue, err := l.lags(s, cfg, nowMs)
 		if err != nil {
-			return Dirt{}, err
+			return CleanableRange{}, err
 		}
 		if recent {
 			break

@@ -62,11 +62,11 @@ func (l *Log) checkGroupPresent(group []source) error {
 	list := l.segmentList()
 	at := slices.Index(list, group[0].segment)
 	if at < 0 || at+len(group) >= len(list) {
-		return ErrOvertaken
+		return ErrSegmentsChanged
 	}
 	for i, g := range group {
 		if list[at+i] != g.segment {
-			return ErrOvertaken
+			return ErrSegmentsChanged
 		}
 	}
 	return nil

@@ -77,7 +77,7 @@ func tryCompact(l *Log, checkpoint, nowMs int64) (Compaction, error) {
 }
 
 func tryCompactTo(l *Log, checkpoint, highWatermark, nowMs int64) (Compaction, error) {
-	d, err := l.Dirt(checkpoint, highWatermark, nowMs)
+	d, err := l.CleanableRange(checkpoint, highWatermark, nowMs)
 	if err != nil {
 		return Compaction{}, err
 	}
@@ -346,7 +346,7 @@ func TestCompactResumesAfterFullMap(t *testing.T) {
 	c := NewCompactor(CompactorOptions{MapBytes: 20 * keySlotSize, MapLoad: 0.5})
 	checkpoint, passes := Unknown, 0
 	for {
-		d, err := l.Dirt(checkpoint, l.EndOffset(), w.nowMs)
+		d, err := l.CleanableRange(checkpoint, l.EndOffset(), w.nowMs)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -373,7 +373,7 @@ func TestCompactResumesAfterFullMap(t *testing.T) {
 	}
 	w.append(l, 1, keyed(w.nowMs, many...))
 	w.roll(l)
-	d, err := l.Dirt(checkpoint, l.EndOffset(), w.nowMs)
+	d, err := l.CleanableRange(checkpoint, l.EndOffset(), w.nowMs)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -409,12 +409,12 @@ func TestDirtBounds(t *testing.T) {
 		{"too long", 2, 4, t0 + 50_201, 2, 3, true},
 		{"max lag exceeded but clean", 3, 4, t0 + 90_000, 3, 3, false},
 	} {
-		d, err := l.Dirt(tc.checkpoint, tc.hw, tc.nowMs)
+		d, err := l.CleanableRange(tc.checkpoint, tc.hw, tc.nowMs)
 		if err != nil || d.From != tc.from || d.To != tc.to || d.Overdue != tc.overdue || d.Reset {
 			t.Errorf("%s: %+v %v", tc.name, d, err)
 		}
 	}
-	d, _ := l.Dirt(1, 4, t0+5000)
+	d, _ := l.CleanableRange(1, 4, t0+5000)
 	if d.Ratio() < 0.66 || d.Ratio() > 0.67 {
 		t.Errorf("two of three segments are dirty, ratio %v", d.Ratio())
 	}
@@ -423,7 +423,7 @@ func TestDirtBounds(t *testing.T) {
 	l.mu.Lock()
 	err := l.rollLocked(l.next)
 	l.mu.Unlock()
-	if d, derr := l.Dirt(3, 5, t0+5000); err != nil || derr != nil || d.To != 3 {
+	if d, derr := l.CleanableRange(3, 5, t0+5000); err != nil || derr != nil || d.To != 3 {
 		t.Errorf("%+v %v %v", d, err, derr)
 	}
 }

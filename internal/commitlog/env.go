@@ -21,7 +21,7 @@ type Env struct {
 	// new recovery point. Otherwise a crash after the truncation would look like a loss of flushed data.
 	LowerRecoveryPoint func(dir string, offset int64) error
 
-	// MakeDir creates the directory of a log that was opened with NotMade. It is called with the log locked. It returns
+	// MakeDir creates the directory of a log that was opened with CreateOnFirstUse. It is called with the log locked. It returns
 	// ErrClosed if the log is about to be deleted.
 	MakeDir func(dir string) error
 

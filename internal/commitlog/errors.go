@@ -26,9 +26,9 @@ var (
 	// ErrRepeatedMarker indicates a duplicate marker: the producer's last entry is the same marker, and no transaction
 	// is open.
 	ErrRepeatedMarker = errors.New("duplicate transaction marker")
-	// ErrUnguarded indicates a batch that would start a transaction that has not been verified with the coordinator.
+	// ErrUnverifiedTxn indicates a batch that would start a transaction that has not been verified with the coordinator.
 	// See Guard.
-	ErrUnguarded = errors.New("transaction has not been verified with the coordinator")
+	ErrUnverifiedTxn = errors.New("transaction has not been verified with the coordinator")
 	// ErrTooManyTransactions indicates that the number of open transactions has reached half of Env.MaxProducerIDs.
 	ErrTooManyTransactions = errors.New("too many open transactions")
 	// ErrUnexpectedOffset indicates that fetched batches start below the follower's log end offset.

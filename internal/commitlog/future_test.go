@@ -166,7 +166,7 @@ func TestFutureFollowsTheLog(t *testing.T) {
 				cfg := w.cfg
 				cfg.Compact, compacted = true, true
 				l.SetConfig(&cfg)
-				d, err := l.Dirt(Unknown, l.EndOffset(), w.nowMs)
+				d, err := l.CleanableRange(Unknown, l.EndOffset(), w.nowMs)
 				if err != nil {
 					r.Fatal(err)
 				}

@@ -81,7 +81,7 @@ func (l *Log) checkBeginLocked(leaderEpoch int32, h *batch.Header, guarded bool)
 		return nil
 	}
 	if guarded && !l.guardedLocked(leaderEpoch, h) {
-		return fmt.Errorf("producer %d epoch %d: %w", h.ProducerID, h.ProducerEpoch, ErrUnguarded)
+		return fmt.Errorf("producer %d epoch %d: %w", h.ProducerID, h.ProducerEpoch, ErrUnverifiedTxn)
 	}
 	if len(l.producers.open) >= max(l.producers.max/2, 1) {
 		return fmt.Errorf("%d: %w", len(l.producers.open), ErrTooManyTransactions)

@@ -33,18 +33,18 @@ func TestGuards(t *testing.T) {
 			t.Fatalf("verification required = %v, err = %v; want true", needed, err)
 		}
 	}
-	if err := begin(); !errors.Is(err, ErrUnguarded) {
+	if err := begin(); !errors.Is(err, ErrUnverifiedTxn) {
 		t.Errorf("unverified batch: %v", err)
 	}
 	guard()
-	if err := begin(); !errors.Is(err, ErrUnguarded) {
+	if err := begin(); !errors.Is(err, ErrUnverifiedTxn) {
 		t.Errorf("batch with verification in progress: %v", err)
 	}
 	l.Verified(7, 0)
 	if err := w.marker(l, 7, 0, false); err != nil {
 		t.Fatal(err)
 	}
-	if err := begin(); !errors.Is(err, ErrUnguarded) {
+	if err := begin(); !errors.Is(err, ErrUnverifiedTxn) {
 		t.Errorf("batch of a completed transaction: %v", err)
 	}
 	guard()

@@ -19,8 +19,8 @@ type Options struct {
 	LogStartOffset int64
 	// CleanShutdown indicates that the log was closed cleanly, so it needs no recovery and is loaded on first use.
 	CleanShutdown bool
-	// NotMade indicates that the directory may not exist yet. Env.MakeDir is called before its first use.
-	NotMade bool
+	// CreateOnFirstUse indicates that the directory may not exist yet. Env.MakeDir is called before its first use.
+	CreateOnFirstUse bool
 	// Salvage opens the intact prefix of a log whose flushed data is damaged or missing, instead of failing with
 	// ErrCorrupt. The removed bytes are preserved until ReleaseSalvaged is called.
 	Salvage bool

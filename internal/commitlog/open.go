@@ -7,12 +7,12 @@ import (
 	"sort"
 )
 
-// Open opens or creates the log in dir, which must exist unless Options.NotMade is set. After a clean shutdown, or if
+// Open opens or creates the log in dir, which must exist unless Options.CreateOnFirstUse is set. After a clean shutdown, or if
 // the log has no segments, loading is deferred until first use. Otherwise Open recovers the log: it verifies the
 // unsynced data, truncates a torn tail, and returns ErrCorrupt if it finds damage below the recovery point.
 func Open(dir string, o Options) (*Log, error) {
 	l := &Log{env: o.Env, opts: openState{recoveryPoint: o.RecoveryPoint, logStart: o.LogStartOffset,
-		clean: o.CleanShutdown, salvage: o.Salvage, notMade: o.NotMade}}
+		clean: o.CleanShutdown, salvage: o.Salvage, notMade: o.CreateOnFirstUse}}
 	l.dir.Store(&dir)
 	l.cfg.Store(o.Config)
 	l.fence.Store(-1)

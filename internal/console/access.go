@@ -208,9 +208,9 @@ func (a *accessCheck) decide(p auth.Principal, from netip.Addr, host string) vie
 		if !found.Allowed {
 			v.Sentence += " DENY takes precedence over ALLOW."
 		}
-	case found.Unruled && found.Allowed:
+	case found.NoACLs && found.Allowed:
 		v.By, v.Sentence = view.ByEveryone, fmt.Sprintf("No ACL matches %s, and allow.everyone.if.no.acl.found is true.", resource)
-	case found.Unruled:
+	case found.NoACLs:
 		v.By, v.Sentence = view.ByNothing, fmt.Sprintf("No ACL matches %s.", resource)
 	default:
 		v.By, v.Sentence = view.ByNoACL, fmt.Sprintf("ACLs exist for %s, but none allows this operation.", resource)

@@ -36,7 +36,7 @@ func (c *container) launch() error {
 	if err != nil {
 		return c.translation.withUserNames(err)
 	}
-	s := Surroundings{Signals: c.signals}
+	s := Options{Signals: c.signals}
 	s.Levels, _ = levels(c.env)
 	ending := make(chan struct{})
 	defer close(ending)

@@ -16,14 +16,14 @@ type Host struct {
 	Environ        []string // name=value
 	Setenv         func(name, value string) error
 	// Server is `brolga server` and Console `brolga console`; both return the exit code.
-	Server  func(args []string, s Surroundings, stdout, stderr io.Writer) int
+	Server  func(args []string, s Options, stdout, stderr io.Writer) int
 	Console func(args []string, stdout, stderr io.Writer) int
 	// Tool runs the kafka-* tool that the first argument names.
 	Tool func(stdout, stderr io.Writer, args ...string) int
 }
 
-// Surroundings holds the options that a container passes to its server.
-type Surroundings struct {
+// Options holds the options that a container passes to its server.
+type Options struct {
 	// Listen opens a listener. If it is nil, the server uses its default.
 	Listen func(address string) (net.Listener, error)
 	// Started is called when the server is ready for clients.

@@ -27,7 +27,7 @@ func (b *box) host(env ...string) Host {
 	return Host{
 		Stdin: strings.NewReader(""), Stdout: &b.stdout, Stderr: &b.stderr, Environ: env,
 		Setenv: func(name, value string) error { note("setenv", []string{name, value}); return nil },
-		Server: func(args []string, s Surroundings, _, _ io.Writer) int {
+		Server: func(args []string, s Options, _, _ io.Writer) int {
 			if s.Signals == nil {
 				panic("BUG: a server without surroundings")
 			}

@@ -43,7 +43,7 @@ func TestACLsAreCreatedAndDeleted(t *testing.T) {
 	create(acl(same))
 	index := f.image().ACLIndex()
 	if q := (auth.Request{Principal: auth.User("a"), Operation: auth.Read, Resource: auth.Topic, Name: "t"}); index.Len() != 2 ||
-		!index.Verdict(&q).Allowed {
+		!index.Decide(&q).Allowed {
 		t.Errorf("%d entries, want 2 that allow", index.Len())
 	}
 	every := wire.DeleteAclsRequestDeleteAclsFilter{ResourceTypeFilter: 1, PatternTypeFilter: 1, Operation: 1, PermissionType: 1}

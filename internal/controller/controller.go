@@ -62,13 +62,13 @@ type Quorum interface {
 type Controller struct {
 	machine *machine
 	shard   *shard.Shard // nil if rejectErr is set
-	// rejectErr is the error returned by a Controller created with Refusing.
+	// rejectErr is the error returned by a Controller created with Rejecting.
 	rejectErr error
 }
 
-// Refusing returns a Controller that fails every request with err. It is used by nodes that have no controller or
+// Rejecting returns a Controller that fails every request with err. It is used by nodes that have no controller or
 // cannot reach one.
-func Refusing(err error) *Controller { return &Controller{rejectErr: err} }
+func Rejecting(err error) *Controller { return &Controller{rejectErr: err} }
 
 // IsActive reports whether this node is the active controller.
 func (c *Controller) IsActive() bool { return c.shard != nil && c.shard.Leading() }

@@ -41,8 +41,8 @@ type HangingDiskOptions struct {
 	// clients find the new leaders.
 	Fenced     func() bool
 	Disconnect func()
-	// TellController sends the next heartbeat immediately.
-	TellController func()
+	// SendHeartbeat sends the next heartbeat immediately.
+	SendHeartbeat func()
 }
 
 // NewHangingDisk wraps fs in the watched file systems Data and Meta. Start begins the checks.
@@ -94,8 +94,8 @@ func (h *HangingDisk) run() {
 // check reports whether a disk is unresponsive. A slow data fsync matters only if the broker must sync before
 // acknowledging. Metadata fsyncs get twice the limit, because writing a snapshot can be slow.
 func (h *HangingDisk) check() bool {
-	syncs, others := h.Data.Look()
-	metaSyncs, metaOthers := h.Meta.Look()
+	syncs, others := h.Data.Poll()
+	metaSyncs, metaOthers := h.Meta.Poll()
 	if max(syncs, others) == probeChecks {
 		h.Probe() // the metadata may be on the same disk
 	}
@@ -109,7 +109,7 @@ func (h *HangingDisk) logState(hangs bool) {
 	} else {
 		h.Log.Info("Disk is responsive again", "broker", h.Broker)
 	}
-	h.TellController()
+	h.SendHeartbeat()
 }
 
 // replaceable reports whether another broker could take over leadership. The last active broker is never fenced, even

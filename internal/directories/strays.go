@@ -68,7 +68,7 @@ func (s *strays) handleStray(image *metadata.Image, tp commitlog.TopicPartition)
 	} else {
 		s.log.Warn("Marking log as stray: the metadata does not assign its partition to this "+
 			"broker", "topic", tp.Topic, "partition", tp.Partition)
-		err = s.dirs.SetAside(tp)
+		err = s.dirs.MarkStray(tp)
 	}
 	if err != nil && !errors.Is(err, logdir.ErrOffline) {
 		s.log.Error("Failed to remove stray log", "topic", tp.Topic, "partition", tp.Partition, "err", err)
@@ -81,7 +81,7 @@ func (s *strays) handleDuplicate(image *metadata.Image, tp commitlog.TopicPartit
 	if t := image.TopicByName(tp.Topic); t != nil && s.isAssigned(t, tp.Partition) {
 		return
 	}
-	if err := s.dirs.SetAside(tp); err != nil {
+	if err := s.dirs.MarkStray(tp); err != nil {
 		s.log.Error("Failed to remove stray log", "topic", tp.Topic, "partition", tp.Partition, "err", err)
 	}
 }

@@ -171,7 +171,7 @@ func (c *cleaners) handleError(p *partition, err error) (proceed bool) {
 		return false
 	case isClosed(err), p.dir.offline():
 		return true
-	case errors.Is(err, commitlog.ErrOvertaken):
+	case errors.Is(err, commitlog.ErrSegmentsChanged):
 		return false // retry with the remaining segments on the next tick
 	case errors.Is(err, commitlog.ErrNoSpaceToCompact):
 		c.d.cfg.Logger.Warn("Log compaction postponed: not enough disk space for the new segment",

@@ -10,9 +10,9 @@ import (
 
 // pickDirtiest returns the log that needs compaction most, and marks it as being compacted
 // (Kafka's grabFilthiestCompactedLog).
-func (c *cleaners) pickDirtiest() (*partition, commitlog.Dirt) {
+func (c *cleaners) pickDirtiest() (*partition, commitlog.CleanableRange) {
 	var best *partition
-	var bestDirt commitlog.Dirt
+	var bestDirt commitlog.CleanableRange
 	nowMs := c.d.now()
 	dirtiest := 0.0
 	candidates, watermarks := c.candidates()
@@ -71,7 +71,9 @@ func (c *cleaners) candidates() ([]*partition, func(commitlog.TopicPartition) (i
 }
 
 // inspect returns the cleanable range of p's log, or false if it needs no compaction.
-func (c *cleaners) inspect(p *partition, watermarks func(commitlog.TopicPartition) (int64, bool), nowMs int64) (commitlog.Dirt, bool) {
+func (c *cleaners) inspect(
+	p *partition, watermarks func(commitlog.TopicPartition) (int64, bool), nowMs int64,
+) (commitlog.CleanableRange, bool) {
 	may, err := p.log.MayCompact()
 	if err == nil && !may {
 		if !p.log.Loaded() {
@@ -79,15 +81,15 @@ func (c *cleaners) inspect(p *partition, watermarks func(commitlog.TopicPartitio
 			c.idle[p] = struct{}{}
 			c.mu.Unlock()
 		}
-		return commitlog.Dirt{}, false
+		return commitlog.CleanableRange{}, false
 	}
-	dirt := commitlog.Dirt{}
+	dirt := commitlog.CleanableRange{}
 	if err == nil {
 		highWatermark, ok := watermarks(p.tp) // may load the log
 		if !ok {
 			return dirt, false
 		}
-		dirt, err = p.log.Dirt(p.cleanedTo(), highWatermark, nowMs)
+		dirt, err = p.log.CleanableRange(p.cleanedTo(), highWatermark, nowMs)
 	}
 	if err != nil {
 		c.handleInspectError(p, err)

@@ -45,7 +45,7 @@ func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home Home, cfg 
 		cfg = d.cfg.logConfig(tp)
 	}
 	log, err = commitlog.Open(filepath.Join(dd.path, tp.String()), commitlog.Options{Env: &d.env, Config: cfg,
-		RecoveryPoint: 0, LogStartOffset: 0, CleanShutdown: true, NotMade: true})
+		RecoveryPoint: 0, LogStartOffset: 0, CleanShutdown: true, CreateOnFirstUse: true})
 	if err != nil {
 		return nil, err
 	}

@@ -99,7 +99,7 @@ type partition struct {
 }
 
 // Get returns the log of a partition. It returns ErrUnknownPartition, ErrOffline, or commitlog.ErrCorrupt if the log's
-// flushed data is damaged (see Salvage and SetAside).
+// flushed data is damaged (see Salvage and MarkStray).
 func (d *Dirs) Get(tp commitlog.TopicPartition) (*commitlog.Log, error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()

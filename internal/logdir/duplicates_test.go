@@ -88,7 +88,7 @@ func TestDuplicatePartition(t *testing.T) {
 func TestDuplicatePartitionNotInMetadata(t *testing.T) {
 	w := withDuplicate(t, id(2))
 	d := w.open()
-	if err := d.SetAside(tp("a", 0)); err != nil || len(d.All()) != 0 {
+	if err := d.MarkStray(tp("a", 0)); err != nil || len(d.All()) != 0 {
 		t.Errorf("%v, %v", err, d.All())
 	}
 	w.close(d, true)

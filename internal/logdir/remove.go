@@ -32,9 +32,9 @@ func (d *Dirs) Delete(tp commitlog.TopicPartition, topicID UUID) error {
 	return nil
 }
 
-// SetAside marks the directory of an unassigned or damaged partition as stray, so that the partition can be created
+// MarkStray marks the directory of an unassigned or damaged partition as stray, so that the partition can be created
 // again. A stray directory is never deleted automatically; that is left to the operator.
-func (d *Dirs) SetAside(tp commitlog.TopicPartition) error {
+func (d *Dirs) MarkStray(tp commitlog.TopicPartition) error {
 	defer d.exclusive(tp)()
 	d.mu.RLock()
 	_, duplicate := d.duplicates[tp]

@@ -177,7 +177,7 @@ func TestDamage(t *testing.T) {
 		t.Errorf("%+v %v", r, err)
 	}
 	w.end(d, tp("bad", 0), 9)
-	if err := d.SetAside(tp("bad", 0)); err != nil {
+	if err := d.MarkStray(tp("bad", 0)); err != nil {
 		t.Fatal(err)
 	}
 	w.fill(w.create(d, tp("bad", 0), id(1)), 2)

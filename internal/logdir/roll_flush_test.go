@@ -33,7 +33,7 @@ func TestRolledSegmentsAreSyncedEarly(t *testing.T) {
 		}
 		w.fill(l, 5)
 		synctest.Wait()
-		dirt, err := l.Dirt(commitlog.Unknown, l.EndOffset(), w.now())
+		dirt, err := l.CleanableRange(commitlog.Unknown, l.EndOffset(), w.now())
 		if err != nil || dirt.DirtyBytes == 0 {
 			t.Fatalf("%+v %v", dirt, err)
 		}

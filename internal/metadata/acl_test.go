@@ -48,7 +48,7 @@ func TestACLIndexMatchesEntries(t *testing.T) {
 		for _, name := range []string{"a", "bb", "cab", "*"} {
 			for _, user := range []string{"a", "b", "c"} {
 				q := auth.Request{Principal: auth.User(user), Operation: auth.Read, Resource: auth.Topic, Name: name}
-				if got, want := image.ACLIndex().Verdict(&q), fresh.Verdict(&q); got.Allowed != want.Allowed || got.Unruled != want.Unruled {
+				if got, want := image.ACLIndex().Decide(&q), fresh.Decide(&q); got.Allowed != want.Allowed || got.NoACLs != want.NoACLs {
 					t.Fatalf("%+v: %+v, want %+v", q, got, want)
 				}
 			}

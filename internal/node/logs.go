@@ -20,7 +20,7 @@ func (r replicaLogs) Create(
 ) (*commitlog.Log, error) {
 	log, err := r.Dirs.Create(tp, topicID, home, cfg)
 	if errors.Is(err, logdir.ErrExists) {
-		if err := r.Dirs.SetAside(tp); err != nil {
+		if err := r.Dirs.MarkStray(tp); err != nil {
 			return nil, err
 		}
 		log, err = r.Dirs.Create(tp, topicID, home, cfg)

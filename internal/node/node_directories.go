@@ -47,7 +47,7 @@ func (n *Node) watchDisks() {
 			}
 		},
 		Syncs: n.durability.effective.Load, Fenced: func() bool { return n.registrar.Fenced.Load() },
-		Disconnect: func() { n.server.Disconnect() }, TellController: n.heartbeatNow,
+		Disconnect: func() { n.server.Disconnect() }, SendHeartbeat: n.heartbeatNow,
 	})
 }
 

@@ -41,7 +41,7 @@ func (n *Node) buildShareGroups() {
 	})
 	n.shareSender = &shareSender{n: n, brokerConns: newBrokerConns(n, shareRequestTimeout)}
 	n.sharePersister = share.NewPersister(share.PersisterOptions{
-		Runtime: n.runtime, Image: n.publisher.Image, Sender: n.shareSender, Patience: shareRequestTimeout,
+		Runtime: n.runtime, Image: n.publisher.Image, Sender: n.shareSender, RetryTimeout: shareRequestTimeout,
 	})
 }
 

@@ -61,7 +61,7 @@ func (l Login) Do(nc net.Conn, clientID string) (life time.Duration, err error) 
 	case auth.OAuthBearer:
 		var refused []byte
 		if refused, err = send(auth.BearerMessage(token)); err == nil && len(refused) > 0 {
-			_, err = send(auth.BearerRefused)
+			_, err = send(auth.BearerRejected)
 		}
 	default:
 		err = l.doScram(send)

@@ -66,7 +66,7 @@ func (q *Quorum) limitTicks() int {
 // must not start an election.
 func (q *Quorum) checkDiskLocked() (tick bool) {
 	q.stall.now++
-	q.stall.ticks = max(q.disk.watch.Look())
+	q.stall.ticks = max(q.disk.watch.Poll())
 	if q.state != raft.StateLeader {
 		return q.diskResponsiveLocked()
 	}

@@ -9,7 +9,7 @@ import (
 type StageOptions struct {
 	NowMs      int64
 	AllAcks    bool // acks=all: reject the batch if the ISR is smaller than min.insync.replicas
-	RefuseZstd bool // set for Produce versions below 7
+	RejectZstd bool // set for Produce versions below 7
 	// Guarded requires calls to Guard and Verified before a batch can start a transaction. FromZero requires a new
 	// producer to start at sequence 0 (KIP-890).
 	Guarded, FromZero bool
@@ -74,7 +74,7 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 	err = batch.ValidateTo(&info, b, &batch.ValidateOptions{
 		MaxBytes:       int(cfg.MaxMessageBytes),
 		RequireKeys:    cfg.Compact,
-		RefuseZstd:     o.RefuseZstd,
+		RejectZstd:     o.RejectZstd,
 		Deep:           l.compression != nil && l.compression.needsRecompression(b),
 		MaxRecordBytes: int(cfg.MaxRecordBytes),
 		LogAppendTime:  cfg.LogAppendTime,

@@ -46,9 +46,9 @@ func (l *lab) compact(broker int32, second int64) {
 	l.t.Helper()
 	p, nowMs := l.part(broker, "t"), testNowMs+1000*second
 	err := p.log.Sync()
-	var dirt commitlog.Dirt
+	var dirt commitlog.CleanableRange
 	if err == nil {
-		dirt, err = p.log.Dirt(commitlog.Unknown, p.HighWatermark(), nowMs)
+		dirt, err = p.log.CleanableRange(commitlog.Unknown, p.HighWatermark(), nowMs)
 	}
 	if err == nil {
 		dirt.NoPurge = l.brokers[broker].set.CatchingUp(p.id(), dirt.To)

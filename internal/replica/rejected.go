@@ -60,9 +60,9 @@ func (r *rejectedBatches) note(b []byte, nowMs int64, err error) {
 	r.notEmpty.Store(true)
 }
 
-// Refuse records that a client's batch was rejected before it reached the log, so that later batches from its producer
+// RecordRejected records that a client's batch was rejected before it reached the log, so that later batches from its producer
 // cannot overtake it.
-func (p *Partition) Refuse(b []byte, nowMs int64) {
+func (p *Partition) RecordRejected(b []byte, nowMs int64) {
 	p.rejected.note(b, nowMs, ErrNotEnoughReplicas)
 }
 

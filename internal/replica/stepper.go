@@ -14,7 +14,7 @@ type Stepper interface {
 	Follow(f Fetcher)
 }
 
-// Fetcher is a manually stepped fetcher. Call Prepare, then Answered if it returned a request, and repeat.
+// Fetcher is a manually stepped fetcher. Call Prepare, then HandleResponse if it returned a request, and repeat.
 type Fetcher struct{ f *fetcher }
 
 // Leader returns the ID of the broker that the fetcher replicates from.
@@ -37,8 +37,8 @@ func (f Fetcher) Prepare() (req *wire.FetchRequest, resp *wire.FetchResponse, wa
 	return &f.f.req, &f.f.resp, 0
 }
 
-// Answered processes the response to the prepared request, or its error.
-func (f Fetcher) Answered(err error) { f.f.handleResponse(err) }
+// HandleResponse processes the response to the prepared request, or its error.
+func (f Fetcher) HandleResponse(err error) { f.f.handleResponse(err) }
 
 // ISRRequest returns the next AlterPartition request, or nil if there is none. handle processes the response or error
 // and reports whether all outcomes are known. Changes with an unknown outcome are requested again.
@@ -65,10 +65,10 @@ func (s *Set) Sorted() []*Partition {
 	return all
 }
 
-// Look performs one non-blocking iteration of Run for a follower's fetch. It returns true when Results is ready;
+// Poll performs one non-blocking iteration of Run for a follower's fetch. It returns true when Results is ready;
 // otherwise call it again when the state may have changed. begin is the arrival time of the fetch, and expired
 // indicates that its wait has ended.
-func (f *Fetch) Look(begin time.Time, expired bool) (done bool) {
+func (f *Fetch) Poll(begin time.Time, expired bool) (done bool) {
 	f.session.feed.lastFetchMs.Store(begin.Sub(f.set.began).Milliseconds())
 	if done, _, _ = f.readRound(begin, expired); done {
 		f.keepChanged()

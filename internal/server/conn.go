@@ -77,7 +77,7 @@ func (c *Conn) NowMs() int64 { return c.nowMs }
 // respond with the data it has.
 func (c *Conn) Stopping() <-chan struct{} { return c.srv.stopping }
 
-// Complete sets the pending error code identified by ticket (from StagedResponses.Hole); 0 means success. Tickets of
+// Complete sets the pending error code identified by ticket (from StagedResponses.AddPendingCode); 0 means success. Tickets of
 // responses that were already sent, timed out or dropped are ignored. Complete never blocks on the socket.
 func (c *Conn) Complete(ticket uint64, code int16) {
 	if q := c.queue.Load(); q != nil {

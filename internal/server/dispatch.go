@@ -102,7 +102,7 @@ func (c *Conn) beginRun() *stagedRun {
 func (c *Conn) commitRun(run *stagedRun) error {
 	err := run.handler.Commit()
 	queued, sendErr := c.sendStaged(&run.responses)
-	run.handler.Armed()
+	run.handler.OnQueued()
 	run.handler = nil
 	c.srv.runs.Put(run)
 	c.srv.memory.requestDone(c)

@@ -36,7 +36,7 @@ type Handler interface {
 var ErrNotReady = errors.New("request is not ready to be staged")
 
 // Run is a sequence of staged requests from one connection that are committed together. The server calls Stage one or
-// more times, then Commit, and finally Armed.
+// more times, then Commit, and finally OnQueued.
 type Run interface {
 	// Stage processes one request and writes the response that applies if Commit succeeds. The frame stays valid, and
 	// may be modified in place, until Commit returns. An error closes the connection after this run's responses are
@@ -47,9 +47,9 @@ type Run interface {
 	// of those that must wait. An error closes the connection after the responses are sent.
 	Commit() error
 
-	// Armed is called once the responses have been written or queued. From then on, the pending error codes may be
+	// OnQueued is called once the responses have been written or queued. From then on, the pending error codes may be
 	// completed.
-	Armed()
+	OnQueued()
 }
 
 // FileSlice is a range of a file to send. Its descriptor stays open until the response's owner is released.

@@ -65,9 +65,9 @@ func (c *Conn) LoggedIn(p auth.Principal, untilMs int64) {
 	}
 }
 
-// TakeTokens sets whether frames shorter than a request header are accepted. This is needed after SaslHandshake version
+// AcceptRawTokens sets whether frames shorter than a request header are accepted. This is needed after SaslHandshake version
 // 0, which is followed by raw SASL tokens.
-func (c *Conn) TakeTokens(bare bool) {
+func (c *Conn) AcceptRawTokens(bare bool) {
 	c.in.minBytes = minFrameBytes
 	if bare {
 		c.in.minBytes = 0

@@ -36,7 +36,7 @@ func (a *StagedResponses) Begin() []byte {
 	return append(a.b, 0, 0, 0, 0)
 }
 
-// End finishes the current response and returns its index, for use with Hole. Error codes that are still pending after
+// End finishes the current response and returns its index, for use with AddPendingCode. Error codes that are still pending after
 // timeoutMs are set to timeoutCode.
 func (a *StagedResponses) End(b []byte, timeoutMs int32, timeoutCode int16) int {
 	binary.BigEndian.PutUint32(b[a.start:], uint32(len(b)-a.start-lengthBytes))
@@ -49,9 +49,9 @@ func (a *StagedResponses) End(b []byte, timeoutMs int32, timeoutCode int16) int 
 // returned. Error codes and offsets may be changed in place.
 func (a *StagedResponses) Bytes() []byte { return a.b }
 
-// Hole marks the two bytes at pos in the given response as a pending error code, and returns the ticket to pass to
+// AddPendingCode marks the two bytes at pos in the given response as a pending error code, and returns the ticket to pass to
 // Conn.Complete. Calls must be made in response order.
-func (a *StagedResponses) Hole(response, pos int) (ticket uint64) {
+func (a *StagedResponses) AddPendingCode(response, pos int) (ticket uint64) {
 	a.ends[response].pendingCodes++
 	a.pendingCodes = append(a.pendingCodes, pendingCode{pos: pos})
 	return a.firstTicket + uint64(len(a.pendingCodes)-1)

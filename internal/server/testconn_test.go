@@ -156,12 +156,12 @@ func (r *testRun) Commit() error {
 	r.h.commits = append(r.h.commits, r.count)
 	r.h.mu.Unlock()
 	for _, hole := range r.pendingCodes {
-		r.armed = append(r.armed, r.out.Hole(hole[0], hole[1]))
+		r.armed = append(r.armed, r.out.AddPendingCode(hole[0], hole[1]))
 	}
 	return nil
 }
 
-func (r *testRun) Armed() {
+func (r *testRun) OnQueued() {
 	for _, t := range r.armed {
 		r.h.tickets <- armedTicket{r.c, t}
 	}

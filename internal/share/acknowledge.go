@@ -22,24 +22,24 @@ type result struct {
 	kind        resultKind
 }
 
-// Refusal is an error code together with Kafka's message for the specific cause.
-type Refusal struct {
+// Error is an error code together with Kafka's message for the specific cause.
+type Error struct {
 	Code    wire.ErrorCode
 	Message string
 }
 
-func (r *Refusal) Error() string { return r.Message }
-func (r *Refusal) Unwrap() error { return r.Code }
+func (r *Error) Error() string { return r.Message }
+func (r *Error) Unwrap() error { return r.Code }
 
 var (
-	errNothingAcquired = &Refusal{wire.InvalidRecordState, "Batch record not found. The request batch offsets are not found in the cache."}
-	errFirstNotYet     = &Refusal{wire.InvalidRequest, "Batch record not found. The first offset in request is past acquired records."}
-	errLastNotYet      = &Refusal{wire.InvalidRequest, "Batch record not found. The last offset in request is past acquired records."}
-	errNotAcquired     = &Refusal{wire.InvalidRecordState, "The offset cannot be acknowledged. The offset is not acquired."}
-	errNotOwner        = &Refusal{wire.InvalidRecordState, "Member is not the owner of offset"}
+	errNothingAcquired = &Error{wire.InvalidRecordState, "Batch record not found. The request batch offsets are not found in the cache."}
+	errFirstNotYet     = &Error{wire.InvalidRequest, "Batch record not found. The first offset in request is past acquired records."}
+	errLastNotYet      = &Error{wire.InvalidRequest, "Batch record not found. The last offset in request is past acquired records."}
+	errNotAcquired     = &Error{wire.InvalidRecordState, "The offset cannot be acknowledged. The offset is not acquired."}
+	errNotOwner        = &Error{wire.InvalidRecordState, "Member is not the owner of offset"}
 	// errNoSharePartition is returned if the group has not fetched the partition from this broker.
-	errNoSharePartition = &Refusal{wire.UnknownTopicOrPartition, wire.UnknownTopicOrPartition.Error()}
-	errNoRenewal        = &Refusal{wire.InvalidRecordState, "Renewing acquisition locks is not enabled for the group."}
+	errNoSharePartition = &Error{wire.UnknownTopicOrPartition, wire.UnknownTopicOrPartition.Error()}
+	errNoRenewal        = &Error{wire.InvalidRecordState, "Renewing acquisition locks is not enabled for the group."}
 )
 
 // acknowledge applies a member's acknowledgements atomically. Only the member that has acquired a record may

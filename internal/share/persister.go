@@ -27,8 +27,8 @@ type PersisterOptions struct {
 	// Image returns the latest metadata image.
 	Image  func() *metadata.Image
 	Sender Sender
-	// Patience is how long requests are retried while a coordinator is moving or loading.
-	Patience time.Duration
+	// RetryTimeout is how long requests are retried while a coordinator is moving or loading.
+	RetryTimeout time.Duration
 }
 
 // Persister routes requests to the share coordinators. Its methods block and return a row for each requested partition.
@@ -105,7 +105,7 @@ func (p *Persister) run(group string, items []item, send func(broker int32, item
 	begun := p.o.Runtime.Monotonic()
 	for pause := firstPause; ; pause = min(2*pause, lastPause) {
 		open = p.round(group, items, results, open, send)
-		if len(open) == 0 || p.closed.Load() || p.o.Runtime.Monotonic()-begun+pause > p.o.Patience {
+		if len(open) == 0 || p.closed.Load() || p.o.Runtime.Monotonic()-begun+pause > p.o.RetryTimeout {
 			return results
 		}
 		p.o.Runtime.Sleep(pause)

@@ -12,27 +12,27 @@ func failAll(items []item, code wire.ErrorCode) []item {
 	return items
 }
 
-// RefuseInitialize returns a response that fails every partition of the request with code.
-func RefuseInitialize(q *wire.InitializeShareGroupStateRequest, code wire.ErrorCode) *wire.InitializeShareGroupStateResponse {
+// RejectInitialize returns a response that fails every partition of the request with code.
+func RejectInitialize(q *wire.InitializeShareGroupStateRequest, code wire.ErrorCode) *wire.InitializeShareGroupStateResponse {
 	return initializeResponse(failAll(initializeItems(q), code))
 }
 
-// RefuseRead returns a response that fails every partition of the request with code.
-func RefuseRead(q *wire.ReadShareGroupStateRequest, code wire.ErrorCode) *wire.ReadShareGroupStateResponse {
+// RejectRead returns a response that fails every partition of the request with code.
+func RejectRead(q *wire.ReadShareGroupStateRequest, code wire.ErrorCode) *wire.ReadShareGroupStateResponse {
 	return readResponse(failAll(readItems(q), code))
 }
 
-// RefuseWrite returns a response that fails every partition of the request with code.
-func RefuseWrite(q *wire.WriteShareGroupStateRequest, code wire.ErrorCode) *wire.WriteShareGroupStateResponse {
+// RejectWrite returns a response that fails every partition of the request with code.
+func RejectWrite(q *wire.WriteShareGroupStateRequest, code wire.ErrorCode) *wire.WriteShareGroupStateResponse {
 	return writeResponse(failAll(writeItems(q), code))
 }
 
-// RefuseDelete returns a response that fails every partition of the request with code.
-func RefuseDelete(q *wire.DeleteShareGroupStateRequest, code wire.ErrorCode) *wire.DeleteShareGroupStateResponse {
+// RejectDelete returns a response that fails every partition of the request with code.
+func RejectDelete(q *wire.DeleteShareGroupStateRequest, code wire.ErrorCode) *wire.DeleteShareGroupStateResponse {
 	return deleteResponse(failAll(deleteItems(q), code))
 }
 
-// RefuseReadSummary returns a response that fails every partition of the request with code.
-func RefuseReadSummary(q *wire.ReadShareGroupStateSummaryRequest, code wire.ErrorCode) *wire.ReadShareGroupStateSummaryResponse {
+// RejectReadSummary returns a response that fails every partition of the request with code.
+func RejectReadSummary(q *wire.ReadShareGroupStateSummaryRequest, code wire.ErrorCode) *wire.ReadShareGroupStateSummaryResponse {
 	return summaryResponse(failAll(summaryItems(q), code))
 }

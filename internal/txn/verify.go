@@ -50,10 +50,10 @@ func NewVerifier(o VerifierOptions) *Verifier {
 // Close waits for all verifications in progress to complete. Close the Sender first.
 func (v *Verifier) Close() { v.outbox.close() }
 
-// Ask adds the partitions to the transaction or, with VerifyOnly, verifies that they belong to it. It blocks and
+// Verify adds the partitions to the transaction or, with VerifyOnly, verifies that they belong to it. It blocks and
 // returns a code for each partition. All errors are retriable, except those indicating that the producer has no such
 // transaction.
-func (v *Verifier) Ask(add Addition) []wire.ErrorCode {
+func (v *Verifier) Verify(add Addition) []wire.ErrorCode {
 	rt, pause := v.o.Runtime, firstVerifyPause
 	for begun := rt.MonotonicMs(); ; pause = min(2*pause, v.o.Pause) {
 		codes := v.verifyOnce(add)

@@ -18,9 +18,9 @@ type Watch struct {
 // NewWatch returns a Watch that wraps base.
 func NewWatch(base FS) *Watch { return &Watch{base: base} }
 
-// Look returns the ages of the oldest running fsync and of the oldest other operation, measured in calls to Look. It
+// Poll returns the ages of the oldest running fsync and of the oldest other operation, measured in calls to Poll. It
 // must be called at regular intervals, and not concurrently.
-func (w *Watch) Look() (syncs, others int) { return w.syncs.poll(), w.others.poll() }
+func (w *Watch) Poll() (syncs, others int) { return w.syncs.poll(), w.others.poll() }
 
 // opTracker counts running operations in two generations. New operations join the young generation, and the generations
 // swap when the old one is empty. An operation that is still in the old generation after n polls has therefore been

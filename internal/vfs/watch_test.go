@@ -35,7 +35,7 @@ func TestWatchDetectsBlockedOperation(t *testing.T) {
 	}
 	look := func() (syncs, others int) {
 		work()
-		return w.Look()
+		return w.Poll()
 	}
 	for range 10 {
 		if syncs, others := look(); syncs+others != 0 {

@@ -48,7 +48,7 @@ func mirror(t *testing.T, here, there *fleet.Fleet) (run func() *harness.Process
 // TestMirrorMaker verifies that a three-broker brolga cluster and an Apache Kafka cluster mirror records in both
 // directions exactly once, even if MirrorMaker is killed.
 func TestMirrorMaker(t *testing.T) {
-	there := fleet.Seen(harness.StartKafka(t).Address)
+	there := fleet.External(harness.StartKafka(t).Address)
 	here := startThree(t)
 	createTopics(t, here, 3, "orders")
 	createTopics(t, there, 1, "payments")

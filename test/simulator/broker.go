@@ -191,7 +191,7 @@ func (p *process) handleStrays(image *metadata.Image) {
 		case known && id != (logdir.UUID{}):
 			_ = p.dirs.Delete(tp, id)
 		default:
-			_ = p.dirs.SetAside(tp)
+			_ = p.dirs.MarkStray(tp)
 		}
 	}
 }

@@ -63,7 +63,7 @@ func (f *follower) step() {
 			*resp = *response.(*wire.FetchResponse)
 		}
 		f.busy = false
-		f.f.Answered(err)
+		f.f.HandleResponse(err)
 		p.wakeFetches()
 		f.wakeIn(p.appendDelay())
 	})
@@ -125,7 +125,7 @@ func (p *process) serveFollower(req *wire.FetchRequest, reply func(any)) {
 
 // pollFetch completes a parked fetch if it has something to return.
 func (p *process) pollFetch(h *heldFetch, expired bool) (done bool) {
-	if !h.f.Look(h.begin, expired) {
+	if !h.f.Poll(h.begin, expired) {
 		return false
 	}
 	p.w.cancel(h.late)

@@ -23,7 +23,9 @@ const (
 func (p *process) buildShares() {
 	image := func() *metadata.Image { return p.feed.image }
 	p.shareStates = p.newShareStates()
-	p.persister = share.NewPersister(share.PersisterOptions{Runtime: p.runtime, Image: image, Sender: shareSender{p}, Patience: shareTimeout})
+	p.persister = share.NewPersister(share.PersisterOptions{
+		Runtime: p.runtime, Image: image, Sender: shareSender{p}, RetryTimeout: shareTimeout,
+	})
 	p.shares = share.NewLeader(share.LeaderOptions{
 		Runtime: p.runtime, States: p.persister, MaxSessions: 100, MaxBytes: 1 << 20, DeadLetters: deadLetters{p},
 		Find: func(topic wire.UUID, number int32) (share.Source, error) {

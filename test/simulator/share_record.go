@@ -128,7 +128,7 @@ func (r *sharedRecords) rejected(results []delivery) {
 // acksCompleted is called when a leader has responded to acknowledgements. A nil error means that the coordinator has
 // persisted them.
 func (r *sharedRecords) acksCompleted(s *shareSession, at sharedPartition, results []delivery, err error, began time.Duration) {
-	var rejection *share.Refusal
+	var rejection *share.Error
 	refused := errors.As(err, &rejection)
 	for i := range results {
 		d := &results[i]

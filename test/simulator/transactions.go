@@ -195,7 +195,7 @@ func (p *process) serveTransactional(req *produceRequest, reply func(any)) {
 		return
 	}
 	p.call(func() {
-		code := p.verifier.Ask(txn.Addition{TransactionalID: req.transactional, Producer: txn.Producer{ID: id, Epoch: epoch},
+		code := p.verifier.Verify(txn.Addition{TransactionalID: req.transactional, Producer: txn.Producer{ID: id, Epoch: epoch},
 			Partitions: []txn.Partition{{Topic: part.Topic(), Number: part.Number()}}, VerifyOnly: !req.adds})[0]
 		if code != wire.None {
 			reply(produced{code: code, offset: -1})

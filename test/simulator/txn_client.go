@@ -310,7 +310,7 @@ func (t *txnClient) putOffset(req *wire.TxnOffsetCommitRequest, at txn.Partition
 	t.w.request(t.client.id, nil, to, "offset", groupWait, func(p *process, reply func(any)) {
 		p.call(func() {
 			resp := p.groups.TxnOffsetCommit(version, req, func(int32) wire.ErrorCode {
-				return p.verifier.Ask(txn.Addition{TransactionalID: req.TransactionalId,
+				return p.verifier.Verify(txn.Addition{TransactionalID: req.TransactionalId,
 					Producer:   txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch},
 					Partitions: []txn.Partition{at}, VerifyOnly: version < 5})[0]
 			})

@@ -41,10 +41,10 @@ func (r *round) runCheckers(v *verdict) error {
 	var found []string
 	found, v.Measured = history.CheckAll(r.h, r.shape.envelope())
 	v.Found = append(v.Found, found...)
-	if n := r.h.SentAnew(); n > 0 {
+	if n := r.h.Resent(); n > 0 {
 		v.Measured = append(v.Measured, fmt.Sprintf("I4 no duplicates: %s sent %d records again under another epoch", r.shape.library, n))
 	}
-	v.Judged, v.Idle = history.Judged(r.h), history.Idle(r.h)
+	v.Judged, v.Idle = history.Examined(r.h), history.Idle(r.h)
 	v.LeaderChanges = leaderChanges(r.h)
 	return nil
 }

@@ -75,8 +75,8 @@ func New(t testing.TB, n int, overrides ...string) *Fleet {
 	return f
 }
 
-// Seen returns a Fleet for a broker that was started elsewhere. Only its client methods may be used.
-func Seen(address string) *Fleet { return &Fleet{Nodes: []*Node{{ID: 1, Address: address}}} }
+// External returns a Fleet for a broker that was started elsewhere. Only its client methods may be used.
+func External(address string) *Fleet { return &Fleet{Nodes: []*Node{{ID: 1, Address: address}}} }
 
 // Start starts n formatted nodes and waits until all brokers are registered.
 func Start(t testing.TB, n int, overrides ...string) *Fleet {

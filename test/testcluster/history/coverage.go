@@ -3,8 +3,8 @@ package history
 // A checker that reports nothing either found no violation or had nothing to examine. To distinguish the two, this file
 // counts the observations that each checker examines.
 
-// Judged returns the number of observations that each checker examined, by invariant ID.
-func Judged(h *History) map[string]int {
+// Examined returns the number of observations that each checker examined, by invariant ID.
+func Examined(h *History) map[string]int {
 	all := map[string]int{}
 	for _, c := range Checkers() {
 		all[c.ID()] = c.facts(h)

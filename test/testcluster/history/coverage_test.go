@@ -8,7 +8,7 @@ import (
 // TestEmptyHistoryHasNoObservations verifies that an empty history contains no observations for any checker.
 func TestEmptyHistoryHasNoObservations(t *testing.T) {
 	h := &History{}
-	for id, facts := range Judged(h) {
+	for id, facts := range Examined(h) {
 		if facts != 0 {
 			t.Errorf("%s judged %d facts of nothing", id, facts)
 		}
@@ -24,7 +24,7 @@ func TestJudged(t *testing.T) {
 		"I1": 3, "I2": 14, "I3": 5, "I4": 2, "I5": 3, "I6": 2, "I7": 4, "I8": 2, "I12": 1, "I15": 4, "I16": 11,
 		"I17": 4, "I18": 2, "I19": 2, "I20": 0, "I21": 0, "I24": 1, "I25": 2,
 	} {
-		if got := Judged(good())[id]; got != want {
+		if got := Examined(good())[id]; got != want {
 			t.Errorf("%s judged %d facts, want %d", id, got, want)
 		}
 	}
@@ -45,7 +45,7 @@ func TestJudged(t *testing.T) {
 	} {
 		h := good()
 		c.change(h)
-		if got := Judged(h)[c.id]; got != c.want {
+		if got := Examined(h)[c.id]; got != c.want {
 			t.Errorf("%s: %s judged %d facts, want %d", name, c.id, got, c.want)
 		}
 	}
@@ -63,7 +63,7 @@ func TestIdle(t *testing.T) {
 func TestResentRecords(t *testing.T) {
 	again := func(resent bool, first, second Sender) *History {
 		h := good()
-		h.Produces[2].Anew = resent
+		h.Produces[2].MayResend = resent
 		h.Final = append(h.Final, Poll{t0, "last", 3, 4, "a2", 0, 0})
 		for i := range h.Replicas[:2] {
 			b := h.Replicas[i].Batches
@@ -82,13 +82,13 @@ func TestResentRecords(t *testing.T) {
 		"the same":         {again(true, Sender{7, 1}, Sender{7, 1}), 0},
 		"not this library": {again(false, Sender{7, 0}, Sender{7, 1}), 0},
 	} {
-		if got, found := c.h.SentAnew(), len(Duplicates(c.h)); got != c.resent || found != 1-c.resent {
+		if got, found := c.h.Resent(), len(Duplicates(c.h)); got != c.resent || found != 1-c.resent {
 			t.Errorf("%s: %d sent anew, %d duplicates", name, got, found)
 		}
 	}
 	h := again(true, Sender{7, 0}, Sender{7, 1})
 	h.Replicas = nil
-	if h.SentAnew() != 0 || len(Duplicates(h)) != 1 {
+	if h.Resent() != 0 || len(Duplicates(h)) != 1 {
 		t.Error("excused without having seen the senders")
 	}
 }

@@ -32,9 +32,9 @@ type Produce struct {
 	Invoked, Ended time.Duration
 	Outcome        Outcome
 	Offset         int64 // if OK
-	// Anew is set for client libraries that increase their producer epoch after an error, and then
+	// MayResend is set for client libraries that increase their producer epoch after an error, and then
 	// send records whose outcome is unknown a second time.
-	Anew bool
+	MayResend bool
 }
 
 // Poll is a record that a consumer received.

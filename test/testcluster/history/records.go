@@ -125,9 +125,9 @@ func Duplicates(h *History) []string {
 	return f
 }
 
-// SentAnew counts the records that producers sent twice under different epochs; see Produce.Anew. A broker cannot
+// Resent counts the records that producers sent twice under different epochs; see Produce.MayResend. A broker cannot
 // recognize these as duplicates.
-func (h *History) SentAnew() int {
+func (h *History) Resent() int {
 	n := 0
 	for _, d := range h.duplicates() {
 		if d.resent() {
@@ -169,7 +169,7 @@ func (h *History) duplicates() []duplicate {
 	var all []duplicate
 	once, resent, senders := h.onceOnly(), map[string]bool{}, map[place]Sender{}
 	for _, p := range h.Produces {
-		resent[p.Value] = p.Anew
+		resent[p.Value] = p.MayResend
 	}
 	for _, r := range h.Replicas {
 		for _, b := range r.Batches {

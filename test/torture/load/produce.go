@@ -94,7 +94,7 @@ func (l *Load) invoke(producer string, partition int32, value string, promise bo
 	l.H.Record(func(h *history.History) {
 		index = len(h.Produces)
 		h.Produces = append(h.Produces, history.Produce{
-			Partition: l.partitionOf(partition), Producer: producer, Value: value, Invoked: l.now(), Anew: l.Library == Librdkafka,
+			Partition: l.partitionOf(partition), Producer: producer, Value: value, Invoked: l.now(), MayResend: l.Library == Librdkafka,
 		})
 	})
 	if !promise {
