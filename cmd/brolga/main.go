@@ -23,7 +23,7 @@ func main() {
 	env := process.SystemEnv()
 	env.Server = daemon.Run
 	env.ServerConfig = daemon.Load
-	if container.Inside() {
+	if container.InContainer() {
 		env.ContainerConfig = func() (config.Properties, map[string]string, error) { return container.Configuration(os.Environ()) }
 	}
 	env.WebConsole = console.Run
@@ -41,7 +41,7 @@ func runQuorum(args []string, stdout, stderr io.Writer) int {
 
 // loadServerConfig is like daemon.Load, but in a container it defaults to the configuration from the environment.
 func loadServerConfig(args []string) (*config.Static, error) {
-	if len(args) > 0 || !container.Inside() {
+	if len(args) > 0 || !container.InContainer() {
 		return daemon.Load(args)
 	}
 	props, _, err := container.Configuration(os.Environ())

@@ -20,7 +20,7 @@ func (a *API) addPartitionsToTxn(c *Call, req *wire.AddPartitionsToTxnRequest) *
 		return a.AddPartitionsForLeaders(req)
 	}
 	resp := &wire.AddPartitionsToTxnResponse{}
-	add, missing, anyMissing := a.addition(c, req.V3AndBelowTransactionalId,
+	add, missing, anyMissing := a.partitionsToAdd(c, req.V3AndBelowTransactionalId,
 		txn.Producer{ID: req.V3AndBelowProducerId, Epoch: req.V3AndBelowProducerEpoch}, req.V3AndBelowTopics)
 	code := wire.OperationNotAttempted
 	if !anyMissing {
@@ -47,7 +47,7 @@ func (a *API) AddPartitionsForLeaders(req *wire.AddPartitionsToTxnRequest) *wire
 	for i := range req.Transactions {
 		q, out := &req.Transactions[i], &resp.ResultsByTransaction[i]
 		out.TransactionalId = q.TransactionalId
-		add, missing, anyMissing := a.addition(c, q.TransactionalId, txn.Producer{ID: q.ProducerId, Epoch: q.ProducerEpoch}, q.Topics)
+		add, missing, anyMissing := a.partitionsToAdd(c, q.TransactionalId, txn.Producer{ID: q.ProducerId, Epoch: q.ProducerEpoch}, q.Topics)
 		if anyMissing {
 			codes := slices.Repeat([]wire.ErrorCode{wire.OperationNotAttempted}, len(missing))
 			out.TopicResults = addedResults(q.Topics, missing, codes)

@@ -81,7 +81,7 @@ func (a *API) fillApiVersions(c *Call, resp *wire.ApiVersionsResponse) {
 func (a *API) servedVersions(c *Call) []wire.ApiVersionsResponseApiVersion {
 	kind := a.listenerKind(c.Conn.Listener())
 	node := kind == wire.ControllerListener && state(c.Conn).softwareName == wire.NodeSoftwareName
-	consumers := allServe(a.Image(), metadata.ConsumerGroupsServed)
+	consumers := allBrokersSupport(a.Image(), metadata.ConsumerGroupsServed)
 	keys := make([]wire.ApiVersionsResponseApiVersion, 0, len(a.rows))
 	for _, r := range a.sorted {
 		key := r.key
@@ -92,7 +92,7 @@ func (a *API) servedVersions(c *Call) []wire.ApiVersionsResponseApiVersion {
 			continue // clients assume that their coordinator supports the same APIs as this broker
 		}
 		v := wire.ApiVersionsResponseApiVersion{ApiKey: key, MinVersion: r.min, MaxVersion: r.max}
-		if r.servedBy != here {
+		if r.servedBy != servedLocally {
 			// The active controller handles this API and may run a different release.
 			v.MaxVersion = max(v.MinVersion, min(v.MaxVersion, a.controllerServes(key, v.MaxVersion)))
 		}

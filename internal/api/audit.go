@@ -25,7 +25,7 @@ func (a *API) logDecision(listener string, key int16, q *auth.Request, v auth.De
 	level, word := slog.LevelInfo, "Denied"
 	if v.Allowed {
 		word = "Allowed"
-		if !changes(q.Operation) {
+		if !isAdminOperation(q.Operation) {
 			level = slog.LevelDebug
 		}
 	}
@@ -80,8 +80,8 @@ func (s *Logins) logLogin(principal auth.Principal, from netip.Addr, listener, m
 		slog.GroupAttrs(logging.AuditKey, fields...))
 }
 
-// changes reports whether an operation modifies anything other than records and offsets.
-func changes(op auth.Operation) bool {
+// isAdminOperation reports whether an operation modifies anything other than records and offsets.
+func isAdminOperation(op auth.Operation) bool {
 	return op == auth.Create || op == auth.Delete || op == auth.Alter || op == auth.AlterConfigs
 }
 

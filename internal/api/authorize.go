@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Requests are authorized before their handler runs, with the ACLs of the same image that the handler uses. table.go
+// Requests are authorized before their handler runs, with the ACLs of the same image that the handler uses. dispatch_table.go
 // names the authorization of each API. Resources that the client may not access are removed from the request, so that
 // the handler never sees them.
 
@@ -41,7 +41,7 @@ func onCluster[Q, R any, PR response[R]](op auth.Operation, method func(*API, *C
 		panic("BUG: a response without a top-level error code needs its own authorization")
 	}
 	return authorized(func(a *API, c *Call, _ *Q) (*R, func(*R)) {
-		if a.mayCluster(c, op) {
+		if a.checkClusterAccess(c, op) {
 			return nil, nil
 		}
 		resp := new(R)
@@ -55,7 +55,7 @@ func onCluster[Q, R any, PR response[R]](op auth.Operation, method func(*API, *C
 // denied request themselves.
 func onController[Q, R any](op auth.Operation, method func(*API, *Call, *Q) *R) func(*API, *Call, *Q) *R {
 	return authorized(func(a *API, c *Call, _ *Q) (*R, func(*R)) {
-		if !a.mayCluster(c, op) {
+		if !a.checkClusterAccess(c, op) {
 			c.unreachable = wire.ClusterAuthorizationFailed
 		}
 		return nil, nil
@@ -81,14 +81,14 @@ func (a *API) isAllowed(c *Call, op auth.Operation, kind auth.ResourceType, name
 	return a.Authorizer.Decide(c.Image.ACLIndex(), &q).Allowed
 }
 
-// may is like isAllowed for resources that the client has named. The decision is logged.
-func (a *API) may(c *Call, op auth.Operation, kind auth.ResourceType, name string) bool {
+// checkAccess is like isAllowed for resources that the client has named. The decision is logged.
+func (a *API) checkAccess(c *Call, op auth.Operation, kind auth.ResourceType, name string) bool {
 	return a.decide(c, op, kind, name, true)
 }
 
-// mayEverywhere is like may for a cluster permission that makes per-resource checks unnecessary. A denial is not
+// hasClusterWideAccess is like may for a cluster permission that makes per-resource checks unnecessary. A denial is not
 // logged, because the caller then checks each resource.
-func (a *API) mayEverywhere(c *Call, op auth.Operation) bool {
+func (a *API) hasClusterWideAccess(c *Call, op auth.Operation) bool {
 	return a.decide(c, op, auth.Cluster, auth.ClusterName, false)
 }
 
@@ -107,8 +107,8 @@ func (a *API) decide(c *Call, op auth.Operation, kind auth.ResourceType, name st
 	return v.Allowed
 }
 
-func (a *API) mayCluster(c *Call, op auth.Operation) bool {
-	return a.may(c, op, auth.Cluster, auth.ClusterName)
+func (a *API) checkClusterAccess(c *Call, op auth.Operation) bool {
+	return a.checkAccess(c, op, auth.Cluster, auth.ClusterName)
 }
 
 // authorizedOperations returns the bit field of the operations that the client may perform.

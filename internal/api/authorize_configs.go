@@ -7,32 +7,32 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// mayConfigs authorizes an operation on the configs of a resource. It returns the error code.
-func (a *API) mayConfigs(c *Call, op auth.Operation, kind int8, name string) wire.ErrorCode {
+// checkConfigsAccess authorizes an operation on the configs of a resource. It returns the error code.
+func (a *API) checkConfigsAccess(c *Call, op auth.Operation, kind int8, name string) wire.ErrorCode {
 	switch kind {
 	case resourceTopic:
-		if !a.mayTopic(c, op, name) {
+		if !a.checkTopicAccess(c, op, name) {
 			return wire.TopicAuthorizationFailed
 		}
 	case resourceGroup:
-		if !a.may(c, op, auth.Group, name) {
+		if !a.checkAccess(c, op, auth.Group, name) {
 			return wire.GroupAuthorizationFailed
 		}
 	default:
-		if !a.mayCluster(c, op) {
+		if !a.checkClusterAccess(c, op) {
 			return wire.ClusterAuthorizationFailed
 		}
 	}
 	return wire.None
 }
 
-// mayNameTopic requires WRITE on the topic that a config sets as a group's dead-letter topic, because the broker writes
+// canDescribeTopic requires WRITE on the topic that a config sets as a group's dead-letter topic, because the broker writes
 // there with its own identity. It returns the error code.
-func (a *API) mayNameTopic(c *Call, kind int8, key string, value *string) wire.ErrorCode {
+func (a *API) canDescribeTopic(c *Call, kind int8, key string, value *string) wire.ErrorCode {
 	if kind != resourceGroup || key != "errors.deadletterqueue.topic.name" || value == nil {
 		return wire.None
 	}
-	if topic := strings.TrimSpace(*value); topic != "" && !a.mayTopic(c, auth.Write, topic) {
+	if topic := strings.TrimSpace(*value); topic != "" && !a.checkTopicAccess(c, auth.Write, topic) {
 		return wire.TopicAuthorizationFailed
 	}
 	return wire.None
@@ -43,7 +43,7 @@ func authorizeDescribeConfigs(
 ) (*wire.DescribeConfigsResponse, func(*wire.DescribeConfigsResponse)) {
 	var rows []wire.DescribeConfigsResponseDescribeConfigsResult
 	req.Resources, _ = split(req.Resources, func(r *wire.DescribeConfigsRequestDescribeConfigsResource) bool {
-		code := a.mayConfigs(c, auth.DescribeConfigs, r.ResourceType, r.ResourceName)
+		code := a.checkConfigsAccess(c, auth.DescribeConfigs, r.ResourceType, r.ResourceName)
 		if code != wire.None {
 			message := code.Error()
 			rows = append(rows, wire.DescribeConfigsResponseDescribeConfigsResult{
@@ -59,10 +59,10 @@ func authorizeDescribeConfigs(
 func authorizeAlterConfigs(a *API, c *Call, req *wire.AlterConfigsRequest) (*wire.AlterConfigsResponse, func(*wire.AlterConfigsResponse)) {
 	var rows []wire.AlterConfigsResponseAlterConfigsResourceResponse
 	req.Resources, _ = split(req.Resources, func(r *wire.AlterConfigsRequestAlterConfigsResource) bool {
-		code := a.mayConfigs(c, auth.AlterConfigs, r.ResourceType, r.ResourceName)
+		code := a.checkConfigsAccess(c, auth.AlterConfigs, r.ResourceType, r.ResourceName)
 		for _, config := range r.Configs {
 			if code == wire.None {
-				code = a.mayNameTopic(c, r.ResourceType, config.Name, config.Value)
+				code = a.canDescribeTopic(c, r.ResourceType, config.Name, config.Value)
 			}
 		}
 		if code != wire.None {
@@ -83,11 +83,11 @@ func authorizeIncrementalAlterConfigs(
 ) (*wire.IncrementalAlterConfigsResponse, func(*wire.IncrementalAlterConfigsResponse)) {
 	var rows []wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse
 	req.Resources, _ = split(req.Resources, func(r *wire.IncrementalAlterConfigsRequestAlterConfigsResource) bool {
-		code := a.mayConfigs(c, auth.AlterConfigs, r.ResourceType, r.ResourceName)
+		code := a.checkConfigsAccess(c, auth.AlterConfigs, r.ResourceType, r.ResourceName)
 		for _, config := range r.Configs {
 			const deleteOperation = 1
 			if code == wire.None && config.ConfigOperation != deleteOperation {
-				code = a.mayNameTopic(c, r.ResourceType, config.Name, config.Value)
+				code = a.canDescribeTopic(c, r.ResourceType, config.Name, config.Value)
 			}
 		}
 		if code != wire.None {
@@ -105,7 +105,7 @@ func authorizeIncrementalAlterConfigs(
 func authorizeDescribeCluster(
 	a *API, c *Call, req *wire.DescribeClusterRequest,
 ) (*wire.DescribeClusterResponse, func(*wire.DescribeClusterResponse)) {
-	if a.listenerKind(c.Conn.Listener()) == wire.ControllerListener && !a.mayCluster(c, auth.Alter) {
+	if a.listenerKind(c.Conn.Listener()) == wire.ControllerListener && !a.checkClusterAccess(c, auth.Alter) {
 		resp := &wire.DescribeClusterResponse{}
 		resp.SetDefaults()
 		return rejectCluster(resp, wire.ClusterAuthorizationFailed, wire.ClusterAuthorizationFailed.Error()), nil
@@ -120,7 +120,7 @@ func authorizeDescribeCluster(
 func authorizeAlterReplicaLogDirs(
 	a *API, c *Call, req *wire.AlterReplicaLogDirsRequest,
 ) (*wire.AlterReplicaLogDirsResponse, func(*wire.AlterReplicaLogDirsResponse)) {
-	if a.mayCluster(c, auth.Alter) {
+	if a.checkClusterAccess(c, auth.Alter) {
 		return nil, nil
 	}
 	resp := &wire.AlterReplicaLogDirsResponse{}

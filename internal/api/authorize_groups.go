@@ -13,7 +13,7 @@ func onGroup[Q, R any, PR response[R]](
 	op auth.Operation, group func(*Q) string, reject func(*R, wire.ErrorCode), method func(*API, *Call, *Q) *R,
 ) func(*API, *Call, *Q) *R {
 	return authorized(func(a *API, c *Call, req *Q) (*R, func(*R)) {
-		if a.may(c, op, auth.Group, group(req)) {
+		if a.checkAccess(c, op, auth.Group, group(req)) {
 			return nil, nil
 		}
 		resp := new(R)
@@ -25,13 +25,13 @@ func onGroup[Q, R any, PR response[R]](
 
 func authorizeOffsetCommit(a *API, c *Call, req *wire.OffsetCommitRequest) (*wire.OffsetCommitResponse, func(*wire.OffsetCommitResponse)) {
 	code := wire.TopicAuthorizationFailed
-	group := a.may(c, auth.Read, auth.Group, req.GroupId)
+	group := a.checkAccess(c, auth.Read, auth.Group, req.GroupId)
 	if !group {
 		code = wire.GroupAuthorizationFailed
 	}
 	kept, denied := split(req.Topics, func(t *wire.OffsetCommitRequestTopic) bool {
 		name := nameOf(c.Image, t.Name, t.TopicId)
-		return group && (name == "" || a.mayTopic(c, auth.Read, name))
+		return group && (name == "" || a.checkTopicAccess(c, auth.Read, name))
 	})
 	req.Topics = kept
 	finish := func(resp *wire.OffsetCommitResponse) {
@@ -60,7 +60,7 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 		return name == "" || a.isAllowed(c, auth.Describe, auth.Topic, name)
 	}
 	if c.Version < 8 {
-		if !a.may(c, auth.Describe, auth.Group, req.GroupId) {
+		if !a.checkAccess(c, auth.Describe, auth.Group, req.GroupId) {
 			resp := &wire.OffsetFetchResponse{ErrorCode: wire.GroupAuthorizationFailed}
 			for _, t := range req.Topics {
 				row := wire.OffsetFetchResponseTopic{Name: t.Name}
@@ -93,7 +93,7 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 		}
 	}
 	groups, deniedGroups := split(req.Groups, func(g *wire.OffsetFetchRequestGroup) bool {
-		return a.may(c, auth.Describe, auth.Group, g.GroupId)
+		return a.checkAccess(c, auth.Describe, auth.Group, g.GroupId)
 	})
 	everything := make([]bool, len(groups)) // by index, because a group may be listed twice
 	for i, g := range groups {
@@ -130,13 +130,13 @@ func authorizeFindCoordinator(
 	a *API, c *Call, req *wire.FindCoordinatorRequest,
 ) (*wire.FindCoordinatorResponse, func(*wire.FindCoordinatorResponse)) {
 	kind, code := auth.Group, wire.GroupAuthorizationFailed
-	may := func(key string) bool { return a.may(c, auth.Describe, kind, key) }
+	may := func(key string) bool { return a.checkAccess(c, auth.Describe, kind, key) }
 	switch req.KeyType {
 	case coordinatorTransaction:
 		kind, code = auth.TransactionalID, wire.TransactionalIdAuthorizationFailed
 	case coordinatorShare:
 		code = wire.ClusterAuthorizationFailed
-		may = func(string) bool { return a.mayCluster(c, auth.ClusterAction) }
+		may = func(string) bool { return a.checkClusterAccess(c, auth.ClusterAction) }
 	}
 	if c.Version < 4 {
 		if may(req.Key) {
@@ -160,7 +160,7 @@ func authorizeFindCoordinator(
 func authorizeDescribeGroups(
 	a *API, c *Call, req *wire.DescribeGroupsRequest,
 ) (*wire.DescribeGroupsResponse, func(*wire.DescribeGroupsResponse)) {
-	kept, denied := split(req.Groups, func(g *string) bool { return a.may(c, auth.Describe, auth.Group, *g) })
+	kept, denied := split(req.Groups, func(g *string) bool { return a.checkAccess(c, auth.Describe, auth.Group, *g) })
 	req.Groups = kept
 	return nil, func(resp *wire.DescribeGroupsResponse) {
 		for i := range resp.Groups {
@@ -189,7 +189,7 @@ func authorizeListGroups(a *API, c *Call, _ *wire.ListGroupsRequest) (*wire.List
 }
 
 func authorizeDeleteGroups(a *API, c *Call, req *wire.DeleteGroupsRequest) (*wire.DeleteGroupsResponse, func(*wire.DeleteGroupsResponse)) {
-	kept, denied := split(req.GroupsNames, func(g *string) bool { return a.may(c, auth.Delete, auth.Group, *g) })
+	kept, denied := split(req.GroupsNames, func(g *string) bool { return a.checkAccess(c, auth.Delete, auth.Group, *g) })
 	req.GroupsNames = kept
 	return nil, func(resp *wire.DeleteGroupsResponse) {
 		for _, id := range denied {
@@ -199,10 +199,10 @@ func authorizeDeleteGroups(a *API, c *Call, req *wire.DeleteGroupsRequest) (*wir
 }
 
 func authorizeOffsetDelete(a *API, c *Call, req *wire.OffsetDeleteRequest) (*wire.OffsetDeleteResponse, func(*wire.OffsetDeleteResponse)) {
-	if !a.may(c, auth.Delete, auth.Group, req.GroupId) {
+	if !a.checkAccess(c, auth.Delete, auth.Group, req.GroupId) {
 		return &wire.OffsetDeleteResponse{ErrorCode: wire.GroupAuthorizationFailed}, nil
 	}
-	kept, denied := split(req.Topics, func(t *wire.OffsetDeleteRequestTopic) bool { return a.mayTopic(c, auth.Read, t.Name) })
+	kept, denied := split(req.Topics, func(t *wire.OffsetDeleteRequestTopic) bool { return a.checkTopicAccess(c, auth.Read, t.Name) })
 	req.Topics = kept
 	return nil, func(resp *wire.OffsetDeleteResponse) {
 		for _, t := range denied {
@@ -220,11 +220,11 @@ func authorizeOffsetDelete(a *API, c *Call, req *wire.OffsetDeleteRequest) (*wir
 func authorizeConsumerGroupDescribe(
 	a *API, c *Call, req *wire.ConsumerGroupDescribeRequest,
 ) (*wire.ConsumerGroupDescribeResponse, func(*wire.ConsumerGroupDescribeResponse)) {
-	kept, denied := split(req.GroupIds, func(g *string) bool { return a.may(c, auth.Describe, auth.Group, *g) })
+	kept, denied := split(req.GroupIds, func(g *string) bool { return a.checkAccess(c, auth.Describe, auth.Group, *g) })
 	req.GroupIds = kept
 	return nil, func(resp *wire.ConsumerGroupDescribeResponse) {
 		for i := range resp.Groups {
-			if g := &resp.Groups[i]; !a.seesTopicsOf(c, g) {
+			if g := &resp.Groups[i]; !a.canDescribeAssignedTopics(c, g) {
 				message := "The group has described topic(s) that the client is not authorized to describe."
 				hidden := wire.ConsumerGroupDescribeResponseDescribedGroup{}
 				hidden.SetDefaults()
@@ -241,8 +241,8 @@ func authorizeConsumerGroupDescribe(
 	}
 }
 
-// seesTopicsOf reports whether the client may describe all topics in the current and target assignments of a group.
-func (a *API) seesTopicsOf(c *Call, g *wire.ConsumerGroupDescribeResponseDescribedGroup) bool {
+// canDescribeAssignedTopics reports whether the client may describe all topics in the current and target assignments of a group.
+func (a *API) canDescribeAssignedTopics(c *Call, g *wire.ConsumerGroupDescribeResponseDescribedGroup) bool {
 	hidden := func(t wire.ConsumerGroupDescribeResponseTopicPartitions) bool {
 		return !a.isAllowed(c, auth.Describe, auth.Topic, t.TopicName)
 	}

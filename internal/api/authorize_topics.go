@@ -8,8 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-func (a *API) mayTopic(c *Call, op auth.Operation, name string) bool {
-	return a.may(c, op, auth.Topic, name)
+func (a *API) checkTopicAccess(c *Call, op auth.Operation, name string) bool {
+	return a.checkAccess(c, op, auth.Topic, name)
 }
 
 // nameOf returns the name of a topic, or "" for an unknown ID. Unknown IDs need no authorization,
@@ -25,7 +25,9 @@ func nameOf(image *metadata.Image, name string, id wire.UUID) string {
 }
 
 func authorizeListOffsets(a *API, c *Call, req *wire.ListOffsetsRequest) (*wire.ListOffsetsResponse, func(*wire.ListOffsetsResponse)) {
-	kept, denied := split(req.Topics, func(t *wire.ListOffsetsRequestListOffsetsTopic) bool { return a.mayTopic(c, auth.Describe, t.Name) })
+	kept, denied := split(req.Topics, func(t *wire.ListOffsetsRequestListOffsetsTopic) bool {
+		return a.checkTopicAccess(c, auth.Describe, t.Name)
+	})
 	req.Topics = kept
 	return nil, func(resp *wire.ListOffsetsResponse) {
 		for _, t := range denied {
@@ -49,7 +51,7 @@ func authorizeOffsetForLeaderEpoch(
 		return nil, nil
 	}
 	kept, denied := split(req.Topics, func(t *wire.OffsetForLeaderEpochRequestOffsetForLeaderTopic) bool {
-		return a.mayTopic(c, auth.Describe, t.Topic)
+		return a.checkTopicAccess(c, auth.Describe, t.Topic)
 	})
 	req.Topics = kept
 	return nil, func(resp *wire.OffsetForLeaderEpochResponse) {
@@ -82,11 +84,11 @@ func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.Metada
 			if name = nameOf(c.Image, name, t.TopicId); name == "" {
 				return true
 			}
-			if !a.mayTopic(c, auth.Describe, name) {
+			if !a.checkTopicAccess(c, auth.Describe, name) {
 				return false
 			}
 			creates := c.Image.TopicByName(name) == nil && req.AllowAutoTopicCreation && a.Config().Static.Bool("auto.create.topics.enable")
-			return !creates || a.mayEverywhere(c, auth.Create) || a.mayTopic(c, auth.Create, name)
+			return !creates || a.hasClusterWideAccess(c, auth.Create) || a.checkTopicAccess(c, auth.Create, name)
 		})
 		req.Topics, denied = kept, no
 		if padded = len(kept) == 0 && c.Version == 0; padded { // an empty list would mean all
@@ -134,7 +136,7 @@ func authorizeDescribeTopicPartitions(
 		}
 	}
 	kept, denied := split(req.Topics, func(t *wire.DescribeTopicPartitionsRequestTopicRequest) bool {
-		return all || a.mayTopic(c, auth.Describe, t.Name)
+		return all || a.checkTopicAccess(c, auth.Describe, t.Name)
 	})
 	req.Topics = kept
 	finish := func(resp *response) {
@@ -160,9 +162,9 @@ func authorizeDescribeTopicPartitions(
 }
 
 func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wire.CreateTopicsResponse, func(*wire.CreateTopicsResponse)) {
-	everywhere := a.mayEverywhere(c, auth.Create)
+	everywhere := a.hasClusterWideAccess(c, auth.Create)
 	kept, denied := split(req.Topics, func(t *wire.CreateTopicsRequestCreatableTopic) bool {
-		return everywhere || a.mayTopic(c, auth.Create, t.Name)
+		return everywhere || a.checkTopicAccess(c, auth.Create, t.Name)
 	})
 	req.Topics = kept
 	return nil, func(resp *wire.CreateTopicsResponse) {
@@ -183,14 +185,14 @@ func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wir
 }
 
 func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wire.DeleteTopicsResponse, func(*wire.DeleteTopicsResponse)) {
-	names, deniedNames := split(req.TopicNames, func(name *string) bool { return a.mayTopic(c, auth.Delete, *name) })
+	names, deniedNames := split(req.TopicNames, func(name *string) bool { return a.checkTopicAccess(c, auth.Delete, *name) })
 	topics, denied := split(req.Topics, func(t *wire.DeleteTopicsRequestDeleteTopicState) bool {
 		name := ""
 		if t.Name != nil {
 			name = *t.Name
 		}
 		name = nameOf(c.Image, name, t.TopicId)
-		return name == "" || a.mayTopic(c, auth.Delete, name)
+		return name == "" || a.checkTopicAccess(c, auth.Delete, name)
 	})
 	req.TopicNames, req.Topics = names, topics
 	// Like Kafka, report a missing topic as unknown only if the client may describe it.
@@ -217,7 +219,9 @@ func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wir
 func authorizeDeleteRecords(
 	a *API, c *Call, req *wire.DeleteRecordsRequest,
 ) (*wire.DeleteRecordsResponse, func(*wire.DeleteRecordsResponse)) {
-	kept, denied := split(req.Topics, func(t *wire.DeleteRecordsRequestDeleteRecordsTopic) bool { return a.mayTopic(c, auth.Delete, t.Name) })
+	kept, denied := split(req.Topics, func(t *wire.DeleteRecordsRequestDeleteRecordsTopic) bool {
+		return a.checkTopicAccess(c, auth.Delete, t.Name)
+	})
 	req.Topics = kept
 	return nil, func(resp *wire.DeleteRecordsResponse) {
 		for _, t := range denied {
@@ -236,7 +240,7 @@ func authorizeCreatePartitions(
 	a *API, c *Call, req *wire.CreatePartitionsRequest,
 ) (*wire.CreatePartitionsResponse, func(*wire.CreatePartitionsResponse)) {
 	kept, denied := split(req.Topics, func(t *wire.CreatePartitionsRequestCreatePartitionsTopic) bool {
-		return a.mayTopic(c, auth.Alter, t.Name)
+		return a.checkTopicAccess(c, auth.Alter, t.Name)
 	})
 	req.Topics = kept
 	return nil, func(resp *wire.CreatePartitionsResponse) {
@@ -251,7 +255,9 @@ func authorizeCreatePartitions(
 func authorizeDescribeProducers(
 	a *API, c *Call, req *wire.DescribeProducersRequest,
 ) (*wire.DescribeProducersResponse, func(*wire.DescribeProducersResponse)) {
-	kept, denied := split(req.Topics, func(t *wire.DescribeProducersRequestTopicRequest) bool { return a.mayTopic(c, auth.Read, t.Name) })
+	kept, denied := split(req.Topics, func(t *wire.DescribeProducersRequestTopicRequest) bool {
+		return a.checkTopicAccess(c, auth.Read, t.Name)
+	})
 	req.Topics = kept
 	return nil, func(resp *wire.DescribeProducersResponse) {
 		for _, t := range denied {

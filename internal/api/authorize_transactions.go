@@ -5,8 +5,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-func (a *API) mayTransaction(c *Call, op auth.Operation, id string) bool {
-	return a.may(c, op, auth.TransactionalID, id)
+func (a *API) checkTransactionAccess(c *Call, op auth.Operation, id string) bool {
+	return a.checkAccess(c, op, auth.TransactionalID, id)
 }
 
 func authorizeInitProducerID(
@@ -16,14 +16,14 @@ func authorizeInitProducerID(
 	resp.SetDefaults()
 	resp.ProducerEpoch = noProducerEpoch
 	if req.TransactionalId != nil {
-		if a.mayTransaction(c, auth.Write, *req.TransactionalId) {
+		if a.checkTransactionAccess(c, auth.Write, *req.TransactionalId) {
 			return nil, nil
 		}
 		resp.ErrorCode = wire.TransactionalIdAuthorizationFailed
 		return resp, nil
 	}
 	// WRITE on any topic includes idempotent writes (KIP-679).
-	if a.Authorizer.DecideAny(c.Image.ACLIndex(), c.request(auth.Write, auth.Topic, "")) || a.mayCluster(c, auth.IdempotentWrite) {
+	if a.Authorizer.DecideAny(c.Image.ACLIndex(), c.request(auth.Write, auth.Topic, "")) || a.checkClusterAccess(c, auth.IdempotentWrite) {
 		return nil, nil
 	}
 	resp.ErrorCode = wire.ClusterAuthorizationFailed
@@ -34,13 +34,13 @@ func authorizeAddPartitionsToTxn(
 	a *API, c *Call, req *wire.AddPartitionsToTxnRequest,
 ) (*wire.AddPartitionsToTxnResponse, func(*wire.AddPartitionsToTxnResponse)) {
 	if c.Version >= addPartitionsForLeaders {
-		if a.mayCluster(c, auth.ClusterAction) {
+		if a.checkClusterAccess(c, auth.ClusterAction) {
 			return nil, nil
 		}
 		return &wire.AddPartitionsToTxnResponse{ErrorCode: wire.ClusterAuthorizationFailed}, nil
 	}
 	whole := wire.None
-	if !a.mayTransaction(c, auth.Write, req.V3AndBelowTransactionalId) {
+	if !a.checkTransactionAccess(c, auth.Write, req.V3AndBelowTransactionalId) {
 		whole = wire.TransactionalIdAuthorizationFailed
 	}
 	codes := make([]wire.ErrorCode, len(req.V3AndBelowTopics))
@@ -49,7 +49,7 @@ func authorizeAddPartitionsToTxn(
 		switch {
 		case whole != wire.None:
 			codes[i] = whole
-		case a.mayTopic(c, auth.Write, t.Name):
+		case a.checkTopicAccess(c, auth.Write, t.Name):
 			codes[i] = wire.OperationNotAttempted
 		default:
 			codes[i], any = wire.TopicAuthorizationFailed, true
@@ -75,16 +75,16 @@ func authorizeAddOffsetsToTxn(
 	a *API, c *Call, req *wire.AddOffsetsToTxnRequest,
 ) (*wire.AddOffsetsToTxnResponse, func(*wire.AddOffsetsToTxnResponse)) {
 	switch {
-	case !a.mayTransaction(c, auth.Write, req.TransactionalId):
+	case !a.checkTransactionAccess(c, auth.Write, req.TransactionalId):
 		return &wire.AddOffsetsToTxnResponse{ErrorCode: wire.TransactionalIdAuthorizationFailed}, nil
-	case !a.may(c, auth.Read, auth.Group, req.GroupId):
+	case !a.checkAccess(c, auth.Read, auth.Group, req.GroupId):
 		return &wire.AddOffsetsToTxnResponse{ErrorCode: wire.GroupAuthorizationFailed}, nil
 	}
 	return nil, nil
 }
 
 func authorizeEndTxn(a *API, c *Call, req *wire.EndTxnRequest) (*wire.EndTxnResponse, func(*wire.EndTxnResponse)) {
-	if a.mayTransaction(c, auth.Write, req.TransactionalId) {
+	if a.checkTransactionAccess(c, auth.Write, req.TransactionalId) {
 		return nil, nil
 	}
 	resp := &wire.EndTxnResponse{}
@@ -98,9 +98,9 @@ func authorizeTxnOffsetCommit(
 ) (*wire.TxnOffsetCommitResponse, func(*wire.TxnOffsetCommitResponse)) {
 	whole := wire.None
 	switch {
-	case !a.mayTransaction(c, auth.Write, req.TransactionalId):
+	case !a.checkTransactionAccess(c, auth.Write, req.TransactionalId):
 		whole = wire.TransactionalIdAuthorizationFailed
-	case !a.may(c, auth.Read, auth.Group, req.GroupId):
+	case !a.checkAccess(c, auth.Read, auth.Group, req.GroupId):
 		whole = wire.GroupAuthorizationFailed
 	}
 	code := whole
@@ -109,7 +109,7 @@ func authorizeTxnOffsetCommit(
 	}
 	kept, denied := split(req.Topics, func(t *wire.TxnOffsetCommitRequestTopic) bool {
 		name := nameOf(c.Image, t.Name, t.TopicId)
-		return whole == wire.None && (name == "" || a.mayTopic(c, auth.Read, name))
+		return whole == wire.None && (name == "" || a.checkTopicAccess(c, auth.Read, name))
 	})
 	req.Topics = kept
 	finish := func(resp *wire.TxnOffsetCommitResponse) {
@@ -132,7 +132,7 @@ func authorizeTxnOffsetCommit(
 func authorizeDescribeTransactions(
 	a *API, c *Call, req *wire.DescribeTransactionsRequest,
 ) (*wire.DescribeTransactionsResponse, func(*wire.DescribeTransactionsResponse)) {
-	kept, denied := split(req.TransactionalIds, func(id *string) bool { return a.mayTransaction(c, auth.Describe, *id) })
+	kept, denied := split(req.TransactionalIds, func(id *string) bool { return a.checkTransactionAccess(c, auth.Describe, *id) })
 	req.TransactionalIds = kept
 	return nil, func(resp *wire.DescribeTransactionsResponse) {
 		for i := range resp.TransactionStates {
@@ -162,7 +162,7 @@ func authorizeListTransactions(
 func authorizeWriteTxnMarkers(
 	a *API, c *Call, req *wire.WriteTxnMarkersRequest,
 ) (*wire.WriteTxnMarkersResponse, func(*wire.WriteTxnMarkersResponse)) {
-	if a.isAllowed(c, auth.Alter, auth.Cluster, auth.ClusterName) || a.mayCluster(c, auth.ClusterAction) {
+	if a.isAllowed(c, auth.Alter, auth.Cluster, auth.ClusterName) || a.checkClusterAccess(c, auth.ClusterAction) {
 		return nil, nil
 	}
 	resp := &wire.WriteTxnMarkersResponse{}

@@ -89,7 +89,7 @@ func TestProduceRejectsDecompressionBombs(t *testing.T) {
 				t.Errorf("%s bomb, version %d: %v of the processor", name, version, cpu)
 			}
 		}
-		b.mustWork("46 " + name)
+		b.mustBeHealthy("46 " + name)
 	}
 }
 
@@ -139,7 +139,7 @@ func TestProduceRejectsCorruptCompressedStreams(t *testing.T) {
 		if hw := b.partition("t", 0).HighWatermark(); hw != end {
 			t.Errorf("%s: %d records were appended", s.name, hw-end)
 		}
-		b.mustWork("47 " + s.name)
+		b.mustBeHealthy("47 " + s.name)
 		end++
 	}
 	// Valid batches are accepted, in both framings of snappy.
@@ -184,5 +184,5 @@ func TestMaxDecompressedMessageBytes(t *testing.T) {
 	if got := b.client().produce(9, produceTo("limited", 0, 1, several(batch.None, 2000))).ErrorCode; got != wire.None {
 		t.Errorf("without a codec: %v", got.Name())
 	}
-	b.mustWork("max.decompressed.message.bytes")
+	b.mustBeHealthy("max.decompressed.message.bytes")
 }

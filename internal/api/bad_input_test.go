@@ -38,8 +38,8 @@ var (
 	noClientNoTags = []byte{0xff, 0xff, 0}
 )
 
-// mustWork checks that requests on a new connection succeed.
-func (b *dataBroker) mustWork(what string) {
+// mustBeHealthy checks that requests on a new connection succeed.
+func (b *dataBroker) mustBeHealthy(what string) {
 	b.t.Helper()
 	c := b.client()
 	if got := c.produce(9, produceTo("t", 0, 1, records("next"))); got.ErrorCode != 0 {
@@ -64,7 +64,7 @@ func closes(t *testing.T, frames map[string][]byte) {
 			if d := time.Since(begin); d != 0 {
 				t.Errorf("%s: closed after %v", what, d)
 			}
-			b.mustWork(what)
+			b.mustBeHealthy(what)
 		}
 	})
 }
@@ -258,7 +258,7 @@ func TestRequestsWithManyPartitionsAreServed(t *testing.T) {
 				t.Errorf("version %d: %d partitions answered", version, n)
 			}
 		}
-		b.mustWork("many partitions")
+		b.mustBeHealthy("many partitions")
 	})
 }
 
@@ -286,7 +286,7 @@ func TestFetchAndListOffsetsServeManyPartitions(t *testing.T) {
 					t.Errorf("Fetch %d: %v with %d topics", version, resp.ErrorCode.Name(), len(resp.Responses))
 				}
 			}
-			b.mustWork("many partitions fetched")
+			b.mustBeHealthy("many partitions fetched")
 		}
 		for version := int16(1); version <= 11; version++ {
 			req := &wire.ListOffsetsRequest{ReplicaId: consumerReplicaID}
@@ -306,7 +306,7 @@ func TestFetchAndListOffsetsServeManyPartitions(t *testing.T) {
 			if len(resp.Topics) != 10_001 || len(resp.Topics[10_000].Partitions) != 100_000 {
 				t.Errorf("ListOffsets %d: %d topics", version, len(resp.Topics))
 			}
-			b.mustWork("many offsets listed")
+			b.mustBeHealthy("many offsets listed")
 		}
 	})
 }

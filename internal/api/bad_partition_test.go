@@ -43,7 +43,7 @@ func TestResponsesStayInOrderBehindWaitingFetch(t *testing.T) {
 				}
 			}
 		}
-		b.mustWork("order")
+		b.mustBeHealthy("order")
 	})
 }
 
@@ -72,7 +72,7 @@ func TestCompactedTopicRejectsNullKeys(t *testing.T) {
 						t.Errorf("%s %s version %d: record errors %+v, want 1 and 3", policy, codec, version, got.RecordErrors)
 					}
 				}
-				b.mustWork("null keys")
+				b.mustBeHealthy("null keys")
 			}
 			if hw := b.partition(topic, 0).HighWatermark(); hw != 0 {
 				t.Errorf("%s: %d records were appended", policy, hw)
@@ -117,7 +117,7 @@ func TestDuplicateOlderThanFiveBatchesIsRejected(t *testing.T) {
 			if hw := b.partition("t", 0).HighWatermark(); hw != first+8 {
 				t.Errorf("version %d: %d records", version, hw-first)
 			}
-			b.mustWork("duplicates")
+			b.mustBeHealthy("duplicates")
 		}
 	})
 }
@@ -146,7 +146,7 @@ func TestRepeatedSequenceKeepsFirstContent(t *testing.T) {
 			}
 		}
 		b.topic("t", 1)
-		b.mustWork("same sequence")
+		b.mustBeHealthy("same sequence")
 	})
 }
 
@@ -191,7 +191,7 @@ func TestProduceRejectsUnknownTopicsAndPartitions(t *testing.T) {
 					t.Errorf("%s, version %d: %v, want %v", tc.what, version, got.Name(), want.Name())
 				}
 			}
-			b.mustWork("unknown places")
+			b.mustBeHealthy("unknown places")
 		}
 	})
 }

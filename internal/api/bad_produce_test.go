@@ -112,7 +112,7 @@ func TestProduceRejectsMalformedBatches(t *testing.T) {
 					t.Errorf("%s, version %d: something was appended", tc.row, version)
 				}
 			}
-			b.mustWork(tc.row)
+			b.mustBeHealthy(tc.row)
 		}
 	})
 }
@@ -128,7 +128,7 @@ func TestProduceRejectsInvalidAcks(t *testing.T) {
 				}
 			}
 		}
-		b.mustWork("acks")
+		b.mustBeHealthy("acks")
 	})
 }
 
@@ -163,7 +163,7 @@ func TestProduceRejectsOversizedBatch(t *testing.T) {
 				t.Errorf("version %d: %v", version, got.ErrorCode.Name())
 			}
 		}
-		b.mustWork("large batch")
+		b.mustBeHealthy("large batch")
 	})
 }
 
@@ -183,7 +183,7 @@ func TestExtremeTimestampsKeepTimeIndexCorrect(t *testing.T) {
 				t.Errorf("ListOffsets for %d afterwards: %v", ts, got.Name())
 			}
 		}
-		b.mustWork("timestamps")
+		b.mustBeHealthy("timestamps")
 	})
 }
 
@@ -230,7 +230,7 @@ func TestProduceChecksProducerSequenceAndEpoch(t *testing.T) {
 					}
 				}
 			}
-			b.mustWork(fmt.Sprint("producers, version ", version))
+			b.mustBeHealthy(fmt.Sprint("producers, version ", version))
 		}
 	})
 }
@@ -301,7 +301,7 @@ func TestProduceRejectsInternalTopics(t *testing.T) {
 				}
 			}
 		}
-		b.mustWork("internal topics")
+		b.mustBeHealthy("internal topics")
 	})
 }
 
@@ -323,6 +323,6 @@ func TestProduceTimeoutIsClamped(t *testing.T) {
 				}
 			}
 		}
-		b.mustWork("timeouts")
+		b.mustBeHealthy("timeouts")
 	})
 }

@@ -23,13 +23,13 @@ func (a *API) brokerHeartbeat(c *Call, req *wire.BrokerHeartbeatRequest) *wire.B
 		return resp
 	}
 	if resp.ErrorCode == wire.None {
-		a.heartbeats.note(c.Conn, process{req.BrokerId, req.BrokerEpoch})
+		a.heartbeats.record(c.Conn, brokerIncarnation{req.BrokerId, req.BrokerEpoch})
 	}
 	return resp
 }
 
-// process identifies one incarnation of a broker.
-type process struct {
+// brokerIncarnation identifies one incarnation of a broker.
+type brokerIncarnation struct {
 	broker int32
 	epoch  int64
 }
@@ -40,8 +40,8 @@ type heartbeatConns struct {
 	conns map[int32]*server.Conn
 }
 
-// note records the connection of a heartbeat.
-func (h *heartbeatConns) note(conn *server.Conn, p process) {
+// record records the connection of a heartbeat.
+func (h *heartbeatConns) record(conn *server.Conn, p brokerIncarnation) {
 	state(conn).heartbeatSource = &p
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -52,15 +52,15 @@ func (h *heartbeatConns) note(conn *server.Conn, p process) {
 }
 
 // lost returns the broker process whose last heartbeat arrived on the closed connection.
-func (h *heartbeatConns) lost(conn *server.Conn) (process, bool) {
+func (h *heartbeatConns) lost(conn *server.Conn) (brokerIncarnation, bool) {
 	p := state(conn).heartbeatSource
 	if p == nil {
-		return process{}, false
+		return brokerIncarnation{}, false
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.conns[p.broker] != conn {
-		return process{}, false
+		return brokerIncarnation{}, false
 	}
 	delete(h.conns, p.broker)
 	return *p, true

@@ -201,8 +201,8 @@ func hashValue(h *maphash.Hash, v reflect.Value) {
 	}
 }
 
-// describes reports whether an API returns a description of unbounded size for each element of its request.
-func describes(apiKey int16) bool {
+// isDescribeAPI reports whether an API returns a description of unbounded size for each element of its request.
+func isDescribeAPI(apiKey int16) bool {
 	switch apiKey {
 	case wire.APIKeyMetadata, wire.APIKeyOffsetFetch, wire.APIKeyDescribeGroups, wire.APIKeyDescribeConfigs, wire.APIKeyDescribeLogDirs,
 		wire.APIKeyDescribeProducers, wire.APIKeyDescribeTransactions, wire.APIKeyConsumerGroupDescribe, wire.APIKeyShareGroupDescribe,

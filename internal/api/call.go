@@ -91,8 +91,8 @@ type connState struct {
 	clientID        *string // from the last request; shared between requests
 	softwareName    string  // from ApiVersions 3 and later
 	softwareVersion string
-	heartbeatSource *process // the broker process whose heartbeats use this connection, or nil
-	number          uint64   // increases with each new connection
+	heartbeatSource *brokerIncarnation // the broker process whose heartbeats use this connection, or nil
+	number          uint64             // increases with each new connection
 	prepared        preparedProduce
 }
 

@@ -18,7 +18,7 @@ import (
 // that broker could become the coordinator and would not load their members or offsets.
 func (a *API) consumerGroupHeartbeat(c *Call, req *wire.ConsumerGroupHeartbeatRequest) *wire.ConsumerGroupHeartbeatResponse {
 	if c.Image.Feature(metadata.GroupVersion) < 1 || !slices.Contains(a.GroupProtocols, "consumer") ||
-		req.MemberEpoch == 0 && !allServe(c.Image, metadata.ConsumerGroupsServed) {
+		req.MemberEpoch == 0 && !allBrokersSupport(c.Image, metadata.ConsumerGroupsServed) {
 		return &wire.ConsumerGroupHeartbeatResponse{ErrorCode: wire.UnsupportedVersion}
 	}
 	client := group.Client{ID: c.ClientID(), Host: c.Conn.RemoteAddr().Addr().Unmap().String()}
@@ -31,11 +31,11 @@ func (a *API) consumerGroupHeartbeat(c *Call, req *wire.ConsumerGroupHeartbeatRe
 func authorizeConsumerGroupHeartbeat(
 	a *API, c *Call, req *wire.ConsumerGroupHeartbeatRequest,
 ) (*wire.ConsumerGroupHeartbeatResponse, func(*wire.ConsumerGroupHeartbeatResponse)) {
-	if !a.may(c, auth.Read, auth.Group, req.GroupId) {
+	if !a.checkAccess(c, auth.Read, auth.Group, req.GroupId) {
 		return &wire.ConsumerGroupHeartbeatResponse{ErrorCode: wire.GroupAuthorizationFailed}, nil
 	}
 	for _, name := range req.SubscribedTopicNames {
-		if !a.mayTopic(c, auth.Describe, name) {
+		if !a.checkTopicAccess(c, auth.Describe, name) {
 			return &wire.ConsumerGroupHeartbeatResponse{ErrorCode: wire.TopicAuthorizationFailed}, nil
 		}
 	}

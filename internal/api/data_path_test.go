@@ -29,15 +29,15 @@ type memLogs struct {
 	mu    sync.Mutex
 	fails []error
 
-	saves   []int // number of logs in each SaveStarts call
-	unsaved error // error that SaveStarts returns
+	saves   []int // number of logs in each SaveStartOffsets call
+	unsaved error // error that SaveStartOffsets returns
 }
 
 func newMemLogs(fs vfs.FS, now func() int64) *memLogs {
 	return &memLogs{root: "/logs", env: &commitlog.Env{FS: fs, Now: now, FDs: commitlog.NewFDCache(64)}}
 }
 
-func (m *memLogs) Create(tp commitlog.TopicPartition, id [16]byte, _ logdir.Home, cfg *commitlog.Config) (*commitlog.Log, error) {
+func (m *memLogs) Create(tp commitlog.TopicPartition, id [16]byte, _ logdir.DirAssignment, cfg *commitlog.Config) (*commitlog.Log, error) {
 	dir := m.root + "/" + wire.UUID(id).String() + "/" + tp.String()
 	if err := m.env.FS.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func (m *memLogs) Report(_ *commitlog.Log, err error) {
 	m.fails = append(m.fails, err)
 }
 
-func (m *memLogs) SaveStarts(logs []*commitlog.Log) error {
+func (m *memLogs) SaveStartOffsets(logs []*commitlog.Log) error {
 	m.saves = append(m.saves, len(logs))
 	return m.unsaved
 }

@@ -37,7 +37,7 @@ func (a *API) deleteRecords(c *Call, req *wire.DeleteRecordsRequest) *wire.Delet
 			})
 		}
 	}
-	if err := a.Replicas.SaveStarts(moved); err != nil {
+	if err := a.Replicas.SaveStartOffsets(moved); err != nil {
 		failDeletions(resp, err)
 	}
 	until := time.Now().Add(time.Duration(req.TimeoutMs) * time.Millisecond)

@@ -72,7 +72,7 @@ func TestDeleteRecordsValidatesTopicsAndOffsets(t *testing.T) {
 		if got := c.fetchOne(12, fetchFrom("d", 0, 0)); got.ErrorCode != wire.OffsetOutOfRange {
 			t.Errorf("a deleted offset is fetched: %v", got.ErrorCode.Name())
 		}
-		b.mustWork("deleted records")
+		b.mustBeHealthy("deleted records")
 	})
 }
 

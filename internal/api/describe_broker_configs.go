@@ -65,7 +65,7 @@ func (d configDescription) unknown(names []string) []configRow {
 		d.synonyms(&row, []config.Synonym{{Name: name, Source: config.SourceStaticBroker}})
 		// `brolga secure --check` requests this key by name. A full listing stays equal to Kafka's.
 		if name == "allow.everyone.if.no.acl.found" && len(d.keys) > 0 && d.a.Authorizer != nil {
-			value := strconv.FormatBool(d.a.Authorizer.Everyone)
+			value := strconv.FormatBool(d.a.Authorizer.AllowIfNoACL)
 			row.Value, row.IsSensitive = &value, false
 		}
 		rows = append(rows, row)

@@ -76,7 +76,7 @@ func (d configDescription) describe(q *wire.DescribeConfigsRequestDescribeConfig
 }
 
 func (d configDescription) topic(name string) ([]configRow, error) {
-	if fault := metadata.TopicNameFault(name); fault != "" {
+	if fault := metadata.InvalidTopicNameReason(name); fault != "" {
 		return nil, reject(wire.InvalidTopicException, fault)
 	}
 	if d.c.Image.TopicByName(name) == nil {

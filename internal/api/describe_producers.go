@@ -28,7 +28,7 @@ const maxQuotedName = 256
 func (a *API) producersOf(c *Call, topic string, number int32) wire.DescribeProducersResponsePartitionResponse {
 	row := wire.DescribeProducersResponsePartitionResponse{PartitionIndex: number}
 	// Truncate the name, because the error message repeats it for each partition.
-	if fault := metadata.TopicNameFault(topic[:min(len(topic), maxQuotedName)]); fault != "" {
+	if fault := metadata.InvalidTopicNameReason(topic[:min(len(topic), maxQuotedName)]); fault != "" {
 		row.ErrorCode, row.ErrorMessage = wire.InvalidTopicException, &fault
 		return row
 	}

@@ -76,7 +76,7 @@ func (p *topicPage) add(name string) bool {
 	t := p.c.Image.TopicByName(name)
 	if t == nil {
 		row.ErrorCode = wire.UnknownTopicOrPartition
-		if metadata.TopicNameFault(name) != "" {
+		if metadata.InvalidTopicNameReason(name) != "" {
 			row.ErrorCode = wire.InvalidTopicException
 		}
 		p.resp.Topics = append(p.resp.Topics, row)

@@ -1,5 +1,5 @@
 // Package api implements the Kafka APIs. Each API, or family of small APIs, has a file whose handlers authorize and
-// validate the request, call one component and build the response. table.go lists the supported APIs, and errors.go is
+// validate the request, call one component and build the response. dispatch_table.go lists the supported APIs, and errors.go is
 // the only place where a component's error is mapped to an error code.
 //
 // The package does not access sockets or files and makes no decisions about the cluster. Its state is limited to

@@ -5,8 +5,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// endTxnBumps is the first version of EndTxn that returns the producer ID and epoch for the next transaction.
-const endTxnBumps = 5
+// endTxnBumpsEpochVersion is the first version of EndTxn that returns the producer ID and epoch for the next transaction.
+const endTxnBumpsEpochVersion = 5
 
 // EndTxn (key 26), versions 0–5.
 //
@@ -18,7 +18,7 @@ func (a *API) endTxn(c *Call, req *wire.EndTxnRequest) *wire.EndTxnResponse {
 	resp := &wire.EndTxnResponse{}
 	resp.SetDefaults()
 	next, code := a.Transactions.End(clientConn(c), req.TransactionalId, txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch},
-		req.Committed, c.Version >= endTxnBumps)
+		req.Committed, c.Version >= endTxnBumpsEpochVersion)
 	if code == txn.Stale {
 		return nil
 	}

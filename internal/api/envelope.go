@@ -47,7 +47,7 @@ func (a *API) openEnvelope(c *Call, req *wire.EnvelopeRequest) ([]byte, wire.Err
 	inner.Version = inner.Header.APIVersion
 	r := a.rows[inner.Header.APIKey]
 	switch {
-	case r == nil || r.servedBy == here:
+	case r == nil || r.servedBy == servedLocally:
 		return nil, wire.InvalidRequest
 	case inner.Version < r.min || inner.Version > r.max:
 		return nil, wire.UnsupportedVersion

@@ -140,9 +140,9 @@ func TestEnvelope(t *testing.T) {
 	}
 }
 
-// TestHeartbeatConnectionBreaks verifies that the controller is notified when a broker's heartbeat connection breaks,
+// TestLostHeartbeatConnectionIsReported verifies that the controller is notified when a broker's heartbeat connection breaks,
 // unless a later heartbeat arrived on another connection.
-func TestHeartbeatConnectionBreaks(t *testing.T) {
+func TestLostHeartbeatConnectionIsReported(t *testing.T) {
 	n := newControllerNode(t)
 	n.lead()
 	old, later := n.client(), n.client()

@@ -61,7 +61,7 @@ var errorHistory = map[string]struct {
 	"WriteShareGroupState": {reviewed: 1}, "ReadShareGroupStateSummary": {reviewed: 1}, "DescribeShareGroupOffsets": {reviewed: 1},
 }
 
-func TestNoVersionGetsAnErrorCodeThatItDoesNotKnow(t *testing.T) {
+func TestErrorCodesAreDowngradedForOldVersions(t *testing.T) {
 	for _, r := range table() {
 		if r.min == r.max {
 			continue

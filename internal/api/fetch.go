@@ -77,7 +77,7 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		last, allowed := "", false // partitions of a topic are adjacent
 		f.fetch.Restrict(func(topic string) bool {
 			if topic != last {
-				last, allowed = topic, a.mayTopic(c, auth.Read, topic)
+				last, allowed = topic, a.checkTopicAccess(c, auth.Read, topic)
 			}
 			return allowed
 		})
@@ -125,7 +125,7 @@ func (f *fetchCall) check(c *Call) error {
 	}
 	f.follower = replicaID >= 0
 	switch {
-	case f.follower && !f.api.mayCluster(c, auth.ClusterAction):
+	case f.follower && !f.api.checkClusterAccess(c, auth.ClusterAction):
 		return wire.ClusterAuthorizationFailed
 	case f.follower && !f.isBroker(replicaID):
 		// Only a broker may report fetched offsets (CVE-2018-1288).
@@ -276,8 +276,8 @@ func grow[T any](s []T) []T {
 	return append(s, zero)
 }
 
-// keepFetchTopics is the number of topics whose memory a call keeps for the next one.
-const keepFetchTopics = 256
+// maxKeptFetchTopics is the number of topics whose memory a call keeps for the next one.
+const maxKeptFetchTopics = 256
 
 // Release implements server.Releaser.
 func (f *fetchCall) Release() {
@@ -289,7 +289,7 @@ func (f *fetchCall) Release() {
 	f.image = nil
 	large := f.reserved.bytes > largeReservation
 	f.reserved.release()
-	if large || cap(f.req.Topics) > keepFetchTopics || cap(f.resp.Responses) > keepFetchTopics {
+	if large || cap(f.req.Topics) > maxKeptFetchTopics || cap(f.resp.Responses) > maxKeptFetchTopics {
 		return
 	}
 	a.fetches.Put(f)

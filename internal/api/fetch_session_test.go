@@ -146,7 +146,7 @@ func TestFetchSessionsAreValidatedAndBounded(t *testing.T) {
 	})
 }
 
-func TestSessionWhileItsFetchWaits(t *testing.T) {
+func TestSessionWithDelayedFetch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)

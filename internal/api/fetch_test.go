@@ -191,7 +191,7 @@ func TestFetchErrorsPerPartition(t *testing.T) {
 	})
 }
 
-func TestFetchReturnsTheFirstBatchWhateverItsSize(t *testing.T) {
+func TestFetchReturnsOversizedFirstBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 2)

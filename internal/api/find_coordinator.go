@@ -46,7 +46,7 @@ func (a *API) coordinatorOf(c *Call, keyType int8, key string) wire.FindCoordina
 	switch keyType {
 	case coordinatorGroup:
 	case coordinatorTransaction:
-		if !allServe(c.Image, metadata.TransactionsServed) {
+		if !allBrokersSupport(c.Image, metadata.TransactionsServed) {
 			return noCoordinator(key, wire.InvalidRequest, "Transactions are not supported until all brokers have been upgraded.")
 		}
 		name, partitionFor, coordinates = metadata.TransactionTopic, a.Transactions.PartitionFor, a.Transactions.Leads
@@ -83,8 +83,8 @@ func (a *API) coordinatorOf(c *Call, keyType int8, key string) wire.FindCoordina
 	return wire.FindCoordinatorResponseCoordinator{Key: key, NodeId: b.ID, Host: ep.Host, Port: int32(ep.Port)}
 }
 
-// allServe reports whether every broker supports a feature, so that any of them can become the coordinator.
-func allServe(image *metadata.Image, feature string) bool {
+// allBrokersSupport reports whether every broker supports a feature, so that any of them can become the coordinator.
+func allBrokersSupport(image *metadata.Image, feature string) bool {
 	for b := range image.Brokers() {
 		if !b.Supports(feature) {
 			return false

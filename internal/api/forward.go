@@ -94,7 +94,7 @@ func (a *API) forwardTimeout() time.Duration {
 // callController sends a request that this broker built for the call c to the active controller. If the controller is in
 // this process, it calls here instead; otherwise it decodes the response into resp.
 func (a *API) callController(c *Call, req wire.Request, version int16, resp wire.Message, here func() error) error {
-	if !a.controllerElsewhere(c) {
+	if !a.shouldForward(c) {
 		return here()
 	}
 	version = min(version, a.controllerServes(req.APIKey(), version))

@@ -139,7 +139,7 @@ func TestListOffsetsRejectsInvalidTimestampsAndDuplicates(t *testing.T) {
 	})
 }
 
-func TestNewLeaderDoesNotKnowItsWatermarkYet(t *testing.T) {
+func TestListOffsetsBeforeHighWatermarkIsKnown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topicOf("t", partitionRecord("t", 0, 1, 1, 2))

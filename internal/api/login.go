@@ -46,11 +46,11 @@ type login struct {
 	mechanism string // mechanism of the exchange in progress
 	exchange  *auth.Exchange
 	rejected  error // authentication has failed, but the client may send one more message
-	bare      bool  // tokens have no request header, because the client used version 0 of SaslHandshake
-	// before is the mechanism of the last successful authentication, which completed at doneMs.
-	before string
-	doneMs int64
-	ends   bool // the session expires, so the client may re-authenticate
+	rawTokens bool  // tokens have no request header, because the client used version 0 of SaslHandshake
+	// lastMechanism is the mechanism of the last successful authentication, which completed at doneMs.
+	lastMechanism string
+	doneMs        int64
+	expires       bool // the session expires, so the client may re-authenticate
 }
 
 // minReauthInterval is the minimum time between authentications on a connection.
@@ -71,7 +71,7 @@ var errUnauthenticated = errors.New("unexpected request before authentication")
 // its response is in out. Otherwise the frame is an ApiVersions or SASL request, which the caller may process.
 func (s *Logins) Admit(c *server.Conn, frame []byte, out *server.Response) (done bool, err error) {
 	l := loginOf(c)
-	if l.bare {
+	if l.rawTokens {
 		reply, err := s.step(c, l, frame)
 		if err != nil {
 			return true, err // without a header the response cannot contain an error
@@ -142,7 +142,7 @@ func (s *Logins) begin(c *server.Conn, req *wire.SaslHandshakeRequest, version i
 	resp.Mechanisms = []string{}
 	sasl := s.Of(c.Listener())
 	l := loginOf(c)
-	if sasl == nil || c.Open() && !l.ends {
+	if sasl == nil || c.Open() && !l.expires {
 		// On a listener without SASL the client is already considered authenticated. As in Kafka, the connection stays
 		// open.
 		resp.ErrorCode = wire.IllegalSaslState
@@ -160,9 +160,9 @@ func (s *Logins) begin(c *server.Conn, req *wire.SaslHandshakeRequest, version i
 		if m != req.Mechanism {
 			continue
 		}
-		l.mechanism, l.bare = m, version == 0
+		l.mechanism, l.rawTokens = m, version == 0
 		l.exchange = sasl.Begin(m, s.find(m), s.unknownUsers(m))
-		if l.bare {
+		if l.rawTokens {
 			c.AcceptRawTokens(true)
 		}
 		return resp, true
@@ -192,7 +192,7 @@ func (s *Logins) next(c *server.Conn, req *wire.SaslAuthenticateRequest) (resp *
 		return resp, false
 	}
 	resp.AuthBytes = reply
-	if l.ends && l.mechanism == "" {
+	if l.expires && l.mechanism == "" {
 		resp.SessionLifetimeMs = c.SessionEndMs() - c.NowMs()
 	}
 	return resp, true
@@ -248,24 +248,24 @@ func (s *Logins) fail(c *server.Conn, err error, rejected *auth.LoginError) {
 var (
 	errOtherPrincipal = errors.New("Cannot change principals during re-authentication")
 	errOtherMechanism = errors.New("Cannot change SASL mechanism during re-authentication")
-	errTooSoon        = errors.New("Re-authentication attempted too soon")
+	errReauthTooSoon  = errors.New("Re-authentication attempted too soon")
 )
 
 // admitted completes a successful authentication. The session expires with the client's credential or after
 // connections.max.reauth.ms, whichever comes first.
 func (s *Logins) admitted(c *server.Conn, l *login, principal auth.Principal, reply []byte) ([]byte, error) {
-	again := l.before != ""
+	again := l.lastMechanism != ""
 	if again {
 		switch {
 		case !principal.Is(c.Principal()):
 			return nil, errOtherPrincipal
-		case l.mechanism != l.before:
+		case l.mechanism != l.lastMechanism:
 			return nil, errOtherMechanism
 		case c.NowMs()-l.doneMs < minReauthInterval.Milliseconds():
-			return nil, errTooSoon
+			return nil, errReauthTooSoon
 		}
 	}
-	if l.bare {
+	if l.rawTokens {
 		c.AcceptRawTokens(false)
 	}
 	until := l.exchange.UntilMs()
@@ -273,7 +273,7 @@ func (s *Logins) admitted(c *server.Conn, l *login, principal auth.Principal, re
 		until = c.NowMs() + life
 	}
 	s.logLogin(principal, c.RemoteAddr().Addr(), c.Listener(), l.mechanism, again)
-	*l = login{versions: true, before: l.mechanism, doneMs: c.NowMs(), ends: until != 0}
+	*l = login{versions: true, lastMechanism: l.mechanism, doneMs: c.NowMs(), expires: until != 0}
 	c.LoggedIn(principal, until)
 	if s.Metrics != nil {
 		s.Metrics.LoggedIn(again)

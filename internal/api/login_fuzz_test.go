@@ -13,15 +13,15 @@ import (
 
 // Authentication steps of a client. Each byte of the fuzzer's input selects one.
 const (
-	askVersions = iota
-	shakePlain
-	shakePlainBare // SaslHandshake version 0, after which tokens have no header
-	shakeScram
-	shakeUnknown
+	sendAPIVersions = iota
+	handshakePlain
+	handshakePlainV0 // SaslHandshake version 0, after which tokens have no header
+	handshakeScram
+	handshakeUnknown
 	sendPassword
 	sendWrongPassword
-	sendPasswordBare
-	askMetadata
+	sendRawPassword
+	sendMetadata
 	sendRecords
 
 	loginSteps
@@ -30,13 +30,13 @@ const (
 // FuzzLoginOrder verifies that for any sequence of steps, a client is served after sending the right password and never
 // before.
 func FuzzLoginOrder(f *testing.F) {
-	f.Add([]byte{askVersions, shakePlain, sendPassword, askMetadata, sendRecords, shakePlain, askMetadata})
-	f.Add([]byte{shakePlainBare, sendPasswordBare, sendRecords, askVersions, sendPassword})
-	f.Add([]byte{shakePlain, sendWrongPassword, askMetadata})
-	f.Add([]byte{shakeScram, sendPassword, askMetadata})
-	f.Add([]byte{shakePlain, askMetadata})
-	f.Add([]byte{shakeUnknown, shakePlain, sendPassword, sendRecords})
-	f.Add([]byte{shakePlain, shakeScram, sendRecords})
+	f.Add([]byte{sendAPIVersions, handshakePlain, sendPassword, sendMetadata, sendRecords, handshakePlain, sendMetadata})
+	f.Add([]byte{handshakePlainV0, sendRawPassword, sendRecords, sendAPIVersions, sendPassword})
+	f.Add([]byte{handshakePlain, sendWrongPassword, sendMetadata})
+	f.Add([]byte{handshakeScram, sendPassword, sendMetadata})
+	f.Add([]byte{handshakePlain, sendMetadata})
+	f.Add([]byte{handshakeUnknown, handshakePlain, sendPassword, sendRecords})
+	f.Add([]byte{handshakePlain, handshakeScram, sendRecords})
 	b := newDataBroker(f)
 	b.topic("t", 1)
 	sasl := &auth.Logins{Mechanisms: auth.Mechanisms, Plain: auth.PlainUsersOf(auth.JAAS{Options: map[string]string{"user_alice": "pw"}})}
@@ -55,15 +55,15 @@ func FuzzLoginOrder(f *testing.F) {
 			step %= loginSteps
 			answered := c.getsResponse(loginStep(c, step))
 			switch step {
-			case shakePlain, shakePlainBare, shakeScram:
+			case handshakePlain, handshakePlainV0, handshakeScram:
 				if !in {
 					shaken = step
 				}
 			case sendPassword:
-				in = in || answered && shaken == shakePlain
-			case sendPasswordBare:
-				in = in || answered && shaken == shakePlainBare
-			case askMetadata, sendRecords:
+				in = in || answered && shaken == handshakePlain
+			case sendRawPassword:
+				in = in || answered && shaken == handshakePlainV0
+			case sendMetadata, sendRecords:
 				if answered != in {
 					t.Fatalf("after the steps %v: logged in %v, served %v", steps[:i+1], in, answered)
 				}
@@ -84,24 +84,24 @@ func loginStep(c *client, step byte) []byte {
 		return c.encode(&wire.SaslHandshakeRequest{Mechanism: mechanism}, version)
 	}
 	switch step {
-	case askVersions:
+	case sendAPIVersions:
 		return c.encode(&wire.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1"}, 3)
-	case shakePlain:
+	case handshakePlain:
 		return handshake(auth.Plain, 1)
-	case shakePlainBare:
+	case handshakePlainV0:
 		return handshake(auth.Plain, 0)
-	case shakeScram:
+	case handshakeScram:
 		return handshake(auth.ScramSHA256, 1)
-	case shakeUnknown:
+	case handshakeUnknown:
 		return handshake("GSSAPI", 1)
 	case sendPassword:
 		return token("pw")
 	case sendWrongPassword:
 		return token("wrong")
-	case sendPasswordBare:
+	case sendRawPassword:
 		bare := auth.PlainToken("alice", "pw")
 		return append(binary.BigEndian.AppendUint32(nil, uint32(len(bare))), bare...)
-	case askMetadata:
+	case sendMetadata:
 		return c.encode(&wire.MetadataRequest{}, 9)
 	}
 	return c.encode(produceTo("t", 0, 1, records("v")), 9)

@@ -100,7 +100,7 @@ func (a *API) findMetadataTopic(c *Call, key metadataTopicKey) (*metadata.Topic,
 	if t := c.Image.TopicByName(key.name); t != nil {
 		return t, wire.None
 	}
-	if metadata.TopicNameFault(key.name) != "" {
+	if metadata.InvalidTopicNameReason(key.name) != "" {
 		return nil, wire.InvalidTopicException
 	}
 	return nil, wire.UnknownTopicOrPartition

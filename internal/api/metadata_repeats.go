@@ -52,8 +52,8 @@ func repeatedMetadata(serve handler) handler {
 		if c.Image != image {
 			return nil // a topic was created, so the response mixes two images
 		}
-		if size := len(out.B) - begin; size >= minRepeatBytes && max(size, len(request)) <= maxRepeatBytes && a.sameForAll(c) {
-			a.metadataRepeats.note(c, request, out.B[begin:])
+		if size := len(out.B) - begin; size >= minRepeatBytes && max(size, len(request)) <= maxRepeatBytes && a.isCacheable(c) {
+			a.metadataRepeats.record(c, request, out.B[begin:])
 		}
 		return nil
 	}
@@ -63,9 +63,9 @@ func (m *metadataRepeat) matches(c *Call, request []byte) bool {
 	return m.version == c.Version && bytes.Equal(m.request, request) && m.listener == c.Conn.Listener() && m.image.Value() == c.Image
 }
 
-// sameForAll reports whether the response depends only on the request, the listener and the image. It does not if ACLs
+// isCacheable reports whether the response depends only on the request, the listener and the image. It does not if ACLs
 // apply, if a fenced broker is listed for some clients, or if a missing topic may be created.
-func (a *API) sameForAll(c *Call) bool {
+func (a *API) isCacheable(c *Call) bool {
 	if a.Authorizer != nil || len(c.errors.others) > 0 {
 		return false
 	}
@@ -77,7 +77,7 @@ func (a *API) sameForAll(c *Call) bool {
 	return true
 }
 
-func (m *metadataRepeats) note(c *Call, request, response []byte) {
+func (m *metadataRepeats) record(c *Call, request, response []byte) {
 	if sum := maphash.Bytes(m.seed, request); m.lastHash.Swap(sum) != sum {
 		return
 	}

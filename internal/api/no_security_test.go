@@ -58,7 +58,7 @@ func TestUnknownACLEnumValueClosesConnection(t *testing.T) {
 				c.mustBeClosed()
 			}
 		}
-		b.mustWork("unknown ACL values")
+		b.mustBeHealthy("unknown ACL values")
 	})
 }
 

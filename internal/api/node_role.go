@@ -9,13 +9,13 @@ import (
 type nodeRole int8
 
 const (
-	// here means that the receiving node handles the request.
-	here nodeRole = iota
-	// active means that the active controller handles the request. Brokers forward it. Standby controllers reject it,
+	// servedLocally means that the receiving node handles the request.
+	servedLocally nodeRole = iota
+	// servedByController means that the active controller handles the request. Brokers forward it. Standby controllers reject it,
 	// because their clients locate the active controller themselves.
-	active
-	// both means that the receiving node handles part of the request and sends the rest to the active controller.
-	both
+	servedByController
+	// servedByBoth means that the receiving node handles part of the request and sends the rest to the active controller.
+	servedByBoth
 )
 
 // controller returns the controller that handles this request.
@@ -28,12 +28,12 @@ func (a *API) controller(c *Call) *controller.Controller {
 
 // mustForward reports whether the request has to be forwarded to the active controller.
 func (a *API) mustForward(r *served, c *Call) bool {
-	return r.servedBy == active && a.controllerElsewhere(c)
+	return r.servedBy == servedByController && a.shouldForward(c)
 }
 
-// controllerElsewhere reports whether the active controller is in another process and this node forwards
+// shouldForward reports whether the active controller is in another process and this node forwards
 // requests to it.
-func (a *API) controllerElsewhere(c *Call) bool {
+func (a *API) shouldForward(c *Call) bool {
 	return c.forwarded == nil && !a.Controller.IsActive() && a.Forward != nil &&
 		a.listenerKind(c.Conn.Listener()) == wire.BrokerListener
 }

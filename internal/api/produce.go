@@ -41,11 +41,11 @@ type produceRun struct {
 
 	mayWrite, mayTransact writeDecision // cached decisions, based on the run's image
 
-	begin   time.Time
-	worked  time.Duration // time until the responses could be sent
-	tally   errorTally    // error codes of the partitions; a pending one is counted with its result at staging
-	count   int64         // number of requests, all of the same version
-	version int16
+	begin     time.Time
+	localTime time.Duration // time until the responses could be sent
+	tally     errorTally    // error codes of the partitions; a pending one is counted with its result at staging
+	count     int64         // number of requests, all of the same version
+	version   int16
 }
 
 // stagedPart is a staged batch whose response is written but not yet valid.
@@ -226,14 +226,14 @@ func (r *produceRun) Commit() error {
 		case err != nil:
 			code := produceErrorCode(s.version, err)
 			r.tally.add(code)
-			r.turnIntoError(s, code)
+			r.rewriteAsError(s, code)
 		case s.acks == acksAll:
 			r.tally.add(r.completeOrWait(s))
 		default:
 			r.tally.none++
 		}
 	}
-	r.worked = time.Since(r.begin)
+	r.localTime = time.Since(r.begin)
 	return failed
 }
 
@@ -259,16 +259,16 @@ func (r *produceRun) OnQueued() {
 	r.recycle()
 }
 
-// keepProduceParts is the number of partitions whose memory a run keeps for the next one.
-const keepProduceParts = 4096
+// maxKeptProduceParts is the number of partitions whose memory a run keeps for the next one.
+const maxKeptProduceParts = 4096
 
 func (r *produceRun) recycle() {
 	a := r.api
 	if r.count > 0 {
-		a.produceRow.count(a.Metrics, r.version, r.worked, 0, r.count)
+		a.produceRow.count(a.Metrics, r.version, r.localTime, 0, r.count)
 		a.produceRow.countErrors(&r.tally)
 		a.produceRow.api.Total.ObserveN(time.Since(r.begin), r.count)
-		a.produceRow.api.Send.ObserveN(time.Since(r.begin)-r.worked, r.count)
+		a.produceRow.api.Send.ObserveN(time.Since(r.begin)-r.localTime, r.count)
 		r.count, r.tally = 0, errorTally{}
 	}
 	clear(r.req.topics)
@@ -278,7 +278,7 @@ func (r *produceRun) recycle() {
 	r.conn, r.out, r.image, r.topic = nil, nil, nil, nil
 	r.req.clientID, r.req.transactional = nil, nil
 	r.staged, r.dirty = r.staged[:0], r.dirty[:0]
-	if cap(r.req.parts) > keepProduceParts || cap(r.staged) > keepProduceParts {
+	if cap(r.req.parts) > maxKeptProduceParts || cap(r.staged) > maxKeptProduceParts {
 		*r = produceRun{api: a}
 	}
 	a.runs.Put(r)

@@ -78,8 +78,8 @@ func (r *produceRun) appendStaged(b []byte, index int32, s *replica.Staged) []by
 	return r.appendNoTags(b)
 }
 
-// turnIntoError turns the response for a staged batch into an error, because it was not committed.
-func (r *produceRun) turnIntoError(s *stagedPart, code wire.ErrorCode) {
+// rewriteAsError turns the response for a staged batch into an error, because it was not committed.
+func (r *produceRun) rewriteAsError(s *stagedPart, code wire.ErrorCode) {
 	b := r.out.Bytes()
 	putCode(b, s.errorAt, code)
 	unknown := int64(unknownOffset)

@@ -68,7 +68,7 @@ func (r *produceRun) find(t *produceTopic, index int32) (*replica.Partition, err
 	} else {
 		name = r.topicName(t)
 	}
-	if name != "" && !r.may(auth.Topic, name) { // an unknown topic ID has no name to authorize
+	if name != "" && !r.authorizeWrite(auth.Topic, name) { // an unknown topic ID has no name to authorize
 		return nil, wire.TopicAuthorizationFailed
 	}
 	return part, err
@@ -79,7 +79,7 @@ func (r *produceRun) mayUseTransactionalID() bool {
 	if last := &r.mayTransact; last.known && last.name == string(r.req.transactional) {
 		return last.allowed
 	}
-	return r.may(auth.TransactionalID, string(r.req.transactional))
+	return r.authorizeWrite(auth.TransactionalID, string(r.req.transactional))
 }
 
 // writeDecision caches whether the client may write to the named resource.
@@ -89,8 +89,8 @@ type writeDecision struct {
 	denials        int // number of denials in this run
 }
 
-// may authorizes a write, once for consecutive partitions of the same topic.
-func (r *produceRun) may(kind auth.ResourceType, name string) bool {
+// authorizeWrite authorizes a write, once for consecutive partitions of the same topic.
+func (r *produceRun) authorizeWrite(kind auth.ResourceType, name string) bool {
 	last := &r.mayWrite
 	if kind == auth.TransactionalID {
 		last = &r.mayTransact

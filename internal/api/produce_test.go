@@ -140,7 +140,7 @@ func TestProduceSeveralPartitions(t *testing.T) {
 	})
 }
 
-func TestProducesOfOneReadAreAppendedInOrder(t *testing.T) {
+func TestPipelinedProducesAreAppendedInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 2)

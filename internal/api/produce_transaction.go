@@ -14,8 +14,8 @@ import (
 // Stage returns server.ErrNotReady, Prepare contacts the coordinator, and the request is staged again. From version 12,
 // this also adds the partition to the transaction; older clients add it themselves.
 
-// produceAdds is the first version that adds partitions to transactions.
-const produceAdds = 12
+// produceAddsPartitionsVersion is the first version that adds partitions to transactions.
+const produceAddsPartitionsVersion = 12
 
 // preparedProduce is the result of Prepare for the request that is staged next.
 type preparedProduce struct {
@@ -34,7 +34,7 @@ func (r *produceRun) prepared() bool {
 	if st.prepared.done {
 		return true
 	}
-	return len(r.api.unguarded(&r.req, r)) == 0
+	return len(r.api.unverifiedParts(&r.req, r)) == 0
 }
 
 // clearPrepared discards the result of Prepare once its request has been staged.
@@ -44,9 +44,9 @@ func (r *produceRun) clearPrepared() {
 	}
 }
 
-// verifies reports whether transactions are verified
+// verificationEnabled reports whether transactions are verified
 // (transaction.partition.verification.enable).
-func (a *API) verifies() bool {
+func (a *API) verificationEnabled() bool {
 	value, _ := a.Config().Lookup("transaction.partition.verification.enable")
 	return value != "false"
 }
@@ -62,24 +62,24 @@ func (r *produceRun) transactional(part *replica.Partition, records []byte, o *r
 			return rejected.code
 		}
 	}
-	o.Guarded = r.req.version >= produceAdds || r.api.verifies()
-	o.FromZero = r.req.version >= produceAdds
+	o.Guarded = r.req.version >= produceAddsPartitionsVersion || r.api.verificationEnabled()
+	o.FromZero = r.req.version >= produceAddsPartitionsVersion
 	o.AllAcks = o.AllAcks || r.req.acks == acksOne
 	return nil
 }
 
-// unguardedPart is a partition in which a request would begin a transaction.
-type unguardedPart struct {
+// unverifiedPart is a partition in which a request would begin a transaction.
+type unverifiedPart struct {
 	part     *replica.Partition
 	producer txn.Producer
 }
 
-// unguarded returns the partitions in which a request would begin a transaction.
-func (a *API) unguarded(q *produceRequest, r *produceRun) []unguardedPart {
-	if q.version < produceAdds && !a.verifies() {
+// unverifiedParts returns the partitions in which a request would begin a transaction.
+func (a *API) unverifiedParts(q *produceRequest, r *produceRun) []unverifiedPart {
+	if q.version < produceAddsPartitionsVersion && !a.verificationEnabled() {
 		return nil
 	}
-	var found []unguardedPart
+	var found []unverifiedPart
 	for i := range q.topics {
 		t := &q.topics[i]
 		for j := range q.parts[t.first : t.first+t.count] {
@@ -92,7 +92,7 @@ func (a *API) unguarded(q *produceRequest, r *produceRun) []unguardedPart {
 				continue
 			}
 			if id, epoch, needed := part.Guard(p.records); needed {
-				found = append(found, unguardedPart{part, txn.Producer{ID: id, Epoch: epoch}})
+				found = append(found, unverifiedPart{part, txn.Producer{ID: id, Epoch: epoch}})
 			}
 		}
 	}
@@ -105,10 +105,10 @@ func (a *API) Prepare(c *server.Conn, frame []byte) {
 	q := &r.req
 	p := preparedProduce{done: true}
 	if q.parse(frame) {
-		parts := a.unguarded(q, r)
+		parts := a.unverifiedParts(q, r)
 		for len(parts) > 0 {
 			producer, some := parts[0].producer, parts
-			rest := slices.IndexFunc(parts, func(u unguardedPart) bool { return u.producer != producer })
+			rest := slices.IndexFunc(parts, func(u unverifiedPart) bool { return u.producer != producer })
 			if parts = nil; rest >= 0 { // clients do not mix producers in one request
 				some, parts = some[:rest], some[rest:]
 			}
@@ -119,8 +119,8 @@ func (a *API) Prepare(c *server.Conn, frame []byte) {
 }
 
 // verify checks with the coordinator the partitions in which a producer starts its transaction.
-func (a *API) verify(q *produceRequest, producer txn.Producer, parts []unguardedPart, p *preparedProduce) {
-	add := txn.Addition{TransactionalID: string(q.transactional), Producer: producer, VerifyOnly: q.version < produceAdds}
+func (a *API) verify(q *produceRequest, producer txn.Producer, parts []unverifiedPart, p *preparedProduce) {
+	add := txn.Addition{TransactionalID: string(q.transactional), Producer: producer, VerifyOnly: q.version < produceAddsPartitionsVersion}
 	for _, u := range parts {
 		add.Partitions = append(add.Partitions, txn.Partition{Topic: u.part.Topic(), Number: u.part.Number()})
 	}

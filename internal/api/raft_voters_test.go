@@ -9,16 +9,16 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// leads is a quorum.Role that reports the start of a leadership.
-type leads chan int32
+// leaderRole is a quorum.Role that reports the start of a leadership.
+type leaderRole chan int32
 
-func (l leads) Lead(epoch int32) { l <- epoch }
-func (l leads) Resign()          {}
+func (l leaderRole) Lead(epoch int32) { l <- epoch }
+func (l leaderRole) Resign()          {}
 
 // TestUpdateRaftVoter verifies that a voter that has moved can update its address. Everything else is rejected as in
 // Kafka, with the current leader in the response.
 func TestUpdateRaftVoter(t *testing.T) {
-	role := make(leads, 1)
+	role := make(leaderRole, 1)
 	q, err := quorum.Open(quorum.Options{FS: vfs.NewMem(), Dir: "meta", NodeID: 1, DirectoryID: wire.UUID{5}, Role: role})
 	if err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func TestUpdateRaftVoter(t *testing.T) {
 // TestUpdateRaftVoterOfALearner verifies that a learner does not get VOTER_NOT_FOUND, which would make it leave the
 // quorum.
 func TestUpdateRaftVoterOfALearner(t *testing.T) {
-	role := make(leads, 1)
+	role := make(leaderRole, 1)
 	q, err := quorum.Open(quorum.Options{FS: vfs.NewMem(), Dir: "meta", NodeID: 1, DirectoryID: wire.UUID{5}, Role: role})
 	if err != nil {
 		t.Fatal(err)

@@ -19,7 +19,7 @@ func (a *API) shareAcknowledge(c *Call, req *wire.ShareAcknowledgeRequest) *wire
 	if resp.ErrorCode = a.checkShare(c, req.GroupId, req.MemberId); resp.ErrorCode != wire.None {
 		return resp
 	}
-	results, lockMs, err := a.Shares.Acknowledge(req, func(topic string) bool { return a.mayTopic(c, auth.Read, topic) })
+	results, lockMs, err := a.Shares.Acknowledge(req, func(topic string) bool { return a.checkTopicAccess(c, auth.Read, topic) })
 	if resp.ErrorCode = errorCode(err); err != nil {
 		return resp
 	}

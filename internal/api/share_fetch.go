@@ -29,7 +29,7 @@ func shareFetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	resp.SetDefaults()
 	code := a.checkShare(c, req.GroupId, req.MemberId)
 	if code == wire.None {
-		got, err := a.Shares.Fetch(c.Conn, &req, func(topic string) bool { return a.mayTopic(c, auth.Read, topic) })
+		got, err := a.Shares.Fetch(c.Conn, &req, func(topic string) bool { return a.checkTopicAccess(c, auth.Read, topic) })
 		if code = errorCode(err); err == nil {
 			out.Owner = got
 			c.waited = got.Waited
@@ -40,12 +40,12 @@ func shareFetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		}
 	}
 	resp.ErrorCode = code
-	c.row.countErrors(tallyOf(code))
+	c.row.countErrors(countShareErrors(code))
 	out.B = resp.Append(out.B, c.Version)
 	return nil
 }
 
-func tallyOf(code wire.ErrorCode) *errorTally {
+func countShareErrors(code wire.ErrorCode) *errorTally {
 	var tally errorTally
 	tally.add(code)
 	return &tally
@@ -59,7 +59,7 @@ func (a *API) checkShare(c *Call, group, member *string) wire.ErrorCode {
 		return wire.UnsupportedVersion
 	case group == nil:
 		return wire.InvalidRequest
-	case !a.may(c, auth.Read, auth.Group, *group):
+	case !a.checkAccess(c, auth.Read, auth.Group, *group):
 		return wire.GroupAuthorizationFailed
 	case member != nil && isLongMemberID(*member):
 		return wire.InvalidRequest

@@ -15,7 +15,7 @@ import (
 //
 // The first heartbeat in a cluster creates __share_group_state, which is required to assign partitions.
 func (a *API) shareGroupHeartbeat(c *Call, req *wire.ShareGroupHeartbeatRequest) *wire.ShareGroupHeartbeatResponse {
-	if !servesShareGroups(c) || req.MemberEpoch == 0 && !allServe(c.Image, metadata.ShareGroupsServed) {
+	if !servesShareGroups(c) || req.MemberEpoch == 0 && !allBrokersSupport(c.Image, metadata.ShareGroupsServed) {
 		return &wire.ShareGroupHeartbeatResponse{ErrorCode: wire.UnsupportedVersion}
 	}
 	if isLongMemberID(req.MemberId) {
@@ -39,11 +39,11 @@ func servesShareGroups(c *Call) bool { return c.Image.Feature(metadata.ShareVers
 func authorizeShareGroupHeartbeat(
 	a *API, c *Call, req *wire.ShareGroupHeartbeatRequest,
 ) (*wire.ShareGroupHeartbeatResponse, func(*wire.ShareGroupHeartbeatResponse)) {
-	if !a.may(c, auth.Read, auth.Group, req.GroupId) {
+	if !a.checkAccess(c, auth.Read, auth.Group, req.GroupId) {
 		return &wire.ShareGroupHeartbeatResponse{ErrorCode: wire.GroupAuthorizationFailed}, nil
 	}
 	for _, name := range req.SubscribedTopicNames {
-		if !a.mayTopic(c, auth.Describe, name) {
+		if !a.checkTopicAccess(c, auth.Describe, name) {
 			return &wire.ShareGroupHeartbeatResponse{ErrorCode: wire.TopicAuthorizationFailed}, nil
 		}
 	}

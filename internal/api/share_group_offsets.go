@@ -29,14 +29,14 @@ func authorizeDescribeShareGroupOffsets(
 	a *API, c *Call, req *wire.DescribeShareGroupOffsetsRequest,
 ) (*wire.DescribeShareGroupOffsetsResponse, func(*wire.DescribeShareGroupOffsetsResponse)) {
 	kept, denied := split(req.Groups, func(g *wire.DescribeShareGroupOffsetsRequestGroup) bool {
-		return a.may(c, auth.Describe, auth.Group, g.GroupId)
+		return a.checkAccess(c, auth.Describe, auth.Group, g.GroupId)
 	})
 	req.Groups = kept
 	hidden := make([][]wire.DescribeShareGroupOffsetsRequestTopic, len(kept))
 	for i := range kept {
 		if g := &kept[i]; g.Topics != nil {
 			g.Topics, hidden[i] = split(g.Topics, func(t *wire.DescribeShareGroupOffsetsRequestTopic) bool {
-				return a.mayTopic(c, auth.Describe, t.TopicName)
+				return a.checkTopicAccess(c, auth.Describe, t.TopicName)
 			})
 		}
 	}
@@ -67,7 +67,7 @@ func authorizeDescribeShareGroupOffsets(
 
 // AlterShareGroupOffsets (key 91), version 0.
 func (a *API) alterShareGroupOffsets(c *Call, req *wire.AlterShareGroupOffsetsRequest) *wire.AlterShareGroupOffsetsResponse {
-	if !servesShareGroups(c) || !allServe(c.Image, metadata.ShareGroupsServed) {
+	if !servesShareGroups(c) || !allBrokersSupport(c.Image, metadata.ShareGroupsServed) {
 		message := wire.UnsupportedVersion.Error()
 		return &wire.AlterShareGroupOffsetsResponse{ErrorCode: wire.UnsupportedVersion, ErrorMessage: &message}
 	}
@@ -80,11 +80,13 @@ func (a *API) alterShareGroupOffsets(c *Call, req *wire.AlterShareGroupOffsetsRe
 func authorizeAlterShareGroupOffsets(
 	a *API, c *Call, req *wire.AlterShareGroupOffsetsRequest,
 ) (*wire.AlterShareGroupOffsetsResponse, func(*wire.AlterShareGroupOffsetsResponse)) {
-	if !a.may(c, auth.Read, auth.Group, req.GroupId) {
+	if !a.checkAccess(c, auth.Read, auth.Group, req.GroupId) {
 		message := wire.GroupAuthorizationFailed.Error()
 		return &wire.AlterShareGroupOffsetsResponse{ErrorCode: wire.GroupAuthorizationFailed, ErrorMessage: &message}, nil
 	}
-	kept, denied := split(req.Topics, func(t *wire.AlterShareGroupOffsetsRequestTopic) bool { return a.mayTopic(c, auth.Read, t.TopicName) })
+	kept, denied := split(req.Topics, func(t *wire.AlterShareGroupOffsetsRequestTopic) bool {
+		return a.checkTopicAccess(c, auth.Read, t.TopicName)
+	})
 	req.Topics = kept
 	return nil, func(resp *wire.AlterShareGroupOffsetsResponse) {
 		if resp.ErrorCode != wire.None {
@@ -114,11 +116,13 @@ func (a *API) deleteShareGroupOffsets(c *Call, req *wire.DeleteShareGroupOffsets
 func authorizeDeleteShareGroupOffsets(
 	a *API, c *Call, req *wire.DeleteShareGroupOffsetsRequest,
 ) (*wire.DeleteShareGroupOffsetsResponse, func(*wire.DeleteShareGroupOffsetsResponse)) {
-	if !a.may(c, auth.Delete, auth.Group, req.GroupId) {
+	if !a.checkAccess(c, auth.Delete, auth.Group, req.GroupId) {
 		message := wire.GroupAuthorizationFailed.Error()
 		return &wire.DeleteShareGroupOffsetsResponse{ErrorCode: wire.GroupAuthorizationFailed, ErrorMessage: &message}, nil
 	}
-	kept, denied := split(req.Topics, func(t *wire.DeleteShareGroupOffsetsRequestTopic) bool { return a.mayTopic(c, auth.Read, t.TopicName) })
+	kept, denied := split(req.Topics, func(t *wire.DeleteShareGroupOffsetsRequestTopic) bool {
+		return a.checkTopicAccess(c, auth.Read, t.TopicName)
+	})
 	req.Topics = kept
 	return nil, func(resp *wire.DeleteShareGroupOffsetsResponse) {
 		if resp.ErrorCode != wire.None {

@@ -13,7 +13,7 @@ import (
 // onShareState authorizes the requests of other brokers, whose responses have only per-partition error codes.
 func onShareState[Q, R any](reject func(*Q, wire.ErrorCode) *R, method func(*share.Coordinator, *Q) *R) func(*API, *Call, *Q) *R {
 	return authorized(func(a *API, c *Call, req *Q) (*R, func(*R)) {
-		if a.mayCluster(c, auth.ClusterAction) {
+		if a.checkClusterAccess(c, auth.ClusterAction) {
 			return nil, nil
 		}
 		return reject(req, wire.ClusterAuthorizationFailed), nil

@@ -16,8 +16,8 @@ type brokerView struct {
 	}
 }
 
-// reach returns the error code if a client on this listener cannot reach the broker, and wire.None otherwise.
-func (v *brokerView) reach(id int32) wire.ErrorCode {
+// reachabilityError returns the error code if a client on this listener cannot reach the broker, and wire.None otherwise.
+func (v *brokerView) reachabilityError(id int32) wire.ErrorCode {
 	s := &v.seen[uint32(id)%uint32(len(v.seen))]
 	if s.known && s.id == id {
 		return s.code
@@ -37,7 +37,7 @@ func (v *brokerView) leaderError(p *metadata.Partition) wire.ErrorCode {
 	if p.Leader < 0 {
 		return wire.LeaderNotAvailable
 	}
-	return v.reach(p.Leader)
+	return v.reachabilityError(p.Leader)
 }
 
 // offlineReplicas returns the replicas on brokers that are fenced, unknown, or not on the
@@ -45,7 +45,7 @@ func (v *brokerView) leaderError(p *metadata.Partition) wire.ErrorCode {
 func (v *brokerView) offlineReplicas(p *metadata.Partition) []int32 {
 	offline := []int32{}
 	for _, id := range p.Replicas {
-		if v.reach(id) != wire.None {
+		if v.reachabilityError(id) != wire.None {
 			offline = append(offline, id)
 		}
 	}

@@ -9,9 +9,9 @@ import (
 // protocol, epochs do not distinguish consecutive transactions, but a later connection has a higher number.
 func clientConn(c *Call) uint64 { return state(c.Conn).number }
 
-// addition converts the topics of a request and returns which of their partitions do not
+// partitionsToAdd converts the topics of a request and returns which of their partitions do not
 // exist, in the same order.
-func (a *API) addition(
+func (a *API) partitionsToAdd(
 	c *Call, id string, producer txn.Producer, topics []wire.AddPartitionsToTxnRequestAddPartitionsToTxnTopic,
 ) (add txn.Addition, missing []bool, anyMissing bool) {
 	add = txn.Addition{TransactionalID: id, Producer: producer}

@@ -4,8 +4,8 @@ package auth
 type Authorizer struct {
 	// Super lists the super users, who are allowed every operation (super.users).
 	Super []Principal
-	// Everyone allows all principals to access resources that have no ACLs (allow.everyone.if.no.acl.found).
-	Everyone bool
+	// AllowIfNoACL allows all principals to access resources that have no ACLs (allow.everyone.if.no.acl.found).
+	AllowIfNoACL bool
 	// Self, if set, is a super user that no client can authenticate as. A standalone node uses it for its own requests.
 	Self *Principal
 }
@@ -17,7 +17,7 @@ func (a *Authorizer) Decide(x *Index, q *Request) Decision {
 	}
 	v := x.Decide(q)
 	if v.NoACLs {
-		v.Allowed = a.Everyone
+		v.Allowed = a.AllowIfNoACL
 	}
 	return v
 }

@@ -12,10 +12,10 @@ type Logins struct {
 	Mechanisms []string
 	Plain      PlainUsers
 	Tokens     TokenCheck // validates OAUTHBEARER tokens
-	// Own holds the credentials of the cluster's nodes by mechanism. They are valid in addition to
+	// NodeCredentials holds the credentials of the cluster's nodes by mechanism. They are valid in addition to
 	// those in the metadata, because a new quorum has no metadata yet.
-	Own     map[string]ScramCredential
-	OwnUser string
+	NodeCredentials map[string]ScramCredential
+	NodeUser        string
 	// LifeMs is the session lifetime by mechanism, after which a client must re-authenticate
 	// (connections.max.reauth.ms). 0 means no limit.
 	LifeMs map[string]int64
@@ -23,7 +23,7 @@ type Logins struct {
 
 // WithoutNodeCredential returns a copy of l that accepts only users: those in the metadata and those of PLAIN.
 func (l Logins) WithoutNodeCredential() *Logins {
-	l.Own = nil
+	l.NodeCredentials = nil
 	return &l
 }
 
@@ -47,8 +47,8 @@ func (l *Logins) Begin(mechanism string, find ScramLookup, strangers UnknownUser
 		if c, ok := find(user); ok {
 			return c, true
 		}
-		c, ok := l.Own[mechanism]
-		return c, ok && user == l.OwnUser
+		c, ok := l.NodeCredentials[mechanism]
+		return c, ok && user == l.NodeUser
 	}, strangers)}
 }
 
@@ -74,14 +74,14 @@ func (x *Exchange) UntilMs() int64 {
 }
 
 const (
-	ownSaltBytes  = 24
-	ownIterations = 4096 // Kafka's minimum
+	nodeSaltBytes  = 24
+	nodeIterations = 4096 // Kafka's minimum
 )
 
 // NewScramCredential derives the credential that a server stores for a password.
 func NewScramCredential(mechanism, password string) (ScramCredential, error) {
 	newHash := func() hash.Hash { return scramHash(mechanism)() }
-	c := ScramCredential{Salt: make([]byte, ownSaltBytes), Iterations: ownIterations}
+	c := ScramCredential{Salt: make([]byte, nodeSaltBytes), Iterations: nodeIterations}
 	_, _ = rand.Read(c.Salt) // never fails: Go aborts the program if no randomness is available
 	salted, err := pbkdf2.Key(newHash, password, c.Salt, c.Iterations, newHash().Size())
 	if err != nil {

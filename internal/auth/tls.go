@@ -40,8 +40,8 @@ func LoadTLS(get Settings, read func(path string) ([]byte, error)) (*TLS, error)
 	value := func(key string) string { v, _ := get(key); return v }
 	t := &TLS{checkHost: true}
 	for _, part := range []func() error{
-		func() error { return t.loadOwn(value, read) },
-		func() error { return t.loadTrusted(value, read) },
+		func() error { return t.loadKeyStore(value, read) },
+		func() error { return t.loadTrustStore(value, read) },
 		func() error { return t.loadVersions(value) },
 		func() error { return t.loadSuites(value("ssl.cipher.suites")) },
 	} {
@@ -93,7 +93,7 @@ func store(kind string, value func(string) string, read func(string) ([]byte, er
 	return b, path, nil
 }
 
-func (t *TLS) loadOwn(value func(string) string, read func(string) ([]byte, error)) error {
+func (t *TLS) loadKeyStore(value func(string) string, read func(string) ([]byte, error)) error {
 	const kind = "ssl.keystore"
 	content, name, err := store(kind, value, read, kind+".certificate.chain", kind+".key")
 	if err != nil || content == nil {
@@ -107,7 +107,7 @@ func (t *TLS) loadOwn(value func(string) string, read func(string) ([]byte, erro
 	return nil
 }
 
-func (t *TLS) loadTrusted(value func(string) string, read func(string) ([]byte, error)) error {
+func (t *TLS) loadTrustStore(value func(string) string, read func(string) ([]byte, error)) error {
 	const kind = "ssl.truststore"
 	content, name, err := store(kind, value, read, kind+".certificates")
 	if err != nil || content == nil {
@@ -253,8 +253,8 @@ func (t *TLS) verify(chain []*x509.Certificate, host string) error {
 	return own.VerifyHostname(host)
 }
 
-// TrustsItself returns an error unless two nodes with these settings would accept each other's certificates.
-func (t *TLS) TrustsItself() error {
+// CheckMutualTrust returns an error unless two nodes with these settings would accept each other's certificates.
+func (t *TLS) CheckMutualTrust() error {
 	if t.own == nil {
 		return nil
 	}
@@ -317,9 +317,9 @@ func (t *TLS) Certificate() *x509.Certificate {
 	return t.own.Leaf
 }
 
-// Certified returns the principal of a client certificate. Without a certificate it is
+// CertificatePrincipal returns the principal of a client certificate. Without a certificate it is
 // Anonymous.
-func (rules NameRules) Certified(s tls.ConnectionState) (Principal, error) {
+func (rules NameRules) CertificatePrincipal(s tls.ConnectionState) (Principal, error) {
 	if len(s.PeerCertificates) == 0 {
 		return Anonymous, nil
 	}

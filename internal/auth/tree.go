@@ -16,7 +16,7 @@ type node[V any] struct {
 	children []*node[V] // sorted by edge
 	value    V
 	edge     byte
-	holds    bool // false for an interior node without a value
+	hasValue bool // false for an interior node without a value
 }
 
 // place returns the number of children with a smaller edge.
@@ -55,7 +55,7 @@ func (n *node[V]) with(key string, value V, holds bool) *node[V] {
 		if !holds {
 			return nil
 		}
-		return &node[V]{label: key, value: value, holds: true}
+		return &node[V]{label: key, value: value, hasValue: true}
 	}
 	shared := 0
 	for shared < len(n.label) && shared < len(key) && n.label[shared] == key[shared] {
@@ -72,12 +72,12 @@ func (n *node[V]) with(key string, value V, holds bool) *node[V] {
 		changed.setChild(rest.edge, &rest)
 	}
 	if key = key[shared:]; key == "" {
-		changed.value, changed.holds = value, holds
+		changed.value, changed.hasValue = value, holds
 	} else {
 		changed.setChild(key[0], changed.next(key[0]).with(key[1:], value, holds))
 	}
 	switch {
-	case changed.holds || len(changed.children) > 1:
+	case changed.hasValue || len(changed.children) > 1:
 	case len(changed.children) == 0:
 		return nil
 	default: // merge a node without a value into its only child

@@ -15,7 +15,7 @@ func (w *window) scan(r *recordInfo, maxBytes int) (ok bool, err error) {
 		}
 		if n, i := varint(rest, 0); i > 0 && n > windowSize {
 			w.pos += i
-			s := skim{w: w, left: int(n)}
+			s := recordScanner{w: w, left: int(n)}
 			ok := s.record(r)
 			return ok, s.err
 		}
@@ -25,15 +25,15 @@ func (w *window) scan(r *recordInfo, maxBytes int) (ok bool, err error) {
 	}
 }
 
-// skim streams one record from a window without buffering it.
-type skim struct {
+// recordScanner streams one record from a window without buffering it.
+type recordScanner struct {
 	w    *window
 	left int // remaining bytes of the record
 	err  error
 }
 
 // record is the streaming equivalent of walkRecord.
-func (s *skim) record(r *recordInfo) bool {
+func (s *recordScanner) record(r *recordInfo) bool {
 	s.skip(1) // attributes, which are unused
 	r.timestampDelta = s.varlong()
 	r.offsetDelta = s.varint()
@@ -58,10 +58,10 @@ func (s *skim) record(r *recordInfo) bool {
 }
 
 // fail marks the record as invalid and stops reading it.
-func (s *skim) fail() { s.left = -1 }
+func (s *recordScanner) fail() { s.left = -1 }
 
 // ahead returns the record's buffered bytes, which include at least the whole next varint.
-func (s *skim) ahead() []byte {
+func (s *recordScanner) ahead() []byte {
 	const numberBytes = 10
 	for s.left > 0 && len(s.w.buf)-s.w.pos < min(s.left, numberBytes) {
 		if s.err = s.w.more(); s.err != nil {
@@ -75,20 +75,20 @@ func (s *skim) ahead() []byte {
 	return b[:min(len(b), s.left)]
 }
 
-func (s *skim) varint() int32 {
+func (s *recordScanner) varint() int32 {
 	n, i := varint(s.ahead(), 0)
 	s.consume(i)
 	return n
 }
 
-func (s *skim) varlong() int64 {
+func (s *recordScanner) varlong() int64 {
 	n, i := varlong(s.ahead(), 0)
 	s.consume(i)
 	return n
 }
 
 // consume consumes a varint of n bytes. A negative n indicates an invalid varint.
-func (s *skim) consume(n int) {
+func (s *recordScanner) consume(n int) {
 	if n < 0 {
 		s.fail()
 		return
@@ -98,7 +98,7 @@ func (s *skim) consume(n int) {
 }
 
 // skip consumes n bytes. A negative n denotes null and consumes nothing.
-func (s *skim) skip(n int32) {
+func (s *recordScanner) skip(n int32) {
 	if int(n) > s.left {
 		s.fail()
 		return

@@ -66,7 +66,7 @@ func ValidateTo(info *Info, b []byte, o *ValidateOptions) error {
 		c.lo = saturatingSub(o.NowMs, o.BeforeMaxMs)
 		c.hi = saturatingAdd(o.NowMs, o.AfterMaxMs)
 	}
-	if h.Codec() != None && !o.Deep && !o.RequireKeys && o.MaxRecordBytes == 0 && c.trusts(h.MaxTimestamp) {
+	if h.Codec() != None && !o.Deep && !o.RequireKeys && o.MaxRecordBytes == 0 && c.headerTimestampSuffices(h.MaxTimestamp) {
 		return nil
 	}
 	if err := c.check(b[HeaderSize:]); err != nil {
@@ -80,9 +80,9 @@ func ValidateTo(info *Info, b []byte, o *ValidateOptions) error {
 	return nil
 }
 
-// trusts reports whether the maximum timestamp in the header of a compressed batch proves that all its timestamps are
+// headerTimestampSuffices reports whether the maximum timestamp in the header of a compressed batch proves that all its timestamps are
 // in range. Otherwise the records must be examined, if only to list the invalid ones.
-func (c *recordCheck) trusts(maxTimestamp int64) bool {
+func (c *recordCheck) headerTimestampSuffices(maxTimestamp int64) bool {
 	return c.lo <= 0 && maxTimestamp <= c.hi
 }
 

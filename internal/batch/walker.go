@@ -1,7 +1,7 @@
 package batch
 
-// Brief holds the fields of a record that compaction needs. Its slices are valid until the next call to Walker.Next.
-type Brief struct {
+// RecordSummary holds the fields of a record that compaction needs. Its slices are valid until the next call to Walker.Next.
+type RecordSummary struct {
 	OffsetDelta    int32
 	TimestampDelta int64
 	Key            []byte // nil means null
@@ -56,7 +56,7 @@ func (w *Walker) Close() {
 func (w *Walker) Err() error { return w.err }
 
 // Next moves to the next record. It returns false at the end and at a malformed record.
-func (w *Walker) Next(r *Brief) bool {
+func (w *Walker) Next(r *RecordSummary) bool {
 	if w.err != nil {
 		return false
 	}
@@ -78,7 +78,7 @@ func (w *Walker) Next(r *Brief) bool {
 }
 
 // cut returns the body of the next record.
-func (w *Walker) cut(r *Brief) ([]byte, bool) {
+func (w *Walker) cut(r *RecordSummary) ([]byte, bool) {
 	if w.win != nil {
 		body, err := w.win.next()
 		if err != nil {
@@ -109,7 +109,7 @@ func (w *Walker) finish() error {
 }
 
 // decode checks and decodes the record body b.
-func (r *Brief) decode(b []byte) bool {
+func (r *RecordSummary) decode(b []byte) bool {
 	var info recordInfo
 	if !walkRecord(b, &info) {
 		return false

@@ -15,9 +15,9 @@ func FuzzWalker(f *testing.F) {
 		}
 		var w Walker
 		defer w.Close()
-		var briefs []Brief
+		var briefs []RecordSummary
 		err = w.Open(&h, raw)
-		for r := (Brief{}); err == nil && w.Next(&r); {
+		for r := (RecordSummary{}); err == nil && w.Next(&r); {
 			r.Key, r.Raw = bytes.Clone(r.Key), bytes.Clone(r.Raw)
 			briefs = append(briefs, r)
 		}

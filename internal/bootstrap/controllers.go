@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	// learnTimeout is how long an unformatted node tries to learn its cluster ID, and learnPause is the delay between
+	// discoveryTimeout is how long an unformatted node tries to learn its cluster ID, and discoveryBackoff is the delay between
 	// attempts.
-	learnTimeout = 3 * time.Second
-	learnPause   = 200 * time.Millisecond
+	discoveryTimeout = 3 * time.Second
+	discoveryBackoff = 200 * time.Millisecond
 	// duplicateTimeout is how long the leader must keep reporting another process with this node ID before startup
 	// fails. After a restart, the node's previous process is still reported for one election timeout.
 	duplicateTimeout = 5 * time.Second
@@ -131,15 +131,15 @@ func (o Options) awaitOwnNodeID(ctx context.Context, addresses []string) ([]cont
 			return controllers, nil
 		case time.Since(began) > duplicateTimeout:
 			return nil, Explain(o, quorum.ErrDuplicateNode)
-		case !sleep(ctx, learnPause):
+		case !sleep(ctx, discoveryBackoff):
 			return nil, ctx.Err()
 		}
 	}
 }
 
-// learnClusterID queries the configured controllers for their cluster ID, and returns "" if none responds in time. It
+// discoverClusterID queries the configured controllers for their cluster ID, and returns "" if none responds in time. It
 // keeps waiting while controllers are starting for the first time.
-func (o Options) learnClusterID(ctx context.Context) (string, error) {
+func (o Options) discoverClusterID(ctx context.Context) (string, error) {
 	for heard := time.Now(); ; {
 		controllers := o.queryControllers(o.configuredControllers())
 		if err := o.checkJoin(controllers, ""); err != nil {
@@ -154,7 +154,7 @@ func (o Options) learnClusterID(ctx context.Context) (string, error) {
 				heard = time.Now()
 			}
 		}
-		if time.Since(heard) > learnTimeout || !sleep(ctx, learnPause) {
+		if time.Since(heard) > discoveryTimeout || !sleep(ctx, discoveryBackoff) {
 			return "", ctx.Err()
 		}
 	}

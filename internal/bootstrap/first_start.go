@@ -22,7 +22,7 @@ import (
 
 // agreeOnClusterID waits until the cluster has an ID.
 func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
-	u := &undecided{authenticate: o.Authenticate, state: quorum.PeerState{
+	u := &preClusterHandler{authenticate: o.Authenticate, state: quorum.PeerState{
 		LeaderID: -1, NodeID: o.Config.NodeID(), Members: ConfiguredVoters(o.Config),
 	}}
 	stop, err := o.Serve(u)
@@ -30,7 +30,7 @@ func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
 		return "", err
 	}
 	defer stop()
-	for logged := time.Now().Add(learnTimeout - logInterval); ; {
+	for logged := time.Now().Add(discoveryTimeout - logInterval); ; {
 		controllers := o.queryControllers(o.configuredControllers())
 		if err := o.checkJoin(controllers, ""); err != nil {
 			return "", err
@@ -43,7 +43,7 @@ func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
 			o.Log.Warn("This node has no data and is waiting to join a cluster: " + waitsFor)
 			logged = time.Now()
 		}
-		if !sleep(ctx, learnPause) {
+		if !sleep(ctx, discoveryBackoff) {
 			return "", ctx.Err()
 		}
 	}
@@ -51,7 +51,7 @@ func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
 
 // chooseClusterID returns the cluster ID determined by the other voters' responses, or else a description of what this
 // node is waiting for.
-func (o Options) chooseClusterID(controllers []controller, u *undecided) (id, waitsFor string) {
+func (o Options) chooseClusterID(controllers []controller, u *preClusterHandler) (id, waitsFor string) {
 	self := o.Config.NodeID()
 	for _, c := range controllers {
 		switch {
@@ -59,7 +59,7 @@ func (o Options) chooseClusterID(controllers []controller, u *undecided) (id, wa
 			waitsFor = fmt.Sprintf("controller.quorum.voters lists the controllers %v on this node but %v on controller %d; it must be the "+
 				"same on all controllers", idsOf(o.Config.Voters()), quorum.NodeIDs(c.Members), c.NodeID)
 		case c.ClusterID == "":
-		case c.LeaderID < 0 && (c.Rejoining || c.hasLog() && !c.Unseen(self)):
+		case c.LeaderID < 0 && (c.Rejoining || c.hasLog() && !c.NeverContacted(self)):
 			u.rejoining.Store(true)
 			return "", fmt.Sprintf("the controller at %s belongs to cluster %s, whose quorum has no leader. Start the other voters, or "+
 				"mount this node's disk. If a majority has lost its disks, run brolga quorum recover on a surviving controller",
@@ -102,26 +102,26 @@ func (o Options) chooseClusterID(controllers []controller, u *undecided) (id, wa
 	return id, ""
 }
 
-// undecided responds on the controller listeners until the cluster has an ID. It implements server.Handler.
-type undecided struct {
+// preClusterHandler responds on the controller listeners until the cluster has an ID. It implements server.Handler.
+type preClusterHandler struct {
 	state quorum.PeerState
 	// rejoining is set when another voter has a log in which this node took part.
 	rejoining    atomic.Bool
 	authenticate func(*server.Conn, []byte, *server.Response) error
 }
 
-func (*undecided) Connected(*server.Conn)       {}
-func (*undecided) Disconnected(*server.Conn)    {}
-func (*undecided) Stages(int16) bool            { return false }
-func (*undecided) Prepare(*server.Conn, []byte) {}
-func (*undecided) LargeResponse(int16) bool     { return false }
-func (*undecided) NewRun(*server.Conn, *server.StagedResponses) server.Run {
+func (*preClusterHandler) Connected(*server.Conn)       {}
+func (*preClusterHandler) Disconnected(*server.Conn)    {}
+func (*preClusterHandler) Stages(int16) bool            { return false }
+func (*preClusterHandler) Prepare(*server.Conn, []byte) {}
+func (*preClusterHandler) LargeResponse(int16) bool     { return false }
+func (*preClusterHandler) NewRun(*server.Conn, *server.StagedResponses) server.Run {
 	panic("BUG: nothing is staged")
 }
 
 // Serve responds to every RaftMessages request with this node's state. Clients with other requests are disconnected and
 // retry later.
-func (u *undecided) Serve(c *server.Conn, frame []byte, out *server.Response) error {
+func (u *preClusterHandler) Serve(c *server.Conn, frame []byte, out *server.Response) error {
 	if !c.Open() {
 		return u.authenticate(c, frame, out)
 	}

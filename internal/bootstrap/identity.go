@@ -64,7 +64,7 @@ func Identify(ctx context.Context, o Options) (Identity, error) {
 	if err != nil {
 		return Identity{}, err
 	}
-	id.MayFormat = id.New || o.neverRan()
+	id.MayFormat = id.New || o.hasNoLogs()
 	return id, nil
 }
 
@@ -129,7 +129,7 @@ func (o Options) findClusterID(ctx context.Context) (Identity, error) {
 		id, err := o.agreeOnClusterID(ctx)
 		return Identity{ClusterID: id, New: true}, err
 	}
-	if id, err := o.learnClusterID(ctx); id != "" || err != nil {
+	if id, err := o.discoverClusterID(ctx); id != "" || err != nil {
 		return Identity{ClusterID: id, New: true}, err
 	}
 	return Identity{}, fmt.Errorf("No readable meta.properties files found, and no controller reported a cluster ID (tried %s). Format "+
@@ -137,9 +137,9 @@ func (o Options) findClusterID(ctx context.Context) (Identity, error) {
 		strings.Join(o.configuredControllers(), ", "), filepath.Clean(dirs[0]))
 }
 
-// neverRan reports whether no directory has a log. Then a start that was interrupted before
+// hasNoLogs reports whether no directory has a log. Then a start that was interrupted before
 // all directories were formatted can be completed.
-func (o Options) neverRan() bool {
+func (o Options) hasNoLogs() bool {
 	for _, dir := range slices.Concat(o.Config.LogDirs(), []string{o.Config.MetadataLogDir()}) {
 		if holds, err := logdir.HoldsLogs(o.FS, dir); holds || err != nil {
 			return false
@@ -152,7 +152,7 @@ func (o Options) neverRan() bool {
 // Such a node may format itself.
 func isWholeQuorum(cfg *config.Static) bool {
 	v := cfg.Voters()
-	return cfg.Alone() || len(v) == 1 && v[0].ID == cfg.NodeID()
+	return cfg.IsStandalone() || len(v) == 1 && v[0].ID == cfg.NodeID()
 }
 
 // ownDirs returns the data directories and the metadata directory, without duplicates.

@@ -40,7 +40,7 @@ func PlanQuorum(ctx context.Context, o Options, id Identity, dir MetadataDir) (P
 		return Plan{}, err
 	}
 	switch {
-	case stored.RaftID == quorum.JoinedRaftID(dir.ID) && o.Config.Alone():
+	case stored.RaftID == quorum.JoinedRaftID(dir.ID) && o.Config.IsStandalone():
 		return Plan{}, fmt.Errorf("Node %d has a copy of another quorum's metadata log and cannot run standalone: configure "+
 			"controller.quorum.bootstrap.servers, or make it a single-node quorum with brolga quorum recover", o.Config.NodeID())
 	case stored.RaftID == quorum.JoinedRaftID(dir.ID):
@@ -89,7 +89,7 @@ func (o Options) planMember(stored quorum.Stored, formatted []quorum.Member) (Pl
 	}
 	if p.Static && !stored.Mode.Explicit() {
 		configured := idsOf(cfg.Voters())
-		if cfg.Alone() {
+		if cfg.IsStandalone() {
 			configured = []int32{self}
 		}
 		if members != nil && !slices.Equal(quorum.NodeIDs(members), configured) {
@@ -101,7 +101,7 @@ func (o Options) planMember(stored quorum.Stored, formatted []quorum.Member) (Pl
 		}
 		return p, nil
 	}
-	if cfg.Alone() && slices.ContainsFunc(members, func(m quorum.Member) bool { return m.NodeID != self && !m.Vacant() }) {
+	if cfg.IsStandalone() && slices.ContainsFunc(members, func(m quorum.Member) bool { return m.NodeID != self && !m.Vacant() }) {
 		return Plan{}, fmt.Errorf("The quorum of node %d has the controllers %v, so the node cannot run standalone: configure a controller "+
 			"listener and controller.quorum.bootstrap.servers. If the others are lost, run brolga quorum recover", self, quorum.NodeIDs(members))
 	}
@@ -129,7 +129,7 @@ func (o Options) planFresh(ctx context.Context, id Identity, dir MetadataDir, fo
 				addresses = append(addresses, m.Endpoints[0].Address())
 			}
 		}
-	case !o.Config.Alone() && len(p.Voters) == 0:
+	case !o.Config.IsStandalone() && len(p.Voters) == 0:
 		p = Plan{Observer: true}
 	}
 	controllers, err := o.awaitOwnNodeID(ctx, addresses)
@@ -149,7 +149,7 @@ func (o Options) planFresh(ctx context.Context, id Identity, dir MetadataDir, fo
 			o.Log.Warn("The cluster already has a quorum, in which this node's metadata directory is not a voter", "controller", c.address)
 			return Plan{Observer: true}, nil
 		}
-		p.Rejoin = p.Rejoin || !c.Unseen(self)
+		p.Rejoin = p.Rejoin || !c.NeverContacted(self)
 	}
 	if p.Rejoin && len(p.Voters) <= 1 {
 		return Plan{}, fmt.Errorf("The data directories hold partitions, but %s has no metadata log, and there is no other voter to copy it "+

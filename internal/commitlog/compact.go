@@ -45,7 +45,7 @@ type Compactor struct {
 	kept   []byte // retained records of the current batch
 	built  []byte // the current batch, rebuilt from the retained records
 	walker batch.Walker
-	ahead  *ahead
+	ahead  *prefetchReader
 }
 
 // NewCompactor returns a new Compactor. Large buffers are allocated on demand.
@@ -56,7 +56,7 @@ func NewCompactor(o CompactorOptions) *Compactor {
 	if o.Chunk == 0 {
 		o.Chunk = compactChunk
 	}
-	return &Compactor{keys: newKeyMap(o.MapBytes, o.MapLoad), pace: o.Pace, chunk: int64(max(o.Chunk, minCompactChunk)), ahead: new(ahead)}
+	return &Compactor{keys: newKeyMap(o.MapBytes, o.MapLoad), pace: o.Pace, chunk: int64(max(o.Chunk, minCompactChunk)), ahead: new(prefetchReader)}
 }
 
 // Compaction is the result of a compaction.
@@ -82,7 +82,7 @@ type Compaction struct {
 // ErrStorage, ErrClosed or the error from Pace.
 func (c *Compactor) Compact(l *Log, d CleanableRange, nowMs int64) (Compaction, error) {
 	cut, cuts := l.truncatedTo.Load(), l.truncations.Load()
-	p := &pass{Compactor: c, l: l, dirt: d, nowMs: nowMs, cfg: l.Config()}
+	p := &compactionPass{Compactor: c, l: l, cleanable: d, nowMs: nowMs, cfg: l.Config()}
 	defer c.releaseBuffers()
 	err := p.run()
 	switch {
@@ -106,35 +106,35 @@ func (c *Compactor) releaseBuffers() {
 	}
 }
 
-// pass holds the state of one compaction run.
-type pass struct {
+// compactionPass holds the state of one compaction run.
+type compactionPass struct {
 	*Compactor
-	l      *Log
-	cfg    *Config
-	dirt   CleanableRange
-	nowMs  int64
-	latest int64 // last offset whose key is in the map
-	txns   *cleanedTxns
-	last   map[int64]producerTail
-	rest   int64 // bytes of the group that remain to be read
-	purged int64 // offset after the last tombstone or marker purged from the group, or 0
-	done   Compaction
+	l              *Log
+	cfg            *Config
+	cleanable      CleanableRange
+	nowMs          int64
+	latest         int64 // last offset whose key is in the map
+	txns           *cleanedTxns
+	last           map[int64]producerTail
+	remainingBytes int64 // bytes of the group that remain to be read
+	purged         int64 // offset after the last tombstone or marker purged from the group, or 0
+	done           Compaction
 }
 
-func (p *pass) run() error {
+func (p *compactionPass) run() error {
 	sources := p.sources()
-	p.done.Next = p.dirt.From
-	if len(sources) == 0 || p.dirt.From >= p.dirt.To {
+	p.done.Next = p.cleanable.From
+	if len(sources) == 0 || p.cleanable.From >= p.cleanable.To {
 		return nil
 	}
 	if err := p.mapKeys(sources); err != nil {
 		return err
 	}
-	if p.latest < p.dirt.From {
-		return fmt.Errorf("%w, at offset %d", ErrKeyMapTooSmall, p.dirt.From)
+	if p.latest < p.cleanable.From {
+		return fmt.Errorf("%w, at offset %d", ErrKeyMapTooSmall, p.cleanable.From)
 	}
 	// Collect up to dirt.To, which covers the rest of the segment in which the map filled up.
-	aborted, err := p.l.AbortedTxns(sources[0].base, p.dirt.To)
+	aborted, err := p.l.AbortedTxns(sources[0].base, p.cleanable.To)
 	if err != nil {
 		return err
 	}
@@ -160,10 +160,10 @@ type source struct {
 }
 
 // sources returns the segments below dirt.To.
-func (p *pass) sources() []source {
+func (p *compactionPass) sources() []source {
 	var out []source
 	list := p.l.segmentList()
-	for i := 0; i+1 < len(list) && list[i+1].base <= p.dirt.To; i++ {
+	for i := 0; i+1 < len(list) && list[i+1].base <= p.cleanable.To; i++ {
 		out = append(out, source{list[i], list[i+1].base})
 	}
 	return out
@@ -171,7 +171,7 @@ func (p *pass) sources() []source {
 
 // group returns how many leading sources to merge into one segment. Merging prevents compaction from leaving thousands
 // of small files.
-func (p *pass) group(sources []source) (int, error) {
+func (p *compactionPass) group(sources []source) (int, error) {
 	bytes := int64(0)
 	offsets, times := int64(0), int64(0)
 	for i, s := range sources {
@@ -194,7 +194,7 @@ func (p *pass) group(sources []source) (int, error) {
 }
 
 // replace compacts the segments of a group into one.
-func (p *pass) replace(group []source) error {
+func (p *compactionPass) replace(group []source) error {
 	if group[0].size.Load() == 0 {
 		return nil
 	}
@@ -203,11 +203,11 @@ func (p *pass) replace(group []source) error {
 	if p.last, err = p.l.producerTails(); err != nil {
 		return err
 	}
-	p.rest, p.purged = 0, 0
+	p.remainingBytes, p.purged = 0, 0
 	for _, s := range group {
-		p.rest += s.size.Load()
+		p.remainingBytes += s.size.Load()
 	}
-	out := newCleaned(p, group)
+	out := newCleanedSegment(p, group)
 	for _, s := range group {
 		if err := p.eachBatch(s.segment, 0, out.batch); err != nil {
 			out.discard()

@@ -15,7 +15,7 @@ type compactRun struct {
 	crashChecker
 	l          *Log
 	epoch      int32
-	ever       map[string]kv // keyed by "offset/epoch"
+	allBatches map[string]kv // keyed by "offset/epoch"
 	order      []appended    // the expected log, without compaction
 	aborted    map[int64]bool
 	synced     int64 // all offsets below this were synced
@@ -32,11 +32,11 @@ type appended struct {
 
 func newCompactRun(t testing.TB) *compactRun {
 	f := &compactRun{
-		testEnv: newCompactEnv(t), ever: map[string]kv{}, aborted: map[int64]bool{}, startSaved: Unknown, checkpoint: Unknown, epoch: 1,
+		testEnv: newCompactEnv(t), allBatches: map[string]kv{}, aborted: map[int64]bool{}, startSaved: Unknown, checkpoint: Unknown, epoch: 1,
 	}
 	f.cfg.DeleteRetentionMs = 1000
 	f.env.FS = f.on(f.mem)
-	f.look = f.losePower
+	f.onCrashPoint = f.losePower
 	f.env.LowerRecoveryPoint = func(_ string, offset int64) error {
 		f.durable = min(f.durable, offset)
 		return nil
@@ -48,7 +48,7 @@ func (f *compactRun) add(raw []byte, recs ...kv) error {
 	base := f.l.EndOffset()
 	// Even if the append is reported as failed, the batch may survive.
 	for i, r := range recs {
-		f.ever[batchKey(base+int64(i), f.epoch)] = r
+		f.allBatches[batchKey(base+int64(i), f.epoch)] = r
 		f.order = append(f.order, appended{base + int64(i), r})
 	}
 	_, err := f.l.Append(f.epoch, raw, AppendCheck{Origin: Coordinator})
@@ -249,7 +249,7 @@ func (f *compactRun) compare(l *Log, what string) {
 		}
 	}
 	got, err := replayCommitted(l, stable, func(offset int64, epoch int32, r kv) error {
-		if e, ok := f.ever[batchKey(offset, epoch)]; !ok || e.key != r.key || string(e.value) != string(r.value) {
+		if e, ok := f.allBatches[batchKey(offset, epoch)]; !ok || e.key != r.key || string(e.value) != string(r.value) {
 			return fmt.Errorf("%s=%s at %d was never appended", r.key, r.value, offset)
 		}
 		return nil
@@ -359,9 +359,9 @@ func (f *compactRun) losePowerAgain(base *vfs.Mem, op int) {
 	f.t.Helper()
 	w := *f.testEnv
 	w.mem = base
-	again := crashChecker{look: func(second int) {
+	again := crashChecker{onCrashPoint: func(second int) {
 		for seed := range uint64(2) {
-			f.verify(base.CrashClone(someKept(uint64(second), seed)), fmt.Sprintf("operation %d, then %d of recovery, seed %d", op, second, seed))
+			f.verify(base.CrashClone(keepRandomWrites(uint64(second), seed)), fmt.Sprintf("operation %d, then %d of recovery, seed %d", op, second, seed))
 		}
 	}}
 	w.env = &Env{Now: f.env.Now, FDs: NewFDCache(16), FS: again.on(base)}

@@ -3,14 +3,14 @@ package commitlog
 import "github.com/brolga-io/brolga/internal/batch"
 
 // batch filters one batch (Kafka's checkBatchRetention and MemoryRecords.filterTo).
-func (o *cleaned) batch(h *batch.Header, raw []byte) error {
+func (o *cleanedSegment) batch(h *batch.Header, raw []byte) error {
 	p := o.p
-	p.rest -= int64(len(raw))
+	p.remainingBytes -= int64(len(raw))
 	p.done.ReadBytes += int64(len(raw))
 	p.done.Records += int64(h.Count)
 	// Always retain the header of a segment's last batch, so that the end of the segment can be distinguished from a
 	// lost tail.
-	keepEmpty := p.rest == 0 || h.HasProducerID() && o.isProducerTail(h)
+	keepEmpty := p.remainingBytes == 0 || h.HasProducerID() && o.isProducerTail(h)
 	if h.IsControl() {
 		return o.control(h, raw, keepEmpty)
 	}
@@ -23,14 +23,14 @@ func (o *cleaned) batch(h *batch.Header, raw []byte) error {
 	return o.filter(h, raw, keepEmpty)
 }
 
-func (o *cleaned) isProducerTail(h *batch.Header) bool {
+func (o *cleanedSegment) isProducerTail(h *batch.Header) bool {
 	last, ok := o.p.last[h.ProducerID]
 	return ok && last.needs(h)
 }
 
 // control copies a control batch, unless it is a marker whose records were all removed at least delete.retention.ms
 // ago.
-func (o *cleaned) control(h *batch.Header, raw []byte, keepEmpty bool) error {
+func (o *cleanedSegment) control(h *batch.Header, raw []byte, keepEmpty bool) error {
 	p := o.p
 	idle, marked, err := p.txns.control(h, raw)
 	if err != nil {
@@ -49,7 +49,7 @@ func (o *cleaned) control(h *batch.Header, raw []byte, keepEmpty bool) error {
 		}
 		defer w.Close()
 		p.kept = p.kept[:0]
-		for r := (batch.Brief{}); w.Next(&r); {
+		for r := (batch.RecordSummary{}); w.Next(&r); {
 			p.kept = append(p.kept, r.Raw...)
 		}
 		if err := w.Err(); err != nil {
@@ -61,7 +61,7 @@ func (o *cleaned) control(h *batch.Header, raw []byte, keepEmpty bool) error {
 }
 
 // filter copies the records of a batch that are not superseded by a later record.
-func (o *cleaned) filter(h *batch.Header, raw []byte, keepEmpty bool) error {
+func (o *cleanedSegment) filter(h *batch.Header, raw []byte, keepEmpty bool) error {
 	p := o.p
 	w := &p.walker
 	if err := w.Open(h, raw); err != nil {
@@ -103,7 +103,7 @@ func (o *cleaned) filter(h *batch.Header, raw []byte, keepEmpty bool) error {
 }
 
 // keep reports whether record r of batch h is retained.
-func (p *pass) keep(h *batch.Header, r *batch.Brief, key keyHash) bool {
+func (p *compactionPass) keep(h *batch.Header, r *batch.RecordSummary, key keyHash) bool {
 	offset := h.BaseOffset + int64(r.OffsetDelta)
 	switch {
 	case offset > p.latest:
@@ -118,8 +118,8 @@ func (p *pass) keep(h *batch.Header, r *batch.Brief, key keyHash) bool {
 }
 
 // purge reports whether a tombstone or marker in batch h is due for removal and, if so, records the purged offset.
-func (p *pass) purge(h *batch.Header) bool {
-	if p.dirt.NoPurge || !h.HasDeleteHorizon() || p.nowMs < h.BaseTimestamp {
+func (p *compactionPass) purge(h *batch.Header) bool {
+	if p.cleanable.NoPurge || !h.HasDeleteHorizon() || p.nowMs < h.BaseTimestamp {
 		return false
 	}
 	p.purged = h.NextOffset()
@@ -127,13 +127,13 @@ func (p *pass) purge(h *batch.Header) bool {
 }
 
 // verbatim copies a batch unchanged.
-func (o *cleaned) verbatim(h *batch.Header, raw []byte) error {
+func (o *cleanedSegment) verbatim(h *batch.Header, raw []byte) error {
 	o.p.done.Kept += int64(h.Count)
 	return o.add(h, raw)
 }
 
 // empty removes a batch, or keeps only its header.
-func (o *cleaned) empty(h *batch.Header, raw []byte, keep bool) error {
+func (o *cleanedSegment) empty(h *batch.Header, raw []byte, keep bool) error {
 	if keep && h.Count == 0 {
 		return o.add(h, raw)
 	}
@@ -146,7 +146,7 @@ func (o *cleaned) empty(h *batch.Header, raw []byte, keep bool) error {
 
 // rewritten replaces raw with a batch built from the header to and the records in p.kept. If horizon is set, the batch
 // gets a delete horizon of delete.retention.ms from now.
-func (o *cleaned) rewritten(h *batch.Header, raw []byte, to batch.Header, horizon bool) error {
+func (o *cleanedSegment) rewritten(h *batch.Header, raw []byte, to batch.Header, horizon bool) error {
 	p := o.p
 	records := p.kept
 	if horizon {
@@ -156,7 +156,7 @@ func (o *cleaned) rewritten(h *batch.Header, raw []byte, to batch.Header, horizo
 		records = p.kept[n:]
 	}
 	p.built = batch.AppendBatch(p.built[:0], to, records, batch.DefaultLevel)
-	if len(p.built) > len(raw) && o.size+int64(len(p.built))+p.rest > maxSegmentBytes {
+	if len(p.built) > len(raw) && o.size+int64(len(p.built))+p.remainingBytes > maxSegmentBytes {
 		// Positions are 32 bits wide, so keep the original batch rather than overflow the segment.
 		return o.verbatim(h, raw)
 	}
@@ -168,7 +168,7 @@ func (o *cleaned) rewritten(h *batch.Header, raw []byte, to batch.Header, horizo
 }
 
 // addBuilt adds the batch in p.built.
-func (o *cleaned) addBuilt() error {
+func (o *cleanedSegment) addBuilt() error {
 	h, err := batch.ParseHeader(o.p.built)
 	if err != nil {
 		panic("BUG: compaction built an unparsable batch: " + err.Error())

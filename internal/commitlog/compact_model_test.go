@@ -155,7 +155,7 @@ func (m *compactModel) check(t *rapid.T) {
 	}
 }
 
-func TestCompactionAgainstAMap(t *testing.T) {
+func TestCompactionMatchesModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		m := &compactModel{testEnv: newCompactEnv(t), checkpoint: Unknown, open: map[int64]int{}, seq: map[int64]int32{}}
 		m.cfg.SegmentBytes = rapid.Int64Range(400, 3000).Draw(rt, "segment.bytes")

@@ -16,10 +16,10 @@ var ErrNoSpaceToCompact = errors.New("not enough disk space for the compacted se
 // fail for lack of space; see ErrNoSpaceToCompact.
 func IsCompactionOutput(name string) bool { return strings.HasSuffix(name, logSuffix+cleanedSuffix) }
 
-// cleaned is the output segment that replaces a group of segments. Its file has the suffix .cleaned until swapIn. If
+// cleanedSegment is the output segment that replaces a group of segments. Its file has the suffix .cleaned until swapIn. If
 // the group has a single segment, nothing is written until the output first differs from it.
-type cleaned struct {
-	p       *pass
+type cleanedSegment struct {
+	p       *compactionPass
 	l       *Log
 	group   []source
 	changed bool
@@ -33,13 +33,13 @@ type cleaned struct {
 	txns    bool         // whether a transaction index was written
 }
 
-func newCleaned(p *pass, group []source) *cleaned {
-	o := &cleaned{p: p, l: p.l, group: group, ix: newIndexes(p.l.env.Now()), buf: p.write[:0]}
+func newCleanedSegment(p *compactionPass, group []source) *cleanedSegment {
+	o := &cleanedSegment{p: p, l: p.l, group: group, ix: newIndexes(p.l.env.Now()), buf: p.write[:0]}
 	return o
 }
 
 // add appends a batch to the output.
-func (o *cleaned) add(h *batch.Header, raw []byte) error {
+func (o *cleanedSegment) add(h *batch.Header, raw []byte) error {
 	if len(o.group) > 1 {
 		if err := o.change(); err != nil {
 			return err
@@ -61,7 +61,7 @@ func (o *cleaned) add(h *batch.Header, raw []byte) error {
 
 // change is called before the output first differs from the source. It creates the file and copies the identical
 // prefix.
-func (o *cleaned) change() error {
+func (o *cleanedSegment) change() error {
 	if o.changed {
 		return nil
 	}
@@ -94,7 +94,7 @@ func (o *cleaned) change() error {
 
 // create creates the output file. It fails after Close, because the directory may have been renamed and its name
 // reused.
-func (o *cleaned) create() error {
+func (o *cleanedSegment) create() error {
 	o.l.layoutMu.RLock()
 	defer o.l.layoutMu.RUnlock()
 	if o.l.Closed() {
@@ -108,11 +108,11 @@ func (o *cleaned) create() error {
 	return nil
 }
 
-func (o *cleaned) path(suffix string) string {
+func (o *cleanedSegment) path(suffix string) string {
 	return o.l.path(o.group[0].base, suffix+cleanedSuffix)
 }
 
-func (o *cleaned) flush() error {
+func (o *cleanedSegment) flush() error {
 	if len(o.buf) == 0 {
 		return nil
 	}
@@ -129,7 +129,7 @@ func (o *cleaned) flush() error {
 }
 
 // finish flushes and syncs the output files.
-func (o *cleaned) finish() error {
+func (o *cleanedSegment) finish() error {
 	if err := o.flush(); err != nil {
 		return err
 	}
@@ -152,7 +152,7 @@ func (o *cleaned) finish() error {
 }
 
 // writeTxns writes the transaction index of the new segment.
-func (o *cleaned) writeTxns() error {
+func (o *cleanedSegment) writeTxns() error {
 	if len(o.aborted) == 0 {
 		return nil
 	}
@@ -177,7 +177,7 @@ func (o *cleaned) writeTxns() error {
 
 // discard deletes the output if the directory still belongs to the log. Errors are ignored, because they have either
 // been reported already or will recur.
-func (o *cleaned) discard() {
+func (o *cleanedSegment) discard() {
 	if o.f == nil {
 		return
 	}

@@ -5,16 +5,16 @@ import "github.com/brolga-io/brolga/internal/batch"
 // lookahead is how many records of a batch are processed together.
 const lookahead = 64
 
-// ahead returns the records of a batch in groups and prefetches the map slots of their keys. The CPU then stalls on
+// prefetchReader returns the records of a batch in groups and prefetches the map slots of their keys. The CPU then stalls on
 // memory once per group instead of once per record; with a large map, these stalls dominate the cost.
-type ahead struct {
-	records    [lookahead]batch.Brief
+type prefetchReader struct {
+	records    [lookahead]batch.RecordSummary
 	keys       [lookahead]keyHash // hashes of the records that have a key
 	prefetched int64
 }
 
 // next returns the next group of records, or none at the end of the batch. The records are valid until the next call.
-func (a *ahead) next(w *batch.Walker, h *batch.Header, keys *keyMap) []batch.Brief {
+func (a *prefetchReader) next(w *batch.Walker, h *batch.Header, keys *keyMap) []batch.RecordSummary {
 	most := lookahead
 	if h.Codec() != batch.None {
 		most = 1 // decompressing the next record may overwrite this one

@@ -9,7 +9,7 @@ import (
 
 // eachBatch verifies the order and CRC of each batch in s from position pos, and calls visit for it. The arguments to
 // visit are valid only during the call.
-func (p *pass) eachBatch(s *segment, pos int64, visit func(h *batch.Header, raw []byte) error) error {
+func (p *compactionPass) eachBatch(s *segment, pos int64, visit func(h *batch.Header, raw []byte) error) error {
 	f, err := p.l.openLog(s)
 	if err != nil {
 		return p.l.storage("open segment in", err)
@@ -54,7 +54,7 @@ func (p *pass) eachBatch(s *segment, pos int64, visit func(h *batch.Header, raw 
 }
 
 // buffer returns the read buffer, resized to n bytes.
-func (p *pass) buffer(n int64) []byte {
+func (p *compactionPass) buffer(n int64) []byte {
 	if int64(cap(p.read)) < n {
 		p.read = make([]byte, max(n, p.chunk))
 	}
@@ -62,7 +62,7 @@ func (p *pass) buffer(n int64) []byte {
 }
 
 // decodeError adds the file position to a batch decoding error.
-func (p *pass) decodeError(s *segment, pos int64, err error) error {
+func (p *compactionPass) decodeError(s *segment, pos int64, err error) error {
 	if e := (*batch.Error)(nil); errors.As(err, &e) {
 		// The CRC is valid, so every replica has the same batch. Leave seg unset, so that MarkCorrupt does not start a
 		// repair.
@@ -76,8 +76,8 @@ var errMapFull = errors.New("key map full")
 
 // mapKeys builds the key map from the dirty records. It stops early if the map fills up; the next compaction continues
 // from there.
-func (p *pass) mapKeys(sources []source) error {
-	d := &p.dirt
+func (p *compactionPass) mapKeys(sources []source) error {
+	d := &p.cleanable
 	aborted, err := p.l.AbortedTxns(d.From, d.To)
 	if err != nil {
 		return err
@@ -116,7 +116,7 @@ func (p *pass) mapKeys(sources []source) error {
 }
 
 // mapBatch adds the keys of a batch to the map.
-func (p *pass) mapBatch(txns *cleanedTxns, h *batch.Header, raw []byte) error {
+func (p *compactionPass) mapBatch(txns *cleanedTxns, h *batch.Header, raw []byte) error {
 	if h.IsControl() {
 		_, _, err := txns.control(h, raw)
 		return err
@@ -133,7 +133,7 @@ func (p *pass) mapBatch(txns *cleanedTxns, h *batch.Header, raw []byte) error {
 		for i := range records {
 			r := &records[i]
 			offset := h.BaseOffset + int64(r.OffsetDelta)
-			if r.Key != nil && offset >= p.dirt.From && !p.keys.put(p.ahead.keys[i], offset) {
+			if r.Key != nil && offset >= p.cleanable.From && !p.keys.put(p.ahead.keys[i], offset) {
 				return errMapFull
 			}
 		}

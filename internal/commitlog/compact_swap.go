@@ -15,7 +15,7 @@ import (
 //
 // Appends continue during the swap. Readers that have a source open finish reading it. Other readers access the new
 // segment through an open descriptor, so the renames do not affect them.
-func (l *Log) swapIn(group []source, o *cleaned) error {
+func (l *Log) swapIn(group []source, o *cleanedSegment) error {
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
 	if err := l.checkGroupPresent(group); err != nil {
@@ -74,7 +74,7 @@ func (l *Log) checkGroupPresent(group []source) error {
 
 // renameToSwap renames the output files to .swap. The log file is renamed last, because until then recovery treats all of
 // them as incomplete.
-func (l *Log) renameToSwap(o *cleaned) error {
+func (l *Log) renameToSwap(o *cleanedSegment) error {
 	base := o.group[0].base
 	if o.txns {
 		if err := l.env.FS.Rename(o.path(txnSuffix), l.path(base, txnSuffix+swapSuffix)); err != nil {
@@ -115,7 +115,7 @@ func (l *Log) replaceGroup(group []source, s *segment, purged int64) error {
 
 // completeSwap removes the source files and gives the .swap files their final names, as completeSwaps does after a
 // crash.
-func (l *Log) completeSwap(group []source, o *cleaned) error {
+func (l *Log) completeSwap(group []source, o *cleanedSegment) error {
 	base := group[0].base
 	for _, g := range group {
 		for _, suffix := range segmentSuffixes {

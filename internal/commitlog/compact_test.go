@@ -382,7 +382,7 @@ func TestCompactResumesAfterFullMap(t *testing.T) {
 	}
 }
 
-func TestDirtBounds(t *testing.T) {
+func TestCleanableRangeBounds(t *testing.T) {
 	w := newCompactEnv(t)
 	w.cfg.MinCompactionLagMs, w.cfg.MaxCompactionLagMs = 1000, 50_000
 	l := w.open()

@@ -11,19 +11,19 @@ import (
 // determines which batches were aborted and which markers have no records left.
 type cleanedTxns struct {
 	aborted   []AbortedTxn // not yet reached, sorted by first offset
-	open      map[int64]*abortedSeen
+	open      map[int64]*activeAbortedTxn
 	committed map[int64]struct{} // producers with records since their last marker
 }
 
-// abortedSeen is an aborted transaction that began before the current offset.
-type abortedSeen struct {
+// activeAbortedTxn is an aborted transaction that began before the current offset.
+type activeAbortedTxn struct {
 	txn   AbortedTxn
 	batch bool // whether any of its batches has been seen
 }
 
 func newCleanedTxns(aborted []AbortedTxn) *cleanedTxns {
 	slices.SortStableFunc(aborted, func(a, b AbortedTxn) int { return cmp.Compare(a.FirstOffset, b.FirstOffset) })
-	return &cleanedTxns{aborted: aborted, open: map[int64]*abortedSeen{}, committed: map[int64]struct{}{}}
+	return &cleanedTxns{aborted: aborted, open: map[int64]*activeAbortedTxn{}, committed: map[int64]struct{}{}}
 }
 
 func (c *cleanedTxns) enter(offset int64) {
@@ -31,7 +31,7 @@ func (c *cleanedTxns) enter(offset int64) {
 		t := c.aborted[0]
 		c.aborted = c.aborted[1:]
 		if c.open[t.ProducerID] == nil {
-			c.open[t.ProducerID] = &abortedSeen{txn: t}
+			c.open[t.ProducerID] = &activeAbortedTxn{txn: t}
 		}
 	}
 }

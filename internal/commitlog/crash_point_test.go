@@ -10,9 +10,9 @@ import (
 // crashChecker checks, before each mutating file operation, the state that a killed process or a power failure would leave on
 // disk.
 type crashChecker struct {
-	ops      int // number of operations so far
-	look     func(op int)
-	checking bool // a check is in progress; its own operations are not counted
+	ops          int // number of operations so far
+	onCrashPoint func(op int)
+	checking     bool // a check is in progress; its own operations are not counted
 }
 
 // on returns the file system for the scenario.
@@ -32,7 +32,7 @@ func (k *crashChecker) point() {
 	}
 	k.ops++
 	k.checking = true
-	k.look(k.ops)
+	k.onCrashPoint(k.ops)
 	k.checking = false
 }
 
@@ -50,12 +50,12 @@ func disksAfter(op, random int) iter.Seq2[string, vfs.CrashOptions] {
 			return
 		}
 		for seed := range random {
-			if !yield(fmt.Sprint(at, "seed ", seed), someKept(uint64(op), uint64(seed))) {
+			if !yield(fmt.Sprint(at, "seed ", seed), keepRandomWrites(uint64(op), uint64(seed))) {
 				return
 			}
 		}
 	}
 }
 
-// someKept keeps a random part of the unsynced data.
-func someKept(op, seed uint64) vfs.CrashOptions { return vfs.RandomCrash(op<<8 + seed) }
+// keepRandomWrites keeps a random part of the unsynced data.
+func keepRandomWrites(op, seed uint64) vfs.CrashOptions { return vfs.RandomCrash(op<<8 + seed) }

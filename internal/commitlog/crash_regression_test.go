@@ -158,7 +158,7 @@ func TestRetentionKeepsProducersDurably(t *testing.T) {
 func TestRestoredSegmentKeepsTxnIndex(t *testing.T) {
 	w, l := retained(t)
 	looks := 0
-	k := crashChecker{look: func(op int) {
+	k := crashChecker{onCrashPoint: func(op int) {
 		after := *w
 		after.setFS(w.mem.CrashClone(vfs.CrashOptions{KeepChange: func(c vfs.Change) bool {
 			return !strings.HasSuffix(c.Name, logSuffix)
@@ -198,7 +198,7 @@ func TestEmptiedLogKeepsItsStart(t *testing.T) {
 		}
 		point := l.RecoveryPoint()
 		l.env.LowerRecoveryPoint = func(_ string, offset int64) error { point = offset; return nil }
-		k := crashChecker{look: func(op int) {
+		k := crashChecker{onCrashPoint: func(op int) {
 			for what, disk := range disksAfter(op, 3) {
 				after := *w
 				after.setFS(w.mem.CrashClone(disk))

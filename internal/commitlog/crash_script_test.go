@@ -35,7 +35,7 @@ func newRandomRun(t testing.TB, seed uint64) *randomRun {
 	f := &randomRun{compactRun: *newCompactRun(t), r: rand.New(rand.NewPCG(seed, 200)), again: idempotentBatch{base: Unknown}}
 	f.cfg.SegmentBytes = 800
 	f.env.FS = f.on(f.mem)
-	f.look = f.losePower
+	f.onCrashPoint = f.losePower
 	f.env.LowerRecoveryPoint = func(_ string, offset int64) error {
 		f.durable = min(f.durable, offset)
 		return nil
@@ -108,7 +108,7 @@ func (f *randomRun) produce() error {
 	recs := []kv{put("p", fmt.Sprint(f.again.epoch, "/", f.again.seq))}
 	raw := batchOf(o, f.nowMs, recs...)
 	base := f.l.EndOffset()
-	f.ever[batchKey(base, f.epoch)] = recs[0]
+	f.allBatches[batchKey(base, f.epoch)] = recs[0]
 	f.order = append(f.order, appended{base, recs[0]})
 	f.again.base = Unknown // until the append succeeds
 	if _, err := f.l.Append(f.epoch, raw, AppendCheck{}); err != nil {
@@ -236,7 +236,7 @@ func (f *randomRun) losePower(op int) {
 		}
 	}
 	if f.all || op%4 == 0 {
-		f.losePowerAgain(f.mem.CrashClone(someKept(uint64(op), 9)), op)
+		f.losePowerAgain(f.mem.CrashClone(keepRandomWrites(uint64(op), 9)), op)
 	}
 }
 
@@ -262,10 +262,10 @@ func (f *randomRun) losePowerAgain(base *vfs.Mem, op int) {
 	f.t.Helper()
 	w := *f.testEnv
 	w.mem = base
-	again := crashChecker{look: func(second int) {
+	again := crashChecker{onCrashPoint: func(second int) {
 		what := fmt.Sprintf("operation %d, then %d of recovery", op, second)
 		w := *f.testEnv
-		w.mem = base.CrashClone(someKept(uint64(op), uint64(second)))
+		w.mem = base.CrashClone(keepRandomWrites(uint64(op), uint64(second)))
 		w.env = &Env{FS: w.mem, Now: f.env.Now, FDs: NewFDCache(16)}
 		f.recovered(&w, what)
 	}}

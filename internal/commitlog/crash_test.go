@@ -13,19 +13,19 @@ import (
 type crashRun struct {
 	*testEnv
 	crashChecker
-	l       *Log
-	live    []modelBatch      // the expected log, if nothing is lost
-	ever    map[string][]byte // every batch ever appended, by offset and epoch
-	durable int64             // recovery point in the checkpoint file
-	epoch   int32
+	l          *Log
+	live       []modelBatch      // the expected log, if nothing is lost
+	allBatches map[string][]byte // every batch ever appended, by offset and epoch
+	durable    int64             // recovery point in the checkpoint file
+	epoch      int32
 }
 
 func newCrashRun(t testing.TB) *crashRun {
-	f := &crashRun{testEnv: newTestEnv(t), ever: map[string][]byte{}, epoch: 1}
+	f := &crashRun{testEnv: newTestEnv(t), allBatches: map[string][]byte{}, epoch: 1}
 	f.cfg.SegmentBytes, f.cfg.IndexIntervalBytes, f.cfg.RetentionMs, f.cfg.RetentionBytes = 600, 100, -1, -1
 	f.cfg.FileDeleteDelayMs = 0
 	f.env.FS = f.on(f.mem)
-	f.look = f.losePower
+	f.onCrashPoint = f.losePower
 	f.env.LowerRecoveryPoint = func(_ string, offset int64) error {
 		f.durable = min(f.durable, offset)
 		return nil
@@ -41,7 +41,7 @@ func (f *crashRun) appendOne(raw []byte) error {
 	// Even if the append is reported as failed, the batch may survive.
 	batch.SetBaseOffset(raw, before)
 	batch.SetLeaderEpoch(raw, f.epoch)
-	f.ever[batchKey(before, f.epoch)] = bytes.Clone(raw)
+	f.allBatches[batchKey(before, f.epoch)] = bytes.Clone(raw)
 	batch.SetBaseOffset(raw, 0)
 	if _, err := f.l.Append(f.epoch, raw, AppendCheck{Origin: Coordinator}); err != nil {
 		return err
@@ -156,7 +156,7 @@ func (f *crashRun) verify(mem *vfs.Mem, what string) {
 			return fmt.Errorf("hole before %d", h.BaseOffset)
 		}
 		next = h.NextOffset()
-		if want := f.ever[batchKey(h.BaseOffset, h.PartitionLeaderEpoch)]; !bytes.Equal(raw, want) {
+		if want := f.allBatches[batchKey(h.BaseOffset, h.PartitionLeaderEpoch)]; !bytes.Equal(raw, want) {
 			return fmt.Errorf("batch at %d of epoch %d was never appended", h.BaseOffset, h.PartitionLeaderEpoch)
 		}
 		have[h.BaseOffset] = true

@@ -27,10 +27,10 @@ type Future struct {
 
 // segmentCopy tracks the progress of copying one segment.
 type segmentCopy struct {
-	size  int64 // bytes copied
-	next  int64 // position of the first unparsed batch
-	end   int64 // offset at that position
-	whole bool  // fully copied and synced, including indexes
+	size     int64 // bytes copied
+	next     int64 // position of the first unparsed batch
+	end      int64 // offset at that position
+	complete bool  // fully copied and synced, including indexes
 }
 
 // ErrBehind indicates that too much data remains to be copied while appends are blocked.
@@ -152,7 +152,7 @@ func (f *Future) copySegment(s *segment, sealed bool) (copied int64, err error) 
 		c = &segmentCopy{end: s.base}
 		f.copies[s] = c
 	}
-	if c.whole {
+	if c.complete {
 		return 0, nil
 	}
 	size := s.size.Load()
@@ -171,7 +171,7 @@ func (f *Future) copySegment(s *segment, sealed bool) (copied int64, err error) 
 			return copied, err
 		}
 	}
-	c.whole = true
+	c.complete = true
 	return copied, nil
 }
 

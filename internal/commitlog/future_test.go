@@ -43,9 +43,9 @@ func (w *testEnv) takeOver(f *Future) error {
 	}
 }
 
-// TestFutureTakesOver verifies that a log is unchanged after moving to a new directory, including after a clean or
+// TestFutureLogReplacesCurrentLog verifies that a log is unchanged after moving to a new directory, including after a clean or
 // unclean restart.
-func TestFutureTakesOver(t *testing.T) {
+func TestFutureLogReplacesCurrentLog(t *testing.T) {
 	for _, clean := range []bool{true, false} {
 		t.Run(fmt.Sprint("clean ", clean), func(t *testing.T) {
 			w := newTestEnv(t)

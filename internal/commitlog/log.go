@@ -47,7 +47,7 @@ type Log struct {
 	txnState      atomic.Int32
 	anyCorrupt    atomic.Bool   // MarkCorrupt has reported corruption
 	anyHint       atomic.Bool   // there may be files for RecheckCorrupt
-	anyKept       atomic.Bool   // there may be files for ReleaseSalvaged
+	anySalvaged   atomic.Bool   // there may be files for ReleaseSalvaged
 	purgeVersion  atomic.Uint32 // twice Purges.Version; odd while a purge is replacing segments
 	purgedTo      atomic.Int64  // Purges.End
 
@@ -80,7 +80,7 @@ type loadedState struct {
 	// unreplicated holds the completed transactions whose marker is at or above the last known high watermark. Their
 	// outcome must not be visible to consumers yet.
 	unreplicated    []completedTxn
-	guards          map[int64]guard // keyed by producer ID
+	guards          map[int64]verificationGuard // keyed by producer ID
 	staged          staged
 	flush           flushState
 	snapshots       []int64 // offsets of the producer snapshots on disk, ascending
@@ -90,9 +90,9 @@ type loadedState struct {
 
 // openState holds the Options that are needed to load the log.
 type openState struct {
-	recoveryPoint, logStart int64
-	clean, salvage, notMade bool
-	signalled               bool // the operator requested the salvage with SalvageSignal
+	recoveryPoint, logStart    int64
+	clean, salvage, dirPending bool
+	signalled                  bool // the operator requested the salvage with SalvageSignal
 }
 
 // Dir returns the directory of the log.

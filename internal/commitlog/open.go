@@ -12,7 +12,7 @@ import (
 // unsynced data, truncates a torn tail, and returns ErrCorrupt if it finds damage below the recovery point.
 func Open(dir string, o Options) (*Log, error) {
 	l := &Log{env: o.Env, opts: openState{recoveryPoint: o.RecoveryPoint, logStart: o.LogStartOffset,
-		clean: o.CleanShutdown, salvage: o.Salvage, notMade: o.CreateOnFirstUse}}
+		clean: o.CleanShutdown, salvage: o.Salvage, dirPending: o.CreateOnFirstUse}}
 	l.dir.Store(&dir)
 	l.cfg.Store(o.Config)
 	l.fence.Store(-1)
@@ -65,13 +65,13 @@ func (l *Log) loadLocked() error {
 	if l.failed != nil {
 		return l.failed
 	}
-	if l.opts.notMade {
+	if l.opts.dirPending {
 		if err := l.env.MakeDir(l.Dir()); errors.Is(err, ErrClosed) {
 			return err
 		} else if err != nil {
 			return l.storage("make", err)
 		}
-		l.opts.notMade = false
+		l.opts.dirPending = false
 	}
 	entries, err := l.readDir()
 	if err != nil {

@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// TestLastFiveSurviveRestart verifies that a retry of any of a producer's last five batches is detected after a
+// TestLastFiveBatchesSurviveRestart verifies that a retry of any of a producer's last five batches is detected after a
 // restart, although a snapshot contains only the last one.
-func TestLastFiveSurviveRestart(t *testing.T) {
+func TestLastFiveBatchesSurviveRestart(t *testing.T) {
 	for name, reopen := range map[string]func(w *testEnv, l *Log) *Log{
 		"clean": func(w *testEnv, l *Log) *Log {
 			if err := l.Close(true); err != nil {

@@ -29,7 +29,7 @@ func (l *Log) noteSalvageFilesLocked(entries []fs.DirEntry) {
 	has := func(match func(name string) bool) bool {
 		return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return match(e.Name()) })
 	}
-	l.anyKept.Store(has(func(name string) bool { return strings.HasSuffix(name, keptSuffix) }))
+	l.anySalvaged.Store(has(func(name string) bool { return strings.HasSuffix(name, keptSuffix) }))
 	l.anyHint.Store(has(func(name string) bool { return strings.HasSuffix(name, hintSuffix) }))
 	if has(func(name string) bool { return name == SalvageSignal }) {
 		l.opts.signalled, l.opts.salvage, l.opts.clean = true, true, false
@@ -54,7 +54,7 @@ func (l *Log) keepSalvagedLocked(list []*segment, at int64) error {
 	name := func(s *segment, at int64) string {
 		return l.path(s.base, fmt.Sprintf(".%d.%d%s", at, max(l.opts.recoveryPoint, 0), suffix))
 	}
-	l.anyKept.Store(true)
+	l.anySalvaged.Store(true)
 	// Go from newest to oldest, so that a crash leaves no gap. The corrupt batch is saved last, so it is detected again
 	// after a crash.
 	for i := len(list) - 1; i >= 0; i-- {
@@ -98,7 +98,7 @@ func (l *Log) copyTail(s *segment, at int64, path string) error {
 // other replicas. Files whose offsets have been restored are deleted. The others are renamed with the suffix ".lost",
 // and their paths are returned. If there are no such files, it does no I/O.
 func (l *Log) ReleaseSalvaged() (lost []string, err error) {
-	if !l.anyKept.Load() || !l.anyKept.Swap(false) {
+	if !l.anySalvaged.Load() || !l.anySalvaged.Swap(false) {
 		return nil, nil
 	}
 	if err := l.Sync(); err != nil {

@@ -35,14 +35,14 @@ type lastBatch struct {
 	flushed bool  // whether it is below the recovery point
 	next    int64 // sc.next before this batch; likewise for epoch
 	epoch   int32
-	wrong   bool // the next batch would be valid without this one
+	suspect bool // the next batch would be valid without this one
 }
 
 // checkLastBatchConflict checks whether a batch or segment that cannot follow the last batch would be valid in its place. If so,
 // the offset or epoch of the last batch is corrupt, and that batch must be removed too.
 func (sc *scan) checkLastBatchConflict(offset int64, epoch int32) {
 	ahead := sc.next > offset || sc.last.epoch >= 0 && epoch >= 0 && sc.epoch > epoch
-	sc.last.wrong = sc.last.segment >= 0 && ahead && offset >= sc.last.next && (epoch < 0 || epoch >= sc.last.epoch)
+	sc.last.suspect = sc.last.segment >= 0 && ahead && offset >= sc.last.next && (epoch < 0 || epoch >= sc.last.epoch)
 }
 
 // run scans the log from position from in segment i, and truncates it at the first invalid batch or segment.
@@ -234,7 +234,7 @@ func (sc *scan) add(s *segment, h *batch.Header, pos int64) {
 // and removes all later segments. If the last batch was itself found to be corrupt, cut removes it too and restarts
 // recovery.
 func (sc *scan) cut(list []*segment, i int, at int64, reason string) error {
-	if !sc.last.wrong {
+	if !sc.last.suspect {
 		return sc.l.truncateRecoveredLocked(list, i, at, reason)
 	}
 	s := list[sc.last.segment]

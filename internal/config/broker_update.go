@@ -230,13 +230,13 @@ func (s *Static) checkPools(before *Static) error {
 type Ignored struct {
 	Name, Value string // Value is empty for sensitive keys
 	PerBroker   bool   // stored for one broker, not cluster-wide
-	Why         error
+	Reason      error
 }
 
-// InForce returns the effective configuration of a broker, omitting stored values that are invalid or violate a
+// ResolveEffective returns the effective configuration of a broker, omitting stored values that are invalid or violate a
 // constraint. Earlier releases accepted such values, and applying them could lose data. An omitted value falls back to
 // the next level of precedence.
-func InForce(static *Static, cluster, perBroker map[string]string) (Effective, []Ignored) {
+func ResolveEffective(static *Static, cluster, perBroker map[string]string) (Effective, []Ignored) {
 	whole := Effective{Static: static, Cluster: cluster, PerBroker: perBroker}
 	if whole.validateStored() == nil {
 		return whole, nil
@@ -275,7 +275,7 @@ func InForce(static *Static, cluster, perBroker map[string]string) (Effective, [
 	var ignored []Ignored
 	for _, e := range rest {
 		from, _ := place(e)
-		i := Ignored{Name: e.name, Value: from[e.name], PerBroker: e.perBroker, Why: why[e]}
+		i := Ignored{Name: e.name, Value: from[e.name], PerBroker: e.perBroker, Reason: why[e]}
 		if _, _, base := SplitListenerPrefix(e.name); isSensitive(base) {
 			i.Value = ""
 		}

@@ -59,13 +59,13 @@ func (s *Static) checkQuorum() (err error) {
 		return err
 	}
 	combined := s.HasRole(RoleBroker) && s.HasRole(RoleController)
-	if s.Alone() && combined {
+	if s.IsStandalone() && combined {
 		return nil
 	}
 	if !s.IsSet("controller.listener.names") {
 		return missing("controller.listener.names")
 	}
-	if s.Alone() {
+	if s.IsStandalone() {
 		return invalid("If using process.roles, either ", bootstrapKey, " must contain the set of bootstrap controllers or ",
 			votersKey, " must contain a parseable set of controllers.")
 	}
@@ -153,7 +153,7 @@ func (s *Static) checkControllerListeners() error {
 	case !s.HasRole(RoleBroker) && len(own) < len(s.listeners):
 		return invalid("The listeners config must only contain KRaft controller listeners from controller.listener.names " +
 			"when process.roles=controller")
-	case s.Alone() && len(s.controllerNames) == 0:
+	case s.IsStandalone() && len(s.controllerNames) == 0:
 	case len(own) == 0:
 		return invalid("controller.listener.names must contain at least one value appearing in the 'listeners' " +
 			"configuration when running the KRaft controller role")

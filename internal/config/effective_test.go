@@ -9,7 +9,7 @@ import (
 
 func equalSettings(a, b config.TopicSettings) bool { return fmt.Sprint(a) == fmt.Sprint(b) }
 
-func TestDynamicValuesWin(t *testing.T) {
+func TestDynamicValuesTakePrecedence(t *testing.T) {
 	e := config.Effective{
 		Static:    load(t, config.Standalone(), "log.retention.ms=4"),
 		PerBroker: map[string]string{"log.retention.ms": "2", "log.segment.bytes": "nonsense"},

@@ -11,9 +11,9 @@ func (s *Static) ProcessRoles() []Role { return s.roles }
 // HasRole reports whether the process has a role.
 func (s *Static) HasRole(r Role) bool { return slices.Contains(s.roles, r) }
 
-// Alone reports whether this node is a single-node quorum that other nodes cannot join, because neither voters nor
+// IsStandalone reports whether this node is a single-node quorum that other nodes cannot join, because neither voters nor
 // bootstrap servers are set.
-func (s *Static) Alone() bool { return len(s.voters) == 0 && len(s.bootstrap) == 0 }
+func (s *Static) IsStandalone() bool { return len(s.voters) == 0 && len(s.bootstrap) == 0 }
 
 // Listeners returns the listeners for clients and brokers.
 func (s *Static) Listeners() []Listener {

@@ -33,7 +33,7 @@ func TestStandalone(t *testing.T) {
 	equal(t, "controller listeners", s.ControllerListeners(), "[]")
 	equal(t, "log dirs", s.LogDirs(), "[./brolga-data]")
 	equal(t, "metadata log dir", s.MetadataLogDir(), "./brolga-data")
-	equal(t, "alone", s.Alone(), true)
+	equal(t, "alone", s.IsStandalone(), true)
 	for _, key := range []string{
 		"offsets.topic.replication.factor", "transaction.state.log.replication.factor", "transaction.state.log.min.isr",
 		"share.coordinator.state.topic.replication.factor", "share.coordinator.state.topic.min.isr",
@@ -88,12 +88,12 @@ func TestQuorumOfThree(t *testing.T) {
 	equal(t, "voters", s.Voters(), "[{1 one 9093} {2 two 9093} {3 ::1 9093}]")
 	equal(t, "controller listeners", s.ControllerListeners(), "[CONTROLLER://:9093]")
 	equal(t, "listeners", s.Listeners(), "[PLAINTEXT://:9092]")
-	equal(t, "alone", s.Alone(), false)
+	equal(t, "alone", s.IsStandalone(), false)
 	equal(t, "log dirs", s.LogDirs(), "[/a /b]")
 	equal(t, "metadata log dir", s.MetadataLogDir(), "/m")
 }
 
-func TestOverridesWin(t *testing.T) {
+func TestOverridesTakePrecedence(t *testing.T) {
 	s := load(t, config.Standalone(), "node.id=7", "node.id=8", "log.retention.hours= 24 ", "num.partitions=3")
 	equal(t, "node id", s.NodeID(), 8)
 	equal(t, "hours", s.String("log.retention.hours"), "24")

@@ -64,7 +64,7 @@ func (s *Static) UnappliedSecurity() (warnings []string, err error) {
 		if HasPlaceholder(value) && !strings.HasSuffix(key, ".rules") {
 			warnings = append(warnings, "The value of "+name+" contains an unresolved placeholder and is used literally")
 		}
-		why := s.whyUnapplied(name, known, listener, mechanism, key)
+		why := s.unappliedReason(name, known, listener, mechanism, key)
 		if why == "" {
 			continue
 		}
@@ -145,8 +145,8 @@ func (p Protocol) uses(key string) bool {
 	return p == SASLPlaintext || p == SASLSSL || key == "principal.builder.class"
 }
 
-// whyUnapplied returns why a security key has no effect, or "" if it has one.
-func (s *Static) whyUnapplied(name string, known bool, listener, mechanism, key string) string {
+// unappliedReason returns why a security key has no effect, or "" if it has one.
+func (s *Static) unappliedReason(name string, known bool, listener, mechanism, key string) string {
 	protocol, found := s.namedListener(listener)
 	switch {
 	case IsAuthorizerKey(name) && s.set[authorizerKey] == "":

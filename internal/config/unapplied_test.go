@@ -61,7 +61,7 @@ func TestStoredListenerSecurityConfigsAreIgnored(t *testing.T) {
 		t.Fatal(err)
 	}
 	const key = "listener.name.a.ssl.client.auth"
-	e, ignored := config.InForce(s, nil, map[string]string{key: "none", "listener.name.a.ssl.keystore.location": "/a"})
+	e, ignored := config.ResolveEffective(s, nil, map[string]string{key: "none", "listener.name.a.ssl.keystore.location": "/a"})
 	if len(ignored) != 1 || ignored[0].Name != key || len(e.PerBroker) != 1 {
 		t.Errorf("got %v in force and %v ignored, want only %s ignored", e.PerBroker, ignored, key)
 	}

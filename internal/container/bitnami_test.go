@@ -18,7 +18,7 @@ func secured(t *testing.T, files map[string]string, env ...string) (map[string]s
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := properties(tr.env, KindOf(tr.env), here)
+	p, err := properties(tr.env, KindOf(tr.env), testNode)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,7 +134,7 @@ func TestClientOf(t *testing.T) {
 		t.Fatal(err)
 	}
 	p["ssl.truststore.location"], p["listener.name.internal.ssl.truststore.location"] = "/a", "/b"
-	name, address := ownListener(p)
+	name, address := localListener(p)
 	got := clientOf(p, name)
 	if address != "kafka:9094" || got["security.protocol"] != "SASL_PLAINTEXT" || got["sasl.mechanism"] != "PLAIN" ||
 		got["ssl.truststore.location"] != "/b" ||

@@ -10,8 +10,8 @@ import (
 // entryPoint exists in every container of the image.
 const entryPoint = "/etc/confluent/docker/run"
 
-// Inside reports whether this process runs in a container of brolga's image.
-func Inside() bool {
+// InContainer reports whether this process runs in a container of brolga's image.
+func InContainer() bool {
 	_, err := os.Stat(entryPoint)
 	return !errors.Is(err, fs.ErrNotExist)
 }

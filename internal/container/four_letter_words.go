@@ -8,9 +8,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// keeperWords responds to ZooKeeper's four-letter commands on behalf of a controller, reporting its state in the quorum
+// fourLetterHandler responds to ZooKeeper's four-letter commands on behalf of a controller, reporting its state in the quorum
 // as standalone, leader or follower.
-type keeperWords struct {
+type fourLetterHandler struct {
 	address   string // the controller's address
 	self      int    // the controller's node ID
 	voters    int
@@ -19,7 +19,7 @@ type keeperWords struct {
 
 const notServing = "This ZooKeeper instance is not currently serving requests\n"
 
-func (k keeperWords) respond(word string) string {
+func (k fourLetterHandler) respond(word string) string {
 	switch word {
 	case "ruok":
 		return "imok"
@@ -34,7 +34,7 @@ func (k keeperWords) respond(word string) string {
 }
 
 // mode returns ZooKeeper's name for the controller's state.
-func (k keeperWords) mode() (string, bool) {
+func (k fourLetterHandler) mode() (string, bool) {
 	var resp wire.DescribeClusterResponse
 	err := k.roundTrip(k.address, describeControllers(), describeControllersVersion, &resp)
 	switch {
@@ -50,21 +50,21 @@ func (k keeperWords) mode() (string, bool) {
 
 // listen returns a function that opens the server's listeners. The listener on ZooKeeper's client port also handles
 // four-letter commands.
-func (k keeperWords) listen(clientPort string) func(address string) (net.Listener, error) {
+func (k fourLetterHandler) listen(clientPort string) func(address string) (net.Listener, error) {
 	return func(address string) (net.Listener, error) {
 		l, err := net.Listen("tcp", address)
 		if err != nil || !strings.HasSuffix(address, ":"+clientPort) {
 			return l, err
 		}
-		return listenForWords(l, k.respond), nil
+		return newFourLetterListener(l, k.respond), nil
 	}
 }
 
-// wordsOf returns the four-letter command handler of a container that replaces ZooKeeper.
-func wordsOf(p map[string]string) keeperWords {
-	self, _ := strconv.Atoi(p["node.id"]) // written by keeperProperties
+// newFourLetterHandler returns the four-letter command handler of a container that replaces ZooKeeper.
+func newFourLetterHandler(p map[string]string) fourLetterHandler {
+	self, _ := strconv.Atoi(p["node.id"]) // written by zooKeeperProperties
 	_, port, _ := strings.Cut(p["listeners"], controllers+"://0.0.0.0:")
 	port, _, _ = strings.Cut(port, ",")
-	return keeperWords{address: net.JoinHostPort("127.0.0.1", port), self: self, roundTrip: roundTrip,
+	return fourLetterHandler{address: net.JoinHostPort("127.0.0.1", port), self: self, roundTrip: roundTrip,
 		voters: 1 + strings.Count(p["controller.quorum.voters"], ",")}
 }

@@ -22,7 +22,7 @@ var zooVariables = []struct{ variable, is string }{
 	{"ZOO_SERVER_ID", "ZOOKEEPER_SERVER_ID"},
 }
 
-const keeperClientPort = "2181"
+const zooKeeperClientPort = "2181"
 
 // likeZooKeeper matches the usual names of ZooKeeper containers.
 var likeZooKeeper = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|[-_])(zookeeper|zoo|zk)[-_]?\d*($|[-_.])`) })
@@ -49,7 +49,7 @@ func (t *translation) fromZooKeeper(o containerHost) {
 	for _, v := range zooVariables {
 		t.rename(v.variable, v.is)
 	}
-	t.set("ZOOKEEPER_CLIENT_PORT", keeperClientPort, "")
+	t.set("ZOOKEEPER_CLIENT_PORT", zooKeeperClientPort, "")
 }
 
 // zooServer matches an entry of the official image, `server.1=zoo1:2888:3888;2181`, or of
@@ -84,9 +84,9 @@ func zooServers(list string) string {
 	return strings.Join(text, ";")
 }
 
-// newKeeper returns the container for `zookeeper-server-start zookeeper.properties`: a
+// newEnsembleMember returns the container for `zookeeper-server-start zookeeper.properties`: a
 // controller for the broker that another process in the same container will start.
-func newKeeper(args []string, h Host, signals chan os.Signal) (*container, error) {
+func newEnsembleMember(args []string, h Host, signals chan os.Signal) (*container, error) {
 	if len(args) != 1 {
 		return nil, errors.New("USAGE: zookeeper-server-start zookeeper.properties")
 	}
@@ -106,14 +106,14 @@ func newKeeper(args []string, h Host, signals chan os.Signal) (*container, error
 		}
 	}
 	c := &container{Host: h, signals: signals, kind: ZooKeeperReplacement, translation: &translation{}, env: Environ{
-		"ZOOKEEPER_CLIENT_PORT": keeperClientPort, clusterIDVariable: ParseEnviron(h.Environ)[clusterIDVariable],
+		"ZOOKEEPER_CLIENT_PORT": zooKeeperClientPort, clusterIDVariable: ParseEnviron(h.Environ)[clusterIDVariable],
 		"KAFKA_METRICS_LISTENER": "none",
 	}}
 	if port := p["clientPort"]; port != "" {
 		c.env["ZOOKEEPER_CLIENT_PORT"] = port
 	}
 	if dir := p["dataDir"]; dir != "" {
-		c.keeperDir = filepath.Join(dir, "brolga")
+		c.zooKeeperDir = filepath.Join(dir, "brolga")
 	}
 	c.hostname, err = os.Hostname()
 	return c, err

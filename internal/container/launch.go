@@ -47,7 +47,7 @@ func (c *container) launch() error {
 		}
 	}
 	if c.kind == ZooKeeperReplacement {
-		s.Listen = wordsOf(c.properties).listen(strings.TrimLeft(c.env["ZOOKEEPER_CLIENT_PORT"], "0"))
+		s.Listen = newFourLetterHandler(c.properties).listen(strings.TrimLeft(c.env["ZOOKEEPER_CLIENT_PORT"], "0"))
 	}
 	c.println("===> Launching kafka ... ")
 	c.code = c.Server([]string{c.file}, s, c.Stdout, c.Stderr)
@@ -73,7 +73,7 @@ func (c *container) ready() string {
 // runCreateTopics creates the requested topics, retrying each until topicTimeout. The process does not wait for it on
 // exit.
 func (c *container) runCreateTopics(topics []topicRequest, ending <-chan struct{}) {
-	bootstrap, config, err := c.ownClient()
+	bootstrap, config, err := c.localClient()
 	if err != nil {
 		fmt.Fprintf(c.Stderr, "Failed to create the initial topics: %v\n", err)
 		return

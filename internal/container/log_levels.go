@@ -11,8 +11,8 @@ const (
 	loggersVariable   = "KAFKA_LOG4J_LOGGERS"
 )
 
-// newNames maps the loggers of Kafka 3, which Compose files use, to those of Kafka 4.
-var newNames = map[string]string{
+// renamedLoggers maps the loggers of Kafka 3, which Compose files use, to those of Kafka 4.
+var renamedLoggers = map[string]string{
 	"kafka.controller":        "org.apache.kafka.controller",
 	"kafka.coordinator.group": "org.apache.kafka.coordinator.group",
 	"kafka.log":               "org.apache.kafka.storage.internals.log",
@@ -50,8 +50,8 @@ func levels(e Environ) (levels map[string]string, invalid []string) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(named)) {
 		put(name+"="+named[name], name, named[name])
-		if level, ok := levels[name]; ok && newNames[name] != "" && named[newNames[name]] == "" {
-			levels[newNames[name]] = level
+		if level, ok := levels[name]; ok && renamedLoggers[name] != "" && named[renamedLoggers[name]] == "" {
+			levels[renamedLoggers[name]] = level
 		}
 	}
 	return levels, invalid

@@ -45,9 +45,9 @@ var brokerVolumes = []volume{
 	{"/tmp/kafka-logs", "/tmp/kafka-logs"},
 }
 
-// keeperVolumes are the volumes of ZooKeeper images. ZooKeeper's own data in them stays
+// zooKeeperVolumes are the volumes of ZooKeeper images. ZooKeeper's own data in them stays
 // untouched.
-var keeperVolumes = []volume{
+var zooKeeperVolumes = []volume{
 	{"/var/lib/zookeeper/data", "/var/lib/zookeeper/data/brolga"},
 	{"/var/lib/zookeeper", "/var/lib/zookeeper/brolga"},
 	{"/bitnami/zookeeper", "/bitnami/zookeeper/brolga"},

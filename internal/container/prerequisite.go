@@ -48,7 +48,7 @@ func prerequisite(h Host, name string, args []string) int {
 		return 0
 	case command == "zk-ready" && len(args) >= 2:
 		err = withTimeout(args[1], func(ctx context.Context) error {
-			addresses, err := keeperAddresses(args[0])
+			addresses, err := ensembleAddresses(args[0])
 			if err == nil {
 				_, err = fetchClusterID(ctx, addresses)
 			}
@@ -189,7 +189,7 @@ func kafkaReady(args []string) error {
 // brokersReady waits until a cluster has at least the requested number of brokers.
 func brokersReady(ctx context.Context, want, servers string) error {
 	minBrokers, err := strconv.Atoi(want)
-	addresses, err2 := keeperAddresses(servers)
+	addresses, err2 := ensembleAddresses(servers)
 	if err != nil || err2 != nil {
 		return errUsage
 	}

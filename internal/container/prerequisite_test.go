@@ -51,7 +51,7 @@ func TestPrerequisites(t *testing.T) {
 		{"nc -z -w 1 127.0.0.1 1", 1, "refused"},
 		{"nc", 1, "USAGE"},
 	} {
-		b := &box{}
+		b := &fakeContainer{}
 		code := Run(strings.Fields(c.command), b.host("SET=x", "UNSET="))
 		if said := b.stdout.String() + b.stderr.String(); code != c.code || !strings.Contains(said, c.said) || c.said == "" && said != "" {
 			t.Errorf("%s: %d %q", c.command, code, said)

@@ -11,25 +11,25 @@ import (
 )
 
 const (
-	dataDir       = "/var/lib/kafka/data"
-	consoleListen = "http://0.0.0.0:8080"
-	metricsListen = "http://0.0.0.0:9404"
-	controllers   = "CONTROLLER"
-	keeperClients = "CLIENTS"
+	dataDir          = "/var/lib/kafka/data"
+	consoleListen    = "http://0.0.0.0:8080"
+	metricsListen    = "http://0.0.0.0:9404"
+	controllers      = "CONTROLLER"
+	zooKeeperClients = "CLIENTS"
 )
 
-// place holds the inputs to the properties that do not come from the environment.
-type place struct {
-	hostname  string
-	dataDir   string // data directory of a broker
-	keeperDir string // data directory of a ZooKeeperReplacement
-	storedID  int    // node.id in the formatted data directory, 0 if there is none
+// nodeContext holds the inputs to the properties that do not come from the environment.
+type nodeContext struct {
+	hostname     string
+	dataDir      string // data directory of a broker
+	zooKeeperDir string // data directory of a ZooKeeperReplacement
+	storedID     int    // node.id in the formatted data directory, 0 if there is none
 }
 
 // properties returns the properties for a container's server.
-func properties(e Environ, kind Kind, at place) (map[string]string, error) {
+func properties(e Environ, kind Kind, at nodeContext) (map[string]string, error) {
 	if kind == ZooKeeperReplacement {
-		return keeperProperties(e, at)
+		return zooKeeperProperties(e, at)
 	}
 	p := propertiesOf(e)
 	put := func(key, value string) { // unless the environment sets it
@@ -84,8 +84,8 @@ func singleProperties(p map[string]string) {
 }
 
 // zooKeeperBrokerProperties adds the properties of a broker whose controllers replace ZooKeeper.
-func zooKeeperBrokerProperties(e Environ, p map[string]string, at place) error {
-	addresses, err := keeperAddresses(e[zooKeeperConnect])
+func zooKeeperBrokerProperties(e Environ, p map[string]string, at nodeContext) error {
+	addresses, err := ensembleAddresses(e[zooKeeperConnect])
 	if err != nil {
 		return err
 	}
@@ -107,9 +107,9 @@ func zooKeeperBrokerProperties(e Environ, p map[string]string, at place) error {
 	return nil
 }
 
-// keeperProperties returns the properties of a dedicated controller.
-func keeperProperties(e Environ, at place) (map[string]string, error) {
-	self, all, err := keepers(e, at.hostname)
+// zooKeeperProperties returns the properties of a dedicated controller.
+func zooKeeperProperties(e Environ, at nodeContext) (map[string]string, error) {
+	self, all, err := ensembleMembers(e, at.hostname)
 	if err != nil {
 		return nil, err
 	}
@@ -120,12 +120,12 @@ func keeperProperties(e Environ, at place) (map[string]string, error) {
 	}
 	p := map[string]string{
 		"process.roles":                  "controller",
-		"node.id":                        strconv.Itoa(keeperBase + self.id),
+		"node.id":                        strconv.Itoa(zooKeeperIDBase + self.id),
 		"controller.quorum.voters":       voters(all),
-		"controller.listener.names":      controllers + "," + keeperClients,
-		"listeners":                      fmt.Sprintf("%s://0.0.0.0:%d,%s://0.0.0.0:%d", controllers, self.port, keeperClients, client),
-		"listener.security.protocol.map": controllers + ":PLAINTEXT," + keeperClients + ":PLAINTEXT",
-		"log.dirs":                       at.keeperDir,
+		"controller.listener.names":      controllers + "," + zooKeeperClients,
+		"listeners":                      fmt.Sprintf("%s://0.0.0.0:%d,%s://0.0.0.0:%d", controllers, self.port, zooKeeperClients, client),
+		"listener.security.protocol.map": controllers + ":PLAINTEXT," + zooKeeperClients + ":PLAINTEXT",
+		"log.dirs":                       at.zooKeeperDir,
 		"console.listener":               "none",
 		"metrics.listener":               metricsListen,
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-var here = place{hostname: "box", dataDir: dataDir, keeperDir: dataDir}
+var testNode = nodeContext{hostname: "box", dataDir: dataDir, zooKeeperDir: dataDir}
 
 // labBroker is the environment of the lab's broker service.
 var labBroker = []string{
@@ -88,7 +88,7 @@ func TestProperties(t *testing.T) {
 			"KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER", "KAFKA_LISTENERS=CONTROLLER://:29093"}, `console.listener=none`, ""},
 	} {
 		e := ParseEnviron(c.env)
-		got, err := properties(e, KindOf(e), here)
+		got, err := properties(e, KindOf(e), testNode)
 		if err != nil {
 			t.Errorf("%s: %v", c.what, err)
 			continue
@@ -119,7 +119,7 @@ func TestPropertiesErrors(t *testing.T) {
 		{"KAFKA_ZOOKEEPER_CONNECT=/chroot"},
 	} {
 		e := ParseEnviron(env)
-		if p, err := properties(e, KindOf(e), here); err == nil {
+		if p, err := properties(e, KindOf(e), testNode); err == nil {
 			t.Errorf("%v gave %v", env, p)
 		}
 	}
@@ -154,7 +154,7 @@ func TestWritePropertiesRoundTrip(t *testing.T) {
 	})
 }
 
-func TestOwnListener(t *testing.T) {
+func TestLocalListener(t *testing.T) {
 	for _, c := range []struct {
 		p    map[string]string
 		want string
@@ -164,7 +164,7 @@ func TestOwnListener(t *testing.T) {
 		{map[string]string{"listeners": "CONTROLLER://:9093,PLAINTEXT://:9092", "controller.listener.names": "CONTROLLER"}, "localhost:9092"},
 		{map[string]string{"listeners": "SSL://k:1,SASL_SSL://k:2", "security.inter.broker.protocol": "SASL_SSL"}, "k:2"},
 	} {
-		if _, got := ownListener(c.p); got != c.want {
+		if _, got := localListener(c.p); got != c.want {
 			t.Errorf("%v: %s, want %s", c.p, got, c.want)
 		}
 	}

@@ -51,7 +51,7 @@ func Run(args []string, h Host) int {
 	switch command {
 	case "run":
 	case "zookeeper-server-start":
-		create = newKeeper
+		create = newEnsembleMember
 	case "configure":
 		do = (*container).configure
 	case "ensure":

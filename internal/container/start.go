@@ -32,15 +32,15 @@ type container struct {
 	signals chan os.Signal
 	code    int // exit code of the server or console
 
-	hostname    string
-	mounts      mounts
-	keeperDir   string            // data directory of a ZooKeeperReplacement; "" selects a mounted volume
-	fromFile    map[string]string // variable → property of a mounted file that set it
-	prepared    bool
-	translation *translation      // maps variables back to the user's names in errors
-	properties  map[string]string // nil until determined
-	scramUsers  []string          // initial users of a new cluster, for kafka-storage format --add-scram
-	file        string            // path of the properties file
+	hostname     string
+	mounts       mounts
+	zooKeeperDir string            // data directory of a ZooKeeperReplacement; "" selects a mounted volume
+	fromFile     map[string]string // variable → property of a mounted file that set it
+	prepared     bool
+	translation  *translation      // maps variables back to the user's names in errors
+	properties   map[string]string // nil until determined
+	scramUsers   []string          // initial users of a new cluster, for kafka-storage format --add-scram
+	file         string            // path of the properties file
 }
 
 // newContainer parses the command line, which may set variables, and the environment.
@@ -217,15 +217,15 @@ func (c *container) readProperties() error {
 	if c.properties != nil {
 		return nil
 	}
-	at := place{hostname: c.hostname, dataDir: c.mounts.dir(brokerVolumes), keeperDir: c.keeperDir}
-	if at.keeperDir == "" {
-		at.keeperDir = c.mounts.dir(keeperVolumes)
+	at := nodeContext{hostname: c.hostname, dataDir: c.mounts.dir(brokerVolumes), zooKeeperDir: c.zooKeeperDir}
+	if at.zooKeeperDir == "" {
+		at.zooKeeperDir = c.mounts.dir(zooKeeperVolumes)
 	}
 	dirs := propertiesOf(c.env)
 	if len(dirsOf(dirs)) == 0 {
 		dirs = map[string]string{"log.dirs": at.dataDir}
 	}
-	s, err := readStored(dirs)
+	s, err := readStoredIdentity(dirs)
 	if err != nil {
 		return err
 	}
@@ -273,12 +273,12 @@ func (c *container) prepare() error {
 	if _, err := parseTopics(c.env); err != nil {
 		return c.translation.withUserNames(err)
 	}
-	s, err := readStored(c.properties)
+	s, err := readStoredIdentity(c.properties)
 	if err != nil {
 		return err
 	}
 	id, err := c.clusterID(s)
-	if err != nil || s.every || id == "" {
+	if err != nil || s.allFormatted || id == "" {
 		return err
 	}
 	c.println("===> Using provided cluster id " + id + " ...")
@@ -286,7 +286,7 @@ func (c *container) prepare() error {
 }
 
 // clusterID returns the cluster ID to format with, or "" if the server generates one.
-func (c *container) clusterID(s stored) (string, error) {
+func (c *container) clusterID(s storedIdentity) (string, error) {
 	wanted := strings.TrimSpace(c.env[clusterIDVariable])
 	switch {
 	case s.clusterID != "" && wanted != "" && wanted != s.clusterID:
@@ -306,7 +306,7 @@ func (c *container) clusterID(s stored) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if v := cfg.Voters(); cfg.Alone() || len(v) == 1 && v[0].ID == cfg.NodeID() {
+	if v := cfg.Voters(); cfg.IsStandalone() || len(v) == 1 && v[0].ID == cfg.NodeID() {
 		if c.scramUsers != nil {
 			return newClusterID(), nil // only kafka-storage can add users
 		}
@@ -317,7 +317,7 @@ func (c *container) clusterID(s stored) (string, error) {
 
 // controllerClusterID fetches the cluster ID from the controllers that replace ZooKeeper.
 func (c *container) controllerClusterID() (string, error) {
-	addresses, err := keeperAddresses(c.env[zooKeeperConnect])
+	addresses, err := ensembleAddresses(c.env[zooKeeperConnect])
 	if err != nil {
 		return "", err
 	}

@@ -13,13 +13,13 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// box is a container whose server, console and tools only record how they were called.
-type box struct {
+// fakeContainer is a container whose server, console and tools only record how they were called.
+type fakeContainer struct {
 	stdout, stderr bytes.Buffer
 	calls          []string
 }
 
-func (b *box) host(env ...string) Host {
+func (b *fakeContainer) host(env ...string) Host {
 	note := func(what string, args []string) int {
 		b.calls = append(b.calls, what+" "+strings.Join(args, " "))
 		return 0
@@ -44,7 +44,7 @@ func (b *box) host(env ...string) Host {
 }
 
 func TestRunConsole(t *testing.T) {
-	b := &box{}
+	b := &fakeContainer{}
 	code := Run([]string{"run", "SERVER_PORT=8081"},
 		b.host("KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=k:1", "KAFKA_CONSOLE_READ_ONLY=true", "KAFKA_CONSOLE_ALLOWED_HOSTS=a.example, b.example"))
 	want := "setenv SERVER_PORT 8081\nconsole --listener http://0.0.0.0:8081 --state-file /var/lib/kafka/data/console-clusters.json " +
@@ -55,7 +55,7 @@ func TestRunConsole(t *testing.T) {
 }
 
 func TestRunSingle(t *testing.T) {
-	b := &box{}
+	b := &fakeContainer{}
 	data := filepath.Join(t.TempDir(), "data")
 	code := Run([]string{"run", "KAFKA_BROKER_ID=7"},
 		b.host("KAFKA_LOG_DIRS="+data, "KAFKA_LOG4J_LOGGERS=kafka=WARN,x", "KAFKA_JMX_PORT=9999", "KAFKA_LISTENERS=PLAINTEXT://127.0.0.1:9092"))
@@ -81,8 +81,8 @@ func TestRunFormats(t *testing.T) {
 		"KAFKA_CONTROLLER_QUORUM_VOTERS=1@a:9093,2@b:9093",
 		"KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER", "KAFKA_LISTENERS=PLAINTEXT://:9092,CONTROLLER://:9093",
 		"KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://a:9092"}
-	run := func(args ...string) (*box, int) {
-		b := &box{}
+	run := func(args ...string) (*fakeContainer, int) {
+		b := &fakeContainer{}
 		return b, Run(args, b.host(env...))
 	}
 	if b, code := run("run"); code != 1 || !strings.HasPrefix(b.stderr.String(), "CLUSTER_ID is required.\n") {
@@ -114,7 +114,7 @@ func TestRunErrors(t *testing.T) {
 		nil, {"walk"}, {"run", "x"}, {"run", "KAFKA_OPTS=-Djava.security.auth.login.config=/none"},
 		{"run", "KAFKA_SSL_KEY_CREDENTIALS=none"}, {"run", "BROLGA_TOPICS=a:b", "KAFKA_LOG_DIRS=" + t.TempDir()},
 	} {
-		b := &box{}
+		b := &fakeContainer{}
 		if code := Run(args, b.host()); code != 1 || b.stderr.Len() == 0 {
 			t.Errorf("%v: %d %q", args, code, b.stderr.String())
 		}
@@ -145,11 +145,11 @@ func TestVolumes(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := readMounts(mountinfo)
-	if keeper, broker := m.dir(keeperVolumes), m.dir(brokerVolumes); keeper != "/var/lib/zookeeper/data/brolga" ||
+	if keeper, broker := m.dir(zooKeeperVolumes), m.dir(brokerVolumes); keeper != "/var/lib/zookeeper/data/brolga" ||
 		broker != "/bitnami/kafka/data" {
 		t.Errorf("%s and %s", keeper, broker)
 	}
-	if none := readMounts(mountinfo + ".none"); none.dir(keeperVolumes) != dataDir || none.dir(brokerVolumes) != dataDir {
+	if none := readMounts(mountinfo + ".none"); none.dir(zooKeeperVolumes) != dataDir || none.dir(brokerVolumes) != dataDir {
 		t.Errorf("without volumes %s", none.dir(brokerVolumes))
 	}
 }
@@ -158,7 +158,7 @@ func TestRunLeavesForeignDirectoriesUnchanged(t *testing.T) {
 	for name, want := range map[string]string{
 		"meta.properties": "Apache Kafka", "__cluster_metadata-0/quorum-state": "Apache Kafka", "t-0/x.log": "meta.properties is missing",
 	} {
-		b, dir := &box{}, t.TempDir()
+		b, dir := &fakeContainer{}, t.TempDir()
 		file, empty := filepath.Join(dir, "old", name), filepath.Join(dir, "empty")
 		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte("broker.id=1\n"), 0o600)); err != nil {
 			t.Fatal(err)

@@ -106,7 +106,7 @@ func TestTranslate(t *testing.T) {
 			continue
 		}
 		kind := KindOf(tr.env)
-		got, err := properties(tr.env, kind, here)
+		got, err := properties(tr.env, kind, testNode)
 		if err != nil || kind != c.kind {
 			t.Errorf("%s: a %s, want a %s; %v", c.what, kind, c.kind, err)
 		}

@@ -11,22 +11,22 @@ import (
 )
 
 const (
-	// keeperBase is added to a ZooKeeper server ID to avoid collisions with the broker IDs in the same Compose file.
-	keeperBase = 3000
+	// zooKeeperIDBase is added to a ZooKeeper server ID to avoid collisions with the broker IDs in the same Compose file.
+	zooKeeperIDBase = 3000
 	// peerPort is ZooKeeper's default peer port.
 	peerPort = 2888
 )
 
-// keeper is an entry of ZOOKEEPER_SERVERS.
-type keeper struct {
+// ensembleMember is an entry of ZOOKEEPER_SERVERS.
+type ensembleMember struct {
 	id   int
 	host string
 	port int
 }
 
-// keepers parses ZOOKEEPER_SERVERS, `host:peerPort:electionPort;…`. If it is not set, this container is the only
+// ensembleMembers parses ZOOKEEPER_SERVERS, `host:peerPort:electionPort;…`. If it is not set, this container is the only
 // server. 0.0.0.0 stands for the container itself.
-func keepers(e Environ, hostname string) (self keeper, all []keeper, err error) {
+func ensembleMembers(e Environ, hostname string) (self ensembleMember, all []ensembleMember, err error) {
 	id := 1
 	if text := e["ZOOKEEPER_SERVER_ID"]; text != "" {
 		if id, err = strconv.Atoi(text); err != nil || id < 1 || id > 255 {
@@ -35,8 +35,8 @@ func keepers(e Environ, hostname string) (self keeper, all []keeper, err error) 
 	}
 	list := e.or("ZOOKEEPER_SERVERS", "")
 	if list == "" {
-		self = keeper{id, hostname, peerPort}
-		return self, []keeper{self}, nil
+		self = ensembleMember{id, hostname, peerPort}
+		return self, []ensembleMember{self}, nil
 	}
 	for entry := range strings.SplitSeq(list, ";") {
 		if entry = strings.TrimSpace(entry); entry == "" {
@@ -44,7 +44,7 @@ func keepers(e Environ, hostname string) (self keeper, all []keeper, err error) 
 		}
 		host, rest, _ := strings.Cut(entry, ":")
 		port, _, _ := strings.Cut(rest, ":")
-		k := keeper{id: len(all) + 1, host: host, port: peerPort}
+		k := ensembleMember{id: len(all) + 1, host: host, port: peerPort}
 		if port != "" {
 			k.port, err = strconv.Atoi(port)
 		}
@@ -65,10 +65,10 @@ func keepers(e Environ, hostname string) (self keeper, all []keeper, err error) 
 }
 
 // voters returns the controller.quorum.voters for these entries.
-func voters(all []keeper) string {
+func voters(all []ensembleMember) string {
 	list := make([]string, len(all))
 	for i, k := range all {
-		list[i] = fmt.Sprintf("%d@%s", keeperBase+k.id, net.JoinHostPort(k.host, strconv.Itoa(k.port)))
+		list[i] = fmt.Sprintf("%d@%s", zooKeeperIDBase+k.id, net.JoinHostPort(k.host, strconv.Itoa(k.port)))
 	}
 	return strings.Join(list, ",")
 }
@@ -82,9 +82,9 @@ func agreedClusterID(voters string) string {
 	return base64.RawURLEncoding.EncodeToString(id)
 }
 
-// keeperAddresses parses KAFKA_ZOOKEEPER_CONNECT, `host:port,…/chroot`; the part after the
+// ensembleAddresses parses KAFKA_ZOOKEEPER_CONNECT, `host:port,…/chroot`; the part after the
 // slash is ignored.
-func keeperAddresses(connect string) ([]string, error) {
+func ensembleAddresses(connect string) ([]string, error) {
 	servers, _, _ := strings.Cut(connect, "/")
 	var all []string
 	for entry := range strings.SplitSeq(servers, ",") {

@@ -107,7 +107,7 @@ func (d *decision) alterPartition(
 	c.unclean = settings.unclean
 	c.isr = idsOf(members)
 	c.recovery = requested.LeaderRecoveryState
-	resigning := resigns(p, requested, c.isr)
+	resigning := isResignation(p, requested, c.isr)
 	if resigning {
 		c.recovery, c.unclean = metadata.Recovered, false
 	}
@@ -166,7 +166,7 @@ func checkAlterPartition(broker int32, p *metadata.Partition, requested *partiti
 		return wire.InvalidRequest
 	case requested.PartitionEpoch < p.PartitionEpoch:
 		return wire.InvalidUpdateVersion
-	case resigns(p, requested, isr):
+	case isResignation(p, requested, isr):
 	case !slices.Contains(isr, p.Leader) || containsOther(isr, p.Replicas) || repeats(isr):
 		return wire.InvalidRequest
 	case requested.LeaderRecoveryState != metadata.Recovered && requested.LeaderRecoveryState != metadata.Recovering:
@@ -178,8 +178,8 @@ func checkAlterPartition(broker int32, p *metadata.Partition, requested *partiti
 	return wire.None
 }
 
-// resigns reports whether the leader is requesting to be replaced by one of the in-sync replicas in isr.
-func resigns(p *metadata.Partition, requested *partitionRequest, isr []int32) bool {
+// isResignation reports whether the leader is requesting to be replaced by one of the in-sync replicas in isr.
+func isResignation(p *metadata.Partition, requested *partitionRequest, isr []int32) bool {
 	return requested.LeaderRecoveryState == metadata.Recovering && len(isr) > 0 && !slices.Contains(isr, p.Leader) &&
 		!containsOther(isr, p.ISR) && !repeats(isr)
 }

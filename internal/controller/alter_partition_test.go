@@ -130,7 +130,7 @@ func TestInvalidAlterPartitionIsRejected(t *testing.T) {
 		}, []int32{1, 2, 3}, nil, wire.IneligibleReplica},
 		"member shuts down": {func(l *partitionFixture) {
 			l.create("other", 20, 3) // so that there is something to lead
-			l.beat(2, l.epochs[2], func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true })
+			l.heartbeat(2, l.epochs[2], func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true })
 		}, []int32{1, 2, 3}, nil, wire.IneligibleReplica},
 		"unregistered member": {func(l *partitionFixture) { l.unregister(2) }, []int32{1, 2, 3}, nil, wire.IneligibleReplica},
 	} {
@@ -220,7 +220,7 @@ func TestAlterPartitionSpansBatches(t *testing.T) {
 
 // After an unclean election, other replicas may join the ISR only once the leader has reported the end of its recovery
 // (KIP-704).
-func TestRecoveryEnds(t *testing.T) {
+func TestLeaderRecoveryCompletes(t *testing.T) {
 	l := newPartitionFixture(t, []int32{1, 2}, "unclean.leader.election.enable", "true")
 	l.fence(2)
 	l.fence(1)

@@ -46,7 +46,7 @@ func TestBootstrapRecords(t *testing.T) {
 }
 
 // A log that is already bootstrapped is not bootstrapped again.
-func TestSecondStart(t *testing.T) {
+func TestBootstrapIsNotRepeated(t *testing.T) {
 	f := newFixture(t)
 	end := f.log.End()
 	f.c.Resign()

@@ -75,15 +75,15 @@ func (d *decision) heartbeat(b *metadata.Broker, req *wire.BrokerHeartbeatReques
 		d.recordCordoned(b, req.CordonedLogDirs)
 	}
 	return &wire.BrokerHeartbeatResponse{
-		IsCaughtUp:     d.sawOwnFence(b, req),
+		IsCaughtUp:     d.hasReplayedFencing(b, req),
 		IsFenced:       next == fenced || next == shutdownNow,
 		ShouldShutDown: next == shutdownNow,
 	}
 }
 
-// sawOwnFence reports whether the broker has replayed the record that fenced it. Until then it could mistake old
+// hasReplayedFencing reports whether the broker has replayed the record that fenced it. Until then it could mistake old
 // leaderships for current ones.
-func (d *decision) sawOwnFence(b *metadata.Broker, req *wire.BrokerHeartbeatRequest) bool {
+func (d *decision) hasReplayedFencing(b *metadata.Broker, req *wire.BrokerHeartbeatRequest) bool {
 	return req.CurrentMetadataOffset >= d.fencedAt[b.ID]
 }
 
@@ -95,7 +95,7 @@ func (d *decision) nextState(b *metadata.Broker, s *session, req *wire.BrokerHea
 		case req.WantShutDown:
 			return shutdownNow
 		// An incarnation that has shut down is never unfenced; the broker must register again.
-		case !req.WantFence && !b.InControlledShutdown && d.sawOwnFence(b, req):
+		case !req.WantFence && !b.InControlledShutdown && d.hasReplayedFencing(b, req):
 			return unfenced
 		}
 		return fenced

@@ -17,11 +17,11 @@ func TestRegistrationFences(t *testing.T) {
 		t.Fatalf("broker %+v", b)
 	}
 	// The broker has not seen its registration yet.
-	resp := f.beat(1, epoch, func(r *wire.BrokerHeartbeatRequest) { r.CurrentMetadataOffset-- })
+	resp := f.heartbeat(1, epoch, func(r *wire.BrokerHeartbeatRequest) { r.CurrentMetadataOffset-- })
 	if resp.IsCaughtUp || !resp.IsFenced || !f.image().Broker(1).Fenced {
 		t.Fatalf("unfenced too early: %+v", resp)
 	}
-	resp = f.beat(1, epoch)
+	resp = f.heartbeat(1, epoch)
 	if !resp.IsCaughtUp || resp.IsFenced || f.image().Broker(1).Fenced {
 		t.Fatalf("not unfenced: %+v", resp)
 	}
@@ -98,7 +98,7 @@ func TestDuplicateRegistrationIsRejectedUntilSessionExpires(t *testing.T) {
 			t.Fatalf("a second process: %v", code)
 		}
 		time.Sleep(2900 * time.Millisecond)
-		f.beat(1, epoch)
+		f.heartbeat(1, epoch)
 		time.Sleep(2900 * time.Millisecond)
 		if code := try(Caller{Broker: 1}); code != wire.DuplicateBrokerRegistration {
 			t.Fatalf("a second process after a heartbeat: %v", code)
@@ -107,7 +107,7 @@ func TestDuplicateRegistrationIsRejectedUntilSessionExpires(t *testing.T) {
 		if code := try(Caller{Broker: 1}); code != wire.None {
 			t.Fatalf("new process after session expiry: %v", code)
 		}
-		if resp := f.beat(1, epoch); resp.ErrorCode != wire.StaleBrokerEpoch {
+		if resp := f.heartbeat(1, epoch); resp.ErrorCode != wire.StaleBrokerEpoch {
 			t.Fatalf("a heartbeat of the replaced process: %+v", resp)
 		}
 	})
@@ -176,7 +176,7 @@ func TestHeartbeatStates(t *testing.T) {
 				if step == nil {
 					step = func(*wire.BrokerHeartbeatRequest) {}
 				}
-				resp := f.beat(2, epochs[2], step)
+				resp := f.heartbeat(2, epochs[2], step)
 				got += " "
 				if resp.IsCaughtUp {
 					got += "C"
@@ -205,7 +205,7 @@ func TestControlledShutdown(t *testing.T) {
 	epochs := f.start(2)
 	topic := f.create("t", 6, 2)
 	stop := func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true }
-	if resp := f.beat(2, epochs[2], stop); resp.ShouldShutDown || resp.IsFenced {
+	if resp := f.heartbeat(2, epochs[2], stop); resp.ShouldShutDown || resp.IsFenced {
 		t.Fatalf("%+v", resp)
 	}
 	topic = f.image().TopicByID(topic.ID)
@@ -218,16 +218,16 @@ func TestControlledShutdown(t *testing.T) {
 		t.Fatalf("broker %+v", b)
 	}
 	// Broker 1 has not seen yet that it leads everything.
-	if resp := f.beat(2, epochs[2], stop); resp.ShouldShutDown {
+	if resp := f.heartbeat(2, epochs[2], stop); resp.ShouldShutDown {
 		t.Fatalf("%+v", resp)
 	}
-	f.beat(1, epochs[1])
-	if resp := f.beat(2, epochs[2], stop); !resp.ShouldShutDown || !resp.IsFenced {
+	f.heartbeat(1, epochs[1])
+	if resp := f.heartbeat(2, epochs[2], stop); !resp.ShouldShutDown || !resp.IsFenced {
 		t.Fatalf("%+v", resp)
 	}
 	// The last broker may exit too, because no other broker can take over.
-	f.beat(1, epochs[1], stop)
-	if resp := f.beat(1, epochs[1], stop); !resp.ShouldShutDown {
+	f.heartbeat(1, epochs[1], stop)
+	if resp := f.heartbeat(1, epochs[1], stop); !resp.ShouldShutDown {
 		t.Fatalf("%+v", resp)
 	}
 	if p := f.image().TopicByName("t").Partition(0); p.Leader != metadata.NoLeader {
@@ -243,7 +243,7 @@ func TestHeartbeatFromUnknownBroker(t *testing.T) {
 		id    int32
 		epoch int64
 	}{{2, 0}, {1, epochs[1] - 1}, {1, epochs[1] + 1}} {
-		if resp := f.beat(c.id, c.epoch); resp.ErrorCode != wire.StaleBrokerEpoch {
+		if resp := f.heartbeat(c.id, c.epoch); resp.ErrorCode != wire.StaleBrokerEpoch {
 			t.Errorf("broker %d in epoch %d: %+v", c.id, c.epoch, resp)
 		}
 		ids, err := f.c.AllocateProducerIDs(Caller{}, &wire.AllocateProducerIdsRequest{BrokerId: c.id, BrokerEpoch: c.epoch})
@@ -281,7 +281,7 @@ func TestDirectoryFails(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f.beat(1, epochs[1], func(r *wire.BrokerHeartbeatRequest) { r.OfflineLogDirs = []wire.UUID{bad, {99}} })
+	f.heartbeat(1, epochs[1], func(r *wire.BrokerHeartbeatRequest) { r.OfflineLogDirs = []wire.UUID{bad, {99}} })
 	if dirs := f.image().Broker(1).LogDirs; len(dirs) != 1 || dirs[0] != good {
 		t.Fatalf("directories left: %v", dirs)
 	}
@@ -292,7 +292,7 @@ func TestDirectoryFails(t *testing.T) {
 		}
 	}
 	end := f.log.End()
-	f.beat(1, epochs[1], func(r *wire.BrokerHeartbeatRequest) { r.OfflineLogDirs = []wire.UUID{bad} })
+	f.heartbeat(1, epochs[1], func(r *wire.BrokerHeartbeatRequest) { r.OfflineLogDirs = []wire.UUID{bad} })
 	if f.log.End() != end {
 		t.Error("a failure that is known was written again")
 	}
@@ -305,10 +305,10 @@ func TestCordonedDirectories(t *testing.T) {
 	cordon := func(dirs []wire.UUID) func(*wire.BrokerHeartbeatRequest) {
 		return func(r *wire.BrokerHeartbeatRequest) { r.CordonedLogDirs = dirs }
 	}
-	f.beat(2, epochs[2], cordon([]wire.UUID{{2, 2}}))
+	f.heartbeat(2, epochs[2], cordon([]wire.UUID{{2, 2}}))
 	end := f.log.End()
-	f.beat(2, epochs[2], cordon([]wire.UUID{{2, 2}}))
-	f.beat(2, epochs[2], cordon(nil))
+	f.heartbeat(2, epochs[2], cordon([]wire.UUID{{2, 2}}))
+	f.heartbeat(2, epochs[2], cordon(nil))
 	if f.log.End() != end {
 		t.Fatal("unchanged state was written again")
 	}
@@ -322,14 +322,14 @@ func TestCordonedDirectories(t *testing.T) {
 		*got.ErrorMessage != "The manual partition assignment includes broker 2, but all its log directories are cordoned." {
 		t.Fatalf("a reassignment to a cordoned broker: %+v", got)
 	}
-	f.beat(2, epochs[2], cordon([]wire.UUID{}))
+	f.heartbeat(2, epochs[2], cordon([]wire.UUID{}))
 	l.mustReassign(1, 2)
-	f.beat(2, epochs[2], cordon([]wire.UUID{{2, 2}}))
+	f.heartbeat(2, epochs[2], cordon([]wire.UUID{{2, 2}}))
 	if got := l.reassign(2, 1); got.ErrorCode != wire.InvalidReplicaAssignment {
 		t.Fatalf("a reassignment that keeps a cordoned broker: %+v", got)
 	}
 	l.mustReassign(1) // moving replicas off the cordoned broker is allowed
-	f.beat(2, epochs[2], cordon([]wire.UUID{}))
+	f.heartbeat(2, epochs[2], cordon([]wire.UUID{}))
 	if b := f.image().Broker(2); !b.HasUncordonedDir() {
 		t.Fatalf("still cordoned: %+v", b)
 	}

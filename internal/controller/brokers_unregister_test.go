@@ -21,7 +21,7 @@ func TestUnregisterBroker(t *testing.T) {
 	if b := l.image().Broker(1); b != nil {
 		t.Fatalf("%+v", b)
 	}
-	if resp := l.beat(1, l.epochs[1]); resp.ErrorCode != wire.StaleBrokerEpoch {
+	if resp := l.heartbeat(1, l.epochs[1]); resp.ErrorCode != wire.StaleBrokerEpoch {
 		t.Fatalf("%+v", resp)
 	}
 	resp, err := l.c.UnregisterBroker(Caller{}, &wire.UnregisterBrokerRequest{BrokerId: 1})

@@ -92,7 +92,7 @@ func checkTopicConfigs(name string, configs map[string]string, broker config.Loo
 	if name == "" {
 		return reject(wire.InvalidRequest, "Default topic resources are not allowed.")
 	}
-	if reason := metadata.TopicNameFault(name); reason != "" {
+	if reason := metadata.InvalidTopicNameReason(name); reason != "" {
 		return reject(wire.InvalidTopicException, "%s", reason)
 	}
 	return invalidConfig(wire.InvalidConfig, config.ValidateTopic(configs, broker))
@@ -112,7 +112,7 @@ func (d *decision) checkBrokerConfigs(name string, configs map[string]string) *a
 	if err := config.ValidateBroker(configs, name != ""); err != nil {
 		return invalidConfig(wire.InvalidRequest, err)
 	}
-	before, _ := config.InForce(d.Static, d.image.Config(metadata.BrokerResource, ""), d.image.Config(metadata.BrokerResource, name))
+	before, _ := config.ResolveEffective(d.Static, d.image.Config(metadata.BrokerResource, ""), d.image.Config(metadata.BrokerResource, name))
 	after := before
 	switch {
 	case name == "":

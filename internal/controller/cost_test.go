@@ -55,7 +55,7 @@ func BenchmarkRestart(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		f.beat(1, resp.BrokerEpoch)
+		f.heartbeat(1, resp.BrokerEpoch)
 	}
 }
 
@@ -83,7 +83,7 @@ func TestHeartbeatCost(t *testing.T) {
 		f.create(fmt.Sprint("t", i), 1000, 1)
 	}
 	end := f.log.End()
-	allocs := testing.AllocsPerRun(100, func() { f.beat(1, epochs[1]) })
+	allocs := testing.AllocsPerRun(100, func() { f.heartbeat(1, epochs[1]) })
 	if f.log.End() != end {
 		t.Error("a heartbeat wrote records")
 	}
@@ -106,12 +106,12 @@ func BenchmarkLoseBroker(b *testing.B) {
 			var fencing, rejoining time.Duration
 			for b.Loop() {
 				begin := time.Now()
-				for f.beat(3, epochs[3], fence); !f.image().Broker(3).Fenced; {
+				for f.heartbeat(3, epochs[3], fence); !f.image().Broker(3).Fenced; {
 					runtime.Gosched() // let the remaining batches run
 				}
 				fencing += time.Since(begin)
 				begin = time.Now()
-				f.beat(3, epochs[3])
+				f.heartbeat(3, epochs[3])
 				f.rejoinAll(b, epochs)
 				rejoining += time.Since(begin)
 			}
@@ -162,7 +162,7 @@ func TestBatchBytes(t *testing.T) {
 		f.create(fmt.Sprint("t", i), 1000, 3, "min.insync.replicas", "3")
 	}
 	before := len(f.log.Batches())
-	f.beat(3, epochs[3], func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true })
+	f.heartbeat(3, epochs[3], func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true })
 	for !f.image().Broker(3).Fenced {
 		runtime.Gosched() // let the remaining batches run
 	}

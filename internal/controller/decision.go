@@ -124,8 +124,8 @@ func decide[T any](c *Controller, fn func(d *decision) (T, error)) (T, error) {
 	began := submitted
 	value, err := shard.Call(c.shard, func(int64) ([]shard.Record, T, error) {
 		began = rt.Monotonic()
-		metrics.Waited.Observe(began - submitted)
-		defer func() { metrics.Worked.Observe(rt.Monotonic() - began) }()
+		metrics.QueueTime.Observe(began - submitted)
+		defer func() { metrics.ProcessingTime.Observe(rt.Monotonic() - began) }()
 		d, err := c.machine.decision()
 		if err != nil {
 			var zero T

@@ -75,7 +75,7 @@ func (d *decision) assignReplica(done map[partitionKey]bool, b *metadata.Broker,
 	c.moved, c.dir = b.ID, dir
 	if !b.HasOnlineDir(dir) {
 		c.leavingBroker = b.ID
-		if !c.sole() {
+		if !c.hasSingleReplica() {
 			c.isr = without(c.isr, b.ID)
 		}
 	}

@@ -13,7 +13,7 @@
 //   - Only machine.Replay modifies replicated state, so the state is the same during normal operation, after a failover
 //     and after a restart.
 //   - A client request produces one batch, so its changes are atomic.
-//   - Operations on all partitions of a broker may span several batches (see work.go). The state is valid after each
+//   - Operations on all partitions of a broker may span several batches (see batched_operation.go). The state is valid after each
 //     batch, and the record that fences or registers the broker comes last.
 //   - Every partition leader is registered, unfenced and not in controlled shutdown.
 //   - A restarted broker gets a higher broker epoch, and each of its partitions a higher leader epoch, before it leads

@@ -64,9 +64,9 @@ func (c *change) begin(d *decision, settings electionSettings, topic wire.UUID, 
 	}
 }
 
-// sole reports whether the partition has a single replica. That replica stays in the ISR regardless of its broker's
+// hasSingleReplica reports whether the partition has a single replica. That replica stays in the ISR regardless of its broker's
 // state.
-func (c *change) sole() bool { return len(c.from.Replicas) == 1 }
+func (c *change) hasSingleReplica() bool { return len(c.from.Replicas) == 1 }
 
 // record returns the record of the change, or nil if nothing changes.
 func (c *change) record() *wire.PartitionChangeRecord {
@@ -94,7 +94,7 @@ func (c *change) record() *wire.PartitionChangeRecord {
 	if r.LeaderRecoveryState == keepRecovery && c.recovery != c.from.LeaderRecoveryState {
 		r.LeaderRecoveryState = c.recovery
 	}
-	if changesNothing(r) {
+	if isNoOp(r) {
 		return nil
 	}
 	return r
@@ -103,7 +103,7 @@ func (c *change) record() *wire.PartitionChangeRecord {
 // keepRecovery is the value that leaves the leader recovery state unchanged.
 const keepRecovery int8 = -1
 
-func changesNothing(r *wire.PartitionChangeRecord) bool {
+func isNoOp(r *wire.PartitionChangeRecord) bool {
 	return r.Leader == metadata.NoLeaderChange && r.LeaderRecoveryState == keepRecovery &&
 		r.Isr == nil && r.EligibleLeaderReplicas == nil && r.LastKnownElr == nil && r.Directories == nil &&
 		r.Replicas == nil && r.AddingReplicas == nil && r.RemovingReplicas == nil
@@ -203,7 +203,7 @@ func (c *change) rememberLeader(r *wire.PartitionChangeRecord, leader int32) {
 	case !c.elr:
 	case leader >= 0 && len(known) > 0 || slices.Contains(known, c.wiped):
 		r.LastKnownElr = []int32{}
-	case leader >= 0 || len(known) > 0 || c.sole():
+	case leader >= 0 || len(known) > 0 || c.hasSingleReplica():
 	case c.from.Leader >= 0 && c.from.Leader != c.wiped:
 		r.LastKnownElr = []int32{c.from.Leader}
 	case len(c.isr) == 0 && len(c.eligible) == 0:

@@ -108,8 +108,8 @@ func (m *machine) retryElectionsSoon() {
 	})
 }
 
-// contender is a replica in an unclean election.
-type contender struct {
+// uncleanCandidate is a replica in an unclean election.
+type uncleanCandidate struct {
 	id          int32
 	brokerEpoch int64
 	electable   bool // may lead now
@@ -120,10 +120,10 @@ type contender struct {
 }
 
 // empty reports whether the replica has reported an empty log.
-func (a *contender) empty() bool { return a.reported && a.log.end <= 0 }
+func (a *uncleanCandidate) empty() bool { return a.reported && a.log.end <= 0 }
 
-// beats reports whether a is a better leader than b. A log of unknown length ranks between empty logs and all others.
-func (a *contender) beats(b *contender) bool {
+// outranks reports whether a is a better leader than b. A log of unknown length ranks between empty logs and all others.
+func (a *uncleanCandidate) outranks(b *uncleanCandidate) bool {
 	switch {
 	case a.reported != b.reported:
 		return a.reported && !a.empty() || b.empty()
@@ -133,7 +133,7 @@ func (a *contender) beats(b *contender) bool {
 	return a.log.end > b.log.end // a log that retention has emptied has no epoch
 }
 
-func (a *contender) String() string {
+func (a *uncleanCandidate) String() string {
 	text := fmt.Sprintf("%d: log end unknown", a.id)
 	if a.reported {
 		text = fmt.Sprintf("%d: epoch %d, end offset %d", a.id, a.log.lastEpoch, a.log.end)
@@ -153,15 +153,15 @@ func (c *change) reportsLogEnds() bool {
 	})
 }
 
-// contenders returns the replicas on registered brokers and online directories, in tie-breaking order.
-func (c *change) contenders(e *uncleanElection) []*contender {
-	var all []*contender
+// uncleanCandidates returns the replicas on registered brokers and online directories, in tie-breaking order.
+func (c *change) uncleanCandidates(e *uncleanElection) []*uncleanCandidate {
+	var all []*uncleanCandidate
 	for _, id := range c.replicas {
 		b := c.d.image.Broker(id)
 		if b == nil || !b.HasOnlineDir(c.directory(id)) {
 			continue
 		}
-		a := &contender{id: id, brokerEpoch: b.Epoch, electable: c.acceptable(id), reachable: c.d.sessionAlive(b),
+		a := &uncleanCandidate{id: id, brokerEpoch: b.Epoch, electable: c.acceptable(id), reachable: c.d.sessionAlive(b),
 			legacy: !b.Supports(metadata.LogEndsReported)}
 		if r, ok := e.reports[id]; ok && r.brokerEpoch == b.Epoch {
 			a.reported, a.log = true, r
@@ -194,26 +194,26 @@ func (c *change) electUnclean(lastIsBack bool) int32 {
 		return metadata.NoLeader
 	}
 	e := c.d.uncleanElection(partitionKey{c.topic, c.partition}, c.from)
-	all := c.contenders(e)
-	var best *contender
+	all := c.uncleanCandidates(e)
+	var best *uncleanCandidate
 	for _, a := range all {
-		if a.electable && (best == nil || a.beats(best)) {
+		if a.electable && (best == nil || a.outranks(best)) {
 			best = a
 		}
 	}
 	if c.mustWait(e, all, best) {
 		return metadata.NoLeader
 	}
-	c.choice = describeContenders(all)
+	c.choice = describeCandidates(all)
 	return best.id
 }
 
 // mustWait reports whether the election of best has to wait for a replica that may be better.
-func (c *change) mustWait(e *uncleanElection, all []*contender, best *contender) bool {
+func (c *change) mustWait(e *uncleanElection, all []*uncleanCandidate, best *uncleanCandidate) bool {
 	known, missing, missingReachable, outranked := 0, false, false, false
 	for _, a := range all {
 		settled := a.reported || a.legacy && a.electable // no further report is expected
-		better := a.reported && !a.electable && a.beats(best)
+		better := a.reported && !a.electable && a.outranks(best)
 		if settled {
 			known++
 		}
@@ -229,7 +229,7 @@ func (c *change) mustWait(e *uncleanElection, all []*contender, best *contender)
 		return false
 	}
 	nowMs, waitMs := c.d.Runtime.MonotonicMs(), int64(uncleanWaitMs)
-	if !slices.ContainsFunc(all, func(a *contender) bool { return a.electable && a.brokerEpoch == e.firstCandidate }) {
+	if !slices.ContainsFunc(all, func(a *uncleanCandidate) bool { return a.electable && a.brokerEpoch == e.firstCandidate }) {
 		e.sinceMs, e.firstCandidate = nowMs, best.brokerEpoch
 	}
 	if best.empty() || !c.unclean {
@@ -248,12 +248,12 @@ func (c *change) mustWait(e *uncleanElection, all []*contender, best *contender)
 		e.warned = true
 		c.d.Log.Warn("Partition remains offline because the available replicas may lack acknowledged records. Start the other replicas, or "+
 			"accept the data loss with kafka-leader-election --election-type unclean",
-			"topic", c.d.image.TopicByID(c.topic).Name, "partition", c.partition, "replicas", describeContenders(all))
+			"topic", c.d.image.TopicByID(c.topic).Name, "partition", c.partition, "replicas", describeCandidates(all))
 	}
 	return true
 }
 
-func describeContenders(all []*contender) string {
+func describeCandidates(all []*uncleanCandidate) string {
 	texts := make([]string, len(all))
 	for i, a := range all {
 		texts[i] = a.String()

@@ -8,19 +8,19 @@ import (
 )
 
 func TestUncleanElectionRanking(t *testing.T) {
-	log := func(epoch int32, end int64) *contender {
-		return &contender{reported: true, log: logEndReport{lastEpoch: epoch, end: end}}
+	log := func(epoch int32, end int64) *uncleanCandidate {
+		return &uncleanCandidate{reported: true, log: logEndReport{lastEpoch: epoch, end: end}}
 	}
-	for name, c := range map[string]struct{ better, worse *contender }{
+	for name, c := range map[string]struct{ better, worse *uncleanCandidate }{
 		"epoch before end offset":    {log(3, 10), log(2, 500)},
 		"end offset within an epoch": {log(3, 11), log(3, 10)},
 		"records over none":          {log(0, 1), log(-1, 0)},
 		"emptied by retention":       {log(-1, 500), log(2, 10)},
 		"empty over unreadable":      {log(-1, 0), log(-1, -1)},
-		"records over unknown":       {log(0, 1), &contender{}},
-		"unknown over empty":         {&contender{}, log(-1, 0)},
+		"records over unknown":       {log(0, 1), &uncleanCandidate{}},
+		"unknown over empty":         {&uncleanCandidate{}, log(-1, 0)},
 	} {
-		if !c.better.beats(c.worse) || c.worse.beats(c.better) || c.better.beats(c.better) {
+		if !c.better.outranks(c.worse) || c.worse.outranks(c.better) || c.better.outranks(c.better) {
 			t.Errorf("%s: %v does not rank above %v", name, c.better, c.worse)
 		}
 	}
@@ -45,7 +45,7 @@ func TestReportLogEndsKeepsOnlyCurrentReports(t *testing.T) {
 	me, other := replicas[0], 6-replicas[0]-replicas[1]
 	report(me, epochs[me], wire.LogEnd{TopicId: topic.ID}) // it has a leader
 	for _, id := range replicas {
-		f.beat(id, epochs[id], func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true })
+		f.heartbeat(id, epochs[id], func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true })
 	}
 	current := wire.LogEnd{TopicId: topic.ID, CurrentLeaderEpoch: f.image().TopicByName("t").Partition(0).LeaderEpoch}
 	report(me, epochs[me], wire.LogEnd{TopicId: topic.ID}, wire.LogEnd{TopicId: topic.ID, Partition: -1}, wire.LogEnd{})
@@ -66,14 +66,14 @@ func TestUncleanElectionWithAnOldBroker(t *testing.T) {
 	topic := f.create("t", 1, 2)
 	empty, old := topic.Partition(0).Replicas[0], topic.Partition(0).Replicas[1]
 	for _, id := range []int32{old, empty} {
-		f.beat(id, epochs[id], func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown, r.WantFence = true, true })
+		f.heartbeat(id, epochs[id], func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown, r.WantFence = true, true })
 	}
 	req := registration(empty, 2)
 	req.LogDirs = []wire.UUID{{3, 3}}
 	req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: metadata.LogEndsReported, MaxSupportedVersion: 1})
 	epoch := f.register(req)
-	f.beat(empty, epoch)
-	f.beat(old, f.register(registration(old, 2)))
+	f.heartbeat(empty, epoch)
+	f.heartbeat(old, f.register(registration(old, 2)))
 	assign := &wire.AssignReplicasToDirsRequest{BrokerId: empty, BrokerEpoch: epoch}
 	assign.Directories = []wire.AssignReplicasToDirsRequestDirectoryData{{
 		Id: req.LogDirs[0], Topics: []wire.AssignReplicasToDirsRequestTopicData{{

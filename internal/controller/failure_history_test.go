@@ -79,7 +79,7 @@ func TestKAFKA14139EmptyDiskJoins(t *testing.T) {
 // A broker in controlled shutdown has left all ISRs and must not rejoin any, because the leader would wait for it.
 func TestKIP841ShuttingDownReplicaJoins(t *testing.T) {
 	l := newPartitionFixture(t, []int32{2, 1, 3})
-	l.beat(2, l.epochs[2], func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true })
+	l.heartbeat(2, l.epochs[2], func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true })
 	l.mustBe("shutting down", "leader 1 epoch 1 isr [1 3]")
 	if _, code := l.alterISR([]int32{1, 3, 2}); code != wire.IneligibleReplica {
 		t.Fatalf("%s", code.Name())

@@ -104,8 +104,8 @@ func (f *fixture) register(req *wire.BrokerRegistrationRequest) int64 {
 	return resp.BrokerEpoch
 }
 
-// beat sends a heartbeat of a broker that has applied all metadata.
-func (f *fixture) beat(id int32, epoch int64, change ...func(*wire.BrokerHeartbeatRequest)) *wire.BrokerHeartbeatResponse {
+// heartbeat sends a heartbeat of a broker that has applied all metadata.
+func (f *fixture) heartbeat(id int32, epoch int64, change ...func(*wire.BrokerHeartbeatRequest)) *wire.BrokerHeartbeatResponse {
 	f.t.Helper()
 	req := &wire.BrokerHeartbeatRequest{BrokerId: id, BrokerEpoch: epoch, CurrentMetadataOffset: f.log.End() - 1}
 	for _, c := range change {
@@ -128,7 +128,7 @@ func (f *fixture) start(n int, racks ...string) []int64 {
 			req.Rack = &racks[int(id-1)%len(racks)]
 		}
 		epochs[id] = f.register(req)
-		if resp := f.beat(id, epochs[id]); resp.ErrorCode != wire.None || resp.IsFenced {
+		if resp := f.heartbeat(id, epochs[id]); resp.ErrorCode != wire.None || resp.IsFenced {
 			f.t.Fatalf("broker %d is not unfenced: %+v", id, resp)
 		}
 	}

@@ -15,7 +15,7 @@ func (d *decision) removeBroker(broker int32, intact bool, match func(p *metadat
 		return has && match(p)
 	}, func(c *change) {
 		c.leavingBroker = broker
-		if c.sole() {
+		if c.hasSingleReplica() {
 			return
 		}
 		c.excludeStopping = true
@@ -34,7 +34,7 @@ func (d *decision) removeWipedReplicas(broker int32, match func(p *metadata.Part
 		return has && match(p)
 	}, func(c *change) {
 		c.leavingBroker = broker
-		if c.sole() {
+		if c.hasSingleReplica() {
 			return
 		}
 		c.isr = without(c.isr, broker)

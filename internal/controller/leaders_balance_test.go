@@ -46,7 +46,7 @@ func unbalanced(f *fixture) int {
 	return n
 }
 
-func TestPreferredLeadersComeBack(t *testing.T) {
+func TestPreferredLeadersAreRestored(t *testing.T) {
 	for name, c := range map[string]struct {
 		settings []string
 		wait     time.Duration
@@ -106,7 +106,7 @@ func TestUncleanElectionIsAllowed(t *testing.T) {
 }
 
 // A restarted broker regains its preferred leaderships shortly after it has caught up.
-func TestPreferredLeadersComeBackOnceInSync(t *testing.T) {
+func TestPreferredLeadersAreRestoredOnceInSync(t *testing.T) {
 	for name, c := range map[string]struct {
 		settings []string
 		wait     time.Duration

@@ -55,10 +55,10 @@ func (l *partitionFixture) restart(id int32, intact bool) {
 }
 
 func (l *partitionFixture) fence(id int32) {
-	l.beat(id, l.epochs[id], func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true })
+	l.heartbeat(id, l.epochs[id], func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true })
 }
 
-func (l *partitionFixture) unfence(id int32) { l.beat(id, l.epochs[id]) }
+func (l *partitionFixture) unfence(id int32) { l.heartbeat(id, l.epochs[id]) }
 
 // rejoin adds the broker to the ISR again, as its leader will request.
 func (l *partitionFixture) rejoin(isr ...int32) {
@@ -176,17 +176,17 @@ func TestLeadersWithoutELR(t *testing.T) {
 	fence := func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true }
 	first := f.image().TopicByName("t").Partition(0).Leader
 	other := 3 - first
-	f.beat(first, epochs[first], fence)
-	f.beat(other, epochs[other], fence)
+	f.heartbeat(first, epochs[first], fence)
+	f.heartbeat(other, epochs[other], fence)
 	p := f.image().TopicByName("t").Partition(0)
 	if p.Leader != metadata.NoLeader || len(p.ISR) != 1 || p.ISR[0] != other || len(p.ELR)+len(p.LastKnownELR) != 0 {
 		t.Fatal(partitionState(p))
 	}
-	f.beat(first, epochs[first])
+	f.heartbeat(first, epochs[first])
 	if p := f.image().TopicByName("t").Partition(0); p.Leader != metadata.NoLeader {
 		t.Fatalf("a replica that is not in sync leads: %s", partitionState(p))
 	}
-	f.beat(other, epochs[other])
+	f.heartbeat(other, epochs[other])
 	if p := f.image().TopicByName("t").Partition(0); p.Leader != other || p.LeaderRecoveryState != metadata.Recovered {
 		t.Fatal(partitionState(p))
 	}

@@ -21,10 +21,10 @@ func TestTopicsWithFewBrokers(t *testing.T) {
 		}
 	}
 	shutDown := func(l *partitionFixture) {
-		l.beat(1, l.epochs[1], func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true })
+		l.heartbeat(1, l.epochs[1], func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true })
 	}
 	cordon := func(l *partitionFixture) {
-		l.beat(1, l.epochs[1], func(r *wire.BrokerHeartbeatRequest) { r.CordonedLogDirs = []wire.UUID{{2, 1}} })
+		l.heartbeat(1, l.epochs[1], func(r *wire.BrokerHeartbeatRequest) { r.CordonedLogDirs = []wire.UUID{{2, 1}} })
 	}
 	for name, c := range map[string]struct {
 		before           func(l *partitionFixture)

@@ -140,7 +140,7 @@ func TestPlacementStartsAtRandomBroker(t *testing.T) {
 func TestPlacementWithFencedBrokers(t *testing.T) {
 	f := newFixture(t)
 	epochs := f.start(3)
-	f.beat(3, epochs[3], func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true })
+	f.heartbeat(3, epochs[3], func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true })
 	topic := f.create("t", 6, 3)
 	for id, p := range topic.Partitions() {
 		if len(p.Replicas) != 3 || len(p.ISR) != 2 || slices.Contains(p.ISR, 3) || p.Leader != p.ISR[0] || p.Replicas[2] != 3 {
@@ -148,7 +148,7 @@ func TestPlacementWithFencedBrokers(t *testing.T) {
 		}
 	}
 	for _, id := range []int32{1, 2} {
-		f.beat(id, epochs[id], func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true })
+		f.heartbeat(id, epochs[id], func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true })
 	}
 	resp, err := f.c.CreateTopics(Caller{}, &wire.CreateTopicsRequest{Topics: []newTopic{{Name: "u", NumPartitions: 1, ReplicationFactor: 1}}})
 	want := "\"u\" -1 partitions, -1 replicas, id false: INVALID_REPLICATION_FACTOR \"Unable to replicate the partition 1 time(s): " +

@@ -28,7 +28,7 @@ func TestRandomOperations(t *testing.T) {
 		}
 		for id := range int32(modelBrokers) {
 			w.registerAny(id + 1)
-			w.beat(id+1, w.epochs[id+1])
+			w.heartbeat(id+1, w.epochs[id+1])
 		}
 		w.create("t0", 3, 3, "min.insync.replicas", "2")
 		w.limitBatches([]int{maxRecords, 1, 2, 5}[w.number(0, 3)])
@@ -73,8 +73,8 @@ func (w *model) step() string {
 		{1, "grow", func() { w.growAny(name) }},
 		{3, "configure", func() { w.configureAny(name) }},
 		{5, "register", func() { w.registerAny(id) }},
-		{18, "beat", func() { w.beatAny(id) }},
-		{2, "die", func() { w.dieAny(id) }},
+		{18, "beat", func() { w.heartbeatAny(id) }},
+		{2, "die", func() { w.killAny(id) }},
 		{1, "unregister", func() { w.checkResponse(w.c.UnregisterBroker(Caller{}, &wire.UnregisterBrokerRequest{BrokerId: id})) }},
 		{1, "failover", w.failover},
 		{12, "write", func() { w.write(name) }},
@@ -169,11 +169,11 @@ func (w *model) registerAny(id int32) {
 	w.epochs[id] = resp.BrokerEpoch
 }
 
-func (w *model) beatAny(id int32) {
+func (w *model) heartbeatAny(id int32) {
 	if w.process[id] == 0 {
 		return
 	}
-	w.beat(id, w.epochs[id], func(r *wire.BrokerHeartbeatRequest) {
+	w.heartbeat(id, w.epochs[id], func(r *wire.BrokerHeartbeatRequest) {
 		r.WantFence, r.WantShutDown = w.once(6), w.once(6)
 		if w.once(4) {
 			r.CurrentMetadataOffset -= int64(w.number(1, 20))
@@ -181,8 +181,8 @@ func (w *model) beatAny(id int32) {
 	})
 }
 
-// dieAny ends the process of a random broker in a way that others can detect.
-func (w *model) dieAny(id int32) {
+// killAny ends the process of a random broker in a way that others can detect.
+func (w *model) killAny(id int32) {
 	w.c.BrokerConnectionLost(id, w.epochs[id])
 	if w.once(2) {
 		w.c.BrokerProcessDead(id, w.epochs[id])

@@ -55,7 +55,7 @@ func TestScale(t *testing.T) {
 	s.step("register and unfence all brokers", s.brokers, "broker", 1000*µs, s.startAll)
 	s.step("create all partitions", s.partitions, "partition", 40*µs, s.createAll)
 	mine := len(s.replicasOf(1))
-	s.step("heartbeats of all brokers", s.brokers, "heartbeat", 100*µs, s.beatAll)
+	s.step("heartbeats of all brokers", s.brokers, "heartbeat", 100*µs, s.heartbeatAll)
 	s.step("first lookup of a broker's partitions", s.partitions, "partition", 10*µs, func() { s.lookUp(1, mine) })
 	s.step("… and again", mine, "replica of it", 40*µs, func() { s.lookUp(1, mine) })
 	s.step("lose a broker", mine, "replica of it", 100*µs, func() { s.lose(1) })
@@ -141,7 +141,7 @@ func (s *scale) startAll() {
 		rack := fmt.Sprint("rack-", id%scaleRacks)
 		req.Rack, req.IncarnationId, req.LogDirs = &rack, s.newUUID(), []wire.UUID{s.newUUID()}
 		s.epochs[id] = s.register(req)
-		if resp := s.beat(id, s.epochs[id]); resp.ErrorCode != wire.None || resp.IsFenced {
+		if resp := s.heartbeat(id, s.epochs[id]); resp.ErrorCode != wire.None || resp.IsFenced {
 			s.t.Fatalf("broker %d is not unfenced: %+v", id, resp)
 		}
 	}
@@ -164,9 +164,9 @@ func (s *scale) createAll() {
 	}
 }
 
-func (s *scale) beatAll() {
+func (s *scale) heartbeatAll() {
 	for id := int32(1); id <= int32(s.brokers); id++ {
-		s.beat(id, s.epochs[id])
+		s.heartbeat(id, s.epochs[id])
 	}
 }
 
@@ -186,7 +186,7 @@ func (s *scale) replicasOf(broker int32) (all []partitionKey) {
 
 // lose fences the broker and waits until it is in no ISR.
 func (s *scale) lose(broker int32) {
-	s.beat(broker, s.epochs[broker], func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true })
+	s.heartbeat(broker, s.epochs[broker], func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true })
 	for !s.image().Broker(broker).Fenced {
 		runtime.Gosched() // let the remaining batches run
 	}
@@ -194,7 +194,7 @@ func (s *scale) lose(broker int32) {
 
 // rejoin unfences the broker, and makes every leader add its replicas to the ISRs.
 func (s *scale) rejoin(broker int32) {
-	s.beat(broker, s.epochs[broker])
+	s.heartbeat(broker, s.epochs[broker])
 	s.joinISRs(s.replicasOf(broker))
 }
 
@@ -213,7 +213,7 @@ func (s *scale) loseRack() {
 
 func (s *scale) rejoinRack() {
 	for _, id := range s.rack() {
-		s.beat(id, s.epochs[id])
+		s.heartbeat(id, s.epochs[id])
 	}
 	var all []partitionKey
 	for t := range s.image().Topics() {

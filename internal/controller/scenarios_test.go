@@ -66,7 +66,7 @@ func (s *scenario) command(t *testing.T, d *datadriven.TestData) string {
 		s.restart(brokers(t, d)[0], !d.HasArg("lost"))
 	case "shutdown":
 		id := brokers(t, d)[0]
-		s.beat(id, s.epochs[id], func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true })
+		s.heartbeat(id, s.epochs[id], func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true })
 	case "alter-isr":
 		_, code = s.alterISR(brokers(t, d), func(r *wire.AlterPartitionRequest, p *partitionRequest) {
 			if d.HasArg("epoch") {

@@ -42,7 +42,7 @@ func (w *sessionFixture) live(d time.Duration, brokers ...int32) {
 		synctest.Wait()
 		for _, id := range brokers {
 			if !w.fenced(id) {
-				w.beat(id, w.epochs[id])
+				w.heartbeat(id, w.epochs[id])
 			}
 		}
 	}
@@ -68,7 +68,7 @@ func (w *sessionFixture) mustBe(what string, fenced ...int32) {
 	}
 }
 
-func TestSilentBrokersAreFenced(t *testing.T) {
+func TestBrokersWithExpiredSessionsAreFenced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newSessionFixture(t, 3)
 		topic := w.create("t", 6, 3)
@@ -83,7 +83,7 @@ func TestSilentBrokersAreFenced(t *testing.T) {
 		}
 		w.live(10*time.Second, 2)
 		w.mustBe("later", 3)
-		if resp := w.beat(3, w.epochs[3]); resp.ErrorCode != wire.None || resp.IsFenced {
+		if resp := w.heartbeat(3, w.epochs[3]); resp.ErrorCode != wire.None || resp.IsFenced {
 			t.Fatalf("a broker that is back: %+v", resp)
 		}
 		w.mustBe("after it reconnects")
@@ -99,10 +99,10 @@ func TestUnfencingRequiresCaughtUpBroker(t *testing.T) {
 		w.live(4 * time.Second)
 		w.mustBe("silent", 2)
 		old := func(r *wire.BrokerHeartbeatRequest) { r.CurrentMetadataOffset = seen }
-		if resp := w.beat(2, w.epochs[2], old); !resp.IsFenced || resp.IsCaughtUp {
+		if resp := w.heartbeat(2, w.epochs[2], old); !resp.IsFenced || resp.IsCaughtUp {
 			t.Fatalf("%+v", resp)
 		}
-		if resp := w.beat(2, w.epochs[2]); resp.IsFenced {
+		if resp := w.heartbeat(2, w.epochs[2]); resp.IsFenced {
 			t.Fatalf("%+v", resp)
 		}
 	})
@@ -127,7 +127,7 @@ func TestSessionTimeouts(t *testing.T) {
 			w.mustBe("before the end of the session")
 			w.live(400 * time.Millisecond)
 			w.mustBe("after the session", 2)
-			w.beat(2, w.epochs[2])
+			w.heartbeat(2, w.epochs[2])
 			w.c.Resign()
 			w.c.Lead(2)
 			<-w.active
@@ -155,7 +155,7 @@ func TestStalledController(t *testing.T) {
 }
 
 // Heartbeats that are queued behind a long operation are processed before sessions expire.
-func TestHeartbeatsInTheQueueCount(t *testing.T) {
+func TestQueuedHeartbeatsRenewSessions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newSessionFixture(t, 2)
 		w.live(2700 * time.Millisecond)
@@ -167,7 +167,7 @@ func TestHeartbeatsInTheQueueCount(t *testing.T) {
 		}, nil)
 		<-long
 		go func() {
-			w.beat(2, w.epochs[2])
+			w.heartbeat(2, w.epochs[2])
 			close(seen)
 		}()
 		<-seen
@@ -191,7 +191,7 @@ func TestLostConnections(t *testing.T) {
 	}{
 		"shorter session": {3, func(w *sessionFixture) { lose(w, 3) }, []int32{2}, 1200 * time.Millisecond, []int32{3}},
 		"not immediately": {3, func(w *sessionFixture) { lose(w, 3) }, []int32{2}, 800 * time.Millisecond, nil},
-		"reconnected":     {3, func(w *sessionFixture) { lose(w, 3); w.beat(3, w.epochs[3]) }, []int32{2}, 2700 * time.Millisecond, nil},
+		"reconnected":     {3, func(w *sessionFixture) { lose(w, 3); w.heartbeat(3, w.epochs[3]) }, []int32{2}, 2700 * time.Millisecond, nil},
 		"of an old process": {3, func(w *sessionFixture) { w.c.BrokerConnectionLost(3, w.epochs[3]-1) }, []int32{2},
 			2700 * time.Millisecond, nil},
 		"of this process": {3, func(w *sessionFixture) { lose(w, 1) }, []int32{2, 3}, 5 * time.Second, nil},
@@ -202,14 +202,14 @@ func TestLostConnections(t *testing.T) {
 		"the third time": {3, func(w *sessionFixture) {
 			for range 3 {
 				lose(w, 3)
-				w.beat(3, w.epochs[3])
+				w.heartbeat(3, w.epochs[3])
 			}
 			lose(w, 3)
 		}, []int32{2}, 2700 * time.Millisecond, nil},
 		"the third time, a minute later": {3, func(w *sessionFixture) {
 			for range 2 {
 				lose(w, 3)
-				w.beat(3, w.epochs[3])
+				w.heartbeat(3, w.epochs[3])
 			}
 			w.live(time.Minute, 2, 3)
 			lose(w, 3)
@@ -219,7 +219,7 @@ func TestLostConnections(t *testing.T) {
 		"proof without loss": {3, func(w *sessionFixture) { w.c.BrokerProcessDead(3, w.epochs[3]) }, nil, 100 * time.Millisecond, nil},
 		"late proof of death": {3, func(w *sessionFixture) {
 			lose(w, 3)
-			w.beat(3, w.epochs[3])
+			w.heartbeat(3, w.epochs[3])
 			w.c.BrokerProcessDead(3, w.epochs[3])
 		}, nil, 100 * time.Millisecond, nil},
 		"proof for an old process": {3, func(w *sessionFixture) { lose(w, 3); w.c.BrokerProcessDead(3, w.epochs[3]-1) }, nil,

@@ -10,7 +10,7 @@ import (
 
 // checkNewName returns an error if a topic with this name cannot be created.
 func (d *decision) checkNewName(name string) *apiError {
-	if reason := metadata.TopicNameFault(name); reason != "" {
+	if reason := metadata.InvalidTopicNameReason(name); reason != "" {
 		return reject(wire.InvalidTopicException, "%s", reason)
 	}
 	if d.image.TopicByName(name) != nil {

@@ -12,9 +12,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestColliding compares the search with the definition: names that only differ in dots and
+// TestTopicNameCollision compares the search with the definition: names that only differ in dots and
 // underscores collide.
-func TestColliding(t *testing.T) {
+func TestTopicNameCollision(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		name := rapid.StringMatching(`[a._]{1,6}`)
 		var records []wire.Record
@@ -41,7 +41,7 @@ func TestColliding(t *testing.T) {
 
 // A name that consists only of dots and underscores has 2^249 variants, so the search must only follow prefixes of
 // existing topics.
-func TestCollidingIsQuick(t *testing.T) {
+func TestTopicNameCollisionCheckIsFast(t *testing.T) {
 	image, _, err := metadata.Empty().Apply([]wire.Record{
 		&wire.TopicRecord{Name: strings.Repeat("_", 249), TopicId: wire.UUID{1}},
 		&wire.TopicRecord{Name: strings.Repeat(".", 248), TopicId: wire.UUID{2}},

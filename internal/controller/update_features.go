@@ -152,16 +152,16 @@ func (d *decision) updateMetadataVersion(current int16, u *wire.UpdateFeaturesRe
 func (d *decision) levelUnsupported(feature string, level int16) string {
 	local, _ := metadata.LookupFeature(feature)
 	own := metadata.FeatureRange{Min: local.Min, Max: local.Max}
-	if reason := outside(own, level); reason != "" {
+	if reason := unsupportedReason(own, level); reason != "" {
 		return fmt.Sprintf("Local controller %d %s", d.NodeID, reason)
 	}
 	for b := range d.image.Brokers() {
-		if reason := outside(rangeOf(b.Features, feature), level); reason != "" {
+		if reason := unsupportedReason(rangeOf(b.Features, feature), level); reason != "" {
 			return fmt.Sprintf("Broker %d %s", b.ID, reason)
 		}
 	}
 	for c := range d.image.Controllers() {
-		if reason := outside(rangeOf(c.Features, feature), level); c.ID != d.NodeID && reason != "" {
+		if reason := unsupportedReason(rangeOf(c.Features, feature), level); c.ID != d.NodeID && reason != "" {
 			return fmt.Sprintf("Controller %d %s", c.ID, reason)
 		}
 	}
@@ -179,7 +179,7 @@ func rangeOf(features []metadata.FeatureRange, name string) metadata.FeatureRang
 	return metadata.FeatureRange{}
 }
 
-func outside(r metadata.FeatureRange, level int16) string {
+func unsupportedReason(r metadata.FeatureRange, level int16) string {
 	switch {
 	case level >= r.Min && level <= r.Max:
 		return ""

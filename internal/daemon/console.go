@@ -178,7 +178,7 @@ func (n *instance) ownCluster(access config.ConsoleAccess) (console.ClusterOptio
 		advertised := net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
 		o.Bootstrap = []string{advertised}
 		if access.Mode == config.ConsoleClusterLogin || access.Mode == config.ConsoleAnonymous && o.Authorizer != nil {
-			o.Visit = n.visit(advertised, name)
+			o.Visit = n.userDialerFactory(advertised, name)
 		} else {
 			o.Dial = n.dialOwn(advertised, name)
 		}
@@ -206,7 +206,7 @@ func (n *instance) collectAs(o console.ClusterOptions, b *metadata.Broker) *cons
 	})
 	o.Bootstrap, o.Mechanisms = []string{advertised}, nil
 	o.Dial = func(_ context.Context, network, address string) (net.Conn, error) {
-		if address != advertised && !n.cfg.Alone() {
+		if address != advertised && !n.cfg.IsStandalone() {
 			return dial(address, 3*time.Second)
 		}
 		nc, err := n.Server().AttachAs(listener, who)
@@ -218,8 +218,8 @@ func (n *instance) collectAs(o console.ClusterOptions, b *metadata.Broker) *cons
 	return &o
 }
 
-// visit returns a factory for visitors, which connect to a listener with the user's own identity and address.
-func (n *instance) visit(advertised, listener string) func(auth.Principal, netip.Addr) sampler.Visitor {
+// userDialerFactory returns a factory for visitors, which connect to a listener with the user's own identity and address.
+func (n *instance) userDialerFactory(advertised, listener string) func(auth.Principal, netip.Addr) sampler.Visitor {
 	route := brokerRoute{
 		advertised: advertised,
 		attach:     func(from netip.Addr) (net.Conn, error) { return n.Server().Attach(listener, from) },
@@ -228,7 +228,7 @@ func (n *instance) visit(advertised, listener string) func(auth.Principal, netip
 		},
 	}
 	return func(principal auth.Principal, from netip.Addr) sampler.Visitor {
-		return &visitor{route: route, image: n.Image, authorizer: n.Security().Authorizer(), principal: principal, from: from}
+		return &userDialer{route: route, image: n.Image, authorizer: n.Security().Authorizer(), principal: principal, from: from}
 	}
 }
 

@@ -181,7 +181,7 @@ func TestOtherBrokersAreNotUsedIfTheAddressMatters(t *testing.T) {
 	t.Parallel()
 	n, client := startWithLogins(t)
 	dial := func(from string) (net.Conn, error) {
-		v := &visitor{image: n.Image, authorizer: n.Security().Authorizer(), principal: auth.User("alice"), from: netip.MustParseAddr(from)}
+		v := &userDialer{image: n.Image, authorizer: n.Security().Authorizer(), principal: auth.User("alice"), from: netip.MustParseAddr(from)}
 		v.route.handshake = func(_ context.Context, _ string, nc net.Conn) (net.Conn, error) { return nc, nil }
 		nc, err := v.Dial(t.Context(), "tcp", n.address())
 		if err == nil {

@@ -17,10 +17,10 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
-// visitor connects a console user to this node's cluster without granting the privileges of the node's address. The
+// userDialer connects a console user to this node's cluster without granting the privileges of the node's address. The
 // local broker sees the user's own address. Other brokers see the node's address, so they are used only while no
 // host-based ACL could give the user more access that way.
-type visitor struct {
+type userDialer struct {
 	route      brokerRoute
 	image      func() *metadata.Image
 	authorizer *auth.Authorizer // nil if none is configured
@@ -29,7 +29,7 @@ type visitor struct {
 
 	mu     sync.Mutex
 	index  *auth.Index // the index from which latest was computed
-	latest visitorACLs
+	latest userACLs
 }
 
 // brokerRoute describes how the console connects to the brokers of its node's cluster.
@@ -39,16 +39,16 @@ type brokerRoute struct {
 	handshake  func(ctx context.Context, address string, nc net.Conn) (net.Conn, error)
 }
 
-// visitorACLs summarizes the ACLs that affect a visitor.
-type visitorACLs struct {
+// userACLs summarizes the ACLs that affect a visitor.
+type userACLs struct {
 	digest [sha256.Size]byte
 	// byHost is true if an ACL denies the visitor's address, or allows only other addresses.
 	byHost bool
 }
 
-func (v *visitor) acls() visitorACLs {
+func (v *userDialer) acls() userACLs {
 	if v.authorizer == nil || v.authorizer.IsSuper(v.principal) {
-		return visitorACLs{}
+		return userACLs{}
 	}
 	image := v.image()
 	v.mu.Lock()
@@ -56,13 +56,13 @@ func (v *visitor) acls() visitorACLs {
 	if image.ACLIndex() == v.index {
 		return v.latest
 	}
-	v.index, v.latest = image.ACLIndex(), visitorACLs{}
+	v.index, v.latest = image.ACLIndex(), userACLs{}
 	digest, principal := sha256.New(), v.principal.String()
 	for record := range image.ACLs() {
 		acl := record.Entry()
 		applies := acl.Principal == principal || acl.Principal == auth.UserType+":"+auth.Wildcard
 		// With allow.everyone.if.no.acl.found, an ACL for one user denies the resource to all others.
-		if applies || v.authorizer.Everyone {
+		if applies || v.authorizer.AllowIfNoACL {
 			fmt.Fprintln(digest, acl.String())
 		}
 		if applies && acl.Host != auth.Wildcard && hostMatches(acl.Host, v.from) == (acl.Permission == auth.Deny) {
@@ -83,16 +83,16 @@ func hostMatches(host string, addr netip.Addr) bool {
 }
 
 // Permissions implements sampler.Visitor.
-func (v *visitor) Permissions() [sha256.Size]byte { return v.acls().digest }
+func (v *userDialer) Permissions() [sha256.Size]byte { return v.acls().digest }
 
 // Allows implements sampler.LocalVisitor.
-func (v *visitor) Allows(op auth.Operation, resource auth.ResourceType, name string) bool {
+func (v *userDialer) Allows(op auth.Operation, resource auth.ResourceType, name string) bool {
 	request := auth.Request{Principal: v.principal, Host: v.from, Operation: op, Resource: resource, Name: name}
 	return v.authorizer == nil || v.authorizer.Decide(v.image().ACLIndex(), &request).Allowed
 }
 
 // Dial implements sampler.Visitor.
-func (v *visitor) Dial(ctx context.Context, network, address string) (nc net.Conn, err error) {
+func (v *userDialer) Dial(ctx context.Context, network, address string) (nc net.Conn, err error) {
 	if address == v.route.advertised {
 		if nc, err = v.route.attach(v.from); err != nil {
 			return nil, &net.OpError{Op: "dial", Net: network, Err: err}
@@ -107,12 +107,12 @@ func (v *visitor) Dial(ctx context.Context, network, address string) (nc net.Con
 			nc.Close()
 			return nil, err
 		}
-		nc = borrowedConn{nc, v}
+		nc = nodeAddressConn{nc, v}
 	}
 	return v.route.handshake(ctx, address, nc)
 }
 
-func (v *visitor) checkHostACLs(op string) error {
+func (v *userDialer) checkHostACLs(op string) error {
 	if !v.acls().byHost {
 		return nil
 	}
@@ -120,14 +120,14 @@ func (v *visitor) checkHostACLs(op string) error {
 		"this node's address instead of yours. Use the console of the broker that hosts the data.")}
 }
 
-// borrowedConn is a connection to another broker from the node's address.
-type borrowedConn struct {
+// nodeAddressConn is a connection to another broker from the node's address.
+type nodeAddressConn struct {
 	net.Conn
-	v *visitor
+	v *userDialer
 }
 
 // Write fails as soon as a host-based ACL applies to the user.
-func (c borrowedConn) Write(b []byte) (int, error) {
+func (c nodeAddressConn) Write(b []byte) (int, error) {
 	if err := c.v.checkHostACLs("write"); err != nil {
 		return 0, err
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 )
 
-func TestHealthShowsOnlyWhatTheUserMaySee(t *testing.T) {
+func TestHealthIsFilteredByPermissions(t *testing.T) {
 	t.Parallel()
 	connect := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		io.WriteString(w, `{"salaries": {"status": {"connector": {"state": "FAILED"}}}}`)

@@ -30,7 +30,7 @@ type diskFault struct {
 	err  error
 
 	seen, hit atomic.Int64
-	over      chan struct{}
+	cleared   chan struct{}
 }
 
 // diskOperations maps the names in commands to operations.
@@ -49,7 +49,7 @@ func parseDiskFault(command string) (*diskFault, error) {
 	if len(words) != 3 || !slices.Contains([]string{"all", "data", "metadata"}, words[2]) {
 		return nil, fmt.Errorf("invalid disk fault %q", command)
 	}
-	f := &diskFault{part: words[2], over: make(chan struct{})}
+	f := &diskFault{part: words[2], cleared: make(chan struct{})}
 	for _, name := range strings.Split(words[0], ",") {
 		ops := diskOperations[name]
 		if name == "all" {
@@ -90,7 +90,7 @@ func (d *faultyDisk) clear() int64 {
 	if f == nil {
 		return 0
 	}
-	close(f.over)
+	close(f.cleared)
 	return f.hit.Load()
 }
 
@@ -104,14 +104,14 @@ func (d *faultyDisk) before(op vfs.Op, name string) error {
 	switch {
 	case f.hang:
 		f.hit.Add(1)
-		<-f.over
+		<-f.cleared
 	case f.err == nil:
 		f.hit.Add(1)
 		late := time.NewTimer(f.slow)
 		defer late.Stop()
 		select {
 		case <-late.C:
-		case <-f.over:
+		case <-f.cleared:
 		}
 	case f.seen.Add(1)%3 == 1:
 		f.hit.Add(1)

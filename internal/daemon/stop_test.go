@@ -52,9 +52,9 @@ func TestCloseWithin(t *testing.T) {
 
 // hangingFS is a file system whose operations start to hang at some point and finally fail.
 type hangingFS struct {
-	mu   sync.Mutex
-	held chan struct{}
-	came chan struct{} // capacity 1; receives an item when an operation hangs
+	mu      sync.Mutex
+	held    chan struct{}
+	blocked chan struct{} // capacity 1; receives an item when an operation hangs
 }
 
 func (h *hangingFS) before(vfs.Op, string) error {
@@ -65,7 +65,7 @@ func (h *hangingFS) before(vfs.Op, string) error {
 		return nil
 	}
 	select {
-	case h.came <- struct{}{}:
+	case h.blocked <- struct{}{}:
 	default:
 	}
 	<-held
@@ -85,7 +85,7 @@ func hangingOptions(t *testing.T) (*config.Static, *hangingFS, node.Options) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := &hangingFS{came: make(chan struct{}, 1)}
+	h := &hangingFS{blocked: make(chan struct{}, 1)}
 	return cfg, h, node.Options{Log: logging.New(&logText{}, logging.Options{}), FS: vfs.NewErrorFS(vfs.OS, h.before)}
 }
 
@@ -99,7 +99,7 @@ func TestStopWhileTheDiskHangs(t *testing.T) {
 		defer h.hang()()
 		signals := make(chan os.Signal, 2)
 		go func() {
-			<-h.came
+			<-h.blocked
 			signals <- syscall.SIGTERM
 		}()
 		began := time.Now()

@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// drawGroup returns a group with random subscriptions, old targets and racks.
-func drawGroup(rng *rand.Rand) *assignorInput {
+// randomGroup returns a group with random subscriptions, old targets and racks.
+func randomGroup(rng *rand.Rand) *assignorInput {
 	in := &assignorInput{topics: map[wire.UUID]assignorTopic{}}
 	var ids []wire.UUID
 	for i := range 1 + rng.IntN(4) {
@@ -52,7 +52,7 @@ func drawGroup(rng *rand.Rand) *assignorInput {
 // deterministic. With equal subscriptions, the uniform assignor must also be balanced and stable.
 func TestAssignors(t *testing.T) {
 	for seed := range uint64(2_000) {
-		in := drawGroup(rand.New(rand.NewPCG(seed, 1)))
+		in := randomGroup(rand.New(rand.NewPCG(seed, 1)))
 		for name, a := range assignors {
 			targets := a.assign(in)
 			if again := a.assign(in); fmt.Sprint(again) != fmt.Sprint(targets) {

@@ -12,14 +12,14 @@ import (
 type uniformAssignor struct{}
 
 func (uniformAssignor) assign(in *assignorInput) map[string]assignment {
-	u := &uniform{in: in, parts: make([][]assigned, len(in.members)), taken: map[topicPartition]struct{}{}, byTopic: map[wire.UUID][]*peers{}}
+	u := &uniformBuilder{in: in, parts: make([][]assigned, len(in.members)), taken: map[topicPartition]struct{}{}, byTopic: map[wire.UUID][]*peers{}}
 	u.findPeers()
 	for _, p := range u.peers {
 		u.keep(p)
 	}
 	u.assignByRack()
 	u.assignRemaining()
-	for len(u.peers) > 1 && u.level() {
+	for len(u.peers) > 1 && u.rebalance() {
 	}
 	targets := make(map[string]assignment, len(in.members))
 	for i := range in.members {
@@ -28,8 +28,8 @@ func (uniformAssignor) assign(in *assignorInput) map[string]assignment {
 	return targets
 }
 
-// uniform is an assignment in progress. Members are identified by their index in the input.
-type uniform struct {
+// uniformBuilder is an assignment in progress. Members are identified by their index in the input.
+type uniformBuilder struct {
 	in    *assignorInput
 	parts [][]assigned // by member
 	taken map[topicPartition]struct{}
@@ -48,7 +48,7 @@ type peers struct {
 	least   int
 }
 
-func (u *uniform) findPeers() {
+func (u *uniformBuilder) findPeers() {
 	for i := range u.in.members {
 		topics := u.in.members[i].topics
 		if len(topics) == 0 {
@@ -70,7 +70,7 @@ func (u *uniform) findPeers() {
 
 // keep lets each member retain its previous partitions, up to the quota. If the partitions do not divide evenly, as
 // many members as the remainder may retain one more.
-func (u *uniform) keep(p *peers) {
+func (u *uniformBuilder) keep(p *peers) {
 	total := 0
 	for _, topic := range p.topics {
 		total += int(u.in.topics[topic].partitions)
@@ -81,7 +81,7 @@ func (u *uniform) keep(p *peers) {
 		m := &u.in.members[i]
 		had := m.previous
 		if m.rack != "" && len(had) > p.quota {
-			had = u.nearFirst(had, m.rack)
+			had = u.sortRackLocalFirst(had, m.rack)
 		}
 		for _, had := range had {
 			if len(u.parts[i]) > p.quota || len(u.parts[i]) == p.quota && rest == 0 {
@@ -89,7 +89,7 @@ func (u *uniform) keep(p *peers) {
 			}
 			_, wanted := slices.BinarySearchFunc(p.topics, had.topic, compareIDs)
 			if _, taken := u.taken[had.topicPartition]; wanted && !taken && had.number < u.in.topics[had.topic].partitions {
-				u.give(i, had.topicPartition)
+				u.assignTo(i, had.topicPartition)
 			}
 		}
 		if len(u.parts[i]) > p.quota {
@@ -98,8 +98,8 @@ func (u *uniform) keep(p *peers) {
 	}
 }
 
-// nearFirst reorders the partitions so that those with a replica in the rack come first.
-func (u *uniform) nearFirst(had assignment, rack string) assignment {
+// sortRackLocalFirst reorders the partitions so that those with a replica in the rack come first.
+func (u *uniformBuilder) sortRackLocalFirst(had assignment, rack string) assignment {
 	sorted, far := make(assignment, 0, len(had)), assignment(nil)
 	for _, p := range had {
 		if slices.Contains(u.racksOf(p.topicPartition), rack) {
@@ -112,20 +112,20 @@ func (u *uniform) nearFirst(had assignment, rack string) assignment {
 }
 
 // racksOf returns the racks of a partition's replicas, or nil if they are unknown.
-func (u *uniform) racksOf(p topicPartition) []string {
+func (u *uniformBuilder) racksOf(p topicPartition) []string {
 	if racks := u.in.topics[p.topic].racks; int(p.number) < len(racks) {
 		return racks[p.number]
 	}
 	return nil
 }
 
-func (u *uniform) give(member int, p topicPartition) {
+func (u *uniformBuilder) assignTo(member int, p topicPartition) {
 	u.taken[p] = struct{}{}
 	u.parts[member] = append(u.parts[member], assigned{p, 0})
 }
 
 // free calls fn for each unassigned partition.
-func (u *uniform) free(fn func(p topicPartition, racks []string)) {
+func (u *uniformBuilder) free(fn func(p topicPartition, racks []string)) {
 	for _, id := range u.in.sortedTopics() {
 		topic := u.in.topics[id]
 		for number := range topic.partitions {
@@ -139,7 +139,7 @@ func (u *uniform) free(fn func(p topicPartition, racks []string)) {
 }
 
 // assignByRack assigns unassigned partitions to members that are in the rack of a replica and below their quota.
-func (u *uniform) assignByRack() {
+func (u *uniformBuilder) assignByRack() {
 	type place struct {
 		p    *peers
 		rack string
@@ -165,7 +165,7 @@ func (u *uniform) assignByRack() {
 				}
 				// Assign round-robin, so that no member gets all partitions of one topic.
 				i := members[0]
-				u.give(i, p)
+				u.assignTo(i, p)
 				if members = members[1:]; len(u.parts[i]) < peers.quota {
 					members = append(members, i)
 				}
@@ -177,7 +177,7 @@ func (u *uniform) assignByRack() {
 }
 
 // assignRemaining gives each unassigned partition to the subscriber with the fewest partitions.
-func (u *uniform) assignRemaining() {
+func (u *uniformBuilder) assignRemaining() {
 	for _, p := range u.peers {
 		for _, i := range slices.Backward(p.members) {
 			u.queue(p, i)
@@ -185,14 +185,14 @@ func (u *uniform) assignRemaining() {
 	}
 	u.free(func(p topicPartition, _ []string) {
 		if peers, i := u.leastLoaded(p.topic); peers != nil {
-			u.give(i, p)
+			u.assignTo(i, p)
 			u.queue(peers, i)
 		}
 	})
 }
 
 // queue adds the member to the bucket for its current partition count.
-func (u *uniform) queue(p *peers, i int) {
+func (u *uniformBuilder) queue(p *peers, i int) {
 	n := len(u.parts[i])
 	for len(p.byCount) <= n {
 		p.byCount = append(p.byCount, nil)
@@ -202,7 +202,7 @@ func (u *uniform) queue(p *peers, i int) {
 }
 
 // leastLoaded returns the subscriber of a topic that has the fewest partitions.
-func (u *uniform) leastLoaded(topic wire.UUID) (*peers, int) {
+func (u *uniformBuilder) leastLoaded(topic wire.UUID) (*peers, int) {
 	var best *peers
 	member := -1
 	for _, p := range u.byTopic[topic] {
@@ -213,7 +213,7 @@ func (u *uniform) leastLoaded(topic wire.UUID) (*peers, int) {
 	return best, member
 }
 
-func (p *peers) leastLoaded(u *uniform) int {
+func (p *peers) leastLoaded(u *uniformBuilder) int {
 	for {
 		queue := p.byCount[p.least]
 		if len(queue) == 0 {
@@ -228,9 +228,9 @@ func (p *peers) leastLoaded(u *uniform) int {
 	}
 }
 
-// level moves partitions to members that have at least two fewer, and reports whether it moved any. Such an imbalance
+// rebalance moves partitions to members that have at least two fewer, and reports whether it moved any. Such an imbalance
 // is only possible between members with different subscriptions.
-func (u *uniform) level() bool {
+func (u *uniformBuilder) rebalance() bool {
 	moved := false
 	for _, p := range u.peers {
 		for _, i := range p.members {

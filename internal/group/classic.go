@@ -45,7 +45,7 @@ type classicGroup struct {
 	protocol        *string // nil while empty
 	leader          *member
 
-	members roster
+	members memberSet
 	// pendingJoins holds the member IDs that were returned with MEMBER_ID_REQUIRED and have not joined yet.
 	pendingJoins map[string]struct{}
 	// awaitingJoin counts the members with a pending JoinGroup request. awaitingSync counts the members that have
@@ -107,12 +107,12 @@ func (m *machine) restoreGroup(id string, meta *wire.GroupMetadataValue) {
 		mem.touch()
 	}
 	if g.members.len() > m.config.MaxSize {
-		m.Submit(nil, func(t *shard.Turn) { g.prepareRebalance(t, "group exceeds group.max.size after loading") })
+		m.Submit(nil, func(t *shard.Operation) { g.prepareRebalance(t, "group exceeds group.max.size after loading") })
 	}
 }
 
 // setState changes the state and records the previous state and the time of the change.
-func (g *classicGroup) setState(t *shard.Turn, s classicState) {
+func (g *classicGroup) setState(t *shard.Operation, s classicState) {
 	g.previous, g.state, g.stateMs = g.state, s, t.NowMs
 }
 
@@ -152,7 +152,7 @@ func (g *classicGroup) checkMember(memberID string, instanceID *string) (*member
 }
 
 // removeMember removes a member and cancels its timer. Its pending requests fail with UNKNOWN_MEMBER_ID.
-func (g *classicGroup) removeMember(t *shard.Turn, mem *member) {
+func (g *classicGroup) removeMember(t *shard.Operation, mem *member) {
 	g.respondToJoin(t, mem, joinError("", wire.UnknownMemberId))
 	g.respondToSync(t, mem, syncError(wire.UnknownMemberId))
 	g.setAwaitingSync(mem, false)

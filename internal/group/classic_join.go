@@ -16,7 +16,7 @@ type joinRequest struct {
 }
 
 // reject responds with an error.
-func (j *joinRequest) reject(t *shard.Turn, memberID string, code wire.ErrorCode) {
+func (j *joinRequest) reject(t *shard.Operation, memberID string, code wire.ErrorCode) {
 	j.reply.Value = joinError(memberID, code)
 	t.Respond(j.reply)
 }
@@ -35,7 +35,7 @@ func joinError(memberID string, code wire.ErrorCode) *wire.JoinGroupResponse {
 }
 
 // join handles a JoinGroup.
-func (m *machine) join(t *shard.Turn, j *joinRequest) {
+func (m *machine) join(t *shard.Operation, j *joinRequest) {
 	if m.shareGroup(j.GroupId) != nil {
 		j.reject(t, j.MemberId, wire.InconsistentGroupProtocol)
 		return
@@ -87,7 +87,7 @@ func (g *classicGroup) hasCapacityFor(j *joinRequest) bool {
 
 // rejectFull rejects a member because the group is full. An existing member is removed, so that the others do not wait
 // for it.
-func (g *classicGroup) rejectFull(t *shard.Turn, j *joinRequest) {
+func (g *classicGroup) rejectFull(t *shard.Operation, j *joinRequest) {
 	g.removePending(j.MemberId)
 	if mem := g.members.byID[j.MemberId]; mem != nil {
 		g.removeMember(t, mem)
@@ -113,7 +113,7 @@ func (g *classicGroup) supports(j *joinRequest) bool {
 }
 
 // joinNew handles a member without a member ID.
-func (g *classicGroup) joinNew(t *shard.Turn, j *joinRequest) {
+func (g *classicGroup) joinNew(t *shard.Operation, j *joinRequest) {
 	if j.GroupInstanceId != nil {
 		if old := g.members.static[*j.GroupInstanceId]; old != nil {
 			g.joinReplacing(t, j, old)
@@ -131,7 +131,7 @@ func (g *classicGroup) joinNew(t *shard.Turn, j *joinRequest) {
 }
 
 // joinKnown handles a member with a member ID.
-func (g *classicGroup) joinKnown(t *shard.Turn, j *joinRequest) {
+func (g *classicGroup) joinKnown(t *shard.Operation, j *joinRequest) {
 	if _, pending := g.pendingJoins[j.MemberId]; pending && j.GroupInstanceId == nil {
 		g.addMember(t, j, strings.Clone(j.MemberId))
 		return
@@ -158,7 +158,7 @@ func (g *classicGroup) joinKnown(t *shard.Turn, j *joinRequest) {
 }
 
 // addMember adds a new member.
-func (g *classicGroup) addMember(t *shard.Turn, j *joinRequest, id string) {
+func (g *classicGroup) addMember(t *shard.Operation, j *joinRequest, id string) {
 	mem := g.newMember(id)
 	mem.instanceID = cloneOf(j.GroupInstanceId)
 	mem.clientID, mem.clientHost = strings.Clone(j.client.ID), javaHost(j.client.Host)
@@ -197,7 +197,7 @@ func (g *classicGroup) updateMember(mem *member, j *joinRequest) {
 }
 
 // awaitJoin parks the request until the join phase ends.
-func (g *classicGroup) awaitJoin(t *shard.Turn, mem *member, r *shard.Reply[*wire.JoinGroupResponse]) {
+func (g *classicGroup) awaitJoin(t *shard.Operation, mem *member, r *shard.Reply[*wire.JoinGroupResponse]) {
 	// An earlier request of this member came from an abandoned connection.
 	g.respondToJoin(t, mem, joinError(mem.id, wire.RebalanceInProgress))
 	mem.join = r
@@ -205,7 +205,7 @@ func (g *classicGroup) awaitJoin(t *shard.Turn, mem *member, r *shard.Reply[*wir
 }
 
 // respondToJoin completes the member's pending JoinGroup request, if there is one.
-func (g *classicGroup) respondToJoin(t *shard.Turn, mem *member, resp *wire.JoinGroupResponse) {
+func (g *classicGroup) respondToJoin(t *shard.Operation, mem *member, resp *wire.JoinGroupResponse) {
 	if mem.join == nil {
 		return
 	}

@@ -13,7 +13,7 @@ const (
 )
 
 // addPending responds with MEMBER_ID_REQUIRED and a new member ID, with which the client must join again.
-func (g *classicGroup) addPending(t *shard.Turn, j *joinRequest, id string) {
+func (g *classicGroup) addPending(t *shard.Operation, j *joinRequest, id string) {
 	switch {
 	case len(g.pendingJoins) >= maxPendingJoins:
 		j.reject(t, "", wire.GroupMaxSizeReached)
@@ -28,14 +28,14 @@ func (g *classicGroup) addPending(t *shard.Turn, j *joinRequest, id string) {
 	}
 	g.pendingJoins[id] = struct{}{}
 	g.m.pendingJoins++
-	g.m.Shard.Schedule(pendingKey{g, id}, int64(j.SessionTimeoutMs), g.m.Decision(nil, func(t *shard.Turn) {
+	g.m.Shard.Schedule(pendingKey{g, id}, int64(j.SessionTimeoutMs), g.m.Decision(nil, func(t *shard.Operation) {
 		g.pendingExpired(t, id)
 	}))
 	j.reject(t, id, wire.MemberIdRequired)
 }
 
 // pendingExpired drops a member ID that was never used.
-func (g *classicGroup) pendingExpired(t *shard.Turn, id string) {
+func (g *classicGroup) pendingExpired(t *shard.Operation, id string) {
 	if g.removePending(id) {
 		g.m.log.Info("Removed pending member that never joined", "group", g.id, "member", id)
 		g.completeJoinIfAll(t)

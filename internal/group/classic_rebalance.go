@@ -9,7 +9,7 @@ import (
 
 // rebalance starts a rebalance. If a join phase is already in progress, it completes it provided that all members have
 // joined.
-func (g *classicGroup) rebalance(t *shard.Turn, reason string) {
+func (g *classicGroup) rebalance(t *shard.Operation, reason string) {
 	if g.state == preparingRebalance {
 		g.completeJoinIfAll(t)
 		return
@@ -18,7 +18,7 @@ func (g *classicGroup) rebalance(t *shard.Turn, reason string) {
 }
 
 // prepareRebalance starts a join phase.
-func (g *classicGroup) prepareRebalance(t *shard.Turn, reason string) {
+func (g *classicGroup) prepareRebalance(t *shard.Operation, reason string) {
 	if g.state == completingRebalance {
 		for _, mem := range g.members.list {
 			mem.assignment = nil
@@ -49,7 +49,7 @@ func (g *classicGroup) prepareRebalance(t *shard.Turn, reason string) {
 // waitForMore extends the initial rebalance by delayMs as long as members keep joining, by at most remainingMs in
 // total.
 func (g *classicGroup) waitForMore(delayMs, remainingMs int64) {
-	g.m.Shard.Schedule(joinKey{g}, delayMs, g.m.Decision(nil, func(t *shard.Turn) {
+	g.m.Shard.Schedule(joinKey{g}, delayMs, g.m.Decision(nil, func(t *shard.Operation) {
 		if !g.newMemberAdded || remainingMs == 0 {
 			g.completeJoin(t)
 			return
@@ -66,7 +66,7 @@ func (g *classicGroup) scheduleJoin() {
 
 // completeJoinIfAll ends the join phase if all members have joined. The initial rebalance always waits for its full
 // delay.
-func (g *classicGroup) completeJoinIfAll(t *shard.Turn) {
+func (g *classicGroup) completeJoinIfAll(t *shard.Operation) {
 	if g.state == preparingRebalance && g.previous != empty && g.allJoined() {
 		g.completeJoin(t)
 	}
@@ -74,7 +74,7 @@ func (g *classicGroup) completeJoinIfAll(t *shard.Turn) {
 
 // completeJoin ends the join phase. Dynamic members that have not joined are removed, and the
 // others form the next generation.
-func (g *classicGroup) completeJoin(t *shard.Turn) {
+func (g *classicGroup) completeJoin(t *shard.Operation) {
 	g.m.Shard.Cancel(joinKey{g})
 	var late []*member
 	for _, mem := range g.members.list {
@@ -124,7 +124,7 @@ func (g *classicGroup) bumpGeneration() {
 }
 
 // becomeEmpty records that the group has no members.
-func (g *classicGroup) becomeEmpty(t *shard.Turn) {
+func (g *classicGroup) becomeEmpty(t *shard.Operation) {
 	g.bumpGeneration()
 	g.protocol = nil
 	g.topics.changed()
@@ -142,7 +142,7 @@ func (g *classicGroup) becomeEmpty(t *shard.Turn) {
 }
 
 // nextGeneration responds to the members that have joined and waits for their SyncGroup requests.
-func (g *classicGroup) nextGeneration(t *shard.Turn) {
+func (g *classicGroup) nextGeneration(t *shard.Operation) {
 	g.bumpGeneration()
 	g.protocol = g.members.vote()
 	g.topics.changed()

@@ -30,7 +30,7 @@ func (m *machine) heartbeat(req *wire.HeartbeatRequest) wire.ErrorCode {
 
 // expired removes a member whose session has expired. A member with a pending JoinGroup or SyncGroup counts as alive,
 // unless it is new and therefore cannot send heartbeats yet.
-func (m *member) expired(t *shard.Turn) {
+func (m *member) expired(t *shard.Operation) {
 	g := m.group
 	if g.members.byID[m.id] != m || !m.isNew && (m.join != nil || m.sync != nil) {
 		return
@@ -44,7 +44,7 @@ func (m *member) expired(t *shard.Turn) {
 }
 
 // afterRemoval continues the group's rebalance without a removed member, or starts one.
-func (g *classicGroup) afterRemoval(t *shard.Turn, reason string) {
+func (g *classicGroup) afterRemoval(t *shard.Operation, reason string) {
 	switch g.state {
 	case stable, completingRebalance:
 		g.prepareRebalance(t, reason)
@@ -54,7 +54,7 @@ func (g *classicGroup) afterRemoval(t *shard.Turn, reason string) {
 }
 
 // leave handles a LeaveGroup; all its members leave in one step.
-func (m *machine) leave(t *shard.Turn, groupID string, leaving []wire.LeaveGroupRequestMemberIdentity) *wire.LeaveGroupResponse {
+func (m *machine) leave(t *shard.Operation, groupID string, leaving []wire.LeaveGroupRequestMemberIdentity) *wire.LeaveGroupResponse {
 	if g := m.consumerGroup(groupID); g != nil {
 		return g.leaveClassic(t, leaving)
 	}
@@ -82,7 +82,7 @@ func (m *machine) leave(t *shard.Turn, groupID string, leaving []wire.LeaveGroup
 
 // leaveOne removes one member. An administrator may name a static member by its instance ID
 // alone.
-func (g *classicGroup) leaveOne(t *shard.Turn, identity *wire.LeaveGroupRequestMemberIdentity) wire.ErrorCode {
+func (g *classicGroup) leaveOne(t *shard.Operation, identity *wire.LeaveGroupRequestMemberIdentity) wire.ErrorCode {
 	var mem *member
 	switch {
 	case identity.MemberId == "" && identity.GroupInstanceId != nil:

@@ -7,7 +7,7 @@ import (
 
 // joinReplacing handles a static member (KIP-345) that rejoins without its member ID, typically after a restart. It
 // replaces the old member.
-func (g *classicGroup) joinReplacing(t *shard.Turn, j *joinRequest, old *member) {
+func (g *classicGroup) joinReplacing(t *shard.Operation, j *joinRequest, old *member) {
 	next := g.newMember(memberID(*j.GroupInstanceId, g.m.newUUID()))
 	next.instanceID, next.clientID, next.clientHost = old.instanceID, old.clientID, old.clientHost
 	next.sessionTimeoutMs, next.rebalanceTimeoutMs = j.SessionTimeoutMs, j.RebalanceTimeoutMs
@@ -43,7 +43,7 @@ func (g *classicGroup) sameProtocolWith(old, next *member) bool {
 }
 
 // replaceMember replaces old with next and fails old's pending requests with FENCED_INSTANCE_ID.
-func (g *classicGroup) replaceMember(t *shard.Turn, old, next *member) {
+func (g *classicGroup) replaceMember(t *shard.Operation, old, next *member) {
 	g.respondToJoin(t, old, joinError(old.id, wire.FencedInstanceId))
 	g.respondToSync(t, old, syncError(wire.FencedInstanceId))
 	g.setAwaitingSync(old, false)
@@ -57,7 +57,7 @@ func (g *classicGroup) replaceMember(t *shard.Turn, old, next *member) {
 
 // replaceInLog replaces a member of a stable group without a rebalance (KIP-345): its
 // assignment moves to the new member ID. The old member stays until the record is committed.
-func (g *classicGroup) replaceInLog(t *shard.Turn, j *joinRequest, old, next *member) {
+func (g *classicGroup) replaceInLog(t *shard.Operation, j *joinRequest, old, next *member) {
 	v := g.record()
 	for i, mem := range g.members.list {
 		if mem == old {
@@ -83,9 +83,9 @@ func (g *classicGroup) replaceInLog(t *shard.Turn, j *joinRequest, old, next *me
 			next.touch()
 			j.reply.Value = g.replaced(j, old, next)
 			t.Respond(j.reply)
-		case !j.reply.Given():
+		case !j.reply.Completed():
 			// The group has changed in the meantime, so retry the join.
-			g.m.Submit(j.reply, func(t *shard.Turn) { g.m.join(t, j) })
+			g.m.Submit(j.reply, func(t *shard.Operation) { g.m.join(t, j) })
 		}
 	})
 }

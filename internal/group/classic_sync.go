@@ -11,7 +11,7 @@ type syncRequest struct {
 	reply *shard.Reply[*wire.SyncGroupResponse]
 }
 
-func (s *syncRequest) reject(t *shard.Turn, code wire.ErrorCode) {
+func (s *syncRequest) reject(t *shard.Operation, code wire.ErrorCode) {
 	s.reply.Value = syncError(code)
 	t.Respond(s.reply)
 }
@@ -22,7 +22,7 @@ func syncError(code wire.ErrorCode) *wire.SyncGroupResponse {
 }
 
 // sync handles a SyncGroup.
-func (m *machine) sync(t *shard.Turn, s *syncRequest) {
+func (m *machine) sync(t *shard.Operation, s *syncRequest) {
 	if g := m.consumerGroup(s.GroupId); g != nil {
 		g.syncClassic(t, s)
 		return
@@ -38,7 +38,7 @@ func (m *machine) sync(t *shard.Turn, s *syncRequest) {
 		s.reject(t, code)
 	case s.GenerationId != g.generation:
 		s.reject(t, wire.IllegalGeneration)
-	case differ(s.ProtocolType, g.protocolType), differ(s.ProtocolName, g.protocol): // KIP-559
+	case conflicts(s.ProtocolType, g.protocolType), conflicts(s.ProtocolName, g.protocol): // KIP-559
 		s.reject(t, wire.InconsistentGroupProtocol)
 	case g.state == preparingRebalance:
 		s.reject(t, wire.RebalanceInProgress)
@@ -53,13 +53,13 @@ func (m *machine) sync(t *shard.Turn, s *syncRequest) {
 	}
 }
 
-// differ reports whether both values are set and are not equal.
-func differ(requested, actual *string) bool {
+// conflicts reports whether both values are set and are not equal.
+func conflicts(requested, actual *string) bool {
 	return requested != nil && actual != nil && *requested != *actual
 }
 
 // awaitSync parks the request until the assignment exists.
-func (g *classicGroup) awaitSync(t *shard.Turn, mem *member, r *shard.Reply[*wire.SyncGroupResponse]) {
+func (g *classicGroup) awaitSync(t *shard.Operation, mem *member, r *shard.Reply[*wire.SyncGroupResponse]) {
 	// An earlier request of this member came from an abandoned connection.
 	g.respondToSync(t, mem, syncError(wire.RebalanceInProgress))
 	mem.sync = r
@@ -68,7 +68,7 @@ func (g *classicGroup) awaitSync(t *shard.Turn, mem *member, r *shard.Reply[*wir
 
 // respondToSync completes the member's pending SyncGroup request, if there is one. It also restarts the session,
 // because the member sent no heartbeats while it was waiting.
-func (g *classicGroup) respondToSync(t *shard.Turn, mem *member, resp *wire.SyncGroupResponse) {
+func (g *classicGroup) respondToSync(t *shard.Operation, mem *member, resp *wire.SyncGroupResponse) {
 	if mem.sync == nil {
 		return
 	}
@@ -84,7 +84,7 @@ func (g *classicGroup) synced(mem *member) *wire.SyncGroupResponse {
 }
 
 // syncLeader writes the leader's assignment. The members get it when it is committed.
-func (g *classicGroup) syncLeader(t *shard.Turn, leader *member, s *syncRequest) {
+func (g *classicGroup) syncLeader(t *shard.Operation, leader *member, s *syncRequest) {
 	t.Waiting = s.reply
 	if g.assigning {
 		// The leader retried its SyncGroup after a timeout. Only one assignment is written per generation, and it
@@ -125,7 +125,7 @@ func (g *classicGroup) syncLeader(t *shard.Turn, leader *member, s *syncRequest)
 }
 
 // becomeStable sends the committed assignment to the members.
-func (g *classicGroup) becomeStable(t *shard.Turn) {
+func (g *classicGroup) becomeStable(t *shard.Operation) {
 	meta := g.m.state.group(g.id).meta
 	assigned := make(map[string][]byte, len(meta.Members))
 	for i := range meta.Members {
@@ -143,9 +143,9 @@ func (g *classicGroup) becomeStable(t *shard.Turn) {
 
 // syncFailed fails all pending SyncGroup requests. The generation is unchanged: the members rediscover the coordinator,
 // which may have moved, and sync again.
-func (g *classicGroup) syncFailed(t *shard.Turn, err error) {
+func (g *classicGroup) syncFailed(t *shard.Operation, err error) {
 	code := shard.CodeOf(err)
-	g.m.Submit(nil, func(now *shard.Turn) {
+	g.m.Submit(nil, func(now *shard.Operation) {
 		if g.state != completingRebalance {
 			return
 		}
@@ -164,14 +164,14 @@ func (g *classicGroup) syncFailed(t *shard.Turn, err error) {
 // scheduleSync removes the members that have not synced within the longest rebalance timeout.
 func (g *classicGroup) scheduleSync() {
 	generation := g.generation
-	g.m.Shard.Schedule(syncKey{g}, g.rebalanceTimeoutMs(), g.m.Decision(nil, func(t *shard.Turn) {
+	g.m.Shard.Schedule(syncKey{g}, g.rebalanceTimeoutMs(), g.m.Decision(nil, func(t *shard.Operation) {
 		if g.generation == generation && g.awaitingSync > 0 {
 			g.removeUnsynced(t)
 		}
 	}))
 }
 
-func (g *classicGroup) removeUnsynced(t *shard.Turn) {
+func (g *classicGroup) removeUnsynced(t *shard.Operation) {
 	var late []*member
 	for _, mem := range g.members.list {
 		if mem.awaitingSync {

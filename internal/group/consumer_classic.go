@@ -13,7 +13,7 @@ import (
 // rejoin when partitions must be revoked or can be assigned.
 
 // joinClassic handles a JoinGroup.
-func (g *consumerGroup) joinClassic(t *shard.Turn, j *joinRequest) {
+func (g *consumerGroup) joinClassic(t *shard.Operation, j *joinRequest) {
 	if j.ProtocolType != consumerProtocolType || !g.supports(j) {
 		j.reject(t, j.MemberId, wire.InconsistentGroupProtocol)
 		return
@@ -139,14 +139,14 @@ func (g *consumerGroup) findClassic(memberID string, instanceID *string, generat
 }
 
 // syncClassic handles a SyncGroup.
-func (g *consumerGroup) syncClassic(t *shard.Turn, s *syncRequest) {
+func (g *consumerGroup) syncClassic(t *shard.Operation, s *syncRequest) {
 	mem, code := g.findClassic(s.MemberId, s.GroupInstanceId, s.GenerationId)
 	if code != wire.None {
 		s.reject(t, code)
 		return
 	}
 	kind, name := consumerProtocolType, mem.meta.ClassicMemberMetadata.SupportedProtocols[0].Name
-	if differ(s.ProtocolType, &kind) || differ(s.ProtocolName, &name) {
+	if conflicts(s.ProtocolType, &kind) || conflicts(s.ProtocolName, &name) {
 		s.reject(t, wire.InconsistentGroupProtocol)
 		return
 	}
@@ -185,7 +185,7 @@ func (g *consumerGroup) needsRejoin(mem *consumerMember) bool {
 
 // leaveClassic handles a LeaveGroup. An administrator may use it to remove members of either protocol (KAFKA-18188),
 // and may identify a static member by its instance ID alone.
-func (g *consumerGroup) leaveClassic(t *shard.Turn, leaving []wire.LeaveGroupRequestMemberIdentity) *wire.LeaveGroupResponse {
+func (g *consumerGroup) leaveClassic(t *shard.Operation, leaving []wire.LeaveGroupRequestMemberIdentity) *wire.LeaveGroupResponse {
 	resp := &wire.LeaveGroupResponse{Members: make([]wire.LeaveGroupResponseMemberResponse, len(leaving))}
 	var gone []*consumerMember
 	for i := range leaving {
@@ -215,7 +215,7 @@ func (g *consumerGroup) leaveClassic(t *shard.Turn, leaving []wire.LeaveGroupReq
 // downgradeLater schedules a downgrade to a classic group if only classic members remain.
 func (m *machine) downgradeLater(id string) {
 	if g := m.consumerGroup(id); g != nil && g.classic > 0 && g.classic == len(g.members) {
-		m.Submit(nil, func(t *shard.Turn) {
+		m.Submit(nil, func(t *shard.Operation) {
 			if g := m.consumerGroup(id); g != nil {
 				g.downgrade(t)
 			}

@@ -116,7 +116,7 @@ func (c *consumer) heartbeat() wire.ErrorCode {
 	return wire.None
 }
 
-// leave leaves the group. A static member that intends to return uses awayEpoch.
+// leave leaves the group. A static member that intends to return uses staticLeaveEpoch.
 func (c *consumer) leave(epoch int32) wire.ErrorCode {
 	c.w.t.Helper()
 	return c.send(&wire.ConsumerGroupHeartbeatRequest{

@@ -156,14 +156,14 @@ func (g *consumerGroup) sortedMembers() []*consumerMember {
 // replayed.
 type change struct {
 	*consumerGroup
-	t       *shard.Turn
+	t       *shard.Operation
 	topics  Topics
 	members map[string]*consumerMember                           // changed members; nil if removed
 	regexes map[string]*wire.ConsumerGroupRegularExpressionValue // changed regular expressions; nil if removed
 	epoch   int32
 }
 
-func (g *consumerGroup) change(t *shard.Turn) *change {
+func (g *consumerGroup) change(t *shard.Operation) *change {
 	return &change{consumerGroup: g, t: t, topics: g.m.topics(), epoch: g.epoch, members: map[string]*consumerMember{}}
 }
 
@@ -261,7 +261,7 @@ func (c *change) leave(leaving ...*consumerMember) {
 	m, id := c.m, c.id
 	c.t.Then(func(err error) {
 		if err != nil {
-			m.Submit(nil, func(*shard.Turn) {
+			m.Submit(nil, func(*shard.Operation) {
 				for _, mem := range leaving {
 					c.touch(mem) // the removal failed, so restart its session
 				}

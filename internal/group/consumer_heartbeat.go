@@ -49,7 +49,7 @@ func (c *Coordinator) ConsumerGroupHeartbeat(
 	h.reported = newAssignment(owned)
 	for {
 		result, code := shard.Execute(c.partitions, req.GroupId,
-			func(m *machine, t *shard.Turn) heartbeatResult { return m.consumerHeartbeat(t, h) })
+			func(m *machine, t *shard.Operation) heartbeatResult { return m.consumerHeartbeat(t, h) })
 		switch {
 		case code != wire.None:
 			return heartbeatError(code, "")
@@ -87,11 +87,11 @@ func (c *Coordinator) checkConsumerHeartbeat(version int16, req *wire.ConsumerGr
 		return invalid("InstanceId can't be empty.")
 	case blank(req.RackId):
 		return invalid("RackId can't be empty.")
-	case req.MemberEpoch < awayEpoch:
+	case req.MemberEpoch < staticLeaveEpoch:
 		return invalid("MemberEpoch is invalid.")
 	case blank(&req.MemberId) && (version >= 1 || req.MemberEpoch != joinEpoch):
 		return invalid("MemberId can't be empty.")
-	case req.MemberEpoch == awayEpoch && req.InstanceId == nil:
+	case req.MemberEpoch == staticLeaveEpoch && req.InstanceId == nil:
 		return invalid("InstanceId can't be null.")
 	case req.MemberEpoch == joinEpoch && req.TopicPartitions == nil && req.MemberId != "":
 		// librdkafka 2.15 sends an incomplete heartbeat when it subscribes right after leaving. Kafka's INVALID_REQUEST
@@ -112,7 +112,7 @@ func (c *Coordinator) checkConsumerHeartbeat(version int16, req *wire.ConsumerGr
 }
 
 // consumerHeartbeat handles a ConsumerGroupHeartbeat.
-func (m *machine) consumerHeartbeat(t *shard.Turn, h *consumerHeartbeat) heartbeatResult {
+func (m *machine) consumerHeartbeat(t *shard.Operation, h *consumerHeartbeat) heartbeatResult {
 	g := m.consumerGroup(h.GroupId)
 	switch {
 	case m.shareGroup(h.GroupId) != nil:
@@ -123,7 +123,7 @@ func (m *machine) consumerHeartbeat(t *shard.Turn, h *consumerHeartbeat) heartbe
 		// Avoid GROUP_ID_NOT_FOUND, which is fatal to a consumer that resumes after a long pause.
 		return rejected(wire.UnknownMemberId, "Group "+h.GroupId+" has no member "+h.MemberId+".")
 	case h.MemberEpoch < joinEpoch:
-		return g.consumerLeaves(t, h)
+		return g.leaveConsumer(t, h)
 	}
 	if regex := m.unresolved(g, h); regex != "" {
 		return heartbeatResult{resolve: regex}
@@ -147,7 +147,7 @@ func rejected(code wire.ErrorCode, message string) heartbeatResult {
 
 // newConsumerGroup creates or upgrades a group for its first consumer-protocol member, or returns an error code. An
 // empty classic group is converted and keeps its offsets.
-func (m *machine) newConsumerGroup(t *shard.Turn, id string) (*consumerGroup, wire.ErrorCode) {
+func (m *machine) newConsumerGroup(t *shard.Operation, id string) (*consumerGroup, wire.ErrorCode) {
 	if old := m.group(id); old != nil && old.state != empty {
 		return old.upgrade(t)
 	}
@@ -160,7 +160,7 @@ func (m *machine) newConsumerGroup(t *shard.Turn, id string) (*consumerGroup, wi
 }
 
 // heartbeat handles the heartbeat of an existing or joining member.
-func (g *consumerGroup) heartbeat(t *shard.Turn, h *consumerHeartbeat) heartbeatResult {
+func (g *consumerGroup) heartbeat(t *shard.Operation, h *consumerHeartbeat) heartbeatResult {
 	c := g.change(t)
 	before, isNew, rejection := c.memberOf(h)
 	if rejection != nil {

@@ -88,7 +88,7 @@ func (c *change) untilProgress(mem *consumerMember, spread int64) int64 {
 }
 
 // expect records when the member's next heartbeat is due and returns intervalMs.
-func (s *consumerSession) expect(intervalMs int32, t *shard.Turn) int32 {
+func (s *consumerSession) expect(intervalMs int32, t *shard.Operation) int32 {
 	s.dueMs = t.NowMs + int64(intervalMs)
 	return intervalMs
 }

@@ -25,7 +25,7 @@ func (c *change) memberOf(h *consumerHeartbeat) (mem *consumerMember, isNew bool
 			return reject(wire.FencedInstanceId, "Static member %s with instance id %s was fenced by member %s.", h.MemberId, *h.InstanceId, id)
 		case known && id != h.MemberId:
 			old := c.consumerGroup.members[id]
-			if old.current.epoch != awayEpoch && !old.usesClassic() {
+			if old.current.epoch != staticLeaveEpoch && !old.usesClassic() {
 				return reject(wire.UnreleasedInstanceId,
 					"Static member %s with instance id %s cannot join the group because the instance id is owned by %s member.",
 					h.MemberId, *h.InstanceId, id)
@@ -45,7 +45,7 @@ func (c *change) memberOf(h *consumerHeartbeat) (mem *consumerMember, isNew bool
 		return &consumerMember{id: strings.Clone(h.MemberId), meta: &wire.ConsumerGroupMemberMetadataValue{RebalanceTimeoutMs: -1}}, true, nil
 	}
 	has := &mem.current
-	lostResponse := has.epoch != awayEpoch && h.MemberEpoch == has.previousEpoch && h.hasReported &&
+	lostResponse := has.epoch != staticLeaveEpoch && h.MemberEpoch == has.previousEpoch && h.hasReported &&
 		!slices.ContainsFunc(h.reported, func(p assigned) bool { return !has.partitions.has(p.topicPartition) })
 	switch {
 	case h.MemberEpoch == joinEpoch || h.MemberEpoch == has.epoch || lostResponse:
@@ -147,9 +147,9 @@ func differs(a, b *string) bool {
 	return (a == nil) != (b == nil) || a != nil && *a != *b
 }
 
-// consumerLeaves removes a leaving member. A static member that leaves temporarily keeps its partitions until its
+// leaveConsumer removes a leaving member. A static member that leaves temporarily keeps its partitions until its
 // session expires.
-func (g *consumerGroup) consumerLeaves(t *shard.Turn, h *consumerHeartbeat) heartbeatResult {
+func (g *consumerGroup) leaveConsumer(t *shard.Operation, h *consumerHeartbeat) heartbeatResult {
 	mem, code := g.find(h.MemberId, h.InstanceId)
 	switch code {
 	case wire.None:
@@ -159,8 +159,8 @@ func (g *consumerGroup) consumerLeaves(t *shard.Turn, h *consumerHeartbeat) hear
 	default:
 		return rejected(code, fmt.Sprintf("Member %s is not a member of group %s.", h.MemberId, g.id))
 	}
-	if h.MemberEpoch == awayEpoch {
-		away := memberAssignment{epoch: awayEpoch, previousEpoch: mem.current.epoch, partitions: mem.current.partitions}
+	if h.MemberEpoch == staticLeaveEpoch {
+		away := memberAssignment{epoch: staticLeaveEpoch, previousEpoch: mem.current.epoch, partitions: mem.current.partitions}
 		t.Append(currentRecord(g.id, mem.id, &away))
 	} else {
 		g.change(t).leave(mem)

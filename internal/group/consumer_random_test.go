@@ -14,8 +14,8 @@ import (
 // randomConsumer is a consumer whose requests may be delayed, fail or lose their responses.
 type randomConsumer struct {
 	*consumer
-	beating *call[*wire.ConsumerGroupHeartbeatResponse]
-	sentMs  int64
+	heartbeating *call[*wire.ConsumerGroupHeartbeatResponse]
+	sentMs       int64
 	// aliveMs is when the last successful heartbeat was sent. No other consumer may own this one's partitions until its
 	// session expires.
 	aliveMs int64
@@ -29,10 +29,10 @@ func nowMs() int64 { return time.Now().UnixMilli() }
 func (c *randomConsumer) step(others []*randomConsumer, mv move) {
 	switch mv.action {
 	case 0, 1: // the process restarts; a static member may leave temporarily
-		if mv.action == 1 && c.beating == nil && c.epoch > 0 {
+		if mv.action == 1 && c.heartbeating == nil && c.epoch > 0 {
 			epoch := int32(leaveEpoch)
 			if c.instanceID != nil && mv.detail%2 == 0 {
-				epoch = awayEpoch
+				epoch = staticLeaveEpoch
 			}
 			req := &wire.ConsumerGroupHeartbeatRequest{
 				GroupId: c.group, MemberId: c.id, InstanceId: c.instanceID, MemberEpoch: epoch, RebalanceTimeoutMs: -1,
@@ -41,23 +41,23 @@ func (c *randomConsumer) step(others []*randomConsumer, mv move) {
 		}
 		c.lives++
 		c.id = fmt.Sprint(c.id[:2], "-", c.lives)
-		c.epoch, c.beating, c.full = joinEpoch, nil, false
+		c.epoch, c.heartbeating, c.full = joinEpoch, nil, false
 		clear(c.owned)
 	case 2: // the subscription changes
 		c.topics, c.full = [][]string{{"t"}, {"u"}, {"t", "u"}}[mv.detail%3], true
 	case 3: // a response is lost
-		if c.beating != nil {
-			c.beating, c.full = nil, true
+		if c.heartbeating != nil {
+			c.heartbeating, c.full = nil, true
 		}
 	default:
 		c.collect(others)
-		if c.beating == nil {
+		if c.heartbeating == nil {
 			req := c.request()
 			if c.full {
 				req.RebalanceTimeoutMs, req.SubscribedTopicNames = 60_000, c.topics
 			}
 			c.sentMs, c.full = nowMs(), false
-			c.beating = c.begin(req)
+			c.heartbeating = c.begin(req)
 		}
 	}
 }
@@ -70,11 +70,11 @@ func (c *randomConsumer) begin(req *wire.ConsumerGroupHeartbeatRequest) *call[*w
 
 // collect applies a response. It fails the test if another consumer still owns a newly assigned partition.
 func (c *randomConsumer) collect(others []*randomConsumer) {
-	if c.beating == nil || !c.beating.responded() {
+	if c.heartbeating == nil || !c.heartbeating.responded() {
 		return
 	}
-	resp := c.beating.result()
-	c.beating = nil
+	resp := c.heartbeating.result()
+	c.heartbeating = nil
 	switch resp.ErrorCode {
 	case wire.None:
 	case wire.FencedMemberEpoch, wire.UnknownMemberId, wire.UnreleasedInstanceId, wire.FencedInstanceId:
@@ -114,8 +114,8 @@ func contains(list []int32, p int32) bool {
 	return false
 }
 
-// playConsumers executes a random run and then lets the group stabilize.
-func playConsumers(tb *bubbleTB, moves []move) {
+// runConsumers executes a random run and then lets the group stabilize.
+func runConsumers(tb *bubbleTB, moves []move) {
 	w := newTestEnv(tb, nil)
 	defer w.close()
 	defer func() {
@@ -139,7 +139,7 @@ func playConsumers(tb *bubbleTB, moves []move) {
 		case mv.client < len(consumers):
 			consumers[mv.client].step(consumers, mv)
 		case mv.client == len(consumers):
-			w.disturb(mv)
+			w.injectFault(mv)
 		case mv.client == len(consumers)+1 && mv.action == 0:
 			partitions++
 			w.topics.put("t", 1, partitions)
@@ -207,7 +207,7 @@ func TestRandomConsumers(t *testing.T) {
 		tb := &bubbleTB{}
 		synctest.Test(t, func(t *testing.T) {
 			tb.TB = t
-			playConsumers(tb, moves)
+			runConsumers(tb, moves)
 		})
 		if tb.failure != "" {
 			rt.Fatal(tb.failure)

@@ -86,11 +86,11 @@ func (s *consumerScenario) command(t *testing.T, d *datadriven.TestData) string 
 		}
 		m.instanceID, m.rack, m.assignor, m.regex = option("static"), option("rack"), option("assignor"), option("regex")
 		s.members[arg(0)] = m
-		s.beat(arg(0), m)
+		s.heartbeat(arg(0), m)
 	case "leave", "away":
 		epoch := int32(leaveEpoch)
 		if d.Cmd == "away" {
-			epoch = awayEpoch
+			epoch = staticLeaveEpoch
 		}
 		fmt.Fprintf(&s.output, "%s %s: %s\n", arg(0), d.Cmd, outcome(m.leave(epoch)))
 		delete(s.members, arg(0))
@@ -170,14 +170,14 @@ func (s *consumerScenario) wait(pause time.Duration) {
 		s.w.advance(step)
 		for _, name := range slices.Sorted(maps.Keys(s.members)) {
 			if m := s.members[name]; !m.silent && time.Now().UnixMilli() >= m.nextMs {
-				s.beat(name, m)
+				s.heartbeat(name, m)
 			}
 		}
 	}
 }
 
-// beat sends a heartbeat and, like real clients, immediately sends another if the assignment has changed.
-func (s *consumerScenario) beat(name string, m *scenarioConsumer) {
+// heartbeat sends a heartbeat and, like real clients, immediately sends another if the assignment has changed.
+func (s *consumerScenario) heartbeat(name string, m *scenarioConsumer) {
 	for before := ""; before != m.has(); {
 		before = m.has()
 		if code := m.heartbeat(); code != wire.None {

@@ -35,7 +35,7 @@ func (g *consumerGroup) touch(mem *consumerMember) *consumerSession {
 	s := m.sessions[sessionKey{g.id, mem.id}]
 	if s == nil {
 		s = &consumerSession{sessionKey: sessionKey{g.id, mem.id}, m: m}
-		s.expire = m.Decision(nil, func(t *shard.Turn) { s.fence(t, "session expired") })
+		s.expire = m.Decision(nil, func(t *shard.Operation) { s.fence(t, "session expired") })
 		m.sessions[s.sessionKey] = s
 	}
 	timeoutMs := int64(g.settings().SessionTimeoutMs)
@@ -60,7 +60,7 @@ func (s *consumerSession) awaitRevocation(mem *consumerMember, again bool) {
 		return
 	}
 	s.revoking = true
-	s.m.Shard.Schedule(revocationKey{s}, int64(mem.meta.RebalanceTimeoutMs), s.m.Decision(nil, func(t *shard.Turn) {
+	s.m.Shard.Schedule(revocationKey{s}, int64(mem.meta.RebalanceTimeoutMs), s.m.Decision(nil, func(t *shard.Operation) {
 		s.revoking = false
 		if g := s.m.consumerGroup(s.group); g != nil && g.members[s.member] != nil && g.members[s.member].current.state == unrevoked {
 			s.fence(t, "did not revoke its partitions within the rebalance timeout")
@@ -74,7 +74,7 @@ func (s *consumerSession) awaitRejoin(mem *consumerMember) {
 		return
 	}
 	s.rejoining = true
-	s.m.Shard.Schedule(rejoinKey{s}, int64(mem.meta.RebalanceTimeoutMs), s.m.Decision(nil, func(t *shard.Turn) {
+	s.m.Shard.Schedule(rejoinKey{s}, int64(mem.meta.RebalanceTimeoutMs), s.m.Decision(nil, func(t *shard.Operation) {
 		s.rejoining = false
 		s.fence(t, "did not rejoin within the rebalance timeout")
 	}))
@@ -89,7 +89,7 @@ func (s *consumerSession) endRejoin() {
 }
 
 // fence removes the member from its group.
-func (s *consumerSession) fence(t *shard.Turn, reason string) {
+func (s *consumerSession) fence(t *shard.Operation, reason string) {
 	g := s.m.modernGroup(s.group)
 	if g == nil || g.members[s.member] == nil {
 		s.m.endSession(s.group, s.member)
@@ -116,7 +116,7 @@ func (m *machine) restoreConsumerGroup(id string, c *consumerState) {
 	for _, mem := range g.sortedMembers() {
 		g.touch(mem).awaitRevocation(mem, false)
 	}
-	m.Submit(nil, func(t *shard.Turn) {
+	m.Submit(nil, func(t *shard.Operation) {
 		if g := m.shareGroup(id); g != nil {
 			g.resumeDeletion(t)
 		}
@@ -128,7 +128,7 @@ func (m *machine) restoreConsumerGroup(id string, c *consumerState) {
 }
 
 // topicsChanged bumps the group epoch if any subscribed topic has changed.
-func (g *consumerGroup) topicsChanged(t *shard.Turn) {
+func (g *consumerGroup) topicsChanged(t *shard.Operation) {
 	c := g.change(t)
 	if len(g.members) > 0 && c.hash() != g.topicsHash {
 		c.newEpoch()
@@ -140,8 +140,8 @@ func (g *consumerGroup) topicsChanged(t *shard.Turn) {
 		if err == nil {
 			return
 		}
-		m.Submit(nil, func(*shard.Turn) {
-			m.Shard.Schedule(topicsKey(id), retryMs, m.Decision(nil, func(t *shard.Turn) {
+		m.Submit(nil, func(*shard.Operation) {
+			m.Shard.Schedule(topicsKey(id), retryMs, m.Decision(nil, func(t *shard.Operation) {
 				if g := m.modernGroup(id); g != nil {
 					g.topicsChanged(t)
 				}

@@ -67,8 +67,8 @@ type memberAssignment struct {
 const (
 	joinEpoch  = 0
 	leaveEpoch = -1
-	// awayEpoch is the epoch of a static member that has left temporarily.
-	awayEpoch = -2
+	// staticLeaveEpoch is the epoch of a static member that has left temporarily.
+	staticLeaveEpoch = -2
 )
 
 func newConsumerState(id string, index topicIndex) *consumerState {
@@ -172,7 +172,7 @@ func (c *consumerState) member(id string) *consumerMember {
 func (c *consumerState) setMeta(id string, v *wire.ConsumerGroupMemberMetadataValue) {
 	old := c.members[id]
 	if old != nil {
-		c.want(old.meta.SubscribedTopicNames, -1)
+		c.countSubscriptions(old.meta.SubscribedTopicNames, -1)
 		if old.usesClassic() {
 			c.classic--
 		}
@@ -188,7 +188,7 @@ func (c *consumerState) setMeta(id string, v *wire.ConsumerGroupMemberMetadataVa
 		}
 		return
 	}
-	c.want(v.SubscribedTopicNames, 1)
+	c.countSubscriptions(v.SubscribedTopicNames, 1)
 	mem := c.member(id)
 	mem.meta = v
 	if mem.usesClassic() {

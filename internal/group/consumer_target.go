@@ -37,7 +37,7 @@ func (c *change) scheduleTarget() {
 		return
 	}
 	m, id := c.m, c.id
-	m.Shard.Schedule(targetKey(id), c.untilTarget(), m.Decision(nil, func(t *shard.Turn) { m.computeTarget(t, id) }))
+	m.Shard.Schedule(targetKey(id), c.untilTarget(), m.Decision(nil, func(t *shard.Operation) { m.computeTarget(t, id) }))
 }
 
 // untilTarget returns the milliseconds until the next target assignment may be computed.
@@ -78,7 +78,7 @@ func (c *change) postponeTarget() bool {
 }
 
 // computeTarget computes the target assignment on a separate goroutine, because this is slow for large groups.
-func (m *machine) computeTarget(t *shard.Turn, id string) {
+func (m *machine) computeTarget(t *shard.Operation, id string) {
 	g := m.modernGroup(id)
 	if g == nil || g.epoch == g.targetEpoch || len(g.members) == 0 || m.assigning[id] {
 		return
@@ -92,7 +92,7 @@ func (m *machine) computeTarget(t *shard.Turn, id string) {
 	assigning[id] = true
 	m.Runtime.Go(func() {
 		targets := a.assign(in)
-		m.Submit(nil, func(t *shard.Turn) {
+		m.Submit(nil, func(t *shard.Operation) {
 			delete(assigning, id)
 			if g := m.modernGroup(id); g != nil {
 				g.setTargets(t, epoch, targets)
@@ -103,7 +103,7 @@ func (m *machine) computeTarget(t *shard.Turn, id string) {
 
 // setTargets stores a target assignment, skipping members that have left. It does so even if the group epoch has been
 // bumped in the meantime, because a steady stream of joins would otherwise delay the assignment indefinitely.
-func (g *consumerGroup) setTargets(t *shard.Turn, epoch int32, targets map[string]assignment) {
+func (g *consumerGroup) setTargets(t *shard.Operation, epoch int32, targets map[string]assignment) {
 	if epoch <= g.targetEpoch {
 		g.change(t).scheduleTarget()
 		return
@@ -133,11 +133,11 @@ func (g *consumerGroup) setTargets(t *shard.Turn, epoch int32, targets map[strin
 		if err == nil {
 			m.metrics.Rebalances.Inc()
 		}
-		m.Submit(nil, func(t *shard.Turn) {
+		m.Submit(nil, func(t *shard.Operation) {
 			switch g := m.modernGroup(id); {
 			case g == nil:
 			case err != nil:
-				m.Shard.Schedule(targetKey(id), retryMs, m.Decision(nil, func(t *shard.Turn) { m.computeTarget(t, id) }))
+				m.Shard.Schedule(targetKey(id), retryMs, m.Decision(nil, func(t *shard.Operation) { m.computeTarget(t, id) }))
 			default:
 				g.change(t).scheduleTarget()
 			}

@@ -12,8 +12,8 @@ import (
 // topicIndex maps each topic to the consumer groups and share groups that subscribe to it.
 type topicIndex map[string]map[string]struct{}
 
-// want adjusts the subscription counts of the topics by more and updates the index.
-func (c *consumerState) want(topics []string, more int) {
+// countSubscriptions adjusts the subscription counts of the topics by more and updates the index.
+func (c *consumerState) countSubscriptions(topics []string, more int) {
 	for _, topic := range topics {
 		c.wanted[topic] += more
 		groups := c.index[topic]
@@ -34,18 +34,18 @@ func (c *consumerState) want(topics []string, more int) {
 // forgetTopics removes a deleted group from the index. Entries may remain if compaction left records of its members.
 func (c *consumerState) forgetTopics() {
 	for topic := range c.wanted {
-		c.want([]string{topic}, -c.wanted[topic])
+		c.countSubscriptions([]string{topic}, -c.wanted[topic])
 	}
 }
 
 // setRegex stores the topics that match a regular expression. A nil value removes it.
 func (c *consumerState) setRegex(regex string, v *wire.ConsumerGroupRegularExpressionValue) {
 	if old := c.regexes[regex]; old != nil {
-		c.want(old.Topics, -1)
+		c.countSubscriptions(old.Topics, -1)
 		delete(c.regexes, regex)
 	}
 	if v != nil {
-		c.want(v.Topics, 1)
+		c.countSubscriptions(v.Topics, 1)
 		if c.regexes == nil {
 			c.regexes = map[string]*wire.ConsumerGroupRegularExpressionValue{}
 		}
@@ -53,8 +53,8 @@ func (c *consumerState) setRegex(regex string, v *wire.ConsumerGroupRegularExpre
 	}
 }
 
-// wants returns the topics to which the group subscribes after the change, sorted.
-func (c *change) wants() []string {
+// subscribedTopicNames returns the topics to which the group subscribes after the change, sorted.
+func (c *change) subscribedTopicNames() []string {
 	wanted, own := c.wanted, false
 	add := func(topics []string, more int) {
 		if len(topics) == 0 {
@@ -99,7 +99,7 @@ func (c *change) wants() []string {
 
 // hash returns a hash of the IDs, partition counts and racks of the subscribed topics.
 func (c *change) hash() int64 {
-	names := c.wants()
+	names := c.subscribedTopicNames()
 	if len(names) == 0 {
 		return 0
 	}

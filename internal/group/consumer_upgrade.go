@@ -10,7 +10,7 @@ import (
 // in both directions.
 
 // upgrade converts a classic group to a consumer group, or returns an error code.
-func (g *classicGroup) upgrade(t *shard.Turn) (*consumerGroup, wire.ErrorCode) {
+func (g *classicGroup) upgrade(t *shard.Operation) (*consumerGroup, wire.ErrorCode) {
 	if !g.m.config.ConsumerUpgrade || !g.usesConsumerProtocol() || g.members.len() >= g.m.config.ConsumerMaxSize {
 		return nil, wire.GroupIdNotFound
 	}
@@ -119,7 +119,7 @@ func assignmentBytes(mem *consumerMember, topics Topics) []byte {
 
 // downgrade converts a consumer group that has only classic members to a classic group. It triggers a rebalance,
 // because the group now needs a leader.
-func (g *consumerGroup) downgrade(t *shard.Turn) {
+func (g *consumerGroup) downgrade(t *shard.Operation) {
 	if !g.m.config.ConsumerDowngrade || g.classic == 0 || g.classic < len(g.members) {
 		return
 	}

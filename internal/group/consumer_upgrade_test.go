@@ -21,7 +21,7 @@ func (c *client) joinedAndSynced(assign string) []int32 {
 	c.w.t.Helper()
 	joining := c.enter()
 	c.w.advance(c.w.joinTime)
-	joined := c.took(joining.result())
+	joined := c.applyJoinResponse(joining.result())
 	assignments := map[string]string{}
 	if joined.Leader == joined.MemberId {
 		assignments[c.memberID] = assign
@@ -93,7 +93,7 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 }
 
 // Groups with a custom protocol or assignor data are not upgraded.
-func TestGroupsThatCannotChange(t *testing.T) {
+func TestGroupsThatCannotMigrate(t *testing.T) {
 	for name, change := range map[string]func(o *Options, c *client) string{
 		"not allowed":            func(o *Options, _ *client) string { o.Config.ConsumerUpgrade = false; return partitionsOfT(nil, 0) },
 		"an assignor's own data": func(*Options, *client) string { return partitionsOfT([]byte{1}, 0) },
@@ -111,7 +111,7 @@ func TestGroupsThatCannotChange(t *testing.T) {
 }
 
 // A client with a different protocol type is rejected before it gets a member ID.
-func TestConnectJoinsConsumers(t *testing.T) {
+func TestConnectWorkerJoiningConsumerGroup(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		wantCode(t, "join", w.newConsumer("g", "a", "t").heartbeat(), wire.None)
 		worker := w.newClient("g", "worker")

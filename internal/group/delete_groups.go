@@ -25,7 +25,7 @@ func (c *Coordinator) DeleteGroups(req *wire.DeleteGroupsRequest) *wire.DeleteGr
 // deleteGroup deletes one group, in as many batches as its offsets need.
 func (c *Coordinator) deleteGroup(id string) wire.ErrorCode {
 	for {
-		step, code := shard.Execute(c.partitions, id, func(m *machine, t *shard.Turn) deleteStep { return m.deleteGroup(t, id) })
+		step, code := shard.Execute(c.partitions, id, func(m *machine, t *shard.Operation) deleteStep { return m.deleteGroup(t, id) })
 		switch {
 		case code != wire.None:
 			return code
@@ -52,7 +52,7 @@ type deleteStep struct {
 }
 
 // deleteGroup deletes one batch of the group's offsets. The last batch also deletes the group.
-func (m *machine) deleteGroup(t *shard.Turn, id string) deleteStep {
+func (m *machine) deleteGroup(t *shard.Operation, id string) deleteStep {
 	g := m.kind(id)
 	switch {
 	case g == nil:

@@ -81,7 +81,7 @@ func TestDeleteGroupWithAPendingMember(t *testing.T) {
 		}
 		wantCode(t, "join", c.join().result().ErrorCode, wire.UnknownMemberId)
 		c.memberID = ""
-		c.took(c.enter().result())
+		c.applyJoinResponse(c.enter().result())
 		if m := w.machine(); m.pendingJoins != 0 {
 			t.Errorf("%d pending joins", m.pendingJoins)
 		}

@@ -60,7 +60,7 @@ func TestDescribeGroups(t *testing.T) {
 			t.Errorf("described as %+v", d)
 		}
 		t.Run("metadata and protocol belong to a stable group only", func(t *testing.T) {
-			a.took(a.join().result())
+			a.applyJoinResponse(a.join().result())
 			d := describe(6, "g")
 			if d.GroupState != "CompletingRebalance" || d.ProtocolType != "consumer" || d.ProtocolData != "" ||
 				len(d.Members[0].MemberMetadata) != 0 {

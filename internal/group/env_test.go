@@ -270,8 +270,8 @@ func (c *client) enter() *call[*wire.JoinGroupResponse] {
 	return c.join()
 }
 
-// took stores the result of a successful join.
-func (c *client) took(resp *wire.JoinGroupResponse) *wire.JoinGroupResponse {
+// applyJoinResponse stores the result of a successful join.
+func (c *client) applyJoinResponse(resp *wire.JoinGroupResponse) *wire.JoinGroupResponse {
 	c.w.t.Helper()
 	wantCode(c.w.t, "join of "+c.id, resp.ErrorCode, wire.None)
 	c.memberID, c.generation = resp.MemberId, resp.GenerationId
@@ -349,7 +349,7 @@ func (w *testEnv) tryRound(clients []*client) bool {
 		}
 		resp := c.joining.result()
 		c.joining = nil
-		if resp.ErrorCode == wire.RebalanceInProgress || c.took(resp).GenerationId < clients[0].generation {
+		if resp.ErrorCode == wire.RebalanceInProgress || c.applyJoinResponse(resp).GenerationId < clients[0].generation {
 			return false
 		}
 		assign[c.memberID] = c.id

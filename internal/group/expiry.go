@@ -19,7 +19,7 @@ type expirySweep struct {
 
 // scheduleExpiry schedules the next offset expiration pass.
 func (m *machine) scheduleExpiry() {
-	m.Shard.Schedule(expiryKey{}, m.config.OffsetsRetentionCheckIntervalMs, m.Decision(nil, func(t *shard.Turn) {
+	m.Shard.Schedule(expiryKey{}, m.config.OffsetsRetentionCheckIntervalMs, m.Decision(nil, func(t *shard.Operation) {
 		for id := range m.state.groups {
 			m.expiry.left = append(m.expiry.left, id)
 		}
@@ -28,7 +28,7 @@ func (m *machine) scheduleExpiry() {
 }
 
 // sweep visits some of the remaining groups and schedules the rest.
-func (m *machine) sweep(t *shard.Turn) {
+func (m *machine) sweep(t *shard.Operation) {
 	batch := tombstones{t: t, bytes: batchOverheadBytes, limit: m.maxBytes()}
 	nowMs := min(t.NowMs, m.Runtime.SteadyMs())
 	for visited := 0; len(m.expiry.left) > 0 && visited < sweepGroups && !batch.full; visited++ {
@@ -95,7 +95,7 @@ func (m *machine) expired(g kind, c *committedOffset, nowMs int64) bool {
 
 // tombstones collects tombstones for one batch.
 type tombstones struct {
-	t       *shard.Turn
+	t       *shard.Operation
 	bytes   int
 	limit   int
 	offsets int

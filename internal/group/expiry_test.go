@@ -97,7 +97,7 @@ func TestOffsetsOfActiveConnectGroupDoNotExpire(t *testing.T) {
 }
 
 // Clients of versions 2 to 4 can set a retention for each commit.
-func TestRetentionOfTheClient(t *testing.T) {
+func TestClientSpecifiedRetention(t *testing.T) {
 	withEnv(t, oneHour, func(w *testEnv) {
 		for i, retentionMs := range []int64{60_000, 3 * 3_600_000, 1<<63 - 1} {
 			req := commitOf("g", "t", int32(i), 1)
@@ -171,6 +171,6 @@ func TestGroupWithAPendingMemberIsNotExpired(t *testing.T) {
 		c := w.newClient("g", "c")
 		c.memberID = c.join().result().MemberId
 		w.advance(8 * time.Second)
-		c.took(c.join().result())
+		c.applyJoinResponse(c.join().result())
 	})
 }

@@ -15,8 +15,8 @@ import (
 
 var discard = slog.New(slog.DiscardHandler)
 
-// reviveAnything restores a group from an arbitrary record.
-func reviveAnything(t *testing.T, id string, meta *wire.GroupMetadataValue) {
+// restoreArbitraryGroup restores a group from an arbitrary record.
+func restoreArbitraryGroup(t *testing.T, id string, meta *wire.GroupMetadataValue) {
 	o := Options{
 		Runtime: shard.NewRuntime(nil), Config: defaultConfig(), Topics: func() Topics {
 			return newFakeTopics()
@@ -29,12 +29,12 @@ func reviveAnything(t *testing.T, id string, meta *wire.GroupMetadataValue) {
 	g := m.groups[id]
 	g.knowsTopics()
 	m.describe(6, id)
-	m.Decision(nil, func(turn *shard.Turn) { reviveTurn(m, turn, id, meta) })(0)
+	m.Decision(nil, func(turn *shard.Operation) { useRestoredGroup(m, turn, id, meta) })(0)
 	o.Runtime.Close()
 }
 
-// reviveTurn uses the restored group.
-func reviveTurn(m *machine, turn *shard.Turn, id string, meta *wire.GroupMetadataValue) {
+// useRestoredGroup uses the restored group.
+func useRestoredGroup(m *machine, turn *shard.Operation, id string, meta *wire.GroupMetadataValue) {
 	g := m.groups[id]
 	for _, mem := range append([]*member(nil), g.members.list...) {
 		if g.members.byID[mem.id] == mem {
@@ -83,7 +83,7 @@ func (w *testEnv) put(key, value []byte) {
 
 // KAFKA-5600: after losing a partition and getting it back, the coordinator used its old
 // cache.
-func TestKAFKA5600ReloadSeesWhatOthersWrote(t *testing.T) {
+func TestKAFKA5600ReloadReplaysOtherCoordinatorsWrites(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()
 		w.stableGroup("members", 1)
@@ -188,7 +188,7 @@ func TestKAFKA12890CompletingRebalanceEnds(t *testing.T) {
 				}
 			}
 			wantCode(t, "sync", sync.result().ErrorCode, wire.RebalanceInProgress)
-			follower.took(follower.join().result())
+			follower.applyJoinResponse(follower.join().result())
 			wantCode(t, "sync", follower.sync(nil).result().ErrorCode, wire.None)
 		})
 	}
@@ -196,13 +196,13 @@ func TestKAFKA12890CompletingRebalanceEnds(t *testing.T) {
 
 // KAFKA-9752: a new member with an old version that disappeared before its first generation
 // kept the group rebalancing.
-func TestKAFKA9752NewMemberThatIsGone(t *testing.T) {
+func TestKAFKA9752DisconnectedNewMember(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		c := w.stableGroup("g", 1)[0]
 		ghost := w.newClient("g", "ghost")
 		ghost.version = 3
 		ghost.join() // the connection is closed, so the response is lost
-		c.took(c.join().result())
+		c.applyJoinResponse(c.join().result())
 		c.sync(nil)
 		for range 3 {
 			w.advance(9 * time.Second)
@@ -210,7 +210,7 @@ func TestKAFKA9752NewMemberThatIsGone(t *testing.T) {
 				break
 			}
 		}
-		if resp := c.took(c.join().result()); len(resp.Members) != 1 {
+		if resp := c.applyJoinResponse(c.join().result()); len(resp.Members) != 1 {
 			t.Fatalf("%d members", len(resp.Members))
 		}
 	})
@@ -231,7 +231,7 @@ func TestKAFKA9752NewMemberWhoseJoinNeverEnds(t *testing.T) {
 			c.heartbeat()
 		}
 		wantCode(t, "join", join.result().ErrorCode, wire.UnknownMemberId)
-		if resp := c.took(c.join().result()); len(resp.Members) != 1 {
+		if resp := c.applyJoinResponse(c.join().result()); len(resp.Members) != 1 {
 			t.Fatalf("%d members", len(resp.Members))
 		}
 	})
@@ -285,7 +285,7 @@ func TestGroupCanBeUsedAgainAfterItsDeletion(t *testing.T) {
 
 // An acknowledged offset must never go back during coordinator failovers. An unacknowledged commit may or may not be
 // visible, but never replaces a newer one.
-func TestOffsetsNeverFallBackOverFailovers(t *testing.T) {
+func TestOffsetsNeverRegressAcrossFailovers(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		var acked atomic.Int64
 		acked.Store(-1)

@@ -18,7 +18,7 @@ func (c *Coordinator) JoinGroup(client Client, version int16, req *wire.JoinGrou
 		return joinError(req.MemberId, code)
 	}
 	req.Protocols = uniqueProtocols(req.Protocols)
-	resp, code := shard.Start(c.partitions, req.GroupId, func(m *machine, t *shard.Turn, r *shard.Reply[*wire.JoinGroupResponse]) {
+	resp, code := shard.Start(c.partitions, req.GroupId, func(m *machine, t *shard.Operation, r *shard.Reply[*wire.JoinGroupResponse]) {
 		m.join(t, &joinRequest{JoinGroupRequest: req, client: client, version: version, reply: r})
 	}).Wait()
 	if code != wire.None {

@@ -24,7 +24,7 @@ func TestJoinTakesTwoStepsFromVersion4(t *testing.T) {
 			t.Fatal("an id that was handed out is in the log")
 		}
 		c.memberID = first.MemberId
-		resp := c.took(c.join().result())
+		resp := c.applyJoinResponse(c.join().result())
 		if resp.MemberId != first.MemberId || resp.Leader != first.MemberId || resp.GenerationId != 1 {
 			t.Fatalf("joined as %+v", resp)
 		}
@@ -41,13 +41,13 @@ func TestJoinTakesOneStepBeforeVersion4(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		c := w.newClient("g", "old")
 		c.version = 3
-		if resp := c.took(c.join().result()); !strings.HasPrefix(resp.MemberId, "old-") {
+		if resp := c.applyJoinResponse(c.join().result()); !strings.HasPrefix(resp.MemberId, "old-") {
 			t.Fatalf("member id %q", resp.MemberId)
 		}
 	})
 }
 
-func TestPendingMemberIsForgotten(t *testing.T) {
+func TestPendingMemberExpires(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		c := w.newClient("g", "c")
 		c.memberID = c.join().result().MemberId
@@ -67,7 +67,7 @@ func TestPendingMemberDelaysJoinPhase(t *testing.T) {
 		rejoin := old.join()
 		rejoin.waiting()
 		w.advance(10 * time.Second)
-		if resp := old.took(rejoin.result()); resp.GenerationId != 2 || len(resp.Members) != 1 {
+		if resp := old.applyJoinResponse(rejoin.result()); resp.GenerationId != 2 || len(resp.Members) != 1 {
 			t.Fatalf("rejoined as %+v", resp)
 		}
 	})
@@ -113,7 +113,7 @@ func TestJoinErrors(t *testing.T) {
 				}
 				// The next member is not affected.
 				next := w.newClient("g", "next")
-				next.took(next.enter().result())
+				next.applyJoinResponse(next.enter().result())
 			})
 		})
 	}
@@ -123,7 +123,7 @@ func TestVersion0HasTheSessionTimeoutForRebalances(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		c := w.newClient("g", "c")
 		c.version, c.rebalance = 0, -1
-		c.took(c.join().result())
+		c.applyJoinResponse(c.join().result())
 		if got := w.machine().groups["g"].rebalanceTimeoutMs(); got != int64(c.sessionMs) {
 			t.Fatalf("rebalance timeout %d", got)
 		}
@@ -161,7 +161,7 @@ func TestMembersVoteForTheProtocol(t *testing.T) {
 		}
 		w.advance(10 * time.Second)
 		for i, j := range joins {
-			resp := clients[i].took(j.result())
+			resp := clients[i].applyJoinResponse(j.result())
 			if *resp.ProtocolName != "sticky" {
 				t.Errorf("member %d got %q", i, *resp.ProtocolName)
 			}
@@ -189,7 +189,7 @@ func TestInitialRebalanceDelay(t *testing.T) {
 		ja.waiting()
 		jb.waiting()
 		w.advance(2 * time.Second)
-		ra, rb := a.took(ja.result()), b.took(jb.result())
+		ra, rb := a.applyJoinResponse(ja.result()), b.applyJoinResponse(jb.result())
 		if ra.GenerationId != 1 || rb.GenerationId != 1 || ra.Leader != a.memberID || len(ra.Members) != 2 || len(rb.Members) != 0 {
 			t.Fatalf("joined as %+v and %+v", ra, rb)
 		}
@@ -210,11 +210,11 @@ func TestInitialRebalanceEndsAtTheRebalanceTimeout(t *testing.T) {
 			c.rebalance = 7_000
 			c.enter()
 		}
-		first.took(join.result())
+		first.applyJoinResponse(join.result())
 	})
 }
 
-func TestNewMemberMakesTheOthersRejoin(t *testing.T) {
+func TestNewMemberTriggersRebalance(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 2)
 		third := w.newClient("g", "third")
@@ -225,7 +225,7 @@ func TestNewMemberMakesTheOthersRejoin(t *testing.T) {
 		}
 		before := clients[0].generation
 		j0, j1 := clients[0].join(), clients[1].join()
-		r0, r1, r2 := clients[0].took(j0.result()), clients[1].took(j1.result()), third.took(join.result())
+		r0, r1, r2 := clients[0].applyJoinResponse(j0.result()), clients[1].applyJoinResponse(j1.result()), third.applyJoinResponse(join.result())
 		if r0.GenerationId != before+1 || r1.GenerationId != before+1 || r2.GenerationId != before+1 {
 			t.Fatal("not the same next generation")
 		}
@@ -249,10 +249,10 @@ func TestMemberThatDoesNotRejoinIsRemoved(t *testing.T) {
 			w.advance(5 * time.Second)
 			clients[2].heartbeat()
 		}
-		if resp := clients[0].took(j0.result()); len(resp.Members) != 2 {
+		if resp := clients[0].applyJoinResponse(j0.result()); len(resp.Members) != 2 {
 			t.Fatalf("%d members", len(resp.Members))
 		}
-		clients[1].took(j1.result())
+		clients[1].applyJoinResponse(j1.result())
 		wantCode(t, "heartbeat", clients[2].heartbeat(), wire.UnknownMemberId)
 	})
 }
@@ -264,7 +264,7 @@ func TestAbsentLeaderIsReplaced(t *testing.T) {
 		join := clients[1].join()
 		join.waiting()
 		w.advance(10 * time.Second) // the leader's session
-		resp := clients[1].took(join.result())
+		resp := clients[1].applyJoinResponse(join.result())
 		if resp.Leader != clients[1].memberID || len(resp.Members) != 1 {
 			t.Fatalf("joined as %+v", resp)
 		}
@@ -276,35 +276,35 @@ func TestRejoinWithoutChange(t *testing.T) {
 		clients := w.stableGroup("g", 2)
 		generation := clients[0].generation
 		t.Run("a follower of a stable group gets the current generation", func(t *testing.T) {
-			if resp := clients[1].took(clients[1].join().result()); resp.GenerationId != generation || len(resp.Members) != 0 {
+			if resp := clients[1].applyJoinResponse(clients[1].join().result()); resp.GenerationId != generation || len(resp.Members) != 0 {
 				t.Fatalf("joined as %+v", resp)
 			}
 		})
 		t.Run("the leader of a stable group triggers a rebalance", func(t *testing.T) {
 			join := clients[0].join()
 			join.waiting()
-			clients[1].took(clients[1].join().result())
-			if resp := clients[0].took(join.result()); resp.GenerationId != generation+1 {
+			clients[1].applyJoinResponse(clients[1].join().result())
+			if resp := clients[0].applyJoinResponse(join.result()); resp.GenerationId != generation+1 {
 				t.Fatalf("joined as %+v", resp)
 			}
 		})
 		t.Run("the response is repeated before the assignment", func(t *testing.T) {
-			if resp := clients[0].took(clients[0].join().result()); resp.GenerationId != generation+1 || len(resp.Members) != 2 {
+			if resp := clients[0].applyJoinResponse(clients[0].join().result()); resp.GenerationId != generation+1 || len(resp.Members) != 2 {
 				t.Fatalf("joined as %+v", resp)
 			}
-			if resp := clients[1].took(clients[1].join().result()); resp.GenerationId != generation+1 || len(resp.Members) != 0 {
+			if resp := clients[1].applyJoinResponse(clients[1].join().result()); resp.GenerationId != generation+1 || len(resp.Members) != 0 {
 				t.Fatalf("joined as %+v", resp)
 			}
 		})
 	})
 }
 
-func TestChangedMetadataBeforeTheAssignmentStartsOver(t *testing.T) {
+func TestMetadataChangeBeforeAssignmentRestartsRebalance(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 2)
 		join := clients[0].join()
-		clients[1].took(clients[1].join().result())
-		clients[0].took(join.result())
+		clients[1].applyJoinResponse(clients[1].join().result())
+		clients[0].applyJoinResponse(join.result())
 		sync := clients[1].sync(nil)
 		sync.waiting()
 		clients[0].protocols = []wire.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription("u")}}
@@ -320,8 +320,8 @@ func TestSecondJoinOfAMemberReplacesTheFirst(t *testing.T) {
 		second := clients[0].join()
 		wantCode(t, "first join", first.result().ErrorCode, wire.RebalanceInProgress)
 		second.waiting()
-		clients[1].took(clients[1].join().result())
-		clients[0].took(second.result())
+		clients[1].applyJoinResponse(clients[1].join().result())
+		clients[0].applyJoinResponse(second.result())
 	})
 }
 
@@ -347,7 +347,7 @@ func TestStaticMemberReturnsToAFullGroup(t *testing.T) {
 		a, b := w.newClient("g", "a").static("ia"), w.newClient("g", "b").static("ib")
 		w.runUntilIdle(a, b)
 		again := w.newClient("g", "b").static("ib")
-		again.took(again.join().result())
+		again.applyJoinResponse(again.join().result())
 	})
 }
 
@@ -396,7 +396,7 @@ func TestMetadataOfAllProtocolsIsBounded(t *testing.T) {
 	})
 }
 
-func TestIdsThatAreNeverUsedAreBounded(t *testing.T) {
+func TestPendingMemberIDsAreBounded(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		rejected := 0
 		for range maxPendingJoins + 10 {

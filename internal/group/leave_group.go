@@ -15,7 +15,7 @@ func (c *Coordinator) LeaveGroup(version int16, req *wire.LeaveGroupRequest) *wi
 	if version < 3 {
 		leaving = []wire.LeaveGroupRequestMemberIdentity{{MemberId: req.MemberId}}
 	}
-	resp, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) *wire.LeaveGroupResponse {
+	resp, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Operation) *wire.LeaveGroupResponse {
 		return m.leave(t, req.GroupId, leaving)
 	})
 	if code != wire.None {

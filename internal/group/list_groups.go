@@ -17,7 +17,7 @@ func (c *Coordinator) ListGroups(req *wire.ListGroupsRequest) *wire.ListGroupsRe
 	var waits []*shard.Reply[[]wire.ListGroupsResponseListedGroup]
 	for _, p := range c.partitions.All() {
 		r := shard.NewReply[[]wire.ListGroupsResponseListedGroup](c.opts.Runtime)
-		p.Run(r, func(t *shard.Turn) {
+		p.Run(r, func(t *shard.Operation) {
 			r.Value = p.Machine.list(&filter)
 			t.Respond(r)
 		})

@@ -12,7 +12,7 @@ import (
 
 // machine is the state machine of one partition's shard. The shard's loop owns all of it.
 type machine struct {
-	shard.Turns
+	shard.Operations
 
 	partition int32
 	config    Config
@@ -67,7 +67,7 @@ func (m *machine) reset() {
 	m.groups = map[string]*classicGroup{}
 	m.sessions, m.assigning, m.bursts, m.initializing = map[sessionKey]*consumerSession{}, map[string]bool{},
 		map[string]joinBurst{}, map[string]bool{}
-	m.ForgetTurns()
+	m.ForgetOperations()
 	m.pendingJoins, m.expiry, m.guards = 0, expirySweep{}, map[int64]offsetGuard{}
 }
 

@@ -109,9 +109,9 @@ func ownProtocols(requested []wire.JoinGroupRequestProtocol) []protocol {
 	return own
 }
 
-// roster holds the members of a group in the order in which they joined, and counts how many
+// memberSet holds the members of a group in the order in which they joined, and counts how many
 // support each protocol.
-type roster struct {
+type memberSet struct {
 	list   []*member
 	byID   map[string]*member
 	static map[string]*member // by instance ID
@@ -120,9 +120,9 @@ type roster struct {
 	least  int                // minimum size of the members in a record
 }
 
-func (r *roster) len() int { return len(r.list) }
+func (r *memberSet) len() int { return len(r.list) }
 
-func (r *roster) add(m *member) {
+func (r *memberSet) add(m *member) {
 	if r.byID == nil {
 		r.byID, r.counts = map[string]*member{}, map[string]int{}
 	}
@@ -130,27 +130,27 @@ func (r *roster) add(m *member) {
 	r.index(m)
 }
 
-func (r *roster) remove(m *member) {
+func (r *memberSet) remove(m *member) {
 	i := slices.Index(r.list, m)
 	r.list = slices.Delete(r.list, i, i+1)
 	r.unindex(m)
 }
 
 // replace puts next in the place of old.
-func (r *roster) replace(old, next *member) {
+func (r *memberSet) replace(old, next *member) {
 	r.list[slices.Index(r.list, old)] = next
 	r.unindex(old)
 	r.index(next)
 }
 
 // setProtocols changes the member's protocols.
-func (r *roster) setProtocols(m *member, protocols []protocol) {
+func (r *memberSet) setProtocols(m *member, protocols []protocol) {
 	r.count(m, -1)
 	m.protocols = protocols
 	r.count(m, 1)
 }
 
-func (r *roster) index(m *member) {
+func (r *memberSet) index(m *member) {
 	r.byID[m.id] = m
 	if m.instanceID != nil {
 		if r.static == nil {
@@ -161,7 +161,7 @@ func (r *roster) index(m *member) {
 	r.count(m, 1)
 }
 
-func (r *roster) unindex(m *member) {
+func (r *memberSet) unindex(m *member) {
 	delete(r.byID, m.id)
 	if m.instanceID != nil {
 		delete(r.static, *m.instanceID)
@@ -169,7 +169,7 @@ func (r *roster) unindex(m *member) {
 	r.count(m, -1)
 }
 
-func (r *roster) count(m *member, by int) {
+func (r *memberSet) count(m *member, by int) {
 	for i := range m.protocols {
 		name := m.protocols[i].name
 		if r.counts[name] += by; r.counts[name] == 0 {
@@ -181,11 +181,11 @@ func (r *roster) count(m *member, by int) {
 }
 
 // common reports whether every member supports the protocol.
-func (r *roster) common(name string) bool { return r.counts[name] == len(r.list) }
+func (r *memberSet) common(name string) bool { return r.counts[name] == len(r.list) }
 
 // vote returns the protocol that most members prefer among those that all support, or nil if there is none. Ties are
 // broken in join order, so the result is deterministic.
-func (r *roster) vote() *string {
+func (r *memberSet) vote() *string {
 	votes := map[string]int{}
 	var order []string
 	for _, m := range r.list {

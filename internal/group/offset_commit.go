@@ -136,7 +136,7 @@ func (c *Coordinator) itemsPerBatch(groupID string, items []commitItem) int {
 func (c *Coordinator) commitBatch(r *commitRequest, earlier wire.ErrorCode) wire.ErrorCode {
 	result := all(earlier)
 	if earlier == wire.None {
-		decided, code := shard.Execute(c.partitions, r.groupID, func(m *machine, t *shard.Turn) commitResult { return m.commit(t, r) })
+		decided, code := shard.Execute(c.partitions, r.groupID, func(m *machine, t *shard.Operation) commitResult { return m.commit(t, r) })
 		if result = decided; code != wire.None {
 			result = all(code)
 		}
@@ -148,7 +148,7 @@ func (c *Coordinator) commitBatch(r *commitRequest, earlier wire.ErrorCode) wire
 }
 
 // commit handles the items of an OffsetCommit and stores those that may be committed.
-func (m *machine) commit(t *shard.Turn, r *commitRequest) commitResult {
+func (m *machine) commit(t *shard.Operation, r *commitRequest) commitResult {
 	result := m.checkCommit(r)
 	if result.code != wire.None {
 		return result

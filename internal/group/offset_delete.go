@@ -18,7 +18,7 @@ func (c *Coordinator) OffsetDelete(req *wire.OffsetDeleteRequest) *wire.OffsetDe
 	}
 	for first := true; first || len(items) > 0; first = false {
 		n := c.tombstonesPerBatch(req.GroupId, items)
-		result, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) *deleteResult {
+		result, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Operation) *deleteResult {
 			return m.deleteOffsets(t, req.GroupId, items[:n])
 		})
 		if code == wire.None {
@@ -85,7 +85,7 @@ func tombstoneBytes(groupID, topic string) int {
 }
 
 // deleteOffsets handles the items of an OffsetDelete.
-func (m *machine) deleteOffsets(t *shard.Turn, groupID string, items []deleteItem) *deleteResult {
+func (m *machine) deleteOffsets(t *shard.Operation, groupID string, items []deleteItem) *deleteResult {
 	g := m.kind(groupID)
 	switch {
 	case g == nil, g.status().groupType == shareType:

@@ -59,7 +59,7 @@ func (c *Coordinator) startFetch(
 	version int16, req *wire.OffsetFetchRequestGroup, stable bool,
 ) *shard.Reply[*wire.OffsetFetchResponseGroup] {
 	c.resolveTopics(version, req.Topics)
-	return shard.Start(c.partitions, req.GroupId, func(m *machine, t *shard.Turn, r *shard.Reply[*wire.OffsetFetchResponseGroup]) {
+	return shard.Start(c.partitions, req.GroupId, func(m *machine, t *shard.Operation, r *shard.Reply[*wire.OffsetFetchResponseGroup]) {
 		if code := m.checkFetch(req); code != wire.None {
 			r.Value = fetchError(version, req, code)
 		} else if req.Topics == nil {

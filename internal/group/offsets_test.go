@@ -43,7 +43,7 @@ func TestNullMetadataIsReadBackAsEmpty(t *testing.T) {
 	})
 }
 
-func TestFetchOfAGroupThatNeverExisted(t *testing.T) {
+func TestFetchOfUnknownGroup(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		if got := w.committed("nobody", "t", 0); got != -1 {
 			t.Errorf("offset %d", got)
@@ -151,7 +151,7 @@ func TestTopicIDs(t *testing.T) {
 }
 
 // The offsets of a topic do not apply to another one with the same name.
-func TestOffsetOfATopicThatWasCreatedAgain(t *testing.T) {
+func TestOffsetOfRecreatedTopic(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 8).code()
 		again := w.topics.put("t", 77, 4)
@@ -204,7 +204,7 @@ func TestCommitErrors(t *testing.T) {
 	})
 }
 
-func TestOneBadPartitionDoesNotHarmTheOthers(t *testing.T) {
+func TestInvalidPartitionDoesNotFailOthers(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		req := commitOf("g", "t", 0, 5)
 		bad, other := req.Topics[0].Partitions[0], commitOf("g", "u", 1, 6).Topics[0]
@@ -241,8 +241,8 @@ func TestCommitsOfMembers(t *testing.T) {
 		wantCode(t, "commit of an unknown member", stranger.commit("t", 0, 2), wire.UnknownMemberId)
 		join := c.join()
 		wantCode(t, "commit while the group gathers", clients[1].commit("t", 0, 3), wire.None)
-		clients[1].took(clients[1].join().result())
-		c.took(join.result())
+		clients[1].applyJoinResponse(clients[1].join().result())
+		c.applyJoinResponse(join.result())
 		wantCode(t, "commit before the assignment", c.commit("t", 0, 4), wire.RebalanceInProgress)
 		if got := w.offsetsOf("g"); got != "t-0=3 " {
 			t.Fatalf("offsets %s", got)
@@ -281,7 +281,7 @@ func TestCommitOfManyPartitions(t *testing.T) {
 	})
 }
 
-func TestCommitThatFitsNoBatch(t *testing.T) {
+func TestOversizedCommit(t *testing.T) {
 	withEnv(t, func(o *Options) { o.MaxMessageBytes = func() int { return 100 } }, func(w *testEnv) {
 		wantCode(t, "commit", w.commit("g", "t", 0, 1).code(), wire.InvalidCommitOffsetSize)
 		if w.log.End() != 0 {
@@ -303,7 +303,7 @@ func TestFailedCommitChangesNothing(t *testing.T) {
 }
 
 // Neither a commit nor a fetch gets a response before the offsets are committed to the log.
-func TestOffsetsAreSeenWhenTheyAreCommitted(t *testing.T) {
+func TestOffsetsAreVisibleOnlyAfterCommit(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()
 		w.log.Hold()

@@ -20,7 +20,7 @@ func (w *testEnv) checkInvariants() {
 	found := make(chan string, 1)
 	p := w.partition()
 	p.Shard.Submit(func(int64) shard.Result {
-		found <- contradiction(p.Machine)
+		found <- inconsistency(p.Machine)
 		return shard.Result{}
 	}, func(error) { found <- "" })
 	if text := <-found; text != "" {
@@ -28,12 +28,12 @@ func (w *testEnv) checkInvariants() {
 	}
 }
 
-// contradiction describes an inconsistency, or returns "".
-func contradiction(m *machine) string {
+// inconsistency describes an inconsistency, or returns "".
+func inconsistency(m *machine) string {
 	pending := 0
 	for id, g := range m.groups {
 		pending += len(g.pendingJoins)
-		if text := g.contradiction(); text != "" {
+		if text := g.inconsistency(); text != "" {
 			return fmt.Sprintf("group %q, %s: %s", id, g.state, text)
 		}
 		recorded := m.state.group(id)
@@ -60,9 +60,9 @@ func contradiction(m *machine) string {
 	return ""
 }
 
-func (g *classicGroup) contradiction() string {
+func (g *classicGroup) inconsistency() string {
 	joining, unsynced, static := 0, 0, 0
-	fresh := roster{}
+	fresh := memberSet{}
 	for _, mem := range g.members.list {
 		fresh.add(mem)
 		switch {
@@ -222,8 +222,8 @@ func (a *actor) joined(resp *wire.JoinGroupResponse) {
 	}
 }
 
-// disturb injects a coordinator fault.
-func (w *testEnv) disturb(mv move) {
+// injectFault injects a coordinator fault.
+func (w *testEnv) injectFault(mv move) {
 	switch mv.action % 10 {
 	case 0:
 		w.log.Hold()
@@ -277,8 +277,8 @@ type run struct {
 	moves   []move
 }
 
-// play executes the run in the current bubble.
-func (r *run) play(tb *bubbleTB) {
+// execute executes the run in the current bubble.
+func (r *run) execute(tb *bubbleTB) {
 	w := newTestEnv(tb, func(o *Options) {
 		o.Config.InitialRebalanceDelayMs, o.Config.MaxSize = r.delayMs, r.maxSize
 		o.Config.OffsetsRetentionMs, o.Config.OffsetsRetentionCheckIntervalMs = 20_000, 5_000
@@ -306,7 +306,7 @@ func (r *run) play(tb *bubbleTB) {
 		case mv.client < len(actors):
 			actors[mv.client].step(w, mv)
 		case mv.client == len(actors):
-			w.disturb(mv)
+			w.injectFault(mv)
 		default: // most often: one second passes, and every client continues
 			w.advance(time.Second)
 			for _, a := range actors {
@@ -352,7 +352,7 @@ func TestRandomRuns(t *testing.T) {
 		tb := &bubbleTB{}
 		synctest.Test(t, func(t *testing.T) {
 			tb.TB = t
-			r.play(tb)
+			r.execute(tb)
 		})
 		if tb.failure != "" {
 			rt.Fatal(tb.failure)

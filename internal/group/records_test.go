@@ -237,7 +237,7 @@ func FuzzReplay(f *testing.F) {
 		}
 		for id, gs := range one.groups {
 			if gs.exists && gs.meta != nil {
-				reviveAnything(t, id, gs.meta)
+				restoreArbitraryGroup(t, id, gs.meta)
 			}
 		}
 	})

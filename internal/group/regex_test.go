@@ -48,7 +48,7 @@ func TestRegexMatchesOnlyAuthorizedTopics(t *testing.T) {
 
 // Named topics are assigned before those matched by a regular expression, even if the group has used the expression
 // before. librdkafka's test resubscribe_with_regex expects two assignments.
-func TestNamesComeBeforeARegex(t *testing.T) {
+func TestTopicNamesTakePrecedenceOverRegex(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		regex := "t"
 		for range 2 {
@@ -68,7 +68,7 @@ func TestNamesComeBeforeARegex(t *testing.T) {
 }
 
 // A regular expression must pick up a topic that another consumer already subscribes to by name.
-func TestRegexFindsATopicThatIsNamed(t *testing.T) {
+func TestRegexMatchesExplicitlySubscribedTopic(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		a, b := w.newConsumer("g", "a", "new"), w.newConsumer("g", "b")
 		regex := "n.*"

@@ -32,13 +32,13 @@ func TestGroupSurvivesARestart(t *testing.T) {
 		j.waiting()
 		clients[1].join()
 		clients[2].join()
-		if resp := clients[0].took(j.result()); resp.Leader != clients[0].memberID || len(resp.Members) != 3 {
+		if resp := clients[0].applyJoinResponse(j.result()); resp.Leader != clients[0].memberID || len(resp.Members) != 3 {
 			t.Errorf("joined as %+v", resp)
 		}
 	})
 }
 
-func TestLoadedMembersThatAreGoneExpire(t *testing.T) {
+func TestLoadedMembersExpireWithoutHeartbeats(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		w.stableGroup("g", 2)
 		w.restart()
@@ -69,7 +69,7 @@ func TestGroupThatIsTooLargeAfterARestartRebalances(t *testing.T) {
 	})
 }
 
-func TestWhileLoading(t *testing.T) {
+func TestRequestsWhileCoordinatorLoads(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		c := w.stableGroup("g", 1)[0]
 		w.commit("h", "t", 0, 1).code()
@@ -142,7 +142,7 @@ func TestClosedCoordinator(t *testing.T) {
 	})
 }
 
-func TestLogThatCannotBeRead(t *testing.T) {
+func TestUnreadableLog(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()
 		w.resign()
@@ -189,8 +189,8 @@ func TestElectedAgainInTheSameEpoch(t *testing.T) {
 		w.c.Elected(0, w.epoch, struct{ *shardtest.Log }{w.log})
 		w.c.Elected(0, w.epoch-1, struct{ *shardtest.Log }{w.log})
 		join.waiting()
-		clients[1].took(clients[1].join().result())
-		clients[0].took(join.result())
+		clients[1].applyJoinResponse(clients[1].join().result())
+		clients[0].applyJoinResponse(join.result())
 	})
 }
 

@@ -92,7 +92,7 @@ func (s *scenario) command(t *testing.T, d *datadriven.TestData) string {
 	case "crash":
 		m.silent = true
 	case "restart":
-		s.members[name] = &scenarioMember{client: m.again()}
+		s.members[name] = &scenarioMember{client: m.restarted()}
 	case "wait":
 		pause, err := time.ParseDuration(name)
 		if err != nil {
@@ -163,7 +163,7 @@ func (s *scenario) joined(name string, m *scenarioMember, resp *wire.JoinGroupRe
 		s.record(name, "join: "+resp.ErrorCode.Name())
 		return
 	}
-	m.took(resp)
+	m.applyJoinResponse(resp)
 	text := fmt.Sprintf("is in generation %d", resp.GenerationId)
 	if resp.Leader == resp.MemberId {
 		text += fmt.Sprintf(", as the leader of %d", len(resp.Members))

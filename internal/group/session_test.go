@@ -89,7 +89,7 @@ func TestGenerationContinuesAfterEmptyState(t *testing.T) {
 		wantCode(t, "leave", c.leave(), wire.None)
 		w.restart()
 		next := w.newClient("g", "next")
-		if resp := next.took(next.enter().result()); resp.GenerationId != last+2 {
+		if resp := next.applyJoinResponse(next.enter().result()); resp.GenerationId != last+2 {
 			t.Fatalf("generation %d after %d and an empty one", resp.GenerationId, last)
 		}
 	})
@@ -103,8 +103,8 @@ func TestLeaveStartsARebalance(t *testing.T) {
 		wantCode(t, "leave", clients[1].leave(), wire.None)
 		wantCode(t, "second leave", clients[1].leave(), wire.UnknownMemberId)
 		j := clients[0].join()
-		clients[2].took(clients[2].join().result())
-		if resp := clients[0].took(j.result()); len(resp.Members) != 2 {
+		clients[2].applyJoinResponse(clients[2].join().result())
+		if resp := clients[0].applyJoinResponse(j.result()); len(resp.Members) != 2 {
 			t.Fatalf("%d members", len(resp.Members))
 		}
 	})
@@ -116,7 +116,7 @@ func TestLeaveWhileOthersWaitEndsTheJoinPhase(t *testing.T) {
 		j := clients[0].join()
 		j.waiting()
 		wantCode(t, "leave", clients[1].leave(), wire.None)
-		clients[0].took(j.result())
+		clients[0].applyJoinResponse(j.result())
 	})
 }
 

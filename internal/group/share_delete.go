@@ -14,7 +14,7 @@ import (
 
 // forgetTopics marks the topics as being deleted and returns the request for the share coordinators, or nil if there is
 // nothing to delete.
-func (g *shareGroup) forgetTopics(t *shard.Turn, ids []wire.UUID) *wire.DeleteShareGroupStateRequest {
+func (g *shareGroup) forgetTopics(t *shard.Operation, ids []wire.UUID) *wire.DeleteShareGroupStateRequest {
 	next, req := g.share.clone(), &wire.DeleteShareGroupStateRequest{GroupId: g.id}
 	for _, id := range ids {
 		known := next.initialized[id].with(next.initializing[id].partitions)
@@ -54,7 +54,7 @@ func (s *sharedTopics) all() []wire.UUID {
 }
 
 // topicsForgotten records the topics whose state was deleted, and returns the first error for each topic that failed.
-func (m *machine) topicsForgotten(t *shard.Turn, resp *wire.DeleteShareGroupStateResponse, group string) map[wire.UUID]wire.ErrorCode {
+func (m *machine) topicsForgotten(t *shard.Operation, resp *wire.DeleteShareGroupStateResponse, group string) map[wire.UUID]wire.ErrorCode {
 	failed := map[wire.UUID]wire.ErrorCode{}
 	for _, topic := range resp.Results {
 		for _, p := range topic.Partitions {
@@ -83,7 +83,7 @@ func (m *machine) topicsForgotten(t *shard.Turn, resp *wire.DeleteShareGroupStat
 	g.change(t).newEpoch()
 	t.Then(func(err error) {
 		if err == nil {
-			m.Submit(nil, func(t *shard.Turn) {
+			m.Submit(nil, func(t *shard.Operation) {
 				if g := m.shareGroup(group); g != nil {
 					g.topicsChanged(t)
 				}
@@ -94,7 +94,7 @@ func (m *machine) topicsForgotten(t *shard.Turn, resp *wire.DeleteShareGroupStat
 }
 
 // resumeDeletion finishes a deletion that a previous coordinator started.
-func (g *shareGroup) resumeDeletion(t *shard.Turn) {
+func (g *shareGroup) resumeDeletion(t *shard.Operation) {
 	req := g.forgetTopics(t, slices.SortedFunc(maps.Keys(g.share.deleting), compareIDs))
 	if req == nil {
 		return
@@ -106,7 +106,7 @@ func (g *shareGroup) resumeDeletion(t *shard.Turn) {
 		}
 		m.Runtime.Go(func() {
 			resp := m.shareStates.Delete(req)
-			m.Submit(nil, func(t *shard.Turn) { m.topicsForgotten(t, resp, req.GroupId) })
+			m.Submit(nil, func(t *shard.Operation) { m.topicsForgotten(t, resp, req.GroupId) })
 		})
 	})
 }
@@ -114,7 +114,7 @@ func (g *shareGroup) resumeDeletion(t *shard.Turn) {
 // deleteShareStates sends the deletion request to the share coordinators and records the result.
 func (c *Coordinator) deleteShareStates(req *wire.DeleteShareGroupStateRequest) (map[wire.UUID]wire.ErrorCode, wire.ErrorCode) {
 	resp := c.opts.ShareStates.Delete(req)
-	return shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) map[wire.UUID]wire.ErrorCode {
+	return shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Operation) map[wire.UUID]wire.ErrorCode {
 		return m.topicsForgotten(t, resp, req.GroupId)
 	})
 }

@@ -13,7 +13,7 @@ func (c *Coordinator) ShareGroupDescribe(req *wire.ShareGroupDescribeRequest) *w
 	waits := make([]*shard.Reply[*row], len(req.GroupIds))
 	for i, id := range req.GroupIds {
 		if id != "" {
-			waits[i] = shard.Start(c.partitions, id, func(m *machine, t *shard.Turn, r *shard.Reply[*row]) {
+			waits[i] = shard.Start(c.partitions, id, func(m *machine, t *shard.Operation, r *shard.Reply[*row]) {
 				r.Value = m.describeShareGroup(id)
 				t.Respond(r)
 			})

@@ -22,7 +22,7 @@ func (c *Coordinator) ShareGroupHeartbeat(client Client, req *wire.ShareGroupHea
 		return rejectShare(wire.InvalidRequest, "%s", problem)
 	}
 	h := &shareHeartbeat{req, client}
-	resp, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) *wire.ShareGroupHeartbeatResponse {
+	resp, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Operation) *wire.ShareGroupHeartbeatResponse {
 		return m.shareHeartbeat(t, h)
 	})
 	if code != wire.None {
@@ -60,7 +60,7 @@ func checkShareHeartbeat(req *wire.ShareGroupHeartbeatRequest) string {
 }
 
 // shareHeartbeat handles a ShareGroupHeartbeat.
-func (m *machine) shareHeartbeat(t *shard.Turn, h *shareHeartbeat) *wire.ShareGroupHeartbeatResponse {
+func (m *machine) shareHeartbeat(t *shard.Operation, h *shareHeartbeat) *wire.ShareGroupHeartbeatResponse {
 	g := m.shareGroup(h.GroupId)
 	if g == nil {
 		switch {
@@ -101,7 +101,7 @@ func (m *machine) shareHeartbeat(t *shard.Turn, h *shareHeartbeat) *wire.ShareGr
 }
 
 // heartbeat handles the heartbeat of an existing or joining member. before is nil for a joining member.
-func (g *shareGroup) heartbeat(t *shard.Turn, h *shareHeartbeat, before *consumerMember) *wire.ShareGroupHeartbeatResponse {
+func (g *shareGroup) heartbeat(t *shard.Operation, h *shareHeartbeat, before *consumerMember) *wire.ShareGroupHeartbeatResponse {
 	c := g.change(t)
 	mem := consumerMember{id: strings.Clone(h.MemberId)}
 	old := new(wire.ConsumerGroupMemberMetadataValue)

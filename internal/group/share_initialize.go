@@ -18,8 +18,8 @@ type ShareStates interface {
 
 // Start offsets for initializing a share partition.
 const (
-	// undecidedStart defers the choice to share.auto.offset.reset.
-	undecidedStart = -1
+	// uninitializedStartOffset defers the choice to share.auto.offset.reset.
+	uninitializedStartOffset = -1
 	// firstStart is used for a partition that was added to a topic that the group already consumes, so that no records
 	// are skipped.
 	firstStart = 0
@@ -63,7 +63,7 @@ func (c *change) initialize(again bool) {
 	req := &wire.InitializeShareGroupStateRequest{GroupId: c.id}
 	for _, id := range slices.SortedFunc(maps.Keys(wanted), compareIDs) {
 		topic, row := wanted[id], wire.InitializeShareGroupStateRequestInitializeStateData{TopicId: id}
-		start := int64(undecidedStart)
+		start := int64(uninitializedStartOffset)
 		if len(c.share.initialized[id].partitions) > 0 {
 			start = firstStart
 		}
@@ -83,8 +83,8 @@ func (c *change) initialize(again bool) {
 		}
 		m.Runtime.Go(func() {
 			begun := initializeStates(m.shareStates, req)
-			begun.again = again
-			m.Submit(nil, func(t *shard.Turn) {
+			begun.retried = again
+			m.Submit(nil, func(t *shard.Operation) {
 				delete(initializing, req.GroupId)
 				m.initialized(t, req, &begun)
 			})
@@ -98,8 +98,8 @@ type initResult struct {
 	// laterEpoch, if not 0, is the highest state epoch left by an earlier group with the same name. The group epoch
 	// must be raised above it.
 	laterEpoch int32
-	// again is set if the request was an immediate retry.
-	again bool
+	// retried is set if the request was an immediate retry.
+	retried bool
 }
 
 func initializeStates(states ShareStates, req *wire.InitializeShareGroupStateRequest) initResult {
@@ -129,7 +129,7 @@ func initializeStates(states ShareStates, req *wire.InitializeShareGroupStateReq
 
 // initialized records the topics whose initialization succeeded. A topic is only recorded once all its requested
 // partitions have succeeded, so that original partitions are not mistaken for added ones.
-func (m *machine) initialized(t *shard.Turn, req *wire.InitializeShareGroupStateRequest, resp *initResult) {
+func (m *machine) initialized(t *shard.Operation, req *wire.InitializeShareGroupStateRequest, resp *initResult) {
 	g := m.shareGroup(req.GroupId)
 	if g == nil {
 		return
@@ -143,7 +143,7 @@ func (m *machine) initialized(t *shard.Turn, req *wire.InitializeShareGroupState
 		}
 	}
 	// A single retry with a higher epoch should succeed.
-	again := resp.laterEpoch > 0 && !resp.again
+	again := resp.laterEpoch > 0 && !resp.retried
 	next, done := g.share.clone(), false
 	for _, topic := range req.Topics {
 		waiting, ok := next.initializing[topic.TopicId]
@@ -186,7 +186,7 @@ func (m *machine) initialized(t *shard.Turn, req *wire.InitializeShareGroupState
 func (m *machine) pauseInitializing(id string) {
 	pauseMs := min(retryMs, m.config.ShareInitializeRetryMs)
 	m.initializing[id] = true
-	m.Shard.Schedule(initializeKey(id), pauseMs, m.Decision(nil, func(*shard.Turn) {
+	m.Shard.Schedule(initializeKey(id), pauseMs, m.Decision(nil, func(*shard.Operation) {
 		delete(m.initializing, id)
 		m.initializeIn(id, m.config.ShareInitializeRetryMs-pauseMs)
 	}))
@@ -197,7 +197,7 @@ type initializeKey string
 
 // initializeIn retries the initialization after pauseMs.
 func (m *machine) initializeIn(id string, pauseMs int64) {
-	m.Shard.Schedule(initializeKey(id), pauseMs, m.Decision(nil, func(t *shard.Turn) {
+	m.Shard.Schedule(initializeKey(id), pauseMs, m.Decision(nil, func(t *shard.Operation) {
 		if g := m.shareGroup(id); g != nil {
 			g.change(t).initialize(pauseMs == 0)
 		}

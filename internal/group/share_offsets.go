@@ -25,7 +25,7 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 	out := wire.DescribeShareGroupOffsetsResponseGroup{GroupId: req.GroupId}
 	requested := req.Topics
 	if requested == nil {
-		known, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, _ *shard.Turn) []wire.DescribeShareGroupOffsetsRequestTopic {
+		known, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, _ *shard.Operation) []wire.DescribeShareGroupOffsetsRequestTopic {
 			return m.sharedTopics(req.GroupId)
 		})
 		if code != wire.None {
@@ -177,7 +177,7 @@ func (c *Coordinator) AlterShareGroupOffsets(req *wire.AlterShareGroupOffsetsReq
 		}
 		resp.Responses = append(resp.Responses, row)
 	}
-	for range alterTries {
+	for range maxAlterAttempts {
 		altered, code := c.moveStates(query)
 		switch {
 		case code == wire.GroupIdNotFound:
@@ -199,13 +199,13 @@ func (c *Coordinator) AlterShareGroupOffsets(req *wire.AlterShareGroupOffsetsReq
 	return resp
 }
 
-// alterTries is the maximum number of attempts to alter offsets. An attempt is fenced if an earlier group with the same
+// maxAlterAttempts is the maximum number of attempts to alter offsets. An attempt is fenced if an earlier group with the same
 // name, or a concurrent request, has used its epoch.
-const alterTries = 5
+const maxAlterAttempts = 5
 
 // moveStates reinitializes the share partitions of an empty group.
 func (c *Coordinator) moveStates(query *wire.InitializeShareGroupStateRequest) (*initResult, wire.ErrorCode) {
-	result, code := shard.Execute(c.partitions, query.GroupId, func(m *machine, t *shard.Turn) wire.ErrorCode {
+	result, code := shard.Execute(c.partitions, query.GroupId, func(m *machine, t *shard.Operation) wire.ErrorCode {
 		return m.alterShareOffsets(t, query)
 	})
 	if code == wire.None {
@@ -215,7 +215,7 @@ func (c *Coordinator) moveStates(query *wire.InitializeShareGroupStateRequest) (
 		return &initResult{InitializeShareGroupStateResponse: new(wire.InitializeShareGroupStateResponse)}, code
 	}
 	begun := initializeStates(c.opts.ShareStates, query)
-	_, code = shard.Execute(c.partitions, query.GroupId, func(m *machine, t *shard.Turn) struct{} {
+	_, code = shard.Execute(c.partitions, query.GroupId, func(m *machine, t *shard.Operation) struct{} {
 		m.initialized(t, query, &begun)
 		return struct{}{}
 	})
@@ -223,7 +223,7 @@ func (c *Coordinator) moveStates(query *wire.InitializeShareGroupStateRequest) (
 }
 
 // alterShareOffsets marks the partitions as initializing and sets the state epochs in the request.
-func (m *machine) alterShareOffsets(t *shard.Turn, query *wire.InitializeShareGroupStateRequest) wire.ErrorCode {
+func (m *machine) alterShareOffsets(t *shard.Operation, query *wire.InitializeShareGroupStateRequest) wire.ErrorCode {
 	g := m.shareGroup(query.GroupId)
 	switch {
 	case g == nil && m.kind(query.GroupId) != nil:
@@ -278,7 +278,7 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 		rows   []wire.DeleteShareGroupOffsetsResponseTopic
 		states *wire.DeleteShareGroupStateRequest
 	}
-	begun, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) step {
+	begun, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Operation) step {
 		g := m.shareGroup(req.GroupId)
 		switch {
 		case g == nil:

@@ -96,7 +96,7 @@ func TestShareGroupOffsets(t *testing.T) {
 		expect("named partitions", text, "t9@-1+-1 NONE t1@7+93 NONE no0@-1+-1 NONE ")
 
 		a := w.newShareMember("g", "a", "t")
-		w.beat(2*time.Second, a)
+		w.shareHeartbeat(2*time.Second, a)
 		w.expectShares("t:0,1,2,3", a)
 		expect("altering with a member", w.alterShare("g", "t", 1, 8), wire.NonEmptyGroup)
 		expect("deleting with a member", w.deleteShareOffsets("g", "t"), wire.NonEmptyGroup)
@@ -128,16 +128,16 @@ func TestShareGroupOffsets(t *testing.T) {
 func TestShareGroupForgetsTopics(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		a := w.newShareMember("g", "a", "t", "u")
-		w.beat(2*time.Second, a)
+		w.shareHeartbeat(2*time.Second, a)
 		w.expectShares("t:0,1,2,3 u:0,1,2,3", a)
 		gone := w.topics.remove("u")
 		w.c.TopicDeleted("u", gone.ID)
 		w.c.topicsChanged(w.topics.Version(), []string{"u"})
-		w.beat(7*time.Second, a)
+		w.shareHeartbeat(7*time.Second, a)
 		w.expectShares("t:0,1,2,3", a)
 		w.topics.put("t", 3, 2)
 		w.restart()
-		w.beat(12*time.Second, a)
+		w.shareHeartbeat(12*time.Second, a)
 		w.expectShares("t:0,1", a)
 		if c := w.machine().shareGroup("g"); len(c.share.all()) != 1 {
 			t.Errorf("the group has state for the topics %v", c.share.all())

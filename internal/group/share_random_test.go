@@ -14,43 +14,43 @@ import (
 // randomShareMember is a share group member whose requests may be delayed, fail or lose their responses.
 type randomShareMember struct {
 	*shareMember
-	beating *call[*wire.ShareGroupHeartbeatResponse]
-	nextMs  int64
-	lives   int
+	heartbeating *call[*wire.ShareGroupHeartbeatResponse]
+	nextMs       int64
+	lives        int
 }
 
 func (s *randomShareMember) step(mv move) {
 	switch mv.action {
 	case 0, 1: // the process restarts, with or without leaving the group
-		if mv.action == 1 && s.beating == nil && s.epoch > 0 {
+		if mv.action == 1 && s.heartbeating == nil && s.epoch > 0 {
 			s.send(&wire.ShareGroupHeartbeatRequest{GroupId: s.group, MemberId: s.id, MemberEpoch: leaveEpoch})
 		}
 		s.lives++
 		s.id = fmt.Sprint(s.id[:2], "-", s.lives)
-		s.epoch, s.beating, s.nextMs = joinEpoch, nil, 0
+		s.epoch, s.heartbeating, s.nextMs = joinEpoch, nil, 0
 		clear(s.owned)
 	case 2: // the subscription changes
 		s.topics, s.full = [][]string{{"t"}, {"u"}, {"t", "u"}}[mv.detail%3], true
 	case 3: // a response is lost
-		if s.beating != nil {
-			s.beating, s.full = nil, true
+		if s.heartbeating != nil {
+			s.heartbeating, s.full = nil, true
 		}
 	default:
-		if s.beating != nil && s.beating.responded() {
-			if code := s.follow(s.beating.result()); code != wire.None {
+		if s.heartbeating != nil && s.heartbeating.responded() {
+			if code := s.follow(s.heartbeating.result()); code != wire.None {
 				s.full = true
 			}
-			s.nextMs, s.beating = nowMs()+int64(s.intervalMs), nil
+			s.nextMs, s.heartbeating = nowMs()+int64(s.intervalMs), nil
 		}
-		if s.beating == nil && (nowMs() >= s.nextMs || s.full || s.epoch == joinEpoch) {
+		if s.heartbeating == nil && (nowMs() >= s.nextMs || s.full || s.epoch == joinEpoch) {
 			req := s.request()
-			s.full, s.beating = false, s.send(req)
+			s.full, s.heartbeating = false, s.send(req)
 		}
 	}
 }
 
-// playShareMembers executes a random run and then lets the group stabilize.
-func playShareMembers(tb *bubbleTB, moves []move) {
+// runShareMembers executes a random run and then lets the group stabilize.
+func runShareMembers(tb *bubbleTB, moves []move) {
 	w := newTestEnv(tb, nil)
 	defer w.close()
 	defer func() {
@@ -70,9 +70,9 @@ func playShareMembers(tb *bubbleTB, moves []move) {
 		case mv.client < len(members):
 			members[mv.client].step(mv)
 		case mv.client == len(members):
-			w.disturb(mv)
+			w.injectFault(mv)
 		case mv.client == len(members)+1:
-			w.disturbShares(mv, &partitions)
+			w.injectShareFault(mv, &partitions)
 		default:
 			w.advance(time.Second)
 			for _, s := range members {
@@ -94,7 +94,7 @@ func playShareMembers(tb *bubbleTB, moves []move) {
 	w.shares.fail(wire.None)
 	rest(60) // until the sessions of dead members have expired
 	w.shares.fail(wire.CoordinatorNotAvailable)
-	w.disturbShares(move{action: 0}, &partitions)
+	w.injectShareFault(move{action: 0}, &partitions)
 	rest(10)
 	w.shares.fail(wire.None)
 	rest(50)
@@ -102,8 +102,8 @@ func playShareMembers(tb *bubbleTB, moves []move) {
 	w.checkReplay()
 }
 
-// disturbShares injects an administrative action, a topic change or a share coordinator failure.
-func (w *testEnv) disturbShares(mv move, partitions *int32) {
+// injectShareFault injects an administrative action, a topic change or a share coordinator failure.
+func (w *testEnv) injectShareFault(mv move, partitions *int32) {
 	switch mv.action {
 	case 0:
 		*partitions++
@@ -175,7 +175,7 @@ func TestRandomShareMembers(t *testing.T) {
 		tb := &bubbleTB{}
 		synctest.Test(t, func(t *testing.T) {
 			tb.TB = t
-			playShareMembers(tb, moves)
+			runShareMembers(tb, moves)
 		})
 		if tb.failure != "" {
 			rt.Fatal(tb.failure)

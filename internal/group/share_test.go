@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// beat makes the members send heartbeats at their requested intervals for duration d.
-func (w *testEnv) beat(d time.Duration, members ...*shareMember) {
+// shareHeartbeat makes the members send heartbeats at their requested intervals for duration d.
+func (w *testEnv) shareHeartbeat(d time.Duration, members ...*shareMember) {
 	w.t.Helper()
 	next := make([]int64, len(members))
 	for end := nowMs() + d.Milliseconds(); nowMs() < end; w.advance(100 * time.Millisecond) {
@@ -33,18 +33,18 @@ func (w *testEnv) expectShares(want string, s *shareMember) {
 func TestShareGroupGetsPartitions(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		a, b := w.newShareMember("g", "a", "t"), w.newShareMember("g", "b", "t")
-		w.beat(time.Second, a)
+		w.shareHeartbeat(time.Second, a)
 		w.expectShares("t:0,1,2,3", a)
 		if got := w.shares.starts("g"); got != "1:0@-1 1:1@-1 1:2@-1 1:3@-1" {
 			t.Errorf("start offsets are %s", got)
 		}
-		w.beat(7*time.Second, a, b)
+		w.shareHeartbeat(7*time.Second, a, b)
 		w.expectShares("t:0,1", a)
 		w.expectShares("t:2,3", b)
 
 		w.topics.put("t", 1, 6)
 		w.c.topicsChanged(w.topics.Version(), []string{"t"})
-		w.beat(12*time.Second, a, b)
+		w.shareHeartbeat(12*time.Second, a, b)
 		w.expectShares("t:0,1,4", a)
 		w.expectShares("t:2,3,5", b)
 		if got := w.shares.starts("g"); got != "1:0@-1 1:1@-1 1:2@-1 1:3@-1 1:4@0 1:5@0" {
@@ -53,7 +53,7 @@ func TestShareGroupGetsPartitions(t *testing.T) {
 		if code := a.leave(); code != wire.None {
 			t.Errorf("leaving: %v", code)
 		}
-		w.beat(12*time.Second, b)
+		w.shareHeartbeat(12*time.Second, b)
 		w.expectShares("t:0,1,2,3,4,5", b)
 	})
 }
@@ -67,7 +67,7 @@ func TestRecreatedShareGroupIsInitialized(t *testing.T) {
 				a.topics = []string{"t", "u"} // one of them has no earlier state
 			}
 			before := w.shares.initCalls
-			w.beat(6*time.Second, a)
+			w.shareHeartbeat(6*time.Second, a)
 			if w.expectShares(map[bool]string{false: "t:0,1,2,3", true: "t:0,1,2,3 u:0,1,2,3"}[life == 2], a); w.shares.initCalls-before > 2 {
 				t.Errorf("incarnation %d: %d Initialize requests", life, w.shares.initCalls-before)
 			}
@@ -88,7 +88,7 @@ func TestShareInitializationBacksOff(t *testing.T) {
 		for p := range topic.Partitions {
 			w.shares.ended[shareKey("g", topic.ID, p)] = math.MaxInt32
 		}
-		w.beat(time.Minute, w.newShareMember("g", "a", "t"))
+		w.shareHeartbeat(time.Minute, w.newShareMember("g", "a", "t"))
 		if n := w.shares.initCalls; n < 2 || n > 2*60 {
 			t.Errorf("%d Initialize requests in a minute", n)
 		}

@@ -16,18 +16,18 @@ func (w *testEnv) staticPair() (a, b *client) {
 	return a, b
 }
 
-// again returns the same static member after a restart of its process.
-func (c *client) again() *client {
+// restarted returns the same static member after a restart of its process.
+func (c *client) restarted() *client {
 	next := c.w.newClient(c.group, c.id)
 	next.instanceID, next.version = c.instanceID, c.version
 	return next
 }
 
-func TestStaticMemberComesBackWithoutARebalance(t *testing.T) {
+func TestStaticMemberRejoinsWithoutRebalance(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		a, b := w.staticPair()
-		next := b.again()
-		resp := next.took(next.join().result())
+		next := b.restarted()
+		resp := next.applyJoinResponse(next.join().result())
 		if resp.GenerationId != b.generation || resp.MemberId == b.memberID || resp.Leader != a.memberID ||
 			resp.SkipAssignment || len(resp.Members) != 0 {
 			t.Fatalf("joined as %+v", resp)
@@ -53,11 +53,11 @@ func TestStaticMemberComesBackWithoutARebalance(t *testing.T) {
 
 // KIP-814: a leader that comes back must be told that it is the leader, but must not assign
 // partitions.
-func TestStaticLeaderComesBack(t *testing.T) {
+func TestStaticLeaderRejoins(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		a, _ := w.staticPair()
-		next := a.again()
-		resp := next.took(next.join().result())
+		next := a.restarted()
+		resp := next.applyJoinResponse(next.join().result())
 		if !resp.SkipAssignment || resp.Leader != resp.MemberId || len(resp.Members) != 2 {
 			t.Fatalf("joined as %+v", resp)
 		}
@@ -65,12 +65,12 @@ func TestStaticLeaderComesBack(t *testing.T) {
 }
 
 // Before version 9 it would assign partitions, so it must not be told.
-func TestStaticLeaderOfAnOldVersionComesBack(t *testing.T) {
+func TestStaticLeaderRejoinsWithOldVersion(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		a, _ := w.staticPair()
-		next := a.again()
+		next := a.restarted()
 		next.version = 8
-		resp := next.took(next.join().result())
+		resp := next.applyJoinResponse(next.join().result())
 		if resp.SkipAssignment || resp.Leader != a.memberID || len(resp.Members) != 0 {
 			t.Fatalf("joined as %+v", resp)
 		}
@@ -82,8 +82,8 @@ func TestStaticMemberOutlivesItsProcess(t *testing.T) {
 		a, b := w.staticPair()
 		w.advance(9 * time.Second)
 		a.heartbeat()
-		next := b.again()
-		next.took(next.join().result())
+		next := b.restarted()
+		next.applyJoinResponse(next.join().result())
 		w.advance(9 * time.Second)
 		wantCode(t, "heartbeat", next.heartbeat(), wire.None)
 		wantCode(t, "heartbeat of the other", a.heartbeat(), wire.None)
@@ -96,16 +96,16 @@ func TestStaticMemberWithOtherProtocolsStartsARebalance(t *testing.T) {
 		a, b := w.newClient("g", "a").static("ia"), w.newClient("g", "b").static("ib")
 		a.protocols, b.protocols = both, both
 		w.runUntilIdle(a, b)
-		next := b.again()
+		next := b.restarted()
 		next.protocols = both[1:]
 		join := next.join()
 		join.waiting()
 		wantCode(t, "heartbeat", a.heartbeat(), wire.RebalanceInProgress)
 		ja := a.join()
-		if resp := a.took(ja.result()); *resp.ProtocolName != "sticky" {
+		if resp := a.applyJoinResponse(ja.result()); *resp.ProtocolName != "sticky" {
 			t.Fatalf("protocol %q", *resp.ProtocolName)
 		}
-		next.took(join.result())
+		next.applyJoinResponse(join.result())
 	})
 }
 
@@ -115,12 +115,12 @@ func TestStaticMemberReplacedWhileItJoins(t *testing.T) {
 		b.protocols = []wire.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription("u")}}
 		first := b.join()
 		first.waiting()
-		next := b.again()
+		next := b.restarted()
 		second := next.join()
 		wantCode(t, "join of the old one", first.result().ErrorCode, wire.FencedInstanceId)
 		second.waiting()
-		a.took(a.join().result())
-		next.took(second.result())
+		a.applyJoinResponse(a.join().result())
+		next.applyJoinResponse(second.result())
 	})
 }
 
@@ -128,16 +128,16 @@ func TestStaticMemberReplacedWhileItSyncs(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		a, b := w.staticPair()
 		ja := a.join()
-		b.took(b.join().result())
-		a.took(ja.result())
+		b.applyJoinResponse(b.join().result())
+		a.applyJoinResponse(ja.result())
 		sync := b.sync(nil)
 		sync.waiting()
-		next := b.again()
+		next := b.restarted()
 		join := next.join()
 		wantCode(t, "sync of the old one", sync.result().ErrorCode, wire.FencedInstanceId)
 		join.waiting() // the leader must use the new ID in its assignment
-		a.took(a.join().result())
-		next.took(join.result())
+		a.applyJoinResponse(a.join().result())
+		next.applyJoinResponse(join.result())
 	})
 }
 
@@ -145,7 +145,7 @@ func TestStaticMemberReplacedWhileItSyncs(t *testing.T) {
 func TestStaticReplacementWaitsForTheCommit(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		_, b := w.staticPair()
-		next := b.again()
+		next := b.restarted()
 		w.log.Hold()
 		join := next.join()
 		join.waiting()
@@ -155,7 +155,7 @@ func TestStaticReplacementWaitsForTheCommit(t *testing.T) {
 			})
 		})
 		w.log.Release()
-		next.took(join.result())
+		next.applyJoinResponse(join.result())
 		wantCode(t, "heartbeat of the old one before the commit", hb.result().ErrorCode, wire.None)
 		wantCode(t, "heartbeat of the old one after it", b.heartbeat(), wire.FencedInstanceId)
 	})
@@ -165,11 +165,11 @@ func TestStaticReplacementAppendFails(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		_, b := w.staticPair()
 		w.log.FailAppends(shard.ErrStorage)
-		wantCode(t, "join", b.again().join().result().ErrorCode, wire.NotCoordinator)
+		wantCode(t, "join", b.restarted().join().result().ErrorCode, wire.NotCoordinator)
 		w.log.FailAppends(nil)
 		wantCode(t, "heartbeat of the old one", b.heartbeat(), wire.None)
-		next := b.again()
-		next.took(next.join().result())
+		next := b.restarted()
+		next.applyJoinResponse(next.join().result())
 	})
 }
 
@@ -177,12 +177,12 @@ func TestStaticReplacementAppendFails(t *testing.T) {
 func TestTwoStaticReplacementsAtOnce(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		_, b := w.staticPair()
-		one, two := b.again(), b.again()
+		one, two := b.restarted(), b.restarted()
 		w.log.Hold()
 		j1, j2 := one.join(), two.join()
 		w.log.Release()
-		one.took(j1.result())
-		two.took(j2.result())
+		one.applyJoinResponse(j1.result())
+		two.applyJoinResponse(j2.result())
 		wantCode(t, "heartbeat of the first", one.heartbeat(), wire.FencedInstanceId)
 		wantCode(t, "heartbeat of the second", two.heartbeat(), wire.None)
 	})
@@ -192,30 +192,30 @@ func TestTwoStaticReplacementsAtOnce(t *testing.T) {
 func TestStaticReplacementOvertakenByARebalance(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		a, b := w.staticPair()
-		next := b.again()
+		next := b.restarted()
 		w.log.Hold()
 		join := next.join()
 		ja := a.join() // the leader triggers a rebalance
 		w.log.Release()
-		if next.took(join.result()).GenerationId != b.generation+1 {
+		if next.applyJoinResponse(join.result()).GenerationId != b.generation+1 {
 			t.Fatal("not in the generation that the rebalance made")
 		}
-		a.took(ja.result())
+		a.applyJoinResponse(ja.result())
 		wantCode(t, "heartbeat of the old one", b.heartbeat(), wire.FencedInstanceId)
 	})
 }
 
-func TestStaticReplacementThatIsNotCommittedInTime(t *testing.T) {
+func TestStaticReplacementCommitTimeout(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		_, b := w.staticPair()
-		lost := b.again()
+		lost := b.restarted()
 		w.log.Hold()
 		join := lost.join()
 		w.advance(5 * time.Second)
 		wantCode(t, "join", join.result().ErrorCode, wire.CoordinatorNotAvailable)
 		w.log.Release()
-		next := b.again()
-		next.took(next.join().result())
+		next := b.restarted()
+		next.applyJoinResponse(next.join().result())
 		wantCode(t, "heartbeat", next.heartbeat(), wire.None)
 	})
 }
@@ -229,7 +229,7 @@ func TestStaticMembersThatDoNotRejoinStayUntilTheirSessionEnds(t *testing.T) {
 		w.runUntilIdle(a, b)
 		ja := a.join()
 		w.advance(6 * time.Second)
-		if resp := a.took(ja.result()); len(resp.Members) != 2 {
+		if resp := a.applyJoinResponse(ja.result()); len(resp.Members) != 2 {
 			t.Fatalf("%d members, want the static member to remain", len(resp.Members))
 		}
 	})
@@ -250,7 +250,7 @@ func TestNoGenerationWithoutJoinedMembers(t *testing.T) {
 		wantCode(t, "heartbeat", a.heartbeat(), wire.RebalanceInProgress)
 		join := a.join()
 		w.advance(6 * time.Second)
-		if resp := a.took(join.result()); resp.Leader != a.memberID || len(resp.Members) != 2 {
+		if resp := a.applyJoinResponse(join.result()); resp.Leader != a.memberID || len(resp.Members) != 2 {
 			t.Fatalf("joined as %+v", resp)
 		}
 	})

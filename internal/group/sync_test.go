@@ -13,8 +13,8 @@ func (w *testEnv) joinedGroup(group string) (leader, follower *client) {
 	w.t.Helper()
 	clients := w.stableGroup(group, 2)
 	j0 := clients[0].join()
-	clients[1].took(clients[1].join().result())
-	clients[0].took(j0.result())
+	clients[1].applyJoinResponse(clients[1].join().result())
+	clients[0].applyJoinResponse(j0.result())
 	return clients[0], clients[1]
 }
 
@@ -96,7 +96,7 @@ func TestMemberThatDoesNotSyncIsRemoved(t *testing.T) {
 		}
 		wantCode(t, "sync", fs.result().ErrorCode, wire.RebalanceInProgress)
 		wantCode(t, "heartbeat of the leader", leader.heartbeat(), wire.UnknownMemberId)
-		follower.took(follower.join().result())
+		follower.applyJoinResponse(follower.join().result())
 	})
 }
 
@@ -152,7 +152,7 @@ func TestAssignmentWaitsForTheCommit(t *testing.T) {
 	})
 }
 
-func TestAssignmentThatIsNotCommittedInTime(t *testing.T) {
+func TestAssignmentCommitTimeout(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		leader, follower := w.joinedGroup("g")
 		fs := follower.sync(nil)
@@ -201,7 +201,7 @@ func TestLeadershipLostWhileMembersWait(t *testing.T) {
 		fs := follower.sync(nil)
 		other := w.newClient("h", "h")
 		other.version = 3
-		other.took(other.join().result())
+		other.applyJoinResponse(other.join().result())
 		second := w.newClient("h", "h2")
 		second.version = 3
 		js := second.join()

@@ -100,7 +100,7 @@ func (m *machine) findReplacedTopics() {
 
 // deleteTopics writes tombstones for the offsets of deleted topics, one batch at a
 // time.
-func (m *machine) deleteTopics(t *shard.Turn) {
+func (m *machine) deleteTopics(t *shard.Operation) {
 	topics := m.deleted.all()
 	if len(topics) == 0 {
 		return
@@ -169,7 +169,7 @@ func (c *Coordinator) TopicsChanged(delta *metadata.Delta) {
 
 func (c *Coordinator) topicsChanged(version int64, names []string) {
 	for _, p := range c.partitions.All() {
-		p.Submit(func(*shard.Turn) { p.Machine.topicsChanged(version, names) }, nil)
+		p.Submit(func(*shard.Operation) { p.Machine.topicsChanged(version, names) }, nil)
 	}
 }
 
@@ -182,7 +182,7 @@ func (m *machine) topicsChanged(version int64, names []string) {
 		maps.Copy(groups, m.state.topics[name])
 	}
 	for _, id := range slices.Sorted(maps.Keys(groups)) {
-		m.Submit(nil, func(t *shard.Turn) {
+		m.Submit(nil, func(t *shard.Operation) {
 			if g := m.modernGroup(id); g != nil {
 				g.topicsChanged(t)
 			}

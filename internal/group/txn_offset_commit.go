@@ -74,14 +74,14 @@ type offsetGuard struct {
 // guard verifies the transaction unless it is already verified for this partition. A marker that arrives during
 // verification drops the guard, so that a late offset commit cannot create a hanging transaction.
 func (c *Coordinator) guard(r *commitRequest, verify func(partition int32) wire.ErrorCode) wire.ErrorCode {
-	open, code := shard.Execute(c.partitions, r.groupID, func(m *machine, _ *shard.Turn) bool { return m.guarded(&r.txn, true) })
+	open, code := shard.Execute(c.partitions, r.groupID, func(m *machine, _ *shard.Operation) bool { return m.guarded(&r.txn, true) })
 	if code != wire.None || open {
 		return code
 	}
 	if code := verify(c.PartitionFor(r.groupID)); code != wire.None {
 		return code
 	}
-	_, code = shard.Execute(c.partitions, r.groupID, func(m *machine, _ *shard.Turn) bool {
+	_, code = shard.Execute(c.partitions, r.groupID, func(m *machine, _ *shard.Operation) bool {
 		if g, ok := m.guards[r.txn.ProducerID]; ok && g.epoch == r.txn.ProducerEpoch {
 			m.guards[r.txn.ProducerID] = offsetGuard{g.epoch, true}
 		}
@@ -141,7 +141,7 @@ func (c *Coordinator) EndTransaction(partition int32, marker Marker, done func(c
 		return
 	}
 	a := &markerReply{done: done}
-	p.Run(a, func(t *shard.Turn) {
+	p.Run(a, func(t *shard.Operation) {
 		end := marker.txn()
 		p.Machine.dropGuard(&end)
 		t.Append(shard.Record{Txn: end})

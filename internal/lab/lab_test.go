@@ -44,8 +44,8 @@ func fakeServer(file string) int {
 	return 0
 }
 
-// portsInARow returns the first of n consecutive free ports.
-func portsInARow(t *testing.T, n int) int {
+// consecutivePorts returns the first of n consecutive free ports.
+func consecutivePorts(t *testing.T, n int) int {
 	t.Helper()
 	for range 50 {
 		probe, err := net.Listen("tcp", "localhost:0")
@@ -76,7 +76,7 @@ func testLab(t *testing.T) (*Lab, func() string) {
 	var output bytes.Buffer
 	o := defaults()
 	o.Dir, o.Program, o.Console = t.TempDir(), os.Args[0], "none"
-	o.Port = portsInARow(t, 6)
+	o.Port = consecutivePorts(t, 6)
 	o.ControllerPort = o.Port + 3
 	l, err := Open(o, func(id int32, what string) {
 		mu.Lock()

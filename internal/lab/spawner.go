@@ -27,7 +27,7 @@ func (s *spawner) run() {
 	defer close(s.done)
 	runtime.LockOSThread() // never unlocked, so the thread exits with this goroutine
 	for r := range s.requests {
-		endWithParent(r.cmd)
+		terminateWithParent(r.cmd)
 		r.result <- r.cmd.Start()
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"syscall"
 )
 
-// endWithParent makes the kernel terminate the process when the thread that started it exits. It also ensures that
+// terminateWithParent makes the kernel terminate the process when the thread that started it exits. It also ensures that
 // Ctrl-C reaches only the lab, which stops its brokers itself.
-func endWithParent(cmd *exec.Cmd) {
+func terminateWithParent(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM, Setpgid: true}
 }

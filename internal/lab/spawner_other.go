@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// endWithParent ensures that Ctrl-C reaches only the lab. These systems cannot terminate a process when its parent
+// terminateWithParent ensures that Ctrl-C reaches only the lab. These systems cannot terminate a process when its parent
 // exits.
-func endWithParent(cmd *exec.Cmd) {
+func terminateWithParent(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 }

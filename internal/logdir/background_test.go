@@ -108,9 +108,9 @@ func TestFlusherIsIdleWhenClean(t *testing.T) {
 	})
 }
 
-// TestFlushOfManyBytes verifies that logs with a lot of unsynced data, or with flush.ms, are synced before the flush
+// TestFlushAtUnflushedBytesLimit verifies that logs with a lot of unsynced data, or with flush.ms, are synced before the flush
 // interval ends.
-func TestFlushOfManyBytes(t *testing.T) {
+func TestFlushAtUnflushedBytesLimit(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for the race tier")
 	}
@@ -126,7 +126,7 @@ func TestFlushOfManyBytes(t *testing.T) {
 		little, much := w.create(d, tp("little", 0), id(1)), w.create(d, tp("much", 0), id(2))
 		soon := commitlog.DefaultConfig()
 		soon.FlushMs = 500
-		timed, err := d.Create(tp("timed", 0), id(3), Home{}, &soon)
+		timed, err := d.Create(tp("timed", 0), id(3), DirAssignment{}, &soon)
 		if err != nil {
 			t.Fatal(err)
 		}

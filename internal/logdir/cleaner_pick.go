@@ -126,13 +126,13 @@ func (d *Dirs) setCleaned(p *partition, offset int64) {
 	p.dir.checkpointMu.Lock()
 	p.cleaned = offset
 	p.dir.checkpointMu.Unlock()
-	if err := d.writeCleanerPoints(p.dir); err != nil {
+	if err := d.writeCleanerCheckpoint(p.dir); err != nil {
 		d.fail(p.dir, err)
 	}
 }
 
-// writeCleanerPoints rewrites the cleaner-offset-checkpoint file of dd.
-func (d *Dirs) writeCleanerPoints(dd *dataDir) error {
+// writeCleanerCheckpoint rewrites the cleaner-offset-checkpoint file of dd.
+func (d *Dirs) writeCleanerCheckpoint(dd *dataDir) error {
 	var c checkpoint
 	partitions := d.inDir(dd)
 	dd.checkpointMu.Lock()

@@ -94,7 +94,7 @@ func (w *cleanerEnv) clean() {
 
 func (w *cleanerEnv) create(topic string) *commitlog.Log {
 	w.t.Helper()
-	l, err := w.d.Create(commitlog.TopicPartition{Topic: topic}, w.newID(), Home{}, &w.log)
+	l, err := w.d.Create(commitlog.TopicPartition{Topic: topic}, w.newID(), DirAssignment{}, &w.log)
 	if err != nil {
 		w.t.Fatal(err)
 	}

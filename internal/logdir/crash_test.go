@@ -30,7 +30,7 @@ type crashRun struct {
 	r        *rand.Rand
 	want     map[commitlog.TopicPartition]*guarantee
 	ops      int
-	looking  bool
+	checking bool
 	orderly  bool // the directory was closed, or is about to be
 	busy     commitlog.TopicPartition
 	serial   uint32
@@ -43,11 +43,11 @@ func newCrashRun(t testing.TB, seed uint64) *crashRun {
 	f.cfg.Stepped, f.cfg.RecoveryThreads = true, 1
 	f.cfg.Log.SegmentBytes, f.cfg.Log.IndexIntervalBytes, f.cfg.Log.FileDeleteDelayMs = 900, 100, 0
 	f.fs = vfs.NewErrorFS(f.mem, func(op vfs.Op, _ string) error {
-		if op.Changes() && !f.looking {
-			f.looking = true
+		if op.Changes() && !f.checking {
+			f.checking = true
 			f.ops++
 			f.checkCrash()
-			f.looking = false
+			f.checking = false
 		}
 		return nil
 	})
@@ -188,7 +188,7 @@ func (f *crashRun) script(steps int) {
 			f.restart(n%2 == 0)
 		}
 	}
-	f.looking = true // the remaining operations are not checked
+	f.checking = true // the remaining operations are not checked
 	f.close(f.d, false)
 }
 

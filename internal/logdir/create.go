@@ -13,9 +13,9 @@ import (
 // ErrExists if the partition exists with a different topic ID. It returns ErrOffline if the partition may be in an
 // offline directory, because an empty log must not replace one with records. If cfg is nil, Config.LogConfig is used.
 //
-// When many partitions are created at once, their directories are created later, by runMaker or on first use of the
+// When many partitions are created at once, their directories are created later, by runCreateQueue or on first use of the
 // log. They are not synced: a partition lost in a crash has no data yet and is recreated from the metadata.
-func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home Home, cfg *commitlog.Config) (*commitlog.Log, error) {
+func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home DirAssignment, cfg *commitlog.Config) (*commitlog.Log, error) {
 	defer d.exclusive(tp)()
 	if err := d.resolveDuplicates(tp, topicID, home); err != nil {
 		return nil, err
@@ -49,11 +49,11 @@ func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home Home, cfg 
 	if err != nil {
 		return nil, err
 	}
-	p := &partition{tp: tp, dir: dd, log: log, topicID: topicID, idKnown: true, unmade: true,
+	p := &partition{tp: tp, dir: dd, log: log, topicID: topicID, idKnown: true, dirPending: true,
 		written: commitlog.Unknown, watermark: commitlog.Unknown, cleaned: commitlog.Unknown}
-	now := d.maker.mayMakeNow()
+	now := d.createQueue.allowSyncCreate()
 	if now {
-		if err := d.makeNow(p); err != nil {
+		if err := d.createDirNow(p); err != nil {
 			d.fail(dd, err)
 			return nil, err
 		}
@@ -63,7 +63,7 @@ func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home Home, cfg 
 	d.mu.Unlock()
 	dd.addCount(+1)
 	if !now {
-		d.maker.add(p)
+		d.createQueue.add(p)
 	}
 	return log, nil
 }

@@ -27,7 +27,7 @@ type dataDir struct {
 	failure     atomic.Pointer[error] // set once, when the directory goes offline
 	cordoned    atomic.Bool           // accepts no new partitions
 
-	points, starts, watermarks, cleaned offsets // checkpoints read at startup; nil after Open
+	recoveryPoints, startOffsets, watermarks, cleaned offsets // checkpoints read at startup; nil after Open
 
 	live   []commitlog.TopicPartition // partitions found at startup; nil after Open
 	copies []foundCopy                // future replicas found at startup
@@ -90,7 +90,7 @@ func (dd *dataDir) readState(fsys vfs.FS, cfg *Config) error {
 		return err
 	}
 	dd.machine = cfg.Machine(dd.path)
-	for name, into := range map[string]*offsets{recoveryPointName: &dd.points, logStartName: &dd.starts,
+	for name, into := range map[string]*offsets{recoveryPointName: &dd.recoveryPoints, logStartName: &dd.startOffsets,
 		highWatermarkName: &dd.watermarks, cleanerOffsetName: &dd.cleaned} {
 		*into, err = readCheckpoint(fsys, dd.path, name)
 		if errors.Is(err, errBadCheckpoint) {

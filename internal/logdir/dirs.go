@@ -50,11 +50,11 @@ type Dirs struct {
 	cleaners     *cleaners    // nil while no cleaners are running
 	cleanerState cleanerState // state left by the previous cleaners
 
-	steps   *steps       // replaces the goroutines; nil unless Config.Stepped
-	late    atomic.Int32 // see LateTransactions
-	futures *futures
-	maker   maker
-	makeMu  sync.Mutex // held while a partition's directory is created; acquired after the log's mutex
+	steps       *steps       // replaces the goroutines; nil unless Config.Stepped
+	lateTxns    atomic.Int32 // see LateTransactions
+	futures     *futures
+	createQueue createQueue
+	createMu    sync.Mutex // held while a partition's directory is created; acquired after the log's mutex
 
 	rolls       chan struct{} // capacity 1: signals a new entry in rolled
 	wakeFlusher chan struct{} // capacity 1: signals that a log is dirty
@@ -90,8 +90,8 @@ type partition struct {
 	// Retain uses it.
 	loggedLate int64
 
-	// Guarded by Dirs.makeMu once the partition is published.
-	unmade bool // the directory does not exist yet
+	// Guarded by Dirs.createMu once the partition is published.
+	dirPending bool // the directory does not exist yet
 
 	// Guarded by dataDir.checkpointMu.
 	written int64 // recovery point in the checkpoint file

@@ -308,7 +308,7 @@ func TestConcurrentCreate(t *testing.T) {
 	logs := make([]*commitlog.Log, 8)
 	for i := range logs {
 		wg.Go(func() {
-			l, err := d.Create(tp("a", 0), id(1), Home{}, nil)
+			l, err := d.Create(tp("a", 0), id(1), DirAssignment{}, nil)
 			if err != nil {
 				t.Error(err)
 			}

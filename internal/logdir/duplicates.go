@@ -28,7 +28,7 @@ func (d *Dirs) keepDuplicates(tp commitlog.TopicPartition, dirs ...*dataDir) {
 			continue
 		}
 		dd.live = slices.DeleteFunc(dd.live, func(x commitlog.TopicPartition) bool { return x == tp })
-		d.duplicates[tp] = append(d.duplicates[tp], duplicateDir{dd.newPartition(tp), dd.recoveryPoint(tp), lookup(dd.starts, tp), dd.clean})
+		d.duplicates[tp] = append(d.duplicates[tp], duplicateDir{dd.newPartition(tp), dd.recoveryPoint(tp), lookup(dd.startOffsets, tp), dd.clean})
 	}
 	p := dirs[0].newPartition(tp)
 	p.err = fmt.Errorf("%s exists in both %s and %s: %w", tp, dirs[0].path, dirs[1].path, ErrDuplicate)
@@ -40,7 +40,7 @@ func (d *Dirs) keepDuplicates(tp commitlog.TopicPartition, dirs ...*dataDir) {
 
 // resolveDuplicates opens the copy with the given topic ID or, if several match, the one in the directory assigned by
 // the metadata. It marks the other copies as stray.
-func (d *Dirs) resolveDuplicates(tp commitlog.TopicPartition, topicID UUID, home Home) error {
+func (d *Dirs) resolveDuplicates(tp commitlog.TopicPartition, topicID UUID, home DirAssignment) error {
 	d.mu.RLock()
 	duplicates := d.duplicates[tp]
 	d.mu.RUnlock()
@@ -67,7 +67,7 @@ func (d *Dirs) resolveDuplicates(tp commitlog.TopicPartition, topicID UUID, home
 			return d.partitionError(tp)
 		}
 	}
-	if err := d.setDuplicatesAside(tp, matching); err != nil || matching == nil {
+	if err := d.markDuplicatesStray(tp, matching); err != nil || matching == nil {
 		return err
 	}
 	return d.openDuplicate(matching[0], topicID)
@@ -78,8 +78,8 @@ func (d *Dirs) partitionError(tp commitlog.TopicPartition) error {
 	return err
 }
 
-// setDuplicatesAside clears the duplicate state of a partition and marks the copies that are not in keep as stray.
-func (d *Dirs) setDuplicatesAside(tp commitlog.TopicPartition, keep []duplicateDir) error {
+// markDuplicatesStray clears the duplicate state of a partition and marks the copies that are not in keep as stray.
+func (d *Dirs) markDuplicatesStray(tp commitlog.TopicPartition, keep []duplicateDir) error {
 	d.mu.Lock()
 	duplicates := d.duplicates[tp]
 	delete(d.duplicates, tp)

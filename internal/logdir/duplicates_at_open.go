@@ -40,10 +40,10 @@ func (d *Dirs) resolveDuplicateAtOpen(tp commitlog.TopicPartition, a, b *dataDir
 // keepMoved completes an interrupted move. It keeps tp in the target directory, copies its checkpoint entries from the
 // source, and deletes the source copy.
 func (d *Dirs) keepMoved(tp commitlog.TopicPartition, target, source *dataDir) error {
-	target.starts.inherit(source.starts, tp)
+	target.startOffsets.inherit(source.startOffsets, tp)
 	target.watermarks.inherit(source.watermarks, tp)
 	target.cleaned.inherit(source.cleaned, tp)
-	delete(target.points, tp)
+	delete(target.recoveryPoints, tp)
 	// The entry deleted above belongs to an earlier partition, so this log is verified from its start.
 	name := retiredName(tp, d.cfg.NewID(), deleteSuffix)
 	if err := d.fs.Rename(filepath.Join(source.path, tp.String()), filepath.Join(source.path, name)); err != nil {

@@ -48,7 +48,7 @@ func TestDuplicatePartition(t *testing.T) {
 			if _, err := d.Get(tp("a", 0)); !errors.Is(err, ErrDuplicate) {
 				t.Fatal(err)
 			}
-			home := Home{Old: true}
+			home := DirAssignment{MayHaveData: true}
 			if c.named >= 0 {
 				home.Dir = d.dirs[c.named].id
 			}
@@ -106,7 +106,7 @@ func TestDeletedWhileItsDirectoryIsOffline(t *testing.T) {
 	d := w.open()
 	w.fill(w.create(d, tp("a", 0), id(1)), 5)
 	d.fail(d.dirs[0], errDisk)
-	if _, err := d.Create(tp("a", 0), id(1), Home{Dir: d.dirs[0].id}, nil); !errors.Is(err, ErrOffline) {
+	if _, err := d.Create(tp("a", 0), id(1), DirAssignment{Dir: d.dirs[0].id}, nil); !errors.Is(err, ErrOffline) {
 		t.Fatal(err)
 	}
 	if err := d.Delete(tp("a", 0), id(1)); !errors.Is(err, ErrOffline) {
@@ -115,7 +115,7 @@ func TestDeletedWhileItsDirectoryIsOffline(t *testing.T) {
 	w.fill(w.create(d, tp("a", 0), id(2)), 1)
 	d.Close(true)
 	d = w.open()
-	if l, err := d.Create(tp("a", 0), id(2), Home{}, nil); err != nil || l.EndOffset() != 1 {
+	if l, err := d.Create(tp("a", 0), id(2), DirAssignment{}, nil); err != nil || l.EndOffset() != 1 {
 		t.Errorf("%v, %v", l, err)
 	}
 	w.close(d, true)

@@ -133,10 +133,10 @@ func TestNamesThatAreTooLong(t *testing.T) {
 		return nil
 	})
 	d := w.open()
-	if _, err := d.Create(tp(long, 100_000), id(1), Home{}, nil); !errors.Is(err, ErrNameTooLong) {
+	if _, err := d.Create(tp(long, 100_000), id(1), DirAssignment{}, nil); !errors.Is(err, ErrNameTooLong) {
 		t.Errorf("a name of 256 characters: %v", err)
 	}
-	if _, err := d.Create(tp("short-limit", 0), id(2), Home{}, nil); !errors.Is(err, syscall.ENAMETOOLONG) {
+	if _, err := d.Create(tp("short-limit", 0), id(2), DirAssignment{}, nil); !errors.Is(err, syscall.ENAMETOOLONG) {
 		t.Errorf("name that the file system rejects: %v", err)
 	}
 	w.fill(w.create(d, tp(long, 99_999), id(1)), 1)

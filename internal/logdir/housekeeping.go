@@ -120,13 +120,13 @@ func (d *Dirs) Retain(nowMs int64) {
 			}
 		}
 	}
-	d.late.Store(late)
+	d.lateTxns.Store(late)
 	d.removeDeleted(nowMs)
 }
 
 // LateTransactions returns the number of partitions that had a hanging transaction at the last
 // Retain.
-func (d *Dirs) LateTransactions() int { return int(d.late.Load()) }
+func (d *Dirs) LateTransactions() int { return int(d.lateTxns.Load()) }
 
 func retain(p *partition, watermarks func(commitlog.TopicPartition) (int64, bool), nowMs int64) (done commitlog.Retained, err error) {
 	highWatermark, ok := int64(0), false
@@ -144,7 +144,7 @@ func (d *Dirs) checkpoint(dd *dataDir) error {
 	d.mu.RLock()
 	watermarks := d.watermarks
 	d.mu.RUnlock()
-	if err := d.writeStarts(dd); err != nil {
+	if err := d.writeStartOffsets(dd); err != nil {
 		return err
 	}
 	var marks checkpoint

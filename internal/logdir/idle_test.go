@@ -27,7 +27,7 @@ func TestIdlePartitionCost(t *testing.T) {
 		return nil
 	})
 	d := w.open()
-	d.maker.wake = nil
+	d.createQueue.wake = nil
 	before := heap()
 	for i := range int32(restPartitions) {
 		w.create(d, tp("a", i), id(1))
@@ -35,7 +35,7 @@ func TestIdlePartitionCost(t *testing.T) {
 	ops.Store(0)
 	w.runMaintenance(d)
 	w.costs(d, "created", before, &ops, 0)
-	for d.makeNext() {
+	for d.createNextDir() {
 	}
 	w.close(d, true)
 

@@ -107,7 +107,7 @@ func (d *Dirs) checkReplaced(dd *dataDir) error {
 	dd.files = vfs.FileIdentity(info)
 	switch {
 	case dd.clean: // a clean shutdown leaves a recovery point checkpoint and an incarnation file with the same epoch
-		dd.replaced = dd.replaced || dd.points == nil || dd.previous != nil && dd.previous.BrokerEpoch != dd.brokerEpoch
+		dd.replaced = dd.replaced || dd.recoveryPoints == nil || dd.previous != nil && dd.previous.BrokerEpoch != dd.brokerEpoch
 	case dd.previous != nil && dd.previous.Files != "": // a copy of a running broker's directory has a valid epoch, so compare file identities
 		dd.replaced = dd.replaced || dd.previous.Files != dd.files
 	}

@@ -8,15 +8,15 @@ import (
 
 // EachLog iterates over the metrics of each log without loading any. The values for an unloaded log come from its
 // directory listing and the checkpoints.
-func (d *Dirs) EachLog() iter.Seq[metrics.OneLog] {
-	return func(yield func(metrics.OneLog) bool) {
+func (d *Dirs) EachLog() iter.Seq[metrics.PartitionLog] {
+	return func(yield func(metrics.PartitionLog) bool) {
 		for _, tp := range d.All() {
 			log, err := d.Get(tp)
 			if err != nil {
 				continue // its directory is offline, or it was just deleted
 			}
 			o := log.Overview()
-			if !yield(metrics.OneLog{Topic: tp.Topic, Partition: tp.Partition, Bytes: o.Bytes, Segments: o.Segments, Start: o.Start, End: o.End}) {
+			if !yield(metrics.PartitionLog{Topic: tp.Topic, Partition: tp.Partition, Bytes: o.Bytes, Segments: o.Segments, Start: o.Start, End: o.End}) {
 				return
 			}
 		}

@@ -134,7 +134,7 @@ func (d *Dirs) switchDirectory(f *future, p *partition, err error) {
 // finishMove writes the partition's checkpoint entries in the new directory and then deletes the old copy.
 func (d *Dirs) finishMove(f *future, p *partition, old, live string) {
 	for _, write := range []func(*dataDir) error{
-		func(dd *dataDir) error { return d.writeRecoveryPoints(dd, nil) }, d.checkpoint, d.writeCleanerPoints,
+		func(dd *dataDir) error { return d.writeRecoveryPoints(dd, nil) }, d.checkpoint, d.writeCleanerCheckpoint,
 	} {
 		if err := write(f.dir); err != nil {
 			d.fail(f.dir, err)
@@ -151,7 +151,7 @@ func (d *Dirs) finishMove(f *future, p *partition, old, live string) {
 		err = d.writeRecoveryPoints(p.dir, nil)
 	}
 	if err == nil {
-		err = d.writeCleanerPoints(p.dir)
+		err = d.writeCleanerCheckpoint(p.dir)
 	}
 	if err != nil {
 		d.fail(p.dir, err)

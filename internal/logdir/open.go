@@ -31,17 +31,17 @@ func Open(cfg Config, fsys vfs.FS, now func() int64) (*Dirs, error) {
 }
 
 func newDirs(cfg Config, fsys vfs.FS, now func() int64) *Dirs {
-	d := &Dirs{cfg: cfg.withDefaults(), fs: fsys, now: now, stop: make(chan struct{}), maker: maker{wake: make(chan struct{}, 1)},
+	d := &Dirs{cfg: cfg.withDefaults(), fs: fsys, now: now, stop: make(chan struct{}), createQueue: createQueue{wake: make(chan struct{}, 1)},
 		partitions: map[commitlog.TopicPartition]*partition{}, duplicates: map[commitlog.TopicPartition][]duplicateDir{},
 		busy: map[commitlog.TopicPartition]chan struct{}{}, dirty: map[*commitlog.Log]int64{}, flushed: map[*commitlog.Log]int64{},
 		rolled: map[*commitlog.Log]struct{}{}, rolls: make(chan struct{}, 1), wakeFlusher: make(chan struct{}, 1),
 		deletesDue:  map[*commitlog.Log]int64{},
 		brokerEpoch: UnknownBrokerEpoch}
 	d.futures = newFutures(d.newLimiter(ratelimit.Unlimited, d.cfg.MoveWindow))
-	d.maker.limiter = d.newLimiter(syncCreatesPerSecond, time.Second)
+	d.createQueue.limiter = d.newLimiter(syncCreatesPerSecond, time.Second)
 	d.env = commitlog.Env{FS: fsys, Now: now, FDs: commitlog.NewFDCache(d.cfg.MaxOpenFiles),
 		ProducerIDExpirationMs: cfg.ProducerIDExpirationMs, LowerRecoveryPoint: d.lowerRecoveryPoint, Dirty: d.markDirty,
-		Rolled: d.markRolled, DeleteDue: d.markDeleteDue, MakeDir: d.makeDir}
+		Rolled: d.markRolled, DeleteDue: d.markDeleteDue, MakeDir: d.createDir}
 	if cfg.ProducerIDExpirationMs > 0 {
 		d.idExpirationMs.Store(cfg.ProducerIDExpirationMs)
 		d.env.ProducerIDExpiration = d.idExpirationMs.Load
@@ -66,7 +66,7 @@ func (d *Dirs) startBackground() {
 		d.wg.Go(d.runMover)
 	}
 	d.wg.Add(3)
-	go d.runMaker(d.maker.wake)
+	go d.runCreateQueue(d.createQueue.wake)
 	go d.runFlusher()
 	go d.runHousekeeper()
 	d.SetCleaner(d.cfg.Cleaner)
@@ -168,7 +168,7 @@ func (d *Dirs) openLogs(dd *dataDir) error {
 	close(work)
 	wg.Wait()
 	dd.markUnknownStale(func(tp commitlog.TopicPartition) bool { return d.partitions[tp] != nil && d.partitions[tp].dir == dd })
-	dd.points, dd.starts, dd.watermarks, dd.cleaned, dd.live = nil, nil, nil, nil, nil
+	dd.recoveryPoints, dd.startOffsets, dd.watermarks, dd.cleaned, dd.live = nil, nil, nil, nil, nil
 	select {
 	case err := <-errs:
 		return err
@@ -178,14 +178,14 @@ func (d *Dirs) openLogs(dd *dataDir) error {
 }
 
 func (dd *dataDir) newPartition(tp commitlog.TopicPartition) *partition {
-	return &partition{tp: tp, dir: dd, written: lookup(dd.points, tp), watermark: lookup(dd.watermarks, tp),
+	return &partition{tp: tp, dir: dd, written: lookup(dd.recoveryPoints, tp), watermark: lookup(dd.watermarks, tp),
 		cleaned: lookup(dd.cleaned, tp)}
 }
 
 // recoveryPoint returns the checkpointed recovery point of tp. It is 0 for a partition that is missing from a valid
 // checkpoint, because that partition was never flushed.
 func (dd *dataDir) recoveryPoint(tp commitlog.TopicPartition) int64 {
-	if point := lookup(dd.points, tp); point != commitlog.Unknown || dd.points == nil {
+	if point := lookup(dd.recoveryPoints, tp); point != commitlog.Unknown || dd.recoveryPoints == nil {
 		return point
 	}
 	return 0
@@ -204,7 +204,7 @@ func (d *Dirs) openLog(p *partition) error {
 		Env:            &d.env,
 		Config:         d.cfg.logConfig(p.tp),
 		RecoveryPoint:  p.dir.recoveryPoint(p.tp),
-		LogStartOffset: lookup(p.dir.starts, p.tp),
+		LogStartOffset: lookup(p.dir.startOffsets, p.tp),
 		CleanShutdown:  p.dir.clean,
 	})
 	if err == nil && d.cfg.Replicated && !log.Unused() {

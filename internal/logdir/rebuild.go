@@ -106,7 +106,7 @@ func (d *Dirs) exchange(p *partition, replacement *commitlog.Log) (*partition, e
 	p.cleaned = commitlog.Unknown
 	dd.checkpointMu.Unlock()
 	for _, step := range []func() error{
-		func() error { return d.writeCleanerPoints(dd) },
+		func() error { return d.writeCleanerCheckpoint(dd) },
 		func() error { return d.fs.SyncDir(replacement.Dir()) },
 		func() error {
 			return vfs.WriteFileAtomic(d.fs, filepath.Join(live, partitionNameFile), []byte(p.tp.String()))
@@ -134,7 +134,7 @@ func (d *Dirs) exchange(p *partition, replacement *commitlog.Log) (*partition, e
 	next.topicID, next.idKnown, next.watermark = p.topicID, p.idKnown, min(p.watermark, end)
 	d.setLocked(p.tp, next)
 	d.mu.Unlock()
-	if err := errors.Join(d.writeRecoveryPoints(dd, nil), d.writeStarts(dd), d.writeCleanerPoints(dd)); err != nil {
+	if err := errors.Join(d.writeRecoveryPoints(dd, nil), d.writeStartOffsets(dd), d.writeCleanerCheckpoint(dd)); err != nil {
 		return nil, err
 	}
 	name := retiredName(p.tp, d.cfg.NewID(), deleteSuffix)

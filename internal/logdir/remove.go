@@ -40,7 +40,7 @@ func (d *Dirs) MarkStray(tp commitlog.TopicPartition) error {
 	_, duplicate := d.duplicates[tp]
 	d.mu.RUnlock()
 	if duplicate {
-		return d.setDuplicatesAside(tp, nil)
+		return d.markDuplicatesStray(tp, nil)
 	}
 	_, _, _, err := d.retire(tp, straySuffix)
 	return err
@@ -76,12 +76,12 @@ func (d *Dirs) retire(tp commitlog.TopicPartition, suffix string) (name string, 
 	}
 	if p.cleanedTo() != commitlog.Unknown {
 		// A new partition with the same name must not inherit the cleaner checkpoint.
-		if err := d.writeCleanerPoints(p.dir); err != nil {
+		if err := d.writeCleanerCheckpoint(p.dir); err != nil {
 			d.fail(p.dir, err)
 			return "", nil, 0, err
 		}
 	}
-	if d.cancelMake(p) {
+	if d.cancelCreateDir(p) {
 		return "", nil, 0, nil
 	}
 	name = retiredName(tp, d.cfg.NewID(), suffix)

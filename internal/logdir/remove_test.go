@@ -87,22 +87,22 @@ func TestDeleteSurvivesRestart(t *testing.T) {
 	w.close(d, true)
 }
 
-// TestCreateAgain verifies that Create returns the existing log for the same topic ID, fails for a different one, and
+// TestCreateAfterDelete verifies that Create returns the existing log for the same topic ID, fails for a different one, and
 // restores a missing one.
-func TestCreateAgain(t *testing.T) {
+func TestCreateAfterDelete(t *testing.T) {
 	w := newTestEnv(t)
 	d := w.open()
 	l := w.create(d, tp("a", 0), id(1))
 	if again := w.create(d, tp("a", 0), id(1)); again != l {
 		t.Error("another log")
 	}
-	if _, err := d.Create(tp("a", 0), id(2), Home{}, nil); !errors.Is(err, ErrExists) {
+	if _, err := d.Create(tp("a", 0), id(2), DirAssignment{}, nil); !errors.Is(err, ErrExists) {
 		t.Error(err)
 	}
 	for _, bad := range []commitlog.TopicPartition{
 		{Topic: "../x"}, {Topic: ""}, {Topic: "a", Partition: -1}, {Topic: strings.Repeat("x", 250)},
 	} {
-		if _, err := d.Create(bad, id(3), Home{}, nil); err == nil {
+		if _, err := d.Create(bad, id(3), DirAssignment{}, nil); err == nil {
 			t.Errorf("%v was created", bad)
 		}
 	}

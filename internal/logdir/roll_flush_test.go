@@ -17,11 +17,11 @@ func TestRolledSegmentsAreSyncedEarly(t *testing.T) {
 		compacted.Compact, compacted.SegmentBytes = true, 1000
 		deleted := compacted
 		deleted.Compact = false
-		l, err := d.Create(tp("compacted", 0), id(1), Home{}, &compacted)
+		l, err := d.Create(tp("compacted", 0), id(1), DirAssignment{}, &compacted)
 		if err != nil {
 			t.Fatal(err)
 		}
-		other, err := d.Create(tp("deleted", 0), id(2), Home{}, &deleted)
+		other, err := d.Create(tp("deleted", 0), id(2), DirAssignment{}, &deleted)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -17,7 +17,7 @@ func (dd *dataDir) markStale(tp commitlog.TopicPartition) {
 
 // markUnknownStale marks the checkpoint entries read at startup as stale if their partition does not exist.
 func (dd *dataDir) markUnknownStale(known func(commitlog.TopicPartition) bool) {
-	for _, rows := range []offsets{dd.points, dd.starts, dd.watermarks} {
+	for _, rows := range []offsets{dd.recoveryPoints, dd.startOffsets, dd.watermarks} {
 		for tp := range rows {
 			if !known(tp) {
 				dd.markStale(tp)

@@ -37,7 +37,7 @@ func TestNoLogWithoutTopicID(t *testing.T) {
 			if want := map[bool]UUID{true: id(1)}[synced]; err != nil || got != want {
 				t.Errorf("topic id %v, %v; want %v", got, err, want)
 			}
-			if _, err := d.Create(tp("a", 0), id(2), Home{}, nil); !errors.Is(err, ErrExists) {
+			if _, err := d.Create(tp("a", 0), id(2), DirAssignment{}, nil); !errors.Is(err, ErrExists) {
 				t.Errorf("a newer topic took over the log: %v", err)
 			}
 		})
@@ -55,7 +55,7 @@ func TestEmptyLogTakesTopicID(t *testing.T) {
 	}
 	d = w.open()
 	defer d.Close(false)
-	if _, err := d.Create(tp("a", 0), id(2), Home{}, nil); err != nil {
+	if _, err := d.Create(tp("a", 0), id(2), DirAssignment{}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := d.TopicID(tp("a", 0)); err != nil || got != id(2) {

@@ -27,12 +27,12 @@ type Registrar struct {
 
 	duplicate atomic.Bool // another live process is registered with this broker ID
 
-	silentFrom, silenceLogged time.Time // start of the controller outage, and time of the last warning
+	outageStart, outageLogged time.Time // start of the controller outage, and time of the last warning
 
-	leaving chan struct{} // closed when the broker wants to shut down
-	left    chan struct{} // closed when the controller approves the shutdown
-	stop    chan struct{}
-	done    chan struct{}
+	shutdownRequested chan struct{} // closed when the broker wants to shut down
+	shutdownApproved  chan struct{} // closed when the controller approves the shutdown
+	stop              chan struct{}
+	done              chan struct{}
 }
 
 // RegistrarOptions configures a Registrar.
@@ -62,7 +62,7 @@ type RegistrarOptions struct {
 
 // NewRegistrar returns a Registrar that is not running yet. Its broker epoch is -1 until it has registered.
 func NewRegistrar(o RegistrarOptions) *Registrar {
-	r := &Registrar{RegistrarOptions: o, begin: time.Now(), leaving: make(chan struct{}), left: make(chan struct{}),
+	r := &Registrar{RegistrarOptions: o, begin: time.Now(), shutdownRequested: make(chan struct{}), shutdownApproved: make(chan struct{}),
 		stop: make(chan struct{}), done: make(chan struct{})}
 	r.aliveNs.Store(-1)
 	r.Epoch.Store(-1)
@@ -143,23 +143,23 @@ func (r *Registrar) register() (epoch int64, err error) {
 func (r *Registrar) recordFailure(err error) {
 	r.Log.Debug("No response from the controller", "err", err)
 	now := time.Now()
-	if r.silentFrom.IsZero() {
-		r.silentFrom = now
+	if r.outageStart.IsZero() {
+		r.outageStart = now
 	}
 	const again = time.Minute
-	if r.Controllers == nil || now.Sub(r.silentFrom) < LogInterval || now.Sub(r.silenceLogged) < again {
+	if r.Controllers == nil || now.Sub(r.outageStart) < LogInterval || now.Sub(r.outageLogged) < again {
 		return
 	}
-	r.silenceLogged = now
+	r.outageLogged = now
 	r.Log.Warn("Cannot reach the active controller; this broker cannot serve clients without it. Check that the controllers are running "+
 		"and that their addresses are correct",
-		"controllers", r.Controllers(), "duration", now.Sub(r.silentFrom).Round(time.Second).String(), "err", err)
+		"controllers", r.Controllers(), "duration", now.Sub(r.outageStart).Round(time.Second).String(), "err", err)
 }
 
 // pause waits for d and returns false if the registrar is stopped first. It returns early on Wake or when a shutdown is
 // requested.
 func (r *Registrar) pause(d time.Duration) bool {
-	leaving := r.leaving
+	leaving := r.shutdownRequested
 	if d <= catchUpPause {
 		leaving = nil
 	}
@@ -210,10 +210,10 @@ func (r *Registrar) Run(p metadataView, failed func(error)) {
 			}
 			continue
 		case resp.ShouldShutDown:
-			close(r.left)
+			close(r.shutdownApproved)
 			return
 		}
-		r.reportedDirs, r.unreportedSince, r.silentFrom = len(hb.OfflineLogDirs), time.Time{}, time.Time{}
+		r.reportedDirs, r.unreportedSince, r.outageStart = len(hb.OfflineLogDirs), time.Time{}, time.Time{}
 		if resp.IsFenced != fenced { // log before publishing the state, so that log messages are in order
 			fenced = resp.IsFenced
 			if started {
@@ -223,7 +223,7 @@ func (r *Registrar) Run(p metadataView, failed func(error)) {
 			started = true
 		}
 		r.recordResponse(begin, resp.IsFenced)
-		if !fenced && !r.wantsToLeave() {
+		if !fenced && !r.wantsShutdown() {
 			wait = max(0, r.Interval-time.Since(begin))
 		}
 	}
@@ -253,9 +253,9 @@ func (r *Registrar) replaced(image *metadata.Image) error {
 	return fmt.Errorf("broker %d was registered again by another process: two processes have this node.id", r.Request.BrokerId)
 }
 
-func (r *Registrar) wantsToLeave() bool {
+func (r *Registrar) wantsShutdown() bool {
 	select {
-	case <-r.leaving:
+	case <-r.shutdownRequested:
 		return true
 	default:
 		return false
@@ -267,7 +267,7 @@ func (r *Registrar) heartbeat(epoch int64) *wire.BrokerHeartbeatRequest {
 	hb.SetDefaults()
 	hb.BrokerId, hb.BrokerEpoch = r.Request.BrokerId, epoch
 	hb.CurrentMetadataOffset = r.Image().Offset()
-	hb.WantShutDown = r.wantsToLeave()
+	hb.WantShutDown = r.wantsShutdown()
 	hb.WantFence = r.Hangs() && !hb.WantShutDown
 	hb.OfflineLogDirs, hb.CordonedLogDirs = r.OfflineDirs(), r.CordonedDirs()
 	return hb

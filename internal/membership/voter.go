@@ -25,8 +25,8 @@ type Voter struct {
 	stop chan struct{}
 	done chan struct{}
 
-	silent int       // consecutive checks without a known leader
-	warned time.Time // time of the last warning about a former voter
+	leaderlessChecks int       // consecutive checks without a known leader
+	warned           time.Time // time of the last warning about a former voter
 
 	mu     sync.Mutex
 	conn   *peer.Conn // connection of the request in progress, or nil
@@ -66,9 +66,9 @@ func NewVoter(o VoterOptions) *Voter {
 // voterPause is the interval of the checks. Kafka's is controller.quorum.fetch.timeout.ms.
 const voterPause = 2 * time.Second
 
-// silentChecks is the number of consecutive leaderless checks after which this controller verifies its membership. The
+// maxLeaderlessChecks is the number of consecutive leaderless checks after which this controller verifies its membership. The
 // period is longer than an election.
-const silentChecks = 5
+const maxLeaderlessChecks = 5
 
 // Run performs periodic checks until Close is called. An observer that becomes a voter restarts its node.
 func (v *Voter) Run() {
@@ -142,11 +142,11 @@ func (v *Voter) step() error {
 	case !v.Quorum.Dynamic() || v.Quorum.Rejoining():
 		return nil
 	}
-	if v.silent++; leader >= 0 {
-		v.silent = 0
+	if v.leaderlessChecks++; leader >= 0 {
+		v.leaderlessChecks = 0
 	}
 	for _, m := range v.Quorum.Members() {
-		if m.RaftID == v.Quorum.RaftID() && (!sameEndpoints(m.Endpoints, v.Endpoints) || v.silent >= silentChecks) {
+		if m.RaftID == v.Quorum.RaftID() && (!sameEndpoints(m.Endpoints, v.Endpoints) || v.leaderlessChecks >= maxLeaderlessChecks) {
 			return v.update(leader, epoch)
 		}
 	}
@@ -216,7 +216,7 @@ func (v *Voter) update(leader, epoch int32) (err error) {
 			return nil
 		}
 		// Ignore a leader of an older epoch, which may not know about this voter yet.
-		if errors.Is(err, wire.VoterNotFound) && v.silent >= silentChecks && epoch >= known {
+		if errors.Is(err, wire.VoterNotFound) && v.leaderlessChecks >= maxLeaderlessChecks && epoch >= known {
 			v.Removed()
 			return nil
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-func TestTopicNameFault(t *testing.T) {
+func TestInvalidTopicNameReason(t *testing.T) {
 	const illegal = " contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"
 	long := strings.Repeat("a", 250)
 	for name, want := range map[string]string{
@@ -27,7 +27,7 @@ func TestTopicNameFault(t *testing.T) {
 		if want != "" {
 			want = "Topic name is invalid: " + want
 		}
-		if got := TopicNameFault(name); got != want {
+		if got := InvalidTopicNameReason(name); got != want {
 			t.Errorf("%q: %q, want %q", name, got, want)
 		}
 	}

@@ -28,7 +28,7 @@ func TestImageAgainstModel(t *testing.T) {
 		var batch []wire.Record
 		var offset int64
 		for range rapid.IntRange(0, 80).Draw(t, "records") {
-			r := m.draw(t)
+			r := m.randomRecord(t)
 			m.apply(r)
 			batch = append(batch, r)
 			offset++

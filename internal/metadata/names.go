@@ -18,9 +18,9 @@ func InternalTopic(name string) bool {
 	return name == OffsetsTopic || name == TransactionTopic || name == ShareStateTopic
 }
 
-// TopicNameFault returns Kafka's error message for an invalid topic name, or "" if the name is valid. A valid name is
+// InvalidTopicNameReason returns Kafka's error message for an invalid topic name, or "" if the name is valid. A valid name is
 // safe to use in a file name.
-func TopicNameFault(name string) string {
+func InvalidTopicNameReason(name string) string {
 	switch {
 	case name == "":
 		return "Topic name is invalid: the empty string is not allowed"

@@ -10,10 +10,10 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestKafkasRecords reads the metadata log of a real Kafka 4.4.0, a single node on which
+// TestRecordsWrittenByKafka reads the metadata log of a real Kafka 4.4.0, a single node on which
 // topics and configs were created, altered and deleted. The file has one record per line, in
 // hexadecimal. The records must be valid, and we must encode them to the same bytes as Kafka.
-func TestKafkasRecords(t *testing.T) {
+func TestRecordsWrittenByKafka(t *testing.T) {
 	text, err := os.ReadFile("testdata/kafka-4.4.0-records.txt")
 	if err != nil {
 		t.Fatal(err)

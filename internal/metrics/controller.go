@@ -11,8 +11,8 @@ type Controller struct {
 	Elections         Counter
 	// MetadataErrors counts failures to read or apply the metadata log.
 	MetadataErrors Counter
-	// Waited is the time that controller events spend in the queue, and Worked is their processing time.
-	Waited, Worked Histogram
+	// QueueTime is the time that controller events spend in the queue, and ProcessingTime is their processing time.
+	QueueTime, ProcessingTime Histogram
 	// Started counts controller operations. TimedOut counts those that timed out, and TimedOutHeartbeats the broker
 	// heartbeats among them.
 	Started, TimedOut, TimedOutHeartbeats Counter
@@ -39,9 +39,9 @@ func (c *Controller) collect(out *emitter, now time.Time, q *Quorum) {
 		&c.EligibleElections)
 	out.plainCounter(stats+"leaderelections_total", "Leader elections.", &c.Elections)
 	out.histogram(events+"eventqueuetimems", "Time in milliseconds that controller events waited in the "+
-		"queue.", "", "", c.Waited.snapshot(now))
+		"queue.", "", "", c.QueueTime.snapshot(now))
 	out.histogram(events+"eventqueueprocessingtimems", "Time in milliseconds spent processing controller "+
-		"events.", "", "", c.Worked.snapshot(now))
+		"events.", "", "", c.ProcessingTime.snapshot(now))
 	n, ok := c.Counts.call()
 	if !ok {
 		return

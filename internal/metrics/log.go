@@ -11,7 +11,7 @@ type Log struct {
 	Flush           Histogram
 	UncleanRecovery Counter // logs that had to be recovered at start
 	Counts          Source[LogCounts]
-	Each            Source[iter.Seq[OneLog]]
+	Each            Source[iter.Seq[PartitionLog]]
 	Space           Source[[]DirSpace]
 }
 
@@ -22,8 +22,8 @@ type DirSpace struct {
 	Full                   bool // client writes are rejected
 }
 
-// OneLog describes the log of a partition.
-type OneLog struct {
+// PartitionLog describes the log of a partition.
+type PartitionLog struct {
 	Topic      string
 	Partition  int32
 	Bytes      int64
@@ -118,10 +118,10 @@ func (c *CleanerCounts) collect(out *emitter) {
 }
 
 // collectLogs reports every log by topic and partition.
-func collectLogs(out *emitter, each iter.Seq[OneLog]) {
-	desc := func(name, help string) func(v float64, l *OneLog, number string) {
+func collectLogs(out *emitter, each iter.Seq[PartitionLog]) {
+	desc := func(name, help string) func(v float64, l *PartitionLog, number string) {
 		d := out.desc("kafka_log_log_"+name, help, "topic", "partition")
-		return func(v float64, l *OneLog, number string) { out.value(d, v, l.Topic, number) }
+		return func(v float64, l *PartitionLog, number string) { out.value(d, v, l.Topic, number) }
 	}
 	size, segments := desc("size", "Size of the log in bytes."), desc("numlogsegments", "Number of segments in the log.")
 	start, end := desc("logstartoffset", "Log start offset."), desc("logendoffset", "Log end offset.")

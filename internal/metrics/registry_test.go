@@ -92,7 +92,7 @@ func TestNames(t *testing.T) {
 	r.Quorum.Commits.Observe(fixed(), 4*time.Millisecond)
 	r.Quorum.Appended.Add(fixed(), 7)
 	r.Quorum.NewLeaders.Inc()
-	r.Controller.Waited.Observe(time.Millisecond)
+	r.Controller.QueueTime.Observe(time.Millisecond)
 	r.Log.Counts.Set(func() metrics.LogCounts { return metrics.LogCounts{OfflineDirectories: 1, Bytes: 1 << 40} })
 	r.Server.Connections.Set(func() map[string]int { return map[string]int{"PLAINTEXT": 6} })
 	r.Share.Results[1].Add(8)

@@ -9,10 +9,10 @@ type Share struct {
 	// LockTimeouts counts acquisition locks that expired before an acknowledgement.
 	LockTimeouts Counter
 	DeadLetters  Counter // records written to dead-letter topics
-	// LostLetters counts batches that a dead-letter topic rejected with a non-retriable error.
-	LostLetters Counter
-	Counts      Source[ShareCounts]
-	Acquired    Source[[]AcquiredRecords]
+	// DroppedDeadLetters counts batches that a dead-letter topic rejected with a non-retriable error.
+	DroppedDeadLetters Counter
+	Counts             Source[ShareCounts]
+	Acquired           Source[[]AcquiredRecords]
 }
 
 // resultNames are Kafka's names of the acknowledgement types.
@@ -40,7 +40,7 @@ func (s *Share) collect(out *emitter) {
 		&s.LockTimeouts)
 	out.plainCounter("kafka_server_sharegroupmetrics_deadletterqueuerecordcount", "Records written to dead-letter topics.", &s.DeadLetters)
 	out.plainCounter("kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total",
-		"Batches that a dead-letter topic rejected with a non-retriable error.", &s.LostLetters)
+		"Batches that a dead-letter topic rejected with a non-retriable error.", &s.DroppedDeadLetters)
 	if c, ok := s.Counts.call(); ok {
 		out.gauge("kafka_server_sharesessioncache_sharesessionscount", "Share sessions on this broker.", c.Sessions)
 		out.gauge("kafka_server_sharesessioncache_sharepartitionscount", "Share partitions on this broker.", c.Partitions)

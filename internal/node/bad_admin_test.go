@@ -44,7 +44,7 @@ func TestMetadataServesManyUnknownNames(t *testing.T) {
 				t.Fatalf("version %d: %q: %v", version, *resp.Topics[i].Name, code.Name())
 			}
 		}
-		n.mustWork("83")
+		n.mustBeHealthy("83")
 	})
 }
 
@@ -67,10 +67,10 @@ func TestAutoCreateRejectsInvalidNames(t *testing.T) {
 				t.Errorf("version %d, %.40q: %v", version, *topic.Name, topic.ErrorCode.Name())
 			}
 		}
-		n.mustWork("hostile names")
+		n.mustBeHealthy("hostile names")
 	})
 	if count := n.publisher.Image().TopicCount(); count != 1 {
-		t.Errorf("%d topics, want %s alone", count, worksTopic)
+		t.Errorf("%d topics, want %s alone", count, healthCheckTopic)
 	}
 }
 
@@ -92,19 +92,19 @@ func TestAutoCreateIsLimitedPerRequest(t *testing.T) {
 	if count := n.publisher.Image().TopicCount(); count != 1 {
 		t.Errorf("%d topics were made", count)
 	}
-	n.mustWork("too many new topics")
+	n.mustBeHealthy("too many new topics")
 }
 
 func TestMetadataValidatesTopicNamesAndIDs(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
-	name := worksTopic
+	name := healthCheckTopic
 	id := n.publisher.Image().TopicByName(name).ID
 	n.everyVersion(wire.APIKeyMetadata, func(version int16) {
 		if version < 10 {
 			closedByNullName(n, version)
-			n.mustWork("84")
+			n.mustBeHealthy("84")
 			return
 		}
 		for what, topic := range map[string]wire.MetadataRequestTopic{
@@ -125,7 +125,7 @@ func TestMetadataValidatesTopicNamesAndIDs(t *testing.T) {
 				t.Errorf("version %d, %s: %v, want %v", version, what, code.Name(), want.Name())
 			}
 		}
-		n.mustWork("84")
+		n.mustBeHealthy("84")
 	})
 }
 
@@ -216,7 +216,7 @@ func TestPasswordConfigsAreNeverReturnedOrLogged(t *testing.T) {
 	if log := n.text.String(); strings.Contains(log, secret) || strings.Contains(log, dynamic) {
 		t.Error("a password was logged")
 	}
-	n.mustWork("85")
+	n.mustBeHealthy("85")
 }
 
 func TestInvalidScramCredentialsAreRejected(t *testing.T) {
@@ -247,7 +247,7 @@ func TestInvalidScramCredentialsAreRejected(t *testing.T) {
 			if code := resp.Results[0].ErrorCode; code != tc.want {
 				t.Errorf("%s, version %d: %v, want %v", tc.what, version, code.Name(), tc.want.Name())
 			}
-			n.mustWork("86 " + tc.what)
+			n.mustBeHealthy("86 " + tc.what)
 		}
 		described := roundTrip(n, &wire.DescribeUserScramCredentialsRequest{}, 0, &wire.DescribeUserScramCredentialsResponse{})
 		if len(described.Results) != 1 || described.Results[0].User != "u" {
@@ -278,7 +278,7 @@ func TestACLRequestsFailWithoutAuthorizer(t *testing.T) {
 			if code := resp.Results[0].ErrorCode; code != wire.SecurityDisabled {
 				t.Errorf("%s, version %d: %v", what, version, code.Name())
 			}
-			n.mustWork("87 " + what)
+			n.mustBeHealthy("87 " + what)
 		}
 	})
 }
@@ -289,13 +289,13 @@ func TestClientsCannotSendInterBrokerRequests(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
-	n.mustWork("before")
-	p := must(n.replicas.Find(n.publisher.Image(), worksTopic, 0))(t)
+	n.mustBeHealthy("before")
+	p := must(n.replicas.Find(n.publisher.Image(), healthCheckTopic, 0))(t)
 	end := p.HighWatermark()
 	n.everyVersion(wire.APIKeyOffsetForLeaderEpoch, func(version int16) {
 		req := &wire.OffsetForLeaderEpochRequest{ReplicaId: 1}
 		req.Topics = []wire.OffsetForLeaderEpochRequestOffsetForLeaderTopic{
-			{Topic: worksTopic, Partitions: []wire.OffsetForLeaderEpochRequestOffsetForLeaderPartition{{CurrentLeaderEpoch: -1, LeaderEpoch: 0}}},
+			{Topic: healthCheckTopic, Partitions: []wire.OffsetForLeaderEpochRequestOffsetForLeaderPartition{{CurrentLeaderEpoch: -1, LeaderEpoch: 0}}},
 		}
 		resp := roundTrip(n, req, version, &wire.OffsetForLeaderEpochResponse{})
 		if got := resp.Topics[0].Partitions[0]; got.ErrorCode != wire.None || got.EndOffset != end {
@@ -317,6 +317,6 @@ func TestClientsCannotSendInterBrokerRequests(t *testing.T) {
 			}
 			c.mustBeClosed(fmt.Sprintf("key %d version %d", key, version))
 		}
-		n.mustWork(fmt.Sprint("key ", key))
+		n.mustBeHealthy(fmt.Sprint("key ", key))
 	}
 }

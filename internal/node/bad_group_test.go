@@ -86,7 +86,7 @@ func TestEmptyGroupIDIsOnlyValidForOffsets(t *testing.T) {
 		if got != want {
 			t.Errorf("%s %d: %v, want %v", what, version, got.Name(), want.Name())
 		}
-		n.mustWork("90 " + what)
+		n.mustBeHealthy("90 " + what)
 	}
 	n.everyVersion(wire.APIKeyJoinGroup, func(v int16) {
 		check("JoinGroup", v, roundTrip(n, joinRequest(""), v, &wire.JoinGroupResponse{}).ErrorCode, wire.InvalidGroupId)
@@ -118,14 +118,14 @@ func TestEmptyGroupIDIsOnlyValidForOffsets(t *testing.T) {
 	})
 }
 
-// commit commits an offset for mustWork's topic without being a member.
+// commit commits an offset for mustBeHealthy's topic without being a member.
 func (r *running) commit(version int16, group string, offset int64) wire.ErrorCode {
 	r.t.Helper()
 	req := &wire.OffsetCommitRequest{}
 	req.SetDefaults()
 	req.GroupId = group
 	req.Topics = []wire.OffsetCommitRequestTopic{{
-		Name: worksTopic, TopicId: r.publisher.Image().TopicByName(worksTopic).ID,
+		Name: healthCheckTopic, TopicId: r.publisher.Image().TopicByName(healthCheckTopic).ID,
 		Partitions: []wire.OffsetCommitRequestPartition{{CommittedOffset: offset, CommittedLeaderEpoch: -1}},
 	}}
 	return roundTrip(r, req, version, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode
@@ -136,13 +136,13 @@ func (r *running) fetchOffset(version int16, group string) (int64, wire.ErrorCod
 	r.t.Helper()
 	req := &wire.OffsetFetchRequest{}
 	req.SetDefaults()
-	id := r.publisher.Image().TopicByName(worksTopic).ID
+	id := r.publisher.Image().TopicByName(healthCheckTopic).ID
 	req.GroupId = group
-	req.Topics = []wire.OffsetFetchRequestTopic{{Name: worksTopic, PartitionIndexes: []int32{0}}}
+	req.Topics = []wire.OffsetFetchRequestTopic{{Name: healthCheckTopic, PartitionIndexes: []int32{0}}}
 	g := wire.OffsetFetchRequestGroup{}
 	g.SetDefaults()
 	g.GroupId = group
-	g.Topics = []wire.OffsetFetchRequestTopics{{Name: worksTopic, TopicId: id, PartitionIndexes: []int32{0}}}
+	g.Topics = []wire.OffsetFetchRequestTopics{{Name: healthCheckTopic, TopicId: id, PartitionIndexes: []int32{0}}}
 	req.Groups = []wire.OffsetFetchRequestGroup{g}
 	resp := roundTrip(r, req, version, &wire.OffsetFetchResponse{})
 	if version >= 8 {
@@ -177,7 +177,7 @@ func TestUnusualGroupIDsAreTreatedAsData(t *testing.T) {
 				t.Errorf("version %d: described as %.20q, %v", version, got.GroupId, got.ErrorCode.Name())
 			}
 		}
-		n.mustWork("91")
+		n.mustBeHealthy("91")
 	})
 	if after := entries(t, n.dir); fmt.Sprint(before) != fmt.Sprint(after) {
 		t.Errorf("directories before %v, after %v", before, after)
@@ -202,7 +202,7 @@ func TestUnusualGroupIDsAreTreatedAsData(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.mustBeClosed(fmt.Sprint("a group id of a megabyte, version ", version))
-		n.mustWork("a megabyte")
+		n.mustBeHealthy("a megabyte")
 	})
 }
 
@@ -225,7 +225,7 @@ func TestJoinRejectsSessionTimeoutOutOfBounds(t *testing.T) {
 				t.Errorf("version %d, %d ms: %v", version, ms, code.Name())
 			}
 		}
-		n.mustWork("92")
+		n.mustBeHealthy("92")
 	})
 }
 
@@ -246,7 +246,7 @@ func TestJoinRejectsNegativeRebalanceTimeout(t *testing.T) {
 				t.Errorf("version %d, %d ms: %v, want %v", version, ms, code.Name(), want.Name())
 			}
 		}
-		n.mustWork("93")
+		n.mustBeHealthy("93")
 	})
 }
 
@@ -283,7 +283,7 @@ func TestJoinRejectsInconsistentProtocols(t *testing.T) {
 			}
 		}
 		n.mustBeMember(group, member)
-		n.mustWork("94")
+		n.mustBeHealthy("94")
 	})
 }
 
@@ -318,7 +318,7 @@ func TestOversizedMemberMetadataAndAssignmentsAreRejected(t *testing.T) {
 			t.Errorf("JoinGroup %d: %d MiB were allocated", version, used>>20)
 		}
 		n.mustBeMember(group, member)
-		n.mustWork("95")
+		n.mustBeHealthy("95")
 	})
 	n.everyVersion(wire.APIKeySyncGroup, func(version int16) {
 		group := fmt.Sprint("g95s-", version)
@@ -336,7 +336,7 @@ func TestOversizedMemberMetadataAndAssignmentsAreRejected(t *testing.T) {
 			t.Errorf("SyncGroup %d afterwards: %v", version, code.Name())
 		}
 		n.mustBeMember(group, joined)
-		n.mustWork("assignments")
+		n.mustBeHealthy("assignments")
 	})
 }
 
@@ -355,12 +355,12 @@ func TestEmbeddedProtocolIsPassedThroughUnchanged(t *testing.T) {
 			}
 			roundTrip(n, &wire.DescribeGroupsRequest{Groups: []string{req.GroupId}}, 5, &wire.DescribeGroupsResponse{})
 			del := roundTrip(n, &wire.OffsetDeleteRequest{
-				GroupId: req.GroupId, Topics: []wire.OffsetDeleteRequestTopic{{Name: worksTopic, Partitions: []wire.OffsetDeleteRequestPartition{{}}}},
+				GroupId: req.GroupId, Topics: []wire.OffsetDeleteRequestTopic{{Name: healthCheckTopic, Partitions: []wire.OffsetDeleteRequestPartition{{}}}},
 			}, 0, &wire.OffsetDeleteResponse{})
 			if del.ErrorCode != wire.None {
 				t.Errorf("OffsetDelete of a group with the metadata %x: %v", metadata, del.ErrorCode.Name())
 			}
 		}
-		n.mustWork("96")
+		n.mustBeHealthy("96")
 	})
 }

@@ -10,7 +10,7 @@ import (
 // consumerHeartbeat returns the heartbeat with which a member joins.
 func consumerHeartbeat(group, member string) *wire.ConsumerGroupHeartbeatRequest {
 	return &wire.ConsumerGroupHeartbeatRequest{
-		GroupId: group, MemberId: member, RebalanceTimeoutMs: 10_000, SubscribedTopicNames: []string{worksTopic},
+		GroupId: group, MemberId: member, RebalanceTimeoutMs: 10_000, SubscribedTopicNames: []string{healthCheckTopic},
 		TopicPartitions: []wire.ConsumerGroupHeartbeatRequestTopicPartitions{},
 	}
 }
@@ -47,7 +47,7 @@ func TestInvalidConsumerGroupHeartbeatsAreRejected(t *testing.T) {
 			if got := roundTrip(n, req, v, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode; got != tt.want {
 				t.Errorf("%s, version %d: %v, want %v", name, v, got.Name(), tt.want.Name())
 			}
-			n.mustWork("99 " + name)
+			n.mustBeHealthy("99 " + name)
 		})
 	}
 	// RE2 matches this in linear time, although it makes backtracking engines hang.
@@ -70,7 +70,7 @@ func TestWrongMemberEpochIsRejected(t *testing.T) {
 		}
 		commit := &wire.OffsetCommitRequest{GroupId: "g100", MemberId: "m", GenerationIdOrMemberEpoch: joined.MemberEpoch + off}
 		commit.Topics = []wire.OffsetCommitRequestTopic{
-			{Name: worksTopic, Partitions: []wire.OffsetCommitRequestPartition{{CommittedLeaderEpoch: -1}}},
+			{Name: healthCheckTopic, Partitions: []wire.OffsetCommitRequestPartition{{CommittedLeaderEpoch: -1}}},
 		}
 		if got := roundTrip(n, commit, 9, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode; got != wire.StaleMemberEpoch {
 			t.Errorf("commit %d epochs ahead: %v", off, got.Name())
@@ -78,5 +78,5 @@ func TestWrongMemberEpochIsRejected(t *testing.T) {
 	}
 	req := &wire.ConsumerGroupHeartbeatRequest{GroupId: "g100", MemberId: "stranger", MemberEpoch: 1, RebalanceTimeoutMs: -1}
 	mustEqual(t, roundTrip(n, req, 1, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode, wire.UnknownMemberId)
-	n.mustWork("100")
+	n.mustBeHealthy("100")
 }

@@ -21,7 +21,7 @@ func TestUnknownAndStaleMembersAreRejected(t *testing.T) {
 			t.Errorf("%s, version %d: %v, want %v", what, version, got.Name(), want.Name())
 		}
 		n.mustBeMember("g97", member)
-		n.mustWork("97 " + what)
+		n.mustBeHealthy("97 " + what)
 	}
 	n.everyVersion(wire.APIKeyJoinGroup, func(v int16) {
 		req := joinRequest("g97")
@@ -68,14 +68,14 @@ func TestUnknownAndStaleMembersAreRejected(t *testing.T) {
 	})
 }
 
-// commitAs commits offset 1 of mustWork's topic as a member.
+// commitAs commits offset 1 of mustBeHealthy's topic as a member.
 func (r *running) commitAs(version int16, group, member string, generation int32) wire.ErrorCode {
 	r.t.Helper()
 	req := &wire.OffsetCommitRequest{}
 	req.SetDefaults()
 	req.GroupId, req.MemberId, req.GenerationIdOrMemberEpoch = group, member, generation
 	req.Topics = []wire.OffsetCommitRequestTopic{{
-		Name: worksTopic, TopicId: r.publisher.Image().TopicByName(worksTopic).ID,
+		Name: healthCheckTopic, TopicId: r.publisher.Image().TopicByName(healthCheckTopic).ID,
 		Partitions: []wire.OffsetCommitRequestPartition{{CommittedOffset: 1, CommittedLeaderEpoch: -1}},
 	}}
 	return roundTrip(r, req, version, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode
@@ -112,12 +112,12 @@ func TestDuplicateStaticMemberFencesTheOlderOne(t *testing.T) {
 				t.Errorf("version %d, Heartbeat %d of the older one: %v", version, v, code.Name())
 			}
 		})
-		n.mustWork("instance")
+		n.mustBeHealthy("instance")
 	})
 }
 
 // TestAbandonedJoinsAddNoMembers verifies that a client that abandons its join leaves only a pending member ID.
-// group.TestPendingMemberIsForgotten verifies that the ID expires.
+// group.TestPendingMemberExpires verifies that the ID expires.
 func TestAbandonedJoinsAddNoMembers(t *testing.T) {
 	n := startForGroups(t, "group.max.size=3")
 	defer n.stop()
@@ -139,7 +139,7 @@ func TestAbandonedJoinsAddNoMembers(t *testing.T) {
 		if perJoin := used / uint64(joins); perJoin > 16<<10*detectorFactor {
 			t.Errorf("version %d: %d bytes for each join", version, perJoin)
 		}
-		n.mustWork("98")
+		n.mustBeHealthy("98")
 	})
 	described := roundTrip(n, &wire.DescribeGroupsRequest{Groups: []string{"g98"}}, 5, &wire.DescribeGroupsResponse{})
 	if got := described.Groups[0]; len(got.Members) != 0 {
@@ -158,7 +158,7 @@ func TestJoinEnforcesGroupMaxSize(t *testing.T) {
 			t.Errorf("version %d: %v", version, code.Name())
 		}
 		n.mustBeMember(group, member)
-		n.mustWork("group.max.size")
+		n.mustBeHealthy("group.max.size")
 	})
 }
 
@@ -166,7 +166,7 @@ func TestOffsetCommitRejectsUnknownPartitions(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
-	id := n.publisher.Image().TopicByName(worksTopic).ID
+	id := n.publisher.Image().TopicByName(healthCheckTopic).ID
 	n.everyVersion(wire.APIKeyOffsetCommit, func(version int16) {
 		unknown := wire.UnknownTopicOrPartition
 		if version >= 10 {
@@ -183,13 +183,13 @@ func TestOffsetCommitRejectsUnknownPartitions(t *testing.T) {
 			{"an unknown topic", "nope", wire.UUID{9}, 0, 1, unknown},
 			{"no topic", "", wire.ZeroUUID, 0, 1, unknown},
 			{"a hostile name", "../x", wire.UUID{8}, 0, 1, unknown},
-			{"an unknown partition", worksTopic, id, 7, 1, wire.UnknownTopicOrPartition},
-			{"partition -1", worksTopic, id, -1, 1, wire.UnknownTopicOrPartition},
-			{"the last partition", worksTopic, id, 1<<31 - 1, 1, wire.UnknownTopicOrPartition},
-			{"offset -1", worksTopic, id, 0, -1, wire.None}, // as in Kafka; kafkajs relies on it
-			{"the smallest offset", worksTopic, id, 0, -1 << 63, wire.None},
-			{"an offset beyond the log", worksTopic, id, 0, 1 << 40, wire.None},
-			{"the largest offset", worksTopic, id, 0, 1<<63 - 1, wire.None},
+			{"an unknown partition", healthCheckTopic, id, 7, 1, wire.UnknownTopicOrPartition},
+			{"partition -1", healthCheckTopic, id, -1, 1, wire.UnknownTopicOrPartition},
+			{"the last partition", healthCheckTopic, id, 1<<31 - 1, 1, wire.UnknownTopicOrPartition},
+			{"offset -1", healthCheckTopic, id, 0, -1, wire.None}, // as in Kafka; kafkajs relies on it
+			{"the smallest offset", healthCheckTopic, id, 0, -1 << 63, wire.None},
+			{"an offset beyond the log", healthCheckTopic, id, 0, 1 << 40, wire.None},
+			{"the largest offset", healthCheckTopic, id, 0, 1<<63 - 1, wire.None},
 		} {
 			req := &wire.OffsetCommitRequest{}
 			req.SetDefaults()
@@ -202,7 +202,7 @@ func TestOffsetCommitRejectsUnknownPartitions(t *testing.T) {
 				t.Errorf("%s, version %d: %v, want %v", tc.what, version, code.Name(), tc.want.Name())
 			}
 		}
-		n.mustWork("101")
+		n.mustBeHealthy("101")
 	})
 }
 
@@ -219,7 +219,7 @@ func TestOffsetCommitRejectsOversizedMetadata(t *testing.T) {
 			req.SetDefaults()
 			req.GroupId = "g102"
 			req.Topics = []wire.OffsetCommitRequestTopic{{
-				Name: worksTopic, TopicId: n.publisher.Image().TopicByName(worksTopic).ID,
+				Name: healthCheckTopic, TopicId: n.publisher.Image().TopicByName(healthCheckTopic).ID,
 				Partitions: []wire.OffsetCommitRequestPartition{{CommittedOffset: int64(length), CommittedLeaderEpoch: -1, CommittedMetadata: &text}},
 			}}
 			resp := roundTrip(n, req, version, &wire.OffsetCommitResponse{})
@@ -230,7 +230,7 @@ func TestOffsetCommitRejectsOversizedMetadata(t *testing.T) {
 		if offset, _ := n.fetchOffset(8, "g102"); offset != 4096 {
 			t.Errorf("version %d: offset %d is stored", version, offset)
 		}
-		n.mustWork("102")
+		n.mustBeHealthy("102")
 	})
 }
 
@@ -251,18 +251,18 @@ func TestGroupsAndOffsetsInUseCannotBeDeleted(t *testing.T) {
 				t.Errorf("version %d, %q: %v, want %v", version, r.GroupId, r.ErrorCode.Name(), want[r.GroupId].Name())
 			}
 		}
-		n.mustWork("103")
+		n.mustBeHealthy("103")
 	})
 	// Offsets of topics that a member subscribes to cannot be deleted.
 	subscribed := joinRequest("g103s")
-	subscribed.Protocols[0].Metadata = wire.AppendSubscription(nil, &wire.ConsumerProtocolSubscription{Topics: []string{worksTopic}}, 0)
+	subscribed.Protocols[0].Metadata = wire.AppendSubscription(nil, &wire.ConsumerProtocolSubscription{Topics: []string{healthCheckTopic}}, 0)
 	if code := n.join(9, subscribed).ErrorCode; code != wire.None {
 		t.Fatal(code.Name())
 	}
 	n.everyVersion(wire.APIKeyOffsetDelete, func(version int16) {
 		partitions := []wire.OffsetDeleteRequestPartition{{}, {PartitionIndex: 9}}
 		for group, want := range map[string]wire.ErrorCode{"g103s": wire.None, "nobody": wire.GroupIdNotFound, "": wire.InvalidGroupId} {
-			req := &wire.OffsetDeleteRequest{GroupId: group, Topics: []wire.OffsetDeleteRequestTopic{{Name: worksTopic, Partitions: partitions}}}
+			req := &wire.OffsetDeleteRequest{GroupId: group, Topics: []wire.OffsetDeleteRequestTopic{{Name: healthCheckTopic, Partitions: partitions}}}
 			resp := roundTrip(n, req, version, &wire.OffsetDeleteResponse{})
 			if resp.ErrorCode != want {
 				t.Errorf("version %d, %q: %v, want %v", version, group, resp.ErrorCode.Name(), want.Name())
@@ -274,7 +274,7 @@ func TestGroupsAndOffsetsInUseCannotBeDeleted(t *testing.T) {
 				}
 			}
 		}
-		n.mustWork("offsets")
+		n.mustBeHealthy("offsets")
 	})
 }
 
@@ -297,7 +297,7 @@ func TestFindCoordinatorRejectsUnknownKeyType(t *testing.T) {
 				t.Errorf("version %d, type %d: %v", version, keyType, code.Name())
 			}
 		}
-		n.mustWork("104")
+		n.mustBeHealthy("104")
 	})
 }
 
@@ -316,6 +316,6 @@ func TestConsumerGroupDescribeRejectsClassicGroup(t *testing.T) {
 			}
 		}
 		n.mustBeMember("g105", member)
-		n.mustWork("105")
+		n.mustBeHealthy("105")
 	})
 }

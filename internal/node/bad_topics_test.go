@@ -53,7 +53,7 @@ func TestCreateTopicsRejectsInvalidNames(t *testing.T) {
 		if code := roundTrip(n, createRequest(small(long)), version, &wire.CreateTopicsResponse{}).Topics[0].ErrorCode; code != wire.None {
 			t.Errorf("version %d, 249 characters: %v", version, code.Name())
 		}
-		n.mustWork("74")
+		n.mustBeHealthy("74")
 	})
 	after := slices.DeleteFunc(entries(t, n.dir), func(name string) bool { return strings.HasPrefix(name, "00000") })
 	if !slices.Equal(before, after) {
@@ -85,7 +85,7 @@ func TestCreateTopicsRejectsCollidingNames(t *testing.T) {
 				t.Errorf("version %d, %s: %v", version, name, code.Name())
 			}
 		}
-		n.mustWork("75")
+		n.mustBeHealthy("75")
 	})
 }
 
@@ -104,7 +104,7 @@ func TestTopicNamesMayDifferOnlyInCase(t *testing.T) {
 				t.Error(err)
 			}
 		}
-		n.mustWork("76")
+		n.mustBeHealthy("76")
 	})
 }
 
@@ -152,7 +152,7 @@ func TestCreateTopicsRejectsInvalidPartitionsAndReplicas(t *testing.T) {
 				t.Errorf("%s, version %d: %d bytes were allocated", tc.what, version, used)
 			}
 		}
-		n.mustWork("77")
+		n.mustBeHealthy("77")
 	})
 }
 
@@ -177,13 +177,13 @@ func TestCreatePartitionsRejectsInvalidRequests(t *testing.T) {
 			{"too few assignments", 3, []assignment{{BrokerIds: []int32{1}}}, wire.InvalidReplicaAssignment},
 		} {
 			req := &wire.CreatePartitionsRequest{TimeoutMs: 5000}
-			req.Topics = []wire.CreatePartitionsRequestCreatePartitionsTopic{{Name: worksTopic, Count: tc.count, Assignments: tc.on}}
+			req.Topics = []wire.CreatePartitionsRequestCreatePartitionsTopic{{Name: healthCheckTopic, Count: tc.count, Assignments: tc.on}}
 			resp := roundTrip(n, req, version, &wire.CreatePartitionsResponse{})
 			if code := resp.Results[0].ErrorCode; code != tc.want {
 				t.Errorf("%s, version %d: %v, want %v", tc.what, version, code.Name(), tc.want.Name())
 			}
 		}
-		n.mustWork("more partitions")
+		n.mustBeHealthy("more partitions")
 	})
 }
 
@@ -203,7 +203,7 @@ func TestCreateTopicsRejectsDuplicatesAndMetadataTopic(t *testing.T) {
 			got[good] != wire.None {
 			t.Errorf("version %d: %+v", version, got)
 		}
-		n.mustWork("78")
+		n.mustBeHealthy("78")
 	})
 }
 
@@ -240,7 +240,7 @@ func TestInvalidTopicConfigsAreRejected(t *testing.T) {
 		})
 		n.everyVersion(wire.APIKeyAlterConfigs, func(version int16) {
 			req := &wire.AlterConfigsRequest{Resources: []wire.AlterConfigsRequestAlterConfigsResource{{
-				ResourceType: 2, ResourceName: worksTopic,
+				ResourceType: 2, ResourceName: healthCheckTopic,
 				Configs: []wire.AlterConfigsRequestAlterableConfig{{Name: kv[0], Value: &kv[1]}},
 			}}}
 			if code := roundTrip(n, req, version, &wire.AlterConfigsResponse{}).Responses[0].ErrorCode; code != wire.InvalidConfig {
@@ -249,16 +249,16 @@ func TestInvalidTopicConfigsAreRejected(t *testing.T) {
 		})
 		n.everyVersion(wire.APIKeyIncrementalAlterConfigs, func(version int16) {
 			req := &wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{
-				ResourceType: 2, ResourceName: worksTopic,
+				ResourceType: 2, ResourceName: healthCheckTopic,
 				Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: kv[0], Value: &kv[1]}},
 			}}}
 			if code := roundTrip(n, req, version, &wire.IncrementalAlterConfigsResponse{}).Responses[0].ErrorCode; code != wire.InvalidConfig {
 				t.Errorf("%s, IncrementalAlterConfigs %d: %v", what, version, code.Name())
 			}
 		})
-		n.mustWork("79 " + what)
+		n.mustBeHealthy("79 " + what)
 	}
-	if configs := n.publisher.Image().Config(2, worksTopic); len(configs) > 0 {
+	if configs := n.publisher.Image().Config(2, healthCheckTopic); len(configs) > 0 {
 		t.Errorf("stored: %v", configs)
 	}
 }
@@ -287,7 +287,7 @@ func TestDeleteTopicsRejectsInvalidRequests(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
-	name, unknown := worksTopic, "nope"
+	name, unknown := healthCheckTopic, "nope"
 	id := n.publisher.Image().TopicByName(name).ID
 	n.everyVersion(wire.APIKeyDeleteTopics, func(version int16) {
 		if version < 6 {
@@ -301,7 +301,7 @@ func TestDeleteTopicsRejectsInvalidRequests(t *testing.T) {
 					t.Errorf("version %d, %q: %v", version, *r.Name, r.ErrorCode.Name())
 				}
 			}
-			n.mustWork("names")
+			n.mustBeHealthy("names")
 			return
 		}
 		type state = wire.DeleteTopicsRequestDeleteTopicState
@@ -326,7 +326,7 @@ func TestDeleteTopicsRejectsInvalidRequests(t *testing.T) {
 					t.Errorf("version %d, %s: %v, want %v", version, what, r.ErrorCode.Name(), tc.want.Name())
 				}
 			}
-			n.mustWork("81 " + what)
+			n.mustBeHealthy("81 " + what)
 		}
 	})
 }

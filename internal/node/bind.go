@@ -10,22 +10,22 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
-// bound is an open listener.
-type bound struct {
+// boundListener is an open listener.
+type boundListener struct {
 	config.Listener
 	socket net.Listener
 }
 
 // bindAll opens all listeners. If one fails, it closes the others.
-func (n *Node) bindAll(listeners []config.Listener) ([]bound, error) {
-	all := make([]bound, 0, len(listeners))
+func (n *Node) bindAll(listeners []config.Listener) ([]boundListener, error) {
+	all := make([]boundListener, 0, len(listeners))
 	for _, l := range listeners {
 		s, err := n.o.Listen(net.JoinHostPort(l.Host, strconv.Itoa(l.Port)))
 		if err != nil {
 			closeAll(all)
 			return nil, fmt.Errorf("Failed to listen on %s: %w", l, err)
 		}
-		all = append(all, bound{l, s})
+		all = append(all, boundListener{l, s})
 		if n.cfg.IsSet("socket.listen.backlog.size") {
 			if err := setBacklog(s, n.cfg.Int("socket.listen.backlog.size")); err != nil {
 				closeAll(all)
@@ -36,14 +36,14 @@ func (n *Node) bindAll(listeners []config.Listener) ([]bound, error) {
 	return all, nil
 }
 
-func closeAll(all []bound) {
+func closeAll(all []boundListener) {
 	for _, b := range all {
 		b.socket.Close()
 	}
 }
 
 // port returns the port that the listener is bound to.
-func (b bound) port() int {
+func (b boundListener) port() int {
 	_, text, err := net.SplitHostPort(b.socket.Addr().String())
 	port, err2 := strconv.Atoi(text)
 	if err != nil || err2 != nil {
@@ -54,7 +54,7 @@ func (b bound) port() int {
 
 // advertise completes the advertised listeners: it replaces port 0 with the bound port, and an empty host with the
 // machine's host name.
-func advertise(advertised []config.Listener, all []bound) ([]metadata.Endpoint, error) {
+func advertise(advertised []config.Listener, all []boundListener) ([]metadata.Endpoint, error) {
 	endpoints := make([]metadata.Endpoint, 0, len(advertised))
 	for _, l := range advertised {
 		for _, b := range all {

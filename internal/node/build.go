@@ -50,7 +50,7 @@ func (n *Node) buildBroker() {
 		FetchLimits:    replica.FetchLimits{MaxBytes: n.cfg.Int("fetch.max.bytes")},
 		ReplicaMetrics: &n.metrics.Replica, Metrics: &n.metrics.Topics, Log: n.logger(logging.Replica), Admit: n.space.Admit,
 	}
-	if !n.cfg.Alone() {
+	if !n.cfg.IsStandalone() {
 		o.Connect, o.AlterPartition, o.BrokerEpoch = n.connectLeader, n.channel.AlterPartition, n.brokerEpoch
 		o.Alive, o.Replication = n.alive, replicationConfig(n.cfg)
 		o.Replication.SessionTimeout = n.durationOr("broker.session.timeout.ms", defaultSessionMs) // the same timeout as in alive
@@ -88,7 +88,7 @@ func (n *Node) buildServers() {
 		Loggers: logging.LevelsOf(n.log), Logins: n.apiLogins(), Authorizer: n.security.Authorizer(),
 		Audit: n.logger(logging.Authorizer), Events: n.audit.Logger(), Log: n.logger(logging.API), CheckStores: n.security.CheckStores,
 	}
-	if !n.cfg.Alone() {
+	if !n.cfg.IsStandalone() {
 		n.forwarder = membership.NewForwarder(func() *peer.Conn {
 			return peer.NewConn(n.peerOptions("forwarding", membership.ForwardTimeout), n.channel.Address)
 		})

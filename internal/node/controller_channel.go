@@ -34,7 +34,7 @@ func (n *Node) becameActive() {
 
 // newVoter returns nil for a broker-only or standalone node.
 func (n *Node) newVoter(listeners []wire.ControllerRegistrationRequestListener) *membership.Voter {
-	if !n.isController() || n.cfg.Alone() {
+	if !n.isController() || n.cfg.IsStandalone() {
 		return nil
 	}
 	o := membership.VoterOptions{

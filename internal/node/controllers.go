@@ -62,7 +62,7 @@ func (n *Node) openController(plan bootstrap.Plan) (err error) {
 	o := n.quorumOptions(n.logger(logging.Quorum))
 	o.RaftID, o.Voters, o.Static, o.Rejoin = plan.RaftID, plan.Voters, plan.Static, plan.Rejoin
 	o.Role, o.Failed = relay, n.quorumFailed
-	if !n.cfg.Alone() {
+	if !n.cfg.IsStandalone() {
 		n.network = n.newNetwork()
 		o.Transport, o.Peers = n.network, n.network
 	}

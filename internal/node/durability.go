@@ -50,7 +50,7 @@ func (n *Node) fsyncs() bool {
 // acknowledged. It also guarantees that records acknowledged by a killed predecessor can no longer be lost; a
 // standalone node skips that case, because no other broker can replace it.
 func (n *Node) syncBeforeRegistration() error {
-	if n.cfg.Alone() && n.cfg.String(durabilityKey) != durableFsync {
+	if n.cfg.IsStandalone() && n.cfg.String(durabilityKey) != durableFsync {
 		return nil
 	}
 	if err := n.dirs.SyncAll(); err != nil {
@@ -62,7 +62,7 @@ func (n *Node) syncBeforeRegistration() error {
 // incarnation returns the incarnation ID with which this process registers. A directory that cannot store it goes
 // offline.
 func (n *Node) incarnation() wire.UUID {
-	if n.cfg.Alone() {
+	if n.cfg.IsStandalone() {
 		return bootstrap.NewUUID()
 	}
 	id, err := n.dirs.Registering(newID())
@@ -103,7 +103,7 @@ func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
 	n.log.Info("Writes are acknowledged "+map[bool]string{true: "after fsync", false: "from the page cache"}[fsync],
 		durabilityKey,
 		map[bool]string{true: durableFsync, false: "os"}[fsync])
-	if fsync && first && n.cfg.Alone() { // in a cluster, syncBeforeRegistration has already synced
+	if fsync && first && n.cfg.IsStandalone() { // in a cluster, syncBeforeRegistration has already synced
 		if err := n.dirs.SyncAll(); err != nil {
 			n.log.Error("Failed to sync the logs", "err", err) // the directory is offline
 		}
@@ -140,7 +140,7 @@ func (n *Node) noteRegistration(epoch int64) error {
 // claimLocked stores the broker epoch and whether all records acknowledged in that epoch are synced. The caller must
 // hold durability.mu.
 func (n *Node) claimLocked(fsync bool) error {
-	if n.cfg.Alone() {
+	if n.cfg.IsStandalone() {
 		n.dirs.SetBrokerEpoch(n.durability.epoch)
 		return nil
 	}

@@ -29,8 +29,8 @@ func groupConfig(cfg *config.Static) group.Config {
 		ConsumerRegexRefreshMs:          cfg.Long("group.consumer.regex.refresh.interval.ms"),
 		ShareMaxSize:                    cfg.Int("group.share.max.size"),
 		ShareInitializeRetryMs:          cfg.Long("group.share.initialize.retry.interval.ms"),
-		ConsumerUpgrade:                 migrates(cfg, "UPGRADE"),
-		ConsumerDowngrade:               migrates(cfg, "DOWNGRADE"),
+		ConsumerUpgrade:                 allowsMigration(cfg, "UPGRADE"),
+		ConsumerDowngrade:               allowsMigration(cfg, "DOWNGRADE"),
 	}
 }
 
@@ -43,8 +43,8 @@ func consumerAssignors(cfg *config.Static) []string {
 	return names
 }
 
-// migrates reports whether non-empty groups may migrate between protocols in the given direction.
-func migrates(cfg *config.Static, direction string) bool {
+// allowsMigration reports whether non-empty groups may migrate between protocols in the given direction.
+func allowsMigration(cfg *config.Static, direction string) bool {
 	policy := cfg.String("group.consumer.migration.policy")
 	return strings.EqualFold(policy, direction) || strings.EqualFold(policy, "BIDIRECTIONAL")
 }
@@ -133,9 +133,9 @@ func (n *Node) coordinatorOf(topic string) coordinator {
 	return nil
 }
 
-// coordinate notifies the coordinators of leadership changes in their topics and of deleted topics. It is a publisher
+// notifyCoordinators notifies the coordinators of leadership changes in their topics and of deleted topics. It is a publisher
 // step that runs after the replicas are updated.
-func (n *Node) coordinate(image *metadata.Image, delta *metadata.Delta) {
+func (n *Node) notifyCoordinators(image *metadata.Image, delta *metadata.Delta) {
 	for _, t := range delta.DeletedTopics {
 		if c := n.coordinatorOf(t.Name); c != nil {
 			for p := range t.Partitions() {
@@ -148,20 +148,20 @@ func (n *Node) coordinate(image *metadata.Image, delta *metadata.Delta) {
 	for _, t := range delta.CreatedTopics {
 		if c := n.coordinatorOf(t.Name); c != nil {
 			for p := range t.Partitions() {
-				n.coordinatePartition(c, image, t, p)
+				n.notifyCoordinator(c, image, t, p)
 			}
 		}
 	}
 	for _, changed := range delta.ChangedTopics {
 		if c := n.coordinatorOf(changed.New.Name); c != nil {
 			for _, p := range changed.Partitions {
-				n.coordinatePartition(c, image, changed.New, p)
+				n.notifyCoordinator(c, image, changed.New, p)
 			}
 		}
 	}
 }
 
-func (n *Node) coordinatePartition(c coordinator, image *metadata.Image, t *metadata.Topic, number int32) {
+func (n *Node) notifyCoordinator(c coordinator, image *metadata.Image, t *metadata.Topic, number int32) {
 	partition, err := n.replicas.FindByID(image, t.ID, number)
 	if err != nil {
 		c.Resigned(number)

@@ -42,13 +42,13 @@ func (n *Node) join(ctx context.Context) error {
 		})
 		strays := directories.NewStrays(n.log, n.dirs, n.cfg.NodeID(), func() bool { return n.metadataLog.Mode().Recoveries > 0 })
 		n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
-			n.reconfigure, strays.Step, n.replicas.Apply, n.coordinate,
+			n.reconfigure, strays.Step, n.replicas.Apply, n.notifyCoordinators,
 			n.countElections, n.logReplicaChanges, n.snapshots.step, n.trimmer.step, n.confirmShutdowns,
 			n.assigner.Step, n.logEnds.Step, n.logIneffectiveConfigs,
 		}
 	}
 	switch {
-	case !n.isController() || n.cfg.Alone():
+	case !n.isController() || n.cfg.IsStandalone():
 	case n.quorum == nil:
 		n.publisher.seen = n.joinQuorum
 	default:
@@ -77,7 +77,7 @@ func (n *Node) join(ctx context.Context) error {
 		return err
 	}
 	n.dirs.StartScrubber()
-	if !n.cfg.Alone() {
+	if !n.cfg.IsStandalone() {
 		n.hanging.Start()
 	}
 	return nil
@@ -86,7 +86,7 @@ func (n *Node) join(ctx context.Context) error {
 // prepareRegistration creates the registrar without starting it.
 func (n *Node) prepareRegistration() error {
 	heartbeatMs, sessionMs := int64(defaultHeartbeatMs), int64(defaultSessionMs)
-	if n.cfg.Alone() {
+	if n.cfg.IsStandalone() {
 		heartbeatMs, sessionMs = standaloneHeartbeatMs, 3*standaloneHeartbeatMs
 	}
 	n.registrar = membership.NewRegistrar(membership.RegistrarOptions{

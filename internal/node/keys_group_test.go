@@ -24,7 +24,7 @@ var groupKeys = []keyCheck{
 	{"offsets.topic.compression.codec", withNode("1", func(t *testing.T, n *running) {
 		offsets := kadm.Offsets{}
 		offsets.AddOffset("t", 0, 1, -1)
-		n.make(t, "t")
+		n.createTopic(t, "t")
 		must(n.client().CommitOffsets(limit(t), "g", offsets))(t)
 		mustEqual(t, offsetsCodecs(t, n)[batch.Gzip] > 0, true)
 	})},

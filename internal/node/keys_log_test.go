@@ -47,7 +47,7 @@ var logKeys = []keyCheck{
 	{"num.recovery.threads.per.data.dir", withNode("7", fieldIs("dirs.cfg.RecoveryThreads", "7"))},
 
 	// Topics.
-	{"num.partitions", withNode("3", func(t *testing.T, n *running) { mustEqual(t, n.make(t, "t").PartitionCount(), 3) })},
+	{"num.partitions", withNode("3", func(t *testing.T, n *running) { mustEqual(t, n.createTopic(t, "t").PartitionCount(), 3) })},
 	{"default.replication.factor", withNode("2", rejectsTopic(wire.InvalidReplicationFactor))},
 	{"auto.create.topics.enable", withNode("false", createsNothing)},
 	{"delete.topic.enable", withNode("false", deletesNothing)},
@@ -173,8 +173,8 @@ func hasFile(path string) func(*testing.T, *running) {
 	}
 }
 
-// make creates a topic with the cluster's defaults.
-func (r *running) make(t *testing.T, name string) *metadata.Topic {
+// createTopic creates a topic with the cluster's defaults.
+func (r *running) createTopic(t *testing.T, name string) *metadata.Topic {
 	t.Helper()
 	must(r.client().CreateTopic(limit(t), -1, -1, nil, name))(t)
 	return r.Image().TopicByName(name)

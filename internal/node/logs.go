@@ -16,7 +16,7 @@ type replicaLogs struct {
 // Create implements replica.Logs. A directory that belongs to another topic of the same name is renamed, never deleted:
 // the metadata determines which topic ID is current.
 func (r replicaLogs) Create(
-	tp commitlog.TopicPartition, topicID [16]byte, home logdir.Home, cfg *commitlog.Config,
+	tp commitlog.TopicPartition, topicID [16]byte, home logdir.DirAssignment, cfg *commitlog.Config,
 ) (*commitlog.Log, error) {
 	log, err := r.Dirs.Create(tp, topicID, home, cfg)
 	if errors.Is(err, logdir.ErrExists) {

@@ -145,10 +145,10 @@ func TestWaitingFetchesAreCounted(t *testing.T) {
 	p := wire.FetchRequestFetchPartition{}
 	p.SetDefaults()
 	p.PartitionMaxBytes = 1 << 20
-	req.Topics = []wire.FetchRequestFetchTopic{{Topic: worksTopic, Partitions: []wire.FetchRequestFetchPartition{p}}}
+	req.Topics = []wire.FetchRequestFetchTopic{{Topic: healthCheckTopic, Partitions: []wire.FetchRequestFetchPartition{p}}}
 	c := n.raw()
 	c.send(req, 12)
 	eventually(t, "the fetch is counted", func() bool { return n.replicaCounts().WaitingFetches == 1 })
-	n.mustWork("a record comes")
+	n.mustBeHealthy("a record comes")
 	eventually(t, "it is counted no more", func() bool { return n.replicaCounts().WaitingFetches == 0 })
 }

@@ -53,7 +53,7 @@ type Node struct {
 	// observeClients is set by ObserveClientsWith.
 	observeClients atomic.Pointer[func(*health.Observations)]
 
-	listeners, controllerListeners []bound
+	listeners, controllerListeners []boundListener
 	security                       *security.Listeners
 	audit                          *logging.AuditFile // nil without audit.log.file
 

@@ -35,7 +35,7 @@ func (n *Node) cordonedDirs() []wire.UUID {
 
 // watchDisks sets up detection of hung disks, if other brokers can replace this one.
 func (n *Node) watchDisks() {
-	if n.cfg.Alone() || !n.isBroker() {
+	if n.cfg.IsStandalone() || !n.isBroker() {
 		return
 	}
 	session := n.durationOr("broker.session.timeout.ms", defaultSessionMs)

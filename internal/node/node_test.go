@@ -35,8 +35,8 @@ func TestStartAndClose(t *testing.T) {
 	}
 }
 
-// TestRestartKeepsEverything verifies that topics, configs, records, offsets and the cluster ID survive a restart.
-func TestRestartKeepsEverything(t *testing.T) {
+// TestStateSurvivesRestart verifies that topics, configs, records, offsets and the cluster ID survive a restart.
+func TestStateSurvivesRestart(t *testing.T) {
 	t.Parallel()
 	dir, ctx := t.TempDir(), limit(t)
 	n := start(t, dir)

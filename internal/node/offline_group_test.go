@@ -29,7 +29,7 @@ func TestFailedDirectoryResignsCoordinator(t *testing.T) {
 		return nil
 	}), "offsets.topic.num.partitions=8")
 	defer b.stop()
-	b.create(worksTopic)
+	b.create(healthCheckTopic)
 	b.client().FindGroupCoordinators(limit(t), "g0") // creates __consumer_offsets
 	var groups []string
 	for i := range 20 {

@@ -105,11 +105,11 @@ func (r *running) everyVersion(key int16, fn func(version int16)) {
 	r.t.Fatalf("the node does not serve key %d", key)
 }
 
-// worksTopic is the topic that mustWork writes to.
-const worksTopic = "works"
+// healthCheckTopic is the topic that mustBeHealthy writes to.
+const healthCheckTopic = "works"
 
-// mustWork checks that the next valid request on a new connection works.
-func (r *running) mustWork(what string) {
+// mustBeHealthy checks that the next valid request on a new connection works.
+func (r *running) mustBeHealthy(what string) {
 	r.t.Helper()
 	req := &wire.ProduceRequest{}
 	req.SetDefaults()
@@ -117,7 +117,7 @@ func (r *running) mustWork(what string) {
 	b := batch.NewBuilder(batch.NoProducer())
 	b.Append(time.Now().UnixMilli(), []byte("k"), []byte("v"))
 	req.TopicData = []wire.ProduceRequestTopicProduceData{{
-		Name: worksTopic, PartitionData: []wire.ProduceRequestPartitionProduceData{{Records: b.Build(nil)}},
+		Name: healthCheckTopic, PartitionData: []wire.ProduceRequestPartitionProduceData{{Records: b.Build(nil)}},
 	}}
 	resp := roundTrip(r, req, 9, &wire.ProduceResponse{})
 	if code := resp.Responses[0].PartitionResponses[0].ErrorCode; code != wire.None {
@@ -125,11 +125,11 @@ func (r *running) mustWork(what string) {
 	}
 }
 
-// startForBadInput starts a node with mustWork's topic.
+// startForBadInput starts a node with mustBeHealthy's topic.
 func startForBadInput(t *testing.T, more ...string) *running {
 	t.Helper()
 	n := start(t, t.TempDir(), more...)
-	must(n.client().CreateTopic(limit(t), 1, 1, nil, worksTopic))(t)
+	must(n.client().CreateTopic(limit(t), 1, 1, nil, healthCheckTopic))(t)
 	return n
 }
 

@@ -138,8 +138,8 @@ func TestExpiredSessionRequiresReauthenticationAsSameUser(t *testing.T) {
 	other.mustBeClosed("another user")
 }
 
-// TestBareTokens verifies that after SaslHandshake v0, tokens are exchanged without request headers.
-func TestBareTokens(t *testing.T) {
+// TestRawSASLTokens verifies that after SaslHandshake v0, tokens are exchanged without request headers.
+func TestRawSASLTokens(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), withLogins()...)
 	defer n.stop()

@@ -119,11 +119,11 @@ func (n *Node) Close() error {
 	}
 	approved := false
 	if n.serving.Load() && n.registrar != nil && usesControlledShutdown(n.cfg) {
-		approved = n.registrar.Leave(handoverTimeout)
+		approved = n.registrar.ControlledShutdown(handoverTimeout)
 	}
 	n.stopServer(max(minRequestGrace, requestsDeadline-time.Since(begin)))
 	if approved && n.isController() {
-		membership.AwaitLeaving(n.publisher, n.cfg.NodeID(), controllerDeadline-time.Since(begin))
+		membership.AwaitOtherShutdowns(n.publisher, n.cfg.NodeID(), controllerDeadline-time.Since(begin))
 	}
 	if !n.serving.Load() {
 		closeAll(n.listeners)
@@ -233,5 +233,5 @@ func (n *Node) stopController() (errs []error) {
 
 // usesControlledShutdown reports whether the broker performs a controlled shutdown.
 func usesControlledShutdown(cfg *config.Static) bool {
-	return !cfg.Alone() && cfg.Bool("controlled.shutdown.enable")
+	return !cfg.IsStandalone() && cfg.Bool("controlled.shutdown.enable")
 }

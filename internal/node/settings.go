@@ -101,7 +101,7 @@ func (n *Node) brokerConfigsIn(image *metadata.Image) *brokerConfigs {
 		return last
 	}
 	c := &brokerConfigs{cluster: cluster, broker: broker}
-	c.effective, c.ignored = config.InForce(n.cfg, cluster, broker)
+	c.effective, c.ignored = config.ResolveEffective(n.cfg, cluster, broker)
 	n.brokerConfigs.Store(c)
 	return c
 }
@@ -121,7 +121,7 @@ func (n *Node) logIgnored(ignored []config.Ignored) {
 		}
 		n.log.Error(fmt.Sprintf("Ignoring stored dynamic config %s=%s: %s %s To remove it, run: kafka-configs --alter --entity-type "+
 			"brokers %s --delete-config %s",
-			i.Name, i.Value, sentence(i.Why), fallback, entity, i.Name))
+			i.Name, i.Value, errorSentence(i.Reason), fallback, entity, i.Name))
 	}
 }
 
@@ -171,8 +171,8 @@ func (n *Node) logByReason(source string, idle map[string][]string) {
 	}
 }
 
-// sentence returns the text of err with a trailing period.
-func sentence(err error) string { return strings.TrimSuffix(err.Error(), ".") + "." }
+// errorSentence returns the text of err with a trailing period.
+func errorSentence(err error) string { return strings.TrimSuffix(err.Error(), ".") + "." }
 
 // topicSettings returns the effective settings of a topic on this broker.
 func (n *Node) topicSettings(image *metadata.Image, topic string) config.TopicSettings {

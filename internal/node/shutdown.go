@@ -32,7 +32,7 @@ const (
 // confirmShutdowns is a publisher step. A broker may shut down once all others have confirmed that they know the new
 // leaders. This step sends the confirmation immediately instead of with the next regular heartbeat.
 func (n *Node) confirmShutdowns(image *metadata.Image, _ *metadata.Delta) {
-	if membership.OthersLeave(image, n.cfg.NodeID()) {
+	if membership.OthersShuttingDown(image, n.cfg.NodeID()) {
 		n.heartbeatNow()
 	}
 }

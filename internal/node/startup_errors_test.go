@@ -64,8 +64,8 @@ func TestUnknownKeysAreLogged(t *testing.T) {
 	}
 }
 
-// TestEveryoneIsAllowed covers the three class names of Kafka's authorizer. A standalone node logs no warning.
-func TestEveryoneIsAllowed(t *testing.T) {
+// TestAllowEveryoneIfNoACLFound covers the three class names of Kafka's authorizer. A standalone node logs no warning.
+func TestAllowEveryoneIfNoACLFound(t *testing.T) {
 	t.Parallel()
 	for _, class := range []string{
 		"org.apache.kafka.metadata.authorizer.StandardAuthorizer", "kafka.security.authorizer.AclAuthorizer",

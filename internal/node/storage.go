@@ -54,7 +54,7 @@ func (n *Node) logDirConfig() logdir.Config {
 		Cleaner:                 cleanerConfig(n.cfg, n.effective.Load()),
 		ScrubBytesPerSecond:     n.cfg.Long("log.scrub.bytes.per.second"),
 		ScrubInterval:           time.Duration(n.cfg.Long("log.scrub.interval.ms")) * time.Millisecond,
-		Replicated:              !n.cfg.Alone(),
+		Replicated:              !n.cfg.IsStandalone(),
 		MaxOpenFiles:            n.descriptors.files,
 		Machine:                 n.o.Machine, OnFailure: n.directoryFailed, FlushTimes: &n.metrics.Log.Flush,
 		Logger: n.logger(logging.Logs), NewID: newID, Admit: n.space.Admit,

@@ -17,9 +17,9 @@ type Conn struct {
 	o       Options
 	address func() (string, bool)
 
-	// turn is a semaphore of capacity 1 that is held during a request and guards the fields below. It is a channel
+	// sem is a semaphore of capacity 1 that is held during a request and guards the fields below. It is a channel
 	// rather than a mutex, so that Close can interrupt waiters.
-	turn    chan struct{}
+	sem     chan struct{}
 	out     []byte
 	in      frameReader
 	at      string       // the address of nc, or of the last dial
@@ -41,7 +41,7 @@ type Conn struct {
 func NewConn(o Options, address func() (string, bool)) *Conn {
 	o = o.withDefaults()
 	return &Conn{
-		o: o, address: address, turn: make(chan struct{}, 1), done: make(chan struct{}),
+		o: o, address: address, sem: make(chan struct{}, 1), done: make(chan struct{}),
 		in:   frameReader{maxBytes: o.MaxResponseBytes},
 		wait: backoff{min: o.MinBackoff, max: o.MaxBackoff},
 	}
@@ -52,8 +52,8 @@ func NewConn(o Options, address func() (string, bool)) *Conn {
 // sent. After any other error, it may have been processed.
 func (c *Conn) RoundTrip(req wire.Request, version int16, resp wire.Message) error {
 	select {
-	case c.turn <- struct{}{}:
-		defer func() { <-c.turn }()
+	case c.sem <- struct{}{}:
+		defer func() { <-c.sem }()
 	case <-c.done:
 		return ErrClosed
 	}

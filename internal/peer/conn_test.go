@@ -50,9 +50,9 @@ func TestOverLoopback(t *testing.T) {
 	}
 }
 
-// TestIdleConnectionThatWasClosed verifies that a connection closed by the peer is not used for another request, whose
+// TestClosedIdleConnectionIsRedialed verifies that a connection closed by the peer is not used for another request, whose
 // outcome would be unknown.
-func TestIdleConnectionThatWasClosed(t *testing.T) {
+func TestClosedIdleConnectionIsRedialed(t *testing.T) {
 	a := newFakeServer(t)
 	address, _ := listenLoopback(t, a)
 	c := NewConn(Options{}, at(address))
@@ -79,7 +79,7 @@ func TestConcurrentCallers(t *testing.T) {
 	wg.Wait()
 }
 
-func TestBackoffGrowsAndEnds(t *testing.T) {
+func TestBackoffGrowsAndResets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newFakeServer(t)
 		dial := refuse

@@ -16,16 +16,16 @@ type reply func(nc net.Conn, h wire.RequestHeader, req *wire.FindCoordinatorRequ
 
 // fakeServer is a fake server. It responds to FindCoordinator with the requested key as the host.
 type fakeServer struct {
-	t     *testing.T
-	mu    sync.Mutex
-	reply reply
-	conns []net.Conn
-	came  chan struct{} // receives one item per connection, unless it is full
-	wg    sync.WaitGroup
+	t         *testing.T
+	mu        sync.Mutex
+	reply     reply
+	conns     []net.Conn
+	connected chan struct{} // receives one item per connection, unless it is full
+	wg        sync.WaitGroup
 }
 
 func newFakeServer(t *testing.T) *fakeServer {
-	a := &fakeServer{t: t, came: make(chan struct{}, 100)}
+	a := &fakeServer{t: t, connected: make(chan struct{}, 100)}
 	a.on(a.echo)
 	t.Cleanup(func() {
 		a.breakAll()
@@ -70,7 +70,7 @@ func (a *fakeServer) accept(nc net.Conn) {
 	a.wg.Add(1)
 	go a.run(nc)
 	select {
-	case a.came <- struct{}{}:
+	case a.connected <- struct{}{}:
 	default:
 	}
 }

@@ -28,8 +28,8 @@ func openTestPipe(t *testing.T, o Options, address string) (*Pipe, *[]string) {
 	return p, &hosts
 }
 
-// TestRequestsDoNotWait verifies that all requests are sent before the first response arrives.
-func TestRequestsDoNotWait(t *testing.T) {
+// TestPipeDoesNotWaitForResponses verifies that all requests are sent before the first response arrives.
+func TestPipeDoesNotWaitForResponses(t *testing.T) {
 	a := newFakeServer(t)
 	var held []wire.RequestHeader
 	last := make(chan struct{})
@@ -66,7 +66,7 @@ func TestPipeReportsLossImmediately(t *testing.T) {
 	p, _ := openTestPipe(t, Options{OnLost: func(err error) { told <- err }}, address)
 	defer p.Close()
 	p.Write(&wire.FindCoordinatorRequest{})
-	<-a.came
+	<-a.connected
 	stop()
 	a.breakAll()
 	if err := <-told; !lost(err) {
@@ -89,8 +89,8 @@ func TestPipeCloseIsNotReportedAsLoss(t *testing.T) {
 	}
 }
 
-// TestFrozenReaderEndsThePipe verifies that a write times out if the peer stops reading.
-func TestFrozenReaderEndsThePipe(t *testing.T) {
+// TestPipeFailsWhenPeerStopsReading verifies that a write times out if the peer stops reading.
+func TestPipeFailsWhenPeerStopsReading(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
 		defer far.Close()

@@ -9,8 +9,8 @@ import (
 // a long time on a slow link, but cannot stall.
 type progressConn struct {
 	net.Conn
-	limit time.Duration
-	moved bool // data has been read since the deadline was set
+	limit      time.Duration
+	progressed bool // data has been read since the deadline was set
 }
 
 // writeStepBytes is the size of the chunks in which a request is written. Each chunk gets the full timeout.
@@ -18,7 +18,7 @@ const writeStepBytes = 64 << 10
 
 // begin sets the deadline for a request and the first part of its response.
 func (p *progressConn) begin() error {
-	p.moved = false
+	p.progressed = false
 	return p.SetDeadline(time.Now().Add(p.limit))
 }
 
@@ -41,12 +41,12 @@ func (p *progressConn) Write(b []byte) (n int, err error) {
 
 // Read extends the deadline before every read but the first.
 func (p *progressConn) Read(b []byte) (int, error) {
-	if p.moved {
+	if p.progressed {
 		if err := p.SetReadDeadline(time.Now().Add(p.limit)); err != nil {
 			return 0, err
 		}
 	}
-	p.moved = true
+	p.progressed = true
 	return p.Conn.Read(b)
 }
 

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// maxLed is the number of this node's most recent leader epochs for which the committed offset is retained.
-	maxLed = 4
+	// maxLeaderships is the number of this node's most recent leader epochs for which the committed offset is retained.
+	maxLeaderships = 4
 	// cacheBytes is how much of the applied log stays in memory, for followers that are slightly
 	// behind.
 	cacheBytes = 512 << 10
@@ -47,8 +47,8 @@ func (q *Quorum) applyLocked(m *raftpb.Message) {
 // commitLocked advances the committed offset of each epoch in which this node was the leader. An entry with a higher
 // term freezes that offset, because the rest of the log was written by another leader.
 func (q *Quorum) commitLocked(term uint64) {
-	for i := range q.led {
-		l := &q.led[i]
+	for i := range q.leaderships {
+		l := &q.leaderships[i]
 		if uint64(l.epoch) < term {
 			l.ended = true
 		}

@@ -39,16 +39,16 @@ func TestLinger(t *testing.T) {
 	})
 }
 
-// blackHole is a Transport that drops all messages and counts the elections that the node starts.
-type blackHole struct{ candidacies atomic.Int64 }
+// discardTransport is a Transport that drops all messages and counts the elections that the node starts.
+type discardTransport struct{ candidacies atomic.Int64 }
 
-func (n *blackHole) Send(msgs []*raftpb.Message) {
+func (n *discardTransport) Send(msgs []*raftpb.Message) {
 	if msgs[0].GetType() == raftpb.MsgPreVote {
 		n.candidacies.Add(1)
 	}
 }
 
-func (n *blackHole) FetchSnapshot(uint64, SnapshotID, int64, int) ([]byte, int64, error) {
+func (n *discardTransport) FetchSnapshot(uint64, SnapshotID, int64, int) ([]byte, int64, error) {
 	return nil, 0, errors.New("unreachable")
 }
 
@@ -56,7 +56,7 @@ func (n *blackHole) FetchSnapshot(uint64, SnapshotID, int64, int) ([]byte, int64
 func TestElectionBackoff(t *testing.T) {
 	stands := func(backoff time.Duration) (times int64) {
 		synctest.Test(t, func(t *testing.T) {
-			others := &blackHole{}
+			others := &discardTransport{}
 			o := aloneOptions(t, vfs.NewMem())
 			o.Voters, o.Transport, o.ElectionBackoff = testMembers(3), others, backoff
 			n := mustOpen(t, o)

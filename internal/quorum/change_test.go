@@ -123,10 +123,10 @@ func TestLeaderIsRemovedWhileItWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cryptotest.SetGlobalRandom(t, 7)
 		c := newCluster(t, 3, 7)
-		stalls := map[uint64]*staller{}
+		stalls := map[uint64]*stallInjector{}
 		c.tune = func(o *Options) {
 			id := InitialRaftID(o.NodeID)
-			stalls[id] = &staller{}
+			stalls[id] = &stallInjector{}
 			o.FS = vfs.NewErrorFS(c.disks[id], stalls[id].inject)
 		}
 		for _, id := range c.ids {
@@ -262,7 +262,7 @@ func TestDirectoriesAreShared(t *testing.T) {
 }
 
 // A sole leader runs no timer. Adding a second voter restarts it.
-func TestLoneLeaderDoesNotTick(t *testing.T) {
+func TestSoleVoterDoesNotTick(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := aloneOptions(t, vfs.NewMem())
 		o.Transport = &link{net: newNetwork(1), self: 2, dir: o.DirectoryID}

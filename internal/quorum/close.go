@@ -17,7 +17,7 @@ func (q *Quorum) Close() error {
 	}
 	q.closing = true
 	q.mu.Unlock()
-	q.handOver()
+	q.transferLeadership()
 	q.mu.Lock()
 	q.stopped = true
 	if q.ticker != nil {
@@ -47,9 +47,9 @@ func (q *Quorum) Close() error {
 	return q.disk.close(clean)
 }
 
-// handOver makes the role resign, transfers leadership if an active follower exists, and waits for the transfer to
+// transferLeadership makes the role resign, transfers leadership if an active follower exists, and waits for the transfer to
 // finish or time out.
-func (q *Quorum) handOver() {
+func (q *Quorum) transferLeadership() {
 	var handed chan struct{}
 	_ = q.drive(func() error {
 		to := q.successorLocked()
@@ -57,7 +57,7 @@ func (q *Quorum) handOver() {
 			return nil
 		}
 		handed = make(chan struct{})
-		q.handed, q.handingTo = handed, to
+		q.transferDone, q.transferTarget = handed, to
 		q.rn.TransferLeader(to)
 		return nil
 	})

@@ -101,7 +101,7 @@ func TestLeaderDies(t *testing.T) {
 }
 
 // A clean shutdown transfers leadership without waiting for an election timeout.
-func TestLeaderHandsOver(t *testing.T) {
+func TestLeadershipTransfer(t *testing.T) {
 	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		for range 4 {
 			leader, epoch := c.leader()

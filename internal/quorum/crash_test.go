@@ -17,19 +17,19 @@ import (
 
 var errFrozen = errors.New("the machine is dead")
 
-// fuse is a file system that fails from its nth modification on.
-type fuse struct {
-	mu    sync.Mutex
-	armed bool
-	left  int  // modifications left until it fails
-	torn  bool // the last write is only partly done
-	blown bool
+// failingFS is a file system that fails from its nth modification on.
+type failingFS struct {
+	mu     sync.Mutex
+	armed  bool
+	left   int  // modifications left until it fails
+	torn   bool // the last write is only partly done
+	failed bool
 }
 
-func (f *fuse) inject(op vfs.Op, _ string) error {
+func (f *failingFS) inject(op vfs.Op, _ string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.blown {
+	if f.failed {
 		return errFrozen
 	}
 	if !f.armed || !op.Changes() {
@@ -38,17 +38,17 @@ func (f *fuse) inject(op vfs.Op, _ string) error {
 	if f.left--; f.left > 0 {
 		return nil
 	}
-	f.blown = true
+	f.failed = true
 	if f.torn && op == vfs.OpWrite {
 		return vfs.ErrTorn
 	}
 	return errFrozen
 }
 
-func (f *fuse) isBlown() bool {
+func (f *failingFS) hasFailed() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.blown
+	return f.failed
 }
 
 // crashKinds returns crash options that simulate a power failure, a killed process, and cases in between.
@@ -69,15 +69,15 @@ func crashKinds(seed uint64) map[string]vfs.CrashOptions {
 	}
 }
 
-// life tracks the records that a single voter has acknowledged across restarts.
-type life struct {
+// voterHistory tracks the records that a single voter has acknowledged across restarts.
+type voterHistory struct {
 	epoch int32 // the latest epoch in which it was the leader
 	acked []string
 }
 
 // live opens the voter, checks the previously acknowledged records, and writes new ones until it is done or its disk
 // fails.
-func (l *life) live(t *testing.T, o Options, n int) {
+func (l *voterHistory) live(t *testing.T, o Options, n int) {
 	node, err := openNode(t, o)
 	if err != nil {
 		if !errors.Is(err, errFrozen) {
@@ -124,7 +124,7 @@ func (l *life) live(t *testing.T, o Options, n int) {
 
 // check expects all acknowledged values in order. Values with an unknown outcome may be
 // between them. It returns false if the disk has failed in the meantime.
-func (l *life) check(t *testing.T, node *node) bool {
+func (l *voterHistory) check(t *testing.T, node *node) bool {
 	got, err := node.readValues()
 	if errors.Is(err, errFrozen) {
 		return false
@@ -167,19 +167,19 @@ func TestSoleVoterIsKilledAtEveryOperation(t *testing.T) {
 
 // killAloneAt returns true if the scenario ends before the disk fails.
 func killAloneAt(t *testing.T, at int, torn bool) bool {
-	disk, f := vfs.NewMem(), &fuse{armed: true, left: at, torn: torn}
+	disk, f := vfs.NewMem(), &failingFS{armed: true, left: at, torn: torn}
 	o := aloneOptions(t, nil)
 	smallSegments(&o)
 	o.FS = vfs.NewErrorFS(disk, f.inject)
-	var l life
+	var l voterHistory
 	for range 2 {
 		l.live(t, o, 9)
 	}
-	if !f.isBlown() {
+	if !f.hasFailed() {
 		return true
 	}
 	for name, crash := range crashKinds(uint64(at)) {
-		again := life{epoch: l.epoch, acked: slices.Clone(l.acked)}
+		again := voterHistory{epoch: l.epoch, acked: slices.Clone(l.acked)}
 		o := aloneOptions(t, disk.CrashClone(crash))
 		smallSegments(&o)
 		again.live(t, o, 2)
@@ -218,11 +218,11 @@ func TestFollowerIsKilledAtEveryOperation(t *testing.T) {
 
 func killFollowerAt(t *testing.T, at int, kind string, snapshots int) bool {
 	c := newCluster(t, 3, 7)
-	fuses := map[uint64]*fuse{}
+	fuses := map[uint64]*failingFS{}
 	c.tune = func(o *Options) {
 		smallSegments(o)
 		id := InitialRaftID(o.NodeID)
-		fuses[id] = &fuse{left: at}
+		fuses[id] = &failingFS{left: at}
 		o.FS = vfs.NewErrorFS(c.disks[id], fuses[id].inject)
 	}
 	for _, id := range c.ids {
@@ -251,12 +251,12 @@ func killFollowerAt(t *testing.T, at int, kind string, snapshots int) bool {
 	c.net.isolate(victim, c.ids, false)
 	want = append(want, leader.fill(newer, len(want), 2)...)
 	time.Sleep(20 * time.Second)
-	if f.isBlown() {
+	if f.hasFailed() {
 		c.crash(victim, crashKinds(uint64(at))[kind])
 		c.start(victim)
 	}
 	t.Logf("killed at operation %d, %s", at, kind)
-	if !f.isBlown() {
+	if !f.hasFailed() {
 		return true
 	}
 	c.converge()

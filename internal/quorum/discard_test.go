@@ -21,8 +21,8 @@ func joined(t *testing.T, fs vfs.FS, net *network) Options {
 	return o
 }
 
-// ballot is a controller to which the test sends vote requests.
-type ballot struct {
+// voteTarget is a controller to which the test sends vote requests.
+type voteTarget struct {
 	t   *testing.T
 	net *network
 	fs  vfs.FS
@@ -30,7 +30,7 @@ type ballot struct {
 
 // vote starts the controller, requests its vote, and stops it. The candidate's log is ahead of
 // all others.
-func (b ballot) vote(candidate, term uint64) bool {
+func (b voteTarget) vote(candidate, term uint64) bool {
 	n := mustOpen(b.t, joined(b.t, b.fs, b.net))
 	b.net.put(n.opts.RaftID, n)
 	var responded, yes atomic.Bool // responses are delivered by a separate goroutine
@@ -56,7 +56,7 @@ func (b ballot) vote(candidate, term uint64) bool {
 // log was deleted.
 func TestVoteSurvivesDiscard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := ballot{t: t, net: newNetwork(1), fs: vfs.NewMem()}
+		b := voteTarget{t: t, net: newNetwork(1), fs: vfs.NewMem()}
 		one, two := InitialRaftID(1), InitialRaftID(2)
 		if !b.vote(one, 5) {
 			t.Fatal("no vote in a new term")
@@ -80,7 +80,7 @@ func TestDiscardIsKilledAtEveryOperation(t *testing.T) {
 		for kind, crash := range crashKinds(uint64(at)) {
 			synctest.Test(t, func(t *testing.T) {
 				disk := vfs.NewMem()
-				b := ballot{t: t, net: newNetwork(1), fs: disk}
+				b := voteTarget{t: t, net: newNetwork(1), fs: disk}
 				if !b.vote(InitialRaftID(1), 5) {
 					t.Fatal("no vote in a new term")
 				}
@@ -90,7 +90,7 @@ func TestDiscardIsKilledAtEveryOperation(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
-				f := &fuse{armed: true, left: at}
+				f := &failingFS{armed: true, left: at}
 				if err := discard(vfs.NewErrorFS(disk, f.inject), metadataDir, 0); err == nil {
 					return
 				}

@@ -31,8 +31,8 @@ const termGap = 100_000
 // skipTerms returns a term that is between 1 and n gaps after term.
 func skipTerms(term, n uint64) uint64 { return term + (1+rand.Uint64N(n))*termGap }
 
-// farApart reports whether two terms belong to different histories.
-func farApart(a, b uint64) bool { return max(a, b)-min(a, b) >= termGap/2 }
+// fromDifferentHistories reports whether two terms belong to different histories.
+func fromDifferentHistories(a, b uint64) bool { return max(a, b)-min(a, b) >= termGap/2 }
 
 // compareLocked returns ErrSuperseded or ErrDiverged if another controller's log belongs to a different history.
 func (q *Quorum) compareLocked(peer *PeerState) error {
@@ -52,7 +52,7 @@ func (q *Quorum) compareLocked(peer *PeerState) error {
 		return fmt.Errorf("%w: controller %d has the recovered log", ErrSuperseded, peer.NodeID)
 	case peer.Mode.Recoveries < q.mode.Recoveries:
 		return diverged("has the log from before the recovery")
-	case farApart(peer.Term, max(q.hard.Term, uint64(q.leaderEpoch))):
+	case fromDifferentHistories(peer.Term, max(q.hard.Term, uint64(q.leaderEpoch))):
 		return diverged("is in epoch %d, but this node is in epoch %d", peer.Term, q.hard.Term)
 	case !shareDirectory(q.knownMembersLocked(), peer.Members):
 		return diverged("has a log that was created on different disks")
@@ -110,7 +110,7 @@ func (q *Quorum) checkHistoryLocked(from origin, m *raftpb.Message) error {
 		return nil
 	}
 	sender := q.members.name(m.GetFrom())
-	if farApart(m.GetTerm(), q.hard.Term) {
+	if fromDifferentHistories(m.GetTerm(), q.hard.Term) {
 		return fmt.Errorf("%w: controller %s is in epoch %d, but controller %d is in epoch %d",
 			ErrDiverged, sender, m.GetTerm(), q.opts.NodeID, q.hard.Term)
 	}

@@ -130,17 +130,17 @@ func (q *Quorum) queueLocked(w appendWork) {
 // not the leader.
 func (q *Quorum) leadershipLocked() {
 	epoch := int32(q.hard.Term)
-	if q.state == raft.StateLeader && (len(q.led) == 0 || q.led[len(q.led)-1].epoch != epoch) {
-		if len(q.led) == maxLed {
-			q.led = append(q.led[:0], q.led[1:]...)
+	if q.state == raft.StateLeader && (len(q.leaderships) == 0 || q.leaderships[len(q.leaderships)-1].epoch != epoch) {
+		if len(q.leaderships) == maxLeaderships {
+			q.leaderships = append(q.leaderships[:0], q.leaderships[1:]...)
 		}
-		q.led = append(q.led, leadership{epoch: epoch, committed: q.high})
+		q.leaderships = append(q.leaderships, leadership{epoch: epoch, committed: q.high})
 		q.progress = map[uint64]*followerTimes{}
 	}
 	if q.state != raft.StateLeader {
 		q.dropReadsLocked()
 		q.endConfLocked(shard.ErrUnknownOutcome)
-		q.handedLocked()
+		q.finishTransferLocked()
 	}
 }
 
@@ -151,18 +151,18 @@ func (q *Quorum) noteActiveLocked() {
 	}
 }
 
-// handedLocked signals to Close that the leadership transfer has finished.
-func (q *Quorum) handedLocked() {
-	if q.handed != nil {
-		close(q.handed)
-		q.handed = nil
+// finishTransferLocked signals to Close that the leadership transfer has finished.
+func (q *Quorum) finishTransferLocked() {
+	if q.transferDone != nil {
+		close(q.transferDone)
+		q.transferDone = nil
 	}
 }
 
 // activeLocked returns the epoch in which this node is the active controller, or 0. A leader becomes active once an
 // entry of its own term is applied, because only then are all earlier entries known to be committed.
 func (q *Quorum) activeLocked() int32 {
-	if q.state != raft.StateLeader || q.closing || q.stopped || q.failed != nil || q.gaveUpLocked() {
+	if q.state != raft.StateLeader || q.closing || q.stopped || q.failed != nil || q.hasAbandonedLocked() {
 		return 0
 	}
 	if term, _ := q.table.term(q.applied); term != q.hard.Term {
@@ -228,7 +228,7 @@ func (q *Quorum) failLocked(err error) {
 	q.effects.failure = err
 	q.dropReadsLocked()
 	q.endConfLocked(shard.ErrUnknownOutcome)
-	q.handedLocked()
+	q.finishTransferLocked()
 	if q.ticker != nil {
 		q.ticker.Stop()
 	}

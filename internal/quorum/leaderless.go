@@ -6,21 +6,21 @@ import (
 )
 
 const (
-	// leaderlessAfter is how long an election may take before a warning is logged, and leaderlessAgain is the interval
+	// leaderlessAfter is how long an election may take before a warning is logged, and leaderlessLogInterval is the interval
 	// between repeated warnings.
-	leaderlessAfter = 10 * time.Second
-	leaderlessAgain = time.Minute
+	leaderlessAfter       = 10 * time.Second
+	leaderlessLogInterval = time.Minute
 )
 
 // logLeaderlessLocked is called on every tick of a voter. During a long election it logs the unreachable controllers,
 // so that an operator can see why metadata changes fail.
 func (q *Quorum) logLeaderlessLocked() {
-	m := &q.measure
+	m := &q.stats
 	if q.lead != 0 || m.electionBegan.IsZero() {
 		return
 	}
 	now := q.opts.Clock.Now()
-	if now.Sub(m.electionBegan) < leaderlessAfter || now.Sub(m.leaderlessLogged) < leaderlessAgain {
+	if now.Sub(m.electionBegan) < leaderlessAfter || now.Sub(m.leaderlessLogged) < leaderlessLogInterval {
 		return
 	}
 	m.leaderlessLogged = now

@@ -36,8 +36,8 @@ func TestUncommittedRecordsAreBounded(t *testing.T) {
 	})
 }
 
-// staller is a file system that can block certain operations.
-type staller struct {
+// stallInjector is a file system that can block certain operations.
+type stallInjector struct {
 	only string // only for files with this suffix
 	ops  []vfs.Op
 
@@ -45,7 +45,7 @@ type staller struct {
 	held chan struct{}
 }
 
-func (s *staller) inject(op vfs.Op, name string) error {
+func (s *stallInjector) inject(op vfs.Op, name string) error {
 	s.mu.Lock()
 	held := s.held
 	s.mu.Unlock()
@@ -55,7 +55,7 @@ func (s *staller) inject(op vfs.Op, name string) error {
 	return nil
 }
 
-func (s *staller) hold(on bool) {
+func (s *stallInjector) hold(on bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if on {
@@ -67,13 +67,13 @@ func (s *staller) hold(on bool) {
 }
 
 // stallable starts controllers whose disks can be blocked.
-func stallable(t *testing.T, size int, ops ...vfs.Op) (*cluster, map[uint64]*staller) {
+func stallable(t *testing.T, size int, ops ...vfs.Op) (*cluster, map[uint64]*stallInjector) {
 	cryptotest.SetGlobalRandom(t, 7)
 	c := newCluster(t, size, 7)
-	stalls := map[uint64]*staller{}
+	stalls := map[uint64]*stallInjector{}
 	c.tune = func(o *Options) {
 		id := InitialRaftID(o.NodeID)
-		stalls[id] = &staller{ops: ops}
+		stalls[id] = &stallInjector{ops: ops}
 		o.FS = vfs.NewErrorFS(c.disks[id], stalls[id].inject)
 	}
 	for _, id := range c.ids {
@@ -144,7 +144,7 @@ func TestStalledDisk(t *testing.T) {
 }
 
 // If all disks are slow, there is still a leader.
-func TestSlowDisksEverywhere(t *testing.T) {
+func TestSlowDisksOnAllVoters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cryptotest.SetGlobalRandom(t, 7)
 		c := newCluster(t, 3, 7)

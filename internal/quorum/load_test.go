@@ -226,7 +226,7 @@ func TestApacheKafkaDirectoryIsRejected(t *testing.T) {
 }
 
 // An installation that was interrupted before the snapshot was renamed leaves the log unchanged.
-func TestRestartThatNeverBegan(t *testing.T) {
+func TestRestartInterruptedBeforeFirstStep(t *testing.T) {
 	fs := vfs.NewMem()
 	writeFive(t, fs, snapshotHeader{ID: SnapshotID{EndOffset: 4, Epoch: 1}, Index: 4}, 60)
 	q, err := openCore(t, fs)
@@ -296,7 +296,7 @@ func TestLeadsOnlyWhenTheOldLogIsCommitted(t *testing.T) {
 		n := mustOpen(t, aloneOptions(t, fs))
 		epoch := n.role.wait()
 		want := n.fill(epoch, 0, 5)
-		stall := &staller{only: ".log"}
+		stall := &stallInjector{only: ".log"}
 		o := aloneOptions(t, vfs.NewErrorFS(fs.CrashClone(vfs.CrashOptions{}), stall.inject))
 		o.Role = newTestRole()
 		q, err := Open(o)

@@ -90,9 +90,9 @@ func appendError(err error) error {
 func (q *Quorum) Committed(epoch int32) int64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for i := range q.led {
-		if q.led[i].epoch == epoch {
-			return q.led[i].committed
+	for i := range q.leaderships {
+		if q.leaderships[i].epoch == epoch {
+			return q.leaderships[i].committed
 		}
 	}
 	return 0

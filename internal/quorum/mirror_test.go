@@ -226,20 +226,20 @@ func TestObserverOfAnotherLogStops(t *testing.T) {
 // badSource returns invalid data.
 type badSource struct {
 	linkSource
-	spoil func(f *Fetched)
+	corrupt func(f *Fetched)
 }
 
 func (s *badSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	f, err := s.linkSource.Fetch(offset, lastEpoch)
 	f.Batches = slices.Clone(f.Batches)
 	if len(f.Batches) > 0 {
-		s.spoil(&f)
+		s.corrupt(&f)
 	}
 	return f, err
 }
 
 func TestObserverRejectsInvalidBatches(t *testing.T) {
-	for name, spoil := range map[string]func(f *Fetched){
+	for name, corrupt := range map[string]func(f *Fetched){
 		"half a batch": func(f *Fetched) { f.Batches = f.Batches[:len(f.Batches)/3] },
 		"flipped bit":  func(f *Fetched) { f.Batches[len(f.Batches)-1] ^= 1 },
 		"offset":       func(f *Fetched) { f.Batches[7]++ },
@@ -252,7 +252,7 @@ func TestObserverRejectsInvalidBatches(t *testing.T) {
 				leader.write(epoch, "a")
 				dir := testDir(20)
 				ob := mustOpen(t, Options{FS: vfs.NewMem(), Dir: metadataDir, NodeID: 20, DirectoryID: dir, RaftID: JoinedRaftID(dir),
-					Source: &badSource{linkSource{c: c, closed: make(chan struct{})}, spoil}, Logger: quiet(t)})
+					Source: &badSource{linkSource{c: c, closed: make(chan struct{})}, corrupt}, Logger: quiet(t)})
 				time.Sleep(3 * time.Second)
 				if ob.q.HighWatermark() != 0 && name != "half a batch" || ob.failure() != nil {
 					t.Errorf("the observer has %d, failed: %v", ob.q.HighWatermark(), ob.failure())

@@ -137,7 +137,7 @@ func (q *Quorum) feed(ob *observation) (fed bool, err error) {
 	}
 	raw, err := q.disk.readBatches(ob.next, scanBytes, end)
 	if err != nil {
-		if q.startedOver(ob.next) {
+		if q.supersededBySnapshot(ob.next) {
 			return true, nil
 		}
 		return false, err
@@ -145,8 +145,8 @@ func (q *Quorum) feed(ob *observation) (fed bool, err error) {
 	return true, ob.feedBatches(raw)
 }
 
-// startedOver reports whether offset is no longer in the log because this node is installing a later snapshot.
-func (q *Quorum) startedOver(offset int64) bool {
+// supersededBySnapshot reports whether offset is no longer in the log because this node is installing a later snapshot.
+func (q *Quorum) supersededBySnapshot(offset int64) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return offset < q.table.anchor.endOffset

@@ -120,9 +120,9 @@ type PeerState struct {
 // Member returns the member with that node ID, or nil.
 func (s *PeerState) Member(nodeID int32) *Member { return members(s.Members).ofNode(nodeID) }
 
-// Unseen reports whether a node is a voter that the controller has never been in contact with. Such a voter cannot have
+// NeverContacted reports whether a node is a voter that the controller has never been in contact with. Such a voter cannot have
 // forgotten a vote.
-func (s *PeerState) Unseen(nodeID int32) bool {
+func (s *PeerState) NeverContacted(nodeID int32) bool {
 	m := s.Member(nodeID)
 	return m != nil && !m.Learner && m.DirectoryID.IsZero()
 }

@@ -56,7 +56,7 @@ type Quorum struct {
 	state                   raft.StateType
 	applied                 uint64
 	high                    int64 // committed and applied, exclusive offset
-	led                     []leadership
+	leaderships             []leadership
 	campaign                bool // the sole voter has yet to start its election
 	backoff                 backoff
 
@@ -75,11 +75,11 @@ type Quorum struct {
 	fetching           *snapshotFetch
 	snapshots          []snapshotHeader // complete snapshots, oldest first
 	bytesSinceSnapshot int64            // bytes applied since the newest snapshot
-	garbage            []snapshotHeader // snapshots whose files can be deleted
+	obsoleteSnapshots  []snapshotHeader // snapshots whose files can be deleted
 	pins               int              // number of readers that prevent log deletion
-	handed             chan struct{}    // closed when the leadership transfer succeeds or fails
-	handingTo          uint64           // the successor
-	measure            measure
+	transferDone       chan struct{}    // closed when the leadership transfer succeeds or fails
+	transferTarget     uint64           // the successor
+	stats              metricsState
 	stall              stall
 	catchUp            catchUp
 

@@ -54,16 +54,16 @@ func (q *Quorum) Unreachable(raftID uint64) {
 		q.rn.ReportUnreachable(raftID)
 		q.rn.ReportSnapshot(raftID, raft.SnapshotFailure) // ignored unless a snapshot transfer to it is pending
 		q.noteUnreachableLocked(raftID)
-		if raftID == q.handingTo {
-			q.handedLocked() // the successor is probably shutting down too
+		if raftID == q.transferTarget {
+			q.finishTransferLocked() // the successor is probably shutting down too
 		}
 		return nil
 	})
 }
 
 func (q *Quorum) noteUnreachableLocked(raftID uint64) {
-	if q.measure.unreachable == nil {
-		q.measure.unreachable = map[uint64]time.Time{}
+	if q.stats.unreachable == nil {
+		q.stats.unreachable = map[uint64]time.Time{}
 	}
-	q.measure.unreachable[raftID] = q.opts.Clock.Now()
+	q.stats.unreachable[raftID] = q.opts.Clock.Now()
 }

@@ -134,9 +134,9 @@ func (q *Quorum) inUseLocked(raftID uint64) bool {
 	case raftID == q.opts.RaftID:
 		return q.lead != 0
 	case raftID == q.lead:
-		heard = q.survey.leaderHeard
+		heard = q.survey.leaderContact
 	case t != nil && q.state == raft.StateLeader:
-		heard = t.lastHeard
+		heard = t.lastResponse
 	}
 	return !heard.IsZero() && q.opts.Clock.Now().Sub(heard) < q.opts.electionTimeout()
 }

@@ -121,7 +121,7 @@ func TestLaggingVoterAcceptsReadmittedLeader(t *testing.T) {
 }
 
 // Entry "b" is committed on two voters. One of them is down, and the other has lost the entry.
-func TestVoterThatForgotDoesNotVote(t *testing.T) {
+func TestVoterWithLostStateDoesNotVote(t *testing.T) {
 	for name, forget := range map[string]func(c *cluster, id uint64, old *vfs.Mem){
 		"new disk":                 func(c *cluster, id uint64, _ *vfs.Mem) { c.wipe(id) },
 		"new disk with the old id": func(c *cluster, id uint64, _ *vfs.Mem) { c.disks[id] = vfs.NewMem() },

@@ -14,8 +14,8 @@ type Retention struct {
 	Bytes, Ms int64
 }
 
-// keptLocked returns the number of snapshots to retain after a new one was written.
-func (q *Quorum) keptLocked() int {
+// snapshotsToRetainLocked returns the number of snapshots to retain after a new one was written.
+func (q *Quorum) snapshotsToRetainLocked() int {
 	r, n := q.opts.Retention, len(q.snapshots)
 	if r == nil || n < keptSnapshots {
 		return keptSnapshots

@@ -104,13 +104,13 @@ func (q *Quorum) adoptSnapshot(header *snapshotHeader) error {
 		return nil // a newer one was fetched in the meantime
 	}
 	q.snapshots = append(q.snapshots[:len(q.snapshots):len(q.snapshots)], *header)
-	kept := q.keptLocked()
+	kept := q.snapshotsToRetainLocked()
 	if n := len(q.snapshots) - kept; n > 0 {
-		q.garbage = append(q.garbage, q.snapshots[:n]...)
+		q.obsoleteSnapshots = append(q.obsoleteSnapshots, q.snapshots[:n]...)
 		q.snapshots = q.snapshots[n:]
 	}
-	old := q.garbage
-	q.garbage = nil
+	old := q.obsoleteSnapshots
+	q.obsoleteSnapshots = nil
 	q.bytesSinceSnapshot = q.table.bytes(header.Index+1, q.applied)
 	oldest := q.snapshots[0].position()
 	compact := len(q.snapshots) == kept && q.pins == 0
@@ -194,7 +194,7 @@ func (q *Quorum) restoreLocked(s *raftpb.Snapshot) *snapshotHeader {
 func (q *Quorum) restoredLocked(header *snapshotHeader) {
 	q.applied, q.high = header.Index, header.ID.EndOffset
 	q.commitLocked(uint64(header.ID.Epoch))
-	q.garbage = append(q.garbage, q.snapshots...)
+	q.obsoleteSnapshots = append(q.obsoleteSnapshots, q.snapshots...)
 	q.snapshots = []snapshotHeader{*header}
 	q.bytesSinceSnapshot = 0
 	q.effects.committed = true

@@ -242,7 +242,7 @@ func TestLaggingVoterGetsASnapshot(t *testing.T) {
 }
 
 // A lagging voter must recover if the leader is unreachable at first and then dies during the snapshot transfer.
-func TestSnapshotFetchThatFails(t *testing.T) {
+func TestFailedSnapshotFetch(t *testing.T) {
 	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		c.tune = smallSegments
 		leader, epoch := c.leader()

@@ -41,9 +41,9 @@ const (
 	// respond within observeLimit is considered unresponsive, and another one is tried.
 	observeWaitMs = 500
 	observeLimit  = time.Second
-	// maxPassedOver is the number of times that an unresponsive controller is skipped during an election before it is
+	// maxSkipped is the number of times that an unresponsive controller is skipped during an election before it is
 	// tried again.
-	maxPassedOver = 3
+	maxSkipped = 3
 	// observeBytes is the approximate size of one response.
 	observeBytes = 1 << 20
 	// fetchVersion is the Fetch version between nodes of this release.
@@ -72,10 +72,10 @@ type NetworkSource struct {
 	at        string           // current address; empty to try the next candidate
 	epoch     int32            // epoch of the last reported leader
 	// unresponsive is the address of a controller that failed in unresponsiveEpoch. Until a new leader is elected,
-	// redirects to it are ignored and it is skipped as a candidate up to maxPassedOver times.
+	// redirects to it are ignored and it is skipped as a candidate up to maxSkipped times.
 	unresponsive      string
 	unresponsiveEpoch int32
-	passedOver        int
+	skipped           int
 
 	// Owned by the goroutine that fetches.
 	verified  string          // the address of the connection that Verify has accepted, or ""
@@ -119,8 +119,8 @@ func (s *NetworkSource) address() (string, bool) {
 		if len(all) == 0 {
 			return "", false
 		}
-		if all[s.next%len(all)] == s.unresponsive && s.passedOver < maxPassedOver {
-			s.passedOver++
+		if all[s.next%len(all)] == s.unresponsive && s.skipped < maxSkipped {
+			s.skipped++
 			s.next++
 		}
 		s.at = all[s.next%len(all)]
@@ -148,7 +148,7 @@ func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
 	}
 	s.mu.Lock()
 	if silent {
-		s.unresponsive, s.unresponsiveEpoch, s.passedOver = s.at, s.epoch, 0
+		s.unresponsive, s.unresponsiveEpoch, s.skipped = s.at, s.epoch, 0
 	}
 	s.at, s.verified = "", ""
 	s.mu.Unlock()
@@ -179,7 +179,7 @@ func (s *NetworkSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	defer s.mu.Unlock()
 	switch {
 	case err != nil:
-		s.unresponsive, s.unresponsiveEpoch, s.passedOver, s.at = s.at, s.epoch, 0, ""
+		s.unresponsive, s.unresponsiveEpoch, s.skipped, s.at = s.at, s.epoch, 0, ""
 		s.verified = ""
 	case f.LeaderID < 0:
 		s.at = "" // the controller knows no leader and may be partitioned

@@ -50,8 +50,8 @@ type ReplicaStatus struct {
 
 // followerTimes records when the leader last heard from a follower.
 type followerTimes struct {
-	lastHeard, lastCaughtUp time.Time
-	snapshotTicks           int // how long it has been loading a snapshot
+	lastResponse, lastCaughtUp time.Time
+	snapshotTicks              int // how long it has been loading a snapshot
 }
 
 func (q *Quorum) timesLocked(raftID uint64) *followerTimes {
@@ -63,15 +63,15 @@ func (q *Quorum) timesLocked(raftID uint64) *followerTimes {
 	return t
 }
 
-// heardLocked records a follower's response.
-func (q *Quorum) heardLocked(m *raftpb.Message) {
+// recordResponseLocked records a follower's response.
+func (q *Quorum) recordResponseLocked(m *raftpb.Message) {
 	if q.state != raft.StateLeader || q.members.find(m.GetFrom()) == nil {
 		return
 	}
 	t := q.timesLocked(m.GetFrom())
-	t.lastHeard = q.opts.Clock.Now()
+	t.lastResponse = q.opts.Clock.Now()
 	if m.GetType() == raftpb.MsgAppResp && !m.GetReject() && m.GetIndex() >= q.table.lastIndex() {
-		t.lastCaughtUp = t.lastHeard
+		t.lastCaughtUp = t.lastResponse
 	}
 }
 
@@ -119,7 +119,7 @@ func (q *Quorum) describeLocked(st *Status) {
 	switch {
 	case q.isObserver():
 		st.State = "observer"
-	case q.gaveUpLocked():
+	case q.hasAbandonedLocked():
 		st.State = "unattached"
 	case q.state == raft.StateLeader:
 		st.State = "leader"
@@ -153,8 +153,8 @@ func (q *Quorum) replicaStatusLocked(m Member, match map[uint64]uint64) ReplicaS
 		r.LogEndOffset = q.table.endOffset(index)
 	}
 	t := q.timesLocked(m.RaftID)
-	if !t.lastHeard.IsZero() {
-		r.LastFetchMs = t.lastHeard.UnixMilli()
+	if !t.lastResponse.IsZero() {
+		r.LastFetchMs = t.lastResponse.UnixMilli()
 	}
 	switch {
 	case index >= q.table.lastIndex(): // an idle follower sends no append responses
@@ -167,7 +167,7 @@ func (q *Quorum) replicaStatusLocked(m Member, match map[uint64]uint64) ReplicaS
 
 // leaderLocked returns the raft ID of the leader, 0 if there is none.
 func (q *Quorum) leaderLocked() uint64 {
-	if q.gaveUpLocked() {
+	if q.hasAbandonedLocked() {
 		return 0
 	}
 	return q.lead

@@ -52,7 +52,7 @@ func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 		return err
 	}
 	if m.GetFrom() == q.lead && m.GetTerm() == q.hard.Term {
-		q.survey.leaderHeard = q.opts.Clock.Now()
+		q.survey.leaderContact = q.opts.Clock.Now()
 		q.hard.Replicated = max(q.hard.Replicated, min(from.Replicated, q.applied))
 	}
 	switch m.GetType() {
@@ -71,7 +71,7 @@ func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 			return fmt.Errorf("%w: controller %s acknowledged entry %d, but the last entry is %d",
 				errMessage, q.members.name(m.GetFrom()), m.GetIndex(), q.table.lastIndex())
 		}
-		q.heardLocked(m)
+		q.recordResponseLocked(m)
 	case raftpb.MsgSnap:
 		if !q.snapshotReadyLocked(m) {
 			return nil
@@ -108,7 +108,7 @@ func (q *Quorum) identifyLocked(from origin, m *raftpb.Message) (known bool, err
 			"%v", ErrWrongDirectory, q.members.name(id), dir, from.dir)
 	}
 	if b := q.binding[id]; b != nil {
-		if b.dir == from.dir && len(b.held) < maxHeld {
+		if b.dir == from.dir && len(b.held) < maxUnboundMessages {
 			b.held = append(b.held, m)
 		}
 		return false, nil
@@ -146,8 +146,8 @@ func (q *Quorum) rebindLocked() {
 	}
 }
 
-// maxHeld limits the number of messages that wait for a binding. Raft retransmits dropped messages.
-const maxHeld = 16
+// maxUnboundMessages limits the number of messages that wait for a binding. Raft retransmits dropped messages.
+const maxUnboundMessages = 16
 
 // boundLocked processes the messages that waited for a binding.
 func (q *Quorum) boundLocked(b *binding) {

@@ -62,7 +62,7 @@ type survey struct {
 	requested bool
 
 	began, logged time.Time
-	leaderHeard   time.Time // time of the last message from the leader
+	leaderContact time.Time // time of the last message from the leader
 	inUseSince    time.Time // when peers first reported another process with this node ID
 }
 
@@ -91,7 +91,7 @@ func (q *Quorum) startSurveyLocked() {
 	wait := q.members.voters() > 1 || q.members.find(q.opts.RaftID) == nil || q.members.find(q.opts.RaftID).Learner
 	now := q.opts.Clock.Now()
 	q.survey = survey{unverified: wait, holding: wait, began: now, logged: now.Add(missingVoterTimeout - waitLogInterval)}
-	q.replicatedSaved.index, q.measure.electionBegan = q.hard.Replicated, now
+	q.replicatedSaved.index, q.stats.electionBegan = q.hard.Replicated, now
 	q.running.Go(q.runSurveys)
 }
 
@@ -256,7 +256,7 @@ func (q *Quorum) checkOwnLogLocked(peer *PeerState) {
 	me := peer.Member(q.opts.NodeID)
 	switch fresh := q.isFreshLocked() && q.survey.unverified; {
 	case fresh && !q.checkVoterSetLocked(peer):
-	case fresh && !peer.Unseen(q.opts.NodeID):
+	case fresh && !peer.NeverContacted(q.opts.NodeID):
 		q.loseLocked("the cluster has a metadata log but this disk has none")
 	case me == nil || me.Learner:
 	case peer.Replicated > q.table.lastIndex():
@@ -380,7 +380,7 @@ func isNewer(a, b position) bool { return a.term > b.term || a.term == b.term &&
 
 func (q *Quorum) campaignAfterLocked(d time.Duration) {
 	if q.state != raft.StateLeader {
-		q.effects.calls = append(q.effects.calls, call{done: func(error) { q.campaignAfter(d, deadTries) }})
+		q.effects.calls = append(q.effects.calls, call{done: func(error) { q.campaignAfter(d, deadLeaderAttempts) }})
 	}
 }
 

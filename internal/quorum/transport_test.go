@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// wired runs a test with controllers that communicate over connections.
-func wired(t *testing.T, fn func(t *testing.T, c *cluster, w *wires)) {
+// withMemNetwork runs a test with controllers that communicate over connections.
+func withMemNetwork(t *testing.T, fn func(t *testing.T, c *cluster, w *memNetwork)) {
 	synctest.Test(t, func(t *testing.T) {
 		cryptotest.SetGlobalRandom(t, 7)
-		c, w := wireCluster(t, 3)
+		c, w := memNetworkCluster(t, 3)
 		for _, id := range c.ids {
 			c.start(id)
 		}
@@ -21,7 +21,7 @@ func wired(t *testing.T, fn func(t *testing.T, c *cluster, w *wires)) {
 }
 
 func TestNetworkElectsAndCommits(t *testing.T) {
-	wired(t, func(t *testing.T, c *cluster, _ *wires) {
+	withMemNetwork(t, func(t *testing.T, c *cluster, _ *memNetwork) {
 		leader, epoch := c.leader()
 		leader.write(epoch, "a")
 		leader.write(epoch, strings.Repeat("b", 3<<20)) // enough for more than one request
@@ -32,7 +32,7 @@ func TestNetworkElectsAndCommits(t *testing.T) {
 
 // When the leader's process dies, a new leader is elected without waiting for an election timeout.
 func TestDeadLeaderIsReplacedImmediately(t *testing.T) {
-	wired(t, func(t *testing.T, c *cluster, w *wires) {
+	withMemNetwork(t, func(t *testing.T, c *cluster, w *memNetwork) {
 		for round := range 5 {
 			leader, epoch := c.leader()
 			leader.write(epoch, "v")
@@ -52,7 +52,7 @@ func TestDeadLeaderIsReplacedImmediately(t *testing.T) {
 
 // After two of three controllers die, no leader is elected until one of them restarts.
 func TestMinorityDoesNotElect(t *testing.T) {
-	wired(t, func(t *testing.T, c *cluster, w *wires) {
+	withMemNetwork(t, func(t *testing.T, c *cluster, w *memNetwork) {
 		leader, _ := c.leader()
 		first, second := c.followers(leader)[0].id(), leader.id()
 		w.kill(first)
@@ -72,7 +72,7 @@ func TestMinorityDoesNotElect(t *testing.T) {
 // A leader that accepts connections but does not respond may still be alive, so its followers wait for the election
 // timeout.
 func TestFrozenLeaderIsReplaced(t *testing.T) {
-	wired(t, func(t *testing.T, c *cluster, w *wires) {
+	withMemNetwork(t, func(t *testing.T, c *cluster, w *memNetwork) {
 		leader, epoch := c.leader()
 		c.converge()
 		began := time.Now()
@@ -97,7 +97,7 @@ func TestFrozenLeaderIsReplaced(t *testing.T) {
 
 // A voter that is behind the leader's log start offset fetches a snapshot over the network.
 func TestNetworkFetchesSnapshots(t *testing.T) {
-	wired(t, func(t *testing.T, c *cluster, w *wires) {
+	withMemNetwork(t, func(t *testing.T, c *cluster, w *memNetwork) {
 		tune := c.tune
 		c.tune = func(o *Options) { smallSegments(o); tune(o) }
 		leader, epoch := c.leader()

@@ -76,7 +76,7 @@ func (s *survivor) read() (err error) {
 	if s.members = s.stored.Members; s.members == nil {
 		s.members = formatted
 	}
-	s.dynamic = s.stored.Mode.Dynamic || formatted != nil || len(s.cfg.Voters()) == 0 && !s.cfg.Alone()
+	s.dynamic = s.stored.Mode.Dynamic || formatted != nil || len(s.cfg.Voters()) == 0 && !s.cfg.IsStandalone()
 	return err
 }
 
@@ -113,7 +113,7 @@ func (s *survivor) checkOthersStopped(dial peer.Dial) error {
 	}
 	defer sec.Close()
 	o := peer.Options{ClientID: "quorum-recover", ConnectTimeout: time.Second, RequestTimeout: 2 * time.Second}
-	if !s.cfg.Alone() {
+	if !s.cfg.IsStandalone() {
 		o.Dial = sec.DialController(dial)
 	}
 	for _, m := range slices.Concat(s.members, bootstrap.ConfiguredVoters(s.cfg)) {

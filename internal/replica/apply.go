@@ -111,7 +111,7 @@ func (s *Set) retireForReopening(p *Partition) bool {
 	if !p.Gone() && !(p.unopenable && s.hasOtherEligibleLeader(p)) {
 		return false
 	}
-	p.gone.Store(true)
+	p.removed.Store(true)
 	p.endRole(ErrNotLeader, nil)
 	s.fetchers.assign(p)
 	return true
@@ -163,7 +163,7 @@ func (s *Set) drop(t *metadata.Topic) {
 
 // removeReplica removes a replica from this broker. It notifies all waiting requests and then deletes the replica's files.
 func (s *Set) removeReplica(p *Partition) {
-	p.gone.Store(true)
+	p.removed.Store(true)
 	p.endRole(ErrUnknownPartition, nil)
 	s.fetchers.assign(p)
 	if err := s.o.Logs.Delete(p.id(), p.topic.ID); err != nil {
@@ -171,12 +171,12 @@ func (s *Set) removeReplica(p *Partition) {
 	}
 }
 
-// home returns the directory assignment of this broker's replica. The first image reflects the state before this
+// dirAssignment returns the directory assignment of this broker's replica. The first image reflects the state before this
 // process started, so a replica that it lists as in sync must already have a log.
-func (s *Set) home(mp *metadata.Partition) logdir.Home {
+func (s *Set) dirAssignment(mp *metadata.Partition) logdir.DirAssignment {
 	me := s.o.BrokerID
 	counts := mp.Leader == me || slices.Contains(mp.ISR, me) || slices.Contains(mp.ELR, me)
-	return logdir.Home{Dir: mp.Directory(me), Old: s.first && counts}
+	return logdir.DirAssignment{Dir: mp.Directory(me), MayHaveData: s.first && counts}
 }
 
 // open creates the replica and opens its log. If the log is damaged and another replica has the data, open keeps the
@@ -185,7 +185,7 @@ func (s *Set) home(mp *metadata.Partition) logdir.Home {
 func (s *Set) open(t *Topic, number int32, mp *metadata.Partition, settings *topicConfig) *Partition {
 	p := &Partition{topic: t, number: number}
 	p.watermark.Store(unknownOffset)
-	home := s.home(mp)
+	home := s.dirAssignment(mp)
 	log, err := s.o.Logs.Create(p.id(), t.ID, home, &settings.log)
 	if errors.Is(err, commitlog.ErrCorrupt) {
 		log, err = s.salvage(p, home, settings, err)

@@ -155,7 +155,7 @@ func (l *diskLogs) Salvage(commitlog.TopicPartition) (*commitlog.Log, commitlog.
 	return nil, commitlog.Recovery{}, errors.New("there is nothing left")
 }
 
-func (l *diskLogs) Create(tp commitlog.TopicPartition, _ [16]byte, _ logdir.Home, cfg *commitlog.Config) (*commitlog.Log, error) {
+func (l *diskLogs) Create(tp commitlog.TopicPartition, _ [16]byte, _ logdir.DirAssignment, cfg *commitlog.Config) (*commitlog.Log, error) {
 	dir := l.root + "/" + tp.String()
 	if err := l.env.FS.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
@@ -193,7 +193,7 @@ func batchOf(recs, size int) []byte {
 	return b.Build(nil)
 }
 
-func TestPairCopies(t *testing.T) {
+func TestFollowerReplicatesLeader(t *testing.T) {
 	x := newPair(t, 3)
 	for i, p := range x.parts {
 		x.fill(p, batchOf(2, 100), i+1)

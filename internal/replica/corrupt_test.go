@@ -323,9 +323,9 @@ func TestCorruptionWithEarlierReleases(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-// TestRebuildThatDoesNotFit verifies that a rebuild is discarded if the disk is full, and that the replica keeps its
+// TestRebuildWithoutDiskSpace verifies that a rebuild is discarded if the disk is full, and that the replica keeps its
 // old log until space is available.
-func TestRebuildThatDoesNotFit(t *testing.T) {
+func TestRebuildWithoutDiskSpace(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		var full atomic.Bool
 		l.brokers[2].set.o.Admit = func(string, int) bool { return !full.Load() || !l.rebuilding(2) }

@@ -12,7 +12,7 @@ const ToHighWatermark int64 = -1
 
 // DeleteRecords advances the log start offset to before, which must not exceed the high watermark, and returns the new
 // start offset. Consumers immediately stop seeing the records below it. The segments are deleted later, and followers
-// receive the new start offset in their next fetch. Call SaveStarts before responding to the client, because until then
+// receive the new start offset in their next fetch. Call SaveStartOffsets before responding to the client, because until then
 // a crash would restore the records. For a topic with cleanup.policy=compact alone, DeleteRecords returns
 // ErrCompactedOnly.
 func (p *Partition) DeleteRecords(before int64) (logStart int64, err error) {
@@ -41,9 +41,9 @@ func (p *Partition) DeleteRecords(before int64) (logStart int64, err error) {
 	return p.log.StartOffset(), nil
 }
 
-// SaveStarts persists the log start offsets of several partitions after DeleteRecords. It returns ErrStorage if a
+// SaveStartOffsets persists the log start offsets of several partitions after DeleteRecords. It returns ErrStorage if a
 // directory has failed, in which case the deleted records there may reappear.
-func (s *Set) SaveStarts(parts []*Partition) error {
+func (s *Set) SaveStartOffsets(parts []*Partition) error {
 	if len(parts) == 0 {
 		return nil
 	}
@@ -51,7 +51,7 @@ func (s *Set) SaveStarts(parts []*Partition) error {
 	for i, p := range parts {
 		logs[i] = p.log
 	}
-	return s.o.Logs.SaveStarts(logs)
+	return s.o.Logs.SaveStartOffsets(logs)
 }
 
 // LogShortened is called when retention has advanced the start offset of a replica's log. It notifies the followers

@@ -297,9 +297,9 @@ func TestTwoReplicasJoinConcurrently(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-// TestSilentReplicaStaysOut verifies that an unresponsive replica does not rejoin the ISR just because the high
+// TestUnresponsiveReplicaStaysOutOfISR verifies that an unresponsive replica does not rejoin the ISR just because the high
 // watermark has stalled at its offset below min.insync.replicas.
-func TestSilentReplicaStaysOut(t *testing.T) {
+func TestUnresponsiveReplicaStaysOutOfISR(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
 		two := "2"

@@ -33,7 +33,7 @@ type FetchResult struct {
 	HasPurges bool
 
 	lead   *leadership
-	follow *followership
+	follow *followerState
 }
 
 // Region returns the file descriptor and position of the records, for sendfile.

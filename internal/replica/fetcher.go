@@ -39,7 +39,7 @@ type fetcher struct {
 // fetcherCommand instructs a fetcher to follow a partition in the given role, or to stop following it if role is nil.
 type fetcherCommand struct {
 	p    *Partition
-	role *followership
+	role *followerState
 	// recheck only triggers an immediate fetch of the partition, because its log was found to be corrupt.
 	recheck bool
 }
@@ -51,8 +51,8 @@ func newFetcher(s *Set, key fetcherKey) *fetcher {
 	return f
 }
 
-func (f *fetcher) add(p *Partition, role *followership) { f.send(fetcherCommand{p: p, role: role}) }
-func (f *fetcher) remove(p *Partition)                  { f.send(fetcherCommand{p: p}) }
+func (f *fetcher) add(p *Partition, role *followerState) { f.send(fetcherCommand{p: p, role: role}) }
+func (f *fetcher) remove(p *Partition)                   { f.send(fetcherCommand{p: p}) }
 
 func (f *fetcher) send(o fetcherCommand) {
 	f.mu.Lock()
@@ -210,7 +210,7 @@ func (f *fetcher) handleResponse(err error) {
 	f.failed.reset()
 	f.session.update(&f.resp)
 	f.handle()
-	f.saveStarts()
+	f.saveStartOffsets()
 	f.syncAppended()
 }
 

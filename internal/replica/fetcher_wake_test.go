@@ -11,9 +11,9 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestNoFollowerWakeIsLost races appends against follower fetches. A fetch that missed an append would block for its
+// TestNoLostFollowerWakeups races appends against follower fetches. A fetch that missed an append would block for its
 // one-hour maximum wait.
-func TestNoFollowerWakeIsLost(t *testing.T) {
+func TestNoLostFollowerWakeups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t, false)
 		for id := range int32(3) {

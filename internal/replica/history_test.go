@@ -74,7 +74,7 @@ func (h *history) do(s step) {
 		h.produce(s, fmt.Sprint("r", h.n))
 	case "kill", "power":
 		if a.alive {
-			l.thawed(s.a)
+			l.resumeBroker(s.a)
 			l.kill(s.a)
 			h.lost[s.a] = s.what == "power"
 		}
@@ -92,7 +92,7 @@ func (h *history) do(s step) {
 			l.fence(s.a)
 		}
 	case "thaw":
-		l.thawed(s.a)
+		l.resumeBroker(s.a)
 	case "lead":
 		if p := l.state("t"); p.Leader != metadata.NoLeader && slices.Contains(p.ISR, s.a) && l.ready(s.a) {
 			l.change("t", s.a)
@@ -103,8 +103,8 @@ func (h *history) do(s step) {
 	h.check()
 }
 
-// thawed reconnects a suspended broker to the controller, which unfences it.
-func (l *lab) thawed(broker int32) {
+// resumeBroker reconnects a suspended broker to the controller, which unfences it.
+func (l *lab) resumeBroker(broker int32) {
 	b := l.brokers[broker]
 	if !b.alive || !b.frozen {
 		return
@@ -189,7 +189,7 @@ func (h *history) finish() {
 		if !b.alive {
 			l.restart(id, h.lost[id])
 		} else {
-			l.thawed(id)
+			l.resumeBroker(id)
 		}
 	}
 	l.electIfNone()

@@ -172,7 +172,7 @@ func TestKIP320ZombieLeader(t *testing.T) {
 		if c := l.consume(2, "t", 12, "", 0, 0, 0); c.err != ErrFencedEpoch {
 			t.Errorf("client with the old leader epoch got %v", c.err)
 		}
-		l.thawed(1)
+		l.resumeBroker(1)
 		l.awaitIdle("t")
 		if recordingCompleter != 1 {
 			t.Errorf("zombie's producer was notified %d times", recordingCompleter)
@@ -195,7 +195,7 @@ func TestKAFKA14704WatermarkAfterTruncation(t *testing.T) {
 		if hw := p.HighWatermark(); hw != 3 {
 			t.Errorf("watermark %d with 3 records", hw)
 		}
-		p.followWatermark(&followership{epoch: 9}, 2, 3)
+		p.followWatermark(&followerState{epoch: 9}, 2, 3)
 		p.followWatermark(role, 1, 3)
 		if hw := p.HighWatermark(); hw != 3 {
 			t.Errorf("high watermark decreased to %d", hw)
@@ -215,7 +215,7 @@ func TestKAFKA16452CorruptWatermarkCheckpoint(t *testing.T) {
 			if _, err := l.part(1, "t").DeleteRecords(5); err != nil {
 				t.Fatal(err)
 			}
-			if err := l.brokers[1].set.SaveStarts([]*Partition{l.part(1, "t")}); err != nil {
+			if err := l.brokers[1].set.SaveStartOffsets([]*Partition{l.part(1, "t")}); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Second)

@@ -85,7 +85,7 @@ func (l *labLogs) Salvage(tp commitlog.TopicPartition) (*commitlog.Log, commitlo
 	return log, log.Recovered(), nil
 }
 
-func (l *labLogs) Create(tp commitlog.TopicPartition, _ [16]byte, _ logdir.Home, cfg *commitlog.Config) (*commitlog.Log, error) {
+func (l *labLogs) Create(tp commitlog.TopicPartition, _ [16]byte, _ logdir.DirAssignment, cfg *commitlog.Config) (*commitlog.Log, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if log := l.open[tp]; log != nil {
@@ -152,7 +152,7 @@ const diskTime = 5 * time.Millisecond
 
 func (l *labLogs) Report(*commitlog.Log, error) {}
 
-func (l *labLogs) SaveStarts(logs []*commitlog.Log) error {
+func (l *labLogs) SaveStartOffsets(logs []*commitlog.Log) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for tp, log := range l.open {

@@ -53,9 +53,9 @@ func TestFollowerReportsRetention(t *testing.T) {
 	}, 1, 2)
 }
 
-// TestFollowerSavesItsStart verifies that once all replicas have reported a new start offset, killing both brokers does
+// TestFollowerCheckpointsLogStartOffset verifies that once all replicas have reported a new start offset, killing both brokers does
 // not restore the deleted records, whichever becomes the leader.
-func TestFollowerSavesItsStart(t *testing.T) {
+func TestFollowerCheckpointsLogStartOffset(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
 		for i := range 4 {
@@ -65,7 +65,7 @@ func TestFollowerSavesItsStart(t *testing.T) {
 		p := l.part(1, "t")
 		start, err := p.DeleteRecords(3)
 		if err == nil {
-			err = l.brokers[1].set.SaveStarts([]*Partition{p})
+			err = l.brokers[1].set.SaveStartOffsets([]*Partition{p})
 		}
 		if err != nil {
 			t.Fatal(err)

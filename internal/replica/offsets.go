@@ -27,7 +27,7 @@ type FoundOffset struct {
 	LeaderEpoch int32
 }
 
-var nothingFound = FoundOffset{Offset: unknownOffset, Timestamp: batch.NoTimestamp, LeaderEpoch: -1}
+var offsetNotFound = FoundOffset{Offset: unknownOffset, Timestamp: batch.NoTimestamp, LeaderEpoch: -1}
 
 // OffsetFor handles one partition of a ListOffsets request.
 func (p *Partition) OffsetFor(q OffsetQuery) (FoundOffset, error) {
@@ -36,41 +36,41 @@ func (p *Partition) OffsetFor(q OffsetQuery) (FoundOffset, error) {
 		err = ErrNotLeader
 	}
 	if err != nil {
-		return nothingFound, err
+		return offsetNotFound, err
 	}
 	if err := p.load(); err != nil {
-		return nothingFound, err
+		return offsetNotFound, err
 	}
 	watermark := p.HighWatermark() // read once, because it can change concurrently
 	end, err := p.fetchableEnd(q, watermark)
 	if err != nil {
-		return nothingFound, err
+		return offsetNotFound, err
 	}
 	// A new leader's high watermark may be lower than one that consumers have already seen.
 	behind := !q.ToLogEnd && l.epochStart > watermark
 	switch q.Timestamp {
 	case LatestTimestamp:
 		if behind {
-			return nothingFound, ErrOffsetNotAvailable
+			return offsetNotFound, ErrOffsetNotAvailable
 		}
 		return FoundOffset{Offset: end, Timestamp: batch.NoTimestamp, LeaderEpoch: l.epoch}, nil
 	case EarliestTimestamp, EarliestLocalTimestamp:
 		start := p.log.StartOffset()
 		return FoundOffset{Offset: start, Timestamp: batch.NoTimestamp, LeaderEpoch: p.log.EpochAt(start)}, nil
 	case LatestTieredTimestamp, EarliestPendingUploadTimestamp:
-		return nothingFound, nil // there is no tiered storage
+		return offsetNotFound, nil // there is no tiered storage
 	}
 	found, ok, err := p.lookUp(q.Timestamp)
 	switch {
 	case err != nil:
 		p.noteCorrupt(err)
-		return nothingFound, err
+		return offsetNotFound, err
 	case ok && found.Offset < end:
 		return found, nil
 	case behind:
-		return nothingFound, ErrOffsetNotAvailable
+		return offsetNotFound, ErrOffsetNotAvailable
 	}
-	return nothingFound, nil
+	return offsetNotFound, nil
 }
 
 // fetchableEnd returns the exclusive offset up to which the client may read.

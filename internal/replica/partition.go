@@ -20,13 +20,13 @@ type Partition struct {
 	unopenable bool
 
 	// At most one of lead and follow is set.
-	lead   atomic.Pointer[leadership]   // nil unless this broker is the leader
-	follow atomic.Pointer[followership] // nil while this broker leads
+	lead   atomic.Pointer[leadership]    // nil unless this broker is the leader
+	follow atomic.Pointer[followerState] // nil while this broker leads
 	// watermark is the high watermark, the exclusive offset up to which records are committed. It is unknownOffset
 	// until first use.
 	watermark atomic.Int64
 	throttled atomic.Uint32
-	gone      atomic.Bool // deleted, reassigned or rebuilt; callers must look up the partition again
+	removed   atomic.Bool // deleted, reassigned or rebuilt; callers must look up the partition again
 	rejected  rejectedBatches
 	fetcher   atomic.Pointer[fetcher] // nil unless the replica is following a leader
 	// The times at which the next spot checks are due, in monotonicMs.
@@ -60,8 +60,8 @@ type leadership struct {
 	epochStart int64
 }
 
-// followership is the follower role in one epoch. It is immutable.
-type followership struct {
+// followerState is the follower role in one epoch. It is immutable.
+type followerState struct {
 	epoch  int32
 	leader int32 // metadata.NoLeader if there is no leader
 }
@@ -102,13 +102,13 @@ func (p *Partition) Leads() (epoch int32, ok bool) {
 }
 
 // Gone reports whether this replica has been removed or replaced.
-func (p *Partition) Gone() bool { return p.gone.Load() }
+func (p *Partition) Gone() bool { return p.removed.Load() }
 
 // leaderFor returns the leader role, after validating the client's leader epoch. An epoch of -1 skips the validation.
 func (p *Partition) leaderFor(clientEpoch int32) (*leadership, error) {
 	l := p.lead.Load()
 	switch {
-	case l == nil && p.gone.Load():
+	case l == nil && p.removed.Load():
 		return nil, ErrUnknownPartition
 	case p.unopenable:
 		return nil, ErrCorrupt
@@ -121,10 +121,10 @@ func (p *Partition) leaderFor(clientEpoch int32) (*leadership, error) {
 }
 
 // followerFor is like leaderFor, for clients that fetch from a follower.
-func (p *Partition) followerFor(clientEpoch int32) (*followership, error) {
+func (p *Partition) followerFor(clientEpoch int32) (*followerState, error) {
 	f := p.follow.Load()
 	switch {
-	case f == nil && p.gone.Load():
+	case f == nil && p.removed.Load():
 		return nil, ErrUnknownPartition
 	case p.unopenable:
 		return nil, ErrCorrupt

@@ -147,14 +147,14 @@ func (f *fetcher) handleGap(fp *followedPartition) {
 		"compaction may have removed tombstones or transaction markers that this replica has not fetched")
 }
 
-// bridgeBytes is how much of the old log is copied before the leader is tried again.
-const bridgeBytes = 64 << 10
+// oldLogCopyBytes is how much of the old log is copied before the leader is tried again.
+const oldLogCopyBytes = 64 << 10
 
 // handleCorruptLeader handles a leader that cannot read a batch needed for a rebuild and cannot transfer leadership to
 // an intact replica.
 func (f *fetcher) handleCorruptLeader(fp *followedPartition) {
 	r := fp.rebuild
-	if r.matched && f.bridge(fp) {
+	if r.matched && f.copyFromOldLog(fp) {
 		return
 	}
 	if !r.optional {
@@ -169,14 +169,14 @@ func (f *fetcher) handleCorruptLeader(fp *followedPartition) {
 	f.restart(fp)
 }
 
-// bridge copies the next batches from the old log, which may be corrupt at other offsets than the
+// copyFromOldLog copies the next batches from the old log, which may be corrupt at other offsets than the
 // leader's. Compacted logs cannot be mixed: one may have a record whose tombstone the other has purged.
-func (f *fetcher) bridge(fp *followedPartition) bool {
+func (f *fetcher) copyFromOldLog(fp *followedPartition) bool {
 	old := fp.p.log
 	if old.Config().Compact {
 		return false
 	}
-	s, err := old.Read(fp.offset, bridgeBytes, fp.rebuild.target, true)
+	s, err := old.Read(fp.offset, oldLogCopyBytes, fp.rebuild.target, true)
 	if err != nil {
 		return false
 	}
@@ -221,7 +221,7 @@ func (f *fetcher) continueRebuild(fp *followedPartition, d *wire.FetchResponsePa
 var errRoleChanged = errors.New("the replica's role has changed")
 
 // finishRebuild replaces p by a new Partition with the replacement log, unless its role has changed.
-func (s *Set) finishRebuild(p *Partition, role *followership, replacement *commitlog.Log, watermark int64) error {
+func (s *Set) finishRebuild(p *Partition, role *followerState, replacement *commitlog.Log, watermark int64) error {
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
 	if s.closed || p.follow.Load() != role {
@@ -232,7 +232,7 @@ func (s *Set) finishRebuild(p *Partition, role *followership, replacement *commi
 	if err := s.o.Rebuilder.FinishRebuild(p.id(), replacement); err != nil {
 		return err
 	}
-	p.gone.Store(true)
+	p.removed.Store(true)
 	img := s.image.Load()
 	s.update(img, img.TopicByID(p.topic.ID), []int32{p.number})
 	if next := p.topic.Partition(p.number); next.log != nil {

@@ -11,7 +11,7 @@ import (
 
 // salvage opens the intact prefix of a log that failed to open with the error cause, so that the rest can be replicated
 // again. The removed data is preserved until then. If this is the only copy, it is not modified.
-func (s *Set) salvage(p *Partition, home logdir.Home, settings *topicConfig, cause error) (*commitlog.Log, error) {
+func (s *Set) salvage(p *Partition, home logdir.DirAssignment, settings *topicConfig, cause error) (*commitlog.Log, error) {
 	s.o.ReplicaMetrics.Corruptions.Inc()
 	others := s.hasOtherEligibleLeader(p)
 	if !others && !errors.Is(cause, commitlog.ErrNoSegments) {

@@ -80,7 +80,7 @@ func (s *scenario) command(t *testing.T, d *datadriven.TestData) string {
 		s.lab.freeze(numbers(t, words)[0])
 		s.fence(numbers(t, words)[0])
 	case "thaw":
-		s.thawed(numbers(t, words)[0])
+		s.resumeBroker(numbers(t, words)[0])
 	case "elect":
 		s.change("t", numbers(t, words)[0])
 	case "wait":

@@ -15,7 +15,7 @@ func TestSessionEpochWrapsAround(t *testing.T) {
 	}
 }
 
-func TestPartListIsAList(t *testing.T) {
+func TestPartListOperations(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var l partList
 		var want []*FetchPart

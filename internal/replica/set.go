@@ -20,7 +20,7 @@ import (
 type Logs interface {
 	// Create returns the log of a replica, creating it if necessary. home is the replica's directory assignment in the
 	// metadata.
-	Create(tp commitlog.TopicPartition, topicID [16]byte, home logdir.Home, cfg *commitlog.Config) (*commitlog.Log, error)
+	Create(tp commitlog.TopicPartition, topicID [16]byte, home logdir.DirAssignment, cfg *commitlog.Config) (*commitlog.Log, error)
 	// Delete removes a replica that the committed metadata no longer assigns to this broker. Its files are deleted
 	// asynchronously.
 	Delete(tp commitlog.TopicPartition, topicID [16]byte) error
@@ -30,8 +30,8 @@ type Logs interface {
 	Salvage(tp commitlog.TopicPartition) (*commitlog.Log, commitlog.Recovery, error)
 	// Report handles an error returned by a log. It is called without locks held.
 	Report(l *commitlog.Log, err error)
-	// SaveStarts persists the start offsets of the logs. It returns ErrStorage on failure.
-	SaveStarts(logs []*commitlog.Log) error
+	// SaveStartOffsets persists the start offsets of the logs. It returns ErrStorage on failure.
+	SaveStartOffsets(logs []*commitlog.Log) error
 }
 
 // Options configures a Set. All fields are required except those with a default.

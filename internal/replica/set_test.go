@@ -23,14 +23,14 @@ type testLogs struct {
 	mu      sync.Mutex
 	deleted []string
 	reports []error
-	unsaved error // error returned by SaveStarts
+	unsaved error // error returned by SaveStartOffsets
 }
 
 func (l *testLogs) Salvage(commitlog.TopicPartition) (*commitlog.Log, commitlog.Recovery, error) {
 	return nil, commitlog.Recovery{}, errors.New("there is nothing left")
 }
 
-func (l *testLogs) Create(tp commitlog.TopicPartition, id [16]byte, _ logdir.Home, cfg *commitlog.Config) (*commitlog.Log, error) {
+func (l *testLogs) Create(tp commitlog.TopicPartition, id [16]byte, _ logdir.DirAssignment, cfg *commitlog.Config) (*commitlog.Log, error) {
 	if l.broken[tp.Topic] {
 		return nil, errors.New("no disk")
 	}
@@ -59,7 +59,7 @@ func (l *testLogs) Report(_ *commitlog.Log, err error) {
 	l.reports = append(l.reports, err)
 }
 
-func (l *testLogs) SaveStarts([]*commitlog.Log) error { return l.unsaved }
+func (l *testLogs) SaveStartOffsets([]*commitlog.Log) error { return l.unsaved }
 
 // testEnv is the Set of broker 1, with metadata created by the test.
 type testEnv struct {
@@ -213,7 +213,7 @@ func TestPartitionsAreAddedAndRemoved(t *testing.T) {
 	}
 }
 
-func TestLogThatCannotBeOpened(t *testing.T) {
+func TestUnopenableLog(t *testing.T) {
 	w := newTestEnv(t)
 	w.logs.broken["t"] = true
 	p := w.topic("t", 1)

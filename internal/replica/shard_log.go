@@ -132,7 +132,7 @@ func (s *shardLog) Committed(epoch int32) int64 {
 	return s.committed
 }
 
-// DeleteBefore implements shard.Shortener. The new start offset need not be persisted immediately, because records
+// DeleteBefore implements shard.PrefixDeleter. The new start offset need not be persisted immediately, because records
 // restored by a crash are simply replayed again.
 func (s *shardLog) DeleteBefore(epoch int32, offset int64) error {
 	if l := s.p.lead.Load(); l == nil || l.epoch != epoch {

@@ -35,7 +35,7 @@ type fetchWait struct {
 func (p *Partition) await(n *fetchWait, r *FetchResult) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.lead.Load() != r.lead || p.follow.Load() != r.follow || p.gone.Load() || p.watermark.Load() != n.seenEnd {
+	if p.lead.Load() != r.lead || p.follow.Load() != r.follow || p.removed.Load() || p.watermark.Load() != n.seenEnd {
 		return false
 	}
 	n.p, n.prev, n.next = p, nil, p.fetches

@@ -100,9 +100,9 @@ func TestExpiredWaitsAreDropped(t *testing.T) {
 	}
 }
 
-// TestNoWakeIsLost races many fetches against produce requests. A fetch that missed new data would block for its
+// TestNoLostWakeups races many fetches against produce requests. A fetch that missed new data would block for its
 // one-hour maximum wait.
-func TestNoWakeIsLost(t *testing.T) {
+func TestNoLostWakeups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestEnv(t)
 		parts := []*Partition{w.topic("a", 1), w.topic("b", 1), w.topic("c", 1)}

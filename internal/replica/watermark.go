@@ -104,7 +104,7 @@ func (p *Partition) waitsForLocked(l *leadership, r *remoteReplica) bool {
 
 // followWatermark raises a follower's high watermark to the leader's, capped at its own log end offset. It never lowers
 // it.
-func (p *Partition) followWatermark(role *followership, leaders, end int64) {
+func (p *Partition) followWatermark(role *followerState, leaders, end int64) {
 	hw := min(leaders, end)
 	if hw <= p.watermark.Load() {
 		return

@@ -165,7 +165,7 @@ func TestWatermarkIsResentInNewEpoch(t *testing.T) {
 	}, 1, 2)
 }
 
-func TestErrorsAreCodes(t *testing.T) {
+func TestErrorsMapToErrorCodes(t *testing.T) {
 	var err error = ErrNotLeader
 	if err != wire.NotLeaderOrFollower {
 		t.Error("error is not NOT_LEADER_OR_FOLLOWER")

@@ -72,7 +72,7 @@ func TestSecondRunRenewsCertificates(t *testing.T) {
 	if err := renewed.Replaces(old, false, false); err != nil {
 		t.Error(err)
 	}
-	if err := renewed.TrustsItself(); err != nil {
+	if err := renewed.CheckMutualTrust(); err != nil {
 		t.Error(err)
 	}
 	for _, host := range []string{"broker.example", "other.example", "10.0.0.1", "localhost", "::1", "kafka3"} {

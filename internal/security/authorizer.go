@@ -23,8 +23,8 @@ func (s *Listeners) openAuthorizer(nodeListeners []string) error {
 	if err != nil {
 		return fmt.Errorf("Invalid value %s for configuration super.users: %w", superUsers, err)
 	}
-	s.authorizer = &auth.Authorizer{Super: super, Everyone: everyone}
-	if s.cfg.Alone() {
+	s.authorizer = &auth.Authorizer{Super: super, AllowIfNoACL: everyone}
+	if s.cfg.IsStandalone() {
 		s.authorizer.Self = &auth.Principal{Type: "Node", Name: rand.Text()} // random, so that no Envelope can claim it
 		return nil
 	}
@@ -64,7 +64,7 @@ func (s *Listeners) ownPrincipal(listener string) auth.Principal {
 			state.PeerCertificates = []*x509.Certificate{c}
 		}
 	}
-	principal, err := l.rules.Certified(state)
+	principal, err := l.rules.CertificatePrincipal(state)
 	if err != nil {
 		return auth.Anonymous
 	}

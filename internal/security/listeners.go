@@ -198,7 +198,7 @@ func (s *Listeners) load(name string, l *listenerTLS) error {
 func (s *Listeners) prepare(name string, l *listenerTLS, get auth.Settings) (*auth.TLS, error) {
 	next, err := auth.LoadTLS(get, readStore)
 	if err == nil && l.betweenNodes {
-		err = next.TrustsItself()
+		err = next.CheckMutualTrust()
 	}
 	if before := l.current.Load(); err == nil && before != nil {
 		allowed := func(key string) bool { return s.cfg.Bool(s.cfg.ListenerKey(name, "", key)) }
@@ -299,7 +299,7 @@ func (s *Listeners) Server(listener string) server.Security {
 	limit := s.cfg.Int(s.cfg.ListenerKey(listener, "", "sasl.server.max.receive.size"))
 	wants := server.Security{Login: s.logins[listener] != nil, MaxLoginBytes: limit}
 	if l := s.tls[listener]; l != nil {
-		wants.TLS, wants.Certified = l.server.Load, l.rules.Certified
+		wants.TLS, wants.Certified = l.server.Load, l.rules.CertificatePrincipal
 	}
 	return wants
 }

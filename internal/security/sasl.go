@@ -62,7 +62,7 @@ func (s *Listeners) loadLogins(name string, l *listenerLogins, file func() (*aut
 	if own != "" && !slices.Contains(enabled, own) && !s.listens(name) {
 		enabled = []string{own} // we only connect to this listener on other nodes
 	}
-	next := &auth.Logins{Mechanisms: enabled, LifeMs: map[string]int64{}, Own: map[string]auth.ScramCredential{}}
+	next := &auth.Logins{Mechanisms: enabled, LifeMs: map[string]int64{}, NodeCredentials: map[string]auth.ScramCredential{}}
 	tokens := s.tokenSettings(name)
 	for _, m := range enabled {
 		if m == "GSSAPI" {
@@ -168,7 +168,7 @@ func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth
 	}
 	// The controllers of a new quorum must be able to connect before the metadata has any users.
 	credential, err := auth.NewScramCredential(mechanism, password)
-	next.OwnUser, next.Own[mechanism] = user, credential
+	next.NodeUser, next.NodeCredentials[mechanism] = user, credential
 	return err
 }
 

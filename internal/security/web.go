@@ -30,7 +30,7 @@ func (s *Listeners) WebTLS(name string) func() *tls.Config {
 // ConsoleAccess returns the access mode of this node's console, and the listener that it connects to.
 func (s *Listeners) ConsoleAccess() config.ConsoleAccess {
 	n := config.NodeAuth{
-		InterBroker: s.cfg.InterBrokerListener(), DenyByDefault: s.authorizer != nil && !s.authorizer.Everyone,
+		InterBroker: s.cfg.InterBrokerListener(), DenyByDefault: s.authorizer != nil && !s.authorizer.AllowIfNoACL,
 		UsersFile: s.cfg.String("console.users.file") != "", AllowAnonymous: s.cfg.Bool("console.allow.anonymous"),
 	}
 	controllers := s.cfg.ControllerListenerNames()

@@ -20,8 +20,8 @@ import (
 
 // Tests for invalid input at the framing and transport level (see test/lint/testdata/bad-input.md).
 
-// mustWork checks that a new connection is served.
-func mustWork(t *testing.T, l *pipeListener, what string) {
+// mustBeHealthy checks that a new connection is served.
+func mustBeHealthy(t *testing.T, l *pipeListener, what string) {
 	t.Helper()
 	c := l.dial()
 	defer c.Close()
@@ -61,14 +61,14 @@ func TestInvalidFrameLengthClosesConnection(t *testing.T) {
 				t.Errorf("%s: closed after %v", what, d)
 			}
 			c.Close()
-			mustWork(t, l, what)
+			mustBeHealthy(t, l, what)
 		}
 	})
 }
 
-// TestOtherProtocolsAreNamed verifies that the log names the wrong protocol, and that repeated attempts produce
+// TestWrongProtocolIsIdentified verifies that the log names the wrong protocol, and that repeated attempts produce
 // identical messages that can be deduplicated.
-func TestOtherProtocolsAreNamed(t *testing.T) {
+func TestWrongProtocolIsIdentified(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var lines strings.Builder
 		var mu sync.Mutex
@@ -270,7 +270,7 @@ func TestAcceptBacksOffAfterErrors(t *testing.T) {
 		defer s.Shutdown(time.Second)
 		l := &exhaustedListener{pipeListener: newPipeListener(), failures: 12}
 		s.Serve("TEST", l)
-		mustWork(t, l.pipeListener, "accept failed")
+		mustBeHealthy(t, l.pipeListener, "accept failed")
 		for i := 2; i < len(l.at); i++ {
 			before, after := l.at[i-1].Sub(l.at[i-2]), l.at[i].Sub(l.at[i-1])
 			if after < before || after > time.Second {

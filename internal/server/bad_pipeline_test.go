@@ -25,7 +25,7 @@ func TestPipeliningWithoutReadingAppliesBackpressure(t *testing.T) {
 			}
 		}()
 		time.Sleep(time.Second)
-		mustWork(t, l, "nobody reads")
+		mustBeHealthy(t, l, "nobody reads")
 		for i := range int32(pipelined) {
 			if id, _ := readResponse(t, c); id != i {
 				t.Fatalf("answer %d, want %d", id, i)
@@ -58,7 +58,7 @@ func TestAtMost100RequestsArePending(t *testing.T) {
 			if n := len(h.tickets); n != 100*perRequest {
 				t.Fatalf("%d requests accepted with no response sent, want 100", n/perRequest)
 			}
-			mustWork(t, l, "a connection waits")
+			mustBeHealthy(t, l, "a connection waits")
 			done := collect(t, c, pipelined)
 			for range pipelined * perRequest {
 				w := <-h.tickets
@@ -130,7 +130,7 @@ func TestWaitingRequestDelaysOnlyLaterResponses(t *testing.T) {
 		if id, _ := readResponse(t, c); id != 2 {
 			t.Errorf("answer %d, want 2", id)
 		}
-		mustWork(t, l, "a request waits")
+		mustBeHealthy(t, l, "a request waits")
 		close(h.unblock)
 		for want := int32(3); want <= 5; want++ {
 			if id, _ := readResponse(t, c); id != want {
@@ -201,7 +201,7 @@ func TestHalfOpenConnectionIsClosedAsIdle(t *testing.T) {
 		if s.ConnectionCount() != 0 || gone != 1 {
 			t.Errorf("%d connections, %d close notifications", s.ConnectionCount(), gone)
 		}
-		mustWork(t, l, "half-open peer")
+		mustBeHealthy(t, l, "half-open peer")
 	})
 }
 

@@ -37,7 +37,7 @@ type Conn struct {
 	handshaking    bool // a TLS handshake is in progress; owned by the connection's goroutine
 	handshakeBytes int  // bytes charged to loginMemory
 
-	in         inbox
+	in         frameBuffer
 	readErr    error
 	onRead     func(fd uintptr) bool // c.readReady, bound once
 	nowMs      int64                 // when the current bytes were read
@@ -104,7 +104,7 @@ func newConn(s *Server, nc net.Conn, listener string, security *Security) *Conn 
 		c.remote = tcp.AddrPort()
 		c.ip = c.remote.Addr().Unmap()
 	}
-	c.in = inbox{pool: &s.buffers, mem: &s.memory, minBytes: minFrameBytes, maxBytes: s.cfg.MaxRequestBytes}
+	c.in = frameBuffer{pool: &s.buffers, mem: &s.memory, minBytes: minFrameBytes, maxBytes: s.cfg.MaxRequestBytes}
 	if security.Login {
 		c.session.openUntilMs = 0
 		c.in.mem = &s.loginMemory

@@ -7,11 +7,11 @@ import (
 
 // growFactor limits the buffer for a partially received request to this multiple of the bytes received. Above
 // largeBytes, the buffer only doubles. While memory is scarce, a connection that is waiting for the rest of a request
-// uses scarceFactor instead.
+// uses pressureGrowFactor instead.
 const (
-	growFactor   = 16
-	scarceFactor = 4
-	largeBytes   = 1 << 20
+	growFactor         = 16
+	pressureGrowFactor = 4
+	largeBytes         = 1 << 20
 )
 
 // minFrameBytes is the combined size of the API key, API version and correlation ID.
@@ -21,8 +21,8 @@ var (
 	errFrameSize = errors.New("frame length is not between 8 and socket.request.max.bytes")
 )
 
-// inbox collects the bytes of a connection and splits them into frames.
-type inbox struct {
+// frameBuffer collects the bytes of a connection and splits them into frames.
+type frameBuffer struct {
 	pool     *bufferPool
 	mem      *memory
 	maxBytes int // largest accepted frame
@@ -39,7 +39,7 @@ type inbox struct {
 }
 
 // free returns the part of the buffer to read into, and gets a buffer if needed.
-func (in *inbox) free() []byte {
+func (in *frameBuffer) free() []byte {
 	if in.buf == nil {
 		size := readBufBytes
 		if in.lastFrame > size && in.mem.tryAcquire(sizeFor(in.lastFrame)) {
@@ -53,14 +53,14 @@ func (in *inbox) free() []byte {
 }
 
 // received records that n bytes were read into the slice returned by free.
-func (in *inbox) received(n int) { in.have += n }
+func (in *frameBuffer) received(n int) { in.have += n }
 
 // pending returns the number of received bytes that have not been consumed.
-func (in *inbox) pending() int { return in.have - in.at }
+func (in *frameBuffer) pending() int { return in.have - in.at }
 
 // next returns the next complete frame without its length, or nil if there is none. The slice
 // aliases the buffer.
-func (in *inbox) next() ([]byte, error) {
+func (in *frameBuffer) next() ([]byte, error) {
 	if in.pending() < 4 {
 		return nil, nil
 	}
@@ -83,7 +83,7 @@ func (in *inbox) next() ([]byte, error) {
 // prepareRead prepares for the next read after all complete frames have been consumed, by moving any partial frame to the
 // front of a sufficiently large buffer. If that requires a large buffer, it returns the buffer size and the frame's
 // total size instead; the caller must then acquire the memory and call move.
-func (in *inbox) prepareRead() (size, frame int) {
+func (in *frameBuffer) prepareRead() (size, frame int) {
 	rest := in.pending()
 	if rest == 0 {
 		in.release()
@@ -104,7 +104,7 @@ func (in *inbox) prepareRead() (size, frame int) {
 }
 
 // grown returns the maximum buffer size for an incomplete frame of which rest bytes have arrived.
-func (in *inbox) grown(rest int) int {
+func (in *frameBuffer) grown(rest int) int {
 	size := len(in.buf.b)
 	switch {
 	case size < largeBytes:
@@ -116,7 +116,7 @@ func (in *inbox) grown(rest int) int {
 }
 
 // move moves the unconsumed bytes to the front of a buffer of at least size bytes.
-func (in *inbox) move(size int) {
+func (in *frameBuffer) move(size int) {
 	rest := in.buf.b[in.at:in.have]
 	if size <= len(in.buf.b) {
 		copy(in.buf.b, rest)
@@ -130,7 +130,7 @@ func (in *inbox) move(size int) {
 }
 
 // hold sets the number of bytes charged for the buffer to n.
-func (in *inbox) hold(n int) {
+func (in *frameBuffer) hold(n int) {
 	switch more := n - in.held; {
 	case more > 0:
 		in.mem.add(more)
@@ -140,8 +140,8 @@ func (in *inbox) hold(n int) {
 	in.held = n
 }
 
-// countIn transfers the buffer's charge to another memory limit.
-func (in *inbox) countIn(mem *memory) {
+// chargeTo transfers the buffer's charge to another memory limit.
+func (in *frameBuffer) chargeTo(mem *memory) {
 	held := in.held
 	in.hold(0)
 	in.mem = mem
@@ -150,7 +150,7 @@ func (in *inbox) countIn(mem *memory) {
 
 // park is called when the socket has no data. It releases the buffer or, if it holds a partial frame, shrinks it when
 // it is oversized.
-func (in *inbox) park() {
+func (in *frameBuffer) park() {
 	if in.buf == nil {
 		return
 	}
@@ -160,8 +160,8 @@ func (in *inbox) park() {
 		return
 	}
 	factor := growFactor
-	if in.mem.scarce() {
-		factor = scarceFactor
+	if in.mem.underPressure() {
+		factor = pressureGrowFactor
 	}
 	if len(in.buf.b) > rest*factor {
 		smaller := in.pool.get(2 * rest)
@@ -173,7 +173,7 @@ func (in *inbox) park() {
 }
 
 // release returns the buffer to the pool, which invalidates all frames in it.
-func (in *inbox) release() {
+func (in *frameBuffer) release() {
 	if in.buf != nil {
 		in.pool.put(in.buf)
 		in.buf = nil
@@ -185,7 +185,7 @@ func (in *inbox) release() {
 // detach moves a frame out of the read buffer, because serving it may take minutes. A small frame is copied, so that
 // the read buffer can be released; a large one takes over the read buffer. The caller must return own to the pool and
 // release held bytes from mem.
-func (in *inbox) detach(frame []byte) (request []byte, own *buffer, held int) {
+func (in *frameBuffer) detach(frame []byte) (request []byte, own *buffer, held int) {
 	if len(frame) > readBufBytes && in.pending() == 0 {
 		own, held = in.buf, in.held
 		in.buf, in.held, in.at, in.have = nil, 0, 0, 0

@@ -8,9 +8,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestInboxSplitsAnyStream verifies that frames fed in arbitrary pieces come out complete, and that memory use is
+// TestFrameBufferSplitsAnyStream verifies that frames fed in arbitrary pieces come out complete, and that memory use is
 // proportional to the bytes received.
-func TestInboxSplitsAnyStream(t *testing.T) {
+func TestFrameBufferSplitsAnyStream(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var stream []byte
 		var want [][]byte
@@ -20,7 +20,7 @@ func TestInboxSplitsAnyStream(t *testing.T) {
 			want = append(want, frame)
 			stream = append(binary.BigEndian.AppendUint32(stream, uint32(size)), frame...)
 		}
-		in := inbox{pool: &bufferPool{}, mem: &memory{}, minBytes: minFrameBytes, maxBytes: 1 << 20}
+		in := frameBuffer{pool: &bufferPool{}, mem: &memory{}, minBytes: minFrameBytes, maxBytes: 1 << 20}
 		got := 0
 		for len(stream) > 0 {
 			room := in.free()

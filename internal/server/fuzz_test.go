@@ -32,7 +32,7 @@ func FuzzFrames(f *testing.F) {
 	f.Fuzz(func(t *testing.T, stream, cuts []byte, parks bool) {
 		const maxBytes = 1 << 20
 		want, wantOK := splitFrames(stream, maxBytes)
-		in := inbox{pool: &bufferPool{}, mem: &memory{}, minBytes: minFrameBytes, maxBytes: maxBytes}
+		in := frameBuffer{pool: &bufferPool{}, mem: &memory{}, minBytes: minFrameBytes, maxBytes: maxBytes}
 		var got [][]byte
 		gotOK := true
 		for rest := stream; len(rest) > 0 && gotOK; {

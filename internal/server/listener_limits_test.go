@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestRateOfOneListener verifies that one listener's rate limit does not affect another listener.
-func TestRateOfOneListener(t *testing.T) {
+// TestPerListenerConnectionRate verifies that one listener's rate limit does not affect another listener.
+func TestPerListenerConnectionRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := New(Config{Limits: Limits{PerListener: map[string]ListenerLimits{"A": {MaxCreationRate: 10}}}}, nil)
 		defer s.Shutdown(0)

@@ -143,8 +143,8 @@ func (m *memory) contended() bool {
 	return len(m.waits) > 0
 }
 
-// scarce reports whether more than half of the memory is used.
-func (m *memory) scarce() bool { return m.max > 0 && m.used.Load() > m.max/2 }
+// underPressure reports whether more than half of the memory is used.
+func (m *memory) underPressure() bool { return m.max > 0 && m.used.Load() > m.max/2 }
 
 // resetPeak returns the peak usage since the last call, and resets it.
 func (m *memory) resetPeak() int64 {

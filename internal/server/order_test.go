@@ -34,7 +34,7 @@ func collect(t *testing.T, c net.Conn, n int) <-chan []int32 {
 	return out
 }
 
-func TestRequestsOfOneReadAreOneRun(t *testing.T) {
+func TestPipelinedRequestsAreStagedTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
 		_, _, c := startPipe(t, Config{}, h)

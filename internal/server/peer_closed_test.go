@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// goneHandler records whether each connection was closed by its peer.
-type goneHandler struct {
+// disconnectHandler records whether each connection was closed by its peer.
+type disconnectHandler struct {
 	*testHandler
 	ended chan bool // receives PeerClosed for each connection
 }
 
-func (h *goneHandler) Disconnected(c *Conn) { h.ended <- c.PeerClosed() }
+func (h *disconnectHandler) Disconnected(c *Conn) { h.ended <- c.PeerClosed() }
 
 func TestPeerClosed(t *testing.T) {
 	for name, tc := range map[string]struct {
@@ -28,7 +28,7 @@ func TestPeerClosed(t *testing.T) {
 		"our shutdown": {func(s *Server, _ net.Conn) { s.Shutdown(time.Second) }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := &goneHandler{newTestHandler(), make(chan bool, 1)}
+			h := &disconnectHandler{newTestHandler(), make(chan bool, 1)}
 			s, addr := startTCP(t, Config{}, h)
 			c := dialTCP(t, addr)
 			waitFor(t, func() bool { return s.ConnectionCount() == 1 })

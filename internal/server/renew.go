@@ -20,7 +20,7 @@ import (
 func (c *Conn) serveActive() {
 	growStack()
 	var kept [3 << 9]byte
-	occupy(kept[:])
+	keepAlive(kept[:])
 	for c.serveNext() {
 	}
 }
@@ -30,13 +30,13 @@ func (c *Conn) serveActive() {
 //go:noinline
 func growStack() {
 	var pad [4 << 10]byte // does not fit into the next smaller stack
-	occupy(pad[:])
+	keepAlive(pad[:])
 }
 
-// occupy prevents the compiler from optimizing its argument away.
+// keepAlive prevents the compiler from optimizing its argument away.
 //
 //go:noinline
-func occupy([]byte) {}
+func keepAlive([]byte) {}
 
 // renewAfterMs is how long a connection must be idle before its goroutine is replaced.
 const renewAfterMs = 5_000
@@ -72,10 +72,10 @@ func (c *Conn) renewed(err error) bool {
 	return true
 }
 
-// Memory is trimmed after waveSize renewals, but not more often than every waveIntervalMs.
+// Memory is trimmed after renewalBurstSize renewals, but not more often than every renewalBurstIntervalMs.
 const (
-	waveSize       = 1000
-	waveIntervalMs = 60_000
+	renewalBurstSize       = 1000
+	renewalBurstIntervalMs = 60_000
 )
 
 // renewals counts the goroutines replaced since memory was last trimmed.
@@ -88,7 +88,7 @@ type renewals struct {
 // goroutines have exited.
 func (r *renewals) due(n int, nowMs int64) bool {
 	r.count += n
-	if n > 0 || r.count < waveSize || nowMs-r.lastMs < waveIntervalMs {
+	if n > 0 || r.count < renewalBurstSize || nowMs-r.lastMs < renewalBurstIntervalMs {
 		return false
 	}
 	r.count, r.lastMs = 0, nowMs

@@ -82,7 +82,7 @@ func TestShutdownOfRenewedConnections(t *testing.T) {
 	})
 }
 
-func TestMemoryIsTrimmedAfterAWave(t *testing.T) {
+func TestMemoryIsTrimmedAfterBurst(t *testing.T) {
 	var r renewals
 	now := int64(1_000_000)
 	for i, step := range []struct {
@@ -94,7 +94,7 @@ func TestMemoryIsTrimmedAfterAWave(t *testing.T) {
 			t.Errorf("step %d: %v", i, got)
 		}
 	}
-	if now += waveIntervalMs; !r.due(0, now) {
+	if now += renewalBurstIntervalMs; !r.due(0, now) {
 		t.Error("the second wave was never trimmed")
 	}
 }

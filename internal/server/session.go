@@ -60,7 +60,7 @@ func (c *Conn) LoggedIn(p auth.Principal, untilMs int64) {
 	c.session = session{principal: p, openUntilMs: untilMs}
 	c.in.maxBytes = c.srv.cfg.MaxRequestBytes
 	if c.in.mem == &c.srv.loginMemory {
-		c.in.countIn(&c.srv.memory)
+		c.in.chargeTo(&c.srv.memory)
 		c.srv.markAuthenticated(c)
 	}
 }

@@ -110,9 +110,9 @@ func TestResetDuringHandshakeLeaksNothing(t *testing.T) {
 	waitFor(t, func() bool { return s.ConnectionCount() == 1 && runtime.NumGoroutine() <= before+10 })
 }
 
-// TestIdleTLSIsLean verifies that an idle TLS connection uses at most 60 KiB. The client's end, which is in the same
+// TestIdleTLSConnectionMemory verifies that an idle TLS connection uses at most 60 KiB. The client's end, which is in the same
 // process, uses about the same amount.
-func TestIdleTLSIsLean(t *testing.T) {
+func TestIdleTLSConnectionMemory(t *testing.T) {
 	s, dial := startTLS(t, Config{}, newTestHandler())
 	const n = 300
 	before := heapInUse()

@@ -95,7 +95,7 @@ func TestResponsesWithFiles(t *testing.T) {
 	}
 }
 
-func TestFileToASlowReader(t *testing.T) {
+func TestFileTransferToSlowClient(t *testing.T) {
 	f, content := testFile(t, 8<<20)
 	h := newTestHandler()
 	h.file = &fileRange{f: f, n: len(content), real: true}
@@ -169,9 +169,9 @@ func TestLargeFramesOverTCP(t *testing.T) {
 	}
 }
 
-// TestIdleConnectionIsLean measures the memory of an idle connection that was used before, and whose
+// TestIdleConnectionMemory measures the memory of an idle connection that was used before, and whose
 // goroutine the sweep has replaced.
-func TestIdleConnectionIsLean(t *testing.T) {
+func TestIdleConnectionMemory(t *testing.T) {
 	s, addr := startTCP(t, Config{}, newTestHandler())
 	const n = 1000
 	before := heapInUse()

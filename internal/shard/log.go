@@ -100,8 +100,8 @@ type Confirmer interface {
 	Confirm(epoch int32, done func(err error))
 }
 
-// Shortener is implemented by a log that supports deleting a prefix.
-type Shortener interface {
+// PrefixDeleter is implemented by a log that supports deleting a prefix.
+type PrefixDeleter interface {
 	// DeleteBefore deletes the records before offset, all of which must be committed. They may reappear after a crash.
 	DeleteBefore(epoch int32, offset int64) error
 }

@@ -6,15 +6,15 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Coordinating is the machine of one partition of a coordinator's topic. It embeds
+// CoordinatorMachine is the machine of one partition of a coordinator's topic. It embeds
 // Turns.
-type Coordinating interface {
+type CoordinatorMachine interface {
 	Machine
-	OwnTurns() *Turns
+	OwnOperations() *Operations
 }
 
 // PartitionsOptions configures Partitions.
-type PartitionsOptions[M Coordinating] struct {
+type PartitionsOptions[M CoordinatorMachine] struct {
 	Runtime *Runtime
 	// Count returns the topic's partition count, or the configured count if the topic does not exist yet.
 	Count func() int32
@@ -31,7 +31,7 @@ type PartitionsOptions[M Coordinating] struct {
 
 // Partitions holds the shards for the partitions of an internal topic that this broker leads, and routes keys such as
 // group IDs to them. It is safe for concurrent use.
-type Partitions[M Coordinating] struct {
+type Partitions[M CoordinatorMachine] struct {
 	o PartitionsOptions[M]
 
 	mu       sync.RWMutex
@@ -40,7 +40,7 @@ type Partitions[M Coordinating] struct {
 }
 
 // Partition is a partition that this broker leads or led.
-type Partition[M Coordinating] struct {
+type Partition[M CoordinatorMachine] struct {
 	Number  int32
 	Machine M
 
@@ -53,7 +53,7 @@ type Partition[M Coordinating] struct {
 }
 
 // NewPartitions returns an empty set of partitions.
-func NewPartitions[M Coordinating](o PartitionsOptions[M]) *Partitions[M] {
+func NewPartitions[M CoordinatorMachine](o PartitionsOptions[M]) *Partitions[M] {
 	return &Partitions[M]{o: o, byNumber: map[int32]*Partition[M]{}}
 }
 
@@ -90,7 +90,7 @@ func (p *Partitions[M]) newPartition(number int32, log Log) *Partition[M] {
 		Log: log, Machine: m,
 		LoadFailed: func(epoch int32, err error) { p.o.LoadFailed(number, epoch, err) },
 	})
-	m.OwnTurns().Attach(p.o.Runtime, s, p.o.CommitTimeoutMs)
+	m.OwnOperations().Attach(p.o.Runtime, s, p.o.CommitTimeoutMs)
 	return &Partition[M]{Number: number, log: log, Shard: s, Machine: m}
 }
 
@@ -161,11 +161,11 @@ func (p *Partitions[M]) All() []*Partition[M] {
 }
 
 // Run queues a decision on behalf of request f, which fails if the decision cannot run.
-func (p *Partition[M]) Run(f Failer, fn func(t *Turn)) {
-	p.Shard.Submit(p.Machine.OwnTurns().Decision(f, fn), func(err error) { f.Fail(CodeOf(err)) })
+func (p *Partition[M]) Run(f Failer, fn func(t *Operation)) {
+	p.Shard.Submit(p.Machine.OwnOperations().Decision(f, fn), func(err error) { f.Fail(CodeOf(err)) })
 }
 
 // Submit queues a decision that has no associated request. rejected, if not nil, is called if the decision cannot run.
-func (p *Partition[M]) Submit(fn func(t *Turn), rejected func(err error)) {
-	p.Shard.Submit(p.Machine.OwnTurns().Decision(nil, fn), rejected)
+func (p *Partition[M]) Submit(fn func(t *Operation), rejected func(err error)) {
+	p.Shard.Submit(p.Machine.OwnOperations().Decision(nil, fn), rejected)
 }

@@ -11,7 +11,7 @@ import (
 
 // counter is a minimal coordinator with a sum for each key.
 type counter struct {
-	shard.Turns
+	shard.Operations
 	*tally
 }
 
@@ -36,7 +36,7 @@ func newCounters(t *testing.T) (*shard.Partitions[*counter], *shardtest.Log) {
 }
 
 func increase(p *shard.Partitions[*counter]) (int, wire.ErrorCode) {
-	return shard.Execute(p, "any", func(m *counter, t *shard.Turn) int {
+	return shard.Execute(p, "any", func(m *counter, t *shard.Operation) int {
 		t.Append(add("n", 1)[0])
 		return m.sums["n"] + 1
 	})
@@ -55,12 +55,12 @@ func TestResultIsReturnedAfterCommit(t *testing.T) {
 
 // If nothing can be committed, clients time out and retry. The number of turns they leave
 // behind is limited.
-func TestTooManyTurnsWait(t *testing.T) {
+func TestPendingOperationsAreLimited(t *testing.T) {
 	p, log := newCounters(t)
 	log.Hold()
 	var last *shard.Reply[int]
 	for range 1<<16 + 1 {
-		last = shard.Start(p, "any", func(m *counter, t *shard.Turn, r *shard.Reply[int]) {
+		last = shard.Start(p, "any", func(m *counter, t *shard.Operation, r *shard.Reply[int]) {
 			t.Append(add("n", 1)[0])
 			t.Respond(r)
 		})

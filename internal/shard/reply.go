@@ -22,7 +22,7 @@ func NewReply[T any](rt *Runtime) *Reply[T] {
 	return &Reply[T]{ch: make(chan outcome[T], 1), rt: rt}
 }
 
-func (r *Reply[T]) give(o outcome[T]) {
+func (r *Reply[T]) complete(o outcome[T]) {
 	if !r.responded {
 		r.responded = true
 		r.ch <- o
@@ -30,13 +30,13 @@ func (r *Reply[T]) give(o outcome[T]) {
 }
 
 // Send implements Response.
-func (r *Reply[T]) Send() { r.give(outcome[T]{value: r.Value}) }
+func (r *Reply[T]) Send() { r.complete(outcome[T]{value: r.Value}) }
 
 // Fail implements Failer.
-func (r *Reply[T]) Fail(code wire.ErrorCode) { r.give(outcome[T]{code: code}) }
+func (r *Reply[T]) Fail(code wire.ErrorCode) { r.complete(outcome[T]{code: code}) }
 
-// Given reports whether the reply has been sent or has failed. Call it on the loop only.
-func (r *Reply[T]) Given() bool { return r.responded }
+// Completed reports whether the reply has been sent or has failed. Call it on the loop only.
+func (r *Reply[T]) Completed() bool { return r.responded }
 
 // Wait blocks until the reply is complete and returns its value or error code.
 func (r *Reply[T]) Wait() (T, wire.ErrorCode) {
@@ -47,21 +47,21 @@ func (r *Reply[T]) Wait() (T, wire.ErrorCode) {
 
 // Start runs decide on the loop of the partition that id belongs to. decide must complete the reply, either immediately
 // or later.
-func Start[M Coordinating, T any](p *Partitions[M], id string, decide func(m M, t *Turn, r *Reply[T])) *Reply[T] {
+func Start[M CoordinatorMachine, T any](p *Partitions[M], id string, decide func(m M, t *Operation, r *Reply[T])) *Reply[T] {
 	part, code := p.Lookup(id)
 	r := NewReply[T](p.o.Runtime)
 	if code != wire.None {
 		r.Fail(code)
 		return r
 	}
-	part.Run(r, func(t *Turn) { decide(part.Machine, t, r) })
+	part.Run(r, func(t *Operation) { decide(part.Machine, t, r) })
 	return r
 }
 
 // Execute runs decide on the loop of the partition that id belongs to. It returns decide's result once all records that
 // decide could see or has appended are committed.
-func Execute[M Coordinating, T any](p *Partitions[M], id string, decide func(m M, t *Turn) T) (T, wire.ErrorCode) {
-	return Start(p, id, func(m M, t *Turn, r *Reply[T]) {
+func Execute[M CoordinatorMachine, T any](p *Partitions[M], id string, decide func(m M, t *Operation) T) (T, wire.ErrorCode) {
+	return Start(p, id, func(m M, t *Operation, r *Reply[T]) {
 		r.Value = decide(m, t)
 		t.Respond(r)
 	}).Wait()

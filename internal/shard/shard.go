@@ -134,9 +134,9 @@ func Call[T any](s *Shard, fn func(nowMs int64) ([]Record, T, error)) (T, error)
 }
 
 // DeleteBefore deletes the records before offset, which must be committed and no longer needed. It does nothing if the
-// log is not a Shortener. Call it on the loop only.
+// log is not a PrefixDeleter. Call it on the loop only.
 func (s *Shard) DeleteBefore(offset int64) error {
-	if log, ok := s.log.(Shortener); ok && s.leading {
+	if log, ok := s.log.(PrefixDeleter); ok && s.leading {
 		return log.DeleteBefore(s.epoch, offset)
 	}
 	return nil

@@ -107,14 +107,14 @@ func (rt *Runtime) setAlarmLocked() {
 	rt.alarmMs = rt.timers[0].heapMs
 	delay := time.Duration(max(rt.alarmMs-rt.monoMs(), 0)) * time.Millisecond
 	if rt.alarm == nil {
-		rt.alarm = rt.clock.AfterFunc(delay, rt.ring)
+		rt.alarm = rt.clock.AfterFunc(delay, rt.dispatchDueTimers)
 		return
 	}
 	rt.alarm.Reset(delay)
 }
 
-// ring passes every due timer to its shard's loop.
-func (rt *Runtime) ring() {
+// dispatchDueTimers passes every due timer to its shard's loop.
+func (rt *Runtime) dispatchDueTimers() {
 	rt.mu.Lock()
 	rt.alarmMs = noAlarm
 	var due []*timer

@@ -24,7 +24,7 @@ func bubble(t *testing.T, fn func(t *testing.T, f *fixture)) {
 	synctest.Test(t, func(t *testing.T) { fn(t, newFixture(t)) })
 }
 
-func TestTimerDecides(t *testing.T) {
+func TestTimerRunsDecision(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
 		result := make(chan error, 1)
 		start := time.Now()

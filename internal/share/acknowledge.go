@@ -32,11 +32,11 @@ func (r *Error) Error() string { return r.Message }
 func (r *Error) Unwrap() error { return r.Code }
 
 var (
-	errNothingAcquired = &Error{wire.InvalidRecordState, "Batch record not found. The request batch offsets are not found in the cache."}
-	errFirstNotYet     = &Error{wire.InvalidRequest, "Batch record not found. The first offset in request is past acquired records."}
-	errLastNotYet      = &Error{wire.InvalidRequest, "Batch record not found. The last offset in request is past acquired records."}
-	errNotAcquired     = &Error{wire.InvalidRecordState, "The offset cannot be acknowledged. The offset is not acquired."}
-	errNotOwner        = &Error{wire.InvalidRecordState, "Member is not the owner of offset"}
+	errNothingAcquired       = &Error{wire.InvalidRecordState, "Batch record not found. The request batch offsets are not found in the cache."}
+	errFirstOffsetNotFetched = &Error{wire.InvalidRequest, "Batch record not found. The first offset in request is past acquired records."}
+	errLastOffsetNotFetched  = &Error{wire.InvalidRequest, "Batch record not found. The last offset in request is past acquired records."}
+	errNotAcquired           = &Error{wire.InvalidRecordState, "The offset cannot be acknowledged. The offset is not acquired."}
+	errNotOwner              = &Error{wire.InvalidRecordState, "Member is not the owner of offset"}
 	// errNoSharePartition is returned if the group has not fetched the partition from this broker.
 	errNoSharePartition = &Error{wire.UnknownTopicOrPartition, wire.UnknownTopicOrPartition.Error()}
 	errNoRenewal        = &Error{wire.InvalidRecordState, "Renewing acquisition locks is not enabled for the group."}
@@ -72,7 +72,7 @@ func (r *records) acknowledge(m *member, results []result, nowMs, renewedMs int6
 			}
 		})
 	}
-	r.tidy()
+	r.compact()
 	return nil
 }
 
@@ -84,9 +84,9 @@ func (r *records) check(m *member, q result, nowMs int64) error {
 	case r.start == r.end:
 		return errNothingAcquired
 	case q.first >= r.end:
-		return errFirstNotYet
+		return errFirstOffsetNotFetched
 	case q.last >= r.end:
-		return errLastNotYet
+		return errLastOffsetNotFetched
 	}
 	for i := r.find(q.first); i < len(r.ranges) && r.ranges[i].first <= q.last; i++ {
 		// A lock is expired once its deadline has passed, even if the timer has not fired yet.

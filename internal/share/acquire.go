@@ -40,13 +40,13 @@ type Acquired struct {
 
 // acquirer acquires available records for a member, batch by batch in log order.
 type acquirer struct {
-	r     *records
-	owner *member
-	p     policy
-	want  acquireLimits
+	r      *records
+	owner  *member
+	p      policy
+	limits acquireLimits
 
-	taken int64
-	got   []Acquired
+	taken    int64
+	acquired []Acquired
 	// full is set once the member can acquire no more records.
 	full bool
 	seen int64 // offsets below this have been processed
@@ -54,7 +54,7 @@ type acquirer struct {
 
 // acquire returns an acquirer for a member that starts at offset from.
 func (r *records) acquire(m *member, from int64, want acquireLimits, p policy) acquirer {
-	return acquirer{r: r, owner: m, p: p, want: want, seen: from}
+	return acquirer{r: r, owner: m, p: p, limits: want, seen: from}
 }
 
 // batch acquires the available records of a batch and reports whether there were any.
@@ -67,11 +67,11 @@ func (a *acquirer) batch(b batchSpan) bool {
 		a.archive(b.first, b.last)
 		return false
 	}
-	if a.taken >= a.want.records {
+	if a.taken >= a.limits.records {
 		a.full = true
 		return false
 	}
-	r.extend(min(b.last+1, r.start+a.want.locks))
+	r.extend(min(b.last+1, r.start+a.limits.locks))
 	before := a.taken
 	for i := r.find(b.first); i < len(r.ranges) && r.ranges[i].first <= b.last && !a.full; i++ {
 		s := &r.ranges[i]
@@ -103,7 +103,7 @@ func (a *acquirer) archive(first, last int64) {
 	if first > last {
 		return
 	}
-	r.extend(min(last+1, r.start+a.want.locks))
+	r.extend(min(last+1, r.start+a.limits.locks))
 	r.change(first, last, func(s *offsetRange) {
 		if s.state == available {
 			s.state, s.owner = archived, nil // not persisted, because a new leader finds the same gap in the log
@@ -113,7 +113,7 @@ func (a *acquirer) archive(first, last int64) {
 		return
 	}
 	// The gap exceeds the in-flight window. Skip all of it if no earlier records are in flight.
-	if r.tidy(); len(r.ranges) == 0 && first <= r.end {
+	if r.compact(); len(r.ranges) == 0 && first <= r.end {
 		r.start, r.end = last+1, last+1
 	}
 }
@@ -124,13 +124,13 @@ func (a *acquirer) archive(first, last int64) {
 // has a single record. As in Kafka, there is no reduction if the limit is two.
 func (a *acquirer) allowance(s *offsetRange) (records int64, reduced bool) {
 	records = noDeadline / 2
-	if a.want.strict {
-		records = a.want.records
+	if a.limits.strict {
+		records = a.limits.records
 	}
 	if half := max(a.p.deliveries+1, 4) / 2; s.count >= half && a.p.deliveries > 2 {
 		acquireLimits := int64(1)
 		if s.count+1 < a.p.deliveries {
-			acquireLimits = max(int64(s.portion)>>(s.count-half+1), 1)
+			acquireLimits = max(int64(s.firstDeliverySize)>>(s.count-half+1), 1)
 		}
 		records, reduced = min(records, acquireLimits), true
 	}
@@ -142,14 +142,14 @@ func (a *acquirer) take(first, last int64, beginsBatch bool) int {
 	i := a.r.cut(first)
 	a.r.cut(last + 1)
 	s := &a.r.ranges[i]
-	s.state, s.owner, s.deadlineMs = acquired, a.owner, a.want.deadlineMs
+	s.state, s.owner, s.deadlineMs = acquired, a.owner, a.limits.deadlineMs
 	s.count++
 	a.r.deadlineMs = min(a.r.deadlineMs, s.deadlineMs)
 	a.taken += last - first + 1
-	if n := len(a.got); n > 0 && a.got[n-1].Last+1 == first && a.got[n-1].Count == s.count && !(beginsBatch && a.want.endsRange(a.got[n-1])) {
-		a.got[n-1].Last = last
+	if n := len(a.acquired); n > 0 && a.acquired[n-1].Last+1 == first && a.acquired[n-1].Count == s.count && !(beginsBatch && a.limits.endsRange(a.acquired[n-1])) {
+		a.acquired[n-1].Last = last
 	} else {
-		a.got = append(a.got, Acquired{first, last, s.count})
+		a.acquired = append(a.acquired, Acquired{first, last, s.count})
 	}
 	return i
 }
@@ -157,15 +157,15 @@ func (a *acquirer) take(first, last int64, beginsBatch bool) int {
 // done returns the acquired ranges. Records acquired before an earlier call may since have been archived or released.
 func (a *acquirer) done() []Acquired {
 	r := a.r
-	r.tidy()
-	for _, g := range a.got {
+	r.compact()
+	for _, g := range a.acquired {
 		if g.Count > 1 {
 			continue
 		}
 		if i := r.find(g.First); i < len(r.ranges) && r.ranges[i].first <= g.First && r.ranges[i].owner == a.owner {
 			s := &r.ranges[i]
-			s.portion = int32(min(s.last-s.first+1, math.MaxInt32))
+			s.firstDeliverySize = int32(min(s.last-s.first+1, math.MaxInt32))
 		}
 	}
-	return a.got
+	return a.acquired
 }

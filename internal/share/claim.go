@@ -25,7 +25,7 @@ type claim struct {
 
 // claim reads the batches that a member could acquire. ok is false if there are none or if another fetch holds the
 // claim. A returned error is meant for the member and does not close the partition.
-func (p *partition) claim(f *fetching, maxBytes int) (c claim, ok bool, reason error) {
+func (p *partition) claim(f *fetchState, maxBytes int) (c claim, ok bool, reason error) {
 	epoch, start, end, err := p.source.Readable(f.c.CommittedOnly)
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -108,7 +108,7 @@ type span struct {
 
 // take acquires records from a claim for the member and releases the claim. It reports whether any records were
 // acquired.
-func (f *fetching) take(c *claim) bool {
+func (f *fetchState) take(c *claim) bool {
 	p := c.p
 	headers := reader{batches: c.records.Batches(), aborted: c.aborted}
 	defer headers.batches.Close()
@@ -154,7 +154,7 @@ func (f *fetching) take(c *claim) bool {
 		c.records.Cut(from, to)
 		p.source.Sent(c.records.Len())
 		out := f.out.part(p.key.topic, p.key.number)
-		out.Records, out.Acquired = c.records, a.got
+		out.Records, out.Acquired = c.records, a.acquired
 		f.records, f.bytes = f.records-a.taken, f.bytes-c.records.Len()
 	}
 	p.unclaim(&f.waiter, rest || a.full || a.r == nil || c.records.NextOffset < c.end)

@@ -131,12 +131,12 @@ func (c *Coordinator) ReadSummary(q *wire.ReadShareGroupStateSummaryRequest) *wi
 }
 
 // run processes each item on the loop of its partition and returns the results once they are committed.
-func (c *Coordinator) run(group string, items []item, decide func(m *machine, t *shard.Turn, k stateKey, it *item) item) []item {
+func (c *Coordinator) run(group string, items []item, decide func(m *machine, t *shard.Operation, k stateKey, it *item) item) []item {
 	waits := make([]*shard.Reply[item], len(items))
 	for i := range items {
 		it := &items[i]
 		k := stateKey{group, it.topic, it.partition}
-		waits[i] = shard.Start(c.partitions, KeyOf(group, it.topic, it.partition), func(m *machine, t *shard.Turn, r *shard.Reply[item]) {
+		waits[i] = shard.Start(c.partitions, KeyOf(group, it.topic, it.partition), func(m *machine, t *shard.Operation, r *shard.Reply[item]) {
 			r.Value = decide(m, t, k, it)
 			t.Respond(r)
 		})

@@ -38,22 +38,22 @@ const (
 	maxDeadLetterRecords = 500
 	maxDeadLetterBytes   = 512 << 10
 	// Bounds of the retry backoff.
-	firstLetterPause = 100 * time.Millisecond
-	lastLetterPause  = 30 * time.Second
+	minDeadLetterBackoff = 100 * time.Millisecond
+	maxDeadLetterBackoff = 30 * time.Second
 )
 
 // sendDeadLettersLocked starts sending archiving records to the dead-letter topic. They stay in the archiving state in
 // the coordinator's log until they are written, so that a new leader resumes. Delivery to the dead-letter topic is at
 // least once.
 func (p *partition) sendDeadLettersLocked() {
-	if _, found := p.nextLettersLocked(); found && !p.deadLettering {
+	if _, found := p.nextDeadLettersLocked(); found && !p.deadLettering {
 		p.deadLettering = p.l.start(p.runDeadLetters)
 	}
 }
 
-// nextLettersLocked returns the next range to send. Its archiving state must already be persisted, because it could
+// nextDeadLettersLocked returns the next range to send. Its archiving state must already be persisted, because it could
 // otherwise be redelivered after a crash.
-func (p *partition) nextLettersLocked() (offsetRange, bool) {
+func (p *partition) nextDeadLettersLocked() (offsetRange, bool) {
 	if p.closed != nil {
 		return offsetRange{}, false
 	}
@@ -71,7 +71,7 @@ func (p *partition) runDeadLetters() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for {
-		s, found := p.nextLettersLocked()
+		s, found := p.nextDeadLettersLocked()
 		if !found {
 			p.deadLettering = false
 			p.closeIfIdleLocked()
@@ -90,7 +90,7 @@ func (p *partition) runDeadLetters() {
 				s.state, s.unwritten = archived, true
 			}
 		})
-		p.r.tidy()
+		p.r.compact()
 		p.changedLocked()
 	}
 }
@@ -104,7 +104,7 @@ func (p *partition) send(s offsetRange) (last int64, sent bool) {
 	}
 	now := wallMs()
 	letters, last, err := p.letters(s, c, now)
-	for pause := firstLetterPause; err == nil; {
+	for pause := minDeadLetterBackoff; err == nil; {
 		err = p.l.o.DeadLetters.WriteDeadLetters(c.DeadLetters, p.key.number, letters)
 		if err == nil {
 			p.l.o.Metrics.DeadLetters.Add(last - s.first + 1)
@@ -123,14 +123,14 @@ func (p *partition) send(s offsetRange) (last int64, sent bool) {
 			if !p.sleep(pause) {
 				return last, false
 			}
-			pause, err = min(2*pause, lastLetterPause), nil
+			pause, err = min(2*pause, maxDeadLetterBackoff), nil
 			continue
 		default:
 			continue
 		}
 		letters, last, err = p.letters(s, c, now)
 	}
-	p.l.o.Metrics.LostLetters.Inc()
+	p.l.o.Metrics.DroppedDeadLetters.Inc()
 	p.l.o.Log.Error("Failed to write records to the share group's dead-letter topic; skipping them", "group", p.key.group,
 		"topic", p.source.Topic(), "partition", p.key.number, "firstOffset", s.first, "lastOffset", last,
 		"deadLetterTopic", c.DeadLetters, "err", err)

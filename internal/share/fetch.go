@@ -70,8 +70,8 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 	case req.ShareSessionEpoch == finalEpoch:
 		l.end(s)
 	case !req.IsRenewAck:
-		s.tidy()
-		f := &fetching{l: l, s: s, c: &c, mayRead: mayRead, out: out, strict: req.ShareAcquireMode == recordLimit,
+		s.pruneDropped()
+		f := &fetchState{l: l, s: s, c: &c, mayRead: mayRead, out: out, strict: req.ShareAcquireMode == recordLimit,
 			records: int64(req.MaxRecords), bytes: min(int(req.MaxBytes), l.o.MaxBytes), minBytes: int(req.MinBytes),
 			batchSize: int64(req.BatchSize)}
 		f.waiter.ch = make(chan struct{}, 1)
@@ -145,8 +145,8 @@ func (f *Fetch) Release() {
 	}
 }
 
-// fetching is the state of one ShareFetch while it looks for records.
-type fetching struct {
+// fetchState is the state of one ShareFetch while it looks for records.
+type fetchState struct {
 	l       *Leader
 	s       *session
 	c       *GroupConfig
@@ -163,7 +163,7 @@ type fetching struct {
 }
 
 // run polls the partitions until there is a response or maxWait has elapsed.
-func (f *fetching) run(maxWait time.Duration) {
+func (f *fetchState) run(maxWait time.Duration) {
 	if f.poll(maxWait <= 0) || maxWait <= 0 {
 		return
 	}
@@ -211,7 +211,7 @@ func isClosed(ch <-chan struct{}) bool {
 }
 
 // await registers this fetch with all partitions of the session and reports whether any registration is new.
-func (f *fetching) await() (added bool) {
+func (f *fetchState) await() (added bool) {
 	for _, q := range f.s.parts {
 		if q.p != nil && q.awaited != q.p {
 			q.p.await(&f.waiter)
@@ -223,7 +223,7 @@ func (f *fetching) await() (added bool) {
 }
 
 // leave undoes await. If this fetch has an unconsumed wakeup, it is passed on to the next waiting fetches.
-func (f *fetching) leave() {
+func (f *fetchState) leave() {
 	woken := false
 	select {
 	case <-f.waiter.ch:
@@ -240,12 +240,12 @@ func (f *fetching) leave() {
 
 // poll reads the partitions once and reports whether the response should be sent. last means that there is no time left
 // to wait for MinBytes.
-func (f *fetching) poll(last bool) (done bool) {
+func (f *fetchState) poll(last bool) (done bool) {
 	var claims []claim
 	bytes, served := 0, false
 	limit := max(f.bytes/max(len(f.s.parts), 1), 1) // split the byte limit evenly among the partitions
 	for _, q := range f.s.parts {
-		if q.unwanted || f.records <= 0 || f.bytes <= 0 {
+		if q.dropped || f.records <= 0 || f.bytes <= 0 {
 			continue
 		}
 		var (
@@ -276,7 +276,7 @@ func (f *fetching) poll(last bool) (done bool) {
 		for _, c := range claims {
 			wanted := f.records
 			if f.take(&c) {
-				c.part.got, served = wanted-f.records, true
+				c.part.acquiredCount, served = wanted-f.records, true
 			}
 		}
 		claims = claims[:0]
@@ -292,7 +292,7 @@ func (f *fetching) poll(last bool) (done bool) {
 }
 
 // resolve returns the share partition for a session entry. A partition that is still loading yields no records.
-func (f *fetching) resolve(q *part) (*partition, error) {
+func (f *fetchState) resolve(q *part) (*partition, error) {
 	source, err := f.l.o.Find(q.topic, q.number)
 	if source != nil && !f.mayRead(source.Topic()) {
 		return nil, wire.TopicAuthorizationFailed

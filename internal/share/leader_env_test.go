@@ -143,9 +143,9 @@ func (c *consumer) WatchPeer(gone func()) func() {
 	return func() { set(nil) }
 }
 
-// hangUp closes the connection. A request in progress is notified first, and the broker sees the disconnect after it
+// disconnect closes the connection. A request in progress is notified first, and the broker sees the disconnect after it
 // completes.
-func (c *consumer) hangUp() {
+func (c *consumer) disconnect() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.gone != nil {
@@ -442,11 +442,11 @@ func (s *fakeStates) Write(q *wire.WriteShareGroupStateRequest) *wire.WriteShare
 
 // fakeDeadLetters is a dead-letter topic.
 type fakeDeadLetters struct {
-	mu      sync.Mutex
-	err     error
-	most    int  // maximum records per batch; 0 for no limit
-	undated bool // reject timestamps as invalid
-	letters []string
+	mu         sync.Mutex
+	err        error
+	maxRecords int  // maximum records per batch; 0 for no limit
+	undated    bool // reject timestamps as invalid
+	letters    []string
 }
 
 // failWith makes writes fail with err, or succeed again if err is nil.
@@ -474,7 +474,7 @@ func (d *fakeDeadLetters) WriteDeadLetters(topic string, _ int32, b []byte) erro
 		return err
 	case d.undated && h.MaxTimestamp != batch.NoTimestamp:
 		return wire.InvalidTimestamp
-	case d.most > 0 && int(h.Count) > d.most:
+	case d.maxRecords > 0 && int(h.Count) > d.maxRecords:
 		return wire.MessageTooLarge
 	}
 	r, err := batch.NewReader(b, 1<<20)

@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-func TestMembersShare(t *testing.T) {
+func TestMembersAcquireDisjointRecords(t *testing.T) {
 	withLeader(t, func(w *leaderEnv) {
 		for range 3 {
 			w.produce(10)
@@ -195,7 +195,7 @@ func TestDisconnectDuringFetch(t *testing.T) {
 		}()
 		synctest.Wait()
 		begin := time.Now()
-		a.hangUp()
+		a.disconnect()
 		w.expect(<-gone, "")
 		w.expect(b.poll(), "0-9:2 ")
 		if took := time.Since(begin); took != 0 {
@@ -333,7 +333,7 @@ func TestDeadLetters(t *testing.T) {
 
 // A dead letter states whether a member rejected the record, even on its last delivery, or the delivery limit was
 // reached.
-func TestReasonsOfDeadLetters(t *testing.T) {
+func TestDeadLetterReasons(t *testing.T) {
 	withLeader(t, func(w *leaderEnv) {
 		w.c.DeadLetters, w.c.Deliveries = "dlq", 1
 		w.produce(2)
@@ -379,10 +379,10 @@ func TestDeadLettersOfLastMember(t *testing.T) {
 }
 
 // Batches are split to fit the dead-letter topic's size limit, and clock skew causes no loss.
-func TestDeadLettersFit(t *testing.T) {
+func TestDeadLetterBatchesRespectSizeLimit(t *testing.T) {
 	withLeader(t, func(w *leaderEnv) {
 		w.c.DeadLetters = "dlq"
-		w.dead.most, w.dead.undated = 3, true
+		w.dead.maxRecords, w.dead.undated = 3, true
 		w.produce(10)
 		a := w.consumer("a")
 		a.wait = time.Second

@@ -14,7 +14,7 @@ import (
 // machine is the state machine of one partition of __share_group_state. The shard's loop owns all
 // of it.
 type machine struct {
-	shard.Turns
+	shard.Operations
 
 	o   *Options
 	log *slog.Logger
@@ -66,7 +66,7 @@ func (m *machine) Loaded(int64) {
 
 // Unloaded implements shard.Machine.
 func (m *machine) Unloaded(error) {
-	m.ForgetTurns()
+	m.ForgetOperations()
 	m.states, m.end, m.kept, m.missing = map[stateKey]*partitionState{}, 0, 0, nil
 	m.ended, m.endedBefore = map[stateKey]endedState{}, 0
 }
@@ -100,7 +100,7 @@ func (m *machine) unknown(it *item) *item {
 
 func fenced(it *item, code wire.ErrorCode) item { return it.failed(code, code.Error()) }
 
-func (m *machine) initialize(t *shard.Turn, k stateKey, it *item) item {
+func (m *machine) initialize(t *shard.Operation, k stateKey, it *item) item {
 	if failure := m.check(it, true); failure != nil {
 		return *failure
 	}
@@ -125,7 +125,7 @@ func (m *machine) initialize(t *shard.Turn, k stateKey, it *item) item {
 	return item{}
 }
 
-func (m *machine) read(t *shard.Turn, k stateKey, it *item) item {
+func (m *machine) read(t *shard.Operation, k stateKey, it *item) item {
 	if failure := m.check(it, true); failure != nil {
 		return *failure
 	}
@@ -146,7 +146,7 @@ func (m *machine) read(t *shard.Turn, k stateKey, it *item) item {
 	return found
 }
 
-func (m *machine) write(t *shard.Turn, k stateKey, it *item) item {
+func (m *machine) write(t *shard.Operation, k stateKey, it *item) item {
 	if failure := m.check(it, true); failure != nil {
 		return *failure
 	}
@@ -167,7 +167,7 @@ func (m *machine) write(t *shard.Turn, k stateKey, it *item) item {
 }
 
 // change returns the record for a state change: an update or, after UpdatesPerSnapshot updates, a snapshot.
-func (m *machine) change(t *shard.Turn, k stateKey, s *partitionState, it *item) shard.Record {
+func (m *machine) change(t *shard.Operation, k stateKey, s *partitionState, it *item) shard.Record {
 	complete := it.complete
 	switch {
 	case it.start < s.start:
@@ -189,7 +189,7 @@ func (m *machine) change(t *shard.Turn, k stateKey, s *partitionState, it *item)
 	return next.snapshot(k)
 }
 
-func (m *machine) delete(t *shard.Turn, k stateKey, it *item) item {
+func (m *machine) delete(t *shard.Operation, k stateKey, it *item) item {
 	if failure := m.check(it, false); failure != nil {
 		return *failure
 	}
@@ -199,7 +199,7 @@ func (m *machine) delete(t *shard.Turn, k stateKey, it *item) item {
 	return item{}
 }
 
-func (m *machine) summary(_ *shard.Turn, k stateKey, it *item) item {
+func (m *machine) summary(_ *shard.Operation, k stateKey, it *item) item {
 	if failure := m.check(it, false); failure != nil {
 		return *failure
 	}

@@ -89,8 +89,8 @@ func roundTrip[Q, R any](broker int32, q *Q, send func(int32, *Q) (*R, error), i
 
 // Bounds of the retry backoff.
 const (
-	firstPause = 5 * time.Millisecond
-	lastPause  = 500 * time.Millisecond
+	minBackoff = 5 * time.Millisecond
+	maxBackoff = 500 * time.Millisecond
 )
 
 // run sends the items to their coordinators, retrying while a coordinator is unavailable, and returns the results in
@@ -103,7 +103,7 @@ func (p *Persister) run(group string, items []item, send func(broker int32, item
 		open[i] = i
 	}
 	begun := p.o.Runtime.Monotonic()
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
+	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
 		open = p.round(group, items, results, open, send)
 		if len(open) == 0 || p.closed.Load() || p.o.Runtime.Monotonic()-begun+pause > p.o.RetryTimeout {
 			return results
@@ -132,7 +132,7 @@ func (p *Persister) round(group string, items, results []item, open []int, send 
 				part[n] = items[i]
 			}
 			responses, err := send(broker, part)
-			rests <- settle(items, results, indexes, responses, err)
+			rests <- storeResults(items, results, indexes, responses, err)
 		}
 		if len(byBroker) == 1 {
 			exchange()
@@ -147,8 +147,8 @@ func (p *Persister) round(group string, items, results []item, open []int, send 
 	return left
 }
 
-// settle stores one coordinator's results and returns the items that must be retried.
-func settle(items, results []item, indexes []int, responses []item, err error) (again []int) {
+// storeResults stores one coordinator's results and returns the items that must be retried.
+func storeResults(items, results []item, indexes []int, responses []item, err error) (again []int) {
 	found := make(map[topicPartition]*item, len(responses))
 	for i := range responses {
 		found[topicPartition{responses[i].topic, responses[i].partition}] = &responses[i]

@@ -20,7 +20,7 @@ type (
 )
 
 func (m *machine) schedulePruning() {
-	m.Shard.Schedule(pruneKey{}, m.o.Config.PruneIntervalMs, m.Decision(nil, func(t *shard.Turn) {
+	m.Shard.Schedule(pruneKey{}, m.o.Config.PruneIntervalMs, m.Decision(nil, func(t *shard.Operation) {
 		m.forgetTopics(t)
 		maps.DeleteFunc(m.ended, func(_ stateKey, e endedState) bool { return e.offset < m.endedBefore })
 		m.endedBefore = m.end
@@ -39,7 +39,7 @@ func (m *machine) needed() int64 {
 }
 
 // prune deletes superseded records once the snapshots that replace them are committed.
-func (m *machine) prune(t *shard.Turn) {
+func (m *machine) prune(t *shard.Operation) {
 	needed := m.needed()
 	if needed <= m.kept {
 		return
@@ -58,7 +58,7 @@ func (m *machine) prune(t *shard.Turn) {
 
 // forgetTopics deletes the state of deleted topics. This broker's metadata may be behind, so a topic must be missing in
 // two consecutive passes.
-func (m *machine) forgetTopics(t *shard.Turn) {
+func (m *machine) forgetTopics(t *shard.Operation) {
 	missing := map[wire.UUID]bool{}
 	for k := range m.states {
 		if m.o.Exists(k.topic, k.partition) {
@@ -81,7 +81,7 @@ const (
 )
 
 func (m *machine) scheduleSnapshots() {
-	m.Shard.Schedule(snapshotTimer{}, m.o.Config.SnapshotAfterMs, m.Decision(nil, func(t *shard.Turn) {
+	m.Shard.Schedule(snapshotTimer{}, m.o.Config.SnapshotAfterMs, m.Decision(nil, func(t *shard.Operation) {
 		m.snapshotOld(t)
 		m.scheduleSnapshots()
 	}))
@@ -89,7 +89,7 @@ func (m *machine) scheduleSnapshots() {
 
 // snapshotOld writes new snapshots for share partitions whose last snapshot is old, if the log is much longer than
 // necessary.
-func (m *machine) snapshotOld(t *shard.Turn) {
+func (m *machine) snapshotOld(t *shard.Operation) {
 	if m.end-m.needed() <= int64(2*len(m.states)+tolerated) {
 		return
 	}

@@ -27,10 +27,10 @@ type offsetRange struct {
 	// deadlineMs is when the acquisition lock expires.
 	deadlineMs int64
 	// owner is the member that has acquired the records.
-	owner   *member
-	portion int32 // number of records in the first delivery
-	count   int16 // delivery count
-	state   state
+	owner             *member
+	firstDeliverySize int32 // number of records in the first delivery
+	count             int16 // delivery count
+	state             state
 	// unwritten is set if this state has not been sent to the coordinator yet.
 	unwritten bool
 	// writing is set while the archiving state is being persisted. The records must not be dead-lettered until then.
@@ -42,7 +42,7 @@ type offsetRange struct {
 // member identifies a group member for the lifetime of its session.
 type member struct{ id string }
 
-func (s *offsetRange) like(t *offsetRange) bool {
+func (s *offsetRange) sameState(t *offsetRange) bool {
 	return s.state == t.state && s.count == t.count && s.owner == t.owner && s.deadlineMs == t.deadlineMs &&
 		s.unwritten == t.unwritten && s.writing == t.writing && s.rejected == t.rejected
 }
@@ -77,11 +77,11 @@ func newRecords(start int64, known []offsetRange) *records {
 			continue
 		}
 		r.extend(s.first)
-		s.portion = int32(min(s.last-s.first+1, math.MaxInt32))
+		s.firstDeliverySize = int32(min(s.last-s.first+1, math.MaxInt32))
 		r.ranges = append(r.ranges, s)
 		r.end = s.last + 1
 	}
-	r.tidy()
+	r.compact()
 	return r
 }
 
@@ -123,16 +123,16 @@ func (r *records) change(first, last int64, f func(*offsetRange)) {
 	}
 }
 
-// tidy merges adjacent ranges with identical state and advances the start offset past completed records.
-func (r *records) tidy() {
+// compact merges adjacent ranges with identical state and advances the start offset past completed records.
+func (r *records) compact() {
 	list, n := r.ranges, 0
 	for i := range list {
 		s := &list[i]
 		switch {
 		case n == 0 && s.state.terminal():
 			r.start = s.last + 1
-		case n > 0 && list[n-1].like(s):
-			list[n-1].last, list[n-1].portion = s.last, max(list[n-1].portion, s.portion)
+		case n > 0 && list[n-1].sameState(s):
+			list[n-1].last, list[n-1].firstDeliverySize = s.last, max(list[n-1].firstDeliverySize, s.firstDeliverySize)
 		default:
 			if n != i {
 				list[n] = *s
@@ -156,7 +156,7 @@ func (r *records) startAt(offset int64) {
 		return
 	}
 	r.change(r.start, offset-1, func(s *offsetRange) { s.state, s.owner, s.unwritten = archived, nil, false })
-	r.tidy()
+	r.compact()
 	if offset >= r.end {
 		r.start, r.end = offset, offset
 	}
@@ -201,7 +201,7 @@ func (r *records) releaseIf(p policy, which func(*offsetRange) bool) (changed bo
 		}
 	}
 	if changed {
-		r.tidy()
+		r.compact()
 	}
 	return changed
 }
@@ -250,7 +250,7 @@ func (r *records) takeUnwritten() (start int64, changed []offsetRange) {
 			changed = append(changed, t)
 		}
 	}
-	r.tidy()
+	r.compact()
 	r.startWritten = r.start
 	return r.start, changed
 }
@@ -264,7 +264,7 @@ func (r *records) wrote() {
 	for i := range r.ranges {
 		r.ranges[i].writing = false
 	}
-	r.tidy()
+	r.compact()
 }
 
 // changed reports whether there are changes that have not been sent to the coordinator.

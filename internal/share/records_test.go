@@ -65,8 +65,8 @@ func TestResults(t *testing.T) {
 	q.expect(q.get(b, 3, true), "[{10 12 1}]")
 	q.expect(q.ack(a, accept, 10, 12), errNotOwner.Message) // acquired by b
 	q.expect(q.ack(a, accept, 13, 13), errNotAcquired.Message)
-	q.expect(q.ack(b, accept, 12, 20), errLastNotYet.Message)
-	q.expect(q.ack(b, accept, 20, 21), errFirstNotYet.Message)
+	q.expect(q.ack(b, accept, 12, 20), errLastOffsetNotFetched.Message)
+	q.expect(q.ack(b, accept, 20, 21), errFirstOffsetNotFetched.Message)
 	q.expect(q.ack(a, accept, 3, 4), "[0,20) 0-2:L1 3-4:D1 5-9:L1 10-12:L1 13-19:A0")
 	q.expect(q.ack(a, accept, 4, 4), errNotAcquired.Message) // duplicate acknowledgement
 	q.expect(q.ack(a, release, 4, 5), errNotAcquired.Message)

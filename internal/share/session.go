@@ -80,15 +80,15 @@ type part struct {
 	p *partition
 	// awaited is the share partition with which the current fetch is registered.
 	awaited *partition
-	// got is the number of records acquired from the partition in this request.
-	got int64
+	// acquiredCount is the number of records acquired from the partition in this request.
+	acquiredCount int64
 	// tried is set if this request has started loading the partition, which it does at most once.
 	tried bool
 	// lastErr is the last error reported for the partition. A repeated error is only returned after the fetch's wait
 	// time, because some clients would otherwise retry thousands of times per second.
 	lastErr error
-	// unwanted is set for a partition that was removed from the session while the member still has acquired records.
-	unwanted bool
+	// dropped is set for a partition that was removed from the session while the member still has acquired records.
+	dropped bool
 }
 
 // begin opens a session, replacing any earlier session of the member.
@@ -218,7 +218,7 @@ func (l *Leader) Acquired() []metrics.AcquiredRecords {
 func (s *session) add(topic wire.UUID, number int32) (added bool) {
 	at := topicPartition{topic, number}
 	if q := s.named[at]; q != nil {
-		added, q.unwanted = q.unwanted, false
+		added, q.dropped = q.dropped, false
 		return added
 	}
 	q := &part{topicPartition: at}
@@ -229,7 +229,7 @@ func (s *session) add(topic wire.UUID, number int32) (added bool) {
 // drop removes a partition from the session. The member may still acknowledge records that it has acquired from it.
 func (s *session) drop(topic wire.UUID, number int32) {
 	if q := s.named[topicPartition{topic, number}]; q != nil {
-		q.unwanted = true
+		q.dropped = true
 	}
 }
 
@@ -239,24 +239,24 @@ func (s *session) rotate() {
 	var served []*part
 	rest := s.parts[:0]
 	for _, q := range s.parts {
-		if q.got == 0 {
+		if q.acquiredCount == 0 {
 			rest = append(rest, q)
 		} else {
 			served = append(served, q)
 		}
 	}
-	slices.SortStableFunc(served, func(a, b *part) int { return cmp.Compare(a.got, b.got) })
+	slices.SortStableFunc(served, func(a, b *part) int { return cmp.Compare(a.acquiredCount, b.acquiredCount) })
 	s.parts = append(rest, served...)
 	for _, q := range served {
-		q.got = 0
+		q.acquiredCount = 0
 	}
 }
 
-// tidy removes the dropped partitions from which the member has no acquired records.
-func (s *session) tidy() {
+// pruneDropped removes the dropped partitions from which the member has no acquired records.
+func (s *session) pruneDropped() {
 	s.parts = slices.DeleteFunc(s.parts, func(q *part) bool {
 		q.tried = false
-		if !q.unwanted || q.p != nil && q.p.holds(s.m) {
+		if !q.dropped || q.p != nil && q.p.holds(s.m) {
 			return false
 		}
 		if q.p != nil {

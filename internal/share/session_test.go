@@ -12,7 +12,7 @@ import (
 )
 
 // The partition that returned the fewest records is read first in the next fetch, so that none is starved.
-func TestPartitionsTakeTurns(t *testing.T) {
+func TestPartitionsAreFetchedRoundRobin(t *testing.T) {
 	s := &session{named: map[topicPartition]*part{}}
 	for i := range int32(4) {
 		s.add(testTopic, i)
@@ -26,7 +26,7 @@ func TestPartitionsTakeTurns(t *testing.T) {
 		{map[int32]int64{3: 5, 0: 95}, []int32{1, 2, 3, 0}},
 	} {
 		for _, q := range s.parts {
-			q.got = c.got[q.number]
+			q.acquiredCount = c.got[q.number]
 		}
 		s.rotate()
 		var order []int32

@@ -54,20 +54,20 @@ func (c *Coordinator) startAdd(conn uint64, mayWait bool, add Addition) *shard.R
 		txnRequest: txnRequest{id: add.TransactionalID, producer: add.Producer, conn: conn, mayWait: mayWait, spareID: noProducerID},
 		partitions: add.Partitions, verifyOnly: add.VerifyOnly,
 	}
-	return shard.Start(c.partitions, q.id, func(m *machine, t *shard.Turn, r *shard.Reply[[]wire.ErrorCode]) {
+	return shard.Start(c.partitions, q.id, func(m *machine, t *shard.Operation, r *shard.Reply[[]wire.ErrorCode]) {
 		q.reply = r
 		m.add(t, q)
 	})
 }
 
-func (m *machine) add(t *shard.Turn, q *addRequest) {
+func (m *machine) add(t *shard.Operation, q *addRequest) {
 	tx := m.ids[q.id]
 	if code := m.check(tx, &q.txnRequest); code != wire.None {
 		q.reply.Fail(code)
 		return
 	}
-	if tx.status.ending() {
-		m.wait(q.id, &q.txnRequest, q.reply, func(t *shard.Turn) { m.add(t, q) })
+	if tx.status.isPreparing() {
+		m.wait(q.id, &q.txnRequest, q.reply, func(t *shard.Operation) { m.add(t, q) })
 		return
 	}
 	q.reply.Value = make([]wire.ErrorCode, len(q.partitions))

@@ -75,7 +75,7 @@ func TestZombieDoesNotAbort(t *testing.T) {
 }
 
 // A client that missed the response to its InitProducerId gets the same producer again.
-func TestInitAgain(t *testing.T) {
+func TestInitProducerIDRetry(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
 		w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
@@ -173,7 +173,7 @@ func TestDeletedTopic(t *testing.T) {
 }
 
 // After the last epoch a new producer ID is used, in all cases in which the epoch increases.
-func TestLastEpoch(t *testing.T) {
+func TestEpochExhaustion(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		renewed := func(what string, got Producer, old int64) {
 			t.Helper()
@@ -182,8 +182,8 @@ func TestLastEpoch(t *testing.T) {
 			}
 		}
 		at := func(p Producer) Producer {
-			w.put("x", &transaction{producer: Producer{p.ID, lastEpoch}, previousID: -1, nextID: -1, timeoutMs: 60_000, status: empty, startMs: -1})
-			return Producer{p.ID, lastEpoch}
+			w.put("x", &transaction{producer: Producer{p.ID, maxProducerEpoch}, previousID: -1, nextID: -1, timeoutMs: 60_000, status: empty, startMs: -1})
+			return Producer{p.ID, maxProducerEpoch}
 		}
 		p := at(w.init("x"))
 		next := w.init("x")
@@ -318,7 +318,7 @@ func TestEndTxnWithoutTransactionIsRejected(t *testing.T) {
 func TestTransactionalIDsAreLimited(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		for first := 0; first < maxIDs; first += 1000 {
-			shard.Execute(w.c.partitions, "", func(_ *machine, t *shard.Turn) bool {
+			shard.Execute(w.c.partitions, "", func(_ *machine, t *shard.Operation) bool {
 				for i := range 1000 {
 					tx := &transaction{producer: Producer{1, 0}, previousID: -1, nextID: -1, timeoutMs: 1, startMs: -1}
 					t.Append(tx.record(fmt.Sprint("id-", first+i)))
@@ -353,7 +353,7 @@ func TestTimeoutAtNextCheck(t *testing.T) {
 }
 
 func TestProducerReinitializesAfterItsTransactionTimedOut(t *testing.T) {
-	for _, epoch := range []int16{0, lastEpoch} {
+	for _, epoch := range []int16{0, maxProducerEpoch} {
 		withEnv(t, func(w *testEnv) {
 			p := Producer{7, epoch}
 			w.put("x", &transaction{producer: p, previousID: noProducerID, nextID: noProducerID, timeoutMs: 60_000, startMs: -1})
@@ -368,7 +368,7 @@ func TestProducerReinitializesAfterItsTransactionTimedOut(t *testing.T) {
 			w.wantCode("retried init", code, wire.None)
 			w.want("producer", again, next)
 			w.wantCode("add with the old epoch", w.add("x", p, Partition{"a", 0}),
-				map[int16]wire.ErrorCode{0: wire.ProducerFenced, lastEpoch: wire.InvalidProducerIdMapping}[epoch])
+				map[int16]wire.ErrorCode{0: wire.ProducerFenced, maxProducerEpoch: wire.InvalidProducerIdMapping}[epoch])
 			w.wantCode("add", w.add("x", next, Partition{"a", 0}), wire.None)
 		})
 	}

@@ -27,7 +27,7 @@ func (tx *transaction) describe(id string) Description {
 
 // Describe returns the state of a transactional ID, or TRANSACTIONAL_ID_NOT_FOUND.
 func (c *Coordinator) Describe(id string) (Description, wire.ErrorCode) {
-	found, code := shard.Execute(c.partitions, id, func(m *machine, _ *shard.Turn) *transaction { return m.ids[id] })
+	found, code := shard.Execute(c.partitions, id, func(m *machine, _ *shard.Operation) *transaction { return m.ids[id] })
 	switch {
 	case code != wire.None:
 		return Description{}, code
@@ -76,7 +76,7 @@ func (c *Coordinator) List(f Filter) ([]Description, wire.ErrorCode) {
 	var waits []*shard.Reply[[]Description]
 	for _, p := range c.partitions.All() {
 		r := shard.NewReply[[]Description](c.o.Runtime)
-		p.Run(r, func(t *shard.Turn) {
+		p.Run(r, func(t *shard.Operation) {
 			for id, tx := range p.Machine.ids {
 				if f.matches(id, tx, t.NowMs) {
 					r.Value = append(r.Value, tx.describe(id))

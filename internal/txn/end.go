@@ -25,14 +25,14 @@ func (c *Coordinator) End(conn uint64, id string, producer Producer, commit, bum
 		q.conn = 0
 	}
 	return withID(c, &q.txnRequest, func() (Producer, wire.ErrorCode) {
-		return shard.Start(c.partitions, id, func(m *machine, t *shard.Turn, r *shard.Reply[Producer]) {
+		return shard.Start(c.partitions, id, func(m *machine, t *shard.Operation, r *shard.Reply[Producer]) {
 			q.reply = r
 			m.end(t, q)
 		}).Wait()
 	})
 }
 
-func (m *machine) end(t *shard.Turn, q *endRequest) {
+func (m *machine) end(t *shard.Operation, q *endRequest) {
 	tx := m.ids[q.id]
 	if q.bumps && tx != nil && tx.isPreviousEpoch(q.producer) {
 		m.endRetried(t, q, tx)
@@ -43,10 +43,10 @@ func (m *machine) end(t *shard.Turn, q *endRequest) {
 		return
 	}
 	switch {
-	case q.bumps && tx.status.ending():
-		m.wait(q.id, &q.txnRequest, q.reply, func(t *shard.Turn) { m.end(t, q) })
+	case q.bumps && tx.status.isPreparing():
+		m.wait(q.id, &q.txnRequest, q.reply, func(t *shard.Operation) { m.end(t, q) })
 	case tx.status == ongoing || q.bumps && !q.commit:
-		if q.bumps && tx.producer.Epoch >= lastEpoch && q.spareID == noProducerID {
+		if q.bumps && tx.producer.Epoch >= maxProducerEpoch && q.spareID == noProducerID {
 			q.reply.Fail(errNeedsID)
 			return
 		}
@@ -63,7 +63,7 @@ func (m *machine) end(t *shard.Turn, q *endRequest) {
 }
 
 // endRetried handles a retry of an EndTxn that has already bumped the epoch.
-func (m *machine) endRetried(t *shard.Turn, q *endRequest, tx *transaction) {
+func (m *machine) endRetried(t *shard.Operation, q *endRequest, tx *transaction) {
 	switch {
 	case tx.status == ongoing:
 		q.reply.Fail(wire.ProducerFenced)
@@ -88,7 +88,7 @@ func (tx *transaction) end(nowMs int64, commit, bump bool, spare int64) *transac
 		next.status = prepareCommit
 	}
 	if bump {
-		if next.producer.Epoch++; tx.producer.Epoch >= lastEpoch {
+		if next.producer.Epoch++; tx.producer.Epoch >= maxProducerEpoch {
 			next.nextID = spare
 		}
 	}
@@ -114,14 +114,14 @@ func (tx *transaction) complete(nowMs int64) *transaction {
 
 // decideEnd records the outcome of a transaction and sends the markers once the record is committed. Sending them
 // earlier could leave the transaction partially committed if the record were lost.
-func (m *machine) decideEnd(t *shard.Turn, id string, next *transaction) {
+func (m *machine) decideEnd(t *shard.Operation, id string, next *transaction) {
 	t.Append(next.record(id))
 	m.Shard.Cancel(timeoutKey(id))
 	t.Then(func(err error) {
 		switch {
 		case err != nil:
 			m.retryTimeout(id)
-		case next.status.ending():
+		case next.status.isPreparing():
 			m.writeMarkers(id)
 		}
 	})
@@ -140,7 +140,7 @@ func (m *machine) scheduleTimeout(id string, delayMs int64) {
 		delayMs += every - 1 - (nowMs+delayMs+every-1)%every // round up to the next check
 	}
 	m.softStateOf(id).timeoutMs = nowMs + delayMs
-	m.Shard.Schedule(timeoutKey(id), delayMs, m.Decision(nil, func(t *shard.Turn) { m.timeOut(t, id) }))
+	m.Shard.Schedule(timeoutKey(id), delayMs, m.Decision(nil, func(t *shard.Operation) { m.timeOut(t, id) }))
 }
 
 // retryTimeout rearms the timeout after a failure to record the outcome, because the producer may never retry.
@@ -150,13 +150,13 @@ func (m *machine) retryTimeout(id string) {
 	}
 }
 
-func (m *machine) timeOut(t *shard.Turn, id string) {
+func (m *machine) timeOut(t *shard.Operation, id string) {
 	tx := m.ids[id]
 	if tx == nil || tx.status != ongoing {
 		return
 	}
 	spare := noProducerID
-	if tx.producer.Epoch >= lastEpoch {
+	if tx.producer.Epoch >= maxProducerEpoch {
 		if spare = m.o.IDs.TryNext(); spare == noProducerID {
 			m.scheduleTimeout(id, retryTimeoutMs)
 			return

@@ -174,7 +174,7 @@ func (w *testEnv) state(id string) string {
 // put writes a state that an earlier coordinator may have left behind.
 func (w *testEnv) put(id string, tx *transaction) {
 	w.t.Helper()
-	_, code := shard.Execute(w.c.partitions, id, func(_ *machine, t *shard.Turn) bool {
+	_, code := shard.Execute(w.c.partitions, id, func(_ *machine, t *shard.Operation) bool {
 		t.Append(tx.record(id))
 		return true
 	})

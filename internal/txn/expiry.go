@@ -10,21 +10,21 @@ type sweepKey struct{}
 
 // scheduleSweep schedules the next expiration pass.
 func (m *machine) scheduleSweep() {
-	m.Shard.Schedule(sweepKey{}, m.o.Config.ExpirationCheckMs, m.Decision(nil, func(t *shard.Turn) {
+	m.Shard.Schedule(sweepKey{}, m.o.Config.ExpirationCheckMs, m.Decision(nil, func(t *shard.Operation) {
 		for id := range m.ids {
 			m.sweep = append(m.sweep, id)
 		}
-		m.sweepSome(t)
+		m.sweepBatch(t)
 	}))
 }
 
-// sweepSome deletes the expired IDs among the next sweepIDs. A forward jump of the wall clock does not expire IDs.
-func (m *machine) sweepSome(t *shard.Turn) {
+// sweepBatch deletes the expired IDs among the next sweepIDs. A forward jump of the wall clock does not expire IDs.
+func (m *machine) sweepBatch(t *shard.Operation) {
 	nowMs := min(t.NowMs, m.Runtime.SteadyMs())
 	n := min(sweepIDs, len(m.sweep))
 	for _, id := range m.sweep[:n] {
 		tx := m.ids[id]
-		if tx == nil || tx.status == ongoing || tx.status.ending() || nowMs-tx.updatedMs < m.o.Config.ExpirationMs {
+		if tx == nil || tx.status == ongoing || tx.status.isPreparing() || nowMs-tx.updatedMs < m.o.Config.ExpirationMs {
 			continue
 		}
 		t.Append(tombstone(id))
@@ -37,5 +37,5 @@ func (m *machine) sweepSome(t *shard.Turn) {
 		m.scheduleSweep()
 		return
 	}
-	m.Shard.Schedule(sweepKey{}, 0, m.Decision(nil, m.sweepSome))
+	m.Shard.Schedule(sweepKey{}, 0, m.Decision(nil, m.sweepBatch))
 }

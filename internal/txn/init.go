@@ -24,7 +24,7 @@ func (c *Coordinator) InitProducerID(conn uint64, id string, timeoutMs int32, gi
 		txnRequest: txnRequest{id: id, producer: given, conn: conn, mayWait: true, spareID: noProducerID}, given: given, timeoutMs: timeoutMs,
 	}
 	return withID(c, &q.txnRequest, func() (Producer, wire.ErrorCode) {
-		return shard.Start(c.partitions, id, func(m *machine, t *shard.Turn, r *shard.Reply[Producer]) {
+		return shard.Start(c.partitions, id, func(m *machine, t *shard.Operation, r *shard.Reply[Producer]) {
 			q.reply = r
 			m.init(t, q)
 		}).Wait()
@@ -46,7 +46,7 @@ func withID[T any](c *Coordinator, q *txnRequest, attempt func() (T, wire.ErrorC
 	return value, code
 }
 
-func (m *machine) init(t *shard.Turn, q *initRequest) {
+func (m *machine) init(t *shard.Operation, q *initRequest) {
 	tx := m.ids[q.id]
 	if tx == nil {
 		m.initNew(t, q)
@@ -64,13 +64,13 @@ func (m *machine) init(t *shard.Turn, q *initRequest) {
 			return
 		}
 	}
-	again := func(t *shard.Turn) { m.init(t, q) }
+	again := func(t *shard.Operation) { m.init(t, q) }
 	switch {
-	case tx.status.ending():
+	case tx.status.isPreparing():
 		m.wait(q.id, &q.txnRequest, q.reply, again)
 	case q.producer != noProducer && q.producer != tx.current():
 		m.resume(t, q, tx)
-	case tx.producer.Epoch >= lastEpoch && q.spareID == noProducerID:
+	case tx.producer.Epoch >= maxProducerEpoch && q.spareID == noProducerID:
 		q.reply.Fail(errNeedsID)
 	case tx.status == ongoing:
 		next := tx.end(t.NowMs, false, true, q.spareID)
@@ -91,7 +91,7 @@ func (m *machine) init(t *shard.Turn, q *initRequest) {
 // resume returns the current epoch to a producer that missed the end of its last transaction, usually an abort after a
 // timeout. No other producer can have initialized since, because that would have cleared bumped. The epoch is not
 // bumped again, so a delayed duplicate of the request cannot fence the producer.
-func (m *machine) resume(t *shard.Turn, q *initRequest, tx *transaction) {
+func (m *machine) resume(t *shard.Operation, q *initRequest, tx *transaction) {
 	next := *tx
 	next.timeoutMs, next.updatedMs = q.timeoutMs, t.NowMs
 	if !tx.status.commits() { // a retried EndTxn must still learn of a commit
@@ -100,7 +100,7 @@ func (m *machine) resume(t *shard.Turn, q *initRequest, tx *transaction) {
 	m.started(t, q, &next)
 }
 
-func (m *machine) initNew(t *shard.Turn, q *initRequest) {
+func (m *machine) initNew(t *shard.Operation, q *initRequest) {
 	switch {
 	case len(m.ids) >= maxIDs:
 		if m.limitWarnings.Allow() {
@@ -119,7 +119,7 @@ func (m *machine) initNew(t *shard.Turn, q *initRequest) {
 }
 
 // started records the new producer and responds with it.
-func (m *machine) started(t *shard.Turn, q *initRequest, next *transaction) {
+func (m *machine) started(t *shard.Operation, q *initRequest, next *transaction) {
 	a := m.softStateOf(q.id)
 	a.conn = max(a.conn, q.conn)
 	t.Append(next.record(q.id))
@@ -132,7 +132,7 @@ func (m *machine) started(t *shard.Turn, q *initRequest, next *transaction) {
 func (tx *transaction) nextProducer(nowMs, spare int64) *transaction {
 	next := *tx
 	next.updatedMs = nowMs
-	if tx.producer.Epoch < lastEpoch {
+	if tx.producer.Epoch < maxProducerEpoch {
 		next.producer.Epoch++
 		return &next
 	}

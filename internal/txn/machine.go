@@ -24,7 +24,7 @@ const (
 // machine is the state machine of one partition of __transaction_state. The shard's loop owns
 // all of it.
 type machine struct {
-	shard.Turns
+	shard.Operations
 
 	o       *Options
 	markers *markerChannel
@@ -48,13 +48,13 @@ type softState struct {
 	renewed, renewal Producer
 	waiting          []*waitingRequest
 	timeoutMs        int64 // monotonic time at which the open transaction is aborted
-	ending           *ending
+	pendingMarkers   *pendingMarkers
 }
 
 // waitingRequest is a request that waits for a transaction to complete.
 type waitingRequest struct {
 	f     shard.Failer
-	retry func(t *shard.Turn)
+	retry func(t *shard.Operation)
 }
 
 func newMachine(number int32, o *Options, markers *markerChannel) *machine {
@@ -65,7 +65,7 @@ func newMachine(number int32, o *Options, markers *markerChannel) *machine {
 }
 
 func (m *machine) reset() {
-	m.ForgetTurns()
+	m.ForgetOperations()
 	m.ids, m.active, m.sweep = map[string]*transaction{}, map[string]*softState{}, nil
 }
 
@@ -92,12 +92,12 @@ func (m *machine) Loaded(int64) {
 		switch tx := m.ids[id]; {
 		case tx.status == ongoing:
 			m.scheduleTimeout(id, int64(tx.timeoutMs))
-		case tx.status.ending():
+		case tx.status.isPreparing():
 			ending = append(ending, id)
 		}
 	}
 	m.scheduleSweep()
-	m.Submit(nil, func(t *shard.Turn) {
+	m.Submit(nil, func(t *shard.Operation) {
 		t.Then(func(err error) {
 			for _, id := range ending {
 				if err == nil {
@@ -133,7 +133,7 @@ func (m *machine) softStateOf(id string) *softState {
 
 // wait calls again once the ending transaction is complete. A request that may not wait, or has waited too long, fails
 // with CONCURRENT_TRANSACTIONS, and the client retries.
-func (m *machine) wait(id string, q *txnRequest, f shard.Failer, again func(t *shard.Turn)) {
+func (m *machine) wait(id string, q *txnRequest, f shard.Failer, again func(t *shard.Operation)) {
 	a, now := m.softStateOf(id), m.Runtime.MonotonicMs()
 	if q.untilMs == 0 {
 		q.untilMs = now + waitMs

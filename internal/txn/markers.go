@@ -10,8 +10,8 @@ import (
 
 // Bounds of the backoff for retrying failed markers.
 const (
-	firstMarkerPauseMs = 20
-	lastMarkerPauseMs  = 1_000
+	minMarkerBackoffMs = 20
+	maxMarkerBackoffMs = 1_000
 )
 
 // Marker is a transaction's commit or abort marker, which is written to each of its partitions.
@@ -25,9 +25,9 @@ type Marker struct {
 	Bumped bool
 }
 
-// ending is a transaction whose markers are being written. It is soft state: a new coordinator resends all markers, and
+// pendingMarkers is a transaction whose markers are being written. It is soft state: a new coordinator resends all markers, and
 // partitions that already have one report success.
-type ending struct {
+type pendingMarkers struct {
 	marker    Marker
 	remaining []Partition // sorted
 	// inFlight holds the remaining partitions whose marker is awaiting a response. They are not resent, because a
@@ -47,20 +47,20 @@ type markerJob struct {
 // writeMarkers starts writing the markers of a prepared transaction.
 func (m *machine) writeMarkers(id string) {
 	tx := m.ids[id]
-	if tx == nil || !tx.status.ending() {
+	if tx == nil || !tx.status.isPreparing() {
 		return
 	}
-	e := &ending{
+	e := &pendingMarkers{
 		marker:    Marker{tx.producer, tx.status.commits(), m.Shard.Epoch(), tx.bumped},
-		remaining: slices.Clone(tx.partitions), inFlight: map[Partition]bool{}, pauseMs: firstMarkerPauseMs,
+		remaining: slices.Clone(tx.partitions), inFlight: map[Partition]bool{}, pauseMs: minMarkerBackoffMs,
 	}
-	m.softStateOf(id).ending = e
+	m.softStateOf(id).pendingMarkers = e
 	m.sendMarkers(id, e)
 }
 
 // sendMarkers sends the remaining markers to the current partition leaders. Deleted partitions
 // need none.
-func (m *machine) sendMarkers(id string, e *ending) {
+func (m *machine) sendMarkers(id string, e *pendingMarkers) {
 	byLeader, image := map[int32][]Partition{}, m.o.Image()
 	e.remaining = slices.DeleteFunc(e.remaining, func(p Partition) bool {
 		if e.inFlight[p] {
@@ -81,14 +81,14 @@ func (m *machine) sendMarkers(id string, e *ending) {
 			e.inFlight[p] = true
 		}
 		m.markers.add(leader, e.marker, byLeader[leader], func(partitions []Partition, codes []wire.ErrorCode) {
-			m.Shard.Submit(m.Decision(nil, func(t *shard.Turn) { m.markersWritten(t, id, e, partitions, codes) }), nil)
+			m.Shard.Submit(m.Decision(nil, func(t *shard.Operation) { m.markersWritten(t, id, e, partitions, codes) }), nil)
 		})
 	}
 	if leaderless {
 		m.retryMarkers(id, e)
 	}
 	if len(e.remaining) == 0 {
-		m.Submit(nil, func(t *shard.Turn) { m.complete(t, id, e) })
+		m.Submit(nil, func(t *shard.Operation) { m.complete(t, id, e) })
 	}
 }
 
@@ -99,20 +99,20 @@ const noLeader = -1
 type retryKey string
 
 // retryMarkers resends the remaining markers after a backoff.
-func (m *machine) retryMarkers(id string, e *ending) {
+func (m *machine) retryMarkers(id string, e *pendingMarkers) {
 	m.Shard.Schedule(retryKey(id), e.pauseMs, func(int64) shard.Result {
-		if a := m.active[id]; a != nil && a.ending == e {
+		if a := m.active[id]; a != nil && a.pendingMarkers == e {
 			m.sendMarkers(id, e)
 		}
 		return shard.Result{}
 	})
-	e.pauseMs = min(2*e.pauseMs, lastMarkerPauseMs)
+	e.pauseMs = min(2*e.pauseMs, maxMarkerBackoffMs)
 }
 
 // markersWritten handles the response of one broker.
-func (m *machine) markersWritten(t *shard.Turn, id string, e *ending, partitions []Partition, codes []wire.ErrorCode) {
+func (m *machine) markersWritten(t *shard.Operation, id string, e *pendingMarkers, partitions []Partition, codes []wire.ErrorCode) {
 	a := m.active[id]
-	if a == nil || a.ending != e {
+	if a == nil || a.pendingMarkers != e {
 		return
 	}
 	again, written := false, map[Partition]bool{}
@@ -121,7 +121,7 @@ func (m *machine) markersWritten(t *shard.Turn, id string, e *ending, partitions
 		switch codes[i] {
 		case wire.None:
 		case wire.TransactionCoordinatorFenced:
-			a.ending = nil // a newer coordinator has taken over
+			a.pendingMarkers = nil // a newer coordinator has taken over
 			return
 		case wire.InvalidProducerEpoch:
 			m.log.Error("Transaction marker rejected because the partition has a newer producer epoch", "transactionalId", id,
@@ -143,17 +143,17 @@ func (m *machine) markersWritten(t *shard.Turn, id string, e *ending, partitions
 
 // complete records that all partitions have their marker, so that the next transaction can
 // begin.
-func (m *machine) complete(t *shard.Turn, id string, e *ending) {
+func (m *machine) complete(t *shard.Operation, id string, e *pendingMarkers) {
 	a, tx := m.active[id], m.ids[id]
-	if a == nil || a.ending != e || len(e.remaining) > 0 || tx == nil || !tx.status.ending() {
+	if a == nil || a.pendingMarkers != e || len(e.remaining) > 0 || tx == nil || !tx.status.isPreparing() {
 		return
 	}
 	t.Append(tx.complete(t.NowMs).record(id))
 	t.Then(func(err error) {
 		if err != nil {
 			m.retryMarkers(id, e)
-		} else if a.ending == e {
-			a.ending = nil
+		} else if a.pendingMarkers == e {
+			a.pendingMarkers = nil
 		}
 	})
 	m.wake(id) // the woken requests run after this decision and wait for its commit

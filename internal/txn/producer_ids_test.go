@@ -8,8 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/txn"
 )
 
-// blocks is a controller that assigns blocks of size ids.
-type blocks struct {
+// fakeAllocator is a controller that assigns blocks of size ids.
+type fakeAllocator struct {
 	mu    sync.Mutex
 	next  int64
 	size  int32
@@ -17,7 +17,7 @@ type blocks struct {
 	fail  error
 }
 
-func (b *blocks) allocate() (txn.Block, error) {
+func (b *fakeAllocator) allocate() (txn.Block, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.calls++
@@ -30,7 +30,7 @@ func (b *blocks) allocate() (txn.Block, error) {
 }
 
 func TestIDsAreUnique(t *testing.T) {
-	b := &blocks{size: 7}
+	b := &fakeAllocator{size: 7}
 	ids := txn.NewProducerIDs(b.allocate)
 	var mu sync.Mutex
 	seen := map[int64]bool{}
@@ -55,7 +55,7 @@ func TestIDsAreUnique(t *testing.T) {
 }
 
 func TestAllocationErrorIsNotCached(t *testing.T) {
-	b := &blocks{size: 2, fail: errors.New("no controller")}
+	b := &fakeAllocator{size: 2, fail: errors.New("no controller")}
 	ids := txn.NewProducerIDs(b.allocate)
 	if _, err := ids.Next(); !errors.Is(err, b.fail) {
 		t.Fatalf("err %v, want %v", err, b.fail)

@@ -26,8 +26,8 @@ var statusNames = [...]string{"Empty", "Ongoing", "PrepareCommit", "PrepareAbort
 
 func (s status) String() string { return statusNames[s] }
 
-// ending reports whether markers still have to be written.
-func (s status) ending() bool { return s == prepareCommit || s == prepareAbort }
+// isPreparing reports whether markers still have to be written.
+func (s status) isPreparing() bool { return s == prepareCommit || s == prepareAbort }
 
 // commits reports whether the last transaction was committed, or is being committed.
 func (s status) commits() bool { return s == prepareCommit || s == completeCommit }
@@ -35,9 +35,9 @@ func (s status) commits() bool { return s == prepareCommit || s == completeCommi
 const (
 	noProducerID    int64 = -1
 	noProducerEpoch int16 = -1
-	// lastEpoch is the highest epoch that is given to a producer. The next value is reserved for fencing, after which
+	// maxProducerEpoch is the highest epoch that is given to a producer. The next value is reserved for fencing, after which
 	// the producer gets a new ID.
-	lastEpoch int16 = 32766
+	maxProducerEpoch int16 = 32766
 )
 
 // Producer is a producer ID and epoch. Together they identify the current owner of a transactional ID.
@@ -81,7 +81,7 @@ type transaction struct {
 // current returns the producer that owns the transactional ID. If the epoch is exhausted, this is already the next
 // producer ID while the markers are being written.
 func (tx *transaction) current() Producer {
-	if tx.status.ending() && tx.nextID != noProducerID {
+	if tx.status.isPreparing() && tx.nextID != noProducerID {
 		return Producer{tx.nextID, 0}
 	}
 	return tx.producer
@@ -92,10 +92,10 @@ func (tx *transaction) isPreviousEpoch(p Producer) bool {
 	switch {
 	case !tx.bumped:
 		return false
-	case tx.status.ending() || tx.producer.Epoch > 0:
+	case tx.status.isPreparing() || tx.producer.Epoch > 0:
 		return p.ID == tx.producer.ID && p.Epoch == tx.producer.Epoch-1
 	}
-	return p.ID == tx.previousID && p.Epoch >= lastEpoch
+	return p.ID == tx.previousID && p.Epoch >= maxProducerEpoch
 }
 
 // has reports whether the partition belongs to the transaction.

@@ -8,9 +8,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// firstVerifyPause is the initial backoff while a coordinator is still ending the previous transaction. It doubles up
+// minVerifyBackoff is the initial backoff while a coordinator is still ending the previous transaction. It doubles up
 // to VerifierOptions.Pause.
-const firstVerifyPause = time.Millisecond
+const minVerifyBackoff = time.Millisecond
 
 // Verifier checks with the transaction coordinators that a producer's batch belongs to an open transaction, on behalf
 // of the partitions that this broker leads (KIP-890). Without this check, a late batch could create a hanging
@@ -54,7 +54,7 @@ func (v *Verifier) Close() { v.outbox.close() }
 // returns a code for each partition. All errors are retriable, except those indicating that the producer has no such
 // transaction.
 func (v *Verifier) Verify(add Addition) []wire.ErrorCode {
-	rt, pause := v.o.Runtime, firstVerifyPause
+	rt, pause := v.o.Runtime, minVerifyBackoff
 	for begun := rt.MonotonicMs(); ; pause = min(2*pause, v.o.Pause) {
 		codes := v.verifyOnce(add)
 		again := false

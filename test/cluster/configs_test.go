@@ -15,9 +15,9 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestFetchersForTheWholeCluster verifies that kafka-configs changes the number of fetchers per leader for all brokers
+// TestClusterWideFetcherCount verifies that kafka-configs changes the number of fetchers per leader for all brokers
 // under load, and shows it as a dynamic config.
-func TestFetchersForTheWholeCluster(t *testing.T) {
+func TestClusterWideFetcherCount(t *testing.T) {
 	t.Parallel()
 	f := fleet.New(t, 2)
 	pages := map[*fleet.Node]string{}

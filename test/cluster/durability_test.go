@@ -27,9 +27,9 @@ func TestFsync(t *testing.T) {
 	mustHold(t, f, "t", append(acked, more...))
 }
 
-// TestAllAreKilled verifies that three killed nodes restart with everything that they wrote and report this to the
+// TestAllNodesAreKilled verifies that three killed nodes restart with everything that they wrote and report this to the
 // controller. No acknowledged record is lost, and each partition soon has a leader.
-func TestAllAreKilled(t *testing.T) {
+func TestAllNodesAreKilled(t *testing.T) {
 	t.Parallel()
 	f := fleet.Start(t, 3)
 	oneTopic(t, f, "t")
@@ -75,9 +75,9 @@ func killAll(t *testing.T, f *fleet.Fleet) {
 	}
 }
 
-// TestDurabilityForTheWholeCluster verifies that kafka-configs enables fsync on all running nodes and shows the
+// TestClusterWideDurability verifies that kafka-configs enables fsync on all running nodes and shows the
 // setting. A node with a different value in its file logs that it ignores it.
-func TestDurabilityForTheWholeCluster(t *testing.T) {
+func TestClusterWideDurability(t *testing.T) {
 	t.Parallel()
 	f := fleet.Start(t, 3)
 	oneTopic(t, f, "t")

@@ -11,9 +11,9 @@ import (
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 )
 
-// TestAllStop verifies that three nodes that are stopped simultaneously wait for each other, so that the quorum lasts
+// TestAllNodesStop verifies that three nodes that are stopped simultaneously wait for each other, so that the quorum lasts
 // until each has completed its controlled shutdown.
-func TestAllStop(t *testing.T) {
+func TestAllNodesStop(t *testing.T) {
 	f := fleet.Start(t, 3)
 	oneTopic(t, f, "t")
 	leaderOf(t, f, "t", 3)

@@ -111,8 +111,8 @@ func randomDecisions(r *rand.Rand) []comparison {
 	}
 	var checks []comparison
 	for range sets {
-		authorizer := auth.Authorizer{Super: []auth.Principal{auth.User("root")}, Everyone: r.IntN(3) == 0}
-		checks = append(checks, comparison{line: fmt.Sprintf("new\t%v", authorizer.Everyone)})
+		authorizer := auth.Authorizer{Super: []auth.Principal{auth.User("root")}, AllowIfNoACL: r.IntN(3) == 0}
+		checks = append(checks, comparison{line: fmt.Sprintf("new\t%v", authorizer.AllowIfNoACL)})
 		acls := map[auth.ACL]bool{}
 		for range r.IntN(12) {
 			acls[auth.ACL{

@@ -22,7 +22,7 @@ func chromium(t *testing.T) string {
 			return path
 		}
 	}
-	harness.Missing(t, "Chromium")
+	harness.FailMissing(t, "Chromium")
 	return ""
 }
 
@@ -39,7 +39,7 @@ func runBrowser(t *testing.T, file string, env ...string) {
 	t.Helper()
 	dir := filepath.Join(harness.Root(t), "test/console/browser")
 	if _, err := os.Stat(filepath.Join(dir, "node_modules/playwright-core")); err != nil {
-		harness.Missing(t, "playwright-core")
+		harness.FailMissing(t, "playwright-core")
 	}
 	cmd := exec.CommandContext(t.Context(), "node", "--test", "--test-reporter", "./report.mjs", file)
 	cmd.Dir = dir

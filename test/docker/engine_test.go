@@ -49,7 +49,7 @@ func TestMain(m *testing.M) {
 func needFile(t *testing.T, path string) {
 	t.Helper()
 	if _, err := os.Stat(path); err != nil {
-		harness.Missing(t, path)
+		harness.FailMissing(t, path)
 	}
 }
 

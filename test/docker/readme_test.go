@@ -19,7 +19,7 @@ var (
 // removeVariable removes the values that vary between clusters: topic IDs and the first replica of each partition. The
 // set of in-sync replicas is kept.
 func removeVariable(text string) string {
-	text = topicID.ReplaceAllString(harness.Tidied(text), "TopicId: x")
+	text = topicID.ReplaceAllString(harness.NormalizeOutput(text), "TopicId: x")
 	return placement.ReplaceAllStringFunc(text, func(s string) string {
 		m := placement.FindStringSubmatch(s)
 		for _, i := range []int{3, 5} {
@@ -36,7 +36,7 @@ func removeVariable(text string) string {
 func TestReadme(t *testing.T) {
 	p := up(t, "docker-compose.yml")
 	awaitHealthy(t, "kafka1")
-	shows := func(c harness.Shown, r result) {
+	shows := func(c harness.DocumentedCommand, r result) {
 		t.Helper()
 		if got, want := removeVariable(r.stdout+r.stderr), removeVariable(c.Text); got != want {
 			t.Errorf("%v printed\n%s\nwant\n%s", c.Words, got, want)

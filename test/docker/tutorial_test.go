@@ -57,7 +57,7 @@ func TestZooKeeperEraThreeBrokers(t *testing.T) {
 func TestTutorial(t *testing.T) {
 	p := upZooKeeper(t, "docker-compose.yml")
 	awaitClusterPage(t)
-	compare := func(c harness.Shown, r result) error {
+	compare := func(c harness.DocumentedCommand, r result) error {
 		// Any broker may lead once all three are in sync.
 		normalize := func(text string) string {
 			if strings.Contains(c.Text, "Leader: 3") {

@@ -26,8 +26,8 @@ func Root(t testing.TB) string {
 	}
 }
 
-// Missing fails a test because a program that it needs is not installed.
-func Missing(t testing.TB, what string) {
+// FailMissing fails a test because a program that it needs is not installed.
+func FailMissing(t testing.TB, what string) {
 	t.Helper()
 	t.Fatalf("%s is not installed; run make deps", what)
 }
@@ -48,7 +48,7 @@ func command(t testing.TB, name string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)
 	if err != nil {
-		Missing(t, name)
+		FailMissing(t, name)
 	}
 	return path
 }
@@ -58,7 +58,7 @@ func file(t testing.TB, path, what string) string {
 	t.Helper()
 	full := filepath.Join(Root(t), "test", "compat", path)
 	if _, err := os.Stat(full); err != nil {
-		Missing(t, what)
+		FailMissing(t, what)
 	}
 	return full
 }

@@ -45,7 +45,7 @@ func MirrorMaker(t testing.TB, properties string) *Process {
 func JavaProgram(t testing.TB, profile, class string, args ...string) *Process {
 	t.Helper()
 	if _, err := os.Stat(filepath.Join(filepath.Dir(classPath(t, profile)), "driver-"+profile, class+".class")); err != nil {
-		Missing(t, class)
+		FailMissing(t, class)
 	}
 	return start(t, java(t, profile, class, args...))
 }

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// Shown is a command in a document with the output shown below it.
-type Shown struct {
+// DocumentedCommand is a command in a document with the output shown below it.
+type DocumentedCommand struct {
 	Words []string
 	Typed string // lines entered after a prompt
 	Text  string // expected output
@@ -17,19 +17,19 @@ type Shown struct {
 }
 
 // Readme returns the commands below a heading of the README.
-func Readme(t testing.TB, heading string) []Shown {
+func Readme(t testing.TB, heading string) []DocumentedCommand {
 	t.Helper()
 	return documentedCommands(t, "README.md", heading)
 }
 
 // Tutorial returns the commands below a heading of the tutorial.
-func Tutorial(t testing.TB, heading string) []Shown {
+func Tutorial(t testing.TB, heading string) []DocumentedCommand {
 	t.Helper()
 	return documentedCommands(t, "docs/tutorial.md", heading)
 }
 
 // documentedCommands parses the indented lines that start with "$ " in one section of a document.
-func documentedCommands(t testing.TB, file, heading string) []Shown {
+func documentedCommands(t testing.TB, file, heading string) []DocumentedCommand {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(Root(t), file))
 	if err != nil {
@@ -40,7 +40,7 @@ func documentedCommands(t testing.TB, file, heading string) []Shown {
 		t.Fatalf("%s has no section %q", file, heading)
 	}
 	part, _, _ = strings.Cut(part, "\n## ")
-	var commands []Shown
+	var commands []DocumentedCommand
 	inside := false // within the code block of a command
 	blank := ""     // blank lines that may belong to the code block
 	for line := range strings.Lines(part) {
@@ -50,7 +50,7 @@ func documentedCommands(t testing.TB, file, heading string) []Shown {
 			continue
 		}
 		if rest, ok := strings.CutPrefix(shown, "$ "); code && ok {
-			commands = append(commands, Shown{Words: strings.Fields(rest)})
+			commands = append(commands, DocumentedCommand{Words: strings.Fields(rest)})
 			inside, blank = true, ""
 			continue
 		}
@@ -76,9 +76,9 @@ func documentedCommands(t testing.TB, file, heading string) []Shown {
 	return commands
 }
 
-// Tidied normalizes output for comparison with a document. It removes trailing spaces and blank lines, and moves stderr
+// NormalizeOutput normalizes output for comparison with a document. It removes trailing spaces and blank lines, and moves stderr
 // notices to the end.
-func Tidied(text string) string {
+func NormalizeOutput(text string) string {
 	text = regexp.MustCompile(`(?m)[ \t]+$`).ReplaceAllString(text, "")
 	notice := regexp.MustCompile(`(?m)^Consumer group '.*' has no active members\.\n`)
 	notices := strings.Join(notice.FindAllString(text, -1), "")

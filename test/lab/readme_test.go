@@ -22,13 +22,13 @@ func TestTutorial(t *testing.T) {
 }
 
 // runDocumentedCommands runs commands against a new broker, whose address replaces bootstrap.
-func runDocumentedCommands(t *testing.T, bootstrap string, commands []harness.Shown) {
+func runDocumentedCommands(t *testing.T, bootstrap string, commands []harness.DocumentedCommand) {
 	d := &session{T: t, broker: harness.Start(t), tools: harness.BrolgaTools()}
 	for _, c := range commands {
 		for i, w := range c.Words {
 			c.Words[i] = strings.ReplaceAll(w, bootstrap, d.broker.Address)
 		}
-		want := harness.Tidied(d.plain(c.Text))
+		want := harness.NormalizeOutput(d.plain(c.Text))
 		var got string
 		if c.CtrlC {
 			p := d.tools.Start(t, c.Words[0], c.Words[1:]...)
@@ -41,7 +41,7 @@ func runDocumentedCommands(t *testing.T, bootstrap string, commands []harness.Sh
 			r := d.tools.Run(t, c.Typed, c.Words[0], c.Words[1:]...)
 			got = r.Stdout + r.Stderr
 		}
-		if diff := difference(harness.Tidied(d.plain(got)), want); diff != "" {
+		if diff := difference(harness.NormalizeOutput(d.plain(got)), want); diff != "" {
 			t.Errorf("%s (- documented, + actual)\n%s", strings.Join(c.Words, " "), diff)
 		}
 	}

@@ -12,13 +12,13 @@ import (
 // call is an invocation of production code that may block. It runs as a coroutine: the simulation continues while it
 // waits, and resumes it once its condition is met.
 type call struct {
-	of    *process
-	next  func() (struct{}, bool)
-	stop  func()
-	yield func(struct{}) bool
-	ready func() bool
-	ended bool
-	gave  map[sharedPartition]moment // records acquired by a share fetch in this call
+	of       *process
+	next     func() (struct{}, bool)
+	stop     func()
+	yield    func(struct{}) bool
+	ready    func() bool
+	ended    bool
+	acquired map[sharedPartition]acquisition // records acquired by a share fetch in this call
 }
 
 // processEnded is the panic value that unwinds a coroutine after its process has died.

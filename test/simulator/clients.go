@@ -31,12 +31,12 @@ type clients struct {
 	consumersPartition int32 // __consumer_offsets partition of the consumer group
 	consumerCommits    int   // number of acknowledged commits
 
-	shareMembers     []*shareMember
-	sharersPartition int32 // __consumer_offsets partition of the share group
+	shareMembers        []*shareMember
+	shareGroupPartition int32 // __consumer_offsets partition of the share group
 
-	scripts []*script
-	keeper  *keeper
-	mover   *mover
+	scripts     []*script
+	offsetAdmin *offsetAdmin
+	mover       *mover
 }
 
 // client is a program with its own, possibly outdated view of the cluster.

@@ -17,14 +17,14 @@ type lastValue struct {
 // checkCompacted checks invariant I22 on the compacted topic: all replicas have the same latest value for each key, and
 // it is no older than the last acknowledged one.
 func (w *simulation) checkCompacted() {
-	t := w.newest().TopicByName(keyedTopic)
+	t := w.newestImage().TopicByName(keyedTopic)
 	if t == nil {
 		return
 	}
 	mp := t.Partition(0)
 	var newest map[string]lastValue
 	for _, id := range append([]int32{mp.Leader}, mp.Replicas...) {
-		part, err := w.node(id).proc.replicas.FindByID(w.newest(), t.ID, 0)
+		part, err := w.node(id).proc.replicas.FindByID(w.newestImage(), t.ID, 0)
 		if err != nil {
 			w.fail("%s on %d: %v", keyedTopic, id, err)
 			return

@@ -18,13 +18,13 @@ import (
 // restarts as a new member.
 type consumer struct {
 	client
-	c     *clients
-	name  string
-	lives int
-	epoch int32
-	owned map[wire.UUID][]int32
-	full  bool          // a response was lost, so the next heartbeat must include all fields
-	alive time.Duration // send time of the last acknowledged heartbeat
+	c        *clients
+	name     string
+	restarts int
+	epoch    int32
+	owned    map[wire.UUID][]int32
+	full     bool          // a response was lost, so the next heartbeat must include all fields
+	alive    time.Duration // send time of the last acknowledged heartbeat
 }
 
 const (
@@ -41,7 +41,7 @@ func (c *clients) addConsumer() {
 	m.refresh(m.tick)
 }
 
-func (m *consumer) id() string { return fmt.Sprint(m.name, "-", m.lives) }
+func (m *consumer) id() string { return fmt.Sprint(m.name, "-", m.restarts) }
 
 func (m *consumer) tick() {
 	again := func() { m.w.after(m.pause(50*time.Millisecond, 350*time.Millisecond), nil, "consumer", m.tick) }
@@ -63,7 +63,7 @@ func (m *consumer) tick() {
 // commit.
 func (m *consumer) restart(graceful bool, then func()) {
 	old, epoch, owned := m.id(), m.epoch, m.owned
-	m.lives++
+	m.restarts++
 	m.epoch, m.owned, m.full = 0, map[wire.UUID][]int32{}, false
 	if !graceful || epoch <= 0 {
 		m.refresh(then)
@@ -225,9 +225,9 @@ func (m *consumer) fetch(then func()) {
 	})
 }
 
-// unsettled checks invariant I28: all consumers are in the same epoch, and the partitions are evenly assigned. It
+// checkConsumersConverged checks invariant I28: all consumers are in the same epoch, and the partitions are evenly assigned. It
 // returns a description of the violation, or "".
-func (c *clients) unsettled() string {
+func (c *clients) checkConsumersConverged() string {
 	least, most, epoch := math.MaxInt, 0, c.consumers[0].epoch
 	holders := map[string]int{}
 	for _, m := range c.consumers {
@@ -244,7 +244,7 @@ func (c *clients) unsettled() string {
 	}
 	all := 0
 	for _, name := range []string{steadyTopic, recreatedTopic} {
-		if t := c.w.newest().TopicByName(name); t != nil {
+		if t := c.w.newestImage().TopicByName(name); t != nil {
 			for p := range int32(t.PartitionCount()) {
 				if all++; holders[fmt.Sprint(t.ID, p)] != 1 {
 					return fmt.Sprintf("%d consumers own %s-%d", holders[fmt.Sprint(t.ID, p)], name, p)

@@ -29,7 +29,7 @@ func (w *simulation) checkCoordinators() {
 		w.fail("I28: the consumer group did not stabilize: %+v", g)
 	}
 	w.checkShareGroup()
-	t := w.newest().TopicByName(steadyTopic)
+	t := w.newestImage().TopicByName(steadyTopic)
 	for p := range int32(t.PartitionCount()) {
 		number := shard.PartitionOf(share.KeyOf(shareGroupID, t.ID, p), shareStates)
 		sameOnReplicas(w, metadata.ShareStateTopic, number, func(p *process) *share.Coordinator {
@@ -58,7 +58,7 @@ func (w *simulation) checkShareGroup() {
 	groups, number := func(p *process) *group.Coordinator { return p.groups }, shard.PartitionOf(shareGroupID, 2)
 	var g *wire.ShareGroupDescribeResponseDescribedGroup
 	if !w.await(2*consumerSession, func() bool {
-		leader := w.node(w.newest().TopicByName(metadata.OffsetsTopic).Partition(number).Leader).proc
+		leader := w.node(w.newestImage().TopicByName(metadata.OffsetsTopic).Partition(number).Leader).proc
 		g, _ = queryCoordinator(w, leader, leader.groups, describe).(*wire.ShareGroupDescribeResponseDescribedGroup)
 		return g != nil && g.GroupState == "Stable" && g.GroupEpoch == g.AssignmentEpoch && len(g.Members) == len(w.clients.shareMembers) &&
 			!slices.ContainsFunc(g.Members, func(m wire.ShareGroupDescribeResponseMember) bool { return m.MemberEpoch != g.GroupEpoch })
@@ -75,13 +75,13 @@ func sameOnReplicas[C interface {
 	Elected(number, epoch int32, log shard.Log)
 }](w *simulation, topic string, number int32, running, fresh func(*process) C, describe func(C) (any, wire.ErrorCode)) (want any) {
 	for tries := 3; ; tries-- {
-		t := w.newest().TopicByName(topic)
+		t := w.newestImage().TopicByName(topic)
 		mp, wrong := t.Partition(number), ""
 		leader := w.node(mp.Leader).proc
 		want = queryCoordinator(w, leader, running(leader), describe)
 		for _, id := range mp.Replicas {
 			p := w.node(id).proc
-			part, err := p.replicas.FindByID(w.newest(), t.ID, number)
+			part, err := p.replicas.FindByID(w.newestImage(), t.ID, number)
 			if err != nil {
 				w.fail("I18: %v", err)
 				return want

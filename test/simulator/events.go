@@ -10,9 +10,9 @@ type event struct {
 	at    time.Duration
 	seq   uint64 // breaks ties between simultaneous events, in creation order
 	of    *process
-	what  string
+	name  string
 	run   func()
-	place int // index in the queue, -1 if removed
+	index int // index in the queue, -1 if removed
 }
 
 // events is a queue of future events, ordered by time.
@@ -24,15 +24,15 @@ type events struct {
 // after schedules run after a duration. If of is nil, the event belongs to no process.
 func (w *simulation) after(d time.Duration, of *process, what string, run func()) *event {
 	w.seq++
-	e := &event{at: w.now() + max(d, 0), seq: w.seq, of: of, what: what, run: run}
+	e := &event{at: w.now() + max(d, 0), seq: w.seq, of: of, name: what, run: run}
 	heap.Push(&w.queue, e)
 	return e
 }
 
 // cancel removes an event from the queue.
 func (w *simulation) cancel(e *event) {
-	if e != nil && e.place >= 0 {
-		heap.Remove(&w.queue, e.place)
+	if e != nil && e.index >= 0 {
+		heap.Remove(&w.queue, e.index)
 	}
 }
 
@@ -64,10 +64,10 @@ func (h eventHeap) Less(i, j int) bool {
 }
 func (h eventHeap) Swap(i, j int) {
 	h[i], h[j] = h[j], h[i]
-	h[i].place, h[j].place = i, j
+	h[i].index, h[j].index = i, j
 }
 func (h *eventHeap) Push(x any) {
-	x.(*event).place = len(*h)
+	x.(*event).index = len(*h)
 	*h = append(*h, x.(*event))
 }
 func (h *eventHeap) Pop() any {
@@ -75,6 +75,6 @@ func (h *eventHeap) Pop() any {
 	e := (*h)[last]
 	(*h)[last] = nil
 	*h = (*h)[:last]
-	e.place = -1
+	e.index = -1
 	return e
 }

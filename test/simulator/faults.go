@@ -17,11 +17,11 @@ type fault struct {
 // faults lists all faults.
 func faults() []fault {
 	return []fault{
-		{"kill", 10, kill}, {"kill all", 2, killAll}, {"kill leader", 6, killLeader}, {"crash during I/O", 10, dieInOperation},
+		{"kill", 10, kill}, {"kill all", 2, killAll}, {"kill leader", 6, killLeader}, {"crash during I/O", 10, crashInOperation},
 		{"power loss", 6, losePowerOfOne}, {"power loss of all", 3, losePowerOfAll}, {"disk error", 3, diskError},
 		{"graceful stop", 3, gracefulStop}, {"wipe", 2, wipe}, {"pause", 5, pause},
-		{"isolate", 6, isolate}, {"one-way cut", 6, cutOneWay}, {"split", 3, split}, {"isolate from clients", 2, isolateFromClients},
-		{"loss", 3, lose}, {"slow network", 3, slowNetwork}, {"slow disk", 3, slowDisk}, {"late metadata", 4, lateMetadata},
+		{"isolate", 6, isolate}, {"one-way cut", 6, cutOneWay}, {"split", 3, partitionNetwork}, {"isolate from clients", 2, isolateFromClients},
+		{"loss", 3, dropMessages}, {"slow network", 3, slowNetwork}, {"slow disk", 3, slowDisk}, {"late metadata", 4, lateMetadata},
 		{"clock jump", 2, clockJump}, {"new controller", 5, newController}, {"preferred leaders", 2, preferredLeaders},
 		{"reassign", 4, reassign}, {"recreate topic", 2, recreate}, {"delete records", 2, deleteRecords},
 	}
@@ -39,7 +39,7 @@ func (w *simulation) plan() {
 	w.effective = map[string]int{}
 	at := time.Duration(0)
 	for place := 0; ; place++ {
-		at += 10*time.Millisecond + time.Duration(rng.ExpFloat64()*float64(w.run.traits.calm))
+		at += 10*time.Millisecond + time.Duration(rng.ExpFloat64()*float64(w.run.seedParams.faultInterval))
 		pick, own := rng.IntN(weights), rng.Uint64()
 		if at > w.run.Span {
 			return
@@ -58,7 +58,7 @@ func (w *simulation) plan() {
 			w.note("FAULT %d: %s", place, f.name)
 			if f.inject(w, rand.New(rand.NewPCG(w.run.Seed, own))) {
 				w.effective[f.name]++
-				w.struck = append(w.struck, place)
+				w.effectiveFaults = append(w.effectiveFaults, place)
 			}
 		})
 	}
@@ -100,7 +100,7 @@ func killAll(w *simulation, rng *rand.Rand) bool {
 }
 
 func killLeader(w *simulation, rng *rand.Rand) bool {
-	image := w.newest()
+	image := w.newestImage()
 	for t := range image.Topics() {
 		if p := t.Partition(int32(rng.IntN(t.PartitionCount()))); rng.IntN(2) == 0 && p.Leader > 0 && w.node(p.Leader).proc != nil {
 			w.node(p.Leader).kill("leader of " + t.Name)
@@ -111,8 +111,8 @@ func killLeader(w *simulation, rng *rand.Rand) bool {
 	return false
 }
 
-// dieInOperation kills a process during one of its next file operations.
-func dieInOperation(w *simulation, rng *rand.Rand) bool {
+// crashInOperation kills a process during one of its next file operations.
+func crashInOperation(w *simulation, rng *rand.Rand) bool {
 	n := w.anyNode(rng)
 	if n.proc == nil {
 		return false
@@ -138,7 +138,7 @@ func (w *simulation) inSyncAgain(n *node) bool {
 	if p == nil || !p.registrar.alive() || p.files.failAt > p.files.ops { // a disk error is still pending
 		return false
 	}
-	image := w.newest()
+	image := w.newestImage()
 	if b := image.Broker(n.id); b == nil || b.Fenced || b.IncarnationID != p.registrar.request.IncarnationId {
 		return false
 	}

@@ -53,8 +53,8 @@ func cutOneWay(w *simulation, rng *rand.Rand) bool {
 	return w.healAfter(rng, links)
 }
 
-// split divides the nodes into two groups.
-func split(w *simulation, rng *rand.Rand) bool {
+// partitionNetwork divides the nodes into two groups.
+func partitionNetwork(w *simulation, rng *rand.Rand) bool {
 	var links []link
 	side := rng.Uint32()
 	for _, a := range w.nodes {
@@ -80,7 +80,7 @@ func isolateFromClients(w *simulation, rng *rand.Rand) bool {
 	return w.healAfter(rng, links)
 }
 
-func lose(w *simulation, rng *rand.Rand) bool {
+func dropMessages(w *simulation, rng *rand.Rand) bool {
 	w.net.loss = 0.01 + 0.2*rng.Float64()
 	w.endAfter(rng, 200*time.Millisecond, 3*time.Second, func() { w.net.loss = 0 })
 	return true
@@ -124,7 +124,7 @@ func preferredLeaders(w *simulation, _ *rand.Rand) bool {
 // cancels the reassignment halfway.
 func reassign(w *simulation, rng *rand.Rand) bool {
 	var topics []*metadata.Topic
-	for t := range w.newest().Topics() {
+	for t := range w.newestImage().Topics() {
 		topics = append(topics, t)
 	}
 	if len(topics) == 0 {
@@ -154,7 +154,7 @@ func recreate(w *simulation, rng *rand.Rand) bool {
 
 // deleteRecords deletes records at the start of a topic that allows it.
 func deleteRecords(w *simulation, rng *rand.Rand) bool {
-	t := w.newest().TopicByName(shortTopic)
+	t := w.newestImage().TopicByName(shortTopic)
 	if t == nil || t.Partition(0).Leader < 0 || w.node(t.Partition(0).Leader).proc == nil {
 		return false
 	}

@@ -34,7 +34,7 @@ type feed struct {
 func newFeed(p *process) *feed {
 	f := &feed{p: p, next: metadata.Empty(), image: metadata.Empty(), how: "live"}
 	f.editor = metadata.NewEditor(f.next)
-	if p.life > 1 {
+	if p.incarnation > 1 {
 		f.how = "replayed"
 	}
 	return f

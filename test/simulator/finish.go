@@ -17,8 +17,8 @@ import (
 // healLimit is how long replicas may take to get back in sync after all faults have ended.
 const healLimit = 60 * time.Second
 
-// newest returns the newest image of any node.
-func (w *simulation) newest() *metadata.Image {
+// newestImage returns the newest image of any node.
+func (w *simulation) newestImage() *metadata.Image {
 	best := metadata.Empty()
 	for _, n := range w.nodes {
 		if p := n.proc; p != nil && p.feed != nil && p.feed.image.EndOffset() > best.EndOffset() {
@@ -59,13 +59,13 @@ func (w *simulation) finish() {
 	w.runCheckers()
 	w.shared.check()
 	w.checkCoordinators() // last, because it advances time
-	w.clients.keeper.check()
+	w.clients.offsetAdmin.check()
 	w.clients.mover.check()
 }
 
 // unfinished describes why the cluster has not converged yet, or returns "" if it has.
 func (w *simulation) unfinished() string {
-	image := w.newest()
+	image := w.newestImage()
 	for _, n := range w.nodes {
 		p := n.proc
 		switch {
@@ -95,13 +95,13 @@ func (w *simulation) unfinished() string {
 
 // laggingReplica describes a replica that is behind its leader's log or high watermark, or returns "" if there is none.
 func (w *simulation) laggingReplica(t *metadata.Topic, number int32, mp *metadata.Partition) string {
-	leader, err := w.node(mp.Leader).proc.replicas.FindByID(w.newest(), t.ID, number)
+	leader, err := w.node(mp.Leader).proc.replicas.FindByID(w.newestImage(), t.ID, number)
 	if err != nil || leader.Log() == nil {
 		return fmt.Sprintf("%s-%d is missing on its leader, node %d: %v", t.Name, number, mp.Leader, err)
 	}
 	end := leader.Log().EndOffset()
 	for _, id := range mp.Replicas {
-		part, err := w.node(id).proc.replicas.FindByID(w.newest(), t.ID, number)
+		part, err := w.node(id).proc.replicas.FindByID(w.newestImage(), t.ID, number)
 		if err != nil || part.Log() == nil {
 			return fmt.Sprintf("%s-%d is missing on node %d: %v", t.Name, number, id, err)
 		}
@@ -117,7 +117,7 @@ func (w *simulation) laggingReplica(t *metadata.Topic, number int32, mp *metadat
 
 // readAll reads every topic from start to end, from the leaders.
 func (w *simulation) readAll() {
-	for t := range w.newest().Topics() {
+	for t := range w.newestImage().Topics() {
 		if replica.IsInternal(t.Name) || t.Name == keyedTopic || t.Name == deadTopic {
 			continue
 		}
@@ -129,7 +129,7 @@ func (w *simulation) readAll() {
 
 func (w *simulation) readPartition(t *metadata.Topic, number int32, mp *metadata.Partition) {
 	p := w.node(mp.Leader).proc
-	part, err := p.replicas.FindByID(w.newest(), t.ID, number)
+	part, err := p.replicas.FindByID(w.newestImage(), t.ID, number)
 	if err != nil {
 		w.fail("final read of %s-%d failed: %v", t.Name, number, err)
 		return
@@ -164,7 +164,7 @@ func (w *simulation) readPartition(t *metadata.Topic, number int32, mp *metadata
 // readOffsets records the committed offsets of each transactional ID's group.
 func (w *simulation) readOffsets() {
 	for _, id := range w.txnIDs() {
-		leader := w.newest().TopicByName(metadata.OffsetsTopic).Partition(shard.PartitionOf(groupOf(id), 2)).Leader
+		leader := w.newestImage().TopicByName(metadata.OffsetsTopic).Partition(shard.PartitionOf(groupOf(id), 2)).Leader
 		p, fetched := w.node(leader).proc, false
 		p.call(func() {
 			req := &wire.OffsetFetchRequest{GroupId: groupOf(id), RequireStable: true,
@@ -186,9 +186,9 @@ func (w *simulation) readOffsets() {
 func (w *simulation) runCheckers() {
 	h := &w.seen.h
 	starts := map[history.Partition]int64{}
-	for t := range w.newest().Topics() {
+	for t := range w.newestImage().Topics() {
 		for number, mp := range t.Partitions() {
-			if part, err := w.node(mp.Leader).proc.replicas.FindByID(w.newest(), t.ID, number); err == nil {
+			if part, err := w.node(mp.Leader).proc.replicas.FindByID(w.newestImage(), t.ID, number); err == nil {
 				starts[w.seen.at(t.Name, t.ID, number)] = part.Log().StartOffset()
 			}
 		}

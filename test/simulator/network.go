@@ -77,12 +77,12 @@ type exchange struct {
 	sender   *process // nil for a client
 	done     func(response any, err error)
 	limit    *event
-	over     bool
+	finished bool
 }
 
 func (x *exchange) end(response any, err error) {
-	if !x.over && (x.sender == nil || !x.sender.dead) {
-		x.over = true
+	if !x.finished && (x.sender == nil || !x.sender.dead) {
+		x.finished = true
 		x.w.cancel(x.limit)
 		x.done(response, err)
 	}
@@ -105,7 +105,7 @@ func (w *simulation) request(from int32, sender *process, to int32, what string,
 }
 
 func (x *exchange) reply(p *process, response any) {
-	if p.dead || x.over {
+	if p.dead || x.finished {
 		return
 	}
 	d := x.w.net.delay()
@@ -123,7 +123,7 @@ func (x *exchange) reply(p *process, response any) {
 // see only a timeout.
 func (p *process) disconnectPeers() {
 	for _, x := range p.open {
-		if !x.over && !p.w.net.lost(x.to, x.from) {
+		if !x.finished && !p.w.net.lost(x.to, x.from) {
 			p.w.after(p.w.net.delay(), x.sender, "reset", func() { x.end(nil, errRefused) })
 		}
 	}

@@ -18,18 +18,18 @@ const clusterID = "simulatedAAAAAAAAAAAAA"
 
 // node is a simulated machine. It holds the state that survives a process restart.
 type node struct {
-	w        *simulation
-	id       int32
-	mem      *vfs.Mem
-	storage  *raft.MemoryStorage
-	rng      *rand.Rand
-	boots    int           // number of boots of the machine
-	lives    int           // number of processes started
-	proc     *process      // nil if none is running
-	skew     time.Duration // offset of the wall clock
-	slow     time.Duration // maximum duration of a sync
-	lostData bool          // lost data and has not rejoined all its ISRs yet
-	holdOff  bool          // a fault prevents it from being started
+	w            *simulation
+	id           int32
+	mem          *vfs.Mem
+	storage      *raft.MemoryStorage
+	rng          *rand.Rand
+	boots        int           // number of boots of the machine
+	incarnations int           // number of processes started
+	proc         *process      // nil if none is running
+	skew         time.Duration // offset of the wall clock
+	slow         time.Duration // maximum duration of a sync
+	lostData     bool          // lost data and has not rejoined all its ISRs yet
+	holdOff      bool          // a fault prevents it from being started
 }
 
 func (w *simulation) node(id int32) *node { return w.nodes[id-1] }

@@ -22,12 +22,12 @@ import (
 // process is one incarnation of a node. It consists of the production components, wired as in package node, and the
 // drivers that step them.
 type process struct {
-	w        *simulation
-	node     *node
-	rng      *rand.Rand
-	life     int
-	dead     bool
-	failedIO bool
+	w           *simulation
+	node        *node
+	rng         *rand.Rand
+	incarnation int
+	dead        bool
+	failedIO    bool
 	// pausedUntil is the time at which a paused process resumes.
 	pausedUntil time.Duration
 	calling     *call
@@ -52,7 +52,7 @@ type process struct {
 	held          []*heldFetch
 	pollScheduled bool
 	committing    bool
-	asking        bool // an AlterPartition request is in flight
+	alterInFlight bool // an AlterPartition request is in flight
 	tickets       map[uint64]func(code int16)
 	lastTicket    uint64
 	strays        bool // stray logs have been handled
@@ -63,9 +63,9 @@ type process struct {
 
 // start starts a process on the node's files. A failed start is retried.
 func (n *node) start() {
-	n.lives++
+	n.incarnations++
 	w := n.w
-	p := &process{w: w, node: n, life: n.lives, rng: n.rng, tickets: map[uint64]func(int16){}}
+	p := &process{w: w, node: n, incarnation: n.incarnations, rng: n.rng, tickets: map[uint64]func(int16){}}
 	n.proc = p
 	p.files = newFiles(p)
 	if n.w.run.DieInStart && n.rng.IntN(6) == 0 && !w.stopped {
@@ -248,7 +248,7 @@ type replicaLogs struct{ *logdir.Dirs }
 
 // Create implements replica.Logs.
 func (r replicaLogs) Create(
-	tp commitlog.TopicPartition, topicID [16]byte, home logdir.Home, cfg *commitlog.Config,
+	tp commitlog.TopicPartition, topicID [16]byte, home logdir.DirAssignment, cfg *commitlog.Config,
 ) (*commitlog.Log, error) {
 	log, err := r.Dirs.Create(tp, topicID, home, cfg)
 	if errors.Is(err, logdir.ErrExists) {

@@ -33,7 +33,7 @@ type producer struct {
 type sentBatch struct {
 	b        []byte
 	first, n int
-	flying   bool
+	inFlight bool
 	tries    int
 	giveUp   time.Duration
 }
@@ -71,14 +71,14 @@ func (p *producer) tick() {
 		limit = maxInFlight
 	}
 	if !p.w.stopped && len(p.queue) < limit && !p.retrying {
-		p.make()
+		p.nextBatch()
 	}
 	p.pump()
 	p.w.after(p.pause(5*time.Millisecond, p.w.run.interval()), nil, "produce", p.tick)
 }
 
-// make creates the next batch.
-func (p *producer) make() {
+// nextBatch creates the next batch.
+func (p *producer) nextBatch() {
 	t, mp := p.partition(p.topic, p.number)
 	if mp == nil {
 		p.refresh(func() {})
@@ -120,7 +120,7 @@ func (p *producer) pump() {
 		return
 	}
 	for i, s := range p.queue {
-		if s.flying || p.retrying && i > 0 {
+		if s.inFlight || p.retrying && i > 0 {
 			continue
 		}
 		if s.tries > 0 && (p.w.now() > s.giveUp || !p.idempotent) {
@@ -143,13 +143,13 @@ func (p *producer) send(s *sentBatch) {
 	if mp != nil && mp.Leader > 0 {
 		to = mp.Leader
 	}
-	s.flying = true
+	s.inFlight = true
 	s.tries++
 	req := &produceRequest{topic: p.topicID, number: p.number, batch: s.b, all: p.all, waitMs: produceWait.Milliseconds()}
 	p.w.request(p.id, nil, to, "produce", produceWait+300*time.Millisecond,
 		func(node *process, reply func(any)) { node.serveProduce(req, reply) },
 		func(response any, err error) {
-			s.flying = false
+			s.inFlight = false
 			got, ok := response.(produced)
 			if !ok {
 				got.code = wire.RequestTimedOut
@@ -178,7 +178,7 @@ func (p *producer) handleResponse(s *sentBatch, got produced) {
 		p.giveUp()
 	default:
 		p.retrying = true
-		p.tryAgain(s.tries)
+		p.retry(s.tries)
 		return
 	}
 	if got.code != wire.None {
@@ -187,8 +187,8 @@ func (p *producer) handleResponse(s *sentBatch, got produced) {
 	p.pump()
 }
 
-// tryAgain looks up the leader and retries after a while.
-func (p *producer) tryAgain(tries int) {
+// retry looks up the leader and retries after a while.
+func (p *producer) retry(tries int) {
 	if p.waiting {
 		return
 	}

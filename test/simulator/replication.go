@@ -255,21 +255,21 @@ func (c leaderConn) Close() error { return nil }
 
 // sendAlterPartition sends the pending ISR changes to the controller.
 func (p *process) sendAlterPartition() {
-	if p.asking {
+	if p.alterInFlight {
 		return
 	}
 	req, handle := p.replicas.ISRRequest()
 	if req == nil {
 		return
 	}
-	p.asking = true
+	p.alterInFlight = true
 	p.callController("AlterPartition", func(c *controller.Controller, who controller.Caller) (any, error) {
 		resp, err := c.AlterPartition(who, req)
 		return resp, err
 	}, func(response any, err error) {
 		resp, _ := response.(*wire.AlterPartitionResponse)
 		handle(resp, err)
-		p.asking = false
+		p.alterInFlight = false
 		p.wakeFetches()
 	})
 }

@@ -28,16 +28,16 @@ type Run struct {
 	Nodes      int  // 3 to 5
 	Fsync      bool // log.durability=fsync
 	DieInStart bool // processes may crash during startup
-	traits     traits
+	seedParams seedParams
 }
 
-// traits holds the parameters that are derived from the seed.
-type traits struct {
-	lag        time.Duration
-	interval   time.Duration // maximum pause between batches of a producer
-	fetchBytes int32
-	segment    int
-	calm       time.Duration // average time between faults
+// seedParams holds the parameters that are derived from the seed.
+type seedParams struct {
+	lag           time.Duration
+	interval      time.Duration // maximum pause between batches of a producer
+	fetchBytes    int32
+	segment       int
+	faultInterval time.Duration // average time between faults
 }
 
 // Of returns the run for a seed.
@@ -48,19 +48,19 @@ func Of(seed uint64) Run {
 		r.Nodes = 5
 	}
 	r.Span = 7 * time.Second
-	r.traits = traits{
-		lag:        []time.Duration{500 * time.Millisecond, time.Second, 2 * time.Second}[rng.IntN(3)],
-		interval:   time.Duration(20+rng.IntN(120)) * time.Millisecond,
-		fetchBytes: []int32{200, 1000, 1 << 20}[rng.IntN(3)],
-		segment:    []int{700, 2000, 8000}[rng.IntN(3)],
-		calm:       time.Duration(150+rng.IntN(1100)) * time.Millisecond,
+	r.seedParams = seedParams{
+		lag:           []time.Duration{500 * time.Millisecond, time.Second, 2 * time.Second}[rng.IntN(3)],
+		interval:      time.Duration(20+rng.IntN(120)) * time.Millisecond,
+		fetchBytes:    []int32{200, 1000, 1 << 20}[rng.IntN(3)],
+		segment:       []int{700, 2000, 8000}[rng.IntN(3)],
+		faultInterval: time.Duration(150+rng.IntN(1100)) * time.Millisecond,
 	}
 	return r
 }
 
-func (r Run) lag() time.Duration      { return r.traits.lag }
-func (r Run) interval() time.Duration { return r.traits.interval }
-func (r Run) fetchBytes() int32       { return r.traits.fetchBytes }
+func (r Run) lag() time.Duration      { return r.seedParams.lag }
+func (r Run) interval() time.Duration { return r.seedParams.interval }
+func (r Run) fetchBytes() int32       { return r.seedParams.fetchBytes }
 
 // String formats the run as it appears in TestPinned.
 func (r Run) String() string {
@@ -97,7 +97,7 @@ func (r Run) Do(t *testing.T, sink func(string)) (result Result) {
 	synctest.Test(t, func(*testing.T) {
 		w := newSimulation(r)
 		w.sink = sink
-		w.reportPanics(w.play)
+		w.reportPanics(w.runPhases)
 		w.close()
 		result = w.result()
 	})
@@ -114,8 +114,8 @@ func (w *simulation) reportPanics(fn func()) {
 	fn()
 }
 
-// play executes the phases of a run: startup, load with faults, and the final checks.
-func (w *simulation) play() {
+// runPhases executes the phases of a run: startup, load with faults, and the final checks.
+func (w *simulation) runPhases() {
 	for id := range w.run.Nodes {
 		w.addNode(int32(id+1), w.run.Nodes)
 	}
@@ -159,7 +159,7 @@ func (w *simulation) result() Result {
 		Effective: w.effective, Planned: w.planned, Sent: len(w.seen.h.Produces), Acked: w.seen.h.Acked(), Read: len(w.seen.h.Polls)}
 	r.Txns = len(w.seen.h.Txns)
 	if c := w.clients; c.mover != nil {
-		r.Moves, r.Denied = c.mover.moves, c.mover.denied+c.keeper.denied
+		r.Moves, r.Denied = c.mover.moves, c.mover.denied+c.offsetAdmin.denied
 	}
 	for i := range w.seen.h.Txns {
 		if w.seen.h.Txns[i].Outcome == history.OK {

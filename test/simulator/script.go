@@ -11,8 +11,8 @@ import (
 // script is a client written as sequential code, which blocks on each response.
 type script struct {
 	client
-	p    *process // pseudo-process that owns the script's coroutine; it runs on no node
-	over bool
+	p        *process // pseudo-process that owns the script's coroutine; it runs on no node
+	finished bool
 }
 
 // perform starts a script. The script must return soon after all faults have ended.
@@ -23,7 +23,7 @@ func (c *clients) perform(s *script, run func()) {
 	c.w.after(0, nil, "script", func() {
 		s.p.call(func() {
 			run()
-			s.over = true
+			s.finished = true
 		})
 	})
 }

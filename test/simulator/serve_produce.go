@@ -35,7 +35,7 @@ func (p *process) serveProduce(req *produceRequest, reply func(any)) {
 		reject(err)
 		return
 	}
-	p.between("commit", func() {
+	p.maybePreempt("commit", func() {
 		if err := part.Commit(); err != nil {
 			reject(err)
 			return
@@ -45,7 +45,7 @@ func (p *process) serveProduce(req *produceRequest, reply func(any)) {
 			reply(produced{offset: at.BaseOffset})
 			return
 		}
-		p.between("committed?", func() { p.awaitProduce(part, at, req.waitMs, reply) })
+		p.maybePreempt("committed?", func() { p.awaitProduce(part, at, req.waitMs, reply) })
 	})
 }
 
@@ -55,7 +55,7 @@ func (p *process) awaitProduce(part *replica.Partition, at *replica.Staged, wait
 		reply(produced{code: code, offset: at.BaseOffset})
 		return
 	}
-	p.between("await", func() {
+	p.maybePreempt("await", func() {
 		p.lastTicket++
 		ticket := p.lastTicket
 		late := p.w.after(time.Duration(waitMs)*time.Millisecond, p, "produce timed out", func() {
@@ -69,8 +69,8 @@ func (p *process) awaitProduce(part *replica.Partition, at *replica.Staged, wait
 	})
 }
 
-// between continues immediately or, like a goroutine that was preempted, a little later.
-func (p *process) between(what string, then func()) {
+// maybePreempt continues immediately or, like a goroutine that was preempted, a little later.
+func (p *process) maybePreempt(what string, then func()) {
 	if p.rng.IntN(12) > 0 {
 		then()
 		return

@@ -19,7 +19,7 @@ type shareMember struct {
 	c             *clients
 	name          string
 	topics        []string
-	lives         int
+	restarts      int
 	epoch         int32
 	lastHeartbeat time.Duration // send time of the last heartbeat
 	owned         map[wire.UUID][]int32
@@ -28,14 +28,14 @@ type shareMember struct {
 
 // shareSession is a member's session with a broker, on a dedicated connection.
 type shareSession struct {
-	member string
-	broker int32
-	epoch  int32
-	asked  map[sharedPartition]bool
-	held   []delivery
-	gaps   []delivery // acquired offsets that have no record, such as transaction markers
-	gone   func()     // callback of a waiting fetch, called when the connection closes
-	over   bool       // the session has ended, so its records may be redelivered
+	member    string
+	broker    int32
+	epoch     int32
+	requested map[sharedPartition]bool
+	held      []delivery
+	gaps      []delivery // acquired offsets that have no record, such as transaction markers
+	gone      func()     // callback of a waiting fetch, called when the connection closes
+	ended     bool       // the session has ended, so its records may be redelivered
 }
 
 // Stopping implements share.Conn.
@@ -55,11 +55,11 @@ type sharedPartition struct {
 // delivery is a record delivered to a member, and the member's acknowledgement of it.
 type delivery struct {
 	sharedPartition
-	offset int64
-	kind   int8
-	mine   bool // the record had not been redelivered when the acknowledgement was sent
-	late   bool // the lock may have expired by then
-	open   bool // the acknowledgement made the record's state uncertain
+	offset     int64
+	kind       int8
+	stillOwned bool // the record had not been redelivered when the acknowledgement was sent
+	late       bool // the lock may have expired by then
+	open       bool // the acknowledgement made the record's state uncertain
 }
 
 const shareGroupID = "sharers"
@@ -82,7 +82,7 @@ func (c *clients) addShareMember(topics ...string) {
 	m.refresh(m.tick)
 }
 
-func (m *shareMember) id() string { return fmt.Sprint(m.name, "-", m.lives) }
+func (m *shareMember) id() string { return fmt.Sprint(m.name, "-", m.restarts) }
 
 func (m *shareMember) tick() {
 	least, most := 20*time.Millisecond, 400*time.Millisecond
@@ -106,7 +106,7 @@ func (m *shareMember) restart(graceful bool, then func()) {
 	for _, broker := range slices.Sorted(maps.Keys(m.sessions)) {
 		m.disconnect(m.sessions[broker])
 	}
-	m.lives++
+	m.restarts++
 	m.epoch, m.owned = 0, map[wire.UUID][]int32{}
 	if !graceful {
 		m.refresh(then)
@@ -121,13 +121,13 @@ func (m *shareMember) restart(graceful bool, then func()) {
 // disconnect closes the connection of a session.
 func (m *shareMember) disconnect(s *shareSession) {
 	delete(m.sessions, s.broker)
-	m.hangUp(s)
+	m.closeConn(s)
 }
 
-// hangUp closes a connection. The broker is notified unless the network drops the message.
-func (c *client) hangUp(s *shareSession) {
+// closeConn closes a connection. The broker is notified unless the network drops the message.
+func (c *client) closeConn(s *shareSession) {
 	c.w.send(c.id, s.broker, "disconnected", func(p *process) {
-		s.over = true
+		s.ended = true
 		if s.gone != nil {
 			s.gone()
 		}
@@ -136,7 +136,7 @@ func (c *client) hangUp(s *shareSession) {
 }
 
 func (m *shareMember) beat(req *wire.ShareGroupHeartbeatRequest, done func(*wire.ShareGroupHeartbeatResponse)) {
-	m.callCoordinator(shareGroupID, &m.c.sharersPartition, "share heartbeat", func(g *group.Coordinator) any {
+	m.callCoordinator(shareGroupID, &m.c.shareGroupPartition, "share heartbeat", func(g *group.Coordinator) any {
 		return g.ShareGroupHeartbeat(group.Client{ID: "c", Host: "10.0.0.1"}, req)
 	}, func(response any) {
 		resp, _ := response.(*wire.ShareGroupHeartbeatResponse)
@@ -202,14 +202,14 @@ func (m *shareMember) fetch(then func()) {
 	broker := brokers[m.rng.IntN(len(brokers))]
 	s := m.sessions[broker]
 	if s == nil {
-		s = &shareSession{member: m.id(), broker: broker, asked: map[sharedPartition]bool{}}
+		s = &shareSession{member: m.id(), broker: broker, requested: map[sharedPartition]bool{}}
 		m.sessions[broker] = s
 	}
 	q := m.request(s, wanted[broker])
 	m.w.request(m.client.id, nil, broker, "share fetch", groupWait, func(p *process, reply func(any)) {
 		p.call(func() { reply(p.serveShareFetch(s, q)) })
 	}, func(response any, err error) {
-		got, _ := response.(*shared)
+		got, _ := response.(*shareFetchResult)
 		switch {
 		case got == nil || got.err != nil:
 			m.w.note("share fetch by %s on node %d failed: %+v, %v", s.member, broker, got, err)
@@ -288,8 +288,8 @@ func (q *shareRequest) fill(s *shareSession, wanted []sharedPartition) {
 	}
 	q.Topics = make([]wire.ShareFetchRequestFetchTopic, 0, 16) // preallocated, because rows points into it
 	for _, at := range wanted {
-		if !s.asked[at] {
-			s.asked[at] = true
+		if !s.requested[at] {
+			s.requested[at] = true
 			row(at)
 		}
 	}
@@ -304,8 +304,8 @@ func (q *shareRequest) fill(s *shareSession, wanted []sharedPartition) {
 	}
 }
 
-// shared is the response to a ShareFetch.
-type shared struct {
+// shareFetchResult is the response to a ShareFetch.
+type shareFetchResult struct {
 	records []delivery
 	gaps    []delivery
 	moved   bool // a partition's leader has changed
@@ -313,7 +313,7 @@ type shared struct {
 }
 
 // serveShareFetch handles a ShareFetch like package api.
-func (p *process) serveShareFetch(s *shareSession, q *shareRequest) *shared {
+func (p *process) serveShareFetch(s *shareSession, q *shareRequest) *shareFetchResult {
 	seen := p.w.shared
 	if q.ShareSessionEpoch == 0 {
 		seen.begins(s)
@@ -323,10 +323,10 @@ func (p *process) serveShareFetch(s *shareSession, q *shareRequest) *shared {
 	got, err := p.shares.Fetch(s, &q.ShareFetchRequest, func(string) bool { return true })
 	if err != nil {
 		seen.rejected(q.results)
-		return &shared{err: err}
+		return &shareFetchResult{err: err}
 	}
 	defer got.Release()
-	out := &shared{}
+	out := &shareFetchResult{}
 	for i := range got.Parts {
 		part := &got.Parts[i]
 		at := sharedPartition{part.Topic, part.Number}
@@ -351,9 +351,9 @@ func gapsOf(at sharedPartition, acquired []share.Acquired, records []delivery) (
 	return gaps
 }
 
-// unsettledShareMembers checks invariant I28: all members of the share group are in the same epoch, and every partition is
+// checkShareMembersConverged checks invariant I28: all members of the share group are in the same epoch, and every partition is
 // assigned. It returns a description of the violation, or "".
-func (c *clients) unsettledShareMembers() string {
+func (c *clients) checkShareMembersConverged() string {
 	held := map[sharedPartition]int{}
 	for _, m := range c.shareMembers {
 		if m.epoch != c.shareMembers[0].epoch || m.epoch == 0 || len(m.owned) == 0 {
@@ -367,7 +367,7 @@ func (c *clients) unsettledShareMembers() string {
 		}
 	}
 	for _, name := range []string{steadyTopic, recreatedTopic} {
-		if t := c.w.newest().TopicByName(name); t != nil {
+		if t := c.w.newestImage().TopicByName(name); t != nil {
 			for number := range int32(t.PartitionCount()) {
 				if held[sharedPartition{t.ID, number}] == 0 {
 					return fmt.Sprintf("%s-%d is not assigned to any share group member", name, number)

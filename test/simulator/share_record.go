@@ -16,27 +16,27 @@ import (
 type recordState int
 
 const (
-	open     recordState = iota // the record must be redelivered
-	perhaps                     // an acknowledgement is in flight, or its outcome is unknown
-	accepted                    // the coordinator has persisted the acceptance
-	archived                    // the coordinator has persisted the rejection; the record must be in the dead-letter topic
+	open              recordState = iota // the record must be redelivered
+	maybeAcknowledged                    // an acknowledgement is in flight, or its outcome is unknown
+	accepted                             // the coordinator has persisted the acceptance
+	archived                             // the coordinator has persisted the rejection; the record must be in the dead-letter topic
 )
 
 // sharedRecord is a record that was delivered to the share group.
 type sharedRecord struct {
-	value       string
-	recordState recordState
-	since       time.Duration // when its state became known
-	last        moment        // the latest delivery
-	by          *shareSession // session of the latest delivery
-	until       time.Duration // when the latest lock expires, or 0 if it may have been released
-	count       int16
-	sure        int16 // delivery count known to be persisted
+	value          string
+	recordState    recordState
+	since          time.Duration // when its state became known
+	last           acquisition   // the latest delivery
+	by             *shareSession // session of the latest delivery
+	until          time.Duration // when the latest lock expires, or 0 if it may have been released
+	count          int16
+	persistedCount int16 // delivery count known to be persisted
 }
 
-// moment describes an acquisition of records on a leader. Acquisitions are numbered, because they may be reported out
+// acquisition describes an acquisition of records on a leader. Acquisitions are numbered, because they may be reported out
 // of order.
-type moment struct {
+type acquisition struct {
 	leader *process
 	epoch  int32
 	at     time.Duration
@@ -46,10 +46,10 @@ type moment struct {
 
 // sharedRecords observes the leaders and checks their handling of a share group's records.
 type sharedRecords struct {
-	w        *simulation
-	records  map[history.Partition]map[int64]*sharedRecord
-	sessions map[sessionAt]*shareSession
-	moments  int
+	w            *simulation
+	records      map[history.Partition]map[int64]*sharedRecord
+	sessions     map[sessionAt]*shareSession
+	acquisitions int
 
 	dead     map[string]bool // values in the dead-letter topic
 	deadRead int64
@@ -76,19 +76,19 @@ type watchedSource struct {
 func (s watchedSource) Sent(bytes int) {
 	s.Partition.Sent(bytes)
 	seen, c := s.p.w.shared, s.p.calling
-	if c.gave == nil {
-		c.gave = map[sharedPartition]moment{}
+	if c.acquired == nil {
+		c.acquired = map[sharedPartition]acquisition{}
 	}
-	seen.moments++
+	seen.acquisitions++
 	epoch, _ := s.Leads()
-	c.gave[sharedPartition{s.TopicID(), s.Number()}] = moment{leader: s.p, epoch: epoch, at: s.p.w.now(), number: seen.moments}
+	c.acquired[sharedPartition{s.TopicID(), s.Number()}] = acquisition{leader: s.p, epoch: epoch, at: s.p.w.now(), number: seen.acquisitions}
 }
 
 // begins is called before a session starts, which closes the member's previous session on the same broker.
 func (r *sharedRecords) begins(s *shareSession) {
 	key := sessionAt{s.broker, s.member}
 	if old := r.sessions[key]; old != nil {
-		old.over = true
+		old.ended = true
 	}
 	r.sessions[key] = s
 }
@@ -105,13 +105,13 @@ func (r *sharedRecords) of(d *delivery) *sharedRecord {
 func (r *sharedRecords) acksSent(s *shareSession, results []delivery) {
 	for i := range results {
 		d, rec := &results[i], r.of(&results[i])
-		d.mine, d.late = rec.by == s, rec.until <= r.w.now()
-		if d.kind == renewRecord || !d.mine || rec.recordState != open {
+		d.stillOwned, d.late = rec.by == s, rec.until <= r.w.now()
+		if d.kind == renewRecord || !d.stillOwned || rec.recordState != open {
 			continue
 		}
 		rec.until = 0
 		if d.kind != releaseRecord {
-			rec.recordState, d.open = perhaps, true
+			rec.recordState, d.open = maybeAcknowledged, true
 		}
 	}
 }
@@ -119,7 +119,7 @@ func (r *sharedRecords) acksSent(s *shareSession, results []delivery) {
 // rejected is called for acknowledgements that definitely did not take effect.
 func (r *sharedRecords) rejected(results []delivery) {
 	for i := range results {
-		if rec := r.of(&results[i]); results[i].open && rec.recordState == perhaps {
+		if rec := r.of(&results[i]); results[i].open && rec.recordState == maybeAcknowledged {
 			rec.recordState = open
 		}
 	}
@@ -141,11 +141,11 @@ func (r *sharedRecords) acksCompleted(s *shareSession, at sharedPartition, resul
 		case refused:
 			r.rejected(results[i : i+1])
 			continue
-		case err != nil || rec.recordState == accepted || rec.recordState == archived || rec.recordState == perhaps && !d.open:
+		case err != nil || rec.recordState == accepted || rec.recordState == archived || rec.recordState == maybeAcknowledged && !d.open:
 			continue // records below the start offset may be acknowledged again
 		case d.late && rec.count >= shareDeliveries:
 			continue // the record may have been archived when its lock expired
-		case !d.mine || rec.by != s && d.kind != releaseRecord:
+		case !d.stillOwned || rec.by != s && d.kind != releaseRecord:
 			r.w.fail("I30 one lock: acknowledgement type %d from %s for %v@%d was accepted, but %s holds the "+
 				"lock", d.kind, s.member, r.at(at), d.offset, rec.by.member)
 			continue
@@ -158,7 +158,7 @@ func (r *sharedRecords) acksCompleted(s *shareSession, at sharedPartition, resul
 		case rejectRecord:
 			rec.recordState, rec.since = archived, r.w.now()
 		case releaseRecord:
-			rec.sure = rec.count
+			rec.persistedCount = rec.count
 		case renewRecord:
 			rec.until = began + shareLock // a lower bound
 		}
@@ -171,7 +171,7 @@ func (r *sharedRecords) delivered(p *process, s *shareSession, part *share.Fetch
 		return nil
 	}
 	at := sharedPartition{part.Topic, part.Number}
-	when := p.calling.gave[at]
+	when := p.calling.acquired[at]
 	when.until = when.at + lock - time.Millisecond
 	r.w.note("%s acquired %v of %v on node %d in epoch %d at %v", s.member, part.Acquired, r.at(at), p.node.id, when.epoch, when.at)
 	b, err := part.Records.Bytes()
@@ -193,7 +193,7 @@ func (r *sharedRecords) delivered(p *process, s *shareSession, part *share.Fetch
 	return got
 }
 
-func (r *sharedRecords) one(s *shareSession, at history.Partition, h *batch.Header, got *batch.Record, count int16, when moment) {
+func (r *sharedRecords) one(s *shareSession, at history.Partition, h *batch.Header, got *batch.Record, count int16, when acquisition) {
 	w := r.w
 	if strings.HasPrefix(at.Topic, steadyTopic) { // the other topics have no transactions
 		w.seen.h.PollsCommitted = append(w.seen.h.PollsCommitted, history.Poll{
@@ -214,12 +214,12 @@ func (r *sharedRecords) one(s *shareSession, at history.Partition, h *batch.Head
 			at, got.Offset, s.member, when.at, rec.recordState, rec.since)
 	case when.number < rec.last.number:
 		return // a later delivery has already been recorded
-	case rec.until > when.at && !rec.by.over && rec.last.leader == when.leader && rec.last.epoch == when.epoch:
+	case rec.until > when.at && !rec.by.ended && rec.last.leader == when.leader && rec.last.epoch == when.epoch:
 		w.fail("I30 one lock: %v@%d was delivered to %s at %v, but %s holds its lock until "+
 			"%v", at, got.Offset, s.member, when.at, rec.by.member, rec.until)
-	case count <= rec.sure:
+	case count <= rec.persistedCount:
 		w.fail("I29 no record skipped: %v@%d has delivery count %d for %s, but had already been delivered %d "+
-			"times", at, got.Offset, count, s.member, rec.sure)
+			"times", at, got.Offset, count, s.member, rec.persistedCount)
 	}
 	rec.recordState, rec.last, rec.by, rec.until, rec.count = open, when, s, when.until, count
 }
@@ -237,15 +237,15 @@ func (r *sharedRecords) check() {
 func (r *sharedRecords) missing() string {
 	r.readDead()
 	h := &r.w.seen.h
-	often := r.w.newest().TopicByName(recreatedTopic)
+	often := r.w.newestImage().TopicByName(recreatedTopic)
 	for _, p := range h.FinalCommitted {
-		if why := r.fateOf(&p); why != "" {
+		if why := r.checkOutcome(&p); why != "" {
 			return why
 		}
 	}
 	for _, p := range h.Final {
 		if p.Topic == r.w.seen.names[often.ID] {
-			if why := r.fateOf(&p); why != "" {
+			if why := r.checkOutcome(&p); why != "" {
 				return why
 			}
 		}
@@ -253,8 +253,8 @@ func (r *sharedRecords) missing() string {
 	return ""
 }
 
-// fateOf returns "" if the group is done with a record, and otherwise a description of the violation.
-func (r *sharedRecords) fateOf(p *history.Poll) string {
+// checkOutcome returns "" if the group is done with a record, and otherwise a description of the violation.
+func (r *sharedRecords) checkOutcome(p *history.Poll) string {
 	rec := r.records[p.Partition][p.Offset]
 	switch {
 	case rec == nil:
@@ -262,7 +262,7 @@ func (r *sharedRecords) fateOf(p *history.Poll) string {
 	case rec.recordState == accepted && r.dead[rec.value]:
 		return fmt.Sprintf("I31 dead letters: %v@%d is in the dead-letter topic although %s accepted "+
 			"it", p.Partition, p.Offset, rec.by.member)
-	case rec.recordState == accepted, rec.recordState == perhaps, r.dead[rec.value]:
+	case rec.recordState == accepted, rec.recordState == maybeAcknowledged, r.dead[rec.value]:
 		return ""
 	case rec.recordState == archived:
 		return fmt.Sprintf("I31 dead letters: %v@%d was rejected by %s but is not in the dead-letter "+
@@ -275,7 +275,7 @@ func (r *sharedRecords) fateOf(p *history.Poll) string {
 
 // readDead reads the new records in the dead-letter topic.
 func (r *sharedRecords) readDead() {
-	t := r.w.newest().TopicByName(deadTopic)
+	t := r.w.newestImage().TopicByName(deadTopic)
 	p := r.w.node(t.Partition(0).Leader).proc
 	for more := true; more; {
 		d := &p.serveConsumer(fetchOf(t.ID, 0, r.deadRead)).Responses[0].Partitions[0]

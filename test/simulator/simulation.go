@@ -17,17 +17,17 @@ type simulation struct {
 	count  int // number of events so far
 	parked []*call
 
-	nodes       []*node
-	net         network
-	clients     *clients
-	seen        *record
-	shared      *sharedRecords
-	producerIDs int64 // highest producer ID block allocated to a broker
-	stopped     bool  // the run is ending, so no new faults or records are generated
-	found       []string
-	planned     int            // number of planned faults
-	effective   map[string]int // faults that had an effect
-	struck      []int          // plan indexes of the faults that had an effect
+	nodes           []*node
+	net             network
+	clients         *clients
+	seen            *record
+	shared          *sharedRecords
+	producerIDs     int64 // highest producer ID block allocated to a broker
+	stopped         bool  // the run is ending, so no new faults or records are generated
+	found           []string
+	planned         int            // number of planned faults
+	effective       map[string]int // faults that had an effect
+	effectiveFaults []int          // plan indexes of the faults that had an effect
 
 	sink func(line string) // nil if no trace is wanted
 }
@@ -106,8 +106,8 @@ func (w *simulation) step(until time.Duration) bool {
 	}
 	w.count++
 	w.mix(uint64(e.at) ^ e.seq<<32)
-	for i := range len(e.what) {
-		w.hash = (w.hash ^ uint64(e.what[i])) * fnvPrime
+	for i := range len(e.name) {
+		w.hash = (w.hash ^ uint64(e.name[i])) * fnvPrime
 	}
 	if e.of != nil {
 		w.mix(uint64(e.of.node.id))

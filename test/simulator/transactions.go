@@ -202,7 +202,7 @@ func (p *process) serveTransactional(req *produceRequest, reply func(any)) {
 			return
 		}
 		part.Verified(id, epoch)
-		p.between("verified", func() { p.serveProduce(req, reply) })
+		p.maybePreempt("verified", func() { p.serveProduce(req, reply) })
 	})
 }
 

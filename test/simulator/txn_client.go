@@ -47,12 +47,12 @@ func (c *clients) addTxnClients(id string, adds bool) {
 		t := &txnClient{client: c.client(), c: c, id: id, instance: instance, adds: adds, idle: true, producer: txn.Producer{ID: -1, Epoch: -1}}
 		c.txnClients = append(c.txnClients, t)
 		// The second client only takes over from time to time.
-		t.refresh(t.rest)
+		t.refresh(t.waitForNext)
 	}
 }
 
-// rest waits until the next transaction.
-func (t *txnClient) rest() {
+// waitForNext waits until the next transaction.
+func (t *txnClient) waitForNext() {
 	t.idle = true
 	if t.w.stopped {
 		return
@@ -109,7 +109,7 @@ type txnResponse struct {
 	code     wire.ErrorCode
 }
 
-func (t *txnClient) again(fn func()) {
+func (t *txnClient) retry(fn func()) {
 	t.refresh(func() { t.w.after(t.pause(5*time.Millisecond, 80*time.Millisecond), nil, "retry", fn) })
 }
 
@@ -130,9 +130,9 @@ func (t *txnClient) init() {
 			t.w.seen.h.Takeovers = append(t.w.seen.h.Takeovers, history.Takeover{ID: t.id, Instance: t.instance, Invoked: invoked, Ended: t.w.now()})
 			t.begin()
 		case t.w.now() > t.until:
-			t.rest()
+			t.waitForNext()
 		default:
-			t.again(t.init)
+			t.retry(t.init)
 		}
 	})
 }
@@ -180,7 +180,7 @@ func (t *txnClient) abandon() { t.broken() }
 func (t *txnClient) broken() {
 	t.begun = false
 	t.w.note("%s/%d abandons transaction %d", t.id, t.instance, t.w.seen.h.Txns[t.at].Number)
-	t.rest()
+	t.waitForNext()
 }
 
 // add adds the partition to the transaction, which older clients do explicitly.
@@ -204,7 +204,7 @@ func (t *txnClient) add(number int32, then func()) {
 		case t.w.now() > t.until || ok && !a.code.Retriable():
 			t.broken()
 		default:
-			t.again(func() { t.add(number, then) })
+			t.retry(func() { t.add(number, then) })
 		}
 	})
 }
@@ -213,7 +213,7 @@ func (t *txnClient) add(number int32, then func()) {
 func (t *txnClient) produce(number int32) {
 	topic, mp := t.partition(steadyTopic, number)
 	if mp == nil {
-		t.again(func() { t.produce(number) })
+		t.retry(func() { t.produce(number) })
 		return
 	}
 	t.add(number, func() {
@@ -251,7 +251,7 @@ func (t *txnClient) send(req *produceRequest, place int) {
 			case t.w.now() > t.until || ok && !got.code.Retriable():
 				t.broken()
 			default:
-				t.again(func() { t.send(req, place) })
+				t.retry(func() { t.send(req, place) })
 			}
 		})
 }
@@ -271,8 +271,8 @@ func (t *txnClient) commitOffset() {
 }
 
 func (t *txnClient) sendOffset(req *wire.TxnOffsetCommitRequest) {
-	keeper := shard.PartitionOf(req.GroupId, 2)
-	at := txn.Partition{Topic: metadata.OffsetsTopic, Number: keeper}
+	offsetAdmin := shard.PartitionOf(req.GroupId, 2)
+	at := txn.Partition{Topic: metadata.OffsetsTopic, Number: offsetAdmin}
 	if !t.adds {
 		producer, conn := t.producer, t.conn
 		t.request("add offsets", func(p *process) any {
@@ -296,7 +296,7 @@ func (t *txnClient) retryOffset(req *wire.TxnOffsetCommitRequest, fatal bool) {
 		t.broken()
 		return
 	}
-	t.again(func() { t.sendOffset(req) })
+	t.retry(func() { t.sendOffset(req) })
 }
 
 func (t *txnClient) putOffset(req *wire.TxnOffsetCommitRequest, at txn.Partition) {
@@ -348,11 +348,11 @@ func (t *txnClient) end(commit bool) {
 				t.producer, t.sequence = a.producer, map[int32]int32{}
 			}
 			t.w.note("%s/%d: transaction %d completed, committed=%v", t.id, t.instance, one.Number, commit)
-			t.rest()
+			t.waitForNext()
 		case t.w.now() > t.until || ok && !a.code.Retriable():
 			t.broken() // the outcome is unknown
 		default:
-			t.again(func() { t.end(commit) })
+			t.retry(func() { t.end(commit) })
 		}
 	})
 }
@@ -364,7 +364,7 @@ func (w *simulation) unfinishedTransactions() string {
 			return fmt.Sprintf("%s/%d is in a transaction", t.id, t.instance)
 		}
 	}
-	image := w.newest()
+	image := w.newestImage()
 	for t := range image.Topics() {
 		if strings.HasPrefix(t.Name, "__") {
 			continue

@@ -20,7 +20,7 @@ const (
 // spec returns the settings of a topic.
 func (w *simulation) spec(name string) topicSpec {
 	s := topicSpec{name: name, partitions: 1, configs: map[string]string{
-		"internal.segment.bytes": strconv.Itoa(w.run.traits.segment), "index.interval.bytes": "100", "file.delete.delay.ms": "500"}}
+		"internal.segment.bytes": strconv.Itoa(w.run.seedParams.segment), "index.interval.bytes": "100", "file.delete.delay.ms": "500"}}
 	switch name {
 	case steadyTopic:
 		s.partitions = 2
@@ -28,7 +28,7 @@ func (w *simulation) spec(name string) topicSpec {
 		s.partitions = 2
 		s.configs = map[string]string{}
 	case shortTopic:
-		s.configs["retention.bytes"] = strconv.Itoa(6 * w.run.traits.segment)
+		s.configs["retention.bytes"] = strconv.Itoa(6 * w.run.seedParams.segment)
 	case keyedTopic:
 		s.configs["cleanup.policy"] = "compact"
 		s.configs["min.cleanable.dirty.ratio"] = "0.01"
@@ -82,8 +82,8 @@ func (c *clients) load() {
 		c.addShareMember(steadyTopic)
 	}
 	c.addShareMember(steadyTopic, recreatedTopic)
-	c.addKeeper()
-	c.addMover()
+	c.addOffsetAdmin()
+	c.addShareOffsetAdmin()
 }
 
 // ready reports whether the load has started and a record was acknowledged.
@@ -91,8 +91,8 @@ func (c *clients) ready() bool { return len(c.producers) > 0 && c.w.seen.h.Acked
 
 // unfinished describes a client that has not settled yet, or returns "" if there is none.
 func (c *clients) unfinished() string {
-	if slices.ContainsFunc(c.scripts, func(s *script) bool { return !s.over }) {
+	if slices.ContainsFunc(c.scripts, func(s *script) bool { return !s.finished }) {
 		return "a script is still running"
 	}
-	return cmp.Or(c.unsettled(), c.unsettledShareMembers())
+	return cmp.Or(c.checkConsumersConverged(), c.checkShareMembersConverged())
 }

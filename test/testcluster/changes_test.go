@@ -13,7 +13,7 @@ import (
 
 // TestRollingRestarts restarts the nodes one at a time.
 func TestRollingRestarts(t *testing.T) {
-	runScenario(t, scenario{want: []string{"a leader stopped"}, happens: func(w *Workload, did faultCounts) {
+	runScenario(t, scenario{want: []string{"a leader stopped"}, inject: func(w *Workload, did faultCounts) {
 		for _, m := range w.c.Members {
 			did["a leader stopped"] += w.leads(m)
 			w.c.logf("stop node %d", m.ID)
@@ -38,7 +38,7 @@ func (c *Cluster) controller() *Member {
 // TestControllerLoss kills, disconnects or powers off the active controller while topics are being created. Every
 // acknowledged topic must exist at the end.
 func TestControllerLoss(t *testing.T) {
-	runScenario(t, scenario{want: []string{"the controller was lost", "topics were made"}, happens: func(w *Workload, did faultCounts) {
+	runScenario(t, scenario{want: []string{"the controller was lost", "topics were made"}, inject: func(w *Workload, did faultCounts) {
 		c := w.c
 		made := &topicCreator{c: c, stop: make(chan struct{})}
 		made.running.Go(made.run)
@@ -69,7 +69,7 @@ func TestControllerLoss(t *testing.T) {
 // TestReassignmentUnderLoad reassigns replicas among four nodes under load. Meanwhile one node
 // is killed and another is disconnected.
 func TestReassignmentUnderLoad(t *testing.T) {
-	runScenario(t, scenario{nodes: 4, want: []string{"moves", "partition"}, happens: func(w *Workload, did faultCounts) {
+	runScenario(t, scenario{nodes: 4, want: []string{"moves", "partition"}, inject: func(w *Workload, did faultCounts) {
 		c := w.c
 		admin := c.Admin()
 		for i := range 3 {
@@ -110,7 +110,7 @@ func (c *Cluster) pick(n int) []int32 {
 // TestTopicIsRecreated deletes a topic and creates it again, under load and with faults. No record of the old topic
 // may appear in the new one (I21).
 func TestTopicIsRecreated(t *testing.T) {
-	runScenario(t, scenario{want: []string{"created anew"}, happens: func(w *Workload, did faultCounts) {
+	runScenario(t, scenario{want: []string{"created anew"}, inject: func(w *Workload, did faultCounts) {
 		c := w.c
 		const topic = "again"
 		var asleep *Member // is down during the deletion and must not recreate the old topic

@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestThreeNodesInABubble verifies that a cluster forms, accepts records and stops.
-func TestThreeNodesInABubble(t *testing.T) {
+// TestThreeNodesWithSynctest verifies that a cluster forms, accepts records and stops.
+func TestThreeNodesWithSynctest(t *testing.T) {
 	Run(t, 1, 3, nil, func(c *Cluster) {
 		c.CreateTopic("t", 3)
 		client := c.Client(kgo.DefaultProduceTopic("t"))

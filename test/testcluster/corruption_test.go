@@ -30,7 +30,7 @@ func TestNATS7549DamagedLog(t *testing.T) {
 		{"the last batch", flipLastByte},
 	}, 4) {
 		t.Run(k.name, func(t *testing.T) {
-			runScenario(t, scenario{want: []string{"damaged"}, happens: func(w *Workload, did faultCounts) {
+			runScenario(t, scenario{want: []string{"damaged"}, inject: func(w *Workload, did faultCounts) {
 				for range 3 {
 					m := w.c.randomMember()
 					time.Sleep(w.c.randomDuration(6*time.Second, 12*time.Second)) // so that the checkpoints cover it
@@ -116,7 +116,7 @@ func (m *Member) corrupt(name string, corrupt func(c *Cluster, b []byte) []byte)
 // become the active controller. No replica may be deleted.
 func TestNATS7556DamagedSnapshot(t *testing.T) {
 	runScenario(t, scenario{overrides: []string{"metadata.log.max.record.bytes.between.snapshots=500"},
-		want: []string{"damaged"}, happens: func(w *Workload, did faultCounts) {
+		want: []string{"damaged"}, inject: func(w *Workload, did faultCounts) {
 			c := w.c
 			for i := range 6 {
 				c.CreateTopic(fmt.Sprint("more", i), 3) // so that there are snapshots
@@ -162,7 +162,7 @@ func (m *Member) snapshotFiles() []string {
 // TestNATS7567PowerLossAndPauses covers a NATS bug in which a server lost a vote and part of its log in a power
 // failure, and then formed a second majority with servers that had been paused.
 func TestNATS7567PowerLossAndPauses(t *testing.T) {
-	runScenario(t, scenario{want: []string{"lost power"}, happens: func(w *Workload, did faultCounts) {
+	runScenario(t, scenario{want: []string{"lost power"}, inject: func(w *Workload, did faultCounts) {
 		c := w.c
 		for range 4 {
 			m, other := c.randomMember(), c.randomMember()

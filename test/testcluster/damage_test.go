@@ -21,7 +21,7 @@ func (m *Member) damage(k damage.Kind) string {
 	t := m.c.T
 	t.Helper()
 	dir := t.TempDir()
-	if err := errors.Join(unload(m.files, dataDir, dir), m.files.RemoveAll(dataDir)); err != nil {
+	if err := errors.Join(exportDir(m.files, dataDir, dir), m.files.RemoveAll(dataDir)); err != nil {
 		t.Fatal(err)
 	}
 	what, err := damage.Apply(dir, k, m.c.rng)
@@ -38,8 +38,8 @@ func (m *Member) damage(k damage.Kind) string {
 	return what
 }
 
-// unload copies a directory out of a member's file system.
-func unload(files *vfs.Mem, from, to string) error {
+// exportDir copies a directory out of a member's file system.
+func exportDir(files *vfs.Mem, from, to string) error {
 	entries, err := files.ReadDir(from)
 	if err != nil {
 		return err
@@ -50,7 +50,7 @@ func unload(files *vfs.Mem, from, to string) error {
 	for _, e := range entries {
 		name := from + "/" + e.Name()
 		if e.IsDir() {
-			err = unload(files, name, filepath.Join(to, e.Name()))
+			err = exportDir(files, name, filepath.Join(to, e.Name()))
 		} else {
 			var b []byte
 			if b, err = vfs.ReadFile(files, name, maxDumpBytes); err == nil {
@@ -93,11 +93,11 @@ func writeDurably(files *vfs.Mem, name string, b []byte) error {
 	return errors.Join(err, f.Close(), files.SyncDir(filepath.Dir(name)))
 }
 
-// damaged runs a scenario in which each member in turn is stopped, damaged and started again,
+// runDamageScenario runs a scenario in which each member in turn is stopped, damaged and started again,
 // while the others continue. Unless the run is full, it applies every nth kind of the family.
-func damaged(t *testing.T, f damage.Family, n int) {
+func runDamageScenario(t *testing.T, f damage.Family, n int) {
 	kinds := slices.DeleteFunc(damage.InFamily(f), func(k damage.Kind) bool { return k.Promise() == damage.Refuses })
-	runScenario(t, scenario{want: []string{"damaged"}, happens: func(w *Workload, did faultCounts) {
+	runScenario(t, scenario{want: []string{"damaged"}, inject: func(w *Workload, did faultCounts) {
 		c := w.c
 		for i, k := range sample(kinds, n) {
 			m := c.randomMember()
@@ -132,19 +132,19 @@ func (w *Workload) without(m *Member) error {
 
 // TestDamagedTails verifies that everything after the last valid batch is truncated, and the lost records are copied
 // from the other replicas.
-func TestDamagedTails(t *testing.T) { damaged(t, damage.Tail, 2) }
+func TestDamagedTails(t *testing.T) { runDamageScenario(t, damage.Tail, 2) }
 
 // TestDamagedFiles verifies that damaged auxiliary files are rebuilt.
-func TestDamagedFiles(t *testing.T) { damaged(t, damage.Auxiliary, 7) }
+func TestDamagedFiles(t *testing.T) { runDamageScenario(t, damage.Auxiliary, 7) }
 
 // TestDamagedBatches flips bits in old data that was flushed and replicated long ago, which recovery does not read.
-func TestDamagedBatches(t *testing.T) { damaged(t, damage.Flip, 2) }
+func TestDamagedBatches(t *testing.T) { runDamageScenario(t, damage.Flip, 2) }
 
 // TestLostFiles removes partitions, logs or the whole content of a disk, or resets them to an earlier state.
-func TestLostFiles(t *testing.T) { damaged(t, damage.Loss, 1) }
+func TestLostFiles(t *testing.T) { runDamageScenario(t, damage.Loss, 1) }
 
 // TestDamagedQuorum applies repairable damage to the metadata log's directory.
-func TestDamagedQuorum(t *testing.T) { damaged(t, damage.Quorum, 2) }
+func TestDamagedQuorum(t *testing.T) { runDamageScenario(t, damage.Quorum, 2) }
 
 // TestUnrecoverableDamageAbortsStart verifies that a node with a damaged identity or quorum state fails to start with a clear error, and
 // rejoins the cluster once its files are restored. The other nodes keep running.
@@ -153,7 +153,7 @@ func TestUnrecoverableDamageAbortsStart(t *testing.T) {
 	kinds = slices.DeleteFunc(kinds, func(k damage.Kind) bool { return k.Promise() != damage.Refuses })
 	for _, k := range sample(kinds, 5) {
 		t.Run(string(k), func(t *testing.T) {
-			runScenario(t, scenario{want: []string{"refused"}, happens: func(w *Workload, did faultCounts) {
+			runScenario(t, scenario{want: []string{"refused"}, inject: func(w *Workload, did faultCounts) {
 				t := w.c.T // the subtest for this seed
 				m := w.c.randomMember()
 				m.Stop()

@@ -24,7 +24,7 @@ func (c *Cluster) recordMetadata(h *history.History) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			err = dump.Metadata(h, m.files, metaDir, m.ID, states)
 		}
-		if err != nil && !(c.compacts && errors.Is(err, dump.ErrLaterBeginning)) {
+		if err != nil && !(c.compacts && errors.Is(err, dump.ErrStartsAtSnapshot)) {
 			return err
 		}
 	}

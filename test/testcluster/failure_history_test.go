@@ -16,7 +16,7 @@ import (
 // TestKIP966LastReplicaStanding stops two of three replicas. The last one leads alone and loses power, and the other
 // two come back before it does. Two additional nodes maintain the quorum.
 func TestKIP966LastReplicaStanding(t *testing.T) {
-	runScenario(t, scenario{nodes: 5, want: []string{"stood alone"}, happens: func(w *Workload, did faultCounts) {
+	runScenario(t, scenario{nodes: 5, want: []string{"stood alone"}, inject: func(w *Workload, did faultCounts) {
 		c := w.c
 		p := c.newestImage().TopicByName(w.topic).Partition(0)
 		var down []*Member
@@ -49,7 +49,7 @@ func TestKIP966LastReplicaStanding(t *testing.T) {
 // controller's view of its replicas.
 func TestKIP903EmptyDisk(t *testing.T) {
 	runScenario(t, scenario{overrides: []string{"metadata.log.dir=/meta"}, want: []string{"wiped"},
-		happens: func(w *Workload, did faultCounts) {
+		inject: func(w *Workload, did faultCounts) {
 			for i := range 3 {
 				m := w.c.randomMember()
 				m.Kill()
@@ -81,7 +81,7 @@ func (m *Member) wipeData(number byte) error {
 // TestKAFKA13315KilledWhileItRecovers kills a broker several times during startup, so that each recovery resumes an
 // interrupted one.
 func TestKAFKA13315KilledWhileItRecovers(t *testing.T) {
-	runScenario(t, scenario{want: []string{"killed while it started"}, happens: func(w *Workload, did faultCounts) {
+	runScenario(t, scenario{want: []string{"killed while it started"}, inject: func(w *Workload, did faultCounts) {
 		m := w.c.randomMember()
 		for range 6 {
 			m.Kill()
@@ -97,7 +97,7 @@ func TestKAFKA13315KilledWhileItRecovers(t *testing.T) {
 
 // TestKIP279FastFailovers changes leaders faster than followers can fetch.
 func TestKIP279FastFailovers(t *testing.T) {
-	runScenario(t, scenario{want: []string{"leaders"}, happens: func(w *Workload, did faultCounts) {
+	runScenario(t, scenario{want: []string{"leaders"}, inject: func(w *Workload, did faultCounts) {
 		before := w.c.newestImage().TopicByName(w.topic).Partition(0).LeaderEpoch
 		for range 5 {
 			p := w.c.newestImage().TopicByName(w.topic).Partition(0)
@@ -120,7 +120,7 @@ func TestKIP279FastFailovers(t *testing.T) {
 // never reports one beyond its own log.
 func TestKAFKA14704FollowerBehind(t *testing.T) {
 	runScenario(t, scenario{overrides: []string{"replica.fetch.max.bytes=1024", "replica.fetch.response.max.bytes=1024"},
-		want: []string{"told from behind"}, happens: func(w *Workload, did faultCounts) {
+		want: []string{"told from behind"}, inject: func(w *Workload, did faultCounts) {
 			c := w.c
 			for range 2 {
 				m := c.randomMember()

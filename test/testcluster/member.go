@@ -38,13 +38,13 @@ type Member struct {
 	Overrides []string
 	ClusterID string
 
-	c      *Cluster
-	files  *vfs.Mem
-	disks  byte         // number of disks that were replaced
-	boots  int          // number of boots of the machine
-	lives  atomic.Int64 // changes whenever a process starts or ends; odd while one is running
-	proc   *process     // nil if no process is running
-	resume func()       // ends a stalled disk; nil if it is not stalled
+	c          *Cluster
+	files      *vfs.Mem
+	disks      byte         // number of disks that were replaced
+	boots      int          // number of boots of the machine
+	generation atomic.Int64 // changes whenever a process starts or ends; odd while one is running
+	proc       *process     // nil if no process is running
+	resume     func()       // ends a stalled disk; nil if it is not stalled
 }
 
 // process is one process of a node.
@@ -133,7 +133,7 @@ func (m *Member) start(mayExit bool) {
 	p.settings, p.clusterID = m.settings(), m.ClusterID
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	m.proc = p
-	m.lives.Add(1)
+	m.generation.Add(1)
 	m.c.Net.PowerOn(m.Host)
 	m.c.running.Go(p.run)
 }
@@ -252,7 +252,7 @@ func (m *Member) Stop() {
 	p.end(false)
 	<-p.ended
 	m.proc = nil
-	m.lives.Add(1)
+	m.generation.Add(1)
 }
 
 // Kill ends the process like kill -9. All writes survive, even those that were not synced.
@@ -280,7 +280,7 @@ func (m *Member) LosePower() {
 func (m *Member) releaseKilled() {
 	m.unstall()
 	m.proc = nil
-	m.lives.Add(1)
+	m.generation.Add(1)
 }
 
 // Pause suspends the member as far as possible; see the package documentation.

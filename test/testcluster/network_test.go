@@ -42,7 +42,7 @@ func arrives(t *testing.T, from, to net.Conn) error {
 	return err
 }
 
-func TestNetworkCarriesBytesInTime(t *testing.T) {
+func TestNetworkLatency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, near, far := pair(t)
 		begin := time.Now()

@@ -36,7 +36,7 @@ func (m *Member) exited() error {
 	}
 	err := m.proc.err
 	m.proc = nil
-	m.lives.Add(1)
+	m.generation.Add(1)
 	return err
 }
 
@@ -66,8 +66,8 @@ func (m *Member) formatPlain(id string) {
 	m.c.must(errors.Join(m.files.MkdirAll(dataDir, 0o755), logdir.WriteMetaProperties(m.files, dataDir, meta)))
 }
 
-// setLogAside renames the metadata log, as several error messages recommend.
-func (m *Member) setLogAside() {
+// moveLogAway renames the metadata log, as several error messages recommend.
+func (m *Member) moveLogAway() {
 	m.c.must(errors.Join(m.files.RemoveAll(metadataLogDir+".old"), m.files.Rename(metadataLogDir, metadataLogDir+".old")))
 }
 

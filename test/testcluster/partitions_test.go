@@ -30,7 +30,7 @@ func (w *Workload) held(did faultCounts, name string, lasts time.Duration, begin
 // TestSymmetricPartitions disconnects a node from the other nodes but not from the clients, while it still considers
 // itself the leader.
 func TestSymmetricPartitions(t *testing.T) {
-	runScenario(t, scenario{want: []string{"partition"}, happens: func(w *Workload, did faultCounts) {
+	runScenario(t, scenario{want: []string{"partition"}, inject: func(w *Workload, did faultCounts) {
 		for range 3 {
 			m := w.c.randomMember()
 			w.held(did, "partition", w.c.randomDuration(500*time.Millisecond, 8*time.Second),
@@ -42,7 +42,7 @@ func TestSymmetricPartitions(t *testing.T) {
 
 // TestAsymmetricPartitions lets a node only receive or only send, or cuts the link between two nodes.
 func TestAsymmetricPartitions(t *testing.T) {
-	runScenario(t, scenario{want: []string{"mute", "deaf", "ring"}, happens: func(w *Workload, did faultCounts) {
+	runScenario(t, scenario{want: []string{"mute", "deaf", "ring"}, inject: func(w *Workload, did faultCounts) {
 		c := w.c
 		m := c.randomMember()
 		w.held(did, "mute", c.randomDuration(time.Second, 7*time.Second), func() {
@@ -68,7 +68,7 @@ func TestAsymmetricPartitions(t *testing.T) {
 
 // TestPauses suspends a node for longer than its session timeout, as with SIGSTOP and SIGCONT.
 func TestPauses(t *testing.T) {
-	runScenario(t, scenario{want: []string{"pause"}, happens: func(w *Workload, did faultCounts) {
+	runScenario(t, scenario{want: []string{"pause"}, inject: func(w *Workload, did faultCounts) {
 		for range 3 {
 			m := w.c.randomMember()
 			w.held(did, "pause", w.c.randomDuration(500*time.Millisecond, 8*time.Second), m.Pause, m.Resume)
@@ -79,7 +79,7 @@ func TestPauses(t *testing.T) {
 
 // TestSlowNetwork delays responses beyond the heartbeat timeout.
 func TestSlowNetwork(t *testing.T) {
-	runScenario(t, scenario{want: []string{"late leader"}, happens: func(w *Workload, did faultCounts) {
+	runScenario(t, scenario{want: []string{"late leader"}, inject: func(w *Workload, did faultCounts) {
 		for range 2 {
 			m := w.c.randomMember()
 			before := w.c.newestImage().EndOffset()
@@ -99,7 +99,7 @@ func TestSlowDisks(t *testing.T) {
 	for _, durability := range []string{"os", "fsync"} {
 		t.Run(durability, func(t *testing.T) {
 			runScenario(t, scenario{overrides: []string{"log.durability=" + durability}, want: []string{"slow syncs"},
-				happens: func(w *Workload, did faultCounts) {
+				inject: func(w *Workload, did faultCounts) {
 					m := w.c.randomMember()
 					m.SlowDisk(w.c.randomDuration(50*time.Millisecond, 3*time.Second))
 					time.Sleep(8 * time.Second)

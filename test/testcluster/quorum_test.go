@@ -183,7 +183,7 @@ func TestRecoveryKeepsRecordsOfReturningReplicas(t *testing.T) {
 		c.putNumbers("t", 10, 20)
 		for _, m := range lost {
 			m.Kill()
-			m.setLogAside()
+			m.moveLogAway()
 		}
 		survivor.mustRecoverQuorum()
 		c.Heal("t")
@@ -226,7 +226,7 @@ func TestRecoverFromAnOutdatedController(t *testing.T) {
 		startAll(old...)
 		for _, m := range old {
 			m.mustExit("recovered without this controller", "rename "+metadataLogDir)
-			m.setLogAside()
+			m.moveLogAway()
 			startAll(m)
 		}
 		c.awaitVoters(c.Members[:3]...)
@@ -295,7 +295,7 @@ func TestOnlyControllerLosesItsMetadata(t *testing.T) {
 					m.mustExit("brolga quorum recover")
 				}
 				controller.Stop()
-				controller.setLogAside()
+				controller.moveLogAway()
 				c.must(controller.files.MkdirAll(metadataLogDir, 0o755))
 				for path, content := range brokers[0].contents(metadataLogDir) {
 					c.must(vfs.WriteFile(controller.files, path, []byte(content)))

@@ -181,7 +181,7 @@ func TestCorruptBatchOfOnlyCopy(t *testing.T) {
 // another one is killed or loses power.
 func TestCrashDuringRebuild(t *testing.T) {
 	overrides := []string{"log.scrub.interval.ms=500", "replica.fetch.max.bytes=2000", "log.segment.delete.delay.ms=0"}
-	runScenario(t, scenario{overrides: overrides, want: []string{"interrupted"}, happens: func(w *Workload, did faultCounts) {
+	runScenario(t, scenario{overrides: overrides, want: []string{"interrupted"}, inject: func(w *Workload, did faultCounts) {
 		c := w.c
 		for i := range 3 {
 			<-time.After(6 * time.Second) // until the log is flushed, and the last repair's directories are removed

@@ -59,7 +59,7 @@ type scenario struct {
 	nodes     int // defaults to three
 	overrides []string
 	want      []string // faults that must have had an effect
-	happens   func(w *Workload, did faultCounts)
+	inject    func(w *Workload, did faultCounts)
 }
 
 const quietTime = 2 * time.Second
@@ -85,7 +85,7 @@ func runScenario(t *testing.T, s scenario) {
 				w := c.Workload("t", partitions, 2, slowdown())
 				time.Sleep(quietTime)
 				did := faultCounts{}
-				s.happens(w, did)
+				s.inject(w, did)
 				h := w.Verify()
 				t.Logf("seed %d: faults %v", seed, did)
 				for _, want := range s.want {
@@ -102,5 +102,5 @@ func runScenario(t *testing.T, s scenario) {
 }
 
 func TestNoFaults(t *testing.T) {
-	runScenario(t, scenario{happens: func(w *Workload, _ faultCounts) { time.Sleep(5 * time.Second) }})
+	runScenario(t, scenario{inject: func(w *Workload, _ faultCounts) { time.Sleep(5 * time.Second) }})
 }

@@ -47,7 +47,7 @@ func (w *Workload) randomLeader() *Member {
 
 // TestKills kills processes with the equivalent of kill -9 and restarts them. Everything that they wrote must survive.
 func TestKills(t *testing.T) {
-	runScenario(t, scenario{want: []string{"a leader died"}, happens: func(w *Workload, did faultCounts) {
+	runScenario(t, scenario{want: []string{"a leader died"}, inject: func(w *Workload, did faultCounts) {
 		for i := range 4 {
 			m := w.c.randomMember()
 			if i == 0 {
@@ -64,10 +64,10 @@ func TestKills(t *testing.T) {
 	}})
 }
 
-// TestAllAreKilled kills all processes simultaneously, and again during recovery. Everything that they wrote must
+// TestAllNodesAreKilled kills all processes simultaneously, and again during recovery. Everything that they wrote must
 // survive, synced or not.
-func TestAllAreKilled(t *testing.T) {
-	runScenario(t, scenario{want: []string{"all died"}, happens: func(w *Workload, did faultCounts) {
+func TestAllNodesAreKilled(t *testing.T) {
+	runScenario(t, scenario{want: []string{"all died"}, inject: func(w *Workload, did faultCounts) {
 		for range 3 {
 			for _, m := range w.c.Members {
 				m.Kill()
@@ -83,10 +83,10 @@ func TestAllAreKilled(t *testing.T) {
 	}})
 }
 
-// TestPowerLossOfOne verifies that with log.durability=os, one machine at a time may lose its unsynced data, as long as
+// TestPowerLossOnOneNode verifies that with log.durability=os, one machine at a time may lose its unsynced data, as long as
 // all replicas are in sync (min.insync.replicas is 2).
-func TestPowerLossOfOne(t *testing.T) {
-	runScenario(t, scenario{want: []string{"a leader died"}, happens: func(w *Workload, did faultCounts) {
+func TestPowerLossOnOneNode(t *testing.T) {
+	runScenario(t, scenario{want: []string{"a leader died"}, inject: func(w *Workload, did faultCounts) {
 		for i := range 4 {
 			m := w.c.randomMember()
 			if i == 0 {
@@ -111,7 +111,7 @@ func (w *Workload) losePower(m *Member, did faultCounts) {
 // simultaneously.
 func TestPowerLoss(t *testing.T) {
 	runScenario(t, scenario{overrides: []string{"log.durability=fsync"}, want: []string{"a leader died", "all died"},
-		happens: func(w *Workload, did faultCounts) {
+		inject: func(w *Workload, did faultCounts) {
 			for range 2 {
 				m := w.c.randomMember()
 				w.losePower(m, did)
@@ -135,7 +135,7 @@ func TestPowerLoss(t *testing.T) {
 // power simultaneously without losing records, including earlier ones. Restarted processes get the setting from the
 // metadata.
 func TestPowerLossAfterFsyncWasTurnedOn(t *testing.T) {
-	runScenario(t, scenario{want: []string{"all died"}, happens: func(w *Workload, did faultCounts) {
+	runScenario(t, scenario{want: []string{"all died"}, inject: func(w *Workload, did faultCounts) {
 		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 		defer cancel()
 		value := "fsync"

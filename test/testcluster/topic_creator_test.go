@@ -57,15 +57,15 @@ func (m *topicCreator) end() int {
 		}
 		return nil
 	})
-	m.look()
+	m.recordFinalTopics()
 	for _, f := range history.Linearizability(&m.h) {
 		c.failf("I17 metadata linearizable: %s", f)
 	}
 	return len(m.acked)
 }
 
-// look adds the final list of topics of each node to the history.
-func (m *topicCreator) look() {
+// recordFinalTopics adds the final list of topics of each node to the history.
+func (m *topicCreator) recordFinalTopics() {
 	for _, member := range m.c.Members {
 		image := member.image()
 		for _, made := range m.h.Changes {

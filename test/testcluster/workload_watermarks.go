@@ -17,14 +17,14 @@ import (
 func (w *Workload) runWatermarks(m *Member) {
 	client := w.c.Client(kgo.MaxVersions(kversion.V3_0_0()), kgo.RequestRetries(0)) // a version that identifies topics by name
 	for w.pause(150 * time.Millisecond) {
-		life := m.lives.Load()
+		life := m.generation.Load()
 		for p := range w.partitions {
 			high, start, _, ok := w.fetchAt(client, m, p, 0)
 			if !ok || high <= start {
 				continue
 			}
 			_, start, records, ok := w.fetchAt(client, m, p, high-1)
-			if !ok || m.lives.Load() != life || start >= high {
+			if !ok || m.generation.Load() != life || start >= high {
 				continue
 			}
 			one := history.Shown{Partition: w.at(p), Node: m.ID, At: w.c.now(), HighWatermark: high, Given: records > 0}

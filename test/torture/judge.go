@@ -25,7 +25,7 @@ func (r *round) runCheckers(v *verdict) error {
 		}
 		r.h.Replicas = append(r.h.Replicas, replicas...)
 		switch err := dump.Metadata(r.h, vfs.OS, n.Data, int32(n.ID), whole == 0); {
-		case errors.Is(err, dump.ErrLaterBeginning):
+		case errors.Is(err, dump.ErrStartsAtSnapshot):
 		case err != nil:
 			return err
 		default:
@@ -77,7 +77,7 @@ func (r *round) readLogs(v *verdict) error {
 		lines := bufio.NewScanner(f)
 		lines.Buffer(nil, 1<<20)
 		for lines.Scan() {
-			if history.Suspicious(lines.Text()) {
+			if history.IndicatesBug(lines.Text()) {
 				r.h.Lines = append(r.h.Lines, history.Line{Node: int32(n.ID), Text: lines.Text()})
 			}
 		}

@@ -30,7 +30,7 @@ func killed(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	log, err := dirs.Create(commitlog.TopicPartition{Topic: topic}, [16]byte{1}, logdir.Home{}, nil)
+	log, err := dirs.Create(commitlog.TopicPartition{Topic: topic}, [16]byte{1}, logdir.DirAssignment{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -44,7 +44,7 @@ func TestGroupAcrossAnUpgrade(t *testing.T) {
 		n.Start(t)
 	}
 	f.AwaitBrokers(t, 3)
-	ctx, cancel := context.WithTimeout(t.Context(), 6*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 6*timeout)
 	defer cancel()
 	admin := f.Admin(t)
 	if _, err := admin.CreateTopic(ctx, partitions, 3, nil, topic); err != nil {
@@ -83,7 +83,7 @@ func TestGroupAcrossAnUpgrade(t *testing.T) {
 // nodes have been upgraded.
 func awaitConsumerProtocol(t *testing.T, ctx context.Context, admin *kadm.Client) {
 	t.Helper()
-	harness.Eventually(t, patience, func() error {
+	harness.Eventually(t, timeout, func() error {
 		nodes, err := admin.ApiVersions(ctx)
 		if err != nil || len(nodes) != 3 {
 			return fmt.Errorf("%d nodes: %w", len(nodes), err)
@@ -146,7 +146,7 @@ func (r *readers) awaitProgress(t *testing.T) {
 	for p := range before {
 		before[p] = r.committed[p].Load()
 	}
-	harness.Eventually(t, patience, func() error {
+	harness.Eventually(t, timeout, func() error {
 		for p := range before {
 			if n := r.committed[p].Load(); n <= before[p] {
 				return fmt.Errorf("partition %d is still committed up to %d", p, n)
@@ -160,7 +160,7 @@ func (r *readers) awaitProgress(t *testing.T) {
 func (r *readers) awaitType(t *testing.T, ctx context.Context, want string) {
 	t.Helper()
 	client := r.f.Client(t)
-	harness.Eventually(t, patience, func() error {
+	harness.Eventually(t, timeout, func() error {
 		resp, err := kmsg.NewPtrListGroupsRequest().RequestWith(ctx, client) // sent to every broker
 		if err != nil {
 			return err

@@ -25,7 +25,7 @@ import (
 const (
 	partitions = 3
 	topic      = "load"
-	patience   = 90 * time.Second
+	timeout    = 90 * time.Second
 )
 
 // TestRollingUpgrade upgrades from each release in releases.txt to this one and rolls back.
@@ -71,7 +71,7 @@ func upgrade(t *testing.T, from, to string) {
 		n.Start(t)
 	}
 	f.AwaitBrokers(t, 3)
-	ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 4*timeout)
 	defer cancel()
 	admin := f.Admin(t)
 	if _, err := admin.CreateTopic(ctx, partitions, 3, nil, topic); err != nil {
@@ -108,7 +108,7 @@ func upgrade(t *testing.T, from, to string) {
 // awaitInSync waits until all partitions have a leader and all replicas are in sync.
 func awaitInSync(t *testing.T, ctx context.Context, admin *kadm.Client) {
 	t.Helper()
-	harness.Eventually(t, patience, func() error {
+	harness.Eventually(t, timeout, func() error {
 		topics, err := admin.ListTopics(ctx)
 		if err != nil {
 			return err
@@ -167,7 +167,7 @@ func (l *load) awaitProgress(t *testing.T) {
 	for p := range before {
 		before[p] = l.acked[p].Load()
 	}
-	harness.Eventually(t, patience, func() error {
+	harness.Eventually(t, timeout, func() error {
 		for p := range before {
 			if n := l.acked[p].Load(); n < before[p]+20 {
 				return fmt.Errorf("partition %d: record %d after %d", p, n, before[p])

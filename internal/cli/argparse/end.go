@@ -29,7 +29,7 @@ func Run[Plan any](
 // EndTool prints an error and returns the exit code, for tools whose Java version catches only parser errors.
 func (p *Parser) EndTool(env *process.Env, err error) int {
 	var usageErr *Error
-	var help *HelpWanted
+	var help *HelpRequested
 	var exit *process.ExitError
 	switch {
 	case err == nil:

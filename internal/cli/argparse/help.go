@@ -19,7 +19,7 @@ const (
 
 // Stop prints the help or the parser's error and returns the exit code.
 func (p *Parser) Stop(env *process.Env, err error) int {
-	var help *HelpWanted
+	var help *HelpRequested
 	if errors.As(err, &help) {
 		help.Parser.PrintHelp(env.Stdout)
 		return 0

@@ -105,10 +105,10 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Text }
 
-// HelpWanted is returned by Parse when --help was given.
-type HelpWanted struct{ Parser *Parser }
+// HelpRequested is returned by Parse when --help was given.
+type HelpRequested struct{ Parser *Parser }
 
-func (e *HelpWanted) Error() string { return "help" }
+func (e *HelpRequested) Error() string { return "help" }
 
 // Parse parses the tool's options, the name of the subcommand, and the subcommand's options.
 func (p *Parser) Parse(args []string) (*Result, error) {
@@ -118,7 +118,7 @@ func (p *Parser) Parse(args []string) (*Result, error) {
 	}
 	for i := 0; i < len(args); i++ {
 		if isHelp(args[i]) {
-			return nil, &HelpWanted{p}
+			return nil, &HelpRequested{p}
 		}
 		if isOption(args[i]) {
 			used, err := p.parseOption(r, args[i:])
@@ -138,11 +138,11 @@ func (p *Parser) Parse(args []string) (*Result, error) {
 		}
 		return r, p.checkRequired(r)
 	}
-	return nil, p.Wrong("too few arguments")
+	return nil, p.UsageError("too few arguments")
 }
 
-// Wrong returns a usage error of this parser with the given message.
-func (p *Parser) Wrong(text string) error { return &Error{parser: p, Text: text} }
+// UsageError returns a usage error of this parser with the given message.
+func (p *Parser) UsageError(text string) error { return &Error{parser: p, Text: text} }
 
 func isHelp(arg string) bool { return arg == "-h" || arg == "--help" }
 
@@ -162,7 +162,7 @@ func (p *Parser) subcommand(name string) (*Parser, error) {
 	case 0:
 		return nil, p.invalidCommand(name)
 	}
-	return nil, p.Wrong("ambiguous command: " + name + " could match " + strings.ReplaceAll(quotedCommands(found), "'", ""))
+	return nil, p.UsageError("ambiguous command: " + name + " could match " + strings.ReplaceAll(quotedCommands(found), "'", ""))
 }
 
 func quotedCommands(subs []*Parser) string {
@@ -176,10 +176,10 @@ func quotedCommands(subs []*Parser) string {
 func (p *Parser) parseOptions(r *Result, args []string) error {
 	for i := 0; i < len(args); i++ {
 		if isHelp(args[i]) {
-			return &HelpWanted{p}
+			return &HelpRequested{p}
 		}
 		if !isOption(args[i]) {
-			return p.Wrong("unrecognized arguments: '" + strings.Join(args[i:], " ") + "'")
+			return p.UsageError("unrecognized arguments: '" + strings.Join(args[i:], " ") + "'")
 		}
 		used, err := p.parseOption(r, args[i:])
 		if err != nil {
@@ -216,7 +216,7 @@ func (p *Parser) addOption(r *Result, a *Argument, value string, hasValue bool, 
 	var values []string
 	switch {
 	case a.Flag && hasValue:
-		return 0, p.Wrong("argument " + a.String() + ": ignore implicit argument '" + value + "'")
+		return 0, p.UsageError("argument " + a.String() + ": ignore implicit argument '" + value + "'")
 	case a.Flag || hasValue:
 		values = []string{value}
 	default:
@@ -232,14 +232,14 @@ func (p *Parser) addOption(r *Result, a *Argument, value string, hasValue bool, 
 		if a.Many {
 			count = "1 argument(s)"
 		}
-		return 0, p.Wrong("argument " + a.String() + ": expected " + count)
+		return 0, p.UsageError("argument " + a.String() + ": expected " + count)
 	}
 	for _, v := range values {
 		if a.Choices != "" && a.checkType(v) == "" && !slices.Contains(strings.Split(a.Choices, ","), v) {
-			return 0, p.Wrong("argument " + a.String() + ": invalid choice: '" + v + "' (choose from {" + a.Choices + "})")
+			return 0, p.UsageError("argument " + a.String() + ": invalid choice: '" + v + "' (choose from {" + a.Choices + "})")
 		}
 		if reason := a.checkType(v); reason != "" {
-			return 0, p.Wrong("argument " + a.String() + ": could not convert '" + v + "' to " + a.JavaType + " (" + reason + ")")
+			return 0, p.UsageError("argument " + a.String() + ": could not convert '" + v + "' to " + a.JavaType + " (" + reason + ")")
 		}
 	}
 	if a.Many {
@@ -279,7 +279,7 @@ func (p *Parser) checkRequired(r *Result) error {
 	all := p.all()
 	for i := len(all) - 1; i >= 0; i-- {
 		if a := all[i]; a.Required && !r.Has(a) {
-			return p.Wrong("argument " + a.String() + " is required")
+			return p.UsageError("argument " + a.String() + " is required")
 		}
 	}
 	if p.Titled != nil && p.Titled.NeedsOne {
@@ -301,7 +301,7 @@ func (p *Parser) requireOne(r *Result, args []*Argument) error {
 		}
 		names += a.String() + " "
 	}
-	return p.Wrong("one of the arguments " + names + "is required")
+	return p.UsageError("one of the arguments " + names + "is required")
 }
 
 // find returns the option for a word: --name, --name=value, a unique abbreviation of --name,
@@ -347,7 +347,7 @@ func (p *Parser) findLong(name string, unknown error) (*Argument, error) {
 		return found, nil
 	}
 	slices.Sort(matches)
-	return nil, p.Wrong("ambiguous option: " + name + " could match " + strings.Join(matches, ", "))
+	return nil, p.UsageError("ambiguous option: " + name + " could match " + strings.Join(matches, ", "))
 }
 
 func (p *Parser) checkExclusive(r *Result, a *Argument) error {
@@ -357,7 +357,7 @@ func (p *Parser) checkExclusive(r *Result, a *Argument) error {
 	}
 	for _, e := range p.Exclusive {
 		if in && e != a && r.Has(e) {
-			return p.Wrong("argument " + a.String() + ": not allowed with argument " + e.String())
+			return p.UsageError("argument " + a.String() + ": not allowed with argument " + e.String())
 		}
 	}
 	return nil

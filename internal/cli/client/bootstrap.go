@@ -50,7 +50,7 @@ func parseBootstrap(env *process.Env, list string) ([]string, error) {
 		if port, err := strconv.Atoi(m[2]); err != nil || port > 65535 {
 			return nil, ConfigError("Invalid port in bootstrap.servers: " + address)
 		}
-		if _, err := net.DefaultResolver.LookupHost(env.UntilCut(), m[1]); err != nil {
+		if _, err := net.DefaultResolver.LookupHost(env.UntilGraceExpires(), m[1]); err != nil {
 			env.Log("WARN", "Couldn't resolve server "+address+" from bootstrap.servers as DNS resolution failed for "+m[1],
 				"org.apache.kafka.clients.ClientUtils")
 			continue

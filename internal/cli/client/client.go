@@ -53,7 +53,7 @@ func New(env *process.Env, kind string, props Props, opts ...kgo.Opt) (*Client, 
 	if err != nil {
 		return nil, err
 	}
-	ctx, cut := context.WithCancel(env.UntilCut())
+	ctx, cut := context.WithCancel(env.UntilGraceExpires())
 	c.cancel = cut
 	base := []kgo.Opt{
 		kgo.WithContext(ctx),
@@ -109,7 +109,7 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 	if authErr := authenticationError(err); authErr != nil {
 		defer c.failAuth(authErr)
 		c.Env.Log("ERROR", fmt.Sprintf("%s Connection to node %d (%s) failed authentication due to: %s",
-			c.Name, id, javaAddress(c.Env.UntilCut(), meta.Host, meta.Port), authErr.Text), logger)
+			c.Name, id, javaAddress(c.Env.UntilGraceExpires(), meta.Host, meta.Port), authErr.Text), logger)
 		return
 	}
 	if !c.reconnects.failed(address, started) {
@@ -120,7 +120,7 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 		why = fmt.Sprintf("was accepted, but the peer did not respond like a Kafka broker (%v). It may still be starting, another program "+
 			"may be using the port, or security.protocol may not match.", RootCause(err))
 	}
-	c.Env.Log("WARN", fmt.Sprintf("%s Connection to node %d (%s) %s", c.Name, id, javaAddress(c.Env.UntilCut(), meta.Host, meta.Port), why),
+	c.Env.Log("WARN", fmt.Sprintf("%s Connection to node %d (%s) %s", c.Name, id, javaAddress(c.Env.UntilGraceExpires(), meta.Host, meta.Port), why),
 		logger)
 	if bootstrap && c.kind != "AdminClient" {
 		c.Env.Log("WARN", fmt.Sprintf("%s Bootstrap broker %s:%d (id: %d rack: null isFenced: false) disconnected",

@@ -20,7 +20,7 @@ import (
 func RunFeatures(env *process.Env, args []string) int {
 	p := newFeatureArgs()
 	given, err := p.Parse(args)
-	var help *argparse.HelpWanted
+	var help *argparse.HelpRequested
 	var usageErr *argparse.Error
 	switch {
 	case errors.As(err, &help):
@@ -89,9 +89,9 @@ func (t *featureTool) open() error {
 	needsCluster := t.given.Parser != t.args.mapping && t.given.Parser != t.args.dependencies
 	switch {
 	case !t.given.Has(t.args.server) && !t.given.Has(t.args.controller):
-		return t.args.Wrong("You must specify either --bootstrap-controller or --bootstrap-server.")
+		return t.args.UsageError("You must specify either --bootstrap-controller or --bootstrap-server.")
 	case t.given.Has(t.args.server) && t.given.Has(t.args.controller):
-		return t.args.Wrong("You cannot specify both --bootstrap-controller and --bootstrap-server.")
+		return t.args.UsageError("You cannot specify both --bootstrap-controller and --bootstrap-server.")
 	case !needsCluster:
 		return nil
 	case t.given.Has(t.args.server):

@@ -105,7 +105,7 @@ func (s *storageArgs) readQuorum(r *argparse.Result, p *formatPlan) error {
 	case static && (r.Has(s.standalone) || r.Has(s.controllers)):
 		return formatError("You cannot specify controller.quorum.voters and format the node with --initial-controllers or --standalone. " +
 			"If you want to use dynamic quorum, please remove controller.quorum.voters and specify controller.quorum.bootstrap.servers instead.")
-	case !static && !p.static.Alone() && isController && !r.Has(s.standalone) && !r.Has(s.controllers) && !r.Has(s.noControllers):
+	case !static && !p.static.IsStandalone() && isController && !r.Has(s.standalone) && !r.Has(s.controllers) && !r.Has(s.noControllers):
 		return formatError("Because controller.quorum.voters is not set on this controller, you must specify one of the following: " +
 			"--standalone, --initial-controllers, or --no-initial-controllers.")
 	case r.Has(s.standalone):

@@ -85,7 +85,7 @@ func HasCode(err error, code wire.ErrorCode) bool {
 // ExceptionOfCode returns the name of the Java exception for an error code. For most, it is
 // the code's name in camel case followed by "Exception".
 func ExceptionOfCode(c wire.ErrorCode) string {
-	if name, odd := oddExceptions[c]; odd {
+	if name, odd := irregularExceptions[c]; odd {
 		return name
 	}
 	var b strings.Builder
@@ -95,7 +95,7 @@ func ExceptionOfCode(c wire.ErrorCode) string {
 	return b.String() + "Exception"
 }
 
-var oddExceptions = map[wire.ErrorCode]string{
+var irregularExceptions = map[wire.ErrorCode]string{
 	-1:  "UnknownServerException",
 	2:   "CorruptRecordException",
 	7:   "TimeoutException",

@@ -27,8 +27,8 @@ type consoleConsumer struct {
 	opened    chan struct{} // closed once client is set, because callbacks may run earlier
 	positions *positions
 
-	stop   context.CancelFunc // stops the background goroutines
-	beside sync.WaitGroup
+	stop       context.CancelFunc // stops the background goroutines
+	background sync.WaitGroup
 }
 
 func openConsoleConsumer(env *process.Env, plan *consumerPlan) (*consoleConsumer, error) {
@@ -55,7 +55,7 @@ func openConsoleConsumer(env *process.Env, plan *consumerPlan) (*consoleConsumer
 	var ctx context.Context
 	ctx, c.stop = context.WithCancel(stopped)
 	if plan.topic != "" && plan.partition == nil {
-		c.beside.Add(1)
+		c.background.Add(1)
 		go c.runTopicWatch(ctx)
 	}
 	return c, nil
@@ -64,7 +64,7 @@ func openConsoleConsumer(env *process.Env, plan *consumerPlan) (*consoleConsumer
 // runTopicWatch logs warnings while the topic does not exist. Its Metadata requests create the topic if the cluster
 // allows auto-creation.
 func (c *consoleConsumer) runTopicWatch(ctx context.Context) {
-	defer c.beside.Done()
+	defer c.background.Done()
 	w := &topicWaiter{Client: c.client, create: c.conf.autoCreate}
 	_ = w.wait(ctx, c.plan.topic)
 }
@@ -182,7 +182,7 @@ func (c *consoleConsumer) consume(o *consumerOptions) (int, error) {
 			return count, nil
 		}
 		if now := c.env.Now(); c.commits() && now.Sub(committed) >= c.conf.interval {
-			c.positions.commit(c.env.UntilCut(), c.client.Client, c.env, c.client.Name)
+			c.positions.commit(c.env.UntilGraceExpires(), c.client.Client, c.env, c.client.Name)
 			committed = now
 		}
 		if c.plan.partition == nil {
@@ -291,10 +291,10 @@ func (c *consoleConsumer) runPollWatch(ctx context.Context, cancel context.Cance
 func (c *consoleConsumer) close() {
 	c.stop()
 	if c.commits() {
-		ctx, cancel := context.WithTimeout(c.env.UntilCut(), 5*time.Second)
+		ctx, cancel := context.WithTimeout(c.env.UntilGraceExpires(), 5*time.Second)
 		c.positions.commit(ctx, c.client.Client, c.env, c.client.Name)
 		cancel()
 	}
 	c.client.Close()
-	c.beside.Wait()
+	c.background.Wait()
 }

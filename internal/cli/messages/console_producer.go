@@ -95,7 +95,7 @@ func openLineReader(o *producerOptions, topic string) (*lineReader, error) {
 func (p *consoleProducer) run() int {
 	stopped := p.env.UntilStopped()
 	defer p.client.Close()
-	defer func() { _ = p.client.Flush(p.env.UntilCut()) }()
+	defer func() { _ = p.client.Flush(p.env.UntilGraceExpires()) }()
 	lines := make(chan inputLine)
 	quit := make(chan struct{})
 	defer close(quit)
@@ -162,7 +162,7 @@ func (p *consoleProducer) send(line string) error {
 		return p.failed(record, err)
 	}
 	if p.sync {
-		if err := p.client.ProduceSync(p.env.UntilCut(), record).FirstErr(); err != nil {
+		if err := p.client.ProduceSync(p.env.UntilGraceExpires(), record).FirstErr(); err != nil {
 			return p.failed(record, err)
 		}
 		return nil

@@ -177,7 +177,7 @@ func (c *consumerPerf) consume(report *consumerPerfReport) error {
 			return err
 		}
 		if c.conf.autoCommit && now.Sub(committed) >= c.conf.interval {
-			c.positions.commit(c.env.UntilCut(), c.client.Client, c.env, c.client.Name)
+			c.positions.commit(c.env.UntilGraceExpires(), c.client.Client, c.env, c.client.Name)
 			committed = now
 		}
 		c.client.AllowRebalance()
@@ -203,7 +203,7 @@ func (c *consumerPerf) count(fetches kgo.Fetches, report *consumerPerfReport, no
 
 func (c *consumerPerf) close() {
 	if c.conf.autoCommit {
-		ctx, cancel := context.WithTimeout(c.env.UntilCut(), 5*time.Second)
+		ctx, cancel := context.WithTimeout(c.env.UntilGraceExpires(), 5*time.Second)
 		c.positions.commit(ctx, c.client.Client, c.env, c.client.Name)
 		cancel()
 	}

@@ -39,7 +39,7 @@ func runPlan(env *process.Env, plan *producerPerfPlan) error {
 	if err := run.send(); err != nil {
 		return err
 	}
-	if err := client.Flush(env.UntilCut()); err != nil {
+	if err := client.Flush(env.UntilGraceExpires()); err != nil {
 		return err
 	}
 	run.stats.printTotal()
@@ -158,10 +158,10 @@ func (t *perfTransaction) commit() error {
 		return nil
 	}
 	t.open = false
-	if err := t.client.Flush(t.env.UntilCut()); err != nil {
+	if err := t.client.Flush(t.env.UntilGraceExpires()); err != nil {
 		return err
 	}
-	if err := t.client.EndTransaction(t.env.UntilCut(), kgo.TryCommit); err != nil {
+	if err := t.client.EndTransaction(t.env.UntilGraceExpires(), kgo.TryCommit); err != nil {
 		if known, ok := java.AsBrokerError(err); ok {
 			return known
 		}

@@ -56,23 +56,23 @@ func (p *producerPerfArgs) plan(env *process.Env, given *argparse.Result) (*prod
 func (p *producerPerfArgs) check(given *argparse.Result, plan *producerPerfPlan, number func(*argparse.Argument) int64) error {
 	switch {
 	case plan.numRecords <= 0:
-		return p.Wrong("--num-records should be greater than zero.")
+		return p.UsageError("--num-records should be greater than zero.")
 	case plan.warmupRecords >= plan.numRecords:
-		return p.Wrong("The value for --warmup-records must be strictly fewer than the number of records in the test, --num-records.")
+		return p.UsageError("The value for --warmup-records must be strictly fewer than the number of records in the test, --num-records.")
 	case given.Has(p.recordSize) && number(p.recordSize) <= 0:
-		return p.Wrong("--record-size should be greater than zero.")
+		return p.UsageError("--record-size should be greater than zero.")
 	case !given.Has(p.bootstrap) && !given.Has(p.properties) && !given.Has(p.oldProps) && !given.Has(p.oldConfig) &&
 		!given.Has(p.commandConfig):
-		return p.Wrong("At least one of --bootstrap-server, --command-property, --producer-props, --producer.config " +
+		return p.UsageError("At least one of --bootstrap-server, --command-property, --producer-props, --producer.config " +
 			"or --command-config must be specified.")
 	case given.Has(p.properties) && given.Has(p.oldProps):
-		return p.Wrong("--command-property and --producer-props cannot be specified together.")
+		return p.UsageError("--command-property and --producer-props cannot be specified together.")
 	case given.Has(p.commandConfig) && given.Has(p.oldConfig):
-		return p.Wrong("--command-config and --producer.config cannot be specified together.")
+		return p.UsageError("--command-config and --producer.config cannot be specified together.")
 	case given.Has(p.transactionDurationMs) && number(p.transactionDurationMs) <= 0:
-		return p.Wrong("--transaction-duration-ms should be greater than zero.")
+		return p.UsageError("--transaction-duration-ms should be greater than zero.")
 	case plan.interval <= 0:
-		return p.Wrong("--reporting-interval should be greater than zero.")
+		return p.UsageError("--reporting-interval should be greater than zero.")
 	}
 	return p.checkKeys(given)
 }
@@ -80,11 +80,11 @@ func (p *producerPerfArgs) check(given *argparse.Result, plan *producerPerfPlan,
 func (p *producerPerfArgs) checkKeys(given *argparse.Result) error {
 	switch keyed := given.Value(p.keyDistribution) != "none"; {
 	case given.Has(p.keyRange) && given.Number(p.keyRange) <= 0:
-		return p.Wrong("--record-key-range should be greater than zero.")
+		return p.UsageError("--record-key-range should be greater than zero.")
 	case keyed && !given.Has(p.keyRange):
-		return p.Wrong("--record-key-range is required when --key-distribution is 'range' or 'random'.")
+		return p.UsageError("--record-key-range is required when --key-distribution is 'range' or 'random'.")
 	case !keyed && given.Has(p.keyRange):
-		return p.Wrong("--key-distribution must be 'range' or 'random' when --record-key-range is specified.")
+		return p.UsageError("--key-distribution must be 'range' or 'random' when --record-key-range is specified.")
 	}
 	return nil
 }

@@ -139,7 +139,7 @@ func (s *sharePerf) run() error {
 			"You can use the --timeout option to increase the timeout.\n", s.timeoutMs)
 	}
 	for _, c := range s.consumers {
-		if err := c.client.FlushAcks(s.env.UntilCut()); err != nil {
+		if err := c.client.FlushAcks(s.env.UntilGraceExpires()); err != nil {
 			return err
 		}
 	}

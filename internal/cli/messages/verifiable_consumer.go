@@ -75,7 +75,7 @@ func (c *verifiableConsumer) run() error {
 }
 
 func (c *verifiableConsumer) close() {
-	ctx, cancel := context.WithTimeout(c.env.UntilCut(), c.closing)
+	ctx, cancel := context.WithTimeout(c.env.UntilGraceExpires(), c.closing)
 	defer cancel()
 	if c.autocommit {
 		c.positions.commit(ctx, c.client.Client, c.env, c.client.Name)
@@ -103,7 +103,7 @@ func (c *verifiableConsumer) consume() error {
 			return err
 		}
 		if now := c.env.Now(); c.autocommit && now.Sub(committed) >= c.conf.interval {
-			c.positions.commit(c.env.UntilCut(), c.client.Client, c.env, c.client.Name)
+			c.positions.commit(c.env.UntilGraceExpires(), c.client.Client, c.env, c.client.Name)
 			committed = now
 		}
 		c.client.AllowRebalance()
@@ -181,7 +181,7 @@ type commitEvent struct {
 // commit commits offsets and prints the result. It returns an error only if the member has been fenced.
 func (c *verifiableConsumer) commit(offsets map[string]map[int32]kgo.EpochOffset) error {
 	var failed error
-	ctx := kgo.PreCommitFnContext(c.env.UntilCut(), withoutMetadata)
+	ctx := kgo.PreCommitFnContext(c.env.UntilGraceExpires(), withoutMetadata)
 	c.client.CommitOffsetsSync(ctx, offsets, func(_ *kgo.Client, _ *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse, err error) {
 		failed = commitFailure(resp, err)
 	})

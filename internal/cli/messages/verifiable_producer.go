@@ -53,7 +53,7 @@ func runVerifiableProducer(env *process.Env, plan *verifiableProducerPlan) error
 		return java.NotConstructed("producer", err)
 	}
 	err = p.run()
-	_ = p.client.Flush(env.UntilCut()) // only fails if the context ends
+	_ = p.client.Flush(env.UntilGraceExpires()) // only fails if the context ends
 	p.client.Close()
 	p.events.write("shutdown_complete", nil)
 	seconds := float64(env.Now().UnixMilli()-p.start.UnixMilli()) / 1000

@@ -99,7 +99,7 @@ func configFile(p *argparse.Parser, env *process.Env, given *argparse.Result, ol
 		old = &argparse.Argument{}
 	}
 	if given.Has(old) && given.Has(now) {
-		return nil, p.Wrong("Options " + old.String() + " and --command-config are mutually exclusive.")
+		return nil, p.UsageError("Options " + old.String() + " and --command-config are mutually exclusive.")
 	}
 	if given.Has(old) {
 		env.Outln("Option " + old.String() + " has been deprecated and will be removed in a future version. Use --command-config instead.")
@@ -110,7 +110,7 @@ func configFile(p *argparse.Parser, env *process.Env, given *argparse.Result, ol
 	}
 	props, err := client.LoadProps(path)
 	if err != nil {
-		return nil, p.Wrong(err.Error())
+		return nil, p.UsageError(err.Error())
 	}
 	return props, nil
 }

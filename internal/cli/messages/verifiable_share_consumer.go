@@ -35,13 +35,13 @@ type verifiableShareConsumer struct {
 	// renewed holds the records that are redelivered without a fetch. next is the index in the pattern of each one's
 	// next acknowledgement.
 	renewed []*kgo.Record
-	next    map[recordPlace]int
+	next    map[recordPosition]int
 
 	mu       sync.Mutex
 	rejected map[partitionEvent]error // acknowledgements rejected by the broker since the last flush
 }
 
-type recordPlace struct {
+type recordPosition struct {
 	partitionEvent
 	offset int64
 }
@@ -49,7 +49,7 @@ type recordPlace struct {
 func runVerifiableShareConsumer(env *process.Env, plan *verifiableShareConsumerPlan) error {
 	env.UntilStopped()
 	c := &verifiableShareConsumer{
-		verifiableShareConsumerPlan: plan, env: env, events: &eventWriter{env: env}, next: map[recordPlace]int{},
+		verifiableShareConsumerPlan: plan, env: env, events: &eventWriter{env: env}, next: map[recordPosition]int{},
 		rejected: map[partitionEvent]error{},
 	}
 	opts, err := shareOptions(plan.props)
@@ -183,7 +183,7 @@ func (c *verifiableShareConsumer) received(records []*kgo.Record) error {
 		if counts[p] == nil {
 			counts[p] = &ackCounts{}
 		}
-		status := c.outcome(recordPlace{p, r.Offset})
+		status := c.outcome(recordPosition{p, r.Offset})
 		c.client.MarkAcks(status, r)
 		if offsets[p] = append(offsets[p], r.Offset); status == kgo.AckRenew {
 			c.renewed = append(c.renewed, r)
@@ -194,7 +194,7 @@ func (c *verifiableShareConsumer) received(records []*kgo.Record) error {
 		Count      int           `json:"count"`
 		Partitions []sharedEvent `json:"partitions"`
 	}{len(records), sharedEvents(offsets)})
-	if err := c.client.FlushAcks(c.env.UntilCut()); err != nil {
+	if err := c.client.FlushAcks(c.env.UntilGraceExpires()); err != nil {
 		return err
 	}
 	c.results(offsets, counts)
@@ -203,7 +203,7 @@ func (c *verifiableShareConsumer) received(records []*kgo.Record) error {
 
 // outcome returns the acknowledgement type for a record: the pattern entry selected by its offset or, after a renewal,
 // the next entry.
-func (c *verifiableShareConsumer) outcome(at recordPlace) kgo.AckStatus {
+func (c *verifiableShareConsumer) outcome(at recordPosition) kgo.AckStatus {
 	if len(c.pattern) == 0 {
 		return kgo.AckAccept
 	}

@@ -80,10 +80,10 @@ func (p *verifiableShareConsumerArgs) plan(env *process.Env, given *argparse.Res
 			plan.pattern = append(plan.pattern, status)
 		}
 		if mode == "AUTO" {
-			return nil, p.Wrong("--ack-pattern requires --acknowledgement-mode to be 'sync' or 'async', not 'auto'")
+			return nil, p.UsageError("--ack-pattern requires --acknowledgement-mode to be 'sync' or 'async', not 'auto'")
 		}
 		if !slices.ContainsFunc(plan.pattern, func(s kgo.AckStatus) bool { return s != kgo.AckRenew }) {
-			return nil, p.Wrong("--ack-pattern must contain at least one non-RENEW type; " +
+			return nil, p.UsageError("--ack-pattern must contain at least one non-RENEW type; " +
 				"a pattern of only 'renew' would re-deliver every record indefinitely without ever resolving it")
 		}
 	}

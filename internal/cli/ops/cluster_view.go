@@ -100,7 +100,7 @@ func reachable(servers string, props client.Props) error {
 		if p.speaksKafka {
 			return nil
 		}
-		why = append(why, strings.TrimSpace(address)+" "+p.trouble)
+		why = append(why, strings.TrimSpace(address)+" "+p.failure)
 	}
 	return fmt.Errorf("No broker is reachable: %s", strings.Join(why, "; "))
 }

@@ -87,11 +87,11 @@ Each finding includes a remedy. The exit code is 1 if any finding is serious.`,
 }
 
 func (d *doctor) run() error {
-	examine := d.examineLocal
+	runDoctor := d.diagnoseLocal
 	if d.connection.given() {
-		examine = d.examineCluster
+		runDoctor = d.diagnoseCluster
 	}
-	if err := examine(); err != nil {
+	if err := runDoctor(); err != nil {
 		return err
 	}
 	d.addHealthFindings()
@@ -156,17 +156,17 @@ func brokersText(ids []int32) string {
 	return "brokers " + admin.JoinIDs(ids, ", ")
 }
 
-// ownTool returns the command for a brolga subcommand, using the path of the running binary.
-func ownTool(name string) string {
+// brolgaCommand returns the command for a brolga subcommand, using the path of the running binary.
+func brolgaCommand(name string) string {
 	if self := os.Args[0]; filepath.Base(self) == "brolga" {
 		return self + " " + name
 	}
 	return "brolga " + name
 }
 
-// tool is like ownTool, and adds the options that connect to the same cluster.
+// tool is like brolgaCommand, and adds the options that connect to the same cluster.
 func (d *doctor) tool(name string) string {
-	command := ownTool(name) + " --bootstrap-server " + d.connection.servers
+	command := brolgaCommand(name) + " --bootstrap-server " + d.connection.servers
 	if d.connection.commandConfig != "" {
 		command += " --command-config " + d.connection.commandConfig
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/brolga-io/brolga/internal/health"
 )
 
-// examineCapacity finds the largest topic on a disk that is running out of space, and checks the
+// diagnoseCapacity finds the largest topic on a disk that is running out of space, and checks the
 // resource usage of the brokers on this machine.
-func (d *doctor) examineCapacity(t *clusterView) error {
+func (d *doctor) diagnoseCapacity(t *clusterView) error {
 	for _, full := range d.observed.LogDirs.Value {
 		problem := full.Problem()
 		if problem != health.DiskFull && problem != health.DiskLow || d.extraFixes[problem] != nil {
@@ -98,9 +98,9 @@ func (d *doctor) checkConnections(broker int32, port int) {
 	}
 }
 
-// examineProducers reports partitions with excessive producer state, which is usually caused by
+// diagnoseProducers reports partitions with excessive producer state, which is usually caused by
 // an application that creates a producer for each record.
-func (d *doctor) examineProducers(t *clusterView) error {
+func (d *doctor) diagnoseProducers(t *clusterView) error {
 	const maxPartitions, maxProducers = 1000, 5000
 	req := kmsg.NewPtrDescribeProducersRequest()
 	for _, p := range d.partitions[:min(maxPartitions, len(d.partitions))] {

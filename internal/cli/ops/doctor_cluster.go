@@ -14,9 +14,9 @@ import (
 	"github.com/brolga-io/brolga/internal/health"
 )
 
-// examineCluster examines a running cluster over the Kafka protocol. For brokers on this machine, it
+// diagnoseCluster examines a running cluster over the Kafka protocol. For brokers on this machine, it
 // also reads process statistics from the operating system.
-func (d *doctor) examineCluster() error {
+func (d *doctor) diagnoseCluster() error {
 	d.report.About = "Cluster at " + d.connection.servers
 	server, err := d.observe()
 	if err != nil || server == "" {
@@ -40,7 +40,7 @@ func (d *doctor) examineCluster() error {
 			d.report.Listeners = append(d.report.Listeners, unnamedRoute(n))
 			continue
 		}
-		if err := d.examineBroker(t, n); err != nil {
+		if err := d.diagnoseBroker(t, n); err != nil {
 			d.addFinding(serious, []int32{n.ID}, "Failed to read the broker configuration: "+firstLine(err),
 				d.tool("configs")+fmt.Sprintf(" --describe --all --entity-type brokers --entity-name %d", n.ID))
 		}
@@ -51,15 +51,15 @@ func (d *doctor) examineCluster() error {
 		r.explain(t.cluster.ID)
 		d.checkRoute(r, t.self)
 	}
-	checks := []func(*clusterView) error{d.examineTopics}
+	checks := []func(*clusterView) error{d.diagnoseTopics}
 	if outage.Find(health.NoQuorum) == nil && outage.Find(health.BrokerIsolated) == nil {
-		checks = append(checks, d.examineQuorum)
+		checks = append(checks, d.diagnoseQuorum)
 	}
 	if len(lost) == 0 {
-		checks = append(checks, d.examineCapacity)
+		checks = append(checks, d.diagnoseCapacity)
 	}
 	if !outage.Critical() {
-		checks = append(checks, d.examineProducers)
+		checks = append(checks, d.diagnoseProducers)
 	}
 	for _, check := range checks {
 		if err := check(t); err != nil && !admin.IsUnsupported(err) {
@@ -79,8 +79,8 @@ func firstLine(err error) string {
 	return text
 }
 
-// examineBroker examines the effective configuration of a broker.
-func (d *doctor) examineBroker(t *clusterView, n admin.Node) error {
+// diagnoseBroker examines the effective configuration of a broker.
+func (d *doctor) diagnoseBroker(t *clusterView, n admin.Node) error {
 	entries, err := t.brokerConfigs(n.ID)
 	if err != nil {
 		return err
@@ -229,9 +229,9 @@ func (d *doctor) checkRoute(r *clientRoute, self int32) {
 	})
 }
 
-// examineQuorum checks the number of controllers and the clock of the active one, which is the only
+// diagnoseQuorum checks the number of controllers and the clock of the active one, which is the only
 // clock that the protocol exposes.
-func (d *doctor) examineQuorum(t *clusterView) error {
+func (d *doctor) diagnoseQuorum(t *clusterView) error {
 	sent := d.env.Now()
 	q, err := t.DescribeQuorum()
 	if err != nil {

@@ -17,8 +17,8 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// examineLocal examines a configuration before the server is started.
-func (d *doctor) examineLocal() error {
+// diagnoseLocal examines a configuration before the server is started.
+func (d *doctor) diagnoseLocal() error {
 	cfg, err := loadLocal(d.env, &d.local)
 	if err != nil {
 		return err
@@ -28,11 +28,11 @@ func (d *doctor) examineLocal() error {
 	s := &nodeSettings{get: cfg.String, set: func(key, value string) []string { return d.setLocally(cfg, key, value) }}
 	s.setStatic = func(key, value string, _ bool) []string { return s.set(key, value) }
 	s.inContainer = func(string) bool { return d.env.ContainerConfig != nil } // checkDirectory inspects the file system instead
-	if cfg.Alone() || len(cfg.Voters()) == 1 && cfg.HasRole(config.RoleBroker) {
+	if cfg.IsStandalone() || len(cfg.Voters()) == 1 && cfg.HasRole(config.RoleBroker) {
 		s.brokerCount = 1
 	}
 	d.checkSettings(s)
-	running := d.examineRoutes(cfg)
+	running := d.diagnoseRoutes(cfg)
 	if !running {
 		d.checkPorts(cfg)
 	}
@@ -64,12 +64,12 @@ func (d *doctor) setLocally(cfg *localConfig, key, value string) []string {
 		variable := "KAFKA_" + strings.ToUpper(strings.NewReplacer("-", "___", "_", "__", ".", "_").Replace(key))
 		return []string{"# Set this in the container's environment, or add it to docker run:", "-e " + variable + "=" + value}
 	}
-	return []string{ownTool("server") + " --override " + key + "=" + value}
+	return []string{brolgaCommand("server") + " --override " + key + "=" + value}
 }
 
-// examineRoutes probes the advertised listeners. It reports whether the node
+// diagnoseRoutes probes the advertised listeners. It reports whether the node
 // is already running.
-func (d *doctor) examineRoutes(cfg *localConfig) (running bool) {
+func (d *doctor) diagnoseRoutes(cfg *localConfig) (running bool) {
 	host, _ := os.Hostname() // an empty name is reported as unresolvable
 	routes := routesOf(cfg.Static, host)
 	followRoutes(routes, client.Props{})
@@ -78,7 +78,7 @@ func (d *doctor) examineRoutes(cfg *localConfig) (running bool) {
 		p := r.path
 		switch {
 		case p.resolved == nil:
-			r.Result = p.trouble
+			r.Result = p.failure
 			name, _, _ := net.SplitHostPort(r.Address)
 			d.addFinding(serious, nil, fmt.Sprintf("Listener %s advertises %s, which cannot be resolved on this machine",
 				r.Listener, r.Address),

@@ -63,9 +63,9 @@ func protocolOf(props client.Props) string {
 // explain sets Reached and Result from the result of the probe.
 func (r *clientRoute) explain(clusterID string) {
 	p := r.path
-	r.Result = p.trouble
+	r.Result = p.failure
 	switch {
-	case p.trouble != "":
+	case p.failure != "":
 	case !p.speaksKafka:
 		r.Reached = true
 		r.Result = "accepts connections (use --command-config with security.protocol=" + r.Protocol + " for a full check)"

@@ -180,7 +180,7 @@ func (d *doctor) checkEndpoints(node int32, brokers []int32, n *nodeAccess, set 
 		switch c, err := n.certificate(e.name, e.hostPort); {
 		case err != nil:
 			d.addFinding(warning, brokers, fmt.Sprintf("Failed to read the certificate of listener %s: %v", e.name, err),
-				ownTool("secure")+" # renews the certificates that it created")
+				brolgaCommand("secure")+" # renews the certificates that it created")
 		case c != nil:
 			d.addCertificate(health.Certificate{Broker: node, Listener: "listener " + e.name, NotAfter: c.NotAfter})
 		}

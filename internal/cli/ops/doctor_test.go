@@ -24,7 +24,7 @@ type report struct {
 	Findings  []finding
 }
 
-func examine(t *testing.T, args ...string) (int, report) {
+func runDoctor(t *testing.T, args ...string) (int, report) {
 	t.Helper()
 	code, out, errs := runOwnCommand(t, nil, append([]string{"doctor", "--json"}, args...)...)
 	var r report
@@ -76,7 +76,7 @@ func TestDoctorChecksConfigFile(t *testing.T) {
 		",OUT://no.such.host.invalid:9092\n"+
 		"listener.security.protocol.map=IN:PLAINTEXT,OUT:PLAINTEXT,C:PLAINTEXT\ninter.broker.listener.name=IN\n"+
 		"unclean.leader.election.enable=true\nlog.dirs=/tmp/no-such-dir/data") // no trailing newline
-	code, r := examine(t, file)
+	code, r := runDoctor(t, file)
 	if code != 1 || len(r.Listeners) != 2 || r.Listeners[0].Reached || r.Listeners[1].Reached {
 		t.Errorf("exit %d, %+v", code, r.Listeners)
 	}
@@ -90,7 +90,7 @@ func TestDoctorChecksConfigFile(t *testing.T) {
 	if out, err := exec.Command("sh", "-c", strings.Join(fix, "\n")).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	_, r = examine(t, file)
+	_, r = runDoctor(t, file)
 	r.lacks(t, "unclean")
 	r.finding(t, serious, "temporary directory (/tmp/no-such-dir/data)")
 }
@@ -110,7 +110,7 @@ func TestDoctorFindsForeignData(t *testing.T) {
 		}
 		dirs = append(dirs, dir)
 	}
-	_, r := examine(t,
+	_, r := runDoctor(t,
 		writeFile(t, "process.roles=broker,controller\nnode.id=1\ncontroller.listener.names=C\ncontroller.quorum.voters=1@localhost:1\n"+
 			"listeners=PLAINTEXT://127.0.0.1:0,C://127.0.0.1:0\nlog.dirs="+strings.Join(dirs, ",")+"\n"))
 	r.finding(t, serious, dirs[1]+" belongs to node 5, but node.id is 1")
@@ -121,9 +121,9 @@ func TestDoctorFindsForeignData(t *testing.T) {
 
 func TestDoctorChecksConsoleListener(t *testing.T) {
 	const node = "process.roles=broker,controller\nnode.id=1\nlisteners=PLAINTEXT://localhost:0\nconsole.listener="
-	_, r := examine(t, writeFile(t, node+"http://0.0.0.0:8080\n"))
+	_, r := runDoctor(t, writeFile(t, node+"http://0.0.0.0:8080\n"))
 	r.finding(t, warning, "The console at http://0.0.0.0:8080 is not secured")
-	_, r = examine(t, writeFile(t, node+"https://localhost:8080\nlistener.name.console.ssl.keystore.location=/none\n"))
+	_, r = runDoctor(t, writeFile(t, node+"https://localhost:8080\nlistener.name.console.ssl.keystore.location=/none\n"))
 	r.finding(t, warning, "Failed to read the certificate of listener console")
 	r.lacks(t, "The console at")
 }
@@ -132,7 +132,7 @@ func TestDoctorChecksConsoleListener(t *testing.T) {
 func TestDoctorFixesApplyToRunningBroker(t *testing.T) {
 	t.Parallel()
 	b := clitest.StartBroker(t, 1)
-	_, r := examine(t, "--bootstrap-server", b.Bootstrap)
+	_, r := runDoctor(t, "--bootstrap-server", b.Bootstrap)
 	if len(r.Listeners) != 1 || !r.Listeners[0].Reached || r.Listeners[0].Listener != "PLAINTEXT" || r.Listeners[0].Address != b.Bootstrap {
 		t.Errorf("%+v", r.Listeners)
 	}
@@ -144,7 +144,7 @@ func TestDoctorFixesApplyToRunningBroker(t *testing.T) {
 	} {
 		runBrolga(t, append(args, "--bootstrap-server", b.Bootstrap)...)
 	}
-	code, r := examine(t, "--bootstrap-server", b.Bootstrap)
+	code, r := runDoctor(t, "--bootstrap-server", b.Bootstrap)
 	if code != 1 {
 		t.Errorf("exit %d", code)
 	}
@@ -153,7 +153,7 @@ func TestDoctorFixesApplyToRunningBroker(t *testing.T) {
 			runBrolga(t, strings.Fields(line)[1:]...)
 		}
 	}
-	_, r = examine(t, "--bootstrap-server", b.Bootstrap)
+	_, r = runDoctor(t, "--bootstrap-server", b.Bootstrap)
 	r.lacks(t, "unclean")
 	r.lacks(t, "min.insync.replicas exceeds")
 }
@@ -163,7 +163,7 @@ func TestDoctorFindsUnresolvableAdvertisedAddress(t *testing.T) {
 	bootstrap, controller := "127.0.0.1:"+clitest.ClosedPort(t), "127.0.0.1:"+clitest.ClosedPort(t)
 	clitest.StartNode(t, 1, bootstrap, controller, "1@"+controller, false, "advertised.listeners=PLAINTEXT://no.such.host.invalid:9092")
 	clitest.AwaitPort(t, bootstrap)
-	code, r := examine(t, "--bootstrap-server", bootstrap)
+	code, r := runDoctor(t, "--bootstrap-server", bootstrap)
 	if code != 1 || len(r.Listeners) != 1 || r.Listeners[0].Reached || r.Listeners[0].Listener != "PLAINTEXT" {
 		t.Errorf("exit %d, %+v", code, r.Listeners)
 	}
@@ -199,7 +199,7 @@ func TestDoctorFindsOneMisadvertisedBroker(t *testing.T) {
 	}
 	var r report
 	for end := time.Now().Add(time.Minute); len(r.Listeners) < 3 && time.Now().Before(end); { // wait until all have registered
-		_, r = examine(t, "--bootstrap-server", clients[0])
+		_, r = runDoctor(t, "--bootstrap-server", clients[0])
 	}
 	for _, l := range r.Listeners {
 		if l.Listener != "PLAINTEXT" || l.Reached != (l.Broker != 2) {

@@ -50,8 +50,8 @@ func (d *doctor) readTopics(t *clusterView) error {
 
 func (d *doctor) hasTopic(name string) bool { return slices.Contains(d.topics, name) }
 
-// examineTopics examines all partitions.
-func (d *doctor) examineTopics(t *clusterView) error {
+// diagnoseTopics examines all partitions.
+func (d *doctor) diagnoseTopics(t *clusterView) error {
 	settings, err := t.topicSettings(d.topics)
 	if err != nil {
 		return err

@@ -124,7 +124,7 @@ func (a *localArgs) setCommands(key, value string) []string {
 	if a.file != "" && !slices.ContainsFunc(a.overrides, overridden) {
 		return []string{setInFile(a.file, key, value)}
 	}
-	words := []string{ownTool("server")}
+	words := []string{brolgaCommand("server")}
 	if a.file != "" {
 		words = append(words, a.file)
 	}

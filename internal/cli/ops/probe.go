@@ -28,7 +28,7 @@ type probeResult struct {
 	clusterID   string
 	brokers     []int32 // broker IDs in the Metadata response
 	node        int32   // ID of the broker at this address; -1 if unknown
-	trouble     string  // why the probe failed, as a predicate such as "refuses connections"
+	failure     string  // why the probe failed, as a predicate such as "refuses connections"
 }
 
 // probe resolves an address, connects to it and requests the cluster metadata. If props is nil, the security protocol
@@ -37,18 +37,18 @@ func probe(ctx context.Context, address string, props client.Props) *probeResult
 	p := &probeResult{address: address, node: -1}
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
-		p.trouble = "is not a valid host:port address"
+		p.failure = "is not a valid host:port address"
 		return p
 	}
 	step, cancel := context.WithTimeout(ctx, probeStepTimeout)
 	defer cancel()
 	if p.resolved, err = net.DefaultResolver.LookupHost(step, host); err != nil {
-		p.trouble = "cannot be resolved: unknown host " + host
+		p.failure = "cannot be resolved: unknown host " + host
 		return p
 	}
 	conn, err := new(net.Dialer).DialContext(step, "tcp", address)
 	if err != nil {
-		p.trouble = notConnected(err, port)
+		p.failure = notConnected(err, port)
 		return p
 	}
 	conn.Close()
@@ -57,7 +57,7 @@ func probe(ctx context.Context, address string, props client.Props) *probeResult
 		return p
 	}
 	if err := p.fetchMetadata(ctx, props); err != nil {
-		p.trouble = "accepts connections but does not respond like a Kafka broker (" + client.RootCause(err) +
+		p.failure = "accepts connections but does not respond like a Kafka broker (" + client.RootCause(err) +
 			"): another program may be using the port, or security.protocol does not match"
 	}
 	return p

@@ -106,7 +106,7 @@ Connect as the admin user:
   kafka-topics --bootstrap-server %s --command-config %s --list
   kcat -F %s -L
 Client configurations for Python, Node.js and Go are in %s.
-`, a.dir, d.Until.Format(time.DateOnly), ownTool("server"), at("server.properties"), at("docker-compose.yml"),
+`, a.dir, d.Until.Format(time.DateOnly), brolgaCommand("server"), at("server.properties"), at("docker-compose.yml"),
 		net.JoinHostPort(a.hosts[0], fmt.Sprint(a.port)), at("clients/client.properties"), at("clients/kcat.conf"), at("clients"))
 	return nil
 }

@@ -39,7 +39,7 @@ type endpoint struct {
 	hostPort  string
 	encrypted bool
 	foreign   bool   // the endpoint belongs to another node
-	who       string // description of who has access
+	access    string // description of who has access
 	open      string // why the endpoint is exposed, or "" if it is not
 }
 
@@ -168,7 +168,7 @@ func (n *nodeAccess) print(env *process.Env) bool {
 		if e.encrypted {
 			encrypted = "yes"
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", e.name, e.address, encrypted, e.who)
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", e.name, e.address, encrypted, e.access)
 	}
 	_ = table.Flush() // the output is a buffer
 	env.Outln("\n" + n.authorizationSummary())
@@ -284,7 +284,7 @@ func (n *nodeAccess) listener(name, address string) endpoint {
 	tokens := l.SASL && slices.Contains(l.Mechanisms, auth.OAuthBearer)
 	switch {
 	case tokens && n.value(name, jwks)+n.value(name, "oauthbearer."+jwks) == "" && l.ClientAuth != "required":
-		e.who = "anyone, as any user (unsigned tokens)"
+		e.access = "anyone, as any user (unsigned tokens)"
 		if !local {
 			e.open = "OAUTHBEARER tokens are not verified; set " + jwks
 		}
@@ -293,16 +293,16 @@ func (n *nodeAccess) listener(name, address string) endpoint {
 		if tokens {
 			credential = map[bool]string{true: "a token", false: "a password or a token"}[len(l.Mechanisms) == 1]
 		}
-		e.who = "users with " + credential + " (" + n.value(name, "sasl.enabled.mechanisms") + ")"
+		e.access = "users with " + credential + " (" + n.value(name, "sasl.enabled.mechanisms") + ")"
 		if !local && !e.encrypted {
 			e.open = "records and credentials are sent unencrypted; use SASL_SSL"
 		}
 	case l.ClientAuth == "required":
-		e.who = "clients with a certificate"
+		e.access = "clients with a certificate"
 	case local:
-		e.who = "anyone on this host"
+		e.access = "anyone on this host"
 	default:
-		e.who, e.open = "anyone", "no authentication is required; run `brolga secure` to generate credentials and certificates"
+		e.access, e.open = "anyone", "no authentication is required; run `brolga secure` to generate credentials and certificates"
 	}
 	return e
 }
@@ -318,7 +318,7 @@ func (n *nodeAccess) controllers(listener string, secured bool) []endpoint {
 	for _, entry := range config.SplitList(quorum) {
 		address := entry[strings.Index(entry, "@")+1:]
 		e := endpoint{name: "controller", address: address, hostPort: address, encrypted: n.protocol(listener) == "SSL", foreign: true}
-		if e.who = "anyone who can connect"; secured || !loopback(address) {
+		if e.access = "anyone who can connect"; secured || !loopback(address) {
 			e.open = "the broker connects to the controller or ZooKeeper stand-in at " + address + " without authentication, " +
 				"so any client that reaches it can change topics, ACLs and users; use controllers with a secured listener"
 		}
@@ -332,24 +332,24 @@ func (n *nodeAccess) web(key, where string, mode config.ConsoleMode) endpoint {
 	name, _, _ := strings.Cut(key, ".")
 	scheme, address, _ := strings.Cut(where, "://")
 	address, _, _ = strings.Cut(address, "/")
-	e := endpoint{name: name, address: where, hostPort: address, encrypted: scheme == "https", who: "anyone on this host"}
+	e := endpoint{name: name, address: where, hostPort: address, encrypted: scheme == "https", access: "anyone on this host"}
 	local, isConsole := loopback(address), name == consoleEndpoint
 	switch {
 	case isConsole && mode == config.ConsoleLocked:
-		e.who = "no one (locked until a login method is configured)"
+		e.access = "no one (locked until a login method is configured)"
 		return e
 	case isConsole && mode == config.ConsoleClusterLogin:
-		e.who = "cluster users with a password"
+		e.access = "cluster users with a password"
 	case isConsole && mode == config.ConsoleUsersFile:
-		e.who = "users in console.users.file"
+		e.access = "users in console.users.file"
 	case e.encrypted && n.ownClientAuth(name) == "required":
-		e.who = "clients with a certificate"
+		e.access = "clients with a certificate"
 	case local:
 	case isConsole:
-		e.who, e.open = "anyone", "anyone who can connect can view and change the cluster; set console.users.file, or set "+key+
+		e.access, e.open = "anyone", "anyone who can connect can view and change the cluster; set console.users.file, or set "+key+
 			" to a loopback address"
 	default:
-		e.who, e.open = "anyone", "/metrics exposes the names of topics and groups; set "+key+
+		e.access, e.open = "anyone", "/metrics exposes the names of topics and groups; set "+key+
 			" to a loopback address, or to https with listener.name.metrics.ssl.client.auth=required"
 	}
 	if !local && !e.encrypted && e.open == "" {

@@ -51,9 +51,9 @@ type Env struct {
 	Getenv func(name string) string
 	// Interrupts returns a channel for SIGINT and SIGTERM, and a function that stops listening.
 	Interrupts func() (<-chan os.Signal, func())
-	// KeepWithoutReader ignores SIGPIPE, so that writing to a closed pipe returns an error instead of terminating the
+	// IgnoreSIGPIPE ignores SIGPIPE, so that writing to a closed pipe returns an error instead of terminating the
 	// process. It may be nil.
-	KeepWithoutReader func()
+	IgnoreSIGPIPE func()
 
 	stopping *stopping // nil unless the tool was started by runStoppable
 }
@@ -70,7 +70,7 @@ func SystemEnv() *Env {
 		Getenv:     os.Getenv,
 		Interrupts: systemInterrupts,
 
-		KeepWithoutReader: func() { signal.Ignore(syscall.SIGPIPE) },
+		IgnoreSIGPIPE: func() { signal.Ignore(syscall.SIGPIPE) },
 	}
 }
 

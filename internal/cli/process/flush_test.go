@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// TestStopsWithoutReader verifies that a signal stops a tool even if its output is not being read, as with a pager.
-func TestStopsWithoutReader(t *testing.T) {
+// TestToolStopsOnBrokenPipe verifies that a signal stops a tool even if its output is not being read, as with a pager.
+func TestToolStopsOnBrokenPipe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := &Env{Stdout: io.Discard, Stderr: io.Discard}
 		reader, writer := io.Pipe()

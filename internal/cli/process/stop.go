@@ -45,15 +45,15 @@ func (e *Env) UntilStopped() context.Context {
 	if e.stopping == nil {
 		return context.Background()
 	}
-	if e.stopping.mode.Swap(stopsGracefully) != stopsGracefully && e.KeepWithoutReader != nil {
-		e.KeepWithoutReader()
+	if e.stopping.mode.Swap(stopsGracefully) != stopsGracefully && e.IgnoreSIGPIPE != nil {
+		e.IgnoreSIGPIPE()
 	}
 	return e.stopping.requested
 }
 
-// UntilCut returns a context that is canceled one grace period after that of UntilStopped. It is for work that should
+// UntilGraceExpires returns a context that is canceled one grace period after that of UntilStopped. It is for work that should
 // complete during shutdown.
-func (e *Env) UntilCut() context.Context {
+func (e *Env) UntilGraceExpires() context.Context {
 	if e.stopping == nil {
 		return context.Background()
 	}

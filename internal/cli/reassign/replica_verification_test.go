@@ -52,7 +52,7 @@ func written(t *testing.T, values ...string) []byte {
 	return fetched[admin.TopicPartition{Topic: "t", Partition: 0}][0].records
 }
 
-func TestAgree(t *testing.T) {
+func TestReplicaComparison(t *testing.T) {
 	three, changed := written(t, "a", "b", "c"), written(t, "a", "x", "c")
 	for _, c := range []struct {
 		name     string

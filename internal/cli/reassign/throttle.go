@@ -14,11 +14,11 @@ import (
 
 // The configs that throttle replication (KIP-73, KIP-113).
 const (
-	leaderThrottle           = "leader.replication.throttled.rate"
-	followerThrottle         = "follower.replication.throttled.rate"
-	dirsThrottle             = "replica.alter.log.dirs.io.max.bytes.per.second"
-	leaderThrottledCopies    = "leader.replication.throttled.replicas"
-	followersThrottledCopies = "follower.replication.throttled.replicas"
+	leaderThrottle            = "leader.replication.throttled.rate"
+	followerThrottle          = "follower.replication.throttled.rate"
+	dirsThrottle              = "replica.alter.log.dirs.io.max.bytes.per.second"
+	leaderThrottledReplicas   = "leader.replication.throttled.replicas"
+	followerThrottledReplicas = "follower.replication.throttled.replicas"
 )
 
 // configChange sets a config key, or deletes it if the value is nil.
@@ -85,7 +85,7 @@ func (t *reassignTool) clearThrottles(m *moves) error {
 	topics := m.topics()
 	t.env.Outf("Clearing topic-level throttles on topic%s %s\n", plural(len(topics)), strings.Join(topics, ","))
 	return changeConfigs(t.admin, kmsg.ConfigResourceTypeTopic, topics, func(string) []configChange {
-		return []configChange{{key: leaderThrottledCopies}, {key: followersThrottledCopies}}
+		return []configChange{{key: leaderThrottledReplicas}, {key: followerThrottledReplicas}}
 	})
 }
 
@@ -170,7 +170,7 @@ func (t *reassignTool) throttleBetween(routes map[admin.TopicPartition]route, by
 	}
 	err := changeConfigs(t.admin, kmsg.ConfigResourceTypeTopic, sortedCompact(topics), func(topic string) []configChange {
 		from, to := strings.Join(sortedCompact(leaders[topic]), ","), strings.Join(sortedCompact(followers[topic]), ",")
-		return []configChange{{leaderThrottledCopies, &from}, {followersThrottledCopies, &to}}
+		return []configChange{{leaderThrottledReplicas, &from}, {followerThrottledReplicas, &to}}
 	})
 	if err != nil {
 		return err

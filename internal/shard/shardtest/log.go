@@ -101,7 +101,7 @@ func (l *Log) Read(from int64, fn func(offset int64, r shard.Record) error) (int
 	return int64(len(records)), nil
 }
 
-// DeleteBefore implements shard.Shortener.
+// DeleteBefore implements shard.PrefixDeleter.
 func (l *Log) DeleteBefore(epoch int32, offset int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -27,23 +27,23 @@ func HashImage(i *metadata.Image) [32]byte {
 	return sha256.Sum256(b)
 }
 
-// ErrLaterBeginning means that the beginning of the log only exists as a snapshot, as in the
+// ErrStartsAtSnapshot means that the beginning of the log only exists as a snapshot, as in the
 // copy of a node that became an observer.
-var ErrLaterBeginning = errors.New("the metadata log does not start at offset 0")
+var ErrStartsAtSnapshot = errors.New("the metadata log does not start at offset 0")
 
 // Metadata adds the content of the metadata log in dataDir to the history: the images of its
 // snapshots, and those that result from replaying the log. With states, it also adds every
 // version of every partition and the topics' IDs. If the log does not start at offset 0, it is
-// replayed from a snapshot without adding states, and the error is ErrLaterBeginning.
+// replayed from a snapshot without adding states, and the error is ErrStartsAtSnapshot.
 func Metadata(h *history.History, files vfs.FS, dataDir string, node int32, states bool) error {
 	dir := path.Join(dataDir, metadata.ClusterMetadataTopic+"-0")
 	snaps, err := snapshots(files, dir)
 	if err != nil {
 		return err
 	}
-	r := &replaying{h: h, node: node, how: "replayed", states: states}
+	r := &replayer{h: h, node: node, how: "replayed", states: states}
 	for _, s := range snaps {
-		r.see(s, "from a snapshot")
+		r.record(s, "from a snapshot")
 	}
 	b, err := readLog(files, dir)
 	if err != nil {
@@ -53,7 +53,7 @@ func Metadata(h *history.History, files vfs.FS, dataDir string, node int32, stat
 		return err
 	}
 	if r.later {
-		return fmt.Errorf("node %d, %w", node, ErrLaterBeginning)
+		return fmt.Errorf("node %d, %w", node, ErrStartsAtSnapshot)
 	}
 	if states && r.image != nil {
 		h.TopicIDs = map[string]string{}
@@ -64,8 +64,8 @@ func Metadata(h *history.History, files vfs.FS, dataDir string, node int32, stat
 	return nil
 }
 
-// replaying is the state of a replay.
-type replaying struct {
+// replayer is the state of a replay.
+type replayer struct {
 	h      *history.History
 	node   int32
 	image  *metadata.Image // nil before the first batch
@@ -74,17 +74,17 @@ type replaying struct {
 	later  bool // the log does not start at 0
 }
 
-func (r *replaying) see(i *metadata.Image, how string) {
+func (r *replayer) record(i *metadata.Image, how string) {
 	r.h.Metadata = append(r.h.Metadata, history.Metadata{Node: r.node, How: how, EndOffset: i.EndOffset(), Hash: HashImage(i)})
 }
 
-func (r *replaying) batch(snaps []*metadata.Image, header batch.Header, raw []byte) error {
+func (r *replayer) batch(snaps []*metadata.Image, header batch.Header, raw []byte) error {
 	if r.image == nil {
 		if r.later = header.BaseOffset != 0; r.later {
 			r.how, r.states = "replayed from a snapshot", false
 		}
-		if r.image = beginning(snaps, header.BaseOffset); r.image == nil {
-			return fmt.Errorf("node %d, %w: %d", r.node, ErrLaterBeginning, header.BaseOffset)
+		if r.image = initialImage(snaps, header.BaseOffset); r.image == nil {
+			return fmt.Errorf("node %d, %w: %d", r.node, ErrStartsAtSnapshot, header.BaseOffset)
 		}
 	}
 	if header.BaseOffset < r.image.EndOffset() {
@@ -99,7 +99,7 @@ func (r *replaying) batch(snaps []*metadata.Image, header batch.Header, raw []by
 		return fmt.Errorf("node %d, metadata at %d: %w", r.node, header.BaseOffset, err)
 	}
 	r.image = next
-	r.see(next, r.how)
+	r.record(next, r.how)
 	if r.states {
 		forget(r.h, delta.DeletedTopics)
 		r.h.States = append(r.h.States, statesOf(next, delta)...)

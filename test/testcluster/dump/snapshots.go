@@ -53,8 +53,8 @@ func snapshotImage(b []byte, end int64, epoch int32) (*metadata.Image, error) {
 	return image, err
 }
 
-// beginning returns the image from which a log that starts at offset base is replayed.
-func beginning(all []*metadata.Image, base int64) *metadata.Image {
+// initialImage returns the image from which a log that starts at offset base is replayed.
+func initialImage(all []*metadata.Image, base int64) *metadata.Image {
 	if base == 0 {
 		return metadata.Empty()
 	}

@@ -132,9 +132,9 @@ func repeated(h *History) int {
 	return n
 }
 
-// risen counts start offsets and complete reads of partitions whose start has moved. In other partitions the start
+// countAdvancedStarts counts start offsets and complete reads of partitions whose start has moved. In other partitions the start
 // offset is 0 and cannot decrease.
-func risen(h *History) int {
+func countAdvancedStarts(h *History) int {
 	moved := map[Partition]bool{}
 	for _, d := range h.Deletes {
 		if d.Outcome == OK && d.Before > 0 {

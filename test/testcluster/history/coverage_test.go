@@ -18,8 +18,8 @@ func TestEmptyHistoryHasNoObservations(t *testing.T) {
 	}
 }
 
-// TestJudged verifies that an observation is counted only if it could violate the invariant.
-func TestJudged(t *testing.T) {
+// TestExamined verifies that an observation is counted only if it could violate the invariant.
+func TestExamined(t *testing.T) {
 	for id, want := range map[string]int{
 		"I1": 3, "I2": 14, "I3": 5, "I4": 2, "I5": 3, "I6": 2, "I7": 4, "I8": 2, "I12": 1, "I15": 4, "I16": 11,
 		"I17": 4, "I18": 2, "I19": 2, "I20": 0, "I21": 0, "I24": 1, "I25": 2,

@@ -170,7 +170,7 @@ type History struct {
 	TopicIDs   map[string]string // topics that exist at the end, according to the metadata
 	Healed     time.Duration     // when the last fault ended; 0 if unknown
 	Waits      []Wait
-	Lines      []Line // lines selected by Suspicious
+	Lines      []Line // lines selected by IndicatesBug
 	Samples    []Sample
 	MemoryCap  int64 // in bytes; 0 for no limit
 }

@@ -2,9 +2,9 @@ package history
 
 import "strings"
 
-// Suspicious reports whether a line of a node's log indicates a bug, rather than an injected
+// IndicatesBug reports whether a line of a node's log indicates a bug, rather than an injected
 // fault.
-func Suspicious(line string) bool {
+func IndicatesBug(line string) bool {
 	for _, word := range []string{"panic:", "BUG:", "DATA RACE", "fatal error:", "all goroutines are asleep"} {
 		if strings.Contains(line, word) {
 			return true
@@ -28,7 +28,7 @@ const (
 func Hygiene(h *History) []string {
 	var f found
 	for _, l := range h.Lines {
-		if Suspicious(l.Text) {
+		if IndicatesBug(l.Text) {
 			f.add("node %d wrote: %s", l.Node, l.Text)
 		}
 	}
@@ -52,14 +52,14 @@ func Hygiene(h *History) []string {
 			baseline[s.Node] = s
 			continue
 		}
-		if grown(before.Goroutines, s.Goroutines, spareGoroutines+share) {
+		if exceedsGrowth(before.Goroutines, s.Goroutines, spareGoroutines+share) {
 			f.add("node %d had %d goroutines at %v and %d at %v", s.Node, before.Goroutines, before.At, s.Goroutines, s.At)
 		}
-		if grown(before.Files, s.Files, spareFiles+share) {
+		if exceedsGrowth(before.Files, s.Files, spareFiles+share) {
 			f.add("node %d had %d descriptors open at %v and %d at %v", s.Node, before.Files, before.At, s.Files, s.At)
 		}
 	}
 	return f
 }
 
-func grown(before, now, spare int) bool { return now > before+before*growthPercent/100+spare }
+func exceedsGrowth(before, now, spare int) bool { return now > before+before*growthPercent/100+spare }

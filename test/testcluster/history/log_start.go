@@ -41,8 +41,8 @@ func runningMax(s []observation) {
 	}
 }
 
-// gone returns the offsets up to which records may have been deleted intentionally.
-func (h *History) gone() map[Partition]int64 {
+// deletableOffsets returns the offsets up to which records may have been deleted intentionally.
+func (h *History) deletableOffsets() map[Partition]int64 {
 	all := map[Partition]int64{}
 	for _, d := range h.Deletes {
 		if d.Outcome != Failed {

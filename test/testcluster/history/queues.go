@@ -61,7 +61,7 @@ func (h *History) settled() map[queue]map[int64]settled {
 // Skipped checks I29: a share group passes a record only after a member has accepted or rejected it.
 func Skipped(h *History) []string {
 	var f found
-	all, gone := h.settled(), h.gone()
+	all, gone := h.settled(), h.deletableOffsets()
 	next := map[queue]int64{} // first offset that has not been examined
 	for _, s := range h.QueueStarts {
 		q := queue{s.Partition, s.Group}

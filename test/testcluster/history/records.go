@@ -30,7 +30,7 @@ func (h *History) finalRead() map[place]string {
 // Durability checks I1: every acknowledged record is found at its offset at the end, unless it was deleted.
 func Durability(h *History) []string {
 	var f found
-	final, gone := h.finalRead(), h.gone()
+	final, gone := h.finalRead(), h.deletableOffsets()
 	for _, p := range h.Produces {
 		if p.Outcome != OK || p.Offset < gone[p.Partition] {
 			continue
@@ -78,8 +78,8 @@ func Identity(h *History) []string {
 	return f
 }
 
-// Invention checks I3: every record that is read was sent to this partition.
-func Invention(h *History) []string {
+// PhantomRecords checks I3: every record that is read was sent to this partition.
+func PhantomRecords(h *History) []string {
 	var f found
 	sent := map[string]Partition{}
 	for _, p := range h.Produces {
@@ -218,7 +218,7 @@ func Order(h *History) []string {
 // ReadThenLost checks I8: a record that somebody has read is never lost.
 func ReadThenLost(h *History) []string {
 	var f found
-	final, gone := h.finalRead(), h.gone()
+	final, gone := h.finalRead(), h.deletableOffsets()
 	for _, p := range h.Polls {
 		if p.Offset < gone[p.Partition] {
 			continue

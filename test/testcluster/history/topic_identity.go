@@ -5,15 +5,15 @@ import (
 	"strings"
 )
 
-// lifeMark separates a topic's name from the number of its incarnation.
-const lifeMark = "#"
+// incarnationSeparator separates a topic's name from the number of its incarnation.
+const incarnationSeparator = "#"
 
 // Life returns the name that an incarnation of a topic has in a history.
-func Life(topic, life string) string { return topic + lifeMark + life }
+func Life(topic, life string) string { return topic + incarnationSeparator + life }
 
 // nameOf returns the topic's real name.
 func nameOf(topic string) string {
-	name, _, _ := strings.Cut(topic, lifeMark)
+	name, _, _ := strings.Cut(topic, incarnationSeparator)
 	return name
 }
 

@@ -22,7 +22,7 @@ func Watermark(h *History) []string {
 			f.add("the end of %v was %d at %v, after %d had been seen", e.Partition, e.Offset, e.Invoked, least)
 		}
 	}
-	gone := h.gone()
+	gone := h.deletableOffsets()
 	for _, o := range h.OutOfRanges {
 		if o.Offset < gone[o.Partition] {
 			continue

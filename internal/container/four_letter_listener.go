@@ -1,0 +1,149 @@
+package container
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// fourLetterTimeout is the timeout for the first byte of a connection, and for writing a response.
+const fourLetterTimeout = 10 * time.Second
+
+// maxIdleConns limits the connections that have not sent anything yet.
+const maxIdleConns = 256
+
+// fourLetterListener accepts Kafka connections and handles ZooKeeper's four-letter commands itself. The first byte
+// distinguishes them: a Kafka request starts with its length, which would exceed a gigabyte if that byte were a letter.
+type fourLetterListener struct {
+	net.Listener
+	respond func(word string) string
+
+	accepted chan net.Conn
+	failed   chan error // capacity 1
+	done     chan struct{}
+	silent   chan struct{} // one entry per connection that is being examined
+	running  sync.WaitGroup
+	closing  sync.Once
+}
+
+func newFourLetterListener(l net.Listener, respond func(string) string) *fourLetterListener {
+	w := &fourLetterListener{
+		Listener: l, respond: respond, accepted: make(chan net.Conn), failed: make(chan error, 1),
+		done: make(chan struct{}), silent: make(chan struct{}, maxIdleConns),
+	}
+	w.running.Go(w.runAccept)
+	return w
+}
+
+// Accept returns the next connection that uses Kafka's protocol.
+func (w *fourLetterListener) Accept() (net.Conn, error) {
+	select {
+	case c := <-w.accepted:
+		return c, nil
+	case err := <-w.failed:
+		w.failed <- err // for the next call
+		return nil, err
+	}
+}
+
+// Close stops accepting, without waiting for connections.
+func (w *fourLetterListener) Close() error {
+	err := w.Listener.Close()
+	w.closing.Do(func() { close(w.done) })
+	w.running.Wait()
+	return err
+}
+
+func (w *fourLetterListener) runAccept() {
+	for {
+		c, err := w.Listener.Accept()
+		if err != nil {
+			w.failed <- err
+			return
+		}
+		select {
+		case w.silent <- struct{}{}:
+			w.running.Go(func() { w.runDispatch(c) })
+		default:
+			c.Close()
+		}
+	}
+}
+
+// runDispatch dispatches a connection based on its first byte.
+func (w *fourLetterListener) runDispatch(c net.Conn) {
+	defer func() { <-w.silent }()
+	ended := make(chan struct{})
+	defer close(ended)
+	go func() { // exits when runDispatch returns
+		select {
+		case <-w.done:
+			c.SetReadDeadline(time.Unix(1, 0))
+		case <-ended:
+		}
+	}()
+	c.SetReadDeadline(time.Now().Add(fourLetterTimeout))
+	first, err := peek(c)
+	if err != nil {
+		c.Close()
+		return
+	}
+	if first >= 'a' && first <= 'z' {
+		w.serveCommand(c)
+		return
+	}
+	c.SetReadDeadline(time.Time{})
+	select {
+	case w.accepted <- c:
+	case <-w.done:
+		c.Close()
+	}
+}
+
+// serveCommand responds to a four-letter command and closes the connection, like ZooKeeper.
+func (w *fourLetterListener) serveCommand(c net.Conn) {
+	defer c.Close()
+	var word [4]byte
+	if _, err := io.ReadFull(c, word[:]); err != nil {
+		return
+	}
+	c.SetWriteDeadline(time.Now().Add(fourLetterTimeout))
+	_, _ = io.WriteString(c, w.respond(string(word[:]))) // the client may have disconnected
+	if tcp, ok := c.(*net.TCPConn); ok && tcp.CloseWrite() == nil {
+		const newline = 64 // drain trailing input, which would otherwise reset the connection and lose the response
+		_, _ = io.CopyN(io.Discard, c, newline)
+	}
+}
+
+// peek returns the first byte from a connection without consuming it, so that the server can
+// read it again.
+func peek(c net.Conn) (byte, error) {
+	tcp, ok := c.(*net.TCPConn)
+	if !ok {
+		return 0, fmt.Errorf("BUG: listener %s is not TCP", c.LocalAddr())
+	}
+	raw, err := tcp.SyscallConn()
+	if err != nil {
+		return 0, err
+	}
+	var first [1]byte
+	var n int
+	var failed error
+	err = raw.Read(func(fd uintptr) bool {
+		n, _, failed = unix.Recvfrom(int(fd), first[:], unix.MSG_PEEK)
+		return failed != unix.EAGAIN && failed != unix.EINTR
+	})
+	switch {
+	case err != nil:
+		return 0, err
+	case failed != nil:
+		return 0, failed
+	case n == 0:
+		return 0, io.EOF
+	}
+	return first[0], nil
+}

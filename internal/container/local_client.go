@@ -1,0 +1,79 @@
+package container
+
+import (
+	"errors"
+	"os"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/config"
+)
+
+// localClient returns the bootstrap address and a new client properties file with which a tool in the container can
+// connect to its broker. It uses the inter-broker listener, which is reachable from any broker, and the broker's own
+// credentials.
+func (c *container) localClient() (bootstrap, file string, err error) {
+	name, bootstrap := localListener(c.properties)
+	f, err := os.CreateTemp("", "client-*.properties") // readable by its owner only
+	if err != nil {
+		return "", "", err
+	}
+	if err := errors.Join(writeProperties(f, clientOf(c.properties, name)), f.Close()); err != nil {
+		return "", "", errors.Join(err, os.Remove(f.Name()))
+	}
+	return bootstrap, f.Name(), nil
+}
+
+// localListener returns the lower-case name and the address of the inter-broker listener.
+func localListener(p map[string]string) (name, address string) {
+	list := p["advertised.listeners"]
+	if list == "" {
+		list = p["listeners"]
+	}
+	protocols := map[string]string{}
+	for _, l := range protocolsOf(p) {
+		protocols[l.name] = l.protocol
+	}
+	for _, l := range config.SplitList(list) {
+		n, at, _ := strings.Cut(strings.TrimSpace(l), "://")
+		n = strings.ToLower(n)
+		if isOneOf(n, p["controller.listener.names"]) {
+			continue
+		}
+		interBroker := strings.EqualFold(n, p["inter.broker.listener.name"]) ||
+			p["inter.broker.listener.name"] == "" && strings.EqualFold(protocols[n], p["security.inter.broker.protocol"])
+		if address == "" || interBroker {
+			name, address = n, at
+		}
+	}
+	if strings.HasPrefix(address, ":") || strings.HasPrefix(address, "0.0.0.0:") {
+		address = "localhost" + address[strings.LastIndexByte(address, ':'):]
+	}
+	return name, address
+}
+
+// clientOf returns the settings of a client that connects to a listener as this broker.
+func clientOf(p map[string]string, listener string) map[string]string {
+	client := map[string]string{}
+	prefix := "listener.name." + listener + "."
+	for key, value := range p {
+		if strings.HasPrefix(key, "ssl.") && client[key] == "" || strings.HasPrefix(key, "config.providers") {
+			client[key] = value
+		}
+		if own, ok := strings.CutPrefix(key, prefix); ok && strings.HasPrefix(own, "ssl.") {
+			client[own] = value
+		}
+	}
+	// The certificate may not cover the host name that is used here.
+	client["ssl.endpoint.identification.algorithm"] = ""
+	for _, l := range protocolsOf(p) {
+		if l.name == listener {
+			client["security.protocol"] = l.protocol
+		}
+	}
+	if strings.HasPrefix(client["security.protocol"], "SASL_") {
+		mechanism := p["sasl.mechanism.inter.broker.protocol"]
+		client["sasl.mechanism"] = mechanism
+		client["sasl.jaas.config"] = p[prefix+strings.ToLower(mechanism)+".sasl.jaas.config"]
+	}
+	return client
+}

@@ -1,0 +1,49 @@
+package container
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logdir"
+	"github.com/brolga-io/brolga/internal/vfs"
+)
+
+// storedIdentity is the identity in formatted data directories.
+type storedIdentity struct {
+	clusterID    string
+	nodeID       int
+	allFormatted bool // all directories are formatted
+}
+
+// readStoredIdentity reads the identity of a server's data directories.
+func readStoredIdentity(p map[string]string) (s storedIdentity, err error) {
+	if err := logdir.CheckNotKafka(vfs.OS, append(dirsOf(p), config.SplitList(p["metadata.log.dir"])...)); err != nil {
+		return s, err
+	}
+	s.allFormatted = true
+	for _, dir := range dirsOf(p) {
+		meta, err := logdir.ReadMetaProperties(vfs.OS, dir)
+		switch {
+		case errors.Is(err, logdir.ErrNotFormatted):
+			s.allFormatted = false
+			if holds, _ := logdir.HoldsLogs(vfs.OS, dir); holds { // the server reports a directory that cannot be read
+				return s, fmt.Errorf("The data directory %s contains logs, but its meta.properties is missing; restore that file or start with "+
+					"an empty directory", dir)
+			}
+		case err != nil:
+			return s, err
+		default:
+			s.clusterID, s.nodeID = meta.ClusterID, int(meta.NodeID)
+		}
+	}
+	return s, nil
+}
+
+// dirsOf returns the data directories.
+func dirsOf(p map[string]string) []string {
+	if dirs := config.SplitList(p["log.dirs"]); len(dirs) > 0 {
+		return dirs
+	}
+	return config.SplitList(p["log.dir"])
+}

@@ -1,0 +1,168 @@
+package controller
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// newLargeFixture returns a cluster of three brokers with more partitions than fit in a batch.
+func newLargeFixture(t *testing.T, batchRecords int) *partitionFixture {
+	l := newPartitionFixture(t, []int32{1, 2, 3}, "min.insync.replicas", "2")
+	l.create("many", 40, 3)
+	l.limitBatches(batchRecords)
+	return l
+}
+
+// limitBatches limits the size of batches for longer operations.
+func (f *fixture) limitBatches(records int) {
+	f.t.Helper()
+	_, err := decide(f.c, func(d *decision) (int, error) {
+		d.batchRecords = records
+		return 0, nil
+	})
+	if err != nil {
+		f.t.Fatal(err)
+	}
+}
+
+// states formats all partitions.
+func (f *fixture) states() string {
+	var all []string
+	for t := range f.image().Topics() {
+		for id, p := range t.Partitions() {
+			all = append(all, fmt.Sprintf("%s-%d %v %s", t.Name, id, p.Replicas, partitionState(p)))
+		}
+	}
+	return strings.Join(all, "\n")
+}
+
+// An operation that spans several batches has the same result as in a single batch.
+func TestOperationSpansBatches(t *testing.T) {
+	const small, large = 4, 10_000
+	stop := func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true }
+	for name, do := range map[string]func(l *partitionFixture){
+		"silent":           func(l *partitionFixture) { time.Sleep(5 * time.Second) },
+		"requests fencing": func(l *partitionFixture) { l.fence(1) },
+		"shuts down":       func(l *partitionFixture) { l.heartbeat(1, l.epochs[1], stop) },
+		"restarts intact":  func(l *partitionFixture) { l.restart(1, true) },
+		"restarts and not": func(l *partitionFixture) { l.restart(1, false) },
+		"is unregistered":  func(l *partitionFixture) { l.unregister(1) },
+		"all expire, one returns": func(l *partitionFixture) {
+			time.Sleep(5 * time.Second)
+			for _, id := range []int32{3, 1} {
+				l.heartbeat(id, l.epochs[id])
+				synctest.Wait()
+			}
+		},
+		"loses its directory": func(l *partitionFixture) {
+			for range 12 {
+				l.heartbeat(1, l.epochs[1], func(r *wire.BrokerHeartbeatRequest) { r.OfflineLogDirs = []wire.UUID{{2, 1}} })
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var ends [2]string
+			for i, limit := range []int{small, large} {
+				synctest.Test(t, func(t *testing.T) {
+					l := newLargeFixture(t, limit)
+					before := len(l.log.Batches())
+					do(l)
+					synctest.Wait()
+					ends[i] = l.states()
+					batches := l.log.Batches()[before:]
+					for _, b := range batches {
+						if len(b) > limit+1 { // plus the broker's own record
+							t.Errorf("a batch of %d records, at most %d", len(b), limit)
+						}
+					}
+					if limit == small && len(batches) < 3 {
+						t.Errorf("only %d batches", len(batches))
+					}
+					l.check()
+				})
+			}
+			if ends[0] != ends[1] {
+				t.Errorf("in small batches:\n%s\nin one batch:\n%s", ends[0], ends[1])
+			}
+		})
+	}
+}
+
+// A broker with many leaderships may exit only after all of them have been moved.
+func TestLargeShutdown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLargeFixture(t, 4)
+		stop := func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true }
+		if resp := l.heartbeat(1, l.epochs[1], stop); resp.ShouldShutDown || resp.IsFenced {
+			t.Fatalf("%+v", resp)
+		}
+		synctest.Wait()
+		if resp := l.heartbeat(1, l.epochs[1], stop); resp.ShouldShutDown {
+			t.Fatalf("before the others have seen it: %+v", resp)
+		}
+		l.heartbeat(2, l.epochs[2])
+		l.heartbeat(3, l.epochs[3])
+		synctest.Wait()
+		resp := l.heartbeat(1, l.epochs[1], stop)
+		if !resp.ShouldShutDown {
+			t.Fatalf("%+v", resp)
+		}
+		for id := range l.image().TopicByName("many").Partitions() {
+			if p := l.image().TopicByName("many").Partition(id); p.Leader == 1 || len(p.ISR) != 2 {
+				t.Fatalf("partition %d: %s", id, partitionState(p))
+			}
+		}
+	})
+}
+
+// A new controller completes the previous controller's unfinished operation.
+func TestBatchedOperationResumesAfterFailover(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLargeFixture(t, 4)
+		time.Sleep(4 * time.Second) // no broker sends heartbeats
+		synctest.Wait()
+		l.log.Hold()
+		go func() {
+			req := &wire.BrokerHeartbeatRequest{BrokerId: 3, BrokerEpoch: l.epochs[3], CurrentMetadataOffset: l.log.End()}
+			_, _ = l.c.BrokerHeartbeat(Caller{}, req)
+		}()
+		synctest.Wait() // its first batch is not committed yet
+		l.c.Resign()
+		l.log.Release()
+		l.c.Lead(2)
+		<-l.active
+		synctest.Wait()
+		// Only the broker that was fenced last can lead all partitions.
+		for id, p := range l.image().TopicByName("many").Partitions() {
+			if p.Leader != 3 {
+				t.Errorf("partition %d: %s", id, partitionState(p))
+			}
+		}
+	})
+}
+
+// An operation is retried if the log is temporarily overloaded.
+func TestBatchedOperationIsRetriedWhenOverloaded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLargeFixture(t, 4)
+		l.log.FailAppends(shard.ErrOverloaded)
+		time.Sleep(4 * time.Second)
+		if got := l.state(); !strings.HasPrefix(got, "leader 1 epoch 0") {
+			t.Fatal(got)
+		}
+		l.log.FailAppends(nil)
+		time.Sleep(time.Second)
+		synctest.Wait()
+		for b := range l.image().Brokers() {
+			if !b.Fenced {
+				t.Errorf("broker %d is not fenced", b.ID)
+			}
+		}
+	})
+}

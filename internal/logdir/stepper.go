@@ -1,0 +1,59 @@
+package logdir
+
+import "github.com/brolga-io/brolga/internal/commitlog"
+
+// steps holds the state of the background work when the owner drives it (Config.Stepped). Otherwise the goroutines keep
+// this state in local variables.
+type steps struct {
+	housekeeper housekeeper
+	lastFlushMs int64
+	worker      *commitlog.Compactor
+}
+
+// StepFlusher runs one tick of the flusher.
+func (d *Dirs) StepFlusher() {
+	d.syncEach(d.drainRolled())
+	d.steps.lastFlushMs = d.flushDue(d.steps.lastFlushMs)
+}
+
+// StepHousekeeper runs one pass of the housekeeper. It also creates the directories of new partitions.
+func (d *Dirs) StepHousekeeper() {
+	for d.createNextDir() {
+	}
+	d.steps.housekeeper.pass(d.now())
+}
+
+// StepCleaner compacts every log that needs it.
+func (d *Dirs) StepCleaner() {
+	c := d.cleaners
+	if c == nil {
+		return
+	}
+	if d.steps.worker == nil {
+		d.steps.worker = c.newWorker()
+	}
+	for c.cleanDirtiest(d.steps.worker) {
+	}
+}
+
+// StepCommits runs one round of the syncs requested with SyncSoon.
+func (d *Dirs) StepCommits() {
+	for _, dd := range d.dirs {
+		if round := dd.commits.drain(nil); len(round) > 0 {
+			d.commit(dd, round)
+		}
+	}
+}
+
+// CommitsWaiting reports whether any syncs are waiting for StepCommits.
+func (d *Dirs) CommitsWaiting() bool {
+	for _, dd := range d.dirs {
+		dd.commits.mu.Lock()
+		n := len(dd.commits.next)
+		dd.commits.mu.Unlock()
+		if n > 0 {
+			return true
+		}
+	}
+	return false
+}

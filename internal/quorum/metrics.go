@@ -1,0 +1,96 @@
+package quorum
+
+import (
+	"time"
+
+	"go.etcd.io/raft/v3"
+)
+
+// maxProposals limits the entries in flight whose latency is measured.
+const maxProposals = 1024
+
+// proposal is an entry of this leader that is not committed yet.
+type proposal struct {
+	index uint64
+	began time.Time
+}
+
+// metricsState holds the state needed to compute the quorum metrics.
+type metricsState struct {
+	proposals     []proposal // oldest first
+	electionBegan time.Time  // zero unless an election is running
+	counted       int32      // the newest epoch whose leader was counted
+
+	leaderlessLogged time.Time            // time of the last warning about a missing leader
+	unreachable      map[uint64]time.Time // when a controller was last unreachable, by raft ID
+}
+
+func (q *Quorum) noteProposalLocked(index uint64) {
+	if len(q.stats.proposals) < maxProposals {
+		q.stats.proposals = append(q.stats.proposals, proposal{index, q.opts.Clock.Now()})
+	}
+}
+
+// noteCommitLocked records the commit latency of newly committed proposals.
+func (q *Quorum) noteCommitLocked() {
+	done := 0
+	var now time.Time
+	for _, p := range q.stats.proposals {
+		if p.index > q.applied {
+			break
+		}
+		if done == 0 {
+			now = q.opts.Clock.Now()
+		}
+		q.opts.Metrics.Commits.Observe(now, now.Sub(p.began))
+		done++
+	}
+	q.stats.proposals = append(q.stats.proposals[:0], q.stats.proposals[done:]...)
+}
+
+// noteStateLocked measures election latency, from the loss of the leader or the start of a candidacy until a leader is
+// known.
+func (q *Quorum) noteStateLocked() {
+	if q.state != raft.StateLeader {
+		q.stats.proposals = q.stats.proposals[:0]
+	}
+	began := &q.stats.electionBegan
+	switch {
+	case q.lead == 0 && began.IsZero():
+		*began = q.opts.Clock.Now()
+	case q.lead != 0 && !began.IsZero():
+		now := q.opts.Clock.Now()
+		q.opts.Metrics.Elections.Observe(now, now.Sub(*began))
+		*began = time.Time{}
+	}
+	if q.lead != 0 {
+		q.countLeaderLocked(q.members.name(q.lead), int32(q.hard.Term))
+	}
+}
+
+// countLeaderLocked logs and counts a new leader, once per epoch.
+func (q *Quorum) countLeaderLocked(controller string, epoch int32) {
+	if epoch > q.stats.counted {
+		q.log.Info("Metadata quorum leader elected", "controller", controller, "epoch", epoch)
+		q.stats.counted = epoch
+		q.opts.Metrics.NewLeaders.Inc()
+	}
+}
+
+// noteRecordsLocked counts records that were added to the log.
+func (q *Quorum) noteRecordsLocked(n int64) {
+	if n == 0 {
+		return
+	}
+	rate := &q.opts.Metrics.Fetched
+	if q.state == raft.StateLeader {
+		rate = &q.opts.Metrics.Appended
+	}
+	rate.Add(q.opts.Clock.Now(), float64(n))
+}
+
+// noteBusy counts the time since began as busy.
+func (q *Quorum) noteBusy(began time.Time) {
+	now := q.opts.Clock.Now()
+	q.opts.Metrics.Busy.Add(now, now.Sub(began).Seconds())
+}
