@@ -21,13 +21,13 @@ func (a *API) alterConfigs(c *Call, req *wire.AlterConfigsRequest) *wire.AlterCo
 		for _, entry := range r.Configs {
 			changes[entry.Name] = entry.Value
 		}
-		why := stores.check(r.ResourceType, r.ResourceName, changes, true)
-		if why != nil {
+		reason := stores.check(r.ResourceType, r.ResourceName, changes, true)
+		if reason != nil {
 			rejected = append(rejected, wire.AlterConfigsResponseAlterConfigsResourceResponse{
-				ErrorCode: wire.InvalidRequest, ErrorMessage: why, ResourceType: r.ResourceType, ResourceName: r.ResourceName,
+				ErrorCode: wire.InvalidRequest, ErrorMessage: reason, ResourceType: r.ResourceType, ResourceName: r.ResourceName,
 			})
 		}
-		return why == nil
+		return reason == nil
 	})
 	resp := a.alterConfigsAtController(c, req)
 	resp.Responses = append(resp.Responses, rejected...)
@@ -76,16 +76,16 @@ func (a *API) incrementalAlterConfigs(c *Call, req *wire.IncrementalAlterConfigs
 				changes[op.Name] = op.Value
 			}
 		}
-		if why := stores.check(r.ResourceType, r.ResourceName, changes, false); why != nil {
-			rejected[i] = why
+		if reason := stores.check(r.ResourceType, r.ResourceName, changes, false); reason != nil {
+			rejected[i] = reason
 		} else {
 			valid.Resources = append(valid.Resources, r)
 		}
 	}
 	resp := a.incrementalAlterAtController(c, &valid)
 	for i, r := range req.Resources {
-		if why := rejected[i]; why != nil {
-			row := alteredRow{ErrorCode: wire.InvalidRequest, ErrorMessage: why, ResourceType: r.ResourceType, ResourceName: r.ResourceName}
+		if reason := rejected[i]; reason != nil {
+			row := alteredRow{ErrorCode: wire.InvalidRequest, ErrorMessage: reason, ResourceType: r.ResourceType, ResourceName: r.ResourceName}
 			resp.Responses = slices.Insert(resp.Responses, min(i, len(resp.Responses)), row)
 		}
 	}
@@ -111,14 +111,14 @@ func (s *storeCheck) check(kind int8, name string, changes map[string]*string, r
 	for key, value := range changes {
 		sets = sets || value != nil && config.IsListenerStoreKey(key)
 	}
-	var why string
+	var reason string
 	switch own := name == strconv.Itoa(int(a.BrokerID)); {
 	case !sets, !own && c.forwarded != nil:
 		return nil
 	case !own:
-		why = fmt.Sprintf("Unexpected broker id, expected %d, but received %s", a.BrokerID, name)
+		reason = fmt.Sprintf("Unexpected broker id, expected %d, but received %s", a.BrokerID, name)
 	case s.done:
-		why = "Each resource must appear at most once."
+		reason = "Each resource must appear at most once."
 	default:
 		s.done = true
 		proposed := map[string]string{}
@@ -134,9 +134,9 @@ func (s *storeCheck) check(kind int8, name string, changes map[string]*string, r
 		if err == nil {
 			return nil
 		}
-		why = err.Error()
+		reason = err.Error()
 	}
-	return &why
+	return &reason
 }
 
 func (a *API) incrementalAlterAtController(c *Call, req *wire.IncrementalAlterConfigsRequest) *wire.IncrementalAlterConfigsResponse {

@@ -112,11 +112,11 @@ func (a *API) createCoordinatorTopic(c *Call, name string) *metadata.Topic {
 func (a *API) logNoCoordinators(resp *wire.CreateTopicsResponse) {
 	for i := range resp.Topics {
 		t := &resp.Topics[i]
-		why := ""
+		reason := ""
 		if t.ErrorCode != wire.None && t.ErrorCode != wire.TopicAlreadyExists {
-			why = errorText(t.ErrorCode, t.ErrorMessage)
+			reason = errorText(t.ErrorCode, t.ErrorMessage)
 		}
-		if last, _ := a.noCoordinators.Swap(t.Name, why); why == "" || last == why {
+		if last, _ := a.noCoordinators.Swap(t.Name, reason); reason == "" || last == reason {
 			continue
 		}
 		users, factor := "consumer groups", "offsets.topic.replication.factor"
@@ -132,7 +132,7 @@ func (a *API) logNoCoordinators(resp *wire.CreateTopicsResponse) {
 				"development.",
 				factor, a.Config().Static.Int(factor))
 		}
-		a.log.Warn(fmt.Sprintf("Failed to create %s, which %s require: %s%s", t.Name, users, why, remedy))
+		a.log.Warn(fmt.Sprintf("Failed to create %s, which %s require: %s%s", t.Name, users, reason, remedy))
 	}
 }
 

@@ -103,9 +103,9 @@ func TestRequestsAreForwarded(t *testing.T) {
 			if req.Decode(&r, h.APIVersion); r.Err() != nil || req.Topics[0].Name != "new" {
 				t.Errorf("%+v, %v", req, r.Err())
 			}
-			answer := wire.AppendResponseHeader(nil, h.APIKey, h.APIVersion, h.CorrelationID)
+			envelopeResp := wire.AppendResponseHeader(nil, h.APIKey, h.APIVersion, h.CorrelationID)
 			resp := wire.CreateTopicsResponse{Topics: []wire.CreateTopicsResponseCreatableTopicResult{{Name: "made there", NumPartitions: 4}}}
-			return &wire.EnvelopeResponse{ResponseData: appendOffset(resp.Append(answer, h.APIVersion), 4711)}, nil
+			return &wire.EnvelopeResponse{ResponseData: appendOffset(resp.Append(envelopeResp, h.APIVersion), 4711)}, nil
 		})
 		var resp wire.CreateTopicsResponse
 		b.client().roundTrip(createRequest(), 7, &resp)
@@ -117,10 +117,10 @@ func TestRequestsAreForwarded(t *testing.T) {
 
 func TestForwardingErrors(t *testing.T) {
 	for name, c := range map[string]struct {
-		answer *wire.EnvelopeResponse
-		err    error
-		want   wire.ErrorCode
-		after  time.Duration
+		envelopeResp *wire.EnvelopeResponse
+		err          error
+		want         wire.ErrorCode
+		after        time.Duration
 	}{
 		"no controller":    {nil, wire.NotController, wire.NotController, 3 * time.Second},
 		"not it":           {&wire.EnvelopeResponse{ErrorCode: wire.NotController}, nil, wire.NotController, 3 * time.Second},
@@ -130,7 +130,7 @@ func TestForwardingErrors(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				b := newDataBroker(t)
-				b.forwarding(func(*wire.EnvelopeRequest) (*wire.EnvelopeResponse, error) { return c.answer, c.err })
+				b.forwarding(func(*wire.EnvelopeRequest) (*wire.EnvelopeResponse, error) { return c.envelopeResp, c.err })
 				begin := time.Now()
 				var resp wire.CreateTopicsResponse
 				b.client().roundTrip(createRequest(), 7, &resp)

@@ -209,7 +209,7 @@ func TestInitProducerID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		c := b.client()
-		ask := func(version int16, change func(*wire.InitProducerIdRequest)) wire.InitProducerIdResponse {
+		send := func(version int16, change func(*wire.InitProducerIdRequest)) wire.InitProducerIdResponse {
 			t.Helper()
 			req := &wire.InitProducerIdRequest{}
 			req.SetDefaults()
@@ -221,23 +221,23 @@ func TestInitProducerID(t *testing.T) {
 		}
 		last := int64(-1)
 		for version := int16(0); version <= 5; version++ {
-			got := ask(version, func(*wire.InitProducerIdRequest) {})
+			got := send(version, func(*wire.InitProducerIdRequest) {})
 			if got.ErrorCode != 0 || got.ProducerId <= last || got.ProducerEpoch != 0 {
 				t.Errorf("version %d: %+v after id %d", version, got, last)
 			}
 			last = got.ProducerId
 			for id, want := range map[string]wire.ErrorCode{"": wire.InvalidRequest, "tx": wire.InvalidTransactionTimeout} {
-				got := ask(version, func(r *wire.InitProducerIdRequest) { r.TransactionalId = &id })
+				got := send(version, func(r *wire.InitProducerIdRequest) { r.TransactionalId = &id })
 				if got.ErrorCode != want || got.ProducerId != -1 || got.ProducerEpoch != -1 {
 					t.Errorf("version %d, transactional id %q: %+v", version, id, got)
 				}
 			}
 			if version >= 3 {
-				got := ask(version, func(r *wire.InitProducerIdRequest) { r.ProducerId = 5 })
+				got := send(version, func(r *wire.InitProducerIdRequest) { r.ProducerId = 5 })
 				if got.ErrorCode != wire.InvalidRequest {
 					t.Errorf("version %d, id without epoch: %+v", version, got)
 				}
-				got = ask(version, func(r *wire.InitProducerIdRequest) { r.ProducerId, r.ProducerEpoch = 5, 3 })
+				got = send(version, func(r *wire.InitProducerIdRequest) { r.ProducerId, r.ProducerEpoch = 5, 3 })
 				if got.ErrorCode != 0 || got.ProducerId == 5 {
 					t.Errorf("version %d, id and epoch: %+v, want a new id", version, got)
 				}

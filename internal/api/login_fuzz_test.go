@@ -53,22 +53,22 @@ func FuzzLoginOrder(f *testing.F) {
 		in := false
 		for i, step := range steps {
 			step %= loginSteps
-			answered := c.getsResponse(loginStep(c, step))
+			responded := c.getsResponse(loginStep(c, step))
 			switch step {
 			case handshakePlain, handshakePlainV0, handshakeScram:
 				if !in {
 					shaken = step
 				}
 			case sendPassword:
-				in = in || answered && shaken == handshakePlain
+				in = in || responded && shaken == handshakePlain
 			case sendRawPassword:
-				in = in || answered && shaken == handshakePlainV0
+				in = in || responded && shaken == handshakePlainV0
 			case sendMetadata, sendRecords:
-				if answered != in {
-					t.Fatalf("after the steps %v: logged in %v, served %v", steps[:i+1], in, answered)
+				if responded != in {
+					t.Fatalf("after the steps %v: logged in %v, served %v", steps[:i+1], in, responded)
 				}
 			}
-			if !answered {
+			if !responded {
 				return
 			}
 		}

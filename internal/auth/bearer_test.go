@@ -30,8 +30,8 @@ func TestBearerMessages(t *testing.T) {
 		"n,,\x01auth=Bearer ../../etc/passwd\x01\x01":              "",
 		"n,,\x01auth=Bearer t\x01\x01n,,\x01auth=Bearer u\x01\x01": "",
 	} {
-		who, token, err := parseBearer(message)
-		if got := who + "/" + token; (err == nil) != (want != "") || err == nil && got != want {
+		user, token, err := parseBearer(message)
+		if got := user + "/" + token; (err == nil) != (want != "") || err == nil && got != want {
 			t.Errorf("%q: %q, %v, want %q", message, got, err, want)
 		}
 	}
@@ -73,9 +73,9 @@ func FuzzBearer(f *testing.F) {
 	f.Add("n,a=x=2Cy=3D,\x01auth=bearer  t\x01host=h\x01\x01")
 	f.Add("n,,\x01auth=Bearer \x01\x01")
 	f.Fuzz(func(t *testing.T, message string) {
-		who, token, err := parseBearer(message)
-		if err == nil && (!tokenText(token) || strings.Contains(who, "\x01") || !strings.Contains(message, token)) {
-			t.Errorf("%q: %q, %q", message, who, token)
+		user, token, err := parseBearer(message)
+		if err == nil && (!tokenText(token) || strings.Contains(user, "\x01") || !strings.Contains(message, token)) {
+			t.Errorf("%q: %q, %q", message, user, token)
 		}
 	})
 }

@@ -128,11 +128,11 @@ func hasACLs(names *node[counts], name string) bool {
 // type. That requires an ALLOW that no DENY overrides.
 func (x *Index) AnyAllowed(q Request) bool {
 	r := &x.types[q.Resource]
-	mine := r.named.get(q.Principal.Name)
-	if by := precedence(choose(nil, r.anyUser.get(Wildcard).literal, &q), choose(nil, mine.get(Wildcard).literal, &q)); by != nil {
+	userRules := r.named.get(q.Principal.Name)
+	if by := precedence(choose(nil, r.anyUser.get(Wildcard).literal, &q), choose(nil, userRules.get(Wildcard).literal, &q)); by != nil {
 		return by.permission == Allow
 	}
-	return r.anyAllowed(r.anyUser, &q) || r.anyAllowed(mine, &q)
+	return r.anyAllowed(r.anyUser, &q) || r.anyAllowed(userRules, &q)
 }
 
 // anyAllowed searches the subtree at n for an ALLOW that no DENY overrides.

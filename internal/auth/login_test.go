@@ -41,15 +41,15 @@ func login(t *testing.T, s *ScramServer, mechanism, user, password string, chang
 		if change != nil {
 			token = []byte(change(step, string(token)))
 		}
-		var who string
-		if response, who, err = s.Step(token); err != nil {
+		var user string
+		if response, user, err = s.Step(token); err != nil {
 			return "", err
 		}
-		if who != "" {
+		if user != "" {
 			if rest, err := c.Step(response); rest != nil || err != nil {
 				t.Errorf("the client does not believe the server: %q, %v", rest, err)
 			}
-			return who, nil
+			return user, nil
 		}
 	}
 	t.Fatal("no end")
@@ -65,8 +65,8 @@ func TestScramRejectsInvalidExchanges(t *testing.T) {
 			return scramOf(t, mechanism, "päss", "salt"), true
 		}
 		server := func() *ScramServer { return NewScramServer(mechanism, find, UnknownUsers{Secret: []byte("secret")}) }
-		if who, err := login(t, server(), mechanism, "a,b=c", "päss", nil); who != "a,b=c" || err != nil {
-			t.Errorf("%s: %q, %v", mechanism, who, err)
+		if user, err := login(t, server(), mechanism, "a,b=c", "päss", nil); user != "a,b=c" || err != nil {
+			t.Errorf("%s: %q, %v", mechanism, user, err)
 		}
 		replace := func(at int, old, new string) func(int, string) string {
 			return func(step int, token string) string {
@@ -100,11 +100,11 @@ func TestScramRejectsInvalidExchanges(t *testing.T) {
 			}},
 			"nothing but a comma": {"a,b=c", "päss", func(int, string) string { return "," }},
 		} {
-			who, err := login(t, server(), mechanism, tc.user, tc.password, tc.change)
+			user, err := login(t, server(), mechanism, tc.user, tc.password, tc.change)
 			var errRejected *LoginError
-			if who != "" || !errors.As(err, &errRejected) ||
+			if user != "" || !errors.As(err, &errRejected) ||
 				err.Error() != "Authentication failed during authentication due to invalid credentials with SASL mechanism "+mechanism {
-				t.Errorf("%s, %s: %q, %v", mechanism, what, who, err)
+				t.Errorf("%s, %s: %q, %v", mechanism, what, user, err)
 			}
 		}
 	}
@@ -118,18 +118,18 @@ func TestScramRejectsReplayedExchange(t *testing.T) {
 		return NewScramServer(ScramSHA256, func(string) (ScramCredential, bool) { return credential, true }, UnknownUsers{})
 	}
 	var sent []string
-	if who, err := login(t, server(), ScramSHA256, "alice", "pw", func(_ int, token string) string {
+	if user, err := login(t, server(), ScramSHA256, "alice", "pw", func(_ int, token string) string {
 		sent = append(sent, token)
 		return token
-	}); who != "alice" || len(sent) != 2 {
-		t.Fatalf("%q, %v, after %q", who, err, sent)
+	}); user != "alice" || len(sent) != 2 {
+		t.Fatalf("%q, %v, after %q", user, err, sent)
 	}
 	again := server()
 	if _, _, err := again.Step([]byte(sent[0])); err != nil {
 		t.Fatal(err)
 	}
-	if _, who, err := again.Step([]byte(sent[1])); who != "" || err == nil {
-		t.Errorf("%q is logged in by a recording", who)
+	if _, user, err := again.Step([]byte(sent[1])); user != "" || err == nil {
+		t.Errorf("%q is logged in by a recording", user)
 	}
 }
 
@@ -150,7 +150,7 @@ func TestScramClientLimitsItsWork(t *testing.T) {
 // TestFakeSaltIsStable verifies that a user gets the same salt and iteration count on every attempt, whether or not
 // the user exists. Unknown users get the iteration counts of real users.
 func TestFakeSaltIsStable(t *testing.T) {
-	ask := func(user, secret string, iterations ...int) string {
+	exchange := func(user, secret string, iterations ...int) string {
 		s := NewScramServer(ScramSHA256, func(string) (ScramCredential, bool) {
 			return ScramCredential{}, false
 		}, UnknownUsers{Secret: []byte(secret), Iterations: iterations})
@@ -161,8 +161,8 @@ func TestFakeSaltIsStable(t *testing.T) {
 		_, salt, _ := strings.Cut(string(response), ",")
 		return salt
 	}
-	salt := ask("a", "1")
-	if again := ask("a", "1"); again != salt || salt == ask("b", "1") || salt == ask("a", "2") {
+	salt := exchange("a", "1")
+	if again := exchange("a", "1"); again != salt || salt == exchange("b", "1") || salt == exchange("a", "2") {
 		t.Error("salts do not depend on secret and user alone")
 	}
 	if !strings.HasSuffix(salt, ",i=4096") {
@@ -171,8 +171,8 @@ func TestFakeSaltIsStable(t *testing.T) {
 	many := 0
 	for i := range 400 {
 		user := fmt.Sprint("user", i)
-		response := ask(user, "1", 4096, 4096, 4096, 8192)
-		if response != ask(user, "1", 4096, 4096, 4096, 8192) {
+		response := exchange(user, "1", 4096, 4096, 4096, 8192)
+		if response != exchange(user, "1", 4096, 4096, 4096, 8192) {
 			t.Fatal("an unknown user gets other iterations the second time")
 		}
 		if strings.HasSuffix(response, ",i=8192") {
@@ -207,15 +207,15 @@ func FuzzLogins(f *testing.F) {
 	f.Fuzz(func(t *testing.T, first, second []byte) {
 		s := NewScramServer(ScramSHA256, func(string) (ScramCredential, bool) { return known, true }, UnknownUsers{})
 		for _, token := range [][]byte{first, second} {
-			if _, who, err := s.Step(token); who != "" || err != nil {
-				if who != "" {
-					t.Errorf("%q logged in without a password", who)
+			if _, user, err := s.Step(token); user != "" || err != nil {
+				if user != "" {
+					t.Errorf("%q logged in without a password", user)
 				}
 				break
 			}
 		}
-		if who, err := (PlainUsers{"a": {}}).Check(first); err == nil {
-			t.Errorf("%q logged in", who)
+		if user, err := (PlainUsers{"a": {}}).Check(first); err == nil {
+			t.Errorf("%q logged in", user)
 		}
 	})
 }

@@ -36,7 +36,7 @@ type Exchange struct {
 
 // Begin starts an exchange. find looks up SCRAM users in the metadata, and strangers provides fake credentials for
 // unknown users.
-func (l *Logins) Begin(mechanism string, find ScramLookup, strangers UnknownUsers) *Exchange {
+func (l *Logins) Begin(mechanism string, find ScramLookup, unknown UnknownUsers) *Exchange {
 	switch mechanism {
 	case Plain:
 		return &Exchange{plain: l.Plain}
@@ -49,7 +49,7 @@ func (l *Logins) Begin(mechanism string, find ScramLookup, strangers UnknownUser
 		}
 		c, ok := l.NodeCredentials[mechanism]
 		return c, ok && user == l.NodeUser
-	}, strangers)}
+	}, unknown)}
 }
 
 // Step processes a message from the client and returns the response. After the last step, user

@@ -71,12 +71,12 @@ type UnknownUsers struct {
 }
 
 // NewScramServer starts an exchange.
-func NewScramServer(mechanism string, find ScramLookup, strangers UnknownUsers) *ScramServer {
+func NewScramServer(mechanism string, find ScramLookup, unknown UnknownUsers) *ScramServer {
 	s := &ScramServer{mechanism: mechanism}
 	lookup := func(user string) (scram.StoredCredentials, error) {
 		c, ok := find(user)
 		s.known = ok
-		if fake := strangers.credential(mechanism, user); !ok { // computed for all users, so that both cases take equally long
+		if fake := unknown.credential(mechanism, user); !ok { // computed for all users, so that both cases take equally long
 			c = fake
 		}
 		s.credential = c

@@ -55,12 +55,12 @@ func LoadTLS(get Settings, read func(path string) ([]byte, error)) (*TLS, error)
 	case "requested":
 		t.clientAuth = tls.VerifyClientCertIfGiven
 	}
-	switch how, set := get("ssl.endpoint.identification.algorithm"); {
-	case set && how == "":
+	switch algorithm, set := get("ssl.endpoint.identification.algorithm"); {
+	case set && algorithm == "":
 		t.checkHost = false
-	case set && !strings.EqualFold(how, "https"):
+	case set && !strings.EqualFold(algorithm, "https"):
 		return nil, fmt.Errorf("Invalid value %s for configuration ssl.endpoint.identification.algorithm: expected https, or an empty "+
-			"value to disable host name verification", how)
+			"value to disable host name verification", algorithm)
 	}
 	return t, nil
 }

@@ -218,9 +218,9 @@ func TestTimestampsOutOfRangeAreRejected(t *testing.T) {
 	b := NewBuilder(o)
 	b.Append(testNow, nil, nil)
 	b.Append(math.MaxInt64, nil, nil)
-	var refused *Error
-	if _, err := Validate(b.Build(nil), shallow); !errors.As(err, &refused) || refused.Kind != InvalidTimestamp ||
-		len(refused.Records) != 1 || refused.Records[0].Index != 1 {
+	var rejected *Error
+	if _, err := Validate(b.Build(nil), shallow); !errors.As(err, &rejected) || rejected.Kind != InvalidTimestamp ||
+		len(rejected.Records) != 1 || rejected.Records[0].Index != 1 {
 		t.Errorf("50 record of a compressed batch: %v", err)
 	}
 	append1 := hour

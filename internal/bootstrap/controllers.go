@@ -102,15 +102,15 @@ func (o Options) query(address string) (quorum.PeerState, error) {
 func (o Options) checkJoin(controllers []controller, clusterID string) (err error) {
 	configured := idsOf(o.Config.Voters())
 	for _, c := range slices.Backward(controllers) {
-		switch theirs := quorum.NodeIDs(c.Members); {
+		switch peerVoters := quorum.NodeIDs(c.Members); {
 		case !c.hasLog():
 		case clusterID != "" && c.ClusterID != clusterID:
 			err = fmt.Errorf("Node %d belongs to cluster %s, but the controllers belong to another cluster: the controller at %s belongs to "+
 				"cluster %s. To join them, empty the data directories (log.dirs) and use CLUSTER_ID=%[4]s or kafka-storage format "+
 				"--cluster-id %[4]s; otherwise correct the controllers' addresses", o.Config.NodeID(), clusterID, c.address, c.ClusterID)
-		case c.Detailed && len(configured) > 0 && !slices.Equal(theirs, configured):
+		case c.Detailed && len(configured) > 0 && !slices.Equal(peerVoters, configured):
 			err = fmt.Errorf("Node %d has no metadata log and does not join the quorum at %s, which has the voters %v, "+
-				"because controller.quorum.voters lists %v. %s", o.Config.NodeID(), c.address, theirs, configured, joinAdvice)
+				"because controller.quorum.voters lists %v. %s", o.Config.NodeID(), c.address, peerVoters, configured, joinAdvice)
 		default:
 			return nil
 		}
@@ -140,7 +140,7 @@ func (o Options) awaitOwnNodeID(ctx context.Context, addresses []string) ([]cont
 // discoverClusterID queries the configured controllers for their cluster ID, and returns "" if none responds in time. It
 // keeps waiting while controllers are starting for the first time.
 func (o Options) discoverClusterID(ctx context.Context) (string, error) {
-	for heard := time.Now(); ; {
+	for lastContact := time.Now(); ; {
 		controllers := o.queryControllers(o.configuredControllers())
 		if err := o.checkJoin(controllers, ""); err != nil {
 			return "", err
@@ -151,10 +151,10 @@ func (o Options) discoverClusterID(ctx context.Context) (string, error) {
 				return c.ClusterID, nil
 			}
 			if c.ClusterID == "" {
-				heard = time.Now()
+				lastContact = time.Now()
 			}
 		}
-		if time.Since(heard) > discoveryTimeout || !sleep(ctx, discoveryBackoff) {
+		if time.Since(lastContact) > discoveryTimeout || !sleep(ctx, discoveryBackoff) {
 			return "", ctx.Err()
 		}
 	}

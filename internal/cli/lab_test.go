@@ -13,8 +13,8 @@ import (
 // labDifferences lists the lab commands whose output changed between Kafka 3.1.2, for which the lab was written, and
 // the version that brolga follows. Each entry has patterns that match both outputs, such as a script might use.
 var labDifferences = []struct {
-	name, why string
-	both      []string
+	name, reason string
+	both         []string
 }{
 	{"c1-topics-alone", "the options of 3.1.2", []string{`^Create, delete, describe, or change a topic\.$`,
 		`^--bootstrap-server <String: server to +REQUIRED`, `^--replication-factor <Integer:`}},
@@ -69,7 +69,7 @@ func TestLabOfOldVersion(t *testing.T) {
 		case !listed && before != now:
 			t.Errorf("%s differs and is not listed:\n%s", e.Name(), lineDiff(before, now))
 		case listed && before == now:
-			t.Errorf("%s is listed (%s) and does not differ", e.Name(), labDifferences[i].why)
+			t.Errorf("%s is listed (%s) and does not differ", e.Name(), labDifferences[i].reason)
 		}
 		if !listed {
 			continue

@@ -13,8 +13,8 @@ func TestCheckpointsWhileALogLoads(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var asked sync.WaitGroup
-		asked.Go(func() {
+		var callers sync.WaitGroup
+		callers.Go(func() {
 			for range 100 {
 				l.Checkpoints()
 			}
@@ -22,7 +22,7 @@ func TestCheckpointsWhileALogLoads(t *testing.T) {
 		if err := l.Load(); err != nil {
 			t.Error(err)
 		}
-		asked.Wait()
+		callers.Wait()
 		if _, start, needed := l.Checkpoints(); start != 0 || needed {
 			t.Errorf("begins at %d, %v", start, needed)
 		}

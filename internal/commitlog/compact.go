@@ -56,7 +56,9 @@ func NewCompactor(o CompactorOptions) *Compactor {
 	if o.Chunk == 0 {
 		o.Chunk = compactChunk
 	}
-	return &Compactor{keys: newKeyMap(o.MapBytes, o.MapLoad), pace: o.Pace, chunk: int64(max(o.Chunk, minCompactChunk)), ahead: new(prefetchReader)}
+	return &Compactor{
+		keys: newKeyMap(o.MapBytes, o.MapLoad), pace: o.Pace, chunk: int64(max(o.Chunk, minCompactChunk)), ahead: new(prefetchReader),
+	}
 }
 
 // Compaction is the result of a compaction.

@@ -361,7 +361,8 @@ func (f *compactRun) losePowerAgain(base *vfs.Mem, op int) {
 	w.mem = base
 	again := crashChecker{onCrashPoint: func(second int) {
 		for seed := range uint64(2) {
-			f.verify(base.CrashClone(keepRandomWrites(uint64(second), seed)), fmt.Sprintf("operation %d, then %d of recovery, seed %d", op, second, seed))
+			f.verify(base.CrashClone(keepRandomWrites(uint64(second), seed)),
+				fmt.Sprintf("operation %d, then %d of recovery, seed %d", op, second, seed))
 		}
 	}}
 	w.env = &Env{Now: f.env.Now, FDs: NewFDCache(16), FS: again.on(base)}

@@ -106,11 +106,11 @@ func (m *compactModel) reopen(t *rapid.T) {
 	if err := m.l.Close(clean); err != nil {
 		t.Fatal(err)
 	}
-	how := recoveryPoint(point)
+	option := recoveryPoint(point)
 	if clean {
-		how = cleanAt(m.l.opts.recoveryPoint)
+		option = cleanAt(m.l.opts.recoveryPoint)
 	}
-	l, err := m.tryOpen(how)
+	l, err := m.tryOpen(option)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -157,7 +157,7 @@ func TestRetentionKeepsProducersDurably(t *testing.T) {
 // its transaction index.
 func TestRestoredSegmentKeepsTxnIndex(t *testing.T) {
 	w, l := retained(t)
-	looks := 0
+	checks := 0
 	k := crashChecker{onCrashPoint: func(op int) {
 		after := *w
 		after.setFS(w.mem.CrashClone(vfs.CrashOptions{KeepChange: func(c vfs.Change) bool {
@@ -165,7 +165,7 @@ func TestRestoredSegmentKeepsTxnIndex(t *testing.T) {
 		}}))
 		again := after.open(recoveryPoint(4))
 		if again.StartOffset() == 0 {
-			looks++
+			checks++
 			after.wantAborted(again, 1, "deleted segment reappeared")
 		}
 	}}
@@ -174,8 +174,8 @@ func TestRestoredSegmentKeepsTxnIndex(t *testing.T) {
 		t.Fatal(err)
 	}
 	k.point()
-	if looks < 3 {
-		t.Errorf("segment was observed only %d times", looks)
+	if checks < 3 {
+		t.Errorf("segment was observed only %d times", checks)
 	}
 }
 

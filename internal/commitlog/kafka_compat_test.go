@@ -102,11 +102,11 @@ func TestOpenKafkaLogAfterKill(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	theirs, err := decodeProducers(kafka.get("00000000000000000600.snapshot"), 100)
+	kafkaState, err := decodeProducers(kafka.get("00000000000000000600.snapshot"), 100)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Equal(ours.encode(), theirs.encode()) {
+	if !bytes.Equal(ours.encode(), kafkaState.encode()) {
 		t.Error("producer snapshot differs from Kafka's")
 	}
 	if !bytes.Equal(w.get(epochCheckpointName)[:8], []byte("0\n1\n0 0\n")) {

@@ -17,10 +17,10 @@ func TestClockJumpDoesNotExpireProducers(t *testing.T) {
 		w := newTestEnv(t)
 		l := w.open()
 		original := produced(1, 0, 0, 2, w.nowMs)
-		again := func(how string) {
+		again := func(phase string) {
 			t.Helper()
 			if info := w.append(l, 0, append([]byte(nil), original...)); !info.Duplicate || info.BaseOffset != 0 {
-				t.Errorf("%d ms, %s: %+v", jump, how, info)
+				t.Errorf("%d ms, %s: %+v", jump, phase, info)
 			}
 		}
 		w.append(l, 0, append([]byte(nil), original...))

@@ -21,15 +21,15 @@ func TestTailReadDoesNotScan(t *testing.T) {
 	})
 	l := w.open()
 	offset := int64(0)
-	read := func(looks int64) []byte {
+	read := func(checks int64) []byte {
 		t.Helper()
 		before := reads.Load()
 		s, err := l.Read(offset, 1<<20, l.EndOffset(), true)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := reads.Load() - before; got > looks {
-			t.Errorf("read at %d accessed the file %d times, want %d", offset, got, looks)
+		if got := reads.Load() - before; got > checks {
+			t.Errorf("read at %d accessed the file %d times, want %d", offset, got, checks)
 		}
 		defer s.Release()
 		offset = s.NextOffset

@@ -26,7 +26,7 @@ func TestReadCommittedWithoutAbortsOpensNoIndex(t *testing.T) {
 	for range 20 {
 		w.append(l, 0, records(1, 100, w.nowMs))
 	}
-	ask := func() int {
+	query := func() int {
 		t.Helper()
 		got, err := l.AbortedTxns(0, l.EndOffset())
 		if err != nil {
@@ -34,11 +34,11 @@ func TestReadCommittedWithoutAbortsOpensNoIndex(t *testing.T) {
 		}
 		return len(got)
 	}
-	if ask(); opened < 2 {
+	if query(); opened < 2 {
 		t.Fatalf("examined %d segments", opened)
 	}
 	opened = 0
-	if n := ask(); n != 0 || opened != 0 {
+	if n := query(); n != 0 || opened != 0 {
 		t.Errorf("found %d aborted transactions in %d files", n, opened)
 	}
 	w.append(l, 0, txnBatch(1, 0, 0, 1, true))
@@ -46,7 +46,7 @@ func TestReadCommittedWithoutAbortsOpensNoIndex(t *testing.T) {
 		AppendCheck{Origin: Coordinator}); err != nil {
 		t.Fatal(err)
 	}
-	if n := ask(); n != 1 {
+	if n := query(); n != 1 {
 		t.Errorf("found %d aborted transactions of 1", n)
 	}
 }

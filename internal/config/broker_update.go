@@ -259,23 +259,23 @@ func ResolveEffective(static *Static, cluster, perBroker map[string]string) (Eff
 		}
 		return cluster, good.Cluster
 	}
-	why := map[entry]error{}
+	reason := map[entry]error{}
 	// Repeat until nothing changes, because a value may be valid only together with a later one.
 	for before := -1; before != len(rest); {
 		before = len(rest)
 		rest = slices.DeleteFunc(rest, func(e entry) bool {
 			from, to := place(e)
 			to[e.name] = from[e.name]
-			if why[e] = good.validateStored(); why[e] != nil {
+			if reason[e] = good.validateStored(); reason[e] != nil {
 				delete(to, e.name)
 			}
-			return why[e] == nil
+			return reason[e] == nil
 		})
 	}
 	var ignored []Ignored
 	for _, e := range rest {
 		from, _ := place(e)
-		i := Ignored{Name: e.name, Value: from[e.name], PerBroker: e.perBroker, Reason: why[e]}
+		i := Ignored{Name: e.name, Value: from[e.name], PerBroker: e.perBroker, Reason: reason[e]}
 		if _, _, base := SplitListenerPrefix(e.name); isSensitive(base) {
 			i.Value = ""
 		}

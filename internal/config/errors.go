@@ -7,6 +7,6 @@ type InvalidError struct{ Text string }
 func (e *InvalidError) Error() string { return e.Text }
 
 // invalidValue returns an error with Kafka's message for an invalid value.
-func invalidValue(name, value, why string) error {
-	return &InvalidError{"Invalid value " + value + " for configuration " + name + ": " + why}
+func invalidValue(name, value, reason string) error {
+	return &InvalidError{"Invalid value " + value + " for configuration " + name + ": " + reason}
 }

@@ -62,8 +62,8 @@ func (l Listener) String() string {
 // may share a port only with one IPv4 and one IPv6 address.
 func parseListeners(entries []string, protocols map[string]Protocol, distinctPorts bool) ([]Listener, error) {
 	shown := "[" + strings.Join(entries, ", ") + "]"
-	fail := func(why string) ([]Listener, error) {
-		return nil, &InvalidError{"Error creating broker listeners from '" + shown + "': " + why}
+	fail := func(reason string) ([]Listener, error) {
+		return nil, &InvalidError{"Error creating broker listeners from '" + shown + "': " + reason}
 	}
 	listeners := make([]Listener, 0, len(entries))
 	for _, entry := range entries {
@@ -88,8 +88,8 @@ func parseListeners(entries []string, protocols map[string]Protocol, distinctPor
 		}
 	}
 	if distinctPorts {
-		if why := portConflict(listeners, shown); why != "" {
-			return fail(why)
+		if reason := portConflict(listeners, shown); reason != "" {
+			return fail(reason)
 		}
 	}
 	return listeners, nil
@@ -159,12 +159,12 @@ func portConflict(listeners []Listener, shown string) string {
 				names++
 			}
 		}
-		if why := sharedPort(addresses, names); why != "" {
-			why += ", listeners: " + shown
+		if reason := sharedPort(addresses, names); reason != "" {
+			reason += ", listeners: " + shown
 			if len(addresses) > 0 {
-				why += ", port: " + strconv.Itoa(l.Port)
+				reason += ", port: " + strconv.Itoa(l.Port)
 			}
-			return why
+			return reason
 		}
 	}
 	return ""

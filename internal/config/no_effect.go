@@ -9,46 +9,46 @@ import (
 // virtual machine, or a feature that this release does not have yet. A name that ends with a dot stands for all keys
 // with this prefix, except those in except.
 var keysWithoutEffect = []struct {
-	why    string
+	reason string
 	names  []string
 	except []string
 }{
-	{why: "brolga does not run on the JVM and has no such threads, queues or classes", names: []string{
+	{reason: "brolga does not run on the JVM and has no such threads, queues or classes", names: []string{
 		"background.threads", "num.io.threads", "num.network.threads", "group.coordinator.threads", "group.coordinator.background.threads",
 		"queued.max.requests", "delete.records.purgatory.purge.interval.requests", "fetch.purgatory.purge.interval.requests",
 		"producer.purgatory.purge.interval.requests", "share.fetch.purgatory.purge.interval.requests", "share.coordinator.threads",
 		"group.share.persister.class.name", "group.share.dlq.manager.class.name", "metric.reporters", "kafka.metrics.",
 		"metrics.", "security.providers",
 	}, except: []string{"metrics.listener"}},
-	{why: "Go's TLS implementation has no such option", names: []string{
+	{reason: "Go's TLS implementation has no such option", names: []string{
 		"ssl.keymanager.algorithm", "ssl.trustmanager.algorithm", "ssl.provider", "ssl.secure.random.implementation",
 	}},
-	{why: "this release does not support Kerberos", names: []string{"sasl.kerberos."}},
-	{why: "this release does not support delegation tokens", names: []string{"delegation.token."}},
-	{why: "this release does not support tiered storage", names: []string{
+	{reason: "this release does not support Kerberos", names: []string{"sasl.kerberos."}},
+	{reason: "this release does not support delegation tokens", names: []string{"delegation.token."}},
+	{reason: "this release does not support tiered storage", names: []string{
 		"remote.", "log.local.retention.", "log.remote.copy.lag.", "follower.fetch.last.tiered.offset.enable",
 	}},
-	{why: "this release does not support streams groups", names: []string{"group.streams."}},
-	{why: "assignments are always computed outside the coordinator's event loop",
+	{reason: "this release does not support streams groups", names: []string{"group.streams."}},
+	{reason: "assignments are always computed outside the coordinator's event loop",
 		names: []string{"group.consumer.assignor.offload.enable", "group.share.assignor.offload.enable"}},
-	{why: "this release does not support two-phase commit", names: []string{"transaction.two.phase.commit.enable"}},
-	{why: "ACLs are part of the metadata, so listeners do not wait for the authorizer", names: []string{"early.start.listeners"}},
-	{why: "this release does not support client quotas", names: []string{"quota.window.", "controller.quota.window."}},
-	{why: "this release does not support client telemetry", names: []string{"telemetry.max.bytes"}},
-	{why: "coordinators write records immediately, without lingering",
+	{reason: "this release does not support two-phase commit", names: []string{"transaction.two.phase.commit.enable"}},
+	{reason: "ACLs are part of the metadata, so listeners do not wait for the authorizer", names: []string{"early.start.listeners"}},
+	{reason: "this release does not support client quotas", names: []string{"quota.window.", "controller.quota.window."}},
+	{reason: "this release does not support client telemetry", names: []string{"telemetry.max.bytes"}},
+	{reason: "coordinators write records immediately, without lingering",
 		names: []string{"group.coordinator.append.linger.ms", "share.coordinator.append.linger.ms"}},
-	{why: "this release has no unstable versions", names: []string{"unstable.api.versions.enable", "unstable.feature.versions.enable"}},
+	{reason: "this release has no unstable versions", names: []string{"unstable.api.versions.enable", "unstable.feature.versions.enable"}},
 }
 
 // NoEffect returns why a broker key has no effect in this release; ok is false if it has one. A
 // listener's prefix is ignored.
-func NoEffect(name string) (why string, ok bool) {
+func NoEffect(name string) (reason string, ok bool) {
 	_, _, name = SplitListenerPrefix(name)
 	for _, reason := range keysWithoutEffect {
 		if !slices.Contains(reason.except, name) && slices.ContainsFunc(reason.names, func(n string) bool {
 			return n == name || strings.HasSuffix(n, ".") && strings.HasPrefix(name, n)
 		}) {
-			return reason.why, true
+			return reason.reason, true
 		}
 	}
 	return "", false
@@ -58,8 +58,8 @@ func NoEffect(name string) (why string, ok bool) {
 func WithoutEffect(names []string) map[string][]string {
 	idle := map[string][]string{}
 	for _, name := range names {
-		if why, ok := NoEffect(name); ok {
-			idle[why] = append(idle[why], name)
+		if reason, ok := NoEffect(name); ok {
+			idle[reason] = append(idle[reason], name)
 		}
 	}
 	for _, names := range idle {

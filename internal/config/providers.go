@@ -48,9 +48,9 @@ func (p Properties) Resolve(from Sources) (Properties, error) {
 			if !known || err != nil {
 				return text
 			}
-			value, why := provider.get(parts[2], parts[3])
-			if why != "" {
-				err = invalid("Configuration ", key, " cannot be resolved: ", text, " ", why)
+			value, reason := provider.get(parts[2], parts[3])
+			if reason != "" {
+				err = invalid("Configuration ", key, " cannot be resolved: ", text, " ", reason)
 			}
 			return value
 		})
@@ -93,7 +93,7 @@ func (p Properties) providers(from Sources) (map[string]provider, error) {
 }
 
 // get returns the value of a reference, or the reason why it cannot be resolved.
-func (p provider) get(path, key string) (value, why string) {
+func (p provider) get(path, key string) (value, reason string) {
 	if p.kind == "EnvVar" {
 		return p.variable(path, key)
 	}
@@ -131,7 +131,7 @@ func (p provider) get(path, key string) (value, why string) {
 	return value, ""
 }
 
-func (p provider) variable(path, key string) (value, why string) {
+func (p provider) variable(path, key string) (value, reason string) {
 	switch {
 	case path != "":
 		return "", "specifies a path, which the environment variable provider does not support"

@@ -80,8 +80,8 @@ func reference() string {
 	b.WriteString("\n## Accepted without effect\n\nThese keys are accepted in `server.properties` but have no effect. " +
 		"The broker logs any that are set.\n")
 	byReason := config.WithoutEffect(idle)
-	for _, why := range slices.Sorted(maps.Keys(byReason)) {
-		fmt.Fprintf(&b, "\n**%s%s:** `%s`\n", strings.ToUpper(why[:1]), why[1:], strings.Join(byReason[why], "`, `"))
+	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
+		fmt.Fprintf(&b, "\n**%s%s:** `%s`\n", strings.ToUpper(reason[:1]), reason[1:], strings.Join(byReason[reason], "`, `"))
 	}
 	return b.String()
 }

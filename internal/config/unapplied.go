@@ -64,15 +64,15 @@ func (s *Static) UnappliedSecurity() (warnings []string, err error) {
 		if HasPlaceholder(value) && !strings.HasSuffix(key, ".rules") {
 			warnings = append(warnings, "The value of "+name+" contains an unresolved placeholder and is used literally")
 		}
-		why := s.unappliedReason(name, known, listener, mechanism, key)
-		if why == "" {
+		reason := s.unappliedReason(name, known, listener, mechanism, key)
+		if reason == "" {
 			continue
 		}
 		if weakened := s.weakenedWithout(listener, mechanism, key, value); weakened != "" {
-			return nil, invalid("The security setting ", name, " is not applied, because ", why, ". Without it ", weakened,
+			return nil, invalid("The security setting ", name, " is not applied, because ", reason, ". Without it ", weakened,
 				" is less protected than configured: correct or remove it.")
 		}
-		warnings = append(warnings, "The security setting "+name+" is not applied, because "+why)
+		warnings = append(warnings, "The security setting "+name+" is not applied, because "+reason)
 	}
 	for _, l := range s.listeners {
 		if s.ListenerProtocol(l.Name) == SASLSSL && s.String(clientAuthKey) != "none" &&

@@ -58,8 +58,8 @@ func TestFourLetterListener(t *testing.T) {
 	if _, err := io.WriteString(word, "ruok\n"); err != nil {
 		t.Fatal(err)
 	}
-	if said, err := io.ReadAll(word); string(said) != "imok" || err != nil {
-		t.Errorf("ruok: %q, %v", said, err)
+	if output, err := io.ReadAll(word); string(output) != "imok" || err != nil {
+		t.Errorf("ruok: %q, %v", output, err)
 	}
 	request := dial()
 	frame := binary.BigEndian.AppendUint32(nil, 5)

@@ -22,7 +22,7 @@ func TestPrerequisites(t *testing.T) {
 	for _, c := range []struct {
 		command string
 		code    int
-		said    string
+		output  string
 	}{
 		{"dub ensure SET", 0, ""},
 		{"dub ensure SET UNSET", 1, "UNSET is required."},
@@ -53,8 +53,9 @@ func TestPrerequisites(t *testing.T) {
 	} {
 		b := &fakeContainer{}
 		code := Run(strings.Fields(c.command), b.host("SET=x", "UNSET="))
-		if said := b.stdout.String() + b.stderr.String(); code != c.code || !strings.Contains(said, c.said) || c.said == "" && said != "" {
-			t.Errorf("%s: %d %q", c.command, code, said)
+		if output := b.stdout.String() + b.stderr.String(); code != c.code || !strings.Contains(output, c.output) ||
+			c.output == "" && output != "" {
+			t.Errorf("%s: %d %q", c.command, code, output)
 		}
 	}
 }

@@ -158,14 +158,14 @@ func TestErrorsUseOriginalVariableNames(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for said, want := range map[string]string{
+	for output, want := range map[string]string{
 		"Invalid value x for configuration num.partitions: no": "Invalid value x for configuration KAFKA_CFG_NUM_PARTITIONS: no",
 		"advertised.listeners of a.b.example":                  "ADVERTISED_HOST_NAME of a.b.example",
 		"log.dirs and allow.everyone.if.no.acl.found=true":     "KAFKA_LOG_DIRS and KAFKA_CFG_ALLOW_EVERYONE_IF_NO_ACL_FOUND=true",
 		"KAFKA_NUM_PARTITIONS is required":                     "KAFKA_CFG_NUM_PARTITIONS is required",
 	} {
-		if got := tr.withUserNames(errors.New(said)).Error(); got != want {
-			t.Errorf("%q became %q, want %q", said, got, want)
+		if got := tr.withUserNames(errors.New(output)).Error(); got != want {
+			t.Errorf("%q became %q, want %q", output, got, want)
 		}
 	}
 	for _, env := range [][]string{

@@ -172,18 +172,18 @@ func TestAlterPartitionWithoutEpochs(t *testing.T) {
 // A second change to the same partition in one request is rejected, because it is based on stale epochs.
 func TestAlterPartitionTwice(t *testing.T) {
 	l := newPartitionFixture(t, []int32{1, 2, 3})
-	answers := wire.AlterPartitionResponse{}
+	responses := wire.AlterPartitionResponse{}
 	_, code := l.alterISR([]int32{1, 3}, func(r *wire.AlterPartitionRequest, p *partitionRequest) {
 		r.Topics = []wire.AlterPartitionRequestTopicData{{TopicId: l.image().TopicByName("t").ID, Partitions: []partitionRequest{*p, *p}}}
 		resp, err := l.c.AlterPartition(Caller{Version: 3}, r)
 		if err != nil {
 			t.Fatal(err)
 		}
-		answers = *resp
+		responses = *resp
 	})
-	got := answers.Topics[0].Partitions
+	got := responses.Topics[0].Partitions
 	if got[0].ErrorCode != wire.None || got[1].ErrorCode != wire.InvalidUpdateVersion || code != wire.InvalidUpdateVersion {
-		t.Fatalf("%+v, then %s", answers, code.Name())
+		t.Fatalf("%+v, then %s", responses, code.Name())
 	}
 }
 

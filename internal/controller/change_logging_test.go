@@ -17,7 +17,7 @@ func TestClientChangesAreLogged(t *testing.T) {
 	f.start(3)
 	caller := Caller{ClientID: "ops", Principal: auth.User("alice"), Broker: 1}
 	out.Reset()
-	says := func(what string, parts ...string) {
+	expectLog := func(what string, parts ...string) {
 		t.Helper()
 		if n := strings.Count(out.String(), "\n"); n != len(parts) {
 			t.Errorf("%s: %d lines:\n%s", what, n, out.String())
@@ -39,19 +39,19 @@ func TestClientChangesAreLogged(t *testing.T) {
 			t.Fatal(resp, err)
 		}
 		if validateOnly {
-			says("a trial")
+			expectLog("a trial")
 		}
 	}
 	id := f.image().TopicByName("orders").ID.String()
-	says("a new topic", `"Created topic" topic=orders partitions=4 replicas=3 topicId=`+id+
+	expectLog("a new topic", `"Created topic" topic=orders partitions=4 replicas=3 topicId=`+id+
 		` configs="retention.ms=7" client=ops principal=User:alice`)
 	if _, err := f.c.CreatePartitions(caller,
 		&wire.CreatePartitionsRequest{Topics: []wire.CreatePartitionsRequestCreatePartitionsTopic{{Name: "orders", Count: 6}}}); err != nil {
 		t.Fatal(err)
 	}
-	says("more partitions", `"Added partitions to topic" topic=orders partitions=2`)
+	expectLog("more partitions", `"Added partitions to topic" topic=orders partitions=2`)
 	f.alter(metadata.Resource{Type: metadata.TopicResource, Name: "orders"}, "retention.ms", "5")
-	says("a config", `"Changed configs" resource="topic orders" configs="retention.ms=5"`)
+	expectLog("a config", `"Changed configs" resource="topic orders" configs="retention.ms=5"`)
 	f.alter(metadata.Resource{Type: metadata.BrokerResource, Name: "1"}, "listener.name.x.ssl.key.password", "geheim",
 		"some.plugin.secret", "geheim")
 	if strings.Contains(out.String(), "geheim") || strings.Count(out.String(), "[hidden]") != 2 {
@@ -63,5 +63,5 @@ func TestClientChangesAreLogged(t *testing.T) {
 		&wire.DeleteTopicsRequest{Topics: []wire.DeleteTopicsRequestDeleteTopicState{{Name: &name}}}); err != nil {
 		t.Fatal(err)
 	}
-	says("a deletion", `"Deleted topic" topic=orders partitions=6 topicId=`+id+" client=ops")
+	expectLog("a deletion", `"Deleted topic" topic=orders partitions=6 topicId=`+id+" client=ops")
 }

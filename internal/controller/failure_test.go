@@ -72,7 +72,7 @@ func TestResponseWaitsForUncommittedDependency(t *testing.T) {
 	f.start(1)
 	f.log.Hold()
 	first, second := make(chan string, 1), make(chan string, 1)
-	ask := func(to chan string) {
+	send := func(to chan string) {
 		resp, err := f.c.CreateTopics(Caller{}, oneTopic("t"))
 		if err != nil {
 			to <- err.Error()
@@ -81,11 +81,11 @@ func TestResponseWaitsForUncommittedDependency(t *testing.T) {
 		to <- resp.Topics[0].ErrorCode.Name()
 	}
 	end := f.log.End()
-	go ask(first)
+	go send(first)
 	for f.log.End() == end {
 		// Wait for the append; nothing else is running.
 	}
-	go ask(second)
+	go send(second)
 	select {
 	case got := <-second:
 		t.Fatalf("responded with %s before the commit", got)

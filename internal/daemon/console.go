@@ -194,10 +194,10 @@ func (n *instance) ownCluster(access config.ConsoleAccess) (console.ClusterOptio
 func (n *instance) collectAs(o console.ClusterOptions, b *metadata.Broker) *console.ClusterOptions {
 	listener := n.cfg.InterBrokerListener()
 	i := slices.IndexFunc(b.Endpoints, func(e metadata.Endpoint) bool { return e.Name == listener })
-	who, unrestricted := n.Security().NodePrincipal()
+	principal, unrestricted := n.Security().NodePrincipal()
 	if i < 0 || !unrestricted {
 		n.log.Warn("The console keeps history only while a user is logged in, because this node's principal is not in super.users",
-			"principal", who.String())
+			"principal", principal.String())
 		return nil
 	}
 	advertised := net.JoinHostPort(b.Endpoints[i].Host, strconv.Itoa(int(b.Endpoints[i].Port)))
@@ -209,7 +209,7 @@ func (n *instance) collectAs(o console.ClusterOptions, b *metadata.Broker) *cons
 		if address != advertised && !n.cfg.IsStandalone() {
 			return dial(address, 3*time.Second)
 		}
-		nc, err := n.Server().AttachAs(listener, who)
+		nc, err := n.Server().AttachAs(listener, principal)
 		if err != nil {
 			return nil, &net.OpError{Op: "dial", Net: network, Err: err}
 		}

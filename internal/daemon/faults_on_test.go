@@ -39,7 +39,7 @@ func TestFaultyClock(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answers := bufio.NewScanner(nc)
+		responses := bufio.NewScanner(nc)
 		for _, command := range []struct {
 			line   string
 			ok     bool
@@ -50,8 +50,8 @@ func TestFaultyClock(t *testing.T) {
 		} {
 			before := clock.Now()
 			fmt.Fprintln(nc, command.line)
-			if !answers.Scan() || (answers.Text() == "ok") != command.ok {
-				t.Errorf("%q: %q", command.line, answers.Text())
+			if !responses.Scan() || (responses.Text() == "ok") != command.ok {
+				t.Errorf("%q: %q", command.line, responses.Text())
 			}
 			wall := time.UnixMilli(shard.WallMs(clock))
 			if off := time.Until(wall) - command.offset; off > time.Second || off < -10*time.Second {

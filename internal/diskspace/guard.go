@@ -182,9 +182,9 @@ func DefaultReserve(total int64) int64 { return min(total/20, maxDefaultReserve)
 
 // sameVolume returns the directories on the same volume as d, starting with d.
 func (g *Guard) sameVolume(d *dir) []*dir {
-	all, mine := []*dir{d}, d.volume.Load()
+	all, volume := []*dir{d}, d.volume.Load()
 	for _, other := range g.dirs {
-		if u := other.volume.Load(); other != d && mine != nil && u != nil && u.Volume == mine.Volume {
+		if u := other.volume.Load(); other != d && volume != nil && u != nil && u.Volume == volume.Volume {
 			all = append(all, other)
 		}
 	}

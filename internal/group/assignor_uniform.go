@@ -12,7 +12,9 @@ import (
 type uniformAssignor struct{}
 
 func (uniformAssignor) assign(in *assignorInput) map[string]assignment {
-	u := &uniformBuilder{in: in, parts: make([][]assigned, len(in.members)), taken: map[topicPartition]struct{}{}, byTopic: map[wire.UUID][]*peers{}}
+	u := &uniformBuilder{
+		in: in, parts: make([][]assigned, len(in.members)), taken: map[topicPartition]struct{}{}, byTopic: map[wire.UUID][]*peers{},
+	}
 	u.findPeers()
 	for _, p := range u.peers {
 		u.keep(p)

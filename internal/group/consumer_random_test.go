@@ -95,8 +95,8 @@ func (c *randomConsumer) collect(others []*randomConsumer) {
 	}
 	const sessionMs = 45_000
 	for _, o := range others {
-		for id, mine := range c.owned {
-			for _, p := range mine {
+		for id, owned := range c.owned {
+			for _, p := range owned {
 				if o != c && nowMs()-o.aliveMs < sessionMs && contains(o.owned[id], p) {
 					c.w.t.Fatalf("%s gets partition %d of %v, which %s has", c.id, p, id, o.id)
 				}

@@ -11,7 +11,9 @@ import (
 func (c *Coordinator) DescribeGroups(version int16, req *wire.DescribeGroupsRequest) *wire.DescribeGroupsResponse {
 	waits := make([]*shard.Reply[*wire.DescribeGroupsResponseDescribedGroup], len(req.Groups))
 	for i, id := range req.Groups {
-		waits[i] = shard.Start(c.partitions, id, func(m *machine, t *shard.Operation, r *shard.Reply[*wire.DescribeGroupsResponseDescribedGroup]) {
+		waits[i] = shard.Start(c.partitions, id, func(
+			m *machine, t *shard.Operation, r *shard.Reply[*wire.DescribeGroupsResponseDescribedGroup],
+		) {
 			r.Value = m.describe(version, id)
 			t.Respond(r)
 		})

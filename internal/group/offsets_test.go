@@ -121,9 +121,9 @@ func TestTopicIDs(t *testing.T) {
 		unknown := wire.UUID{9}
 		req := commitOf("g", "", 0, 8)
 		req.Topics[0].TopicId = topic.ID
-		strange := commitOf("g", "", 0, 8).Topics[0]
-		strange.TopicId = unknown
-		req.Topics = append(req.Topics, strange)
+		unknownTopic := commitOf("g", "", 0, 8).Topics[0]
+		unknownTopic.TopicId = unknown
+		req.Topics = append(req.Topics, unknownTopic)
 		resp := w.commitRequest(10, req).result()
 		wantCode(t, "commit", resp.Topics[0].Partitions[0].ErrorCode, wire.None)
 		wantCode(t, "commit for an unknown id", resp.Topics[1].Partitions[0].ErrorCode, wire.UnknownTopicId)
@@ -236,9 +236,9 @@ func TestCommitsOfMembers(t *testing.T) {
 		stale := *c
 		stale.generation--
 		wantCode(t, "commit of an old generation", stale.commit("t", 0, 2), wire.IllegalGeneration)
-		stranger := *c
-		stranger.memberID = "x"
-		wantCode(t, "commit of an unknown member", stranger.commit("t", 0, 2), wire.UnknownMemberId)
+		unknownMember := *c
+		unknownMember.memberID = "x"
+		wantCode(t, "commit of an unknown member", unknownMember.commit("t", 0, 2), wire.UnknownMemberId)
 		join := c.join()
 		wantCode(t, "commit while the group gathers", clients[1].commit("t", 0, 3), wire.None)
 		clients[1].applyJoinResponse(clients[1].join().result())

@@ -10,7 +10,7 @@ import (
 func TestHeartbeatErrors(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		c := w.stableGroup("g", 1)[0]
-		nobody := "nobody"
+		unknownID := "nobody"
 		for _, tt := range []struct {
 			name   string
 			change func(c *client)
@@ -20,7 +20,7 @@ func TestHeartbeatErrors(t *testing.T) {
 			{"unknown group", func(c *client) { c.group = "h" }, wire.UnknownMemberId},
 			{"unknown member", func(c *client) { c.memberID = "x" }, wire.UnknownMemberId},
 			{"no member id", func(c *client) { c.memberID = "" }, wire.UnknownMemberId},
-			{"unknown instance", func(c *client) { c.instanceID = &nobody }, wire.UnknownMemberId},
+			{"unknown instance", func(c *client) { c.instanceID = &unknownID }, wire.UnknownMemberId},
 			{"old generation", func(c *client) { c.generation-- }, wire.IllegalGeneration},
 			{"future generation", func(c *client) { c.generation++ }, wire.IllegalGeneration},
 			{"all well", func(*client) {}, wire.None},

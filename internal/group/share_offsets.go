@@ -25,7 +25,9 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 	out := wire.DescribeShareGroupOffsetsResponseGroup{GroupId: req.GroupId}
 	requested := req.Topics
 	if requested == nil {
-		known, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, _ *shard.Operation) []wire.DescribeShareGroupOffsetsRequestTopic {
+		known, code := shard.Execute(c.partitions, req.GroupId, func(
+			m *machine, _ *shard.Operation,
+		) []wire.DescribeShareGroupOffsetsRequestTopic {
 			return m.sharedTopics(req.GroupId)
 		})
 		if code != wire.None {

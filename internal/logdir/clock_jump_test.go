@@ -15,8 +15,8 @@ func TestClockSetBack(t *testing.T) {
 	w.cfg.Log.RetentionMs, w.cfg.Log.SegmentBytes = 1000, 200
 	d := w.open()
 	defer d.Close(false)
-	asked := 0
-	d.SetHighWatermarks(func(commitlog.TopicPartition) (int64, bool) { asked++; return 0, true })
+	requested := 0
+	d.SetHighWatermarks(func(commitlog.TopicPartition) (int64, bool) { requested++; return 0, true })
 	l := w.create(d, tp("a", 0), id(1))
 	h := housekeeper{d: d, lastRetention: w.now()}
 	limiter := d.newLimiter(1000, time.Second)
@@ -27,9 +27,9 @@ func TestClockSetBack(t *testing.T) {
 	if d.flushDue(last); l.RecoveryPoint() != 3 {
 		t.Errorf("synced up to %d", l.RecoveryPoint())
 	}
-	asked = 0
-	if h.pass(w.now()); asked < 2 || h.lastRetention != w.now() { // one of the calls is for the checkpoint
-		t.Errorf("retention was not checked: high watermark was requested %d times", asked)
+	requested = 0
+	if h.pass(w.now()); requested < 2 || h.lastRetention != w.now() { // one of the calls is for the checkpoint
+		t.Errorf("retention was not checked: high watermark was requested %d times", requested)
 	}
 	if !d.throttle(limiter, 1, nil) { // tickers never tick here
 		t.Error("throttle returned false")

@@ -13,9 +13,9 @@ import (
 func TestCloseUntil(t *testing.T) {
 	const partitions = 6
 	for _, c := range []struct {
-		name  string
-		looks int64 // number of syncs before the deadline expires
-		clean bool
+		name   string
+		checks int64 // number of syncs before the deadline expires
+		clean  bool
 	}{
 		{"zero timeout", 0, false},
 		{"timeout expires during close", 5, false},
@@ -27,8 +27,8 @@ func TestCloseUntil(t *testing.T) {
 			for i := range int32(partitions) {
 				w.fill(w.create(d, tp("a", i), id(1)), 3)
 			}
-			var looks atomic.Int64
-			if err := d.CloseUntil(func() bool { return looks.Add(1) > c.looks }); err != nil {
+			var checks atomic.Int64
+			if err := d.CloseUntil(func() bool { return checks.Add(1) > c.checks }); err != nil {
 				t.Fatal(err)
 			}
 			if w.exists("data/"+cleanShutdownName) != c.clean {

@@ -115,12 +115,12 @@ func (d *Dirs) Get(tp commitlog.TopicPartition) (*commitlog.Log, error) {
 
 // exclusive acquires a per-partition lock that serializes creating, removing and salvaging tp. Call release to unlock.
 func (d *Dirs) exclusive(tp commitlog.TopicPartition) (release func()) {
-	mine := make(chan struct{})
+	token := make(chan struct{})
 	for {
 		d.busyMu.Lock()
 		other := d.busy[tp]
 		if other == nil {
-			d.busy[tp] = mine
+			d.busy[tp] = token
 		}
 		d.busyMu.Unlock()
 		if other == nil {
@@ -132,7 +132,7 @@ func (d *Dirs) exclusive(tp commitlog.TopicPartition) (release func()) {
 		d.busyMu.Lock()
 		delete(d.busy, tp)
 		d.busyMu.Unlock()
-		close(mine)
+		close(token)
 	}
 }
 

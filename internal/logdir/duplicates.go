@@ -28,7 +28,8 @@ func (d *Dirs) keepDuplicates(tp commitlog.TopicPartition, dirs ...*dataDir) {
 			continue
 		}
 		dd.live = slices.DeleteFunc(dd.live, func(x commitlog.TopicPartition) bool { return x == tp })
-		d.duplicates[tp] = append(d.duplicates[tp], duplicateDir{dd.newPartition(tp), dd.recoveryPoint(tp), lookup(dd.startOffsets, tp), dd.clean})
+		d.duplicates[tp] = append(d.duplicates[tp],
+			duplicateDir{dd.newPartition(tp), dd.recoveryPoint(tp), lookup(dd.startOffsets, tp), dd.clean})
 	}
 	p := dirs[0].newPartition(tp)
 	p.err = fmt.Errorf("%s exists in both %s and %s: %w", tp, dirs[0].path, dirs[1].path, ErrDuplicate)

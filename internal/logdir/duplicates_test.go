@@ -29,11 +29,11 @@ func withDuplicate(t *testing.T, newID UUID) *testEnv {
 // topic ID or directory ID is used, and the other's records are preserved.
 func TestDuplicatePartition(t *testing.T) {
 	for name, c := range map[string]struct {
-		newID, asked UUID
-		named        int // directory assigned by the metadata, or -1
-		end          int64
-		aside        string // directories in which a copy was renamed
-		want         error
+		newID, requested UUID
+		named            int // directory assigned by the metadata, or -1
+		end              int64
+		aside            string // directories in which a copy was renamed
+		want             error
 	}{
 		"topic was deleted and recreated":              {id(2), id(2), -1, 3, "one", nil},
 		"newer log has the wrong topic ID":             {id(2), id(1), -1, 5, "two", nil},
@@ -52,7 +52,7 @@ func TestDuplicatePartition(t *testing.T) {
 			if c.named >= 0 {
 				home.Dir = d.dirs[c.named].id
 			}
-			l, err := d.Create(tp("a", 0), c.asked, home, nil)
+			l, err := d.Create(tp("a", 0), c.requested, home, nil)
 			if !errors.Is(err, c.want) || err == nil && l.EndOffset() != c.end {
 				t.Fatalf("%v, %v", l, err)
 			}

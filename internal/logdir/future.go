@@ -233,21 +233,21 @@ func (s *futures) forget(f *future) {
 
 // claim returns an unclaimed move for the calling mover, or nil if there is none. If more moves are waiting, it wakes
 // another mover.
-func (s *futures) claim() (mine *future) {
+func (s *futures) claim() (claimed *future) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, f := range s.moving {
 		switch {
 		case f.claimed:
-		case mine == nil:
-			mine = f
-			mine.claimed = true
+		case claimed == nil:
+			claimed = f
+			claimed.claimed = true
 		default:
 			s.wakeMover()
-			return mine
+			return claimed
 		}
 	}
-	return mine
+	return claimed
 }
 
 // release releases a mover's claim. If the move is still registered, it is retried.

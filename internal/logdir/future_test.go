@@ -64,16 +64,16 @@ func TestMoveTo(t *testing.T) {
 		if err := l.AdvanceStartOffset(7); err != nil {
 			t.Fatal(err)
 		}
-		var told []commitlog.TopicPartition
-		d.SetOnMoved(func(p commitlog.TopicPartition) { told = append(told, p) })
+		var notified []commitlog.TopicPartition
+		d.SetOnMoved(func(p commitlog.TopicPartition) { notified = append(notified, p) })
 		for i, to := range []string{"d2", "d1", "d2"} {
 			if err := d.MoveTo(tp("a", 0), to); err != nil {
 				t.Fatal(err)
 			}
 			synctest.Wait()
 			wantPlace(t, d, to)
-			if len(told) != i+1 || len(d.Futures()) != 0 {
-				t.Fatalf("notifications %v, moves in progress %v", told, d.Futures())
+			if len(notified) != i+1 || len(d.Futures()) != 0 {
+				t.Fatalf("notifications %v, moves in progress %v", notified, d.Futures())
 			}
 			w.fill(l, 1)
 		}

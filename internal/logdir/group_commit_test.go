@@ -80,21 +80,21 @@ func TestGroupCommitFails(t *testing.T) {
 	l := w.create(d, tp("t", 0), id(1))
 	w.fill(l, 1)
 	armed = true
-	told := make(synced, 1)
-	d.SyncSoon(l, told)
-	if err := <-told; !errors.Is(err, commitlog.ErrStorage) {
+	notified := make(synced, 1)
+	d.SyncSoon(l, notified)
+	if err := <-notified; !errors.Is(err, commitlog.ErrStorage) {
 		t.Errorf("told %v", err)
 	}
 	if len(w.fails) != 1 {
 		t.Errorf("failures %+v", w.fails)
 	}
-	d.SyncSoon(l, told)
-	if err := <-told; !errors.Is(err, ErrOffline) {
+	d.SyncSoon(l, notified)
+	if err := <-notified; !errors.Is(err, ErrOffline) {
 		t.Errorf("then %v", err)
 	}
 	w.close(d, false)
-	d.SyncSoon(l, told)
-	if err := <-told; err == nil {
+	d.SyncSoon(l, notified)
+	if err := <-notified; err == nil {
 		t.Error("synced after close")
 	}
 }

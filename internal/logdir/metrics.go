@@ -16,7 +16,9 @@ func (d *Dirs) EachLog() iter.Seq[metrics.PartitionLog] {
 				continue // its directory is offline, or it was just deleted
 			}
 			o := log.Overview()
-			if !yield(metrics.PartitionLog{Topic: tp.Topic, Partition: tp.Partition, Bytes: o.Bytes, Segments: o.Segments, Start: o.Start, End: o.End}) {
+			if !yield(metrics.PartitionLog{
+				Topic: tp.Topic, Partition: tp.Partition, Bytes: o.Bytes, Segments: o.Segments, Start: o.Start, End: o.End,
+			}) {
 				return
 			}
 		}

@@ -16,20 +16,28 @@ func TestDirectoryAssignment(t *testing.T) {
 		cordoned []string
 		want     string // "" for ErrOffline
 	}{
-		"no assignment":                           {func(*Dirs) DirAssignment { return DirAssignment{} }, false, nil, "one"},
-		"new replica, one directory offline":      {func(*Dirs) DirAssignment { return DirAssignment{Dir: UUID{15: 1}} }, true, nil, "two"},
-		"existing replica, one directory offline": {func(*Dirs) DirAssignment { return DirAssignment{Dir: UUID{15: 1}, MayHaveData: true} }, true, nil, ""},
-		"existing replica from before KIP-858":    {func(*Dirs) DirAssignment { return DirAssignment{MayHaveData: true} }, true, nil, ""},
+		"no assignment":                      {func(*Dirs) DirAssignment { return DirAssignment{} }, false, nil, "one"},
+		"new replica, one directory offline": {func(*Dirs) DirAssignment { return DirAssignment{Dir: UUID{15: 1}} }, true, nil, "two"},
+		"existing replica, one directory offline": {
+			func(*Dirs) DirAssignment { return DirAssignment{Dir: UUID{15: 1}, MayHaveData: true} }, true, nil, "",
+		},
+		"existing replica from before KIP-858": {func(*Dirs) DirAssignment { return DirAssignment{MayHaveData: true} }, true, nil, ""},
 		"existing replica, all directories " +
 			"online": {func(*Dirs) DirAssignment { return DirAssignment{Dir: UUID{15: 1}, MayHaveData: true} }, false, nil, "one"},
-		"assigned directory":                      {func(d *Dirs) DirAssignment { return DirAssignment{Dir: d.dirs[2].id} }, false, nil, "three"},
-		"assigned directory, one offline":         {func(d *Dirs) DirAssignment { return DirAssignment{Dir: d.dirs[2].id, MayHaveData: true} }, true, nil, "three"},
+		"assigned directory": {
+			func(d *Dirs) DirAssignment { return DirAssignment{Dir: d.dirs[2].id} }, false, nil, "three",
+		},
+		"assigned directory, one offline": {
+			func(d *Dirs) DirAssignment { return DirAssignment{Dir: d.dirs[2].id, MayHaveData: true} }, true, nil, "three",
+		},
 		"unknown directory assigned, one offline": {func(*Dirs) DirAssignment { return DirAssignment{Dir: unknown} }, true, nil, ""},
 		"unknown directory assigned, all online":  {func(*Dirs) DirAssignment { return DirAssignment{Dir: unknown} }, false, nil, "one"},
 		"lost":                                    {func(*Dirs) DirAssignment { return DirAssignment{Dir: lostDir} }, false, nil, "one"},
 		"lost directory, one offline":             {func(*Dirs) DirAssignment { return DirAssignment{Dir: lostDir} }, true, nil, ""},
-		"some are cordoned":                       {func(*Dirs) DirAssignment { return DirAssignment{} }, false, []string{"one", "two"}, "three"},
-		"all are cordoned":                        {func(*Dirs) DirAssignment { return DirAssignment{} }, false, []string{"*"}, "one"},
+		"some are cordoned": {
+			func(*Dirs) DirAssignment { return DirAssignment{} }, false, []string{"one", "two"}, "three",
+		},
+		"all are cordoned": {func(*Dirs) DirAssignment { return DirAssignment{} }, false, []string{"*"}, "one"},
 		"assigned directory is " +
 			"cordoned": {func(d *Dirs) DirAssignment { return DirAssignment{Dir: d.dirs[1].id} }, false, []string{"*"}, "two"},
 	} {

@@ -13,17 +13,17 @@ func TestRetentionReportsShortenedLogs(t *testing.T) {
 	d := w.open()
 	defer d.Close(false)
 	d.SetHighWatermarks(func(commitlog.TopicPartition) (int64, bool) { return 20, true })
-	var told []commitlog.TopicPartition
-	d.SetOnShortened(func(tp commitlog.TopicPartition) { told = append(told, tp) })
+	var notified []commitlog.TopicPartition
+	d.SetOnShortened(func(tp commitlog.TopicPartition) { notified = append(notified, tp) })
 	w.fill(w.create(d, tp("a", 0), id(1)), 20)
 	w.create(d, tp("b", 0), id(2))
 	w.nowMs.Add(3600_000)
 	d.Retain(w.now())
-	if len(told) != 1 || told[0] != tp("a", 0) {
-		t.Errorf("told of %v", told)
+	if len(notified) != 1 || notified[0] != tp("a", 0) {
+		t.Errorf("told of %v", notified)
 	}
 	d.Retain(w.now())
-	if len(told) != 1 {
-		t.Errorf("told again: %v", told)
+	if len(notified) != 1 {
+		t.Errorf("told again: %v", notified)
 	}
 }

@@ -53,9 +53,9 @@ func TestAuditFile(t *testing.T) {
 	bob := n.raw()
 	bob.authenticate("bob", "pw")
 	for range repeatsShown + 2 {
-		var refused wire.CreateTopicsResponse
-		bob.roundTrip(createRequest(small("t")), 7, &refused)
-		mustEqual(t, refused.Topics[0].ErrorCode, wire.TopicAuthorizationFailed)
+		var rejected wire.CreateTopicsResponse
+		bob.roundTrip(createRequest(small("t")), 7, &rejected)
+		mustEqual(t, rejected.Topics[0].ErrorCode, wire.TopicAuthorizationFailed)
 	}
 	alice := n.raw()
 	alice.authenticate("alice", "pw")

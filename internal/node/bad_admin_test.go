@@ -70,7 +70,7 @@ func TestAutoCreateRejectsInvalidNames(t *testing.T) {
 		n.mustBeHealthy("hostile names")
 	})
 	if count := n.publisher.Image().TopicCount(); count != 1 {
-		t.Errorf("%d topics, want %s alone", count, healthCheckTopic)
+		t.Errorf("%d topics, want %s alone", count, probeTopic)
 	}
 }
 
@@ -99,7 +99,7 @@ func TestMetadataValidatesTopicNamesAndIDs(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
-	name := healthCheckTopic
+	name := probeTopic
 	id := n.publisher.Image().TopicByName(name).ID
 	n.everyVersion(wire.APIKeyMetadata, func(version int16) {
 		if version < 10 {
@@ -156,7 +156,7 @@ func TestPasswordConfigsAreNeverReturnedOrLogged(t *testing.T) {
 	const secret, dynamic = "hunter2hunter2", "correct-horse"
 	n := startForBadInput(t, "ssl.keystore.password="+secret, "my.own.password="+secret)
 	defer n.stop()
-	told := func(what string, resp *wire.DescribeConfigsResponse) {
+	checkResponse := func(what string, resp *wire.DescribeConfigsResponse) {
 		t.Helper()
 		if code := resp.Results[0].ErrorCode; code != wire.None {
 			t.Fatalf("%s: %v", what, code.Name())
@@ -183,7 +183,7 @@ func TestPasswordConfigsAreNeverReturnedOrLogged(t *testing.T) {
 		n.everyVersion(wire.APIKeyDescribeConfigs, func(version int16) {
 			req := &wire.DescribeConfigsRequest{IncludeSynonyms: true, IncludeDocumentation: true}
 			req.Resources = []wire.DescribeConfigsRequestDescribeConfigsResource{{ResourceType: 4, ResourceName: broker}}
-			told(fmt.Sprintf("broker %q, version %d", broker, version), roundTrip(n, req, version, &wire.DescribeConfigsResponse{}))
+			checkResponse(fmt.Sprintf("broker %q, version %d", broker, version), roundTrip(n, req, version, &wire.DescribeConfigsResponse{}))
 		})
 	}
 	describe("1")
@@ -290,12 +290,12 @@ func TestClientsCannotSendInterBrokerRequests(t *testing.T) {
 	n := startForBadInput(t)
 	defer n.stop()
 	n.mustBeHealthy("before")
-	p := must(n.replicas.Find(n.publisher.Image(), healthCheckTopic, 0))(t)
+	p := must(n.replicas.Find(n.publisher.Image(), probeTopic, 0))(t)
 	end := p.HighWatermark()
 	n.everyVersion(wire.APIKeyOffsetForLeaderEpoch, func(version int16) {
 		req := &wire.OffsetForLeaderEpochRequest{ReplicaId: 1}
 		req.Topics = []wire.OffsetForLeaderEpochRequestOffsetForLeaderTopic{
-			{Topic: healthCheckTopic, Partitions: []wire.OffsetForLeaderEpochRequestOffsetForLeaderPartition{{CurrentLeaderEpoch: -1, LeaderEpoch: 0}}},
+			{Topic: probeTopic, Partitions: []wire.OffsetForLeaderEpochRequestOffsetForLeaderPartition{{CurrentLeaderEpoch: -1, LeaderEpoch: 0}}},
 		}
 		resp := roundTrip(n, req, version, &wire.OffsetForLeaderEpochResponse{})
 		if got := resp.Topics[0].Partitions[0]; got.ErrorCode != wire.None || got.EndOffset != end {

@@ -125,7 +125,7 @@ func (r *running) commit(version int16, group string, offset int64) wire.ErrorCo
 	req.SetDefaults()
 	req.GroupId = group
 	req.Topics = []wire.OffsetCommitRequestTopic{{
-		Name: healthCheckTopic, TopicId: r.publisher.Image().TopicByName(healthCheckTopic).ID,
+		Name: probeTopic, TopicId: r.publisher.Image().TopicByName(probeTopic).ID,
 		Partitions: []wire.OffsetCommitRequestPartition{{CommittedOffset: offset, CommittedLeaderEpoch: -1}},
 	}}
 	return roundTrip(r, req, version, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode
@@ -136,13 +136,13 @@ func (r *running) fetchOffset(version int16, group string) (int64, wire.ErrorCod
 	r.t.Helper()
 	req := &wire.OffsetFetchRequest{}
 	req.SetDefaults()
-	id := r.publisher.Image().TopicByName(healthCheckTopic).ID
+	id := r.publisher.Image().TopicByName(probeTopic).ID
 	req.GroupId = group
-	req.Topics = []wire.OffsetFetchRequestTopic{{Name: healthCheckTopic, PartitionIndexes: []int32{0}}}
+	req.Topics = []wire.OffsetFetchRequestTopic{{Name: probeTopic, PartitionIndexes: []int32{0}}}
 	g := wire.OffsetFetchRequestGroup{}
 	g.SetDefaults()
 	g.GroupId = group
-	g.Topics = []wire.OffsetFetchRequestTopics{{Name: healthCheckTopic, TopicId: id, PartitionIndexes: []int32{0}}}
+	g.Topics = []wire.OffsetFetchRequestTopics{{Name: probeTopic, TopicId: id, PartitionIndexes: []int32{0}}}
 	req.Groups = []wire.OffsetFetchRequestGroup{g}
 	resp := roundTrip(r, req, version, &wire.OffsetFetchResponse{})
 	if version >= 8 {
@@ -355,7 +355,7 @@ func TestEmbeddedProtocolIsPassedThroughUnchanged(t *testing.T) {
 			}
 			roundTrip(n, &wire.DescribeGroupsRequest{Groups: []string{req.GroupId}}, 5, &wire.DescribeGroupsResponse{})
 			del := roundTrip(n, &wire.OffsetDeleteRequest{
-				GroupId: req.GroupId, Topics: []wire.OffsetDeleteRequestTopic{{Name: healthCheckTopic, Partitions: []wire.OffsetDeleteRequestPartition{{}}}},
+				GroupId: req.GroupId, Topics: []wire.OffsetDeleteRequestTopic{{Name: probeTopic, Partitions: []wire.OffsetDeleteRequestPartition{{}}}},
 			}, 0, &wire.OffsetDeleteResponse{})
 			if del.ErrorCode != wire.None {
 				t.Errorf("OffsetDelete of a group with the metadata %x: %v", metadata, del.ErrorCode.Name())

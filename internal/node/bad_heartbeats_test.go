@@ -10,7 +10,7 @@ import (
 // consumerHeartbeat returns the heartbeat with which a member joins.
 func consumerHeartbeat(group, member string) *wire.ConsumerGroupHeartbeatRequest {
 	return &wire.ConsumerGroupHeartbeatRequest{
-		GroupId: group, MemberId: member, RebalanceTimeoutMs: 10_000, SubscribedTopicNames: []string{healthCheckTopic},
+		GroupId: group, MemberId: member, RebalanceTimeoutMs: 10_000, SubscribedTopicNames: []string{probeTopic},
 		TopicPartitions: []wire.ConsumerGroupHeartbeatRequestTopicPartitions{},
 	}
 }
@@ -70,7 +70,7 @@ func TestWrongMemberEpochIsRejected(t *testing.T) {
 		}
 		commit := &wire.OffsetCommitRequest{GroupId: "g100", MemberId: "m", GenerationIdOrMemberEpoch: joined.MemberEpoch + off}
 		commit.Topics = []wire.OffsetCommitRequestTopic{
-			{Name: healthCheckTopic, Partitions: []wire.OffsetCommitRequestPartition{{CommittedLeaderEpoch: -1}}},
+			{Name: probeTopic, Partitions: []wire.OffsetCommitRequestPartition{{CommittedLeaderEpoch: -1}}},
 		}
 		if got := roundTrip(n, commit, 9, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode; got != wire.StaleMemberEpoch {
 			t.Errorf("commit %d epochs ahead: %v", off, got.Name())

@@ -75,7 +75,7 @@ func (r *running) commitAs(version int16, group, member string, generation int32
 	req.SetDefaults()
 	req.GroupId, req.MemberId, req.GenerationIdOrMemberEpoch = group, member, generation
 	req.Topics = []wire.OffsetCommitRequestTopic{{
-		Name: healthCheckTopic, TopicId: r.publisher.Image().TopicByName(healthCheckTopic).ID,
+		Name: probeTopic, TopicId: r.publisher.Image().TopicByName(probeTopic).ID,
 		Partitions: []wire.OffsetCommitRequestPartition{{CommittedOffset: 1, CommittedLeaderEpoch: -1}},
 	}}
 	return roundTrip(r, req, version, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode
@@ -166,7 +166,7 @@ func TestOffsetCommitRejectsUnknownPartitions(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
-	id := n.publisher.Image().TopicByName(healthCheckTopic).ID
+	id := n.publisher.Image().TopicByName(probeTopic).ID
 	n.everyVersion(wire.APIKeyOffsetCommit, func(version int16) {
 		unknown := wire.UnknownTopicOrPartition
 		if version >= 10 {
@@ -183,13 +183,13 @@ func TestOffsetCommitRejectsUnknownPartitions(t *testing.T) {
 			{"an unknown topic", "nope", wire.UUID{9}, 0, 1, unknown},
 			{"no topic", "", wire.ZeroUUID, 0, 1, unknown},
 			{"a hostile name", "../x", wire.UUID{8}, 0, 1, unknown},
-			{"an unknown partition", healthCheckTopic, id, 7, 1, wire.UnknownTopicOrPartition},
-			{"partition -1", healthCheckTopic, id, -1, 1, wire.UnknownTopicOrPartition},
-			{"the last partition", healthCheckTopic, id, 1<<31 - 1, 1, wire.UnknownTopicOrPartition},
-			{"offset -1", healthCheckTopic, id, 0, -1, wire.None}, // as in Kafka; kafkajs relies on it
-			{"the smallest offset", healthCheckTopic, id, 0, -1 << 63, wire.None},
-			{"an offset beyond the log", healthCheckTopic, id, 0, 1 << 40, wire.None},
-			{"the largest offset", healthCheckTopic, id, 0, 1<<63 - 1, wire.None},
+			{"an unknown partition", probeTopic, id, 7, 1, wire.UnknownTopicOrPartition},
+			{"partition -1", probeTopic, id, -1, 1, wire.UnknownTopicOrPartition},
+			{"the last partition", probeTopic, id, 1<<31 - 1, 1, wire.UnknownTopicOrPartition},
+			{"offset -1", probeTopic, id, 0, -1, wire.None}, // as in Kafka; kafkajs relies on it
+			{"the smallest offset", probeTopic, id, 0, -1 << 63, wire.None},
+			{"an offset beyond the log", probeTopic, id, 0, 1 << 40, wire.None},
+			{"the largest offset", probeTopic, id, 0, 1<<63 - 1, wire.None},
 		} {
 			req := &wire.OffsetCommitRequest{}
 			req.SetDefaults()
@@ -219,7 +219,7 @@ func TestOffsetCommitRejectsOversizedMetadata(t *testing.T) {
 			req.SetDefaults()
 			req.GroupId = "g102"
 			req.Topics = []wire.OffsetCommitRequestTopic{{
-				Name: healthCheckTopic, TopicId: n.publisher.Image().TopicByName(healthCheckTopic).ID,
+				Name: probeTopic, TopicId: n.publisher.Image().TopicByName(probeTopic).ID,
 				Partitions: []wire.OffsetCommitRequestPartition{{CommittedOffset: int64(length), CommittedLeaderEpoch: -1, CommittedMetadata: &text}},
 			}}
 			resp := roundTrip(n, req, version, &wire.OffsetCommitResponse{})
@@ -255,14 +255,14 @@ func TestGroupsAndOffsetsInUseCannotBeDeleted(t *testing.T) {
 	})
 	// Offsets of topics that a member subscribes to cannot be deleted.
 	subscribed := joinRequest("g103s")
-	subscribed.Protocols[0].Metadata = wire.AppendSubscription(nil, &wire.ConsumerProtocolSubscription{Topics: []string{healthCheckTopic}}, 0)
+	subscribed.Protocols[0].Metadata = wire.AppendSubscription(nil, &wire.ConsumerProtocolSubscription{Topics: []string{probeTopic}}, 0)
 	if code := n.join(9, subscribed).ErrorCode; code != wire.None {
 		t.Fatal(code.Name())
 	}
 	n.everyVersion(wire.APIKeyOffsetDelete, func(version int16) {
 		partitions := []wire.OffsetDeleteRequestPartition{{}, {PartitionIndex: 9}}
 		for group, want := range map[string]wire.ErrorCode{"g103s": wire.None, "nobody": wire.GroupIdNotFound, "": wire.InvalidGroupId} {
-			req := &wire.OffsetDeleteRequest{GroupId: group, Topics: []wire.OffsetDeleteRequestTopic{{Name: healthCheckTopic, Partitions: partitions}}}
+			req := &wire.OffsetDeleteRequest{GroupId: group, Topics: []wire.OffsetDeleteRequestTopic{{Name: probeTopic, Partitions: partitions}}}
 			resp := roundTrip(n, req, version, &wire.OffsetDeleteResponse{})
 			if resp.ErrorCode != want {
 				t.Errorf("version %d, %q: %v, want %v", version, group, resp.ErrorCode.Name(), want.Name())

@@ -177,7 +177,7 @@ func TestCreatePartitionsRejectsInvalidRequests(t *testing.T) {
 			{"too few assignments", 3, []assignment{{BrokerIds: []int32{1}}}, wire.InvalidReplicaAssignment},
 		} {
 			req := &wire.CreatePartitionsRequest{TimeoutMs: 5000}
-			req.Topics = []wire.CreatePartitionsRequestCreatePartitionsTopic{{Name: healthCheckTopic, Count: tc.count, Assignments: tc.on}}
+			req.Topics = []wire.CreatePartitionsRequestCreatePartitionsTopic{{Name: probeTopic, Count: tc.count, Assignments: tc.on}}
 			resp := roundTrip(n, req, version, &wire.CreatePartitionsResponse{})
 			if code := resp.Results[0].ErrorCode; code != tc.want {
 				t.Errorf("%s, version %d: %v, want %v", tc.what, version, code.Name(), tc.want.Name())
@@ -240,7 +240,7 @@ func TestInvalidTopicConfigsAreRejected(t *testing.T) {
 		})
 		n.everyVersion(wire.APIKeyAlterConfigs, func(version int16) {
 			req := &wire.AlterConfigsRequest{Resources: []wire.AlterConfigsRequestAlterConfigsResource{{
-				ResourceType: 2, ResourceName: healthCheckTopic,
+				ResourceType: 2, ResourceName: probeTopic,
 				Configs: []wire.AlterConfigsRequestAlterableConfig{{Name: kv[0], Value: &kv[1]}},
 			}}}
 			if code := roundTrip(n, req, version, &wire.AlterConfigsResponse{}).Responses[0].ErrorCode; code != wire.InvalidConfig {
@@ -249,7 +249,7 @@ func TestInvalidTopicConfigsAreRejected(t *testing.T) {
 		})
 		n.everyVersion(wire.APIKeyIncrementalAlterConfigs, func(version int16) {
 			req := &wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{
-				ResourceType: 2, ResourceName: healthCheckTopic,
+				ResourceType: 2, ResourceName: probeTopic,
 				Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: kv[0], Value: &kv[1]}},
 			}}}
 			if code := roundTrip(n, req, version, &wire.IncrementalAlterConfigsResponse{}).Responses[0].ErrorCode; code != wire.InvalidConfig {
@@ -258,7 +258,7 @@ func TestInvalidTopicConfigsAreRejected(t *testing.T) {
 		})
 		n.mustBeHealthy("79 " + what)
 	}
-	if configs := n.publisher.Image().Config(2, healthCheckTopic); len(configs) > 0 {
+	if configs := n.publisher.Image().Config(2, probeTopic); len(configs) > 0 {
 		t.Errorf("stored: %v", configs)
 	}
 }
@@ -287,7 +287,7 @@ func TestDeleteTopicsRejectsInvalidRequests(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
-	name, unknown := healthCheckTopic, "nope"
+	name, unknown := probeTopic, "nope"
 	id := n.publisher.Image().TopicByName(name).ID
 	n.everyVersion(wire.APIKeyDeleteTopics, func(version int16) {
 		if version < 6 {

@@ -65,12 +65,12 @@ func TestConfigsCannotLoadModules(t *testing.T) {
 	for _, module := range []string{"com.sun.security.auth.module.JndiLoginModule", "com.sun.security.auth.module.LdapLoginModule"} {
 		entry := module + ` required user.provider.url="ldap://127.0.0.1:1/x" user_alice="other";`
 		change := []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "listener.name.sasl_plaintext.plain.sasl.jaas.config", Value: &entry}}
-		refused := false
+		rejected := false
 		for _, r := range must(n.client(alice).AlterBrokerConfigs(limit(t), change, 1))(t) {
-			refused = refused || r.Err != nil
+			rejected = rejected || r.Err != nil
 		}
 		n.security.Reload()
-		if !refused && !strings.Contains(n.text.String(), "the login module "+module+" is not supported") {
+		if !rejected && !strings.Contains(n.text.String(), "the login module "+module+" is not supported") {
 			t.Errorf("%s was taken:\n%s", module, n.text)
 		}
 		must(n.client(alice).ListBrokers(limit(t)))(t)

@@ -16,8 +16,8 @@ type deadLetters struct{ n *Node }
 const deadLettersKey = "errors.deadletterqueue.group.enable"
 
 // errNoDeadLetters returns the non-retriable error for a topic that cannot accept dead-letter records.
-func errNoDeadLetters(topic, why string) error {
-	return fmt.Errorf("cannot write to dead-letter topic %s: %s", topic, why)
+func errNoDeadLetters(topic, reason string) error {
+	return fmt.Errorf("cannot write to dead-letter topic %s: %s", topic, reason)
 }
 
 // WriteDeadLetters implements share.DeadLetterWriter.

@@ -311,7 +311,7 @@ func TestOffsetsExpire(t *testing.T) {
 	req.SetDefaults()
 	req.GroupId, req.RetentionTimeMs = "goes", 1
 	req.Topics = []wire.OffsetCommitRequestTopic{
-		{Name: healthCheckTopic, Partitions: []wire.OffsetCommitRequestPartition{{CommittedOffset: 9, CommittedLeaderEpoch: -1}}},
+		{Name: probeTopic, Partitions: []wire.OffsetCommitRequestPartition{{CommittedOffset: 9, CommittedLeaderEpoch: -1}}},
 	}
 	if code := roundTrip(n, req, 2, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode; code != wire.None {
 		t.Fatal(code.Name())

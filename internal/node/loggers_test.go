@@ -149,7 +149,7 @@ func TestBrokerLoggersMixedWithTopics(t *testing.T) {
 	level, retention := "WARN", "5000"
 	type resource = wire.IncrementalAlterConfigsRequestAlterConfigsResource
 	logger := resource{ResourceType: 8, ResourceName: "1", Configs: []loggerOp{{Name: logging.Group, Value: &level}}}
-	topic := resource{ResourceType: 2, ResourceName: healthCheckTopic, Configs: []loggerOp{{Name: "retention.ms", Value: &retention}}}
+	topic := resource{ResourceType: 2, ResourceName: probeTopic, Configs: []loggerOp{{Name: "retention.ms", Value: &retention}}}
 	unknown := resource{ResourceType: 2, ResourceName: "nope", Configs: topic.Configs}
 	other := resource{ResourceType: 8, ResourceName: "9", Configs: logger.Configs}
 	req := &wire.IncrementalAlterConfigsRequest{Resources: []resource{unknown, logger, topic, other, other}}
@@ -161,7 +161,7 @@ func TestBrokerLoggersMixedWithTopics(t *testing.T) {
 	if want := "2 nope UNKNOWN_TOPIC_OR_PARTITION; 8 1 NONE; 2 works NONE; 8 9 INVALID_REQUEST; 8 9 INVALID_REQUEST; "; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	if n.loggerLevels(4)[logging.Group] != level || n.publisher.Image().Config(2, healthCheckTopic)["retention.ms"] != retention {
-		t.Errorf("%v %v", n.loggerLevels(4), n.publisher.Image().Config(2, healthCheckTopic))
+	if n.loggerLevels(4)[logging.Group] != level || n.publisher.Image().Config(2, probeTopic)["retention.ms"] != retention {
+		t.Errorf("%v %v", n.loggerLevels(4), n.publisher.Image().Config(2, probeTopic))
 	}
 }

@@ -145,7 +145,7 @@ func TestWaitingFetchesAreCounted(t *testing.T) {
 	p := wire.FetchRequestFetchPartition{}
 	p.SetDefaults()
 	p.PartitionMaxBytes = 1 << 20
-	req.Topics = []wire.FetchRequestFetchTopic{{Topic: healthCheckTopic, Partitions: []wire.FetchRequestFetchPartition{p}}}
+	req.Topics = []wire.FetchRequestFetchTopic{{Topic: probeTopic, Partitions: []wire.FetchRequestFetchPartition{p}}}
 	c := n.raw()
 	c.send(req, 12)
 	eventually(t, "the fetch is counted", func() bool { return n.replicaCounts().WaitingFetches == 1 })

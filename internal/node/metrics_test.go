@@ -187,7 +187,7 @@ func TestConnectionLimitsAreDynamic(t *testing.T) {
 			}
 		}
 	}
-	refused := func() bool {
+	rejected := func() bool {
 		c := n.raw().c
 		defer c.Close()
 		c.Write([]byte("\x00\x00\x00\x0a\x00\x12\x00\x00\x00\x00\x00\x01\xff\xff")) // ApiVersions; fails if c is closed already
@@ -197,15 +197,15 @@ func TestConnectionLimitsAreDynamic(t *testing.T) {
 		}
 		return err != nil
 	}
-	if refused() {
+	if rejected() {
 		t.Error("a connection is refused without a limit")
 	}
 	set("1") // the client already has at least one connection
-	if !refused() {
+	if !rejected() {
 		t.Error("a connection beyond the limit is served")
 	}
 	set("2147483647")
-	if refused() {
+	if rejected() {
 		t.Error("a connection is refused after the limit went")
 	}
 }

@@ -29,7 +29,7 @@ func TestFailedDirectoryResignsCoordinator(t *testing.T) {
 		return nil
 	}), "offsets.topic.num.partitions=8")
 	defer b.stop()
-	b.create(healthCheckTopic)
+	b.create(probeTopic)
 	b.client().FindGroupCoordinators(limit(t), "g0") // creates __consumer_offsets
 	var groups []string
 	for i := range 20 {
@@ -44,7 +44,7 @@ func TestFailedDirectoryResignsCoordinator(t *testing.T) {
 		}
 	}
 	eventually(t, "the directory is offline", func() bool { return strings.Contains(b.text.String(), "Data directory is offline") })
-	refused := 0
+	rejected := 0
 	for _, group := range groups {
 		req := &wire.OffsetFetchRequest{}
 		req.SetDefaults()
@@ -60,10 +60,10 @@ func TestFailedDirectoryResignsCoordinator(t *testing.T) {
 		case place.Dir == b.bad && code != wire.NotCoordinator:
 			t.Errorf("%s, whose partition is in the failed directory: %s", group, code.Name())
 		case place.Dir == b.bad:
-			refused++
+			rejected++
 		}
 	}
-	if refused == 0 || refused == len(groups) {
-		t.Errorf("%d of %d groups were in the failed directory", refused, len(groups))
+	if rejected == 0 || rejected == len(groups) {
+		t.Errorf("%d of %d groups were in the failed directory", rejected, len(groups))
 	}
 }

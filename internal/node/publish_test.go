@@ -28,20 +28,20 @@ type published struct {
 func newTestPublisher(ready func(*metadata.Image) bool) (*publisher, *[]published) {
 	p := newPublisher(slog.New(slog.DiscardHandler))
 	p.ready = ready
-	told := &[]published{}
+	updates := &[]published{}
 	p.steps = []func(*metadata.Image, *metadata.Delta){func(i *metadata.Image, d *metadata.Delta) {
 		if p.Image() != i {
 			panic("a step is told of an image that is not published")
 		}
-		*told = append(*told, published{i, d})
+		*updates = append(*updates, published{i, d})
 	}}
-	return p, told
+	return p, updates
 }
 
 // TestCatchingUpPublishesOnce verifies that the steps never see topics that were created and deleted before the broker
 // was ready.
 func TestCatchingUpPublishesOnce(t *testing.T) {
-	p, told := newTestPublisher(func(i *metadata.Image) bool { return i.EndOffset() >= 4 })
+	p, updates := newTestPublisher(func(i *metadata.Image) bool { return i.EndOffset() >= 4 })
 	for i, r := range []wire.Record{
 		&wire.TopicRecord{Name: "gone", TopicId: wire.UUID{1}}, &wire.TopicRecord{Name: "stays", TopicId: wire.UUID{2}},
 		&wire.RemoveTopicRecord{TopicId: wire.UUID{1}},
@@ -50,30 +50,30 @@ func TestCatchingUpPublishesOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if len(*told) != 0 || p.Image().TopicCount() != 0 {
-		t.Fatalf("told %d times before it was ready", len(*told))
+	if len(*updates) != 0 || p.Image().TopicCount() != 0 {
+		t.Fatalf("told %d times before it was ready", len(*updates))
 	}
 	if err := p.Batch(stored(4, &wire.TopicRecord{Name: "last", TopicId: wire.UUID{3}})); err != nil {
 		t.Fatal(err)
 	}
-	if len(*told) != 1 {
-		t.Fatalf("told %d times", len(*told))
+	if len(*updates) != 1 {
+		t.Fatalf("told %d times", len(*updates))
 	}
-	d := (*told)[0].delta
+	d := (*updates)[0].delta
 	if len(d.CreatedTopics) != 2 || len(d.DeletedTopics) != 0 {
 		t.Errorf("%d topics created, %d deleted", len(d.CreatedTopics), len(d.DeletedTopics))
 	}
 	if err := p.Batch(stored(5, &wire.RemoveTopicRecord{TopicId: wire.UUID{3}})); err != nil {
 		t.Fatal(err)
 	}
-	if d := (*told)[1].delta; len(d.DeletedTopics) != 1 || d.DeletedTopics[0].Name != "last" {
+	if d := (*updates)[1].delta; len(d.DeletedTopics) != 1 || d.DeletedTopics[0].Name != "last" {
 		t.Errorf("deleted %v", d.DeletedTopics)
 	}
 }
 
 // TestSnapshotReplacesTheImage verifies that after a snapshot the steps receive only the differences.
 func TestSnapshotReplacesTheImage(t *testing.T) {
-	p, told := newTestPublisher(func(*metadata.Image) bool { return true })
+	p, updates := newTestPublisher(func(*metadata.Image) bool { return true })
 	if err := p.Batch(stored(1, &wire.TopicRecord{Name: "old", TopicId: wire.UUID{1}})); err != nil {
 		t.Fatal(err)
 	}
@@ -83,7 +83,7 @@ func TestSnapshotReplacesTheImage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	last := (*told)[len(*told)-1]
+	last := (*updates)[len(*updates)-1]
 	if len(last.delta.CreatedTopics) != 1 || len(last.delta.DeletedTopics) != 1 || last.image.EndOffset() != 9 || last.image.Epoch() != 2 {
 		t.Errorf("%+v at %d", last.delta, last.image.EndOffset())
 	}
@@ -91,15 +91,15 @@ func TestSnapshotReplacesTheImage(t *testing.T) {
 
 // TestInvalidRecordStopsPublisher verifies that an invalid record is never skipped.
 func TestInvalidRecordStopsPublisher(t *testing.T) {
-	p, told := newTestPublisher(func(*metadata.Image) bool { return true })
+	p, updates := newTestPublisher(func(*metadata.Image) bool { return true })
 	if err := p.Batch(quorum.Batch{EndOffset: 1, Records: [][]byte{{1, 2}}}); err == nil {
 		t.Error("half a record is applied")
 	}
 	if err := p.Batch(stored(1, &wire.RemoveTopicRecord{TopicId: wire.UUID{9}})); err == nil {
 		t.Error("a topic that never was is removed")
 	}
-	if len(*told) != 0 {
-		t.Errorf("told %d times", len(*told))
+	if len(*updates) != 0 {
+		t.Errorf("told %d times", len(*updates))
 	}
 }
 

@@ -105,8 +105,8 @@ func (r *running) everyVersion(key int16, fn func(version int16)) {
 	r.t.Fatalf("the node does not serve key %d", key)
 }
 
-// healthCheckTopic is the topic that mustBeHealthy writes to.
-const healthCheckTopic = "works"
+// probeTopic is the topic that mustBeHealthy writes to.
+const probeTopic = "works"
 
 // mustBeHealthy checks that the next valid request on a new connection works.
 func (r *running) mustBeHealthy(what string) {
@@ -117,7 +117,7 @@ func (r *running) mustBeHealthy(what string) {
 	b := batch.NewBuilder(batch.NoProducer())
 	b.Append(time.Now().UnixMilli(), []byte("k"), []byte("v"))
 	req.TopicData = []wire.ProduceRequestTopicProduceData{{
-		Name: healthCheckTopic, PartitionData: []wire.ProduceRequestPartitionProduceData{{Records: b.Build(nil)}},
+		Name: probeTopic, PartitionData: []wire.ProduceRequestPartitionProduceData{{Records: b.Build(nil)}},
 	}}
 	resp := roundTrip(r, req, 9, &wire.ProduceResponse{})
 	if code := resp.Responses[0].PartitionResponses[0].ErrorCode; code != wire.None {
@@ -129,7 +129,7 @@ func (r *running) mustBeHealthy(what string) {
 func startForBadInput(t *testing.T, more ...string) *running {
 	t.Helper()
 	n := start(t, t.TempDir(), more...)
-	must(n.client().CreateTopic(limit(t), 1, 1, nil, healthCheckTopic))(t)
+	must(n.client().CreateTopic(limit(t), 1, 1, nil, probeTopic))(t)
 	return n
 }
 

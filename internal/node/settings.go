@@ -153,9 +153,9 @@ func (n *Node) logIneffectiveConfigs(image *metadata.Image, d *metadata.Delta) {
 			default:
 				continue
 			}
-			if why, ok := config.NoEffect(brokerKey); ok && !slices.Contains(idle[why], name) {
-				idle[why] = append(idle[why], name)
-				slices.Sort(idle[why])
+			if reason, ok := config.NoEffect(brokerKey); ok && !slices.Contains(idle[reason], name) {
+				idle[reason] = append(idle[reason], name)
+				slices.Sort(idle[reason])
 			}
 		}
 	}
@@ -164,9 +164,9 @@ func (n *Node) logIneffectiveConfigs(image *metadata.Image, d *metadata.Delta) {
 
 // logByReason logs the names of configs that have no effect. idle maps each reason to its names.
 func (n *Node) logByReason(source string, idle map[string][]string) {
-	for _, why := range slices.Sorted(maps.Keys(idle)) {
-		for names := range slices.Chunk(idle[why], keysPerLine) {
-			n.log.Info(fmt.Sprintf("%s contains keys that have no effect because %s: %s", source, why, strings.Join(names, ", ")))
+	for _, reason := range slices.Sorted(maps.Keys(idle)) {
+		for names := range slices.Chunk(idle[reason], keysPerLine) {
+			n.log.Info(fmt.Sprintf("%s contains keys that have no effect because %s: %s", source, reason, strings.Join(names, ", ")))
 		}
 	}
 }

@@ -101,7 +101,7 @@ func provided(t testing.TB) (rsaKey *rsa.PrivateKey, ecKey *ecdsa.PrivateKey, c 
 // and currently valid.
 func TestOnlyValidSignedTokensAreAccepted(t *testing.T) {
 	r, e, c := provided(t)
-	stranger, err := rsa.GenerateKey(rand.Reader, 2048)
+	untrustedKey, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,14 +130,14 @@ func TestOnlyValidSignedTokensAreAccepted(t *testing.T) {
 		"HMAC with the secret key":  signed(t, jose.HS256, []byte("a secret that should not be here"), kid("s"), claims()),
 		"an unknown kid":            signed(t, jose.RS256, r, kid("x"), claims()),
 		"another key's kid":         signed(t, jose.RS256, r, kid("e"), claims()),
-		"a path as kid":             signed(t, jose.RS256, stranger, kid("../../../../dev/null"), claims()),
+		"a path as kid":             signed(t, jose.RS256, untrustedKey, kid("../../../../dev/null"), claims()),
 		"an encryption key":         signed(t, jose.RS256, r, kid("enc"), claims()),
-		"a stranger's key":          signed(t, jose.RS256, stranger, kid("r"), claims()),
-		"a stranger without kid":    signed(t, jose.RS256, stranger, nil, claims()),
-		"its own key in it": signed(t, jose.RS256, stranger, map[string]any{
-			"kid": "r", "jwk": jose.JSONWebKey{Key: stranger.Public()},
+		"a stranger's key":          signed(t, jose.RS256, untrustedKey, kid("r"), claims()),
+		"a stranger without kid":    signed(t, jose.RS256, untrustedKey, nil, claims()),
+		"its own key in it": signed(t, jose.RS256, untrustedKey, map[string]any{
+			"kid": "r", "jwk": jose.JSONWebKey{Key: untrustedKey.Public()},
 		}, claims()),
-		"an address for keys": signed(t, jose.RS256, stranger, map[string]any{"kid": "r", "jku": "http://127.0.0.1:1/"}, claims()),
+		"an address for keys": signed(t, jose.RS256, untrustedKey, map[string]any{"kid": "r", "jku": "http://127.0.0.1:1/"}, claims()),
 		"an unknown crit":     signed(t, jose.RS256, r, map[string]any{"kid": "r", "crit": []string{"x"}, "x": 1}, claims()),
 		"other claims": parts[0] + "." +
 			strings.Split(signed(t, jose.RS256, r, nil, claims("sub", "admin")), ".")[1] + "." + parts[2],

@@ -117,8 +117,8 @@ func (k *Keys) fetch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	keys, err := parseKeys(content, func(id string, why error) {
-		k.cfg.Log.Warn("Skipping an unusable key of the identity provider", "url", k.cfg.Name, "kid", id, "err", why)
+	keys, err := parseKeys(content, func(id string, cause error) {
+		k.cfg.Log.Warn("Skipping an unusable key of the identity provider", "url", k.cfg.Name, "kid", id, "err", cause)
 	})
 	if err == nil {
 		k.current.Store(&keys)
@@ -157,7 +157,7 @@ func parseKey(fields map[string]any) (key jose.JSONWebKey, err error) {
 	return key, err
 }
 
-func parseKeys(content []byte, skipped func(id string, why error)) ([]jose.JSONWebKey, error) {
+func parseKeys(content []byte, skipped func(id string, cause error)) ([]jose.JSONWebKey, error) {
 	var set struct{ Keys []any }
 	if err := json.Unmarshal(content, &set); err != nil {
 		return nil, fmt.Errorf("invalid JWKS: %w", err)

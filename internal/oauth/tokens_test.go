@@ -69,9 +69,9 @@ func TestTokensAreCached(t *testing.T) {
 // not followed.
 func TestTokenEndpointErrors(t *testing.T) {
 	p := oauthtest.Start(t, time.Minute)
-	var asked atomic.Int32
+	var requests atomic.Int32
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch n := asked.Add(1); {
+		switch n := requests.Add(1); {
 		case r.URL.Path == "/away":
 			http.Redirect(w, r, p.TokenURL(), http.StatusTemporaryRedirect)
 		case n < 3:
@@ -89,13 +89,13 @@ func TestTokenEndpointErrors(t *testing.T) {
 		{s.URL, "app", "invalid JWT", 3},
 		{s.URL + "/away", "app", "HTTP status 307", 1},
 	} {
-		asked.Store(0)
+		requests.Store(0)
 		token, err := settings(time.Now, "token.endpoint.url", tc.url, "client.credentials.client.id", tc.id).Token()
 		if err != nil {
 			t.Fatal(err)
 		}
-		if text, err := token(t.Context()); err == nil || !strings.Contains(err.Error(), tc.want) || asked.Load() != tc.requests {
-			t.Errorf("%s: %q, %v after %d requests, want %s", tc.url, text, err, asked.Load(), tc.want)
+		if text, err := token(t.Context()); err == nil || !strings.Contains(err.Error(), tc.want) || requests.Load() != tc.requests {
+			t.Errorf("%s: %q, %v after %d requests, want %s", tc.url, text, err, requests.Load(), tc.want)
 		}
 	}
 }

@@ -29,8 +29,8 @@ func TestRequestsShareOneConnection(t *testing.T) {
 func TestOverLoopback(t *testing.T) {
 	a := newFakeServer(t)
 	address, stop := listenLoopback(t, a)
-	var told []error
-	c := NewConn(Options{OnLost: func(err error) { told = append(told, err) }}, at(address))
+	var reported []error
+	c := NewConn(Options{OnLost: func(err error) { reported = append(reported, err) }}, at(address))
 	defer c.Close()
 	mustFindCoordinator(t, c, "one")
 	mustFindCoordinator(t, c, strings.Repeat("long", 5000))
@@ -45,8 +45,8 @@ func TestOverLoopback(t *testing.T) {
 	if _, err := findCoordinator(c, "four"); !Refused(err) || !NotSent(err) {
 		t.Errorf("nobody listens: %v", err)
 	}
-	if len(told) != 2 || !lost(told[0]) || !lost(told[1]) {
-		t.Errorf("reported lost connections: %v", told)
+	if len(reported) != 2 || !lost(reported[0]) || !lost(reported[1]) {
+		t.Errorf("reported lost connections: %v", reported)
 	}
 }
 
@@ -201,12 +201,12 @@ func (s *slowConn) Write(b []byte) (n int, err error) {
 
 func TestCloseInterruptsRequest(t *testing.T) {
 	a := newFakeServer(t)
-	asked := make(chan struct{})
-	a.on(func(net.Conn, wire.RequestHeader, *wire.FindCoordinatorRequest) bool { close(asked); return true })
+	requested := make(chan struct{})
+	a.on(func(net.Conn, wire.RequestHeader, *wire.FindCoordinatorRequest) bool { close(requested); return true })
 	c := NewConn(Options{Dial: a.dial}, at("x"))
 	ended := make(chan error)
 	go func() { _, err := findCoordinator(c, "k"); ended <- err }()
-	<-asked
+	<-requested
 	c.Close()
 	if err := <-ended; !errors.Is(err, ErrClosed) {
 		t.Errorf("request returned %v", err)
@@ -243,7 +243,7 @@ func TestInvalidResponsesCloseConnection(t *testing.T) {
 			return true
 		}
 	}
-	for name, answer := range map[string]reply{
+	for name, response := range map[string]reply{
 		"huge":        raw(0x7f, 0xff, 0xff, 0xff),
 		"negative":    raw(0xff, 0xff, 0xff, 0xff),
 		"no id":       raw(0, 0, 0, 3, 1, 2, 3),
@@ -255,7 +255,7 @@ func TestInvalidResponsesCloseConnection(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := newFakeServer(t)
-			a.on(answer)
+			a.on(response)
 			c := NewConn(Options{Dial: a.dial, RequestTimeout: 10 * time.Second}, at("x"))
 			defer c.Close()
 			if got, err := findCoordinator(c, "k"); !errors.Is(err, errResponse) {

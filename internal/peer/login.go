@@ -46,11 +46,11 @@ func (l Login) Do(nc net.Conn, clientID string) (life time.Duration, err error) 
 			return nil, err
 		}
 		if resp.ErrorCode != wire.None {
-			why := resp.ErrorCode.Error()
+			reason := resp.ErrorCode.Error()
 			if resp.ErrorMessage != nil {
-				why = *resp.ErrorMessage
+				reason = *resp.ErrorMessage
 			}
-			return nil, fmt.Errorf("%w: %s", ErrLogin, why)
+			return nil, fmt.Errorf("%w: %s", ErrLogin, reason)
 		}
 		life = time.Duration(resp.SessionLifetimeMs) * time.Millisecond
 		return resp.AuthBytes, nil
@@ -59,8 +59,8 @@ func (l Login) Do(nc net.Conn, clientID string) (life time.Duration, err error) 
 	case auth.Plain:
 		_, err = send(auth.PlainToken(l.User, l.Password))
 	case auth.OAuthBearer:
-		var refused []byte
-		if refused, err = send(auth.BearerMessage(token)); err == nil && len(refused) > 0 {
+		var rejection []byte
+		if rejection, err = send(auth.BearerMessage(token)); err == nil && len(rejection) > 0 {
 			_, err = send(auth.BearerRejected)
 		}
 	default:

@@ -62,14 +62,14 @@ func TestPipeDoesNotWaitForResponses(t *testing.T) {
 func TestPipeReportsLossImmediately(t *testing.T) {
 	a := newFakeServer(t)
 	address, stop := listenLoopback(t, a)
-	told := make(chan error, 1)
-	p, _ := openTestPipe(t, Options{OnLost: func(err error) { told <- err }}, address)
+	reported := make(chan error, 1)
+	p, _ := openTestPipe(t, Options{OnLost: func(err error) { reported <- err }}, address)
 	defer p.Close()
 	p.Write(&wire.FindCoordinatorRequest{})
 	<-a.connected
 	stop()
 	a.breakAll()
-	if err := <-told; !lost(err) {
+	if err := <-reported; !lost(err) {
 		t.Errorf("told %v", err)
 	}
 	if _, err := OpenPipe(Options{}, address, wire.APIKeyFindCoordinator, testVersion, nil); !Refused(err) {

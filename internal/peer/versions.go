@@ -56,16 +56,16 @@ func (c *Conn) version(key, newest int16) (int16, error) {
 	if supported == nil {
 		return newest, nil
 	}
-	theirs, known := (*supported)[key]
+	peerRange, known := (*supported)[key]
 	ours, _ := wire.LookupAPI(key)
 	if !known && key == wire.APIKeyRaftMessages {
-		theirs, known = versionRange{}, true // the earliest releases list only public APIs
+		peerRange, known = versionRange{}, true // the earliest releases list only public APIs
 	}
-	v := min(newest, theirs.max)
-	if !known || v < theirs.min || v < ours.MinVersion {
+	v := min(newest, peerRange.max)
+	if !known || v < peerRange.min || v < ours.MinVersion {
 		return 0, fmt.Errorf("%w: the remote node supports %s versions %d to %d, but this node supports %d to %d; upgrade through an "+
 			"intermediate release",
-			ErrVersion, ours.Name, theirs.min, theirs.max, ours.MinVersion, newest)
+			ErrVersion, ours.Name, peerRange.min, peerRange.max, ours.MinVersion, newest)
 	}
 	return v, nil
 }

@@ -11,7 +11,7 @@ import (
 
 // serveVersions simulates a node running another release. It advertises a version range for FindCoordinator and records
 // the versions of the requests that it receives.
-func serveVersions(t *testing.T, lowest, highest int16, asked *[]int16) Dial {
+func serveVersions(t *testing.T, lowest, highest int16, requested *[]int16) Dial {
 	return func(string, time.Duration) (net.Conn, error) {
 		here, there := net.Pipe()
 		go func() {
@@ -33,7 +33,7 @@ func serveVersions(t *testing.T, lowest, highest int16, asked *[]int16) Dial {
 						ApiKeys: []wire.ApiVersionsResponseApiVersion{{ApiKey: wire.APIKeyFindCoordinator, MinVersion: lowest, MaxVersion: highest}},
 					}
 				} else {
-					*asked = append(*asked, h.APIVersion)
+					*requested = append(*requested, h.APIVersion)
 				}
 				out := wire.AppendResponseHeader(make([]byte, frameSizeBytes), h.APIKey, h.APIVersion, h.CorrelationID)
 				out = resp.Append(out, h.APIVersion)
@@ -57,11 +57,11 @@ func TestVersionsAreNegotiated(t *testing.T) {
 		{0, ours.MaxVersion - 2, ours.MaxVersion - 2}, {0, ours.MaxVersion, ours.MaxVersion}, {2, ours.MaxVersion + 3, ours.MaxVersion},
 		{ours.MaxVersion + 1, ours.MaxVersion + 3, -1},
 	} {
-		var asked []int16
-		conn := NewConn(Options{Dial: serveVersions(t, c.lowest, c.highest, &asked), Negotiate: true}, at("x"))
+		var requested []int16
+		conn := NewConn(Options{Dial: serveVersions(t, c.lowest, c.highest, &requested), Negotiate: true}, at("x"))
 		for range 2 {
 			err := conn.RoundTrip(&wire.FindCoordinatorRequest{}, ours.MaxVersion, &wire.FindCoordinatorResponse{})
-			if refused := errors.Is(err, ErrVersion); refused != (c.want < 0) || err != nil && !refused {
+			if rejected := errors.Is(err, ErrVersion); rejected != (c.want < 0) || err != nil && !rejected {
 				t.Errorf("%d to %d: %v", c.lowest, c.highest, err)
 			}
 		}
@@ -69,17 +69,18 @@ func TestVersionsAreNegotiated(t *testing.T) {
 			t.Errorf("serves up to %d, %v; want %d", highest, ok, c.highest)
 		}
 		conn.Close()
-		if c.want >= 0 && (len(asked) != 2 || asked[0] != c.want || asked[1] != c.want) {
-			t.Errorf("%d to %d: sent versions %v, want %d", c.lowest, c.highest, asked, c.want)
+		if c.want >= 0 && (len(requested) != 2 || requested[0] != c.want || requested[1] != c.want) {
+			t.Errorf("%d to %d: sent versions %v, want %d", c.lowest, c.highest, requested, c.want)
 		}
 	}
 }
 
 func TestUnlistedPrivateAPIIsNotSent(t *testing.T) {
-	var asked []int16
-	conn := NewConn(Options{Dial: serveVersions(t, 0, 0, &asked), Negotiate: true}, at("x"))
+	var requested []int16
+	conn := NewConn(Options{Dial: serveVersions(t, 0, 0, &requested), Negotiate: true}, at("x"))
 	defer conn.Close()
-	if err := conn.RoundTrip(&wire.ReportLogEndsRequest{}, 0, &wire.ReportLogEndsResponse{}); !errors.Is(err, ErrVersion) || len(asked) > 0 {
-		t.Errorf("got %v after %d requests", err, len(asked))
+	if err := conn.RoundTrip(&wire.ReportLogEndsRequest{}, 0, &wire.ReportLogEndsResponse{}); !errors.Is(err, ErrVersion) ||
+		len(requested) > 0 {
+		t.Errorf("got %v after %d requests", err, len(requested))
 	}
 }

@@ -58,15 +58,15 @@ func (q *Quorum) compareLocked(peer *PeerState) error {
 		return diverged("has a log that was created on different disks")
 	}
 	committed := q.committedLocked()
-	for i, theirs := range peer.Fingerprints {
+	for i, remote := range peer.Fingerprints {
 		index := peer.First + uint64(i)
 		if index < q.table.firstIndex() || index > last.index {
 			continue
 		}
 		// Different terms are expected unless the entry is committed locally and the peer is a current leader or has a
 		// higher term.
-		mine := q.table.fingerprint(index)
-		if mine != theirs && (mine>>32 == theirs>>32 || index <= committed && (theirs>>32 > mine>>32 || q.isCurrent(peer, index))) {
+		local := q.table.fingerprint(index)
+		if local != remote && (local>>32 == remote>>32 || index <= committed && (remote>>32 > local>>32 || q.isCurrent(peer, index))) {
 			return diverged("has different records at offset %d", q.table.endOffset(index-1))
 		}
 	}
@@ -99,8 +99,8 @@ func shareDirectory(a, b members) bool {
 		}
 		return dirs
 	}
-	mine, theirs := known(a), known(b)
-	return len(mine) == 0 || len(theirs) == 0 || slices.ContainsFunc(mine, func(dir wire.UUID) bool { return slices.Contains(theirs, dir) })
+	local, remote := known(a), known(b)
+	return len(local) == 0 || len(remote) == 0 || slices.ContainsFunc(local, func(dir wire.UUID) bool { return slices.Contains(remote, dir) })
 }
 
 // checkHistoryLocked rejects a message from a different history. It stops this controller if a leader is about to
@@ -127,8 +127,8 @@ func (q *Quorum) checkHistoryLocked(from origin, m *raftpb.Message) error {
 		return nil
 	}
 	conflicts := func(index, term uint64) bool {
-		mine, known := q.table.term(index)
-		return known && index <= q.committedLocked() && mine != term
+		local, known := q.table.term(index)
+		return known && index <= q.committedLocked() && local != term
 	}
 	if conflicts(m.GetIndex(), m.GetLogTerm()) ||
 		slices.ContainsFunc(m.GetEntries(), func(e *raftpb.Entry) bool { return conflicts(e.GetIndex(), e.GetTerm()) }) {

@@ -136,12 +136,12 @@ func (w *memNetwork) respond(n *node, frame []byte) ([]byte, error) {
 		req.Decode(r, h.APIVersion)
 		p := req.Topics[0].Partitions[0]
 		part, size, err := n.q.ReadSnapshot(SnapshotID{p.SnapshotId.EndOffset, p.SnapshotId.Epoch}, p.Position, min(int(req.MaxBytes), 1000))
-		answer := wire.FetchSnapshotResponsePartitionSnapshot{Size: size, Position: p.Position, UnalignedRecords: part}
+		response := wire.FetchSnapshotResponsePartitionSnapshot{Size: size, Position: p.Position, UnalignedRecords: part}
 		if err != nil {
-			answer.ErrorCode = wire.SnapshotNotFound
+			response.ErrorCode = wire.SnapshotNotFound
 		}
 		resp = &wire.FetchSnapshotResponse{Topics: []wire.FetchSnapshotResponseTopicSnapshot{
-			{Name: metadataTopic, Partitions: []wire.FetchSnapshotResponsePartitionSnapshot{answer}}}}
+			{Name: metadataTopic, Partitions: []wire.FetchSnapshotResponsePartitionSnapshot{response}}}}
 	default:
 		return nil, fmt.Errorf("unexpected API %d", h.APIKey)
 	}

@@ -129,16 +129,16 @@ func (q *Quorum) handleAction(action Action, nodeID int32, dir wire.UUID, done f
 
 // inUseLocked reports whether a member is this node, or has been its leader or follower within the last election timeout.
 func (q *Quorum) inUseLocked(raftID uint64) bool {
-	var heard time.Time
+	var lastContact time.Time
 	switch t := q.progress[raftID]; {
 	case raftID == q.opts.RaftID:
 		return q.lead != 0
 	case raftID == q.lead:
-		heard = q.survey.leaderContact
+		lastContact = q.survey.leaderContact
 	case t != nil && q.state == raft.StateLeader:
-		heard = t.lastResponse
+		lastContact = t.lastResponse
 	}
-	return !heard.IsZero() && q.opts.Clock.Now().Sub(heard) < q.opts.electionTimeout()
+	return !lastContact.IsZero() && q.opts.Clock.Now().Sub(lastContact) < q.opts.electionTimeout()
 }
 
 // replicatedSaved is the last value of hardState.Replicated that was queued for the disk.

@@ -275,12 +275,12 @@ func (q *Quorum) checkVoterSetLocked(peer *PeerState) bool {
 
 // compareVotersLocked returns ErrOtherVoters if this node has no log and peer's voters differ from the configured ones.
 func (q *Quorum) compareVotersLocked(peer *PeerState) error {
-	theirs, mine := NodeIDs(peer.Members), NodeIDs(q.opts.Voters)
-	if !peer.Detailed || !q.opts.Static || len(mine) == 0 || q.table.lastIndex() > 0 || slices.Equal(theirs, mine) {
+	remote, local := NodeIDs(peer.Members), NodeIDs(q.opts.Voters)
+	if !peer.Detailed || !q.opts.Static || len(local) == 0 || q.table.lastIndex() > 0 || slices.Equal(remote, local) {
 		return nil
 	}
 	return fmt.Errorf("%w: controller %d has the voters %v, but this node is configured with "+
-		"%v", ErrOtherVoters, peer.NodeID, theirs, mine)
+		"%v", ErrOtherVoters, peer.NodeID, remote, local)
 }
 
 // followLocked acts on the state of the active controller.
@@ -357,11 +357,11 @@ func (q *Quorum) releaseInTurnLocked(t tally) {
 	last := q.table.at(q.table.lastIndex())
 	waited, before := q.opts.Clock.Now().Sub(q.survey.began), 0
 	for _, r := range t.agreeing {
-		theirs := position{index: r.LastIndex, term: uint64(r.LastEpoch)}
+		remote := position{index: r.LastIndex, term: uint64(r.LastEpoch)}
 		switch {
-		case isNewer(theirs, last) && waited < newerVoterTimeout:
+		case isNewer(remote, last) && waited < newerVoterTimeout:
 			return
-		case !isNewer(last, theirs) && r.member.RaftID < q.opts.RaftID:
+		case !isNewer(last, remote) && r.member.RaftID < q.opts.RaftID:
 			before++
 		}
 	}

@@ -10,7 +10,7 @@ import (
 // TestAppendNotifiesAllFollowers verifies that all follower sessions are notified even if the log end offset is read between
 // an append and its advance call. Otherwise a fetch would stall, and acks=all with it.
 func TestAppendNotifiesAllFollowers(t *testing.T) {
-	for name, look := range map[string]func(p *Partition){
+	for name, inspect := range map[string]func(p *Partition){
 		"nobody":                   func(*Partition) {},
 		"another follower's fetch": func(p *Partition) { p.followerHas(2, 0) },
 		"a review of the ISR":      (*Partition).reviewISR,
@@ -37,7 +37,7 @@ func TestAppendNotifiesAllFollowers(t *testing.T) {
 			if err := p.log.Commit(); err != nil {
 				t.Fatal(err)
 			}
-			look(p)
+			inspect(p)
 			p.advance()
 			select {
 			case <-f.wake:

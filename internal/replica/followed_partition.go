@@ -138,8 +138,8 @@ func (f *fetcher) saveStartOffsets() {
 // log does not contain epoch either, several rounds may be needed.
 func (f *fetcher) truncate(fp *followedPartition, epoch int32, endOffset int64) {
 	to := min(endOffset, fp.offset)
-	if mine, end := fp.log().EndOffsetForEpoch(epoch); end != unknownOffset {
-		if mine == epoch {
+	if localEpoch, end := fp.log().EndOffsetForEpoch(epoch); end != unknownOffset {
+		if localEpoch == epoch {
 			to = min(to, end)
 		} else {
 			to = min(end, fp.offset)

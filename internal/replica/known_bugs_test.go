@@ -334,11 +334,11 @@ func TestRedpanda3039DuplicatesAfterFailovers(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		l.kill(1)
-		again := func(why string) {
+		again := func(reason string) {
 			t.Helper()
 			for seq := int32(2); seq < 7; seq++ { // the last five batches, as in Kafka
 				if at, err := send(2, seq); err != nil || !at.Duplicate || at.BaseOffset != int64(seq) {
-					t.Errorf("%s, %d: %+v %v", why, seq, at, err)
+					t.Errorf("%s, %d: %+v %v", reason, seq, at, err)
 				}
 			}
 		}

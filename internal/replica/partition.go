@@ -137,11 +137,11 @@ func (p *Partition) followerFor(clientEpoch int32) (*followerState, error) {
 }
 
 // checkEpoch compares a client's leader epoch with this broker's (KIP-320).
-func checkEpoch(client, mine int32) error {
+func checkEpoch(client, current int32) error {
 	switch {
-	case client == -1 || client == mine:
+	case client == -1 || client == current:
 		return nil
-	case client < mine:
+	case client < current:
 		return ErrFencedEpoch
 	default:
 		return ErrUnknownEpoch

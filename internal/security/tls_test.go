@@ -109,7 +109,7 @@ func TestTLSListenerRejectsInvalidHandshakes(t *testing.T) {
 	a.Store(filepath.Join(dir, "node.pem"), "node")
 	pool := a.Trust(filepath.Join(dir, "trust.pem"))
 	client := a.Store(filepath.Join(dir, "client.pem"), "client")
-	stranger := authtest.NewAuthority(t).Store(filepath.Join(dir, "stranger.pem"), "client")
+	untrusted := authtest.NewAuthority(t).Store(filepath.Join(dir, "stranger.pem"), "client")
 	n := start(t, authtest.TLSSettings(dir, "ssl.client.auth=required")...)
 	plain := must(net.Dial("tcp", n.Address("SSL")))(t)
 	defer plain.Close()
@@ -132,7 +132,7 @@ func TestTLSListenerRejectsInvalidHandshakes(t *testing.T) {
 			RootCAs: pool, Certificates: []tls.Certificate{client}, MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11,
 		},
 		"no certificate":        {RootCAs: pool},
-		"a foreign certificate": {RootCAs: pool, Certificates: []tls.Certificate{stranger}},
+		"a foreign certificate": {RootCAs: pool, Certificates: []tls.Certificate{untrusted}},
 	} {
 		c, err := tls.Dial("tcp", n.Address("SSL"), conf)
 		if err == nil { // in TLS 1.3 the client's handshake ends before the server has checked its certificate

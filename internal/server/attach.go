@@ -21,8 +21,8 @@ func (s *Server) Attach(listener string, from netip.Addr) (net.Conn, error) {
 
 // AttachAs is like Attach, for use by the node itself: the connection has no TLS and is already authenticated as who.
 // It must never carry the requests of a user.
-func (s *Server) AttachAs(listener string, who auth.Principal) (net.Conn, error) {
-	return s.attach(listener, netip.AddrFrom4([4]byte{127, 0, 0, 1}), &Security{preset: &who})
+func (s *Server) AttachAs(listener string, principal auth.Principal) (net.Conn, error) {
+	return s.attach(listener, netip.AddrFrom4([4]byte{127, 0, 0, 1}), &Security{preset: &principal})
 }
 
 func (s *Server) attach(listener string, from netip.Addr, override *Security) (net.Conn, error) {

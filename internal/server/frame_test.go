@@ -23,9 +23,9 @@ func TestFrameBufferSplitsAnyStream(t *testing.T) {
 		in := frameBuffer{pool: &bufferPool{}, mem: &memory{}, minBytes: minFrameBytes, maxBytes: 1 << 20}
 		got := 0
 		for len(stream) > 0 {
-			room := in.free()
-			n := min(rapid.IntRange(1, 100_000).Draw(t, "read"), len(room), len(stream))
-			in.received(copy(room[:n], stream))
+			space := in.free()
+			n := min(rapid.IntRange(1, 100_000).Draw(t, "read"), len(space), len(stream))
+			in.received(copy(space[:n], stream))
 			stream = stream[n:]
 			for {
 				frame, err := in.next()

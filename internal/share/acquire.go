@@ -146,7 +146,8 @@ func (a *acquirer) take(first, last int64, beginsBatch bool) int {
 	s.count++
 	a.r.deadlineMs = min(a.r.deadlineMs, s.deadlineMs)
 	a.taken += last - first + 1
-	if n := len(a.acquired); n > 0 && a.acquired[n-1].Last+1 == first && a.acquired[n-1].Count == s.count && !(beginsBatch && a.limits.endsRange(a.acquired[n-1])) {
+	if n := len(a.acquired); n > 0 && a.acquired[n-1].Last+1 == first && a.acquired[n-1].Count == s.count &&
+		!(beginsBatch && a.limits.endsRange(a.acquired[n-1])) {
 		a.acquired[n-1].Last = last
 	} else {
 		a.acquired = append(a.acquired, Acquired{first, last, s.count})

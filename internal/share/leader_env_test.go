@@ -372,15 +372,15 @@ func (s *fakeStates) cut(broken bool) {
 func (s *fakeStates) Read(q *wire.ReadShareGroupStateRequest) *wire.ReadShareGroupStateResponse {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	ask := q.Topics[0].Partitions[0]
-	r := wire.ReadShareGroupStateResponsePartitionResult{Partition: ask.Partition, StateEpoch: s.stateEpoch, StartOffset: s.start}
+	req := q.Topics[0].Partitions[0]
+	r := wire.ReadShareGroupStateResponsePartitionResult{Partition: req.Partition, StateEpoch: s.stateEpoch, StartOffset: s.start}
 	switch {
 	case s.broken:
 		r.ErrorCode = wire.CoordinatorNotAvailable
-	case ask.LeaderEpoch < s.leaderEpoch:
+	case req.LeaderEpoch < s.leaderEpoch:
 		r.ErrorCode = wire.FencedLeaderEpoch
 	}
-	s.leaderEpoch = max(s.leaderEpoch, ask.LeaderEpoch)
+	s.leaderEpoch = max(s.leaderEpoch, req.LeaderEpoch)
 	for _, b := range s.records {
 		r.StateBatches = append(r.StateBatches, b)
 	}

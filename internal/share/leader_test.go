@@ -407,15 +407,15 @@ func TestDeadLetterAfterItsResult(t *testing.T) {
 		w.dead.failWith(wire.NotLeaderOrFollower)
 		w.expect(a.ack(result{0, 0, reject}), "")
 		w.states.slow(time.Second)
-		said := make(chan string, 1)
-		go func() { said <- a.ack(result{1, 1, reject}) }()
+		outcome := make(chan string, 1)
+		go func() { outcome <- a.ack(result{1, 1, reject}) }()
 		synctest.Wait()
 		w.dead.failWith(nil)
 		time.Sleep(500 * time.Millisecond)
 		if n := w.dead.count(); n != 1 {
 			t.Errorf("%d dead letters, but only 1 is persisted", n)
 		}
-		w.expect(<-said, "")
+		w.expect(<-outcome, "")
 		time.Sleep(5 * time.Second)
 		if n := w.dead.count(); n != 2 {
 			t.Errorf("%d letters, want 2", n)

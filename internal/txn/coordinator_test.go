@@ -182,7 +182,9 @@ func TestEpochExhaustion(t *testing.T) {
 			}
 		}
 		at := func(p Producer) Producer {
-			w.put("x", &transaction{producer: Producer{p.ID, maxProducerEpoch}, previousID: -1, nextID: -1, timeoutMs: 60_000, status: empty, startMs: -1})
+			w.put("x", &transaction{
+				producer: Producer{p.ID, maxProducerEpoch}, previousID: -1, nextID: -1, timeoutMs: 60_000, status: empty, startMs: -1,
+			})
 			return Producer{p.ID, maxProducerEpoch}
 		}
 		p := at(w.init("x"))

@@ -8,7 +8,7 @@ import (
 // initRequest is an InitProducerId request with a transactional ID.
 type initRequest struct {
 	txnRequest
-	given     Producer // the producer ID and epoch in the request
+	requested Producer // the producer ID and epoch in the request
 	timeoutMs int32
 	reply     *shard.Reply[Producer]
 }
@@ -21,7 +21,7 @@ func (c *Coordinator) InitProducerID(conn uint64, id string, timeoutMs int32, gi
 		return noProducer, wire.InvalidTransactionTimeout
 	}
 	q := &initRequest{
-		txnRequest: txnRequest{id: id, producer: given, conn: conn, mayWait: true, spareID: noProducerID}, given: given, timeoutMs: timeoutMs,
+		txnRequest: txnRequest{id: id, producer: given, conn: conn, mayWait: true, spareID: noProducerID}, requested: given, timeoutMs: timeoutMs,
 	}
 	return withID(c, &q.txnRequest, func() (Producer, wire.ErrorCode) {
 		return shard.Start(c.partitions, id, func(m *machine, t *shard.Operation, r *shard.Reply[Producer]) {
@@ -54,7 +54,7 @@ func (m *machine) init(t *shard.Operation, q *initRequest) {
 	}
 	a := m.softStateOf(q.id)
 	if q.producer != noProducer && q.producer != tx.current() {
-		if q.given == a.renewed && a.renewal == tx.producer && tx.status == empty {
+		if q.requested == a.renewed && a.renewal == tx.producer && tx.status == empty {
 			q.reply.Value = tx.producer
 			t.Respond(q.reply)
 			return
@@ -83,7 +83,7 @@ func (m *machine) init(t *shard.Operation, q *initRequest) {
 	default:
 		next := tx.nextProducer(t.NowMs, q.spareID)
 		next.status, next.bumped, next.timeoutMs = empty, false, q.timeoutMs
-		a.renewed, a.renewal = q.given, next.producer
+		a.renewed, a.renewal = q.requested, next.producer
 		m.started(t, q, next)
 	}
 }

@@ -25,7 +25,7 @@ func TestRetryFS(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			const tries = 20
-			left, slept, told := tries, time.Duration(0), 0
+			left, slept, notified := tries, time.Duration(0), 0
 			p := &RetryFS{
 				FS: NewErrorFS(NewMem(), func(op Op, _ string) error {
 					if op != c.op || left == 0 {
@@ -34,18 +34,18 @@ func TestRetryFS(t *testing.T) {
 					left--
 					return c.err
 				}),
-				Waiting: func(_ string, err error) { told++ },
+				Waiting: func(_ string, err error) { notified++ },
 				Sleep:   func(d time.Duration) { slept += d },
 			}
 			err := errors.Join(p.MkdirAll("dir", 0o755), WriteFileAtomic(p, "dir/file", []byte("x")))
 			if !c.waits {
-				if !errors.Is(err, c.err) || slept != 0 || told != 0 {
-					t.Fatalf("got %v after %v, notified %d times", err, slept, told)
+				if !errors.Is(err, c.err) || slept != 0 || notified != 0 {
+					t.Fatalf("got %v after %v, notified %d times", err, slept, notified)
 				}
 				return
 			}
-			if err != nil || left != 0 || told != 1 || slept > tries*maxRetryPause {
-				t.Fatalf("got %v with %d failures left after %v, notified %d times", err, left, slept, told)
+			if err != nil || left != 0 || notified != 1 || slept > tries*maxRetryPause {
+				t.Fatalf("got %v with %d failures left after %v, notified %d times", err, left, slept, notified)
 			}
 		})
 	}

@@ -33,12 +33,12 @@ func TestWatchDetectsBlockedOperation(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	look := func() (syncs, others int) {
+	poll := func() (syncs, others int) {
 		work()
 		return w.Poll()
 	}
 	for range 10 {
-		if syncs, others := look(); syncs+others != 0 {
+		if syncs, others := poll(); syncs+others != 0 {
 			t.Fatalf("ages are %d and %d polls with no operation in progress", syncs, others)
 		}
 	}
@@ -55,7 +55,7 @@ func TestWatchDetectsBlockedOperation(t *testing.T) {
 		<-entered
 		var syncs, others int
 		for range 20 {
-			syncs, others = look()
+			syncs, others = poll()
 		}
 		hangs, not := others, syncs
 		if sync {
@@ -66,8 +66,8 @@ func TestWatchDetectsBlockedOperation(t *testing.T) {
 		}
 		held <- struct{}{}
 		<-done
-		look()
-		if syncs, others := look(); syncs+others != 0 {
+		poll()
+		if syncs, others := poll(); syncs+others != 0 {
 			t.Errorf("sync %v: ages are %d and %d polls after the operation ended", sync, syncs, others)
 		}
 	}

@@ -37,8 +37,8 @@ func createTopics(t *testing.T, f *fleet.Fleet, replicas int16, topics ...string
 func logOnFailure(t *testing.T, p *harness.Process) *harness.Process {
 	t.Cleanup(func() {
 		if t.Failed() {
-			said := p.Stdout.String() + p.Stderr.String()
-			t.Logf("process %d said:\n%s", p.Pid(), said[max(0, len(said)-16<<10):])
+			output := p.Stdout.String() + p.Stderr.String()
+			t.Logf("process %d said:\n%s", p.Pid(), output[max(0, len(output)-16<<10):])
 		}
 	})
 	return p

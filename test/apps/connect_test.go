@@ -54,14 +54,14 @@ func configure(t *testing.T, rest, name, config string) {
 			t.Fatal(err)
 		}
 		r.Header.Set("Content-Type", "application/json")
-		answer, err := client.Do(r)
+		resp, err := client.Do(r)
 		if err != nil {
 			return err
 		}
-		defer answer.Body.Close()
-		text, err := io.ReadAll(answer.Body)
-		if err == nil && answer.StatusCode/100 != 2 {
-			err = fmt.Errorf("%s: %s", answer.Status, text)
+		defer resp.Body.Close()
+		text, err := io.ReadAll(resp.Body)
+		if err == nil && resp.StatusCode/100 != 2 {
+			err = fmt.Errorf("%s: %s", resp.Status, text)
 		}
 		return err
 	})

@@ -98,11 +98,11 @@ func TestClusterWideDurability(t *testing.T) {
 		mustLog(t, n, "Writes are acknowledged after fsync")
 	}
 	p.await(t, 20)
-	odd := f.Nodes[2]
-	odd.Stop(t)
-	odd.Set("log.durability=os")
-	odd.Start(t)
-	mustLog(t, odd, "log.durability=os in this node's configuration because the cluster uses fsync.")
+	third := f.Nodes[2]
+	third.Stop(t)
+	third.Set("log.durability=os")
+	third.Start(t)
+	mustLog(t, third, "log.durability=os in this node's configuration because the cluster uses fsync.")
 	leaderOf(t, f, "t", 3)
 	p.await(t, 20)
 	p.end(t)

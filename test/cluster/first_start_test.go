@@ -103,12 +103,12 @@ func TestFirstStartWithOneFormattedNode(t *testing.T) {
 func TestFirstStartOfOtherVoters(t *testing.T) {
 	t.Parallel()
 	f := fleet.New(t, 3)
-	odd := f.Nodes[2]
-	odd.Set("controller.quorum.voters=1@" + f.Nodes[0].Controller + ",3@" + odd.Controller)
+	third := f.Nodes[2]
+	third.Set("controller.quorum.voters=1@" + f.Nodes[0].Controller + ",3@" + third.Controller)
 	for _, n := range f.Nodes {
 		n.Start(t)
 	}
-	mustLog(t, odd,
+	mustLog(t, third,
 		"controller.quorum.voters lists the controllers [1 3] on this node but [1 2 3] on controller 1; it must be the same on all controllers")
 	for _, n := range f.Nodes {
 		if id := clusterIDOf(n); id != "" {

@@ -21,13 +21,13 @@ func TestWrongIdentitiesAreExplained(t *testing.T) {
 	away.Stop(t)
 	other := fleet.New(t, 1)
 	other.ClusterID = "J8qXRwI-Qyi2G0guFTiuYw"
-	stranger := other.Nodes[0]
-	stranger.Set("node.id=3", "controller.quorum.voters="+strings.Join([]string{
-		"1@" + f.Nodes[0].Controller, "2@" + f.Nodes[1].Controller, "3@" + stranger.Controller}, ","))
-	other.Format(t, stranger)
-	stranger.Start(t)
-	mustLog(t, stranger, "belongs to cluster "+f.ClusterID)
-	stranger.Kill()
+	foreignNode := other.Nodes[0]
+	foreignNode.Set("node.id=3", "controller.quorum.voters="+strings.Join([]string{
+		"1@" + f.Nodes[0].Controller, "2@" + f.Nodes[1].Controller, "3@" + foreignNode.Controller}, ","))
+	other.Format(t, foreignNode)
+	foreignNode.Start(t)
+	mustLog(t, foreignNode, "belongs to cluster "+f.ClusterID)
+	foreignNode.Kill()
 
 	f.Nodes[2].Set("node.id=4", "controller.quorum.voters="+strings.Join([]string{
 		"1@" + f.Nodes[0].Controller, "2@" + f.Nodes[1].Controller, "4@" + away.Controller}, ","))

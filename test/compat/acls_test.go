@@ -25,7 +25,7 @@ func TestClientsNeedACLs(t *testing.T) {
 	}
 	must("kafka-configs", "--alter", "--entity-type", "users", "--entity-name", "alice", "--add-config", "SCRAM-SHA-256=[password=a]")
 	const mechanism = "SCRAM-SHA-256"
-	refused := map[string]func(topic string) harness.Result{
+	denied := map[string]func(topic string) harness.Result{
 		"java": func(topic string) harness.Result {
 			config := commandConfig(t, loginOf("java", "SASL_PLAINTEXT", mechanism, "alice", "a")...)
 			return harness.JavaTools().Run(t, "x\n", "kafka-console-producer", "--bootstrap-server", at["SASL_PLAINTEXT"],
@@ -43,7 +43,7 @@ func TestClientsNeedACLs(t *testing.T) {
 	for _, c := range []harness.Client{harness.Java(), harness.Librdkafka()} {
 		topic := "of-" + c.Name()
 		harness.CreateTopic(t, b.Address, topic, 1)
-		r := refused[c.Name()](topic)
+		r := denied[c.Name()](topic)
 		if text := strings.ToLower(r.Stdout + r.Stderr); !strings.Contains(text, "authoriz") {
 			t.Errorf("%s produced without permission: %+v", c.Name(), r)
 		}

@@ -31,11 +31,11 @@ func mustAgree(t *testing.T, checks []comparison) int {
 	t.Helper()
 	oracle := harness.JavaProgram(t, "broker", "AuthOracle")
 	var in bytes.Buffer
-	var asked []comparison
+	var queries []comparison
 	for _, q := range checks {
 		in.WriteString(q.line + "\n")
 		if !strings.HasPrefix(q.line, "new\t") && !strings.HasPrefix(q.line, "acl\t") {
-			asked = append(asked, q)
+			queries = append(queries, q)
 		}
 	}
 	if _, err := in.WriteTo(oracle.Stdin); err != nil {
@@ -45,21 +45,21 @@ func mustAgree(t *testing.T, checks []comparison) int {
 	if code := oracle.Wait(t, 2*time.Minute); code != 0 {
 		t.Fatalf("the oracle exited with %d: %s", code, oracle.Stderr)
 	}
-	answers := strings.Split(strings.TrimSuffix(oracle.Stdout.String(), "\n"), "\n")
-	if len(answers) != len(asked) {
-		t.Fatalf("got %d results for %d checks", len(answers), len(asked))
+	responses := strings.Split(strings.TrimSuffix(oracle.Stdout.String(), "\n"), "\n")
+	if len(responses) != len(queries) {
+		t.Fatalf("got %d results for %d checks", len(responses), len(queries))
 	}
 	different := 0
-	for i, a := range answers {
+	for i, a := range responses {
 		if a == "" {
 			a = "-" // brolga rejects a principal whose mapped name is empty
 		}
-		if a != asked[i].ours && different < 5 {
+		if a != queries[i].ours && different < 5 {
 			different++
-			t.Errorf("%q: Kafka says %q, brolga %q", asked[i].line, a, asked[i].ours)
+			t.Errorf("%q: Kafka says %q, brolga %q", queries[i].line, a, queries[i].ours)
 		}
 	}
-	return len(answers)
+	return len(responses)
 }
 
 func anyOf[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
@@ -76,15 +76,15 @@ func TestACLOracle(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	first, asked := uint64(time.Now().UnixNano()), 0
+	first, queries := uint64(time.Now().UnixNano()), 0
 	for round := range rounds {
 		seed := first + uint64(round)
-		asked += mustAgree(t, randomDecisions(rand.New(rand.NewPCG(seed, 0))))
+		queries += mustAgree(t, randomDecisions(rand.New(rand.NewPCG(seed, 0))))
 		if t.Failed() {
 			t.Fatalf("seed %d", seed)
 		}
 	}
-	t.Logf("%d decisions", asked)
+	t.Logf("%d decisions", queries)
 }
 
 // randomDecisions returns 100,000 authorization checks against 2,500 sets of ACLs.
@@ -103,7 +103,7 @@ func randomDecisions(r *rand.Rand) []comparison {
 		}
 		return string(b)
 	}
-	verdict := func(allowed bool) string {
+	decision := func(allowed bool) string {
 		if allowed {
 			return "ALLOWED"
 		}
@@ -138,11 +138,11 @@ func randomDecisions(r *rand.Rand) []comparison {
 			if i%10 == 0 && !strings.Contains(fmt.Sprint(acls), "/") { // Kafka does not support ranges here
 				checks = append(checks, comparison{fmt.Sprintf("any\t%s\t%s\t%d\t%d", q.Principal, host, auth.Write, q.Resource), ""})
 				q.Operation = auth.Write
-				checks[len(checks)-1].ours = verdict(authorizer.DecideAny(index, q))
+				checks[len(checks)-1].ours = decision(authorizer.DecideAny(index, q))
 				continue
 			}
 			checks = append(checks, comparison{fmt.Sprintf("ask\t%s\t%s\t%d\t%d\t%s", q.Principal, host, q.Operation, q.Resource, q.Name),
-				verdict(authorizer.Decide(index, &q).Allowed)})
+				decision(authorizer.Decide(index, &q).Allowed)})
 		}
 	}
 	return checks
@@ -190,11 +190,11 @@ func TestNameOracle(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", rule, err)
 		}
-		who, err := parsed.Name(text)
+		principal, err := parsed.Name(text)
 		if err != nil {
-			who = "-"
+			principal = "-"
 		}
-		checks = append(checks, comparison{"rule\t" + rule + "\t" + text, who})
+		checks = append(checks, comparison{"rule\t" + rule + "\t" + text, principal})
 	}
 	mustAgree(t, checks)
 }

@@ -104,11 +104,11 @@ func (n names) makeHarmless(r kmsg.Request) {
 		c.ResourceType, c.ResourceName, c.ResourcePatternType, c.Principal, c.Host, c.Operation, c.PermissionType = 2,
 			"z", 3, "User:nobody", "*", 3, 3
 	case *kmsg.DeleteACLsRequest:
-		f, nobody := &r.Filters[0], "User:nobody"
-		f.ResourceType, f.ResourceName, f.ResourcePatternType, f.Principal, f.Host, f.Operation, f.PermissionType = 1, nil, 1, &nobody, nil, 1, 1
+		f, noUser := &r.Filters[0], "User:nobody"
+		f.ResourceType, f.ResourceName, f.ResourcePatternType, f.Principal, f.Host, f.Operation, f.PermissionType = 1, nil, 1, &noUser, nil, 1, 1
 	case *kmsg.DescribeACLsRequest:
-		nobody := "User:nobody"
-		r.ResourceType, r.ResourceName, r.ResourcePatternType, r.Principal, r.Host, r.Operation, r.PermissionType = 1, nil, 1, &nobody, nil, 1, 1
+		noUser := "User:nobody"
+		r.ResourceType, r.ResourceName, r.ResourcePatternType, r.Principal, r.Host, r.Operation, r.PermissionType = 1, nil, 1, &noUser, nil, 1, 1
 	case *kmsg.DescribeClientQuotasRequest:
 		r.Components = nil
 	case *kmsg.DescribeUserSCRAMCredentialsRequest:

@@ -170,8 +170,8 @@ func TestStaticConsumers(t *testing.T) {
 	for usurper, want := range map[*harness.Member]string{
 		javas: "UnreleasedInstanceId", librdkafkas: "instance ID is still used by another member",
 	} {
-		if said := usurper.Ended(t, time.Minute); !strings.Contains(said, want) {
-			t.Errorf("%s took the instance ID of a live member; output: %s", usurper.Name, said)
+		if output := usurper.Ended(t, time.Minute); !strings.Contains(output, want) {
+			t.Errorf("%s took the instance ID of a live member; output: %s", usurper.Name, output)
 		}
 	}
 	two.Leave(t)

@@ -25,8 +25,8 @@ func dumpLog(t *testing.T, files []string, args ...string) string {
 		t.Fatal("nothing to dump")
 	}
 	r := harness.JavaTools().Run(t, "", "kafka-dump-log", append(args, "--files", strings.Join(files, ","))...)
-	said := gapLines.ReplaceAllString(r.Stderr, "")
-	if r.Code != 0 || said != "" {
+	output := gapLines.ReplaceAllString(r.Stderr, "")
+	if r.Code != 0 || output != "" {
 		t.Fatalf("kafka-dump-log exited with %d: %s", r.Code, r.Stderr)
 	}
 	for _, finding := range []string{"isvalid: false", "ismatch", "out of order", "corrupt", "has incomplete"} {

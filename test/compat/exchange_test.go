@@ -39,16 +39,16 @@ func TestKafkaOpensOurDirectories(t *testing.T) {
 	t.Parallel()
 	from, to := harness.Start(t, diskOverrides...), harness.StartKafka(t, diskOverrides...)
 	d := fillDisk(t, from)
-	said := exchange(t, from, to, diskTopics())
+	output := exchange(t, from, to, diskTopics())
 	about := regexp.MustCompile(`\b(` + strings.Join(diskTopics(), "|") + `)-0\b`)
 	complaint := regexp.MustCompile(`(?i)\] (WARN|ERROR|FATAL) |corrupt|rebuilding index|could not|truncat|recovering`)
-	for line := range strings.Lines(said) {
+	for line := range strings.Lines(output) {
 		if about.MatchString(line) && complaint.MatchString(line) {
 			t.Errorf("Kafka says %s", line)
 		}
 	}
-	if !strings.Contains(said, "Loading producer state till offset") {
-		t.Errorf("Kafka did not log how it loaded the logs:\n%s", said)
+	if !strings.Contains(output, "Loading producer state till offset") {
+		t.Errorf("Kafka did not log how it loaded the logs:\n%s", output)
 	}
 	continueTopics(t, to, d)
 }

@@ -157,8 +157,8 @@ func TestStaticMembers(t *testing.T) {
 			}
 
 			usurper := join("two")
-			if said := again.Ended(t, 30*time.Second); !strings.Contains(said, fenced[c.Name()]) {
-				t.Errorf("fenced member output: %s", said)
+			if output := again.Ended(t, 30*time.Second); !strings.Contains(output, fenced[c.Name()]) {
+				t.Errorf("fenced member output: %s", output)
 			}
 			awaitShares(t, []*harness.Member{one, usurper}, 2, 2)
 		})

@@ -56,9 +56,9 @@ func TestServerRejectsInvalidConfig(t *testing.T) {
 			if code := p.Wait(t, 10*time.Second); code != 1 {
 				t.Errorf("exit code %d", code)
 			}
-			said := strings.TrimSpace(p.Stderr.String())
-			if !strings.Contains(said, tt.want) || strings.Contains(said, "\n") {
-				t.Errorf("said %q, want %q", said, tt.want)
+			output := strings.TrimSpace(p.Stderr.String())
+			if !strings.Contains(output, tt.want) || strings.Contains(output, "\n") {
+				t.Errorf("said %q, want %q", output, tt.want)
 			}
 		})
 	}
@@ -122,8 +122,8 @@ func TestServerLocksItsData(t *testing.T) {
 		t.Errorf("exit code %d", code)
 	}
 	want := "the data directory " + dir + " is used by another process"
-	if said := strings.TrimSpace(p.Stderr.String()); !strings.Contains(said, want) || strings.Contains(said, "\n") {
-		t.Errorf("said %q, want %q", said, want)
+	if output := strings.TrimSpace(p.Stderr.String()); !strings.Contains(output, want) || strings.Contains(output, "\n") {
+		t.Errorf("said %q, want %q", output, want)
 	}
 	harness.CreateTopic(t, b.Address, "undisturbed", 1)
 }
@@ -139,8 +139,8 @@ func TestServerKeepsItsIdentity(t *testing.T) {
 	if code := p.Wait(t, 10*time.Second); code != 1 {
 		t.Errorf("exit code %d", code)
 	}
-	if said := strings.TrimSpace(p.Stderr.String()); !strings.Contains(said, "belongs to node 1, but this node is 7") ||
-		strings.Contains(said, "\n") {
-		t.Errorf("said %q", said)
+	if output := strings.TrimSpace(p.Stderr.String()); !strings.Contains(output, "belongs to node 1, but this node is 7") ||
+		strings.Contains(output, "\n") {
+		t.Errorf("said %q", output)
 	}
 }

@@ -78,10 +78,10 @@ func TestShareGroupLimits(t *testing.T) {
 	sendTexts(t, b, "pile", append([]string{"renew"}, slices.Repeat([]string{"hold"}, 119)...)...)
 	worker := harness.JavaProgram(t, "broker", "ShareWorker", b.Address, "holders", "pile")
 	harness.Eventually(t, time.Minute, func() error {
-		said := worker.Stdout.String()
-		if held := strings.Count(said, "\thold\n"); held != 99 || strings.Count(said, "\t1\trenew\n") != 1 ||
-			!strings.Contains(said, "failed\tInvalidRecordStateException\n") {
-			return fmt.Errorf("%d records are acquired; member output:\n%s", held, strings.ReplaceAll(said, "\thold\n", " "))
+		output := worker.Stdout.String()
+		if held := strings.Count(output, "\thold\n"); held != 99 || strings.Count(output, "\t1\trenew\n") != 1 ||
+			!strings.Contains(output, "failed\tInvalidRecordStateException\n") {
+			return fmt.Errorf("%d records are acquired; member output:\n%s", held, strings.ReplaceAll(output, "\thold\n", " "))
 		}
 		return nil
 	})

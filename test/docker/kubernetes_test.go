@@ -16,8 +16,8 @@ func TestKubernetesManifest(t *testing.T) {
 	needFile(t, validate)
 	const manifest = "deploy/kubernetes/brolga.yaml"
 	r := run(t, "", validate, "--strict", manifest)
-	if said := r.stdout + r.stderr; r.code != 0 || strings.Count(said, " passed for resource ") != 3 {
-		t.Errorf("ended with %d: %s", r.code, said)
+	if output := r.stdout + r.stderr; r.code != 0 || strings.Count(output, " passed for resource ") != 3 {
+		t.Errorf("ended with %d: %s", r.code, output)
 	}
 	text, err := os.ReadFile(manifest)
 	if err != nil {

@@ -30,8 +30,8 @@ func committedOffsets(d *session) {
 	d.run("", "kafka-consumer-groups", "--list")
 	d.run("", "kafka-consumer-groups", "--list", "--state")
 	d.unordered = false
-	refused := d.run("", "kafka-consumer-groups", "--delete", "--group", "Margherita")
-	d.expect("a live group stays", refused.Stdout+refused.Stderr, `not empty`)
+	rejected := d.run("", "kafka-consumer-groups", "--delete", "--group", "Margherita")
+	d.expect("a live group stays", rejected.Stdout+rejected.Stderr, `not empty`)
 	interrupt(d, live, -1)
 
 	// While no consumer is running, the lag grows. When the group resumes, it reads these records first.

@@ -16,7 +16,7 @@ type admin struct {
 
 // request sends a request to random controllers until one handles it. It calls then with the response, or with nil once the
 // retries are exhausted.
-func (a *admin) request(tries int, handle func(c *controller.Controller, who controller.Caller) (any, error), then func(response any)) {
+func (a *admin) request(tries int, handle func(c *controller.Controller, caller controller.Caller) (any, error), then func(response any)) {
 	to := 1 + int32(a.rng.IntN(voters))
 	a.w.callController(a.id, nil, to, "admin", handle, func(response any, err error) {
 		switch {
@@ -48,11 +48,11 @@ func (a *admin) create(s topicSpec, then func()) {
 			t.Configs = append(t.Configs, wire.CreateTopicsRequestCreatableTopicConfig{Name: key, Value: &value})
 		}
 	}
-	a.request(200, func(c *controller.Controller, who controller.Caller) (any, error) {
+	a.request(200, func(c *controller.Controller, caller controller.Caller) (any, error) {
 		req := new(wire.CreateTopicsRequest)
 		req.SetDefaults()
 		req.Topics = []wire.CreateTopicsRequestCreatableTopic{t}
-		resp, err := c.CreateTopics(who, req)
+		resp, err := c.CreateTopics(caller, req)
 		return resp, err
 	}, func(response any) {
 		resp, _ := response.(*wire.CreateTopicsResponse)
@@ -78,19 +78,19 @@ func (a *admin) await(name string, then func()) {
 
 // remove deletes a topic.
 func (a *admin) remove(name string, then func()) {
-	a.request(20, func(c *controller.Controller, who controller.Caller) (any, error) {
+	a.request(20, func(c *controller.Controller, caller controller.Caller) (any, error) {
 		req := new(wire.DeleteTopicsRequest)
 		req.SetDefaults()
 		req.Topics = []wire.DeleteTopicsRequestDeleteTopicState{{Name: &name}}
-		resp, err := c.DeleteTopics(who, req)
+		resp, err := c.DeleteTopics(caller, req)
 		return resp, err
 	}, func(any) { then() })
 }
 
 // configure sets a config.
 func (a *admin) configure(kind int8, name, key, value string, then func()) {
-	a.request(5, func(c *controller.Controller, who controller.Caller) (any, error) {
-		resp, err := c.IncrementalAlterConfigs(who,
+	a.request(5, func(c *controller.Controller, caller controller.Caller) (any, error) {
+		resp, err := c.IncrementalAlterConfigs(caller,
 			&wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{
 				{ResourceType: kind, ResourceName: name, Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: key, Value: &value}}}}})
 		return resp, err
@@ -104,20 +104,20 @@ func (a *admin) configure(kind int8, name, key, value string, then func()) {
 
 // reassign changes the replicas of a partition.
 func (a *admin) reassign(topic string, number int32, replicas []int32) {
-	a.request(20, func(c *controller.Controller, who controller.Caller) (any, error) {
+	a.request(20, func(c *controller.Controller, caller controller.Caller) (any, error) {
 		req := new(wire.AlterPartitionReassignmentsRequest)
 		req.SetDefaults()
 		req.Topics = []wire.AlterPartitionReassignmentsRequestReassignableTopic{{Name: topic,
 			Partitions: []wire.AlterPartitionReassignmentsRequestReassignablePartition{{PartitionIndex: number, Replicas: replicas}}}}
-		resp, err := c.AlterPartitionReassignments(who, req)
+		resp, err := c.AlterPartitionReassignments(caller, req)
 		return resp, err
 	}, func(any) {})
 }
 
 // elect triggers a preferred leader election.
 func (a *admin) elect() {
-	a.request(3, func(c *controller.Controller, who controller.Caller) (any, error) {
-		resp, err := c.ElectLeaders(who, &wire.ElectLeadersRequest{TimeoutMs: 1000})
+	a.request(3, func(c *controller.Controller, caller controller.Caller) (any, error) {
+		resp, err := c.ElectLeaders(caller, &wire.ElectLeadersRequest{TimeoutMs: 1000})
 		return resp, err
 	}, func(any) {})
 }

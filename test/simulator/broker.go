@@ -61,7 +61,7 @@ func (r *registrar) alive() bool {
 
 // callController sends a request to the node that p believes to be the active controller.
 func (p *process) callController(
-	what string, handle func(c *controller.Controller, who controller.Caller) (any, error), done func(response any, err error),
+	what string, handle func(c *controller.Controller, caller controller.Caller) (any, error), done func(response any, err error),
 ) {
 	to := int32(p.quorum.rn.BasicStatus().Lead)
 	if to == 0 || p.rng.IntN(30) == 0 {
@@ -72,11 +72,11 @@ func (p *process) callController(
 
 // callController sends a request to a controller, which handles it in a coroutine.
 func (w *simulation) callController(from int32, sender *process, to int32, what string,
-	handle func(c *controller.Controller, who controller.Caller) (any, error), done func(response any, err error)) {
+	handle func(c *controller.Controller, caller controller.Caller) (any, error), done func(response any, err error)) {
 	w.request(from, sender, to, what, requestLimit, func(p *process, reply func(any)) {
-		who := controller.Caller{Version: 99, Broker: controller.NoBroker, InProcess: from == p.node.id}
+		caller := controller.Caller{Version: 99, Broker: controller.NoBroker, InProcess: from == p.node.id}
 		p.call(func() {
-			response, err := handle(p.controller, who)
+			response, err := handle(p.controller, caller)
 			if err != nil {
 				response = err
 			}
@@ -92,9 +92,9 @@ func (w *simulation) callController(from int32, sender *process, to int32, what 
 
 func (r *registrar) register() {
 	p := r.p
-	p.callController("registration", func(c *controller.Controller, who controller.Caller) (any, error) {
+	p.callController("registration", func(c *controller.Controller, caller controller.Caller) (any, error) {
 		req := r.request
-		resp, err := c.BrokerRegistration(who, &req)
+		resp, err := c.BrokerRegistration(caller, &req)
 		return resp, err
 	}, func(response any, err error) {
 		resp, _ := response.(*wire.BrokerRegistrationResponse)
@@ -129,9 +129,9 @@ func (r *registrar) heartbeat() {
 	req := wire.BrokerHeartbeatRequest{}
 	req.SetDefaults()
 	req.BrokerId, req.BrokerEpoch, req.CurrentMetadataOffset, req.WantShutDown = p.node.id, r.epoch, p.feed.image.Offset(), r.leaving
-	p.callController("heartbeat", func(c *controller.Controller, who controller.Caller) (any, error) {
+	p.callController("heartbeat", func(c *controller.Controller, caller controller.Caller) (any, error) {
 		hb := req
-		resp, err := c.BrokerHeartbeat(who, &hb)
+		resp, err := c.BrokerHeartbeat(caller, &hb)
 		return resp, err
 	}, func(response any, err error) {
 		resp, _ := response.(*wire.BrokerHeartbeatResponse)

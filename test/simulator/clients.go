@@ -34,9 +34,9 @@ type clients struct {
 	shareMembers        []*shareMember
 	shareGroupPartition int32 // __consumer_offsets partition of the share group
 
-	scripts     []*script
-	offsetAdmin *offsetAdmin
-	mover       *mover
+	scripts          []*script
+	offsetAdmin      *offsetAdmin
+	shareOffsetAdmin *shareOffsetAdmin
 }
 
 // client is a program with its own, possibly outdated view of the cluster.

@@ -70,7 +70,7 @@ func (m *consumer) restart(graceful bool, then func()) {
 		return
 	}
 	req := &wire.ConsumerGroupHeartbeatRequest{GroupId: consumersID, MemberId: old, MemberEpoch: leaveEpoch, RebalanceTimeoutMs: -1}
-	m.request("leave", func(g *group.Coordinator) any { return m.beat(g, req) }, func(response any) {
+	m.request("leave", func(g *group.Coordinator) any { return m.sendHeartbeat(g, req) }, func(response any) {
 		resp, _ := response.(*wire.ConsumerGroupHeartbeatResponse)
 		steady := m.partitionsOf(owned)
 		if resp == nil || resp.ErrorCode != wire.None || len(steady) == 0 {
@@ -93,7 +93,7 @@ func (m *consumer) request(what string, handle func(g *group.Coordinator) any, d
 	m.callCoordinator(consumersID, &m.c.consumersPartition, what, handle, done)
 }
 
-func (m *consumer) beat(g *group.Coordinator, req *wire.ConsumerGroupHeartbeatRequest) any {
+func (m *consumer) sendHeartbeat(g *group.Coordinator, req *wire.ConsumerGroupHeartbeatRequest) any {
 	return g.ConsumerGroupHeartbeat(group.Client{ID: "c", Host: "10.0.0.1"}, 1, req, func(string) bool { return true })
 }
 
@@ -109,7 +109,7 @@ func (m *consumer) heartbeat(then func()) {
 		})
 	}
 	sent := m.w.now()
-	m.request("consumer heartbeat", func(g *group.Coordinator) any { return m.beat(g, req) }, func(response any) {
+	m.request("consumer heartbeat", func(g *group.Coordinator) any { return m.sendHeartbeat(g, req) }, func(response any) {
 		resp, _ := response.(*wire.ConsumerGroupHeartbeatResponse)
 		switch {
 		case resp == nil:

@@ -103,21 +103,21 @@ func sameOnReplicas[C interface {
 }
 
 // queryCoordinator waits for a coordinator to finish loading and returns its response, or nil on timeout.
-func queryCoordinator[C any](w *simulation, p *process, c C, describe func(C) (any, wire.ErrorCode)) (said any) {
+func queryCoordinator[C any](w *simulation, p *process, c C, describe func(C) (any, wire.ErrorCode)) (description any) {
 	asking := false
 	w.await(10*time.Second, func() bool {
-		if said == nil && !asking {
+		if description == nil && !asking {
 			asking = true
 			p.call(func() {
 				response, code := describe(c)
 				if asking = false; code != wire.CoordinatorLoadInProgress {
-					said = response
+					description = response
 				}
 			})
 		}
-		return said != nil
+		return description != nil
 	})
-	return said
+	return description
 }
 
 // readOnly is a log that rejects appends.

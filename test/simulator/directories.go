@@ -20,8 +20,8 @@ func (p *process) reportDirectories() {
 		return
 	}
 	p.reportingDirs = true
-	p.callController("AssignReplicasToDirs", func(c *controller.Controller, who controller.Caller) (any, error) {
-		resp, err := c.AssignReplicasToDirs(who, req)
+	p.callController("AssignReplicasToDirs", func(c *controller.Controller, caller controller.Caller) (any, error) {
+		resp, err := c.AssignReplicasToDirs(caller, req)
 		return resp, err
 	}, func(any, error) { p.reportingDirs, p.wrongDirs = false, true })
 }

@@ -60,7 +60,7 @@ func (w *simulation) finish() {
 	w.shared.check()
 	w.checkCoordinators() // last, because it advances time
 	w.clients.offsetAdmin.check()
-	w.clients.mover.check()
+	w.clients.shareOffsetAdmin.check()
 }
 
 // unfinished describes why the cluster has not converged yet, or returns "" if it has.
@@ -82,13 +82,13 @@ func (w *simulation) unfinished() string {
 			if mp.Leader < 0 || len(mp.ISR) != len(mp.Replicas) || len(mp.AddingReplicas)+len(mp.RemovingReplicas) > 0 {
 				return fmt.Sprintf("%s-%d has leader %d, ISR %v and replicas %v", t.Name, number, mp.Leader, mp.ISR, mp.Replicas)
 			}
-			if why := w.laggingReplica(t, number, mp); why != "" {
-				return why
+			if reason := w.laggingReplica(t, number, mp); reason != "" {
+				return reason
 			}
 		}
 	}
-	if why := w.unfinishedTransactions(); why != "" {
-		return why
+	if reason := w.unfinishedTransactions(); reason != "" {
+		return reason
 	}
 	return w.clients.unfinished()
 }

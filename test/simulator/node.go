@@ -66,11 +66,11 @@ func must(err error) {
 func (n *node) bootID(string) string { return fmt.Sprint("boot ", n.boots) }
 
 // kill kills the process. All its writes survive, synced or not.
-func (n *node) kill(why string) {
+func (n *node) kill(reason string) {
 	if n.proc == nil {
 		return
 	}
-	n.w.note("node %d is killed: %s", n.id, why)
+	n.w.note("node %d is killed: %s", n.id, reason)
 	n.w.seen.dump(n.proc, fmt.Sprintf("when killed at %v", n.w.now()), false)
 	p := n.proc
 	p.die()
@@ -80,8 +80,8 @@ func (n *node) kill(why string) {
 }
 
 // losePower switches the machine off.
-func (n *node) losePower(why string) {
-	n.w.note("node %d loses power: %s", n.id, why)
+func (n *node) losePower(reason string) {
+	n.w.note("node %d loses power: %s", n.id, reason)
 	if p := n.proc; p != nil {
 		n.w.seen.dump(p, fmt.Sprintf("before losing power at %v", n.w.now()), false)
 		p.die()

@@ -53,9 +53,9 @@ func (k *possibleOffsets) set(offset int64, now time.Duration) {
 func (k *possibleOffsets) addPossible(offset int64) { *k = append(*k, possibleOffset{offset, still}) }
 
 // allows reports whether offset is a valid response to a request sent at the given time.
-func (k possibleOffsets) allows(offset int64, asked time.Duration) bool {
+func (k possibleOffsets) allows(offset int64, sentAt time.Duration) bool {
 	return slices.ContainsFunc(k, func(o possibleOffset) bool {
-		return o.offset == offset && (o.until == still || o.until+staleResponseWindow > asked)
+		return o.offset == offset && (o.until == still || o.until+staleResponseWindow > sentAt)
 	})
 }
 
@@ -121,33 +121,33 @@ func offsetsOf(c *group.Coordinator, id string) *wire.OffsetFetchResponse {
 }
 
 func (k *offsetAdmin) list(g *trackedGroup) {
-	asked := k.w.now()
+	sentAt := k.w.now()
 	resp, _ := k.callGroup(g.id, "admin lists", func(c *group.Coordinator) any { return offsetsOf(c, g.id) }).(*wire.OffsetFetchResponse)
 	if resp == nil || resp.ErrorCode != wire.None {
 		k.update()
 		return
 	}
-	k.compare(g, resp, asked)
+	k.compare(g, resp, sentAt)
 }
 
 // compare checks invariant I12: offsets are neither lost nor fabricated, and deleted offsets stay deleted.
-func (k *offsetAdmin) compare(g *trackedGroup, resp *wire.OffsetFetchResponse, asked time.Duration) {
+func (k *offsetAdmin) compare(g *trackedGroup, resp *wire.OffsetFetchResponse, sentAt time.Duration) {
 	for _, p := range resp.Topics[0].Partitions {
-		if may := g.offsets[p.PartitionIndex]; p.ErrorCode == wire.None && !may.allows(p.CommittedOffset, asked) {
+		if may := g.offsets[p.PartitionIndex]; p.ErrorCode == wire.None && !may.allows(p.CommittedOffset, sentAt) {
 			k.w.fail("I12 group offsets: %s has offset %d for partition %d at %v, expected one of "+
-				"%v", g.id, p.CommittedOffset, p.PartitionIndex, asked, may)
+				"%v", g.id, p.CommittedOffset, p.PartitionIndex, sentAt, may)
 		}
 	}
 }
 
 func (k *offsetAdmin) deleteOffset(g *trackedGroup) {
-	number, asked := int32(k.rng.IntN(2)), k.w.now()
+	number, sentAt := int32(k.rng.IntN(2)), k.w.now()
 	code := k.deleteGroupOffset(g.id, number)
 	switch code {
 	case wire.None:
 		g.offsets[number].set(noOffset, k.w.now())
 	case wire.GroupIdNotFound:
-		k.missing(g, asked)
+		k.missing(g, sentAt)
 	default:
 		g.offsets[number].addPossible(noOffset)
 		k.next()
@@ -175,23 +175,23 @@ func (k *offsetAdmin) deleteGroupOffset(id string, number int32) wire.ErrorCode 
 }
 
 // missing is called when the coordinator returns GROUP_ID_NOT_FOUND. It verifies that the group may have no offsets.
-func (k *offsetAdmin) missing(g *trackedGroup, asked time.Duration) {
+func (k *offsetAdmin) missing(g *trackedGroup, sentAt time.Duration) {
 	for number, may := range g.offsets {
-		if !may.allows(noOffset, asked) {
-			k.w.fail("I12 group offsets: %s was not found at %v, but had %v for partition %d", g.id, asked, may, number)
+		if !may.allows(noOffset, sentAt) {
+			k.w.fail("I12 group offsets: %s was not found at %v, but had %v for partition %d", g.id, sentAt, may, number)
 		}
 	}
 }
 
 func (k *offsetAdmin) deleteGroup(g *trackedGroup) {
-	asked := k.w.now()
+	sentAt := k.w.now()
 	switch code := k.remove(g.id); code {
 	case wire.None:
 		for i := range g.offsets {
 			g.offsets[i].set(noOffset, k.w.now())
 		}
 	case wire.GroupIdNotFound:
-		k.missing(g, asked)
+		k.missing(g, sentAt)
 	default:
 		for i := range g.offsets {
 			g.offsets[i].addPossible(noOffset)

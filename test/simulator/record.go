@@ -42,7 +42,7 @@ func (r *record) at(name string, id wire.UUID, number int32) history.Partition {
 }
 
 // image records a sample of a node's metadata images in the history.
-func (r *record) image(p *process, how string, image *metadata.Image) {
+func (r *record) image(p *process, source string, image *metadata.Image) {
 	if (image.EndOffset()/entryOffsets)%16 != 0 && !r.w.stopped {
 		return
 	}
@@ -50,7 +50,7 @@ func (r *record) image(p *process, how string, image *metadata.Image) {
 	for _, value := range recordsOf(image) {
 		h.Write(value)
 	}
-	one := history.Metadata{Node: p.node.id, How: how, EndOffset: image.EndOffset()}
+	one := history.Metadata{Node: p.node.id, How: source, EndOffset: image.EndOffset()}
 	h.Sum(one.Hash[:0])
 	r.h.Metadata = append(r.h.Metadata, one)
 }

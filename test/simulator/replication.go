@@ -189,15 +189,15 @@ func (p *process) fetchResponse(f *replica.Fetch) *wire.FetchResponse {
 // codeOf returns the protocol's error code for an error, like package api.
 func codeOf(err error) wire.ErrorCode {
 	var (
-		code    wire.ErrorCode
-		refused *batch.Error
+		code     wire.ErrorCode
+		rejected *batch.Error
 	)
 	switch {
 	case err == nil:
 		return wire.None
 	case errors.As(err, &code):
 		return code
-	case errors.As(err, &refused) && refused.Kind == batch.InvalidTimestamp:
+	case errors.As(err, &rejected) && rejected.Kind == batch.InvalidTimestamp:
 		return wire.InvalidTimestamp
 	case errors.Is(err, replica.ErrOffsetOutOfRange):
 		return wire.OffsetOutOfRange
@@ -236,11 +236,11 @@ func (c leaderConn) OffsetForLeaderEpoch(req *wire.OffsetForLeaderEpochRequest, 
 	}
 	for _, t := range req.Topics {
 		response := wire.OffsetForLeaderEpochResponseOffsetForLeaderTopicResult{Topic: t.Topic}
-		for _, asked := range t.Partitions {
-			d := wire.OffsetForLeaderEpochResponseEpochEndOffset{Partition: asked.Partition, LeaderEpoch: -1, EndOffset: -1}
-			part, err := leader.replicas.Find(leader.feed.image, t.Topic, asked.Partition)
+		for _, requested := range t.Partitions {
+			d := wire.OffsetForLeaderEpochResponseEpochEndOffset{Partition: requested.Partition, LeaderEpoch: -1, EndOffset: -1}
+			part, err := leader.replicas.Find(leader.feed.image, t.Topic, requested.Partition)
 			if err == nil {
-				d.LeaderEpoch, d.EndOffset, err = part.EndOfEpoch(asked.CurrentLeaderEpoch, asked.LeaderEpoch)
+				d.LeaderEpoch, d.EndOffset, err = part.EndOfEpoch(requested.CurrentLeaderEpoch, requested.LeaderEpoch)
 			}
 			d.ErrorCode = codeOf(err)
 			response.Partitions = append(response.Partitions, d)
@@ -263,8 +263,8 @@ func (p *process) sendAlterPartition() {
 		return
 	}
 	p.alterInFlight = true
-	p.callController("AlterPartition", func(c *controller.Controller, who controller.Caller) (any, error) {
-		resp, err := c.AlterPartition(who, req)
+	p.callController("AlterPartition", func(c *controller.Controller, caller controller.Caller) (any, error) {
+		resp, err := c.AlterPartition(caller, req)
 		return resp, err
 	}, func(response any, err error) {
 		resp, _ := response.(*wire.AlterPartitionResponse)

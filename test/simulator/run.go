@@ -158,8 +158,8 @@ func (w *simulation) result() Result {
 	r := Result{Hash: w.hash, Events: w.count, Simulated: w.now(), Found: slices.Clone(w.found),
 		Effective: w.effective, Planned: w.planned, Sent: len(w.seen.h.Produces), Acked: w.seen.h.Acked(), Read: len(w.seen.h.Polls)}
 	r.Txns = len(w.seen.h.Txns)
-	if c := w.clients; c.mover != nil {
-		r.Moves, r.Denied = c.mover.moves, c.mover.denied+c.offsetAdmin.denied
+	if c := w.clients; c.shareOffsetAdmin != nil {
+		r.Moves, r.Denied = c.shareOffsetAdmin.moves, c.shareOffsetAdmin.denied+c.offsetAdmin.denied
 	}
 	for i := range w.seen.h.Txns {
 		if w.seen.h.Txns[i].Outcome == history.OK {

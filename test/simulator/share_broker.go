@@ -59,7 +59,7 @@ func (p *process) shareConfig(id string) share.GroupConfig {
 		Deliveries: int16(number("share.delivery.count.limit", shareDeliveries)),
 		Locks:      200, Renew: true, CommittedOnly: text("share.isolation.level", "read_committed") == "read_committed",
 		Begin: func(nowMs int64) int64 {
-			p.w.clients.mover.begins(id, reset)
+			p.w.clients.shareOffsetAdmin.begins(id, reset)
 			return config.ResetTimestamp(reset, nowMs)
 		},
 	}
@@ -74,11 +74,11 @@ func (p *process) listOffsets(q *wire.ListOffsetsRequest) *wire.ListOffsetsRespo
 	resp := &wire.ListOffsetsResponse{}
 	for _, t := range q.Topics {
 		row := wire.ListOffsetsResponseListOffsetsTopicResponse{Name: t.Name}
-		for _, asked := range t.Partitions {
-			out := wire.ListOffsetsResponseListOffsetsPartitionResponse{PartitionIndex: asked.PartitionIndex, ErrorCode: wire.LeaderNotAvailable}
-			if topic := p.feed.image.TopicByName(t.Name); topic != nil && topic.Partition(asked.PartitionIndex).Leader > 0 {
-				end, err := roundTrip[int64](p, topic.Partition(asked.PartitionIndex).Leader, "ends", func(to *process, reply func(any)) {
-					if part, err := to.replicas.FindByID(to.feed.image, topic.ID, asked.PartitionIndex); err == nil {
+		for _, requested := range t.Partitions {
+			out := wire.ListOffsetsResponseListOffsetsPartitionResponse{PartitionIndex: requested.PartitionIndex, ErrorCode: wire.LeaderNotAvailable}
+			if topic := p.feed.image.TopicByName(t.Name); topic != nil && topic.Partition(requested.PartitionIndex).Leader > 0 {
+				end, err := roundTrip[int64](p, topic.Partition(requested.PartitionIndex).Leader, "ends", func(to *process, reply func(any)) {
+					if part, err := to.replicas.FindByID(to.feed.image, topic.ID, requested.PartitionIndex); err == nil {
 						if end, err := part.OffsetAt(replica.LatestTimestamp, false); err == nil {
 							reply(end)
 						}

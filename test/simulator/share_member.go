@@ -113,7 +113,7 @@ func (m *shareMember) restart(graceful bool, then func()) {
 		return
 	}
 	leave := &wire.ShareGroupHeartbeatRequest{GroupId: shareGroupID, MemberId: old, MemberEpoch: leaveEpoch}
-	m.beat(leave, func(*wire.ShareGroupHeartbeatResponse) {
+	m.sendHeartbeat(leave, func(*wire.ShareGroupHeartbeatResponse) {
 		m.refresh(then)
 	})
 }
@@ -135,7 +135,7 @@ func (c *client) closeConn(s *shareSession) {
 	})
 }
 
-func (m *shareMember) beat(req *wire.ShareGroupHeartbeatRequest, done func(*wire.ShareGroupHeartbeatResponse)) {
+func (m *shareMember) sendHeartbeat(req *wire.ShareGroupHeartbeatRequest, done func(*wire.ShareGroupHeartbeatResponse)) {
 	m.callCoordinator(shareGroupID, &m.c.shareGroupPartition, "share heartbeat", func(g *group.Coordinator) any {
 		return g.ShareGroupHeartbeat(group.Client{ID: "c", Host: "10.0.0.1"}, req)
 	}, func(response any) {
@@ -147,7 +147,7 @@ func (m *shareMember) beat(req *wire.ShareGroupHeartbeatRequest, done func(*wire
 func (m *shareMember) heartbeat(then func()) {
 	req := &wire.ShareGroupHeartbeatRequest{GroupId: shareGroupID, MemberId: m.id(), MemberEpoch: m.epoch, SubscribedTopicNames: m.topics}
 	m.lastHeartbeat = m.w.now()
-	m.beat(req, func(resp *wire.ShareGroupHeartbeatResponse) {
+	m.sendHeartbeat(req, func(resp *wire.ShareGroupHeartbeatResponse) {
 		switch {
 		case resp == nil:
 			m.refresh(then)
@@ -293,10 +293,10 @@ func (q *shareRequest) fill(s *shareSession, wanted []sharedPartition) {
 			row(at)
 		}
 	}
-	said := slices.Concat(q.results, s.gaps)
+	acks := slices.Concat(q.results, s.gaps)
 	s.gaps = nil
-	slices.SortStableFunc(said, func(a, b delivery) int { return int(a.offset - b.offset) })
-	for _, d := range said {
+	slices.SortStableFunc(acks, func(a, b delivery) int { return int(a.offset - b.offset) })
+	for _, d := range acks {
 		r := row(d.sharedPartition)
 		r.AcknowledgementBatches = append(r.AcknowledgementBatches, wire.ShareFetchRequestAcknowledgementBatch{
 			FirstOffset: d.offset, LastOffset: d.offset, AcknowledgeTypes: []int8{d.kind},

@@ -13,10 +13,10 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// mover is an admin client that lists, alters and deletes the offsets of share groups, and acts as their only member in
+// shareOffsetAdmin is an admin client that lists, alters and deletes the offsets of share groups, and acts as their only member in
 // between. It also changes the configs of active share groups, including the multi-member one. If the outcome of a
 // change is unknown, the change may still be applied later, so it switches to a new group.
-type mover struct {
+type shareOffsetAdmin struct {
 	script
 	c        *clients
 	groups   []*alteredGroup // the last one is in use
@@ -29,12 +29,12 @@ type mover struct {
 }
 
 func (c *clients) addShareOffsetAdmin() {
-	m := &mover{c: c}
-	c.mover = m
+	m := &shareOffsetAdmin{c: c}
+	c.shareOffsetAdmin = m
 	c.perform(&m.script, m.run)
 }
 
-func (m *mover) run() {
+func (m *shareOffsetAdmin) run() {
 	for m.image.TopicByName(steadyTopic) == nil && !m.w.stopped {
 		m.update()
 	}
@@ -57,14 +57,14 @@ func (m *mover) run() {
 }
 
 // next switches to a new group.
-func (m *mover) next() {
+func (m *shareOffsetAdmin) next() {
 	g := &alteredGroup{id: fmt.Sprint("moved-", len(m.groups))}
 	g.begin(m.w, nil)
 	m.groups = append(m.groups, g)
 }
 
 // move alters or deletes the offsets of an empty group, or deletes the group.
-func (m *mover) move(g *alteredGroup) {
+func (m *shareOffsetAdmin) move(g *alteredGroup) {
 	choice := m.rng.IntN(8)
 	if choice == 7 && len(g.periods) > 1 {
 		return // the next member resumes from the current offsets
@@ -77,7 +77,8 @@ func (m *mover) move(g *alteredGroup) {
 		m.moves++
 		g.begin(m.w, starts)
 		m.w.note("%s starts at %v", g.id, starts)
-	case code == wire.GroupIdNotFound && choice > 3, code == wire.UnknownTopicOrPartition && choice > 3 && g.periods[len(g.periods)-1].starts == nil:
+	case code == wire.GroupIdNotFound && choice > 3,
+		code == wire.UnknownTopicOrPartition && choice > 3 && g.periods[len(g.periods)-1].starts == nil:
 		// There was nothing to delete.
 	case code == wire.NonEmptyGroup:
 		m.sleep(10*time.Millisecond, 100*time.Millisecond) // a deposed coordinator may still see the old member
@@ -90,7 +91,7 @@ func (m *mover) move(g *alteredGroup) {
 
 // change alters the group's offsets, deletes them, or deletes the group, depending on choice. It returns the new start
 // offsets, if any.
-func (m *mover) change(id string, choice int) (code wire.ErrorCode, starts []int64) {
+func (m *shareOffsetAdmin) change(id string, choice int) (code wire.ErrorCode, starts []int64) {
 	switch {
 	case choice > 5:
 		return m.remove(id), nil
@@ -145,9 +146,9 @@ func (w *simulation) endOf(number int32) int64 {
 }
 
 // list verifies the listed offsets against the last change. A deposed coordinator may briefly return stale ones.
-func (m *mover) list(g *alteredGroup) {
+func (m *shareOffsetAdmin) list(g *alteredGroup) {
 	for e := g.period(); !e.hadMember && !g.open && !m.w.stopped; m.sleep(20*time.Millisecond, 200*time.Millisecond) {
-		asked := m.w.now()
+		sentAt := m.w.now()
 		row := m.startsOf(g.id)
 		if row == nil {
 			if m.w.now()-e.since > staleResponseWindow {
@@ -155,19 +156,19 @@ func (m *mover) list(g *alteredGroup) {
 			}
 			continue
 		}
-		why := e.differs(row)
-		if why == "" {
+		reason := e.differs(row)
+		if reason == "" {
 			return
 		}
-		if asked-e.since > staleResponseWindow {
-			m.w.fail("I12 group offsets: %s at %v, altered at %v: %s", g.id, asked, e.since, why)
+		if sentAt-e.since > staleResponseWindow {
+			m.w.fail("I12 group offsets: %s at %v, altered at %v: %s", g.id, sentAt, e.since, reason)
 			return
 		}
 	}
 }
 
 // startsOf lists the offsets of a share group. It returns nil if the request fails for any partition.
-func (m *mover) startsOf(id string) *wire.DescribeShareGroupOffsetsResponseGroup {
+func (m *shareOffsetAdmin) startsOf(id string) *wire.DescribeShareGroupOffsetsResponseGroup {
 	req := &wire.DescribeShareGroupOffsetsRequest{Groups: []wire.DescribeShareGroupOffsetsRequestGroup{{GroupId: id}}}
 	resp, _ := m.callGroup(id, "admin lists shares", func(c *group.Coordinator) any {
 		return c.DescribeShareGroupOffsets(req)
@@ -186,7 +187,7 @@ func (m *mover) startsOf(id string) *wire.DescribeShareGroupOffsetsResponseGroup
 }
 
 // configure changes a random config of a group. It changes share.auto.offset.reset only while the group is empty.
-func (m *mover) configure(id string, empty bool) {
+func (m *shareOffsetAdmin) configure(id string, empty bool) {
 	settings := [][]string{
 		{"share.delivery.count.limit", "2", "3", "4", "6"},
 		{"share.record.lock.duration.ms", strconv.FormatInt(shareLock.Milliseconds(), 10), "1500"},
@@ -208,13 +209,13 @@ func (m *mover) configure(id string, empty bool) {
 }
 
 // work joins the group as its only member, consumes for a while, and leaves.
-func (m *mover) work(g *alteredGroup) {
+func (m *shareOffsetAdmin) work(g *alteredGroup) {
 	m.members++
 	g.period().hadMember = true
 	m.member, m.epoch, m.sessions = fmt.Sprint("mover-", m.members), 0, map[int32]*shareSession{}
 	ready := false
 	for tries := 0; tries < 15 && !ready && !m.w.stopped; tries++ {
-		ready = m.beat(g.id)
+		ready = m.sendHeartbeat(g.id)
 		m.sleep(5*time.Millisecond, 60*time.Millisecond)
 	}
 	joined := m.w.now()
@@ -239,7 +240,7 @@ func (m *mover) work(g *alteredGroup) {
 }
 
 // leave leaves the group. If no attempt succeeds, the group's state becomes unknown.
-func (m *mover) leave(g *alteredGroup) {
+func (m *shareOffsetAdmin) leave(g *alteredGroup) {
 	req := &wire.ShareGroupHeartbeatRequest{GroupId: g.id, MemberId: m.member, MemberEpoch: leaveEpoch}
 	for range 3 {
 		resp := m.heartbeat(req)
@@ -251,15 +252,15 @@ func (m *mover) leave(g *alteredGroup) {
 	g.markUnknown()
 }
 
-func (m *mover) heartbeat(req *wire.ShareGroupHeartbeatRequest) *wire.ShareGroupHeartbeatResponse {
+func (m *shareOffsetAdmin) heartbeat(req *wire.ShareGroupHeartbeatRequest) *wire.ShareGroupHeartbeatResponse {
 	resp, _ := m.callGroup(req.GroupId, "mover heartbeat", func(c *group.Coordinator) any {
 		return c.ShareGroupHeartbeat(group.Client{ID: "c", Host: "10.0.0.1"}, req)
 	}).(*wire.ShareGroupHeartbeatResponse)
 	return resp
 }
 
-// beat sends a heartbeat. It returns true once the member is assigned all partitions.
-func (m *mover) beat(id string) bool {
+// sendHeartbeat sends a heartbeat. It returns true once the member is assigned all partitions.
+func (m *shareOffsetAdmin) sendHeartbeat(id string) bool {
 	resp := m.heartbeat(&wire.ShareGroupHeartbeatRequest{
 		GroupId: id, MemberId: m.member, MemberEpoch: m.epoch, SubscribedTopicNames: []string{steadyTopic},
 	})
@@ -276,8 +277,8 @@ func (m *mover) beat(id string) bool {
 }
 
 // tryForbiddenChange attempts to alter or delete the offsets of the non-empty group, which must be rejected.
-func (m *mover) tryForbiddenChange(g *alteredGroup) {
-	if !m.beat(g.id) {
+func (m *shareOffsetAdmin) tryForbiddenChange(g *alteredGroup) {
+	if !m.sendHeartbeat(g.id) {
 		return
 	}
 	switch code, _ := m.change(g.id, m.rng.IntN(8)); code {
@@ -291,7 +292,7 @@ func (m *mover) tryForbiddenChange(g *alteredGroup) {
 }
 
 // brokers returns the leaders of the partitions.
-func (m *mover) brokers() (all []int32) {
+func (m *shareOffsetAdmin) brokers() (all []int32) {
 	for number := range int32(2) {
 		if leader := m.image.TopicByName(steadyTopic).Partition(number).Leader; leader > 0 && !slices.Contains(all, leader) {
 			all = append(all, leader)
@@ -301,7 +302,7 @@ func (m *mover) brokers() (all []int32) {
 }
 
 // fetch fetches records from one of the leaders and acknowledges the previous ones.
-func (m *mover) fetch(g *alteredGroup) {
+func (m *shareOffsetAdmin) fetch(g *alteredGroup) {
 	brokers := m.brokers()
 	if len(brokers) == 0 {
 		m.update()
@@ -337,7 +338,9 @@ func (m *mover) fetch(g *alteredGroup) {
 	}
 	q.fill(s, wanted)
 	e := g.period()
-	got, _ := m.request(broker, "mover fetch", groupWait, func(p *process) any { return p.serveShareOffsetAdmin(g, e, s, q) }).(*shareFetchResult)
+	got, _ := m.request(broker, "mover fetch", groupWait, func(p *process) any {
+		return p.serveShareOffsetAdmin(g, e, s, q)
+	}).(*shareFetchResult)
 	if got == nil || got.err != nil {
 		e.recordUnknownAcks(q.results)
 		e.uncertain = true

@@ -188,7 +188,7 @@ func (e *period) delivered(id string, s *shareSession, got *share.FetchedPart, c
 }
 
 // check verifies the deliveries of all eras and the final start offsets of the last group.
-func (m *mover) check() {
+func (m *shareOffsetAdmin) check() {
 	committed := [2][]int64{}
 	for _, p := range m.w.seen.h.FinalCommitted {
 		if strings.HasPrefix(p.Topic, steadyTopic) {
@@ -251,7 +251,7 @@ func (e *period) checkStart(id string, number int32, start int64, committed []in
 }
 
 // begins is called when a leader applies share.auto.offset.reset because the group has no start offset.
-func (m *mover) begins(id, reset string) {
+func (m *shareOffsetAdmin) begins(id, reset string) {
 	for _, g := range m.groups {
 		if g.id == id {
 			g.period().resets = append(g.period().resets, reset)

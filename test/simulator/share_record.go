@@ -129,7 +129,7 @@ func (r *sharedRecords) rejected(results []delivery) {
 // persisted them.
 func (r *sharedRecords) acksCompleted(s *shareSession, at sharedPartition, results []delivery, err error, began time.Duration) {
 	var rejection *share.Error
-	refused := errors.As(err, &rejection)
+	rejected := errors.As(err, &rejection)
 	for i := range results {
 		d := &results[i]
 		if d.sharedPartition != at {
@@ -138,7 +138,7 @@ func (r *sharedRecords) acksCompleted(s *shareSession, at sharedPartition, resul
 		rec := r.of(d)
 		r.w.note("%s: acknowledgement type %d for %v@%d, sent at %v: %v", s.member, d.kind, r.at(at), d.offset, began, err)
 		switch {
-		case refused:
+		case rejected:
 			r.rejected(results[i : i+1])
 			continue
 		case err != nil || rec.recordState == accepted || rec.recordState == archived || rec.recordState == maybeAcknowledged && !d.open:
@@ -227,9 +227,9 @@ func (r *sharedRecords) one(s *shareSession, at history.Partition, h *batch.Head
 // check verifies at the end of a run that every record was delivered (I29), and that every archived record is in the
 // dead-letter topic (I31).
 func (r *sharedRecords) check() {
-	var why string
-	if !r.w.await(healLimit, func() bool { why = r.missing(); return why == "" }) {
-		r.w.fail("%s", why)
+	var reason string
+	if !r.w.await(healLimit, func() bool { reason = r.missing(); return reason == "" }) {
+		r.w.fail("%s", reason)
 	}
 }
 
@@ -239,14 +239,14 @@ func (r *sharedRecords) missing() string {
 	h := &r.w.seen.h
 	often := r.w.newestImage().TopicByName(recreatedTopic)
 	for _, p := range h.FinalCommitted {
-		if why := r.checkOutcome(&p); why != "" {
-			return why
+		if reason := r.checkOutcome(&p); reason != "" {
+			return reason
 		}
 	}
 	for _, p := range h.Final {
 		if p.Topic == r.w.seen.names[often.ID] {
-			if why := r.checkOutcome(&p); why != "" {
-				return why
+			if reason := r.checkOutcome(&p); reason != "" {
+				return reason
 			}
 		}
 	}

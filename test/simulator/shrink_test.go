@@ -8,11 +8,11 @@ import (
 
 // shrink minimizes a failing run by shortening it and removing faults.
 func shrink(t *testing.T, r Run) (Run, []string) {
-	var why []string
+	var reason []string
 	fails := func(try Run) bool {
 		result := try.Do(t, nil)
 		if len(result.Found) > 0 {
-			why = result.Found
+			reason = result.Found
 			return true
 		}
 		return false
@@ -44,5 +44,5 @@ func shrink(t *testing.T, r Run) (Run, []string) {
 		}
 	}
 	fails(r)
-	return r, why
+	return r, reason
 }

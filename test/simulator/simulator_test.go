@@ -58,8 +58,8 @@ func TestSeeds(t *testing.T) {
 		if len(result.Found) > 0 {
 			t.Errorf("seed %d:\n%s", seed, list(result.Found))
 			if sum.failed++; sum.failed <= 3 {
-				small, why := shrink(t, r)
-				t.Errorf("seed %d, shrunk: %v\n%s", seed, small, list(why))
+				small, reason := shrink(t, r)
+				t.Errorf("seed %d, shrunk: %v\n%s", seed, small, list(reason))
 			}
 		}
 		if n := seed - first + 1; n%1000 == 0 {

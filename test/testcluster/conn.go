@@ -126,12 +126,12 @@ func (c *conn) Read(p []byte) (int, error) {
 	for {
 		c.n.mu.Lock()
 		n, wait, err := c.in.readLocked(p)
-		mine, all := c.in.changed, c.n.changed
+		streamChanged, all := c.in.changed, c.n.changed
 		c.n.mu.Unlock()
 		if n > 0 || err != nil {
 			return n, wrap("read", err)
 		}
-		if !c.await(mine, all, wait, &c.read) {
+		if !c.await(streamChanged, all, wait, &c.read) {
 			return 0, wrap("read", os.ErrDeadlineExceeded)
 		}
 	}
@@ -146,19 +146,19 @@ func (c *conn) Write(p []byte) (int, error) {
 			c.n.mu.Unlock()
 			return done, wrap("write", err)
 		}
-		if room := windowBytes - s.bytes; room > 0 && len(p) > 0 {
-			m := min(room, len(p))
+		if space := windowBytes - s.bytes; space > 0 && len(p) > 0 {
+			m := min(space, len(p))
 			s.chunks = append(s.chunks, chunk{append([]byte{}, p[:m]...), s.arrivalLocked()})
 			s.bytes += m
 			done, p = done+m, p[m:]
 			s.notifyLocked()
 		}
-		mine, all := s.changed, c.n.changed
+		streamChanged, all := s.changed, c.n.changed
 		c.n.mu.Unlock()
 		if len(p) == 0 {
 			return done, nil
 		}
-		if !c.await(mine, all, -1, &c.written) {
+		if !c.await(streamChanged, all, -1, &c.written) {
 			return done, wrap("write", os.ErrDeadlineExceeded)
 		}
 	}
@@ -176,7 +176,7 @@ func (c *conn) writeErrLocked() error {
 }
 
 // await waits for a state change or the given duration. It returns false at the deadline.
-func (c *conn) await(mine, all <-chan struct{}, wait time.Duration, deadline *time.Time) bool {
+func (c *conn) await(streamChanged, all <-chan struct{}, wait time.Duration, deadline *time.Time) bool {
 	c.mu.Lock()
 	until, moved := *deadline, c.moved
 	c.mu.Unlock()
@@ -196,7 +196,7 @@ func (c *conn) await(mine, all <-chan struct{}, wait time.Duration, deadline *ti
 		due = t.C
 	}
 	select {
-	case <-mine:
+	case <-streamChanged:
 	case <-all:
 	case <-moved:
 	case <-due:

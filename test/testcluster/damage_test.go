@@ -182,13 +182,13 @@ func TestUnrecoverableDamageAbortsStart(t *testing.T) {
 // for operator action, the error that it logged. The latter happens if the other nodes do not know a controller's new
 // directory. It returns nil if the node started.
 func (m *Member) startupError() error {
-	said := len(m.c.log.errorsOf(m.ID))
+	logged := len(m.c.log.errorsOf(m.ID))
 	m.start(true)
 	p := m.proc
 	select {
 	case <-p.started:
 	case <-time.After(formTimeout):
-		lines := m.c.log.errorsOf(m.ID)[said:]
+		lines := m.c.log.errorsOf(m.ID)[logged:]
 		m.Kill()
 		if len(lines) == 0 {
 			return nil // it is waiting but has not logged a reason

@@ -100,10 +100,10 @@ func (w *Workload) dump(m *Member, when string, final bool) {
 }
 
 // recordImages adds the metadata images of the running nodes to the history.
-func (w *Workload) recordImages(how string) {
+func (w *Workload) recordImages(source string) {
 	for _, m := range w.c.Members {
 		if image := m.image(); image != nil {
-			one := history.Metadata{Node: m.ID, How: how, EndOffset: image.EndOffset(), Hash: dump.HashImage(image)}
+			one := history.Metadata{Node: m.ID, How: source, EndOffset: image.EndOffset(), Hash: dump.HashImage(image)}
 			w.h.Record(func(h *history.History) { h.Metadata = append(h.Metadata, one) })
 		}
 	}

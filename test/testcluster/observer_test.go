@@ -56,11 +56,11 @@ func (c *Cluster) createAt(m *Member, name string) {
 		req.Topics = append(req.Topics, topic)
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 		defer cancel()
-		answer, err := client.Broker(int(m.ID)).Request(ctx, req)
+		resp, err := client.Broker(int(m.ID)).Request(ctx, req)
 		if err != nil {
 			return err
 		}
-		err = kerr.ErrorForCode(answer.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode)
+		err = kerr.ErrorForCode(resp.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode)
 		if errors.Is(err, kerr.TopicAlreadyExists) {
 			return nil
 		}

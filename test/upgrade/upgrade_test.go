@@ -53,12 +53,12 @@ func TestRollingUpgrade(t *testing.T) {
 // olderBinary returns the executable of an earlier release.
 func olderBinary(t *testing.T, release string) string {
 	t.Helper()
-	var why strings.Builder
+	var reason strings.Builder
 	c := exec.CommandContext(t.Context(), filepath.Join(harness.Root(t), "scripts", "build-commit.sh"), release)
-	c.Stderr = &why
+	c.Stderr = &reason
 	out, err := c.Output()
 	if err != nil {
-		t.Fatalf("release %s cannot be built: %v: %s", release, err, why.String())
+		t.Fatalf("release %s cannot be built: %v: %s", release, err, reason.String())
 	}
 	return strings.TrimSpace(string(out))
 }
@@ -86,11 +86,11 @@ func upgrade(t *testing.T, from, to string) {
 			awaitInSync(t, ctx, admin)
 			load.awaitProgress(t)
 			// Requests must succeed whichever release the active controller runs.
-			for _, asked := range f.Nodes {
-				name := fmt.Sprintf("made-%d-%d-%d", step, n.ID, asked.ID)
-				if _, err := f.Admin(t, kgo.SeedBrokers(asked.Address)).CreateTopic(ctx, 1, 3, map[string]*string{"retention.ms": new("100000")},
+			for _, node := range f.Nodes {
+				name := fmt.Sprintf("made-%d-%d-%d", step, n.ID, node.ID)
+				if _, err := f.Admin(t, kgo.SeedBrokers(node.Address)).CreateTopic(ctx, 1, 3, map[string]*string{"retention.ms": new("100000")},
 					name); err != nil {
-					t.Errorf("create a topic through node %d after node %d: %v", asked.ID, n.ID, err)
+					t.Errorf("create a topic through node %d after node %d: %v", node.ID, n.ID, err)
 				}
 			}
 		}

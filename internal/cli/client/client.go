@@ -115,12 +115,13 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 	if !c.reconnects.failed(address, started) {
 		return
 	}
-	why := "could not be established. Node may not be available."
+	reason := "could not be established. Node may not be available."
 	if conn != nil {
-		why = fmt.Sprintf("was accepted, but the peer did not respond like a Kafka broker (%v). It may still be starting, another program "+
+		reason = fmt.Sprintf("was accepted, but the peer did not respond like a Kafka broker (%v). It may still be starting, another program "+
 			"may be using the port, or security.protocol may not match.", RootCause(err))
 	}
-	c.Env.Log("WARN", fmt.Sprintf("%s Connection to node %d (%s) %s", c.Name, id, javaAddress(c.Env.UntilGraceExpires(), meta.Host, meta.Port), why),
+	c.Env.Log("WARN", fmt.Sprintf("%s Connection to node %d (%s) %s", c.Name, id,
+		javaAddress(c.Env.UntilGraceExpires(), meta.Host, meta.Port), reason),
 		logger)
 	if bootstrap && c.kind != "AdminClient" {
 		c.Env.Log("WARN", fmt.Sprintf("%s Bootstrap broker %s:%d (id: %d rack: null isFenced: false) disconnected",
@@ -137,8 +138,8 @@ func authenticationError(err error) *java.Exception {
 	if !errors.Is(err, failed) {
 		return nil
 	}
-	_, why, _ := strings.Cut(err.Error(), failed.Error()+": ")
-	authErr, _ := java.BrokerError(failed.Code, &why).(*java.Exception)
+	_, reason, _ := strings.Cut(err.Error(), failed.Error()+": ")
+	authErr, _ := java.BrokerError(failed.Code, &reason).(*java.Exception)
 	return authErr
 }
 

@@ -116,7 +116,7 @@ func (s *storageArgs) readQuorum(r *argparse.Result, p *formatPlan) error {
 			return err
 		}
 		p.metadataDirKind, p.voters = "dynamic metadata directory", voters
-		if me, mine := voters[p.static.NodeID()]; mine {
+		if me, isVoter := voters[p.static.NodeID()]; isVoter {
 			p.metadataDirKind, p.dirID = "dynamic metadata voter directory", me.VoterDirectoryId
 		}
 	}

@@ -106,28 +106,28 @@ func (t *configsTool) alterUsersOrClients(changes *configChanges) error {
 	quotas := slices.ContainsFunc(slices.Concat(changes.remove, changes.keys()), isClientQuota)
 	scramSet := keep(changes.keys(), isSCRAM)
 	scramRemove := keep(changes.remove, isSCRAM)
-	oddSet := keep(changes.keys(), func(k string) bool { return !isSCRAM(k) && !isClientQuota(k) })
-	oddRemove := keep(changes.remove, func(k string) bool { return !isSCRAM(k) && !isClientQuota(k) })
+	invalidSet := keep(changes.keys(), func(k string) bool { return !isSCRAM(k) && !isClientQuota(k) })
+	invalidRemove := keep(changes.remove, func(k string) bool { return !isSCRAM(k) && !isClientQuota(k) })
 	if t.types[0] == entityClients || len(t.types) == 2 {
 		switch {
-		case len(oddSet)+len(scramSet) > 0:
+		case len(invalidSet)+len(scramSet) > 0:
 			return java.IllegalArgument("Only quota configs can be added for 'clients' using --bootstrap-server. Unexpected config names: " +
-				strings.Join(slices.Concat(oddSet, scramSet), ","))
-		case len(oddRemove)+len(scramRemove) > 0:
+				strings.Join(slices.Concat(invalidSet, scramSet), ","))
+		case len(invalidRemove)+len(scramRemove) > 0:
 			return java.IllegalArgument("Only quota configs can be deleted for 'clients' using --bootstrap-server. Unexpected config names: " +
-				strings.Join(slices.Concat(oddRemove, scramRemove), ","))
+				strings.Join(slices.Concat(invalidRemove, scramRemove), ","))
 		}
 		return t.alterQuotas(changes)
 	}
 	switch {
-	case len(oddSet) > 0:
+	case len(invalidSet) > 0:
 		return java.IllegalArgument(
 			"Only quota and SCRAM credential configs can be added for 'users' using --bootstrap-server. Unexpected config names: " +
-				strings.Join(oddSet, ","))
-	case len(oddRemove) > 0:
+				strings.Join(invalidSet, ","))
+	case len(invalidRemove) > 0:
 		return java.IllegalArgument(
 			"Only quota and SCRAM credential configs can be deleted for 'users' using --bootstrap-server. Unexpected config names: " +
-				strings.Join(oddRemove, ","))
+				strings.Join(invalidRemove, ","))
 	case len(scramSet)+len(scramRemove) == 0:
 		return t.alterQuotas(changes)
 	case slices.Contains(t.names, ""):
@@ -140,10 +140,10 @@ func (t *configsTool) alterUsersOrClients(changes *configChanges) error {
 }
 
 func (t *configsTool) alterIPs(changes *configChanges) error {
-	odd := keep(slices.Concat(changes.keys(), changes.remove), func(k string) bool { return !slices.Contains(ipQuotas(), k) })
-	if len(odd) > 0 {
+	invalid := keep(slices.Concat(changes.keys(), changes.remove), func(k string) bool { return !slices.Contains(ipQuotas(), k) })
+	if len(invalid) > 0 {
 		return java.IllegalArgument("Only connection quota configs can be added for 'ips' using --bootstrap-server. Unexpected config names: " +
-			strings.Join(odd, ","))
+			strings.Join(invalid, ","))
 	}
 	return t.alterQuotas(changes)
 }

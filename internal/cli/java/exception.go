@@ -85,7 +85,7 @@ func HasCode(err error, code wire.ErrorCode) bool {
 // ExceptionOfCode returns the name of the Java exception for an error code. For most, it is
 // the code's name in camel case followed by "Exception".
 func ExceptionOfCode(c wire.ErrorCode) string {
-	if name, odd := irregularExceptions[c]; odd {
+	if name, irregular := irregularExceptions[c]; irregular {
 		return name
 	}
 	var b strings.Builder
@@ -161,8 +161,8 @@ func UnsupportedVersion(text string) error {
 }
 
 // BareException returns an error for which Kafka's tools print only the class name. why is printed on a separate line.
-func BareException(class, why string) error {
-	return &Exception{Class: class, Text: class + "\n" + why}
+func BareException(class, reason string) error {
+	return &Exception{Class: class, Text: class + "\n" + reason}
 }
 
 // RuntimeException returns a java.lang.RuntimeException with this message.

@@ -25,8 +25,8 @@ func TestConsumersExitOnWrongPassword(t *testing.T) {
 	t.Cleanup(c.Close)
 	c.ControlKey(kmsg.SASLAuthenticate.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
 		c.KeepControl()
-		resp, why := req.ResponseKind().(*kmsg.SASLAuthenticateResponse), "Authentication failed: no"
-		resp.ErrorCode, resp.ErrorMessage = kerr.SaslAuthenticationFailed.Code, &why
+		resp, message := req.ResponseKind().(*kmsg.SASLAuthenticateResponse), "Authentication failed: no"
+		resp.ErrorCode, resp.ErrorMessage = kerr.SaslAuthenticationFailed.Code, &message
 		return resp, nil, true
 	})
 	conf := filepath.Join(t.TempDir(), "client.properties")
@@ -39,10 +39,10 @@ func TestConsumersExitOnWrongPassword(t *testing.T) {
 		"console consumer": RunConsoleConsumer, "console share consumer": RunConsoleShareConsumer,
 	} {
 		env, _, _ := clitest.Env("")
-		said := &clitest.Buffer{}
-		env.Stdout, env.Stderr = said, said
+		output := &clitest.Buffer{}
+		env.Stdout, env.Stderr = output, output
 		run(env, []string{"--topic", "t", "--group", "g", "--bootstrap-server", c.ListenAddrs()[0], "--command-config", conf})
-		if text := said.String(); !strings.Contains(text, "failed authentication due to: ") ||
+		if text := output.String(); !strings.Contains(text, "failed authentication due to: ") ||
 			!strings.Contains(text, "errors.SaslAuthenticationException") {
 			t.Errorf("%s: %s", name, text)
 		}

@@ -94,15 +94,15 @@ func (a *connectionArgs) open(env *process.Env) (*clusterView, error) {
 
 // reachable returns nil if a Kafka broker responds at any of the addresses.
 func reachable(servers string, props client.Props) error {
-	var why []string
+	var reasons []string
 	for _, address := range strings.Split(servers, ",") {
 		p := probe(context.Background(), strings.TrimSpace(address), props)
 		if p.speaksKafka {
 			return nil
 		}
-		why = append(why, strings.TrimSpace(address)+" "+p.failure)
+		reasons = append(reasons, strings.TrimSpace(address)+" "+p.failure)
 	}
-	return fmt.Errorf("No broker is reachable: %s", strings.Join(why, "; "))
+	return fmt.Errorf("No broker is reachable: %s", strings.Join(reasons, "; "))
 }
 
 // unreachable returns the brokers whose advertised addresses cannot be reached from here. If

@@ -95,13 +95,13 @@ func TestHealthOfConsole(t *testing.T) {
 	}))
 	defer srv.Close()
 	_, port, _ := strings.Cut(strings.TrimPrefix(srv.URL, "http://"), ":")
-	nobody := httptest.NewServer(nil)
-	nobody.Close()
+	closedServer := httptest.NewServer(nil)
+	closedServer.Close()
 	for what, vars := range map[string]map[string]string{
 		"as in Kafka UI": {"SERVER_PORT": port, "SERVER_SERVLET_CONTEXT_PATH": "/ui"},
 		"by our key":     {"KAFKA_CONSOLE_LISTENER": "http://0.0.0.0:" + port + "/ui"},
 	} {
-		vars["KAFKA_METRICS_LISTENER"] = nobody.URL
+		vars["KAFKA_METRICS_LISTENER"] = closedServer.URL
 		var stderr bytes.Buffer
 		env := &process.Env{Stdout: &stderr, Stderr: &stderr, Getenv: func(name string) string { return vars[name] }}
 		ready = true

@@ -180,8 +180,8 @@ func (n *nodeAccess) print(env *process.Env) bool {
 		}
 	}
 	for _, e := range all {
-		if trouble := n.certificateWarning(e, env.Now()); trouble != "" {
-			env.Outf("\nWARNING  %s: %s\n", e.name, trouble)
+		if problem := n.certificateWarning(e, env.Now()); problem != "" {
+			env.Outf("\nWARNING  %s: %s\n", e.name, problem)
 		}
 	}
 	return open

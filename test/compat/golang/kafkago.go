@@ -15,7 +15,7 @@ func produceKafkaGo(address, topic string, values [][]byte) error {
 		Completion: func(written []kafka.Message, err error) {
 			for _, m := range written {
 				if err == nil {
-					say(m.Topic, m.Partition, m.Offset)
+					printFields(m.Topic, m.Partition, m.Offset)
 				}
 			}
 		}}
@@ -47,6 +47,6 @@ func joinKafkaGo(address, group string, topics []string, done <-chan struct{}) e
 		if err != nil {
 			return err
 		}
-		sayRecord(m.Topic, int32(m.Partition), m.Offset, m.Time.UnixMilli(), m.Key, m.Value)
+		printRecord(m.Topic, int32(m.Partition), m.Offset, m.Time.UnixMilli(), m.Key, m.Value)
 	}
 }

@@ -30,7 +30,7 @@ func produceSarama(address, topic string, values [][]byte) error {
 		if err != nil {
 			return err
 		}
-		say(topic, partition, offset)
+		printFields(topic, partition, offset)
 	}
 	return p.Close()
 }
@@ -63,7 +63,7 @@ func (saramaMember) Setup(s sarama.ConsumerGroupSession) error {
 		}
 	}
 	slices.Sort(names)
-	say("assigned", strings.Join(names, ","))
+	printFields("assigned", strings.Join(names, ","))
 	return nil
 }
 
@@ -71,7 +71,7 @@ func (saramaMember) Cleanup(sarama.ConsumerGroupSession) error { return nil }
 
 func (saramaMember) ConsumeClaim(s sarama.ConsumerGroupSession, c sarama.ConsumerGroupClaim) error {
 	for m := range c.Messages() {
-		sayRecord(m.Topic, m.Partition, m.Offset, m.Timestamp.UnixMilli(), m.Key, m.Value)
+		printRecord(m.Topic, m.Partition, m.Offset, m.Timestamp.UnixMilli(), m.Key, m.Value)
 		s.MarkMessage(m, "")
 	}
 	return nil

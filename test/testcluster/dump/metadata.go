@@ -41,7 +41,7 @@ func Metadata(h *history.History, files vfs.FS, dataDir string, node int32, stat
 	if err != nil {
 		return err
 	}
-	r := &replayer{h: h, node: node, how: "replayed", states: states}
+	r := &replayer{h: h, node: node, source: "replayed", states: states}
 	for _, s := range snaps {
 		r.record(s, "from a snapshot")
 	}
@@ -69,19 +69,19 @@ type replayer struct {
 	h      *history.History
 	node   int32
 	image  *metadata.Image // nil before the first batch
-	how    string
+	source string
 	states bool
 	later  bool // the log does not start at 0
 }
 
-func (r *replayer) record(i *metadata.Image, how string) {
-	r.h.Metadata = append(r.h.Metadata, history.Metadata{Node: r.node, How: how, EndOffset: i.EndOffset(), Hash: HashImage(i)})
+func (r *replayer) record(i *metadata.Image, source string) {
+	r.h.Metadata = append(r.h.Metadata, history.Metadata{Node: r.node, How: source, EndOffset: i.EndOffset(), Hash: HashImage(i)})
 }
 
 func (r *replayer) batch(snaps []*metadata.Image, header batch.Header, raw []byte) error {
 	if r.image == nil {
 		if r.later = header.BaseOffset != 0; r.later {
-			r.how, r.states = "replayed from a snapshot", false
+			r.source, r.states = "replayed from a snapshot", false
 		}
 		if r.image = initialImage(snaps, header.BaseOffset); r.image == nil {
 			return fmt.Errorf("node %d, %w: %d", r.node, ErrStartsAtSnapshot, header.BaseOffset)
@@ -99,7 +99,7 @@ func (r *replayer) batch(snaps []*metadata.Image, header batch.Header, raw []byt
 		return fmt.Errorf("node %d, metadata at %d: %w", r.node, header.BaseOffset, err)
 	}
 	r.image = next
-	r.record(next, r.how)
+	r.record(next, r.source)
 	if r.states {
 		forget(r.h, delta.DeletedTopics)
 		r.h.States = append(r.h.States, statesOf(next, delta)...)

@@ -21,8 +21,8 @@ func Replication(h *History) []string {
 		first := between(replicas[0], from, to)
 		for _, r := range replicas[1:] {
 			other := between(r, from, to)
-			if why := differ(first, other); why != "" {
-				f.add("%v on %d and %d, from %d to %d: %s", p, replicas[0].Node, r.Node, from, to, why)
+			if reason := differ(first, other); reason != "" {
+				f.add("%v on %d and %d, from %d to %d: %s", p, replicas[0].Node, r.Node, from, to, reason)
 			}
 		}
 	}
