@@ -6,18 +6,17 @@ import (
 	"time"
 )
 
-// blockingAfter is how long a transaction has to be open before it is reported. Every
-// transaction blocks readers for a moment.
+// blockingAfter is how long a transaction must be open before it is reported. Every transaction blocks consumers
+// briefly.
 const blockingAfter = 10 * time.Second
 
-// BlockingTransaction is an open transaction that prevents consumers with read_committed from
-// reading the rest of a partition.
+// BlockingTransaction is an open transaction that keeps read_committed consumers from reading the rest of a partition.
 type BlockingTransaction struct {
 	TopicPartition
-	Stable      int64 // last stable offset, where such consumers stop
+	Stable      int64 // last stable offset
 	End         int64
-	Transaction *Transaction // nil if the brokers are too old to tell
-	OpenMs      int64        // how long it has been open, or -1
+	Transaction *Transaction // nil if the brokers do not support ListTransactions
+	OpenMs      int64        // time since the transaction started, or -1 if unknown
 }
 
 // BlockingTransactions returns the transactions that have blocked a partition for a while.
@@ -43,12 +42,11 @@ func (k *Cluster) BlockingTransactions(t *Transactions, e *Ends) map[TopicPartit
 	return all
 }
 
-// minReadRate is the number of records per second from which on a group is considered to make
-// progress.
+// minReadRate is the commit rate, in records per second, above which a group counts as making progress.
 const minReadRate = 0.5
 
-// IsWaiting reports whether a group has read everything before a blocking transaction. A group
-// that is past it reads uncommitted records.
+// IsWaiting reports whether a group has consumed everything before a blocking transaction. A group that is past the
+// last stable offset uses read_uncommitted and is not blocked.
 func (k *Cluster) IsWaiting(ctx context.Context, s *Group, h BlockingTransaction) bool {
 	c, ok := s.Commits[h.TopicPartition]
 	switch {
@@ -64,9 +62,8 @@ func (k *Cluster) IsWaiting(ctx context.Context, s *Group, h BlockingTransaction
 	return k.isEmptyRange(ctx, h.TopicPartition, c.Offset, h.Stable)
 }
 
-// emptyRanges caches which offset ranges contain no committed records. Because of transaction
-// markers, a group can be finished although its committed offset is below the last stable
-// offset.
+// emptyRanges caches which offset ranges contain no committed records. Transaction markers and aborted records occupy
+// offsets, so a group can be caught up even though its committed offset is below the last stable offset.
 type emptyRanges struct {
 	mu    sync.Mutex
 	empty map[offsetRange]bool
@@ -77,7 +74,7 @@ type offsetRange struct {
 	from, to int64
 }
 
-// Limits of the cache. Longer ranges are assumed to contain records.
+// Limits of emptyRanges. A longer range is assumed to contain records.
 const (
 	maxRangeLength = 1000
 	maxRanges      = 5000
@@ -101,12 +98,12 @@ func (k *Cluster) isEmptyRange(ctx context.Context, p TopicPartition, from, to i
 		got := f.fetchOnce(ctx, []FetchFrom{{p.Partition, next}})[p.Partition]
 		switch {
 		case got.Err != nil:
-			return false // try again next time
+			return false // not cached, so the next call retries
 		case len(got.Records) > 0 && got.Records[0].Offset < to:
 			k.emptyRanges.put(at, false)
 			return false
 		case got.Next <= next:
-			next = to // there are no records left
+			next = to // no records remain
 		default:
 			next = got.Next
 		}

@@ -23,25 +23,25 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// BrokerMetrics are the metrics of those brokers that have a metrics.listener, which are brolga's.
+// BrokerMetrics holds the metrics of the brokers that have a metrics.listener. Apache Kafka has no such listener.
 type BrokerMetrics struct {
 	At      time.Time
 	Brokers map[int32]Samples
-	Missing bool // a broker that is online has none for us
-	Charts  bool // only what the charts need: nobody looks at more
+	Missing bool // metrics are unavailable for at least one online broker
+	Charts  bool // only the metrics for the charts were requested
 }
 
-// Samples are the values that a broker reports now, by their names in Prometheus' text format, such as
-// name{label="value"}. Those of single topics are left out, but for share groups.
+// Samples maps a series in the Prometheus text format, such as name{label="value"}, to its current value. Per-topic
+// series are omitted, except for those of share partitions.
 type Samples map[string]float64
 
 // metricsSource reads the metrics of a cluster's brokers.
 type metricsSource struct {
 	http http.Client
 	mu   sync.Mutex
-	urls map[int32]string // "" if the broker has none
-	// allUntil is until when all metrics are read, in nanoseconds since 1970: with 10,000 partitions
-	// they cost a broker a fifth of a processor.
+	urls map[int32]string // by broker ID; "" if the broker has no reachable metrics listener
+	// allUntil is the Unix time in nanoseconds until which all metrics are scraped. With 10,000 partitions, that costs
+	// a broker about 20% of a core.
 	allUntil atomic.Int64
 }
 
@@ -54,13 +54,13 @@ func newMetricsSource(secure *tls.Config) *metricsSource {
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
 }
 
-// errNoMetrics is returned for clusters whose brokers have no metrics for us.
-var errNoMetrics = errors.New("no broker of the cluster has metrics")
+// errNoMetrics is returned if no broker's metrics can be read.
+var errNoMetrics = errors.New("broker metrics are unavailable")
 
-// fetchBrokerMetrics asks all brokers that are online.
+// fetchBrokerMetrics scrapes the metrics of all online brokers.
 func (k *Cluster) fetchBrokerMetrics(ctx context.Context, _ *BrokerMetrics) (*BrokerMetrics, error) {
 	m := k.Meta.Newest.Load()
-	// A broker names the port itself. Clusters that people add could name any port of any machine.
+	// The broker chooses the metrics address, so a user-added cluster could direct the console to any host and port.
 	if m == nil || k.Source == view.SourceAdded {
 		return nil, errNoMetrics
 	}
@@ -81,7 +81,7 @@ func (k *Cluster) fetchBrokerMetrics(ctx context.Context, _ *BrokerMetrics) (*Br
 			}
 			samples, err := k.metrics.read(ctx, address)
 			if err != nil {
-				k.Log.Debug("A broker's metrics cannot be read", "broker", b.ID, "err", err)
+				k.Log.Debug("Failed to read broker metrics", "broker", b.ID, "err", err)
 				return
 			}
 			mu.Lock()
@@ -97,7 +97,7 @@ func (k *Cluster) fetchBrokerMetrics(ctx context.Context, _ *BrokerMetrics) (*Br
 	return v, nil
 }
 
-// metricsURL returns where a broker's metrics are, as its metrics.listener says, or "".
+// metricsURL returns the URL of a broker's metrics according to its metrics.listener, or "" if it has none.
 func (k *Cluster) metricsURL(ctx context.Context, b Broker) (string, error) {
 	s := k.metrics
 	s.mu.Lock()
@@ -123,8 +123,8 @@ func (k *Cluster) metricsURL(ctx context.Context, b Broker) (string, error) {
 	return address, nil
 }
 
-// metricsAddress returns the URL of a listener as it is seen from here. A listener on localhost is that
-// of the broker's machine.
+// metricsAddress returns the URL at which this machine reaches a metrics listener. It returns "" for a loopback
+// listener on another machine.
 func metricsAddress(listener, brokerHost string, local bool) string {
 	u, err := url.Parse(listener)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" {
@@ -151,7 +151,7 @@ func (s *metricsSource) read(ctx context.Context, address string) (Samples, erro
 		return nil, err
 	}
 	if req.URL.RawQuery != "" {
-		req.Header.Set("Accept-Encoding", "identity") // compressing a few lines costs more than sending them
+		req.Header.Set("Accept-Encoding", "identity") // compression is not worthwhile for a few lines
 	}
 	resp, err := s.http.Do(req)
 	if err != nil {
@@ -161,11 +161,11 @@ func (s *metricsSource) read(ctx context.Context, address string) (Samples, erro
 	if resp.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("%s: %s", address, resp.Status)
 	}
-	const most = 32 << 20
-	return parseSamples(io.LimitReader(resp.Body, most))
+	const limit = 32 << 20
+	return parseSamples(io.LimitReader(resp.Body, limit))
 }
 
-// parseSamples reads Prometheus' text format.
+// parseSamples parses the Prometheus text format.
 func parseSamples(r io.Reader) (Samples, error) {
 	samples := Samples{}
 	lines := bufio.NewScanner(r)
@@ -174,7 +174,7 @@ func parseSamples(r io.Reader) (Samples, error) {
 		if strings.HasPrefix(line, "#") || strings.Contains(line, `topic="`) && !strings.HasPrefix(line, sharePartitionMetrics) {
 			continue
 		}
-		end := strings.LastIndexByte(line, '}') + 1 // a label's value may contain spaces
+		end := strings.LastIndexByte(line, '}') + 1 // label values may contain spaces
 		space := strings.IndexByte(line[end:], ' ')
 		if space < 0 {
 			continue
@@ -187,7 +187,7 @@ func parseSamples(r io.Reader) (Samples, error) {
 	return samples, lines.Err()
 }
 
-// AllBrokerMetrics returns everything that the brokers measure, or nil if they have nothing for us.
+// AllBrokerMetrics returns the full set of broker metrics, or nil if they are unavailable.
 func (k *Cluster) AllBrokerMetrics(ctx context.Context) *BrokerMetrics {
 	k.metrics.allUntil.Store(k.Now().Add(watchTime).UnixNano())
 	if m := k.BrokerMetrics.Newest.Load(); m == nil || !m.Charts {
@@ -197,19 +197,19 @@ func (k *Cluster) AllBrokerMetrics(ctx context.Context) *BrokerMetrics {
 	if m := k.BrokerMetrics.Newest.Load(); !m.Charts {
 		return m
 	}
-	return nil // they do not answer now
+	return nil // the refresh failed
 }
 
-// What the charts show of the brokers' metrics.
+// The broker metrics that the charts show.
 const (
-	bytesIn     = "kafka_server_brokertopicmetrics_bytesin_total"
-	bytesOut    = "kafka_server_brokertopicmetrics_bytesout_total"
-	requestTime = "kafka_network_requestmetrics_totaltimems"
-	requestWork = "kafka_network_requestmetrics_localtimems"
+	bytesIn          = "kafka_server_brokertopicmetrics_bytesin_total"
+	bytesOut         = "kafka_server_brokertopicmetrics_bytesout_total"
+	requestTotalTime = "kafka_network_requestmetrics_totaltimems"
+	requestLocalTime = "kafka_network_requestmetrics_localtimems"
 )
 
-// chartMetrics is the query for them. A broker at rest should not have to measure itself for nobody.
-var chartMetrics = url.Values{"name[]": {bytesIn, bytesOut, requestTime, requestWork}}.Encode()
+// chartMetrics is the query string that selects those metrics, which spares an idle broker the cost of a full scrape.
+var chartMetrics = url.Values{"name[]": {bytesIn, bytesOut, requestTotalTime, requestLocalTime}}.Encode()
 
 // chartValues returns the chart values since an earlier response. Both responses may be nil.
 func (v *BrokerMetrics) chartValues(earlier *BrokerMetrics) history.BrokerValues {
@@ -219,13 +219,13 @@ func (v *BrokerMetrics) chartValues(earlier *BrokerMetrics) history.BrokerValues
 	const p99 = `",quantile="0.99"}`
 	return history.BrokerValues{
 		BytesIn: float32(v.rate(earlier, bytesIn)), BytesOut: float32(v.rate(earlier, bytesOut)),
-		ProduceMs: float32(v.largest(requestTime + `{request="Produce` + p99)),
-		FetchMs:   float32(v.largest(requestWork + `{request="Fetch` + p99)),
+		ProduceMs: float32(v.largest(requestTotalTime + `{request="Produce` + p99)),
+		FetchMs:   float32(v.largest(requestLocalTime + `{request="Fetch` + p99)),
 	}
 }
 
-// rate returns by how much a counter grows per second, over all brokers. A part of them would look like
-// the whole.
+// rate returns the per-second increase of a counter, summed over all brokers. It is unknown if a broker is missing,
+// because a partial sum would be mistaken for the total.
 func (v *BrokerMetrics) rate(was *BrokerMetrics, name string) float64 {
 	if was == nil || v.Missing || was.Missing || !v.At.After(was.At) {
 		return history.Unknown
@@ -233,19 +233,19 @@ func (v *BrokerMetrics) rate(was *BrokerMetrics, name string) float64 {
 	sum := 0.0
 	for id, samples := range v.Brokers {
 		if before, known := was.Brokers[id][name]; known {
-			sum += max(0, samples[name]-before) // a restart begins at 0
+			sum += max(0, samples[name]-before) // a restart resets the counter
 		}
 	}
 	return sum / v.At.Sub(was.At).Seconds()
 }
 
-// largest returns the largest value among the brokers.
+// largest returns the maximum of a metric over all brokers.
 func (v *BrokerMetrics) largest(name string) float64 {
-	most := float64(history.Unknown)
+	limit := float64(history.Unknown)
 	for _, samples := range v.Brokers {
-		if n, known := samples[name]; known && n > most { // not so for NaN: nothing was measured lately
-			most = n
+		if n, known := samples[name]; known && n > limit { // false for NaN, which means no recent observations
+			limit = n
 		}
 	}
-	return most
+	return limit
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/history"
 )
 
-func TestSamplesOfABroker(t *testing.T) {
+func TestParseSamplesAndRates(t *testing.T) {
 	samples, err := parseSamples(strings.NewReader(`# HELP bytes_total Bytes.
 bytes_total 5
 bytes_total{topic="a"} 5
@@ -32,22 +32,22 @@ none NaN
 	if rate := (&BrokerMetrics{At: now.At, Brokers: now.Brokers, Missing: true}).rate(was, "bytes_total"); rate != history.Unknown {
 		t.Errorf("got %v bytes/s although a broker is missing", rate)
 	}
-	if most := now.largest("none"); most != history.Unknown {
-		t.Errorf("got %v for a metric without observations", most)
+	if limit := now.largest("none"); limit != history.Unknown {
+		t.Errorf("got %v for a metric without observations", limit)
 	}
 	if _, err := parseSamples(io.LimitReader(strings.NewReader(strings.Repeat("x", 1<<20)), 1<<20)); err == nil {
 		t.Error("an oversized line was accepted")
 	}
 }
 
-func TestWhereMetricsAre(t *testing.T) {
+func TestMetricsAddress(t *testing.T) {
 	for _, c := range []struct {
 		listener string
 		local    bool
 		want     string
 	}{
 		{"http://localhost:9404", true, "http://localhost:9404/metrics"},
-		{"http://localhost:9404", false, ""}, // that would be this machine's
+		{"http://localhost:9404", false, ""}, // localhost would be the console's machine
 		{"http://0.0.0.0:9404", false, "http://broker:9404/metrics"},
 		{"https://[::]:9404", true, "https://localhost:9404/metrics"},
 		{"http://10.0.0.1:9404", false, "http://broker:9404/metrics"},

@@ -18,8 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// Cluster is a cluster shown by the console: its clients, and the latest responses of its
-// brokers.
+// Cluster holds the Kafka clients for one cluster and the latest responses of its brokers.
 type Cluster struct {
 	Options
 	ID  string
@@ -28,7 +27,7 @@ type Cluster struct {
 
 	Client        *kgo.Client
 	Admin         *kadm.Client
-	ClientOptions []kgo.Opt // for additional clients
+	ClientOptions []kgo.Opt // for creating additional clients
 	Producers     *Producers
 
 	Meta             *Poller[Metadata]
@@ -42,22 +41,22 @@ type Cluster struct {
 	Store            *history.Store // shared with the Collector; read it with Viewer
 	History          *History
 	Denials          Denials
-	Changes          atomic.Int64 // number of updates
+	Changes          atomic.Int64 // incremented on every update
 
 	healthSamplers
 
 	NoDeletion        atomic.Bool  // delete.topic.enable is false
-	ListsTransactions atomic.Bool  // the brokers answer ListTransactions
+	ListsTransactions atomic.Bool  // the brokers support ListTransactions
 	MaxTransactionMs  atomic.Int64 // transaction.max.timeout.ms
 
-	version      atomic.Pointer[string] // guessed
-	metrics      *metricsSource
-	ages         ages
-	emptyRanges  emptyRanges
-	watchedUntil atomic.Int64 // nanoseconds since 1970
-	startsMoved  atomic.Bool
-	lastBroker   atomic.Pointer[kgo.Broker]
-	noQuorum     atomic.Bool // the cluster is older than KRaft
+	version             atomic.Pointer[string] // inferred from ApiVersions
+	metrics             *metricsSource
+	timestampCache      timestampCache
+	emptyRanges         emptyRanges
+	watchedUntil        atomic.Int64 // Unix time in nanoseconds
+	startOffsetsChanged atomic.Bool
+	lastBroker          atomic.Pointer[kgo.Broker]
+	noQuorum            atomic.Bool // the cluster is older than KRaft
 	// quorumDeniedUntil is in nanoseconds since 1970; see DeniedPause.
 	quorumDeniedUntil atomic.Int64
 
@@ -71,7 +70,7 @@ type Cluster struct {
 	running sync.WaitGroup
 }
 
-// watchTime is how long a look at a cluster keeps its pollers fast.
+// watchTime is how long a cluster is polled at the fast rate after Touch.
 const watchTime = 15 * time.Second
 
 // Open creates the clients of a cluster. It sends no requests before Start.
@@ -96,7 +95,7 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 		kgo.RequestRetries(3),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 100 * time.Millisecond }),
 		kgo.MetadataMinAge(100 * time.Millisecond),
-		kgo.ConnIdleTimeout(3 * unwatchedInterval), // or each look at an unwatched cluster would connect anew
+		kgo.ConnIdleTimeout(3 * unwatchedInterval), // keeps connections open between idle polls
 		kgo.BrokerMaxReadBytes(maxResponseBytes),
 	}, slices.Concat(security, o.Security)...)
 	if o.Login != nil {
@@ -106,7 +105,7 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 		k.ClientOptions = append(k.ClientOptions, kgo.Dialer(dial))
 	}
 	if k.Client, err = kgo.NewClient(k.ClientOptions...); err != nil {
-		return nil, fmt.Errorf("the cluster %s: %w", wording.Clip(o.Name, 100), err)
+		return nil, fmt.Errorf("failed to create a client for cluster %s: %w", wording.Clip(o.Name, 100), err)
 	}
 	k.Admin = kadm.NewClient(k.Client)
 	k.Admin.SetTimeoutMillis(10_000)
@@ -139,7 +138,8 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 	return k, nil
 }
 
-// scaledInterval returns an interval that grows with the number of partitions, as the cost of a request for all of them does.
+// scaledInterval returns a function that computes a polling interval proportional to the number of partitions, up to
+// limit.
 func (k *Cluster) scaledInterval(perPartition, limit time.Duration) func() time.Duration {
 	return func() time.Duration { return min(time.Duration(k.partitionCount())*perPartition, limit) }
 }
@@ -151,14 +151,13 @@ func (k *Cluster) partitionCount() int {
 	return 0
 }
 
-// unwatchedInterval is how often a cluster is polled for the charts while nobody is watching.
-// This is most of the load of an idle broker.
+// unwatchedInterval is the polling interval while no page is open. The collector refreshes its pollers more often.
 const unwatchedInterval = time.Minute
 
 // maxResponseBytes is the maximum size of a response.
 const maxResponseBytes = 128 << 20
 
-// Start starts polling.
+// Start starts the pollers and, unless the cluster has a Collector, history collection.
 func (k *Cluster) Start() {
 	if k.Collector == nil {
 		k.startCollector()
@@ -184,7 +183,7 @@ func (k *Cluster) Close() {
 	k.metrics.http.CloseIdleConnections()
 }
 
-// Touch keeps the pollers fast for a while, because somebody is watching.
+// Touch switches the pollers to the fast rate for watchTime. Every request for the cluster calls it.
 func (k *Cluster) Touch() {
 	k.Collecting().touchCharts()
 	was := k.watchedUntil.Swap(k.Now().Add(watchTime).UnixNano())
@@ -200,7 +199,7 @@ func (k *Cluster) Touch() {
 
 func (k *Cluster) watched() bool { return k.watchedUntil.Load() > k.Now().UnixNano() }
 
-// AwaitRefresh waits until the pollers have sent a new request and received the response.
+// AwaitRefresh makes the given pollers send a new request, and waits up to three seconds for the responses.
 func (k *Cluster) AwaitRefresh(ctx context.Context, parts ...refresher) {
 	awaitRefresh(ctx, 3*time.Second, parts...)
 }
@@ -217,7 +216,7 @@ func awaitRefresh(ctx context.Context, timeout time.Duration, parts ...refresher
 
 type refresher interface{ refresh(context.Context) }
 
-// Status returns whether the cluster responds, and why not.
+// Status returns the connection status of the cluster and, if it is offline, the reason.
 func (k *Cluster) Status() (view.ClusterStatus, string) {
 	err := k.Meta.Problem()
 	switch {
@@ -230,7 +229,7 @@ func (k *Cluster) Status() (view.ClusterStatus, string) {
 	return view.StatusOnline, ""
 }
 
-// Metadata returns the metadata. It is at most a second old, unless requests are slow.
+// Metadata returns the cluster's metadata. It is at most a second old, unless the cluster is large or slow to respond.
 func (k *Cluster) Metadata(ctx context.Context) (*Metadata, error) {
 	if m := k.Meta.Fresh(ctx, k.Now, time.Second); m != nil {
 		return m, nil

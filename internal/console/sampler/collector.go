@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// Intervals of the collector. Those between samples grow with the number of partitions, up to maxSampleInterval.
+// Collector intervals. The sampling intervals grow with the number of partitions, up to maxSampleInterval.
 const (
 	watchedSampleInterval = 5 * time.Second
 	idleSampleInterval    = 15 * time.Second
@@ -92,7 +92,7 @@ func (k *Cluster) sampleInterval() time.Duration {
 
 // runSamples adds samples to the charts until ctx ends.
 func (k *Cluster) runSamples(ctx context.Context) {
-	timer := time.NewTimer(startPause)
+	timer := time.NewTimer(startDelay)
 	defer timer.Stop()
 	var previous snapshot
 	for {

@@ -8,9 +8,9 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 )
 
-// DescribeConfigs returns configs of several resources of the same type. Without names it
-// returns all of them, with documentation. Requests with names are polls, which skip the resources
-// that were recently denied.
+// DescribeConfigs returns the named configs of several resources of one type. If names is empty, it returns all configs
+// with their documentation. Otherwise the request is treated as a poll, and skips resources for which access was
+// recently denied.
 func (k *Cluster) DescribeConfigs(
 	ctx context.Context, kind kmsg.ConfigResourceType, resources, names []string,
 ) (map[string][]kmsg.DescribeConfigsResponseResourceConfig, error) {

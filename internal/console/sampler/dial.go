@@ -13,13 +13,13 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 )
 
-// dialFunc connects to an address.
+// dialFunc has the signature of net.Dialer.DialContext.
 type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
 
-// dialTimeout is the timeout for connecting.
+// dialTimeout limits both the TCP connect and the TLS handshake.
 const dialTimeout = 3 * time.Second
 
-// dialer adds TLS to a dial function. nil stands for the default one.
+// dialer wraps a dial function with TLS if secure is set. A nil dial function means the default dialer.
 func dialer(dial dialFunc, secure *tls.Config) dialFunc {
 	if secure == nil {
 		return dial
@@ -42,7 +42,7 @@ func dialer(dial dialFunc, secure *tls.Config) dialFunc {
 		}
 		if verify := config.VerifyConnection; verify != nil {
 			config.VerifyConnection = func(state tls.ConnectionState) error {
-				state.ServerName = host // it is empty for an IP address
+				state.ServerName = host // empty for IP addresses, which are not sent in SNI
 				return verify(state)
 			}
 		}
@@ -57,8 +57,8 @@ func dialer(dial dialFunc, secure *tls.Config) dialFunc {
 	}
 }
 
-// DialFrom connects to a broker for a user at the address from. If both are on the loopback
-// network, the connection has the user's address; otherwise it has this machine's.
+// DialFrom connects to a broker on behalf of a user at the address from. If both addresses are loopback addresses, the
+// connection originates from the user's address; otherwise it originates from this machine's.
 func DialFrom(ctx context.Context, from netip.Addr, network, address string) (net.Conn, error) {
 	d := net.Dialer{Timeout: dialTimeout}
 	nc, err := d.DialContext(ctx, network, address)
@@ -74,12 +74,11 @@ func DialFrom(ctx context.Context, from netip.Addr, network, address string) (ne
 	return d.DialContext(ctx, network, nc.RemoteAddr().String())
 }
 
-// errLinkLocal rejects link-local addresses. One of them provides a machine's credentials in
-// clouds.
-var errLinkLocal = errors.New("addresses of 169.254.0.0/16 and fe80::/10 are not asked")
+// errLinkLocal is returned for link-local addresses, which include the instance metadata service of cloud providers.
+var errLinkLocal = errors.New("link-local addresses (169.254.0.0/16 and fe80::/10) are not allowed")
 
-// DialAdded connects to brokers of clusters that users have added. It refuses link-local
-// addresses, and those for which forbidden returns true. forbidden may be nil.
+// DialAdded connects to a broker of a user-added cluster. It rejects link-local addresses and those for which forbidden
+// returns true. forbidden may be nil.
 func DialAdded(ctx context.Context, network, address string, forbidden func(context.Context, netip.AddrPort) bool) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -101,7 +100,7 @@ func DialAdded(ctx context.Context, network, address string, forbidden func(cont
 			continue
 		}
 		if forbidden != nil && forbidden(ctx, netip.AddrPortFrom(ip.Unmap().WithZone(""), uint16(number))) {
-			return nil, failure.Forbidden("This address belongs to the console's own cluster, which cannot be added a second time.")
+			return nil, failure.Forbidden("This address belongs to the console's own cluster, which cannot be added again.")
 		}
 		conn, err := d.DialContext(ctx, network, net.JoinHostPort(ip.String(), port))
 		if err == nil {

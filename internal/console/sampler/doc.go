@@ -1,12 +1,20 @@
-// Package sampler connects to the clusters of the console and caches their metadata, offsets,
-// groups, transactions and log directories. It only uses the Kafka protocol.
+// Package sampler polls the console's clusters over the Kafka protocol and caches their metadata, offsets, groups,
+// transactions and log directories.
 //
-// Each Cluster has a Poller for each type of data. A poller repeats its request, more often if
-// somebody is watching (Touch) and less often if responses are slow. Transactions are only requested
-// while a page shows them.
+// # Polling
 //
-// The results are immutable, so reading them needs no lock. Events, charts and all other caches have
-// a maximum size.
+// A Cluster has one Poller for each type of data. Pollers run more often while a page is open (see Cluster.Touch), and
+// less often if the cluster is large or responds slowly.
 //
-// The package knows nothing about HTTP or users.
+// # History
+//
+// One Cluster per Kafka cluster is the collector. It turns successive responses into the events and chart samples of a
+// history.Store, whether or not a page is open. If users have their own connections, the collector is a separate
+// Cluster with a privileged principal (see Options.CollectAs). Its data may reach a user only through the filter that
+// Cluster.Viewer returns.
+//
+// # Concurrency
+//
+// Each poller runs in its own goroutine and publishes immutable snapshots, so readers need no lock. All caches are
+// bounded.
 package sampler

@@ -9,16 +9,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// Ends contains the first and last offsets of all partitions at one moment. It is immutable.
+// Ends is an immutable snapshot of the start and end offsets of all partitions.
 type Ends struct {
 	at       time.Time
 	startsAt time.Time
-	Topics   map[string][]PartitionEnds // by partition number
+	Topics   map[string][]PartitionEnds // indexed by partition
 	meta     *Metadata                  // the partitions that were requested
 }
 
-// PartitionEnds are the first offset of a partition, the one after the last record, and the
-// records written per second.
+// PartitionEnds holds a partition's log start offset, its high watermark, and the rate of incoming records per second.
 type PartitionEnds struct {
 	Start, End int64 // -1 if unknown
 	In         float64
@@ -29,7 +28,7 @@ type PartitionEnds struct {
 // startsAge is the maximum age of start offsets, which rarely change.
 const startsAge = 10 * time.Second
 
-// fetchEnds requests the offsets from all leaders.
+// fetchEnds requests the offsets of all partitions from their leaders.
 func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 	m := k.Meta.Fresh(ctx, k.Now, 2*time.Second)
 	if m == nil {
@@ -37,7 +36,7 @@ func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 	}
 	ends, starts := map[TopicPartition]int64{}, map[TopicPartition]int64{}
 	now := k.Now()
-	allStarts := k.startsMoved.Swap(false) || prev == nil || now.Sub(prev.startsAt) > startsAge
+	allStarts := k.startOffsetsChanged.Swap(false) || prev == nil || now.Sub(prev.startsAt) > startsAge
 	for _, t := range m.Topics {
 		for p, meta := range t.Partitions {
 			if meta.Leader < 0 {
@@ -75,8 +74,8 @@ func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 	return e, nil
 }
 
-// nextEnds updates the offsets of a partition after a response.
-func nextEnds(was PartitionEnds, first, last map[TopicPartition]ListedOffset, at TopicPartition, passed time.Duration) PartitionEnds {
+// nextEnds returns a partition's offsets and rate, updated from the ListOffsets results.
+func nextEnds(was PartitionEnds, first, last map[TopicPartition]ListedOffset, at TopicPartition, elapsed time.Duration) PartitionEnds {
 	now := was
 	if s, ok := first[at]; ok && s.Err == nil {
 		now.Start = s.Offset
@@ -89,22 +88,22 @@ func nextEnds(was PartitionEnds, first, last map[TopicPartition]ListedOffset, at
 		now.Err = l.Err
 	default:
 		now.Err, now.End = nil, l.Offset
-		now.In = smoothRate(was.In, was.End, l.Offset, passed)
+		now.In = smoothRate(was.In, was.End, l.Offset, elapsed)
 	}
 	return now
 }
 
-// rateMemory is the time constant of the exponential average.
-const rateMemory = 4 * time.Second
+// rateTimeConstant is the time constant of the exponential moving average of rates.
+const rateTimeConstant = 4 * time.Second
 
-// smoothRate updates an average rate after a counter has changed. It returns 0 if the previous
-// value is unknown or larger.
-func smoothRate(rate float64, was, now int64, passed time.Duration) float64 {
-	if was < 0 || now < was || passed <= 0 {
+// smoothRate updates a moving average of the per-second rate of a counter. It returns 0 if the previous value is
+// unknown or the counter has decreased.
+func smoothRate(rate float64, was, now int64, elapsed time.Duration) float64 {
+	if was < 0 || now < was || elapsed <= 0 {
 		return 0
 	}
-	weight := 1 - math.Exp(-passed.Seconds()/rateMemory.Seconds())
-	rate += (float64(now-was)/passed.Seconds() - rate) * weight
+	weight := 1 - math.Exp(-elapsed.Seconds()/rateTimeConstant.Seconds())
+	rate += (float64(now-was)/elapsed.Seconds() - rate) * weight
 	if rate < 0.005 {
 		return 0
 	}
@@ -128,7 +127,8 @@ func (e *Ends) age(now time.Time) time.Duration {
 	return now.Sub(e.at)
 }
 
-// Records returns the number of offsets in a topic. ok is false if a partition is unknown.
+// Records returns the sum of end offset minus start offset over a topic's partitions, and its rate of incoming records.
+// ok is false if the offsets of any partition are unknown.
 func (e *Ends) Records(topic string, partitions int) (n int64, in float64, ok bool) {
 	ok = true
 	for p := range partitions {
@@ -143,5 +143,5 @@ func (e *Ends) Records(topic string, partitions int) (n int64, in float64, ok bo
 	return n, in, ok
 }
 
-// RefreshStarts makes the next poll request all start offsets, because records were deleted.
-func (k *Cluster) RefreshStarts() { k.startsMoved.Store(true) }
+// RefreshStarts makes the next poll request all start offsets. Call it after deleting records.
+func (k *Cluster) RefreshStarts() { k.startOffsetsChanged.Store(true) }

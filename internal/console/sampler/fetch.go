@@ -12,43 +12,42 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 )
 
-// FetchFrom is a position to read from.
+// FetchFrom is a fetch position.
 type FetchFrom struct {
 	Partition int32
 	Offset    int64
 }
 
-// Fetched contains the records read from a position.
+// Fetched is the result of fetching from one position.
 type Fetched struct {
 	Records []*kgo.Record
-	Next    int64 // next offset to read
+	Next    int64 // next offset to fetch
 	Err     error
 	end     int64 // high watermark or last stable offset
 }
 
-// Fetcher reads partitions of a topic from their leaders, without a fetch session and without
-// waiting for new records.
+// Fetcher fetches partitions of a topic from their leaders. It uses no fetch session and waits at most 100 ms for new
+// records.
 type Fetcher struct {
 	Cluster   *Cluster
 	Topic     *Topic
 	Committed bool
 	Control   bool
-	MaxBytes  int32 // of one partition
-	NoWait    bool  // respond at once at the end of the log
+	MaxBytes  int32 // per partition
+	NoWait    bool  // return immediately at the end of the log
 }
 
-// maxFetchBytes is the maximum size of a response.
+// maxFetchBytes is the maximum size of a Fetch response.
 const maxFetchBytes = 8 << 20
 
-// PartitionMemory returns how many bytes of decoded records a reader should hold for each partition
-// of a topic.
+// PartitionMemory returns the per-partition limit, in bytes, on the decoded records that a reader of the topic may
+// hold.
 func (t *Topic) PartitionMemory() int {
-	const total, least, most = 32 << 20, 16 << 10, 4 << 20
-	return min(max(total/max(1, len(t.Partitions)), least), most)
+	const total, minimum, limit = 32 << 20, 16 << 10, 4 << 20
+	return min(max(total/max(1, len(t.Partitions)), minimum), limit)
 }
 
-// Fetch reads from several positions in parallel, with one request per leader. If a leader has
-// moved, it tries the new one.
+// Fetch fetches from several positions in parallel, with one request per leader. It retries after a leader change.
 func (f *Fetcher) Fetch(ctx context.Context, positions []FetchFrom) map[int32]Fetched {
 	all := map[int32]Fetched{}
 	const tries = 4
@@ -56,7 +55,7 @@ func (f *Fetcher) Fetch(ctx context.Context, positions []FetchFrom) map[int32]Fe
 		var again []FetchFrom
 		for p, got := range f.fetchOnce(ctx, positions) {
 			all[p] = got
-			if hasMoved(got.Err) && ctx.Err() == nil {
+			if isStaleMetadataError(got.Err) && ctx.Err() == nil {
 				for _, a := range positions {
 					if a.Partition == p {
 						again = append(again, a)
@@ -76,8 +75,8 @@ func (f *Fetcher) Fetch(ctx context.Context, positions []FetchFrom) map[int32]Fe
 	return all
 }
 
-// hasMoved reports whether refreshing the metadata may resolve the error.
-func hasMoved(err error) bool {
+// isStaleMetadataError reports whether refreshing the metadata may resolve the error.
+func isStaleMetadataError(err error) bool {
 	return errors.Is(err, kerr.NotLeaderForPartition) || errors.Is(err, kerr.UnknownLeaderEpoch) || errors.Is(err, kerr.FencedLeaderEpoch) ||
 		errors.Is(err, kerr.LeaderNotAvailable) || errors.Is(err, kerr.UnknownTopicID) || err != nil && failure.Unreachable(err)
 }
@@ -109,8 +108,8 @@ func (f *Fetcher) fetchOnce(ctx context.Context, positions []FetchFrom) map[int3
 	return all
 }
 
-// fetchFromLeader sends one request. Partitions that did not fit into the response are
-// requested again, one by one.
+// fetchFromLeader fetches from one leader. Partitions that did not fit into the response are fetched again
+// individually.
 func (f *Fetcher) fetchFromLeader(ctx context.Context, leader int32, positions []FetchFrom) map[int32]Fetched {
 	all := f.send(ctx, leader, positions)
 	if len(positions) > 1 {
@@ -123,7 +122,8 @@ func (f *Fetcher) fetchFromLeader(ctx context.Context, leader int32, positions [
 	return all
 }
 
-// send sends one request and decodes the response, within the console's limit of concurrent fetches.
+// send sends one Fetch request and decodes the response. It waits if the console has reached its limit of concurrent
+// fetches.
 func (f *Fetcher) send(ctx context.Context, leader int32, positions []FetchFrom) map[int32]Fetched {
 	all := map[int32]Fetched{}
 	fail := func(err error) map[int32]Fetched {
@@ -142,14 +142,14 @@ func (f *Fetcher) send(ctx context.Context, leader int32, positions []FetchFrom)
 	if err != nil {
 		return fail(err)
 	}
-	answer := resp.(*kmsg.FetchResponse)
-	if err := kerr.ErrorForCode(answer.ErrorCode); err != nil {
+	response := resp.(*kmsg.FetchResponse)
+	if err := kerr.ErrorForCode(response.ErrorCode); err != nil {
 		return fail(err)
 	}
-	fail(kerr.UnknownTopicOrPartition) // partitions that are missing from the response
-	for i := range answer.Topics {
-		for j := range answer.Topics[i].Partitions {
-			p := &answer.Topics[i].Partitions[j]
+	fail(kerr.UnknownTopicOrPartition) // the default for partitions missing from the response
+	for i := range response.Topics {
+		for j := range response.Topics[i].Partitions {
+			p := &response.Topics[i].Partitions[j]
 			for _, a := range positions {
 				if a.Partition == p.Partition && ctx.Err() == nil {
 					all[p.Partition] = f.decode(a, p)

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Groups contains all groups at one moment. It is immutable.
+// Groups is an immutable snapshot of all groups.
 type Groups struct {
 	At     time.Time
 	Groups map[string]*Group
@@ -21,10 +21,10 @@ type Groups struct {
 	next   int      // index of the first group in the next round
 }
 
-// Group is a group.
+// Group describes a consumer, share or streams group.
 type Group struct {
 	Name         string
-	Kind         string // classic, consumer, share, streams, or "" if the broker does not return it
+	Kind         string // classic, consumer, share, streams, or "" if the broker does not report the type
 	State        string
 	ProtocolType string
 	Assignor     string
@@ -32,7 +32,7 @@ type Group struct {
 	Coordinator  int32
 	Members      []Member
 	Commits      map[TopicPartition]Commit
-	At           time.Time // when members and commits were requested
+	At           time.Time // when Members and Commits were requested
 	Progress     GroupProgress
 	err          error
 }
@@ -41,27 +41,26 @@ type Group struct {
 type Member struct {
 	ID, Instance, ClientID, Host, Rack string
 	Assigned                           []TopicPartition
-	Target                             []TopicPartition // what it shall have, in a group of the consumer protocol
-	Subscribed                         []string         // topics, and the regular expression if it has one
+	Target                             []TopicPartition // target assignment (KIP-848 only)
+	Subscribed                         []string         // topic names, followed by the subscription pattern, if any
 	Epoch                              *int32           // nil in classic groups
 }
 
-// Commit is a committed offset and how fast it advances.
+// Commit is a committed offset and the rate at which it advances.
 type Commit struct {
 	Offset   int64
 	Metadata string
 	Out      float64 // records per second
 }
 
-// RedriveGroupPrefix begins the IDs of the groups in which the console records redriven dead letters. No consumer ever
-// joins them, so Groups omits them.
+// RedriveGroupPrefix is the prefix of the groups in which the console tracks redriven dead letters. No consumer joins
+// these groups, so Groups omits them.
 const RedriveGroupPrefix = "sent-back."
 
-// groupsPerRound is the maximum number of groups whose details are requested at a time.
+// groupsPerRound is the maximum number of groups that are described in one poll.
 const groupsPerRound = 300
 
-// fetchGroups lists all groups and requests the details of some of them, or of all if there
-// are few.
+// fetchGroups lists all groups and describes up to groupsPerRound of them, in round-robin order.
 func (k *Cluster) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error) {
 	g := &Groups{At: k.Now(), Groups: map[string]*Group{}}
 	if err := k.listGroups(ctx, g, prev); err != nil {
@@ -97,7 +96,7 @@ func (k *Cluster) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error
 
 func (k *Cluster) listGroups(ctx context.Context, g, prev *Groups) error {
 	var failed error
-	answered := 0
+	responded := 0
 	for _, shard := range k.Client.RequestSharded(ctx, kmsg.NewPtrListGroupsRequest()) {
 		err := shard.Err
 		if err == nil {
@@ -107,7 +106,7 @@ func (k *Cluster) listGroups(ctx context.Context, g, prev *Groups) error {
 			failed = err
 			continue
 		}
-		answered++
+		responded++
 		for _, l := range shard.Resp.(*kmsg.ListGroupsResponse).Groups {
 			if strings.HasPrefix(l.Group, RedriveGroupPrefix) && l.ProtocolType == "" {
 				continue
@@ -120,11 +119,11 @@ func (k *Cluster) listGroups(ctx context.Context, g, prev *Groups) error {
 			g.Groups[l.Group] = s
 		}
 	}
-	if answered == 0 {
+	if responded == 0 {
 		return errors.Join(failed, ctx.Err())
 	}
 	if failed != nil && prev != nil {
-		// The groups of an offline coordinator still exist.
+		// Keep the groups of a coordinator that did not respond.
 		for name, was := range prev.Groups {
 			if g.Groups[name] == nil {
 				kept := *was
@@ -136,7 +135,7 @@ func (k *Cluster) listGroups(ctx context.Context, g, prev *Groups) error {
 	return nil
 }
 
-// addMembers adds the members.
+// addMembers fills in the members of the named groups.
 func (k *Cluster) addMembers(ctx context.Context, g *Groups, names []string) {
 	var classic, modern, share []string
 	for _, name := range names {
@@ -216,24 +215,24 @@ func (s *Group) setConsumer(d kadm.DescribedConsumerGroup, ok bool, err error) {
 	}
 }
 
-// addCommits adds the committed offsets and how fast they advance.
+// addCommits fills in the committed offsets and commit rates of the named groups.
 func (k *Cluster) addCommits(ctx context.Context, g, prev *Groups, names []string) {
-	var ask, share []string
+	var query, share []string
 	for _, name := range names {
 		if g.Groups[name].Kind == "share" {
 			share = append(share, name)
 		} else {
-			ask = append(ask, name)
+			query = append(query, name)
 		}
 	}
 	if len(share) > 0 {
 		k.addShareOffsets(ctx, g, prev, share)
 	}
-	if len(ask) == 0 {
+	if len(query) == 0 {
 		return
 	}
 	now := k.Now()
-	for name, r := range k.Admin.FetchManyOffsets(ctx, ask...) {
+	for name, r := range k.Admin.FetchManyOffsets(ctx, query...) {
 		s := g.Groups[name]
 		if s == nil {
 			continue
@@ -254,7 +253,7 @@ func (k *Cluster) addCommits(ctx context.Context, g, prev *Groups, names []strin
 	}
 }
 
-// setError records why the offsets of a group are unknown. After a denial, what was known before is discarded.
+// setError records a failure to fetch a group's offsets. An authorization failure also discards the cached data.
 func (s *Group) setError(err error) {
 	s.err = err
 	if errors.Is(err, kerr.GroupAuthorizationFailed) {
@@ -273,7 +272,7 @@ func nextCommit(was *Group, at TopicPartition, o kadm.OffsetResponse, now time.T
 	return c
 }
 
-// Get returns a group, or nil.
+// Get returns a group, or nil if it does not exist or g is nil.
 func (g *Groups) Get(name string) *Group {
 	if g == nil {
 		return nil
@@ -281,7 +280,7 @@ func (g *Groups) Get(name string) *Group {
 	return g.Groups[name]
 }
 
-// Readers returns the number of members that partitions of a topic are assigned to.
+// Readers returns the number of group members that are assigned a partition of the topic.
 func (g *Groups) Readers(topic string) int {
 	n := 0
 	if g == nil {
@@ -297,7 +296,7 @@ func (g *Groups) Readers(topic string) int {
 	return n
 }
 
-// Topics returns the topics with committed offsets or assigned partitions.
+// Topics returns the sorted names of the topics in which the group has committed offsets or assigned partitions.
 func (s *Group) Topics() []string {
 	set := map[string]bool{}
 	for p := range s.Commits {
@@ -311,7 +310,7 @@ func (s *Group) Topics() []string {
 	return slices.Sorted(maps.Keys(set))
 }
 
-// Lag returns the lag of a group in total or in one topic, or -1 if it has no committed
+// Lag returns the group's lag in one topic, or in all topics if topic is empty. It returns -1 if there are no committed
 // offsets.
 func (s *Group) Lag(e *Ends, topic string) int64 {
 	sum, any := int64(0), false
@@ -330,7 +329,8 @@ func (s *Group) Lag(e *Ends, topic string) int64 {
 	return sum
 }
 
-// LagOf returns the lag of a committed offset. It is 0 if the offset is past the end.
+// LagOf returns the lag of a committed offset, or false if the end offset is unknown. An offset past the end has a lag
+// of 0.
 func LagOf(e PartitionEnds, committed int64) (int64, bool) {
 	if e.End < 0 {
 		return 0, false
@@ -338,7 +338,7 @@ func LagOf(e PartitionEnds, committed int64) (int64, bool) {
 	return max(0, e.End-committed), true
 }
 
-// Out returns how many records the group commits per second.
+// Out returns the group's commit rate in records per second.
 func (s *Group) Out() float64 {
 	sum := 0.0
 	for _, c := range s.Commits {

@@ -11,21 +11,21 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 )
 
-// Timestamps with a meaning of their own in ListOffsets.
+// Special timestamps in a ListOffsets request.
 const (
 	AtEnd   int64 = -1
 	AtStart int64 = -2
 )
 
-// ListedOffset is the first offset with a timestamp.
+// ListedOffset is the ListOffsets result for one partition.
 type ListedOffset struct {
 	Offset    int64
 	timestamp int64
 	Err       error
 }
 
-// ListOffsets requests the first offsets with a timestamp from the leaders. If a partition
-// fails, its result contains the error.
+// ListOffsets requests, for each partition, the first offset at or after a timestamp. The result has an entry for every
+// requested partition, with Err set if the lookup failed.
 func (k *Cluster) ListOffsets(ctx context.Context, isolation int8, want map[TopicPartition]int64) map[TopicPartition]ListedOffset {
 	found := make(map[TopicPartition]ListedOffset, len(want))
 	remaining := want
@@ -120,11 +120,10 @@ func addListedOffsets(found map[TopicPartition]ListedOffset, shard kgo.ResponseS
 	}
 }
 
-// Bounds are the first offset of a partition and the one after the last record.
+// Bounds holds the start offset and the end offset (exclusive) of a partition.
 type Bounds struct{ Start, End int64 }
 
-// TopicBounds requests the bounds of partitions. With read_committed, the end is the last
-// stable offset.
+// TopicBounds requests the bounds of the given partitions. With read_committed, the end is the last stable offset.
 func (k *Cluster) TopicBounds(ctx context.Context, topic string, partitions []int32, isolation int8) (map[int32]Bounds, error) {
 	starts, ends := map[TopicPartition]int64{}, map[TopicPartition]int64{}
 	for _, p := range partitions {

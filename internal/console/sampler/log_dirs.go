@@ -12,38 +12,39 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// LogDirs contains the log directories of all brokers at one moment. It is immutable.
+// LogDirs is an immutable snapshot of the log directories of all brokers.
 type LogDirs struct {
 	at      time.Time
 	Brokers map[int32]BrokerDirs
 	Sizes   map[TopicPartition]map[int32]ReplicaSize // by broker
 }
 
-// BrokerDirs contains the log directories of a broker, or the error.
+// BrokerDirs holds the log directories of a broker, or the error that the request returned.
 type BrokerDirs struct {
 	Dirs []LogDir
 	Err  error
 }
 
-// LogDir is a log directory. Its largest logs come first.
+// LogDir describes a log directory. Logs is sorted by size, largest first.
 type LogDir struct {
 	Path        string
 	Err         error
-	Free, Total int64 // -1 if unknown
+	Free, Total int64 // bytes, or -1 if unknown
 	Logs        []ReplicaLog
 }
 
-// ReplicaLog is the log of a replica. A future log is being moved to this directory.
+// ReplicaLog describes the log of a replica. Future is true while the replica is being moved to this directory
+// (KIP-113).
 type ReplicaLog struct {
 	TopicPartition
 	Bytes, Lag int64
 	Future     bool
 }
 
-// ReplicaSize is the size of a replica and its lag in records.
+// ReplicaSize holds a replica's size in bytes and its offset lag.
 type ReplicaSize struct{ Bytes, Lag int64 }
 
-// denied reports whether the user may not see any log directories.
+// denied reports whether every broker rejected the request as unauthorized.
 func (d *LogDirs) denied() bool {
 	for _, b := range d.Brokers {
 		if !errors.Is(b.Err, kerr.ClusterAuthorizationFailed) {
@@ -108,14 +109,14 @@ func (d *LogDirs) addBroker(broker int32, resp *kmsg.DescribeLogDirsResponse) []
 }
 
 func largest(sizes map[int32]ReplicaSize) int64 {
-	most := int64(-1)
+	limit := int64(-1)
 	for _, s := range sizes {
-		most = max(most, s.Bytes)
+		limit = max(limit, s.Bytes)
 	}
-	return most
+	return limit
 }
 
-// Largest returns the size of a partition's largest replica, or -1.
+// Largest returns the size in bytes of a partition's largest replica, or -1 if it is unknown.
 func (d *LogDirs) Largest(p TopicPartition) int64 {
 	if d == nil {
 		return -1
@@ -123,7 +124,7 @@ func (d *LogDirs) Largest(p TopicPartition) int64 {
 	return largest(d.Sizes[p])
 }
 
-// Replica returns the size and lag of a replica, or -1 for both.
+// Replica returns the size and lag of a replica, or -1 for both if they are unknown.
 func (d *LogDirs) Replica(p TopicPartition, broker int32) ReplicaSize {
 	if d != nil {
 		if s, ok := d.Sizes[p][broker]; ok {
@@ -133,7 +134,7 @@ func (d *LogDirs) Replica(p TopicPartition, broker int32) ReplicaSize {
 	return ReplicaSize{-1, -1}
 }
 
-// TopicBytes returns the size of all replicas of a topic, or -1.
+// TopicBytes returns the total size of a topic's replicas, or -1 if it is unknown.
 func (d *LogDirs) TopicBytes(topic string, partitions int) int64 {
 	if d == nil {
 		return -1
@@ -151,7 +152,7 @@ func (d *LogDirs) TopicBytes(topic string, partitions int) int64 {
 	return sum
 }
 
-// BrokerBytes returns the size of all replicas on a broker, or -1.
+// BrokerBytes returns the total size of the replicas on a broker, or -1 if it is unknown.
 func (d *LogDirs) BrokerBytes(id int32) int64 {
 	if d == nil {
 		return -1
@@ -169,7 +170,7 @@ func (d *LogDirs) BrokerBytes(id int32) int64 {
 	return sum
 }
 
-// ComparePartitions orders partitions by topic and number.
+// ComparePartitions orders partitions by topic name, then by partition number.
 func ComparePartitions(a, b TopicPartition) int {
 	if c := strings.Compare(a.Topic, b.Topic); c != 0 {
 		return c

@@ -13,11 +13,11 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
-// Login is how a person logs in to a cluster.
+// Login holds a user's SASL credentials.
 type Login struct{ Mechanism, User, Password string }
 
-// LoginMechanisms lists the SASL mechanisms of Login, the safest first: with SCRAM the broker does
-// not learn the password.
+// LoginMechanisms lists the supported SASL mechanisms in order of preference. SCRAM comes first because it does not
+// send the password to the broker.
 var LoginMechanisms = []string{"SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN"}
 
 func (l *Login) option() kgo.Opt {
@@ -30,11 +30,11 @@ func (l *Login) option() kgo.Opt {
 	return kgo.SASL(plain.Auth{User: l.User, Pass: l.Password}.AsMechanism())
 }
 
-// ErrLogin means that the cluster does not accept a login.
-var ErrLogin = errors.New("the cluster refuses the login")
+// ErrLogin is returned if the cluster rejects the credentials.
+var ErrLogin = errors.New("authentication failed")
 
-// CheckLogin logs in to the cluster on a new connection. The error is ErrLogin if the cluster
-// refuses, and another one if it does not answer.
+// CheckLogin authenticates on a new connection. It returns ErrLogin if the credentials are rejected, and another error
+// if the cluster is unreachable.
 func CheckLogin(ctx context.Context, o Options, log *slog.Logger) error {
 	k, err := Open(ctx, "login", o, log, time.Now)
 	if err != nil {

@@ -19,19 +19,19 @@ type TopicPartition struct {
 	Partition int32
 }
 
-// Metadata contains the topics and brokers at one moment. It is immutable.
+// Metadata is an immutable snapshot of a cluster's brokers and topics.
 type Metadata struct {
 	At         time.Time
 	ClusterID  string
 	Controller int32
-	Brokers    []Broker // sorted by id, including offline ones
+	Brokers    []Broker // sorted by ID, including offline brokers
 	Topics     map[string]*Topic
 	Names      []string // sorted
 	Internal   int
 	Partitions int // including internal topics
 }
 
-// Broker is a broker with its advertised address.
+// Broker describes a broker and its advertised address.
 type Broker struct {
 	ID     int32
 	Host   string
@@ -40,19 +40,19 @@ type Broker struct {
 	Online bool
 }
 
-// Topic is a topic. UnderReplicated and Offline are numbers of partitions.
+// Topic describes a topic. UnderReplicated and Offline are partition counts.
 type Topic struct {
 	Name              string
 	ID                [16]byte
 	Internal          bool
-	Partitions        []Partition // by number, without gaps
-	ReplicationFactor int         // the largest number of any partition
+	Partitions        []Partition // indexed by partition
+	ReplicationFactor int         // the maximum over all partitions
 	UnderReplicated   int
 	Offline           int
 	Problem           error
 }
 
-// Partition is a partition. Leader is -1 if there is none.
+// Partition describes a partition. Leader is -1 if it is offline.
 type Partition struct {
 	Leader   int32
 	Epoch    int32
@@ -65,11 +65,11 @@ type Partition struct {
 func (k *Cluster) FetchMetadata(ctx context.Context, prev *Metadata) (*Metadata, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	req.AllowAutoTopicCreation = false
-	answer, err := k.requestAny(ctx, req)
+	response, err := k.requestAny(ctx, req)
 	if err != nil {
 		return nil, err
 	}
-	resp := answer.(*kmsg.MetadataResponse)
+	resp := response.(*kmsg.MetadataResponse)
 	m := &Metadata{At: k.Now(), Controller: resp.ControllerID, Topics: make(map[string]*Topic, len(resp.Topics))}
 	if resp.ClusterID != nil {
 		m.ClusterID = *resp.ClusterID
@@ -92,7 +92,7 @@ func newTopic(t kmsg.MetadataResponseTopic) *Topic {
 	topic.Partitions = make([]Partition, 0, len(t.Partitions))
 	for i, p := range t.Partitions {
 		if p.Partition != int32(i) {
-			break // a gap: later partitions would get wrong numbers
+			break // after a gap, indexes would no longer match partition numbers
 		}
 		topic.Partitions = append(topic.Partitions, Partition{
 			Leader: p.Leader, Epoch: p.LeaderEpoch, Replicas: p.Replicas, ISR: p.ISR, Offline: p.OfflineReplicas})
@@ -116,8 +116,8 @@ func (m *Metadata) addTopic(t *Topic) {
 	}
 }
 
-// addBrokers adds the brokers in the response. Brokers that still have replicas or are still registered
-// are added as offline. If the registrations are unknown, those that were seen before are added instead.
+// addBrokers adds the brokers in the response as online. Other brokers that were seen before or still host replicas are
+// added as offline.
 func (m *Metadata) addBrokers(resp *kmsg.MetadataResponse, prev *Metadata, probe *Probe) {
 	known := map[int32]Broker{}
 	for _, t := range m.Topics {
@@ -151,7 +151,7 @@ func (m *Metadata) addBrokers(resp *kmsg.MetadataResponse, prev *Metadata, probe
 	slices.SortFunc(m.Brokers, func(a, b Broker) int { return int(a.ID - b.ID) })
 }
 
-// Broker finds a broker by id.
+// Broker returns the broker with the given ID.
 func (m *Metadata) Broker(id int32) (Broker, bool) {
 	i := slices.IndexFunc(m.Brokers, func(b Broker) bool { return b.ID == id })
 	if i < 0 {
@@ -160,7 +160,7 @@ func (m *Metadata) Broker(id int32) (Broker, bool) {
 	return m.Brokers[i], true
 }
 
-// Online returns the number of brokers that are online.
+// Online returns the number of online brokers.
 func (m *Metadata) Online() int {
 	n := 0
 	for _, b := range m.Brokers {
@@ -171,16 +171,16 @@ func (m *Metadata) Online() int {
 	return n
 }
 
-// Topic finds a topic or says that it does not exist.
+// Topic returns the named topic, or a 404 error if it does not exist.
 func (m *Metadata) Topic(name string) (*Topic, error) {
 	t := m.Topics[name]
 	if t == nil {
 		return nil, &failure.Error{
-			Status: 404, Code: kerr.UnknownTopicOrPartition.Message, Message: "There is no topic " + wording.Clip(name, 249) + ".",
+			Status: 404, Code: kerr.UnknownTopicOrPartition.Message, Message: "Topic " + wording.Clip(name, 249) + " does not exist.",
 		}
 	}
 	return t, t.Problem
 }
 
-// IsInternal reports whether a topic was created by Kafka and not by a user.
+// IsInternal reports whether the topic is marked as internal or its name starts with two underscores.
 func (t *Topic) IsInternal() bool { return t.Internal || strings.HasPrefix(t.Name, "__") }

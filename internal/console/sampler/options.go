@@ -14,44 +14,42 @@ import (
 	"github.com/brolga-io/brolga/internal/health"
 )
 
-// Options configure a cluster.
+// Options configures a Cluster.
 type Options struct {
 	Name      string
 	Source    view.ClusterSource
 	Bootstrap []string // host:port
 	ReadOnly  bool
-	// Version is the release, where it is known.
+	// Version is the brokers' release, if known.
 	Version string
-	// Properties are a Java client's: security.protocol and so on.
+	// Properties holds Java client properties, such as security.protocol.
 	Properties map[string]string
 	// Security, if set, replaces Properties with ready-made client options.
 	Security []kgo.Opt
 	// Certificates, if set, returns the server certificates of the node in this process.
 	Certificates func() []health.Certificate
-	// Mechanisms are the SASL mechanisms by which people log in to the cluster themselves. If there
-	// are any, nobody sees it through a connection that is not his own.
+	// Mechanisms lists the SASL mechanisms with which users log in to the cluster. If it is not empty, each user
+	// accesses the cluster only through their own connections.
 	Mechanisms []string
-	// Protocol is what clients need as security.protocol, if people log in themselves.
+	// Protocol is the security.protocol that clients must use. It is set together with Mechanisms.
 	Protocol string
-	// Login is who connects, if Properties do not say it.
+	// Login holds the credentials, unless Properties contains them.
 	Login *Login
-	// Authorizer is what the configuration says about who may do what, where that is known. Brokers
-	// do not tell it to clients.
+	// Authorizer holds the authorizer settings, if known. The Kafka protocol does not expose them.
 	Authorizer *auth.Authorizer
-	// Owner is the only user who sees the cluster; "" for all.
+	// Owner is the only user who can see the cluster, or "" if all users can.
 	Owner string
-	// Connect are the Kafka Connect clusters that work with this cluster.
+	// Connect lists the Kafka Connect clusters that use this cluster.
 	Connect []connectors.Cluster
-	// Listeners are what the broker of this process tells clients, one for each
-	// of its listeners, with the listener's name as the note.
+	// Listeners holds the advertised listeners of the broker in this process. The note of each is the listener name.
 	Listeners []view.Advertised
-	// LocalBrokers run on this machine: their metrics may be on localhost.
+	// LocalBrokers lists the brokers on this machine, whose metrics are reachable on localhost.
 	LocalBrokers []int32
-	// Reads is shared with the other clusters of the console. If it is nil, the cluster has its own.
+	// Reads is the budget shared by all clusters of the console. If it is nil, the cluster gets its own.
 	Reads *ReadBudget
-	// Dial reaches a broker; nil: by its address.
+	// Dial connects to a broker. If it is nil, the default dialer is used.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-	// Visit, if set, replaces Dial: each principal and client address gets connections of its own.
+	// Visit, if set, replaces Dial and gives each principal and client address separate connections.
 	Visit func(who auth.Principal, from netip.Addr) Visitor
 
 	// HistoryFile stores the events and charts. If it is "", they are only kept in memory.
@@ -76,8 +74,8 @@ type Options struct {
 type Visitor interface {
 	// Dial connects to a broker.
 	Dial(ctx context.Context, network, address string) (net.Conn, error)
-	// Permissions returns a digest of the ACLs that affect the principal. Responses that were cached
-	// with another digest must not be shown.
+	// Permissions returns a digest of the ACLs that affect the principal. Responses that were cached under a different
+	// digest must be discarded.
 	Permissions() [sha256.Size]byte
 }
 

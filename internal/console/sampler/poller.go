@@ -10,13 +10,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// Poller repeats a request and keeps the latest result. It is fast while somebody is watching.
-// Otherwise it is slow, and spends at most a twentieth of the time on requests.
+// Poller repeats a request and caches the latest result. While no page is open, it polls at the slow rate and backs off
+// further if requests are expensive.
 type Poller[T any] struct {
 	fetch      func(ctx context.Context, prev *T) (*T, error)
-	onUpdate   func(prev, now *T) // nil: nothing
-	fast, slow time.Duration      // if slow is 0, it only polls on demand
-	timeout    time.Duration      // for one answer
+	onUpdate   func(prev, now *T) // optional
+	fast, slow time.Duration      // polling intervals; if slow is 0, it polls only on demand
+	timeout    time.Duration      // per request
 	// minInterval, if set, lengthens the intervals for large clusters. It also overrides a smaller maxAge in Fresh.
 	minInterval func() time.Duration
 
@@ -24,15 +24,15 @@ type Poller[T any] struct {
 	wake   chan struct{}
 
 	mu      sync.Mutex
-	waiting []chan struct{} // closed when a request that started after them has been answered
+	waiting []chan struct{} // closed when the next poll to start has finished
 	err     error           // error of the latest request
 	at      time.Time       // time of the latest result
 	cost    time.Duration
 }
 
-// costFactor is the ratio between a poller's pause and the duration of a request. While
-// somebody is watching, the pause is at most maxWatchedInterval: requests are especially slow
-// when a broker is down, and then people want to see what happens.
+// A poller waits costFactor times the duration of its last request before sending the next. While a page is open, that
+// backoff is capped at maxWatchedInterval, because requests are slowest during a broker failure, when updates matter
+// most.
 const (
 	costFactor         = 20
 	maxWatchedInterval = 4 * time.Second
@@ -42,13 +42,12 @@ func newPoller[T any](fast, slow time.Duration, fetch func(context.Context, *T) 
 	return &Poller[T]{fetch: fetch, fast: fast, slow: slow, timeout: 10 * time.Second, wake: make(chan struct{}, 1)}
 }
 
-// startPause is the time before the first request, unless somebody is watching: the clients of a broker
-// that has just started come first.
-const startPause = 200 * time.Millisecond
+// startDelay delays the first poll, so that a broker that has just started serves its clients first.
+const startDelay = 200 * time.Millisecond
 
-// run polls until the context ends.
+// run polls until ctx is canceled.
 func (p *Poller[T]) run(ctx context.Context, now func() time.Time, watched func() bool) {
-	timer := time.NewTimer(startPause)
+	timer := time.NewTimer(startDelay)
 	defer timer.Stop()
 	if p.slow == 0 {
 		timer.Stop()
@@ -65,12 +64,12 @@ func (p *Poller[T]) run(ctx context.Context, now func() time.Time, watched func(
 		if p.slow == 0 {
 			continue
 		}
-		pause, most := max(p.slow, min(idleFactor*p.floor(), time.Minute)), time.Minute
+		pause, limit := max(p.slow, min(idleFactor*p.floor(), time.Minute)), time.Minute
 		if watched() {
-			pause, most = max(p.fast, p.floor()), maxWatchedInterval
+			pause, limit = max(p.fast, p.floor()), maxWatchedInterval
 		}
 		cost := now().Sub(begun)
-		timer.Reset(max(pause, min(cost*costFactor, most)))
+		timer.Reset(max(pause, min(cost*costFactor, limit)))
 	}
 }
 
@@ -92,12 +91,12 @@ func (p *Poller[T]) poll(ctx context.Context, now func() time.Time) {
 	begun := now()
 	requestCtx, cancel := context.WithTimeout(ctx, p.timeout)
 	prev := p.Newest.Load()
-	answer, err := p.fetch(requestCtx, prev)
+	response, err := p.fetch(requestCtx, prev)
 	cancel()
 	if err == nil {
-		p.Newest.Store(answer)
+		p.Newest.Store(response)
 		if p.onUpdate != nil {
-			p.onUpdate(prev, answer)
+			p.onUpdate(prev, response)
 		}
 	} else if errors.Is(err, kerr.ClusterAuthorizationFailed) {
 		p.Newest.Store(nil) // the permission has been revoked
@@ -114,7 +113,7 @@ func (p *Poller[T]) poll(ctx context.Context, now func() time.Time) {
 	}
 }
 
-// PollNow makes the poller send a request immediately.
+// PollNow triggers a poll without waiting for the result.
 func (p *Poller[T]) PollNow() {
 	select {
 	case p.wake <- struct{}{}:
@@ -122,7 +121,7 @@ func (p *Poller[T]) PollNow() {
 	}
 }
 
-// refresh waits for the result of a request that starts after the call.
+// refresh triggers a poll that starts after the call, and waits until it finishes or ctx is canceled.
 func (p *Poller[T]) refresh(ctx context.Context) {
 	w := make(chan struct{})
 	p.mu.Lock()
@@ -135,11 +134,11 @@ func (p *Poller[T]) refresh(ctx context.Context) {
 	}
 }
 
-// cheapRequest is the maximum duration of a request that a page waits for.
+// cheapRequest is the request duration up to which a page waits for a refresh.
 const cheapRequest = 50 * time.Millisecond
 
-// Fresh returns a result that is at most maxAge old if requests are fast, or else the latest
-// one. It returns nil if there has never been one.
+// Fresh returns a result that is at most maxAge old if requests are fast, and the latest result otherwise. It returns
+// nil if no request has succeeded yet.
 func (p *Poller[T]) Fresh(ctx context.Context, now func() time.Time, maxAge time.Duration) *T {
 	maxAge = max(maxAge, p.floor())
 	p.mu.Lock()
@@ -164,7 +163,7 @@ func (p *Poller[T]) Fresh(ctx context.Context, now func() time.Time, maxAge time
 	return p.Newest.Load()
 }
 
-// Interval returns how long a result should be used. Slow requests are repeated less often.
+// Interval returns how long a result remains current. It is longer for expensive requests.
 func (p *Poller[T]) Interval() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -177,12 +176,12 @@ func (p *Poller[T]) pollIfOld(age, maxAge time.Duration) {
 	}
 }
 
-// Problem returns the error of the latest request.
+// Problem returns the error of the latest request, or nil.
 func (p *Poller[T]) Problem() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.err
 }
 
-// LiveAge is the maximum age of what a page shows.
+// LiveAge is the target maximum age of the data on a page.
 const LiveAge = time.Second

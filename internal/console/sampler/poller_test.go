@@ -12,33 +12,33 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// A poller's interval depends on interest and cost.
-func TestPollerPace(t *testing.T) {
+// A poller's interval depends on whether a page is open and on the duration of its requests.
+func TestPollerInterval(t *testing.T) {
 	for name, c := range map[string]struct {
 		watched bool
 		cost    time.Duration
-		least   int64 // requests in ten minutes
-		most    int64
+		minimum int64 // requests in ten minutes
+		limit   int64
 	}{
 		"watched":            {true, 0, 595, 605},
 		"not watched":        {false, 0, 58, 62},
-		"watched and costly": {true, 2 * time.Second, 95, 105}, // rests four seconds
-		"costly":             {false, 2 * time.Second, 13, 16}, // pauses of forty seconds
-		"very costly":        {false, 9 * time.Second, 8, 10},  // rests a minute
+		"watched and costly": {true, 2 * time.Second, 95, 105}, // waits four seconds
+		"costly":             {false, 2 * time.Second, 13, 16}, // waits forty seconds
+		"very costly":        {false, 9 * time.Second, 8, 10},  // waits a minute
 		"watched and cheap":  {true, 10 * time.Millisecond, 585, 605},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var asked atomic.Int64
+				var requests atomic.Int64
 				p := newPoller(time.Second, 10*time.Second, func(context.Context, *int) (*int, error) {
-					asked.Add(1)
+					requests.Add(1)
 					time.Sleep(c.cost)
 					return new(int), nil
 				})
 				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 				defer cancel()
 				p.run(ctx, time.Now, func() bool { return c.watched })
-				if n := asked.Load(); n < c.least || n > c.most {
+				if n := requests.Load(); n < c.minimum || n > c.limit {
 					t.Errorf("got %d requests in ten minutes", n)
 				}
 			})
@@ -46,8 +46,8 @@ func TestPollerPace(t *testing.T) {
 	}
 }
 
-// What nobody is watching costs nothing, even if something else is being watched.
-func TestPollerThatIsAskedOnly(t *testing.T) {
+// An on-demand poller sends no requests until its data is needed, even while a page is open.
+func TestOnDemandPoller(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var count atomic.Int64
 		p := newPoller(time.Second, 0, func(context.Context, *int) (*int, error) {
@@ -59,26 +59,25 @@ func TestPollerThatIsAskedOnly(t *testing.T) {
 		defer cancel()
 		go p.run(ctx, time.Now, func() bool { return true })
 		time.Sleep(10 * time.Minute)
-		if asked := count.Load(); asked != 0 {
-			t.Errorf("got %d requests without demand", asked)
+		if requests := count.Load(); requests != 0 {
+			t.Errorf("got %d requests without demand", requests)
 		}
-		for range 100 { // a page that looks four times a second
+		for range 100 { // a page that refreshes four times per second
 			p.Fresh(t.Context(), time.Now, p.Interval())
 			time.Sleep(250 * time.Millisecond)
 		}
-		asked := count.Load()
-		if asked < 10 || asked > 14 {
-			t.Errorf("got %d requests in 25 s, want one every 2 s", asked)
+		requests := count.Load()
+		if requests < 10 || requests > 14 {
+			t.Errorf("got %d requests in 25 s, want one every 2 s", requests)
 		}
 		time.Sleep(time.Hour)
-		if more := count.Load() - asked; more > 1 {
+		if more := count.Load() - requests; more > 1 {
 			t.Errorf("got %d requests after demand ended", more)
 		}
 	})
 }
 
-// refresh returns a result requested after the call, and waits no longer than its context
-// allows.
+// Fresh refreshes an expired result, and keeps the last result after a failure.
 func TestPollerFresh(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := 0
@@ -115,7 +114,7 @@ func TestPollerFresh(t *testing.T) {
 		synctest.Wait()
 		short, done := context.WithTimeout(t.Context(), time.Second)
 		defer done()
-		p.refresh(short) // there are no more requests, as the context has ended
+		p.refresh(short) // returns although the poller has stopped
 	})
 }
 

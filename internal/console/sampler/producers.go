@@ -8,8 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Producers pools the clients for producing, because compression and acks are options of a
-// client. Idle clients are closed.
+// Producers is a pool of producer clients, one for each combination of compression and acks. Idle clients are closed.
 type Producers struct {
 	k *Cluster
 
@@ -18,7 +17,7 @@ type Producers struct {
 	closed    bool
 }
 
-// ProducerOptions are options that cannot be chosen for each record.
+// ProducerOptions holds the settings that apply to a whole client rather than to a record.
 type ProducerOptions struct {
 	Compression string
 	Acks        string
@@ -27,12 +26,12 @@ type ProducerOptions struct {
 type producer struct {
 	client *kgo.Client
 	users  int
-	idle   time.Time // when its last user finished
+	idle   time.Time // when it was last released
 }
 
 const producerIdleTime = time.Minute
 
-// MaxBatchBytes is the maximum size of a batch.
+// MaxBatchBytes is the maximum size of a produced batch.
 const MaxBatchBytes = 32 << 20
 
 func newProducers(k *Cluster) *Producers {
@@ -48,7 +47,7 @@ func (ps *Producers) Acquire(options ProducerOptions) (*kgo.Client, func(), erro
 	}
 	p := ps.byOptions[options]
 	if p == nil {
-		client, err := kgo.NewClient(append(ps.k.ClientOptions, writeOptions(options)...)...)
+		client, err := kgo.NewClient(append(ps.k.ClientOptions, producerClientOptions(options)...)...)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -66,12 +65,12 @@ func (ps *Producers) release(p *producer) {
 	p.idle = ps.k.Now()
 }
 
-func writeOptions(options ProducerOptions) []kgo.Opt {
+func producerClientOptions(options ProducerOptions) []kgo.Opt {
 	opts := []kgo.Opt{
-		// The partition has been selected before, because the page shows it and the reason.
+		// The caller selects the partition, so that the page can show the choice and explain it.
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		// Disable the delivery timeout: it would start at the record's timestamp, which may be
-		// years ago.
+		// Limit retries instead of setting a delivery timeout, which would be measured from the record's timestamp,
+		// possibly years ago.
 		kgo.RecordRetries(8),
 		kgo.ProducerBatchMaxBytes(MaxBatchBytes),
 		kgo.MaxBufferedBytes(2 * MaxBatchBytes),
@@ -92,7 +91,7 @@ func writeOptions(options ProducerOptions) []kgo.Opt {
 	return append(opts, kgo.ProducerBatchCompression(kgo.NoCompression()))
 }
 
-// run closes idle clients.
+// run periodically closes idle clients until ctx is canceled.
 func (ps *Producers) run(ctx context.Context) {
 	tick := time.NewTicker(producerIdleTime / 2)
 	defer tick.Stop()

@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Clients that write are closed when nobody used them for a while.
-func TestProducersAreSwept(t *testing.T) {
+// Idle producer clients are closed.
+func TestIdleProducersAreClosed(t *testing.T) {
 	now := time.Now()
 	ps := newProducers(&Cluster{Now: func() time.Time { return now }, ClientOptions: []kgo.Opt{kgo.SeedBrokers("127.0.0.1:1")}})
 	defer ps.close()

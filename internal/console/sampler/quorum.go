@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 )
 
-// metadataTopic is the topic of the metadata log.
+// metadataTopic is the name of the KRaft metadata log.
 const metadataTopic = "__cluster_metadata"
 
 // DescribeQuorum requests the state of the metadata quorum.
@@ -27,11 +27,11 @@ func describeQuorum(
 	t.Topic = metadataTopic
 	t.Partitions = append(t.Partitions, kmsg.NewDescribeQuorumRequestTopicPartition())
 	req.Topics = append(req.Topics, t)
-	answer, err := send(ctx, req)
+	response, err := send(ctx, req)
 	if err != nil {
 		return nil, none, err
 	}
-	resp := answer.(*kmsg.DescribeQuorumResponse)
+	resp := response.(*kmsg.DescribeQuorumResponse)
 	if err := failure.OfBroker(resp.ErrorCode, resp.ErrorMessage); err != nil {
 		return nil, none, err
 	}

@@ -8,9 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// ages caches the timestamps of the next records of groups. They only change when the
-// committed offsets do.
-type ages struct {
+// timestampCache caches the timestamps of the records at the groups' committed offsets.
+type timestampCache struct {
 	mu    sync.Mutex
 	known map[recordPosition]int64
 }
@@ -22,24 +21,24 @@ type recordPosition struct {
 
 const maxAges = 5000
 
-// RecordAges returns the ages of the records at some offsets, as far as they can be determined
-// quickly.
+// RecordAges returns the age of the record at the given offset of each partition. It omits those that cannot be fetched
+// within a second.
 func (k *Cluster) RecordAges(ctx context.Context, want map[TopicPartition]int64) map[TopicPartition]view.Millis {
 	found := map[TopicPartition]view.Millis{}
 	now := k.Now().UnixMilli()
 	byTopic := map[string][]FetchFrom{}
-	k.ages.mu.Lock()
-	if len(k.ages.known) > maxAges {
-		k.ages.known = nil
+	k.timestampCache.mu.Lock()
+	if len(k.timestampCache.known) > maxAges {
+		k.timestampCache.known = nil
 	}
 	for p, offset := range want {
-		if at, ok := k.ages.known[recordPosition{p, offset}]; ok {
+		if at, ok := k.timestampCache.known[recordPosition{p, offset}]; ok {
 			found[p] = view.Millis(max(0, now-at))
 			continue
 		}
 		byTopic[p.Topic] = append(byTopic[p.Topic], FetchFrom{p.Partition, offset})
 	}
-	k.ages.mu.Unlock()
+	k.timestampCache.mu.Unlock()
 	m := k.Meta.Newest.Load()
 	if m == nil || len(byTopic) == 0 {
 		return found
@@ -60,13 +59,13 @@ func (k *Cluster) RecordAges(ctx context.Context, want map[TopicPartition]int64)
 			at := got.Records[0].Timestamp.UnixMilli()
 			p := TopicPartition{topic, number}
 			found[p] = view.Millis(max(0, now-at))
-			k.ages.put(recordPosition{p, want[p]}, at)
+			k.timestampCache.put(recordPosition{p, want[p]}, at)
 		}
 	}
 	return found
 }
 
-func (a *ages) put(p recordPosition, at int64) {
+func (a *timestampCache) put(p recordPosition, at int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.known == nil {

@@ -18,10 +18,10 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 )
 
-// ReadBudget limits what all clusters of a console spend on reading records.
+// ReadBudget limits the memory and the concurrent fetches that a console uses to read records, across all clusters.
 type ReadBudget struct {
 	memory  *budget.Pool  // decoded records
-	fetches chan struct{} // responses that are being received or decoded
+	fetches chan struct{} // semaphore for responses being received or decoded
 }
 
 // NewReadBudget returns a budget of 160 MiB for decoded records and 8 concurrent fetches.
@@ -30,23 +30,23 @@ func NewReadBudget() *ReadBudget {
 }
 
 const (
-	// recordOverhead and headerOverhead are what the client library allocates for a record and a
-	// header, in bytes. On the wire they can have as few as 7 and 2.
+	// recordOverhead and headerOverhead are the bytes that the client library allocates per record and per header. On
+	// the wire, these can be as small as 7 and 2 bytes.
 	recordOverhead = 200
 	headerOverhead = 48
-	// maxRecordBytes and maxHeaders limit a record that the console decodes.
+	// maxRecordBytes and maxHeaders are the limits for a single decoded record.
 	maxRecordBytes = 64 << 20
 	maxHeaders     = 100_000
-	// maxLegacyBytes limits the decompressed size of a response in the formats before Kafka 0.11.
+	// maxLegacyBytes limits the decompressed size of a response in message formats v0 and v1.
 	maxLegacyBytes = 4 << 20
 )
 
 var errRecordTooLarge = &failure.Error{Status: http.StatusUnprocessableEntity, Code: kerr.MessageTooLarge.Message,
-	Message: "A record is too large for the console: the limits are 64 MiB and 100,000 headers.",
-	Hint:    "Start at a later offset, or read it with kafka-console-consumer."}
+	Message: "The record is too large to display. The limits are 64 MiB and 100,000 headers.",
+	Hint:    "Start at a later offset, or read the record with kafka-console-consumer."}
 
-// excerpt collects the records of a response that fit into a limit, as batches that are no longer
-// compressed. A batch can expand by a factor of thousands, so it is never decompressed as a whole.
+// excerpt collects as many records of a response as fit within a limit, as uncompressed batches. A batch can expand by
+// a factor of several thousand, so it is decompressed as a stream.
 type excerpt struct {
 	memory   *budget.Pool
 	from     int64 // the first offset to keep
@@ -58,8 +58,8 @@ type excerpt struct {
 	in       *bufio.Reader
 }
 
-// decodeRecords decodes the first records of a response, in about limit bytes of memory. next is the
-// offset at which to continue.
+// decodeRecords decodes the first records of a response, using about limit bytes of memory. next is the offset to fetch
+// next.
 func (b *ReadBudget) decodeRecords(
 	o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition, limit int64,
 ) (part kgo.FetchPartition, next int64) {
@@ -72,7 +72,7 @@ func (b *ReadBudget) decodeRecords(
 	if len(e.data) == 0 {
 		return kgo.FetchPartition{Err: err}, o.Offset
 	}
-	// Only now is it known how much the library will allocate.
+	// The library's allocations can be charged only now that the records have been counted.
 	if int64(cap(e.data)) <= 2*limit || e.overhead > max(limit, 4<<10) {
 		kept, err := b.memory.Buffer(int64(len(e.data)), e.overhead)
 		if err != nil {
@@ -85,14 +85,14 @@ func (b *ReadBudget) decodeRecords(
 	part, next = kgo.ProcessFetchPartition(o, &trimmed, decompressed{}, nil)
 	charged := context.WithValue(context.Background(), bufferKey{}, e.data)
 	for _, r := range part.Records {
-		r.Context = charged // a record without a key and a value has no other reference to the buffer
+		r.Context = charged // keeps the buffer referenced even if the record has no key or value
 	}
 	return part, next
 }
 
 type bufferKey struct{}
 
-// read appends batches until the excerpt is full. After an error, data has the batches before it.
+// read appends batches until the excerpt is full. On error, data contains the batches before the failing one.
 func (e *excerpt) read(batches []byte) error {
 	for !e.full && len(batches) >= batch.HeaderSize {
 		h, err := batch.ParseHeader(batches)
@@ -100,7 +100,7 @@ func (e *excerpt) read(batches []byte) error {
 			return kerr.CorruptMessage
 		}
 		if h.Size() > len(batches) {
-			return nil // a response may end in the middle of a batch
+			return nil // a response may end with a partial batch
 		}
 		raw := batches[:h.Size()]
 		batches = batches[h.Size():]
@@ -176,7 +176,7 @@ func (e *excerpt) peekRecord() (size int, delta int32, err error) {
 	if n <= 0 || length <= 0 || length > math.MaxInt32-binary.MaxVarintLen64 || len(b) <= n {
 		return 0, 0, io.ErrUnexpectedEOF
 	}
-	_, rest := cutVarint(b[n+1:]) // after the attributes: the timestamp
+	_, rest := cutVarint(b[n+1:]) // skip the attributes and the timestamp delta
 	offset, rest := cutVarint(rest)
 	if rest == nil || offset < 0 || offset > math.MaxInt32 {
 		return 0, 0, io.ErrUnexpectedEOF
@@ -184,7 +184,7 @@ func (e *excerpt) peekRecord() (size int, delta int32, err error) {
 	return n + int(length), int32(offset), nil
 }
 
-// readRecord appends the next record. After an error data is unchanged.
+// readRecord appends the next record. On error, data is unchanged.
 func (e *excerpt) readRecord(size int) error {
 	if size > maxRecordBytes {
 		return errRecordTooLarge
@@ -204,13 +204,13 @@ func (e *excerpt) readRecord(size int) error {
 		return errRecordTooLarge
 	}
 	e.data = e.data[:len(e.data)+size]
-	e.overhead += recordOverhead + headers*headerOverhead + headerBytes // the library copies the headers' keys
+	e.overhead += recordOverhead + headers*headerOverhead + headerBytes // the library copies header keys
 	e.records++
 	return nil
 }
 
-// grow makes room for n bytes. A buffer for an oversized record is charged to the budget before it
-// is allocated; smaller ones are bounded by the number of concurrent fetches.
+// grow reserves capacity for n more bytes. The buffer for an oversized record is charged to the budget before it is
+// allocated; smaller buffers are bounded by the number of concurrent fetches.
 func (e *excerpt) grow(n int) error {
 	need := int64(len(e.data) + n)
 	switch {
@@ -246,7 +246,7 @@ func countHeaders(record []byte) (count, size int64, ok bool) {
 	return count, int64(len(b)), b != nil && count >= 0
 }
 
-// cutVarint returns a nil rest if b does not begin with a varint.
+// cutVarint decodes a leading varint and returns the remaining bytes, or nil if the varint is invalid.
 func cutVarint(b []byte) (v int64, rest []byte) {
 	v, n := binary.Varint(b)
 	if n <= 0 {
@@ -255,7 +255,8 @@ func cutVarint(b []byte) (v int64, rest []byte) {
 	return v, b[n:]
 }
 
-// decompressed is the decompressor for an excerpt, whose batches keep their codec for display.
+// decompressed is a no-op decompressor for an excerpt, whose batches are uncompressed but keep their codec attribute
+// for display.
 type decompressed struct{}
 
 // Decompress returns src.
@@ -263,7 +264,7 @@ func (decompressed) Decompress(src []byte, _ kgo.CompressionCodecType) ([]byte, 
 	return src, nil
 }
 
-// legacyDecompressor decompresses the message sets of one response up to a total size.
+// legacyDecompressor decompresses the message sets of one response, up to a total size limit.
 type legacyDecompressor struct{ left int64 }
 
 // Decompress implements kgo.Decompressor.

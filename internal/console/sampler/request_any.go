@@ -10,12 +10,12 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 )
 
-// anyBrokerTimeout is how long to wait for a broker before asking the next one, so that one
-// that hangs does not delay the response.
+// anyBrokerTimeout is how long requestAny waits before trying the next broker, so that an unresponsive broker causes
+// only a short delay.
 const anyBrokerTimeout = 1500 * time.Millisecond
 
-// requestAny sends a request that any broker can answer. It starts with the broker that
-// answered last, and tries the next one if there is no response soon.
+// requestAny sends a request that any broker can handle. It tries the brokers in turn, starting with the last one that
+// responded.
 func (k *Cluster) requestAny(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	brokers := append(k.Client.DiscoveredBrokers(), k.Client.SeedBrokers()...)
 	if last := k.lastBroker.Load(); last != nil {

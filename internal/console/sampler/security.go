@@ -21,8 +21,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// The properties of a Java client that users can enter. Certificates have to be text (PEM), not file
-// names, so that somebody who adds a cluster cannot read files of this machine.
+// The Java client properties that users may set. Certificates must be PEM text rather than file names, so that adding a
+// cluster cannot be used to read local files.
 const (
 	propProtocol   = "security.protocol"
 	propMechanism  = "sasl.mechanism"
@@ -40,8 +40,8 @@ var operatorProperties = []string{
 	"ssl.protocol", "ssl.enabled.protocols", "ssl.cipher.suites",
 }
 
-// SecurityOptions converts the properties of a Java client. secure is nil without TLS. Key store and
-// trust store files are read only if the properties are fromOperator.
+// SecurityOptions converts Java client properties to client options. secure is nil if TLS is not used. Key store and
+// trust store files are accepted only if fromOperator is true.
 func SecurityOptions(props map[string]string, fromOperator bool) (opts []kgo.Opt, secure *tls.Config, err error) {
 	known := []string{propProtocol, propMechanism, propJAAS, propTrust, propCertChain, propKey, propVerifyHost}
 	if fromOperator {
@@ -49,7 +49,8 @@ func SecurityOptions(props map[string]string, fromOperator bool) (opts []kgo.Opt
 	}
 	for _, name := range slices.Sorted(maps.Keys(props)) {
 		if !slices.Contains(known, name) {
-			return nil, nil, failure.Invalid("properties."+name, "This property is not known here. Known are "+strings.Join(known, ", ")+".")
+			return nil, nil, failure.Invalid("properties."+name, "Unsupported property. The supported properties "+
+				"are "+strings.Join(known, ", ")+".")
 		}
 	}
 	protocol := strings.ToUpper(props[propProtocol])
@@ -60,7 +61,7 @@ func SecurityOptions(props map[string]string, fromOperator bool) (opts []kgo.Opt
 			return nil, nil, err
 		}
 	default:
-		return nil, nil, failure.Invalid("properties."+propProtocol, "security.protocol is PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL.")
+		return nil, nil, failure.Invalid("properties."+propProtocol, "security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL.")
 	}
 	if strings.HasPrefix(protocol, "SASL_") {
 		mechanism, err := saslOption(props)
@@ -91,13 +92,13 @@ func tlsConfig(props map[string]string) (*tls.Config, error) {
 	if pem := props[propTrust]; pem != "" {
 		config.RootCAs = x509.NewCertPool()
 		if !config.RootCAs.AppendCertsFromPEM([]byte(pem)) {
-			return nil, failure.Invalid("properties."+propTrust, "There is no PEM certificate in it.")
+			return nil, failure.Invalid("properties."+propTrust, "The value contains no PEM certificate.")
 		}
 	}
 	if chain := props[propCertChain]; chain != "" {
 		pair, err := tls.X509KeyPair([]byte(chain), []byte(props[propKey]))
 		if err != nil {
-			return nil, failure.Invalid("properties."+propCertChain, "Certificate and key do not go together: "+wording.Clip(err.Error(), 200))
+			return nil, failure.Invalid("properties."+propCertChain, "Invalid certificate or private key: "+wording.Clip(err.Error(), 200))
 		}
 		config.Certificates = []tls.Certificate{pair}
 	}
@@ -111,13 +112,13 @@ func tlsConfig(props map[string]string) (*tls.Config, error) {
 // verifyChain verifies a certificate without checking the host name.
 func verifyChain(state tls.ConnectionState, roots *x509.CertPool) error {
 	if len(state.PeerCertificates) == 0 {
-		return errors.New("the broker has no certificate")
+		return errors.New("the broker presented no certificate")
 	}
-	between := x509.NewCertPool()
+	intermediates := x509.NewCertPool()
 	for _, c := range state.PeerCertificates[1:] {
-		between.AddCert(c)
+		intermediates.AddCert(c)
 	}
-	_, err := state.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: between})
+	_, err := state.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates})
 	return err
 }
 
@@ -130,7 +131,7 @@ func saslOption(props map[string]string) (kgo.Opt, error) {
 	}
 	user, password := login["username"], login["password"]
 	if user == "" {
-		return nil, failure.Invalid("properties."+propJAAS, `It names no user: … required username="…" password="…";`)
+		return nil, failure.Invalid("properties."+propJAAS, `The JAAS configuration must contain username="…" and password="…".`)
 	}
 	switch mechanism := strings.ToUpper(props[propMechanism]); mechanism {
 	case "PLAIN":
@@ -141,6 +142,6 @@ func saslOption(props map[string]string) (kgo.Opt, error) {
 		return kgo.SASL(scram.Auth{User: user, Pass: password}.AsSha512Mechanism()), nil
 	default:
 		return nil, failure.Invalid("properties."+propMechanism,
-			fmt.Sprintf("%q is none of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512.", wording.Clip(mechanism, 50)))
+			fmt.Sprintf("Unsupported SASL mechanism %q. Use PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512.", wording.Clip(mechanism, 50)))
 	}
 }

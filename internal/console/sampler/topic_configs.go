@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TopicConfigs caches the configs that lists of topics show. One goroutine requests the
-// missing ones, so that a page never waits long for them.
+// TopicConfigs caches the topic configs that the topic list needs. A background goroutine requests missing entries, so
+// that a page waits only briefly.
 type TopicConfigs struct {
 	requests chan []string
 
@@ -19,18 +19,18 @@ type TopicConfigs struct {
 	updated chan struct{} // closed after an update
 }
 
-// TopicConfig contains the configs that lists of topics show.
+// TopicConfig holds the cached configs of one topic.
 type TopicConfig struct {
 	Cleanup string // cleanup.policy
-	MinISR  int    // min.insync.replicas, 0 if it is unknown
+	MinISR  int    // min.insync.replicas, or 0 if unknown
 	until   time.Time
 }
 
 const (
 	topicConfigAge     = 30 * time.Second
 	maxTopicConfigs    = 20_000
-	topicConfigWait    = 80 * time.Millisecond // for a page
-	topicConfigTimeout = 5 * time.Second       // for the response
+	topicConfigWait    = 80 * time.Millisecond // how long Get waits
+	topicConfigTimeout = 5 * time.Second       // request timeout
 	cleanupPolicyKey   = "cleanup.policy"
 	minISRKey          = "min.insync.replicas"
 )
@@ -39,7 +39,7 @@ func newTopicConfigs() *TopicConfigs {
 	return &TopicConfigs{requests: make(chan []string, 4), known: map[string]TopicConfig{}, updated: make(chan struct{})}
 }
 
-// Get returns the configs of some topics. It waits only briefly for missing ones.
+// Get returns the cached configs of the given topics, waiting up to topicConfigWait for missing ones.
 func (p *TopicConfigs) Get(ctx context.Context, now time.Time, topics []string) map[string]TopicConfig {
 	found, missing, updated := p.cached(now, topics)
 	if len(missing) == 0 {
@@ -47,7 +47,7 @@ func (p *TopicConfigs) Get(ctx context.Context, now time.Time, topics []string) 
 	}
 	select {
 	case p.requests <- missing:
-	default: // too many other requests
+	default: // the queue is full
 	}
 	wait := time.NewTimer(topicConfigWait)
 	defer wait.Stop()
@@ -76,7 +76,7 @@ func (p *TopicConfigs) cached(now time.Time, topics []string) (found map[string]
 	return found, missing, p.updated
 }
 
-// Invalidate removes a topic from the cache after its configs were changed.
+// Invalidate removes a topic from the cache. Call it after changing the topic's configs.
 func (p *TopicConfigs) Invalidate(topic string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -96,7 +96,7 @@ func (p *TopicConfigs) store(all map[string]TopicConfig) {
 	p.updated = make(chan struct{})
 }
 
-// runTopicConfigs requests the configs that pages need.
+// runTopicConfigs serves the requests that Get queues, until ctx is canceled.
 func (k *Cluster) runTopicConfigs(ctx context.Context) {
 	for {
 		select {
@@ -113,7 +113,7 @@ func (k *Cluster) fetchTopicConfigs(ctx context.Context, topics []string) {
 	defer cancel()
 	all, err := k.DescribeConfigs(requestCtx, kmsg.ConfigResourceTypeTopic, topics, []string{cleanupPolicyKey, minISRKey})
 	if err != nil {
-		k.Log.Debug("The cleanup policies are not known", "err", err)
+		k.Log.Debug("Failed to describe topic configs", "err", err)
 	}
 	fetched := map[string]TopicConfig{}
 	for topic, configs := range all {
@@ -122,7 +122,7 @@ func (k *Cluster) fetchTopicConfigs(ctx context.Context, topics []string) {
 			switch {
 			case c.Value == nil:
 			case c.Name == minISRKey:
-				p.MinISR, _ = strconv.Atoi(*c.Value) // 0 if it is not a number
+				p.MinISR, _ = strconv.Atoi(*c.Value) // 0 if invalid
 			default:
 				p.Cleanup = *c.Value
 			}
@@ -133,7 +133,7 @@ func (k *Cluster) fetchTopicConfigs(ctx context.Context, topics []string) {
 	k.Changes.Add(1)
 }
 
-// MinISR returns min.insync.replicas of a topic, or 0 if it is unknown.
+// MinISR returns a topic's min.insync.replicas, or 0 if it is unknown.
 func (k *Cluster) MinISR(ctx context.Context, topic string) int {
 	return k.TopicConfigs.Get(ctx, k.Now(), []string{topic})[topic].MinISR
 }

@@ -16,37 +16,36 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 )
 
-// Transactions contains the open transactions at one moment. It is immutable.
+// Transactions is an immutable snapshot of the open transactions.
 type Transactions struct {
 	At            time.Time
-	Open          []*Transaction                   // sorted by producer id
-	stableOffsets map[TopicPartition]int64         // last stable offsets of partitions with undecided transactions
-	hangingSince  map[HangingTransaction]time.Time // when they were first seen
-	Missing       error                            // why some transactions may be missing
+	Open          []*Transaction                   // sorted by producer ID
+	stableOffsets map[TopicPartition]int64         // last stable offsets of partitions with open transactions
+	hangingSince  map[HangingTransaction]time.Time // when each was first seen
+	Missing       error                            // set if some coordinators did not respond
 	TooOld        bool                             // the brokers do not support ListTransactions
 }
 
-// Transaction is a transaction of a producer.
+// Transaction describes a producer's current or last transaction.
 type Transaction struct {
 	ID, State   string
 	Coordinator int32 // -1 if unknown
 	Producer    int64
 	Epoch       int32 // -1 if unknown
 	TimeoutMs   int32
-	Began       int64 // milliseconds since 1970, or -1
+	Began       int64 // Unix time in milliseconds, or -1 if unknown
 	Partitions  []TransactionPartition
 }
 
-// TransactionPartition is a partition that a transaction writes to.
+// TransactionPartition is a partition that is part of a transaction.
 type TransactionPartition struct {
 	TopicPartition
-	From    int64               // offset of the first undecided record, or -1
-	Hanging *HangingTransaction // nil if the coordinator will end it
+	From    int64               // offset of the transaction's first record, or -1 if unknown
+	Hanging *HangingTransaction // nil if the coordinator is tracking it
 	Last    int64               // timestamp of the last record, if hanging
 }
 
-// HangingTransaction is a transaction that is open in a partition but that no coordinator
-// knows (KIP-664).
+// HangingTransaction is a transaction that is open in a partition but unknown to every coordinator (KIP-664).
 type HangingTransaction struct {
 	TopicPartition
 	Producer         int64
@@ -55,23 +54,23 @@ type HangingTransaction struct {
 	CoordinatorEpoch int32
 }
 
-// hangingAfter is how long a transaction has to be unknown before it is reported as hanging,
-// because its partition of __transaction_state may just have moved.
+// hangingAfter is how long a transaction must be unknown before it is reported as hanging. The delay allows for a
+// leader change in __transaction_state.
 const hangingAfter = 5 * time.Second
 
-// States of a transaction that is open, in Kafka's words.
+// The states of an open transaction, as Kafka names them.
 const (
 	Ongoing       = "Ongoing"
 	PrepareCommit = "PrepareCommit"
 	PrepareAbort  = "PrepareAbort"
 )
 
-// fetchTransactions finds the open transactions: those that coordinators know, and those that
-// hold back the last stable offset of a partition.
+// fetchTransactions finds the open transactions, both those known to a coordinator and those that hold back a
+// partition's last stable offset.
 func (k *Cluster) fetchTransactions(ctx context.Context, prev *Transactions) (*Transactions, error) {
 	t := &Transactions{At: k.Now(), hangingSince: map[HangingTransaction]time.Time{}}
-	// Ask the coordinators first. If a transaction ends in between, it is no longer open in its
-	// partitions either.
+	// Query the coordinators first, so that a transaction that ends between the requests is not mistaken for a hanging
+	// one.
 	known, err := k.listTransactions(ctx, nil, Ongoing, PrepareCommit, PrepareAbort)
 	switch {
 	case err != nil && failure.Unsupported(err):
@@ -95,8 +94,8 @@ func (k *Cluster) fetchTransactions(ctx context.Context, prev *Transactions) (*T
 	return t, nil
 }
 
-// coordinatorsOnline reports whether all partitions of __transaction_state have a leader.
-// Otherwise some transactions are unknown.
+// coordinatorsOnline reports whether every partition of __transaction_state has a leader. If not, the list of
+// transactions is incomplete.
 func (k *Cluster) coordinatorsOnline() bool {
 	m := k.Meta.Newest.Load()
 	if m == nil {
@@ -106,9 +105,8 @@ func (k *Cluster) coordinatorsOnline() bool {
 	return t == nil || t.Offline == 0
 }
 
-// listTransactions lists the transactional ids of all coordinators, optionally by producer id
-// and state. If only some coordinators respond, it returns their results and the error of the
-// others.
+// listTransactions lists the transactional IDs of all coordinators, optionally filtered by producer ID and state. If
+// some coordinators fail, it returns the partial results along with an error.
 func (k *Cluster) listTransactions(ctx context.Context, producers []int64, states ...string) ([]*Transaction, error) {
 	req := kmsg.NewPtrListTransactionsRequest()
 	req.StateFilters, req.ProducerIDFilters = states, producers
@@ -131,25 +129,25 @@ func (k *Cluster) listTransactions(ctx context.Context, producers []int64, state
 	return found, failed
 }
 
-// maxDescribed is the maximum number of transactional ids or partitions in a request.
+// maxDescribed is the maximum number of transactional IDs or partitions in one request.
 const maxDescribed = 1000
 
-// DescribeTransactions adds the details of transactions. Transactions that have ended or moved
-// in the meantime stay unchanged.
+// DescribeTransactions fills in the details of the given transactions. Those that have expired or moved to another
+// coordinator are left unchanged.
 func (k *Cluster) DescribeTransactions(ctx context.Context, all []*Transaction) {
 	byBroker := map[int32][]*Transaction{}
 	for _, s := range all {
 		byBroker[s.Coordinator] = append(byBroker[s.Coordinator], s)
 	}
-	var asking sync.WaitGroup
+	var pending sync.WaitGroup
 	for broker, list := range byBroker {
-		asking.Go(func() {
+		pending.Go(func() {
 			for part := range slices.Chunk(list, maxDescribed) {
 				k.describeAtBroker(ctx, broker, part)
 			}
 		})
 	}
-	asking.Wait()
+	pending.Wait()
 }
 
 func (k *Cluster) describeAtBroker(ctx context.Context, broker int32, list []*Transaction) {
@@ -178,19 +176,19 @@ func (k *Cluster) describeAtBroker(ctx context.Context, broker int32, list []*Tr
 	}
 }
 
-// findStableOffsets returns the last stable offsets of partitions with undecided transactions.
+// findStableOffsets returns the last stable offsets of partitions with open transactions.
 func (k *Cluster) findStableOffsets(ctx context.Context, e *Ends) map[TopicPartition]int64 {
-	ask := map[TopicPartition]int64{}
+	query := map[TopicPartition]int64{}
 	for topic, list := range e.Topics {
 		for p, ends := range list {
 			if ends.Err == nil && ends.End > max(0, ends.Start) {
-				ask[TopicPartition{topic, int32(p)}] = AtEnd
+				query[TopicPartition{topic, int32(p)}] = AtEnd
 			}
 		}
 	}
 	const readCommitted = 1
 	stableOffsets := map[TopicPartition]int64{}
-	for p, l := range k.ListOffsets(ctx, readCommitted, ask) {
+	for p, l := range k.ListOffsets(ctx, readCommitted, query) {
 		if l.Err == nil && l.Offset < e.Get(p.Topic, p.Partition).End {
 			stableOffsets[p] = l.Offset
 		}
@@ -204,7 +202,7 @@ type openProducer struct {
 	last int64 // timestamp of its last record
 }
 
-// findOpenProducers returns the producers with open transactions in some partitions.
+// findOpenProducers returns the producers that have an open transaction in any of the given partitions.
 func (k *Cluster) findOpenProducers(ctx context.Context, stableOffsets map[TopicPartition]int64) []openProducer {
 	partitions := make([]TopicPartition, 0, len(stableOffsets))
 	for p := range stableOffsets {
@@ -251,13 +249,12 @@ func (k *Cluster) appendOpen(open []openProducer, resp *kmsg.DescribeProducersRe
 	return open
 }
 
-// combine combines what coordinators and partition leaders know. A transaction that is open in
-// a partition but unknown to the coordinators is hanging, provided that all of them have
-// responded (allKnown).
+// combine merges the coordinators' and the partition leaders' views. A transaction that is open in a partition but
+// unknown to the coordinators is hanging, provided that all coordinators responded (allKnown).
 func (t *Transactions) combine(known []*Transaction, prev *Transactions, open []openProducer, allKnown bool) {
 	byProducer := make(map[int64]*Transaction, len(known))
 	for _, s := range known {
-		// A former coordinator may have listed it as well.
+		// A previous coordinator may also have listed it.
 		if was := byProducer[s.Producer]; s.Open() && (was == nil || was.Epoch < 0) {
 			byProducer[s.Producer] = s
 		}
@@ -298,7 +295,7 @@ func (t *Transactions) combine(known []*Transaction, prev *Transactions, open []
 	}
 }
 
-// Open reports whether the coordinator has not ended the transaction yet.
+// Open reports whether the transaction has not completed yet.
 func (s *Transaction) Open() bool {
 	return s.State == Ongoing || s.State == PrepareCommit || s.State == PrepareAbort
 }
@@ -315,27 +312,26 @@ func (s *Transaction) setStart(o openProducer) bool {
 	return ok
 }
 
-// findHangingIDs finds the transactional ids of producers with hanging transactions.
+// findHangingIDs looks up the transactional IDs of producers with hanging transactions.
 func (k *Cluster) findHangingIDs(ctx context.Context, t *Transactions) {
-	nameless := map[int64]*Transaction{}
+	withoutID := map[int64]*Transaction{}
 	for _, s := range t.Open {
 		if s.Coordinator < 0 {
-			nameless[s.Producer] = s
+			withoutID[s.Producer] = s
 		}
 	}
-	if len(nameless) == 0 {
+	if len(withoutID) == 0 {
 		return
 	}
-	found, _ := k.listTransactions(ctx, slices.Sorted(maps.Keys(nameless))) // without them, the page only shows the producer id
+	found, _ := k.listTransactions(ctx, slices.Sorted(maps.Keys(withoutID))) // on error, the page shows only the producer ID
 	for _, f := range found {
-		if s := nameless[f.Producer]; s != nil {
+		if s := withoutID[f.Producer]; s != nil {
 			s.ID, s.State, s.Coordinator = f.ID, f.State, f.Coordinator
 		}
 	}
 }
 
-// Hanging reports whether the transaction is open in a partition although its coordinator does
-// not know it.
+// Hanging reports whether the transaction is open in a partition but unknown to its coordinator.
 func (s *Transaction) Hanging() bool {
 	return slices.ContainsFunc(s.Partitions, func(p TransactionPartition) bool { return p.Hanging != nil })
 }
@@ -349,9 +345,9 @@ func (t *Transactions) Get(producer int64) *Transaction {
 	return t.Open[at]
 }
 
-// TransactionalIDs contains all transactional ids at one moment. It is immutable.
+// TransactionalIDs is an immutable snapshot of all transactional IDs.
 type TransactionalIDs struct {
-	all     []*Transaction // by id
+	all     []*Transaction // sorted by ID
 	Missing error
 }
 
@@ -365,11 +361,10 @@ func (k *Cluster) fetchTransactionalIDs(ctx context.Context, _ *TransactionalIDs
 	return &TransactionalIDs{found, err}, nil
 }
 
-// maxTransactionsAge is the age at which transactions are no longer shown. They are only
-// requested while a page shows them.
+// maxTransactionsAge is the age at which a snapshot of transactions expires. Transactions are polled only on demand.
 const maxTransactionsAge = 15 * time.Second
 
-// LatestTransactions returns the open transactions, or nil if they cannot be determined soon.
+// LatestTransactions returns the open transactions, or nil if no recent snapshot is available.
 func (k *Cluster) LatestTransactions(ctx context.Context) *Transactions {
 	if t := k.Transactions.Newest.Load(); t != nil && k.Now().Sub(t.At) > maxTransactionsAge && k.Transactions.Problem() == nil {
 		k.AwaitRefresh(ctx, k.Transactions)
@@ -380,7 +375,7 @@ func (k *Cluster) LatestTransactions(ctx context.Context) *Transactions {
 	return nil
 }
 
-// WithIdle adds the transactional ids without an open transaction.
+// WithIdle returns the open transactions, followed by the transactional IDs that have none.
 func (t *Transactions) WithIdle(ids *TransactionalIDs) []*Transaction {
 	open := make(map[string]bool, len(t.Open))
 	for _, s := range t.Open {
@@ -395,25 +390,25 @@ func (t *Transactions) WithIdle(ids *TransactionalIDs) []*Transaction {
 	return all
 }
 
-// WithDetails requests the details of transactional ids without an open transaction.
+// WithDetails returns a copy of rows in which the transactional IDs without an open transaction are described.
 func (k *Cluster) WithDetails(ctx context.Context, rows []*Transaction) []*Transaction {
 	full := slices.Clone(rows)
-	var ask []*Transaction
+	var query []*Transaction
 	for i, s := range rows {
 		if s.Epoch < 0 && s.Coordinator >= 0 {
 			own := *s
 			full[i] = &own
-			ask = append(ask, &own)
+			query = append(query, &own)
 		}
 	}
 	const timeout = 2 * time.Second
-	asking, cancel := context.WithTimeout(ctx, timeout)
+	pending, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	k.DescribeTransactions(asking, ask)
+	k.DescribeTransactions(pending, query)
 	return full
 }
 
-// LastTransaction returns the last transaction of a producer that has none open.
+// LastTransaction returns the most recent transaction of a producer that has no open transaction.
 func (k *Cluster) LastTransaction(ctx context.Context, producer int64) (*Transaction, error) {
 	found, err := k.listTransactions(ctx, []int64{producer})
 	if len(found) == 0 {
@@ -422,7 +417,8 @@ func (k *Cluster) LastTransaction(ctx context.Context, producer int64) (*Transac
 		}
 		return nil, &failure.Error{
 			Status: 404, Code: kerr.TransactionalIDNotFound.Message,
-			Message: "No coordinator knows the producer id " + strconv.FormatInt(producer, 10) + ", and nothing of it is open.",
+			Message: "Producer ID " + strconv.FormatInt(producer, 10) + " has no open transaction and is unknown to " +
+				"the transaction coordinators.",
 		}
 	}
 	k.DescribeTransactions(ctx, found)

@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Coordinators that do not answer make nothing hang.
-func TestTransactionsOfSilentCoordinators(t *testing.T) {
+// No transaction is reported as hanging while a coordinator is unavailable.
+func TestUnavailableCoordinatorsCauseNoHangingTransactions(t *testing.T) {
 	now := time.Now()
 	o := openProducer{HangingTransaction{TopicPartition{"t", 0}, 7, 1, 5, -1}, 0}
 	before := &Transactions{hangingSince: map[HangingTransaction]time.Time{o.HangingTransaction: now.Add(-time.Hour)}}
@@ -27,7 +27,7 @@ func TestTransactionsOfSilentCoordinators(t *testing.T) {
 			t.Errorf("%s: %d open", name, len(part.Open))
 		}
 	}
-	// A transaction of the same producer in another partition does not explain it.
+	// The same producer's transaction in another partition does not account for it.
 	part := &Transactions{At: now, hangingSince: map[HangingTransaction]time.Time{}}
 	known := &Transaction{
 		ID: "x", State: Ongoing, Producer: 7, Epoch: 1, Partitions: []TransactionPartition{{TopicPartition: TopicPartition{"t", 1}, From: -1}},

@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 )
 
-// VersionGuess returns the Kafka version that matches the brokers' APIs, or "" if it is not
-// known yet.
+// VersionGuess returns the configured version or else the Kafka release that matches the brokers' API versions. It
+// returns "" until that is known.
 func (k *Cluster) VersionGuess() string {
 	if k.Version != "" {
 		return k.Version
@@ -23,7 +23,7 @@ func (k *Cluster) VersionGuess() string {
 	return ""
 }
 
-// awaitVersion tries to determine the version until it is known.
+// awaitVersion retries version detection until it succeeds or ctx is canceled.
 func (k *Cluster) awaitVersion(ctx context.Context) {
 	const pause = 2 * time.Second
 	for k.version.Load() == nil {
@@ -38,14 +38,13 @@ func (k *Cluster) awaitVersion(ctx context.Context) {
 	}
 }
 
-// readBrokerConfigs determines whether topics can be deleted, and the maximum transaction
-// timeout.
+// readBrokerConfigs reads delete.topic.enable and transaction.max.timeout.ms from a broker.
 func (k *Cluster) readBrokerConfigs(ctx context.Context, broker int32) {
-	const deletion, longest = "delete.topic.enable", "transaction.max.timeout.ms"
+	const deletion, maxTimeout = "delete.topic.enable", "transaction.max.timeout.ms"
 	id := strconv.Itoa(int(broker))
-	all, err := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id}, []string{deletion, longest})
+	all, err := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id}, []string{deletion, maxTimeout})
 	if err != nil {
-		return // without permission to read configs, assume the defaults
+		return // keep the defaults, for example without DESCRIBE_CONFIGS
 	}
 	for _, c := range all[id] {
 		if c.Value == nil {
@@ -54,7 +53,7 @@ func (k *Cluster) readBrokerConfigs(ctx context.Context, broker int32) {
 		switch c.Name {
 		case deletion:
 			k.NoDeletion.Store(*c.Value == "false")
-		case longest:
+		case maxTimeout:
 			if ms, err := strconv.ParseInt(*c.Value, 10, 64); err == nil && ms > 0 {
 				k.MaxTransactionMs.Store(ms)
 			}
@@ -62,19 +61,19 @@ func (k *Cluster) readBrokerConfigs(ctx context.Context, broker int32) {
 	}
 }
 
-// supports reports whether a broker supports a request.
+// supports reports whether a broker supports an API.
 func supports(apis *kmsg.ApiVersionsResponse, key kmsg.Key) bool {
 	return slices.ContainsFunc(apis.ApiKeys, func(a kmsg.ApiVersionsResponseApiKey) bool { return a.ApiKey == key.Int16() })
 }
 
-// detectVersion determines the version from the supported APIs.
+// detectVersion infers the Kafka release from the supported API versions.
 func (k *Cluster) detectVersion(ctx context.Context) {
 	const timeout = 3 * time.Second
 	requestCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	brokers, err := k.Admin.ApiVersions(requestCtx)
 	if err != nil {
-		k.Log.Debug("The version of the cluster is not known", "err", err)
+		k.Log.Debug("Failed to detect the cluster's version", "err", err)
 		return
 	}
 	for _, b := range brokers {
@@ -92,9 +91,9 @@ func (k *Cluster) detectVersion(ctx context.Context) {
 // guessRelease returns the release that matches a broker's APIs: "v4.4", "at least v4.4" for a
 // newer one, or "" if none matches.
 func guessRelease(apis *kmsg.ApiVersionsResponse) string {
-	const unlike = "unknown custom version"
-	return strings.TrimSpace(strings.TrimPrefix(kversion.FromApiVersionsResponse(apis).VersionGuess(), unlike))
+	const customPrefix = "unknown custom version"
+	return strings.TrimSpace(strings.TrimPrefix(kversion.FromApiVersionsResponse(apis).VersionGuess(), customPrefix))
 }
 
-// defaultMaxTxnMs is Kafka's default of transaction.max.timeout.ms.
+// defaultMaxTxnMs is Kafka's default for transaction.max.timeout.ms.
 const defaultMaxTxnMs = 15 * 60 * 1000

@@ -13,8 +13,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/history"
 )
 
-// Viewer returns the current permissions of this cluster's principal, which filter every read of k.Store.
-// Whatever cannot be determined counts as denied.
+// Viewer returns the current permissions of this cluster's principal, for filtering reads of k.Store. A permission that
+// cannot be determined is treated as denied.
 func (k *Cluster) Viewer(ctx context.Context) *history.Viewer {
 	if k.Unrestricted {
 		all := func(string) bool { return true }
@@ -51,8 +51,8 @@ func (k *Cluster) seesAllNames(v *history.Viewer) bool {
 	return m != nil && g != nil && all(m.Names, v.Topic) && all(g.Names, v.Group)
 }
 
-// grants are the permissions that the lists of topics and groups do not reveal: those on the cluster, and those on deleted
-// topics and groups. They are immutable.
+// grants is an immutable snapshot of the permissions that cannot be inferred from the topic and group lists: those on
+// the cluster, and those on deleted topics and groups.
 type grants struct {
 	at             time.Time
 	clusterOps     int32 // a bit for each auth.Operation
@@ -65,8 +65,8 @@ type grant struct {
 	deniedAt time.Time // zero if it was allowed or the check failed
 }
 
-// maxGrantAge is the age at which grants expire while the cluster responds. During an outage the last ones apply, as does
-// the last metadata.
+// maxGrantAge is the age at which grants expire while the cluster is reachable. During an outage, the last known grants
+// apply.
 const maxGrantAge = 10 * time.Second
 
 // remoteViewer derives the permissions from the brokers' responses to this principal.
@@ -98,8 +98,8 @@ func hasKeys(m map[string]grant, keys []string) bool {
 	return !slices.ContainsFunc(keys, func(key string) bool { _, ok := m[key]; return !ok })
 }
 
-// deletedNames returns the topics and groups in the history that the collector no longer sees. Existing ones are never
-// checked by name, because each denial would be logged by the brokers.
+// deletedNames returns the topics and groups in the history that no longer exist. Existing ones are never checked by
+// name, because brokers would log each denial.
 func (k *Cluster) deletedNames() (topics, groups []string) {
 	m, g := k.Collecting().Meta.Newest.Load(), k.Collecting().Groups.Newest.Load()
 	topics, groups = k.Store.Names()
@@ -107,7 +107,8 @@ func (k *Cluster) deletedNames() (topics, groups []string) {
 		slices.DeleteFunc(groups, func(name string) bool { return g == nil || g.Get(name) != nil })
 }
 
-// fetchGrants checks the permissions with requests that brokers authorize before they look for the resource.
+// fetchGrants checks permissions with Metadata and FindCoordinator requests, which brokers authorize before checking
+// that the resource exists.
 func (k *Cluster) fetchGrants(ctx context.Context, prev *grants) (*grants, error) {
 	if prev == nil {
 		prev = &grants{}

@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// History holds the recent lag of groups, from which their trends are computed. The charts come from history.Store.
+// History tracks the recent lag of each group in order to compute its trend. Charts use history.Store instead.
 type History struct {
 	mu      sync.Mutex
 	byGroup map[string]*groupHistory
@@ -18,8 +18,8 @@ type groupHistory struct {
 	lag, out ring
 	seen     time.Time
 
-	// drift adds up the changes of lag in partitions that were known before. New or reset offsets
-	// do not mean that a group is slow.
+	// drift accumulates the lag changes of previously known partitions, so that new or reset offsets do not make a
+	// group look slow.
 	drift   ring
 	drifted float64
 	before  map[TopicPartition]offsetLag
@@ -31,19 +31,19 @@ type offsetLag struct{ offset, lag int64 }
 
 const (
 	historyStep      = 5 * time.Second
-	historyPoints    = 720 // an hour
+	historyPoints    = 720 // one hour
 	maxHistoryGroups = 500
 )
 
 func newHistory() *History { return &History{byGroup: map[string]*groupHistory{}} }
 
-// ring is a series of values with a limited length.
+// ring is a time series of bounded length.
 type ring struct {
 	times  []view.Millis
 	values []float64
 }
 
-// add appends a point, or replaces the last one if that is too recent.
+// add appends a point, or replaces the last point if it is less than historyStep after its predecessor.
 func (r *ring) add(at time.Time, value float64) {
 	now := view.Millis(at.UnixMilli())
 	n := len(r.times)
@@ -57,7 +57,7 @@ func (r *ring) add(at time.Time, value float64) {
 	r.times, r.values = append(r.times, now), append(r.values, value)
 }
 
-// last returns the latest value, or 0.
+// last returns the latest value, or 0 if there is none.
 func (r *ring) last() float64 {
 	if len(r.values) == 0 {
 		return 0
@@ -65,24 +65,24 @@ func (r *ring) last() float64 {
 	return r.values[len(r.values)-1]
 }
 
-// largest returns the largest value since a time.
+// largest returns the maximum value at or after since.
 func (r *ring) largest(since view.Millis) float64 {
-	most := 0.0
+	limit := 0.0
 	for i, at := range r.times {
 		if at >= since {
-			most = max(most, r.values[i])
+			limit = max(limit, r.values[i])
 		}
 	}
-	return most
+	return limit
 }
 
-// groups adds the lag of all groups.
+// groups records the current lag of all groups.
 func (h *History) groups(e *Ends, g *Groups) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for name, s := range g.Groups {
 		if s.At.IsZero() && s.err == nil && s.Kind != "share" {
-			continue // its details have not been requested yet
+			continue // not described yet
 		}
 		gh := h.byGroup[name]
 		if gh == nil {
@@ -105,7 +105,7 @@ func (gh *groupHistory) add(at time.Time, s *Group, e *Ends) {
 	gh.seen = at
 	lag := s.Lag(e, "")
 	if lag < 0 || !s.At.After(gh.sampled) {
-		return // nothing new
+		return // no new sample
 	}
 	gh.sampled = s.At
 	gh.lag.add(at, float64(lag))
@@ -114,7 +114,7 @@ func (gh *groupHistory) add(at time.Time, s *Group, e *Ends) {
 	gh.out.add(at, s.Out())
 }
 
-// lagChange returns by how much the lag has grown since the last update.
+// lagChange returns the increase in lag since the previous update.
 func (gh *groupHistory) lagChange(s *Group, e *Ends) float64 {
 	sum := 0.0
 	now := make(map[TopicPartition]offsetLag, len(s.Commits))
@@ -132,10 +132,10 @@ func (gh *groupHistory) lagChange(s *Group, e *Ends) float64 {
 	return sum
 }
 
-// trendWindow is the period for computing a trend.
+// trendWindow is the period over which a trend is computed.
 const trendWindow = time.Minute
 
-// trend compares the lag at the end of the last minute with that at its beginning.
+// trend compares the mean lag in the last third of trendWindow with that in the first third.
 func (gh *groupHistory) trend() view.Trend {
 	n := len(gh.drift.times)
 	if n < 3 {
@@ -148,7 +148,7 @@ func (gh *groupHistory) trend() view.Trend {
 	values := gh.drift.values[from:]
 	third := max(1, len(values)/3)
 	before, now := mean(values[:third]), mean(values[len(values)-third:])
-	// Consumers commit every five seconds: what they read meanwhile looks like lag.
+	// Consumers commit every five seconds by default, and records consumed between commits appear as lag.
 	const commits = 10 // seconds
 	margin := max(1, gh.lag.last()*0.02, gh.out.last()*commits)
 	switch {
@@ -178,7 +178,7 @@ func (h *History) TrendOf(group string) view.Trend {
 	return view.TrendUnknown
 }
 
-// LargestLag returns the largest lag of a group since a time.
+// LargestLag returns a group's maximum lag since the given time.
 func (h *History) LargestLag(group string, since time.Time) int64 {
 	h.mu.Lock()
 	defer h.mu.Unlock()

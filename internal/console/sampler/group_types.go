@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// addShareMembers adds the members of share groups (KIP-932). Several may have the same partition.
+// addShareMembers fills in the members of share groups (KIP-932). Several members may be assigned the same partition.
 func (k *Cluster) addShareMembers(ctx context.Context, g *Groups, names []string) {
 	described, err := k.Admin.DescribeShareGroups(ctx, names...)
 	for _, name := range names {
@@ -33,8 +33,8 @@ func (k *Cluster) addShareMembers(ctx context.Context, g *Groups, names []string
 	}
 }
 
-// addShareOffsets adds the start offsets of share groups as what is committed: everything below
-// them is done with.
+// addShareOffsets stores the share-partition start offsets as the committed offsets, because all earlier records are
+// complete.
 func (k *Cluster) addShareOffsets(ctx context.Context, g, prev *Groups, names []string) {
 	now := k.Now()
 	described, err := k.Admin.DescribeShareGroupOffsets(ctx, names...)
@@ -70,13 +70,14 @@ func sortedPartitions(set kadm.TopicsSet) []TopicPartition {
 	return all
 }
 
-// Waiting is a partition that a member shall get when another has let go of it.
+// Waiting is a partition in a member's target assignment that another member must revoke first.
 type Waiting struct {
 	TopicPartition
-	Holder string // member id, or "" if nobody holds it any more
+	Holder string // ID of the current owner, or "" if the partition has been revoked
 }
 
-// WaitsFor returns the partitions that are meant for a member and not his yet (KIP-848).
+// WaitsFor returns the partitions that are in a member's target assignment but not yet in its current assignment
+// (KIP-848).
 func (s *Group) WaitsFor(m Member) []Waiting {
 	var all []Waiting
 	for _, p := range m.Target {

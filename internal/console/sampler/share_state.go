@@ -11,10 +11,10 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Returned is what the share coordinator knows of the records of a partition that a share group has
-// not done with. It never knows what members hold.
+// Returned counts the records after a share partition's start offset by the state that the share coordinator has
+// stored. The coordinator does not know which records are acquired.
 type Returned struct {
-	Again   int64 // came back from a member without a result
+	Again   int64 // released and available for redelivery
 	GivenUp int64
 }
 
@@ -25,7 +25,8 @@ const (
 	deliveryArchived  = 4
 )
 
-// Returned asks the share coordinators about partitions of a group. This takes CLUSTER_ACTION.
+// Returned reads the state of a group's share partitions from the share coordinators. It requires CLUSTER_ACTION on the
+// cluster.
 func (k *Cluster) Returned(ctx context.Context, group string, partitions []TopicPartition) (map[TopicPartition]Returned, error) {
 	m, err := k.Metadata(ctx)
 	if err != nil {
@@ -58,16 +59,16 @@ func (k *Cluster) Returned(ctx context.Context, group string, partitions []Topic
 	}
 	all := map[TopicPartition]Returned{}
 	for node, list := range byNode {
-		if err := k.returnedAt(ctx, m, node, group, list, all); err != nil {
+		if err := k.readShareState(ctx, m, node, group, list, all); err != nil {
 			return nil, err
 		}
 	}
 	return all, nil
 }
 
-// returnedAt asks one coordinator, first for the leader epochs that it knows: to read with a newer one
-// would change its state.
-func (k *Cluster) returnedAt(
+// readShareState reads the state from one coordinator. It first requests the stored leader epochs, because reading with a
+// newer epoch would update the coordinator's state.
+func (k *Cluster) readShareState(
 	ctx context.Context, m *Metadata, node int32, group string, partitions []TopicPartition, all map[TopicPartition]Returned,
 ) error {
 	broker := k.Client.Broker(int(node))
@@ -90,17 +91,17 @@ func (k *Cluster) returnedAt(
 	read := kmsg.NewPtrReadShareGroupStateRequest()
 	read.GroupID = group
 	for _, t := range known.Topics {
-		ask := kmsg.NewReadShareGroupStateRequestTopic()
-		ask.TopicID = t.TopicID
+		query := kmsg.NewReadShareGroupStateRequestTopic()
+		query.TopicID = t.TopicID
 		for _, p := range t.Partitions {
 			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
 				return err
 			}
 			part := kmsg.NewReadShareGroupStateRequestTopicPartition()
 			part.Partition, part.LeaderEpoch = p.Partition, p.LeaderEpoch
-			ask.Partitions = append(ask.Partitions, part)
+			query.Partitions = append(query.Partitions, part)
 		}
-		read.Topics = append(read.Topics, ask)
+		read.Topics = append(read.Topics, query)
 	}
 	states, err := read.RequestWith(ctx, broker)
 	if err != nil {
@@ -111,13 +112,13 @@ func (k *Cluster) returnedAt(
 			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
 				return err
 			}
-			all[TopicPartition{names[t.TopicID], p.Partition}] = returnedOf(p.StateBatches)
+			all[TopicPartition{names[t.TopicID], p.Partition}] = countShareStates(p.StateBatches)
 		}
 	}
 	return nil
 }
 
-func returnedOf(batches []kmsg.ReadShareGroupStateResponseTopicPartitionStateBatch) (r Returned) {
+func countShareStates(batches []kmsg.ReadShareGroupStateResponseTopicPartitionStateBatch) (r Returned) {
 	for _, b := range batches {
 		n := b.LastOffset - b.FirstOffset + 1
 		switch {
