@@ -29,7 +29,8 @@ func (k *cluster) row() view.Cluster {
 	v := view.Cluster{ID: k.ID, Name: k.Name, Source: k.Source, BootstrapServers: k.Bootstrap, ReadOnly: k.ReadOnly}
 	v.Status, v.Problem = k.Status()
 	if m := k.Meta.Newest.Load(); m != nil {
-		v.ClusterID, v.Brokers, v.Topics, v.Partitions = m.ClusterID, k.OnlineBrokers(m), len(m.Names)-m.Internal, m.Partitions
+		v.ClusterID, v.Brokers, v.Topics = m.ClusterID, k.OnlineBrokers(m), len(m.Names)-m.Internal
+		v.Partitions = m.Partitions - m.InternalPartitions
 		if r := health.Evaluate(k.ObserveBrokers()); v.Status == view.StatusOnline && r.Critical() {
 			v.Status, v.Problem = view.StatusDegraded, r.Summary
 		}

@@ -22,6 +22,7 @@ func (c *call) overview() (view.Overview, error) {
 	e, d, g := k.Ends.Newest.Load(), k.LogDirs.Newest.Load(), k.Groups.Newest.Load()
 	v := view.Overview{ClusterID: m.ClusterID, Version: k.VersionGuess(),
 		InternalTopics: m.Internal, Topics: len(m.Names) - m.Internal,
+		InternalPartitions: m.InternalPartitions, Partitions: m.Partitions - m.InternalPartitions,
 		Brokers: brokerTiles(m, d), Bytes: -1, AsOf: view.Millis(m.At.UnixMilli())}
 	var nonEmpty []view.TopicRow
 	for _, name := range m.Names {
@@ -29,10 +30,8 @@ func (c *call) overview() (view.Overview, error) {
 		v.UnderReplicated += t.UnderReplicated
 		v.Offline += t.Offline
 		if t.IsInternal() {
-			v.InternalPartitions += len(t.Partitions)
 			continue
 		}
-		v.Partitions += len(t.Partitions)
 		records, in, _ := e.Records(name, len(t.Partitions))
 		v.Records += view.Int64(records)
 		if records > 0 && len(nonEmpty) <= pageSize {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
@@ -35,8 +36,9 @@ type pushStream struct {
 // subscription is a view that a channel keeps up to date.
 type subscription struct {
 	view.Subscription
-	cluster *cluster // the user's cluster view at the last update
-	changes int64    // the cluster's change counter at the last update
+	cluster *cluster     // the user's cluster view at the last update
+	changes int64        // the cluster's change counter at the last update
+	state   clusterState // at the last update
 	updated time.Time
 	sent    any // last state sent; nil if nothing has been sent
 	problem string
@@ -229,6 +231,13 @@ func (ch *pushStream) update(s *subscription) error {
 	if k == s.cluster && changes == s.changes && now.Sub(s.updated) < refreshEvery {
 		return nil
 	}
+	if k != nil {
+		state := k.state()
+		if k == s.cluster && state == s.state && now.Sub(s.updated) < minUpdateInterval(k, s.Kind) {
+			return nil
+		}
+		s.state = state
+	}
 	s.cluster, s.changes, s.updated = k, changes, now
 	data, err := ch.c.subscriptionData(s.Subscription)
 	if err == nil {
@@ -255,6 +264,32 @@ func (ch *pushStream) update(s *subscription) error {
 		ops = []view.Op{{Path: []any{}, Value: data}}
 	}
 	return ch.send(view.StreamEvent{Delta: &view.Delta{Sub: s.Name, Ops: ops}})
+}
+
+// clusterState holds the values whose changes are pushed without regard to minUpdateInterval.
+type clusterState struct {
+	metadata   *sampler.Metadata
+	online     int
+	controller int32
+}
+
+func (k *cluster) state() clusterState {
+	m := k.Meta.Newest.Load()
+	if m == nil {
+		return clusterState{}
+	}
+	return clusterState{m, k.OnlineBrokers(m), k.ActiveController(m)}
+}
+
+// minUpdateInterval throttles the views that iterate over all topics of a large cluster.
+func minUpdateInterval(k *cluster, kind view.SubKind) time.Duration {
+	switch kind {
+	case view.SubTopics, view.SubOverview, view.SubBrokers, view.SubBroker:
+		const limit = 5 * time.Second // a fault must be shown within ten seconds
+		return min(k.MinInterval(), limit)
+	default:
+		return 0
+	}
 }
 
 // decodedFactor estimates how much larger decoded JSON is than its text.

@@ -23,9 +23,18 @@ func (c *call) listTopics(q view.TopicQuery) (view.TopicPage, error) {
 		return view.TopicPage{}, err
 	}
 	k.AwaitSamples(c)
-	rows, total := k.topicRows(m, q)
-	page := view.TopicPage{Total: total, Matched: len(rows), AsOf: view.Millis(m.At.UnixMilli())}
-	page.Topics = pageOf(rows, q.Offset, q.Limit)
+	topics, total := matchingTopics(m, q)
+	page := view.TopicPage{Total: total, Matched: len(topics), AsOf: view.Millis(m.At.UnixMilli())}
+	if q.Sort == "" || q.Sort == "name" { // only the rows of the page are needed
+		if q.Desc {
+			slices.Reverse(topics)
+		}
+		page.Topics = k.describeTopics(pageOf(topics, q.Offset, q.Limit))
+	} else {
+		rows := k.describeTopics(topics)
+		sortTopics(rows, q.Sort, q.Desc)
+		page.Topics = pageOf(rows, q.Offset, q.Limit)
+	}
 	k.addPolicies(c, page.Topics)
 	return page, nil
 }
@@ -39,10 +48,8 @@ func pageOf[T any](list []T, offset, limit int) []T {
 	return list[offset:min(len(list), offset+limit)]
 }
 
-// topicRows returns the topics that match, sorted, and the total number.
-func (k *cluster) topicRows(m *sampler.Metadata, q view.TopicQuery) (rows []view.TopicRow, total int) {
-	e, d, g := k.Ends.Newest.Load(), k.LogDirs.Newest.Load(), k.Groups.Newest.Load()
-	readers, fresh := readersByTopic(g, e), k.Freshness()
+// matchingTopics returns the topics that match a query, sorted by name, and their number without the search and health filters.
+func matchingTopics(m *sampler.Metadata, q view.TopicQuery) (topics []*sampler.Topic, total int) {
 	words := strings.Fields(strings.ToLower(q.Search))
 	for _, name := range m.Names {
 		t := m.Topics[name]
@@ -50,14 +57,30 @@ func (k *cluster) topicRows(m *sampler.Metadata, q view.TopicQuery) (rows []view
 			continue
 		}
 		total++
-		if !containsAll(name, words) || q.Health == "problem" && t.UnderReplicated == 0 && t.Offline == 0 {
-			continue
+		if containsAll(name, words) && (q.Health != "problem" || t.UnderReplicated > 0 || t.Offline > 0) {
+			topics = append(topics, t)
 		}
-		rows = append(rows, topicRow(t, e, d, readers))
-		markTopicRow(fresh, t, &rows[len(rows)-1])
 	}
+	return topics, total
+}
+
+// topicRows returns the rows of all topics that match a query, in its order, and the total from matchingTopics.
+func (k *cluster) topicRows(m *sampler.Metadata, q view.TopicQuery) (rows []view.TopicRow, total int) {
+	topics, total := matchingTopics(m, q)
+	rows = k.describeTopics(topics)
 	sortTopics(rows, q.Sort, q.Desc)
 	return rows, total
+}
+
+func (k *cluster) describeTopics(topics []*sampler.Topic) []view.TopicRow {
+	e, d, g := k.Ends.Newest.Load(), k.LogDirs.Newest.Load(), k.Groups.Newest.Load()
+	readers, fresh := readersByTopic(g, e), k.Freshness()
+	rows := make([]view.TopicRow, len(topics))
+	for i, t := range topics {
+		rows[i] = topicRow(t, e, d, readers)
+		markTopicRow(fresh, t, &rows[i])
+	}
+	return rows
 }
 
 func containsAll(text string, words []string) bool {

@@ -143,6 +143,9 @@ func disagreements(t *testing.T, api string, want numbers) string {
 	for _, g := range o.LaggingGroups {
 		compare("overview", "lag "+g.Group, g.Lag)
 	}
+	listed := getJSON[view.ClusterList](t, strings.TrimSuffix(api, "/brolga")).Clusters[0]
+	compare("clusters", "topics", listed.Topics)
+	compare("clusters", "partitions", listed.Partitions)
 	compare("broker tile", "bytes", o.Brokers[0].Bytes)
 	compare("brokers", "bytes", getJSON[view.BrokerList](t, api+"/brokers").Brokers[0].Bytes)
 	last := func(values []float64) int64 { return int64(append([]float64{-1}, values...)[len(values)]) }

@@ -123,9 +123,9 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 	if o.Collector == nil {
 		k.Meta.slow = idleMetadataInterval
 	}
-	k.Meta.minInterval = k.scaledInterval(500*time.Microsecond, 8*time.Second)
-	k.Ends.minInterval = k.Meta.minInterval
-	k.LogDirs.minInterval = k.scaledInterval(samplePerPartition, time.Minute)
+	k.Meta.minInterval = k.scaledInterval(800*time.Microsecond, 8*time.Second)
+	k.Ends.minInterval = k.scaledInterval(time.Millisecond, 10*time.Second)
+	k.LogDirs.minInterval = k.scaledInterval(5*time.Millisecond, time.Minute)
 	k.MaxTransactionMs.Store(defaultMaxTxnMs)
 	k.Meta.onUpdate = k.onMetadata
 	k.Ends.onUpdate = func(_, _ *Ends) { k.Changes.Add(1) }
@@ -143,6 +143,10 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 func (k *Cluster) scaledInterval(perPartition, limit time.Duration) func() time.Duration {
 	return func() time.Duration { return min(time.Duration(k.partitionCount())*perPartition, limit) }
 }
+
+// MinInterval returns the shortest interval at which work for all partitions should be repeated. It is negligible for
+// small clusters.
+func (k *Cluster) MinInterval() time.Duration { return k.Meta.floor() }
 
 func (k *Cluster) partitionCount() int {
 	if m := k.Meta.Newest.Load(); m != nil {

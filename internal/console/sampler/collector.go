@@ -16,7 +16,7 @@ const (
 	watchedSampleInterval = 5 * time.Second
 	idleSampleInterval    = 15 * time.Second
 	maxSampleInterval     = time.Minute
-	samplePerPartition    = 3 * time.Millisecond
+	samplePerPartition    = 4 * time.Millisecond
 	// sampleTimeout is how long a sample waits for each round of requests.
 	sampleTimeout = 12 * time.Second
 	// idleMetadataInterval is how often a collector requests all metadata of a small cluster while no page is open.

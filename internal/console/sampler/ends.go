@@ -26,7 +26,11 @@ type PartitionEnds struct {
 }
 
 // startsAge is the maximum age of start offsets, which rarely change.
-const startsAge = 10 * time.Second
+// In a large cluster, it is startsIntervals polling intervals.
+const (
+	startsAge       = 10 * time.Second
+	startsIntervals = 3
+)
 
 // fetchEnds requests the offsets of all partitions from their leaders.
 func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
@@ -36,7 +40,7 @@ func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 	}
 	ends, starts := map[TopicPartition]int64{}, map[TopicPartition]int64{}
 	now := k.Now()
-	allStarts := k.startOffsetsChanged.Swap(false) || prev == nil || now.Sub(prev.startsAt) > startsAge
+	allStarts := k.startOffsetsChanged.Swap(false) || prev == nil || now.Sub(prev.startsAt) > max(startsAge, startsIntervals*k.Ends.floor())
 	for _, t := range m.Topics {
 		for p, meta := range t.Partitions {
 			if meta.Leader < 0 {

@@ -21,14 +21,15 @@ type TopicPartition struct {
 
 // Metadata is an immutable snapshot of a cluster's brokers and topics.
 type Metadata struct {
-	At         time.Time
-	ClusterID  string
-	Controller int32
-	Brokers    []Broker // sorted by ID, including offline brokers
-	Topics     map[string]*Topic
-	Names      []string // sorted
-	Internal   int
-	Partitions int // including internal topics
+	At                 time.Time
+	ClusterID          string
+	Controller         int32
+	Brokers            []Broker // sorted by ID, including offline brokers
+	Topics             map[string]*Topic
+	Names              []string // sorted
+	Internal           int
+	Partitions         int // including internal topics
+	InternalPartitions int
 }
 
 // Broker describes a broker and its advertised address.
@@ -113,6 +114,7 @@ func (m *Metadata) addTopic(t *Topic) {
 	m.Partitions += len(t.Partitions)
 	if t.IsInternal() {
 		m.Internal++
+		m.InternalPartitions += len(t.Partitions)
 	}
 }
 

@@ -36,7 +36,7 @@ export function PartitionsTab({ topic: t }: { topic: Topic }) {
       <Placement partitions={t.partitionList} />
       <DataTable
         label="Partitions"
-        columns={columns(blockers)}
+        columns={columns(blockers, t.exact)}
         total={t.partitionList.length}
         row={(i) => t.partitionList[i]}
         rowKey={(p) => String(p.partition)}
@@ -47,7 +47,7 @@ export function PartitionsTab({ topic: t }: { topic: Topic }) {
   );
 }
 
-const columns = (blockers: ReadonlyMap<number, Blocker>): Column<Partition>[] => [
+const columns = (blockers: ReadonlyMap<number, Blocker>, exact: boolean): Column<Partition>[] => [
   { id: "partition", title: "Partition", width: "64px", num: true, cell: (p) => p.partition },
   { id: "state", title: "State", width: "minmax(112px, 1fr)", cell: (p) => <State partition={p} blocker={blockers.get(p.partition)} /> },
   { id: "leader", title: "Leader", width: "104px", cell: (p) => (p.leader < 0 ? "–" : `${p.leader} (epoch ${p.leaderEpoch})`) },
@@ -81,7 +81,7 @@ const columns = (blockers: ReadonlyMap<number, Blocker>): Column<Partition>[] =>
     title: "Records",
     width: "80px",
     num: true,
-    cell: (p) => <Sampled staleSince={p.staleSince}>{p.records === "-1" ? "–" : count(p.records)}</Sampled>,
+    cell: (p) => <Sampled staleSince={p.staleSince}>{p.records === "-1" ? "–" : `${exact || p.records === "0" ? "" : "≤ "}${count(p.records)}`}</Sampled>,
   },
   { id: "bytes", title: "Size", width: "72px", num: true, cell: (p) => <Sampled staleSince={p.staleSince}>{bytes(p.bytes)}</Sampled> },
   { id: "in", title: "Records in", width: "80px", num: true, cell: (p) => rate(p.in) },
