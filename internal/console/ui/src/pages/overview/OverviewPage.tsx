@@ -148,7 +148,10 @@ function Counts({ overview: o }: { overview: Overview }) {
             <Sampled staleSince={o.stale.groups}>{o.groups < 0 ? "–" : count(o.groups)}</Sampled>
           </Link>,
         ],
-        ["Records", <Sampled staleSince={o.stale.records}>{o.records === "-1" ? "–" : `${o.recordsExact ? "" : "≤ "}${count(o.records)}`}</Sampled>],
+        [
+          "Records",
+          <Sampled staleSince={o.stale.records}>{o.records === "-1" ? "–" : `${o.recordsExact ? "" : "≤ "}${count(o.records)}`}</Sampled>,
+        ],
         ["Disk usage", <Sampled staleSince={o.bytesIncomplete ? 0 : undefined}>{bytes(o.bytes)}</Sampled>],
         [
           <Term name="controller">Controller</Term>,

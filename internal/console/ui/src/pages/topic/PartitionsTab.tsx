@@ -81,7 +81,11 @@ const columns = (blockers: ReadonlyMap<number, Blocker>, exact: boolean): Column
     title: "Records",
     width: "80px",
     num: true,
-    cell: (p) => <Sampled staleSince={p.staleSince}>{p.records === "-1" ? "–" : `${exact || p.records === "0" ? "" : "≤ "}${count(p.records)}`}</Sampled>,
+    cell: (p) => (
+      <Sampled staleSince={p.staleSince}>
+        {p.records === "-1" ? "–" : `${exact || p.records === "0" ? "" : "≤ "}${count(p.records)}`}
+      </Sampled>
+    ),
   },
   { id: "bytes", title: "Size", width: "72px", num: true, cell: (p) => <Sampled staleSince={p.staleSince}>{bytes(p.bytes)}</Sampled> },
   { id: "in", title: "Records in", width: "80px", num: true, cell: (p) => rate(p.in) },
