@@ -218,7 +218,7 @@ func (n *instance) collectAs(o console.ClusterOptions, b *metadata.Broker) *cons
 	return &o
 }
 
-// userDialerFactory returns a factory for visitors, which connect to a listener with the user's own identity and address.
+// userDialerFactory returns a factory for user dialers, which connect to a listener with the user's own identity and address.
 func (n *instance) userDialerFactory(advertised, listener string) func(auth.Principal, netip.Addr) sampler.Visitor {
 	route := brokerRoute{
 		advertised: advertised,

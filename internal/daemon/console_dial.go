@@ -39,10 +39,10 @@ type brokerRoute struct {
 	handshake  func(ctx context.Context, address string, nc net.Conn) (net.Conn, error)
 }
 
-// userACLs summarizes the ACLs that affect a visitor.
+// userACLs summarizes the ACLs that affect a console user.
 type userACLs struct {
 	digest [sha256.Size]byte
-	// byHost is true if an ACL denies the visitor's address, or allows only other addresses.
+	// byHost is true if an ACL denies the user's address, or allows only other addresses.
 	byHost bool
 }
 

@@ -13,7 +13,7 @@ import (
 // consumerType is the type of consumer groups.
 const consumerType = "consumer"
 
-// consumerGroup is a view of a consumer group (KIP-848) for the duration of one turn. The members' soft state is in
+// consumerGroup is a view of a consumer group (KIP-848) for the duration of one operation. The members' soft state is in
 // machine.sessions.
 type consumerGroup struct {
 	m *machine
@@ -152,7 +152,7 @@ func (g *consumerGroup) sortedMembers() []*consumerMember {
 	return slices.SortedFunc(maps.Values(g.members), func(a, b *consumerMember) int { return cmp.Compare(a.id, b.id) })
 }
 
-// change is a turn that modifies a consumer group. It sees the group as it will be once the turn's records are
+// change is an operation that modifies a consumer group. It sees the group as it will be once the operation's records are
 // replayed.
 type change struct {
 	*consumerGroup

@@ -29,23 +29,23 @@ func restoreArbitraryGroup(t *testing.T, id string, meta *wire.GroupMetadataValu
 	g := m.groups[id]
 	g.knowsTopics()
 	m.describe(6, id)
-	m.Decision(nil, func(turn *shard.Operation) { useRestoredGroup(m, turn, id, meta) })(0)
+	m.Decision(nil, func(op *shard.Operation) { useRestoredGroup(m, op, id, meta) })(0)
 	o.Runtime.Close()
 }
 
 // useRestoredGroup uses the restored group.
-func useRestoredGroup(m *machine, turn *shard.Operation, id string, meta *wire.GroupMetadataValue) {
+func useRestoredGroup(m *machine, op *shard.Operation, id string, meta *wire.GroupMetadataValue) {
 	g := m.groups[id]
 	for _, mem := range append([]*member(nil), g.members.list...) {
 		if g.members.byID[mem.id] == mem {
 			m.heartbeat(&wire.HeartbeatRequest{GroupId: id, MemberId: mem.id, GenerationId: meta.Generation})
 		}
 	}
-	g.prepareRebalance(turn, "fuzz")
+	g.prepareRebalance(op, "fuzz")
 	for len(g.members.list) > 0 {
-		g.removeMember(turn, g.members.list[0])
+		g.removeMember(op, g.members.list[0])
 	}
-	g.completeJoin(turn)
+	g.completeJoin(op)
 }
 
 // KAFKA-8069: offsets were deleted right after loading. Records in old formats have no

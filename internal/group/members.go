@@ -37,7 +37,7 @@ type member struct {
 	expire shard.Decide
 }
 
-// newMember returns a member that is not in the group's roster yet.
+// newMember returns a member that is not in the group's member set yet.
 func (g *classicGroup) newMember(id string) *member {
 	m := &member{group: g, id: id}
 	m.expire = g.m.Decision(nil, m.expired)

@@ -5,7 +5,7 @@ import "github.com/brolga-io/brolga/internal/wire"
 // shareType is the type of share groups, and their protocol type.
 const shareType = "share"
 
-// shareGroup is a view of a share group (KIP-932) for the duration of one turn. Like a consumer group, it has members,
+// shareGroup is a view of a share group (KIP-932) for the duration of one operation. Like a consumer group, it has members,
 // epochs and a target assignment. It has no committed offsets, because the share coordinators store its progress.
 type shareGroup struct{ *consumerGroup }
 

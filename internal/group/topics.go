@@ -173,7 +173,7 @@ func (c *Coordinator) topicsChanged(version int64, names []string) {
 	}
 }
 
-// topicsChanged bumps the epochs of the groups that subscribe to the topics, using one turn per group to keep batches
+// topicsChanged bumps the epochs of the groups that subscribe to the topics, using one operation per group to keep batches
 // small. Regular expressions are resolved again on a later heartbeat.
 func (m *machine) topicsChanged(version int64, names []string) {
 	m.topicsVersion = max(m.topicsVersion, version)

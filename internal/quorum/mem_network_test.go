@@ -29,7 +29,7 @@ type memNetwork struct {
 	network map[uint64]*Network
 }
 
-// memNetworkCluster prepares controllers that are connected by wires.
+// memNetworkCluster prepares controllers that are connected by a memNetwork.
 func memNetworkCluster(t *testing.T, size int) (*cluster, *memNetwork) {
 	c := newCluster(t, size, 7)
 	w := &memNetwork{t: t, c: c, conns: map[uint64][]net.Conn{}, down: map[uint64]bool{},

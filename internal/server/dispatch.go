@@ -9,7 +9,7 @@ import (
 // ErrClose is returned by a handler to close a connection without a response. It is not logged.
 var ErrClose = errors.New("connection closed by the handler")
 
-// dispatch processes every complete request in the inbox. Consecutive staged requests form a run. Any other request is
+// dispatch processes every complete request in the frame buffer. Consecutive staged requests form a run. Any other request is
 // served on its own, after all earlier responses have been written. An error closes the connection once the responses
 // to the preceding requests have been sent.
 func (c *Conn) dispatch() error {

@@ -7,17 +7,17 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// errTimedOut is the error for a turn that has waited too long for its commit.
+// errTimedOut is the error for an operation that has waited too long for its commit.
 var errTimedOut = errors.New("timed out waiting for the commit")
 
 // Operation is one decision of a coordinator: its records, its responses, and the callbacks to run once all records visible
 // to it are committed.
 type Operation struct {
-	// NowMs is the wall-clock time of the turn.
+	// NowMs is the wall-clock time of the operation.
 	NowMs int64
 	// Records are appended as one batch.
 	Records []Record
-	// Waiting is a request that a Then callback will respond to. The turn itself only reports failures to it.
+	// Waiting is a request that a Then callback will respond to. The operation itself only reports failures to it.
 	Waiting Failer
 
 	operations *Operations
@@ -30,7 +30,7 @@ type Operation struct {
 	finished  bool
 }
 
-// Response is a pending response, which is sent when its turn is committed.
+// Response is a pending response, which is sent when its operation is committed.
 type Response interface {
 	Failer
 	Send()
@@ -41,10 +41,10 @@ type Failer interface {
 	Fail(code wire.ErrorCode)
 }
 
-// Append adds a record to the turn's batch.
+// Append adds a record to the operation's batch.
 func (t *Operation) Append(r Record) { t.Records = append(t.Records, r) }
 
-// Respond queues a response, which is sent once all records visible to the turn are committed.
+// Respond queues a response, which is sent once all records visible to the operation are committed.
 func (t *Operation) Respond(a Response) { t.responses = append(t.responses, a) }
 
 // RespondDespite is like Respond, for records that may already be in the log. If the append fails with the error done,
@@ -67,7 +67,7 @@ func (t *Operation) RespondDespite(a Response, done error) {
 // committed.
 func (t *Operation) Then(fn func(err error)) { t.after = append(t.after, fn) }
 
-// fail fails every request of the turn with code.
+// fail fails every request of the operation with code.
 func (t *Operation) fail(code wire.ErrorCode) {
 	if t.responded {
 		return
@@ -81,7 +81,7 @@ func (t *Operation) fail(code wire.ErrorCode) {
 	}
 }
 
-// done is the Done callback of the turn's Result.
+// done is the Done callback of the operation's Result.
 func (t *Operation) done(err error) {
 	t.finished = true
 	t.operations.uncommitted--
@@ -112,7 +112,7 @@ type Operations struct {
 	uncommitted int
 }
 
-// OwnOperations returns the turns of the machine that embeds them.
+// OwnOperations returns the operations of the machine that embeds them.
 func (ts *Operations) OwnOperations() *Operations { return ts }
 
 // Attach sets the machine's runtime, shard and commit timeout.
@@ -120,21 +120,21 @@ func (ts *Operations) Attach(rt *Runtime, s *Shard, commitTimeoutMs int64) {
 	ts.Runtime, ts.Shard, ts.timeoutMs = rt, s, commitTimeoutMs
 }
 
-// Uncommitted returns the number of turns that are waiting for their commit.
+// Uncommitted returns the number of operations that are waiting for their commit.
 func (ts *Operations) Uncommitted() int { return ts.uncommitted }
 
-// Pending returns the number of turns that may still time out.
+// Pending returns the number of operations that may still time out.
 func (ts *Operations) Pending() int { return len(ts.pending.operations) }
 
-// ForgetOperations drops the pending turns. It is called when the partition is unloaded.
+// ForgetOperations drops the pending operations. It is called when the partition is unloaded.
 func (ts *Operations) ForgetOperations() { ts.pending = pendingOperations{} }
 
-// maxUncommitted limits the number of turns waiting for a commit. If commits stall, clients time out and retry, and
-// each retry would add another turn.
+// maxUncommitted limits the number of operations waiting for a commit. If commits stall, clients time out and retry, and
+// each retry would add another operation.
 const maxUncommitted = 1 << 16
 
 // Decision converts fn to a Decide for Submit and Schedule. f, if not nil, is the request that fn responds to; it fails
-// with COORDINATOR_NOT_AVAILABLE if too many turns are waiting.
+// with COORDINATOR_NOT_AVAILABLE if too many operations are waiting.
 func (ts *Operations) Decision(f Failer, fn func(t *Operation)) Decide {
 	return func(nowMs int64) Result {
 		if f != nil && ts.uncommitted >= maxUncommitted {
@@ -161,14 +161,14 @@ func (ts *Operations) Submit(f Failer, fn func(t *Operation)) {
 	})
 }
 
-// pendingOperations holds the turns that are waiting for a commit, oldest first. All have the same timeout, so a single
+// pendingOperations holds the operations that are waiting for a commit, oldest first. All have the same timeout, so a single
 // timer for the oldest is enough.
 type pendingOperations struct {
 	operations []*Operation
 	armed      bool
 }
 
-// timeoutKey is the timer key of the pending turns.
+// timeoutKey is the timer key of the pending operations.
 type timeoutKey struct{}
 
 func (p *pendingOperations) push(ts *Operations, t *Operation) {
@@ -177,7 +177,7 @@ func (p *pendingOperations) push(ts *Operations, t *Operation) {
 	p.arm(ts, ts.timeoutMs)
 }
 
-// drop removes the oldest turns while over returns true. With one replica a turn is committed
+// drop removes the oldest operations while over returns true. With one replica an operation is committed
 // before the next one is pushed, so the slice does not grow.
 func (p *pendingOperations) drop(over func(t *Operation) bool) {
 	n := 0
@@ -203,7 +203,7 @@ func (p *pendingOperations) arm(ts *Operations, delayMs int64) {
 	})
 }
 
-// expire fails the turns that have timed out and schedules the next check.
+// expire fails the operations that have timed out and schedules the next check.
 func (p *pendingOperations) expire(ts *Operations) {
 	p.armed = false
 	nowMs := ts.Runtime.MonotonicMs()

@@ -7,7 +7,7 @@ import (
 )
 
 // CoordinatorMachine is the machine of one partition of a coordinator's topic. It embeds
-// Turns.
+// Operations.
 type CoordinatorMachine interface {
 	Machine
 	OwnOperations() *Operations

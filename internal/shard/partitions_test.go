@@ -53,7 +53,7 @@ func TestResultIsReturnedAfterCommit(t *testing.T) {
 	}
 }
 
-// If nothing can be committed, clients time out and retry. The number of turns they leave
+// If nothing can be committed, clients time out and retry. The number of operations they leave
 // behind is limited.
 func TestPendingOperationsAreLimited(t *testing.T) {
 	p, log := newCounters(t)

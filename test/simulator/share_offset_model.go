@@ -28,15 +28,15 @@ type period struct {
 	w         *simulation
 	since     time.Duration
 	starts    []int64  // nil if the offsets were deleted, so share.auto.offset.reset applies
-	ends      [2]int64 // end offsets of the partitions at the start of the era
-	hadMember bool     // the group has had a member in this era
+	ends      [2]int64 // end offsets of the partitions at the start of the period
+	hadMember bool     // the group has had a member in this period
 	resets    []string // values of share.auto.offset.reset that were applied
 	parts     [2]periodPartition
 	// uncertain is set if a response was lost, so records may have been delivered without being tracked.
 	uncertain bool
 }
 
-// periodPartition tracks the records of one partition that were delivered in an era.
+// periodPartition tracks the records of one partition that were delivered in a period.
 type periodPartition struct {
 	first  int64 // lowest delivered offset, or noOffset
 	counts map[int64]int16
@@ -58,7 +58,7 @@ func (g *alteredGroup) begin(w *simulation, starts []int64) {
 	g.periods = append(g.periods, e)
 }
 
-// differs compares the listed offsets with the era's start offsets, before any member has changed them. It returns the
+// differs compares the listed offsets with the period's start offsets, before any member has changed them. It returns the
 // difference, or "".
 func (e *period) differs(row *wire.DescribeShareGroupOffsetsResponseGroup) string {
 	listed := []int64{noOffset, noOffset}
@@ -97,7 +97,7 @@ func (e *period) recordUnknownAcks(results []delivery) {
 	}
 }
 
-// serveShareOffsetAdmin handles a ShareFetch from the mover, as package api does.
+// serveShareOffsetAdmin handles a ShareFetch from the share offset admin, as package api does.
 func (p *process) serveShareOffsetAdmin(g *alteredGroup, e *period, s *shareSession, q *shareRequest) *shareFetchResult {
 	before := p.shareConfig(g.id)
 	got, err := p.shares.Fetch(s, &q.ShareFetchRequest, func(string) bool { return true })
@@ -187,7 +187,7 @@ func (e *period) delivered(id string, s *shareSession, got *share.FetchedPart, c
 	return all
 }
 
-// check verifies the deliveries of all eras and the final start offsets of the last group.
+// check verifies the deliveries of all periods and the final start offsets of the last group.
 func (m *shareOffsetAdmin) check() {
 	committed := [2][]int64{}
 	for _, p := range m.w.seen.h.FinalCommitted {
