@@ -16,7 +16,7 @@ import (
 func (a *API) alterConfigs(c *Call, req *wire.AlterConfigsRequest) *wire.AlterConfigsResponse {
 	stores := storeCheck{a: a, c: c}
 	var rejected []wire.AlterConfigsResponseAlterConfigsResourceResponse
-	req.Resources, _ = split(req.Resources, func(r *wire.AlterConfigsRequestAlterConfigsResource) bool {
+	req.Resources, _ = splitAllowed(req.Resources, func(r *wire.AlterConfigsRequestAlterConfigsResource) bool {
 		changes := map[string]*string{}
 		for _, entry := range r.Configs {
 			changes[entry.Name] = entry.Value

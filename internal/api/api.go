@@ -108,7 +108,7 @@ type API struct {
 	runs             sync.Pool // of *produceRun
 	fetches          sync.Pool // of *fetchCall
 	heartbeats       heartbeatConns
-	markerConns      newestConns
+	markerConns      latestCoordinatorConns
 	budget           *memoryBudget
 	metadataRepeats  metadataRepeats
 	connections      atomic.Uint64 // number of accepted connections

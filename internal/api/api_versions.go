@@ -35,7 +35,7 @@ func apiVersions(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	case a.otherNode(c, &req):
 		resp.ErrorCode = wire.RebootstrapRequired
 	default:
-		st := state(c.Conn)
+		st := stateOf(c.Conn)
 		st.softwareName, st.softwareVersion = req.ClientSoftwareName, req.ClientSoftwareVersion
 		a.fillApiVersions(c, resp)
 	}
@@ -80,7 +80,7 @@ func (a *API) fillApiVersions(c *Call, resp *wire.ApiVersionsResponse) {
 // servedVersions lists the APIs that the connection's listener serves, by key.
 func (a *API) servedVersions(c *Call) []wire.ApiVersionsResponseApiVersion {
 	kind := a.listenerKind(c.Conn.Listener())
-	node := kind == wire.ControllerListener && state(c.Conn).softwareName == wire.NodeSoftwareName
+	node := kind == wire.ControllerListener && stateOf(c.Conn).softwareName == wire.NodeSoftwareName
 	consumers := allBrokersSupport(a.Image(), metadata.ConsumerGroupsServed)
 	keys := make([]wire.ApiVersionsResponseApiVersion, 0, len(a.rows))
 	for _, r := range a.sorted {

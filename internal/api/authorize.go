@@ -56,7 +56,7 @@ func onCluster[Q, R any, PR response[R]](op auth.Operation, method func(*API, *C
 func onController[Q, R any](op auth.Operation, method func(*API, *Call, *Q) *R) func(*API, *Call, *Q) *R {
 	return authorized(func(a *API, c *Call, _ *Q) (*R, func(*R)) {
 		if !a.checkClusterAccess(c, op) {
-			c.unreachable = wire.ClusterAuthorizationFailed
+			c.controllerErr = wire.ClusterAuthorizationFailed
 		}
 		return nil, nil
 	}, method)
@@ -127,8 +127,8 @@ func (a *API) clusterAuthorizedOperations(c *Call) int32 {
 	return a.authorizedOperations(c, clusterOperations, auth.Cluster, auth.ClusterName)
 }
 
-// split separates the allowed items from the others.
-func split[T any](items []T, allowed func(*T) bool) (kept, denied []T) {
+// splitAllowed separates the allowed items from the others.
+func splitAllowed[T any](items []T, allowed func(*T) bool) (kept, denied []T) {
 	kept = make([]T, 0, len(items)) // not nil, because null means all in some requests
 	for i := range items {
 		if allowed(&items[i]) {

@@ -42,7 +42,7 @@ func authorizeDescribeConfigs(
 	a *API, c *Call, req *wire.DescribeConfigsRequest,
 ) (*wire.DescribeConfigsResponse, func(*wire.DescribeConfigsResponse)) {
 	var rows []wire.DescribeConfigsResponseDescribeConfigsResult
-	req.Resources, _ = split(req.Resources, func(r *wire.DescribeConfigsRequestDescribeConfigsResource) bool {
+	req.Resources, _ = splitAllowed(req.Resources, func(r *wire.DescribeConfigsRequestDescribeConfigsResource) bool {
 		code := a.checkConfigsAccess(c, auth.DescribeConfigs, r.ResourceType, r.ResourceName)
 		if code != wire.None {
 			message := code.Error()
@@ -58,7 +58,7 @@ func authorizeDescribeConfigs(
 
 func authorizeAlterConfigs(a *API, c *Call, req *wire.AlterConfigsRequest) (*wire.AlterConfigsResponse, func(*wire.AlterConfigsResponse)) {
 	var rows []wire.AlterConfigsResponseAlterConfigsResourceResponse
-	req.Resources, _ = split(req.Resources, func(r *wire.AlterConfigsRequestAlterConfigsResource) bool {
+	req.Resources, _ = splitAllowed(req.Resources, func(r *wire.AlterConfigsRequestAlterConfigsResource) bool {
 		code := a.checkConfigsAccess(c, auth.AlterConfigs, r.ResourceType, r.ResourceName)
 		for _, config := range r.Configs {
 			if code == wire.None {
@@ -82,7 +82,7 @@ func authorizeIncrementalAlterConfigs(
 	a *API, c *Call, req *wire.IncrementalAlterConfigsRequest,
 ) (*wire.IncrementalAlterConfigsResponse, func(*wire.IncrementalAlterConfigsResponse)) {
 	var rows []wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse
-	req.Resources, _ = split(req.Resources, func(r *wire.IncrementalAlterConfigsRequestAlterConfigsResource) bool {
+	req.Resources, _ = splitAllowed(req.Resources, func(r *wire.IncrementalAlterConfigsRequestAlterConfigsResource) bool {
 		code := a.checkConfigsAccess(c, auth.AlterConfigs, r.ResourceType, r.ResourceName)
 		for _, config := range r.Configs {
 			const deleteOperation = 1

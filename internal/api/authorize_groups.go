@@ -29,7 +29,7 @@ func authorizeOffsetCommit(a *API, c *Call, req *wire.OffsetCommitRequest) (*wir
 	if !group {
 		code = wire.GroupAuthorizationFailed
 	}
-	kept, denied := split(req.Topics, func(t *wire.OffsetCommitRequestTopic) bool {
+	kept, denied := splitAllowed(req.Topics, func(t *wire.OffsetCommitRequestTopic) bool {
 		name := nameOf(c.Image, t.Name, t.TopicId)
 		return group && (name == "" || a.checkTopicAccess(c, auth.Read, name))
 	})
@@ -76,7 +76,7 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 		}
 		all := req.Topics == nil
 		return nil, func(resp *wire.OffsetFetchResponse) {
-			kept, denied := split(resp.Topics, func(t *wire.OffsetFetchResponseTopic) bool { return visible(t.Name, wire.UUID{}) })
+			kept, denied := splitAllowed(resp.Topics, func(t *wire.OffsetFetchResponseTopic) bool { return visible(t.Name, wire.UUID{}) })
 			resp.Topics = kept
 			for _, t := range denied {
 				for i := range t.Partitions {
@@ -92,7 +92,7 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 			}
 		}
 	}
-	groups, deniedGroups := split(req.Groups, func(g *wire.OffsetFetchRequestGroup) bool {
+	groups, deniedGroups := splitAllowed(req.Groups, func(g *wire.OffsetFetchRequestGroup) bool {
 		return a.checkAccess(c, auth.Describe, auth.Group, g.GroupId)
 	})
 	everything := make([]bool, len(groups)) // by index, because a group may be listed twice
@@ -103,7 +103,7 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 	return nil, func(resp *wire.OffsetFetchResponse) {
 		for i := range resp.Groups {
 			g := &resp.Groups[i]
-			kept, denied := split(g.Topics, func(t *wire.OffsetFetchResponseTopics) bool { return visible(t.Name, t.TopicId) })
+			kept, denied := splitAllowed(g.Topics, func(t *wire.OffsetFetchResponseTopics) bool { return visible(t.Name, t.TopicId) })
 			g.Topics = kept
 			for _, t := range denied {
 				for j := range t.Partitions {
@@ -148,7 +148,7 @@ func authorizeFindCoordinator(
 		resp.ErrorCode, resp.ErrorMessage, resp.NodeId, resp.Host, resp.Port = row.ErrorCode, row.ErrorMessage, row.NodeId, row.Host, row.Port
 		return resp, nil
 	}
-	kept, denied := split(req.CoordinatorKeys, func(key *string) bool { return may(*key) })
+	kept, denied := splitAllowed(req.CoordinatorKeys, func(key *string) bool { return may(*key) })
 	req.CoordinatorKeys = kept
 	return nil, func(resp *wire.FindCoordinatorResponse) {
 		for _, key := range denied {
@@ -160,7 +160,7 @@ func authorizeFindCoordinator(
 func authorizeDescribeGroups(
 	a *API, c *Call, req *wire.DescribeGroupsRequest,
 ) (*wire.DescribeGroupsResponse, func(*wire.DescribeGroupsResponse)) {
-	kept, denied := split(req.Groups, func(g *string) bool { return a.checkAccess(c, auth.Describe, auth.Group, *g) })
+	kept, denied := splitAllowed(req.Groups, func(g *string) bool { return a.checkAccess(c, auth.Describe, auth.Group, *g) })
 	req.Groups = kept
 	return nil, func(resp *wire.DescribeGroupsResponse) {
 		for i := range resp.Groups {
@@ -182,14 +182,14 @@ func authorizeListGroups(a *API, c *Call, _ *wire.ListGroupsRequest) (*wire.List
 		return nil, nil
 	}
 	return nil, func(resp *wire.ListGroupsResponse) {
-		resp.Groups, _ = split(resp.Groups, func(g *wire.ListGroupsResponseListedGroup) bool {
+		resp.Groups, _ = splitAllowed(resp.Groups, func(g *wire.ListGroupsResponseListedGroup) bool {
 			return a.isAllowed(c, auth.Describe, auth.Group, g.GroupId)
 		})
 	}
 }
 
 func authorizeDeleteGroups(a *API, c *Call, req *wire.DeleteGroupsRequest) (*wire.DeleteGroupsResponse, func(*wire.DeleteGroupsResponse)) {
-	kept, denied := split(req.GroupsNames, func(g *string) bool { return a.checkAccess(c, auth.Delete, auth.Group, *g) })
+	kept, denied := splitAllowed(req.GroupsNames, func(g *string) bool { return a.checkAccess(c, auth.Delete, auth.Group, *g) })
 	req.GroupsNames = kept
 	return nil, func(resp *wire.DeleteGroupsResponse) {
 		for _, id := range denied {
@@ -202,7 +202,7 @@ func authorizeOffsetDelete(a *API, c *Call, req *wire.OffsetDeleteRequest) (*wir
 	if !a.checkAccess(c, auth.Delete, auth.Group, req.GroupId) {
 		return &wire.OffsetDeleteResponse{ErrorCode: wire.GroupAuthorizationFailed}, nil
 	}
-	kept, denied := split(req.Topics, func(t *wire.OffsetDeleteRequestTopic) bool { return a.checkTopicAccess(c, auth.Read, t.Name) })
+	kept, denied := splitAllowed(req.Topics, func(t *wire.OffsetDeleteRequestTopic) bool { return a.checkTopicAccess(c, auth.Read, t.Name) })
 	req.Topics = kept
 	return nil, func(resp *wire.OffsetDeleteResponse) {
 		for _, t := range denied {
@@ -220,7 +220,7 @@ func authorizeOffsetDelete(a *API, c *Call, req *wire.OffsetDeleteRequest) (*wir
 func authorizeConsumerGroupDescribe(
 	a *API, c *Call, req *wire.ConsumerGroupDescribeRequest,
 ) (*wire.ConsumerGroupDescribeResponse, func(*wire.ConsumerGroupDescribeResponse)) {
-	kept, denied := split(req.GroupIds, func(g *string) bool { return a.checkAccess(c, auth.Describe, auth.Group, *g) })
+	kept, denied := splitAllowed(req.GroupIds, func(g *string) bool { return a.checkAccess(c, auth.Describe, auth.Group, *g) })
 	req.GroupIds = kept
 	return nil, func(resp *wire.ConsumerGroupDescribeResponse) {
 		for i := range resp.Groups {

@@ -25,7 +25,7 @@ func nameOf(image *metadata.Image, name string, id wire.UUID) string {
 }
 
 func authorizeListOffsets(a *API, c *Call, req *wire.ListOffsetsRequest) (*wire.ListOffsetsResponse, func(*wire.ListOffsetsResponse)) {
-	kept, denied := split(req.Topics, func(t *wire.ListOffsetsRequestListOffsetsTopic) bool {
+	kept, denied := splitAllowed(req.Topics, func(t *wire.ListOffsetsRequestListOffsetsTopic) bool {
 		return a.checkTopicAccess(c, auth.Describe, t.Name)
 	})
 	req.Topics = kept
@@ -50,7 +50,7 @@ func authorizeOffsetForLeaderEpoch(
 	if a.isAllowed(c, auth.ClusterAction, auth.Cluster, auth.ClusterName) {
 		return nil, nil
 	}
-	kept, denied := split(req.Topics, func(t *wire.OffsetForLeaderEpochRequestOffsetForLeaderTopic) bool {
+	kept, denied := splitAllowed(req.Topics, func(t *wire.OffsetForLeaderEpochRequestOffsetForLeaderTopic) bool {
 		return a.checkTopicAccess(c, auth.Describe, t.Topic)
 	})
 	req.Topics = kept
@@ -76,7 +76,7 @@ func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.Metada
 	var denied []requestTopic
 	padded := false
 	if !all {
-		kept, no := split(req.Topics, func(t *requestTopic) bool {
+		kept, no := splitAllowed(req.Topics, func(t *requestTopic) bool {
 			name := ""
 			if t.Name != nil {
 				name = *t.Name
@@ -135,7 +135,7 @@ func authorizeDescribeTopicPartitions(
 			}
 		}
 	}
-	kept, denied := split(req.Topics, func(t *wire.DescribeTopicPartitionsRequestTopicRequest) bool {
+	kept, denied := splitAllowed(req.Topics, func(t *wire.DescribeTopicPartitionsRequestTopicRequest) bool {
 		return all || a.checkTopicAccess(c, auth.Describe, t.Name)
 	})
 	req.Topics = kept
@@ -163,7 +163,7 @@ func authorizeDescribeTopicPartitions(
 
 func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wire.CreateTopicsResponse, func(*wire.CreateTopicsResponse)) {
 	everywhere := a.hasClusterWideAccess(c, auth.Create)
-	kept, denied := split(req.Topics, func(t *wire.CreateTopicsRequestCreatableTopic) bool {
+	kept, denied := splitAllowed(req.Topics, func(t *wire.CreateTopicsRequestCreatableTopic) bool {
 		return everywhere || a.checkTopicAccess(c, auth.Create, t.Name)
 	})
 	req.Topics = kept
@@ -185,8 +185,8 @@ func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wir
 }
 
 func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wire.DeleteTopicsResponse, func(*wire.DeleteTopicsResponse)) {
-	names, deniedNames := split(req.TopicNames, func(name *string) bool { return a.checkTopicAccess(c, auth.Delete, *name) })
-	topics, denied := split(req.Topics, func(t *wire.DeleteTopicsRequestDeleteTopicState) bool {
+	names, deniedNames := splitAllowed(req.TopicNames, func(name *string) bool { return a.checkTopicAccess(c, auth.Delete, *name) })
+	topics, denied := splitAllowed(req.Topics, func(t *wire.DeleteTopicsRequestDeleteTopicState) bool {
 		name := ""
 		if t.Name != nil {
 			name = *t.Name
@@ -219,7 +219,7 @@ func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wir
 func authorizeDeleteRecords(
 	a *API, c *Call, req *wire.DeleteRecordsRequest,
 ) (*wire.DeleteRecordsResponse, func(*wire.DeleteRecordsResponse)) {
-	kept, denied := split(req.Topics, func(t *wire.DeleteRecordsRequestDeleteRecordsTopic) bool {
+	kept, denied := splitAllowed(req.Topics, func(t *wire.DeleteRecordsRequestDeleteRecordsTopic) bool {
 		return a.checkTopicAccess(c, auth.Delete, t.Name)
 	})
 	req.Topics = kept
@@ -239,7 +239,7 @@ func authorizeDeleteRecords(
 func authorizeCreatePartitions(
 	a *API, c *Call, req *wire.CreatePartitionsRequest,
 ) (*wire.CreatePartitionsResponse, func(*wire.CreatePartitionsResponse)) {
-	kept, denied := split(req.Topics, func(t *wire.CreatePartitionsRequestCreatePartitionsTopic) bool {
+	kept, denied := splitAllowed(req.Topics, func(t *wire.CreatePartitionsRequestCreatePartitionsTopic) bool {
 		return a.checkTopicAccess(c, auth.Alter, t.Name)
 	})
 	req.Topics = kept
@@ -255,7 +255,7 @@ func authorizeCreatePartitions(
 func authorizeDescribeProducers(
 	a *API, c *Call, req *wire.DescribeProducersRequest,
 ) (*wire.DescribeProducersResponse, func(*wire.DescribeProducersResponse)) {
-	kept, denied := split(req.Topics, func(t *wire.DescribeProducersRequestTopicRequest) bool {
+	kept, denied := splitAllowed(req.Topics, func(t *wire.DescribeProducersRequestTopicRequest) bool {
 		return a.checkTopicAccess(c, auth.Read, t.Name)
 	})
 	req.Topics = kept

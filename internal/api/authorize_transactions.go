@@ -107,7 +107,7 @@ func authorizeTxnOffsetCommit(
 	if code == wire.None {
 		code = wire.TopicAuthorizationFailed
 	}
-	kept, denied := split(req.Topics, func(t *wire.TxnOffsetCommitRequestTopic) bool {
+	kept, denied := splitAllowed(req.Topics, func(t *wire.TxnOffsetCommitRequestTopic) bool {
 		name := nameOf(c.Image, t.Name, t.TopicId)
 		return whole == wire.None && (name == "" || a.checkTopicAccess(c, auth.Read, name))
 	})
@@ -132,12 +132,12 @@ func authorizeTxnOffsetCommit(
 func authorizeDescribeTransactions(
 	a *API, c *Call, req *wire.DescribeTransactionsRequest,
 ) (*wire.DescribeTransactionsResponse, func(*wire.DescribeTransactionsResponse)) {
-	kept, denied := split(req.TransactionalIds, func(id *string) bool { return a.checkTransactionAccess(c, auth.Describe, *id) })
+	kept, denied := splitAllowed(req.TransactionalIds, func(id *string) bool { return a.checkTransactionAccess(c, auth.Describe, *id) })
 	req.TransactionalIds = kept
 	return nil, func(resp *wire.DescribeTransactionsResponse) {
 		for i := range resp.TransactionStates {
 			s := &resp.TransactionStates[i]
-			s.Topics, _ = split(s.Topics, func(t *wire.DescribeTransactionsResponseTopicData) bool {
+			s.Topics, _ = splitAllowed(s.Topics, func(t *wire.DescribeTransactionsResponseTopicData) bool {
 				return a.isAllowed(c, auth.Describe, auth.Topic, t.Topic)
 			})
 		}
@@ -153,7 +153,7 @@ func authorizeListTransactions(
 	a *API, c *Call, _ *wire.ListTransactionsRequest,
 ) (*wire.ListTransactionsResponse, func(*wire.ListTransactionsResponse)) {
 	return nil, func(resp *wire.ListTransactionsResponse) {
-		resp.TransactionStates, _ = split(resp.TransactionStates, func(t *wire.ListTransactionsResponseTransactionState) bool {
+		resp.TransactionStates, _ = splitAllowed(resp.TransactionStates, func(t *wire.ListTransactionsResponseTransactionState) bool {
 			return a.isAllowed(c, auth.Describe, auth.TransactionalID, t.TransactionalId)
 		})
 	}

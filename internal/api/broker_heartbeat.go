@@ -42,7 +42,7 @@ type heartbeatConns struct {
 
 // record records the connection of a heartbeat.
 func (h *heartbeatConns) record(conn *server.Conn, p brokerIncarnation) {
-	state(conn).heartbeatSource = &p
+	stateOf(conn).heartbeatSource = &p
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.conns == nil {
@@ -53,7 +53,7 @@ func (h *heartbeatConns) record(conn *server.Conn, p brokerIncarnation) {
 
 // lost returns the broker process whose last heartbeat arrived on the closed connection.
 func (h *heartbeatConns) lost(conn *server.Conn) (brokerIncarnation, bool) {
-	p := state(conn).heartbeatSource
+	p := stateOf(conn).heartbeatSource
 	if p == nil {
 		return brokerIncarnation{}, false
 	}

@@ -45,7 +45,7 @@ func (a *API) elementLimit(c *Call) int {
 
 // fromNode reports whether a request is sent between nodes, so that clients must not be able to delay it.
 func (a *API) fromNode(c *Call) bool {
-	node := state(c.Conn).softwareName == wire.NodeSoftwareName || a.listenerKind(c.Conn.Listener()) == wire.ControllerListener
+	node := stateOf(c.Conn).softwareName == wire.NodeSoftwareName || a.listenerKind(c.Conn.Listener()) == wire.ControllerListener
 	return node && c.forwarded == nil && a.isAllowed(c, auth.ClusterAction, auth.Cluster, auth.ClusterName)
 }
 

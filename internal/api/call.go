@@ -22,14 +22,14 @@ type Call struct {
 	forwarded *forwarded
 	// asBroker is true while the broker sends a request to the controller on its own behalf instead of the client's.
 	asBroker bool
-	// unreachable, if not nil, is the reason why the request cannot be passed to the active controller.
-	unreachable error
+	// controllerErr, if not nil, is the reason why the request cannot be passed to the active controller.
+	controllerErr error
 
 	// row is the API being served. waited is the time that the handler spent waiting instead of processing.
 	row    *served
 	waited time.Duration
 	// errors counts the error codes in the response.
-	errors errorTally
+	errors errorCounts
 
 	reader wire.Reader
 	// reserved is the request's share of API.budget, and logged is the number of its denials.
@@ -70,8 +70,8 @@ func (c *Call) ClientID() string {
 	return *c.Header.ClientID
 }
 
-// waits adds the time since begin to the request's remote time.
-func (c *Call) waits(begin time.Time) { c.waited += time.Since(begin) }
+// addRemoteTime adds the time since begin to the request's remote time.
+func (c *Call) addRemoteTime(begin time.Time) { c.waited += time.Since(begin) }
 
 // Host returns the client's address as Kafka's tools print it and its coordinators store it:
 // "/127.0.0.1".
@@ -96,4 +96,4 @@ type connState struct {
 	prepared        preparedProduce
 }
 
-func state(c *server.Conn) *connState { return c.State.(*connState) }
+func stateOf(c *server.Conn) *connState { return c.State.(*connState) }

@@ -43,14 +43,14 @@ func (e *errorFields) nest(field int, slice bool, t reflect.Type) {
 	}
 }
 
-// errorTally counts the error codes of a response like Kafka's RequestMetrics, which counts every error code in a
+// errorCounts counts the error codes of a response like Kafka's RequestMetrics, which counts every error code in a
 // response separately.
-type errorTally struct {
+type errorCounts struct {
 	none   int64
 	others map[wire.ErrorCode]int64 // nil while there are no errors
 }
 
-func (t *errorTally) add(code wire.ErrorCode) {
+func (t *errorCounts) add(code wire.ErrorCode) {
 	if code == wire.None {
 		t.none++
 		return
@@ -81,7 +81,7 @@ func (e *errorFields) each(v reflect.Value, fn func(code *wire.ErrorCode)) {
 
 // countErrors adds a tally to the metrics of an API. A response without error codes counts as
 // NONE.
-func (s *served) countErrors(t *errorTally) {
+func (s *served) countErrors(t *errorCounts) {
 	if t.none == 0 && len(t.others) == 0 {
 		t.none = 1
 	}

@@ -17,7 +17,7 @@ func TestResponseErrorsAreCounted(t *testing.T) {
 		}},
 	}}
 	fields := errorFieldsOf(reflect.TypeFor[wire.ListOffsetsResponse]())
-	var tally errorTally
+	var tally errorCounts
 	fields.each(reflect.ValueOf(listed).Elem(), func(code *wire.ErrorCode) { tally.add(*code) })
 	if tally.none != 1 || tally.others[wire.OffsetOutOfRange] != 2 || tally.others[wire.InvalidRequest] != 1 {
 		t.Errorf("%+v", tally)

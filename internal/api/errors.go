@@ -44,7 +44,7 @@ var logErrors = []struct {
 	{replica.ErrOutOfOrderSequence, wire.OutOfOrderSequenceNumber},
 	{replica.ErrInvalidTxnState, wire.InvalidTxnState},
 	{replica.ErrCoordinatorFenced, wire.TransactionCoordinatorFenced},
-	{replica.ErrUnguarded, wire.NotEnoughReplicas},           // the transaction ended or the leader changed in the meantime
+	{replica.ErrUnverifiedTxn, wire.NotEnoughReplicas},       // the transaction ended or the leader changed in the meantime
 	{replica.ErrTooManyTransactions, wire.NotEnoughReplicas}, // retriable once other transactions end
 	{replica.ErrStorage, wire.KafkaStorageError},
 	{replica.ErrLogCorrupt, wire.CorruptMessage},

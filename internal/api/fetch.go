@@ -98,7 +98,7 @@ func fetchErrorCode(version int16, err error) wire.ErrorCode {
 
 // countErrors counts the codes of the response.
 func (f *fetchCall) countErrors(c *Call) {
-	var tally errorTally
+	var tally errorCounts
 	if f.resp.ErrorCode != wire.None || len(f.resp.Responses) == 0 {
 		tally.add(f.resp.ErrorCode)
 	}

@@ -33,7 +33,7 @@ func (a *API) forwardRequest(r *served, c *Call, frame []byte, begin int, out *s
 		return fmt.Errorf("the active controller does not support version %d of API key %d: %w", c.Version, r.key, err)
 	}
 	// Only the handler knows the structure of an error response.
-	c.unreachable = err
+	c.controllerErr = err
 	return r.serve(a, c, &c.reader, out)
 }
 

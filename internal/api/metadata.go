@@ -126,7 +126,7 @@ func (a *API) metadataBrokers(c *Call) []wire.MetadataResponseBroker {
 // coordinator disappears from the list (confluentinc/librdkafka#5511), and brolga fences a dead broker almost
 // immediately.
 func (a *API) listsFenced(c *Call, b *metadata.Broker) bool {
-	name := state(c.Conn).softwareName
+	name := stateOf(c.Conn).softwareName
 	return (name == "librdkafka" || strings.HasPrefix(name, "confluent-kafka-")) &&
 		time.Now().UnixMilli()-b.FencedMs < int64(a.Config().Static.Int("broker.session.timeout.ms"))
 }

@@ -25,7 +25,7 @@ type metadataRepeat struct {
 	listener          string
 	version           int16
 	request, response []byte
-	errors            errorTally
+	errors            errorCounts
 }
 
 // Size limits of cached responses. Smaller ones are cheap to encode, and larger responses or requests take too much

@@ -20,8 +20,8 @@ const (
 
 // controller returns the controller that handles this request.
 func (a *API) controller(c *Call) *controller.Controller {
-	if c.unreachable != nil {
-		return controller.Rejecting(c.unreachable)
+	if c.controllerErr != nil {
+		return controller.Rejecting(c.controllerErr)
 	}
 	return a.Controller
 }

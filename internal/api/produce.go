@@ -41,11 +41,11 @@ type produceRun struct {
 
 	mayWrite, mayTransact writeDecision // cached decisions, based on the run's image
 
-	begin     time.Time
-	localTime time.Duration // time until the responses could be sent
-	tally     errorTally    // error codes of the partitions; a pending one is counted with its result at staging
-	count     int64         // number of requests, all of the same version
-	version   int16
+	begin       time.Time
+	localTime   time.Duration // time until the responses could be sent
+	errorCounts errorCounts   // error codes of the partitions; a pending one is counted with its result at staging
+	count       int64         // number of requests, all of the same version
+	version     int16
 }
 
 // stagedPart is a staged batch whose response is written but not yet valid.
@@ -113,7 +113,7 @@ func (r *produceRun) Stage(frame []byte) error {
 		return server.ErrNotReady
 	}
 	defer r.clearPrepared()
-	r.noteClient()
+	r.recordClient()
 	r.count, r.version = r.count+1, q.version
 	if q.acks == acksNone {
 		return r.stageWithoutResponse()
@@ -133,9 +133,9 @@ func (r *produceRun) Stage(frame []byte) error {
 	return nil
 }
 
-// noteClient remembers the client ID.
-func (r *produceRun) noteClient() {
-	st, id := state(r.conn), r.req.clientID
+// recordClient remembers the client ID.
+func (r *produceRun) recordClient() {
+	st, id := stateOf(r.conn), r.req.clientID
 	switch {
 	case id == nil:
 		st.clientID = nil
@@ -169,7 +169,7 @@ func (r *produceRun) stageWithoutResponse() error {
 				failed = err
 				continue
 			}
-			r.noteStaged(part, len(r.req.parts[t.first+j].records), -1, 0)
+			r.recordStaged(part, len(r.req.parts[t.first+j].records), -1, 0)
 		}
 	}
 	return failed
@@ -180,16 +180,16 @@ func (r *produceRun) stageWithResponse(b []byte, t *produceTopic, j, responseInd
 	p := &r.req.parts[t.first+j]
 	part, err := r.stagePart(t, j)
 	if err != nil {
-		r.tally.add(produceErrorCode(r.req.version, err))
+		r.errorCounts.add(produceErrorCode(r.req.version, err))
 		return r.appendRejected(b, t, p.index, err)
 	}
-	r.noteStaged(part, len(p.records), responseIndex, len(b)+4)
+	r.recordStaged(part, len(p.records), responseIndex, len(b)+4)
 	return r.appendStaged(b, p.index, &r.at)
 }
 
-// noteStaged records a newly staged batch of size bytes and marks its log as needing a commit. errorAt is the position
+// recordStaged records a newly staged batch of size bytes and marks its log as needing a commit. errorAt is the position
 // of its error code in the responses.
-func (r *produceRun) noteStaged(part *replica.Partition, size, responseIndex, errorAt int) {
+func (r *produceRun) recordStaged(part *replica.Partition, size, responseIndex, errorAt int) {
 	n := len(r.dirty)
 	if n == 0 || r.dirty[n-1].part != part {
 		// The same partition may occur again later in the run. Committing it twice is cheaper than
@@ -225,12 +225,12 @@ func (r *produceRun) Commit() error {
 			}
 		case err != nil:
 			code := produceErrorCode(s.version, err)
-			r.tally.add(code)
+			r.errorCounts.add(code)
 			r.rewriteAsError(s, code)
 		case s.acks == acksAll:
-			r.tally.add(r.completeOrWait(s))
+			r.errorCounts.add(r.completeOrWait(s))
 		default:
-			r.tally.none++
+			r.errorCounts.none++
 		}
 	}
 	r.localTime = time.Since(r.begin)
@@ -266,10 +266,10 @@ func (r *produceRun) recycle() {
 	a := r.api
 	if r.count > 0 {
 		a.produceRow.count(a.Metrics, r.version, r.localTime, 0, r.count)
-		a.produceRow.countErrors(&r.tally)
+		a.produceRow.countErrors(&r.errorCounts)
 		a.produceRow.api.Total.ObserveN(time.Since(r.begin), r.count)
 		a.produceRow.api.Send.ObserveN(time.Since(r.begin)-r.localTime, r.count)
-		r.count, r.tally = 0, errorTally{}
+		r.count, r.errorCounts = 0, errorCounts{}
 	}
 	clear(r.req.topics)
 	clear(r.req.parts)

@@ -30,7 +30,7 @@ type rejectedPart struct {
 
 // prepared reports whether the request can be staged.
 func (r *produceRun) prepared() bool {
-	st := state(r.conn)
+	st := stateOf(r.conn)
 	if st.prepared.done {
 		return true
 	}
@@ -40,7 +40,7 @@ func (r *produceRun) prepared() bool {
 // clearPrepared discards the result of Prepare once its request has been staged.
 func (r *produceRun) clearPrepared() {
 	if r.req.transactional != nil {
-		state(r.conn).prepared = preparedProduce{}
+		stateOf(r.conn).prepared = preparedProduce{}
 	}
 }
 
@@ -54,7 +54,7 @@ func (a *API) verificationEnabled() bool {
 // transactional sets the options for a transactional batch, or returns why the transaction
 // does not accept it.
 func (r *produceRun) transactional(part *replica.Partition, records []byte, o *replica.StageOptions) error {
-	for _, rejected := range state(r.conn).prepared.rejected {
+	for _, rejected := range stateOf(r.conn).prepared.rejected {
 		if rejected.part == part {
 			if rejected.code == wire.NotEnoughReplicas {
 				part.RecordRejected(records, o.NowMs)
@@ -115,7 +115,7 @@ func (a *API) Prepare(c *server.Conn, frame []byte) {
 			a.verify(q, producer, some, &p)
 		}
 	}
-	state(c).prepared = p
+	stateOf(c).prepared = p
 }
 
 // verify checks with the coordinator the partitions in which a producer starts its transaction.

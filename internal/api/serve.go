@@ -54,7 +54,7 @@ func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error
 	if err := c.Header.Decode(&c.reader); err != nil {
 		return err
 	}
-	state(conn).clientID = c.Header.ClientID
+	stateOf(conn).clientID = c.Header.ClientID
 	c.Version = c.Header.APIVersion
 	r, err := a.rowFor(c)
 	if err != nil {
@@ -84,8 +84,8 @@ func (a *API) newCall(conn *server.Conn, frame []byte) *Call {
 	if c == nil {
 		c = &Call{}
 	}
-	c.Conn, c.NowMs, c.forwarded, c.unreachable, c.asBroker = conn, conn.NowMs(), nil, nil, false
-	c.Header.ClientID, c.logged = state(conn).clientID, 0
+	c.Conn, c.NowMs, c.forwarded, c.controllerErr, c.asBroker = conn, conn.NowMs(), nil, nil, false
+	c.Header.ClientID, c.logged = stateOf(conn).clientID, 0
 	c.reader.Reset(frame)
 	return c
 }

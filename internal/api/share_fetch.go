@@ -45,8 +45,8 @@ func shareFetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	return nil
 }
 
-func countShareErrors(code wire.ErrorCode) *errorTally {
-	var tally errorTally
+func countShareErrors(code wire.ErrorCode) *errorCounts {
+	var tally errorCounts
 	tally.add(code)
 	return &tally
 }
@@ -69,7 +69,7 @@ func (a *API) checkShare(c *Call, group, member *string) wire.ErrorCode {
 
 func (a *API) fillShareFetch(c *Call, resp *wire.ShareFetchResponse, got *share.Fetch) {
 	resp.AcquisitionLockTimeoutMs = got.LockMs
-	var tally errorTally
+	var tally errorCounts
 	var hints []int32
 	// The files are sent in the order of the parts, so the partitions of a topic must be adjacent.
 	slices.SortStableFunc(got.Parts, func(x, y share.FetchedPart) int { return bytes.Compare(x.Topic[:], y.Topic[:]) })

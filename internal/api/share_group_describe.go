@@ -38,7 +38,7 @@ func noShareGroup(id string, code wire.ErrorCode, message *string) wire.ShareGro
 func authorizeShareGroupDescribe(
 	a *API, c *Call, req *wire.ShareGroupDescribeRequest,
 ) (*wire.ShareGroupDescribeResponse, func(*wire.ShareGroupDescribeResponse)) {
-	kept, denied := split(req.GroupIds, func(g *string) bool { return a.checkAccess(c, auth.Describe, auth.Group, *g) })
+	kept, denied := splitAllowed(req.GroupIds, func(g *string) bool { return a.checkAccess(c, auth.Describe, auth.Group, *g) })
 	req.GroupIds = kept
 	hidden := func(t wire.ShareGroupDescribeResponseTopicPartitions) bool {
 		return !a.isAllowed(c, auth.Describe, auth.Topic, t.TopicName)

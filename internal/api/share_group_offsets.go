@@ -28,14 +28,14 @@ func noShareOffsets(group string, code wire.ErrorCode) wire.DescribeShareGroupOf
 func authorizeDescribeShareGroupOffsets(
 	a *API, c *Call, req *wire.DescribeShareGroupOffsetsRequest,
 ) (*wire.DescribeShareGroupOffsetsResponse, func(*wire.DescribeShareGroupOffsetsResponse)) {
-	kept, denied := split(req.Groups, func(g *wire.DescribeShareGroupOffsetsRequestGroup) bool {
+	kept, denied := splitAllowed(req.Groups, func(g *wire.DescribeShareGroupOffsetsRequestGroup) bool {
 		return a.checkAccess(c, auth.Describe, auth.Group, g.GroupId)
 	})
 	req.Groups = kept
 	hidden := make([][]wire.DescribeShareGroupOffsetsRequestTopic, len(kept))
 	for i := range kept {
 		if g := &kept[i]; g.Topics != nil {
-			g.Topics, hidden[i] = split(g.Topics, func(t *wire.DescribeShareGroupOffsetsRequestTopic) bool {
+			g.Topics, hidden[i] = splitAllowed(g.Topics, func(t *wire.DescribeShareGroupOffsetsRequestTopic) bool {
 				return a.checkTopicAccess(c, auth.Describe, t.TopicName)
 			})
 		}
@@ -46,7 +46,7 @@ func authorizeDescribeShareGroupOffsets(
 			if g.ErrorCode != wire.None {
 				continue // as in Kafka, a group-level error has no topic results
 			}
-			g.Topics, _ = split(g.Topics, func(t *wire.DescribeShareGroupOffsetsResponseTopic) bool {
+			g.Topics, _ = splitAllowed(g.Topics, func(t *wire.DescribeShareGroupOffsetsResponseTopic) bool {
 				return a.isAllowed(c, auth.Describe, auth.Topic, t.TopicName)
 			})
 			for _, t := range hidden[i] {
@@ -84,7 +84,7 @@ func authorizeAlterShareGroupOffsets(
 		message := wire.GroupAuthorizationFailed.Error()
 		return &wire.AlterShareGroupOffsetsResponse{ErrorCode: wire.GroupAuthorizationFailed, ErrorMessage: &message}, nil
 	}
-	kept, denied := split(req.Topics, func(t *wire.AlterShareGroupOffsetsRequestTopic) bool {
+	kept, denied := splitAllowed(req.Topics, func(t *wire.AlterShareGroupOffsetsRequestTopic) bool {
 		return a.checkTopicAccess(c, auth.Read, t.TopicName)
 	})
 	req.Topics = kept
@@ -120,7 +120,7 @@ func authorizeDeleteShareGroupOffsets(
 		message := wire.GroupAuthorizationFailed.Error()
 		return &wire.DeleteShareGroupOffsetsResponse{ErrorCode: wire.GroupAuthorizationFailed, ErrorMessage: &message}, nil
 	}
-	kept, denied := split(req.Topics, func(t *wire.DeleteShareGroupOffsetsRequestTopic) bool {
+	kept, denied := splitAllowed(req.Topics, func(t *wire.DeleteShareGroupOffsetsRequestTopic) bool {
 		return a.checkTopicAccess(c, auth.Read, t.TopicName)
 	})
 	req.Topics = kept

@@ -7,7 +7,7 @@ import (
 
 // clientConn returns the sequence number of the client's connection, for the coordinator. In the old transaction
 // protocol, epochs do not distinguish consecutive transactions, but a later connection has a higher number.
-func clientConn(c *Call) uint64 { return state(c.Conn).number }
+func clientConn(c *Call) uint64 { return stateOf(c.Conn).number }
 
 // partitionsToAdd converts the topics of a request and returns which of their partitions do not
 // exist, in the same order.

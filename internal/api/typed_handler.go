@@ -34,7 +34,7 @@ func typed[PQ request[Q], PR response[R], Q, R any](method func(*API, *Call, PQ)
 			return server.ErrClose
 		}
 		fields := errorFields()
-		c.errors = errorTally{}
+		c.errors = errorCounts{}
 		fields.each(reflect.ValueOf(resp).Elem(), func(code *wire.ErrorCode) {
 			if known := downgrades.forVersion(c.Version, *code); known != *code {
 				*code = known

@@ -18,15 +18,15 @@ const markersWait = 500 * time.Millisecond
 //
 // The coordinator sends it to the leaders of a transaction's partitions to commit or abort the transaction.
 func (a *API) writeTxnMarkers(c *Call, req *wire.WriteTxnMarkersRequest) *wire.WriteTxnMarkersResponse {
-	if !a.markerConns.newest(c.ClientID(), state(c.Conn).number) {
+	if !a.markerConns.newest(c.ClientID(), stateOf(c.Conn).number) {
 		return nil
 	}
 	return a.WriteTxnMarkers(c.NowMs, req)
 }
 
-// newestConns holds the newest connection of each coordinator. An abandoned one may still
+// latestCoordinatorConns holds the newest connection of each coordinator. An abandoned one may still
 // deliver a marker, which would end the next transaction.
-type newestConns struct {
+type latestCoordinatorConns struct {
 	mu     sync.Mutex
 	number map[string]uint64
 }
@@ -34,7 +34,7 @@ type newestConns struct {
 // maxCoordinators limits the number of tracked client IDs.
 const maxCoordinators = 10_000
 
-func (n *newestConns) newest(name string, number uint64) bool {
+func (n *latestCoordinatorConns) newest(name string, number uint64) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if number < n.number[name] {
@@ -47,8 +47,8 @@ func (n *newestConns) newest(name string, number uint64) bool {
 	return true
 }
 
-// markerWaits collects the results of markers. It implements replica.Completer.
-type markerWaits chan markerDone
+// markerResults collects the results of markers. It implements replica.Completer.
+type markerResults chan markerDone
 
 type markerDone struct {
 	ticket uint64
@@ -56,7 +56,7 @@ type markerDone struct {
 }
 
 // Complete implements replica.Completer.
-func (w markerWaits) Complete(ticket uint64, code int16) {
+func (w markerResults) Complete(ticket uint64, code int16) {
 	w <- markerDone{ticket, wire.ErrorCode(code)}
 }
 
@@ -71,7 +71,7 @@ func (a *API) WriteTxnMarkers(nowMs int64, req *wire.WriteTxnMarkersRequest) *wi
 			count += len(req.Markers[i].Topics[j].PartitionIndexes)
 		}
 	}
-	waits := make(markerWaits, count)
+	waits := make(markerResults, count)
 	for i := range req.Markers {
 		m, out := &req.Markers[i], &resp.Markers[i]
 		out.ProducerId = m.ProducerId
@@ -102,7 +102,7 @@ func (a *API) WriteTxnMarkers(nowMs int64, req *wire.WriteTxnMarkersRequest) *wi
 
 // writeMarker writes one marker and reports the result to waits.
 func (a *API) writeMarker(
-	m *wire.WriteTxnMarkersRequestWritableTxnMarker, topic string, number int32, nowMs int64, waits markerWaits, ticket uint64,
+	m *wire.WriteTxnMarkersRequestWritableTxnMarker, topic string, number int32, nowMs int64, waits markerResults, ticket uint64,
 ) {
 	bumped := m.TransactionVersion >= 2
 	if topic == metadata.OffsetsTopic {

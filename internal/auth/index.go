@@ -17,7 +17,7 @@ type Index struct {
 type resources struct {
 	anyUser *node[patterns]        // for User:*
 	named   *node[*node[patterns]] // by the principal's name
-	hasACLs *node[counts]          // by the resource's name
+	hasACLs *node[aclCounts]       // by the resource's name
 }
 
 // patterns holds the literal and prefixed ACLs of one principal for one resource name.
@@ -30,8 +30,8 @@ func (p *patterns) at(t PatternType) *[]rule {
 	return &p.literal
 }
 
-// counts holds the numbers of literal and prefixed ACLs for one resource name, across all principals.
-type counts struct{ literal, prefixed int }
+// aclCounts holds the numbers of literal and prefixed ACLs for one resource name, across all principals.
+type aclCounts struct{ literal, prefixed int }
 
 // Len returns the number of ACLs.
 func (x *Index) Len() int { return x.count }
@@ -39,7 +39,7 @@ func (x *Index) Len() int { return x.count }
 // Decide looks up a request. If any DENY applies, the request is denied; otherwise an ALLOW
 // is needed. It does not allocate.
 func (x *Index) Decide(q *Request) Decision {
-	if !known(q.Resource) {
+	if !isKnownResourceType(q.Resource) {
 		return Decision{NoACLs: true}
 	}
 	r := &x.types[q.Resource]
@@ -78,7 +78,7 @@ func decide(names *node[patterns], q *Request, pattern PatternType) *rule {
 	if names == nil {
 		return nil
 	}
-	return choose(search(names, q.Name, q, pattern), names.get(Wildcard).literal, q)
+	return decidingRule(search(names, q.Name, q, pattern), names.get(Wildcard).literal, q)
 }
 
 // search examines the ACLs for a name and for all its prefixes, longest first.
@@ -90,14 +90,14 @@ func search(n *node[patterns], name string, q *Request, pattern PatternType) (by
 	case name != "":
 		by = search(n.next(name[0]), name[1:], q, pattern)
 	case pattern == Literal:
-		by = choose(nil, n.value.literal, q)
+		by = decidingRule(nil, n.value.literal, q)
 	}
-	return choose(by, n.value.prefixed, q)
+	return decidingRule(by, n.value.prefixed, q)
 }
 
-// choose returns the deciding rule among by, which was found earlier and may be nil, and others. The first applicable
+// decidingRule returns the deciding rule among by, which was found earlier and may be nil, and others. The first applicable
 // rule wins, except that a DENY overrides an ALLOW.
-func choose(by *rule, others []rule, q *Request) *rule {
+func decidingRule(by *rule, others []rule, q *Request) *rule {
 	for i := range others {
 		if by != nil && by.permission == Deny {
 			break
@@ -110,7 +110,7 @@ func choose(by *rule, others []rule, q *Request) *rule {
 }
 
 // hasACLs reports whether any principal has an ACL that matches a name.
-func hasACLs(names *node[counts], name string) bool {
+func hasACLs(names *node[aclCounts], name string) bool {
 	for n, rest := names, name; n != nil && strings.HasPrefix(rest, n.label); {
 		rest = rest[len(n.label):]
 		if n.value.prefixed > 0 || rest == "" && n.value.literal > 0 {
@@ -129,7 +129,8 @@ func hasACLs(names *node[counts], name string) bool {
 func (x *Index) AnyAllowed(q Request) bool {
 	r := &x.types[q.Resource]
 	userRules := r.named.get(q.Principal.Name)
-	if by := precedence(choose(nil, r.anyUser.get(Wildcard).literal, &q), choose(nil, userRules.get(Wildcard).literal, &q)); by != nil {
+	if by := precedence(decidingRule(nil, r.anyUser.get(Wildcard).literal, &q),
+		decidingRule(nil, userRules.get(Wildcard).literal, &q)); by != nil {
 		return by.permission == Allow
 	}
 	return r.anyAllowed(r.anyUser, &q) || r.anyAllowed(userRules, &q)
@@ -141,7 +142,7 @@ func (r *resources) anyAllowed(n *node[patterns], q *Request) bool {
 		return false
 	}
 	for _, pattern := range [...]PatternType{Literal, Prefixed} {
-		if by := choose(nil, *n.value.at(pattern), q); by != nil && by.permission == Allow {
+		if by := decidingRule(nil, *n.value.at(pattern), q); by != nil && by.permission == Allow {
 			q.Name = by.acl.ResourceName
 			if r.decide(q, pattern).permission == Allow {
 				return true
@@ -153,15 +154,15 @@ func (r *resources) anyAllowed(n *node[patterns], q *Request) bool {
 
 // Has reports whether the index contains an ACL.
 func (x *Index) Has(a ACL) bool {
-	if !known(a.ResourceType) {
+	if !isKnownResourceType(a.ResourceType) {
 		return false
 	}
 	p := x.types[a.ResourceType].of(a.Principal).get(a.ResourceName)
 	return slices.ContainsFunc(*p.at(a.PatternType), func(r rule) bool { return *r.acl == a })
 }
 
-// known reports whether this release supports a resource type. Later releases may store others.
-func known(t ResourceType) bool { return t >= 0 && t < resourceTypes }
+// isKnownResourceType reports whether this release supports a resource type. Later releases may store others.
+func isKnownResourceType(t ResourceType) bool { return t >= 0 && t < resourceTypes }
 
 // Change returns an index with some ACLs removed and others added. Its cost does not depend on the size of the index.
 func (x *Index) Change(remove, add []ACL) *Index {
@@ -182,7 +183,7 @@ func (x *Index) Change(remove, add []ACL) *Index {
 
 // change replaces the rules that have the resource and the principal of an ACL.
 func (x *Index) change(a *ACL, edit func([]rule) []rule) {
-	if !known(a.ResourceType) {
+	if !isKnownResourceType(a.ResourceType) {
 		return
 	}
 	r := &x.types[a.ResourceType]
@@ -204,7 +205,7 @@ func (x *Index) change(a *ACL, edit func([]rule) []rule) {
 	} else {
 		c.literal += more
 	}
-	r.hasACLs = r.hasACLs.with(a.ResourceName, c, c != counts{})
+	r.hasACLs = r.hasACLs.with(a.ResourceName, c, c != aclCounts{})
 	x.count += more
 }
 

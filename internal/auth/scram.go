@@ -112,12 +112,12 @@ func (s *UnknownUsers) credential(mechanism, user string) ScramCredential {
 			model = s.Salts[i]
 		}
 	}
-	c.Salt = saltLike(model, seed)
+	c.Salt = fakeSalt(model, seed)
 	return c
 }
 
-// saltLike expands seed to a salt with the length and alphabet of model. Java's tools write a 130-bit number in base 36.
-func saltLike(model, seed []byte) []byte {
+// fakeSalt expands seed to a salt with the length and alphabet of model. Java's tools write a 130-bit number in base 36.
+func fakeSalt(model, seed []byte) []byte {
 	const digits, longest = "0123456789abcdefghijklmnopqrstuvwxyz", 26
 	salt := sha3.SumSHAKE256(fmt.Append(nil, seed, len(model)), len(model))
 	if len(model) == 0 || strings.Trim(string(model), digits) != "" {

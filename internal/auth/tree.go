@@ -19,8 +19,8 @@ type node[V any] struct {
 	hasValue bool // false for an interior node without a value
 }
 
-// place returns the number of children with a smaller edge.
-func (n *node[V]) place(edge byte) int {
+// childIndex returns the number of children with a smaller edge.
+func (n *node[V]) childIndex(edge byte) int {
 	i := bits.OnesCount64(n.edges[edge/64] & (1<<(edge%64) - 1))
 	for _, word := range n.edges[:edge/64] {
 		i += bits.OnesCount64(word)
@@ -35,7 +35,7 @@ func (n *node[V]) next(edge byte) *node[V] {
 	if !n.has(edge) {
 		return nil
 	}
-	return n.children[n.place(edge)]
+	return n.children[n.childIndex(edge)]
 }
 
 // get returns the value of key, or the zero value.
@@ -90,7 +90,7 @@ func (n *node[V]) with(key string, value V, holds bool) *node[V] {
 
 // setChild replaces a child, or removes it if it is nil. The node must not be in use yet.
 func (n *node[V]) setChild(edge byte, child *node[V]) {
-	at := n.place(edge)
+	at := n.childIndex(edge)
 	after := at
 	if n.has(edge) {
 		after++

@@ -104,7 +104,7 @@ func (l *Log) replaceGroup(group []source, s *segment, purged int64) error {
 	if purged > 0 {
 		l.purgeVersion.Add(1)
 		defer l.purgeVersion.Add(1)
-		l.notePurgedLocked(purged)
+		l.recordPurgedLocked(purged)
 	}
 	l.segments.Store(&list)
 	for _, g := range group {

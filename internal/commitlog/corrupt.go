@@ -32,19 +32,19 @@ func (l *Log) MarkCorrupt(err error) (first bool) {
 		return false
 	}
 	// The file is only a hint for RecheckCorrupt. Without it, scrubbing or a read finds the batch again.
-	_ = vfs.WriteFile(l.env.FS, l.path(e.seg.base, "."+strconv.FormatInt(e.Position, 10)+hintSuffix), nil)
+	_ = vfs.WriteFile(l.env.FS, l.path(e.seg.base, "."+strconv.FormatInt(e.Position, 10)+corruptMarkerSuffix), nil)
 	return true
 }
 
-// hintSuffix is the suffix of an empty file, "<segment base>.<position>.corrupt", that records the location of a
+// corruptMarkerSuffix is the suffix of an empty file, "<segment base>.<position>.corrupt", that records the location of a
 // corrupt batch across restarts.
-const hintSuffix = ".corrupt"
+const corruptMarkerSuffix = ".corrupt"
 
 // RecheckCorrupt verifies the batches that were marked corrupt before the last restart. It returns ErrCorrupt for the
 // first one that is still corrupt and removes the hints before it. It does no I/O if there are no hints or the log is
 // not loaded.
 func (l *Log) RecheckCorrupt() error {
-	if !l.loaded.Load() || !l.anyHint.Swap(false) {
+	if !l.loaded.Load() || !l.anyCorruptMarker.Swap(false) {
 		return nil
 	}
 	entries, err := l.readDir()
@@ -54,7 +54,7 @@ func (l *Log) RecheckCorrupt() error {
 	list := l.segmentList()
 	for _, e := range entries {
 		base, suffix, _ := parseOffsetName(e.Name())
-		position, ok := strings.CutSuffix(suffix, hintSuffix)
+		position, ok := strings.CutSuffix(suffix, corruptMarkerSuffix)
 		if !ok {
 			continue
 		}
@@ -74,7 +74,7 @@ func (l *Log) RecheckCorrupt() error {
 // checkBatchAt verifies the batch in s that contains position pos, if any. The segment may have been rewritten since
 // pos was recorded, so the batch is located by scanning from the start.
 func (l *Log) checkBatchAt(s *segment, pos int64) error {
-	v := view{l: l, s: s, size: s.size.Load(), bound: noTruncation}
+	v := segmentView{l: l, s: s, size: s.size.Load(), bound: noTruncation}
 	if pos < 0 || pos >= v.size {
 		return nil
 	}
@@ -120,7 +120,7 @@ func (l *Log) VerifySlice(s *Slice) error {
 	if s.n == 0 {
 		return nil
 	}
-	v := view{l: l, s: s.seg, size: s.pos + int64(s.n), bound: noTruncation}
+	v := segmentView{l: l, s: s.seg, size: s.pos + int64(s.n), bound: noTruncation}
 	_, _, err := v.intactPrefix(s.h.f, s.pos, s.FirstOffset, int64(s.n))
 	if s.truncated() {
 		return nil // sending a truncated slice fails anyway
@@ -133,7 +133,7 @@ var verifyBuffers = sync.Pool{New: func() any { return new(verification) }}
 // intactPrefix verifies the batches from position pos, which is expected to hold offset. It checks at least one batch,
 // and further ones within maxBytes, verifyBytes and the view's bound. It returns the position and offset after the last
 // intact batch, and ErrCorrupt if a corrupt batch follows.
-func (v *view) intactPrefix(r io.ReaderAt, pos, offset, maxBytes int64) (to, next int64, err error) {
+func (v *segmentView) intactPrefix(r io.ReaderAt, pos, offset, maxBytes int64) (to, next int64, err error) {
 	buf := verifyBuffers.Get().(*verification)
 	defer verifyBuffers.Put(buf)
 	limit := min(maxBytes, verifyBytes)

@@ -195,8 +195,8 @@ func parseEpochs(b []byte) ([]epochEntry, error) {
 	return entries, nil
 }
 
-// noteEpochLocked updates the cache for an appended batch.
-func (l *Log) noteEpochLocked(h *batch.Header) {
+// recordEpochLocked updates the cache for an appended batch.
+func (l *Log) recordEpochLocked(h *batch.Header) {
 	if last, ok := l.epochs.latest(); !ok || h.PartitionLeaderEpoch > last {
 		l.epochs.assign(h.PartitionLeaderEpoch, h.BaseOffset)
 	}

@@ -124,7 +124,7 @@ func (l *Log) checkFetchedLocked(b []byte, gapsFrom int64) (int, error) {
 			if next < gapsFrom {
 				return 0, fmt.Errorf("offsets %d to %d: %w", next, h.LastOffset(), ErrGap)
 			}
-			l.notePurgedLocked(h.NextOffset()) // the leader may have purged the missing offsets
+			l.recordPurgedLocked(h.NextOffset()) // the leader may have purged the missing offsets
 		}
 		next, epoch = h.NextOffset(), max(epoch, h.PartitionLeaderEpoch)
 		at += h.Size()

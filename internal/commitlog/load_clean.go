@@ -76,7 +76,7 @@ func (l *Log) publishLoadedFromLocked(start, end, recoveryPoint int64) {
 	l.start.Store(start)
 	l.epochs.truncateStart(start)
 	l.next = end
-	l.notePurgedLocked(end)
+	l.recordPurgedLocked(end)
 	l.recoveryPoint.Store(min(recoveryPoint, end))
 	l.publish(end, tail, size)
 }
@@ -105,7 +105,7 @@ func (l *Log) resetLocked(start int64) error {
 	}
 	l.epochs = epochCache{loaded: true, dirty: true, onDisk: true}
 	l.producers = newProducers(l.env.maxProducers())
-	l.noteTxnStateLocked()
+	l.updateTxnStateLocked()
 	if l.loaded.Load() {
 		l.opts.logStart = start
 	}

@@ -9,25 +9,25 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// hint records the offset and position at which a read ended.
-type hint struct {
+// readHint records the offset and position at which a read ended.
+type readHint struct {
 	seg    *segment
 	offset int64
 	pos    int64
 }
 
-// hintCount is the number of sequential readers tracked per log.
-const hintCount = 8
+// readHintCount is the number of sequential readers tracked per log.
+const readHintCount = 8
 
-// hints caches the positions where recent reads ended, because the next reads are likely to start there. The ring is
+// readHintCache caches the positions where recent reads ended, because the next reads are likely to start there. The ring is
 // allocated on the first read.
-type hints struct {
+type readHintCache struct {
 	mu   sync.Mutex
-	ring *[hintCount]hint
+	ring *[readHintCount]readHint
 	at   int
 }
 
-func (x *hints) find(s *segment, offset int64) (int64, bool) {
+func (x *readHintCache) find(s *segment, offset int64) (int64, bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.ring == nil {
@@ -42,11 +42,11 @@ func (x *hints) find(s *segment, offset int64) (int64, bool) {
 }
 
 // put replaces the hint from which the read started, or the oldest one.
-func (x *hints) put(s *segment, from, offset, pos int64) {
+func (x *readHintCache) put(s *segment, from, offset, pos int64) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.ring == nil {
-		x.ring = new([hintCount]hint)
+		x.ring = new([readHintCount]readHint)
 	}
 	i := x.at
 	for k := range x.ring {
@@ -56,12 +56,12 @@ func (x *hints) put(s *segment, from, offset, pos int64) {
 		}
 	}
 	if i == x.at {
-		x.at = (x.at + 1) % hintCount
+		x.at = (x.at + 1) % readHintCount
 	}
-	x.ring[i] = hint{seg: s, offset: offset, pos: pos}
+	x.ring[i] = readHint{seg: s, offset: offset, pos: pos}
 }
 
-func (x *hints) clear() {
+func (x *readHintCache) clear() {
 	x.mu.Lock()
 	x.ring = nil
 	x.mu.Unlock()

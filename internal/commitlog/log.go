@@ -33,23 +33,23 @@ type Log struct {
 	opts openState
 	cfg  atomic.Pointer[Config]
 
-	unused        atomic.Bool              // the log is unloaded and has no segments
-	listing       atomic.Pointer[Overview] // cached directory listing of an unloaded log
-	loaded        atomic.Bool              // the fields below are valid
-	start         atomic.Int64
-	end           atomic.Int64 // log end offset visible to readers
-	recoveryPoint atomic.Int64
-	fence         atomic.Int32 // lowest leader epoch that may append
-	segments      atomic.Pointer[[]*segment]
-	truncations   atomic.Int32 // number of truncations
-	truncatedTo   atomic.Int64 // lowest truncation offset since the last compaction, or noTruncation
-	readHints     hints
-	txnState      atomic.Int32
-	anyCorrupt    atomic.Bool   // MarkCorrupt has reported corruption
-	anyHint       atomic.Bool   // there may be files for RecheckCorrupt
-	anySalvaged   atomic.Bool   // there may be files for ReleaseSalvaged
-	purgeVersion  atomic.Uint32 // twice Purges.Version; odd while a purge is replacing segments
-	purgedTo      atomic.Int64  // Purges.End
+	unused           atomic.Bool              // the log is unloaded and has no segments
+	listing          atomic.Pointer[Overview] // cached directory listing of an unloaded log
+	loaded           atomic.Bool              // the fields below are valid
+	start            atomic.Int64
+	end              atomic.Int64 // log end offset visible to readers
+	recoveryPoint    atomic.Int64
+	fence            atomic.Int32 // lowest leader epoch that may append
+	segments         atomic.Pointer[[]*segment]
+	truncations      atomic.Int32 // number of truncations
+	truncatedTo      atomic.Int64 // lowest truncation offset since the last compaction, or noTruncation
+	readHints        readHintCache
+	txnState         atomic.Int32
+	anyCorrupt       atomic.Bool   // MarkCorrupt has reported corruption
+	anyCorruptMarker atomic.Bool   // there may be files for RecheckCorrupt
+	anySalvaged      atomic.Bool   // there may be files for ReleaseSalvaged
+	purgeVersion     atomic.Uint32 // twice PurgeState.Version; odd while a purge is replacing segments
+	purgedTo         atomic.Int64  // Purges.End
 
 	// pub lets readers see the end offset and the size of the active segment change atomically.
 	pub       sync.Mutex

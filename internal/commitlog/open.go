@@ -86,7 +86,7 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 	if err != nil {
 		return err
 	}
-	l.noteSalvageFilesLocked(entries)
+	l.recordSalvageFilesLocked(entries)
 	l.loadedState = new(loadedState)
 	list := make([]*segment, 0, len(files.logs))
 	for _, f := range files.logs {
@@ -104,7 +104,7 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 		err = l.repairTxnIndexesLocked(entries)
 	}
 	if err == nil && l.opts.signalled {
-		l.noteTruncation(l.next) // resets the cleaner's checkpoint
+		l.recordTruncation(l.next) // resets the cleaner's checkpoint
 		err = l.removeSignalLocked()
 	}
 	if err != nil {
@@ -125,8 +125,8 @@ func (l *Log) undoLoad() {
 	l.loadedState = nil
 }
 
-// directory lists the segments and snapshots in a partition directory.
-type directory struct {
+// dirListing lists the segments and snapshots in a partition directory.
+type dirListing struct {
 	logs      []logFile // sorted by base offset
 	snapshots []int64   // ascending
 }
@@ -135,15 +135,15 @@ type logFile struct{ base, size int64 }
 
 // classifyFiles classifies the directory entries, completes or rolls back interrupted compactions, and removes leftover
 // files.
-func (l *Log) classifyFiles(entries []fs.DirEntry) (directory, error) {
+func (l *Log) classifyFiles(entries []fs.DirEntry) (dirListing, error) {
 	swapped, err := l.finishSwaps(entries)
 	if err == nil && swapped {
 		entries, err = l.readDir()
 	}
 	if err != nil {
-		return directory{}, err
+		return dirListing{}, err
 	}
-	var d directory
+	var d dirListing
 	var orphans []string
 	have := map[int64]bool{}
 	for _, e := range entries {
@@ -155,7 +155,7 @@ func (l *Log) classifyFiles(entries []fs.DirEntry) (directory, error) {
 		case suffix == logSuffix:
 			fi, err := e.Info()
 			if err != nil {
-				return directory{}, l.storage("list", err)
+				return dirListing{}, l.storage("list", err)
 			}
 			d.logs = append(d.logs, logFile{offset, fi.Size()})
 			have[offset] = true
@@ -171,7 +171,7 @@ func (l *Log) classifyFiles(entries []fs.DirEntry) (directory, error) {
 	}
 	for _, name := range orphans {
 		if err := l.removeIfExists(l.Dir() + "/" + name); err != nil {
-			return directory{}, l.storage("remove leftover files in", err)
+			return dirListing{}, l.storage("remove leftover files in", err)
 		}
 	}
 	sort.Slice(d.logs, func(i, j int) bool { return d.logs[i].base < d.logs[j].base })

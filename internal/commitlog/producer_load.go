@@ -25,7 +25,7 @@ func (l *Log) loadProducersLocked() error {
 		return err
 	}
 	l.producers = ps
-	l.noteTxnStateLocked()
+	l.updateTxnStateLocked()
 	return nil
 }
 

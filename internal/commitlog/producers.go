@@ -38,8 +38,8 @@ type producer struct {
 	epoch            int16
 	n                int8  // number of valid elements in batches
 	partial          bool  // the log may contain earlier batches; see loadRecentBatchesLocked
-	swept            bool  // no writes since the last call to expire
-	sweptMs          int64 // uptime at the first call to expire after the last write
+	idle             bool  // no writes since the last call to expire
+	idleSinceMs      int64 // uptime at the first call to expire after the last write
 	usedOffset       int64 // offset of the last write
 	batches          [keptBatches]batchMeta
 }
@@ -84,7 +84,7 @@ func (p *producer) add(m batchMeta) {
 }
 
 // use records a write at offset.
-func (p *producer) use(offset int64) { p.usedOffset, p.swept = offset, false }
+func (p *producer) use(offset int64) { p.usedOffset, p.idle = offset, false }
 
 // setEpoch starts a new epoch and drops the batches of the old one.
 func (p *producer) setEpoch(epoch int16) {
@@ -251,9 +251,9 @@ func (ps *producers) complete(h *batch.Header, m batch.EndTxnMarker, timestampMs
 func (ps *producers) expire(uptimeMs, expirationMs int64) {
 	for id, p := range ps.byID {
 		switch {
-		case !p.swept:
-			p.swept, p.sweptMs = true, uptimeMs
-		case p.txnFirstOffset == Unknown && uptimeMs-p.sweptMs >= expirationMs:
+		case !p.idle:
+			p.idle, p.idleSinceMs = true, uptimeMs
+		case p.txnFirstOffset == Unknown && uptimeMs-p.idleSinceMs >= expirationMs:
 			delete(ps.byID, id)
 		}
 	}

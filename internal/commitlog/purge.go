@@ -12,8 +12,8 @@ import (
 // ErrGap indicates a gap in the fetched batches in a range where the leader may have purged a tombstone or marker.
 var ErrGap = errors.New("fetched batches may be missing a purged tombstone or transaction marker")
 
-// Purges describes the offsets that compaction may have purged from a log.
-type Purges struct {
+// PurgeState describes the offsets that compaction may have purged from a log.
+type PurgeState struct {
 	// End is an exclusive upper bound on the purged offsets. It is not persisted, and is reset to the log end offset on
 	// restart.
 	End int64
@@ -23,18 +23,18 @@ type Purges struct {
 }
 
 // ReadForReplica is like Read, but also returns the purge state at the time of the read. It serves follower fetches.
-func (l *Log) ReadForReplica(offset int64, maxBytes int, maxOffset int64, minOneBatch bool) (Slice, Purges, error) {
+func (l *Log) ReadForReplica(offset int64, maxBytes int, maxOffset int64, minOneBatch bool) (Slice, PurgeState, error) {
 	for {
 		version := l.purgeVersion.Load()
 		s, err := l.Read(offset, maxBytes, maxOffset, minOneBatch)
 		end := l.purgedTo.Load()
 		if err != nil || version%2 == 0 && version == l.purgeVersion.Load() {
-			return s, Purges{End: end, Version: int32(version / 2)}, err
+			return s, PurgeState{End: end, Version: int32(version / 2)}, err
 		}
 		s.Release()
 		runtime.Gosched()
 	}
 }
 
-// notePurgedLocked raises Purges.End.
-func (l *Log) notePurgedLocked(end int64) { l.purgedTo.Store(max(l.purgedTo.Load(), end)) }
+// recordPurgedLocked raises PurgeState.End.
+func (l *Log) recordPurgedLocked(end int64) { l.purgedTo.Store(max(l.purgedTo.Load(), end)) }

@@ -82,7 +82,7 @@ func (l *Log) readOnce(q *readQuery) (Slice, error) {
 	}
 	for ; i < len(list); i++ {
 		s := list[i]
-		v := view{l: l, s: s, size: s.size.Load(), bound: bound}
+		v := segmentView{l: l, s: s, size: s.size.Load(), bound: bound}
 		switch {
 		case s == active:
 			v.size, v.end = activeSize, end
@@ -98,8 +98,8 @@ func (l *Log) readOnce(q *readQuery) (Slice, error) {
 	return empty, nil
 }
 
-// view is the readable part of a segment.
-type view struct {
+// segmentView is the readable part of a segment.
+type segmentView struct {
 	l     *Log
 	s     *segment
 	size  int64
@@ -108,7 +108,7 @@ type view struct {
 }
 
 // readSegment reads from the view's segment. found is false if no batch in it ends at or after the requested offset.
-func (v *view) readSegment(q *readQuery) (_ Slice, found bool, err error) {
+func (v *segmentView) readSegment(q *readQuery) (_ Slice, found bool, err error) {
 	h, err := v.l.openLog(v.s)
 	if err != nil {
 		return Slice{}, false, v.l.storage("open segment in", err)
@@ -152,13 +152,13 @@ func (v *view) readSegment(q *readQuery) (_ Slice, found bool, err error) {
 
 // includesAll reports whether a read from pos may return everything that follows, without
 // examining the batches.
-func (v *view) includesAll(pos int64, q *readQuery) bool {
+func (v *segmentView) includesAll(pos int64, q *readQuery) bool {
 	return v.end > 0 && v.bound >= v.end && pos < v.size && v.size-pos <= q.maxBytes
 }
 
 // endPosition returns the position at which a read from pos ends, and the offset
 // there.
-func (v *view) endPosition(r io.ReaderAt, first *batch.Header, pos int64, q *readQuery) (to, next int64, err error) {
+func (v *segmentView) endPosition(r io.ReaderAt, first *batch.Header, pos int64, q *readQuery) (to, next int64, err error) {
 	if v.includesAll(pos, q) {
 		return v.size, v.end, nil
 	}
@@ -189,7 +189,7 @@ func (v *view) endPosition(r io.ReaderAt, first *batch.Header, pos int64, q *rea
 
 // skipBatches advances from a batch boundary past the batches that end within limit and v.bound, and returns the
 // position and offset after the last one. If none fits, it returns the base offset of the batch at from.
-func (v *view) skipBatches(r io.ReaderAt, from, limit int64) (to, next int64, err error) {
+func (v *segmentView) skipBatches(r io.ReaderAt, from, limit int64) (to, next int64, err error) {
 	p := newHeaderScanner(r, from, v.size)
 	defer p.free()
 	to = from
@@ -213,7 +213,7 @@ func (v *view) skipBatches(r io.ReaderAt, from, limit int64) (to, next int64, er
 }
 
 // skipAhead returns the last indexed batch boundary before limit and the bound, or 0.
-func (v *view) skipAhead(pos, limit int64) (int64, error) {
+func (v *segmentView) skipAhead(pos, limit int64) (int64, error) {
 	if limit-pos <= 2*v.l.Config().IndexIntervalBytes {
 		return 0, nil
 	}

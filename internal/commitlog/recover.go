@@ -226,7 +226,7 @@ func (l *Log) recoverTxnIndexes(sc *scan, i int) error {
 	list := l.segmentList()
 	for ; i < len(list); i++ {
 		_, err := l.env.FS.Stat(l.path(list[i].base, txnSuffix))
-		if errors.Is(err, fs.ErrNotExist) && !sc.marked {
+		if errors.Is(err, fs.ErrNotExist) && !sc.sawControlBatch {
 			continue
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {

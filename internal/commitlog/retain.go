@@ -15,7 +15,7 @@ type deletedSegment struct {
 // EnforceRetention deletes the oldest segments according to retention.ms, retention.bytes and
 // the log start offset, but none that reaches beyond highWatermark. Their files stay under a
 // .deleted name until RemoveDeleted removes them after file.delete.delay.ms.
-func (l *Log) EnforceRetention(nowMs, highWatermark int64) (done Retained, err error) {
+func (l *Log) EnforceRetention(nowMs, highWatermark int64) (done RetentionResult, err error) {
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
 	l.mu.Lock()
@@ -43,7 +43,7 @@ const clockSkewMs = 5_000
 
 // deletableLocked returns the oldest segments that can be deleted. If a future timestamp blocks further deletion, it
 // sets done.Future.
-func (l *Log) deletableLocked(nowMs, highWatermark int64, done *Retained) (old []OldSegment, err error) {
+func (l *Log) deletableLocked(nowMs, highWatermark int64, done *RetentionResult) (old []OldSegment, err error) {
 	cfg := l.Config()
 	list := l.segmentList()
 	var total int64

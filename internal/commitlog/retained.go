@@ -1,7 +1,7 @@
 package commitlog
 
-// Retained is the result of EnforceRetention.
-type Retained struct {
+// RetentionResult is the result of EnforceRetention.
+type RetentionResult struct {
 	Deleted []OldSegment // oldest first
 	// Future is set to the oldest remaining segment if a future timestamp prevents it, and therefore all later
 	// segments, from being deleted.

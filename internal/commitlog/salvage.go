@@ -23,14 +23,14 @@ const (
 // load. The file is removed afterwards.
 const SalvageSignal = "salvage.signal"
 
-// noteSalvageFilesLocked looks for the operator's signal and for the files of an earlier salvage or
+// recordSalvageFilesLocked looks for the operator's signal and for the files of an earlier salvage or
 // MarkCorrupt.
-func (l *Log) noteSalvageFilesLocked(entries []fs.DirEntry) {
+func (l *Log) recordSalvageFilesLocked(entries []fs.DirEntry) {
 	has := func(match func(name string) bool) bool {
 		return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return match(e.Name()) })
 	}
 	l.anySalvaged.Store(has(func(name string) bool { return strings.HasSuffix(name, keptSuffix) }))
-	l.anyHint.Store(has(func(name string) bool { return strings.HasSuffix(name, hintSuffix) }))
+	l.anyCorruptMarker.Store(has(func(name string) bool { return strings.HasSuffix(name, corruptMarkerSuffix) }))
 	if has(func(name string) bool { return name == SalvageSignal }) {
 		l.opts.signalled, l.opts.salvage, l.opts.clean = true, true, false
 	}

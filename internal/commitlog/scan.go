@@ -16,15 +16,15 @@ const scanChunk = 1 << 20
 
 // scan holds the state for verifying the batches above the recovery point.
 type scan struct {
-	l       *Log
-	next    int64 // offset after the last valid batch
-	epoch   int32 // leader epoch of the last valid batch
-	scanned int64
-	marked  bool // a control batch was found
-	torn    bool // the file ends in a partial batch
-	at      int  // index of the current segment
-	last    lastBatch
-	buf     []byte
+	l               *Log
+	next            int64 // offset after the last valid batch
+	epoch           int32 // leader epoch of the last valid batch
+	scanned         int64
+	sawControlBatch bool // a control batch was found
+	torn            bool // the file ends in a partial batch
+	at              int  // index of the current segment
+	last            lastBatch
+	buf             []byte
 }
 
 // lastBatch describes the last valid batch of a scan. The CRC does not cover the base offset and leader epoch, so only
@@ -224,9 +224,9 @@ func (sc *scan) check(s *segment, h *batch.Header, raw []byte) string {
 func (sc *scan) add(s *segment, h *batch.Header, pos int64) {
 	sc.last = lastBatch{segment: sc.at, pos: pos, next: sc.next, epoch: sc.epoch}
 	s.ix.Load().addBatch(s.base, h, pos, sc.l.Config().IndexIntervalBytes)
-	sc.l.noteEpochLocked(h)
+	sc.l.recordEpochLocked(h)
 	sc.epoch = max(sc.epoch, h.PartitionLeaderEpoch)
-	sc.marked = sc.marked || h.IsControl() && h.HasProducerID()
+	sc.sawControlBatch = sc.sawControlBatch || h.IsControl() && h.HasProducerID()
 	sc.next = h.NextOffset()
 }
 

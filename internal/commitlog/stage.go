@@ -228,7 +228,7 @@ func (l *Log) assignLocked(cfg *Config, epoch int32, b []byte, h *batch.Header, 
 func (l *Log) addLocked(b []byte, h *batch.Header, marker *markerInfo) {
 	list := l.segmentList()
 	s := list[len(list)-1]
-	l.noteEpochLocked(h)
+	l.recordEpochLocked(h)
 	s.ix.Load().addBatch(s.base, h, s.size.Load()+l.staged.bytes, l.Config().IndexIntervalBytes)
 	if h.HasProducerID() {
 		l.updateProducersLocked(h, marker)
@@ -243,7 +243,7 @@ func (l *Log) updateProducersLocked(h *batch.Header, marker *markerInfo) {
 	case !h.IsControl():
 		l.producers.update(h)
 		if h.IsTransactional() {
-			l.noteTxnStateLocked()
+			l.updateTxnStateLocked()
 		}
 	case marker != nil:
 		t, ok := l.producers.complete(h, marker.EndTxnMarker, marker.timestampMs)
@@ -254,6 +254,6 @@ func (l *Log) updateProducersLocked(h *batch.Header, marker *markerInfo) {
 		if t.aborted {
 			l.staged.aborted = append(l.staged.aborted, t)
 		}
-		l.noteTxnStateLocked()
+		l.updateTxnStateLocked()
 	}
 }

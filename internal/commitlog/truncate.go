@@ -9,9 +9,9 @@ import (
 // noTruncation means that nothing was truncated since the last compaction.
 const noTruncation = math.MaxInt64
 
-// noteTruncation records a truncation to offset, so that readers and compactions can detect it. The caller must hold
+// recordTruncation records a truncation to offset, so that readers and compactions can detect it. The caller must hold
 // mu.
-func (l *Log) noteTruncation(offset int64) {
+func (l *Log) recordTruncation(offset int64) {
 	l.truncations.Add(1)
 	l.truncatedTo.Store(min(l.truncatedTo.Load(), offset))
 }
@@ -113,7 +113,7 @@ func (l *Log) truncateAtLocked(list []*segment, i int, pos, end int64) error {
 	s.inheritCorruption(old)
 	keep := append(append(make([]*segment, 0, i+1), list[:i]...), s)
 	old.cut.Store(&segmentCut{pos: pos, next: s})
-	l.noteTruncation(end)
+	l.recordTruncation(end)
 	l.segments.Store(&keep)
 	l.next = end
 	l.publish(end, s, pos)
@@ -138,7 +138,7 @@ func (l *Log) afterTruncateLocked(s *segment, end int64) error {
 		return l.failLocked("remove snapshot in", err)
 	}
 	l.producers, l.unreplicated = nil, nil
-	l.noteTxnStateLocked()
+	l.updateTxnStateLocked()
 	if err := l.truncateTxnIndex(s, end); err != nil {
 		return l.failLocked("truncate transaction index in", err)
 	}
@@ -190,7 +190,7 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 		return err
 	}
 	none := []*segment{}
-	l.noteTruncation(offset)
+	l.recordTruncation(offset)
 	l.segments.Store(&none)
 	l.next = offset
 	l.start.Store(offset)
@@ -209,7 +209,7 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 		return err
 	}
 	l.producers = newProducers(l.env.maxProducers())
-	l.noteTxnStateLocked()
+	l.updateTxnStateLocked()
 	return nil
 }
 

@@ -42,7 +42,7 @@ func (l *Log) LastStableOffset(highWatermark int64) (int64, error) {
 	for _, t := range l.unreplicated {
 		lso = min(lso, t.firstOffset)
 	}
-	l.noteTxnStateLocked()
+	l.updateTxnStateLocked()
 	return max(lso, min(l.start.Load(), highWatermark)), nil
 }
 
@@ -53,7 +53,7 @@ const (
 	txnsSome
 )
 
-func (l *Log) noteTxnStateLocked() {
+func (l *Log) updateTxnStateLocked() {
 	state := txnsSome
 	if l.producers != nil && len(l.producers.open) == 0 && len(l.unreplicated) == 0 {
 		state = txnsNone

@@ -102,7 +102,7 @@ func (d *decision) alterPartition(
 		return none, code
 	}
 	settings := d.electionSettings(t.Name)
-	var c change
+	var c partitionChange
 	c.begin(d, settings, t.ID, requested.PartitionIndex, p)
 	c.unclean = settings.unclean
 	c.isr = idsOf(members)

@@ -8,7 +8,7 @@ import (
 )
 
 // completeReassignment ends a reassignment once all its target replicas are in sync (KIP-455).
-func (c *change) completeReassignment() {
+func (c *partitionChange) completeReassignment() {
 	if len(c.adding) == 0 && len(c.removing) == 0 {
 		return
 	}
@@ -23,7 +23,7 @@ func (c *change) completeReassignment() {
 }
 
 // setAssignment adds any changes to the replicas and their directories to r.
-func (c *change) setAssignment(r *wire.PartitionChangeRecord) {
+func (c *partitionChange) setAssignment(r *wire.PartitionChangeRecord) {
 	if !slices.Equal(c.replicas, c.from.Replicas) {
 		r.Replicas = c.replicas
 	}
@@ -46,7 +46,7 @@ func (c *change) setAssignment(r *wire.PartitionChangeRecord) {
 }
 
 // directory returns the log directory of a replica after the change.
-func (c *change) directory(id int32) wire.UUID {
+func (c *partitionChange) directory(id int32) wire.UUID {
 	switch {
 	case id == c.moved:
 		return c.dir

@@ -32,8 +32,8 @@ type brokerPartition struct {
 	partition int32
 }
 
-// note updates the index with an applied record.
-func (h *brokerIndex) note(r wire.Record) {
+// record updates the index with an applied record.
+func (h *brokerIndex) record(r wire.Record) {
 	switch r := r.(type) {
 	case *wire.PartitionRecord:
 		h.add(partitionKey{r.TopicId, r.PartitionId}, r.Replicas)

@@ -77,7 +77,7 @@ func (d *decision) electLeaderless() (more bool) {
 	d.forgetUncleanElections()
 	return d.changePartitions(func(p *metadata.Partition) bool {
 		return p.Leader == metadata.NoLeader && slices.ContainsFunc(p.Replicas, d.active)
-	}, func(*change) {})
+	}, func(*partitionChange) {})
 }
 
 // active reports whether the broker is registered, unfenced and not in controlled shutdown.

@@ -31,7 +31,7 @@ type decision struct {
 	resolvedTopic string
 	resolved      electionSettings
 	defaults      *electionSettings
-	changing      change // reused for each partition
+	changing      partitionChange // reused for each partition
 
 	// choices maps the record of each unclean election to a description of the candidates, for logging.
 	choices map[*wire.PartitionChangeRecord]string

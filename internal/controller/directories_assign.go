@@ -69,7 +69,7 @@ func (d *decision) assignReplica(done map[partitionKey]bool, b *metadata.Broker,
 	}
 	done[key] = true
 	settings := d.electionSettings(t.Name)
-	var c change
+	var c partitionChange
 	c.begin(d, settings, key.topic, key.partition, p)
 	c.unclean = settings.unclean
 	c.moved, c.dir = b.ID, dir

@@ -7,9 +7,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// change builds the next state of a partition, like Kafka's PartitionChangeBuilder. The caller sets the target state,
+// partitionChange builds the next state of a partition, like Kafka's PartitionChangeBuilder. The caller sets the target state,
 // and record elects the leader that follows from it (KIP-966).
-type change struct {
+type partitionChange struct {
 	d         *decision
 	topic     wire.UUID
 	partition int32
@@ -53,8 +53,8 @@ type change struct {
 }
 
 // begin resets c to an empty change of the given partition.
-func (c *change) begin(d *decision, settings electionSettings, topic wire.UUID, partition int32, from *metadata.Partition) {
-	*c = change{
+func (c *partitionChange) begin(d *decision, settings electionSettings, topic wire.UUID, partition int32, from *metadata.Partition) {
+	*c = partitionChange{
 		d: d, topic: topic, partition: partition, from: from,
 		isr: from.ISR, replicas: from.Replicas, adding: from.AddingReplicas, removing: from.RemovingReplicas,
 		recovery: from.LeaderRecoveryState,
@@ -66,10 +66,10 @@ func (c *change) begin(d *decision, settings electionSettings, topic wire.UUID, 
 
 // hasSingleReplica reports whether the partition has a single replica. That replica stays in the ISR regardless of its broker's
 // state.
-func (c *change) hasSingleReplica() bool { return len(c.from.Replicas) == 1 }
+func (c *partitionChange) hasSingleReplica() bool { return len(c.from.Replicas) == 1 }
 
 // record returns the record of the change, or nil if nothing changes.
-func (c *change) record() *wire.PartitionChangeRecord {
+func (c *partitionChange) record() *wire.PartitionChangeRecord {
 	r := &wire.PartitionChangeRecord{}
 	r.SetDefaults()
 	r.TopicId, r.PartitionId = c.topic, c.partition
@@ -89,7 +89,7 @@ func (c *change) record() *wire.PartitionChangeRecord {
 	if !slices.Equal(c.eligible, c.from.ELR) {
 		r.EligibleLeaderReplicas = notNull(c.eligible)
 	}
-	c.rememberLeader(r, leader)
+	c.updateLastKnownLeader(r, leader)
 	c.setAssignment(r)
 	if r.LeaderRecoveryState == keepRecovery && c.recovery != c.from.LeaderRecoveryState {
 		r.LeaderRecoveryState = c.recovery
@@ -110,11 +110,11 @@ func isNoOp(r *wire.PartitionChangeRecord) bool {
 }
 
 // effectiveMinISR is min.insync.replicas, capped at the number of replicas.
-func (c *change) effectiveMinISR() int { return min(c.minISR, len(c.replicas)) }
+func (c *partitionChange) effectiveMinISR() int { return min(c.minISR, len(c.replicas)) }
 
 // findEligible computes the ELR. It is empty if the ISR has at least min.insync.replicas members. Otherwise it contains
 // the former ISR and ELR members that are outside the target ISR and have not lost records.
-func (c *change) findEligible() {
+func (c *partitionChange) findEligible() {
 	if !c.elr || len(c.isr) >= c.effectiveMinISR() {
 		c.eligible = nil
 		return
@@ -128,14 +128,14 @@ func (c *change) findEligible() {
 }
 
 // acceptable reports whether the broker is active and its replica's directory is online.
-func (c *change) acceptable(id int32) bool {
+func (c *partitionChange) acceptable(id int32) bool {
 	b := c.d.image.Broker(id)
 	return b != nil && id != c.leavingBroker && !(c.excludeStopping && c.d.wantsShutdown(id)) &&
 		(id == c.joiningBroker || b.Active()) && b.HasOnlineDir(c.directory(id))
 }
 
 // elect returns the leader for the target state, and whether the election is unclean.
-func (c *change) elect() (leader int32, unclean bool) {
+func (c *partitionChange) elect() (leader int32, unclean bool) {
 	if c.preferred && c.valid(c.replicas[0]) {
 		return c.replicas[0], false
 	}
@@ -158,7 +158,7 @@ func (c *change) elect() (leader int32, unclean bool) {
 }
 
 // lastLeader returns the last leader of a leaderless partition if it is still a replica.
-func (c *change) lastLeader() int32 {
+func (c *partitionChange) lastLeader() int32 {
 	if last := c.from.LastKnownELR; len(last) == 1 && slices.Contains(c.replicas, last[0]) {
 		return last[0]
 	}
@@ -167,13 +167,13 @@ func (c *change) lastLeader() int32 {
 
 // valid reports whether the broker can lead without losing records. ELR members are only considered if the ISR is
 // empty.
-func (c *change) valid(b int32) bool {
+func (c *partitionChange) valid(b int32) bool {
 	has := slices.Contains(c.isr, b) || len(c.isr) == 0 && slices.Contains(c.eligible, b)
 	return has && c.acceptable(b)
 }
 
 // setLeader records the new leader. After an unclean election, it is the only member of the ISR.
-func (c *change) setLeader(r *wire.PartitionChangeRecord, leader int32, unclean bool) {
+func (c *partitionChange) setLeader(r *wire.PartitionChangeRecord, leader int32, unclean bool) {
 	r.Leader = leader
 	switch {
 	case unclean:
@@ -195,9 +195,9 @@ func (c *change) setLeader(r *wire.PartitionChangeRecord, leader int32, unclean 
 	}
 }
 
-// rememberLeader records the last leader of a partition that becomes leaderless, and clears it
+// updateLastKnownLeader records the last leader of a partition that becomes leaderless, and clears it
 // once there is a leader again or the replica lost its records.
-func (c *change) rememberLeader(r *wire.PartitionChangeRecord, leader int32) {
+func (c *partitionChange) updateLastKnownLeader(r *wire.PartitionChangeRecord, leader int32) {
 	known := c.from.LastKnownELR
 	switch {
 	case !c.elr:

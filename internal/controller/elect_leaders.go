@@ -114,7 +114,7 @@ func (d *decision) electOne(kind int8, topic string, id int32) *apiError {
 		return rejectWithDefaultMessage(wire.ElectionNotNeeded)
 	}
 	settings := d.electionSettings(topic)
-	var c change
+	var c partitionChange
 	c.begin(d, settings, t.ID, id, p)
 	c.unclean, c.preferred = kind == electUnclean, kind == electPreferred
 	c.requested = c.unclean

@@ -146,7 +146,7 @@ func (a *uncleanCandidate) String() string {
 
 // reportsLogEnds reports whether the partition has several replicas and at least one of their brokers supports
 // ReportLogEnds.
-func (c *change) reportsLogEnds() bool {
+func (c *partitionChange) reportsLogEnds() bool {
 	return len(c.replicas) > 1 && slices.ContainsFunc(c.replicas, func(id int32) bool {
 		b := c.d.image.Broker(id)
 		return b != nil && b.Supports(metadata.LogEndsReported)
@@ -154,7 +154,7 @@ func (c *change) reportsLogEnds() bool {
 }
 
 // uncleanCandidates returns the replicas on registered brokers and online directories, in tie-breaking order.
-func (c *change) uncleanCandidates(e *uncleanElection) []*uncleanCandidate {
+func (c *partitionChange) uncleanCandidates(e *uncleanElection) []*uncleanCandidate {
 	var all []*uncleanCandidate
 	for _, id := range c.replicas {
 		b := c.d.image.Broker(id)
@@ -178,7 +178,7 @@ func (c *change) uncleanCandidates(e *uncleanElection) []*uncleanCandidate {
 // electUnclean chooses among replicas that may lack records. It is called if the topic or the request allows an unclean
 // election, or if the last leader has returned and no replica is known to be complete. It returns metadata.NoLeader if
 // the election must wait.
-func (c *change) electUnclean(lastIsBack bool) int32 {
+func (c *partitionChange) electUnclean(lastIsBack bool) int32 {
 	first := slices.IndexFunc(c.replicas, c.acceptable)
 	switch {
 	case first < 0:
@@ -209,7 +209,7 @@ func (c *change) electUnclean(lastIsBack bool) int32 {
 }
 
 // mustWait reports whether the election of best has to wait for a replica that may be better.
-func (c *change) mustWait(e *uncleanElection, all []*uncleanCandidate, best *uncleanCandidate) bool {
+func (c *partitionChange) mustWait(e *uncleanElection, all []*uncleanCandidate, best *uncleanCandidate) bool {
 	known, missing, missingReachable, outranked := 0, false, false, false
 	for _, a := range all {
 		settled := a.reported || a.legacy && a.electable // no further report is expected

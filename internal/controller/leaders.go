@@ -13,7 +13,7 @@ func (d *decision) removeBroker(broker int32, intact bool, match func(p *metadat
 	return d.changePartitionsOf(broker, func(p *metadata.Partition) bool {
 		has := p.Leader == broker || slices.Contains(p.ISR, broker) || !intact && slices.Contains(p.ELR, broker)
 		return has && match(p)
-	}, func(c *change) {
+	}, func(c *partitionChange) {
 		c.leavingBroker = broker
 		if c.hasSingleReplica() {
 			return
@@ -32,7 +32,7 @@ func (d *decision) removeWipedReplicas(broker int32, match func(p *metadata.Part
 	return d.changePartitionsOf(broker, func(p *metadata.Partition) bool {
 		has := p.Leader == broker || slices.Contains(p.ISR, broker) || slices.Contains(p.ELR, broker) || slices.Contains(p.LastKnownELR, broker)
 		return has && match(p)
-	}, func(c *change) {
+	}, func(c *partitionChange) {
 		c.leavingBroker = broker
 		if c.hasSingleReplica() {
 			return
@@ -47,13 +47,13 @@ func (d *decision) removeWipedReplicas(broker int32, match func(p *metadata.Part
 func (d *decision) electForLeaderless(broker int32) (more bool) {
 	return d.changePartitionsOf(broker, func(p *metadata.Partition) bool {
 		return p.Leader == metadata.NoLeader
-	}, func(c *change) { c.joiningBroker = broker })
+	}, func(c *partitionChange) { c.joiningBroker = broker })
 }
 
 // changePartitions applies prepare to each matching partition and adds a record if that
 // changes it. It returns true when the batch is full. It scans all partitions, so use it only
 // for rare events.
-func (d *decision) changePartitions(match func(p *metadata.Partition) bool, prepare func(c *change)) (more bool) {
+func (d *decision) changePartitions(match func(p *metadata.Partition) bool, prepare func(c *partitionChange)) (more bool) {
 	for t := range d.image.Topics() {
 		for id, p := range t.Partitions() {
 			if match(p) && !d.changePartition(t, id, p, prepare) {
@@ -65,7 +65,7 @@ func (d *decision) changePartitions(match func(p *metadata.Partition) bool, prep
 }
 
 // changePartitionsOf is like changePartitions, but only visits the partitions of one broker.
-func (d *decision) changePartitionsOf(broker int32, match func(p *metadata.Partition) bool, prepare func(c *change)) (more bool) {
+func (d *decision) changePartitionsOf(broker int32, match func(p *metadata.Partition) bool, prepare func(c *partitionChange)) (more bool) {
 	d.partitionsOf(broker, func(t *metadata.Topic, id int32, p *metadata.Partition) bool {
 		more = match(p) && !d.changePartition(t, id, p, prepare)
 		return !more
@@ -75,7 +75,7 @@ func (d *decision) changePartitionsOf(broker int32, match func(p *metadata.Parti
 
 // changePartition adds the record of a change, if there is one, and returns false if the batch
 // is full.
-func (d *decision) changePartition(t *metadata.Topic, id int32, p *metadata.Partition, prepare func(c *change)) bool {
+func (d *decision) changePartition(t *metadata.Topic, id int32, p *metadata.Partition, prepare func(c *partitionChange)) bool {
 	settings := d.electionSettings(t.Name)
 	c := &d.changing
 	c.begin(d, settings, t.ID, id, p)

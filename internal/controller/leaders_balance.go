@@ -60,7 +60,7 @@ func (d *decision) preferLeaders() (more bool) {
 	d.batchLimit = maxElectionsPerBatch
 	return d.changePartitions(func(p *metadata.Partition) bool {
 		return p.Leader != p.PreferredReplica() && d.active(p.PreferredReplica())
-	}, func(c *change) { c.preferred, c.unclean = true, false })
+	}, func(c *partitionChange) { c.preferred, c.unclean = true, false })
 }
 
 // checkLeaderless elects leaders for leaderless partitions. It runs periodically because a

@@ -65,7 +65,7 @@ func (l *partitionFixture) rejoin(isr ...int32) {
 	l.t.Helper()
 	_, err := decide(l.c, func(d *decision) (int, error) {
 		t := d.image.TopicByName("t")
-		c := new(change)
+		c := new(partitionChange)
 		c.begin(d, d.electionSettings("t"), t.ID, 0, t.Partition(0))
 		c.isr = isr
 		d.add(c.record())

@@ -70,7 +70,7 @@ func (m *machine) Replay(offset int64, stored shard.Record) error {
 	}
 	m.head, m.end = nil, offset+1
 	if m.brokerIndex != nil {
-		m.brokerIndex.note(r)
+		m.brokerIndex.record(r)
 	}
 	switch r := r.(type) {
 	case *wire.RegisterBrokerRecord:

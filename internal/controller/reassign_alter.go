@@ -57,7 +57,7 @@ func (d *decision) reassignOnce(done map[partitionKey]bool, topic string, reques
 	}
 	done[key] = true
 	settings := d.electionSettings(topic)
-	var c change
+	var c partitionChange
 	c.begin(d, settings, t.ID, requested.PartitionIndex, p)
 	var f *apiError
 	if requested.Replicas == nil {
@@ -77,7 +77,7 @@ func (d *decision) reassignOnce(done map[partitionKey]bool, topic string, reques
 
 // reassign starts a reassignment to target. Replicas to be removed stay until the target replicas are in sync. Replicas
 // that an earlier reassignment was adding still count as added, so that canceling restores the original list.
-func (c *change) reassign(target []int32, mayResize bool) *apiError {
+func (c *partitionChange) reassign(target []int32, mayResize bool) *apiError {
 	if f := c.d.checkReplicas(target, 0); f != nil {
 		return f
 	}
@@ -99,7 +99,7 @@ func reassignedSize(p *metadata.Partition) int {
 
 // cancelReassignment restores the original replicas. If only added replicas are in sync or
 // eligible, that loses records.
-func (c *change) cancelReassignment(topic string) *apiError {
+func (c *partitionChange) cancelReassignment(topic string) *apiError {
 	if !c.from.Reassigning() {
 		return rejectWithDefaultMessage(wire.NoReassignmentInProgress)
 	}

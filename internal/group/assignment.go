@@ -21,17 +21,17 @@ func (p topicPartition) compare(o topicPartition) int {
 	return cmp.Compare(p.number, o.number)
 }
 
-// assigned is a partition in a member's current or target assignment.
-type assigned struct {
+// assignedPartition is a partition in a member's current or target assignment.
+type assignedPartition struct {
 	topicPartition
 	// since is the member epoch in which the partition was assigned (KIP-1251). It is 0 in a target assignment.
 	since int32
 }
 
 // assignment is an immutable set of partitions, sorted by topic ID and partition number.
-type assignment []assigned
+type assignment []assignedPartition
 
-func compareAssigned(a, b assigned) int { return a.compare(b.topicPartition) }
+func compareAssigned(a, b assignedPartition) int { return a.compare(b.topicPartition) }
 
 // has reports whether the partition is in the set.
 func (a assignment) has(p topicPartition) bool {
@@ -39,10 +39,10 @@ func (a assignment) has(p topicPartition) bool {
 	return found
 }
 
-func (a assignment) find(p topicPartition) (assigned, bool) {
-	i, found := slices.BinarySearchFunc(a, p, func(x assigned, p topicPartition) int { return x.compare(p) })
+func (a assignment) find(p topicPartition) (assignedPartition, bool) {
+	i, found := slices.BinarySearchFunc(a, p, func(x assignedPartition, p topicPartition) int { return x.compare(p) })
 	if !found {
-		return assigned{}, false
+		return assignedPartition{}, false
 	}
 	return a[i], true
 }
@@ -71,7 +71,7 @@ func (a assignment) with(more assignment) assignment {
 
 // same reports whether both sets have the same partitions.
 func (a assignment) same(b assignment) bool {
-	return slices.EqualFunc(a, b, func(x, y assigned) bool { return x.topicPartition == y.topicPartition })
+	return slices.EqualFunc(a, b, func(x, y assignedPartition) bool { return x.topicPartition == y.topicPartition })
 }
 
 // topics calls yield for each topic with its partitions.
@@ -98,7 +98,7 @@ func (a assignment) numbers() []int32 {
 }
 
 // newAssignment sorts the partitions and removes duplicates.
-func newAssignment(partitions []assigned) assignment {
+func newAssignment(partitions []assignedPartition) assignment {
 	slices.SortFunc(partitions, compareAssigned)
-	return slices.CompactFunc(partitions, func(a, b assigned) bool { return a.topicPartition == b.topicPartition })
+	return slices.CompactFunc(partitions, func(a, b assignedPartition) bool { return a.topicPartition == b.topicPartition })
 }

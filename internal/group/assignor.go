@@ -69,7 +69,7 @@ func (rangeAssignor) assign(in *assignorInput) map[string]assignment {
 			subscribers[topic] = append(subscribers[topic], i)
 		}
 	}
-	parts := make([][]assigned, len(in.members))
+	parts := make([][]assignedPartition, len(in.members))
 	for _, topic := range in.sortedTopics() {
 		next, members := int32(0), subscribers[topic]
 		quota, extra := in.topics[topic].partitions/int32(len(members)), int(in.topics[topic].partitions)%len(members)
@@ -79,7 +79,7 @@ func (rangeAssignor) assign(in *assignorInput) map[string]assignment {
 				end++
 			}
 			for ; next < end; next++ {
-				parts[m] = append(parts[m], assigned{topicPartition{topic, next}, 0})
+				parts[m] = append(parts[m], assignedPartition{topicPartition{topic, next}, 0})
 			}
 		}
 	}

@@ -32,7 +32,7 @@ func (simpleAssignor) assign(in *assignorInput) map[string]assignment {
 			p, ok := leastShared(in, mem.topics, counts)
 			if ok && keeps {
 				most := counts[p]
-				at := slices.IndexFunc(mem.previous, func(had assigned) bool {
+				at := slices.IndexFunc(mem.previous, func(had assignedPartition) bool {
 					_, wanted := slices.BinarySearchFunc(mem.topics, had.topic, compareIDs)
 					return wanted && had.number < in.topics[had.topic].partitions && counts[had.topicPartition] <= most
 				})

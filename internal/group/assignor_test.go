@@ -33,7 +33,7 @@ func randomGroup(rng *rand.Rand) *assignorInput {
 			for number := range in.topics[id].partitions + 1 { // including one that no longer exists
 				if p := (topicPartition{id, number}); !taken[p] && rng.IntN(4) == 0 {
 					taken[p] = true
-					s.previous = append(s.previous, assigned{p, 0})
+					s.previous = append(s.previous, assignedPartition{p, 0})
 				}
 			}
 		}
@@ -121,7 +121,7 @@ func TestUniformPrefersRacks(t *testing.T) {
 		t.Errorf("racks a and b have %s", got)
 	}
 	// The first member owned all partitions and loses those in other racks.
-	in.members[1].previous, in.members[0].previous = newAssignment([]assigned{
+	in.members[1].previous, in.members[0].previous = newAssignment([]assignedPartition{
 		{topicPartition{id, 0}, 0}, {topicPartition{id, 1}, 0}, {topicPartition{id, 2}, 0}, {topicPartition{id, 3}, 0},
 	}), nil
 	targets = uniformAssignor{}.assign(in)

@@ -13,7 +13,7 @@ type uniformAssignor struct{}
 
 func (uniformAssignor) assign(in *assignorInput) map[string]assignment {
 	u := &uniformBuilder{
-		in: in, parts: make([][]assigned, len(in.members)), taken: map[topicPartition]struct{}{}, byTopic: map[wire.UUID][]*peers{},
+		in: in, parts: make([][]assignedPartition, len(in.members)), taken: map[topicPartition]struct{}{}, byTopic: map[wire.UUID][]*peers{},
 	}
 	u.findPeers()
 	for _, p := range u.peers {
@@ -33,7 +33,7 @@ func (uniformAssignor) assign(in *assignorInput) map[string]assignment {
 // uniformBuilder is an assignment in progress. Members are identified by their index in the input.
 type uniformBuilder struct {
 	in    *assignorInput
-	parts [][]assigned // by member
+	parts [][]assignedPartition // by member
 	taken map[topicPartition]struct{}
 	// peers has one entry per distinct subscription. Most groups have only one.
 	peers   []*peers
@@ -123,7 +123,7 @@ func (u *uniformBuilder) racksOf(p topicPartition) []string {
 
 func (u *uniformBuilder) assignTo(member int, p topicPartition) {
 	u.taken[p] = struct{}{}
-	u.parts[member] = append(u.parts[member], assigned{p, 0})
+	u.parts[member] = append(u.parts[member], assignedPartition{p, 0})
 }
 
 // free calls fn for each unassigned partition.

@@ -146,7 +146,7 @@ func (g *classicGroup) joinKnown(t *shard.Operation, j *joinRequest) {
 	case g.state == completingRebalance && unchanged, g.state == stable && unchanged && g.leader != mem:
 		// The member may have missed its last JoinGroup response, so resend it. The leader of a stable group is
 		// excluded, because it may need a rebalance for reasons that are not visible in its metadata.
-		j.reply.Value = g.joined(mem)
+		j.reply.Value = g.joinResponse(mem)
 		t.Respond(j.reply)
 	case !g.canStore(mem, j):
 		j.reject(t, j.MemberId, wire.InvalidRequest)
@@ -215,9 +215,9 @@ func (g *classicGroup) respondToJoin(t *shard.Operation, mem *member, resp *wire
 	g.awaitingJoin--
 }
 
-// joined returns the response for a member of the current generation. Only the leader gets the
+// joinResponse returns the response for a member of the current generation. Only the leader gets the
 // member list, and only until the assignment exists.
-func (g *classicGroup) joined(mem *member) *wire.JoinGroupResponse {
+func (g *classicGroup) joinResponse(mem *member) *wire.JoinGroupResponse {
 	resp := &wire.JoinGroupResponse{
 		GenerationId: g.generation, ProtocolType: g.protocolType, ProtocolName: g.protocol, MemberId: mem.id,
 	}

@@ -26,21 +26,21 @@ func (g *classicGroup) checkCommit(r *commitRequest) commitResult {
 	inTxn := r.txn.Kind == shard.InTransaction
 	switch {
 	case r.generation < 0 && g.state == empty:
-		return all(wire.None)
+		return uniformCommitResult(wire.None)
 	case r.generation < 0 && r.memberID == "" && r.instanceID == nil:
-		return all(wire.UnknownMemberId)
+		return uniformCommitResult(wire.UnknownMemberId)
 	}
 	mem, code := g.checkMember(r.memberID, r.instanceID)
 	switch {
 	case code != wire.None:
-		return all(code)
+		return uniformCommitResult(code)
 	case r.generation != g.generation:
-		return all(wire.IllegalGeneration)
+		return uniformCommitResult(wire.IllegalGeneration)
 	case g.state == completingRebalance && !inTxn:
-		return all(wire.RebalanceInProgress)
+		return uniformCommitResult(wire.RebalanceInProgress)
 	}
 	mem.touch()
-	return all(wire.None)
+	return uniformCommitResult(wire.None)
 }
 
 // retainedSince implements kind. Retention starts when the group became empty. It starts at the commit instead if the
@@ -53,7 +53,7 @@ func (g *classicGroup) retainedSince(c *committedOffset) (sinceMs int64, counts 
 		if g.stateMs >= 0 {
 			return g.stateMs, true
 		}
-	case g.state == stable && g.knowsTopics():
+	case g.state == stable && g.subscriptionsKnown():
 	default:
 		return 0, false
 	}

@@ -149,7 +149,7 @@ func (g *classicGroup) nextGeneration(t *shard.Operation) {
 	g.setState(t, completingRebalance)
 	g.m.log.Info("All members have joined the group", "group", g.id, "generation", g.generation, "members", g.members.len())
 	for _, mem := range g.members.list {
-		g.respondToJoin(t, mem, g.joined(mem))
+		g.respondToJoin(t, mem, g.joinResponse(mem))
 		mem.isNew = false
 		mem.touch()
 		g.setAwaitingSync(mem, true)

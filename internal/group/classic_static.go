@@ -81,7 +81,7 @@ func (g *classicGroup) replaceInLog(t *shard.Operation, j *joinRequest, old, nex
 		case g.m.groups[g.id] == g && g.state == stable && g.generation == generation && g.members.static[*next.instanceID] == old:
 			g.replaceMember(t, old, next)
 			next.touch()
-			j.reply.Value = g.replaced(j, old, next)
+			j.reply.Value = g.replacementResponse(j, old, next)
 			t.Respond(j.reply)
 		case !j.reply.Completed():
 			// The group has changed in the meantime, so retry the join.
@@ -90,11 +90,11 @@ func (g *classicGroup) replaceInLog(t *shard.Operation, j *joinRequest, old, nex
 	})
 }
 
-// replaced returns the response for a static member that rejoined without a rebalance. From version 9, a leader is told
+// replacementResponse returns the response for a static member that rejoined without a rebalance. From version 9, a leader is told
 // to skip the assignment (KIP-814). An older leader is given its old member ID as the leader ID, so that it does not
 // compute an assignment.
-func (g *classicGroup) replaced(j *joinRequest, old, next *member) *wire.JoinGroupResponse {
-	resp := g.joined(next)
+func (g *classicGroup) replacementResponse(j *joinRequest, old, next *member) *wire.JoinGroupResponse {
+	resp := g.joinResponse(next)
 	if g.leader == next {
 		if j.version >= 9 {
 			resp.SkipAssignment, resp.Members = true, g.memberList()

@@ -44,7 +44,7 @@ func (m *machine) sync(t *shard.Operation, s *syncRequest) {
 		s.reject(t, wire.RebalanceInProgress)
 	case g.state == stable:
 		g.setAwaitingSync(mem, false)
-		s.reply.Value = g.synced(mem)
+		s.reply.Value = g.syncResponse(mem)
 		t.Respond(s.reply)
 	case mem == g.leader:
 		g.syncLeader(t, mem, s)
@@ -78,8 +78,8 @@ func (g *classicGroup) respondToSync(t *shard.Operation, mem *member, resp *wire
 	mem.touch()
 }
 
-// synced returns the response for a member of a stable group.
-func (g *classicGroup) synced(mem *member) *wire.SyncGroupResponse {
+// syncResponse returns the response for a member of a stable group.
+func (g *classicGroup) syncResponse(mem *member) *wire.SyncGroupResponse {
 	return &wire.SyncGroupResponse{ProtocolType: g.protocolType, ProtocolName: g.protocol, Assignment: mem.assignment}
 }
 
@@ -135,7 +135,7 @@ func (g *classicGroup) becomeStable(t *shard.Operation) {
 	g.previous, g.state, g.stateMs = g.state, stable, meta.CurrentStateTimestamp
 	for _, mem := range g.members.list {
 		mem.assignment = assigned[mem.id]
-		g.respondToSync(t, mem, g.synced(mem))
+		g.respondToSync(t, mem, g.syncResponse(mem))
 	}
 	g.m.metrics.Rebalances.Inc()
 	g.m.log.Info("Stabilized group", "group", g.id, "generation", g.generation, "members", g.members.len())

@@ -33,7 +33,7 @@ func (g *consumerGroup) joinClassic(t *shard.Operation, j *joinRequest) {
 		j.reject(t, j.MemberId, wire.InconsistentGroupProtocol)
 		return
 	}
-	c := g.change(t)
+	c := g.groupChange(t)
 	before, isNew, code := c.classicMemberOf(j, id)
 	if code != wire.None {
 		j.reject(t, j.MemberId, code)
@@ -90,7 +90,7 @@ func (g *consumerGroup) supports(j *joinRequest) bool {
 
 // classicMemberOf returns the joining member. A static member replaces its predecessor, regardless of the predecessor's
 // protocol.
-func (c *change) classicMemberOf(j *joinRequest, id string) (mem *consumerMember, isNew bool, code wire.ErrorCode) {
+func (c *groupChange) classicMemberOf(j *joinRequest, id string) (mem *consumerMember, isNew bool, code wire.ErrorCode) {
 	if j.GroupInstanceId != nil {
 		old, known := c.static[*j.GroupInstanceId]
 		switch {
@@ -113,11 +113,11 @@ func (c *change) classicMemberOf(j *joinRequest, id string) (mem *consumerMember
 
 // ownedBy returns the owned partitions listed in a subscription.
 func ownedBy(s *wire.ConsumerProtocolSubscription, topics Topics) assignment {
-	var owned []assigned
+	var owned []assignedPartition
 	for _, t := range s.OwnedPartitions {
 		if topic, ok := topics.TopicByName(t.Topic); ok {
 			for _, p := range t.Partitions {
-				owned = append(owned, assigned{topicPartition{topic.ID, p}, 0})
+				owned = append(owned, assignedPartition{topicPartition{topic.ID, p}, 0})
 			}
 		}
 	}
@@ -177,8 +177,8 @@ func (g *consumerGroup) needsRejoin(mem *consumerMember) bool {
 	case mem.current.state == memberStable:
 		return false
 	}
-	c := g.change(nil)
-	return slices.ContainsFunc(mem.target, func(p assigned) bool {
+	c := g.groupChange(nil)
+	return slices.ContainsFunc(mem.target, func(p assignedPartition) bool {
 		return !mem.current.partitions.has(p.topicPartition) && c.free(p.topicPartition, mem.id)
 	})
 }
@@ -207,7 +207,7 @@ func (g *consumerGroup) leaveClassic(t *shard.Operation, leaving []wire.LeaveGro
 		}
 	}
 	if len(gone) > 0 {
-		g.change(t).leave(gone...)
+		g.groupChange(t).leave(gone...)
 	}
 	return resp
 }

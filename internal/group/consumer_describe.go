@@ -52,13 +52,13 @@ func (m *machine) describeConsumerGroup(id string) *wire.ConsumerGroupDescribeRe
 	g := m.consumerGroup(id)
 	if g == nil {
 		message := "Group " + id + " not found."
-		if m.kind(id) != nil {
+		if m.groupKind(id) != nil {
 			message = "Group " + id + " is not a consumer group."
 		}
 		d.ErrorCode, d.ErrorMessage = wire.GroupIdNotFound, &message
 		return d
 	}
-	c := g.change(nil) // read-only
+	c := g.groupChange(nil) // read-only
 	d.GroupState, d.GroupEpoch, d.AssignmentEpoch, d.AssignorName = g.state(), g.epoch, g.targetEpoch, c.assignorName()
 	for _, mem := range g.sortedMembers() {
 		meta := mem.meta
@@ -82,7 +82,7 @@ func (m *machine) describeConsumerGroup(id string) *wire.ConsumerGroupDescribeRe
 }
 
 // described converts an assignment to its response form with topic names. Deleted topics are omitted.
-func (c *change) described(a assignment) wire.ConsumerGroupDescribeResponseAssignment {
+func (c *groupChange) described(a assignment) wire.ConsumerGroupDescribeResponseAssignment {
 	var out wire.ConsumerGroupDescribeResponseAssignment
 	for id, partitions := range a.topics {
 		if topic, ok := c.topics.TopicByID(id); ok {

@@ -20,7 +20,7 @@ func consumerSnapshot(c *consumerState) []string {
 	for regex, v := range c.regexes {
 		lines = append(lines, fmt.Sprint(regex, *v))
 	}
-	for p, holder := range c.holders {
+	for p, holder := range c.owners {
 		lines = append(lines, fmt.Sprint(p, " is with ", holder.id))
 	}
 	wanted := map[string]int{}

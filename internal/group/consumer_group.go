@@ -88,23 +88,23 @@ const firstEpochCommit = 9
 // with an older epoch is accepted for partitions that were already assigned in that epoch (KIP-1251).
 func (g *consumerGroup) checkCommit(r *commitRequest) commitResult {
 	if r.generation < 0 && len(g.members) == 0 {
-		return all(wire.None)
+		return uniformCommitResult(wire.None)
 	}
 	mem, code := g.find(r.memberID, r.instanceID)
 	switch {
 	case code != wire.None:
-		return all(code)
+		return uniformCommitResult(code)
 	case mem.usesClassic():
 		if r.generation != mem.current.epoch {
-			return all(wire.IllegalGeneration)
+			return uniformCommitResult(wire.IllegalGeneration)
 		}
-		return all(wire.None)
+		return uniformCommitResult(wire.None)
 	case r.version < firstEpochCommit: // TxnOffsetCommit is treated as the latest version
-		return all(wire.UnsupportedVersion)
+		return uniformCommitResult(wire.UnsupportedVersion)
 	case r.generation == mem.current.epoch:
-		return all(wire.None)
+		return uniformCommitResult(wire.None)
 	case r.generation > mem.current.epoch || r.generation < 0:
-		return all(wire.StaleMemberEpoch)
+		return uniformCommitResult(wire.StaleMemberEpoch)
 	}
 	codes := make([]wire.ErrorCode, len(r.items))
 	for i := range r.items {
@@ -152,9 +152,9 @@ func (g *consumerGroup) sortedMembers() []*consumerMember {
 	return slices.SortedFunc(maps.Values(g.members), func(a, b *consumerMember) int { return cmp.Compare(a.id, b.id) })
 }
 
-// change is an operation that modifies a consumer group. It sees the group as it will be once the operation's records are
+// groupChange is an operation that modifies a consumer group. It sees the group as it will be once the operation's records are
 // replayed.
-type change struct {
+type groupChange struct {
 	*consumerGroup
 	t       *shard.Operation
 	topics  Topics
@@ -163,12 +163,12 @@ type change struct {
 	epoch   int32
 }
 
-func (g *consumerGroup) change(t *shard.Operation) *change {
-	return &change{consumerGroup: g, t: t, topics: g.m.topics(), epoch: g.epoch, members: map[string]*consumerMember{}}
+func (g *consumerGroup) groupChange(t *shard.Operation) *groupChange {
+	return &groupChange{consumerGroup: g, t: t, topics: g.m.topics(), epoch: g.epoch, members: map[string]*consumerMember{}}
 }
 
 // each calls yield for every member after the change.
-func (c *change) each(yield func(mem *consumerMember) bool) {
+func (c *groupChange) each(yield func(mem *consumerMember) bool) {
 	for id, mem := range c.consumerGroup.members {
 		if _, changed := c.members[id]; !changed && !yield(mem) {
 			return
@@ -182,7 +182,7 @@ func (c *change) each(yield func(mem *consumerMember) bool) {
 }
 
 // count returns the number of members after the change.
-func (c *change) count() int {
+func (c *groupChange) count() int {
 	n := len(c.consumerGroup.members)
 	for id, mem := range c.members {
 		_, was := c.consumerGroup.members[id]
@@ -197,7 +197,7 @@ func (c *change) count() int {
 }
 
 // matched returns the topics that match a member's regular expression after the change.
-func (c *change) matched(meta *wire.ConsumerGroupMemberMetadataValue) []string {
+func (c *groupChange) matched(meta *wire.ConsumerGroupMemberMetadataValue) []string {
 	if meta.SubscribedTopicRegex != nil {
 		if v := c.regexes[*meta.SubscribedTopicRegex]; v != nil {
 			return v.Topics
@@ -207,7 +207,7 @@ func (c *change) matched(meta *wire.ConsumerGroupMemberMetadataValue) []string {
 }
 
 // newEpoch bumps the group epoch, which invalidates the target assignment.
-func (c *change) newEpoch() {
+func (c *groupChange) newEpoch() {
 	if c.epoch == math.MaxInt32 {
 		return
 	}
@@ -216,7 +216,7 @@ func (c *change) newEpoch() {
 }
 
 // remove appends the tombstones for a member.
-func (c *change) remove(mem *consumerMember) {
+func (c *groupChange) remove(mem *consumerMember) {
 	for _, r := range c.records().memberTombstones(c.id, mem.id) {
 		c.t.Append(r)
 	}
@@ -224,7 +224,7 @@ func (c *change) remove(mem *consumerMember) {
 }
 
 // dropRegexes deletes the regular expressions that no member subscribes to anymore.
-func (c *change) dropRegexes() {
+func (c *groupChange) dropRegexes() {
 	if len(c.consumerGroup.regexes) == 0 {
 		return
 	}
@@ -243,7 +243,7 @@ func (c *change) dropRegexes() {
 }
 
 // setRegex records the topics that match a regular expression after the change.
-func (c *change) setRegex(regex string, v *wire.ConsumerGroupRegularExpressionValue) {
+func (c *groupChange) setRegex(regex string, v *wire.ConsumerGroupRegularExpressionValue) {
 	if c.regexes == nil {
 		c.regexes = map[string]*wire.ConsumerGroupRegularExpressionValue{}
 	}
@@ -251,7 +251,7 @@ func (c *change) setRegex(regex string, v *wire.ConsumerGroupRegularExpressionVa
 }
 
 // leave removes members and schedules a new target assignment.
-func (c *change) leave(leaving ...*consumerMember) {
+func (c *groupChange) leave(leaving ...*consumerMember) {
 	for _, mem := range leaving {
 		c.remove(mem)
 	}

@@ -40,10 +40,10 @@ func (c *Coordinator) ConsumerGroupHeartbeat(
 		req.MemberId = c.opts.NewUUID().String()
 	}
 	h := &consumerHeartbeat{ConsumerGroupHeartbeatRequest: req, client: client, hasReported: req.TopicPartitions != nil}
-	var owned []assigned
+	var owned []assignedPartition
 	for _, topic := range req.TopicPartitions {
 		for _, p := range topic.Partitions {
-			owned = append(owned, assigned{topicPartition{topic.TopicId, p}, 0})
+			owned = append(owned, assignedPartition{topicPartition{topic.TopicId, p}, 0})
 		}
 	}
 	h.reported = newAssignment(owned)
@@ -161,7 +161,7 @@ func (m *machine) newConsumerGroup(t *shard.Operation, id string) (*consumerGrou
 
 // heartbeat handles the heartbeat of an existing or joining member.
 func (g *consumerGroup) heartbeat(t *shard.Operation, h *consumerHeartbeat) heartbeatResult {
-	c := g.change(t)
+	c := g.groupChange(t)
 	before, isNew, rejection := c.memberOf(h)
 	if rejection != nil {
 		return *rejection
@@ -196,7 +196,7 @@ func (g *consumerGroup) heartbeat(t *shard.Operation, h *consumerHeartbeat) hear
 
 // subscribe bumps the group epoch if the member is new, its subscription has changed, or its regular expression matches
 // different topics. It returns the target assignment epoch.
-func (c *change) subscribe(mem *consumerMember, h *consumerHeartbeat, changed bool) int32 {
+func (c *groupChange) subscribe(mem *consumerMember, h *consumerHeartbeat, changed bool) int32 {
 	joins, alone := h.MemberEpoch == joinEpoch, c.count() == 1
 	matched := h.resolved != nil && mem.meta.SubscribedTopicRegex != nil
 	// As in Kafka, explicitly named topics are assigned before those matched by the regular expression.

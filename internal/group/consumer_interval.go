@@ -29,7 +29,7 @@ const (
 )
 
 // interval returns the delay until the member's next heartbeat, in milliseconds.
-func (c *change) interval(mem *consumerMember) int32 {
+func (c *groupChange) interval(mem *consumerMember) int32 {
 	interval := c.settings().HeartbeatIntervalMs
 	if mem.current.state == memberStable && mem.current.epoch == c.epoch && !c.initializing() {
 		if c.share == nil && c.count() == 1 && c.t.NowMs-c.targetMs < followMs {
@@ -55,7 +55,7 @@ func (c *change) interval(mem *consumerMember) int32 {
 // untilProgress returns the milliseconds until the member can be expected to make progress. Members that own partitions
 // are scheduled first, over a period of spread milliseconds, so that they have revoked them by the time the others send
 // a heartbeat.
-func (c *change) untilProgress(mem *consumerMember, spread int64) int64 {
+func (c *groupChange) untilProgress(mem *consumerMember, spread int64) int64 {
 	switch {
 	case mem.current.state == unrevoked || c.initializing():
 		return 0
@@ -73,7 +73,7 @@ func (c *change) untilProgress(mem *consumerMember, spread int64) int64 {
 	}
 	first, last := int64(math.MaxInt64), (*consumerMember)(nil)
 	for _, p := range mem.target {
-		holder := c.holders[p.topicPartition]
+		holder := c.owners[p.topicPartition]
 		if holder == nil || holder == last || holder.id == mem.id {
 			continue
 		}

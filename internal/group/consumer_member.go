@@ -10,7 +10,7 @@ import (
 )
 
 // memberOf returns the member that sent the heartbeat, or a new one if it joins.
-func (c *change) memberOf(h *consumerHeartbeat) (mem *consumerMember, isNew bool, rejection *heartbeatResult) {
+func (c *groupChange) memberOf(h *consumerHeartbeat) (mem *consumerMember, isNew bool, rejection *heartbeatResult) {
 	reject := func(code wire.ErrorCode, format string, args ...any) (*consumerMember, bool, *heartbeatResult) {
 		r := rejected(code, fmt.Sprintf(format, args...))
 		return nil, false, &r
@@ -46,7 +46,7 @@ func (c *change) memberOf(h *consumerHeartbeat) (mem *consumerMember, isNew bool
 	}
 	has := &mem.current
 	lostResponse := has.epoch != staticLeaveEpoch && h.MemberEpoch == has.previousEpoch && h.hasReported &&
-		!slices.ContainsFunc(h.reported, func(p assigned) bool { return !has.partitions.has(p.topicPartition) })
+		!slices.ContainsFunc(h.reported, func(p assignedPartition) bool { return !has.partitions.has(p.topicPartition) })
 	switch {
 	case h.MemberEpoch == joinEpoch || h.MemberEpoch == has.epoch || lostResponse:
 		return mem, false, nil
@@ -61,7 +61,7 @@ func (c *change) memberOf(h *consumerHeartbeat) (mem *consumerMember, isNew bool
 }
 
 // replace transfers a static member's state and partitions to its new member ID.
-func (c *change) replace(old *consumerMember, id string) *consumerMember {
+func (c *groupChange) replace(old *consumerMember, id string) *consumerMember {
 	next := *old
 	next.id = id
 	next.current = memberAssignment{partitions: old.current.partitions}
@@ -78,8 +78,8 @@ func (c *change) replace(old *consumerMember, id string) *consumerMember {
 }
 
 // free reports whether the partition is unowned, or owned only by the given member.
-func (c *change) free(p topicPartition, member string) bool {
-	holder, held := c.holders[p]
+func (c *groupChange) free(p topicPartition, member string) bool {
+	holder, held := c.owners[p]
 	if !held || holder.id == member {
 		return true
 	}
@@ -163,7 +163,7 @@ func (g *consumerGroup) leaveConsumer(t *shard.Operation, h *consumerHeartbeat) 
 		away := memberAssignment{epoch: staticLeaveEpoch, previousEpoch: mem.current.epoch, partitions: mem.current.partitions}
 		t.Append(currentRecord(g.id, mem.id, &away))
 	} else {
-		g.change(t).leave(mem)
+		g.groupChange(t).leave(mem)
 	}
 	g.m.log.Info("Member left the group", "group", g.id, "member", mem.id, "epoch", h.MemberEpoch)
 	return heartbeatResult{resp: &wire.ConsumerGroupHeartbeatResponse{MemberId: &h.MemberId, MemberEpoch: h.MemberEpoch}}

@@ -46,11 +46,11 @@ func currentRecord(group, member string, a *memberAssignment) shard.Record {
 	return consumerRecord(&wire.ConsumerGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member},
 		&wire.ConsumerGroupCurrentMemberAssignmentValue{
 			MemberEpoch: a.epoch, PreviousMemberEpoch: a.previousEpoch, State: int8(a.state),
-			AssignedPartitions: heldTopics(a.partitions), PartitionsPendingRevocation: heldTopics(a.revoking),
+			AssignedPartitions: ownedTopics(a.partitions), PartitionsPendingRevocation: ownedTopics(a.revoking),
 		})
 }
 
-func heldTopics(a assignment) []wire.ConsumerGroupCurrentMemberAssignmentValueTopicPartitions {
+func ownedTopics(a assignment) []wire.ConsumerGroupCurrentMemberAssignmentValueTopicPartitions {
 	var list []wire.ConsumerGroupCurrentMemberAssignmentValueTopicPartitions
 	for topic, partitions := range a.topics {
 		epochs := make([]int32, len(partitions))
@@ -131,10 +131,10 @@ func consumerGroupTombstones(group string, c *consumerState) []shard.Record {
 }
 
 func targetOf(v *wire.ConsumerGroupTargetAssignmentMemberValue) assignment {
-	var partitions []assigned
+	var partitions []assignedPartition
 	for _, topic := range v.TopicPartitions {
 		for _, p := range topic.Partitions {
-			partitions = append(partitions, assigned{topicPartition{topic.TopicId, p}, 0})
+			partitions = append(partitions, assignedPartition{topicPartition{topic.TopicId, p}, 0})
 		}
 	}
 	return newAssignment(partitions)
@@ -143,23 +143,23 @@ func targetOf(v *wire.ConsumerGroupTargetAssignmentMemberValue) assignment {
 func currentOf(v *wire.ConsumerGroupCurrentMemberAssignmentValue) memberAssignment {
 	return memberAssignment{
 		epoch: v.MemberEpoch, previousEpoch: v.PreviousMemberEpoch, state: memberState(v.State),
-		partitions: heldOf(v, v.AssignedPartitions), revoking: heldOf(v, v.PartitionsPendingRevocation),
+		partitions: ownedOf(v, v.AssignedPartitions), revoking: ownedOf(v, v.PartitionsPendingRevocation),
 	}
 }
 
-// heldOf decodes a member's partitions. Kafka releases before 4.3 did not store assignment epochs; these default to the
+// ownedOf decodes a member's partitions. Kafka releases before 4.3 did not store assignment epochs; these default to the
 // member epoch.
-func heldOf(
+func ownedOf(
 	v *wire.ConsumerGroupCurrentMemberAssignmentValue, topics []wire.ConsumerGroupCurrentMemberAssignmentValueTopicPartitions,
 ) assignment {
-	var partitions []assigned
+	var partitions []assignedPartition
 	for _, topic := range topics {
 		for i, p := range topic.Partitions {
 			since := v.MemberEpoch
 			if i < len(topic.AssignmentEpochs) {
 				since = topic.AssignmentEpochs[i]
 			}
-			partitions = append(partitions, assigned{topicPartition{topic.TopicId, p}, since})
+			partitions = append(partitions, assignedPartition{topicPartition{topic.TopicId, p}, since})
 		}
 	}
 	return newAssignment(partitions)

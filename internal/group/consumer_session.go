@@ -96,7 +96,7 @@ func (s *consumerSession) fence(t *shard.Operation, reason string) {
 		return
 	}
 	s.m.log.Info("Removing member from the group", "group", s.group, "member", s.member, "reason", reason)
-	g.change(t).leave(g.members[s.member])
+	g.groupChange(t).leave(g.members[s.member])
 }
 
 // endSession drops the soft state and timers of a removed member.
@@ -111,7 +111,7 @@ func (m *machine) endSession(group, member string) {
 
 // restoreConsumerGroup builds the soft state of a loaded group and restarts all timeouts.
 func (m *machine) restoreConsumerGroup(id string, c *consumerState) {
-	c.findHolders()
+	c.findOwners()
 	g := consumerGroup{m, c}
 	for _, mem := range g.sortedMembers() {
 		g.touch(mem).awaitRevocation(mem, false)
@@ -129,7 +129,7 @@ func (m *machine) restoreConsumerGroup(id string, c *consumerState) {
 
 // topicsChanged bumps the group epoch if any subscribed topic has changed.
 func (g *consumerGroup) topicsChanged(t *shard.Operation) {
-	c := g.change(t)
+	c := g.groupChange(t)
 	if len(g.members) > 0 && c.hash() != g.topicsHash {
 		c.newEpoch()
 	}

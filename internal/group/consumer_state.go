@@ -25,8 +25,8 @@ type consumerState struct {
 
 	// The remaining fields are derived from the members.
 
-	// holders maps each assigned or not yet revoked partition to its owner.
-	holders map[topicPartition]*consumerMember
+	// owners maps each assigned or not yet revoked partition to its owner.
+	owners  map[topicPartition]*consumerMember
 	static  map[string]string // member IDs by instance ID; allocated on first use
 	classic int               // number of members that use the classic protocol
 	idBytes int               // total length of all member IDs
@@ -74,7 +74,7 @@ const (
 func newConsumerState(id string, index topicIndex) *consumerState {
 	return &consumerState{
 		id: id, wanted: map[string]int{}, index: index,
-		members: map[string]*consumerMember{}, holders: map[topicPartition]*consumerMember{},
+		members: map[string]*consumerMember{}, owners: map[topicPartition]*consumerMember{},
 	}
 }
 
@@ -182,7 +182,7 @@ func (c *consumerState) setMeta(id string, v *wire.ConsumerGroupMemberMetadataVa
 	}
 	if v == nil {
 		if old != nil {
-			c.hold(old)
+			c.setOwned(old)
 			delete(c.members, id)
 			c.idBytes -= len(id)
 		}
@@ -213,38 +213,38 @@ func (c *consumerState) setTarget(id string, v *wire.ConsumerGroupTargetAssignme
 func (c *consumerState) setCurrent(id string, v *wire.ConsumerGroupCurrentMemberAssignmentValue) {
 	if v != nil {
 		mem, next := c.member(id), currentOf(v)
-		c.hold(mem, next.partitions, next.revoking)
+		c.setOwned(mem, next.partitions, next.revoking)
 		mem.current = next
 	} else if mem := c.members[id]; mem != nil {
-		c.hold(mem)
+		c.setOwned(mem)
 		mem.current = memberAssignment{}
 	}
 }
 
-// hold makes the member the owner of exactly these partitions.
-func (c *consumerState) hold(mem *consumerMember, lists ...assignment) {
+// setOwned makes the member the owner of exactly these partitions.
+func (c *consumerState) setOwned(mem *consumerMember, lists ...assignment) {
 	if c.share != nil {
 		return
 	}
 	for _, old := range [...]assignment{mem.current.partitions, mem.current.revoking} {
 		for _, p := range old {
-			if c.holders[p.topicPartition] == mem {
-				delete(c.holders, p.topicPartition)
+			if c.owners[p.topicPartition] == mem {
+				delete(c.owners, p.topicPartition)
 			}
 		}
 	}
 	for _, list := range lists {
 		for _, p := range list {
-			c.holders[p.topicPartition] = mem
+			c.owners[p.topicPartition] = mem
 		}
 	}
 }
 
-// findHolders rebuilds holders after a load. A compacted log may assign a partition to its new owner before the old
+// findOwners rebuilds holders after a load. A compacted log may assign a partition to its new owner before the old
 // owner revokes it (KAFKA-19862).
-func (c *consumerState) findHolders() {
-	clear(c.holders)
+func (c *consumerState) findOwners() {
+	clear(c.owners)
 	for _, mem := range c.members {
-		c.hold(mem, mem.current.partitions, mem.current.revoking)
+		c.setOwned(mem, mem.current.partitions, mem.current.revoking)
 	}
 }

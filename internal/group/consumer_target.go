@@ -16,7 +16,7 @@ const retryMs = 1_000
 
 // target returns the target assignment epoch. If the target is outdated, it is computed immediately and stored in mem
 // for a sole member, and scheduled otherwise.
-func (c *change) target(mem *consumerMember) int32 {
+func (c *groupChange) target(mem *consumerMember) int32 {
 	if c.epoch == c.targetEpoch {
 		return c.targetEpoch
 	}
@@ -32,7 +32,7 @@ func (c *change) target(mem *consumerMember) int32 {
 
 // scheduleTarget schedules the computation of an outdated target assignment for one interval after the previous one, so
 // that concurrent membership changes are batched.
-func (c *change) scheduleTarget() {
+func (c *groupChange) scheduleTarget() {
 	if c.epoch == c.targetEpoch || c.count() == 0 || c.m.assigning[c.id] {
 		return
 	}
@@ -41,7 +41,7 @@ func (c *change) scheduleTarget() {
 }
 
 // untilTarget returns the milliseconds until the next target assignment may be computed.
-func (c *change) untilTarget() int64 {
+func (c *groupChange) untilTarget() int64 {
 	intervalMs := c.settings().AssignmentIntervalMs
 	return min(max(c.targetMs, c.m.bursts[c.id].lastMs)+intervalMs-c.t.NowMs, intervalMs) // the clock may have been set back
 }
@@ -63,7 +63,7 @@ const (
 )
 
 // postponeTarget reports whether the group is in a burst and, if so, schedules the computation for the next interval.
-func (c *change) postponeTarget() bool {
+func (c *groupChange) postponeTarget() bool {
 	r, known := c.m.bursts[c.id]
 	if !known {
 		r.epoch = c.targetEpoch
@@ -83,7 +83,7 @@ func (m *machine) computeTarget(t *shard.Operation, id string) {
 	if g == nil || g.epoch == g.targetEpoch || len(g.members) == 0 || m.assigning[id] {
 		return
 	}
-	c := g.change(t)
+	c := g.groupChange(t)
 	if c.postponeTarget() {
 		return
 	}
@@ -105,7 +105,7 @@ func (m *machine) computeTarget(t *shard.Operation, id string) {
 // bumped in the meantime, because a steady stream of joins would otherwise delay the assignment indefinitely.
 func (g *consumerGroup) setTargets(t *shard.Operation, epoch int32, targets map[string]assignment) {
 	if epoch <= g.targetEpoch {
-		g.change(t).scheduleTarget()
+		g.groupChange(t).scheduleTarget()
 		return
 	}
 	size := 0
@@ -139,13 +139,13 @@ func (g *consumerGroup) setTargets(t *shard.Operation, epoch int32, targets map[
 			case err != nil:
 				m.Shard.Schedule(targetKey(id), retryMs, m.Decision(nil, func(t *shard.Operation) { m.computeTarget(t, id) }))
 			default:
-				g.change(t).scheduleTarget()
+				g.groupChange(t).scheduleTarget()
 			}
 		})
 	})
 }
 
-func (c *change) assignor() assignor {
+func (c *groupChange) assignor() assignor {
 	if c.share != nil {
 		return simpleAssignor{}
 	}
@@ -153,7 +153,7 @@ func (c *change) assignor() assignor {
 }
 
 // assignorName returns the assignor requested by the most members, or the broker's default.
-func (c *change) assignorName() string {
+func (c *groupChange) assignorName() string {
 	votes, best := map[string]int{}, c.m.config.ConsumerAssignors[0]
 	for mem := range c.each {
 		if name := mem.meta.ServerAssignor; name != nil && slices.Contains(c.m.config.ConsumerAssignors, *name) {
@@ -169,7 +169,7 @@ func (c *change) assignorName() string {
 }
 
 // assignorInput describes the group for an assignor.
-func (c *change) assignorInput() *assignorInput {
+func (c *groupChange) assignorInput() *assignorInput {
 	in := &assignorInput{topics: map[wire.UUID]assignorTopic{}}
 	lists := map[string][]wire.UUID{} // cached by subscription
 	for mem := range c.each {
@@ -209,7 +209,7 @@ func subscriptionKey(meta *wire.ConsumerGroupMemberMetadataValue) string {
 }
 
 // topicIDs returns the existing topics of a subscription, sorted, and adds them to the input.
-func (c *change) topicIDs(meta *wire.ConsumerGroupMemberMetadataValue, in *assignorInput) []wire.UUID {
+func (c *groupChange) topicIDs(meta *wire.ConsumerGroupMemberMetadataValue, in *assignorInput) []wire.UUID {
 	var ids []wire.UUID
 	for _, list := range [...][]string{meta.SubscribedTopicNames, c.matched(meta)} {
 		for _, name := range list {

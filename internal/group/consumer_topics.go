@@ -54,7 +54,7 @@ func (c *consumerState) setRegex(regex string, v *wire.ConsumerGroupRegularExpre
 }
 
 // subscribedTopicNames returns the topics to which the group subscribes after the change, sorted.
-func (c *change) subscribedTopicNames() []string {
+func (c *groupChange) subscribedTopicNames() []string {
 	wanted, own := c.wanted, false
 	add := func(topics []string, more int) {
 		if len(topics) == 0 {
@@ -98,7 +98,7 @@ func (c *change) subscribedTopicNames() []string {
 }
 
 // hash returns a hash of the IDs, partition counts and racks of the subscribed topics.
-func (c *change) hash() int64 {
+func (c *groupChange) hash() int64 {
 	names := c.subscribedTopicNames()
 	if len(names) == 0 {
 		return 0
@@ -119,7 +119,7 @@ func (c *change) hash() int64 {
 }
 
 // fits reports whether the group's target assignment would still fit into one batch if this member joined.
-func (c *change) fits(id string) bool {
+func (c *groupChange) fits(id string) bool {
 	const perMember, perTopic, perPartition = recordOverheadBytes + 2 + 2 + 2 + 2 + 5 + 1, 16 + 5 + 1, 4
 	members, partitions, topics := c.count()+1, 0, 0
 	for name := range c.wanted {

@@ -88,11 +88,11 @@ func assignedTo(b []byte, topics Topics) (assignment, bool) {
 	if err != nil || len(a.UserData) > 0 {
 		return nil, false
 	}
-	var list []assigned
+	var list []assignedPartition
 	for _, t := range a.AssignedPartitions {
 		if topic, ok := topics.TopicByName(t.Topic); ok {
 			for _, p := range t.Partitions {
-				list = append(list, assigned{topicPartition{topic.ID, p}, 0})
+				list = append(list, assignedPartition{topicPartition{topic.ID, p}, 0})
 			}
 		}
 	}

@@ -53,7 +53,7 @@ type deleteStep struct {
 
 // deleteGroup deletes one batch of the group's offsets. The last batch also deletes the group.
 func (m *machine) deleteGroup(t *shard.Operation, id string) deleteStep {
-	g := m.kind(id)
+	g := m.groupKind(id)
 	switch {
 	case g == nil:
 		return deleteStep{code: wire.GroupIdNotFound}

@@ -47,7 +47,7 @@ func (m *machine) describe(version int16, id string) *wire.DescribeGroupsRespons
 		d.GroupState = deadState
 		if version >= 6 {
 			message := "Group " + id + " not found."
-			if m.kind(id) != nil {
+			if m.groupKind(id) != nil {
 				message = "Group " + id + " is not a classic group."
 			}
 			d.ErrorCode, d.ErrorMessage = wire.GroupIdNotFound, &message

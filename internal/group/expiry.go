@@ -57,7 +57,7 @@ func (m *machine) sweep(t *shard.Operation) {
 // expireGroup deletes the expired offsets of a group, and the group if it is empty and has
 // none left.
 func (m *machine) expireGroup(id string, nowMs int64, batch *tombstones) {
-	g, gs := m.kind(id), m.state.group(id)
+	g, gs := m.groupKind(id), m.state.group(id)
 	if gs == nil {
 		return
 	}
@@ -82,7 +82,7 @@ func (m *machine) expireGroup(id string, nowMs int64, batch *tombstones) {
 
 // expired reports whether an offset has exceeded its retention. An explicit expiry time, which old clients can set,
 // takes precedence.
-func (m *machine) expired(g kind, c *committedOffset, nowMs int64) bool {
+func (m *machine) expired(g groupKind, c *committedOffset, nowMs int64) bool {
 	since, counts := g.retainedSince(c)
 	switch {
 	case !counts:

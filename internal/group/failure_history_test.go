@@ -27,7 +27,7 @@ func restoreArbitraryGroup(t *testing.T, id string, meta *wire.GroupMetadataValu
 	m.Attach(o.Runtime, shard.New(o.Runtime, shard.Options{Log: newTestLog(), Machine: m}), 1_000)
 	m.restoreGroup(id, meta)
 	g := m.groups[id]
-	g.knowsTopics()
+	g.subscriptionsKnown()
 	m.describe(6, id)
 	m.Decision(nil, func(op *shard.Operation) { useRestoredGroup(m, op, id, meta) })(0)
 	o.Runtime.Close()

@@ -2,9 +2,9 @@ package group
 
 import "github.com/brolga-io/brolga/internal/wire"
 
-// kind is the interface common to all group types. It is used for listing, deletion, offset commits and offset
+// groupKind is the interface common to all group types. It is used for listing, deletion, offset commits and offset
 // expiration.
-type kind interface {
+type groupKind interface {
 	// status returns the group's type and state.
 	status() groupStatus
 	// idle reports whether the group has no current or pending members and may therefore expire.
@@ -37,8 +37,8 @@ type commitResult struct {
 	codes []wire.ErrorCode
 }
 
-// all returns a commitResult with the same code for all partitions.
-func all(code wire.ErrorCode) commitResult { return commitResult{code: code} }
+// uniformCommitResult returns a commitResult with the same code for all partitions.
+func uniformCommitResult(code wire.ErrorCode) commitResult { return commitResult{code: code} }
 
 // of returns the result of one partition.
 func (v *commitResult) of(i int) wire.ErrorCode {
@@ -48,8 +48,8 @@ func (v *commitResult) of(i int) wire.ErrorCode {
 	return v.code
 }
 
-// kind returns the group, or nil if it does not exist.
-func (m *machine) kind(id string) kind {
+// groupKind returns the group, or nil if it does not exist.
+func (m *machine) groupKind(id string) groupKind {
 	if g := m.modernGroup(id); g != nil {
 		if g.share != nil {
 			return &shareGroup{g}

@@ -64,7 +64,7 @@ func (f *listFilter) selects(s *groupStatus) bool {
 func (m *machine) list(f *listFilter) []wire.ListGroupsResponseListedGroup {
 	var listed []wire.ListGroupsResponseListedGroup
 	add := func(id string) {
-		if s := m.kind(id).status(); f.selects(&s) {
+		if s := m.groupKind(id).status(); f.selects(&s) {
 			listed = append(listed, wire.ListGroupsResponseListedGroup{
 				GroupId: id, ProtocolType: s.protocolType, GroupState: s.state, GroupType: s.groupType,
 			})

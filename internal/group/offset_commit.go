@@ -134,11 +134,11 @@ func (c *Coordinator) itemsPerBatch(groupID string, items []commitItem) int {
 // commitBatch stores the items and sets their results. earlier is the error of the previous batch; if it is set, this
 // batch fails with it too. commitBatch returns the error to pass to the next batch.
 func (c *Coordinator) commitBatch(r *commitRequest, earlier wire.ErrorCode) wire.ErrorCode {
-	result := all(earlier)
+	result := uniformCommitResult(earlier)
 	if earlier == wire.None {
 		decided, code := shard.Execute(c.partitions, r.groupID, func(m *machine, t *shard.Operation) commitResult { return m.commit(t, r) })
 		if result = decided; code != wire.None {
-			result = all(code)
+			result = uniformCommitResult(code)
 		}
 	}
 	for i := range r.items {
@@ -155,7 +155,7 @@ func (m *machine) commit(t *shard.Operation, r *commitRequest) commitResult {
 	}
 	inTxn := r.txn.Kind == shard.InTransaction
 	if inTxn && !m.guarded(&r.txn, false) {
-		return all(wire.ConcurrentTransactions) // the transaction has ended in the meantime; the client retries
+		return uniformCommitResult(wire.ConcurrentTransactions) // the transaction has ended in the meantime; the client retries
 	}
 	expireMs := expireTimestampMs(t.NowMs, r.retentionMs)
 	size := 0
@@ -178,7 +178,7 @@ func (m *machine) commit(t *shard.Operation, r *commitRequest) commitResult {
 	}
 	if !m.batchFits(size) {
 		t.Records = nil
-		return all(wire.InvalidCommitOffsetSize)
+		return uniformCommitResult(wire.InvalidCommitOffsetSize)
 	}
 	count := int64(len(t.Records))
 	t.Then(func(err error) {
@@ -204,19 +204,19 @@ func expireTimestampMs(nowMs, retentionMs int64) int64 {
 
 // checkCommit checks whether the client may commit for the group.
 func (m *machine) checkCommit(r *commitRequest) commitResult {
-	g := m.kind(r.groupID)
+	g := m.groupKind(r.groupID)
 	simple := r.generation < 0
 	// Old transactional clients send neither a member ID nor a generation.
 	inTxn := r.txn.Kind == shard.InTransaction
 	switch {
 	case inTxn && (g == nil || r.memberID == "" && r.instanceID == nil) && simple:
-		return all(wire.None)
+		return uniformCommitResult(wire.None)
 	case g == nil && simple:
-		return all(wire.None) // a group without members, perhaps created by this commit
+		return uniformCommitResult(wire.None) // a group without members, perhaps created by this commit
 	case g == nil && r.version >= 9:
-		return all(wire.GroupIdNotFound)
+		return uniformCommitResult(wire.GroupIdNotFound)
 	case g == nil:
-		return all(wire.IllegalGeneration)
+		return uniformCommitResult(wire.IllegalGeneration)
 	}
 	return g.checkCommit(r)
 }

@@ -86,7 +86,7 @@ func tombstoneBytes(groupID, topic string) int {
 
 // deleteOffsets handles the items of an OffsetDelete.
 func (m *machine) deleteOffsets(t *shard.Operation, groupID string, items []deleteItem) *deleteResult {
-	g := m.kind(groupID)
+	g := m.groupKind(groupID)
 	switch {
 	case g == nil, g.status().groupType == shareType:
 		return &deleteResult{code: wire.GroupIdNotFound}

@@ -54,7 +54,7 @@ func (m *machine) unresolved(g *consumerGroup, h *consumerHeartbeat) string {
 }
 
 // resolved stores the topics that match a regular expression and reports whether they have changed.
-func (c *change) resolved(regex string, v *wire.ConsumerGroupRegularExpressionValue) bool {
+func (c *groupChange) resolved(regex string, v *wire.ConsumerGroupRegularExpressionValue) bool {
 	old := c.consumerGroup.regexes[regex]
 	v.Timestamp = c.m.Runtime.SteadyMs()
 	c.setRegex(regex, v)

@@ -80,7 +80,7 @@ func (m *machine) topicsForgotten(t *shard.Operation, resp *wire.DeleteShareGrou
 	t.Append(sharedTopicsRecord(g.id, next))
 	// Bump the epoch, so that reinitialized state gets a higher state epoch and fences partition leaders with the old
 	// state. Members that have joined in the meantime need the state to be reinitialized.
-	g.change(t).newEpoch()
+	g.groupChange(t).newEpoch()
 	t.Then(func(err error) {
 		if err == nil {
 			m.Submit(nil, func(t *shard.Operation) {

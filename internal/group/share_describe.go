@@ -46,7 +46,7 @@ func (m *machine) describeShareGroup(id string) *wire.ShareGroupDescribeResponse
 	g := m.shareGroup(id)
 	if g == nil {
 		message := "Group " + id + " not found."
-		if m.kind(id) != nil {
+		if m.groupKind(id) != nil {
 			message = "Group " + id + " is not a share group."
 		}
 		d.ErrorCode, d.ErrorMessage = wire.GroupIdNotFound, &message

@@ -30,7 +30,9 @@ func (g *shareGroup) status() groupStatus {
 func (g *shareGroup) idle() bool { return false }
 
 // checkCommit implements kind.
-func (g *shareGroup) checkCommit(*commitRequest) commitResult { return all(wire.GroupIdNotFound) }
+func (g *shareGroup) checkCommit(*commitRequest) commitResult {
+	return uniformCommitResult(wire.GroupIdNotFound)
+}
 
 // tombstones implements kind.
 func (g *shareGroup) tombstones(b *tombstones) bool {

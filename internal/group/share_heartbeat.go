@@ -64,7 +64,7 @@ func (m *machine) shareHeartbeat(t *shard.Operation, h *shareHeartbeat) *wire.Sh
 	g := m.shareGroup(h.GroupId)
 	if g == nil {
 		switch {
-		case m.kind(h.GroupId) != nil:
+		case m.groupKind(h.GroupId) != nil:
 			return rejectShare(wire.GroupIdNotFound, "Group %s is not a share group.", h.GroupId)
 		case h.MemberEpoch < joinEpoch:
 			return rejectShare(wire.GroupIdNotFound, "Group %s not found.", h.GroupId)
@@ -82,7 +82,7 @@ func (m *machine) shareHeartbeat(t *shard.Operation, h *shareHeartbeat) *wire.Sh
 		return rejectShare(wire.UnknownMemberId, "Member %s is not a member of group %s.", h.MemberId, g.id)
 	case h.MemberEpoch == leaveEpoch:
 		m.log.Info("Member left the group", "group", g.id, "member", mem.id)
-		g.change(t).leave(mem)
+		g.groupChange(t).leave(mem)
 		return &wire.ShareGroupHeartbeatResponse{MemberId: &h.MemberId, MemberEpoch: leaveEpoch}
 	case mem == nil && len(g.members) >= m.config.ShareMaxSize:
 		return rejectShare(wire.GroupMaxSizeReached, "The share group has reached its maximum capacity of %d members.", m.config.ShareMaxSize)
@@ -102,7 +102,7 @@ func (m *machine) shareHeartbeat(t *shard.Operation, h *shareHeartbeat) *wire.Sh
 
 // heartbeat handles the heartbeat of an existing or joining member. before is nil for a joining member.
 func (g *shareGroup) heartbeat(t *shard.Operation, h *shareHeartbeat, before *consumerMember) *wire.ShareGroupHeartbeatResponse {
-	c := g.change(t)
+	c := g.groupChange(t)
 	mem := consumerMember{id: strings.Clone(h.MemberId)}
 	old := new(wire.ConsumerGroupMemberMetadataValue)
 	if before != nil {

@@ -26,12 +26,12 @@ const (
 )
 
 // initializing reports whether share partitions of the group are being initialized.
-func (c *change) initializing() bool { return c.m.initializing[c.id] }
+func (c *groupChange) initializing() bool { return c.m.initializing[c.id] }
 
 // initialize requests initialization of the share partitions to which the group has newly subscribed. The intent is
 // recorded first, so that a new coordinator can resume. again is set if this is an immediate retry after
 // FENCED_STATE_EPOCH.
-func (c *change) initialize(again bool) {
+func (c *groupChange) initialize(again bool) {
 	if c.share == nil || c.initializing() {
 		return
 	}
@@ -164,7 +164,7 @@ func (m *machine) initialized(t *shard.Operation, req *wire.InitializeShareGroup
 		delete(next.initializing, topic.TopicId)
 		done = true
 	}
-	c := g.change(t)
+	c := g.groupChange(t)
 	if done {
 		t.Append(sharedTopicsRecord(g.id, next))
 	}
@@ -199,7 +199,7 @@ type initializeKey string
 func (m *machine) initializeIn(id string, pauseMs int64) {
 	m.Shard.Schedule(initializeKey(id), pauseMs, m.Decision(nil, func(t *shard.Operation) {
 		if g := m.shareGroup(id); g != nil {
-			g.change(t).initialize(pauseMs == 0)
+			g.groupChange(t).initialize(pauseMs == 0)
 		}
 	}))
 }

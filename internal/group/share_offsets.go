@@ -68,16 +68,16 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 		row := &out.Topics[rows[t.TopicId]]
 		for _, p := range t.Partitions {
 			offset := shareOffset(p.Partition, p.StartOffset, p.LeaderEpoch)
-			switch end, known := ends[topicPartition{t.TopicId, p.Partition}]; {
+			switch endOffset, known := ends[topicPartition{t.TopicId, p.Partition}]; {
 			case p.ErrorCode != wire.None:
 				offset = shareOffset(p.Partition, 0, 0)
 				offset.ErrorCode, offset.ErrorMessage = p.ErrorCode, p.ErrorMessage
-			case known && end.code != wire.None:
-				message := end.code.Error()
+			case known && endOffset.code != wire.None:
+				message := endOffset.code.Error()
 				offset = shareOffset(p.Partition, 0, 0)
-				offset.ErrorCode, offset.ErrorMessage = end.code, &message
+				offset.ErrorCode, offset.ErrorMessage = endOffset.code, &message
 			case known:
-				offset.Lag = end.offset - p.StartOffset - int64(p.DeliveryCompleteCount)
+				offset.Lag = endOffset.offset - p.StartOffset - int64(p.DeliveryCompleteCount)
 			}
 			row.Partitions = append(row.Partitions, offset)
 		}
@@ -94,14 +94,14 @@ func shareOffset(partition int32, start int64, leaderEpoch int32) wire.DescribeS
 	}
 }
 
-// end is the end offset of a partition, or the error from looking it up.
-type end struct {
+// endOffset is the end offset of a partition, or the error from looking it up.
+type endOffset struct {
 	offset int64
 	code   wire.ErrorCode
 }
 
 // endsOf fetches the end offsets of the partitions whose lag can be computed.
-func (c *Coordinator) endsOf(found *wire.ReadShareGroupStateSummaryResponse, names map[wire.UUID]string) map[topicPartition]end {
+func (c *Coordinator) endsOf(found *wire.ReadShareGroupStateSummaryResponse, names map[wire.UUID]string) map[topicPartition]endOffset {
 	req, ids := &wire.ListOffsetsRequest{ReplicaId: -1}, map[string]wire.UUID{}
 	for _, t := range found.Results {
 		row := wire.ListOffsetsRequestListOffsetsTopic{Name: names[t.TopicId]}
@@ -120,10 +120,10 @@ func (c *Coordinator) endsOf(found *wire.ReadShareGroupStateSummaryResponse, nam
 	if len(req.Topics) == 0 {
 		return nil
 	}
-	ends := map[topicPartition]end{}
+	ends := map[topicPartition]endOffset{}
 	for _, t := range c.opts.ListOffsets(req).Topics {
 		for _, p := range t.Partitions {
-			ends[topicPartition{ids[t.Name], p.PartitionIndex}] = end{p.Offset, p.ErrorCode}
+			ends[topicPartition{ids[t.Name], p.PartitionIndex}] = endOffset{p.Offset, p.ErrorCode}
 		}
 	}
 	return ends
@@ -228,7 +228,7 @@ func (c *Coordinator) moveStates(query *wire.InitializeShareGroupStateRequest) (
 func (m *machine) alterShareOffsets(t *shard.Operation, query *wire.InitializeShareGroupStateRequest) wire.ErrorCode {
 	g := m.shareGroup(query.GroupId)
 	switch {
-	case g == nil && m.kind(query.GroupId) != nil:
+	case g == nil && m.groupKind(query.GroupId) != nil:
 		return wire.GroupIdNotFound
 	case g == nil:
 		c := newShareState(query.GroupId, m.state.topics)
@@ -240,7 +240,7 @@ func (m *machine) alterShareOffsets(t *shard.Operation, query *wire.InitializeSh
 	if len(query.Topics) == 0 {
 		return wire.None
 	}
-	c := g.change(t)
+	c := g.groupChange(t)
 	c.newEpoch()
 	next := g.share.clone()
 	for i := range query.Topics {
@@ -284,7 +284,7 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 		g := m.shareGroup(req.GroupId)
 		switch {
 		case g == nil:
-			return step{code: wire.GroupIdNotFound, other: m.kind(req.GroupId) != nil}
+			return step{code: wire.GroupIdNotFound, other: m.groupKind(req.GroupId) != nil}
 		case len(g.members) > 0:
 			return step{code: wire.NonEmptyGroup}
 		}

@@ -12,9 +12,9 @@ type subscribedTopics struct {
 // changed clears the cache because the members or the protocol have changed.
 func (s *subscribedTopics) changed() { *s = subscribedTopics{} }
 
-// knowsTopics reports whether the subscribed topics are known: the group uses the consumer
+// subscriptionsKnown reports whether the subscribed topics are known: the group uses the consumer
 // protocol, has chosen an assignor, and all subscriptions can be parsed.
-func (g *classicGroup) knowsTopics() bool {
+func (g *classicGroup) subscriptionsKnown() bool {
 	if !g.topics.fresh {
 		g.topics = subscribedTopics{fresh: true}
 		g.topics.names, g.topics.known = g.collectTopics()
@@ -25,7 +25,7 @@ func (g *classicGroup) knowsTopics() bool {
 // subscribesTo reports whether the group is subscribed to the topic. If the subscriptions of a group of consumers are
 // unknown, it conservatively returns true.
 func (g *classicGroup) subscribesTo(topic string) bool {
-	if !g.knowsTopics() {
+	if !g.subscriptionsKnown() {
 		return g.usesConsumerProtocol()
 	}
 	_, ok := g.topics.names[topic]

@@ -386,7 +386,7 @@ func TestCleanerKeepsTombstonesForAFollower(t *testing.T) {
 		w.fill(l, 1200_000)
 		w.d.StepCleaner()
 		s, purges, err := l.ReadForReplica(0, 1, l.EndOffset(), true)
-		if kept := s.FirstOffset == 0; err != nil || kept != r.catchingUp || kept != (purges == commitlog.Purges{}) {
+		if kept := s.FirstOffset == 0; err != nil || kept != r.catchingUp || kept != (purges == commitlog.PurgeState{}) {
 			t.Errorf("catching up: %v; first offset %d, %+v: %v", r.catchingUp, s.FirstOffset, purges, err)
 		}
 		s.Release()

@@ -28,7 +28,7 @@ func TestClockSetBack(t *testing.T) {
 		t.Errorf("synced up to %d", l.RecoveryPoint())
 	}
 	requested = 0
-	if h.pass(w.now()); requested < 2 || h.lastRetention != w.now() { // one of the calls is for the checkpoint
+	if h.runOnce(w.now()); requested < 2 || h.lastRetention != w.now() { // one of the calls is for the checkpoint
 		t.Errorf("retention was not checked: high watermark was requested %d times", requested)
 	}
 	if !d.throttle(limiter, 1, nil) { // tickers never tick here
@@ -64,13 +64,13 @@ func TestClockJumpKeepsProducers(t *testing.T) {
 	for range 3 {
 		w.nowMs.Add(48 * time.Hour.Milliseconds())
 		uptime.Add(int64(time.Minute))
-		h.pass(w.now())
+		h.runOnce(w.now())
 		if !send().Duplicate {
 			t.Fatal("appended twice")
 		}
 	}
 	uptime.Add(int64(25 * time.Hour))
-	h.pass(w.now() + time.Hour.Milliseconds())
+	h.runOnce(w.now() + time.Hour.Milliseconds())
 	if ps, err := l.ActiveProducers(); err != nil || len(ps) != 0 {
 		t.Errorf("idle for a day: %v %v", ps, err)
 	}
@@ -90,7 +90,7 @@ func TestHousekeepingIsDue(t *testing.T) {
 	for now := time.Second; now < 15*time.Second; now += time.Second {
 		uptime.Store(int64(now))
 		w.nowMs.Add(1000)
-		h.pass(w.now())
+		h.runOnce(w.now())
 		if retained == 0 && h.lastRetention > opened {
 			retained = now
 		}

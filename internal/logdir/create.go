@@ -16,7 +16,7 @@ import (
 // When many partitions are created at once, their directories are created later, by runCreateQueue or on first use of the
 // log. They are not synced: a partition lost in a crash has no data yet and is recreated from the metadata.
 func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home DirAssignment, cfg *commitlog.Config) (*commitlog.Log, error) {
-	defer d.exclusive(tp)()
+	defer d.lockPartition(tp)()
 	if err := d.resolveDuplicates(tp, topicID, home); err != nil {
 		return nil, err
 	}

@@ -42,7 +42,7 @@ type Dirs struct {
 	duplicates  map[commitlog.TopicPartition][]duplicateDir // directories of the partitions whose error is ErrDuplicate
 	closed      bool
 	watermarks  func(commitlog.TopicPartition) (int64, bool)
-	shortened   func(commitlog.TopicPartition)
+	onShortened func(commitlog.TopicPartition)
 	replicas    Replicas // nil until SetReplicas
 	brokerEpoch int64
 
@@ -113,8 +113,8 @@ func (d *Dirs) Get(tp commitlog.TopicPartition) (*commitlog.Log, error) {
 	return p.log, p.err
 }
 
-// exclusive acquires a per-partition lock that serializes creating, removing and salvaging tp. Call release to unlock.
-func (d *Dirs) exclusive(tp commitlog.TopicPartition) (release func()) {
+// lockPartition acquires a per-partition lock that serializes creating, removing and salvaging tp. Call release to unlock.
+func (d *Dirs) lockPartition(tp commitlog.TopicPartition) (release func()) {
 	token := make(chan struct{})
 	for {
 		d.busyMu.Lock()
@@ -251,7 +251,7 @@ func (d *Dirs) reportCorrupt(tp commitlog.TopicPartition, err error) {
 func (d *Dirs) SetOnShortened(fn func(commitlog.TopicPartition)) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.shortened = fn
+	d.onShortened = fn
 }
 
 // DirInfo describes a data directory.

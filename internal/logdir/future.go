@@ -98,7 +98,7 @@ func (d *Dirs) MoveTo(tp commitlog.TopicPartition, path string) error {
 	case target.cordoned.Load():
 		return fmt.Errorf("%s: %w", path, ErrCordoned)
 	}
-	defer d.exclusive(tp)()
+	defer d.lockPartition(tp)()
 	d.mu.RLock()
 	p := d.partitions[tp]
 	d.mu.RUnlock()

@@ -79,7 +79,7 @@ func TestMoveTo(t *testing.T) {
 		}
 		w.end(d, tp("a", 0), 53)
 		w.nowMs.Add(60_000)
-		(&housekeeper{d: d, lastRetention: w.now()}).pass(w.now())
+		(&housekeeper{d: d, lastRetention: w.now()}).runOnce(w.now())
 		if got := fmt.Sprint(w.names("d1"), w.names("d2")); got != "[] [a-0]" {
 			t.Error(got)
 		}
@@ -222,7 +222,7 @@ func crashDuringMove(t *testing.T, power bool, at int64) (crashed bool) {
 			t.Fatal(err)
 		}
 		d.Flush()
-		(&housekeeper{d: d, lastRetention: w.now()}).pass(w.now())
+		(&housekeeper{d: d, lastRetention: w.now()}).runOnce(w.now())
 		var steps atomic.Int64
 		d.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
 			if !op.Changes() || steps.Add(1) < at {

@@ -25,7 +25,7 @@ func (d *Dirs) runHousekeeper() {
 		case <-d.stop:
 			return
 		case <-tick:
-			h.pass(d.now())
+			h.runOnce(d.now())
 		}
 	}
 }
@@ -43,7 +43,7 @@ func newHousekeeper(d *Dirs) housekeeper {
 	return housekeeper{d: d, lastRetention: d.now() - early.Milliseconds(), lastExpiry: d.cfg.Uptime().Milliseconds()}
 }
 
-func (h *housekeeper) pass(nowMs int64) {
+func (h *housekeeper) runOnce(nowMs int64) {
 	d := h.d
 	anyFull := false
 	for _, dd := range d.dirs {
@@ -95,7 +95,7 @@ func (h *housekeeper) quiesceIdle(nowMs int64) {
 // every RetentionInterval.
 func (d *Dirs) Retain(nowMs int64) {
 	d.mu.RLock()
-	watermarks, shortened := d.watermarks, d.shortened
+	watermarks, shortened := d.watermarks, d.onShortened
 	d.mu.RUnlock()
 	late := int32(0)
 	for _, dd := range d.dirs {
@@ -128,7 +128,9 @@ func (d *Dirs) Retain(nowMs int64) {
 // Retain.
 func (d *Dirs) LateTransactions() int { return int(d.lateTxns.Load()) }
 
-func retain(p *partition, watermarks func(commitlog.TopicPartition) (int64, bool), nowMs int64) (done commitlog.Retained, err error) {
+func retain(
+	p *partition, watermarks func(commitlog.TopicPartition) (int64, bool), nowMs int64,
+) (done commitlog.RetentionResult, err error) {
 	highWatermark, ok := int64(0), false
 	if watermarks != nil {
 		highWatermark, ok = watermarks(p.tp)

@@ -60,8 +60,8 @@ func (w *testEnv) runMaintenance(d *Dirs) {
 		return w.get(d, p).EndOffset(), true // loads the log, as its owner would
 	})
 	h := housekeeper{d: d}
-	h.pass(w.now())
-	h.pass(w.now() + 10_000_000) // retention is due
+	h.runOnce(w.now())
+	h.runOnce(w.now() + 10_000_000) // retention is due
 	d.Flush()
 	for _, p := range d.All() {
 		if n := w.get(d, p).Size(); n != 0 {

@@ -152,7 +152,7 @@ func TestRecreatedTopic(t *testing.T) {
 // pass advances the time and runs the housekeeper.
 func pass(w *cleanerEnv, ms int64) {
 	w.nowMs.Add(ms)
-	(&housekeeper{d: w.d, lastRetention: w.nowMs.Load()}).pass(w.nowMs.Load())
+	(&housekeeper{d: w.d, lastRetention: w.nowMs.Load()}).runOnce(w.nowMs.Load())
 }
 
 func dirsLike(t *testing.T, fsys vfs.FS, suffix string) (n int) {

@@ -67,7 +67,7 @@ func (d *Dirs) moveFailed(f *future, err error) {
 			d.Report(log, err)
 		}
 	default:
-		release := d.exclusive(f.tp)
+		release := d.lockPartition(f.tp)
 		if d.futures.of(f.tp) == f {
 			d.cancelMove(f)
 		}
@@ -81,7 +81,7 @@ func (d *Dirs) moveFailed(f *future, err error) {
 //	the partition is in both directories      the marked one is kept
 //	the partition is only in the target       the move is complete
 func (d *Dirs) takeOver(f *future) error {
-	defer d.exclusive(f.tp)()
+	defer d.lockPartition(f.tp)()
 	d.mu.RLock()
 	p := d.partitions[f.tp]
 	d.mu.RUnlock()

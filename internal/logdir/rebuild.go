@@ -17,7 +17,7 @@ var ErrMoved = errors.New("the partition was deleted or moved to another data di
 // later call FinishRebuild or CancelRebuild; until then the partition keeps its current log. The new directory is named
 // like a deleted partition, so a restart removes it.
 func (d *Dirs) BeginRebuild(tp commitlog.TopicPartition) (*commitlog.Log, error) {
-	defer d.exclusive(tp)()
+	defer d.lockPartition(tp)()
 	old, err := d.Get(tp)
 	if err != nil {
 		return nil, err
@@ -58,7 +58,7 @@ func (d *Dirs) closeQuietly(l *commitlog.Log) {
 // complete old log or the complete new one. On error, the replacement is discarded, and either the old log is still
 // usable or the data directory is offline.
 func (d *Dirs) FinishRebuild(tp commitlog.TopicPartition, replacement *commitlog.Log) error {
-	defer d.exclusive(tp)()
+	defer d.lockPartition(tp)()
 	d.mu.RLock()
 	p := d.partitions[tp]
 	d.mu.RUnlock()

@@ -13,7 +13,7 @@ import (
 // Delete removes a partition. Its directory is renamed durably, and deleted after file.delete.delay.ms. topicID must
 // match the partition's topic ID. Deleting a partition that does not exist is not an error.
 func (d *Dirs) Delete(tp commitlog.TopicPartition, topicID UUID) error {
-	defer d.exclusive(tp)()
+	defer d.lockPartition(tp)()
 	id, err := d.TopicID(tp)
 	if errors.Is(err, ErrUnknownPartition) {
 		return nil
@@ -35,7 +35,7 @@ func (d *Dirs) Delete(tp commitlog.TopicPartition, topicID UUID) error {
 // MarkStray marks the directory of an unassigned or damaged partition as stray, so that the partition can be created
 // again. A stray directory is never deleted automatically; that is left to the operator.
 func (d *Dirs) MarkStray(tp commitlog.TopicPartition) error {
-	defer d.exclusive(tp)()
+	defer d.lockPartition(tp)()
 	d.mu.RLock()
 	_, duplicate := d.duplicates[tp]
 	d.mu.RUnlock()
@@ -175,7 +175,7 @@ func (d *Dirs) Damaged() map[commitlog.TopicPartition]error {
 // Salvage opens the intact prefix of a damaged log and reports what was lost. The removed bytes are preserved until
 // commitlog.Log.ReleaseSalvaged is called.
 func (d *Dirs) Salvage(tp commitlog.TopicPartition) (*commitlog.Log, commitlog.Recovery, error) {
-	defer d.exclusive(tp)()
+	defer d.lockPartition(tp)()
 	d.mu.RLock()
 	p := d.partitions[tp]
 	d.mu.RUnlock()

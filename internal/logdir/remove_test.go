@@ -52,12 +52,12 @@ func TestDelete(t *testing.T) {
 	w.end(d, tp("a", 0), 3)
 	h := housekeeper{d: d, lastRetention: w.now()}
 	w.nowMs.Add(59_999)
-	h.pass(w.now())
+	h.runOnce(w.now())
 	if n := len(w.list("data")); n != 2 {
 		t.Errorf("removed too early: %d", n)
 	}
 	w.nowMs.Add(1)
-	h.pass(w.now())
+	h.runOnce(w.now())
 	if got := w.list("data"); len(got) != 1 || got[0] != "a-0" {
 		t.Error(got)
 	}
@@ -80,7 +80,7 @@ func TestDeleteSurvivesRestart(t *testing.T) {
 		t.Error("deleted partition reappeared")
 	}
 	h := housekeeper{d: d}
-	h.pass(w.now())
+	h.runOnce(w.now())
 	if got := w.list("data"); len(got) != 0 {
 		t.Error(got)
 	}

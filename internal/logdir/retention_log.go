@@ -9,7 +9,7 @@ import (
 
 // logRetained logs which segments retention has deleted and why, using Kafka's messages. It also warns, once per
 // segment, if future timestamps prevent a deletion.
-func (d *Dirs) logRetained(p *partition, done *commitlog.Retained) {
+func (d *Dirs) logRetained(p *partition, done *commitlog.RetentionResult) {
 	logf := func(log func(string, ...any), format string, args ...any) {
 		log(fmt.Sprintf("[UnifiedLog partition=%s-%d, dir=%s] ", p.tp.Topic, p.tp.Partition, p.dir.path) + fmt.Sprintf(format, args...))
 	}

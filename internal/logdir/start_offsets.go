@@ -78,7 +78,7 @@ func (d *Dirs) dataDirOf(l *commitlog.Log) *dataDir {
 		case filepath.Clean(p.dir.path) == filepath.Dir(l.Dir()):
 			return p.dir
 		}
-		d.exclusive(tp)()
+		d.lockPartition(tp)()
 	}
 }
 

@@ -20,7 +20,7 @@ func (d *Dirs) StepFlusher() {
 func (d *Dirs) StepHousekeeper() {
 	for d.createNextDir() {
 	}
-	d.steps.housekeeper.pass(d.now())
+	d.steps.housekeeper.runOnce(d.now())
 }
 
 // StepCleaner compacts every log that needs it.

@@ -61,7 +61,7 @@ func TestDeniedTopicIsInaccessible(t *testing.T) {
 
 // produceAndFetch produces to and fetches from the topic "secret", by name and by ID. It returns the error codes and the number
 // of topics in a full listing.
-func produceAndFetch(t *testing.T, n *running, id wire.UUID) string {
+func produceAndFetch(t *testing.T, n *testNode, id wire.UUID) string {
 	t.Helper()
 	text := ""
 	for _, version := range []int16{9, 13} {

@@ -130,7 +130,7 @@ func TestMetadataValidatesTopicNamesAndIDs(t *testing.T) {
 }
 
 // closedByNullName sends a null name in a version where names are not nullable.
-func closedByNullName(n *running, version int16) {
+func closedByNullName(n *testNode, version int16) {
 	n.t.Helper()
 	b := wire.AppendInt16(make([]byte, 4), wire.APIKeyMetadata)
 	b = wire.AppendInt32(wire.AppendInt16(b, version), 1)

@@ -20,7 +20,7 @@ func joinRequest(group string) *wire.JoinGroupRequest {
 }
 
 // join makes a client join a group. From version 4 on this takes two requests.
-func (r *running) join(version int16, req *wire.JoinGroupRequest) *wire.JoinGroupResponse {
+func (r *testNode) join(version int16, req *wire.JoinGroupRequest) *wire.JoinGroupResponse {
 	r.t.Helper()
 	resp := roundTrip(r, req, version, &wire.JoinGroupResponse{})
 	if resp.ErrorCode == wire.MemberIdRequired {
@@ -32,7 +32,7 @@ func (r *running) join(version int16, req *wire.JoinGroupRequest) *wire.JoinGrou
 }
 
 // member creates a group with a single member and gives it an assignment.
-func (r *running) member(group string) *wire.JoinGroupResponse {
+func (r *testNode) member(group string) *wire.JoinGroupResponse {
 	r.t.Helper()
 	joined := r.join(9, joinRequest(group))
 	if joined.ErrorCode != wire.None {
@@ -50,7 +50,7 @@ func (r *running) member(group string) *wire.JoinGroupResponse {
 }
 
 // startForGroups starts a node and waits until its coordinator is ready.
-func startForGroups(t *testing.T, more ...string) *running {
+func startForGroups(t *testing.T, more ...string) *testNode {
 	t.Helper()
 	n := startForBadInput(t, append([]string{"offsets.topic.num.partitions=1"}, more...)...)
 	n.awaitGroups()
@@ -58,7 +58,7 @@ func startForGroups(t *testing.T, more ...string) *running {
 }
 
 // awaitGroups waits until the coordinator of the group g is ready.
-func (r *running) awaitGroups() {
+func (r *testNode) awaitGroups() {
 	r.t.Helper()
 	ready := func() wire.ErrorCode {
 		if code := roundTrip(r, &wire.FindCoordinatorRequest{Key: "g"}, 3, &wire.FindCoordinatorResponse{}).ErrorCode; code != wire.None {
@@ -119,7 +119,7 @@ func TestEmptyGroupIDIsOnlyValidForOffsets(t *testing.T) {
 }
 
 // commit commits an offset for mustBeHealthy's topic without being a member.
-func (r *running) commit(version int16, group string, offset int64) wire.ErrorCode {
+func (r *testNode) commit(version int16, group string, offset int64) wire.ErrorCode {
 	r.t.Helper()
 	req := &wire.OffsetCommitRequest{}
 	req.SetDefaults()
@@ -132,7 +132,7 @@ func (r *running) commit(version int16, group string, offset int64) wire.ErrorCo
 }
 
 // fetchOffset fetches the offset that commit stored.
-func (r *running) fetchOffset(version int16, group string) (int64, wire.ErrorCode) {
+func (r *testNode) fetchOffset(version int16, group string) (int64, wire.ErrorCode) {
 	r.t.Helper()
 	req := &wire.OffsetFetchRequest{}
 	req.SetDefaults()
@@ -289,7 +289,7 @@ func TestJoinRejectsInconsistentProtocols(t *testing.T) {
 
 // mustBeMember checks that a group is unaffected: its only member is in its generation, and
 // there is no rebalance.
-func (r *running) mustBeMember(group string, m *wire.JoinGroupResponse) {
+func (r *testNode) mustBeMember(group string, m *wire.JoinGroupResponse) {
 	r.t.Helper()
 	beat := &wire.HeartbeatRequest{GroupId: group, MemberId: m.MemberId, GenerationId: m.GenerationId}
 	if code := roundTrip(r, beat, 4, &wire.HeartbeatResponse{}).ErrorCode; code != wire.None {

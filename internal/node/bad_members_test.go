@@ -69,7 +69,7 @@ func TestUnknownAndStaleMembersAreRejected(t *testing.T) {
 }
 
 // commitAs commits offset 1 of mustBeHealthy's topic as a member.
-func (r *running) commitAs(version int16, group, member string, generation int32) wire.ErrorCode {
+func (r *testNode) commitAs(version int16, group, member string, generation int32) wire.ErrorCode {
 	r.t.Helper()
 	req := &wire.OffsetCommitRequest{}
 	req.SetDefaults()

@@ -21,7 +21,7 @@ import (
 
 // brokenDir is a node with one working data directory and one that breaks.
 type brokenDir struct {
-	*running
+	*testNode
 	good, bad string
 	topics    []string // spread across both directories, with one record each
 	inBad     map[string]bool
@@ -59,7 +59,7 @@ func (b *brokenDir) start(t *testing.T, fs vfs.FS, more ...string) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}
-	b.running = &running{n, t, b.good, text}
+	b.testNode = &testNode{n, t, b.good, text}
 }
 
 // ends returns the end offsets of the topics, or -1 if a topic is not available.

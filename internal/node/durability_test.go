@@ -20,7 +20,7 @@ func TestFsyncAcknowledgesOnlySyncedRecords(t *testing.T) {
 	t.Parallel()
 	dir, ctx := t.TempDir(), limit(t)
 	tp := commitlog.TopicPartition{Topic: "t"}
-	send := func(n *running) {
+	send := func(n *testNode) {
 		t.Helper()
 		client, err := kgo.NewClient(kgo.SeedBrokers(n.address()), kgo.DefaultProduceTopic("t"), kgo.AllowAutoTopicCreation())
 		if err != nil {

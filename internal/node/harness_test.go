@@ -35,8 +35,8 @@ func (l *logText) String() string {
 	return l.b.String()
 }
 
-// running is a running node.
-type running struct {
+// testNode is a running node.
+type testNode struct {
 	*Node
 	t    *testing.T
 	dir  string
@@ -53,7 +53,7 @@ func settings(dir string, more ...string) []string {
 }
 
 // tryStart starts a node in this process and returns the error.
-func tryStart(t *testing.T, dir string, more ...string) (*running, error) {
+func tryStart(t *testing.T, dir string, more ...string) (*testNode, error) {
 	t.Helper()
 	cfg, err := config.Load(config.Standalone(), settings(dir, more...))
 	if err != nil {
@@ -61,10 +61,10 @@ func tryStart(t *testing.T, dir string, more ...string) (*running, error) {
 	}
 	text := &logText{}
 	n, err := Start(t.Context(), cfg, Options{Log: logging.New(text, logging.Options{})})
-	return &running{n, t, dir, text}, err
+	return &testNode{n, t, dir, text}, err
 }
 
-func start(t *testing.T, dir string, more ...string) *running {
+func start(t *testing.T, dir string, more ...string) *testNode {
 	t.Helper()
 	r, err := tryStart(t, dir, more...)
 	if err != nil {
@@ -74,17 +74,17 @@ func start(t *testing.T, dir string, more ...string) *running {
 }
 
 // stop closes the node, which must not return an error.
-func (r *running) stop() {
+func (r *testNode) stop() {
 	r.t.Helper()
 	if err := r.Close(); err != nil {
 		r.t.Fatal(err)
 	}
 }
 
-func (r *running) address() string { return fmt.Sprintf("127.0.0.1:%d", r.listeners[0].port()) }
+func (r *testNode) address() string { return fmt.Sprintf("127.0.0.1:%d", r.listeners[0].port()) }
 
 // client returns a client of the node. It is closed at the end of the test.
-func (r *running) client(opts ...kgo.Opt) *kadm.Client {
+func (r *testNode) client(opts ...kgo.Opt) *kadm.Client {
 	r.t.Helper()
 	c, err := kgo.NewClient(append(opts, kgo.SeedBrokers(r.address()), kgo.AllowAutoTopicCreation())...)
 	if err != nil {

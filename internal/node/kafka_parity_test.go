@@ -9,7 +9,7 @@ import (
 )
 
 // joinConsumerGroup joins the group g and returns the member's epoch once it has partitions.
-func (r *running) joinConsumerGroup(member, topic string) (epoch int32) {
+func (r *testNode) joinConsumerGroup(member, topic string) (epoch int32) {
 	r.t.Helper()
 	req := consumerHeartbeat("g", member)
 	req.SubscribedTopicNames = []string{topic}

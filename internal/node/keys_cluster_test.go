@@ -30,7 +30,7 @@ var clusterKeys = []keyCheck{
 	{"replica.fetch.wait.max.ms", passes("7", "replicas.o.Replication.WaitMax", "7ms", singleVoter...)},
 	{"replica.lag.time.max.ms", passes("7000", "replicas.o.Replication.LagTimeMax", "7s", singleVoter...)},
 	{"replica.socket.timeout.ms", rejects("7", "replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms")},
-	{"replica.socket.timeout.ms", withNode("7000", func(t *testing.T, n *running) {
+	{"replica.socket.timeout.ms", withNode("7000", func(t *testing.T, n *testNode) {
 		mustEqual(t, field(t, n.connectLeader(2), "Conn.o.RequestTimeout"), "7s")
 	})},
 	{"replica.socket.receive.buffer.bytes", withNode("7000", fetcherReceiveBufferIs(7000))},
@@ -138,8 +138,8 @@ func controlsShutdown(t *testing.T, key string) {
 }
 
 // fetcherReceiveBufferIs checks the socket of a fetcher's connection.
-func fetcherReceiveBufferIs(bytes int) func(*testing.T, *running) {
-	return func(t *testing.T, n *running) {
+func fetcherReceiveBufferIs(bytes int) func(*testing.T, *testNode) {
+	return func(t *testing.T, n *testNode) {
 		var socket *net.TCPConn
 		n.o.Dial = func(address string, _ time.Duration) (net.Conn, error) {
 			c, err := net.Dial("tcp", address)

@@ -21,7 +21,7 @@ import (
 // groupKeys are the keys of the group, share and transaction coordinators.
 var groupKeys = []keyCheck{
 	// Groups.
-	{"offsets.topic.compression.codec", withNode("1", func(t *testing.T, n *running) {
+	{"offsets.topic.compression.codec", withNode("1", func(t *testing.T, n *testNode) {
 		offsets := kadm.Offsets{}
 		offsets.AddOffset("t", 0, 1, -1)
 		n.createTopic(t, "t")
@@ -42,7 +42,7 @@ var groupKeys = []keyCheck{
 	{"offset.metadata.max.bytes", withNode("2", rejectsMetadata)},
 
 	// Groups with the consumer protocol.
-	{"group.coordinator.rebalance.protocols", withNode("classic", func(t *testing.T, n *running) {
+	{"group.coordinator.rebalance.protocols", withNode("classic", func(t *testing.T, n *testNode) {
 		req := &wire.ConsumerGroupHeartbeatRequest{GroupId: "g", MemberId: "m"}
 		mustEqual(t, roundTrip(n, req, 1, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode, wire.UnsupportedVersion)
 	})},
@@ -51,13 +51,13 @@ var groupKeys = []keyCheck{
 	{"group.consumer.migration.policy", passes("downgrade", "groups.opts.Config.ConsumerUpgrade", "false")},
 	{"group.consumer.migration.policy", passes("upgrade", "groups.opts.Config.ConsumerDowngrade", "false")},
 	{"group.consumer.regex.refresh.interval.ms", passes("20000", "groups.opts.Config.ConsumerRegexRefreshMs", "20000")},
-	{"group.consumer.session.timeout.ms", withNode("50000", func(t *testing.T, n *running) {
+	{"group.consumer.session.timeout.ms", withNode("50000", func(t *testing.T, n *testNode) {
 		mustEqual(t, n.consumerGroupConfig("g").SessionTimeoutMs, 50000)
 	})},
-	{"group.consumer.heartbeat.interval.ms", withNode("6000", func(t *testing.T, n *running) {
+	{"group.consumer.heartbeat.interval.ms", withNode("6000", func(t *testing.T, n *testNode) {
 		mustEqual(t, n.consumerGroupConfig("g").HeartbeatIntervalMs, 6000)
 	})},
-	{"group.consumer.assignment.interval.ms", withNode("2000", func(t *testing.T, n *running) {
+	{"group.consumer.assignment.interval.ms", withNode("2000", func(t *testing.T, n *testNode) {
 		mustEqual(t, n.consumerGroupConfig("g").AssignmentIntervalMs, 2000)
 	})},
 	{"group.consumer.min.session.timeout.ms", rejects("46000", "group.consumer.session.timeout.ms must be greater than or equal")},
@@ -78,13 +78,13 @@ var groupKeys = []keyCheck{
 	{"share.coordinator.cached.buffer.max.bytes", passes("700000", "cachedShareBufferBytes.v", "700000")},
 	{"group.share.max.size", passes("7", "groups.opts.Config.ShareMaxSize", "7")},
 	{"group.share.initialize.retry.interval.ms", passes("7", "groups.opts.Config.ShareInitializeRetryMs", "7")},
-	{"group.share.session.timeout.ms", withNode("50000", func(t *testing.T, n *running) {
+	{"group.share.session.timeout.ms", withNode("50000", func(t *testing.T, n *testNode) {
 		mustEqual(t, n.shareGroupConfig("g").SessionTimeoutMs, 50000)
 	})},
-	{"group.share.heartbeat.interval.ms", withNode("6000", func(t *testing.T, n *running) {
+	{"group.share.heartbeat.interval.ms", withNode("6000", func(t *testing.T, n *testNode) {
 		mustEqual(t, n.shareGroupConfig("g").HeartbeatIntervalMs, 6000)
 	})},
-	{"group.share.assignment.interval.ms", withNode("2000", func(t *testing.T, n *running) {
+	{"group.share.assignment.interval.ms", withNode("2000", func(t *testing.T, n *testNode) {
 		mustEqual(t, n.shareGroupConfig("g").AssignmentIntervalMs, 2000)
 	})},
 	{"group.share.min.session.timeout.ms", rejects("46000", "group.share.session.timeout.ms must be greater than or equal")},
@@ -107,13 +107,13 @@ var groupKeys = []keyCheck{
 	{"share.coordinator.write.timeout.ms", passes("70", "shareStates.o.Config.WriteTimeoutMs", "70")},
 
 	// Record delivery in share groups.
-	{"group.share.record.lock.duration.ms", withNode("31000", func(t *testing.T, n *running) {
+	{"group.share.record.lock.duration.ms", withNode("31000", func(t *testing.T, n *testNode) {
 		mustEqual(t, n.sharedRecordsConfig("g").LockMs, 31000)
 	})},
-	{"group.share.delivery.count.limit", withNode("6", func(t *testing.T, n *running) {
+	{"group.share.delivery.count.limit", withNode("6", func(t *testing.T, n *testNode) {
 		mustEqual(t, n.sharedRecordsConfig("g").Deliveries, 6)
 	})},
-	{"group.share.partition.max.record.locks", withNode("2100", func(t *testing.T, n *running) {
+	{"group.share.partition.max.record.locks", withNode("2100", func(t *testing.T, n *testNode) {
 		mustEqual(t, n.sharedRecordsConfig("g").Locks, 2100)
 	})},
 	{"group.share.min.record.lock.duration.ms",
@@ -163,7 +163,7 @@ func boundsGroupConfig(bound int) check {
 		if parts[2] == "min" {
 			beyond = bound - 1
 		}
-		withNode(strconv.Itoa(bound), func(t *testing.T, n *running) {
+		withNode(strconv.Itoa(bound), func(t *testing.T, n *testNode) {
 			mustEqual(t, n.alterConfig(metadata.GroupResource, "g", name, strconv.Itoa(bound)).ErrorCode, wire.None)
 			mustEqual(t, n.alterConfig(metadata.GroupResource, "g", name, strconv.Itoa(beyond)).ErrorCode, wire.InvalidConfig)
 		})(t, key)
@@ -178,11 +178,11 @@ func shardLogHas(value, topic, name string) check {
 	}
 }
 
-func createsDeadLetterTopic(t *testing.T, n *running) {
+func createsDeadLetterTopic(t *testing.T, n *testNode) {
 	eventually(t, "the dead letter is written", func() bool { return n.writeDeadLetter("dlq.new") == nil })
 }
 
-func requiresDeadLetterPrefix(t *testing.T, n *running) {
+func requiresDeadLetterPrefix(t *testing.T, n *testNode) {
 	if err := n.writeDeadLetter("dlq.t"); err == nil || !strings.Contains(err.Error(), "does not start with dead.") {
 		t.Fatalf("writing to a topic with the default prefix: got %v, want an error about the prefix", err)
 	}
@@ -190,14 +190,14 @@ func requiresDeadLetterPrefix(t *testing.T, n *running) {
 	eventually(t, "the dead letter is written", func() bool { return n.writeDeadLetter("dead.t") == nil })
 }
 
-func (r *running) writeDeadLetter(topic string) error {
+func (r *testNode) writeDeadLetter(topic string) error {
 	return deadLetters{r.Node}.WriteDeadLetters(topic, 0, recordsAt(batch.None, 1, time.Now().UnixMilli()))
 }
 
 // unverifiedProduceIs checks the response to a transactional batch that the coordinator does not
 // know about.
-func unverifiedProduceIs(want wire.ErrorCode) func(*testing.T, *running) {
-	return func(t *testing.T, n *running) {
+func unverifiedProduceIs(want wire.ErrorCode) func(*testing.T, *testNode) {
+	return func(t *testing.T, n *testNode) {
 		id := "x"
 		n.create("t")
 		mustEqual(t, n.initProducerID(id), wire.None)
@@ -213,20 +213,20 @@ func unverifiedProduceIs(want wire.ErrorCode) func(*testing.T, *running) {
 }
 
 // joinIs checks the response to a second member of a group.
-func joinIs(want wire.ErrorCode, ready func(*running)) func(*testing.T, *running) {
-	return func(t *testing.T, n *running) {
+func joinIs(want wire.ErrorCode, ready func(*testNode)) func(*testing.T, *testNode) {
+	return func(t *testing.T, n *testNode) {
 		n.awaitGroups()
 		ready(n)
 		mustEqual(t, n.join(9, joinRequest("g")).ErrorCode, want)
 	}
 }
 
-func withoutMembers(*running) {}
+func withoutMembers(*testNode) {}
 
-func withOneMember(n *running) { n.member("g") }
+func withOneMember(n *testNode) { n.member("g") }
 
 // joinsLate checks that the first generation waits for more members.
-func joinsLate(t *testing.T, n *running) {
+func joinsLate(t *testing.T, n *testNode) {
 	n.awaitGroups()
 	begin := time.Now()
 	mustEqual(t, n.join(9, joinRequest("g")).ErrorCode, wire.None)
@@ -236,7 +236,7 @@ func joinsLate(t *testing.T, n *running) {
 }
 
 // rejectsMetadata checks that three characters of offset metadata are rejected.
-func rejectsMetadata(t *testing.T, n *running) {
+func rejectsMetadata(t *testing.T, n *testNode) {
 	n.awaitGroups()
 	n.create("t")
 	text := "abc"
@@ -250,7 +250,7 @@ func rejectsMetadata(t *testing.T, n *running) {
 }
 
 // offsetsCodecs counts the batches in __consumer_offsets by codec.
-func offsetsCodecs(t *testing.T, n *running) map[batch.Codec]int {
+func offsetsCodecs(t *testing.T, n *testNode) map[batch.Codec]int {
 	t.Helper()
 	found := map[batch.Codec]int{}
 	for _, file := range must(filepath.Glob(filepath.Join(n.dir, metadata.OffsetsTopic+"-*", "*.log")))(t) {
@@ -265,7 +265,7 @@ func offsetsCodecs(t *testing.T, n *running) map[batch.Codec]int {
 }
 
 // initProducerID requests a producer ID for a transactional ID, as soon as the coordinator is ready.
-func (r *running) initProducerID(id string) wire.ErrorCode {
+func (r *testNode) initProducerID(id string) wire.ErrorCode {
 	r.t.Helper()
 	code := wire.None
 	eventually(r.t, "a coordinator of transactions", func() bool {
@@ -279,12 +279,12 @@ func (r *running) initProducerID(id string) wire.ErrorCode {
 	return code
 }
 
-func rejectsTimeout(t *testing.T, n *running) {
+func rejectsTimeout(t *testing.T, n *testNode) {
 	mustEqual(t, n.initProducerID("x"), wire.InvalidTransactionTimeout)
 }
 
 // expiresTransactionalID checks that an unused transactional ID is deleted.
-func expiresTransactionalID(t *testing.T, n *running) {
+func expiresTransactionalID(t *testing.T, n *testNode) {
 	mustEqual(t, n.initProducerID("x"), wire.None)
 	eventually(t, "the transactional id expires", func() bool {
 		resp := roundTrip(n, &wire.ListTransactionsRequest{DurationFilter: -1}, 1, &wire.ListTransactionsResponse{})

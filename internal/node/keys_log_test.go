@@ -29,7 +29,7 @@ var logKeys = []keyCheck{
 	}},
 	{"log.dirs", withNode("DIR/a,DIR/b", hasFile("b/meta.properties"))},
 	{"metadata.log.dir", withNode("DIR/meta", hasFile("meta/"+metadataLogName))},
-	{"log.dir.reserve.bytes", withNode("9000000000000000000", func(t *testing.T, n *running) {
+	{"log.dir.reserve.bytes", withNode("9000000000000000000", func(t *testing.T, n *testNode) {
 		n.create("t")
 		got := n.produceRaw("t", recordsAt(batch.None, 1, n.nowMs()))
 		mustEqual(t, got.ErrorCode, wire.KafkaStorageError)
@@ -39,7 +39,7 @@ var logKeys = []keyCheck{
 		mustEqual(t, strings.Contains(body, name) && strings.Contains(body, "brolga_log_dir_usable_bytes{"), true)
 	}, "metrics.listener=http://127.0.0.1:0")},
 	{"cordoned.log.dirs", rejects("/none", "All entries in cordoned.log.dirs must be present in log.dirs")},
-	{"cordoned.log.dirs", withNode("DIR/b", func(t *testing.T, n *running) {
+	{"cordoned.log.dirs", withNode("DIR/b", func(t *testing.T, n *testNode) {
 		dirs := n.dirs.Dirs()
 		mustEqual(t, [2]bool{dirs[0].Cordoned, dirs[1].Cordoned}, [2]bool{false, true})
 	}, "log.dirs=DIR/a,DIR/b")},
@@ -47,11 +47,11 @@ var logKeys = []keyCheck{
 	{"num.recovery.threads.per.data.dir", withNode("7", fieldIs("dirs.cfg.RecoveryThreads", "7"))},
 
 	// Topics.
-	{"num.partitions", withNode("3", func(t *testing.T, n *running) { mustEqual(t, n.createTopic(t, "t").PartitionCount(), 3) })},
+	{"num.partitions", withNode("3", func(t *testing.T, n *testNode) { mustEqual(t, n.createTopic(t, "t").PartitionCount(), 3) })},
 	{"default.replication.factor", withNode("2", rejectsTopic(wire.InvalidReplicationFactor))},
 	{"auto.create.topics.enable", withNode("false", createsNothing)},
 	{"delete.topic.enable", withNode("false", deletesNothing)},
-	{"max.request.partition.size.limit", withNode("1", func(t *testing.T, n *running) {
+	{"max.request.partition.size.limit", withNode("1", func(t *testing.T, n *testNode) {
 		must(n.client().CreateTopic(limit(t), 3, 1, nil, "t"))(t)
 		req := &wire.DescribeTopicPartitionsRequest{
 			Topics: []wire.DescribeTopicPartitionsRequestTopicRequest{{Name: "t"}}, ResponsePartitionLimit: 100,
@@ -126,7 +126,7 @@ func topicDefaultKeys() []keyCheck {
 			case strings.HasSuffix(key, ".hours"):
 				topicValue = "25200000"
 			}
-			keys = append(keys, keyCheck{key, withStaticAndDynamic(value, func(t *testing.T, n *running) {
+			keys = append(keys, keyCheck{key, withStaticAndDynamic(value, func(t *testing.T, n *testNode) {
 				defaults := must(config.Load(config.Standalone(), nil))(t)
 				want := config.ResolveTopic(map[string]string{topic.Name: topicValue}, defaults.Lookup)
 				mustEqual(t, fmt.Sprintf("%+v", n.topicSettings(n.Image(), "t")), fmt.Sprintf("%+v", want))
@@ -151,8 +151,8 @@ func internalTopicHas(value, topic, setting string) check {
 
 // createsInternalTopic checks the settings with which an internal topic is created for its first
 // client.
-func createsInternalTopic(topic string, kind int8, want string) func(*testing.T, *running) {
-	return func(t *testing.T, n *running) {
+func createsInternalTopic(topic string, kind int8, want string) func(*testing.T, *testNode) {
+	return func(t *testing.T, n *testNode) {
 		eventually(t, topic+" is created", func() bool {
 			roundTrip(n, &wire.FindCoordinatorRequest{Key: "x", KeyType: kind}, 3, &wire.FindCoordinatorResponse{})
 			return n.Image().TopicByName(topic) != nil
@@ -165,8 +165,8 @@ func createsInternalTopic(topic string, kind int8, want string) func(*testing.T,
 }
 
 // hasFile looks for a file below the directory that replaces DIR.
-func hasFile(path string) func(*testing.T, *running) {
-	return func(t *testing.T, n *running) {
+func hasFile(path string) func(*testing.T, *testNode) {
+	return func(t *testing.T, n *testNode) {
 		if _, err := os.Stat(filepath.Join(filepath.Dir(n.dir), path)); err != nil {
 			t.Error(err)
 		}
@@ -174,20 +174,20 @@ func hasFile(path string) func(*testing.T, *running) {
 }
 
 // createTopic creates a topic with the cluster's defaults.
-func (r *running) createTopic(t *testing.T, name string) *metadata.Topic {
+func (r *testNode) createTopic(t *testing.T, name string) *metadata.Topic {
 	t.Helper()
 	must(r.client().CreateTopic(limit(t), -1, -1, nil, name))(t)
 	return r.Image().TopicByName(name)
 }
 
-func rejectsTopic(want wire.ErrorCode) func(*testing.T, *running) {
-	return func(t *testing.T, n *running) {
+func rejectsTopic(want wire.ErrorCode) func(*testing.T, *testNode) {
+	return func(t *testing.T, n *testNode) {
 		resp := roundTrip(n, createRequest(newTopic{Name: "t", NumPartitions: -1, ReplicationFactor: -1}), 7, &wire.CreateTopicsResponse{})
 		mustEqual(t, resp.Topics[0].ErrorCode, want)
 	}
 }
 
-func createsNothing(t *testing.T, n *running) {
+func createsNothing(t *testing.T, n *testNode) {
 	name := "t"
 	req := &wire.MetadataRequest{Topics: []wire.MetadataRequestTopic{{Name: &name}}, AllowAutoTopicCreation: true}
 	resp := roundTrip(n, req, 9, &wire.MetadataResponse{})
@@ -195,7 +195,7 @@ func createsNothing(t *testing.T, n *running) {
 	mustEqual(t, n.Image().TopicByName("t") == nil, true)
 }
 
-func deletesNothing(t *testing.T, n *running) {
+func deletesNothing(t *testing.T, n *testNode) {
 	must(n.client().CreateTopic(limit(t), 1, 1, nil, "t"))(t)
 	responses := must(n.client().DeleteTopics(limit(t), "t"))(t)
 	if !slices.ContainsFunc(responses.Sorted(), func(r kadm.DeleteTopicResponse) bool { return r.Err != nil }) {
@@ -204,7 +204,7 @@ func deletesNothing(t *testing.T, n *running) {
 }
 
 // expiresProducerID checks that an idle producer ID is deleted as soon as it expires.
-func expiresProducerID(t *testing.T, n *running) {
+func expiresProducerID(t *testing.T, n *testNode) {
 	n.create("t")
 	o := batch.NoProducer()
 	o.ProducerID, o.ProducerEpoch, o.BaseSequence = 1, 0, 0
@@ -237,7 +237,7 @@ func deletesSoonAfterStart(t *testing.T, key string) {
 }
 
 // deletesRepeatedly waits for two retention checks, because the first one does not depend on the interval.
-func deletesRepeatedly(t *testing.T, n *running) {
+func deletesRepeatedly(t *testing.T, n *testNode) {
 	n.create("t", "retention.ms", "1000", "message.timestamp.before.max.ms", "9223372036854775807")
 	for offset := range int64(2) {
 		mustEqual(t, n.produceRaw("t", recordsAt(batch.None, 10, 1)).ErrorCode, wire.None)

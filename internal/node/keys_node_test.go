@@ -19,7 +19,7 @@ var nodeKeys = []keyCheck{
 	{"process.roles", rejects("ruler", "String must be one of: broker, controller")},
 	{"process.roles", withNode("controller", hasNoBroker, append(singleVoter, "listeners=C://127.0.0.1:0")...)},
 	{"node.id", withNode("7", nodeIs(7))},
-	{"broker.rack", withNode("r7", func(t *testing.T, n *running) { mustEqual(t, *n.Image().Broker(1).Rack, "r7") })},
+	{"broker.rack", withNode("r7", func(t *testing.T, n *testNode) { mustEqual(t, *n.Image().Broker(1).Rack, "r7") })},
 	{"listeners", withNode("INNER://127.0.0.1:0", listenerIs("INNER"), "listener.security.protocol.map=INNER:PLAINTEXT",
 		"inter.broker.listener.name=INNER")},
 	{"advertised.listeners", withNode("PLAINTEXT://elsewhere:77", advertises("elsewhere:77"))},
@@ -34,7 +34,7 @@ var nodeKeys = []keyCheck{
 		"listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0", "advertised.listeners=PLAINTEXT://a:1,SASL_PLAINTEXT://b:2")...)},
 	{"controller.listener.names",
 		rejects("OTHER", "controller.listener.names must contain at least one value appearing in the 'listeners' configuration")},
-	{"controller.listener.names", withNode("C", func(t *testing.T, n *running) {
+	{"controller.listener.names", withNode("C", func(t *testing.T, n *testNode) {
 		mustEqual(t, n.controllerListeners[0].Name, "C")
 		mustEqual(t, n.Address("C"), "")
 	}, singleVoter...)},
@@ -67,7 +67,7 @@ var nodeKeys = []keyCheck{
 	// Fetching.
 	{"fetch.max.bytes", withNode("2000", fetchesAtMost(2000))},
 	{"fetch.max.bytes", passes("2000", "shares.o.MaxBytes", "2000")},
-	{"max.incremental.fetch.session.cache.slots", withNode("0", func(t *testing.T, n *running) {
+	{"max.incremental.fetch.session.cache.slots", withNode("0", func(t *testing.T, n *testNode) {
 		resp := roundTrip(n, &wire.FetchRequest{ReplicaId: -1, MaxBytes: 1, SessionEpoch: 0}, 12, &wire.FetchResponse{})
 		mustEqual(t, resp.SessionId, 0)
 	})},
@@ -75,40 +75,40 @@ var nodeKeys = []keyCheck{
 
 	// Keys that Kafka does not have.
 	{"metrics.listener", withNode("none", fieldIs("metricsHTTP", "<nil>"))},
-	{"metrics.listener", withNode("http://127.0.0.1:0", func(t *testing.T, n *running) {
+	{"metrics.listener", withNode("http://127.0.0.1:0", func(t *testing.T, n *testNode) {
 		code, _ := n.get("/healthz")
 		mustEqual(t, code, 200)
 	})},
 }
 
-func nodeIs(id int32) func(*testing.T, *running) {
-	return func(t *testing.T, n *running) {
+func nodeIs(id int32) func(*testing.T, *testNode) {
+	return func(t *testing.T, n *testNode) {
 		mustEqual(t, roundTrip(n, &wire.MetadataRequest{}, 9, &wire.MetadataResponse{}).Brokers[0].NodeId, id)
 	}
 }
 
-func listenerIs(name string) func(*testing.T, *running) {
-	return func(t *testing.T, n *running) {
+func listenerIs(name string) func(*testing.T, *testNode) {
+	return func(t *testing.T, n *testNode) {
 		mustEqual(t, n.Image().Broker(1).Endpoints[0].Name, name)
 		nodeIs(1)(t, n)
 	}
 }
 
-func advertises(address string) func(*testing.T, *running) {
-	return func(t *testing.T, n *running) {
+func advertises(address string) func(*testing.T, *testNode) {
+	return func(t *testing.T, n *testNode) {
 		b := roundTrip(n, &wire.MetadataRequest{}, 9, &wire.MetadataResponse{}).Brokers[0]
 		mustEqual(t, fmt.Sprintf("%s:%d", b.Host, b.Port), address)
 	}
 }
 
-func hasNoBroker(t *testing.T, n *running) {
+func hasNoBroker(t *testing.T, n *testNode) {
 	mustEqual(t, n.controller != nil, true)
 	mustEqual(t, n.registrar == nil, true)
 }
 
 // reachesBrokersAt checks the address at which other brokers would connect to this one.
-func reachesBrokersAt(want string) func(*testing.T, *running) {
-	return func(t *testing.T, n *running) {
+func reachesBrokersAt(want string) func(*testing.T, *testNode) {
+	return func(t *testing.T, n *testNode) {
 		got, _ := n.brokerAddress(1)
 		mustEqual(t, got, want)
 	}
@@ -119,12 +119,12 @@ func forListener(c check) check {
 	return func(t *testing.T, key string) { c(t, "listener.name.plaintext."+key) }
 }
 
-func closesSecondConnection(t *testing.T, n *running) {
+func closesSecondConnection(t *testing.T, n *testNode) {
 	n.raw().roundTrip(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
 	closesNewConnection(t, n)
 }
 
-func closesNewConnection(_ *testing.T, n *running) {
+func closesNewConnection(_ *testing.T, n *testNode) {
 	// Send ApiVersions, because a silent connection is closed in any case. The write fails if the connection is already
 	// closed.
 	c := n.raw()
@@ -133,8 +133,8 @@ func closesNewConnection(_ *testing.T, n *running) {
 }
 
 // fetchesAtMost checks the size of the response to a fetch that requests more than bytes.
-func fetchesAtMost(bytes int) func(*testing.T, *running) {
-	return func(t *testing.T, n *running) {
+func fetchesAtMost(bytes int) func(*testing.T, *testNode) {
+	return func(t *testing.T, n *testNode) {
 		n.create("t")
 		for range 8 {
 			mustEqual(t, n.produceRaw("t", recordsAt(batch.None, bytes/4, time.Now().UnixMilli())).ErrorCode, wire.None)
@@ -146,7 +146,7 @@ func fetchesAtMost(bytes int) func(*testing.T, *running) {
 }
 
 // closesIdle checks that the server closes an idle connection long before the test's timeout.
-func closesIdle(t *testing.T, n *running) {
+func closesIdle(t *testing.T, n *testNode) {
 	c := n.raw()
 	c.roundTrip(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
 	if _, err := c.c.Read(make([]byte, 1)); err == nil || isTimeout(err) {
@@ -154,7 +154,7 @@ func closesIdle(t *testing.T, n *running) {
 	}
 }
 
-func closesLarge(_ *testing.T, n *running) {
+func closesLarge(_ *testing.T, n *testNode) {
 	name := strings.Repeat("t", 100)
 	c := n.raw()
 	c.roundTrip(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
@@ -168,8 +168,8 @@ func isTimeout(err error) bool {
 }
 
 // backlogIs reads the backlog of a listening socket from the operating system.
-func backlogIs(want uint32) func(*testing.T, *running) {
-	return func(t *testing.T, n *running) {
+func backlogIs(want uint32) func(*testing.T, *testNode) {
+	return func(t *testing.T, n *testNode) {
 		raw := must(n.listeners[0].socket.(*net.TCPListener).SyscallConn())(t)
 		if err := raw.Control(func(fd uintptr) {
 			mustEqual(t, must(unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO))(t).Sacked, want)

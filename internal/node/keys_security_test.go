@@ -19,7 +19,7 @@ var securityKeys = []keyCheck{
 	{"connection.failed.authentication.delay.ms", passes("7", "api.Logins.FailureDelay", "7ms")},
 	{"connection.failed.authentication.delay.ms", withNode("400", delaysFailedAuthentication, withLogins()...)},
 	{"sasl.client.callback.handler.class", rejects("com.vendor.Handler", "Class com.vendor.Handler could not be found.")},
-	{"sasl.enabled.mechanisms", withNode("SCRAM-SHA-256", func(t *testing.T, n *running) {
+	{"sasl.enabled.mechanisms", withNode("SCRAM-SHA-256", func(t *testing.T, n *testNode) {
 		resp := roundTrip(n, handshake("PLAIN"), 1, &wire.SaslHandshakeResponse{})
 		mustEqual(t, resp.ErrorCode, wire.UnsupportedSaslMechanism)
 		mustEqual(t, strings.Join(resp.Mechanisms, ","), "SCRAM-SHA-256")
@@ -54,7 +54,7 @@ var securityKeys = []keyCheck{
 }
 
 // delaysFailedAuthentication checks a lower bound only, which a slow machine cannot violate.
-func delaysFailedAuthentication(t *testing.T, n *running) {
+func delaysFailedAuthentication(t *testing.T, n *testNode) {
 	c := n.raw()
 	begin := time.Now()
 	mustEqual(t, c.authenticate("alice", "wrong").ErrorCode, wire.SaslAuthenticationFailed)
@@ -74,7 +74,7 @@ func authenticatesWithMechanism(dial func(*security.Listeners, peer.Dial) peer.D
 	})
 	return func(t *testing.T, key string) {
 		for mechanism, want := range map[string]error{auth.ScramSHA256: nil, auth.Plain: peer.ErrLogin} {
-			withNode(mechanism, func(t *testing.T, n *running) {
+			withNode(mechanism, func(t *testing.T, n *testNode) {
 				listener := slices.Concat(n.controllerListeners, n.listeners)[0]
 				c, err := dial(n.security, peer.DialTCP)(listener.socket.Addr().String(), time.Minute)
 				if err == nil {

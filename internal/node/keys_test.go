@@ -139,7 +139,7 @@ type check func(t *testing.T, key string)
 
 // withNode starts a node with key=value and more settings, and observes it. DIR in a setting
 // stands for a temporary directory.
-func withNode(value string, observe func(*testing.T, *running), more ...string) check {
+func withNode(value string, observe func(*testing.T, *testNode), more ...string) check {
 	return func(t *testing.T, key string) {
 		dir := t.TempDir()
 		all := slices.Concat(more, []string{key + "=" + value})
@@ -153,7 +153,7 @@ func withNode(value string, observe func(*testing.T, *running), more ...string) 
 }
 
 // withDynamic is like withNode, but sets the key as a dynamic config of the running node.
-func withDynamic(value string, observe func(*testing.T, *running), more ...string) check {
+func withDynamic(value string, observe func(*testing.T, *testNode), more ...string) check {
 	return func(t *testing.T, key string) {
 		n := start(t, t.TempDir(), more...)
 		defer n.stop()
@@ -172,7 +172,7 @@ func withDynamic(value string, observe func(*testing.T, *running), more ...strin
 }
 
 // withStaticAndDynamic runs both withNode and withDynamic, where the key supports them.
-func withStaticAndDynamic(value string, observe func(*testing.T, *running), more ...string) check {
+func withStaticAndDynamic(value string, observe func(*testing.T, *testNode), more ...string) check {
 	return func(t *testing.T, key string) {
 		_, _, base := config.SplitListenerPrefix(key)
 		d, _ := config.Broker(base)
@@ -191,8 +191,8 @@ func passes(value, path, want string, more ...string) check {
 	return withStaticAndDynamic(value, fieldIs(path, want), more...)
 }
 
-func fieldIs(path, want string) func(*testing.T, *running) {
-	return func(t *testing.T, n *running) {
+func fieldIs(path, want string) func(*testing.T, *testNode) {
+	return func(t *testing.T, n *testNode) {
 		if got := field(t, n.Node, path); got != want {
 			t.Errorf("%s = %s, want %s", path, got, want)
 		}
@@ -233,7 +233,7 @@ func rejects(value, message string, more ...string) check {
 }
 
 // alterConfig sets one dynamic config.
-func (r *running) alterConfig(kind int8, name, key, value string) wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse {
+func (r *testNode) alterConfig(kind int8, name, key, value string) wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse {
 	r.t.Helper()
 	req := &wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{
 		ResourceType: kind, ResourceName: name, Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: key, Value: &value}},

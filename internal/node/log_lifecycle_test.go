@@ -19,7 +19,7 @@ import (
 // This file tests how topic configs affect a log's files and the records that clients write and read.
 
 // produceRaw sends a batch to partition 0 of a topic.
-func (r *running) produceRaw(topic string, recs []byte) wire.ProduceResponsePartitionProduceResponse {
+func (r *testNode) produceRaw(topic string, recs []byte) wire.ProduceResponsePartitionProduceResponse {
 	r.t.Helper()
 	req := &wire.ProduceRequest{}
 	req.SetDefaults()
@@ -31,7 +31,7 @@ func (r *running) produceRaw(topic string, recs []byte) wire.ProduceResponsePart
 }
 
 // fetchRaw reads partition 0 of a topic from an offset on.
-func (r *running) fetchRaw(topic string, offset int64) wire.FetchResponsePartitionData {
+func (r *testNode) fetchRaw(topic string, offset int64) wire.FetchResponsePartitionData {
 	r.t.Helper()
 	req := &wire.FetchRequest{}
 	req.SetDefaults()
@@ -55,7 +55,7 @@ func recordsAt(codec batch.Codec, size int, times ...int64) []byte {
 }
 
 // create creates a topic with one partition and these configs.
-func (r *running) create(topic string, configs ...string) {
+func (r *testNode) create(topic string, configs ...string) {
 	r.t.Helper()
 	set := map[string]*string{}
 	for i := 0; i < len(configs); i += 2 {
@@ -68,7 +68,7 @@ func (r *running) create(topic string, configs ...string) {
 }
 
 // set changes a topic config.
-func (r *running) set(topic, key, value string) {
+func (r *testNode) set(topic, key, value string) {
 	r.t.Helper()
 	op := []kadm.AlterConfig{{Op: kadm.SetConfig, Name: key, Value: &value}}
 	for _, resp := range must(r.client().AlterTopicConfigs(limit(r.t), op, topic))(r.t) {
@@ -79,7 +79,7 @@ func (r *running) set(topic, key, value string) {
 }
 
 // files counts the files in a partition's directory by suffix.
-func (r *running) files(partition, suffix string) int {
+func (r *testNode) files(partition, suffix string) int {
 	r.t.Helper()
 	n := 0
 	for _, name := range entries(r.t, filepath.Join(r.dir, partition)) {

@@ -13,7 +13,7 @@ import (
 type loggerOp = wire.IncrementalAlterConfigsRequestAlterableConfig
 
 // alterLoggers changes a broker's loggers.
-func (r *running) alterLoggers(version int16, broker string, validate bool, ops ...loggerOp) (wire.ErrorCode, string) {
+func (r *testNode) alterLoggers(version int16, broker string, validate bool, ops ...loggerOp) (wire.ErrorCode, string) {
 	r.t.Helper()
 	req := &wire.IncrementalAlterConfigsRequest{ValidateOnly: validate}
 	req.Resources = []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{ResourceType: 8, ResourceName: broker, Configs: ops}}
@@ -25,7 +25,7 @@ func (r *running) alterLoggers(version int16, broker string, validate bool, ops 
 }
 
 // loggerLevels returns the loggers of broker 1.
-func (r *running) loggerLevels(version int16, keys ...string) map[string]string {
+func (r *testNode) loggerLevels(version int16, keys ...string) map[string]string {
 	r.t.Helper()
 	req := &wire.DescribeConfigsRequest{IncludeSynonyms: true}
 	req.Resources = []wire.DescribeConfigsRequestDescribeConfigsResource{{ResourceType: 8, ResourceName: "1", ConfigurationKeys: keys}}

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-func (r *running) get(path string) (code int, body string) {
+func (r *testNode) get(path string) (code int, body string) {
 	r.t.Helper()
 	resp, err := http.Get("http://" + r.metricsHTTP.conns.Addr().String() + path)
 	if err != nil {

@@ -52,7 +52,7 @@ func TestFailedDirectoryResignsCoordinator(t *testing.T) {
 		one.SetDefaults()
 		one.GroupId = group
 		req.Groups = []wire.OffsetFetchRequestGroup{one}
-		code := roundTrip(b.running, req, 8, &wire.OffsetFetchResponse{}).Groups[0].ErrorCode
+		code := roundTrip(b.testNode, req, 8, &wire.OffsetFetchResponse{}).Groups[0].ErrorCode
 		place, _ := b.dirs.Describe(commitlog.TopicPartition{Topic: metadata.OffsetsTopic, Partition: b.groups.PartitionFor(group)})
 		switch {
 		case place.Dir != b.bad && code != wire.None:

@@ -94,11 +94,11 @@ func crashesOfFirstStart(t *testing.T) (all []crash, clusterID string) {
 	return all, r.clusterID
 }
 
-func startOn(t *testing.T, fsys vfs.FS) (*running, error) {
+func startOn(t *testing.T, fsys vfs.FS) (*testNode, error) {
 	cfg := must(config.Load(config.Standalone(), settings(crashDir)))(t)
 	text := &logText{}
 	n, err := Start(t.Context(), cfg, Options{Log: logging.New(text, logging.Options{}), FS: fsys})
-	return &running{n, t, crashDir, text}, err
+	return &testNode{n, t, crashDir, text}, err
 }
 
 // TestFirstStartMarkerDeletesNothing covers the marker file that earlier builds left after an interrupted first start.

@@ -21,7 +21,7 @@ type rawClient struct {
 	id int32
 }
 
-func (r *running) raw() *rawClient {
+func (r *testNode) raw() *rawClient {
 	r.t.Helper()
 	c, err := net.Dial("tcp", r.address())
 	if err != nil {
@@ -80,7 +80,7 @@ func (c *rawClient) mustBeClosed(what string) {
 }
 
 // roundTrip sends a request on a new connection.
-func roundTrip[R wire.Message](r *running, req wire.Request, version int16, resp R) R {
+func roundTrip[R wire.Message](r *testNode, req wire.Request, version int16, resp R) R {
 	r.t.Helper()
 	c := r.raw()
 	defer c.c.Close()
@@ -89,7 +89,7 @@ func roundTrip[R wire.Message](r *running, req wire.Request, version int16, resp
 }
 
 // everyVersion calls fn with each version of an API that the node supports.
-func (r *running) everyVersion(key int16, fn func(version int16)) {
+func (r *testNode) everyVersion(key int16, fn func(version int16)) {
 	r.t.Helper()
 	req := &wire.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1"}
 	versions := roundTrip(r, req, 3, &wire.ApiVersionsResponse{})
@@ -109,7 +109,7 @@ func (r *running) everyVersion(key int16, fn func(version int16)) {
 const probeTopic = "works"
 
 // mustBeHealthy checks that the next valid request on a new connection works.
-func (r *running) mustBeHealthy(what string) {
+func (r *testNode) mustBeHealthy(what string) {
 	r.t.Helper()
 	req := &wire.ProduceRequest{}
 	req.SetDefaults()
@@ -126,7 +126,7 @@ func (r *running) mustBeHealthy(what string) {
 }
 
 // startForBadInput starts a node with mustBeHealthy's topic.
-func startForBadInput(t *testing.T, more ...string) *running {
+func startForBadInput(t *testing.T, more ...string) *testNode {
 	t.Helper()
 	n := start(t, t.TempDir(), more...)
 	must(n.client().CreateTopic(limit(t), 1, 1, nil, probeTopic))(t)

@@ -16,7 +16,7 @@ type snapshots struct {
 	nowMs      func() int64
 	failed     func(error)
 
-	running sync.WaitGroup
+	testNode sync.WaitGroup
 
 	mu     sync.Mutex
 	busy   bool
@@ -37,12 +37,12 @@ func (s *snapshots) step(image *metadata.Image, _ *metadata.Delta) {
 		return
 	}
 	s.busy, s.lastMs = true, now
-	s.running.Add(1)
+	s.testNode.Add(1)
 	go s.runWrite(image)
 }
 
 func (s *snapshots) runWrite(image *metadata.Image) {
-	defer s.running.Done()
+	defer s.testNode.Done()
 	err := s.writeNow(image)
 	s.mu.Lock()
 	s.busy = false
@@ -68,4 +68,4 @@ func (s *snapshots) writeNow(image *metadata.Image) error {
 }
 
 // close waits for a snapshot in progress.
-func (s *snapshots) close() { s.running.Wait() }
+func (s *snapshots) close() { s.testNode.Wait() }

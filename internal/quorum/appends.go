@@ -59,7 +59,7 @@ func (q *Quorum) runAppends() {
 			continue
 		}
 		q.completeAll(todo, tick)
-		q.noteBusy(began)
+		q.recordBusyTime(began)
 	}
 }
 
@@ -77,7 +77,7 @@ func (q *Quorum) writeAll(todo []appendWork) error {
 // started.
 func (q *Quorum) completeAll(todo []appendWork, began int) {
 	_ = q.drive(func() error {
-		q.noteAppendLocked(began)
+		q.recordAppendLocked(began)
 		for _, w := range todo {
 			switch {
 			case w.probe, w.update != nil:

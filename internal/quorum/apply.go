@@ -27,19 +27,19 @@ func (q *Quorum) applyLocked(m *raftpb.Message) {
 			q.applyConfLocked(e)
 		}
 		q.applied = e.GetIndex()
-		q.high = q.table.endOffset(q.applied)
+		q.highWatermark = q.table.endOffset(q.applied)
 		q.bytesSinceSnapshot += q.table.bytes(e.GetIndex(), e.GetIndex())
 		q.commitLocked(e.GetTerm())
 		q.decideConfLocked(e)
 	}
-	q.noteCommitLocked()
+	q.recordCommitLocked()
 	q.finishRejoinLocked()
 	for _, resp := range m.GetResponses() {
 		q.stepLocked(resp)
 	}
 	// Applied entries are on disk and can be evicted; later entries must stay cached.
 	q.table.trimCache(q.applied+1, cacheBytes)
-	q.effects.committed, q.share = true, true
+	q.effects.committed, q.directoriesPending = true, true
 	q.wakeObserversLocked()
 	q.campaignLocked()
 }
@@ -53,7 +53,7 @@ func (q *Quorum) commitLocked(term uint64) {
 			l.ended = true
 		}
 		if !l.ended {
-			l.committed = q.high
+			l.committed = q.highWatermark
 		}
 	}
 }

@@ -51,8 +51,8 @@ type backoff struct {
 	ticks    int // ticks left before raft's clock resumes
 }
 
-// noteCandidacyLocked starts a backoff if raft's outgoing messages begin a new election.
-func (q *Quorum) noteCandidacyLocked(msgs []*raftpb.Message) {
+// recordCandidacyLocked starts a backoff if raft's outgoing messages begin a new election.
+func (q *Quorum) recordCandidacyLocked(msgs []*raftpb.Message) {
 	if q.opts.ElectionBackoff <= 0 {
 		return
 	}

@@ -41,7 +41,7 @@ func (l *loader) addBatches(t *entryTable, raw []byte) error {
 		if !batch.CheckCRC(b) {
 			return fmt.Errorf("%w: the batch at offset %d is corrupt", ErrLostEntries, h.BaseOffset)
 		}
-		t.add(ref{base: h.BaseOffset, size: int32(len(b)), term: h.PartitionLeaderEpoch, crc: h.CRC}, h.NextOffset())
+		t.add(entryRef{base: h.BaseOffset, size: int32(len(b)), term: h.PartitionLeaderEpoch, crc: h.CRC}, h.NextOffset())
 		if !h.IsControl() {
 			return nil
 		}

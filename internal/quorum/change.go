@@ -236,7 +236,7 @@ func (q *Quorum) reconfigureRaftLocked(before members, step *raftpb.ConfChangeSi
 // to the log. Followers do not exchange raft messages, so without this record a follower could bind a wiped voter to
 // its new directory.
 func (q *Quorum) shareDirectoriesLocked() {
-	q.share = false
+	q.directoriesPending = false
 	if q.activeLocked() == 0 || q.confWait != nil {
 		return // retried with the next applied entry
 	}

@@ -111,8 +111,8 @@ func (q *Quorum) withheldLocked(m *raftpb.Message) bool {
 	return false
 }
 
-// noteAppendLocked records the duration of an append that began at that tick.
-func (q *Quorum) noteAppendLocked(began int) {
+// recordAppendLocked records the duration of an append that began at that tick.
+func (q *Quorum) recordAppendLocked(began int) {
 	q.stall.avgAppendTime = (3*q.stall.avgAppendTime + q.stall.now - began) / 4
 }
 

@@ -54,7 +54,7 @@ func (q *Quorum) compareLocked(peer *PeerState) error {
 		return diverged("has the log from before the recovery")
 	case fromDifferentHistories(peer.Term, max(q.hard.Term, uint64(q.leaderEpoch))):
 		return diverged("is in epoch %d, but this node is in epoch %d", peer.Term, q.hard.Term)
-	case !shareDirectory(q.knownMembersLocked(), peer.Members):
+	case !haveCommonDirectory(q.knownMembersLocked(), peer.Members):
 		return diverged("has a log that was created on different disks")
 	}
 	committed := q.committedLocked()
@@ -88,9 +88,9 @@ func (q *Quorum) isCurrent(peer *PeerState, index uint64) bool {
 	return peer.Active && (peer.Term >= term || members(peer.Members).voters() == 1)
 }
 
-// shareDirectory reports whether two member lists have a directory ID in common. It also returns true if either list
+// haveCommonDirectory reports whether two member lists have a directory ID in common. It also returns true if either list
 // has no directory IDs.
-func shareDirectory(a, b members) bool {
+func haveCommonDirectory(a, b members) bool {
 	known := func(ms members) (dirs []wire.UUID) {
 		for _, m := range ms {
 			if !m.DirectoryID.IsZero() {

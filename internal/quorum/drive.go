@@ -14,7 +14,7 @@ import (
 func (q *Quorum) drive(fn func() error) error {
 	q.mu.Lock()
 	err := q.driveLocked(fn)
-	q.noteActiveLocked()
+	q.recordActiveLocked()
 	fx := q.effects
 	q.effects = effects{}
 	listeners := q.listeners
@@ -41,7 +41,7 @@ func (q *Quorum) driveLocked(fn func() error) (err error) {
 	}()
 	err = fn()
 	q.processReadyLocked()
-	if q.share {
+	if q.directoriesPending {
 		q.shareDirectoriesLocked()
 		q.processReadyLocked()
 	}
@@ -66,7 +66,7 @@ func (q *Quorum) readyLocked(rd raft.Ready) {
 	if rd.SoftState != nil {
 		q.lead, q.state = rd.SoftState.Lead, rd.SoftState.RaftState
 		q.survey.holding = q.survey.holding && q.lead == 0
-		q.noteStateLocked()
+		q.recordStateLocked()
 	}
 	q.leadershipLocked()
 	var restore *snapshotHeader
@@ -77,7 +77,7 @@ func (q *Quorum) readyLocked(rd raft.Ready) {
 	for _, rs := range rd.ReadStates {
 		q.confirmedLocked(rs.RequestCtx)
 	}
-	q.noteCandidacyLocked(rd.Messages)
+	q.recordCandidacyLocked(rd.Messages)
 	for _, m := range rd.Messages {
 		switch m.GetTo() {
 		case raft.LocalAppendThread:
@@ -113,7 +113,7 @@ func (q *Quorum) appendLocked(entries []*raftpb.Entry) int64 {
 		h := mustHeader(e)
 		q.table.append(e, h.Size(), h.Count, h.CRC)
 	}
-	q.noteRecordsLocked(q.table.end - base)
+	q.countRecordsLocked(q.table.end - base)
 	return base
 }
 
@@ -134,7 +134,7 @@ func (q *Quorum) leadershipLocked() {
 		if len(q.leaderships) == maxLeaderships {
 			q.leaderships = append(q.leaderships[:0], q.leaderships[1:]...)
 		}
-		q.leaderships = append(q.leaderships, leadership{epoch: epoch, committed: q.high})
+		q.leaderships = append(q.leaderships, leadership{epoch: epoch, committed: q.highWatermark})
 		q.progress = map[uint64]*followerTimes{}
 	}
 	if q.state != raft.StateLeader {
@@ -144,8 +144,8 @@ func (q *Quorum) leadershipLocked() {
 	}
 }
 
-// noteActiveLocked schedules a notification of the role if the active epoch has changed.
-func (q *Quorum) noteActiveLocked() {
+// recordActiveLocked schedules a notification of the role if the active epoch has changed.
+func (q *Quorum) recordActiveLocked() {
 	if active := q.activeLocked(); active != q.active {
 		q.active, q.effects.role = active, true
 	}

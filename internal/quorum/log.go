@@ -27,7 +27,7 @@ func (q *Quorum) Append(epoch int32, recs []shard.Record) (endOffset int64, err 
 		before = q.table.lastIndex()
 		err := q.proposeLocked(epoch, data)
 		if err == nil {
-			q.noteProposalLocked(before + 1)
+			q.recordProposalLocked(before + 1)
 		}
 		return err
 	})
@@ -110,7 +110,7 @@ func (q *Quorum) OnCommit(fn func()) {
 func (q *Quorum) HighWatermark() int64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.high
+	return q.highWatermark
 }
 
 // Read implements shard.Log. It replays the latest snapshot, if one is needed, and then the committed log. By the time
@@ -118,7 +118,7 @@ func (q *Quorum) HighWatermark() int64 {
 func (q *Quorum) Read(from int64, fn func(offset int64, r shard.Record) error) (next int64, err error) {
 	q.mu.Lock()
 	q.pins++
-	end := q.high
+	end := q.highWatermark
 	snapshot := q.snapshotForLocked(from)
 	q.mu.Unlock()
 	defer q.unpin()

@@ -25,14 +25,14 @@ type metricsState struct {
 	unreachable      map[uint64]time.Time // when a controller was last unreachable, by raft ID
 }
 
-func (q *Quorum) noteProposalLocked(index uint64) {
+func (q *Quorum) recordProposalLocked(index uint64) {
 	if len(q.stats.proposals) < maxProposals {
 		q.stats.proposals = append(q.stats.proposals, proposal{index, q.opts.Clock.Now()})
 	}
 }
 
-// noteCommitLocked records the commit latency of newly committed proposals.
-func (q *Quorum) noteCommitLocked() {
+// recordCommitLocked records the commit latency of newly committed proposals.
+func (q *Quorum) recordCommitLocked() {
 	done := 0
 	var now time.Time
 	for _, p := range q.stats.proposals {
@@ -48,9 +48,9 @@ func (q *Quorum) noteCommitLocked() {
 	q.stats.proposals = append(q.stats.proposals[:0], q.stats.proposals[done:]...)
 }
 
-// noteStateLocked measures election latency, from the loss of the leader or the start of a candidacy until a leader is
+// recordStateLocked measures election latency, from the loss of the leader or the start of a candidacy until a leader is
 // known.
-func (q *Quorum) noteStateLocked() {
+func (q *Quorum) recordStateLocked() {
 	if q.state != raft.StateLeader {
 		q.stats.proposals = q.stats.proposals[:0]
 	}
@@ -77,8 +77,8 @@ func (q *Quorum) countLeaderLocked(controller string, epoch int32) {
 	}
 }
 
-// noteRecordsLocked counts records that were added to the log.
-func (q *Quorum) noteRecordsLocked(n int64) {
+// countRecordsLocked counts records that were added to the log.
+func (q *Quorum) countRecordsLocked(n int64) {
 	if n == 0 {
 		return
 	}
@@ -89,8 +89,8 @@ func (q *Quorum) noteRecordsLocked(n int64) {
 	rate.Add(q.opts.Clock.Now(), float64(n))
 }
 
-// noteBusy counts the time since began as busy.
-func (q *Quorum) noteBusy(began time.Time) {
+// recordBusyTime counts the time since began as busy.
+func (q *Quorum) recordBusyTime(began time.Time) {
 	now := q.opts.Clock.Now()
 	q.opts.Metrics.Busy.Add(now, now.Sub(began).Seconds())
 }

@@ -54,7 +54,7 @@ func (q *Quorum) applyMirroredLocked(h batch.Header, raw []byte) error {
 		}
 		q.setConfLocked(index, change.members, change.mode)
 	}
-	q.applied, q.high = index, h.NextOffset()
+	q.applied, q.highWatermark = index, h.NextOffset()
 	q.bytesSinceSnapshot += int64(len(raw))
 	return nil
 }
@@ -105,7 +105,7 @@ func (e mirrorError) Unwrap() error { return e.error }
 // mirrorOnce sends one fetch and processes the response.
 func (q *Quorum) mirrorOnce() error {
 	if err := q.verifySource(); err != nil {
-		q.noteLeader(-1, 0)
+		q.recordLeader(-1, 0)
 		return err
 	}
 	q.mu.Lock()
@@ -114,13 +114,13 @@ func (q *Quorum) mirrorOnce() error {
 	q.mu.Unlock()
 	f, err := q.opts.Source.Fetch(offset, int32(term))
 	if err != nil {
-		q.noteLeader(-1, 0)
+		q.recordLeader(-1, 0)
 		return err
 	}
 	if f.Diverged {
 		return mirrorError{fmt.Errorf("%w: the controllers have not committed this node's record at offset %d", ErrDiverged, offset-1)}
 	}
-	q.noteLeader(f.LeaderID, f.LeaderEpoch)
+	q.recordLeader(f.LeaderID, f.LeaderEpoch)
 	switch {
 	case f.Snapshot != nil:
 		return q.mirrorSnapshot(*f.Snapshot)
@@ -182,8 +182,8 @@ var (
 	errBehind      = errors.New("the controller's log is behind this node's")
 )
 
-// noteLeader records the leader, as reported to this observer.
-func (q *Quorum) noteLeader(nodeID, epoch int32) {
+// recordLeader records the leader, as reported to this observer.
+func (q *Quorum) recordLeader(nodeID, epoch int32) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if nodeID >= 0 {
@@ -198,7 +198,7 @@ func (q *Quorum) noteLeader(nodeID, epoch int32) {
 
 // mirrorBatches checks fetched batches, writes them and makes them visible.
 func (q *Quorum) mirrorBatches(raw []byte) error {
-	defer q.noteBusy(q.opts.Clock.Now())
+	defer q.recordBusyTime(q.opts.Clock.Now())
 	refs, end, err := q.checkMirrored(raw)
 	if err != nil {
 		return err
@@ -209,7 +209,7 @@ func (q *Quorum) mirrorBatches(raw []byte) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.hard.advanceTerm(uint64(refs[len(refs)-1].term))
-	q.noteRecordsLocked(end - refs[0].base)
+	q.countRecordsLocked(end - refs[0].base)
 	for i, r := range refs {
 		next := end
 		if i+1 < len(refs) {
@@ -234,7 +234,7 @@ func (q *Quorum) mirrorBatches(raw []byte) error {
 }
 
 // checkMirrored checks that batches continue the log and can be stored.
-func (q *Quorum) checkMirrored(raw []byte) (refs []ref, end int64, err error) {
+func (q *Quorum) checkMirrored(raw []byte) (refs []entryRef, end int64, err error) {
 	q.mu.Lock()
 	end = q.table.end
 	term, _ := q.table.term(q.table.lastIndex())
@@ -248,7 +248,7 @@ func (q *Quorum) checkMirrored(raw []byte) (refs []ref, end int64, err error) {
 		if _, err := storedEntry(1, h, b); err != nil {
 			return err
 		}
-		refs = append(refs, ref{base: h.BaseOffset, size: int32(len(b)), term: h.PartitionLeaderEpoch, crc: h.CRC})
+		refs = append(refs, entryRef{base: h.BaseOffset, size: int32(len(b)), term: h.PartitionLeaderEpoch, crc: h.CRC})
 		end, term = h.NextOffset(), uint64(h.PartitionLeaderEpoch)
 		return nil
 	})

@@ -327,8 +327,8 @@ func (c *cluster) compareLogs() {
 func (n *node) batches() map[int64]string {
 	n.t.Helper()
 	n.q.mu.Lock()
-	table, high := n.q.table, n.q.high
-	refs, from := append([]ref(nil), table.refs...), table.anchor.endOffset
+	table, high := n.q.table, n.q.highWatermark
+	refs, from := append([]entryRef(nil), table.refs...), table.anchor.endOffset
 	n.q.mu.Unlock()
 	out := map[int64]string{}
 	for i, r := range refs {

@@ -119,7 +119,7 @@ func (q *Quorum) runObserver(ob *observation) {
 // deliver.
 func (q *Quorum) feed(ob *observation) (fed bool, err error) {
 	q.mu.Lock()
-	end := q.high
+	end := q.highWatermark
 	snapshot := q.snapshotForLocked(ob.next)
 	if snapshot != nil && snapshot.ID.EndOffset <= ob.next {
 		snapshot = nil

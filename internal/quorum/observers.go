@@ -50,7 +50,7 @@ func (q *Quorum) ObserverFetched(id ObserverID, offset int64) {
 		}
 		o.caughtUpMs = -1
 	}
-	if o.offset, o.fetchedMs = offset, now; offset >= q.high {
+	if o.offset, o.fetchedMs = offset, now; offset >= q.highWatermark {
 		o.caughtUpMs = now
 	}
 	q.remoteObservers[id] = o

@@ -55,7 +55,7 @@ type Quorum struct {
 	leaderNode, leaderEpoch int32
 	state                   raft.StateType
 	applied                 uint64
-	high                    int64 // committed and applied, exclusive offset
+	highWatermark           int64 // committed and applied, exclusive offset
 	leaderships             []leadership
 	campaign                bool // the sole voter has yet to start its election
 	backoff                 backoff
@@ -64,7 +64,7 @@ type Quorum struct {
 	reads              map[uint64]func(err error) // pending leadership confirmations
 	readSeq            uint64
 	progress           map[uint64]*followerTimes
-	share              bool                // new voter directories may have to be written to the log
+	directoriesPending bool                // new voter directories may have to be written to the log
 	confWait           *confWait           // the configuration change in progress
 	binding            map[uint64]*binding // bindings that are being written
 	listeners          []func()
@@ -151,7 +151,7 @@ func (q *Quorum) open() error {
 	} else {
 		q.members, q.history = o.Voters, []confAt{{members: o.Voters}}
 	}
-	q.applied, q.high = st.applied, q.table.endOffset(st.applied)
+	q.applied, q.highWatermark = st.applied, q.table.endOffset(st.applied)
 	q.stall.stored = q.hard.Term
 	if q.isObserver() {
 		q.leaderNode = -1

@@ -53,7 +53,7 @@ func (q *Quorum) Unreachable(raftID uint64) {
 	_ = q.drive(func() error { // nothing to do if the quorum has stopped
 		q.rn.ReportUnreachable(raftID)
 		q.rn.ReportSnapshot(raftID, raft.SnapshotFailure) // ignored unless a snapshot transfer to it is pending
-		q.noteUnreachableLocked(raftID)
+		q.recordUnreachableLocked(raftID)
 		if raftID == q.transferTarget {
 			q.finishTransferLocked() // the successor is probably shutting down too
 		}
@@ -61,7 +61,7 @@ func (q *Quorum) Unreachable(raftID uint64) {
 	})
 }
 
-func (q *Quorum) noteUnreachableLocked(raftID uint64) {
+func (q *Quorum) recordUnreachableLocked(raftID uint64) {
 	if q.stats.unreachable == nil {
 		q.stats.unreachable = map[uint64]time.Time{}
 	}

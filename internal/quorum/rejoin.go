@@ -41,9 +41,9 @@ func (q *Quorum) mayVoteLocked() bool {
 // mayCampaignLocked reports whether this controller may start an election.
 func (q *Quorum) mayCampaignLocked() bool { return q.mayVoteLocked() && !q.survey.holding }
 
-// loseLocked performs step 1. If rejoining is impossible, because there are no peers or this node is the leader, it
+// handleLostEntriesLocked performs step 1. If rejoining is impossible, because there are no peers or this node is the leader, it
 // stops the quorum instead.
-func (q *Quorum) loseLocked(reason string) {
+func (q *Quorum) handleLostEntriesLocked(reason string) {
 	if q.opts.Peers == nil || q.state == raft.StateLeader {
 		q.failLocked(ErrLostEntries)
 		return

@@ -23,19 +23,19 @@ type Committed struct {
 // of the batch that ends at offset; it is ignored for offset 0.
 func (q *Quorum) FetchCommitted(offset int64, lastEpoch int32, maxBytes int) (Committed, error) {
 	q.mu.Lock()
-	c := Committed{HighWatermark: q.high, LogStartOffset: q.table.anchor.endOffset}
+	c := Committed{HighWatermark: q.highWatermark, LogStartOffset: q.table.anchor.endOffset}
 	if h := q.snapshotForLocked(offset); h != nil && h.ID.EndOffset > offset {
 		c.Snapshot = &h.ID
 		q.mu.Unlock()
 		return c, nil
 	}
-	if offset > 0 && offset <= q.high {
+	if offset > 0 && offset <= q.highWatermark {
 		p, ok := q.table.find(offset)
 		if !ok || p.term != uint64(lastEpoch) {
 			c.Diverged, c.Diverging = true, SnapshotID{EndOffset: p.endOffset, Epoch: int32(p.term)}
 		}
 	}
-	nothing := c.Diverged || offset >= q.high || offset < c.LogStartOffset
+	nothing := c.Diverged || offset >= q.highWatermark || offset < c.LogStartOffset
 	q.pins++
 	q.mu.Unlock()
 	defer q.unpin()
@@ -53,7 +53,7 @@ func (q *Quorum) AwaitCommitted(offset int64, maxWait time.Duration, stop <-chan
 	defer timeout.Stop()
 	for {
 		q.mu.Lock()
-		if q.high > offset || q.stopped || q.failed != nil {
+		if q.highWatermark > offset || q.stopped || q.failed != nil {
 			q.mu.Unlock()
 			return
 		}

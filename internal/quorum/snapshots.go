@@ -152,7 +152,7 @@ func (q *Quorum) Snapshots() []SnapshotID {
 // KIP-630). The chunk is empty if position is at or past the end. It returns ErrSnapshotNotFound if the snapshot does
 // not exist.
 func (q *Quorum) ReadSnapshot(id SnapshotID, position int64, maxBytes int) (part []byte, size int64, err error) {
-	if !q.holds(id) {
+	if !q.hasSnapshot(id) {
 		return nil, 0, ErrSnapshotNotFound
 	}
 	r, err := openSnapshot(q.opts.FS, filepath.Join(q.opts.Dir, id.String()), id)
@@ -167,7 +167,7 @@ func (q *Quorum) ReadSnapshot(id SnapshotID, position int64, maxBytes int) (part
 	return part, r.size, vfs.ReadFull(r.file, part, position)
 }
 
-func (q *Quorum) holds(id SnapshotID) bool {
+func (q *Quorum) hasSnapshot(id SnapshotID) bool {
 	for _, held := range q.Snapshots() {
 		if held == id {
 			return true
@@ -192,7 +192,7 @@ func (q *Quorum) restoreLocked(s *raftpb.Snapshot) *snapshotHeader {
 // restoredLocked publishes a restored snapshot once the log on disk has been reset, and marks the older snapshots for
 // deletion.
 func (q *Quorum) restoredLocked(header *snapshotHeader) {
-	q.applied, q.high = header.Index, header.ID.EndOffset
+	q.applied, q.highWatermark = header.Index, header.ID.EndOffset
 	q.commitLocked(uint64(header.ID.Epoch))
 	q.obsoleteSnapshots = append(q.obsoleteSnapshots, q.snapshots...)
 	q.snapshots = []snapshotHeader{*header}

@@ -79,7 +79,7 @@ func (q *Quorum) recordResponseLocked(m *raftpb.Message) {
 func (q *Quorum) Status() Status {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	st := Status{LeaderID: -1, LeaderEpoch: int32(q.hard.Term), HighWatermark: q.high, LogEndOffset: q.table.end}
+	st := Status{LeaderID: -1, LeaderEpoch: int32(q.hard.Term), HighWatermark: q.highWatermark, LogEndOffset: q.table.end}
 	if m := q.members.find(q.leaderLocked()); m != nil {
 		st.LeaderID = m.NodeID
 	}

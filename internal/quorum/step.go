@@ -59,7 +59,7 @@ func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 	case raftpb.MsgHeartbeat:
 		if m.GetCommit() > q.table.lastIndex() {
 			// The commit index in a heartbeat never exceeds the last entry that this node acknowledged.
-			q.loseLocked(fmt.Sprintf("it has acknowledged entry %d, but its log ends at entry %d", m.GetCommit(), q.table.lastIndex()))
+			q.handleLostEntriesLocked(fmt.Sprintf("it has acknowledged entry %d, but its log ends at entry %d", m.GetCommit(), q.table.lastIndex()))
 			return ErrLostEntries
 		}
 	case raftpb.MsgVote, raftpb.MsgPreVote:
@@ -155,7 +155,7 @@ func (q *Quorum) boundLocked(b *binding) {
 	bindings := maps.Clone(q.hard.Bindings)
 	bindings[b.raftID] = b.dir
 	q.hard.Bindings = bindings
-	q.share = true
+	q.directoriesPending = true
 	for _, m := range b.held {
 		if err := q.receiveLocked(origin{dir: b.dir}, m); err != nil {
 			q.log.Debug("Dropped a raft message", "err", err)

@@ -73,9 +73,9 @@ type response struct {
 	err error
 }
 
-// tally classifies the voters' responses to a survey. A voter that is in none of the lists has not responded, or has
+// surveyResult classifies the voters' responses to a survey. A voter that is in none of the lists has not responded, or has
 // not yet detected that it must rejoin.
-type tally struct {
+type surveyResult struct {
 	agreeing []response // voters that may vote and share this history
 	lost     []int32    // voters that are rejoining
 	diverged []int32
@@ -153,7 +153,7 @@ func (q *Quorum) surveyOnce(others members, query Query) {
 		leader := uint64(0)
 		_ = q.drive(func() error { // nothing to do if the quorum has stopped
 			if r.err != nil {
-				q.noteUnreachableLocked(r.member.RaftID)
+				q.recordUnreachableLocked(r.member.RaftID)
 			}
 			leader = q.evaluateLocked(responses, waiting == 1)
 			return nil
@@ -168,7 +168,7 @@ func (q *Quorum) surveyOnce(others members, query Query) {
 // evaluateLocked acts on the responses received so far; complete means that no more will arrive. It returns the raft ID
 // of the active controller if that controller has responded and shares this history, and 0 otherwise.
 func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uint64) {
-	var t tally
+	var t surveyResult
 	for _, r := range responses {
 		err := q.compareLocked(&r.PeerState)
 		switch {
@@ -257,10 +257,10 @@ func (q *Quorum) checkOwnLogLocked(peer *PeerState) {
 	switch fresh := q.isFreshLocked() && q.survey.unverified; {
 	case fresh && !q.checkVoterSetLocked(peer):
 	case fresh && !peer.NeverContacted(q.opts.NodeID):
-		q.loseLocked("the cluster has a metadata log but this disk has none")
+		q.handleLostEntriesLocked("the cluster has a metadata log but this disk has none")
 	case me == nil || me.Learner:
 	case peer.Replicated > q.table.lastIndex():
-		q.loseLocked("its metadata log is shorter than it was before, for example after a restore from a backup")
+		q.handleLostEntriesLocked("its metadata log is shorter than it was before, for example after a restore from a backup")
 	}
 }
 
@@ -303,7 +303,7 @@ func (q *Quorum) followLocked(leader *PeerState) {
 			q.failLocked(ErrNotMember)
 		}
 	case me.Vacant() || !me.DirectoryID.IsZero() && me.DirectoryID != q.opts.DirectoryID:
-		q.loseLocked("its node ID is registered in the quorum with a different directory ID")
+		q.handleLostEntriesLocked("its node ID is registered in the quorum with a different directory ID")
 	default:
 		q.checkOwnLogLocked(leader)
 	}
@@ -324,7 +324,7 @@ func (q *Quorum) checkDuplicateLocked(inUse bool) {
 }
 
 // evaluateFreshLocked decides whether a controller that has never voted may do so.
-func (q *Quorum) evaluateFreshLocked(responses []response, t tally) {
+func (q *Quorum) evaluateFreshLocked(responses []response, t surveyResult) {
 	voters := q.members.voters()
 	begun := slices.ContainsFunc(t.agreeing, func(r response) bool { return r.Term > 0 || r.LastIndex > 0 })
 	switch {
@@ -350,7 +350,7 @@ func (q *Quorum) evaluateFreshLocked(responses []response, t tally) {
 // releaseInTurnLocked allows this controller to start an election, after voters with an equal log and a lower raft ID
 // have had their turn. It first waits a limited time for missing voters and for any voter with a newer log, so that
 // uncommitted entries are preserved.
-func (q *Quorum) releaseInTurnLocked(t tally) {
+func (q *Quorum) releaseInTurnLocked(t surveyResult) {
 	if !q.survey.holding {
 		return
 	}

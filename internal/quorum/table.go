@@ -15,8 +15,8 @@ type position struct {
 	term      uint64
 }
 
-// ref is the location of an entry in the log.
-type ref struct {
+// entryRef is the location of an entry in the log.
+type entryRef struct {
 	base int64
 	size int32
 	term int32
@@ -27,7 +27,7 @@ type ref struct {
 // caches the latest entries, including all that are not on disk yet.
 type entryTable struct {
 	anchor position // the position before the first entry
-	refs   []ref
+	refs   []entryRef
 	end    int64 // log end offset
 
 	// cached[i] is the entry at index cacheFirst+i. The cache is always a suffix of the log.
@@ -102,7 +102,7 @@ func (t *entryTable) find(endOffset int64) (position, bool) {
 // until trimCache.
 func (t *entryTable) append(e *raftpb.Entry, size int, records int32, crc uint32) int64 {
 	base := t.end
-	t.refs = append(t.refs, ref{base: base, size: int32(size), term: int32(e.GetTerm()), crc: crc})
+	t.refs = append(t.refs, entryRef{base: base, size: int32(size), term: int32(e.GetTerm()), crc: crc})
 	t.end = base + int64(records)
 	t.cached = append(t.cached, e)
 	t.cachedBytes += size
@@ -110,7 +110,7 @@ func (t *entryTable) append(e *raftpb.Entry, size int, records int32, crc uint32
 }
 
 // add adds an entry that is already in the log, without caching it.
-func (t *entryTable) add(r ref, end int64) {
+func (t *entryTable) add(r entryRef, end int64) {
 	t.refs = append(t.refs, r)
 	t.end = end
 	t.cacheFirst = t.lastIndex() + 1
@@ -179,6 +179,6 @@ func (t *entryTable) compact(to position) {
 		t.cached = append([]*raftpb.Entry(nil), t.cached[n:]...)
 		t.cacheFirst = to.index + 1
 	}
-	t.refs = append([]ref(nil), t.refs[to.index-t.anchor.index:]...)
+	t.refs = append([]entryRef(nil), t.refs[to.index-t.anchor.index:]...)
 	t.anchor = to
 }

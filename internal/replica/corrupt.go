@@ -10,7 +10,7 @@ import (
 // ReportCorrupt handles corruption that the scrubber or the cleaner has found in the log of a partition.
 func (s *Set) ReportCorrupt(tp commitlog.TopicPartition, err error) {
 	if p := s.partitionOf(tp); p != nil && p.log != nil {
-		p.noteCorrupt(err)
+		p.recordCorrupt(err)
 		p.wakeFetcher() // retries a postponed rebuild of an idle partition
 	}
 }
@@ -25,9 +25,9 @@ func (s *Set) CorruptReplicas() (n int) {
 	return n
 }
 
-// noteCorrupt logs and counts a corrupt segment, once, and starts the repair: a leader transfers leadership to an
+// recordCorrupt logs and counts a corrupt segment, once, and starts the repair: a leader transfers leadership to an
 // intact replica, and a follower rebuilds its log.
-func (p *Partition) noteCorrupt(err error) {
+func (p *Partition) recordCorrupt(err error) {
 	if !p.log.MarkCorrupt(err) {
 		return
 	}
@@ -55,7 +55,7 @@ func (p *Partition) wakeFetcher() {
 func (p *Partition) load() error {
 	err := p.log.Load()
 	if err != nil {
-		p.noteCorrupt(err)
+		p.recordCorrupt(err)
 	}
 	return err
 }

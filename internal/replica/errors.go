@@ -41,7 +41,7 @@ var (
 	ErrOutOfOrderSequence   = commitlog.ErrOutOfOrderSequence
 	ErrInvalidTxnState      = commitlog.ErrInvalidTxnState
 	ErrCoordinatorFenced    = commitlog.ErrCoordinatorFenced
-	ErrUnguarded            = commitlog.ErrUnverifiedTxn
+	ErrUnverifiedTxn        = commitlog.ErrUnverifiedTxn
 	ErrTooManyTransactions  = commitlog.ErrTooManyTransactions
 	ErrStorage              = commitlog.ErrStorage
 	ErrLogCorrupt           = commitlog.ErrCorrupt

@@ -142,7 +142,7 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 	if err != nil {
 		return p.readError(err)
 	}
-	fp.noteRead(&r.Records)
+	fp.recordRead(&r.Records)
 	r.Bytes = r.Records.Len()
 	r.HasPurges = r.Purges.Version > 0 || p.log.Config().Compact
 	if throttled {
@@ -172,7 +172,7 @@ func (f *Fetch) checkFollowerPosition(r *FetchResult, p *Partition, l *leadershi
 	if fp.offset > end {
 		return ErrOffsetOutOfRange
 	}
-	p.noteFetch(l, &fetchReport{replica: f.replica, brokerEpoch: f.brokerEpoch, endOffset: fp.offset,
+	p.recordFollowerFetch(l, &fetchReport{replica: f.replica, brokerEpoch: f.brokerEpoch, endOffset: fp.offset,
 		durable: fp.durable, logStart: fp.logStart, condition: fp.condition, feed: f.session.feed})
 	return nil
 }

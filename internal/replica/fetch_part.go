@@ -52,9 +52,9 @@ func (fp *FetchPart) update(p *wire.FetchRequestFetchPartition) {
 	fp.sequential, fp.condition = fp.readTo > 0 && fp.offset == fp.readTo, p.ReplicaDirectoryId
 }
 
-// noteRead records a read. It clears sequential, because an incremental fetch that retries the same offset does not
+// recordRead records a read. It clears sequential, because an incremental fetch that retries the same offset does not
 // list the partition again.
-func (fp *FetchPart) noteRead(records *commitlog.Slice) {
+func (fp *FetchPart) recordRead(records *commitlog.Slice) {
 	if records.Len() > 0 {
 		fp.readTo, fp.sequential = records.NextOffset, false
 	}

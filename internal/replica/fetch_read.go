@@ -29,7 +29,7 @@ type FetchResult struct {
 	EndOffset int64
 	// Purges describes the offsets that compaction may have purged; it is valid if HasPurges is set. It is sent to
 	// followers in the SnapshotId field, which is otherwise used only by the metadata quorum.
-	Purges    commitlog.Purges
+	Purges    commitlog.PurgeState
 	HasPurges bool
 
 	lead   *leadership
@@ -124,7 +124,7 @@ func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err 
 	if err != nil {
 		return false, err
 	}
-	r.Part.noteRead(&r.Records)
+	r.Part.recordRead(&r.Records)
 	r.Bytes = r.Records.Len()
 	return r.Bytes > 0 && r.Bytes < limit && r.Records.NextOffset < end, nil
 }

@@ -29,7 +29,7 @@ type followedPartition struct {
 
 	rebuild       *rebuild // nil unless the log is being rebuilt; offset and lastEpoch then describe its replacement
 	repairAfterMs int64    // monotonicMs before which a corrupt log is not rebuilt in this leader epoch
-	// copiedSince is the leader's commitlog.Purges.Version at the last time the log was empty in this leader epoch, or
+	// copiedSince is the leader's commitlog.PurgeState.Version at the last time the log was empty in this leader epoch, or
 	// nil.
 	copiedSince *int32
 }

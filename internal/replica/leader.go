@@ -32,7 +32,7 @@ func (s *Staged) Required() int64 { return s.LastOffset + 1 }
 func (p *Partition) Stage(b []byte, o StageOptions, at *Staged) error {
 	err := p.stage(b, o, at)
 	if err != nil {
-		p.rejected.note(b, o.NowMs, err)
+		p.rejected.record(b, o.NowMs, err)
 		n := p.topic.counts
 		n.ProduceRequests.Inc()
 		n.FailedProduce.Inc()

@@ -63,7 +63,7 @@ func (p *Partition) OffsetFor(q OffsetQuery) (FoundOffset, error) {
 	found, ok, err := p.lookUp(q.Timestamp)
 	switch {
 	case err != nil:
-		p.noteCorrupt(err)
+		p.recordCorrupt(err)
 		return offsetNotFound, err
 	case ok && found.Offset < end:
 		return found, nil

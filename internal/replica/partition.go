@@ -75,7 +75,7 @@ func (p *Partition) id() commitlog.TopicPartition {
 // starts a repair if the log is corrupt.
 func (p *Partition) report(err error) error {
 	if err != nil {
-		p.noteCorrupt(err)
+		p.recordCorrupt(err)
 		p.topic.set.o.Logs.Report(p.log, err)
 	}
 	return err

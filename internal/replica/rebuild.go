@@ -124,7 +124,7 @@ func (f *fetcher) rebuildUnusable(fp *followedPartition) (started bool) {
 // gapsAllowedFrom returns the lowest offset at which the batches of a response may have a gap. A gap below it may be a
 // purged tombstone or marker for records in this log.
 func (fp *followedPartition) gapsAllowedFrom(d *wire.FetchResponsePartitionData) int64 {
-	leader := commitlog.Purges{End: d.SnapshotId.EndOffset, Version: d.SnapshotId.Epoch}
+	leader := commitlog.PurgeState{End: d.SnapshotId.EndOffset, Version: d.SnapshotId.Epoch}
 	if fp.log().StartOffset() == fp.offset {
 		fp.copiedSince = new(leader.Version)
 	}

@@ -33,8 +33,8 @@ type rejection struct {
 	atMs     int64
 }
 
-// note records a rejected batch if err is one that the client will retry.
-func (r *rejectedBatches) note(b []byte, nowMs int64, err error) {
+// record records a rejected batch if err is one that the client will retry.
+func (r *rejectedBatches) record(b []byte, nowMs int64, err error) {
 	if !errors.Is(err, ErrNotLeader) && !errors.Is(err, ErrNotEnoughReplicas) && !errors.Is(err, ErrDiskFull) {
 		return
 	}
@@ -63,7 +63,7 @@ func (r *rejectedBatches) note(b []byte, nowMs int64, err error) {
 // RecordRejected records that a client's batch was rejected before it reached the log, so that later batches from its producer
 // cannot overtake it.
 func (p *Partition) RecordRejected(b []byte, nowMs int64) {
-	p.rejected.note(b, nowMs, ErrNotEnoughReplicas)
+	p.rejected.record(b, nowMs, ErrNotEnoughReplicas)
 }
 
 // appliesTo reports whether the rejection still applies to batch h.

@@ -81,7 +81,7 @@ func TestRejectedBatchExpires(t *testing.T) {
 		want bool
 	}{
 		"immediately":      {nil, second, testNowMs, true},
-		"later rejection":  {func(r *rejectedBatches) { r.note(numbered(7, 0, 2, "c"), testNowMs, ErrNotLeader) }, second, testNowMs, true},
+		"later rejection":  {func(r *rejectedBatches) { r.record(numbered(7, 0, 2, "c"), testNowMs, ErrNotLeader) }, second, testNowMs, true},
 		"same batch":       {nil, header(numbered(7, 0, 0, "a")), testNowMs, false},
 		"a new epoch":      {nil, header(numbered(7, 1, 2, "c")), testNowMs, false},
 		"another producer": {nil, header(numbered(8, 0, 2, "c")), testNowMs, false},
@@ -91,7 +91,7 @@ func TestRejectedBatchExpires(t *testing.T) {
 		"appended":         {func(r *rejectedBatches) { r.forget(second) }, second, testNowMs, false},
 	} {
 		r := &rejectedBatches{}
-		r.note(numbered(7, 0, 0, "a", "b"), testNowMs, ErrNotEnoughReplicas)
+		r.record(numbered(7, 0, 0, "a", "b"), testNowMs, ErrNotEnoughReplicas)
 		if c.then != nil {
 			c.then(r)
 		}
@@ -101,20 +101,20 @@ func TestRejectedBatchExpires(t *testing.T) {
 	}
 	r := &rejectedBatches{}
 	for _, b := range [][]byte{numbered(7, 0, 0, "a"), someBatch("a"), nil, make([]byte, 10)} {
-		r.note(b, testNowMs, ErrStorage)
+		r.record(b, testNowMs, ErrStorage)
 	}
-	r.note(someBatch("a"), testNowMs, ErrNotLeader)
-	r.note(nil, testNowMs, ErrNotLeader)
+	r.record(someBatch("a"), testNowMs, ErrNotLeader)
+	r.record(nil, testNowMs, ErrNotLeader)
 	if r.notEmpty.Load() {
 		t.Error("tracked a batch that is invalid or will not be retried")
 	}
 	for id := range int64(3 * maxRejected) {
-		r.note(numbered(id, 0, 0, "a"), testNowMs, ErrNotLeader)
+		r.record(numbered(id, 0, 0, "a"), testNowMs, ErrNotLeader)
 	}
 	if len(r.by) != maxRejected {
 		t.Errorf("%d are remembered", len(r.by))
 	}
-	r.note(numbered(999, 0, 0, "a"), testNowMs+rejectedTTLMs, ErrNotLeader)
+	r.record(numbered(999, 0, 0, "a"), testNowMs+rejectedTTLMs, ErrNotLeader)
 	if len(r.by) != 1 {
 		t.Errorf("%d entries remain after the others expired", len(r.by))
 	}

@@ -91,9 +91,9 @@ func (r *remoteReplica) caughtUp(end, nowMs, lagMs int64) bool {
 	return r.endOffset >= end || r.caughtUpMs != never && nowMs-r.caughtUpMs <= lagMs
 }
 
-// noteEndLocked records a new log end offset on the leader. A replica that had reached the previous end offset was
+// recordEndLocked records a new log end offset on the leader. A replica that had reached the previous end offset was
 // caught up as of its session's last fetch, even if that fetch did not list the partition.
-func (p *Partition) noteEndLocked(end int64) {
+func (p *Partition) recordEndLocked(end int64) {
 	if end == p.seenEnd {
 		return
 	}
@@ -116,9 +116,9 @@ type fetchReport struct {
 	feed        *feed
 }
 
-// noteFetch records a follower's fetch, which may add it to the ISR and advance the high watermark. Fetches from
+// recordFollowerFetch records a follower's fetch, which may add it to the ISR and advance the high watermark. Fetches from
 // another leader epoch or with a stale broker epoch are ignored (KIP-903).
-func (p *Partition) noteFetch(lead *leadership, n *fetchReport) {
+func (p *Partition) recordFollowerFetch(lead *leadership, n *fetchReport) {
 	nowMs := p.topic.set.monotonicMs()
 	p.mu.Lock()
 	l := p.lead.Load()

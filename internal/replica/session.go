@@ -54,7 +54,7 @@ func (s *Session) put(img *metadata.Image, t *wire.FetchRequestFetchTopic, p *wi
 		}
 		return
 	}
-	fp := &FetchPart{Name: stableName(img, t.Topic), ID: t.TopicId, Number: p.Partition,
+	fp := &FetchPart{Name: cloneName(img, t.Topic), ID: t.TopicId, Number: p.Partition,
 		sentWatermark: unknownOffset, sentLogStart: unknownOffset}
 	fp.update(p)
 	s.parts[fp.key()] = fp
@@ -65,8 +65,8 @@ func (s *Session) put(img *metadata.Image, t *wire.FetchRequestFetchTopic, p *wi
 	}
 }
 
-// stableName returns a copy of name that does not alias the request buffer.
-func stableName(img *metadata.Image, name string) string {
+// cloneName returns a copy of name that does not alias the request buffer.
+func cloneName(img *metadata.Image, name string) string {
 	if t := img.TopicByName(name); t != nil {
 		return t.Name
 	}

@@ -67,7 +67,7 @@ func (p *Partition) notifyFeedsLocked() {
 	if end == p.seenEnd {
 		return
 	}
-	p.noteEndLocked(end)
+	p.recordEndLocked(end)
 	for w := p.feedEntries; w != nil; w = w.next {
 		w.feed.queue(w)
 	}

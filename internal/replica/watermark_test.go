@@ -10,7 +10,7 @@ import (
 
 // followerHas simulates a fetch from a follower whose log ends at endOffset.
 func (p *Partition) followerHas(id int32, endOffset int64) {
-	p.noteFetch(p.lead.Load(), &fetchReport{replica: id, endOffset: endOffset})
+	p.recordFollowerFetch(p.lead.Load(), &fetchReport{replica: id, endOffset: endOffset})
 }
 
 func TestWatermarkOfTheOnlyReplicaIsTheEnd(t *testing.T) {

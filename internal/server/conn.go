@@ -22,17 +22,17 @@ type Conn struct {
 	// State is reserved for the handler, and Login for its authentication state.
 	State, Login any
 
-	srv      *Server
-	socket   net.Conn
-	nc       net.Conn        // used for I/O: socket, or a TLS connection on top of it
-	secured  *tls.Conn       // nc if the connection uses TLS, otherwise nil
-	raw      syscall.RawConn // nil if nc has no descriptor
-	listener string
-	security *Security
-	session  session
-	remote   netip.AddrPort
-	ip       netip.Addr        // address used for per-IP limits
-	opening  [lengthBytes]byte // first bytes of a request, read before a buffer is allocated
+	srv        *Server
+	socket     net.Conn
+	nc         net.Conn        // used for I/O: socket, or a TLS connection on top of it
+	secured    *tls.Conn       // nc if the connection uses TLS, otherwise nil
+	raw        syscall.RawConn // nil if nc has no descriptor
+	listener   string
+	security   *Security
+	session    session
+	remote     netip.AddrPort
+	ip         netip.Addr        // address used for per-IP limits
+	firstBytes [lengthBytes]byte // first bytes of a request, read before a buffer is allocated
 
 	handshaking    bool // a TLS handshake is in progress; owned by the connection's goroutine
 	handshakeBytes int  // bytes charged to loginMemory
@@ -49,7 +49,7 @@ type Conn struct {
 	writingSince     atomic.Int64 // time of the last write progress in ms, or 0 if not writing
 	sending          atomic.Bool  // a response that is charged to the memory limit is being written
 	memoryWaitSince  atomic.Int64 // when the request started waiting for memory, in ms, or 0
-	partSince        atomic.Int64 // when the wait for the rest of a request started, in ms, or 0
+	partialSince     atomic.Int64 // when the wait for the rest of a request started, in ms, or 0
 	closing          atomic.Bool
 	handshakeStarted atomic.Bool // TLS handshake bytes have been received
 	renewing         atomic.Bool // the goroutine is about to be replaced; see renew.go
@@ -153,7 +153,7 @@ func (c *Conn) grow(size, frame int) bool {
 	c.in.hold(len(c.in.buf.b)) // account for the current buffer while waiting
 	if c.in.mem == &c.srv.loginMemory {
 		if !c.in.mem.tryAcquire(size - c.in.held) {
-			c.srv.closeOldestPart()
+			c.srv.closeOldestPartialRequest()
 			return false
 		}
 	} else if !c.srv.memory.acquire(c, size-c.in.held, frame) {
@@ -187,7 +187,7 @@ func (c *Conn) fill() error {
 		} else {
 			n, err = c.nc.Read(c.in.free())
 		}
-		c.partSince.Store(0)
+		c.partialSince.Store(0)
 		c.in.received(n)
 	}
 	if c.in.pending() > before {
@@ -218,8 +218,8 @@ func (c *Conn) readReady(fd uintptr) bool {
 		default:
 			c.in.received(n)
 		}
-		if c.partSince.Load() != 0 {
-			c.partSince.Store(0)
+		if c.partialSince.Load() != 0 {
+			c.partialSince.Store(0)
 		}
 		return true
 	}
@@ -228,7 +228,7 @@ func (c *Conn) readReady(fd uintptr) bool {
 // awaitRest records the time at which the connection started waiting for the rest of a request.
 func (c *Conn) awaitRest() {
 	if c.in.pending() > 0 {
-		c.partSince.Store(c.srv.now().UnixMilli())
+		c.partialSince.Store(c.srv.now().UnixMilli())
 		if c.in.mem == &c.srv.loginMemory {
 			c.srv.limitLoginMemory()
 		}
@@ -278,13 +278,13 @@ func (c *Conn) write(b []byte) error {
 		return c.writeRaw(b)
 	}
 	for len(b) > writeStepBytes {
-		c.writeStarts()
+		c.markWriteStart()
 		if _, err := c.nc.Write(b[:writeStepBytes]); err != nil {
 			return err
 		}
 		b = b[writeStepBytes:]
 	}
-	c.writeStarts()
+	c.markWriteStart()
 	_, err := c.nc.Write(b)
 	return err
 }
@@ -294,7 +294,7 @@ const writeStepBytes = copyMaxBytes
 // writeRaw sends b on the raw socket, restarting the write timeout whenever it makes progress.
 func (c *Conn) writeRaw(b []byte) error {
 	var failed error
-	c.writeStarts()
+	c.markWriteStart()
 	err := c.raw.Write(func(fd uintptr) bool {
 		for len(b) > 0 {
 			n, err := syscall.Write(int(fd), b)
@@ -308,7 +308,7 @@ func (c *Conn) writeRaw(b []byte) error {
 				return true
 			}
 			b = b[n:]
-			c.writeStarts()
+			c.markWriteStart()
 		}
 		return true
 	})
@@ -318,7 +318,7 @@ func (c *Conn) writeRaw(b []byte) error {
 	return failed
 }
 
-func (c *Conn) writeStarts() {
+func (c *Conn) markWriteStart() {
 	c.writingSince.Store(c.srv.now().UnixMilli())
 }
 

@@ -19,7 +19,7 @@ var errSliceChanged = errors.New("the file changed while it was being sent")
 func (c *Conn) sendfile(head []byte, s FileSlice, fd uintptr, pos int64) (done bool, err error) {
 	sent, left := 0, s.Len()
 	var opErr error
-	c.writeStarts()
+	c.markWriteStart()
 	defer c.writingSince.Store(0)
 	werr := c.raw.Write(func(sock uintptr) bool {
 		for sent < len(head) {
@@ -49,7 +49,7 @@ func (c *Conn) sendfile(head []byte, s FileSlice, fd uintptr, pos int64) (done b
 				return true
 			}
 			left -= m
-			c.writeStarts()
+			c.markWriteStart()
 		}
 		return true
 	})

@@ -119,11 +119,11 @@ func (c *Conn) readSecured() (int, error) {
 	if c.in.buf != nil {
 		return c.nc.Read(c.in.free())
 	}
-	n, err := c.nc.Read(c.opening[:])
+	n, err := c.nc.Read(c.firstBytes[:])
 	if n == 0 || err != nil {
 		return 0, err
 	}
-	return copy(c.in.free(), c.opening[:n]), nil
+	return copy(c.in.free(), c.firstBytes[:n]), nil
 }
 
 // closeSocket closes the connection. If aborted is set, it skips the TLS close_notify alert, because sending that could

@@ -67,7 +67,7 @@ func (c *Conn) overdueWithMemory(nowMs, timeoutMs int64) string {
 		return ms != 0 && nowMs-ms > limitMs
 	}
 	switch busy := phase(c.phase.Load()&(1<<phaseBits-1)) == phaseBusy; {
-	case late(&c.partSince, timeoutMs/stallDivisor):
+	case late(&c.partialSince, timeoutMs/stallDivisor):
 		return "incomplete request is holding memory that other requests need"
 	case c.sending.Load() && late(&c.writingSince, timeoutMs/stallDivisor):
 		return "unread response is holding memory that other requests need"

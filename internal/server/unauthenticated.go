@@ -103,7 +103,7 @@ func (s *Server) signalSlotFreed() {
 
 // receivedData reports whether any data has been received from the client.
 func (c *Conn) receivedData() bool {
-	return c.used.Load() || c.partSince.Load() != 0 || c.handshakeStarted.Load()
+	return c.used.Load() || c.partialSince.Load() != 0 || c.handshakeStarted.Load()
 }
 
 // handshakeConn wraps the socket underneath TLS. During the handshake it charges received bytes to the memory limit,
@@ -119,7 +119,7 @@ func (h handshakeConn) Read(b []byte) (int, error) {
 		return h.Conn.Read(b)
 	}
 	if c.handshakeBytes > 0 {
-		c.partSince.Store(c.srv.now().UnixMilli())
+		c.partialSince.Store(c.srv.now().UnixMilli())
 		c.srv.limitLoginMemory()
 	}
 	n, err := h.Conn.Read(b)
@@ -134,7 +134,7 @@ func (h handshakeConn) Read(b []byte) (int, error) {
 // endHandshake releases the memory charged for the handshake.
 func (c *Conn) endHandshake() {
 	c.handshaking = false
-	c.partSince.Store(0)
+	c.partialSince.Store(0)
 	c.srv.loginMemory.release(c.handshakeBytes)
 	c.handshakeBytes = 0
 }
@@ -143,17 +143,17 @@ func (c *Conn) endHandshake() {
 // exceed loginMemoryBytes, it closes the oldest connection that has one.
 func (s *Server) limitLoginMemory() {
 	if s.loginMemory.used.Load() > loginMemoryBytes {
-		s.closeOldestPart()
+		s.closeOldestPartialRequest()
 	}
 }
 
-func (s *Server) closeOldestPart() {
+func (s *Server) closeOldestPartialRequest() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var oldest *Conn
 	for _, e := range s.unauth {
 		for at := e.conns.Front(); at != nil; at = at.Next() {
-			if c := at.Value.(*Conn); c.partSince.Load() != 0 && !c.closing.Load() {
+			if c := at.Value.(*Conn); c.partialSince.Load() != 0 && !c.closing.Load() {
 				if oldest == nil || c.acceptedMs < oldest.acceptedMs {
 					oldest = c
 				}

@@ -41,7 +41,7 @@ func (s *Shard) runLoop(steps int) {
 
 // idleLocked reports whether the loop has no work.
 func (s *Shard) idleLocked() bool {
-	return len(s.queue) == 0 && len(s.due) == 0 && !s.moved && s.target.gen == s.readyGen
+	return len(s.queue) == 0 && len(s.due) == 0 && !s.commitAdvanced && s.target.gen == s.readyGen
 }
 
 // work is the input to one round of the loop.
@@ -56,7 +56,7 @@ type work struct {
 func (s *Shard) nextWorkLocked() work {
 	w := work{todo: s.queue, due: s.due, target: s.target, changed: s.target.gen != s.readyGen}
 	s.queue, s.spare = s.spare, nil
-	s.due, s.moved = nil, false
+	s.due, s.commitAdvanced = nil, false
 	return w
 }
 
@@ -124,7 +124,7 @@ func (s *Shard) replay(recs []Record, end int64) {
 // goroutine that still has other shards to notify, so the loop never runs on it.
 func (s *Shard) wakeCommit() {
 	s.mu.Lock()
-	s.moved = true
+	s.commitAdvanced = true
 	s.startLocked()
 	s.mu.Unlock()
 }

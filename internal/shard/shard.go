@@ -27,12 +27,12 @@ type Shard struct {
 	machine    Machine
 	loadFailed func(epoch int32, err error)
 
-	mu      sync.Mutex
-	running bool // the loop is running or scheduled to run
-	queue   []task
-	due     []*timer
-	moved   bool // the log has reported a commit
-	target  target
+	mu             sync.Mutex
+	running        bool // the loop is running or scheduled to run
+	queue          []task
+	due            []*timer
+	commitAdvanced bool // the log has reported a commit
+	target         target
 	// readyGen is the generation of the target that the loop has reached.
 	readyGen  uint64
 	confirmed confirmation

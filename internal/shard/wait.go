@@ -121,7 +121,7 @@ func (s *Shard) roundEnded(round uint64, err error) {
 	if round > s.confirmed.round {
 		s.confirmed = confirmation{round, err}
 	}
-	s.moved = true
+	s.commitAdvanced = true
 	s.startLocked()
 	s.mu.Unlock()
 }

@@ -63,7 +63,7 @@ func (a *acquirer) batch(b batchSpan) bool {
 	// Archive any gap before the batch; compaction has removed those offsets.
 	a.archive(a.seen, b.first-1)
 	a.seen = max(a.seen, b.last+1)
-	if b.skipped || b.marker && r.tried(b.first) {
+	if b.skipped || b.marker && r.wasDelivered(b.first) {
 		a.archive(b.first, b.last)
 		return false
 	}
@@ -91,8 +91,8 @@ func (a *acquirer) batch(b batchSpan) bool {
 	return a.taken > before
 }
 
-// tried reports whether the record has been delivered before.
-func (r *records) tried(offset int64) bool {
+// wasDelivered reports whether the record has been delivered before.
+func (r *records) wasDelivered(offset int64) bool {
 	i := r.find(offset)
 	return i < len(r.ranges) && r.ranges[i].first <= offset && r.ranges[i].count > 0
 }

@@ -43,7 +43,7 @@ func (p *partition) claim(f *fetchState, maxBytes int) (c claim, ok bool, reason
 	case p.r == nil || p.checking:
 		return c, false, nil
 	case p.reading:
-		p.missed = true
+		p.contended = true
 		return c, false, nil
 	}
 	p.r.startAt(start)
@@ -85,8 +85,8 @@ func (p *partition) unclaim(w *waiter, more bool) {
 }
 
 func (p *partition) unclaimLocked(w *waiter, more bool) {
-	missed := p.missed
-	p.reading, p.missed = false, false
+	missed := p.contended
+	p.reading, p.contended = false, false
 	if missed {
 		for _, x := range p.waiting {
 			if x != w {

@@ -115,13 +115,13 @@ func TestStateOfSharePartition(t *testing.T) {
 
 	// More writes than there are updates before a snapshot.
 	for i := range int64(7) {
-		r := run{100 + 10*i, 104 + 10*i, 2, 1}
-		expect("a write", w.write(item{topic: topic, stateEpoch: 3, leaderEpoch: 5, start: 100, complete: 5 * int32(i+1), runs: runs{r}}),
+		r := stateBatch{100 + 10*i, 104 + 10*i, 2, 1}
+		expect("a write", w.write(item{topic: topic, stateEpoch: 3, leaderEpoch: 5, start: 100, complete: 5 * int32(i+1), runs: stateBatches{r}}),
 			wire.None)
 	}
 	expect("a later start", w.write(item{topic: topic, stateEpoch: 3, leaderEpoch: 5, start: 142, complete: 13}), wire.None)
 	expect("repeated initialization", w.initialize(topic, 3, noOffset).code, wire.None)
-	want := runs{{142, 144, 2, 1}, {150, 154, 2, 1}, {160, 164, 2, 1}}
+	want := stateBatches{{142, 144, 2, 1}, {150, 154, 2, 1}, {160, 164, 2, 1}}
 	for range 2 {
 		if r := w.read(topic, 5); r.start != 142 || fmt.Sprint(r.runs) != fmt.Sprint(want) {
 			t.Fatalf("the leader reads %+v, want %v", r, want)
@@ -197,7 +197,9 @@ func TestOldStatesAreDeleted(t *testing.T) {
 		}
 		write := func(n int) {
 			for i := range int64(n) {
-				if code := w.write(item{topic: busy, stateEpoch: 1, start: i, runs: runs{{i, i, 2, 1}, {i + 5, i + 5, 4, 1}}}); code != wire.None {
+				if code := w.write(item{
+					topic: busy, stateEpoch: 1, start: i, runs: stateBatches{{i, i, 2, 1}, {i + 5, i + 5, 4, 1}},
+				}); code != wire.None {
 					t.Fatal(code)
 				}
 			}

@@ -81,7 +81,7 @@ func (p *partition) runDeadLetters() {
 			last int64
 			sent bool
 		)
-		p.unlocked(func() { last, sent = p.send(s) })
+		p.withoutLock(func() { last, sent = p.send(s) })
 		if !sent || p.closed != nil {
 			continue // the partition is closed
 		}

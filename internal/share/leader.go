@@ -152,7 +152,7 @@ func (l *Leader) partition(key partitionKey, source Source) (p *partition, isNew
 	}
 	for {
 		p := l.existing(key)
-		if p != nil && p.enter(epoch) {
+		if p != nil && p.addSession(epoch) {
 			return p, false, nil
 		}
 		if p != nil {

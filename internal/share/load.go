@@ -14,7 +14,7 @@ func (p *partition) open() {
 		return
 	}
 	p.alarm = noDeadline
-	p.stop = p.source.Watch(p.moved)
+	p.stop = p.source.Watch(p.onLogChanged)
 	if !p.l.start(p.load) {
 		p.closeLocked(wire.NotLeaderOrFollower)
 	}

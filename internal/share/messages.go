@@ -76,7 +76,7 @@ func foundItems(r *wire.ReadShareGroupStateResponse) []item {
 				topic: t.TopicId, partition: p.Partition, code: p.ErrorCode, message: p.ErrorMessage, stateEpoch: p.StateEpoch, start: p.StartOffset,
 			}
 			for _, b := range p.StateBatches {
-				it.runs = append(it.runs, run{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
+				it.runs = append(it.runs, stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
 			}
 			items = append(items, it)
 		}
@@ -112,7 +112,7 @@ func writeItems(q *wire.WriteShareGroupStateRequest) []item {
 				complete: p.DeliveryCompleteCount,
 			}
 			for _, b := range p.StateBatches {
-				it.runs = append(it.runs, run{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
+				it.runs = append(it.runs, stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
 			}
 			items = append(items, it)
 		}

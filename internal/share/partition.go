@@ -30,8 +30,8 @@ type partition struct {
 
 	// reading is set while a fetch holds the claim. missed is set if another fetch tried to claim the partition in the
 	// meantime.
-	reading, missed bool
-	waiting         []*waiter // in order of arrival
+	reading, contended bool
+	waiting            []*waiter // in order of arrival
 
 	timer shard.Timer // fires when the earliest lock expires
 	alarm int64       // when the timer fires, or noDeadline if it is not set
@@ -58,8 +58,8 @@ func (w *waiter) wake() {
 	}
 }
 
-// enter adds a session. It returns false if the partition is closed or has a different leader epoch.
-func (p *partition) enter(epoch int32) bool {
+// addSession adds a session. It returns false if the partition is closed or has a different leader epoch.
+func (p *partition) addSession(epoch int32) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed != nil || p.epoch != epoch {
@@ -95,8 +95,8 @@ func (p *partition) closeIfIdleLocked() {
 	}
 }
 
-// unlocked releases p.mu, runs f, which may block, and reacquires p.mu.
-func (p *partition) unlocked(f func()) {
+// withoutLock releases p.mu, runs f, which may block, and reacquires p.mu.
+func (p *partition) withoutLock(f func()) {
 	p.mu.Unlock()
 	defer p.mu.Lock()
 	f()
@@ -146,8 +146,8 @@ func (p *partition) closeLocked(reason error) {
 	p.l.forget(p)
 }
 
-// moved is called when new records may be readable or the leader has changed.
-func (p *partition) moved() {
+// onLogChanged is called when new records may be readable or the leader has changed.
+func (p *partition) onLogChanged() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.wakeLocked(nil)

@@ -255,8 +255,8 @@ func (r *records) takeUnwritten() (start int64, changed []offsetRange) {
 	return r.start, changed
 }
 
-// wrote is called once the changes returned by takeUnwritten are persisted.
-func (r *records) wrote() {
+// markPersisted is called once the changes returned by takeUnwritten are persisted.
+func (r *records) markPersisted() {
 	if !r.writing {
 		return
 	}

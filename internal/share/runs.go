@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// run is a range of offsets with the same delivery state and count, like Kafka's PersisterStateBatch.
-type run struct {
+// stateBatch is a range of offsets with the same delivery state and count, like Kafka's PersisterStateBatch.
+type stateBatch struct {
 	first, last int64
 	state       int8
 	count       int16 // delivery count
@@ -15,15 +15,15 @@ type run struct {
 
 // outranks reports whether r supersedes o where they overlap. The higher delivery count wins, then the later state, so
 // the merge result does not depend on arrival order.
-func (r *run) outranks(o *run) bool {
+func (r *stateBatch) outranks(o *stateBatch) bool {
 	return cmp.Or(cmp.Compare(r.count, o.count), cmp.Compare(r.state, o.state)) > 0
 }
 
-// runs is a sorted list of non-overlapping runs in which adjacent runs differ.
-type runs []run
+// stateBatches is a sorted list of non-overlapping runs in which adjacent runs differ.
+type stateBatches []stateBatch
 
 // push appends a run that starts after the last one, merging the two if possible.
-func (rs runs) push(first, last int64, like *run) runs {
+func (rs stateBatches) push(first, last int64, like *stateBatch) stateBatches {
 	if first > last {
 		return rs
 	}
@@ -31,17 +31,17 @@ func (rs runs) push(first, last int64, like *run) runs {
 		rs[n-1].last = last
 		return rs
 	}
-	return append(rs, run{first, last, like.state, like.count})
+	return append(rs, stateBatch{first, last, like.state, like.count})
 }
 
 // merge adds a run that may overlap existing ones. It modifies rs in place.
-func (rs runs) merge(r run) runs {
+func (rs stateBatches) merge(r stateBatch) stateBatches {
 	r.first, r.last = max(r.first, 0), min(r.last, math.MaxInt64-1) // clamp to valid offsets, so that last+1 cannot overflow
 	if r.first > r.last {
 		return rs
 	}
 	// Replace all runs that overlap or are adjacent to r.
-	from, _ := slices.BinarySearchFunc(rs, r.first, func(x run, first int64) int {
+	from, _ := slices.BinarySearchFunc(rs, r.first, func(x stateBatch, first int64) int {
 		if x.last < first-1 {
 			return -1
 		}
@@ -54,7 +54,7 @@ func (rs runs) merge(r run) runs {
 	if from == to {
 		return slices.Insert(rs, from, r)
 	}
-	parts, next := make(runs, 0, to-from+2), r.first // next offset of r to place
+	parts, next := make(stateBatches, 0, to-from+2), r.first // next offset of r to place
 	for i := range rs[from:to] {
 		old := &rs[from+i]
 		parts = parts.push(old.first, min(old.last, r.first-1), old)
@@ -77,7 +77,7 @@ func (rs runs) merge(r run) runs {
 }
 
 // from drops the offsets below start. A negative start drops nothing. It modifies rs in place.
-func (rs runs) from(start int64) runs {
+func (rs stateBatches) from(start int64) stateBatches {
 	n := 0
 	for n < len(rs) && rs[n].last < start {
 		n++

@@ -9,8 +9,8 @@ import (
 // TestRunsMerge compares runs with a table of single records.
 func TestRunsMerge(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var rs runs
-		records := map[int64]run{}
+		var rs stateBatches
+		records := map[int64]stateBatch{}
 		for range rapid.IntRange(1, 30).Draw(t, "steps") {
 			if start := rapid.Int64Range(-1, 60).Draw(t, "start"); start < 10 {
 				rs = rs.from(start)
@@ -22,7 +22,7 @@ func TestRunsMerge(t *testing.T) {
 				continue
 			}
 			first := rapid.Int64Range(0, 50).Draw(t, "first")
-			r := run{
+			r := stateBatch{
 				first, first + rapid.Int64Range(0, 12).Draw(t, "more"), rapid.SampledFrom([]int8{0, 2, 4}).Draw(t, "state"),
 				rapid.Int16Range(1, 3).Draw(t, "count"),
 			}
@@ -37,7 +37,7 @@ func TestRunsMerge(t *testing.T) {
 	})
 }
 
-func checkRuns(t *rapid.T, rs runs, records map[int64]run) {
+func checkRuns(t *rapid.T, rs stateBatches, records map[int64]stateBatch) {
 	n := 0
 	for i, r := range rs {
 		if i > 0 && (r.first <= rs[i-1].last || r.first == rs[i-1].last+1 && r.state == rs[i-1].state && r.count == rs[i-1].count) {

@@ -24,7 +24,7 @@ type partitionState struct {
 	leaderEpoch int32 // epoch of the latest partition leader that has read the state
 	start       int64 // start offset; noOffset if not chosen yet
 	complete    int32 // number of completed records at or after start; unknownCount if unknown
-	runs        runs
+	runs        stateBatches
 	createdMs   int64
 	writtenMs   int64
 
@@ -34,7 +34,7 @@ type partitionState struct {
 }
 
 // addRuns merges delivery state into s and drops the offsets below the start offset.
-func (s *partitionState) addRuns(more runs) {
+func (s *partitionState) addRuns(more stateBatches) {
 	for _, r := range more {
 		s.runs = s.runs.merge(r)
 	}
@@ -125,7 +125,7 @@ func (m *machine) applySnapshot(offset int64, k stateKey, v *wire.ShareSnapshotV
 		s.leaderEpoch = max(s.leaderEpoch, old.leaderEpoch) // Kafka writes 0 when it reinitializes a state
 	}
 	for _, b := range v.StateBatches {
-		s.runs = s.runs.merge(run{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
+		s.runs = s.runs.merge(stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
 	}
 	m.states[k] = s
 	delete(m.ended, k)
@@ -138,9 +138,9 @@ func (m *machine) applyUpdate(k stateKey, v *wire.ShareUpdateValue) {
 		return
 	}
 	s.leaderEpoch, s.start, s.complete = max(s.leaderEpoch, v.LeaderEpoch), max(s.start, v.StartOffset), v.DeliveryCompleteCount
-	more := make(runs, len(v.StateBatches))
+	more := make(stateBatches, len(v.StateBatches))
 	for i, b := range v.StateBatches {
-		more[i] = run{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount}
+		more[i] = stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount}
 	}
 	s.addRuns(more)
 	s.updates++

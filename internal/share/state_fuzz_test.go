@@ -14,13 +14,13 @@ import (
 func FuzzReplay(f *testing.F) {
 	k := stateKey{"g", wire.UUID{1}, 2}
 	known := partitionState{
-		snapshotEpoch: 1, stateEpoch: 2, leaderEpoch: 3, start: 10, complete: 4, runs: runs{{12, 15, 0, 2}, {17, 17, 2, 1}},
+		snapshotEpoch: 1, stateEpoch: 2, leaderEpoch: 3, start: 10, complete: 4, runs: stateBatches{{12, 15, 0, 2}, {17, 17, 2, 1}},
 		createdMs: 5, writtenMs: 6,
 	}
 	for _, r := range []shard.Record{known.snapshot(k), known.update(k), tombstone(k)} {
 		f.Add(r.Key, r.Value, r.Value == nil)
 	}
-	far := partitionState{runs: runs{{math.MinInt64, -1, 0, 0}, {0, math.MaxInt64, 4, 1}}}
+	far := partitionState{runs: stateBatches{{math.MinInt64, -1, 0, 0}, {0, math.MaxInt64, 4, 1}}}
 	for _, r := range []shard.Record{far.snapshot(k), far.update(k)} {
 		f.Add(r.Key, r.Value, false)
 	}

@@ -48,7 +48,7 @@ func (p *partition) write() {
 		req := p.request(p.stateEpoch, start, changed)
 		req.Topics[0].Partitions[0].DeliveryCompleteCount = int32(p.r.finished())
 		var err error
-		p.unlocked(func() { err = p.store(req) })
+		p.withoutLock(func() { err = p.store(req) })
 		if p.closed != nil {
 			break
 		}
@@ -57,7 +57,7 @@ func (p *partition) write() {
 			break
 		}
 		p.written = written
-		p.r.wrote()
+		p.r.markPersisted()
 		rest := p.pendingAcks[:0]
 		for _, a := range p.pendingAcks {
 			if a.change <= written {

@@ -84,7 +84,7 @@ func (m *machine) init(t *shard.Operation, q *initRequest) {
 		next := tx.nextProducer(t.NowMs, q.spareID)
 		next.status, next.bumped, next.timeoutMs = empty, false, q.timeoutMs
 		a.renewed, a.renewal = q.requested, next.producer
-		m.started(t, q, next)
+		m.completeInit(t, q, next)
 	}
 }
 
@@ -97,7 +97,7 @@ func (m *machine) resume(t *shard.Operation, q *initRequest, tx *transaction) {
 	if !tx.status.commits() { // a retried EndTxn must still learn of a commit
 		next.status = empty
 	}
-	m.started(t, q, &next)
+	m.completeInit(t, q, &next)
 }
 
 func (m *machine) initNew(t *shard.Operation, q *initRequest) {
@@ -111,15 +111,15 @@ func (m *machine) initNew(t *shard.Operation, q *initRequest) {
 	case q.spareID == noProducerID:
 		q.reply.Fail(errNeedsID)
 	default:
-		m.started(t, q, &transaction{
+		m.completeInit(t, q, &transaction{
 			producer: Producer{q.spareID, 0}, previousID: noProducerID, nextID: noProducerID,
 			timeoutMs: q.timeoutMs, status: empty, startMs: -1, updatedMs: t.NowMs,
 		})
 	}
 }
 
-// started records the new producer and responds with it.
-func (m *machine) started(t *shard.Operation, q *initRequest, next *transaction) {
+// completeInit records the new producer and responds with it.
+func (m *machine) completeInit(t *shard.Operation, q *initRequest, next *transaction) {
 	a := m.softStateOf(q.id)
 	a.conn = max(a.conn, q.conn)
 	t.Append(next.record(q.id))

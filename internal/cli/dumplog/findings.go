@@ -26,7 +26,7 @@ func (p *offsetPairs) add(file string, a, b int64) {
 type pairOrder int
 
 const (
-	asFound pairOrder = iota
+	fileOrder pairOrder = iota
 	ascending
 	descending
 )
@@ -36,7 +36,7 @@ func (p *offsetPairs) each(order pairOrder, title func(file string), pair func(a
 	for _, file := range p.files {
 		title(file)
 		found := p.pairs[file]
-		if order != asFound {
+		if order != fileOrder {
 			slices.SortStableFunc(found, func(x, y offsetPair) int { return cmp.Compare(x.a, y.a) })
 		}
 		if order == descending {

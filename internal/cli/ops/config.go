@@ -86,7 +86,7 @@ func (a *configArgs) run(env *process.Env) error {
 	}
 	shown := []setting{}
 	for _, s := range settings {
-		if (!a.changed || s.changed()) && a.named(s.Name) {
+		if (!a.changed || s.changed()) && a.matchesName(s.Name) {
 			shown = append(shown, s)
 		}
 	}
@@ -128,7 +128,7 @@ func (a *configArgs) settings(env *process.Env) (all []setting, about string, er
 		return nil, "", err
 	}
 	about = fmt.Sprintf("Effective configuration of broker %d", broker)
-	if started := a.startedWith(t, broker); started != nil {
+	if started := a.startupArgs(t, broker); started != nil {
 		if cfg, err := loadLocal(env, started); err == nil && cfg.given {
 			cfg.addSources(all)
 			return all, about, nil
@@ -137,17 +137,17 @@ func (a *configArgs) settings(env *process.Env) (all []setting, about string, er
 	return all, about + " (static values come from its properties file, environment or command line)", nil
 }
 
-// startedWith returns the arguments that a running broker was started with. They come from this command's own
+// startupArgs returns the arguments that a running broker was started with. They come from this command's own
 // arguments, or from the broker's process if it runs on this host. It returns nil if they are unknown.
-func (a *configArgs) startedWith(t *clusterView, broker int32) *localArgs {
+func (a *configArgs) startupArgs(t *clusterView, broker int32) *localArgs {
 	if a.local.file != "" || len(a.local.overrides) > 0 || t.Env.ContainerConfig != nil {
 		return &a.local
 	}
 	return t.localServerArgs(broker)
 }
 
-// named reports whether a key matches one of the names on the command line.
-func (a *configArgs) named(key string) bool {
+// matchesName reports whether a key matches one of the names on the command line.
+func (a *configArgs) matchesName(key string) bool {
 	for _, n := range a.names {
 		if fits, err := path.Match(n, key); err == nil && fits || strings.Contains(key, n) {
 			return true
