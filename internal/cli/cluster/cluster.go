@@ -21,7 +21,7 @@ func Run(env *process.Env, args []string) int {
 		return 1
 	}
 	if err := p.run(env, given); err != nil {
-		return argparse.EndArgs(env, err)
+		return argparse.ArgsExitCode(env, err)
 	}
 	return 0
 }

@@ -26,7 +26,7 @@ func RunMetadataQuorum(env *process.Env, args []string) int {
 	}
 	t := &quorumTool{env: env, args: p, given: given}
 	if err := t.run(); err != nil {
-		return argparse.EndArgs(env, err)
+		return argparse.ArgsExitCode(env, err)
 	}
 	return 0
 }

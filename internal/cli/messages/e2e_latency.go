@@ -26,7 +26,7 @@ func RunE2ELatency(env *process.Env, args []string) int {
 	o := newE2EOptions()
 	args, err := namedArgs(env, args)
 	if err != nil {
-		return argparse.EndArgs(env, err)
+		return argparse.ArgsExitCode(env, err)
 	}
 	if o.set, err = o.parser.Parse(args); err != nil {
 		return o.parser.Stop(env, err)

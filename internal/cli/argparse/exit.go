@@ -23,11 +23,11 @@ func Run[Plan any](
 			err = run(env, request)
 		}
 	}
-	return p.EndTool(env, err)
+	return p.ToolExitCode(env, err)
 }
 
-// EndTool prints an error and returns the exit code, for tools whose Java version catches only parser errors.
-func (p *Parser) EndTool(env *process.Env, err error) int {
+// ToolExitCode prints an error and returns the exit code, for tools whose Java version catches only parser errors.
+func (p *Parser) ToolExitCode(env *process.Env, err error) int {
 	var usageErr *Error
 	var help *HelpRequested
 	var exit *process.ExitError
@@ -50,8 +50,8 @@ func ArgumentParser(text string) error {
 	return &java.Exception{Class: "net.sourceforge.argparse4j.inf.ArgumentParserException", Text: text}
 }
 
-// EndArgs prints an error and returns the exit code, for tools whose Java version catches every exception.
-func EndArgs(env *process.Env, err error) int {
+// ArgsExitCode prints an error and returns the exit code, for tools whose Java version catches every exception.
+func ArgsExitCode(env *process.Env, err error) int {
 	var t *process.TerseError
 	if errors.As(err, &t) {
 		env.Errln(err.Error())
