@@ -37,33 +37,33 @@ type options struct {
 	parallel   int
 	tries      int
 	keep       bool
-	noDisks    func() error // why disks cannot be simulated, if so
+	noDisks    func() error // reports why disk faults are unavailable, or nil
 }
 
 func parse(args []string) (*options, error) {
 	o := &options{noDisks: sync.OnceValue(disk.Available)}
 	flags := flag.NewFlagSet("torture", flag.ContinueOnError)
-	flags.IntVar(&o.seconds, "seconds", 60, "how long faults happen")
-	flags.Uint64Var(&o.seed, "seed", 1, "decides what happens and when")
-	flags.StringVar(&o.faults, "faults", "", "families of faults, comma separated: "+strings.Join(schedule.Families(), ", ")+
-		"; those of several rounds are parted by /, and the seed takes one; default: as the seed says")
+	flags.IntVar(&o.seconds, "seconds", 60, "duration of fault injection, in seconds")
+	flags.Uint64Var(&o.seed, "seed", 1, "random seed that determines the faults and their timing")
+	flags.StringVar(&o.faults, "faults", "", "comma-separated fault families: "+strings.Join(schedule.Families(), ", ")+
+		"; separate alternative lists with / to let the seed select one (default: chosen by the seed)")
 	flags.StringVar(&o.roles, "roles", "",
-		"combined: every node is broker and controller; dedicated: three controllers and three brokers; default: as the seed says")
-	flags.IntVar(&o.nodes, "nodes", 0, "three or five processes; default: as the seed says")
-	flags.IntVar(&o.rate, "rate", 2500, "records a second that are sent")
-	flags.StringVar(&o.durability, "durability", "", "log.durability: os or fsync; default: as the seed says")
-	flags.BoolVar(&o.secured, "secured", false, "TLS and SCRAM between all nodes and clients, and an authorizer")
-	flags.BoolVar(&o.members, "members", false, "a group of KIP-848 and a share group whose members come and go")
-	flags.StringVar(&o.library, "library", "", "of the producers: franz-go, librdkafka or java; default: as the seed says")
-	flags.StringVar(&o.binary, "binary", "bin/brolga", "the program")
-	flags.StringVar(&o.older, "older", "", "an older program, for rolling upgrades")
-	flags.StringVar(&o.tagged, "tagged", "", "the program built with the tag faults, whose clock can be set")
-	flags.StringVar(&o.dir, "dir", os.TempDir(), "directories are made in here")
-	flags.StringVar(&o.results, "results", "", "a line of JSON for each round is appended to this file")
-	flags.IntVar(&o.rounds, "rounds", 1, "how many rounds, each with the next seed")
-	flags.IntVar(&o.parallel, "parallel", 1, "how many of them at a time")
-	flags.IntVar(&o.tries, "tries", 1, "how often an inconclusive round is tried")
-	flags.BoolVar(&o.keep, "keep", false, "keep the data of rounds that passed, too")
+		"node roles: combined (every node is a broker and a controller) or dedicated (3 of each) (default: chosen by the seed)")
+	flags.IntVar(&o.nodes, "nodes", 0, "number of nodes, 3 to 7 (default: 3 or 5, chosen by the seed)")
+	flags.IntVar(&o.rate, "rate", 2500, "records to produce per second")
+	flags.StringVar(&o.durability, "durability", "", "value of log.durability: os or fsync (default: chosen by the seed)")
+	flags.BoolVar(&o.secured, "secured", false, "enable TLS and SCRAM on all listeners, and an authorizer")
+	flags.BoolVar(&o.members, "members", false, "add a KIP-848 consumer group and a share group with changing membership")
+	flags.StringVar(&o.library, "library", "", "producer client library: franz-go, librdkafka or java (default: chosen by the seed)")
+	flags.StringVar(&o.binary, "binary", "bin/brolga", "path to the brolga binary")
+	flags.StringVar(&o.older, "older", "", "path to an older brolga binary, for rolling upgrades")
+	flags.StringVar(&o.tagged, "tagged", "", "path to a brolga binary built with -tags faults, for clock and file I/O faults")
+	flags.StringVar(&o.dir, "dir", os.TempDir(), "parent directory for the data of each round")
+	flags.StringVar(&o.results, "results", "", "file to which each round appends its result as a line of JSON")
+	flags.IntVar(&o.rounds, "rounds", 1, "number of rounds, run with consecutive seeds")
+	flags.IntVar(&o.parallel, "parallel", 1, "number of rounds to run in parallel")
+	flags.IntVar(&o.tries, "tries", 1, "maximum number of attempts for an inconclusive round")
+	flags.BoolVar(&o.keep, "keep", false, "also keep the data of rounds that pass")
 	if err := flags.Parse(args); err != nil {
 		return nil, err
 	}
@@ -71,12 +71,12 @@ func parse(args []string) (*options, error) {
 		return nil, fmt.Errorf("unknown argument %s", flags.Arg(0))
 	}
 	var err error
-	if o.binary, err = program(o.binary); err != nil {
-		return nil, fmt.Errorf("%w (make build)", err)
+	if o.binary, err = absBinary(o.binary); err != nil {
+		return nil, fmt.Errorf("%w (run make build)", err)
 	}
 	for _, other := range []*string{&o.older, &o.tagged} {
 		if *other != "" {
-			if *other, err = program(*other); err != nil {
+			if *other, err = absBinary(*other); err != nil {
 				return nil, err
 			}
 		}
@@ -84,8 +84,8 @@ func parse(args []string) (*options, error) {
 	return o, o.check()
 }
 
-// program returns the absolute path of an executable, because nodes run in other directories.
-func program(name string) (string, error) {
+// absBinary returns the absolute path of an executable, because nodes run in other directories.
+func absBinary(name string) (string, error) {
 	path, err := exec.LookPath(name)
 	if err != nil {
 		return "", err
@@ -95,26 +95,26 @@ func program(name string) (string, error) {
 
 func (o *options) check() error {
 	if o.seconds < 5 || o.nodes != 0 && (o.nodes < 3 || o.nodes > 7) || o.rounds < 1 || o.parallel < 1 {
-		return errors.New("at least 5 seconds, 3 to 7 nodes, 1 round")
+		return errors.New("invalid flags: at least 5 seconds, 3 to 7 nodes and at least 1 round are required")
 	}
 	if o.durability != "" && o.durability != "os" && o.durability != "fsync" {
-		return fmt.Errorf("durability %s", o.durability)
+		return fmt.Errorf("invalid -durability %s: must be os or fsync", o.durability)
 	}
 	if o.roles != "" && o.roles != combined && o.roles != dedicated {
-		return fmt.Errorf("roles %s", o.roles)
+		return fmt.Errorf("invalid -roles %s: must be combined or dedicated", o.roles)
 	}
 	for _, f := range strings.FieldsFunc(o.faults, func(r rune) bool { return strings.ContainsRune(", /", r) }) {
 		if !slices.Contains(schedule.Families(), f) {
-			return fmt.Errorf("unknown fault %s", f)
+			return fmt.Errorf("unknown fault family %s", f)
 		}
 	}
 	if o.secured && o.library != "" && o.library != load.Franz {
-		return fmt.Errorf("secured rounds have the library %s only", load.Franz)
+		return fmt.Errorf("-secured supports only the %s library", load.Franz)
 	}
 	return load.CheckForeign(o.library)
 }
 
-// families returns the families given by -faults, or none if the seed decides.
+// families returns the fault families selected by -faults, or nil if the seed should choose them.
 func (o *options) families() []string {
 	rounds := strings.Split(o.faults, "/")
 	return strings.FieldsFunc(rounds[int(o.seed)%len(rounds)], func(r rune) bool { return r == ',' || r == ' ' })

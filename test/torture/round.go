@@ -30,22 +30,22 @@ const (
 	minISR     = 2
 
 	formLimit = 60 * time.Second
-	// healLimit is how long recovery may take after the last fault. Invariant I24 allows 60 s, but
-	// several rounds share a machine.
-	healLimit = 120 * time.Second
-	stopLimit = 40 * time.Second
-	diskMiB   = 512
-	// memberSession is the session time-out of groups of KIP-848.
-	memberSession = 10 * time.Second
-	// queueLimit is how long a share group may need for its last records.
-	queueLimit = 30 * time.Second
-	calm       = 2 * time.Second
+	// recoveryTimeout is the time allowed for recovery after the last fault. Invariant I24 allows 60 s; the limit is higher
+	// because several rounds share a machine.
+	recoveryTimeout = 120 * time.Second
+	stopTimeout     = 40 * time.Second
+	diskMiB         = 512
+	// sessionTimeout is the session timeout of KIP-848 consumer groups.
+	sessionTimeout = 10 * time.Second
+	// shareGroupTimeout is the time allowed for the share group to consume its remaining records.
+	shareGroupTimeout = 30 * time.Second
+	calm              = 2 * time.Second
 )
 
 // round is the state of one round.
 type round struct {
 	*options
-	shape
+	config
 	begin   time.Time
 	cluster *cluster.Cluster
 	client  *kgo.Client
@@ -56,36 +56,36 @@ type round struct {
 	proxy   *proxy.Proxy
 	h       *history.History
 
-	mu       sync.Mutex
-	findings []string // running faults
+	mu         sync.Mutex
+	violations []string // violations reported while faults are running
 }
 
 // runRound runs a round and returns its exit code.
 func runRound(ctx context.Context, o *options) int {
 	for _, f := range o.families() {
-		if why := o.whyUnusable(f); why != "" {
+		if why := o.unavailableReason(f); why != "" {
 			fmt.Fprintf(os.Stderr, "torture: %s: %s\n", f, why)
-			return trouble
+			return harnessError
 		}
 	}
-	r := &round{options: o, shape: o.shape(), begin: time.Now(), h: &history.History{MinISR: minISR}}
-	r.say("seed %d: %v", o.seed, r.shape)
-	code := trouble
+	r := &round{options: o, config: o.config(), begin: time.Now(), h: &history.History{MinISR: minISR}}
+	r.logf("seed %d: %v", o.seed, r.config)
+	code := harnessError
 	defer func() { r.close(code) }()
-	v := verdict{Seed: o.seed, Shape: r.shape.String(), Seconds: o.seconds}
+	v := result{Seed: o.seed, Shape: r.config.String(), Seconds: o.seconds}
 	if err := r.run(ctx, &v); err != nil {
-		v.Trouble = append(v.Trouble, err.Error())
+		v.HarnessErrors = append(v.HarnessErrors, err.Error())
 	}
 	if r.load != nil {
-		v.Trouble = append(v.Trouble, r.load.Errors()...)
+		v.HarnessErrors = append(v.HarnessErrors, r.load.Errors()...)
 	}
-	v.Found = append(v.Found, r.findings...)
+	v.Violations = append(v.Violations, r.violations...)
 	code = v.close(r)
 	return code
 }
 
-// run executes everything before the checks.
-func (r *round) run(ctx context.Context, v *verdict) error {
+// run executes all phases of the round that precede the checkers.
+func (r *round) run(ctx context.Context, v *result) error {
 	if err := r.start(ctx); err != nil {
 		return err
 	}
@@ -99,20 +99,20 @@ func (r *round) run(ctx context.Context, v *verdict) error {
 		return ctx.Err()
 	}
 	if err := r.heal(ctx, v); err != nil {
-		v.Found = append(v.Found, "I24 liveness after heal: "+err.Error())
+		v.Violations = append(v.Violations, "I24 liveness after heal: "+err.Error())
 		r.load.Stop()
 		return nil
 	}
 	if r.load.StopProducers(); r.load.Members {
-		if err := r.await(ctx, v, "a share group has got every record", queueLimit, func() error {
+		if err := r.await(ctx, v, "the share group has consumed all records", shareGroupTimeout, func() error {
 			return r.load.CheckQueue(r.admin)
 		}); err != nil {
-			v.Found = append(v.Found, "I24 liveness after heal: "+err.Error())
+			v.Violations = append(v.Violations, "I24 liveness after heal: "+err.Error())
 		}
 	}
 	r.load.Stop()
 	if err := r.load.Finish(); err != nil {
-		v.Found = append(v.Found, "I24 liveness after heal: "+err.Error())
+		v.Violations = append(v.Violations, "I24 liveness after heal: "+err.Error())
 	}
 	time.Sleep(calm)
 	r.sample(true)
@@ -133,12 +133,12 @@ func (r *round) start(ctx context.Context) error {
 	}
 	r.admin = kadm.NewClient(r.client)
 	if err := r.cluster.AwaitInSync(ctx, formLimit); err != nil {
-		return fmt.Errorf("the cluster does not form: %w", err)
+		return fmt.Errorf("failed to form the cluster: %w", err)
 	}
 	limited, cancel := context.WithTimeout(ctx, formLimit)
 	defer cancel()
-	// Small segments, so that the round includes new segments, index files and deletions. Faults
-	// change the clocks, which must not delete or reject records.
+	// Use small segments so that the round exercises segment rolls, index files and deletion. Clock faults must not
+	// cause records to be deleted or rejected.
 	configs := map[string]*string{"segment.bytes": kadm.StringPtr("1048576"), "retention.ms": kadm.StringPtr("-1"),
 		"message.timestamp.after.max.ms": kadm.StringPtr(fmt.Sprint(math.MaxInt64))}
 	if err := r.cluster.CreateTopic(limited, r.admin, topic, partitions, configs); err != nil {
@@ -147,53 +147,53 @@ func (r *round) start(ctx context.Context) error {
 	if err := r.cluster.CreateTopic(limited, r.admin, load.TxnTopic, load.TxnPartitions, nil); err != nil {
 		return err
 	}
-	// Measure resource usage without clients before and after the load, to compare them.
+	// Sample idle resource usage now, for comparison with a sample taken after the load.
 	r.sample(true)
 	r.load, err = load.Start(load.Options{Seeds: r.cluster.Addresses(), TLS: r.cluster.TLS, Login: r.cluster.Login(), Topic: topic,
-		Partitions: partitions, Rate: r.rate, Library: r.shape.library, Logs: r.dir, Transactions: !r.shape.has("upgrade", "mixed"),
-		Members: r.members && !r.shape.has("upgrade", "mixed"),
-		Begin:   r.begin, Say: r.say}, r.h)
+		Partitions: partitions, Rate: r.rate, Library: r.config.library, Logs: r.dir, Transactions: !r.config.has("upgrade", "mixed"),
+		Members: r.members && !r.config.has("upgrade", "mixed"),
+		Begin:   r.begin, Say: r.logf}, r.h)
 	if err != nil {
 		return err
 	}
-	r.nemesis = &schedule.Nemesis{Seed: r.seed, Families: r.shape.families, Begin: r.begin, World: schedule.World{
-		Cluster: r.cluster, Client: r.client, Admin: r.admin, Topic: topic, Partitions: partitions, Groups: load.Groups(), Say: r.say,
-		Socket: r.socket, Disks: r.disks, Proxy: r.proxy, Durable: r.shape.durability == "fsync", Older: r.older,
+	r.nemesis = &schedule.Nemesis{Seed: r.seed, Families: r.config.families, Begin: r.begin, World: schedule.World{
+		Cluster: r.cluster, Client: r.client, Admin: r.admin, Topic: topic, Partitions: partitions, Groups: load.Groups(), Say: r.logf,
+		Socket: r.socket, Disks: r.disks, Proxy: r.proxy, Durable: r.config.durability == "fsync", Older: r.older,
 		Newer: r.binary, ReportViolation: r.reportViolation,
 		ConsumedOffset: r.load.ConsumedOffset, History: r.h, Now: func() time.Duration { return time.Since(r.begin) },
 	}}
 	return nil
 }
 
-// clusterOptions returns the cluster options for the shape.
+// clusterOptions returns the cluster options for the round.
 func (r *round) clusterOptions() cluster.Options {
 	o := cluster.Options{
-		Dir: r.dir, Binary: r.binary, Nodes: r.shape.nodes, Isolated: cluster.InWorld(), Secured: r.shape.secured,
-		Dynamic: r.shape.has("quorum"), Say: r.say, Before: r.rehearse,
-		Properties: map[string]string{"log.durability": r.shape.durability, "min.insync.replicas": fmt.Sprint(minISR),
+		Dir: r.dir, Binary: r.binary, Nodes: r.config.nodes, Isolated: cluster.InWorld(), Secured: r.config.secured,
+		Dynamic: r.config.has("quorum"), Say: r.logf, Before: r.dryRunRecovery,
+		Properties: map[string]string{"log.durability": r.config.durability, "min.insync.replicas": fmt.Sprint(minISR),
 			"offsets.retention.minutes": fmt.Sprint(math.MaxInt32),
 			"metadata.max.retention.ms": fmt.Sprint(math.MaxInt64)},
 	}
-	if r.shape.roles == dedicated {
+	if r.config.roles == dedicated {
 		o.Controllers = 3
 	}
-	if r.shape.has("clock", "hang", "errors") {
+	if r.config.has("clock", "hang", "errors") {
 		o.Binary = r.tagged
 		o.Env = func(id int) []string { return []string{faults.Variable + "=" + r.socket(id)} }
 	}
-	if r.shape.has("upgrade", "mixed") {
+	if r.config.has("upgrade", "mixed") {
 		o.Binary = r.older
 	} else if r.members {
 		maps.Copy(o.Properties, map[string]string{
-			"group.consumer.min.session.timeout.ms": "5000", "group.consumer.session.timeout.ms": fmt.Sprint(memberSession.Milliseconds()),
+			"group.consumer.min.session.timeout.ms": "5000", "group.consumer.session.timeout.ms": fmt.Sprint(sessionTimeout.Milliseconds()),
 			"group.consumer.min.heartbeat.interval.ms": "500", "group.consumer.heartbeat.interval.ms": "1000",
-			"group.share.min.session.timeout.ms": "5000", "group.share.session.timeout.ms": fmt.Sprint(memberSession.Milliseconds()),
+			"group.share.min.session.timeout.ms": "5000", "group.share.session.timeout.ms": fmt.Sprint(sessionTimeout.Milliseconds()),
 			"group.share.min.heartbeat.interval.ms": "500", "group.share.heartbeat.interval.ms": "1000",
 			"group.share.max.delivery.count.limit":    "25",
 			"group.share.min.record.lock.duration.ms": "1000", "group.share.record.lock.duration.ms": fmt.Sprint(load.QueueLock.Milliseconds()),
 		})
 	}
-	if r.shape.has("power", "blackout", "full", "eio") {
+	if r.config.has("power", "blackout", "full", "eio") {
 		r.disks = map[int]*disk.Disk{}
 		o.DataDir = func(id int) (string, error) {
 			d, err := disk.Make(r.dir, fmt.Sprint("disk", id), diskMiB)
@@ -204,7 +204,7 @@ func (r *round) clusterOptions() cluster.Options {
 			return filepath.Join(d.Path(), "logs"), nil
 		}
 	}
-	if r.shape.has("proxy") {
+	if r.config.has("proxy") {
 		r.proxy = proxy.New(slog.New(slog.DiscardHandler))
 		o.Front = func(id int, listener, address string) (string, error) {
 			return r.proxy.Front(schedule.Front(listener, id), o.Listen(), address)
@@ -213,12 +213,12 @@ func (r *round) clusterOptions() cluster.Options {
 	return o
 }
 
-// socket returns the path of the socket for a node's clock.
+// socket returns the path of a node's fault control socket.
 func (r *round) socket(id int) string { return filepath.Join(r.dir, fmt.Sprint("clock", id)) }
 
-// heal ends all faults and waits until the cluster has recovered. It also waits as long as
-// producers may have to wait for responses.
-func (r *round) heal(ctx context.Context, v *verdict) error {
+// heal clears all faults and waits for the cluster to recover. It also allows time for outstanding produce requests to
+// complete.
+func (r *round) heal(ctx context.Context, v *result) error {
 	if err := r.cluster.Heal(); err != nil {
 		return err
 	}
@@ -235,7 +235,7 @@ func (r *round) heal(ctx context.Context, v *verdict) error {
 		return err
 	}
 	if r.load.Members {
-		if err := r.await(ctx, v, "the members of a group share its partitions", 2*memberSession, func() error {
+		if err := r.await(ctx, v, "the consumer group is stable and balanced", 2*sessionTimeout, func() error {
 			return r.load.CheckSettled(ctx, r.client)
 		}); err != nil {
 			return err
@@ -246,32 +246,32 @@ func (r *round) heal(ctx context.Context, v *verdict) error {
 	return nil
 }
 
-// await waits for something that must happen by itself within a limit.
-func (r *round) await(ctx context.Context, v *verdict, what string, limit time.Duration, done func() error) error {
+// await waits up to limit for a condition that the cluster must reach without intervention.
+func (r *round) await(ctx context.Context, v *result, what string, limit time.Duration, done func() error) error {
 	begin := time.Now()
-	err := r.cluster.Eventually(ctx, healLimit, done)
+	err := r.cluster.Eventually(ctx, recoveryTimeout, done)
 	one := history.Wait{What: what, Took: time.Since(begin), Limit: limit, Done: err == nil}
 	r.h.Record(func(h *history.History) { h.Waits = append(h.Waits, one) })
 	v.Healed = max(v.Healed, one.Took.Seconds())
 	return err
 }
 
-// say prints a line with the round's name.
-func (r *round) say(format string, args ...any) {
+// logf prints a line prefixed with the round's name.
+func (r *round) logf(format string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	fmt.Printf("[%d] %s\n", r.seed, fmt.Sprintf(format, args...))
 }
 
-// reportViolation records a violation that a fault has detected.
+// reportViolation records an invariant violation detected during fault injection.
 func (r *round) reportViolation(format string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.findings = append(r.findings, fmt.Sprintf(format, args...))
+	r.violations = append(r.violations, fmt.Sprintf(format, args...))
 }
 
-// close releases everything. After a failed round, the files are copied next to the logs,
-// because simulated disks are deleted with their images.
+// close releases the round's resources. If the round failed, it first copies the data files next to the node logs,
+// because the loop-mounted disks are deleted with their images.
 func (r *round) close(code int) {
 	if r.load != nil {
 		r.load.Stop()
@@ -287,11 +287,11 @@ func (r *round) close(code int) {
 	}
 	for id, d := range r.disks {
 		var err error
-		if code == failed || code == trouble {
+		if code == failed || code == harnessError {
 			err = os.CopyFS(filepath.Join(r.dir, fmt.Sprintf("files%d", id)), os.DirFS(d.Path()))
 		}
 		if err := errors.Join(err, d.Close()); err != nil {
-			r.say("%v", err)
+			r.logf("%v", err)
 		}
 	}
 }

@@ -30,10 +30,10 @@ func rounds(ctx context.Context, o *options) int {
 	}
 	running.Wait()
 	if o.rounds > 1 {
-		fmt.Printf("%d rounds: %d passed, %d failed, %d inconclusive, %d in trouble\n",
-			o.rounds, count[passed], count[failed], count[inconclusive], count[trouble])
+		fmt.Printf("%d rounds: %d passed, %d failed, %d inconclusive, %d harness errors\n",
+			o.rounds, count[passed], count[failed], count[inconclusive], count[harnessError])
 	}
-	for _, code := range []int{failed, trouble, inconclusive} {
+	for _, code := range []int{failed, harnessError, inconclusive} {
 		if count[code] > 0 {
 			return code
 		}
@@ -41,30 +41,30 @@ func rounds(ctx context.Context, o *options) int {
 	return passed
 }
 
-// runWithRetry runs a round. It repeats an inconclusive one if that is allowed.
+// runWithRetry runs a round, retrying up to the -tries limit while it is inconclusive.
 func runWithRetry(ctx context.Context, o *options, seed uint64) int {
 	code := inconclusive
 	for try := 0; try < max(1, o.tries) && code == inconclusive && ctx.Err() == nil; try++ {
 		dir, err := os.MkdirTemp(o.dir, fmt.Sprintf("torture-%d-", seed))
 		if err != nil {
 			fmt.Fprintln(os.Stderr, "torture:", err)
-			return trouble
+			return harnessError
 		}
-		if code, err = cluster.Enter(ctx, o.args(seed, dir), roundVariable+"=1"); err != nil {
+		if code, err = cluster.Enter(ctx, o.args(seed, dir), roundEnvVar+"=1"); err != nil {
 			fmt.Fprintln(os.Stderr, "torture:", err)
-			code = trouble
+			code = harnessError
 		}
 		if code == passed && !o.keep || ctx.Err() != nil {
 			err = os.RemoveAll(dir)
 		} else {
-			fmt.Printf("seed %d: its data is in %s\n", seed, dir)
+			fmt.Printf("seed %d: data kept in %s\n", seed, dir)
 		}
 		if err != nil {
 			fmt.Fprintln(os.Stderr, "torture:", err)
 		}
 	}
 	if ctx.Err() != nil {
-		return trouble
+		return harnessError
 	}
 	return code
 }

@@ -16,20 +16,20 @@ type Options struct {
 	Dir    string // directory for all files
 	Binary string
 	Nodes  int
-	// Controllers is the number of nodes, counted from the first, that are only controllers. The
-	// others are then only brokers. With 0, every node is both.
+	// Controllers is the number of controller-only nodes, which come first in the node list. The remaining nodes are
+	// broker-only. If it is 0, every node has both roles.
 	Controllers int
 	Isolated    bool                  // use network namespaces (see Enter) instead of loopback
 	Secured     bool                  // TLS and SCRAM on every listener, and an authorizer
 	Dynamic     bool                  // dynamic quorum, whose voters can be added and removed (KIP-853)
-	Properties  map[string]string     // properties of every node, besides those that form the cluster
-	Env         func(id int) []string // environment of the nodes' processes, added to our own
-	// DataDir returns the log.dirs of a node. If it is nil, they are below Dir.
+	Properties  map[string]string     // additional properties for every node
+	Env         func(id int) []string // additional environment variables for a node's process
+	// DataDir returns the log.dirs of a node. If it is nil, a subdirectory of Dir is used.
 	DataDir func(id int) (string, error)
-	// Front returns the address at which others reach a listener of a node. If it is nil, they use
-	// the listener's own.
+	// Front returns the address to advertise for a node's listener. If it is nil, the listener's own address is
+	// advertised.
 	Front func(id int, listener, address string) (string, error)
-	// Before is called before a node is restarted, while nothing uses its files.
+	// Before is called before a node is restarted, while its files are not in use.
 	Before func(n *Node)
 	Say    func(format string, args ...any)
 }
@@ -38,12 +38,12 @@ type Options struct {
 type Cluster struct {
 	Options
 	Nodes []*Node
-	TLS   *tls.Config // of the clients, nil unless Secured
+	TLS   *tls.Config // client TLS configuration; nil unless Secured
 
 	running sync.WaitGroup
 }
 
-// ClusterID is the id of all clusters in these tests. They cannot reach each other.
+// ClusterID is the ID of every torture cluster. Sharing it is safe because the clusters never connect to each other.
 const ClusterID = "4L6g3nShT-eMCtK--X86sw"
 
 // New creates the network and the directories and formats the nodes without starting them.
@@ -92,7 +92,7 @@ func (n *Node) Format(args ...string) error {
 	}, args...)
 	out, err := exec.Command(n.c.Binary, args...).CombinedOutput()
 	if err != nil {
-		return fmt.Errorf("format node %d: %w: %s", n.ID, err, out)
+		return fmt.Errorf("failed to format node %d: %w: %s", n.ID, err, out)
 	}
 	return nil
 }
@@ -107,8 +107,7 @@ func (c *Cluster) Start() error {
 	return nil
 }
 
-// Heal restores links and resumes or restarts processes. Disks are left to whoever has created
-// them.
+// Heal restores network links and resumes or restarts processes. The caller is responsible for repairing disks.
 func (c *Cluster) Heal() error {
 	var errs []error
 	if c.Isolated {
@@ -141,7 +140,7 @@ func (c *Cluster) Close() {
 	c.running.Wait()
 }
 
-// Node returns the node with this id, or nil.
+// Node returns the node with the given ID, or nil.
 func (c *Cluster) Node(id int32) *Node {
 	if id < 1 || int(id) > len(c.Nodes) {
 		return nil
@@ -169,7 +168,7 @@ func (c *Cluster) voters() []*Node {
 	return c.Nodes
 }
 
-func (c *Cluster) say(format string, args ...any) {
+func (c *Cluster) logf(format string, args ...any) {
 	if c.Say != nil {
 		c.Say(format, args...)
 	}

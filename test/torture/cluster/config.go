@@ -10,8 +10,7 @@ import (
 	"strings"
 )
 
-// The listeners of a node. Clients may connect through a proxy, while nodes use separate
-// listeners.
+// Listener names. Inter-node traffic uses separate listeners from client traffic.
 const (
 	clientListener     = "CLIENT"
 	brokerListener     = "BROKER"
@@ -32,7 +31,7 @@ func (c *Cluster) assignAddresses(n *Node) (client, broker, controller string, e
 		if err != nil {
 			return "", "", "", err
 		}
-		defer l.Close() // chosen after the other ports
+		defer l.Close() // hold the port until all ports are chosen
 		free[i] = l.Addr().String()
 	}
 	n.Metrics = free[3]

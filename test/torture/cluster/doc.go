@@ -1,14 +1,17 @@
-// Package cluster runs three to five real processes of brolga and exposes them to what happens
-// to real machines and networks: kills, pauses, partitions and slow links.
+// Package cluster runs a small cluster of brolga processes and injects machine and network faults: kills, pauses,
+// partitions and slow links.
 //
-// Invariants: closing a Cluster ends everything that it has started. Kernel objects are in
-// separate namespaces (see Enter), which disappear with their last process, however the run
-// ends. A node keeps its data, addresses and properties when its process is restarted. The
-// effect of every fault can be measured, because a fault without a visible effect does not
-// count.
+// The package interacts with nodes only through the command line, files and the Kafka protocol. It does not query a
+// node's internal state for anything that a client can observe.
 //
-// Concurrency: a Cluster and its Nodes are safe for concurrent use.
+// # Invariants
 //
-// It deliberately uses only the command line, files and the Kafka protocol. It never asks a
-// node about its state if a client can find out.
+// Closing a Cluster terminates every process that it started. Kernel objects live in separate namespaces (see Enter),
+// which are destroyed with their last process, however the run exits. A node keeps its data, addresses and properties
+// across restarts. The effect of every fault is measurable, because a fault without an observable effect is not
+// counted.
+//
+// # Concurrency
+//
+// A Cluster and its Nodes are safe for concurrent use.
 package cluster

@@ -9,13 +9,13 @@ import (
 
 // Limits are the resource limits of a node's process. 0 means no limit.
 type Limits struct {
-	Files      int // descriptors
-	MemoryMiB  int // heap and data; GOMEMLIMIT is two thirds of it
+	Files      int // maximum open file descriptors
+	MemoryMiB  int // data segment limit, including the heap; GOMEMLIMIT is set to two thirds of it
 	Processors int
 }
 
 func (l Limits) String() string {
-	return fmt.Sprintf("%d descriptors, %d MiB and %d processors", l.Files, l.MemoryMiB, l.Processors)
+	return fmt.Sprintf("%d file descriptors, %d MiB and %d CPUs", l.Files, l.MemoryMiB, l.Processors)
 }
 
 // Limit sets the limits for the next start.

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// In a namespace, nodes have the addresses .1 to .n. Clients and proxies have .254.
+// With network namespaces, the nodes have the addresses .1 to .n, and clients and proxies use .254.
 const (
 	subnet  = "10.77.0."
 	clients = subnet + "254"
@@ -49,7 +49,7 @@ func createNetwork(nodes int) error {
 	return nil
 }
 
-// runIP runs commands of ip, optionally in a network namespace.
+// runIP runs a batch of ip commands, optionally in a network namespace.
 func runIP(ns, script string) error {
 	for line := range strings.Lines(script) {
 		args := strings.Fields(line)
@@ -68,25 +68,25 @@ func runNFT(id int, lines ...string) error {
 	return command("nsenter", "--net=/run/netns/"+namespace(id), "nft", strings.Join(lines, "; "))
 }
 
-// Client stands for all clients and proxies in Drop.
+// Client identifies all clients and proxies in calls to Drop.
 const Client = 254
 
-// Drop drops packets that a node (or Client) sends to another one. With percent 100 it drops
-// all. Connections stay open, so that each end has to notice by itself.
+// Drop drops the given percentage of the packets that a node (or Client) sends to another node. Connections are not
+// closed, so each side must detect the failure on its own.
 func (c *Cluster) Drop(from, to, percent int) error {
 	match := "ip saddr " + address(from)
 	if percent < 100 {
 		match += fmt.Sprintf(" numgen random mod 100 < %d", percent)
 	}
 	if to == Client {
-		return fmt.Errorf("BUG: what clients get cannot be dropped there")
+		return fmt.Errorf("BUG: cannot drop packets sent to clients")
 	}
 	return runNFT(to, "add rule ip torture in "+match+" counter drop")
 }
 
 var dropped = regexp.MustCompile(`counter packets ([0-9]+) bytes`)
 
-// Reconnect ends all drops and returns the number of dropped packets.
+// Reconnect removes all drop rules and returns the number of dropped packets.
 func (c *Cluster) Reconnect() (packets int, err error) {
 	for _, n := range c.Nodes {
 		ns := "--net=/run/netns/" + namespace(n.ID)
@@ -113,7 +113,7 @@ func (c *Cluster) Throttle(id, kbits int) error {
 
 var overlimits = regexp.MustCompile(`overlimits ([0-9]+)`)
 
-// Unthrottle ends this and returns the number of packets that were delayed.
+// Unthrottle removes the limit set by Throttle and returns the number of delayed packets.
 func (c *Cluster) Unthrottle(id int) (waited int, err error) {
 	text, err := output("tc", "-n", namespace(id), "-s", "qdisc", "show", "dev", "eth0")
 	if err != nil {

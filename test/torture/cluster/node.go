@@ -16,25 +16,25 @@ import (
 type Node struct {
 	ID         int
 	Host       string
-	Address    string // for clients
+	Address    string // client listener address
 	Controller string
-	Metrics    string // address of the metrics
-	Home       string // properties and log
+	Metrics    string // metrics endpoint address
+	Home       string // directory of the properties file and the process log
 	Data       string // log.dirs
 
 	c     *Cluster
 	props map[string]string
 
-	mu      sync.Mutex
-	binary  string
-	limits  Limits
-	process *process
-	starts  int
-	wanted  bool // should be running, so an exit is unexpected
-	ends    []string
+	mu            sync.Mutex
+	binary        string
+	limits        Limits
+	process       *process
+	starts        int
+	expectRunning bool // the process should be running, so an exit is unexpected
+	ends          []string
 }
 
-// process is one process of a node.
+// process is a single run of a node's binary.
 type process struct {
 	cmd    *exec.Cmd
 	log    *os.File
@@ -76,23 +76,23 @@ func (n *Node) startLocked() error {
 	if err := p.cmd.Start(); err != nil {
 		return errors.Join(err, log.Close())
 	}
-	n.process, n.wanted = p, true
+	n.process, n.expectRunning = p, true
 	n.starts++
 	n.c.running.Go(func() { n.runProcess(p) })
 	return nil
 }
 
-// runProcess waits for the end of a process and records an unexpected exit.
+// runProcess waits for a process to exit and records the exit if it is unexpected.
 func (n *Node) runProcess(p *process) {
 	err := p.cmd.Wait()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	close(p.done)
 	p.log.Close()
-	if n.process == p && n.wanted {
-		n.wanted = false
-		n.ends = append(n.ends, fmt.Sprintf("node %d ended by itself: %v", n.ID, err))
-		n.c.say("node %d ended by itself: %v", n.ID, err)
+	if n.process == p && n.expectRunning {
+		n.expectRunning = false
+		n.ends = append(n.ends, fmt.Sprintf("node %d exited unexpectedly: %v", n.ID, err))
+		n.c.logf("node %d exited unexpectedly: %v", n.ID, err)
 	}
 }
 
@@ -105,7 +105,7 @@ func (p *process) running() bool {
 	}
 }
 
-// Running reports whether there is a process, even if it is paused.
+// Running reports whether the node's process is alive. A paused process counts as running.
 func (n *Node) Running() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -113,13 +113,13 @@ func (n *Node) Running() bool {
 }
 
 // signal sends a signal to the process and returns the process, or nil if there is none.
-func (n *Node) signal(s syscall.Signal, wanted bool) *process {
+func (n *Node) signal(s syscall.Signal, expectRunning bool) *process {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.process == nil || !n.process.running() {
 		return nil
 	}
-	n.wanted = wanted
+	n.expectRunning = expectRunning
 	n.process.paused = s == syscall.SIGSTOP
 	if n.process.cmd.Process.Signal(s) != nil {
 		return nil
@@ -127,7 +127,7 @@ func (n *Node) signal(s syscall.Signal, wanted bool) *process {
 	return n.process
 }
 
-// Kill kills the process with SIGKILL. It reports whether there was one.
+// Kill sends SIGKILL to the process and reports whether it was running.
 func (n *Node) Kill() bool {
 	p := n.signal(syscall.SIGKILL, false)
 	if p != nil {
@@ -136,7 +136,7 @@ func (n *Node) Kill() bool {
 	return p != nil
 }
 
-// AwaitExit waits for the process to exit, up to limit, and reports whether it has.
+// AwaitExit waits up to limit for the process to exit and reports whether it did.
 func (n *Node) AwaitExit(limit time.Duration) bool {
 	n.mu.Lock()
 	p := n.process
@@ -166,7 +166,7 @@ func (n *Node) Stop(limit time.Duration) error {
 		return fmt.Errorf("node %d did not stop within %v", n.ID, limit)
 	}
 	if code := p.cmd.ProcessState.ExitCode(); code != 0 {
-		return fmt.Errorf("node %d stopped with %d", n.ID, code)
+		return fmt.Errorf("node %d exited with code %d", n.ID, code)
 	}
 	return nil
 }
@@ -174,8 +174,8 @@ func (n *Node) Stop(limit time.Duration) error {
 // Pause suspends the process with SIGSTOP and waits until all its threads are stopped.
 func (n *Node) Pause() bool { return n.pause(true) }
 
-func (n *Node) pause(wanted bool) bool {
-	p := n.signal(syscall.SIGSTOP, wanted)
+func (n *Node) pause(expectRunning bool) bool {
+	p := n.signal(syscall.SIGSTOP, expectRunning)
 	if p == nil {
 		return false
 	}
@@ -199,20 +199,20 @@ func threadsStopped(pid int) bool {
 	return err == nil && len(threads) > 0
 }
 
-// Resume continues a paused process.
+// Resume resumes a paused process.
 func (n *Node) Resume() bool { return n.signal(syscall.SIGCONT, true) != nil }
 
 // WhileSuspended calls f while the process is suspended and no system call is in progress. It
 // does not change whether an exit counts as unexpected.
 func (n *Node) WhileSuspended(f func() error) error {
 	n.mu.Lock()
-	wanted := n.wanted
+	expectRunning := n.expectRunning
 	n.mu.Unlock()
-	if !n.pause(wanted) {
-		return fmt.Errorf("node %d does not stand still", n.ID)
+	if !n.pause(expectRunning) {
+		return fmt.Errorf("failed to suspend node %d", n.ID)
 	}
 	err := f()
-	n.signal(syscall.SIGCONT, wanted)
+	n.signal(syscall.SIGCONT, expectRunning)
 	return err
 }
 
@@ -223,17 +223,17 @@ func (n *Node) Paused() bool {
 	return n.process != nil && n.process.running() && n.process.paused
 }
 
-// Unwatch allows the process to exit until the next Start or Watch, because its disk will fail
-// or its files are damaged.
+// Unwatch allows the process to exit until the next Start or Watch. Call it before failing the node's disk or damaging
+// its files.
 func (n *Node) Unwatch() { n.watch(false) }
 
-// Watch ends Unwatch if the process is still running.
+// Watch undoes Unwatch if the process is still running.
 func (n *Node) Watch() { n.watch(true) }
 
 func (n *Node) watch(on bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.wanted = on && n.process != nil && n.process.running()
+	n.expectRunning = on && n.process != nil && n.process.running()
 }
 
 // StartUnwatched starts a process that is allowed to exit.
@@ -244,7 +244,7 @@ func (n *Node) StartUnwatched() error {
 		return nil
 	}
 	err := n.startLocked()
-	n.wanted = false
+	n.expectRunning = false
 	return err
 }
 
@@ -255,7 +255,7 @@ func (n *Node) SetBinary(binary string) {
 	n.binary = binary
 }
 
-// Pid returns the process id, or 0.
+// Pid returns the process ID, or 0 if the node is not running.
 func (n *Node) Pid() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -265,17 +265,17 @@ func (n *Node) Pid() int {
 	return n.process.cmd.Process.Pid
 }
 
-// LogFile is the file with the output of all processes of the node.
+// LogFile returns the path of the file that collects the node's output across restarts.
 func (n *Node) LogFile() string { return filepath.Join(n.Home, "node.log") }
 
-// UnexpectedExits returns the times of unexpected exits.
+// UnexpectedExits returns a description of each unexpected exit.
 func (n *Node) UnexpectedExits() []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return append([]string{}, n.ends...)
 }
 
-// Starts returns how many processes have been started.
+// Starts returns the number of times that the node has been started.
 func (n *Node) Starts() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// testNode returns a node whose executable only waits.
+// testNode returns a node whose binary only sleeps.
 func testNode(t *testing.T) *Node {
 	t.Helper()
 	if runtime.GOOS != "linux" {
@@ -28,9 +28,9 @@ func testNode(t *testing.T) *Node {
 	return n
 }
 
-// TestStill: the process is suspended while the function runs and continues afterwards. An
-// exit that was allowed before is still allowed.
-func TestStill(t *testing.T) {
+// TestWhileSuspended verifies that the process is suspended while the function runs and resumed afterwards, and that an exit
+// that was allowed before is still allowed.
+func TestWhileSuspended(t *testing.T) {
 	for name, watched := range map[string]bool{"watched": true, "not watched": false} {
 		t.Run(name, func(t *testing.T) {
 			n := testNode(t)

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// directoryID returns the id of a node's metadata directory, for a dynamic quorum.
+// directoryID returns the ID of a node's metadata directory in a dynamic quorum.
 func directoryID(id int) [16]byte { return [16]byte([]byte(fmt.Sprintf("directory-of-n%02d", id))) }
 
 // initialControllers returns the value of --initial-controllers.
@@ -28,7 +28,7 @@ func (c *Cluster) initialControllers() string {
 	return strings.Join(all, ",")
 }
 
-// RemoveVoter removes a node from the quorum. It continues as a broker.
+// RemoveVoter removes a node from the quorum. The node keeps running as a broker.
 func (c *Cluster) RemoveVoter(ctx context.Context, client *kgo.Client, n *Node) error {
 	req := kmsg.NewPtrRemoveRaftVoterRequest()
 	id := ClusterID
@@ -67,12 +67,11 @@ func (c *Cluster) AddVoter(ctx context.Context, client *kgo.Client, n *Node) err
 	})
 }
 
-// retry repeats a request until it succeeds, or until the response says that an earlier
-// attempt did.
-func retry(ctx context.Context, done error, ask func(ctx context.Context) error) error {
+// retry repeats a request until it succeeds or returns done, which indicates that an earlier attempt succeeded.
+func retry(ctx context.Context, done error, attempt func(ctx context.Context) error) error {
 	for {
 		one, cancel := context.WithTimeout(ctx, 12*time.Second)
-		err := ask(one)
+		err := attempt(one)
 		cancel()
 		if err == nil || errors.Is(err, done) {
 			return nil
@@ -85,7 +84,7 @@ func retry(ctx context.Context, done error, ask func(ctx context.Context) error)
 	}
 }
 
-// Voters returns the ids of the voters, according to the active controller.
+// Voters returns the voter IDs reported by the active controller.
 func (c *Cluster) Voters(ctx context.Context, client *kgo.Client) ([]int32, error) {
 	p, err := describeQuorum(ctx, client)
 	if err != nil {
@@ -114,7 +113,7 @@ func describeQuorum(ctx context.Context, client *kgo.Client) (*kmsg.DescribeQuor
 		return nil, err
 	}
 	if len(resp.Topics) == 0 || len(resp.Topics[0].Partitions) == 0 {
-		return nil, errors.New("no quorum is described")
+		return nil, errors.New("DescribeQuorum response contains no partition")
 	}
 	return &resp.Topics[0].Partitions[0], nil
 }

@@ -21,7 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
-// Users of a secured cluster. Both may do everything.
+// Users of a secured cluster. Both have all permissions.
 const (
 	nodeUser   = "node"
 	clientUser = "client"
@@ -35,7 +35,7 @@ type authority struct {
 	key  *ecdsa.PrivateKey
 }
 
-// issue returns a new key and its certificate. Without an authority, they are its own.
+// issue returns a new key and certificate signed by a. If a is nil, the certificate is self-signed.
 func (a *authority) issue(name string, hosts ...net.IP) (*authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -44,7 +44,7 @@ func (a *authority) issue(name string, hosts ...net.IP) (*authority, error) {
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: name}, IPAddresses: hosts,
 		BasicConstraintsValid: true, IsCA: a == nil,
-		// Faults change the clocks of nodes by years.
+		// Clock faults shift a node's time by years.
 		NotBefore: time.Now().AddDate(-20, 0, 0), NotAfter: time.Now().AddDate(20, 0, 0),
 	}
 	issuer, by := template, key
@@ -59,7 +59,7 @@ func (a *authority) issue(name string, hosts ...net.IP) (*authority, error) {
 	return &authority{cert, key}, err
 }
 
-// write writes the certificate to a file, with its key if a node is to use it.
+// write writes the certificate to a PEM file, along with the private key if withKey is set.
 func (a *authority) write(path string, withKey bool) error {
 	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.cert.Raw})
 	if withKey {
@@ -72,8 +72,8 @@ func (a *authority) write(path string, withKey bool) error {
 	return os.WriteFile(path, text, 0o600)
 }
 
-// secure gives each node a certificate, and all nodes and clients a login. Every connection uses
-// both.
+// secure configures a certificate for each node and SCRAM credentials for all nodes and clients. Every connection uses
+// both TLS and SCRAM.
 func (c *Cluster) secure() error {
 	root, err := (*authority)(nil).issue("torture")
 	if err != nil {
@@ -110,7 +110,7 @@ func (c *Cluster) secure() error {
 	return nil
 }
 
-// Login returns the options with which a client logs in, if it has to.
+// Login returns the client options for authentication, if the cluster requires it.
 func (c *Cluster) Login() []kgo.Opt {
 	if c.TLS == nil {
 		return nil
@@ -118,7 +118,7 @@ func (c *Cluster) Login() []kgo.Opt {
 	return []kgo.Opt{kgo.SASL(scram.Auth{User: clientUser, Pass: password}.AsSha256Mechanism())}
 }
 
-// connect returns the options with which our own clients reach the cluster.
+// connect returns the client options that the harness uses to connect to the cluster.
 func (c *Cluster) connect(seeds ...string) []kgo.Opt {
 	opts := append(c.Login(), kgo.SeedBrokers(seeds...), kgo.DialTimeout(2*time.Second))
 	if c.TLS != nil {

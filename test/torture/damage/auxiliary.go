@@ -6,15 +6,15 @@ import (
 	"path/filepath"
 )
 
-// fileType is a type of file other than logs.
+// fileType is a type of file other than a log segment.
 type fileType struct {
-	name    string // used in the names of kinds
-	pattern string // file name pattern in partition directories, or
+	name    string // used to build Kind names
+	pattern string // file name pattern in partition directories; either this or top is set
 	top     string // file name in the data directory
 	promise Promise
 }
 
-// fileTypes are the files that a broker can rebuild from its logs or do without.
+// fileTypes returns the file types that a broker can rebuild from its logs or does not require.
 func fileTypes() []fileType {
 	return []fileType{
 		{"index", "*.index", "", Harmless},
@@ -58,9 +58,9 @@ func (d *directory) damageFile(p fileType, s fileDamage) (string, error) {
 			some = append(some, name)
 		}
 	}
-	// This way may not work with the file, so try the next one.
+	// The damage may not apply to a given file, in which case try the next file.
 	for _, i := range d.rng.Perm(len(some)) {
-		what, err := s.spoil(d, some[i])
+		what, err := s.apply(d, some[i])
 		if !errors.Is(err, ErrNothing) {
 			return what, err
 		}

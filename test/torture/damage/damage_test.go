@@ -83,10 +83,9 @@ func content(t *testing.T, dir string) map[string]string {
 	return all
 }
 
-// TestEveryKindDoesWhatItSays: each kind changes files, depending only on the random numbers,
-// and describes the change. Only the kinds for the quorum affect its files, and Restore undoes
-// everything.
-func TestEveryKindDoesWhatItSays(t *testing.T) {
+// TestApplyAndRestore verifies that each kind changes files deterministically and describes the change, that
+// only the quorum kinds touch the metadata log, and that Restore undoes the damage.
+func TestApplyAndRestore(t *testing.T) {
 	dir := example(t)
 	if err := Save(dir); err != nil {
 		t.Fatal(err)
@@ -129,7 +128,7 @@ func TestEveryKindDoesWhatItSays(t *testing.T) {
 	}
 }
 
-// TestNothingToDamage: in an empty directory no kind finds a file.
+// TestNothingToDamage verifies that no kind applies to an empty directory.
 func TestNothingToDamage(t *testing.T) {
 	for _, k := range Kinds() {
 		if what, err := Apply(t.TempDir(), k, rand.New(rand.NewPCG(1, 0))); !errors.Is(err, ErrNothing) {
@@ -144,7 +143,7 @@ func TestNothingToDamage(t *testing.T) {
 	}
 }
 
-// TestTable: names are unique, and every family has kinds.
+// TestTable verifies that kind names are unique and that no family is empty.
 func TestTable(t *testing.T) {
 	seen := map[Kind]bool{}
 	for _, k := range Kinds() {
@@ -160,20 +159,20 @@ func TestTable(t *testing.T) {
 	}
 }
 
-// TestTailsEndAtABatch: only the active segment is truncated or extended, and all batches
-// except the last one stay.
-func TestTailsEndAtABatch(t *testing.T) {
+// TestTailDamagePreservesEarlierBatches verifies that tail damage affects only the active segment and preserves all batches but the
+// last.
+func TestTailDamagePreservesEarlierBatches(t *testing.T) {
 	for _, k := range InFamily(Tail) {
 		dir := example(t)
 		if _, err := Apply(dir, k, rand.New(rand.NewPCG(7, 0))); err != nil {
 			t.Fatal(err)
 		}
 		for _, p := range []string{"a-0", "a-1"} {
-			old, err := batchesOf(filepath.Join(dir, p, "00000000000000000000.log"))
+			old, err := readBatches(filepath.Join(dir, p, "00000000000000000000.log"))
 			if err != nil || len(old) != 10 {
 				t.Errorf("%s: %d batches in the segment before, %v", k, len(old), err)
 			}
-			last, err := batchesOf(filepath.Join(dir, p, "00000000000000000030.log"))
+			last, err := readBatches(filepath.Join(dir, p, "00000000000000000030.log"))
 			if err != nil || len(last) < 9 {
 				t.Errorf("%s: %d batches in the active segment, %v", k, len(last), err)
 			}

@@ -21,8 +21,8 @@ const quorumName = "__cluster_metadata-0"
 
 var partitionName = regexp.MustCompile(`^[a-zA-Z0-9._-]+-[0-9]+$`)
 
-// files returns the files in partition directories that match a pattern, sorted by name. It
-// omits the metadata log and, because most kinds cannot damage them, empty files.
+// files returns the files in partition directories that match a pattern, sorted by name. It omits the metadata log, and
+// also empty files, which most kinds of damage do not apply to.
 func (d *directory) files(pattern string) ([]string, error) {
 	all, err := filepath.Glob(filepath.Join(d.path, "*", pattern))
 	if err != nil {
@@ -62,8 +62,8 @@ type locatedBatch struct {
 	raw    []byte
 }
 
-// batchesOf returns the complete batches of a log, up to the first incomplete one.
-func batchesOf(name string) ([]locatedBatch, error) {
+// readBatches returns the batches of a segment that precede the first incomplete batch.
+func readBatches(name string) ([]locatedBatch, error) {
 	b, err := os.ReadFile(name)
 	if err != nil {
 		return nil, err
@@ -80,12 +80,12 @@ func batchesOf(name string) ([]locatedBatch, error) {
 	return all, nil
 }
 
-// withBatches returns the logs that contain batches, with these batches.
+// withBatches returns the non-empty segments among names, and the batches of each.
 func withBatches(names []string) ([]string, map[string][]locatedBatch, error) {
 	var some []string
 	batches := map[string][]locatedBatch{}
 	for _, name := range names {
-		all, err := batchesOf(name)
+		all, err := readBatches(name)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -124,7 +124,7 @@ func (d *directory) random(n int) []byte {
 }
 
 func (p locatedBatch) String() string {
-	return fmt.Sprintf("the batch of offsets %d to %d", p.header.BaseOffset, p.header.LastOffset())
+	return fmt.Sprintf("the batch at offsets %d-%d", p.header.BaseOffset, p.header.LastOffset())
 }
 
 // rewrite overwrites part of a file.
@@ -134,7 +134,7 @@ func rewrite(name string, b []byte, at int64) error {
 		return err
 	}
 	if _, err := f.WriteAt(b, at); err != nil {
-		_ = f.Close() // the error of the write is more useful
+		_ = f.Close() // report the write error instead
 		return err
 	}
 	return f.Close()

@@ -1,15 +1,17 @@
-// Package damage damages the files of a stopped broker, with one kind of damage at a time. It
-// can truncate or extend logs; delete, empty, zero or corrupt auxiliary files and checkpoints;
-// flip bits in replicated batches; wipe a directory or reset it to an earlier state; and
-// damage a node's identity and the quorum's files.
+// Package damage corrupts the data directory of a stopped broker, one kind of damage at a time. It can truncate or
+// extend logs; delete, empty, zero or corrupt auxiliary files and checkpoints; flip bits in replicated batches; wipe a
+// directory or roll it back to an earlier state; and damage the node's identity and quorum files.
 //
-// Invariants. The same files and random numbers lead to the same damage. Every kind declares
-// what must hold afterwards (Promise), and every application describes what it did. If there
-// is nothing to damage, it returns ErrNothing instead of succeeding silently. Nothing outside
-// the directory is changed.
+// The package depends on Kafka's directory layout and batch format, but not on the broker code that reads them. The
+// broker's reaction is checked externally.
 //
-// Concurrency: none. The broker must be stopped, and nobody else may use the directory.
+// # Invariants
 //
-// It deliberately knows the file names and batches of Kafka's directories, but not the code
-// that reads them. The result of the damage is checked from outside.
+// The damage is deterministic, given the same files and random source. Every kind declares the expected broker behavior
+// (Promise), and Apply returns a description of what it changed. If there is nothing to damage, Apply returns
+// ErrNothing instead of succeeding silently. Apply changes nothing outside the directory.
+//
+// # Concurrency
+//
+// The broker must be stopped, and the caller must have exclusive access to the directory.
 package damage

@@ -6,10 +6,10 @@ import (
 	"os"
 )
 
-// fileDamage is a way to damage a whole file.
+// fileDamage is a kind of damage that applies to any file.
 type fileDamage struct {
-	name  string // used in the names of kinds
-	spoil func(d *directory, name string) (string, error)
+	name  string // used to build Kind names
+	apply func(d *directory, name string) (string, error)
 }
 
 func fileDamages() []fileDamage {
@@ -20,7 +20,7 @@ func remove(d *directory, name string) (string, error) {
 	return "removed " + d.relative(name), os.Remove(name)
 }
 
-// truncate keeps part of a file, possibly nothing, but never everything.
+// truncate shortens a file by at least one byte, possibly to zero length.
 func truncate(d *directory, name string) (string, error) {
 	st, err := os.Stat(name)
 	if err != nil {
@@ -30,7 +30,7 @@ func truncate(d *directory, name string) (string, error) {
 		return "", ErrNothing
 	}
 	left := d.rng.Int64N(st.Size())
-	return fmt.Sprintf("cut %s from %d to %d bytes", d.relative(name), st.Size(), left), os.Truncate(name, left)
+	return fmt.Sprintf("truncated %s from %d to %d bytes", d.relative(name), st.Size(), left), os.Truncate(name, left)
 }
 
 func zero(d *directory, name string) (string, error) {
@@ -42,7 +42,7 @@ func zero(d *directory, name string) (string, error) {
 	if bytes.Equal(b, zeros) {
 		return "", ErrNothing
 	}
-	return fmt.Sprintf("zeroed the %d bytes of %s", len(b), d.relative(name)), rewrite(name, zeros, 0)
+	return fmt.Sprintf("zeroed all %d bytes of %s", len(b), d.relative(name)), rewrite(name, zeros, 0)
 }
 
 // corrupt overwrites part of a file with random bytes.
@@ -59,5 +59,6 @@ func corrupt(d *directory, name string) (string, error) {
 	if bytes.Equal(junk, b[from:from+len(junk)]) {
 		junk[0] ^= 0xff
 	}
-	return fmt.Sprintf("overwrote %d bytes of %s at %d with random ones", len(junk), d.relative(name), from), rewrite(name, junk, int64(from))
+	return fmt.Sprintf("overwrote %d bytes of %s at position %d with random "+
+		"data", len(junk), d.relative(name), from), rewrite(name, junk, int64(from))
 }

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 )
 
-// flips change bits anywhere in the batches that all replicas have.
+// flips returns the kinds that flip bits in fully replicated batches.
 func flips() []kind {
 	return []kind{
 		{"flip-bit", Flip, Replicated, func(d *directory) (string, error) { return d.flip(1, 0) }},
@@ -15,8 +15,8 @@ func flips() []kind {
 	}
 }
 
-// flip flips bits of a random batch in any segment. If within is not 0, they are among the
-// batch's first bytes.
+// flip flips bits in a random batch of a random segment. If within is not 0, only the first within bytes of the batch
+// are affected.
 func (d *directory) flip(bits, within int) (string, error) {
 	logs, err := d.files("*.log")
 	if err != nil {
@@ -37,10 +37,11 @@ func (d *directory) flip(bits, within int) (string, error) {
 		limit = min(limit, within)
 	}
 	at := flipIn(b.raw[:limit], bits, d.rng)
-	return fmt.Sprintf("flipped %d bits of %s in %v, the first at %d", bits, d.relative(name), b, b.pos+int64(at)), rewrite(name, b.raw, b.pos)
+	return fmt.Sprintf("flipped %d bits of %s in %v, starting at position "+
+		"%d", bits, d.relative(name), b, b.pos+int64(at)), rewrite(name, b.raw, b.pos)
 }
 
-// flipIn flips different bits and returns the index of the first changed byte.
+// flipIn flips distinct bits in b and returns the index of the first changed byte.
 func flipIn(b []byte, bits int, rng *rand.Rand) (first int) {
 	first = len(b)
 	for _, bit := range rng.Perm(8 * len(b))[:min(bits, 8*len(b))] {

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 )
 
-// identities damage the files with a node's identity and its votes. These cannot be restored
-// from anything else.
+// identities returns the kinds that damage a node's identity and quorum state, which cannot be rebuilt from other
+// files.
 func identities() []kind {
 	var all []kind
 	for _, s := range fileDamages() {
@@ -22,7 +22,7 @@ func identities() []kind {
 	}
 	return append(all,
 		kind{"quorum-flip", Quorum, Refuses, flipQuorum},
-		kind{"quorum-cut", Quorum, Refuses, cutQuorum},
+		kind{"quorum-cut", Quorum, Refuses, truncateQuorum},
 		kind{"quorum-index-deleted", Quorum, Harmless, func(d *directory) (string, error) { return d.quorumFile("*.index", remove) }},
 		kind{"quorum-index-corrupt", Quorum, Harmless, func(d *directory) (string, error) { return d.quorumFile("*.index", corrupt) }},
 		kind{"quorum-epochs-deleted", Quorum, Harmless, func(d *directory) (string, error) {
@@ -35,14 +35,14 @@ func identities() []kind {
 	)
 }
 
-// quorumFile damages the newest file of a type in the quorum's directory.
-func (d *directory) quorumFile(pattern string, spoil func(d *directory, name string) (string, error)) (string, error) {
+// quorumFile damages the newest file that matches pattern in the metadata log directory.
+func (d *directory) quorumFile(pattern string, apply func(d *directory, name string) (string, error)) (string, error) {
 	names, err := filepath.Glob(filepath.Join(d.path, quorumName, pattern))
 	if err != nil {
 		return "", err
 	}
 	for i := len(names) - 1; i >= 0; i-- {
-		what, err := spoil(d, names[i])
+		what, err := apply(d, names[i])
 		if !errors.Is(err, ErrNothing) {
 			return what, err
 		}
@@ -72,15 +72,15 @@ func flipQuorum(d *directory) (string, error) {
 	}
 	b := all[d.rng.IntN(1+len(all)/2)%len(all)] // the older half, which is synced and committed
 	at := flipIn(b.raw, 1, d.rng)
-	return fmt.Sprintf("flipped a bit of %s in %v at %d", d.relative(name), b, b.pos+int64(at)), rewrite(name, b.raw, b.pos)
+	return fmt.Sprintf("flipped a bit of %s in %v at position %d", d.relative(name), b, b.pos+int64(at)), rewrite(name, b.raw, b.pos)
 }
 
-// cutQuorum truncates the metadata log within its synced and committed part.
-func cutQuorum(d *directory) (string, error) {
+// truncateQuorum truncates the metadata log within its synced and committed part.
+func truncateQuorum(d *directory) (string, error) {
 	name, all, err := d.quorumBatch()
 	if err != nil {
 		return "", err
 	}
 	b := all[len(all)/2]
-	return fmt.Sprintf("cut %s at %d, before %v", d.relative(name), b.pos, b), os.Truncate(name, b.pos)
+	return fmt.Sprintf("truncated %s at position %d, before %v", d.relative(name), b.pos, b), os.Truncate(name, b.pos)
 }

@@ -10,35 +10,35 @@ import (
 // Kind is the name of a kind of damage, such as "tail-cut" or "index-zeroed".
 type Kind string
 
-// Promise is what must hold after the damage, provided that it affects a minority of the
-// replicas and the other brokers continued in the meantime.
+// Promise is the broker behavior expected after the damage, provided that the damage affects a minority of the replicas
+// and the other brokers kept running.
 type Promise string
 
-// Promises.
+// Expected behaviors.
 const (
-	// Harmless: the node has lost no data, and rebuilds missing files.
+	// Harmless means that the node loses no data and rebuilds any missing files.
 	Harmless Promise = "harmless"
-	// Replicated: the node automatically copies from the other replicas what it has lost or cannot
-	// trust. Until then it does not lead the partitions concerned.
+	// Replicated means that the node automatically restores lost or suspect data from other replicas, and does not lead
+	// the affected partitions until it has done so.
 	Replicated Promise = "replicated"
-	// Refuses: the node does not start and says what is wrong.
+	// Refuses means that the node fails to start and reports the cause.
 	Refuses Promise = "refuses"
 )
 
 // Family is a group of similar kinds.
 type Family string
 
-// Families.
+// Damage families.
 const (
 	Tail      Family = "tail"      // end of a log's active segment
 	Auxiliary Family = "auxiliary" // files that can be rebuilt
 	Flip      Family = "flip"      // bits in replicated batches
-	Loss      Family = "loss"      // much or all of a directory
-	Identity  Family = "identity"  // of the node
-	Quorum    Family = "quorum"    // metadata log, snapshots and raft's state
+	Loss      Family = "loss"      // most or all of a directory
+	Identity  Family = "identity"  // the node's identity files
+	Quorum    Family = "quorum"    // metadata log, snapshots and Raft state
 )
 
-// ErrNothing means that there is no file that this kind could damage.
+// ErrNothing is returned if the directory has no file that the kind of damage applies to.
 var ErrNothing = errors.New("nothing to damage")
 
 // kind is an entry in the table of kinds.
@@ -82,7 +82,7 @@ func (k Kind) entry() (kind, error) {
 			return row, nil
 		}
 	}
-	return kind{}, fmt.Errorf("no kind of damage is called %q", string(k))
+	return kind{}, fmt.Errorf("unknown damage kind %q", string(k))
 }
 
 // Family returns the kind's family, or "" if there is no such kind.
@@ -91,7 +91,7 @@ func (k Kind) Family() Family {
 	return row.family
 }
 
-// Promise returns what must hold after the damage, or "" if there is no such kind.
+// Promise returns the expected behavior after the damage, or "" if there is no such kind.
 func (k Kind) Promise() Promise {
 	row, _ := k.entry()
 	return row.promise

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 )
 
-// losses delete or reset many files at once.
+// losses returns the kinds that delete or roll back many files at once.
 func losses() []kind {
 	return []kind{
 		{"partition-lost", Loss, Replicated, losePartition},
@@ -47,15 +47,15 @@ func loseSegments(d *directory) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	gone, err := filepath.Glob(filepath.Join(filepath.Dir(name), "*.log"))
-	for _, g := range gone {
+	removed, err := filepath.Glob(filepath.Join(filepath.Dir(name), "*.log"))
+	for _, g := range removed {
 		err = errors.Join(err, os.Remove(g))
 	}
-	return fmt.Sprintf("removed the %d logs of %s", len(gone), d.relative(filepath.Dir(name))), err
+	return fmt.Sprintf("removed all %d segments of %s", len(removed), d.relative(filepath.Dir(name))), err
 }
 
-// loseLogs deletes everything except the node's identity and the quorum's directory, as after
-// replacing the broker's disk.
+// loseLogs deletes everything except the node's identity and the metadata log directory, as if the broker's data disk
+// had been replaced.
 func loseLogs(d *directory) (string, error) {
 	entries, err := os.ReadDir(d.path)
 	if err != nil {
@@ -87,14 +87,14 @@ func wipe(d *directory) (string, error) {
 	for _, e := range entries {
 		err = errors.Join(err, os.RemoveAll(filepath.Join(d.path, e.Name())))
 	}
-	return fmt.Sprintf("removed everything, %d files and directories", len(entries)), err
+	return fmt.Sprintf("removed all %d files and directories", len(entries)), err
 }
 
 // savedName is the name of the copy that Save creates.
 func savedName(dataDir string) string { return filepath.Clean(dataDir) + ".saved" }
 
-// Save copies the directory of a stopped broker to a directory beside it. The kind "rollback"
-// restores this copy.
+// Save copies the data directory of a stopped broker to a sibling directory. The "rollback" kind restores from this
+// copy.
 func Save(dataDir string) error {
 	to := savedName(dataDir)
 	if err := os.RemoveAll(to); err != nil {
@@ -116,8 +116,8 @@ func Restore(dataDir string) error {
 	return errors.Join(err, os.CopyFS(dataDir, os.DirFS(saved)))
 }
 
-// rollback resets the logs to the copy, as if somebody had restored a snapshot of the disk. It
-// keeps the quorum's directory, because raft does not allow a node to forget its votes.
+// rollback replaces the logs with the saved copy, as if a disk snapshot had been restored. It keeps the metadata log
+// directory, because Raft requires a node's votes to be durable.
 func rollback(d *directory) (string, error) {
 	saved := savedName(d.path)
 	if _, err := os.Stat(saved); errors.Is(err, fs.ErrNotExist) {
@@ -138,7 +138,7 @@ func rollback(d *directory) (string, error) {
 			err = errors.Join(err, copyFile(to, from))
 		}
 	}
-	return what + ", and put those of before back", err
+	return what + ", and restored the earlier copies", err
 }
 
 func copyFile(to, from string) error {

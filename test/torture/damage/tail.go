@@ -6,11 +6,11 @@ import (
 	"os"
 )
 
-// tails damage the end of an active segment. Recovery truncates the log before the first
-// invalid batch, and complete batches lost that way are copied from other replicas.
+// tails returns the kinds that damage the end of an active segment. Recovery truncates the log at the first invalid
+// batch, and any complete batches lost as a result are fetched from other replicas.
 func tails() []kind {
 	return []kind{
-		{"tail-cut", Tail, Replicated, cutTail},
+		{"tail-cut", Tail, Replicated, truncateTail},
 		{"tail-overwritten", Tail, Replicated, overwriteTail},
 		{"tail-garbage", Tail, Harmless, func(d *directory) (string, error) {
 			return d.grow("random bytes", d.random(1+d.rng.IntN(9000)))
@@ -23,7 +23,7 @@ func tails() []kind {
 	}
 }
 
-// tail is an active segment, with its batches and the last of them.
+// tail returns a random non-empty active segment and its last batch.
 func (d *directory) tail() (name string, last locatedBatch, err error) {
 	logs, err := d.files("*.log")
 	if err != nil {
@@ -40,13 +40,13 @@ func (d *directory) tail() (name string, last locatedBatch, err error) {
 	return name, all[len(all)-1], nil
 }
 
-func cutTail(d *directory) (string, error) {
+func truncateTail(d *directory) (string, error) {
 	name, last, err := d.tail()
 	if err != nil {
 		return "", err
 	}
 	at := last.pos + int64(d.rng.IntN(len(last.raw)))
-	return fmt.Sprintf("cut %s at %d, %d bytes into %v", d.relative(name), at, at-last.pos, last), os.Truncate(name, at)
+	return fmt.Sprintf("truncated %s at position %d, %d bytes into %v", d.relative(name), at, at-last.pos, last), os.Truncate(name, at)
 }
 
 func overwriteTail(d *directory) (string, error) {
@@ -59,7 +59,7 @@ func overwriteTail(d *directory) (string, error) {
 	if bytes.Equal(junk, last.raw[from:]) {
 		junk[0] ^= 0xff
 	}
-	return fmt.Sprintf("overwrote %s from %d on with %d random bytes, in %v", d.relative(name), last.pos+int64(from), len(junk), last),
+	return fmt.Sprintf("overwrote %s at position %d with %d random bytes, in %v", d.relative(name), last.pos+int64(from), len(junk), last),
 		rewrite(name, junk, last.pos+int64(from))
 }
 
@@ -73,7 +73,8 @@ func (d *directory) grow(what string, b []byte) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("appended %d bytes to %s at %d: %s", len(b), d.relative(name), st.Size(), what), rewrite(name, b, st.Size())
+	return fmt.Sprintf("appended %d bytes to %s at position %d: "+
+		"%s", len(b), d.relative(name), st.Size(), what), rewrite(name, b, st.Size())
 }
 
 // halfHeader appends part of a valid batch header, as after an interrupted append.
@@ -92,10 +93,11 @@ func halfHeader(d *directory) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("appended %d bytes of a batch of offset %d to %s", len(b), next, d.relative(name)), rewrite(name, b, st.Size())
+	return fmt.Sprintf("appended the first %d bytes of a batch with base offset %d to "+
+		"%s", len(b), next, d.relative(name)), rewrite(name, b, st.Size())
 }
 
-// repeatTail appends the last batch again. It has a valid CRC, but its offset already exists.
+// repeatTail appends a copy of the last batch, which has a valid CRC but a duplicate offset.
 func repeatTail(d *directory) (string, error) {
 	name, last, err := d.tail()
 	if err != nil {
@@ -105,5 +107,5 @@ func repeatTail(d *directory) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("appended %v to %s a second time", last, d.relative(name)), rewrite(name, last.raw, st.Size())
+	return fmt.Sprintf("appended a duplicate of %v to %s", last, d.relative(name)), rewrite(name, last.raw, st.Size())
 }

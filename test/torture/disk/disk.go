@@ -12,19 +12,18 @@ import (
 type Disk struct {
 	image string // image file
 	mount string // mount point
-	down  bool   // shut down and not mounted again yet
+	down  bool   // shut down and not yet remounted
 	sizes map[string]int64
 	lost  Loss
 }
 
-// MinSizeMiB is the minimum size, because ext4 needs this much for its journal.
+// MinSizeMiB is the minimum disk size that leaves room for the ext4 journal.
 const MinSizeMiB = 8
 
-// Make creates and mounts a disk of sizeMiB. It consists of the image name.img and the mount
-// point name in dir.
+// Make creates and mounts a disk of sizeMiB. The image file is dir/name.img and the mount point is dir/name.
 func Make(dir, name string, sizeMiB int) (*Disk, error) {
 	if sizeMiB < MinSizeMiB {
-		return nil, fmt.Errorf("a disk of %d MiB: the smallest has %d", sizeMiB, MinSizeMiB)
+		return nil, fmt.Errorf("invalid disk size %d MiB: the minimum is %d", sizeMiB, MinSizeMiB)
 	}
 	d := &Disk{image: filepath.Join(dir, name+".img"), mount: filepath.Join(dir, name)}
 	if err := os.MkdirAll(d.mount, 0o755); err != nil {
@@ -33,7 +32,7 @@ func Make(dir, name string, sizeMiB int) (*Disk, error) {
 	if err := sparse(d.image, int64(sizeMiB)<<20); err != nil {
 		return nil, err
 	}
-	// Without reserved blocks, root gets the same error on a full disk as everybody else.
+	// Reserve no blocks, so that root also gets ENOSPC on a full disk.
 	err := run("mkfs.ext4", "-q", "-F", "-m", "0", d.image)
 	if err == nil {
 		err = d.mountImage()
@@ -55,8 +54,7 @@ func sparse(name string, sizeBytes int64) error {
 	return errors.Join(f.Truncate(sizeBytes), f.Close())
 }
 
-// makePath creates the directory for the user's files durably, so that it survives an
-// immediate power loss.
+// makePath durably creates the data directory, so that it survives an immediate power loss.
 func (d *Disk) makePath() error {
 	if err := os.Mkdir(d.Path(), 0o755); err != nil {
 		return err
@@ -64,17 +62,17 @@ func (d *Disk) makePath() error {
 	return d.sync()
 }
 
-// Path returns the directory for the user's files. Other files on the disk are its own.
+// Path returns the directory for the caller's files. The rest of the disk is reserved for this package.
 func (d *Disk) Path() string { return filepath.Join(d.mount, "data") }
 
-// mountImage mounts the file system. Without noatime every read would cause a write, and with
-// the default commit interval the journal would sync data by itself every five seconds.
+// mountImage mounts the file system. It sets noatime so that reads cause no writes, and a long commit interval because
+// by default the journal syncs data every five seconds.
 func (d *Disk) mountImage() error {
 	return run("mount", "-t", "ext4", "-o", "loop,noatime,commit=600", d.image, d.mount)
 }
 
-// Remount mounts the disk again after PowerOff or ReadOnly, as after a reboot: ext4 replays
-// its journal. No file on it may be open.
+// Remount remounts the disk after PowerOff or ReadOnly. As after a reboot, ext4 replays its journal. No file on the
+// disk may be open.
 func (d *Disk) Remount() error {
 	if err := d.unmount(); err != nil {
 		return err
@@ -86,12 +84,12 @@ func (d *Disk) Remount() error {
 	return d.countLost()
 }
 
-// busyLimit is how long to retry while a dying process still uses the mount.
-const busyLimit = 10 * time.Second
+// unmountTimeout is how long unmount retries while an exiting process still holds the mount.
+const unmountTimeout = 10 * time.Second
 
 func (d *Disk) unmount() error {
 	var err error
-	for begin := time.Now(); time.Since(begin) < busyLimit; time.Sleep(20 * time.Millisecond) {
+	for begin := time.Now(); time.Since(begin) < unmountTimeout; time.Sleep(20 * time.Millisecond) {
 		if err = run("umount", d.mount); err == nil {
 			return nil
 		}

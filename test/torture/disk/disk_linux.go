@@ -17,10 +17,10 @@ const (
 	noLogFlush    = 2
 )
 
-// Available returns why no disks can be created here, or nil.
+// Available returns an error if disks cannot be created on this machine.
 func Available() error {
 	if os.Geteuid() != 0 {
-		return errors.New("mounting a disk needs root")
+		return errors.New("mounting a disk requires root")
 	}
 	dir, err := os.MkdirTemp("", "brolga-disk")
 	if err != nil {
@@ -46,7 +46,7 @@ func run(name string, args ...string) error {
 // until Remount. A process that must not see these errors has to be suspended first.
 func (d *Disk) PowerOff() error {
 	var err error
-	if d.sizes, err = sizesOf(d.Path()); err != nil {
+	if d.sizes, err = fileSizes(d.Path()); err != nil {
 		return err
 	}
 	f, err := os.Open(d.mount)
@@ -54,14 +54,14 @@ func (d *Disk) PowerOff() error {
 		return err
 	}
 	if err := unix.IoctlSetPointerInt(int(f.Fd()), fsIocShutdown, noLogFlush); err != nil {
-		return errors.Join(fmt.Errorf("shutting %s down: %w", d.mount, err), f.Close())
+		return errors.Join(fmt.Errorf("failed to shut down %s: %w", d.mount, err), f.Close())
 	}
 	d.down = true
 	return f.Close()
 }
 
-// ReadOnly makes every write fail with EROFS, even on open files, like ext4 does after finding
-// damage. It can also undo this, which requires that no file is open.
+// ReadOnly(true) makes every write fail with EROFS, even on open files, as ext4 does after detecting corruption.
+// ReadOnly(false) reverts this and requires that no file is open.
 func (d *Disk) ReadOnly(on bool) error {
 	if !on {
 		return d.Remount()
@@ -69,12 +69,11 @@ func (d *Disk) ReadOnly(on bool) error {
 	if run("mount", "-o", "remount,ro", d.mount) == nil {
 		return nil
 	}
-	// mount refuses this while files are open for writing, but the file system's own mechanism
-	// does not.
+	// A read-only remount fails while files are open for writing, so trigger ext4's error handling instead.
 	return run("mount", "-o", "remount,errors=remount-ro,abort", d.mount)
 }
 
-// sync syncs everything.
+// sync flushes the file system to its image.
 func (d *Disk) sync() error {
 	f, err := os.Open(d.mount)
 	if err != nil {
@@ -89,6 +88,6 @@ func (d *Disk) mounted() bool {
 	if unix.Stat(filepath.Dir(d.mount), &above) != nil {
 		return false
 	}
-	// A file system that was shut down may return an error, but it is mounted.
+	// Stat may fail on a file system that has been shut down but is still mounted.
 	return unix.Stat(d.mount, &at) != nil || at.Dev != above.Dev
 }

@@ -11,15 +11,15 @@ import (
 	"testing"
 )
 
-// newDisk returns a disk for a test. The test is skipped if mounting is not possible, unless
-// all tests must run.
+// newDisk returns a disk for a test. If mounting is not possible, it skips the test, or fails it if skipping is
+// disallowed.
 func newDisk(t *testing.T, sizeMiB int) *Disk {
 	t.Helper()
 	if err := Available(); err != nil {
 		if os.Getenv("CI") == "true" && os.Geteuid() == 0 {
 			t.Fatal(err)
 		}
-		t.Skipf("no disk of its own here: %v", err)
+		t.Skipf("cannot create a disk: %v", err)
 	}
 	d, err := Make(t.TempDir(), "disk", sizeMiB)
 	if err != nil {
@@ -62,8 +62,8 @@ func syncDir(t *testing.T, dir string) {
 	}
 }
 
-// TestPowerOffKeepsWhatWasSynced and nothing else, and reports how much was lost.
-func TestPowerOffKeepsWhatWasSynced(t *testing.T) {
+// TestPowerOffKeepsSyncedData verifies that a power loss keeps only synced data and reports how much was lost.
+func TestPowerOffKeepsSyncedData(t *testing.T) {
 	d := newDisk(t, MinSizeMiB)
 	kept := create(t, d, "kept", "yes", true)
 	if _, err := kept.WriteString(", and more"); err != nil {
@@ -98,8 +98,8 @@ func write(f *os.File) error {
 	return err
 }
 
-// TestPowerOffAgainAndAgain: each power loss keeps everything that was synced before.
-func TestPowerOffAgainAndAgain(t *testing.T) {
+// TestRepeatedPowerOff verifies that synced data survives repeated power losses.
+func TestRepeatedPowerOff(t *testing.T) {
 	d := newDisk(t, MinSizeMiB)
 	for i := range 3 {
 		f := create(t, d, string(rune('a'+i)), "yes", true)
@@ -112,7 +112,7 @@ func TestPowerOffAgainAndAgain(t *testing.T) {
 	}
 }
 
-// TestFullDisk: a full disk rejects every byte, and accepts data again when there is space.
+// TestFullDisk verifies that writes fail on a full disk and succeed once space is freed.
 func TestFullDisk(t *testing.T) {
 	d := newDisk(t, MinSizeMiB)
 	f := create(t, d, "a", "", true)
@@ -138,7 +138,7 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// TestReadOnly: writes to open files fail until the disk is writable again.
+// TestReadOnly verifies that writes to open files fail until the disk is writable again.
 func TestReadOnly(t *testing.T) {
 	d := newDisk(t, MinSizeMiB)
 	f := create(t, d, "a", "before", true)

@@ -1,18 +1,19 @@
-// Package disk provides disks that can fail like real ones: ext4 file systems in sparse files,
-// mounted through a loop device. They can lose power, which loses everything that was not
-// synced, return EIO for every access, become full, and become read-only.
+// Package disk provides disks that can fail like real ones: ext4 file systems in sparse files, mounted through a loop
+// device. A disk can lose power (discarding unsynced data), return EIO for every access, fill up, or become read-only.
 //
-// Invariants. A power loss only keeps what was synced and what the kernel has written by
-// itself: the journal is not committed automatically (commit=600), and the ioctl
-// FS_IOC_SHUTDOWN discards it. The effect of a fault is measured (Lost, FreeBytes), so that a
-// run can tell whether there was any.
+// Nothing is simulated; use vfs.Mem for torn and reordered writes. The package requires Linux and root, and Available
+// reports any missing prerequisite.
 //
-// Concurrency. A Disk belongs to one goroutine, and several disks are independent. Whoever
-// uses the files must be suspended (SIGSTOP) during PowerOff and ReadOnly. Otherwise ext4 may
-// report success for an fsync in progress that wrote nothing (in 52 of 300 cases when the file
-// system became read-only and in 33 of 300 when it was shut down, with Linux 6.18). To keep a
-// process from seeing EIO, kill it before it continues. It must be dead before Remount.
+// # Invariants
 //
-// It deliberately simulates nothing; vfs.Mem has torn and reordered writes. It needs root and
-// Linux, and Available reports what is missing.
+// After a power loss, a disk retains only the data that was synced or that the kernel had already written back.
+// Periodic journal commits are effectively disabled (commit=600), and the FS_IOC_SHUTDOWN ioctl discards the
+// uncommitted journal. Lost and FreeBytes let callers verify that a fault took effect.
+//
+// # Concurrency
+//
+// A Disk is not safe for concurrent use, but separate disks are independent. Any process that uses the files must be
+// suspended (SIGSTOP) during PowerOff and ReadOnly. Otherwise ext4 may report success for an in-progress fsync that
+// wrote nothing. On Linux 6.18, this happened in 52 of 300 trials with ReadOnly and in 33 of 300 with PowerOff. To
+// prevent a process from observing EIO, kill it while it is suspended. It must have exited before Remount.
 package disk

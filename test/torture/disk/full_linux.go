@@ -8,13 +8,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// filler is the file that fills the disk.
+// filler returns the path of the file that Fill creates.
 func (d *Disk) filler() string { return filepath.Join(d.mount, "filler") }
 
 // Fill fills the disk.
 func (d *Disk) Fill() error { return d.FillTo(0) }
 
-// FillTo fills the disk except for about freeBytes.
+// FillTo fills the disk, leaving about freeBytes free.
 func (d *Disk) FillTo(freeBytes int64) error {
 	f, err := os.OpenFile(d.filler(), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {

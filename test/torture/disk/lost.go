@@ -6,11 +6,11 @@ import (
 	"path/filepath"
 )
 
-// Loss describes what a power loss has destroyed, based on the sizes of files. Lost overwrites
-// are not included.
+// Loss describes the data lost in a power failure. It is computed from file sizes, so it does not include lost
+// overwrites.
 type Loss struct {
 	Files int   // number of files that are missing or shorter
-	Bytes int64 // of them
+	Bytes int64 // total bytes missing from those files
 }
 
 // Lost returns the effect of the last PowerOff. It is available after Remount.
@@ -20,7 +20,7 @@ func (d *Disk) countLost() error {
 	if d.sizes == nil {
 		return nil
 	}
-	now, err := sizesOf(d.Path())
+	now, err := fileSizes(d.Path())
 	if err != nil {
 		return err
 	}
@@ -36,8 +36,8 @@ func (d *Disk) countLost() error {
 	return nil
 }
 
-// sizesOf returns the sizes of all files below dir, ignoring those that are deleted meanwhile.
-func sizesOf(dir string) (map[string]int64, error) {
+// fileSizes returns the sizes of all files under dir, ignoring files that are deleted concurrently.
+func fileSizes(dir string) (map[string]int64, error) {
 	sizes := map[string]int64{}
 	err := filepath.WalkDir(dir, func(name string, e fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {

@@ -4,29 +4,29 @@ package disk
 
 import "errors"
 
-var errLinux = errors.New("a disk of its own needs Linux")
+var errLinux = errors.New("disk faults require Linux")
 
-// Available returns why no disks can be created here.
+// Available returns an error, because disks are supported only on Linux.
 func Available() error { return errLinux }
 
 func run(string, ...string) error { return errLinux }
 
-// PowerOff takes the power away.
+// PowerOff is not supported on this platform.
 func (d *Disk) PowerOff() error { return errLinux }
 
-// ReadOnly makes every write fail.
+// ReadOnly is not supported on this platform.
 func (d *Disk) ReadOnly(bool) error { return errLinux }
 
-// Fill makes the disk full.
+// Fill is not supported on this platform.
 func (d *Disk) Fill() error { return errLinux }
 
-// FillTo leaves freeBytes free.
+// FillTo is not supported on this platform.
 func (d *Disk) FillTo(int64) error { return errLinux }
 
-// Free takes Fill back.
+// Free is not supported on this platform.
 func (d *Disk) Free() error { return errLinux }
 
-// FreeBytes is how many bytes can still be written.
+// FreeBytes is not supported on this platform.
 func (d *Disk) FreeBytes() (int64, error) { return 0, errLinux }
 
 func (d *Disk) sync() error { return errLinux }

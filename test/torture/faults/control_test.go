@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// TestOrders: each order is one line and has one line as its response. Anything but "ok" is an
+// TestCommands verifies that each command and response is a single line, and that any response other than "ok" is an
 // error.
-func TestOrders(t *testing.T) {
+func TestCommands(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "s")
 	l, err := net.Listen("unix", socket)
 	if err != nil {
@@ -20,14 +20,14 @@ func TestOrders(t *testing.T) {
 	defer l.Close()
 	orders := make(chan string, 3)
 	go func() {
-		for _, answer := range []string{"ok", "no order", "ok 17"} {
+		for _, response := range []string{"ok", "no order", "ok 17"} {
 			nc, err := l.Accept()
 			if err != nil {
 				return
 			}
 			line, _ := bufio.NewReader(nc).ReadString('\n')
 			orders <- line
-			fmt.Fprintln(nc, answer)
+			fmt.Fprintln(nc, response)
 			nc.Close()
 		}
 	}()

@@ -14,23 +14,23 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// made are the topics that are created and deleted. Nobody writes to them.
-var made = [...]string{"made-0", "made-1", "made-2"}
+// scratchTopics are repeatedly created and deleted. No records are produced to them.
+var scratchTopics = [...]string{"made-0", "made-1", "made-2"}
 
-// setKey is a config that has no effect here, so that its value can be used as a register.
-const setKey = "file.delete.delay.ms"
+// registerConfig is a config that has no effect here, so that its value can be used as a register.
+const registerConfig = "file.delete.delay.ms"
 
-const changeLimit = 10 * time.Second
+const adminTimeout = 10 * time.Second
 
-// runChanges creates and deletes topics and changes a config, one after the other. Each
-// request is sent only once, so that its result belongs to a single operation.
+// runChanges sequentially creates and deletes topics and alters a config. Requests are not retried, so each result
+// corresponds to a single operation.
 func (l *Load) runChanges() {
 	client := l.client(kgo.RequestRetries(0))
 	defer client.Close()
 	admin := kadm.NewClient(client)
 	admin.SetTimeoutMillis(5000)
 	for i := 0; pause(l.halt, 600*time.Millisecond); i++ {
-		switch name := made[i/2%len(made)]; {
+		switch name := scratchTopics[i/2%len(scratchTopics)]; {
 		case i%5 == 4:
 			l.set(admin, fmt.Sprint(60_000+i))
 		case i/6%2 == 0:
@@ -41,12 +41,12 @@ func (l *Load) runChanges() {
 	}
 }
 
-// change records the operations of one request, which have the same time.
+// change records the operations of one request, all with the same timestamps.
 func (l *Load) change(resource string, invoked time.Duration, ops ...history.Change) {
 	ended := l.now()
 	l.H.Record(func(h *history.History) {
 		for _, c := range ops {
-			c.Resource, c.Client, c.Invoked, c.Ended = resource, "the changer", invoked, ended
+			c.Resource, c.Client, c.Invoked, c.Ended = resource, "admin client", invoked, ended
 			h.Changes = append(h.Changes, c)
 		}
 	})
@@ -55,7 +55,7 @@ func (l *Load) change(resource string, invoked time.Duration, ops ...history.Cha
 const there = "there"
 
 func (l *Load) create(admin *kadm.Client, name string) {
-	ctx, cancel := context.WithTimeout(context.Background(), changeLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), adminTimeout)
 	defer cancel()
 	invoked := l.now()
 	resp, err := admin.CreateTopic(ctx, 1, 3, nil, name)
@@ -78,7 +78,7 @@ func (l *Load) create(admin *kadm.Client, name string) {
 }
 
 func (l *Load) remove(admin *kadm.Client, name string) {
-	ctx, cancel := context.WithTimeout(context.Background(), changeLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), adminTimeout)
 	defer cancel()
 	invoked := l.now()
 	resp, err := admin.DeleteTopic(ctx, name)
@@ -97,10 +97,10 @@ func (l *Load) remove(admin *kadm.Client, name string) {
 }
 
 func (l *Load) set(admin *kadm.Client, value string) {
-	ctx, cancel := context.WithTimeout(context.Background(), changeLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), adminTimeout)
 	defer cancel()
 	invoked := l.now()
-	resp, err := admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Op: kadm.SetConfig, Name: setKey, Value: &value}}, l.Topic)
+	resp, err := admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Op: kadm.SetConfig, Name: registerConfig, Value: &value}}, l.Topic)
 	if err == nil && len(resp) == 1 {
 		err = resp[0].Err
 	}
@@ -108,19 +108,19 @@ func (l *Load) set(admin *kadm.Client, value string) {
 	if err == nil {
 		one.Outcome = history.OK
 	}
-	l.change("config "+setKey, invoked, one)
+	l.change("config "+registerConfig, invoked, one)
 }
 
 // recordFinalState records the final state, once all nodes agree.
 func (l *Load) recordFinalState(admin *kadm.Client) error {
-	ctx, cancel := context.WithTimeout(context.Background(), finishLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), finishTimeout)
 	defer cancel()
 	invoked := l.now()
 	topics, err := admin.ListTopics(ctx)
 	if err != nil {
-		return fmt.Errorf("the last look at the topics: %w", err)
+		return fmt.Errorf("failed to read the final topic list: %w", err)
 	}
-	for _, name := range made {
+	for _, name := range scratchTopics {
 		one := history.Change{Op: history.Read, Outcome: history.OK}
 		if topics.Has(name) {
 			one.Value = there
@@ -130,11 +130,11 @@ func (l *Load) recordFinalState(admin *kadm.Client) error {
 	invoked = l.now()
 	configs, err := admin.DescribeTopicConfigs(ctx, l.Topic)
 	if err != nil || len(configs) != 1 || configs[0].Err != nil {
-		return fmt.Errorf("the last look at the configuration: %w", err)
+		return fmt.Errorf("failed to read the final config: %w", err)
 	}
 	for _, c := range configs[0].Configs {
-		if c.Key == setKey && c.Source == kmsg.ConfigSourceDynamicTopicConfig {
-			l.change("config "+setKey, invoked, history.Change{Op: history.Read, Outcome: history.OK, Value: c.MaybeValue()})
+		if c.Key == registerConfig && c.Source == kmsg.ConfigSourceDynamicTopicConfig {
+			l.change("config "+registerConfig, invoked, history.Change{Op: history.Read, Outcome: history.OK, Value: c.MaybeValue()})
 		}
 	}
 	return nil

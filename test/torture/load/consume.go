@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// startAt returns an offset for every partition of the topic.
+// startAt returns an assignment of all partitions of the topic, each starting at offset.
 func (l *Load) startAt(offset kgo.Offset) map[string]map[int32]kgo.Offset {
 	offsets := map[int32]kgo.Offset{}
 	for p := range l.Partitions {
@@ -22,7 +22,7 @@ func (l *Load) startAt(offset kgo.Offset) map[string]map[int32]kgo.Offset {
 	return map[string]map[int32]kgo.Offset{l.Topic: offsets}
 }
 
-// runReader reads all new records.
+// runReader consumes records as they are produced.
 func (l *Load) runReader() {
 	client := l.client(kgo.ConsumePartitions(l.startAt(kgo.NewOffset().At(0))), kgo.FetchMaxWait(500*time.Millisecond),
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()), kgo.KeepRetryableFetchErrors())
@@ -38,7 +38,7 @@ func (l *Load) runReader() {
 				one := history.OutOfRange{Partition: l.partitionOf(p), Offset: next[p], Invoked: at}
 				l.H.Record(func(h *history.History) { h.OutOfRanges = append(h.OutOfRanges, one) })
 			}
-			if damaged(err) {
+			if isCRCError(err) {
 				one := history.BadRead{Partition: l.partitionOf(p), Consumer: reader, Offset: next[p], At: at}
 				l.H.Record(func(h *history.History) { h.BadReads = append(h.BadReads, one) })
 			}
@@ -49,8 +49,8 @@ func (l *Load) runReader() {
 // reader is the name of this consumer in the history.
 const reader = "reader"
 
-// damaged reports whether the client received a batch with a wrong CRC.
-func damaged(err error) bool { return strings.Contains(err.Error(), "crc") }
+// isCRCError reports whether err indicates a batch with an invalid CRC.
+func isCRCError(err error) bool { return strings.Contains(err.Error(), "crc") }
 
 // recordPoll records what a consumer received and advances its offsets. See history.Poll for
 // session.
@@ -66,8 +66,8 @@ func (l *Load) recordPoll(consumer string, session int, fetches kgo.Fetches, at 
 	})
 }
 
-// runEnds repeatedly requests the end of every partition and the groups' committed offsets.
-func (l *Load) runEnds() {
+// pollOffsets periodically fetches the end offset of every partition and the groups' committed offsets.
+func (l *Load) pollOffsets() {
 	client := l.client(kgo.RequestRetries(1))
 	defer client.Close()
 	admin := kadm.NewClient(client)
@@ -78,7 +78,7 @@ func (l *Load) runEnds() {
 			l.requestCommitted(admin, group)
 		}
 		if l.Members {
-			_, _ = l.requestQueue(admin) // the next answer comes soon
+			_, _ = l.fetchShareOffsets(admin) // retried on the next iteration
 		}
 	}
 }

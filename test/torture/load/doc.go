@@ -1,14 +1,15 @@
-// Package load contains the clients of a run: producers that send unique values, readers,
-// groups that commit offsets, and a client that asks for the ends of the logs. At the end, new
-// clients read everything.
+// Package load runs the client workload of a torture round: producers that send unique values, consumers, groups that
+// commit offsets, and a client that polls the log end offsets. At the end of the round, new clients read all records.
 //
-// Invariants. Every operation is recorded in the history when it starts, and again when its
-// outcome is known. Without a response the outcome stays unknown. If a client library gives
-// up, it is replaced by a client with a new name, and the old one stays in the history.
+// The workload is unaware of the injected faults and connects only to nodes that an ordinary client would use.
 //
-// Concurrency: a Load has its own goroutines until Stop. Others may add to its history in the
-// meantime.
+// # Invariants
 //
-// It deliberately does not know which faults occur, and only contacts nodes that a normal
-// client would contact.
+// Every operation is recorded in the history when it starts and updated when its outcome is known. Without a response,
+// the outcome remains unknown. A client that fails permanently is replaced by one with a new name, and its operations
+// remain in the history.
+//
+// # Concurrency
+//
+// A Load runs its own goroutines until Stop is called. Other goroutines may add to its history concurrently.
 package load

@@ -12,33 +12,33 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// finishLimit is the timeout for the last requests and the final read.
-const finishLimit = 90 * time.Second
+// finishTimeout is the timeout for the last requests and the final read.
+const finishTimeout = 90 * time.Second
 
-// Finish requests the groups' committed offsets and reads the topic from start to end with a
-// new client. There must be no producers left.
+// Finish fetches the groups' committed offsets and reads the entire topic with a new client. All producers must have
+// stopped.
 func (l *Load) Finish() error {
 	client := l.client(kgo.RequestRetries(3))
 	defer client.Close()
 	admin := kadm.NewClient(client)
-	deadline := time.Now().Add(finishLimit)
+	deadline := time.Now().Add(finishTimeout)
 	for _, group := range l.committing() {
 		for !l.requestCommitted(admin, group) {
 			if time.Now().After(deadline) {
-				return fmt.Errorf("the offsets of %s cannot be asked for", group)
+				return fmt.Errorf("failed to fetch the committed offsets of group %s", group)
 			}
 			time.Sleep(200 * time.Millisecond)
 		}
 	}
-	ends, err := l.lastEnds(admin)
+	ends, err := l.finalEndOffsets(admin)
 	if err != nil {
 		return err
 	}
 	return errors.Join(l.recordFinalState(admin), l.readAll(ends), l.finishTransactions(admin))
 }
 
-func (l *Load) lastEnds(admin *kadm.Client) (map[int32]int64, error) {
-	for deadline := time.Now().Add(finishLimit); ; time.Sleep(200 * time.Millisecond) {
+func (l *Load) finalEndOffsets(admin *kadm.Client) (map[int32]int64, error) {
+	for deadline := time.Now().Add(finishTimeout); ; time.Sleep(200 * time.Millisecond) {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		listed, err := admin.ListEndOffsets(ctx, l.Topic)
 		cancel()
@@ -50,7 +50,7 @@ func (l *Load) lastEnds(admin *kadm.Client) (map[int32]int64, error) {
 			return ends, nil
 		}
 		if time.Now().After(deadline) {
-			return nil, fmt.Errorf("the last end offsets: %w", err)
+			return nil, fmt.Errorf("failed to list the final end offsets: %w", err)
 		}
 	}
 }
@@ -60,17 +60,17 @@ func (l *Load) readAll(ends map[int32]int64) error {
 	client := l.client(kgo.ConsumePartitions(l.startAt(kgo.NewOffset().AtStart())), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchMaxWait(500*time.Millisecond))
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), finishLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), finishTimeout)
 	defer cancel()
 	for next := map[int32]int64{}; !reached(next, ends); {
 		fetches := client.PollFetches(ctx)
 		if ctx.Err() != nil {
-			return fmt.Errorf("the last read came to %v of %v: %w", next, ends, fetches.Err())
+			return fmt.Errorf("final read stopped at offsets %v of %v: %w", next, ends, fetches.Err())
 		}
 		fetches.EachRecord(func(r *kgo.Record) {
 			next[r.Partition] = r.Offset + 1
 			l.H.Final = append(l.H.Final, history.Poll{
-				Partition: l.partitionOf(r.Partition), Consumer: "the last read", Offset: r.Offset, Epoch: r.LeaderEpoch,
+				Partition: l.partitionOf(r.Partition), Consumer: "final read", Offset: r.Offset, Epoch: r.LeaderEpoch,
 				Value: string(r.Value), At: l.now(),
 			})
 		})

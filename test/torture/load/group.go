@@ -21,7 +21,7 @@ var groups = [...]string{"g0", "g1", "g2"}
 // Groups returns the names of the groups.
 func Groups() []string { return groups[:] }
 
-// committing returns the groups whose offsets are judged.
+// committing returns the groups whose committed offsets are checked.
 func (l *Load) committing() []string {
 	if l.Members {
 		return append([]string{MembersGroup}, groups[:]...)
@@ -29,17 +29,17 @@ func (l *Load) committing() []string {
 	return groups[:]
 }
 
-// commitLimit is much longer than any pending request can take.
-const commitLimit = 15 * time.Second
+// commitTimeout is the commit timeout. It is much longer than any request can remain in flight.
+const commitTimeout = 15 * time.Second
 
 // runGroup consumes as the only member of a group and commits its position.
 func (l *Load) runGroup(group string) {
 	member := l.client(kgo.ConsumerGroup(group), kgo.ConsumeTopics(l.Topic), kgo.DisableAutoCommit(), kgo.FetchMaxWait(500*time.Millisecond),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.SessionTimeout(10*time.Second), kgo.HeartbeatInterval(time.Second))
 	defer member.Close()
-	// The request identifies topics by name. Each attempt is a separate operation, and is only
-	// given up when nothing can delay it any longer.
-	committer := l.client(kgo.MaxVersions(kversion.V3_8_0()), kgo.RequestRetries(0), kgo.RequestTimeoutOverhead(commitLimit))
+	// Use a protocol version that identifies topics by name. Each attempt is a separate operation and times out only
+	// after it can no longer take effect.
+	committer := l.client(kgo.MaxVersions(kversion.V3_8_0()), kgo.RequestRetries(0), kgo.RequestTimeoutOverhead(commitTimeout))
 	defer committer.Close()
 	for pause(l.ctx, 300*time.Millisecond) {
 		next := map[int32]int64{}
@@ -57,8 +57,8 @@ func (l *Load) runGroup(group string) {
 	}
 }
 
-// commit commits the member's position. Another client sends the request in the member's name,
-// so that each attempt is a separate operation.
+// commit commits the member's position. A separate client sends the request on the member's behalf, so that each
+// attempt is a separate operation.
 func (l *Load) commit(group string, member, committer *kgo.Client, next map[int32]int64) {
 	req := kmsg.NewPtrOffsetCommitRequest()
 	req.Group = group
@@ -75,7 +75,7 @@ func (l *Load) commit(group string, member, committer *kgo.Client, next map[int3
 	}
 	req.Topics = append(req.Topics, topic)
 	invoked := l.now()
-	ctx, cancel := context.WithTimeout(context.Background(), commitLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), commitTimeout)
 	defer cancel()
 	resp, err := req.RequestWith(ctx, committer)
 	err = commitError(resp, err)
@@ -91,10 +91,10 @@ func (l *Load) commit(group string, member, committer *kgo.Client, next map[int3
 	})
 }
 
-// commitError returns why a commit may not have happened for some partition.
+// commitError returns an error if the commit may have failed for any partition.
 func commitError(resp *kmsg.OffsetCommitResponse, err error) error {
 	if err != nil || resp == nil {
-		return errors.Join(errors.New("no answer"), err)
+		return errors.Join(errors.New("no response"), err)
 	}
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
@@ -106,15 +106,14 @@ func commitError(resp *kmsg.OffsetCommitResponse, err error) error {
 	return nil
 }
 
-// requestCommitted records a group's committed offsets. It reports whether there was a
-// response.
+// requestCommitted records a group's committed offsets. It reports whether the request succeeded.
 func (l *Load) requestCommitted(admin *kadm.Client, group string) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
 	invoked := l.now()
 	committed, err := admin.FetchOffsets(ctx, group)
 	if _, nameless := committed[""]; err != nil || nameless {
-		return false // the library received a topic id but does not know the topic's name
+		return false // the client could not resolve the topic ID to a name
 	}
 	ended, whole := l.now(), true
 	l.H.Record(func(h *history.History) {

@@ -24,43 +24,42 @@ type Options struct {
 	Partitions int32
 	Rate       int // records per second that the idempotent producers try to send
 	Library    string
-	// Transactions adds transactional producers. Older releases may be unable to end their
-	// transactions.
+	// Transactions adds transactional producers. Older releases may be unable to complete their transactions.
 	Transactions bool
-	Members      bool        // adds a group of KIP-848 and a share group, which earlier releases do not know
-	TLS          *tls.Config // nil for plain connections
+	Members      bool        // adds a KIP-848 consumer group and a share group, which older releases do not support
+	TLS          *tls.Config // nil for plaintext connections
 	Login        []kgo.Opt
 	Logs         string // directory for the output of client programs
 	Begin        time.Time
 	Say          func(format string, args ...any)
 }
 
-// Libraries are client libraries for additional producers.
+// Client libraries for additional producers.
 const (
 	Franz      = "franz-go"
 	Librdkafka = "librdkafka"
 	Java       = "java"
 )
 
-// Load holds the clients of a run and what they have seen.
+// Load runs the clients of a round and records their observations.
 type Load struct {
 	Options
 	H *history.History
 
 	ctx     context.Context
 	stop    context.CancelFunc
-	halt    context.Context // closed when the producers must end
+	halt    context.Context // canceled to stop the producers
 	silence context.CancelFunc
 	running sync.WaitGroup
 	senders sync.WaitGroup
 
-	members  int         // of MembersGroup
-	calm     atomic.Bool // they come and go no more
-	ok, sent atomic.Int64
-	names    atomic.Int64
-	mu       sync.Mutex
-	trouble  []string           // errors of the test itself
-	read     map[position]int64 // offsets that all consumers have passed
+	members       int         // number of members of MembersGroup
+	settled       atomic.Bool // set once membership must stop changing
+	ok, sent      atomic.Int64
+	names         atomic.Int64
+	mu            sync.Mutex
+	harnessErrors []string           // harness errors
+	read          map[position]int64 // next offset, by consumer and partition
 }
 
 const idempotentProducers = 3
@@ -79,11 +78,11 @@ func Start(o Options, h *history.History) (*Load, error) {
 			return nil, err
 		}
 		for range idempotentProducers {
-			f, err := l.foreign()
+			f, err := l.startExternalClient()
 			if err != nil {
 				return nil, err
 			}
-			l.senders.Go(func() { l.runForeign(f, o.Rate/idempotentProducers) })
+			l.senders.Go(func() { l.runExternalProducer(f, o.Rate/idempotentProducers) })
 		}
 	}
 	l.senders.Go(func() { l.runProducer("plain", 100) })
@@ -92,25 +91,25 @@ func Start(o Options, h *history.History) (*Load, error) {
 	for _, group := range groups {
 		l.running.Go(func() { l.runGroup(group) })
 	}
-	l.running.Go(l.runEnds)
+	l.running.Go(l.pollOffsets)
 	l.senders.Go(l.runChanges)
 	if l.Transactions {
 		l.startTransactions()
 	}
 	if l.Members {
 		l.startMembers()
-		return l, l.startQueue()
+		return l, l.startShareGroup()
 	}
 	return l, nil
 }
 
-// StopProducers ends the producers after they have received their remaining responses.
+// StopProducers stops the producers and waits for their outstanding responses.
 func (l *Load) StopProducers() {
 	l.silence()
 	l.senders.Wait()
 }
 
-// Stop ends all clients.
+// Stop stops all clients.
 func (l *Load) Stop() {
 	l.StopProducers()
 	l.stop()
@@ -134,7 +133,7 @@ func (l *Load) ConsumedOffset(p int32) int64 {
 	return least
 }
 
-// position is the position of a consumer in a partition.
+// position identifies a consumer and a partition.
 type position struct {
 	consumer  string
 	partition int32
@@ -148,17 +147,17 @@ func (l *Load) recordPosition(consumer string, next map[int32]int64) {
 	}
 }
 
-// Errors returns errors of the test itself, which invalidate the run.
+// Errors returns the harness errors, which invalidate the round.
 func (l *Load) Errors() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return append([]string{}, l.trouble...)
+	return append([]string{}, l.harnessErrors...)
 }
 
 func (l *Load) fail(format string, args ...any) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.trouble = append(l.trouble, fmt.Sprintf(format, args...))
+	l.harnessErrors = append(l.harnessErrors, fmt.Sprintf(format, args...))
 }
 
 func (l *Load) now() time.Duration { return time.Since(l.Begin) }
@@ -167,8 +166,8 @@ func (l *Load) partitionOf(p int32) history.Partition {
 	return history.Partition{Topic: l.Topic, Number: p}
 }
 
-// dial sets up connections so that closing them sends a reset. Otherwise the kernel might
-// later deliver data that the client has given up.
+// dial opens a connection that sends a TCP reset when closed. Otherwise the kernel might deliver a request after the
+// client has abandoned it.
 func (l *Load) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	d := net.Dialer{Timeout: 2 * time.Second}
 	conn, err := d.DialContext(ctx, network, address)
@@ -191,7 +190,7 @@ func (l *Load) dial(ctx context.Context, network, address string) (net.Conn, err
 	return secured, nil
 }
 
-// client returns a franz-go client with timeouts that suit a run.
+// client returns a franz-go client with timeouts tuned for fault injection.
 func (l *Load) client(opts ...kgo.Opt) *kgo.Client {
 	c, err := kgo.NewClient(slices.Concat(l.Login, []kgo.Opt{
 		kgo.SeedBrokers(l.Seeds...), kgo.Dialer(l.dial), kgo.MetadataMinAge(100 * time.Millisecond), kgo.MetadataMaxAge(10 * time.Second),
@@ -203,7 +202,7 @@ func (l *Load) client(opts ...kgo.Opt) *kgo.Client {
 	return c
 }
 
-// pause waits. It returns false when ctx has ended.
+// pause sleeps for d. It returns false if ctx is canceled first.
 func pause(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()

@@ -11,7 +11,7 @@ func testLoad() *Load {
 	return &Load{Options: Options{Topic: "t", Partitions: 2, Begin: time.Now()}, H: &history.History{}, read: map[position]int64{}}
 }
 
-// TestInvoke: a record is in the history before its outcome is known.
+// TestInvoke verifies that a record is added to the history before its outcome is known.
 func TestInvoke(t *testing.T) {
 	l := testLoad()
 	first, second := l.invoke("p", 0, "a", true), l.invoke("p", 1, "b", true)
@@ -33,8 +33,9 @@ func TestInvoke(t *testing.T) {
 	}
 }
 
-// TestRead: the slowest consumer counts. One that has read nothing is at the start.
-func TestRead(t *testing.T) {
+// TestConsumedOffset verifies that ConsumedOffset follows the slowest consumer, and that a consumer that has read nothing is at
+// offset 0.
+func TestConsumedOffset(t *testing.T) {
 	l := testLoad()
 	l.recordPosition(reader, map[int32]int64{0: 100})
 	if at := l.ConsumedOffset(0); at != 0 {
@@ -48,7 +49,7 @@ func TestRead(t *testing.T) {
 	}
 }
 
-func TestForeignNeedsWhatItRuns(t *testing.T) {
+func TestExternalClientRequiresDependencies(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, library := range []string{Librdkafka, Java, "cobol"} {
 		if CheckForeign(library) == nil {

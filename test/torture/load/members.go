@@ -20,9 +20,9 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// MembersGroup is a group of KIP-848 whose members share the topic. They come and go, and each commits
-// what it has read. A partition that two of them had at a time, or that one took over from an earlier
-// place, shows in the committed offsets, which then go back.
+// MembersGroup is a KIP-848 consumer group whose members continually join and leave, each committing the offsets that
+// it has consumed. If two members own a partition at once, or a new owner resumes from a stale offset, the committed
+// offset moves backwards.
 const MembersGroup = "members"
 
 const (
@@ -30,7 +30,7 @@ const (
 	memberLife   = 12 * time.Second
 )
 
-// startMembers starts the members: those of franz-go, and one of librdkafka if that is installed.
+// startMembers starts the franz-go members and, if librdkafka is installed, one librdkafka member.
 func (l *Load) startMembers() {
 	l.members = franzMembers
 	for i := range franzMembers {
@@ -43,23 +43,23 @@ func (l *Load) startMembers() {
 	if l.TLS == nil && l.Library == Librdkafka {
 		l.members++
 		l.running.Go(func() {
-			if err := l.runForeignMember(); err != nil {
-				l.fail("the member of librdkafka: %v", err)
+			if err := l.runExternalMember(); err != nil {
+				l.fail("librdkafka group member failed: %v", err)
 			}
 		})
 	}
 }
 
-// runMember consumes as one member until its life is over. After the faults it stays.
-func (l *Load) runMember(life time.Duration) {
+// runMember consumes as a group member until its lifetime expires. After Settle, the member stays in the group.
+func (l *Load) runMember(lifetime time.Duration) {
 	member := l.client(kgo.ConsumerGroup(MembersGroup), kgo.ConsumeTopics(l.Topic), kgo.DisableAutoCommit(),
 		kgo.FetchMaxWait(500*time.Millisecond),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.Balancers(kgo.RangeBalancer()), kgo.ServerSideBalancer(),
 		kgo.BlockRebalanceOnPoll())
 	defer member.CloseAllowingRebalance()
-	committer := l.client(kgo.MaxVersions(kversion.V3_8_0()), kgo.RequestRetries(0), kgo.RequestTimeoutOverhead(commitLimit))
+	committer := l.client(kgo.MaxVersions(kversion.V3_8_0()), kgo.RequestRetries(0), kgo.RequestTimeoutOverhead(commitTimeout))
 	defer committer.Close()
-	for begin := time.Now(); (time.Since(begin) < life || l.calm.Load()) && pause(l.ctx, 300*time.Millisecond); {
+	for begin := time.Now(); (time.Since(begin) < lifetime || l.settled.Load()) && pause(l.ctx, 300*time.Millisecond); {
 		ctx, cancel := context.WithTimeout(l.ctx, time.Second)
 		fetches := member.PollRecords(ctx, 5000)
 		cancel()
@@ -72,9 +72,9 @@ func (l *Load) runMember(life time.Duration) {
 	}
 }
 
-// runForeignMember runs the consumer of another library. It prints a line when it begins to commit an
-// offset and another with the outcome, both with the time.
-func (l *Load) runForeignMember() error {
+// runExternalMember runs the librdkafka consumer. The program prints a timestamped line before each offset commit and
+// another with the outcome.
+func (l *Load) runExternalMember() error {
 	cmd := exec.CommandContext(l.ctx, "test/compat/python/venv/bin/python", filepath.Join(l.Logs, "programs", "consume.py"),
 		strings.Join(l.Seeds, ","), l.Topic, MembersGroup)
 	log, err := os.Create(filepath.Join(l.Logs, "member.log"))
@@ -91,14 +91,14 @@ func (l *Load) runForeignMember() error {
 		return err
 	}
 	err = l.recordCommits(out)
-	if ended := cmd.Wait(); l.ctx.Err() == nil { // nobody has told it to end
-		return errors.Join(errors.New("it has ended"), err, ended)
+	if ended := cmd.Wait(); l.ctx.Err() == nil { // the exit was not requested
+		return errors.Join(errors.New("process exited unexpectedly"), err, ended)
 	}
 	return err
 }
 
 func (l *Load) recordCommits(out io.Reader) error {
-	place := -1
+	index := -1
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		var outcome string
 		var partition int32
@@ -106,27 +106,27 @@ func (l *Load) recordCommits(out io.Reader) error {
 		if _, err := fmt.Sscan(lines.Text(), &outcome, &partition, &offset, &ns); err != nil {
 			return fmt.Errorf("%q: %w", lines.Text(), err)
 		}
-		at := time.Unix(0, ns).Sub(l.Begin.Round(0)) // both by the wall clock
+		at := time.Unix(0, ns).Sub(l.Begin.Round(0)) // Round(0) strips the monotonic reading, so both are wall clock times
 		l.H.Record(func(h *history.History) {
 			if outcome == "?" {
-				place = len(h.Commits)
+				index = len(h.Commits)
 				h.Commits = append(h.Commits, history.Commit{
 					Partition: l.partitionOf(partition), Group: MembersGroup, Offset: offset, Invoked: at, Ended: at,
 				})
 				return
 			}
-			if h.Commits[place].Ended = at; outcome == "ok" {
-				h.Commits[place].Outcome = history.OK
+			if h.Commits[index].Ended = at; outcome == "ok" {
+				h.Commits[index].Outcome = history.OK
 			}
 		})
 	}
 	return nil
 }
 
-// Settle lets the members stay from now on.
-func (l *Load) Settle() { l.calm.Store(true) }
+// Settle stops membership changes for the rest of the round.
+func (l *Load) Settle() { l.settled.Store(true) }
 
-// CheckSettled is I28: the group is at rest, and its members share all partitions evenly.
+// CheckSettled checks invariant I28: the group is stable and all partitions are assigned evenly among its members.
 func (l *Load) CheckSettled(ctx context.Context, client *kgo.Client) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -137,7 +137,7 @@ func (l *Load) CheckSettled(ctx context.Context, client *kgo.Client) error {
 		return err
 	}
 	if len(resp.Groups) != 1 {
-		return fmt.Errorf("%d answers", len(resp.Groups))
+		return fmt.Errorf("response describes %d groups, want 1", len(resp.Groups))
 	}
 	g := &resp.Groups[0]
 	if err := kerr.ErrorForCode(g.ErrorCode); err != nil {
@@ -152,7 +152,8 @@ func (l *Load) CheckSettled(ctx context.Context, client *kgo.Client) error {
 		least, most, all = min(least, n), max(most, n), all+n
 	}
 	if g.State != "Stable" || g.Epoch != g.AssignmentEpoch || len(g.Members) != l.members || all != int(l.Partitions) || most-least > 1 {
-		return fmt.Errorf("group %s is %s in epoch %d with targets of %d, its %d members have %d partitions, from %d to %d",
+		return fmt.Errorf("group %s is %s with group epoch %d and assignment epoch %d; %d members own %d partitions (min %d, max %d per "+
+			"member)",
 			MembersGroup, g.State, g.Epoch, g.AssignmentEpoch, len(g.Members), all, least, most)
 	}
 	return nil

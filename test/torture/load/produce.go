@@ -12,10 +12,10 @@ import (
 
 const (
 	tick = 20 * time.Millisecond
-	// unanswered is the maximum number of records in flight per producer.
-	unanswered = 3000
-	// flushLimit is how long a producer waits for its last responses.
-	flushLimit = 20 * time.Second
+	// maxInFlight is the maximum number of records in flight per producer.
+	maxInFlight = 3000
+	// flushTimeout is how long a producer waits for outstanding responses when it stops.
+	flushTimeout = 20 * time.Second
 )
 
 // producer is a producer with its own name in the history.
@@ -23,20 +23,19 @@ type producer struct {
 	l        *Load
 	name     string
 	client   *kgo.Client
-	dead     context.Context // ends when the library gives up
+	dead     context.Context // canceled when the client fails permanently
 	die      context.CancelFunc
 	sequence int
-	weak     bool // acks=1, so a response promises nothing
+	weak     bool // acks=1, so an acknowledgement does not guarantee durability
 }
 
-// producerOf returns a producer of a kind: idempotent, plain (acks=all without sequence
-// numbers) or weak (acks=1).
-func (l *Load) producerOf(kind string) *producer {
+// newProducer returns a producer of the given kind: idempotent, plain (acks=all without idempotence) or weak (acks=1).
+func (l *Load) newProducer(kind string) *producer {
 	p := &producer{l: l, name: fmt.Sprint(kind, l.names.Add(1)), weak: kind == "weak"}
 	p.dead, p.die = context.WithCancel(l.halt)
 	opts := []kgo.Opt{
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(5 * time.Millisecond), kgo.UnknownTopicRetries(-1),
-		kgo.MaxBufferedRecords(unanswered), kgo.ProduceRequestTimeout(5 * time.Second), kgo.StopProducerOnDataLossDetected(),
+		kgo.MaxBufferedRecords(maxInFlight), kgo.ProduceRequestTimeout(5 * time.Second), kgo.StopProducerOnDataLossDetected(),
 	}
 	switch kind {
 	case "plain":
@@ -48,10 +47,10 @@ func (l *Load) producerOf(kind string) *producer {
 	return p
 }
 
-// runProducer sends records at a given rate to all partitions in turn.
+// runProducer produces records at the given rate, round-robin across partitions.
 func (l *Load) runProducer(kind string, rate int) {
 	for l.halt.Err() == nil {
-		p := l.producerOf(kind)
+		p := l.newProducer(kind)
 		for pause(p.dead, tick) {
 			for range max(1, rate*int(tick/time.Millisecond)/1000) {
 				p.send(int32(p.sequence) % l.Partitions)
@@ -61,9 +60,9 @@ func (l *Load) runProducer(kind string, rate int) {
 	}
 }
 
-// close waits for the last responses. Records without one have an unknown outcome.
+// close waits for outstanding responses. Records that get no response have an unknown outcome.
 func (p *producer) close() {
-	ctx, cancel := context.WithTimeout(context.Background(), flushLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), flushTimeout)
 	defer cancel()
 	p.client.Flush(ctx)
 	p.client.Close()
@@ -73,22 +72,21 @@ func (p *producer) close() {
 func (p *producer) send(partition int32) {
 	value := fmt.Sprintf("%s/%d/%d", p.name, partition, p.sequence)
 	p.sequence++
-	learn := p.l.invoke(p.name, partition, value, !p.weak)
-	// The end of the producer must not cancel records in flight, as their outcome would then be
-	// unknown.
+	complete := p.l.invoke(p.name, partition, value, !p.weak)
+	// Stopping the producer must not cancel in-flight records, because their outcome would then be unknown.
 	p.client.Produce(context.Background(), &kgo.Record{Topic: p.l.Topic, Partition: partition, Value: []byte(value)},
 		func(r *kgo.Record, err error) {
 			if err != nil {
-				learn(history.Unknown, 0)
+				complete(history.Unknown, 0)
 				p.die()
 				return
 			}
-			learn(history.OK, r.Offset)
+			complete(history.OK, r.Offset)
 		})
 }
 
-// invoke records that a value is being sent and returns a function that records the outcome.
-// If nothing is promised, the outcome stays unknown.
+// invoke records that a value is being sent and returns a function that records the outcome. If promise is false, the
+// outcome remains unknown.
 func (l *Load) invoke(producer string, partition int32, value string, promise bool) func(history.Outcome, int64) {
 	var index int
 	l.H.Record(func(h *history.History) {

@@ -15,7 +15,7 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// TxnTopic is only written to in transactions. It has TxnPartitions partitions.
+// TxnTopic receives only transactional writes. It has TxnPartitions partitions.
 const (
 	TxnTopic      = "transactions"
 	TxnPartitions = 3
@@ -23,12 +23,12 @@ const (
 
 const (
 	txnTimeout = 10 * time.Second
-	// txnLimit is how long a transaction may stay open after all faults (I10).
-	txnLimit = txnTimeout + 10*time.Second
+	// maxOpenTxnTime is how long a transaction may remain open after the last fault (invariant I10).
+	maxOpenTxnTime = txnTimeout + 10*time.Second
 )
 
-// runTransactions writes one transaction after the other. A rival with the same transactional
-// id takes over from time to time.
+// runTransactions runs transactions sequentially. If rival is set, the producer periodically fences another one that
+// has the same transactional ID.
 func (l *Load) runTransactions(id string, rival bool, opts ...kgo.Opt) {
 	opts = append([]kgo.Opt{kgo.TransactionalID(id), kgo.TransactionTimeout(txnTimeout), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ProducerLinger(0), kgo.ProduceRequestTimeout(5 * time.Second)}, opts...)
@@ -49,9 +49,9 @@ func (l *Load) runTransactions(id string, rival bool, opts ...kgo.Opt) {
 	}
 }
 
-// takeOver makes the client the current producer of its transactional id.
+// takeOver makes the client the current producer for its transactional ID.
 func (l *Load) takeOver(client *kgo.Client, id string, instance int) bool {
-	ctx, cancel := context.WithTimeout(l.halt, flushLimit)
+	ctx, cancel := context.WithTimeout(l.halt, flushTimeout)
 	defer cancel()
 	invoked := l.now()
 	if _, _, err := client.ProducerID(ctx); err != nil {
@@ -77,7 +77,7 @@ func (l *Load) transact(client *kgo.Client, id string, instance int) bool {
 		one.Values = append(one.Values, value)
 		records = append(records, &kgo.Record{Topic: TxnTopic, Partition: int32(i % TxnPartitions), Value: []byte(value)})
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), flushLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), flushTimeout)
 	defer cancel()
 	produced := client.ProduceSync(ctx, records...).FirstErr()
 	if produced == nil && rand.IntN(5) > 0 {
@@ -88,7 +88,7 @@ func (l *Load) transact(client *kgo.Client, id string, instance int) bool {
 			one.Ended, one.Outcome = l.now(), history.OK
 			return true
 		case errors.Is(err, kerr.OperationNotAttempted):
-			one.Asked, one.Commits = 0, false // nobody was asked
+			one.Asked, one.Commits = 0, false // EndTxn was never sent
 		}
 		return false
 	}
@@ -154,25 +154,26 @@ func (l *Load) finishTransactions(admin *kadm.Client) error {
 			at, _ := stable.Lookup(TxnTopic, p)
 			ends[p], open = o.Offset, open || at.Offset != o.Offset
 		}
-		if time.Since(begin) > finishLimit {
-			return fmt.Errorf("I10: a transaction is open %v after its producer has gone: %w",
-				time.Since(begin).Round(time.Second), errors.Join(err, fmt.Errorf("%v of %v", stable[TxnTopic], ends)))
+		if time.Since(begin) > finishTimeout {
+			return fmt.Errorf("I10: a transaction is still open %v after its producer stopped: %w",
+				time.Since(begin).Round(time.Second), errors.Join(err, fmt.Errorf("last stable offsets %v, end offsets "+
+					"%v", stable[TxnTopic], ends)))
 		}
 		if open {
 			time.Sleep(200 * time.Millisecond)
 		}
 	}
 	l.H.Record(func(h *history.History) {
-		h.Waits = append(h.Waits, history.Wait{What: "no transaction is open", Took: time.Since(begin), Limit: txnLimit, Done: true})
+		h.Waits = append(h.Waits, history.Wait{What: "no transaction is open", Took: time.Since(begin), Limit: maxOpenTxnTime, Done: true})
 	})
 	client := l.committedReader(kgo.KeepControlRecords())
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), finishLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), finishTimeout)
 	defer cancel()
 	for next := map[int32]int64{}; !reached(next, ends); {
 		fetches := client.PollFetches(ctx)
 		if ctx.Err() != nil {
-			return fmt.Errorf("the last read of committed records came to %v of %v: %w", next, ends, fetches.Err())
+			return fmt.Errorf("final read_committed read stopped at offsets %v of %v: %w", next, ends, fetches.Err())
 		}
 		l.readCommitted(fetches, &l.H.FinalCommitted, next)
 	}

@@ -1,16 +1,18 @@
-// Package proxy is a TCP proxy for brokers that knows the boundaries of Kafka's frames. It can
-// delay frames, split them into single bytes, hold those of one API, reorder them across
-// connections, drop data without closing the connection, delay the end of a connection, and
-// cut it within a frame.
+// Package proxy is a fault-injecting TCP proxy that understands Kafka's framing. It can delay frames, split them into
+// single bytes, hold the frames of one API, reorder frames across connections, drop data without closing the
+// connection, delay a close, and reset a connection in the middle of a frame.
 //
-// Invariants. Bytes of a connection are never changed, repeated or reordered: as with any TCP
-// connection, the receiver gets a prefix of what was sent. A connection that has lost bytes
-// delivers nothing more, and is cut when the fault ends. The effects of a fault are counted
-// when they happen.
+// Only plaintext traffic is parsed; encrypted data is forwarded as it arrives. Package schedule decides where and for
+// how long each fault is injected.
 //
-// Concurrency. A Proxy is safe for concurrent use. Each connection has two goroutines per
-// direction, and Close waits for all of them.
+// # Invariants
 //
-// It deliberately only understands plaintext listeners; encrypted data is forwarded as it
-// arrives. Package schedule decides which fault happens where and for how long.
+// The bytes of a connection are never modified, repeated or reordered: as with any TCP connection, the receiver gets a
+// prefix of the sent data. A connection that has dropped bytes delivers no further data and is reset when the fault is
+// cleared. The effects of a fault are counted as they occur.
+//
+// # Concurrency
+//
+// A Proxy is safe for concurrent use. Each connection has two goroutines per direction, and Close waits for all of
+// them.
 package proxy

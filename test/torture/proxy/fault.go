@@ -17,17 +17,17 @@ const (
 	Both      Direction = Requests | Responses
 )
 
-// Hold delays the requests of one API, or its responses. In the latter case the request has
-// been executed, but the client does not know.
+// Hold delays the requests or the responses of one API. When a response is held, the broker has executed the request
+// but the client has not seen the result.
 type Hold struct {
-	Key    int16 // of the API
+	Key    int16 // API key
 	For    time.Duration
 	Answer bool
 }
 
-// Fault describes the faults for the connections of a front. The zero value has none.
+// Fault describes the faults to inject into the connections of a frontend. The zero value injects none.
 type Fault struct {
-	Seed uint64 // for the random numbers
+	Seed uint64 // random seed
 
 	Latency time.Duration // delay of every frame, in each direction
 	Jitter  time.Duration // maximum additional delay
@@ -37,18 +37,18 @@ type Fault struct {
 	SliceBytes int
 	SlicePause time.Duration
 
-	// Reorder is the probability that a frame waits until a later frame of another connection has
-	// overtaken it, but not longer than reorderLimit.
+	// Reorder is the probability that a frame is held, for at most reorderLimit, until a later frame on another
+	// connection has overtaken it.
 	Reorder float64
 
 	// Reset is the probability that only part of a frame is written and both ends of the
 	// connection are reset.
 	Reset float64
 
-	// Swallow selects frames that are dropped while the connection stays open.
+	// Swallow selects the direction in which frames are dropped while the connection stays open.
 	Swallow Direction
 
-	// SlowClose delays the end of a connection.
+	// SlowClose is the delay before a close is forwarded.
 	SlowClose time.Duration
 
 	Holds []Hold
@@ -60,35 +60,35 @@ const (
 )
 
 // hold returns how long a frame of an API is held.
-func (f *Fault) hold(key int16, answer bool) time.Duration {
+func (f *Fault) hold(key int16, isResponse bool) time.Duration {
 	for _, h := range f.Holds {
-		if h.Key == key && h.Answer == answer {
+		if h.Key == key && h.Answer == isResponse {
 			return h.For
 		}
 	}
 	return 0
 }
 
-// Counts are the traffic of a front and the effects of its faults.
+// Counts holds the traffic and fault statistics of a frontend.
 type Counts struct {
 	Connections, Refused int64 // Refused: the broker did not accept the connection
-	Frames, Bytes        int64 // that arrived
-	Delayed              int64 // frames that waited
+	Frames, Bytes        int64 // received by the proxy
+	Delayed              int64 // delayed frames
 	Held                 int64 // frames held because of their API
-	Sliced               int64 // frames in pieces
-	Overtaken            int64 // frames overtaken by one of another connection
+	Sliced               int64 // frames written in pieces
+	Overtaken            int64 // frames overtaken by a frame on another connection
 	Swallowed            int64 // dropped bytes
 	Cut                  int64 // reset connections
-	ClosedLate           int64 // ends that waited
+	ClosedLate           int64 // delayed closes
 }
 
 func (c Counts) String() string {
-	return fmt.Sprintf("%d connections, %d frames, %d bytes; "+
-		"delayed %d, held %d, sliced %d, overtaken %d, swallowed %d bytes, cut %d, closed late %d",
+	return fmt.Sprintf("%d connections, %d frames, %d bytes; %d delayed, %d held, %d split, %d reordered, %d bytes dropped, %d resets, "+
+		"%d delayed closes",
 		c.Connections, c.Frames, c.Bytes, c.Delayed, c.Held, c.Sliced, c.Overtaken, c.Swallowed, c.Cut, c.ClosedLate)
 }
 
-// HadEffect reports whether a fault has had any effect since earlier counts.
+// HadEffect reports whether any fault counter has increased relative to before.
 func (c Counts) HadEffect(before Counts) bool {
 	return c.Delayed > before.Delayed || c.Held > before.Held || c.Sliced > before.Sliced || c.Overtaken > before.Overtaken ||
 		c.Swallowed > before.Swallowed || c.Cut > before.Cut || c.ClosedLate > before.ClosedLate

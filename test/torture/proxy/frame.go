@@ -6,29 +6,27 @@ import (
 	"time"
 )
 
-// maxFrame is the maximum length of a frame (socket.request.max.bytes is 100 MiB). Data that
-// claims to be longer is not Kafka's protocol.
+// maxFrame is the maximum frame size (socket.request.max.bytes defaults to 100 MiB). A stream with a larger size prefix
+// is treated as non-Kafka traffic.
 const maxFrame = 128 << 20
 
-// maxQueued is the maximum number of queued frames per direction. After that the sender has to
-// wait.
+// maxQueued is the maximum number of queued frames per direction. A full queue blocks the sender.
 const maxQueued = 64
 
-// frame is a request or response including its length, or a piece of a stream that is not
-// Kafka's protocol.
+// frame is a request or response including its size prefix, or a chunk of a non-Kafka stream.
 type frame struct {
 	bytes  []byte
-	at     time.Time // when it had arrived completely
-	number int64     // number among all frames of the front
+	at     time.Time // when the last byte arrived
+	number int64     // sequence number within the frontend
 	key    int16     // API key, -1 if unknown
-	luck   luck
-	waited bool // for a fault
+	dice   dice
+	waited bool // delayed by a fault
 }
 
 // reader splits a stream into frames.
 type reader struct {
 	r   io.Reader
-	raw bool // it is no Kafka
+	raw bool // the stream is not the Kafka protocol
 }
 
 // next returns the next frame. At the end of the stream it may return an incomplete one.
@@ -45,7 +43,7 @@ func (r *reader) next() ([]byte, error) {
 		r.raw = true
 		return r.piece(b)
 	}
-	// Allocate memory for what has arrived, not for the announced length.
+	// Grow the buffer as data arrives instead of trusting the size prefix.
 	for size := int(size); len(b) < 4+size; {
 		have := len(b)
 		b = append(b, make([]byte, min(4+size-have, 1<<20))...)
@@ -66,16 +64,16 @@ func (r *reader) piece(b []byte) ([]byte, error) {
 	return b[:n], err
 }
 
-// requestOf parses the header of a request.
-func requestOf(b []byte) (request, bool) {
+// parseRequestHeader parses the header of a request.
+func parseRequestHeader(b []byte) (request, bool) {
 	if len(b) < 12 {
 		return request{}, false
 	}
 	return request{key: int16(binary.BigEndian.Uint16(b[4:])), correlation: int32(binary.BigEndian.Uint32(b[8:]))}, true
 }
 
-// correlationOf parses the header of a response.
-func correlationOf(b []byte) (int32, bool) {
+// parseCorrelationID parses the header of a response.
+func parseCorrelationID(b []byte) (int32, bool) {
 	if len(b) < 8 {
 		return 0, false
 	}

@@ -7,32 +7,33 @@ import (
 	"sync/atomic"
 )
 
-// link is a client's connection and the corresponding one to the broker.
+// link pairs a client connection with the corresponding broker connection.
 type link struct {
-	f              *front
+	f              *frontend
 	client, server net.Conn
-	lossy          [2]atomic.Bool // one direction has lost bytes, see lost
+	lossy          [2]atomic.Bool // whether each direction has dropped bytes; see lost
 	once           sync.Once
 	ended          chan struct{}
 
 	mu   sync.Mutex
 	rng  *rand.Rand
-	open []request // requests without a response so far
+	open []request // in-flight requests
 }
 
-// request identifies the response to a request.
+// request holds the header fields needed to match a response to its request.
 type request struct {
 	correlation int32
 	key         int16
 }
 
-// hasLost reports whether the link has lost bytes in any direction.
+// hasLost reports whether the link has dropped bytes in either direction.
 func (k *link) hasLost() bool { return k.lost(Requests).Load() || k.lost(Responses).Load() }
 
-// lost reports whether a direction has lost bytes. Nothing more may be delivered then.
+// lost returns the flag that is set once a direction has dropped bytes. No further data may be delivered in that
+// direction.
 func (k *link) lost(d Direction) *atomic.Bool { return &k.lossy[d-1] }
 
-// run forwards data until both directions have ended.
+// run forwards data until both directions are closed.
 func (k *link) run() {
 	var wg sync.WaitGroup
 	for _, p := range []*pump{
@@ -51,7 +52,7 @@ func (k *link) run() {
 func (k *link) end() {
 	k.once.Do(func() {
 		close(k.ended)
-		_ = k.client.Close() // the other end gets the error
+		_ = k.client.Close() // the peer observes any failure
 		_ = k.server.Close()
 	})
 }
@@ -102,12 +103,12 @@ func (k *link) matchResponse(correlation int32) int16 {
 	return -1
 }
 
-// luck returns the random numbers that decide what happens to a frame.
-func (k *link) luck() luck {
+// dice draws the random numbers that determine which faults affect a frame.
+func (k *link) dice() dice {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return luck{k.rng.Float64(), k.rng.Float64(), k.rng.Float64(), k.rng.Float64()}
+	return dice{k.rng.Float64(), k.rng.Float64(), k.rng.Float64(), k.rng.Float64()}
 }
 
-// luck holds numbers from 0 to 1.
-type luck struct{ jitter, reorder, reset, part float64 }
+// dice holds random numbers between 0 and 1, one for each decision about a frame.
+type dice struct{ jitter, reorder, reset, part float64 }

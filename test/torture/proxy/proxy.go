@@ -7,83 +7,83 @@ import (
 	"sync"
 )
 
-// Proxy is a set of fronts, each for one listener of a broker.
+// Proxy is a set of frontends, each of which forwards to one broker listener.
 type Proxy struct {
 	log *slog.Logger
 	wg  sync.WaitGroup
 
-	mu     sync.Mutex
-	fronts map[string]*front
-	closed bool
+	mu        sync.Mutex
+	frontends map[string]*frontend
+	closed    bool
 }
 
-// New returns a proxy without fronts.
-func New(log *slog.Logger) *Proxy { return &Proxy{log: log, fronts: map[string]*front{}} }
+// New returns a proxy with no frontends.
+func New(log *slog.Logger) *Proxy { return &Proxy{log: log, frontends: map[string]*frontend{}} }
 
-// Front listens on an address, whose port may be 0, and forwards connections to target, which
-// may start later. It returns the actual address.
+// Front adds a frontend that listens on an address, whose port may be 0, and forwards connections to target. The target
+// need not be listening yet. Front returns the bound address.
 func (p *Proxy) Front(name string, listen, target string) (addr string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed {
 		return "", net.ErrClosed
 	}
-	if p.fronts[name] != nil {
-		return "", fmt.Errorf("there is a front %q already", name)
+	if p.frontends[name] != nil {
+		return "", fmt.Errorf("frontend %q already exists", name)
 	}
 	l, err := net.Listen("tcp", listen)
 	if err != nil {
 		return "", err
 	}
-	f := newFront(name, target, l, p.log)
-	p.fronts[name] = f
+	f := newFrontend(name, target, l, p.log)
+	p.frontends[name] = f
 	p.wg.Go(f.runAccept)
 	return l.Addr().String(), nil
 }
 
-// Set replaces the fault of a front. It also applies to frames that are waiting.
+// Set replaces the fault of a frontend. The new fault also applies to queued frames.
 func (p *Proxy) Set(name string, f Fault) {
-	if front := p.front(name); front != nil {
-		front.set(f)
-		p.log.Info("a front has a fault", "front", name, "fault", fmt.Sprintf("%+v", f))
+	if frontend := p.frontend(name); frontend != nil {
+		frontend.set(f)
+		p.log.Info("Injected fault", "frontend", name, "fault", fmt.Sprintf("%+v", f))
 	}
 }
 
-// Heal ends a front's fault and cuts connections that have lost bytes.
+// Heal clears a frontend's fault and resets the connections that have dropped bytes.
 func (p *Proxy) Heal(name string) {
-	if front := p.front(name); front != nil {
-		front.set(Fault{})
-		p.log.Info("a front has healed", "front", name, "counts", front.counts.counts().String())
+	if frontend := p.frontend(name); frontend != nil {
+		frontend.set(Fault{})
+		p.log.Info("Cleared fault", "frontend", name, "counts", frontend.counts.counts().String())
 	}
 }
 
-// Cut resets all open connections of a front and returns their number.
+// Cut resets all open connections of a frontend and returns their number.
 func (p *Proxy) Cut(name string) int {
-	if front := p.front(name); front != nil {
-		return front.cutAll(func(*link) bool { return true })
+	if frontend := p.frontend(name); frontend != nil {
+		return frontend.cutAll(func(*link) bool { return true })
 	}
 	return 0
 }
 
-// Counts returns the traffic of a front and the effects of its faults so far.
+// Counts returns the cumulative statistics of a frontend.
 func (p *Proxy) Counts(name string) Counts {
-	if front := p.front(name); front != nil {
-		return front.counts.counts()
+	if frontend := p.frontend(name); frontend != nil {
+		return frontend.counts.counts()
 	}
 	return Counts{}
 }
 
-func (p *Proxy) front(name string) *front {
+func (p *Proxy) frontend(name string) *frontend {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.fronts[name]
+	return p.frontends[name]
 }
 
-// Close closes all fronts and their connections.
+// Close closes all frontends and their connections.
 func (p *Proxy) Close() {
 	p.mu.Lock()
 	p.closed = true
-	for _, f := range p.fronts {
+	for _, f := range p.frontends {
 		f.close()
 	}
 	p.mu.Unlock()

@@ -17,8 +17,7 @@ const (
 	fetchKey   = 1
 )
 
-// echo is a broker that responds to every request with the correlation id and the request's
-// body.
+// echo starts a fake broker that responds to every request with its correlation ID and body.
 func echo(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -39,8 +38,8 @@ func echo(t *testing.T) string {
 					if err != nil {
 						return
 					}
-					answer := binary.BigEndian.AppendUint32(nil, uint32(len(b)-8))
-					if _, err := c.Write(append(answer, b[8:]...)); err != nil {
+					isResponse := binary.BigEndian.AppendUint32(nil, uint32(len(b)-8))
+					if _, err := c.Write(append(isResponse, b[8:]...)); err != nil {
 						return
 					}
 				}
@@ -99,7 +98,7 @@ func expectResponse(t *testing.T, c net.Conn, correlation int32, body string) {
 	}
 }
 
-// until waits until the function returns true. The test's deadline limits it.
+// until polls until the function returns true. It is bounded only by the test timeout.
 func until(is func() bool) {
 	for range time.Tick(time.Millisecond) {
 		if is() {
@@ -108,7 +107,7 @@ func until(is func() bool) {
 	}
 }
 
-func TestNothingChangesWithoutAFault(t *testing.T) {
+func TestForwardsWithoutFault(t *testing.T) {
 	p, c, _ := dialEcho(t)
 	big := string(bytes.Repeat([]byte("0123456789"), 300_000))
 	for i, body := range []string{"", "a", big} {
@@ -121,9 +120,9 @@ func TestNothingChangesWithoutAFault(t *testing.T) {
 	}
 }
 
-func TestLatencyDelaysEveryFrameAndNotTheirNumber(t *testing.T) {
+func TestLatencyDoesNotAccumulate(t *testing.T) {
 	p, c, _ := dialEcho(t)
-	const latency, frames = 50 * time.Millisecond, 400 // one after the other, they would take 20 s
+	const latency, frames = 50 * time.Millisecond, 400 // 20 s in total if the delays accumulated
 	p.Set("a", Fault{Latency: latency, Jitter: 5 * time.Millisecond})
 	begin := time.Now()
 	for i := range int32(frames) {
@@ -140,7 +139,7 @@ func TestLatencyDelaysEveryFrameAndNotTheirNumber(t *testing.T) {
 	}
 }
 
-func TestSlicesArriveWhole(t *testing.T) {
+func TestSplitFramesArriveIntact(t *testing.T) {
 	p, c, _ := dialEcho(t)
 	p.Set("a", Fault{SliceBytes: 1, SlicePause: 10 * time.Microsecond})
 	body := string(bytes.Repeat([]byte("abc"), 1000))
@@ -151,11 +150,11 @@ func TestSlicesArriveWhole(t *testing.T) {
 	}
 }
 
-// TestHoldOneAPI: a request of the held API waits until the fault ends; other requests do not.
+// TestHoldOneAPI verifies that only requests of the held API are delayed until the fault is cleared.
 func TestHoldOneAPI(t *testing.T) {
-	for _, answer := range []bool{false, true} {
+	for _, isResponse := range []bool{false, true} {
 		p, c, dial := dialEcho(t)
-		p.Set("a", Fault{Holds: []Hold{{Key: fetchKey, For: time.Hour, Answer: answer}}})
+		p.Set("a", Fault{Holds: []Hold{{Key: fetchKey, For: time.Hour, Answer: isResponse}}})
 		send(t, c, produceKey, 1, "first")
 		expectResponse(t, c, 1, "first")
 		send(t, c, fetchKey, 2, "held")
@@ -202,7 +201,7 @@ func TestResetWithinAFrame(t *testing.T) {
 	}
 }
 
-// TestHalfOpen: dropped data never arrives, and neither does anything after it.
+// TestHalfOpen verifies that neither dropped data nor any later data is delivered.
 func TestHalfOpen(t *testing.T) {
 	for _, d := range []Direction{Requests, Responses, Both} {
 		p, c, dial := dialEcho(t)
@@ -234,7 +233,7 @@ func TestSlowClose(t *testing.T) {
 	}
 }
 
-// TestReorder: a frame waits until one of another connection has overtaken it.
+// TestReorder verifies that a frame is held until a frame on another connection has overtaken it.
 func TestReorder(t *testing.T) {
 	p, c, dial := dialEcho(t)
 	other := dial()
@@ -252,8 +251,8 @@ func TestReorder(t *testing.T) {
 	}
 }
 
-// TestOtherStreamsPass: data that is not Kafka's protocol is forwarded as it arrives.
-func TestOtherStreamsPass(t *testing.T) {
+// TestNonKafkaStreamIsForwarded verifies that non-Kafka data is forwarded as it arrives.
+func TestNonKafkaStreamIsForwarded(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -285,7 +284,7 @@ func TestOtherStreamsPass(t *testing.T) {
 	}
 }
 
-func TestTargetThatIsNotThere(t *testing.T) {
+func TestUnreachableTarget(t *testing.T) {
 	p := New(slog.New(slog.DiscardHandler))
 	defer p.Close()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -10,7 +10,7 @@ type pump struct {
 	k         *link
 	from, to  net.Conn
 	direction Direction
-	frames    chan frame // closed at the end of from
+	frames    chan frame // closed when from reaches EOF
 }
 
 // runRead reads frames from the sender.
@@ -28,10 +28,10 @@ func (p *pump) runRead() {
 	}
 }
 
-// enqueue queues a frame. It returns false if the link has ended.
+// enqueue queues a frame. It returns false if the link is closed.
 func (p *pump) enqueue(b []byte, raw bool) bool {
 	k := p.k
-	f := frame{bytes: b, at: time.Now(), number: k.f.arrived.Add(1), key: -1, luck: k.luck()}
+	f := frame{bytes: b, at: time.Now(), number: k.f.arrived.Add(1), key: -1, dice: k.dice()}
 	k.f.counts.frames.Add(1)
 	k.f.counts.bytes.Add(int64(len(b)))
 	if !raw {
@@ -47,11 +47,11 @@ func (p *pump) enqueue(b []byte, raw bool) bool {
 
 func (p *pump) keyOf(b []byte) int16 {
 	if p.direction == Requests {
-		if r, ok := requestOf(b); ok {
+		if r, ok := parseRequestHeader(b); ok {
 			p.k.addRequest(r)
 			return r.key
 		}
-	} else if correlation, ok := correlationOf(b); ok {
+	} else if correlation, ok := parseCorrelationID(b); ok {
 		return p.k.matchResponse(correlation)
 	}
 	return -1
@@ -62,7 +62,7 @@ func (p *pump) runWrite() {
 	for f := range p.frames {
 		if !p.deliver(f) {
 			p.k.end()
-			for range p.frames { // the reader may be about to add a frame
+			for range p.frames { // drain the queue so that the reader does not block
 			}
 			return
 		}
@@ -70,7 +70,7 @@ func (p *pump) runWrite() {
 	p.finish()
 }
 
-// deliver delivers a frame. It returns false if the link cannot be used any more.
+// deliver writes a frame to the receiver. It returns false if the link is no longer usable.
 func (p *pump) deliver(f frame) bool {
 	fault, ok := p.await(&f)
 	if !ok {
@@ -82,8 +82,8 @@ func (p *pump) deliver(f frame) bool {
 		counts.swallowed.Add(int64(len(f.bytes)))
 		return true
 	}
-	if f.luck.reset < fault.Reset {
-		_, _ = p.to.Write(f.bytes[:int(f.luck.part*float64(len(f.bytes)))])
+	if f.dice.reset < fault.Reset {
+		_, _ = p.to.Write(f.bytes[:int(f.dice.part*float64(len(f.bytes)))])
 		p.k.reset()
 		return false
 	}
@@ -101,9 +101,9 @@ func (p *pump) await(f *frame) (*activeFault, bool) {
 	for {
 		fault := p.k.f.fault.Load()
 		hold := fault.hold(f.key, p.direction == Responses)
-		due := f.at.Add(fault.Latency + time.Duration(f.luck.jitter*float64(fault.Jitter)) + hold)
+		due := f.at.Add(fault.Latency + time.Duration(f.dice.jitter*float64(fault.Jitter)) + hold)
 		var moved <-chan struct{}
-		if f.luck.reorder < fault.Reorder {
+		if f.dice.reorder < fault.Reorder {
 			var passed bool
 			if passed, moved = p.k.f.overtaken(f.number, p.direction); !passed {
 				due = later(due, f.at.Add(reorderLimit))
@@ -162,7 +162,7 @@ func (p *pump) write(b []byte, fault *activeFault) bool {
 	return err == nil
 }
 
-// pause waits between two pieces, but not longer than the fault lasts.
+// pause sleeps between two pieces, returning early if the fault is cleared.
 func (p *pump) pause(fault *activeFault) bool {
 	if fault.SlicePause <= 0 {
 		return true
@@ -178,8 +178,7 @@ func (p *pump) pause(fault *activeFault) bool {
 	return true
 }
 
-// finish forwards the end of the stream. If bytes were lost, it does nothing, and the other
-// side gets no data until the fault ends.
+// finish forwards EOF. If bytes were dropped it does nothing, and the peer receives nothing until the fault is cleared.
 func (p *pump) finish() {
 	fault := p.k.f.fault.Load()
 	if wait := fault.SlowClose; wait > 0 {

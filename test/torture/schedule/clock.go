@@ -10,15 +10,15 @@ import (
 	"github.com/brolga-io/brolga/test/torture/cluster"
 )
 
-// clockFaults is F17: the wall clock of one or all nodes is wrong. This needs executables
-// built with the tag faults.
+// clockFaults returns the faults that skew the wall clock of one node or all nodes. They require a binary built with
+// -tags faults.
 func clockFaults() []kind {
 	return []kind{
 		{"clock", "clock-jump", laneNodes, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
-			return w.wrongClock(ctx, rng, 1, []time.Duration{randomOffset(rng)})
+			return w.skewClocks(ctx, rng, 1, []time.Duration{randomOffset(rng)})
 		}},
 		{"clock", "clock-jump-all", laneNodes, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
-			return w.wrongClock(ctx, rng, len(w.Cluster.Nodes), []time.Duration{randomOffset(rng)})
+			return w.skewClocks(ctx, rng, len(w.Cluster.Nodes), []time.Duration{randomOffset(rng)})
 		}},
 		{"clock", "clock-strobe", laneNodes, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 			offset := randomOffset(rng)
@@ -26,7 +26,7 @@ func clockFaults() []kind {
 			for range 10 {
 				steps = append(steps, offset, 0)
 			}
-			return w.wrongClock(ctx, rng, 1+rng.IntN(len(w.Cluster.Nodes)), steps)
+			return w.skewClocks(ctx, rng, 1+rng.IntN(len(w.Cluster.Nodes)), steps)
 		}},
 		{"clock", "clock-drift", laneNodes, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 			step := time.Duration(rng.Int64N(int64(4*time.Second))) - 2*time.Second
@@ -34,7 +34,7 @@ func clockFaults() []kind {
 			for i := range 15 {
 				steps = append(steps, time.Duration(i+1)*step)
 			}
-			return w.wrongClock(ctx, rng, 1+rng.IntN(len(w.Cluster.Nodes)), steps)
+			return w.skewClocks(ctx, rng, 1+rng.IntN(len(w.Cluster.Nodes)), steps)
 		}},
 	}
 }
@@ -52,9 +52,9 @@ func randomOffset(rng *rand.Rand) time.Duration {
 	return d
 }
 
-// wrongClock sets a series of offsets on k nodes and then corrects their clocks. Each process
-// confirms the offset.
-func (w *World) wrongClock(ctx context.Context, rng *rand.Rand, k int, steps []time.Duration) (string, bool, error) {
+// skewClocks applies a series of clock offsets to k nodes and then restores their clocks. Each process confirms the
+// offset.
+func (w *World) skewClocks(ctx context.Context, rng *rand.Rand, k int, steps []time.Duration) (string, bool, error) {
 	nodes, err := w.reserveSome(rng, k)
 	if err != nil {
 		return "", false, err
@@ -70,7 +70,7 @@ func (w *World) wrongClock(ctx context.Context, rng *rand.Rand, k int, steps []t
 	for _, n := range nodes {
 		err = errors.Join(err, w.setClock(n, 0))
 	}
-	return fmt.Sprintf("the clocks of %s were wrong by up to %v, %d steps",
+	return fmt.Sprintf("skewed the clocks of %s by up to %v in %d steps",
 		names(nodes), max(steps[0].Abs(), steps[len(steps)-1].Abs()), len(steps)), err == nil, err
 }
 

@@ -11,8 +11,8 @@ import (
 	"github.com/brolga-io/brolga/test/torture/damage"
 )
 
-// damageFaults is F13 to F16: files of one node are truncated, deleted, modified or reset to
-// an earlier state, while all other replicas are in sync.
+// damageFaults returns the faults that truncate, delete, modify or roll back the files of one node while all other
+// replicas are in sync.
 func damageFaults() []kind {
 	var all []kind
 	for _, family := range []damage.Family{damage.Tail, damage.Auxiliary, damage.Flip, damage.Loss, damage.Identity, damage.Quorum} {
@@ -34,16 +34,15 @@ func damageFaults() []kind {
 }
 
 const (
-	// refusalLimit is how long a node may take to report that it cannot start.
-	refusalLimit = 30 * time.Second
-	rejoinLimit  = 60 * time.Second
+	// startupFailureTimeout is the time allowed for a damaged node to fail at startup.
+	startupFailureTimeout = 30 * time.Second
+	rejoinLimit           = 60 * time.Second
 )
 
-// damageNode damages a node's directory and waits until the node has recovered or refuses to
-// start.
+// damageNode damages a node's data directory and waits until the node has either recovered or failed to start.
 func (w *World) damageNode(ctx context.Context, rng *rand.Rand, n *cluster.Node, k damage.Kind) (string, bool, error) {
 	if k == "rollback" {
-		if err := w.saveEarlier(ctx, rng, n); err != nil {
+		if err := w.saveStaleCopy(ctx, rng, n); err != nil {
 			return "", false, err
 		}
 	}
@@ -60,14 +59,14 @@ func (w *World) damageNode(ctx context.Context, rng *rand.Rand, n *cluster.Node,
 	what, err := damage.Apply(n.Data, k, rng)
 	if err != nil {
 		if errors.Is(err, damage.ErrNothing) {
-			err = fmt.Errorf("%w: %w", errMissed, err)
+			err = fmt.Errorf("%w: %w", errSkipped, err)
 		}
 		return what, false, errors.Join(err, n.StartDamaged())
 	}
 	sleep(ctx, randomDuration(rng, 0, 5*time.Second))
 	what = fmt.Sprintf("node %d, %s: %s", n.ID, k, what)
 	if k.Promise() == damage.Refuses {
-		return w.awaitRefusal(ctx, n, what)
+		return w.awaitStartupFailure(ctx, n, what)
 	}
 	if err := n.StartDamaged(); err != nil {
 		return what, false, err
@@ -79,35 +78,33 @@ func (w *World) damageNode(ctx context.Context, rng *rand.Rand, n *cluster.Node,
 	return what, true, nil
 }
 
-// saveEarlier copies the stopped node's directory and then lets it run for a while, so that
-// the copy is outdated.
-func (w *World) saveEarlier(ctx context.Context, rng *rand.Rand, n *cluster.Node) error {
+// saveStaleCopy copies the stopped node's directory and then runs the node for a while, so that the copy becomes stale.
+func (w *World) saveStaleCopy(ctx context.Context, rng *rand.Rand, n *cluster.Node) error {
 	n.Kill()
 	err := errors.Join(damage.Save(n.Data), n.Start())
 	sleep(ctx, randomDuration(rng, 2*time.Second, 6*time.Second))
 	return errors.Join(err, w.awaitInSync(ctx))
 }
 
-// awaitRefusal waits until the node refuses to start, and then restores its files.
-func (w *World) awaitRefusal(ctx context.Context, n *cluster.Node, what string) (string, bool, error) {
+// awaitStartupFailure waits for the node to fail at startup and then restores its files.
+func (w *World) awaitStartupFailure(ctx context.Context, n *cluster.Node, what string) (string, bool, error) {
 	if err := n.StartUnwatched(); err != nil {
 		return what, false, err
 	}
-	for begin := time.Now(); n.Running() && time.Since(begin) < refusalLimit; {
+	for begin := time.Now(); n.Running() && time.Since(begin) < startupFailureTimeout; {
 		time.Sleep(100 * time.Millisecond)
 	}
-	// The time for faults may be over by now, which says nothing about the node.
-	asked, cancel := context.WithTimeout(context.WithoutCancel(ctx), refusalLimit)
+	// The fault injection phase may already be over, which must not cut this wait short.
+	waitCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), startupFailureTimeout)
 	defer cancel()
-	if n.Running() && w.Cluster.CheckInSync(asked, w.Topic) == nil {
-		// The current quorum files are newer than the copy, and a voter must not go back to older
-		// ones.
+	if n.Running() && w.Cluster.CheckInSync(waitCtx, w.Topic) == nil {
+		// The current quorum files are newer than the saved copy, and a voter must never roll them back.
 		n.Watch()
-		return what + "; it came back by itself", true, nil
+		return what + "; it recovered automatically", true, nil
 	}
 	how := "it refused to start"
 	if n.Running() {
-		how = "the others keep it out"
+		how = "the other nodes rejected it"
 	}
 	n.Kill()
 	what += "; " + how

@@ -10,10 +10,9 @@ import (
 	"github.com/brolga-io/brolga/test/torture/cluster"
 )
 
-// diskFaults is F10 and F11: full disks and disks with errors. A broker survives a full disk. As
-// in Kafka, it ends when its only directory fails, and has to be restarted.
-// The disk fails while the process is
-// suspended; package disk explains why.
+// diskFaults returns the faults that fill a disk or make it fail. A broker survives a full disk. As in Kafka, it exits
+// when its only log directory fails and must be restarted. The process is suspended while the disk is failed; see
+// package disk for the reason.
 func diskFaults() []kind {
 	return []kind{
 		{"full", "full-at-once", laneNodes, diskFault(func(ctx context.Context, w *World, rng *rand.Rand, n *cluster.Node) (string, bool, error) {
@@ -34,7 +33,7 @@ func diskFaults() []kind {
 			return w.restartWithSpace(n, err)
 		})},
 		{"eio", "disk-fails", laneNodes, diskFault(func(ctx context.Context, w *World, rng *rand.Rand, n *cluster.Node) (string, bool, error) {
-			err := n.WhileSuspended(w.Disks[n.ID].PowerOff) // the process continues and gets EIO for everything
+			err := n.WhileSuspended(w.Disks[n.ID].PowerOff) // once resumed, the process gets EIO on every access
 			sleep(ctx, randomDuration(rng, time.Second, 6*time.Second))
 			return w.restartWithDisk(n, "every access failed with EIO", err)
 		})},
@@ -46,8 +45,8 @@ func diskFaults() []kind {
 	}
 }
 
-// diskFault prepares a disk fault of one node. It may cost the node its page cache, so all
-// other replicas must be in sync.
+// diskFault builds a disk fault for one node. The node may lose its page cache, so the fault first waits until all
+// replicas are in sync.
 func diskFault(
 	fault func(ctx context.Context, w *World, rng *rand.Rand, n *cluster.Node) (string, bool, error),
 ) func(context.Context, *World, *rand.Rand) (string, bool, error) {
@@ -65,33 +64,32 @@ func diskFault(
 	}
 }
 
-// endLimit is how long a broker may take to end after its only directory has failed.
-const endLimit = 5 * time.Second
+// exitTimeout is the time allowed for a broker to exit after its only log directory fails.
+const exitTimeout = 5 * time.Second
 
-// restartWithSpace frees the disk space and restarts the node. The fault only counts if the
-// disk was really full, apart from what the node has released of its ballast.
+// restartWithSpace frees the disk space and restarts the node. The fault counts as effective only if the disk was full,
+// apart from any ballast that the node released.
 func (w *World) restartWithSpace(n *cluster.Node, err error) (string, bool, error) {
 	d := w.Disks[n.ID]
 	free, freeErr := d.FreeBytes()
-	ended := n.AwaitExit(endLimit)
+	exited := n.AwaitExit(exitTimeout)
 	n.Kill()
 	err = errors.Join(err, freeErr, d.Free(), n.Start())
-	return fmt.Sprintf("the disk of node %d had %d bytes free%s", n.ID, free, orEnded(ended)), free < 1<<20, err
+	return fmt.Sprintf("the disk of node %d had %d bytes free%s", n.ID, free, exitSuffix(exited)), free < 1<<20, err
 }
 
-// restartWithDisk kills what is left of the node's process, mounts its disk again and restarts
-// it.
+// restartWithDisk kills the node's process if it is still running, remounts its disk and restarts it.
 func (w *World) restartWithDisk(n *cluster.Node, what string, err error) (string, bool, error) {
-	ended := n.AwaitExit(endLimit)
+	exited := n.AwaitExit(exitTimeout)
 	n.Kill()
 	d := w.Disks[n.ID]
 	err = errors.Join(err, d.Remount(), n.Start())
-	return fmt.Sprintf("the disk of node %d: %s%s", n.ID, what, orEnded(ended)), err == nil, err
+	return fmt.Sprintf("disk of node %d: %s%s", n.ID, what, exitSuffix(exited)), err == nil, err
 }
 
-func orEnded(ended bool) string {
-	if ended {
-		return ", and it ended"
+func exitSuffix(exited bool) string {
+	if exited {
+		return "; the node exited"
 	}
-	return ", and it went on"
+	return "; the node kept running"
 }

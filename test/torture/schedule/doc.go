@@ -1,14 +1,15 @@
-// Package schedule decides, based on a seed, which faults happen to a cluster and when. It
-// causes and ends them, and records whether they had an effect.
+// Package schedule derives a fault schedule from a seed. It injects and clears each fault and records whether the fault
+// took effect. It does not validate the history; that is the job of the checkers.
 //
-// Invariants: every fault ends before the run does, whatever goes wrong. Simultaneous faults
-// never exceed what the cluster promises to survive (docs/guarantees.md). Faults that
-// cost a node its unsynced data, or all data, only start when all replicas are in sync. A
-// fault only counts if something outside this package confirms it, such as dropped packets, a
-// suspended process or a response.
+// # Invariants
 //
-// Concurrency: faults are divided into lanes that run in parallel. Each has its own goroutine
-// and random source. A node is only affected by one fault at a time.
+// Every fault is cleared before the run ends, even after an error. Concurrent faults never exceed the failures that the
+// cluster is guaranteed to tolerate (docs/guarantees.md). Faults that destroy a node's unsynced data, or all of its
+// data, start only when all replicas are in sync. A fault counts as effective only with external evidence, such as
+// dropped packets, a suspended process or a response.
 //
-// It deliberately does not check the results; the checkers do that with the history.
+// # Concurrency
+//
+// Faults are divided into lanes that run in parallel, each with its own goroutine and random source. A node is subject
+// to at most one fault at a time.
 package schedule

@@ -11,22 +11,22 @@ import (
 	"github.com/brolga-io/brolga/test/torture/faults"
 )
 
-// operationErrors causes errors in file operations. Most mean that the operating system has
-// run out of something, which must not end a broker. EIO means that the disk has failed. This
-// needs executables built with the tag faults.
+// operationErrors returns the faults that make file operations fail. Most of the errors indicate resource exhaustion,
+// which must not terminate a broker. EIO indicates a failed disk. These faults require a binary built with -tags
+// faults.
 func operationErrors() []kind {
 	return []kind{
 		{"errors", "out-of-something", laneNodes, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
-			n, err := w.reserveRole(ctx, rng, "leader") // a node that is busy
+			n, err := w.reserveRole(ctx, rng, "leader") // a leader is likely to perform I/O
 			if err != nil {
 				return "", false, err
 			}
 			defer w.release(n)
 			how := faults.Disk{Operations: "open,dir", How: []string{"EMFILE", "ENFILE", "ENOMEM"}[rng.IntN(3)], Part: "all"}
-			hit, err := w.causeDiskFault(ctx, []*cluster.Node{n}, how, randomDuration(rng, 3*time.Second, 15*time.Second))
-			did := fmt.Sprintf("files of node %d: %v, %d operations", n.ID, how, hit)
+			hit, err := w.injectDiskFault(ctx, []*cluster.Node{n}, how, randomDuration(rng, 3*time.Second, 15*time.Second))
+			did := fmt.Sprintf("file I/O on node %d: %v, %d operations affected", n.ID, how, hit)
 			if hit == 0 && err == nil {
-				return "", false, fmt.Errorf("%w: %s", errMissed, did) // it opened none
+				return "", false, fmt.Errorf("%w: %s", errSkipped, did) // the node opened no files
 			}
 			return did, hit > 0, err
 		}},
@@ -34,7 +34,7 @@ func operationErrors() []kind {
 			if err := w.awaitInSync(ctx); err != nil {
 				return "", false, err
 			}
-			n, err := w.reserveRole(ctx, rng, "leader") // a node that is busy
+			n, err := w.reserveRole(ctx, rng, "leader") // a leader is likely to perform I/O
 			if err != nil {
 				return "", false, err
 			}
@@ -46,12 +46,12 @@ func operationErrors() []kind {
 			err = w.control(n).SetDiskFault(how)
 			sleep(ctx, randomDuration(rng, time.Second, 6*time.Second))
 			hit, mendErr := w.control(n).ClearDiskFault()
-			ended := mendErr != nil && n.AwaitExit(endLimit)
+			exited := mendErr != nil && n.AwaitExit(exitTimeout)
 			n.Kill()
 			if err = errors.Join(err, n.Start()); mendErr == nil && hit == 0 && err == nil {
-				return "", false, fmt.Errorf("%w: node %d did nothing of that kind", errMissed, n.ID)
+				return "", false, fmt.Errorf("%w: node %d performed no matching operation", errSkipped, n.ID)
 			}
-			return fmt.Sprintf("files of node %d: %v%s", n.ID, how, orEnded(ended)), err == nil && (ended || hit > 0), err
+			return fmt.Sprintf("file I/O on node %d: %v%s", n.ID, how, exitSuffix(exited)), err == nil && (exited || hit > 0), err
 		}},
 	}
 }

@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// farLinks are links that are slow for most of a round. The nodes must cope with 75 to 600
-// kB/s.
-func farLinks() []kind {
+// longThrottles returns the faults that throttle a link for most of a round. The nodes must cope with 75 to 600 kB/s.
+func longThrottles() []kind {
 	return []kind{{"far", "link-stays-slow", laneLinks, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 		kbits := 600 << rng.IntN(4)
 		brokers := w.Cluster.Brokers()
@@ -19,9 +18,9 @@ func farLinks() []kind {
 		}
 		sleep(ctx, randomDuration(rng, 20*time.Second, time.Minute))
 		waited, err := w.Cluster.Unthrottle(id)
-		did := fmt.Sprintf("node %d sent with %d kbit/s, %d packets waited", id, kbits, waited)
+		did := fmt.Sprintf("throttled node %d to %d kbit/s, %d packets delayed", id, kbits, waited)
 		if waited == 0 && err == nil {
-			return "", false, fmt.Errorf("%w: %s", errMissed, did) // the node sent less than the limit
+			return "", false, fmt.Errorf("%w: %s", errSkipped, did) // the node sent less than the limit
 		}
 		return did, waited > 0, err
 	}}}

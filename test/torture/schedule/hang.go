@@ -12,8 +12,8 @@ import (
 	"github.com/brolga-io/brolga/test/torture/faults"
 )
 
-// diskHangs is F12: disks that hang or are slow. The broker must continue, and hanging
-// operations succeed in the end. This needs executables built with the tag faults.
+// diskHangs returns the faults that make a disk hang or slow down. The broker must keep running, and the blocked
+// operations eventually succeed. These faults require a binary built with -tags faults.
 func diskHangs() []kind {
 	var all []kind
 	for _, role := range []string{"controller", "leader", "follower", "coordinator"} {
@@ -38,18 +38,18 @@ func diskHangs() []kind {
 			Operations: []string{"sync", "write,sync"}[rng.IntN(2)], How: randomDuration(rng, 10*time.Millisecond, 1500*time.Millisecond).String(),
 			Part: part(rng),
 		}
-		hit, err := w.causeDiskFault(ctx, nodes, how, randomDuration(rng, 3*time.Second, 15*time.Second))
-		return fmt.Sprintf("files of %s: %v, %d operations", names(nodes), how, hit), hit > 0, err
+		hit, err := w.injectDiskFault(ctx, nodes, how, randomDuration(rng, 3*time.Second, 15*time.Second))
+		return fmt.Sprintf("file I/O on %s: %v, %d operations affected", names(nodes), how, hit), hit > 0, err
 	}})
 }
 
 func part(rng *rand.Rand) string { return []string{"all", "all", "data", "metadata"}[rng.IntN(4)] }
 
-// changeLimit is how long a metadata change may take while one disk hangs. The promise is five
-// seconds, but several rounds share a machine.
-const changeLimit = 15 * time.Second
+// metadataChangeTimeout is the time allowed for a metadata change while one disk hangs. The guarantee is five seconds; the limit
+// is higher because several rounds share a machine.
+const metadataChangeTimeout = 15 * time.Second
 
-// hang blocks a disk for longer than any timeout and changes the metadata in the meantime.
+// hang blocks a disk for longer than any timeout and makes a metadata change while it is blocked.
 func (w *World) hang(ctx context.Context, rng *rand.Rand, n *cluster.Node, how faults.Disk) (string, bool, error) {
 	if err := w.control(n).SetDiskFault(how); err != nil {
 		return "", false, err
@@ -57,19 +57,19 @@ func (w *World) hang(ctx context.Context, rng *rand.Rand, n *cluster.Node, how f
 	until := time.Now().Add(randomDuration(rng, 2*time.Second, 25*time.Second))
 	sleep(ctx, randomDuration(rng, 0, time.Second))
 	began := time.Now()
-	limited, cancel := context.WithDeadline(ctx, began.Add(2*changeLimit))
+	limited, cancel := context.WithDeadline(ctx, began.Add(2*metadataChangeTimeout))
 	err := retry(limited, w.changeMetadata)
 	cancel()
 	took := time.Since(began)
-	if took > changeLimit && ctx.Err() == nil {
-		w.ReportViolation("I24 liveness: the next change of the metadata took %.1fs while the disk of node %d hung (%v): %v",
+	if took > metadataChangeTimeout && ctx.Err() == nil {
+		w.ReportViolation("I24 liveness: a metadata change took %.1fs while the disk of node %d hung (%v): %v",
 			took.Seconds(), n.ID, how, err)
 	}
 	sleep(ctx, time.Until(until))
 	hit, err := w.control(n).ClearDiskFault()
-	did := fmt.Sprintf("files of node %d: %v, %d operations; the next change of the metadata took %.1fs", n.ID, how, hit, took.Seconds())
+	did := fmt.Sprintf("file I/O on node %d: %v, %d operations affected; a metadata change took %.1fs", n.ID, how, hit, took.Seconds())
 	if hit == 0 && err == nil {
-		return "", false, fmt.Errorf("%w: %s", errMissed, did) // there were no such operations
+		return "", false, fmt.Errorf("%w: %s", errSkipped, did) // no operation matched the fault
 	}
 	return did, hit > 0, err
 }
@@ -84,9 +84,8 @@ func (w *World) changeMetadata(ctx context.Context) error {
 	return err
 }
 
-// causeDiskFault causes a disk fault on some nodes for a while and returns how many operations
-// were affected.
-func (w *World) causeDiskFault(ctx context.Context, nodes []*cluster.Node, how faults.Disk, d time.Duration) (hit int, err error) {
+// injectDiskFault injects a disk fault into the nodes for d and returns the number of affected operations.
+func (w *World) injectDiskFault(ctx context.Context, nodes []*cluster.Node, how faults.Disk, d time.Duration) (hit int, err error) {
 	for _, n := range nodes {
 		if err := w.control(n).SetDiskFault(how); err != nil {
 			return 0, err

@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/test/torture/cluster"
 )
 
-// kills is F1: processes are killed.
+// kills returns the faults that kill processes.
 func kills() []kind {
 	var all []kind
 	for _, role := range []string{"leader", "follower", "controller", "coordinator"} {
@@ -32,19 +32,19 @@ func kills() []kind {
 
 // killAndStart kills nodes at the same time and restarts them one by one.
 func killAndStart(ctx context.Context, rng *rand.Rand, nodes []*cluster.Node) (string, bool, error) {
-	killed := killAtOnce(nodes)
-	away := randomDuration(rng, 100*time.Millisecond, 7*time.Second)
-	sleep(ctx, away)
+	killed := killConcurrently(nodes)
+	downtime := randomDuration(rng, 100*time.Millisecond, 7*time.Second)
+	sleep(ctx, downtime)
 	for _, n := range nodes {
 		if err := n.Start(); err != nil {
 			return "", false, err
 		}
 		sleep(ctx, randomDuration(rng, 0, 500*time.Millisecond))
 	}
-	return fmt.Sprintf("killed %s for %.1fs", names(nodes), away.Seconds()), killed == len(nodes), nil
+	return fmt.Sprintf("killed %s for %.1fs", names(nodes), downtime.Seconds()), killed == len(nodes), nil
 }
 
-func killAtOnce(nodes []*cluster.Node) (killed int) {
+func killConcurrently(nodes []*cluster.Node) (killed int) {
 	var all sync.WaitGroup
 	done := make([]bool, len(nodes))
 	for i, n := range nodes {
@@ -104,5 +104,5 @@ func killWhileStarting(ctx context.Context, w *World, rng *rand.Rand) (string, b
 		}
 		sleep(ctx, randomDuration(rng, 5*time.Millisecond, 700*time.Millisecond))
 	}
-	return fmt.Sprintf("killed node %d %d times while it started", n.ID, killed), killed == times, nil
+	return fmt.Sprintf("killed node %d %d times during startup", n.ID, killed), killed == times, nil
 }

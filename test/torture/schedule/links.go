@@ -9,13 +9,13 @@ import (
 	"github.com/brolga-io/brolga/test/torture/proxy"
 )
 
-// The listeners that can be behind a proxy, as named by package cluster.
+// listeners returns the names, as defined by package cluster, of the listeners that can be proxied.
 func listeners() []string { return []string{"CLIENT", "BROKER", "CONTROLLER"} }
 
-// Front returns the name of the proxy's front for a listener of a node.
+// Front returns the name of the proxy frontend for a node's listener.
 func Front(listener string, id int) string { return fmt.Sprint(listener, "-", id) }
 
-// linkFaults is F7: faults caused by a proxy that understands frames.
+// linkFaults returns the faults that the proxy injects into Kafka connections.
 func linkFaults() []kind {
 	ms := time.Millisecond
 	return []kind{
@@ -41,9 +41,8 @@ func linkFaults() []kind {
 	}
 }
 
-// randomHold selects an API whose requests or responses are delayed. Commits are never
-// delayed, because one that its client has given up could then still take effect later, which
-// is not a bug.
+// randomHold selects an API whose requests or responses are delayed. It never selects OffsetCommit, because a commit
+// that the client has abandoned could then legitimately take effect later.
 func randomHold(rng *rand.Rand) proxy.Hold {
 	const produce, fetch, listOffsets, metadata, commit, heartbeat, epochs, alterPartition, register, alive = 0, 1, 2, 3, 8, 12, 23, 56, 62, 63
 	keys := []int16{produce, fetch, listOffsets, metadata, commit, heartbeat, epochs, alterPartition, register, alive}
@@ -51,8 +50,8 @@ func randomHold(rng *rand.Rand) proxy.Hold {
 	return proxy.Hold{Key: key, For: randomDuration(rng, 500*time.Millisecond, 8*time.Second), Answer: key == commit || rng.IntN(2) == 0}
 }
 
-// linkFault causes a fault for some fronts for a while: those of one node, those of one type
-// of listener, or all.
+// linkFault builds a fault that temporarily affects the frontends of one node, the frontends of one listener type, or
+// all frontends.
 func linkFault(name string, choose func(rng *rand.Rand) proxy.Fault) kind {
 	return kind{"proxy", name, laneLinks, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 		fault := choose(rng)
@@ -75,22 +74,22 @@ func linkFault(name string, choose func(rng *rand.Rand) proxy.Fault) kind {
 		sleep(ctx, randomDuration(rng, 2*time.Second, 10*time.Second))
 		effective := w.countEffective(before)
 		for more := 0; effective == 0 && more < 20 && ctx.Err() == nil; more++ {
-			sleep(ctx, time.Second) // until a request of this API arrives
+			sleep(ctx, time.Second) // wait for a request of the held API
 			effective = w.countEffective(before)
 		}
 		for _, f := range fronts {
 			w.Proxy.Heal(f)
 		}
 		what := [...]string{fmt.Sprint("node ", node), listener, "all"}[scope]
-		if what = fmt.Sprintf("%s, seen at %d of %d fronts%s", what, effective, len(fronts), holdText(fault)); effective == 0 &&
+		if what = fmt.Sprintf("%s, effective on %d of %d frontends%s", what, effective, len(fronts), holdText(fault)); effective == 0 &&
 			len(fault.Holds) > 0 {
-			return "", false, fmt.Errorf("%w: %s", errMissed, what) // nobody used this API
+			return "", false, fmt.Errorf("%w: %s", errSkipped, what) // no client used the held API
 		}
 		return what, effective > 0, nil
 	}}
 }
 
-// countEffective returns the number of fronts whose fault has had an effect since then.
+// countEffective returns the number of frontends whose fault counters have increased relative to before.
 func (w *World) countEffective(before map[string]proxy.Counts) (effective int) {
 	for f, counts := range before {
 		if w.Proxy.Counts(f).HadEffect(counts) {

@@ -12,24 +12,24 @@ import (
 
 // kind is a kind of fault.
 type kind struct {
-	family string // its name in FAULTS=
+	family string // family name accepted by the -faults flag
 	name   string
 	lane   string
-	// run causes the fault, waits, ends it, and returns what it did and whether it had an effect.
-	// After the end of ctx it only ends the fault.
+	// run injects the fault, waits, clears it, and returns a description and whether the fault took effect. If ctx is
+	// canceled, it clears the fault early.
 	run func(ctx context.Context, w *World, rng *rand.Rand) (did string, effective bool, err error)
 }
 
-// Event is a fault that has happened.
+// Event records an injected fault.
 type Event struct {
 	Family, Name string
 	At, For      time.Duration
 	Did          string
 	Effective    bool
-	Missed       bool // found no suitable node, so it does not count
+	Missed       bool // skipped for lack of a suitable target; not counted
 }
 
-// Nemesis causes faults.
+// Nemesis injects faults.
 type Nemesis struct {
 	World
 	Seed     uint64
@@ -44,10 +44,10 @@ type Nemesis struct {
 func kinds() []kind {
 	return slices.Concat(kills(), pauses(), partitions(), slowLinks(), powerLosses(), diskFaults(), damageFaults(), clockFaults(),
 		rollingRestarts(), quorumFaults(), reassignments(), topicChanges(), linkFaults(), diskHangs(), operationErrors(),
-		scarceResources(), farLinks())
+		resourceLimits(), longThrottles())
 }
 
-// Families returns the names that FAULTS= accepts.
+// Families returns the fault family names that the -faults flag accepts.
 func Families() []string {
 	var all []string
 	for _, k := range kinds() {
@@ -58,7 +58,7 @@ func Families() []string {
 	return all
 }
 
-// Lanes. Faults in the same lane happen one after the other.
+// Lane names. Faults in the same lane run sequentially.
 const (
 	laneNodes = "nodes"
 	laneAdmin = "admin"
@@ -71,7 +71,7 @@ const (
 	longestCalm  = 5 * time.Second
 )
 
-// Run causes faults until ctx ends, and returns when all have been ended.
+// Run injects faults until ctx is canceled and returns once all of them have been cleared.
 func (n *Nemesis) Run(ctx context.Context) {
 	lanes := map[string][]kind{}
 	for _, k := range kinds() {
@@ -88,7 +88,7 @@ func (n *Nemesis) Run(ctx context.Context) {
 	running.Wait()
 }
 
-// runLane runs all kinds of a lane in random order, and then again in another order.
+// runLane repeatedly runs all fault kinds of a lane, reshuffling them for each pass.
 func (n *Nemesis) runLane(ctx context.Context, some []kind, rng *rand.Rand) {
 	for {
 		for _, i := range rng.Perm(len(some)) {
@@ -96,19 +96,19 @@ func (n *Nemesis) runLane(ctx context.Context, some []kind, rng *rand.Rand) {
 			if ctx.Err() != nil {
 				return
 			}
-			n.inflict(ctx, some[i], rand.New(rand.NewPCG(rng.Uint64(), rng.Uint64())))
+			n.inject(ctx, some[i], rand.New(rand.NewPCG(rng.Uint64(), rng.Uint64())))
 		}
 	}
 }
 
-func (n *Nemesis) inflict(ctx context.Context, k kind, rng *rand.Rand) {
+func (n *Nemesis) inject(ctx context.Context, k kind, rng *rand.Rand) {
 	at := time.Since(n.Begin)
 	did, effective, err := k.run(ctx, &n.World, rng)
 	if !effective && err == nil && ctx.Err() != nil {
-		err = fmt.Errorf("%w: the run ended first, %s", errMissed, did)
+		err = fmt.Errorf("%w: interrupted by the end of the run, %s", errSkipped, did)
 	}
 	e := Event{Family: k.family, Name: k.name, At: at, For: time.Since(n.Begin) - at, Did: did, Effective: effective}
-	if errors.Is(err, errMissed) {
+	if errors.Is(err, errSkipped) {
 		e.Missed, e.Did = true, err.Error()
 	} else if err != nil {
 		e.Did = fmt.Sprintf("%s: %v", did, err)
@@ -117,16 +117,16 @@ func (n *Nemesis) inflict(ctx context.Context, k kind, rng *rand.Rand) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.events = append(n.events, e)
-	mark := "bit"
+	mark := "effective"
 	if e.Missed {
-		mark = "missed"
+		mark = "skipped"
 	} else if !e.Effective {
-		mark = "DID NOT BITE"
+		mark = "NO EFFECT"
 	}
 	n.Say("%6.1fs  %-9s %-24s %5.1fs  %-12s %s", at.Seconds(), k.family, k.name, e.For.Seconds(), mark, e.Did)
 }
 
-// Events returns the faults so far.
+// Events returns the faults injected so far.
 func (n *Nemesis) Events() []Event {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -25,8 +25,8 @@ func runFaults(t *testing.T, seed uint64, faults ...kind) []Event {
 	return events
 }
 
-// randomLasting returns a fault with a random duration.
-func randomLasting(name string, effective bool, err error) kind {
+// fakeFault returns a fault with a random duration.
+func fakeFault(name string, effective bool, err error) kind {
 	return kind{"test", name, laneNodes, func(ctx context.Context, _ *World, rng *rand.Rand) (string, bool, error) {
 		d := randomDuration(rng, time.Second, 3*time.Second)
 		sleep(ctx, d)
@@ -34,8 +34,8 @@ func randomLasting(name string, effective bool, err error) kind {
 	}}
 }
 
-func TestSeedDecides(t *testing.T) {
-	faults := []kind{randomLasting("a", true, nil), randomLasting("b", true, nil), randomLasting("c", true, nil)}
+func TestScheduleIsDeterministic(t *testing.T) {
+	faults := []kind{fakeFault("a", true, nil), fakeFault("b", true, nil), fakeFault("c", true, nil)}
 	first := runFaults(t, 7, faults...)
 	if again := runFaults(t, 7, faults...); !slices.Equal(first, again) {
 		t.Errorf("%v\n%v", first, again)
@@ -52,17 +52,17 @@ func TestSeedDecides(t *testing.T) {
 	}
 }
 
-// TestWhatCounts: a fault that found no node does not count. One that failed had no effect.
-// One that was cut short by the end of the run is not reported as ineffective.
-func TestWhatCounts(t *testing.T) {
+// TestEventClassification verifies that a fault without a target is skipped, that a failed fault is ineffective, and that a
+// fault interrupted by the end of the run is not reported as ineffective.
+func TestEventClassification(t *testing.T) {
 	for name, c := range map[string]struct {
 		fault       kind
 		missed, bit bool
 	}{
-		"bit":          {randomLasting("x", true, nil), false, true},
-		"blunt":        {randomLasting("x", false, nil), false, false},
-		"failed":       {randomLasting("x", true, errors.New("no answer")), false, false},
-		"found nobody": {randomLasting("x", true, fmt.Errorf("%w: gone", errMissed)), true, true},
+		"bit":       {fakeFault("x", true, nil), false, true},
+		"blunt":     {fakeFault("x", false, nil), false, false},
+		"failed":    {fakeFault("x", true, errors.New("no answer")), false, false},
+		"no target": {fakeFault("x", true, fmt.Errorf("%w: gone", errSkipped)), true, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, e := range runFaults(t, 3, c.fault)[:3] {

@@ -9,10 +9,10 @@ import (
 	"github.com/brolga-io/brolga/test/torture/cluster"
 )
 
-// direction is one in which packets are dropped.
+// direction is a sender and receiver pair whose packets are dropped.
 type direction struct{ from, to int }
 
-// partitions is F3 to F5: dropped packets. This needs network namespaces.
+// partitions returns the faults that drop packets. They require network namespaces.
 func partitions() []kind {
 	all := []kind{
 		partition("isolate-node", func(w *World, _ context.Context, rng *rand.Rand) []direction {
@@ -75,7 +75,7 @@ func both(id int, others []int) []direction {
 	return append(oneWay([]int{id}, others), oneWay(others, []int{id})...)
 }
 
-// bridge splits the cluster into two groups that can only both reach one node.
+// bridge splits the cluster into two groups that are connected only through one node.
 func bridge(w *World, _ context.Context, rng *rand.Rand) []direction {
 	p := rng.Perm(len(w.Cluster.Nodes))
 	var sides [2][]int
@@ -85,7 +85,7 @@ func bridge(w *World, _ context.Context, rng *rand.Rand) []direction {
 	return append(oneWay(sides[0], sides[1]), oneWay(sides[1], sides[0])...)
 }
 
-// halves disconnects a minority of the nodes, and the clients' links to it.
+// halves isolates a minority of the nodes from the other nodes and from the clients.
 func halves(w *World, _ context.Context, rng *rand.Rand) []direction {
 	p := rng.Perm(len(w.Cluster.Nodes))
 	few := len(p) / 2
@@ -105,13 +105,13 @@ func partition(name string, choose func(w *World, ctx context.Context, rng *rand
 	return kind{"partition", name, laneNodes, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 		cuts := choose(w, ctx, rng)
 		if len(cuts) == 0 {
-			return "", false, errMissed
+			return "", false, errSkipped
 		}
 		return w.drop(ctx, cuts, 100, randomDuration(rng, 1500*time.Millisecond, 12*time.Second))
 	}}
 }
 
-// loss drops some of the packets between all nodes.
+// loss drops a fraction of the packets between all nodes.
 func loss(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 	var cuts []direction
 	for _, n := range w.Cluster.Nodes {
@@ -120,7 +120,7 @@ func loss(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 	return w.drop(ctx, cuts, 1+rng.IntN(25), randomDuration(rng, 3*time.Second, 12*time.Second))
 }
 
-// drop starts dropping packets and ends it after a while.
+// drop drops packets in the given directions for d.
 func (w *World) drop(ctx context.Context, cuts []direction, percent int, d time.Duration) (string, bool, error) {
 	w.net.Lock()
 	defer w.net.Unlock()
@@ -138,7 +138,7 @@ func (w *World) drop(ctx context.Context, cuts []direction, percent int, d time.
 	if len(cuts) > 6 {
 		what += "… "
 	}
-	return fmt.Sprintf("%slost %d packets (%d %%)", what, packets, percent), packets > 0, err
+	return fmt.Sprintf("%sdropped %d packets (%d%%)", what, packets, percent), packets > 0, err
 }
 
 func nodeName(id int) string {

@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/test/torture/cluster"
 )
 
-// pauses is F2: processes are suspended, for less or more than their session timeout.
+// pauses returns the faults that suspend processes, for either less or more than the session timeout.
 func pauses() []kind {
 	var all []kind
 	for _, role := range []string{"leader", "controller", "coordinator"} {
@@ -39,17 +39,17 @@ func pauseFor(ctx context.Context, rng *rand.Rand, nodes []*cluster.Node) (strin
 	for _, n := range nodes {
 		effective = n.Pause() && effective
 	}
-	stood := randomDuration(rng, 300*time.Millisecond, 10*time.Second)
-	sleep(ctx, stood)
+	paused := randomDuration(rng, 300*time.Millisecond, 10*time.Second)
+	sleep(ctx, paused)
 	for _, n := range nodes {
 		effective = n.Resume() && effective
 		sleep(ctx, randomDuration(rng, 0, 300*time.Millisecond))
 	}
-	return fmt.Sprintf("%s stood still for %.1fs", names(nodes), stood.Seconds()), effective, nil
+	return fmt.Sprintf("paused %s for %.1fs", names(nodes), paused.Seconds()), effective, nil
 }
 
-// pauseKillSwap tries to form a majority of nodes with outdated knowledge. One node is
-// suspended, another one killed; the first continues alone, and then the second comes back.
+// pauseKillSwap tries to form a majority from nodes with stale state. It suspends one node and kills another, then
+// resumes the first, and finally restarts the second.
 func pauseKillSwap(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 	nodes, err := w.reserveSome(rng, 2)
 	if err != nil {
@@ -66,5 +66,5 @@ func pauseKillSwap(ctx context.Context, w *World, rng *rand.Rand) (string, bool,
 	if err := b.Start(); err != nil {
 		return "", false, err
 	}
-	return fmt.Sprintf("node %d stood still, node %d was killed, the first went on, the second came back", a.ID, b.ID), effective, nil
+	return fmt.Sprintf("paused node %d, killed node %d, resumed the first, restarted the second", a.ID, b.ID), effective, nil
 }

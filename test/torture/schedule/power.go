@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/test/torture/cluster"
 )
 
-// powerLosses is F8: machines lose power, and with it their unsynced data.
+// powerLosses returns the faults that cut the power to nodes, discarding their unsynced data.
 func powerLosses() []kind {
 	return []kind{
 		{"power", "power-leader", laneNodes, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
@@ -35,8 +35,8 @@ func powerLosses() []kind {
 			defer w.release(n)
 			return w.powerOff(ctx, rng, []*cluster.Node{n})
 		}},
-		// If all lose power at once with log.durability=os, the last acknowledged records may be
-		// lost. Only their number is recorded.
+		// With log.durability=os, the most recently acknowledged records may be lost if all nodes lose power at once.
+		// Such losses are counted but allowed.
 		{"blackout", "blackout", laneNodes, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 			return w.blackout(ctx, rng, len(w.Cluster.Nodes))
 		}},
@@ -55,12 +55,12 @@ func (w *World) blackout(ctx context.Context, rng *rand.Rand, k int) (string, bo
 	return w.powerOff(ctx, rng, nodes)
 }
 
-// powerOff switches off nodes at the same time: none continues while another is already off.
-// Each process is suspended first, so that it does not see any errors.
+// powerOff cuts the power to the nodes simultaneously: no node runs after another has lost power. Each process is
+// suspended first, so that it observes no I/O errors.
 func (w *World) powerOff(ctx context.Context, rng *rand.Rand, nodes []*cluster.Node) (string, bool, error) {
 	for _, n := range nodes {
 		if !n.Pause() && n.Running() {
-			return "", false, fmt.Errorf("node %d does not stand still", n.ID)
+			return "", false, fmt.Errorf("failed to suspend node %d", n.ID)
 		}
 	}
 	for _, n := range nodes {
@@ -83,7 +83,7 @@ func (w *World) powerOff(ctx context.Context, rng *rand.Rand, nodes []*cluster.N
 		errs = append(errs, n.Start())
 		sleep(ctx, randomDuration(rng, 0, 700*time.Millisecond))
 	}
-	did := fmt.Sprintf("%s lost power and %d bytes of %d files", names(nodes), bytes, files)
+	did := fmt.Sprintf("cut the power to %s, losing %d bytes in %d files", names(nodes), bytes, files)
 	// With an fsync before each response, there may be nothing to lose.
 	return did, w.Durable || bytes > 0, errors.Join(errs...)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/test/torture/cluster"
 )
 
-// quorumFaults is F23: faults of the controllers.
+// quorumFaults returns the faults that target the controller quorum.
 func quorumFaults() []kind {
 	return []kind{
 		{"quorum", "quorum-lost", laneNodes, quorumLost},
@@ -30,8 +30,7 @@ func quorumLost(ctx context.Context, w *World, rng *rand.Rand) (string, bool, er
 	return killAndStart(ctx, rng, nodes)
 }
 
-// controllersInTurn kills the active controller, and its successor while the first one is
-// still starting.
+// controllersInTurn kills the active controller and then kills its successor while the first is still restarting.
 func controllersInTurn(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 	var killed []*cluster.Node
 	for range 2 + rng.IntN(2) {
@@ -51,20 +50,20 @@ func controllersInTurn(ctx context.Context, w *World, rng *rand.Rand) (string, b
 		sleep(ctx, randomDuration(rng, 500*time.Millisecond, 3*time.Second))
 	}
 	if len(killed) == 0 {
-		return "", false, errMissed
+		return "", false, errSkipped
 	}
-	return fmt.Sprintf("killed %s, each as it was the controller", names(killed)), true, nil
+	return fmt.Sprintf("killed %s, each while it was the active controller", names(killed)), true, nil
 }
 
-const voterLimit = 40 * time.Second
+const voterChangeTimeout = 40 * time.Second
 
 // voterRemoved removes a voter from the quorum and adds it again.
 func voterRemoved(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 	return w.withoutVoter(ctx, rng, func(*cluster.Node) {})
 }
 
-// voterRemovedAndKilled also kills another voter in the meantime. Of three voters two are
-// left, and both are needed.
+// voterRemovedAndKilled is like voterRemoved but also kills another voter during the removal. Two of three voters
+// remain, so both are required for a majority.
 func voterRemovedAndKilled(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 	var killed *cluster.Node
 	did, effective, err := w.withoutVoter(ctx, rng, func(removed *cluster.Node) {
@@ -77,30 +76,30 @@ func voterRemovedAndKilled(ctx context.Context, w *World, rng *rand.Rand) (strin
 		sleep(ctx, randomDuration(rng, 200*time.Millisecond, 3*time.Second))
 	})
 	if killed != nil {
-		did += fmt.Sprintf(", node %d was killed meanwhile", killed.ID)
+		did += fmt.Sprintf("; also killed node %d", killed.ID)
 	}
 	return did, effective, err
 }
 
 func (w *World) withoutVoter(ctx context.Context, rng *rand.Rand, meanwhile func(removed *cluster.Node)) (string, bool, error) {
 	if !w.Cluster.Dynamic {
-		return "", false, errMissed
+		return "", false, errSkipped
 	}
 	nodes, err := w.reserveSome(rng, len(w.Cluster.Nodes))
 	if err != nil {
 		return "", false, err
 	}
 	defer w.release(nodes...)
-	// Complete this even if the run ends in the meantime.
-	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), voterLimit)
+	// Complete the voter change even if the run ends.
+	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), voterChangeTimeout)
 	defer cancel()
 	n := nodes[0]
 	if err := w.Cluster.RemoveVoter(limited, w.Client, n); err != nil {
-		return "", false, fmt.Errorf("remove voter %d: %w", n.ID, err)
+		return "", false, fmt.Errorf("failed to remove voter %d: %w", n.ID, err)
 	}
 	sleep(ctx, randomDuration(rng, 200*time.Millisecond, 3*time.Second))
 	voters, err := w.Cluster.Voters(limited, w.Client)
-	gone := err == nil && !slices.Contains(voters, int32(n.ID))
+	confirmed := err == nil && !slices.Contains(voters, int32(n.ID))
 	meanwhile(n)
 	for _, other := range nodes {
 		if err := other.Start(); err != nil {
@@ -108,7 +107,7 @@ func (w *World) withoutVoter(ctx context.Context, rng *rand.Rand, meanwhile func
 		}
 	}
 	if err := w.Cluster.AddVoter(limited, w.Client, n); err != nil {
-		return "", false, fmt.Errorf("add voter %d: %w", n.ID, err)
+		return "", false, fmt.Errorf("failed to add voter %d: %w", n.ID, err)
 	}
-	return fmt.Sprintf("voter %d was removed and added", n.ID), gone, nil
+	return fmt.Sprintf("removed and re-added voter %d", n.ID), confirmed, nil
 }

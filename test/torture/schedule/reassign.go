@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// reassignments is F19: replicas are reassigned under load, while other faults interfere.
+// reassignments returns the faults that reassign replicas under load, possibly while other faults are active.
 func reassignments() []kind {
 	return []kind{
 		{"reassign", "reassign", laneAdmin, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
@@ -34,20 +34,20 @@ func reassignments() []kind {
 				if err := n.Start(); err != nil {
 					return err.Error()
 				}
-				return fmt.Sprintf(", node %d was killed meanwhile", n.ID)
+				return fmt.Sprintf("; also killed node %d", n.ID)
 			})
 		}},
-		{"reassign", "preferred-election", laneAdmin, preferred},
+		{"reassign", "preferred-election", laneAdmin, electPreferred},
 	}
 }
 
-// adminLimit is the timeout for a request to the controller during faults.
-const adminLimit = 30 * time.Second
+// adminTimeout is the timeout for a request to the controller during faults.
+const adminTimeout = 30 * time.Second
 
-// reassign reassigns a partition to other replicas or, if all nodes already have one, changes
-// their order. If meanwhile is nil, the reassignment is cancelled.
+// reassign moves a partition to other brokers or, if every broker already has a replica, reorders the replicas. If
+// meanwhile is nil, the reassignment is canceled.
 func (w *World) reassign(ctx context.Context, rng *rand.Rand, meanwhile func(to []int32) string) (string, bool, error) {
-	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), adminLimit)
+	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), adminTimeout)
 	defer cancel()
 	p := rng.Int32N(w.Partitions)
 	var to []int32
@@ -73,12 +73,12 @@ func (w *World) reassign(ctx context.Context, rng *rand.Rand, meanwhile func(to 
 	})
 	slices.Sort(to)
 	slices.Sort(replicas)
-	// During the reassignment both are replicas.
-	there := !slices.ContainsFunc(to, func(id int32) bool { return !slices.Contains(replicas, id) })
-	return fmt.Sprintf("%s, it has %v", what, replicas), there, err
+	// During a reassignment, the replica set includes both the old and the new replicas.
+	applied := !slices.ContainsFunc(to, func(id int32) bool { return !slices.Contains(replicas, id) })
+	return fmt.Sprintf("%s, current replicas %v", what, replicas), applied, err
 }
 
-// alterAssignment requests new replicas. nil cancels the reassignment.
+// alterAssignment requests a reassignment to the given replicas. A nil slice cancels the reassignment.
 func (w *World) alterAssignment(ctx context.Context, p int32, to []int32) error {
 	var req kadm.AlterPartitionAssignmentsReq
 	if to == nil {
@@ -91,7 +91,7 @@ func (w *World) alterAssignment(ctx context.Context, p int32, to []int32) error 
 		return err
 	}
 	if err = resp.Error(); to == nil && errors.Is(err, kerr.NoReassignmentInProgress) {
-		return nil // it has already finished
+		return nil // the reassignment has already completed
 	}
 	return err
 }
@@ -104,9 +104,9 @@ func (w *World) replicas(ctx context.Context, p int32) ([]int32, error) {
 	return topics[w.Topic].Partitions[p].Replicas, nil
 }
 
-// preferred moves the leaderships back to the preferred replicas.
-func preferred(ctx context.Context, w *World, _ *rand.Rand) (string, bool, error) {
-	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), adminLimit)
+// electPreferred triggers a preferred leader election.
+func electPreferred(ctx context.Context, w *World, _ *rand.Rand) (string, bool, error) {
+	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), adminTimeout)
 	defer cancel()
 	var results kadm.ElectLeadersResults
 	err := retry(limited, func(ctx context.Context) (err error) {
@@ -124,5 +124,5 @@ func preferred(ctx context.Context, w *World, _ *rand.Rand) (string, bool, error
 			}
 		}
 	}
-	return fmt.Sprintf("asked for the preferred leaders, %d partitions changed", elected), true, nil
+	return fmt.Sprintf("ran a preferred leader election, %d partitions changed", elected), true, nil
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/test/torture/cluster"
 )
 
-// rollingRestarts is F18: all nodes are restarted one after the other, in order or not, with
-// the same or another version.
+// rollingRestarts returns the faults that restart all nodes one at a time, cleanly or with SIGKILL, using the same or a
+// different version.
 func rollingRestarts() []kind {
 	return []kind{
 		{"rolling", "rolling-restart", laneNodes, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
@@ -24,8 +24,8 @@ func rollingRestarts() []kind {
 	}
 }
 
-// roll restarts every node, and waits each time until all replicas are in sync.
-func (w *World) roll(ctx context.Context, rng *rand.Rand, kill bool, program string) (string, bool, error) {
+// roll restarts every node, waiting after each restart until all replicas are in sync.
+func (w *World) roll(ctx context.Context, rng *rand.Rand, kill bool, binary string) (string, bool, error) {
 	nodes, err := w.reserveSome(rng, len(w.Cluster.Nodes))
 	if err != nil {
 		return "", false, err
@@ -36,7 +36,7 @@ func (w *World) roll(ctx context.Context, rng *rand.Rand, kill bool, program str
 		if ctx.Err() != nil {
 			break
 		}
-		if err := w.restart(ctx, rng, n, kill, program); err != nil {
+		if err := w.restart(ctx, rng, n, kill, binary); err != nil {
 			return "", false, err
 		}
 		restarted++
@@ -44,15 +44,15 @@ func (w *World) roll(ctx context.Context, rng *rand.Rand, kill bool, program str
 	return fmt.Sprintf("restarted %s", names(nodes[:restarted])), restarted > 0, nil
 }
 
-func (w *World) restart(ctx context.Context, rng *rand.Rand, n *cluster.Node, kill bool, program string) error {
+func (w *World) restart(ctx context.Context, rng *rand.Rand, n *cluster.Node, kill bool, binary string) error {
 	if kill {
 		n.Kill()
 	} else if err := n.Stop(30 * time.Second); err != nil {
 		w.ReportViolation("I24 liveness after heal: %v", err)
 	}
 	sleep(ctx, randomDuration(rng, 0, time.Second))
-	if program != "" {
-		n.SetBinary(program)
+	if binary != "" {
+		n.SetBinary(binary)
 	}
 	if err := n.Start(); err != nil {
 		return err
@@ -63,40 +63,39 @@ func (w *World) restart(ctx context.Context, rng *rand.Rand, n *cluster.Node, ki
 	return nil
 }
 
-// otherVersion kills a busy node and restarts it with either version, so that all combinations
-// of versions have to work together.
+// otherVersion kills a busy node and restarts it with either version, to exercise mixed-version clusters.
 func otherVersion(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 	n, err := w.reserveRole(ctx, rng, []string{"leader", "follower", "controller", "coordinator"}[rng.IntN(4)])
 	if err != nil {
 		return "", false, err
 	}
 	defer w.release(n)
-	version, program := "newer", w.Newer
+	version, binary := "newer", w.Newer
 	if rng.IntN(2) == 0 {
-		version, program = "older", w.Older
+		version, binary = "older", w.Older
 	}
 	effective := n.Kill()
-	n.SetBinary(program)
+	n.SetBinary(binary)
 	sleep(ctx, randomDuration(rng, 0, 3*time.Second))
-	return fmt.Sprintf("killed node %d, it came back with the %s program", n.ID, version), effective, n.Start()
+	return fmt.Sprintf("killed node %d and restarted it with the %s binary", n.ID, version), effective, n.Start()
 }
 
-// upgrade goes from the older version to the new one, back, and forward again.
+// upgrade performs a rolling upgrade, a rollback and a second upgrade.
 func upgrade(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 	if w.Older == "" {
-		return "", false, errMissed
+		return "", false, errSkipped
 	}
 	what := ""
-	for _, program := range []string{w.Newer, w.Older, w.Newer} {
-		did, effective, err := w.roll(ctx, rng, rng.IntN(2) == 0, program)
+	for _, binary := range []string{w.Newer, w.Older, w.Newer} {
+		did, effective, err := w.roll(ctx, rng, rng.IntN(2) == 0, binary)
 		if err != nil || !effective {
 			return what + did, false, err
 		}
 		version := "newer"
-		if program == w.Older {
+		if binary == w.Older {
 			version = "older"
 		}
-		what += fmt.Sprintf("%s with the %s program; ", did, version)
+		what += fmt.Sprintf("%s with the %s binary; ", did, version)
 		if ctx.Err() != nil {
 			break
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/test/torture/cluster"
 )
 
-// scarceResources is F24: a node with few resources of any kind.
-func scarceResources() []kind {
+// resourceLimits returns the faults that restart a node with tight resource limits.
+func resourceLimits() []kind {
 	return []kind{{"scarce", "small-node", laneNodes, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 		n, err := w.reserveRandom(rng)
 		if err != nil {
@@ -27,7 +27,7 @@ func scarceResources() []kind {
 		}
 		sleep(ctx, randomDuration(rng, 5*time.Second, 25*time.Second))
 		effective, err := n.Limited(limits)
-		n.Limit(cluster.Limits{}) // after the next start
-		return fmt.Sprintf("node %d has %v", n.ID, limits), effective, err
+		n.Limit(cluster.Limits{}) // takes effect at the next start
+		return fmt.Sprintf("limited node %d to %v", n.ID, limits), effective, err
 	}}}
 }

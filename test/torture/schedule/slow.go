@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// slowLinks is F6: links with low bandwidth.
+// slowLinks returns the faults that limit a node's bandwidth.
 func slowLinks() []kind {
 	return []kind{{"slow", "narrow-link", laneNodes, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 		w.net.Lock()
@@ -19,6 +19,6 @@ func slowLinks() []kind {
 		}
 		sleep(ctx, randomDuration(rng, 3*time.Second, 12*time.Second))
 		waited, err := w.Cluster.Unthrottle(id)
-		return fmt.Sprintf("node %d sent with %d kbit/s, %d packets waited", id, kbits, waited), waited > 0, err
+		return fmt.Sprintf("throttled node %d to %d kbit/s, %d packets delayed", id, kbits, waited), waited > 0, err
 	}}}
 }

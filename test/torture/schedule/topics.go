@@ -15,26 +15,25 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// Churned is the topic that is repeatedly deleted and created again with the same name.
+// Churned is the topic that is repeatedly deleted and recreated.
 const Churned = "churned"
 
-// topicChanges is F20: a topic that is deleted and created, one that gets more partitions, and
-// configs that change under load.
+// topicChanges returns the faults that recreate a topic, add partitions and change configs under load.
 func topicChanges() []kind {
 	return []kind{
 		{"topics", "delete-recreate", laneAdmin, recreate},
 		{"topics", "more-partitions", laneAdmin, grow},
-		{"topics", "config-flip", laneAdmin, flip},
+		{"topics", "config-flip", laneAdmin, changeConfigs},
 		{"topics", "delete-records", laneAdmin, deleteRecords},
 	}
 }
 
-// recreate deletes the topic and creates it again, three times. Each incarnation has its own
-// values, which must not appear in any other.
+// recreate deletes and recreates the topic three times. Each incarnation gets distinct values, which must not appear in
+// any other.
 func recreate(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
-	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*adminLimit)
+	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*adminTimeout)
 	defer cancel()
-	lives := 0
+	incarnations := 0
 	for range 3 {
 		if ctx.Err() != nil {
 			break
@@ -46,15 +45,15 @@ func recreate(ctx context.Context, w *World, rng *rand.Rand) (string, bool, erro
 		if err := w.Cluster.CreateTopic(limited, w.Admin, Churned, 2, nil); err != nil {
 			return "", false, err
 		}
-		life := fmt.Sprintf("life %x", rng.Uint64())
-		sent, err := w.checkIncarnation(limited, life)
+		incarnation := fmt.Sprintf("incarnation %x", rng.Uint64())
+		sent, err := w.checkIncarnation(limited, incarnation)
 		if err != nil {
 			return "", false, err
 		}
-		lives++
+		incarnations++
 		sleep(ctx, randomDuration(rng, 0, time.Duration(1+sent)*50*time.Millisecond))
 	}
-	return fmt.Sprintf("%s was deleted and created %d times", Churned, lives), lives > 0, nil
+	return fmt.Sprintf("deleted and recreated %s %d times", Churned, incarnations), incarnations > 0, nil
 }
 
 func (w *World) deleteTopic(ctx context.Context) error {
@@ -75,7 +74,7 @@ func (w *World) deleteTopic(ctx context.Context) error {
 }
 
 // checkIncarnation writes a few records to the current incarnation and reads everything in it.
-func (w *World) checkIncarnation(ctx context.Context, life string) (sent int, err error) {
+func (w *World) checkIncarnation(ctx context.Context, incarnation string) (sent int, err error) {
 	client, err := w.Cluster.Client(kgo.ConsumeTopics(Churned), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 		kgo.RecordPartitioner(kgo.RoundRobinPartitioner()), kgo.UnknownTopicRetries(-1), kgo.FetchMaxWait(200*time.Millisecond))
 	if err != nil {
@@ -85,7 +84,7 @@ func (w *World) checkIncarnation(ctx context.Context, life string) (sent int, er
 	const records = 20
 	var all []*kgo.Record
 	for i := range records {
-		all = append(all, &kgo.Record{Topic: Churned, Value: fmt.Appendf(nil, "%s record %d", life, i)})
+		all = append(all, &kgo.Record{Topic: Churned, Value: fmt.Appendf(nil, "%s record %d", incarnation, i)})
 	}
 	for _, r := range client.ProduceSync(ctx, all...) {
 		if r.Err == nil {
@@ -95,21 +94,21 @@ func (w *World) checkIncarnation(ctx context.Context, life string) (sent int, er
 	read := map[string]bool{}
 	for len(read) < sent && ctx.Err() == nil {
 		client.PollFetches(ctx).EachRecord(func(r *kgo.Record) {
-			if !strings.HasPrefix(string(r.Value), life) {
-				w.ReportViolation("I21 topic identity: %s-%d@%d is %q while %q is sent", Churned, r.Partition, r.Offset, r.Value, life)
+			if !strings.HasPrefix(string(r.Value), incarnation) {
+				w.ReportViolation("I21 topic identity: %s-%d@%d is %q, want a record of %q", Churned, r.Partition, r.Offset, r.Value, incarnation)
 			}
 			read[string(r.Value)] = true
 		})
 	}
 	if len(read) < sent {
-		return sent, fmt.Errorf("%d of %d records of %s were read: %w", len(read), sent, life, ctx.Err())
+		return sent, fmt.Errorf("read only %d of %d records of %s: %w", len(read), sent, incarnation, ctx.Err())
 	}
 	return sent, nil
 }
 
-// grow repeatedly adds partitions to a topic of its own.
+// grow repeatedly adds partitions to a dedicated topic.
 func grow(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
-	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*adminLimit)
+	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*adminTimeout)
 	defer cancel()
 	const name = "growing"
 	if err := w.Cluster.CreateTopic(limited, w.Admin, name, 1, nil); err != nil {
@@ -130,12 +129,12 @@ func grow(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 	if err != nil {
 		return "", false, err
 	}
-	return fmt.Sprintf("%s has %d partitions now", name, n), n > 1, nil
+	return fmt.Sprintf("%s now has %d partitions", name, n), n > 1, nil
 }
 
-// flip changes configs of the topic under load without affecting what must hold.
-func flip(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
-	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), adminLimit)
+// changeConfigs changes configs of the workload's topic that do not affect the checked invariants.
+func changeConfigs(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
+	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), adminTimeout)
 	defer cancel()
 	choices := [][2]string{
 		{"segment.bytes", fmt.Sprint(1<<20 + rng.IntN(1<<20))}, {"flush.messages", fmt.Sprint(1 + rng.IntN(1000))},
@@ -158,12 +157,12 @@ func flip(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 
 // deleteRecords deletes records at the start of a partition that all consumers have passed.
 func deleteRecords(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
-	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), adminLimit)
+	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), adminTimeout)
 	defer cancel()
 	p := rng.Int32N(w.Partitions)
 	before := w.ConsumedOffset(p) / 2
 	if before <= 0 {
-		return "", false, errMissed
+		return "", false, errSkipped
 	}
 	one := history.Delete{Partition: history.Partition{Topic: w.Topic, Number: p}, Before: before, Invoked: w.Now()}
 	offsets := kadm.Offsets{}
@@ -177,5 +176,5 @@ func deleteRecords(ctx context.Context, w *World, rng *rand.Rand) (string, bool,
 	}
 	one.Ended = w.Now()
 	w.History.Record(func(h *history.History) { h.Deletes = append(h.Deletes, one) })
-	return fmt.Sprintf("partition %d begins at %d", p, before), err == nil, err
+	return fmt.Sprintf("partition %d now starts at offset %d", p, before), err == nil, err
 }

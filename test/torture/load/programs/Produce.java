@@ -1,4 +1,4 @@
-// An idempotent Java producer: see foreign.go for what it reads and prints.
+// An idempotent Java producer. See external.go for the input and output formats.
 
 import java.io.BufferedReader;
 import java.io.InputStreamReader;

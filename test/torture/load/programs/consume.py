@@ -1,4 +1,4 @@
-"""A librdkafka member of a group of KIP-848: see members.go for what it prints."""
+"""A librdkafka member of a KIP-848 consumer group. See members.go for the output format."""
 
 import sys
 import time

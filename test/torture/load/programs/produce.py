@@ -1,4 +1,4 @@
-"""An idempotent librdkafka producer: see foreign.go for what it reads and prints."""
+"""An idempotent librdkafka producer. See external.go for the input and output formats."""
 
 import sys
 import threading

@@ -12,8 +12,8 @@ import (
 	"github.com/brolga-io/brolga/test/torture/load"
 )
 
-// shape is what a seed determines about a round, apart from the times of the faults.
-type shape struct {
+// config holds the parameters of a round that are derived from the seed, except for fault timing.
+type config struct {
 	families   []string
 	nodes      int
 	roles      string
@@ -22,13 +22,13 @@ type shape struct {
 	secured    bool
 }
 
-// Roles of nodes.
+// Values of the -roles flag.
 const (
 	combined  = "combined"
 	dedicated = "dedicated"
 )
 
-func (s shape) String() string {
+func (s config) String() string {
 	nodes := fmt.Sprint(s.nodes, " nodes")
 	if s.roles == dedicated {
 		nodes = "3 controllers and 3 brokers"
@@ -43,11 +43,11 @@ func (s shape) String() string {
 // mix is a set of fault families that are used in the same round.
 type mix struct {
 	families   string
-	durability string // "": any
+	durability string // required log.durability, or "" for any
 }
 
-// mixes are the available sets, of which a seed selects one. Each contains faults that cause
-// leader changes.
+// mixes returns the fault combinations from which the seed selects one. Each includes a fault that causes leader
+// changes.
 func mixes() []mix {
 	return []mix{
 		{families: "kill"}, {families: "pause"}, {families: "kill pause"}, {families: "partition"},
@@ -63,27 +63,27 @@ func mixes() []mix {
 	}
 }
 
-// whyUnusable returns why a family cannot be used here, or "".
-func (o *options) whyUnusable(family string) string {
+// unavailableReason returns the reason that a fault family is unavailable, or "" if it is available.
+func (o *options) unavailableReason(family string) string {
 	switch family {
 	case "proxy":
 		if o.secured {
-			return "the proxy reads requests, which TLS hides"
+			return "the proxy cannot parse requests encrypted with TLS"
 		}
 	case "partition", "slow", "far":
 		if !cluster.InWorld() {
-			return "cutting links needs root and the tools ip, nft, tc"
+			return "network faults require root and the ip, nft and tc commands"
 		}
 	case "power", "blackout", "full", "eio":
 		if !cluster.InWorld() {
-			return "disks that can be taken away need root"
+			return "disk faults require root"
 		}
 		if err := o.noDisks(); err != nil {
 			return err.Error()
 		}
 	case "clock", "hang", "errors":
 		if o.tagged == "" {
-			return "clocks and disks that misbehave need a program built with the tag faults (-tagged)"
+			return "clock and file I/O faults require a binary built with -tags faults (-tagged)"
 		}
 	case "scarce":
 		if _, err := exec.LookPath("prlimit"); err != nil {
@@ -91,7 +91,7 @@ func (o *options) whyUnusable(family string) string {
 		}
 	case "upgrade", "mixed":
 		if o.older == "" || o.secured {
-			return "an upgrade needs an older program (-older), which may not know TLS"
+			return "upgrades require an older binary (-older) and cannot be combined with -secured"
 		}
 	}
 	return ""
@@ -99,7 +99,7 @@ func (o *options) whyUnusable(family string) string {
 
 func (o *options) usable(m mix) bool {
 	for _, f := range strings.Fields(m.families) {
-		if o.whyUnusable(f) != "" {
+		if o.unavailableReason(f) != "" {
 			return false
 		}
 	}
@@ -107,27 +107,27 @@ func (o *options) usable(m mix) bool {
 }
 
 // allowsSingleRoles reports whether the faults support nodes with a single role.
-func (s shape) allowsSingleRoles() bool {
+func (s config) allowsSingleRoles() bool {
 	return s.nodes == 0 && !s.has("proxy", "quorum", "damage", "power", "blackout", "full", "eio")
 }
 
-// envelope returns what the faults of the shape may cause.
-func (s shape) envelope() history.Envelope {
+// envelope returns the anomalies that the configured faults are allowed to cause.
+func (s config) envelope() history.Envelope {
 	return history.Envelope{MayLose: s.durability == "os" && s.has("blackout")}
 }
 
-// has reports whether the shape includes one of the families.
-func (s shape) has(families ...string) bool {
+// has reports whether the round uses any of the given fault families.
+func (s config) has(families ...string) bool {
 	return slices.ContainsFunc(families, func(f string) bool { return slices.Contains(s.families, f) })
 }
 
-// shape determines everything that the flags leave open. Every fifth seed has five nodes, some
-// have another client library, and every third syncs before it acknowledges.
-func (o *options) shape() shape {
+// config derives from the seed every parameter that the flags leave unset. Every fifth seed uses five nodes, every
+// third uses log.durability=fsync, and some use a different client library.
+func (o *options) config() config {
 	rng := rand.New(rand.NewPCG(o.seed, 0))
 	usable := slices.DeleteFunc(mixes(), func(m mix) bool { return !o.usable(m) })
 	m := usable[int(o.seed)%len(usable)]
-	s := shape{families: o.families(), nodes: o.nodes, durability: o.durability, library: o.library, secured: o.secured}
+	s := config{families: o.families(), nodes: o.nodes, durability: o.durability, library: o.library, secured: o.secured}
 	if len(s.families) == 0 {
 		s.families = strings.Fields(m.families)
 		if s.durability == "" {

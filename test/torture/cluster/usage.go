@@ -14,18 +14,18 @@ import (
 
 // Usage is the resource usage of a node's process.
 type Usage struct {
-	// Descriptors is the number of open file descriptors. The first one of each file in the node's
-	// directory does not count, because a log has more files the longer it is.
+	// Descriptors is the number of open file descriptors. The first descriptor of each file in the data directory is
+	// excluded, because the number of such files grows with the log.
 	Descriptors int
-	MemoryBytes int64 // resident
-	Goroutines  int   // by its metrics
+	MemoryBytes int64 // resident set size
+	Goroutines  int   // from the metrics endpoint
 }
 
 // Usage returns the usage as reported by the operating system and the process's metrics.
 func (n *Node) Usage() (Usage, error) {
 	pid := n.Pid()
 	if pid == 0 {
-		return Usage{}, fmt.Errorf("node %d does not run", n.ID)
+		return Usage{}, fmt.Errorf("node %d is not running", n.ID)
 	}
 	var u Usage
 	var err error
@@ -45,8 +45,7 @@ func (n *Node) Usage() (Usage, error) {
 	return u, err
 }
 
-// descriptors counts the links in a /proc/…/fd directory, but ignores the first link to each
-// existing file below data.
+// descriptors counts the links in a /proc/PID/fd directory, excluding the first link to each existing file under data.
 func descriptors(links, data string) (int, error) {
 	all, err := os.ReadDir(links)
 	if err != nil {
@@ -56,7 +55,7 @@ func descriptors(links, data string) (int, error) {
 	for _, one := range all {
 		to, err := os.Readlink(filepath.Join(links, one.Name()))
 		if err != nil {
-			continue // closed in the meantime
+			continue // closed since the directory was read
 		}
 		if strings.HasPrefix(to, data+"/") && !strings.HasSuffix(to, " (deleted)") && !seen[to] {
 			seen[to] = true
@@ -67,21 +66,21 @@ func descriptors(links, data string) (int, error) {
 	return count, nil
 }
 
-// metricsLimit is the timeout for a node's metrics.
-const metricsLimit = 5 * time.Second
+// metricsTimeout is the timeout for scraping a node's metrics.
+const metricsTimeout = 5 * time.Second
 
 func (n *Node) goroutines() (int, error) {
-	client := http.Client{Timeout: metricsLimit, Transport: &http.Transport{DisableKeepAlives: true}}
+	client := http.Client{Timeout: metricsTimeout, Transport: &http.Transport{DisableKeepAlives: true}}
 	resp, err := client.Get("http://" + n.Metrics + "/metrics")
 	if err != nil {
 		return 0, err
 	}
 	defer resp.Body.Close()
-	return goroutinesOf(resp.Body)
+	return parseGoroutines(resp.Body)
 }
 
-// goroutinesOf returns the number of goroutines on a metrics page.
-func goroutinesOf(page io.Reader) (int, error) {
+// parseGoroutines parses the goroutine count from a metrics response.
+func parseGoroutines(page io.Reader) (int, error) {
 	lines := bufio.NewScanner(page)
 	for lines.Scan() {
 		if text, ok := strings.CutPrefix(lines.Text(), "go_goroutines "); ok {
@@ -91,5 +90,5 @@ func goroutinesOf(page io.Reader) (int, error) {
 	if err := lines.Err(); err != nil {
 		return 0, err
 	}
-	return 0, fmt.Errorf("no goroutines are among the metrics")
+	return 0, fmt.Errorf("metric go_goroutines not found")
 }

@@ -10,16 +10,16 @@ import (
 	"syscall"
 )
 
-// worldVariable is set in a process that Enter has started.
-const worldVariable = "BROLGA_TORTURE_WORLD"
+// namespaceEnvVar is the environment variable that marks a process started by Enter in new namespaces.
+const namespaceEnvVar = "BROLGA_TORTURE_WORLD"
 
-// InWorld reports whether this process has its own network, mounts and process ids.
-func InWorld() bool { return os.Getenv(worldVariable) != "" }
+// InWorld reports whether this process runs in its own network, mount and PID namespaces.
+func InWorld() bool { return os.Getenv(namespaceEnvVar) != "" }
 
-// Isolation returns why this process cannot create namespaces, or nil if it can.
+// Isolation returns an error if this process cannot create namespaces.
 func Isolation() error {
 	if os.Geteuid() != 0 {
-		return errors.New("network namespaces need root")
+		return errors.New("network namespaces require root")
 	}
 	for _, tool := range []string{"ip", "nft", "tc", "nsenter"} {
 		if _, err := exec.LookPath(tool); err != nil {
@@ -29,10 +29,9 @@ func Isolation() error {
 	return nil
 }
 
-// Enter runs this program again with additional environment variables, in new namespaces if
-// possible, and returns its exit code. The new process is the first one in its namespaces.
-// However it ends, the kernel then kills all others in them and removes interfaces, mounts and
-// loop devices. It is killed when ctx ends.
+// Enter re-executes this program with additional environment variables, in new namespaces if possible, and returns its
+// exit code. The child is PID 1 in its namespace, so when it exits the kernel kills all other processes there and
+// removes the interfaces, mounts and loop devices. The child is killed when ctx is canceled.
 func Enter(ctx context.Context, args []string, env ...string) (int, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -45,10 +44,10 @@ func Enter(ctx context.Context, args []string, env ...string) (int, error) {
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
 	if Isolation() == nil {
-		cmd.Env = append(cmd.Env, worldVariable+"=1")
+		cmd.Env = append(cmd.Env, namespaceEnvVar+"=1")
 		cmd.SysProcAttr.Cloneflags = syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWPID
 	}
-	// Without namespaces, the nodes are in the process group of the round.
+	// Without namespaces, kill the round's process group, which includes the nodes.
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	err = cmd.Run()
 	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
@@ -61,18 +60,18 @@ func Enter(ctx context.Context, args []string, env ...string) (int, error) {
 // and a directory for the names of network namespaces.
 func SetUpNamespace() error {
 	if err := syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, ""); err != nil {
-		return fmt.Errorf("private mounts: %w", err)
+		return fmt.Errorf("failed to make mounts private: %w", err)
 	}
 	if err := syscall.Mount("proc", "/proc", "proc", 0, ""); err != nil {
-		return fmt.Errorf("mount /proc: %w", err)
+		return fmt.Errorf("failed to mount /proc: %w", err)
 	}
 	if err := syscall.Mount("tmpfs", "/run", "tmpfs", 0, "mode=755"); err != nil {
-		return fmt.Errorf("mount /run: %w", err)
+		return fmt.Errorf("failed to mount /run: %w", err)
 	}
 	return command("ip", "link", "set", "lo", "up")
 }
 
-// command runs a program and returns its error output.
+// command runs a program. If it fails, the error includes its output.
 func command(name string, args ...string) error {
 	_, err := output(name, args...)
 	return err

@@ -11,27 +11,27 @@ import (
 	"time"
 )
 
-// insideVariable is set when the test runs again in namespaces.
-const insideVariable = "BROLGA_TORTURE_TEST"
+// childEnvVar is set when the test binary is re-executed in new namespaces.
+const childEnvVar = "BROLGA_TORTURE_TEST"
 
-// TestWorld creates namespaces and runs the tests that need them.
-func TestWorld(t *testing.T) {
+// TestNamespaces creates namespaces and runs the tests that need them.
+func TestNamespaces(t *testing.T) {
 	if err := Isolation(); err != nil {
 		t.Skip("a world of its own cannot be had: ", err)
 	}
-	if os.Getenv(insideVariable) != "" {
+	if os.Getenv(childEnvVar) != "" {
 		t.Skip("inside already")
 	}
-	code, err := Enter(t.Context(), []string{"-test.run", "^TestInside$", "-test.v"}, insideVariable+"=1")
+	code, err := Enter(t.Context(), []string{"-test.run", "^TestDropPackets$", "-test.v"}, childEnvVar+"=1")
 	if err != nil || code != 0 {
 		t.Errorf("code %d, %v", code, err)
 	}
 }
 
-// TestInside: dropped packets do not arrive and are counted; afterwards packets arrive again.
-func TestInside(t *testing.T) {
-	if os.Getenv(insideVariable) == "" {
-		t.Skip("TestWorld runs it in a world of its own")
+// TestDropPackets verifies that Drop blocks and counts packets, and that Reconnect restores delivery.
+func TestDropPackets(t *testing.T) {
+	if os.Getenv(childEnvVar) == "" {
+		t.Skip("TestNamespaces runs it in a world of its own")
 	}
 	if err := SetUpNamespace(); err != nil {
 		t.Fatal(err)

@@ -17,23 +17,23 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// QueueGroup is a share group (KIP-932) that gets every record of the topic. Its members come and go,
-// and some of them die with records that they have not answered.
+// QueueGroup is a share group (KIP-932) that consumes every record of the topic. Its members continually join and
+// leave, and some crash while holding unacknowledged records.
 const QueueGroup = "queue"
 
 const (
 	sharers = 3
-	// QueueLock is how long a member may have a record.
+	// QueueLock is the record acquisition lock duration.
 	QueueLock = 10 * time.Second
-	// flushSharerLimit is how long a member waits for the answers to its results.
-	flushSharerLimit = 15 * time.Second
+	// ackFlushTimeout is how long a member waits for the responses to its acknowledgements.
+	ackFlushTimeout = 15 * time.Second
 )
 
-// startQueue starts the members of the share group, which begins with the first record.
-func (l *Load) startQueue() error {
+// startShareGroup configures the share group to start at the earliest offset and starts its members.
+func (l *Load) startShareGroup() error {
 	client := l.client()
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(l.ctx, finishLimit)
+	ctx, cancel := context.WithTimeout(l.ctx, finishTimeout)
 	defer cancel()
 	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	group := kmsg.NewIncrementalAlterConfigsRequestResource()
@@ -49,37 +49,37 @@ func (l *Load) startQueue() error {
 		err = kerr.ErrorForCode(resp.Resources[0].ErrorCode)
 	}
 	if err != nil {
-		return fmt.Errorf("the configs of group %s: %w", QueueGroup, err)
+		return fmt.Errorf("failed to set the configs of group %s: %w", QueueGroup, err)
 	}
 	for i := range sharers {
 		l.running.Go(func() {
 			for n := 0; l.ctx.Err() == nil; n++ {
-				l.runSharer(memberLife+time.Duration(i*3+n%3)*time.Second, n%2 == 1)
+				l.runShareConsumer(memberLife+time.Duration(i*3+n%3)*time.Second, n%2 == 1)
 			}
 		})
 	}
 	return nil
 }
 
-// sharer is a member of the share group.
-type sharer struct {
-	l       *Load
-	name    string
-	client  *kgo.Client
-	fetches fetchTimes
-	mu      sync.Mutex
-	refused map[int32]bool // partitions with a result that was refused, since the last poll
+// shareConsumer is a member of the share group.
+type shareConsumer struct {
+	l        *Load
+	name     string
+	client   *kgo.Client
+	fetches  fetchTimes
+	mu       sync.Mutex
+	rejected map[int32]bool // partitions with a rejected acknowledgement since the last poll
 }
 
-// runSharer receives records and answers them until its life is over. After the faults it stays. A member
-// that crashes neither answers its last records nor leaves.
-func (l *Load) runSharer(life time.Duration, crashes bool) {
+// runShareConsumer consumes and acknowledges records until its lifetime expires. After Settle, the member stays in the group.
+// A member that crashes neither acknowledges its last records nor leaves the group.
+func (l *Load) runShareConsumer(lifetime time.Duration, crashes bool) {
 	alive, crash := context.WithCancel(context.Background())
 	defer crash()
-	s := &sharer{l: l, name: fmt.Sprint("sharer", l.names.Add(1)), refused: map[int32]bool{}}
+	s := &shareConsumer{l: l, name: fmt.Sprint("sharer", l.names.Add(1)), rejected: map[int32]bool{}}
 	s.client = l.client(kgo.ShareGroup(QueueGroup), kgo.ConsumeTopics(l.Topic), kgo.FetchMaxWait(500*time.Millisecond),
 		kgo.WithHooks(&s.fetches),
-		kgo.ShareAckCallback(s.answered), kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
+		kgo.ShareAckCallback(s.onAckResults), kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
 			if alive.Err() != nil {
 				return nil, alive.Err()
 			}
@@ -95,21 +95,21 @@ func (l *Load) runSharer(life time.Duration, crashes bool) {
 		records := s.client.PollRecords(ctx, 500).Records()
 		cancel()
 		places := s.receive(records)
-		if time.Since(begin) > life && !l.calm.Load() {
+		if time.Since(begin) > lifetime && !l.settled.Load() {
 			if crashes {
 				crash()
 			}
-			return // a member that leaves gives back what it has not answered
+			return // leaving the group releases any unacknowledged records
 		}
-		s.answer(records, places)
+		s.acknowledge(records, places)
 	}
 }
 
-// receive records what came, and returns its place in the history.
-func (s *sharer) receive(records []*kgo.Record) int {
-	at, place := s.l.now(), 0
+// receive records a delivery and returns its index in the history.
+func (s *shareConsumer) receive(records []*kgo.Record) int {
+	at, index := s.l.now(), 0
 	s.l.H.Record(func(h *history.History) {
-		place = len(h.Deliveries)
+		index = len(h.Deliveries)
 		for _, r := range records {
 			decoded := r.AcquisitionDeadline().Add(-QueueLock)
 			h.Deliveries = append(h.Deliveries,
@@ -117,16 +117,16 @@ func (s *sharer) receive(records []*kgo.Record) int {
 					Asked: s.fetches.sentBefore(decoded).Sub(s.l.Begin.Round(0)), At: at})
 		}
 	})
-	return place
+	return index
 }
 
-// answer accepts most records, gives some back and rejects some, and waits for the answers.
-func (s *sharer) answer(records []*kgo.Record, place int) {
+// acknowledge accepts most records, releases or rejects the rest, and waits for the broker's responses.
+func (s *shareConsumer) acknowledge(records []*kgo.Record, index int) {
 	if len(records) == 0 {
 		return
 	}
 	s.mu.Lock()
-	clear(s.refused)
+	clear(s.rejected)
 	s.mu.Unlock()
 	settled, at := make([]bool, len(records)), s.l.now()
 	for i, r := range records {
@@ -140,7 +140,7 @@ func (s *sharer) answer(records []*kgo.Record, place int) {
 		settled[i] = status != kgo.AckRelease
 		r.Ack(status)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), flushSharerLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), ackFlushTimeout)
 	defer cancel()
 	err := s.client.FlushAcks(ctx)
 	ended := s.l.now()
@@ -148,33 +148,33 @@ func (s *sharer) answer(records []*kgo.Record, place int) {
 	defer s.mu.Unlock()
 	s.l.H.Record(func(h *history.History) {
 		for i, r := range records {
-			one := &h.Deliveries[place+i]
+			one := &h.Deliveries[index+i]
 			one.Settled, one.Answered, one.Ended = settled[i], at, ended
-			if err == nil && !s.refused[r.Partition] {
+			if err == nil && !s.rejected[r.Partition] {
 				one.Outcome = history.OK
 			}
 		}
 	})
 }
 
-func (s *sharer) answered(_ *kgo.Client, results kgo.ShareAckResults) {
+func (s *shareConsumer) onAckResults(_ *kgo.Client, results kgo.ShareAckResults) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, r := range results {
 		if r.Err != nil {
-			s.refused[r.Partition] = true
+			s.rejected[r.Partition] = true
 		}
 	}
 }
 
-// fetchTimes remembers when each fetch was sent, because a record may wait in the client while another
-// member gets and accepts it.
+// fetchTimes records when each fetch was sent, because a record may sit in the client's buffer while another member
+// acquires and accepts it.
 type fetchTimes struct {
 	mu    sync.Mutex
 	nodes map[int32][]fetchTime
 }
 
-type fetchTime struct{ sent, answered time.Time }
+type fetchTime struct{ sent, received time.Time }
 
 // OnBrokerE2E is called before the client decodes a response.
 func (f *fetchTimes) OnBrokerE2E(meta kgo.BrokerMetadata, key int16, e2e kgo.BrokerE2E) {
@@ -190,15 +190,15 @@ func (f *fetchTimes) OnBrokerE2E(meta kgo.BrokerMetadata, key int16, e2e kgo.Bro
 	f.nodes[meta.NodeID] = append(f.nodes[meta.NodeID], fetchTime{now.Add(-e2e.DurationE2E()), now})
 }
 
-// sentBefore returns a time before which no fetch was sent whose response was decoded then: the client
-// has one at a time for each node.
+// sentBefore returns a lower bound for the send time of a fetch whose response was decoded at the given time. It relies
+// on the client having at most one fetch in flight per node.
 func (f *fetchTimes) sentBefore(decoded time.Time) time.Time {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	first := decoded
 	for _, all := range f.nodes {
 		for i := len(all) - 1; i >= 0; i-- {
-			if !all[i].answered.After(decoded) {
+			if !all[i].received.After(decoded) {
 				if all[i].sent.Before(first) {
 					first = all[i].sent
 				}
@@ -209,9 +209,9 @@ func (f *fetchTimes) sentBefore(decoded time.Time) time.Time {
 	return first
 }
 
-// CheckQueue reports an error as long as the share group has not got every record.
+// CheckQueue returns an error until the share group has consumed every record.
 func (l *Load) CheckQueue(admin *kadm.Client) error {
-	offsets, err := l.requestQueue(admin)
+	offsets, err := l.fetchShareOffsets(admin)
 	if err != nil {
 		return err
 	}
@@ -220,13 +220,13 @@ func (l *Load) CheckQueue(admin *kadm.Client) error {
 		left += o.Lag
 	}
 	if left != 0 || len(offsets) != int(l.Partitions) {
-		return fmt.Errorf("group %s lacks %d records of %d partitions: %+v", QueueGroup, left, len(offsets), offsets)
+		return fmt.Errorf("group %s has a lag of %d records across %d partitions: %+v", QueueGroup, left, len(offsets), offsets)
 	}
 	return nil
 }
 
-// requestQueue records from where on the share group has records to get.
-func (l *Load) requestQueue(admin *kadm.Client) (map[int32]kadm.ShareOffset, error) {
+// fetchShareOffsets fetches and records the share group's start offsets.
+func (l *Load) fetchShareOffsets(admin *kadm.Client) (map[int32]kadm.ShareOffset, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
 	invoked := l.now()

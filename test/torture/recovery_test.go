@@ -15,9 +15,8 @@ import (
 	"github.com/brolga-io/brolga/test/torture/cluster"
 )
 
-// killed returns the data directory of a killed node, with three synced records and one that
-// was not synced.
-func killed(t *testing.T) string {
+// crashedDataDir returns the data directory of a killed node, with three synced records and one unsynced record.
+func crashedDataDir(t *testing.T) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "data")
 	if err := os.Mkdir(dir, 0o755); err != nil {
@@ -50,19 +49,19 @@ func killed(t *testing.T) string {
 	return dir
 }
 
-func rehearsed(t *testing.T, data string) *round {
+func runDryRun(t *testing.T, data string) *round {
 	t.Helper()
 	r := &round{options: &options{dir: t.TempDir()}, begin: time.Now(), h: &history.History{}}
-	r.rehearse(&cluster.Node{ID: 1, Data: data})
+	r.dryRunRecovery(&cluster.Node{ID: 1, Data: data})
 	return r
 }
 
-// TestRehearse: the ends of the logs are recorded, and the original files do not change.
-func TestRehearse(t *testing.T) {
-	data := killed(t)
-	r := rehearsed(t, data)
-	if len(r.findings) > 0 || len(r.h.Recoveries) != 1 || r.h.Recoveries[0].End != 4 || r.h.Recoveries[0].Synced != 3 {
-		t.Fatalf("%+v, %v", r.h.Recoveries, r.findings)
+// TestDryRunRecovery verifies that the dry run records the log end offsets and leaves the original files unchanged.
+func TestDryRunRecovery(t *testing.T) {
+	data := crashedDataDir(t)
+	r := runDryRun(t, data)
+	if len(r.violations) > 0 || len(r.h.Recoveries) != 1 || r.h.Recoveries[0].End != 4 || r.h.Recoveries[0].Synced != 3 {
+		t.Fatalf("%+v, %v", r.h.Recoveries, r.violations)
 	}
 	if found := history.RecoverySafety(r.h); len(found) > 0 {
 		t.Error(found)
@@ -75,9 +74,9 @@ func TestRehearse(t *testing.T) {
 	if err := os.WriteFile(segment, b[:len(b)/2], 0o644); err != nil {
 		t.Fatal(err)
 	}
-	r = rehearsed(t, data)
+	r = runDryRun(t, data)
 	if len(r.h.Recoveries) != 1 || !r.h.Recoveries[0].Refused {
-		t.Errorf("of a log that lost what was synced: %+v, %v", r.h.Recoveries, r.findings)
+		t.Errorf("of a log that lost what was synced: %+v, %v", r.h.Recoveries, r.violations)
 	}
 	if after, err := os.ReadFile(segment); err != nil || len(after) != len(b)/2 {
 		t.Errorf("the rehearsal changed the log to %d bytes: %v", len(after), err)
@@ -85,8 +84,8 @@ func TestRehearse(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(data, "meta.properties"), []byte("version=1\nnode.id=7\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if r = rehearsed(t, data); len(r.findings) != 1 || !strings.HasPrefix(r.findings[0], "I19") {
-		t.Errorf("a directory of another node: %v", r.findings)
+	if r = runDryRun(t, data); len(r.violations) != 1 || !strings.HasPrefix(r.violations[0], "I19") {
+		t.Errorf("a directory of another node: %v", r.violations)
 	}
 	if left, err := os.ReadDir(r.dir); err != nil || len(left) > 0 {
 		t.Errorf("left behind: %v, %v", left, err)

@@ -18,7 +18,7 @@ import (
 	"github.com/brolga-io/brolga/test/torture/proxy"
 )
 
-// World is everything that faults can affect.
+// World holds everything that faults can act on.
 type World struct {
 	Cluster         *cluster.Cluster
 	Client          *kgo.Client
@@ -26,12 +26,12 @@ type World struct {
 	Topic           string
 	Partitions      int32
 	Groups          []string
-	Disks           map[int]*disk.Disk  // by node; nil if the data is on the machine's disk
+	Disks           map[int]*disk.Disk  // by node ID; nil if the data is on the host's file system
 	Proxy           *proxy.Proxy        // nil if clients connect directly
 	Durable         bool                // log.durability=fsync
-	Socket          func(id int) string // path of the socket that controls a node's clock and files
-	Older           string              // executable of an earlier version, or ""
-	Newer           string              // the executable under test
+	Socket          func(id int) string // path of a node's fault control socket
+	Older           string              // binary of an earlier version, or ""
+	Newer           string              // binary under test
 	ConsumedOffset  func(p int32) int64 // returns an offset that all consumers have passed
 	History         *history.History
 	Now             func() time.Duration
@@ -40,11 +40,11 @@ type World struct {
 
 	mu       sync.Mutex
 	reserved map[int]bool
-	net      sync.Mutex // only one network fault at a time
+	net      sync.Mutex // serializes network faults
 }
 
-// errMissed is returned by a fault that has found no suitable node.
-var errMissed = errors.New("nobody to happen to")
+// errSkipped is returned by a fault that was skipped because it found no suitable target.
+var errSkipped = errors.New("no suitable target")
 
 // reserve reserves a node for a fault. It returns nil if the node is nil or already reserved.
 func (w *World) reserve(n *cluster.Node) *cluster.Node {
@@ -88,13 +88,12 @@ func (w *World) reserveSome(rng *rand.Rand, k int, preferred ...*cluster.Node) (
 	}
 	if len(got) < k {
 		w.release(got...)
-		return nil, errMissed
+		return nil, errSkipped
 	}
 	return got, nil
 }
 
-// nodeWithRole returns the node with a role, such as the leader of a partition, because some
-// faults need a certain one.
+// nodeWithRole returns a node that currently has the given role, such as partition leader.
 func (w *World) nodeWithRole(ctx context.Context, rng *rand.Rand, nodeWithRole string) *cluster.Node {
 	switch nodeWithRole {
 	case "leader":
@@ -115,11 +114,11 @@ func (w *World) nodeWithRole(ctx context.Context, rng *rand.Rand, nodeWithRole s
 	return nil
 }
 
-// reserveRole reserves the node with a role.
+// reserveRole reserves a node that has the given role.
 func (w *World) reserveRole(ctx context.Context, rng *rand.Rand, role string) (*cluster.Node, error) {
 	n := w.reserve(w.nodeWithRole(ctx, rng, role))
 	if n == nil {
-		return nil, errMissed
+		return nil, errSkipped
 	}
 	return n, nil
 }
@@ -134,10 +133,10 @@ func (w *World) reserveRandom(rng *rand.Rand) (*cluster.Node, error) {
 }
 
 // retry repeats a request until it succeeds, because requests may fail during faults.
-func retry(ctx context.Context, ask func(ctx context.Context) error) error {
+func retry(ctx context.Context, attempt func(ctx context.Context) error) error {
 	for {
 		one, cancel := context.WithTimeout(ctx, 5*time.Second)
-		err := ask(one)
+		err := attempt(one)
 		cancel()
 		if err == nil || ctx.Err() != nil {
 			return err
@@ -146,7 +145,7 @@ func retry(ctx context.Context, ask func(ctx context.Context) error) error {
 	}
 }
 
-// sleep waits, but not beyond the end of the run.
+// sleep sleeps for d or until ctx is canceled.
 func sleep(ctx context.Context, d time.Duration) {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -161,10 +160,10 @@ func randomDuration(rng *rand.Rand, low, high time.Duration) time.Duration {
 	return low + time.Duration(rng.Int64N(int64(high-low)))
 }
 
-// awaitInSync waits until all replicas are in sync, which faults that destroy data require.
+// awaitInSync waits until all replicas are in sync, which is a precondition for faults that destroy data.
 func (w *World) awaitInSync(ctx context.Context) error {
 	if err := w.Cluster.AwaitInSync(ctx, 30*time.Second, w.Topic, "__consumer_offsets"); err != nil {
-		return fmt.Errorf("%w: %w", errMissed, err)
+		return fmt.Errorf("%w: %w", errSkipped, err)
 	}
 	return nil
 }

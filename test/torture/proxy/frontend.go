@@ -9,39 +9,39 @@ import (
 	"time"
 )
 
-// dialLimit is the timeout for connecting to a broker.
-const dialLimit = 5 * time.Second
+// dialTimeout is the timeout for connecting to a broker.
+const dialTimeout = 5 * time.Second
 
-// front is a listener with its connections.
-type front struct {
+// frontend is a proxy listener and its connections.
+type frontend struct {
 	name, target string
 	listener     net.Listener
 	log          *slog.Logger
 	counts       counters
 	wg           sync.WaitGroup
 	fault        atomic.Pointer[activeFault]
-	arrived      atomic.Int64 // counts frames, which are numbered by it
+	arrived      atomic.Int64 // number of frames received; the source of frame sequence numbers
 
 	mu     sync.Mutex
 	links  map[*link]struct{}
 	closed bool
-	passed [2]int64      // the newest delivered frame of each direction
+	passed [2]int64      // sequence number of the newest delivered frame, by direction
 	moved  chan struct{} // closed when passed increases
 }
 
-// activeFault is the fault of a front. over is closed when it ends.
+// activeFault is the current fault of a frontend. The over channel is closed when the fault is replaced or cleared.
 type activeFault struct {
 	Fault
 	over chan struct{}
 }
 
-func newFront(name, target string, l net.Listener, log *slog.Logger) *front {
-	f := &front{name: name, target: target, listener: l, log: log, links: map[*link]struct{}{}, moved: make(chan struct{})}
+func newFrontend(name, target string, l net.Listener, log *slog.Logger) *frontend {
+	f := &frontend{name: name, target: target, listener: l, log: log, links: map[*link]struct{}{}, moved: make(chan struct{})}
 	f.fault.Store(&activeFault{over: make(chan struct{})})
 	return f
 }
 
-func (f *front) set(fault Fault) {
+func (f *frontend) set(fault Fault) {
 	before := f.fault.Swap(&activeFault{Fault: fault, over: make(chan struct{})})
 	close(before.over)
 	if fault.Swallow == Neither {
@@ -50,7 +50,7 @@ func (f *front) set(fault Fault) {
 }
 
 // cutAll resets the connections for which the function returns true.
-func (f *front) cutAll(which func(k *link) bool) int {
+func (f *frontend) cutAll(which func(k *link) bool) int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	n := 0
@@ -63,22 +63,21 @@ func (f *front) cutAll(which func(k *link) bool) int {
 }
 
 // runAccept accepts connections until the listener is closed.
-func (f *front) runAccept() {
+func (f *frontend) runAccept() {
 	defer f.wg.Wait()
 	for n := uint64(0); ; n++ {
 		client, err := f.listener.Accept()
 		if err != nil {
-			return // the listener was closed, as there is no other error
+			return // Accept fails only when the listener is closed
 		}
 		f.counts.connections.Add(1)
 		f.wg.Go(func() { f.runLink(client, n) })
 	}
 }
 
-// runLink handles a connection. The random numbers for its frames depend on the seed and the
-// number of earlier connections.
-func (f *front) runLink(client net.Conn, number uint64) {
-	server, err := net.DialTimeout("tcp", f.target, dialLimit)
+// runLink handles a connection. Its random source is derived from the seed and the connection's sequence number.
+func (f *frontend) runLink(client net.Conn, number uint64) {
+	server, err := net.DialTimeout("tcp", f.target, dialTimeout)
 	if err != nil {
 		f.counts.refused.Add(1)
 		reset(client)
@@ -96,7 +95,7 @@ func (f *front) runLink(client net.Conn, number uint64) {
 	f.mu.Unlock()
 }
 
-func (f *front) add(k *link) bool {
+func (f *frontend) add(k *link) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if !f.closed {
@@ -106,7 +105,7 @@ func (f *front) add(k *link) bool {
 }
 
 // delivered records that a frame was delivered, and whether a later one has overtaken it.
-func (f *front) delivered(one frame, d Direction) {
+func (f *frontend) delivered(one frame, d Direction) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	passed := &f.passed[d-1]
@@ -121,16 +120,16 @@ func (f *front) delivered(one frame, d Direction) {
 	f.moved = make(chan struct{})
 }
 
-// overtaken reports whether a later frame was delivered first. If not, it returns a channel
-// that is closed before the answer can change.
-func (f *front) overtaken(number int64, d Direction) (bool, <-chan struct{}) {
+// overtaken reports whether a later frame has already been delivered. If not, it returns a channel that is closed when
+// the result may have changed.
+func (f *frontend) overtaken(number int64, d Direction) (bool, <-chan struct{}) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.passed[d-1] > number, f.moved
 }
 
-func (f *front) close() {
-	_ = f.listener.Close() // used only for its end
+func (f *frontend) close() {
+	_ = f.listener.Close() // closing only needs to unblock Accept
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.closed = true

@@ -13,43 +13,44 @@ import (
 )
 
 // runCheckers stops the nodes, reads their files and runs the checkers.
-func (r *round) runCheckers(v *verdict) error {
-	if err := r.cluster.Stop(stopLimit); err != nil {
-		v.Found = append(v.Found, "I24 liveness after heal: "+err.Error())
+func (r *round) runCheckers(v *result) error {
+	if err := r.cluster.Stop(stopTimeout); err != nil {
+		v.Violations = append(v.Violations, "I24 liveness after heal: "+err.Error())
 	}
-	whole := 0
+	complete := 0
 	for _, n := range r.cluster.Nodes {
 		replicas, err := dump.Replicas(vfs.OS, n.Data, int32(n.ID), "at the end", true, topic)
 		if err != nil {
 			return err
 		}
 		r.h.Replicas = append(r.h.Replicas, replicas...)
-		switch err := dump.Metadata(r.h, vfs.OS, n.Data, int32(n.ID), whole == 0); {
+		switch err := dump.Metadata(r.h, vfs.OS, n.Data, int32(n.ID), complete == 0); {
 		case errors.Is(err, dump.ErrStartsAtSnapshot):
 		case err != nil:
 			return err
 		default:
-			whole++
+			complete++
 		}
 	}
-	if whole == 0 {
-		return errors.New("no node has the whole metadata log")
+	if complete == 0 {
+		return errors.New("no node has a complete metadata log")
 	}
 	if err := r.readLogs(v); err != nil {
 		return err
 	}
 	var found []string
-	found, v.Measured = history.CheckAll(r.h, r.shape.envelope())
-	v.Found = append(v.Found, found...)
+	found, v.Measured = history.CheckAll(r.h, r.config.envelope())
+	v.Violations = append(v.Violations, found...)
 	if n := r.h.Resent(); n > 0 {
-		v.Measured = append(v.Measured, fmt.Sprintf("I4 no duplicates: %s sent %d records again under another epoch", r.shape.library, n))
+		v.Measured = append(v.Measured, fmt.Sprintf("I4 no duplicates: %s resent %d records with a different producer "+
+			"epoch", r.config.library, n))
 	}
-	v.Judged, v.Idle = history.Examined(r.h), history.Idle(r.h)
+	v.Checked, v.Idle = history.Examined(r.h), history.Idle(r.h)
 	v.LeaderChanges = leaderChanges(r.h)
 	return nil
 }
 
-// leaderChanges returns how often the leaders of the topic's partitions have changed.
+// leaderChanges returns the number of leader changes across the topic's partitions.
 func leaderChanges(h *history.History) int {
 	last, changes := map[int32]int32{}, 0
 	for _, s := range h.States {
@@ -64,11 +65,11 @@ func leaderChanges(h *history.History) int {
 	return changes
 }
 
-// readLogs adds the nodes' log lines to the history, as well as unexpected exits.
-func (r *round) readLogs(v *verdict) error {
+// readLogs adds suspicious log lines to the history and reports unexpected exits as violations.
+func (r *round) readLogs(v *result) error {
 	for _, n := range r.cluster.Nodes {
 		for _, end := range n.UnexpectedExits() {
-			v.Found = append(v.Found, "I25 hygiene: "+end)
+			v.Violations = append(v.Violations, "I25 hygiene: "+end)
 		}
 		f, err := os.Open(n.LogFile())
 		if err != nil {
@@ -89,8 +90,8 @@ func (r *round) readLogs(v *verdict) error {
 	return nil
 }
 
-// memoryCap is more memory than any node should need in a round, which only processes a few
-// megabytes of records.
+// memoryCap is the per-node memory limit in bytes. It is generous, because a round processes only a few megabytes of
+// records.
 const memoryCap = 1 << 30
 
 // sample adds the resource usage of each process to the history.
@@ -98,7 +99,7 @@ func (r *round) sample(quiet bool) {
 	for _, n := range r.cluster.Nodes {
 		use, err := n.Usage()
 		if err != nil {
-			continue // it does not run
+			continue // the node is not running
 		}
 		one := history.Sample{Node: int32(n.ID), Life: int32(n.Starts()), At: time.Since(r.begin), Quiet: quiet,
 			Files: use.Descriptors, MemoryBytes: use.MemoryBytes, Goroutines: use.Goroutines}

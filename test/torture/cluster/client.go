@@ -32,7 +32,7 @@ func (c *Cluster) CreateTopic(ctx context.Context, admin *kadm.Client, topic str
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("create %s: %w", topic, err)
+			return fmt.Errorf("failed to create topic %s: %w", topic, err)
 		case <-time.After(300 * time.Millisecond):
 		}
 	}
@@ -53,7 +53,7 @@ func (c *Cluster) Leader(ctx context.Context, admin *kadm.Client, topic string, 
 	return c.Node(p.Leader)
 }
 
-// ActiveController returns the node with the active controller, or nil if unknown.
+// ActiveController returns the node that is the active controller, or nil if unknown.
 func (c *Cluster) ActiveController(ctx context.Context, client *kgo.Client) *Node {
 	p, err := describeQuorum(ctx, client)
 	if err != nil {
@@ -73,33 +73,31 @@ func (c *Cluster) Coordinator(ctx context.Context, admin *kadm.Client, group str
 	return nil
 }
 
-// CheckInSync returns nil if every node sees all nodes and all partitions of the topics, each
-// with a leader and all replicas in sync.
+// CheckInSync returns nil if every node's metadata lists all brokers and shows a leader and a full ISR for every
+// partition of the topics.
 func (c *Cluster) CheckInSync(ctx context.Context, topics ...string) error {
 	return c.checkNodes(ctx, topics, func(m *kmsg.MetadataResponse, p *kmsg.MetadataResponseTopicPartition) error {
 		if len(m.Brokers) != len(c.Brokers()) {
-			return fmt.Errorf("sees %d brokers", len(m.Brokers))
+			return fmt.Errorf("metadata lists %d brokers", len(m.Brokers))
 		}
 		if p != nil && (p.Leader < 0 || len(p.ISR) != len(p.Replicas)) {
-			return fmt.Errorf("sees partition %d led by %d, ISR %v of %v", p.Partition, p.Leader, p.ISR, p.Replicas)
+			return fmt.Errorf("partition %d has leader %d, ISR %v, replicas %v", p.Partition, p.Leader, p.ISR, p.Replicas)
 		}
 		return nil
 	})
 }
 
-// CheckLeaders returns nil if every node sees all partitions of the topics, each with a
-// leader.
+// CheckLeaders returns nil if every node's metadata shows a leader for every partition of the topics.
 func (c *Cluster) CheckLeaders(ctx context.Context, topics ...string) error {
 	return c.checkNodes(ctx, topics, func(_ *kmsg.MetadataResponse, p *kmsg.MetadataResponseTopicPartition) error {
 		if p != nil && p.Leader < 0 {
-			return fmt.Errorf("sees partition %d without a leader", p.Partition)
+			return fmt.Errorf("partition %d has no leader", p.Partition)
 		}
 		return nil
 	})
 }
 
-// metadataCheck is a check of a node's metadata. It is called once without a partition, and
-// for each partition.
+// metadataCheck validates a node's metadata. It is called once with a nil partition and then once per partition.
 type metadataCheck func(m *kmsg.MetadataResponse, p *kmsg.MetadataResponseTopicPartition) error
 
 func (c *Cluster) checkNodes(ctx context.Context, topics []string, check metadataCheck) error {
@@ -114,7 +112,7 @@ func (c *Cluster) checkNodes(ctx context.Context, topics []string, check metadat
 // checkMetadata requests the metadata from this node only.
 func (n *Node) checkMetadata(ctx context.Context, topics []string, check metadataCheck) error {
 	if !n.Running() || n.Paused() {
-		return errors.New("does not run")
+		return errors.New("not running")
 	}
 	client, err := kgo.NewClient(append(n.c.connect(n.Address), kgo.RequestRetries(0))...)
 	if err != nil {
@@ -155,11 +153,11 @@ func (c *Cluster) AwaitInSync(ctx context.Context, limit time.Duration, topics .
 	return c.Eventually(ctx, limit, func() error { return c.CheckInSync(ctx, topics...) })
 }
 
-// Eventually retries until the function returns no error.
-func (c *Cluster) Eventually(ctx context.Context, limit time.Duration, ask func() error) error {
+// Eventually calls the function repeatedly until it returns nil or limit expires.
+func (c *Cluster) Eventually(ctx context.Context, limit time.Duration, attempt func() error) error {
 	begin := time.Now()
 	for {
-		err := ask()
+		err := attempt()
 		if err == nil || ctx.Err() != nil {
 			return err
 		}

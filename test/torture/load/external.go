@@ -17,15 +17,15 @@ import (
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
-// programs holds the producers in other languages. They travel inside this program, so a moved
-// directory cannot lose them.
+// programs holds the client programs written in other languages. They are embedded so that the harness works from any
+// directory.
 //
 //go:embed programs
 var programs embed.FS
 
-// foreignClient is a producer in another language. The program reads lines with partition and
-// value, and prints the value followed by its offset or "error", in any order.
-type foreignClient struct {
+// externalClient is a producer written in another language. The program reads one partition and value per line. For
+// each, in any order, it prints the value followed by its offset or "error".
+type externalClient struct {
 	name string
 	cmd  *exec.Cmd
 	in   io.WriteCloser
@@ -36,15 +36,15 @@ type foreignClient struct {
 	pending map[string]func(history.Outcome, int64)
 }
 
-// CheckForeign returns why a client library is not available here, or nil.
+// CheckForeign returns an error if a client library is not installed.
 func CheckForeign(library string) error {
-	_, err := foreignCommand(library, "", "", nil)
+	_, err := externalCommand(library, "", "", nil)
 	return err
 }
 
-// foreignCommand returns the program for a library, whose files are in dir. make deps installs
-// its dependencies.
-func foreignCommand(library, dir, topic string, seeds []string) (*exec.Cmd, error) {
+// externalCommand returns the command that runs a library's producer from the files in dir. Its dependencies are
+// installed by make deps.
+func externalCommand(library, dir, topic string, seeds []string) (*exec.Cmd, error) {
 	const peers = "test/compat"
 	var args, needs []string
 	switch library {
@@ -63,18 +63,18 @@ func foreignCommand(library, dir, topic string, seeds []string) (*exec.Cmd, erro
 	}
 	for _, need := range needs {
 		if _, err := os.Stat(need); err != nil {
-			return nil, fmt.Errorf("%s is not installed (make deps): %w", library, err)
+			return nil, fmt.Errorf("%s is not installed (run make deps): %w", library, err)
 		}
 	}
 	return exec.Command(args[0], append(args[1:], strings.Join(seeds, ","), topic)...), nil
 }
 
-func (l *Load) foreign() (*foreignClient, error) {
-	cmd, err := foreignCommand(l.Library, l.Logs, l.Topic, l.Seeds)
+func (l *Load) startExternalClient() (*externalClient, error) {
+	cmd, err := externalCommand(l.Library, l.Logs, l.Topic, l.Seeds)
 	if err != nil {
 		return nil, err
 	}
-	f := &foreignClient{
+	f := &externalClient{
 		cmd: cmd, name: fmt.Sprint(history.Idempotent, "-", l.Library, l.names.Add(1)), pending: map[string]func(history.Outcome, int64){},
 	}
 	if f.in, err = cmd.StdinPipe(); err != nil {
@@ -92,20 +92,19 @@ func (l *Load) foreign() (*foreignClient, error) {
 	return f, cmd.Start()
 }
 
-// runForeign sends records at a given rate through another client library. If the library
-// gives up a record, the client is not used any more, as with franz-go, because its sequence
-// numbers would start again.
-func (l *Load) runForeign(f *foreignClient, rate int) {
+// runExternalProducer produces records at the given rate with an external client library. As with franz-go, the client is
+// discarded once it fails a record, because its sequence numbers would restart.
+func (l *Load) runExternalProducer(f *externalClient, rate int) {
 	answers := make(chan struct{})
 	go func() {
-		f.runAnswers()
+		f.readResults()
 		close(answers)
 	}()
 	in := bufio.NewWriter(f.in)
 	sequence := 0
 	for pause(l.halt, tick) {
 		for range max(1, rate*int(tick/time.Millisecond)/1000) {
-			if f.open.Load() >= unanswered {
+			if f.open.Load() >= maxInFlight {
 				break
 			}
 			p := int32(sequence) % l.Partitions
@@ -115,43 +114,43 @@ func (l *Load) runForeign(f *foreignClient, rate int) {
 			fmt.Fprintf(in, "%d\t%s\n", p, value)
 		}
 		if err := in.Flush(); err != nil {
-			l.fail("%s has ended, its log says why: %v", f.name, err)
+			l.fail("%s exited; see its log for details: %v", f.name, err)
 			break
 		}
 	}
 	f.in.Close()
 	select {
 	case <-answers:
-	case <-time.After(flushLimit):
+	case <-time.After(flushTimeout):
 		f.cmd.Process.Kill()
 		<-answers
 	}
 	f.cmd.Wait()
 }
 
-func (f *foreignClient) expect(value string, learn func(history.Outcome, int64)) {
+func (f *externalClient) expect(value string, complete func(history.Outcome, int64)) {
 	f.open.Add(1)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.pending[value] = learn
+	f.pending[value] = complete
 }
 
-// runAnswers processes the program's output until it ends.
-func (f *foreignClient) runAnswers() {
+// readResults processes the program's output until EOF.
+func (f *externalClient) readResults() {
 	for lines := bufio.NewScanner(f.out); lines.Scan(); {
 		value, text, _ := strings.Cut(lines.Text(), "\t")
 		f.mu.Lock()
-		learn := f.pending[value]
+		complete := f.pending[value]
 		delete(f.pending, value)
 		f.mu.Unlock()
-		if learn == nil {
+		if complete == nil {
 			continue
 		}
 		f.open.Add(-1)
 		if offset, err := strconv.ParseInt(text, 10, 64); err == nil {
-			learn(history.OK, offset)
+			complete(history.OK, offset)
 		} else {
-			learn(history.Unknown, 0)
+			complete(history.Unknown, 0)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestDescriptors: a log file only counts if it is open twice or has been deleted.
+// TestDescriptors verifies that a log file is counted only if it is open twice or has been deleted.
 func TestDescriptors(t *testing.T) {
 	links := t.TempDir()
 	for i, to := range []string{
@@ -27,18 +27,18 @@ func TestDescriptors(t *testing.T) {
 	}
 }
 
-func TestGoroutinesOf(t *testing.T) {
+func TestParseGoroutines(t *testing.T) {
 	const page = "# TYPE go_goroutines gauge\ngo_goroutines 172\ngo_threads 9\n"
-	if n, err := goroutinesOf(strings.NewReader(page)); n != 172 || err != nil {
+	if n, err := parseGoroutines(strings.NewReader(page)); n != 172 || err != nil {
 		t.Errorf("%d, %v", n, err)
 	}
-	if _, err := goroutinesOf(strings.NewReader("go_threads 9\n")); err == nil {
+	if _, err := parseGoroutines(strings.NewReader("go_threads 9\n")); err == nil {
 		t.Error("found where none are")
 	}
 }
 
-// TestPlaces: without network namespaces, the nodes listen on different ports.
-func TestPlaces(t *testing.T) {
+// TestDistinctPorts verifies that nodes listen on distinct ports when there are no network namespaces.
+func TestDistinctPorts(t *testing.T) {
 	n := &Node{ID: 1}
 	client, broker, controller, err := (&Cluster{}).assignAddresses(n)
 	if err != nil {

@@ -14,13 +14,13 @@ import (
 	"github.com/brolga-io/brolga/test/torture/cluster"
 )
 
-// rehearse recovers a copy of a node's files, as the next process will do with the files
-// themselves, and adds the resulting end of each log to the history. That is the only way to
-// observe recovery alone, because a follower may truncate its log right afterwards.
-func (r *round) rehearse(n *cluster.Node) {
+// dryRunRecovery runs log recovery on a copy of a node's files and records each resulting log end offset in the history. This
+// is the only way to observe recovery in isolation, because a restarted follower may truncate its log immediately
+// afterwards.
+func (r *round) dryRunRecovery(n *cluster.Node) {
 	copied := filepath.Join(r.dir, fmt.Sprint("rehearsal", n.ID))
 	if err := copyLogs(n.Data, copied); err != nil {
-		r.say("no recovery of node %d is rehearsed: %v", n.ID, err)
+		r.logf("skipping the recovery dry run for node %d: %v", n.ID, err)
 		return
 	}
 	when := fmt.Sprintf("before start %d at %.1fs", n.Starts()+1, time.Since(r.begin).Seconds())
@@ -30,7 +30,7 @@ func (r *round) rehearse(n *cluster.Node) {
 	}
 	r.h.Record(func(h *history.History) { h.Recoveries = append(h.Recoveries, all...) })
 	if err := os.RemoveAll(copied); err != nil {
-		r.say("%v", err)
+		r.logf("%v", err)
 	}
 }
 
