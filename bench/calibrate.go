@@ -7,16 +7,16 @@ import (
 	"time"
 )
 
-// calibration is the speed of the machine, measured with a fixed task.
+// calibration is a measurement of the machine's speed on fixed tasks.
 type calibration struct {
-	EchoMicros float64 `json:"echoMicros"` // round trip of 100 bytes over TCP
-	CRCGBs     float64 `json:"crcGBs"`     // CRC-32C of 1 MiB, again and again
+	EchoMicros float64 `json:"echoMicros"` // round-trip time of 100 bytes over TCP
+	CRCGBs     float64 `json:"crcGBs"`     // CRC-32C throughput on a 1 MiB buffer
 }
 
-// calibrationTolerance is how much the calibrations around a pair may differ.
+// calibrationTolerance is the maximum relative difference between the calibrations taken around a pair of measurements.
 const calibrationTolerance = 0.15
 
-// near reports whether the machine was about equally fast in both calibrations.
+// near reports whether two calibrations are within calibrationTolerance of each other.
 func (c calibration) near(d calibration) bool {
 	return within(c.EchoMicros, d.EchoMicros) && within(c.CRCGBs, d.CRCGBs)
 }
@@ -25,8 +25,8 @@ func within(x, y float64) bool {
 	return max(x, y) <= min(x, y)*(1+calibrationTolerance)
 }
 
-// calibrate takes about a third of a second. It returns the best of several short runs,
-// because other processes can only make a run slower.
+// calibrate measures the machine's speed, which takes about 300 ms. It returns the best of several short runs, because
+// other processes can only slow a run down.
 func calibrate() (calibration, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -80,6 +80,6 @@ func crcSpeed(rounds int) float64 {
 	for range rounds {
 		sum = crc32.Update(sum, table, b)
 	}
-	b[0] = byte(sum) // keeps the loop from being optimised away
+	b[0] = byte(sum) // prevent the compiler from optimizing the loop away
 	return float64(rounds*len(b)) / float64(time.Since(begin).Nanoseconds())
 }

@@ -15,31 +15,31 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/bench/floor"
+	"github.com/brolga-io/brolga/bench/baseline"
 	"github.com/brolga-io/brolga/bench/load"
 )
 
-// compactions measures the CPU time of a compaction.
+// compactions measures the CPU cost of log compaction.
 func compactions() scenario {
 	return scenario{
 		rows: []value{
-			{name: "j", what: "compaction, 10,000 keys", unit: "CPU s/Mrec", goal: 1.5, relative: true},
-			{name: "jwide", what: "compaction, 1,000,000 keys", unit: "CPU s/Mrec", goal: 1.5, relative: true},
+			{name: "j", desc: "compaction, 10,000 keys", unit: "CPU s/Mrec", target: 1.5, relative: true},
+			{name: "jwide", desc: "compaction, 1,000,000 keys", unit: "CPU s/Mrec", target: 1.5, relative: true},
 		},
 		run: func(k kind, dir string) ([]measure, error) {
 			few, err := runCompaction(k, filepath.Join(dir, "few"), 3_000_000, 10_000)
 			if err != nil {
 				return nil, err
 			}
-			wide, err := runCompaction(k, filepath.Join(dir, "wide"), 3_000_000, 1_000_000)
-			return []measure{few, wide}, err
+			width, err := runCompaction(k, filepath.Join(dir, "wide"), 3_000_000, 1_000_000)
+			return []measure{few, width}, err
 		},
 		repeats: 3,
 	}
 }
 
-// runCompaction fills a compacted topic while the broker's cleaner is waiting. First the floor
-// compacts a copy of the sealed segments, then the broker compacts the topic.
+// runCompaction fills a compacted topic while the broker's cleaner is idle. The baseline then compacts a copy of the
+// sealed segments, and the broker compacts the topic.
 func runCompaction(k kind, dir string, records, keys int) (m measure, err error) {
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return m, err
@@ -48,8 +48,8 @@ func runCompaction(k kind, dir string, records, keys int) (m measure, err error)
 	if err != nil {
 		return m, err
 	}
-	defer func() { err = errors.Join(err, b.end(syscall.SIGKILL)) }()
-	if err := b.listens(); err != nil {
+	defer func() { err = errors.Join(err, b.terminate(syscall.SIGKILL)) }()
+	if err := b.awaitListening(); err != nil {
 		return m, err
 	}
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.addr))
@@ -66,30 +66,30 @@ func runCompaction(k kind, dir string, records, keys int) (m measure, err error)
 	if err := load.Keyed(b.addr, records, keys); err != nil {
 		return m, err
 	}
-	time.Sleep(flushedAfter) // only that is compacted
+	time.Sleep(flushedAfter) // only flushed data is compacted
 	files, err := filepath.Glob(filepath.Join(dir, "data", load.Topic+"-0", "*.log"))
 	if err != nil {
 		return m, err
 	}
 	sealed := files[:len(files)-1]
 	before := ownCPU()
-	read, kept := floor.Compact(sealed, filepath.Join(dir, "floor.log"))
-	m.floor = (ownCPU() - before) / float64(read) * 1e6
+	read, kept := baseline.Compact(sealed, filepath.Join(dir, "baseline.log"))
+	m.baseline = (ownCPU() - before) / float64(read) * 1e6
 	if kept > keys {
-		return m, fmt.Errorf("the floor kept %d records of %d keys", kept, keys)
+		return m, fmt.Errorf("baseline compaction kept %d records for %d keys", kept, keys)
 	}
 	cpu, err := b.cpuOf(func() error { return b.awaitCompaction(ctx, admin, int64(read)) })
 	m.value = cpu / float64(read) * 1e6
 	return m, err
 }
 
-// awaitCompaction makes the topic dirty enough for the cleaner and waits until it is compacted
-// up to an offset.
+// awaitCompaction lowers min.cleanable.dirty.ratio to trigger the cleaner and waits until the topic is compacted up to
+// end.
 func (b *broker) awaitCompaction(ctx context.Context, admin *kadm.Client, end int64) error {
-	answers, err := admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{
+	responses, err := admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{
 		{Op: kadm.SetConfig, Name: "min.cleanable.dirty.ratio", Value: kadm.StringPtr("0")}}, load.Topic)
 	if err == nil {
-		err = answers[0].Err
+		err = responses[0].Err
 	}
 	for deadline := time.Now().Add(2 * time.Minute); err == nil; time.Sleep(20 * time.Millisecond) {
 		text, readErr := os.ReadFile(filepath.Join(b.dir, "data", "cleaner-offset-checkpoint"))
@@ -98,7 +98,7 @@ func (b *broker) awaitCompaction(ctx context.Context, admin *kadm.Client, end in
 			return nil
 		}
 		if time.Now().After(deadline) {
-			err = fmt.Errorf("not compacted up to %d: %q", end, text)
+			err = fmt.Errorf("timed out waiting for compaction up to offset %d; checkpoint: %q", end, text)
 		}
 	}
 	return err

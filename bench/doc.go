@@ -1,30 +1,32 @@
-// Command bench measures brolga against the least that a broker can do in Go
-// (package floor), side by side on the same machine in the same minute.
+// Command bench compares brolga with a minimal Go broker (package baseline) and with Apache Kafka, interleaving the
+// runs on one machine.
 //
-//	bench [-brolga bin/brolga] [-pairs 5] [row …]   the table (make bench)
-//	bench kafka [-pairs 5] [-warm 1m] [row …]       beside Apache Kafka (make bench-kafka)
-//	bench guard                                     compares with baseline.json (make bench-guard)
-//	bench guard -record [-pairs 5]                  prints a new baseline.json
-//	bench floor -addr HOST:PORT -dir DIR            the floor itself (-leader: a follower)
+//	bench [-brolga bin/brolga] [-pairs 5] [row …]   compare with the baseline broker (make bench)
+//	bench kafka [-pairs 5] [-warm 1m] [row …]       compare with Apache Kafka (make bench-kafka)
+//	bench guard                                     check for regressions (make bench-guard)
+//	bench guard -record [-pairs 5]                  print a new baseline.json
+//	bench baseline -addr HOST:PORT -dir DIR         run the baseline broker (a follower with -leader)
 //
-// For each row, bench runs the two brokers alternately, A B A B, each time as a new process with
-// an empty directory, and compares the CPU time of the processes. What counts is the ratio within
-// a pair; the table shows medians. Before, between and after the two, a calibration (TCP echo and
-// CRC) measures the speed of the machine. If it changes by more than calibrationTolerance, the
-// pair is dropped and repeated.
+// # Method
 //
-// Rows with three brokers run three processes of each kind and add up their CPU time. The first
-// one leads every partition that is written to, and the others replicate it.
+// For each row of the results table, bench alternates between the two brokers, starting a new process in an empty
+// directory each time, and compares their CPU time. It computes the ratio within each pair of runs and reports medians.
+// A calibration (TCP echo and CRC) measures the machine's speed before, between and after the two runs. If the speed
+// changes by more than calibrationTolerance, the pair is discarded and repeated.
 //
-// The rows of a scenario need a special state instead: ten thousand partitions, a thousand group
-// members, gigabytes of log after kill -9, a compaction, a leader that fails. They have bounds of
-// their own and, where possible, a floor that does the same work.
+// Three-broker rows run three processes of each kind and sum their CPU time. The first broker leads all partitions, and
+// the others replicate them.
 //
-// kafka measures every row alternately with brolga, Apache Kafka and, where possible, the floor.
-// Both brokers keep running for all rows with one broker, and then both clusters for those with
-// three. Each measurement begins with a new topic, and the JVMs are warmed up before the first.
-// Rows about starts and failures begin with empty directories.
+// Scenario rows require a specific setup, such as ten thousand partitions, a thousand group members, gigabytes of log
+// after kill -9, a compaction or a leader failure. They have their own targets and, where possible, a baseline
+// implementation of the same work.
 //
-// guard compares a few rows with the ratios in baseline.json. It fails if a row is clearly worse
-// in two of three rounds.
+// # Subcommands
+//
+// The kafka subcommand measures each row against brolga, Apache Kafka and, where possible, the baseline broker in turn.
+// The brokers keep running across all single-broker rows, and the clusters across all three-broker rows. The JVMs are
+// warmed up first, and each measurement uses a new topic. Startup and failure rows begin with empty directories.
+//
+// The guard subcommand compares selected rows with the ratios in baseline.json. It fails if a row is significantly
+// worse in two of three rounds.
 package main

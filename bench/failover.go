@@ -13,19 +13,19 @@ import (
 	"github.com/brolga-io/brolga/bench/load"
 )
 
-// failovers measures how long a producer has to wait when a broker stops or is killed.
+// failovers measures how long a producer is blocked when a leader is stopped or killed.
 func failovers() scenario {
 	return scenario{
 		rows: []value{
-			{name: "h", what: "kill -9 of a leader to the next acks=all ack", unit: "s", goal: 1.5},
-			{name: "hstop", what: "… SIGTERM", unit: "s", goal: 0.3},
+			{name: "h", desc: "next acks=all ack after leader kill -9", unit: "s", target: 1.5},
+			{name: "hstop", desc: "… SIGTERM", unit: "s", target: 0.3},
 		},
 		run: func(k kind, dir string) (rows []measure, err error) {
 			b, err := k.of(3).startIn(dir)
 			if err != nil {
 				return nil, err
 			}
-			defer func() { err = b.endWith(err) }()
+			defer func() { err = b.killAndJoin(err) }()
 			if err := b.ready(); err != nil {
 				return nil, err
 			}
@@ -34,20 +34,19 @@ func failovers() scenario {
 				return nil, err
 			}
 			stopped, err := b.failover(syscall.SIGTERM)
-			return alone(killed, stopped), err
+			return withoutBaseline(killed, stopped), err
 		},
 	}
 }
 
-// failover ends the leader of partition 0 while a client writes one record after the other. It
-// returns the longest time that a record took. Then it restarts the broker and waits until all
-// its replicas are in sync.
+// failover signals the leader of partition 0 while a client produces records sequentially, and returns the highest
+// produce latency. It then restarts the broker and waits until all its replicas are in sync.
 func (b *broker) failover(s syscall.Signal) (seconds float64, err error) {
 	var seeds []string
 	for _, p := range b.at {
 		seeds = append(seeds, p.addr)
 	}
-	// The pauses are those of Kafka's own client: retry.backoff.ms.
+	// Match the Java client's default retry.backoff.ms.
 	const pause = 100 * time.Millisecond
 	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.DefaultProduceTopic(load.Topic),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
@@ -70,9 +69,9 @@ func (b *broker) failover(s syscall.Signal) (seconds float64, err error) {
 	}
 	ended := make(chan error, 1)
 	begin := time.Now()
-	go func() { ended <- b.endOne(leader, s) }()
+	go func() { ended <- b.terminateOne(leader, s) }()
 	for running := true; running; {
-		// One that began before the end of the process may still be answered by it.
+		// A request sent before the process exited may still have been served by it.
 		select {
 		case err = <-ended:
 			running = false
@@ -91,7 +90,7 @@ func (b *broker) failover(s syscall.Signal) (seconds float64, err error) {
 	return seconds, awaitISRs(ctx, client, int32(leader+1), func(in int) bool { return in >= partitions })
 }
 
-// leaderOf returns the process that leads partition 0 of the load's topic.
+// leaderOf returns the index of the process that leads partition 0 of the benchmark topic.
 func leaderOf(ctx context.Context, client *kgo.Client) (int, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	req.Topics = nil

@@ -13,30 +13,30 @@ import (
 	"strings"
 )
 
-// baseline holds the ratios to the floor that were measured last when they
-// changed for a reason; `bench guard -record` prints new ones.
+// recordedRatios holds the expected ratios of brolga to the baseline broker. After an intended change in performance,
+// regenerate the file with `bench guard -record`.
 //
 //go:embed baseline.json
-var baseline []byte
+var recordedRatios []byte
 
 const (
 	guardRounds    = 3
 	guardPairs     = 1
 	guardTolerance = 0.25
-	guardFailures  = 2 // rounds that must be worse
-	// slowerMachine is how much slower than the recorded machine one may be whose ratios
-	// are compared with it.
+	guardFailures  = 2 // number of rounds over the limit that fail an attempt
+	// slowerMachine is the slowdown, relative to the recording machine, beyond which the recorded ratios are
+	// unreliable.
 	slowerMachine = 1.5
-	// guardAttempts is how often a row must fail before it counts: what is slower
-	// stays so, what the machine did to one series of rounds passes.
+	// guardAttempts is the number of failed attempts after which a row is reported. A real regression persists across
+	// attempts, whereas machine noise does not.
 	guardAttempts = 3
 )
 
-// guarded are the rows that make bench-guard checks. Each is compared as a ratio to the floor in the
-// same run, which hardly depends on the speed of the machine.
+// guarded lists the rows that make bench-guard checks. Each is measured as a ratio to the baseline broker in the same
+// run, which is largely independent of the machine's speed.
 var guarded = []string{"a1", "a4", "a5", "a6", "b1", "b2", "d", "e1"}
 
-// guard fails when a row got clearly worse than its baseline.
+// guard returns an error if a row is significantly worse than its recorded ratio.
 func guard(args []string) error {
 	o := &options{flags: flag.NewFlagSet("guard", flag.ContinueOnError)}
 	record := o.flags.Bool("record", false, "measure the guarded rows and print a new baseline.json")
@@ -44,8 +44,8 @@ func guard(args []string) error {
 		return err
 	}
 	recorded := map[string]float64{}
-	if err := json.Unmarshal(baseline, &recorded); err != nil {
-		return fmt.Errorf("baseline.json: %w", err)
+	if err := json.Unmarshal(recordedRatios, &recorded); err != nil {
+		return fmt.Errorf("failed to parse baseline.json: %w", err)
 	}
 	a, b, err := o.kinds()
 	if err != nil {
@@ -58,12 +58,12 @@ func guard(args []string) error {
 	if *record {
 		return printBaseline(a, b, o, now)
 	}
-	// On a machine that is much slower the parts of the work have other shares, and the
-	// same binary another ratio to the floor: 1.05 became 1.4. There the last release is a
-	// second yardstick.
+	// On a much slower machine, the same binary can have a different ratio to the baseline broker (for example, 1.4
+	// instead of 1.05). In that case, use the last release as a second reference.
 	slow := now.EchoMicros > recorded["echo"]*slowerMachine
 	if slow {
-		fmt.Printf("a TCP echo takes %.0f µs here and %.0f where the ratios were recorded: what looks worse is compared with the last release\n",
+		fmt.Printf("a TCP echo takes %.0f µs here but took %.0f µs on the recording machine; apparent regressions will be compared with "+
+			"the last release\n",
 			now.EchoMicros, recorded["echo"])
 	}
 	var failed []error
@@ -78,7 +78,7 @@ func guard(args []string) error {
 				return err
 			}
 			fmt.Printf("%-4s %-42s ratios %.2f, recorded %.2f, limit %.2f: %d of %d worse\n",
-				r.name, r.what, rounds, recorded[r.name], limit, worse, len(rounds))
+				r.name, r.desc, rounds, recorded[r.name], limit, worse, len(rounds))
 			if worse < guardFailures {
 				break
 			}
@@ -91,13 +91,14 @@ func guard(args []string) error {
 				if worse, rounds, err = r.guard(before, b, o.dir, limit); err != nil {
 					return err
 				}
-				fmt.Printf("%-4s … to the last release %22s ratios %.2f, limit %.2f: %d of %d worse\n", r.name, "", rounds, limit, worse, len(rounds))
+				fmt.Printf("%-4s … versus last release %22s ratios %.2f, limit %.2f: %d of %d "+
+					"worse\n", r.name, "", rounds, limit, worse, len(rounds))
 				if worse < guardFailures {
 					break
 				}
 			}
 			if attempt == guardAttempts {
-				failed = append(failed, fmt.Errorf("%s (%s) is clearly slower than recorded", r.name, r.what))
+				failed = append(failed, fmt.Errorf("%s (%s) is significantly slower than the recorded ratio", r.name, r.desc))
 				break
 			}
 		}
@@ -117,14 +118,14 @@ func printBaseline(a, b kind, o *options, c calibration) error {
 			return err
 		}
 		if res.unsteady {
-			fmt.Fprintf(os.Stderr, "%s: the speed of the machine changed during the measurement\n", r.name)
+			fmt.Fprintf(os.Stderr, "%s: the machine's speed changed during the measurement\n", r.name)
 		}
 		ratios[r.name] = math.Round(100*res.median(ratioOf)) / 100
 	}
 	return json.NewEncoder(os.Stdout).Encode(ratios)
 }
 
-// lastRelease builds the newest release in test/upgrade, once.
+// lastRelease builds the newest release in test/upgrade on first use.
 func lastRelease() (kind, error) {
 	text, err := os.ReadFile("test/upgrade/releases.txt")
 	if err != nil {
@@ -137,9 +138,8 @@ func lastRelease() (kind, error) {
 	return brolgaKind(strings.TrimSpace(string(path))), err
 }
 
-// guard runs the rounds of a row, as many as it takes to decide, and counts those that are
-// above the limit. Rounds on an unsteady machine count too, or the guard could not fail there;
-// guardAttempts absorbs the noise.
+// guard runs rounds of a row until the result is decided, and counts those above the limit. Unsteady rounds count too,
+// because otherwise the guard could never fail on a noisy machine; guardAttempts compensates for the noise.
 func (r row) guard(a, b kind, dir string, limit float64) (worse int, ratios []float64, err error) {
 	for worse < guardFailures && len(ratios)-worse <= guardRounds-guardFailures {
 		res, err := r.run(a, b, dir, guardPairs)
@@ -148,9 +148,9 @@ func (r row) guard(a, b kind, dir string, limit float64) (worse int, ratios []fl
 		}
 		ratio := res.median(ratioOf)
 		ratios = append(ratios, ratio)
-		// The yardstick of an absolute row is a few milliseconds or MiB, whose noise
-		// is as large as itself: such a row is only worse beyond its goal.
-		harmless := r.absolute && res.median(brolgaOf) <= r.goal
+		// For an absolute row, the baseline value is a few milliseconds or MiB and is dominated by noise. Such a row
+		// regresses only if it also misses its target.
+		harmless := r.absolute && res.median(brolgaOf) <= r.target
 		if ratio > limit && !harmless {
 			worse++
 		}

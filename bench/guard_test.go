@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// The guard only runs rows that exist, so a renamed row would leave it unnoticed.
+// TestGuardedRowsExistAndHaveBaselines catches renamed rows, which the guard would otherwise skip silently.
 func TestGuardedRowsExistAndHaveBaselines(t *testing.T) {
 	var recorded map[string]float64
-	if err := json.Unmarshal(baseline, &recorded); err != nil {
+	if err := json.Unmarshal(recordedRatios, &recorded); err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range guarded {

@@ -14,12 +14,12 @@ import (
 // hostileConnections is the number of hostile connections.
 const hostileConnections = 5000
 
-// hostile measures a broker that is attacked over thousands of connections.
+// hostile measures a broker's throughput and memory while thousands of connections misbehave.
 func hostile() scenario {
 	return scenario{
 		rows: []value{
-			{name: "k", what: "rate beside 5,000 hostile connections", unit: "of it alone", goal: 0.9, atLeast: true},
-			{name: "kmem", what: "… most memory meanwhile", unit: "MiB", goal: 1024},
+			{name: "k", desc: "throughput with 5,000 hostile connections", unit: "× normal", target: 0.9, atLeast: true},
+			{name: "kmem", desc: "… peak memory", unit: "MiB", target: 1024},
 		},
 		run: runHostile, repeats: 3,
 	}
@@ -30,14 +30,14 @@ func runHostile(k kind, dir string) (rows []measure, err error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = b.endWith(err) }()
+	defer func() { err = b.killAndJoin(err) }()
 	if err := b.ready(); err != nil {
 		return nil, err
 	}
-	if _, err := b.mixedLoad(); err != nil { // until it is warm
+	if _, err := b.mixedLoad(); err != nil { // warm-up
 		return nil, err
 	}
-	// The machine changes: before and after count alike.
+	// Measure both before and after the attack, to cancel out drift in the machine's speed.
 	before, err := b.mixedLoad()
 	if err != nil {
 		return nil, err
@@ -53,11 +53,10 @@ func runHostile(k kind, dir string) (rows []measure, err error) {
 		return nil, err
 	}
 	peak, err := b.peakMemory()
-	return alone((before+after).Seconds()/2/beside.Seconds(), float64(peak)/(1<<20)), err
+	return withoutBaseline((before+after).Seconds()/2/beside.Seconds(), float64(peak)/(1<<20)), err
 }
 
-// mixedLoad writes large batches and at the same time single records, one after the other. It
-// returns how long that took.
+// mixedLoad concurrently produces large batches and sequential single records, and returns the elapsed time.
 func (b *broker) mixedLoad() (time.Duration, error) {
 	begin := time.Now()
 	written := make(chan error, 1)
@@ -69,7 +68,7 @@ func (b *broker) mixedLoad() (time.Duration, error) {
 	return time.Since(begin), errors.Join(<-written, readErr)
 }
 
-// peakMemory returns the process's highest resident memory in bytes.
+// peakMemory returns the process's peak RSS in bytes.
 func (b *broker) peakMemory() (int, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", b.pid()))
 	if err != nil {

@@ -10,32 +10,32 @@ import (
 	"strings"
 )
 
-// kafkaClusterID can be any valid id, because the directories are always new.
+// kafkaClusterID is an arbitrary valid cluster ID. The data directories are never reused.
 const kafkaClusterID = "MkU3OEVBNTcwNTJENDM2Qg"
 
-// jvmOptions returns the options that Kafka's own start scripts set, such as heap size and
-// garbage collector. The jars from Maven do not include these scripts.
+// jvmOptions returns the options that Kafka's start scripts set, such as the heap size and garbage collector. The JARs
+// from Maven do not include those scripts.
 func jvmOptions() []string {
 	return []string{"-Xmx1G", "-Xms1G", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
 		"-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent", "-XX:MaxInlineLevel=15", "-Djava.awt.headless=true"}
 }
 
-// kafkaKind runs Apache Kafka from jars that scripts/deps.sh has downloaded from Maven. Like
-// brolga's, its nodes have both roles.
+// kafkaKind runs Apache Kafka from the JARs downloaded by scripts/deps.sh. As with brolga, each node is both broker and
+// controller.
 func kafkaKind(jars, logging string) kind {
 	return kind{name: "kafka", nodes: 1, auto: true,
-		prepare: func(at []place) error { return formatKafka(jars, at) },
-		args: func(at []place, i int) []string {
+		prepare: func(at []nodeConfig) error { return formatKafka(jars, at) },
+		args: func(at []nodeConfig, i int) []string {
 			args := append([]string{"java"}, jvmOptions()...)
 			return append(args, "-Dlog4j2.configurationFile="+logging, "-cp", filepath.Join(jars, "*"), "kafka.Kafka", at[i].properties())
 		}}
 }
 
-// kafkaVersion returns the version in the names of the jars.
+// kafkaVersion extracts Kafka's version from the JAR file names.
 func kafkaVersion(jars string) (string, error) {
 	names, err := filepath.Glob(filepath.Join(jars, "kafka-server-[0-9]*.jar"))
 	if err == nil && len(names) != 1 {
-		err = fmt.Errorf("%d jars of Kafka's server in %s: make deps DEPS=kafka", len(names), jars)
+		err = fmt.Errorf("found %d Kafka server JARs in %s, want 1 (run make deps DEPS=kafka)", len(names), jars)
 	}
 	if err != nil {
 		return "", err
@@ -44,9 +44,9 @@ func kafkaVersion(jars string) (string, error) {
 	return strings.TrimSuffix(version, ".jar"), nil
 }
 
-// formatKafka writes the configurations and formats the directories. This is not part of a
-// measured start, although brolga's start includes it.
-func formatKafka(jars string, at []place) error {
+// formatKafka writes the configuration files and formats the directories. This is excluded from Kafka's measured
+// startup time, although brolga's startup time includes formatting.
+func formatKafka(jars string, at []nodeConfig) error {
 	var voters []string
 	for i := range at {
 		voters = append(voters, fmt.Sprintf("%d@%s", i+1, at[i].controller))
@@ -71,14 +71,14 @@ func formatKafka(jars string, at []place) error {
 		cmd := exec.Command("java", "-cp", filepath.Join(jars, "*"), "kafka.tools.StorageTool", "format", "-t", kafkaClusterID,
 			"-c", p.properties())
 		if out, err := cmd.CombinedOutput(); err != nil {
-			return errors.Join(fmt.Errorf("format %s: %s", filepath.Base(p.dir), out), err)
+			return errors.Join(fmt.Errorf("failed to format %s: %s", filepath.Base(p.dir), out), err)
 		}
 	}
 	return nil
 }
 
-// equalSettings returns the settings that brolga and Kafka both get. For everything else they
-// have the same defaults.
+// equalSettings returns the settings applied to both brolga and Kafka. All other settings have the same defaults in
+// both.
 func equalSettings(nodes int) []string {
 	internal := min(nodes, 3)
 	return []string{
@@ -89,8 +89,8 @@ func equalSettings(nodes int) []string {
 		fmt.Sprint("share.coordinator.state.topic.replication.factor=", internal),
 		fmt.Sprint("share.coordinator.state.topic.min.isr=", min(nodes, 2)),
 		"group.initial.rebalance.delay.ms=0",
-		// Logs of deleted topics go at once: a minute later they would go while
-		// something else is measured.
+		// Delete the logs of deleted topics promptly. With the default one-minute delay, deletion would disturb a later
+		// measurement.
 		"log.segment.delete.delay.ms=500",
 		"log.cleaner.backoff.ms=100",
 	}

@@ -11,26 +11,26 @@ import (
 	"strings"
 )
 
-// kind knows how to start one of the compared brokers.
+// kind describes how to start one of the brokers under comparison.
 type kind struct {
 	name    string
 	nodes   int
-	prepare func(at []place) error // once, before the first start; may be nil
-	args    func(at []place, i int) []string
-	tls     bool // with a second listener, which uses TLS
-	auto    bool // the topic is created when asked for; otherwise it is there
+	prepare func(at []nodeConfig) error // called once before the first start; may be nil
+	args    func(at []nodeConfig, i int) []string
+	tls     bool // add a TLS listener
+	auto    bool // the topic is auto-created by a Metadata request instead of existing at startup
 }
 
-// of returns a kind that starts a cluster of several nodes.
+// of returns k configured as a cluster of the given size.
 func (k kind) of(nodes int) kind {
 	k.nodes = nodes
 	return k
 }
 
-// with returns the kind with additional settings.
+// with returns k with additional settings.
 func (k kind) with(overrides ...string) kind {
 	args := k.args
-	k.args = func(at []place, i int) []string {
+	k.args = func(at []nodeConfig, i int) []string {
 		all := args(at, i)
 		for _, o := range overrides {
 			all = append(all, "--override", o)
@@ -40,9 +40,9 @@ func (k kind) with(overrides ...string) kind {
 	return k
 }
 
-func floorKind(self string) kind {
-	return kind{name: "floor", nodes: 1, args: func(at []place, i int) []string {
-		args := []string{self, "floor", "-dir", at[i].dir}
+func baselineKind(self string) kind {
+	return kind{name: "baseline", nodes: 1, args: func(at []nodeConfig, i int) []string {
+		args := []string{self, "baseline", "-dir", at[i].dir}
 		if i > 0 {
 			return append(args, "-leader", at[0].addr, "-follower", strconv.Itoa(i))
 		}
@@ -52,8 +52,8 @@ func floorKind(self string) kind {
 
 func brolgaKind(binary string) kind {
 	return kind{name: "brolga", nodes: 1, auto: true,
-		prepare: func(at []place) error { return formatAll(binary, at) },
-		args: func(at []place, i int) []string {
+		prepare: func(at []nodeConfig) error { return formatAll(binary, at) },
+		args: func(at []nodeConfig, i int) []string {
 			args := []string{binary, "server"}
 			if len(at) > 1 {
 				return append(args, at[i].properties())
@@ -68,7 +68,7 @@ func brolgaKind(binary string) kind {
 }
 
 // common returns the settings that are the same for every node.
-func common(at place) []string {
+func common(at nodeConfig) []string {
 	return []string{
 		"log.dirs=" + at.dir,
 		"num.partitions=" + strconv.Itoa(partitions),
@@ -78,11 +78,11 @@ func common(at place) []string {
 }
 
 // properties returns the path of a node's configuration file.
-func (p place) properties() string { return p.dir + ".properties" }
+func (p nodeConfig) properties() string { return p.dir + ".properties" }
 
-// formatAll writes the configurations of a cluster, whose nodes have both roles, and formats
-// its directories. A single broker does not need this.
-func formatAll(binary string, at []place) error {
+// formatAll writes the configuration files of a combined-mode cluster and formats its directories. A single broker does
+// not need this.
+func formatAll(binary string, at []nodeConfig) error {
 	if len(at) == 1 {
 		return nil
 	}
@@ -106,7 +106,7 @@ func formatAll(binary string, at []place) error {
 		cmd := exec.Command(binary, "storage", "format", "--ignore-formatted", "--cluster-id", "4L6g3nShT-eMCtK--X86sw",
 			"--config", p.properties())
 		if out, err := cmd.CombinedOutput(); err != nil {
-			return errors.Join(fmt.Errorf("format %s: %s", filepath.Base(p.dir), out), err)
+			return errors.Join(fmt.Errorf("failed to format %s: %s", filepath.Base(p.dir), out), err)
 		}
 	}
 	return nil

@@ -10,19 +10,19 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brolga-io/brolga/bench/floor"
+	"github.com/brolga-io/brolga/bench/baseline"
 )
 
 func main() {
 	args := os.Args[1:]
 	var err error
 	switch {
-	case len(args) > 0 && args[0] == "floor":
-		err = serveFloor(args[1:])
+	case len(args) > 0 && args[0] == "baseline":
+		err = serveBaseline(args[1:])
 	case len(args) > 0 && args[0] == "guard":
 		err = guard(args[1:])
 	case len(args) > 0 && args[0] == "kafka":
-		err = versus(args[1:])
+		err = compareKafka(args[1:])
 	default:
 		err = table(args)
 	}
@@ -32,27 +32,27 @@ func main() {
 	}
 }
 
-func serveFloor(args []string) error {
-	flags := flag.NewFlagSet("floor", flag.ContinueOnError)
-	addr := flags.String("addr", "127.0.0.1:0", "listen here")
-	dir := flags.String("dir", "floor-data", "write here")
-	followers := flags.Int("followers", 0, "how many have to have what acks=all waits for")
-	leader := flags.String("leader", "", "copy this one instead of listening")
-	follower := flags.Int("follower", 1, "as which of its followers")
+func serveBaseline(args []string) error {
+	flags := flag.NewFlagSet("baseline", flag.ContinueOnError)
+	addr := flags.String("addr", "127.0.0.1:0", "listen address")
+	dir := flags.String("dir", "baseline-data", "data directory")
+	followers := flags.Int("followers", 0, "number of followers that acks=all waits for")
+	leader := flags.String("leader", "", "address of the leader to replicate from, instead of listening")
+	follower := flags.Int("follower", 1, "follower number, starting at 1")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
 	if *leader != "" {
-		return floor.Follow(*leader, *dir, partitions, *follower)
+		return baseline.Follow(*leader, *dir, partitions, *follower)
 	}
 	l, err := net.Listen("tcp", *addr)
 	if err != nil {
 		return err
 	}
-	return floor.Serve(l, *dir, partitions, *followers)
+	return baseline.Serve(l, *dir, partitions, *followers)
 }
 
-// options are the flags of the table and the guard.
+// options holds the flags shared by the subcommands.
 type options struct {
 	brolga, dir string
 	pairs       int
@@ -65,25 +65,25 @@ func parse(name string, args []string) (*options, error) {
 }
 
 func (o *options) parse(args []string) error {
-	o.flags.StringVar(&o.brolga, "brolga", "bin/brolga", "the binary to measure")
-	o.flags.StringVar(&o.dir, "dir", os.TempDir(), "data directories are made here")
-	o.flags.IntVar(&o.pairs, "pairs", 5, "A/B pairs per row")
+	o.flags.StringVar(&o.brolga, "brolga", "bin/brolga", "path to the brolga binary")
+	o.flags.StringVar(&o.dir, "dir", os.TempDir(), "parent directory for broker data")
+	o.flags.IntVar(&o.pairs, "pairs", 5, "number of interleaved measurements per row")
 	if err := o.flags.Parse(args); err != nil {
 		return err
 	}
 	if _, err := os.Stat(o.brolga); err != nil {
-		return fmt.Errorf("%w (make build)", err)
+		return fmt.Errorf("%w (run make build)", err)
 	}
 	return nil
 }
 
-// kinds returns the two brokers.
+// kinds returns the baseline broker and brolga.
 func (o *options) kinds() (a, b kind, err error) {
 	self, err := os.Executable()
-	return floorKind(self), brolgaKind(o.brolga), err
+	return baselineKind(self), brolgaKind(o.brolga), err
 }
 
-// table prints all rows or the given ones.
+// table measures and prints the named rows, or all rows if none are named.
 func table(args []string) error {
 	o, err := parse("bench", args)
 	if err != nil {
@@ -97,9 +97,10 @@ func table(args []string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("calibration: TCP echo %.1f µs, CRC-32C %.1f GB/s; %d processors, load %s\n",
+	fmt.Printf("calibration: TCP echo %.1f µs, CRC-32C %.1f GB/s; %d CPUs, load average %s\n",
 		c.EchoMicros, c.CRCGBs, runtime.NumCPU(), loadAverage())
-	fmt.Printf("%-7s %-42s %-15s %9s %9s %7s %7s %6s %8s %s\n", "row", "what", "unit", "floor", "brolga", "ratio", "±", "goal", "dropped", "")
+	fmt.Printf("%-7s %-42s %-15s %9s %9s %7s %7s %6s %8s %s\n",
+		"row", "benchmark", "unit", "baseline", "brolga", "ratio", "±", "target", "dropped", "")
 	names := o.flags.Args()
 	for _, r := range rows() {
 		if len(names) > 0 && !slices.Contains(names, r.name) {
@@ -122,28 +123,28 @@ func table(args []string) error {
 	return nil
 }
 
-// lineFormat is a line of the table.
+// lineFormat is the format of a table row.
 const lineFormat = "%-7s %-42s %-15s %9s %9s %7s %6.0f%% %6s %8d %s\n"
 
 func (r row) print(res *result) {
-	verdict := "ok"
-	if r.score(res) > r.goal {
-		verdict = "above the goal"
+	status := "ok"
+	if r.score(res) > r.target {
+		status = "above target"
 	}
 	if res.unsteady {
-		verdict += ", machine not steady"
+		status += ", unstable machine"
 	}
-	goal := fmt.Sprintf("%.2f×", r.goal)
+	target := fmt.Sprintf("%.2f×", r.target)
 	spread := res.spread(ratioOf)
 	if r.absolute {
-		goal = fmt.Sprint(r.goal)
+		target = fmt.Sprint(r.target)
 		spread = res.spread(brolgaOf)
 	}
-	fmt.Printf(lineFormat, r.name, r.what, r.unit, number(res.median(floorOf)), number(res.median(brolgaOf)),
-		number(res.median(ratioOf)), 100*spread, goal, res.dropped, verdict)
+	fmt.Printf(lineFormat, r.name, r.desc, r.unit, number(res.median(baselineOf)), number(res.median(brolgaOf)),
+		number(res.median(ratioOf)), 100*spread, target, res.dropped, status)
 }
 
-// loadAverage returns the load average, for whoever reads the table.
+// loadAverage returns the system load average for display.
 func loadAverage() string {
 	text, err := os.ReadFile("/proc/loadavg")
 	if err != nil {

@@ -14,15 +14,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// manyMembers measures large classic groups: the broker's CPU time from the start of the first
-// client until all members have their partitions.
+// manyMembers measures the broker's CPU time for forming large classic groups, from the start of the first client until
+// all members have assignments.
 func manyMembers() scenario {
 	return scenario{
 		rows: []value{
-			{name: "g1", what: "100 members join a group", unit: "CPU s", goal: 0.1},
-			{name: "g1x10", what: "999 members join a group", unit: "CPU s", goal: 0.8},
-			{name: "g1one", what: "… one more", unit: "CPU s"},
-			{name: "g1wall", what: "… until all have their partitions again", unit: "s", goal: math.Round(10*(groupHeartbeat.Seconds()+0.4)) / 10},
+			{name: "g1", desc: "100 members join a group", unit: "CPU s", target: 0.1},
+			{name: "g1x10", desc: "999 members join a group", unit: "CPU s", target: 0.8},
+			{name: "g1one", desc: "… one more member joins", unit: "CPU s"},
+			{name: "g1wall", desc: "… time until all are reassigned", unit: "s", target: math.Round(10*(groupHeartbeat.Seconds()+0.4)) / 10},
 		},
 		run:     runMembers,
 		repeats: 3,
@@ -42,7 +42,7 @@ func runMembers(k kind, dir string) (rows []measure, err error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, b.end(syscall.SIGKILL)) }()
+	defer func() { err = errors.Join(err, b.terminate(syscall.SIGKILL)) }()
 	if err := b.ready(); err != nil {
 		return nil, err
 	}
@@ -54,12 +54,11 @@ func runMembers(k kind, dir string) (rows []measure, err error) {
 		return nil, err
 	}
 	large, err := b.join("large", groupPartitions-1)
-	return alone(small.cpu, large.cpu, large.oneCPU, large.oneSeconds), err
+	return withoutBaseline(small.cpu, large.cpu, large.oneCPU, large.oneSeconds), err
 }
 
-// joined holds the broker's CPU time and the elapsed time for forming a group and for adding
-// one more member.
-type joined struct {
+// joinResult holds the broker's CPU time and the elapsed time for forming a group and for adding one more member.
+type joinResult struct {
 	cpu, seconds, oneCPU, oneSeconds float64
 }
 
@@ -79,13 +78,12 @@ func (b *broker) createGroupTopic() error {
 	if err := awaitCoordinator(client); err != nil {
 		return err
 	}
-	time.Sleep(3 * time.Second) // until the directories are made
+	time.Sleep(3 * time.Second) // wait for the partition directories to be created
 	return nil
 }
 
-// awaitCoordinator waits until groups have a coordinator. The first request makes the broker create
-// the topic of the offsets, and Kafka answers COORDINATOR_NOT_AVAILABLE until it is there, for
-// longer than the client library tries.
+// awaitCoordinator waits until the group coordinator is available. The first request triggers the creation of
+// __consumer_offsets, during which Kafka returns COORDINATOR_NOT_AVAILABLE for longer than the client retries.
 func awaitCoordinator(client *kgo.Client) error {
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
 		_, err := kadm.NewClient(client).FetchOffsets(context.Background(), "any")
@@ -95,7 +93,7 @@ func awaitCoordinator(client *kgo.Client) error {
 	}
 }
 
-// members are the clients of a group, with the number of partitions that each has.
+// members tracks the clients of a group and the number of partitions assigned to each.
 type members struct {
 	addr, group string
 	opts        []kgo.Opt
@@ -103,14 +101,14 @@ type members struct {
 
 	mu      sync.Mutex
 	owned   map[int]int
-	holding int // members that have some
-	total   int // partitions that they have
+	holding int // members with at least one partition
+	total   int // total assigned partitions
 	changed chan struct{}
 }
 
-// join starts members and measures until all have partitions, and then the same for one more.
-// The given options are added to those of each member.
-func (b *broker) join(group string, count int, more ...kgo.Opt) (j joined, err error) {
+// join starts count members and measures the time until all have assignments, then repeats the measurement for one
+// additional member. The extra options apply to every member.
+func (b *broker) join(group string, count int, more ...kgo.Opt) (j joinResult, err error) {
 	m := &members{addr: b.addr, group: group, opts: more, owned: map[int]int{}, changed: make(chan struct{}, 1)}
 	defer m.close()
 	begin := time.Now()
@@ -145,9 +143,15 @@ func (m *members) add(number int) error {
 		kgo.Balancers(kgo.RangeBalancer()), kgo.HeartbeatInterval(groupHeartbeat),
 		kgo.SessionTimeout(30 * time.Second), kgo.DisableAutoCommit(), kgo.FetchMaxWait(30 * time.Second),
 		kgo.MetadataMinAge(10 * time.Second),
-		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client, p map[string][]int32) { m.gets(number, len(p[groupTopic])) }),
-		kgo.OnPartitionsRevoked(func(_ context.Context, _ *kgo.Client, p map[string][]int32) { m.gets(number, -len(p[groupTopic])) }),
-		kgo.OnPartitionsLost(func(_ context.Context, _ *kgo.Client, p map[string][]int32) { m.gets(number, -len(p[groupTopic])) }),
+		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client, p map[string][]int32) {
+			m.addPartitions(number, len(p[groupTopic]))
+		}),
+		kgo.OnPartitionsRevoked(func(_ context.Context, _ *kgo.Client, p map[string][]int32) {
+			m.addPartitions(number, -len(p[groupTopic]))
+		}),
+		kgo.OnPartitionsLost(func(_ context.Context, _ *kgo.Client, p map[string][]int32) {
+			m.addPartitions(number, -len(p[groupTopic]))
+		}),
 	}
 	client, err := kgo.NewClient(append(opts, m.opts...)...)
 	if err != nil {
@@ -157,9 +161,8 @@ func (m *members) add(number int) error {
 	return nil
 }
 
-// gets records how many more partitions a member has now, or fewer. With the protocol of KIP-848 it
-// keeps the others.
-func (m *members) gets(number, partitions int) {
+// addPartitions adjusts a member's partition count by a positive or negative delta. KIP-848 assignments are incremental.
+func (m *members) addPartitions(number, partitions int) {
 	m.mu.Lock()
 	m.total += partitions
 	m.owned[number] += partitions
@@ -176,7 +179,7 @@ func (m *members) gets(number, partitions int) {
 	}
 }
 
-// awaitBalance waits until this number of members share all partitions.
+// awaitBalance waits until all partitions are assigned across the given number of members.
 func (m *members) awaitBalance(holding int) error {
 	late := time.After(2 * time.Minute)
 	for {
@@ -190,7 +193,7 @@ func (m *members) awaitBalance(holding int) error {
 		select {
 		case <-m.changed:
 		case <-late:
-			return fmt.Errorf("group %s: %d of %d members have %d of %d partitions", m.group, have, holding, total, groupPartitions)
+			return fmt.Errorf("group %s: %d of %d members own %d of %d partitions", m.group, have, holding, total, groupPartitions)
 		}
 	}
 }

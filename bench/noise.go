@@ -6,15 +6,15 @@ import (
 	"strings"
 )
 
-// noise describes what else the machine was doing during the measurements.
+// noise tracks other activity on the machine during the measurements.
 type noise struct {
 	calibrations []calibration
 	loads        []string
-	ticks, steal uint64 // of all processors, at the first look
+	ticks, steal uint64 // totals across all CPUs at the first sample
 }
 
-// look adds a calibration and the load average.
-func (n *noise) look() error {
+// sample records a calibration and the load average.
+func (n *noise) sample() error {
 	c, err := calibrate()
 	if err != nil {
 		return err
@@ -27,7 +27,7 @@ func (n *noise) look() error {
 	return nil
 }
 
-// String returns a sentence for the report.
+// String returns a summary for the report.
 func (n *noise) String() string {
 	low, high := n.calibrations[0], n.calibrations[0]
 	for _, c := range n.calibrations {
@@ -40,19 +40,18 @@ func (n *noise) String() string {
 		100*float64(steal-n.steal)/float64(max(1, ticks-n.ticks)))
 }
 
-// processorTicks returns the ticks of all processors, and how many of them the hypervisor gave
-// to other machines.
+// processorTicks returns the total and steal ticks across all CPUs.
 func processorTicks() (all, steal uint64) {
 	text, err := os.ReadFile("/proc/stat")
 	if err != nil {
 		return 0, 0
 	}
 	line, _, _ := strings.Cut(string(text), "\n")
-	const stolen = 8 // after it come ticks that are counted before
+	const stolen = 8 // the later fields (guest time) are already included in earlier ones
 	for i, field := range strings.Fields(line)[:stolen+1] {
 		var n uint64
 		if _, err := fmt.Sscan(field, &n); err != nil {
-			continue // "cpu"
+			continue // skip the "cpu" label
 		}
 		all += n
 		if i == stolen {

@@ -5,26 +5,26 @@ import (
 	"slices"
 )
 
-// pair holds the values of the floor and of brolga, measured one after the other.
+// pair holds consecutive measurements of the baseline broker and brolga.
 type pair struct {
-	floor, brolga float64
+	baseline, brolga float64
 }
 
 // result is the result of all pairs of a row.
 type result struct {
 	pairs   []pair
-	dropped int // pairs during which the machine changed
-	// unsteady says that there was no good pair, so the dropped ones are taken.
+	dropped int // pairs discarded because the machine's speed changed
+	// unsteady is set if no pair was steady, in which case the discarded pairs are used.
 	unsteady bool
 }
 
-// run measures a row until it has enough steady pairs. If the machine is never steady enough,
-// it returns what it has.
-func (r row) run(floor, brolga kind, dir string, want int) (result, error) {
+// run measures a row until it has enough steady pairs. If the machine never stabilizes, it returns the pairs collected
+// so far.
+func (r row) run(baseline, brolga kind, dir string, want int) (result, error) {
 	var res result
-	var kept []pair // of the dropped ones, in case there is nothing better
+	var kept []pair // discarded pairs, kept as a fallback
 	for len(res.pairs) < want && res.dropped < max(want, 3) {
-		p, good, err := r.runPair(floor, brolga, dir)
+		p, good, err := r.runPair(baseline, brolga, dir)
 		if err != nil {
 			return res, fmt.Errorf("%s: %w", r.name, err)
 		}
@@ -41,13 +41,13 @@ func (r row) run(floor, brolga kind, dir string, want int) (result, error) {
 	return res, nil
 }
 
-func (r row) runPair(floor, brolga kind, dir string) (p pair, good bool, err error) {
+func (r row) runPair(baseline, brolga kind, dir string) (p pair, good bool, err error) {
 	before, err := calibrate()
 	if err != nil {
 		return p, false, err
 	}
-	if p.floor, err = r.measure(floor, dir); err != nil {
-		return p, false, fmt.Errorf("floor: %w", err)
+	if p.baseline, err = r.measure(baseline, dir); err != nil {
+		return p, false, fmt.Errorf("baseline: %w", err)
 	}
 	between, err := calibrate()
 	if err != nil {
@@ -83,11 +83,11 @@ func (res *result) sorted(of func(pair) float64) []float64 {
 	return values
 }
 
-func floorOf(p pair) float64  { return p.floor }
-func brolgaOf(p pair) float64 { return p.brolga }
-func ratioOf(p pair) float64  { return p.brolga / p.floor }
+func baselineOf(p pair) float64 { return p.baseline }
+func brolgaOf(p pair) float64   { return p.brolga }
+func ratioOf(p pair) float64    { return p.brolga / p.baseline }
 
-// score returns the value that is compared with the row's goal.
+// score returns the value to compare with the row's target.
 func (r row) score(res *result) float64 {
 	if r.absolute {
 		return res.median(brolgaOf)

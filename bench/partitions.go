@@ -15,26 +15,25 @@ import (
 	"github.com/brolga-io/brolga/bench/load"
 )
 
-// perTopic is the number of partitions of each topic of these rows. Kafka takes
-// no more than 10,000 new ones in a request.
+// perTopic is the number of partitions per topic. Kafka limits a request to 10,000 new partitions.
 const perTopic = 1000
 
 // manyPartitions measures a broker with 10,000 partitions.
 func manyPartitions() scenario {
 	return scenario{
 		rows: []value{
-			{name: "f1", what: "create 10,000 partitions", unit: "s", goal: 1.5},
-			{name: "f1dirs", what: "… until the last directory is there", unit: "s"},
-			{name: "e2", what: "memory per idle partition", unit: "KiB", goal: 2},
-			{name: "idle", what: "CPU per 5 s with 10,000 idle partitions", unit: "ms", goal: 50},
-			{name: "f2", what: "start after an orderly stop", unit: "s", goal: 0.6},
-			{name: "f2kill", what: "start after kill -9", unit: "s", goal: 0.6},
-			{name: "e2kill", what: "memory per idle partition after that", unit: "KiB", goal: 2},
+			{name: "f1", desc: "create 10,000 partitions", unit: "s", target: 1.5},
+			{name: "f1dirs", desc: "… until all directories exist", unit: "s"},
+			{name: "e2", desc: "memory per idle partition", unit: "KiB", target: 2},
+			{name: "idle", desc: "CPU per 5 s with 10,000 idle partitions", unit: "ms", target: 50},
+			{name: "f2", desc: "startup after clean shutdown", unit: "s", target: 0.6},
+			{name: "f2kill", desc: "startup after kill -9", unit: "s", target: 0.6},
+			{name: "e2kill", desc: "memory per idle partition after restart", unit: "KiB", target: 2},
 		},
 		run: func(k kind, dir string) ([]measure, error) {
 			r, err := runPartitions(k, dir, 10)
-			return append([]measure{{r.create, r.floor}, {r.made, r.floor}},
-				alone(r.kibEach, r.idleMs, r.restart, r.afterKill, r.kibEachAfterKill)...), err
+			return append([]measure{{r.create, r.baseline}, {r.made, r.baseline}},
+				withoutBaseline(r.kibEach, r.idleMs, r.restart, r.afterKill, r.kibEachAfterKill)...), err
 		},
 		repeats: 3,
 	}
@@ -44,28 +43,28 @@ func manyPartitions() scenario {
 func veryManyPartitions() scenario {
 	return scenario{
 		rows: []value{
-			{name: "f3", what: "create 100,000 partitions", unit: "s", goal: 20},
-			{name: "f3dirs", what: "… until the last directory is there", unit: "s"},
-			{name: "f3mem", what: "memory with them, idle", unit: "MB", goal: 300},
-			{name: "f3fd", what: "descriptors open with them", unit: "", goal: 20_000},
-			{name: "f3idle", what: "CPU per 5 s with them, idle", unit: "ms", goal: 50},
-			{name: "f3start", what: "start after an orderly stop", unit: "s", goal: 6},
-			{name: "f3kill", what: "start after kill -9", unit: "s", goal: 6},
-			{name: "f3peak", what: "most memory during that start", unit: "MB", goal: 300},
+			{name: "f3", desc: "create 100,000 partitions", unit: "s", target: 20},
+			{name: "f3dirs", desc: "… until all directories exist", unit: "s"},
+			{name: "f3mem", desc: "… idle memory", unit: "MB", target: 300},
+			{name: "f3fd", desc: "… open file descriptors", unit: "", target: 20_000},
+			{name: "f3idle", desc: "… idle CPU per 5 s", unit: "ms", target: 50},
+			{name: "f3start", desc: "startup after clean shutdown", unit: "s", target: 6},
+			{name: "f3kill", desc: "startup after kill -9", unit: "s", target: 6},
+			{name: "f3peak", desc: "… peak memory during startup", unit: "MB", target: 300},
 		},
 		run: func(k kind, dir string) ([]measure, error) {
 			r, err := runPartitions(k, dir, 100)
-			return append([]measure{{r.create, r.floor}, {r.made, r.floor}},
-				alone(r.megabytes, r.descriptors, r.idleMs, r.restart, r.afterKill, r.peakMB)...), err
+			return append([]measure{{r.create, r.baseline}, {r.made, r.baseline}},
+				withoutBaseline(r.megabytes, r.descriptors, r.idleMs, r.restart, r.afterKill, r.peakMB)...), err
 		},
 		repeats: 1,
-		asked:   true,
+		optIn:   true,
 	}
 }
 
 // partitionsRun holds the results of one broker with many partitions. Times are in seconds.
 type partitionsRun struct {
-	floor                     float64 // making the directories and nothing else
+	baseline                  float64 // time to create only the directories
 	create, made              float64
 	restart, afterKill        float64
 	megabytes, peakMB         float64
@@ -76,7 +75,7 @@ type partitionsRun struct {
 // runPartitions creates topics with perTopic partitions each, leaves the broker idle, restarts
 // it, and kills and restarts it.
 func runPartitions(k kind, dir string, topics int) (r partitionsRun, err error) {
-	if r.floor, err = makeDirs(filepath.Join(dir, "floor"), topics); err != nil {
+	if r.baseline, err = makeDirs(filepath.Join(dir, "baseline"), topics); err != nil {
 		return r, err
 	}
 	b, err := k.startIn(dir)
@@ -84,38 +83,38 @@ func runPartitions(k kind, dir string, topics int) (r partitionsRun, err error) 
 		return r, err
 	}
 	if err := b.ready(); err != nil {
-		return r, b.endWith(err)
+		return r, b.killAndJoin(err)
 	}
 	time.Sleep(idleFor)
 	empty, err := b.rss()
 	if err != nil {
-		return r, b.endWith(err)
+		return r, b.killAndJoin(err)
 	}
 	begin := time.Now()
 	if r.create, err = b.createTopics(topics); err != nil {
-		return r, b.endWith(err)
+		return r, b.killAndJoin(err)
 	}
-	if err := b.madeDirs(topics * perTopic); err != nil {
-		return r, b.endWith(err)
+	if err := b.awaitDirs(topics * perTopic); err != nil {
+		return r, b.killAndJoin(err)
 	}
 	r.made = time.Since(begin).Seconds()
 	if err := r.idle(b, empty, topics); err != nil {
-		return r, b.endWith(err)
+		return r, b.killAndJoin(err)
 	}
-	if err := b.end(syscall.SIGTERM); err != nil {
+	if err := b.terminate(syscall.SIGTERM); err != nil {
 		return r, err
 	}
 	if b, r.restart, err = k.restart(dir); err != nil {
 		return r, err
 	}
 	time.Sleep(idleFor)
-	if err := b.end(syscall.SIGKILL); err != nil {
+	if err := b.terminate(syscall.SIGKILL); err != nil {
 		return r, err
 	}
 	if b, r.afterKill, err = k.restart(dir); err != nil {
 		return r, err
 	}
-	time.Sleep(restFor)
+	time.Sleep(idleDelay)
 	peak, err := b.peakRSS()
 	r.peakMB = float64(peak) / 1e6
 	if err == nil {
@@ -123,29 +122,28 @@ func runPartitions(k kind, dir string, topics int) (r partitionsRun, err error) 
 		rss, err = b.rss()
 		r.kibEachAfterKill = float64(rss-empty) / 1024 / float64(topics*perTopic)
 	}
-	return r, b.endWith(err)
+	return r, b.killAndJoin(err)
 }
 
-// madeDirs waits until this number of partitions have their directories.
-func (b *broker) madeDirs(partitions int) error {
+// awaitDirs waits until the given number of partition directories exist.
+func (b *broker) awaitDirs(partitions int) error {
 	for deadline := time.Now().Add(5 * time.Minute); ; time.Sleep(200 * time.Millisecond) {
 		names, err := filepath.Glob(filepath.Join(b.dir, "data", "many-*"))
 		if err != nil || len(names) >= partitions {
 			return err
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("%d of %d directories were made", len(names), partitions)
+			return fmt.Errorf("only %d of %d directories were created", len(names), partitions)
 		}
 	}
 }
 
-// restFor is how long partitions are left alone until they count as idle: longer
-// than the interval of the checkpoints.
-const restFor = 12 * time.Second
+// idleDelay is how long partitions must be unused to count as idle. It exceeds the checkpoint interval.
+const idleDelay = 12 * time.Second
 
-// idle measures a broker whose partitions nobody uses.
+// idle measures a broker whose partitions are idle.
 func (r *partitionsRun) idle(b *broker, empty, topics int) error {
-	time.Sleep(restFor)
+	time.Sleep(idleDelay)
 	const ticks = 3
 	cpu, err := b.cpuOf(func() error { time.Sleep(ticks * 5 * time.Second); return nil })
 	if err != nil {
@@ -163,21 +161,21 @@ func (r *partitionsRun) idle(b *broker, empty, topics int) error {
 	return err
 }
 
-// restart starts a broker with an existing directory. It returns it with the seconds until it
-// acknowledged a record.
+// restart starts a broker in an existing directory. It returns the broker and the time in seconds until the first
+// acknowledged record.
 func (k kind) restart(dir string) (*broker, float64, error) {
 	b, err := k.startIn(dir)
 	if err != nil {
 		return nil, 0, err
 	}
 	if err := load.FirstAck(b.addr, false); err != nil {
-		return nil, 0, b.endWith(err)
+		return nil, 0, b.killAndJoin(err)
 	}
 	return b, time.Since(b.started).Seconds(), nil
 }
 
-// createTopics creates topics of perTopic partitions with one request each, as a client does.
-// It returns the seconds until all partitions have leaders.
+// createTopics creates topics of perTopic partitions, one request per topic. It returns the time in seconds until all
+// partitions have leaders.
 func (b *broker) createTopics(topics int) (seconds float64, err error) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.addr))
 	if err != nil {
@@ -198,10 +196,10 @@ func (b *broker) createTopics(topics int) (seconds float64, err error) {
 			return 0, err
 		}
 		if code := resp.Topics[0].ErrorCode; code != 0 {
-			return 0, fmt.Errorf("creating a topic was answered with error code %d", code)
+			return 0, fmt.Errorf("CreateTopics failed with error code %d", code)
 		}
 	}
-	// To ask without a pause would take the broker's time.
+	// Sleep between polls so that they do not slow the broker down.
 	for ; ; time.Sleep(5 * time.Millisecond) {
 		led, err := leaders(ctx, client, len(b.at))
 		if err != nil || led >= topics*perTopic {
@@ -229,8 +227,8 @@ func leaders(ctx context.Context, client *kgo.Client, replicas int) (int, error)
 	return n, nil
 }
 
-// makeDirs creates the directories and partition.metadata files of topics with a single
-// goroutine, for comparison. It returns the seconds that this takes.
+// makeDirs is the baseline for topic creation: it creates the directories and partition.metadata files on a single
+// goroutine and returns the elapsed seconds.
 func makeDirs(dir string, topics int) (float64, error) {
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return 0, err

@@ -12,23 +12,23 @@ import (
 )
 
 func TestPlots(t *testing.T) {
-	rows := func(b, k, f float64, rows ...contestRow) outcome {
-		o := outcome{contest: contest{rows: rows}}
+	rows := func(b, k, f float64, rows ...benchmarkRow) outcome {
+		o := outcome{benchmark: benchmark{rows: rows}}
 		h := repetition{steady: true}
 		for range rows {
-			h.brolga, h.kafka, h.floor = append(h.brolga, b), append(h.kafka, k), append(h.floor, f)
+			h.brolga, h.kafka, h.baseline = append(h.brolga, b), append(h.kafka, k), append(h.baseline, f)
 		}
 		o.repetitions = []repetition{h}
 		return o
 	}
 	nan := math.NaN()
-	table := versusTable{outcomes: []outcome{
-		rows(1, 8, 0.5, contestRow{name: "a1", what: "many & small <records>", unit: "s", times: 3}),
-		rows(2, nan, 1, contestRow{name: "a2"}),
-		rows(nan, 5, 1, contestRow{name: "b1"}), // brolga has no figure
-		rows(3, nan, nan, contestRow{name: "b2"}),
-		rows(1, 0.5, nan, contestRow{name: "c1"}, contestRow{name: "c2"}),
-		rows(1, 7, 1, contestRow{name: "a6", times: 2.5}),
+	table := comparison{outcomes: []outcome{
+		rows(1, 8, 0.5, benchmarkRow{name: "a1", desc: "many & small <records>", unit: "s", minSpeedup: 3}),
+		rows(2, nan, 1, benchmarkRow{name: "a2"}),
+		rows(nan, 5, 1, benchmarkRow{name: "b1"}), // no value for brolga
+		rows(3, nan, nan, benchmarkRow{name: "b2"}),
+		rows(1, 0.5, nan, benchmarkRow{name: "c1"}, benchmarkRow{name: "c2"}),
+		rows(1, 7, 1, benchmarkRow{name: "a6", minSpeedup: 2.5}),
 	}}
 	report := filepath.Join(t.TempDir(), "table.md")
 	table.report = report
@@ -39,7 +39,7 @@ func TestPlots(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for group, bars := range map[string]int{"a": 3 + 8, "c": 3 + 4} { // three are the legend
+	for group, bars := range map[string]int{"a": 3 + 8, "c": 3 + 4} { // three rectangles belong to the legend
 		name := "table/" + group + ".svg"
 		if !strings.Contains(string(text), "("+name+")") {
 			t.Errorf("the report does not show %s", name)
@@ -52,7 +52,7 @@ func TestPlots(t *testing.T) {
 			t.Errorf("%s has %d bars, want %d", name, got, bars)
 		}
 		if strings.Contains(string(drawing), "NaN") || strings.Contains(string(drawing), "width=\"-") {
-			t.Errorf("%s draws what is not a length: %s", name, drawing)
+			t.Errorf("%s contains an invalid length: %s", name, drawing)
 		}
 		for d := xml.NewDecoder(strings.NewReader(string(drawing))); ; {
 			if _, err := d.Token(); errors.Is(err, io.EOF) {
@@ -63,6 +63,6 @@ func TestPlots(t *testing.T) {
 		}
 	}
 	if strings.Contains(string(text), "table/b.svg") {
-		t.Error("a group without anything to compare is drawn")
+		t.Error("got a plot for a group with nothing to compare")
 	}
 }

@@ -17,31 +17,30 @@ import (
 	"github.com/brolga-io/brolga/bench/load"
 )
 
-// partitions is how many partitions the topic has.
+// partitions is the partition count of the benchmark topic.
 const partitions = 4
 
-// broker is a single process with its directory, or the nodes of a cluster. The first node
-// leads all partitions of the topic.
+// broker is a running single-node broker or cluster. The first node leads all partitions of the topic.
 type broker struct {
 	kind    kind
-	at      []place
+	at      []nodeConfig
 	cmds    []*exec.Cmd
-	addr    string // of the first
+	addr    string // address of the first node
 	dir     string
 	started time.Time
 }
 
-// place holds the addresses and the directory of a process.
-type place struct {
+// nodeConfig holds the addresses and the directory of a process.
+type nodeConfig struct {
 	addr, controller, dir string
-	tls                   string // the address with TLS, "" for none
+	tls                   string // TLS listener address, or "" if there is none
 }
 
-// log returns the path of the process's output.
-func (p place) log() string { return p.dir + ".log" }
+// log returns the path of the process's log file.
+func (p nodeConfig) log() string { return p.dir + ".log" }
 
-// lastWords returns the end of the first process's output.
-func (b *broker) lastWords() string {
+// logTail returns the tail of the first process's log.
+func (b *broker) logTail() string {
 	const most = 2000
 	text, err := os.ReadFile(b.at[0].log())
 	if err != nil {
@@ -50,9 +49,9 @@ func (b *broker) lastWords() string {
 	return string(text[max(0, len(text)-most):])
 }
 
-// places chooses free addresses, and directories in dir.
-func places(dir string, count int) ([]place, error) {
-	var at []place
+// newNodeConfigs allocates free addresses, and directories under dir, for count processes.
+func newNodeConfigs(dir string, count int) ([]nodeConfig, error) {
+	var at []nodeConfig
 	for i := range count {
 		addr, err := freeAddr()
 		if err != nil {
@@ -66,7 +65,7 @@ func places(dir string, count int) ([]place, error) {
 		if i > 0 {
 			name += strconv.Itoa(i + 1)
 		}
-		at = append(at, place{addr: addr, controller: controller, dir: filepath.Join(dir, name)})
+		at = append(at, nodeConfig{addr: addr, controller: controller, dir: filepath.Join(dir, name)})
 	}
 	return at, nil
 }
@@ -94,7 +93,7 @@ func (k kind) start(parent string) (*broker, error) {
 
 // startIn starts the processes with an existing directory, without waiting for them.
 func (k kind) startIn(dir string) (*broker, error) {
-	at, err := places(dir, k.nodes)
+	at, err := newNodeConfigs(dir, k.nodes)
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +112,7 @@ func (k kind) startIn(dir string) (*broker, error) {
 	b := &broker{kind: k, at: at, cmds: make([]*exec.Cmd, k.nodes), addr: at[0].addr, dir: dir, started: time.Now()}
 	for i := range at {
 		if err := b.run(i); err != nil {
-			return nil, b.endWith(err)
+			return nil, b.killAndJoin(err)
 		}
 	}
 	return b, nil
@@ -130,9 +129,9 @@ func (b *broker) run(i int) error {
 	}
 	defer log.Close()
 	cmd.Stdout = log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // nothing stays behind
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // do not outlive the benchmark
 	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("start %s: %w", b.kind.name, err)
+		return fmt.Errorf("failed to start %s: %w", b.kind.name, err)
 	}
 	b.cmds[i] = cmd
 	return nil
@@ -140,7 +139,7 @@ func (b *broker) run(i int) error {
 
 // ready waits until all partitions of the topic accept records.
 func (b *broker) ready() error {
-	if err := b.listens(); err != nil {
+	if err := b.awaitListening(); err != nil {
 		return err
 	}
 	if b.kind.auto {
@@ -149,11 +148,10 @@ func (b *broker) ready() error {
 	return load.Await(b.addr, partitions)
 }
 
-// listenTimeout is how long a start may take. A JVM takes long to recover ten thousand
-// partitions after kill -9.
+// listenTimeout is the startup timeout. It is long because Kafka is slow to recover 10,000 partitions after kill -9.
 const listenTimeout = 5 * time.Minute
 
-func (b *broker) listens() error {
+func (b *broker) awaitListening() error {
 	for deadline := time.Now().Add(listenTimeout); ; time.Sleep(time.Millisecond) {
 		c, err := net.Dial("tcp", b.addr)
 		if err == nil {
@@ -165,9 +163,9 @@ func (b *broker) listens() error {
 	}
 }
 
-// stop ends the processes and removes their directory.
+// stop kills the processes and removes their directory.
 func (b *broker) stop() error {
-	return errors.Join(b.end(syscall.SIGKILL), os.RemoveAll(b.dir))
+	return errors.Join(b.terminate(syscall.SIGKILL), os.RemoveAll(b.dir))
 }
 
 // cpu returns the CPU time of all processes.
@@ -182,12 +180,12 @@ func (b *broker) cpu() (sum time.Duration, err error) {
 	return sum, nil
 }
 
-// cpuOfProcess reads the process's CPU clock, which includes threads that have ended.
+// cpuOfProcess reads the process's CPU clock, which includes threads that have exited.
 func cpuOfProcess(pid int) (time.Duration, error) {
-	const scheduler = 2 // CPUCLOCK_SCHED of the kernel's clock ids
+	const scheduler = 2 // CPUCLOCK_SCHED in the kernel's clock ID encoding
 	var t unix.Timespec
 	if err := unix.ClockGettime(int32(^pid)<<3|scheduler, &t); err != nil {
-		return 0, fmt.Errorf("the CPU clock of process %d: %w", pid, err)
+		return 0, fmt.Errorf("failed to read the CPU clock of process %d: %w", pid, err)
 	}
 	return time.Duration(t.Nano()), nil
 }
@@ -200,7 +198,7 @@ func (b *broker) rss() (int, error) {
 	}
 	fields := strings.Fields(string(text))
 	if len(fields) < 2 {
-		return 0, fmt.Errorf("statm: %q", text)
+		return 0, fmt.Errorf("unexpected statm content: %q", text)
 	}
 	pages, err := strconv.Atoi(fields[1])
 	return pages * os.Getpagesize(), err

@@ -9,13 +9,13 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brolga-io/brolga/bench/floor"
+	"github.com/brolga-io/brolga/bench/baseline"
 	"github.com/brolga-io/brolga/bench/load"
 )
 
 const (
 	recoveryBytes = 2e9
-	// flushedAfter is a little more than the interval of the flushes.
+	// flushedAfter is slightly longer than the broker's flush interval.
 	flushedAfter = 7 * time.Second
 )
 
@@ -23,10 +23,10 @@ const (
 func recoveries() scenario {
 	return scenario{
 		rows: []value{
-			{name: "i", what: "2 GB, kill -9, to the first ack", unit: "s", goal: 0.5},
-			{name: "iscan", what: "the same without checkpoints: all is read", unit: "GB/s", goal: 2, atLeast: true},
-			{name: "imany", what: "2 GB in 1,000 partitions, flushed, kill -9", unit: "s", goal: 0.5},
-			{name: "imanyx", what: "the same without checkpoints", unit: "GB/s", goal: 2, atLeast: true},
+			{name: "i", desc: "first ack after kill -9, 2 GB log", unit: "s", target: 0.5},
+			{name: "iscan", desc: "… full scan without checkpoints", unit: "GB/s", target: 2, atLeast: true},
+			{name: "imany", desc: "2 GB in 1,000 partitions, flushed, kill -9", unit: "s", target: 0.5},
+			{name: "imanyx", desc: "… full scan without checkpoints", unit: "GB/s", target: 2, atLeast: true},
 		},
 		run: func(k kind, dir string) ([]measure, error) {
 			few, err := runRecovery(k, filepath.Join(dir, "few"), partitions, fillFew)
@@ -40,15 +40,15 @@ func recoveries() scenario {
 	}
 }
 
-// fillFew writes recoveryBytes without a pause.
+// fillFew produces recoveryBytes as fast as possible.
 func fillFew(addr, _ string) error {
 	fill := load.Produce{Conns: partitions, InFlight: 5, Records: 16, Size: 1000, Bytes: recoveryBytes, Acks: load.Leader}
 	_, _, err := fill.Run(addr, partitions)
 	return err
 }
 
-// fillMany leaves no log so much that it is flushed before its time, and waits until
-// that has come.
+// fillMany spreads the data so that no log is large enough to trigger an early flush, and then waits for the periodic
+// flush.
 func fillMany(addr, dir string) error {
 	if err := load.Spread(addr, perTopic, recoveryBytes); err != nil {
 		return err
@@ -56,10 +56,9 @@ func fillMany(addr, dir string) error {
 	return awaitFlush(dir, perTopic)
 }
 
-// recovered kills a broker right after fill, when some data is not flushed yet, and restarts
-// it. It returns the new process with the seconds from its start to the first acknowledged
-// record.
-func recovered(k kind, dir string, count int, fill func(addr, dir string) error) (*broker, float64, error) {
+// killAndRecover kills a broker immediately after fill, while some data may be unflushed, and restarts it. It returns the
+// new broker and the time in seconds from its start to the first acknowledged record.
+func killAndRecover(k kind, dir string, count int, fill func(addr, dir string) error) (*broker, float64, error) {
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return nil, 0, err
 	}
@@ -67,12 +66,12 @@ func recovered(k kind, dir string, count int, fill func(addr, dir string) error)
 	if err != nil {
 		return nil, 0, err
 	}
-	if err = b.listens(); err == nil {
+	if err = b.awaitListening(); err == nil {
 		if err = load.Create(b.addr, count, 1); err == nil {
 			err = fill(b.addr, dir)
 		}
 	}
-	if err = b.endWith(err); err != nil {
+	if err = b.killAndJoin(err); err != nil {
 		return nil, 0, err
 	}
 	return k.restart(dir)
@@ -86,11 +85,11 @@ func recoverOnly(k kind, dir string) ([]float64, error) {
 		count int
 		fill  func(addr, dir string) error
 	}{{"few", partitions, fillFew}, {"many", perTopic, fillMany}} {
-		b, seconds, err := recovered(k, filepath.Join(dir, of.name), of.count, of.fill)
+		b, seconds, err := killAndRecover(k, filepath.Join(dir, of.name), of.count, of.fill)
 		if err != nil {
 			return nil, err
 		}
-		if err := b.end(syscall.SIGKILL); err != nil {
+		if err := b.terminate(syscall.SIGKILL); err != nil {
 			return nil, err
 		}
 		values = append(values, seconds)
@@ -98,14 +97,14 @@ func recoverOnly(k kind, dir string) ([]float64, error) {
 	return values, nil
 }
 
-// runRecovery returns the seconds that recovered takes, and what a start reads in a
-// second that knows of no flush, beside a plain scan.
+// runRecovery measures the normal recovery time, and the recovery throughput without checkpoints compared with a plain
+// scan of the files.
 func runRecovery(k kind, dir string, count int, fill func(addr, dir string) error) ([]measure, error) {
-	b, withPoints, err := recovered(k, dir, count, fill)
+	b, withPoints, err := killAndRecover(k, dir, count, fill)
 	if err != nil {
 		return nil, err
 	}
-	if err := b.end(syscall.SIGKILL); err != nil {
+	if err := b.terminate(syscall.SIGKILL); err != nil {
 		return nil, err
 	}
 	files, err := segments(dir, count)
@@ -113,7 +112,7 @@ func runRecovery(k kind, dir string, count int, fill func(addr, dir string) erro
 		return nil, err
 	}
 	begin := time.Now()
-	gb := float64(floor.Scan(files)) / 1e9
+	gb := float64(baseline.Scan(files)) / 1e9
 	plain := time.Since(begin).Seconds()
 	if err := os.Remove(filepath.Join(dir, "data", "recovery-point-offset-checkpoint")); err != nil {
 		return nil, err
@@ -122,11 +121,11 @@ func runRecovery(k kind, dir string, count int, fill func(addr, dir string) erro
 	if err != nil {
 		return nil, err
 	}
-	return []measure{{withPoints, math.NaN()}, {gb / all, gb / plain}}, b.end(syscall.SIGKILL)
+	return []measure{{withPoints, math.NaN()}, {gb / all, gb / plain}}, b.terminate(syscall.SIGKILL)
 }
 
-// awaitFlush waits until this number of partitions have a recovery point, and a little longer
-// for the latest records.
+// awaitFlush waits until count partitions have a recovery point, and then a little longer so that the latest records
+// are flushed too.
 func awaitFlush(dir string, count int) error {
 	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
 		text, err := os.ReadFile(filepath.Join(dir, "data", "recovery-point-offset-checkpoint"))
@@ -135,12 +134,12 @@ func awaitFlush(dir string, count int) error {
 			return nil
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("%d partitions were not flushed", count)
+			return fmt.Errorf("timed out waiting for %d partitions to be flushed", count)
 		}
 	}
 }
 
-// segments returns the log files of the topic, in the order of their offsets.
+// segments returns the topic's segment files in offset order.
 func segments(dir string, count int) ([]string, error) {
 	var all []string
 	for p := range count {

@@ -15,10 +15,10 @@ import (
 func manyReplicas() scenario {
 	return scenario{
 		rows: []value{
-			{name: "f1x3", what: "create 10,000 partitions × 3", unit: "s", goal: 10},
-			{name: "f2x3", what: "killed and started, in every ISR again", unit: "s", goal: 15},
-			{name: "e2x3", what: "memory per idle partition × 3, leader's", unit: "KiB"},
-			{name: "idlex3", what: "CPU per 5 s of the three with them, idle", unit: "ms"},
+			{name: "f1x3", desc: "create 10,000 partitions × 3", unit: "s", target: 10},
+			{name: "f2x3", desc: "rejoin all ISRs after kill -9", unit: "s", target: 15},
+			{name: "e2x3", desc: "leader memory per idle partition × 3", unit: "KiB"},
+			{name: "idlex3", desc: "idle CPU per 5 s, all three brokers", unit: "ms"},
 		},
 		run:     runReplicas,
 		repeats: 3,
@@ -31,7 +31,7 @@ func runReplicas(k kind, dir string) (rows []measure, err error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = b.endWith(err) }()
+	defer func() { err = b.killAndJoin(err) }()
 	if err := b.ready(); err != nil {
 		return nil, err
 	}
@@ -48,11 +48,11 @@ func runReplicas(k kind, dir string) (rows []measure, err error) {
 		return nil, err
 	}
 	back, err := b.rejoin(2, topics*perTopic)
-	return alone(create, back, r.kibEach, r.idleMs), err
+	return withoutBaseline(create, back, r.kibEach, r.idleMs), err
 }
 
-// rejoin kills process i and restarts it when it is no longer in any ISR. It returns the
-// seconds until it is in all of them again.
+// rejoin kills process i and restarts it once it has left every ISR. It returns the time in seconds until the broker
+// has rejoined all of them.
 func (b *broker) rejoin(i, partitions int) (seconds float64, err error) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.addr))
 	if err != nil {
@@ -61,7 +61,7 @@ func (b *broker) rejoin(i, partitions int) (seconds float64, err error) {
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
-	if err := b.endOne(i, syscall.SIGKILL); err != nil {
+	if err := b.terminateOne(i, syscall.SIGKILL); err != nil {
 		return 0, err
 	}
 	id := int32(i + 1)
@@ -76,7 +76,7 @@ func (b *broker) rejoin(i, partitions int) (seconds float64, err error) {
 	return time.Since(begin).Seconds(), err
 }
 
-// awaitISRs waits until a broker is in enough ISRs.
+// awaitISRs waits until the number of ISRs that contain the broker satisfies enough.
 func awaitISRs(ctx context.Context, client *kgo.Client, id int32, enough func(in int) bool) error {
 	for {
 		req := kmsg.NewPtrMetadataRequest()

@@ -9,29 +9,29 @@ import (
 	"syscall"
 )
 
-// end sends a signal to the processes, waits for their end and keeps their directory.
-func (b *broker) end(s syscall.Signal) error {
+// terminate signals the processes and waits for them to exit. It keeps their directory.
+func (b *broker) terminate(s syscall.Signal) error {
 	var errs []error
 	for i := range b.cmds {
-		errs = append(errs, b.endOne(i, s))
+		errs = append(errs, b.terminateOne(i, s))
 	}
 	return errors.Join(errs...)
 }
 
-// endOne sends a signal to process i and waits for its end.
-func (b *broker) endOne(i int, s syscall.Signal) error {
+// terminateOne signals process i and waits for it to exit.
+func (b *broker) terminateOne(i int, s syscall.Signal) error {
 	if b.cmds[i] == nil {
 		return nil
 	}
 	err := b.cmds[i].Process.Signal(s)
-	_ = b.cmds[i].Wait() // an error if it was killed
+	_ = b.cmds[i].Wait() // Wait returns an error for a killed process
 	b.cmds[i] = nil
 	return err
 }
 
-// endWith kills the processes and joins err with any error from that.
-func (b *broker) endWith(err error) error {
-	return errors.Join(err, b.end(syscall.SIGKILL))
+// killAndJoin kills the processes and returns err joined with any resulting error.
+func (b *broker) killAndJoin(err error) error {
+	return errors.Join(err, b.terminate(syscall.SIGKILL))
 }
 
 // descriptors returns the number of open files of the first process.
@@ -40,7 +40,7 @@ func (b *broker) descriptors() (int, error) {
 	return len(entries), err
 }
 
-// peakRSS returns the first process's highest resident memory in bytes.
+// peakRSS returns the first process's peak RSS in bytes.
 func (b *broker) peakRSS() (int, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", b.pid()))
 	if err != nil {
@@ -49,7 +49,7 @@ func (b *broker) peakRSS() (int, error) {
 	_, rest, found := bytes.Cut(text, []byte("VmHWM:"))
 	fields := bytes.Fields(rest)
 	if !found || len(fields) == 0 {
-		return 0, errors.New("status has no VmHWM")
+		return 0, errors.New("VmHWM not found in the process status")
 	}
 	kb, err := strconv.Atoi(string(fields[0]))
 	return kb << 10, err

@@ -8,67 +8,65 @@ import (
 	"github.com/brolga-io/brolga/bench/load"
 )
 
-// row is a line of the table.
+// row is a benchmark that produces one line of the results table.
 type row struct {
 	name string
-	what string
+	desc string
 	unit string
-	// goal is the most that brolga may take: times the floor's value, or in the
-	// unit itself if absolute.
-	goal     float64
+	// target is the maximum for brolga's value: a multiple of the baseline's value or, if absolute is set, a value in the
+	// row's unit.
+	target   float64
 	absolute bool
-	nodes    int // 0 is one
-	// memory is of a process that did nothing before: a heap that was in use hides
-	// what comes.
+	nodes    int // number of brokers; 0 means 1
+	// memory marks a row that needs a fresh process, because a previously used heap would hide new allocations.
 	memory bool
-	// on measures with a broker that is ready, cold goes through a life of its own;
-	// one of them is set.
+	// Exactly one of on and cold is set. on measures a running broker, and cold starts and stops its own.
 	on   func(b *broker) (float64, error)
 	cold func(k kind, dir string) (float64, error)
 }
 
-// rows are the measures of the table.
+// rows returns the basic benchmarks.
 func rows() []row {
 	produce := func(records, size, inFlight, bytes int, acks int16) func(*broker) (float64, error) {
 		return producing(load.Produce{Conns: 2, InFlight: inFlight, Records: records, Size: size, Bytes: bytes, Acks: acks})
 	}
 	const some, fewer, fewest = 400e6, 200e6, 40e6
 	return []row{
-		{name: "a1", what: "produce, 100 × 100 B", unit: "CPU s/GB", goal: 1.5, on: produce(100, 100, 5, some, load.Leader)},
-		{name: "a2", what: "produce, 16 × 1 KB", unit: "CPU s/GB", goal: 1.3, on: produce(16, 1000, 5, some, load.Leader)},
-		{name: "a3", what: "produce, 1 MB batches", unit: "CPU s/GB", goal: 1.2, on: produce(1000, 1000, 5, some, load.Leader)},
-		{name: "a4", what: "produce, single records, 100 in flight", unit: "CPU s/Mrec", goal: 2, on: produce(1, 100, 100, fewer, load.Leader)},
-		{name: "a5", what: "produce, one record in flight", unit: "CPU µs/request", goal: 1.4, on: roundTrips(3 * time.Second)},
-		{name: "a6", what: "acks=all, 3 brokers, 100 × 100 B", unit: "CPU s/GB", goal: 1, nodes: 3, on: produce(100, 100, 5, fewer, load.All)},
-		{name: "a6kb", what: "… 16 × 1 KB", unit: "CPU s/GB", goal: 1, nodes: 3, on: produce(16, 1000, 5, fewer, load.All)},
-		{name: "a6one", what: "… single records, 100 in flight", unit: "CPU s/Mrec", goal: 1, nodes: 3,
+		{name: "a1", desc: "produce, 100 × 100 B", unit: "CPU s/GB", target: 1.5, on: produce(100, 100, 5, some, load.Leader)},
+		{name: "a2", desc: "produce, 16 × 1 KB", unit: "CPU s/GB", target: 1.3, on: produce(16, 1000, 5, some, load.Leader)},
+		{name: "a3", desc: "produce, 1 MB batches", unit: "CPU s/GB", target: 1.2, on: produce(1000, 1000, 5, some, load.Leader)},
+		{name: "a4", desc: "produce, single records, 100 in flight", unit: "CPU s/Mrec", target: 2, on: produce(1, 100, 100, fewer, load.Leader)},
+		{name: "a5", desc: "produce, one record in flight", unit: "CPU µs/request", target: 1.4, on: roundTrips(3 * time.Second)},
+		{name: "a6", desc: "acks=all, 3 brokers, 100 × 100 B", unit: "CPU s/GB", target: 1, nodes: 3, on: produce(100, 100, 5, fewer, load.All)},
+		{name: "a6kb", desc: "… 16 × 1 KB", unit: "CPU s/GB", target: 1, nodes: 3, on: produce(16, 1000, 5, fewer, load.All)},
+		{name: "a6one", desc: "… single records, 100 in flight", unit: "CPU s/Mrec", target: 1, nodes: 3,
 			on: produce(1, 100, 100, fewest, load.All)},
-		{name: "a7", what: "… one record in flight, p50", unit: "µs", goal: 1.5, nodes: 3, on: halfOfTrips(3*time.Second, load.All)},
-		{name: "b1", what: "fetch, catch-up by 1 MiB", unit: "CPU s/GB", goal: 1.25, on: catchUp(some)},
-		{name: "b2", what: "fetch at the end, 1 consumer", unit: "CPU µs/answer", goal: 1.4, on: tailing(1, 4*time.Second)},
-		{name: "b2x10", what: "fetch at the end, 10 consumers", unit: "CPU µs/answer", goal: 1.4, on: tailing(10, 4*time.Second)},
-		{name: "d", what: "exec to the first acknowledged record", unit: "ms", goal: 60, absolute: true, cold: firstAck},
-		{name: "e1", what: "memory when idle", unit: "MiB", goal: 48, absolute: true, cold: idleMemory},
-		{name: "e1cpu", what: "CPU when idle", unit: "% of a core", goal: 1, absolute: true, cold: idleCPU},
-		{name: "e3", what: "memory per idle connection", unit: "KiB", goal: 6, absolute: true, memory: true, on: idleConnections(8000)},
+		{name: "a7", desc: "… one record in flight, p50", unit: "µs", target: 1.5, nodes: 3, on: medianLatency(3*time.Second, load.All)},
+		{name: "b1", desc: "fetch, catch-up, 1 MiB fetches", unit: "CPU s/GB", target: 1.25, on: catchUp(some)},
+		{name: "b2", desc: "tailing fetch, 1 consumer", unit: "CPU µs/response", target: 1.4, on: tailing(1, 4*time.Second)},
+		{name: "b2x10", desc: "tailing fetch, 10 consumers", unit: "CPU µs/response", target: 1.4, on: tailing(10, 4*time.Second)},
+		{name: "d", desc: "startup to first acknowledged record", unit: "ms", target: 60, absolute: true, cold: firstAck},
+		{name: "e1", desc: "idle memory", unit: "MiB", target: 48, absolute: true, cold: idleMemory},
+		{name: "e1cpu", desc: "idle CPU", unit: "% of a core", target: 1, absolute: true, cold: idleCPU},
+		{name: "e3", desc: "memory per idle connection", unit: "KiB", target: 6, absolute: true, memory: true, on: idleConnections(8000)},
 	}
 }
 
-// measure starts a broker and measures with it.
+// measure starts a broker and takes one measurement.
 func (r row) measure(k kind, dir string) (float64, error) {
 	if r.cold != nil {
 		return r.cold(k, dir)
 	}
 	var v float64
-	err := k.of(max(1, r.nodes)).while(dir, func(b *broker) (err error) {
+	err := k.of(max(1, r.nodes)).withBroker(dir, func(b *broker) (err error) {
 		v, err = r.on(b)
 		return err
 	})
 	return v, err
 }
 
-// while starts a broker, calls f when it is ready, and stops it.
-func (k kind) while(dir string, f func(b *broker) error) error {
+// withBroker starts a broker, calls f when it is ready, and stops it.
+func (k kind) withBroker(dir string, f func(b *broker) error) error {
 	b, err := k.start(dir)
 	if err != nil {
 		return err
@@ -79,7 +77,7 @@ func (k kind) while(dir string, f func(b *broker) error) error {
 	return errors.Join(err, b.stop())
 }
 
-// cpuOf returns the broker's CPU time during f in seconds.
+// cpuOf returns the CPU seconds that the broker uses while f runs.
 func (b *broker) cpuOf(f func() error) (float64, error) {
 	before, err := b.cpu()
 	if err != nil {
@@ -119,8 +117,8 @@ func roundTrips(d time.Duration) func(*broker) (float64, error) {
 	}
 }
 
-// halfOfTrips measures the median latency in µs of records that are sent one after the other.
-func halfOfTrips(d time.Duration, acks int16) func(*broker) (float64, error) {
+// medianLatency measures the median latency, in µs, of sequentially produced records.
+func medianLatency(d time.Duration, acks int16) func(*broker) (float64, error) {
 	return func(b *broker) (float64, error) {
 		times, err := load.RoundTrips(b.addr, acks, 100, d)
 		if err != nil || len(times) == 0 {
@@ -141,7 +139,7 @@ func catchUp(bytes int) func(*broker) (float64, error) {
 	}
 }
 
-// fetching measures the CPU seconds per GB of reading all that there is.
+// fetching measures the CPU seconds per GB of consuming the entire topic.
 func fetching(b *broker) (float64, error) {
 	var read int
 	cpu, err := b.cpuOf(func() (err error) {
@@ -155,13 +153,13 @@ func tailing(consumers int, d time.Duration) func(*broker) (float64, error) {
 	return func(b *broker) (float64, error) {
 		var cpu float64
 		var cpuErr error
-		answers, err := load.Tail(b.addr, consumers, 1000, d, func(produce func()) {
+		responses, err := load.Tail(b.addr, consumers, 1000, d, func(produce func()) {
 			cpu, cpuErr = b.cpuOf(func() error { produce(); return nil })
 		})
 		if err == nil {
 			err = cpuErr
 		}
-		return cpu / float64(answers) * 1e6, err
+		return cpu / float64(responses) * 1e6, err
 	}
 }
 
@@ -189,7 +187,7 @@ func idleMemory(k kind, dir string) (mib float64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if err = b.listens(); err == nil {
+	if err = b.awaitListening(); err == nil {
 		time.Sleep(idleFor)
 		var n int
 		n, err = b.rss()
@@ -208,7 +206,7 @@ func idleCPU(k kind, dir string) (percent float64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if err = b.listens(); err == nil {
+	if err = b.awaitListening(); err == nil {
 		time.Sleep(idleFor)
 		var seconds float64
 		seconds, err = b.cpuOf(func() error { time.Sleep(period); return nil })
@@ -217,10 +215,10 @@ func idleCPU(k kind, dir string) (percent float64, err error) {
 	return percent, errors.Join(err, b.stop())
 }
 
-// idleWait is how long connections are left alone before they count as idle.
+// idleWait is how long connections must be unused to count as idle.
 const idleWait = 15 * time.Second
 
-// idleConnections measures the memory in KiB per idle connection that was used before.
+// idleConnections measures the memory, in KiB, per idle connection that has served requests.
 func idleConnections(count int) func(*broker) (float64, error) {
 	return func(b *broker) (float64, error) {
 		before, err := b.rss()

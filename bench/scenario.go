@@ -7,23 +7,23 @@ import (
 	"slices"
 )
 
-// scenario measures several rows with one run of a broker, because its preparation takes long.
+// scenario measures several rows in one broker run, because the setup is expensive.
 type scenario struct {
 	rows []value
 	// run measures all rows once, in an empty directory.
 	run     func(k kind, dir string) ([]measure, error)
-	repeats int  // at most; 0 is as many as there are pairs
-	asked   bool // runs only when one of its rows is named
+	repeats int  // maximum repetitions; 0 means the value of -pairs
+	optIn   bool // run only if one of its rows is named explicitly
 }
 
-// measure is the value of a row, together with the value of the simplest program that does the
-// same work on this machine, or NaN if there is none.
+// measure is a row's value together with its baseline: the value for a minimal program that does the same work on this
+// machine, or NaN if there is none.
 type measure struct {
-	value, floor float64
+	value, baseline float64
 }
 
-// alone returns measures without a value for comparison.
-func alone(values ...float64) []measure {
+// withoutBaseline returns measures that have no baseline.
+func withoutBaseline(values ...float64) []measure {
 	var out []measure
 	for _, v := range values {
 		out = append(out, measure{v, math.NaN()})
@@ -33,23 +33,23 @@ func alone(values ...float64) []measure {
 
 // value is a row of a scenario. Lower is better, unless atLeast is set.
 type value struct {
-	name, what, unit string
-	goal             float64 // in the unit; times the floor's value if relative
+	name, desc, unit string
+	target           float64 // in the row's unit, or a multiple of the baseline's value if relative is set
 	relative         bool
 	atLeast          bool
 }
 
-// scenarios returns the scenarios of the table.
+// scenarios returns all scenarios.
 func scenarios() []scenario {
 	return []scenario{
 		manyPartitions(), veryManyPartitions(), manyReplicas(), failovers(), manyMembers(), recoveries(), compactions(), hostile(),
 	}
 }
 
-// wants reports whether one of the names selects one of the rows.
+// wants reports whether any of the names matches one of the scenario's rows.
 func (s *scenario) wants(names []string) bool {
 	if len(names) == 0 {
-		return !s.asked
+		return !s.optIn
 	}
 	return slices.ContainsFunc(s.rows, func(v value) bool { return slices.Contains(names, v.name) })
 }
@@ -60,7 +60,7 @@ type measured struct {
 	steady bool
 }
 
-// print runs the scenario and prints the selected rows, or all.
+// print runs the scenario and prints the named rows, or all rows if none are named.
 func (s *scenario) print(k kind, dir string, repeats int, names []string) error {
 	if s.repeats > 0 {
 		repeats = min(repeats, s.repeats)
@@ -109,35 +109,35 @@ func (s *scenario) once(k kind, parent string) (m measured, err error) {
 }
 
 func (v *value) print(i int, runs []measured, dropped int, unsteady bool) {
-	var values, floors, ratios []float64
+	var values, baselines, ratios []float64
 	for _, m := range runs {
 		values = append(values, m.rows[i].value)
-		floors = append(floors, m.rows[i].floor)
-		ratios = append(ratios, m.rows[i].value/m.rows[i].floor)
+		baselines = append(baselines, m.rows[i].baseline)
+		ratios = append(ratios, m.rows[i].value/m.rows[i].baseline)
 	}
-	got, goal := median(values), fmt.Sprint(v.goal)
+	got, target := median(values), fmt.Sprint(v.target)
 	if v.relative {
-		got, goal = median(ratios), fmt.Sprintf("%.2f×", v.goal)
+		got, target = median(ratios), fmt.Sprintf("%.2f×", v.target)
 	}
-	verdict := "ok"
+	status := "ok"
 	switch {
-	case v.goal == 0:
-		verdict, goal = "", "-"
-	case v.atLeast && got < v.goal:
-		verdict = "below the goal"
-	case !v.atLeast && got > v.goal:
-		verdict = "above the goal"
+	case v.target == 0:
+		status, target = "", "-"
+	case v.atLeast && got < v.target:
+		status = "below target"
+	case !v.atLeast && got > v.target:
+		status = "above target"
 	}
 	if unsteady {
-		verdict += ", machine not steady"
+		status += ", unstable machine"
 	}
 	slices.Sort(values)
 	spread := (values[len(values)-1] - values[0]) / 2 / median(values)
-	fmt.Printf(lineFormat, v.name, v.what, v.unit, number(median(floors)), number(median(values)), number(median(ratios)),
-		100*spread, goal, dropped, verdict)
+	fmt.Printf(lineFormat, v.name, v.desc, v.unit, number(median(baselines)), number(median(values)), number(median(ratios)),
+		100*spread, target, dropped, status)
 }
 
-// number formats a value, or returns a placeholder if there is none.
+// number formats a value, or returns a placeholder for NaN.
 func number(f float64) string {
 	if math.IsNaN(f) {
 		return "-"

@@ -19,14 +19,13 @@ const (
 	txnPartitions = 100
 )
 
-// transactionContest is about transactions of a franz-go client, one after the other and
-// from several producers at once.
-func transactionContest() contest {
-	return contest{nodes: 3,
-		rows: []contestRow{
-			{name: "t1", what: "transaction of one record, p50", unit: "µs"},
-			{name: "t100", what: "… of 100 partitions, p50", unit: "µs"},
-			{name: "tcpu", what: "… of one record, 8 producers", unit: "CPU s/1,000"},
+// transactionBenchmark measures franz-go transactions, both sequential and from concurrent producers.
+func transactionBenchmark() benchmark {
+	return benchmark{nodes: 3,
+		rows: []benchmarkRow{
+			{name: "t1", desc: "single-record transaction, p50", unit: "µs"},
+			{name: "t100", desc: "… across 100 partitions, p50", unit: "µs"},
+			{name: "tcpu", desc: "… single record, 8 producers", unit: "CPU s/1,000"},
 		},
 		on: func(b *broker) ([]float64, error) {
 			if err := b.createTxnTopic(); err != nil {
@@ -36,7 +35,7 @@ func transactionContest() contest {
 			if err != nil {
 				return nil, err
 			}
-			wide, err := b.transactions("wide", txnPartitions, 20)
+			width, err := b.transactions("wide", txnPartitions, 20)
 			if err != nil {
 				return nil, err
 			}
@@ -50,7 +49,7 @@ func transactionContest() contest {
 				wg.Wait()
 				return errors.Join(errs...)
 			})
-			return []float64{quantile(one, 0.5), quantile(wide, 0.5), cpu * 1000 / (producers * each)}, err
+			return []float64{quantile(one, 0.5), quantile(width, 0.5), cpu * 1000 / (producers * each)}, err
 		}}
 }
 
@@ -65,13 +64,13 @@ func (b *broker) createTxnTopic() error {
 		!errors.Is(err, kerr.TopicAlreadyExists) {
 		return err
 	}
-	time.Sleep(2 * time.Second) // until the directories are made
+	time.Sleep(2 * time.Second) // wait for the partition directories to be created
 	return nil
 }
 
-// transactions commits some, each with a record for so many partitions, and returns how long
-// each took, without the first: that one finds its way.
-func (b *broker) transactions(id string, wide, count int) ([]time.Duration, error) {
+// transactions commits count transactions that each write one record to wide partitions, and returns their durations.
+// It omits the first transaction, which includes coordinator discovery.
+func (b *broker) transactions(id string, width, count int) ([]time.Duration, error) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.addr), kgo.TransactionalID(id), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ProducerLinger(0))
 	if err != nil {
@@ -82,7 +81,7 @@ func (b *broker) transactions(id string, wide, count int) ([]time.Duration, erro
 	defer cancel()
 	var took []time.Duration
 	for i := range count + 1 {
-		records := make([]*kgo.Record, wide)
+		records := make([]*kgo.Record, width)
 		for p := range records {
 			records[p] = &kgo.Record{Topic: txnTopic, Partition: int32((i + p) % txnPartitions), Value: make([]byte, 100)}
 		}
@@ -103,10 +102,10 @@ func (b *broker) transactions(id string, wide, count int) ([]time.Duration, erro
 	return took, nil
 }
 
-// committedContest reads a log with some aborted transactions as both kinds of consumers do.
-func committedContest() contest {
-	return contest{nodes: 1,
-		rows: []contestRow{{name: "b4", what: "catch-up of committed records, to that of all", unit: "× CPU", most: 1.05, absolute: true}},
+// readCommittedBenchmark compares read_committed with read_uncommitted consumers on a log that contains aborted transactions.
+func readCommittedBenchmark() benchmark {
+	return benchmark{nodes: 1,
+		rows: []benchmarkRow{{name: "b4", desc: "catch-up, read_committed ÷ read_uncommitted", unit: "× CPU", limit: 1.05, absolute: true}},
 		on: func(b *broker) ([]float64, error) {
 			fill := load.Produce{Conns: partitions, InFlight: 5, Records: 100, Size: 100, Bytes: 200e6, Acks: load.Leader}
 			if _, _, err := fill.Run(b.addr, partitions); err != nil {
@@ -135,7 +134,7 @@ func committedContest() contest {
 		}}
 }
 
-// abortSome aborts transactions that wrote to every partition.
+// abortSome writes and aborts count transactions that span all partitions.
 func (b *broker) abortSome(count int) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.addr), kgo.TransactionalID("aborts"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {

@@ -1,15 +1,13 @@
-// Command churn runs a large group of the consumer protocol (KIP-848) whose members come, leave and
-// crash all the time (make churn).
+// Command churn stresses a large KIP-848 consumer group whose members continually join, leave and crash (make churn).
 //
 //	churn [-brolga bin/brolga] [-members 500] [-changes 200] [-minutes 2] [-seed 1]
 //
-// A change is a member that starts, leaves or crashes; every fifth of those that go crashes, which
-// the broker only notices when its session is over. Each member commits what it has read. Meanwhile
-// and afterwards, three things must hold:
+// A change is a member joining, leaving or crashing. One in five departures is a crash, which the broker detects only
+// when the session times out. Each member commits the offsets that it has consumed. The command checks that:
 //
-//   - no committed offset is lost or falls, and nothing committed is read again;
-//   - after the last change, the group is at rest within twice the session time-out;
-//   - then each partition has exactly one holder, by what the broker says and by what the members say.
+//   - no committed offset is lost or decreases, and no committed record is consumed again;
+//   - the group is stable within twice the session timeout after the last change;
+//   - each partition then has exactly one owner, according to both the broker and the members.
 //
-// It starts a broker of its own, with the default settings of groups.
+// The command starts its own broker with the default group settings.
 package main

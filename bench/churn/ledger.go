@@ -8,35 +8,35 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// ledger knows what was committed, and what must not happen to it.
+// ledger tracks committed offsets and records violations of the commit guarantees.
 type ledger struct {
 	read, commits atomic.Int64
 
-	mu       sync.Mutex
-	acked    map[int32]int64 // by partition, the highest offset whose commit was acknowledged
-	seen     map[int32]int64 // what the broker has said last
-	findings []string
+	mu         sync.Mutex
+	acked      map[int32]int64 // highest acknowledged commit, by partition
+	seen       map[int32]int64 // offset most recently reported by the broker, by partition
+	violations []string
 }
 
 func newLedger() *ledger { return &ledger{acked: map[int32]int64{}, seen: map[int32]int64{}} }
 
-// found notes what must not happen. Call it with mu held.
-func (l *ledger) found(format string, args ...any) {
-	if len(l.findings) < 10 {
-		l.findings = append(l.findings, fmt.Sprintf(format, args...))
+// addViolation records a violation. The caller must hold mu.
+func (l *ledger) addViolation(format string, args ...any) {
+	if len(l.violations) < 10 {
+		l.violations = append(l.violations, fmt.Sprintf(format, args...))
 	}
 }
 
-// reads is told of the first record that a member gets of a partition in a fetch.
-func (l *ledger) reads(partition int32, offset int64) {
+// checkRead checks the offset of the first record that a fetch returned for a partition.
+func (l *ledger) checkRead(partition int32, offset int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if acked := l.acked[partition]; offset < acked {
-		l.found("partition %d: record %d is read again, %d was committed", partition, offset, acked)
+		l.addViolation("partition %d: offset %d was consumed again after offset %d was committed", partition, offset, acked)
 	}
 }
 
-// committed is told of an acknowledged commit.
+// committed records an acknowledged commit.
 func (l *ledger) committed(partition int32, offset int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -44,7 +44,7 @@ func (l *ledger) committed(partition int32, offset int64) {
 	l.acked[partition] = max(l.acked[partition], offset)
 }
 
-// snapshot returns what is acknowledged now.
+// snapshot returns a copy of the acknowledged offsets.
 func (l *ledger) snapshot() map[int32]int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -55,7 +55,7 @@ func (l *ledger) snapshot() map[int32]int64 {
 	return s
 }
 
-// compare compares the group's offsets with what was acknowledged before they were asked for.
+// compare checks the group's offsets against a snapshot taken before they were fetched.
 func (l *ledger) compare(before map[int32]int64, offsets map[int32]kadm.OffsetResponse) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -63,22 +63,22 @@ func (l *ledger) compare(before map[int32]int64, offsets map[int32]kadm.OffsetRe
 		o, known := offsets[p]
 		switch {
 		case !known || o.Err != nil:
-			l.found("partition %d: the committed offset %d is lost (%v)", p, acked, o.Err)
+			l.addViolation("partition %d: committed offset %d was lost (%v)", p, acked, o.Err)
 		case o.At < acked:
-			l.found("partition %d: the committed offset is %d, after %d was acknowledged", p, o.At, acked)
+			l.addViolation("partition %d: the committed offset is %d, after %d was acknowledged", p, o.At, acked)
 		case o.At < l.seen[p]:
-			l.found("partition %d: the committed offset fell from %d to %d", p, l.seen[p], o.At)
+			l.addViolation("partition %d: the committed offset decreased from %d to %d", p, l.seen[p], o.At)
 		}
 		l.seen[p] = max(l.seen[p], o.At)
 	}
 }
 
-// verdict returns the findings as an error.
-func (l *ledger) verdict() error {
+// err returns the violations as an error, or nil if there are none.
+func (l *ledger) err() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.findings) == 0 {
+	if len(l.violations) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%d findings: %v", len(l.findings), l.findings)
+	return fmt.Errorf("%d violations: %v", len(l.violations), l.violations)
 }

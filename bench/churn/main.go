@@ -23,16 +23,16 @@ func main() {
 	}
 }
 
-// churn runs a round and prints what was seen. It keeps the data of a failed one.
+// churn runs one round and prints its results. It keeps the data if the round fails.
 func churn(args []string) error {
 	flags := flag.NewFlagSet("churn", flag.ContinueOnError)
-	binary := flags.String("brolga", "bin/brolga", "the binary")
-	minutes := flags.Float64("minutes", 2, "how long members come and go")
-	parent := flags.String("dir", os.TempDir(), "data is written below this directory")
+	binary := flags.String("brolga", "bin/brolga", "path to the brolga binary")
+	minutes := flags.Float64("minutes", 2, "duration of membership churn, in minutes")
+	parent := flags.String("dir", os.TempDir(), "parent directory for broker data")
 	r := &round{}
-	flags.IntVar(&r.members, "members", 500, "how many members there are")
-	flags.IntVar(&r.changes, "changes", 200, "how many come or go in a minute")
-	flags.Uint64Var(&r.seed, "seed", 1, "who goes next")
+	flags.IntVar(&r.members, "members", 500, "number of group members")
+	flags.IntVar(&r.changes, "changes", 200, "membership changes per minute")
+	flags.Uint64Var(&r.seed, "seed", 1, "random seed that selects the departing members")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -50,10 +50,10 @@ func churn(args []string) error {
 	r.addr = b.addr
 	err = r.run(ctx)
 	cpu := b.stop()
-	fmt.Printf("%d members, %d changes in %v, %d of them crashes; %d records read, %d commits\n",
+	fmt.Printf("%d members, %d changes in %v, including %d crashes; %d records consumed, %d commits\n",
 		r.members, r.changed, r.length, r.crashed, r.ledger.read.Load(), r.ledger.commits.Load())
-	fmt.Printf("at rest %.1f s after the last change (allowed: %v); the broker used %.1f CPU s in %v\n",
-		r.settled.Seconds(), 2*sessionTimeout, cpu.Seconds(), time.Since(r.begun).Round(time.Second))
+	fmt.Printf("stable %.1f s after the last change (limit %v); the broker used %.1f CPU s in %v\n",
+		r.settled.Seconds(), 2*sessionTimeout, cpu.Seconds(), time.Since(r.started).Round(time.Second))
 	if err != nil {
 		return fmt.Errorf("%w (see %s)", err, dir)
 	}
@@ -89,9 +89,9 @@ func startBroker(ctx context.Context, binary, dir string) (*broker, error) {
 	}
 	b.cmd = exec.Command(binary, args...)
 	b.cmd.Stdout, b.cmd.Stderr = log, log
-	b.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // nothing stays behind
+	b.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // do not outlive this process
 	if err := b.cmd.Start(); err != nil {
-		return nil, fmt.Errorf("%w (make build)", err)
+		return nil, fmt.Errorf("%w (run make build)", err)
 	}
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.addr))
 	if err != nil {
@@ -105,14 +105,14 @@ func startBroker(ctx context.Context, binary, dir string) (*broker, error) {
 		if ctx.Err() != nil || time.Now().After(deadline) {
 			b.stop()
 			text, _ := os.ReadFile(log.Name())
-			return nil, fmt.Errorf("the broker does not answer: %w: %s", err, strings.TrimSpace(string(text)))
+			return nil, fmt.Errorf("the broker is not responding: %w: %s", err, strings.TrimSpace(string(text)))
 		}
 	}
 }
 
-// stop ends the process and returns its CPU time.
+// stop kills the process and returns its CPU time.
 func (b *broker) stop() time.Duration {
-	_ = b.cmd.Process.Kill() // it may have ended by itself, which the round has noticed
+	_ = b.cmd.Process.Kill() // if it has already exited, the round has reported that
 	_ = b.cmd.Wait()
 	return b.cmd.ProcessState.UserTime() + b.cmd.ProcessState.SystemTime()
 }

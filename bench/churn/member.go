@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// member is a consumer that commits what it has read.
+// member is a consumer that commits the offsets that it has consumed.
 type member struct {
 	r      *round
 	client *kgo.Client
@@ -24,7 +24,7 @@ type member struct {
 	owned map[int32]bool
 }
 
-var errCrashed = errors.New("this member has crashed")
+var errCrashed = errors.New("member has crashed")
 
 func (r *round) newMember(ctx context.Context) (*member, error) {
 	m := &member{r: r, done: make(chan struct{}), conns: map[net.Conn]struct{}{}, owned: map[int32]bool{}}
@@ -55,7 +55,7 @@ func (m *member) own(partitions []int32, has bool) {
 	}
 }
 
-// dial refuses a member that has crashed.
+// dial opens a connection, or fails if the member has crashed.
 func (m *member) dial(ctx context.Context, network, addr string) (net.Conn, error) {
 	if m.dead.Load() {
 		return nil, errCrashed
@@ -73,7 +73,7 @@ func (m *member) dial(ctx context.Context, network, addr string) (net.Conn, erro
 	return c, nil
 }
 
-// consume commits after each fetch. No partition is taken away between the two.
+// consume commits after each poll. Rebalances are blocked between the poll and the commit.
 func (m *member) consume(ctx context.Context) {
 	defer close(m.done)
 	for ctx.Err() == nil {
@@ -83,7 +83,7 @@ func (m *member) consume(ctx context.Context) {
 			if len(p.Records) == 0 || m.dead.Load() {
 				return
 			}
-			m.r.ledger.reads(p.Partition, p.Records[0].Offset)
+			m.r.ledger.checkRead(p.Partition, p.Records[0].Offset)
 			m.r.ledger.read.Add(int64(len(p.Records)))
 			last = append(last, p.Records[len(p.Records)-1])
 		})
@@ -96,19 +96,19 @@ func (m *member) consume(ctx context.Context) {
 	}
 }
 
-// leave ends the member in order.
+// leave makes the member leave the group gracefully.
 func (m *member) leave() {
 	m.cancel()
 	<-m.done
 	m.client.CloseAllowingRebalance()
 }
 
-// crash ends it without a word to the broker.
+// crash stops the member without notifying the broker.
 func (m *member) crash() {
 	m.mu.Lock()
 	m.dead.Store(true)
 	for c := range m.conns {
-		_ = c.Close() // it may be closed already
+		_ = c.Close() // may already be closed
 	}
 	m.mu.Unlock()
 	m.leave()

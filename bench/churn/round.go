@@ -20,12 +20,12 @@ const (
 	group = "churn"
 	// sessionTimeout is the default of group.consumer.session.timeout.ms.
 	sessionTimeout = 45 * time.Second
-	// produceEvery is the pause between two records, each for the next partition.
+	// produceEvery is the interval between produced records.
 	produceEvery = 5 * time.Millisecond
 	compareEvery = 2 * time.Second
 )
 
-// round is a run of the group.
+// round is one run of the churn test.
 type round struct {
 	addr             string
 	members, changes int
@@ -33,15 +33,15 @@ type round struct {
 	seed             uint64
 
 	ledger           *ledger
-	begun            time.Time
+	started          time.Time
 	changed, crashed int
-	settled          time.Duration // from the last change until the group was at rest
+	settled          time.Duration // time from the last change until the group was stable
 }
 
 func (r *round) partitions() int { return 2 * r.members }
 
 func (r *round) run(ctx context.Context) error {
-	r.ledger, r.begun = newLedger(), time.Now()
+	r.ledger, r.started = newLedger(), time.Now()
 	client, err := kgo.NewClient(kgo.SeedBrokers(r.addr), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
 		return err
@@ -59,7 +59,7 @@ func (r *round) run(ctx context.Context) error {
 	beside.Go(func() { failed <- r.produce(ctx, client) })
 	beside.Go(func() { failed <- r.watch(ctx, admin) })
 
-	live, err := r.comeAndGo(ctx, client)
+	live, err := r.churnMembers(ctx, client)
 	if err == nil {
 		err = r.settle(ctx, client, live)
 	}
@@ -72,10 +72,10 @@ func (r *round) run(ctx context.Context) error {
 	}
 	closing.Wait()
 	cancel()
-	return errors.Join(err, <-failed, <-failed, r.ledger.verdict())
+	return errors.Join(err, <-failed, <-failed, r.ledger.err())
 }
 
-// produce writes small records to all partitions in turn.
+// produce writes small records round-robin across all partitions.
 func (r *round) produce(ctx context.Context, client *kgo.Client) error {
 	ticks := time.NewTicker(produceEvery)
 	defer ticks.Stop()
@@ -89,7 +89,7 @@ func (r *round) produce(ctx context.Context, client *kgo.Client) error {
 	}
 }
 
-// watch compares the group's offsets with the ledger from time to time.
+// watch periodically compares the group's offsets with the ledger.
 func (r *round) watch(ctx context.Context, admin *kadm.Client) error {
 	for {
 		select {
@@ -112,9 +112,9 @@ func (r *round) compare(ctx context.Context, admin *kadm.Client) error {
 	return err
 }
 
-// comeAndGo starts the members, waits until they are at rest, and then changes them. It returns those
-// that are left.
-func (r *round) comeAndGo(ctx context.Context, client *kgo.Client) (live []*member, err error) {
+// churnMembers starts the members, waits for the group to stabilize, and then applies membership changes. It returns the
+// remaining members.
+func (r *round) churnMembers(ctx context.Context, client *kgo.Client) (live []*member, err error) {
 	for range r.members {
 		m, err := r.newMember(ctx)
 		if err != nil {
@@ -125,7 +125,7 @@ func (r *round) comeAndGo(ctx context.Context, client *kgo.Client) (live []*memb
 	if err := r.settle(ctx, client, live); err != nil {
 		return live, err
 	}
-	fmt.Printf("%d members are at rest after %v\n", len(live), time.Since(r.begun).Round(100*time.Millisecond))
+	fmt.Printf("group of %d members is stable after %v\n", len(live), time.Since(r.started).Round(100*time.Millisecond))
 	random := rand.New(rand.NewPCG(r.seed, 0))
 	ticks := time.NewTicker(time.Minute / time.Duration(r.changes))
 	defer ticks.Stop()
@@ -159,17 +159,17 @@ func (r *round) comeAndGo(ctx context.Context, client *kgo.Client) (live []*memb
 	return live, nil
 }
 
-// settle waits until the group is at rest, and notes how long that took.
+// settle waits until the group is stable and records how long that took.
 func (r *round) settle(ctx context.Context, client *kgo.Client, live []*member) error {
 	begin := time.Now()
 	for {
-		why := r.restless(ctx, client, live)
+		why := r.checkStable(ctx, client, live)
 		r.settled = time.Since(begin)
 		if why == nil {
 			return nil
 		}
 		if r.settled > 2*sessionTimeout {
-			return fmt.Errorf("not at rest after %v: %w", r.settled.Round(time.Second), why)
+			return fmt.Errorf("group is not stable after %v: %w", r.settled.Round(time.Second), why)
 		}
 		select {
 		case <-ctx.Done():
@@ -179,9 +179,9 @@ func (r *round) settle(ctx context.Context, client *kgo.Client, live []*member) 
 	}
 }
 
-// restless returns why the group is not at rest: each partition has one holder then, by what the
-// broker says and by what the members say.
-func (r *round) restless(ctx context.Context, client *kgo.Client, live []*member) error {
+// checkStable returns an error unless the group is stable and each partition has exactly one owner, according to both the
+// broker and the members.
+func (r *round) checkStable(ctx context.Context, client *kgo.Client, live []*member) error {
 	req := kmsg.NewPtrConsumerGroupDescribeRequest()
 	req.Groups = []string{group}
 	resp, err := req.RequestWith(ctx, client)
@@ -193,14 +193,14 @@ func (r *round) restless(ctx context.Context, client *kgo.Client, live []*member
 		return err
 	}
 	if g.State != "Stable" || g.Epoch != g.AssignmentEpoch || len(g.Members) != len(live) {
-		return fmt.Errorf("the group is %s in epoch %d with targets of %d, and has %d of %d members",
+		return fmt.Errorf("group is %s with group epoch %d and assignment epoch %d, and has %d of %d members",
 			g.State, g.Epoch, g.AssignmentEpoch, len(g.Members), len(live))
 	}
-	told, held := make([]int, r.partitions()), make([]int, r.partitions())
+	assigned, held := make([]int, r.partitions()), make([]int, r.partitions())
 	for i := range g.Members {
 		for _, t := range g.Members[i].Assignment.TopicPartitions {
 			for _, p := range t.Partitions {
-				told[p]++
+				assigned[p]++
 			}
 		}
 	}
@@ -211,9 +211,9 @@ func (r *round) restless(ctx context.Context, client *kgo.Client, live []*member
 		}
 		m.mu.Unlock()
 	}
-	for p := range told {
-		if told[p] != 1 || held[p] != 1 {
-			return fmt.Errorf("partition %d has %d holders for the broker, and %d members read it", p, told[p], held[p])
+	for p := range assigned {
+		if assigned[p] != 1 || held[p] != 1 {
+			return fmt.Errorf("partition %d has %d owners according to the broker and %d according to the members", p, assigned[p], held[p])
 		}
 	}
 	return nil

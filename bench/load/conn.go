@@ -14,17 +14,17 @@ type conn struct {
 	net.Conn
 	buf []byte
 
-	isolation byte // of its fetches
+	isolation byte // isolation level of fetches
 }
 
-// TLS before an address makes connections to it use TLS.
+// TLS is an address prefix that enables TLS for connections to that address.
 const TLS = "tls://"
 
 func dial(addr string) (*conn, error) {
 	var c net.Conn
 	var err error
 	if secured, ok := strings.CutPrefix(addr, TLS); ok {
-		c, err = tls.Dial("tcp", secured, &tls.Config{InsecureSkipVerify: true}) // the broker was started for the measurement
+		c, err = tls.Dial("tcp", secured, &tls.Config{InsecureSkipVerify: true}) // the broker is a local benchmark process
 	} else {
 		c, err = net.Dial("tcp", addr)
 	}
@@ -34,8 +34,8 @@ func dial(addr string) (*conn, error) {
 	return &conn{Conn: c, buf: make([]byte, 64<<10)}, nil
 }
 
-// dialSoon retries until somebody listens on the address.
-func dialSoon(addr string) (*conn, error) {
+// dialWithRetry retries until the address accepts connections.
+func dialWithRetry(addr string) (*conn, error) {
 	for deadline := time.Now().Add(firstAckTimeout); ; time.Sleep(100 * time.Microsecond) {
 		c, err := dial(addr)
 		if err == nil || time.Now().After(deadline) {
@@ -44,16 +44,15 @@ func dialSoon(addr string) (*conn, error) {
 	}
 }
 
-// ask sends a request and returns the response without its length. It is valid until the next
-// call.
-func (c *conn) ask(request []byte) ([]byte, error) {
+// call sends a request and returns the response without its size prefix. The result is valid until the next call.
+func (c *conn) call(request []byte) ([]byte, error) {
 	if _, err := c.Write(request); err != nil {
 		return nil, err
 	}
-	return c.answer()
+	return c.readResponse()
 }
 
-func (c *conn) answer() ([]byte, error) {
+func (c *conn) readResponse() ([]byte, error) {
 	if _, err := io.ReadFull(c, c.buf[:4]); err != nil {
 		return nil, err
 	}
@@ -67,7 +66,7 @@ func (c *conn) answer() ([]byte, error) {
 
 // produce sends a Produce request and checks the response.
 func (c *conn) produce(request []byte) error {
-	b, err := c.ask(request)
+	b, err := c.call(request)
 	if err != nil {
 		return err
 	}
@@ -76,7 +75,7 @@ func (c *conn) produce(request []byte) error {
 
 func checkProduced(b []byte) error {
 	if code := produceError(b); code != 0 {
-		return fmt.Errorf("produce was answered with error code %d", code)
+		return fmt.Errorf("produce request failed with error code %d", code)
 	}
 	return nil
 }
@@ -89,7 +88,7 @@ type fetched struct {
 
 // fetch requests records from offset.
 func (c *conn) fetch(partition int, offset int64, maxBytes, waitMs int) (fetched, error) {
-	b, err := c.ask(fetchRequest(consumer, partition, offset, maxBytes, waitMs, c.isolation))
+	b, err := c.call(fetchRequest(consumer, partition, offset, maxBytes, waitMs, c.isolation))
 	if err != nil {
 		return fetched{}, err
 	}
@@ -100,7 +99,8 @@ func parseFetched(b []byte) (fetched, error) {
 	code := be.Uint16(b[8:])
 	b = b[4+4+2+4+4+2+len(Topic)+4+4:]
 	if part := be.Uint16(b); code != 0 || part != 0 {
-		return fetched{}, fmt.Errorf("fetch was answered with error codes %d and %d", int16(code), int16(part))
+		return fetched{}, fmt.Errorf("fetch request failed with top-level error code %d and partition error code "+
+			"%d", int16(code), int16(part))
 	}
 	f := fetched{watermark: int64(be.Uint64(b[2:]))}
 	b = b[2+8+8+8:]

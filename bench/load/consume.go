@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// CatchUp reads every partition from start to end, with one connection for each. It returns
-// the number of responses and bytes.
+// CatchUp reads every partition from start to end, using one connection per partition. It returns the number of
+// requests and the bytes fetched.
 func CatchUp(addr string, partitions, maxBytes int) (requests, bytes int, err error) {
 	return catchUp(addr, partitions, maxBytes, uncommitted)
 }
@@ -46,9 +46,8 @@ func catchUp(addr string, partitions, maxBytes int, isolation byte) (requests, b
 	return int(r.Load()), int(n.Load()), firstError(errs)
 }
 
-// CatchUpAt repeatedly reads the partitions from start to end until stop is closed, with a
-// limited total number of fetches per second. Without the limit, a broker with cheaper fetches
-// would have to serve more of them.
+// CatchUpAt repeatedly reads the partitions from start to end until stop is closed, at a fixed total rate of fetches
+// per second. Without the rate limit, a faster broker would have to serve more fetches.
 func CatchUpAt(addr string, partitions, maxBytes, perSecond int, stop chan struct{}) error {
 	errs := make([]error, partitions)
 	var wg sync.WaitGroup
@@ -85,10 +84,9 @@ func catchUpAt(addr string, partition, maxBytes int, interval time.Duration, sto
 	}
 }
 
-// Tail has consumers wait at the end of partition 0 for single records that come
-// at a fixed rate. During is called around the time in which they come; the
-// number of answers within it is returned.
-func Tail(addr string, consumers, perSecond int, d time.Duration, during func(produce func())) (answers int, err error) {
+// Tail runs consumers at the end of partition 0 while single records are produced at a fixed rate. It calls during with
+// a function that produces the records, and returns the number of fetch responses received in that time.
+func Tail(addr string, consumers, perSecond int, d time.Duration, during func(produce func())) (responses int, err error) {
 	c, err := dial(addr)
 	if err != nil {
 		return 0, err
@@ -105,7 +103,7 @@ func Tail(addr string, consumers, perSecond int, d time.Duration, during func(pr
 	for i := range consumers {
 		wg.Go(func() { errs[i] = tailOne(addr, f.watermark, &count, &stop) })
 	}
-	time.Sleep(100 * time.Millisecond) // until all of them wait
+	time.Sleep(100 * time.Millisecond) // let all consumers start their first fetch
 	before := count.Load()
 	during(func() { errs[consumers] = c.produceAtRate(perSecond, d) })
 	n := count.Load() - before

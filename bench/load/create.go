@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// formTimeout is how long the brokers of a cluster may take to find each other.
+// formTimeout is the time allowed for the brokers to form a cluster.
 const formTimeout = 30 * time.Second
 
-// Create creates the topic with replicas on so many brokers, as soon as they are
-// there and no topic of its name is any more, and returns when it can be written to.
+// Create creates the topic with the given replication factor and returns once it accepts writes. It retries until
+// enough brokers are registered and any previous topic of the same name has been deleted.
 func Create(addr string, partitions, replicas int) error {
 	c, err := dial(addr)
 	if err != nil {
@@ -17,7 +17,7 @@ func Create(addr string, partitions, replicas int) error {
 	}
 	defer c.Close()
 	for deadline := time.Now().Add(formTimeout); ; time.Sleep(10 * time.Millisecond) {
-		b, err := c.ask(createRequest(partitions, replicas))
+		b, err := c.call(createRequest(partitions, replicas))
 		if err != nil {
 			return err
 		}
@@ -26,7 +26,7 @@ func Create(addr string, partitions, replicas int) error {
 			break
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("create was answered with error code %d", int16(code))
+			return fmt.Errorf("CreateTopics failed with error code %d", int16(code))
 		}
 	}
 	return Await(addr, partitions)
@@ -47,16 +47,16 @@ func Await(addr string, partitions int) error {
 	return nil
 }
 
-// firstAckTimeout is how long it may take after a start until the topic has leaders.
+// firstAckTimeout is the time allowed after startup for the topic's partitions to get leaders.
 const firstAckTimeout = 3 * time.Minute
 
 // firstAck writes one record as soon as the partition accepts it.
 func (c *conn) firstAck(partition int) error {
-	return c.produceSoon(produceRequest(partition, All, Batch(1, 100)))
+	return c.produceWithRetry(produceRequest(partition, All, Batch(1, 100)))
 }
 
-// produceSoon repeats a request until the partition accepts it.
-func (c *conn) produceSoon(request []byte) error {
+// produceWithRetry retries a Produce request until it succeeds.
+func (c *conn) produceWithRetry(request []byte) error {
 	for deadline := time.Now().Add(firstAckTimeout); ; {
 		err := c.produce(request)
 		if err == nil || time.Now().After(deadline) {
@@ -66,16 +66,16 @@ func (c *conn) produceSoon(request []byte) error {
 	}
 }
 
-// FirstAck connects as soon as somebody listens and returns when the first record is
-// acknowledged. If auto is set, it requests the topic's metadata, which creates the topic.
+// FirstAck connects as soon as the broker is listening and returns when the first record is acknowledged. If auto is
+// set, it first sends a Metadata request to auto-create the topic.
 func FirstAck(addr string, auto bool) error {
-	c, err := dialSoon(addr)
+	c, err := dialWithRetry(addr)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
 	if auto {
-		if _, err := c.ask(metadataRequest()); err != nil {
+		if _, err := c.call(metadataRequest()); err != nil {
 			return err
 		}
 	}

@@ -1,11 +1,12 @@
-// Package load generates load for any broker that supports Produce version 9 and Fetch version
-// 11 on a topic named bench. It encodes each request only once and sends it repeatedly. That way
-// the client needs hardly any CPU time, and the measurements are about the broker.
+// Package load generates load on a topic named bench, for any broker that supports Produce v9 and Fetch v11. It encodes
+// each request once and sends it repeatedly, so the client uses very little CPU and the measurements reflect the
+// broker. It is not a full client: it has no metadata discovery, general retry logic or fetch sessions.
 //
-// Invariants. Every response is checked: an error code ends the run, and fetched data is
-// examined batch by batch.
+// # Invariants
 //
-// Concurrency. Each function runs its own goroutines and returns when all have ended.
+// Every response is checked. An error code aborts the run, and fetched data is parsed batch by batch.
 //
-// It deliberately is not a full client: it has no metadata, no retries and no sessions.
+// # Concurrency
+//
+// Each function starts its own goroutines and waits for them before returning.
 package load

@@ -11,7 +11,7 @@ var be = binary.BigEndian
 // Topic is the name of the topic that all loads use.
 const Topic = "bench"
 
-// Batch encodes incompressible records of size bytes without keys.
+// Batch encodes a batch of incompressible, keyless records of size bytes each.
 func Batch(records, size int) []byte {
 	value := make([]byte, size)
 	state := uint32(1)
@@ -26,7 +26,7 @@ func Batch(records, size int) []byte {
 	return b.seal()
 }
 
-// batch is an incomplete record batch.
+// batch is a record batch under construction.
 type batch struct {
 	bytes, body []byte
 }
@@ -40,7 +40,7 @@ func newBatch(records int) *batch {
 	be.PutUint32(b[23:], uint32(records-1))
 	be.PutUint64(b[27:], now)
 	be.PutUint64(b[35:], now)
-	be.PutUint64(b[43:], none) // producer id, epoch, sequence
+	be.PutUint64(b[43:], none) // producer ID, epoch, sequence
 	be.PutUint16(b[51:], 0xffff)
 	be.PutUint32(b[53:], 0xffffffff)
 	be.PutUint32(b[57:], uint32(records))
@@ -68,7 +68,7 @@ func (b *batch) seal() []byte {
 	return b.bytes
 }
 
-// head encodes the start of a frame: length, API key, version, correlation id and client id.
+// head encodes a request header: size, API key, version, correlation ID and client ID.
 func head(key, version int16) []byte {
 	b := be.AppendUint16(make([]byte, 4), uint16(key))
 	b = be.AppendUint16(b, uint16(version))
@@ -82,7 +82,7 @@ func seal(b []byte) []byte {
 
 // produceRequest encodes Produce version 9.
 func produceRequest(partition int, acks int16, batch []byte) []byte {
-	b := append(head(0, 9), 0, 0) // tags, transactional id
+	b := append(head(0, 9), 0, 0) // tags, transactional ID
 	b = be.AppendUint16(b, uint16(acks))
 	b = be.AppendUint32(b, 30_000)
 	b = append(b, 2, byte(len(Topic)+1))
@@ -92,20 +92,20 @@ func produceRequest(partition int, acks int16, batch []byte) []byte {
 	return seal(append(append(b, batch...), 0, 0, 0))
 }
 
-// produceError returns the error code of a response without its length.
+// produceError returns the error code of a Produce response. b excludes the size prefix.
 func produceError(b []byte) int16 {
 	return int16(be.Uint16(b[4+1+1+1+len(Topic)+1+4:]))
 }
 
-// producedAt returns the offset in a response without its length.
+// producedAt returns the base offset of a Produce response. b excludes the size prefix.
 func producedAt(b []byte) int64 {
 	return int64(be.Uint64(b[4+1+1+1+len(Topic)+1+4+2:]))
 }
 
-// consumer is the replica id of those that are none.
+// consumer is the replica ID that consumers send in Fetch requests.
 const consumer = -1
 
-// Isolation levels: consumers see all records, or only those of decided transactions.
+// Isolation levels of Fetch requests.
 const (
 	uncommitted = 0
 	committed   = 1
@@ -117,7 +117,7 @@ func fetchRequest(replica, partition int, offset int64, maxBytes, waitMs int, is
 	b = be.AppendUint32(b, uint32(waitMs))
 	b = be.AppendUint32(b, 1)
 	b = be.AppendUint32(b, 50<<20)
-	b = append(b, isolation, 0, 0, 0, 0) // and session id
+	b = append(b, isolation, 0, 0, 0, 0) // isolation level, session ID
 	b = be.AppendUint32(b, ^uint32(0))   // session epoch
 	b = be.AppendUint32(b, 1)
 	b = be.AppendUint16(b, uint16(len(Topic)))
@@ -127,15 +127,15 @@ func fetchRequest(replica, partition int, offset int64, maxBytes, waitMs int, is
 	b = be.AppendUint64(b, uint64(offset))
 	b = be.AppendUint64(b, ^uint64(0)) // log start offset
 	b = be.AppendUint32(b, uint32(maxBytes))
-	return seal(append(b, 0, 0, 0, 0, 0, 0)) // nothing forgotten, no rack
+	return seal(append(b, 0, 0, 0, 0, 0, 0)) // no forgotten topics, no rack ID
 }
 
-// createRequest encodes CreateTopics version 2 for the topic. Its partitions have replicas on
-// the brokers 1 to replicas, and the first one leads them all.
+// createRequest encodes a CreateTopics v2 request. Every partition has replicas on brokers 1 through replicas, with
+// broker 1 as the leader.
 func createRequest(partitions, replicas int) []byte {
 	b := be.AppendUint32(head(19, 2), 1)
 	b = be.AppendUint16(b, uint16(len(Topic)))
-	b = be.AppendUint32(append(b, Topic...), ^uint32(0)) // what the assignment says
+	b = be.AppendUint32(append(b, Topic...), ^uint32(0)) // -1: determined by the assignment
 	b = be.AppendUint16(b, 0xffff)
 	b = be.AppendUint32(b, uint32(partitions))
 	for p := range partitions {

@@ -5,16 +5,15 @@ import (
 	"time"
 )
 
-// hostileFrame is what a third of the hostile connections announce, and halfFrame what they
-// send of it.
+// hostileFrame is the request size that a third of the hostile connections declare, and halfFrame is the number of
+// bytes that they actually send.
 const (
 	hostileFrame = 90 << 20
 	halfFrame    = 100 << 10
 )
 
-// Hostile opens connections that misbehave and keeps them open while during runs. A third is
-// silent, a third sends the beginning of a huge request, and a third repeatedly requests
-// records without reading the responses.
+// Hostile opens misbehaving connections and keeps them open while during runs. A third send nothing, a third send the
+// beginning of a huge request, and a third send Fetch requests without reading the responses.
 func Hostile(addr string, count int, during func()) error {
 	conns := make([]net.Conn, 0, count)
 	defer func() {
@@ -37,7 +36,7 @@ func Hostile(addr string, count int, during func()) error {
 		if len(send) == 0 {
 			continue
 		}
-		// Whoever is not read from, or closed already, is as it should be.
+		// Writes are expected to time out or fail once the broker stops reading or closes the connection.
 		if err := c.SetWriteDeadline(time.Now().Add(2 * time.Millisecond)); err != nil {
 			return err
 		}

@@ -7,13 +7,12 @@ import (
 	"time"
 )
 
-// late is how far behind its schedule a request may be sent and still be timed
-// from when it was sent: the sender's own timer is no better. A later one was held
-// up by the answers before it, and is timed from its schedule.
-const late = time.Millisecond
+// maxJitter is the tolerance for timer jitter. A request sent within late of its scheduled time is timed from when it was
+// sent. A later request was delayed by earlier responses, so it is timed from its scheduled time to avoid coordinated
+// omission.
+const maxJitter = time.Millisecond
 
-// pace calls f at a fixed rate for a while. It returns how long each call took and when it was
-// due.
+// pace calls f at a fixed rate for d. It returns the duration and scheduled time of each call.
 func pace(perSecond int, d time.Duration, f func() error) (times []time.Duration, due []time.Time, err error) {
 	interval := time.Second / time.Duration(perSecond)
 	count := int(d / interval)
@@ -23,7 +22,7 @@ func pace(perSecond int, d time.Duration, f func() error) (times []time.Duration
 		scheduled := begin.Add(time.Duration(i) * interval)
 		time.Sleep(time.Until(scheduled))
 		sent := time.Now()
-		if sent.Sub(scheduled) > late {
+		if sent.Sub(scheduled) > maxJitter {
 			sent = scheduled
 		}
 		if err := f(); err != nil {
@@ -34,16 +33,15 @@ func pace(perSecond int, d time.Duration, f func() error) (times []time.Duration
 	return times, due, nil
 }
 
-// Latency is the result of a load at a fixed rate.
+// Latency holds the latency samples of a fixed-rate load.
 type Latency struct {
-	Produce  []time.Duration // from sending a record to its answer
-	EndToEnd []time.Duration // … to its arrival at a consumer that waits
-	Echo     []time.Duration // the same bytes to a TCP echo and back, in the same seconds
+	Produce  []time.Duration // from sending a record to its acknowledgement
+	EndToEnd []time.Duration // from sending a record to its arrival at a waiting consumer
+	Echo     []time.Duration // round trip of the same number of bytes to a TCP echo server, measured concurrently
 }
 
-// Paced sends single records of size bytes to partition 0 at a fixed rate, one at a time,
-// while consumers wait at its end. With each record it also sends as many bytes to a TCP echo
-// server, for comparison.
+// Paced produces single records of size bytes to partition 0 at a fixed rate, one at a time, while consumers tail the
+// partition. For comparison, it sends the same number of bytes to a TCP echo server at the same rate.
 func Paced(addr string, acks int16, perSecond, size, consumers int, d time.Duration) (l Latency, err error) {
 	c, err := dial(addr)
 	if err != nil {
@@ -56,7 +54,7 @@ func Paced(addr string, acks int16, perSecond, size, consumers int, d time.Durat
 	}
 	defer echo.Close()
 	request := produceRequest(0, acks, Batch(1, size))
-	first, err := c.ask(request)
+	first, err := c.call(request)
 	if err == nil {
 		err = checkProduced(first)
 	}
@@ -69,15 +67,15 @@ func Paced(addr string, acks int16, perSecond, size, consumers int, d time.Durat
 	errs := make([]error, consumers+2)
 	var reading, sending sync.WaitGroup
 	for i := range consumers {
-		reading.Go(func() { arrivals[i], errs[i] = arrive(addr, end, stop) })
+		reading.Go(func() { arrivals[i], errs[i] = arrivalTimes(addr, end, stop) })
 	}
-	time.Sleep(100 * time.Millisecond) // until all of them wait
+	time.Sleep(100 * time.Millisecond) // let all consumers start their first fetch
 	var due []time.Time
 	sending.Go(func() {
 		l.Produce, due, errs[consumers] = pace(perSecond, d, func() error { return c.produce(request) })
 	})
 	sending.Go(func() {
-		time.Sleep(time.Second / time.Duration(perSecond) / 2) // between two records
+		time.Sleep(time.Second / time.Duration(perSecond) / 2) // send echoes halfway between records
 		l.Echo, _, errs[consumers+1] = pace(perSecond, d, func() error { return roundTrip(echo, request) })
 	})
 	sending.Wait()
@@ -91,9 +89,8 @@ func Paced(addr string, acks int16, perSecond, size, consumers int, d time.Durat
 	return l, firstError(errs)
 }
 
-// arrive waits at the end of partition 0 and returns when each record after offset has
-// arrived.
-func arrive(addr string, offset int64, stop chan struct{}) (at []time.Time, err error) {
+// arrivalTimes tails partition 0 from offset and returns the arrival time of each record.
+func arrivalTimes(addr string, offset int64, stop chan struct{}) (at []time.Time, err error) {
 	c, err := dial(addr)
 	if err != nil {
 		return nil, err
@@ -117,7 +114,7 @@ func arrive(addr string, offset int64, stop chan struct{}) (at []time.Time, err 
 	}
 }
 
-// dialEcho connects to a new TCP echo server, which ends with the connection.
+// dialEcho connects to a new TCP echo server, which exits when the connection closes.
 func dialEcho() (net.Conn, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -5,12 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/bench/floor"
+	"github.com/brolga-io/brolga/bench/baseline"
 	"github.com/brolga-io/brolga/bench/load"
 )
 
-// serveFloor runs the floor until the process ends, because it cannot be stopped.
-func serveFloor(t *testing.T) (addr string) {
+// serveBaseline starts the baseline broker for a test and returns its address.
+func serveBaseline(t *testing.T) (addr string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -18,14 +18,14 @@ func serveFloor(t *testing.T) (addr string) {
 	}
 	t.Cleanup(func() { l.Close() })
 	dir := t.TempDir()
-	go func() { _ = floor.Serve(l, dir, 1, 0) }() // ends with the listener
+	go func() { _ = baseline.Serve(l, dir, 1, 0) }() // returns when the listener is closed
 	return l.Addr().String()
 }
 
-// Each record has a time until its answer and one until each consumer has it, and
-// there are as many echoes.
+// TestPaced verifies that each record yields one produce latency, one end-to-end latency per consumer and one echo
+// latency.
 func TestPaced(t *testing.T) {
-	addr := serveFloor(t)
+	addr := serveBaseline(t)
 	for round, consumers := range []int{0, 1, 3} {
 		const perSecond = 200
 		l, err := load.Paced(addr, load.Leader, perSecond, 100, consumers, 300*time.Millisecond)
@@ -34,20 +34,20 @@ func TestPaced(t *testing.T) {
 		}
 		const want = perSecond * 3 / 10
 		if len(l.Produce) != want || len(l.Echo) != want || len(l.EndToEnd) != want*consumers {
-			t.Errorf("round %d: %d answers, %d echoes, %d arrivals, %d consumers", round, len(l.Produce), len(l.Echo), len(l.EndToEnd), consumers)
+			t.Errorf("round %d: %d responses, %d echoes, %d arrivals, %d consumers", round, len(l.Produce), len(l.Echo), len(l.EndToEnd), consumers)
 		}
 		for _, d := range append(l.Produce, append(l.Echo, l.EndToEnd...)...) {
 			if d <= 0 {
-				t.Fatalf("it took %v", d)
+				t.Fatalf("invalid latency %v", d)
 			}
 		}
 	}
 }
 
-// A reader at a rate reads as often as it may and no more, from the start again when
-// it came to the end.
+// TestCatchUpAt verifies that a rate-limited reader respects its rate and restarts from the beginning when it reaches
+// the end.
 func TestCatchUpAt(t *testing.T) {
-	addr := serveFloor(t)
+	addr := serveBaseline(t)
 	fill := load.Produce{Conns: 1, InFlight: 5, Records: 16, Size: 1000, Bytes: 1e6, Acks: load.Leader}
 	if _, _, err := fill.Run(addr, 1); err != nil {
 		t.Fatal(err)
@@ -55,7 +55,7 @@ func TestCatchUpAt(t *testing.T) {
 	stop := make(chan struct{})
 	done := make(chan error, 1)
 	go func() { done <- load.CatchUpAt(addr, 1, 64<<10, 1000, stop) }()
-	// Writers get on beside it.
+	// Producers make progress while the reader runs.
 	if _, err := load.RoundTrips(addr, load.Leader, 100, 200*time.Millisecond); err != nil {
 		t.Error(err)
 	}

@@ -12,25 +12,25 @@ type Produce struct {
 	Conns    int
 	InFlight int // requests per connection
 	Records  int // per batch
-	Size     int // of a record
-	Bytes    int // in total, in batches
+	Size     int // bytes per record
+	Bytes    int // total size of all batches
 	Acks     int16
 }
 
-// What a produce waits for.
+// Values of acks.
 const (
 	Leader int16 = 1
 	All    int16 = -1
 )
 
-// groupBytes is how much of small requests goes out in one write.
+// groupBytes is the maximum size of a write that coalesces small requests.
 const groupBytes = 16 << 10
 
-// Run sends the load. Each connection writes to one of the partitions. It returns the number
-// of requests and the bytes in batches.
+// Run sends the load, with each connection writing to one partition. It returns the number of requests and the total
+// size of the batches.
 func (p Produce) Run(addr string, partitions int) (requests, bytes int, err error) {
 	if p.Acks == 0 {
-		panic("BUG: a load waits for answers, and acks=0 has none")
+		panic("BUG: acks=0 is not supported because the load waits for responses")
 	}
 	batch := Batch(p.Records, p.Size)
 	each := p.Bytes / len(batch) / p.Conns
@@ -67,16 +67,16 @@ func (p Produce) runConn(addr string, request []byte, count int) error {
 	for range group {
 		several = append(several, request...)
 	}
-	answered := make(chan int, p.InFlight+1)
+	received := make(chan int, p.InFlight+1)
 	failed := make(chan error, 1)
 	go func() {
-		failed <- c.countAnswers(count, answered)
-		close(answered)
+		failed <- c.countResponses(count, received)
+		close(received)
 	}()
 	out := 0
 	for sent := 0; sent < count; {
 		for out > 0 && out+group > p.InFlight {
-			n, open := <-answered
+			n, open := <-received
 			if !open {
 				return <-failed
 			}
@@ -89,13 +89,13 @@ func (p Produce) runConn(addr string, request []byte, count int) error {
 		sent += n
 		out += n
 	}
-	for range answered {
+	for range received {
 	}
 	return <-failed
 }
 
-// countAnswers reads count responses and reports how many arrived with each read.
-func (c *conn) countAnswers(count int, answered chan<- int) error {
+// countResponses reads count responses and reports how many arrived with each read.
+func (c *conn) countResponses(count int, received chan<- int) error {
 	have := 0
 	for done := 0; done < count; {
 		n, err := c.Read(c.buf[have:])
@@ -116,14 +116,13 @@ func (c *conn) countAnswers(count int, answered chan<- int) error {
 		have -= at
 		done += got
 		if got > 0 {
-			answered <- got
+			received <- got
 		}
 	}
 	return nil
 }
 
-// RoundTrips sends single records one after the other for a while and returns how long each
-// took.
+// RoundTrips produces single records sequentially for d and returns the latency of each.
 func RoundTrips(addr string, acks int16, size int, d time.Duration) (times []time.Duration, err error) {
 	c, err := dial(addr)
 	if err != nil {
@@ -155,7 +154,7 @@ func Keyed(addr string, records, keys int) error {
 	random := rand.New(rand.NewPCG(1, uint64(keys)))
 	value := make([]byte, 100)
 	var key []byte
-	send := c.produceSoon // the topic may be new
+	send := c.produceWithRetry // the topic may not have a leader yet
 	for range records / 100 {
 		b := newBatch(100)
 		for i := range 100 {
@@ -173,7 +172,7 @@ func Keyed(addr string, records, keys int) error {
 	return nil
 }
 
-// Spread writes batches of 16 records of 1,000 bytes to all partitions in turn.
+// Spread produces batches of 16 records of 1,000 bytes each, round-robin across all partitions.
 func Spread(addr string, partitions, bytes int) error {
 	c, err := dial(addr)
 	if err != nil {

@@ -12,16 +12,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// churnEvery is how often a topic is created. It exists for two rounds.
+// churnEvery is the interval between topic creations. Each topic exists for two intervals.
 const churnEvery = 5 * time.Second
 
-// runChurn creates topics, sets configs, adds partitions, writes a record and deletes the
-// topics. In each round it also changes a dynamic config of the brokers. Requests may fail
-// while a node restarts; such errors are only counted.
+// runChurn repeatedly creates a topic, sets its configs, adds partitions, produces a record and later deletes the
+// topic. Each iteration also changes a dynamic broker config. Requests may fail while a node restarts; such errors are
+// only counted.
 func (r *run) runChurn(ctx context.Context) error {
 	admin := kadm.NewClient(r.client)
 	number := 0
-	var made []string // and not known to be deleted
+	var made []string // topics that may still exist
 	return every(ctx, churnEvery, func() error {
 		ctx, cancel := context.WithTimeout(ctx, 2*churnEvery)
 		defer cancel()
@@ -38,7 +38,7 @@ func (r *run) runChurn(ctx context.Context) error {
 			}
 			if err != nil && !errors.Is(err, kerr.UnknownTopicOrPartition) {
 				r.load.adminFailures.Add(1)
-				break // and again in the next round
+				break // retry in the next iteration
 			}
 			made = made[1:]
 		}
@@ -67,7 +67,7 @@ func (r *run) churn(ctx context.Context, admin *kadm.Client, name string, number
 	return r.client.ProduceSync(ctx, record).FirstErr()
 }
 
-// restartEvery is the time between two restarts; down how long a node stays down.
+// restartEvery is the interval between restarts, and down is how long a node stays stopped.
 const (
 	restartEvery = 2 * time.Minute
 	down         = 5 * time.Second
@@ -78,13 +78,13 @@ const (
 func (r *run) runRestarts(ctx context.Context) error {
 	number := 0
 	return every(ctx, restartEvery, func() error {
-		n := r.fleet.nodes[1+number%2]
+		n := r.cluster.nodes[1+number%2]
 		signal, count := syscall.SIGTERM, &r.load.restarts
 		if number/2%2 == 1 {
 			signal, count = syscall.SIGKILL, &r.load.kills
 		}
 		number++
-		if _, err := n.end(signal); err != nil {
+		if _, err := n.terminate(signal); err != nil {
 			return err
 		}
 		count.Add(1)
@@ -92,6 +92,6 @@ func (r *run) runRestarts(ctx context.Context) error {
 		case <-ctx.Done():
 		case <-time.After(down):
 		}
-		return r.fleet.start(n)
+		return r.cluster.start(n)
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// runReader is a member of the group that always reads the kept topic.
+// runReader runs a member of the long-lived group that consumes the kept topic.
 func (r *run) runReader(ctx context.Context) error {
 	client, err := r.member("steady", keptTopic)
 	if err != nil {
@@ -23,19 +23,19 @@ func (r *run) runReader(ctx context.Context) error {
 }
 
 func (r *run) member(group, topic string) (*kgo.Client, error) {
-	return kgo.NewClient(kgo.SeedBrokers(r.fleet.seeds()...), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic),
+	return kgo.NewClient(kgo.SeedBrokers(r.cluster.seeds()...), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic),
 		kgo.AutoCommitInterval(2*time.Second), kgo.SessionTimeout(10*time.Second))
 }
 
-// poll polls until the context ends.
+// poll consumes records until ctx is canceled.
 func (r *run) poll(ctx context.Context, client *kgo.Client) {
 	for ctx.Err() == nil {
-		// What goes wrong while a node restarts is the client's to try again.
+		// Ignore errors: the client retries those caused by node restarts.
 		r.load.consumed.Add(int64(client.PollFetches(ctx).NumRecords()))
 	}
 }
 
-// groupEvery is how often a group comes, groupLife how long it stays.
+// groupEvery is the interval between group creations, and groupLife is the lifetime of each group.
 const (
 	groupEvery = 10 * time.Second
 	groupLife  = 15 * time.Second
@@ -49,7 +49,7 @@ func (r *run) runGroups(ctx context.Context) error {
 		number++
 		group, members := fmt.Sprint("passing-", number), 1+number%3
 		for range members {
-			r.wg.Go(func() { r.note(r.visit(ctx, group)) })
+			r.wg.Go(func() { r.abortOnError(r.runMember(ctx, group)) })
 		}
 		r.wg.Go(func() { r.removeLater(ctx, group) })
 		r.load.groups.Add(1)
@@ -57,8 +57,8 @@ func (r *run) runGroups(ctx context.Context) error {
 	})
 }
 
-// visit joins a group for a while.
-func (r *run) visit(ctx context.Context, group string) error {
+// runMember runs a group member for a limited time.
+func (r *run) runMember(ctx context.Context, group string) error {
 	client, err := r.member(group, expiredTopic)
 	if err != nil {
 		return err
@@ -72,7 +72,7 @@ func (r *run) visit(ctx context.Context, group string) error {
 
 // removeLater deletes a group after its members have left.
 func (r *run) removeLater(ctx context.Context, group string) {
-	wait := groupLife + 12*time.Second // its session is over
+	wait := groupLife + 12*time.Second // long enough for the members' sessions to expire
 	for {
 		select {
 		case <-ctx.Done():

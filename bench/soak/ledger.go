@@ -7,47 +7,44 @@ import (
 	"sync"
 )
 
-// ledger records what was acknowledged and therefore must exist.
+// ledger tracks the acknowledged records, all of which must be readable.
 type ledger struct {
 	mu sync.Mutex
-	// kept has the value by place, of the topic that loses nothing, until the audit
-	// has seen it.
-	kept map[place]string
-	// count is how many were acknowledged, audited how many of them the audit saw.
+	// kept maps the position of each acknowledged record of the kept topic to its value, until the record is audited.
+	kept map[position]string
+	// count is the number of acknowledged records, and audited is the number that have been verified.
 	count, audited int
-	wrong          []string        // what the audit found instead
-	keys           map[string]last // of the compacted topic
+	wrong          []string             // mismatches found by the audit
+	keys           map[string]lastWrite // latest write per key of the compacted topic
 }
 
-// place is the position of an acknowledged record.
-type place struct {
+// position is the position of an acknowledged record.
+type position struct {
 	partition int32
 	offset    int64
 }
 
-// last is the latest write to a key.
-type last struct {
-	acked string // "" is a tombstone, or nothing yet
-	// sent are writes after the acknowledged one whose fate is not known; one of
-	// them may be what is there.
+// lastWrite is the latest write to a key.
+type lastWrite struct {
+	acked string // "" for a tombstone, or if no write has been acknowledged
+	// sent holds later writes with an unknown outcome. Any of them may be the current value.
 	sent []string
 }
 
 func newLedger() *ledger {
-	return &ledger{kept: map[place]string{}, keys: map[string]last{}}
+	return &ledger{kept: map[position]string{}, keys: map[string]lastWrite{}}
 }
 
 // keep adds an acknowledged record of the kept topic.
-func (l *ledger) keep(at place, value string) {
+func (l *ledger) keep(at position, value string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.kept[at] = value
 	l.count++
 }
 
-// audit checks a record found in the kept topic some time after it was written. It may be one
-// that was never acknowledged.
-func (l *ledger) audit(at place, value string) {
+// audit verifies a record read from the kept topic. Records that were never acknowledged are allowed.
+func (l *ledger) audit(at position, value string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	want, ok := l.kept[at]
@@ -71,11 +68,11 @@ func (l *ledger) send(key, value string) {
 	l.keys[key] = k
 }
 
-// answer records that the latest write to a key was acknowledged.
-func (l *ledger) answer(key, value string) {
+// acknowledge records that the latest write to a key was acknowledged.
+func (l *ledger) acknowledge(key, value string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.keys[key] = last{acked: value}
+	l.keys[key] = lastWrite{acked: value}
 }
 
 // counts returns the numbers for the report.
@@ -85,9 +82,9 @@ func (l *ledger) counts() (kept, audited, keys int) {
 	return l.count, l.audited, len(l.keys)
 }
 
-// checkKept compares the acknowledged records that were not audited with the final content of
-// the topic, and returns any errors that the audit has found.
-func (l *ledger) checkKept(found map[place]string) error {
+// checkKept compares the unaudited acknowledged records with the final content of the topic. The returned error also
+// includes mismatches found by the audit.
+func (l *ledger) checkKept(found map[position]string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	bad := slices.Clone(l.wrong)
@@ -98,11 +95,11 @@ func (l *ledger) checkKept(found map[place]string) error {
 			bad = append(bad, fmt.Sprintf("%d@%d is %q, not %q", at.partition, at.offset, got, want))
 		}
 	}
-	return complaint("acknowledged records", l.count, bad)
+	return summarize("acknowledged records", l.count, bad)
 }
 
-// checkKeys compares the last acknowledged value of each key with the last one in the
-// compacted topic. A key that is missing there has been deleted.
+// checkKeys compares the last acknowledged value of each key with its value in the compacted topic. A key that is
+// absent from found is treated as deleted.
 func (l *ledger) checkKeys(found map[string]string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -122,11 +119,11 @@ func (l *ledger) checkKeys(found map[string]string) error {
 			bad = append(bad, key+" was never written")
 		}
 	}
-	return complaint("keys", len(l.keys), bad)
+	return summarize("keys", len(l.keys), bad)
 }
 
-// complaint returns an error with the first of several problems.
-func complaint(what string, of int, bad []string) error {
+// summarize returns an error that lists the first few problems, or nil if there are none.
+func summarize(what string, of int, bad []string) error {
 	const shown = 5
 	if len(bad) == 0 {
 		return nil

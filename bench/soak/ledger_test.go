@@ -7,16 +7,16 @@ import (
 
 func TestLedgerKept(t *testing.T) {
 	l := newLedger()
-	l.keep(place{0, 1}, "a")
-	l.keep(place{1, 1}, "b")
+	l.keep(position{0, 1}, "a")
+	l.keep(position{1, 1}, "b")
 	for name, test := range map[string]struct {
-		found map[place]string
+		found map[position]string
 		want  string
 	}{
-		"all there":    {map[place]string{{0, 1}: "a", {1, 1}: "b", {0, 2}: "not acknowledged"}, ""},
-		"one missing":  {map[place]string{{0, 1}: "a"}, "1 of 2 acknowledged records: 1@1 is missing"},
-		"another one":  {map[place]string{{0, 1}: "a", {1, 1}: "c"}, `1@1 is "c", not "b"`},
-		"nothing left": {nil, "2 of 2"},
+		"complete":    {map[position]string{{0, 1}: "a", {1, 1}: "b", {0, 2}: "not acknowledged"}, ""},
+		"one missing": {map[position]string{{0, 1}: "a"}, "1 of 2 acknowledged records: 1@1 is missing"},
+		"wrong value": {map[position]string{{0, 1}: "a", {1, 1}: "c"}, `1@1 is "c", not "b"`},
+		"all missing": {nil, "2 of 2"},
 	} {
 		err := l.checkKept(test.found)
 		if test.want == "" && err != nil || test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want)) {
@@ -25,22 +25,23 @@ func TestLedgerKept(t *testing.T) {
 	}
 }
 
-// What the audit saw need not be there in the end, but must have been right.
+// TestLedgerAudit verifies that audited records need not exist at the end, but that mismatches found by the audit are
+// reported.
 func TestLedgerAudit(t *testing.T) {
 	l := newLedger()
-	l.keep(place{0, 1}, "a")
-	l.keep(place{0, 2}, "b")
-	l.audit(place{0, 1}, "a")
-	l.audit(place{0, 7}, "never acknowledged")
-	if err := l.checkKept(map[place]string{{0, 2}: "b"}); err != nil {
+	l.keep(position{0, 1}, "a")
+	l.keep(position{0, 2}, "b")
+	l.audit(position{0, 1}, "a")
+	l.audit(position{0, 7}, "never acknowledged")
+	if err := l.checkKept(map[position]string{{0, 2}: "b"}); err != nil {
 		t.Error(err)
 	}
 	if kept, audited, _ := l.counts(); kept != 2 || audited != 1 {
 		t.Errorf("%d kept, %d audited", kept, audited)
 	}
-	l.audit(place{0, 2}, "c")
+	l.audit(position{0, 2}, "c")
 	if err := l.checkKept(nil); err == nil || !strings.Contains(err.Error(), `0@2 is "c", not "b"`) {
-		t.Errorf("an audit that found another value: %v", err)
+		t.Errorf("got %v, want the mismatch found by the audit", err)
 	}
 }
 
@@ -49,7 +50,7 @@ func TestLedgerKeys(t *testing.T) {
 	write := func(key, value string, acked bool) {
 		l.send(key, value)
 		if acked {
-			l.answer(key, value)
+			l.acknowledge(key, value)
 		}
 	}
 	write("k", "1", true)
@@ -71,11 +72,11 @@ func TestLedgerKeys(t *testing.T) {
 		found map[string]string
 		want  string
 	}{
-		"all there":                   {good, ""},
-		"the unanswered write":        {with("open", "2"), ""},
+		"complete":                    {good, ""},
+		"unacknowledged write":        {with("open", "2"), ""},
 		"an older value":              {with("k", "1"), `k is "1", not "2"`},
-		"a deleted key is there":      {with("gone", "1"), `gone is "1", not ""`},
-		"a key that was never":        {with("other", "1"), "other was never written"},
+		"deleted key present":         {with("gone", "1"), `gone is "1", not ""`},
+		"unknown key":                 {with("other", "1"), "other was never written"},
 		"a value that was never sent": {with("open", "3"), `open is "3"`},
 		"a key is lost":               {map[string]string{"k": "2"}, `open is "", not "1"`},
 	} {

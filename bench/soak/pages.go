@@ -12,10 +12,10 @@ import (
 	"time"
 )
 
-// pageEvery is how often a page is requested.
+// pageEvery is the interval between console API requests.
 const pageEvery = 500 * time.Millisecond
 
-// paths returns the API requests that the console's pages send.
+// paths returns the API paths that the console's pages request.
 func paths() []string {
 	const c = "/clusters/brolga"
 	return []string{
@@ -26,7 +26,7 @@ func paths() []string {
 	}
 }
 
-// runPages requests one page after the other from node 1's console.
+// runPages requests each API path in turn from node 1's console.
 func (r *run) runPages(ctx context.Context) error {
 	number, all := 0, paths()
 	return every(ctx, pageEvery, func() error {
@@ -40,8 +40,8 @@ func (r *run) runPages(ctx context.Context) error {
 	})
 }
 
-// api returns the address of the API of node 1's console.
-func (r *run) api() string { return "http://" + r.fleet.nodes[0].console + "/api/v1" }
+// api returns the base URL of node 1's console API.
+func (r *run) api() string { return "http://" + r.cluster.nodes[0].console + "/api/v1" }
 
 func (r *run) page(ctx context.Context, path string) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
@@ -62,10 +62,10 @@ func (r *run) page(ctx context.Context, path string) error {
 	return err
 }
 
-// streamLife is how long a browser tab stays open.
+// streamLife is the lifetime of each live stream, which simulates a browser tab.
 const streamLife = 20 * time.Second
 
-// runStreams opens one live stream after the other, like browser tabs.
+// runStreams opens live streams sequentially.
 func (r *run) runStreams(ctx context.Context) error {
 	return every(ctx, time.Second, func() error {
 		ctx, cancel := context.WithTimeout(ctx, streamLife)
@@ -77,7 +77,7 @@ func (r *run) runStreams(ctx context.Context) error {
 	})
 }
 
-// stream subscribes to the data of the first pages and counts the events.
+// stream opens a live stream, subscribes to the data of the main pages and counts the events.
 func (r *run) stream(ctx context.Context) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, r.api()+"/stream", nil)
 	if err != nil {
@@ -134,7 +134,7 @@ func (r *run) subscribe(ctx context.Context, stream string) error {
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("subscribe: %s", resp.Status)
+		return fmt.Errorf("failed to subscribe: %s", resp.Status)
 	}
 	return nil
 }

@@ -17,13 +17,13 @@ import (
 
 // Topics of the load.
 const (
-	keptTopic    = "kept"    // three replicas, acks=all: nothing may be lost
+	keptTopic    = "kept"    // three replicas and acks=all; must not lose records
 	keyedTopic   = "keyed"   // compacted
 	expiredTopic = "expired" // small segments that expire after a minute
 )
 
-// Records of the kept topic expire after keptFor, so that nothing grows for ever;
-// before that, when they are auditAge old, each is looked for.
+// Records in the kept topic expire after keptFor, which bounds disk usage. Each is verified before then, when it is
+// auditAge old.
 const (
 	keptFor  = 10 * time.Minute
 	auditAge = 5 * time.Minute
@@ -50,10 +50,10 @@ func (r *run) createTopics(ctx context.Context) error {
 		{expiredTopic, 3, some("segment.bytes", "1048576", "segment.ms", "15000", "retention.ms", "60000")},
 	} {
 		if _, err := admin.CreateTopic(ctx, t.partitions, nodeCount, t.configs, t.name); err != nil {
-			return fmt.Errorf("create %s: %w", t.name, err)
+			return fmt.Errorf("failed to create topic %s: %w", t.name, err)
 		}
 	}
-	// The probe's topic is there.
+	// The latency probe's topic already exists.
 	resp, err := admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{
 		{Name: "retention.ms", Value: kadm.StringPtr("60000")}, {Name: "segment.ms", Value: kadm.StringPtr("15000")}}, load.Topic)
 	if err == nil {
@@ -69,10 +69,10 @@ func codecs() []kgo.CompressionCodec {
 	}
 }
 
-// runKept writes to the kept topic with an idempotent producer and acks=all, in batches of ten
-// records twice a second. It records what was acknowledged.
+// runKept produces to the kept topic with an idempotent producer and acks=all, in batches of ten records twice a
+// second. It adds acknowledged records to the ledger.
 func (r *run) runKept(ctx context.Context, number int) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(r.fleet.seeds()...), kgo.DefaultProduceTopic(keptTopic),
+	client, err := kgo.NewClient(kgo.SeedBrokers(r.cluster.seeds()...), kgo.DefaultProduceTopic(keptTopic),
 		kgo.ProducerBatchCompression(codecs()[number%len(codecs())]), kgo.ProducerLinger(5*time.Millisecond))
 	if err != nil {
 		return err
@@ -86,11 +86,11 @@ func (r *run) runKept(ctx context.Context, number int) error {
 			record := &kgo.Record{Value: padded(value), Key: []byte(value)}
 			client.Produce(ctx, record, func(done *kgo.Record, err error) {
 				if err != nil {
-					r.load.refused.Add(1)
+					r.load.failed.Add(1)
 					return
 				}
 				r.load.produced.Add(1)
-				r.ledger.keep(place{done.Partition, done.Offset}, value)
+				r.ledger.keep(position{done.Partition, done.Offset}, value)
 			})
 		}
 		return nil
@@ -115,7 +115,7 @@ const keyCount = 1000
 // runKeyed writes to random keys of the compacted topic and waits for each response. Every
 // tenth record is a tombstone.
 func (r *run) runKeyed(ctx context.Context) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(r.fleet.seeds()...), kgo.DefaultProduceTopic(keyedTopic),
+	client, err := kgo.NewClient(kgo.SeedBrokers(r.cluster.seeds()...), kgo.DefaultProduceTopic(keyedTopic),
 		kgo.ProducerBatchCompression(kgo.Lz4Compression()))
 	if err != nil {
 		return err
@@ -130,7 +130,7 @@ func (r *run) runKeyed(ctx context.Context) error {
 			seq++
 			key := "key-" + strconv.Itoa(random.IntN(keyCount))
 			if taken[key] {
-				continue // each key waits for its answer
+				continue // at most one write per key is in flight
 			}
 			taken[key] = true
 			record := &kgo.Record{Key: []byte(key)}
@@ -142,11 +142,11 @@ func (r *run) runKeyed(ctx context.Context) error {
 		}
 		for _, result := range client.ProduceSync(ctx, batch...) {
 			if result.Err != nil {
-				r.load.refused.Add(1)
+				r.load.failed.Add(1)
 				continue
 			}
 			r.load.produced.Add(1)
-			r.ledger.answer(string(result.Record.Key), unpadded(result.Record.Value))
+			r.ledger.acknowledge(string(result.Record.Key), unpadded(result.Record.Value))
 		}
 		return nil
 	})
@@ -155,7 +155,7 @@ func (r *run) runKeyed(ctx context.Context) error {
 // runExpired writes to the topic with expiring records with acks=1 and without idempotence.
 // These records may be lost when a broker is killed.
 func (r *run) runExpired(ctx context.Context) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(r.fleet.seeds()...), kgo.DefaultProduceTopic(expiredTopic),
+	client, err := kgo.NewClient(kgo.SeedBrokers(r.cluster.seeds()...), kgo.DefaultProduceTopic(expiredTopic),
 		kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck()), kgo.ProducerLinger(20*time.Millisecond),
 		kgo.ProducerBatchCompression(kgo.SnappyCompression()), kgo.RecordDeliveryTimeout(30*time.Second))
 	if err != nil {
@@ -168,7 +168,7 @@ func (r *run) runExpired(ctx context.Context) error {
 			seq++
 			client.Produce(ctx, &kgo.Record{Value: padded(strconv.Itoa(seq))}, func(_ *kgo.Record, err error) {
 				if err != nil {
-					r.load.refused.Add(1)
+					r.load.failed.Add(1)
 					return
 				}
 				r.load.produced.Add(1)
@@ -178,7 +178,7 @@ func (r *run) runExpired(ctx context.Context) error {
 	})
 }
 
-// every calls f at an interval until the context ends, which is not an error.
+// every calls f at the given interval until ctx is canceled. Cancellation is not an error.
 func every(ctx context.Context, interval time.Duration, f func() error) error {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
@@ -194,10 +194,10 @@ func every(ctx context.Context, interval time.Duration, f func() error) error {
 	}
 }
 
-// loadCounts describes the amount of load.
+// loadCounts counts the operations of the workload.
 type loadCounts struct {
-	produced, refused, consumed         atomic.Int64
+	produced, failed, consumed          atomic.Int64
 	groups, topics, pages, pageFailures atomic.Int64
 	adminFailures, restarts, kills      atomic.Int64
-	events                              atomic.Int64 // of live streams
+	events                              atomic.Int64 // live stream events
 }

@@ -10,8 +10,7 @@ import (
 	"time"
 )
 
-// samplesFile is a file to which each sample is written at once, for anybody who wants to plot
-// them.
+// samplesFile receives each sample as it is taken, for later plotting.
 type samplesFile struct {
 	file *os.File
 	csv  *csv.Writer
@@ -35,7 +34,7 @@ func newSamplesFile(path string) (*samplesFile, error) {
 func (f *samplesFile) write(s sample) error {
 	values := []float64{s.at.Seconds(), s.load1, s.produce50, s.produce99, s.endToEnd50, s.endToEnd99, s.echo50, s.echo99}
 	for _, n := range s.nodes {
-		values = append(values, float64(n.life), n.rssMB, n.heapMB, n.goroutines, n.fds, n.diskMB, n.cpuSeconds)
+		values = append(values, float64(n.generation), n.rssMB, n.heapMB, n.goroutines, n.fds, n.diskMB, n.cpuSeconds)
 	}
 	var fields []string
 	for _, v := range values {
@@ -50,28 +49,28 @@ func (f *samplesFile) write(s sample) error {
 
 func (f *samplesFile) close() { _ = f.file.Close() }
 
-// report returns the verdict as text, and whether the run has passed.
-func (r *run) report(whole time.Duration) (text string, ok bool) {
+// report returns the report text and whether the run passed.
+func (r *run) report(duration time.Duration) (text string, ok bool) {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	findings := judgeAll(r.samples, whole)
+	findings := evaluateAll(r.samples, duration)
 	ok = len(r.problems) == 0
 	for _, f := range findings {
 		ok = ok && !f.exceeded && !f.tooShort
 	}
-	verdict := "The cluster stayed as it was."
+	result := "Soak test passed."
 	if !ok {
-		verdict = "**The cluster did not stay as it was.**"
+		result = "**Soak test failed.**"
 	}
-	line("%s %s, %v from %s, %d processors, %s.",
-		verdict, r.version, whole, r.begun.UTC().Format("2006-01-02 15:04 UTC"), runtime.NumCPU(), r.loads())
+	line("%s %s, %v starting at %s, %d CPUs, %s.",
+		result, r.version, duration, r.started.UTC().Format("2006-01-02 15:04 UTC"), runtime.NumCPU(), r.loads())
 	line("")
 	for _, p := range r.problems {
 		line("- **%s**", p)
 	}
 	r.counts(line)
 	line("")
-	line("| series after %v of warm-up | first quarter | last quarter | slope per hour | grew by | may grow by | |", warmUp(whole))
+	line("| series (after %v warm-up) | first quarter | last quarter | slope per hour | growth | allowed growth | |", warmUp(duration))
 	line("|---|---|---|---|---|---|---|")
 	for _, f := range findings {
 		word := "ok"
@@ -85,32 +84,32 @@ func (r *run) report(whole time.Duration) (text string, ok bool) {
 			f.name, with(f.begin, f.unit), with(f.end, f.unit), f.slope, f.growth, f.allowed, word)
 	}
 	line("")
-	r.course(line, whole)
+	r.timeline(line, duration)
 	return b.String(), ok
 }
 
 func with(v float64, unit string) string { return strings.TrimSpace(fmt.Sprintf("%.3g %s", v, unit)) }
 
-// counts prints the amount of load.
+// counts prints the workload's operation counts.
 func (r *run) counts(line func(string, ...any)) {
 	l := &r.load
 	kept, audited, keys := r.ledger.counts()
-	line("- %d records acknowledged, %d refused to their producers", l.produced.Load(), l.refused.Load())
-	line("- %d acknowledged records of the kept topic looked for, %d of them %v after they were written, the others at the end; "+
-		"the last values of %d keys compared", kept, audited, auditAge, keys)
-	line("- %d records read by groups; %d groups came and went; %d topics created and deleted, %d admin requests refused",
+	line("- %d records acknowledged, %d failed", l.produced.Load(), l.failed.Load())
+	line("- %d acknowledged records of the kept topic verified (%d at age %v, the rest at the end); latest values of %d keys "+
+		"verified", kept, audited, auditAge, keys)
+	line("- %d records consumed by groups; %d groups and %d topics created and deleted; %d admin requests failed",
 		l.consumed.Load(), l.groups.Load(), l.topics.Load(), l.adminFailures.Load())
-	line("- %d pages read, %d of them not answered; %d events of live streams", l.pages.Load(), l.pageFailures.Load(), l.events.Load())
-	line("- %d orderly restarts, %d by kill -9", l.restarts.Load(), l.kills.Load())
-	for _, n := range r.fleet.nodes {
-		line("- node %d: %d lines of its log are errors", n.id, len(n.errors))
+	line("- %d console requests, %d failed; %d live stream events", l.pages.Load(), l.pageFailures.Load(), l.events.Load())
+	line("- %d clean restarts, %d restarts after kill -9", l.restarts.Load(), l.kills.Load())
+	for _, n := range r.cluster.nodes {
+		line("- node %d: %d errors logged", n.id, len(n.errors))
 		for _, e := range n.errors[:min(3, len(n.errors))] {
 			line("  - `%s`", e)
 		}
 	}
 }
 
-// loads describes how busy the machine was.
+// loads summarizes the machine's load average and node 1's CPU usage.
 func (r *run) loads() string {
 	var loads, cpu []float64
 	for i, s := range r.samples {
@@ -126,17 +125,17 @@ func (r *run) loads() string {
 	for _, l := range loads {
 		highest = max(highest, l)
 	}
-	return fmt.Sprintf("load average %.1f, at most %.1f; node 1 takes %.0f %% of a processor", median(loads), highest, median(cpu))
+	return fmt.Sprintf("load average %.1f (max %.1f); node 1 used %.0f%% of a CPU", median(loads), highest, median(cpu))
 }
 
-// course prints the values of node 1 and the latencies over time.
-func (r *run) course(line func(string, ...any), whole time.Duration) {
+// timeline prints node 1's resource usage and the latencies over time.
+func (r *run) timeline(line func(string, ...any), duration time.Duration) {
 	const rows = 12
 	line("| minutes | node 1: memory, MB | heap, MB | goroutines | descriptors | disk, MB | produce p50, µs | " +
 		"p99 | end to end p50 | p99 | echo p50 | p99 |")
 	line("|---|---|---|---|---|---|---|---|---|---|---|---|")
 	for i := range rows {
-		from, to := whole*time.Duration(i)/rows, whole*time.Duration(i+1)/rows
+		from, to := duration*time.Duration(i)/rows, duration*time.Duration(i+1)/rows
 		of := func(value func(sample) float64) float64 {
 			var values []float64
 			for _, s := range r.samples {
@@ -156,7 +155,7 @@ func (r *run) course(line func(string, ...any), whole time.Duration) {
 	}
 }
 
-// loadAverage returns the load average of the last minute.
+// loadAverage returns the one-minute load average.
 func loadAverage() float64 {
 	text, err := os.ReadFile("/proc/loadavg")
 	if err != nil {

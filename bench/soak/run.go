@@ -19,37 +19,37 @@ import (
 
 // run is the state of a soak test.
 type run struct {
-	fleet   *fleet
+	cluster *cluster
 	client  *kgo.Client // for admin requests and single records
 	ledger  *ledger
 	load    loadCounts
-	begun   time.Time
-	samples []sample // only runSamples writes them
+	started time.Time
+	samples []sample // written only by runSamples
 	csv     *samplesFile
 	version string
-	wg      sync.WaitGroup // of everything that runs
+	wg      sync.WaitGroup // tracks all workload goroutines
 	end     context.CancelCauseFunc
 
-	problems []string // what was found after the load
+	problems []string // failures to include in the report
 }
 
-// hold starts the cluster, runs the load and checks the result. It only returns errors of the
-// test itself; errors of the cluster are in the report.
-func hold(ctx context.Context, binary, dir string, whole time.Duration) (r *run, err error) {
+// execute starts the cluster, runs the workload and checks the result. It returns only harness errors; cluster failures
+// appear in the report.
+func execute(ctx context.Context, binary, dir string, duration time.Duration) (r *run, err error) {
 	r = &run{ledger: newLedger()}
 	if out, err := exec.Command(binary, "version").Output(); err == nil {
 		r.version = strings.TrimSpace(string(out))
 	}
-	if r.fleet, err = newFleet(binary, dir); err != nil {
+	if r.cluster, err = newCluster(binary, dir); err != nil {
 		return nil, err
 	}
-	defer r.fleet.kill()
-	for _, n := range r.fleet.nodes {
-		if err := r.fleet.start(n); err != nil {
+	defer r.cluster.kill()
+	for _, n := range r.cluster.nodes {
+		if err := r.cluster.start(n); err != nil {
 			return nil, err
 		}
 	}
-	r.client, err = kgo.NewClient(kgo.SeedBrokers(r.fleet.seeds()...), kgo.RecordDeliveryTimeout(30*time.Second))
+	r.client, err = kgo.NewClient(kgo.SeedBrokers(r.cluster.seeds()...), kgo.RecordDeliveryTimeout(30*time.Second))
 	if err != nil {
 		return nil, err
 	}
@@ -61,13 +61,13 @@ func hold(ctx context.Context, binary, dir string, whole time.Duration) (r *run,
 		return nil, err
 	}
 	defer r.csv.close()
-	if err := r.under(ctx, whole); err != nil {
+	if err := r.runWorkload(ctx, duration); err != nil {
 		return nil, err
 	}
 	if ctx.Err() != nil {
 		return nil, errors.New("interrupted")
 	}
-	return r, r.look()
+	return r, r.verify()
 }
 
 // prepare waits for the brokers and creates the topics.
@@ -78,19 +78,19 @@ func (r *run) prepare(ctx context.Context) error {
 		return err
 	}
 	// The probe's topic has one replica, on node 1, which is never restarted.
-	if err := load.Create(r.fleet.nodes[0].addr, 1, 1); err != nil {
-		return fmt.Errorf("the probe's topic: %w", err)
+	if err := load.Create(r.cluster.nodes[0].addr, 1, 1); err != nil {
+		return fmt.Errorf("failed to create the probe topic: %w", err)
 	}
 	return r.createTopics(ctx)
 }
 
-// under runs the load until the time is over or a part of the load fails.
-func (r *run) under(ctx context.Context, whole time.Duration) error {
+// runWorkload runs the workload until its duration has elapsed or a part of it fails.
+func (r *run) runWorkload(ctx context.Context, duration time.Duration) error {
 	ctx, r.end = context.WithCancelCause(ctx)
 	defer r.end(nil)
-	ctx, cancel := context.WithTimeout(ctx, whole)
+	ctx, cancel := context.WithTimeout(ctx, duration)
 	defer cancel()
-	r.begun = time.Now()
+	r.started = time.Now()
 	parts := []func(context.Context) error{
 		r.runKeyed, r.runExpired, r.runReader, r.runReader, r.runGroups, r.runChurn,
 		r.runPages, r.runStreams, r.runRestarts, r.runSamples, r.runAudit,
@@ -99,18 +99,18 @@ func (r *run) under(ctx context.Context, whole time.Duration) error {
 		parts = append(parts, func(ctx context.Context) error { return r.runKept(ctx, i) })
 	}
 	for _, part := range parts {
-		r.wg.Go(func() { r.note(part(ctx)) })
+		r.wg.Go(func() { r.abortOnError(part(ctx)) })
 	}
 	<-ctx.Done()
 	r.wg.Wait()
 	if cause := context.Cause(ctx); !errors.Is(cause, context.DeadlineExceeded) && !errors.Is(cause, context.Canceled) {
-		r.problem("the load ended after %v: %v", time.Since(r.begun).Round(time.Second), cause)
+		r.problem("the workload stopped after %v: %v", time.Since(r.started).Round(time.Second), cause)
 	}
 	return nil
 }
 
-// note ends the run when a part of it has failed.
-func (r *run) note(err error) {
+// abortOnError aborts the run if a part of the workload has failed.
+func (r *run) abortOnError(err error) {
 	if err != nil {
 		r.end(err)
 	}
@@ -120,16 +120,16 @@ func (r *run) problem(format string, args ...any) {
 	r.problems = append(r.problems, fmt.Sprintf(format, args...))
 }
 
-// look starts all nodes and compares their data with what was acknowledged. Then it stops them
-// with SIGTERM and reads their logs.
-func (r *run) look() error {
-	for _, n := range r.fleet.nodes {
+// verify starts any stopped nodes and compares the cluster's data with the ledger. It then stops the nodes with SIGTERM
+// and checks their logs.
+func (r *run) verify() error {
+	for _, n := range r.cluster.nodes {
 		pid, _, err := n.running()
 		if err != nil {
 			r.problem("%v", err)
 		}
 		if pid == 0 {
-			if err := r.fleet.start(n); err != nil {
+			if err := r.cluster.start(n); err != nil {
 				return err
 			}
 		}
@@ -140,17 +140,17 @@ func (r *run) look() error {
 		r.problem("%v", err)
 	}
 	if found, err := r.readKept(ctx); err != nil {
-		r.problem("reading the kept topic: %v", err)
+		r.problem("failed to read the kept topic: %v", err)
 	} else if err := r.ledger.checkKept(found); err != nil {
 		r.problem("%v", err)
 	}
 	if found, err := r.readKeys(ctx); err != nil {
-		r.problem("reading the compacted topic: %v", err)
+		r.problem("failed to read the compacted topic: %v", err)
 	} else if err := r.ledger.checkKeys(found); err != nil {
 		r.problem("%v", err)
 	}
-	for _, n := range r.fleet.nodes {
-		if _, err := n.end(syscall.SIGTERM); err != nil {
+	for _, n := range r.cluster.nodes {
+		if _, err := n.terminate(syscall.SIGTERM); err != nil {
 			r.problem("%v", err)
 		}
 		if err := n.readLog(r.problem); err != nil {

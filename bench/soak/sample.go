@@ -17,45 +17,43 @@ import (
 	"github.com/brolga-io/brolga/bench/load"
 )
 
-// sampleEvery is the time between two samples; the latencies of a sample are
-// looked at for probeFor of it, at probeRate records a second.
+// sampleEvery is the sampling interval. Each sample measures latency for probeFor, at probeRate records per second.
 const (
 	sampleEvery = 10 * time.Second
 	probeFor    = 8 * time.Second
 	probeRate   = 50
 )
 
-// sample holds the measurements of one moment.
+// sample holds the measurements taken at one point in time.
 type sample struct {
-	at    time.Duration // since the load began
+	at    time.Duration // since the workload started
 	nodes [nodeCount]nodeSample
 	latency
 	load1 float64 // the machine's load average
 }
 
-// nodeSample is the resource usage of one process. All fields except life are NaN while it is
-// stopped.
+// nodeSample is the resource usage of one process. While the node is stopped, all measurements are NaN.
 type nodeSample struct {
-	life                                               int
+	generation                                         int
 	rssMB, heapMB, goroutines, fds, diskMB, cpuSeconds float64
 }
 
-// latency holds times in microseconds for a record with acks=1 on node 1: until its response,
-// until a waiting consumer has received it, and for a TCP echo of the same size.
+// latency holds latencies in microseconds: produce and end-to-end latency for acks=1 records on node 1, and the round
+// trip of a TCP echo of the same size.
 type latency struct {
 	produce50, produce99, endToEnd50, endToEnd99, echo50, echo99 float64
 }
 
-// runSamples takes samples until the context ends.
+// runSamples takes samples until ctx is canceled.
 func (r *run) runSamples(ctx context.Context) error {
 	return every(ctx, sampleEvery, func() error {
-		s := sample{at: time.Since(r.begun)}
+		s := sample{at: time.Since(r.started)}
 		var err error
 		if s.latency, err = r.probe(); err != nil {
-			return fmt.Errorf("the probe of node 1: %w", err)
+			return fmt.Errorf("latency probe of node 1 failed: %w", err)
 		}
-		for i, n := range r.fleet.nodes {
-			if s.nodes[i], err = n.look(ctx); err != nil {
+		for i, n := range r.cluster.nodes {
+			if s.nodes[i], err = n.sample(ctx); err != nil {
 				return err
 			}
 		}
@@ -67,7 +65,7 @@ func (r *run) runSamples(ctx context.Context) error {
 
 // probe measures the latencies.
 func (r *run) probe() (latency, error) {
-	l, err := load.Paced(r.fleet.nodes[0].addr, load.Leader, probeRate, 100, 1, probeFor)
+	l, err := load.Paced(r.cluster.nodes[0].addr, load.Leader, probeRate, 100, 1, probeFor)
 	return latency{
 		quantile(l.Produce, 0.5), quantile(l.Produce, 0.99),
 		quantile(l.EndToEnd, 0.5), quantile(l.EndToEnd, 0.99),
@@ -84,26 +82,26 @@ func quantile(times []time.Duration, q float64) float64 {
 	return float64(times[min(len(times)-1, int(q*float64(len(times))))].Nanoseconds()) / 1000
 }
 
-// look reads the node's /metrics and its disk usage.
-func (n *node) look(ctx context.Context) (nodeSample, error) {
+// sample samples the node's /metrics endpoint and disk usage.
+func (n *node) sample(ctx context.Context) (nodeSample, error) {
 	nan := math.NaN()
-	pid, life, err := n.running()
-	s := nodeSample{life, nan, nan, nan, nan, nan, nan}
+	pid, generation, err := n.running()
+	s := nodeSample{generation, nan, nan, nan, nan, nan, nan}
 	if err != nil || pid == 0 {
 		return s, err
 	}
 	m, err := scrape(ctx, "http://"+n.metrics+"/metrics")
 	if err != nil {
 		if n.id == 1 {
-			return s, fmt.Errorf("the metrics of node 1: %w", err)
+			return s, fmt.Errorf("failed to scrape the metrics of node 1: %w", err)
 		}
-		return s, nil // it is starting, or was just told to end
+		return s, nil // the node is starting or shutting down
 	}
 	const mb = 1e6
 	s.rssMB, s.heapMB = m["process_resident_memory_bytes"]/mb, m["go_memstats_heap_inuse_bytes"]/mb
 	s.goroutines, s.fds = m["go_goroutines"], m["process_open_fds"]
 	s.cpuSeconds = m["process_cpu_seconds_total"]
-	s.diskMB = diskUse(filepath.Join(n.dir, "data")) / mb
+	s.diskMB = diskUsage(filepath.Join(n.dir, "data")) / mb
 	return s, nil
 }
 
@@ -133,10 +131,10 @@ func scrape(ctx context.Context, url string) (map[string]float64, error) {
 	return values, nil
 }
 
-// diskUse returns the total size of the files.
-func diskUse(dir string) (bytes float64) {
+// diskUsage returns the total size of the files under dir.
+func diskUsage(dir string) (bytes float64) {
 	_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-		if err != nil { // deleted under our eyes
+		if err != nil { // deleted concurrently
 			return nil
 		}
 		if info, err := d.Info(); err == nil && d.Type().IsRegular() {

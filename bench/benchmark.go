@@ -17,52 +17,51 @@ import (
 	"github.com/brolga-io/brolga/bench/load"
 )
 
-// contest measures one or several rows with brolga, Kafka and, if it supports them, the floor.
-type contest struct {
-	rows  []contestRow
+// benchmark measures one or more rows against brolga, Kafka and, where supported, the baseline broker.
+type benchmark struct {
+	rows  []benchmarkRow
 	nodes int
-	// on measures with a broker that is up, warm, and has a new topic; cold goes
-	// through a life of its own in an empty directory. One of them is set. They
-	// return a value for each row.
-	on    func(b *broker) ([]float64, error)
-	cold  func(k kind, dir string) ([]float64, error)
-	floor bool
-	// repeats is how often it is measured at most, 0 is as often as all.
+	// Exactly one of on and cold is set, and it returns one value per row. on measures a running, warmed-up broker with
+	// a fresh topic. cold starts and stops its own broker in an empty directory.
+	on       func(b *broker) ([]float64, error)
+	cold     func(k kind, dir string) ([]float64, error)
+	baseline bool
+	// repeats caps the number of repetitions. Zero means no cap.
 	repeats int
 }
 
-// contestRow is a row of the table. For all values, lower is better.
-type contestRow struct {
-	name, what, unit string
-	// times is how many times brolga's value Kafka's must be at least, 0 is no goal.
-	times float64
-	// most is the most that brolga may take: times the floor's value, or in the unit
-	// if absolute; 0 is no goal.
-	most     float64
+// benchmarkRow is a row of the results table. Lower values are better.
+type benchmarkRow struct {
+	name, desc, unit string
+	// minSpeedup is the target for the ratio of Kafka's value to brolga's. Zero means no target.
+	minSpeedup float64
+	// limit is the target maximum for brolga's value: a multiple of the baseline's value or, if absolute is set, a
+	// value in the row's unit. Zero means no target.
+	limit    float64
 	absolute bool
 }
 
-// sides are the brokers to compare, in the order in which each repetition measures them.
+// sides are the brokers under comparison, in the order in which each repetition measures them.
 type sides struct {
-	brolga, kafka, floor kind
-	dir                  string
+	brolga, kafka, baseline kind
+	dir                     string
 }
 
-// repetition holds the values of one repetition of a contest.
+// repetition holds the values from one repetition of a benchmark.
 type repetition struct {
-	brolga, kafka, floor []float64 // nil: was not measured
-	steady               bool
+	brolga, kafka, baseline []float64 // nil if not measured
+	steady                  bool
 }
 
-// outcome is the result of all repetitions of a contest.
+// outcome holds the results of all repetitions of a benchmark.
 type outcome struct {
-	contest
+	benchmark
 	repetitions []repetition
-	// failed says why a side has no values.
+	// failed holds the error for each broker that could not be measured.
 	failed map[string]error
 }
 
-// runningBrokers are the brokers that keep running between rows.
+// runningBrokers are the brokers that are reused across benchmarks.
 type runningBrokers struct {
 	sides
 	nodes         int
@@ -81,27 +80,27 @@ func (s sides) startBrokers(nodes int, warm time.Duration) (st *runningBrokers, 
 		kind kind
 		at   **broker
 	}{{s.kafka, &st.kafka}, {s.brolga, &st.brolga}} {
-		b, err := equal(side.kind, nodes).start(s.dir)
+		b, err := withSharedSettings(side.kind, nodes).start(s.dir)
 		if err != nil {
 			return st, err
 		}
 		*side.at = b
 		if err := b.ready(); err != nil {
-			return st, fmt.Errorf("%s: %w: %s", side.kind.name, err, b.lastWords())
+			return st, fmt.Errorf("%s: %w: %s", side.kind.name, err, b.logTail())
 		}
 		long := warm
 		if side.kind.name == s.brolga.name {
-			long = min(warm, 15*time.Second) // it has nothing to compile
+			long = min(warm, 15*time.Second) // brolga needs no JIT warm-up
 		}
 		if err := b.warm(long); err != nil {
-			return st, fmt.Errorf("warming %s: %w", side.kind.name, err)
+			return st, fmt.Errorf("failed to warm up %s: %w", side.kind.name, err)
 		}
 	}
 	return st, nil
 }
 
-// equal adds the settings that all sides have in common.
-func equal(k kind, nodes int) kind { return k.of(nodes).with(equalSettings(nodes)...) }
+// withSharedSettings returns k configured with the node count and the settings shared by all brokers.
+func withSharedSettings(k kind, nodes int) kind { return k.of(nodes).with(equalSettings(nodes)...) }
 
 func (st *runningBrokers) stop() error {
 	var errs []error
@@ -113,13 +112,11 @@ func (st *runningBrokers) stop() error {
 	return errors.Join(errs...)
 }
 
-// warmRound is the longest time that a round of warming up takes on an idle machine. A round
-// writes half a million records.
+// warmRound is the maximum duration of one warm-up round on an idle machine. A round produces half a million records.
 const warmRound = 6 * time.Second
 
-// warm runs every kind of load that is measured later, because a JVM only compiles what it
-// runs often. It ends after d, but not before it has done as many rounds as fit into d on an
-// idle machine.
+// warm runs every workload that is measured later, because the JVM compiles only hot code. It runs for at least d, and
+// for at least as many rounds as an idle machine would complete in d.
 func (b *broker) warm(d time.Duration) error {
 	acks := load.Leader
 	if len(b.at) > 1 {
@@ -156,8 +153,8 @@ func (b *broker) warm(d time.Duration) error {
 	return nil
 }
 
-// recreateTopic replaces the broker's topic by a new one and waits until the old files are
-// deleted, so that the page cache is in the same state each time.
+// recreateTopic deletes and recreates the topic and waits until the old files are gone, so that every measurement
+// starts with the same page cache state.
 func (b *broker) recreateTopic() error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.addr))
 	if err != nil {
@@ -189,26 +186,25 @@ func (b *broker) awaitDeletion() error {
 			return nil
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("%s: %d directories of a deleted topic are left", b.kind.name, left)
+			return fmt.Errorf("%s: %d directories of the deleted topic still exist", b.kind.name, left)
 		}
 	}
 }
 
-// run measures a contest several times, alternating between the sides. st may be nil if the
-// contest starts its own brokers.
-func (c contest) run(st *runningBrokers, s sides, repeats int) outcome {
+// run repeats a benchmark, alternating between the brokers. st may be nil if the benchmark starts its own brokers.
+func (c benchmark) run(st *runningBrokers, s sides, repeats int) outcome {
 	if c.repeats > 0 {
 		repeats = min(repeats, c.repeats)
 	}
-	o := outcome{contest: c, failed: map[string]error{}}
+	o := outcome{benchmark: c, failed: map[string]error{}}
 	for range repeats {
 		before, err := calibrate()
 		h := repetition{
 			brolga: o.measure("brolga", func() ([]float64, error) { return c.side(st.of("brolga"), s.brolga, s.dir) }),
 			kafka:  o.measure("kafka", func() ([]float64, error) { return c.side(st.of("kafka"), s.kafka, s.dir) }),
 		}
-		if c.floor {
-			h.floor = o.measure("floor", func() ([]float64, error) { return c.side(nil, s.floor, s.dir) })
+		if c.baseline {
+			h.baseline = o.measure("baseline", func() ([]float64, error) { return c.side(nil, s.baseline, s.dir) })
 		}
 		after, afterErr := calibrate()
 		h.steady = err == nil && afterErr == nil && before.near(after)
@@ -217,7 +213,7 @@ func (c contest) run(st *runningBrokers, s sides, repeats int) outcome {
 	return o
 }
 
-// measure records why a side could not be measured, and does not try it again.
+// measure calls f for the named broker. If f fails, it records the error and skips that broker from then on.
 func (o *outcome) measure(name string, f func() ([]float64, error)) []float64 {
 	if o.failed[name] != nil {
 		return nil
@@ -231,13 +227,13 @@ func (o *outcome) measure(name string, f func() ([]float64, error)) []float64 {
 	return values
 }
 
-// side measures once, with the running broker or with one that it starts.
-func (c contest) side(b *broker, k kind, dir string) (values []float64, err error) {
+// side takes one measurement, using the running broker or starting a new one.
+func (c benchmark) side(b *broker, k kind, dir string) (values []float64, err error) {
 	switch {
 	case c.cold != nil:
 		return c.inDir(k, dir)
 	case b == nil:
-		err = k.of(c.nodes).while(dir, func(b *broker) error {
+		err = k.of(c.nodes).withBroker(dir, func(b *broker) error {
 			values, err = c.on(b)
 			return err
 		})
@@ -249,9 +245,9 @@ func (c contest) side(b *broker, k kind, dir string) (values []float64, err erro
 	return c.on(b)
 }
 
-func (c contest) inDir(k kind, parent string) ([]float64, error) {
-	if k.name != "floor" {
-		k = equal(k, c.nodes)
+func (c benchmark) inDir(k kind, parent string) ([]float64, error) {
+	if k.name != "baseline" {
+		k = withSharedSettings(k, c.nodes)
 	}
 	dir, err := os.MkdirTemp(parent, k.name)
 	if err != nil {
@@ -261,7 +257,7 @@ func (c contest) inDir(k kind, parent string) ([]float64, error) {
 	return values, errors.Join(err, os.RemoveAll(dir))
 }
 
-// of returns a side's broker, or nil if it is not running.
+// of returns the named broker, or nil if it is not running.
 func (st *runningBrokers) of(name string) *broker {
 	switch {
 	case st == nil:
@@ -272,8 +268,7 @@ func (st *runningBrokers) of(name string) *broker {
 	return st.brolga
 }
 
-// values returns the values of a row. It only includes the steady repetitions, if there are
-// any.
+// values returns the values of row i. If any repetitions were steady, it returns only their values.
 func (o *outcome) values(i int, of func(h repetition) []float64) (values []float64, steady bool) {
 	for _, onlySteady := range []bool{true, false} {
 		values = nil
@@ -289,15 +284,14 @@ func (o *outcome) values(i int, of func(h repetition) []float64) (values []float
 	return nil, false
 }
 
-// steadyRepetitions counts the repetitions during which the speed of the machine did not
-// change.
+// steadyRepetitions counts the repetitions during which the machine's speed was stable.
 func (o *outcome) steadyRepetitions() int {
 	return len(slices.DeleteFunc(slices.Clone(o.repetitions), func(h repetition) bool { return !h.steady }))
 }
 
-func brolgasOf(h repetition) []float64 { return h.brolga }
-func kafkasOf(h repetition) []float64  { return h.kafka }
-func floorsOf(h repetition) []float64  { return h.floor }
+func brolgaValues(h repetition) []float64   { return h.brolga }
+func kafkaValues(h repetition) []float64    { return h.kafka }
+func baselineValues(h repetition) []float64 { return h.baseline }
 
 // medianOrNaN returns the median, or NaN if there are no values.
 func medianOrNaN(values []float64) float64 {
@@ -307,9 +301,9 @@ func medianOrNaN(values []float64) float64 {
 	return median(values)
 }
 
-// selected reports whether one of the names selects one of the contest's rows.
-func (c contest) selected(names []string) bool {
-	return len(names) == 0 || slices.ContainsFunc(c.rows, func(r contestRow) bool {
+// selected reports whether any of the names matches one of the benchmark's rows.
+func (c benchmark) selected(names []string) bool {
+	return len(names) == 0 || slices.ContainsFunc(c.rows, func(r benchmarkRow) bool {
 		return slices.ContainsFunc(names, func(name string) bool { return matchesRow(name, r.name) })
 	})
 }

@@ -21,7 +21,7 @@ func (r *run) awaitBrokers(ctx context.Context) error {
 			return nil
 		}
 		if err == nil {
-			err = fmt.Errorf("%d of %d brokers", len(brokers), nodeCount)
+			err = fmt.Errorf("only %d of %d brokers are registered", len(brokers), nodeCount)
 		}
 		select {
 		case <-ctx.Done():
@@ -31,9 +31,9 @@ func (r *run) awaitBrokers(ctx context.Context) error {
 	}
 }
 
-// runAudit reads the kept topic from its start and checks each record when it is auditAge old.
+// runAudit consumes the kept topic from the beginning and verifies each record once it is auditAge old.
 func (r *run) runAudit(ctx context.Context) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(r.fleet.seeds()...), kgo.ConsumeTopics(keptTopic),
+	client, err := kgo.NewClient(kgo.SeedBrokers(r.cluster.seeds()...), kgo.ConsumeTopics(keptTopic),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxPartitionBytes(64<<10))
 	if err != nil {
 		return err
@@ -44,7 +44,7 @@ func (r *run) runAudit(ctx context.Context) error {
 			select {
 			case <-ctx.Done():
 			case <-time.After(time.Until(record.Timestamp.Add(auditAge))):
-				r.ledger.audit(place{record.Partition, record.Offset}, unpadded(record.Value))
+				r.ledger.audit(position{record.Partition, record.Offset}, unpadded(record.Value))
 			}
 		})
 	}
@@ -52,10 +52,10 @@ func (r *run) runAudit(ctx context.Context) error {
 }
 
 // readKept returns every record of the kept topic.
-func (r *run) readKept(ctx context.Context) (map[place]string, error) {
-	found := map[place]string{}
+func (r *run) readKept(ctx context.Context) (map[position]string, error) {
+	found := map[position]string{}
 	err := r.readAll(ctx, keptTopic, func(record *kgo.Record) {
-		found[place{record.Partition, record.Offset}] = unpadded(record.Value)
+		found[position{record.Partition, record.Offset}] = unpadded(record.Value)
 	})
 	return found, err
 }
@@ -88,7 +88,7 @@ func (r *run) readAll(ctx context.Context, topic string, each func(*kgo.Record))
 			open[o.Partition] = o.Offset
 		}
 	})
-	client, err := kgo.NewClient(kgo.SeedBrokers(r.fleet.seeds()...), kgo.ConsumeTopics(topic), kgo.KeepControlRecords(),
+	client, err := kgo.NewClient(kgo.SeedBrokers(r.cluster.seeds()...), kgo.ConsumeTopics(topic), kgo.KeepControlRecords(),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.KeepRetryableFetchErrors())
 	if err != nil {
 		return err
@@ -97,7 +97,7 @@ func (r *run) readAll(ctx context.Context, topic string, each func(*kgo.Record))
 	for len(open) > 0 {
 		fetches := client.PollFetches(ctx)
 		if ctx.Err() != nil {
-			return fmt.Errorf("%w: the ends %v were not reached", ctx.Err(), open)
+			return fmt.Errorf("%w: end offsets %v were not reached", ctx.Err(), open)
 		}
 		fetches.EachRecord(func(record *kgo.Record) {
 			if !record.Attrs.IsControl() {
@@ -111,8 +111,8 @@ func (r *run) readAll(ctx context.Context, topic string, each func(*kgo.Record))
 	return nil
 }
 
-// alarming returns words that must not appear in a log.
-func alarming() []string {
+// fatalPatterns returns the strings that must not appear in a node's log.
+func fatalPatterns() []string {
 	return []string{"BUG:", "panic:", "fatal error:", "DATA RACE", "FATAL"}
 }
 
@@ -127,10 +127,10 @@ func (n *node) readLog(problem func(string, ...any)) error {
 	lines.Buffer(nil, 4<<20)
 	found := 0
 	for lines.Scan() {
-		for _, word := range alarming() {
+		for _, word := range fatalPatterns() {
 			if strings.Contains(lines.Text(), word) {
 				if found++; found <= 3 {
-					problem("node %d said: %s", n.id, lines.Text())
+					problem("node %d logged: %s", n.id, lines.Text())
 				}
 				break
 			}

@@ -1,4 +1,4 @@
-package floor
+package baseline
 
 import (
 	"encoding/binary"
@@ -30,8 +30,8 @@ func openPartitions(dir string, partitions int) ([]*partition, error) {
 	return parts, nil
 }
 
-// Serve runs a broker with this many partitions in dir until its listener fails. With
-// acks=all, it waits for this many followers.
+// Serve runs a broker with the given number of partitions in dir until the listener fails. Requests with acks=all wait
+// for the given number of followers.
 func Serve(l net.Listener, dir string, partitions, followers int) error {
 	parts, err := openPartitions(dir, partitions)
 	if err != nil {
@@ -55,8 +55,8 @@ type staged struct {
 	p        *partition
 	batch    []byte
 	count    int64
-	offsetAt int // of the base offset in the answers
-	size     int // of the answer
+	offsetAt int // position of the base offset in the response buffer
+	size     int // response size
 	all      bool
 }
 
@@ -69,10 +69,10 @@ type conn struct {
 	staged []staged
 	vec    []syscall.Iovec
 
-	hintPart              *partition // where the last fetch ended
+	hintPart              *partition // partition of the previous fetch
 	hintOffset, hintStart int64
 
-	waiting waiting // answers to acks=all
+	waiting waiting // pending acks=all responses
 }
 
 func (k *conn) run() {
@@ -95,8 +95,8 @@ func (k *conn) run() {
 	}
 }
 
-// process handles all complete frames. It returns where the remaining bytes begin and the
-// length of the incomplete frame.
+// process handles all complete frames in the buffer. It returns the position of the remaining bytes and the size of the
+// incomplete frame.
 func (k *conn) process(have int) (at, need int) {
 	for have-at >= 4 {
 		size := 4 + int(be.Uint32(k.buf[at:]))
@@ -117,8 +117,7 @@ func (k *conn) process(have int) (at, need int) {
 	return at, need
 }
 
-// flush appends the staged batches, consecutive ones of the same partition together, and sends
-// the responses.
+// flush appends the staged batches, coalescing consecutive batches for the same partition, and sends the responses.
 func (k *conn) flush() {
 	for i := 0; i < len(k.staged); {
 		j := i + 1
@@ -137,13 +136,13 @@ func (k *conn) flush() {
 
 func (k *conn) send() {
 	if len(k.out) > 0 {
-		_, _ = k.c.Write(k.out) // the next read fails as well
+		_, _ = k.c.Write(k.out) // a write error also fails the next read
 		k.out = k.out[:0]
 	}
 }
 
-// fail ends the process, because results after an error would be useless.
+// fail exits the process, because any error invalidates the measurement.
 func fail(format string, args ...any) {
-	fmt.Fprintf(os.Stderr, "floor: "+format+"\n", args...)
+	fmt.Fprintf(os.Stderr, "baseline: "+format+"\n", args...)
 	os.Exit(1)
 }

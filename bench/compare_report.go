@@ -12,29 +12,29 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// versusTable is what `bench kafka` found.
-type versusTable struct {
+// comparison holds the results of `bench kafka`.
+type comparison struct {
 	version  string
 	begun    time.Time
 	repeats  int
 	warm     time.Duration
 	noise    noise
 	outcomes []outcome
-	report   string // a file, or none
+	report   string // report file path, or ""
 }
 
-// String is the table in Markdown, with a picture of the ratios.
-func (t *versusTable) String() string {
+// String returns the results as a Markdown table, followed by a text chart of the ratios.
+func (t *comparison) String() string {
 	if len(t.outcomes) == 0 {
 		return ""
 	}
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	line("%s, brolga beside Apache Kafka %s (Java's default of its scripts: 1 GB heap, G1; warmed for %v) on %s; %s, in %v.",
+	line("%s, brolga versus Apache Kafka %s (default JVM options: 1 GB heap, G1; %v warm-up) on %s; %s, total time %v.",
 		t.begun.UTC().Format("2006-01-02 15:04 UTC"), t.version, t.warm, machine(), runtime.Version(), time.Since(t.begun).Round(time.Minute))
-	line("Command: `%s`. Medians of up to %d interleaved repeats. %s.", strings.Join(os.Args, " "), t.repeats, &t.noise)
+	line("Command: `%s`. Medians of up to %d interleaved repetitions. %s.", strings.Join(os.Args, " "), t.repeats, &t.noise)
 	line("")
-	line("| row | what | unit | brolga | Kafka | floor | Kafka ÷ brolga | goal | brolga ÷ floor | goal | ± | steady | |")
+	line("| row | benchmark | unit | brolga | Kafka | baseline | Kafka ÷ brolga | target | brolga ÷ baseline | target | ± | steady | |")
 	line("|---|---|---|---|---|---|---|---|---|---|---|---|---|")
 	for _, o := range t.outcomes {
 		for i, r := range o.rows {
@@ -43,71 +43,72 @@ func (t *versusTable) String() string {
 	}
 	line("")
 	for _, o := range t.outcomes {
-		for _, name := range []string{"brolga", "kafka", "floor"} {
+		for _, name := range []string{"brolga", "kafka", "baseline"} {
 			if err := o.failed[name]; err != nil {
 				line("- %s: %s could not be measured: %s", o.rows[0].name, name, strings.ReplaceAll(err.Error(), "\n", " "))
 			}
 		}
 	}
-	t.picture(line)
+	t.chart(line)
 	return b.String()
 }
 
-// line is a row of the table.
-func (o *outcome) line(i int, r contestRow) string {
-	brolgas, steady := o.values(i, brolgasOf)
-	kafkas, _ := o.values(i, kafkasOf)
-	floors, _ := o.values(i, floorsOf)
-	b, k, f := medianOrNaN(brolgas), medianOrNaN(kafkas), medianOrNaN(floors)
+// line formats row i of the table.
+func (o *outcome) line(i int, r benchmarkRow) string {
+	brolgas, steady := o.values(i, brolgaValues)
+	kafkas, _ := o.values(i, kafkaValues)
+	baselines, _ := o.values(i, baselineValues)
+	b, k, f := medianOrNaN(brolgas), medianOrNaN(kafkas), medianOrNaN(baselines)
 	times, most := "–", "–"
-	if r.times > 0 {
-		times = fmt.Sprintf("≥ %.3g×", r.times)
+	if r.minSpeedup > 0 {
+		times = fmt.Sprintf("≥ %.3g×", r.minSpeedup)
 	}
-	floorRatio := "–"
+	baselineRatio := "–"
 	switch {
-	case r.most == 0:
+	case r.limit == 0:
 	case r.absolute:
-		most = fmt.Sprintf("≤ %.3g %s", r.most, r.unit)
+		most = fmt.Sprintf("≤ %.3g %s", r.limit, r.unit)
 	default:
-		most = fmt.Sprintf("≤ %.3g×", r.most)
+		most = fmt.Sprintf("≤ %.3g×", r.limit)
 	}
 	if !math.IsNaN(f) {
-		floorRatio = short(b/f) + "×"
+		baselineRatio = formatValue(b/f) + "×"
 	}
 	machine := fmt.Sprintf("%d of %d", o.steadyRepetitions(), len(o.repetitions))
 	if !steady {
 		machine = "**none**"
 	}
-	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s | %s | %s | %s | %s | %.0f %% | %s | %s |", r.name, r.what, r.unit,
-		short(b), short(k), short(f), short(k/b)+"×", times, floorRatio, most, 100*spreadOf(brolgas), machine, r.verdict(b, k, f))
+	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s | %s | %s | %s | %s | %.0f %% | %s | %s |", r.name, r.desc, r.unit,
+		formatValue(b), formatValue(k), formatValue(f), formatValue(k/b)+"×",
+		times, baselineRatio, most, 100*spreadOf(brolgas), machine, r.status(b, k, f))
 }
 
-// verdict says which of the goals are met.
-func (r contestRow) verdict(b, k, f float64) string {
+// status describes which of the row's targets were missed, if any.
+func (r benchmarkRow) status(b, k, f float64) string {
 	var missed []string
-	if r.times > 0 && !(k/b >= r.times) {
+	if r.minSpeedup > 0 && !(k/b >= r.minSpeedup) {
 		missed = append(missed, "Kafka")
 	}
-	if limit := r.most; limit > 0 {
+	if limit := r.limit; limit > 0 {
 		if !r.absolute {
 			limit *= f
 		}
 		if !math.IsNaN(limit) && !(b <= limit) {
-			missed = append(missed, "floor")
+			missed = append(missed, "baseline")
 		}
 	}
 	switch {
 	case math.IsNaN(b):
 		return "**not measured**"
 	case len(missed) > 0:
-		return "**misses: " + strings.Join(missed, ", ") + "**"
-	case r.times == 0 && r.most == 0:
+		return "**missed: " + strings.Join(missed, ", ") + "**"
+	case r.minSpeedup == 0 && r.limit == 0:
 		return ""
 	}
-	return "meets"
+	return "met"
 }
 
-// spreadOf is half the distance between the extremes, relative to the median.
+// spreadOf returns half the range of the values, relative to their median.
 func spreadOf(values []float64) float64 {
 	if len(values) == 0 {
 		return 0
@@ -115,17 +116,16 @@ func spreadOf(values []float64) float64 {
 	return (slices.Max(values) - slices.Min(values)) / 2 / median(values)
 }
 
-// picture shows for each row how many times brolga's figure Kafka's is, a character
-// for each quarter of a doubling.
-func (t *versusTable) picture(line func(string, ...any)) {
-	line("How many times brolga's figure Kafka's is, on a scale of doublings (`|` is the goal):")
+// chart draws the ratio of Kafka's value to brolga's for each row, with four characters per doubling.
+func (t *comparison) chart(line func(string, ...any)) {
+	line("Ratio of Kafka's value to brolga's, on a log2 scale (`|` marks the target):")
 	line("")
 	line("```")
 	group := byte(0)
 	for _, o := range t.outcomes {
 		for i, r := range o.rows {
-			b, _ := o.values(i, brolgasOf)
-			k, _ := o.values(i, kafkasOf)
+			b, _ := o.values(i, brolgaValues)
+			k, _ := o.values(i, kafkaValues)
 			ratio := medianOrNaN(k) / medianOrNaN(b)
 			if math.IsNaN(ratio) || math.IsInf(ratio, 0) || ratio <= 0 {
 				continue
@@ -134,21 +134,21 @@ func (t *versusTable) picture(line func(string, ...any)) {
 				line("")
 			}
 			group = r.name[0]
-			line("%-9s %8s× %s", r.name, short(ratio), bar(ratio, r.times))
+			line("%-9s %8s× %s", r.name, formatValue(ratio), bar(ratio, r.minSpeedup))
 		}
 	}
 	line("```")
 }
 
-// bar draws a ratio above one to the right, with a mark at the goal.
-func bar(ratio, goal float64) string {
+// bar draws a bar for a ratio greater than one, with a mark at the target.
+func bar(ratio, target float64) string {
 	const perDoubling = 4
 	cells := []rune(strings.Repeat("█", max(0, int(math.Round(perDoubling*math.Log2(ratio))))))
 	if ratio < 1 {
 		return "(less than 1×)"
 	}
-	if goal > 1 {
-		at := int(math.Round(perDoubling * math.Log2(goal)))
+	if target > 1 {
+		at := int(math.Round(perDoubling * math.Log2(target)))
 		for len(cells) <= at {
 			cells = append(cells, ' ')
 		}
@@ -157,7 +157,7 @@ func bar(ratio, goal float64) string {
 	return string(cells)
 }
 
-// machine says what the figures were measured on: system, processors, memory.
+// machine describes the operating system, CPUs and memory of this machine.
 func machine() string {
 	var u unix.Utsname
 	var m unix.Sysinfo_t
@@ -165,21 +165,21 @@ func machine() string {
 		return "an unknown machine"
 	}
 	release := strings.SplitN(unix.ByteSliceToString(u.Release[:]), ".", 3)
-	return fmt.Sprintf("%s %s %s, %d processors (%s), %d GiB",
+	return fmt.Sprintf("%s %s %s, %d CPUs (%s), %d GiB",
 		unix.ByteSliceToString(u.Sysname[:]), strings.Join(release[:min(2, len(release))], "."),
 		unix.ByteSliceToString(u.Machine[:]), runtime.NumCPU(), processor(), (m.Totalram*uint64(m.Unit)+1<<29)>>30)
 }
 
-// processor is the model that the kernel names.
+// processor returns the CPU model reported by the kernel.
 func processor() string {
 	text, err := os.ReadFile("/proc/cpuinfo")
 	if err != nil {
-		return "of an unknown model"
+		return "unknown model"
 	}
 	for line := range strings.Lines(string(text)) {
 		if name, value, ok := strings.Cut(line, ":"); ok && strings.TrimSpace(name) == "model name" {
 			return strings.TrimSpace(value)
 		}
 	}
-	return "of an unnamed model"
+	return "unknown model"
 }

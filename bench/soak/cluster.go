@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// nodeCount is the number of processes in the cluster. Each has both roles.
+// nodeCount is the number of nodes in the cluster. Each is both broker and controller.
 const nodeCount = 3
 
 // node is a node of the cluster. It keeps its ports and data when it restarts.
@@ -22,24 +22,24 @@ type node struct {
 	addr, controller, metrics, console string
 	dir                                string
 
-	mu    sync.Mutex
-	cmd   *exec.Cmd // nil while it is down
-	ended chan struct{}
-	life  int  // processes so far
-	asked bool // it was told to end
+	mu         sync.Mutex
+	cmd        *exec.Cmd // nil while the node is stopped
+	ended      chan struct{}
+	generation int  // number of times that the node has been started
+	stopping   bool // the process was signaled to exit
 
-	errors []string // lines of its log, once it was read
+	errors []string // ERROR lines from the node's log; set by readLog
 }
 
-// fleet is the cluster.
-type fleet struct {
+// cluster is the cluster under test.
+type cluster struct {
 	binary string
 	nodes  []*node
 }
 
-// newFleet prepares and formats the nodes below dir.
-func newFleet(binary, dir string) (*fleet, error) {
-	f := &fleet{binary: binary}
+// newCluster configures and formats the nodes under dir.
+func newCluster(binary, dir string) (*cluster, error) {
+	f := &cluster{binary: binary}
 	for id := 1; id <= nodeCount; id++ {
 		n := &node{id: id, dir: filepath.Join(dir, fmt.Sprint("node", id))}
 		for _, at := range []*string{&n.addr, &n.controller, &n.metrics, &n.console} {
@@ -48,7 +48,7 @@ func newFleet(binary, dir string) (*fleet, error) {
 				return nil, err
 			}
 			*at = l.Addr().String()
-			defer l.Close() // when all are chosen, so that all differ
+			defer l.Close() // hold the port until all are chosen, so that they are distinct
 		}
 		f.nodes = append(f.nodes, n)
 	}
@@ -60,9 +60,9 @@ func newFleet(binary, dir string) (*fleet, error) {
 	return f, nil
 }
 
-// properties returns the configuration of a node. It only differs from Kafka's defaults in
-// sizes and times that would otherwise need days to have any effect.
-func (f *fleet) properties(n *node) []string {
+// properties returns the configuration of a node. It differs from Kafka's defaults only in sizes and intervals that
+// would otherwise take days to have an effect.
+func (f *cluster) properties(n *node) []string {
 	var voters []string
 	for _, v := range f.nodes {
 		voters = append(voters, fmt.Sprintf("%d@%s", v.id, v.controller))
@@ -92,7 +92,7 @@ func (f *fleet) properties(n *node) []string {
 
 func (n *node) file() string { return filepath.Join(n.dir, "server.properties") }
 
-func (f *fleet) format(n *node) error {
+func (f *cluster) format(n *node) error {
 	if err := os.MkdirAll(n.dir, 0o755); err != nil {
 		return err
 	}
@@ -101,13 +101,13 @@ func (f *fleet) format(n *node) error {
 	}
 	out, err := exec.Command(f.binary, "storage", "format", "--cluster-id", "4L6g3nShT-eMCtK--X86sw", "--config", n.file()).CombinedOutput()
 	if err != nil {
-		return fmt.Errorf("format: %w: %s", err, out)
+		return fmt.Errorf("failed to format storage: %w: %s", err, out)
 	}
 	return nil
 }
 
 // start starts the node's process and appends to its log.
-func (f *fleet) start(n *node) error {
+func (f *cluster) start(n *node) error {
 	log, err := os.OpenFile(n.log(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
@@ -121,10 +121,10 @@ func (f *fleet) start(n *node) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	ended := make(chan struct{})
-	n.cmd, n.ended, n.asked = cmd, ended, false
-	n.life++
+	n.cmd, n.ended, n.stopping = cmd, ended, false
+	n.generation++
 	go func() {
-		_ = cmd.Wait() // how it ended is in the log
+		_ = cmd.Wait() // the cause of the exit is in the node's log
 		close(ended)
 	}()
 	return nil
@@ -132,14 +132,14 @@ func (f *fleet) start(n *node) error {
 
 func (n *node) log() string { return filepath.Join(n.dir, "log") }
 
-// stopLimit is how long a stop with SIGTERM may take.
-const stopLimit = 30 * time.Second
+// stopTimeout is the timeout for a shutdown after SIGTERM.
+const stopTimeout = 30 * time.Second
 
-// end sends a signal to the process, waits for its end and returns how long that took.
-func (n *node) end(s syscall.Signal) (time.Duration, error) {
+// terminate signals the process, waits for it to exit and returns how long that took.
+func (n *node) terminate(s syscall.Signal) (time.Duration, error) {
 	n.mu.Lock()
 	cmd, ended := n.cmd, n.ended
-	n.asked = true
+	n.stopping = true
 	n.mu.Unlock()
 	if cmd == nil {
 		return 0, nil
@@ -150,8 +150,8 @@ func (n *node) end(s syscall.Signal) (time.Duration, error) {
 	}
 	select {
 	case <-ended:
-	case <-time.After(stopLimit):
-		return stopLimit, fmt.Errorf("node %d did not end within %v of signal %v", n.id, stopLimit, s)
+	case <-time.After(stopTimeout):
+		return stopTimeout, fmt.Errorf("node %d did not exit within %v of signal %v", n.id, stopTimeout, s)
 	}
 	n.mu.Lock()
 	n.cmd = nil
@@ -159,33 +159,33 @@ func (n *node) end(s syscall.Signal) (time.Duration, error) {
 	return time.Since(begin), nil
 }
 
-// running returns the process id and the number of processes so far. The process id is 0 while
-// the node is stopped. It returns an error if the process ended by itself.
-func (n *node) running() (pid, life int, err error) {
+// running returns the process ID, which is 0 while the node is stopped, and the number of starts so far. It returns an
+// error if the process exited unexpectedly.
+func (n *node) running() (pid, generation int, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.cmd == nil {
-		return 0, n.life, nil
+		return 0, n.generation, nil
 	}
 	select {
 	case <-n.ended:
-		if !n.asked {
-			return 0, n.life, fmt.Errorf("node %d ended by itself: %v", n.id, n.cmd.ProcessState)
+		if !n.stopping {
+			return 0, n.generation, fmt.Errorf("node %d exited unexpectedly: %v", n.id, n.cmd.ProcessState)
 		}
-		return 0, n.life, nil
+		return 0, n.generation, nil
 	default:
-		return n.cmd.Process.Pid, n.life, nil
+		return n.cmd.Process.Pid, n.generation, nil
 	}
 }
 
 // kill kills all processes.
-func (f *fleet) kill() {
+func (f *cluster) kill() {
 	for _, n := range f.nodes {
-		_, _ = n.end(syscall.SIGKILL)
+		_, _ = n.terminate(syscall.SIGKILL)
 	}
 }
 
-func (f *fleet) seeds() []string {
+func (f *cluster) seeds() []string {
 	var all []string
 	for _, n := range f.nodes {
 		all = append(all, n.addr)

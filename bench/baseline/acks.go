@@ -1,23 +1,22 @@
-package floor
+package baseline
 
 import "sync"
 
-// waiting holds the responses of a connection that wait for followers, in order.
+// waiting queues, in order, a connection's responses that are waiting for replication.
 type waiting struct {
 	mu   sync.Mutex
 	out  []byte
 	each []held
 }
 
-// held is a response that can be sent when the high watermark of its partition has reached
-// need.
+// held is a response that can be sent once its partition's high watermark reaches need.
 type held struct {
 	p    *partition
 	need int64
 	size int
 }
 
-// hold has a connection told when the watermark moves.
+// hold registers a connection to be notified when the high watermark advances.
 func (p *partition) hold(k *conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -29,8 +28,8 @@ func (p *partition) hold(k *conn) {
 	p.held = append(p.held, k)
 }
 
-// hold keeps the answers of what was staged. Followers may have it by now, so it
-// looks once more when it is in the lists.
+// hold queues the responses for the staged batches. It rechecks the high watermark after registering, because the
+// followers may already have fetched the batches.
 func (k *conn) hold() {
 	w := &k.waiting
 	w.mu.Lock()
@@ -49,7 +48,7 @@ func (k *conn) hold() {
 	k.release()
 }
 
-// release sends the responses that no longer have to wait. It reports whether any are left.
+// release sends the responses whose batches are replicated. It reports whether any responses remain queued.
 func (k *conn) release() (left bool) {
 	w := &k.waiting
 	w.mu.Lock()
@@ -60,7 +59,7 @@ func (k *conn) release() (left bool) {
 		n++
 	}
 	if n > 0 {
-		_, _ = k.c.Write(w.out[:bytes]) // the next read fails as well
+		_, _ = k.c.Write(w.out[:bytes]) // a write error also fails the next read
 		w.out = append(w.out[:0], w.out[bytes:]...)
 		w.each = append(w.each[:0], w.each[n:]...)
 	}
@@ -73,8 +72,8 @@ func (p *partition) committed() int64 {
 	return p.watermark
 }
 
-// followed records that a follower (1 or more) has everything before offset.
-func (p *partition) followed(follower int, offset int64) {
+// updateFollower records that a follower (numbered from 1) has replicated all records before offset.
+func (p *partition) updateFollower(follower int, offset int64) {
 	p.mu.Lock()
 	p.followers[follower-1] = offset
 	least := p.next
@@ -90,7 +89,7 @@ func (p *partition) followed(follower int, offset int64) {
 	for _, k := range tell {
 		if k.release() {
 			p.hold(k)
-			k.release() // the watermark may have moved in between
+			k.release() // the high watermark may have advanced concurrently
 		}
 	}
 }

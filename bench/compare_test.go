@@ -9,27 +9,27 @@ import (
 	"time"
 )
 
-func TestContestNames(t *testing.T) {
+func TestBenchmarkNames(t *testing.T) {
 	seen := map[string]bool{}
-	for _, c := range contests(clients{}) {
+	for _, c := range benchmarks(clients{}) {
 		if c.nodes == 0 || (c.on == nil) == (c.cold == nil) {
 			t.Errorf("%s: %d nodes, on %t, cold %t", c.rows[0].name, c.nodes, c.on != nil, c.cold != nil)
 		}
 		for _, r := range c.rows {
 			if seen[r.name] {
-				t.Errorf("%s is there twice", r.name)
+				t.Errorf("duplicate row %s", r.name)
 			}
 			seen[r.name] = true
 		}
 	}
-	for name := range timesKafka() {
+	for name := range speedupTargets() {
 		if !seen[name] {
-			t.Errorf("there is a goal and no row %s", name)
+			t.Errorf("target for unknown row %s", name)
 		}
 	}
 }
 
-func TestWanted(t *testing.T) {
+func TestRowSelection(t *testing.T) {
 	for _, test := range []struct {
 		name, row string
 		want      bool
@@ -39,12 +39,12 @@ func TestWanted(t *testing.T) {
 		{"", "i", false}, {"h", "hstop", false}, {"a1", "a", false},
 	} {
 		if got := matchesRow(test.name, test.row); got != test.want {
-			t.Errorf("%q means %q: %t", test.name, test.row, got)
+			t.Errorf("matchesRow(%q, %q) = %t", test.name, test.row, got)
 		}
 	}
-	c := latencyContest()
+	c := latencyBenchmark()
 	if !c.selected(nil) || !c.selected([]string{"zz", "c1echo"}) || c.selected([]string{"zz"}) {
-		t.Error("a contest is run for any of its rows, and for no names")
+		t.Error("want a benchmark to be selected only by one of its rows or by an empty list")
 	}
 }
 
@@ -60,42 +60,42 @@ func TestOutcomeValues(t *testing.T) {
 		want   []float64
 		steady bool
 	}{
-		{0, brolgasOf, []float64{1, 3}, true},
-		{1, brolgasOf, []float64{10, 30}, true},
-		{1, kafkasOf, []float64{50}, true},
-		{0, floorsOf, nil, false},
-		{2, brolgasOf, nil, false},
+		{0, brolgaValues, []float64{1, 3}, true},
+		{1, brolgaValues, []float64{10, 30}, true},
+		{1, kafkaValues, []float64{50}, true},
+		{0, baselineValues, nil, false},
+		{2, brolgaValues, nil, false},
 	} {
 		if got, steady := o.values(test.row, test.of); !slices.Equal(got, test.want) || steady != test.steady {
 			t.Errorf("row %d: %v, steady %t", test.row, got, steady)
 		}
 	}
 	o.repetitions = o.repetitions[1:2]
-	if got, steady := o.values(0, brolgasOf); len(got) != 1 || steady {
-		t.Errorf("without a steady heat: %v, %t", got, steady)
+	if got, steady := o.values(0, brolgaValues); len(got) != 1 || steady {
+		t.Errorf("without a steady repetition: %v, %t", got, steady)
 	}
 }
 
-func TestVerdict(t *testing.T) {
+func TestTargetStatus(t *testing.T) {
 	nan := math.NaN()
 	for name, test := range map[string]struct {
-		r       contestRow
+		r       benchmarkRow
 		b, k, f float64
 		want    string
 	}{
-		"both":                      {contestRow{times: 3, most: 1.5}, 1, 4, 1, "meets"},
-		"too near to Kafka":         {contestRow{times: 3, most: 1.5}, 1, 2.9, 1, "**misses: Kafka**"},
-		"above the floor":           {contestRow{times: 3, most: 1.5}, 1.6, 9, 1, "**misses: floor**"},
-		"neither":                   {contestRow{times: 3, most: 1.5}, 1.6, 3, 1, "**misses: Kafka, floor**"},
-		"absolute":                  {contestRow{most: 60, absolute: true}, 61, nan, nan, "**misses: floor**"},
-		"absolute, met":             {contestRow{most: 60, absolute: true}, 59, nan, nan, "meets"},
-		"no goal":                   {contestRow{}, 1, 2, 3, ""},
-		"Kafka was not measured":    {contestRow{times: 3}, 1, nan, nan, "**misses: Kafka**"},
-		"brolga was not measured":   {contestRow{times: 3}, nan, 1, nan, "**not measured**"},
-		"the floor cannot do it":    {contestRow{times: 3, most: 1.5}, 1, 4, nan, "meets"},
-		"a floor that is not asked": {contestRow{times: 3}, 1, 4, 0.1, "meets"},
+		"both":                    {benchmarkRow{minSpeedup: 3, limit: 1.5}, 1, 4, 1, "met"},
+		"speedup too small":       {benchmarkRow{minSpeedup: 3, limit: 1.5}, 1, 2.9, 1, "**missed: Kafka**"},
+		"above the baseline":      {benchmarkRow{minSpeedup: 3, limit: 1.5}, 1.6, 9, 1, "**missed: baseline**"},
+		"neither":                 {benchmarkRow{minSpeedup: 3, limit: 1.5}, 1.6, 3, 1, "**missed: Kafka, baseline**"},
+		"absolute":                {benchmarkRow{limit: 60, absolute: true}, 61, nan, nan, "**missed: baseline**"},
+		"absolute, met":           {benchmarkRow{limit: 60, absolute: true}, 59, nan, nan, "met"},
+		"no target":               {benchmarkRow{}, 1, 2, 3, ""},
+		"Kafka was not measured":  {benchmarkRow{minSpeedup: 3}, 1, nan, nan, "**missed: Kafka**"},
+		"brolga was not measured": {benchmarkRow{minSpeedup: 3}, nan, 1, nan, "**not measured**"},
+		"baseline not measured":   {benchmarkRow{minSpeedup: 3, limit: 1.5}, 1, 4, nan, "met"},
+		"no baseline target":      {benchmarkRow{minSpeedup: 3}, 1, 4, 0.1, "met"},
 	} {
-		if got := test.r.verdict(test.b, test.k, test.f); got != test.want {
+		if got := test.r.status(test.b, test.k, test.f); got != test.want {
 			t.Errorf("%s: %s", name, got)
 		}
 	}
@@ -103,13 +103,13 @@ func TestVerdict(t *testing.T) {
 
 func TestBar(t *testing.T) {
 	for _, test := range []struct {
-		ratio, goal float64
-		want        string
+		ratio, target float64
+		want          string
 	}{
 		{4, 2, "████|███"}, {2, 4, "████    |"}, {1, 0, ""}, {0.5, 3, "(less than 1×)"}, {16, 0, strings.Repeat("█", 16)},
 	} {
-		if got := bar(test.ratio, test.goal); got != test.want {
-			t.Errorf("%v, goal %v: %q", test.ratio, test.goal, got)
+		if got := bar(test.ratio, test.target); got != test.want {
+			t.Errorf("%v, target %v: %q", test.ratio, test.target, got)
 		}
 	}
 }
@@ -129,42 +129,42 @@ func TestPerfLines(t *testing.T) {
 	}
 	for _, bad := range []string{"", "x", "1 records sent, y records/sec (1)", "a, b"} {
 		if _, _, err := producerPerf(bad); err == nil {
-			t.Errorf("%q is no line of the producer", bad)
+			t.Errorf("producerPerf(%q) succeeded, want an error", bad)
 		}
 		if _, err := consumerPerf(bad); err == nil {
-			t.Errorf("%q is no line of the consumer", bad)
+			t.Errorf("consumerPerf(%q) succeeded, want an error", bad)
 		}
 	}
 }
 
-// What a side cannot do is tried once and told.
-func TestMeasureOnce(t *testing.T) {
-	o := outcome{contest: contest{rows: []contestRow{{name: "x"}}}, failed: map[string]error{}}
+// TestFailedMeasurementIsNotRetried verifies that a failed measurement is recorded and not retried.
+func TestFailedMeasurementIsNotRetried(t *testing.T) {
+	o := outcome{benchmark: benchmark{rows: []benchmarkRow{{name: "x"}}}, failed: map[string]error{}}
 	tries := 0
 	for range 3 {
-		o.measure("kafka", func() ([]float64, error) { tries++; return nil, errors.New("it cannot") })
+		o.measure("kafka", func() ([]float64, error) { tries++; return nil, errors.New("unsupported") })
 	}
 	if tries != 1 || o.failed["kafka"] == nil {
 		t.Errorf("%d tries, %v", tries, o.failed)
 	}
 }
 
-func TestVersusTable(t *testing.T) {
-	row := contestRow{name: "a1", what: "produce", unit: "CPU s/GB", times: 3, most: 1.5}
-	table := versusTable{version: "4.4.0", begun: time.Now(), repeats: 2, outcomes: []outcome{{
-		contest: contest{rows: []contestRow{row}},
+func TestComparisonReport(t *testing.T) {
+	row := benchmarkRow{name: "a1", desc: "produce", unit: "CPU s/GB", minSpeedup: 3, limit: 1.5}
+	table := comparison{version: "4.4.0", begun: time.Now(), repeats: 2, outcomes: []outcome{{
+		benchmark: benchmark{rows: []benchmarkRow{row}},
 		repetitions: []repetition{
-			{brolga: []float64{1}, kafka: []float64{8}, floor: []float64{0.8}, steady: true},
-			{brolga: []float64{1.2}, kafka: []float64{8}, floor: []float64{0.8}},
+			{brolga: []float64{1}, kafka: []float64{8}, baseline: []float64{0.8}, steady: true},
+			{brolga: []float64{1.2}, kafka: []float64{8}, baseline: []float64{0.8}},
 		},
-		failed: map[string]error{"floor": errors.New("no more\nof it")},
+		failed: map[string]error{"baseline": errors.New("first\nsecond")},
 	}}}
 	table.noise.calibrations = []calibration{{EchoMicros: 10, CRCGBs: 30}, {EchoMicros: 12, CRCGBs: 29}}
 	text := table.String()
 	for _, want := range []string{
-		"| a1 | produce | CPU s/GB | 1 | 8 | 0.8 | 8× | ≥ 3× | 1.25× | ≤ 1.5× | 0 % | 1 of 2 | meets |",
+		"| a1 | produce | CPU s/GB | 1 | 8 | 0.8 | 8× | ≥ 3× | 1.25× | ≤ 1.5× | 0 % | 1 of 2 | met |",
 		"TCP echo 10.0 to 12.0 µs, CRC-32C 29.0 to 30.0 GB/s",
-		"- a1: floor could not be measured: no more of it",
+		"- a1: baseline could not be measured: first second",
 		"a1               8× ██████|█████",
 	} {
 		if !strings.Contains(text, want) {

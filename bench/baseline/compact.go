@@ -1,4 +1,4 @@
-package floor
+package baseline
 
 import (
 	"encoding/binary"
@@ -28,7 +28,7 @@ func walk(name string, each func(batch []byte)) (bytes int64) {
 		n, err := f.Read(buf[have:])
 		if n == 0 {
 			if have > 0 {
-				fail("%s ends in a batch: %v", name, err)
+				fail("%s ends with a partial batch: %v", name, err)
 			}
 			return bytes
 		}
@@ -42,7 +42,7 @@ func walk(name string, each func(batch []byte)) (bytes int64) {
 			}
 			b := buf[at : at+size]
 			if crc32.Checksum(b[21:], castagnoli) != be.Uint32(b[17:]) {
-				fail("%s: a CRC is wrong", name)
+				fail("%s: CRC mismatch", name)
 			}
 			each(b)
 			at += size
@@ -51,9 +51,8 @@ func walk(name string, each func(batch []byte)) (bytes int64) {
 	}
 }
 
-// Compact keeps the last record of each key. It reads the files twice, remembers the keys'
-// hashes in a map, and writes one file in pieces of 1 MiB. It returns how many records it has
-// read and kept.
+// Compact keeps the last record for each key. It reads the files twice, tracks key hashes in a map, and writes a single
+// output file in 1 MiB chunks. It returns the numbers of records read and kept.
 func Compact(files []string, to string) (read, kept int) {
 	seed := maphash.MakeSeed()
 	last := map[uint64]int64{}

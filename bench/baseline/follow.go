@@ -1,4 +1,4 @@
-package floor
+package baseline
 
 import (
 	"errors"
@@ -9,15 +9,14 @@ import (
 	"github.com/brolga-io/brolga/bench/load"
 )
 
-// What a follower asks for: Kafka's replica.fetch.max.bytes and
-// replica.fetch.wait.max.ms.
+// Follower fetch parameters, matching the defaults of Kafka's replica.fetch.max.bytes and replica.fetch.wait.max.ms.
 const (
 	followMaxBytes = 1 << 20
 	followWaitMs   = 500
 )
 
-// Follow copies all partitions of the leader into dir, as the follower with this number (1 or
-// more), with one connection for each. It returns when the leader has ended.
+// Follow replicates all partitions from the leader into dir, using one connection per partition. Followers are numbered
+// from 1. Follow returns when the leader exits.
 func Follow(leader, dir string, partitions, follower int) error {
 	parts, err := openPartitions(dir, partitions)
 	if err != nil {
@@ -33,13 +32,13 @@ func Follow(leader, dir string, partitions, follower int) error {
 	return nil
 }
 
-// copy checks batches and appends them unchanged.
+// copy verifies batches and appends them unchanged.
 func (p *partition) copy(records []byte) (next int64) {
 	for at := 0; at < len(records); {
 		b := records[at:]
 		b = b[:12+be.Uint32(b[8:])]
 		if crc32.Checksum(b[21:], castagnoli) != be.Uint32(b[17:]) || int64(be.Uint64(b)) != p.next {
-			fail("a bad batch from the leader at %d", p.next)
+			fail("invalid batch from the leader at offset %d", p.next)
 		}
 		p.next += int64(be.Uint32(b[23:])) + 1
 		at += len(b)

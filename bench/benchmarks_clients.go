@@ -16,9 +16,9 @@ import (
 	"github.com/brolga-io/brolga/bench/load"
 )
 
-// Rows of real clients say what somebody gets who uses one. The client takes more
-// CPU time than the broker, and on two processors shares them with it: these rows
-// say less about the brokers than the others.
+// The benchmarks in this file measure the throughput that users of real client libraries see. The client uses more CPU
+// than the broker and competes with it on small machines, so these rows reveal less about the brokers than the others
+// do.
 const (
 	clientRecords = 500_000
 	clientSize    = 100
@@ -27,11 +27,11 @@ const (
 //go:embed rdkafka.py
 var rdkafkaScript string
 
-func franzContest() contest {
-	return contest{nodes: 1, repeats: 3,
-		rows: []contestRow{
-			{name: "rfranz", what: "franz-go writes records of 100 B", unit: "s/Mrec"},
-			{name: "rfranzin", what: "… and reads them", unit: "s/Mrec"},
+func franzBenchmark() benchmark {
+	return benchmark{nodes: 1, repeats: 3,
+		rows: []benchmarkRow{
+			{name: "rfranz", desc: "franz-go produce, 100 B records", unit: "s/Mrec"},
+			{name: "rfranzin", desc: "… consume", unit: "s/Mrec"},
 		},
 		on: func(b *broker) ([]float64, error) {
 			out, err := franzWrite(b.addr)
@@ -43,7 +43,7 @@ func franzContest() contest {
 		}}
 }
 
-// franzWrite returns the seconds for a million records with the default acks=all.
+// franzWrite returns the time in seconds to produce a million records with the default acks=all.
 func franzWrite(addr string) (float64, error) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(addr), kgo.DefaultProduceTopic(load.Topic), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	if err != nil {
@@ -95,25 +95,25 @@ func franzRead(addr string) (float64, error) {
 	return time.Since(begin).Seconds() / clientRecords * 1e6, nil
 }
 
-// javaTools are the jars of Kafka's tools. Maven does not have them for the newest release, so
-// they may be one release older than the broker.
+// javaTools locates the JARs of Kafka's tools. They may be one release older than the broker, because Maven does not
+// have them for the latest release.
 type javaTools struct{ jars, logging string }
 
-// clients says where other client libraries are installed.
+// clients holds the locations of the external client libraries.
 type clients struct {
 	java   javaTools
-	python string // that has librdkafka
+	python string // Python interpreter with librdkafka installed
 }
 
-func javaContest(tools javaTools) contest {
-	return contest{nodes: 1, repeats: 3,
-		rows: []contestRow{
-			{name: "rjava", what: "kafka-producer-perf-test, 100 B, acks=1", unit: "s/Mrec"},
-			{name: "rjavap99", what: "… p99 of its latency", unit: "ms"},
-			{name: "rjavain", what: "kafka-consumer-perf-test", unit: "s/Mrec"},
+func javaBenchmark(tools javaTools) benchmark {
+	return benchmark{nodes: 1, repeats: 3,
+		rows: []benchmarkRow{
+			{name: "rjava", desc: "kafka-producer-perf-test, 100 B, acks=1", unit: "s/Mrec"},
+			{name: "rjavap99", desc: "… p99 latency", unit: "ms"},
+			{name: "rjavain", desc: "kafka-consumer-perf-test", unit: "s/Mrec"},
 		},
 		on: func(b *broker) ([]float64, error) {
-			// The JVM of the client warms up within the run: more records than above.
+			// Use more records than for the other clients, because the client's JVM warms up during the run.
 			const records = 2 * clientRecords
 			text, err := tools.run("org.apache.kafka.tools.ProducerPerformance", "--topic", load.Topic, "--num-records", strconv.Itoa(records),
 				"--record-size", strconv.Itoa(clientSize), "--throughput", "-1", "--producer-props", "bootstrap.servers="+b.addr, "acks=1")
@@ -164,29 +164,29 @@ func producerPerf(text string) (perSecond, p99 float64, err error) {
 		}
 	}
 	if math.IsNaN(perSecond + p99) {
-		err = fmt.Errorf("not the last line of kafka-producer-perf-test: %q", last)
+		err = fmt.Errorf("unexpected kafka-producer-perf-test output: %q", last)
 	}
 	return perSecond, p99, err
 }
 
-// consumerPerf parses the line of kafka-consumer-perf-test. Its tenth field is the rate of
-// fetching alone, without joining the group.
+// consumerPerf parses the output of kafka-consumer-perf-test. The tenth field is the fetch rate, which excludes the
+// time to join the group.
 func consumerPerf(text string) (perSecond float64, err error) {
 	const rate = 9
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	fields := strings.Split(lines[len(lines)-1], ", ")
 	if len(fields) != rate+1 {
-		return 0, fmt.Errorf("not the line of kafka-consumer-perf-test: %q", text)
+		return 0, fmt.Errorf("unexpected kafka-consumer-perf-test output: %q", text)
 	}
 	return strconv.ParseFloat(fields[rate], 64)
 }
 
-// rdkafkaContest runs bench/rdkafka.py with the Python that has librdkafka.
-func rdkafkaContest(python string) contest {
-	return contest{nodes: 1, repeats: 3,
-		rows: []contestRow{
-			{name: "rrdkafka", what: "librdkafka (Python) writes, 100 B, acks=1", unit: "s/Mrec"},
-			{name: "rrdkafkain", what: "… and reads them", unit: "s/Mrec"},
+// rdkafkaBenchmark runs bench/rdkafka.py with the given Python interpreter.
+func rdkafkaBenchmark(python string) benchmark {
+	return benchmark{nodes: 1, repeats: 3,
+		rows: []benchmarkRow{
+			{name: "rrdkafka", desc: "librdkafka (Python) writes, 100 B, acks=1", unit: "s/Mrec"},
+			{name: "rrdkafkain", desc: "… consume", unit: "s/Mrec"},
 		},
 		on: func(b *broker) ([]float64, error) {
 			ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
@@ -199,7 +199,7 @@ func rdkafkaContest(python string) contest {
 			}
 			values := make([]float64, 2)
 			if _, err := fmt.Sscan(string(out), &values[0], &values[1]); err != nil {
-				return nil, fmt.Errorf("librdkafka said %q: %w", out, err)
+				return nil, fmt.Errorf("unexpected librdkafka output %q: %w", out, err)
 			}
 			return values, nil
 		}}

@@ -1,4 +1,4 @@
-package floor
+package baseline
 
 import (
 	"os"
@@ -13,20 +13,20 @@ const indexInterval = 4096
 
 type entry struct{ offset, pos int64 }
 
-// partition is a log file with an index of its offsets.
+// partition is a log file with an offset index.
 type partition struct {
 	fd int
 
 	mu      sync.Mutex
-	next    int64 // offset
+	next    int64 // log end offset
 	size    int64
 	index   []entry
 	waiters []chan struct{}
 
-	// Of a leader with followers.
-	followers []int64 // where the next fetch of each begins
-	watermark int64   // what all of them have
-	held      []*conn // that wait for the watermark
+	// The following fields are used only by a leader with followers.
+	followers []int64 // next fetch offset of each follower
+	watermark int64   // high watermark
+	held      []*conn // connections waiting for the high watermark to advance
 }
 
 func openPartition(name string) (*partition, error) {

@@ -9,18 +9,18 @@ import (
 	"github.com/brolga-io/brolga/bench/load"
 )
 
-// encrypted returns the kind with a second listener, which uses TLS.
+// encrypted returns k with an additional TLS listener.
 func (k kind) encrypted() kind {
 	k.tls = true
 	return k
 }
 
-// secure gives the process a listener with TLS and a key for it.
-func (p *place) secure() (err error) {
+// secure assigns a TLS listener address to the process and writes its keystore.
+func (p *nodeConfig) secure() (err error) {
 	if p.tls, err = freeAddr(); err != nil {
 		return err
 	}
-	s := httptest.NewTLSServer(nil) // has a certificate for 127.0.0.1
+	s := httptest.NewTLSServer(nil) // used only for its 127.0.0.1 certificate
 	defer s.Close()
 	own := s.TLS.Certificates[0]
 	key, err := x509.MarshalPKCS8PrivateKey(own.PrivateKey)
@@ -32,18 +32,18 @@ func (p *place) secure() (err error) {
 	return os.WriteFile(p.keystore(), text, 0o600)
 }
 
-func (p place) keystore() string { return p.dir + ".pem" }
+func (p nodeConfig) keystore() string { return p.dir + ".pem" }
 
-// listener returns what to add to listeners and advertised.listeners.
-func (p place) listener() string {
+// listener returns the suffix to append to listeners and advertised.listeners.
+func (p nodeConfig) listener() string {
 	if p.tls == "" {
 		return ""
 	}
 	return ",SSL://" + p.tls
 }
 
-// security returns the settings of the listener with TLS, if there is one.
-func (p place) security() []string {
+// security returns the settings of the TLS listener, if there is one.
+func (p nodeConfig) security() []string {
 	if p.tls == "" {
 		return nil
 	}
@@ -53,20 +53,19 @@ func (p place) security() []string {
 	}
 }
 
-// tlsContest measures what connections with TLS cost: produce as in a2, fetch as in b1, and
-// memory as in e3.
-func tlsContest() contest {
+// tlsBenchmark measures the cost of TLS for produce (as in row a2), fetch (b1) and idle connection memory (e3).
+func tlsBenchmark() benchmark {
 	const idle = 2000
-	return contest{nodes: 1,
-		rows: []contestRow{
-			{name: "l1", what: "produce over TLS, 16 × 1 KB", unit: "CPU s/GB"},
-			{name: "l2", what: "fetch over TLS, catch-up by 1 MiB", unit: "CPU s/GB"},
-			{name: "l3", what: "memory per idle TLS connection", unit: "KiB", most: 60, absolute: true},
+	return benchmark{nodes: 1,
+		rows: []benchmarkRow{
+			{name: "l1", desc: "produce over TLS, 16 × 1 KB", unit: "CPU s/GB"},
+			{name: "l2", desc: "fetch over TLS, catch-up, 1 MiB fetches", unit: "CPU s/GB"},
+			{name: "l3", desc: "memory per idle TLS connection", unit: "KiB", limit: 60, absolute: true},
 		},
 		cold: func(k kind, dir string) ([]float64, error) {
-			k = equal(k, 1).encrypted()
+			k = withSharedSettings(k, 1).encrypted()
 			var produce, fetch, memory float64
-			err := k.while(dir, func(b *broker) (err error) {
+			err := k.withBroker(dir, func(b *broker) (err error) {
 				b.addr = load.TLS + b.at[0].tls
 				memory, err = idleConnections(idle)(b)
 				return err
@@ -74,9 +73,9 @@ func tlsContest() contest {
 			if err != nil {
 				return nil, err
 			}
-			err = k.while(dir, func(b *broker) (err error) {
+			err = k.withBroker(dir, func(b *broker) (err error) {
 				plain := b.addr
-				// The first rounds are for the JVM, which only compiles what it runs often.
+				// The first rounds warm up the JVM.
 				for range 4 {
 					b.addr = load.TLS + b.at[0].tls
 					if produce, err = producing(load.Produce{Conns: 2, InFlight: 5, Records: 16, Size: 1000, Bytes: 400e6,

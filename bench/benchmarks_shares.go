@@ -21,10 +21,10 @@ const (
 	shareRecords    = 400_000
 )
 
-// shareContest has members of a share group accept records, and counts the broker's CPU time for them.
-func shareContest() contest {
-	return contest{nodes: 1, repeats: 2,
-		rows: []contestRow{{name: "q", what: "share group: a million records accepted", unit: "CPU s"}},
+// shareBenchmark measures the broker's CPU time while the members of a share group consume and accept records.
+func shareBenchmark() benchmark {
+	return benchmark{nodes: 1, repeats: 2,
+		rows: []benchmarkRow{{name: "q", desc: "share group accepts 1,000,000 records", unit: "CPU s"}},
 		on: func(b *broker) ([]float64, error) {
 			ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 			defer cancel()
@@ -37,7 +37,7 @@ func shareContest() contest {
 		}}
 }
 
-// fillShareTopic writes the records and lets the group begin with the first.
+// fillShareTopic produces the records and configures the group to start at the earliest offset.
 func (b *broker) fillShareTopic(ctx context.Context, group string) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.addr), kgo.DefaultProduceTopic(shareTopic),
 		kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
@@ -57,11 +57,11 @@ func (b *broker) fillShareTopic(ctx context.Context, group string) error {
 		err = kerr.ErrorForCode(resp.Resources[0].ErrorCode)
 	}
 	if err != nil {
-		return fmt.Errorf("it has no share groups: %w", err)
+		return fmt.Errorf("the broker does not support share groups: %w", err)
 	}
 	_, err = kadm.NewClient(client).CreateTopic(ctx, sharePartitions, 1, nil, shareTopic)
 	if errors.Is(err, kerr.TopicAlreadyExists) {
-		return nil // an earlier repetition has filled it
+		return nil // already filled by an earlier repetition
 	}
 	if err != nil {
 		return err
@@ -84,7 +84,7 @@ func (b *broker) fillShareTopic(ctx context.Context, group string) error {
 	return nil
 }
 
-// acceptAll returns when the members have accepted every record, and the broker has said so.
+// acceptAll returns once the members have accepted every record and the broker has confirmed the acknowledgements.
 func (b *broker) acceptAll(ctx context.Context, group string) error {
 	ctx, done := context.WithCancel(ctx)
 	defer done()
@@ -111,7 +111,7 @@ func (b *broker) acceptAll(ctx context.Context, group string) error {
 	}
 	members.Wait()
 	if n := left.Load(); n > 0 {
-		errs = append(errs, fmt.Errorf("%d of %d records did not come", n, shareRecords))
+		errs = append(errs, fmt.Errorf("%d of %d records were not delivered", n, shareRecords))
 	}
 	return errors.Join(errs...)
 }

@@ -1,4 +1,4 @@
-package floor
+package baseline
 
 import (
 	"encoding/binary"
@@ -12,17 +12,17 @@ func uvarint(b []byte) (int, []byte) {
 	return int(v), b[n:]
 }
 
-// skipClientID removes the request header up to and including the client id.
+// skipClientID skips the request header up to and including the client ID.
 func skipClientID(frame []byte) []byte {
 	n := int(int16(be.Uint16(frame[8:])))
 	return frame[10+max(n, 0):]
 }
 
-// produce stages the single batch of a Produce request, version 9.
+// produce stages the single batch of a Produce v9 request.
 func (k *conn) produce(frame []byte) {
 	r := skipClientID(frame)[1:] // no tagged fields
 	n, r := uvarint(r)
-	r = r[max(n-1, 0):] // transactional id
+	r = r[max(n-1, 0):] // transactional ID
 	all := int16(be.Uint16(r)) == -1
 	r = r[2+4:]       // acks, timeout
 	_, r = uvarint(r) // one topic
@@ -34,18 +34,18 @@ func (k *conn) produce(frame []byte) {
 	batch := r[:n-1]
 	if int(be.Uint32(batch[8:]))+12 != len(batch) || batch[16] != 2 ||
 		crc32.Checksum(batch[21:], castagnoli) != be.Uint32(batch[17:]) {
-		fail("a bad batch")
+		fail("invalid batch")
 	}
 	start := len(k.out)
-	at := k.answerProduce(frame[4:8], name, index)
+	at := k.appendProduceResponse(frame[4:8], name, index)
 	k.staged = append(k.staged, staged{
 		p: k.parts[index], batch: batch, count: int64(be.Uint32(batch[23:])) + 1,
 		offsetAt: at, size: len(k.out) - start, all: all,
 	})
 }
 
-// answerProduce appends the response and returns the position of its base offset.
-func (k *conn) answerProduce(correlation, name []byte, index uint32) int {
+// appendProduceResponse appends the response and returns the position of its base offset.
+func (k *conn) appendProduceResponse(correlation, name []byte, index uint32) int {
 	start := len(k.out)
 	o := append(k.out, 0, 0, 0, 0)
 	o = append(o, correlation...)
@@ -64,7 +64,7 @@ func (k *conn) answerProduce(correlation, name []byte, index uint32) int {
 	return at
 }
 
-// fetch answers a Fetch request, version 11, for one partition.
+// fetch handles a single-partition Fetch v11 request.
 func (k *conn) fetch(frame []byte) {
 	r := skipClientID(frame)
 	replica := int(int32(be.Uint32(r)))
@@ -79,7 +79,7 @@ func (k *conn) fetch(frame []byte) {
 	maxBytes = min(maxBytes, int64(be.Uint32(r[24:])))
 	p := k.parts[index]
 	if replica > 0 {
-		p.followed(replica, offset)
+		p.updateFollower(replica, offset)
 	}
 	k.awaitData(p, offset, wait)
 	end, _ := p.end()
@@ -90,7 +90,7 @@ func (k *conn) fetch(frame []byte) {
 		to, next = p.cut(pos, maxBytes)
 		k.hintPart, k.hintOffset, k.hintStart = p, next, to
 	}
-	k.answerFetch(frame[4:8], name, index, end, p, pos, int(to-pos))
+	k.sendFetchResponse(frame[4:8], name, index, end, p, pos, int(to-pos))
 }
 
 func (k *conn) awaitData(p *partition, offset int64, wait time.Duration) {
@@ -114,9 +114,8 @@ func (k *conn) position(p *partition, offset int64) int64 {
 	return p.locate(offset)
 }
 
-// answerFetch sends the start of the response and n bytes of the partition from pos, in a
-// single write.
-func (k *conn) answerFetch(correlation, name []byte, index uint32, end int64, p *partition, pos int64, n int) {
+// sendFetchResponse sends the response header and n bytes of the partition, starting at pos, in a single write.
+func (k *conn) sendFetchResponse(correlation, name []byte, index uint32, end int64, p *partition, pos int64, n int) {
 	o := append(k.out[:0], 0, 0, 0, 0)
 	o = append(o, correlation...)
 	o = append(o, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0) // throttle time, error, session

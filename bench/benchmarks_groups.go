@@ -16,16 +16,16 @@ import (
 	"github.com/brolga-io/brolga/bench/load"
 )
 
-// groupContest runs manyMembers with a broker that has been warmed up.
-func groupContest() contest {
-	return contest{nodes: 1, repeats: 2,
-		rows: []contestRow{
-			{name: "g1", what: "100 members join a group", unit: "CPU s", most: 0.1, absolute: true},
-			{name: "g1wait", what: "… until all have partitions", unit: "s"},
-			{name: "g1x10", what: "999 members join a group", unit: "CPU s", most: 0.8, absolute: true},
-			{name: "g1x10w", what: "… until all have partitions", unit: "s"},
-			{name: "g1one", what: "… one more", unit: "CPU s"},
-			{name: "g1wall", what: "… until all have partitions again", unit: "s", most: 1.4, absolute: true},
+// groupBenchmark runs the manyMembers workload against a warmed-up broker.
+func groupBenchmark() benchmark {
+	return benchmark{nodes: 1, repeats: 2,
+		rows: []benchmarkRow{
+			{name: "g1", desc: "100 members join a group", unit: "CPU s", limit: 0.1, absolute: true},
+			{name: "g1wait", desc: "… time until all are assigned", unit: "s"},
+			{name: "g1x10", desc: "999 members join a group", unit: "CPU s", limit: 0.8, absolute: true},
+			{name: "g1x10w", desc: "… time until all are assigned", unit: "s"},
+			{name: "g1one", desc: "… one more member joins", unit: "CPU s"},
+			{name: "g1wall", desc: "… time until all are reassigned", unit: "s", limit: 1.4, absolute: true},
 		},
 		on: func(b *broker) ([]float64, error) {
 			if err := b.createGroupTopic(); err != nil {
@@ -42,20 +42,20 @@ func groupContest() contest {
 
 func newGroup(name string) string { return fmt.Sprint(name, "-", time.Now().UnixNano()) }
 
-// nextGroupContest does the same with the group protocol of KIP-848, in which the broker
-// determines the heartbeat interval of 5 s.
-func nextGroupContest() contest {
+// consumerGroupBenchmark is like groupBenchmark but uses the KIP-848 protocol, in which the broker sets the heartbeat interval
+// (5 s).
+func consumerGroupBenchmark() benchmark {
 	const heartbeat = 5
-	return contest{nodes: 1, repeats: 2,
-		rows: []contestRow{
-			{name: "g2join", what: "KIP-848: 999 members join", unit: "s", most: 10, absolute: true},
-			{name: "g2cpu", what: "… CPU of it", unit: "CPU s", most: 1, absolute: true},
-			{name: "g2", what: "… one more, until all have partitions", unit: "s", most: 2 * heartbeat, absolute: true},
-			{name: "g2onecpu", what: "… CPU of it", unit: "CPU s"},
-			{name: "g2tool", what: "kafka-consumer-groups describes 1,000 groups", unit: "s", most: 1, absolute: true},
+	return benchmark{nodes: 1, repeats: 2,
+		rows: []benchmarkRow{
+			{name: "g2join", desc: "KIP-848: 999 members join", unit: "s", limit: 10, absolute: true},
+			{name: "g2cpu", desc: "… broker CPU", unit: "CPU s", limit: 1, absolute: true},
+			{name: "g2", desc: "… one more joins, time until assigned", unit: "s", limit: 2 * heartbeat, absolute: true},
+			{name: "g2onecpu", desc: "… broker CPU", unit: "CPU s"},
+			{name: "g2tool", desc: "kafka-consumer-groups describes 1,000 groups", unit: "s", limit: 1, absolute: true},
 		},
 		on: func(b *broker) ([]float64, error) {
-			if err := b.hasNextGroups(); err != nil {
+			if err := b.checkConsumerProtocol(); err != nil {
 				return nil, err
 			}
 			if err := b.createGroupTopic(); err != nil {
@@ -70,8 +70,8 @@ func nextGroupContest() contest {
 		}}
 }
 
-// describeGroups makes groups with a member and a committed offset each, and measures how long our tool
-// needs to describe all groups of the broker.
+// describeGroups creates groups with one member and one committed offset each, and measures how long brolga's
+// kafka-consumer-groups takes to describe all groups.
 func (b *broker) describeGroups(groups int) (seconds float64, err error) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.addr))
 	if err != nil {
@@ -95,7 +95,7 @@ func (b *broker) describeGroups(groups int) (seconds float64, err error) {
 			err = kerr.ErrorForCode(resp.ErrorCode)
 		}
 		if err != nil {
-			return 0, fmt.Errorf("a member of %s: %w", group, err)
+			return 0, fmt.Errorf("member of group %s failed: %w", group, err)
 		}
 	}
 	begin := time.Now()
@@ -103,7 +103,7 @@ func (b *broker) describeGroups(groups int) (seconds float64, err error) {
 		"--describe", "--all-groups").CombinedOutput()
 	seconds = time.Since(begin).Seconds()
 	if n := strings.Count(string(out), prefix); err == nil && n < groups {
-		err = fmt.Errorf("the tool shows %d of %d groups", n, groups)
+		err = fmt.Errorf("kafka-consumer-groups listed %d of %d groups", n, groups)
 	}
 	if err != nil {
 		return 0, fmt.Errorf("%w: %.300s", err, out)
@@ -111,9 +111,9 @@ func (b *broker) describeGroups(groups int) (seconds float64, err error) {
 	return seconds, nil
 }
 
-// hasNextGroups reports whether the broker supports ConsumerGroupHeartbeat. Without it, the
-// client would join as a classic member.
-func (b *broker) hasNextGroups() error {
+// checkConsumerProtocol returns an error unless the broker supports ConsumerGroupHeartbeat. Without that API, the client would
+// fall back to the classic protocol.
+func (b *broker) checkConsumerProtocol() error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.addr))
 	if err != nil {
 		return err
@@ -128,5 +128,5 @@ func (b *broker) hasNextGroups() error {
 			return nil
 		}
 	}
-	return errors.New("it has no groups of KIP-848")
+	return errors.New("the broker does not support KIP-848 consumer groups")
 }
