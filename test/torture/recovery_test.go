@@ -76,10 +76,10 @@ func TestDryRunRecovery(t *testing.T) {
 	}
 	r = runDryRun(t, data)
 	if len(r.h.Recoveries) != 1 || !r.h.Recoveries[0].Refused {
-		t.Errorf("of a log that lost what was synced: %+v, %v", r.h.Recoveries, r.violations)
+		t.Errorf("log with lost synced data: %+v, %v", r.h.Recoveries, r.violations)
 	}
 	if after, err := os.ReadFile(segment); err != nil || len(after) != len(b)/2 {
-		t.Errorf("the rehearsal changed the log to %d bytes: %v", len(after), err)
+		t.Errorf("the dry run changed the log to %d bytes: %v", len(after), err)
 	}
 	if err := os.WriteFile(filepath.Join(data, "meta.properties"), []byte("version=1\nnode.id=7\n"), 0o644); err != nil {
 		t.Fatal(err)

@@ -60,13 +60,13 @@ func TestMixesUseKnownFamilies(t *testing.T) {
 		for f := range strings.FieldsSeq(m.families) {
 			seen[f] = true
 			if !slices.Contains(known, f) {
-				t.Errorf("%s is no family", f)
+				t.Errorf("unknown family %s", f)
 			}
 		}
 	}
 	for _, f := range known {
 		if !seen[f] {
-			t.Errorf("no mix has %s", f)
+			t.Errorf("no mix includes %s", f)
 		}
 	}
 }

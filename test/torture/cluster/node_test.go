@@ -12,7 +12,7 @@ import (
 func testNode(t *testing.T) *Node {
 	t.Helper()
 	if runtime.GOOS != "linux" {
-		t.Skip("processes are looked at in /proc")
+		t.Skip("requires /proc")
 	}
 	program := filepath.Join(t.TempDir(), "waits")
 	if err := os.WriteFile(program, []byte("#!/bin/sh\nexec sleep 60\n"), 0o755); err != nil {
@@ -37,28 +37,28 @@ func TestWhileSuspended(t *testing.T) {
 			n.watch(watched)
 			if err := n.WhileSuspended(func() error {
 				if !n.Paused() || !threadsStopped(n.Pid()) {
-					t.Error("it goes on")
+					t.Error("process is not suspended")
 				}
 				return nil
 			}); err != nil {
 				t.Fatal(err)
 			}
 			if n.Paused() {
-				t.Error("it still stands still")
+				t.Error("process is still suspended")
 			}
 			p, err := os.FindProcess(n.Pid())
 			if err != nil || p.Kill() != nil || !n.AwaitExit(10*time.Second) {
-				t.Fatal("it does not end", err)
+				t.Fatal("process did not exit", err)
 			}
 			n.c.running.Wait()
 			if got := len(n.UnexpectedExits()) > 0; got != watched {
-				t.Errorf("its end is a surprise: %v", got)
+				t.Errorf("exit reported as unexpected: %v", got)
 			}
 		})
 	}
 	n := testNode(t)
 	n.Kill()
 	if n.WhileSuspended(func() error { return nil }) == nil {
-		t.Error("nobody stands still")
+		t.Error("suspending a stopped node succeeded, want an error")
 	}
 }

@@ -23,7 +23,7 @@ func TestDescriptors(t *testing.T) {
 		t.Errorf("%d, %v", n, err)
 	}
 	if _, err := descriptors(filepath.Join(links, "none"), "/d"); err == nil {
-		t.Error("a process that is not there")
+		t.Error("got no error for a missing process")
 	}
 }
 
@@ -33,7 +33,7 @@ func TestParseGoroutines(t *testing.T) {
 		t.Errorf("%d, %v", n, err)
 	}
 	if _, err := parseGoroutines(strings.NewReader("go_threads 9\n")); err == nil {
-		t.Error("found where none are")
+		t.Error("got no error for a missing metric")
 	}
 }
 

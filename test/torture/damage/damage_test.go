@@ -102,7 +102,7 @@ func TestApplyAndRestore(t *testing.T) {
 			}
 			after := content(t, dir)
 			if maps.Equal(before, after) != (k == "rollback") {
-				t.Errorf("%s: %s, and the files are what they were: %v", k, what, k != "rollback")
+				t.Errorf("%s: %s; files unchanged: %v", k, what, k != "rollback")
 			}
 			if k.Family() != Quorum && k.Family() != Identity && k != "wiped" {
 				for name := range before {
@@ -116,13 +116,13 @@ func TestApplyAndRestore(t *testing.T) {
 			}
 			again, err := Apply(dir, k, rand.New(rand.NewPCG(seed, 0)))
 			if err != nil || again != what || !maps.Equal(content(t, dir), after) {
-				t.Errorf("%s: again %q and not %q, %v", k, again, what, err)
+				t.Errorf("%s: second run returned %q, want %q, %v", k, again, what, err)
 			}
 			if err := Restore(dir); err != nil {
 				t.Fatal(err)
 			}
 			if !maps.Equal(content(t, dir), before) {
-				t.Fatalf("%s was not taken back", k)
+				t.Fatalf("Restore did not undo %s", k)
 			}
 		}
 	}
@@ -136,10 +136,10 @@ func TestNothingToDamage(t *testing.T) {
 		}
 	}
 	if _, err := Apply(filepath.Join(t.TempDir(), "none"), "tail-cut", rand.New(rand.NewPCG(1, 0))); err == nil {
-		t.Error("damaged a directory that is not there")
+		t.Error("got no error for a missing directory")
 	}
 	if _, err := Apply(t.TempDir(), "no such kind", rand.New(rand.NewPCG(1, 0))); err == nil {
-		t.Error("a kind that is none")
+		t.Error("got no error for an unknown kind")
 	}
 }
 
@@ -148,13 +148,13 @@ func TestTable(t *testing.T) {
 	seen := map[Kind]bool{}
 	for _, k := range Kinds() {
 		if seen[k] || k.Family() == "" || k.Promise() == "" {
-			t.Errorf("%s is there twice, or lacks something", k)
+			t.Errorf("%s is duplicated or lacks a family or promise", k)
 		}
 		seen[k] = true
 	}
 	for _, f := range []Family{Tail, Auxiliary, Flip, Loss, Identity, Quorum} {
 		if len(InFamily(f)) == 0 {
-			t.Errorf("no kind of %s", f)
+			t.Errorf("family %s has no kinds", f)
 		}
 	}
 }
@@ -170,7 +170,7 @@ func TestTailDamagePreservesEarlierBatches(t *testing.T) {
 		for _, p := range []string{"a-0", "a-1"} {
 			old, err := readBatches(filepath.Join(dir, p, "00000000000000000000.log"))
 			if err != nil || len(old) != 10 {
-				t.Errorf("%s: %d batches in the segment before, %v", k, len(old), err)
+				t.Errorf("%s: %d batches in the previous segment, %v", k, len(old), err)
 			}
 			last, err := readBatches(filepath.Join(dir, p, "00000000000000000030.log"))
 			if err != nil || len(last) < 9 {

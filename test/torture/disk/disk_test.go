@@ -83,10 +83,10 @@ func TestPowerOffKeepsSyncedData(t *testing.T) {
 		t.Fatal(err)
 	}
 	if b, err := os.ReadFile(filepath.Join(d.Path(), "kept")); err != nil || string(b) != "yes" {
-		t.Errorf("what was synced is %q, %v", b, err)
+		t.Errorf("synced file contains %q, %v", b, err)
 	}
 	if b, err := os.ReadFile(filepath.Join(d.Path(), "gone")); err == nil && len(b) > 0 {
-		t.Errorf("what was not synced is %q", b)
+		t.Errorf("unsynced file contains %q", b)
 	}
 	if want := (Loss{Files: 2, Bytes: 17}); d.Lost() != want {
 		t.Errorf("lost %v, want %v", d.Lost(), want)
@@ -134,7 +134,7 @@ func TestFullDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := f.Write(big); err != nil {
-		t.Errorf("a write to a disk with room: %v", err)
+		t.Errorf("write after freeing space: %v", err)
 	}
 }
 
@@ -146,7 +146,7 @@ func TestReadOnly(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := errors.Join(write(f), f.Sync()); err == nil {
-		t.Error("a write to a disk that is read-only")
+		t.Error("write to a read-only disk succeeded")
 	}
 	if b, err := os.ReadFile(f.Name()); err != nil || string(b) != "before" {
 		t.Errorf("read %q, %v", b, err)
@@ -160,6 +160,6 @@ func TestReadOnly(t *testing.T) {
 
 func TestTooSmall(t *testing.T) {
 	if _, err := Make(t.TempDir(), "disk", MinSizeMiB-1); err == nil {
-		t.Error("a disk without room for a journal")
+		t.Error("got no error for a disk below the minimum size")
 	}
 }

@@ -18,15 +18,15 @@ func TestCommands(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	orders := make(chan string, 3)
+	commands := make(chan string, 3)
 	go func() {
-		for _, response := range []string{"ok", "no order", "ok 17"} {
+		for _, response := range []string{"ok", "unknown command", "ok 17"} {
 			nc, err := l.Accept()
 			if err != nil {
 				return
 			}
 			line, _ := bufio.NewReader(nc).ReadString('\n')
-			orders <- line
+			commands <- line
 			fmt.Fprintln(nc, response)
 			nc.Close()
 		}
@@ -35,16 +35,16 @@ func TestCommands(t *testing.T) {
 	if err := c.SetClock(-26 * time.Hour); err != nil {
 		t.Error(err)
 	}
-	if err := c.SetClock(0); err == nil || err.Error() != "no order" {
-		t.Errorf("refused with %v", err)
+	if err := c.SetClock(0); err == nil || err.Error() != "unknown command" {
+		t.Errorf("got error %v, want the error in the response", err)
 	}
-	if first, second := <-orders, <-orders; first != "clock-offset -26h0m0s\n" || second != "clock-offset 0s\n" {
-		t.Errorf("ordered %q and %q", first, second)
+	if first, second := <-commands, <-commands; first != "clock-offset -26h0m0s\n" || second != "clock-offset 0s\n" {
+		t.Errorf("got commands %q and %q", first, second)
 	}
-	if hit, err := c.ClearDiskFault(); hit != 17 || err != nil || <-orders != "disk-right\n" {
-		t.Errorf("mended %d, %v", hit, err)
+	if hit, err := c.ClearDiskFault(); hit != 17 || err != nil || <-commands != "disk-right\n" {
+		t.Errorf("ClearDiskFault() = %d, %v", hit, err)
 	}
 	if err := (Control{socket + "x"}).SetClock(0); err == nil {
-		t.Error("set the clock of nobody")
+		t.Error("got no error without a listening process")
 	}
 }

@@ -53,7 +53,7 @@ func TestExternalClientRequiresDependencies(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, library := range []string{Librdkafka, Java, "cobol"} {
 		if CheckForeign(library) == nil {
-			t.Errorf("%s can be used here", library)
+			t.Errorf("got no error for unavailable library %s", library)
 		}
 	}
 	if err := CheckForeign(Franz); err != nil {

@@ -169,7 +169,7 @@ func TestHoldOneAPI(t *testing.T) {
 		until(func() bool { return p.Counts("a").Held > 0 })
 		select {
 		case err := <-got:
-			t.Fatalf("the held frame came: %v", err)
+			t.Fatalf("held frame was delivered: %v", err)
 		default:
 		}
 		p.Heal("a")
@@ -229,7 +229,7 @@ func TestSlowClose(t *testing.T) {
 	until(func() bool { return p.Counts("a").ClosedLate > 0 })
 	p.Heal("a")
 	if _, err := c.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
-		t.Errorf("want the end, got %v", err)
+		t.Errorf("want EOF, got %v", err)
 	}
 }
 
@@ -297,7 +297,7 @@ func TestUnreachableTarget(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := p.Front("a", "127.0.0.1:0", "127.0.0.1:1"); err == nil {
-		t.Error("two fronts of one name")
+		t.Error("got no error for a duplicate frontend name")
 	}
 	c, err := net.Dial("tcp", addr)
 	if err == nil {
@@ -305,7 +305,7 @@ func TestUnreachableTarget(t *testing.T) {
 		c.Close()
 	}
 	if err == nil {
-		t.Error("a connection to nobody")
+		t.Error("got no error for an unreachable target")
 	}
 	until(func() bool { return p.Counts("a").Refused == 1 })
 }

@@ -59,10 +59,10 @@ func TestEventClassification(t *testing.T) {
 		fault       kind
 		missed, bit bool
 	}{
-		"bit":       {fakeFault("x", true, nil), false, true},
-		"blunt":     {fakeFault("x", false, nil), false, false},
-		"failed":    {fakeFault("x", true, errors.New("no answer")), false, false},
-		"no target": {fakeFault("x", true, fmt.Errorf("%w: gone", errSkipped)), true, true},
+		"effective":   {fakeFault("x", true, nil), false, true},
+		"ineffective": {fakeFault("x", false, nil), false, false},
+		"failed":      {fakeFault("x", true, errors.New("no response")), false, false},
+		"no target":   {fakeFault("x", true, fmt.Errorf("%w: gone", errSkipped)), true, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, e := range runFaults(t, 3, c.fault)[:3] {
@@ -77,7 +77,7 @@ func TestEventClassification(t *testing.T) {
 		return "", false, nil
 	}}
 	if events := runFaults(t, 3, endless); len(events) != 1 || !events[0].Missed {
-		t.Errorf("cut short: %+v", events)
+		t.Errorf("interrupted fault: %+v", events)
 	}
 }
 
@@ -85,7 +85,7 @@ func TestKinds(t *testing.T) {
 	names := map[string]bool{}
 	for _, k := range kinds() {
 		if names[k.name] {
-			t.Errorf("%s is there twice", k.name)
+			t.Errorf("duplicate kind %s", k.name)
 		}
 		names[k.name] = true
 		if !slices.Contains([]string{laneNodes, laneAdmin, laneLinks}, k.lane) || k.run == nil {

@@ -85,7 +85,7 @@ func bridge(w *World, _ context.Context, rng *rand.Rand) []direction {
 	return append(oneWay(sides[0], sides[1]), oneWay(sides[1], sides[0])...)
 }
 
-// halves isolates a minority of the nodes from the other nodes and from the clients.
+// halves isolates a minority of the nodes from the other nodes.
 func halves(w *World, _ context.Context, rng *rand.Rand) []direction {
 	p := rng.Perm(len(w.Cluster.Nodes))
 	few := len(p) / 2
