@@ -42,8 +42,8 @@ func (r *round) runCheckers(v *result) error {
 	found, v.Measured = history.CheckAll(r.h, r.config.envelope())
 	v.Violations = append(v.Violations, found...)
 	if n := r.h.Resent(); n > 0 {
-		v.Measured = append(v.Measured, fmt.Sprintf("I4 no duplicates: %s resent %d records with a different producer "+
-			"epoch", r.config.library, n))
+		v.Measured = append(v.Measured, fmt.Sprintf("I4 no duplicates: %s resent %d records with a different producer epoch",
+			r.config.library, n))
 	}
 	v.Checked, v.Idle = history.Examined(r.h), history.Idle(r.h)
 	v.LeaderChanges = leaderChanges(r.h)

@@ -59,6 +59,6 @@ func corrupt(d *directory, name string) (string, error) {
 	if bytes.Equal(junk, b[from:from+len(junk)]) {
 		junk[0] ^= 0xff
 	}
-	return fmt.Sprintf("overwrote %d bytes of %s at position %d with random "+
-		"data", len(junk), d.relative(name), from), rewrite(name, junk, int64(from))
+	return fmt.Sprintf("overwrote %d bytes of %s at position %d with random data",
+		len(junk), d.relative(name), from), rewrite(name, junk, int64(from))
 }

@@ -37,8 +37,8 @@ func (d *directory) flip(bits, within int) (string, error) {
 		limit = min(limit, within)
 	}
 	at := flipIn(b.raw[:limit], bits, d.rng)
-	return fmt.Sprintf("flipped %d bits of %s in %v, starting at position "+
-		"%d", bits, d.relative(name), b, b.pos+int64(at)), rewrite(name, b.raw, b.pos)
+	return fmt.Sprintf("flipped %d bits of %s in %v, starting at position %d",
+		bits, d.relative(name), b, b.pos+int64(at)), rewrite(name, b.raw, b.pos)
 }
 
 // flipIn flips distinct bits in b and returns the index of the first changed byte.

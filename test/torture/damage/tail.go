@@ -73,8 +73,8 @@ func (d *directory) grow(what string, b []byte) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("appended %d bytes to %s at position %d: "+
-		"%s", len(b), d.relative(name), st.Size(), what), rewrite(name, b, st.Size())
+	return fmt.Sprintf("appended %d bytes to %s at position %d: %s",
+		len(b), d.relative(name), st.Size(), what), rewrite(name, b, st.Size())
 }
 
 // halfHeader appends part of a valid batch header, as after an interrupted append.
@@ -93,8 +93,8 @@ func halfHeader(d *directory) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("appended the first %d bytes of a batch with base offset %d to "+
-		"%s", len(b), next, d.relative(name)), rewrite(name, b, st.Size())
+	return fmt.Sprintf("appended the first %d bytes of a batch with base offset %d to %s",
+		len(b), next, d.relative(name)), rewrite(name, b, st.Size())
 }
 
 // repeatTail appends a copy of the last batch, which has a valid CRC but a duplicate offset.

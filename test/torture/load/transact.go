@@ -156,8 +156,8 @@ func (l *Load) finishTransactions(admin *kadm.Client) error {
 		}
 		if time.Since(begin) > finishTimeout {
 			return fmt.Errorf("I10: a transaction is still open %v after its producer stopped: %w",
-				time.Since(begin).Round(time.Second), errors.Join(err, fmt.Errorf("last stable offsets %v, end offsets "+
-					"%v", stable[TxnTopic], ends)))
+				time.Since(begin).Round(time.Second), errors.Join(err, fmt.Errorf("last stable offsets %v, end offsets %v",
+					stable[TxnTopic], ends)))
 		}
 		if open {
 			time.Sleep(200 * time.Millisecond)
