@@ -30,7 +30,7 @@ func randomGroup(rng *rand.Rand) *assignorInput {
 			if same || rng.IntN(2) == 0 {
 				s.topics = append(s.topics, id)
 			}
-			for number := range in.topics[id].partitions + 1 { // including one that no longer exists
+			for number := range in.topics[id].partitions + 1 { // includes one partition that no longer exists
 				if p := (topicPartition{id, number}); !taken[p] && rng.IntN(4) == 0 {
 					taken[p] = true
 					s.previous = append(s.previous, assignedPartition{p, 0})

@@ -128,7 +128,7 @@ func BenchmarkOneMore(b *testing.B) {
 			for b.Loop() {
 				c.heartbeat()
 				for i, m := range c.clients {
-					if c.joined[i].Leader == m.memberID { // the other members only join after a rebalance has started
+					if c.joined[i].Leader == m.memberID { // the other members rejoin only after a rebalance has started
 						m.protocols[0].Metadata = subscription("t", fmt.Sprint(b.N))
 					}
 				}
@@ -140,7 +140,7 @@ func BenchmarkOneMore(b *testing.B) {
 	}
 }
 
-// rejoin starts with the leader, which triggers the rebalance.
+// rejoin makes all members rejoin, starting with the leader, whose request triggers the rebalance.
 func (c *largeGroup) rejoin(b *testing.B) {
 	var leader sync.WaitGroup
 	for i, m := range c.clients {
@@ -184,7 +184,7 @@ func BenchmarkHeartbeat(b *testing.B) {
 	}
 }
 
-// BenchmarkCommit repeatedly commits this number of partitions in one request.
+// BenchmarkCommit measures OffsetCommit requests with various numbers of partitions.
 func BenchmarkCommit(b *testing.B) {
 	for _, n := range []int{1, 100} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {

@@ -34,7 +34,7 @@ func joinError(memberID string, code wire.ErrorCode) *wire.JoinGroupResponse {
 	return &wire.JoinGroupResponse{ErrorCode: code, GenerationId: -1, MemberId: memberID}
 }
 
-// join handles a JoinGroup.
+// join handles a JoinGroup request.
 func (m *machine) join(t *shard.Operation, j *joinRequest) {
 	if m.shareGroup(j.GroupId) != nil {
 		j.reject(t, j.MemberId, wire.InconsistentGroupProtocol)
@@ -74,7 +74,7 @@ func (m *machine) join(t *shard.Operation, j *joinRequest) {
 func (g *classicGroup) hasCapacityFor(j *joinRequest) bool {
 	mem := g.members.byID[j.MemberId]
 	if mem == nil && j.GroupInstanceId != nil {
-		mem = g.members.static[*j.GroupInstanceId] // will be replaced
+		mem = g.members.static[*j.GroupInstanceId] // the joining member replaces this one
 	}
 	switch g.state {
 	case empty:

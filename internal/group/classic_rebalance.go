@@ -46,8 +46,8 @@ func (g *classicGroup) prepareRebalance(t *shard.Operation, reason string) {
 	}
 }
 
-// waitForMore extends the initial rebalance by delayMs as long as members keep joining, by at most remainingMs in
-// total.
+// waitForMore extends the initial rebalance in steps of delayMs while members keep joining, up to a total of
+// remainingMs.
 func (g *classicGroup) waitForMore(delayMs, remainingMs int64) {
 	g.m.Shard.Schedule(joinKey{g}, delayMs, g.m.Decision(nil, func(t *shard.Operation) {
 		if !g.newMemberAdded || remainingMs == 0 {
@@ -100,8 +100,7 @@ func (g *classicGroup) completeJoin(t *shard.Operation) {
 	}
 }
 
-// electLeader keeps the leader if it has joined; otherwise the first member that has joined
-// leads.
+// electLeader keeps the current leader if it has rejoined, and otherwise elects the first member that has joined.
 func (g *classicGroup) electLeader() bool {
 	if g.leader != nil && g.leader.join != nil {
 		return true

@@ -5,7 +5,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// heartbeat handles a Heartbeat.
+// heartbeat handles a Heartbeat request.
 func (m *machine) heartbeat(req *wire.HeartbeatRequest) wire.ErrorCode {
 	if g := m.consumerGroup(req.GroupId); g != nil {
 		return g.heartbeatClassic(req)
@@ -53,7 +53,7 @@ func (g *classicGroup) afterRemoval(t *shard.Operation, reason string) {
 	}
 }
 
-// leave handles a LeaveGroup; all its members leave in one step.
+// leave handles a LeaveGroup request. All listed members are removed in a single turn.
 func (m *machine) leave(t *shard.Operation, groupID string, leaving []wire.LeaveGroupRequestMemberIdentity) *wire.LeaveGroupResponse {
 	if g := m.consumerGroup(groupID); g != nil {
 		return g.leaveClassic(t, leaving)

@@ -21,7 +21,7 @@ func syncError(code wire.ErrorCode) *wire.SyncGroupResponse {
 	return &wire.SyncGroupResponse{ErrorCode: code}
 }
 
-// sync handles a SyncGroup.
+// sync handles a SyncGroup request.
 func (m *machine) sync(t *shard.Operation, s *syncRequest) {
 	if g := m.consumerGroup(s.GroupId); g != nil {
 		g.syncClassic(t, s)
@@ -83,7 +83,7 @@ func (g *classicGroup) syncResponse(mem *member) *wire.SyncGroupResponse {
 	return &wire.SyncGroupResponse{ProtocolType: g.protocolType, ProtocolName: g.protocol, Assignment: mem.assignment}
 }
 
-// syncLeader writes the leader's assignment. The members get it when it is committed.
+// syncLeader writes the leader's assignment to the log. It is sent to the members once the record is committed.
 func (g *classicGroup) syncLeader(t *shard.Operation, leader *member, s *syncRequest) {
 	t.Waiting = s.reply
 	if g.assigning {

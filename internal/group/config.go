@@ -34,10 +34,10 @@ type Config struct {
 	// ConsumerUpgrade allows converting a non-empty classic group to the consumer protocol, and ConsumerDowngrade
 	// allows the reverse (group.consumer.migration.policy).
 	ConsumerUpgrade, ConsumerDowngrade bool
-	// ShareMaxSize is the maximum number of members of a share group (group.assignRemaining.max.size).
+	// ShareMaxSize is the maximum number of members of a share group (group.share.max.size).
 	ShareMaxSize int
 	// ShareInitializeRetryMs is the delay before retrying a failed share partition initialization
-	// (group.assignRemaining.initialize.retry.interval.ms).
+	// (group.share.initialize.retry.interval.ms).
 	ShareInitializeRetryMs int64
 }
 

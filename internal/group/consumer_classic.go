@@ -12,7 +12,7 @@ import (
 // member's owned partitions and returns immediately, SyncGroup returns its current assignment, and Heartbeat triggers a
 // rejoin when partitions must be revoked or can be assigned.
 
-// joinClassic handles a JoinGroup.
+// joinClassic handles a JoinGroup request from a classic member.
 func (g *consumerGroup) joinClassic(t *shard.Operation, j *joinRequest) {
 	if j.ProtocolType != consumerProtocolType || !g.supports(j) {
 		j.reject(t, j.MemberId, wire.InconsistentGroupProtocol)
@@ -138,7 +138,7 @@ func (g *consumerGroup) findClassic(memberID string, instanceID *string, generat
 	return mem, wire.None
 }
 
-// syncClassic handles a SyncGroup.
+// syncClassic handles a SyncGroup request from a classic member.
 func (g *consumerGroup) syncClassic(t *shard.Operation, s *syncRequest) {
 	mem, code := g.findClassic(s.MemberId, s.GroupInstanceId, s.GenerationId)
 	if code != wire.None {
@@ -155,7 +155,7 @@ func (g *consumerGroup) syncClassic(t *shard.Operation, s *syncRequest) {
 	t.Respond(s.reply)
 }
 
-// heartbeatClassic handles a Heartbeat.
+// heartbeatClassic handles a Heartbeat request from a classic member.
 func (g *consumerGroup) heartbeatClassic(req *wire.HeartbeatRequest) wire.ErrorCode {
 	mem, code := g.findClassic(req.MemberId, req.GroupInstanceId, req.GenerationId)
 	if code != wire.None {

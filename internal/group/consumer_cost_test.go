@@ -16,8 +16,7 @@ func heapBytes() uint64 {
 	return m.HeapAlloc
 }
 
-// A consumer group and one member needs at most 2 KiB beyond its offsets, timers
-// included.
+// A consumer group with one member must use at most 2 KiB, including timers but excluding offsets.
 func TestConsumerGroupsAreSmall(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		const groups = 2000

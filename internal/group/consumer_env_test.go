@@ -69,7 +69,7 @@ func (w *testEnv) newConsumer(group, id string, topics ...string) *consumer {
 	return &consumer{w: w, group: group, id: id, topics: topics, owned: map[wire.UUID][]int32{}}
 }
 
-// request returns the next heartbeat: a full one if the consumer joins.
+// request builds the next heartbeat, which is a full request if the consumer is joining.
 func (c *consumer) request() *wire.ConsumerGroupHeartbeatRequest {
 	req := &wire.ConsumerGroupHeartbeatRequest{
 		GroupId: c.group, MemberId: c.id, MemberEpoch: c.epoch, InstanceId: c.instanceID, RebalanceTimeoutMs: -1,

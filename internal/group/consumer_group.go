@@ -263,7 +263,7 @@ func (c *groupChange) leave(leaving ...*consumerMember) {
 		if err != nil {
 			m.Submit(nil, func(*shard.Operation) {
 				for _, mem := range leaving {
-					c.touch(mem) // the removal failed, so restart its session
+					c.touch(mem) // the removal failed, so restart the member's session
 				}
 			})
 			return

@@ -94,8 +94,8 @@ func (c *Coordinator) checkConsumerHeartbeat(version int16, req *wire.ConsumerGr
 	case req.MemberEpoch == staticLeaveEpoch && req.InstanceId == nil:
 		return invalid("InstanceId can't be null.")
 	case req.MemberEpoch == joinEpoch && req.TopicPartitions == nil && req.MemberId != "":
-		// librdkafka 2.15 sends an incomplete heartbeat when it subscribes right after leaving. Kafka's INVALID_REQUEST
-		// is fatal to it, whereas this error makes it rejoin with all fields.
+		// librdkafka 2.15 sends an incomplete heartbeat when it subscribes right after leaving. It treats Kafka's
+		// INVALID_REQUEST as fatal, whereas UNKNOWN_MEMBER_ID makes it rejoin with a full heartbeat.
 		return heartbeatError(wire.UnknownMemberId, "TopicPartitions must be empty when (re-)joining.")
 	case req.MemberEpoch == joinEpoch && req.RebalanceTimeoutMs == -1:
 		return invalid("RebalanceTimeoutMs must be provided in first request.")
@@ -111,7 +111,7 @@ func (c *Coordinator) checkConsumerHeartbeat(version int16, req *wire.ConsumerGr
 	return nil
 }
 
-// consumerHeartbeat handles a ConsumerGroupHeartbeat.
+// consumerHeartbeat handles a ConsumerGroupHeartbeat request.
 func (m *machine) consumerHeartbeat(t *shard.Operation, h *consumerHeartbeat) heartbeatResult {
 	g := m.consumerGroup(h.GroupId)
 	switch {
@@ -155,7 +155,7 @@ func (m *machine) newConsumerGroup(t *shard.Operation, id string) (*consumerGrou
 		t.Append(groupTombstone(id))
 	}
 	c := newConsumerState(id, m.state.topics)
-	c.epoch, c.targetEpoch = 1, 1 // as in Kafka; the first member bumps them
+	c.epoch, c.targetEpoch = 1, 1 // as in Kafka; both epochs are bumped when the first member joins
 	return &consumerGroup{m, c}, wire.None
 }
 

@@ -80,7 +80,7 @@ func (c *groupChange) untilProgress(mem *consumerMember, spread int64) int64 {
 		last = holder
 		s := c.m.sessions[sessionKey{c.id, holder.id}]
 		if s == nil || holder.current.state == unrevoked {
-			return 0 // the owner may revoke it at any time
+			return 0 // the current owner may revoke the partition at any time
 		}
 		first = min(first, s.dueMs)
 	}

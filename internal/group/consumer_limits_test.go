@@ -42,7 +42,8 @@ func TestTopicIndex(t *testing.T) {
 	})
 }
 
-// librdkafka joins with an empty pattern and no topic names right after unsubscribing. An error would be fatal to it.
+// librdkafka joins with an empty pattern and no topic names right after unsubscribing, and would treat an error as
+// fatal.
 func TestJoinWithoutTopics(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		for _, regex := range []*string{new(string), nil} {

@@ -61,8 +61,8 @@ func TestLostAssignmentIsResent(t *testing.T) {
 	})
 }
 
-// A member of a deleted group is told to rejoin. A leave request gets GROUP_ID_NOT_FOUND, as in Kafka, for every group
-// type.
+// A heartbeat for a deleted group gets an error that makes the member rejoin. A leave request gets GROUP_ID_NOT_FOUND,
+// as in Kafka, for every group type.
 func TestMembersOfMissingGroup(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		consumer, shareMember := w.newConsumer("g", "a", "t"), w.newShareMember("s", "a", "t")

@@ -114,7 +114,8 @@ func contains(list []int32, p int32) bool {
 	return false
 }
 
-// runConsumers executes a random run and then lets the group stabilize.
+// runConsumers applies a random sequence of client actions and faults to a consumer group, and then waits for the group
+// to stabilize.
 func runConsumers(tb *bubbleTB, moves []move) {
 	w := newTestEnv(tb, nil)
 	defer w.close()
@@ -144,7 +145,7 @@ func runConsumers(tb *bubbleTB, moves []move) {
 			partitions++
 			w.topics.put("t", 1, partitions)
 			w.c.topicsChanged(w.topics.Version(), []string{"t"})
-		default: // most often: one second passes, and every client continues
+		default: // common case: advance the clock by one second and step every client
 			w.advance(time.Second)
 			for _, c := range consumers {
 				c.step(consumers, move{action: 19})

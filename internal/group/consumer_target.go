@@ -14,8 +14,8 @@ type targetKey string
 // retryMs is the backoff after a failed append, for example because the disk is full.
 const retryMs = 1_000
 
-// target returns the target assignment epoch. If the target is outdated, it is computed immediately and stored in mem
-// for a sole member, and scheduled otherwise.
+// target returns the target assignment epoch. An outdated target is recomputed immediately and stored in mem if mem is
+// the only member; otherwise its computation is scheduled.
 func (c *groupChange) target(mem *consumerMember) int32 {
 	if c.epoch == c.targetEpoch {
 		return c.targetEpoch

@@ -12,7 +12,7 @@ import (
 // topicIndex maps each topic to the consumer groups and share groups that subscribe to it.
 type topicIndex map[string]map[string]struct{}
 
-// countSubscriptions adjusts the subscription counts of the topics by more and updates the index.
+// countSubscriptions adds the delta more to the subscription count of each topic and updates the index.
 func (c *consumerState) countSubscriptions(topics []string, more int) {
 	for _, topic := range topics {
 		c.wanted[topic] += more

@@ -43,7 +43,7 @@ func (g *classicGroup) upgrade(t *shard.Operation) (*consumerGroup, wire.ErrorCo
 	for _, r := range records {
 		t.Append(r)
 		if _, err := next.apply(0, r); err != nil {
-			panic("BUG: a record of this release is unreadable: " + err.Error())
+			panic("BUG: failed to replay a newly created record: " + err.Error())
 		}
 	}
 	upgraded := &consumerGroup{g.m, next.consumer(g.id, true)}
@@ -153,7 +153,7 @@ func (g *consumerGroup) downgrade(t *shard.Operation) {
 	g.m.groups[g.id].prepareRebalance(t, "the last consumer-protocol member left")
 	t.Then(func(err error) {
 		if err != nil {
-			g.m.forget(g.id) // the downgrade failed, so it is still a consumer group
+			g.m.forget(g.id) // the downgrade failed, so the group remains a consumer group
 			return
 		}
 		for _, mem := range members {

@@ -16,7 +16,7 @@ func partitionsOfT(userData []byte, partitions ...int32) string {
 	return string(wire.AppendAssignment(nil, &a, 1))
 }
 
-// joinedAndSynced lets a classic member join and returns its partitions of the topic "t".
+// joinedAndSynced joins and syncs a classic member, and returns its assigned partitions of topic "t".
 func (c *client) joinedAndSynced(assign string) []int32 {
 	c.w.t.Helper()
 	joining := c.enter()

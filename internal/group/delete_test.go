@@ -70,7 +70,7 @@ func TestDeleteGroupWithVeryManyOffsets(t *testing.T) {
 	})
 }
 
-// A member that was joining a deleted group starts again.
+// A pending member of a deleted group must restart its join.
 func TestDeleteGroupWithAPendingMember(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()

@@ -76,7 +76,7 @@ type testEnv struct {
 	shares *fakeShares
 	counts *metrics.Group
 	epoch  int32
-	// joinTime is how long runUntilIdle lets the members join.
+	// joinTime is how long runUntilIdle waits for the members to join.
 	joinTime time.Duration
 }
 
@@ -144,7 +144,7 @@ func (w *testEnv) elect() {
 	synctest.Wait()
 }
 
-// resign ends its leadership.
+// resign ends the coordinator's leadership of the partition.
 func (w *testEnv) resign() {
 	w.log.Depose()
 	w.c.Resigned(0)
@@ -204,7 +204,7 @@ func (c *call[T]) result() T {
 	return <-c.ch
 }
 
-// waiting fails the test if there is a response.
+// waiting fails the test if the request has already completed.
 func (c *call[T]) waiting() {
 	c.w.t.Helper()
 	if c.responded() {
@@ -226,7 +226,7 @@ type client struct {
 	sessionMs  int32
 	rebalance  int32
 	reason     *string
-	joining    *call[*wire.JoinGroupResponse] // kept by runUntilIdle
+	joining    *call[*wire.JoinGroupResponse] // pending JoinGroup request, tracked by runUntilIdle
 }
 
 // newClient returns a consumer that subscribes to the topic "t".
@@ -259,7 +259,7 @@ func (c *client) join() *call[*wire.JoinGroupResponse] {
 	})
 }
 
-// enter joins like a real client, which first gets its member ID.
+// enter performs the two-step join of a real client, which first obtains a member ID.
 func (c *client) enter() *call[*wire.JoinGroupResponse] {
 	c.w.t.Helper()
 	if c.memberID == "" && c.version >= 4 && c.instanceID == nil {
@@ -322,7 +322,7 @@ func (w *testEnv) stableGroup(group string, n int) []*client {
 	return clients
 }
 
-// runUntilIdle lets all clients join and sync, whatever state the group was in.
+// runUntilIdle makes all clients join and sync, regardless of the group's current state.
 func (w *testEnv) runUntilIdle(clients ...*client) {
 	w.t.Helper()
 	for round := 0; round < 5; round++ {

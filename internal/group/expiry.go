@@ -27,7 +27,7 @@ func (m *machine) scheduleExpiry() {
 	}))
 }
 
-// sweep visits some of the remaining groups and schedules the rest.
+// sweep expires offsets for the next batch of groups, and schedules another step if groups remain.
 func (m *machine) sweep(t *shard.Operation) {
 	batch := tombstones{t: t, bytes: batchOverheadBytes, limit: m.maxBytes()}
 	nowMs := min(t.NowMs, m.Runtime.SteadyMs())

@@ -79,7 +79,7 @@ func TestOffsetsOfUnsubscribedTopicsExpire(t *testing.T) {
 	})
 }
 
-// For other protocols, the broker does not know which offsets the members need.
+// Offsets of an active non-consumer group never expire, because the broker cannot determine its subscriptions.
 func TestOffsetsOfActiveConnectGroupDoNotExpire(t *testing.T) {
 	withEnv(t, oneHour, func(w *testEnv) {
 		c := w.newClient("g", "c")
@@ -96,7 +96,7 @@ func TestOffsetsOfActiveConnectGroupDoNotExpire(t *testing.T) {
 	})
 }
 
-// Clients of versions 2 to 4 can set a retention for each commit.
+// OffsetCommit versions 2 to 4 can set a retention time for each commit.
 func TestClientSpecifiedRetention(t *testing.T) {
 	withEnv(t, oneHour, func(w *testEnv) {
 		for i, retentionMs := range []int64{60_000, 3 * 3_600_000, 1<<63 - 1} {
@@ -163,7 +163,7 @@ func TestFailedExpiryIsRetried(t *testing.T) {
 	})
 }
 
-// The group is kept, because a member ID was assigned and its member is about to join.
+// A group with a pending member does not expire, because that member is about to join.
 func TestGroupWithAPendingMemberIsNotExpired(t *testing.T) {
 	withEnv(t, func(o *Options) { oneHour(o); o.Config.OffsetsRetentionCheckIntervalMs = 1000 }, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()

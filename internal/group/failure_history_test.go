@@ -81,15 +81,14 @@ func (w *testEnv) put(key, value []byte) {
 	}
 }
 
-// KAFKA-5600: after losing a partition and getting it back, the coordinator used its old
-// cache.
+// KAFKA-5600: after losing and regaining leadership of a partition, the coordinator used its stale cache.
 func TestKAFKA5600ReloadReplaysOtherCoordinatorsWrites(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()
 		w.stableGroup("members", 1)
 		w.resign()
 		w.epoch++
-		w.log.Elect(w.epoch) // another broker
+		w.log.Elect(w.epoch) // simulates another broker becoming the leader
 		r := offsetCommitRecord("g", "t", 0, &committedOffset{offset: 2, expireMs: noExpiry})
 		w.put(r.Key, r.Value)
 		w.put(groupMetadataKey("members"), nil)
@@ -103,7 +102,7 @@ func TestKAFKA5600ReloadReplaysOtherCoordinatorsWrites(t *testing.T) {
 	})
 }
 
-// KAFKA-7286: loading hung at a record that was larger than the buffer.
+// KAFKA-7286: loading hung on a record that was larger than the buffer.
 func TestKAFKA7286BigGroupRecordIsLoaded(t *testing.T) {
 	withEnv(t, func(o *Options) { o.MaxMessageBytes = func() int { return 20 << 20 } }, func(w *testEnv) {
 		c := w.newClient("g", "c")
@@ -140,8 +139,8 @@ func TestKAFKA4399ExpiryAndCommitsAtTheSameTime(t *testing.T) {
 	})
 }
 
-// KAFKA-7447 and Redpanda #10669: a second notification of the same leadership discarded what
-// had been loaded so far, and offsets went back.
+// KAFKA-7447 and Redpanda #10669: a duplicate leadership notification discarded the partially loaded state, and
+// committed offsets regressed.
 func TestKAFKA7447LeadershipChangesDuringALoad(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		for i := range 50 {
@@ -171,8 +170,8 @@ func TestKAFKA7447LeadershipChangesDuringALoad(t *testing.T) {
 	})
 }
 
-// KAFKA-12890: a group stayed in CompletingRebalance forever if the leader was alive but did
-// not send its assignment. The same must not happen if it dies, in any order of events.
+// KAFKA-12890: a group was stuck in CompletingRebalance if the leader was alive but did not send its assignment. The
+// group must also recover if the leader fails, regardless of the order of events.
 func TestKAFKA12890CompletingRebalanceEnds(t *testing.T) {
 	for _, leaderLives := range []bool{true, false} {
 		withEnv(t, nil, func(w *testEnv) {
@@ -194,8 +193,8 @@ func TestKAFKA12890CompletingRebalanceEnds(t *testing.T) {
 	}
 }
 
-// KAFKA-9752: a new member with an old version that disappeared before its first generation
-// kept the group rebalancing.
+// KAFKA-9752: a group was stuck rebalancing after a new member that used an old JoinGroup version failed before its
+// first generation.
 func TestKAFKA9752DisconnectedNewMember(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		c := w.stableGroup("g", 1)[0]
@@ -266,8 +265,8 @@ func TestKAFKA9844MaxSizeIsEnforcedDuringJoin(t *testing.T) {
 	})
 }
 
-// Redpanda #6423 and similar bugs: whatever was blocked before, an empty group can be deleted
-// and used again.
+// Redpanda #6423 and similar bugs: an empty group can be deleted and reused, regardless of which requests were pending
+// earlier.
 func TestGroupCanBeUsedAgainAfterItsDeletion(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		for range 3 {
@@ -283,7 +282,7 @@ func TestGroupCanBeUsedAgainAfterItsDeletion(t *testing.T) {
 	})
 }
 
-// An acknowledged offset must never go back during coordinator failovers. An unacknowledged commit may or may not be
+// An acknowledged offset must never regress across coordinator failovers. An unacknowledged commit may or may not be
 // visible, but never replaces a newer one.
 func TestOffsetsNeverRegressAcrossFailovers(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {

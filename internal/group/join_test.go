@@ -263,7 +263,7 @@ func TestAbsentLeaderIsReplaced(t *testing.T) {
 		clients[1].protocols = []wire.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription("t", "u")}}
 		join := clients[1].join()
 		join.waiting()
-		w.advance(10 * time.Second) // the leader's session
+		w.advance(10 * time.Second) // the leader's session expires
 		resp := clients[1].applyJoinResponse(join.result())
 		if resp.Leader != clients[1].memberID || len(resp.Members) != 1 {
 			t.Fatalf("joined as %+v", resp)

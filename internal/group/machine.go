@@ -84,7 +84,7 @@ func (m *machine) Replay(offset int64, r shard.Record) error {
 	return err
 }
 
-// Loaded implements shard.Machine: members from the log get a fresh session.
+// Loaded implements shard.Machine. It starts a new session for each member restored from the log.
 func (m *machine) Loaded(int64) {
 	members := 0
 	var active []string // sorted below, for determinism
@@ -135,10 +135,10 @@ func (m *machine) group(id string) *classicGroup {
 	return nil
 }
 
-// keep registers a group that is about to get soft state.
+// keep registers a group so that its soft state is retained.
 func (m *machine) keep(g *classicGroup) { m.groups[g.id] = g }
 
-// forget drops a group's soft state and timers, if there are any.
+// forget drops a group's soft state and timers, if any.
 func (m *machine) forget(id string) {
 	if g := m.groups[id]; g != nil {
 		g.cancelTimers()

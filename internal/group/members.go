@@ -33,7 +33,7 @@ type member struct {
 	// cannot be detected.
 	isNew        bool
 	awaitingSync bool
-	// expire is the decision that the session timer runs.
+	// expire is called when the session timer fires.
 	expire shard.Decide
 }
 

@@ -29,7 +29,7 @@ func (c *Coordinator) OffsetFetch(version int16, req *wire.OffsetFetchRequest) *
 	return resp
 }
 
-// fetchOne serves versions before 8, which have a single group and use different structs.
+// fetchOne handles OffsetFetch versions before 8, which contain a single group and use different structs.
 func (c *Coordinator) fetchOne(version int16, req *wire.OffsetFetchRequest) *wire.OffsetFetchResponse {
 	one := wire.OffsetFetchRequestGroup{GroupId: req.GroupId, MemberEpoch: -1}
 	if req.Topics != nil {
@@ -74,7 +74,7 @@ func (c *Coordinator) startFetch(
 // checkFetch rejects a consumer group member with a stale epoch, because the partitions may have been reassigned since.
 func (m *machine) checkFetch(req *wire.OffsetFetchRequestGroup) wire.ErrorCode {
 	g := m.consumerGroup(req.GroupId)
-	if g == nil || lengthOf(req.MemberId) == 0 && req.MemberEpoch < 0 { // an administrator, or an older client
+	if g == nil || lengthOf(req.MemberId) == 0 && req.MemberEpoch < 0 { // an admin client, or a consumer that does not send a member epoch
 		return wire.None
 	}
 	if req.MemberId == nil {

@@ -47,7 +47,7 @@ func (c *client) commit(topic string, partition int32, offset int64) wire.ErrorC
 func (w *testEnv) fetchGroup(version int16, group wire.OffsetFetchRequestGroup) wire.OffsetFetchResponseGroup {
 	w.t.Helper()
 	if group.MemberId == nil {
-		group.MemberEpoch = -1 // the default on the wire
+		group.MemberEpoch = -1 // the protocol's default value
 	}
 	req := &wire.OffsetFetchRequest{Groups: []wire.OffsetFetchRequestGroup{group}, RequireStable: true}
 	return begin(w, "fetch", func() *wire.OffsetFetchResponse { return w.c.OffsetFetch(version, req) }).result().Groups[0]

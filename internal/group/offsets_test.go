@@ -150,7 +150,7 @@ func TestTopicIDs(t *testing.T) {
 	})
 }
 
-// The offsets of a topic do not apply to another one with the same name.
+// The offsets of a deleted topic do not apply to a new topic with the same name.
 func TestOffsetOfRecreatedTopic(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 8).code()
@@ -302,7 +302,7 @@ func TestFailedCommitChangesNothing(t *testing.T) {
 	})
 }
 
-// Neither a commit nor a fetch gets a response before the offsets are committed to the log.
+// OffsetCommit and OffsetFetch responses are delayed until the offset records are committed.
 func TestOffsetsAreVisibleOnlyAfterCommit(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()

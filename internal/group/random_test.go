@@ -103,10 +103,10 @@ type actor struct {
 	*client
 	joinCall *call[*wire.JoinGroupResponse]
 	syncCall *call[*wire.SyncGroupResponse]
-	inSync   bool   // it has its assignment and only sends heartbeats
-	syncedAs string // its member ID when it sent syncCall
+	inSync   bool   // the actor has its assignment and only sends heartbeats
+	syncedAs string // the actor's member ID when it sent syncCall
 	leader   bool
-	peers    map[string]string // the leader assigns each member's own name
+	peers    map[string]string // assignments to send as the leader; each member is assigned its own name
 }
 
 // name returns the name that the leader assigns to the member.
@@ -117,10 +117,10 @@ func name(instanceID *string, memberID string) string {
 	return memberID
 }
 
-// move is a step of a random run: a client, an action and its parameter.
+// move is one step of a randomized test: a client, an action and the action's parameter.
 type move struct{ client, action, detail int }
 
-// moves returns a random run.
+// moves generates a random sequence of moves.
 func moves(t *rapid.T) []move {
 	draw := rapid.Custom(func(t *rapid.T) move {
 		return move{rapid.IntRange(0, 9).Draw(t, "who"), rapid.IntRange(0, 19).Draw(t, "what"), rapid.IntRange(0, 99).Draw(t, "detail")}
@@ -249,7 +249,7 @@ func (w *testEnv) injectFault(mv move) {
 	}
 }
 
-// stopped is the panic value of a bubbleTB.
+// stopped is the panic value with which bubbleTB aborts a failed test.
 type stopped struct{}
 
 // bubbleTB records a failure inside a synctest bubble for rapid, which runs outside.
@@ -268,7 +268,7 @@ func (b *bubbleTB) Fatalf(format string, args ...any) { b.Errorf(format, args...
 
 func (b *bubbleTB) Fatal(args ...any) { b.Fatalf("%s", fmt.Sprint(args...)) }
 
-// run is a random run.
+// run holds the parameters of one randomized test case.
 type run struct {
 	delayMs int64
 	maxSize int
@@ -277,7 +277,7 @@ type run struct {
 	moves   []move
 }
 
-// execute executes the run in the current bubble.
+// execute executes the test case in the current synctest bubble.
 func (r *run) execute(tb *bubbleTB) {
 	w := newTestEnv(tb, func(o *Options) {
 		o.Config.InitialRebalanceDelayMs, o.Config.MaxSize = r.delayMs, r.maxSize
@@ -307,7 +307,7 @@ func (r *run) execute(tb *bubbleTB) {
 			actors[mv.client].step(w, mv)
 		case mv.client == len(actors):
 			w.injectFault(mv)
-		default: // most often: one second passes, and every client continues
+		default: // common case: advance the clock by one second and step every client
 			w.advance(time.Second)
 			for _, a := range actors {
 				a.step(w, move{action: 19})

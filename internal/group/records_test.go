@@ -96,7 +96,7 @@ func TestRecordsMatchKafka(t *testing.T) {
 	}
 }
 
-// The estimated size, which is checked before an append, must not be less than the real one.
+// The size estimate that is checked before an append must be an upper bound on the actual size.
 func TestSizesAreBounds(t *testing.T) {
 	protocol, leader := "range", "m"
 	v := &wire.GroupMetadataValue{ProtocolType: "consumer", Protocol: &protocol, Leader: &leader}
@@ -113,7 +113,7 @@ func TestSizesAreBounds(t *testing.T) {
 	}
 }
 
-// replayed returns the state after these records.
+// replayed returns the state that results from replaying the records.
 func replayed(t *testing.T, records ...shard.Record) *state {
 	t.Helper()
 	s := newState()
@@ -129,7 +129,7 @@ func value(version int16, record wire.Record) []byte {
 	return record.Append(wire.AppendInt16(nil, version), version)
 }
 
-// Logs of older Kafka versions can be read: every version of every record.
+// Every version of every record can be replayed, so that logs written by older Kafka releases are readable.
 func TestOlderRecordVersions(t *testing.T) {
 	t.Run("offset commits", func(t *testing.T) {
 		for version := int16(0); version <= 4; version++ {
@@ -166,7 +166,7 @@ func TestOlderRecordVersions(t *testing.T) {
 	})
 }
 
-// Records of streams groups, old ones of share groups and unknown ones are ignored.
+// Streams group records, obsolete share group records and unknown record types are ignored.
 func TestForeignRecordsAreSkipped(t *testing.T) {
 	for _, recordType := range []int16{9, 17, 24, 999, -1} {
 		s := replayed(t, shard.Record{Key: wire.AppendInt16(nil, recordType), Value: []byte{1, 2, 3}},

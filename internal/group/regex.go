@@ -17,7 +17,7 @@ func resolveRegex(topics Topics, regex string, mayDescribe func(topic string) bo
 	if err != nil {
 		return nil, err
 	}
-	re.Longest() // if the whole name matches, that is the longest match
+	re.Longest() // leftmost-longest matching finds a full match if one exists
 	v := &wire.ConsumerGroupRegularExpressionValue{Topics: []string{}, Version: topics.Version()}
 	for name := range topics.Names() {
 		if at := re.FindStringIndex(name); at != nil && at[0] == 0 && at[1] == len(name) && mayDescribe(name) {

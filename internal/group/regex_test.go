@@ -16,7 +16,7 @@ func TestRegexFromACoordinatorWhoseClockWasAhead(t *testing.T) {
 		a.heartbeat()
 		w.resign()
 		w.epoch++
-		w.log.Elect(w.epoch) // another broker
+		w.log.Elect(w.epoch) // simulates another broker becoming the leader
 		r := regexRecord("g", regex, &wire.ConsumerGroupRegularExpressionValue{
 			Topics: []string{"t"}, Version: w.topics.Version(), Timestamp: time.Now().Add(time.Hour).UnixMilli(),
 		})

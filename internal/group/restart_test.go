@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Members, generation and assignments survive. The members' sessions start again.
+// The members, generation and assignments survive a restart, and the members' sessions are reset.
 func TestGroupSurvivesARestart(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 3)
@@ -27,7 +27,7 @@ func TestGroupSurvivesARestart(t *testing.T) {
 		if d.GroupState != "Stable" || d.Members[2].ClientHost != "/127.0.0.1" || string(d.Members[2].MemberAssignment) != "c2" {
 			t.Errorf("described as %+v", d)
 		}
-		// The leader is still the leader.
+		// The group leader is unchanged.
 		j := clients[0].join()
 		j.waiting()
 		clients[1].join()
@@ -179,8 +179,8 @@ func TestElectedWithAnotherLog(t *testing.T) {
 	})
 }
 
-// Every change of the partition is reported as an election, possibly with another wrapper for
-// the same log. In the same epoch that has no effect.
+// Every partition change is reported as an election, possibly with a new wrapper for the same log. A repeated election
+// in the same epoch has no effect.
 func TestElectedAgainInTheSameEpoch(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 2)

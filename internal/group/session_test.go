@@ -63,7 +63,7 @@ func TestCommitsKeepTheSessionAlive(t *testing.T) {
 	})
 }
 
-// When the last member's session expires, the group is empty, in the log too.
+// When the last member's session expires, the group becomes empty and that state is written to the log.
 func TestGroupIsEmptyAfterAllSessionsExpire(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		w.stableGroup("g", 2)

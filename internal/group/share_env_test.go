@@ -23,7 +23,7 @@ type fakeShares struct {
 	failWith wire.ErrorCode
 }
 
-// maxInitCalls is more than any test needs.
+// maxInitCalls exceeds the number of Initialize requests that any test should send.
 const maxInitCalls = 10_000
 
 type fakeShare struct {

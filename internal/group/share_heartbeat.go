@@ -59,7 +59,7 @@ func checkShareHeartbeat(req *wire.ShareGroupHeartbeatRequest) string {
 	return ""
 }
 
-// shareHeartbeat handles a ShareGroupHeartbeat.
+// shareHeartbeat handles a ShareGroupHeartbeat request.
 func (m *machine) shareHeartbeat(t *shard.Operation, h *shareHeartbeat) *wire.ShareGroupHeartbeatResponse {
 	g := m.shareGroup(h.GroupId)
 	if g == nil {

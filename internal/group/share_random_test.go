@@ -49,7 +49,8 @@ func (s *randomShareMember) step(mv move) {
 	}
 }
 
-// runShareMembers executes a random run and then lets the group stabilize.
+// runShareMembers applies a random sequence of client actions and faults to a share group, and then waits for the group
+// to stabilize.
 func runShareMembers(tb *bubbleTB, moves []move) {
 	w := newTestEnv(tb, nil)
 	defer w.close()

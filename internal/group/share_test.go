@@ -64,7 +64,7 @@ func TestRecreatedShareGroupIsInitialized(t *testing.T) {
 		for life := range 4 {
 			a := w.newShareMember("g", fmt.Sprint("a", life), "t")
 			if life == 2 {
-				a.topics = []string{"t", "u"} // one of them has no earlier state
+				a.topics = []string{"t", "u"} // one of the topics has no earlier state
 			}
 			before := w.shares.initCalls
 			w.shareHeartbeat(6*time.Second, a)

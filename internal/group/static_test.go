@@ -51,8 +51,7 @@ func TestStaticMemberRejoinsWithoutRebalance(t *testing.T) {
 	})
 }
 
-// KIP-814: a leader that comes back must be told that it is the leader, but must not assign
-// partitions.
+// KIP-814: a restarted static leader is identified as the leader, but must skip the assignment.
 func TestStaticLeaderRejoins(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		a, _ := w.staticPair()
@@ -64,7 +63,8 @@ func TestStaticLeaderRejoins(t *testing.T) {
 	})
 }
 
-// Before version 9 it would assign partitions, so it must not be told.
+// Before JoinGroup version 9, a restarted static leader must not be identified as the leader, because it would compute
+// an assignment.
 func TestStaticLeaderRejoinsWithOldVersion(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		a, _ := w.staticPair()
@@ -141,7 +141,7 @@ func TestStaticMemberReplacedWhileItSyncs(t *testing.T) {
 	})
 }
 
-// For the old member nothing changes until the log contains the new one.
+// The old member remains valid until the record with its replacement is committed.
 func TestStaticReplacementWaitsForTheCommit(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		_, b := w.staticPair()
@@ -173,7 +173,7 @@ func TestStaticReplacementAppendFails(t *testing.T) {
 	})
 }
 
-// If two processes use the same instance ID, the later one stays.
+// If two processes use the same instance ID, the later one fences the earlier one.
 func TestTwoStaticReplacementsAtOnce(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		_, b := w.staticPair()
@@ -235,8 +235,8 @@ func TestStaticMembersThatDoNotRejoinStayUntilTheirSessionEnds(t *testing.T) {
 	})
 }
 
-// Static members stay even if none of them rejoins, but there is no generation without any
-// joined member.
+// Static members remain in the group even if none of them rejoins, but a new generation requires at least one joined
+// member.
 func TestNoGenerationWithoutJoinedMembers(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		a, b := w.newClient("g", "a").static("ia"), w.newClient("g", "b").static("ib")

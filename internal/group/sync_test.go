@@ -135,7 +135,7 @@ func TestOversizedAssignmentIsRejected(t *testing.T) {
 	})
 }
 
-// Members get their assignments only after these are committed.
+// Assignments are sent to the members only after their record is committed.
 func TestAssignmentWaitsForTheCommit(t *testing.T) {
 	withEnv(t, nil, func(w *testEnv) {
 		leader, follower := w.joinedGroup("g")
@@ -161,8 +161,8 @@ func TestAssignmentCommitTimeout(t *testing.T) {
 		w.advance(5 * time.Second)
 		wantCode(t, "sync of the leader", ls.result().ErrorCode, wire.CoordinatorNotAvailable)
 		fs.waiting()
-		// A record without a known outcome may still be committed. With a second assignment for
-		// the same generation, members and log could differ.
+		// A record whose append timed out may still be committed. Writing a second assignment for the same generation
+		// could leave the members inconsistent with the log.
 		end := w.log.End()
 		again := leader.sync(map[string]string{follower.memberID: "F2"})
 		if w.log.End() != end {

@@ -68,9 +68,8 @@ func (d *deletedTopics) drop(topics []deletedTopic) {
 	d.list = slices.DeleteFunc(d.list, func(topic deletedTopic) bool { return gone[topic] })
 }
 
-// findReplacedTopics searches the loaded offsets for topics that were deleted and created
-// again while their groups had no coordinator. Offsets of missing topics stay until they
-// expire: this broker may just not know the topic yet.
+// findReplacedTopics searches the loaded offsets for topics that were deleted and recreated while their groups had no
+// coordinator. Offsets of unknown topics are left to expire, because this broker's metadata may be stale.
 func (m *machine) findReplacedTopics() {
 	found, topics := map[deletedTopic]bool{}, m.topics()
 	for _, gs := range m.state.groups {

@@ -12,13 +12,13 @@ import (
 )
 
 var (
-	// ErrChangePending means that the previous change of the controllers is not committed yet, or
-	// that another learner has not been promoted yet.
+	// ErrChangePending means that the previous membership change is not committed yet, or that another learner has not
+	// been promoted yet.
 	ErrChangePending = errors.New("another voter change is in progress")
 	// ErrNotCaughtUp means that a learner has not replicated the whole log yet.
 	ErrNotCaughtUp = errors.New("the controller has not caught up with the log")
 	// ErrUnknownMember means that no member of the quorum has that raft ID.
-	ErrUnknownMember = errors.New("no such controller in the quorum")
+	ErrUnknownMember = errors.New("the controller is not a member of the quorum")
 	// ErrMemberExists means that the raft ID is in the quorum already.
 	ErrMemberExists = errors.New("the controller is already a member of the quorum")
 	// ErrStatic means that voters cannot be added or removed because kraft.version is 0.
@@ -124,7 +124,7 @@ func (q *Quorum) caughtUpLocked(raftID uint64) bool {
 	return caughtUp
 }
 
-// change proposes the change that plan returns. plan runs under the mutex.
+// change proposes the configuration change that plan returns. plan is called with the mutex held.
 func (q *Quorum) change(done func(err error), plan func() (raftpb.ConfChangeType, uint64, members, error)) {
 	err := q.drive(func() error {
 		if q.activeLocked() == 0 {

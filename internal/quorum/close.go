@@ -47,8 +47,8 @@ func (q *Quorum) Close() error {
 	return q.disk.close(clean)
 }
 
-// transferLeadership makes the role resign, transfers leadership if an active follower exists, and waits for the transfer to
-// finish or time out.
+// transferLeadership makes the controller role resign, transfers leadership if an active follower exists, and waits for
+// the transfer to finish or time out.
 func (q *Quorum) transferLeadership() {
 	var handed chan struct{}
 	_ = q.drive(func() error {

@@ -126,9 +126,9 @@ func (d *disk) sync() error {
 	if !d.conf && d.log.RecoveryPoint()-d.saved.SyncedOffset < maxSyncedOffsetLag {
 		return nil
 	}
-	// A node that stores a configuration change must know, even after a crash, that the previous change is committed.
-	// Otherwise it could start an election with a configuration that is two changes old, whose majority need not
-	// overlap with that of the latest one.
+	// After a configuration change is stored, persist the commit index that covers the previous change. Otherwise,
+	// after a crash, the node could start an election with a configuration that is two changes old, whose majority need
+	// not overlap with that of the latest one.
 	d.conf = false
 	return d.saveHard()
 }

@@ -157,7 +157,7 @@ func (p *Partition) proposeResignationLocked(l *leadership) (proposed bool) {
 		switch {
 		case !contains(l.isr, r.id) || !r.intact():
 		case r.endOffset == unknownOffset:
-			return false // wait until it reports its condition in a fetch or leaves the ISR
+			return false // wait until the follower reports its condition in a fetch or leaves the ISR
 		case p.topic.set.eligible(r):
 			c.isr = append(c.isr, wire.AlterPartitionRequestBrokerState{BrokerId: r.id, BrokerEpoch: r.brokerEpoch})
 		}

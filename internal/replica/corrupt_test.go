@@ -243,7 +243,7 @@ func TestBothReplicasCorrupt(t *testing.T) {
 			before := [][]byte{l.segment(1), l.segment(2)}
 			l.onAlter(func(*wire.AlterPartitionRequest) error {
 				if l.image.TopicByName("t").Partition(0).LeaderEpoch > 5 {
-					return errNoConnection // breaks a loop in which simulated time would not advance
+					return errNoConnection // breaks a busy loop that would prevent simulated time from advancing
 				}
 				return nil
 			})

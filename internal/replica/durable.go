@@ -14,8 +14,8 @@ import (
 // math.MaxInt64, means that the follower does not report a synced offset, and none of its records count. Reusing the
 // field avoids a private tag, so the codec stays as generated from Kafka's definitions.
 type Flusher interface {
-	// SyncSoon schedules a sync of the log, batched with other requests, and notifies to when it completes. It does not
-	// block.
+	// SyncSoon schedules a sync of the log, batched with other requests, and notifies the waiter when it completes. It
+	// does not block.
 	SyncSoon(l *commitlog.Log, to logdir.Waiter)
 }
 

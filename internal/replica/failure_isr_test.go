@@ -200,7 +200,7 @@ func TestKAFKA12686OutcomeOfJoiningUnknown(t *testing.T) {
 			sent <- struct{}{}
 			return errors.New("no answer")
 		})
-		l.change("t", keepLeader, 1) // broker 2 is back and rejoins if it can
+		l.change("t", keepLeader, 1) // broker 2 is available again and tries to rejoin the ISR
 		l.stageOnly(1, "t", "b")
 		<-sent
 		time.Sleep(time.Second)
@@ -212,7 +212,7 @@ func TestKAFKA12686OutcomeOfJoiningUnknown(t *testing.T) {
 			t.Errorf("watermark %d", hw)
 		}
 		l.onAlter(nil)
-		time.Sleep(2 * time.Minute) // it joins, falls behind, and leaves
+		time.Sleep(2 * time.Minute) // broker 2 joins the ISR, falls behind, and is removed
 		if hw := l.part(1, "t").HighWatermark(); hw != 3 {
 			t.Errorf("then watermark %d", hw)
 		}

@@ -13,7 +13,7 @@ type feed struct {
 
 	mu     sync.Mutex
 	ready  []*feedEntry
-	urgent bool // an entry in ready has more than a high watermark update
+	urgent bool // an entry in ready has new records or a new role, not just a new high watermark
 
 	// State of a waiting fetch: wake signals an update, and timer ends the wait.
 	wake      chan struct{}
@@ -72,7 +72,7 @@ func (f *feed) signal() {
 	}
 }
 
-// queueWatermark records that a partition has a new high watermark. A waiting fetch returns it after a short delay.
+// queueWatermark records that a partition has a new high watermark. A waiting fetch completes after a short delay.
 func (f *feed) queueWatermark(w *feedEntry) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

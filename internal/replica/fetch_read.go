@@ -51,8 +51,8 @@ func (r *FetchResult) Len() int { return r.Bytes }
 // ReadAt reads from the records. The server uses it when sendfile is unavailable.
 func (r *FetchResult) ReadAt(p []byte, off int64) (int, error) { return r.Records.ReadAt(p, off) }
 
-// readPartitions reads every partition once. urgent means that the response must not wait: there is an
-// error, or nothing to wait for.
+// readPartitions reads every partition once. urgent is true if the response must be sent immediately, because a
+// partition has an error or waiting cannot yield more data.
 func (f *Fetch) readPartitions() (bytes int, urgent bool) {
 	list := f.parts()
 	clear(f.Results)

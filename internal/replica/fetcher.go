@@ -40,7 +40,7 @@ type fetcher struct {
 type fetcherCommand struct {
 	p    *Partition
 	role *followerState
-	// recheck only triggers an immediate fetch of the partition, because its log was found to be corrupt.
+	// recheck triggers an immediate fetch without changing the role. It is set when the log is found to be corrupt.
 	recheck bool
 }
 

@@ -25,9 +25,10 @@ func (f *fetcher) recordThrottled(fp *followedPartition, bytes int, highWatermar
 	fp.caughtUp = caughtUp
 }
 
-// admitThrottled selects the throttled partitions for the next request, round-robin, admitting as many as the remaining
-// quota has full-size fetches for. The others are removed from the session, because the leader would otherwise keep
-// sending their records. It returns the delay until it should be called again, or 0 if no partition is waiting.
+// admitThrottled selects the throttled partitions for the next request in round-robin order. It admits one partition
+// for each full-size fetch that the remaining quota allows. The others are removed from the session, because the leader
+// would otherwise keep sending their records. It returns the delay until it should be called again, or 0 if no
+// partition is waiting.
 func (f *fetcher) admitThrottled() time.Duration {
 	f.due = slices.DeleteFunc(f.due, func(fp *followedPartition) bool {
 		if !f.throttles(fp) {

@@ -22,7 +22,7 @@ type followedPartition struct {
 	isDue       bool // in fetcher.due
 	paused      bool // in fetcher.paused
 	isThrottled bool // in fetcher.throttled
-	caughtUp    bool // the last response brought it up to the high watermark
+	caughtUp    bool // the last response brought the log up to the leader's high watermark
 	backoff     backoff
 
 	spacePauses int // remaining disk-full pauses before the next fetch

@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// step is an event in a cluster.
+// step is one action or fault in a randomized history.
 type step struct {
 	what  string
 	a, b  int32
@@ -41,8 +41,8 @@ func steps(fsync bool) *rapid.Generator[step] {
 // history runs a sequence of steps and checks the invariants after each one and at the end.
 type history struct {
 	l         *lab
-	lost      map[int32]bool // the machine lost power, rather than just the process being killed
-	committed []string       // everything that any broker has reported as committed, by offset
+	lost      map[int32]bool // brokers that suffered a power failure rather than a process kill
+	committed []string       // records that any broker has reported as committed, by offset
 	marks     map[markKey]int64
 	n         int
 

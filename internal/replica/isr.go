@@ -41,7 +41,7 @@ func (p *Partition) proposeJoinLocked(l *leadership, r *remoteReplica) (proposed
 	case r.ackedOffset < p.watermark.Load() || r.ackedOffset < l.epochStart || !s.eligible(r):
 		return false
 	case r.logStart != unknownOffset && r.logStart < p.log.StartOffset():
-		return false // as leader, it would restore records that were deleted while it was out of sync
+		return false // if elected, the replica would restore records that were deleted while it was out of sync
 	}
 	c := p.newChangeLocked(l, func(int32) bool { return true })
 	c.isr = append(c.isr, wire.AlterPartitionRequestBrokerState{BrokerId: r.id, BrokerEpoch: r.brokerEpoch})
@@ -153,7 +153,7 @@ func (p *Partition) classifyResult(c *isrChange, code wire.ErrorCode) (again, dr
 		m.IsrExpands.Inc()
 	}
 	if p.pending != c {
-		return false, false // the metadata arrived first
+		return false, false // the metadata update arrived before the response
 	}
 	if c.resigns && code == wire.InvalidRequest {
 		s.log.Warn("The controller does not support moving leadership away from a corrupt replica; upgrade it",

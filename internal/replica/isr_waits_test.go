@@ -23,7 +23,7 @@ func TestWatermarkWaitsForLeavingReplica(t *testing.T) {
 		l.disconnect(3, 1)
 		l.stageOnly(1, "t", "b")
 		time.Sleep(2 * time.Minute)
-		l.stageOnly(1, "t", "c") // broker 2 replicates it shortly
+		l.stageOnly(1, "t", "c") // broker 2 replicates this record shortly afterwards
 		time.Sleep(2 * time.Second)
 		if hw := l.part(1, "t").HighWatermark(); hw != 1 || sent.Load() == 0 {
 			t.Errorf("sent %d requests without a response; high watermark is %d", sent.Load(), hw)
@@ -44,7 +44,7 @@ func TestFollowerKeepsRecordsAboveWatermark(t *testing.T) {
 		l.mustProduce(1, "t", "a")
 		time.Sleep(time.Second)
 		l.onAlter(func(*wire.AlterPartitionRequest) error { return errNoConnection })
-		l.disconnect(3, 1) // still in sync, so nothing is committed without it
+		l.disconnect(3, 1) // broker 3 remains in the ISR, so nothing is committed without it
 		l.stageOnly(1, "t", "b")
 		time.Sleep(time.Second)
 		if p := l.part(2, "t"); p.log.EndOffset() != 2 || p.HighWatermark() != 1 {

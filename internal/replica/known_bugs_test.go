@@ -94,7 +94,7 @@ func TestKIP101RestartBeforeTheWatermark(t *testing.T) {
 		}
 		l.kill(2)
 		l.restart(2, false)
-		time.Sleep(20 * time.Millisecond) // back in the ISR, but without any new records
+		time.Sleep(20 * time.Millisecond) // the follower is back in the ISR but has not fetched any new records
 		l.change("t", keepLeader, 1, 2)
 		l.kill(1)
 		if got := l.values(2, "t"); !slices.Equal(got, []string{"a", "b"}) {

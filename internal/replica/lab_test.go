@@ -51,7 +51,7 @@ type labBroker struct {
 	frozen  bool // the broker receives no metadata updates
 	cfg     ReplicationConfig
 	starts  map[commitlog.TopicPartition]int64
-	flushed int64 // see labLogs
+	flushed int64 // see labLogs.flushed
 
 	applyMu sync.Mutex
 	applied *metadata.Image

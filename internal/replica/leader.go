@@ -113,7 +113,8 @@ func (p *Partition) Guard(b []byte) (producerID int64, producerEpoch int16, need
 	return h.ProducerID, h.ProducerEpoch, needed && err == nil
 }
 
-// Verified allows the producer's transaction to begin, unless it has ended since Guard.
+// Verified records that the coordinator has verified the producer's transaction, so that its first batch can be
+// appended. It has no effect if a marker ended the transaction after the call to Guard.
 func (p *Partition) Verified(producerID int64, producerEpoch int16) {
 	p.log.Verified(producerID, producerEpoch)
 }

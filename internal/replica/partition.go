@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// unknownOffset represents an unknown offset.
+// unknownOffset is the sentinel for an offset that has not been determined.
 const unknownOffset int64 = -1
 
 // Partition is this broker's replica of a partition.
@@ -35,7 +35,7 @@ type Partition struct {
 	mu          sync.Mutex
 	remotes     []remoteReplica // leader only: replication state of the followers
 	seenEnd     int64           // leader only: log end offset when remotes was last compared with it
-	pending     *isrChange      // leader only: requested from the controller, not yet in the metadata
+	pending     *isrChange      // leader only: ISR change proposed to the controller but not yet in the metadata
 	fetches     *fetchWait      // waiting consumer fetches
 	feedEntries *feedEntry      // fetch sessions of followers
 	produces    produceWaits    // waiting produce requests

@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// consumed is the result for a consumer.
+// consumed is the result of a consumer fetch.
 type consumed struct {
 	err       error
 	values    []string
@@ -62,8 +62,8 @@ func TestConsumersReadFromFollowers(t *testing.T) {
 				t.Errorf("epoch %d: %v", epoch, c.err)
 			}
 		}
-		// A follower does not return records that the leader has not committed. Fetches that wait
-		// for them at the follower are notified when they are.
+		// A follower does not return uncommitted records. A fetch that is waiting on the follower is woken when they
+		// are committed.
 		l.disconnect(2, 1)
 		time.Sleep(time.Second)
 		l.stageOnly(1, "t", "c")
@@ -88,7 +88,7 @@ func TestClosestReplica(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		for _, b := range l.brokers {
 			l.mu.Lock()
-			b.set.o.Replication.RackAware = true // before anything is replicated
+			b.set.o.Replication.RackAware = true // must be set before replication starts
 			l.mu.Unlock()
 		}
 		l.topic("t", 1, 2, 3)

@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// moveTo changes the replicas of a topic. leader and isr are as for change.
+// moveTo changes the replicas of a topic. leader and isr have the same meaning as in change.
 func (l *lab) moveTo(topic string, leader int32, isr []int32, replicas ...int32) {
 	r := &wire.PartitionChangeRecord{}
 	r.SetDefaults()

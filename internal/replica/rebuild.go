@@ -147,7 +147,7 @@ func (f *fetcher) handleGap(fp *followedPartition) {
 		"compaction may have removed tombstones or transaction markers that this replica has not fetched")
 }
 
-// oldLogCopyBytes is how much of the old log is copied before the leader is tried again.
+// oldLogCopyBytes is the number of bytes copied from the old log before the fetch from the leader is retried.
 const oldLogCopyBytes = 64 << 10
 
 // handleCorruptLeader handles a leader that cannot read a batch needed for a rebuild and cannot transfer leadership to
@@ -169,8 +169,9 @@ func (f *fetcher) handleCorruptLeader(fp *followedPartition) {
 	f.restart(fp)
 }
 
-// copyFromOldLog copies the next batches from the old log, which may be corrupt at other offsets than the
-// leader's. Compacted logs cannot be mixed: one may have a record whose tombstone the other has purged.
+// copyFromOldLog copies the next batches from the old log into the replacement, to get past a batch that is corrupt on
+// the leader. It does not apply to compacted logs, because one may contain a record whose tombstone the other has
+// purged.
 func (f *fetcher) copyFromOldLog(fp *followedPartition) bool {
 	old := fp.p.log
 	if old.Config().Compact {
@@ -243,7 +244,7 @@ func (s *Set) finishRebuild(p *Partition, role *followerState, replacement *comm
 	return nil
 }
 
-// catchUpStallMs is how long a stalled follower can delay purges.
+// catchUpStallMs is the maximum time for which a stalled follower can delay purges.
 const catchUpStallMs = 10 * 60 * 1000
 
 // CatchingUp reports whether this broker leads the partition and a live follower is still fetching below offset. If so,

@@ -127,8 +127,8 @@ func (p *Partition) recordFollowerFetch(lead *leadership, n *fetchReport) {
 		p.mu.Unlock()
 		return
 	}
-	// If advance has not run yet for the latest append, it will see no change after this call, so notify the other
-	// followers now.
+	// Notify the other followers now. If advance has not run yet for the latest append, it will not detect the new end
+	// offset after this call.
 	p.notifyFeedsLocked()
 	end := p.seenEnd
 	r.recordFetch(n.endOffset, end, nowMs)

@@ -107,7 +107,7 @@ func TestLaggingFollower(t *testing.T) {
 		if d := time.Since(begin); d < 29*time.Second || d > 46*time.Second {
 			t.Errorf("left the ISR after %v", d)
 		}
-		synctest.Wait() // so that the leader is notified
+		synctest.Wait() // wait until the leader has been notified
 		if hw := l.part(1, "t").HighWatermark(); hw != 2 {
 			t.Errorf("watermark %d after 3 left", hw)
 		}

@@ -35,7 +35,7 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 	case sameEpoch:
 		next.epochStart = old.epochStart
 		if next.epochStart == unknownOffset && !next.unreplicated {
-			next.epochStart = p.log.EndOffset() // it was the only replica when the epoch began
+			next.epochStart = p.log.EndOffset() // this broker was the only replica when the epoch began
 		}
 	case next.unreplicated:
 		// Avoid loading the log of an unreplicated partition, because there may be many idle ones.

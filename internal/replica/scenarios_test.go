@@ -129,7 +129,7 @@ func (s *scenario) send(t *testing.T, values []string, options map[string]string
 	return "committed"
 }
 
-// partition returns the state in the metadata.
+// partition formats the partition's state according to the metadata.
 func (s *scenario) partition() string {
 	p := s.state("t")
 	text := fmt.Sprintf("leader %d, epoch %d, ISR %v", p.Leader, p.LeaderEpoch, p.ISR)

@@ -21,7 +21,7 @@ type produceWaits struct {
 	list []produceWait
 }
 
-// add inserts w in order. It nearly always goes at the end, because appends arrive in offset order unless connections
+// add inserts w in sorted order. This is nearly always an append, because offsets are out of order only if connections
 // race.
 func (q *produceWaits) add(w produceWait, nowMs int64) {
 	if len(q.list) == cap(q.list) {
@@ -74,9 +74,9 @@ func (p *Partition) finishProduces(upTo int64, code wire.ErrorCode) {
 	}
 }
 
-// Await notifies to when all offsets below required are committed, or when this broker loses leadership. If the outcome
-// is already known, it notifies to before returning. epoch is the leader epoch of the append, and untilMs is the
-// request's deadline in Unix milliseconds.
+// Await notifies the Completer when all offsets below required are committed, or when this broker loses leadership. If
+// the outcome is already known, the notification is sent before Await returns. epoch is the leader epoch of the append,
+// and untilMs is the request's deadline in Unix milliseconds.
 func (p *Partition) Await(required int64, epoch int32, to Completer, ticket uint64, nowMs, untilMs int64) {
 	p.mu.Lock()
 	l := p.lead.Load()

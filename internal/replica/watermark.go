@@ -134,7 +134,7 @@ func (p *Partition) lowerWatermark(end int64) (lost bool) {
 // the error code for the produce response. It returns false if the epoch has changed, because other records may have
 // replaced them; Await then returns the error.
 func (p *Partition) Committed(required int64, epoch int32) (code wire.ErrorCode, ok bool) {
-	watermark := p.watermark.Load() // load before the role, so that it belongs to this epoch if the role does
+	watermark := p.watermark.Load() // load the high watermark before the role, so that the epoch check covers both
 	l := p.lead.Load()
 	if l == nil || l.epoch != epoch || watermark < required {
 		return wire.None, false

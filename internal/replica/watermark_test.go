@@ -80,7 +80,7 @@ func TestWatermarkStallsBelowMinISR(t *testing.T) {
 	if hw := p.HighWatermark(); hw != 2 {
 		t.Errorf("watermark %d after min.insync.replicas was lowered, want 2", hw)
 	}
-	w.config("t", "min.insync.replicas", "5") // more than there are replicas
+	w.config("t", "min.insync.replicas", "5") // exceeds the replication factor
 	w.change("t", keepLeader, 1, 2)
 	p.followerHas(2, 2)
 	w.append(p, "d")
@@ -153,7 +153,7 @@ func TestWatermarkIsResentInNewEpoch(t *testing.T) {
 			for _, r := range resp.Responses {
 				if !changed && r.Partitions[0].HighWatermark == 1 {
 					changed = true
-					l.change("t", 1) // elected again
+					l.change("t", 1) // broker 1 is re-elected in a new epoch
 				}
 			}
 		}
