@@ -152,7 +152,7 @@ func TestRolls(t *testing.T) {
 		for range 30 {
 			w.append(l, 0, records(1, 1, w.nowMs))
 		}
-		if n := count(l); n != 3 { // eleven batches lead to ten entries
+		if n := count(l); n != 3 { // eleven batches produce ten index entries
 			t.Errorf("%d segments", n)
 		}
 		w.checked(l)

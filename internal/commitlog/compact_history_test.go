@@ -146,7 +146,7 @@ func TestKAFKA3330CompactionHandlesCheckpointAboveTruncatedLog(t *testing.T) {
 	w.roll(l)
 	w.compact(l, done.Next) // as if the checkpoint had never been lowered
 	wantContent(t, l, "16 k0=16", "17 k1=17", "26 k2=new 8")
-	// The truncation is not remembered across a restart, but a checkpoint above the log end offset is ignored.
+	// The truncation point is not persisted across a restart, but a checkpoint above the log end offset is ignored.
 	end := l.EndOffset()
 	if err := l.Close(true); err != nil {
 		t.Fatal(err)

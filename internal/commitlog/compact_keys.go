@@ -68,7 +68,8 @@ func (m *keyMap) hash(key []byte) keyHash {
 	return keyHash{maphash.Bytes(m.seeds[0], key), maphash.Bytes(m.seeds[1], key)}
 }
 
-// prefetch prefetches the home slot of each key. The result exists only to stop the compiler from eliminating the reads.
+// prefetch prefetches the home slot of each key. The result is returned only to stop the compiler from eliminating the
+// reads.
 func (m *keyMap) prefetch(keys []keyHash) (sum int64) {
 	slots := m.slots
 	for i := range keys {
@@ -116,8 +117,8 @@ func (m *keyMap) find(key keyHash) *keySlot {
 	}
 }
 
-// grow rehashes into a larger table and reports whether it could. The old and new tables together must stay within
-// maxSlots, so the largest table is smaller than the limit.
+// grow rehashes into a larger table and returns false if that is not possible. The old and new tables together must
+// stay within maxSlots, so the largest table is smaller than the limit.
 func (m *keyMap) grow() bool {
 	have := int64(len(m.slots))
 	want := have * keyGrowth

@@ -24,7 +24,7 @@ type cleanedSegment struct {
 	group   []source
 	changed bool
 
-	f       vfs.File // nil until changed
+	f       vfs.File // nil until the output differs from the source
 	size    int64    // size of the segment so far
 	written int64    // bytes written to the file
 	buf     []byte   // bytes not yet written

@@ -17,7 +17,7 @@ type prefetchReader struct {
 func (a *prefetchReader) next(w *batch.Walker, h *batch.Header, keys *keyMap) []batch.RecordSummary {
 	most := lookahead
 	if h.Codec() != batch.None {
-		most = 1 // decompressing the next record may overwrite this one
+		most = 1 // decompressing the next record may overwrite the current one
 	}
 	n := 0
 	for n < most && w.Next(&a.records[n]) {

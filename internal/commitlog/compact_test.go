@@ -312,7 +312,7 @@ func TestCompactGroupsSmallSegments(t *testing.T) {
 		}
 		s.Release()
 	}
-	// There are two complete segments with their indexes.
+	// Two complete segments and their indexes must remain.
 	if err := l.Close(true); err != nil {
 		t.Fatal(err)
 	}

@@ -51,7 +51,7 @@ func (c *cleanedTxns) data(h *batch.Header) (aborted bool) {
 }
 
 // control processes control batch b. discard is true if the transaction has no records left. Otherwise, if the
-// transaction was aborted, it is returned as kept.
+// transaction was aborted, kept is its transaction index entry.
 func (c *cleanedTxns) control(h *batch.Header, b []byte) (discard bool, kept *AbortedTxn, err error) {
 	c.enter(h.LastOffset())
 	if h.Count == 0 {
@@ -99,7 +99,7 @@ func (l *Log) producerTails() (map[int64]producerTail, error) {
 	return out, nil
 }
 
-// needs reports whether the batch h holds the state of an active producer.
+// needs reports whether batch h must be retained to preserve the state of an active producer.
 func (p producerTail) needs(h *batch.Header) bool {
 	if p.dataOffset != Unknown {
 		return h.LastOffset() == p.dataOffset

@@ -163,7 +163,7 @@ func (f *randomRun) truncateAbove() error {
 	to := f.hw + f.r.Int64N(f.l.EndOffset()-f.hw+1)
 	err := batch.ForEach(readAll(f.t, f.l, f.hw, 1<<20), func(h batch.Header, _ []byte) error {
 		if h.BaseOffset < to && to < h.NextOffset() {
-			to = h.BaseOffset // everything from here on is truncated
+			to = h.BaseOffset // all batches from this offset onward are truncated
 		}
 		return nil
 	})

@@ -143,7 +143,7 @@ func (c *cachedFile) acquire(l *Log, offset int64, suffix string, flag int) (*ha
 	for {
 		old := c.p.Load()
 		if old == retiredHandle {
-			// The file just opened may already be the replacement.
+			// The segment was retired concurrently, so the file just opened may be its replacement.
 			l.env.FDs.remove(h)
 			h.release()
 			return nil, fs.ErrNotExist

@@ -62,7 +62,7 @@ func TestFutureLogReplacesCurrentLog(t *testing.T) {
 			if l.Dir() != movedDir || l.RecoveryPoint() != 120 || f.End() != 120 || f.Bytes() != l.Size() {
 				t.Fatalf("%s, durable to %d, copied %d and %d bytes", l.Dir(), l.RecoveryPoint(), f.End(), f.Bytes())
 			}
-			// The producer's state was moved too.
+			// The producer state moved with the log.
 			again, err := l.Append(4, produced(7, 0, 39*3, 3, w.nowMs), AppendCheck{Origin: Client})
 			if err != nil || !again.Duplicate {
 				t.Fatalf("%+v %v", again, err)

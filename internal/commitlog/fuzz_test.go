@@ -45,7 +45,7 @@ func openAny(t *testing.T, files map[string][]byte) {
 	}
 	l, err := w.tryOpen(recoveryPoint(6), func(o *Options) { o.Salvage = true })
 	if errors.Is(err, ErrCorrupt) {
-		return // message formats 0 and 1
+		return // message formats 0 and 1 are rejected
 	}
 	if err == nil {
 		err = use(w, l)

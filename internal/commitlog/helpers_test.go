@@ -114,5 +114,5 @@ func readAll(t testing.TB, l *Log, offset int64, maxBytes int) []byte {
 	return out
 }
 
-// crashNothingKept loses all unsynced data.
+// crashNothingKept simulates a crash that discards all unsynced data.
 var crashNothingKept vfs.CrashOptions

@@ -158,7 +158,7 @@ func (mc *machine) compare(rt *rapid.T, got []byte, offset int64, maxBytes int, 
 			if next != b.base {
 				rt.Fatalf("next offset %d, expected %d", next, b.base)
 			}
-			return // the segment ended
+			return // the read stopped at the end of a segment
 		}
 		if size+len(b.raw) > len(got) || !bytes.Equal(got[size:size+len(b.raw)], b.raw) {
 			rt.Fatalf("read at %d: batch %d differs", offset, b.base)

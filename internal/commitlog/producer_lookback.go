@@ -24,7 +24,7 @@ func (l *Log) loadRecentBatchesLocked(h *batch.Header, origin Origin) error {
 	if p.n == 0 || p.n == keptBatches || p.checkSequence(h) == nil || p.duplicate(h) != nil {
 		return nil
 	}
-	p.partial = false // search only once, regardless of the result
+	p.partial = false // search only once, even if no batches are found
 	before, missing := p.batches[0].firstOffset(), keptBatches-int(p.n)
 	var found []batchMeta // ascending
 	list := l.segmentList()

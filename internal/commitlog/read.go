@@ -93,7 +93,7 @@ func (l *Log) readOnce(q *readQuery) (Slice, error) {
 		if err != nil || found {
 			return slice, err
 		}
-		// Compaction can leave nothing between offset and the next segment.
+		// Compaction may have removed all batches between offset and the next segment.
 	}
 	return empty, nil
 }

@@ -35,7 +35,7 @@ type lastBatch struct {
 	flushed bool  // whether it is below the recovery point
 	next    int64 // sc.next before this batch; likewise for epoch
 	epoch   int32
-	suspect bool // the next batch would be valid without this one
+	suspect bool // the next batch would be valid if this batch were removed
 }
 
 // checkLastBatchConflict checks whether a batch or segment that cannot follow the last batch would be valid in its place. If so,

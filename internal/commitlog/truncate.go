@@ -42,7 +42,7 @@ func (l *Log) truncateToLocked(offset int64) error {
 		return err
 	}
 	if offset >= l.next {
-		// The newest epoch may begin at the end and have no batch.
+		// The newest epoch may start at the log end offset and contain no batches.
 		l.epochs.truncateEnd(l.next)
 		return nil
 	}

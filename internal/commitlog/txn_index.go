@@ -64,7 +64,7 @@ func (l *Log) AbortedTxns(from, to int64) ([]AbortedTxn, error) {
 	if err := l.Load(); err != nil {
 		return nil, err
 	}
-	// A compaction moves entries between files.
+	// Hold layoutMu, because compaction moves entries between files.
 	l.layoutMu.RLock()
 	defer l.layoutMu.RUnlock()
 	return l.collectAborted(from, to)
@@ -83,7 +83,7 @@ func (l *Log) collectAborted(from, to int64) ([]AbortedTxn, error) {
 			if t.LastOffset >= from && t.FirstOffset < to {
 				out = append(out, t)
 			}
-			// Every later entry began at or after this one's last stable offset.
+			// All later aborted transactions started at or after this entry's last stable offset.
 			if t.LastStableOffset >= to {
 				return out, nil
 			}

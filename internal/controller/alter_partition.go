@@ -113,7 +113,7 @@ func (d *decision) alterPartition(
 	}
 	r := c.record()
 	if resigning && (r == nil || !slices.Contains(idsOf(members), r.Leader)) {
-		return none, wire.IneligibleReplica // a corrupt leader is better than none
+		return none, wire.IneligibleReplica // no other replica can be elected, so the corrupt leader stays
 	}
 	if r != nil {
 		d.add(r)
@@ -154,8 +154,8 @@ func idsOf(members []isrMember) []int32 {
 	return ids
 }
 
-// checkAlterPartition validates the requested change against the current partition state. If the request has a higher
-// epoch, a newer controller must exist.
+// checkAlterPartition validates the requested change against the current partition state. A higher epoch in the request
+// implies that a newer controller exists.
 func checkAlterPartition(broker int32, p *metadata.Partition, requested *partitionRequest, members []isrMember) wire.ErrorCode {
 	switch isr := idsOf(members); {
 	case requested.LeaderEpoch > p.LeaderEpoch || requested.PartitionEpoch > p.PartitionEpoch:

@@ -18,7 +18,7 @@ func DefaultFeatures(metadataVersion int16) []wire.Record {
 	records := []wire.Record{&wire.FeatureLevelRecord{Name: metadata.MetadataVersion, FeatureLevel: metadataVersion}}
 	for _, f := range metadata.Features() {
 		level := f.DefaultLevel(metadataVersion)
-		// The level of kraft.version is in the control records of the log.
+		// The kraft.version level is stored in the log's control records instead.
 		if f.Name == metadata.MetadataVersion || f.Name == metadata.KRaftVersion || level == 0 {
 			continue
 		}
@@ -71,8 +71,8 @@ func (d *decision) bootstrap() int16 {
 	return level
 }
 
-// clusterMinISR sets min.insync.replicas for the whole cluster. Eligible leader replicas are
-// only safe if leaders and controller use the same value (KIP-966).
+// clusterMinISR returns the record that sets min.insync.replicas for the whole cluster. Eligible leader replicas are
+// safe only if the leaders and the controller use the same value (KIP-966).
 func clusterMinISR(static *config.Static) wire.Record {
 	return clusterConfig(minISRKey, strconv.Itoa(static.Int(minISRKey)))
 }

@@ -129,8 +129,8 @@ func (d *decision) nextState(b *metadata.Broker, s *session, req *wire.BrokerHea
 }
 
 // awaitOtherShutdowns records a broker's shutdown request and reports whether to wait for other brokers that may be
-// shutting down too. Brokers that stop together leave the ISRs in one step, so that all of them remain eligible
-// leaders, whichever restarts first.
+// shutting down too. Brokers that stop together leave the ISRs in one step, so that all of them remain eligible leaders
+// regardless of the restart order.
 func (d *decision) awaitOtherShutdowns(s *session) bool {
 	if s.shutdownRequestedMs == 0 {
 		s.shutdownRequestedMs = d.sessionNow()
@@ -194,17 +194,17 @@ func (d *decision) failDirectories(b *metadata.Broker, offline []wire.UUID) {
 		return slices.Contains(b.LogDirs, dir) && !slices.Contains(left, dir)
 	})
 	if more {
-		return // the next heartbeat continues
+		return // the remaining partitions are handled on the next heartbeat
 	}
-	// An empty list would mean no change; a broker without any directory shuts itself down.
+	// An empty list in the record would mean no change. A broker with no online directories shuts itself down.
 	if len(left) > 0 {
 		d.add(&wire.BrokerRegistrationChangeRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch, LogDirs: left})
 	}
 	d.Log.Warn("Broker reported offline log directories", "broker", b.ID, "epoch", b.Epoch, "onlineDirs", len(left))
 }
 
-// recordCordoned records which directories accept no new replicas. A broker that has not seen its own
-// configuration yet sends null.
+// recordCordoned records which directories are cordoned and accept no new replicas. cordoned is nil if the broker has
+// not loaded its configuration yet.
 func (d *decision) recordCordoned(b *metadata.Broker, cordoned []wire.UUID) {
 	if cordoned == nil || slices.Equal(cordoned, b.CordonedLogDirs) {
 		return

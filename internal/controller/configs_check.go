@@ -33,7 +33,7 @@ func (d *decision) checkAlteration(caller Caller, a *alteration) *apiError {
 	case metadata.TopicResource:
 		return checkTopicConfigs(name, a.after(), d.cluster().Lookup)
 	case metadata.BrokerResource:
-		return nil // validated above
+		return nil // already validated above
 	case metadata.GroupResource:
 		if name == "" {
 			return reject(wire.InvalidRequest, "Default group resources are not allowed.")
@@ -118,7 +118,7 @@ func (d *decision) checkBrokerConfigs(name string, configs map[string]string) *a
 	case name == "":
 		after.Cluster, after.PerBroker = configs, nil
 	case name != brokerName(d.NodeID):
-		// Only that broker knows its directories, and it ignores unknown ones.
+		// Only the broker itself can validate its directories, and it ignores unknown ones.
 		after.PerBroker = maps.Clone(configs)
 		delete(after.PerBroker, cordonedDirsKey)
 	default:
@@ -155,8 +155,8 @@ func (d *decision) checkExists(resource metadata.Resource) *apiError {
 	return nil
 }
 
-// checkBrokerName requires a broker's configs to be changed through that broker, which alone
-// can check the values.
+// checkBrokerName requires a broker's configs to be changed through that broker, because only it can validate the
+// values.
 func checkBrokerName(caller Caller, name string) *apiError {
 	if caller.Broker == NoBroker || name == "" {
 		return nil

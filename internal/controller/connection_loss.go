@@ -87,7 +87,7 @@ func (m *machine) connectionLost(id int32, epoch int64) {
 	}
 }
 
-// mayShorten reports whether the connection breaks rarely enough to shorten the session.
+// mayShorten reports whether the session may be shortened, which is not the case after frequent disconnects.
 func (l *connectionLoss) mayShorten(nowMs int64) bool {
 	l.shortenedMs = slices.DeleteFunc(l.shortenedMs, func(at int64) bool { return at <= nowMs-shorteningMs })
 	return len(l.shortenedMs) < maxShortenings

@@ -53,7 +53,7 @@ type Options struct {
 type Quorum interface {
 	// Dynamic reports whether kraft.version is 1.
 	Dynamic() bool
-	// MakeDynamic sets it to 1 and waits until that is committed.
+	// MakeDynamic sets kraft.version to 1 and waits for the change to be committed.
 	MakeDynamic() error
 }
 

@@ -21,7 +21,7 @@ type partitionChange struct {
 	replicas, adding, removing []int32
 	// recovery is the target leader recovery state (KIP-704).
 	recovery int8
-	// moved is a replica that is now in directory dir, or metadata.NoLeader.
+	// moved is the replica that has moved to directory dir, or metadata.NoLeader.
 	moved int32
 	dir   wire.UUID
 
@@ -82,7 +82,7 @@ func (c *partitionChange) record() *wire.PartitionChangeRecord {
 	case containsOther(c.from.Replicas, c.replicas):
 		r.Leader = leader // bump the leader epoch, so that a removed replica cannot continue to fetch
 	}
-	// Without ELR, the last replica stays in the ISR, because nothing else records which replica has the data.
+	// Without ELR, the last replica stays in the ISR, because that is the only record of which replica has the data.
 	if !slices.Equal(c.isr, c.from.ISR) && (len(c.isr) > 0 || c.elr) {
 		r.Isr = notNull(c.isr)
 	}
@@ -207,14 +207,14 @@ func (c *partitionChange) updateLastKnownLeader(r *wire.PartitionChangeRecord, l
 	case c.from.Leader >= 0 && c.from.Leader != c.wiped:
 		r.LastKnownElr = []int32{c.from.Leader}
 	case len(c.isr) == 0 && len(c.eligible) == 0:
-		// A single-replica partition that got more replicas while it had no leader.
+		// The partition had a single replica and gained more while it was leaderless.
 		if last := without(slices.Concat(c.from.ISR, c.from.ELR), c.wiped); len(last) > 0 {
 			r.LastKnownElr = last[:1]
 		}
 	}
 }
 
-// notNull returns an empty list instead of nil, which would mean no change.
+// notNull converts nil to an empty list, because nil means no change in a PartitionChangeRecord.
 func notNull(list []int32) []int32 {
 	if list == nil {
 		return []int32{}

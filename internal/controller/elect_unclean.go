@@ -112,9 +112,9 @@ func (m *machine) retryElectionsSoon() {
 type uncleanCandidate struct {
 	id          int32
 	brokerEpoch int64
-	electable   bool // may lead now
-	reachable   bool // its broker sends heartbeats
-	legacy      bool // its broker's release does not report log ends
+	electable   bool // the replica can be elected immediately
+	reachable   bool // the broker is sending heartbeats
+	legacy      bool // the broker runs a release that does not report log ends
 	reported    bool
 	log         logEndReport
 }

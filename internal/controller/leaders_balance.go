@@ -63,9 +63,8 @@ func (d *decision) preferLeaders() (more bool) {
 	}, func(c *partitionChange) { c.preferred, c.unclean = true, false })
 }
 
-// checkLeaderless elects leaders for leaderless partitions. It runs periodically because a
-// broker may have become active, or a topic's config may have changed, without a decision that
-// looked at the partition.
+// checkLeaderless elects leaders for leaderless partitions. It runs periodically, because a broker may become active or
+// a topic config may change without triggering an election for the partition.
 func (m *machine) checkLeaderless(int64) shard.Result {
 	m.begin((*decision).electLeaderless)
 	m.shard.Schedule(leaderlessTimer{}, m.Static.Long(leaderlessKey), m.checkLeaderless)

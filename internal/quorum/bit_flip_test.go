@@ -38,7 +38,7 @@ func flipFixture(t *testing.T, clean bool) (base *vfs.Mem, o Options, want []str
 	return mem.CrashClone(keepAll()), o, want
 }
 
-// keepAll keeps all writes, as after the death of a process.
+// keepAll returns crash options that preserve all writes, as after a process kill.
 func keepAll() vfs.CrashOptions { return crashKinds(0)["everything survives"] }
 
 // recoverFrom opens a directory, waits until the node is the leader, and returns its records. It returns an error if

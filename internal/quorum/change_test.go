@@ -88,7 +88,7 @@ func TestControllersJoinAndLeave(t *testing.T) {
 		if len(members) != 3 || members[2].RaftID != m.RaftID || members[2].Learner {
 			t.Fatalf("members %+v", members)
 		}
-		// Together with the new voter, two of the remaining three are a majority.
+		// The new voter and one of the other two remaining voters form a majority.
 		c.crash(leader.id(), vfs.CrashOptions{})
 		c.nodes[m.RaftID] = n
 		next, newer := c.leader()
@@ -117,8 +117,8 @@ func TestLeaderRemovesItself(t *testing.T) {
 	})
 }
 
-// A leader learns that its removal is committed while its disk is still writing later entries.
-// The result of these writes is ignored, which is correct.
+// A leader learns that its removal is committed while it is still writing later entries. The results of those writes
+// must be ignored.
 func TestLeaderIsRemovedWhileItWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cryptotest.SetGlobalRandom(t, 7)

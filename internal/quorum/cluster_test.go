@@ -89,7 +89,7 @@ func TestLeaderDies(t *testing.T) {
 			if newer <= epoch {
 				t.Fatalf("epoch %d after epoch %d", newer, epoch)
 			}
-			// At most two election timeouts and a split vote.
+			// The failover may take at most two election timeouts plus one split vote.
 			if took := time.Since(died); took > 4*time.Second {
 				t.Errorf("leaderless for %v", took)
 			}
@@ -274,7 +274,7 @@ func TestWipedVoterIsIgnored(t *testing.T) {
 			To: new(leader.id()), Term: new(uint64(epoch)), Index: new(uint64(2))}); !errors.Is(err, ErrWrongDirectory) {
 			t.Errorf("the wiped voter's message was accepted: %v", err)
 		}
-		// Of the two voters that were not wiped, one alone is not a majority.
+		// A single remaining voter must not form a majority with the wiped one.
 		c.crash(leader.id(), vfs.CrashOptions{})
 		time.Sleep(10 * time.Second)
 		for _, n := range c.nodes {
@@ -369,7 +369,7 @@ func TestInvalidMessagesAreRejected(t *testing.T) {
 	})
 }
 
-// After a failed write the controller leaves the quorum, and the others continue.
+// After a failed write, the controller leaves the quorum and the remaining voters continue.
 func TestFailedWriteEndsTheRole(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cryptotest.SetGlobalRandom(t, 7)

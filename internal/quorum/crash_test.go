@@ -17,12 +17,12 @@ import (
 
 var errFrozen = errors.New("the machine is dead")
 
-// failingFS is a file system that fails from its nth modification on.
+// failingFS is a fault injector that fails the nth mutating file operation and all later ones.
 type failingFS struct {
 	mu     sync.Mutex
 	armed  bool
-	left   int  // modifications left until it fails
-	torn   bool // the last write is only partly done
+	left   int  // operations remaining before the first failure
+	torn   bool // the last write is applied only partially
 	failed bool
 }
 
@@ -71,7 +71,7 @@ func crashKinds(seed uint64) map[string]vfs.CrashOptions {
 
 // voterHistory tracks the records that a single voter has acknowledged across restarts.
 type voterHistory struct {
-	epoch int32 // the latest epoch in which it was the leader
+	epoch int32 // the latest epoch in which the voter was the leader
 	acked []string
 }
 
@@ -122,8 +122,8 @@ func (l *voterHistory) live(t *testing.T, o Options, n int) {
 	}
 }
 
-// check expects all acknowledged values in order. Values with an unknown outcome may be
-// between them. It returns false if the disk has failed in the meantime.
+// check verifies that the log contains all acknowledged values in order, possibly interleaved with values whose outcome
+// was unknown. It returns false if the disk failed during the check.
 func (l *voterHistory) check(t *testing.T, node *node) bool {
 	got, err := node.readValues()
 	if errors.Is(err, errFrozen) {
@@ -144,8 +144,8 @@ func (l *voterHistory) check(t *testing.T, node *node) bool {
 	return true
 }
 
-// A single voter is killed at each of its file operations. Whatever survives, it starts again,
-// has every acknowledged record, and never leads in the same epoch twice.
+// A single voter is killed at each of its file operations. Regardless of which writes survive, it must restart, retain
+// every acknowledged record, and never lead twice in the same epoch.
 func TestSoleVoterIsKilledAtEveryOperation(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for the race tier")
@@ -165,7 +165,8 @@ func TestSoleVoterIsKilledAtEveryOperation(t *testing.T) {
 	}
 }
 
-// killAloneAt returns true if the scenario ends before the disk fails.
+// killAloneAt kills a sole voter at the given file operation. It returns true if the scenario completed before that
+// operation.
 func killAloneAt(t *testing.T, at int, torn bool) bool {
 	disk, f := vfs.NewMem(), &failingFS{armed: true, left: at, torn: torn}
 	o := aloneOptions(t, nil)

@@ -104,7 +104,7 @@ func TestDiscardIsKilledAtEveryOperation(t *testing.T) {
 				if err != nil || began && len(left) != 1 {
 					t.Errorf("killed at operation %d, %s: %v are left, %v", at, kind, left, err)
 				}
-				if len(left) > 1 { // it had not started, or had already finished
+				if len(left) > 1 { // Discard had not started, or had already finished
 					return
 				}
 				if b.vote(InitialRaftID(2), 5) {
@@ -176,8 +176,8 @@ func (s *slowSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	return f, err
 }
 
-// A controller that was added and then removed replays its old addition from the log. Only a new addition may make it a
-// member.
+// A controller that was added and then removed replays the entry that added it. It must become a member only if it is
+// added again.
 func TestPastMembershipDoesNotCount(t *testing.T) {
 	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
@@ -215,7 +215,7 @@ func TestPastMembershipDoesNotCount(t *testing.T) {
 	})
 }
 
-// memberSince checks the whole log of the node.
+// memberSince calls MemberSince with the node's high watermark.
 func (n *node) memberSince() bool { return n.q.MemberSince(n.q.HighWatermark()) }
 
 // An observer publishes its metadata images one at a time, even if its log is complete. It must be able to snapshot the
@@ -241,7 +241,7 @@ func TestObserverBecomesMemberAtImageOffset(t *testing.T) {
 		if !ok || ob.q.confAtLocked(p.index).members.find(m.RaftID) == nil || first <= 3 || ob.q.MemberSince(0) || ob.q.MemberSince(1<<40) {
 			t.Fatalf("taken in at %d of %d", first, ob.q.HighWatermark())
 		}
-		// After another removal, earlier images no longer count.
+		// After a second removal, earlier images no longer make the node a member.
 		mustChange(t, func(done func(error)) { leader.q.Remove(m.RaftID, done) })
 		leader.write(epoch, "b")
 		c.awaitMirror(ob, leader)

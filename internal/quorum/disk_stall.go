@@ -111,7 +111,7 @@ func (q *Quorum) withheldLocked(m *raftpb.Message) bool {
 	return false
 }
 
-// recordAppendLocked records the duration of an append that began at that tick.
+// recordAppendLocked records the duration of an append that started at tick began.
 func (q *Quorum) recordAppendLocked(began int) {
 	q.stall.avgAppendTime = (3*q.stall.avgAppendTime + q.stall.now - began) / 4
 }

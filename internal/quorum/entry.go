@@ -197,8 +197,7 @@ func appendTag(record, data []byte) []byte {
 	return append(out, data...)
 }
 
-// findTag returns the data of our tag in the tagged fields that start at position at of the
-// record.
+// findTag returns the data of the raft tagged field. The record's tagged fields start at position at.
 func findTag(record []byte, at int) ([]byte, error) {
 	if at < 0 || at > len(record) {
 		return nil, fmt.Errorf("%w: no tagged fields", errEntry)

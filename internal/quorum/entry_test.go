@@ -55,7 +55,7 @@ func TestEntriesAreStoredAndReadBack(t *testing.T) {
 	}
 }
 
-// Kafka's tools can read what we store: a metadata record and a voters record.
+// Metadata records and voters records are stored in the format that Kafka's tools read.
 func TestStoredEntriesUseKafkaFormat(t *testing.T) {
 	_, value, err := soleRecord(noOpBatch())
 	if err != nil {

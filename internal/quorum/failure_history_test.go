@@ -165,7 +165,7 @@ func (x *exchange) round(nodeID byte) {
 	x.fault()
 	x.write()
 	if !x.votes(m.RaftID) {
-		return // it stays a learner, and the next one is rejected
+		return // the controller remains a learner, so the next addition is rejected
 	}
 	x.changed++
 	leader, _ = x.leader()
@@ -185,8 +185,7 @@ func (x *exchange) votes(raftID uint64) bool {
 	return m != nil && !m.Learner
 }
 
-// fault disconnects one controller, kills another one with the loss of unsynced data, and
-// brings both back, with pauses.
+// fault disconnects one controller and crashes another, discarding its unsynced data. It restores both after a delay.
 func (x *exchange) fault() {
 	pause := func() { time.Sleep(time.Duration(x.rand.IntN(1500)) * time.Millisecond) }
 	x.net.isolate(x.ids[x.rand.IntN(len(x.ids))], x.ids, true)

@@ -18,7 +18,7 @@ type snapshotFetch struct {
 	done   bool            // the download has succeeded or failed
 }
 
-// fetched returns the header of the snapshot that was fetched for raft's s.
+// fetched returns the header of the downloaded snapshot that corresponds to s.
 func (q *Quorum) fetched(s *raftpb.Snapshot) *snapshotHeader {
 	id, err := snapshotIDOf(s)
 	if err != nil || q.fetching == nil || q.fetching.header == nil || q.fetching.id != id {

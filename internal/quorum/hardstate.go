@@ -29,10 +29,10 @@ const (
 	replicatedKey = 0
 )
 
-// ErrDamagedState means that the file with the term and the vote cannot be decoded.
+// ErrDamagedState means that the raft-state file, which holds the term and the vote, cannot be decoded.
 var ErrDamagedState = errors.New("corrupt raft-state file")
 
-// ErrNewerFormat means that a newer release wrote the files. They are left unchanged.
+// ErrNewerFormat means that the files were written by a newer release. They are not modified.
 var ErrNewerFormat = errors.New("data was written by a newer release")
 
 func newerFormat(what string, version, known int) error {
@@ -53,8 +53,8 @@ type hardState struct {
 	SyncedOffset int64
 	// RestartOffset is non-zero while the log is being reset to start at the snapshot that ends at this offset.
 	RestartOffset int64
-	// Lost is set when this disk may lack entries or votes that the controller once had. The controller does not vote
-	// until the leader has readmitted it; see rejoin.go.
+	// Lost is set if the disk may be missing entries or votes that the controller had previously persisted. The
+	// controller does not vote until the leader has readmitted it; see rejoin.go.
 	Lost bool
 	// Replicated is an index up to which every member is known to have stored the log.
 	Replicated uint64

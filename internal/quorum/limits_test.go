@@ -17,7 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// The number of uncommitted records is limited. Further requests fail immediately.
+// The number of uncommitted records is limited, and appends beyond the limit fail immediately.
 func TestUncommittedRecordsAreBounded(t *testing.T) {
 	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
@@ -38,7 +38,7 @@ func TestUncommittedRecordsAreBounded(t *testing.T) {
 
 // stallInjector is a file system that can block certain operations.
 type stallInjector struct {
-	only string // only for files with this suffix
+	only string // block only files with this suffix
 	ops  []vfs.Op
 
 	mu   sync.Mutex
@@ -143,7 +143,7 @@ func TestStalledDisk(t *testing.T) {
 	}
 }
 
-// If all disks are slow, there is still a leader.
+// The quorum keeps a leader even if all disks are slow.
 func TestSlowDisksOnAllVoters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cryptotest.SetGlobalRandom(t, 7)
@@ -183,7 +183,7 @@ func TestSlowDisksOnAllVoters(t *testing.T) {
 	})
 }
 
-// A controller that cannot store its own vote is not elected, however many others vote for it.
+// A controller that cannot persist its own vote is not elected, regardless of how many other votes it receives.
 func TestNoLeaderWithoutItsOwnVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, stalls := stallable(t, 5)
@@ -194,7 +194,7 @@ func TestNoLeaderWithoutItsOwnVote(t *testing.T) {
 		stalls[hung.id()].hold(true)
 		c.net.isolate(leader.id(), c.ids, true)
 		for _, n := range c.followers(leader) {
-			_ = n.q.drive(n.q.rn.ForgetLeader) // allow them to grant votes
+			_ = n.q.drive(n.q.rn.ForgetLeader) // allows the other voters to grant votes
 		}
 		if err := hung.q.drive(hung.q.rn.Campaign); err != nil {
 			t.Fatal(err)
@@ -247,8 +247,7 @@ func TestStalledRead(t *testing.T) {
 	c.converge()
 }
 
-// FuzzStep sends a follower any message that a peer could send. It may reject the message, but
-// must neither panic nor fail.
+// FuzzStep sends arbitrary raft messages to a follower, which may reject them but must not panic or stop.
 func FuzzStep(f *testing.F) {
 	add := func(m *raftpb.Message) {
 		b, err := proto.Marshal(m)

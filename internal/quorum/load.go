@@ -88,7 +88,7 @@ func (l *loader) loadHard() error {
 		return fmt.Errorf("%s: %w", l.o.Dir, ErrApacheKafka)
 	case !found:
 		h.RaftID, h.DirectoryID = l.o.RaftID, l.o.DirectoryID
-	case h.Lost && l.o.Source == nil && l.o.Peers == nil: // an observer has not voted or acknowledged entries
+	case h.Lost && l.o.Source == nil && l.o.Peers == nil: // an observer has no votes or acknowledged entries to lose
 		return ErrLostEntries
 	case h.RaftID != l.o.RaftID || h.DirectoryID != l.o.DirectoryID:
 		return fmt.Errorf(
@@ -158,7 +158,7 @@ func (l *loader) checkSnapshot(id SnapshotID, whole bool) (snapshotHeader, error
 func (l *loader) openLog() error {
 	start := commitlog.Unknown
 	if len(l.snaps) == keptSnapshots {
-		start = l.snaps[0].ID.EndOffset // the log below it is deleted
+		start = l.snaps[0].ID.EndOffset // the log below the snapshot has been deleted
 	}
 	log, err := commitlog.Open(l.o.Dir, commitlog.Options{
 		Env: &commitlog.Env{
@@ -225,7 +225,7 @@ func (l *loader) finishRestart() (*entryTable, error) {
 	return newEntryTable(l.snaps[0].position()), l.d.beginAt(offset)
 }
 
-// anchors returns the positions at which the table could start, best first.
+// anchors returns the candidate start positions for the table, in order of preference.
 func (l *loader) anchors() []position {
 	var out []position
 	if l.d.log.StartOffset() == 0 && len(l.snaps) < keptSnapshots {
@@ -267,7 +267,7 @@ func (l *loader) result(t *entryTable) (*loaded, error) {
 		newest := l.snaps[n-1]
 		st.applied, st.recorded = newest.Index, confChange{members: newest.Members, mode: newest.Mode}
 	}
-	if l.recorded.members != nil { // the log has been read at least from the second-newest snapshot on
+	if l.recorded.members != nil { // the log was scanned from the second-newest snapshot or earlier
 		st.recorded = l.recorded
 	}
 	h.Commit = max(h.Commit, st.applied)

@@ -61,8 +61,8 @@ func openTestDisk(t *testing.T, fs vfs.FS) *disk {
 	return d
 }
 
-// No entry is written to the log, not even to the page cache, before its term is on disk.
-// Otherwise a process that dies in between would forget the term.
+// The term must be durable before any entry of that term is written, even to the page cache. Otherwise a crash between
+// the two writes would lose the term.
 func TestTermIsWrittenBeforeItsEntries(t *testing.T) {
 	var r recorder
 	d := openTestDisk(t, vfs.NewErrorFS(vfs.NewMem(), r.inject))
@@ -95,7 +95,7 @@ func TestCommitIsNotWrittenAlone(t *testing.T) {
 	}
 }
 
-// The storage limits the size of raft's messages.
+// Storage.Entries enforces the size limit for raft messages.
 func TestEntriesAreBounded(t *testing.T) {
 	fs := vfs.NewMem()
 	writeFive(t, fs, snapshotHeader{ID: SnapshotID{EndOffset: 2, Epoch: 1}, Index: 2}, 0)
@@ -130,7 +130,7 @@ func TestUnsyncedTailIsSyncedAtOpen(t *testing.T) {
 	if err := d.execute(work); err != nil {
 		t.Fatal(err)
 	}
-	again := openTestDisk(t, fs) // the old process is gone without syncing
+	again := openTestDisk(t, fs) // simulates a process that exited without syncing
 	if end := again.log.EndOffset(); end != 2 {
 		t.Fatalf("the log ends at %d", end)
 	}
@@ -213,7 +213,7 @@ func TestSnapshotLogMismatchIsRejected(t *testing.T) {
 	}
 }
 
-// Users who migrate from Kafka may try to use its data directory.
+// A data directory written by Apache Kafka is rejected, because users who migrate may try to reuse it.
 func TestApacheKafkaDirectoryIsRejected(t *testing.T) {
 	fs := vfs.NewMem()
 	err := errors.Join(fs.MkdirAll(metadataDir, 0o755), vfs.WriteFile(fs, filepath.Join(metadataDir, "quorum-state"), []byte("{}")))
@@ -239,7 +239,7 @@ func TestRestartInterruptedBeforeFirstStep(t *testing.T) {
 	}
 }
 
-// A matching snapshot leaves the log alone.
+// A snapshot that matches the log does not cause a truncation.
 func TestSnapshotInsideTheLog(t *testing.T) {
 	fs := vfs.NewMem()
 	d := openTestDisk(t, fs)
@@ -266,7 +266,7 @@ func TestSnapshotInsideTheLog(t *testing.T) {
 	}
 }
 
-// A file that does not match raft's message is rejected.
+// A fetched snapshot that does not match the raft message is rejected.
 func TestFetchedSnapshotIsCompared(t *testing.T) {
 	h := testHeader(40)
 	good := raftSnapshot(&h, h.Members).GetMetadata()

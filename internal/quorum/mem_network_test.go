@@ -29,7 +29,7 @@ type memNetwork struct {
 	network map[uint64]*Network
 }
 
-// memNetworkCluster prepares controllers that are connected by a memNetwork.
+// memNetworkCluster creates controllers that communicate over in-memory connections.
 func memNetworkCluster(t *testing.T, size int) (*cluster, *memNetwork) {
 	c := newCluster(t, size, 7)
 	w := &memNetwork{t: t, c: c, conns: map[uint64][]net.Conn{}, down: map[uint64]bool{},
@@ -154,8 +154,7 @@ func (w *memNetwork) respond(n *node, frame []byte) ([]byte, error) {
 	return out, nil
 }
 
-// kill ends a controller like a killed process: its connections are closed and its port
-// refuses new ones.
+// kill simulates a process kill: the controller's connections are closed and new ones are refused.
 func (w *memNetwork) kill(id uint64) {
 	n := w.c.nodes[id]
 	w.c.net.put(id, nil)

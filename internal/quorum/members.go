@@ -52,7 +52,7 @@ func (m Member) Vacant() bool { return m.Learner && m.DirectoryID.IsZero() }
 type Mode struct {
 	// Dynamic means kraft.version 1: voters are added and removed by requests (KIP-853).
 	Dynamic bool
-	// Recoveries counts the runs of Recover in this history.
+	// Recoveries is the number of times that Recover has been run on this log.
 	Recoveries uint32
 }
 
@@ -67,7 +67,7 @@ func InitialRaftID(nodeID int32) uint64 { return uint64(nodeID) + 1 }
 // its old raft ID.
 func JoinedRaftID(directoryID wire.UUID) uint64 {
 	id := binary.BigEndian.Uint64(directoryID[:8]) ^ binary.BigEndian.Uint64(directoryID[8:])
-	// Never one of raft's local targets, which are the two highest numbers.
+	// Clear the top bit to avoid raft's reserved local targets, which are the two highest IDs.
 	return id&^(1<<63) | firstJoined
 }
 
@@ -77,7 +77,7 @@ const firstJoined = 1 << 62
 // members is a configuration, sorted by raft ID.
 type members []Member
 
-// find returns the member with that raft ID, or nil.
+// find returns the member with the given raft ID, or nil.
 func (ms members) find(raftID uint64) *Member {
 	for i := range ms {
 		if ms[i].RaftID == raftID {
@@ -87,7 +87,7 @@ func (ms members) find(raftID uint64) *Member {
 	return nil
 }
 
-// ofNode returns the member with that node ID, or nil.
+// ofNode returns the member with the given node ID, or nil.
 func (ms members) ofNode(nodeID int32) *Member {
 	for i := range ms {
 		if ms[i].NodeID == nodeID {
@@ -152,7 +152,7 @@ func (ms members) with(m Member) members {
 	return out
 }
 
-// without returns a copy without that member.
+// without returns a copy without the member that has the given raft ID.
 func (ms members) without(raftID uint64) members {
 	out := make(members, 0, len(ms)+1)
 	for _, m := range ms {
@@ -179,7 +179,7 @@ func (ms members) check() error {
 	return nil
 }
 
-// votersRecord returns the voters as Kafka's tools read them (KIP-853).
+// votersRecord returns the voters in the format that Kafka's tools read (KIP-853).
 func (ms members) votersRecord() *wire.VotersRecord {
 	rec := &wire.VotersRecord{}
 	for _, m := range ms {
@@ -269,7 +269,7 @@ func decodeMember(r *wire.Reader) Member {
 		m.Endpoints = append(m.Endpoints, Endpoint{Name: r.CompactString(), Host: r.CompactString(), Port: r.Uint16()})
 	}
 	if n > 0 && r.Err() == nil {
-		// More endpoints than bytes: read past the end so that the reader fails.
+		// The endpoint count exceeds the remaining bytes. Read past the end, so that the reader reports an error.
 		for r.Err() == nil {
 			r.Int64()
 		}

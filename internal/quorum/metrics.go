@@ -9,7 +9,7 @@ import (
 // maxProposals limits the entries in flight whose latency is measured.
 const maxProposals = 1024
 
-// proposal is an entry of this leader that is not committed yet.
+// proposal is an uncommitted entry proposed by this leader.
 type proposal struct {
 	index uint64
 	began time.Time

@@ -149,7 +149,7 @@ func (q *Quorum) verifySource() error {
 			return err
 		}
 		if peer.Detailed && peer.LastIndex < max(q.table.lastIndex(), 1) {
-			return errBehind // its log is too short to verify that it continues this one
+			return errBehind // the controller's log is too short to be compared with this one
 		}
 		if q.hard.Term > 0 {
 			return nil // this node has already been part of the cluster, so an outdated voter list is harmless

@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// linkSource lets an observer fetch from a test's controllers, trying one after the other.
+// linkSource is a Source that fetches from the test's controllers, trying each in turn.
 type linkSource struct {
 	c      *cluster
 	closed chan struct{}
@@ -59,7 +59,7 @@ func (s *linkSource) Verify(query Query, check func(PeerState) error) error {
 
 func (s *linkSource) Close() { close(s.closed) }
 
-// observer starts an observer of the cluster with this disk.
+// observer starts an observer of the cluster on the given file system.
 func (c *cluster) observer(fs vfs.FS) *node {
 	c.t.Helper()
 	dir := testDir(20)
@@ -100,7 +100,7 @@ func TestObserverFollows(t *testing.T) {
 	})
 }
 
-// failedFeed is an Observer that reports how its feed has ended.
+// failedFeed is an Observer that reports the error that ended its feed.
 type failedFeed struct {
 	collector
 	err chan error
@@ -108,7 +108,8 @@ type failedFeed struct {
 
 func (f *failedFeed) Failed(err error) { f.err <- err }
 
-// A broker that starts after a recovery is still replaying its old copy when that is deleted. It has to restart, not exit.
+// A broker that starts after a quorum recovery may still be replaying its old copy of the log when the copy is deleted.
+// It must restart instead of exiting.
 func TestFeedOfADeletedCopyRequestsARestart(t *testing.T) {
 	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
@@ -189,7 +190,7 @@ func TestObserverTakesSnapshots(t *testing.T) {
 	})
 }
 
-// An observer's copy may be the only one that is left, so it stops instead of following another log.
+// An observer stops instead of replicating a different log, because its copy may be the only one left.
 func TestObserverOfAnotherLogStops(t *testing.T) {
 	for name, entries := range map[string]int{"shorter": 0, "longer": 60} {
 		t.Run(name, func(t *testing.T) {
@@ -201,7 +202,7 @@ func TestObserverOfAnotherLogStops(t *testing.T) {
 				c.awaitMirror(ob, leader)
 				want := ob.values()
 				ob.close()
-				for _, id := range c.ids { // all controllers lose everything
+				for _, id := range c.ids { // wipe the disks of all controllers
 					c.stop(id)
 					c.disks[id] = vfs.NewMem()
 				}

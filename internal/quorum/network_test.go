@@ -160,7 +160,7 @@ type cluster struct {
 	net   *network
 	ids   []uint64
 	disks map[uint64]*vfs.Mem
-	nodes map[uint64]*node // running ones
+	nodes map[uint64]*node // running controllers only
 	// tune changes the options of every controller that is started.
 	tune func(o *Options)
 	// dirs are the directory IDs of controllers whose disk was replaced.
@@ -192,7 +192,7 @@ func (c *cluster) options(id uint64) Options {
 	nodeID := int32(id - 1)
 	voters := testMembers(len(c.disks))
 	for i := range voters {
-		voters[i].DirectoryID = wire.ZeroUUID // unknown before they have contact
+		voters[i].DirectoryID = wire.ZeroUUID // unknown until first contact
 	}
 	o := Options{FS: c.disks[id], Dir: metadataDir, NodeID: nodeID, DirectoryID: testDir(byte(nodeID)),
 		Voters: voters, Logger: quiet(c.t).With("node", nodeID)}
@@ -207,7 +207,7 @@ func (c *cluster) options(id uint64) Options {
 	return o
 }
 
-// start starts a controller with its disk.
+// start starts a controller on its existing file system.
 func (c *cluster) start(id uint64) *node {
 	c.t.Helper()
 	n := mustOpen(c.t, c.options(id))
@@ -227,8 +227,8 @@ func (c *cluster) stop(id uint64) {
 	c.net.put(id, nil)
 }
 
-// crash kills a controller. Remaining goroutines of the old process only use its old disk and
-// cannot send anything.
+// crash kills a controller. Any remaining goroutines of the old instance can use only the old file system and cannot
+// send messages.
 func (c *cluster) crash(id uint64, o vfs.CrashOptions) {
 	n := c.nodes[id]
 	c.net.put(id, nil)
@@ -268,7 +268,7 @@ func (c *cluster) newestEpoch() (epoch int32) {
 // id returns the raft ID of a running controller.
 func (n *node) id() uint64 { return InitialRaftID(n.opts.NodeID) }
 
-// followers returns all running controllers except one.
+// followers returns all running controllers except the given one.
 func (c *cluster) followers(of *node) []*node {
 	var out []*node
 	for _, id := range c.ids {

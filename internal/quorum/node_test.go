@@ -156,7 +156,7 @@ func (n *node) write(epoch int32, values ...string) (end int64) {
 	return end
 }
 
-// await waits until the leader of an epoch knows that everything below end is committed.
+// await waits until the leader of the given epoch has committed all offsets below end.
 func (n *node) await(epoch int32, end int64) {
 	n.t.Helper()
 	timeout := time.After(testTimeout)

@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// watcher is an observer that stores what it receives.
+// watcher is an Observer that records the snapshots and batches that it receives.
 type watcher struct {
 	mu        sync.Mutex
 	values    []string
@@ -64,7 +64,7 @@ func (w *watcher) Failed(err error) {
 	w.failed = err
 }
 
-// check compares what was observed with what is committed.
+// check compares the observed records with the committed ones.
 func (w *watcher) check(t testing.TB, want []string) {
 	t.Helper()
 	w.mu.Lock()
@@ -102,7 +102,7 @@ func TestObserverFollowsTheLog(t *testing.T) {
 		early.check(t, want)
 		n.close()
 		(&watcher{}).check(t, nil)
-		n.q.Observe(0, &watcher{})() // after Close there are no calls and no goroutine
+		n.q.Observe(0, &watcher{})() // after Close, Observe makes no calls and starts no goroutine
 	})
 }
 
@@ -144,7 +144,7 @@ func TestFailedObserverIsNotifiedAndRemoved(t *testing.T) {
 	})
 }
 
-// If a voter restarts from a snapshot, so does an observer on it.
+// If a voter installs a snapshot from the leader, its Observers receive that snapshot too.
 func TestObserverOfALaggingVoter(t *testing.T) {
 	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		c.tune = smallSegments

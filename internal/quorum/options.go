@@ -55,9 +55,9 @@ type Options struct {
 	// log and the snapshots contain none. nil means that this node is the only voter.
 	Voters []Member
 
-	// Static means that Voters comes from controller.quorum.voters. Voters cannot be added or removed then, unless the log
-	// says that the quorum is dynamic. The caller has checked that Voters has the stored node IDs; its endpoints override
-	// the stored ones.
+	// Static means that Voters comes from controller.quorum.voters. In that case voters cannot be added or removed,
+	// unless the log marks the quorum as dynamic. The caller must have checked that Voters has the stored node IDs; its
+	// endpoints override the stored ones.
 	Static bool
 	// ClusterID is reported to other nodes and compared with theirs.
 	ClusterID string
@@ -68,8 +68,8 @@ type Options struct {
 	// Source, if set, makes this node an observer that fetches the committed log from Source instead of running raft.
 	// Voters may then be empty, and Role and Transport may be nil.
 	Source Source
-	// Disposable allows an observer to delete a copy of the log that it cannot use. Never set it
-	// on a node whose log may have counted for a majority.
+	// Disposable allows an observer to delete an unusable copy of the log. It must not be set on a node whose log may
+	// have counted toward a majority.
 	Disposable bool
 
 	// Transport may be nil if this node is the only member.

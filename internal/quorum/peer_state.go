@@ -88,8 +88,8 @@ const maxFingerprints = 64
 
 // PeerState is a controller's description of its metadata log.
 type PeerState struct {
-	LeaderID  int32 // node ID of the leader that it follows, -1 for none
-	LastEpoch int32 // epoch of its last entry
+	LeaderID  int32 // node ID of the controller's current leader, or -1
+	LastEpoch int32 // epoch of the controller's last entry
 	LastIndex uint64
 
 	// Detailed is false for earlier releases, which report none of the remaining fields.
@@ -117,11 +117,11 @@ type PeerState struct {
 	Fingerprints []uint64
 }
 
-// Member returns the member with that node ID, or nil.
+// Member returns the member with the given node ID, or nil.
 func (s *PeerState) Member(nodeID int32) *Member { return members(s.Members).ofNode(nodeID) }
 
-// NeverContacted reports whether a node is a voter that the controller has never been in contact with. Such a voter cannot have
-// forgotten a vote.
+// NeverContacted reports whether a node is a voter that has never contacted the controller. Such a voter cannot have
+// lost a vote.
 func (s *PeerState) NeverContacted(nodeID int32) bool {
 	m := s.Member(nodeID)
 	return m != nil && !m.Learner && m.DirectoryID.IsZero()
@@ -173,8 +173,8 @@ func decodePeerState(w *wire.RaftState) (s PeerState, err error) {
 	return s, nil
 }
 
-// QueryPeer sends a query to the controller at the other end of conn. It is an error if that node is not a member of a
-// quorum and not about to form one.
+// QueryPeer sends a query to the controller at the other end of conn. It returns an error if that node is neither a
+// member of a quorum nor about to form one.
 func QueryPeer(conn *peer.Conn, nodeID int32, directoryID wire.UUID, query Query) (PeerState, error) {
 	// The request carries no cluster ID, so that a controller of another cluster responds with its own ID instead of an
 	// error.

@@ -35,7 +35,7 @@ type Quorum struct {
 	started         bool
 	closing         bool  // no more appends are accepted
 	stopped         bool  // raft has stopped
-	failed          error // why raft was stopped
+	failed          error // the error that stopped raft
 	ticker          shard.Timer
 	ticking         bool // the ticker is armed
 	table           *entryTable
@@ -78,7 +78,7 @@ type Quorum struct {
 	obsoleteSnapshots  []snapshotHeader // snapshots whose files can be deleted
 	pins               int              // number of readers that prevent log deletion
 	transferDone       chan struct{}    // closed when the leadership transfer succeeds or fails
-	transferTarget     uint64           // the successor
+	transferTarget     uint64           // raft ID of the leadership transfer's target
 	stats              metricsState
 	stall              stall
 	catchUp            catchUp
@@ -98,7 +98,7 @@ type confAt struct {
 type leadership struct {
 	epoch     int32
 	committed int64 // see shard.Log.Committed
-	ended     bool  // another leader's entry has been committed since
+	ended     bool  // an entry from a later leader has been committed
 }
 
 // effects collects the side effects to run after mu is released.
@@ -229,8 +229,8 @@ func (q *Quorum) setConfLocked(index uint64, ms members, mode Mode) {
 	q.history = append(q.history, confAt{index: index, members: q.members, mode: mode})
 }
 
-// Mode returns the mode of the quorum as far as this node has applied the log. Dynamic is also set for the dynamic
-// quorums of earlier releases, which did not record it.
+// Mode returns the quorum's mode according to the applied log. Dynamic is also set for dynamic quorums created by
+// earlier releases, which did not record it.
 func (q *Quorum) Mode() Mode {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -52,7 +52,7 @@ func (q *Quorum) Receive(req *wire.RaftMessagesRequest) error {
 func (q *Quorum) Unreachable(raftID uint64) {
 	_ = q.drive(func() error { // nothing to do if the quorum has stopped
 		q.rn.ReportUnreachable(raftID)
-		q.rn.ReportSnapshot(raftID, raft.SnapshotFailure) // ignored unless a snapshot transfer to it is pending
+		q.rn.ReportSnapshot(raftID, raft.SnapshotFailure) // ignored unless a snapshot transfer to that controller is pending
 		q.recordUnreachableLocked(raftID)
 		if raftID == q.transferTarget {
 			q.finishTransferLocked() // the successor is probably shutting down too

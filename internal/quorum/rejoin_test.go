@@ -39,7 +39,8 @@ func (c *cluster) stopAll(ids ...uint64) {
 	}
 }
 
-// commit writes values and waits until all running controllers have them and know that the others do.
+// commit writes values and waits until every running controller has stored them and learned that they are fully
+// replicated.
 func (c *cluster) commit(values ...string) {
 	c.t.Helper()
 	leader, epoch := c.leader()
@@ -53,7 +54,7 @@ func (c *cluster) wipe(id uint64) {
 	c.disks[id], c.dirs[id] = vfs.NewMem(), wire.UUID{0: 0x77, 1: byte(id), 2: c.dirs[id][2] + 1}
 }
 
-// mustHaveRejoined checks that all controllers are voters with their current directories and have these values.
+// mustHaveRejoined checks that all controllers are voters with their current directories and contain the given values.
 func (c *cluster) mustHaveRejoined(values ...string) {
 	c.t.Helper()
 	time.Sleep(10 * time.Second)
@@ -90,7 +91,7 @@ func (c *cluster) mustFail(id uint64, want error) {
 	}
 }
 
-// Each voter in turn gets a new disk, so that no original directory is left.
+// The disk of each voter is replaced in turn, until no original directory remains.
 func TestWipedVotersRejoin(t *testing.T) {
 	staticQuorum(t, 3, func(c *cluster) {
 		for _, id := range c.ids {
@@ -105,7 +106,7 @@ func TestWipedVotersRejoin(t *testing.T) {
 	})
 }
 
-// A voter that was down while a majority of the others got new disks accepts their messages.
+// A voter that was down while the disks of a majority were replaced accepts messages from the readmitted voters.
 func TestLaggingVoterAcceptsReadmittedLeader(t *testing.T) {
 	staticQuorum(t, 5, func(c *cluster) {
 		c.stop(c.ids[4])
@@ -120,7 +121,7 @@ func TestLaggingVoterAcceptsReadmittedLeader(t *testing.T) {
 	})
 }
 
-// Entry "b" is committed on two voters. One of them is down, and the other has lost the entry.
+// A voter that has lost committed entry "b" must not vote while the only other voter with that entry is down.
 func TestVoterWithLostStateDoesNotVote(t *testing.T) {
 	for name, forget := range map[string]func(c *cluster, id uint64, old *vfs.Mem){
 		"new disk":                 func(c *cluster, id uint64, _ *vfs.Mem) { c.wipe(id) },
@@ -138,7 +139,7 @@ func TestVoterWithLostStateDoesNotVote(t *testing.T) {
 				forget(c, victim, old)
 				c.startAll(victim, behind)
 				c.mustHaveNoLeader()
-				c.stop(victim) // it remembers that it must not vote
+				c.stop(victim) // the ban on voting must survive a restart
 				c.start(victim)
 				c.mustHaveNoLeader()
 				c.start(complete)
@@ -159,7 +160,7 @@ func TestReadmittedVoterDoesNotVoteBeforeCatchingUp(t *testing.T) {
 		c.net.mu.Lock()
 		c.net.spy = func(m *raftpb.Message) {
 			if m.GetTo() == victim && m.GetType() == raftpb.MsgApp {
-				m.To = new(uint64(99)) // lost
+				m.To = new(uint64(99)) // drops the message
 			}
 			if m.GetFrom() == victim && m.GetType() == raftpb.MsgVoteResp {
 				responses.Add(1)
@@ -182,7 +183,7 @@ func TestReadmittedVoterDoesNotVoteBeforeCatchingUp(t *testing.T) {
 	})
 }
 
-// The leader has counted an entry that the follower's disk has lost, and no other voter can detect the loss.
+// A heartbeat reveals that a follower has lost an acknowledged entry, even if no other voter can detect the loss.
 func TestHeartbeatRevealsLostEntries(t *testing.T) {
 	staticQuorum(t, 3, func(c *cluster) {
 		leader, _ := c.leader()
@@ -323,7 +324,7 @@ func recoverDisk(fsys vfs.FS) error {
 	return err
 }
 
-// The old majority is still running when the recovered quorum appears, and must stop.
+// If the old majority is still running when the recovered quorum starts, the old majority must stop.
 func TestRecoveredQuorumSupersedesTheOldOne(t *testing.T) {
 	staticQuorum(t, 3, func(c *cluster) {
 		survivor := c.ids[2]
@@ -344,7 +345,7 @@ func TestRecoveredQuorumSupersedesTheOldOne(t *testing.T) {
 	})
 }
 
-// After a crash at any file operation of a recovery, it can be run again.
+// A recovery can be repeated after a crash at any of its file operations.
 func TestRecoveryIsRepeatableAfterACrash(t *testing.T) {
 	staticQuorum(t, 3, func(c *cluster) {
 		c.stopAll(c.ids...)

@@ -18,10 +18,9 @@ var (
 	seeds     = flag.Uint64("seeds", 12, "how many random schedules")
 )
 
-// TestRandomSchedules runs three voters with kills, partitions, lost and repeated messages,
-// snapshots and restarts. No acknowledged record may be lost or changed, no voter may vote
-// twice in a term, and in the end all logs must be identical. -args -seeds N runs more of
-// them.
+// TestRandomSchedules runs three voters with kills, partitions, lost and duplicated messages, snapshots and restarts.
+// No acknowledged record may be lost or changed, no voter may vote twice in a term, and all logs must converge. Use
+// -args -seeds N to run more schedules.
 func TestRandomSchedules(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -35,11 +34,11 @@ func TestRandomSchedules(t *testing.T) {
 	}
 }
 
-// schedule is a random run.
+// schedule holds the state of one randomized test run.
 type schedule struct {
 	*cluster
 	rand *rand.Rand
-	// written counts all attempts, acked contains the acknowledged values.
+	// written counts all append attempts, and acked holds the acknowledged values.
 	written int
 	acked   []string
 	// history contains everything that any controller has ever reported as committed, by base
@@ -140,7 +139,7 @@ func (s *schedule) revive() {
 	}
 }
 
-// writeSnapshotNow makes a random controller write a snapshot of everything it has.
+// writeSnapshotNow makes a random controller write a snapshot of its committed log.
 func (s *schedule) writeSnapshotNow() {
 	n := s.nodes[s.anyID()]
 	if n == nil {

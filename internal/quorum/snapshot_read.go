@@ -14,7 +14,7 @@ import (
 const (
 	// maxSnapshotBatchBytes limits a batch when reading a snapshot.
 	maxSnapshotBatchBytes = 2 * maxEntryBytes
-	// snapshotTagVersion is the version of our tag in the snapshot's header.
+	// snapshotTagVersion is the version of the raft tagged field in the snapshot header.
 	snapshotTagVersion = 1
 )
 
@@ -23,7 +23,7 @@ var errSnapshot = errors.New("corrupt snapshot")
 // snapshotHeader describes a snapshot.
 type snapshotHeader struct {
 	ID              SnapshotID
-	Index           uint64 // raft index of the last entry it covers
+	Index           uint64 // raft index of the last entry in the snapshot
 	LastTimestampMs int64
 	Members         members
 	Mode            Mode
@@ -116,7 +116,7 @@ func (r *snapshotReader) header() (snapshotHeader, error) {
 	return decodeSnapshotHeader(r.id, value)
 }
 
-// decodeSnapshotHeader decodes Kafka's SnapshotHeaderRecord and our tag in it.
+// decodeSnapshotHeader decodes Kafka's SnapshotHeaderRecord, including the raft tagged field.
 func decodeSnapshotHeader(id SnapshotID, value []byte) (snapshotHeader, error) {
 	var rec wire.SnapshotHeaderRecord
 	r := wire.NewReader(value)

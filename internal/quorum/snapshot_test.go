@@ -66,8 +66,8 @@ func TestSnapshotRoundTrip(t *testing.T) {
 	}
 }
 
-// The requirements of Kafka's SnapshotFileReader: control records at the start and end, a
-// single epoch, offsets from 0 without gaps, and data without keys and timestamp deltas.
+// A snapshot must meet the requirements of Kafka's SnapshotFileReader: control records at the start and end, a single
+// epoch, contiguous offsets from 0, and data records without keys or timestamp deltas.
 func TestSnapshotUsesKafkaFormat(t *testing.T) {
 	fs := vfs.NewMem()
 	header := testHeader(40)

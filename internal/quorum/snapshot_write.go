@@ -66,8 +66,7 @@ func writePart(fsys vfs.FS, part string, header snapshotHeader, records func(add
 	return err
 }
 
-// begin writes the header batch: Kafka's header with our tag, the KRaft version, and the
-// voters.
+// begin writes the header batch: Kafka's header record with the raft tagged field, the KRaft version, and the voters.
 func (w *snapshotWriter) begin() error {
 	tag := wire.AppendInt8(nil, snapshotTagVersion)
 	tag = wire.AppendInt64(tag, int64(w.header.Index))

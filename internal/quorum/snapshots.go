@@ -101,7 +101,7 @@ func (q *Quorum) adoptSnapshot(header *snapshotHeader) error {
 	q.mu.Lock()
 	if n := len(q.snapshots); n > 0 && q.snapshots[n-1].Index >= header.Index {
 		q.mu.Unlock()
-		return nil // a newer one was fetched in the meantime
+		return nil // a newer snapshot was fetched in the meantime
 	}
 	q.snapshots = append(q.snapshots[:len(q.snapshots):len(q.snapshots)], *header)
 	kept := q.snapshotsToRetainLocked()
@@ -130,7 +130,7 @@ func (q *Quorum) adoptSnapshot(header *snapshotHeader) error {
 	return q.disk.deleteBefore(oldest.endOffset, shard.WallMs(q.opts.Clock))
 }
 
-// forgetConfLocked drops configurations that were replaced before that index.
+// forgetConfLocked drops configurations that were replaced before the given index.
 func (q *Quorum) forgetConfLocked(index uint64) {
 	for len(q.history) > 1 && q.history[1].index <= index {
 		q.history = q.history[1:]
@@ -181,7 +181,7 @@ func (q *Quorum) hasSnapshot(id SnapshotID) bool {
 func (q *Quorum) restoreLocked(s *raftpb.Snapshot) *snapshotHeader {
 	header := q.fetched(s)
 	if header == nil {
-		panic(fmt.Sprintf("BUG: raft restores a snapshot at index %d that was not fetched", s.GetMetadata().GetIndex()))
+		panic(fmt.Sprintf("BUG: raft is restoring a snapshot at index %d that was not fetched", s.GetMetadata().GetIndex()))
 	}
 	q.table = newEntryTable(header.position())
 	q.history = nil

@@ -112,7 +112,7 @@ func TestSnapshotPositions(t *testing.T) {
 		if left := n.q.LogBytesSinceSnapshot(); left != 0 {
 			t.Errorf("%d bytes since a snapshot of everything", left)
 		}
-		// The same snapshot again, and an older one: both are already covered.
+		// A snapshot at the same or an earlier offset is already covered and has no effect.
 		for _, end := range []int64{good.EndOffset, good.EndOffset - 1} {
 			err := n.q.WriteSnapshot(end, epoch, func(func([]byte) error) error { return errors.New("was written again") })
 			if err != nil {
@@ -127,7 +127,7 @@ func TestSnapshotPositions(t *testing.T) {
 	})
 }
 
-// A damaged latest snapshot does no harm, because the log still reaches back to the older one.
+// If the latest snapshot is corrupt, the node recovers from the previous snapshot and the log after it.
 func TestCorruptSnapshotFallsBackToPrevious(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fs := vfs.NewMem()
@@ -197,7 +197,7 @@ func TestReadSnapshot(t *testing.T) {
 	})
 }
 
-// A voter that was down while the log was deleted continues with a snapshot.
+// A voter that was down while the leader deleted part of the log catches up from a snapshot.
 func TestLaggingVoterGetsASnapshot(t *testing.T) {
 	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		c.tune = smallSegments
@@ -217,7 +217,7 @@ func TestLaggingVoterGetsASnapshot(t *testing.T) {
 		if got := n.q.Snapshots(); len(got) != 1 || got[0] != leader.q.Snapshots()[keptSnapshots-1] {
 			t.Fatalf("the late voter holds %v", got)
 		}
-		// Afterwards it is a normal voter: it can restart and lead.
+		// The voter can then restart and become the leader.
 		c.crash(timeout, vfs.CrashOptions{})
 		n = c.start(timeout)
 		c.converge()
@@ -318,7 +318,7 @@ func (n *node) partFiles() (out []string) {
 	return out
 }
 
-// If a voter with a diverging log gets a snapshot, it loses the diverging entries.
+// A voter with a diverging log discards the diverging entries when it installs a snapshot.
 func TestSnapshotOverADivergentTail(t *testing.T) {
 	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		c.tune = smallSegments

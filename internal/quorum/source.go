@@ -84,7 +84,7 @@ type NetworkSource struct {
 	log       *slog.Logger
 }
 
-// ErrNoSource means that no controller has a log that continues this observer's.
+// ErrNoSource means that no controller has a log that is consistent with this observer's.
 var ErrNoSource = errors.New("no controller has this node's metadata")
 
 // NetworkSourceOptions configures a NetworkSource; all fields are required.
@@ -152,7 +152,7 @@ func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
 	}
 	s.at, s.verified = "", ""
 	s.mu.Unlock()
-	if err == error(wire.NotController) { // an observer, perhaps this node itself
+	if err == error(wire.NotController) { // the node is an observer, possibly this node itself
 		s.observers[address] = true
 	}
 	if !errors.Is(err, ErrDiverged) && !errors.Is(err, ErrOtherVoters) {
@@ -182,7 +182,7 @@ func (s *NetworkSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
 		s.unresponsive, s.unresponsiveEpoch, s.skipped, s.at = s.at, s.epoch, 0, ""
 		s.verified = ""
 	case f.LeaderID < 0:
-		s.at = "" // the controller knows no leader and may be partitioned
+		s.at = "" // the controller has no leader and may be partitioned
 	default:
 		s.epoch = f.LeaderEpoch
 		if leader != "" && (leader != s.unresponsive || f.LeaderEpoch > s.unresponsiveEpoch) {
@@ -264,4 +264,4 @@ func (s *NetworkSource) FetchSnapshot(id SnapshotID, position int64, maxBytes in
 }
 
 // Close implements Source.
-func (s *NetworkSource) Close() { _ = s.conn.Close() } // a close error loses no data
+func (s *NetworkSource) Close() { _ = s.conn.Close() } // the error is ignored because no data can be lost

@@ -11,11 +11,9 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 )
 
-// Status is the content of a DescribeQuorum response (KIP-595). Only the leader knows the
-// progress of the others.
+// Status is the content of a DescribeQuorum response (KIP-595). Replication progress is available only on the leader.
 type Status struct {
-	// LeaderID is the leader's node ID, -1 if unknown; LeaderEpoch is the newest epoch that this
-	// node knows.
+	// LeaderID is the leader's node ID, or -1 if unknown. LeaderEpoch is the latest known epoch.
 	LeaderID      int32
 	LeaderEpoch   int32
 	HighWatermark int64
@@ -28,7 +26,7 @@ type Status struct {
 	// directory.
 	Vote          int32
 	VoteDirectory wire.UUID
-	// Changing is set on the leader while a change of the voters is not committed yet.
+	// Changing is set on the leader while a voter change is uncommitted.
 	Changing bool
 	// Mode is the value of Quorum.Mode.
 	Mode Mode
@@ -38,20 +36,20 @@ type Status struct {
 	Observers []ReplicaStatus
 }
 
-// ReplicaStatus is a controller's progress as the leader sees it.
+// ReplicaStatus is a controller's replication progress, as tracked by the leader.
 type ReplicaStatus struct {
 	Member
-	// LogEndOffset is the offset up to which it has acknowledged the log, -1 if unknown.
+	// LogEndOffset is the offset up to which the controller has acknowledged the log, or -1 if unknown.
 	LogEndOffset int64
 	// LastFetchMs is the wall-clock time of the controller's last message, and LastCaughtUpMs the last time it was
 	// fully caught up with the leader. Both are -1 if unknown, and the current time for the leader itself.
 	LastFetchMs, LastCaughtUpMs int64
 }
 
-// followerTimes records when the leader last heard from a follower.
+// followerTimes holds the times of a follower's latest responses to the leader.
 type followerTimes struct {
 	lastResponse, lastCaughtUp time.Time
-	snapshotTicks              int // how long it has been loading a snapshot
+	snapshotTicks              int // ticks since the follower started to install a snapshot
 }
 
 func (q *Quorum) timesLocked(raftID uint64) *followerTimes {

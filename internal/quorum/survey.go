@@ -330,7 +330,7 @@ func (q *Quorum) evaluateFreshLocked(responses []response, t surveyResult) {
 	switch {
 	case q.failed != nil || len(t.agreeing)+1 <= voters/2:
 	case begun:
-		q.survey.unverified = false // it starts elections only after it has learned a term
+		q.survey.unverified = false // this controller starts elections only after it has learned the current term
 	case len(t.lost) > 0:
 	case len(t.agreeing)+1 == voters:
 		q.survey.unverified = false
@@ -347,9 +347,9 @@ func (q *Quorum) evaluateFreshLocked(responses []response, t surveyResult) {
 	}
 }
 
-// releaseInTurnLocked allows this controller to start an election, after voters with an equal log and a lower raft ID
-// have had their turn. It first waits a limited time for missing voters and for any voter with a newer log, so that
-// uncommitted entries are preserved.
+// releaseInTurnLocked allows this controller to start an election, with a delay that gives precedence to voters with an
+// equal log and a lower raft ID. It first waits a limited time for missing voters and for any voter with a newer log,
+// so that uncommitted entries are preserved.
 func (q *Quorum) releaseInTurnLocked(t surveyResult) {
 	if !q.survey.holding {
 		return
@@ -384,7 +384,7 @@ func (q *Quorum) campaignAfterLocked(d time.Duration) {
 	}
 }
 
-// logWaitLocked logs why this controller waits, at most every waitLogInterval.
+// logWaitLocked logs why this controller is waiting, at most once per waitLogInterval.
 func (q *Quorum) logWaitLocked(message string) {
 	if now := q.opts.Clock.Now(); now.Sub(q.survey.logged) >= waitLogInterval {
 		q.survey.logged = now

@@ -87,12 +87,12 @@ func (t *entryTable) bytes(first, last uint64) int64 {
 	return n
 }
 
-// find returns the entry that ends exactly at that offset; ok is false if no known entry does.
+// find returns the position after the entry that ends exactly at endOffset, or false if there is no such entry.
 func (t *entryTable) find(endOffset int64) (position, bool) {
 	if endOffset < t.anchor.endOffset || endOffset > t.end {
 		return position{}, false
 	}
-	// The number of entries that begin below the offset.
+	// n is the number of entries that start below endOffset.
 	n := sort.Search(len(t.refs), func(i int) bool { return t.refs[i].base >= endOffset })
 	p := t.at(t.anchor.index + uint64(n))
 	return p, p.endOffset == endOffset

@@ -169,7 +169,7 @@ func (w *Network) Close() {
 	w.closed = true
 	close(w.stop)
 	for _, conn := range w.fetches {
-		_ = conn.Close() // a close error loses no data
+		_ = conn.Close() // the error is ignored because no data can be lost
 	}
 	w.mu.Unlock()
 	w.CloseQueries()
@@ -182,7 +182,7 @@ func (w *Network) CloseQueries() {
 	defer w.mu.Unlock()
 	w.queriesClosed = true
 	for _, conn := range w.queries {
-		_ = conn.Close() // a close error loses no data
+		_ = conn.Close() // the error is ignored because no data can be lost
 	}
 }
 

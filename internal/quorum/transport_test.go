@@ -77,7 +77,7 @@ func TestFrozenLeaderIsReplaced(t *testing.T) {
 		c.converge()
 		began := time.Now()
 		w.freeze(leader.id(), true)
-		// It cannot send anything either.
+		// The frozen leader cannot send messages either.
 		w.mu.Lock()
 		network := w.network[leader.id()]
 		w.mu.Unlock()
