@@ -129,7 +129,7 @@ func TestInvalidAlterPartitionIsRejected(t *testing.T) {
 			l.epochs[2]--
 		}, []int32{1, 2, 3}, nil, wire.IneligibleReplica},
 		"member shuts down": {func(l *partitionFixture) {
-			l.create("other", 20, 3) // so that there is something to lead
+			l.create("other", 20, 3) // gives the broker partitions to lead
 			l.heartbeat(2, l.epochs[2], func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true })
 		}, []int32{1, 2, 3}, nil, wire.IneligibleReplica},
 		"unregistered member": {func(l *partitionFixture) { l.unregister(2) }, []int32{1, 2, 3}, nil, wire.IneligibleReplica},
@@ -243,8 +243,8 @@ func TestLeaderRecoveryCompletes(t *testing.T) {
 	l.check()
 }
 
-// A leader with a corrupt log may only hand over to an in-sync replica, and must never leave the partition without a
-// leader.
+// A leader with a corrupt log may transfer leadership only to an in-sync replica, and must never leave the partition
+// leaderless.
 func TestLeaderResigns(t *testing.T) {
 	l := newPartitionFixture(t, []int32{1, 2, 3}, "min.insync.replicas", "2", "unclean.leader.election.enable", "true")
 	l.mustAlter(1, 3)

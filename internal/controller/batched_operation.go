@@ -44,8 +44,7 @@ func (m *machine) workDone(w batchedOperation, more bool, err error) {
 	}
 }
 
-// workTimer is the key of a timer. Its size is not zero, so that each pointer to one is
-// unique.
+// workTimer is a timer key. It has a non-zero size, so that distinct values have distinct pointers.
 type workTimer struct{ _ byte }
 
 // full reports whether the batch has reached its limit.

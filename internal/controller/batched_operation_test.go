@@ -132,7 +132,7 @@ func TestBatchedOperationResumesAfterFailover(t *testing.T) {
 			req := &wire.BrokerHeartbeatRequest{BrokerId: 3, BrokerEpoch: l.epochs[3], CurrentMetadataOffset: l.log.End()}
 			_, _ = l.c.BrokerHeartbeat(Caller{}, req)
 		}()
-		synctest.Wait() // its first batch is not committed yet
+		synctest.Wait() // the operation's first batch is not committed yet
 		l.c.Resign()
 		l.log.Release()
 		l.c.Lead(2)

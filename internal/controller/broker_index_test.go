@@ -87,12 +87,12 @@ func TestBrokerIndex(t *testing.T) {
 	old := slices.Clone(p.Replicas)
 	move(append(slices.Clone(old), free(p, 1, 4))...)
 	move(old...)
-	move(append(slices.Clone(old), free(p, 1, 4))...) // the same replica again
+	move(append(slices.Clone(old), free(p, 1, 4))...) // adds the same replica again
 	if _, err := f.c.DeleteTopics(Caller{Version: 5}, &wire.DeleteTopicsRequest{TopicNames: []string{"b"}}); err != nil {
 		t.Fatal(err)
 	}
 	f.checkIndex(4)
-	f.create("b", 5, 3) // another topic with the same name
+	f.create("b", 5, 3) // recreates the topic
 	f.checkIndex(4)
 	if index() != made {
 		t.Error("the index was made again")
@@ -112,7 +112,7 @@ func TestBrokerIndexDropsStaleEntries(t *testing.T) {
 		if _, err := f.c.DeleteTopics(Caller{Version: 5}, &wire.DeleteTopicsRequest{TopicNames: []string{name}}); err != nil {
 			t.Fatal(err)
 		}
-		f.checkIndex(1) // broker 1 is cleaned up automatically, 2 and 3 are never looked up
+		f.checkIndex(1) // entries for broker 1 are removed on lookup; brokers 2 and 3 are never looked up
 	}
 	entries, err := decide(f.c, func(d *decision) (int, error) { return d.brokerIndex.entries, nil })
 	if err != nil {

@@ -138,7 +138,7 @@ func TestSessionsBeginWithTheController(t *testing.T) {
 			want wire.ErrorCode
 		}{
 			{0, 1, wire.DuplicateBrokerRegistration},
-			{0, 2, wire.None}, // was fenced
+			{0, 2, wire.None}, // this broker was already fenced
 			{8 * time.Second, 1, wire.DuplicateBrokerRegistration},
 			{2 * time.Second, 1, wire.None},
 		} {
@@ -157,7 +157,7 @@ func TestHeartbeatStates(t *testing.T) {
 	for name, c := range map[string]struct {
 		topics int32 // partitions led by brokers 1 and 2
 		steps  []func(*wire.BrokerHeartbeatRequest)
-		want   string // per response: C caught up, F fenced, D may shut down
+		want   string // one letter per response: C (caught up), F (fenced), D (may shut down)
 	}{
 		"stays unfenced":            {0, []func(*wire.BrokerHeartbeatRequest){nil, nil}, "C C"},
 		"fenced on demand":          {0, []func(*wire.BrokerHeartbeatRequest){wantFence, nil}, "CF C"},
@@ -217,7 +217,7 @@ func TestControlledShutdown(t *testing.T) {
 	if b := f.image().Broker(2); !b.InControlledShutdown || b.Active() {
 		t.Fatalf("broker %+v", b)
 	}
-	// Broker 1 has not seen yet that it leads everything.
+	// Broker 1 has not yet replayed the records that made it the leader of all partitions.
 	if resp := f.heartbeat(2, epochs[2], stop); resp.ShouldShutDown {
 		t.Fatalf("%+v", resp)
 	}

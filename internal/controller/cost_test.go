@@ -20,7 +20,7 @@ func BenchmarkCreateTopics(b *testing.B) {
 	}
 }
 
-// BenchmarkCreateTopic creates one topic after the other in a cluster with 10,000 topics.
+// BenchmarkCreateTopic creates topics sequentially in a cluster with 10,000 topics.
 func BenchmarkCreateTopic(b *testing.B) {
 	f := newFixture(b)
 	f.start(1)

@@ -8,8 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// describe formats a response as text. It removes what differs between runs: ids, throttle
-// times, and the order of items that Kafka does not sort.
+// describe formats a response as text. It omits details that vary between runs: IDs, throttle times, and the order of
+// items that Kafka does not sort.
 func describe(resp wire.Message) string {
 	var lines []string
 	add := func(code wire.ErrorCode, text *string, format string, args ...any) {

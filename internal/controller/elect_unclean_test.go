@@ -43,7 +43,7 @@ func TestReportLogEndsKeepsOnlyCurrentReports(t *testing.T) {
 		return n
 	}
 	me, other := replicas[0], 6-replicas[0]-replicas[1]
-	report(me, epochs[me], wire.LogEnd{TopicId: topic.ID}) // it has a leader
+	report(me, epochs[me], wire.LogEnd{TopicId: topic.ID}) // ignored, because the partition has a leader
 	for _, id := range replicas {
 		f.heartbeat(id, epochs[id], func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true })
 	}
@@ -59,7 +59,8 @@ func TestReportLogEndsKeepsOnlyCurrentReports(t *testing.T) {
 	}
 }
 
-// The preferred replica is empty. The other one runs a release that reports nothing, and is not waited for.
+// The preferred replica is empty. The other replica's broker runs a release that does not report log ends, so the
+// election must not wait for it.
 func TestUncleanElectionWithAnOldBroker(t *testing.T) {
 	f := newFixture(t)
 	epochs := f.start(2)

@@ -41,7 +41,7 @@ func TestKIP966LastReplicaStanding(t *testing.T) {
 	l.mustBe("after the complete replica restarts", "leader 1 epoch 3 isr [1]")
 }
 
-// A leader that does not know yet that a follower is fenced must not be able to add it to the ISR.
+// A leader that is unaware that a follower has been fenced must not be able to add it to the ISR.
 func TestKAFKA13916FencedReplicaJoins(t *testing.T) {
 	l := newPartitionFixture(t, []int32{1, 2, 3})
 	l.mustAlter(1, 2)
@@ -73,7 +73,7 @@ func TestKAFKA14139EmptyDiskJoins(t *testing.T) {
 		t.Fatalf("an empty follower: %s", code.Name())
 	}
 	l.mustBe("not in the ISR", "leader 1 epoch 0 isr [1 2]")
-	l.mustAlter(1, 2, 3) // after it has caught up with its new epoch
+	l.mustAlter(1, 2, 3) // succeeds once the follower has caught up with its new broker epoch
 }
 
 // A broker in controlled shutdown has left all ISRs and must not rejoin any, because the leader would wait for it.

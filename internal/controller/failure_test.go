@@ -28,7 +28,7 @@ func TestRejectedAppend(t *testing.T) {
 	f.start(1)
 	for rejectErr, want := range map[error]wire.ErrorCode{
 		shard.ErrNotLeader: wire.NotController, shard.ErrStaleEpoch: wire.NotController, shard.ErrStorage: wire.KafkaStorageError,
-		shard.ErrTooLarge: wire.PolicyViolation, // a retry does not help
+		shard.ErrTooLarge: wire.PolicyViolation, // not retriable
 	} {
 		f.log.FailAppends(rejectErr)
 		if _, err := f.c.CreateTopics(Caller{}, oneTopic("t")); !errors.Is(err, want) {
@@ -53,7 +53,7 @@ func TestUnknownOutcome(t *testing.T) {
 		result <- err
 	}()
 	for end := f.log.End(); f.log.End() == end; {
-		// Wait for the append; nothing else is running.
+		// Spin until the records have been appended.
 	}
 	select {
 	case err := <-result:
@@ -83,7 +83,7 @@ func TestResponseWaitsForUncommittedDependency(t *testing.T) {
 	end := f.log.End()
 	go send(first)
 	for f.log.End() == end {
-		// Wait for the append; nothing else is running.
+		// Spin until the records have been appended.
 	}
 	go send(second)
 	select {

@@ -24,7 +24,7 @@ type fixture struct {
 	ids    uint64
 }
 
-// newFixture returns an active controller that knows no brokers. Settings are key=value.
+// newFixture returns an active controller with no registered brokers. Settings have the form key=value.
 func newFixture(t testing.TB, settings ...string) *fixture {
 	return newFixtureWith(t, func(*Options) {}, settings...)
 }
@@ -118,7 +118,7 @@ func (f *fixture) heartbeat(id int32, epoch int64, change ...func(*wire.BrokerHe
 	return resp
 }
 
-// start registers and unfences the brokers 1 to n, and assigns the racks in turn.
+// start registers and unfences brokers 1 to n, and assigns the racks round-robin.
 func (f *fixture) start(n int, racks ...string) []int64 {
 	f.t.Helper()
 	epochs := make([]int64, n+1)

@@ -23,7 +23,7 @@ func newBalance(t *testing.T, settings ...string) *fixture {
 			var c partitionChange
 			c.begin(d, d.electionSettings("t"), d.image.TopicByName("t").ID, id, p)
 			if c.isr = p.Replicas; id == 0 {
-				continue // broker 1 has not caught up with this one
+				continue // broker 1 stays out of this partition's ISR
 			}
 			d.add(c.record())
 		}
@@ -70,7 +70,7 @@ func TestPreferredLeadersAreRestored(t *testing.T) {
 				synctest.Wait()
 				want := 0
 				if first.Leader != first.PreferredReplica() {
-					want = 1 // it is not in sync
+					want = 1 // the preferred replica of one partition is not in sync
 				}
 				if got := unbalanced(f); (got == want) != c.back {
 					t.Errorf("%d partitions are not balanced", got)
@@ -137,8 +137,8 @@ func TestPreferredLeadersAreRestoredOnceInSync(t *testing.T) {
 	}
 }
 
-// The periodic check (unclean.leader.election.interval.ms) elects leaders for partitions that no other event has
-// triggered an election for.
+// The periodic check (unclean.leader.election.interval.ms) elects leaders even if no other event has triggered an
+// election.
 func TestPeriodicCheckElectsLeaders(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t, "unclean.leader.election.interval.ms=7000", "broker.session.timeout.ms=86400000")

@@ -60,7 +60,7 @@ func (l *partitionFixture) fence(id int32) {
 
 func (l *partitionFixture) unfence(id int32) { l.heartbeat(id, l.epochs[id]) }
 
-// rejoin adds the broker to the ISR again, as its leader will request.
+// rejoin expands the ISR on behalf of the leader.
 func (l *partitionFixture) rejoin(isr ...int32) {
 	l.t.Helper()
 	_, err := decide(l.c, func(d *decision) (int, error) {
@@ -88,8 +88,8 @@ func TestLeaders(t *testing.T) {
 		configs  []string
 		steps    []step
 	}{
-		// With one replica the ISR does not change. The new process gets a new leader epoch,
-		// whether it has lost anything or not.
+		// With a single replica, the ISR does not change. The new incarnation gets a new leader epoch, whether or not
+		// it has lost records.
 		"alone": {[]int32{1}, nil, []step{
 			{"created", func(l *partitionFixture) {}, "leader 1 epoch 0 isr [1]"},
 			{"intact process", func(l *partitionFixture) { l.restart(1, true) }, "leader -1 epoch 1 isr [1]"},
@@ -106,7 +106,7 @@ func TestLeaders(t *testing.T) {
 			{"rejoins", func(l *partitionFixture) { l.rejoin(2, 3, 1) }, "leader 2 epoch 1 isr [2 3 1]"},
 			{"follower restarts", func(l *partitionFixture) { l.restart(3, false) }, "leader 2 epoch 1 isr [2 1]"},
 		}},
-		// If there are fewer than min.insync.replicas, replicas that leave the ISR stay eligible.
+		// Once the ISR is smaller than min.insync.replicas, replicas that leave it remain eligible leaders.
 		"intact ones stay eligible": {[]int32{1, 2, 3}, []string{"min.insync.replicas", "2"}, []step{
 			{"one replica leaves", func(l *partitionFixture) { l.fence(3) }, "leader 1 epoch 0 isr [1 2]"},
 			{"another leaves", func(l *partitionFixture) { l.fence(2) }, "leader 1 epoch 0 isr [1] elr [2]"},
@@ -124,7 +124,7 @@ func TestLeaders(t *testing.T) {
 				"leader -1 epoch 1 isr [] elr [1] last [1]"},
 			{"the eligible replica is elected", func(l *partitionFixture) { l.unfence(1) }, "leader 1 epoch 2 isr [1]"},
 		}},
-		// No replica is certain to have everything, so the last leader is the best choice.
+		// No replica is known to have all records, so the last leader is elected.
 		"the last leader is elected as a fallback": {[]int32{1, 2}, []string{"min.insync.replicas", "2"}, []step{
 			{"one replica leaves", func(l *partitionFixture) { l.fence(2) }, "leader 1 epoch 0 isr [1] elr [2]"},
 			{"and lost", func(l *partitionFixture) { l.restart(2, false) }, "leader 1 epoch 0 isr [1]"},

@@ -28,7 +28,7 @@ func (c *Controller) CreatePartitions(caller Caller, req *wire.CreatePartitionsR
 	})
 }
 
-// tooManyAdditional checks the total of new partitions before anything is allocated for them.
+// tooManyAdditional rejects a request that adds too many partitions in total, before any memory is allocated for them.
 func (d *decision) tooManyAdditional(req *wire.CreatePartitionsRequest) *apiError {
 	total := 0
 	for i := range req.Topics {

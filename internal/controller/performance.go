@@ -39,7 +39,7 @@ func newPerformance(static *config.Static, log *slog.Logger) *performance {
 	return p
 }
 
-// observe adds a decision with these start and end times.
+// observe records a decision with the given start and end times.
 func (p *performance) observe(name string, began, ended time.Duration) {
 	took := ended - began
 	if took > p.logThreshold {
@@ -71,7 +71,7 @@ func ms(d time.Duration) float64 { return d.Seconds() * 1000 }
 func eventOf[T any]() string {
 	name := strings.TrimSuffix(strings.TrimPrefix(reflect.TypeFor[T]().String(), "*wire."), "Response")
 	if name == "struct {}" {
-		return "AlterPartition" // whose response is built per partition
+		return "AlterPartition" // its response is built partition by partition
 	}
 	return name
 }

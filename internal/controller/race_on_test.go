@@ -2,5 +2,5 @@
 
 package controller
 
-// raceEnabled reports whether the race detector is on, which uses most of the CPU time.
+// raceEnabled reports whether the race detector is enabled, in which case its overhead dominates CPU time.
 const raceEnabled = true

@@ -6,8 +6,8 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
-// acknowledged models the replicas of a partition. Records are numbered, and a replica has all
-// up to its number.
+// acknowledged models the data on a partition's replicas. Records are numbered, and each replica holds a prefix of
+// them.
 type acknowledged struct {
 	committed int
 	has       map[int32]int
@@ -58,7 +58,7 @@ func (w *model) lose(id int32) {
 	}
 }
 
-// uncleanAllowed marks the topic's partitions, which may now lose records.
+// uncleanAllowed marks the topic's partitions as allowed to lose records.
 func (w *model) uncleanAllowed(name string) {
 	if t := w.image().TopicByName(name); t != nil {
 		for id := range t.Partitions() {
@@ -78,7 +78,7 @@ func (w *model) checkData(key partitionKey, p *metadata.Partition) {
 		return
 	case p.LeaderRecoveryState == metadata.Recovering:
 		w.checkUncleanElection(d, key, p)
-		for _, id := range p.ISR { // one at most
+		for _, id := range p.ISR { // the ISR has at most one member
 			d.committed = min(d.committed, d.has[id])
 		}
 	}

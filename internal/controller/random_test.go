@@ -115,7 +115,7 @@ func (w *model) number(low, high int) int {
 
 func pick(w *model, list []string) string { return list[w.rand.IntN(len(list))] }
 
-// once returns true once in n times.
+// once returns true with probability 1/n.
 func (w *model) once(n int) bool { return w.number(1, n) == n }
 
 func (w *model) createAny(name string) {
@@ -144,8 +144,7 @@ func (w *model) configureAny(name string) {
 	w.alter(resource, key, value)
 }
 
-// registerAny starts a new process of a random broker. If it is not intact, it has lost part
-// of its data.
+// registerAny registers a new incarnation of a broker, which may have lost part of its data.
 func (w *model) registerAny(id int32) {
 	w.process[id]++
 	req := registration(id, w.process[id])
@@ -181,7 +180,7 @@ func (w *model) heartbeatAny(id int32) {
 	})
 }
 
-// killAny ends the process of a random broker in a way that others can detect.
+// killAny simulates a broker process exit that the controller can detect.
 func (w *model) killAny(id int32) {
 	w.c.BrokerConnectionLost(id, w.epochs[id])
 	if w.once(2) {

@@ -97,8 +97,8 @@ func reassignedSize(p *metadata.Partition) int {
 	return len(difference(p.Replicas, p.RemovingReplicas))
 }
 
-// cancelReassignment restores the original replicas. If only added replicas are in sync or
-// eligible, that loses records.
+// cancelReassignment restores the original replicas. This loses records if only the added replicas are in sync or
+// eligible.
 func (c *partitionChange) cancelReassignment(topic string) *apiError {
 	if !c.from.Reassigning() {
 		return rejectWithDefaultMessage(wire.NoReassignmentInProgress)

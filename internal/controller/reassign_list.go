@@ -5,8 +5,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// ListPartitionReassignments lists the current reassignments, all or those of the named
-// partitions (KIP-455). Unknown topics and partitions are left out.
+// ListPartitionReassignments lists the ongoing reassignments of the requested partitions, or of all partitions if none
+// are given (KIP-455). Unknown topics and partitions are omitted.
 func (c *Controller) ListPartitionReassignments(
 	_ Caller, req *wire.ListPartitionReassignmentsRequest,
 ) (*wire.ListPartitionReassignmentsResponse, error) {

@@ -8,7 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// reassign requests other replicas for the partition. Without any it cancels the reassignment.
+// reassign requests a reassignment of the partition to the given replicas. With no replicas, it cancels the current
+// reassignment.
 func (l *partitionFixture) reassign(replicas ...int32) *reassigned {
 	return l.reassignIn("t", true, replicas...)
 }
@@ -68,8 +69,7 @@ func TestReassign(t *testing.T) {
 		}},
 		"a removed follower": {[]int32{1, 2, 3}, nil, []step{
 			{"begun", func(l *partitionFixture) { l.mustReassign(1, 2, 4) }, "[1 2 4 3] adding [4] removing [3] leader 1 epoch 0 isr [1 2 3]"},
-			// The leader epoch increases, because the removed replica must not fetch in it any
-			// more.
+			// The leader epoch is bumped to fence the removed replica's fetches.
 			{"done", func(l *partitionFixture) { l.mustAlter(1, 2, 3, 4) }, "[1 2 4] leader 1 epoch 1 isr [1 2 4]"},
 		}},
 		"other order": {[]int32{1, 2, 3}, nil, []step{
@@ -195,7 +195,7 @@ func TestCancelUncleanly(t *testing.T) {
 	l.fence(2)
 	l.unfence(2)
 	l.mustReassign()
-	// As in Kafka, the replicas that were to be removed come back in the order of their IDs.
+	// As in Kafka, the replicas that were being removed are restored in ID order.
 	if got := l.assigned(); got != "[1 2] leader 1 epoch 2 isr [1] recovering" {
 		t.Fatal(got)
 	}

@@ -106,7 +106,7 @@ func controllerRoundTrip(t *testing.T) roundTripFunc {
 	}
 }
 
-// overTheWire encodes and decodes a response in one version, as a client sees it.
+// overTheWire encodes and decodes a response with the given version, to produce the value that a client would receive.
 func overTheWire(t *testing.T, resp wire.Message, key, version int16) wire.Message {
 	seen := wire.NewResponse(key)
 	r := wire.NewReader(resp.Append(nil, version))

@@ -13,9 +13,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// scale is a large cluster on the real state machine of the controller. Requests are
-// processed, encoded, appended to an in-memory log, decoded and replayed, as in a quorum with
-// one voter.
+// scale simulates a large cluster with the controller's real state machine. Requests are processed, encoded, appended
+// to an in-memory log, decoded and replayed, as in a single-voter quorum.
 type scale struct {
 	*fixture
 	brokers, partitions int
@@ -28,8 +27,8 @@ const (
 	scaleRacks    = 10
 )
 
-// size returns the size of the cluster. TestScale takes seconds; `make bench-controller` uses
-// a larger one.
+// size returns the cluster size. The default lets TestScale finish in seconds; `make bench-controller` sets a larger
+// one.
 func size(t testing.TB, name string, otherwise int) int {
 	text := os.Getenv(name)
 	if text == "" {
@@ -102,8 +101,7 @@ func (s *scale) step(what string, count int, of string, most time.Duration, do f
 	}
 }
 
-// ownCPU returns the CPU time of this process. Unlike elapsed time, it hardly depends on other
-// processes.
+// ownCPU returns the CPU time of this process. Unlike elapsed time, it is largely unaffected by other processes.
 func ownCPU(t testing.TB) time.Duration {
 	u := usage(t)
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
@@ -281,8 +279,8 @@ func (s *scale) balanced() bool {
 	return true
 }
 
-// drain moves the replicas of one broker to another one or, if that already has one, to the
-// next. Then it makes the leaders add them to the ISRs.
+// drain moves all replicas from one broker to another, or to the next broker that has no replica of the partition. It
+// then adds the new replicas to the ISRs.
 func (s *scale) drain(from, to int32) {
 	keys := s.replicasOf(from)
 	image := s.image()
@@ -353,7 +351,7 @@ func (s *scale) snapshot() (records [][]byte) {
 	return records
 }
 
-// restore loads a snapshot like a node that starts, and compares the result.
+// restore loads a snapshot as a starting node would, and compares the resulting image.
 func (s *scale) restore(records [][]byte) *metadata.Image {
 	editor := metadata.NewEditor(metadata.Empty())
 	for _, b := range records {

@@ -26,7 +26,7 @@ func TestScenarios(t *testing.T) {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
 			s := &scenario{}
 			datadriven.RunTest(t, file, s.command)
-			s.check() // a restart would find the same state in the log
+			s.check() // replaying the log must yield the same state
 		})
 	}
 }

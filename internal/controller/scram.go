@@ -28,8 +28,8 @@ func scramHash(mechanism int8) func() hash.Hash {
 	return nil
 }
 
-// AlterUserScramCredentials stores and deletes SCRAM credentials, at most one change per user
-// and request. Each succeeds or fails on its own (KIP-554).
+// AlterUserScramCredentials stores and deletes SCRAM credentials (KIP-554). A request may contain at most one change
+// per user, and each change succeeds or fails independently.
 func (c *Controller) AlterUserScramCredentials(
 	_ Caller, req *wire.AlterUserScramCredentialsRequest,
 ) (*wire.AlterUserScramCredentialsResponse, error) {
@@ -86,7 +86,7 @@ func (s scramChanges) add(user string, prepare func() (wire.Record, *apiError)) 
 	}
 }
 
-// scramUsers returns the users of a request in the order of their first mention.
+// scramUsers returns the distinct users in a request, in order of first appearance.
 func scramUsers(req *wire.AlterUserScramCredentialsRequest) []string {
 	var users []string
 	seen := make(map[string]bool, len(req.Deletions)+len(req.Upsertions))

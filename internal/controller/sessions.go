@@ -29,11 +29,11 @@ const (
 // session is the heartbeat state of one broker incarnation.
 type session struct {
 	epoch int64
-	// local marks the broker in this process: its session never expires.
+	// local is set for the broker in this process, whose session never expires.
 	local bool
 	// deadlineMs is when the session expires, in session time; 0 is expired.
 	deadlineMs int64
-	// fencing is set while the expiry is being written.
+	// fencing is set while the records that fence the broker are being written.
 	fencing bool
 	// metadataOffset is the last offset that the broker reported, -1 if none.
 	metadataOffset int64
@@ -154,8 +154,8 @@ func (m *machine) sessionsCanExpire() bool {
 	return false
 }
 
-// checkSessions fences brokers whose sessions have expired. Requests already queued on the
-// shard are handled first: a heartbeat may be among them.
+// checkSessions fences brokers whose sessions have expired. Requests that are already queued on the shard are handled
+// first, because they may include heartbeats.
 func (m *machine) checkSessions(int64) shard.Result {
 	m.watching = false
 	if stalled := m.clock.advance(m.Runtime.MonotonicMs()); stalled > 0 {

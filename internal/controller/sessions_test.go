@@ -35,7 +35,7 @@ func (w *sessionFixture) local() {
 	}
 }
 
-// live advances the time while these brokers send heartbeats.
+// live advances the clock while the given brokers send heartbeats.
 func (w *sessionFixture) live(d time.Duration, brokers ...int32) {
 	for past := time.Duration(0); past < d; past += 100 * time.Millisecond {
 		time.Sleep(100 * time.Millisecond)
@@ -75,7 +75,7 @@ func TestBrokersWithExpiredSessionsAreFenced(t *testing.T) {
 		w.live(2800*time.Millisecond, 2)
 		w.mustBe("before the end of the session")
 		w.live(400*time.Millisecond, 2)
-		w.mustBe("after the session", 3) // 1 is in this process
+		w.mustBe("after the session", 3) // broker 1 runs in the controller's process and does not expire
 		for id, p := range w.image().TopicByID(topic.ID).Partitions() {
 			if p.Leader == 3 || len(p.ISR) != 2 {
 				t.Errorf("partition %d: %s", id, partitionState(p))
@@ -145,7 +145,7 @@ func TestStalledController(t *testing.T) {
 	var c sessionClock
 	for _, step := range []struct{ at, now, stalled int64 }{
 		{100, 100, 0}, {350, 350, 0}, {450, 450, 0},
-		{5450, 550, 4900}, // suspended for five seconds, so there is one check
+		{5450, 550, 4900}, // the process is suspended for five seconds, so only one check runs
 		{5800, 900, 0}, {6151, 1000, 251},
 	} {
 		if stalled := c.advance(step.at); stalled != step.stalled || c.nowMs != step.now {
@@ -162,7 +162,7 @@ func TestQueuedHeartbeatsRenewSessions(t *testing.T) {
 		long, seen := make(chan struct{}), make(chan struct{})
 		w.c.shard.Submit(func(int64) shard.Result {
 			go close(long)
-			time.Sleep(300 * time.Millisecond) // the loop is blocked, but not the process
+			time.Sleep(300 * time.Millisecond) // blocks the loop without stalling the process
 			return shard.Result{}
 		}, nil)
 		<-long
@@ -185,7 +185,7 @@ func TestLostConnections(t *testing.T) {
 	for name, c := range map[string]struct {
 		brokers int
 		do      func(w *sessionFixture)
-		alive   []int32 // send heartbeats afterwards
+		alive   []int32 // brokers that keep sending heartbeats
 		wait    time.Duration
 		want    []int32
 	}{

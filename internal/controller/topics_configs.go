@@ -33,8 +33,7 @@ func (d *decision) newTopicConfigs(caller Caller, t *wire.CreateTopicsRequestCre
 	return a.records(), nil
 }
 
-// describeNewTopic returns all configs of a topic with these overrides and the source of each
-// (KIP-525), sorted by name.
+// describeNewTopic returns the effective configs of a new topic and the source of each (KIP-525), sorted by name.
 func (d *decision) describeNewTopic(t *wire.CreateTopicsRequestCreatableTopic) []wire.CreateTopicsResponseCreatableTopicConfigs {
 	overrides := make(map[string]string, len(t.Configs))
 	for i := range t.Configs {

@@ -29,7 +29,7 @@ func (c *Controller) CreateTopics(caller Caller, req *wire.CreateTopicsRequest) 
 	})
 }
 
-// tooManyPartitions checks the total of requested partitions before anything is allocated for
+// tooManyPartitions rejects a request that creates too many partitions in total, before any memory is allocated for
 // them.
 func tooManyPartitions(req *wire.CreateTopicsRequest, defaultPartitions int) *apiError {
 	total := 0

@@ -12,8 +12,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestTopicNameCollision compares the search with the definition: names that only differ in dots and
-// underscores collide.
+// TestTopicNameCollision compares colliding with a brute-force check: names that differ only in dots and underscores
+// collide.
 func TestTopicNameCollision(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		name := rapid.StringMatching(`[a._]{1,6}`)

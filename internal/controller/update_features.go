@@ -98,7 +98,7 @@ func (d *decision) updateFeature(u *wire.UpdateFeaturesRequestFeatureUpdateKey, 
 		if reason := d.kraftVersionUnchangeable(u.MaxVersionLevel); reason != "" {
 			return invalid(reason)
 		}
-		return nil // the quorum stores it
+		return nil // kraft.version is stored by the quorum
 	case u.Feature == metadata.MetadataVersion:
 		return d.updateMetadataVersion(current, u)
 	case u.MaxVersionLevel > 0 && proposed[metadata.MetadataVersion] < spec.Needs:
@@ -112,8 +112,8 @@ func (d *decision) updateFeature(u *wire.UpdateFeaturesRequestFeatureUpdateKey, 
 	return nil
 }
 
-// kraftVersionUnchangeable returns why kraft.version cannot be changed to a level, "" if it can. Earlier releases list the
-// level as supported, but cannot read the log afterwards.
+// kraftVersionUnchangeable returns the reason why kraft.version cannot be changed to the given level, or "" if it can.
+// Earlier releases list the level as supported, but could not read the log after the change.
 func (d *decision) kraftVersionUnchangeable(level int16) string {
 	switch {
 	case level == 0:

@@ -73,7 +73,7 @@ func parseCheckpoint(b []byte) (offsets, error) {
 
 var newline = []byte{'\n'}
 
-// lines counts the lines of b; the last one may lack its newline.
+// lines returns the number of lines in b. The last line need not end with a newline.
 func lines(b []byte) int {
 	n := bytes.Count(b, newline)
 	if len(b) > 0 && b[len(b)-1] != '\n' {

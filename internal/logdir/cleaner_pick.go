@@ -8,8 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// pickDirtiest returns the log that needs compaction most, and marks it as being compacted
-// (Kafka's grabFilthiestCompactedLog).
+// pickDirtiest returns the log with the highest compaction priority, and marks it as being compacted (Kafka's
+// grabFilthiestCompactedLog).
 func (c *cleaners) pickDirtiest() (*partition, commitlog.CleanableRange) {
 	var best *partition
 	var bestDirt commitlog.CleanableRange

@@ -53,8 +53,8 @@ func (w *cleanerEnv) newID() UUID {
 	return UUID{1, 14: w.nextID, 15: 200}
 }
 
-// newTicker lets the test trigger the cleaner and ends its pauses immediately. All other
-// tickers never tick.
+// newTicker lets the test trigger the cleaner, and makes the cleaner's throttling pauses end immediately. All other
+// tickers never fire.
 func (w *cleanerEnv) newTicker(d time.Duration) (<-chan time.Time, func()) {
 	switch {
 	case d == cleanerBackoff:

@@ -31,7 +31,7 @@ func TestClockSetBack(t *testing.T) {
 	if h.runOnce(w.now()); requested < 2 || h.lastRetention != w.now() { // one of the calls is for the checkpoint
 		t.Errorf("retention was not checked: high watermark was requested %d times", requested)
 	}
-	if !d.throttle(limiter, 1, nil) { // tickers never tick here
+	if !d.throttle(limiter, 1, nil) { // tickers never fire in this test
 		t.Error("throttle returned false")
 	}
 }

@@ -31,7 +31,7 @@ type crashRun struct {
 	want     map[commitlog.TopicPartition]*guarantee
 	ops      int
 	checking bool
-	orderly  bool // the directory was closed, or is about to be
+	orderly  bool // the directory is closed or being closed
 	busy     commitlog.TopicPartition
 	serial   uint32
 	lastID   byte
@@ -65,7 +65,7 @@ func (f *crashRun) begin() {
 	})
 }
 
-// some returns an existing partition or creates one.
+// some returns an existing partition, creating one if necessary.
 func (f *crashRun) some() (commitlog.TopicPartition, *commitlog.Log, *guarantee) {
 	p := tp("t", int32(f.r.IntN(3)))
 	f.busy = p
@@ -103,7 +103,7 @@ func (f *crashRun) noteSynced() {
 	}
 }
 
-// truncate removes records at the end. Their values will be written again in the same order.
+// truncate removes records from the end of the log. Later appends write the same values again in the same order.
 func (f *crashRun) truncate() {
 	_, l, want := f.some()
 	to := l.StartOffset() + f.r.Int64N(want.end-l.StartOffset()+1)
@@ -160,7 +160,7 @@ func (f *crashRun) restart(clean bool) {
 	}
 }
 
-// awaitIdle records what a clean shutdown has synced.
+// awaitIdle records the offsets that a clean shutdown has synced.
 func (f *crashRun) awaitIdle() {
 	for _, want := range f.want {
 		want.synced = want.end
@@ -252,7 +252,7 @@ func (f *crashRun) check(d *Dirs, p commitlog.TopicPartition, want *guarantee, w
 	f.compare(l, want, what)
 }
 
-// compare checks that the records are those that were appended.
+// compare checks that the log's records match the appended ones.
 func (f *crashRun) compare(l *commitlog.Log, want *guarantee, what string) {
 	f.t.Helper()
 	for next := l.StartOffset(); next < l.EndOffset(); {

@@ -260,7 +260,7 @@ type DirInfo struct {
 	// DirectoryID is zero if meta.properties could not be read.
 	DirectoryID UUID
 	Offline     bool
-	Err         error // why it is offline
+	Err         error // the error that took the directory offline
 	Cordoned    bool  // accepts no new partitions
 	// Clean is set if the directory was shut down cleanly. BrokerEpoch is the epoch at that shutdown, or
 	// UnknownBrokerEpoch.

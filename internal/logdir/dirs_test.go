@@ -257,7 +257,7 @@ func TestFromKafka(t *testing.T) {
 	w.cfg.Format = false
 	copyTree(t, w.mem, "testdata/kafka-4.4.0", "data")
 	copyTree(t, w.mem, "../commitlog/testdata/kafka-4.4.0/clean", "data")
-	if err := w.mem.MkdirAll("data/__transaction_state-0", 0o755); err != nil { // in the checkpoints, but not in the test data
+	if err := w.mem.MkdirAll("data/__transaction_state-0", 0o755); err != nil { // listed in the checkpoints but missing from the test data
 		t.Fatal(err)
 	}
 	d := w.open()

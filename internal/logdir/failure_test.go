@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// failUnder makes every operation of one type fail below a path, once it is enabled.
+// failUnder makes every operation of the given type below path fail while *armed is true.
 func (w *testEnv) failUnder(path string, op vfs.Op, armed *bool) {
 	w.fs = vfs.NewErrorFS(w.mem, func(got vfs.Op, name string) error {
 		if *armed && got == op && strings.HasPrefix(name, path) {

@@ -14,7 +14,7 @@ import (
 // flushTick is the interval at which the flusher checks for logs that must be synced before the flush interval ends.
 const flushTick = time.Second
 
-// markDirty records that a log has bytes to sync. It is called under the log's mutex.
+// markDirty records that a log has unsynced data. It is called with the log's mutex held.
 func (d *Dirs) markDirty(l *commitlog.Log) {
 	nowMs := d.now()
 	d.dirtyMu.Lock()
@@ -145,7 +145,7 @@ func (d *Dirs) anyDirty() bool {
 // full flush, in ms.
 func (d *Dirs) flushDue(last int64) int64 {
 	now := d.now()
-	all := now-last >= d.cfg.FlushInterval.Milliseconds() || now < last // the clock was set back
+	all := now-last >= d.cfg.FlushInterval.Milliseconds() || now < last // also flush if the clock was set back
 	if all {
 		last = now
 	}

@@ -30,7 +30,7 @@ type futures struct {
 
 	mu        sync.Mutex
 	moving    map[commitlog.TopicPartition]*future
-	preferred map[commitlog.TopicPartition]*dataDir // for partitions that do not exist here yet
+	preferred map[commitlog.TopicPartition]*dataDir // preferred directories of partitions that do not exist on this broker yet
 	onMoved   func(commitlog.TopicPartition)
 }
 
@@ -41,7 +41,7 @@ type future struct {
 	name    string // name of the copy's subdirectory in dir
 	copy    *commitlog.Future
 	cancel  chan struct{} // closed to cancel the move
-	claimed bool          // a mover is working on it; guarded by futures.mu
+	claimed bool          // a mover is processing the move; guarded by futures.mu
 }
 
 // Future describes a partition move in progress.
@@ -257,7 +257,7 @@ func (s *futures) release(f *future) {
 	f.claimed = false
 }
 
-// prefer records where a partition is to be created.
+// prefer records the preferred directory for a partition that does not exist yet.
 func (s *futures) prefer(tp commitlog.TopicPartition, dd *dataDir) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

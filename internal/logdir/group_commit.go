@@ -28,8 +28,8 @@ type commitRequest struct {
 	to  Waiter
 }
 
-// SyncSoon schedules a sync of everything committed to a log, and notifies to of the result. If the log is not in an
-// online directory, it reports ErrOffline immediately.
+// SyncSoon schedules a sync of all data committed to a log, and reports the result to the waiter. If the log is not in
+// an online directory, it reports ErrOffline immediately.
 func (d *Dirs) SyncSoon(l *commitlog.Log, to Waiter) {
 	dd := d.dirOf(l)
 	if dd == nil || dd.offline() || !dd.commits.enqueue(d, dd, commitRequest{l, to}) {
@@ -67,7 +67,7 @@ func (g *groupCommit) drain(old []commitRequest) []commitRequest {
 	return taken
 }
 
-// runCommits runs one round after another while there are requests.
+// runCommits runs sync rounds until no requests are left.
 func (d *Dirs) runCommits(dd *dataDir) {
 	g := &dd.commits
 	var round []commitRequest

@@ -50,7 +50,7 @@ func (w *testEnv) open() *Dirs {
 	return d
 }
 
-// abandon simulates kill -9. The locks are released, and the files stay.
+// abandon simulates kill -9: it releases the locks and leaves the files unchanged.
 func (w *testEnv) abandon(d *Dirs) {
 	close(d.stop)
 	d.wg.Wait()

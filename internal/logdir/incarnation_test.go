@@ -6,8 +6,8 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestPreviousBrokerEpochAfterAKill verifies that the previous broker epoch depends on how the last process ended and
-// on what has happened since.
+// TestPreviousBrokerEpochAfterAKill verifies the previous broker epoch for each combination of shutdown type and
+// subsequent events.
 func TestPreviousBrokerEpochAfterAKill(t *testing.T) {
 	for name, tc := range map[string]struct {
 		fsync     bool

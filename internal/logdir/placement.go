@@ -83,8 +83,8 @@ func (d *Dirs) leastUsed() *dataDir {
 	return best
 }
 
-// SetCordoned sets the directories, by path, that accept no new partitions (cordoned.log.dirs,
-// KIP-1066). It reports whether that changes anything.
+// SetCordoned sets the paths of the directories that accept no new partitions (cordoned.log.dirs, KIP-1066). It reports
+// whether the set has changed.
 func (d *Dirs) SetCordoned(paths []string) (changed bool) {
 	for _, dd := range d.dirs {
 		is := slices.Contains(paths, dd.path) || slices.Contains(paths, allDirs)

@@ -24,7 +24,7 @@ func (d *Dirs) Registering(incarnationID UUID) (UUID, error) {
 	}
 	var errs []error
 	for _, dd := range d.dirs {
-		// the values after a clean shutdown
+		// start with the values that apply after a clean shutdown
 		claim := incarnation{Version: 1, BrokerEpoch: dd.brokerEpoch, Machine: dd.machine, Files: dd.files, Fsync: true}
 		if !dd.clean {
 			claim = *dd.previous

@@ -5,7 +5,7 @@ import "testing"
 // TestRegistering verifies which incarnation ID a process uses if the previous one crashed before saving its epoch.
 func TestRegistering(t *testing.T) {
 	for name, tc := range map[string]struct {
-		clean     bool // the process before those two shut down cleanly
+		clean     bool // the last process that saved its epoch shut down cleanly
 		machine   string
 		meanwhile func(w *testEnv)
 		same      bool

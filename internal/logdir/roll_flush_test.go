@@ -11,7 +11,7 @@ import (
 // blocking the append that rolled it.
 func TestRolledSegmentsAreSyncedEarly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newTestEnv(t) // a ticker that never ticks
+		w := newTestEnv(t) // the ticker never fires
 		d := w.open()
 		compacted := commitlog.DefaultConfig()
 		compacted.Compact, compacted.SegmentBytes = true, 1000

@@ -256,7 +256,7 @@ func (c *Conn) end(err error) {
 	c.srv.memory.requestDone(c)
 	if q := c.queue.Load(); q != nil {
 		if c.srv.stopped() {
-			q.waitBelow(1) // unblocks at the latest when Shutdown aborts the connection
+			q.waitBelow(1) // Shutdown unblocks this by aborting the connection
 		}
 		q.fail()
 	}

@@ -90,7 +90,7 @@ func (c *Conn) beginRun() *stagedRun {
 	if q := c.queue.Load(); q != nil {
 		var waiting int
 		waiting, nextTicket = q.waiting()
-		run.capacity -= waiting // commitRun guarantees capacity for at least one
+		run.capacity -= waiting // commitRun guarantees capacity for at least one response
 	}
 	run.responses.reset(nextTicket)
 	run.handler = c.srv.handler.NewRun(c, &run.responses)

@@ -52,7 +52,7 @@ func (s *Server) hasSlotLocked(listener string) bool {
 		return false
 	}
 	if most := s.cfg.MaxOpen; most > 0 && len(s.open) >= most+closingSlack {
-		return false // connections closed by evictIdleLocked have not finished yet
+		return false // evicted connections are still closing
 	}
 	return s.limits.MaxConnections <= 0 || len(s.open) < s.limits.MaxConnections || listener == s.limits.Protected
 }

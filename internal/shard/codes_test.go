@@ -20,11 +20,11 @@ func TestCodeOf(t *testing.T) {
 	}
 }
 
-// Values from Java's String.hashCode.
+// The expected values were computed with Java's String.hashCode.
 func TestPartitionOf(t *testing.T) {
 	for id, want := range map[string]int32{
 		"": 0, "a": 47, "console-consumer-12345": 6, "connect-cluster": 13, "my.group": 11,
-		"polygenelubricants": 0, // its hash is the smallest int32
+		"polygenelubricants": 0, // hashes to math.MinInt32
 		"grüße":              23, "\U0001F9A9": 43,
 	} {
 		if got := PartitionOf(id, 50); got != want {

@@ -35,7 +35,7 @@ func heapBytes() uint64 {
 	return m.HeapAlloc
 }
 
-// 5,000 idle shards that were used before only need the memory for their structs.
+// An idle shard retains no memory beyond its struct, even after it has been used.
 func TestIdleShardIsCheap(t *testing.T) {
 	const count = 5000
 	rt := shard.NewRuntime(nil)

@@ -21,7 +21,7 @@ var (
 	ErrProducerFenced = errors.New("fenced by a newer producer epoch")
 	// ErrCoordinatorFenced means that a newer transaction coordinator has written a marker.
 	ErrCoordinatorFenced = errors.New("fenced by a newer transaction coordinator")
-	// ErrRepeatedMarker means that the marker is in the log already.
+	// ErrRepeatedMarker means that the log already contains the marker.
 	ErrRepeatedMarker = errors.New("the transaction marker was already written")
 	// ErrUnknownOutcome means that the records were appended, but leadership was lost before they were known to be
 	// committed. They may or may not survive.

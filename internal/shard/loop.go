@@ -49,7 +49,7 @@ type work struct {
 	todo    []task
 	due     []*timer
 	target  target
-	changed bool // the loop has not reached the target yet
+	changed bool // the requested leadership state has not been applied yet
 }
 
 // nextWorkLocked dequeues all pending work.
@@ -120,8 +120,8 @@ func (s *Shard) replay(recs []Record, end int64) {
 	s.head = end
 }
 
-// wakeCommit is the log's OnCommit callback. The log may call it from Append or from a
-// goroutine that still has other shards to notify, so the loop never runs on it.
+// wakeCommit is the log's OnCommit callback. It never runs the loop inline, because the log may call it from Append or
+// from a goroutine that still has other shards to notify.
 func (s *Shard) wakeCommit() {
 	s.mu.Lock()
 	s.commitAdvanced = true

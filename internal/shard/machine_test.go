@@ -84,7 +84,7 @@ func newFollower(t *testing.T, log *shardtest.Log, as shard.Log) *fixture {
 	return f
 }
 
-// lead elects the shard and waits until it makes decisions.
+// lead elects the shard and waits until it accepts decisions.
 func (f *fixture) lead(epoch int32) {
 	f.t.Helper()
 	f.log.Elect(epoch)

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// history is the result of a write, with the state of the log at that moment.
+// history records the result of a write and the state of the log when it completed.
 type history struct {
 	result chan error
 	key    string
@@ -26,8 +26,8 @@ type model struct {
 	reads   []chan error
 }
 
-// Acknowledged writes stay in the log, rejected ones are not in it, no response is sent before
-// its commit, and the current state equals the log.
+// Under random schedules, acknowledged writes remain in the log, rejected writes never appear in it, no response is
+// sent before its commit, and the current state equals the replayed log.
 func TestRandomSchedules(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		m := &model{fixture: newFollower(t, shardtest.NewLog(), nil)}

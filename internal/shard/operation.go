@@ -90,7 +90,7 @@ func (t *Operation) done(err error) {
 	}
 	own := t.responses
 	if t.responded {
-		own = nil // they have already failed
+		own = nil // these responses have already failed
 	}
 	t.responded, t.responses = true, nil
 	for _, fn := range t.after {

@@ -39,7 +39,7 @@ type Partitions[M CoordinatorMachine] struct {
 	closed   bool
 }
 
-// Partition is a partition that this broker leads or led.
+// Partition is a partition that this broker leads or has led.
 type Partition[M CoordinatorMachine] struct {
 	Number  int32
 	Machine M
@@ -149,7 +149,7 @@ func (p *Partitions[M]) At(number int32) (*Partition[M], wire.ErrorCode) {
 	return nil, wire.NotCoordinator
 }
 
-// All returns every partition that this broker leads or led.
+// All returns every partition that this broker leads or has led.
 func (p *Partitions[M]) All() []*Partition[M] {
 	p.mu.RLock()
 	defer p.mu.RUnlock()

@@ -53,8 +53,7 @@ func TestResultIsReturnedAfterCommit(t *testing.T) {
 	}
 }
 
-// If nothing can be committed, clients time out and retry. The number of operations they leave
-// behind is limited.
+// The number of waiting turns stays bounded when commits stall and clients keep retrying.
 func TestPendingOperationsAreLimited(t *testing.T) {
 	p, log := newCounters(t)
 	log.Hold()

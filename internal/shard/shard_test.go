@@ -145,7 +145,7 @@ func TestInlineLoopIsBounded(t *testing.T) {
 		for range 500 {
 			fates = append(fates, f.write("a", 1))
 		}
-		// This blocks the loop if it is still run by the goroutine that has submitted.
+		// This decision would block the test if the loop were still running on the submitting goroutine.
 		f.shard.Submit(func(int64) shard.Result { <-gate; return shard.Result{} }, nil)
 		return shard.Result{}
 	}, nil)
@@ -156,7 +156,7 @@ func TestInlineLoopIsBounded(t *testing.T) {
 	shardtest.CheckReplay(t, f.shard, f.log, f.machine, newTally())
 }
 
-// If a caller recovers from a panic in a decision, others must not wait forever.
+// If a caller recovers from a panic in a decision, other callers must not block forever.
 func TestPanicOnTheLoopClosesTheShard(t *testing.T) {
 	f := newFixture(t)
 	f.log.Hold()

@@ -44,7 +44,7 @@ func (s *Shard) Schedule(key any, delayMs int64, decide Decide) {
 	}
 }
 
-// Cancel stops the timer with that key, if there is one. Call it on the loop only.
+// Cancel stops the timer with the given key, if any. Call it on the loop only.
 func (s *Shard) Cancel(key any) {
 	if t := s.timers[key]; t != nil {
 		delete(s.timers, key)
@@ -99,7 +99,7 @@ func (rt *Runtime) disarm(t *timer) {
 	}
 }
 
-// setAlarmLocked moves the alarm forward if the heap's earliest entry is due before it.
+// setAlarmLocked resets the alarm to an earlier time if the first heap entry is due before it.
 func (rt *Runtime) setAlarmLocked() {
 	if len(rt.timers) == 0 || rt.timers[0].heapMs >= rt.alarmMs {
 		return

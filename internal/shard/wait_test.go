@@ -31,8 +31,8 @@ func TestReadsWaitForAConfirmation(t *testing.T) {
 	log.EndConfirms(nil)
 	responded(t, first, nil)
 	f.flush()
-	// A confirmation that started before a read does not count for it. One more serves all reads
-	// that have arrived meanwhile.
+	// A confirmation round that started before a read does not cover that read. The next round covers all reads that
+	// arrived in the meantime.
 	pending(t, second)
 	if log.Confirms() != 2 {
 		t.Fatalf("%d confirmations, want 2", log.Confirms())
@@ -70,7 +70,7 @@ func TestConfirmationOfAnEarlierEpoch(t *testing.T) {
 	f.lead(2)
 	_, seen := f.submitRead("a")
 	f.flush()
-	log.EndConfirms(nil) // both the old and the new one
+	log.EndConfirms(nil) // completes both the old and the new confirmation
 	responded(t, seen, nil)
 
 	_, seen = f.submitRead("a")

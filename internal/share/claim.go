@@ -19,12 +19,12 @@ type claim struct {
 	part    *part // the session's entry for the partition
 	records Records
 	aborted []commitlog.AbortedTxn // overlapping the records; nil unless the group is read_committed
-	from    int64                  // the first available record
+	from    int64                  // offset of the first available record
 	end     int64                  // end of the readable offsets
 }
 
 // claim reads the batches that a member could acquire. ok is false if there are none or if another fetch holds the
-// claim. A returned error is meant for the member and does not close the partition.
+// claim. A returned error is reported to the member and does not close the partition.
 func (p *partition) claim(f *fetchState, maxBytes int) (c claim, ok bool, reason error) {
 	epoch, start, end, err := p.source.Readable(f.c.CommittedOnly)
 	p.mu.Lock()
@@ -64,7 +64,7 @@ func (p *partition) claim(f *fetchState, maxBytes int) (c claim, ok bool, reason
 		return c, false, nil
 	}
 	if records.Len() == 0 && p.closed == nil {
-		// Compaction has removed everything up to the end.
+		// Compaction has removed all remaining records before the end offset.
 		a := p.r.acquire(f.s.m, from, acquireLimits{locks: f.c.Locks}, policy{})
 		a.archive(from, end-1)
 		a.done()

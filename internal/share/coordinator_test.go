@@ -113,7 +113,7 @@ func TestStateOfSharePartition(t *testing.T) {
 	expect("a write by an earlier leader", w.write(item{topic: topic, stateEpoch: 3, leaderEpoch: 4}), wire.FencedLeaderEpoch)
 	expect("a write for an earlier state", w.write(item{topic: topic, stateEpoch: 2, leaderEpoch: 5}), wire.FencedStateEpoch)
 
-	// More writes than there are updates before a snapshot.
+	// Write enough updates to trigger a snapshot.
 	for i := range int64(7) {
 		r := stateBatch{100 + 10*i, 104 + 10*i, 2, 1}
 		expect("a write", w.write(item{topic: topic, stateEpoch: 3, leaderEpoch: 5, start: 100, complete: 5 * int32(i+1), runs: stateBatches{r}}),

@@ -114,7 +114,7 @@ func (p *partition) send(s offsetRange) (last int64, sent bool) {
 		tooLarge := code == wire.MessageTooLarge || code == wire.RecordListTooLarge
 		switch {
 		case code == wire.InvalidTimestamp && now != batch.NoTimestamp:
-			now = batch.NoTimestamp // the clock of one of the brokers is wrong
+			now = batch.NoTimestamp // the topic rejected the timestamp, probably because of clock skew between brokers
 		case tooLarge && last > s.first:
 			s.last = s.first + (last-s.first)/2
 		case tooLarge && c.CopyDeadLetters:

@@ -128,7 +128,7 @@ func TestAlteredOffsets(t *testing.T) {
 		w.states.mu.Lock()
 		w.states.stateEpoch, w.states.start, w.states.records = 2, 5, nil
 		w.states.mu.Unlock()
-		w.expect(b.poll(), "5-19:1 ") // although a's connection is still open
+		w.expect(b.poll(), "5-19:1 ") // takes effect even though a's connection is still open
 	})
 }
 
@@ -331,8 +331,8 @@ func TestDeadLetters(t *testing.T) {
 	})
 }
 
-// A dead letter states whether a member rejected the record, even on its last delivery, or the delivery limit was
-// reached.
+// A dead-letter record states whether the original was rejected by a member, even on its last delivery, or reached the
+// delivery limit.
 func TestDeadLetterReasons(t *testing.T) {
 	withLeader(t, func(w *leaderEnv) {
 		w.c.DeadLetters, w.c.Deliveries = "dlq", 1
@@ -352,7 +352,7 @@ func TestDeadLetterReasons(t *testing.T) {
 	})
 }
 
-// Dead letters are still sent after the last member has left, however long that takes.
+// Dead letters are still sent after the last member has left, even if the writes are slow.
 func TestDeadLettersOfLastMember(t *testing.T) {
 	withLeader(t, func(w *leaderEnv) {
 		w.c.DeadLetters = "dlq"
@@ -378,7 +378,7 @@ func TestDeadLettersOfLastMember(t *testing.T) {
 	})
 }
 
-// Batches are split to fit the dead-letter topic's size limit, and clock skew causes no loss.
+// Batches are split to fit the dead-letter topic's size limit, and no records are lost because of clock skew.
 func TestDeadLetterBatchesRespectSizeLimit(t *testing.T) {
 	withLeader(t, func(w *leaderEnv) {
 		w.c.DeadLetters = "dlq"

@@ -75,7 +75,7 @@ func (p *partition) begin(found *wire.ReadShareGroupStateResponsePartitionResult
 		return nil, err
 	}
 	req := p.request(found.StateEpoch, start, nil)
-	req.Topics[0].Partitions[0].DeliveryCompleteCount = 0 // so that the lag is known
+	req.Topics[0].Partitions[0].DeliveryCompleteCount = 0 // allows the lag to be computed
 	return newRecords(start, nil), p.store(req)
 }
 

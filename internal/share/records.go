@@ -85,7 +85,7 @@ func newRecords(start int64, known []offsetRange) *records {
 	return r
 }
 
-// extend makes the offsets up to end available.
+// extend grows the tracked range to end and marks the new offsets as available.
 func (r *records) extend(end int64) {
 	if end > r.end {
 		r.ranges = append(r.ranges, offsetRange{first: r.end, last: end - 1})

@@ -31,7 +31,7 @@ func TestRetentionDuringReadCommittedShareFetch(t *testing.T) {
 			}
 			w.inject.Store(nil)
 			go func() { _, err := log.EnforceRetention(wallMs(), 12); done <- err }()
-			for i := 0; i < 200_000 && len(done) == 0; i++ { // it finishes unless the fetch blocks it
+			for i := 0; i < 200_000 && len(done) == 0; i++ { // retention completes unless the fetch blocks it
 				runtime.Gosched()
 			}
 			return nil

@@ -147,7 +147,7 @@ func (l *Leader) resume(key sessionKey, epoch int32) (*session, error) {
 	return s, nil
 }
 
-// abandon aborts the session's waiting fetch, because its client is gone.
+// abandon aborts the session's waiting fetch after its client has disconnected or opened a new session.
 func (l *Leader) abandon(s *session) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -157,7 +157,7 @@ func (l *Leader) abandon(s *session) {
 	}
 }
 
-// end ends a session whose mu is held.
+// end closes a session. The caller must hold s.mu.
 func (l *Leader) end(s *session) {
 	if s.ended {
 		return

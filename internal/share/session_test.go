@@ -22,7 +22,7 @@ func TestPartitionsAreFetchedRoundRobin(t *testing.T) {
 		want []int32
 	}{
 		{map[int32]int64{0: 100, 1: 100, 2: 50}, []int32{3, 2, 0, 1}},
-		{map[int32]int64{2: 100}, []int32{3, 0, 1, 2}}, // 3 has no records
+		{map[int32]int64{2: 100}, []int32{3, 0, 1, 2}}, // partition 3 has no records
 		{map[int32]int64{3: 5, 0: 95}, []int32{1, 2, 3, 0}},
 	} {
 		for _, q := range s.parts {

@@ -32,7 +32,7 @@ func FuzzReplay(f *testing.F) {
 		replay := func(records ...shard.Record) map[stateKey]*partitionState {
 			m := &machine{states: map[stateKey]*partitionState{}, ended: map[stateKey]endedState{}}
 			for _, r := range records {
-				_ = m.apply(0, r) // errors are fine
+				_ = m.apply(0, r) // errors are expected for invalid input
 			}
 			return m.states
 		}

@@ -38,7 +38,7 @@ func (p *partition) awaitWriteLocked() chan error {
 	return to
 }
 
-// write sends changes until there are no more.
+// write sends changes to the coordinator until none are pending.
 func (p *partition) write() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

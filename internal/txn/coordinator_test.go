@@ -93,7 +93,7 @@ func TestTimeout(t *testing.T) {
 		w.wantCode("add", w.add("x", p, Partition{"a", 2}), wire.None)
 		w.advance(59 * time.Second)
 		w.want("early", w.state("x"), fmt.Sprintf("Ongoing %d/0", p.ID))
-		w.failOver() // it is unknown how long the producer could not reach a coordinator
+		w.failOver() // the timeout restarts, because the producer may have been unable to reach a coordinator
 		w.advance(59 * time.Second)
 		w.want("after a failover", w.state("x"), fmt.Sprintf("Ongoing %d/0", p.ID))
 		w.advance(2 * time.Second)
@@ -172,7 +172,7 @@ func TestDeletedTopic(t *testing.T) {
 	})
 }
 
-// After the last epoch a new producer ID is used, in all cases in which the epoch increases.
+// Every operation that bumps the epoch switches to a new producer ID once the epoch is exhausted.
 func TestEpochExhaustion(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		renewed := func(what string, got Producer, old int64) {
@@ -211,7 +211,7 @@ func TestEpochExhaustion(t *testing.T) {
 
 		p = at(next)
 		w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
-		if got := w.init("x"); got.ID == p.ID || got.Epoch != 1 { // aborted by epoch 0 of the new ID
+		if got := w.init("x"); got.ID == p.ID || got.Epoch != 1 { // the abort used epoch 0 of the new producer ID
 			t.Errorf("init that aborts: %v after id %d", got, p.ID)
 		}
 	})
@@ -242,8 +242,8 @@ func TestEndIsCommittedBeforeItsMarkers(t *testing.T) {
 	})
 }
 
-// Before KIP-890, consecutive transactions of a producer have the same epoch. A delayed
-// request on a connection that the producer has given up must not end the next transaction.
+// Before KIP-890, consecutive transactions of a producer have the same epoch. A delayed request on a connection that
+// the producer has abandoned must not end the next transaction.
 func TestLateRequestOfAnOldConnection(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		p := w.init("x")

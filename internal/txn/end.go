@@ -56,7 +56,7 @@ func (m *machine) end(t *shard.Operation, q *endRequest) {
 		t.Respond(q.reply)
 	case !q.bumps && tx.status != empty && tx.status.commits() == q.commit:
 		q.reply.Value = tx.current()
-		t.Respond(q.reply) // the client missed the response
+		t.Respond(q.reply) // a retry after a lost response
 	default:
 		q.reply.Fail(wire.InvalidTxnState)
 	}

@@ -99,7 +99,7 @@ func (w *testEnv) elect() {
 	synctest.Wait()
 }
 
-// failOver replaces the coordinator by another one.
+// failOver replaces the coordinator with a new instance.
 func (w *testEnv) failOver() {
 	w.log.Depose()
 	w.c.Resigned(0)
@@ -171,7 +171,7 @@ func (w *testEnv) state(id string) string {
 	return fmt.Sprintf("%s %d/%d", d.State, d.Producer.ID, d.Producer.Epoch)
 }
 
-// put writes a state that an earlier coordinator may have left behind.
+// put writes a transaction state to the log, as an earlier coordinator might have done.
 func (w *testEnv) put(id string, tx *transaction) {
 	w.t.Helper()
 	_, code := shard.Execute(w.c.partitions, id, func(_ *machine, t *shard.Operation) bool {

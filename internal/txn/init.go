@@ -14,8 +14,8 @@ type initRequest struct {
 }
 
 // InitProducerID makes the caller the only producer for its transactional ID. It fences the previous producer and
-// aborts its open transaction. given is the client's previous producer ID and epoch, which is rejected if it is stale
-// (KIP-360).
+// aborts its open transaction. given is the client's previous producer ID and epoch; the request is rejected if they
+// are stale (KIP-360).
 func (c *Coordinator) InitProducerID(conn uint64, id string, timeoutMs int32, given Producer) (Producer, wire.ErrorCode) {
 	if timeoutMs <= 0 || int64(timeoutMs) > c.o.Config.MaxTimeoutMs {
 		return noProducer, wire.InvalidTransactionTimeout
@@ -38,7 +38,7 @@ func withID[T any](c *Coordinator, q *txnRequest, attempt func() (T, wire.ErrorC
 		id, err := c.o.IDs.Next()
 		if err != nil {
 			c.o.Log.Warn("Failed to allocate a producer ID", "err", err)
-			return value, wire.CoordinatorLoadInProgress // clients retry
+			return value, wire.CoordinatorLoadInProgress // a retriable error for clients
 		}
 		q.spareID = id
 		value, code = attempt()
@@ -75,7 +75,7 @@ func (m *machine) init(t *shard.Operation, q *initRequest) {
 	case tx.status == ongoing:
 		next := tx.end(t.NowMs, false, true, q.spareID)
 		if q.producer != noProducer {
-			q.producer = next.current() // this request caused the bump, so it must not be fenced by it
+			q.producer = next.current() // this request caused the epoch bump and must not be fenced by it
 		}
 		q.spareID = noProducerID
 		m.decideEnd(t, q.id, next)
@@ -94,7 +94,7 @@ func (m *machine) init(t *shard.Operation, q *initRequest) {
 func (m *machine) resume(t *shard.Operation, q *initRequest, tx *transaction) {
 	next := *tx
 	next.timeoutMs, next.updatedMs = q.timeoutMs, t.NowMs
-	if !tx.status.commits() { // a retried EndTxn must still learn of a commit
+	if !tx.status.commits() { // keep a commit outcome visible to a retried EndTxn
 		next.status = empty
 	}
 	m.completeInit(t, q, &next)

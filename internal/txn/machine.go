@@ -34,7 +34,7 @@ type machine struct {
 
 	// ids is the replicated state. Only Replay changes it.
 	ids map[string]*transaction
-	// active holds the soft state of the transactional IDs that have any.
+	// active holds the soft state of each transactional ID that has one.
 	active map[string]*softState
 	sweep  []string // IDs still to check in the current expiration pass
 }
@@ -131,8 +131,8 @@ func (m *machine) softStateOf(id string) *softState {
 	return a
 }
 
-// wait calls again once the ending transaction is complete. A request that may not wait, or has waited too long, fails
-// with CONCURRENT_TRANSACTIONS, and the client retries.
+// wait parks a request until the ending transaction is complete, and then invokes the again callback. If the request
+// may not wait or has waited too long, it fails with CONCURRENT_TRANSACTIONS, and the client retries.
 func (m *machine) wait(id string, q *txnRequest, f shard.Failer, again func(t *shard.Operation)) {
 	a, now := m.softStateOf(id), m.Runtime.MonotonicMs()
 	if q.untilMs == 0 {
@@ -178,7 +178,7 @@ type txnRequest struct {
 	// KIP-890 requests, whose epochs already distinguish transactions.
 	conn    uint64
 	mayWait bool
-	untilMs int64 // monotonic, set by the first wait
+	untilMs int64 // monotonic deadline for waiting; set by the first wait
 	// spareID is a producer ID to use if one is needed, or noProducerID.
 	spareID int64
 }

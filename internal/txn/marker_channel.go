@@ -33,7 +33,7 @@ type markerChannel struct {
 
 	mu        sync.Mutex
 	stalled   map[Partition]int64 // expiry of the stalled status, in monotonic ms
-	pruneMs   int64               // when expired entries of stalled are removed next
+	pruneMs   int64               // time of the next removal of expired entries from stalled
 	abandoned map[route]bool
 }
 
@@ -80,8 +80,8 @@ func (c *markerChannel) send(to route, jobs []*markerJob) {
 	}
 }
 
-// abandonedLanes returns another lane of the same broker with an abandoned request, or r if there is
-// none, and whether r has one.
+// abandonedLanes returns another lane of the same broker that has an abandoned request, or r if there is none. own
+// reports whether r itself has an abandoned request.
 func (c *markerChannel) abandonedLanes(r route) (other route, own bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -29,7 +29,7 @@ func (w *testEnv) intercept(before func(broker, lane int32, req *wire.WriteTxnMa
 	w.failOver()
 }
 
-// commit commits a transaction of a new producer, and lets its markers start.
+// commit commits a transaction for a new producer, and waits until its markers start being sent.
 func (w *testEnv) commit(id string, partitions ...Partition) {
 	p := w.init(id)
 	w.wantCode("add", w.add(id, p, partitions...), wire.None)
@@ -77,8 +77,8 @@ func TestStalledPartitionDoesNotDelayOtherMarkers(t *testing.T) {
 	})
 }
 
-// A marker in a request without a response may still arrive. Its retry must not succeed on another
-// lane before the leader has seen a newer connection of the first lane.
+// A marker whose request got no response may still be delivered. Its retry must not succeed on another lane until the
+// leader has seen a newer connection for the original lane.
 func TestAbandonedMarkerRequestsAreFencedBeforeOthersSucceed(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		var mu sync.Mutex

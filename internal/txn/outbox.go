@@ -73,7 +73,7 @@ func (o *outbox[T]) add(to route, item T) bool {
 	return true
 }
 
-// run sends until nothing is queued for the route.
+// run sends requests until the route's queue is empty.
 func (o *outbox[T]) run(to route, q *queue[T]) {
 	defer o.running.Done()
 	for {

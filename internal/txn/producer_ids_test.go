@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/txn"
 )
 
-// fakeAllocator is a controller that assigns blocks of size ids.
+// fakeAllocator is a fake controller that allocates producer ID blocks of a fixed size.
 type fakeAllocator struct {
 	mu    sync.Mutex
 	next  int64

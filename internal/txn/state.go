@@ -26,7 +26,7 @@ var statusNames = [...]string{"Empty", "Ongoing", "PrepareCommit", "PrepareAbort
 
 func (s status) String() string { return statusNames[s] }
 
-// isPreparing reports whether markers still have to be written.
+// isPreparing reports whether the transaction's markers have yet to be written.
 func (s status) isPreparing() bool { return s == prepareCommit || s == prepareAbort }
 
 // commits reports whether the last transaction was committed, or is being committed.
