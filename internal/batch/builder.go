@@ -80,8 +80,7 @@ func (b *Builder) AppendAt(offset, timestamp int64, key, value []byte, headers .
 	b.records = appendRecordBody(b.records, timestamp-b.baseTimestamp, delta, key, value, headers)
 }
 
-// Build appends the batch to dst. A log accepts only batches with records, or empty ones that
-// keep an offset range.
+// Build appends the encoded batch to dst. A log accepts an empty batch only if it preserves an offset range.
 func (b *Builder) Build(dst []byte) []byte {
 	at := len(dst)
 	dst = append(dst, make([]byte, HeaderSize)...)

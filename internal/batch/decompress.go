@@ -119,7 +119,7 @@ func closeDecompressor(d *decompressor) {
 	decompressors[d.codec].Put(d)
 }
 
-// Read makes progress or fails: it never returns zero bytes without an error.
+// Read implements io.Reader. It never returns zero bytes without an error.
 func (d *decompressor) Read(p []byte) (int, error) {
 	for range 100 {
 		n, err := d.readCodec(p)

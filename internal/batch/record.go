@@ -43,7 +43,7 @@ func walkRecord(b []byte, r *recordInfo) bool {
 }
 
 func walkHeaders(b []byte, i int, count int32) bool {
-	// A header has at least two bytes.
+	// Each record header takes at least two bytes.
 	if i < 0 || count < 0 || int(count) > (len(b)-i)/2 {
 		return false
 	}

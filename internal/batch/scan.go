@@ -41,7 +41,7 @@ func (s *recordScanner) record(r *recordInfo) bool {
 	s.skip(keyLen)
 	r.hasKey = keyLen >= 0
 	s.skip(s.varint())
-	// A header has at least two bytes.
+	// Each record header takes at least two bytes.
 	headers := s.varint()
 	if headers < 0 || int(headers) > s.left/2 {
 		return false

@@ -80,8 +80,8 @@ func ValidateTo(info *Info, b []byte, o *ValidateOptions) error {
 	return nil
 }
 
-// headerTimestampSuffices reports whether the maximum timestamp in the header of a compressed batch proves that all its timestamps are
-// in range. Otherwise the records must be examined, if only to list the invalid ones.
+// headerTimestampSuffices reports whether the maximum timestamp in the header of a compressed batch proves that all its
+// timestamps are in range. Otherwise the records must be examined individually.
 func (c *recordCheck) headerTimestampSuffices(maxTimestamp int64) bool {
 	return c.lo <= 0 && maxTimestamp <= c.hi
 }

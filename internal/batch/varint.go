@@ -2,9 +2,8 @@ package batch
 
 import "encoding/binary"
 
-// varint decodes a zigzag varint of at most 32 bits at b[i:] and returns the position after
-// it, or a negative one if it is invalid. One and two bytes are decoded inline, because nearly
-// all numbers are that short.
+// varint decodes a zigzag varint of at most 32 bits at b[i:]. It returns the value and the position after it; the
+// position is negative if the varint is invalid. One- and two-byte varints, the common case, are decoded inline.
 func varint(b []byte, i int) (int32, int) {
 	if i+1 < len(b) {
 		c := b[i]

@@ -32,7 +32,7 @@ const (
 	describeClusterVersion = 2
 )
 
-// controller is the response of the controller at an address.
+// controller holds a controller's address and its response to a query.
 type controller struct {
 	address string
 	quorum.PeerState

@@ -102,7 +102,8 @@ func (o Options) chooseClusterID(controllers []controller, u *preClusterHandler)
 	return id, ""
 }
 
-// preClusterHandler responds on the controller listeners until the cluster has an ID. It implements server.Handler.
+// preClusterHandler serves the controller listeners until the cluster ID has been determined. It implements
+// server.Handler.
 type preClusterHandler struct {
 	state quorum.PeerState
 	// rejoining is set when another voter has a log in which this node took part.

@@ -137,8 +137,8 @@ func (o Options) findClusterID(ctx context.Context) (Identity, error) {
 		strings.Join(o.configuredControllers(), ", "), filepath.Clean(dirs[0]))
 }
 
-// hasNoLogs reports whether no directory has a log. Then a start that was interrupted before
-// all directories were formatted can be completed.
+// hasNoLogs reports whether no directory contains a log. In that case, it is safe to complete a first start that was
+// interrupted before all directories were formatted.
 func (o Options) hasNoLogs() bool {
 	for _, dir := range slices.Concat(o.Config.LogDirs(), []string{o.Config.MetadataLogDir()}) {
 		if holds, err := logdir.HoldsLogs(o.FS, dir); holds || err != nil {

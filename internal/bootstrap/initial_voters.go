@@ -13,8 +13,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// initialVotersName is the snapshot before the first record, in which `kafka-storage format`
-// stores the initial controllers of a dynamic quorum (KIP-853).
+// initialVotersName is the name of the snapshot at offset 0, in which `kafka-storage format` stores the initial
+// controllers of a dynamic quorum (KIP-853).
 var initialVotersName = quorum.SnapshotID{}.String()
 
 // FormattedVoters returns the initial controllers with which the metadata directory was

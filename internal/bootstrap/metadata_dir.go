@@ -18,14 +18,15 @@ const metadataLogName = metadata.ClusterMetadataTopic + "-0"
 type MetadataDir struct {
 	Path string
 	ID   wire.UUID
-	lock io.Closer // nil if it is one of log.dirs, which have their own locks
+	lock io.Closer // nil if the directory is one of log.dirs, which are locked separately
 }
 
 // LogPath returns the subdirectory with the metadata log.
 func (m MetadataDir) LogPath() string { return filepath.Join(m.Path, metadataLogName) }
 
-// OpenMetadataDir opens metadata.log.dir. Unless it is one of the open data directories dirs, it is locked until Close,
-// and formatted if id allows that. It is an error if it is offline or belongs to another node or cluster.
+// OpenMetadataDir opens metadata.log.dir. If the directory is not among the open data directories in dirs, it is locked
+// until Close, and formatted if id allows. OpenMetadataDir returns an error if the directory is offline or belongs to
+// another node or cluster.
 func OpenMetadataDir(o Options, id Identity, dirs []logdir.DirInfo) (_ MetadataDir, err error) {
 	path := o.Config.MetadataLogDir()
 	for _, d := range dirs {

@@ -139,7 +139,7 @@ func (o Options) planFresh(ctx context.Context, id Identity, dir MetadataDir, fo
 	if err != nil || p.Observer {
 		return p, err
 	}
-	// Partitions show that the cluster had metadata, even if no other controller responds.
+	// Existing partitions prove that the cluster has had metadata, even if no other controller responds.
 	p.Rejoin = o.holdsPartitions()
 	for _, c := range controllers {
 		if !c.hasLog() || c.ClusterID != id.ClusterID || !o.hasConfiguredVoters(c) {
@@ -186,7 +186,7 @@ func (o Options) votersChanged(stored []int32) error {
 		"run brolga quorum recover%s", o.Config.MetadataLogDir(), stored, configured, mistake)
 }
 
-// Explain adds advice for the operator to an error of package quorum. Other errors are returned as they are.
+// Explain adds advice for the operator to an error from package quorum. Other errors are returned unchanged.
 func Explain(o Options, err error) error {
 	path := MetadataDir{Path: o.Config.MetadataLogDir()}.LogPath()
 	rejoin := fmt.Sprintf("rename %s to %[1]s.old and start this node again; it will keep its partitions and fetch the metadata", path)

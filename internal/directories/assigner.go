@@ -81,9 +81,9 @@ func (a *Assigner) Check(t *metadata.Topic, number int32) {
 	}
 }
 
-// place returns the directory of a replica. If a replica was not opened and its directory was
-// never reported, it must be in a directory that was offline from the start. That one is
-// reported as lost (KIP-858), so that the replica cannot lead.
+// place returns the directory of a replica. If a replica was not opened and its directory was never reported, it must
+// be in a directory that was already offline at startup. Its directory is then reported as lost (KIP-858), so that the
+// replica cannot become the leader.
 func (a *Assigner) place(tp commitlog.TopicPartition, assigned wire.UUID) (wire.UUID, bool) {
 	place, here := a.Dirs.Describe(tp)
 	if here {

@@ -56,7 +56,7 @@ func (s *strays) handleStray(image *metadata.Image, tp commitlog.TopicPartition)
 	}
 	t := image.TopicByID(wire.UUID(id))
 	if id == (logdir.UUID{}) {
-		t = image.TopicByName(tp.Topic) // Create checks whether it belongs to that topic
+		t = image.TopicByName(tp.Topic) // Create verifies that the log belongs to this topic
 	}
 	known := t != nil && t.Name == tp.Topic && tp.Partition < int32(t.PartitionCount())
 	if known && s.isAssigned(t, tp.Partition) {

@@ -308,7 +308,7 @@ func (g *Guard) shrinkBallastLocked(d *dir, bytes int64) bool {
 	return err == nil && size > 0 && f.Truncate(max(0, size-bytes)) == nil
 }
 
-// retry repeats op, which has failed with err, for as long as it fails for lack of space. bytes is the size of the
+// retry repeats op, which has failed with err, until it no longer fails for lack of space. bytes is the size of the
 // write.
 func (g *Guard) retry(name string, bytes int, err error, op func() error) error {
 	d := g.dirOf(filepath.Clean(name))

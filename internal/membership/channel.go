@@ -25,8 +25,8 @@ type Channel struct {
 	Leader func() int32           // node ID of the active controller, -1 if unknown
 	// Address returns the active controller's address, or false if it is unknown.
 	Address func() (string, bool)
-	// Heartbeats carries only registrations and heartbeats, so that other requests cannot delay them. If it breaks, the
-	// controller checks whether this process is dead. Requests carries all other requests.
+	// Heartbeats carries only registrations and heartbeats, so that other requests cannot delay them. If that
+	// connection breaks, the controller probes whether this process is dead. Requests carries all other requests.
 	Heartbeats, Requests *peer.Conn
 }
 
@@ -96,6 +96,6 @@ func (c *Channel) registerController(req *wire.ControllerRegistrationRequest) (*
 
 // Close aborts requests in progress.
 func (c *Channel) Close() {
-	_ = c.Heartbeats.Close() // a close error loses no data
+	_ = c.Heartbeats.Close() // the error is ignored because no data can be lost
 	_ = c.Requests.Close()
 }

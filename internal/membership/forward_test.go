@@ -16,7 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// envelopes echoes the data of each envelope, or never responds if hold is not nil.
+// envelopes is a fake controller that echoes the data of each Envelope request, or never responds if hold is not nil.
 type envelopes struct {
 	t     *testing.T
 	dials atomic.Int32

@@ -29,7 +29,7 @@ type Registrar struct {
 
 	outageStart, outageLogged time.Time // start of the controller outage, and time of the last warning
 
-	shutdownRequested chan struct{} // closed when the broker wants to shut down
+	shutdownRequested chan struct{} // closed when the broker starts a controlled shutdown
 	shutdownApproved  chan struct{} // closed when the controller approves the shutdown
 	stop              chan struct{}
 	done              chan struct{}

@@ -84,9 +84,9 @@ func (p *Probes) Close() {
 	p.running.Wait()
 }
 
-// BeginAll is called when this node becomes the active controller. It has no broker connections yet that could break,
-// so it dials all brokers to find those that died together with the previous controller. It calls lost for each broker
-// that refuses the connection, which triggers a full probe.
+// BeginAll is called when this node becomes the active controller. A new controller has no broker connections whose
+// loss it could detect, so BeginAll dials all brokers to find those that failed together with the previous controller.
+// It calls lost for each broker that refuses the connection, which triggers a full probe.
 func (p *Probes) BeginAll(image *metadata.Image, self int32, lost func(brokerID int32, brokerEpoch int64)) {
 	for b := range image.Brokers() {
 		address, ok := p.address(b.Endpoints)

@@ -33,7 +33,7 @@ type Voter struct {
 	closed bool
 }
 
-// VoterOptions describe this controller and how it reaches the others.
+// VoterOptions configures a Voter.
 type VoterOptions struct {
 	Log         *slog.Logger
 	ClusterID   string
@@ -63,7 +63,7 @@ func NewVoter(o VoterOptions) *Voter {
 	return &Voter{VoterOptions: o, stop: make(chan struct{}), done: make(chan struct{})}
 }
 
-// voterPause is the interval of the checks. Kafka's is controller.quorum.fetch.timeout.ms.
+// voterPause is the interval between membership checks. Kafka uses controller.quorum.fetch.timeout.ms for this.
 const voterPause = 2 * time.Second
 
 // maxLeaderlessChecks is the number of consecutive leaderless checks after which this controller verifies its membership. The
@@ -116,7 +116,7 @@ func (v *Voter) withConn(address string, use func(*peer.Conn) error) error {
 	v.mu.Lock()
 	v.conn = nil
 	v.mu.Unlock()
-	_ = conn.Close() // a close error loses no data
+	_ = conn.Close() // the error is ignored because no data can be lost
 	return err
 }
 
@@ -153,8 +153,8 @@ func (v *Voter) step() error {
 	return nil
 }
 
-// observe joins the quorum if configured to. Otherwise it warns if a voter has this node's ID but a directory that no
-// longer exists, because the quorum then tolerates one failure fewer than it appears to.
+// observe joins the quorum if configured to. Otherwise it logs a warning if a voter has this node's ID but a directory
+// that no longer exists, because that voter silently reduces the quorum's fault tolerance.
 func (v *Voter) observe(leader int32) error {
 	members := v.Members()
 	i := slices.IndexFunc(members, func(m quorum.Member) bool {
@@ -187,8 +187,9 @@ func sameEndpoints(a, b []quorum.Endpoint) bool {
 	return slices.Equal(order(a), order(b))
 }
 
-// update reports this voter's endpoints. If the voter has moved, the leader still uses its old address, so the voter
-// does not know the leader. In that case it contacts other controllers, whose responses identify the leader.
+// update reports this voter's endpoints to the leader. A voter whose address has changed does not know the leader,
+// because the leader still sends to the old address. In that case it contacts other controllers, whose responses
+// identify the leader.
 func (v *Voter) update(leader, epoch int32) (err error) {
 	if leader == v.Self {
 		v.Quorum.Update(v.Quorum.RaftID(), v.Endpoints, func(e error) { err = e })
@@ -202,7 +203,7 @@ func (v *Voter) update(leader, epoch int32) (err error) {
 		var next string
 		for range 3 { // the first controller, plus up to two redirects
 			if leader < 0 {
-				// A process on a cloned disk has no leader either, and must not replace the original.
+				// A process running on a cloned disk also has no leader, and must not replace the original voter.
 				if err = v.checkNotInUse(address); err != nil {
 					break
 				}
@@ -272,7 +273,8 @@ func (v *Voter) checkNotInUse(address string) error {
 	})
 }
 
-// removeFormer removes the member that has this node ID and another directory, unless it is still running.
+// removeFormer removes the member that has this node ID but a different directory ID, unless that member is still
+// running.
 func (v *Voter) removeFormer(m quorum.Member) error {
 	address, ok := v.LeaderAddress()
 	if !ok {

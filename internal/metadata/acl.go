@@ -39,7 +39,7 @@ func (e *Editor) indexACLs() {
 	e.next.aclIndex = e.next.aclIndex.Change(remove, add)
 }
 
-// Values of an ACLFilter that match several values.
+// Wildcard values for the fields of an ACLFilter.
 const (
 	anyACLValue  = 1 // ANY, in all enumerations
 	matchPattern = 2 // MATCH, for pattern types: all entries that apply to the name

@@ -8,8 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// After every change, the ACL index of an image gives the same results as a new index with the
-// same ACLs (in CVE-2024-27309 a DENY was lost).
+// The incrementally updated ACL index must give the same results as a freshly built one after every change. In
+// CVE-2024-27309, a DENY entry was lost.
 func TestACLIndexMatchesEntries(t *testing.T) {
 	r := rand.New(rand.NewPCG(7, 7))
 	e := NewEditor(Empty())

@@ -8,8 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// cluster returns an image with one broker and these numbers of topics and partitions per
-// topic.
+// cluster returns an image with one broker and the given numbers of topics and partitions per topic.
 func cluster(t testing.TB, topics, partitions int) (*Editor, *Image) {
 	editor := NewEditor(Empty())
 	part := &wire.PartitionRecord{Replicas: []int32{1}, Isr: []int32{1}, Leader: 1, Directories: []wire.UUID{{7}}}

@@ -53,8 +53,8 @@ func (e *Editor) unregisterBroker(r *wire.UnregisterBrokerRecord) error {
 	return nil
 }
 
-// Values of BrokerRegistrationChangeRecord: Fenced may be any of the three,
-// InControlledShutdown the last two.
+// Values of the BrokerRegistrationChangeRecord fields. Fenced may have any of the three values, and
+// InControlledShutdown only the last two.
 const (
 	unfenced  int8 = -1
 	unchanged int8 = 0

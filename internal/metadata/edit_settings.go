@@ -32,7 +32,7 @@ func (e *Editor) setConfig(r *wire.ConfigRecord) {
 
 func (e *Editor) setFeature(r *wire.FeatureLevelRecord) error {
 	if r.Name == KRaftVersion {
-		return nil // its level is in the control records of the log (KAFKA-18979)
+		return nil // the kraft.version level is stored in the log's control records (KAFKA-18979)
 	}
 	if r.Name == MetadataVersion && (r.FeatureLevel < MinMetadataVersion || r.FeatureLevel > LastMetadataVersion) {
 		return fmt.Errorf("%w: unsupported %s %d (supported: %d to %d)", ErrMismatch,

@@ -30,8 +30,8 @@ func NewEditor(from *Image) *Editor {
 	return &Editor{next: *from, last: from, owner: new(owner)}
 }
 
-// Publish returns the image after all records so far, and what has changed since the last
-// call. endOffset is the exclusive end of the applied log, epoch the epoch of its last record.
+// Publish returns the image that includes all applied records, and the delta since the previous call. endOffset is the
+// exclusive end offset of the applied log, and epoch is the epoch of its last record.
 func (e *Editor) Publish(endOffset int64, epoch int32) (*Image, *Delta) {
 	e.next.endOffset, e.next.epoch = endOffset, epoch
 	e.indexACLs()

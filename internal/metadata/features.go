@@ -74,8 +74,7 @@ func LookupFeature(name string) (FeatureSpec, bool) {
 	return FeatureSpec{}, false
 }
 
-// DefaultLevel returns the initial level of the feature in a cluster formatted with that
-// metadata.version.
+// DefaultLevel returns the initial level of the feature in a cluster formatted with the given metadata.version.
 func (f FeatureSpec) DefaultLevel(metadataVersion int16) int16 {
 	if f.Name == MetadataVersion {
 		return metadataVersion

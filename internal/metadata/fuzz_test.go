@@ -7,9 +7,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// FuzzRecords applies arbitrary stored records, each preceded by a two-byte length. They may
-// only cause errors. The resulting image must survive being written to a snapshot and read
-// again.
+// FuzzRecords applies arbitrary stored records, each preceded by a two-byte length. Invalid records must cause errors
+// rather than panics, and the resulting image must survive a snapshot round trip.
 func FuzzRecords(f *testing.F) {
 	var seed []byte
 	for _, r := range []wire.Record{

@@ -16,9 +16,8 @@ type checkpoint struct {
 	bytes []byte
 }
 
-// TestImageAgainstModel applies random logs. However the records are divided into steps, the
-// images match the model, published images never change, and an image loaded from a snapshot
-// continues like the original.
+// TestImageAgainstModel applies random logs. Regardless of how the records are batched, the images must match the
+// model, published images must never change, and an image loaded from a snapshot must behave like the original.
 func TestImageAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newModel()
@@ -88,8 +87,7 @@ func fromSnapshot(t *rapid.T, image *Image) (*Editor, *Image) {
 	return editor, loaded
 }
 
-// checkDelta compares a delta with the difference of the images. It may contain more, but
-// never less.
+// checkDelta checks that a delta covers every difference between the images. It may also list unchanged keys.
 func checkDelta(t *rapid.T, delta *Delta, from, to *Image) {
 	if delta.From != from || delta.To != to {
 		t.Fatal("the delta is between other images")
@@ -124,7 +122,7 @@ func checkDelta(t *rapid.T, delta *Delta, from, to *Image) {
 func checkDiffs(t *rapid.T, history []checkpoint) {
 	for _, from := range history {
 		for _, to := range history {
-			// Deltas do not contain features, nor the part of a transaction that is still open.
+			// Deltas include neither features nor the records of an open transaction.
 			if from.image.transaction != nil || to.image.transaction != nil || from.image.clusterID != to.image.clusterID {
 				continue
 			}

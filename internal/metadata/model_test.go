@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// model is the simplest representation of the metadata: maps of records.
+// model is a reference implementation of the metadata, built from maps of records.
 type model struct {
 	clusterID   string
 	features    map[string]int16
@@ -28,7 +28,7 @@ type model struct {
 
 	begun   *wire.BeginTransactionRecord
 	pending []wire.Record
-	made    int // number of topics and ACLs so far, for their IDs
+	made    int // number of topics and ACLs created so far, used to generate IDs
 }
 
 type modelTopic struct {
@@ -60,7 +60,7 @@ func (m *model) topicOf(id wire.UUID) (string, *modelTopic) {
 	return "", nil
 }
 
-// apply implements the meaning of a record as simply as possible.
+// apply applies a record to the model.
 func (m *model) apply(r wire.Record) {
 	if m.begun != nil {
 		m.applyPending(r)

@@ -9,9 +9,9 @@ import (
 
 // Special leader IDs.
 const (
-	// NoLeader is the leader of a partition that has none.
+	// NoLeader is the leader ID of a leaderless partition.
 	NoLeader int32 = -1
-	// NoLeaderChange is the leader in a PartitionChangeRecord that keeps the leader.
+	// NoLeaderChange is the leader ID in a PartitionChangeRecord that leaves the leader unchanged.
 	NoLeaderChange int32 = -2
 )
 
@@ -21,7 +21,7 @@ const (
 	Recovered int8 = 0
 	// Recovering means that the leader was chosen in an unclean election and has not finished its recovery.
 	Recovering int8 = 1
-	// noRecoveryChange is the value in a PartitionChangeRecord that keeps the state.
+	// noRecoveryChange is the value in a PartitionChangeRecord that leaves the recovery state unchanged.
 	noRecoveryChange int8 = -1
 )
 

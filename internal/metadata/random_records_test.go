@@ -10,8 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// randomRecord returns a random record that is valid for the model. Within a transaction, the record
-// is valid whatever else the transaction does.
+// randomRecord returns a random record that is valid for the model. Within a transaction, the record is valid
+// regardless of the transaction's other records.
 func (m *model) randomRecord(t *rapid.T) wire.Record {
 	if m.begun != nil {
 		switch rapid.IntRange(0, 5).Draw(t, "in transaction") {

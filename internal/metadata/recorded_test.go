@@ -10,9 +10,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestRecordsWrittenByKafka reads the metadata log of a real Kafka 4.4.0, a single node on which
-// topics and configs were created, altered and deleted. The file has one record per line, in
-// hexadecimal. The records must be valid, and we must encode them to the same bytes as Kafka.
+// TestRecordsWrittenByKafka reads the metadata log of a single Kafka 4.4.0 node on which topics and configs were
+// created, altered and deleted. The file has one record per line, in hexadecimal. Every record must apply cleanly and
+// re-encode to the same bytes.
 func TestRecordsWrittenByKafka(t *testing.T) {
 	text, err := os.ReadFile("testdata/kafka-4.4.0-records.txt")
 	if err != nil {
@@ -47,7 +47,7 @@ func TestRecordsWrittenByKafka(t *testing.T) {
 	if created == nil || created.Partition(0).Directory(1) != b.LogDirs[0] {
 		t.Fatalf("topic %+v", created)
 	}
-	// The broker was stopped, so there is no leader, and the broker is eligible to lead again.
+	// The broker was stopped, so the partition has no leader and the broker is in its ELR.
 	if p := created.Partition(0); p.Leader != NoLeader || p.LeaderEpoch != 1 || len(p.ISR) != 0 || len(p.ELR) != 1 ||
 		len(p.LastKnownELR) != 1 {
 		t.Errorf("partition %+v %+v", p, p.Placement)

@@ -11,7 +11,7 @@ import (
 var (
 	// ErrClosed indicates that the connection was closed locally.
 	ErrClosed = errors.New("the connection is closed")
-	// ErrNoAddress means that no address is known at the moment.
+	// ErrNoAddress means that the node's address is currently unknown.
 	ErrNoAddress = errors.New("the node's address is unknown")
 	// ErrConnect means that a dial failed; nothing was sent.
 	ErrConnect = errors.New("failed to connect")

@@ -14,7 +14,7 @@ import (
 // reply writes the response to a request. Returning false closes the connection.
 type reply func(nc net.Conn, h wire.RequestHeader, req *wire.FindCoordinatorRequest) bool
 
-// fakeServer is a fake server. It responds to FindCoordinator with the requested key as the host.
+// fakeServer responds to FindCoordinator requests with the requested key as the host.
 type fakeServer struct {
 	t         *testing.T
 	mu        sync.Mutex

@@ -85,9 +85,10 @@ func writeRecovered(image *metadata.Image, lost []int32, add func(value []byte) 
 	return write(&wire.ProducerIdsRecord{BrokerId: -1, BrokerEpoch: -1, NextProducerId: image.NextProducerID() + producerIDGap})
 }
 
-// recoverPartition makes a partition leaderless. The lists of r are shared with the image, so they are replaced.
+// recoverPartition makes a partition leaderless. The slices in r are shared with the image, so they are replaced rather
+// than modified.
 func recoverPartition(r *wire.PartitionRecord, lost []int32, elr bool) {
-	// Ordered by how likely they are to be complete.
+	// Order the candidates by how likely they are to have all records.
 	var candidates []int32
 	for _, id := range slices.Concat([]int32{r.Leader}, r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr, r.Replicas) {
 		if slices.Contains(r.Replicas, id) && !slices.Contains(candidates, id) {

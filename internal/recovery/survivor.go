@@ -35,7 +35,7 @@ type survivor struct {
 	replay  replay
 }
 
-// openSurvivor locks the metadata directory and reads its log. A dry run does not even create the lock file.
+// openSurvivor locks the metadata directory and reads its log. A dry run does not create the lock file.
 func openSurvivor(fsys vfs.FS, cfg *config.Static, dryRun bool) (_ *survivor, err error) {
 	home := cfg.MetadataLogDir()
 	s := &survivor{fs: fsys, cfg: cfg, dir: bootstrap.MetadataDir{Path: home}.LogPath()}
@@ -98,7 +98,7 @@ func (s *survivor) lostBrokers() (lost []int32) {
 		lost = others
 	}
 	if !slices.ContainsFunc(s.cfg.LogDirs(), func(dir string) bool { return len(logdir.Partitions(s.fs, dir)) > 0 }) {
-		lost = append(lost, s.cfg.NodeID()) // a new disk with a broker's copy of the metadata
+		lost = append(lost, s.cfg.NodeID()) // this node has a new disk with a broker's copy of the metadata
 	}
 	return lost
 }
@@ -123,7 +123,7 @@ func (s *survivor) checkOthersStopped(dial peer.Dial) error {
 		address := m.Endpoints[0].Address()
 		conn := peer.NewConn(o, func() (string, bool) { return address, true })
 		state, err := quorum.QueryPeer(conn, s.cfg.NodeID(), wire.ZeroUUID, quorum.Query{})
-		_ = conn.Close() // a close error loses no data
+		_ = conn.Close() // the error is ignored because no data can be lost
 		if err == nil && state.LastIndex > 0 && !state.Rejoining && (!state.Detailed || state.ClusterID == s.meta.ClusterID) {
 			return fmt.Errorf("Controller %d is running at %s and has a metadata log: stop it first. If the quorum has a majority, it "+
 				"needs no recovery. Nothing was changed", m.NodeID, address)

@@ -242,7 +242,7 @@ func TestConnectionLimitPerAddressIsEnforced(t *testing.T) {
 		a.Close()
 		synctest.Wait()
 		works(dialFrom("10.0.0.1"))
-		if n := s.ConnectionCount(); n != 4 { // plus the one that startPipe has opened
+		if n := s.ConnectionCount(); n != 4 { // includes the connection opened by startPipe
 			t.Errorf("%d connections counted, want 4", n)
 		}
 	})
@@ -280,7 +280,7 @@ func TestAcceptBacksOffAfterErrors(t *testing.T) {
 	})
 }
 
-// watchedListener counts the connections that have read something and are then idle.
+// watchedListener counts the connections that have become idle after reading data.
 type watchedListener struct {
 	net.Listener
 	parked atomic.Int64
@@ -351,7 +351,7 @@ func TestAnnouncedFramesTakeNoMemory(t *testing.T) {
 
 func heapInUse() int {
 	runtime.GC()
-	runtime.GC() // the second collection also frees what the pools held
+	runtime.GC() // the second collection also frees pooled buffers
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return int(m.HeapInuse + m.StackInuse)

@@ -219,7 +219,7 @@ func TestConnectionCreationRateIsLimited(t *testing.T) {
 			mustWrite(t, old, frame(keyEcho, 2))
 			readResponse(t, old)
 		}
-		// A burst of one second's worth is accepted immediately, the rest later.
+		// One second's worth of connections is accepted immediately, and the rest at the configured rate.
 		if took := time.Since(begin); took < 8900*time.Millisecond || took > 9100*time.Millisecond {
 			t.Errorf("1000 connections at 100 per second took %v", took)
 		}

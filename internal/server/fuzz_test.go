@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// splitFrames is a simple way to split a stream into frames. ok is false if a frame has an
-// invalid length.
+// splitFrames is a reference implementation that splits a stream into frames. ok is false if a frame has an invalid
+// length.
 func splitFrames(b []byte, maxBytes int) (frames [][]byte, ok bool) {
 	for len(b) >= 4 {
 		size := int(int32(binary.BigEndian.Uint32(b)))

@@ -111,7 +111,8 @@ func (m *memory) grantLocked() {
 	}
 }
 
-// requestDone is called when a request of c completes. If c was allowed to exceed the limit, another connection now may.
+// requestDone is called when a request on c completes. If c was allowed to exceed the limit, that permission passes to
+// another connection.
 func (m *memory) requestDone(c *Conn) {
 	if c.memoryWaitSince.Load() == 0 {
 		return
@@ -168,7 +169,7 @@ type burst struct {
 	lastMs int64
 }
 
-// over reports whether to trim memory now. recent is the maximum use since the last call.
+// over reports whether the burst has ended and memory should be trimmed. recent is the peak usage since the last call.
 func (b *burst) over(recent, nowMs int64) bool {
 	b.peak = max(b.peak, recent)
 	if b.peak < trimBytes || recent > b.peak/4 || nowMs-b.lastMs < trimIntervalMs {

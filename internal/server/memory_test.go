@@ -26,7 +26,7 @@ func TestRequestsHaveBoundedMemory(t *testing.T) {
 			t.Fatal("no connection is waiting for memory")
 		}
 		mustWrite(t, small, frame(keyEcho+10, 1))
-		mustBeClosed(t, small) // the handler's response to an unknown key
+		mustBeClosed(t, small) // the handler closes the connection on an unknown API key
 
 		large := l.dial()
 		mustWrite(t, large, frame(keyEcho, 2, make([]byte, size-12)...))

@@ -79,7 +79,7 @@ func TestResponsesStayOrderedBehindDelayedOne(t *testing.T) {
 		in = append(in, frame(keyStaged, 4, stageTwoWait)...)
 		mustWrite(t, c, in)
 		first, second, third := <-h.tickets, <-h.tickets, <-h.tickets
-		// A later group of requests is also queued, although none of them has to wait.
+		// Responses to later requests are queued too, although they have no pending error codes.
 		mustWrite(t, c, frame(keyStaged, 5, stageOK))
 		done := collect(t, c, 4)
 		synctest.Wait()

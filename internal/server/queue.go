@@ -27,9 +27,9 @@ type responseQueue struct {
 }
 
 type queuedResponse struct {
-	end          uint64 // position after its last byte
+	end          uint64 // position after the response's last byte
 	open         int    // number of error codes still pending
-	firstTicket  uint64 // ticket of its first pending error code
+	firstTicket  uint64 // ticket of the response's first pending error code
 	pendingCodes int
 	deadline     time.Time
 	timeoutCode  int16
@@ -37,7 +37,7 @@ type queuedResponse struct {
 
 type queuedCode struct {
 	pos      uint64
-	response uint64 // sequence number of its response in the ring
+	response uint64 // sequence number of the containing response in the ring
 	filled   bool
 }
 
@@ -47,8 +47,8 @@ func newResponseQueue() *responseQueue {
 	return q
 }
 
-// idle reports whether all responses have been written. Only the connection's goroutine adds responses, so a true
-// result stays valid for it.
+// idle reports whether all responses have been written. Only the connection's goroutine adds responses, so for that
+// goroutine a true result cannot become stale.
 func (q *responseQueue) idle() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -29,7 +29,7 @@ func (c *Conn) serveActive() {
 //
 //go:noinline
 func growStack() {
-	var pad [4 << 10]byte // does not fit into the next smaller stack
+	var pad [4 << 10]byte // forces the next larger stack size
 	keepAlive(pad[:])
 }
 
@@ -47,7 +47,7 @@ func (c *Conn) oversized(nowMs int64) bool {
 	return phase(v&(1<<phaseBits-1)) == phaseParked && nowMs-v>>phaseBits > renewAfterMs && c.used.Load()
 }
 
-// renew wakes the goroutine so that it replaces itself.
+// renew wakes the connection's goroutine so that it starts a replacement and exits.
 func (c *Conn) renew() {
 	c.renewing.Store(true)
 	c.stopReading()

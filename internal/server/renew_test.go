@@ -35,7 +35,7 @@ func TestIdleConnectionGetsANewGoroutine(t *testing.T) {
 				t.Error("the goroutine was not replaced")
 			}
 		}
-		// Data of an incomplete frame is kept, and the next request works.
+		// A partially received frame survives the renewal, and the request completes.
 		in := frame(keyEcho, 9, []byte("abc")...)
 		mustWrite(t, c, in[:6])
 		time.Sleep(time.Minute)

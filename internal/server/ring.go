@@ -36,7 +36,7 @@ func (r *ring[T]) grow() {
 // head returns the oldest element, or nil if there is none.
 func (r *ring[T]) head() *T { return r.at(r.first()) }
 
-// at returns the element with that number, or nil if it was removed or never pushed.
+// at returns the element with the given number, or nil if it was removed or never pushed.
 func (r *ring[T]) at(number uint64) *T {
 	if number >= r.next || number < r.first() {
 		return nil

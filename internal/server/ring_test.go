@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestRing compares a ring with a slice that keeps everything.
+// TestRing compares ring with a slice-based model.
 func TestRing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var r ring[uint64]

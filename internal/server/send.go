@@ -92,8 +92,7 @@ func (c *Conn) sendSlice(head []byte, s FileSlice) error {
 	return nil
 }
 
-// readSlice fills p from the slice. The bytes of a slice are always in the file, so a short
-// read is an error.
+// readSlice fills p from the file slice. A short read is an error, because the file must contain the whole slice.
 func readSlice(s FileSlice, p []byte, off int64) error {
 	n, err := s.ReadAt(p, off)
 	if n == len(p) {

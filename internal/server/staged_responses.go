@@ -45,8 +45,8 @@ func (a *StagedResponses) End(b []byte, timeoutMs int32, timeoutCode int16) int 
 	return len(a.ends) - 1
 }
 
-// Bytes returns all responses so far. Positions in it are those of the buffers that Begin
-// returned. Error codes and offsets may be changed in place.
+// Bytes returns all responses encoded so far. Positions match those in the buffers returned by Begin. The caller may
+// modify error codes and offsets in place.
 func (a *StagedResponses) Bytes() []byte { return a.b }
 
 // AddPendingCode marks the two bytes at pos in the given response as a pending error code, and returns the ticket to pass to

@@ -77,7 +77,8 @@ func (c *Conn) overdueWithMemory(nowMs, timeoutMs int64) string {
 	return ""
 }
 
-// stallDivisor divides the write timeout to give the time for which a peer may stall while others are waiting for memory.
+// stallDivisor determines how long a peer may stall while other connections are waiting for memory: the write timeout
+// divided by stallDivisor.
 const stallDivisor = 10
 
 // responsesWait reports whether some responses have not been sent yet.

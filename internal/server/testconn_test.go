@@ -46,7 +46,7 @@ func (l *pipeListener) dial() net.Conn {
 
 // API keys of the test protocol. A frame is key (2 bytes), version (2), correlation ID (4) and body.
 const (
-	keyStaged = 0 // body[0] determines what happens, see testRun
+	keyStaged = 0 // body[0] selects the behavior; see testRun
 	keyEcho   = 1 // the response is the body
 	keyBlock  = 2 // responds when testHandler.unblock is closed or the server stops
 	keyClose  = 3 // closes the connection without a response

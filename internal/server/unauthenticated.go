@@ -71,7 +71,7 @@ func (s *Server) hasUnauthSlotLocked(listener string) bool {
 	for at := e.conns.Front(); at != nil; at = at.Next() {
 		c := at.Value.(*Conn)
 		if c.closing.Load() {
-			return false // closing it will signal s.slotFreed
+			return false // s.slotFreed is signaled once that connection has closed
 		}
 		left := c.acceptedMs + authGraceMs - now.UnixMilli()
 		if !c.receivedData() {

@@ -92,7 +92,7 @@ func TestUnauthenticatedConnectionsDoNotLockOutClients(t *testing.T) {
 					t.Fatal(err)
 				}
 				defer c.Close()
-				_, _ = c.Write(kind.sends) // fails if the server has closed it
+				_, _ = c.Write(kind.sends) // fails if the server has closed the connection
 				if i%(kind.count/4) == kind.count/4-1 {
 					began := time.Now()
 					logIn(t, addr, kind.secured)
@@ -128,7 +128,7 @@ func TestLargeLoginsAreLimited(t *testing.T) {
 	s, addr := startLogins(t, false)
 	token := frame(keyEcho, 1, make([]byte, 500_000)...)
 	for range 200 {
-		_, _ = dialTCP(t, addr).Write(token[:len(token)-1]) // fails if the server has closed it
+		_, _ = dialTCP(t, addr).Write(token[:len(token)-1]) // fails if the server has closed the connection
 	}
 	if used := s.loginMemory.used.Load(); used > loginMemoryBytes+1<<20 {
 		t.Errorf("%d bytes are held", used)

@@ -124,7 +124,7 @@ func URL(configured string, a net.Addr, path string) string {
 	return scheme + "://" + address + path
 }
 
-// Secure adds TLS to a listener. New connections use the settings that current returns.
+// Secure adds TLS to a listener. It calls current to get the TLS config for each new connection.
 func Secure(l net.Listener, current func() *tls.Config) net.Listener {
 	return tls.NewListener(l, &tls.Config{
 		MinVersion:         tls.VersionTLS12,

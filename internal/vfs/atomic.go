@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 )
 
-// TempSuffix is the suffix of files that WriteFileAtomic has not renamed yet. A crash can
-// leave such a file; it may be deleted at start.
+// TempSuffix is the suffix of files that WriteFileAtomic has not renamed yet. Such files may remain after a crash and
+// are safe to delete at startup.
 const TempSuffix = ".tmp"
 
 // WriteFileAtomic replaces the contents of path with data, so that a crash leaves either the old or the new contents.

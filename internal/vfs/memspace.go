@@ -11,8 +11,8 @@ type memVolume struct {
 	capacity int64
 }
 
-// Mount limits the files under dir ("/" for all) to capacity bytes. A write beyond that writes what fits and fails with
-// ENOSPC. Directories take no space. Volumes must not be nested.
+// Mount limits the files under dir ("/" for all) to capacity bytes. A write that exceeds the limit is applied partially
+// and fails with ENOSPC. Directories take no space. Volumes must not be nested.
 func (m *Mem) Mount(dir string, capacity int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -17,8 +17,8 @@ const maxIOVec = 1024
 
 type vecScratch []unix.Iovec
 
-// Datasync retries only EINTR. After any other error of fdatasync the state of the pages is
-// unknown, so the caller must treat it as final.
+// Datasync calls fdatasync and retries only on EINTR. After any other error the state of the dirty pages is unknown, so
+// the caller must treat the failure as permanent.
 func (o *osFile) Datasync() error {
 	for {
 		err := unix.Fdatasync(int(o.f.Fd()))

@@ -43,7 +43,7 @@ type File interface {
 	Truncate(size int64) error
 	// Size returns the current length in bytes.
 	Size() (int64, error)
-	// Name returns the name the file was opened by.
+	// Name returns the name that was passed to Open.
 	Name() string
 	// OSFile returns the underlying *os.File, which sendfile requires, or nil if there is none.
 	OSFile() *os.File

@@ -11,7 +11,7 @@ import (
 // even though it returns no error. Each operation costs two atomic additions and no clock reads.
 type Watch struct {
 	base FS
-	// syncs tracks file fsyncs, which can be slow if there is a lot to write. others tracks all other operations.
+	// syncs tracks file fsyncs, which can be slow if there is a lot of dirty data. others tracks all other operations.
 	syncs, others opTracker
 }
 

@@ -23,9 +23,8 @@ func fuzzMessage(f *testing.F, name string) {
 	})
 }
 
-// checkDecode decodes arbitrary data. It must not panic, and the memory used must be in
-// proportion to the input. A decoded message must survive being encoded and decoded again,
-// unless the version is invalid.
+// checkDecode decodes arbitrary data. Decoding must not panic, and its memory use must be proportional to the input. A
+// decoded message must survive a round trip unless the version is invalid.
 func checkDecode(t *testing.T, newMessage func() Message, version int16, invalid bool, body []byte) {
 	m := newMessage()
 	r := NewReader(body)

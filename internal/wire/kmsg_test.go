@@ -16,9 +16,8 @@ type kmsgMessage interface {
 	ReadFrom([]byte) error
 }
 
-// TestKmsg exchanges random messages with franz-go's codec, which was generated from other
-// definitions, in all versions that both have. Each must decode the other's messages and
-// encode them to the same bytes.
+// TestKmsg exchanges random messages with franz-go's independently generated codec, in all versions that both support.
+// Each codec must decode the other's messages and re-encode them to the same bytes.
 func TestKmsg(t *testing.T) {
 	fill := newFiller(20)
 	beyond := map[string]versionRange{}

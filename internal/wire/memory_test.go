@@ -9,9 +9,8 @@ import (
 // amplification is the maximum number of bytes allocated per byte of input. TestElementAmplification verifies it.
 const amplification = 48
 
-// budget returns the maximum memory for the fields of a message after decoding this number of
-// bytes. If decoding ends with an error, each open array may have allocated firstArrayBytes in
-// advance. Arrays are nested up to four levels.
+// budget returns the maximum memory for a message's fields after decoding inputBytes bytes. If decoding fails, each
+// open array may have preallocated firstArrayBytes. Arrays are nested up to four levels.
 func budget(inputBytes int) int {
 	return amplification*inputBytes + 4*firstArrayBytes
 }

@@ -11,7 +11,7 @@ const (
 // private APIs.
 const NodeSoftwareName = "brolga-node"
 
-// privateAPI returns the private API with that key.
+// privateAPI returns the private API with the given key.
 func privateAPI(key int16) (API, bool) {
 	if key == APIKeyReportLogEnds {
 		return API{Key: key, Name: "ReportLogEnds", Listeners: ControllerListener}, true

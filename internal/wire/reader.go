@@ -41,7 +41,7 @@ func (r *Reader) AliasStrings() {
 // LimitElements limits the total number of array elements in the input to n. Reset removes the limit.
 func (r *Reader) LimitElements(n int) { r.maxElements = n }
 
-// Elements returns the number of array elements that the input has announced so far.
+// Elements returns the sum of the array lengths read so far.
 func (r *Reader) Elements() int { return r.elements }
 
 // Err returns the first error, or nil.
