@@ -109,8 +109,8 @@ func (o Options) checkJoin(controllers []controller, clusterID string) (err erro
 				"cluster %s. To join them, empty the data directories (log.dirs) and use CLUSTER_ID=%[4]s or kafka-storage format "+
 				"--cluster-id %[4]s; otherwise correct the controllers' addresses", o.Config.NodeID(), clusterID, c.address, c.ClusterID)
 		case c.Detailed && len(configured) > 0 && !slices.Equal(peerVoters, configured):
-			err = fmt.Errorf("Node %d has no metadata log and does not join the quorum at %s, which has the voters %v, "+
-				"because controller.quorum.voters lists %v. %s", o.Config.NodeID(), c.address, peerVoters, configured, joinAdvice)
+			err = fmt.Errorf("Node %d has no metadata log and cannot join the quorum at %s: that quorum has the voters %v, "+
+				"but controller.quorum.voters lists %v. %s", o.Config.NodeID(), c.address, peerVoters, configured, joinAdvice)
 		default:
 			return nil
 		}

@@ -85,11 +85,11 @@ func (o Options) chooseClusterID(controllers []controller, u *preClusterHandler)
 	case waitsFor != "":
 		return "", waitsFor
 	case missing != nil && u.rejoining.Load():
-		return "", fmt.Sprintf("the controllers %s do not respond. If a majority has lost its disks, run brolga quorum recover on a "+
+		return "", fmt.Sprintf("the controllers %s are not responding. If a majority has lost its disks, run brolga quorum recover on a "+
 			"surviving controller and start it; this node will then join it", strings.Join(missing, ", "))
 	case missing != nil:
-		return "", fmt.Sprintf("the controllers %s of controller.quorum.voters do not respond, and the first start of a cluster needs "+
-			"all of them. To start without them, format every node: kafka-storage format --cluster-id <id> --config <file>",
+		return "", fmt.Sprintf("the controllers %s in controller.quorum.voters are not responding, and the first start of a cluster "+
+			"requires all of them. To start without them, format every node: kafka-storage format --cluster-id <id> --config <file>",
 			strings.Join(missing, ", "))
 	}
 	u.rejoining.Store(false) // no voter has data anymore
@@ -97,7 +97,7 @@ func (o Options) chooseClusterID(controllers []controller, u *preClusterHandler)
 		return "", "" // the voter with the lowest ID will generate the cluster ID
 	}
 	id = NewUUID().String()
-	o.Log.Info("All controllers in controller.quorum.voters are reachable and none has data: this is the first start of a new cluster",
+	o.Log.Info("Starting a new cluster: all controllers in controller.quorum.voters are reachable and none has existing data",
 		"clusterId", id)
 	return id, ""
 }

@@ -118,7 +118,7 @@ func (o Options) findClusterID(ctx context.Context) (Identity, error) {
 	case ids.broken != nil:
 		return Identity{}, fmt.Errorf("No readable meta.properties files found: %w", ids.broken)
 	case ids.lostDir != "":
-		return Identity{}, fmt.Errorf("No readable meta.properties files found, but the data directory %s holds logs: restore its "+
+		return Identity{}, fmt.Errorf("No readable meta.properties files found, but the data directory %s contains logs: restore its "+
 			"meta.properties or, if you are sure that the logs belong to this node and cluster, write a new one with kafka-storage format "+
 			"--cluster-id <id> --config <file>", ids.lostDir)
 	case given != "":

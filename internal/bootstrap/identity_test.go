@@ -26,7 +26,7 @@ func TestIdentifyStandaloneNode(t *testing.T) {
 		"formatting was interrupted": {formatted: true, want: Identity{ClusterID: stored, MayFormat: true}},
 		"used":                       {formatted: true, logs: true, want: Identity{ClusterID: stored}},
 		"another cluster":            {formatted: true, configured: other, wantErr: "but CLUSTER_ID is " + other},
-		"logs without an identity":   {logs: true, wantErr: "holds logs"},
+		"logs without an identity":   {logs: true, wantErr: "contains logs"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			fsys := vfs.NewMem()

@@ -30,7 +30,7 @@ func FormattedVoters(fsys vfs.FS, metadataDir string) ([]quorum.Member, error) {
 	}
 	voters, err := decodeVoters(data)
 	if err != nil {
-		return nil, fmt.Errorf("%s is damaged: %w", path, err)
+		return nil, fmt.Errorf("failed to decode %s: %w", path, err)
 	}
 	return voters, nil
 }

@@ -152,8 +152,8 @@ func (o Options) planFresh(ctx context.Context, id Identity, dir MetadataDir, fo
 		p.Rejoin = p.Rejoin || !c.NeverContacted(self)
 	}
 	if p.Rejoin && len(p.Voters) <= 1 {
-		return Plan{}, fmt.Errorf("The data directories hold partitions, but %s has no metadata log, and there is no other voter to copy it "+
-			"from: point metadata.log.dir to the directory that has it, or start with empty directories (log.dirs)", dir.Path)
+		return Plan{}, fmt.Errorf("The data directories contain partitions, but %s has no metadata log, and there is no other voter to "+
+			"copy it from: set metadata.log.dir to the directory that contains the log, or start with empty directories (log.dirs)", dir.Path)
 	}
 	return p, nil
 }

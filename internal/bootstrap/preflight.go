@@ -34,8 +34,9 @@ func Preflight(o Options) error {
 			continue
 		}
 		if holds, _ := logdir.HoldsLogs(o.FS, dir); holds && isWholeQuorum(o.Config) {
-			return fmt.Errorf("The data directory %s holds partitions, but %s has no metadata log, and there is no other controller to "+
-				"copy it from: point metadata.log.dir to the directory that has it, or start with empty directories (log.dirs)", dir, home)
+			return fmt.Errorf("The data directory %s contains partitions, but %s has no metadata log, and there is no other controller to "+
+				"copy it from: set metadata.log.dir to the directory that contains the log, or start with empty directories "+
+				"(log.dirs)", dir, home)
 		}
 	}
 	return nil

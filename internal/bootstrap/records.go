@@ -51,7 +51,7 @@ func Records(fsys vfs.FS, dir string) ([]wire.Record, error) {
 		return r.Err()
 	})
 	if err != nil {
-		return nil, fmt.Errorf("%s is damaged: %w", path, err)
+		return nil, fmt.Errorf("failed to decode %s: %w", path, err)
 	}
 	return records, nil
 }

@@ -53,7 +53,7 @@ func (g *classicGroup) afterRemoval(t *shard.Operation, reason string) {
 	}
 }
 
-// leave handles a LeaveGroup request. All listed members are removed in a single turn.
+// leave handles a LeaveGroup request. All listed members are removed in a single operation.
 func (m *machine) leave(t *shard.Operation, groupID string, leaving []wire.LeaveGroupRequestMemberIdentity) *wire.LeaveGroupResponse {
 	if g := m.consumerGroup(groupID); g != nil {
 		return g.leaveClassic(t, leaving)

@@ -191,7 +191,7 @@ func TestRequiredDirectoryFailureAbortsStart(t *testing.T) {
 		}, "No readable meta.properties files found: "},
 		"none has an identity": {"", func(b *brokenDir) error {
 			return errors.Join(os.Remove(filepath.Join(b.bad, "meta.properties")), os.Remove(filepath.Join(b.good, "meta.properties")))
-		}, "holds logs"},
+		}, "contains logs"},
 	} {
 		t.Run(what, func(t *testing.T) {
 			t.Parallel()

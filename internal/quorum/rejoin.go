@@ -23,7 +23,7 @@ import (
 // If the controller restarts before it has finished, it resumes at step 2.
 
 // errInUse means that a process with the member's previous directory is still in contact with the leader.
-var errInUse = errors.New("another process is active under this node id")
+var errInUse = errors.New("another process is already active with this node ID")
 
 // admission identifies the log position at which this controller was readmitted (step 2). It is zero until then.
 type admission struct {

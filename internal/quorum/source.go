@@ -85,7 +85,7 @@ type NetworkSource struct {
 }
 
 // ErrNoSource means that no controller has a log that is consistent with this observer's.
-var ErrNoSource = errors.New("no controller has this node's metadata")
+var ErrNoSource = errors.New("no controller has a metadata log that matches this node's")
 
 // NetworkSourceOptions configures a NetworkSource; all fields are required.
 type NetworkSourceOptions struct {

@@ -29,7 +29,7 @@ var (
 	// ones.
 	ErrOtherVoters = errors.New("the quorum has different voters")
 	// ErrDuplicateNode means that another process is an active member of the quorum under this node ID.
-	ErrDuplicateNode = errors.New("another process is active in the quorum under this node id")
+	ErrDuplicateNode = errors.New("another process is already active in the quorum with this node ID")
 	// ErrNotMember means that this controller has no usable log and is not a member under its raft ID. It has to Discard
 	// its log and restart.
 	ErrNotMember = errors.New("this controller is not a member of the quorum")

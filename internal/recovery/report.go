@@ -51,7 +51,7 @@ func (s *survivor) report(w io.Writer) {
 	fmt.Fprintf(w, "  - Metadata changes after %s: topics, partitions, reassignments, configurations, ACLs and credentials.\n"+
 		"    Deletions and revoked permissions after that time are undone.\n", since)
 	if s.stored.Damage != nil {
-		fmt.Fprintf(w, "  - The log is damaged, and only the part before the damage is used: %v\n", s.stored.Damage)
+		fmt.Fprintf(w, "  - The log is corrupt, so only its intact prefix is used: %v\n", s.stored.Damage)
 	}
 	if s.stored.Rejoining {
 		fmt.Fprintln(w, "  - This controller had not finished copying the log. Prefer another survivor, or a broker's copy.")

@@ -41,7 +41,8 @@ func TestFirstStart(t *testing.T) {
 	f.Nodes[0].Start(t)
 	f.Nodes[1].Start(t)
 	for _, n := range f.Nodes[:2] {
-		mustLog(t, n, "is waiting to join a cluster: the controllers 3 ("+f.Nodes[2].Controller+") of controller.quorum.voters do not respond")
+		mustLog(t, n, "is waiting to join a cluster: the controllers 3 ("+f.Nodes[2].Controller+
+			") in controller.quorum.voters are not responding")
 		if id := clusterIDOf(n); id != "" {
 			t.Errorf("node %d has made up the id %s", n.ID, id)
 		}
@@ -51,7 +52,7 @@ func TestFirstStart(t *testing.T) {
 	f.Nodes[2].Start(t)
 	f.AwaitBrokers(t, 3)
 	id := mustAgree(t, f)
-	mustLog(t, f.Nodes[0], "this is the first start of a new cluster clusterId="+id)
+	mustLog(t, f.Nodes[0], "none has existing data clusterId="+id)
 	mustLog(t, f.Nodes[1], "Learned the cluster ID from a controller clusterId="+id)
 
 	oneTopic(t, f, "t")
