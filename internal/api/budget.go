@@ -27,9 +27,8 @@ const (
 	byteCost    = 4
 	// smallRequestBytes is the size up to which a request needs no reservation.
 	smallRequestBytes = 4 << 10
-	// largeReservation is the reservation above which a fetch waits at most largeFetchWaitMs for records.
+	// largeReservation is the reservation above which the state of a fetch is not reused.
 	largeReservation = 8 << 20
-	largeFetchWaitMs = 500
 )
 
 // elementLimit returns the number of array elements that a request may have.
@@ -95,14 +94,6 @@ func (c *Call) budgetOwner() budgetOwner {
 		owner.host = c.Conn.RemoteAddr().Addr().Unmap()
 	}
 	return owner
-}
-
-// limitWait returns how long a fetch may wait for records, so that it does not block other large requests for long.
-func (c *Call) limitWait(waitMs int32) int32 {
-	if c.reserved.bytes > largeReservation {
-		return min(waitMs, largeFetchWaitMs)
-	}
-	return waitMs
 }
 
 // namedPartitions is the set of partitions seen so far in a request.

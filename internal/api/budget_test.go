@@ -2,6 +2,7 @@ package api
 
 import (
 	"errors"
+	"strconv"
 	"testing"
 	"testing/synctest"
 
@@ -60,4 +61,23 @@ func TestOneClientCannotExhaustMemoryBudget(t *testing.T) {
 			t.Errorf("memory or %d shares remain after all reservations were released", len(b.shares))
 		}
 	})
+}
+
+func TestLongPollsCannotFillMemoryBudget(t *testing.T) {
+	const size, waitMs = 1 << 20, 600_000
+	b, waiting := newMemoryBudget(), 0
+	for i := range totalBudget / size {
+		r, err := b.reserve(budgetOwner{principal: auth.User(strconv.Itoa(i))}, size)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r.limitWait(waitMs) == waitMs {
+			waiting += size
+		} else {
+			r.release()
+		}
+	}
+	if waiting != longPollBudget {
+		t.Errorf("long polls hold %d bytes, want %d", waiting, longPollBudget)
+	}
 }

@@ -59,7 +59,7 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	if err := a.decode(c, &f.reader, &f.req); err != nil {
 		return err
 	}
-	f.req.MaxWaitMs = c.limitWait(f.req.MaxWaitMs)
+	f.req.MaxWaitMs = c.reserved.limitWait(f.req.MaxWaitMs)
 	f.reserved, c.reserved = c.reserved, reservation{}
 	f.resp.SetDefaults()
 	err := f.check(c)

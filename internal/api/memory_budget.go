@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -19,6 +20,10 @@ const (
 	clientBudget = totalBudget / 2
 	// budgetTimeout is how long a request waits for its reservation before its connection is closed.
 	budgetTimeout = 30 * time.Second
+	// longPollBudget is how much of the budget may be in use for a fetch that holds a reservation to wait longer than
+	// shortPollMs for records.
+	longPollBudget = totalBudget / 8
+	shortPollMs    = 500
 )
 
 var errOverBudget = errors.New("timed out waiting for memory: too many large requests are in progress")
@@ -33,6 +38,7 @@ type budgetOwner struct {
 // memoryBudget limits the memory of large requests, in total and for each client. It is safe for concurrent use.
 type memoryBudget struct {
 	total *semaphore.Weighted
+	used  atomic.Int64 // bytes acquired from total
 
 	mu     sync.Mutex
 	shares map[budgetOwner]*clientShare // only of clients that hold or wait for a reservation
@@ -71,6 +77,7 @@ func (b *memoryBudget) reserve(owner budgetOwner, bytes int64) (reservation, err
 	deadline := time.Now().Add(budgetTimeout)
 	if acquireBefore(deadline, share.free, bytes) {
 		if acquireBefore(deadline, b.total, bytes) {
+			b.used.Add(bytes)
 			return reservation{share, bytes}, nil
 		}
 		share.free.Release(bytes)
@@ -99,6 +106,7 @@ func (s *clientShare) endRequest() {
 // shrink returns everything above bytes to the budget.
 func (r *reservation) shrink(bytes int64) {
 	if excess := r.bytes - bytes; excess > 0 {
+		r.share.budget.used.Add(-excess)
 		r.share.budget.total.Release(excess)
 		r.share.free.Release(excess)
 		r.bytes = bytes
@@ -112,4 +120,12 @@ func (r *reservation) release() {
 		r.share.endRequest()
 		r.share = nil
 	}
+}
+
+// limitWait returns how long a fetch may wait for records. Waiting fetches must not block other large requests for long.
+func (r *reservation) limitWait(waitMs int32) int32 {
+	if r.share != nil && r.share.budget.used.Load() > longPollBudget {
+		return min(waitMs, shortPollMs)
+	}
+	return waitMs
 }
