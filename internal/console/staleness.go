@@ -102,12 +102,7 @@ func (k *cluster) markBrokerRow(f *sampler.Freshness, b sampler.Broker, row *vie
 
 func (k *cluster) markOverview(m *sampler.Metadata, r health.Report, v *view.Overview) {
 	f := k.Freshness()
-	var records, bytes sampler.Staleness
-	for _, t := range m.Topics {
-		if !t.IsInternal() {
-			records = records.With(f.Topic(t))
-		}
-	}
+	records, bytes := f.UserTopics(), sampler.Staleness{}
 	for i, b := range m.Brokers {
 		k.markBroker(f, b, &v.Brokers[i])
 		if bytes = bytes.With(f.Sizes(b.ID)); !b.Online {

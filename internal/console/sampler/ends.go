@@ -15,6 +15,7 @@ type Ends struct {
 	startsAt time.Time
 	Topics   map[string][]PartitionEnds // indexed by partition
 	meta     *Metadata                  // the partitions that were requested
+	failed   bool                       // the request failed for at least one partition
 }
 
 // PartitionEnds holds a partition's log start offset, its high watermark, and the rate of incoming records per second.
@@ -71,6 +72,8 @@ func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 			}
 			if list[p] = nextEnds(was, first, last, at, prev.age(now)); list[p].Err == nil {
 				list[p].At = now
+			} else {
+				e.failed = true
 			}
 		}
 		e.Topics[t.Name] = list

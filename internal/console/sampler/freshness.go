@@ -93,11 +93,33 @@ func (f *Freshness) Partition(t *Topic, number int32) Staleness {
 
 // Topic returns the staleness of the offsets and rates of all partitions of a topic.
 func (f *Freshness) Topic(t *Topic) Staleness {
+	if f.uniform() {
+		return f.age(f.endsAt)
+	}
 	var s Staleness
 	for number := range t.Partitions {
 		s = s.With(f.Partition(t, int32(number)))
 	}
 	return s
+}
+
+// UserTopics returns the staleness of the offsets and rates of all topics except internal ones.
+func (f *Freshness) UserTopics() Staleness {
+	if f.uniform() {
+		return f.age(f.endsAt)
+	}
+	var s Staleness
+	for _, t := range f.meta.Topics {
+		if !t.IsInternal() {
+			s = s.With(f.Topic(t))
+		}
+	}
+	return s
+}
+
+// uniform reports whether all partitions have the same staleness, so that none has to be examined.
+func (f *Freshness) uniform() bool {
+	return f.meta == nil || len(f.meta.degraded) == 0 && len(f.silent) == 0 && (f.ends == nil || !f.ends.failed)
 }
 
 // End returns the staleness of a partition's offsets and rate, or the zero value if it does not exist.

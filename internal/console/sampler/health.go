@@ -336,7 +336,7 @@ func (k *Cluster) certificates(p *Probe) health.Sample[[]health.Certificate] {
 
 func (m *Metadata) underReplicatedTopics() []string {
 	var names []string
-	for _, name := range m.Names {
+	for _, name := range m.degraded {
 		if m.Topics[name].UnderReplicated > 0 && len(names) < maxMinISRTopics {
 			names = append(names, name)
 		}
@@ -345,17 +345,10 @@ func (m *Metadata) underReplicatedTopics() []string {
 }
 
 func (k *Cluster) partitionStates(ctx context.Context, m *Metadata) health.Partitions {
-	var states health.Partitions
+	states := health.Partitions{Total: m.Partitions - m.InternalPartitions}
 	configs := k.TopicConfigs.Get(ctx, k.Now(), m.underReplicatedTopics())
-	for _, name := range m.Names {
-		t := m.Topics[name]
-		if !t.IsInternal() {
-			states.Total += len(t.Partitions)
-		}
-		if t.UnderReplicated+t.Offline == 0 {
-			continue
-		}
-		for number, p := range t.Partitions {
+	for _, name := range m.degraded {
+		for number, p := range m.Topics[name].Partitions {
 			if p.Leader < 0 || len(p.ISR) < len(p.Replicas) {
 				states.Degraded = append(states.Degraded, health.Partition{
 					Topic: name, Number: int32(number), Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, MinISR: configs[name].MinISR})

@@ -30,6 +30,8 @@ type Metadata struct {
 	Internal           int
 	Partitions         int // including internal topics
 	InternalPartitions int
+
+	degraded []string // topics with offline or under-replicated partitions, sorted
 }
 
 // Broker describes a broker and its advertised address.
@@ -82,6 +84,7 @@ func (k *Cluster) FetchMetadata(ctx context.Context, prev *Metadata) (*Metadata,
 		m.addTopic(newTopic(t))
 	}
 	slices.Sort(m.Names)
+	slices.Sort(m.degraded)
 	m.addBrokers(resp, prev, k.Probes.Newest.Load())
 	m.Controller = k.activeController(ctx, resp)
 	return m, nil
@@ -112,14 +115,17 @@ func (m *Metadata) addTopic(t *Topic) {
 	m.Topics[t.Name] = t
 	m.Names = append(m.Names, t.Name)
 	m.Partitions += len(t.Partitions)
+	if t.UnderReplicated+t.Offline > 0 {
+		m.degraded = append(m.degraded, t.Name)
+	}
 	if t.IsInternal() {
 		m.Internal++
 		m.InternalPartitions += len(t.Partitions)
 	}
 }
 
-// addBrokers adds the brokers in the response as online. Other brokers that were seen before or still host replicas are
-// added as offline.
+// addBrokers adds the brokers in the response as online. Brokers that still host replicas or are still registered are
+// added as offline. If the registrations are unknown, the brokers that were seen before are added instead.
 func (m *Metadata) addBrokers(resp *kmsg.MetadataResponse, prev *Metadata, probe *Probe) {
 	known := map[int32]Broker{}
 	for _, t := range m.Topics {
