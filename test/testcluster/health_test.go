@@ -248,6 +248,25 @@ func TestHealthOfGroupBlockedByTransaction(t *testing.T) {
 	})
 }
 
+// The age of a transaction must not include the time for which its partition was idle before.
+func TestHealthIgnoresNewTransactionInIdlePartition(t *testing.T) {
+	runObserved(t, nil, func(c *Cluster, h *healthObserver) {
+		defer c.consume("g", kgo.GreedyAutoCommit())()
+		producer := c.Client(kgo.TransactionalID("shop"))
+		for range 2 { // the commit marker leaves the group with a lag of 1
+			c.noError(producer.BeginTransaction())
+			c.noError(producer.ProduceSync(context.Background(), &kgo.Record{Topic: "t", Key: []byte("k")}).FirstErr())
+			for second := range 20 {
+				if second == 5 {
+					c.noError(producer.EndTransaction(context.Background(), kgo.TryCommit))
+				}
+				time.Sleep(time.Second)
+				c.noError(h.problems())
+			}
+		}
+	})
+}
+
 func TestHealthOfSlowConsumer(t *testing.T) {
 	runObserved(t, nil, func(c *Cluster, h *healthObserver) {
 		producer, consumer := c.Client(kgo.DisableIdempotentWrite()), c.Client(kgo.ConsumeTopics("t"), kgo.ConsumerGroup("g"))

@@ -24,7 +24,7 @@ type BlockedGroups struct {
 
 type stableOffset struct {
 	offset int64
-	since  time.Time // when this offset was first observed
+	since  time.Time // when a transaction was first seen to be open at this offset; zero if none is
 }
 
 // errNotSampled is returned by a poller whose input has not been sampled yet.
@@ -58,11 +58,17 @@ func (k *Cluster) fetchBlockedGroups(ctx context.Context, prev *BlockedGroups) (
 		if l.Err != nil {
 			continue // reported as an offline partition or an unavailable broker
 		}
+		end := e.Get(p.Topic, p.Partition).End
 		was, known := prev.stable[p]
-		if b.stable[p] = was; !known || was.offset != l.Offset {
+		switch {
+		case l.Offset >= end:
+			b.stable[p] = stableOffset{offset: l.Offset}
+		case was.offset == l.Offset && !was.since.IsZero():
+			b.stable[p] = was
+		default:
 			b.stable[p] = stableOffset{l.Offset, b.At}
 		}
-		if end := e.Get(p.Topic, p.Partition).End; l.Offset < end && (!known || was.offset == l.Offset) {
+		if l.Offset < end && (!known || was.offset == l.Offset) {
 			held[p] = BlockingTransaction{TopicPartition: p, Stable: l.Offset, End: end, OpenMs: -1}
 		}
 	}

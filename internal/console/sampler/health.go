@@ -158,6 +158,9 @@ func (k *Cluster) Diagnose(ctx context.Context) health.Observations {
 		b := k.Blocked.Newest.Load()
 		return k.hasRecentSamples() && k.Probes.Newest.Load().conclusive(k.Meta.Newest.Load()) && (b == nil || !b.undecided)
 	})
+	if health.Evaluate(k.ObserveBrokers()).Find(health.BrokerIsolated) != nil {
+		k.AwaitRefresh(ctx, k.Meta) // the metadata may have come from the isolated broker
+	}
 	if m := k.Meta.Newest.Load(); m != nil && len(m.underReplicatedTopics()) > 0 {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()

@@ -18,7 +18,8 @@ const anyBrokerTimeout = 1500 * time.Millisecond
 // responded.
 func (k *Cluster) requestAny(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	brokers := append(k.Client.DiscoveredBrokers(), k.Client.SeedBrokers()...)
-	if last := k.lastBroker.Load(); last != nil {
+	last := k.lastBroker.Load()
+	if last != nil {
 		brokers = append([]*kgo.Broker{last}, brokers...)
 	}
 	var failed error
@@ -27,7 +28,7 @@ func (k *Cluster) requestAny(ctx context.Context, req kmsg.Request) (kmsg.Respon
 		resp, err := b.Request(requestCtx, req)
 		cancel()
 		if err == nil {
-			k.lastBroker.Store(b)
+			k.lastBroker.CompareAndSwap(last, b) // a probe may have chosen another broker in the meantime
 			return resp, nil
 		}
 		if ctx.Err() != nil || failure.Unsupported(err) {
