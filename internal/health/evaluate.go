@@ -80,7 +80,7 @@ func (e *evaluation) checkStale() {
 		}
 	}
 	e.add(Finding{Name: StatusUnknown, Count: len(sources), Summary: "the status of " + joinAnd(sources) + " is unknown",
-		Cause:  "There is no current data on " + joinAnd(ages) + ".",
+		Cause:  "No current data is available for " + joinAnd(ages) + ".",
 		Remedy: "Resolve any other findings first. If this persists, check the brokers for overload and slow disks."})
 }
 

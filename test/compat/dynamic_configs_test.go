@@ -52,7 +52,7 @@ var dynamicDifferences = []struct{ key, value, response string }{
 	{"", "NaN", "INVALID_* Invalid value NaN for configuration *: Not a number of type DOUBLE"},
 	{"", "1e400", "INVALID_* Invalid value 1e400 for configuration *: Not a number of type DOUBLE"},
 	// Kafka's messages are "/ by zero" and "begin 0, end -1, length 1", or contain class names.
-	{"log.cleaner.threads", "0", "INVALID_REQUEST log.cleaner.threads must be at least 1: *"},
+	{"log.cleaner.threads", "0", "INVALID_REQUEST log.cleaner.threads must be at least 1. *"},
 	{"max.connections.per.ip.overrides", "",
 		"INVALID_REQUEST Error parsing configuration property 'max.connections.per.ip.overrides': * is not of the form host:limit"},
 	{"metric.reporters", "", "INVALID_REQUEST Invalid value * for configuration metric.reporters: Class * could not be found."},
