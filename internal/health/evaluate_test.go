@@ -73,7 +73,7 @@ var faults = []struct {
 	{func(o *Observations) { o.Connect.Value[0].Failed = []string{"sink"} }, "Connector sink has failed.", "FAILED"},
 	{func(o *Observations) { o.Connect.Value[0].Error = "connection refused" }, "Kafka Connect is unreachable.", "etl"},
 	{func(o *Observations) { o.Partitions.At = now.Add(-84 * time.Second) }, "The status of partitions is unknown.", "84 seconds ago"},
-	{func(o *Observations) { o.Brokers.At = time.Time{} }, "The status of brokers is unknown.", "no current data"},
+	{func(o *Observations) { o.Brokers.At = time.Time{} }, "The status of brokers is unknown.", "No current data"},
 	{func(o *Observations) { o.Quorum.Denied = true }, "No problems found: 3 brokers online. Not authorized to check controllers.", ""},
 }
 
