@@ -88,11 +88,30 @@ func (k *Cluster) detectVersion(ctx context.Context) {
 	}
 }
 
-// guessRelease returns the release that matches a broker's APIs: "v4.4", "at least v4.4" for a
-// newer one, or "" if none matches.
+// guessRelease returns the release that matches a broker's APIs: "v4.4", "at least v4.4" for a newer one, or "" if none
+// matches. If the broker omits some APIs, it is the newest release that introduced an API version which the broker supports.
 func guessRelease(apis *kmsg.ApiVersionsResponse) string {
-	const customPrefix = "unknown custom version"
-	return strings.TrimSpace(strings.TrimPrefix(kversion.FromApiVersionsResponse(apis).VersionGuess(), customPrefix))
+	broker := kversion.FromApiVersionsResponse(apis)
+	guess := broker.VersionGuess()
+	if strings.HasPrefix(guess, "v") {
+		return guess
+	}
+	releases := kversion.VersionStrings() // newest first
+	if newer := "at least " + releases[0]; strings.HasSuffix(guess, newer) {
+		return newer
+	}
+	for i, name := range releases[:len(releases)-1] {
+		previous, found := kversion.FromString(releases[i+1]), false
+		kversion.FromString(name).EachMaxKeyVersion(func(key, version int16) {
+			before, existed := previous.LookupMaxKeyVersion(key)
+			supported, ok := broker.LookupMaxKeyVersion(key)
+			found = found || existed && ok && before < version && version <= supported
+		})
+		if found {
+			return name
+		}
+	}
+	return ""
 }
 
 // defaultMaxTxnMs is Kafka's default for transaction.max.timeout.ms.

@@ -2,6 +2,7 @@ package sampler
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -26,5 +27,15 @@ func TestGuessRelease(t *testing.T) {
 	}
 	if got := guessRelease(apis); got != "v4.4" {
 		t.Errorf("got %q for Apache Kafka 4.4", got)
+	}
+	apis.ApiKeys = slices.DeleteFunc(apis.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool {
+		return k.ApiKey >= kmsg.CreateDelegationToken.Int16() && k.ApiKey <= kmsg.DescribeDelegationToken.Int16()
+	})
+	if got := guessRelease(apis); got != "v4.4" {
+		t.Errorf("got %q for a 4.4 broker without delegation tokens", got)
+	}
+	apis.ApiKeys = []kmsg.ApiVersionsResponseApiKey{{ApiKey: kmsg.Produce.Int16()}}
+	if got := guessRelease(apis); got != "" {
+		t.Errorf("got %q for a broker that matches no release", got)
 	}
 }
