@@ -113,7 +113,7 @@ func (k *cluster) markOverview(m *sampler.Metadata, r health.Report, v *view.Ove
 	if records.Stale && v.Records == 0 {
 		v.Records = -1
 	}
-	if k.Groups.Newest.Load() == nil {
+	if g := k.Groups.Newest.Load(); g == nil || g.Incomplete && v.Groups == 0 {
 		v.Groups = -1
 	}
 	if v.BytesIncomplete = bytes.Stale; bytes.Stale && v.Bytes == 0 {

@@ -63,6 +63,7 @@ type Cluster struct {
 	grants             *Poller[grants]
 	chartsWatchedUntil atomic.Int64    // Unix time in nanoseconds
 	controller         controllerWatch // used only by the Meta poller
+	completeGroups     *Groups         // latest complete list; used only by the Groups poller
 	sampleNow          chan struct{}
 
 	ctx     context.Context

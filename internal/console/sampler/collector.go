@@ -169,7 +169,7 @@ func (s snapshot) sampleSince(previous snapshot) history.Sample {
 	}
 	records := previous.ends != nil && s.ends.at.After(previous.ends.at)
 	sample.Known = history.Known{
-		Records: records, Groups: s.groups != nil,
+		Records: records, Groups: s.groups != nil && !s.groups.Incomplete,
 		Growth: records && s.dirs != nil && previous.dirs != nil && s.dirs.at.After(previous.dirs.at),
 	}
 	for _, name := range s.ends.meta.Names {
@@ -188,8 +188,8 @@ func (s snapshot) sampleSince(previous snapshot) history.Sample {
 	if s.groups != nil {
 		for _, name := range s.groups.Names {
 			g := s.groups.Groups[name]
-			if g.At.IsZero() && g.err == nil {
-				sample.Known.Groups = false // its offsets have not been requested yet
+			if g.At.IsZero() && g.err == nil || g.unavailable() && len(g.Commits) == 0 {
+				sample.Known.Groups = false // its offsets have not been fetched
 			}
 			sample.Groups = append(sample.Groups, g.chartValues(previous.groups.Get(name), s.ends)...)
 		}

@@ -60,4 +60,10 @@ func TestLagOfASample(t *testing.T) {
 	if s.sampleSince(snapshotOf(100, nil)).Known.Groups {
 		t.Error("the total lag is known although the offsets of a group were never requested")
 	}
+	for err, want := range map[error]bool{kerr.CoordinatorNotAvailable: false, kerr.GroupAuthorizationFailed: true} {
+		s.groups.Groups["g"] = &Group{Name: "g", err: err}
+		if got := s.sampleSince(snapshotOf(100, nil)).Known.Groups; got != want {
+			t.Errorf("%v: got known %t, want %t", err, got, want)
+		}
+	}
 }

@@ -128,17 +128,32 @@ func addPartitionEvents(b *history.Batch, was, now *Topic) {
 func (k *Cluster) onGroups(was, now *Groups) {
 	k.Changes.Add(1)
 	k.History.groups(k.Ends.Newest.Load(), now)
-	if was == nil || k.Collector != nil {
+	if k.Collector != nil {
 		return
 	}
 	b := &history.Batch{At: now.At}
+	if !now.Incomplete {
+		if k.completeGroups != nil {
+			addGroupLifecycleEvents(b, k.completeGroups, now)
+		}
+		k.completeGroups = now
+	}
 	for _, name := range now.Names {
-		switch g, before := now.Groups[name], was.Groups[name]; {
-		case before == nil:
-			b.AddGroup(history.GroupCreated, name, fmt.Sprintf("Group %s was created.", name))
-		case len(g.Members) != len(before.Members) && !before.At.IsZero() && !g.At.IsZero():
+		g, before := now.Groups[name], was.Get(name)
+		if before != nil && len(g.Members) != len(before.Members) && !before.At.IsZero() && !g.At.IsZero() {
 			b.AddGroup(history.MembersChanged, name,
 				fmt.Sprintf("Group %s has %s (previously %d).", name, wording.Count(len(g.Members), "member"), len(before.Members)))
+		}
+	}
+	k.Store.AddBatch(b)
+}
+
+// addGroupLifecycleEvents compares two complete lists. Groups that are created or deleted during an outage are therefore
+// reported when it ends.
+func addGroupLifecycleEvents(b *history.Batch, was, now *Groups) {
+	for _, name := range now.Names {
+		if was.Groups[name] == nil {
+			b.AddGroup(history.GroupCreated, name, fmt.Sprintf("Group %s was created.", name))
 		}
 	}
 	for _, name := range was.Names {
@@ -146,5 +161,4 @@ func (k *Cluster) onGroups(was, now *Groups) {
 			b.AddGroup(history.GroupDeleted, name, fmt.Sprintf("Group %s was deleted.", name))
 		}
 	}
-	k.Store.AddBatch(b)
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/health"
 )
 
@@ -132,12 +131,17 @@ func (f *Freshness) End(p TopicPartition) Staleness {
 	return Staleness{}
 }
 
-// GroupList returns the staleness of the list of groups.
-func (f *Freshness) GroupList() Staleness { return f.age(f.k.Groups.SampledAt()) }
+// GroupList returns the staleness of the list of groups. An incomplete list is stale.
+func (f *Freshness) GroupList() Staleness {
+	if g := f.k.Groups.Newest.Load(); g != nil && g.Incomplete {
+		return Staleness{true, g.completeAt}
+	}
+	return f.age(f.k.Groups.SampledAt())
+}
 
 // Commits returns the staleness of a group's state, members and committed offsets.
 func (f *Freshness) Commits(g *Group) Staleness {
-	if g.err != nil && !failure.Denied(g.err) || f.broker(g.Coordinator).Stale || f.GroupList().Stale {
+	if g.unavailable() || f.broker(g.Coordinator).Stale || f.age(f.k.Groups.SampledAt()).Stale {
 		return Staleness{true, g.At}
 	}
 	return Staleness{}

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/console/failure"
 )
 
 // Groups is an immutable snapshot of all groups.
@@ -19,6 +19,12 @@ type Groups struct {
 	Groups map[string]*Group
 	Names  []string // sorted
 	next   int      // index of the first group in the next round
+
+	// Incomplete is set if a coordinator is unavailable. Its groups are then carried over from the previous snapshot, or
+	// missing if they have never been listed.
+	Incomplete bool
+	completeAt time.Time // time of the latest complete list; zero if there has been none
+	leaders    []int32   // of the partitions of __consumer_offsets; nil if unknown
 }
 
 // Group describes a consumer, share or streams group.
@@ -35,7 +41,11 @@ type Group struct {
 	At           time.Time // when Members and Commits were requested
 	Progress     GroupProgress
 	err          error
+	unlisted     bool // carried over from the previous snapshot
 }
+
+// unavailable reports whether the latest request for the group failed for a reason other than authorization.
+func (s *Group) unavailable() bool { return s.err != nil && !failure.Denied(s.err) }
 
 // Member is a member of a group with its assigned partitions.
 type Member struct {
@@ -82,7 +92,7 @@ func (k *Cluster) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error
 		if err != nil {
 			g.Groups[name].err = err
 		}
-		return err != nil
+		return err != nil || g.Groups[name].unlisted
 	})
 	k.addMembers(ctx, g, round)
 	ends := k.Ends.Newest.Load()
@@ -92,47 +102,6 @@ func (k *Cluster) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error
 	}
 	g.trackProgress(prev, ends)
 	return g, nil
-}
-
-func (k *Cluster) listGroups(ctx context.Context, g, prev *Groups) error {
-	var failed error
-	responded := 0
-	for _, shard := range k.Client.RequestSharded(ctx, kmsg.NewPtrListGroupsRequest()) {
-		err := shard.Err
-		if err == nil {
-			err = kerr.ErrorForCode(shard.Resp.(*kmsg.ListGroupsResponse).ErrorCode)
-		}
-		if err != nil {
-			failed = err
-			continue
-		}
-		responded++
-		for _, l := range shard.Resp.(*kmsg.ListGroupsResponse).Groups {
-			if strings.HasPrefix(l.Group, RedriveGroupPrefix) && l.ProtocolType == "" {
-				continue
-			}
-			s := &Group{Name: l.Group, Kind: strings.ToLower(l.GroupType), State: l.GroupState,
-				ProtocolType: l.ProtocolType, Coordinator: shard.Meta.NodeID}
-			if was := prev.Get(l.Group); was != nil {
-				s.Commits, s.Members, s.At, s.Assignor = was.Commits, was.Members, was.At, was.Assignor
-			}
-			g.Groups[l.Group] = s
-		}
-	}
-	if responded == 0 {
-		return errors.Join(failed, ctx.Err())
-	}
-	if failed != nil && prev != nil {
-		// Keep the groups of a coordinator that did not respond.
-		for name, was := range prev.Groups {
-			if g.Groups[name] == nil {
-				kept := *was
-				kept.err = failed
-				g.Groups[name] = &kept
-			}
-		}
-	}
-	return nil
 }
 
 // addMembers fills in the members of the named groups.

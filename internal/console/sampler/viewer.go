@@ -52,7 +52,7 @@ func (k *Cluster) seesAllNames(v *history.Viewer) bool {
 }
 
 // grants is an immutable snapshot of the permissions that cannot be inferred from the topic and group lists: those on
-// the cluster, and those on deleted topics and groups.
+// the cluster, and those on deleted topics and on deleted or unavailable groups.
 type grants struct {
 	at             time.Time
 	clusterOps     int32 // a bit for each auth.Operation
@@ -75,7 +75,7 @@ func (k *Cluster) remoteViewer(ctx context.Context) *history.Viewer {
 	p := k.grants.Fresh(ctx, k.Now, k.grants.Interval())
 	if k.Meta.Problem() == nil {
 		expired := func() bool { return p == nil || k.Now().Sub(p.at) > maxGrantAge }
-		if topics, groups := k.deletedNames(); expired() || !hasKeys(p.topics, topics) || !hasKeys(p.groups, groups) {
+		if topics, groups := k.unconfirmedNames(); expired() || !hasKeys(p.topics, topics) || !hasKeys(p.groups, groups) {
 			k.AwaitRefresh(ctx, k.grants)
 			p = k.grants.Newest.Load()
 		}
@@ -98,13 +98,18 @@ func hasKeys(m map[string]grant, keys []string) bool {
 	return !slices.ContainsFunc(keys, func(key string) bool { _, ok := m[key]; return !ok })
 }
 
-// deletedNames returns the topics and groups in the history that no longer exist. Existing ones are never checked by
-// name, because brokers would log each denial.
-func (k *Cluster) deletedNames() (topics, groups []string) {
+// unconfirmedNames returns the topics and groups in the history that no longer exist or whose coordinator is
+// unavailable. Others are never checked by name, because brokers would log each denial.
+func (k *Cluster) unconfirmedNames() (topics, groups []string) {
 	m, g := k.Collecting().Meta.Newest.Load(), k.Collecting().Groups.Newest.Load()
 	topics, groups = k.Store.Names()
 	return slices.DeleteFunc(topics, func(name string) bool { return m == nil || m.Topics[name] != nil }),
-		slices.DeleteFunc(groups, func(name string) bool { return g == nil || g.Get(name) != nil })
+		slices.DeleteFunc(groups, func(name string) bool {
+			if g == nil {
+				return k.Collecting().Groups.Problem() == nil
+			}
+			return g.Get(name) != nil && !g.Get(name).unavailable()
+		})
 }
 
 // fetchGrants checks permissions with Metadata and FindCoordinator requests, which brokers authorize before checking
@@ -130,7 +135,7 @@ func (k *Cluster) fetchGrants(ctx context.Context, prev *grants) (*grants, error
 		}
 		return grant{allowed: true}
 	}
-	topics, groups := k.deletedNames()
+	topics, groups := k.unconfirmedNames()
 	for _, name := range topics {
 		if due(name, prev.topics, p.topics) {
 			req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &name})
@@ -147,9 +152,17 @@ func (k *Cluster) fetchGrants(ctx context.Context, prev *grants) (*grants, error
 		}
 	}
 	if len(find.CoordinatorKeys) > 0 {
-		if found, err := find.RequestWith(ctx, k.Client); err == nil {
+		// The client returns an error if any coordinator is unavailable, but the response is still valid.
+		for _, shard := range k.Client.RequestSharded(ctx, find) {
+			found, ok := shard.Resp.(*kmsg.FindCoordinatorResponse)
+			if !ok || found == nil {
+				continue
+			}
 			for _, c := range found.Coordinators {
-				p.groups[c.Key] = result(c.ErrorCode == kerr.GroupAuthorizationFailed.Code)
+				switch c.ErrorCode {
+				case 0, kerr.CoordinatorNotAvailable.Code, kerr.GroupAuthorizationFailed.Code:
+					p.groups[c.Key] = result(c.ErrorCode == kerr.GroupAuthorizationFailed.Code)
+				}
 			}
 		}
 	}
