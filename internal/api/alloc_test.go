@@ -17,7 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// onDisk runs a test on real files, because writes to the in-memory ones allocate.
+// onDisk returns a broker that uses real files, because writes to the in-memory file system allocate.
 func onDisk(t testing.TB) *dataBroker {
 	b := newDataBrokerOn(t, vfs.OS)
 	b.logs.root = t.TempDir()

@@ -59,9 +59,8 @@ func (a *API) alterConfigsAtController(c *Call, req *wire.AlterConfigsRequest) *
 // incrementalAlterConfigsVersion is the version for requests to the active controller.
 const incrementalAlterConfigsVersion = 1
 
-// IncrementalAlterConfigs (key 44), versions 0–1: set, delete, append and subtract single keys
-// (KIP-339). Log levels (KIP-412) are changed in this process, everything else by the active
-// controller.
+// IncrementalAlterConfigs (key 44), versions 0–1: sets, deletes, appends to or subtracts from individual keys
+// (KIP-339). Log levels (KIP-412) are changed in this process; all other configs are changed by the active controller.
 func (a *API) incrementalAlterConfigs(c *Call, req *wire.IncrementalAlterConfigsRequest) *wire.IncrementalAlterConfigsResponse {
 	if hasLoggers(req) {
 		return a.alterWithLoggers(c, req)

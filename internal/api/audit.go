@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// One request logs at most maxLoggedDenials denials, and at most maxLoggedName bytes of each resource name.
+// At most maxLoggedDenials denials are logged per request, and resource names are truncated to maxLoggedName bytes.
 const (
 	maxLoggedDenials = 20
 	maxLoggedName    = 512

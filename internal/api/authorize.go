@@ -62,7 +62,7 @@ func onController[Q, R any](op auth.Operation, method func(*API, *Call, *Q) *R) 
 	}, method)
 }
 
-// request returns a request for the authorizer.
+// request builds an authorization request for the call's client.
 func (c *Call) request(op auth.Operation, kind auth.ResourceType, name string) auth.Request {
 	host := c.Conn.RemoteAddr().Addr()
 	if c.forwarded != nil {
@@ -71,8 +71,8 @@ func (c *Call) request(op auth.Operation, kind auth.ResourceType, name string) a
 	return auth.Request{Principal: c.principal(), Host: host.Unmap().WithZone(""), Operation: op, Resource: kind, Name: name}
 }
 
-// isAllowed reports whether the client may perform an operation. Denials are not logged, because it is
-// used for lists, which omit what the client may not see.
+// isAllowed reports whether the client may perform an operation. Denials are not logged, because it is used to filter
+// unauthorized resources out of listings.
 func (a *API) isAllowed(c *Call, op auth.Operation, kind auth.ResourceType, name string) bool {
 	if a.Authorizer == nil {
 		return true

@@ -76,8 +76,8 @@ func authorizeAlterConfigs(a *API, c *Call, req *wire.AlterConfigsRequest) (*wir
 	return nil, func(resp *wire.AlterConfigsResponse) { resp.Responses = append(resp.Responses, rows...) }
 }
 
-// authorizeIncrementalAlterConfigs runs on the broker that received the request, because the broker changes its log
-// levels itself. The active controller authorizes forwarded requests again, as Kafka.
+// authorizeIncrementalAlterConfigs runs on the broker that received the request, because that broker applies log level
+// changes locally. As in Kafka, the active controller authorizes forwarded requests again.
 func authorizeIncrementalAlterConfigs(
 	a *API, c *Call, req *wire.IncrementalAlterConfigsRequest,
 ) (*wire.IncrementalAlterConfigsResponse, func(*wire.IncrementalAlterConfigsResponse)) {

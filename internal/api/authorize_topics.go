@@ -43,7 +43,7 @@ func authorizeListOffsets(a *API, c *Call, req *wire.ListOffsetsRequest) (*wire.
 	}
 }
 
-// authorizeOffsetForLeaderEpoch allows brokers to request all topics.
+// authorizeOffsetForLeaderEpoch authorizes each topic, except for brokers, which may query any topic.
 func authorizeOffsetForLeaderEpoch(
 	a *API, c *Call, req *wire.OffsetForLeaderEpochRequest,
 ) (*wire.OffsetForLeaderEpochResponse, func(*wire.OffsetForLeaderEpochResponse)) {

@@ -14,7 +14,7 @@ import (
 // This file tests malformed headers and bodies (see test/lint/testdata/bad-input.md). After each one, a valid request
 // on a new connection must succeed.
 
-// rawFrame joins the parts and puts their length in front.
+// rawFrame concatenates the parts and adds a length prefix.
 func rawFrame(parts ...[]byte) []byte {
 	b := make([]byte, 4)
 	for _, p := range parts {
@@ -50,7 +50,7 @@ func (b *dataBroker) mustBeHealthy(what string) {
 	}
 }
 
-// closes sends frames, each of which must cause its connection to be closed without a response.
+// closes verifies that each frame causes its connection to be closed without a response.
 func closes(t *testing.T, frames map[string][]byte) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -262,8 +262,8 @@ func TestRequestsWithManyPartitionsAreServed(t *testing.T) {
 	})
 }
 
-// TestFetchAndListOffsetsServeManyPartitions requests the same topic 10,000 times, and 100,000 partitions. Both must be
-// served within the limit.
+// TestFetchAndListOffsetsServeManyPartitions verifies that requests with 10,000 entries for one topic, or with 100,000
+// partitions, are served within the limit.
 func TestFetchAndListOffsetsServeManyPartitions(t *testing.T) {
 	needsFullSpeed(t)
 	synctest.Test(t, func(t *testing.T) {

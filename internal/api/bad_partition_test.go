@@ -122,8 +122,8 @@ func TestDuplicateOlderThanFiveBatchesIsRejected(t *testing.T) {
 	})
 }
 
-// TestRepeatedSequenceKeepsFirstContent verifies that a batch with a known sequence number is a duplicate, and that the
-// first content is kept.
+// TestRepeatedSequenceKeepsFirstContent verifies that a batch with a repeated sequence number is treated as a
+// duplicate, and that the original batch is kept.
 func TestRepeatedSequenceKeepsFirstContent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)

@@ -9,11 +9,11 @@ import (
 
 // BrokerHeartbeat (key 63), versions 0–2 (KIP-631).
 //
-//	v1: directories that went offline (KIP-858)
-//	v2: directories that are cordoned (KIP-1066)
+//	v1: offline directories (KIP-858)
+//	v2: cordoned directories (KIP-1066)
 //
 // The logic is in controller/brokers_heartbeat.go. The controller is notified if the connection that carried a broker's
-// last heartbeat breaks.
+// last heartbeat is closed.
 func (a *API) brokerHeartbeat(c *Call, req *wire.BrokerHeartbeatRequest) *wire.BrokerHeartbeatResponse {
 	resp, err := a.controller(c).BrokerHeartbeat(c.caller(a), req)
 	if err != nil {

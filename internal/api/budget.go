@@ -42,7 +42,7 @@ func (a *API) elementLimit(c *Call) int {
 	return maxElements
 }
 
-// fromNode reports whether a request is sent between nodes, so that clients must not be able to delay it.
+// fromNode reports whether a request is an inter-node request, which client traffic must not delay.
 func (a *API) fromNode(c *Call) bool {
 	node := stateOf(c.Conn).softwareName == wire.NodeSoftwareName || a.listenerKind(c.Conn.Listener()) == wire.ControllerListener
 	return node && c.forwarded == nil && a.isAllowed(c, auth.ClusterAction, auth.Cluster, auth.ClusterName)
@@ -105,7 +105,7 @@ type namedPartition struct {
 	number       int32
 }
 
-// first removes the partitions of a topic that were seen before, and returns the rest.
+// first filters out the partitions of a topic that were already seen, and returns the rest.
 func (seen namedPartitions) first(topic namedPartition, numbers []int32) []int32 {
 	return slices.DeleteFunc(numbers, func(number int32) bool {
 		topic.number = number

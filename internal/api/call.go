@@ -32,7 +32,7 @@ type Call struct {
 	errors errorCounts
 
 	reader wire.Reader
-	// reserved is the request's share of API.budget, and logged is the number of its denials.
+	// reserved is the request's share of API.budget, and logged is the number of authorization denials for the request.
 	reserved reservation
 	logged   int
 

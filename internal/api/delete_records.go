@@ -50,7 +50,7 @@ func (a *API) deleteRecords(c *Call, req *wire.DeleteRecordsRequest) *wire.Delet
 	return resp
 }
 
-// noOffset is the low watermark of a partition where nothing was deleted.
+// noOffset is the low watermark reported for a partition whose deletion failed.
 const noOffset int64 = -1
 
 func (a *API) deleteRecordsBefore(c *Call, topic string, number int32, before int64) (*replica.Partition, int64, error) {

@@ -30,7 +30,8 @@ func (c *client) deleteRecords(
 	return byNumber
 }
 
-// TestDeleteRecordsValidatesTopicsAndOffsets covers valid and invalid requests.
+// TestDeleteRecordsValidatesTopicsAndOffsets verifies the results of DeleteRecords for valid and invalid topics and
+// offsets.
 func TestDeleteRecordsValidatesTopicsAndOffsets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)

@@ -63,7 +63,7 @@ func (d configDescription) unknown(names []string) []configRow {
 		}
 		row := configRow{Name: name, ReadOnly: true, IsSensitive: true, ConfigSource: int8(config.SourceStaticBroker)}
 		d.synonyms(&row, []config.Synonym{{Name: name, Source: config.SourceStaticBroker}})
-		// `brolga secure --check` requests this key by name. A full listing stays equal to Kafka's.
+		// `brolga secure --check` requests this key by name. It is omitted from a full listing, to match Kafka.
 		if name == "allow.everyone.if.no.acl.found" && len(d.keys) > 0 && d.a.Authorizer != nil {
 			value := strconv.FormatBool(d.a.Authorizer.AllowIfNoACL)
 			row.Value, row.IsSensitive = &value, false

@@ -7,7 +7,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// someLogDirs is a broker with a good directory and a failed one.
+// someLogDirs returns one online and one offline log directory.
 func someLogDirs(wanted func(string, int32) bool) []LogDir {
 	good := LogDir{Path: "/good", TotalBytes: 1000, UsableBytes: 400}
 	for _, r := range []LogDirReplica{{"b", 1, 20, 0, true}, {"a", 0, 10, 3, false}, {"b", 0, 30, 0, false}} {

@@ -2,8 +2,8 @@ package api
 
 import "github.com/brolga-io/brolga/internal/wire"
 
-// errorDowngrade replaces an error code for the versions of an API that predate it. Clients treat
-// a code that they do not expect as fatal.
+// errorDowngrade replaces an error code in the versions of an API that predate the code, because clients treat
+// unexpected codes as fatal.
 type errorDowngrade struct {
 	code     wire.ErrorCode
 	since    int16 // the first version that defines code

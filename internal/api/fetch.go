@@ -96,7 +96,7 @@ func fetchErrorCode(version int16, err error) wire.ErrorCode {
 	return downgradesOf(wire.APIKeyFetch).forVersion(version, errorCode(err))
 }
 
-// countErrors counts the codes of the response.
+// countErrors adds the error codes of the response to the metrics.
 func (f *fetchCall) countErrors(c *Call) {
 	var tally errorCounts
 	if f.resp.ErrorCode != wire.None || len(f.resp.Responses) == 0 {

@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// followerFetch returns a fetch of broker 2 with the position it claims to have.
+// followerFetch returns a Fetch request from broker 2 at the given position.
 func followerFetch(session, epoch int32, topic string, offset int64, leaderEpoch, lastEpoch int32) *wire.FetchRequest {
 	req := fetchFrom(topic, 0, offset)
 	req.ReplicaState = wire.FetchRequestReplicaState{ReplicaId: 2, ReplicaEpoch: 1}

@@ -187,7 +187,7 @@ func TestSessionCacheIsBounded(t *testing.T) {
 			t.Errorf("session %d although the cache is full of young ones", got)
 		}
 		time.Sleep(121 * time.Second)
-		// All except the first have been used recently.
+		// Use every session except the first.
 		for _, id := range ids[1:] {
 			var resp wire.FetchResponse
 			c.roundTrip(nextFetch(id, 1), 12, &resp)

@@ -67,9 +67,8 @@ func (a *API) coordinatorOf(c *Call, keyType int8, key string) wire.FindCoordina
 	number := partitionFor(key)
 	p := topic.Partition(number)
 	if p.Leader == a.BrokerID && !coordinates(number) {
-		// Another client has just caused the topic to be created, and its partitions are not
-		// ready. If the client were sent there now, it would get NOT_COORDINATOR, which librdkafka
-		// reports to its user.
+		// The topic was just created for another client, and its partitions are not loaded yet. A client directed to
+		// the coordinator now would get NOT_COORDINATOR, which librdkafka reports to the application.
 		a.AwaitMetadata()
 	}
 	b := c.Image.Broker(p.Leader)

@@ -91,8 +91,8 @@ func (a *API) forwardTimeout() time.Duration {
 	return time.Duration(a.Config().Static.Int("request.timeout.ms")) * time.Millisecond
 }
 
-// callController sends a request that this broker built for the call c to the active controller. If the controller is in
-// this process, it calls here instead; otherwise it decodes the response into resp.
+// callController sends a request that this broker built for the call c to the active controller and decodes the
+// response into resp. If the controller is in this process, it calls the function here instead.
 func (a *API) callController(c *Call, req wire.Request, version int16, resp wire.Message, here func() error) error {
 	if !a.shouldForward(c) {
 		return here()

@@ -71,7 +71,7 @@ func (a *API) ListOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsRespons
 // listOffsetsVersion is the highest supported version.
 const listOffsetsVersion = 11
 
-// listOffset handles one partition.
+// listOffset looks up the requested offset of one partition.
 func (a *API) listOffset(c *Call, req *wire.ListOffsetsRequest, topic string,
 	q *wire.ListOffsetsRequestListOffsetsPartition, result *wire.ListOffsetsResponseListOffsetsPartitionResponse) {
 	switch {

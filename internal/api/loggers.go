@@ -70,8 +70,8 @@ func hasLoggers(req *wire.IncrementalAlterConfigsRequest) bool {
 	return slices.ContainsFunc(req.Resources, func(r alteredResource) bool { return r.ResourceType == resourceBrokerLogger })
 }
 
-// alterWithLoggers changes log levels here and sends everything else to the controller. The
-// results keep the order of the request.
+// alterWithLoggers applies log level changes locally and sends all other changes to the controller. The results are in
+// request order.
 func (a *API) alterWithLoggers(c *Call, req *wire.IncrementalAlterConfigsRequest) *wire.IncrementalAlterConfigsResponse {
 	rest := wire.IncrementalAlterConfigsRequest{ValidateOnly: req.ValidateOnly}
 	brokers := make(map[string]int) // occurrences of each broker in the request
@@ -111,8 +111,7 @@ func (a *API) alterWithLoggers(c *Call, req *wire.IncrementalAlterConfigsRequest
 	return resp
 }
 
-// alterLoggers changes the levels of one broker's loggers, all or none
-// (Kafka's RuntimeLoggerManager).
+// alterLoggers atomically changes the levels of one broker's loggers (Kafka's RuntimeLoggerManager).
 func (a *API) alterLoggers(r *alteredResource, validateOnly bool) error {
 	if err := a.checkLoggers(r); err != nil {
 		return err

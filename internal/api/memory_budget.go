@@ -32,7 +32,7 @@ var errOverBudget = errors.New("timed out waiting for memory: too many large req
 type budgetOwner struct {
 	principal auth.Principal
 	host      netip.Addr
-	forwarded bool // a request must not wait for the one that forwarded it from the same node
+	forwarded bool // forwarded requests have a separate share, so they never wait for the original request on the same node
 }
 
 // memoryBudget limits the memory of large requests, in total and for each client. It is safe for concurrent use.
@@ -41,7 +41,7 @@ type memoryBudget struct {
 	used  atomic.Int64 // bytes acquired from total
 
 	mu     sync.Mutex
-	shares map[budgetOwner]*clientShare // only of clients that hold or wait for a reservation
+	shares map[budgetOwner]*clientShare // only clients that hold or are waiting for a reservation
 }
 
 // clientShare is one client's part of a memoryBudget.
@@ -73,7 +73,7 @@ func (b *memoryBudget) reserve(owner budgetOwner, bytes int64) (reservation, err
 	share.requests++
 	b.mu.Unlock()
 
-	// The client's share comes first, so that its waiting requests are not queued ahead of other clients.
+	// Acquire the client's share first, so that its waiting requests are not queued ahead of those of other clients.
 	deadline := time.Now().Add(budgetTimeout)
 	if acquireBefore(deadline, share.free, bytes) {
 		if acquireBefore(deadline, b.total, bytes) {
@@ -103,7 +103,7 @@ func (s *clientShare) endRequest() {
 	}
 }
 
-// shrink returns everything above bytes to the budget.
+// shrink reduces the reservation to bytes and returns the excess to the budget.
 func (r *reservation) shrink(bytes int64) {
 	if excess := r.bytes - bytes; excess > 0 {
 		r.share.budget.used.Add(-excess)
@@ -113,7 +113,7 @@ func (r *reservation) shrink(bytes int64) {
 	}
 }
 
-// release ends the reservation. Further calls do nothing.
+// release returns the reserved memory to the budget. It is idempotent.
 func (r *reservation) release() {
 	if r.share != nil {
 		r.shrink(0)

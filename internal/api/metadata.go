@@ -10,13 +10,14 @@ import (
 
 // Metadata (key 3), versions 0–13.
 //
-//	v0: an empty list means all topics, since v1 null does
-//	v4: the client reports whether unknown topics may be created
-//	v8–10: authorized operations of the cluster, since v8 of topics
-//	v10: topic ids in the response, v12: in the request
+//	v0: an empty list means all topics; from v1, null means all topics
+//	v4: the client specifies whether unknown topics may be created
+//	v8: authorized operations of topics and, until v10, of the cluster
+//	v10: topic IDs in the response
+//	v12: topic IDs in the request
 //
-// A missing topic that may be created is created immediately and included in the response (auto_create.go). The
-// controller ID is that of a live broker, because every broker forwards requests for the controller.
+// A missing topic that may be auto-created is created immediately and included in the response (auto_create.go). The
+// controller ID is that of a live broker, because every broker forwards requests to the controller.
 func (a *API) metadata(c *Call, req *wire.MetadataRequest) *wire.MetadataResponse {
 	resp := &wire.MetadataResponse{}
 	resp.SetDefaults()

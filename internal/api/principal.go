@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// forwarded is the sender of a request that a broker forwarded.
+// forwarded identifies the original client of a forwarded request.
 type forwarded struct {
 	principal auth.Principal
 	host      netip.Addr // invalid if unknown

@@ -145,8 +145,8 @@ func (r *produceRun) recordClient() {
 	}
 }
 
-// promisedAcks returns the acks that the response waits for. Transactional requests always wait for the commit: the
-// coordinator commits whatever was acknowledged, and a record that exists only on the leader could be lost by then.
+// promisedAcks returns the effective acks of the request. Transactional requests always use acks=all: the coordinator
+// commits all acknowledged records, and a record that exists only on the leader could be lost before then.
 func (q *produceRequest) promisedAcks() int16 {
 	if q.transactional != nil && q.acks == acksOne {
 		return acksAll

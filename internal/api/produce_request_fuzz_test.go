@@ -76,7 +76,7 @@ func FuzzDataPath(f *testing.F) {
 		switch key {
 		case 0, 1, 2, 18, 22, 23:
 		default:
-			return // these need other packages, which are missing here
+			return // these APIs depend on components that this test does not set up
 		}
 		b.replay(rawFrame(h.Append(nil), body), 3, 3)
 		c := &client{t: t, c: b.dial()}

@@ -7,8 +7,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// stagePart stages the batch for the j-th partition of a topic of the request. r.at gets its
-// position.
+// stagePart stages the batch for the j-th partition of topic t and stores its position in r.at.
 func (r *produceRun) stagePart(t *produceTopic, j int) (*replica.Partition, error) {
 	q := &r.req
 	p := &q.parts[t.first+j]
@@ -51,7 +50,7 @@ var errNoBatch = &batch.Error{Kind: batch.InvalidRecord, Message: "Produce reque
 // find returns the partition to append to, if the client is authorized.
 func (r *produceRun) find(t *produceTopic, index int32) (*replica.Partition, error) {
 	if len(t.name) > maxQuotedName {
-		// No topic has such a name. Shortening it bounds the work for each of its partitions.
+		// The name is too long to be valid. Truncating it bounds the work for each of its partitions.
 		short := *t
 		short.name, t = t.name[:maxQuotedName], &short
 	}

@@ -283,7 +283,7 @@ func TestProduceToAFailingDisk(t *testing.T) {
 			t.Fatalf("before the failure: %+v", got)
 		}
 		broken.Store(true)
-		// Both are staged, and then the commit of their logs fails.
+		// Both batches are staged, and then the log commit fails.
 		in := append(c.encode(produceTo("t", 0, 1, records("b")), 9), c.encode(produceTo("t", 0, acksAll, records("c")), 9)...)
 		c.write(in)
 		for range 2 {

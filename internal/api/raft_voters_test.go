@@ -15,8 +15,8 @@ type leaderRole chan int32
 func (l leaderRole) Lead(epoch int32) { l <- epoch }
 func (l leaderRole) Resign()          {}
 
-// TestUpdateRaftVoter verifies that a voter that has moved can update its address. Everything else is rejected as in
-// Kafka, with the current leader in the response.
+// TestUpdateRaftVoter verifies that a voter can update its address, and that invalid requests are rejected as in Kafka,
+// with the current leader in the response.
 func TestUpdateRaftVoter(t *testing.T) {
 	role := make(leaderRole, 1)
 	q, err := quorum.Open(quorum.Options{FS: vfs.NewMem(), Dir: "meta", NodeID: 1, DirectoryID: wire.UUID{5}, Role: role})

@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// served is a row of the table with its metrics, which are created by its first request.
+// served is a row of the API table together with its metrics, which are created on first use.
 type served struct {
 	row
 	listeners wire.Listeners

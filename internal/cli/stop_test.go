@@ -80,7 +80,7 @@ var stopInputs = map[string]string{
 		"log.dirs=DIR/data\nconsole.listener=none\nmetrics.listener=none\n",
 }
 
-// clusterFault is a cluster with a fault.
+// clusterFault describes a faulty cluster to run the tools against.
 type clusterFault struct {
 	address string
 	inject  func()   // causes the fault once the tools are running; nil if it exists from the start
@@ -268,8 +268,8 @@ type stoppedTool struct {
 	stdout  clitest.Buffer
 	stderr  clitest.Buffer
 	ended   chan struct{}
-	before  bool // ended before the signal
-	started bool // started to connect before the signal
+	before  bool // the tool exited before the signal
+	started bool // the tool started to connect before the signal
 }
 
 func startStopped(t *testing.T, line string, at clusterFault) *stoppedTool {
@@ -309,7 +309,7 @@ func (s *stoppedTool) check(t *testing.T, signal syscall.Signal) {
 	switch {
 	case status.Signaled(), code == 128+int(signal):
 	case server && code == 0:
-	case s.before: // ended before the signal
+	case s.before: // exited before the signal
 	default:
 		t.Errorf("brolga %s exited with %d\n%s%s", s.line, code, &s.stdout, &s.stderr)
 	}
@@ -318,8 +318,7 @@ func (s *stoppedTool) check(t *testing.T, signal syscall.Signal) {
 	}
 }
 
-// awaitIdle waits until all tools have ended or are idle, which means that they use no more
-// CPU time. It gives up after ten seconds.
+// awaitIdle waits up to ten seconds until all tools have exited or stopped using CPU time.
 func awaitIdle(all []*stoppedTool) {
 	used := ""
 	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); <-time.After(300 * time.Millisecond) {

@@ -22,7 +22,7 @@ type tool struct {
 	name    string // the Kafka name, such as kafka-topics
 	about   string
 	run     func(*process.Env, []string) int
-	noShort bool // the name has no short form with the kafka- prefix removed
+	noShort bool // true if the tool has no short name (without the kafka- prefix)
 }
 
 // tools returns all tools, in the order in which the help lists them.

@@ -29,8 +29,8 @@ func (s *Static) Ignored() []string {
 	return slices.DeleteFunc(slices.Clone(s.unknown), IsAuthorizerKey)
 }
 
-// Authorizer returns super.users and allow.everyone.if.no.acl.found; on is false without an
-// authorizer.
+// Authorizer returns the values of super.users and allow.everyone.if.no.acl.found. on is false if no authorizer is
+// configured.
 func (s *Static) Authorizer() (superUsers string, everyone, on bool) {
 	return s.superUsers, s.everyone, s.String(authorizerKey) != ""
 }

@@ -3,7 +3,8 @@ package config
 // brolgaKeys are the keys specific to brolga, which Apache Kafka does not have. Sorted by name.
 var brolgaKeys = []Def{
 	{Name: "audit.log.file", Type: String, Null: true, Importance: Medium, Own: true,
-		Doc: "File to which authentications, denied requests and changes are appended as JSON lines, in addition to the server log."},
+		Doc: "Path of the audit log, which records authentications, denied requests and changes as JSON lines, in addition to the server " +
+			"log."},
 	{Name: "console.allow.anonymous", Type: Boolean, Default: "false", Importance: Medium, Own: true,
 		Doc: "Whether the web console of a secured node can be used without logging in, with the permissions of User:ANONYMOUS."},
 	{Name: "console.allowed.hosts", Type: List, Default: "", Importance: Low, Own: true,
@@ -20,7 +21,7 @@ var brolgaKeys = []Def{
 		Doc: "Free space below which a log directory rejects client writes; -1 is 5% of its volume, but at most 100 MiB."},
 	{Name: "log.durability", Type: String, Default: "os", Rule: Rule{Kind: OneOf, Values: []string{"os", "fsync"}},
 		Importance: High, Update: ClusterWide, Own: true,
-		Doc: "When writes are acknowledged: os once they are in the page cache, fsync once they are on disk. Applies to the whole cluster."},
+		Doc: "Write durability for the whole cluster: os acknowledges writes once they are in the page cache, fsync once they are on disk."},
 	{Name: "log.format", Type: String, Default: "text", Rule: Rule{Kind: OneOf, Values: []string{"text", "json"}}, Importance: Low, Own: true,
 		Doc: "Format of the server log: text (Kafka's layout) or json."},
 	{Name: "log.scrub.bytes.per.second", Type: Long, Default: "16777216", Rule: Rule{Kind: AtLeast, Min: 0}, Importance: Low, Own: true,

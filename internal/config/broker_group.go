@@ -32,7 +32,7 @@ var groupCoordinatorKeys = []Def{
 		Importance: Medium, Internal: true,
 		Doc: "Interval in milliseconds at which regular expression subscriptions are resolved again."},
 	{Name: "group.consumer.session.timeout.ms", Type: Int, Default: "45000", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: Medium,
-		Doc: "Milliseconds without a heartbeat after which a consumer group member is removed."},
+		Doc: "Session timeout in milliseconds. A consumer group member that sends no heartbeat within this time is removed."},
 	{Name: "group.coordinator.append.linger.ms", Type: Int, Default: "-1", Rule: Rule{Kind: AtLeast, Min: -1}, Importance: Medium,
 		Doc: "Time in milliseconds that the coordinator accumulates records before writing them; -1 adapts to the load."},
 	{Name: "group.coordinator.background.threads", Type: Int, Default: "2", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: High,

@@ -3,9 +3,9 @@ package config
 // networkKeys configure sockets, connection limits, request sizes and quota windows. Sorted by name.
 var networkKeys = []Def{
 	{Name: "alter.log.dirs.replication.quota.window.num", Type: Int, Default: "11", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: Low,
-		Doc: "Number of samples retained for the quota on moves between log directories."},
+		Doc: "Number of samples retained for the quota on replica moves between log directories."},
 	{Name: "alter.log.dirs.replication.quota.window.size.seconds", Type: Int, Default: "1", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: Low,
-		Doc: "Length of each sample for the quota on moves between log directories."},
+		Doc: "Length of each sample for the quota on replica moves between log directories."},
 	{Name: "connection.failed.authentication.delay.ms", Type: Int, Default: "100", Rule: Rule{Kind: AtLeast, Min: 0}, Importance: Low,
 		Doc: "Delay in milliseconds before a connection is closed after failed authentication."},
 	{Name: "connections.max.idle.ms", Type: Long, Default: "600000", Importance: Medium,

@@ -17,7 +17,7 @@ var nodeKeys = []Def{
 	{Name: "broker.rack", Type: String, Null: true, Importance: Medium,
 		Doc: "Rack or zone of this broker; replicas of a partition are spread across racks."},
 	{Name: "broker.session.timeout.ms", Type: Int, Default: "9000", Importance: Medium,
-		Doc: "Milliseconds without a heartbeat after which the controller fences a broker; 3000 if not set."},
+		Doc: "Time in milliseconds without a heartbeat after which the controller fences a broker; 3000 if not set."},
 	{Name: "client.quota.callback.class", Type: Class, Null: true, Importance: Low,
 		Doc: "Java class that determines client quotas. Java classes cannot be loaded."},
 	{Name: "config.providers", Type: List, Default: "", Importance: Low, Update: ClusterWide,

@@ -7,7 +7,8 @@ var remoteKeys = []Def{
 	{Name: "log.local.retention.ms", Type: Long, Default: "-2", Rule: Rule{Kind: AtLeast, Min: -2}, Importance: Medium, Update: ClusterWide,
 		Doc: "Time in milliseconds that an uploaded segment is retained on local disk; -2 uses the total retention time."},
 	{Name: "log.remote.copy.lag.bytes", Type: Long, Default: "-1", Rule: Rule{Kind: AtLeast, Min: -1}, Importance: Medium, Update: ClusterWide,
-		Doc: "Bytes that must follow a closed segment before it is uploaded; 0 uploads immediately, -1 uses the local retention size."},
+		Doc: "Number of newer log bytes required before a closed segment is uploaded; 0 uploads immediately, -1 uses the local retention " +
+			"size."},
 	{Name: "log.remote.copy.lag.ms", Type: Long, Default: "0", Rule: Rule{Kind: AtLeast, Min: -1}, Importance: Medium, Update: ClusterWide,
 		Doc: "Minimum age of a closed segment before it is uploaded; 0 uploads immediately, -1 uses the local retention time."},
 	{Name: "remote.fetch.max.wait.ms", Type: Int, Default: "500", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: Medium, Update: ClusterWide,
@@ -63,7 +64,7 @@ var remoteKeys = []Def{
 	{Name: "remote.log.metadata.manager.class.name", Type: String,
 		Default: "org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager",
 		Rule:    Rule{Kind: NonEmpty}, Importance: Medium,
-		Doc: "Java class that remembers what is in the object store; the default class is built in."},
+		Doc: "Java class of the remote log metadata manager; the default class is built in."},
 	{Name: "remote.log.metadata.manager.class.path", Type: String, Null: true, Importance: Medium,
 		Doc: "Class path of the remote log metadata manager. Java classes cannot be loaded."},
 	{Name: "remote.log.metadata.manager.impl.prefix", Type: String, Default: "rlmm.config.", Rule: Rule{Kind: NonEmpty}, Importance: Medium,

@@ -45,7 +45,7 @@ var streamsKeys = []Def{
 	{Name: "group.streams.rack.aware.assignment.tags", Type: List, Default: "", Importance: Low,
 		Doc: "Client tags used to distribute standby tasks across racks."},
 	{Name: "group.streams.session.timeout.ms", Type: Int, Default: "45000", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: Medium,
-		Doc: "Milliseconds without a heartbeat after which a streams group member is removed."},
+		Doc: "Session timeout in milliseconds. A streams group member that sends no heartbeat within this time is removed."},
 	{Name: "group.streams.task.offset.interval.ms", Type: Int, Default: "60000", Rule: Rule{Kind: AtLeast, Min: 1},
 		Importance: Medium, Internal: true,
 		Doc: "Interval in milliseconds at which a task's changelog offsets are reported."},

@@ -41,7 +41,7 @@ var txnKeys = []Def{
 	{Name: "transaction.state.log.segment.bytes", Type: Int, Default: "104857600", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: High,
 		Doc: "Segment size of the transaction topic."},
 	{Name: "transaction.two.phase.commit.enable", Type: Boolean, Default: "false", Importance: Low,
-		Doc: "Whether a transaction may be prepared for an external coordinator."},
+		Doc: "Whether producers may use two-phase commit with an external transaction coordinator."},
 	{Name: "transactional.id.expiration.ms", Type: Int, Default: "604800000", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: High,
 		Doc: "Time in milliseconds after which an unused transactional ID expires."},
 }

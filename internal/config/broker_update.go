@@ -44,7 +44,7 @@ func ValidateBroker(configs map[string]string, perBroker bool) error {
 func checkStartupOnly(configs map[string]string) error {
 	for _, name := range []string{"config.providers", "listeners", "listener.security.protocol.map", "num.recovery.threads.per.data.dir"} {
 		if _, ok := configs[name]; ok {
-			return invalid(name, " is read when the broker starts: change it in the broker's configuration file and restart the broker.")
+			return invalid(name, " cannot be updated dynamically: change it in the broker's configuration file and restart the broker.")
 		}
 	}
 	return nil
@@ -87,8 +87,9 @@ func IsListenerStoreKey(name string) bool {
 	return listener != "" && needsListener(base)
 }
 
-// checkListenerSecurity rejects the other security keys of a listener. With them, ALTER_CONFIGS would suffice to add
-// a super user's password, to turn off authentication or to make the node call any URL.
+// checkListenerSecurity rejects a listener's security keys other than those of its key store and trust store.
+// Otherwise, ALTER_CONFIGS would suffice to add a super user's password, to disable authentication or to make the node
+// call any URL.
 func checkListenerSecurity(configs map[string]string) error {
 	var fixed []string
 	for _, name := range sortedKeys(configs) {

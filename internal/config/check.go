@@ -28,10 +28,10 @@ func (s *Static) checkRules() error {
 	return nil
 }
 
-// invalid returns an InvalidError with the joined parts.
+// invalid returns an InvalidError whose text is the concatenation of parts.
 func invalid(parts ...string) error { return &InvalidError{strings.Join(parts, "")} }
 
-// checkRoles checks the required keys.
+// checkRoles checks that the required keys are set.
 func (s *Static) checkRoles() error {
 	for _, name := range []string{"process.roles", "node.id"} {
 		if !s.IsSet(name) {
@@ -72,7 +72,8 @@ func (s *Static) checkQuorum() (err error) {
 	return s.checkVoterID()
 }
 
-// checkVoterID compares node.id with the voters.
+// checkVoterID checks that node.id is among the voters if the node is a controller, and is not if the node is only a
+// broker.
 func (s *Static) checkVoterID() error {
 	if len(s.voters) == 0 {
 		return nil
@@ -141,7 +142,7 @@ func (s *Static) protocolMap() (map[string]Protocol, error) {
 	return protocols, nil
 }
 
-// checkControllerListeners compares controller.listener.names with listeners.
+// checkControllerListeners checks that controller.listener.names is consistent with listeners and the node's roles.
 func (s *Static) checkControllerListeners() error {
 	own := s.ControllerListeners()
 	switch {

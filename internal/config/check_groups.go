@@ -40,7 +40,7 @@ func boundName(prefix, which, name string) string {
 	return prefix + which + name
 }
 
-// checkGroups compares the defaults of groups with their bounds.
+// checkGroups checks that the group defaults are within their bounds.
 func (s *Static) checkGroups() error {
 	for _, b := range groupBounds {
 		if err := s.checkBounds(b.prefix, b.name, b.min, b.max); err != nil {
@@ -92,7 +92,7 @@ func ConsumerAssignor(text string) (name string, ok bool) {
 // checkBounds checks that min ≤ max and that the default is between them.
 func (s *Static) checkBounds(prefix, name string, hasMin, hasMax bool) error {
 	key, lo, hi := prefix+name, boundName(prefix, "min.", name), boundName(prefix, "max.", name)
-	// For these two Kafka reports the bound, not the default, as the error.
+	// For these two keys, Kafka's error message names the bound rather than the default.
 	boundFirst := name == "delivery.count.limit" || name == "partition.max.record.locks"
 	if hasMin && hasMax && s.Long(hi) < s.Long(lo) {
 		return invalid(hi, " must be greater than or equal to ", lo)

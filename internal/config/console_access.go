@@ -11,7 +11,7 @@ type ListenerAuth struct {
 	ClientAuth string   // the ssl.client.auth in effect, or "" without TLS
 }
 
-// Authenticates reports whether the listener has SASL or accepts client certificates.
+// Authenticates reports whether the listener uses SASL or accepts client certificates.
 func (l ListenerAuth) Authenticates() bool {
 	return l.SASL || l.ClientAuth == "required" || l.ClientAuth == "requested"
 }
@@ -19,7 +19,7 @@ func (l ListenerAuth) Authenticates() bool {
 // ConsoleMode determines how the console of a node authenticates its users.
 type ConsoleMode int
 
-// The modes of a console.
+// Console modes.
 const (
 	// ConsoleLocked serves only the health routes and a page that explains how to enable a login.
 	ConsoleLocked ConsoleMode = iota
@@ -52,9 +52,9 @@ type ConsoleAccess struct {
 	Mechanisms []string
 }
 
-// Console determines the access mode of the console. The server and `brolga secure --check` both use it. A secured node
-// is never open unless AllowAnonymous is set: a listener without authentication may be safe only because other machines
-// cannot reach it, which is not true of the console.
+// Console determines the access mode of the console. The server and `brolga secure --check` both use it. The console of
+// a secured node never allows anonymous access unless AllowAnonymous is set: an unauthenticated listener may be safe
+// only because other machines cannot reach it, but they may be able to reach the console.
 func (n NodeAuth) Console() ConsoleAccess {
 	a := ConsoleAccess{Secured: n.DenyByDefault || slices.ContainsFunc(n.Listeners, ListenerAuth.Authenticates)}
 	open := n.pick(func(l ListenerAuth) bool { return !l.SASL })

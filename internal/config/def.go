@@ -45,7 +45,7 @@ func (t Type) String() string {
 // Importance ranks a key for documentation. It does not affect behavior.
 type Importance int8
 
-// The importances of Kafka's ConfigDef.
+// The importance levels of Kafka's ConfigDef.
 const (
 	High Importance = iota
 	Medium
@@ -84,7 +84,7 @@ func (m UpdateMode) String() string {
 	return "read-only"
 }
 
-// Def is one config key.
+// Def is the definition of a config key.
 type Def struct {
 	Name       string
 	Type       Type

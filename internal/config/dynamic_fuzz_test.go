@@ -46,7 +46,7 @@ func FuzzDynamic(f *testing.F) {
 	})
 }
 
-// FuzzOverrides passes arbitrary text as an --override argument.
+// FuzzOverrides verifies that an arbitrary --override argument does not cause a panic.
 func FuzzOverrides(f *testing.F) {
 	for _, s := range []string{"node.id=1", "=", "a", "log.dirs=", "process.roles=broker", "listeners=PLAINTEXT://:1=2"} {
 		f.Add(s)

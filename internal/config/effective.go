@@ -31,7 +31,7 @@ func (e Effective) Get(name string) (value string, source Source, ok bool) {
 	return e.Static.Get(name)
 }
 
-// IsSet reports whether the key itself was set, statically or dynamically.
+// IsSet reports whether the key was set explicitly, either statically or dynamically. Synonyms are ignored.
 func (e Effective) IsSet(name string) bool {
 	for _, level := range e.dynamic() {
 		if _, set := level.configs[name]; set {
@@ -89,8 +89,7 @@ func (e Effective) BrokerSynonyms(name string) []Synonym {
 	return nil
 }
 
-// brokerSynonyms returns a key and its synonyms. A key with a listener's prefix falls back to
-// the plain one.
+// brokerSynonyms returns a key and its synonyms. A key with a listener prefix falls back to the key without the prefix.
 func brokerSynonyms(name string) []string {
 	_, _, base := SplitListenerPrefix(name)
 	if base != name {

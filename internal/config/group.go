@@ -30,7 +30,7 @@ func ValidateGroup(configs map[string]string, broker Lookup) error {
 	return nil
 }
 
-// checkGroupBounds compares a group config with the broker's limits.
+// checkGroupBounds checks that a group config is within the broker's limits.
 func checkGroupBounds(name, value string, broker Lookup) error {
 	for _, b := range groupBounds {
 		if "group."+name != b.prefix+b.name {

@@ -170,7 +170,7 @@ func portConflict(listeners []Listener, shown string) string {
 	return ""
 }
 
-// sharedPort checks the hosts that share a port.
+// sharedPort returns an error message if the given hosts cannot share a port, or "".
 func sharedPort(addresses []netip.Addr, names int) string {
 	const pairOnly = "Each listener must have a different port unless exactly one listener has an IPv4 address and the other IPv6 address"
 	switch {

@@ -13,8 +13,7 @@ var brokerTables = [...][]Def{
 	metricsKeys, remoteKeys, throttleKeys, brolgaKeys,
 }
 
-// Broker returns the broker key with that name. It does not remove listener prefixes; see
-// SplitListenerPrefix.
+// Broker returns the definition of the named broker key. It does not remove listener prefixes; see SplitListenerPrefix.
 func Broker(name string) (Def, bool) {
 	for _, table := range brokerTables {
 		if d, ok := find(table, name); ok {
@@ -34,19 +33,19 @@ func BrokerDefs() []Def {
 	return all
 }
 
-// Topic returns the topic key of that name.
+// Topic returns the definition of the named topic key.
 func Topic(name string) (Def, bool) { return find(topicKeys, name) }
 
 // TopicDefs returns all topic keys, sorted by name, in a new slice.
 func TopicDefs() []Def { return slices.Clone(topicKeys) }
 
-// Group returns the group key of that name.
+// Group returns the definition of the named group key.
 func Group(name string) (Def, bool) { return find(groupKeys, name) }
 
 // GroupDefs returns all group keys, sorted by name, in a new slice.
 func GroupDefs() []Def { return slices.Clone(groupKeys) }
 
-// ClientMetrics returns the client-metrics key of that name.
+// ClientMetrics returns the definition of the named client-metrics key.
 func ClientMetrics(name string) (Def, bool) { return find(clientMetricsKeys, name) }
 
 // ClientMetricsDefs returns all client-metrics keys, sorted by name, in a new slice.

@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// keysWithoutEffect are the keys that are accepted but have no effect, grouped by reason: they apply to the Java
-// virtual machine, or a feature that this release does not have yet. A name that ends with a dot stands for all keys
-// with this prefix, except those in except.
+// keysWithoutEffect are the keys that are accepted but have no effect, grouped by reason: they apply to the JVM or to a
+// feature that this release does not support. A name that ends with a dot matches all keys with that prefix, other than
+// those listed in except.
 var keysWithoutEffect = []struct {
 	reason string
 	names  []string

@@ -71,7 +71,7 @@ func logicalLine(in *bufio.Reader) (string, int, error) {
 	}
 }
 
-// naturalLine returns the bytes up to \n, \r, \r\n or the end.
+// naturalLine returns the bytes up to the next \n, \r or \r\n, or up to the end of the input.
 func naturalLine(in *bufio.Reader) (string, int, error) {
 	var line []byte
 	for n := 0; ; {

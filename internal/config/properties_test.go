@@ -70,8 +70,8 @@ func TestParsePropertiesErrors(t *testing.T) {
 	}
 }
 
-// FuzzParse looks for panics, and for keys and values that change when they are written with
-// all special characters escaped and parsed again.
+// FuzzParse verifies that Parse does not panic, and that keys and values survive a round trip with all special
+// characters escaped.
 func FuzzParse(f *testing.F) {
 	for _, seed := range []string{"a=b", "a b\\\n c", `k\u0041=\\`, "# c\n!d\r\n", "a:\\u", "\\", "=", "a=\\\r\nb"} {
 		f.Add(seed)

@@ -85,7 +85,7 @@ func TestProviders(t *testing.T) {
 	}
 }
 
-// FuzzResolve resolves arbitrary text as a reference.
+// FuzzResolve verifies that resolving an arbitrary reference does not panic.
 func FuzzResolve(f *testing.F) {
 	for _, s := range []string{"${env:A}", "${env:a:b:c}", "${", "${}", "${env:${env:A}}", "}${:::}"} {
 		f.Add(s)

@@ -32,7 +32,7 @@ func rows(t *testing.T, name string, columns int) [][]string {
 	return all
 }
 
-// lookup returns a key for this type of resource.
+// lookup returns the definition of a key for the given resource type.
 func lookup(kind, name string) (config.Def, bool) {
 	switch kind {
 	case "broker":
@@ -118,7 +118,7 @@ func TestValuesMatchKafka(t *testing.T) {
 
 // startupDifferences are the rows for which brolga intentionally differs from Kafka.
 var startupDifferences = map[string]string{
-	// A combined node without a configured quorum is a quorum of its own.
+	// A combined node without a configured quorum forms a single-node quorum.
 	"process.roles=broker,controller ;; node.id=1": "ok",
 	"combined ;; controller.quorum.voters=":        "ok",
 
@@ -137,7 +137,7 @@ var startupDifferences = map[string]string{
 		"from '[PLAINTEXT://:-1, SSL://:0, CONTROLLER://:0]': Unable to parse PLAINTEXT://:-1 to a broker endpoint",
 	// Listener names are always compared in upper case.
 	"mapped ;; listeners=PLAINTEXT://:9092,CONTROLLER://:9093 ;; controller.listener.names=controller": "ok",
-	// A message replaces the text of a Java exception.
+	// brolga reports its own message instead of the text of a Java exception.
 	"combined ;; listener.security.protocol.map=PLAINTEXT": "error Error parsing " +
 		"configuration property 'listener.security.protocol.map': PLAINTEXT is not of the form NAME:PROTOCOL",
 	"combined ;; max.connections.per.ip.overrides=127.0.0.1": "error Error parsing " +

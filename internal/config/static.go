@@ -9,7 +9,7 @@ import (
 // Role is one of process.roles.
 type Role string
 
-// The roles of a process.
+// Process roles.
 const (
 	RoleBroker     Role = "broker"
 	RoleController Role = "controller"

@@ -183,8 +183,7 @@ func valueOf(t *testing.T, s *config.Static, name string) string {
 	return v
 }
 
-// FuzzLoad looks for panics with arbitrary values for listeners, the quorum and connection
-// limits.
+// FuzzLoad verifies that arbitrary values for listeners, the quorum and connection limits do not cause a panic.
 func FuzzLoad(f *testing.F) {
 	f.Add("PLAINTEXT://:9092,CONTROLLER://[::1]:9093", "PLAINTEXT://a:1", "PLAINTEXT:SSL", "1@a:1", "a:1", "a:2")
 	f.Add("A://::", "://", "A:B:C", "@", ":", "[::]:1")

@@ -10,7 +10,7 @@ import (
 // Lookup returns the current value of a broker key, or its default; ok is false if it is null.
 type Lookup func(name string) (value string, ok bool)
 
-// Lookup looks a key up in the static configuration.
+// Lookup returns the value of a key in the static configuration.
 func (s *Static) Lookup(name string) (string, bool) {
 	v, _, ok := s.Get(name)
 	return v, ok
@@ -176,7 +176,7 @@ func (r resolver) double(name string) float64 {
 	return f
 }
 
-// segmentBytes allows internal.segment.bytes, which tests use, to be below the limit of
+// segmentBytes returns the segment size. internal.segment.bytes, which tests use, may be below the minimum of
 // segment.bytes.
 func (r resolver) segmentBytes() int32 {
 	if n := r.long("internal.segment.bytes"); n > 0 {

@@ -78,7 +78,8 @@ var topicKeys = []Def{
 		Doc: "Whether new segment files are preallocated."},
 	{Name: "remote.copy.lag.bytes", Type: Long, Default: "-1", Rule: Rule{Kind: AtLeast, Min: -1}, Importance: Medium,
 		Synonyms: []string{"log.remote.copy.lag.bytes"},
-		Doc:      "Bytes that must follow a closed segment before it is uploaded; 0 uploads immediately, -1 uses the local retention size."},
+		Doc: "Number of newer log bytes required before a closed segment is uploaded; 0 uploads immediately, -1 uses the local " +
+			"retention size."},
 	{Name: "remote.copy.lag.ms", Type: Long, Default: "0", Rule: Rule{Kind: AtLeast, Min: -1}, Importance: Medium,
 		Synonyms: []string{"log.remote.copy.lag.ms"},
 		Doc:      "Minimum age of a closed segment before it is uploaded; 0 uploads immediately, -1 uses the local retention time."},

@@ -47,9 +47,10 @@ func (s *Static) ListenerKey(listener, mechanism, key string) string {
 	return key
 }
 
-// UnappliedSecurity finds the security settings that have no effect: misspelled keys, prefixes that match no listener or
-// mechanism, and unresolved placeholders. It returns an *InvalidError for the first one whose absence makes a listener of
-// this node accept more than was configured, and a warning for each of the others. Neither contains a value.
+// UnappliedSecurity finds the security settings that have no effect: misspelled keys, prefixes that match no listener
+// or mechanism, and unresolved placeholders. It returns an *InvalidError for the first setting whose absence weakens
+// the security of one of this node's listeners, and a warning for each other setting. Neither includes the setting's
+// value.
 func (s *Static) UnappliedSecurity() (warnings []string, err error) {
 	for _, name := range slices.Concat(sortedKeys(s.set), s.unknown) {
 		value, known := s.set[name]
@@ -154,9 +155,9 @@ func (s *Static) unappliedReason(name string, known bool, listener, mechanism, k
 	case IsAuthorizerKey(name):
 		return ""
 	case !known && slices.Contains(restrictiveKeys, key):
-		return "there is no such key (did you mean " + key + ", optionally with the prefix listener.name.<listener>.?)"
+		return "the key is unknown (did you mean " + key + ", optionally with the prefix listener.name.<listener>.?)"
 	case !known:
-		return "there is no such key"
+		return "the key is unknown"
 	case key == "sasl.jaas.config" && mechanism == "":
 		return "it needs the prefix listener.name.<listener>.<mechanism>."
 	case listener == "":

@@ -23,7 +23,7 @@ func ValidateTopic(overrides map[string]string, broker Lookup) error {
 	return nil
 }
 
-// checkAll checks names and values, sorted by name.
+// checkAll validates the name and value of each config, in name order.
 func checkAll(configs map[string]string, lookup func(string) (Def, bool), unknown string) error {
 	for _, name := range sortedKeys(configs) {
 		if _, ok := lookup(name); !ok {
@@ -48,7 +48,7 @@ func sortedKeys(m map[string]string) []string {
 	return keys
 }
 
-// toLong parses a value that was checked before.
+// toLong parses a value that has already been validated.
 func toLong(s string) int64 {
 	n, err := strconv.ParseInt(strings.TrimSpace(s), 10, 64)
 	if err != nil {

@@ -42,7 +42,8 @@ func (n *Node) build() error {
 	return nil
 }
 
-// buildBroker creates the components of the broker role. A controller-only node also has them, but they stay empty.
+// buildBroker creates the components of the broker role. A controller-only node also creates them, but they hold no
+// state.
 func (n *Node) buildBroker() {
 	o := replica.Options{
 		BrokerID: n.cfg.NodeID(), Logs: replicaLogs{n.dirs}, Rebuilder: n.dirs, Settings: n.topicSettings, RandomInt32: rand.Int32,

@@ -16,7 +16,7 @@ import (
 const (
 	durabilityKey = "log.durability"
 	durableFsync  = "fsync"
-	// recordBackoff is the backoff between attempts to record the setting.
+	// recordBackoff is the backoff between attempts to store log.durability in the cluster metadata.
 	recordBackoff = time.Second
 )
 
@@ -46,9 +46,9 @@ func (n *Node) fsyncs() bool {
 	return n.durability.fsync
 }
 
-// syncBeforeRegistration syncs the data that earlier processes wrote. With fsync, everything in the logs can then be
-// acknowledged. It also guarantees that records acknowledged by a killed predecessor can no longer be lost; a
-// standalone node skips that case, because no other broker can replace it.
+// syncBeforeRegistration syncs the data written by earlier processes. With log.durability=fsync, all records in the
+// logs can then be acknowledged. The sync also makes the records that a killed process acknowledged durable; a
+// standalone node skips it in that case, because no other broker can replace the node.
 func (n *Node) syncBeforeRegistration() error {
 	if n.cfg.IsStandalone() && n.cfg.String(durabilityKey) != durableFsync {
 		return nil

@@ -134,7 +134,7 @@ func (n *Node) awaitUnfenced(ctx context.Context) error {
 			return ctx.Err()
 		case <-late.C:
 			if now := n.metadataLog.FetchedBytes(); now > fetched {
-				fetched = now // still catching up, which has no time limit on a slow link
+				fetched = now // the node is still catching up, which may take arbitrarily long on a slow link
 				late.Reset(startupTimeout(n.cfg))
 				continue
 			}

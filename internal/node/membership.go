@@ -30,9 +30,8 @@ func isMember(all []quorum.Member, raftID uint64) bool {
 	return slices.ContainsFunc(all, func(m quorum.Member) bool { return m.RaftID == raftID })
 }
 
-// leaveQuorum is called with every image on a member of the quorum. When the
-// controller was removed, it restarts as an observer. Its log is deleted, but its votes are
-// kept, because it may be added again.
+// leaveQuorum is called for every image on a quorum member. If this controller has been removed, it restarts as an
+// observer. Its log is deleted, but its votes are kept, because it may be added again.
 func (n *Node) leaveQuorum(*metadata.Image) {
 	if !isMember(n.quorum.Members(), n.quorum.RaftID()) && !n.quorum.Rejoining() {
 		n.leave()
