@@ -191,10 +191,10 @@ func TestStartupMatchesKafka(t *testing.T) {
 // updateDifferences are the rows for which brolga intentionally differs from Kafka.
 var updateDifferences = map[string]string{
 	"broker config.providers=file": "error config.providers " +
-		"is read when the broker starts: change it in the broker's configuration file and restart the broker.",
+		"cannot be updated dynamically: change it in the broker's configuration file and restart the broker.",
 	"cluster config.providers=file": "error config.providers " +
-		"is read when the broker starts: change it in the broker's configuration file and restart the broker.",
-	"broker listeners=PLAINTEXT://:9092": "error listeners is read when the broker starts: " +
+		"cannot be updated dynamically: change it in the broker's configuration file and restart the broker.",
+	"broker listeners=PLAINTEXT://:9092": "error listeners cannot be updated dynamically: " +
 		"change it in the broker's configuration file and restart the broker.",
 	"broker console.listener=x": "error Cannot update these configs dynamically: " +
 		"[console.listener]",

@@ -61,10 +61,10 @@ var dynamicDifferences = []struct{ key, value, response string }{
 		"INVALID_REQUEST Invalid value a for configuration log.cleanup.policy: String must be one of: compact, delete"},
 	// Kafka can open and close listeners at run time, and can change some other settings that brolga reads only at
 	// startup.
-	{"config.providers", "", "INVALID_REQUEST config.providers is read when the broker starts: *"},
-	{"num.recovery.threads.per.data.dir", "", "INVALID_REQUEST num.recovery.threads.per.data.dir is read when the broker starts: *"},
-	{"listeners", "", "INVALID_REQUEST listeners is read when the broker starts: *"},
-	{"listener.security.protocol.map", "", "INVALID_REQUEST listener.security.protocol.map is read when the broker starts: *"},
+	{"config.providers", "", "INVALID_REQUEST config.providers cannot be updated dynamically: *"},
+	{"num.recovery.threads.per.data.dir", "", "INVALID_REQUEST num.recovery.threads.per.data.dir cannot be updated dynamically: *"},
+	{"listeners", "", "INVALID_REQUEST listeners cannot be updated dynamically: *"},
+	{"listener.security.protocol.map", "", "INVALID_REQUEST listener.security.protocol.map cannot be updated dynamically: *"},
 }
 
 // agrees reports whether a response matches Kafka's or an intended difference.
