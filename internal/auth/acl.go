@@ -146,7 +146,7 @@ func (r *rule) applies(q *Request) bool {
 // Decision is the result of looking up a request in the ACLs.
 type Decision struct {
 	Allowed bool
-	// By is the ACL that decided, or nil if none applies.
+	// By is the ACL that determined the result, or nil if none applies.
 	By *ACL
 	// NoACLs is true if no ACL exists for the resource.
 	NoACLs bool

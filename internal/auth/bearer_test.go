@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestBearerMessages parses valid RFC 7628 first messages, with and without the optional parts, and invalid ones.
+// TestBearerMessages verifies the parsing of valid and invalid RFC 7628 first messages, with and without the optional
+// parts.
 func TestBearerMessages(t *testing.T) {
 	for message, want := range map[string]string{
 		"n,,\x01auth=Bearer a.b-_C9\x01\x01":                       "/a.b-_C9",

@@ -13,7 +13,8 @@ import (
 	"testing"
 )
 
-// TestScramAcceptsOnlyTheRepeatedNonce covers librdkafka before 2.6.1, which repeats its own nonce before the server's.
+// TestScramAcceptsOnlyTheRepeatedNonce verifies that the server accepts the final message of librdkafka before 2.6.1,
+// which repeats the client nonce, but no other deviation.
 func TestScramAcceptsOnlyTheRepeatedNonce(t *testing.T) {
 	credential := scramOf(t, ScramSHA256, "pw", "salt")
 	const bare = "n=alice,r=abc"
@@ -89,8 +90,8 @@ func TestJAASFileOfJavaOptions(t *testing.T) {
 	}
 }
 
-// TestStoresThatKafkaAccepts loads stores that contain the key of node.pem. mixed.p12 also contains another CA's
-// certificate, imported with keytool.
+// TestStoresThatKafkaAccepts verifies that stores containing the key of node.pem can be loaded. mixed.p12 also contains
+// another CA's certificate, imported with keytool.
 func TestStoresThatKafkaAccepts(t *testing.T) {
 	for name, store := range map[string][]byte{
 		"PBE-SHA1-3DES": testFile(t, "node-3des.pem"), "one line": bytes.ReplaceAll(testFile(t, "node.pem"), []byte("\n"), []byte(" ")),

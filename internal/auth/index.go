@@ -164,7 +164,7 @@ func (x *Index) Has(a ACL) bool {
 // isKnownResourceType reports whether this release supports a resource type. Later releases may store others.
 func isKnownResourceType(t ResourceType) bool { return t >= 0 && t < resourceTypes }
 
-// Change returns an index with some ACLs removed and others added. Its cost does not depend on the size of the index.
+// Change returns a new index with the given ACLs removed and added. Its cost does not depend on the size of the index.
 func (x *Index) Change(remove, add []ACL) *Index {
 	next := *x
 	for _, a := range remove {

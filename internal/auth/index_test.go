@@ -224,7 +224,7 @@ func allowedBy(acls []ACL) []Request {
 	return all
 }
 
-// BenchmarkDecide decides requests that one of 10,000 ACLs allows.
+// BenchmarkDecide measures authorizing requests that are allowed by one of 10,000 ACLs.
 func BenchmarkDecide(b *testing.B) {
 	authorizer := Authorizer{Super: []Principal{User("broker"), User("admin")}}
 	for name, acls := range manySets() {
@@ -240,7 +240,7 @@ func BenchmarkDecide(b *testing.B) {
 	}
 }
 
-// BenchmarkChange adds an ACL to an index with 10,000 others and removes it again.
+// BenchmarkChange measures adding an ACL to an index of 10,000 ACLs and removing it again.
 func BenchmarkChange(b *testing.B) {
 	for name, acls := range manySets() {
 		b.Run(name, func(b *testing.B) {

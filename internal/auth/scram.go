@@ -92,7 +92,7 @@ func NewScramServer(mechanism string, find ScramLookup, unknown UnknownUsers) *S
 	return s
 }
 
-// The same values as in credentials that kafka-configs creates.
+// These values match those of the credentials that kafka-configs creates.
 const (
 	fakeSaltBytes  = 24
 	fakeIterations = 4096

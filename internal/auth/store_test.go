@@ -18,7 +18,7 @@ func testFile(t testing.TB, name string) []byte {
 	return b
 }
 
-// TestStores loads files that were created with keytool and openssl and contain the same key.
+// TestStores verifies that the same key is loaded from each of the stores created with keytool and openssl.
 func TestStores(t *testing.T) {
 	want, err := ParseTrustStore(testFile(t, "trust.pem"), "")
 	if err != nil || len(want) != 1 {

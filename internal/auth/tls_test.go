@@ -58,7 +58,7 @@ func TestVersionsAndSuites(t *testing.T) {
 	}
 }
 
-// certified returns settings with a certificate for these names, which they also trust.
+// certified returns TLS settings with a certificate for the given names. The settings trust that certificate.
 func certified(t *testing.T, name string, hosts ...string) *TLS {
 	t.Helper()
 	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(t)

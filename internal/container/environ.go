@@ -20,7 +20,7 @@ func ParseEnviron(entries []string) Environ {
 	return e
 }
 
-// has reports whether a variable is not empty.
+// has reports whether a variable is set to a non-empty value.
 func (e Environ) has(name string) bool { return e[name] != "" }
 
 // or returns the value of a variable, or fallback if it is empty.

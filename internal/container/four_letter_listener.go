@@ -45,7 +45,7 @@ func (w *fourLetterListener) Accept() (net.Conn, error) {
 	case c := <-w.accepted:
 		return c, nil
 	case err := <-w.failed:
-		w.failed <- err // for the next call
+		w.failed <- err // put the error back for the next call
 		return nil, err
 	}
 }
@@ -79,7 +79,7 @@ func (w *fourLetterListener) runDispatch(c net.Conn) {
 	defer func() { <-w.silent }()
 	ended := make(chan struct{})
 	defer close(ended)
-	go func() { // exits when runDispatch returns
+	go func() { // this goroutine exits when runDispatch returns
 		select {
 		case <-w.done:
 			c.SetReadDeadline(time.Unix(1, 0))

@@ -9,7 +9,7 @@ import (
 // Kind is the kind of a container.
 type Kind string
 
-// The kinds, in the order in which they are checked.
+// Container kinds, in the order in which they are checked.
 const (
 	// ZooKeeperReplacement is a dedicated controller that replaces ZooKeeper in a Compose file.
 	ZooKeeperReplacement Kind = "controller replacing ZooKeeper"

@@ -32,7 +32,7 @@ func properties(e Environ, kind Kind, at nodeContext) (map[string]string, error)
 		return zooKeeperProperties(e, at)
 	}
 	p := propertiesOf(e)
-	put := func(key, value string) { // unless the environment sets it
+	put := func(key, value string) { // sets the key unless the environment already does
 		if p[key] == "" {
 			p[key] = value
 		}
@@ -137,8 +137,7 @@ func zooKeeperProperties(e Environ, at nodeContext) (map[string]string, error) {
 	return p, nil
 }
 
-// listenersOf derives the listeners from the advertised ones: the same names and ports, on all
-// interfaces.
+// listenersOf derives the listeners from the advertised listeners, using the same names and ports on all interfaces.
 func listenersOf(advertised string) string {
 	all := strings.Split(advertised, ",")
 	for i, l := range all {
@@ -150,7 +149,7 @@ func listenersOf(advertised string) string {
 	return strings.Join(all, ",")
 }
 
-// writeProperties writes a file that the server reads back with the same values.
+// writeProperties writes p in .properties format, escaped so that the server reads back the same values.
 func writeProperties(w io.Writer, p map[string]string) error {
 	escape := strings.NewReplacer(`\`, `\\`, "\n", `\n`, "\r", `\r`, "\t", `\t`, "\f", `\f`)
 	for _, key := range slices.Sorted(maps.Keys(p)) {

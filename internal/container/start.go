@@ -78,7 +78,7 @@ func newContainer(args []string, h Host, signals chan os.Signal) (*container, er
 	return c, c.translate(dockerHost{c.hostname, "/etc/resolv.conf", engineSocket})
 }
 
-// system provides the values for config providers.
+// system gives config providers access to the process environment and the file system.
 var system = config.Sources{Env: os.LookupEnv, File: os.ReadFile}
 
 // translate converts the variables of other images into Confluent's.

@@ -78,7 +78,7 @@ func voters(all []ensembleMember) string {
 func agreedClusterID(voters string) string {
 	sum := sha256.Sum256([]byte("brolga cluster of " + voters))
 	id := sum[:16]
-	id[0] &= 0x7f // so that its text does not begin with a dash
+	id[0] &= 0x7f // ensures that the base64 form does not begin with a dash
 	return base64.RawURLEncoding.EncodeToString(id)
 }
 

@@ -99,7 +99,7 @@ func (n *instance) serveConsole() error {
 		o.IsOwnEndpoint = n.isOwnEndpoint
 	}
 	own, ok := n.ownCluster(access)
-	// Without its own cluster, the console cannot verify passwords.
+	// The console cannot verify passwords if it cannot connect to this node's cluster.
 	o.Locked = o.Locked || !ok && access.Mode == config.ConsoleClusterLogin && o.UsersFile == ""
 	if ok {
 		own.Connect, own.Certificates = connect, n.Certificates

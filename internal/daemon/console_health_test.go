@@ -38,6 +38,6 @@ func TestHealthIsFilteredByPermissions(t *testing.T) {
 	setACL(t, client, "alice", "*", kmsg.ACLOperationAlter, allow)
 	b.await(ownCluster+"/overview", containing(`"code":"connector_failed"`))
 
-	setACL(t, client, "alice", "*", kmsg.ACLOperationAlter, deny) // the ACL that allows ALTER still implies DESCRIBE
+	setACL(t, client, "alice", "*", kmsg.ACLOperationAlter, deny) // the existing ALLOW for ALTER still implies DESCRIBE
 	awaitWithoutConnector(`"verdict"`)
 }

@@ -159,7 +159,7 @@ func TestSavedSearchesAreLimited(t *testing.T) {
 		save(http.StatusOK, "old", i)
 	}
 	save(http.StatusTooManyRequests, "new", 0)
-	save(http.StatusOK, "old", 0) // replaces one
+	save(http.StatusOK, "old", 0) // replaces an existing search
 	b.expect(http.StatusOK, "DELETE", ownCluster+"/topics/old", "")
 	save(http.StatusOK, "new", 0)
 }

@@ -41,7 +41,7 @@ func TestConsole(t *testing.T) {
 		{"/readyz", "ok"},
 		{"/actuator/health", `{"status":"UP"}`},
 		{"/api/v1/clusters/brolga/brokers", `"host":"kafka.example.invalid","port":9092,"online":true`},
-		// The list does not wait for a cluster's first response, but the previous request did.
+		// The cluster list does not wait for a cluster's first response, but the previous request already did.
 		{"/api/v1/clusters", `"source":"builtin","bootstrapServers":["kafka.example.invalid:9092"],"status":"online"`},
 	} {
 		if text := fetchText(t, url+page.path); !strings.Contains(text, page.want) {
@@ -144,8 +144,8 @@ func TestConsoleLogins(t *testing.T) {
 	}
 }
 
-// TestConsoleDeletesUsers deletes a user with credentials for both SCRAM mechanisms. Kafka rejects two changes to the
-// same user in one request.
+// TestConsoleDeletesUsers verifies that the console can delete a user with credentials for both SCRAM mechanisms,
+// although Kafka rejects two changes to the same user in one request.
 func TestConsoleDeletesUsers(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "listeners=PLAINTEXT://127.0.0.1:0", "console.listener=http://127.0.0.1:0")

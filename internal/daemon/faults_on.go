@@ -72,7 +72,7 @@ func (m *faultServer) runAccept() {
 	for {
 		nc, err := m.listener.Accept()
 		if err != nil {
-			return // closed
+			return // the listener was closed
 		}
 		m.mu.Lock()
 		m.conns[nc] = struct{}{}
@@ -112,10 +112,10 @@ func (m *faultServer) execute(line string) (string, error) {
 }
 
 func (m *faultServer) close() {
-	_ = m.listener.Close() // nothing can be done about an error
+	_ = m.listener.Close() // close errors are not actionable
 	m.mu.Lock()
 	for nc := range m.conns {
-		_ = nc.Close() // likewise
+		_ = nc.Close() // close errors are not actionable
 	}
 	m.mu.Unlock()
 	m.running.Wait()

@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/node"
 )
 
-// running is a running node with its console.
+// running is a node started by a test, together with its console.
 type running struct {
 	*instance
 	t    *testing.T

@@ -45,7 +45,7 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// volume is a copy of the directories a and b of a node that has run.
+// volume is a copy of the data directories a and b of a previously started node.
 type volume struct {
 	*testing.T
 	root      string

@@ -159,7 +159,7 @@ func (l *Lab) Brokers() []view.LabBroker {
 // yet, Control returns while it is still starting.
 func (l *Lab) Control(ctx context.Context, id int32, verb view.LabVerb) error {
 	if id < 1 || int(id) > len(l.brokers) {
-		return fmt.Errorf("This lab has brokers 1 to %d; there is no broker %d", len(l.brokers), id)
+		return fmt.Errorf("Unknown broker: this lab has brokers 1 to %d, not %d", len(l.brokers), id)
 	}
 	b := l.brokers[id-1]
 	switch verb {

@@ -69,7 +69,7 @@ func consecutivePorts(t *testing.T, n int) int {
 	return 0
 }
 
-// testLab opens a lab with three fake brokers. The returned function returns its output.
+// testLab opens a lab with three fake brokers, and returns it together with a function that returns the lab's output.
 func testLab(t *testing.T) (*Lab, func() string) {
 	t.Helper()
 	var mu sync.Mutex
@@ -164,8 +164,8 @@ func TestInvalidCommandsAreRejected(t *testing.T) {
 	}{
 		{view.LabStop, 1, "Broker 1 is not running"},
 		{view.LabPause, 1, "Broker 1 is stopped, not running"},
-		{view.LabStart, 4, "This lab has brokers 1 to 3; there is no broker 4"},
-		{view.LabStart, 0, "This lab has brokers 1 to 3; there is no broker 0"},
+		{view.LabStart, 4, "Unknown broker: this lab has brokers 1 to 3, not 4"},
+		{view.LabStart, 0, "Unknown broker: this lab has brokers 1 to 3, not 0"},
 		{"dance", 1, "Unknown broker command: dance"},
 	} {
 		if err := l.Control(ctx, c.id, c.verb); err == nil || err.Error() != c.want {

@@ -64,8 +64,8 @@ func (o *Options) check() error {
 	return os.MkdirAll(abs, 0o755)
 }
 
-// voters returns the number of brokers that are also controllers. Three tolerate one failure, which is enough for a
-// lab.
+// voters returns the number of brokers that are also controllers. Three voters tolerate one failure, which is enough
+// for a lab.
 func (o *Options) voters() int {
 	const limit = 3
 	if o.Brokers < limit {

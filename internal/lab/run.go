@@ -64,7 +64,7 @@ You can stop, kill, pause and start brokers from a second terminal.`,
 	return 0
 }
 
-// sendVerb sends a verb to the running lab and prints the brokers' states.
+// sendVerb sends a command to the running lab and prints the brokers' states.
 func sendVerb(dir string, verb view.LabVerb, broker string, stdout io.Writer) error {
 	id, err := strconv.ParseInt(broker, 10, 32)
 	if err != nil {

@@ -158,7 +158,7 @@ func (h *levelHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	return c
 }
 
-// Handle implements slog.Handler. A record may name a logger of its own.
+// Handle implements slog.Handler. A record may override the logger name.
 func (h *levelHandler) Handle(ctx context.Context, r slog.Record) error {
 	quiet := false
 	r.Attrs(func(a slog.Attr) bool {

@@ -37,7 +37,7 @@ type repeats struct {
 	mu    sync.Mutex
 	began time.Time
 	seen  map[uint64]*repeated
-	armed bool // a timer will end the window
+	armed bool // true if a timer is set to end the window
 }
 
 // repeated tracks the occurrences of one line.
@@ -125,8 +125,7 @@ func (l *repeats) shouldWrite(h *repeatHandler, r slog.Record) bool {
 	return false
 }
 
-// end ends the window and writes the counts. Lines that were counted start the next window as
-// already shown.
+// end ends the window and logs the repeat counts. Lines that were suppressed remain suppressed in the next window.
 func (l *repeats) end() {
 	l.mu.Lock()
 	now := time.Now()

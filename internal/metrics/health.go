@@ -7,7 +7,7 @@ type Finding struct {
 }
 
 func collectFindings(out *emitter, source *Source[[]Finding]) {
-	d := out.desc("brolga_health_finding", "Number of resources affected by a finding of the health model.", "finding", "severity")
+	d := out.desc("brolga_health_finding", "Number of resources affected by a health finding.", "finding", "severity")
 	if d == nil {
 		return
 	}

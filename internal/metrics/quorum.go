@@ -52,7 +52,7 @@ func (q *Quorum) collect(out *emitter, now time.Time) {
 	out.value(out.desc(prefix+"current_vote_directory_id", "Directory ID of the node voted for, as a label with the value "+
 		"1.", "current_vote_directory_id"),
 		1, n.VoteDirectory)
-	out.gauge(prefix+"high_watermark", "Offset up to which the metadata log is committed.", int(n.HighWatermark))
+	out.gauge(prefix+"high_watermark", "High watermark of the metadata log.", int(n.HighWatermark))
 	out.gauge(prefix+"log_end_offset", "End offset of the metadata log on this node.", int(n.LogEndOffset))
 	out.gauge(prefix+"log_end_epoch", "Epoch of the last record of the metadata log on this node.", int(n.LogEndEpoch))
 	out.gauge(prefix+"number_of_voters", "Number of voters in the quorum.", n.Voters)

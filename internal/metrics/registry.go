@@ -33,8 +33,8 @@ func New(now func() time.Time) *Registry {
 	return &Registry{now: now}
 }
 
-// Gatherer returns what a /metrics endpoint serves: the metrics of this node, the Go runtime
-// and the process. The first call sets it up.
+// Gatherer returns the gatherer for a /metrics endpoint, which covers this node, the Go runtime and the process. It is
+// created on the first call.
 func (r *Registry) Gatherer() prometheus.Gatherer {
 	r.once.Do(func() {
 		r.prom = prometheus.NewRegistry()

@@ -49,7 +49,8 @@ func (s *Share) collect(out *emitter) {
 		d := out.desc("kafka_server_sharepartitionmetrics_acquiredrecordcount", "Records currently acquired by members of a share group.",
 			"group", "topic", "partition")
 		archived := out.desc("kafka_server_sharepartitionmetrics_archivedrecordcount",
-			"Records rejected or out of delivery attempts since this broker loaded the share partition.", "group", "topic", "partition")
+			"Records that were rejected or reached the delivery limit since this broker loaded the share "+
+				"partition.", "group", "topic", "partition")
 		for _, a := range all {
 			out.value(archived, float64(a.Archived), a.Group, a.Topic, strconv.Itoa(int(a.Partition)))
 			out.value(d, float64(a.Records), a.Group, a.Topic, strconv.Itoa(int(a.Partition)))

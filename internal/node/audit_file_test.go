@@ -46,7 +46,7 @@ func auditEvents(t *testing.T, path string) []string {
 // repeated events are counted.
 func TestAuditFile(t *testing.T) {
 	t.Parallel()
-	const repeatsShown = 5 // how often package logging writes the same line
+	const repeatsShown = 5 // the number of times that package logging writes a repeated line
 	path := filepath.Join(t.TempDir(), "audit.json")
 	n := start(t, t.TempDir(), withLogins(standardAuthorizer, "super.users=User:alice", "audit.log.file="+path)...)
 	n.raw().authenticate("bob", "wrong")
@@ -62,7 +62,7 @@ func TestAuditFile(t *testing.T) {
 	alice.roundTrip(createRequest(small("t")), 7, &wire.CreateTopicsResponse{})
 	alice.roundTrip(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
 	n.stop()
-	// skip the node's own authentication
+	// Skip the node's own authentication.
 	events := slices.DeleteFunc(auditEvents(t, path), func(e string) bool { return strings.Contains(e, "User:node") })
 	want := []string{"login Refused SASL_PLAINTEXT PLAIN", "login User:bob LoggedIn SASL_PLAINTEXT PLAIN"}
 	for range repeatsShown {

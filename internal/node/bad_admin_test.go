@@ -149,8 +149,8 @@ func closedByNullName(n *testNode, version int16) {
 	c.mustBeClosed(fmt.Sprint("a null name, version ", version))
 }
 
-// TestPasswordConfigsAreNeverReturnedOrLogged covers passwords that are valid, rejected, or stored under an unknown
-// key.
+// TestPasswordConfigsAreNeverReturnedOrLogged verifies that passwords never appear in responses or logs, whether they
+// are valid, rejected, or stored under an unknown key.
 func TestPasswordConfigsAreNeverReturnedOrLogged(t *testing.T) {
 	t.Parallel()
 	const secret, dynamic = "hunter2hunter2", "correct-horse"

@@ -107,7 +107,7 @@ func TestEmptyGroupIDIsOnlyValidForOffsets(t *testing.T) {
 		resp := roundTrip(n, &wire.ConsumerGroupDescribeRequest{GroupIds: []string{""}}, v, &wire.ConsumerGroupDescribeResponse{})
 		check("ConsumerGroupDescribe", v, resp.Groups[0].ErrorCode, wire.InvalidGroupId)
 	})
-	// Old consumers that only store their offsets may have no group name.
+	// Legacy consumers that only commit offsets may use an empty group ID.
 	n.everyVersion(wire.APIKeyOffsetCommit, func(v int16) {
 		check("OffsetCommit", v, n.commit(v, "", 7), wire.None)
 	})
@@ -153,8 +153,8 @@ func (r *testNode) fetchOffset(version int16, group string) (int64, wire.ErrorCo
 	return p.CommittedOffset, p.ErrorCode
 }
 
-// hostileGroups are group IDs with special characters. They are never used as file names, and
-// are escaped wherever they are displayed.
+// hostileGroups returns group IDs with special characters. Group IDs are never used as file names, and are escaped
+// wherever they are displayed.
 func hostileGroups() []string {
 	return []string{"../x", "a\x00b", "\x1b[31mred\n[2026-01-01] FATAL forged", "<script>", "\"", strings.Repeat("g", 32_767)}
 }
@@ -187,8 +187,7 @@ func TestUnusualGroupIDsAreTreatedAsData(t *testing.T) {
 			t.Errorf("logged: %.80q", line)
 		}
 	}
-	// A megabyte exceeds the type's maximum length. Before version 6 such a length cannot be
-	// encoded.
+	// A one-megabyte group ID exceeds the maximum string length. Before version 6, such a length cannot be encoded.
 	n.everyVersion(wire.APIKeyJoinGroup, func(version int16) {
 		if version < 6 {
 			return
@@ -314,7 +313,7 @@ func TestOversizedMemberMetadataAndAssignmentsAreRejected(t *testing.T) {
 				t.Errorf("JoinGroup %d: %v", version, code.Name())
 			}
 		})
-		if used > 6*uint64(len(huge)) { // the test encodes it into a growing buffer
+		if used > 6*uint64(len(huge)) { // allow for the test's own encoding buffer
 			t.Errorf("JoinGroup %d: %d MiB were allocated", version, used>>20)
 		}
 		n.mustBeMember(group, member)

@@ -81,7 +81,8 @@ func (r *testNode) commitAs(version int16, group, member string, generation int3
 	return roundTrip(r, req, version, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode
 }
 
-// TestDuplicateStaticMemberFencesTheOlderOne runs two processes that claim to be the same static member.
+// TestDuplicateStaticMemberFencesTheOlderOne verifies that when two clients use the same instance ID, the older one is
+// fenced.
 func TestDuplicateStaticMemberFencesTheOlderOne(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
@@ -123,7 +124,7 @@ func TestAbandonedJoinsAddNoMembers(t *testing.T) {
 	defer n.stop()
 	n.everyVersion(wire.APIKeyJoinGroup, func(version int16) {
 		if version < 4 {
-			return // with old versions the client is a member immediately; the next test covers them
+			return // in older versions the client becomes a member immediately; the next test covers them
 		}
 		c := n.raw()
 		req := joinRequest("g98")
@@ -301,7 +302,8 @@ func TestFindCoordinatorRejectsUnknownKeyType(t *testing.T) {
 	})
 }
 
-// TestConsumerGroupDescribeRejectsClassicGroup describes a group with the API of a different group type.
+// TestConsumerGroupDescribeRejectsClassicGroup verifies that ConsumerGroupDescribe returns an error for a classic
+// group.
 func TestConsumerGroupDescribeRejectsClassicGroup(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)

@@ -25,10 +25,10 @@ func createRequest(topics ...newTopic) *wire.CreateTopicsRequest {
 	return &wire.CreateTopicsRequest{TimeoutMs: 5000, Topics: topics}
 }
 
-// small is a topic with one partition.
+// small returns a topic with one partition.
 func small(name string) newTopic { return newTopic{Name: name, NumPartitions: 1, ReplicationFactor: 1} }
 
-// hostileNames are invalid topic names.
+// hostileNames returns invalid topic names.
 func hostileNames() []string {
 	return []string{
 		"", ".", "..", "a/b", "../../etc/passwd", "a\x00b", "/", "\\", "naïve", "日本", "a b", " ", "%2e%2e", "a:b",
@@ -207,7 +207,7 @@ func TestCreateTopicsRejectsDuplicatesAndMetadataTopic(t *testing.T) {
 	})
 }
 
-// badConfigs are invalid values of topic configs.
+// badConfigs returns invalid values of topic configs.
 func badConfigs() map[string][2]string {
 	return map[string][2]string{
 		"an unknown key":         {"no.such.key", "1"},

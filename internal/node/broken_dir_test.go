@@ -99,7 +99,7 @@ func TestDirectoryBrokenAtStart(t *testing.T) {
 	for what, c := range map[string]struct {
 		breaks, repairs func(t *testing.T, b *brokenDir)
 		fails           vfs.Op
-		of              string // which files fail, and with which error
+		of              string // the failing files and their error
 	}{
 		"a file in its place": {
 			breaks:  func(t *testing.T, b *brokenDir) { rename(t, b.bad, b.bad+"2"); write(t, b.bad, "") },

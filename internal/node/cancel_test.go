@@ -15,8 +15,8 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestCancelAbortsAWaitingStart uses controllers that never respond. At each point where Start waits for them,
-// canceling the context must abort it and release its ports, directories and goroutines.
+// TestCancelAbortsAWaitingStart verifies that canceling the context aborts Start at each point where it waits for
+// unresponsive controllers, and releases its ports, directories and goroutines.
 func TestCancelAbortsAWaitingStart(t *testing.T) { // not parallel, because it inspects all goroutines
 	const voters = "controller.quorum.voters=2@127.0.0.1:2,3@127.0.0.1:3"
 	broker := []string{"process.roles=broker", voters}

@@ -42,7 +42,7 @@ func TestFsyncAcknowledgesOnlySyncedRecords(t *testing.T) {
 	}
 	n := start(t, dir)
 	send(n)
-	if err := n.dirs.Close(false); err != nil { // as after a crash
+	if err := n.dirs.Close(false); err != nil { // simulate a crash
 		t.Fatal(err)
 	}
 	_ = n.Close() // its logs are already closed

@@ -63,8 +63,8 @@ func TestDynamicConfigsReachTheLogs(t *testing.T) {
 	}
 }
 
-// TestInvalidStoredConfigsAreIgnored starts with a cluster-wide log.retention.ms=0 that an earlier release stored. The
-// value must be ignored and logged, and must not delete any data.
+// TestInvalidStoredConfigsAreIgnored verifies that a cluster-wide log.retention.ms=0 stored by an earlier release is
+// ignored and logged, and deletes no data.
 func TestInvalidStoredConfigsAreIgnored(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "log.retention.ms=5000")

@@ -94,7 +94,7 @@ func (r *testNode) client(opts ...kgo.Opt) *kadm.Client {
 	return kadm.NewClient(c)
 }
 
-// limit returns a context with the timeout for everything that a test waits for.
+// limit returns a context with the standard test timeout.
 func limit(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	t.Cleanup(cancel)

@@ -159,7 +159,7 @@ func withDynamic(value string, observe func(*testing.T, *testNode), more ...stri
 		defer n.stop()
 		broker := "1"
 		if key == "min.insync.replicas" {
-			broker = "" // it cannot be set for a single broker
+			broker = "" // the key can only be set cluster-wide
 		}
 		if r := n.alterConfig(metadata.BrokerResource, broker, key, value); r.ErrorCode != wire.None {
 			t.Fatalf("setting %s=%s: %v: %s", key, value, r.ErrorCode, *r.ErrorMessage)

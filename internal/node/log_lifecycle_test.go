@@ -380,7 +380,7 @@ func TestOneDirectoryFails(t *testing.T) {
 	}
 }
 
-// TestCompactionKeepsLatestValuePerKey covers cleanup.policy=compact and compact,delete.
+// TestCompactionKeepsLatestValuePerKey verifies compaction with cleanup.policy=compact and compact,delete.
 func TestCompactionKeepsLatestValuePerKey(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "log.cleaner.backoff.ms=50", "log.retention.check.interval.ms=100")

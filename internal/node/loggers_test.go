@@ -140,8 +140,8 @@ func TestInvalidBrokerLoggerChangesAreRejected(t *testing.T) {
 	}
 }
 
-// TestBrokerLoggersMixedWithTopics sends a request with a logger, a topic and a duplicate resource, and expects one result
-// for each, in order.
+// TestBrokerLoggersMixedWithTopics verifies that a request with a logger, a topic and a duplicate resource gets one
+// result for each, in order.
 func TestBrokerLoggersMixedWithTopics(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)

@@ -55,7 +55,7 @@ func (n *Node) discardIfRemoved() error {
 	return n.quorum.Discard()
 }
 
-// openJoined opens the quorum for a controller that is not an initial voter. It observes until
+// openJoined opens the quorum for a controller that is not an initial voter. The controller runs as an observer until
 // it becomes a member (KIP-853).
 func (n *Node) openJoined() error {
 	if err := n.openObserver(); err != nil {

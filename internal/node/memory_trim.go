@@ -22,7 +22,7 @@ type trimmer struct {
 
 	mu      sync.Mutex
 	touched int
-	timer   *time.Timer // nil until there is something to release
+	timer   *time.Timer // nil until the first trim is scheduled
 	closed  bool
 }
 

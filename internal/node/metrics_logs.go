@@ -11,7 +11,7 @@ func (n *Node) ledPartitions() iter.Seq[metrics.LedPartition] {
 	image, self := n.publisher.Image(), n.cfg.NodeID()
 	return func(yield func(metrics.LedPartition) bool) {
 		for t := range image.Topics() {
-			minISR := -1 // looked up once per topic that needs it
+			minISR := -1 // looked up lazily, once per topic
 			for number, p := range t.Partitions() {
 				if p.Leader != self {
 					continue

@@ -96,14 +96,15 @@ func monitoringNames(t *testing.T) (names []string) {
 	return slices.Compact(names)
 }
 
-// TestDashboardNames collects the metrics of a node after some traffic.
+// TestDashboardNames verifies that a node exposes the metrics that the dashboards use.
 func TestDashboardNames(t *testing.T) {
 	t.Parallel()
 	ours := monitoringNames(t)
 	store := filepath.Join(t.TempDir(), "node.pem")
 	authtest.NewAuthority(t).Store(store, "node", "localhost")
 	n := start(t, t.TempDir(), "metrics.listener=http://127.0.0.1:0",
-		"console.listener=https://127.0.0.1:0", "ssl.keystore.type=PEM", "ssl.keystore.location="+store) // for the expiry of a certificate
+		// needed for the certificate expiry metric
+		"console.listener=https://127.0.0.1:0", "ssl.keystore.type=PEM", "ssl.keystore.location="+store)
 	defer n.stop()
 	ctx := limit(t)
 	c := must(kgo.NewClient(kgo.SeedBrokers(n.address()), kgo.DefaultProduceTopic("t"),

@@ -101,7 +101,7 @@ func (n *Node) replicaCounts() metrics.ReplicaCounts {
 		LateTransaction: n.dirs.LateTransactions(), Corrupt: n.replicas.CorruptReplicas(),
 	}
 	for t := range image.Topics() {
-		minISR := -1 // looked up once per topic that needs it
+		minISR := -1 // looked up lazily, once per topic
 		for _, p := range t.Partitions() {
 			if !slices.Contains(p.Replicas, self) {
 				continue

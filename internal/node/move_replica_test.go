@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestReplicaMovesToAnotherDirectory moves a replica under load. DescribeLogDirs must list the future replica, and the
-// controller must learn the new directory.
+// TestReplicaMovesToAnotherDirectory verifies that when a replica moves under load, DescribeLogDirs lists the future
+// replica and the controller learns the new directory.
 func TestReplicaMovesToAnotherDirectory(t *testing.T) {
 	t.Parallel()
 	paths := []string{t.TempDir(), t.TempDir()}

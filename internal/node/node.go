@@ -81,7 +81,7 @@ type Node struct {
 	channel   *membership.Channel
 	forwarder *membership.Forwarder // nil without other nodes
 	registrar *membership.Registrar
-	// heartbeatWanted has capacity 1. A send triggers an immediate heartbeat.
+	// heartbeatWanted triggers an immediate heartbeat. Its capacity is 1.
 	heartbeatWanted chan struct{}
 	logEnds         *membership.LogEndReporter
 	assigner        *directories.Assigner
@@ -133,7 +133,7 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 		ReserveBytes: cfg.Long("log.dir.reserve.bytes"), Optional: commitlog.IsCompactionOutput, Log: n.logger(logging.Logs),
 	})
 	n.o.FS = n.space.FS()
-	defer context.AfterFunc(ctx, n.space.Stop)() // a start that waits for space can be canceled
+	defer context.AfterFunc(ctx, n.space.Stop)() // allows canceling a start that is waiting for disk space
 	n.descriptors = budgetDescriptors(descriptorLimit(), len(cfg.ControllerListeners()) > 0)
 	n.effective.Store(&config.Effective{Static: cfg})
 	n.cachedBufferBytes.Store(cachedBufferBytes(n.effective.Load(), groupBufferKey))
@@ -160,7 +160,7 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 // Failed returns a channel that receives the node's first fatal error.
 func (n *Node) Failed() <-chan error { return n.failed }
 
-// Image returns the metadata that requests see.
+// Image returns the metadata image that requests are served from.
 func (n *Node) Image() *metadata.Image { return n.publisher.Image() }
 
 // ActiveController returns the ID of the node that leads the quorum, -1 if unknown.

@@ -101,8 +101,8 @@ func startOn(t *testing.T, fsys vfs.FS) (*testNode, error) {
 	return &testNode{n, t, crashDir, text}, err
 }
 
-// TestFirstStartMarkerDeletesNothing covers the marker file that earlier builds left after an interrupted first start.
-// Such a directory is rejected without being modified. If meta.properties exists, the marker is ignored.
+// TestFirstStartMarkerDeletesNothing verifies that a directory with the marker file that earlier builds left after an
+// interrupted first start is rejected without being modified. If meta.properties exists, the marker is ignored.
 func TestFirstStartMarkerDeletesNothing(t *testing.T) {
 	t.Parallel()
 	const marker = ".brolga_first_start"

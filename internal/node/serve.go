@@ -113,7 +113,7 @@ func connectionLimits(cfg *config.Effective) server.Limits {
 // written last, and only if all logs were synced in time.
 func (n *Node) Close() error {
 	begin := time.Now()
-	n.space.Stop() // writes that wait for space would block the shutdown
+	n.space.Stop() // writes that are waiting for disk space would block the shutdown
 	if n.metricsHTTP != nil {
 		n.metricsHTTP.close()
 	}

@@ -54,7 +54,7 @@ func checkpointInterval(cfg *config.Static) time.Duration {
 	return least
 }
 
-// setBacklog sets the accept backlog of a socket that is already listening.
+// setBacklog sets the accept backlog of a listening socket.
 func setBacklog(l net.Listener, backlog int) error {
 	tcp, ok := l.(*net.TCPListener)
 	if !ok {

@@ -35,7 +35,7 @@ func (n *Node) transactionPartitions() int32 {
 	return int32(n.cfg.Int("transaction.state.log.num.partitions"))
 }
 
-// buildTransactions creates the transaction coordinator and the verifier.
+// buildTransactions creates the transaction coordinator and the transaction verifier.
 func (n *Node) buildTransactions() {
 	n.producerIDs = txn.NewProducerIDs(n.allocateProducerIDs)
 	n.txnSender = &txnSender{n, newBrokerConns(n, txnRequestTimeout)}

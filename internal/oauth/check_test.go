@@ -168,7 +168,7 @@ func TestOnlyValidSignedTokensAreAccepted(t *testing.T) {
 	}
 }
 
-// TestClaimNames covers sub.claim.name and disabled validation rules.
+// TestClaimNames verifies sub.claim.name and the disabling of validation rules.
 func TestClaimNames(t *testing.T) {
 	_, e, c := provided(t)
 	c.Rules = Rules{SubClaim: "client_id", ScopeClaim: "scp"}
@@ -189,7 +189,7 @@ func TestExpiredTokenIsAcceptedWithinClockSkew(t *testing.T) {
 	}
 }
 
-// verifies checks a signature without the package under test.
+// verifies checks a signature independently of the package under test.
 func verifies(key crypto.PublicKey, token string) bool {
 	parsed, err := jose.ParseSignedCompact(token, algorithms)
 	if err != nil {
@@ -220,7 +220,7 @@ func FuzzTokens(f *testing.F) {
 	})
 }
 
-// TestUnsecuredTokens covers the unsecured options of the login module.
+// TestUnsecuredTokens verifies the login module's options for unsecured tokens.
 func TestUnsecuredTokens(t *testing.T) {
 	now := func() time.Time { return at }
 	options := map[string]string{

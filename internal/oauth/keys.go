@@ -166,7 +166,7 @@ func parseKeys(content []byte, skipped func(id string, cause error)) ([]jose.JSO
 	for _, entry := range set.Keys {
 		fields, _ := entry.(map[string]any)
 		if fields["use"] == "enc" {
-			continue // providers publish these routinely
+			continue // providers routinely publish such keys
 		}
 		if key, err := parseKey(fields); err != nil {
 			id, _ := fields["kid"].(string)

@@ -100,7 +100,7 @@ func TestTokenEndpointErrors(t *testing.T) {
 	}
 }
 
-// TestTokenFromFile covers file: URLs, which container platforms use for tokens that they rotate.
+// TestTokenFromFile verifies that tokens are read from file: URLs, which container platforms use for rotated tokens.
 func TestTokenFromFile(t *testing.T) {
 	p := oauthtest.Start(t, time.Minute)
 	want, err := p.Sign(p.Claims("pod"))

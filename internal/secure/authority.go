@@ -121,7 +121,7 @@ func newKey() (crypto.Signer, []byte, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	der, err := x509.MarshalPKCS8PrivateKey(key) // Java reads no other format
+	der, err := x509.MarshalPKCS8PrivateKey(key) // Java reads only PKCS #8 keys
 	return key, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), err
 }
 

@@ -41,7 +41,7 @@ type Options struct {
 // Directory is a directory that Make has populated.
 type Directory struct {
 	path   string
-	logins config.Properties // password by user
+	logins config.Properties // passwords by user name
 	nodes  int
 	// authority is the PEM-encoded CA certificate.
 	authority string
@@ -118,7 +118,7 @@ func Make(o Options) (*Directory, error) {
 // composeNodes is the number of nodes in the Compose and Kubernetes files.
 const composeNodes = 3
 
-// nodeDir returns the directory with the files of a node, counted from 1.
+// nodeDir returns the directory with the files of a node. Nodes are numbered from 1.
 func nodeDir(node int) string {
 	if node == 1 {
 		return "node"

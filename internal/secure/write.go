@@ -139,7 +139,7 @@ func (d *Directory) NodeProperties(node int, listener string, controllers ...str
 // Clients returns the directory with the files for clients.
 func (d *Directory) Clients() string { return d.file("clients") }
 
-// Certificate returns the file with the key and certificate of a node, counted from 1.
+// Certificate returns the path of the file with the key and certificate of a node. Nodes are numbered from 1.
 func (d *Directory) Certificate(node int) string {
 	return d.file(filepath.Join(nodeDir(node), "node.pem"))
 }

@@ -9,7 +9,7 @@ func (s *Listeners) CertificateExpiry() map[string]int64 {
 	for name, l := range s.tls {
 		conf := l.server.Load()
 		if conf == nil || len(conf.Certificates) == 0 {
-			continue // the node only connects to this listener
+			continue // the node connects to this listener but does not serve it
 		}
 		for _, der := range conf.Certificates[0].Certificate {
 			c, err := x509.ParseCertificate(der)

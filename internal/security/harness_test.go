@@ -38,7 +38,7 @@ func start(t *testing.T, settings ...string) *running {
 	return &running{n, t, text}
 }
 
-// client returns a client of the listener SSL.
+// client returns a client connected to the SSL listener.
 func (r *running) client(opts ...kgo.Opt) *kadm.Client {
 	c := must(kgo.NewClient(append(opts, kgo.SeedBrokers(r.Address("SSL")))...))(r.t)
 	r.t.Cleanup(c.Close)

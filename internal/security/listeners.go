@@ -213,8 +213,9 @@ func (s *Listeners) prepare(name string, l *listenerTLS, get auth.Settings) (*au
 // maxStoreBytes limits a key store or trust store. A store with all public certificate authorities has about 250 KiB.
 const maxStoreBytes = 4 << 20
 
-// readStore reads a key store or trust store. A dynamic config can name any path, so it opens only regular files and reads
-// no more than their size: a device or a pipe may never end, and the files in /proc, whose size is 0, may block.
+// readStore reads a key store or trust store. A dynamic config can name any path, so readStore opens only regular files
+// and reads no more than their size: reading a device or a pipe may never finish, and reading a file in /proc, whose
+// size is 0, may block.
 func readStore(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {

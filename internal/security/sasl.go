@@ -60,7 +60,7 @@ func (s *Listeners) loadLogins(name string, l *listenerLogins, file func() (*aut
 		own = nodes
 	}
 	if own != "" && !slices.Contains(enabled, own) && !s.listens(name) {
-		enabled = []string{own} // we only connect to this listener on other nodes
+		enabled = []string{own} // this node connects to the listener on other nodes but does not serve it
 	}
 	next := &auth.Logins{Mechanisms: enabled, LifeMs: map[string]int64{}, NodeCredentials: map[string]auth.ScramCredential{}}
 	tokens := s.tokenSettings(name)

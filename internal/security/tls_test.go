@@ -159,7 +159,7 @@ func startTLS(t *testing.T, hosts []string, settings ...string) (*running, *auth
 	return start(t, authtest.TLSSettings(dir, settings...)...), a, dir
 }
 
-// handshake connects to the listener SSL and returns what was negotiated.
+// handshake connects to the SSL listener and returns the negotiated connection state.
 func (r *running) handshake(a *authtest.Authority) tls.ConnectionState {
 	r.t.Helper()
 	pool := x509.NewCertPool()
@@ -191,7 +191,7 @@ func TestCertificateNamesChangeOnlyIfAllowed(t *testing.T) {
 
 func TestHandshakeUsesConfiguredProtocolAndCipherSuite(t *testing.T) {
 	t.Parallel()
-	const want = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384" // never Go's first choice
+	const want = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384" // Go never selects this suite by default
 	n, a, _ := startTLS(t, nil, "ssl.enabled.protocols=TLSv1.2", "ssl.cipher.suites="+want+",TLS_AES_128_GCM_SHA256")
 	if state := n.handshake(a); state.Version != tls.VersionTLS12 || tls.CipherSuiteName(state.CipherSuite) != want {
 		t.Errorf("got %s with %s, want TLS 1.2 with %s", tls.VersionName(state.Version), tls.CipherSuiteName(state.CipherSuite), want)
