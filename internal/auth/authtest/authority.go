@@ -17,14 +17,14 @@ import (
 	"time"
 )
 
-// Authority issues certificates for this machine.
+// Authority is a certificate authority that issues certificates for localhost.
 type Authority struct {
 	t    *testing.T
 	Cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 	next int64
 
-	// NotAfter is the expiry of the certificates issued from now on. The default is in 100 days.
+	// NotAfter is the expiration time of certificates issued from now on. It defaults to 100 days from now.
 	NotAfter time.Time
 }
 

@@ -55,7 +55,7 @@ func (o *aclOptions) run(env *process.Env) error {
 	return t.listRules()
 }
 
-// aclTool is one run of kafka-acls.
+// aclTool holds the state of one invocation of kafka-acls.
 type aclTool struct {
 	*aclOptions
 	env    *process.Env

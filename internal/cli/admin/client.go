@@ -46,7 +46,8 @@ func New(env *process.Env, props client.Props, bootstrap string) (*Client, error
 	return &Client{Client: c, Timeout: timeout}, nil
 }
 
-// adminFailed puts Java's message on the first line and the cause on the second.
+// adminFailed returns the error for an admin client that could not be created, with Java's message on the first line
+// and the cause on the second.
 func adminFailed(cause error) error {
 	return &java.Exception{Class: "org.apache.kafka.common.KafkaException",
 		Text: "Failed to create new KafkaAdminClient\n" + cause.Error(), Cause: cause}
@@ -98,8 +99,8 @@ func Call[R kmsg.Response](a *Client, name string, req kmsg.Request) (R, error) 
 	return resp, err
 }
 
-// CallEach sends a request that the client library splits over several brokers. It calls each
-// with every response once all have arrived; if one part fails, the whole call does.
+// CallEach sends a request that the client library shards across several brokers. Once all responses have arrived, it
+// passes them to each, one at a time. If any shard fails, the whole call fails.
 func CallEach[R kmsg.Response](a *Client, name string, req kmsg.Request, each func(kgo.BrokerMetadata, R)) error {
 	var shards []kgo.ResponseShard
 	err := a.Retry(name, func(ctx context.Context) error {

@@ -17,7 +17,7 @@ type Controllers struct {
 	env     *process.Env
 	props   client.Props
 	First   *Client  // connected to the bootstrap address
-	Cluster *Cluster // the controllers, as First described them
+	Cluster *Cluster // the controllers, as described by First
 	open    map[int32]*Client
 }
 

@@ -12,8 +12,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/java"
 )
 
-// Strings in a request are limited to 32,767 bytes, and a broker closes the connection on a
-// longer one without an error. So the client rejects it and names the field.
+// Strings in a request are limited to 32,767 bytes. A broker that receives a longer string closes the connection
+// without returning an error, so the client rejects the request itself and names the field.
 
 // Request sends a request after checking the length of its strings.
 func (c *Client) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
@@ -33,7 +33,7 @@ func (c *Client) RequestSharded(ctx context.Context, req kmsg.Request) []kgo.Res
 
 func checkFieldSizes(req kmsg.Request) error { return longField(reflect.ValueOf(req).Elem()) }
 
-// longField returns an error that names the first string that is too long.
+// longField returns an error that names the first string field that exceeds the limit.
 func longField(v reflect.Value) error {
 	switch v.Kind() {
 	case reflect.Pointer:

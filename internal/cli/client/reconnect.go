@@ -41,9 +41,9 @@ func (r *reconnects) wait(ctx context.Context, address string) error {
 	}
 }
 
-// failed records the failure of an attempt that started at begun. It reports whether to log the failure, which is true
-// once per backoff period. Attempts that started before the last successful connection are ignored, because the library
-// reports its three tries newest first.
+// failed records the failure of a connection attempt that began at started. It reports whether to log the failure,
+// which is true once per backoff period. Attempts that began before the last successful connection are ignored, because
+// the library reports its three attempts newest first.
 func (r *reconnects) failed(address string, started time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -97,7 +97,7 @@ type sentProduce struct {
 
 const produceKey = 0
 
-// Write expects whole requests, which is how the library writes them.
+// Write expects b to contain whole requests, as the client library writes them.
 func (c *watchedConn) Write(b []byte) (int, error) {
 	r := kbin.Reader{Src: b}
 	r.Int32() // the length

@@ -53,7 +53,7 @@ func (p *clusterArgs) run(env *process.Env, given *argparse.Result) error {
 	}
 }
 
-// clusterTool is one run of kafka-cluster, against brokers or controllers.
+// clusterTool holds the state of one invocation of kafka-cluster, against brokers or controllers.
 type clusterTool struct {
 	env     *process.Env
 	args    *clusterArgs

@@ -41,7 +41,7 @@ func RunFeatures(env *process.Env, args []string) int {
 	return 0
 }
 
-// featureTool is one run of kafka-features.
+// featureTool holds the state of one invocation of kafka-features.
 type featureTool struct {
 	env    *process.Env
 	args   *featureArgs
@@ -115,7 +115,7 @@ func (t *featureTool) Close() {
 	}
 }
 
-// describe prints the features of the given node, or of any if none was given.
+// describe prints the features of the node given with --node-id, or of an arbitrary node.
 func (t *featureTool) describe() error {
 	a := t.admin
 	if t.given.Has(t.args.nodeID) {

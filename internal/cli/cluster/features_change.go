@@ -29,7 +29,7 @@ func (t *featureTool) downgradeType() int8 {
 	return downgradeFeature
 }
 
-// change runs upgrade and downgrade.
+// change implements the upgrade and downgrade subcommands.
 func (t *featureTool) change(verb string, kind int8) error {
 	metadata, release := last(t.given.Given(t.args.metadata)), last(t.given.Given(t.args.release))
 	wanted := t.given.Given(t.args.feature)
@@ -154,7 +154,7 @@ func updateFeatures(a *admin.Client, kind int8, levels map[string]int16, dryRun 
 	return errs, nil
 }
 
-// dependencies runs feature-dependencies.
+// dependencies implements the feature-dependencies subcommand.
 func (t *featureTool) dependencies() error {
 	for _, text := range t.given.Given(t.args.required) {
 		name, level, err := featureLevel(text)

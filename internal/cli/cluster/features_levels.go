@@ -25,7 +25,7 @@ func metadataVersions() []metadataVersion {
 }
 
 const (
-	latestMetadataLevel   = 33 // production ready
+	latestMetadataLevel   = 33 // the latest production-ready level
 	unstableMetadataLevel = 34
 )
 

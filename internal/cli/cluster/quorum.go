@@ -31,7 +31,7 @@ func RunMetadataQuorum(env *process.Env, args []string) int {
 	return 0
 }
 
-// quorumTool is one run of kafka-metadata-quorum.
+// quorumTool holds the state of one invocation of kafka-metadata-quorum.
 type quorumTool struct {
 	env    *process.Env
 	args   *quorumArgs
@@ -233,7 +233,7 @@ func endpointText(name, host string, port uint16) string {
 	return name + "://" + host + ":" + strconv.Itoa(int(port))
 }
 
-// controllerConfig holds what add-controller reads from a controller's configuration file.
+// controllerConfig holds the settings that add-controller reads from a controller's configuration file.
 type controllerConfig struct {
 	id        int32
 	directory wire.UUID

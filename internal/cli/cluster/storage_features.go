@@ -13,7 +13,7 @@ import (
 func newUUID() wire.UUID {
 	for {
 		var id wire.UUID
-		rand.Read(id[:]) // never fails, see crypto/rand
+		rand.Read(id[:]) // crypto/rand.Read never returns an error
 		id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80
 		if id.String()[0] != '-' {
 			return id

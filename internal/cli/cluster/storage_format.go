@@ -16,7 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// formatPlan describes what kafka-storage format has to write.
+// formatPlan describes the files that kafka-storage format will write.
 type formatPlan struct {
 	static          *config.Static
 	clusterID       string

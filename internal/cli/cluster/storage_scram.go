@@ -110,7 +110,7 @@ func (m scramMechanism) credential(parts map[string]string) (*wire.UserScramCred
 	}
 	if salt == nil {
 		salt = make([]byte, 16)
-		rand.Read(salt) // never fails, see crypto/rand
+		rand.Read(salt) // crypto/rand.Read never returns an error
 	}
 	if salted == nil {
 		if salted, err = m.saltedPassword(password, salt, iterations); err != nil {

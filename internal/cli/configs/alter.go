@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/java"
 )
 
-// alterEntity runs --alter.
+// alterEntity implements --alter.
 func (t *configsTool) alterEntity() error {
 	changes, err := t.changes()
 	if err != nil {

@@ -59,7 +59,7 @@ func plainMessage(err error) bool {
 	return false
 }
 
-// configsTool is one run of kafka-configs.
+// configsTool holds the state of one invocation of kafka-configs.
 type configsTool struct {
 	*configsOptions
 	*configsRequest

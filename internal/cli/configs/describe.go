@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/java"
 )
 
-// describeEntities runs --describe.
+// describeEntities implements --describe.
 func (t *configsTool) describeEntities() error {
 	switch t.types[0] {
 	case entityUsers, entityClients:

@@ -102,7 +102,7 @@ func (d *dump) dumpIndex(file string) error {
 	}
 	for i := range index.entries() {
 		offset, position := index.entry(i)
-		// If the file was not trimmed at shutdown, the rest is zeros.
+		// If the file was not trimmed at shutdown, the remaining entries are zero.
 		if offset == index.base && i > 0 {
 			return nil
 		}

@@ -31,7 +31,7 @@ func (p *recordPrinter) batchRecords(h *batch.Header, b *storedBatch) error {
 	return nil
 }
 
-// follow records a gap if offset does not directly follow the previous offset.
+// follow records a gap if offset is not consecutive with the previous offset.
 func (p *recordPrinter) follow(offset int64) {
 	if offset != p.last+1 {
 		p.gaps.add(p.file, p.last, offset)

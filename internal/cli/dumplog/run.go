@@ -30,7 +30,7 @@ func Run(env *process.Env, args []string) int {
 	return 1
 }
 
-// dump is one run of kafka-dump-log.
+// dump holds the state of one invocation of kafka-dump-log.
 type dump struct {
 	*dumpRequest
 	options  *dumpOptions

@@ -78,7 +78,7 @@ func (d *dump) dumpTimeIndex(file string) error {
 	before := int64(-1)
 	for i := range index.entries() {
 		timestamp, offset := index.entry(i)
-		// If the file was not trimmed at shutdown, the rest is zeros.
+		// If the file was not trimmed at shutdown, the remaining entries are zero.
 		if offset == base && i > 0 {
 			return nil
 		}

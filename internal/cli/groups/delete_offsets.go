@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// deleteGroupOffsets runs --delete-offsets.
+// deleteGroupOffsets implements --delete-offsets.
 func (t *groupsTool) deleteGroupOffsets() error {
 	group, err := t.set.Value(t.group)
 	if err != nil {
@@ -75,8 +75,8 @@ func (t *groupsTool) offsetsToDelete() ([]admin.TopicPartition, map[admin.TopicP
 	return slices.Compact(partitions), outcome, nil
 }
 
-// deleteCommits returns the error of the whole request or, if there is none, the first error
-// of a partition.
+// deleteCommits deletes committed offsets. It returns the request-level error or, if there is none, the first partition
+// error.
 func (t *groupsTool) deleteCommits(group string, partitions []admin.TopicPartition, outcome map[admin.TopicPartition]error) error {
 	req := kmsg.NewPtrOffsetDeleteRequest()
 	req.Group = group

@@ -60,7 +60,7 @@ func validateRegex(env *process.Env, o *groupsOptions) int {
 	return 0
 }
 
-// groupsTool is one run of kafka-consumer-groups.
+// groupsTool holds the state of one invocation of kafka-consumer-groups.
 type groupsTool struct {
 	*admin.Client
 	*groupsOptions

@@ -45,7 +45,7 @@ type offsetResetter struct {
 	current func(group string) (map[admin.TopicPartition]committed, error)
 }
 
-// errNoScenario means that no option chooses new offsets.
+// errNoScenario means that no option specifies the new offsets.
 var errNoScenario = errors.New("no scenario")
 
 const resetterLogger = "org.apache.kafka.tools.GroupOffsetsResetter"

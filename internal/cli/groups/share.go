@@ -44,7 +44,7 @@ func RunShareGroups(env *process.Env, args []string) int {
 	return 0
 }
 
-// shareGroupsTool is one run of kafka-share-groups.
+// shareGroupsTool holds the state of one invocation of kafka-share-groups.
 type shareGroupsTool struct {
 	*admin.Client
 	*shareGroupsOptions
@@ -213,7 +213,7 @@ func deletable(group string, listings []groupListing) error {
 	return nil
 }
 
-// deleteGroupOffsets runs --delete-offsets.
+// deleteGroupOffsets implements --delete-offsets.
 func (t *shareGroupsTool) deleteGroupOffsets() error {
 	group, err := t.set.Value(t.group)
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestDateFormat compares with the output of java.text.SimpleDateFormat with Locale.US.
+// TestDateFormat compares the results with the output of java.text.SimpleDateFormat with Locale.US.
 func TestDateFormat(t *testing.T) {
 	zone := time.FixedZone("CET", 3600)
 	at := time.Date(2026, 11, 3, 0, 5, 9, 45e6, zone)

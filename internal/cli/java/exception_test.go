@@ -9,7 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestExceptionOfCode compares with testdata/exceptions.txt, which lists Kafka's error codes and their exceptions.
+// TestExceptionOfCode compares the results with testdata/exceptions.txt, which lists Kafka's error codes and their
+// exceptions.
 func TestExceptionOfCode(t *testing.T) {
 	raw, err := os.ReadFile("testdata/exceptions.txt")
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestHashOrder compares with the iteration order of a java.util.HashMap with the same keys.
+// TestHashOrder compares the results with the iteration order of a java.util.HashMap with the same keys.
 func TestHashOrder(t *testing.T) {
 	names := []string{"retention.ms", "min.insync.replicas", "cleanup.policy"}
 	InHashOrder(names)

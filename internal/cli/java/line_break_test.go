@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestLineBreaks compares with the output of java.text.BreakIterator.getLineInstance.
+// TestLineBreaks compares the results with the output of java.text.BreakIterator.getLineInstance.
 func TestLineBreaks(t *testing.T) {
 	for _, want := range []string{
 		"a ¦run-¦time ¦--¦topic-¦id ¦foo.¦bar.¦baz1,¦x ¦3.1415 ¦0-¦3 ¦-5 ¦x-¦5 ¦5-¦x ¦a1b2 ¦(a)¦(b) ¦aaa¦(bbb) ¦",

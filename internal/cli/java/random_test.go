@@ -2,7 +2,7 @@ package java
 
 import "testing"
 
-// TestJavaRandom compares with the output of new java.util.Random(0).
+// TestJavaRandom compares the results with the output of new java.util.Random(0).
 func TestJavaRandom(t *testing.T) {
 	r := NewRandom(0)
 	got := ""

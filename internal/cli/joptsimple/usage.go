@@ -8,8 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
-// UsageError ends the tool with exit code 1. It prints the text and the table of options on
-// stderr.
+// UsageError makes the tool print the text and the table of options to stderr and exit with code 1.
 type UsageError struct{ text string }
 
 func (e *UsageError) Error() string { return e.text }
@@ -22,7 +21,7 @@ func Usage(format string, args ...any) error {
 	return &UsageError{fmt.Sprintf(format, args...)}
 }
 
-// Stop prints an error in the command line and returns the exit code.
+// Stop prints a command-line error and returns the exit code.
 func (p *Parser) Stop(env *process.Env, err error) int {
 	var exit *process.ExitError
 	if errors.As(err, &exit) {

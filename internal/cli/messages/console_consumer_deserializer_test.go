@@ -61,7 +61,7 @@ func TestUnknownDeserializer(t *testing.T) {
 	}
 }
 
-// TestJavaFloat compares with the output of Java's Double.toString.
+// TestJavaFloat compares the results with the output of Java's Double.toString.
 func TestJavaFloat(t *testing.T) {
 	for f, want := range map[float64]string{
 		0: "0.0", 1: "1.0", -1.5: "-1.5", 0.001: "0.001", 0.00099: "9.9E-4", 1e6: "1000000.0",

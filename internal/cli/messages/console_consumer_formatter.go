@@ -25,8 +25,7 @@ func newFormatter(env *process.Env, class string, props client.Props) (recordFor
 	case "DefaultMessageFormatter":
 		return newDefaultFormatter(env, props), nil
 	case "LoggingMessageFormatter":
-		// The second copy that this formatter writes goes to the log at level INFO, which the
-		// tools do not show.
+		// Kafka's formatter also logs each record at INFO level, which the tools do not display.
 		return newDefaultFormatter(env, props), nil
 	case "NoOpMessageFormatter":
 		return noFormatter{}, nil
@@ -82,7 +81,7 @@ func (f *defaultFormatter) write(w io.Writer, r *kgo.Record) error {
 		{f.partition, func() (string, error) { return "Partition:" + strconv.Itoa(int(r.Partition)), nil }},
 		{f.offset, func() (string, error) { return "Offset:" + strconv.FormatInt(r.Offset, 10), nil }},
 		{f.delivery, func() (string, error) { return deliveryText(r), nil }},
-		// Kafka's console consumers do not pass this to their formatters.
+		// Kafka's console consumers do not pass the leader epoch to their formatters.
 		{f.epoch, func() (string, error) { return "Epoch:NOT_PRESENT", nil }},
 		{f.headers, func() (string, error) { return f.headersText(r) }},
 		{f.key, func() (string, error) { return f.deserialize(f.keyDeserializer, r.Key) }},

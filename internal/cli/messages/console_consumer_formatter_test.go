@@ -67,7 +67,7 @@ func TestFormatterNames(t *testing.T) {
 	}
 }
 
-// TestCoordinatorFormatters compares with the JSON that Kafka's formatters print.
+// TestCoordinatorFormatters compares the results with the JSON that Kafka's formatters print.
 func TestCoordinatorFormatters(t *testing.T) {
 	text := func(s string) *string { return &s }
 	id, _ := wire.ParseUUID("0AWb2nc8THagq9vCgu2CcQ")

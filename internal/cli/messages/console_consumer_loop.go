@@ -122,7 +122,7 @@ func (c *consoleConsumer) startPositions(
 	a := &admin.Client{Client: c.client, Timeout: admin.DefaultAPITimeout}
 	listed, err := a.ListOffsetsAt(unknown, timestamp, c.conf.isolation)
 	if err != nil {
-		// Leave the lookup to the library, which does it later.
+		// Leave the lookup to the client library, which performs it later.
 		return offsets, nil
 	}
 	for _, tp := range unknown {

@@ -135,7 +135,7 @@ func (o *consumerOptions) props(env *process.Env) (client.Props, error) {
 		return nil, err
 	}
 	if group == "" {
-		// Do not leave offsets behind for a generated group that nobody will use again.
+		// Do not leave committed offsets behind for a generated group that will never be used again.
 		group = fmt.Sprintf("console-consumer-%d", env.Random(100000))
 		props.OrDefault("enable.auto.commit", "false")
 	}

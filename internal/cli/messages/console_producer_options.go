@@ -203,7 +203,7 @@ func (o *producerOptions) props() (client.Props, error) {
 	return props, nil
 }
 
-// codec returns "none" if the option is missing, and "gzip" if it has no value.
+// codec returns the compression codec: "none" if the option is absent, and "gzip" if it has no value.
 func (o *producerOptions) codec() string {
 	switch values := o.set.All(o.compression); {
 	case !o.set.Has(o.compression):

@@ -34,7 +34,7 @@ func RunConsoleShareConsumer(env *process.Env, args []string) int {
 	return c.run(o)
 }
 
-// consoleShareConsumer is one run of kafka-console-share-consumer.
+// consoleShareConsumer holds the state of one invocation of kafka-console-share-consumer.
 type consoleShareConsumer struct {
 	env           *process.Env
 	props         client.Props

@@ -45,7 +45,7 @@ func printConsumerPerfHeader(env *process.Env, details bool) {
 		", data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec")
 }
 
-// consumerPerf is one run of kafka-consumer-perf-test.
+// consumerPerf holds the state of one invocation of kafka-consumer-perf-test.
 type consumerPerf struct {
 	*consumerPerfPlan
 	env          *process.Env

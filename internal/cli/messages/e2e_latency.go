@@ -53,7 +53,7 @@ func RunE2ELatency(env *process.Env, args []string) int {
 	return 0
 }
 
-// e2eTool is one run of kafka-e2e-latency.
+// e2eTool holds the state of one invocation of kafka-e2e-latency.
 type e2eTool struct {
 	*e2ePlan
 	env      *process.Env

@@ -75,7 +75,7 @@ func newProducerConfig(props client.Props) (*producerConfig, error) {
 	default:
 		c.opts = append(c.opts, kgo.RequiredAcks(kgo.AllISRAcks()))
 	}
-	// As in Java, idempotent writes need retries.
+	// As in Java, idempotence requires retries.
 	if !idempotent || retries == 0 {
 		c.opts = append(c.opts, kgo.DisableIdempotentWrite(), kgo.MaxProduceRequestsInflightPerBroker(int(max(inFlight, 1))))
 	}

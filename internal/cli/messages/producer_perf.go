@@ -52,7 +52,7 @@ func runPlan(env *process.Env, plan *producerPerfPlan) error {
 	return nil
 }
 
-// producerPerf is one run of kafka-producer-perf-test.
+// producerPerf holds the state of one invocation of kafka-producer-perf-test.
 type producerPerf struct {
 	*producerPerfPlan
 	env             *process.Env

@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
-// payloadSource returns the value or the key of the i-th record. It is called in order.
+// payloadSource returns the value or the key of the i-th record. It is called with increasing i.
 type payloadSource func(i int64) []byte
 
 func (p *producerPerfArgs) payload(env *process.Env, given *argparse.Result, random *rand.Rand) (payloadSource, error) {

@@ -69,7 +69,7 @@ func (s *perfStats) record(latencyMs int64, bytes int, now time.Time) {
 	s.window, s.windowStart = perfWindow{}, now
 }
 
-// stopReports ends the periodic reports once the steady-state perfStats takes over.
+// stopReports ends the periodic reports when the steady-state statistics take over.
 func (s *perfStats) stopReports() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

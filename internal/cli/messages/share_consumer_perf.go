@@ -40,7 +40,7 @@ func RunShareConsumerPerf(env *process.Env, args []string) int {
 	return env.FailCaused(err)
 }
 
-// sharePerf is one run of kafka-share-consumer-perf-test.
+// sharePerf holds the state of one invocation of kafka-share-consumer-perf-test.
 type sharePerf struct {
 	*consumerPerfPlan
 	env          *process.Env

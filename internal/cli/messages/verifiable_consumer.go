@@ -21,7 +21,7 @@ func RunVerifiableConsumer(env *process.Env, args []string) int {
 	return argparse.Run(p.Parser, env, args, p.plan, runVerifiableConsumer)
 }
 
-// verifiableConsumer is one run of kafka-verifiable-consumer.
+// verifiableConsumer holds the state of one invocation of kafka-verifiable-consumer.
 type verifiableConsumer struct {
 	*verifiableConsumerPlan
 	env       *process.Env

@@ -20,7 +20,7 @@ func RunVerifiableProducer(env *process.Env, args []string) int {
 	return argparse.Run(p.Parser, env, args, p.plan, runVerifiableProducer)
 }
 
-// verifiableProducer is one run of kafka-verifiable-producer.
+// verifiableProducer holds the state of one invocation of kafka-verifiable-producer.
 type verifiableProducer struct {
 	*verifiableProducerPlan
 	env        *process.Env

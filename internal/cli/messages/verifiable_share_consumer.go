@@ -24,7 +24,7 @@ func RunVerifiableShareConsumer(env *process.Env, args []string) int {
 	return argparse.Run(p.Parser, env, args, p.plan, runVerifiableShareConsumer)
 }
 
-// verifiableShareConsumer is one run of kafka-verifiable-share-consumer.
+// verifiableShareConsumer holds the state of one invocation of kafka-verifiable-share-consumer.
 type verifiableShareConsumer struct {
 	*verifiableShareConsumerPlan
 	env    *process.Env
@@ -32,8 +32,8 @@ type verifiableShareConsumer struct {
 	client *client.Client
 
 	acknowledged int64
-	// renewed holds the records that are redelivered without a fetch. next is the index in the pattern of each one's
-	// next acknowledgement.
+	// renewed holds the records that are redelivered without a fetch. next holds, for each of them, the pattern index
+	// of its next acknowledgement.
 	renewed []*kgo.Record
 	next    map[recordPosition]int
 

@@ -31,7 +31,8 @@ func (a *connectionArgs) flags(cmd *cobra.Command) {
 
 func (a *connectionArgs) given() bool { return a.servers != "" }
 
-// clusterView is the view that brolga's own commands have of a running brolga or Kafka cluster.
+// clusterView is a connection to a running brolga or Kafka cluster together with its list of brokers, for use by
+// brolga's own commands.
 type clusterView struct {
 	*admin.Client
 	props   client.Props
@@ -70,7 +71,7 @@ func (a *connectionArgs) open(env *process.Env) (*clusterView, error) {
 	}
 	t := &clusterView{Client: client, props: props, self: -1}
 	if !strings.Contains(a.servers, ",") {
-		t.Only = t.SeedBrokers()[0] // other brokers may be down
+		t.Only = t.SeedBrokers()[0] // query only the bootstrap broker, because other brokers may be down
 		defer func() { t.Only = nil }()
 	}
 	if t.cluster, err = t.DescribeCluster(admin.ClusterQuery{}); err != nil {
@@ -178,8 +179,8 @@ func (t *clusterView) localServerArgs(broker int32) *localArgs {
 	return nil
 }
 
-// identifyBroker determines which broker is at the other end of a connection. It relies on a broker describing only its
-// own configuration.
+// identifyBroker determines which broker is at the other end of a connection. It relies on the fact that a broker can
+// describe only its own configuration.
 func identifyBroker(ctx context.Context, b *kgo.Broker, ids []int32) (int32, bool) {
 	for _, id := range ids {
 		resp, err := b.Request(ctx, describeConfigsRequest(id, "node.id"))

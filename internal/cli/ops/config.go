@@ -101,8 +101,8 @@ func (a *configArgs) run(env *process.Env) error {
 	return nil
 }
 
-// settings returns the configuration of a running broker, or the one that a server would start
-// with here.
+// settings returns the configuration of a running broker, or the configuration that a server on this host would start
+// with.
 func (a *configArgs) settings(env *process.Env) (all []setting, about string, err error) {
 	if !a.connection.given() {
 		if a.broker >= 0 {

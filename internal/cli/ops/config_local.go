@@ -46,7 +46,7 @@ func (a *localArgs) server() []string {
 	return args
 }
 
-// localConfig is the configuration that a server would start with here.
+// localConfig is the configuration that a server on this host would start with.
 type localConfig struct {
 	*config.Static
 	about string // the file name, or a description of the source if there is no file

@@ -33,7 +33,7 @@ type finding struct {
 	Fix     []string    `json:"fix"`               // shell commands; lines that start with # are comments
 }
 
-// doctor is one run of `brolga doctor`.
+// doctor holds the state of one invocation of `brolga doctor`.
 type doctor struct {
 	env         *process.Env
 	local       localArgs

@@ -47,7 +47,7 @@ func (d *doctor) skipUnavailableBrokers(t *clusterView) {
 			continue
 		}
 		if b.ID == t.self {
-			b.SeenByController = true // it responds at the bootstrap address
+			b.SeenByController = true // the broker responds at the bootstrap address
 		}
 		at := slices.Index(t.cluster.IDs(), b.ID)
 		if at >= 0 && (!b.SeenByController || b.Failure.Kind == health.FailedCertificate) {
@@ -74,7 +74,7 @@ func (d *doctor) addHealthFindings() {
 	var findings []*finding
 	for _, h := range report.Findings {
 		if slices.ContainsFunc(d.report.Findings, func(f *finding) bool { return f.Name == h.Name }) {
-			continue // checkRoute has reported it in more detail
+			continue // checkRoute has already reported this broker in more detail
 		}
 		f := &finding{Name: h.Name, Level: warning, What: h.Title(), Cause: h.Cause, Remedy: h.Remedy, Brokers: h.Brokers, Fix: []string{}}
 		switch h.Name.Severity() {

@@ -152,7 +152,7 @@ func (d *doctor) checkDirectory(cfg *localConfig, dir string) {
 		return
 	}
 	probe.Close()
-	os.Remove(probe.Name()) // it is empty and harmless if left behind
+	os.Remove(probe.Name()) // the probe file is empty and harmless if left behind
 }
 
 // checkIdentities reports data directories that belong to another node or cluster, which

@@ -17,8 +17,7 @@ type clientRoute struct {
 	Protocol string `json:"protocol"`
 	Broker   int32  `json:"broker"`
 	Address  string `json:"address"`
-	// Reached is true if clients on this machine can use the address. Result describes what
-	// happened.
+	// Reached is true if clients on this machine can use the address. Result describes the outcome of the probe.
 	Reached bool   `json:"reached"`
 	Result  string `json:"result"`
 

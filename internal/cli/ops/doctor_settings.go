@@ -14,9 +14,9 @@ import (
 // nodeSettings is a node's configuration, with the context that doctor needs to check it.
 type nodeSettings struct {
 	get             func(key string) string // "" for null
-	brokerCount     int                     // in the cluster, 0 if unknown
+	brokerCount     int                     // number of brokers in the cluster, 0 if unknown
 	hasOffsetsTopic bool                    // __consumer_offsets exists
-	brokerIDs       []int32                 // this node; nil if it is the only broker
+	brokerIDs       []int32                 // this node's ID; nil if it is the only broker
 	// set returns the commands that set a key, for all brokers if possible.
 	set func(key, value string) []string
 	// setStatic returns the commands that set a static key, for this node or for all nodes.
@@ -27,7 +27,7 @@ type nodeSettings struct {
 }
 
 func (s *nodeSettings) number(key string) int {
-	n, _ := strconv.Atoi(s.get(key)) // validated when it was set
+	n, _ := strconv.Atoi(s.get(key)) // the value was validated when it was set
 	return n
 }
 
@@ -79,7 +79,7 @@ func (d *doctor) checkReplication(s *nodeSettings) {
 	if s.brokerCount == 1 {
 		fix := []string{"# Add two more brokers. Until then, sync records to disk before acknowledging them:"}
 		key, value := "log.durability", "fsync"
-		if s.get(key) == "" { // Apache Kafka
+		if s.get(key) == "" { // Apache Kafka does not have this key
 			key, value = "log.flush.interval.messages", "1"
 		}
 		if s.get(key) != value {

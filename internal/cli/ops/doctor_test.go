@@ -95,7 +95,8 @@ func TestDoctorChecksConfigFile(t *testing.T) {
 	r.finding(t, serious, "temporary directory (/tmp/no-such-dir/data)")
 }
 
-// A server does not start with the data of another node or cluster.
+// TestDoctorFindsForeignData verifies that doctor reports a data directory of another node or cluster, which would
+// prevent the server from starting.
 func TestDoctorFindsForeignData(t *testing.T) {
 	var dirs []string
 	for _, identity := range []string{
@@ -128,7 +129,7 @@ func TestDoctorChecksConsoleListener(t *testing.T) {
 	r.lacks(t, "The console at")
 }
 
-// The suggested commands resolve the findings.
+// TestDoctorFixesApplyToRunningBroker verifies that the suggested commands resolve the findings.
 func TestDoctorFixesApplyToRunningBroker(t *testing.T) {
 	t.Parallel()
 	b := clitest.StartBroker(t, 1)
@@ -176,7 +177,8 @@ func TestDoctorFindsUnresolvableAdvertisedAddress(t *testing.T) {
 	}
 }
 
-// A wrong advertised address is attributed to its broker, and the other brokers are still checked.
+// TestDoctorFindsOneMisadvertisedBroker verifies that a wrong advertised address is attributed to its broker, and that
+// the other brokers are still checked.
 func TestDoctorFindsOneMisadvertisedBroker(t *testing.T) {
 	t.Parallel()
 	var clients, controllers, voters []string
@@ -215,7 +217,8 @@ func TestDoctorFindsOneMisadvertisedBroker(t *testing.T) {
 	}
 }
 
-// In a container, the path of a data directory is irrelevant, and the fixes are options for docker run.
+// TestDoctorInAContainer verifies that in a container, the path of a data directory is not reported and the fixes are
+// options for docker run.
 func TestDoctorInAContainer(t *testing.T) {
 	for inside, want := range map[bool]string{false: "temporary directory (/tmp/kraft)", true: "-p 127.0.0.1:9092:9092"} {
 		d := doctor{env: &process.Env{}}

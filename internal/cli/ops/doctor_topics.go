@@ -25,7 +25,7 @@ func (p *partitionView) String() string { return fmt.Sprintf("%s-%d", p.Topic, p
 // topicSettings are the configs of a topic that affect durability.
 type topicSettings struct {
 	minISR  int
-	unclean bool // set on the topic itself
+	unclean bool // unclean leader election is enabled on the topic itself
 }
 
 // readTopics fetches the metadata of all partitions.

@@ -53,7 +53,7 @@ func RunHealth(env *process.Env, args []string) int {
 		defer cancel()
 		err := checkReady(ctx, dialAddress(address))
 		if len(args) == 0 && errors.Is(err, syscall.ECONNREFUSED) && checkReady(ctx, consoleAddress(env)) == nil {
-			return nil // the container only runs the console
+			return nil // the container runs only the console
 		}
 		return err
 	}

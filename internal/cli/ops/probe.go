@@ -19,7 +19,7 @@ import (
 // unhealthy anyway.
 const probeStepTimeout = 3 * time.Second
 
-// probeResult records how far a connection attempt to an address got.
+// probeResult records the outcome of each step of connecting to an address.
 type probeResult struct {
 	address     string
 	resolved    []string // IP addresses of the host name

@@ -20,7 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-// nodeAccess determines from a node's configuration who can access it.
+// nodeAccess derives a node's access rules from its configuration.
 type nodeAccess struct {
 	about string
 	get   config.Lookup
@@ -197,12 +197,12 @@ func (n *nodeAccess) authorizationSummary() string {
 	}
 	switch n.value("", allowEveryoneKey) {
 	case "true":
-		return super + " may do everything; other users have full access to resources that have no ACLs."
+		return super + " have full access; other users have full access to resources that have no ACLs."
 	case "unknown":
-		return super + " may do everything; other users may have full access to resources that have no ACLs: the broker hides the value " +
+		return super + " have full access; other users may have full access to resources that have no ACLs: the broker hides the value " +
 			"of " + allowEveryoneKey + "."
 	}
-	return super + " may do everything; the authorizer grants others what ACLs allow them."
+	return super + " have full access; the authorizer grants others what ACLs allow them."
 }
 
 // endpoints returns a node's listeners, its console and metrics endpoints and, for a broker-only node, its controllers.

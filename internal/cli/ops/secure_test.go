@@ -21,7 +21,7 @@ func TestSecureCheck(t *testing.T) {
 		{roles + "listeners=PLAINTEXT://localhost:9092,OUT://:9093\nlistener.security.protocol.map=PLAINTEXT:PLAINTEXT,OUT:SASL_PLAINTEXT\n" +
 			"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\nsuper.users=User:a;User:b\n", 1,
 			[]string{"OPEN     OUT: records and credentials are sent unencrypted",
-				"User:a, User:b may do everything; the authorizer grants others what ACLs allow them"}},
+				"User:a, User:b have full access; the authorizer grants others what ACLs allow them"}},
 		{roles + "listeners=PLAINTEXT://localhost:9092\nconsole.listener=http://0.0.0.0:8080\n", 1,
 			[]string{"OPEN     console: anyone who can connect can view and change the cluster"}},
 		{roles + "listeners=SASL_PLAINTEXT://localhost:9092\nsecurity.inter.broker.protocol=SASL_PLAINTEXT\n" +

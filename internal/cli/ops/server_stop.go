@@ -49,7 +49,7 @@ type stopArgs struct {
 	role, node string
 }
 
-// parseStopArgs returns an error message as its second result.
+// parseStopArgs parses the arguments of kafka-server-stop. The second result is an error message, or "".
 func parseStopArgs(args []string) (stopArgs, string) {
 	want := stopArgs{signal: syscall.SIGTERM}
 	switch name := strings.TrimPrefix(os.Getenv("SIGNAL"), "SIG"); name {

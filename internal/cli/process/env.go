@@ -33,13 +33,13 @@ type Env struct {
 	// Server runs "brolga server" with these arguments and returns the exit code. It is nil in a
 	// binary without the server.
 	Server func(args []string, stdout, stderr io.Writer) int
-	// WebConsole runs "brolga console" in the same way.
+	// WebConsole is like Server for "brolga console".
 	WebConsole func(args []string, stdout, stderr io.Writer) int
-	// Lab runs "brolga lab" in the same way.
+	// Lab is like Server for "brolga lab".
 	Lab func(args []string, stdout, stderr io.Writer) int
-	// Quorum runs "brolga quorum" in the same way.
+	// Quorum is like Server for "brolga quorum".
 	Quorum func(args []string, stdout, stderr io.Writer) int
-	// Container runs "brolga container" in the same way.
+	// Container is like Server for "brolga container".
 	Container func(args []string, stdout, stderr io.Writer) int
 	// ServerConfig returns the validated configuration of "brolga server" with these arguments. It
 	// is nil in a binary without the server.

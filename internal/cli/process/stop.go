@@ -20,7 +20,8 @@ const (
 
 // stopping notifies a tool that its process is shutting down.
 type stopping struct {
-	// requested is canceled when the signal arrives, and canceled when in-flight requests must be abandoned.
+	// requested is canceled when the signal arrives. The context named canceled is canceled later, when in-flight
+	// requests must be abandoned.
 	requested, canceled context.Context
 	mode                atomic.Int32
 }
@@ -72,7 +73,7 @@ func (e *Env) RunsServer() {
 	}
 }
 
-// Stopped returns the exit code as an error if a signal has arrived, otherwise nil.
+// Stopped returns an ExitError with the signal's exit code if a signal has arrived, and nil otherwise.
 func (e *Env) Stopped() error {
 	var s *SignalError
 	if e.stopping != nil && errors.As(context.Cause(e.stopping.requested), &s) {

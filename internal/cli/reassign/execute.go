@@ -164,7 +164,7 @@ func joinReplicas(dirs map[partitionReplica]string) string {
 	return strings.Join(names, ",")
 }
 
-// runCancel cancels those reassignments in a file that are in progress.
+// runCancel cancels the in-progress reassignments that are listed in a file.
 func (t *reassignTool) runCancel() error {
 	m, err := t.readMoves()
 	if err != nil {

@@ -38,7 +38,7 @@ func Run(env *process.Env, args []string) int {
 	return 1
 }
 
-// reassignTool is one run of kafka-reassign-partitions.
+// reassignTool holds the state of one invocation of kafka-reassign-partitions.
 type reassignTool struct {
 	*reassignOptions
 	env   *process.Env

@@ -16,7 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// written returns the batches that a broker stores for these values, one batch per value.
+// written returns the batches that a broker would store for these values, one batch per value.
 func written(t *testing.T, values ...string) []byte {
 	t.Helper()
 	addr := clitest.StartFake(t)

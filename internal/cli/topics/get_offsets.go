@@ -135,7 +135,7 @@ func (o *getOffsetsOptions) print(env *process.Env, bootstrap string) error {
 	return nil
 }
 
-// query parses which partitions and which point in time are wanted.
+// query parses the options that select the partitions and the timestamp.
 func (o *getOffsetsOptions) query() (partitionFilter, int64, error) {
 	if o.set.Has(o.topicPartitions) && (o.set.Has(o.topic) || o.set.Has(o.partitions)) {
 		return nil, 0, fmt.Errorf("--topic-partitions cannot be used with --topic or --partitions")

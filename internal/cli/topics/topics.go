@@ -30,7 +30,7 @@ func Run(env *process.Env, args []string) int {
 	return 0
 }
 
-// topicsTool is one run of kafka-topics.
+// topicsTool holds the state of one invocation of kafka-topics.
 type topicsTool struct {
 	*admin.Client
 	*topicsOptions

@@ -43,7 +43,7 @@ func Run(env *process.Env, args []string) int {
 	return 0
 }
 
-// transactionTool is one run of kafka-transactions.
+// transactionTool holds the state of one invocation of kafka-transactions.
 type transactionTool struct {
 	env   *process.Env
 	args  *transactionArgs
