@@ -44,7 +44,7 @@ func logOnFailure(t *testing.T, p *harness.Process) *harness.Process {
 	return p
 }
 
-// repeatCalls calls do with 0, 1, 2… until stop is called, which returns the number of calls.
+// repeatCalls calls do with 0, 1, 2… until stop is called. stop returns the number of calls.
 func repeatCalls(do func(i int)) (stop func() int) {
 	done, ended := make(chan struct{}), make(chan struct{})
 	n := 0
@@ -73,8 +73,8 @@ func numbers(topic string) func(i int) *kgo.Record {
 	return func(i int) *kgo.Record { return &kgo.Record{Topic: topic, Value: strconv.AppendInt(nil, int64(i), 10)} }
 }
 
-// feed produces the records that next returns for 0, 1, 2… until stop is called, which returns their count. Each is
-// stored exactly once.
+// feed produces the records that next returns for 0, 1, 2… until stop is called. stop returns the number of records,
+// each of which is stored exactly once.
 func feed(t *testing.T, f *fleet.Fleet, next func(i int) *kgo.Record) (stop func() int) {
 	t.Helper()
 	client := f.Client(t, kgo.ProducerLinger(0), kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
@@ -225,8 +225,8 @@ func committed(t *testing.T, f *fleet.Fleet, topic string) []*kgo.Record {
 // end is the value of a record whose only purpose is to make an application commit its current transaction.
 const end = "end"
 
-// checkOnceEach returns nil if a topic contains each number below n exactly once. It fails the test if that can no
-// longer become true.
+// checkOnceEach returns nil if a topic contains each number below n exactly once. It fails the test if the topic
+// already violates this.
 func checkOnceEach(t *testing.T, f *fleet.Fleet, topic string, n int) error {
 	t.Helper()
 	seen := map[int]*kgo.Record{}

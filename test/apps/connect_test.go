@@ -44,7 +44,7 @@ func worker(t *testing.T, f *fleet.Fleet, more ...string) (properties, rest stri
 	return properties, rest
 }
 
-// configure creates a connector as soon as the worker accepts it.
+// configure creates a connector, retrying until the worker accepts it.
 func configure(t *testing.T, rest, name, config string) {
 	t.Helper()
 	client := http.Client{Timeout: 30 * time.Second}

@@ -27,7 +27,7 @@ func TestMoveFromKafka(t *testing.T) {
 	from, to := harness.StartKafka(t), harness.Start(t)
 	properties := strings.ReplaceAll(regexp.MustCompile(`(?m)^    clusters=(?:.*\n    )+.*`).FindString(string(text)), "\n    ", "\n")
 	properties = strings.NewReplacer("old:9092", from.Address, "new:9092", to.Address).Replace(strings.TrimSpace(properties))
-	// Shorten the intervals, for which the document has readers wait a minute.
+	// Shorten the sync intervals; the document tells readers to wait a minute instead.
 	for _, key := range []string{"sync.group.offsets", "emit.checkpoints", "refresh.topics", "refresh.groups"} {
 		properties += fmt.Sprintf("\nkafka->brolga.%s.interval.seconds=1", key)
 	}

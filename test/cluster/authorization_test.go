@@ -19,8 +19,8 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestACLsApplyClusterWide makes only the nodes' user and the administrator super users. ACLs created through any broker
-// must apply on all brokers, to forwarded requests, and after a restart.
+// TestACLsApplyClusterWide verifies that ACLs created through any broker apply on all brokers, to forwarded requests,
+// and after a restart. Only the nodes' user and the administrator are super users.
 func TestACLsApplyClusterWide(t *testing.T) {
 	t.Parallel()
 	const entry = `.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required ` +

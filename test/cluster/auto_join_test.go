@@ -59,7 +59,7 @@ func TestControllersAutoJoin(t *testing.T) {
 		}
 		return nil
 	})
-	first.Kill() // the others use the current addresses
+	first.Kill() // the remaining nodes must reach each other at their current addresses
 	mustCreate(t, f, "without-1")
 }
 

@@ -18,8 +18,8 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestBrokenDirectory restarts a broker with one of its two data directories broken. The broker continues with the
-// other directory, while other brokers lead the affected partitions and accept records for them. After the repair its
+// TestBrokenDirectory verifies that a broker restarted with one of its two data directories broken continues with the
+// other directory, while other brokers lead the affected partitions and accept records for them. After the repair, its
 // replicas catch up.
 func TestBrokenDirectory(t *testing.T) {
 	t.Parallel()

@@ -88,7 +88,8 @@ func removeController(t *testing.T, f *fleet.Fleet, n *fleet.Node) error {
 	return err
 }
 
-// TestControllersAreAddedAndRemoved formats one node as the only voter, adds two more, and then removes the first.
+// TestControllersAreAddedAndRemoved verifies that a quorum formatted with a single voter can add two more voters and
+// then remove the first.
 func TestControllersAreAddedAndRemoved(t *testing.T) {
 	t.Parallel()
 	f := dynamic(t, 3)
@@ -119,7 +120,7 @@ func TestControllersAreAddedAndRemoved(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustVote(t, f, 2, 3)
-	f.AwaitBrokers(t, 3) // the removed one continues as a broker
+	f.AwaitBrokers(t, 3) // the removed controller continues as a broker
 	mustCreate(t, f, "with-an-observer")
 	addController(t, f, first)
 	mustVote(t, f, 1, 2, 3)
@@ -175,7 +176,7 @@ func TestControllerIsRemovedWhileItIsDown(t *testing.T) {
 	f.AwaitBrokers(t, 3)
 }
 
-// TestInitialControllers formats three nodes with the same list of initial controllers.
+// TestInitialControllers verifies that three nodes formatted with the same list of initial controllers form a quorum.
 func TestInitialControllers(t *testing.T) {
 	t.Parallel()
 	f := dynamic(t, 3)
@@ -193,7 +194,7 @@ func TestInitialControllers(t *testing.T) {
 	mustCreate(t, f, "t")
 }
 
-// mustCreate creates a topic as soon as there is an active controller.
+// mustCreate creates a topic, retrying until there is an active controller.
 func mustCreate(t *testing.T, f *fleet.Fleet, topic string) {
 	t.Helper()
 	harness.Eventually(t, 30*time.Second, func() error {

@@ -184,8 +184,9 @@ func TestLeaderIsStopped(t *testing.T) {
 	mustHold(t, f, "t", acked)
 }
 
-// TestLeaderIsFrozen suspends the leader until a new one is elected. It measures with new connections, because a client
-// that waits for the suspended process continues only after its own timeout.
+// TestLeaderIsFrozen verifies that a new leader is elected while the old one is suspended. It measures the failover
+// with new connections, because a client that is waiting for the suspended process continues only after its own
+// timeout.
 func TestLeaderIsFrozen(t *testing.T) {
 	f := fleet.Start(t, 3)
 	oneTopic(t, f, "t")
@@ -224,8 +225,8 @@ func produceWithNewClient(t *testing.T, f *fleet.Fleet, except *fleet.Node, topi
 	return client.ProduceSync(ctx, kgo.StringRecord(value)).FirstErr()
 }
 
-// disturb calls a function that disturbs the cluster while a producer runs. It returns the
-// longest interval without an acknowledgement, and the acknowledged records.
+// disturb calls do, which injects a fault, while a producer is running. It returns the longest interval without an
+// acknowledgement, and the acknowledged records.
 func disturb(t *testing.T, f *fleet.Fleet, topic string, do func()) (time.Duration, []string) {
 	t.Helper()
 	p := produce(t, f, topic)

@@ -79,7 +79,7 @@ func TestFirstStart(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, n := range f.Nodes { // the disks were only unmounted
+	for _, n := range f.Nodes { // restore the data, as if the disks had only been unmounted
 		n.Start(t)
 	}
 	f.AwaitBrokers(t, 3)
@@ -100,7 +100,8 @@ func TestFirstStartWithOneFormattedNode(t *testing.T) {
 	}
 }
 
-// TestFirstStartOfOtherVoters verifies that a node with a different controller.quorum.voters does not take part.
+// TestFirstStartOfOtherVoters verifies that a node with a different controller.quorum.voters does not join the new
+// cluster.
 func TestFirstStartOfOtherVoters(t *testing.T) {
 	t.Parallel()
 	f := fleet.New(t, 3)

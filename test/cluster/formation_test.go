@@ -15,7 +15,7 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// limit returns a context with the timeout for everything that a test waits for.
+// limit returns a context with the standard test timeout.
 func limit(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)
 	t.Cleanup(cancel)

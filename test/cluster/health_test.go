@@ -24,8 +24,8 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// These tests follow findings through the console's API, `brolga doctor` and /metrics. The detection
-// times and the remaining faults are tested with simulated time in test/testcluster.
+// These tests check that health findings appear in the console's API, `brolga doctor` and /metrics. Detection times and
+// the remaining faults are tested with simulated time in test/testcluster.
 
 // observedNode is a node with a console and metrics.
 type observedNode struct {

@@ -83,8 +83,8 @@ func makeDynamic(t *testing.T, f *fleet.Fleet, running ...*fleet.Node) {
 	}
 }
 
-// round is one mistake on the stopped victim. Each round follows the advice of any startup error and leaves the victim
-// stopped.
+// round applies one operator mistake to a stopped node, the victim. Each round follows the advice in any startup error
+// and leaves the victim stopped.
 type round struct {
 	*testing.T
 	f             *fleet.Fleet
@@ -124,8 +124,9 @@ var processMistakes = []struct {
 	{"duplicate node id", func(round) {}}, // the duplicate is started once the cluster is running again
 }
 
-// TestOperatorMistakes is the counterpart of the test in test/testcluster, with processes and the real tools: three rounds,
-// and 24 in a full run. They cover each mistake on a static and a dynamic quorum, with the other nodes running or restarted.
+// TestOperatorMistakes is the counterpart of the test in test/testcluster, with real processes and tools. It runs three
+// rounds, or 24 in a full run, which cover each mistake on a static and a dynamic quorum, with the other nodes running
+// or restarted.
 func TestOperatorMistakes(t *testing.T) {
 	t.Parallel()
 	rounds := 3
@@ -172,7 +173,7 @@ func TestOperatorMistakes(t *testing.T) {
 			}
 			mustVoteFrom(t, f, r.victim)
 			leaderOf(t, f, "t", 3)
-			r.other.Kill() // the quorum and the partition need the victim now
+			r.other.Kill() // the quorum and the partition now depend on the victim
 			mustCreate(t, f, "without-the-other")
 			p.await(t, 20)
 			p.end(t)
@@ -181,7 +182,7 @@ func TestOperatorMistakes(t *testing.T) {
 	}
 }
 
-// replaceVoter runs the commands that the victim logs.
+// replaceVoter runs the commands that the victim's log recommends.
 func (r round) replaceVoter() {
 	mustLog(r.T, r.victim, "remove-controller")
 	remove := regexp.MustCompile(`remove-controller [^,]+`).FindString(r.victim.Log())

@@ -118,15 +118,15 @@ func describeQuorum(t *testing.T, f *fleet.Fleet) (*kmsg.DescribeQuorumResponseT
 	return &resp.Topics[0].Partitions[0], nil
 }
 
-// TestRestarts restarts all nodes simultaneously, one at a time in any order, and one node after the cluster has
-// changed.
+// TestRestarts verifies that the cluster recovers when all nodes restart simultaneously, when they restart one at a
+// time in any order, and when one node restarts after the cluster has changed.
 func TestRestarts(t *testing.T) {
 	t.Parallel()
 	f := fleet.Start(t, 3)
 	oneTopic(t, f, "t")
 	p := produce(t, f, "t")
 	p.await(t, 20)
-	for _, i := range []int{1, 2, 0} { // rolling
+	for _, i := range []int{1, 2, 0} { // rolling restart
 		f.Nodes[i].Stop(t)
 		f.Nodes[i].Start(t)
 		leaderOf(t, f, "t", 3)
@@ -162,7 +162,7 @@ func TestControllersDescribeThemselves(t *testing.T) {
 	harness.Eventually(t, 30*time.Second, func() error {
 		req := kmsg.NewPtrDescribeClusterRequest()
 		req.EndpointType = 2
-		resp, err := client.Broker(-2147483648).Request(limit(t), req) // the first seed
+		resp, err := client.Broker(-2147483648).Request(limit(t), req) // the first seed broker
 		if err != nil {
 			return err
 		}

@@ -110,7 +110,7 @@ func TestFromPlainToSecured(t *testing.T) {
 		n.Set("inter.broker.listener.name=SECURED", "controller.listener.names=CONTROL,CONTROLLER",
 			"controller.quorum.voters="+strings.Join(voters, ","))
 	})
-	plainLoad.end(t, "the client of the plain listener") // all clients have moved
+	plainLoad.end(t, "the client of the plain listener") // all clients have moved to the secured listener
 	// The last option is the administrator's SASL credentials.
 	as := func(user string) []kgo.Opt {
 		return append(slices.Clone(login[:len(login)-1]), kgo.SASL(scram.Auth{User: user, Pass: "pw"}.AsSha512Mechanism()))

@@ -54,11 +54,11 @@ func (a amplifier) fill(v reflect.Value, depth, i int) {
 		for f := range v.NumField() {
 			switch name := v.Type().Field(f).Name; {
 			case name == "ResourceType":
-				v.Field(f).SetInt(2) // a topic
+				v.Field(f).SetInt(2) // resource type: topic
 			case name == "Acks":
 				v.Field(f).SetInt(1)
 			case name == "SessionEpoch":
-				v.Field(f).SetInt(0) // opens a session
+				v.Field(f).SetInt(0) // epoch 0 opens a session
 			case strings.Contains(name, "Timeout") || name == "AllowAutoTopicCreation":
 				v.Field(f).SetZero()
 			case v.Field(f).CanSet():
@@ -103,8 +103,8 @@ func attackerDialer(i int) *net.Dialer {
 	return &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 1, byte(1+i))}}
 }
 
-// attackedNode is a node that is limited to 1 GiB, with a normal client. Everybody may produce to the topic "normal", read
-// the topic "wide" and use the group "wide". The records of "wide" decompress to 200 MiB.
+// attackedNode is a node that is limited to 1 GiB, with a well-behaved client. Any client may produce to the topic
+// "normal", read the topic "wide" and use the group "wide". The records of "wide" decompress to 200 MiB.
 type attackedNode struct {
 	*harness.Broker
 	console string // base URL of the HTTP API
@@ -157,8 +157,8 @@ func (n *attackedNode) cpuTime(t *testing.T) time.Duration {
 	return time.Duration(ts.Nano())
 }
 
-// attack runs four attackers concurrently. The normal client must be able to produce during and after the attack, which
-// may not use much log space or CPU time.
+// attack runs four attackers concurrently. The well-behaved client must be able to produce during and after the attack,
+// and the attack must not consume much log space or CPU time.
 func (n *attackedNode) attack(t *testing.T, what string, attacker func(*net.Dialer)) {
 	t.Helper()
 	logged, cpu := len(n.Log()), n.cpuTime(t)
@@ -201,7 +201,7 @@ func (n *attackedNode) attackAPIs(t *testing.T) {
 	for _, api := range served.ApiKeys {
 		for i, a := range amplifiers {
 			if (i == 1 || i == 3) && !harness.Full() && api.ApiKey > wire.APIKeyOffsetFetch && api.ApiKey%8 != 7 {
-				continue // the slowest ones
+				continue // skip the slowest cases
 			}
 			version := api.MaxVersion
 			switch api.ApiKey {

@@ -18,7 +18,7 @@ func TestCodecsBetweenClients(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
 	const perTopic = 20
-	want := map[string]int{} // topic and value
+	want := map[string]int{} // keyed by topic and value
 	var topics []string
 	for _, writer := range harness.Clients() {
 		var targets []harness.Target

@@ -15,7 +15,7 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// ledger records what was acknowledged to producers.
+// ledger tracks the records that were acknowledged to producers.
 type ledger struct {
 	mu    sync.Mutex
 	acked map[string]string // value by topic-partition@offset

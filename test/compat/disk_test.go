@@ -21,7 +21,7 @@ var diskOverrides = []string{
 	"group.min.session.timeout.ms=1000",
 }
 
-// writtenData describes what fillDisk has written.
+// writtenData describes the data that fillDisk has written.
 type writtenData struct {
 	once  sequence // the producer of the topic "once"; first is the first sequence of its last batch
 	last  int64    // offset of that batch
@@ -32,8 +32,8 @@ type writtenData struct {
 // diskTopics returns the names of the test topics, each of which has one partition.
 func diskTopics() []string { return []string{"mixed", "odd", "once", "compacted"} }
 
-// fillDisk writes data of every kind: all codecs, several segments and leader epochs, deleted
-// records, unusual records, sequence numbers, and a compacted topic with tombstones.
+// fillDisk writes data of every kind: all codecs, several segments and leader epochs, deleted records, edge-case
+// records, idempotent batches, and a compacted topic with tombstones.
 func fillDisk(t *testing.T, b *harness.Broker) writtenData {
 	t.Helper()
 	createDiskTopics(t, b)

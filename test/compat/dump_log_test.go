@@ -83,7 +83,7 @@ func dumpedRecords(t *testing.T, b *harness.Broker, topic string, held []harness
 	var dumped []string
 	for _, m := range recordLine.FindAllStringSubmatch(text, -1) {
 		line := strings.Join(slices.Concat(m[1:5], m[6:7]), " ")
-		if topic != "odd" { // not printable
+		if topic != "odd" { // the records of this topic are not printable
 			line += " " + m[7] + "=" + m[8]
 		}
 		if offset, _ := strconv.ParseInt(m[1], 10, 64); offset >= held[0].Offset {

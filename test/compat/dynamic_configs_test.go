@@ -56,7 +56,7 @@ var dynamicDifferences = []struct{ key, value, response string }{
 	{"max.connections.per.ip.overrides", "",
 		"INVALID_REQUEST Error parsing configuration property 'max.connections.per.ip.overrides': * is not of the form host:limit"},
 	{"metric.reporters", "", "INVALID_REQUEST Invalid value * for configuration metric.reporters: Class * could not be found."},
-	// The input has two errors, and brolga reports the other one.
+	// The input has two errors; brolga and Kafka report different ones.
 	{"log.cleanup.policy", "a,a",
 		"INVALID_REQUEST Invalid value a for configuration log.cleanup.policy: String must be one of: compact, delete"},
 	// Kafka can open and close listeners at run time, and can change some other settings that brolga reads only at

@@ -101,8 +101,8 @@ func leaderEpoch(t *testing.T, b *harness.Broker, topic string) int32 {
 	return topics[topic].Partitions[0].LeaderEpoch
 }
 
-// visibleData returns what clients can see of partition 0 of a topic, one item per line:
-// records, offsets by timestamp and by epoch, and producers.
+// visibleData returns the client-visible state of partition 0 of a topic, one item per line: records, offsets by
+// timestamp and by epoch, and producers.
 func visibleData(t *testing.T, b *harness.Broker, topic string, last int32) []string {
 	t.Helper()
 	held := harness.AllRecords(t, b.Address, topic)

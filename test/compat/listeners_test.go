@@ -50,7 +50,7 @@ func TestAdvertisedAddressPerListener(t *testing.T) {
 
 		find := kmsg.NewPtrFindCoordinatorRequest()
 		find.CoordinatorKeys = []string{"group"}
-		harness.Eventually(t, 20*time.Second, func() error { // creates the offsets topic first
+		harness.Eventually(t, 20*time.Second, func() error { // the first attempt creates the offsets topic
 			resp, err := client.Request(t.Context(), find)
 			if err != nil {
 				return err

@@ -45,7 +45,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// needFile fails a test if make deps has not created a file.
+// needFile fails the test if a file that make deps creates is missing.
 func needFile(t *testing.T, path string) {
 	t.Helper()
 	if _, err := os.Stat(path); err != nil {
@@ -76,7 +76,7 @@ func run(t *testing.T, stdin string, words ...string) result {
 	return result{stdout.String(), stderr.String(), c.ProcessState.ExitCode()}
 }
 
-// must runs a command that has to succeed and returns its output.
+// must runs a command, fails the test if it fails, and returns its output.
 func must(t *testing.T, words ...string) string {
 	t.Helper()
 	r := run(t, "", words...)

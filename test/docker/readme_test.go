@@ -66,8 +66,8 @@ func TestReadme(t *testing.T) {
 			awaitHealthy(t, strings.Fields(p.do("ps", "--services"))...)
 		}
 	}
-	// To start from scratch, remove the volumes with the current compose file. Three brokers work
-	// after that too.
+	// To start from scratch, remove the volumes using the current Compose file. The three-broker file must work
+	// afterward.
 	p.do("down", "--volumes")
 	p.useFile(multiple)
 	p.do("up", "--detach")

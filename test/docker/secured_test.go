@@ -68,7 +68,7 @@ func TestSecuredComposeFiles(t *testing.T) {
 	t.Setenv("SECRETS", secrets(t))
 	for _, name := range []string{"secured-confluent", "secured-apache", "secured-bitnami"} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel() // they publish no ports
+			t.Parallel() // these Compose files publish no ports
 			p := upAs(t, name, "test/docker/testdata/compose/"+name+".yml")
 			list := func(more ...string) result {
 				words := append([]string{"exec", "-T", "broker", "kafka-topics", "--bootstrap-server", "broker:9092", "--list"}, more...)

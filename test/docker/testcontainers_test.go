@@ -21,15 +21,14 @@ func TestTestcontainersLibraries(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Prevent the libraries from pulling helper images: one removes what a killed test has left
-	// behind, another finds the host of the engine from within a container. Ports are published on
-	// this host.
+	// Prevent the libraries from pulling helper images: one cleans up after killed tests, and another finds the
+	// engine's host from within a container. Ports are published on this host.
 	env := []string{"env", "TESTCONTAINERS_RYUK_DISABLED=true", "TESTCONTAINERS_HOST_OVERRIDE=localhost", "NODE_PATH=" + modules}
 	const jars, python = "test/compat/java/target/", "test/compat/python/venv/bin/python"
 	for _, c := range []struct {
 		library string
 		needs   string
-		there   []string // succeeds if the library is installed
+		there   []string // command that succeeds if the library is installed
 		run     []string
 		want    string
 	}{

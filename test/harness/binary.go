@@ -30,9 +30,9 @@ func Main(m *testing.M) {
 	os.Exit(code)
 }
 
-// Binary returns the path of the brolga executable, in a directory that also has the kafka-*
-// links. The make targets build it once and name it in the environment variable BROLGA.
-// Otherwise the first call builds it from the checkout.
+// Binary returns the path of the brolga executable, in a directory that also contains the kafka-* links. The make
+// targets build it once and pass its path in the environment variable BROLGA. Otherwise the first call builds it from
+// the checkout.
 func Binary(t testing.TB) string {
 	t.Helper()
 	if path := os.Getenv("BROLGA"); path != "" {

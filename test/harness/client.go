@@ -36,12 +36,12 @@ func To(topic string) []Target { return []Target{{topic, "none"}} }
 // Codecs lists all codecs.
 func Codecs() []string { return []string{"none", "gzip", "snappy", "lz4", "zstd"} }
 
-// Ack is the result for a record.
+// Ack is the result of producing a record.
 type Ack struct {
 	Topic     string
 	Partition int32
 	Offset    int64
-	Err       string // the library's name of the error
+	Err       string // the library's name for the error
 }
 
 // clientTimeout is the timeout for a client operation.

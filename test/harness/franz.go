@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Franz is franz-go in the test's own process. It ignores props.
+// Franz is a Client that runs franz-go in the test process. It ignores props.
 type Franz struct{}
 
 // Name returns the client's name.
@@ -82,7 +82,7 @@ func franzProduce(t testing.TB, address string, to Target, records []Record) []A
 	return acks
 }
 
-// Consume reads without a group or, if one is given, as its member.
+// Consume reads records as a member of group, or without a group if group is empty.
 func (Franz) Consume(t testing.TB, address, group string, topics []string, count int, props ...string) []Record {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), clientTimeout)
@@ -130,7 +130,7 @@ func fromFranz(r *kgo.Record) Record {
 	return out
 }
 
-// ownPartitioner returns the record's own partition if it has one.
+// ownPartitioner uses the record's explicit partition if it has one.
 type ownPartitioner struct{ kgo.Partitioner }
 
 func (o ownPartitioner) ForTopic(topic string) kgo.TopicPartitioner {

@@ -12,7 +12,7 @@ type Member struct {
 	p    *Process
 }
 
-// Join makes a driver's client join a group.
+// Join starts a client that joins a consumer group. The client must be implemented by a driver.
 func Join(t testing.TB, c Client, address, group string, topics []string, props ...string) *Member {
 	t.Helper()
 	d, ok := c.(driver)

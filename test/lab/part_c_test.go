@@ -19,7 +19,7 @@ func commandLine(d *session) {
 
 // topics runs steps C1 to C3.
 func topics(d *session) {
-	help := d.tools.Run(d, "", "kafka-topics") // the text is in a golden file of internal/cli
+	help := d.tools.Run(d, "", "kafka-topics") // the help text is checked by a golden file in internal/cli
 	d.expect("help", help.Stderr, `^--replication-factor <Integer: `)
 
 	d.run("", "kafka-topics", "--describe")
@@ -100,7 +100,7 @@ func interrupt(d *session, p *harness.Process, n int) {
 	d.expect("Ctrl-C", p.Stdout.String()+p.Stderr.String(), `^Processed a total of `+number+` messages$`)
 }
 
-// probe produces lines until a consumer that shows only new records prints one.
+// probe produces lines until a consumer that started at the end of the log prints one.
 func probe(d *session, p *harness.Process, topic string) {
 	d.Helper()
 	again := time.NewTicker(500 * time.Millisecond)

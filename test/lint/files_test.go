@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// maxFileSize keeps build output out of the repository, where it would stay forever.
+// maxFileSize keeps build output out of the repository, whose history would retain it permanently.
 const maxFileSize = 1 << 20
 
 func TestNoLargeFiles(t *testing.T) {
@@ -19,7 +19,8 @@ func TestNoLargeFiles(t *testing.T) {
 
 // TestNoLocalPathsOrRegistryHosts verifies that lock files and scripts contain nothing specific to one machine.
 func TestNoLocalPathsOrRegistryHosts(t *testing.T) {
-	// Each pattern begins with a literal, which keeps the search fast. The brackets keep it from matching itself.
+	// Each pattern begins with a literal, which keeps the search fast. The brackets prevent the patterns from matching
+	// this file.
 	var forbidden []*regexp.Regexp
 	for _, pattern := range []string{
 		`/work[/]`, `/root[/]`, `/home/[a-z]+/`,

@@ -72,7 +72,7 @@ func tracked(t *testing.T) []string {
 	return files
 }
 
-// parsed caches the result of sources, whose callers do not run in parallel.
+// parsed caches the result of sources. It needs no lock, because the callers do not run in parallel.
 var parsed []source
 
 // sources parses all Go files, once.

@@ -28,7 +28,7 @@ func goTest(ctx context.Context, root string, t target, overlay string) (passed 
 	}
 	cmd := exec.CommandContext(ctx, "go", append(args, t.pkg)...)
 	cmd.Dir = root
-	// Property tests must be repeatable, and need neither to shrink a failure nor to save it in the checkout.
+	// Make property tests repeatable, and disable shrinking and saving failures in the checkout.
 	cmd.Env = append(cmd.Environ(), "BROLGA_TEST_FULL=1", "RAPID_SEED=1", "RAPID_SHRINKTIME=0s", "RAPID_NOFAILFILE=true")
 	cmd.Env = append(cmd.Env, "BROLGA=") // a binary that was built earlier would not have the bug
 	if overlay != "" {

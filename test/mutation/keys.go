@@ -19,7 +19,7 @@ import (
 // "KEY PACKAGE TEST" per line.
 const keyTable = "internal/node/testdata/key_tests.txt"
 
-// everyKey has one subtest per configuration key that it checks, named after the key.
+// everyKey is the test that has one subtest per configuration key, named after the key.
 var everyKey = target{pkg: "./internal/node", name: "TestEveryKey"}
 
 // ignoreKey makes package config ignore the static and dynamic values of the key in

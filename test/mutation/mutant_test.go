@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestMutantsMatchTheCode fails when a change to the code leaves a mutant out of date. It does
-// not run the mutants; make mutants does.
+// TestMutantsMatchTheCode verifies that every mutant still applies to the code. It does not run the mutants; make
+// mutants does.
 func TestMutantsMatchTheCode(t *testing.T) {
 	const root = "../.."
 	mutants, err := load(root, nil)

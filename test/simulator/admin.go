@@ -37,7 +37,7 @@ type topicSpec struct {
 	configs    map[string]string
 }
 
-// create creates a topic unless it exists, and calls then once the admin client sees it.
+// create creates a topic unless it exists, and invokes the callback once the topic is in the admin client's metadata.
 func (a *admin) create(s topicSpec, then func()) {
 	t := wire.CreateTopicsRequestCreatableTopic{Name: s.name, NumPartitions: s.partitions, ReplicationFactor: 3}
 	for _, key := range []string{
@@ -67,7 +67,7 @@ func (a *admin) create(s topicSpec, then func()) {
 	})
 }
 
-// await calls then once the admin client sees a topic.
+// await invokes the callback once the topic is in the admin client's metadata.
 func (a *admin) await(name string, then func()) {
 	if a.image.TopicByName(name) != nil {
 		then()

@@ -115,7 +115,7 @@ func (r *registrar) register() {
 	})
 }
 
-// awaitImage starts the heartbeats once this process sees its own registration.
+// awaitImage starts the heartbeats once this process's metadata contains its own registration.
 func (r *registrar) awaitImage() {
 	if !r.registered(r.p.feed.image) {
 		r.p.w.after(5*time.Millisecond, r.p, "await", r.awaitImage)
@@ -154,7 +154,7 @@ func (r *registrar) heartbeat() {
 	})
 }
 
-// publish notifies the packages of a new image, in the same order as package node.
+// publish notifies the components of a new image, in the same order as package node.
 func (p *process) publish(image *metadata.Image, delta *metadata.Delta) {
 	if !p.strays {
 		p.strays = true

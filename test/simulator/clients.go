@@ -39,7 +39,7 @@ type clients struct {
 	shareOffsetAdmin *shareOffsetAdmin
 }
 
-// client is a program with its own, possibly outdated view of the cluster.
+// client is a simulated client with its own, possibly stale, metadata.
 type client struct {
 	w     *simulation
 	id    int32 // ID of the client's machine
@@ -53,7 +53,7 @@ func (c *clients) client() client {
 	return client{w: c.w, id: id, rng: c.w.rng(fmt.Sprint("client ", id)), image: metadata.Empty()}
 }
 
-// anyNode returns a random node to connect to first.
+// anyNode returns a random node to bootstrap from.
 func (c *client) anyNode() int32 { return 1 + int32(c.rng.IntN(len(c.w.nodes))) }
 
 // refresh requests the metadata from a random node.

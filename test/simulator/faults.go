@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// fault is a failure that can be injected into a cluster. strike injects it and reports whether it had an effect. Some
-// faults are skipped when they would exceed what the cluster guarantees to survive (see docs/guarantees.md).
+// fault is a failure that can be injected into a cluster. strike injects it and reports whether it had an effect. A
+// fault is skipped if it would exceed the cluster's fault tolerance (see docs/guarantees.md).
 type fault struct {
 	name   string
 	weight int
@@ -233,7 +233,7 @@ func wipe(w *simulation, rng *rand.Rand) bool {
 	return true
 }
 
-// pause suspends a process for a while, without its knowledge.
+// pause suspends a process for a random duration, like SIGSTOP and SIGCONT.
 func pause(w *simulation, rng *rand.Rand) bool {
 	n := w.anyNode(rng)
 	if n.proc == nil {

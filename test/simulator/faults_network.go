@@ -35,7 +35,7 @@ func isolate(w *simulation, rng *rand.Rand) bool {
 	return w.healAfter(rng, links)
 }
 
-// cutOneWay drops what a node sends to the others, or what they send to it.
+// cutOneWay drops either the outgoing or the incoming messages of a node.
 func cutOneWay(w *simulation, rng *rand.Rand) bool {
 	n := w.anyNode(rng)
 	out, most := rng.IntN(2) == 0, 1+rng.IntN(len(w.nodes))
@@ -152,7 +152,7 @@ func recreate(w *simulation, rng *rand.Rand) bool {
 	return true
 }
 
-// deleteRecords deletes records at the start of a topic that allows it.
+// deleteRecords deletes records from the start of the topic that permits deletion.
 func deleteRecords(w *simulation, rng *rand.Rand) bool {
 	t := w.newestImage().TopicByName(shortTopic)
 	if t == nil || t.Partition(0).Leader < 0 || w.node(t.Partition(0).Leader).proc == nil {

@@ -72,7 +72,7 @@ func (m *member) tick() {
 	}
 }
 
-// lost makes the member rejoin.
+// lost makes the member rejoin the group after an unexpected response.
 func (m *member) lost(then func()) {
 	m.joined, m.owner = false, false
 	if m.rng.IntN(2) == 0 {

@@ -51,7 +51,7 @@ func (n *network) lost(from, to int32) bool {
 	return n.cut[link{from, to}] || n.loss > 0 && n.rng.Float64() < n.loss
 }
 
-// send delivers a message to the process that runs on a node when the message arrives.
+// send delivers a message to whichever process is running on the destination node when the message arrives.
 func (w *simulation) send(from, to int32, what string, deliver func(p *process)) {
 	d := w.net.delay()
 	if w.net.lost(from, to) {

@@ -55,7 +55,7 @@ func (n *node) wipe() {
 	must(err)
 }
 
-// must panics on errors that cannot happen.
+// must panics if err is not nil. It is for errors that cannot occur in the simulation.
 func must(err error) {
 	if err != nil {
 		panic("BUG: " + err.Error())
@@ -92,7 +92,7 @@ func (n *node) losePower(reason string) {
 	n.lostData = true
 }
 
-// startIn starts a process after a while, unless one is running by then.
+// startIn starts a process after the delay d, unless one is running by then.
 func (n *node) startIn(d time.Duration) {
 	n.w.after(d, nil, "start", func() {
 		if n.proc == nil && !n.holdOff {

@@ -19,7 +19,7 @@ func (r Run) lasting(d time.Duration) Run {
 	return r
 }
 
-// TestPinned repeats these runs.
+// TestPinned repeats the runs that found bugs in the past.
 func TestPinned(t *testing.T) {
 	for _, r := range []Run{
 		pinned(1).only(0).lasting(1125 * time.Millisecond),

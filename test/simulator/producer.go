@@ -64,7 +64,7 @@ func (p *producer) rename() {
 	p.name = fmt.Sprintf("%s %d", kind, p.pid)
 }
 
-// tick sends a batch from time to time.
+// tick periodically sends a batch.
 func (p *producer) tick() {
 	limit := 1
 	if p.idempotent {

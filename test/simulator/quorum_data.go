@@ -62,8 +62,8 @@ func (q *quorum) applySnapshot(s *raftpb.Snapshot) {
 	}
 }
 
-// compact sometimes writes a snapshot of what this node has applied and drops most of the log
-// before it. Nodes that were down then receive the snapshot.
+// compact occasionally writes a snapshot of this node's applied state and truncates most of the log before it. Nodes
+// that were down then have to install the snapshot.
 func (q *quorum) compact() {
 	first, _ := q.storage.FirstIndex()
 	if q.applied-first < 40 || q.p.rng.IntN(10) > 0 {

@@ -90,8 +90,8 @@ func (r *reader) fetch(from int32, then func()) {
 	})
 }
 
-// outOfRange records that a leader rejected an offset, and starts again. A follower may not
-// have the offset yet.
+// outOfRange records that a leader rejected an offset as out of range, and resets the reader's position. Rejections by
+// a follower are not recorded, because it may not have the offset yet.
 func (r *reader) outOfRange(at history.Partition, offset int64, invoked time.Duration, led bool) {
 	if led && !r.w.clients.shortened(r.topic) {
 		r.w.seen.h.OutOfRanges = append(r.w.seen.h.OutOfRanges, history.OutOfRange{Partition: at, Offset: offset, Invoked: invoked})

@@ -123,7 +123,7 @@ func (p *process) serveFollower(req *wire.FetchRequest, reply func(any)) {
 	h.late = p.w.after(h.until-p.w.now(), p, "fetch wait expired", p.pollHeldFetches)
 }
 
-// pollFetch completes a parked fetch if it has something to return.
+// pollFetch completes a parked fetch if it has data to return or has expired.
 func (p *process) pollFetch(h *heldFetch, expired bool) (done bool) {
 	if !h.f.Poll(h.begin, expired) {
 		return false

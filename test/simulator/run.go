@@ -40,7 +40,7 @@ type seedParams struct {
 	faultInterval time.Duration // average time between faults
 }
 
-// Of returns the run for a seed.
+// Of returns the Run that is derived from a seed.
 func Of(seed uint64) Run {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	r := Run{Seed: seed, Nodes: 3 + rng.IntN(2), Fsync: rng.IntN(3) == 0, DieInStart: rng.IntN(3) == 0}
@@ -92,7 +92,7 @@ type Result struct {
 	Denied    int // number of offset changes rejected because the group had members
 }
 
-// Do executes the run. The trace is written to sink, unless it is nil.
+// Do executes the simulation and returns its result. If sink is not nil, it receives the trace.
 func (r Run) Do(t *testing.T, sink func(string)) (result Result) {
 	synctest.Test(t, func(*testing.T) {
 		w := newSimulation(r)

@@ -129,7 +129,7 @@ func (m *shareOffsetAdmin) change(id string, choice int) (code wire.ErrorCode, s
 	return resp.ErrorCode, starts
 }
 
-// endOf returns an offset up to which committed records of the steady topic may be read.
+// endOf returns an offset up to which the records of a partition of the steady topic are committed and readable.
 func (w *simulation) endOf(number int32) int64 {
 	image, end := w.newestImage(), int64(0)
 	t := image.TopicByName(steadyTopic)
@@ -197,7 +197,8 @@ func (m *shareOffsetAdmin) configure(id string, empty bool) {
 	switch {
 	case id == shareGroupID:
 		// This group's checker requires read_committed from the earliest offset. It also needs a high delivery limit,
-		// because the final attempt delivers a record on its own, which is too slow if it is the second attempt.
+		// because the final attempt delivers records one at a time, which is too slow if it is already the second
+		// attempt.
 		settings = [][]string{{"share.delivery.count.limit", strconv.Itoa(shareDeliveries), "6"}, settings[1]}
 	case !empty:
 		settings = settings[:3]

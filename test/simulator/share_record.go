@@ -195,7 +195,7 @@ func (r *sharedRecords) delivered(p *process, s *shareSession, part *share.Fetch
 
 func (r *sharedRecords) one(s *shareSession, at history.Partition, h *batch.Header, got *batch.Record, count int16, when acquisition) {
 	w := r.w
-	if strings.HasPrefix(at.Topic, steadyTopic) { // the other topics have no transactions
+	if strings.HasPrefix(at.Topic, steadyTopic) { // only the steady topic has transactions
 		w.seen.h.PollsCommitted = append(w.seen.h.PollsCommitted, history.Poll{
 			Partition: at, Consumer: s.member, Offset: got.Offset, Epoch: h.PartitionLeaderEpoch, Value: string(got.Value), At: w.now(),
 		})
@@ -233,7 +233,7 @@ func (r *sharedRecords) check() {
 	}
 }
 
-// missing describes a record that the group has not finished, or returns "" if there is none.
+// missing describes a record that the group has not finished processing, or returns "" if there is none.
 func (r *sharedRecords) missing() string {
 	r.readDead()
 	h := &r.w.seen.h

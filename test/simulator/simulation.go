@@ -29,7 +29,7 @@ type simulation struct {
 	effective       map[string]int // faults that had an effect
 	effectiveFaults []int          // plan indexes of the faults that had an effect
 
-	sink func(line string) // nil if no trace is wanted
+	sink func(line string) // nil if tracing is disabled
 }
 
 // newSimulation returns a simulation without events. It must be called in a synctest bubble.
@@ -40,8 +40,8 @@ func newSimulation(r Run) *simulation {
 	return w
 }
 
-// rng returns a separate random source for each purpose, so that an additional random number
-// in one place does not change the others.
+// rng returns a separate random source for each purpose, so that drawing an additional number for one purpose does not
+// affect the others.
 func (w *simulation) rng(purpose string) *rand.Rand {
 	h := uint64(fnvOffset)
 	for i := range len(purpose) {

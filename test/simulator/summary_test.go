@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// summary adds up what happened in many runs.
+// summary aggregates the results of many runs.
 type summary struct {
 	runs, failed, events            int
 	planned, sent, acked, read, led int
@@ -69,7 +69,7 @@ func (s *summary) faults() string {
 	return strings.Join(all, ", ")
 }
 
-// checkEffects fails the test if the faults had too little effect for the runs to prove anything.
+// checkEffects fails the test if too few faults took effect for the runs to be meaningful.
 func (s *summary) checkEffects(t *testing.T) {
 	if s.runs < 50 {
 		return

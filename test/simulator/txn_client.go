@@ -172,8 +172,7 @@ func (t *txnClient) next() {
 	step()
 }
 
-// abandon leaves the transaction open, like a client that disappears. Only its timeout ends
-// it.
+// abandon leaves the transaction open, like a client that has crashed. Only the transaction timeout ends it.
 func (t *txnClient) abandon() { t.broken() }
 
 // broken abandons the transaction. Unless a commit was already requested, its records must never become visible.
@@ -357,7 +356,8 @@ func (t *txnClient) end(commit bool) {
 	})
 }
 
-// unfinishedTransactions describes what still blocks read_committed consumers.
+// unfinishedTransactions describes the transactions that still block read_committed consumers, or returns "" if there
+// are none.
 func (w *simulation) unfinishedTransactions() string {
 	for _, t := range w.clients.txnClients {
 		if !t.idle {

@@ -12,7 +12,7 @@ import (
 const (
 	steadyTopic    = "steady" // never deleted, unlimited retention
 	recreatedTopic = "often"  // repeatedly deleted and recreated
-	shortTopic     = "short"  // loses records at the start through retention and DeleteRecords
+	shortTopic     = "short"  // its oldest records are removed by retention and DeleteRecords
 	keyedTopic     = "keyed"  // compacted
 	deadTopic      = "dead"   // dead-letter topic of the share group
 )

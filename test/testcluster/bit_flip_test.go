@@ -21,7 +21,7 @@ func TestFlippedReplicaLeadsLater(t *testing.T) {
 		c := w.c
 		m := c.randomMember()
 		for i := range 3 {
-			time.Sleep(c.randomDuration(6*time.Second, 9*time.Second)) // so that much of it is flushed
+			time.Sleep(c.randomDuration(6*time.Second, 9*time.Second)) // wait until much of the log is flushed
 			if i%2 == 0 {
 				m.Kill()
 			} else {
@@ -33,7 +33,7 @@ func TestFlippedReplicaLeadsLater(t *testing.T) {
 			}
 			m.Start()
 			c.Heal(w.topic)
-			time.Sleep(c.randomDuration(2*time.Second, 3*time.Second)) // it may detect the damage now and restart
+			time.Sleep(c.randomDuration(2*time.Second, 3*time.Second)) // the member may now detect the damage and restart
 			c.Heal(w.topic)
 			c.Eventually(30*time.Second, "the damaged one leads", func() error { return w.makeLeader(m) })
 			did["it leads"] += w.leads(m)

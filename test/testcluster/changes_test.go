@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestRollingRestarts restarts the nodes one at a time.
+// TestRollingRestarts verifies that no record is lost when the nodes are restarted one at a time.
 func TestRollingRestarts(t *testing.T) {
 	runScenario(t, scenario{want: []string{"a leader stopped"}, inject: func(w *Workload, did faultCounts) {
 		for _, m := range w.c.Members {
@@ -97,7 +97,7 @@ func TestReassignmentUnderLoad(t *testing.T) {
 	}})
 }
 
-// pick chooses random nodes.
+// pick returns the IDs of n random nodes.
 func (c *Cluster) pick(n int) []int32 {
 	ids := make([]int32, 0, len(c.Members))
 	for _, m := range c.Members {
@@ -113,7 +113,7 @@ func TestTopicIsRecreated(t *testing.T) {
 	runScenario(t, scenario{want: []string{"created anew"}, inject: func(w *Workload, did faultCounts) {
 		c := w.c
 		const topic = "again"
-		var asleep *Member // is down during the deletion and must not recreate the old topic
+		var asleep *Member // this member is down during the deletion and must not recreate the old topic
 		for life := range 3 {
 			c.CreateTopic(topic, 1)
 			if asleep != nil {

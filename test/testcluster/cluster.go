@@ -73,7 +73,7 @@ func RunWithObservers(t *testing.T, seed uint64, n, observers int, overrides []s
 	})
 }
 
-// run calls f in a bubble, with n formatted members of c that have not been started.
+// run calls f in a synctest bubble, with n members of c that are formatted but not started.
 func run(t *testing.T, c *Cluster, n int, f func(c *Cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -121,7 +121,7 @@ func (m *Member) settings() []string {
 	}, m.c.overrides, m.Overrides)
 }
 
-// end stops everything, because a remaining goroutine would keep the bubble open.
+// end stops all clients and nodes, because a remaining goroutine would keep the synctest bubble open.
 func (c *Cluster) end() {
 	c.Net.Heal()
 	for _, w := range c.work { // stop workloads that were not verified

@@ -33,7 +33,7 @@ func TestNATS7549DamagedLog(t *testing.T) {
 			runScenario(t, scenario{want: []string{"damaged"}, inject: func(w *Workload, did faultCounts) {
 				for range 3 {
 					m := w.c.randomMember()
-					time.Sleep(w.c.randomDuration(6*time.Second, 12*time.Second)) // so that the checkpoints cover it
+					time.Sleep(w.c.randomDuration(6*time.Second, 12*time.Second)) // wait until the checkpoints cover the data
 					m.Kill()
 					for p := range w.partitions {
 						if m.corruptLog(fmt.Sprintf("%s-%d", w.topic, p), k.corrupt) {
@@ -119,7 +119,7 @@ func TestNATS7556DamagedSnapshot(t *testing.T) {
 		want: []string{"damaged"}, inject: func(w *Workload, did faultCounts) {
 			c := w.c
 			for i := range 6 {
-				c.CreateTopic(fmt.Sprint("more", i), 3) // so that there are snapshots
+				c.CreateTopic(fmt.Sprint("more", i), 3) // add metadata so that snapshots are written
 			}
 			time.Sleep(2 * time.Second)
 			for range 3 {

@@ -112,7 +112,7 @@ func runDamageScenario(t *testing.T, f damage.Family, n int) {
 			}
 			m.Start()
 			c.Heal(w.topic)
-			time.Sleep(c.randomDuration(2*time.Second, 3*time.Second)) // it may detect the damage now and restart
+			time.Sleep(c.randomDuration(2*time.Second, 3*time.Second)) // the member may now detect the damage and restart
 			c.Heal(w.topic)
 		}
 	}})
@@ -191,7 +191,7 @@ func (m *Member) startupError() error {
 		lines := m.c.log.errorsOf(m.ID)[logged:]
 		m.Kill()
 		if len(lines) == 0 {
-			return nil // it is waiting but has not logged a reason
+			return nil // the process is waiting but has not logged a reason
 		}
 		return errors.New(lines[0])
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// disk is a machine's file system as seen by one process. Once that process is dead, its
-// operations have no effect, and the files belong to the next one.
+// disk is a machine's file system as seen by one process. Once that process is dead, its operations have no effect, and
+// the files belong to the next process.
 type disk struct {
 	vfs.FS
 
@@ -117,8 +117,8 @@ func (d *disk) die() {
 	}
 }
 
-// losePower returns the files after a power loss: everything that was synced, and a random
-// part of the rest. Writes may be cut at any byte.
+// losePower returns the files after a power loss: all synced data and a random part of the unsynced data. Writes may be
+// torn at any byte.
 func losePower(files *vfs.Mem, rng *rand.Rand) *vfs.Mem {
 	keep := rng.Float64() // fraction of unsynced data that survives this power loss
 	return files.CrashClone(vfs.CrashOptions{

@@ -95,7 +95,7 @@ func TestKAFKA13315KilledWhileItRecovers(t *testing.T) {
 	}})
 }
 
-// TestKIP279FastFailovers changes leaders faster than followers can fetch.
+// TestKIP279FastFailovers verifies that logs do not diverge when leaders change faster than followers can fetch.
 func TestKIP279FastFailovers(t *testing.T) {
 	runScenario(t, scenario{want: []string{"leaders"}, inject: func(w *Workload, did faultCounts) {
 		before := w.c.newestImage().TopicByName(w.topic).Partition(0).LeaderEpoch

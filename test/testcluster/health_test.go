@@ -50,7 +50,7 @@ func (h *healthObserver) report() health.Report {
 	return health.Evaluate(h.console.Observe(context.Background()))
 }
 
-// diagnose returns what `brolga doctor` reports.
+// diagnose returns the report of `brolga doctor`.
 func (h *healthObserver) diagnose() health.Report {
 	k := h.c.openSampler()
 	defer k.Close()
@@ -170,7 +170,8 @@ func TestHealthWithoutQuorum(t *testing.T) {
 	})
 }
 
-// The observer can reach both sides, and its bootstrap server is on the minority side.
+// TestHealthOfNetworkPartition verifies that a network partition is reported when the observer can reach both sides and
+// its bootstrap server is on the minority side.
 func TestHealthOfNetworkPartition(t *testing.T) {
 	runObserved(t, nil, func(c *Cluster, h *healthObserver) {
 		c.Net.Split([]string{"10.0.0.1"}, []string{"10.0.0.2", "10.0.0.3"})
@@ -288,8 +289,8 @@ func TestHealthOfSlowConsumer(t *testing.T) {
 	})
 }
 
-// The load has plain and transactional producers, two consumers, a stopped group with growing lag, and
-// topics that are created and deleted.
+// TestHealthyMixedLoadRaisesNoFinding verifies that a healthy load causes no finding. The load has plain and
+// transactional producers, two consumers, a stopped group with growing lag, and topics that are created and deleted.
 func TestHealthyMixedLoadRaisesNoFinding(t *testing.T) {
 	length := 2 * time.Minute
 	if os.Getenv("BROLGA_TEST_FULL") == "1" {

@@ -15,8 +15,8 @@ import (
 // link is one direction between two hosts.
 type link struct{ from, to string }
 
-// Network connects hosts by name. As with TCP, a connection never loses data while it exists:
-// what is sent over a blocked link arrives when the link works again.
+// Network connects hosts by name. As with TCP, an open connection never loses data: data sent over a blocked link
+// arrives when the link is restored.
 type Network struct {
 	mu        sync.Mutex
 	rng       *rand.Rand

@@ -63,8 +63,8 @@ func TestNetworkLatency(t *testing.T) {
 	})
 }
 
-// TestCutLinks verifies that a blocked direction delivers nothing, the other one still works, and the data arrives once
-// the link is back.
+// TestCutLinks verifies that a blocked direction delivers nothing, the other direction still works, and the data
+// arrives once the link is restored.
 func TestCutLinks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, near, far := pair(t)

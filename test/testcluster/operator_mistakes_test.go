@@ -15,7 +15,7 @@ import (
 // mistake is an operator error.
 type mistake struct {
 	name string
-	// make commits the mistake while the victim is stopped. It may stop other members.
+	// make applies the mistake while the victim is stopped. It may stop other members.
 	make func(s *incident)
 }
 
@@ -158,7 +158,7 @@ func runMistake(c *Cluster, m mistake, kind int) {
 		c.failf("%d nodes did not reject their start", len(s.mustExit))
 	}
 
-	// The quorum needs the victim's vote now.
+	// The quorum now depends on the victim's vote.
 	other := c.Members[int(s.victim.ID)%3]
 	other.Kill()
 	c.createAt(s.victim, "last")
@@ -252,8 +252,8 @@ func (s *incident) checkUnchanged(m *Member) {
 	delete(s.mustExit, m)
 }
 
-// runDuplicate starts a second process with the victim's node ID on another machine. Only the duplicate may exit, and
-// it must.
+// runDuplicate starts a second process with the victim's node ID on another machine. The duplicate must exit, and the
+// victim must keep running.
 func (s *incident) runDuplicate(files *vfs.Mem) {
 	dup := &Member{ID: s.victim.ID, Host: "10.0.0.9", c: s.Cluster, files: files, ClusterID: clusterID}
 	dup.start(true)

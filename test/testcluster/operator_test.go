@@ -23,8 +23,8 @@ import (
 
 // This file simulates operator actions: commands and changes to disks.
 
-// exited returns the error with which the member's process has exited, and forgets the process. It returns nil
-// while the process runs.
+// exited returns the error with which the member's process has exited, and clears the process. It returns nil while the
+// process is running.
 func (m *Member) exited() error {
 	if m.proc == nil {
 		return nil

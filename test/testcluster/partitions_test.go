@@ -27,8 +27,8 @@ func (w *Workload) held(did faultCounts, name string, lasts time.Duration, begin
 	did[name] += w.c.Net.Held() - before
 }
 
-// TestSymmetricPartitions disconnects a node from the other nodes but not from the clients, while it still considers
-// itself the leader.
+// TestSymmetricPartitions verifies the invariants when a node that still considers itself the leader is disconnected
+// from the other nodes but not from the clients.
 func TestSymmetricPartitions(t *testing.T) {
 	runScenario(t, scenario{want: []string{"partition"}, inject: func(w *Workload, did faultCounts) {
 		for range 3 {
@@ -40,7 +40,8 @@ func TestSymmetricPartitions(t *testing.T) {
 	}})
 }
 
-// TestAsymmetricPartitions lets a node only receive or only send, or cuts the link between two nodes.
+// TestAsymmetricPartitions verifies the invariants when a node can only receive or only send, or when the link between
+// two nodes is cut.
 func TestAsymmetricPartitions(t *testing.T) {
 	runScenario(t, scenario{want: []string{"mute", "deaf", "ring"}, inject: func(w *Workload, did faultCounts) {
 		c := w.c
@@ -66,7 +67,8 @@ func TestAsymmetricPartitions(t *testing.T) {
 	}})
 }
 
-// TestPauses suspends a node for longer than its session timeout, as with SIGSTOP and SIGCONT.
+// TestPauses verifies the invariants when a node is suspended for longer than its session timeout, as with SIGSTOP and
+// SIGCONT.
 func TestPauses(t *testing.T) {
 	runScenario(t, scenario{want: []string{"pause"}, inject: func(w *Workload, did faultCounts) {
 		for range 3 {
@@ -77,7 +79,7 @@ func TestPauses(t *testing.T) {
 	}})
 }
 
-// TestSlowNetwork delays responses beyond the heartbeat timeout.
+// TestSlowNetwork verifies the invariants when responses are delayed beyond the heartbeat timeout.
 func TestSlowNetwork(t *testing.T) {
 	runScenario(t, scenario{want: []string{"late leader"}, inject: func(w *Workload, did faultCounts) {
 		for range 2 {
@@ -94,7 +96,7 @@ func TestSlowNetwork(t *testing.T) {
 	}})
 }
 
-// TestSlowDisks slows down syncs, first on one node and then on all.
+// TestSlowDisks verifies the invariants when syncs are slow, first on one node and then on all.
 func TestSlowDisks(t *testing.T) {
 	for _, durability := range []string{"os", "fsync"} {
 		t.Run(durability, func(t *testing.T) {

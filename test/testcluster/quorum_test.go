@@ -143,7 +143,7 @@ func TestRecoverLostMajority(t *testing.T) {
 				}
 
 				startAll(survivor)
-				if isDynamic { // it had left the ISR, and no other replica is available for comparison
+				if isDynamic { // the survivor had left the ISR, and no other replica is available for comparison
 					c.AwaitBrokers(1)
 					_, err := c.Admin().ElectLeaders(context.Background(), kadm.ElectLiveReplica, nil)
 					c.must(err)
@@ -172,8 +172,8 @@ func TestRecoverLostMajority(t *testing.T) {
 	}
 }
 
-// TestRecoveryKeepsRecordsOfReturningReplicas covers two nodes that lose only their metadata logs and have records that
-// the survivor lacks.
+// TestRecoveryKeepsRecordsOfReturningReplicas verifies that when two nodes lose only their metadata logs, quorum
+// recovery keeps the records that they have and the survivor lacks.
 func TestRecoveryKeepsRecordsOfReturningReplicas(t *testing.T) {
 	runStoppable(t, &Cluster{}, 3, func(c *Cluster) {
 		lost, survivor := c.Members[:2], c.Members[2]
@@ -235,8 +235,8 @@ func TestRecoverFromAnOutdatedController(t *testing.T) {
 	})
 }
 
-// TestRecoveryDoesNotElectAnOutdatedLeader recovers metadata that names a leader which has since fallen behind. That
-// broker never crashed, so only comparing the logs prevents its election.
+// TestRecoveryDoesNotElectAnOutdatedLeader verifies that quorum recovery does not restore a leader that has since
+// fallen behind. That broker never crashed, so only comparing the logs prevents its election.
 func TestRecoveryDoesNotElectAnOutdatedLeader(t *testing.T) {
 	runStoppable(t, &Cluster{observers: 3}, 6, func(c *Cluster) {
 		old, survivor, leader := c.Members[:2], c.Members[2], c.Members[3]
@@ -369,7 +369,7 @@ func TestGrowFromOneNodeToThree(t *testing.T) {
 				c.removeController(one.ID, one.storedDirectoryID())
 				c.awaitVoters(others...)
 				time.Sleep(10 * time.Second)
-				c.must(c.checkVoters(others...)) // its configured voter list does not add it back
+				c.must(c.checkVoters(others...)) // the static voter list must not add the removed controller back
 			})
 		})
 	}

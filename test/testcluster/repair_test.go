@@ -67,8 +67,8 @@ func (c *Cluster) produceValues(values ...string) {
 	}
 }
 
-// TestReplicaMissesMarkerAndTombstone keeps a replica offline for longer than delete.retention.ms and later makes it
-// the leader.
+// TestReplicaMissesMarkerAndTombstone verifies that a replica that was offline for longer than delete.retention.ms
+// serves the correct records when it later becomes the leader.
 func TestReplicaMissesMarkerAndTombstone(t *testing.T) {
 	t.Parallel()
 	settings := []string{"log.cleaner.backoff.ms=200", "transaction.state.log.num.partitions=1", "transaction.state.log.replication.factor=3"}

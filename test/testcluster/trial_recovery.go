@@ -16,7 +16,7 @@ func (w *Workload) trialRecovery(m *Member, when string) {
 	w.h.Record(func(h *history.History) { h.Recoveries = append(h.Recoveries, all...) })
 }
 
-// copyOf copies everything that was written, synced or not, because the machine stays on.
+// copyOf copies all written data, synced or not, as it would survive a process crash.
 func copyOf(files *vfs.Mem) *vfs.Mem {
 	return files.CrashClone(vfs.CrashOptions{
 		KeepChange:   func(vfs.Change) bool { return true },

@@ -80,8 +80,9 @@ func (s *replicaSet) forgetShutdown(m *Member) {
 	m.boots++
 }
 
-// emptyShortComplete stops all brokers. The first was the last leader and has a new disk, the second has 5 records, and
-// the third all 10. None is in the ISR or ELR once it has registered again.
+// emptyShortComplete stops all brokers and leaves their replicas in three states. The first broker was the last leader
+// and has a new, empty disk, the second has 5 records, and the third has all 10. None is in the ISR or ELR once it has
+// registered again.
 func (s *replicaSet) emptyShortComplete() {
 	s.produce(5)
 	s.stopInTurn(s.second)

@@ -128,7 +128,7 @@ func (w *Workload) runConsumer() {
 	}
 }
 
-// outOfRange records a rejected fetch after the last record that the reader got.
+// outOfRange records that a fetch at the reader's current position was rejected as out of range.
 func (w *Workload) outOfRange(h *history.History, p int32, at time.Duration) history.OutOfRange {
 	next := int64(0)
 	for _, seen := range h.Polls {

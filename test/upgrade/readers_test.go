@@ -19,8 +19,8 @@ import (
 
 const group = "readers"
 
-// readers are the members of a group, which commit what they read. No committed record may be read again and no record
-// may be skipped, regardless of node restarts and protocol changes.
+// readers are the members of a group that commit the records they read. No committed record may be read again and no
+// record may be skipped, regardless of node restarts and protocol changes.
 type readers struct {
 	f         *fleet.Fleet
 	next      [partitions]atomic.Int64 // the offset after the last record that any member has read
@@ -79,8 +79,8 @@ func TestGroupAcrossAnUpgrade(t *testing.T) {
 	load.check(t, ctx, f)
 }
 
-// awaitConsumerProtocol waits until every node offers the new protocol, which it does when it knows that all
-// nodes have been upgraded.
+// awaitConsumerProtocol waits until every node offers the consumer protocol, which a node does once all nodes have been
+// upgraded.
 func awaitConsumerProtocol(t *testing.T, ctx context.Context, admin *kadm.Client) {
 	t.Helper()
 	harness.Eventually(t, timeout, func() error {
@@ -139,7 +139,7 @@ func (r *readers) read(t *testing.T, ctx context.Context, client *kgo.Client) {
 	}
 }
 
-// awaitProgress waits until the group has committed more in every partition.
+// awaitProgress waits until the group's committed offset has advanced in every partition.
 func (r *readers) awaitProgress(t *testing.T) {
 	t.Helper()
 	var before [partitions]int64

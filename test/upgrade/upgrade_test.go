@@ -28,7 +28,7 @@ const (
 	timeout    = 90 * time.Second
 )
 
-// TestRollingUpgrade upgrades from each release in releases.txt to this one and rolls back.
+// TestRollingUpgrade verifies a rolling upgrade from each release in releases.txt to this one, and the rollback.
 func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("releases.txt")
@@ -177,7 +177,7 @@ func (l *load) awaitProgress(t *testing.T) {
 	})
 }
 
-// check ends the load, reads everything and checks that it was stored once and in order.
+// check stops the load, reads all records and checks that each was stored once and in order.
 func (l *load) check(t *testing.T, ctx context.Context, f *fleet.Fleet) {
 	t.Helper()
 	l.stop()

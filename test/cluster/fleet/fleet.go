@@ -19,7 +19,7 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// startTimeout is the timeout for a cluster to form on a busy machine.
+// startTimeout is the timeout for a cluster to form. It allows for a busy machine.
 const startTimeout = 60 * time.Second
 
 // Node is a process of a cluster.
@@ -244,7 +244,7 @@ func (f *Fleet) AwaitBrokers(t testing.TB, want int) {
 		client := f.Client(t, kgo.SeedBrokers(n.Address), kgo.RequestRetries(0))
 		harness.Eventually(t, startTimeout, func() error {
 			if n.Ended() {
-				return nil // the caller reports an unexpected exit
+				return nil // the caller reports the unexpected exit
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()

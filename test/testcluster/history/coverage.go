@@ -1,7 +1,7 @@
 package history
 
-// A checker that reports nothing either found no violation or had nothing to examine. To distinguish the two, this file
-// counts the observations that each checker examines.
+// A checker that reports nothing either found no violation or had nothing to examine. To distinguish the two cases,
+// this file counts the observations that each checker examines.
 
 // Examined returns the number of observations that each checker examined, by invariant ID.
 func Examined(h *History) map[string]int {

@@ -6,8 +6,8 @@ import "fmt"
 type Checker struct {
 	Name  string // name of the invariant
 	Check func(h *History) []string
-	// tail means that the check does not apply if acknowledged records may be lost, because other
-	// records then get their offsets.
+	// tail means that the check does not apply if acknowledged records may be lost, because their offsets are then
+	// reused.
 	tail bool
 	// facts counts the observations that the checker examines.
 	facts func(h *History) int

@@ -32,8 +32,8 @@ type Produce struct {
 	Invoked, Ended time.Duration
 	Outcome        Outcome
 	Offset         int64 // if OK
-	// MayResend is set for client libraries that increase their producer epoch after an error, and then
-	// send records whose outcome is unknown a second time.
+	// Anew is set for client libraries that bump their producer epoch after an error and then resend records whose
+	// outcome is unknown.
 	MayResend bool
 }
 
@@ -57,8 +57,8 @@ type End struct {
 	Offset         int64
 }
 
-// Shown is a high watermark reported by a leader or follower. Given is whether the same process could serve the record
-// just below it.
+// Shown is a high watermark reported by a leader or follower. Given reports whether the same process could serve the
+// record just below it.
 type Shown struct {
 	Partition
 	Node          int32

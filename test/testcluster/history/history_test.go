@@ -83,7 +83,7 @@ func TestGoodHistory(t *testing.T) {
 	}
 }
 
-// violations each turn the good history into a bad one, and name the finding that must be reported.
+// violations each modify the valid history to break one invariant, and name the finding that must be reported.
 var violations = map[string]struct {
 	spoil func(h *History)
 	want  string
@@ -235,7 +235,7 @@ func TestBadHistories(t *testing.T) {
 	}
 }
 
-// TestValidHistoriesPass uses the same histories with a change that makes them valid.
+// TestValidHistoriesPass verifies that the same histories pass once they are changed to be valid.
 func TestValidHistoriesPass(t *testing.T) {
 	for name, change := range map[string]func(h *History){
 		"a new assignment goes back": func(h *History) {

@@ -8,9 +8,9 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Linearizability checks I17: the changes of each resource fit into one order. In this order, each change finds the
-// state that it reported, and no change precedes one that had ended before it began. No acknowledged change is missing.
-// A change without a response may be anywhere after its start, or missing.
+// Linearizability checks I17: the changes of each resource can be put in a total order in which each change observes
+// the state that it reported, and no change precedes one that ended before it began. No acknowledged change is missing.
+// A change without a response may take effect at any time after its start, or never.
 func Linearizability(h *History) []string {
 	var f found
 	changes := map[string][]Change{}

@@ -9,8 +9,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// anyChanges returns random changes of one resource by two clients. Most have the results that
-// a linearizable register would return, some have others.
+// anyChanges returns random changes of one resource by two clients. Most have the results that a linearizable register
+// would return, but some do not.
 func anyChanges(t *rapid.T) []Change {
 	var all []Change
 	value := ""
@@ -35,7 +35,8 @@ func anyChanges(t *rapid.T) []Change {
 	return all
 }
 
-// explained tries all orders, with and without the changes that may not have happened.
+// explained reports whether any order of the changes is valid, trying each with and without the changes whose outcome
+// is unknown.
 func explained(changes []Change, value string) bool {
 	rest := slices.IndexFunc(changes, func(c Change) bool { return c.Outcome == OK })
 	if rest < 0 {

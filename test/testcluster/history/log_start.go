@@ -33,7 +33,7 @@ func LogStart(h *History) []string {
 	return f
 }
 
-// runningMax sorts sightings by time and replaces each offset by the highest so far.
+// runningMax sorts observations by time and replaces each offset with the highest so far.
 func runningMax(s []observation) {
 	slices.SortFunc(s, func(a, b observation) int { return cmp.Compare(a.at, b.at) })
 	for i := 1; i < len(s); i++ {

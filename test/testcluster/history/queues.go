@@ -7,7 +7,7 @@ type Delivery struct {
 	Partition
 	Group, Member string
 	Offset        int64
-	Asked         time.Duration // a time before the fetch that returned it was sent
+	Asked         time.Duration // a lower bound on the send time of the fetch that returned the record
 	At            time.Duration
 	Settled       bool          // accepted or rejected, so it must not be redelivered
 	Answered      time.Duration // when the member sent the acknowledgement; 0 if it never did
@@ -58,7 +58,7 @@ func (h *History) settled() map[queue]map[int64]settled {
 	return all
 }
 
-// Skipped checks I29: a share group passes a record only after a member has accepted or rejected it.
+// Skipped checks I29: a share group's start offset moves past a record only after a member has accepted or rejected it.
 func Skipped(h *History) []string {
 	var f found
 	all, gone := h.settled(), h.deletableOffsets()

@@ -46,7 +46,7 @@ func Durability(h *History) []string {
 	return f
 }
 
-// Identity checks I2: everybody who reads an offset gets the same record.
+// Identity checks I2: all readers of an offset get the same record.
 func Identity(h *History) []string {
 	var f found
 	type sight struct{ value, by string }
@@ -215,7 +215,7 @@ func Order(h *History) []string {
 	return f
 }
 
-// ReadThenLost checks I8: a record that somebody has read is never lost.
+// ReadThenLost checks I8: a record that any consumer has read is never lost.
 func ReadThenLost(h *History) []string {
 	var f found
 	final, gone := h.finalRead(), h.deletableOffsets()

@@ -82,7 +82,7 @@ func checkEpochs(f *found, r Replica) {
 	}
 }
 
-// Leadership checks I16: each epoch has a single leader, and only that one writes batches with this epoch.
+// Leadership checks I16: each epoch has a single leader, and only that leader writes batches with the epoch.
 func Leadership(h *History) []string {
 	var f found
 	type term struct {

@@ -17,8 +17,8 @@ func nameOf(topic string) string {
 	return name
 }
 
-// TopicIdentity checks I21: no data of a deleted topic appears in another one of the same name, and what a broker
-// stores for a topic belongs to this incarnation.
+// TopicIdentity checks I21: no data of a deleted topic appears in a later topic of the same name, and the data that a
+// broker stores for a topic belongs to its current incarnation.
 func TopicIdentity(h *History) []string {
 	var f found
 	sent := map[string]Partition{}

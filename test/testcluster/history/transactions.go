@@ -49,8 +49,8 @@ func (h *History) committedValues() map[string]bool {
 	return values
 }
 
-// Isolation checks I9 and I27: a transaction has the same outcome in all partitions and for its offsets, and this is
-// what the producer was told. Records of open or aborted transactions are never read as committed.
+// Isolation checks I9 and I27: a transaction has the same outcome in all partitions and for its offsets, and that
+// outcome is the one reported to the producer. Records of open or aborted transactions are never read as committed.
 func Isolation(h *History) []string {
 	var f found
 	committed := h.committedValues()
@@ -83,8 +83,8 @@ func Isolation(h *History) []string {
 	return f
 }
 
-// Fencing checks I11: after another producer has taken over a transactional ID, the old one cannot commit anything it
-// began before.
+// Fencing checks I11: after another producer has taken over a transactional ID, the old producer cannot commit a
+// transaction that it began earlier.
 func Fencing(h *History) []string {
 	var f found
 	committed := h.committedValues()
