@@ -13,8 +13,8 @@ import (
 func (t *routeTable) brokerMetrics() {
 	t.tag = "brokers"
 	t.get("/clusters/{cluster}/brokers/{broker}/metrics", "getBrokerMetrics",
-		"Get a broker's request statistics by API and all values of its /metrics endpoint. Available for brolga brokers "+
-			"only.", noInput((*call).brokerMetrics))
+		"Get a broker's request statistics by API and the values of its /metrics endpoint, except for those of groups and "+
+			"topics. Available for brolga brokers only.", noInput((*call).brokerMetrics))
 }
 
 // requestMetrics is the name prefix of the request metrics.
@@ -36,6 +36,10 @@ func (c *call) brokerMetrics() (view.BrokerMetrics, error) {
 	samples := m.Brokers[id]
 	v := view.BrokerMetrics{Known: true, AsOf: view.Millis(m.At.UnixMilli()), Requests: requestTimes(samples)}
 	for _, name := range slices.Sorted(maps.Keys(samples)) {
+		// DESCRIBE_CONFIGS on the cluster does not allow the caller to see the names of groups and topics.
+		if _, labels, _ := strings.Cut(name, "{"); label(labels, "group") != "" || label(labels, "topic") != "" {
+			continue
+		}
 		if n := samples[name]; n == n { // skip NaN, which means no recent samples
 			v.Values = append(v.Values, view.Metric{Name: name, Value: n})
 		}

@@ -2,9 +2,12 @@ package console
 
 import (
 	"cmp"
+	"encoding/base64"
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/failure"
@@ -14,8 +17,26 @@ import (
 // storedSearch is a saved search in the state file or, without Cluster, in a dynamic config (see searches_shared.go).
 type storedSearch struct {
 	Cluster string `json:"cluster,omitempty"`
-	Topic   string `json:"topic"`
+	searchTopic
 	view.SavedSearch
+}
+
+// searchTopic identifies the topic of a search.
+type searchTopic struct {
+	Topic   string `json:"topic"`
+	TopicID string `json:"topicId,omitempty"` // empty if unknown, as in the state file of an earlier release
+}
+
+func newSearchTopic(name string, id [16]byte) searchTopic {
+	if id == [16]byte{} {
+		return searchTopic{Topic: name}
+	}
+	return searchTopic{name, base64.RawURLEncoding.EncodeToString(id[:])}
+}
+
+// matches reports whether two topics have the same name and, if both IDs are known, the same ID.
+func (t searchTopic) matches(other searchTopic) bool {
+	return t.Topic == other.Topic && (t.TopicID == other.TopicID || t.TopicID == "" || other.TopicID == "")
 }
 
 // Limits for saved searches.
@@ -32,51 +53,59 @@ func errTooManySearches() error {
 	return failure.TooMany("The limit for saved searches has been reached. Remove a search first.")
 }
 
-// searchedCluster returns the cluster in the path. If users have their own permissions, the caller must be able to describe
-// the topic.
-func (c *call) searchedCluster() (*cluster, error) {
+// authorizeSearches returns the cluster and the topic in the path. If users have their own permissions, the caller must have
+// READ on the topic, because searches can quote the contents of records.
+func (c *call) authorizeSearches() (*cluster, searchTopic, error) {
 	k, err := c.findCluster()
-	if err == nil && (k.Login != nil || k.Visit != nil || k.Collector != nil) {
-		_, _, _, err = c.findTopic()
+	if err != nil {
+		return nil, searchTopic{}, err
 	}
-	return k, err
-}
-
-// requireTopicRead returns an error unless the caller has READ on the topic, which changing its searches requires.
-func (c *call) requireTopicRead(k *cluster, topic string) error {
-	if k.Unrestricted || k.Login == nil && k.Visit == nil && k.Collector == nil {
-		return nil
+	name, perUser := c.pathValue("topic"), k.Login != nil || k.Visit != nil || k.Collector != nil
+	if perUser {
+		if _, _, _, err := c.findTopic(); err != nil {
+			return nil, searchTopic{}, err
+		}
 	}
-	if !k.authorizedOperations(c, auth.Topic, topic).allows(auth.Read) {
-		return failure.NeedOnTopic(auth.Read.String(), topic)
+	if err := checkTopicName(name); err != nil {
+		return nil, searchTopic{}, err
 	}
-	return nil
+	// The cached metadata may still have the ID of a deleted topic with the same name.
+	req := kmsg.NewPtrMetadataRequest()
+	req.Topics, req.IncludeTopicAuthorizedOperations = []kmsg.MetadataRequestTopic{{Topic: &name}}, true
+	resp, err := req.RequestWith(c, k.Client)
+	if err != nil {
+		return nil, searchTopic{}, err
+	}
+	topic, allowed := searchTopic{Topic: name}, unknownOperations
+	if len(resp.Topics) == 1 && resp.Topics[0].ErrorCode == 0 {
+		topic, allowed = newSearchTopic(name, resp.Topics[0].TopicID), operations(resp.Topics[0].AuthorizedOperations)
+	}
+	if perUser && !k.Unrestricted && !allowed.allows(auth.Read) {
+		return nil, searchTopic{}, failure.NeedOnTopic(auth.Read.String(), name)
+	}
+	return k, topic, nil
 }
 
 func (c *call) listSearches() (view.SavedSearches, error) {
-	k, err := c.searchedCluster()
+	k, topic, err := c.authorizeSearches()
 	if err != nil {
 		return view.SavedSearches{}, err
 	}
-	return view.SavedSearches{Searches: c.searchesOf(k, c.pathValue("topic"))}, nil
+	return view.SavedSearches{Searches: c.searchesOf(k, topic)}, nil
 }
 
 // saveSearch saves a search, replacing any of the same name.
 func (c *call) saveSearch(in view.SavedSearch) (view.Done, error) {
-	k, err := c.searchedCluster()
+	k, topic, err := c.authorizeSearches()
 	if err != nil {
 		return view.Done{}, err
 	}
-	topic := c.pathValue("topic")
 	in.Name = strings.TrimSpace(in.Name)
 	switch {
 	case in.Name == "" || len(in.Name) > maxSearchNameBytes:
 		return view.Done{}, failure.Invalid("name", fmt.Sprintf("Enter a name of at most %d bytes.", maxSearchNameBytes))
 	case len(in.Query) > maxSearchQueryBytes:
 		return view.Done{}, errSearchTooLong()
-	}
-	if err := cmp.Or(checkTopicName(topic), c.requireTopicRead(k, topic)); err != nil {
-		return view.Done{}, err
 	}
 	if c.dryRun {
 		return view.Done{DryRun: true, Message: "The search will be saved."}, nil
@@ -85,16 +114,13 @@ func (c *call) saveSearch(in view.SavedSearch) (view.Done, error) {
 }
 
 func (c *call) removeSearch() (view.Done, error) {
-	k, err := c.searchedCluster()
+	k, topic, err := c.authorizeSearches()
 	if err != nil {
 		return view.Done{}, err
 	}
-	topic, name := c.pathValue("topic"), c.pathValue("search")
+	name := c.pathValue("search")
 	if !slices.ContainsFunc(c.searchesOf(k, topic), func(s view.SavedSearch) bool { return s.Name == name }) {
 		return view.Done{}, failure.NotFound("Saved search not found.")
-	}
-	if err := c.requireTopicRead(k, topic); err != nil {
-		return view.Done{}, err
 	}
 	if c.dryRun {
 		return view.Done{DryRun: true, Message: "The search will be removed."}, nil
@@ -104,11 +130,11 @@ func (c *call) removeSearch() (view.Done, error) {
 
 // searchesOf returns the saved searches of a topic, sorted by name. On a node, they include those that an earlier release
 // stored in its state file.
-func (c *call) searchesOf(k *cluster, topic string) []view.SavedSearch {
+func (c *call) searchesOf(k *cluster, topic searchTopic) []view.SavedSearch {
 	var all []view.SavedSearch
 	if k.ClusterConfigs != nil {
 		for _, s := range decodeSearches(k.ClusterConfigs()) {
-			if s.Topic == topic {
+			if s.matches(topic) {
 				all = append(all, s.SavedSearch)
 			}
 		}
@@ -118,37 +144,49 @@ func (c *call) searchesOf(k *cluster, topic string) []view.SavedSearch {
 	return slices.CompactFunc(all, func(a, b view.SavedSearch) bool { return a.Name == b.Name })
 }
 
-// changeSearch replaces the search with a name, or deletes it if search is nil.
-func (c *call) changeSearch(k *cluster, topic, name string, search *view.SavedSearch) error {
+// changeSearch replaces the search with a name, or deletes it if search is nil. It logs the user and address, which the
+// broker does not see.
+func (c *call) changeSearch(k *cluster, topic searchTopic, name string, search *view.SavedSearch) error {
+	var err error
 	if k.ClusterConfigs != nil {
-		if err := c.changeSharedSearch(k, topic, name, search); err != nil {
-			return err
-		}
-		search = nil // a local search of this name is obsolete
+		err = c.changeSharedSearch(k, topic, name, search)
+	} else {
+		err = c.s.clusters.changeLocalSearch(k.Name, topic, name, search)
 	}
-	return c.s.clusters.changeLocalSearch(k.Name, topic, name, search)
+	if err != nil {
+		return err
+	}
+	verb := "Saved"
+	if search == nil {
+		verb = "Removed"
+	}
+	c.audit(k, fmt.Sprintf("%s search %s for topic %s.", verb, name, topic.Topic))
+	if k.ClusterConfigs != nil {
+		return c.s.clusters.changeLocalSearch(k.Name, topic, name, nil) // a local search of this name is obsolete
+	}
+	return nil
 }
 
-func (cs *clusters) localSearches(cluster, topic string) []view.SavedSearch {
+func (cs *clusters) localSearches(cluster string, topic searchTopic) []view.SavedSearch {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	var all []view.SavedSearch
 	for _, s := range cs.searches {
-		if s.Cluster == cluster && s.Topic == topic {
+		if s.Cluster == cluster && s.matches(topic) {
 			all = append(all, s.SavedSearch)
 		}
 	}
 	return all
 }
 
-func (cs *clusters) changeLocalSearch(cluster, topic, name string, search *view.SavedSearch) error {
+func (cs *clusters) changeLocalSearch(cluster string, topic searchTopic, name string, search *view.SavedSearch) error {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	before, ofTopic := cs.searches, 0
 	var after []storedSearch
 	for _, s := range before {
-		if s.Cluster == cluster && s.Topic == topic {
-			if s.Name == name {
+		if s.Cluster == cluster && s.Topic == topic.Topic {
+			if s.Name == name || !s.matches(topic) {
 				continue
 			}
 			ofTopic++

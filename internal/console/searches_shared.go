@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -25,11 +26,14 @@ const searchConfigPrefix = "console.saved.search."
 
 // Limits for shared searches, which every node keeps in memory and in its metadata log.
 const (
-	maxSharedSearches      = 1000
-	maxSharedSearchBytes   = 1 << 20 // of all values
-	maxSearchValueBytes    = 16 << 10
-	searchChangesPerSecond = 2 // on average over searchChangeWindow, per node
-	searchChangeWindow     = 2 * time.Minute
+	maxSharedSearches        = 1000
+	maxSharedSearchBytes     = 1 << 20  // of all values
+	maxTopicSearchBytes      = 64 << 10 // of the values of one topic
+	maxSearchValueBytes      = 16 << 10
+	userSearchChangesPerHour = 120 // per node; also the burst size
+	searchChangesPerSecond   = 2   // of all users, on average over searchChangeWindow, per node
+	searchChangeWindow       = 2 * time.Minute
+	searchWriteTimeout       = 30 * time.Second
 	// searchVisibleTimeout is how long a change waits for this node's metadata to contain it.
 	searchVisibleTimeout = 3 * time.Second
 )
@@ -38,6 +42,25 @@ const (
 type sharedSearches struct {
 	mu      sync.Mutex
 	changes *ratelimit.Limiter
+
+	usersMu sync.Mutex
+	users   map[string]*ratelimit.Limiter // by user name or, without logins, by address
+}
+
+// allow charges one change to a user and to the node. A user who is over the limit does not use up the node's allowance.
+func (s *sharedSearches) allow(now func() time.Time, user string) bool {
+	s.usersMu.Lock()
+	defer s.usersMu.Unlock()
+	limiter := s.users[user]
+	if limiter != nil && limiter.Available() == 0 || !s.changes.Allow() {
+		return false
+	}
+	if limiter == nil {
+		maps.DeleteFunc(s.users, func(_ string, l *ratelimit.Limiter) bool { return l.Available() >= userSearchChangesPerHour })
+		limiter = ratelimit.New(now, userSearchChangesPerHour/time.Hour.Seconds(), time.Hour)
+		s.users[user] = limiter
+	}
+	return limiter.Allow()
 }
 
 // searchConfigKey returns the key of a search. It is a digest, because users who cannot describe the topic may see it.
@@ -60,9 +83,9 @@ func decodeSearches(configs map[string]string) map[string]storedSearch {
 
 // changeSharedSearch stores a search, or deletes it if search is nil. The caller has authorized the user. Like the history,
 // the searches are the node's own data, which it writes under its own identity.
-func (c *call) changeSharedSearch(k *cluster, topic, name string, search *view.SavedSearch) error {
+func (c *call) changeSharedSearch(k *cluster, topic searchTopic, name string, search *view.SavedSearch) error {
 	shared := &c.s.sharedSearches
-	if !shared.changes.Allow() {
+	if !shared.allow(c.s.now, cmp.Or(c.identity.name, c.identity.address)) {
 		return failure.TooMany("Saved searches were changed too often. Try again in a minute.")
 	}
 	shared.mu.Lock()
@@ -70,23 +93,29 @@ func (c *call) changeSharedSearch(k *cluster, topic, name string, search *view.S
 	if err := c.Err(); err != nil {
 		return err
 	}
-	key, value := searchConfigKey(topic, name), ""
+	key, value := searchConfigKey(topic.Topic, name), ""
 	change := view.ConfigChange{Unset: []string{key}}
 	if search != nil {
-		encoded, err := json.Marshal(storedSearch{Topic: topic, SavedSearch: *search})
+		var encoded strings.Builder
+		encoder := json.NewEncoder(&encoded)
+		encoder.SetEscapeHTML(false)
+		err := encoder.Encode(storedSearch{searchTopic: topic, SavedSearch: *search})
 		if err != nil {
 			return err
 		}
-		if value = string(encoded); len(value) > maxSearchValueBytes {
+		if value = strings.TrimSpace(encoded.String()); len(value) > maxSearchValueBytes {
 			return errSearchTooLong()
 		}
 		change.Set = map[string]string{key: value}
-		if change.Unset, err = k.reserveSearch(topic, key, len(value)); err != nil {
+		if change.Unset, err = k.reserveSearch(c, topic, key, len(value)); err != nil {
 			return err
 		}
 	}
 	writer := &cluster{Cluster: k.Collecting()}
-	if err := writer.alterConfigs(c, kmsg.ConfigResourceTypeBroker, "", change, false); err != nil {
+	// A client that disconnects must not interrupt the write, or a committed change would not be logged.
+	writeCtx, cancelWrite := context.WithTimeout(context.WithoutCancel(c), searchWriteTimeout)
+	defer cancelWrite()
+	if err := writer.alterConfigs(writeCtx, kmsg.ConfigResourceTypeBroker, "", change, false); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(c, searchVisibleTimeout)
@@ -102,30 +131,40 @@ func (c *call) changeSharedSearch(k *cluster, topic, name string, search *view.S
 }
 
 // reserveSearch checks the limits for a new value of a key. If they are reached, it returns the keys of the searches of
-// deleted topics, which must be removed to make room.
-func (k *cluster) reserveSearch(topic, key string, size int) (obsolete []string, err error) {
+// deleted and recreated topics, which must be removed to free space.
+func (k *cluster) reserveSearch(ctx context.Context, topic searchTopic, key string, size int) (obsolete []string, err error) {
 	configs := k.ClusterConfigs()
 	others := decodeSearches(configs)
 	delete(others, key)
 	fits := func() bool {
-		ofTopic, bytes := 0, size
+		ofTopic, topicBytes, bytes := 0, size, size
 		for key, s := range others {
-			if bytes += len(configs[key]); s.Topic == topic {
+			if bytes += len(configs[key]); s.Topic == topic.Topic {
 				ofTopic++
+				topicBytes += len(configs[key])
 			}
 		}
-		return len(others) < maxSharedSearches && ofTopic < maxTopicSearches && bytes <= maxSharedSearchBytes
+		return len(others) < maxSharedSearches && bytes <= maxSharedSearchBytes &&
+			ofTopic < maxTopicSearches && topicBytes <= maxTopicSearchBytes
 	}
 	if fits() {
 		return nil, nil
 	}
-	// Only a principal that sees all topics can tell that one was deleted.
-	if m := k.Collecting().Meta.Newest.Load(); m != nil && (k.Unrestricted || k.Collector != nil) {
-		for _, key := range slices.Sorted(maps.Keys(others)) {
-			if other := others[key].Topic; m.Topics[other] == nil && other != topic {
-				obsolete = append(obsolete, key)
-				delete(others, key)
-			}
+	// Only current metadata of a principal that sees all topics shows that another topic was deleted.
+	collector := k.Collecting()
+	collector.AwaitRefresh(ctx, collector.Meta)
+	m := collector.Meta.Newest.Load()
+	complete := m != nil && collector.Meta.Problem() == nil && (k.Unrestricted || k.Collector != nil)
+	isObsolete := func(s storedSearch) bool {
+		if s.Topic == topic.Topic {
+			return !s.matches(topic)
+		}
+		return complete && (m.Topics[s.Topic] == nil || !s.matches(newSearchTopic(s.Topic, m.Topics[s.Topic].ID)))
+	}
+	for _, key := range slices.Sorted(maps.Keys(others)) {
+		if isObsolete(others[key]) {
+			obsolete = append(obsolete, key)
+			delete(others, key)
 		}
 	}
 	if !fits() {

@@ -41,3 +41,14 @@ func TestSavedSearchesSurviveRestart(t *testing.T) {
 		t.Errorf("another topic has %v", other)
 	}
 }
+
+func TestLocalSearchesOfARecreatedTopicAreHidden(t *testing.T) {
+	w := newTestEnv(t)
+	w.topic("t", 1)
+	get[view.Done](w, "POST", "topics/t/searches", view.SavedSearch{Name: "old", Query: "q=a"})
+	get[view.Done](w, "DELETE", "topics/t", nil)
+	w.topic("t", 1)
+	if got := get[view.SavedSearches](w, "GET", "topics/t/searches", nil).Searches; len(got) != 0 {
+		t.Errorf("the new topic has %v", got)
+	}
+}

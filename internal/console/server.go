@@ -70,6 +70,7 @@ func New(o Options) (*Server, error) {
 	s.memory, s.reads = budget.New(requestMemory), sampler.NewReadBudget()
 	s.streams = newStreams()
 	s.sharedSearches.changes = ratelimit.New(o.Now, searchChangesPerSecond, searchChangeWindow)
+	s.sharedSearches.users = map[string]*ratelimit.Limiter{}
 	ctx, stop := context.WithCancel(context.Background())
 	s.stop = stop
 	s.clusterUsers = &clusterUsers{s: s}

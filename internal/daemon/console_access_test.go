@@ -40,15 +40,20 @@ func newBrowser(t *testing.T, n *running, from string) *browser {
 	return &browser{t, consoleAddress(t, n.text.String()), &http.Client{Transport: transport, Jar: must(cookiejar.New(nil))(t)}}
 }
 
-func (b *browser) expect(status int, method, path, body string) string {
+func (b *browser) send(method, path, body string) (status int, text string) {
 	b.t.Helper()
 	req := must(http.NewRequestWithContext(b.t.Context(), method, b.url+path, strings.NewReader(body)))(b.t)
 	req.Header.Set("Content-Type", "application/json")
 	resp := must(b.http.Do(req))(b.t)
 	defer resp.Body.Close()
-	text := string(must(io.ReadAll(resp.Body))(b.t))
-	if resp.StatusCode != status {
-		b.t.Errorf("%s %s: status %d, want %d: %.300s", method, path, resp.StatusCode, status, text)
+	return resp.StatusCode, string(must(io.ReadAll(resp.Body))(b.t))
+}
+
+func (b *browser) expect(status int, method, path, body string) string {
+	b.t.Helper()
+	got, text := b.send(method, path, body)
+	if got != status {
+		b.t.Errorf("%s %s: status %d, want %d: %.300s", method, path, got, status, text)
 	}
 	return text
 }

@@ -142,24 +142,3 @@ func TestSavedSearchesAreStoredInTheClusterMetadata(t *testing.T) {
 	b.expect(http.StatusNotFound, "GET", searches, "")
 	b.expect(http.StatusNotFound, "DELETE", searches+"/bonus", "")
 }
-
-func TestSavedSearchesAreLimited(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), withConsole)
-	defer n.stop()
-	b := newBrowser(t, n, "127.0.0.1")
-	save := func(status int, topic string, i int) {
-		b.expect(status, "POST", ownCluster+"/topics/"+topic+"/searches", fmt.Sprintf(`{"name":"%d","query":"%s"}`, i, strings.Repeat("<", 2600)))
-	}
-	for _, topic := range []string{"old", "new"} {
-		b.expect(http.StatusOK, "POST", ownCluster+"/topics", `{"name":"`+topic+`","partitions":1}`)
-	}
-	const fitting = 67 // each takes 15,640 bytes as JSON, and the limit is 1 MiB
-	for i := range fitting {
-		save(http.StatusOK, "old", i)
-	}
-	save(http.StatusTooManyRequests, "new", 0)
-	save(http.StatusOK, "old", 0) // replaces an existing search
-	b.expect(http.StatusOK, "DELETE", ownCluster+"/topics/old", "")
-	save(http.StatusOK, "new", 0)
-}

@@ -19,8 +19,9 @@ func (s *Server) Attach(listener string, from netip.Addr) (net.Conn, error) {
 	return s.attach(listener, from, nil)
 }
 
-// AttachAs is like Attach, for use by the node itself: the connection has no TLS and is already authenticated as who.
-// It must never carry the requests of a user.
+// AttachAs is like Attach, for use by the node itself: the connection has no TLS and is already authenticated as principal.
+// The broker authorizes and logs its requests as that principal, so a caller that acts on behalf of a user, as the console
+// does for saved searches, must authorize and log the user itself.
 func (s *Server) AttachAs(listener string, principal auth.Principal) (net.Conn, error) {
 	return s.attach(listener, netip.AddrFrom4([4]byte{127, 0, 0, 1}), &Security{preset: &principal})
 }

@@ -2554,7 +2554,7 @@ export interface Api {
   getThrottle: { params: { cluster: string }; query: undefined; body: undefined; answer: Throttle };
   /** Change or remove the reassignment throttle. */
   changeThrottle: { params: { cluster: string }; query: DryRun; body: NewThrottle; answer: Done };
-  /** Get a broker's request statistics by API and all values of its /metrics endpoint. Available for brolga brokers only. */
+  /** Get a broker's request statistics by API and the values of its /metrics endpoint, except for those of groups and topics. Available for brolga brokers only. */
   getBrokerMetrics: { params: { cluster: string; broker: string }; query: undefined; body: undefined; answer: BrokerMetrics };
   /** List the Kafka Connect clusters and their connectors. On a secured cluster this requires ALTER on the cluster, because Connect does not authorize Kafka principals. */
   listConnectors: { params: { cluster: string }; query: undefined; body: undefined; answer: ConnectClusters };
