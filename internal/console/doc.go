@@ -4,7 +4,7 @@
 //
 // # Request handling
 //
-// Every request passes through gate.go, which checks the Host header, authenticates the user and enforces read-only
+// Every request passes through middleware.go, which checks the Host header, authenticates the user and enforces read-only
 // mode. The route table in routes.go maps the request to a method of call, defined in a file named after the resource.
 // The method returns a type from package view. After changing a route or a view type, run go generate to update
 // openapi.json and the TypeScript types.
