@@ -71,7 +71,9 @@ func TestConsoleLimitsTheSizeOfSearches(t *testing.T) {
 	n := start(t, t.TempDir(), withConsole)
 	defer n.stop()
 	b := newBrowser(t, n, "127.0.0.1")
-	create := func(topic string) { b.expect(http.StatusOK, "POST", ownCluster+"/topics", `{"name":"`+topic+`","partitions":1}`) }
+	create := func(topic string) {
+		b.expect(http.StatusOK, "POST", ownCluster+"/topics", `{"name":"`+topic+`","partitions":1}`)
+	}
 	const fitting = 16 // topics, in the 1 MiB of a cluster
 	for i := range fitting {
 		topic := fmt.Sprint("t", i)
