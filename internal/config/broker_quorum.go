@@ -23,8 +23,7 @@ var quorumKeys = []Def{
 	{Name: "controller.quorum.fetch.snapshot.max.bytes", Type: Int, Default: "1048576", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: Low,
 		Doc: "Maximum number of snapshot bytes in one response."},
 	{Name: "controller.quorum.fetch.timeout.ms", Type: Int, Default: "2000", Rule: Rule{Kind: AtLeast, Min: 0}, Importance: High,
-		Doc: "Time in milliseconds after which a follower that cannot reach the leader starts an election, or a leader without a majority " +
-			"resigns."},
+		Doc: "Time in milliseconds without contact after which a follower starts an election, or a leader without a majority resigns."},
 	{Name: "controller.quorum.request.timeout.ms", Type: Int, Default: "2000", Rule: Rule{Kind: AtLeast, Min: 0}, Importance: Medium,
 		Doc: "Timeout in milliseconds for requests within the quorum."},
 	{Name: "controller.quorum.retry.backoff.ms", Type: Int, Default: "20", Rule: Rule{Kind: AtLeast, Min: 0}, Importance: Low,
