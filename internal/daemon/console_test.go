@@ -48,8 +48,8 @@ func TestConsole(t *testing.T) {
 			t.Errorf("%s: %s", page.path, text)
 		}
 	}
-	if left, err := filepath.Glob(filepath.Join(dir, "console*")); err != nil || len(left) != 0 {
-		t.Errorf("nothing was added, and %v are kept (%v)", left, err)
+	if left, err := filepath.Glob(filepath.Join(dir, "console-clusters*")); err != nil || len(left) != 0 {
+		t.Errorf("found %v (%v), want no state file before a cluster is added", left, err)
 	}
 }
 
