@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// The enums of an ACL use the numbers of Kafka's protocol.
+// The ACL enum values match Kafka's wire protocol.
 type (
 	// ResourceType is the kind of resource that an ACL applies to.
 	ResourceType int8

@@ -91,7 +91,8 @@ func (s *Static) intendedKey(name string) (listener, mechanism, key string) {
 	lower := strings.ToLower(name)
 	listener, mechanism, key = SplitListenerPrefix(lower)
 	for _, candidate := range restrictiveKeys {
-		// A prefix may have any number of parts: in a container, SASL_SSL in the name of a variable becomes sasl.ssl.
+		// A listener prefix may have any number of segments: in a container, SASL_SSL in an environment variable name
+		// becomes sasl.ssl.
 		for at := 0; at < len(lower); at++ {
 			if at > 0 && (lower[at-1] != '.' || !strings.HasPrefix(lower, "listener")) || editDistance(lower[at:], candidate) > 2 {
 				continue

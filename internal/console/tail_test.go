@@ -75,10 +75,10 @@ func TestTailAfterPermissionIsRevoked(t *testing.T) {
 	next := openEvents[view.TailEvent](w, "/api/v1/clusters/fake/topics/t/messages/tail")
 	for next().Status == nil {
 	}
-	var formatDecisions atomic.Int64
+	var requests atomic.Int64
 	w.fake.ControlKey(int16(kmsg.Fetch), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		w.fake.KeepControl()
-		formatDecisions.Add(1)
+		requests.Add(1)
 		resp := r.ResponseKind().(*kmsg.FetchResponse)
 		for _, topic := range r.(*kmsg.FetchRequest).Topics {
 			part := kmsg.NewFetchResponseTopicPartition()
@@ -89,18 +89,18 @@ func TestTailAfterPermissionIsRevoked(t *testing.T) {
 		}
 		return resp, nil, true
 	})
-	told := 0
-	for seconds := 0; told == 0 || seconds < 3; {
+	notices := 0
+	for seconds := 0; notices == 0 || seconds < 3; {
 		e := next()
 		if e.Error != nil {
-			told++
+			notices++
 		}
-		if e.Status != nil && told > 0 {
+		if e.Status != nil && notices > 0 {
 			seconds++
 		}
 	}
-	if n := formatDecisions.Load(); told != 1 || n > 20 {
-		t.Errorf("reported %d times, with %d requests to the broker", told, n)
+	if n := requests.Load(); notices != 1 || n > 20 {
+		t.Errorf("reported %d times, with %d requests to the broker", notices, n)
 	}
 }
 

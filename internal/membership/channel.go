@@ -30,7 +30,7 @@ type Channel struct {
 	Heartbeats, Requests *peer.Conn
 }
 
-// caller identifies this broker to the controller in its own process.
+// caller identifies this broker to the in-process controller.
 func (c *Channel) caller(version int16) controller.Caller {
 	return controller.Caller{Principal: auth.Anonymous, Version: version, Broker: c.Self, InProcess: true}
 }

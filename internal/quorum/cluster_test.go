@@ -229,9 +229,9 @@ func TestConfirm(t *testing.T) {
 	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		confirm := func(epoch int32) chan error {
-			runChange := make(chan error, 1)
-			leader.q.Confirm(epoch, func(err error) { runChange <- err })
-			return runChange
+			result := make(chan error, 1)
+			leader.q.Confirm(epoch, func(err error) { result <- err })
+			return result
 		}
 		if err := <-confirm(epoch); err != nil {
 			t.Fatal(err)
@@ -240,14 +240,14 @@ func TestConfirm(t *testing.T) {
 			t.Errorf("an old epoch was confirmed: %v", err)
 		}
 		c.net.isolate(leader.id(), c.ids, true)
-		runChange := confirm(epoch)
+		result := confirm(epoch)
 		time.Sleep(100 * time.Millisecond)
 		select {
-		case err := <-runChange:
+		case err := <-result:
 			t.Fatalf("confirmed without a majority: %v", err)
 		default:
 		}
-		if err := <-runChange; !errors.Is(err, shard.ErrNotLeader) {
+		if err := <-result; !errors.Is(err, shard.ErrNotLeader) {
 			t.Errorf("after the leadership: %v", err)
 		}
 	})

@@ -215,12 +215,12 @@ func (s *Set) checkpointed(p *Partition) int64 {
 // reconfigureAll updates the config of every log after a default has changed.
 func (s *Set) reconfigureAll(img *metadata.Image) {
 	s.mu.RLock()
-	matchesReplica := make([]string, 0, len(s.byName))
+	names := make([]string, 0, len(s.byName))
 	for name := range s.byName {
-		matchesReplica = append(matchesReplica, name)
+		names = append(names, name)
 	}
 	s.mu.RUnlock()
-	for _, name := range matchesReplica {
+	for _, name := range names {
 		s.reconfigure(img, name)
 	}
 }

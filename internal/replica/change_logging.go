@@ -69,10 +69,10 @@ func (changes *replicaChanges) log(log *slog.Logger) {
 }
 
 // firstOf joins the first few names for a log message.
-func firstOf(matchesReplica []string) string {
+func firstOf(names []string) string {
 	const shown = 5
-	text := strings.Join(matchesReplica[:min(shown, len(matchesReplica))], ", ")
-	if len(matchesReplica) > shown {
+	text := strings.Join(names[:min(shown, len(names))], ", ")
+	if len(names) > shown {
 		text += ", …"
 	}
 	return text

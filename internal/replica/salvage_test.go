@@ -35,17 +35,17 @@ func (l *lab) damageLog(broker int32, change func(b []byte) []byte) {
 }
 
 // salvageFiles returns the names of the files that hold the data removed from topic t by a salvage.
-func (l *lab) salvageFiles(broker int32) (matchesReplica []string) {
+func (l *lab) salvageFiles(broker int32) (names []string) {
 	entries, err := l.brokers[broker].logs.mem.ReadDir("/t-0")
 	if err != nil {
 		l.t.Fatal(err)
 	}
 	for _, e := range entries {
 		if ext := path.Ext(e.Name()); ext == ".kept" || ext == ".lost" {
-			matchesReplica = append(matchesReplica, ext)
+			names = append(names, ext)
 		}
 	}
-	return matchesReplica
+	return names
 }
 
 // TestNATS7549DamagedLogIsSalvaged verifies that a log that has lost synced data keeps its intact prefix and fetches

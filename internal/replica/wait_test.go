@@ -106,7 +106,7 @@ func TestNoLostWakeups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestEnv(t)
 		parts := []*Partition{w.topic("a", 1), w.topic("b", 1), w.topic("c", 1)}
-		matchesReplica := []string{"a", "b", "c"}
+		names := []string{"a", "b", "c"}
 		const perPartition = 100
 		var wg sync.WaitGroup
 		begin := time.Now()
@@ -114,7 +114,7 @@ func TestNoLostWakeups(t *testing.T) {
 			wg.Go(func() {
 				next := map[string]int64{}
 				for next["a"] < perPartition || next["b"] < perPartition || next["c"] < perPartition {
-					w.fetchAll(t, matchesReplica, next)
+					w.fetchAll(t, names, next)
 				}
 			})
 		}
@@ -138,18 +138,18 @@ func TestNoLostWakeups(t *testing.T) {
 		}
 		for i, p := range parts {
 			if p.fetches != nil {
-				t.Errorf("a fetch is still registered with %s", matchesReplica[i])
+				t.Errorf("a fetch is still registered with %s", names[i])
 			}
 		}
 	})
 }
 
 // fetchAll fetches several topics at the caller's position and advances it.
-func (w *testEnv) fetchAll(t *testing.T, matchesReplica []string, next map[string]int64) {
+func (w *testEnv) fetchAll(t *testing.T, names []string, next map[string]int64) {
 	req := &wire.FetchRequest{}
 	req.SetDefaults()
 	req.MinBytes, req.MaxBytes, req.MaxWaitMs = 1, 1<<20, 3_600_000
-	for _, name := range matchesReplica {
+	for _, name := range names {
 		p := wire.FetchRequestFetchPartition{}
 		p.SetDefaults()
 		p.FetchOffset, p.PartitionMaxBytes = next[name], 1<<20

@@ -10,6 +10,6 @@ const (
 	MaxStringLength = 1<<15 - 1
 )
 
-// firstArrayBytes limits the first allocation for an array of structs or strings. It grows as
-// elements are read.
+// firstArrayBytes limits the initial allocation for an array of structs or strings. The slice grows as elements are
+// decoded.
 const firstArrayBytes = 4096

@@ -87,11 +87,11 @@ Each finding includes a remedy. The exit code is 1 if any finding is serious.`,
 }
 
 func (d *doctor) run() error {
-	runDoctor := d.diagnoseLocal
+	diagnose := d.diagnoseLocal
 	if d.connection.given() {
-		runDoctor = d.diagnoseCluster
+		diagnose = d.diagnoseCluster
 	}
-	if err := runDoctor(); err != nil {
+	if err := diagnose(); err != nil {
 		return err
 	}
 	d.addHealthFindings()

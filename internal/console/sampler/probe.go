@@ -245,8 +245,8 @@ func (p *Probe) observe(b Broker) health.Broker {
 // fetchSlack is how long after a broker stopped responding it must have fetched metadata to count as running.
 const fetchSlack = 500 * time.Millisecond
 
-// conclusive reports whether further probes would not change the state of any broker by themselves.
-// It takes a moment to distinguish a broker that is down from one that is only unreachable from here.
+// conclusive reports whether the state of every broker has settled. Distinguishing a broker that is down from one that
+// is only unreachable from the console can take several probes.
 func (p *Probe) conclusive(m *Metadata) bool {
 	for _, b := range p.brokers(m) {
 		o, fetched := p.observe(b), p.lastFetch(b.ID)

@@ -17,7 +17,7 @@ type Checker struct {
 func Checkers() []Checker {
 	return []Checker{
 		{"I1 durability", Durability, true, (*History).Acked}, {"I2 offset identity", Identity, true, observations},
-		{"I3 no invention", PhantomRecords, false, polled}, {"I4 no duplicates", Duplicates, false, idempotent},
+		{"I3 no phantom records", PhantomRecords, false, polled}, {"I4 no duplicates", Duplicates, false, idempotent},
 		{"I5 order", Order, true, (*History).Acked}, {"I6 contiguous polls", Contiguity, true, ongoing},
 		{"I7 high watermark", Watermark, true, watermarks}, {"I8 no read then lost", ReadThenLost, true, func(h *History) int {
 			return len(h.Polls)
@@ -33,7 +33,7 @@ func Checkers() []Checker {
 		{"I24 liveness after heal", Liveness, false, awaited}, {"I25 hygiene", Hygiene, false, grownSamples},
 		{"I29 no record skipped", Skipped, true, func(h *History) int {
 			return len(h.QueueStarts)
-		}}, {"I30 nothing accepted comes again", Redelivery, true, func(h *History) int { return len(h.Deliveries) }},
+		}}, {"I30 no redelivery after accept", Redelivery, true, func(h *History) int { return len(h.Deliveries) }},
 	}
 }
 

@@ -92,9 +92,9 @@ var violations = map[string]struct {
 	"acknowledged and replaced":  {func(h *History) { h.Final[1].Value = "a3" }, "I1 durability: b1 was acknowledged at t-0@1, where a3 is"},
 	"an offset with two records": {func(h *History) { h.Polls[1].Value = "a3" }, "I2 offset identity: t-0@1 is b1"},
 	"a replica with another one": {func(h *History) { h.Replicas[2].HighWatermark = 3 }, "I2 offset identity: t-0@2 is a2"},
-	"read and never sent":        {func(h *History) { h.Polls[1].Value = "z" }, "I3 no invention: z was read"},
-	"sent to another partition":  {func(h *History) { h.Produces[1].Number = 1 }, "I3 no invention: b1 was sent to t-1"},
-	"a default for an offset":    {func(h *History) { h.Produces[1].Offset = -1 }, "I3 no invention: b1 was acknowledged at -1"},
+	"read and never sent":        {func(h *History) { h.Polls[1].Value = "z" }, "I3 no phantom records: z was read"},
+	"sent to another partition":  {func(h *History) { h.Produces[1].Number = 1 }, "I3 no phantom records: b1 was sent to t-1"},
+	"a default for an offset":    {func(h *History) { h.Produces[1].Offset = -1 }, "I3 no phantom records: b1 was acknowledged at -1"},
 	"a duplicate": {func(h *History) {
 		h.Final = append(h.Final, Poll{t0, "last", 3, 4, "a2", 0, 0})
 	}, "I4 no duplicates: a2"},
@@ -214,10 +214,10 @@ var violations = map[string]struct {
 	"a record that was given back": {func(h *History) {
 		h.Deliveries[2].Settled, h.Deliveries[3].Settled = false, false
 	}, "I29 no record skipped: group q was past t-0@1"},
-	"accepted and back": {func(h *History) { h.Deliveries[4].Asked = 5 }, "I30 nothing accepted comes again: m2 got t-0@0"},
+	"accepted and back": {func(h *History) { h.Deliveries[4].Asked = 5 }, "I30 no redelivery after accept: m2 got t-0@0"},
 	"a queue that goes back": {func(h *History) {
 		h.QueueStarts[2].Offset = 0
-	}, "I30 nothing accepted comes again: group q began at t-0@0"},
+	}, "I30 no redelivery after accept: group q began at t-0@0"},
 	"metadata that differs": {func(h *History) { h.Metadata[1].Hash[0] = 5 }, "I18 determinism: at 15 the metadata of node 2 (live)"},
 }
 
