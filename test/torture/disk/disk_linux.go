@@ -60,7 +60,7 @@ func (d *Disk) PowerOff() error {
 	return f.Close()
 }
 
-// ReadOnly(true) makes every write fail with EROFS, even on open files, as ext4 does after detecting corruption.
+// ReadOnly with true makes every write fail with EROFS, even on open files, as ext4 does after detecting corruption.
 // ReadOnly(false) reverts this and requires that no file is open.
 func (d *Disk) ReadOnly(on bool) error {
 	if !on {
