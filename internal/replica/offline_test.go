@@ -44,7 +44,7 @@ func TestTopicRecreated(t *testing.T) {
 	old := w.topic("t", 1)
 	w.append(old, "a", "b")
 	w.apply(&wire.RemoveTopicRecord{TopicId: id("t")})
-	again := id("t, created anew")
+	again := id("t, recreated")
 	r := &wire.PartitionRecord{}
 	r.SetDefaults()
 	r.TopicId, r.PartitionId, r.Leader, r.Replicas, r.Isr = again, 0, 1, []int32{1}, []int32{1}

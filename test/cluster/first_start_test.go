@@ -72,7 +72,7 @@ func TestFirstStart(t *testing.T) {
 	for _, n := range f.Nodes[:2] {
 		mustLog(t, n, "brolga quorum recover")
 		if got := clusterIDOf(n); got != "" {
-			t.Errorf("node %d has begun anew under %s", n.ID, got)
+			t.Errorf("node %d started a new cluster with ID %s", n.ID, got)
 		}
 		n.Kill()
 		if err := os.Rename(filepath.Join(n.Dir, "lost"), filepath.Join(n.Dir, "data")); err != nil {

@@ -21,7 +21,7 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-var update = flag.Bool("update", false, "with COMPAT_TARGET=kafka: record testdata anew")
+var update = flag.Bool("update", false, "with COMPAT_TARGET=kafka: regenerate testdata")
 
 // TestDescribeConfigs verifies that DescribeConfigs matches Kafka for a broker, a topic and a group: values, sources,
 // synonyms, types, and the sensitive and read-only flags.

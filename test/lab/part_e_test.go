@@ -47,14 +47,14 @@ func TestReplicationAndHighAvailability(t *testing.T) {
 		"--bootstrap-server", w.fleet.Node(1).Address)
 	w.loop.await(t, 3)
 	for _, fault := range []struct {
-		name          string
-		begin, mended func(*fleet.Node)
+		name           string
+		begin, restore func(*fleet.Node)
 	}{
 		{"SIGTERM", func(n *fleet.Node) { n.Stop(t) }, func(n *fleet.Node) { n.Start(t) }},
 		{"kill -9", func(n *fleet.Node) { n.Kill() }, func(n *fleet.Node) { n.Start(t) }},
 		{"SIGSTOP", func(n *fleet.Node) { n.Freeze(t) }, func(n *fleet.Node) { n.Signal(syscall.SIGCONT) }},
 	} {
-		w.failBroker(fault.name, fault.begin, fault.mended)
+		w.failBroker(fault.name, fault.begin, fault.restore)
 	}
 	acked := w.loop.end()
 	w.storedOnceInOrder(acked)

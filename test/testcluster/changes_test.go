@@ -110,7 +110,7 @@ func (c *Cluster) pick(n int) []int32 {
 // TestTopicIsRecreated deletes a topic and creates it again, under load and with faults. No record of the old topic
 // may appear in the new one (I21).
 func TestTopicIsRecreated(t *testing.T) {
-	runScenario(t, scenario{want: []string{"created anew"}, inject: func(w *Workload, did faultCounts) {
+	runScenario(t, scenario{want: []string{"recreated"}, inject: func(w *Workload, did faultCounts) {
 		c := w.c
 		const topic = "again"
 		var asleep *Member // this member is down during the deletion and must not recreate the old topic
@@ -120,7 +120,7 @@ func TestTopicIsRecreated(t *testing.T) {
 				time.Sleep(c.randomDuration(100*time.Millisecond, 2*time.Second))
 				asleep.Start()
 			}
-			did["created anew"] += min(life, 1)
+			did["recreated"] += min(life, 1)
 			for i := range 5 {
 				c.mustProduce(topic, fmt.Sprint("life ", life), i)
 			}

@@ -77,13 +77,13 @@ func TestResentRecords(t *testing.T) {
 		h      *History
 		resent int
 	}{
-		"anew":             {again(true, Sender{7, 0}, Sender{7, 1}), 1},
+		"resent":           {again(true, Sender{7, 0}, Sender{7, 1}), 1},
 		"another id":       {again(true, Sender{7, 0}, Sender{8, 0}), 1},
 		"the same":         {again(true, Sender{7, 1}, Sender{7, 1}), 0},
 		"not this library": {again(false, Sender{7, 0}, Sender{7, 1}), 0},
 	} {
 		if got, found := c.h.Resent(), len(Duplicates(c.h)); got != c.resent || found != 1-c.resent {
-			t.Errorf("%s: %d sent anew, %d duplicates", name, got, found)
+			t.Errorf("%s: %d resent, %d duplicates", name, got, found)
 		}
 	}
 	h := again(true, Sender{7, 0}, Sender{7, 1})

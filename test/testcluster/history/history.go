@@ -32,7 +32,7 @@ type Produce struct {
 	Invoked, Ended time.Duration
 	Outcome        Outcome
 	Offset         int64 // if OK
-	// Anew is set for client libraries that bump their producer epoch after an error and then resend records whose
+	// MayResend is set for client libraries that bump their producer epoch after an error and then resend records whose
 	// outcome is unknown.
 	MayResend bool
 }
