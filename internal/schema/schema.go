@@ -1,0 +1,244 @@
+package schema
+
+import (
+	"fmt"
+
+	"github.com/brolga-io/brolga/internal/schema/avro"
+	"github.com/brolga-io/brolga/internal/schema/limit"
+)
+
+// Type is a schema language, spelled as in the REST API.
+type Type string
+
+// The supported schema languages.
+const (
+	Avro     Type = "AVRO"
+	Protobuf Type = "PROTOBUF"
+	JSON     Type = "JSON"
+)
+
+// Limits on untrusted input.
+const (
+	MaxSchemaSize   = limit.SchemaSize   // bytes in one schema
+	MaxTotalSize    = limit.TotalSize    // bytes in a schema and all its dependencies
+	MaxDependencies = limit.Dependencies // direct and indirect dependencies of a schema
+	MaxRecordSize   = limit.RecordSize   // bytes in a record, both in binary form and as JSON
+	MaxValues       = limit.Values       // values in a JSON document or a Protobuf record
+	MaxDepth        = limit.Depth        // levels of nesting in a schema or a record
+	MaxSteps        = limit.Steps        // steps in one operation; a step visits one value or compares one pair of types
+	MaxNumberLength = limit.NumberLength // characters in a JSON number, and the magnitude of its exponent
+	MaxReasons      = limit.Reasons      // reasons that a compatibility check returns
+)
+
+// ErrLimit is wrapped by the errors that report an exceeded limit.
+var ErrLimit = limit.ErrExceeded
+
+// Dependency is a referenced schema, under the name of the reference.
+type Dependency struct{ Name, Text string }
+
+// Source is the input of Parse.
+type Source struct {
+	Type         Type         // empty means Avro
+	Text         string       // for Protobuf, .proto text or a base64 FileDescriptorProto
+	Dependencies []Dependency // the transitive closure, each after its own dependencies
+
+	// Lenient accepts mistakes that other registries let through, such as invalid Avro defaults and namespaces. Set it
+	// for a schema that is already registered, so that its records remain readable.
+	Lenient bool
+}
+
+// Schema is a parsed schema. It is immutable and safe for concurrent use.
+//
+// Methods that take a message argument use it to select a Protobuf message by the index path of the wire format. Nil
+// means the first message. The other schema types ignore it.
+type Schema struct {
+	typ       Type
+	format    format
+	canonical string
+}
+
+// format is the part of a schema that every language implements in the same shape.
+type format interface {
+	Canonical() string
+	Normalized() string
+	RecordName(message []int) string
+	Decode(payload []byte, message []int, plain bool) ([]byte, error)
+	Encode(json []byte, message []int) ([]byte, error)
+	Example(message []int) []byte
+}
+
+// Message identifies a Protobuf message by its full name and its index path.
+type Message struct {
+	Name  string
+	Index []int
+}
+
+// Parse parses and validates a schema.
+func Parse(source Source) (*Schema, error) {
+	s := &Schema{typ: source.Type}
+	if s.typ == "" {
+		s.typ = Avro
+	}
+	if s.typ != Avro && s.typ != Protobuf && s.typ != JSON {
+		return nil, fmt.Errorf("invalid schema type %q: use AVRO, PROTOBUF or JSON", limit.Abbreviate(string(s.typ)))
+	}
+	if err := s.parse(source); err != nil {
+		return nil, fmt.Errorf("invalid %s schema: %w", s.typ.language(), err)
+	}
+	return s, nil
+}
+
+func (t Type) language() string {
+	switch t {
+	case Avro:
+		return "Avro"
+	case Protobuf:
+		return "Protobuf"
+	}
+	return string(t)
+}
+
+func (s *Schema) parse(source Source) (err error) {
+	total := len(source.Text)
+	var texts []string
+	named := map[string]string{}
+	for _, d := range source.Dependencies {
+		total += len(d.Name) + len(d.Text)
+		texts, named[d.Name] = append(texts, d.Text), d.Text
+	}
+	switch {
+	case len(source.Text) > MaxSchemaSize:
+		return limit.Errorf("it is larger than %d bytes", MaxSchemaSize)
+	case total > MaxTotalSize:
+		return limit.Errorf("it is larger than %d bytes together with the schemas that it references", MaxTotalSize)
+	case len(texts) > MaxDependencies:
+		return limit.Errorf("it references more than %d schemas", MaxDependencies)
+	}
+	switch s.typ {
+	case Avro:
+		s.format, err = avro.Parse(source.Text, texts, source.Lenient)
+	default:
+		err = fmt.Errorf("%s is not supported", s.typ)
+	}
+	if err != nil {
+		return err
+	}
+	// The registry stores the canonical text, so that must be within the limit too.
+	if s.canonical = s.format.Canonical(); len(s.canonical) > MaxSchemaSize {
+		return limit.Errorf("its canonical form is larger than %d bytes", MaxSchemaSize)
+	}
+	return nil
+}
+
+// Type returns the language of the schema. It is never empty.
+func (s *Schema) Type() Type { return s.typ }
+
+// Canonical returns the text that a registry stores and returns. It does not depend on formatting or comments.
+func (s *Schema) Canonical() string { return s.canonical }
+
+// Normalized returns the canonical text for normalize=true, which also ignores order wherever order has no meaning.
+// It is computed on each call.
+func (s *Schema) Normalized() string { return s.format.Normalized() }
+
+// Serialized returns the text for format=serialized: a base64 FileDescriptorProto for Protobuf, otherwise Canonical.
+func (s *Schema) Serialized() string {
+	return s.canonical
+}
+
+// Resolved returns the text for format=resolved: an Avro schema with its references inlined, otherwise Canonical.
+func (s *Schema) Resolved() string {
+	if a, ok := s.format.(*avro.Schema); ok {
+		return a.Resolved()
+	}
+	return s.canonical
+}
+
+// Messages returns the messages of a Protobuf schema, including nested ones, in the order of their definitions.
+func (s *Schema) Messages() []Message {
+	return nil
+}
+
+// RecordName returns the name that RecordNameStrategy uses: the full name of an Avro type or a Protobuf message, or the
+// title of a JSON Schema. It is empty if there is no such message or title.
+func (s *Schema) RecordName(message []int) string { return s.format.RecordName(message) }
+
+func checkSize(record []byte) error {
+	if len(record) > MaxRecordSize {
+		return limit.Errorf("the record is larger than %d bytes", MaxRecordSize)
+	}
+	return nil
+}
+
+// Decode converts a payload, without the framing of the wire format, to one line of JSON as Confluent's console
+// consumers print it. Avro unions are tagged with their type, as in {"string":"a"}.
+func (s *Schema) Decode(payload []byte, message []int) ([]byte, error) {
+	if err := checkSize(payload); err != nil {
+		return nil, err
+	}
+	return s.format.Decode(payload, message, false)
+}
+
+// DecodePlain is like Decode, but for display and search. Avro unions are not tagged, decimals are numbers, and dates
+// and times are in ISO 8601 notation. Protobuf fields have their declared names and are present even if they are zero.
+func (s *Schema) DecodePlain(payload []byte, message []int) ([]byte, error) {
+	if err := checkSize(payload); err != nil {
+		return nil, err
+	}
+	return s.format.Decode(payload, message, true)
+}
+
+// Encode validates JSON in the notation of Decode or DecodePlain and converts it to a payload. Errors name the field.
+func (s *Schema) Encode(json []byte, message []int) ([]byte, error) {
+	if err := checkSize(json); err != nil {
+		return nil, err
+	}
+	return s.format.Encode(json, message)
+}
+
+// Example returns a JSON record that Encode accepts. That is best effort for unusual JSON Schemas. If the schema has no
+// value within the limits, the result is an empty object.
+func (s *Schema) Example(message []int) []byte {
+	if example := s.format.Example(message); example != nil {
+		return example
+	}
+	return []byte("{}")
+}
+
+// CanRead returns nil if a consumer with schema s can read one payload that was written with the schema writer, and
+// otherwise an error that names the field. message refers to the writer's messages.
+func (s *Schema) CanRead(writer *Schema, payload []byte, message []int) error {
+	if s.typ != writer.typ {
+		return fmt.Errorf("the record is in %s format, not %s", writer.typ.language(), s.typ.language())
+	}
+	if err := checkSize(payload); err != nil {
+		return err
+	}
+	switch reader := s.format.(type) {
+	default:
+		return reader.(*avro.Schema).CanRead(writer.format.(*avro.Schema), payload)
+	}
+}
+
+// Incompatibilities returns the reasons why reader cannot read everything that writer can write, in the format of
+// Confluent's verbose messages, or nothing if it can. A check that exceeds a limit counts as incompatible.
+func Incompatibilities(reader, writer *Schema) []string {
+	return Explain(reader, writer, "reader", "writer")
+}
+
+// Explain is like Incompatibilities, but its reasons call the schemas "the <readerName> schema" and "the <writerName>
+// schema". Confluent uses "new" and "old" for a backward check, and "old" and "new" for a forward check.
+func Explain(reader, writer *Schema, readerName, writerName string) []string {
+	if reader.typ != writer.typ {
+		return []string{"Incompatible because of different schema type"}
+	}
+	var reasons []string
+	var err error
+	switch r := reader.format.(type) {
+	case *avro.Schema:
+		reasons, err = avro.Incompatibilities(r, writer.format.(*avro.Schema), readerName, writerName)
+	}
+	if err != nil {
+		return []string{fmt.Sprintf("{errorType:'LIMIT_EXCEEDED', description:'The schemas could not be compared: %v'}", err)}
+	}
+	return reasons[:min(len(reasons), MaxReasons)]
+}
