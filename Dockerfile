@@ -3,7 +3,8 @@
 #   docker build -t brolga/brolga .
 #
 # GO_IMAGE can be any image with Go, and BASE any Debian-based image. Set GOPROXY and GOSUMDB to
-# use a module mirror. The file avoids cache mounts so that it also builds without BuildKit.
+# use a module mirror, and BROLGA_VERSION and BROLGA_COMMIT to override what `brolga version`
+# reports. The file avoids cache mounts so that it also builds without BuildKit.
 ARG GO_VERSION=1.26
 ARG GO_IMAGE=golang:${GO_VERSION}-alpine
 ARG BASE=debian:bookworm-slim
@@ -17,7 +18,12 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY cmd cmd
 COPY internal internal
-RUN CGO_ENABLED=0 go build -trimpath -ldflags '-s -w' -o /brolga ./cmd/brolga
+COPY scripts/version.sh scripts/
+# The commit is read from Git's references. go.mod keeps the instruction valid if the context has none.
+COPY go.mod .git* .git/
+ARG BROLGA_VERSION
+ARG BROLGA_COMMIT
+RUN CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags "-s -w $(scripts/version.sh ldflags)" -o /brolga ./cmd/brolga
 
 FROM ${BASE}
 LABEL org.opencontainers.image.title=brolga org.opencontainers.image.licenses=Apache-2.0

@@ -25,7 +25,7 @@ run: build
 
 ## build: build bin/brolga and the tool symlinks
 build:
-	$(GO) build -trimpath -ldflags '-s -w' -o bin/brolga ./cmd/brolga
+	$(GO) build -trimpath -ldflags "-s -w $$(scripts/version.sh ldflags)" -o bin/brolga ./cmd/brolga
 	scripts/link-tools.sh bin
 
 ## help: list the targets

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/version"
 )
 
 // commandLine builds brolga's root command, with a subcommand for each verb and tool. Arguments are passed through
@@ -27,8 +28,8 @@ func commandLine(env *process.Env, code *int) *cobra.Command {
 			*code = 1
 		},
 	}
-	version := "brolga, compatible with Apache Kafka " + process.Version
-	root.SetVersionTemplate(version + "\n")
+	banner := version.Banner()
+	root.SetVersionTemplate(banner + "\n")
 	root.SetHelpFunc(func(*cobra.Command, []string) { printOverview(env) })
 	root.SetOut(env.Stdout)
 	root.SetErr(env.Stderr)
@@ -50,7 +51,7 @@ func commandLine(env *process.Env, code *int) *cobra.Command {
 		root.AddCommand(cmd)
 	}
 	root.AddCommand(completionCommand(env, root), through("version", "print the version", func([]string) int {
-		env.Outln(version)
+		env.Outln(banner)
 		return 0
 	}))
 	root.SetHelpCommand(through("help", "show help for a command", func(args []string) int {

@@ -67,6 +67,7 @@ func printOverview(env *process.Env) {
   brolga doctor [server.properties]                             diagnose connectivity, safety and capacity problems
   brolga secure                                                 generate certificates and credentials; --check audits access
   brolga health                                                 exit with 0 if the local node is ready for clients
+  brolga version                                                print the version and the commit
   brolga TOOL [options]                                         run a tool, for example: brolga topics --list
 
 Each tool can also be invoked by its Kafka name through a symbolic link, with or without .sh:

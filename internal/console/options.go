@@ -16,8 +16,6 @@ type Options struct {
 	Log *slog.Logger
 	// Now returns the current time.
 	Now func() time.Time
-	// Version is the version of the console.
-	Version string
 	// Clusters lists the statically configured clusters.
 	Clusters []ClusterOptions
 	// StateFile is the file that stores saved searches and the clusters added by users. If it is empty, they are kept

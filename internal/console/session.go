@@ -28,7 +28,7 @@ const loginTimeout = 30 * time.Second
 // meta returns the console settings that the UI loads at startup.
 func (c *call) meta() (view.Meta, error) {
 	m := view.Meta{
-		Version: c.s.o.Version, KafkaVersion: version.Kafka,
+		Version: version.Current().String(), KafkaVersion: version.Kafka,
 		LoginRequired: c.s.LoginRequired(), ClusterLogin: c.s.clusters.secured() != nil, User: c.identity.name,
 		ReadOnly: c.s.o.ReadOnly || c.identity.readOnly, Lab: c.s.o.Lab != nil,
 		Limits: view.Limits{

@@ -16,7 +16,8 @@ func serveConsole(l *Lab) (stop func(), err error) {
 	if l.o.Console == console.Off {
 		return nil, nil
 	}
-	own := console.ClusterOptions{Name: "lab", Source: view.SourceBuiltIn, Version: "brolga, compatible with Kafka " + version.Kafka,
+	own := console.ClusterOptions{Name: "lab", Source: view.SourceBuiltIn,
+		Version:   "brolga " + version.Current().Version + ", compatible with Kafka " + version.Kafka,
 		Bootstrap: l.o.bootstrap(), Properties: l.o.clientProperties()}
 	for _, b := range l.brokers {
 		own.LocalBrokers = append(own.LocalBrokers, b.id)

@@ -10,7 +10,11 @@ type Server struct {
 	Connections            Source[map[string]int]
 	BrokerState            Source[int]              // Kafka's BrokerState
 	CertificateExpiry      Source[map[string]int64] // Unix seconds, by listener
+	Build                  Source[Build]
 }
+
+// Build identifies the running binary.
+type Build struct{ Version, Commit string }
 
 // Values of BrokerState.
 const (
@@ -34,6 +38,9 @@ func (s *Server) collect(out *emitter) {
 	out.plainCounter(prefix+"successful_reauthentication_total", "Successful re-authentications.", &s.Reauthentications)
 	out.plainCounter(prefix+"connection_creation_total", "Connections accepted.", &s.ConnectionsAccepted)
 	out.plainCounter("brolga_server_connections_refused_total", "Connections rejected by a connection limit.", &s.ConnectionsRefused)
+	if b, ok := s.Build.call(); ok {
+		out.value(out.desc("brolga_build_info", "Always 1. The labels identify the build.", "version", "commit"), 1, b.Version, b.Commit)
+	}
 	if state, ok := s.BrokerState.call(); ok {
 		out.gauge("kafka_server_kafkaserver_brokerstate", "Broker state: 2 (RECOVERY) or 3 (RUNNING).", state)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/quorum"
+	"github.com/brolga-io/brolga/internal/version"
 )
 
 // connectMetrics installs the callbacks that compute metrics from the image and the logs at scrape time.
@@ -26,6 +27,7 @@ func (n *Node) connectMetrics() {
 		}
 		return metrics.BrokerRunning
 	})
+	n.metrics.Server.Build.Set(func() metrics.Build { return metrics.Build(version.Current()) })
 	n.metrics.Health.Set(n.healthFindings)
 	n.metrics.Replica.Led.Set(n.ledPartitions)
 	n.metrics.Server.CertificateExpiry.Set(func() map[string]int64 { return n.security.CertificateExpiry() })

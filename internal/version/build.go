@@ -1,0 +1,104 @@
+package version
+
+import (
+	"cmp"
+	"runtime/debug"
+	"slices"
+	"strings"
+)
+
+// Source is the semantic version of this source tree. It ends in -dev between releases; see docs/releasing.md.
+// scripts/version.sh reads this line.
+const Source = "0.1.0-dev"
+
+// archiveCommit is replaced with the commit by git archive (export-subst in .gitattributes).
+const archiveCommit = "$Format:%H$"
+
+const (
+	modulePath   = "github.com/brolga-io/brolga"
+	commitLength = 12
+	dirtySuffix  = "-dirty"
+)
+
+// The linker sets these variables to the output of scripts/version.sh. They never change at run time.
+var linkedVersion, linkedCommit string
+
+// Build identifies a build of brolga.
+type Build struct {
+	// Version is a semantic version without a leading v, such as 1.2.0 or 1.3.0-dev.
+	Version string
+	// Commit is the first 12 digits of the Git commit, followed by -dirty if there were uncommitted changes. It is
+	// "unknown" if the build had no access to it.
+	Commit string
+}
+
+// String returns the form "1.2.0 (commit 0123456789ab)".
+func (b Build) String() string { return b.Version + " (commit " + b.Commit + ")" }
+
+// Current returns the build of the running program. It prefers the values given to the linker, then those recorded by
+// the go command, and then those in the source.
+func Current() Build {
+	info, _ := debug.ReadBuildInfo()
+	return resolve(Build{linkedVersion, linkedCommit}, info, archiveCommit)
+}
+
+// Banner returns the line that brolga version prints and that a server logs at startup.
+func Banner() string {
+	return "brolga " + Current().String() + ", compatible with Apache Kafka " + Kafka
+}
+
+func resolve(linked Build, info *debug.BuildInfo, archived string) Build {
+	if strings.HasPrefix(archived, "$") {
+		archived = ""
+	}
+	recorded := fromBuildInfo(info)
+	commit, dirty := strings.CutSuffix(cmp.Or(linked.Commit, recorded.Commit, archived, "unknown"), dirtySuffix)
+	commit = commit[:min(len(commit), commitLength)]
+	if dirty {
+		commit += dirtySuffix
+	}
+	return Build{Version: strings.TrimPrefix(cmp.Or(linked.Version, recorded.Version, Source), "v"), Commit: commit}
+}
+
+// fromBuildInfo returns what the go command recorded about brolga's module, which is a dependency in programs that
+// import package embedded. Unknown fields are empty.
+func fromBuildInfo(info *debug.BuildInfo) Build {
+	if info == nil {
+		return Build{}
+	}
+	if info.Main.Path != modulePath {
+		i := slices.IndexFunc(info.Deps, func(m *debug.Module) bool { return m.Path == modulePath })
+		if i < 0 {
+			return Build{}
+		}
+		return fromModuleVersion(cmp.Or(info.Deps[i].Replace, info.Deps[i]).Version)
+	}
+	b, suffix := fromModuleVersion(info.Main.Version), ""
+	for _, s := range info.Settings {
+		switch {
+		case s.Key == "vcs.revision":
+			b.Commit = s.Value
+		case s.Key == "vcs.modified" && s.Value == "true":
+			suffix = dirtySuffix
+		}
+	}
+	if b.Commit != "" {
+		b.Commit += suffix
+	}
+	return b
+}
+
+// fromModuleVersion returns the version of a tag, or the commit of a pseudo-version such as
+// v0.0.0-20260102030405-0123456789ab.
+func fromModuleVersion(v string) Build {
+	const timestampLength = len("20060102150405")
+	v, _, _ = strings.Cut(v, "+")
+	if !strings.HasPrefix(v, "v") {
+		return Build{} // "(devel)"
+	}
+	parts := strings.FieldsFunc(v, func(r rune) bool { return r == '-' || r == '.' })
+	if n := len(parts); n >= 5 && len(parts[n-2]) == timestampLength && len(parts[n-1]) == commitLength {
+		return Build{Commit: parts[n-1]}
+	}
+	return Build{Version: v}
+}
