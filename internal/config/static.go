@@ -54,6 +54,17 @@ func Standalone() Properties {
 	}
 }
 
+// ForTests returns the properties of Standalone, tuned for short-lived brokers in application tests: the internal topics
+// are small, and a new consumer group does not wait for more members.
+func ForTests() Properties {
+	p := Standalone()
+	p["group.initial.rebalance.delay.ms"] = "0"
+	p["offsets.topic.num.partitions"] = "3"
+	p["transaction.state.log.num.partitions"] = "3"
+	p["share.coordinator.state.topic.num.partitions"] = "3"
+	return p
+}
+
 // Load validates props and the key=value overrides and returns the configuration. Later overrides take precedence.
 // Errors use Kafka's message where one exists. Unknown keys are not an error.
 func Load(props Properties, overrides []string) (*Static, error) {

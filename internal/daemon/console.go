@@ -117,7 +117,7 @@ func (n *instance) serveConsole() error {
 	if err != nil {
 		return err
 	}
-	n.console = s
+	n.console, n.consoleURL = s, found
 	n.ObserveClientsWith(s.ObserveClients)
 	n.log.Info("The console is available at " + found)
 	if host, _, err := console.ParseListener(where); err == nil && strings.HasPrefix(found, "http://") &&
@@ -165,7 +165,7 @@ func (n *instance) ownCluster(access config.ConsoleAccess) (console.ClusterOptio
 	o := console.ClusterOptions{
 		Name: "brolga", Source: view.SourceBuiltIn, Mechanisms: mechanisms, Protocol: n.cfg.ListenerProtocol(name).String(),
 		Authorizer: n.Security().Authorizer(), LocalBrokers: []int32{n.cfg.NodeID()},
-		Version: "brolga, compatible with Kafka " + version.Kafka,
+		Version: "brolga " + version.Current().Version + ", compatible with Kafka " + version.Kafka,
 	}
 	o.HostBroker, o.Unrestricted = &o.LocalBrokers[0], o.Authorizer == nil
 	o.ClusterConfigs = func() map[string]string { return n.Image().Config(metadata.BrokerResource, "") }

@@ -17,6 +17,8 @@ type instance struct {
 	cfg     *config.Static
 	log     *slog.Logger
 	console *console.Server // nil without a console
+	// consoleURL is "" without a console.
+	consoleURL string
 }
 
 // startInstance starts a node and then its console.

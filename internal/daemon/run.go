@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/node"
+	"github.com/brolga-io/brolga/internal/version"
 )
 
 // Exit codes of a server process.
@@ -48,14 +50,23 @@ func RunWith(args []string, s Options, stdout, stderr io.Writer) int {
 		fmt.Fprint(stdout, help)
 		return 0
 	}
+	if slices.Contains(args, ephemeralFlag) {
+		return runEphemeral(args, s, stdout, stderr)
+	}
 	cfg, err := Load(args)
 	if err != nil {
 		fmt.Fprintln(stderr, err)
 		return exitFailed
 	}
-	log := logging.New(stdout, logging.Options{JSON: cfg.String("log.format") == "json", Levels: s.Levels})
+	return serve(cfg, s, stdout, stderr, func(*instance) {})
+}
+
+// serve runs a node, restarting it when required, and returns the exit code. It calls ready after each start.
+func serve(cfg *config.Static, s Options, logTo, stderr io.Writer, ready func(*instance)) int {
+	log := logging.New(logTo, logging.Options{JSON: cfg.String("log.format") == "json", Levels: s.Levels})
 	defer logging.Flush(log)
 	slog.SetDefault(log)
+	log.Info("Starting " + version.Banner())
 	limitMemory()
 	if s.Signals == nil {
 		s.Signals = make(chan os.Signal, 2)
@@ -70,7 +81,7 @@ func RunWith(args []string, s Options, stdout, stderr io.Writer) int {
 	}
 	defer stopFaults()
 	for {
-		err := runOnce(cfg, o, s)
+		err := runOnce(cfg, o, s, ready)
 		switch {
 		case err == nil, errors.Is(err, context.Canceled):
 			return exitOK
@@ -83,12 +94,13 @@ func RunWith(args []string, s Options, stdout, stderr io.Writer) int {
 }
 
 // runOnce runs a node until a signal arrives or the node fails.
-func runOnce(cfg *config.Static, o node.Options, s Options) error {
+func runOnce(cfg *config.Static, o node.Options, s Options, ready func(*instance)) error {
 	log := o.Log
 	n, err := startUntil(cfg, o, s.Signals)
 	if err != nil {
 		return err
 	}
+	ready(n)
 	if s.Started != nil {
 		s.Started()
 	}
@@ -155,6 +167,10 @@ The properties file has the same format as for kafka-server-start.
 ` + usage + `
 
   --override property=value   override a property of the file; may be repeated
+  --ephemeral                 run a disposable broker for tests: use free ports and a temporary
+                              directory, print the addresses as one line of JSON when ready, and
+                              delete the data when this process or its parent exits
+  --verbose                   with --ephemeral, log at level INFO instead of WARN (to standard error)
 
   brolga server --override log.dirs=/tmp/data --override listeners=PLAINTEXT://:19092
 
@@ -168,8 +184,20 @@ const usage = "USAGE: brolga server [server.properties] [--override property=val
 // Load returns the validated configuration for the arguments `[server.properties] [--override key=value]…`. Without a
 // file the node is standalone.
 func Load(args []string) (*config.Static, error) {
-	var file string
-	var overrides []string
+	file, overrides, err := parseArgs(args)
+	if err != nil {
+		return nil, err
+	}
+	props := config.Standalone()
+	if file != "" {
+		if props, err = readProperties(file); err != nil {
+			return nil, err
+		}
+	}
+	return config.LoadFrom(props, overrides, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
+}
+
+func parseArgs(args []string) (file string, overrides []string, err error) {
 	for i := 0; i < len(args); i++ {
 		arg := args[i]
 		value, inline := strings.CutPrefix(arg, "--override=")
@@ -178,23 +206,16 @@ func Load(args []string) (*config.Static, error) {
 			overrides = append(overrides, value)
 		case arg == "--override":
 			if i++; i == len(args) {
-				return nil, errors.New("Option override requires an argument\n" + usage)
+				return "", nil, errors.New("Option override requires an argument\n" + usage)
 			}
 			overrides = append(overrides, args[i])
 		case strings.HasPrefix(arg, "-") || file != "":
-			return nil, fmt.Errorf("Found non argument parameter: %s\n%s", arg, usage)
+			return "", nil, fmt.Errorf("Found non argument parameter: %s\n%s", arg, usage)
 		default:
 			file = arg
 		}
 	}
-	props := config.Standalone()
-	if file != "" {
-		var err error
-		if props, err = readProperties(file); err != nil {
-			return nil, err
-		}
-	}
-	return config.LoadFrom(props, overrides, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
+	return file, overrides, nil
 }
 
 func readProperties(file string) (config.Properties, error) {
@@ -211,8 +232,11 @@ func readProperties(file string) (config.Properties, error) {
 }
 
 func signalName(s os.Signal) string {
-	if s == syscall.SIGINT {
+	switch s {
+	case syscall.SIGINT:
 		return "SIGINT"
+	case syscall.SIGHUP:
+		return "SIGHUP"
 	}
 	return "SIGTERM"
 }

@@ -19,6 +19,7 @@ type metricsServer struct {
 	http  *http.Server
 	conns net.Listener
 	done  chan struct{}
+	url   string
 }
 
 const metricsKey = "metrics.listener"
@@ -57,8 +58,17 @@ func (n *Node) serveMetrics() error {
 		ErrorLog: slog.NewLogLogger(n.log.Handler(), slog.LevelDebug)}
 	n.metricsHTTP = m
 	go m.run()
-	n.log.Info("Metrics are available at " + server.URL(n.cfg.String(metricsKey), socket.Addr(), "/metrics"))
+	m.url = server.URL(n.cfg.String(metricsKey), socket.Addr(), "/metrics")
+	n.log.Info("Metrics are available at " + m.url)
 	return nil
+}
+
+// MetricsURL returns the URL of /metrics, or "" if the node does not serve it.
+func (n *Node) MetricsURL() string {
+	if n.metricsHTTP == nil {
+		return ""
+	}
+	return n.metricsHTTP.url
 }
 
 func (m *metricsServer) run() {
