@@ -8,7 +8,9 @@ import (
 )
 
 func TestToolFamiliesDoNotImportEachOther(t *testing.T) {
-	families := []string{"acls", "cluster", "configs", "dumplog", "groups", "messages", "ops", "reassign", "topics", "transactions"}
+	families := []string{
+		"acls", "cluster", "configs", "dumplog", "groups", "messages", "ops", "reassign", "schemas", "topics", "transactions",
+	}
 	for _, dir := range append([]string{"admin"}, families...) {
 		pkg, err := build.ImportDir(dir, 0)
 		if err != nil {

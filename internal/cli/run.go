@@ -66,6 +66,7 @@ func printOverview(env *process.Env) {
   brolga config [server.properties]                             show a node's effective configuration and its sources
   brolga doctor [server.properties]                             diagnose connectivity, safety and capacity problems
   brolga secure                                                 generate certificates and credentials; --check audits access
+  brolga schema COMMAND                                         list, register, check, export and import schemas
   brolga health                                                 exit with 0 if the local node is ready for clients
   brolga version                                                print the version and the commit
   brolga TOOL [options]                                         run a tool, for example: brolga topics --list
@@ -75,7 +76,7 @@ Each tool can also be invoked by its Kafka name through a symbolic link, with or
 `)
 	for _, t := range tools() {
 		if strings.HasPrefix(t.name, "kafka-") { // the others are listed above
-			fmt.Fprintf(env.Stdout, "  %-30s %s\n", t.name, t.about)
+			fmt.Fprintf(env.Stdout, "  %-35s %s\n", t.name, t.about)
 		}
 	}
 }

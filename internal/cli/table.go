@@ -13,8 +13,10 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/ops"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/cli/reassign"
+	"github.com/brolga-io/brolga/internal/cli/schemas"
 	"github.com/brolga-io/brolga/internal/cli/topics"
 	"github.com/brolga-io/brolga/internal/cli/transactions"
+	"github.com/brolga-io/brolga/internal/schema"
 )
 
 // tool is an entry in the table of tools.
@@ -31,6 +33,13 @@ func tools() []tool {
 		{name: "kafka-topics", about: "create, list, describe, alter and delete topics", run: topics.Run},
 		{name: "kafka-console-producer", about: "produce lines from standard input as records", run: messages.RunConsoleProducer},
 		{name: "kafka-console-consumer", about: "consume records and print them", run: messages.RunConsoleConsumer},
+		{name: "kafka-avro-console-producer", about: "produce JSON lines as Avro records", run: messages.SchemaProducer(schema.Avro)},
+		{name: "kafka-avro-console-consumer", about: "print Avro records as JSON", run: messages.SchemaConsumer(schema.Avro)},
+		{name: "kafka-protobuf-console-producer", about: "produce JSON lines as Protobuf records", run: messages.SchemaProducer(schema.Protobuf)},
+		{name: "kafka-protobuf-console-consumer", about: "print Protobuf records as JSON", run: messages.SchemaConsumer(schema.Protobuf)},
+		{name: "kafka-json-schema-console-producer", about: "produce JSON lines with a JSON Schema", run: messages.SchemaProducer(schema.JSON)},
+		{name: "kafka-json-schema-console-consumer", about: "print records that have a JSON Schema", run: messages.SchemaConsumer(schema.JSON)},
+		{name: "schema", about: "list, register, check, export and import schemas", run: schemas.Run, noShort: true},
 		{name: "kafka-consumer-groups", about: "list, describe, reset and delete consumer groups", run: groups.RunConsumerGroups},
 		{name: "kafka-share-groups", about: "list, describe, reset and delete share groups", run: groups.RunShareGroups},
 		{name: "kafka-console-share-consumer", about: "consume records in a share group and print " +

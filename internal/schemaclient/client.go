@@ -164,9 +164,9 @@ func (c *Client) Parse(ctx context.Context, d Definition) (*schema.Schema, error
 	return schema.Parse(source)
 }
 
-// Source fetches the transitive references of d, including soft-deleted ones.
+// Source fetches the transitive references of d, including soft-deleted ones. If d has an ID, it is parsed leniently.
 func (c *Client) Source(ctx context.Context, d Definition) (schema.Source, error) {
-	source := schema.Source{Type: cmp.Or(d.Type, schema.Avro), Text: d.Schema}
+	source := schema.Source{Type: cmp.Or(d.Type, schema.Avro), Text: d.Schema, Lenient: d.ID != 0}
 	ctx = sr.WithParams(ctx, sr.ShowDeleted)
 	seen, size := map[string]bool{}, 0
 	var visit func(parent Definition) error

@@ -42,7 +42,7 @@ func ConfigSourceName(source kmsg.ConfigSource) string {
 func TopicConfigNames() string {
 	var names []string
 	for _, d := range config.TopicDefs() {
-		if !d.Internal || d.Own {
+		if !d.Internal && !d.Own {
 			names = append(names, "\t"+d.Name)
 		}
 	}

@@ -16,7 +16,10 @@ const consoleConsumerLogger = "org.apache.kafka.tools.consumer.ConsoleConsumer"
 
 // RunConsoleConsumer runs kafka-console-consumer.
 func RunConsoleConsumer(env *process.Env, args []string) int {
-	o := newConsumerOptions()
+	return runConsoleConsumer(env, newConsumerOptions(), args)
+}
+
+func runConsoleConsumer(env *process.Env, o *consumerOptions, args []string) int {
 	if err := o.parse(env, args); err != nil {
 		return o.parser.Stop(env, err)
 	}

@@ -20,6 +20,9 @@ type recordFormatter interface {
 // newFormatter returns the formatter for a class name, which may be unqualified or have the package name of any Kafka
 // version.
 func newFormatter(env *process.Env, class string, props client.Props) (recordFormatter, error) {
+	if _, ok := schemaTypeOf(class, formatterSuffix); ok {
+		return newSchemaFormatter(env, props)
+	}
 	name := class[strings.LastIndexAny(class, ".$")+1:]
 	switch name {
 	case "DefaultMessageFormatter":
@@ -49,6 +52,9 @@ type defaultFormatter struct {
 
 	keySeparator, lineSeparator, headersSeparator, nullLiteral string
 	keyDeserializer, valueDeserializer, headersDeserializer    deserializer
+
+	// withSchema, if set, converts values, and keys that have no deserializer.
+	withSchema func(r *kgo.Record, key bool) (string, error)
 }
 
 func newDefaultFormatter(env *process.Env, props client.Props) *defaultFormatter {
@@ -84,8 +90,8 @@ func (f *defaultFormatter) write(w io.Writer, r *kgo.Record) error {
 		// Kafka's console consumers do not pass the leader epoch to their formatters.
 		{f.epoch, func() (string, error) { return "Epoch:NOT_PRESENT", nil }},
 		{f.headers, func() (string, error) { return f.headersText(r) }},
-		{f.key, func() (string, error) { return f.deserialize(f.keyDeserializer, r.Key) }},
-		{f.value, func() (string, error) { return f.deserialize(f.valueDeserializer, r.Value) }},
+		{f.key, func() (string, error) { return f.keyText(r) }},
+		{f.value, func() (string, error) { return f.valueText(r) }},
 	}
 	last := -1
 	for i, p := range parts {
@@ -110,6 +116,23 @@ func (f *defaultFormatter) write(w io.Writer, r *kgo.Record) error {
 		}
 	}
 	return nil
+}
+
+func (f *defaultFormatter) keyText(r *kgo.Record) (string, error) {
+	switch {
+	case f.withSchema != nil && f.keyDeserializer == nil:
+		return f.withSchema(r, true)
+	case f.withSchema != nil && r.Key == nil:
+		return f.nullLiteral, nil
+	}
+	return f.deserialize(f.keyDeserializer, r.Key)
+}
+
+func (f *defaultFormatter) valueText(r *kgo.Record) (string, error) {
+	if f.withSchema != nil {
+		return f.withSchema(r, false)
+	}
+	return f.deserialize(f.valueDeserializer, r.Value)
 }
 
 // deliveryText returns the delivery count of a share group record.

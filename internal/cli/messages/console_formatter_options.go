@@ -9,6 +9,8 @@ import (
 // formatterOptions control how the console consumers print records.
 type formatterOptions struct {
 	set *joptsimple.OptionSet
+	// schemaTool is set for Confluent's tools, which are documented with --property and whose output is parsed as JSON.
+	schemaTool bool
 
 	formatter, property, formatterProperty      *joptsimple.Option
 	formatterConfig, keyDeserial, valueDeserial *joptsimple.Option
@@ -67,7 +69,9 @@ func (o *formatterOptions) formatterProps(env *process.Env) (client.Props, error
 		return nil, joptsimple.Usage("Options --property and --formatter-property cannot be specified together.")
 	}
 	if o.set.Has(o.property) {
-		env.Outln("Option --property is deprecated and will be removed in a future version. Use --formatter-property instead.")
+		if !o.schemaTool {
+			env.Outln("Option --property is deprecated and will be removed in a future version. Use --formatter-property instead.")
+		}
 		o.formatterProperty = o.property
 	}
 	props, err := client.ReadPropsOption(o.set, o.formatterConfig)

@@ -17,7 +17,10 @@ import (
 
 // RunConsoleProducer runs kafka-console-producer.
 func RunConsoleProducer(env *process.Env, args []string) int {
-	o := newProducerOptions()
+	return runConsoleProducer(env, newProducerOptions(), args)
+}
+
+func runConsoleProducer(env *process.Env, o *producerOptions, args []string) int {
 	if err := o.parse(env, args); err != nil {
 		return o.parser.Stop(env, err)
 	}
@@ -38,7 +41,7 @@ func RunConsoleProducer(env *process.Env, args []string) int {
 type consoleProducer struct {
 	env        *process.Env
 	client     *client.Client
-	reader     *lineReader
+	reader     recordReader
 	topic      string
 	sync       bool
 	maxBlock   time.Duration
@@ -52,7 +55,7 @@ func openConsoleProducer(env *process.Env, o *producerOptions) (*consoleProducer
 	if err != nil {
 		return nil, err
 	}
-	reader, err := openLineReader(o, topic)
+	reader, err := openLineReader(env, o, topic)
 	if err != nil {
 		return nil, err
 	}
@@ -74,19 +77,26 @@ func openConsoleProducer(env *process.Env, o *producerOptions) (*consoleProducer
 		maxBlock: conf.maxBlock, maxRequest: conf.maxRequest, waiter: &topicWaiter{Client: client, create: true}}, nil
 }
 
-func openLineReader(o *producerOptions, topic string) (*lineReader, error) {
+// recordReader converts a line of input to a record.
+type recordReader interface {
+	record(line string) (*kgo.Record, error)
+}
+
+func openLineReader(env *process.Env, o *producerOptions, topic string) (recordReader, error) {
 	class, err := o.set.Value(o.lineReader)
 	if err != nil {
 		return nil, err
 	}
-	switch class {
-	case "org.apache.kafka.tools.LineMessageReader", "kafka.tools.ConsoleProducer$LineMessageReader":
-	default:
+	format, withSchema := schemaTypeOf(class, readerSuffix)
+	if !withSchema && class != "org.apache.kafka.tools.LineMessageReader" && class != "kafka.tools.ConsoleProducer$LineMessageReader" {
 		return nil, &java.Exception{Class: "java.lang.ClassNotFoundException", Text: class}
 	}
 	props, err := o.readerProps()
 	if err != nil {
 		return nil, err
+	}
+	if withSchema {
+		return newSchemaReader(env, format, topic, props)
 	}
 	return newLineReader(topic, props)
 }

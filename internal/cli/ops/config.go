@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
@@ -58,25 +59,7 @@ given. With --bootstrap-server, shows the configuration of a running brolga or K
 
 // runCobra runs one of brolga's own commands. Errors are printed without the usage text.
 func runCobra(env *process.Env, cmd *cobra.Command, args []string) int {
-	root := &cobra.Command{Use: "brolga", SilenceUsage: true, SilenceErrors: true}
-	root.AddCommand(cmd)
-	root.CompletionOptions.DisableDefaultCmd = true
-	root.SetHelpCommand(&cobra.Command{Hidden: true})
-	cmd.Flags().SortFlags = false
-	cmd.DisableFlagsInUseLine = true
-	root.SetArgs(append([]string{cmd.Name()}, args...))
-	root.SetOut(env.Stdout)
-	root.SetErr(env.Stderr)
-	err := root.Execute()
-	var end *process.ExitError
-	switch {
-	case errors.As(err, &end):
-		return end.Code
-	case err != nil:
-		env.Errln(err.Error())
-		return 1
-	}
-	return 0
+	return admin.RunCommand(env, cmd, args)
 }
 
 func (a *configArgs) run(env *process.Env) error {

@@ -1,0 +1,130 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/schemaclient"
+)
+
+// DefaultRegistry is the default of schema.registry.url.
+const DefaultRegistry = "http://localhost:8081"
+
+const (
+	registryPrefix  = "schema.registry."
+	registryTimeout = time.Minute
+)
+
+// NewRegistry creates a schema registry client from the properties of Confluent's client: schema.registry.url, and
+// basic.auth.credentials.source, basic.auth.user.info, bearer.auth.token and ssl.*, each with or without the prefix
+// "schema.registry.". It does not connect.
+func NewRegistry(props Props, now func() time.Time) (*schemaclient.Client, error) {
+	get := func(key string) string { return cmp.Or(props[registryPrefix+key], props[key]) }
+	urls, err := RegistryURLs(props)
+	if err != nil {
+		return nil, err
+	}
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	if slices.ContainsFunc(urls, func(u *url.URL) bool { return u.Scheme == "https" }) {
+		if err := useRegistryTLS(transport, props); err != nil {
+			return nil, err
+		}
+	}
+	var texts []string
+	for _, u := range urls {
+		texts = append(texts, u.String()) // net/http sends the credentials in a URL
+	}
+	opts := []sr.ClientOpt{
+		sr.URLs(texts...), sr.UserAgent("brolga"), sr.HTTPClient(&http.Client{Transport: transport, Timeout: registryTimeout}),
+	}
+	switch source, info := get("basic.auth.credentials.source"), get("basic.auth.user.info"); {
+	case get("bearer.auth.token") != "":
+		opts = append(opts, sr.BearerToken(get("bearer.auth.token")))
+	case source == "SASL_INHERIT":
+		entry, err := jaasEntry(props, props["sasl.mechanism"])
+		if err != nil {
+			return nil, err
+		}
+		if entry.Options["username"] != "" {
+			opts = append(opts, sr.BasicAuth(entry.Options["username"], entry.Options["password"]))
+		}
+	case source == "USER_INFO" || source == "" && info != "":
+		user, password, ok := strings.Cut(info, ":")
+		if !ok {
+			return nil, ConfigError("Invalid value for configuration basic.auth.user.info: expected user:password")
+		}
+		opts = append(opts, sr.BasicAuth(user, password))
+	case source != "" && source != "URL":
+		return nil, ConfigError("Invalid value " + source + " for configuration basic.auth.credentials.source: " +
+			"String must be one of: URL, USER_INFO, SASL_INHERIT")
+	}
+	rest, err := sr.NewClient(opts...)
+	if err != nil {
+		return nil, ConfigError(err.Error())
+	}
+	return schemaclient.New(rest, now), nil
+}
+
+// RegistryURLs parses schema.registry.url, a comma-separated list in which the scheme defaults to http.
+func RegistryURLs(props Props) ([]*url.URL, error) {
+	var urls []*url.URL
+	for text := range strings.SplitSeq(cmp.Or(props["schema.registry.url"], DefaultRegistry), ",") {
+		if text = strings.TrimSpace(text); !strings.Contains(text, "://") {
+			text = "http://" + text
+		}
+		u, err := url.Parse(text)
+		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+			return nil, ConfigError("Invalid value for configuration schema.registry.url: expected http[s]://host:port")
+		}
+		urls = append(urls, u)
+	}
+	return urls, nil
+}
+
+func useRegistryTLS(transport *http.Transport, props Props) error {
+	prefix := ""
+	for key := range props {
+		if strings.HasPrefix(key, registryPrefix+"ssl.") {
+			prefix = registryPrefix
+		}
+	}
+	found, err := auth.LoadTLS(func(key string) (string, bool) { v, set := props[prefix+key]; return v, set }, os.ReadFile)
+	if err != nil {
+		return ConfigError(err.Error())
+	}
+	transport.DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		host, _, _ := net.SplitHostPort(address)
+		return (&tls.Dialer{Config: found.Client(host)}).DialContext(ctx, network, address)
+	}
+	return nil
+}
+
+// ExplainRegistryError adds the error code or a remedy to an error from a registry client.
+func ExplainRegistryError(err error) error {
+	if e, ok := errors.AsType[*sr.ResponseError](err); ok {
+		switch {
+		case e.StatusCode == http.StatusUnauthorized:
+			return fmt.Errorf("%w; set basic.auth.user.info to user:password", err)
+		case e.ErrorCode == 0:
+			return fmt.Errorf("%s %s returned HTTP status %d; check that the URL is that of a schema registry", e.Method, e.URL, e.StatusCode)
+		}
+		return fmt.Errorf("%w; error code: %d", err, e.ErrorCode)
+	}
+	if e, ok := errors.AsType[*url.Error](err); ok {
+		return fmt.Errorf("failed to reach the schema registry: %w; check the URL and the broker's schema.registry.listener", e)
+	}
+	return err
+}
