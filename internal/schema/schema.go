@@ -1,10 +1,13 @@
 package schema
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/brolga-io/brolga/internal/schema/avro"
+	"github.com/brolga-io/brolga/internal/schema/jsonschema"
 	"github.com/brolga-io/brolga/internal/schema/limit"
+	"github.com/brolga-io/brolga/internal/schema/protobuf"
 )
 
 // Type is a schema language, spelled as in the REST API.
@@ -27,6 +30,7 @@ const (
 	MaxDepth        = limit.Depth        // levels of nesting in a schema or a record
 	MaxSteps        = limit.Steps        // steps in one operation; a step visits one value or compares one pair of types
 	MaxNumberLength = limit.NumberLength // characters in a JSON number, and the magnitude of its exponent
+	MaxSubschemas   = limit.Subschemas   // objects and booleans in a JSON Schema and the schemas that it references
 	MaxReasons      = limit.Reasons      // reasons that a compatibility check returns
 )
 
@@ -99,6 +103,7 @@ func (t Type) language() string {
 }
 
 func (s *Schema) parse(source Source) (err error) {
+	defer finish(&err)
 	total := len(source.Text)
 	var texts []string
 	named := map[string]string{}
@@ -117,8 +122,10 @@ func (s *Schema) parse(source Source) (err error) {
 	switch s.typ {
 	case Avro:
 		s.format, err = avro.Parse(source.Text, texts, source.Lenient)
-	default:
-		err = fmt.Errorf("%s is not supported", s.typ)
+	case Protobuf:
+		s.format, err = protobuf.Parse(source.Text, named, source.Lenient)
+	case JSON:
+		s.format, err = jsonschema.Parse(source.Text, named, source.Lenient)
 	}
 	if err != nil {
 		return err
@@ -142,6 +149,9 @@ func (s *Schema) Normalized() string { return s.format.Normalized() }
 
 // Serialized returns the text for format=serialized: a base64 FileDescriptorProto for Protobuf, otherwise Canonical.
 func (s *Schema) Serialized() string {
+	if p, ok := s.format.(*protobuf.Schema); ok {
+		return p.Serialized()
+	}
 	return s.canonical
 }
 
@@ -155,7 +165,11 @@ func (s *Schema) Resolved() string {
 
 // Messages returns the messages of a Protobuf schema, including nested ones, in the order of their definitions.
 func (s *Schema) Messages() []Message {
-	return nil
+	var messages []Message
+	if p, ok := s.format.(*protobuf.Schema); ok {
+		p.EachMessage(func(name string, index []int) { messages = append(messages, Message{name, index}) })
+	}
+	return messages
 }
 
 // RecordName returns the name that RecordNameStrategy uses: the full name of an Avro type or a Protobuf message, or the
@@ -171,7 +185,8 @@ func checkSize(record []byte) error {
 
 // Decode converts a payload, without the framing of the wire format, to one line of JSON as Confluent's console
 // consumers print it. Avro unions are tagged with their type, as in {"string":"a"}.
-func (s *Schema) Decode(payload []byte, message []int) ([]byte, error) {
+func (s *Schema) Decode(payload []byte, message []int) (_ []byte, err error) {
+	defer finish(&err)
 	if err := checkSize(payload); err != nil {
 		return nil, err
 	}
@@ -180,7 +195,8 @@ func (s *Schema) Decode(payload []byte, message []int) ([]byte, error) {
 
 // DecodePlain is like Decode, but for display and search. Avro unions are not tagged, decimals are numbers, and dates
 // and times are in ISO 8601 notation. Protobuf fields have their declared names and are present even if they are zero.
-func (s *Schema) DecodePlain(payload []byte, message []int) ([]byte, error) {
+func (s *Schema) DecodePlain(payload []byte, message []int) (_ []byte, err error) {
+	defer finish(&err)
 	if err := checkSize(payload); err != nil {
 		return nil, err
 	}
@@ -188,7 +204,8 @@ func (s *Schema) DecodePlain(payload []byte, message []int) ([]byte, error) {
 }
 
 // Encode validates JSON in the notation of Decode or DecodePlain and converts it to a payload. Errors name the field.
-func (s *Schema) Encode(json []byte, message []int) ([]byte, error) {
+func (s *Schema) Encode(json []byte, message []int) (_ []byte, err error) {
+	defer finish(&err)
 	if err := checkSize(json); err != nil {
 		return nil, err
 	}
@@ -197,16 +214,19 @@ func (s *Schema) Encode(json []byte, message []int) ([]byte, error) {
 
 // Example returns a JSON record that Encode accepts. That is best effort for unusual JSON Schemas. If the schema has no
 // value within the limits, the result is an empty object.
-func (s *Schema) Example(message []int) []byte {
+func (s *Schema) Example(message []int) (json []byte) {
+	json = []byte("{}")
+	defer finish(new(error))
 	if example := s.format.Example(message); example != nil {
-		return example
+		json = example
 	}
-	return []byte("{}")
+	return json
 }
 
 // CanRead returns nil if a consumer with schema s can read one payload that was written with the schema writer, and
 // otherwise an error that names the field. message refers to the writer's messages.
-func (s *Schema) CanRead(writer *Schema, payload []byte, message []int) error {
+func (s *Schema) CanRead(writer *Schema, payload []byte, message []int) (err error) {
+	defer finish(&err)
 	if s.typ != writer.typ {
 		return fmt.Errorf("the record is in %s format, not %s", writer.typ.language(), s.typ.language())
 	}
@@ -214,9 +234,13 @@ func (s *Schema) CanRead(writer *Schema, payload []byte, message []int) error {
 		return err
 	}
 	switch reader := s.format.(type) {
-	default:
-		return reader.(*avro.Schema).CanRead(writer.format.(*avro.Schema), payload)
+	case *avro.Schema:
+		return reader.CanRead(writer.format.(*avro.Schema), payload)
+	case *protobuf.Schema:
+		return reader.CanRead(writer.format.(*protobuf.Schema), payload, message)
 	}
+	_, err = s.format.Encode(payload, nil)
+	return err
 }
 
 // Incompatibilities returns the reasons why reader cannot read everything that writer can write, in the format of
@@ -231,14 +255,38 @@ func Explain(reader, writer *Schema, readerName, writerName string) []string {
 	if reader.typ != writer.typ {
 		return []string{"Incompatible because of different schema type"}
 	}
-	var reasons []string
-	var err error
-	switch r := reader.format.(type) {
-	case *avro.Schema:
-		reasons, err = avro.Incompatibilities(r, writer.format.(*avro.Schema), readerName, writerName)
-	}
+	reasons, err := compare(reader, writer, readerName, writerName)
 	if err != nil {
-		return []string{fmt.Sprintf("{errorType:'LIMIT_EXCEEDED', description:'The schemas could not be compared: %v'}", err)}
+		kind := "INVALID_SCHEMA"
+		if errors.Is(err, ErrLimit) {
+			kind = "LIMIT_EXCEEDED"
+		}
+		return []string{fmt.Sprintf("{errorType:'%s', description:'The schemas could not be compared: %v'}", kind, err)}
 	}
 	return reasons[:min(len(reasons), MaxReasons)]
+}
+
+func compare(reader, writer *Schema, readerName, writerName string) (_ []string, err error) {
+	defer finish(&err)
+	switch r := reader.format.(type) {
+	case *avro.Schema:
+		return avro.Incompatibilities(r, writer.format.(*avro.Schema), readerName, writerName)
+	case *protobuf.Schema:
+		return protobuf.Incompatibilities(r, writer.format.(*protobuf.Schema), readerName, writerName)
+	}
+	return jsonschema.Incompatibilities(reader.format.(*jsonschema.Schema), writer.format.(*jsonschema.Schema), readerName, writerName)
+}
+
+// maxErrorLength bounds error messages, because the libraries quote their input.
+const maxErrorLength = 2000
+
+// finish is deferred by the operations on untrusted input. It shortens the error, and converts a panic into one,
+// because the libraries assume well-meant schemas: protojson, for example, panics on a counterfeit well-known type.
+func finish(err *error) {
+	if cause := recover(); cause != nil {
+		*err = fmt.Errorf("internal error: %v", cause)
+	}
+	if *err != nil && len((*err).Error()) > maxErrorLength && !errors.Is(*err, ErrLimit) {
+		*err = errors.New(limit.Truncate((*err).Error(), maxErrorLength))
+	}
 }

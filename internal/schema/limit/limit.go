@@ -18,6 +18,7 @@ const (
 	Steps        = 2_000_000
 	NumberLength = 400
 	Reasons      = 100
+	Subschemas   = 10_000
 )
 
 // ErrExceeded is wrapped by every error that reports an exceeded limit.

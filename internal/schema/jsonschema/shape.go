@@ -1,0 +1,251 @@
+package jsonschema
+
+import (
+	"encoding/json"
+	"maps"
+	"math/big"
+
+	lib "github.com/santhosh-tekuri/jsonschema/v6"
+)
+
+// typeSet is a set of JSON types. The type "number" consists of integers and fractions.
+type typeSet uint8
+
+const (
+	objectType typeSet = 1 << iota
+	arrayType
+	stringType
+	integerType
+	fractionType
+	booleanType
+	nullType
+	anyType = 1<<iota - 1
+)
+
+func typeNames(s *lib.Schema) []string {
+	if s.Types == nil {
+		return nil
+	}
+	return s.Types.ToStrings()
+}
+
+func declaredTypes(s *lib.Schema) (types typeSet) {
+	if s.Bool != nil && !*s.Bool {
+		return 0
+	}
+	if len(typeNames(s)) == 0 {
+		return anyType
+	}
+	for _, name := range typeNames(s) {
+		switch name {
+		case "object":
+			types |= objectType
+		case "array":
+			types |= arrayType
+		case "string":
+			types |= stringType
+		case "integer":
+			types |= integerType
+		case "number":
+			types |= integerType | fractionType
+		case "boolean":
+			types |= booleanType
+		case "null":
+			types |= nullType
+		}
+	}
+	return types
+}
+
+func typeOf(v any) typeSet {
+	switch v := v.(type) {
+	case map[string]any:
+		return objectType
+	case []any:
+		return arrayType
+	case string:
+		return stringType
+	case bool:
+		return booleanType
+	case json.Number:
+		if n, ok := new(big.Rat).SetString(string(v)); ok && n.IsInt() {
+			return integerType
+		}
+		return fractionType
+	}
+	return nullType
+}
+
+type form string
+
+const (
+	everything  form = "true"
+	simple      form = "simple" // a type and the keywords for objects, arrays, strings and numbers
+	enumeration form = "enum"   // its only part has the other keywords
+	allOf       form = "allOf"
+	anyOf       form = "anyOf"
+	oneOf       form = "oneOf"
+	negation    form = "not"
+	conditional form = "if"
+)
+
+// shape is a schema that has only one form. A schema that mixes forms is the allOf of one shape for each.
+type shape struct {
+	form     form
+	schema   *lib.Schema // validates the values of this shape
+	types    typeSet     // includes the type of every valid value
+	parts    []*shape
+	explicit bool // an allOf that the schema spells out
+
+	// For a simple shape, unevaluatedProperties and unevaluatedItems are folded into these fields.
+	properties map[string]*lib.Schema
+	patterns   map[string]patternSchema
+	additional *lib.Schema
+	prefix     []*lib.Schema
+	rest       *lib.Schema
+}
+
+type patternSchema struct {
+	lib.Regexp
+	schema *lib.Schema
+}
+
+// shapeOf returns the shape of a schema. Nil stands for the schema that accepts everything.
+func (c *checker) shapeOf(s *lib.Schema) *shape {
+	if c.shapes[s] == nil {
+		c.shapes[s] = c.split(s)
+	}
+	return c.shapes[s]
+}
+
+func combine(f form, schema *lib.Schema, parts ...*shape) *shape {
+	if len(parts) == 1 {
+		return parts[0]
+	}
+	result := &shape{form: f, schema: schema, parts: parts}
+	if f == allOf {
+		result.types = anyType
+	}
+	for _, part := range parts {
+		if f == allOf {
+			result.types &= part.types
+		} else {
+			result.types |= part.types
+		}
+	}
+	return result
+}
+
+func (c *checker) split(s *lib.Schema) *shape {
+	if s == nil {
+		return &shape{form: everything, schema: &lib.Schema{}, types: anyType}
+	}
+	if values := enumValues(s); values != nil {
+		others := *s
+		others.Const, others.Enum = nil, nil
+		result := &shape{form: enumeration, schema: s, parts: []*shape{c.split(&others)}}
+		for _, value := range values {
+			result.types |= typeOf(value) & result.parts[0].types
+		}
+		return result
+	}
+	var parts []*shape
+	if base := c.simpleShape(s); base != nil {
+		parts = append(parts, base)
+	}
+	for _, target := range references(s) {
+		parts = append(parts, c.shapeOf(target))
+	}
+	// Each part is validated by a schema that has only its keywords, and the hook that charges the budget.
+	group := func(f form, only lib.Schema, members []*lib.Schema) {
+		only.Format = s.Format
+		var shapes []*shape
+		for _, member := range members {
+			shapes = append(shapes, c.shapeOf(member))
+		}
+		if len(shapes) > 0 {
+			combined := combine(f, &only, shapes...)
+			combined.explicit = combined.explicit || len(shapes) > 1
+			parts = append(parts, combined)
+		}
+	}
+	group(allOf, lib.Schema{AllOf: s.AllOf}, s.AllOf)
+	group(anyOf, lib.Schema{AnyOf: s.AnyOf}, s.AnyOf)
+	group(oneOf, lib.Schema{OneOf: s.OneOf}, s.OneOf)
+	if s.Not != nil {
+		parts = append(parts, &shape{form: negation, types: anyType, schema: &lib.Schema{Not: s.Not, Format: s.Format}})
+	}
+	if s.If != nil {
+		parts = append(parts, &shape{form: conditional, types: anyType, schema: &lib.Schema{If: s.If, Then: s.Then, Else: s.Else, Format: s.Format}})
+	}
+	if len(parts) == 0 {
+		return c.shapeOf(nil)
+	}
+	return combine(allOf, s, parts...)
+}
+
+// asSchema converts the value of additionalProperties or additionalItems.
+func asSchema(v any) *lib.Schema {
+	if allowed, ok := v.(bool); ok && !allowed {
+		return &lib.Schema{Bool: &allowed}
+	}
+	s, _ := v.(*lib.Schema)
+	return s
+}
+
+// simpleShape returns the simple keywords of s, or nil if it has none.
+func (c *checker) simpleShape(s *lib.Schema) *shape {
+	only := *s
+	only.Ref, only.RecursiveRef, only.DynamicRef, only.Not, only.If, only.Then, only.Else = nil, nil, nil, nil, nil, nil, nil
+	only.AllOf, only.AnyOf, only.OneOf = nil, nil, nil
+	result := &shape{form: simple, schema: &only, types: declaredTypes(s), properties: map[string]*lib.Schema{}}
+	result.patterns = map[string]patternSchema{}
+	maps.Copy(result.properties, s.Properties)
+	for re, schema := range s.PatternProperties {
+		result.patterns[re.String()] = patternSchema{re, schema}
+	}
+	result.additional = asSchema(s.AdditionalProperties)
+	if s.AdditionalProperties == nil && s.UnevaluatedProperties != nil {
+		result.additional = s.UnevaluatedProperties
+		c.evaluated(result, s, map[*lib.Schema]bool{})
+	}
+	prefix, rest := items(s)
+	if result.prefix, result.rest = prefix, asSchema(rest); rest == nil {
+		result.rest = s.UnevaluatedItems
+	}
+	constrained := result.types != anyType || s.UniqueItems || s.Pattern != nil ||
+		len(schemas(result.additional, result.rest, prefix, s.Contains, s.PropertyNames)) > 0 ||
+		len(result.properties)+len(result.patterns)+len(s.Required)+len(s.Dependencies)+len(s.DependentRequired)+len(s.DependentSchemas) > 0
+	for _, bound := range []*int{s.MinLength, s.MaxLength, s.MinItems, s.MaxItems, s.MinProperties, s.MaxProperties} {
+		constrained = constrained || bound != nil
+	}
+	for _, bound := range []*big.Rat{s.Minimum, s.Maximum, s.ExclusiveMinimum, s.ExclusiveMaximum, s.MultipleOf} {
+		constrained = constrained || bound != nil
+	}
+	if !constrained {
+		return nil
+	}
+	return result
+}
+
+// evaluated exempts the properties that the in-place subschemas of s declare from the additional schema of result.
+func (c *checker) evaluated(result *shape, s *lib.Schema, seen map[*lib.Schema]bool) {
+	for _, next := range inPlace(s) {
+		if !c.budget.Spend(1) || seen[next] || next == s.Not || !c.budget.Spend(len(next.Properties)+len(next.PatternProperties)) {
+			continue
+		}
+		seen[next] = true
+		if next.AdditionalProperties != nil || next.UnevaluatedProperties != nil {
+			result.additional = nil
+		}
+		for name := range next.Properties {
+			if _, declared := result.properties[name]; !declared {
+				result.properties[name] = nil
+			}
+		}
+		for re := range next.PatternProperties {
+			result.patterns[re.String()] = patternSchema{re, result.patterns[re.String()].schema}
+		}
+		c.evaluated(result, next, seen)
+	}
+}

@@ -1,0 +1,143 @@
+package protobuf
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/descriptorpb"
+	"google.golang.org/protobuf/types/known/anypb"
+	"google.golang.org/protobuf/types/known/apipb"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/emptypb"
+	"google.golang.org/protobuf/types/known/fieldmaskpb"
+	"google.golang.org/protobuf/types/known/sourcecontextpb"
+	"google.golang.org/protobuf/types/known/structpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+	"google.golang.org/protobuf/types/known/typepb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+)
+
+const metaImport = "confluent/meta.proto"
+
+func metaOption(name string) bool {
+	return slices.Contains([]string{
+		"confluent.file_meta", "confluent.message_meta", "confluent.field_meta", "confluent.enum_meta", "confluent.enum_value_meta",
+	}, name)
+}
+
+// wellKnown returns one of the files in google/protobuf, or nil. References cannot replace them.
+func wellKnown(name string) protoreflect.FileDescriptor {
+	for _, file := range []protoreflect.FileDescriptor{
+		anypb.File_google_protobuf_any_proto,
+		apipb.File_google_protobuf_api_proto,
+		descriptorpb.File_google_protobuf_descriptor_proto,
+		durationpb.File_google_protobuf_duration_proto,
+		emptypb.File_google_protobuf_empty_proto,
+		fieldmaskpb.File_google_protobuf_field_mask_proto,
+		sourcecontextpb.File_google_protobuf_source_context_proto,
+		structpb.File_google_protobuf_struct_proto,
+		timestamppb.File_google_protobuf_timestamp_proto,
+		typepb.File_google_protobuf_type_proto,
+		wrapperspb.File_google_protobuf_wrappers_proto,
+	} {
+		if file.Path() == name {
+			return file
+		}
+	}
+	return nil
+}
+
+// builtIn returns a definition of the other imports that Confluent's registry resolves without a reference, or "".
+// The definitions have only what affects the wire format and JSON. They are compiled when a schema imports them,
+// whereas generated Go packages would add to the start time of every command.
+func builtIn(name string) string {
+	const confluentType = `syntax = "proto3"; package confluent.type; `
+	switch name {
+	case metaImport:
+		return `syntax = "proto3"; package confluent; import "google/protobuf/descriptor.proto";` +
+			message("Meta", "string doc", "map<string, string> params", "repeated string tags", "repeated Rule rules") +
+			message("Rule", "string name", "string doc", "string expr", "string sql") +
+			meta("File", "file") + meta("Message", "message") + meta("Field", "field") + meta("Enum", "enum") + meta("EnumValue", "enum_value")
+	case "confluent/type/decimal.proto", "confluent/types/decimal.proto": // the Python client uses the second path
+		return confluentType + message("Decimal", "bytes value", "uint32 precision", "int32 scale")
+	case "confluent/type/variant.proto", "confluent/types/variant.proto":
+		return confluentType + message("Variant", "bytes metadata", "bytes value")
+	}
+	if file, ok := strings.CutPrefix(name, "google/type/"); ok && googleType(file) != "" {
+		return `syntax = "proto3"; package google.type; ` + googleType(file)
+	}
+	return ""
+}
+
+func googleType(file string) string {
+	switch file {
+	case "calendar_period.proto":
+		return enum("CalendarPeriod", "CALENDAR_PERIOD_UNSPECIFIED DAY WEEK FORTNIGHT MONTH QUARTER HALF YEAR")
+	case "color.proto":
+		return `import "google/protobuf/wrappers.proto";` +
+			message("Color", "float red", "float green", "float blue", "google.protobuf.FloatValue alpha")
+	case "date.proto":
+		return message("Date", "int32 year", "int32 month", "int32 day")
+	case "datetime.proto":
+		return `import "google/protobuf/duration.proto"; message DateTime {` +
+			numbered("int32 year", "int32 month", "int32 day", "int32 hours", "int32 minutes", "int32 seconds", "int32 nanos") +
+			`oneof time_offset { google.protobuf.Duration utc_offset = 8; TimeZone time_zone = 9; } }` +
+			message("TimeZone", "string id", "string version")
+	case "dayofweek.proto":
+		return enum("DayOfWeek", "DAY_OF_WEEK_UNSPECIFIED MONDAY TUESDAY WEDNESDAY THURSDAY FRIDAY SATURDAY SUNDAY")
+	case "decimal.proto":
+		return message("Decimal", "string value")
+	case "expr.proto":
+		return message("Expr", "string expression", "string title", "string description", "string location")
+	case "fraction.proto":
+		return message("Fraction", "int64 numerator", "int64 denominator")
+	case "interval.proto":
+		return `import "google/protobuf/timestamp.proto";` +
+			message("Interval", "google.protobuf.Timestamp start_time", "google.protobuf.Timestamp end_time")
+	case "latlng.proto":
+		return message("LatLng", "double latitude", "double longitude")
+	case "localized_text.proto":
+		return message("LocalizedText", "string text", "string language_code")
+	case "money.proto":
+		return message("Money", "string currency_code", "int64 units", "int32 nanos")
+	case "month.proto":
+		return enum("Month", "MONTH_UNSPECIFIED JANUARY FEBRUARY MARCH APRIL MAY JUNE JULY AUGUST SEPTEMBER OCTOBER NOVEMBER DECEMBER")
+	case "phone_number.proto":
+		return `message PhoneNumber {` + message("ShortCode", "string region_code", "string number") +
+			`oneof kind { string e164_number = 1; ShortCode short_code = 2; } string extension = 3; }`
+	case "postal_address.proto":
+		return message("PostalAddress", "int32 revision", "string region_code", "string language_code", "string postal_code",
+			"string sorting_code", "string administrative_area", "string locality", "string sublocality",
+			"repeated string address_lines", "repeated string recipients", "string organization")
+	case "quaternion.proto":
+		return message("Quaternion", "double x", "double y", "double z", "double w")
+	case "timeofday.proto":
+		return message("TimeOfDay", "int32 hours", "int32 minutes", "int32 seconds", "int32 nanos")
+	}
+	return ""
+}
+
+func message(name string, fields ...string) string {
+	return "message " + name + " {" + numbered(fields...) + "}"
+}
+
+// numbered numbers fields from 1.
+func numbered(fields ...string) string {
+	var text strings.Builder
+	for i, field := range fields {
+		fmt.Fprintf(&text, "%s = %d;", field, i+1)
+	}
+	return text.String()
+}
+
+// enum numbers values from 0.
+func enum(name, values string) string {
+	names := strings.Fields(values)
+	return "enum " + name + " {" + names[0] + " = 0;" + numbered(names[1:]...) + "}"
+}
+
+func meta(options, element string) string {
+	return fmt.Sprintf("extend google.protobuf.%sOptions { Meta %s_meta = 1088; }", options, element)
+}
