@@ -102,7 +102,8 @@ type flock struct{ f *os.File }
 
 func (l flock) Close() error { return l.f.Close() }
 
-// lockFile uses flock, which the kernel releases when the process dies.
+// lockFile takes two locks, which the kernel releases when the process dies: flock, and the record lock that Java's
+// FileChannel uses. On Linux they are independent, so flock alone would not exclude Apache Kafka.
 func lockFile(path string) (io.Closer, error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
@@ -114,6 +115,11 @@ func lockFile(path string) (io.Closer, error) {
 			return nil, fmt.Errorf("%s: %w", path, ErrLocked)
 		}
 		return nil, &os.PathError{Op: "flock", Path: path, Err: err}
+	}
+	// Any other error means that the file system has no record locks, in which case Kafka cannot hold one either.
+	if err := unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}); err == unix.EAGAIN || err == unix.EACCES {
+		f.Close()
+		return nil, fmt.Errorf("%s: %w", path, ErrLocked)
 	}
 	return flock{f}, nil
 }

@@ -1,0 +1,33 @@
+package vfs
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+func TestLockExcludesJavaFileLocks(t *testing.T) {
+	path := filepath.Join(t.TempDir(), ".lock")
+	java, err := os.Create(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer java.Close()
+	javaLock := func() error { return unix.FcntlFlock(java.Fd(), unix.F_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}) }
+	lock, err := OS.Lock(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if javaLock() == nil {
+		t.Error("a record lock was granted while the file was locked")
+	}
+	if err := errors.Join(lock.Close(), javaLock()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := OS.Lock(path); !errors.Is(err, ErrLocked) {
+		t.Errorf("got %v while a record lock was held, want ErrLocked", err)
+	}
+}
