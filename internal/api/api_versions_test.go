@@ -61,7 +61,7 @@ func TestApiVersionsInEveryVersion(t *testing.T) {
 func TestApiVersionsOfAnotherNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
-		here, elsewhere := b.now().ClusterID(), "another-cluster"
+		here, elsewhere := b.api.ClusterID, "another-cluster"
 		for _, tc := range []struct {
 			cluster *string
 			node    int32

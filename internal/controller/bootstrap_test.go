@@ -39,9 +39,6 @@ func TestBootstrapRecords(t *testing.T) {
 	if strings.Join(got, "\n") != strings.Join(want, "\n") {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
-	if id := f.image().ClusterID(); id != "test-cluster" {
-		t.Errorf("cluster id %q", id)
-	}
 	f.check()
 }
 
@@ -82,14 +79,13 @@ func TestBootstrapIsRetried(t *testing.T) {
 func TestCustomBootstrapRecords(t *testing.T) {
 	f := newFixture(t)
 	for _, c := range []struct {
-		level   int16
-		minISR  bool
-		cluster string
-		dirs    wire.UUID
+		level  int16
+		minISR bool
+		dirs   wire.UUID
 	}{
-		{33, true, "test-cluster", wire.UUID{2, 1}},
-		{25, false, "test-cluster", wire.UUID{2, 1}},
-		{7, false, "", metadata.MigratingDir},
+		{33, true, wire.UUID{2, 1}},
+		{25, false, wire.UUID{2, 1}},
+		{7, false, metadata.MigratingDir},
 	} {
 		o := f.options()
 		o.MetadataLog = shardtest.NewLog()
@@ -102,8 +98,8 @@ func TestCustomBootstrapRecords(t *testing.T) {
 		if _, ok := image.Config(metadata.BrokerResource, "")[minISRKey]; ok != c.minISR || image.ELREnabled() != c.minISR {
 			t.Errorf("level %d: configs %v, features %v", c.level, image.Config(metadata.BrokerResource, ""), image.FinalizedFeatures())
 		}
-		if image.ClusterID() != c.cluster || image.ScramCredential(metadata.ScramKey{User: "u", Mechanism: 1}) == nil {
-			t.Errorf("level %d: cluster id %q", c.level, image.ClusterID())
+		if image.ScramCredential(metadata.ScramKey{User: "u", Mechanism: 1}) == nil {
+			t.Errorf("level %d: the bootstrap credential is missing", c.level)
 		}
 		g.start(1)
 		if dir := g.create("t", 1, 1).Partition(0).Directory(1); dir != c.dirs {

@@ -129,7 +129,7 @@ func loadEphemeral(args []string, dir string) (*config.Static, error) {
 func (n *instance) addresses() addresses {
 	a := addresses{
 		Listeners: map[string]string{}, ConsoleURL: n.consoleURL, MetricsURL: n.MetricsURL(),
-		ClusterID: n.Image().ClusterID(), DataDir: n.cfg.LogDirs()[0], PID: os.Getpid(), Version: version.Current().Version,
+		ClusterID: n.ClusterID(), DataDir: n.cfg.LogDirs()[0], PID: os.Getpid(), Version: version.Current().Version,
 	}
 	for _, e := range n.Image().Broker(n.cfg.NodeID()).Endpoints {
 		a.Listeners[e.Name] = net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))

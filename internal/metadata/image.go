@@ -12,7 +12,6 @@ import (
 type Image struct {
 	endOffset int64
 	epoch     int32
-	clusterID string
 
 	features     map[string]int16
 	brokers      []*Broker
@@ -62,9 +61,6 @@ func (i *Image) Offset() int64 { return i.endOffset - 1 }
 
 // Epoch returns the epoch of the last applied record, or -1 if there is none.
 func (i *Image) Epoch() int32 { return i.epoch }
-
-// ClusterID returns the cluster ID from the bootstrap records, or "" if they contain none.
-func (i *Image) ClusterID() string { return i.clusterID }
 
 // TopicByName returns a topic, or nil if it does not exist.
 func (i *Image) TopicByName(name string) *Topic {

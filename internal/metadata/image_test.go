@@ -123,7 +123,7 @@ func checkDiffs(t *rapid.T, history []checkpoint) {
 	for _, from := range history {
 		for _, to := range history {
 			// Deltas include neither features nor the records of an open transaction.
-			if from.image.transaction != nil || to.image.transaction != nil || from.image.clusterID != to.image.clusterID {
+			if from.image.transaction != nil || to.image.transaction != nil {
 				continue
 			}
 			if equal := bytes.Equal(from.bytes, to.bytes); Diff(from.image, to.image).Empty() != equal {

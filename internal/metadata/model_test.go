@@ -14,7 +14,6 @@ import (
 
 // model is a reference implementation of the metadata, built from maps of records.
 type model struct {
-	clusterID   string
 	features    map[string]int16
 	brokers     map[int32]*wire.RegisterBrokerRecord
 	controllers map[int32]*wire.RegisterControllerRecord
@@ -111,9 +110,6 @@ func (m *model) applyPending(r wire.Record) {
 	case *wire.AbortTransactionRecord:
 		m.begun, m.pending = nil, nil
 	case *wire.EndTransactionRecord:
-		if name := m.begun.Name; name != nil && len(*name) > len(bootstrapPrefix) {
-			m.clusterID = (*name)[len(bootstrapPrefix):]
-		}
 		pending := m.pending
 		m.begun, m.pending = nil, nil
 		for _, p := range pending {
@@ -228,10 +224,6 @@ func with(b *wire.RegisterBrokerRecord, change func(*wire.RegisterBrokerRecord))
 func (m *model) bytes() []byte {
 	var out []byte
 	put := func(r wire.Record) { out = appendLatest(out, r) }
-	if m.clusterID != "" {
-		name := bootstrapPrefix + m.clusterID
-		put(&wire.BeginTransactionRecord{Name: &name})
-	}
 	if level, ok := m.features[MetadataVersion]; ok {
 		put(&wire.FeatureLevelRecord{Name: MetadataVersion, FeatureLevel: level})
 	}
@@ -239,9 +231,6 @@ func (m *model) bytes() []byte {
 		if name != MetadataVersion {
 			put(&wire.FeatureLevelRecord{Name: name, FeatureLevel: m.features[name]})
 		}
-	}
-	if m.clusterID != "" {
-		put(&wire.EndTransactionRecord{})
 	}
 	for _, id := range sorted(m.brokers) {
 		put(m.brokers[id])
@@ -349,8 +338,8 @@ func sameState(t *rapid.T, i *Image, m *model) {
 	if i.Config(TopicResource, "none") != nil || i.Broker(99) != nil || i.TopicByName("none") != nil {
 		t.Fatal("lookup of a missing key succeeded")
 	}
-	if i.ClusterID() != m.clusterID || i.Feature(GroupVersion) != m.features[GroupVersion] {
-		t.Fatalf("cluster id %q, group.version %d", i.ClusterID(), i.Feature(GroupVersion))
+	if i.Feature(GroupVersion) != m.features[GroupVersion] {
+		t.Fatalf("group.version %d", i.Feature(GroupVersion))
 	}
 }
 

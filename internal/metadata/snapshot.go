@@ -17,15 +17,8 @@ func (i *Image) Records() iter.Seq[wire.Record] {
 	}
 }
 
-// writeFeatures must come first, because metadata.version determines how the other records are read. The enclosing
-// transaction's name carries the cluster ID.
+// writeFeatures must come first, because metadata.version determines how the other records are read.
 func (i *Image) writeFeatures(yield func(wire.Record) bool) bool {
-	if i.clusterID != "" {
-		name := BootstrapName(i.clusterID)
-		if !yield(&wire.BeginTransactionRecord{Name: &name}) {
-			return false
-		}
-	}
 	if level := i.features[MetadataVersion]; level != 0 {
 		if !yield(&wire.FeatureLevelRecord{Name: MetadataVersion, FeatureLevel: level}) {
 			return false
@@ -39,7 +32,7 @@ func (i *Image) writeFeatures(yield func(wire.Record) bool) bool {
 			return false
 		}
 	}
-	return i.clusterID == "" || yield(&wire.EndTransactionRecord{})
+	return true
 }
 
 func (i *Image) writeNodes(yield func(wire.Record) bool) bool {
@@ -185,7 +178,7 @@ func (i *Image) writeSecurity(yield func(wire.Record) bool) bool {
 }
 
 // writeTransaction writes the open transaction, if any. It must come last, because only the transaction's own records
-// may follow it.
+// may follow it. Kafka cannot load such a snapshot, but the controller never leaves a transaction open between batches.
 func (i *Image) writeTransaction(yield func(wire.Record) bool) bool {
 	if i.transaction == nil {
 		return true

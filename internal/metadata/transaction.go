@@ -2,7 +2,6 @@ package metadata
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -59,9 +58,6 @@ func (e *Editor) applyTransaction(t *transaction) error {
 		if err := e.apply(r); err != nil {
 			return err
 		}
-	}
-	if id, ok := strings.CutPrefix(t.name, bootstrapPrefix); ok {
-		e.next.clusterID = id
 	}
 	return nil
 }

@@ -70,6 +70,12 @@ func ControllersRegister(metadataVersion int16) bool { return metadataVersion >=
 // CordonedDirsSupported reports whether brokers can cordon directories (KIP-1066).
 func CordonedDirsSupported(metadataVersion int16) bool { return metadataVersion >= 30 }
 
+// FlexibleCoordinatorRecords reports whether every Kafka release that supports the level can read the flexible versions
+// of offset commits and transaction states (KIP-915).
+func FlexibleCoordinatorRecords(metadataVersion int16) bool {
+	return metadataVersion < MinMetadataVersion || metadataVersion >= 9 // an image without a level is not restricted
+}
+
 // RecordVersion returns the version in which to write a record at the given finalized metadata.version.
 func RecordVersion(r wire.Record, metadataVersion int16) int16 {
 	switch r := r.(type) {

@@ -163,6 +163,9 @@ func (n *Node) Failed() <-chan error { return n.failed }
 // Image returns the metadata image that requests are served from.
 func (n *Node) Image() *metadata.Image { return n.publisher.Image() }
 
+// ClusterID returns the ID of the node's cluster.
+func (n *Node) ClusterID() string { return n.clusterID }
+
 // ActiveController returns the ID of the node that leads the quorum, -1 if unknown.
 func (n *Node) ActiveController() int32 {
 	id, _ := n.metadataLog.Leader()
