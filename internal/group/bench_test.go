@@ -213,7 +213,7 @@ func BenchmarkLoad(b *testing.B) {
 	const records = 100_000
 	log := shardtest.NewLog()
 	for i := range records {
-		r := offsetCommitRecord(fmt.Sprint("group-", i%1000), "topic", int32(i/1000),
+		r := offsetCommitRecord(offsetCommitVersion, fmt.Sprint("group-", i%1000), "topic", int32(i/1000),
 			&committedOffset{offset: int64(i), expireMs: noExpiry, metadata: "m"})
 		s := newState()
 		if _, err := s.apply(0, r); err != nil {

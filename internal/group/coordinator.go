@@ -30,6 +30,8 @@ type Options struct {
 	Partitions func() int32
 	// MaxMessageBytes returns the max.message.bytes of __consumer_offsets.
 	MaxMessageBytes func() int
+	// MetadataVersion returns the finalized metadata.version, which limits the versions of records. It may be nil.
+	MetadataVersion func() int16
 	// NewUUID returns 16 random bytes.
 	NewUUID func() wire.UUID
 	// Alive returns false while this broker may have been fenced without noticing, for example after its process was

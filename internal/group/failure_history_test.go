@@ -89,7 +89,7 @@ func TestKAFKA5600ReloadReplaysOtherCoordinatorsWrites(t *testing.T) {
 		w.resign()
 		w.epoch++
 		w.log.Elect(w.epoch) // simulates another broker becoming the leader
-		r := offsetCommitRecord("g", "t", 0, &committedOffset{offset: 2, expireMs: noExpiry})
+		r := offsetCommitRecord(offsetCommitVersion, "g", "t", 0, &committedOffset{offset: 2, expireMs: noExpiry})
 		w.put(r.Key, r.Value)
 		w.put(groupMetadataKey("members"), nil)
 		w.elect()

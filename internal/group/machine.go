@@ -23,6 +23,7 @@ type machine struct {
 	shareConfig func(id string) ConsumerGroupConfig
 	shareStates ShareStates
 	newUUID     func() wire.UUID
+	level       func() int16 // Options.MetadataVersion
 	maxBytes    func() int
 	metrics     *metrics.Group
 	log         *slog.Logger
@@ -54,7 +55,7 @@ type machine struct {
 func newMachine(partition int32, o *Options) *machine {
 	m := &machine{
 		partition: partition, config: o.Config, topics: o.Topics, groupConfig: o.ConsumerGroup, shareConfig: o.ShareGroup,
-		shareStates: o.ShareStates, newUUID: o.NewUUID,
+		shareStates: o.ShareStates, newUUID: o.NewUUID, level: o.MetadataVersion,
 		maxBytes: o.MaxMessageBytes, metrics: o.Metrics,
 		log: o.Log.With("topic", offsetsTopic, "partition", partition),
 	}

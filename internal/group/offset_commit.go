@@ -171,7 +171,7 @@ func (m *machine) commit(t *shard.Operation, r *commitRequest) commitResult {
 		if item.committed.CommittedMetadata != nil {
 			offset.metadata = *item.committed.CommittedMetadata
 		}
-		record := offsetCommitRecord(r.groupID, item.topic, item.partition, &offset)
+		record := offsetCommitRecord(m.offsetCommitVersion(), r.groupID, item.topic, item.partition, &offset)
 		record.Txn = r.txn
 		size += recordBytes(record)
 		t.Append(record)

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -9,6 +10,8 @@ import (
 const (
 	// offsetCommitVersion is flexible and carries the topic ID.
 	offsetCommitVersion = 4
+	// offsetCommitRigidVersion is the latest version that Kafka 3.3 and 3.4 can read.
+	offsetCommitRigidVersion = 3
 	// offsetCommitExpiryVersion is the only version with an expire timestamp.
 	offsetCommitExpiryVersion = 1
 	groupMetadataVersion      = 3
@@ -33,8 +36,15 @@ func offsetCommitKey(groupID, topic string, partition int32) []byte {
 	return key.Append(wire.AppendInt16(b, offsetCommitType), 0)
 }
 
-func offsetCommitRecord(groupID, topic string, partition int32, c *committedOffset) shard.Record {
-	version := int16(offsetCommitVersion)
+// offsetCommitVersion returns the latest version that Kafka can read at the cluster's metadata.version.
+func (m *machine) offsetCommitVersion() int16 {
+	if m.level != nil && !metadata.FlexibleCoordinatorRecords(m.level()) {
+		return offsetCommitRigidVersion
+	}
+	return offsetCommitVersion
+}
+
+func offsetCommitRecord(version int16, groupID, topic string, partition int32, c *committedOffset) shard.Record {
 	if c.expireMs != noExpiry {
 		version = offsetCommitExpiryVersion
 	}

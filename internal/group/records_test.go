@@ -21,7 +21,7 @@ var golden = []struct {
 	{
 		"offset with a topic id",
 		func() shard.Record {
-			return offsetCommitRecord("grp", "top", 3, &committedOffset{
+			return offsetCommitRecord(offsetCommitVersion, "grp", "top", 3, &committedOffset{
 				offset: 42, leaderEpoch: 7, metadata: "meta", commitMs: 1700000000000, expireMs: noExpiry,
 				topicID: wire.UUID{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16},
 			})
@@ -32,7 +32,8 @@ var golden = []struct {
 	{
 		"offset without anything",
 		func() shard.Record {
-			return offsetCommitRecord("grp", "top", 3, &committedOffset{offset: 42, leaderEpoch: -1, commitMs: 1700000000000, expireMs: noExpiry})
+			return offsetCommitRecord(offsetCommitVersion, "grp", "top", 3,
+				&committedOffset{offset: 42, leaderEpoch: -1, commitMs: 1700000000000, expireMs: noExpiry})
 		},
 		"000100036772700003746f7000000003",
 		"0004000000000000002affffffff010000018bcfe5680000",
@@ -40,7 +41,7 @@ var golden = []struct {
 	{
 		"offset with a retention of its own",
 		func() shard.Record {
-			return offsetCommitRecord("grp", "top", 3, &committedOffset{
+			return offsetCommitRecord(offsetCommitVersion, "grp", "top", 3, &committedOffset{
 				offset: 42, leaderEpoch: 7, metadata: "meta", commitMs: 1700000000000, expireMs: 1700000060000,
 			})
 		},
@@ -178,7 +179,7 @@ func TestForeignRecordsAreSkipped(t *testing.T) {
 }
 
 func TestUnreadableRecords(t *testing.T) {
-	good := offsetCommitRecord("g", "t", 1, &committedOffset{expireMs: noExpiry})
+	good := offsetCommitRecord(offsetCommitVersion, "g", "t", 1, &committedOffset{expireMs: noExpiry})
 	group := groupMetadataRecord("g", &wire.GroupMetadataValue{})
 	for name, r := range map[string]shard.Record{
 		"no key": {}, "short key": {Key: []byte{0}}, "short offset key": {Key: good.Key[:5], Value: good.Value},
@@ -200,7 +201,7 @@ func TestUnreadableRecords(t *testing.T) {
 // Leftover offsets of a deleted group are not visible until the group is created again.
 func TestOffsetsOfADeletedGroup(t *testing.T) {
 	commit := func(partition int32) shard.Record {
-		return offsetCommitRecord("g", "t", partition, &committedOffset{offset: 1, expireMs: noExpiry})
+		return offsetCommitRecord(offsetCommitVersion, "g", "t", partition, &committedOffset{offset: 1, expireMs: noExpiry})
 	}
 	s := replayed(t, commit(0), groupTombstone("g"))
 	if s.group("g") != nil || len(s.groups) != 1 {

@@ -69,7 +69,7 @@ func (n *Node) buildBroker() {
 			return group.TopicsOf(n.publisher.Image())
 		}, ConsumerGroup: n.consumerGroupConfig, ShareGroup: n.shareGroupConfig, ShareStates: n.sharePersister, ListOffsets: n.listOffsets,
 		Partitions: n.offsetsPartitions, MaxMessageBytes: n.offsetsMaxMessageBytes, NewUUID: bootstrap.NewUUID,
-		Log:     n.logger(logging.Group),
+		Log: n.logger(logging.Group), MetadataVersion: func() int16 { return n.Image().Feature(metadata.MetadataVersion) },
 		Metrics: &n.metrics.Group, Alive: n.alive,
 	})
 	n.buildTransactions()

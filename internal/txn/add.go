@@ -92,5 +92,5 @@ func (m *machine) add(t *shard.Operation, q *addRequest) {
 	next.partitions = slices.Concat(tx.partitions, q.partitions)
 	slices.SortFunc(next.partitions, comparePartitions)
 	next.partitions = slices.Compact(next.partitions)
-	t.Append(next.record(q.id))
+	m.store(t, q.id, &next)
 }

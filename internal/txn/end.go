@@ -115,7 +115,7 @@ func (tx *transaction) complete(nowMs int64) *transaction {
 // decideEnd records the outcome of a transaction and sends the markers once the record is committed. Sending them
 // earlier could leave the transaction partially committed if the record were lost.
 func (m *machine) decideEnd(t *shard.Operation, id string, next *transaction) {
-	t.Append(next.record(id))
+	m.store(t, id, next)
 	m.Shard.Cancel(timeoutKey(id))
 	t.Then(func(err error) {
 		switch {

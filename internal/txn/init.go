@@ -122,7 +122,7 @@ func (m *machine) initNew(t *shard.Operation, q *initRequest) {
 func (m *machine) completeInit(t *shard.Operation, q *initRequest, next *transaction) {
 	a := m.softStateOf(q.id)
 	a.conn = max(a.conn, q.conn)
-	t.Append(next.record(q.id))
+	m.store(t, q.id, next)
 	q.reply.Value = next.producer
 	t.Respond(q.reply)
 }

@@ -148,7 +148,7 @@ func (m *machine) complete(t *shard.Operation, id string, e *pendingMarkers) {
 	if a == nil || a.pendingMarkers != e || len(e.remaining) > 0 || tx == nil || !tx.status.isPreparing() {
 		return
 	}
-	t.Append(tx.complete(t.NowMs).record(id))
+	m.store(t, id, tx.complete(t.NowMs))
 	t.Then(func(err error) {
 		if err != nil {
 			m.retryMarkers(id, e)

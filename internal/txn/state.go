@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -108,7 +109,18 @@ func (tx *transaction) has(p Partition) bool {
 const logValueVersion = 1
 
 // record returns the stored form of the transaction, in Kafka's format (TransactionLogValue).
-func (tx *transaction) record(id string) shard.Record {
+func (tx *transaction) record(id string) shard.Record { return tx.recordIn(id, logValueVersion) }
+
+// store appends the transaction's record in a version that Kafka can read at the cluster's metadata.version.
+func (m *machine) store(t *shard.Operation, id string, tx *transaction) {
+	if !tx.bumped && !metadata.FlexibleCoordinatorRecords(m.o.Image().Feature(metadata.MetadataVersion)) {
+		t.Append(tx.recordIn(id, 0))
+		return
+	}
+	t.Append(tx.record(id))
+}
+
+func (tx *transaction) recordIn(id string, version int16) shard.Record {
 	v := wire.TransactionLogValue{
 		ProducerId: tx.producer.ID, ProducerEpoch: tx.producer.Epoch, PreviousProducerId: tx.previousID, NextProducerId: tx.nextID,
 		NextProducerEpoch: noProducerEpoch, TransactionTimeoutMs: tx.timeoutMs, TransactionStatus: int8(tx.status),
@@ -131,7 +143,7 @@ func (tx *transaction) record(id string) shard.Record {
 	}
 	return shard.Record{
 		Key:   wire.AppendCoordinatorKey(nil, &wire.TransactionLogKey{TransactionalId: id}),
-		Value: wire.AppendCoordinatorValue(nil, &v, logValueVersion),
+		Value: wire.AppendCoordinatorValue(nil, &v, version),
 	}
 }
 
