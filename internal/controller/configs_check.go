@@ -31,7 +31,14 @@ func (d *decision) checkAlteration(caller Caller, a *alteration) *apiError {
 	}
 	switch name := a.resource.Name; a.resource.Type {
 	case metadata.TopicResource:
-		return checkTopicConfigs(name, a.after(), d.cluster().Lookup)
+		configs := maps.Clone(a.after())
+		// A topic imported from Kafka may have configs that later releases removed. They must not block other changes.
+		maps.DeleteFunc(configs, func(key, value string) bool {
+			_, known := config.Topic(key)
+			old, stored := a.old[key]
+			return !known && stored && old == value
+		})
+		return checkTopicConfigs(name, configs, d.cluster().Lookup)
 	case metadata.BrokerResource:
 		return nil // already validated above
 	case metadata.GroupResource:
