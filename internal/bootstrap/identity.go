@@ -109,7 +109,7 @@ func (o Options) findClusterID(ctx context.Context) (Identity, error) {
 	switch {
 	case err != nil:
 		return Identity{}, err
-	case ids.clusterID != "" && given != "" && ids.clusterID != given:
+	case ids.clusterID != "" && given != "" && !logdir.SameClusterID(ids.clusterID, given):
 		return Identity{}, fmt.Errorf("The data directory %s belongs to cluster %s, but CLUSTER_ID is %s: set CLUSTER_ID=%s to keep using "+
 			"its data, or start the new cluster with empty directories (log.dirs)",
 			ids.dir, ids.clusterID, given, ids.clusterID)

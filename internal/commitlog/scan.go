@@ -154,7 +154,7 @@ func (sc *scan) chunk(s *segment, r io.ReaderAt, pos, size int64) (n int64, reas
 	for len(b) >= batch.HeaderSize {
 		h, raw, rest, err := batch.Next(b)
 		if err != nil {
-			if isLegacy(b) {
+			if IsLegacy(b) {
 				return 0, "", sc.l.corrupt(s, pos+n, sc.next, "message formats 0 and 1 are not supported")
 			}
 			if n > 0 {
@@ -175,11 +175,11 @@ func (sc *scan) chunk(s *segment, r io.ReaderAt, pos, size int64) (n int64, reas
 	return n, "", nil
 }
 
-// isLegacy reports whether b starts with an intact message in format 0 or 1. Data written by old Kafka versions must
+// IsLegacy reports whether b starts with an intact message in format 0 or 1. Data written by old Kafka versions must
 // not be truncated as garbage.
-func isLegacy(b []byte) bool {
+func IsLegacy(b []byte) bool {
 	const magicAt = 16
-	if b[magicAt] > 1 {
+	if len(b) <= magicAt || b[magicAt] > 1 {
 		return false
 	}
 	size := int64(binary.BigEndian.Uint32(b[8:]))

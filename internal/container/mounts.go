@@ -66,6 +66,27 @@ func (m mounts) dir(volumes []volume) string {
 	return dataDir
 }
 
+// brokerDir returns the default data directory of a broker. Unless that of the first mounted volume is formatted, it
+// prefers another image's directory that is, so that data is found however its volume is mounted.
+func (m mounts) brokerDir(formatted func(dir string) bool) string {
+	dir := m.dir(brokerVolumes)
+	if formatted(dir) {
+		return dir
+	}
+	for _, v := range brokerVolumes {
+		mounted := slices.ContainsFunc(m, func(at string) bool { return at != "/" && strings.HasPrefix(v.data+"/", at+"/") })
+		if mounted && formatted(v.data) {
+			return v.data
+		}
+	}
+	return dir
+}
+
+func isFormatted(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, "meta.properties"))
+	return err == nil
+}
+
 const (
 	// propertiesFile is where Confluent's image writes the properties. The paths that other images
 	// use are links to it (deploy/image/install.sh).

@@ -24,6 +24,7 @@ type nodeContext struct {
 	dataDir      string // data directory of a broker
 	zooKeeperDir string // data directory of a ZooKeeperReplacement
 	storedID     int    // node.id in the formatted data directory, 0 if there is none
+	formatted    bool   // a data directory is formatted
 }
 
 // properties returns the properties for a container's server.
@@ -50,6 +51,9 @@ func properties(e Environ, kind Kind, at nodeContext) (map[string]string, error)
 			return nil, err
 		}
 	case Single:
+		if at.formatted && p["broker.id"] == "" { // the default differs between images
+			put("node.id", strconv.Itoa(at.storedID))
+		}
 		singleProperties(p)
 	}
 	if kind == KRaft && !isBroker(e) {

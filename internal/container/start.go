@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logdir"
 )
 
 // apacheClusterID is the default cluster ID of Apache's image.
@@ -217,7 +218,7 @@ func (c *container) readProperties() error {
 	if c.properties != nil {
 		return nil
 	}
-	at := nodeContext{hostname: c.hostname, dataDir: c.mounts.dir(brokerVolumes), zooKeeperDir: c.zooKeeperDir}
+	at := nodeContext{hostname: c.hostname, dataDir: c.mounts.brokerDir(isFormatted), zooKeeperDir: c.zooKeeperDir}
 	if at.zooKeeperDir == "" {
 		at.zooKeeperDir = c.mounts.dir(zooKeeperVolumes)
 	}
@@ -229,7 +230,7 @@ func (c *container) readProperties() error {
 	if err != nil {
 		return err
 	}
-	at.storedID = s.nodeID
+	at.storedID, at.formatted = s.nodeID, s.clusterID != ""
 	p, err := properties(c.env, c.kind, at)
 	if err != nil {
 		return err
@@ -267,7 +268,7 @@ func (c *container) prepare() error {
 	for _, dir := range dirsOf(c.properties) {
 		c.println("===> Check if " + dir + " is writable ...")
 		if err := writable(dir); err != nil {
-			return fmt.Errorf("%w\nCommand [/usr/local/bin/dub path %s writable] FAILED !", err, dir)
+			return fmt.Errorf("%w%s\nCommand [/usr/local/bin/dub path %s writable] FAILED !", err, ownerAdvice(dir), dir)
 		}
 	}
 	if _, err := parseTopics(c.env); err != nil {
@@ -289,7 +290,7 @@ func (c *container) prepare() error {
 func (c *container) clusterID(s storedIdentity) (string, error) {
 	wanted := strings.TrimSpace(c.env[clusterIDVariable])
 	switch {
-	case s.clusterID != "" && wanted != "" && wanted != s.clusterID:
+	case s.clusterID != "" && wanted != "" && !logdir.SameClusterID(wanted, s.clusterID):
 		return "", fmt.Errorf("Invalid cluster.id in: %s. Expected %s, but read %s", strings.Join(dirsOf(c.properties), ","), wanted, s.clusterID)
 	case s.clusterID != "":
 		return s.clusterID, nil
@@ -365,6 +366,16 @@ func writable(dir string) error {
 		return &os.PathError{Op: "access", Path: dir, Err: err}
 	}
 	return nil
+}
+
+// ownerAdvice returns advice for a data directory that another user has formatted, as in Bitnami's image, or else "".
+func ownerAdvice(dir string) string {
+	var st unix.Stat_t
+	if unix.Stat(filepath.Join(dir, "meta.properties"), &st) != nil || int(st.Uid) == os.Getuid() {
+		return ""
+	}
+	return fmt.Sprintf(". The data belongs to user %d: run the container with --user %[1]d:%d (user: \"%[1]d:%[2]d\" in a Compose file)",
+		st.Uid, st.Gid)
 }
 
 // whoami returns the user and group in the format of id(1).

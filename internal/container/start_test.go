@@ -6,8 +6,10 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/vfs"
@@ -151,6 +153,42 @@ func TestVolumes(t *testing.T) {
 	}
 	if none := readMounts(mountinfo + ".none"); none.dir(zooKeeperVolumes) != dataDir || none.dir(brokerVolumes) != dataDir {
 		t.Errorf("without volumes %s", none.dir(brokerVolumes))
+	}
+}
+
+func TestDataIsFoundInAnyMountedVolume(t *testing.T) {
+	for _, c := range []struct {
+		mounted   mounts
+		formatted []string
+		want      string
+	}{
+		{mounts{"/", dataDir, "/tmp"}, []string{"/tmp/kafka-logs"}, "/tmp/kafka-logs"},
+		{mounts{"/tmp/kraft-combined-logs", "/tmp/kafka-logs"}, []string{"/tmp/kafka-logs"}, "/tmp/kafka-logs"},
+		{mounts{dataDir, "/tmp"}, []string{dataDir, "/tmp/kafka-logs"}, dataDir},
+		{mounts{"/", dataDir}, []string{"/tmp/kafka-logs"}, dataDir},
+	} {
+		if got := c.mounted.brokerDir(func(dir string) bool { return slices.Contains(c.formatted, dir) }); got != c.want {
+			t.Errorf("mounts %v with data in %v: got %s, want %s", c.mounted, c.formatted, got, c.want)
+		}
+	}
+}
+
+// TestRunPassesKafkasVolumeToTheServer starts on a volume whose node ID is not the default, and whose cluster ID Kafka
+// has stored in canonical form.
+func TestRunPassesKafkasVolumeToTheServer(t *testing.T) {
+	b, dir := &fakeContainer{}, t.TempDir()
+	if err := os.CopyFS(dir, fstest.MapFS{
+		"meta.properties":                   {Data: []byte("version=1\nnode.id=0\ncluster.id=MkU3OEVBNTcwNTJENDM2Qg\n")},
+		"__cluster_metadata-0/quorum-state": {Data: []byte("{}")},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	host := b.host("KAFKA_LOG_DIRS="+dir, "CLUSTER_ID=MkU3OEVBNTcwNTJENDM2Qk")
+	if code := Run([]string{"run"}, host); code != 0 || len(b.calls) != 1 {
+		t.Errorf("exit code %d, calls %q, %s", code, b.calls, b.stderr.String())
+	}
+	if p, _, err := Configuration(host.Environ); err != nil || p["node.id"] != "0" {
+		t.Errorf("got node.id=%s, %v", p["node.id"], err)
 	}
 }
 

@@ -3,6 +3,7 @@ package container
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logdir"
@@ -18,7 +19,12 @@ type storedIdentity struct {
 
 // readStoredIdentity reads the identity of a server's data directories.
 func readStoredIdentity(p map[string]string) (s storedIdentity, err error) {
-	if err := logdir.CheckNotKafka(vfs.OS, append(dirsOf(p), config.SplitList(p["metadata.log.dir"])...)); err != nil {
+	all := append(dirsOf(p), config.SplitList(p["metadata.log.dir"])...)
+	check := logdir.CheckNotZooKeeper // the server imports KRaft directories
+	if slices.ContainsFunc(all, func(dir string) bool { return !isFormatted(dir) }) {
+		check = logdir.CheckNotKafka // but nothing is formatted next to them
+	}
+	if err := check(vfs.OS, all); err != nil {
 		return s, err
 	}
 	s.allFormatted = true

@@ -98,8 +98,15 @@ var rejectedStarts = []struct {
 		v.write("b/meta.properties", zooKeeperMeta)
 	}},
 	{"ZooKeeper without a cluster id: second directory", kafkaRejection, func(v *volume) { v.write("b/meta.properties", "broker.id=1\n") }},
-	{"KRaft", kafkaRejection, (*volume).ofKRaft},
-	{"KRaft: second directory", kafkaRejection, func(v *volume) { v.ofKRaft(); v.set("log.dirs=$/b,$/a") }},
+	{"KRaft: several voters", "voters [1 2]", func(v *volume) {
+		v.ofKRaft()
+		v.write(metadataLog+"/quorum-state", `{"currentVoters":[{"voterId":1},{"voterId":2}]}`)
+	}},
+	{"KRaft: unknown record", "unknown record type", func(v *volume) { v.ofKRaft(); appendUnknownRecord(v) }},
+	{"KRaft: port in use", "Failed to listen", func(v *volume) { v.ofKRaft(); v.set("listeners=PLAINTEXT://" + v.takenPort()) }},
+	{"KRaft: cluster id", "but CLUSTER_ID is", func(v *volume) { v.ofKRaft(); v.clusterID = "MkU3OEVBNTcwNTJENDM2Qg" }},
+	{"KRaft: missing directory", "not in log.dirs", func(v *volume) { v.ofKRaft(); v.set("log.dirs=$/a") }},
+	{"KRaft: second directory", "set metadata.log.dir=", func(v *volume) { v.ofKRaft(); v.set("log.dirs=$/b,$/a") }},
 	{"KRaft: metadata.log.dir", kafkaRejection, func(v *volume) { v.ofKRaft(); v.set("log.dirs=$/new", "metadata.log.dir=$/a") }},
 	{"KRaft: data volume of a broker", kafkaRejection, func(v *volume) {
 		v.remove("b/.brolga_ballast")

@@ -11,18 +11,31 @@ import (
 )
 
 // ErrApacheKafka indicates that a data directory was written by Apache Kafka.
-var ErrApacheKafka = errors.New("the data of an Apache Kafka node cannot be used in place; " +
-	"start with empty log.dirs and copy the topics with MirrorMaker")
+var ErrApacheKafka = errors.New("the data of an Apache Kafka node can be taken over only by starting the server on all " +
+	"directories of a stopped single-node KRaft cluster; " + MigrationAdvice)
 
-// CheckNotKafka returns ErrApacheKafka if Apache Kafka has run in any of dirs, with either ZooKeeper or KRaft. A
-// directory that Kafka has only formatted passes the check, as does an unreadable one. It does not modify any files.
-func CheckNotKafka(fsys vfs.FS, dirs []string) error {
+// MigrationAdvice points to the migration guide.
+const MigrationAdvice = "see the migration guide (docs/use/moving-from-kafka.md), which also describes copying topics with MirrorMaker"
+
+// CheckNotZooKeeper returns ErrApacheKafka if any of dirs belongs to a ZooKeeper-based broker. It does not modify any files.
+func CheckNotZooKeeper(fsys vfs.FS, dirs []string) error {
 	for _, dir := range dirs {
 		if b, err := vfs.ReadFile(fsys, filepath.Join(dir, metaName), maxMetaFile); err == nil {
 			if props := parseProperties(b); props["broker.id"] != "" && (props["version"] == "" || props["version"] == "0") {
 				return fmt.Errorf("%s belongs to a ZooKeeper-based broker: %w", dir, ErrApacheKafka)
 			}
 		}
+	}
+	return nil
+}
+
+// CheckNotKafka returns ErrApacheKafka if Apache Kafka has run in any of dirs, with either ZooKeeper or KRaft. A
+// directory that Kafka has only formatted passes the check, as does an imported or unreadable one. It does not modify any files.
+func CheckNotKafka(fsys vfs.FS, dirs []string) error {
+	if err := CheckNotZooKeeper(fsys, dirs); err != nil {
+		return err
+	}
+	for _, dir := range dirs {
 		if log := filepath.Join(dir, metadataLogName); exists(fsys, log, kafkaVoteName) && !exists(fsys, log, ownVoteName) {
 			return fmt.Errorf("%s: %w", log, ErrApacheKafka)
 		}

@@ -29,6 +29,8 @@ const (
 	// key.
 	formatKey   = "brolga.format"
 	knownFormat = 1
+	// hiddenIDPrefix starts a comment that holds the directory ID. See AddHiddenDirectoryID.
+	hiddenIDPrefix = "#brolga.directory.id="
 )
 
 // ReadMetaProperties reads the identity of dir, or returns ErrNotFormatted.
@@ -85,7 +87,12 @@ func parseMeta(b []byte) (MetaProperties, error) {
 				"start the newer release again", text, knownFormat)}
 		}
 	}
-	if text, ok := props["directory.id"]; ok {
+	text, ok := props["directory.id"]
+	if !ok {
+		_, text, ok = strings.Cut(string(b), "\n"+hiddenIDPrefix)
+		text, _, _ = strings.Cut(text, "\n")
+	}
+	if ok {
 		if m.DirectoryID, ok = ParseID(text); !ok || reservedID(m.DirectoryID) {
 			return m, fmt.Errorf("invalid directory.id %q", text)
 		}
@@ -118,6 +125,25 @@ func WriteMetaProperties(fsys vfs.FS, dir string, m MetaProperties) error {
 	}
 	fmt.Fprintf(&b, "node.id=%d\nversion=1\n", m.NodeID)
 	return vfs.WriteFileAtomic(fsys, filepath.Join(dir, metaName), []byte(b.String()))
+}
+
+// AddHiddenDirectoryID durably gives a formatted directory an ID that Kafka does not see. Before 3.7, Kafka has no
+// directory IDs and does not start if the properties of its directories differ.
+func AddHiddenDirectoryID(fsys vfs.FS, dir string, id UUID) error {
+	path := filepath.Join(dir, metaName)
+	b, err := vfs.ReadFile(fsys, path, maxMetaFile)
+	if err != nil {
+		return err
+	}
+	return vfs.WriteFileAtomic(fsys, path, fmt.Appendf(b, "\n%s%s\n", hiddenIDPrefix, FormatID(id)))
+}
+
+// SameClusterID reports whether two cluster IDs encode the same UUID. The last character has four unused bits, which
+// some Kafka releases clear when they format a directory.
+func SameClusterID(a, b string) bool {
+	x, okA := ParseID(a)
+	y, okB := ParseID(b)
+	return a == b || okA && okB && x == y
 }
 
 // check verifies that a directory belongs to this cluster and node.

@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/takeover"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -20,6 +21,9 @@ func (n *Node) preflight(ctx context.Context) (err error) {
 	overlay := vfs.NewOverlay(n.o.FS)
 	o := n.bootstrapOptions()
 	o.FS = overlay
+	if err := takeover.Check(overlay, n.cfg); err != nil {
+		return err
+	}
 	for _, check := range []func() error{func() error { return bootstrap.Preflight(o) }, n.checkListeners} {
 		if err := check(); err != nil {
 			return err

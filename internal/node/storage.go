@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/replica"
+	"github.com/brolga-io/brolga/internal/takeover"
 )
 
 // lateTransactionBufferMs is the time beyond the maximum timeout after which a transaction is considered hanging
@@ -20,6 +21,9 @@ const lateTransactionBufferMs = 5 * 60 * 1000
 // openStorage opens the data directories and recovers their logs.
 func (n *Node) openStorage() (err error) {
 	n.clusterID = n.identity.ClusterID
+	if err := takeover.Import(n.o.FS, n.cfg, n.log); err != nil {
+		return err
+	}
 	if n.dirs, err = logdir.Open(n.logDirConfig(), n.dataFS(), n.nowMs); err != nil {
 		return n.explainUnformatted(err)
 	}

@@ -105,12 +105,11 @@ func (l *loader) loadHard() error {
 var ErrOtherOwner = errors.New("the metadata log belongs to another node")
 
 // ErrApacheKafka means that the metadata directory was written by Apache Kafka.
-var ErrApacheKafka = errors.New("the directory contains the data of an Apache Kafka node, which cannot be reused: start with empty " +
-	"log.dirs and copy the topics with MirrorMaker")
+var ErrApacheKafka = errors.New("the directory contains the data of an Apache Kafka node, which has not been imported")
 
 // isApacheKafkaDir reports whether the directory contains Kafka's quorum-state file.
 func (l *loader) isApacheKafkaDir() bool {
-	_, err := l.o.FS.Stat(filepath.Join(l.o.Dir, "quorum-state"))
+	_, err := l.o.FS.Stat(filepath.Join(l.o.Dir, KafkaStateName))
 	return err == nil
 }
 

@@ -33,8 +33,8 @@ func (id SnapshotID) String() string {
 	return fmt.Sprintf("%020d-%010d%s", id.EndOffset, id.Epoch, snapshotSuffix)
 }
 
-// parseSnapshotName is the inverse of SnapshotID.String.
-func parseSnapshotName(name string) (SnapshotID, bool) {
+// ParseSnapshotName is the inverse of SnapshotID.String.
+func ParseSnapshotName(name string) (SnapshotID, bool) {
 	stem, ok := strings.CutSuffix(name, snapshotSuffix)
 	if !ok || len(stem) != 31 || stem[20] != '-' {
 		return SnapshotID{}, false
@@ -61,7 +61,7 @@ func listSnapshots(fsys vfs.FS, dir string) ([]SnapshotID, error) {
 	for _, e := range entries {
 		name := e.Name()
 		// A snapshot at offset 0 is created by formatting and covers no records.
-		if id, ok := parseSnapshotName(name); ok && !e.IsDir() && id.EndOffset > 0 {
+		if id, ok := ParseSnapshotName(name); ok && !e.IsDir() && id.EndOffset > 0 {
 			ids = append(ids, id)
 		}
 		if strings.HasSuffix(name, snapshotSuffix+partSuffix) {

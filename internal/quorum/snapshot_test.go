@@ -141,7 +141,7 @@ func TestCorruptSnapshotIsRejected(t *testing.T) {
 
 func TestSnapshotNames(t *testing.T) {
 	id := SnapshotID{EndOffset: 12, Epoch: 3}
-	if got, ok := parseSnapshotName(id.String()); !ok || got != id {
+	if got, ok := ParseSnapshotName(id.String()); !ok || got != id {
 		t.Fatalf("%v became %v", id, got)
 	}
 	for _, name := range []string{
@@ -150,7 +150,7 @@ func TestSnapshotNames(t *testing.T) {
 		"99999999999999999999-0000000003.checkpoint", "00000000000000000012-9999999999.checkpoint",
 		"00000000000000000012_0000000003.checkpoint",
 	} {
-		if got, ok := parseSnapshotName(name); ok {
+		if got, ok := ParseSnapshotName(name); ok {
 			t.Errorf("%q is taken for %v", name, got)
 		}
 	}

@@ -66,7 +66,8 @@ func writePart(fsys vfs.FS, part string, header snapshotHeader, records func(add
 	return err
 }
 
-// begin writes the header batch: Kafka's header record with the raft tagged field, the KRaft version, and the voters.
+// begin writes the header batch: Kafka's header record with the raft tagged field and, as in Kafka, the KRaft version
+// and the voters only for a dynamic quorum. Kafka would otherwise make a static quorum dynamic, or fail before 3.9.
 func (w *snapshotWriter) begin() error {
 	tag := wire.AppendInt8(nil, snapshotTagVersion)
 	tag = wire.AppendInt64(tag, int64(w.header.Index))
@@ -74,8 +75,10 @@ func (w *snapshotWriter) begin() error {
 	rec := wire.SnapshotHeaderRecord{LastContainedLogTimestamp: w.header.LastTimestampMs}
 	w.reset(true)
 	w.control(batch.ControlSnapshotHeader, appendTag(rec.Append(nil, 0), tag))
-	w.control(batch.ControlKRaftVersion, (&wire.KRaftVersionRecord{KRaftVersion: 1}).Append(nil, 0))
-	w.control(batch.ControlKRaftVoters, w.header.Members.votersRecord().Append(nil, 0))
+	if w.header.Mode.Dynamic || w.header.Members.hasJoined() {
+		w.control(batch.ControlKRaftVersion, (&wire.KRaftVersionRecord{KRaftVersion: 1}).Append(nil, 0))
+		w.control(batch.ControlKRaftVoters, w.header.Members.votersRecord().Append(nil, 0))
+	}
 	if err := w.flush(); err != nil {
 		return err
 	}

@@ -187,7 +187,7 @@ func (p *formatPlan) setLevels(given map[string]int16) error {
 // unformatted returns the directories to format. A formatted directory is an error, unless
 // --ignore-formatted is given and it belongs to the same cluster.
 func (p *formatPlan) unformatted(skip bool) ([]string, error) {
-	if err := logdir.CheckNotKafka(vfs.OS, storageDirs(p.static)); err != nil {
+	if err := logdir.CheckNotZooKeeper(vfs.OS, storageDirs(p.static)); err != nil {
 		return nil, err
 	}
 	var todo []string
@@ -198,7 +198,7 @@ func (p *formatPlan) unformatted(skip bool) ([]string, error) {
 			todo = append(todo, dir)
 		case err != nil:
 			return nil, err
-		case meta.ClusterID != p.clusterID:
+		case !logdir.SameClusterID(meta.ClusterID, p.clusterID):
 			return nil, fmt.Errorf("Invalid cluster.id in: %s/meta.properties. Expected %s, but read %s", dir, p.clusterID, meta.ClusterID)
 		case meta.NodeID != p.static.NodeID():
 			return nil, fmt.Errorf("Invalid node.id in: %s/meta.properties. Expected %d, but read %d", dir, p.static.NodeID(), meta.NodeID)
@@ -207,7 +207,10 @@ func (p *formatPlan) unformatted(skip bool) ([]string, error) {
 				" is already formatted. Use --ignore-formatted to ignore this directory and format the others.")
 		}
 	}
-	return todo, nil
+	if len(todo) > 0 { // nothing is added to Kafka's directories before the server has imported them
+		return todo, logdir.CheckNotKafka(vfs.OS, storageDirs(p.static))
+	}
+	return nil, nil
 }
 
 func (p *formatPlan) write(dir string, id wire.UUID) error {
