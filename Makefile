@@ -10,7 +10,7 @@ EXTERNAL = $(WITH_BINARY) scripts/test-external.sh
 
 RACE_PACKAGES = $(patsubst %,./internal/%/...,api commitlog console container controller daemon group lab logdir logging \
 	membership node oauth peer quorum replica security server shard share txn) ./test/testcluster
-INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/upgrade ./test/harness \
+INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/upgrade ./test/takeover ./test/harness \
 	./test/torture/cluster ./test/torture/disk
 BROWSER_FLOWS = TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork
 NIGHTLY = test-full test-race-full test-integration-full test-browser test-apps test-images torture-short \
@@ -62,7 +62,7 @@ smoke: build
 ## nightly: run everything that is too slow for CI; each part is also a target
 nightly:
 	$(MAKE) deps
-	$(MAKE) deps DEPS="apps compose"
+	$(MAKE) deps DEPS="apps brokers compose"
 	$(MAKE) -j 1 --keep-going $(NIGHTLY)
 
 ## test-full: run make test with full matrices instead of samples

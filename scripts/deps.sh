@@ -14,6 +14,7 @@
 #   network   nft and ip, for network faults
 #   docker    a Docker engine and Compose
 #   compose   Compose v2, for deploy/zookeeper-era (make nightly only)
+#   brokers   Kafka 3.3 and 3.9, for test/takeover (make nightly only)
 #   apps      Spring Kafka, MirrorMaker 2 and Flink in test/apps/java/target (make nightly only)
 #
 # Missing system programs are installed from Debian's packages, which needs root or sudo.
@@ -60,6 +61,8 @@ jars() {
 # The test programs that run on each profile's jars.
 declare -A programs=(
   [broker]="java/src/Driver.java java/src/AdminDriver.java java/src/SchemaStore.java java/src/AuthOracle.java java/src/ShareWorker.java"
+  [broker-3.3]=""
+  [broker-3.9]=""
   [tools]=""
   [connect]=""
   [streams]="java/src/WordCount.java ../apps/java/src/Ledger.java"
@@ -114,6 +117,8 @@ install_lint() {
 }
 
 install_kafka() { profiles java broker tools connect streams old testcontainers; }
+
+install_brokers() { profiles java broker-3.3 broker-3.9; }
 
 install_python() {
   python3 -c 'import ensurepip' 2>/dev/null || packages "Python's venv" python3 python3-venv

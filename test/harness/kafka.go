@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -59,18 +60,40 @@ func (k apacheKafka) command(t testing.TB, dir string, props map[string]string) 
 	return java(t, "broker", brokerClass, file)
 }
 
+// KafkaRelease is a release of Apache Kafka, identified by its profile in test/compat/java/pom.xml.
+type KafkaRelease string
+
+// The releases that scripts/deps.sh installs. The earlier ones are in the group brokers.
+const (
+	KafkaPinned KafkaRelease = "broker"
+	Kafka39     KafkaRelease = "broker-3.9"
+	Kafka33     KafkaRelease = "broker-3.3"
+)
+
+// Run starts a node with a formatted directory.
+func (r KafkaRelease) Run(t testing.TB, properties string) *Process {
+	t.Helper()
+	return start(t, java(t, string(r), brokerClass, properties))
+}
+
+// Format runs kafka-storage format.
+func (r KafkaRelease) Format(t testing.TB, args ...string) {
+	t.Helper()
+	if out, err := java(t, string(r), "kafka.tools.StorageTool", append([]string{"format"}, args...)...).CombinedOutput(); err != nil {
+		t.Fatalf("format: %v\n%s", err, out)
+	}
+}
+
 // RunKafkaServer starts a node of Apache Kafka with a formatted directory.
 func RunKafkaServer(t testing.TB, properties string) *Process {
 	t.Helper()
-	return start(t, java(t, "broker", brokerClass, properties))
+	return KafkaPinned.Run(t, properties)
 }
 
 // FormatKafka runs Apache Kafka's kafka-storage format.
 func FormatKafka(t testing.TB, args ...string) {
 	t.Helper()
-	if out, err := java(t, "broker", "kafka.tools.StorageTool", append([]string{"format"}, args...)...).CombinedOutput(); err != nil {
-		t.Fatalf("format: %v\n%s", err, out)
-	}
+	KafkaPinned.Format(t, args...)
 }
 
 // java returns the command that runs a class with the jars of a Maven profile of
@@ -89,6 +112,9 @@ func java(t testing.TB, profile, class string, args ...string) *exec.Cmd {
 		"-Dlog4j2.configurationFile=" + filepath.Join(Root(t), "test", "compat", "java", logging),
 		"-cp", filepath.Join(jars, "*") + ":" + filepath.Join(jars, "..", "driver-"+profile),
 		class,
+	}
+	if strings.HasPrefix(profile, "broker-3.") { // these releases use Log4j 1
+		options = slices.Insert(options, 0, "-Dlog4j.configuration=file:"+filepath.Join(Root(t), "test", "compat", "java", "log4j.properties"))
 	}
 	return exec.CommandContext(context.WithoutCancel(t.Context()), command(t, "java"), append(options, args...)...)
 }

@@ -8,6 +8,7 @@
              and older ones do not run on Connect 4.4.0, so both use the previous release
     streams  Kafka Streams
     old      the Kafka 3.1 clients
+    broker-3.9, broker-3.3  earlier brokers, whose data directories test/takeover imports
     testcontainers  Testcontainers with its two Kafka containers, for test/docker
   scripts/deps.sh copies each into target/<profile>, which git ignores.
 -->
@@ -42,6 +43,36 @@
           <groupId>org.apache.logging.log4j</groupId>
           <artifactId>log4j-slf4j-impl</artifactId>
           <version>${log4j.version}</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>broker-3.9</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka_2.13</artifactId>
+          <version>3.9.1</version>
+        </dependency>
+        <dependency>
+          <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-reload4j</artifactId>
+          <version>1.7.36</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>broker-3.3</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka_2.13</artifactId>
+          <version>3.3.2</version>
+        </dependency>
+        <dependency>
+          <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-reload4j</artifactId>
+          <version>1.7.36</version>
         </dependency>
       </dependencies>
     </profile>
