@@ -69,8 +69,14 @@ func TestSnapshotRoundTrip(t *testing.T) {
 // A snapshot must meet the requirements of Kafka's SnapshotFileReader: control records at the start and end, a single
 // epoch, contiguous offsets from 0, and data records without keys or timestamp deltas.
 func TestSnapshotUsesKafkaFormat(t *testing.T) {
+	checkKafkaFormat(t, Mode{}, "control 3", "a", "b", "control 4")
+	checkKafkaFormat(t, Mode{Dynamic: true}, "control 3", "control 5", "control 6", "a", "b", "control 4")
+}
+
+func checkKafkaFormat(t *testing.T, mode Mode, want ...string) {
 	fs := vfs.NewMem()
 	header := testHeader(40)
+	header.Mode = mode
 	if err := writeSnapshot(fs, ".", header, adder("a", "b")); err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +106,6 @@ func TestSnapshotUsesKafkaFormat(t *testing.T) {
 		}
 		return r.Err()
 	})
-	want := []string{"control 3", "control 5", "control 6", "a", "b", "control 4"}
 	if err != nil || !slices.Equal(kinds, want) {
 		t.Fatalf("records %q (%v), want %q", kinds, err, want)
 	}

@@ -144,14 +144,16 @@ func (n *node) change(round int) *kgo.Client {
 		n.check(err)
 		n.check(users.Error())
 	}
-	n.consume(round)
+	n.consume(round, kgo.ConsumerGroup("classic"))
+	if n.release == harness.KafkaPinned {
+		n.consume(round, kgo.ConsumerGroup("consumer"), kgo.ServerSideBalancer())
+	}
 	return n.transact(round)
 }
 
 // consume resumes a consumer group and checks that it receives exactly the records of this round.
-func (n *node) consume(round int) {
-	client := n.client(kgo.ConsumerGroup("readers"), kgo.ConsumeTopics(topicOf(0)), kgo.DisableAutoCommit(),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+func (n *node) consume(round int, group ...kgo.Opt) {
+	client := n.client(append(group, kgo.ConsumeTopics(topicOf(0)), kgo.DisableAutoCommit(), kgo.FetchIsolationLevel(kgo.ReadCommitted()))...)
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(n.Context(), timeout)
 	defer cancel()
@@ -253,11 +255,17 @@ func (n *node) describe() (lines []string, err error) {
 			}
 		}
 	}
-	committed, err := admin.FetchOffsets(ctx, "readers")
+	groups, err := admin.ListGroups(ctx)
 	if err != nil {
 		return nil, err
 	}
-	committed.Each(func(o kadm.OffsetResponse) { add("committed", o.Topic, o.Partition, o.At) })
+	for _, group := range groups.Groups() {
+		committed, err := admin.FetchOffsets(ctx, group)
+		if err != nil {
+			return nil, err
+		}
+		committed.Each(func(o kadm.OffsetResponse) { add("committed", group, o.Topic, o.Partition, o.At) })
+	}
 	acls, err := admin.DescribeACLs(ctx, kadm.NewACLs().AnyResource().Allow().AllowHosts().Operations().ResourcePatternType(kadm.ACLPatternAny))
 	if err != nil {
 		return nil, err
