@@ -1,0 +1,137 @@
+package embedded
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/config"
+)
+
+const (
+	maxNodes       = 100
+	maxControllers = 5
+	clientListener = "CLIENT"
+)
+
+// Option configures a cluster.
+type Option func(*options)
+
+type options struct {
+	nodes      int
+	config     config.Properties
+	nodeConfig map[int]config.Properties
+	log        io.Writer
+}
+
+// WithNodes sets the number of nodes, from 1 (the default) to 100. Their IDs are 1 to n, and each is a broker. The first
+// 1, 3 or 5 nodes, whichever is the largest that fits, are also controllers. A cluster therefore needs three nodes to
+// remain available when any one of them stops.
+func WithNodes(n int) Option { return func(o *options) { o.nodes = n } }
+
+// WithConfig sets a broker configuration key on all nodes, as in server.properties. Starting fails if the key is unknown,
+// if the value is invalid, or if the key is one that this package manages: node IDs, roles, listener addresses, the
+// quorum and the data directories.
+func WithConfig(key, value string) Option { return func(o *options) { o.config[key] = value } }
+
+// WithNodeConfig is like [WithConfig] for a single node, for keys such as broker.rack. It takes precedence.
+func WithNodeConfig(id int, key, value string) Option {
+	return func(o *options) {
+		if o.nodeConfig[id] == nil {
+			o.nodeConfig[id] = config.Properties{}
+		}
+		o.nodeConfig[id][key] = value
+	}
+}
+
+// WithLog writes the log of all nodes to w, one line per call. The calls are serialized and end when the cluster is
+// closed. By default, [New] shows the log only if the test fails, and [Start] discards it.
+func WithLog(w io.Writer) Option { return func(o *options) { o.log = w } }
+
+func newOptions(opts []Option) (*options, error) {
+	o := &options{nodes: 1, config: config.Properties{}, nodeConfig: map[int]config.Properties{}, log: io.Discard}
+	for _, apply := range opts {
+		apply(o)
+	}
+	if o.nodes < 1 || o.nodes > maxNodes {
+		return nil, fmt.Errorf("invalid number of nodes %d: must be between 1 and %d", o.nodes, maxNodes)
+	}
+	keys := slices.Collect(maps.Keys(o.config))
+	for id, props := range o.nodeConfig {
+		if id < 1 || id > o.nodes {
+			return nil, fmt.Errorf("invalid node %d in WithNodeConfig: the nodes are 1 to %d", id, o.nodes)
+		}
+		keys = slices.AppendSeq(keys, maps.Keys(props))
+	}
+	for _, key := range keys {
+		if err := checkKey(key); err != nil {
+			return nil, err
+		}
+	}
+	return o, nil
+}
+
+// checkKey rejects the keys that would break the cluster or have no effect on it.
+func checkKey(key string) error {
+	switch key {
+	case "node.id", "broker.id", "process.roles", "listeners", "advertised.listeners", "controller.listener.names",
+		"controller.quorum.voters", "controller.quorum.bootstrap.servers", "log.dir", "log.dirs", "metadata.log.dir":
+		return fmt.Errorf("invalid configuration: %s is set by package embedded and cannot be changed", key)
+	}
+	if strings.HasPrefix(key, "console.") || key == "schema.registry.listener" {
+		return fmt.Errorf("invalid configuration %s: an embedded cluster has no console or schema registry; use brolga server --ephemeral", key)
+	}
+	return nil
+}
+
+// controllers returns the size of the quorum, which is odd because an even size tolerates no more failures.
+func (o *options) controllers() int { return min(o.nodes-1+o.nodes%2, maxControllers) }
+
+// load returns the validated configuration of a member.
+func (c *Cluster) load(m *member, o *options) (*config.Static, error) {
+	props := config.ForTests()
+	replicas := strconv.Itoa(min(o.nodes, 3))
+	maps.Copy(props, config.Properties{
+		"node.id":                        strconv.Itoa(m.id),
+		"log.dirs":                       filepath.Join(c.dir, strconv.Itoa(m.id)),
+		"listeners":                      clientListener + "://" + m.client.address,
+		"listener.security.protocol.map": clientListener + ":PLAINTEXT,CONTROLLER:PLAINTEXT",
+		"inter.broker.listener.name":     clientListener,
+		"metrics.listener":               "none",
+		"console.listener":               "none",
+
+		"default.replication.factor":                       replicas,
+		"offsets.topic.replication.factor":                 replicas,
+		"transaction.state.log.replication.factor":         replicas,
+		"share.coordinator.state.topic.replication.factor": replicas,
+		// A node that is started without a quorum waits until the test starts the others.
+		"initial.broker.registration.timeout.ms": "86400000",
+	})
+	if o.nodes > 1 {
+		var voters []string
+		for _, v := range c.members[:o.controllers()] {
+			voters = append(voters, fmt.Sprintf("%d@%s", v.id, v.controller.address))
+		}
+		props["controller.quorum.voters"], props["controller.listener.names"] = strings.Join(voters, ","), "CONTROLLER"
+		if m.controller != nil {
+			props["listeners"] += ",CONTROLLER://" + m.controller.address
+		} else {
+			props["process.roles"] = "broker"
+		}
+	}
+	maps.Copy(props, o.config)
+	maps.Copy(props, o.nodeConfig[m.id])
+	cfg, err := config.LoadFrom(props, nil, config.Sources{File: os.ReadFile})
+	if err != nil {
+		return nil, err
+	}
+	if unknown := cfg.Ignored(); len(unknown) > 0 {
+		return nil, fmt.Errorf("invalid configuration: unknown keys %v", unknown)
+	}
+	return cfg, nil
+}
