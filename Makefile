@@ -9,12 +9,12 @@ WITH_BINARY = BROLGA="$(CURDIR)/bin/brolga"
 EXTERNAL = $(WITH_BINARY) scripts/test-external.sh
 
 RACE_PACKAGES = $(patsubst %,./internal/%/...,api commitlog console container controller daemon group lab logdir logging \
-	membership node oauth peer quorum replica security server shard share txn) ./test/testcluster
+	membership node oauth peer quorum replica security server shard share txn) ./test/testcluster ./embedded
 INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/upgrade ./test/takeover ./test/harness \
-	./test/torture/cluster ./test/torture/disk
+	./test/torture/cluster ./test/torture/disk ./test/ephemeral
 BROWSER_FLOWS = TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork
 NIGHTLY = test-full test-race-full test-integration-full test-browser test-apps test-images torture-short \
-	mutants mutants-keys fuzz simulate-new bench-guard vulncheck
+	mutants mutants-keys fuzz simulate-new bench-guard test-release vulncheck
 
 .PHONY: run build help deps test lint test-race test-integration smoke nightly $(NIGHTLY) dist generate console screenshots \
 	bench bench-kafka bench-controller bench-packages soak churn build-torture torture torture-long simulate crash-points clean
@@ -62,7 +62,7 @@ smoke: build
 ## nightly: run everything that is too slow for CI; each part is also a target
 nightly:
 	$(MAKE) deps
-	$(MAKE) deps DEPS="apps brokers compose"
+	$(MAKE) deps DEPS="apps brokers compose release"
 	$(MAKE) -j 1 --keep-going $(NIGHTLY)
 
 ## test-full: run make test with full matrices instead of samples
@@ -97,9 +97,14 @@ simulate-new:
 vulncheck:
 	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/...
 
-## dist: build release archives for Linux and macOS (amd64 and arm64) in dist/
+## dist: build archives for Linux and macOS, deb and rpm packages (amd64 and arm64) and checksums in dist/; needs Node.js
 dist:
-	scripts/dist.sh
+	scripts/goreleaser.sh release --clean --snapshot --skip=docker
+
+## test-release: test the archives and packages of make dist, and the lab on arm64 (make deps DEPS=release)
+test-release: dist
+	scripts/test-external.sh ./test/release -timeout 30m
+	scripts/test-arm64.sh
 
 ## generate: regenerate internal/wire from Kafka's message definitions; KAFKA_VERSION selects the release
 generate:

@@ -8,13 +8,15 @@
 #   console   build and lint tools for the console, in internal/console/ui/node_modules
 #   lint      console; golangci-lint and actionlint in bin/tools
 #   kafka     Kafka's broker, tools, clients, Streams and Connect in test/compat/java/target
-#   python    confluent-kafka and Testcontainers in test/compat/python/venv
-#   clients   kafka, python, kcat, kafkajs, kafka-go and sarama
+#   python    confluent-kafka, pytest and Testcontainers in test/compat/python/venv
+#   junit     the Maven plugins and dependencies of examples/junit
+#   clients   kafka, python, junit, kcat, kafkajs, kafka-go and sarama
 #   browser   Chromium; Playwright and axe in test/console/browser/node_modules
 #   network   nft and ip, for network faults
 #   docker    a Docker engine and Compose
 #   compose   Compose v2, for deploy/zookeeper-era (make nightly only)
 #   brokers   Kafka 3.3 and 3.9, for test/takeover (make nightly only)
+#   release   docker; GoReleaser in bin/tools; qemu-user (make nightly only)
 #   apps      Spring Kafka, MirrorMaker 2 and Flink in test/apps/java/target (make nightly only)
 #
 # Missing system programs are installed from Debian's packages, which needs root or sudo.
@@ -125,9 +127,24 @@ install_python() {
   once python/venv/.stamp "$(digest python/requirements.txt)" venv
 }
 
+# Maven downloads its JUnit provider only when it runs tests, so this runs an empty selection in a copy of the example.
+junit() {
+  rm -rf java/target/junit
+  mkdir -p java/target
+  cp -R "$root/examples/junit" java/target/junit
+  mvn -q -B -Dstyle.color=never -f java/target/junit/pom.xml test -Dgroups=nothing
+}
+
+install_junit() {
+  program mvn maven
+  program javac default-jdk-headless
+  once java/target/junit.stamp "$(digest "$root/examples/junit/pom.xml")" junit
+}
+
 install_clients() {
   install_kafka
   install_python
+  install_junit
   program kcat kcat
   node_modules kafkajs
   once golang/target/driver.stamp "$(digest golang/driver.sum golang/*.go)" \
@@ -147,6 +164,13 @@ install_network() {
 install_docker() { "$root/scripts/docker.sh" install; }
 
 install_compose() { "$root/scripts/docker.sh" compose; }
+
+install_release() {
+  "$root/scripts/goreleaser.sh" install
+  program debootstrap debootstrap
+  program qemu-aarch64 --no-install-recommends qemu-user # the recommended package registers binfmt handlers
+  install_docker
+}
 
 install_apps() { profiles ../apps/java spring mirror flink; }
 

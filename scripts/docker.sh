@@ -8,6 +8,7 @@
 #   scripts/docker.sh up       install, then start
 #   scripts/docker.sh bases    print the build arguments for Dockerfile, one per line; base images
 #                              that cannot be pulled are built from Debian and the local Go
+#   scripts/docker.sh systemd  start an engine, and build brolga/systemd, in which test/release installs packages
 #   scripts/docker.sh down     stop the engine if this script started it
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -141,6 +142,18 @@ image() {
   docker image prune --force --filter label=org.opencontainers.image.title=brolga >/dev/null # left by earlier builds
 }
 
+systemd_image() {
+  mkdir -p "$state"
+  engine
+  docker image inspect brolga/systemd >/dev/null 2>&1 && return
+  need debootstrap
+  rm -rf "$state/systemd"
+  debootstrap --variant=minbase --include=systemd,rpm,bash-completion,zsh bookworm "$state/systemd" "$(mirror)" >"$state/systemd.log" 2>&1
+  rm -rf "$state"/systemd/var/cache/apt/archives/*.deb "$state"/systemd/var/lib/apt/lists/*
+  tar -C "$state/systemd" -c . | docker import - brolga/systemd >/dev/null
+  rm -rf "$state/systemd"
+}
+
 start() {
   mkdir -p "$state"
   engine
@@ -166,6 +179,7 @@ case ${1:-} in
   start) start ;;
   up) install; start ;;
   bases) bases ;;
+  systemd) systemd_image ;;
   down) down ;;
-  *) sed -n '2,11s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
+  *) sed -n '2,12s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
 esac

@@ -8,25 +8,48 @@ permissions:
   contents: read
 
 jobs:
+  version:
+    runs-on: ubuntu-latest
+    timeout-minutes: 5
+    steps:
+      - uses: actions/checkout@v5
+      - name: Check that the tag matches the source
+        run: |
+          grep -qxF "const Source = \"${GITHUB_REF_NAME#v}\"" internal/version/build.go ||
+            { echo "::error::Set Source in internal/version/build.go to ${GITHUB_REF_NAME#v} before tagging"; exit 1; }
+
   ci:
+    needs: version
     uses: ./.github/workflows/ci.yml
 
   nightly:
+    needs: version
     uses: ./.github/workflows/nightly.yml
 
-  dist:
+  publish:
     needs: [ci, nightly]
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 45
+    permissions:
+      contents: write # the draft release
+      packages: write # the image
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # the archives are named after the tag
+          fetch-depth: 0 # GoReleaser reads the tags
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - run: make dist
-      - uses: actions/upload-artifact@v4
+      - uses: actions/setup-node@v5
         with:
-          name: dist
-          path: dist/
+          node-version: 20
+      - uses: docker/setup-qemu-action@v3 # the arm64 image runs a script during its build
+      - uses: docker/login-action@v3
+        with:
+          registry: ghcr.io
+          username: ${{ github.actor }}
+          password: ${{ secrets.GITHUB_TOKEN }}
+      - run: scripts/goreleaser.sh release --clean
+        env:
+          GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}
+          BUILDX_NO_DEFAULT_ATTESTATIONS: "1" # docker manifest cannot combine images that have attestations

@@ -33,6 +33,12 @@ func TestBuildFromSource(t *testing.T) {
 	l := lab{t, "kafka1"}
 	l.prints(`^Created topic mailbox\.$`, "kafka-topics", "--create", "--topic", "mailbox")
 	page(t, "http://127.0.0.1:8080/actuator/health")
+	if _, err := os.Stat(".git/HEAD"); err == nil { // not in a linked worktree
+		commit := must(t, "git", "rev-parse", "HEAD")[:12]
+		if got := must(t, "docker", "exec", "kafka1", "brolga", "version"); !strings.Contains(got, "(commit "+commit+")") {
+			t.Errorf("brolga version printed %q, want commit %s", got, commit)
+		}
+	}
 
 	const config = "{{json .Config.Env}} {{json .Config.Cmd}} {{json .Config.Healthcheck}} {{json .Config.Volumes}} " +
 		"{{json .Config.ExposedPorts}} {{json .Config.Labels}} {{.Config.User}} {{.Config.WorkingDir}} {{.Config.StopSignal}}"

@@ -1,0 +1,16 @@
+#!/bin/sh
+# Creates the data directory, which is not part of the package so that removing the package never deletes it.
+#
+# The service is not started, because the first start creates a cluster from the current configuration. It is not restarted
+# either, because the nodes of a cluster must restart one at a time.
+set -e
+
+[ -d /var/lib/brolga ] || install -d -o brolga -g brolga -m 750 /var/lib/brolga
+
+[ -d /run/systemd/system ] || exit 0
+systemctl daemon-reload || true
+if systemctl is-active --quiet brolga.service; then
+  echo "brolga is still running the previous version. Restart one node at a time with: systemctl restart brolga"
+else
+  echo "Review /etc/brolga/server.properties, then start brolga with: systemctl enable --now brolga"
+fi
