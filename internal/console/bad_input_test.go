@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/filter"
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -378,7 +379,7 @@ func TestLoginLimitsAttemptsAndRotatesSession(t *testing.T) {
 		t.Error("the cookie is not Secure behind a TLS proxy")
 	}
 	w.extra = http.Header{}
-	for range maxAttempts {
+	for range auth.MaxLoginAttempts {
 		w.rejected("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "wrong"}, 401, "UNAUTHENTICATED")
 	}
 	w.rejected("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "s3cret"}, 429, "TOO_MANY_REQUESTS")

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
@@ -103,7 +104,7 @@ func TestBadClusterLogins(t *testing.T) {
 			t.Errorf("%s: %q, not %q", c.User, got.Message, wrong.Message)
 		}
 	}
-	for range maxAttempts - 5 {
+	for range auth.MaxLoginAttempts - 5 {
 		w.rejected("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "wrong"}, 401, "UNAUTHENTICATED")
 	}
 	w.rejected("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "pw"}, 429, "TOO_MANY_REQUESTS")

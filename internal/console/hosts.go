@@ -1,26 +1,15 @@
 package console
 
 import (
-	"net"
 	"net/url"
-	"slices"
 	"strings"
+
+	"github.com/brolga-io/brolga/internal/server"
 )
 
-// isAllowedHost reports whether the Host header of a request is acceptable. The check prevents DNS rebinding, in which
-// another site points its own name at the console's address. IP addresses, localhost and unqualified names are safe,
-// because they cannot be registered publicly.
+// isAllowedHost reports whether the Host header of a request is acceptable.
 func (s *Server) isAllowedHost(hostPort string) bool {
-	host := strings.ToLower(strings.TrimSuffix(hostOnly(hostPort), "."))
-	switch {
-	case host == "":
-		return false
-	case net.ParseIP(host) != nil || host == "localhost" || strings.HasSuffix(host, ".localhost"):
-		return true
-	case !strings.Contains(host, ".") && !strings.Contains(host, ":"):
-		return true
-	}
-	return slices.ContainsFunc(s.o.Hosts, func(h string) bool { return strings.EqualFold(h, host) })
+	return server.IsAllowedHost(hostPort, s.o.Hosts)
 }
 
 // externalBasePath returns the console's base path as the browser sees it: the X-Forwarded-Prefix header if it is

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/budget"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/ui"
@@ -25,7 +26,7 @@ type Server struct {
 	pages        *ui.Pages
 	users        *users
 	sessions     *sessions
-	lockout      *lockout
+	lockout      *auth.Lockout
 	clusters     *clusters
 	clusterUsers *clusterUsers
 	streams      *streams
@@ -66,7 +67,7 @@ func New(o Options) (*Server, error) {
 		return nil, err
 	}
 	s.sessions = newSessions(o.Now)
-	s.lockout = newLockout(o.Now)
+	s.lockout = auth.NewLockout(o.Now)
 	s.memory, s.reads = budget.New(requestMemory), sampler.NewReadBudget()
 	s.streams = newStreams()
 	s.sharedSearches.changes = ratelimit.New(o.Now, searchChangesPerSecond, searchChangeWindow)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
@@ -50,14 +51,14 @@ func (c *call) login(in view.Credentials) (view.Session, error) {
 	if !c.s.LoginRequired() {
 		return view.Session{}, failure.Invalid("", "This console does not require a login.")
 	}
-	byUser, byAddress := "user "+wording.Clip(in.User, 100), addressKey(c.identity.ip)
-	if !c.s.lockout.begin(byUser, byAddress) {
+	byUser, byAddress := "user "+wording.Clip(in.User, 100), auth.AddressKey(c.identity.ip)
+	if !c.s.lockout.Begin(byUser, byAddress) {
 		return view.Session{}, failure.TooMany("Too many failed login attempts. Try again in a minute.")
 	}
 	rejected := &failure.Error{Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "Invalid user name or " +
 		"password."}
 	u, clusterUser, ok, err := c.checkPassword(in)
-	c.s.lockout.end(!ok && err == nil, byUser, byAddress)
+	c.s.lockout.End(!ok && err == nil, byUser, byAddress)
 	if err != nil {
 		return view.Session{}, err
 	}

@@ -130,3 +130,13 @@ func HashPassword(password []byte) (string, error) {
 	b, err := bcrypt.GenerateFromPassword(password, bcrypt.DefaultCost)
 	return string(b), err
 }
+
+// OpenUsersFile returns a function that checks a password against a users file, for other servers that accept the
+// console's users. Changes to the file take effect at the next check.
+func OpenUsersFile(path string) (func(name, password string) (ok, readOnly bool, err error), error) {
+	u, err := openUsers(path)
+	return func(name, password string) (bool, bool, error) {
+		found, ok, err := u.checkPassword(name, password)
+		return ok, found.readOnly, err
+	}, err
+}

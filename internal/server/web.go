@@ -131,3 +131,23 @@ func Secure(l net.Listener, current func() *tls.Config) net.Listener {
 		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return current(), nil },
 	})
 }
+
+// IsAllowedHost reports whether the Host header of a request is acceptable. The check prevents DNS rebinding, in which
+// another site points its own name at this server's address. IP addresses, localhost and unqualified names are safe,
+// because they cannot be registered publicly; any other name must be in allowed.
+func IsAllowedHost(hostPort string, allowed []string) bool {
+	host, _, err := net.SplitHostPort(hostPort)
+	if err != nil {
+		host = strings.Trim(hostPort, "[]")
+	}
+	host = strings.ToLower(strings.TrimSuffix(host, "."))
+	switch {
+	case host == "":
+		return false
+	case net.ParseIP(host) != nil || host == "localhost" || strings.HasSuffix(host, ".localhost"):
+		return true
+	case !strings.Contains(host, ".") && !strings.Contains(host, ":"):
+		return true
+	}
+	return slices.ContainsFunc(allowed, func(h string) bool { return strings.EqualFold(h, host) })
+}

@@ -1,4 +1,4 @@
-package console
+package auth
 
 import (
 	"net/netip"
@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// lockout limits failed logins by user name and by address. Attempts in progress count against the limit, so concurrent
+// Lockout limits failed logins by user name and by address. Attempts in progress count against the limit, so concurrent
 // requests cannot test more passwords than sequential ones.
-type lockout struct {
+type Lockout struct {
 	now func() time.Time
 
 	mu       sync.Mutex
@@ -22,40 +22,43 @@ type attempts struct {
 	running int
 }
 
+// MaxLoginAttempts is the number of failed logins within a minute that locks out a key.
+const MaxLoginAttempts = 10
+
 const (
-	maxAttempts    = 10
 	attemptWindow  = time.Minute
 	maxLockoutKeys = 10_000
 )
 
-func newLockout(now func() time.Time) *lockout {
-	l := &lockout{now: now, byKey: map[string]*attempts{}}
+// NewLockout returns a Lockout that reads the time from now.
+func NewLockout(now func() time.Time) *Lockout {
+	l := &Lockout{now: now, byKey: map[string]*attempts{}}
 	l.finished = sync.NewCond(&l.mu)
 	return l
 }
 
-// addressKey returns the lockout key for a client address. IPv6 addresses are grouped by /64 prefix, because one host
+// AddressKey returns the lockout key for a client address. IPv6 addresses are grouped by /64 prefix, because one host
 // can use the whole prefix.
-func addressKey(addr netip.Addr) string {
+func AddressKey(addr netip.Addr) string {
 	if addr.Is6() {
 		addr = netip.PrefixFrom(addr, 64).Masked().Addr()
 	}
 	return "address " + addr.String()
 }
 
-// begin reserves an attempt for all keys, or returns false if any of them is locked out. It blocks while the attempts
-// in progress could reach the limit. If it returns true, the caller must call end.
-func (l *lockout) begin(keys ...string) bool {
+// Begin reserves an attempt for all keys, or returns false if any of them is locked out. It blocks while the attempts
+// in progress could reach the limit. If it returns true, the caller must call End.
+func (l *Lockout) Begin(keys ...string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for {
 		undecided := false
 		for _, key := range keys {
 			if a := l.byKey[key]; a != nil {
-				if l.recent(a) >= maxAttempts {
+				if l.recent(a) >= MaxLoginAttempts {
 					return false
 				}
-				undecided = undecided || len(a.failed)+a.running >= maxAttempts
+				undecided = undecided || len(a.failed)+a.running >= MaxLoginAttempts
 			}
 		}
 		if !undecided {
@@ -73,8 +76,8 @@ func (l *lockout) begin(keys ...string) bool {
 	return true
 }
 
-// end records the result of an attempt.
-func (l *lockout) end(failed bool, keys ...string) {
+// End records the result of an attempt.
+func (l *Lockout) End(failed bool, keys ...string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, key := range keys {
@@ -90,7 +93,7 @@ func (l *lockout) end(failed bool, keys ...string) {
 }
 
 // recent drops the failures older than attemptWindow and returns the number that remain.
-func (l *lockout) recent(a *attempts) int {
+func (l *Lockout) recent(a *attempts) int {
 	now := l.now()
 	a.failed = slices.DeleteFunc(a.failed, func(at time.Time) bool { return now.Sub(at) >= attemptWindow })
 	return len(a.failed)
@@ -98,8 +101,8 @@ func (l *lockout) recent(a *attempts) int {
 
 // evict shrinks a full table. Keys with the fewest failures are evicted first, so that a flood of other names cannot
 // unlock an account that is under attack.
-func (l *lockout) evict() {
-	for failures := 0; len(l.byKey) >= maxLockoutKeys && failures <= maxAttempts; failures++ {
+func (l *Lockout) evict() {
+	for failures := 0; len(l.byKey) >= maxLockoutKeys && failures <= MaxLoginAttempts; failures++ {
 		for key, a := range l.byKey {
 			if a.running == 0 && l.recent(a) <= failures {
 				delete(l.byKey, key)

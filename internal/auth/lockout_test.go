@@ -1,4 +1,4 @@
-package console
+package auth
 
 import (
 	"strconv"
@@ -10,18 +10,18 @@ import (
 )
 
 func TestLockoutCountsConcurrentAttempts(t *testing.T) {
-	for failed, want := range map[bool]int32{true: maxAttempts, false: 200} {
+	for failed, want := range map[bool]int32{true: MaxLoginAttempts, false: 200} {
 		synctest.Test(t, func(t *testing.T) {
-			l := newLockout(time.Now)
+			l := NewLockout(time.Now)
 			var checked atomic.Int32
 			var all sync.WaitGroup
 			release := make(chan struct{})
 			for i := range 200 {
 				all.Go(func() {
-					if address := strconv.Itoa(i); l.begin("admin", address) {
+					if address := strconv.Itoa(i); l.Begin("admin", address) {
 						checked.Add(1)
 						<-release
-						l.end(failed, "admin", address)
+						l.End(failed, "admin", address)
 					}
 				})
 			}
@@ -37,18 +37,18 @@ func TestLockoutCountsConcurrentAttempts(t *testing.T) {
 
 func TestLockoutSurvivesAFloodOfNames(t *testing.T) {
 	now := time.Now()
-	l := newLockout(func() time.Time { return now })
-	for l.begin("admin") {
-		l.end(true, "admin")
+	l := NewLockout(func() time.Time { return now })
+	for l.Begin("admin") {
+		l.End(true, "admin")
 	}
 	for i := range 2 * maxLockoutKeys {
-		l.begin(strconv.Itoa(i))
-		l.end(true, strconv.Itoa(i))
+		l.Begin(strconv.Itoa(i))
+		l.End(true, strconv.Itoa(i))
 	}
-	if l.begin("admin") || len(l.byKey) > maxLockoutKeys {
+	if l.Begin("admin") || len(l.byKey) > maxLockoutKeys {
 		t.Errorf("admin is unlocked, or %d names are kept", len(l.byKey))
 	}
-	if now = now.Add(attemptWindow); !l.begin("admin") {
+	if now = now.Add(attemptWindow); !l.Begin("admin") {
 		t.Error("the lock does not expire")
 	}
 }
