@@ -201,11 +201,18 @@ func (n *instance) collectAs(o console.ClusterOptions, b *metadata.Broker) *cons
 		return nil
 	}
 	advertised := net.JoinHostPort(b.Endpoints[i].Host, strconv.Itoa(int(b.Endpoints[i].Port)))
+	o.Bootstrap, o.Mechanisms, o.Dial = []string{advertised}, nil, n.dialAs(principal, advertised)
+	return &o
+}
+
+// dialAs returns a dialer that connects to the inter-broker listeners with the node's own identity. advertised is this
+// broker's address on that listener.
+func (n *instance) dialAs(principal auth.Principal, advertised string) func(context.Context, string, string) (net.Conn, error) {
+	listener := n.cfg.InterBrokerListener()
 	dial := n.Security().DialBroker(func(address string, timeout time.Duration) (net.Conn, error) {
 		return net.DialTimeout("tcp", address, timeout)
 	})
-	o.Bootstrap, o.Mechanisms = []string{advertised}, nil
-	o.Dial = func(_ context.Context, network, address string) (net.Conn, error) {
+	return func(_ context.Context, network, address string) (net.Conn, error) {
 		if address != advertised && !n.cfg.IsStandalone() {
 			return dial(address, 3*time.Second)
 		}
@@ -215,7 +222,6 @@ func (n *instance) collectAs(o console.ClusterOptions, b *metadata.Broker) *cons
 		}
 		return nc, nil
 	}
-	return &o
 }
 
 // userDialerFactory returns a factory for user dialers, which connect to a listener with the user's own identity and address.

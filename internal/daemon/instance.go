@@ -8,6 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/node"
+	"github.com/brolga-io/brolga/internal/registry"
 	"github.com/brolga-io/brolga/internal/security"
 )
 
@@ -19,26 +20,35 @@ type instance struct {
 	console *console.Server // nil without a console
 	// consoleURL is "" without a console.
 	consoleURL string
+	registry   *registry.Server // nil without a schema registry
+	// registryURL is "" unless the schema registry is listening.
+	registryURL string
 }
 
-// startInstance starts a node and then its console.
+// startInstance starts a node, its schema registry and its console.
 func startInstance(ctx context.Context, cfg *config.Static, o node.Options) (*instance, error) {
-	o.Preflight = func(s *security.Listeners) error { return checkConsole(cfg, s) }
+	o.Preflight = func(s *security.Listeners) error { return errors.Join(checkRegistry(cfg), checkConsole(cfg, s)) }
 	started, err := node.Start(ctx, cfg, o)
 	if err != nil {
 		return nil, err
 	}
 	n := &instance{Node: started, cfg: cfg, log: o.Log}
+	if err := n.serveRegistry(); err != nil {
+		return nil, errors.Join(err, n.Close())
+	}
 	if err := n.serveConsole(); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
 	return n, nil
 }
 
-// Close stops the console and then the node.
+// Close stops the console, the schema registry and then the node.
 func (n *instance) Close() error {
 	if n.console != nil {
 		n.console.Close()
+	}
+	if n.registry != nil {
+		n.registry.Close()
 	}
 	return n.Node.Close()
 }

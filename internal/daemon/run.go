@@ -161,7 +161,8 @@ func startUntil(cfg *config.Static, o node.Options, signals chan os.Signal) (*in
 
 // help is the output of brolga server --help.
 const help = `Starts a broker. Without a properties file, it runs standalone: it listens on localhost:9092,
-serves the web console at http://localhost:8080, and stores its data in ./brolga-data.
+serves the web console at http://localhost:8080 and a schema registry at http://localhost:8081,
+and stores its data in ./brolga-data.
 The properties file has the same format as for kafka-server-start.
 
 ` + usage + `
@@ -189,6 +190,7 @@ func Load(args []string) (*config.Static, error) {
 		return nil, err
 	}
 	props := config.Standalone()
+	props[registryKey] = defaultRegistryListener
 	if file != "" {
 		if props, err = readProperties(file); err != nil {
 			return nil, err

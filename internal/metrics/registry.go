@@ -22,6 +22,8 @@ type Registry struct {
 	Log        Log
 	Server     Server
 	Health     Source[[]Finding]
+	// SchemaRegistry has no function unless the node runs one.
+	SchemaRegistry Source[SchemaRegistryCounts]
 
 	now  func() time.Time
 	once sync.Once
@@ -87,6 +89,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	c.r.Log.collect(out, now)
 	c.r.Server.collect(out)
 	collectFindings(out, &c.r.Health)
+	collectSchemaRegistry(out, &c.r.SchemaRegistry)
 }
 
 // isComputedAtScrape reports whether a metric is computed at scrape time instead of being counted per request. Computing it is

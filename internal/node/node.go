@@ -219,3 +219,9 @@ func (n *Node) Address(listener string) string {
 	}
 	return ""
 }
+
+// Metrics returns the node's metrics, to which other servers in the process add theirs.
+func (n *Node) Metrics() *metrics.Registry { return n.metrics }
+
+// AuditLog returns the logger whose records become events in audit.log.file, or nil if there is none.
+func (n *Node) AuditLog() *slog.Logger { return n.audit.Logger() }

@@ -14,12 +14,14 @@ import (
 const (
 	Console = "console"
 	Metrics = "metrics"
+	// SchemaRegistry is the same for the schema registry.
+	SchemaRegistry = "schemaregistry"
 )
 
-// webListeners maps Console and Metrics to the keys that hold their addresses.
-var webListeners = map[string]string{Console: "console.listener", Metrics: "metrics.listener"}
+// webListeners maps the names of the HTTP listeners to the keys that hold their addresses.
+var webListeners = map[string]string{Console: "console.listener", Metrics: "metrics.listener", SchemaRegistry: "schema.registry.listener"}
 
-// WebTLS returns a function that provides the current TLS settings of Console or Metrics, or nil without TLS.
+// WebTLS returns a function that provides the current TLS settings of an HTTP listener, or nil without TLS.
 func (s *Listeners) WebTLS(name string) func() *tls.Config {
 	if l := s.tls[name]; l != nil {
 		return l.server.Load

@@ -173,7 +173,7 @@ func (brolga) command(t testing.TB, dir string, props map[string]string) *exec.C
 		args = append(args, "--override", key+"="+value)
 	}
 	args = append(args, "--override", "log.dirs="+dir+"/data")
-	for _, key := range []string{"console.listener", "metrics.listener"} {
+	for _, key := range []string{"console.listener", "metrics.listener", "schema.registry.listener"} {
 		if props[key] == "" {
 			args = append(args, "--override", key+"=none")
 		}

@@ -1,0 +1,242 @@
+package store
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// Apply applies records of the topic. Malformed records are reported to Skipped, and those of unknown types are ignored.
+func (s *Store) Apply(records []*kgo.Record) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, r := range records {
+		if err := s.apply(r); err != nil {
+			s.Skipped(r.Offset, err)
+		}
+	}
+}
+
+func (s *Store) apply(r *kgo.Record) error {
+	spelling := string(r.Key)
+	k, err := decodeKey(spelling)
+	if err != nil {
+		return err
+	}
+	switch k.kind {
+	case schemaRecord, configRecord, modeRecord, contextRecord:
+		s.trackSpelling(k, spelling, r.Value == nil)
+	case deleteSubjectRecord, clearSubjectRecord, noopRecord:
+	default:
+		return nil
+	}
+	if r.Value == nil {
+		s.applyTombstone(k)
+		return nil
+	}
+	raw := string(r.Value)
+	if k.kind == schemaRecord {
+		v, err := decodeVersion(k, raw, &s.scratch)
+		c := s.context(ContextOf(k.subject))
+		c.maxID = max(c.maxID, v.ID) // even if the rest is unreadable
+		if err == nil {
+			v.Timestamp = r.Timestamp.UnixMilli()
+			s.put(v)
+		}
+		return err
+	}
+	value, err := parseObject(raw)
+	if err != nil {
+		return err
+	}
+	switch k.kind {
+	case configRecord:
+		config := Config{raw: raw}
+		if err := json.Unmarshal(r.Value, &config); err != nil {
+			return err
+		}
+		s.bytes += int64(len(raw) - len(s.configs[k.subject].raw))
+		s.configs[k.subject] = config
+	case modeRecord:
+		s.modes[k.subject] = value.Get("mode").Str
+	case contextRecord:
+		s.context(k.subject).listed = true
+	case deleteSubjectRecord:
+		s.softDelete(k.subject, toInt32(value.Get("version")))
+	case clearSubjectRecord:
+		s.clear(k.subject)
+	case noopRecord:
+		if k.subject != "" && k.number >= 0 {
+			c := s.context(k.subject)
+			c.retired[k.number], _ = ParseGUID(value.Get("guid").Str)
+			c.maxID = max(c.maxID, k.number)
+		}
+	}
+	return nil
+}
+
+func (s *Store) applyTombstone(k key) {
+	switch k.kind {
+	case schemaRecord:
+		if v := versionIn(s.subjects[k.subject], k.number); v != nil {
+			s.remove(v)
+		}
+	case configRecord:
+		s.bytes -= int64(len(s.configs[k.subject].raw))
+		delete(s.configs, k.subject)
+	case modeRecord:
+		delete(s.modes, k.subject)
+	case contextRecord:
+		if c := s.contexts[k.subject]; c != nil {
+			c.listed = false
+		}
+	}
+}
+
+// has reports whether the state contains what a key stands for.
+func (s *Store) has(k key) (ok bool) {
+	switch k.kind {
+	case schemaRecord:
+		_, ok = search(s.subjects[k.subject], k.number)
+	case configRecord:
+		_, ok = s.configs[k.subject]
+	case modeRecord:
+		_, ok = s.modes[k.subject]
+	case contextRecord:
+		ok = s.contexts[k.subject] != nil && s.contexts[k.subject].listed
+	}
+	return ok
+}
+
+// trackSpelling updates spellings before a record is applied. Compaction compares keys as bytes, and registries differ in
+// the order of the fields, in white space and in the magic number.
+func (s *Store) trackSpelling(k key, spelling string, tombstone bool) {
+	s.scratch = k.append(s.scratch[:0])
+	live, tracked := s.spellings[k]
+	if !tracked {
+		if spelling == string(s.scratch) {
+			return
+		}
+		if s.has(k) {
+			live = []string{string(s.scratch)}
+		}
+	}
+	live = slices.DeleteFunc(live, func(other string) bool { return other == spelling })
+	if !tombstone {
+		live = append(live, spelling)
+	}
+	if s.spellings[k] = live; len(live) == 0 {
+		delete(s.spellings, k)
+	}
+	if delete(s.halfDeleted, k); tombstone && len(live) > 0 {
+		s.halfDeleted[k] = true
+	}
+}
+
+// without returns items without the one at i. Like all changes to the indexes, it leaves snapshots intact.
+func without[T any](items []T, i int) []T {
+	switch i {
+	case 0:
+		return items[1:]
+	case len(items) - 1:
+		return items[:i:i]
+	}
+	return slices.Concat(items[:i], items[i+1:])
+}
+
+// put adds or replaces a version.
+func (s *Store) put(v *Version) {
+	versions := s.subjects[v.Subject]
+	switch i, found := search(versions, v.Number); {
+	case found:
+		s.unindex(versions[i])
+		versions = slices.Clone(versions)
+		versions[i] = v
+	case i == len(versions):
+		versions = append(versions, v)
+	default:
+		versions = slices.Concat(versions[:i], []*Version{v}, versions[i:])
+	}
+	s.subjects[v.Subject] = versions
+	s.index(v)
+}
+
+func (s *Store) remove(v *Version) {
+	s.unindex(v)
+	i, _ := search(s.subjects[v.Subject], v.Number)
+	if s.subjects[v.Subject] = without(s.subjects[v.Subject], i); len(s.subjects[v.Subject]) == 0 {
+		delete(s.subjects, v.Subject)
+	}
+}
+
+// softDelete marks the versions of a subject up to and including last as deleted.
+func (s *Store) softDelete(subject string, last int32) {
+	versions := slices.Clone(s.subjects[subject])
+	for i, v := range versions {
+		if v.Number <= last && !v.Deleted {
+			deleted := *v
+			deleted.Deleted, versions[i] = true, &deleted
+			s.unindex(v)
+			s.index(&deleted)
+			s.subjects[subject] = versions
+		}
+	}
+}
+
+// clear removes the soft-deleted versions in a scope.
+func (s *Store) clear(scope string) {
+	for subject, versions := range s.subjects {
+		for _, v := range versions {
+			if v.Deleted && InScope(scope, subject) {
+				s.remove(v)
+			}
+		}
+	}
+}
+
+func (v *Version) referenceKey(r Reference) key {
+	return key{schemaRecord, Qualify(ContextOf(v.Subject), r.Subject), r.Version}
+}
+
+func (s *Store) index(v *Version) {
+	c := s.context(ContextOf(v.Subject))
+	others := c.byID[v.ID]
+	if c.byID[v.ID] = append(others, v); len(others) == 0 {
+		delete(c.retired, v.ID)
+	}
+	if ids := c.byGUID[v.GUID]; !slices.Contains(ids, v.ID) {
+		c.byGUID[v.GUID] = append(ids, v.ID)
+	}
+	for _, r := range v.References {
+		target := v.referenceKey(r)
+		if s.referrers[target] == nil {
+			s.referrers[target] = map[key]bool{}
+		}
+		s.referrers[target][v.key()] = true
+	}
+	s.bytes += int64(len(v.raw))
+}
+
+func (s *Store) unindex(v *Version) {
+	c := s.context(ContextOf(v.Subject))
+	others := without(c.byID[v.ID], slices.Index(c.byID[v.ID], v))
+	if c.byID[v.ID] = others; len(others) == 0 {
+		delete(c.byID, v.ID)
+		c.retired[v.ID] = v.GUID
+	}
+	if !slices.ContainsFunc(others, func(other *Version) bool { return other.GUID == v.GUID }) {
+		ids := c.byGUID[v.GUID]
+		if c.byGUID[v.GUID] = without(ids, slices.Index(ids, v.ID)); len(ids) == 1 {
+			delete(c.byGUID, v.GUID)
+		}
+	}
+	for _, r := range v.References {
+		target := v.referenceKey(r)
+		if delete(s.referrers[target], v.key()); len(s.referrers[target]) == 0 {
+			delete(s.referrers, target)
+		}
+	}
+	s.bytes -= int64(len(v.raw))
+	s.generation.Add(1)
+}
