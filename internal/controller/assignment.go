@@ -10,7 +10,7 @@ import (
 )
 
 // assignment holds the replicas of a new partition and its initial ISR. The ISR consists of the active replicas, and
-// its first member is the leader.
+// its first member that is not in maintenance is the leader.
 type assignment struct {
 	replicas, isr []int32
 }
@@ -18,10 +18,17 @@ type assignment struct {
 // newPlacer returns a placer for the brokers that accept replicas.
 func newPlacer(image *metadata.Image, rand *rand.Rand) *placement.Placer {
 	var brokers []placement.Broker
+	modes := image.BrokerModes()
 	for b := range image.Brokers() {
 		// Skip brokers in controlled shutdown. A broker that has completed its shutdown is treated as fenced.
-		if b.HasUncordonedDir() && (!b.InControlledShutdown || b.Fenced) {
+		if b.HasUncordonedDir() && (!b.InControlledShutdown || b.Fenced) && !modes.Of(b.ID).Leaving() {
 			brokers = append(brokers, placement.Broker{ID: b.ID, Rack: b.Rack, Fenced: b.Fenced})
+		}
+	}
+	// A broker in maintenance is treated as fenced too, unless no other can lead.
+	if slices.ContainsFunc(brokers, func(b placement.Broker) bool { return !b.Fenced && modes.Of(b.ID) != metadata.Maintenance }) {
+		for i, b := range brokers {
+			brokers[i].Fenced = b.Fenced || modes.Of(b.ID) == metadata.Maintenance
 		}
 	}
 	return placement.New(brokers, rand)
@@ -90,10 +97,23 @@ func (d *decision) checkReplicas(replicas []int32, want int) *apiError {
 	return nil
 }
 
+// checkNotLeaving rejects new replicas on a broker that is being decommissioned or has been.
+func (d *decision) checkNotLeaving(added []int32) *apiError {
+	for _, id := range added {
+		if mode := d.modeOf(id); mode.Leaving() {
+			return reject(wire.InvalidReplicaAssignment, "The manual partition assignment includes broker %d, but it is %s.", id, mode)
+		}
+	}
+	return nil
+}
+
 // clientAssignment converts a client-supplied replica list to the assignment of a new partition. want is the
 // replication factor of the preceding partitions, or 0 for the first.
 func (d *decision) clientAssignment(partition int, replicas []int32, want int) (assignment, *apiError) {
 	if f := d.checkReplicas(replicas, want); f != nil {
+		return assignment{}, f
+	}
+	if f := d.checkNotLeaving(replicas); f != nil {
 		return assignment{}, f
 	}
 	a := assignment{replicas: replicas, isr: d.activeReplicas(replicas)}
@@ -108,6 +128,9 @@ func (d *decision) clientAssignment(partition int, replicas []int32, want int) (
 func (d *decision) addPartition(topic wire.UUID, id int, a assignment) {
 	r := &wire.PartitionRecord{
 		TopicId: topic, PartitionId: int32(id), Replicas: a.replicas, Isr: a.isr, Leader: a.isr[0],
+	}
+	if i := slices.IndexFunc(a.isr, func(b int32) bool { return !d.inMaintenance(b) }); i > 0 {
+		r.Leader = a.isr[i]
 	}
 	if d.directories() {
 		r.Directories = make([]wire.UUID, len(a.replicas))

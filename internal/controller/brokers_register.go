@@ -52,6 +52,7 @@ func (d *decision) register(caller Caller, req *wire.BrokerRegistrationRequest) 
 	// The log end offset grows with each registration, so every epoch is unique.
 	r.BrokerEpoch = d.end
 	d.add(r)
+	d.recommissionIfNew(req)
 	d.Log.Info("Registering broker", "broker", req.BrokerId, "epoch", r.BrokerEpoch, "intact", intact,
 		"changedPartitions", len(d.records)-1)
 	return r.BrokerEpoch, false, nil

@@ -32,6 +32,9 @@ type decision struct {
 	resolved      electionSettings
 	defaults      *electionSettings
 	changing      partitionChange // reused for each partition
+	// modes caches the broker modes once modesRead is set.
+	modes     metadata.BrokerModes
+	modesRead bool
 
 	// choices maps the record of each unclean election to a description of the candidates, for logging.
 	choices map[*wire.PartitionChangeRecord]string

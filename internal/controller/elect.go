@@ -136,15 +136,16 @@ func (c *partitionChange) acceptable(id int32) bool {
 
 // elect returns the leader for the target state, and whether the election is unclean.
 func (c *partitionChange) elect() (leader int32, unclean bool) {
-	if c.preferred && c.valid(c.replicas[0]) {
-		return c.replicas[0], false
-	}
-	if c.valid(c.from.Leader) {
-		return c.from.Leader, false
-	}
-	for _, b := range c.replicas {
-		if c.valid(b) {
-			return b, false
+	for _, lastResort := range []bool{false, true} { // a broker in maintenance leads only if no other can
+		valid := func(b int32) bool { return c.valid(b) && (lastResort || !c.d.inMaintenance(b)) }
+		if c.preferred && !lastResort && valid(c.replicas[0]) {
+			return c.replicas[0], false
+		}
+		if valid(c.from.Leader) {
+			return c.from.Leader, false
+		}
+		if i := slices.IndexFunc(c.replicas, valid); i >= 0 {
+			return c.replicas[i], false
 		}
 	}
 	// The last leader has all acknowledged records, unless its disk has lost some.

@@ -56,10 +56,14 @@ func (m *machine) rebalance(int64) shard.Result {
 	return shard.Result{}
 }
 
-func (d *decision) preferLeaders() (more bool) {
+func (d *decision) preferLeaders() (more bool) { return d.electPreferred(d.active) }
+
+// electPreferred holds a preferred election for the partitions whose preferred replica is wanted but does not lead, and
+// for those whose leader is in maintenance.
+func (d *decision) electPreferred(wanted func(id int32) bool) (more bool) {
 	d.batchLimit = maxElectionsPerBatch
 	return d.changePartitions(func(p *metadata.Partition) bool {
-		return p.Leader != p.PreferredReplica() && d.active(p.PreferredReplica())
+		return p.Leader != p.PreferredReplica() && wanted(p.PreferredReplica()) || d.inMaintenance(p.Leader)
 	}, func(c *partitionChange) { c.preferred, c.unclean = true, false })
 }
 

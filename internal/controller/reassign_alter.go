@@ -81,15 +81,23 @@ func (c *partitionChange) reassign(target []int32, mayResize bool) *apiError {
 	if f := c.d.checkReplicas(target, 0); f != nil {
 		return f
 	}
+	if f := c.d.checkNotLeaving(difference(target, c.from.Replicas)); f != nil {
+		return f
+	}
 	if size := reassignedSize(c.from); !mayResize && len(target) != size {
 		return reject(wire.InvalidReplicationFactor, "The replication factor is changed from %d to %d", size, len(target))
 	}
+	c.retarget(target)
+	return nil
+}
+
+// retarget is reassign without validation.
+func (c *partitionChange) retarget(target []int32) {
 	removing := slices.Sorted(slices.Values(difference(c.from.Replicas, target)))
 	added := slices.Sorted(slices.Values(difference(target, c.from.Replicas)))
 	c.replicas = slices.Concat(target, removing)
 	c.removing = removing
 	c.adding = slices.Concat(c.from.AddingReplicas, added)
-	return nil
 }
 
 // reassignedSize is the number of replicas after the current reassignment.

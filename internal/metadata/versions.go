@@ -67,6 +67,9 @@ func TransactionsSupported(metadataVersion int16) bool { return metadataVersion 
 // ControllersRegister reports whether controllers are registered (KIP-919).
 func ControllersRegister(metadataVersion int16) bool { return metadataVersion >= 15 }
 
+// ControllersUnregister reports whether the registration of a controller can be removed.
+func ControllersUnregister(metadataVersion int16) bool { return metadataVersion >= 33 }
+
 // CordonedDirsSupported reports whether brokers can cordon directories (KIP-1066).
 func CordonedDirsSupported(metadataVersion int16) bool { return metadataVersion >= 30 }
 
