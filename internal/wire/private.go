@@ -1,7 +1,7 @@
 package wire
 
 // APIKeyRaftMessages is used only between the controllers of a cluster. Keys at or above PrivateAPIKeys are specific to
-// brolga: ApiVersions never lists them to clients, and Kafka's keys are far lower.
+// brolga: ApiVersions never lists them to Kafka clients, and Kafka's keys are far lower.
 const (
 	PrivateAPIKeys     int16 = 10000
 	APIKeyRaftMessages int16 = PrivateAPIKeys
@@ -13,13 +13,17 @@ const NodeSoftwareName = "brolga-node"
 
 // privateAPI returns the private API with the given key.
 func privateAPI(key int16) (API, bool) {
-	if key == APIKeyReportLogEnds {
+	switch key {
+	case APIKeyRaftMessages:
+		return API{Key: key, Name: "RaftMessages", Listeners: ControllerListener}, true
+	case APIKeyReportLogEnds:
 		return API{Key: key, Name: "ReportLogEnds", Listeners: ControllerListener}, true
+	case APIKeyBalance:
+		return API{Key: key, Name: "Balance", Listeners: BrokerListener | ControllerListener}, true
+	case APIKeyReportDiskUsage:
+		return API{Key: key, Name: "ReportDiskUsage", Listeners: ControllerListener}, true
 	}
-	if key != APIKeyRaftMessages {
-		return API{}, false
-	}
-	return API{Key: key, Name: "RaftMessages", Listeners: ControllerListener}, true
+	return API{}, false
 }
 
 // RaftMessagesRequest carries Raft messages between controllers. A request without messages queries the receiver's

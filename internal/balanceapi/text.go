@@ -1,0 +1,39 @@
+package balanceapi
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// BrokersText names brokers in a sentence: "broker 1" or "brokers 1, 2".
+func BrokersText(ids []int32) string {
+	names := make([]string, len(ids))
+	for i, id := range ids {
+		names[i] = strconv.Itoa(int(id))
+	}
+	if len(ids) == 1 {
+		return "broker " + names[0]
+	}
+	return "brokers " + strings.Join(names, ", ")
+}
+
+// Count returns a number with a regular noun: "1 replica" or "2 replicas".
+func Count(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// Title names the job in a sentence, as in "the decommission of broker 4".
+func (j *Job) Title() string {
+	title := string(j.Kind)
+	if j.StartedBy == "" {
+		title = "automatic " + title
+	}
+	if len(j.Targets) > 0 {
+		title += " of " + BrokersText(j.Targets)
+	}
+	return title
+}

@@ -1,0 +1,182 @@
+// Package balanceapi defines the documents of the private Balance API, and a client for it. The balancer on the active
+// controller serves the API; `brolga cluster` and the console use it.
+//
+// An operation takes two requests. ActionPlan returns a Plan, which the controller keeps for a limited time, and
+// ActionStart executes exactly that plan. All other actions return a Status.
+package balanceapi
+
+import (
+	"time"
+
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// The values of wire.BalanceRequest.Action, with the other fields that they use.
+const (
+	ActionStatus   = "status"
+	ActionPlan     = "plan"     // Kind, BrokerIds, Force and Throttle, for which 0 is the cluster's default
+	ActionStart    = "start"    // Id
+	ActionCancel   = "cancel"   // Id
+	ActionThrottle = "throttle" // Id and Throttle
+)
+
+// Kind is a type of operation.
+type Kind string
+
+// Operations that run as a Job. Only the cluster itself starts a Repair, which re-replicates the partitions of dead
+// brokers.
+const (
+	Rebalance    Kind = "rebalance"
+	Decommission Kind = "decommission"
+	Repair       Kind = "repair"
+)
+
+// Operations that copy no data and are complete when ActionStart returns.
+const (
+	Maintenance    Kind = "maintenance"
+	EndMaintenance Kind = "end-maintenance"
+	Recommission   Kind = "recommission"
+)
+
+// IsJob reports whether the operation runs as a Job.
+func (k Kind) IsJob() bool { return k == Rebalance || k == Decommission || k == Repair }
+
+// MinThrottle is the lowest throttle, in bytes per second.
+const MinThrottle = 1024
+
+// Load is what a broker hosts.
+type Load struct {
+	// Bytes is 0 in the plans of operations that are not jobs.
+	Bytes    int64 `json:"bytes"`
+	Replicas int   `json:"replicas"`
+	// Leaders counts preferred leaders in the plans of jobs, and actual leaders elsewhere.
+	Leaders int `json:"leaders"`
+}
+
+// Broker is the state of a broker.
+type Broker struct {
+	ID   int32  `json:"id"`
+	Rack string `json:"rack"`
+	// Mode is "maintenance", "decommissioning", "decommissioned" or empty.
+	Mode   string `json:"mode"`
+	Online bool   `json:"online"`
+}
+
+// BrokerPlan is the effect of a plan on a broker.
+type BrokerPlan struct {
+	Broker
+	Before Load `json:"before"`
+	After  Load `json:"after"`
+}
+
+// Move is a change to the replicas of a partition or, in an operation that is not a job, to its leader.
+type Move struct {
+	Topic     string  `json:"topic"`
+	Partition int32   `json:"partition"`
+	From      []int32 `json:"from"`
+	To        []int32 `json:"to"`
+	// Bytes is the amount to copy, of which CopiedBytes have been copied.
+	Bytes       int64 `json:"bytes"`
+	CopiedBytes int64 `json:"copiedBytes"`
+}
+
+// MaxListedMoves limits the moves in a Plan or a Job.
+const MaxListedMoves = 1000
+
+// Plan describes what an operation would do.
+type Plan struct {
+	// ID is empty if there is nothing to do.
+	ID      string  `json:"id"`
+	Kind    Kind    `json:"kind"`
+	Targets []int32 `json:"targets"`
+	// Steps are sentences that describe the operation, or explain why there is nothing to do.
+	Steps    []string     `json:"steps"`
+	Warnings []string     `json:"warnings"`
+	Brokers  []BrokerPlan `json:"brokers"`
+	// Moves lists at most MaxListedMoves of the Partitions that change.
+	Moves      []Move `json:"moves"`
+	Partitions int    `json:"partitions"`
+	// Replicas and Bytes measure the replicas to copy.
+	Replicas int   `json:"replicas"`
+	Bytes    int64 `json:"bytes"`
+	// Throttle is in bytes per second and broker. Seconds is the estimated duration at that rate.
+	Throttle int64 `json:"throttle"`
+	Seconds  int64 `json:"seconds"`
+}
+
+// State is the state of a Job.
+type State string
+
+// The states of a job.
+const (
+	Running   State = "running"
+	Completed State = "completed"
+	Canceled  State = "canceled"
+)
+
+// Job is an operation that moves replicas. A cluster runs one at a time.
+type Job struct {
+	// ID is that of the job's plan.
+	ID      string  `json:"id"`
+	Kind    Kind    `json:"kind"`
+	Targets []int32 `json:"targets"`
+	State   State   `json:"state"`
+	// StartedBy is a principal, or empty if the cluster started the job itself.
+	StartedBy string `json:"startedBy"`
+	// StartedMs and EndedMs are in Unix milliseconds. EndedMs is 0 while the job is running.
+	StartedMs int64 `json:"startedMs"`
+	EndedMs   int64 `json:"endedMs"`
+	Throttle  int64 `json:"throttle"`
+	// Partitions counts the planned moves. Moved have been completed. Skipped were dropped, for example because their
+	// topic was deleted or someone else reassigned them.
+	Partitions int `json:"partitions"`
+	Moved      int `json:"moved"`
+	Skipped    int `json:"skipped"`
+	// Bytes is the planned amount to copy, without the skipped moves.
+	Bytes       int64 `json:"bytes"`
+	CopiedBytes int64 `json:"copiedBytes"`
+	// RemainingSeconds is an estimate, or -1 if the job is not making progress.
+	RemainingSeconds int64 `json:"remainingSeconds"`
+	// Message is a sentence about what a running job is waiting for, or about the outcome. It may be empty.
+	Message string `json:"message"`
+	// Moving lists the moves in progress.
+	Moving []Move `json:"moving"`
+}
+
+// BrokerStatus is a broker with its current load.
+type BrokerStatus struct {
+	Broker
+	Replicas int `json:"replicas"`
+	Leaders  int `json:"leaders"`
+}
+
+// Status is the state of the balancer.
+type Status struct {
+	// Job is the running job or else the last one, or nil if there has been none.
+	Job     *Job           `json:"job"`
+	Brokers []BrokerStatus `json:"brokers"`
+	// Automatic, DeadBrokerTimeoutMs and DefaultThrottle are the values of the balancer's settings.
+	Automatic           bool  `json:"automatic"`
+	DeadBrokerTimeoutMs int64 `json:"deadBrokerTimeoutMs"`
+	DefaultThrottle     int64 `json:"defaultThrottle"`
+	// AutomaticMessage is a sentence about why a due automatic operation has not started. It may be empty.
+	AutomaticMessage string `json:"automaticMessage"`
+}
+
+// Error is a rejected request.
+type Error struct {
+	Code    wire.ErrorCode
+	Message string
+}
+
+// StalePlan is the error code for a plan that has expired or no longer fits the cluster.
+const StalePlan = wire.InvalidUpdateVersion
+
+// Error returns the message, which consists of complete sentences.
+func (e *Error) Error() string { return e.Message }
+
+// Unwrap returns the code.
+func (e *Error) Unwrap() error { return e.Code }
+
+// PlanTimeout is how long a client waits for a plan.
+const PlanTimeout = 30 * time.Second
