@@ -81,11 +81,12 @@ func (a *API) fillApiVersions(c *Call, resp *wire.ApiVersionsResponse) {
 func (a *API) servedVersions(c *Call) []wire.ApiVersionsResponseApiVersion {
 	kind := a.listenerKind(c.Conn.Listener())
 	node := kind == wire.ControllerListener && stateOf(c.Conn).softwareName == wire.NodeSoftwareName
+	admin := stateOf(c.Conn).softwareName == wire.AdminSoftwareName
 	consumers := allBrokersSupport(a.Image(), metadata.ConsumerGroupsServed)
 	keys := make([]wire.ApiVersionsResponseApiVersion, 0, len(a.rows))
 	for _, r := range a.sorted {
 		key := r.key
-		if !r.listeners.Has(kind) || key >= wire.PrivateAPIKeys && !node {
+		if !r.listeners.Has(kind) || key >= wire.PrivateAPIKeys && !node && !(admin && key == wire.APIKeyBalance) {
 			continue
 		}
 		if key == wire.APIKeyConsumerGroupHeartbeat && !consumers {

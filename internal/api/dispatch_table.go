@@ -104,5 +104,7 @@ func table() []row {
 		{92, 0, 0, servedLocally, typed(authorized(authorizeDeleteShareGroupOffsets, (*API).deleteShareGroupOffsets))},
 		{wire.APIKeyRaftMessages, 0, 0, servedLocally, typed(onCluster(auth.ClusterAction, (*API).raftMessages))},
 		{wire.APIKeyReportLogEnds, 0, 0, servedLocally, typed(onCluster(auth.ClusterAction, (*API).reportLogEnds))},
+		{wire.APIKeyBalance, 0, 0, servedByController, typed(authorized(authorizeBalance, (*API).balance))},
+		{wire.APIKeyReportDiskUsage, 0, 0, servedLocally, typed(onCluster(auth.ClusterAction, (*API).reportDiskUsage))},
 	}
 }

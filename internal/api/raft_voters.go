@@ -62,6 +62,9 @@ func (a *API) addVoter(c *Call, req *wire.AddRaftVoterRequest) error {
 	if req.VoterId < 0 || req.VoterDirectoryId.IsZero() || len(req.Listeners) == 0 {
 		return reject(wire.InvalidRequest, "Add voter request didn't include a voter id, a directory id and a listener")
 	}
+	if mode := c.Image.BrokerModes().Of(req.VoterId); mode.Leaving() { // with auto-join, the node would undo its removal
+		return reject(wire.InvalidRequest, fmt.Sprintf("Node %d is %s; see brolga cluster recommission", req.VoterId, mode))
+	}
 	m := quorum.Member{RaftID: quorum.JoinedRaftID(req.VoterDirectoryId), NodeID: req.VoterId, DirectoryID: req.VoterDirectoryId}
 	for _, l := range req.Listeners {
 		m.Endpoints = append(m.Endpoints, quorum.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})

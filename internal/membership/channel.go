@@ -90,6 +90,18 @@ func (c *Channel) AlterConfigs(req *wire.IncrementalAlterConfigsRequest) (*wire.
 	return callController(c, c.Requests, req, c.Local.IncrementalAlterConfigs)
 }
 
+// ReportDiskUsage sends the request to the active controller, or passes it to local if that is this node.
+func (c *Channel) ReportDiskUsage(req *wire.ReportDiskUsageRequest, local func(*wire.ReportDiskUsageRequest) error) error {
+	if c.Local != nil && c.Leader() == c.Self {
+		return local(req)
+	}
+	var resp wire.ReportDiskUsageResponse
+	if err := c.Requests.RoundTrip(req, NewestVersion(req), &resp); err != nil || resp.ErrorCode == wire.None {
+		return err
+	}
+	return resp.ErrorCode
+}
+
 func (c *Channel) registerController(req *wire.ControllerRegistrationRequest) (*wire.ControllerRegistrationResponse, error) {
 	return callController(c, c.Requests, req, c.Local.ControllerRegistration)
 }

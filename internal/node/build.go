@@ -97,6 +97,9 @@ func (n *Node) buildServers() {
 		o.ControllerVersions = n.channel.Heartbeats.Serves
 		o.AwaitOffset = n.await
 	}
+	if n.balancer != nil {
+		o.Balancer = n.balancer
+	}
 	n.api = api.New(o)
 	cfg := server.Config{
 		MaxRequestBytes: n.cfg.Int("socket.request.max.bytes"),

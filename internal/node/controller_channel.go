@@ -27,6 +27,7 @@ func (n *Node) newChannel() *membership.Channel {
 // becameActive is called when this node has become the active controller.
 func (n *Node) becameActive() {
 	n.heartbeatNow() // the local broker may be waiting for a controller to register with
+	n.balancer.Activate()
 	n.probes.BeginAll(n.publisher.Image(), n.cfg.NodeID(), func(brokerID int32, brokerEpoch int64) {
 		n.controller.BrokerConnectionLost(brokerID, brokerEpoch)
 	})

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/balancer"
 	"github.com/brolga-io/brolga/internal/bootstrap"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/logging"
@@ -81,6 +82,7 @@ func (n *Node) openController(plan bootstrap.Plan) (err error) {
 		Probe:            n.probes.Begin, Active: n.becameActive, Metrics: &n.metrics.Controller, Log: n.logger(logging.Controller),
 	})
 	relay.controller = n.controller
+	n.balancer = balancer.New(balancer.Options{Controller: n.controller, Quorum: n.quorum, Static: n.cfg, Log: n.logger(logging.Controller)})
 	return nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/balancer"
 	"github.com/brolga-io/brolga/internal/directories"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/membership"
@@ -40,12 +41,18 @@ func (n *Node) join(ctx context.Context) error {
 		n.logEnds = membership.StartLogEndReporter(membership.LogEndReporterOptions{
 			Log: n.log, Broker: n.cfg.NodeID(), LogEnd: n.replicas.LogEnd, Send: n.channel.ReportLogEnds,
 		})
+		n.diskUsage = balancer.NewReporter(n.cfg.NodeID(), n.measureDisks, func(req *wire.ReportDiskUsageRequest) error {
+			return n.channel.ReportDiskUsage(req, n.balancer.Report)
+		})
 		strays := directories.NewStrays(n.log, n.dirs, n.cfg.NodeID(), func() bool { return n.metadataLog.Mode().Recoveries > 0 })
 		n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
 			n.reconfigure, strays.Step, n.replicas.Apply, n.notifyCoordinators,
 			n.countElections, n.logReplicaChanges, n.snapshots.step, n.trimmer.step, n.confirmShutdowns,
-			n.assigner.Step, n.logEnds.Step, n.logIneffectiveConfigs,
+			n.assigner.Step, n.logEnds.Step, n.logIneffectiveConfigs, n.diskUsage.Step,
 		}
+	}
+	if n.balancer != nil {
+		n.publisher.steps = append(n.publisher.steps, n.balancer.Step)
 	}
 	switch {
 	case !n.isController() || n.cfg.IsStandalone():

@@ -51,6 +51,22 @@ func (n *Node) logDirs(wanted func(topic string, partition int32) bool) []api.Lo
 	return described
 }
 
+// measureDisks implements balancer.Measure.
+func (n *Node) measureDisks(wanted func(string, int32) bool, each func(topic string, partition int32, bytes int64)) (free int64) {
+	free = -1
+	for _, d := range n.logDirs(wanted) {
+		if d.UsableBytes >= 0 && !d.Cordoned {
+			free = max(free, 0) + d.UsableBytes
+		}
+		for _, r := range d.Replicas {
+			if !r.Future {
+				each(r.Topic, r.Partition, r.Bytes)
+			}
+		}
+	}
+	return free
+}
+
 // ignoresCase reports whether a data directory is on a case-insensitive file system, on which
 // the topics "a" and "A" would share a directory.
 func ignoresCase(fsys vfs.FS, dir string) bool {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/api"
+	"github.com/brolga-io/brolga/internal/balancer"
 	"github.com/brolga-io/brolga/internal/bootstrap"
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/config"
@@ -67,6 +68,7 @@ type Node struct {
 	quorum     *quorum.Quorum
 	controller *controller.Controller
 	probes     *membership.Probes
+	balancer   *balancer.Balancer
 	// controllerRegistrar is nil without controller listeners.
 	controllerRegistrar *membership.ControllerRegistrar
 	voter               *membership.Voter // nil if the quorum cannot change
@@ -84,6 +86,7 @@ type Node struct {
 	// heartbeatWanted triggers an immediate heartbeat. Its capacity is 1.
 	heartbeatWanted chan struct{}
 	logEnds         *membership.LogEndReporter
+	diskUsage       *balancer.Reporter
 	assigner        *directories.Assigner
 	hanging         *directories.HangingDisk // nil on a standalone or controller-only node
 	durability      *durability

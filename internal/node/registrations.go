@@ -20,7 +20,9 @@ func (n *Node) controllerRegistration() (wire.ControllerRegistrationRequest, err
 			Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max,
 		})
 	}
-	req.Features = append(req.Features, wire.ControllerRegistrationRequestFeature{Name: metadata.QuorumModeServed, MaxSupportedVersion: 1})
+	for _, name := range []string{metadata.QuorumModeServed, metadata.BalancerServed} {
+		req.Features = append(req.Features, wire.ControllerRegistrationRequestFeature{Name: name, MaxSupportedVersion: 1})
+	}
 	return req, err
 }
 
@@ -44,7 +46,7 @@ func (n *Node) registration() wire.BrokerRegistrationRequest {
 	}
 	for _, name := range []string{
 		metadata.TransactionsServed, metadata.ConsumerGroupsServed, metadata.ShareGroupsServed, metadata.LogEndsReported,
-		metadata.QuorumModeServed,
+		metadata.QuorumModeServed, metadata.BalancerServed,
 	} {
 		req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: name, MaxSupportedVersion: 1})
 	}

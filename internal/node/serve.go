@@ -114,6 +114,10 @@ func connectionLimits(cfg *config.Effective) server.Limits {
 func (n *Node) Close() error {
 	begin := time.Now()
 	n.space.Stop() // writes that are waiting for disk space would block the shutdown
+	if n.balancer != nil {
+		n.balancer.Stop()
+		defer n.balancer.Wait()
+	}
 	if n.metricsHTTP != nil {
 		n.metricsHTTP.close()
 	}
@@ -133,6 +137,7 @@ func (n *Node) Close() error {
 	}
 	if n.logEnds != nil {
 		n.logEnds.Close()
+		n.diskUsage.Close()
 	}
 	if n.groups != nil {
 		n.groups.Close()

@@ -1,0 +1,60 @@
+package api
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// Balancer serves the private balancing APIs on the active controller. Its errors wrap a wire.ErrorCode.
+type Balancer interface {
+	// Serve returns the body of the response.
+	Serve(principal string, req *wire.BalanceRequest) ([]byte, error)
+	Report(req *wire.ReportDiskUsageRequest) error
+}
+
+// authorizeBalance requires DESCRIBE on the cluster for the status, and ALTER for everything else. That includes
+// planning, which makes every broker measure its replicas.
+func authorizeBalance(a *API, c *Call, req *wire.BalanceRequest) (*wire.BalanceResponse, func(*wire.BalanceResponse)) {
+	op := auth.Alter
+	if req.Action == balanceapi.ActionStatus {
+		op = auth.Describe
+	}
+	if a.checkClusterAccess(c, op) {
+		return nil, nil
+	}
+	message := fmt.Sprintf("%s needs the %s permission on the cluster.", c.principal(), op)
+	return &wire.BalanceResponse{ErrorCode: wire.ClusterAuthorizationFailed, ErrorMessage: &message}, nil
+}
+
+// Balance (key 10020, private), version 0. The logic is in package balancer.
+func (a *API) balance(c *Call, req *wire.BalanceRequest) *wire.BalanceResponse {
+	resp, err := &wire.BalanceResponse{}, c.controllerErr
+	switch {
+	case errors.Is(err, wire.InvalidRequest): // the controller does not know the API in the envelope
+		err = reject(wire.UnsupportedVersion, "The active controller runs an earlier release. Finish the upgrade first.")
+	case err != nil:
+	case a.Balancer == nil:
+		err = wire.NotController
+	default:
+		resp.Body, err = a.Balancer.Serve(c.principal().String(), req)
+	}
+	if err != nil {
+		resp.ErrorCode, resp.ErrorMessage = controllerError(err)
+	} else if req.Action != balanceapi.ActionStatus {
+		a.AwaitMetadata()
+	}
+	return resp
+}
+
+// ReportDiskUsage (key 10021, private), version 0.
+func (a *API) reportDiskUsage(_ *Call, req *wire.ReportDiskUsageRequest) *wire.ReportDiskUsageResponse {
+	resp := &wire.ReportDiskUsageResponse{ErrorCode: wire.NotController}
+	if a.Balancer != nil && a.Balancer.Report(req) == nil {
+		resp.ErrorCode = wire.None
+	}
+	return resp
+}

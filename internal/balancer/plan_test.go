@@ -1,0 +1,86 @@
+package balancer
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/quorum"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// fixedQuorum is a quorum that never changes.
+type fixedQuorum struct {
+	Quorum
+	status quorum.Status
+}
+
+func (q fixedQuorum) Status() quorum.Status { return q.status }
+
+func imageOf(t testing.TB, records ...wire.Record) *metadata.Image {
+	t.Helper()
+	image, _, err := metadata.Empty().Apply(records, int64(len(records)), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return image
+}
+
+func TestRequestsAreRejectedDuringAnUpgrade(t *testing.T) {
+	current := &wire.RegisterBrokerRecord{
+		BrokerId: 1, Features: []wire.RegisterBrokerRecordBrokerFeature{{Name: metadata.BalancerServed, MaxSupportedVersion: 1}},
+	}
+	status := quorum.Status{LeaderID: 1, Voters: []quorum.ReplicaStatus{{Member: quorum.Member{NodeID: 1}}, {Member: quorum.Member{NodeID: 2}}}}
+	for _, c := range []struct {
+		earlier wire.Record
+		want    error
+	}{
+		{&wire.RegisterBrokerRecord{BrokerId: 2}, wire.UnsupportedVersion},
+		{&wire.RegisterControllerRecord{ControllerId: 2}, wire.UnsupportedVersion},
+		{&wire.RegisterBrokerRecord{BrokerId: 2, Fenced: true}, nil},
+		{&wire.RegisterControllerRecord{ControllerId: 3}, nil}, // not a voter
+	} {
+		b := &Balancer{Options: Options{Quorum: fixedQuorum{status: status}}}
+		err := b.checkRequest(imageOf(t, current, c.earlier), &plan{Plan: balanceapi.Plan{Kind: balanceapi.Rebalance}})
+		if !errors.Is(err, c.want) {
+			t.Errorf("with %+v: got %v, want %v", c.earlier, err, c.want)
+		}
+	}
+}
+
+// BenchmarkPlanMoves measures everything between the survey and the response, for 1,000,000 partitions on 900 brokers
+// and 100 new ones. The target is 10 s.
+func BenchmarkPlanMoves(b *testing.B) {
+	const brokers, added, topics, partitions = 900, 100, 1000, 1000
+	static, err := config.Load(config.Standalone(), nil)
+	if err != nil {
+		b.Fatal(err)
+	}
+	var records []wire.Record
+	for id := range int32(brokers + added) {
+		records = append(records, &wire.RegisterBrokerRecord{BrokerId: id, Rack: new(fmt.Sprint(id % 3))})
+	}
+	r, s := rand.New(rand.NewPCG(1, 1)), &survey{sizes: map[wire.UUID][]int64{}}
+	for topic := range topics {
+		id := wire.UUID{1, byte(topic), byte(topic >> 8)}
+		records = append(records, &wire.TopicRecord{Name: fmt.Sprint("t", topic), TopicId: id})
+		for p := range int32(partitions) {
+			first := r.Int32N(brokers)
+			replicas := []int32{first, (first + 1 + 3*r.Int32N(100)) % brokers, (first + 2 + 3*r.Int32N(100)) % brokers}
+			records = append(records, &wire.PartitionRecord{TopicId: id, PartitionId: p, Replicas: replicas, Isr: replicas, Leader: first})
+			s.sizes[id] = append(s.sizes[id], int64(2e7*math.Exp(r.NormFloat64())))
+		}
+	}
+	image := imageOf(b, records...)
+	for b.Loop() {
+		p := &plan{Plan: balanceapi.Plan{Kind: balanceapi.Rebalance, Throttle: 1 << 20}}
+		(&Balancer{Options: Options{Static: static}}).planMoves(p, image, s, nil)
+		marshal(p.Plan)
+		b.ReportMetric(float64(p.Replicas), "moves")
+	}
+}

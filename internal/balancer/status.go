@@ -1,0 +1,158 @@
+package balancer
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/metadata"
+)
+
+// census holds the counts that require a pass over all partitions.
+type census struct {
+	offset int64
+	// loads has an entry for each broker with replicas.
+	loads           map[int32]balanceapi.Load
+	underReplicated int
+}
+
+// count returns the census of an image. The last one is cached.
+func (b *Balancer) count(image *metadata.Image) *census {
+	b.mu.Lock()
+	c := b.census
+	b.mu.Unlock()
+	if c != nil && c.offset == image.EndOffset() {
+		return c
+	}
+	c = &census{offset: image.EndOffset(), loads: map[int32]balanceapi.Load{}}
+	for t := range image.Topics() {
+		for _, p := range t.Partitions() {
+			if len(p.ISR) < len(p.Replicas) {
+				c.underReplicated++
+			}
+			for _, id := range p.Replicas {
+				load := c.loads[id]
+				if load.Replicas++; id == p.Leader {
+					load.Leaders++
+				}
+				c.loads[id] = load
+			}
+		}
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.census = c
+	return c
+}
+
+// hosts reports whether any of the brokers has a replica.
+func (c *census) hosts(ids []int32) bool {
+	return slices.ContainsFunc(ids, func(id int32) bool { return c.loads[id].Replicas > 0 })
+}
+
+// brokers describes the brokers that are registered, have replicas or are listed in also, in order of their IDs.
+func (c *census) brokers(image *metadata.Image, also []int32) []balanceapi.Broker {
+	ids := slices.AppendSeq(slices.Clone(also), maps.Keys(c.loads))
+	for broker := range image.Brokers() {
+		ids = append(ids, broker.ID)
+	}
+	slices.Sort(ids)
+	var all []balanceapi.Broker
+	for _, id := range slices.Compact(ids) {
+		described := balanceapi.Broker{ID: id, Mode: string(image.BrokerModes().Of(id)), Online: active(image, id)}
+		if broker := image.Broker(id); broker != nil && broker.Rack != nil {
+			described.Rack = *broker.Rack
+		}
+		all = append(all, described)
+	}
+	return all
+}
+
+const (
+	// rateWindow is the period over which the copy rate is measured, and minRateWindow the shortest usable period.
+	rateWindow, minRateWindow = 30 * time.Second, 5 * time.Second
+)
+
+// progress is what the steps of the running job have observed.
+type progress struct {
+	job      string
+	throttle int64
+	message  string
+	stalled  bool
+	samples  []sample // oldest first
+}
+
+type sample struct {
+	at     time.Time
+	copied int64
+}
+
+func (b *Balancer) observe(j *job, copied int64, message string, progressing bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	p, now := &b.progress, time.Now()
+	if p.job != j.ID || p.throttle != j.Throttle || !progressing {
+		*p = progress{job: j.ID, throttle: j.Throttle}
+	}
+	p.message, p.stalled = message, !progressing
+	p.samples = slices.DeleteFunc(p.samples, func(s sample) bool { return now.Sub(s.at) > rateWindow })
+	p.samples = append(p.samples, sample{now, copied})
+}
+
+// remainingSeconds extrapolates the measured rate or, until there is one, the planned rate.
+func (p *progress) remainingSeconds(j *job, copied int64) int64 {
+	rate := float64(j.Throttle) * float64(max(j.Bytes, 1)) / float64(max(j.BusiestBytes, 1))
+	if p.job == j.ID && p.throttle == j.Throttle {
+		if p.stalled {
+			return -1
+		}
+		first, last := p.samples[0], p.samples[len(p.samples)-1]
+		if period := last.at.Sub(first.at); period >= minRateWindow && last.copied > first.copied {
+			rate = float64(last.copied-first.copied) / period.Seconds()
+		}
+	}
+	return max(int64(math.Ceil(float64(j.Bytes-copied)/rate)), 1)
+}
+
+func (b *Balancer) status() (*balanceapi.Status, error) {
+	image, err := b.latest()
+	if err != nil {
+		return nil, err
+	}
+	c, s := b.count(image), b.settings(image)
+	status := &balanceapi.Status{Automatic: s.automatic, DeadBrokerTimeoutMs: s.deadMs, DefaultThrottle: s.throttleBps}
+	for _, broker := range c.brokers(image, nil) {
+		load := c.loads[broker.ID]
+		status.Brokers = append(status.Brokers, balanceapi.BrokerStatus{Broker: broker, Replicas: load.Replicas, Leaders: load.Leaders})
+	}
+	j, moving := loadJob(image), movesInProgress(image)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	status.AutomaticMessage = b.automaticMessage
+	if j == nil {
+		return status, nil
+	}
+	status.Job, j.Moving = &j.Job, []balanceapi.Move{}
+	if !j.running() {
+		return status, nil
+	}
+	for _, m := range moving {
+		t, p := m.find(image)
+		if p == nil {
+			continue
+		}
+		described := m.describe(t)
+		for _, id := range m.added() {
+			described.CopiedBytes += copiedBy(image, b.reports, m, id)
+		}
+		j.CopiedBytes += described.CopiedBytes
+		j.Moving = append(j.Moving, described)
+	}
+	j.RemainingSeconds = b.progress.remainingSeconds(j, j.CopiedBytes)
+	if b.progress.job == j.ID {
+		j.Message = b.progress.message
+	}
+	return status, nil
+}
