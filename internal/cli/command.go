@@ -42,13 +42,20 @@ func commandLine(env *process.Env, code *int) *cobra.Command {
 		}
 	}
 	for _, t := range tools() {
-		cmd := through(t.name, t.about, func(args []string) int { return t.start(env, args) })
-		if !t.noShort {
-			cmd.Use = strings.TrimPrefix(t.name, "kafka-")
-			cmd.Aliases = []string{t.name, t.name + ".sh"}
+		add := func(t tool, name string, aliases ...string) {
+			cmd := through(name, t.about, func(args []string) int { return t.start(env, args) })
+			cmd.Aliases, cmd.ValidArgsFunction, cmd.Hidden = aliases, t.complete(env), t.short != nil
+			root.AddCommand(cmd)
 		}
-		cmd.ValidArgsFunction = t.complete(env)
-		root.AddCommand(cmd)
+		switch short := strings.TrimPrefix(t.name, "kafka-"); {
+		case t.noShort:
+			add(t, t.name)
+		case t.short != nil:
+			add(t, t.name, t.name+".sh")
+			add(tool{about: t.about, run: t.short}, short)
+		default:
+			add(t, short, t.name, t.name+".sh")
+		}
 	}
 	root.AddCommand(completionCommand(env, root), through("version", "print the version", func([]string) int {
 		env.Outln(banner)

@@ -21,9 +21,11 @@ import (
 
 // tool is an entry in the table of tools.
 type tool struct {
-	name    string // the Kafka name, such as kafka-topics
-	about   string
-	run     func(*process.Env, []string) int
+	name  string // the Kafka name, such as kafka-topics
+	about string
+	run   func(*process.Env, []string) int
+	// short, if not nil, replaces run if the tool is invoked by its short name.
+	short   func(*process.Env, []string) int
 	noShort bool // true if the tool has no short name (without the kafka- prefix)
 }
 
@@ -78,7 +80,8 @@ func tools() []tool {
 		{name: "kafka-transactions", about: "describe transactions, and find and abort hanging ones", run: transactions.Run},
 		{name: "kafka-replica-verification", about: "verify that the replicas of partitions are " +
 			"consistent", run: reassign.RunReplicaVerification},
-		{name: "kafka-cluster", about: "show the cluster ID, endpoints and APIs, or unregister nodes", run: cluster.Run},
+		{name: "kafka-cluster", about: "show the cluster ID, endpoints and APIs, or unregister nodes", run: cluster.Run,
+			short: runCluster},
 		{name: "kafka-run-class", about: "run a tool by its Java class name", run: runClass, noShort: true},
 	}
 }

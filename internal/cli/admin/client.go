@@ -32,14 +32,14 @@ const DefaultAPITimeout = 60 * time.Second
 // New creates a client for a comma-separated list of host:port addresses. It adds bootstrap.servers
 // and a default client.id to props and returns an error if a property is invalid. Like Java's client,
 // it connects on first use. The caller must close it.
-func New(env *process.Env, props client.Props, bootstrap string) (*Client, error) {
+func New(env *process.Env, props client.Props, bootstrap string, opts ...kgo.Opt) (*Client, error) {
 	props["bootstrap.servers"] = bootstrap
 	props.OrDefault("client.id", "adminclient-1")
 	timeout, err := props.Millis("default.api.timeout.ms", DefaultAPITimeout)
 	if err != nil {
 		return nil, adminFailed(err)
 	}
-	c, err := client.New(env, "AdminClient", props)
+	c, err := client.New(env, "AdminClient", props, opts...)
 	if err != nil {
 		return nil, adminFailed(err)
 	}

@@ -54,7 +54,7 @@ func (a *connectionArgs) readProps() (client.Props, error) {
 }
 
 // open connects to the cluster. Its errors are suitable for printing to the user.
-func (a *connectionArgs) open(env *process.Env) (*clusterView, error) {
+func (a *connectionArgs) open(env *process.Env, opts ...kgo.Opt) (*clusterView, error) {
 	props, err := a.readProps()
 	if err != nil {
 		return nil, err
@@ -65,7 +65,7 @@ func (a *connectionArgs) open(env *process.Env) (*clusterView, error) {
 	props.OrDefault("default.api.timeout.ms", "10000")
 	quiet := *env
 	quiet.Stderr = io.Discard // suppress per-attempt warnings; the error below reports the failure
-	client, err := admin.New(&quiet, props, a.servers)
+	client, err := admin.New(&quiet, props, a.servers, opts...)
 	if err != nil {
 		return nil, err
 	}
