@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -96,6 +97,13 @@ func TestOverviewAndBrokers(t *testing.T) {
 	plan := get[view.Plan](w, "POST", "reassignments/plan", view.PlanQuery{Topics: []string{"t"}, ReplicationFactor: 1})
 	if len(plan.Partitions) != 6 || !strings.Contains(plan.JSON, `"version":1`) {
 		t.Errorf("plan %+v", plan)
+	}
+	if even := get[view.Plan](w, "POST", "reassignments/plan", view.PlanQuery{Topics: []string{"t"}}); even.MovedBytes != 0 ||
+		slices.ContainsFunc(even.Partitions, func(m view.PlannedMove) bool { return len(without(m.After, m.Before)) > 0 }) {
+		t.Errorf("plan for an evenly spread topic %+v", even)
+	}
+	if other := get[view.Balancing](w, "GET", "balancing", nil); other.Unsupported == "" {
+		t.Errorf("balancing without a balancer %+v", other)
 	}
 	w.rejected("POST", "reassignments/plan", view.PlanQuery{Topics: []string{"t"}, ReplicationFactor: 9}, 400, "INVALID_REQUEST")
 	move := view.Reassign{Partitions: []view.NewReplicas{{Topic: "t", Partition: 0, Replicas: plan.Partitions[0].After}}}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -15,7 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
-	"github.com/brolga-io/brolga/internal/placement"
+	"github.com/brolga-io/brolga/internal/planner"
 )
 
 // listReassignments returns the ongoing reassignments of the given topics, or of all topics if none is given.
@@ -91,8 +90,8 @@ func reassignmentView(m kadm.ListPartitionReassignmentsResponse, d *sampler.LogD
 	return v
 }
 
-// planReassignment proposes an assignment that spreads topics evenly across brokers and racks. The plan is
-// deterministic, so repeating a request does not move replicas again.
+// planReassignment proposes the moves that spread topics evenly across brokers and racks. Topics that are spread evenly
+// already do not move. Unlike planBalancing, it works with any Kafka cluster.
 func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -102,65 +101,71 @@ func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 	if err != nil {
 		return view.Plan{}, err
 	}
-	brokers, err := chooseBrokers(m, in.Brokers)
-	if err != nil {
-		return view.Plan{}, err
-	}
 	if len(in.Topics) == 0 {
 		return view.Plan{}, failure.Invalid("topics", "Select at least one topic.")
 	}
 	const sizesAge = 5 * time.Second
 	d := k.LogDirs.Fresh(c, k.Now, sizesAge)
-	var v view.Plan
-	known := true
-	plan := view.Reassign{}
-	placer := placement.New(brokers, rand.New(rand.NewPCG(0, 0)))
-	planned := map[string]bool{}
-	for _, name := range in.Topics {
-		if planned[name] {
-			continue
-		}
-		planned[name] = true
+	var cluster planner.Input
+	if cluster.Brokers, err = chooseBrokers(m, d, in.Brokers); err != nil {
+		return view.Plan{}, err
+	}
+	chosen, listed := len(cluster.Brokers), map[int32]bool{}
+	for _, b := range cluster.Brokers {
+		listed[b.ID] = true
+	}
+	var partitions []sampler.TopicPartition
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(in.Topics))) {
 		t, err := m.Topic(name)
 		if err != nil {
 			return view.Plan{}, err
 		}
-		factor := in.ReplicationFactor
-		if factor == 0 {
-			factor = t.ReplicationFactor
-		}
-		if factor < 1 || factor > len(brokers) {
+		factor := cmp.Or(in.ReplicationFactor, t.ReplicationFactor)
+		if factor < 1 || factor > chosen {
 			return view.Plan{}, failure.Invalid("replicationFactor", fmt.Sprintf("The replication factor must be between 1 and %d, the number "+
-				"of selected brokers.", len(brokers)))
+				"of selected brokers.", chosen))
 		}
 		for number, p := range t.Partitions {
-			after := placer.Place(factor)
-			if after[0] == p.Replicas[0] && len(after) == len(p.Replicas) && len(without(after, p.Replicas)) == 0 {
-				continue // only the order of the followers differs
+			at := sampler.TopicPartition{Topic: name, Partition: int32(number)}
+			partitions = append(partitions, at)
+			cluster.Partitions = append(cluster.Partitions, planner.Partition{
+				Replicas: p.Replicas, Bytes: max(d.Largest(at), 0), ReplicationFactor: factor,
+			})
+			for _, id := range p.Replicas {
+				if b, _ := m.Broker(id); !listed[id] {
+					cluster.Brokers, listed[id] = append(cluster.Brokers, planner.Broker{ID: id, Rack: b.Rack, State: planner.Draining}), true
+				}
 			}
-			v.Partitions = append(v.Partitions, view.PlannedMove{Topic: name, Partition: int32(number), Before: p.Replicas, After: after})
-			plan.Partitions = append(plan.Partitions, view.NewReplicas{Topic: name, Partition: int32(number), Replicas: after})
-			size := d.Largest(sampler.TopicPartition{Topic: name, Partition: int32(number)})
-			known = known && size >= 0
-			v.MovedBytes += view.Int64(size * int64(len(without(after, p.Replicas))))
 		}
 	}
-	if !known {
-		v.MovedBytes = -1
+	result := planner.Plan(cluster)
+	if len(result.Failures) > 0 {
+		at := partitions[result.Failures[0].Partition]
+		return view.Plan{}, failure.Invalid("brokers", fmt.Sprintf("Cannot place %s-%d: %v.", at.Topic, at.Partition, result.Failures[0].Err))
+	}
+	v, plan := view.Plan{MovedBytes: view.Int64(result.MovedBytes)}, view.Reassign{}
+	for _, move := range result.Moves {
+		at, before := partitions[move.Partition], cluster.Partitions[move.Partition].Replicas
+		v.Partitions = append(v.Partitions, view.PlannedMove{Topic: at.Topic, Partition: at.Partition, Before: before, After: move.Replicas})
+		plan.Partitions = append(plan.Partitions, view.NewReplicas{Topic: at.Topic, Partition: at.Partition, Replicas: move.Replicas})
+		if d.Largest(at) < 0 {
+			v.MovedBytes = -1
+		}
 	}
 	v.JSON = reassignmentJSON(plan)
 	return v, nil
 }
 
-func chooseBrokers(m *sampler.Metadata, chosen []int32) ([]placement.Broker, error) {
-	var brokers []placement.Broker
+// chooseBrokers describes the chosen brokers, or all that are online. d may be nil.
+func chooseBrokers(m *sampler.Metadata, d *sampler.LogDirs, chosen []int32) ([]planner.Broker, error) {
+	var brokers []planner.Broker
 	for _, b := range m.Brokers {
 		if b.Online && (len(chosen) == 0 || slices.Contains(chosen, b.ID)) {
-			p := placement.Broker{ID: b.ID}
-			if b.Rack != "" {
-				p.Rack = &b.Rack
+			row := view.BrokerRow{FreeBytes: -1}
+			if d != nil {
+				addDirs(&row, d.Brokers[b.ID])
 			}
-			brokers = append(brokers, p)
+			brokers = append(brokers, planner.Broker{ID: b.ID, Rack: b.Rack, FreeBytes: int64(row.FreeBytes)})
 		}
 	}
 	if len(chosen) > 0 && len(brokers) < len(chosen) {

@@ -30,6 +30,7 @@ func table() []route {
 	t.transactions()
 	t.brokers()
 	t.throttles()
+	t.balancing()
 	t.brokerMetrics()
 	t.connectors()
 	t.access()

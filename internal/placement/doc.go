@@ -1,6 +1,6 @@
 // Package placement chooses the brokers for a topic's replicas, like Kafka's StripedReplicaPlacer. It is used for new
-// topics, kafka-reassign-partitions --generate and the console's reassignment plans. The caller provides the available
-// brokers and must ensure that there are enough.
+// topics and kafka-reassign-partitions --generate. The caller provides the available brokers and must ensure that there
+// are enough.
 //
 // # Invariants
 //

@@ -1920,6 +1920,117 @@ export interface NewThrottle {
   bytesPerSecond: Int64;
 }
 
+export interface Balancing {
+  /** Why the cluster has no balancer. All other fields are then empty. */
+  unsupported?: string;
+  brokers: BalancingBroker[];
+  /** The running operation, or else the last one. */
+  job?: BalancingJob;
+  /** The value of balancer.auto.enable. */
+  automatic: boolean;
+  /** Why an automatic operation has not started. */
+  automaticMessage: string;
+  /** The value of balancer.dead.broker.timeout.ms. */
+  deadBrokerTimeoutMs: Int64;
+  /** Bytes per second and broker. */
+  defaultThrottle: Int64;
+}
+
+export interface BalancingBroker {
+  id: number;
+  rack: string;
+  /** maintenance, decommissioning, decommissioned, or empty for a broker in service. */
+  mode: string;
+  online: boolean;
+  load: BalancingLoad;
+  /** The load after a plan has been executed. */
+  after?: BalancingLoad;
+}
+
+export interface BalancingLoad {
+  /** -1 if unknown. */
+  bytes: Int64;
+  replicas: number;
+  leaders: number;
+}
+
+export interface BalancingJob {
+  id: string;
+  /** For example: decommission of broker 4. */
+  title: string;
+  /** running, completed or canceled. */
+  state: string;
+  /** What the operation is waiting for, or its outcome. */
+  message: string;
+  started: number;
+  /** 0 while the operation is running. */
+  ended: number;
+  /** Bytes per second and broker. */
+  throttle: Int64;
+  partitions: number;
+  moved: number;
+  /** Partitions that were deleted or reassigned by someone else. */
+  skipped: number;
+  bytes: Int64;
+  copied: Int64;
+  /** -1 if the operation is not making progress. */
+  remainingMs: Int64;
+  moving: BalancingMove[];
+}
+
+export interface BalancingMove {
+  topic: string;
+  partition: number;
+  from: number[];
+  to: number[];
+  bytes: Int64;
+  copied: Int64;
+}
+
+export interface BalancingQuery {
+  /** rebalance, decommission, maintenance, end-maintenance or recommission. */
+  kind: string;
+  /** Required, except for a rebalance. */
+  brokers?: number[];
+  /** Bytes per second and broker. Default: balancer.throttle.bytes.per.second. */
+  throttle?: Int64;
+  /** Allow maintenance although stopping the broker takes partitions below min.insync.replicas. */
+  force?: boolean;
+}
+
+export interface BalancingPlan {
+  /** Summary of the change. */
+  message: string;
+  /** Equivalent command line. */
+  command: string;
+  /** Whether the request was only validated and nothing was changed. */
+  dryRun: boolean;
+  warnings: string[];
+  /** Pass it to startBalancing. Empty if there is nothing to do. */
+  id: string;
+  steps: string[];
+  brokers: BalancingBroker[];
+  /** The number of partitions that change. */
+  partitions: number;
+  /** At most 1,000 of them. */
+  moves: BalancingMove[];
+}
+
+export interface StartBalancing {
+  /** The ID that planBalancing returned. */
+  plan: string;
+  /** The request for the plan. It only determines the equivalent command line. */
+  query: BalancingQuery;
+}
+
+export interface ChangeBalancing {
+  /** The ID of the running operation. */
+  job: string;
+  cancel?: boolean;
+  /** The new throttle in bytes per second and broker, unless cancel is set. */
+  throttle?: Int64;
+}
+
 export interface BrokerMetrics {
   /** False if the broker is not a brolga broker or the console cannot reach its metrics.listener. */
   known: boolean;
@@ -2399,6 +2510,10 @@ export const routes = {
   reassign: { method: "POST", path: "/clusters/{cluster}/reassignments", form: "application/json", changes: true },
   getThrottle: { method: "GET", path: "/clusters/{cluster}/throttle", form: "application/json", changes: false },
   changeThrottle: { method: "POST", path: "/clusters/{cluster}/throttle", form: "application/json", changes: true },
+  getBalancing: { method: "GET", path: "/clusters/{cluster}/balancing", form: "application/json", changes: false },
+  planBalancing: { method: "POST", path: "/clusters/{cluster}/balancing/plan", form: "application/json", changes: true },
+  startBalancing: { method: "POST", path: "/clusters/{cluster}/balancing", form: "application/json", changes: true },
+  changeBalancing: { method: "PATCH", path: "/clusters/{cluster}/balancing", form: "application/json", changes: true },
   getBrokerMetrics: { method: "GET", path: "/clusters/{cluster}/brokers/{broker}/metrics", form: "application/json", changes: false },
   listConnectors: { method: "GET", path: "/clusters/{cluster}/connectors", form: "application/json", changes: false },
   getConnectorConfig: { method: "GET", path: "/clusters/{cluster}/connectors/{connect}/{connector}", form: "application/json", changes: false },
@@ -2554,6 +2669,14 @@ export interface Api {
   getThrottle: { params: { cluster: string }; query: undefined; body: undefined; answer: Throttle };
   /** Change or remove the reassignment throttle. */
   changeThrottle: { params: { cluster: string }; query: DryRun; body: NewThrottle; answer: Done };
+  /** Get the brokers' modes and the progress of the running or last balancing operation. */
+  getBalancing: { params: { cluster: string }; query: undefined; body: undefined; answer: Balancing };
+  /** Plan a rebalance, a decommission or maintenance, without executing it. */
+  planBalancing: { params: { cluster: string }; query: DryRun; body: BalancingQuery; answer: BalancingPlan };
+  /** Execute a plan. The operation runs in the cluster. */
+  startBalancing: { params: { cluster: string }; query: DryRun; body: StartBalancing; answer: Done };
+  /** Cancel the running operation, or change its throttle. */
+  changeBalancing: { params: { cluster: string }; query: DryRun; body: ChangeBalancing; answer: Done };
   /** Get a broker's request statistics by API and the values of its /metrics endpoint, except for those of groups and topics. Available for brolga brokers only. */
   getBrokerMetrics: { params: { cluster: string; broker: string }; query: undefined; body: undefined; answer: BrokerMetrics };
   /** List the Kafka Connect clusters and their connectors. On a secured cluster this requires ALTER on the cluster, because Connect does not authorize Kafka principals. */

@@ -12,6 +12,7 @@ const TransactionsPage = lazy(() => import("./transactions/TransactionsPage.tsx"
 const TransactionPage = lazy(() => import("./transactions/TransactionPage.tsx"));
 const BrokersPage = lazy(() => import("./brokers/BrokersPage.tsx"));
 const BrokerPage = lazy(() => import("./brokers/BrokerPage.tsx"));
+const BalancingPage = lazy(() => import("./balancing/BalancingPage.tsx"));
 const ConnectPage = lazy(() => import("./connect/ConnectPage.tsx"));
 const AccessPage = lazy(() => import("./access/AccessPage.tsx"));
 const LearnPage = lazy(() => import("./learn/LearnPage.tsx"));
@@ -44,6 +45,9 @@ export function ClusterPages() {
         </Route>
         <Route path="/clusters/:id/brokers/:broker/:tab?">
           {(p) => <BrokerPage key={p.broker} broker={Number(p.broker)} tab={p.tab ?? "configs"} />}
+        </Route>
+        <Route path="/clusters/:id/balancing">
+          <BalancingPage />
         </Route>
         <Route path="/clusters/:id/connect">
           <ConnectPage />

@@ -17,9 +17,9 @@ export function parseThrottle(mebibytes: string): string | undefined {
   return n > 0 ? String(Math.max(1, Math.round(n * mebibyte))) : undefined;
 }
 
-export function ThrottleField({ value, onChange }: { value: string; onChange: (value: string) => void }) {
+export function ThrottleField({ value, onChange, hint }: { value: string; onChange: (value: string) => void; hint?: string }) {
   return (
-    <Field label="Throttle (MiB/s)" hint="Per broker. Leave empty for no throttle">
+    <Field label="Throttle (MiB/s)" hint={hint ?? "Per broker. Leave empty for no throttle"}>
       <input className="input" inputMode="decimal" value={value} onChange={(e) => onChange(e.target.value)} />
     </Field>
   );

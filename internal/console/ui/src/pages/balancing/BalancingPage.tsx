@@ -1,0 +1,94 @@
+import { useState } from "react";
+import { get } from "../../api/client.ts";
+import type { Balancing } from "../../api/types.ts";
+import { api, useCluster } from "../../lib/cluster.ts";
+import { duration } from "../../lib/format.ts";
+import { useLoad } from "../../lib/load.ts";
+import { disabledBy } from "../../lib/permissions.ts";
+import { Page, Section, Show } from "../../parts/Page.tsx";
+import { Empty } from "../../parts/Plain.tsx";
+import { Note } from "../../parts/Status.tsx";
+import { EndedJob, RunningJob } from "./Job.tsx";
+import { actionNames, type Operation, PlanDialog } from "./PlanDialog.tsx";
+import { LoadTable } from "./Tables.tsx";
+
+/** The operations that apply to a broker in each mode. */
+const operations: Record<string, Operation["kind"][]> = {
+  "": ["maintenance", "decommission"],
+  maintenance: ["end-maintenance", "decommission"],
+  decommissioned: ["recommission"],
+};
+
+/** The Balancing page: rebalancing, decommissioning and maintenance. */
+export default function BalancingPage() {
+  const { id, denied } = useCluster();
+  const loaded = useLoad(`balancing/${id}`, (signal) => get<Balancing>(api(id, "/balancing"), {}, signal), 2000);
+  const [operation, setOperation] = useState<Operation>();
+  const state = loaded.data?.unsupported ? undefined : loaded.data;
+  const running = state?.job?.state === "running";
+  const button = ({ kind, broker }: Operation) => {
+    const busy = running && (kind === "rebalance" || kind === "decommission") ? "Another operation is running." : undefined;
+    return (
+      <button
+        key={kind}
+        type="button"
+        className={broker === undefined ? "btn primary" : "btn small"}
+        {...disabledBy(denied("cluster", "ALTER") ?? busy)}
+        onClick={() => setOperation({ kind, broker })}
+      >
+        {actionNames[kind]}…
+      </button>
+    );
+  };
+  return (
+    <Page title="Balancing" actions={state && button({ kind: "rebalance" })}>
+      <Show of={loaded}>
+        {(b) =>
+          b.unsupported ? (
+            <Empty title="Balancing is not available">{b.unsupported} Use Reassign partitions on the Brokers page instead.</Empty>
+          ) : (
+            <>
+              <LoadTable
+                label="Brokers"
+                brokers={b.brokers}
+                actions={(broker) => (
+                  <span className="row">{operations[broker.mode]?.map((kind) => button({ kind, broker: broker.id }))}</span>
+                )}
+              />
+              {b.job && (running ? <RunningJob job={b.job} onChanged={loaded.reload} /> : <EndedJob job={b.job} />)}
+              <Automatic state={b} />
+            </>
+          )
+        }
+      </Show>
+      {operation && state && (
+        <PlanDialog
+          operation={operation}
+          defaultThrottle={state.defaultThrottle}
+          onClose={() => setOperation(undefined)}
+          onDone={loaded.reload}
+        />
+      )}
+    </Page>
+  );
+}
+
+function Automatic({ state }: { state: Balancing }) {
+  const timeout = state.deadBrokerTimeoutMs;
+  return (
+    <Section title="Automatic balancing">
+      {state.automatic ? (
+        <p>
+          The cluster rebalances when a broker joins
+          {Number(timeout) >= 0 && `, and re-replicates the partitions of a broker that has been down for ${duration(timeout)}`}.
+        </p>
+      ) : (
+        <p className="muted">
+          Off. Set the cluster-wide config <code>balancer.auto.enable</code> to rebalance when a broker joins, and to re-replicate the
+          partitions of a broker that stays down.
+        </p>
+      )}
+      {state.automaticMessage && <Note level="warning">{state.automaticMessage}</Note>}
+    </Section>
+  );
+}

@@ -1,0 +1,87 @@
+import { useState } from "react";
+import type { BalancingJob, ChangeBalancing } from "../../api/types.ts";
+import { api, useCluster } from "../../lib/cluster.ts";
+import { ago, bytes, count, duration } from "../../lib/format.ts";
+import { disabledBy } from "../../lib/permissions.ts";
+import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
+import { Section } from "../../parts/Page.tsx";
+import { Facts } from "../../parts/Plain.tsx";
+import { Note } from "../../parts/Status.tsx";
+import css from "../brokers/ReassignmentList.module.css";
+import { parseThrottle, ThrottleField } from "../brokers/Throttle.tsx";
+import { MoveTable } from "./Tables.tsx";
+
+/** Shows the outcome of an operation that has ended. */
+export function EndedJob({ job }: { job: BalancingJob }) {
+  return (
+    <Section title="Last operation">
+      <Note level={job.state === "completed" ? "good" : "info"}>
+        The {job.title} {job.state === "completed" ? "completed" : "was canceled"} {ago(job.ended, Date.now())}: {count(job.moved)} of{" "}
+        {count(job.partitions)} partitions moved, {bytes(job.copied)} copied. {job.message}
+      </Note>
+    </Section>
+  );
+}
+
+/** Shows the progress of the running operation, and lets the user throttle or cancel it. */
+export function RunningJob({ job, onChanged }: { job: BalancingJob; onChanged: () => void }) {
+  const { id, denied } = useCluster();
+  const [open, setOpen] = useState<"throttle" | "cancel">();
+  const [limit, setLimit] = useState("");
+  const finished = job.moved + job.skipped;
+  const done = Number(job.bytes) > 0 ? Number(job.copied) / Number(job.bytes) : finished / Math.max(job.partitions, 1);
+  const waiting = Number(job.remainingMs) < 0;
+  const body: ChangeBalancing = open === "cancel" ? { job: job.id, cancel: true } : { job: job.id, throttle: parseThrottle(limit) };
+  return (
+    <Section
+      title={`Running: ${job.title}`}
+      end={
+        <span className="row">
+          <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setOpen("throttle")}>
+            Change throttle…
+          </button>
+          <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setOpen("cancel")}>
+            Cancel operation…
+          </button>
+        </span>
+      }
+    >
+      <div
+        className={css.bar}
+        role="progressbar"
+        aria-label={`Progress of the ${job.title}`}
+        aria-valuemin={0}
+        aria-valuemax={100}
+        aria-valuenow={Math.floor(done * 100)}
+      >
+        <span style={{ width: `${done * 100}%` }} />
+      </div>
+      <Facts
+        facts={[
+          ["Time remaining", waiting ? "unknown" : `about ${duration(job.remainingMs)}`],
+          ["Copied", `${bytes(job.copied)} of ${bytes(job.bytes)}`],
+          ["Partitions", `${count(finished)} of ${count(job.partitions)}`],
+          ["Throttle", `${bytes(job.throttle)}/s per broker`],
+          ["Started", ago(job.started, Date.now())],
+        ]}
+      />
+      {job.message && <Note level={waiting ? "warning" : "info"}>{job.message}</Note>}
+      {job.moving.length > 0 && <MoveTable label="Moves in progress" moves={job.moving} total={job.moving.length} progress />}
+      {open && (
+        <ChangeDialog
+          title={open === "cancel" ? `Cancel the ${job.title}` : "Change the throttle"}
+          action={open === "cancel" ? "Cancel operation" : "Change"}
+          change={body.cancel || body.throttle ? { method: "PATCH", path: api(id, "/balancing"), body } : undefined}
+          onClose={() => setOpen(undefined)}
+          onDone={onChanged}
+        >
+          {open === "cancel" ? (
+            <p>Moves in progress are reverted, and completed ones stay.</p>
+          ) : (
+            <ThrottleField value={limit} onChange={setLimit} hint="Per broker" />
+          )}
+        </ChangeDialog>
+      )}
+    </Section>
+  );
+}
