@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/container"
 	"github.com/brolga-io/brolga/internal/daemon"
+	"github.com/brolga-io/brolga/internal/kubernetes"
 	"github.com/brolga-io/brolga/internal/lab"
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/recovery"
@@ -24,12 +25,13 @@ func main() {
 	env.Server = daemon.Run
 	env.ServerConfig = daemon.Load
 	if container.InContainer() {
-		env.ContainerConfig = func() (config.Properties, map[string]string, error) { return container.Configuration(os.Environ()) }
+		env.ContainerConfig = containerConfig
 	}
 	env.WebConsole = console.Run
 	env.Lab = lab.Run
 	env.Quorum = runQuorum
 	env.Container = runContainer
+	env.Kubernetes = runKubernetes
 	os.Exit(cli.Run(env, os.Args[0], os.Args[1:]))
 }
 
@@ -44,7 +46,7 @@ func loadServerConfig(args []string) (*config.Static, error) {
 	if len(args) > 0 || !container.InContainer() {
 		return daemon.Load(args)
 	}
-	props, _, err := container.Configuration(os.Environ())
+	props, _, err := containerConfig()
 	if err != nil {
 		return nil, err
 	}
@@ -54,13 +56,27 @@ func loadServerConfig(args []string) (*config.Static, error) {
 	return config.LoadFrom(props, nil, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
 }
 
+// containerConfig returns the properties of the node in this container, and the variables that set them.
+func containerConfig() (config.Properties, map[string]string, error) {
+	if props, err := kubernetes.Configuration(); props != nil || err != nil {
+		return props, nil, err
+	}
+	return container.Configuration(os.Environ())
+}
+
+func runKubernetes(args []string, stdout, stderr io.Writer) int {
+	return kubernetes.Run(args, kubernetes.Host{Stdout: stdout, Stderr: stderr, Environ: os.Environ(), Server: runContainerServer})
+}
+
+func runContainerServer(args []string, s container.Options, stdout, stderr io.Writer) int {
+	return daemon.RunWith(args, daemon.Options(s), stdout, stderr)
+}
+
 // runContainer implements `brolga container`, providing it with the server, the console and the tools.
 func runContainer(args []string, stdout, stderr io.Writer) int {
 	return container.Run(args, container.Host{
 		Stdin: os.Stdin, Stdout: stdout, Stderr: stderr, Environ: os.Environ(), Setenv: os.Setenv,
-		Server: func(args []string, s container.Options, stdout, stderr io.Writer) int {
-			return daemon.RunWith(args, daemon.Options(s), stdout, stderr)
-		},
+		Server:  runContainerServer,
 		Console: console.Run,
 		Tool: func(stdout, stderr io.Writer, args ...string) int {
 			tool := process.SystemEnv()

@@ -50,6 +50,9 @@ func verbs() []verb {
 		{"container", "container run", "start a node from environment variables (image entry point)", func(e *process.Env) runVerb {
 			return e.Container
 		}},
+		{"kubernetes", "kubernetes run", "start a node in a pod (used by the Helm chart)", func(e *process.Env) runVerb {
+			return e.Kubernetes
+		}},
 	}
 }
 

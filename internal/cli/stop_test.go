@@ -64,17 +64,19 @@ var stopCommands = map[string][]string{
 	"kafka-cluster":              {"cluster-id --bootstrap-server ADDRESS"},
 	"kafka-run-class": {"kafka.admin.TopicCommand --bootstrap-server ADDRESS --list",
 		"org.apache.kafka.tools.consumer.ConsoleConsumer --bootstrap-server ADDRESS --topic t"},
-	"server":    {"DIR/server.properties"},
-	"console":   {"--bootstrap ADDRESS --listener http://127.0.0.1:0"},
-	"lab":       {"status --dir DIR"},
-	"secure":    {"--check --bootstrap-server ADDRESS"},
-	"quorum":    {"recover DIR/server.properties --dry-run"},
-	"container": {"cub kafka-ready -b ADDRESS 1 600"},
+	"server":     {"DIR/server.properties"},
+	"console":    {"--bootstrap ADDRESS --listener http://127.0.0.1:0"},
+	"lab":        {"status --dir DIR"},
+	"secure":     {"--check --bootstrap-server ADDRESS"},
+	"quorum":     {"recover DIR/server.properties --dry-run"},
+	"kubernetes": {"provision --bootstrap-server ADDRESS --file DIR/resources.json"},
+	"container":  {"cub kafka-ready -b ADDRESS 1 600"},
 }
 
 // stopInputs holds the input files of those commands. The server's quorum includes a second voter that does not exist.
 var stopInputs = map[string]string{
-	"offsets.json": `{"version":1,"partitions":[{"topic":"t","partition":0,"offset":0}]}`,
+	"resources.json": `{}`,
+	"offsets.json":   `{"version":1,"partitions":[{"topic":"t","partition":0,"offset":0}]}`,
 	"server.properties": "process.roles=broker,controller\nnode.id=1\ncontroller.quorum.voters=1@127.0.0.1:CLOSED1,2@127.0.0.1:CLOSED2\n" +
 		"controller.listener.names=CONTROLLER\nlisteners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:CLOSED1\n" +
 		"log.dirs=DIR/data\nconsole.listener=none\nmetrics.listener=none\n",

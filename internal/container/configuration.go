@@ -16,6 +16,13 @@ func InContainer() bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
+// ServerSettings returns the properties that the KAFKA_ variables set, without any defaults, and the log levels in the
+// format of Options.Levels. It ignores the variables of other images.
+func ServerSettings(e Environ) (properties, logLevels map[string]string) {
+	logLevels, _ = levels(e)
+	return propertiesOf(e), logLevels
+}
+
 // Configuration returns the server's properties for a container with this environment, and the variable that set each
 // property, if any.
 func Configuration(environ []string) (properties, variables map[string]string, err error) {

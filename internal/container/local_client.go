@@ -17,7 +17,7 @@ func (c *container) localClient() (bootstrap, file string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	if err := errors.Join(writeProperties(f, clientOf(c.properties, name)), f.Close()); err != nil {
+	if err := errors.Join(WriteProperties(f, clientOf(c.properties, name)), f.Close()); err != nil {
 		return "", "", errors.Join(err, os.Remove(f.Name()))
 	}
 	return bootstrap, f.Name(), nil

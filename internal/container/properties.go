@@ -153,8 +153,8 @@ func listenersOf(advertised string) string {
 	return strings.Join(all, ",")
 }
 
-// writeProperties writes p in .properties format, escaped so that the server reads back the same values.
-func writeProperties(w io.Writer, p map[string]string) error {
+// WriteProperties writes p in .properties format, escaped so that the server reads back the same values.
+func WriteProperties(w io.Writer, p map[string]string) error {
 	escape := strings.NewReplacer(`\`, `\\`, "\n", `\n`, "\r", `\r`, "\t", `\t`, "\f", `\f`)
 	for _, key := range slices.Sorted(maps.Keys(p)) {
 		value := escape.Replace(p[key])

@@ -144,7 +144,7 @@ func TestWritePropertiesRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := rapid.MapOf(rapid.StringMatching(`[a-z]{1,5}(\.[a-z]{1,5}){0,3}`), rapid.String()).Draw(t, "properties")
 		var text bytes.Buffer
-		if err := writeProperties(&text, p); err != nil {
+		if err := WriteProperties(&text, p); err != nil {
 			t.Fatal(err)
 		}
 		got, err := config.Parse(&text)

@@ -173,7 +173,7 @@ func (c *container) configure() error {
 		return err
 	}
 	var text bytes.Buffer
-	if err := writeProperties(&text, c.properties); err != nil {
+	if err := WriteProperties(&text, c.properties); err != nil {
 		return err
 	}
 	c.file = propertiesFile

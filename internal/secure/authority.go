@@ -5,6 +5,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
@@ -114,6 +115,25 @@ func (a *authority) issue(hosts []string, now time.Time) ([]byte, time.Time, err
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, key.Public(), a.key)
 	return slices.Concat(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), a.pem), template.NotAfter, err
+}
+
+// Issue returns a new PEM-encoded key and certificate chain for a node with these names and addresses. caCert and caKey
+// are the PEM-encoded certificate and key of the certificate authority. The certificate is valid for 397 days, but not
+// longer than the authority.
+func Issue(caCert, caKey []byte, hosts []string, now time.Time) ([]byte, error) {
+	pair, err := tls.X509KeyPair(caCert, caKey)
+	if err != nil {
+		return nil, err
+	}
+	signer, ok := pair.PrivateKey.(crypto.Signer)
+	switch {
+	case !ok || !pair.Leaf.IsCA:
+		return nil, errors.New("the certificate is not that of a certificate authority")
+	case now.After(pair.Leaf.NotAfter):
+		return nil, fmt.Errorf("the certificate authority expired on %s", pair.Leaf.NotAfter.Format(time.DateOnly))
+	}
+	text, _, err := (&authority{cert: pair.Leaf, key: signer, pem: caCert}).issue(hosts, now)
+	return text, err
 }
 
 func newKey() (crypto.Signer, []byte, error) {

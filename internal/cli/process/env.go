@@ -41,6 +41,8 @@ type Env struct {
 	Quorum func(args []string, stdout, stderr io.Writer) int
 	// Container is like Server for "brolga container".
 	Container func(args []string, stdout, stderr io.Writer) int
+	// Kubernetes is like Server for "brolga kubernetes".
+	Kubernetes func(args []string, stdout, stderr io.Writer) int
 	// ServerConfig returns the validated configuration of "brolga server" with these arguments. It
 	// is nil in a binary without the server.
 	ServerConfig func(args []string) (*config.Static, error)

@@ -1,0 +1,51 @@
+{{/*
+The KAFKA_ variables of a node. Takes (dict "root" $ "broker" bool). They do not depend on replicas beyond 3, so scaling
+restarts no pod. `brolga kubernetes run` adds the settings that differ between pods.
+*/}}
+{{- define "brolga.configEnv" -}}
+{{- $values := .root.Values -}}
+{{- $name := include "brolga.fullname" .root -}}
+{{- $scheme := ternary "https" "http" $values.tls.enabled -}}
+{{- $replicas := min 3 $values.replicas -}}
+{{- $minISR := ternary 2 1 (eq $replicas 3) -}}
+{{- $config := dict
+  "default.replication.factor" $replicas
+  "offsets.topic.replication.factor" $replicas
+  "transaction.state.log.replication.factor" $replicas
+  "share.coordinator.state.topic.replication.factor" $replicas
+  "min.insync.replicas" $minISR
+  "transaction.state.log.min.isr" $minISR
+  "share.coordinator.state.topic.min.isr" $minISR
+  "initial.broker.registration.timeout.ms" 600000
+  "console.listener" "none"
+-}}
+{{- if and .broker $values.console.enabled -}}
+{{- $_ := set $config "console.listener" (printf "%s://0.0.0.0:8080" $scheme) -}}
+{{- $hosts := concat (include "brolga.serviceHosts" (list .root (printf "%s-console" $name)) | splitList ",") $values.tls.extraHosts -}}
+{{- $_ = set $config "console.allowed.hosts" $hosts -}}
+{{- end -}}
+{{- if and .broker $values.schemaRegistry.enabled -}}
+{{- $_ := set $config "schema.registry.listener" (printf "%s://0.0.0.0:8081" $scheme) -}}
+{{- end -}}
+{{- if and .broker $values.rack.enabled -}}
+{{- $_ := set $config "replica.selector.class" "org.apache.kafka.common.replica.RackAwareReplicaSelector" -}}
+{{- end -}}
+{{- if $values.auth.enabled -}}
+{{- $_ := set $config "authorizer.class.name" "org.apache.kafka.metadata.authorizer.StandardAuthorizer" -}}
+{{- $_ = set $config "super.users" (printf "User:%s" (concat (list "node" "admin") $values.auth.superUsers | join ";User:")) -}}
+{{- end -}}
+{{- range $key, $value := $values.config -}}
+{{- $_ := set $config $key $value -}}
+{{- end -}}
+{{- range $key, $value := $config }}
+- name: KAFKA_{{ $key | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
+  {{- /* Kubernetes expands $(NAME) and reduces $$ to $. */}}
+  value: {{ include "brolga.configValue" $value | replace "$$" "$$$$" | replace "$(" "$$(" | quote }}
+{{- end -}}
+{{- end -}}
+
+{{/* The names by which pods reach a Service. Takes (list $ name). */}}
+{{- define "brolga.serviceHosts" -}}
+{{- $root := first . -}}
+{{- printf "%s,%[1]s.%s,%[1]s.%[2]s.svc,%[1]s.%[3]s" (last .) $root.Release.Namespace (include "brolga.serviceDomain" $root) -}}
+{{- end -}}

@@ -1,0 +1,40 @@
+{{- if .Values.networkPolicy.enabled }}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ include "brolga.fullname" . }}
+  {{- include "brolga.metadata" . | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "brolga.selector" . | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress:
+    # The release's nodes and Jobs may use all ports.
+    - from:
+        - podSelector:
+            matchLabels:
+              {{- include "brolga.selector" . | nindent 14 }}
+    - ports:
+        - port: 9092
+        {{- if .Values.console.enabled }}
+        - port: 8080
+        {{- end }}
+        {{- if .Values.schemaRegistry.enabled }}
+        - port: 8081
+        {{- end }}
+      {{- with .Values.networkPolicy.clients }}
+      from:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+    - ports:
+        - port: 9404
+      {{- with .Values.networkPolicy.monitoring }}
+      from:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+    {{- if .Values.external.enabled }}
+    - ports:
+        - port: 9094
+    {{- end }}
+{{- end }}

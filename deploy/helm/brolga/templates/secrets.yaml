@@ -1,0 +1,58 @@
+{{- /*
+Generated Secrets outlive the release, like the volumes, and an upgrade or a new installation reuses them. They are immutable
+because helm template cannot look them up: applying its output again then fails instead of replacing the credentials.
+*/ -}}
+{{- define "brolga.generatedSecret" -}}
+apiVersion: v1
+kind: Secret
+immutable: true
+metadata:
+  name: {{ last . }}
+  {{- include "brolga.metadata" (first .) | nindent 2 }}
+  annotations:
+    helm.sh/resource-policy: keep
+{{- end -}}
+
+{{- $name := include "brolga.fullname" . -}}
+{{- if and .Values.tls.enabled (not .Values.tls.existingSecret) }}
+{{- $data := (lookup "v1" "Secret" .Release.Namespace (printf "%s-ca" $name)).data }}
+{{- if not $data }}
+{{- $ca := genCA (printf "%s CA" $name) 3650 }}
+{{- $data = dict "tls.crt" (b64enc $ca.Cert) "tls.key" (b64enc $ca.Key) }}
+{{- end }}
+---
+{{ include "brolga.generatedSecret" (list . (printf "%s-ca" $name)) }}
+type: kubernetes.io/tls
+data:
+  {{- toYaml $data | nindent 2 }}
+---
+# The certificate that clients trust, without the key.
+apiVersion: v1
+kind: ConfigMap
+immutable: true
+metadata:
+  name: {{ $name }}-ca
+  {{- include "brolga.metadata" . | nindent 2 }}
+data:
+  ca.crt: {{ get $data "tls.crt" | b64dec | quote }}
+{{- end }}
+
+{{- if and .Values.auth.enabled (not .Values.auth.existingSecret) }}
+{{- $secret := include "brolga.authSecret" . }}
+{{- $new := dict "node-password" (randAlphaNum 32 | b64enc) "admin-password" (randAlphaNum 32 | b64enc) }}
+---
+{{ include "brolga.generatedSecret" (list . $secret) }}
+data:
+  {{- (lookup "v1" "Secret" .Release.Namespace $secret).data | default $new | toYaml | nindent 2 }}
+{{- end }}
+
+{{- range .Values.users }}
+{{- if not .existingSecret }}
+{{- $secret := include "brolga.userSecret" (list $ .) }}
+{{- $new := dict "username" (b64enc .name) "password" (randAlphaNum 32 | b64enc) }}
+---
+{{ include "brolga.generatedSecret" (list $ $secret) }}
+data:
+  {{- (lookup "v1" "Secret" $.Release.Namespace $secret).data | default $new | toYaml | nindent 2 }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,85 @@
+{{- $name := include "brolga.fullname" . -}}
+# Gives each pod a DNS name. Nodes must reach each other before they can become ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-headless
+  {{- include "brolga.metadata" . | nindent 2 }}
+    app.kubernetes.io/component: headless
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "brolga.selector" . | nindent 4 }}
+    brolga.io/node: "true"
+  ports:
+    - {name: tcp-internal, port: 9091, targetPort: internal}
+    - {name: tcp-kafka, port: 9092, targetPort: kafka}
+    - {name: tcp-controller, port: 9093, targetPort: controller}
+    - {name: metrics, port: 9404, targetPort: metrics}
+---
+# The bootstrap address of clients.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}
+  {{- include "brolga.metadata" . | nindent 2 }}
+spec:
+  selector:
+    {{- include "brolga.selector" . | nindent 4 }}
+    app.kubernetes.io/component: broker
+  ports:
+    - {name: tcp-kafka, port: 9092, targetPort: kafka}
+    {{- if .Values.schemaRegistry.enabled }}
+    - {name: registry, port: 8081, targetPort: registry}
+    {{- end }}
+{{- if .Values.console.enabled }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-console
+  {{- include "brolga.metadata" . | nindent 2 }}
+spec:
+  # Each node keeps its own login sessions.
+  sessionAffinity: ClientIP
+  selector:
+    {{- include "brolga.selector" . | nindent 4 }}
+    app.kubernetes.io/component: broker
+  ports:
+    - {name: console, port: 8080, targetPort: console}
+{{- end }}
+{{- with $external := .Values.external }}
+{{- range $ordinal := until (ternary (int $.Values.replicas) 0 .enabled) }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-{{ $ordinal }}-external
+  {{- include "brolga.metadata" $ | nindent 2 }}
+  {{- with $external.annotations }}
+  annotations:
+    {{- range $key, $value := . }}
+    {{ $key | quote }}: {{ replace "{ordinal}" (toString $ordinal) $value | quote }}
+    {{- end }}
+  {{- end }}
+spec:
+  type: {{ $external.type }}
+  # A broker that is still catching up already leads some partitions.
+  publishNotReadyAddresses: true
+  {{- with $external.sourceRanges }}
+  loadBalancerSourceRanges:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+  selector:
+    {{- include "brolga.selector" $ | nindent 4 }}
+    statefulset.kubernetes.io/pod-name: {{ $name }}-{{ $ordinal }}
+  ports:
+    - name: tcp-external
+      port: {{ int $external.port }}
+      targetPort: external
+      {{- if eq $external.type "NodePort" }}
+      nodePort: {{ add $external.firstNodePort $ordinal }}
+      {{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,92 @@
+{{- /* Rejects combinations of values that values.schema.json cannot describe, and changes that would break a running cluster. */ -}}
+{{- $name := include "brolga.fullname" . -}}
+{{- $replicas := int .Values.replicas -}}
+{{- $voters := include "brolga.voterCount" . | int -}}
+{{- $dedicated := .Values.controllers.dedicated -}}
+
+{{- if and (not $dedicated) (gt $voters $replicas) -}}
+{{- fail (printf "controllers.replicas (%d) exceeds replicas (%d): add brokers, or set controllers.dedicated" $voters $replicas) -}}
+{{- end -}}
+{{- if and (not .Values.persistence.enabled) (or $dedicated (gt $replicas 1)) -}}
+{{- fail "persistence.enabled=false requires a single node (replicas=1), because a cluster cannot survive the loss of most of its disks" -}}
+{{- end -}}
+
+{{- if not .Values.tls.enabled -}}
+{{- if .Values.tls.existingSecret }}{{ fail "tls.existingSecret requires tls.enabled" }}{{ end -}}
+{{- end -}}
+{{- if and .Values.tls.extraHosts (or .Values.tls.existingSecret (not .Values.tls.enabled)) -}}
+{{- fail "tls.extraHosts applies only to generated certificates: it requires tls.enabled and no tls.existingSecret" -}}
+{{- end -}}
+{{- if and (not .Values.auth.enabled) (or .Values.users .Values.auth.existingSecret .Values.auth.superUsers) -}}
+{{- fail "users, auth.existingSecret and auth.superUsers require auth.enabled" -}}
+{{- end -}}
+
+{{- with .Values.external }}{{ if .enabled -}}
+{{- if not (or $.Values.auth.enabled .allowUnauthenticated) -}}
+{{- fail "external.enabled without auth.enabled gives everyone on the network full access: set external.allowUnauthenticated if that is intended" -}}
+{{- end -}}
+{{- if and (not .host) (or $.Values.tls.existingSecret (eq .type "ClusterIP")) -}}
+{{- fail "external.host is required with tls.existingSecret, whose certificate must include it, and with external.type=ClusterIP" -}}
+{{- end -}}
+{{- if and .host (ne .type "NodePort") (gt $replicas 1) (not (contains "{ordinal}" .host)) -}}
+{{- fail "external.host must contain {ordinal}, because each broker needs its own address" -}}
+{{- end -}}
+{{- if and .sourceRanges (ne .type "LoadBalancer") -}}
+{{- fail "external.sourceRanges requires external.type=LoadBalancer" -}}
+{{- end -}}
+{{- end }}{{ end -}}
+
+{{- $managed := dict
+  "node.id" "firstNodeId" "broker.id" "firstNodeId" "process.roles" "controllers"
+  "controller.quorum.voters" "controllers" "controller.quorum.bootstrap.servers" "controllers"
+  "controller.quorum.auto.join.enable" "controllers" "controller.listener.names" "controllers"
+  "listeners" "external" "advertised.listeners" "external"
+  "inter.broker.listener.name" "tls and auth" "security.inter.broker.protocol" "tls and auth" "listener.security.protocol.map" "tls and auth"
+  "log.dir" "persistence" "log.dirs" "persistence" "metadata.log.dir" "persistence" "broker.rack" "rack"
+  "ssl.keystore.type" "tls" "ssl.keystore.location" "tls" "ssl.truststore.type" "tls" "ssl.truststore.location" "tls"
+  "sasl.enabled.mechanisms" "auth" "sasl.mechanism.inter.broker.protocol" "auth" "sasl.mechanism.controller.protocol" "auth"
+  "authorizer.class.name" "auth" "super.users" "auth.superUsers"
+  "console.listener" "console" "metrics.listener" "networkPolicy.monitoring" "schema.registry.listener" "schemaRegistry"
+-}}
+{{- range $key, $value := .Values.config -}}
+{{- with get $managed $key }}{{ fail (printf "config: %s is determined by the chart; see the values under %s" $key .) }}{{ end -}}
+{{- if and (or (hasSuffix "replication.factor" $key) (hasSuffix "min.isr" $key) (eq $key "min.insync.replicas")) (gt (int $value) $replicas) -}}
+{{- fail (printf "config: %s (%d) exceeds replicas (%d)" $key (int $value) $replicas) -}}
+{{- end -}}
+{{- end -}}
+
+{{- $seen := dict -}}
+{{- range .Values.topics -}}
+{{- if hasKey $seen .name }}{{ fail (printf "topics: %s is listed twice" .name) }}{{ end -}}
+{{- $_ := set $seen .name true -}}
+{{- if gt (int .replicationFactor) $replicas -}}
+{{- fail (printf "topics: the replicationFactor of %s (%d) exceeds replicas (%d)" .name (int .replicationFactor) $replicas) -}}
+{{- end -}}
+{{- end -}}
+
+{{- $seen = dict -}}
+{{- $secrets := dict -}}
+{{- range $user := .Values.users -}}
+{{- if has .name (list "node" "admin") }}{{ fail (printf "users: %s is a built-in user; see auth.existingSecret" .name) }}{{ end -}}
+{{- if hasKey $seen .name }}{{ fail (printf "users: %s is listed twice" .name) }}{{ end -}}
+{{- $secret := include "brolga.userSecret" (list $ .) -}}
+{{- with get $secrets $secret }}{{ fail (printf "users: %s and %s would share the Secret %s; set existingSecret" . $user.name $secret) }}{{ end -}}
+{{- $_ := set $seen .name true }}{{ $_ = set $secrets $secret .name -}}
+{{- range .acls -}}
+{{- if eq (eq .resource "cluster") (hasKey . "name") -}}
+{{- fail (printf "users: an ACL of %s needs a name unless its resource is cluster, which has none" $user.name) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* lookup finds nothing without a connection to the cluster, as in helm template. */ -}}
+{{- with dig "metadata" "annotations" dict (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) -}}
+{{- $layout := get . "brolga.io/layout" -}}
+{{- if and $layout (ne $layout (include "brolga.layout" $)) -}}
+{{- fail (printf "these values cannot be changed after the installation: %s" $layout) -}}
+{{- end -}}
+{{- $security := get . "brolga.io/security" -}}
+{{- if and $security (ne $security (include "brolga.security" $)) (or $dedicated (gt $replicas 1)) -}}
+{{- fail (printf "a rolling update cannot change %s to %s, because the nodes could not connect to each other: run helm uninstall, which keeps the volumes and Secrets, and install again" $security (include "brolga.security" $)) -}}
+{{- end -}}
+{{- end -}}

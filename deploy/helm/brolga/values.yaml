@@ -1,0 +1,196 @@
+# The defaults are three combined nodes with TLS, SCRAM and ACLs. See docs/operate/kubernetes.md and examples/.
+
+# Number of brokers. Decommission the brokers with the highest IDs before you lower it.
+replicas: 3
+
+# Node ID of the first broker pod. With 0, a broker's ID is its pod's ordinal. It cannot be changed later.
+firstNodeId: 0
+
+controllers:
+  # Whether the controllers run in their own pods, with node IDs from 3000, instead of in the first broker pods.
+  # It cannot be changed later.
+  dedicated: false
+  # Number of voters: 1, 3, 5 or 7. The default is 3, or 1 for fewer than three combined nodes.
+  replicas: null
+  # The remaining settings apply to dedicated controllers, and replace the top-level ones.
+  resources:
+    requests:
+      cpu: 100m
+      memory: 256Mi
+    limits:
+      memory: 1Gi
+  persistence:
+    size: 2Gi
+    storageClass: ""
+  nodeSelector: {}
+  tolerations: []
+
+image:
+  repository: brolga/brolga
+  tag: latest
+  # Takes precedence over the tag, for example sha256:….
+  digest: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# server.properties keys for all nodes, for example `log.retention.hours: 24`. By default, topics have up to three replicas,
+# and min.insync.replicas is 2 if there are at least three brokers.
+config: {}
+
+tls:
+  enabled: true
+  # A Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it. Without it, the chart generates a certificate
+  # authority, from which each pod issues its own certificate.
+  existingSecret: ""
+  # Additional names and IP addresses for the certificates that the pods issue.
+  extraHosts: []
+
+auth:
+  # Whether clients and nodes authenticate with SCRAM-SHA-512 and are authorized by ACLs.
+  enabled: true
+  # A Secret with node-password and admin-password. Without it, the chart generates the passwords.
+  existingSecret: ""
+  # Users with full access, in addition to node and admin.
+  superUsers: []
+
+# Topics to create. Existing topics are never changed or deleted.
+#   - name: orders
+#     partitions: 6
+#     replicationFactor: 3
+#     config:
+#       retention.ms: 604800000
+topics: []
+
+# Users to create. Existing passwords are never changed, and users and ACLs are never deleted.
+#   - name: shop
+#     existingSecret: ""        # a Secret with the key "password"; the default is to generate <release>-user-shop
+#     acls:
+#       - resource: topic       # topic, group, transactionalId or cluster
+#         name: orders
+#         patternType: literal  # or prefixed
+#         operations: [Read, Write]
+users: []
+
+# Access from outside Kubernetes, through one Service per broker.
+external:
+  enabled: false
+  # LoadBalancer, NodePort, or ClusterIP for your own TCP proxy or TLS passthrough.
+  type: LoadBalancer
+  # Host that a broker advertises, such as kafka-{ordinal}.example.com. The default is the address of its load balancer or,
+  # for NodePort, of its Kubernetes node.
+  host: ""
+  # Port of each LoadBalancer or ClusterIP Service.
+  port: 9094
+  # Node port of the first broker. The other brokers use the following ports.
+  firstNodePort: 31090
+  # Annotations of the Services. {ordinal} is replaced in their values.
+  annotations: {}
+  # Client address ranges (CIDR) that a LoadBalancer accepts.
+  sourceRanges: []
+  # Allows external access although auth.enabled is false.
+  allowUnauthenticated: false
+
+rack:
+  # Whether brokers are spread over the values of a node label, and use that value as broker.rack.
+  enabled: false
+  topologyKey: topology.kubernetes.io/zone
+
+console:
+  enabled: true
+
+schemaRegistry:
+  enabled: false
+
+persistence:
+  # Without persistence, the data is lost with the pod. This is allowed only for a single node.
+  enabled: true
+  size: 10Gi
+  # The default is the cluster's default StorageClass.
+  storageClass: ""
+
+resources:
+  requests:
+    cpu: 250m
+    memory: 512Mi
+  limits:
+    memory: 2Gi
+
+podDisruptionBudget:
+  enabled: true
+
+networkPolicy:
+  # Restricts the internal and controller ports to the release's own pods.
+  enabled: true
+  # NetworkPolicy peers that may reach the client port, the console and the schema registry. Empty allows all.
+  clients: []
+  # NetworkPolicy peers that may reach the metrics. Empty allows all.
+  monitoring: []
+
+# Requires the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  interval: 30s
+  labels: {}
+
+# The Jobs that create topics and users and that check a scale-down.
+jobs:
+  resources:
+    requests:
+      cpu: 50m
+      memory: 64Mi
+    limits:
+      memory: 512Mi
+  # For example, to disable the sidecar of a service mesh.
+  podAnnotations: {}
+
+serviceAccount:
+  create: true
+  # The default is the release's name, or "default" if create is false.
+  name: ""
+  annotations: {}
+
+rbac:
+  # Whether to grant read access to Nodes (only for rack.enabled) and to the release's Services (only for load balancers
+  # without external.host).
+  create: true
+
+# Any IDs work. On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]
+
+# Whether pods must (required) or should (preferred) run on different Kubernetes nodes. It is ignored if affinity has its own
+# podAntiAffinity.
+podAntiAffinity: preferred
+affinity: {}
+nodeSelector: {}
+tolerations: []
+topologySpreadConstraints: []
+priorityClassName: ""
+podLabels: {}
+podAnnotations: {}
+
+# How long a restarted pod must be in sync before a rolling update continues, so that clients can reconnect.
+minReadySeconds: 10
+
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# Starts the pods without their nodes, so that you can run `brolga quorum recover` on a volume.
+diagnosticMode: false
+
+clusterDomain: cluster.local
+# Prefix of all object names. The default is derived from the release's name. It cannot be changed later.
+fullnameOverride: ""
