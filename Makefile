@@ -13,7 +13,7 @@ RACE_PACKAGES = $(patsubst %,./internal/%/...,api commitlog console container co
 INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/upgrade ./test/takeover ./test/harness \
 	./test/torture/cluster ./test/torture/disk ./test/ephemeral
 BROWSER_FLOWS = TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork
-NIGHTLY = test-full test-race-full test-integration-full test-browser test-apps test-images torture-short \
+NIGHTLY = test-full test-race-full test-integration-full test-browser test-apps test-images test-helm torture-short \
 	mutants mutants-keys fuzz simulate-new bench-guard test-release vulncheck
 
 .PHONY: run build help deps test lint test-race test-integration smoke nightly $(NIGHTLY) dist generate console screenshots \
@@ -62,7 +62,7 @@ smoke: build
 ## nightly: run everything that is too slow for CI; each part is also a target
 nightly:
 	$(MAKE) deps
-	$(MAKE) deps DEPS="apps brokers compose release"
+	$(MAKE) deps DEPS="apps brokers compose helm release"
 	$(MAKE) -j 1 --keep-going $(NIGHTLY)
 
 ## test-full: run make test with full matrices instead of samples
@@ -85,9 +85,13 @@ test-browser: build
 test-apps: build
 	$(EXTERNAL) ./test/apps -timeout 60m $(if $(TEST),-run $(TEST))
 
-## test-images: test the image with the Compose files, Testcontainers and the Kubernetes manifest (make deps DEPS=compose)
+## test-images: test the image with the Compose files and Testcontainers (make deps DEPS=compose)
 test-images: build
 	$(EXTERNAL) ./test/docker -timeout 30m
+
+## test-helm: test the Helm chart with a Kubernetes control plane and Docker, and the alerting rules (make deps DEPS=helm)
+test-helm: build
+	$(EXTERNAL) ./test/helm -timeout 30m
 
 ## simulate-new: run the simulator with seeds derived from today's date; SEEDS=1000
 simulate-new:

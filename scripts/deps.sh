@@ -18,6 +18,7 @@
 #   brokers   Kafka 3.3 and 3.9, for test/takeover (make nightly only)
 #   release   docker; GoReleaser in bin/tools; qemu-user (make nightly only)
 #   apps      Spring Kafka, MirrorMaker 2 and Flink in test/apps/java/target (make nightly only)
+#   helm      Helm, a Kubernetes control plane and promtool in bin/tools/helm; needs micromamba (make nightly only)
 #
 # Missing system programs are installed from Debian's packages, which needs root or sudo.
 set -euo pipefail
@@ -173,6 +174,28 @@ install_release() {
 }
 
 install_apps() { profiles ../apps/java spring mirror flink; }
+
+# Debian's prometheus package is unpacked instead of installed, because installing it starts a server.
+helm_tools() { # directory package…
+  local dir=$1
+  shift
+  command -v micromamba >/dev/null || { echo "deps: install micromamba, which provides Helm and Kubernetes" >&2; exit 1; }
+  rm -rf "$dir"
+  micromamba create --quiet --yes --prefix "$dir" --override-channels --channel conda-forge "$@"
+  if command -v promtool >/dev/null; then
+    ln -s "$(command -v promtool)" "$dir/bin/"
+    return
+  fi
+  (cd "$dir" && { apt-get download -qq promtool 2>/dev/null || apt-get download -qq prometheus; } && dpkg-deb -x prom*.deb debian)
+  mv "$dir/debian/usr/bin/promtool" "$dir/bin/"
+  rm -rf "$dir/debian" "$dir"/prom*.deb
+}
+
+install_helm() {
+  local dir=$root/bin/tools/helm versions=(kubernetes-helm=4.2 kubernetes-server=1.34 kubernetes-client=1.34 etcd=3.4)
+  once "$dir/.stamp" "${versions[*]}" helm_tools "$dir" "${versions[@]}"
+  install_docker
+}
 
 [ $# -gt 0 ] || set -- lint clients browser network docker
 for group in "$@"; do

@@ -4,7 +4,7 @@
 #   scripts/docker.sh install  install Debian's Docker engine, Compose and debootstrap if missing
 #   scripts/docker.sh compose  install the Compose v2 plugin from conda-forge if missing
 #   scripts/docker.sh start    start an engine if none is running (requires root), and build
-#                              brolga/brolga from bin/brolga
+#                              brolga/brolga (or $IMAGE) from bin/brolga
 #   scripts/docker.sh up       install, then start
 #   scripts/docker.sh bases    print the build arguments for Dockerfile, one per line; base images
 #                              that cannot be pulled are built from Debian and the local Go
@@ -138,7 +138,7 @@ bases() {
 image() {
   base_image
   tar -c Dockerfile.binary bin/brolga deploy/image |
-    build -f Dockerfile.binary --build-arg "BASE=$base" -t brolga/brolga -
+    build -f Dockerfile.binary --build-arg "BASE=$base" -t "${IMAGE:-brolga/brolga}" -
   docker image prune --force --filter label=org.opencontainers.image.title=brolga >/dev/null # left by earlier builds
 }
 

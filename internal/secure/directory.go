@@ -61,12 +61,8 @@ const (
 	publicDir  fs.FileMode = 0o755
 )
 
-// defaultHosts lists the names that every certificate includes: this machine, the services of the Compose files, and the pods
-// of deploy/kubernetes. Java and OpenSSL do not accept the wildcard *.brolga.
-var defaultHosts = []string{
-	"localhost", "127.0.0.1", "::1", "kafka1", "kafka2", "kafka3",
-	"brolga", "brolga.default.svc.cluster.local", "brolga-0.brolga", "brolga-1.brolga", "brolga-2.brolga",
-}
+// defaultHosts lists the names that every certificate includes: this machine and the services of the Compose files.
+var defaultHosts = []string{"localhost", "127.0.0.1", "::1", "kafka1", "kafka2", "kafka3"}
 
 // Make creates the directory and its files, or renews the certificates in an existing directory.
 func Make(o Options) (*Directory, error) {
@@ -115,7 +111,7 @@ func Make(o Options) (*Directory, error) {
 	return d, nil
 }
 
-// composeNodes is the number of nodes in the Compose and Kubernetes files.
+// composeNodes is the number of nodes in the Compose files.
 const composeNodes = 3
 
 // nodeDir returns the directory with the files of a node. Nodes are numbered from 1.

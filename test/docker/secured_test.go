@@ -5,17 +5,13 @@ package docker
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/brolga-io/brolga/internal/secure"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -118,60 +114,4 @@ func TestSecureComposeFile(t *testing.T) {
 	if r := runInContainer(t, "kafka1", "", topics("kafka-topics", "kafka2:19093", "/etc/kafka/secrets/client.properties")...); r.code != 0 {
 		t.Errorf("in a container: %s%s", r.stdout, r.stderr)
 	}
-}
-
-// pod holds a container's specification from the manifest.
-type pod struct {
-	Command, Args []string
-	Env           []struct{ Name, Value string }
-}
-
-// TestKubernetesPods verifies that the pods in deploy/kubernetes form a secured cluster. It runs them in a container
-// engine, with the manifest's command and environment and the names that Kubernetes would assign.
-func TestKubernetesPods(t *testing.T) {
-	const python = "test/compat/python/venv/bin/python"
-	needFile(t, python)
-	var spec pod
-	text := must(t, python, "-c", `import json, yaml
-for o in yaml.safe_load_all(open("deploy/kubernetes/brolga.yaml")):
-    if o["kind"] == "StatefulSet":
-        print(json.dumps(o["spec"]["template"]["spec"]["containers"][0]))`)
-	if err := json.Unmarshal([]byte(text), &spec); err != nil {
-		t.Fatal(err)
-	}
-	dir := filepath.Join(t.TempDir(), "s")
-	if _, err := secure.Make(secure.Options{Dir: dir, Hosts: []string{"localhost"}, Ports: []int{9092}, DataDir: "/data",
-		Now: time.Now()}); err != nil {
-		t.Fatal(err)
-	}
-	const network = "brolga-pods"
-	t.Cleanup(func() { exec.Command("docker", "network", "rm", network).Run() })
-	must(t, "docker", "network", "create", network)
-	for i := range 3 {
-		name := fmt.Sprintf("brolga-%d", i)
-		words := []string{"docker", "run", "--detach", "--name", name, "--hostname", name, "--network", network,
-			"--network-alias", name + ".brolga", "--network-alias", "brolga",
-			"--volume", dir + "/" + []string{"node", "node2", "node3"}[i] + ":/etc/kafka/secrets:ro"}
-		for _, e := range spec.Env {
-			words = append(words, "--env", e.Name+"="+e.Value)
-		}
-		words = append(append(append(words, "--entrypoint", spec.Command[0], "brolga/brolga"), spec.Command[1:]...), spec.Args...)
-		t.Cleanup(func() {
-			if t.Failed() {
-				logs, _ := exec.Command("docker", "logs", "--tail", "20", name).CombinedOutput()
-				t.Logf("%s", logs)
-			}
-			exec.Command("docker", "rm", "--force", "--volumes", name).Run()
-		})
-		must(t, words...)
-	}
-	harness.Eventually(t, limit, func() error {
-		r := runInContainer(t, "brolga-0", "", "kafka-topics", "--bootstrap-server", "brolga:9092",
-			"--command-config", "/etc/kafka/secrets/client.properties",
-			"--create", "--if-not-exists", "--topic", "a", "--replication-factor", "3")
-		if r.code != 0 {
-			return fmt.Errorf("%s%s", r.stdout, r.stderr)
-		}
-		return nil
-	})
 }

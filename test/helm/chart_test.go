@@ -1,0 +1,157 @@
+//go:build integration
+
+package helm
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+)
+
+func TestAlertingRulesAreValid(t *testing.T) {
+	const rules = "deploy/monitoring/alerts.yml"
+	if _, err := run("", tool(t, "promtool"), "check", "rules", "--lint-fatal", rules); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestLint(t *testing.T) {
+	examples, _ := filepath.Glob(chart + "/examples/*.yaml")
+	for _, values := range append(examples, chart+"/values.yaml") {
+		if _, err := run("", tool(t, "helm"), "lint", "--strict", chart, "--values", values); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestMistakesInValuesAreRejected(t *testing.T) {
+	for _, c := range []struct{ values, want string }{
+		{`{"replica": 3}`, "'replica' not allowed"},
+		{`{"replicas": 0}`, "/replicas"},
+		{`{"tls": {"enabled": "no"}}`, "/tls/enabled"},
+		{`{"persistence": {"size": 10}}`, "/persistence/size"},
+		{`{"controllers": {"replicas": 2}}`, "/controllers/replicas"},
+		{`{"controllers": {"replicas": 5}}`, "controllers.replicas (5) exceeds replicas (3)"},
+		{`{"persistence": {"enabled": false}}`, "requires a single node"},
+		{`{"config": {"log": {"retention": {"hours": 1}}}}`, "/config/log"},
+		{`{"config": {"KAFKA_NUM_PARTITIONS": 1}}`, "KAFKA_NUM_PARTITIONS"},
+		{`{"config": {"listeners": "PLAINTEXT://:9092"}}`, "listeners is determined by the chart"},
+		{`{"replicas": 1, "config": {"min.insync.replicas": 2}}`, "min.insync.replicas (2) exceeds replicas (1)"},
+		{`{"topics": [{"name": "a b"}]}`, "/topics/0/name"},
+		{`{"topics": [{"name": "a", "replicationFactor": 4}]}`, "replicationFactor of a (4) exceeds"},
+		{`{"topics": [{"name": "a"}, {"name": "a"}]}`, "a is listed twice"},
+		{`{"users": [{"name": "admin"}]}`, "admin is a built-in user"},
+		{`{"users": [{"name": "a", "password": "secret"}]}`, "'password' not allowed"},
+		{`{"users": [{"name": "a.b"}, {"name": "A_b"}]}`, "would share the Secret brolga-user-a-b"},
+		{`{"users": [{"name": "a", "acls": [{"resource": "topic", "operations": ["Read"]}]}]}`, "needs a name"},
+		{`{"users": [{"name": "a", "acls": [{"resource": "cluster", "operations": ["Produce"]}]}]}`, "/users/0/acls/0/operations/0"},
+		{`{"users": [{"name": "a"}], "auth": {"enabled": false}}`, "require auth.enabled"},
+		{`{"tls": {"enabled": false, "existingSecret": "mine"}}`, "requires tls.enabled"},
+		{`{"tls": {"existingSecret": "mine", "extraHosts": ["a"]}}`, "only to generated certificates"},
+		{`{"external": {"enabled": true}, "auth": {"enabled": false}}`, "everyone on the network"},
+		{`{"external": {"enabled": true}, "tls": {"existingSecret": "mine"}}`, "external.host is required"},
+		{`{"external": {"enabled": true, "host": "kafka.example.com"}}`, "must contain {ordinal}"},
+		{`{"external": {"enabled": true, "type": "NodePort", "sourceRanges": ["10.0.0.0/8"]}}`, "requires external.type=LoadBalancer"},
+		{`{"fullnameOverride": "` + strings.Repeat("a", 41) + `"}`, "at most 40"},
+	} {
+		_, err := run(c.values, tool(t, "helm"), "template", "brolga", chart, "--values", "-")
+		wantError(t, err, c.want)
+	}
+}
+
+// TestAPIServer needs no running pods. Each installation also checks the pod templates against the Pod Security Standard.
+func TestAPIServer(t *testing.T) {
+	base := startControlPlane(t)
+	base.kubectl("apply", "--filename", "test/helm/testdata/servicemonitor-crd.yaml")
+	base.kubectl("wait", "--for", "condition=established", "crd", "--all")
+	subtest := func(name string, test func(c *controlPlane)) {
+		t.Run(name, func(t *testing.T) {
+			c := *base
+			c.T = t
+			test(&c)
+			c.helm("uninstall", "brolga", "--ignore-not-found")
+			c.kubectl("delete", "secrets,configmaps", "--all")
+		})
+	}
+	subtest("accepts every option", acceptsEveryOption)
+	subtest("reports a privileged pod", func(c *controlPlane) {
+		_, err := c.tryHelm("install", "brolga", chart, "--set", "securityContext.allowPrivilegeEscalation=true")
+		wantError(c.T, err, "would violate PodSecurity")
+	})
+	subtest("keeps generated secrets", keepsGeneratedSecrets)
+	subtest("rejects breaking changes", func(c *controlPlane) {
+		c.helm("install", "brolga", chart)
+		for change, want := range map[string]string{
+			"controllers.dedicated=true": "cannot be changed after the installation",
+			"firstNodeId=1":              "cannot be changed after the installation",
+			"tls.enabled=false":          "cannot change SASL_SSL with generated certificates to SASL_PLAINTEXT",
+			"tls.existingSecret=mine":    "to SASL_SSL with existing certificates",
+			"persistence.size=20Gi":      "--cascade=orphan",
+		} {
+			_, err := c.tryHelm(upgrade(change)...)
+			wantError(c.T, err, want)
+		}
+		template := func() string {
+			return c.kubectl("get", "statefulset", "brolga", "--output", "jsonpath={.spec.template}")
+		}
+		before := template()
+		if c.helm(upgrade("replicas=7")...); template() != before {
+			c.Error("adding brokers restarts the existing ones")
+		}
+	})
+}
+
+func acceptsEveryOption(c *controlPlane) {
+	const everything = "test/helm/testdata/everything.yaml"
+	for _, values := range []string{chart + "/examples/development.yaml", chart + "/examples/production.yaml", everything} {
+		// Unlike Helm, kubectl rejects unknown and duplicate fields, and it also submits the hook.
+		_, err := c.tryKubectl(c.helm("template", "brolga", chart, "--values", values), "create", "--dry-run=server", "--filename", "-")
+		c.check(err)
+	}
+	c.helm("install", "brolga", chart, "--values", everything)
+	objects := c.kubectl("get", "statefulsets,poddisruptionbudgets,networkpolicies,servicemonitors,services", "--output", "json")
+	objects = strings.Join(strings.Fields(objects), "")
+	want, err := os.ReadFile("test/helm/testdata/everything.txt")
+	c.check(err)
+	for line := range strings.Lines(string(want)) {
+		if text := strings.Join(strings.Fields(line), ""); !strings.Contains(objects, text) {
+			c.Errorf("no object contains %s", text)
+		}
+	}
+}
+
+func keepsGeneratedSecrets(c *controlPlane) {
+	values := []string{"brolga", chart, "--set", "users[0].name=shop"}
+	secrets := func() map[string]map[string][]byte {
+		return map[string]map[string][]byte{"ca": c.secret("brolga-ca"), "auth": c.secret("brolga-auth"), "user": c.secret("brolga-user-shop")}
+	}
+	c.helm(append([]string{"install"}, values...)...)
+	first := secrets()
+	unchanged := func(after string) {
+		c.Helper()
+		if !maps.EqualFunc(first, secrets(), func(a, b map[string][]byte) bool { return reflect.DeepEqual(a, b) }) {
+			c.Fatalf("the Secrets changed after %s", after)
+		}
+		if ca := c.kubectl("get", "configmap", "brolga-ca", "--output", `jsonpath={.data.ca\.crt}`); ca != string(first["ca"]["tls.crt"]) {
+			c.Fatalf("the ConfigMap has another certificate after %s", after)
+		}
+	}
+	c.helm(upgrade("replicas=4", "topics[0].name=orders")...)
+	unchanged("an upgrade")
+	c.helm("uninstall", "brolga")
+	c.helm(append([]string{"install"}, values...)...)
+	unchanged("a new installation")
+	rendered := c.helm(append([]string{"template", "--show-only", "templates/secrets.yaml"}, values...)...)
+	_, err := c.tryKubectl(rendered, "apply", "--server-side", "--force-conflicts", "--filename", "-")
+	wantError(c.T, err, "immutable")
+	unchanged("applying the output of helm template")
+
+	// With existing Secrets, the output is reproducible.
+	values = append(values, "--set", "tls.existingSecret=a,auth.existingSecret=b,users[0].existingSecret=c")
+	if render := append([]string{"template"}, values...); c.helm(render...) != c.helm(render...) { //nolint:staticcheck // two runs
+		c.Error("helm template has random output with existing Secrets")
+	}
+}

@@ -1,0 +1,276 @@
+//go:build integration
+
+package helm
+
+import (
+	"context"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/secure"
+)
+
+const initialResources = `
+topics:
+  - {name: orders, partitions: 8, config: {retention.ms: 604800000}}
+  - {name: payroll}
+users:
+  - name: shop
+    acls: [{resource: topic, name: ord, patternType: prefixed, operations: [Read, Write]}]
+`
+
+// startCombined installs the default three nodes, with racks, two topics and a user.
+func startCombined(t *testing.T) *release {
+	r := newRelease(t, "--set", "rack.enabled=true")
+	r.values = append(r.values, "--values", r.write("values.yaml", initialResources))
+	r.install()
+	r.connectGenerated()
+	r.awaitRollout()
+	r.awaitProvisioning()
+	return r
+}
+
+func TestCombinedNodes(t *testing.T) {
+	r := startCombined(t)
+	first := r.metadata()
+	for _, b := range first.Brokers {
+		if want := fmt.Sprint("zone-", b.NodeID); b.Rack == nil || *b.Rack != want || !strings.HasPrefix(b.Host, fmt.Sprint("brolga-", b.NodeID)) {
+			t.Errorf("got broker %+v, want rack %s", b, want)
+		}
+	}
+	checkInitialResources(r)
+	if _, err := httpGet(r.web(), "https://"+r.fqdn("brolga-console")+":8080/"); err != nil {
+		t.Error(err)
+	}
+	if out := r.exec("brolga-1", "brolga", "config", "--changed"); !strings.Contains(out, "zone-1") {
+		t.Errorf("brolga config does not show the pod's configuration:\n%s", out)
+	}
+	if allowed := r.kubectl("get", "poddisruptionbudget", "brolga", "--output", "jsonpath={.status.disruptionsAllowed}"); allowed != "1" {
+		t.Errorf("%s disruptions are allowed, want 1", allowed)
+	}
+	verify := r.load()
+
+	t.Log("rolling update")
+	var order []string
+	r.locked(func() {
+		r.beforeEnd = func(pod string) {
+			order = append(order, pod)
+			if err := r.inSync(); err != nil {
+				t.Errorf("%s is stopped too early: %v", pod, err)
+			}
+		}
+	})
+	r.helm(upgrade(`config.log\.retention\.hours=24`)...)
+	r.awaitRollout()
+	r.locked(func() { r.beforeEnd = nil })
+	if !slices.Equal(order, []string{"brolga-2", "brolga-1", "brolga-0"}) {
+		t.Errorf("the update replaced %v", order)
+	}
+
+	t.Log("lost volume")
+	replaceVolumeSlowly(r)
+
+	t.Log("new installation on the same volumes")
+	r.helm("uninstall", "brolga")
+	r.kubectl("wait", "pods", "--all", "--for", "delete", "--timeout", limit.String())
+	r.install()
+	r.awaitRollout()
+	r.awaitProvisioning()
+	verify()
+	if id := r.metadata().Cluster; id != first.Cluster {
+		t.Errorf("the cluster ID changed from %s to %s", first.Cluster, id)
+	}
+}
+
+func checkInitialResources(r *release) {
+	topics := r.metadata().Topics
+	if orders := topics["orders"].Partitions; len(orders) != 8 || orders.NumReplicas() != 3 {
+		r.Errorf("got partitions %+v, want 8 with 3 replicas", orders)
+	}
+	out := r.exec("brolga-0", slices.Concat([]string{"kafka-topics", "--describe", "--topic", "orders"}, asAdmin)...)
+	if !strings.Contains(out, "retention.ms=604800000") || !strings.Contains(out, "min.insync.replicas=2") {
+		r.Errorf("unexpected configuration:\n%s", out)
+	}
+	shop := r.client("shop", string(r.secret("brolga-user-shop")["password"]))
+	r.check(shop.ProduceSync(r.Context(), &kgo.Record{Topic: "orders"}).FirstErr())
+	if err := shop.ProduceSync(r.Context(), &kgo.Record{Topic: "payroll"}).FirstErr(); !errors.Is(err, kerr.TopicAuthorizationFailed) {
+		r.Errorf("got %v for a topic without an ACL", err)
+	}
+	// The node's credential is valid only on the internal listeners.
+	for user, password := range map[string]string{"admin": "wrong", "node": string(r.secret("brolga-auth")["node-password"]), "anonymous": ""} {
+		if r.client(user, password).Ping(r.Context()) == nil {
+			r.Errorf("%s was let in", user)
+		}
+	}
+}
+
+// replaceVolumeSlowly replaces the volume of the first pod, which must not found a new cluster, while replication to it is
+// throttled. The pod must not be ready although its node is, and the other pods must stay ready.
+func replaceVolumeSlowly(r *release) {
+	set := func(op kadm.IncrementalOp, key, value string) []kadm.AlterConfig {
+		return []kadm.AlterConfig{{Op: op, Name: key, Value: &value}}
+	}
+	producer := r.client("admin", r.password, kgo.ProducerBatchCompression(kgo.NoCompression()))
+	for range 10 {
+		r.check(producer.ProduceSync(r.Context(), &kgo.Record{Topic: "payroll", Value: make([]byte, 900_000)}).FirstErr())
+	}
+	_, err := r.admin.AlterTopicConfigs(r.Context(), set(kadm.SetConfig, "follower.replication.throttled.replicas", "*"), "payroll")
+	r.check(err)
+	_, err = r.admin.AlterBrokerConfigs(r.Context(), set(kadm.SetConfig, "follower.replication.throttled.rate", "1000"), 0)
+	r.check(err)
+	r.loseVolume("brolga-0")
+	eventually(r.T, func() error {
+		ip := r.container("brolga-0").ip
+		if _, err := httpGet(r.web(), "http://"+r.fqdn("brolga-0.brolga-headless")+":9404/readyz"); err != nil {
+			return err
+		}
+		reason, err := httpGet(http.DefaultClient, "http://"+ip+":9405/readyz")
+		if err == nil {
+			r.Fatal("the pod is ready before it has caught up")
+		}
+		if reason != "1 replicas are not in sync, such as payroll-0\n" {
+			return err
+		}
+		return nil
+	})
+	if !r.container("brolga-1").ready || !r.container("brolga-2").ready {
+		r.Error("a healthy pod was taken out of service")
+	}
+	_, err = r.admin.AlterBrokerConfigs(r.Context(), set(kadm.DeleteConfig, "follower.replication.throttled.rate", ""), 0)
+	r.check(err)
+	r.awaitRollout()
+	r.check(r.inSync())
+	r.awaitVoters(0, 1, 2)
+}
+
+// TestDevelopmentNodeGrows installs the development example, and turns it into three combined nodes.
+func TestDevelopmentNodeGrows(t *testing.T) {
+	r := newRelease(t, "--values", chart+"/examples/development.yaml", "--set", "topics[0].name=orders")
+	r.install()
+	r.connect(nil, nil)
+	r.awaitRollout()
+	r.awaitProvisioning()
+	verify := r.load()
+	r.helm(upgrade("replicas=3", "external.enabled=true", "external.type=NodePort", "external.allowUnauthenticated=true")...)
+	r.awaitRollout()
+	r.awaitVoters(0, 1, 2)
+	checkExternal(r, map[string]string{"192.0.2.10:31090": "brolga-0", "192.0.2.11:31091": "brolga-1", "192.0.2.12:31092": "brolga-2"})
+	r.loseVolume("brolga-1")
+	r.awaitRollout()
+	r.awaitVoters(0, 1, 2)
+	verify()
+}
+
+// checkExternal produces through the external listeners. routes maps each address that must be advertised to its pod.
+func checkExternal(r *release, routes map[string]string) {
+	r.Helper()
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		return r.dial(ctx, network, routes[address]+"-external:9094")
+	}
+	want := slices.Sorted(maps.Keys(routes))
+	client := r.client("admin", r.password, kgo.SeedBrokers(want...), r.secured(dial))
+	brokers, err := kadm.NewClient(client).ListBrokers(r.Context())
+	r.check(err)
+	var got []string
+	for _, b := range brokers {
+		got = append(got, fmt.Sprintf("%s:%d", b.Host, b.Port))
+	}
+	if slices.Sort(got); !slices.Equal(got, want) {
+		r.Fatalf("the brokers advertise %v, want %v", got, want)
+	}
+	_, err = kadm.NewClient(client).ApiVersions(r.Context())
+	r.check(errors.Join(err, client.ProduceSync(r.Context(), &kgo.Record{Topic: "orders"}).FirstErr()))
+}
+
+// TestDedicatedControllers uses existing Secrets, as cert-manager and a GitOps tool would provide them.
+func TestDedicatedControllers(t *testing.T) {
+	r := newRelease(t, "--set", "replicas=2,controllers.dedicated=true,tls.existingSecret=my-tls,auth.existingSecret=my-auth",
+		"--set", "topics[0].name=orders,users[0].name=shop,users[0].existingSecret=my-shop,auth.superUsers={shop}",
+		"--set-json", `external={"enabled": true, "host": "kafka-{ordinal}.example.com", "port": 443}`)
+	const password = `a "quoted" \ password $HOME`
+	ca := createCertificate(r, "my-tls", "*."+r.fqdn("brolga-headless"), "brolga", r.fqdn("brolga"), "*.example.com")
+	r.kubectl("create", "secret", "generic", "my-auth", "--from-literal", "node-password="+password+"\n", "--from-literal", "admin-password="+password)
+	r.kubectl("create", "secret", "generic", "my-shop", "--from-literal", "password=shop-secret")
+	r.install()
+	r.connect(ca, []byte(password))
+	r.awaitRollout()
+	r.awaitProvisioning()
+	r.awaitVoters(3000, 3001, 3002)
+	r.check(r.client("shop", "shop-secret").ProduceSync(r.Context(), &kgo.Record{Topic: "orders"}).FirstErr())
+	checkExternal(r, map[string]string{"kafka-0.example.com:443": "brolga-0", "kafka-1.example.com:443": "brolga-1"})
+	verify := r.load()
+
+	r.loseVolume("brolga-controller-0")
+	r.awaitRollout()
+	r.awaitVoters(3000, 3001, 3002)
+
+	t.Log("five controllers")
+	r.helm(upgrade("controllers.replicas=5")...)
+	r.awaitRollout()
+	r.awaitVoters(3000, 3001, 3002, 3003, 3004)
+	r.wantRejected("Node 3004 is a voter", upgrade("controllers.replicas=3")...)
+	verify()
+}
+
+// createCertificate creates a Secret like those of cert-manager, and returns the authority's certificate.
+func createCertificate(r *release, secret string, hosts ...string) []byte {
+	dir, err := secure.Make(secure.Options{Dir: r.file("secure"), Hosts: hosts, Ports: []int{9092}, Now: time.Now()})
+	r.check(err)
+	text, err := os.ReadFile(dir.Certificate(1))
+	r.check(err)
+	key, chain := pem.Decode(text)
+	r.kubectl("create", "secret", "generic", secret, "--from-file", "ca.crt="+r.file("secure/ca.pem"),
+		"--from-file", r.write("tls.crt", string(chain)), "--from-file", r.write("tls.key", string(pem.EncodeToMemory(key))))
+	return r.secret(secret)["ca.crt"]
+}
+
+// wantRejected runs a Helm command that the scale-down check must reject for a reason, without changing a StatefulSet.
+func (r *release) wantRejected(reason string, args ...string) {
+	r.Helper()
+	specs := func() string { return r.kubectl("get", "statefulsets", "--output", "jsonpath={.items[*].spec}") }
+	before, logs := specs(), ""
+	_, err := r.tryHelm(args...)
+	wantError(r.T, err, "check-scale")
+	r.locked(func() {
+		for pod, text := range r.logs {
+			if strings.Contains(pod, "check-scale") {
+				logs += text
+				delete(r.logs, pod)
+			}
+		}
+	})
+	if !strings.Contains(logs, reason) || specs() != before {
+		r.Fatalf("want a rejection with %q and no change, got:\n%s", reason, logs)
+	}
+}
+
+// TestLoadBalancer verifies that a broker waits for the address of its load balancer, and that its certificate includes it.
+func TestLoadBalancer(t *testing.T) {
+	r := newRelease(t, "--set", "replicas=1,persistence.enabled=false,external.enabled=true,topics[0].name=orders")
+	r.install()
+	r.connectGenerated()
+	eventually(t, func() error {
+		if logs, err := run("", "docker", "logs", r.container("brolga-0").id); !strings.Contains(logs, "has no external address yet") {
+			return fmt.Errorf("%v: %s", err, logs)
+		}
+		return nil
+	})
+	status := object{"status": object{"loadBalancer": object{"ingress": []object{{"ip": "203.0.113.7"}}}}}
+	r.check(r.call("PATCH", r.path("services/brolga-0-external/status"), status, nil))
+	r.awaitRollout()
+	r.awaitProvisioning()
+	checkExternal(r, map[string]string{"203.0.113.7:9094": "brolga-0"})
+}
