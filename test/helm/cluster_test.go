@@ -63,7 +63,7 @@ func TestCombinedNodes(t *testing.T) {
 	}
 	verify := r.load()
 
-	t.Log("rolling update")
+	t.Log("rolling update, at first with an invalid value")
 	var order []string
 	r.locked(func() {
 		r.beforeEnd = func(pod string) {
@@ -73,6 +73,8 @@ func TestCombinedNodes(t *testing.T) {
 			}
 		}
 	})
+	r.helm(upgrade(`config.log\.retention\.hours=forever`)...)
+	r.awaitCrash("brolga-2 exited with 1", "log.retention.hours")
 	r.helm(upgrade(`config.log\.retention\.hours=24`)...)
 	r.awaitRollout()
 	r.locked(func() { r.beforeEnd = nil })
@@ -156,7 +158,7 @@ func replaceVolumeSlowly(r *release) {
 	r.awaitVoters(0, 1, 2)
 }
 
-// TestDevelopmentNodeGrows installs the development example, and turns it into three combined nodes.
+// TestDevelopmentNodeGrows installs the development example, turns it into three combined nodes, and back.
 func TestDevelopmentNodeGrows(t *testing.T) {
 	r := newRelease(t, "--values", chart+"/examples/development.yaml", "--set", "topics[0].name=orders")
 	r.install()
@@ -171,7 +173,103 @@ func TestDevelopmentNodeGrows(t *testing.T) {
 	r.loseVolume("brolga-1")
 	r.awaitRollout()
 	r.awaitVoters(0, 1, 2)
+
+	t.Log("back to one node")
+	r.wantRejected("Node 2 is a voter", upgrade("replicas=1")...)
+	r.cluster("decommission", "1", "2")
+	r.helm(upgrade("replicas=1")...)
+	r.awaitRollout()
+	r.awaitVoters(0)
 	verify()
+}
+
+// cluster runs an operation of brolga cluster to completion.
+func (r *release) cluster(args ...string) {
+	r.Helper()
+	r.exec("brolga-0", slices.Concat([]string{"brolga", "cluster"}, args, asAdmin, []string{"--yes"})...)
+}
+
+// replicasOn returns the number of replicas that a broker hosts.
+func (r *release) replicasOn(broker int32) (n int) {
+	r.metadata().Topics.EachPartition(func(p kadm.PartitionDetail) {
+		if slices.Contains(p.Replicas, broker) {
+			n++
+		}
+	})
+	return n
+}
+
+// TestFourthBroker follows the documentation to add a broker and to remove it, after two attempts that skip a step.
+func TestFourthBroker(t *testing.T) {
+	r := startCombined(t)
+	verify := r.load()
+	first := r.container("brolga-0").id
+	r.helm(append(upgrade("replicas=4"), "--wait")...)
+	r.cluster("rebalance")
+	if r.replicasOn(3) == 0 {
+		t.Fatal("the new broker is empty")
+	}
+	r.awaitVoters(0, 1, 2)
+
+	const reason = "run brolga cluster decommission 3"
+	r.wantRejected(reason, upgrade("replicas=3")...)
+	r.wantRejected(reason, "rollback", "brolga", "1")
+
+	t.Log("kubectl scale bypasses the check, and can be undone")
+	for _, replicas := range []string{"3", "4"} {
+		r.kubectl("scale", "statefulset", "brolga", "--replicas", replicas)
+		r.awaitRollout()
+	}
+	r.check(r.inSync())
+
+	r.cluster("decommission", "3")
+	r.helm(upgrade("replicas=3")...)
+	r.kubectl("delete", "persistentvolumeclaim", "data-brolga-3")
+	r.awaitRollout()
+	r.check(r.inSync())
+	eventually(t, func() error {
+		_, err := r.tryExec("brolga-0", append([]string{"brolga", "doctor"}, asAdmin...)...)
+		return err
+	})
+	if r.replicasOn(3) > 0 || r.container("brolga-0").id != first {
+		t.Error("the removed broker still has replicas, or scaling restarted a pod")
+	}
+	verify()
+}
+
+// TestQuorumRecovery follows the documentation after two of three volumes have been lost.
+func TestQuorumRecovery(t *testing.T) {
+	r := startCombined(t)
+	r.load()()
+	before, err := r.admin.ListEndOffsets(t.Context(), "orders")
+	r.check(errors.Join(err, before.Error()))
+	restart := func(diagnosticMode string) {
+		r.helm(upgrade("diagnosticMode=" + diagnosticMode)...)
+		r.kubectl("delete", "pods", "--selector", "app.kubernetes.io/instance=brolga")
+	}
+	r.kubectl("delete", "persistentvolumeclaim", "data-brolga-0", "data-brolga-1", "--wait=false")
+	restart("true")
+	eventually(t, func() error {
+		_, err := r.tryExec("brolga-2", "brolga", "quorum", "recover", "--dry-run")
+		return err
+	})
+	r.exec("brolga-2", "brolga", "quorum", "recover", "--other-voters-stopped")
+	restart("false")
+	r.awaitRollout()
+	r.awaitVoters(0, 1, 2)
+	eventually(t, func() error {
+		after, err := r.admin.ListEndOffsets(t.Context(), "orders")
+		if err == nil && !maps.Equal(offsetsOf(after), offsetsOf(before)) {
+			err = fmt.Errorf("the end offsets changed from %v to %v", offsetsOf(before), offsetsOf(after))
+		}
+		return errors.Join(err, r.inSync())
+	})
+}
+
+func offsetsOf(listed kadm.ListedOffsets) map[int32]int64 {
+	offsets := map[int32]int64{}
+	listed.Each(func(o kadm.ListedOffset) { offsets[o.Partition] = o.Offset })
+	return offsets
 }
 
 // checkExternal produces through the external listeners. routes maps each address that must be advertised to its pod.

@@ -111,6 +111,24 @@ func (r *release) awaitRollout() {
 	})
 }
 
+// awaitCrash waits for an expected exit of a node's container, whose description contains all texts.
+func (r *release) awaitCrash(texts ...string) {
+	r.Helper()
+	crash := ""
+	eventually(r.T, func() error {
+		r.locked(func() { crash, r.crashes = strings.Join(r.crashes, ""), nil })
+		if crash == "" {
+			return errors.New("no container has exited")
+		}
+		return nil
+	})
+	for _, text := range texts {
+		if !strings.Contains(crash, text) {
+			r.Errorf("want %q in: %s", text, crash)
+		}
+	}
+}
+
 func (r *release) awaitProvisioning() {
 	r.Helper()
 	r.kubectl("wait", "job", "--selector", "app.kubernetes.io/component=provision", "--for", "condition=complete", "--timeout", limit.String())
