@@ -32,9 +32,9 @@ users:
     acls: [{resource: topic, name: ord, patternType: prefixed, operations: [Read, Write]}]
 `
 
-// startCombined installs the default three nodes, with racks, two topics and a user.
+// startCombined installs the default three nodes, with racks, the schema registry, two topics and a user.
 func startCombined(t *testing.T) *release {
-	r := newRelease(t, "--set", "rack.enabled=true")
+	r := newRelease(t, "--set", "rack.enabled=true,schemaRegistry.enabled=true")
 	r.values = append(r.values, "--values", r.write("values.yaml", initialResources))
 	r.install()
 	r.connectGenerated()
@@ -52,9 +52,11 @@ func TestCombinedNodes(t *testing.T) {
 		}
 	}
 	checkInitialResources(r)
-	if _, err := httpGet(r.web(), "https://"+r.fqdn("brolga-console")+":8080/"); err != nil {
-		t.Error(err)
-	}
+	r.check(r.post("https://"+r.fqdn("brolga-console")+":8080/api/login", object{"user": "admin", "password": r.password}))
+	registry := "https://admin:" + r.password + "@brolga:8081"
+	r.check(r.post(registry+"/subjects/orders-value/versions", object{"schema": `"string"`}))
+	_, err := httpGet(r.web(), "https://brolga:8081/subjects")
+	wantError(t, err, "401")
 	if out := r.exec("brolga-1", "brolga", "config", "--changed"); !strings.Contains(out, "zone-1") {
 		t.Errorf("brolga config does not show the pod's configuration:\n%s", out)
 	}
@@ -92,6 +94,10 @@ func TestCombinedNodes(t *testing.T) {
 	r.awaitRollout()
 	r.awaitProvisioning()
 	verify()
+	eventually(t, func() error {
+		_, err := httpGet(r.web(), registry+"/subjects/orders-value/versions/1")
+		return err
+	})
 	if id := r.metadata().Cluster; id != first.Cluster {
 		t.Errorf("the cluster ID changed from %s to %s", first.Cluster, id)
 	}
@@ -165,6 +171,7 @@ func TestDevelopmentNodeGrows(t *testing.T) {
 	r.connect(nil, nil)
 	r.awaitRollout()
 	r.awaitProvisioning()
+	r.check(r.post("http://"+r.fqdn("brolga")+":8081/subjects/orders-value/versions", object{"schema": `"string"`}))
 	verify := r.load()
 	r.helm(upgrade("replicas=3", "external.enabled=true", "external.type=NodePort", "external.allowUnauthenticated=true")...)
 	r.awaitRollout()

@@ -3,11 +3,14 @@
 package helm
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"slices"
@@ -87,6 +90,20 @@ func (r *release) client(user, password string, opts ...kgo.Opt) *kgo.Client {
 // web returns an HTTP client for the names in the cluster's DNS.
 func (r *release) web() *http.Client {
 	return &http.Client{Transport: &http.Transport{DialContext: r.dial, TLSClientConfig: &tls.Config{RootCAs: r.roots}, DisableKeepAlives: true}}
+}
+
+// post sends JSON to the console or the schema registry.
+func (r *release) post(url string, body object) error {
+	text, _ := json.Marshal(body)
+	resp, err := r.web().Post(url, "application/json", bytes.NewReader(text))
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	if text, _ = io.ReadAll(resp.Body); resp.StatusCode >= 300 {
+		return fmt.Errorf("%s: %s", resp.Status, text)
+	}
+	return nil
 }
 
 // awaitRollout waits until every pod of the StatefulSets has the current specification and is ready.

@@ -95,6 +95,7 @@ rack:
   enabled: false
   topologyKey: topology.kubernetes.io/zone
 
+# To reach the console or the schema registry through an Ingress, add its host to console.allowed.hosts under config.
 console:
   enabled: true
 

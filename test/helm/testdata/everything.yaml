@@ -14,6 +14,7 @@ image:
   pullPolicy: Always
 imagePullSecrets: [{name: registry}]
 config:
+  console.allowed.hosts: [ingress.example.com]
   log.segment.bytes: 1073741824
   log.cleaner.min.cleanable.ratio: 0.25
   log.cleanup.policy: [compact, delete]

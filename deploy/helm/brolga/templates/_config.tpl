@@ -4,7 +4,6 @@ restarts no pod. `brolga kubernetes run` adds the settings that differ between p
 */}}
 {{- define "brolga.configEnv" -}}
 {{- $values := .root.Values -}}
-{{- $name := include "brolga.fullname" .root -}}
 {{- $scheme := ternary "https" "http" $values.tls.enabled -}}
 {{- $replicas := min 3 $values.replicas -}}
 {{- $minISR := ternary 2 1 (eq $replicas 3) -}}
@@ -21,8 +20,6 @@ restarts no pod. `brolga kubernetes run` adds the settings that differ between p
 -}}
 {{- if and .broker $values.console.enabled -}}
 {{- $_ := set $config "console.listener" (printf "%s://0.0.0.0:8080" $scheme) -}}
-{{- $hosts := concat (include "brolga.serviceHosts" (list .root (printf "%s-console" $name)) | splitList ",") $values.tls.extraHosts -}}
-{{- $_ = set $config "console.allowed.hosts" $hosts -}}
 {{- end -}}
 {{- if and .broker $values.schemaRegistry.enabled -}}
 {{- $_ := set $config "schema.registry.listener" (printf "%s://0.0.0.0:8081" $scheme) -}}
@@ -37,6 +34,11 @@ restarts no pod. `brolga kubernetes run` adds the settings that differ between p
 {{- range $key, $value := $values.config -}}
 {{- $_ := set $config $key $value -}}
 {{- end -}}
+{{- /* The schema registry checks the Host header against this list too. */ -}}
+{{- if .broker -}}
+{{- $own := get $values.config "console.allowed.hosts" | include "brolga.configValue" -}}
+{{- $_ := set $config "console.allowed.hosts" (list (include "brolga.hosts" .root) $own | compact) -}}
+{{- end -}}
 {{- range $key, $value := $config }}
 - name: KAFKA_{{ $key | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
   {{- /* Kubernetes expands $(NAME) and reduces $$ to $. */}}
@@ -44,8 +46,11 @@ restarts no pod. `brolga kubernetes run` adds the settings that differ between p
 {{- end -}}
 {{- end -}}
 
-{{/* The names by which pods reach a Service. Takes (list $ name). */}}
-{{- define "brolga.serviceHosts" -}}
-{{- $root := first . -}}
-{{- printf "%s,%[1]s.%s,%[1]s.%[2]s.svc,%[1]s.%[3]s" (last .) $root.Release.Namespace (include "brolga.serviceDomain" $root) -}}
+{{/* The names by which clients reach the Services that select all brokers, separated by commas. */}}
+{{- define "brolga.hosts" -}}
+{{- $hosts := list -}}
+{{- range list (include "brolga.fullname" .) (printf "%s-console" (include "brolga.fullname" .)) -}}
+{{- $hosts = append $hosts (printf "%s,%[1]s.%s,%[1]s.%[2]s.svc,%[1]s.%[3]s" . $.Release.Namespace (include "brolga.serviceDomain" $)) -}}
+{{- end -}}
+{{- concat $hosts .Values.tls.extraHosts | join "," -}}
 {{- end -}}

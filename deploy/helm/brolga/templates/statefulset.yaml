@@ -89,8 +89,7 @@ spec:
             {{- if $broker }}
             - --broker
             {{- if and .Values.tls.enabled (not .Values.tls.existingSecret) }}
-            {{- $hosts := list (include "brolga.serviceHosts" (list . $name)) (include "brolga.serviceHosts" (list . (printf "%s-console" $name))) }}
-            - {{ printf "--tls-hosts=%s" (concat $hosts .Values.tls.extraHosts | join ",") | quote }}
+            - {{ printf "--tls-hosts=%s" (include "brolga.hosts" .) | quote }}
             {{- end }}
             {{- if .Values.rack.enabled }}
             - --rack-label={{ .Values.rack.topologyKey }}
