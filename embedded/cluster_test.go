@@ -267,9 +267,13 @@ func expectNoLeaks(t *testing.T) (verify func()) {
 // same topic name.
 func TestFiftyInParallel(t *testing.T) {
 	verify := expectNoLeaks(t)
+	clusters := 50
+	if testing.Short() {
+		clusters = 10
+	}
 	var started, finished sync.WaitGroup
-	started.Add(50)
-	for i := range 50 {
+	started.Add(clusters)
+	for i := range clusters {
 		finished.Go(func() {
 			t.Run(fmt.Sprint(i), func(t *testing.T) {
 				done := sync.OnceFunc(started.Done)
