@@ -27,7 +27,7 @@ def run_brolga(config=None):
 
 @pytest.fixture
 def brolga(request):
-    """An empty broker for each test, as a dict with keys such as "bootstrapServers".
+    """An empty broker for each test, as a dict with keys such as "bootstrapServers" and "schemaRegistryUrl".
 
     To configure it, use @pytest.mark.parametrize("brolga", [{"num.partitions": 3}], indirect=True).
     """

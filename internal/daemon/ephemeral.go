@@ -32,14 +32,15 @@ const (
 // addresses is the JSON line that an ephemeral server prints when it is ready. docs/use/embedded.md documents the
 // fields, which test fixtures depend on.
 type addresses struct {
-	BootstrapServers string            `json:"bootstrapServers"`
-	Listeners        map[string]string `json:"listeners"`
-	ConsoleURL       string            `json:"consoleUrl,omitempty"`
-	MetricsURL       string            `json:"metricsUrl,omitempty"`
-	ClusterID        string            `json:"clusterId"`
-	DataDir          string            `json:"dataDir"`
-	PID              int               `json:"pid"`
-	Version          string            `json:"version"`
+	BootstrapServers  string            `json:"bootstrapServers"`
+	Listeners         map[string]string `json:"listeners"`
+	SchemaRegistryURL string            `json:"schemaRegistryUrl,omitempty"`
+	ConsoleURL        string            `json:"consoleUrl,omitempty"`
+	MetricsURL        string            `json:"metricsUrl,omitempty"`
+	ClusterID         string            `json:"clusterId"`
+	DataDir           string            `json:"dataDir"`
+	PID               int               `json:"pid"`
+	Version           string            `json:"version"`
 }
 
 // runEphemeral is `brolga server --ephemeral`: a standalone node on free ports and in a temporary directory, which
@@ -102,7 +103,8 @@ func loadEphemeral(args []string, dir string) (*config.Static, error) {
 	const anyPort = "127.0.0.1:0"
 	props := config.ForTests()
 	maps.Copy(props, config.Properties{
-		"log.dirs": dir, "listeners": "PLAINTEXT://" + anyPort, consoleKey: "http://" + anyPort, "metrics.listener": "http://" + anyPort,
+		"log.dirs": dir, "listeners": "PLAINTEXT://" + anyPort,
+		registryKey: "http://" + anyPort, consoleKey: "http://" + anyPort, "metrics.listener": "http://" + anyPort,
 	})
 	if file != "" {
 		own, err := readProperties(file)
@@ -128,7 +130,7 @@ func loadEphemeral(args []string, dir string) (*config.Static, error) {
 // addresses returns the addresses of a running broker.
 func (n *instance) addresses() addresses {
 	a := addresses{
-		Listeners: map[string]string{}, ConsoleURL: n.consoleURL, MetricsURL: n.MetricsURL(),
+		Listeners: map[string]string{}, SchemaRegistryURL: n.registryURL, ConsoleURL: n.consoleURL, MetricsURL: n.MetricsURL(),
 		ClusterID: n.ClusterID(), DataDir: n.cfg.LogDirs()[0], PID: os.Getpid(), Version: version.Current().Version,
 	}
 	for _, e := range n.Image().Broker(n.cfg.NodeID()).Endpoints {

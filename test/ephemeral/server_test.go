@@ -33,9 +33,9 @@ func TestMain(m *testing.M) { harness.Main(m) }
 
 // server is an ephemeral server and the process that was started to run it, which is either the server or its parent.
 type server struct {
-	BootstrapServers, ConsoleURL, MetricsURL, ClusterID, DataDir, Version string
-	Listeners                                                             map[string]string
-	PID                                                                   int
+	BootstrapServers, SchemaRegistryURL, ConsoleURL, MetricsURL, ClusterID, DataDir, Version string
+	Listeners                                                                                map[string]string
+	PID                                                                                      int
 
 	cmd    *exec.Cmd
 	tmp    string // TMPDIR
@@ -152,6 +152,22 @@ func TestServersAreReadyAndIndependent(t *testing.T) {
 		}
 		get(t, s.ConsoleURL)
 		get(t, s.MetricsURL)
+		resp, err := http.Post(fmt.Sprintf("%s/subjects/s%d/versions", s.SchemaRegistryURL, i), "application/json",
+			strings.NewReader(`{"schema":"\"string\""}`))
+		check(t, err)
+		resp.Body.Close()
+		if got, want := strings.TrimSpace(get(t, s.SchemaRegistryURL+"/subjects")), fmt.Sprintf(`["s%d"]`, i); got != want {
+			t.Errorf("subjects = %s, want %s", got, want)
+		}
+	}
+}
+
+func TestDisabledListenersAreOmitted(t *testing.T) {
+	t.Parallel()
+	s := start(t, command(t, "--override=schema.registry.listener=none", "--override=console.listener=none",
+		"--override=metrics.listener=none"))
+	if s.SchemaRegistryURL+s.ConsoleURL+s.MetricsURL != "" {
+		t.Errorf("addresses: %+v", s)
 	}
 }
 

@@ -40,7 +40,7 @@ public final class BrolgaExtension implements BeforeAllCallback, AfterAllCallbac
         return get("bootstrapServers");
     }
 
-    /** Returns a field of the line that the broker prints when it is ready, such as {@code consoleUrl}. */
+    /** Returns a field of the line that the broker prints when it is ready, such as {@code schemaRegistryUrl}. */
     public String get(String field) {
         return addresses.required(field).asText();
     }
