@@ -71,12 +71,15 @@ func (b *Balancer) servePlan(req *wire.BalanceRequest) (body []byte, err error) 
 			p.expires = time.Now().Add(planLifetime)
 			b.mu.Lock()
 			defer b.mu.Unlock()
+			b.plans = slices.DeleteFunc(b.plans, (*plan).expired)
 			b.plans = append(slices.Delete(b.plans, 0, max(len(b.plans)+1-maxPlans, 0)), p)
 		}
 		return nil
 	})
 	return body, err
 }
+
+func (p *plan) expired() bool { return time.Now().After(p.expires) }
 
 func stale(reason string) error {
 	return &balanceapi.Error{Code: balanceapi.StalePlan, Message: "The plan is out of date because " + reason + ". Nothing was changed."}
@@ -89,7 +92,7 @@ func (b *Balancer) startPlan(id, principal string) error {
 		return err
 	}
 	b.mu.Lock()
-	b.plans = slices.DeleteFunc(b.plans, func(p *plan) bool { return time.Now().After(p.expires) })
+	b.plans = slices.DeleteFunc(b.plans, (*plan).expired)
 	var p *plan
 	if i := slices.IndexFunc(b.plans, func(p *plan) bool { return p.ID == id }); i >= 0 {
 		p = b.plans[i]

@@ -85,10 +85,12 @@ type progress struct {
 }
 
 type sample struct {
-	at     time.Time
-	copied int64
+	at       time.Time
+	copied   int64
+	finished int // partitions
 }
 
+// observe records the state of the running job after a step.
 func (b *Balancer) observe(j *job, copied int64, message string, progressing bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -98,22 +100,30 @@ func (b *Balancer) observe(j *job, copied int64, message string, progressing boo
 	}
 	p.message, p.stalled = message, !progressing
 	p.samples = slices.DeleteFunc(p.samples, func(s sample) bool { return now.Sub(s.at) > rateWindow })
-	p.samples = append(p.samples, sample{now, copied})
+	p.samples = append(p.samples, sample{now, copied, j.Moved + j.Skipped})
 }
 
-// remainingSeconds extrapolates the measured rate or, until there is one, the planned rate.
-func (p *progress) remainingSeconds(j *job, copied int64) int64 {
+// estimate returns the remaining seconds and the message of the running job. It extrapolates the measured rate or, until
+// there is one, the planned rate. catchingUp is set if all moves in progress have copied their planned size.
+func (p *progress) estimate(j *job, catchingUp bool) (seconds int64, message string) {
 	rate := float64(j.Throttle) * float64(max(j.Bytes, 1)) / float64(max(j.BusiestBytes, 1))
+	remaining := float64(j.Bytes-j.CopiedBytes) / rate
 	if p.job == j.ID && p.throttle == j.Throttle {
-		if p.stalled {
-			return -1
-		}
 		first, last := p.samples[0], p.samples[len(p.samples)-1]
-		if period := last.at.Sub(first.at); period >= minRateWindow && last.copied > first.copied {
-			rate = float64(last.copied-first.copied) / period.Seconds()
+		message = p.message
+		switch period := last.at.Sub(first.at); {
+		case p.stalled:
+			return -1, message
+		case period < minRateWindow:
+		case last.copied > first.copied:
+			remaining = float64(j.Bytes-j.CopiedBytes) / float64(last.copied-first.copied) * period.Seconds()
+		case last.finished > first.finished:
+			remaining = float64(j.Partitions-last.finished) / float64(last.finished-first.finished) * period.Seconds()
+		case catchingUp:
+			return -1, "Waiting for the new replicas to catch up with recent writes. If they do not, raise the throttle."
 		}
 	}
-	return max(int64(math.Ceil(float64(j.Bytes-copied)/rate)), 1)
+	return max(int64(math.Ceil(remaining)), 1), message
 }
 
 func (b *Balancer) status() (*balanceapi.Status, error) {
@@ -150,9 +160,7 @@ func (b *Balancer) status() (*balanceapi.Status, error) {
 		j.CopiedBytes += described.CopiedBytes
 		j.Moving = append(j.Moving, described)
 	}
-	j.RemainingSeconds = b.progress.remainingSeconds(j, j.CopiedBytes)
-	if b.progress.job == j.ID {
-		j.Message = b.progress.message
-	}
+	copying := slices.ContainsFunc(j.Moving, func(m balanceapi.Move) bool { return m.CopiedBytes < m.Bytes })
+	j.RemainingSeconds, j.Message = b.progress.estimate(j, len(j.Moving) > 0 && !copying)
 	return status, nil
 }

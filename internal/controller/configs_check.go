@@ -73,9 +73,9 @@ func (d *decision) checkChange(caller Caller, a *alteration, c configChange) *ap
 	case broker && c.key == cordonedDirsKey && caller.Broker == NoBroker && !isSubset(a.old[c.key], c.value):
 		return reject(wire.InvalidConfig, "When updating %s via controllers,  the new value must be a subset of the current configuration value.",
 			cordonedDirsKey)
-	case broker && c.key == durabilityKey && a.resource.Name != "":
+	case broker && (c.key == durabilityKey || strings.HasPrefix(c.key, "balancer.") && c.value != nil) && a.resource.Name != "":
 		return reject(wire.InvalidConfig, "%s is a cluster-wide setting: change it with --entity-default, not for a single "+
-			"broker.", durabilityKey)
+			"broker.", c.key)
 	case broker && c.key == durabilityKey && c.value == nil:
 		return reject(wire.InvalidConfig, "%s cannot be removed: set it to os or fsync.", durabilityKey)
 	case c.value != nil && len(*c.value) > math.MaxInt16:

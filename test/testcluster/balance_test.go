@@ -288,6 +288,26 @@ func TestRebalanceIsThrottledAndThenHasNothingToMove(t *testing.T) {
 	})
 }
 
+func TestStatusShowsAMoveThatCannotCatchUp(t *testing.T) {
+	runBalancing(t, &Cluster{}, 4, 0, func(b balancing) {
+		b.fill("bulk", []int32{4, 1, 2})
+		plan := b.start(balanceapi.Decommission, slowThrottle, 4)
+		client := b.Client()
+		_, _, err := client.ProducerID(context.Background())
+		b.must(err)
+		job := b.await("a warning", func(s *balanceapi.Status) bool {
+			b.must(client.ProduceSync(context.Background(), &kgo.Record{Topic: "bulk", Value: make([]byte, 10_000)}).FirstErr())
+			return s.Job.RemainingSeconds < 0 || s.Job.State != balanceapi.Running
+		}).Job
+		if !strings.Contains(job.Message, "raise the throttle") {
+			t.Fatalf("job %+v", job)
+		}
+		_, err = b.client.SetThrottle(context.Background(), plan.ID, 1<<20)
+		b.must(err)
+		b.awaitCompleted(balanceapi.Decommission)
+	})
+}
+
 func TestCancelRevertsMovesAndRestoresTheThrottle(t *testing.T) {
 	runBalancing(t, &Cluster{}, 4, 0, func(b balancing) {
 		b.fill("bulk", rotations(6, 1, 2, 4)...)
@@ -507,7 +527,11 @@ func TestAutomaticBalancingIsOptIn(t *testing.T) {
 			}
 			b.Members[3].Start()
 			b.AwaitBrokers(4)
-			_, err := b.Admin().AlterBrokerConfigs(context.Background(), []kadm.AlterConfig{{Name: "balancer.auto.enable", Value: new("true")}})
+			enable := []kadm.AlterConfig{{Name: "balancer.auto.enable", Value: new("true")}}
+			if r, err := b.Admin().AlterBrokerConfigs(context.Background(), enable, 1); err != nil || !errors.Is(r[0].Err, kerr.InvalidConfig) {
+				t.Errorf("enabling it for one broker: %+v, %v", r, err)
+			}
+			_, err := b.Admin().AlterBrokerConfigs(context.Background(), enable)
 			b.must(err)
 			first := b.awaitCompleted(balanceapi.Rebalance)
 
