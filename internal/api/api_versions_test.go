@@ -10,7 +10,7 @@ import (
 // brokerRows returns the APIs that brokers offer to clients.
 func brokerRows() (rows []row) {
 	for _, r := range table() {
-		if api, _ := wire.LookupAPI(r.key); api.Listeners.Has(wire.BrokerListener) {
+		if api, _ := wire.LookupAPI(r.key); api.Listeners.Has(wire.BrokerListener) && r.key < wire.PrivateAPIKeys {
 			rows = append(rows, r)
 		}
 	}
