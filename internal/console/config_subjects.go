@@ -12,7 +12,7 @@ var configSubjects = map[string][]string{
 	"Files": {"segment.", "index.", "preallocate", "flush.", "log.", "background.", "internal.segment.",
 		"cordoned.", "num.recovery."},
 	"Replication": {"min.insync.", "unclean.", "leader.", "follower.", "replica.", "num.replica.",
-		"default.replication.", "replication.", "auto.leader.", "eligible."},
+		"default.replication.", "replication.", "auto.leader.", "eligible.", "balancer."},
 	"Tiered storage": {"remote.", "local.", "log.local."},
 	"Topics":         {"auto.create.", "delete.topic.", "num.partitions", "create.topic.", "alter.config.", "confluent.topic."},
 	"Network": {"listeners", "listener.", "advertised.", "socket.", "num.network.", "num.io.", "queued.",

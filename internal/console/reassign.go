@@ -148,7 +148,7 @@ func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 		at, before := partitions[move.Partition], cluster.Partitions[move.Partition].Replicas
 		v.Partitions = append(v.Partitions, view.PlannedMove{Topic: at.Topic, Partition: at.Partition, Before: before, After: move.Replicas})
 		plan.Partitions = append(plan.Partitions, view.NewReplicas{Topic: at.Topic, Partition: at.Partition, Replicas: move.Replicas})
-		if d.Largest(at) < 0 {
+		if d.Largest(at) < 0 && len(without(move.Replicas, before)) > 0 {
 			v.MovedBytes = -1
 		}
 	}
