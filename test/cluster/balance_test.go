@@ -40,7 +40,7 @@ func produceUntil(t *testing.T, f *fleet.Fleet) (stop func() map[string]bool) {
 		write(keys, 100)
 	}
 	go func() {
-		for ; ctx.Err() == nil; time.Sleep(50 * time.Millisecond) {
+		for tick := time.Tick(50 * time.Millisecond); ctx.Err() == nil; <-tick {
 			write(keys, 1)
 		}
 		acknowledged <- keys

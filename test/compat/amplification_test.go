@@ -198,7 +198,8 @@ func (n *attackedNode) attackAPIs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, api := range served.ApiKeys {
+	// Any client can send Balance, although it is listed only to brolga's tools.
+	for _, api := range append(served.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: wire.APIKeyBalance}) {
 		for i, a := range amplifiers {
 			if (i == 1 || i == 3) && !harness.Full() && api.ApiKey > wire.APIKeyOffsetFetch && api.ApiKey%8 != 7 {
 				continue // skip the slowest cases
@@ -213,6 +214,9 @@ func (n *attackedNode) attackAPIs(t *testing.T) {
 				version = 4 // the coordinator responds with a member ID instead of waiting for a rebalance
 			}
 			req := wire.NewRequest(api.ApiKey)
+			if api.ApiKey == wire.APIKeyBalance {
+				req = new(wire.BalanceRequest)
+			}
 			a.fill(reflect.ValueOf(req).Elem(), 0, 0)
 			frame := frameOf(req, version)
 			n.attack(t, fmt.Sprintf("%s with %s", kmsg.NameForKey(api.ApiKey), a.name), func(d *net.Dialer) {

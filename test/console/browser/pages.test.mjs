@@ -35,6 +35,7 @@ const pages = [
     },
   ],
   ["brokers", "brokers", "Brokers"],
+  ["balancing", "balancing", "Balancing"],
   ["broker", "brokers/1/configs", "Broker 1"],
   ["broker-disks", "brokers/1/logdirs", "Broker 1"],
   [
