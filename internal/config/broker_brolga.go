@@ -23,6 +23,8 @@ var brolgaKeys = []Def{
 		Doc: "Address of the web console: http://host:port, or https (listener.name.console.ssl.…); none disables it."},
 	{Name: "console.read.only", Type: Boolean, Default: "false", Importance: Medium, Own: true,
 		Doc: "Whether the web console is read-only."},
+	{Name: "console.schema.registry.url", Type: Password, Null: true, Importance: Low, Own: true,
+		Doc: "External schema registry that the console uses instead of the built-in one: http[s]://[user:password@]host:port."},
 	{Name: "console.users.file", Type: String, Null: true, Importance: Medium, Own: true,
 		Doc: "File of console users, with one name and password hash per line; ignored if users log in with SASL credentials."},
 	{Name: "log.dir.reserve.bytes", Type: Long, Default: "-1", Rule: Rule{Kind: AtLeast, Min: -1}, Importance: Medium, Own: true,

@@ -5,11 +5,13 @@ import (
 	"sync/atomic"
 
 	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/schemas"
 )
 
 // cluster is a sampled cluster plus the state that its requests share.
 type cluster struct {
 	*sampler.Cluster
+	registry         *schemas.Registry // nil if there is none
 	markers          markerCache
 	messageCounts    countCache
 	nextPartition    atomic.Uint64 // round-robin counter for records without a key
@@ -23,9 +25,13 @@ func (k *cluster) perUser() bool { return len(k.Mechanisms) > 0 || k.anonymous !
 
 func (s *Server) openCluster(ctx context.Context, id string, o ClusterOptions) (*cluster, error) {
 	o.Reads = s.reads
+	registry, err := s.openRegistry(ctx, o)
+	if err != nil {
+		return nil, err
+	}
 	k, err := sampler.Open(ctx, id, o, s.log, s.now)
 	if err != nil {
 		return nil, err
 	}
-	return &cluster{Cluster: k}, nil
+	return &cluster{Cluster: k, registry: registry}, nil
 }

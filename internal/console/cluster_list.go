@@ -36,7 +36,7 @@ func (k *cluster) row() view.Cluster {
 		}
 	}
 	v.Version, v.Transactions = k.VersionGuess(), k.ListsTransactions.Load()
-	v.Connect = len(k.Connect) > 0
+	v.Connect, v.SchemaRegistry, v.Defaults = len(k.Connect) > 0, k.registry != nil, k.Deserializers
 	return v
 }
 
@@ -49,6 +49,11 @@ func (c *call) addCluster(in view.NewCluster) (view.Done, error) {
 		return view.Done{}, err
 	}
 	done := view.Done{DryRun: c.dryRun, Command: "brolga console --bootstrap " + shellQuote(strings.Join(in.BootstrapServers, ","))}
+	if registry, err := addedRegistry(in.SchemaRegistry); err != nil {
+		return view.Done{}, err
+	} else if registry.Configured() {
+		done.Command += " --schema-registry " + shellQuote(strings.Join(registry.URLs, ","))
+	}
 	if c.dryRun {
 		sentence, err := c.tryCluster(in)
 		done.Message = sentence
@@ -103,7 +108,11 @@ func (c *call) tryCluster(in view.NewCluster) (string, error) {
 	const timeout = 10 * time.Second
 	ctx, cancel := context.WithTimeout(c, timeout)
 	defer cancel()
-	k, err := c.s.openCluster(ctx, "trial", c.s.clusters.addedOptions(in))
+	o, err := c.s.clusters.addedOptions(in)
+	if err != nil {
+		return "", err
+	}
+	k, err := c.s.openCluster(ctx, "trial", o)
 	if err != nil {
 		return "", err
 	}
@@ -112,8 +121,12 @@ func (c *call) tryCluster(in view.NewCluster) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("Connection successful: found %s and "+
-		"%s.", wording.Count(m.Online(), "broker"), wording.Count(len(m.Names)-m.Internal, "topic")), nil
+	brokers, topics := wording.Count(m.Online(), "broker"), wording.Count(len(m.Names)-m.Internal, "topic")
+	if k.registry == nil {
+		return fmt.Sprintf("Connection successful: found %s and %s.", brokers, topics), nil
+	}
+	subjects, err := k.registry.Subjects(ctx, false)
+	return fmt.Sprintf("Connection successful: found %s, %s and %s.", brokers, topics, wording.Count(len(subjects), "subject")), err
 }
 
 func (c *call) removeCluster() (view.Done, error) {

@@ -91,19 +91,23 @@ func (cs *clusters) load() ([]ClusterOptions, error) {
 	cs.searches = saved.Searches
 	var all []ClusterOptions
 	for _, c := range saved.Clusters {
-		o := cs.addedOptions(c.NewCluster)
+		o, err := cs.addedOptions(c.NewCluster)
+		if err != nil {
+			return nil, fmt.Errorf("invalid console state file %s: %w", cs.file, err)
+		}
 		o.Owner = c.Owner
 		all = append(all, o)
 	}
 	return all, nil
 }
 
-func (cs *clusters) addedOptions(c view.NewCluster) ClusterOptions {
+func (cs *clusters) addedOptions(c view.NewCluster) (ClusterOptions, error) {
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
 		return sampler.DialAdded(ctx, network, address, cs.s.o.IsOwnEndpoint)
 	}
+	registry, err := addedRegistry(c.SchemaRegistry)
 	return ClusterOptions{Name: c.Name, Source: view.SourceAdded, Bootstrap: c.BootstrapServers,
-		ReadOnly: c.ReadOnly, Properties: c.Properties, Dial: dial}
+		ReadOnly: c.ReadOnly, Properties: c.Properties, Dial: dial, Registry: registry}, err
 }
 
 // saveLocked rewrites the state file. The file is readable only by its owner, because it may contain passwords.
@@ -114,9 +118,9 @@ func (cs *clusters) saveLocked() error {
 	saved := savedState{Version: stateVersion, Clusters: []savedCluster{}, Searches: cs.searches}
 	for _, k := range cs.all {
 		if k.Source == view.SourceAdded {
-			saved.Clusters = append(saved.Clusters, savedCluster{
-				view.NewCluster{Name: k.Name, BootstrapServers: k.Bootstrap, ReadOnly: k.ReadOnly, Properties: k.Properties}, k.Owner,
-			})
+			saved.Clusters = append(saved.Clusters, savedCluster{view.NewCluster{
+				Name: k.Name, BootstrapServers: k.Bootstrap, ReadOnly: k.ReadOnly, Properties: k.Properties, SchemaRegistry: savedRegistry(k.Registry),
+			}, k.Owner})
 		}
 	}
 	b, err := json.MarshalIndent(saved, "", "  ")
@@ -258,7 +262,10 @@ func (cs *clusters) add(in view.NewCluster, owner string) (*cluster, error) {
 	if slices.ContainsFunc(cs.all, func(k *cluster) bool { return k.Name == in.Name && (k.Owner == owner || k.Owner == "") }) {
 		return nil, &failure.Error{Status: 409, Code: failure.CodeInvalid, Field: "name", Message: "A cluster with this name already exists."}
 	}
-	o := cs.addedOptions(in)
+	o, err := cs.addedOptions(in)
+	if err != nil {
+		return nil, err
+	}
 	o.Owner = owner
 	k, err := cs.open(o)
 	if err != nil {

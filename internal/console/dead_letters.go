@@ -59,7 +59,7 @@ func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, err
 
 func deadLetter(r *kgo.Record, d recordDecoder, memory *redriveLog) view.DeadLetter {
 	v := view.DeadLetter{Partition: r.Partition, Offset: view.Int64(r.Offset), Timestamp: view.Int64(r.Timestamp.UnixMilli()),
-		Key: payload(d.key.decode(r.Key), previewBytes), Value: payload(d.value.decode(r.Value), previewBytes),
+		Key: payload(d.part(r, true), previewBytes), Value: payload(d.part(r, false), previewBytes),
 		SentBack: memory.has(r.Partition, r.Offset)}
 	if o := deadletter.Of(r.Headers); o != nil {
 		text := func(s string, most int) string { return strings.ToValidUTF8(wording.Clip(s, most), "\uFFFD") }

@@ -9,13 +9,17 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/filter"
+	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/serde"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// recordDecoder applies the deserializers of a request to records. The zero value detects formats.
-type recordDecoder struct{ key, value partDecoder }
+// recordDecoder applies the deserializers of a request to records. It is not safe for concurrent use.
+type recordDecoder struct {
+	key, value partDecoder
+	schemas    *schemas.Decoder
+}
 
 // partDecoder is the deserializer for a key, a value or a header. The zero value detects the format.
 type partDecoder struct {
@@ -23,20 +27,21 @@ type partDecoder struct {
 	deserializer serde.Deserializer
 }
 
-func newRecordDecoder(in view.Deserializers) (d recordDecoder, err error) {
-	if d.key, err = newPartDecoder("keyDeserializer", string(in.KeyDeserializer)); err != nil {
+func newRecordDecoder(k *cluster, topic string, in view.Deserializers) (d recordDecoder, err error) {
+	d.schemas = schemas.NewDecoder(k.registry, topic)
+	if d.key, err = newPartDecoder("keyDeserializer", cmp.Or(in.KeyDeserializer, k.Deserializers.KeyDeserializer)); err != nil {
 		return d, err
 	}
-	d.value, err = newPartDecoder("valueDeserializer", string(in.ValueDeserializer))
+	d.value, err = newPartDecoder("valueDeserializer", cmp.Or(in.ValueDeserializer, k.Deserializers.ValueDeserializer))
 	return d, err
 }
 
-func newPartDecoder(field, name string) (partDecoder, error) {
-	deserializer, ok := serde.Lookup(name)
-	if !ok {
-		return partDecoder{}, failure.Invalid(field, "Unknown deserializer. Use one of "+strings.Join(serde.Names(), ", ")+".")
+func newPartDecoder(field string, name view.Deserializer) (partDecoder, error) {
+	deserializer, ok := serde.Lookup(string(name))
+	if !ok && name != serde.Schema {
+		return partDecoder{}, failure.Invalid(field, "Unknown deserializer. Use one of "+strings.Join(name.Values(), ", ")+".")
 	}
-	return partDecoder{name, deserializer}, nil
+	return partDecoder{string(name), deserializer}, nil
 }
 
 // decodedPart is a key, a value or a header value after deserialization.
@@ -44,7 +49,8 @@ type decodedPart struct {
 	raw []byte
 	// Value has no Format, and raw as its Text, if the part is null, empty or could not be decoded.
 	serde.Value
-	err error // set only if a deserializer other than auto failed
+	problem string           // set if a selected deserializer failed, or a schema could not be applied
+	framed  *schemas.Decoded // nil unless the part is in Confluent's wire format
 }
 
 func undecoded(raw []byte) decodedPart { return decodedPart{raw: raw, Value: serde.Value{Text: raw}} }
@@ -52,6 +58,17 @@ func undecoded(raw []byte) decodedPart { return decodedPart{raw: raw, Value: ser
 // converted reports whether Text differs from the raw bytes.
 func (p decodedPart) converted() bool { return p.Format != "" && p.Format != serde.String }
 
+// schema returns the schema that the part was written with, or nil.
+func (p decodedPart) schema() *view.RecordSchema {
+	if p.framed == nil {
+		return nil
+	}
+	return p.framed.Schema
+}
+
+func (d partDecoder) detects() bool { return d.name == "" || d.name == serde.Auto }
+
+// decode applies a deserializer that needs no schema.
 func (d partDecoder) decode(raw []byte) decodedPart {
 	p := undecoded(raw)
 	if len(raw) == 0 {
@@ -63,8 +80,29 @@ func (d partDecoder) decode(raw []byte) decodedPart {
 	switch v, err := d.deserializer.Deserialize(raw); {
 	case err == nil:
 		p.Value = v
-	case cmp.Or(d.name, serde.Auto) != serde.Auto:
-		p.err = fmt.Errorf("%s: %s", d.name, wording.Clip(err.Error(), 200))
+	case !d.detects():
+		p.problem = fmt.Sprintf("Failed to decode as %s: %s", d.name, wording.Clip(err.Error(), 200))
+	}
+	return p
+}
+
+// part decodes the key or the value of a record.
+func (d recordDecoder) part(r *kgo.Record, key bool) decodedPart {
+	decoder, raw := d.value, r.Value
+	if key {
+		decoder, raw = d.key, r.Key
+	}
+	if raw == nil || !decoder.detects() && decoder.name != serde.Schema {
+		return decoder.decode(raw)
+	}
+	framed, ok := d.schemas.Decode(r, key, decoder.detects())
+	if !ok {
+		return decoder.decode(raw)
+	}
+	p := undecoded(raw)
+	p.problem, p.framed = framed.Problem, new(framed)
+	if framed.Problem == "" {
+		p.Value = serde.Value{Format: serde.Schema, Text: framed.Text}
 	}
 	return p
 }
@@ -84,7 +122,7 @@ func (d recordDecoder) decode(r *kgo.Record) decodedRecord {
 	if r.Attrs.IsControl() {
 		return rawRecord(r)
 	}
-	decoded := decodedRecord{record: r, key: d.key.decode(r.Key), value: d.value.decode(r.Value)}
+	decoded := decodedRecord{record: r, key: d.part(r, true), value: d.part(r, false)}
 	decoded.headers = make([]decodedPart, len(r.Headers))
 	left := maxDecodedHeaderBytes
 	for i, h := range r.Headers {
@@ -117,6 +155,16 @@ func (d decodedRecord) forFilter() *filter.Record {
 		f.Headers[i] = filter.Header{Name: h.Key, Value: d.headers[i].Text}
 	}
 	return f
+}
+
+// schemaProblem returns why a key or value with a schema ID was not decoded, or "".
+func (d decodedRecord) schemaProblem() string {
+	for _, p := range []*decodedPart{&d.value, &d.key} {
+		if p.problem != "" && p.schema() != nil {
+			return p.problem
+		}
+	}
+	return ""
 }
 
 // size returns the size of the record in bytes, including the decoded text.

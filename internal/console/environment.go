@@ -16,7 +16,9 @@ import (
 
 var clusterVariable = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^KAFKA_CLUSTERS_(\d{1,3})_(NAME|BOOTSTRAP_?SERVERS|READ_?ONLY|PROPERTIES_[A-Z0-9_]+|` +
-		`KAFKA_?CONNECT_\d{1,3}_(?:NAME|ADDRESS|USER_?NAME|PASSWORD)|SSL_(?:TRUST|KEY)_?STORE_?(?:LOCATION|PASSWORD|TYPE)|SSL_VERIFY_?SSL)$`)
+		`KAFKA_?CONNECT_\d{1,3}_(?:NAME|ADDRESS|USER_?NAME|PASSWORD)|SSL_(?:TRUST|KEY)_?STORE_?(?:LOCATION|PASSWORD|TYPE)|SSL_VERIFY_?SSL|` +
+		`SCHEMA_?REGISTRY(?:_?AUTH_(?:USER_?NAME|PASSWORD)|_?SSL_(?:TRUST|KEY)_?STORE_?(?:LOCATION|PASSWORD|TYPE))?|` +
+		`(?:KEY_?)?SCHEMA_?NAME_?TEMPLATE|DEFAULT_?(?:KEY|VALUE)_?SERDE)$`)
 })
 
 // propertyName returns the Java client's property for a variable such as PROPERTIES_SSL_PROTOCOL or
@@ -29,11 +31,13 @@ func propertyName(variable string) string {
 }
 
 // EnvironmentClusters returns the clusters defined by Kafka UI's environment variables: KAFKA_CLUSTERS_<n>_NAME,
-// _BOOTSTRAPSERVERS, _READONLY, _PROPERTIES_<…>, _SSL_<…> and _KAFKACONNECT_<n>_<…>. As in Kafka UI, compound names may
-// contain an underscore between their words.
+// _BOOTSTRAPSERVERS, _READONLY, _PROPERTIES_<…>, _SSL_<…>, _KAFKACONNECT_<n>_<…>, _SCHEMAREGISTRY<…>,
+// _[KEY]SCHEMANAMETEMPLATE and _DEFAULT{KEY,VALUE}SERDE. As in Kafka UI, compound names may contain an underscore between
+// their words.
 func EnvironmentClusters(environ []string) ([]ClusterOptions, error) {
 	byNumber := map[int]*ClusterOptions{}
 	connect := map[int]connectVariables{}
+	registry := map[int]registryVariables{}
 	for _, variable := range environ {
 		name, value, _ := strings.Cut(variable, "=")
 		m := clusterVariable().FindStringSubmatch(name)
@@ -47,8 +51,9 @@ func EnvironmentClusters(environ []string) ([]ClusterOptions, error) {
 		o := byNumber[n]
 		if o == nil {
 			o = &ClusterOptions{Source: view.SourceEnvironment, Properties: map[string]string{}}
-			byNumber[n] = o
+			byNumber[n], registry[n] = o, registryVariables{}
 		}
+		registry[n][strings.ReplaceAll(m[2], "_", "")] = value
 		switch m[2] {
 		case "NAME":
 			o.Name = value
@@ -68,7 +73,9 @@ func EnvironmentClusters(environ []string) ([]ClusterOptions, error) {
 				connect[n].set(rest, value)
 				continue
 			}
-			o.Properties[propertyName(m[2])] = value
+			if strings.HasPrefix(m[2], "PROPERTIES_") || strings.HasPrefix(m[2], "SSL_") {
+				o.Properties[propertyName(m[2])] = value
+			}
 		}
 	}
 	var all []ClusterOptions
@@ -83,6 +90,9 @@ func EnvironmentClusters(environ []string) ([]ClusterOptions, error) {
 		var err error
 		if o.Connect, err = connect[n].clusters(); err != nil {
 			return nil, fmt.Errorf("invalid KAFKA_CLUSTERS_%d_KAFKACONNECT: %w", n, err)
+		}
+		if err := registry[n].apply(o); err != nil {
+			return nil, fmt.Errorf("invalid schema registry variables for KAFKA_CLUSTERS_%d: %w", n, err)
 		}
 		if o.Properties["sasl.jaas.config"] == "" {
 			UseClusterLogin(o)

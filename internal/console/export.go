@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
@@ -26,6 +27,12 @@ type exportedRecord struct {
 	ValueDeserializer string           `json:"valueDeserializer,omitempty"`
 	Encoding          view.Encoding    `json:"encoding,omitempty"`
 	Headers           []exportedHeader `json:"headers"`
+
+	// A schema is present only if the part was decoded with it. Otherwise the error says why not.
+	KeySchema   *view.RecordSchema `json:"keySchema,omitempty"`
+	ValueSchema *view.RecordSchema `json:"valueSchema,omitempty"`
+	KeyError    string             `json:"keyError,omitempty"`
+	ValueError  string             `json:"valueError,omitempty"`
 }
 
 type exportedHeader struct {
@@ -41,6 +48,7 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 		return err
 	}
 	p.strict = true // once the headers are sent, the file cannot be marked as partial
+	p.decoder.schemas.Wait = schemas.ExportWait
 	name := p.topic.Name
 	if len(p.unavailable) > 0 {
 		name += "-partial"
@@ -152,6 +160,13 @@ func exportLine(d decodedRecord) exportedRecord {
 	}
 	l.Key, l.KeyDeserializer = export(d.key)
 	l.Value, l.ValueDeserializer = export(d.value)
+	l.KeyError, l.ValueError = d.key.problem, d.value.problem
+	if d.key.converted() {
+		l.KeySchema = d.key.schema()
+	}
+	if d.value.converted() {
+		l.ValueSchema = d.value.schema()
+	}
 	l.Headers = make([]exportedHeader, len(r.Headers))
 	for i, h := range r.Headers {
 		l.Headers[i].Name = validUTF8(h.Key)

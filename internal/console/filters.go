@@ -59,7 +59,7 @@ func (c *call) sampleRecord(in view.FilterCheck) (*filter.Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	decoder, err := newRecordDecoder(in.Deserializers)
+	decoder, err := newRecordDecoder(k, t.Name, in.Deserializers)
 	if err != nil {
 		return nil, err
 	}

@@ -38,7 +38,7 @@ func (c *call) planQuery(q view.MessageQuery) (*queryPlan, error) {
 		return nil, err
 	}
 	p := &queryPlan{k: k, topic: t, query: q}
-	if p.decoder, err = newRecordDecoder(q.Deserializers); err != nil {
+	if p.decoder, err = newRecordDecoder(k, t.Name, q.Deserializers); err != nil {
 		return nil, err
 	}
 	if p.filter, err = compile(q.Filter, q.Search); err != nil {

@@ -134,7 +134,11 @@ const (
 )
 
 func (c *call) fullMessage(q view.FullMessage) (view.Message, error) {
-	decoder, err := newRecordDecoder(q.Deserializers)
+	k, _, t, err := c.findTopic()
+	if err != nil {
+		return view.Message{}, err
+	}
+	decoder, err := newRecordDecoder(k, t.Name, q.Deserializers)
 	if err != nil {
 		return view.Message{}, err
 	}
@@ -152,10 +156,21 @@ func (c *call) fullMessage(q view.FullMessage) (view.Message, error) {
 		return view.Message{}, err
 	}
 	m := message(decoded, n)
-	if k, _, t, err := c.findTopic(); err == nil {
-		m.Outcome = newOutcomes(&queryPlan{k: k, topic: t}).outcome(c, r)
-	}
+	m.Key.Editable, m.Value.Editable = editable(decoded.key, n), editable(decoded.value, n)
+	m.Outcome = newOutcomes(&queryPlan{k: k, topic: t}).outcome(c, r)
 	return m, nil
+}
+
+// editable returns the JSON from which a part can be produced again with its schema, or "" if the part has no schema or
+// the JSON is longer than n bytes.
+func editable(p decodedPart, n int) string {
+	if p.framed == nil || len(p.Text) > n {
+		return ""
+	}
+	if text := p.framed.Editable(); len(text) <= n {
+		return string(text)
+	}
+	return ""
 }
 
 // downloadPayload sends the raw bytes of a key, value or header as a file attachment.

@@ -18,13 +18,10 @@ import (
 func payload(part decodedPart, n int) view.Payload {
 	b := part.raw
 	p := view.Payload{Null: b == nil, Size: len(b), Encoding: view.EncodingText, Format: view.KindEmpty}
-	if len(b) == 0 {
+	if len(b) == 0 && !part.converted() { // with the schema ID in a header, zero bytes can be a message
 		return p
 	}
-	p.Format, p.Deserializer = view.KindBinary, view.Deserializer(part.Format)
-	if part.err != nil {
-		p.Error = "Failed to decode as " + part.err.Error()
-	}
+	p.Format, p.Deserializer, p.Error, p.Schema = view.KindBinary, view.Deserializer(part.Format), part.problem, part.schema()
 	shown := truncate(b, n)
 	p.Truncated = len(shown) < len(b)
 	if part.Format == serde.String || serde.IsText(b) {
@@ -132,6 +129,7 @@ func markerName(key []byte) string {
 func messageBytes(m *view.Message) int64 {
 	const overhead = 128
 	n := 3*overhead + len(m.Key.Data) + len(m.Value.Data) + len(m.Key.Text) + len(m.Value.Text) + len(m.Fields)*previewBytes
+	n += len(m.Key.Error) + len(m.Value.Error)
 	for _, h := range m.Headers {
 		n += overhead + len(h.Name) + len(h.Value.Data) + len(h.Value.Text)
 	}

@@ -26,7 +26,8 @@ func (c *call) produce(in view.Produce) (view.Produced, error) {
 	if err != nil {
 		return view.Produced{}, err
 	}
-	records, err := c.newRecords(k, t, in)
+	encoder := &recordEncoder{c: c, k: k}
+	records, err := c.newRecords(k, t, in, encoder)
 	if err != nil {
 		return view.Produced{}, err
 	}
@@ -34,6 +35,9 @@ func (c *call) produce(in view.Produce) (view.Produced, error) {
 		return view.Produced{}, err
 	}
 	result := view.Produced{Done: view.Done{DryRun: c.dryRun, Command: produceCommand(k, t.Name, in, records)}}
+	if len(encoder.encoders) > 0 {
+		result.Command = encoder.command(t.Name, in)
+	}
 	if c.dryRun {
 		result.Message = fmt.Sprintf("%s will be produced.", wording.Count(len(records), "record"))
 		for _, r := range records {
@@ -50,7 +54,7 @@ func (c *call) produce(in view.Produce) (view.Produced, error) {
 }
 
 // newRecords validates the records in a request and assigns their partitions.
-func (c *call) newRecords(k *cluster, t *sampler.Topic, in view.Produce) ([]*kgo.Record, error) {
+func (c *call) newRecords(k *cluster, t *sampler.Topic, in view.Produce, encoder *recordEncoder) ([]*kgo.Record, error) {
 	copies := max(1, in.Copies)
 	switch {
 	case len(in.Messages) == 0:
@@ -70,10 +74,16 @@ func (c *call) newRecords(k *cluster, t *sampler.Topic, in view.Produce) ([]*kgo
 	total := int64(0)
 	for i, m := range in.Messages {
 		r, err := c.newRecord(k, t, m)
+		if err == nil {
+			err = encoder.encode(m, r)
+		}
 		if err != nil {
 			var f *failure.Error
 			if errors.As(err, &f) && f.Field != "" {
 				f.Field = fmt.Sprintf("messages.%d.%s", i, f.Field)
+				if len(in.Messages) > 1 {
+					f.Message = fmt.Sprintf("Record %d: %s", i+1, f.Message)
+				}
 			}
 			return nil, err
 		}

@@ -33,6 +33,7 @@ func table() []route {
 	t.balancing()
 	t.brokerMetrics()
 	t.connectors()
+	t.schemas()
 	t.access()
 	t.learn()
 	t.streams()

@@ -2,6 +2,7 @@ package console
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"syscall"
 
 	"github.com/brolga-io/brolga/internal/console/connectors"
+	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
@@ -23,6 +25,8 @@ const usage = `USAGE: brolga console --bootstrap host:9092[,host:9092…] [optio
   --bootstrap LIST     bootstrap servers of a cluster; repeat for each cluster
   --name NAME          display name of the preceding cluster
   --connect URL        Kafka Connect URL of the preceding cluster, as http://connect:8083 or name=URL
+  --schema-registry URL
+                       schema registry of the preceding cluster, as http://[user:password@]registry:8081
   --listener URL       address to listen on, with an optional base path (default http://localhost:8080)
   --certificate FILE   PEM key and certificate for an https listener; reloaded when the file changes
   --users-file FILE    console users, one name:bcrypt-hash[:read-only] per line
@@ -71,7 +75,7 @@ func Run(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, err)
 		return 1
 	}
-	fmt.Fprintf(stdout, "The console is on %s\n", where)
+	fmt.Fprintf(stdout, "The console is available at %s\n", where)
 	<-signals
 	s.Close()
 	return 0
@@ -82,6 +86,7 @@ func parseArguments(args, environ []string, getenv func(string) string) (argumen
 	a := arguments{listener: "http://localhost:8080"}
 	flags := flag.NewFlagSet("brolga console", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
+	var invalid error
 	flags.Func("bootstrap", "", func(v string) error {
 		servers := splitServers(v)
 		if len(servers) == 0 {
@@ -109,6 +114,15 @@ func parseArguments(args, environ []string, getenv func(string) string) (argumen
 		last.Connect = append(last.Connect, at)
 		return nil
 	})
+	flags.Func("schema-registry", "", func(v string) error {
+		if len(a.Clusters) == 0 {
+			return errors.New("must follow --bootstrap")
+		}
+		// The flag package would print the rejected value, which may contain a password.
+		registry, err := schemas.ParseURLs(v)
+		a.Clusters[len(a.Clusters)-1].Registry, invalid = registry, cmp.Or(invalid, err)
+		return nil
+	})
 	flags.StringVar(&a.listener, "listener", a.listener, "")
 	flags.Func("certificate", "", func(v string) (err error) {
 		a.TLS, err = CertificateFile(v)
@@ -119,8 +133,8 @@ func parseArguments(args, environ []string, getenv func(string) string) (argumen
 	flags.StringVar(&a.StateFile, "state-file", defaultStateFile(), "")
 	flags.StringVar(&a.UIDir, "ui-dir", "", "")
 	flags.Func("allowed-host", "", func(v string) error { a.Hosts = append(a.Hosts, v); return nil })
-	if err := flags.Parse(args); err != nil {
-		return a, err
+	if err := flags.Parse(args); err != nil || invalid != nil {
+		return a, cmp.Or(err, invalid)
 	}
 	if flags.NArg() > 0 {
 		return a, fmt.Errorf("unexpected argument %q", flags.Arg(0))

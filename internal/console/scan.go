@@ -194,7 +194,11 @@ func (s *scan) matches(r *kgo.Record) bool {
 		s.progress.Matched++
 		return true
 	}
-	hit, err := s.filter.Match(s.decoder.decode(r).forFilter())
+	decoded := s.decoder.decode(r)
+	hit, err := s.filter.Match(decoded.forFilter())
+	if problem := decoded.schemaProblem(); problem != "" && !hit {
+		err = errors.New(problem) // the decoded record might have matched
+	}
 	if err != nil {
 		if s.progress.Errors++; s.progress.Problem == "" {
 			s.progress.Problem = wording.Clip(err.Error(), 200)

@@ -49,7 +49,7 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 	if err != nil {
 		return err
 	}
-	decoder, err := newRecordDecoder(q.Deserializers)
+	decoder, err := newRecordDecoder(k, t.Name, q.Deserializers)
 	if err != nil {
 		return err
 	}
@@ -170,7 +170,7 @@ func (n *statisticsScan) statistics(now time.Time) view.Statistics {
 	v.Distinct, v.Estimated = view.Int64(distinct), !exact
 	for _, k := range n.keys.Top(topKeys) {
 		v.TopKeys = append(v.TopKeys, view.KeyCount{
-			Key: payload(n.decoder.key.decode([]byte(k.Key)), previewBytes), Count: view.Int64(k.Count), Over: view.Int64(k.Over),
+			Key: payload(n.decoder.part(&kgo.Record{Key: []byte(k.Key)}, true), previewBytes), Count: view.Int64(k.Count), Over: view.Int64(k.Over),
 		})
 	}
 	v.StepMs = view.Millis(n.times.StepMs())

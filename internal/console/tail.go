@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/filter"
 	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/ratelimit"
 )
@@ -214,7 +215,9 @@ func (t *tail) fetch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	t.k = k
+	if k != t.k { // discard the schemas that were loaded with the old permissions
+		t.k, t.query.decoder.schemas = k, schemas.NewDecoder(k.registry, t.topic)
+	}
 	t.addRecovered(ctx, topic)
 	skipped := maps.Clone(t.query.unavailable)
 	var positions []sampler.FetchFrom

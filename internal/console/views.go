@@ -90,6 +90,7 @@ func visitorOptions(o ClusterOptions, from netip.Addr) (ClusterOptions, sampler.
 			who = auth.User(o.Login.User)
 		}
 		v = o.Visit(who, from)
+		o.Registry.Principal, o.Registry.From = who, from
 		if local, ok := v.(sampler.LocalVisitor); ok {
 			o.Allows = local.Allows
 		}

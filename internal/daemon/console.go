@@ -20,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/connectors"
 	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/security"
@@ -31,16 +32,22 @@ const consoleClusters = "console-clusters.json"
 
 const consoleKey = "console.listener"
 
-// consoleOptions returns the settings of the console that need no running node, and its Kafka Connect clusters.
-func consoleOptions(cfg *config.Static) (o console.Options, connect []connectors.Cluster, err error) {
+// consoleServices are the external services that the console uses with this node's cluster.
+type consoleServices struct {
+	connect  []connectors.Cluster
+	registry schemas.Config
+}
+
+// consoleOptions returns the settings of the console that need no running node.
+func consoleOptions(cfg *config.Static) (o console.Options, services consoleServices, err error) {
 	where := cfg.String(consoleKey)
 	if _, _, err := console.ParseListener(where); err != nil {
-		return o, nil, fmt.Errorf("Invalid value %s for configuration %s: expected http[s]://host:port[/path] or "+
+		return o, services, fmt.Errorf("Invalid value %s for configuration %s: expected http[s]://host:port[/path] or "+
 			"%s", where, consoleKey, console.Off)
 	}
 	others, err := console.EnvironmentClusters(os.Environ())
 	if err != nil {
-		return o, nil, err
+		return o, services, err
 	}
 	o = console.Options{
 		Now: time.Now, Clusters: others, ReadOnly: cfg.Bool("console.read.only"), Hosts: cfg.List("console.allowed.hosts"),
@@ -52,10 +59,13 @@ func consoleOptions(cfg *config.Static) (o console.Options, connect []connectors
 	} else if err == nil {
 		o.BasePath = u.Path
 	}
-	if connect, err = connectors.ParseList(cfg.String("console.connect.urls")); err != nil {
-		return o, nil, fmt.Errorf("Invalid value for configuration console.connect.urls: %w", err)
+	if services.connect, err = connectors.ParseList(cfg.String("console.connect.urls")); err != nil {
+		return o, services, fmt.Errorf("Invalid value for configuration console.connect.urls: %w", err)
 	}
-	return o, connect, nil
+	if services.registry, err = schemas.ParseURLs(cfg.String("console.schema.registry.url")); err != nil {
+		return o, services, fmt.Errorf("Invalid value for configuration console.schema.registry.url: %w", err)
+	}
+	return o, services, nil
 }
 
 // checkConsole returns the error with which serveConsole would reject the configuration. It changes no file.
@@ -87,7 +97,7 @@ func (n *instance) serveConsole() error {
 	if where == console.Off {
 		return nil
 	}
-	o, connect, err := consoleOptions(n.cfg)
+	o, services, err := consoleOptions(n.cfg)
 	if err != nil {
 		return err
 	}
@@ -102,9 +112,9 @@ func (n *instance) serveConsole() error {
 	// The console cannot verify passwords if it cannot connect to this node's cluster.
 	o.Locked = o.Locked || !ok && access.Mode == config.ConsoleClusterLogin && o.UsersFile == ""
 	if ok {
-		own.Connect, own.Certificates = connect, n.Certificates
+		own.Connect, own.Registry, own.Certificates = services.connect, services.registry, n.Certificates
 		if own.CollectAs != nil {
-			own.CollectAs.Connect = connect
+			own.CollectAs.Connect = services.connect
 		}
 		o.Clusters = append([]console.ClusterOptions{own}, o.Clusters...)
 	}

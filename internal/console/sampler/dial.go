@@ -57,6 +57,15 @@ func dialer(dial dialFunc, secure *tls.Config) dialFunc {
 	}
 }
 
+// TLSDialer wraps a dial function, which may be nil, with TLS as configured by Java client properties.
+func TLSDialer(dial dialFunc, props map[string]string) (dialFunc, error) {
+	secure, err := tlsConfig(props)
+	if err != nil {
+		return nil, err
+	}
+	return dialer(dial, secure), nil
+}
+
 // DialFrom connects to a broker on behalf of a user at the address from. If both addresses are loopback addresses, the
 // connection originates from the user's address; otherwise it originates from this machine's.
 func DialFrom(ctx context.Context, from netip.Addr, network, address string) (net.Conn, error) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/connectors"
+	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
 )
@@ -41,6 +42,10 @@ type Options struct {
 	Owner string
 	// Connect lists the Kafka Connect clusters that use this cluster.
 	Connect []connectors.Cluster
+	// Registry is the cluster's schema registry.
+	Registry schemas.Config
+	// Deserializers apply to the requests that name none.
+	Deserializers view.Deserializers
 	// Listeners holds the advertised listeners of the broker in this process. The note of each is the listener name.
 	Listeners []view.Advertised
 	// LocalBrokers lists the brokers on this machine, whose metrics are reachable on localhost.

@@ -40,6 +40,9 @@ const (
 	Hex         = "hex"
 )
 
+// Schema is the name of the deserializer that uses a schema registry. Package schemas implements it.
+const Schema = "schema"
+
 // Names returns the names that Lookup accepts.
 func Names() []string {
 	return []string{Auto, String, Short, Int, Long, Float, Double, UUID, MessagePack, CBOR, Hex}
@@ -93,18 +96,37 @@ type builtin string
 
 // Deserialize implements Deserializer.
 func (name builtin) Deserialize(data []byte) (Value, error) {
-	if name != String && len(data) > largeInput {
-		if len(data) > MaxInputBytes {
-			return Value{}, errTooLarge
-		}
-		largeSlots <- struct{}{}
-		defer func() { <-largeSlots }()
+	var text []byte
+	var err error
+	if name == String {
+		text, err = decodeString(data)
+	} else {
+		text, err = Convert(data, converters[string(name)])
 	}
-	text, err := converters[string(name)](data)
 	if err != nil {
 		return Value{}, err
 	}
 	return Value{Format: string(name), Text: text}, nil
+}
+
+// Convert calls convert within MaxInputBytes, MaxOutputBytes and the limit on concurrent large conversions. The result
+// is nil if there is an error.
+func Convert(data []byte, convert func([]byte) ([]byte, error)) ([]byte, error) {
+	if len(data) > largeInput {
+		if len(data) > MaxInputBytes {
+			return nil, errTooLarge
+		}
+		largeSlots <- struct{}{}
+		defer func() { <-largeSlots }()
+	}
+	switch out, err := convert(data); {
+	case err != nil:
+		return nil, err
+	case len(out) > MaxOutputBytes:
+		return nil, errTooLarge
+	default:
+		return out, nil
+	}
 }
 
 func decodeString(data []byte) ([]byte, error) {

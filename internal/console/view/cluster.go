@@ -16,6 +16,8 @@ type Cluster struct {
 	ReadOnly         bool          `json:"readOnly"`
 	Transactions     bool          `json:"transactions" doc:"Whether the brokers support listing transactions."`
 	Connect          bool          `json:"connect" doc:"Whether any Kafka Connect clusters are configured."`
+	SchemaRegistry   bool          `json:"schemaRegistry" doc:"Whether a schema registry is configured."`
+	Defaults         Deserializers `json:"defaults" doc:"The deserializers that apply if a request names none."`
 }
 
 // ClusterList contains the clusters that are visible to the user.
@@ -29,6 +31,8 @@ type NewCluster struct {
 	BootstrapServers []string          `json:"bootstrapServers" doc:"At least one address in the form host:port."`
 	ReadOnly         bool              `json:"readOnly,omitempty"`
 	Properties       map[string]string `json:"properties,omitempty" doc:"Java client properties, such as security.protocol, sasl.mechanism, sasl.jaas.config and ssl.truststore.certificates."`
+
+	SchemaRegistry *NewSchemaRegistry `json:"schemaRegistry,omitempty"`
 }
 
 // ClusterSource is where a cluster was configured.

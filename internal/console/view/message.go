@@ -21,15 +21,15 @@ type MessageQuery struct {
 
 // Deserializers selects how keys and values are decoded for display, search, columns and export.
 type Deserializers struct {
-	KeyDeserializer   Deserializer `json:"keyDeserializer,omitempty" doc:"Default: auto."`
-	ValueDeserializer Deserializer `json:"valueDeserializer,omitempty" doc:"Default: auto."`
+	KeyDeserializer   Deserializer `json:"keyDeserializer,omitempty" doc:"Default: auto, unless the cluster is configured with another."`
+	ValueDeserializer Deserializer `json:"valueDeserializer,omitempty" doc:"Default: auto, unless the cluster is configured with another."`
 }
 
 // Deserializer is the name of a deserializer. auto detects the format of each record.
 type Deserializer string
 
 // Values implements Enum.
-func (Deserializer) Values() []string { return serde.Names() }
+func (Deserializer) Values() []string { return append(serde.Names(), serde.Schema) }
 
 // Unavailable describes the partitions that are missing from a result. It is empty if there are none.
 type Unavailable struct {
@@ -145,9 +145,12 @@ type Payload struct {
 	Hit       string      `json:"hit,omitempty" doc:"Excerpt around the search match, if the match lies beyond the end of data."`
 
 	Deserializer  Deserializer `json:"deserializer,omitempty" doc:"The deserializer that was applied. Absent if the data was not decoded."`
-	Text          string       `json:"text,omitempty" doc:"The decoded data, if it differs from data. MessagePack and CBOR are converted to JSON."`
+	Text          string       `json:"text,omitempty" doc:"The decoded data, if it differs from data. Structured formats are converted to JSON."`
 	TextTruncated bool         `json:"textTruncated,omitempty" doc:"Whether text is truncated."`
-	Error         string       `json:"error,omitempty" doc:"Why the selected deserializer failed. The raw data is shown and searched instead."`
+	Error         string       `json:"error,omitempty" doc:"Why the selected deserializer or the schema could not be applied. The raw data is shown and searched instead."`
+
+	Schema   *RecordSchema `json:"schema,omitempty" doc:"The schema that the data was written with."`
+	Editable string        `json:"editable,omitempty" doc:"Only in getMessage: JSON to produce the data again with schema. Unlike text, it names the branches of Avro unions."`
 }
 
 // Encoding is how bytes are represented in JSON.

@@ -19,6 +19,9 @@ type NewMessage struct {
 	Timestamp *Int64        `json:"timestamp,omitempty" doc:"Default: now."`
 	From      *RecordRef    `json:"from,omitempty" doc:"Source record in the same topic. Allowed only if the request has a single record."`
 	Keep      []PayloadPart `json:"keep,omitempty" doc:"The parts to copy from the source record."`
+
+	KeySchema   *RecordSchema `json:"keySchema,omitempty" doc:"If set, the key is JSON that is validated and serialized with this schema."`
+	ValueSchema *RecordSchema `json:"valueSchema,omitempty" doc:"If set, the value is JSON that is validated and serialized with this schema."`
 }
 
 // PayloadPart is the key or the value of a record.

@@ -87,11 +87,24 @@ export interface Cluster {
   transactions: boolean;
   /** Whether any Kafka Connect clusters are configured. */
   connect: boolean;
+  /** Whether a schema registry is configured. */
+  schemaRegistry: boolean;
+  /** The deserializers that apply if a request names none. */
+  defaults: Deserializers;
 }
 
 export type ClusterSource = "builtin" | "environment" | "commandline" | "added";
 
 export type ClusterStatus = "online" | "degraded" | "connecting" | "offline";
+
+export interface Deserializers {
+  /** Default: auto, unless the cluster is configured with another. */
+  keyDeserializer?: Deserializer;
+  /** Default: auto, unless the cluster is configured with another. */
+  valueDeserializer?: Deserializer;
+}
+
+export type Deserializer = "auto" | "string" | "short" | "int" | "long" | "float" | "double" | "uuid" | "msgpack" | "cbor" | "hex" | "schema";
 
 export interface NewCluster {
   name: string;
@@ -100,6 +113,17 @@ export interface NewCluster {
   readOnly?: boolean;
   /** Java client properties, such as security.protocol, sasl.mechanism, sasl.jaas.config and ssl.truststore.certificates. */
   properties?: Record<string, string>;
+  schemaRegistry?: NewSchemaRegistry;
+}
+
+export interface NewSchemaRegistry {
+  /** One URL, or several separated by commas. */
+  url: string;
+  /** For HTTP basic authentication. */
+  username?: string;
+  password?: string;
+  /** PEM certificates to trust instead of the public authorities. */
+  certificates?: string;
 }
 
 export interface Overview {
@@ -702,17 +726,15 @@ export interface MessageQuery {
   control?: boolean;
   /** Up to 20 fields to extract from each record, in filter syntax, such as value.customer.id. */
   fields?: string[];
-  /** Default: auto. */
+  /** Default: auto, unless the cluster is configured with another. */
   keyDeserializer?: Deserializer;
-  /** Default: auto. */
+  /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
 }
 
 export type Position = "newest" | "oldest" | "offset" | "time";
 
 export type Isolation = "read_uncommitted" | "read_committed";
-
-export type Deserializer = "auto" | "string" | "short" | "int" | "long" | "float" | "double" | "uuid" | "msgpack" | "cbor" | "hex";
 
 export interface MessagePage {
   messages: Message[];
@@ -767,17 +789,37 @@ export interface Payload {
   hit?: string;
   /** The deserializer that was applied. Absent if the data was not decoded. */
   deserializer?: Deserializer;
-  /** The decoded data, if it differs from data. MessagePack and CBOR are converted to JSON. */
+  /** The decoded data, if it differs from data. Structured formats are converted to JSON. */
   text?: string;
   /** Whether text is truncated. */
   textTruncated?: boolean;
-  /** Why the selected deserializer failed. The raw data is shown and searched instead. */
+  /** Why the selected deserializer or the schema could not be applied. The raw data is shown and searched instead. */
   error?: string;
+  /** The schema that the data was written with. */
+  schema?: RecordSchema;
+  /** Only in getMessage: JSON to produce the data again with schema. Unlike text, it names the branches of Avro unions. */
+  editable?: string;
 }
 
 export type Encoding = "text" | "base64";
 
 export type PayloadKind = "empty" | "json" | "text" | "binary";
+
+export interface RecordSchema {
+  id?: number;
+  guid?: string;
+  subject?: string;
+  /** When producing, the default is the latest version. */
+  version?: number;
+  /** Ignored when producing. */
+  type?: SchemaType;
+  /** Full name of the Protobuf message. When producing, the default is the first one. */
+  message?: string;
+  /** Whether the schema is identified by a header rather than by a prefix of the data. */
+  inHeader?: boolean;
+}
+
+export type SchemaType = "AVRO" | "PROTOBUF" | "JSON";
 
 export interface Header {
   name: string;
@@ -871,9 +913,9 @@ export interface ExportQuery {
   control?: boolean;
   /** Up to 20 fields to extract from each record, in filter syntax, such as value.customer.id. */
   fields?: string[];
-  /** Default: auto. */
+  /** Default: auto, unless the cluster is configured with another. */
   keyDeserializer?: Deserializer;
-  /** Default: auto. */
+  /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
   /** Default: ndjson. */
   format?: ExportFormat;
@@ -895,9 +937,9 @@ export interface TailQuery {
   back?: number;
   /** Maximum number of records sent per second. Default: 500, at most 5000. After a pause, a burst of ten times as many is allowed, at most 5000. Excess records are dropped and counted. */
   perSecond?: number;
-  /** Default: auto. */
+  /** Default: auto, unless the cluster is configured with another. */
   keyDeserializer?: Deserializer;
-  /** Default: auto. */
+  /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
 }
 
@@ -944,9 +986,9 @@ export interface TailControl {
 export interface FullMessage {
   /** Limit for each of the key and the value. Default: 1048576, at most 8388608. downloadPayload has no limit. */
   maxBytes?: number;
-  /** Default: auto. */
+  /** Default: auto, unless the cluster is configured with another. */
   keyDeserializer?: Deserializer;
-  /** Default: auto. */
+  /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
 }
 
@@ -974,6 +1016,10 @@ export interface NewMessage {
   from?: RecordRef;
   /** The parts to copy from the source record. */
   keep?: PayloadPart[];
+  /** If set, the key is JSON that is validated and serialized with this schema. */
+  keySchema?: RecordSchema;
+  /** If set, the value is JSON that is validated and serialized with this schema. */
+  valueSchema?: RecordSchema;
 }
 
 export interface NewHeader {
@@ -1060,9 +1106,9 @@ export interface CopyRange {
   control?: boolean;
   /** Up to 20 fields to extract from each record, in filter syntax, such as value.customer.id. */
   fields?: string[];
-  /** Default: auto. */
+  /** Default: auto, unless the cluster is configured with another. */
   keyDeserializer?: Deserializer;
-  /** Default: auto. */
+  /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
   /** Destination topic, which must exist. */
   to: string;
@@ -1159,9 +1205,9 @@ export interface FilterCheck {
   offset?: Int64;
   /** A sample record to test the filter against. */
   sample?: Sample;
-  /** Default: auto. */
+  /** Default: auto, unless the cluster is configured with another. */
   keyDeserializer?: Deserializer;
-  /** Default: auto. */
+  /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
 }
 
@@ -1193,9 +1239,9 @@ export interface DeadLetterQuery {
   limit?: number;
   /** The next or previous cursor of an earlier page. The other parameters must not change. */
   cursor?: string;
-  /** Default: auto. */
+  /** Default: auto, unless the cluster is configured with another. */
   keyDeserializer?: Deserializer;
-  /** Default: auto. */
+  /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
 }
 
@@ -1255,9 +1301,9 @@ export interface Redrive {
   again?: boolean;
   /** Partition by key instead of using the original partition. */
   byKey?: boolean;
-  /** Default: auto. */
+  /** Default: auto, unless the cluster is configured with another. */
   keyDeserializer?: Deserializer;
-  /** Default: auto. */
+  /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
 }
 
@@ -1317,9 +1363,9 @@ export interface RedriveEnd {
 export interface StatisticsQuery {
   /** Approximate number of recent records to scan, spread evenly across partitions. Default: all. */
   newest?: Int64;
-  /** Default: auto. */
+  /** Default: auto, unless the cluster is configured with another. */
   keyDeserializer?: Deserializer;
-  /** Default: auto. */
+  /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
 }
 
@@ -2113,6 +2159,230 @@ export interface ConnectorChange {
 
 export type ConnectorAction = "restart" | "restartFailed" | "pause" | "resume" | "stop";
 
+export interface SubjectQuery {
+  /** Words that the name must contain, in any case. */
+  q?: string;
+  /** Include soft-deleted subjects. */
+  deleted?: boolean;
+  /** Return only the names, which takes a single request to the registry. */
+  namesOnly?: boolean;
+  offset?: number;
+  /** Default: 50, at most 100. */
+  limit?: number;
+}
+
+export interface SubjectPage {
+  registry: SchemaRegistry;
+  /** Number of subjects without the search. */
+  total: number;
+  matched: number;
+  subjects: SubjectRow[];
+}
+
+export interface SchemaRegistry {
+  /** If false, all other fields are absent. */
+  configured: boolean;
+  /** Whether the registry runs in this node. */
+  builtIn?: boolean;
+  /** Without credentials. */
+  url?: string;
+  /** The global level. Absent if it could not be read. */
+  compatibility?: Compatibility;
+  /** READWRITE, READONLY, READONLY_OVERRIDE or IMPORT. Absent if it could not be read. */
+  mode?: string;
+  /** Why the registry does not accept new schemas. */
+  notice?: string;
+  /** Why the current user cannot make changes, if that is known in advance. */
+  denied?: string;
+}
+
+export type Compatibility = "BACKWARD" | "BACKWARD_TRANSITIVE" | "FORWARD" | "FORWARD_TRANSITIVE" | "FULL" | "FULL_TRANSITIVE" | "NONE";
+
+export interface SubjectRow {
+  name: string;
+  type?: SchemaType;
+  /** Number of versions. Soft-deleted ones count only if the subject is deleted. */
+  versions?: number;
+  /** The latest version. */
+  latest?: number;
+  /** Schema ID of the latest version. */
+  id?: number;
+  /** The effective level. */
+  compatibility?: Compatibility;
+  /** Whether the subject has no level of its own. */
+  inherited?: boolean;
+  /** Whether all versions are soft-deleted. */
+  deleted?: boolean;
+  /** The existing topic that the subject is named after. */
+  topic?: string;
+  /** The part of that topic's records that the subject describes. */
+  part?: PayloadPart;
+  /** Why the details are missing. */
+  problem?: string;
+}
+
+export interface CompatibilityChange {
+  /** If absent, the subject inherits the global level. */
+  compatibility?: Compatibility;
+}
+
+export interface Subject {
+  name: string;
+  type?: SchemaType;
+  /** Number of versions. Soft-deleted ones count only if the subject is deleted. */
+  versions?: number;
+  /** The latest version. */
+  latest?: number;
+  /** Schema ID of the latest version. */
+  id?: number;
+  /** The effective level. */
+  compatibility?: Compatibility;
+  /** Whether the subject has no level of its own. */
+  inherited?: boolean;
+  /** Whether all versions are soft-deleted. */
+  deleted?: boolean;
+  /** The existing topic that the subject is named after. */
+  topic?: string;
+  /** The part of that topic's records that the subject describes. */
+  part?: PayloadPart;
+  /** Why the details are missing. */
+  problem?: string;
+  /** Mode and notice are those that apply to this subject. */
+  registry: SchemaRegistry;
+  /** All versions, oldest first. */
+  history: SubjectVersion[];
+}
+
+export interface SubjectVersion {
+  subject: string;
+  version: number;
+  /** Whether the version is soft-deleted. */
+  deleted?: boolean;
+}
+
+export interface SubjectDeletion {
+  /** Default: all versions. */
+  version?: number;
+  /** Remove the schemas, so that records written with them can no longer be decoded. */
+  permanent?: boolean;
+}
+
+export interface NewSchema {
+  /** Default: AVRO. */
+  type?: SchemaType;
+  schema: string;
+  references?: SchemaReference[];
+  normalize?: boolean;
+}
+
+export interface SchemaReference {
+  /** The Avro type name, Protobuf import path or JSON Schema URL. */
+  name: string;
+  subject: string;
+  version: number;
+}
+
+export interface Registered {
+  /** Summary of the change. */
+  message: string;
+  /** Equivalent command line. */
+  command: string;
+  /** Whether the request was only validated and nothing was changed. */
+  dryRun: boolean;
+  warnings: string[];
+  /** Absent in the dry run of a new version. */
+  id?: number;
+  version?: number;
+  /** Whether the subject already had this schema. */
+  existing?: boolean;
+  /** In a dry run, why the registry would reject the schema. */
+  blocked?: string;
+  /** In a dry run, the incompatibilities with earlier versions. */
+  reasons: string[];
+}
+
+export interface SchemaVersion {
+  subject: string;
+  version: number;
+  /** Whether the version is soft-deleted. */
+  deleted?: boolean;
+  /** Default: AVRO. */
+  type?: SchemaType;
+  schema: string;
+  references?: SchemaReference[];
+  id: number;
+  guid?: string;
+  /** The version's metadata as JSON. */
+  metadata?: string;
+  /** The version's rule set as JSON. The console does not run rules. */
+  ruleSet?: string;
+  /** Full names of the Protobuf messages. */
+  messages: string[];
+  /** The versions that reference this one, for at most 100 schemas. */
+  referencedBy: SubjectVersion[];
+  /** Why messages or referencedBy may be incomplete. */
+  problem?: string;
+}
+
+export interface ExampleQuery {
+  /** Full name. Default: the first message. */
+  message?: string;
+}
+
+export interface SchemaExample {
+  json: string;
+}
+
+export interface TopicSubjects {
+  registry: SchemaRegistry;
+  /** Name of the subject for keys, which may not exist. */
+  keySubject: string;
+  /** Name of the subject for values, which may not exist. */
+  valueSubject: string;
+  /** Those two subjects if they exist, and those named <topic>-<namespace>.<record>. At most 100. */
+  subjects: SubjectRow[];
+}
+
+export interface SchemaCheck {
+  /** Default: AVRO. */
+  type?: SchemaType;
+  schema: string;
+  references?: SchemaReference[];
+  /** Default: value. */
+  part?: PayloadPart;
+  /** Number of records to check. Default: 1000, at most 100000. */
+  records?: number;
+}
+
+export interface SchemaCheckResult {
+  checked: number;
+  unreadable: number;
+  /** Records whose key or value is null, which any schema can read. */
+  null: number;
+  /** The unreadable records by reason, most frequent first. */
+  problems: SchemaProblem[];
+  /** The groups that consume the topic. */
+  groups: GroupRow[];
+  /** Reasons why the result may be incomplete. */
+  warnings: string[];
+}
+
+export interface SchemaProblem {
+  reason: string;
+  /** ID or GUID of the schema that the records were written with. */
+  schemaId?: string;
+  count: number;
+  /** The newest three. */
+  examples: UnreadableRecord[];
+}
+
+export interface UnreadableRecord {
+  partition: number;
+  offset: Int64;
+  /** The key or value, decoded with its own schema if possible. Truncated to about 1 KiB. */
+  data: string;
+}
+
 export interface AccessQuery {
   resource: ACLResource;
   /** Resource name. Not required for CLUSTER. */
@@ -2518,6 +2788,16 @@ export const routes = {
   listConnectors: { method: "GET", path: "/clusters/{cluster}/connectors", form: "application/json", changes: false },
   getConnectorConfig: { method: "GET", path: "/clusters/{cluster}/connectors/{connect}/{connector}", form: "application/json", changes: false },
   changeConnector: { method: "POST", path: "/clusters/{cluster}/connectors/{connect}/{connector}", form: "application/json", changes: true },
+  listSubjects: { method: "GET", path: "/clusters/{cluster}/subjects", form: "application/json", changes: false },
+  setGlobalCompatibility: { method: "PATCH", path: "/clusters/{cluster}/schema-registry/config", form: "application/json", changes: true },
+  getSubject: { method: "GET", path: "/clusters/{cluster}/subjects/{subject}", form: "application/json", changes: false },
+  setSubjectCompatibility: { method: "PATCH", path: "/clusters/{cluster}/subjects/{subject}/config", form: "application/json", changes: true },
+  deleteSubject: { method: "POST", path: "/clusters/{cluster}/subjects/{subject}/delete", form: "application/json", changes: true },
+  registerSchema: { method: "POST", path: "/clusters/{cluster}/subjects/{subject}/versions", form: "application/json", changes: true },
+  getSchemaVersion: { method: "GET", path: "/clusters/{cluster}/subjects/{subject}/versions/{version}", form: "application/json", changes: false },
+  getSchemaExample: { method: "GET", path: "/clusters/{cluster}/subjects/{subject}/versions/{version}/example", form: "application/json", changes: false },
+  getTopicSubjects: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/subjects", form: "application/json", changes: false },
+  checkSchema: { method: "POST", path: "/clusters/{cluster}/topics/{topic}/schema-check", form: "application/json", changes: false },
   getAccess: { method: "GET", path: "/clusters/{cluster}/access", form: "application/json", changes: false },
   getPermissions: { method: "GET", path: "/clusters/{cluster}/permissions", form: "application/json", changes: false },
   listAcls: { method: "GET", path: "/clusters/{cluster}/acls", form: "application/json", changes: false },
@@ -2685,6 +2965,26 @@ export interface Api {
   getConnectorConfig: { params: { cluster: string; connect: string; connector: string }; query: undefined; body: undefined; answer: ConnectorConfig };
   /** Restart, pause, resume or stop a connector, or restart a task. */
   changeConnector: { params: { cluster: string; connect: string; connector: string }; query: DryRun; body: ConnectorChange; answer: Done };
+  /** List the subjects of the schema registry, with server-side search and pagination. */
+  listSubjects: { params: { cluster: string }; query: SubjectQuery; body: undefined; answer: SubjectPage };
+  /** Set the global compatibility level. */
+  setGlobalCompatibility: { params: { cluster: string }; query: DryRun; body: CompatibilityChange; answer: Done };
+  /** Get a subject and its versions, including soft-deleted ones. */
+  getSubject: { params: { cluster: string; subject: string }; query: undefined; body: undefined; answer: Subject };
+  /** Set or remove the compatibility level of a subject. */
+  setSubjectCompatibility: { params: { cluster: string; subject: string }; query: DryRun; body: CompatibilityChange; answer: Done };
+  /** Delete a subject or one of its versions. */
+  deleteSubject: { params: { cluster: string; subject: string }; query: DryRun; body: SubjectDeletion; answer: Done };
+  /** Register a schema. With dryRun, check its compatibility with the subject's versions. */
+  registerSchema: { params: { cluster: string; subject: string }; query: DryRun; body: NewSchema; answer: Registered };
+  /** Get a schema and its references. The version can be "latest". */
+  getSchemaVersion: { params: { cluster: string; subject: string; version: string }; query: undefined; body: undefined; answer: SchemaVersion };
+  /** Generate a record that matches a schema. */
+  getSchemaExample: { params: { cluster: string; subject: string; version: string }; query: ExampleQuery; body: undefined; answer: SchemaExample };
+  /** List the subjects that are named after a topic. */
+  getTopicSubjects: { params: { cluster: string; topic: string }; query: undefined; body: undefined; answer: TopicSubjects };
+  /** Report which of a topic's newest records a schema could not read, and which groups consume the topic. */
+  checkSchema: { params: { cluster: string; topic: string }; query: undefined; body: SchemaCheck; answer: SchemaCheckResult };
   /** Check which principals may perform an operation, and which rule applies. */
   getAccess: { params: { cluster: string }; query: AccessQuery; body: undefined; answer: Access };
   /** List the operations that the current user is denied. */

@@ -1,6 +1,6 @@
 import { createContext, useContext } from "react";
 import { seg } from "../api/client.ts";
-import type { Limits } from "../api/types.ts";
+import type { Deserializers, Limits } from "../api/types.ts";
 import type { Denied } from "./permissions.ts";
 
 /** The currently selected cluster. */
@@ -14,6 +14,10 @@ export interface ClusterContext {
   transactions: boolean;
   /** Whether a Kafka Connect cluster is configured. */
   connect: boolean;
+  /** Whether a schema registry is configured. */
+  schemaRegistry: boolean;
+  /** The deserializers that apply unless the user selects others. */
+  defaults: Deserializers;
   limits: Limits;
   denied: Denied;
 }
@@ -24,6 +28,8 @@ export const Cluster = createContext<ClusterContext>({
   lab: false,
   transactions: false,
   connect: false,
+  schemaRegistry: false,
+  defaults: {},
   limits: { bodyBytes: 0, produceMessages: 0, previewBytes: 0, pageSize: 0, streams: 0, filterBytes: 0 },
   denied: () => undefined,
 });
@@ -40,6 +46,8 @@ export const to = {
   /** The default page of a topic: the Dead letters tab for a dead letter topic, otherwise Records. */
   topicFirst: (c: string, topic: string) => to.topic(c, topic, deadLetters.test(topic) ? "dead-letters" : "messages"),
   group: (c: string, group: string) => `/clusters/${seg(c)}/groups/${seg(group)}`,
+  subject: (c: string, subject: string, version?: number, tab = "schema") =>
+    `/clusters/${seg(c)}/schemas/${seg(subject)}/${tab}${version ? `?version=${version}` : ""}`,
   transaction: (c: string, producer: string) => `/clusters/${seg(c)}/transactions/${seg(producer)}`,
   broker: (c: string, broker: number, tab = "configs") => `/clusters/${seg(c)}/brokers/${broker}/${tab}`,
 };

@@ -6,7 +6,7 @@ export const messageId = (m: { partition: number; offset: string }) => `${m.part
 /** Formats a payload as a single line. */
 export function oneLine(p: Payload): string {
   if (p.null) return "null";
-  if (p.size === 0) return "(empty)";
+  if (p.size === 0 && p.text === undefined) return "(empty)";
   if (p.format === "binary") return `(binary, ${p.size} bytes) ${hexOf(p, 16)}`;
   return (p.text ?? p.data).slice(0, 400).replaceAll(/\s+/g, " ");
 }

@@ -24,3 +24,12 @@ export function useQuery(): [URLSearchParams, (patch: Patch, replace?: boolean, 
   );
   return [new URLSearchParams(search), set];
 }
+
+/** Decodes a path segment. The router has already decoded some escapes, so a bare percent sign can remain. */
+export function decodeSegment(segment: string): string {
+  try {
+    return decodeURIComponent(segment);
+  } catch {
+    return segment;
+  }
+}

@@ -1,5 +1,6 @@
 import { lazy, Suspense } from "react";
 import { Route, Switch } from "wouter";
+import { decodeSegment } from "../lib/url.ts";
 import { Empty } from "../parts/Plain.tsx";
 import { OverviewPage } from "./overview/OverviewPage.tsx";
 import { TopicsPage } from "./topics/TopicsPage.tsx";
@@ -14,6 +15,8 @@ const BrokersPage = lazy(() => import("./brokers/BrokersPage.tsx"));
 const BrokerPage = lazy(() => import("./brokers/BrokerPage.tsx"));
 const BalancingPage = lazy(() => import("./balancing/BalancingPage.tsx"));
 const ConnectPage = lazy(() => import("./connect/ConnectPage.tsx"));
+const SchemasPage = lazy(() => import("./schemas/SchemasPage.tsx"));
+const SubjectPage = lazy(() => import("./schemas/SubjectPage.tsx"));
 const AccessPage = lazy(() => import("./access/AccessPage.tsx"));
 const LearnPage = lazy(() => import("./learn/LearnPage.tsx"));
 const LabPage = lazy(() => import("./lab/LabPage.tsx"));
@@ -36,6 +39,12 @@ export function ClusterPages() {
           <GroupsPage />
         </Route>
         <Route path="/clusters/:id/groups/:group">{(p) => <GroupPage key={p.group} group={decodeURIComponent(p.group)} />}</Route>
+        <Route path="/clusters/:id/schemas">
+          <SchemasPage />
+        </Route>
+        <Route path="/clusters/:id/schemas/:subject/:tab?">
+          {(p) => <SubjectPage key={p.subject} subject={decodeSegment(p.subject)} tab={p.tab ?? "schema"} />}
+        </Route>
         <Route path="/clusters/:id/transactions">
           <TransactionsPage />
         </Route>

@@ -91,8 +91,20 @@ function AddCluster({ onClose }: { onClose: () => void }) {
   const [servers, setServers] = useState("");
   const [readOnly, setReadOnly] = useState(false);
   const [properties, setProperties] = useState("");
+  const [registry, setRegistry] = useState({ url: "", username: "", password: "", certificates: "" });
+  const registryInput = (name: keyof typeof registry) => ({
+    className: "input",
+    value: registry[name],
+    onChange: (e: { target: { value: string } }) => setRegistry({ ...registry, [name]: e.target.value }),
+  });
   const bootstrapServers = servers.split(/[\s,]+/).filter(Boolean);
-  const body: NewCluster = { name, bootstrapServers, readOnly, properties: parseProperties(properties) };
+  const body: NewCluster = {
+    name,
+    bootstrapServers,
+    readOnly,
+    properties: parseProperties(properties),
+    schemaRegistry: registry.url.trim() ? registry : undefined,
+  };
   return (
     <ChangeDialog
       title="Add cluster"
@@ -111,6 +123,24 @@ function AddCluster({ onClose }: { onClose: () => void }) {
           <Field label="Client properties" hint="Java client properties, one key=value per line. Required only for secured clusters">
             <textarea className="input" rows={3} value={properties} onChange={(e) => setProperties(e.target.value)} />
           </Field>
+          <Field label="Schema registry URL" hint="Optional. Needed for Avro, Protobuf and JSON Schema records">
+            <input {...registryInput("url")} className="input mono" placeholder="http://localhost:8081" />
+          </Field>
+          {registry.url && (
+            <div className="fields">
+              <Field label="Registry user">
+                <input {...registryInput("username")} autoComplete="off" />
+              </Field>
+              <Field label="Registry password">
+                <input {...registryInput("password")} type="password" autoComplete="new-password" />
+              </Field>
+            </div>
+          )}
+          {registry.url.includes("https:") && (
+            <Field label="Registry CA certificates" hint="PEM text. Required only if the registry's certificate is not publicly trusted">
+              <textarea {...registryInput("certificates")} rows={3} />
+            </Field>
+          )}
           <Check label="Read-only" checked={readOnly} onChange={setReadOnly} />
           {dryRun.result && <Status level="good">{dryRun.result.message}</Status>}
         </>

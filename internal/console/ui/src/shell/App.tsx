@@ -8,6 +8,7 @@ import { Cluster, to } from "../lib/cluster.ts";
 import { focusSearch, useKeys } from "../lib/keys.ts";
 import { useLoad } from "../lib/load.ts";
 import { useDenied } from "../lib/permissions.ts";
+import { decodeSegment } from "../lib/url.ts";
 import { Boundary } from "../parts/Boundary.tsx";
 import { Show } from "../parts/Page.tsx";
 import { ClustersPage } from "../pages/ClustersPage.tsx";
@@ -32,15 +33,6 @@ export function App() {
   );
 }
 
-/** Decodes a path segment. The router has already decoded some escapes, so a bare percent sign can remain. */
-function decodeSegment(segment: string): string {
-  try {
-    return decodeURIComponent(segment);
-  } catch {
-    return segment;
-  }
-}
-
 function Shell({ meta }: { meta: Meta }) {
   const [path, navigate] = useLocation();
   const search = useSearch();
@@ -54,11 +46,23 @@ function Shell({ meta }: { meta: Meta }) {
   const readOnly = meta.readOnly || (row?.readOnly ?? false);
   const transactions = row?.transactions ?? false;
   const connect = row?.connect ?? false;
+  const schemaRegistry = row?.schemaRegistry ?? false;
+  const { keyDeserializer, valueDeserializer } = row?.defaults ?? {};
   const [page = "", name = ""] = path.split("/").slice(3);
   const denied = useDenied(id, page, decodeSegment(name), readOnly);
   const cluster = useMemo(
-    () => ({ id, readOnly, lab: meta.lab, transactions, connect, limits: meta.limits, denied }),
-    [id, readOnly, transactions, connect, meta, denied],
+    () => ({
+      id,
+      readOnly,
+      lab: meta.lab,
+      transactions,
+      connect,
+      schemaRegistry,
+      defaults: { keyDeserializer, valueDeserializer },
+      limits: meta.limits,
+      denied,
+    }),
+    [id, readOnly, transactions, connect, schemaRegistry, keyDeserializer, valueDeserializer, meta, denied],
   );
 
   // Reset focus and scroll position on navigation, for keyboard and screen reader users. Switching tabs does not

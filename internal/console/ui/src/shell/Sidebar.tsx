@@ -11,6 +11,7 @@ export const navItems: { page: string; name: string; icon: IconName; key: string
   { page: "overview", name: "Overview", icon: "overview", key: "o" },
   { page: "topics", name: "Topics", icon: "topics", key: "t" },
   { page: "groups", name: "Consumer groups", icon: "groups", key: "g" },
+  { page: "schemas", name: "Schemas", icon: "schemas", key: "s" },
   { page: "transactions", name: "Transactions", icon: "transactions", key: "a", only: "transactions" },
   { page: "connect", name: "Connect", icon: "connect", key: "c", only: "connect" },
   { page: "brokers", name: "Brokers", icon: "brokers", key: "b" },

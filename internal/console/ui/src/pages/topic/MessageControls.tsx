@@ -73,13 +73,14 @@ export function MessageControls({ view, topic, partitions, set, onRefresh, more 
 
 /** Selects the topic's deserializers, which apply to the list, live tail, search, columns and export. */
 function DeserializerMenu({ topic, selected, set }: { selected: Deserializers } & Pick<Props, "topic" | "set">) {
-  const { id } = useCluster();
-  const { keyDeserializer: key = "auto", valueDeserializer: value = "auto" } = selected;
+  const { id, defaults } = useCluster();
+  const effective = (param: keyof Deserializers) => selected[param] ?? defaults[param] ?? "auto";
+  const [key, value] = [effective("keyDeserializer"), effective("valueDeserializer")];
   const field = (label: string, param: keyof Deserializers) => (
     <Field label={label}>
       <select
         className="input"
-        value={selected[param] ?? "auto"}
+        value={effective(param)}
         onChange={(e) => {
           storeDeserializers(id, topic, { ...selected, [param]: e.target.value as Deserializer });
           set({ [param]: e.target.value });

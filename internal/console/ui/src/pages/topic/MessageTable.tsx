@@ -5,6 +5,8 @@ import { typing } from "../../lib/keys.ts";
 import { messageId, oneLine } from "../../lib/message.ts";
 import { useSettings } from "../../lib/settings.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
+import { Note } from "../../parts/Status.tsx";
+import { schemaName } from "../schemas/schemas.ts";
 import css from "./Messages.module.css";
 import type { View } from "./messageQuery.ts";
 
@@ -24,23 +26,37 @@ export function MessageTable(p: Props) {
   const phone = usePhone();
   const reveal = useArrowKeys(p);
   const shape = phone ? { rowHeight: 52, headless: true } : p.selected ? {} : { minWidth: 720 + 120 * p.view.fields.length };
+  const problem = schemaProblem(p);
   return (
-    <DataTable
-      key={phone ? "phone" : "wide"}
-      label="Records"
-      columns={phone ? compactColumns(zone, p) : columns(zone, p)}
-      total={p.total}
-      row={p.row}
-      rowKey={messageId}
-      rowHeight={32}
-      selected={(m) => messageId(m) === p.selected}
-      onRow={p.onOpen}
-      reveal={reveal}
-      empty={p.empty}
-      height="calc(100vh - 300px)"
-      {...shape}
-    />
+    <>
+      {problem && <Note level="warning">Some records are shown as raw bytes. {problem}</Note>}
+      <DataTable
+        key={phone ? "phone" : "wide"}
+        label="Records"
+        columns={phone ? compactColumns(zone, p) : columns(zone, p)}
+        total={p.total}
+        row={p.row}
+        rowKey={messageId}
+        rowHeight={32}
+        selected={(m) => messageId(m) === p.selected}
+        onRow={p.onOpen}
+        reveal={reveal}
+        empty={p.empty}
+        height="calc(100vh - 300px)"
+        {...shape}
+      />
+    </>
   );
+}
+
+/** Returns why a schema could not be applied to one of the first records, if that is the case. */
+function schemaProblem({ total, row }: Props): string | undefined {
+  for (let i = 0; i < Math.min(total, 500); i++) {
+    const m = row(i);
+    const failed = [m?.value, m?.key].find((p) => p?.schema && p.error);
+    if (failed) return failed.error;
+  }
+  return undefined;
 }
 
 const small = matchMedia("(max-width: 640px)");
@@ -191,9 +207,9 @@ export function OutcomeBadge({ message: m }: { message: Message }) {
 
 function Line({ payload: p, q, tombstone = false }: { payload: Payload; q: string; tombstone?: boolean }) {
   if (p.null) return <span className={`${css.nothing} ${tombstone ? css.tombstone : ""}`}>{tombstone ? "null (tombstone)" : "null"}</span>;
-  if (p.size === 0) return <span className={css.nothing}>empty</span>;
+  if (p.size === 0 && p.text === undefined) return <span className={css.nothing}>empty</span>;
   return (
-    <span className="mono" title={p.error}>
+    <span className="mono" title={p.error ?? (p.schema && schemaName(p.schema))}>
       {p.error && <span className={css.nothing}>not decoded</span>}
       {p.error && " "}
       <Highlighted text={p.hit ? `… ${p.hit}` : oneLine(p)} q={q} />

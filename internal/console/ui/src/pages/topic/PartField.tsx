@@ -3,6 +3,7 @@ import { bytes } from "../../lib/format.ts";
 import { Field } from "../../parts/Field.tsx";
 import css from "./Messages.module.css";
 import { bytesOfPart, emptyPart, maxBinaryBytes, maxTextBytes, type Part, partOfBytes, toggleHex } from "./part.ts";
+import { SchemaPicker } from "./SchemaPicker.tsx";
 
 interface Props {
   label: string;
@@ -17,15 +18,17 @@ interface Props {
   first?: boolean;
   /** The download URL of a part that is too large for the form. */
   source?: string;
+  /** Turns serialization with a schema on or off. Absent if the cluster has no schema registry. */
+  onToggleSchema?: () => void;
 }
 
 /** Edits the key or value of a record as text or hex, and distinguishes null from empty. */
-export function PartField({ label, part: p, onChange, nullMeaning, hint, error, rows, first, source }: Props) {
-  const lines = rows !== undefined;
+export function PartField({ label, part: p, onChange, nullMeaning, hint, error, rows, first, source, onToggleSchema }: Props) {
+  const lines = rows !== undefined || Boolean(p.schema);
   if (p.long) return <LargePart label={label} part={p} onChange={onChange} source={source} lines={lines} />;
   const other = toggleHex(p, lines);
   const now = bytesOfPart(p);
-  const type = (text: string) => onChange({ ...p, text, kept: undefined });
+  const type = (text: string) => onChange({ ...p, text, kept: undefined, example: undefined });
   const props = {
     className: `input ${p.hex || lines ? "mono" : ""}`,
     value: p.text,
@@ -35,7 +38,7 @@ export function PartField({ label, part: p, onChange, nullMeaning, hint, error, 
     "data-first": first || undefined,
     onChange: (e: { target: { value: string } }) => type(e.target.value),
   };
-  const input: ReactElement<object> = lines ? <textarea rows={rows} {...props} /> : <input {...props} />;
+  const input: ReactElement<object> = lines ? <textarea rows={rows ?? 3} {...props} /> : <input {...props} />;
   const aside = (
     <span className={css.aside}>
       {p.text === "" ? (
@@ -49,7 +52,7 @@ export function PartField({ label, part: p, onChange, nullMeaning, hint, error, 
           <option value="empty">empty (0 bytes)</option>
         </select>
       ) : (
-        now && <span className="muted">{bytes(now.length)}</span>
+        now && !p.schema && <span className="muted">{bytes(now.length)}</span>
       )}
       <button
         type="button"
@@ -57,22 +60,37 @@ export function PartField({ label, part: p, onChange, nullMeaning, hint, error, 
         aria-pressed={p.hex}
         aria-label={`${label} as hex`}
         title={p.hex && !other ? "This data cannot be shown as text" : undefined}
-        disabled={!other}
+        disabled={!other || Boolean(p.schema)}
         onClick={() => other && onChange(other)}
       >
         hex
       </button>
+      {onToggleSchema && (
+        <button
+          type="button"
+          className="btn small quiet"
+          aria-pressed={Boolean(p.schema)}
+          aria-label={`${label} with schema`}
+          title="Serialize with a schema from the registry"
+          onClick={onToggleSchema}
+        >
+          schema
+        </button>
+      )}
     </span>
   );
   return (
-    <Field
-      label={label}
-      aside={aside}
-      hint={p.hex ? "Hex, two digits per byte" : hint}
-      error={error ?? (now === undefined ? "Invalid hex: use two digits (0-9, a-f) per byte" : undefined)}
-    >
-      {input}
-    </Field>
+    <div className="stack tight">
+      <Field
+        label={label}
+        aside={aside}
+        hint={p.hex ? "Hex, two digits per byte" : hint}
+        error={error ?? (now === undefined ? "Invalid hex: use two digits (0-9, a-f) per byte" : undefined)}
+      >
+        {input}
+      </Field>
+      {p.schema && <SchemaPicker label={label} part={{ ...p, schema: p.schema }} onChange={onChange} />}
+    </div>
   );
 }
 

@@ -1,12 +1,15 @@
 import { useMemo, useState } from "react";
+import { Link } from "wouter";
 import { failure } from "../../api/client.ts";
-import type { Payload } from "../../api/types.ts";
+import type { Payload, RecordSchema } from "../../api/types.ts";
+import { to, useCluster } from "../../lib/cluster.ts";
 import { bytes } from "../../lib/format.ts";
 import { parseJson, prettyJson } from "../../lib/json.ts";
 import { bytesOf, hexDump } from "../../lib/message.ts";
 import { CopyButton } from "../../parts/Command.tsx";
 import { JsonTree } from "../../parts/JsonTree.tsx";
 import { Note } from "../../parts/Status.tsx";
+import { schemaName, typeLabels } from "../schemas/schemas.ts";
 import { deserializerLabels } from "./deserializers.ts";
 import css from "./Messages.module.css";
 
@@ -58,7 +61,7 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
         <h3>{name}</h3>
         <span className="muted">
           {bytes(p.size)}
-          {decoded && p.deserializer && ` · ${deserializerLabels[p.deserializer]}`}
+          {decoded && p.deserializer && ` · ${p.schema?.type ? typeLabels[p.schema.type] : deserializerLabels[p.deserializer]}`}
         </span>
         <span className={css.views} role="group" aria-label={`${name} display mode`}>
           {modes.map((f) => (
@@ -72,6 +75,7 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
           Download
         </a>
       </div>
+      {p.schema && (decoded || p.schema.subject) && <SchemaLine schema={p.schema} />}
       {p.error && <Note level="warning">{p.error}</Note>}
       {mode === "tree" ? (
         <JsonTree value={json!} />
@@ -91,5 +95,17 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
         </p>
       )}
     </section>
+  );
+}
+
+/** Names the schema of a key or value, and links to it. */
+function SchemaLine({ schema: s }: { schema: RecordSchema }) {
+  const { id } = useCluster();
+  return (
+    <p className={`muted ${css.schema}`}>
+      {s.subject ? <Link href={to.subject(id, s.subject, s.version)}>{schemaName(s)}</Link> : schemaName(s)}
+      {s.inHeader && " (in a header)"}
+      {s.message && ` · ${s.message}`}
+    </p>
   );
 }

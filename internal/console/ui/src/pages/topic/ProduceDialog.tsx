@@ -1,13 +1,15 @@
-import { useMemo, useState } from "react";
-import { address, seg } from "../../api/client.ts";
-import type { Compression, Message, Produce, Produced } from "../../api/types.ts";
+import { useEffect, useMemo, useState } from "react";
+import { address, get, seg } from "../../api/client.ts";
+import type { Compression, Message, PayloadPart, Produce, Produced, TopicSubjects } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { plural } from "../../lib/format.ts";
 import { parseJson } from "../../lib/json.ts";
+import { useLoad } from "../../lib/load.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Check, Field } from "../../parts/Field.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { HeaderFields } from "./HeaderFields.tsx";
+import { emptyPart, noPart, type Part, partOf, withSchema } from "./part.ts";
 import { PartField } from "./PartField.tsx";
 import { type Draft, draftOf, saveDraft, messagesOf } from "./produceDraft.ts";
 
@@ -22,9 +24,17 @@ interface Props {
 
 /** Produces one or more records. The form's contents are kept for the next use. */
 export function ProduceDialog({ topic, partitions, template, onClose, onDone }: Props) {
-  const { id, limits } = useCluster();
+  const { id, limits, schemaRegistry } = useCluster();
   const [draft, setDraft] = useState<Draft>(() => draftOf(topic, template));
   const patch = (p: Partial<Draft>) => setDraft((d) => saveDraft(topic, { ...d, ...p }));
+  const subjects = useLoad(`topic-subjects/${id}/${topic}/${schemaRegistry}`, async (signal) =>
+    schemaRegistry ? get<TopicSubjects>(api(id, `/topics/${seg(topic)}/subjects`), {}, signal) : undefined,
+  ).data;
+  useEffect(() => {
+    if (subjects && !template) setDraft((d) => withDefaultSchemas(d, subjects));
+  }, [subjects, template]);
+  const toggleSchema = (part: PayloadPart) =>
+    schemaRegistry ? () => patch({ [part]: toggled(draft[part], part, subjects?.[`${part}Subject`] ?? "", template) }) : undefined;
   const messages = useMemo(() => messagesOf(draft), [draft]);
   const copies = Math.max(1, Math.floor(Number(draft.copies) || 1));
   const total = (messages?.length ?? 0) * copies;
@@ -33,8 +43,9 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
   const path = api(id, `/topics/${seg(topic)}/messages`);
   const source = (part: string) => draft.from && address(`${path}/${draft.from.partition}/${draft.from.offset}/${part}`);
   const { text, hex } = draft.value;
-  const json =
-    !hex && !draft.eachLine && /^\s*[[{]/.test(text)
+  const json = draft.value.schema
+    ? "JSON, which is validated and serialized with the schema"
+    : !hex && !draft.eachLine && /^\s*[[{]/.test(text)
       ? parseJson(text)
         ? "Valid JSON"
         : "Invalid JSON; it will be sent as text"
@@ -46,18 +57,21 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
       onClose={onClose}
       onDone={onDone}
       wide
-      fields={["key", "partition", "copies"]}
+      fields={["messages.0.key", "messages.0.value", "partition", "copies"]}
       change={problem || total === 0 ? undefined : { method: "POST", path, body }}
     >
       {(dryRun) => (
         <>
-          {template && <p className="muted">Unedited fields will be sent byte for byte. Binary data is shown and edited in hex.</p>}
+          {template && (
+            <p className="muted">Unedited fields will be sent byte for byte. Binary data without a schema is shown and edited in hex.</p>
+          )}
           <PartField
             label="Key"
             part={draft.key}
             onChange={(key) => patch({ key })}
             nullMeaning="no key"
-            error={fieldError(dryRun, "key")}
+            error={fieldError(dryRun, "messages.0.key")}
+            onToggleSchema={toggleSchema("key")}
             source={source("key")}
             hint="Records with the same key go to the same partition, in order"
           />
@@ -70,6 +84,8 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
             first
             source={source("value")}
             hint={json}
+            error={fieldError(dryRun, "messages.0.value")}
+            onToggleSchema={toggleSchema("value")}
           />
           {!template && <Check label="One record per line" checked={draft.eachLine} onChange={(eachLine) => patch({ eachLine })} />}
           <HeaderFields headers={draft.headers} onChange={(headers) => patch({ headers })} />
@@ -106,4 +122,19 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
       )}
     </ChangeDialog>
   );
+}
+
+/** Selects the topic's subjects for the parts that the user has not filled in yet. */
+function withDefaultSchemas(d: Draft, v: TopicSubjects): Draft {
+  const choose = (p: Part, subject: string) =>
+    p.schema === undefined && p.text === "" && v.subjects.some((s) => s.name === subject && !s.problem) ? withSchema(p, subject) : p;
+  return { ...d, key: choose(d.key, v.keySubject), value: choose(d.value, v.valueSubject) };
+}
+
+/** Turns a part's schema on or off. A part of an existing record switches between its decoded form and its bytes. */
+function toggled(p: Part, part: PayloadPart, subject: string, template?: Message): Part {
+  const original = template?.[part];
+  if (original?.editable) return partOf(p.schema ? { ...original, editable: undefined } : original, part === "value");
+  if (!p.schema) return withSchema(p, subject);
+  return { ...(part === "key" ? noPart : emptyPart), text: p.example ? "" : p.text, schema: null };
 }

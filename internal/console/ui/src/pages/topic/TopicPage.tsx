@@ -25,13 +25,14 @@ import { ProducersTab } from "./ProducersTab.tsx";
 import { ProduceResult } from "./ProduceResult.tsx";
 
 const StatisticsTab = lazy(() => import("./StatisticsTab.tsx"));
+const SchemasTab = lazy(() => import("./SchemasTab.tsx"));
 const DeadLettersTab = lazy(() => import("./DeadLettersTab.tsx"));
 
 type Open = "partitions" | "clone" | "purge" | "records" | "delete";
 
 /** The page of a topic, with its actions and tabs. */
 export default function TopicPage({ topic, tab }: { topic: string; tab: string }) {
-  const { id, readOnly, denied } = useCluster();
+  const { id, readOnly, schemaRegistry, denied } = useCluster();
   const [query, set] = useQuery();
   const [open, setOpen] = useState<Open>();
   const [written, setWritten] = useState<Produced>();
@@ -83,6 +84,7 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
           ...(tab === "dead-letters" || deadLetters.test(topic) ? [{ name: "Dead letters", to: address("dead-letters") }] : []),
           { name: "Partitions", to: address("partitions") },
           { name: "Groups", to: address("groups") },
+          ...(schemaRegistry || tab === "schemas" ? [{ name: "Schemas", to: address("schemas") }] : []),
           { name: "Config", to: address("config") },
           { name: "Producers", to: address("producers") },
           { name: "Access", to: address("access") },
@@ -99,6 +101,11 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
       {tab === "dead-letters" && (
         <Suspense fallback={null}>
           <DeadLettersTab topic={topic} />
+        </Suspense>
+      )}
+      {tab === "schemas" && (
+        <Suspense fallback={null}>
+          <SchemasTab topic={topic} />
         </Suspense>
       )}
       {tab === "partitions" && t && <PartitionsTab topic={t} />}

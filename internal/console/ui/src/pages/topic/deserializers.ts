@@ -1,6 +1,6 @@
 import type { Deserializer } from "../../api/types.ts";
 
-/** The deserializers that the server applies to a topic. An absent one means auto-detection. */
+/** The deserializers that the server applies to a topic. An absent one means the cluster's default. */
 export interface Deserializers {
   keyDeserializer?: Deserializer;
   valueDeserializer?: Deserializer;
@@ -8,6 +8,7 @@ export interface Deserializers {
 
 export const deserializerLabels: Record<Deserializer, string> = {
   auto: "Auto-detect",
+  schema: "Schema registry",
   string: "String / JSON",
   short: "Short",
   int: "Integer",
@@ -38,7 +39,7 @@ export function readDeserializers(cluster: string, topic: string, query?: URLSea
 }
 
 export function storeDeserializers(cluster: string, topic: string, d: Deserializers): void {
-  const query = new URLSearchParams({ keyDeserializer: d.keyDeserializer ?? "auto", valueDeserializer: d.valueDeserializer ?? "auto" });
+  const query = new URLSearchParams({ keyDeserializer: d.keyDeserializer ?? "", valueDeserializer: d.valueDeserializer ?? "" });
   try {
     localStorage.setItem(storageKey(cluster, topic), query.toString());
   } catch {

@@ -1,5 +1,6 @@
-import type { Payload } from "../../api/types.ts";
+import type { Payload, RecordSchema } from "../../api/types.ts";
 import { asText, fromHex, toHex } from "../../lib/bytes.ts";
+import { parseJson, prettyJson } from "../../lib/json.ts";
 import { bytesOf } from "../../lib/message.ts";
 
 /** The form state of a key, a value or a header value. */
@@ -14,6 +15,10 @@ export interface Part {
   kept?: boolean;
   /** Set if the data is too large for the form. Implies kept. */
   long?: { size: number; binary: boolean };
+  /** The schema that the text, which is JSON, is serialized with. null if the user has turned it off. */
+  schema?: RecordSchema | null;
+  /** Whether the text is a generated example, which is replaced when another schema is selected. */
+  example?: boolean;
 }
 
 export const noPart: Part = { text: "", hex: false, none: true };
@@ -42,6 +47,10 @@ export function partOfBytes(bytes: Uint8Array, lines: boolean): Part {
 /** Converts a record's payload to a part. */
 export function partOf(p: Payload, lines: boolean): Part {
   if (p.null) return { ...noPart, kept: true };
+  if (p.schema && p.editable) {
+    const json = parseJson(p.editable);
+    return { text: json ? prettyJson(json) : p.editable, hex: false, none: true, kept: true, schema: p.schema };
+  }
   const binary = p.encoding === "base64";
   if (p.truncated || p.size > (binary ? maxBinaryBytes : maxTextBytes))
     return { text: "", hex: false, none: false, kept: true, long: { size: p.size, binary } };
@@ -62,4 +71,10 @@ export function toggleHex(p: Part, lines: boolean): Part | undefined {
   if (!p.hex) return { ...p, hex: true, crlf: undefined, text: toHex(bytes) };
   const other = partOfBytes(bytes, lines);
   return other.hex ? undefined : { ...other, kept: p.kept };
+}
+
+/** Turns on serialization with a subject's latest version. An empty part gets an example. */
+export function withSchema(p: Part, subject: string): Part {
+  const text = p.hex ? "" : p.text;
+  return { text, hex: false, none: true, schema: { subject }, example: text === "" };
 }

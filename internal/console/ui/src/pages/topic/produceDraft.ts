@@ -57,10 +57,12 @@ export function saveDraft(topic: string, draft: Draft): Draft {
   return draft;
 }
 
-/** Converts a draft to records. Returns undefined if a part contains invalid hex. */
+/** Converts a draft to records. Returns undefined if a part contains invalid hex or its schema is not selected yet. */
 export function messagesOf(d: Draft): NewMessage[] | undefined {
   const parts = [d.key, d.value, ...d.headers.map((h) => h.value)];
   if (parts.some((p) => bytesOfPart(p) === undefined)) return undefined;
+  if (parts.some((p) => p.schema && !(p.schema.subject || p.schema.id || p.schema.guid))) return undefined;
+  if (parts.some((p) => p.example && p.text === "")) return undefined; // it is still loading
   const plain = !parts.some((p) => p.hex && !p.kept);
   const encode = (p: Part) => {
     const bytes = bytesOfPart(p)!;
@@ -75,6 +77,8 @@ export function messagesOf(d: Draft): NewMessage[] | undefined {
     key: d.key.kept ? undefined : encode(d.key),
     value: d.value.kept ? undefined : encode(d.value),
     headers: d.headers.filter((h) => h.kept !== undefined || h.name !== "").map(header),
+    keySchema: d.key.schema ?? undefined,
+    valueSchema: d.value.schema ?? undefined,
     from: d.from,
     keep: d.from && keep,
   };

@@ -1,0 +1,106 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/schemas"
+	"github.com/brolga-io/brolga/internal/console/serde"
+	"github.com/brolga-io/brolga/internal/console/view"
+)
+
+const trustedCertificates = "ssl.truststore.certificates"
+
+// openRegistry returns the schema registry of a cluster, or nil if it has none.
+func (s *Server) openRegistry(ctx context.Context, o ClusterOptions) (*schemas.Registry, error) {
+	if !o.Registry.Configured() {
+		return nil, nil
+	}
+	var dial, dialTLS schemas.Dialer
+	if o.Source == view.SourceAdded {
+		dial = o.Dial // rejects the addresses that users must not reach through the console
+	}
+	if o.Registry.BuiltIn == nil {
+		var err error
+		if dialTLS, err = sampler.TLSDialer(dial, o.Registry.TLS); err != nil {
+			return nil, fmt.Errorf("invalid TLS settings for the schema registry of cluster %s: %w", o.Name, err)
+		}
+	}
+	return schemas.Open(ctx, o.Registry, dial, dialTLS, s.now)
+}
+
+// addedRegistry validates the registry of a cluster entered by a user. in may be nil.
+func addedRegistry(in *view.NewSchemaRegistry) (schemas.Config, error) {
+	if in == nil {
+		return schemas.Config{}, nil
+	}
+	c, err := schemas.ParseURLs(in.URL)
+	if err != nil || !c.Configured() {
+		return c, failure.Invalid("schemaRegistry.url", "Enter up to 10 schema registry URLs in the form http://host:port.")
+	}
+	if in.Username != "" {
+		c.User, c.Password = in.Username, in.Password
+	}
+	if in.Certificates != "" {
+		c.TLS = map[string]string{trustedCertificates: in.Certificates}
+		if _, err := sampler.TLSDialer(nil, c.TLS); err != nil {
+			return c, failure.Invalid("schemaRegistry.certificates", "The value contains no PEM certificate.")
+		}
+	}
+	return c, nil
+}
+
+// savedRegistry is the inverse of addedRegistry.
+func savedRegistry(c schemas.Config) *view.NewSchemaRegistry {
+	if !c.Configured() {
+		return nil
+	}
+	return &view.NewSchemaRegistry{
+		URL: strings.Join(c.URLs, ","), Username: c.User, Password: c.Password, Certificates: c.TLS[trustedCertificates],
+	}
+}
+
+// registryVariables holds Kafka UI's variables of one cluster, by name without underscores.
+type registryVariables map[string]string
+
+// apply configures the cluster's registry and default deserializers.
+func (v registryVariables) apply(o *ClusterOptions) (err error) {
+	o.Deserializers = view.Deserializers{KeyDeserializer: kafkaUISerde(v["DEFAULTKEYSERDE"]), ValueDeserializer: kafkaUISerde(v["DEFAULTVALUESERDE"])}
+	r := &o.Registry
+	if *r, err = schemas.ParseURLs(v["SCHEMAREGISTRY"]); err != nil {
+		return err
+	}
+	if user := v["SCHEMAREGISTRYAUTHUSERNAME"]; user != "" {
+		r.User, r.Password = user, v["SCHEMAREGISTRYAUTHPASSWORD"]
+	}
+	r.KeyTemplate, r.ValueTemplate = v["KEYSCHEMANAMETEMPLATE"], v["SCHEMANAMETEMPLATE"]
+	r.TLS = map[string]string{}
+	for name, value := range v {
+		if store, ok := strings.CutPrefix(name, "SCHEMAREGISTRYSSL"); ok {
+			r.TLS[propertyName("SSL_"+store)] = value
+		}
+	}
+	// As in Kafka UI, the cluster's SSL_TRUSTSTORE… and SSL_VERIFYSSL variables also apply to its registry.
+	ownTrust := r.TLS["ssl.truststore.location"] != ""
+	for name, value := range v {
+		if store, ok := strings.CutPrefix(name, "SSLTRUSTSTORE"); ok && !ownTrust {
+			r.TLS[propertyName("SSL_TRUSTSTORE"+store)] = value
+		}
+	}
+	if strings.EqualFold(v["SSLVERIFYSSL"], "false") {
+		r.TLS["ssl.endpoint.identification.algorithm"] = ""
+	}
+	return cmp.Or(schemas.CheckTemplate(r.KeyTemplate), schemas.CheckTemplate(r.ValueTemplate))
+}
+
+// kafkaUISerde returns the deserializer that corresponds to one of Kafka UI's serdes, or "" if there is none.
+func kafkaUISerde(name string) view.Deserializer {
+	return map[string]view.Deserializer{
+		"schemaregistry": serde.Schema, "string": serde.String, "int32": serde.Int, "int64": serde.Long, "uuidbinary": serde.UUID,
+		"hex": serde.Hex, "messagepack": serde.MessagePack,
+	}[strings.ToLower(name)]
+}

@@ -1,0 +1,91 @@
+package console
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/schemas"
+	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/schema"
+)
+
+// maxProduceSchemas is the maximum number of different schemas in one produce request.
+const maxProduceSchemas = 20
+
+// recordEncoder serializes the keys and values of one produce request that name a schema.
+type recordEncoder struct {
+	c        *call
+	k        *cluster
+	registry *registryAccess // nil until it is needed
+	encoders map[view.RecordSchema]*schemas.Encoder
+}
+
+// encode serializes the parts of r for which m names a schema. Parts that are kept from another record are not changed.
+func (e *recordEncoder) encode(m view.NewMessage, r *kgo.Record) error {
+	for _, part := range []struct {
+		name   view.PayloadPart
+		schema *view.RecordSchema
+	}{{view.PartKey, m.KeySchema}, {view.PartValue, m.ValueSchema}} {
+		if part.schema == nil || keeps(m, part.name) {
+			continue
+		}
+		encoder, err := e.encoder(*part.schema, r.Topic, part.name == view.PartKey)
+		if err != nil {
+			return err
+		}
+		if err := encoder.Encode(r, part.name == view.PartKey); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func keeps(m view.NewMessage, part view.PayloadPart) bool {
+	return m.From != nil && slices.Contains(m.Keep, part)
+}
+
+func (e *recordEncoder) encoder(in view.RecordSchema, topic string, key bool) (encoder *schemas.Encoder, err error) {
+	if encoder = e.encoders[in]; encoder != nil {
+		return encoder, nil
+	}
+	if len(e.encoders) == maxProduceSchemas {
+		return nil, failure.Invalid("", fmt.Sprintf("At most %d different schemas can be used per request.", maxProduceSchemas))
+	}
+	if e.registry == nil {
+		if e.registry, err = e.c.registryOf(e.k); err != nil {
+			return nil, err
+		}
+		e.encoders = map[view.RecordSchema]*schemas.Encoder{}
+	}
+	if in.ID == 0 && in.GUID == "" && !e.registry.visible(in.Subject) {
+		return nil, e.registry.denied
+	}
+	if encoder, err = e.registry.Encoder(e.c, in, e.registry.SubjectOf(topic, key)); err == nil {
+		e.encoders[in] = encoder
+	}
+	return encoder, err
+}
+
+// command returns the command line of the schema-aware console producer for a single value without a key or headers,
+// and "" for any other request.
+func (e *recordEncoder) command(topic string, in view.Produce) string {
+	m := in.Messages[0]
+	if len(in.Messages) > 1 || in.Copies > 1 || m.ValueSchema == nil || m.Value == nil || m.Key != nil || len(m.Headers)+len(m.Keep) > 0 ||
+		m.ValueSchema.InHeader || m.Encoding == view.EncodingBase64 {
+		return ""
+	}
+	encoder := e.encoders[*m.ValueSchema]
+	var text bytes.Buffer
+	if json.Compact(&text, []byte(*m.Value)) != nil || text.Len() > maxCommandText || encoder.ID().IsGUID() || !encoder.IsFirstMessage() {
+		return ""
+	}
+	format := map[schema.Type]string{schema.Avro: "avro", schema.Protobuf: "protobuf", schema.JSON: "json-schema"}[encoder.Type()]
+	line := e.k.command("kafka-"+format+"-console-producer", "--topic", topic,
+		"--property", "schema.registry.url="+e.registry.URLs[0], "--property", "value.schema.id="+encoder.ID().String())
+	return `printf '%s\n' ` + shellQuote(text.String()) + " | " + line.String()
+}

@@ -1,0 +1,69 @@
+package schemas
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/schema"
+	"github.com/brolga-io/brolga/internal/schemaclient"
+)
+
+// maxCheckedIDs limits the lookups of one check. Binary data without a schema can have a different ID in each record.
+const maxCheckedIDs = 200
+
+// ErrTooManyIDs is returned by Check.Add if the records have more than maxCheckedIDs different schema IDs.
+var ErrTooManyIDs = errors.New("too many different schema IDs")
+
+// Check finds the records that a schema could not read. It is not safe for concurrent use.
+type Check struct {
+	checker schemaclient.Checker
+	ids     map[schema.ID]bool
+}
+
+// NewCheck parses a schema, which need not be registered, for checking keys or values.
+func (r *Registry) NewCheck(ctx context.Context, in view.SchemaText, key bool) (*Check, error) {
+	d, err := definitionOf(in)
+	if err != nil {
+		return nil, err
+	}
+	reader, err := r.client.Parse(ctx, d)
+	if err != nil {
+		return nil, explain(err)
+	}
+	return &Check{checker: schemaclient.Checker{Client: r.client, Reader: reader, Key: key}, ids: map[schema.ID]bool{}}, nil
+}
+
+// Add checks one record. After an error, the record is not counted.
+func (c *Check) Add(ctx context.Context, r *kgo.Record) error {
+	data := schemaclient.DataOf(r, c.checker.Key)
+	if id, _, ok := schema.Unframe(data.Bytes, data.Header); ok {
+		if c.ids[id] = true; len(c.ids) > maxCheckedIDs {
+			return ErrTooManyIDs
+		}
+	}
+	return explain(c.checker.Add(ctx, r))
+}
+
+// Checked returns the number of records that were checked.
+func (c *Check) Checked() int { return c.checker.Report.Checked }
+
+// Result returns the counts and problems so far.
+func (c *Check) Result() view.SchemaCheckResult {
+	report := c.checker.Report
+	v := view.SchemaCheckResult{Checked: report.Checked, Null: report.Null, Unreadable: report.Unreadable}
+	for _, p := range report.Problems {
+		problem := view.SchemaProblem{Reason: sentence(p.Reason), SchemaID: p.SchemaID, Count: p.Count}
+		for _, e := range p.Examples {
+			at := view.RecordRef{Partition: e.Partition, Offset: view.Int64(e.Offset)}
+			problem.Examples = append(problem.Examples, view.UnreadableRecord{RecordRef: at, Data: e.Data})
+		}
+		v.Problems = append(v.Problems, problem)
+	}
+	slices.SortStableFunc(v.Problems, func(a, b view.SchemaProblem) int { return cmp.Compare(b.Count, a.Count) })
+	return v
+}

@@ -1,0 +1,9 @@
+// Package schemas connects the console to a schema registry, either the one in the same process or an external one
+// with Confluent's REST API. It manages subjects, and decodes and encodes records in Confluent's wire format.
+//
+// A [Registry] caches schemas without regard to permissions. It belongs to one view of a cluster, so users with
+// different credentials never share one.
+//
+// Responses are untrusted: their size is limited, redirects are not followed, and only the registry's own error
+// messages are shown to users. Errors are of type *failure.Error.
+package schemas

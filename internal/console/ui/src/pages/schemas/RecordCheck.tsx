@@ -1,0 +1,165 @@
+import { useEffect, useRef, useState } from "react";
+import { Link } from "wouter";
+import { basePath } from "../../api/base.ts";
+import { ApiError, post, seg } from "../../api/client.ts";
+import type { PayloadPart, SchemaCheck, SchemaCheckResult } from "../../api/types.ts";
+import { api, to, useCluster } from "../../lib/cluster.ts";
+import { count, plural } from "../../lib/format.ts";
+import { messageId } from "../../lib/message.ts";
+import { Field } from "../../parts/Field.tsx";
+import { Note } from "../../parts/Status.tsx";
+import { TopicInput } from "../../parts/TopicInput.tsx";
+import css from "./Schemas.module.css";
+import type { SchemaText } from "./schemas.ts";
+
+interface Props {
+  schema: SchemaText;
+  /** The topic and part that are selected until the user chooses others. */
+  topic?: string;
+  part?: PayloadPart;
+  /** Opens links in a new tab, so that an unsaved form is not lost. */
+  newTab?: boolean;
+}
+
+/** Checks a schema against the newest records of a topic. A result is shown only while its inputs are unchanged. */
+export function RecordCheck({ schema, newTab, ...defaults }: Props) {
+  const { id } = useCluster();
+  const [chosen, setChosen] = useState<{ topic?: string; part?: PayloadPart }>({});
+  const [records, setRecords] = useState(1000);
+  const [outcome, setOutcome] = useState<{ key: string; result?: SchemaCheckResult; error?: ApiError }>();
+  const running = useRef<AbortController>(undefined);
+  const [topic, part] = [chosen.topic ?? defaults.topic ?? "", chosen.part ?? defaults.part ?? "value"];
+  const body: SchemaCheck = { ...schema, part, records };
+  const key = JSON.stringify([topic, body]);
+  useEffect(
+    () => () => {
+      running.current?.abort();
+      setOutcome(undefined);
+    },
+    [key],
+  );
+  const run = () => {
+    const stop = new AbortController();
+    running.current = stop;
+    setOutcome({ key });
+    post<SchemaCheckResult>(api(id, `/topics/${seg(topic)}/schema-check`), body, {}, stop.signal).then(
+      (result) => stop.signal.aborted || setOutcome({ key, result }),
+      (e: unknown) => stop.signal.aborted || setOutcome({ key, error: ApiError.of(e) }),
+    );
+  };
+  const current = outcome?.key === key ? outcome : undefined;
+  const busy = current !== undefined && !current.result && !current.error;
+  const ready = topic !== "" && schema.schema.trim() !== "" && !busy;
+  return (
+    <div className="stack">
+      <div
+        className={css.controls}
+        role="group"
+        aria-label="Records to check"
+        onKeyDown={(e) => {
+          if (e.key !== "Enter" || !(e.target instanceof HTMLInputElement)) return;
+          e.preventDefault(); // it would submit an enclosing form
+          if (ready) run();
+        }}
+      >
+        <Field label="Topic">
+          <TopicInput value={topic} onChange={(name) => setChosen({ ...chosen, topic: name })} />
+        </Field>
+        <Field label="Part">
+          <select className="input" value={part} onChange={(e) => setChosen({ ...chosen, part: e.target.value as PayloadPart })}>
+            <option value="value">Values</option>
+            <option value="key">Keys</option>
+          </select>
+        </Field>
+        <Field label="Newest records">
+          <select className="input" value={records} onChange={(e) => setRecords(Number(e.target.value))}>
+            {[100, 1000, 10_000, 100_000].map((n) => (
+              <option key={n} value={n}>
+                {count(n)}
+              </option>
+            ))}
+          </select>
+        </Field>
+        <button type="button" className="btn" disabled={!ready} onClick={run}>
+          {busy ? "Checking…" : "Check records"}
+        </button>
+      </div>
+      {current?.error && (
+        <Note level="bad">
+          {current.error.message} {current.error.hint}
+        </Note>
+      )}
+      {current?.result && <Result topic={topic} part={part} result={current.result} newTab={newTab} />}
+    </div>
+  );
+}
+
+function Result({ topic, part, result: r, newTab }: { topic: string; part: PayloadPart; result: SchemaCheckResult; newTab?: boolean }) {
+  const { id } = useCluster();
+  const link = (href: string, text: string) =>
+    newTab ? (
+      <a href={basePath + href} target="_blank" rel="noreferrer">
+        {text}
+      </a>
+    ) : (
+      <Link href={href}>{text}</Link>
+    );
+  const nulls = r.null > 0 && ` ${plural(r.null, `${part} is`, `${part}s are`)} null.`;
+  return (
+    <div className="stack" role="status">
+      {r.checked === 0 ? (
+        <Note level="info">The topic has no records to check.</Note>
+      ) : r.unreadable === 0 ? (
+        <Note level="good">
+          This schema can read {r.checked === 1 ? "the 1 record" : `all ${count(r.checked)} records`} checked.{nulls}
+        </Note>
+      ) : (
+        <Note level="warning">
+          This schema cannot read {count(r.unreadable)} of {plural(r.checked, "record")} checked.{nulls}
+        </Note>
+      )}
+      {r.warnings.map((w) => (
+        <Note key={w} level="warning">
+          {w}
+        </Note>
+      ))}
+      {r.problems.map((p) => (
+        <div key={`${p.schemaId}/${p.reason}`} className={`stack tight ${css.box}`}>
+          <p className={css.subject}>
+            <strong>
+              {plural(p.count, "record")}
+              {p.schemaId && ` with schema ${p.schemaId}`}:
+            </strong>{" "}
+            {p.reason}
+          </p>
+          {p.examples.map((e) => (
+            <div key={messageId(e)} className={css.example}>
+              {link(`${to.topic(id, topic)}?message=${messageId(e)}`, `Partition ${e.partition}, offset ${e.offset}`)}
+              <code className="clip" title={e.data}>
+                {e.data}
+              </code>
+            </div>
+          ))}
+        </div>
+      ))}
+      <div className="stack tight">
+        <strong>Groups that consume {topic}</strong>
+        {r.groups.length === 0 ? (
+          <p className="muted">None that you can see.</p>
+        ) : (
+          <ul className={css.list}>
+            {r.groups.map((g) => (
+              <li key={g.name}>
+                {link(to.group(id, g.name), g.name)}{" "}
+                <span className="muted">
+                  {plural(g.members, "member")}
+                  {g.lag !== "-1" && `, lag ${count(g.lag)}`}
+                </span>
+              </li>
+            ))}
+          </ul>
+        )}
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,160 @@
+import { useState } from "react";
+import { useLocation } from "wouter";
+import type { NewSchema, PayloadPart, Registered, SchemaReference, SchemaType } from "../../api/types.ts";
+import { to, useCluster } from "../../lib/cluster.ts";
+import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
+import { Check, Field } from "../../parts/Field.tsx";
+import { Icon } from "../../parts/Icon.tsx";
+import { Note } from "../../parts/Status.tsx";
+import { RecordCheck } from "./RecordCheck.tsx";
+import css from "./Schemas.module.css";
+import { formatted, type SchemaText, subjectPath, typeLabels } from "./schemas.ts";
+import { SubjectInput } from "./SubjectInput.tsx";
+
+const placeholders: Record<SchemaType, string> = {
+  AVRO: '{\n  "type": "record",\n  "name": "Order",\n  "fields": [{ "name": "id", "type": "long" }]\n}',
+  PROTOBUF: 'syntax = "proto3";\n\nmessage Order {\n  int64 id = 1;\n}',
+  JSON: '{\n  "type": "object",\n  "properties": { "id": { "type": "integer" } }\n}',
+};
+
+interface Props {
+  /** If absent, the user enters the subject. */
+  subject?: string;
+  /** The version to start from. */
+  template?: SchemaText;
+  topic?: string;
+  part?: PayloadPart;
+  onClose: () => void;
+  onDone?: () => void;
+}
+
+/** Registers a subject or a new version. Compatibility is checked as the user types. */
+export function RegisterDialog({ template, onClose, onDone, ...given }: Props) {
+  const { id } = useCluster();
+  const [, navigate] = useLocation();
+  const [name, setName] = useState("");
+  const [type, setType] = useState<SchemaType>(template?.type ?? "AVRO");
+  const [text, setText] = useState(template ? formatted(template.schema) : "");
+  const [references, setReferences] = useState(template?.references ?? []);
+  const [normalize, setNormalize] = useState(false);
+  const subject = given.subject ?? name.trim();
+  const schema: SchemaText = { type, schema: text, references: references.filter((r) => r.name || r.subject) };
+  const body: NewSchema = { ...schema, normalize };
+  const named = /^(.+)-(key|value)$/.exec(subject);
+  return (
+    <ChangeDialog<Registered>
+      title={template ? `New version of ${subject}` : given.subject ? `Register ${subject}` : "Register schema"}
+      action="Register"
+      wide
+      fields={["schema"]}
+      onClose={onClose}
+      onDone={(result) => {
+        onDone?.();
+        setTimeout(() => navigate(to.subject(id, subject, result.version)));
+      }}
+      change={subject && text.trim() ? { method: "POST", path: `${subjectPath(id, subject)}/versions`, body } : undefined}
+    >
+      {(dryRun) => (
+        <>
+          <div className="fields">
+            {!given.subject && (
+              <Field label="Subject" hint="Serializers use <topic>-value and <topic>-key by default">
+                <SubjectInput value={name} onChange={setName} placeholder="orders-value" />
+              </Field>
+            )}
+            <Field label="Type">
+              <select className="input" value={type} onChange={(e) => setType(e.target.value as SchemaType)}>
+                {Object.entries(typeLabels).map(([value, label]) => (
+                  <option key={value} value={value}>
+                    {label}
+                  </option>
+                ))}
+              </select>
+            </Field>
+          </div>
+          <Field label="Schema" error={fieldError(dryRun, "schema")}>
+            <textarea
+              className="input"
+              rows={12}
+              spellCheck={false}
+              data-first={given.subject ? true : undefined}
+              placeholder={placeholders[type]}
+              value={text}
+              onChange={(e) => setText(e.target.value)}
+            />
+          </Field>
+          <References references={references} onChange={setReferences} />
+          <div className="row">
+            <button
+              type="button"
+              className="btn small"
+              onClick={() => setReferences([...references, { name: "", subject: "", version: 1 }])}
+            >
+              <Icon name="plus" size={14} /> Add reference
+            </button>
+            <Check label="Normalize" checked={normalize} onChange={setNormalize} />
+          </div>
+          {dryRun.result && <Verdict result={dryRun.result} />}
+          <section className={`stack tight ${css.box}`}>
+            <h3>Check against real data</h3>
+            <p className="muted">Find out which of a topic's newest records a consumer with this schema could not read.</p>
+            <RecordCheck
+              schema={schema}
+              topic={given.topic ?? named?.[1]}
+              part={given.part ?? (named?.[2] as PayloadPart | undefined)}
+              newTab
+            />
+          </section>
+        </>
+      )}
+    </ChangeDialog>
+  );
+}
+
+function Verdict({ result: r }: { result: Registered }) {
+  if (!r.blocked) return <Note level={r.existing ? "info" : "good"}>{r.message}</Note>;
+  return (
+    <Note level="bad">
+      {r.blocked}
+      {r.reasons.length > 0 && (
+        <ul className={css.reasons}>
+          {r.reasons.map((reason, i) => (
+            <li key={i}>{reason}</li>
+          ))}
+        </ul>
+      )}
+    </Note>
+  );
+}
+
+function References({ references, onChange }: { references: SchemaReference[]; onChange: (references: SchemaReference[]) => void }) {
+  const put = (i: number, patch: Partial<SchemaReference>) => onChange(references.map((r, j) => (j === i ? { ...r, ...patch } : r)));
+  return references.map((r, i) => (
+    <div key={i} className={css.reference} role="group" aria-label={`Reference ${i + 1}`}>
+      <input
+        className="input"
+        aria-label="Reference name"
+        placeholder="Type name, import path or URL"
+        value={r.name}
+        onChange={(e) => put(i, { name: e.target.value })}
+      />
+      <SubjectInput aria-label="Referenced subject" placeholder="Subject" value={r.subject} onChange={(subject) => put(i, { subject })} />
+      <input
+        className="input"
+        aria-label="Referenced version"
+        placeholder="Version"
+        inputMode="numeric"
+        value={r.version || ""}
+        onChange={(e) => put(i, { version: Number.parseInt(e.target.value, 10) || 0 })}
+      />
+      <button
+        type="button"
+        className="btn quiet"
+        aria-label={`Remove reference ${i + 1}`}
+        onClick={() => onChange(references.filter((_, j) => j !== i))}
+      >
+        <Icon name="close" />
+      </button>
+    </div>
+  ));
+}

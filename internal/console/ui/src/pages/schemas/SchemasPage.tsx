@@ -1,0 +1,125 @@
+import { useRef, useState } from "react";
+import { get } from "../../api/client.ts";
+import type { SubjectPage } from "../../api/types.ts";
+import { api, useCluster } from "../../lib/cluster.ts";
+import { useDebounced } from "../../lib/debounce.ts";
+import { count } from "../../lib/format.ts";
+import { useLoad } from "../../lib/load.ts";
+import { disabledBy } from "../../lib/permissions.ts";
+import { useQuery } from "../../lib/url.ts";
+import { Check } from "../../parts/Field.tsx";
+import { Icon } from "../../parts/Icon.tsx";
+import { Page, Show } from "../../parts/Page.tsx";
+import { Empty } from "../../parts/Plain.tsx";
+import { RegisterDialog } from "./RegisterDialog.tsx";
+import { useRestriction } from "./schemas.ts";
+import { CompatibilityDialog } from "./SubjectDialogs.tsx";
+import { NoRegistry, RegistryNotice, SubjectTable } from "./SubjectTable.tsx";
+
+const pageSize = 50;
+
+/** The Schemas page: the subjects of the cluster's schema registry. */
+export default function SchemasPage() {
+  const { id } = useCluster();
+  const [query, set] = useQuery();
+  const [open, setOpen] = useState<"register" | "compatibility">();
+  const q = useDebounced(query.get("q") ?? "");
+  const filter = { q, deleted: query.get("deleted") === "1", offset: Math.max(0, Number(query.get("offset")) || 0), limit: pageSize };
+  const loaded = useLoad(JSON.stringify([id, filter]), (signal) => get<SubjectPage>(api(id, "/subjects"), filter, signal));
+  const last = useRef(loaded.data); // stays visible while the next search loads
+  if (loaded.data || loaded.error) last.current = loaded.data;
+  const registry = last.current?.registry;
+  const restriction = useRestriction(registry);
+  if (registry && !registry.configured) {
+    return (
+      <Page title="Schemas">
+        <NoRegistry />
+      </Page>
+    );
+  }
+  return (
+    <Page
+      title="Schemas"
+      aside={
+        registry && (
+          <span className="muted">
+            {count(last.current?.total)} · {registry.builtIn ? "built-in registry" : "registry"} at {registry.url}
+          </span>
+        )
+      }
+      actions={
+        registry && (
+          <>
+            <button type="button" className="btn" {...disabledBy(restriction)} onClick={() => setOpen("compatibility")}>
+              Default compatibility{registry.compatibility && `: ${registry.compatibility}`}
+            </button>
+            <button type="button" className="btn primary" {...disabledBy(restriction)} onClick={() => setOpen("register")}>
+              Register schema
+            </button>
+          </>
+        )
+      }
+    >
+      <RegistryNotice registry={registry} />
+      <div className="row">
+        <input
+          type="search"
+          className="input"
+          placeholder="Search by name ( / )"
+          aria-label="Search subjects by name"
+          defaultValue={q}
+          onChange={(e) => set({ q: e.target.value, offset: null }, true)}
+        />
+        <Check label="Show deleted" checked={filter.deleted} onChange={(on) => set({ deleted: on ? "1" : null, offset: null }, true)} />
+        <span className="grow" />
+        <button type="button" className="btn" onClick={loaded.reload}>
+          <Icon name="refresh" /> Refresh
+        </button>
+      </div>
+      <Show of={{ ...loaded, data: last.current }}>
+        {(page) =>
+          page.total === 0 ? (
+            <Empty title="No subjects yet">
+              <p>
+                A subject holds the versions of one schema. Register a schema here, or point a serializer at the registry with{" "}
+                <code>schema.registry.url={page.registry.url}</code>.
+              </p>
+            </Empty>
+          ) : page.matched === 0 ? (
+            <Empty title="No matching subjects" />
+          ) : (
+            <>
+              <SubjectTable subjects={page.subjects} />
+              <Pager
+                offset={filter.offset}
+                total={page.matched}
+                onChange={(offset) => set({ offset: offset > 0 ? String(offset) : null })}
+              />
+            </>
+          )
+        }
+      </Show>
+      {open === "register" && <RegisterDialog onClose={() => setOpen(undefined)} />}
+      {open === "compatibility" && (
+        <CompatibilityDialog current={registry?.compatibility} onClose={() => setOpen(undefined)} onDone={loaded.reload} />
+      )}
+    </Page>
+  );
+}
+
+function Pager({ offset, total, onChange }: { offset: number; total: number; onChange: (offset: number) => void }) {
+  if (offset === 0 && total <= pageSize) return null;
+  return (
+    <nav className="row" aria-label="Pages">
+      <button type="button" className="btn small" disabled={offset === 0} onClick={() => onChange(offset - pageSize)}>
+        Previous
+      </button>
+      <button type="button" className="btn small" disabled={offset + pageSize >= total} onClick={() => onChange(offset + pageSize)}>
+        Next
+      </button>
+      <span className="muted">
+        {count(Math.min(offset + 1, total))}–{count(Math.min(offset + pageSize, total))} of {count(total)}
+      </span>
+    </nav>
+  );
+}

@@ -1,0 +1,95 @@
+import { Link } from "wouter";
+import type { SchemaRegistry, SubjectRow } from "../../api/types.ts";
+import { to, useCluster } from "../../lib/cluster.ts";
+import { count } from "../../lib/format.ts";
+import { Empty, PlainTable } from "../../parts/Plain.tsx";
+import { Note, Status } from "../../parts/Status.tsx";
+import css from "./Schemas.module.css";
+import { typeLabels } from "./schemas.ts";
+
+/** Lists subjects with their latest versions. */
+export function SubjectTable({ subjects }: { subjects: SubjectRow[] }) {
+  const { id } = useCluster();
+  return (
+    <PlainTable
+      label="Subjects"
+      head={
+        <tr>
+          <th>Subject</th>
+          <th>Type</th>
+          <th className="num">Versions</th>
+          <th className="num">Latest</th>
+          <th className="num">Schema ID</th>
+          <th>Compatibility</th>
+          <th>Topic</th>
+        </tr>
+      }
+    >
+      {subjects.map((s) => (
+        <tr key={s.name}>
+          <td>
+            <span className="row">
+              <Link className={css.subject} href={to.subject(id, s.name)}>
+                {s.name}
+              </Link>
+              {s.deleted && <Deleted />}
+            </span>
+          </td>
+          {s.problem ? (
+            <td colSpan={5} className="muted">
+              {s.problem}
+            </td>
+          ) : (
+            <>
+              <td className="nowrap">{s.type && typeLabels[s.type]}</td>
+              <td className="num">{count(s.versions)}</td>
+              <td className="num">v{s.latest}</td>
+              <td className="num">{s.id}</td>
+              <td className="nowrap">
+                <Level subject={s} />
+              </td>
+            </>
+          )}
+          <td>{s.topic ? <Link href={to.topic(id, s.topic)}>{s.topic}</Link> : <span className="muted">–</span>}</td>
+        </tr>
+      ))}
+    </PlainTable>
+  );
+}
+
+export const Deleted = () => (
+  <Status level="warning" pill>
+    soft-deleted
+  </Status>
+);
+
+/** Shows the effective compatibility level of a subject. */
+export function Level({ subject: s }: { subject: SubjectRow }) {
+  if (!s.compatibility) return <span className="muted">unknown</span>;
+  return (
+    <>
+      {s.compatibility}
+      {s.inherited && <span className="muted"> (default)</span>}
+    </>
+  );
+}
+
+/** Explains why the registry does not accept new schemas, if that is the case. */
+export const RegistryNotice = ({ registry }: { registry?: SchemaRegistry }) =>
+  registry?.notice ? <Note level="warning">{registry.notice}</Note> : null;
+
+/** The empty state for a cluster without a registry. */
+export function NoRegistry() {
+  return (
+    <Empty title="No schema registry is configured">
+      <p>With a schema registry, the console decodes and produces Avro, Protobuf and JSON Schema records, and manages their schemas.</p>
+      <p>
+        To run the built-in registry, set <code>schema.registry.listener=http://localhost:8081</code> and restart the node.
+      </p>
+      <p>
+        To use an external one, set <code>console.schema.registry.url</code> or <code>KAFKA_CLUSTERS_0_SCHEMAREGISTRY</code>, pass{" "}
+        <code>--schema-registry</code> to <code>brolga console</code>, or enter its URL when you add a cluster.
+      </p>
+    </Empty>
+  );
+}
