@@ -76,7 +76,7 @@ func (e *recordEncoder) encoder(in view.RecordSchema, topic string, key bool) (e
 func (e *recordEncoder) command(topic string, in view.Produce) string {
 	m := in.Messages[0]
 	if len(in.Messages) > 1 || in.Copies > 1 || m.ValueSchema == nil || m.Value == nil || m.Key != nil || len(m.Headers)+len(m.Keep) > 0 ||
-		m.ValueSchema.InHeader || m.Encoding == view.EncodingBase64 {
+		m.ValueSchema.InHeader || m.Encoding == view.EncodingBase64 || len(e.registry.URLs) == 0 {
 		return ""
 	}
 	encoder := e.encoders[*m.ValueSchema]

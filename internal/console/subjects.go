@@ -284,6 +284,9 @@ func (c *call) logSchemaChange(a *registryAccess, subject, sentence string) {
 
 // curl returns the command line for a sequence of requests. It omits the password, so curl prompts for it.
 func (a *registryAccess) curl(requests ...schemas.Request) string {
+	if len(a.URLs) == 0 {
+		return ""
+	}
 	user := a.User
 	if a.BuiltIn != nil && a.k.Login != nil {
 		user = a.k.Login.User

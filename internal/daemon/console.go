@@ -113,6 +113,9 @@ func (n *instance) serveConsole() error {
 	o.Locked = o.Locked || !ok && access.Mode == config.ConsoleClusterLogin && o.UsersFile == ""
 	if ok {
 		own.Connect, own.Registry, own.Certificates = services.connect, services.registry, n.Certificates
+		if n.registry != nil && !own.Registry.Configured() {
+			own.Registry = n.builtInRegistry(access.Listener)
+		}
 		if own.CollectAs != nil {
 			own.CollectAs.Connect = services.connect
 		}
@@ -136,6 +139,19 @@ func (n *instance) serveConsole() error {
 			"TLS proxy in front of it")
 	}
 	return nil
+}
+
+// builtInRegistry returns the console's settings for this node's schema registry. The principal and address are those
+// of the console's shared connections to a listener; the console replaces them for users with connections of their own.
+func (n *instance) builtInRegistry(listener string) schemas.Config {
+	c := schemas.Config{BuiltIn: n.registry.Transport, Principal: auth.Anonymous, From: netip.AddrFrom4([4]byte{127, 0, 0, 1})}
+	if own, err := netip.ParseAddrPort(n.Address(listener)); err == nil && !own.Addr().IsUnspecified() && !own.Addr().IsLoopback() {
+		c.From = own.Addr()
+	}
+	if n.registryURL != "" {
+		c.URLs = []string{n.registryURL}
+	}
+	return c
 }
 
 // isLoopback reports whether a host:port is only reachable from this machine.

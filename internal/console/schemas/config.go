@@ -26,7 +26,7 @@ type Config struct {
 	KeyTemplate, ValueTemplate string
 
 	// BuiltIn, if set, serves the requests in this process, authorized as Principal at the address From. URLs is then
-	// only for display.
+	// only for display, and is empty if the registry is not listening.
 	BuiltIn   func(auth.Principal, netip.Addr) http.RoundTripper
 	Principal auth.Principal
 	From      netip.Addr
@@ -61,7 +61,7 @@ func ParseURLs(list string) (Config, error) {
 }
 
 // Configured reports whether the cluster has a registry.
-func (c *Config) Configured() bool { return len(c.URLs) > 0 }
+func (c *Config) Configured() bool { return len(c.URLs) > 0 || c.BuiltIn != nil }
 
 // CheckTemplate returns an error unless a subject name template is empty or contains %s exactly once.
 func CheckTemplate(template string) error {

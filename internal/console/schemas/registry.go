@@ -46,8 +46,9 @@ type Registry struct {
 // nil. Idle connections are closed when ctx is canceled.
 func Open(ctx context.Context, c Config, dial, dialTLS Dialer, now func() time.Time) (*Registry, error) {
 	var next http.RoundTripper
+	urls := c.URLs
 	if c.BuiltIn != nil {
-		next = c.BuiltIn(c.Principal, c.From)
+		next, urls = c.BuiltIn(c.Principal, c.From), []string{"http://localhost"}
 	} else {
 		t := &http.Transport{
 			DialContext: dial, DialTLSContext: dialTLS, MaxIdleConnsPerHost: parallelRequests, MaxConnsPerHost: 4 * parallelRequests,
@@ -56,7 +57,7 @@ func Open(ctx context.Context, c Config, dial, dialTLS Dialer, now func() time.T
 		context.AfterFunc(ctx, t.CloseIdleConnections)
 		next = t
 	}
-	options := []sr.ClientOpt{sr.URLs(c.URLs...), sr.UserAgent("brolga-console"),
+	options := []sr.ClientOpt{sr.URLs(urls...), sr.UserAgent("brolga-console"),
 		sr.HTTPClient(&http.Client{Transport: checkedTransport{next}, Timeout: requestTimeout})}
 	if c.User != "" {
 		options = append(options, sr.BasicAuth(c.User, c.Password))

@@ -4,7 +4,7 @@ package view
 type SchemaRegistry struct {
 	Configured    bool          `json:"configured" doc:"If false, all other fields are absent."`
 	BuiltIn       bool          `json:"builtIn,omitempty" doc:"Whether the registry runs in this node."`
-	URL           string        `json:"url,omitempty" doc:"Without credentials."`
+	URL           string        `json:"url,omitempty" doc:"Without credentials. Absent if the built-in registry could not open its port."`
 	Compatibility Compatibility `json:"compatibility,omitempty" doc:"The global level. Absent if it could not be read."`
 	Mode          string        `json:"mode,omitempty" doc:"READWRITE, READONLY, READONLY_OVERRIDE or IMPORT. Absent if it could not be read."`
 	Notice        string        `json:"notice,omitempty" doc:"Why the registry does not accept new schemas."`

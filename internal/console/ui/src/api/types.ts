@@ -2184,7 +2184,7 @@ export interface SchemaRegistry {
   configured: boolean;
   /** Whether the registry runs in this node. */
   builtIn?: boolean;
-  /** Without credentials. */
+  /** Without credentials. Absent if the built-in registry could not open its port. */
   url?: string;
   /** The global level. Absent if it could not be read. */
   compatibility?: Compatibility;

@@ -11,6 +11,7 @@ import { Check } from "../../parts/Field.tsx";
 import { Icon } from "../../parts/Icon.tsx";
 import { Page, Show } from "../../parts/Page.tsx";
 import { Empty } from "../../parts/Plain.tsx";
+import { Note } from "../../parts/Status.tsx";
 import { RegisterDialog } from "./RegisterDialog.tsx";
 import { useRestriction } from "./schemas.ts";
 import { CompatibilityDialog } from "./SubjectDialogs.tsx";
@@ -43,7 +44,8 @@ export default function SchemasPage() {
       aside={
         registry && (
           <span className="muted">
-            {count(last.current?.total)} · {registry.builtIn ? "built-in registry" : "registry"} at {registry.url}
+            {count(last.current?.total)} · {registry.builtIn ? "built-in registry" : "registry"}
+            {registry.url && ` at ${registry.url}`}
           </span>
         )
       }
@@ -61,6 +63,12 @@ export default function SchemasPage() {
       }
     >
       <RegistryNotice registry={registry} />
+      {registry && !registry.url && (
+        <Note level="warning">
+          Clients cannot reach this registry, because its port was in use when the node started. Check <code>schema.registry.listener</code>
+          .
+        </Note>
+      )}
       <div className="row">
         <input
           type="search"
@@ -80,10 +88,12 @@ export default function SchemasPage() {
         {(page) =>
           page.total === 0 ? (
             <Empty title="No subjects yet">
-              <p>
-                A subject holds the versions of one schema. Register a schema here, or point a serializer at the registry with{" "}
-                <code>schema.registry.url={page.registry.url}</code>.
-              </p>
+              <p>A subject holds the versions of one schema. You can register the first one here.</p>
+              {page.registry.url && (
+                <p>
+                  Serializers register their schemas automatically with <code>schema.registry.url={page.registry.url}</code>.
+                </p>
+              )}
             </Empty>
           ) : page.matched === 0 ? (
             <Empty title="No matching subjects" />
