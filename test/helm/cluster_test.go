@@ -52,7 +52,7 @@ func TestCombinedNodes(t *testing.T) {
 		}
 	}
 	checkInitialResources(r)
-	r.check(r.post("https://"+r.fqdn("brolga-console")+":8080/api/login", object{"user": "admin", "password": r.password}))
+	r.check(r.post("https://"+r.fqdn("brolga-console")+":8080/api/v1/login", object{"user": "admin", "password": r.password}))
 	registry := "https://admin:" + r.password + "@brolga:8081"
 	r.check(r.post(registry+"/subjects/orders-value/versions", object{"schema": `"string"`}))
 	_, err := httpGet(r.web(), "https://brolga:8081/subjects")

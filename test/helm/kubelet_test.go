@@ -343,7 +343,7 @@ func (k *kubelet) dnsNames(p pod) (names []string, err error) {
 		}
 		names = append(names, s.Metadata.Name, k.fqdn(s.Metadata.Name))
 		if s.Metadata.Name == p.Spec.Subdomain {
-			names = append(names, k.fqdn(p.Metadata.Name+"."+s.Metadata.Name))
+			names = append(names, k.fqdn(p.Metadata.Name+"."+s.Metadata.Name), p.Metadata.Name+"."+s.Metadata.Name)
 		}
 	}
 	return names, err

@@ -224,7 +224,7 @@ func (r *release) loseVolume(pod string) {
 func (r *release) load() (verify func()) {
 	const maxRecords = 20_000
 	producer := r.client("admin", r.password, kgo.DefaultProduceTopic("orders"), kgo.RecordPartitioner(kgo.RoundRobinPartitioner()),
-		kgo.ProducerBatchCompression(kgo.NoCompression()))
+		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.AlwaysRetryEOF())
 	ctx, cancel := context.WithCancel(r.Context())
 	var mu sync.Mutex
 	var running sync.WaitGroup
@@ -234,7 +234,9 @@ func (r *release) load() (verify func()) {
 			producer.Produce(r.Context(), &kgo.Record{Key: fmt.Append(nil, i), Value: make([]byte, 1000)}, func(record *kgo.Record, err error) {
 				mu.Lock()
 				defer mu.Unlock()
-				if acknowledged[string(record.Key)] = true; err != nil && ctx.Err() == nil {
+				if err == nil {
+					acknowledged[string(record.Key)] = true
+				} else if r.Context().Err() == nil {
 					r.Errorf("record %s: %v", record.Key, err)
 				}
 			})
