@@ -161,7 +161,8 @@ func TestPodsRejectMistakes(t *testing.T) {
 func TestSecuredPodProtectsEveryListener(t *testing.T) {
 	const password = `a "quoted" \ password`
 	passwords := mount(t, "node-password", password+"\n", "admin-password", "other")
-	p := newPod(t, "k-0", "--broker --external-host=192.0.2.1 --external-port=1 --tls-hosts=extra --auth-dir="+passwords+" --ca-dir="+mountCA(t))
+	p := newPod(t, "k-0", "--broker --external-host=192.0.2.1 --external-port=1 --tls-hosts=extra "+
+		"--auth-dir="+passwords+" --ca-dir="+mountCA(t))
 	got, err := configure(t, p)
 	must(t, err)
 	if protocols := got["listener.security.protocol.map"]; strings.Count(protocols, ":SASL_SSL") != strings.Count(got["listeners"], "://") {

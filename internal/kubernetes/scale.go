@@ -58,7 +58,8 @@ func (s *scaleCheck) run(ctx context.Context) error {
 	switch {
 	case len(obstacles) > 0:
 		return fmt.Errorf("The scale-down is rejected, and nothing has been changed:\n  %s\n"+
-			"Remove the nodes from the cluster first, and then try again. See docs/operate/kubernetes.md", strings.Join(obstacles, "\n  "))
+			"Remove the nodes from the cluster first, and then try again. If this was a rollback, Helm accepts no upgrade until you run "+
+			"helm rollback with the deployed revision", strings.Join(obstacles, "\n  "))
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err == nil:

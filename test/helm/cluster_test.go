@@ -47,7 +47,8 @@ func TestCombinedNodes(t *testing.T) {
 	r := startCombined(t)
 	first := r.metadata()
 	for _, b := range first.Brokers {
-		if want := fmt.Sprint("zone-", b.NodeID); b.Rack == nil || *b.Rack != want || !strings.HasPrefix(b.Host, fmt.Sprint("brolga-", b.NodeID)) {
+		want := fmt.Sprint("zone-", b.NodeID)
+		if b.Rack == nil || *b.Rack != want || !strings.HasPrefix(b.Host, fmt.Sprint("brolga-", b.NodeID)) {
 			t.Errorf("got broker %+v, want rack %s", b, want)
 		}
 	}
@@ -118,9 +119,10 @@ func checkInitialResources(r *release) {
 		r.Errorf("got %v for a topic without an ACL", err)
 	}
 	// The node's credential is valid only on the internal listeners.
-	for user, password := range map[string]string{"admin": "wrong", "node": string(r.secret("brolga-auth")["node-password"]), "anonymous": ""} {
+	node := string(r.secret("brolga-auth")["node-password"])
+	for user, password := range map[string]string{"admin": "wrong", "node": node, "anonymous": ""} {
 		if r.client(user, password).Ping(r.Context()) == nil {
-			r.Errorf("%s was let in", user)
+			r.Errorf("the user %s was accepted", user)
 		}
 	}
 }
@@ -206,7 +208,7 @@ func (r *release) replicasOn(broker int32) (n int) {
 	return n
 }
 
-// TestFourthBroker follows the documentation to add a broker and to remove it, after two attempts that skip a step.
+// TestFourthBroker follows the documentation to add a broker and to remove it, after three attempts that skip a step.
 func TestFourthBroker(t *testing.T) {
 	r := startCombined(t)
 	verify := r.load()
@@ -221,6 +223,7 @@ func TestFourthBroker(t *testing.T) {
 	const reason = "run brolga cluster decommission 3"
 	r.wantRejected(reason, upgrade("replicas=3")...)
 	r.wantRejected(reason, "rollback", "brolga", "1")
+	r.helm("rollback", "brolga", "2") // Helm has left the release in the state pending-rollback
 
 	t.Log("kubectl scale bypasses the check, and can be undone")
 	for _, replicas := range []string{"3", "4"} {
@@ -230,7 +233,11 @@ func TestFourthBroker(t *testing.T) {
 	r.check(r.inSync())
 
 	r.cluster("decommission", "3")
-	r.helm(upgrade("replicas=3")...)
+	scaleDown := upgrade("replicas=3")
+	if !strings.HasPrefix(r.helm("version", "--short"), "v3.") {
+		scaleDown = append(scaleDown, "--force-conflicts") // kubectl has become the owner of spec.replicas
+	}
+	r.helm(scaleDown...)
 	r.kubectl("delete", "persistentvolumeclaim", "data-brolga-3")
 	r.awaitRollout()
 	r.check(r.inSync())
@@ -238,8 +245,13 @@ func TestFourthBroker(t *testing.T) {
 		_, err := r.tryExec("brolga-0", append([]string{"brolga", "doctor"}, asAdmin...)...)
 		return err
 	})
+
+	t.Log("larger volumes")
+	r.kubectl("delete", "statefulset", "brolga", "--cascade=orphan")
+	r.helm(upgrade("persistence.size=20Gi")...)
+	r.awaitRollout()
 	if r.replicasOn(3) > 0 || r.container("brolga-0").id != first {
-		t.Error("the removed broker still has replicas, or scaling restarted a pod")
+		t.Error("the removed broker still has replicas, or a pod was restarted")
 	}
 	verify()
 }
@@ -307,7 +319,8 @@ func TestDedicatedControllers(t *testing.T) {
 		"--set-json", `external={"enabled": true, "host": "kafka-{ordinal}.example.com", "port": 443}`)
 	const password = `a "quoted" \ password $HOME`
 	ca := createCertificate(r, "my-tls", "*."+r.fqdn("brolga-headless"), "brolga", r.fqdn("brolga"), "*.example.com")
-	r.kubectl("create", "secret", "generic", "my-auth", "--from-literal", "node-password="+password+"\n", "--from-literal", "admin-password="+password)
+	r.kubectl("create", "secret", "generic", "my-auth",
+		"--from-literal", "node-password="+password+"\n", "--from-literal", "admin-password="+password)
 	r.kubectl("create", "secret", "generic", "my-shop", "--from-literal", "password=shop-secret")
 	r.install()
 	r.connect(ca, []byte(password))

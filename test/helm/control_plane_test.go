@@ -225,7 +225,8 @@ func (c *controlPlane) kubectl(args ...string) string {
 }
 
 func (c *controlPlane) tryHelm(args ...string) (string, error) {
-	return run("", append([]string{"env", "KUBECACHEDIR=" + c.file("cache"), "KUBECONFIG=" + c.file("kubeconfig"), tool(c.T, "helm")}, args...)...)
+	helm := []string{"env", "KUBECACHEDIR=" + c.file("cache"), "KUBECONFIG=" + c.file("kubeconfig"), tool(c.T, "helm")}
+	return run("", append(helm, args...)...)
 }
 
 func (c *controlPlane) helm(args ...string) string {

@@ -280,7 +280,8 @@ func httpGet(client *http.Client, url string) (string, error) {
 
 func (k *kubelet) report(p pod, phase string, ready bool) {
 	condition := object{"type": "Ready", "status": map[bool]string{true: "True", false: "False"}[ready], "lastTransitionTime": time.Now()}
-	k.call("PATCH", k.path("pods/"+p.Metadata.Name+"/status"), object{"status": object{"phase": phase, "conditions": []object{condition}}}, nil)
+	status := object{"phase": phase, "conditions": []object{condition}}
+	k.call("PATCH", k.path("pods/"+p.Metadata.Name+"/status"), object{"status": status}, nil)
 }
 
 // startContainer runs the pod's command with its environment, volumes, user and DNS names.

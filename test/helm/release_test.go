@@ -89,7 +89,8 @@ func (r *release) client(user, password string, opts ...kgo.Opt) *kgo.Client {
 
 // web returns an HTTP client for the names in the cluster's DNS.
 func (r *release) web() *http.Client {
-	return &http.Client{Transport: &http.Transport{DialContext: r.dial, TLSClientConfig: &tls.Config{RootCAs: r.roots}, DisableKeepAlives: true}}
+	transport := &http.Transport{DialContext: r.dial, TLSClientConfig: &tls.Config{RootCAs: r.roots}, DisableKeepAlives: true}
+	return &http.Client{Transport: transport}
 }
 
 // post sends JSON to the console or the schema registry.
@@ -120,7 +121,8 @@ func (r *release) awaitRollout() {
 		err := r.call("GET", "/apis/apps/v1/namespaces/"+r.namespace+"/statefulsets", nil, &list)
 		for _, s := range list.Items {
 			n, status := s.Spec.Replicas, s.Status
-			if status.ObservedGeneration != s.Metadata.Generation || status.Replicas != n || status.ReadyReplicas != n || status.UpdatedReplicas != n {
+			if status.ObservedGeneration != s.Metadata.Generation ||
+				status.Replicas != n || status.ReadyReplicas != n || status.UpdatedReplicas != n {
 				return fmt.Errorf("the rollout is not complete: %+v", s)
 			}
 		}
