@@ -17,7 +17,7 @@ NIGHTLY = test-full test-race-full test-integration-full test-browser test-apps 
 	mutants mutants-keys fuzz simulate-new bench-guard test-release vulncheck
 
 .PHONY: run build help deps test lint test-race test-integration smoke nightly $(NIGHTLY) dist generate console screenshots \
-	bench bench-kafka bench-controller bench-packages soak churn build-torture torture torture-long simulate crash-points clean
+	bench bench-kafka bench-workload bench-controller bench-packages soak churn build-torture torture torture-long simulate crash-points clean
 
 ## run: build and start a broker on localhost:9092, with data in ./brolga-data
 run: build
@@ -122,15 +122,20 @@ console:
 screenshots: build
 	$(WITH_BINARY) scripts/screenshots.sh
 
-## bench: compare brolga with a minimal baseline broker; ROWS="a1 b1" selects benchmarks
+## bench: compare brolga with a minimal baseline broker; BENCHMARKS="produce fetch-tail" selects by name or prefix
 bench: build
 	$(GO) build -o bin/bench ./bench
-	bin/bench $(ROWS)
+	bin/bench $(BENCHMARKS)
 
-## bench-kafka: compare brolga with Apache Kafka (make deps); ROWS="a1 d" REPEATS=5 QUICK=1 REPORT=file
+## bench-kafka: compare brolga with Apache Kafka (make deps); BENCHMARKS="produce startup" REPEATS=5 QUICK=1 REPORT=file
 bench-kafka: build
 	$(GO) build -o bin/bench ./bench
-	bin/bench kafka -pairs $(or $(REPEATS),5) $(if $(QUICK),-quick) $(if $(REPORT),-report $(REPORT)) $(ROWS)
+	bin/bench kafka -pairs $(or $(REPEATS),5) $(if $(QUICK),-quick) $(if $(REPORT),-report $(REPORT)) $(BENCHMARKS)
+
+## bench-workload: compare three-broker clusters of brolga and Kafka under real clients (12 minutes); THOROUGH=1 REPORT=file
+bench-workload: build
+	$(GO) build -o bin/bench ./bench
+	bin/bench workload $(if $(THOROUGH),-thorough) $(if $(REPORT),-report $(REPORT))
 
 ## bench-guard: fail if a benchmark has regressed against bench/baseline.json
 bench-guard: build

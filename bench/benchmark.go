@@ -88,11 +88,11 @@ func (s sides) startBrokers(nodes int, warm time.Duration) (st *runningBrokers, 
 		if err := b.ready(); err != nil {
 			return st, fmt.Errorf("%s: %w: %s", side.kind.name, err, b.logTail())
 		}
-		long := warm
+		duration := warm
 		if side.kind.name == s.brolga.name {
-			long = min(warm, 15*time.Second) // brolga needs no JIT warm-up
+			duration = min(warm, 15*time.Second) // brolga needs no JIT warm-up
 		}
-		if err := b.warm(long); err != nil {
+		if err := b.warm(duration); err != nil {
 			return st, fmt.Errorf("failed to warm up %s: %w", side.kind.name, err)
 		}
 	}
@@ -100,7 +100,7 @@ func (s sides) startBrokers(nodes int, warm time.Duration) (st *runningBrokers, 
 }
 
 // withSharedSettings returns k configured with the node count and the settings shared by all brokers.
-func withSharedSettings(k kind, nodes int) kind { return k.of(nodes).with(equalSettings(nodes)...) }
+func withSharedSettings(k kind, nodes int) kind { return k.of(nodes).with(sharedSettings(nodes)...) }
 
 func (st *runningBrokers) stop() error {
 	var errs []error
@@ -303,23 +303,33 @@ func medianOrNaN(values []float64) float64 {
 
 // selected reports whether any of the names matches one of the benchmark's rows.
 func (c benchmark) selected(names []string) bool {
-	return len(names) == 0 || slices.ContainsFunc(c.rows, func(r benchmarkRow) bool {
-		return slices.ContainsFunc(names, func(name string) bool { return matchesRow(name, r.name) })
-	})
+	return slices.ContainsFunc(c.rows, func(r benchmarkRow) bool { return selects(names, r.name) })
 }
 
-// matchesRow reports whether a name selects a row: c1p50 is selected by c1p50, c1 and c.
+// matchesRow reports whether a name selects a row. A row is selected by its full name and by any prefix that ends before
+// a hyphen: latency-produce-p50 is also selected by latency-produce and by latency.
 func matchesRow(name, row string) bool {
-	rest, ok := strings.CutPrefix(row, name)
-	switch {
-	case !ok || name == "":
-		return false
-	case rest == "":
-		return true
-	case digit(name[len(name)-1]):
-		return !digit(rest[0])
-	}
-	return len(name) == 1 && digit(rest[0])
+	return row == name || strings.HasPrefix(row, name+"-")
 }
 
-func digit(c byte) bool { return '0' <= c && c <= '9' }
+// selects reports whether any of the names selects a row. An empty list selects every row.
+func selects(names []string, row string) bool {
+	return len(names) == 0 || slices.ContainsFunc(names, func(name string) bool { return matchesRow(name, row) })
+}
+
+// checkNames returns an error if a name selects none of the available rows.
+func checkNames(names, available []string) error {
+	for _, name := range names {
+		if !slices.ContainsFunc(available, func(row string) bool { return matchesRow(name, row) }) {
+			return fmt.Errorf("unknown benchmark %q; use one of these names or a prefix of it:\n  %s", name,
+				strings.Join(slices.Sorted(slices.Values(available)), "\n  "))
+		}
+	}
+	return nil
+}
+
+// familyOf returns the first word of a row's name, which related rows share.
+func familyOf(row string) string {
+	family, _, _ := strings.Cut(row, "-")
+	return family
+}

@@ -12,19 +12,54 @@ import (
 // speedupTargets returns, for each row, the target ratio of Kafka's value to brolga's.
 func speedupTargets() map[string]float64 {
 	return map[string]float64{
-		"a1": 3, "a2": 2.5, "a3": 1.5, "a4": 6, "a5": 2.5, "a5rt": 2, "a6": 3, "a6kb": 2.5, "a7": 2,
-		"b1": 1.5, "b2": 2.5, "b2x10": 2.5, "b3": 2, "b3p99": 2,
-		"c1p50": 2, "c1p99": 2, "c1p999": 3.3, "c2p50": 2.5, "c2p99": 2, "c2all50": 2.5, "c2all99": 2,
-		"d": 50, "e2": 5, "e3": 3, "f1": 5, "f2": 5, "f2kill": 5,
-		"g1wait": 2, "g1x10w": 2.5, "g1wall": 2.5, "g2": 2, "h": 5, "i": 3, "imany": 3, "t1": 2, "t100": 2, "tcpu": 3,
-		"q": 3, "j": 1.5, "jwide": 1.5,
-		"l1": 1 / 0.6, "l2": 1 / 0.6,
+		"produce-100b":                   3,
+		"produce-1kb":                    2.5,
+		"produce-large-batches":          1.5,
+		"produce-unbatched":              6,
+		"produce-sequential":             2.5,
+		"produce-sequential-p50":         2,
+		"replicated-100b":                3,
+		"replicated-1kb":                 2.5,
+		"replicated-sequential-p50":      2,
+		"fetch-catch-up":                 1.5,
+		"fetch-tail":                     2.5,
+		"fetch-tail-10-consumers":        2.5,
+		"interference-throughput":        2,
+		"interference-p99":               2,
+		"latency-produce-p50":            2,
+		"latency-produce-p99":            2,
+		"latency-produce-p999":           3.3,
+		"latency-end-to-end-p50":         2.5,
+		"latency-end-to-end-p99":         2,
+		"latency-replicated-p50":         2.5,
+		"latency-replicated-p99":         2,
+		"startup":                        50,
+		"partitions-10k-memory":          5,
+		"idle-connection-memory":         3,
+		"partitions-10k-create":          5,
+		"partitions-10k-restart":         5,
+		"partitions-10k-recovery":        5,
+		"group-100-join-time":            2,
+		"group-1000-join-time":           2.5,
+		"group-1000-rebalance-time":      2.5,
+		"group-kip848-rebalance-time":    2,
+		"failover-kill":                  5,
+		"recovery-time":                  3,
+		"recovery-1000-partitions-time":  3,
+		"transaction-p50":                2,
+		"transaction-100-partitions-p50": 2,
+		"transaction-cpu":                3,
+		"share-group-cpu":                3,
+		"compaction-10k-keys":            1.5,
+		"compaction-1m-keys":             1.5,
+		"tls-produce":                    1 / 0.6,
+		"tls-fetch":                      1 / 0.6,
 	}
 }
 
 // benchmarks returns all benchmarks in execution order: those that share one broker, those that share three brokers, and
 // those that start their own. Within the first set, the group benchmarks run last because they leave topics behind.
-func benchmarks(others clients) []benchmark {
+func benchmarks(external clients) []benchmark {
 	var one, three, cold []benchmark
 	for _, r := range rows() {
 		c := benchmark{
@@ -32,13 +67,13 @@ func benchmarks(others clients) []benchmark {
 			nodes: max(1, r.nodes), baseline: true,
 		}
 		switch r.name {
-		case "a4":
+		case "produce-unbatched":
 			// Keep the volume small, so that even a broker that is 20 times slower finishes quickly.
 			r.on = producing(load.Produce{Conns: 2, InFlight: 100, Records: 1, Size: 100, Bytes: 100e6, Acks: load.Leader})
-		case "a5":
+		case "produce-sequential":
 			one = append(one, roundTripBenchmark())
 			continue
-		case "e3":
+		case "idle-connection-memory":
 			c.repeats = 2
 		}
 		if r.cold != nil || r.memory {
@@ -53,21 +88,21 @@ func benchmarks(others clients) []benchmark {
 			three = append(three, c)
 		}
 	}
-	one = append(one, catchUpImpactBenchmark(), latencyBenchmark(), endToEndBenchmark("c2p", 1, load.Leader), franzBenchmark(),
-		rdkafkaBenchmark(others.python), javaBenchmark(others.java), readCommittedBenchmark(),
+	one = append(one, catchUpImpactBenchmark(), latencyBenchmark(), endToEndBenchmark("latency-end-to-end", 1, load.Leader),
+		franzBenchmark(), rdkafkaBenchmark(external.python), javaBenchmark(external.java), readCommittedBenchmark(),
 		groupBenchmark(), consumerGroupBenchmark(), shareBenchmark())
-	three = append(three, endToEndBenchmark("c2all", 3, load.All), transactionBenchmark())
+	three = append(three, endToEndBenchmark("latency-replicated", 3, load.All), transactionBenchmark())
 	all := append(append(one, three...), cold...)
 	all = append(all, tlsBenchmark(), scenarioBenchmark(manyPartitions(), 1, 1),
 		benchmark{nodes: 1, cold: recoverOnly, repeats: 1, rows: []benchmarkRow{
-			{name: "i", desc: "first ack after kill -9, 2 GB log", unit: "s", limit: 0.5, absolute: true},
-			{name: "imany", desc: "… in 1,000 partitions", unit: "s", limit: 0.5, absolute: true},
+			{name: "recovery-time", desc: "first ack after kill -9, 2 GB log", unit: "s", limit: 0.5, absolute: true},
+			{name: "recovery-1000-partitions-time", desc: "… in 1,000 partitions", unit: "s", limit: 0.5, absolute: true},
 		}},
 		scenarioBenchmark(compactions(), 1, 1), scenarioBenchmark(failovers(), 3, 3))
-	goals := speedupTargets()
+	targets := speedupTargets()
 	for _, c := range all {
 		for i := range c.rows {
-			c.rows[i].minSpeedup = goals[c.rows[i].name]
+			c.rows[i].minSpeedup = targets[c.rows[i].name]
 		}
 	}
 	return all
@@ -90,12 +125,12 @@ func scenarioBenchmark(s scenario, nodes, repeats int) benchmark {
 	return c
 }
 
-// roundTripBenchmark measures row a5 both as CPU time and as elapsed time.
+// roundTripBenchmark measures the CPU time and the latency of sequential Produce requests.
 func roundTripBenchmark() benchmark {
 	return benchmark{nodes: 1, baseline: true,
 		rows: []benchmarkRow{
-			{name: "a5", desc: "produce, one record in flight", unit: "CPU µs/request", limit: 1.4},
-			{name: "a5rt", desc: "… round-trip p50", unit: "µs", limit: 1.4},
+			{name: "produce-sequential", desc: "produce, one record in flight", unit: "CPU µs/request", limit: 1.4},
+			{name: "produce-sequential-p50", desc: "… round-trip p50", unit: "µs", limit: 1.4},
 		},
 		on: func(b *broker) ([]float64, error) {
 			var times []time.Duration
@@ -112,9 +147,9 @@ func roundTripBenchmark() benchmark {
 func catchUpImpactBenchmark() benchmark {
 	return benchmark{nodes: 1, baseline: true,
 		rows: []benchmarkRow{
-			{name: "b3", desc: "produce rate lost to 200 MB/s of catch-up", unit: "%"},
-			{name: "b3p99", desc: "… p99 increase", unit: "×"},
-			{name: "b3rt", desc: "… p50 during catch-up", unit: "µs"},
+			{name: "interference-throughput", desc: "produce rate lost to 200 MB/s of catch-up", unit: "%"},
+			{name: "interference-p99", desc: "… p99 increase", unit: "×"},
+			{name: "interference-p50", desc: "… p50 during catch-up", unit: "µs"},
 		},
 		on: func(b *broker) ([]float64, error) {
 			const d, size, fetches = 2 * time.Second, 10_000, 200
@@ -137,35 +172,35 @@ func catchUpImpactBenchmark() benchmark {
 		}}
 }
 
-// pacedFor is the duration of a fixed-rate load. It must yield enough samples for a p99.9.
-const pacedFor = 5 * time.Second
+// pacedDuration is the duration of a fixed-rate load. It must yield enough samples for a p99.9.
+const pacedDuration = 5 * time.Second
 
 func latencyBenchmark() benchmark {
 	return benchmark{nodes: 1, baseline: true,
 		rows: []benchmarkRow{
-			{name: "c1p50", desc: "1,000 records/s, acks=1, p50", unit: "µs", limit: 1.3},
-			{name: "c1p99", desc: "… p99", unit: "µs", limit: 1.5},
-			{name: "c1p999", desc: "… p99.9", unit: "µs"},
-			{name: "c1echo", desc: "… p99 of a concurrent TCP echo", unit: "µs"},
+			{name: "latency-produce-p50", desc: "1,000 records/s, acks=1, p50", unit: "µs", limit: 1.3},
+			{name: "latency-produce-p99", desc: "… p99", unit: "µs", limit: 1.5},
+			{name: "latency-produce-p999", desc: "… p99.9", unit: "µs"},
+			{name: "latency-tcp-echo-p99", desc: "… p99 of a concurrent TCP echo", unit: "µs"},
 		},
 		on: func(b *broker) ([]float64, error) {
-			l, err := load.Paced(b.addr, load.Leader, 1000, 100, 0, pacedFor)
+			l, err := load.Paced(b.addr, load.Leader, 1000, 100, 0, pacedDuration)
 			return []float64{quantile(l.Produce, 0.5), quantile(l.Produce, 0.99), quantile(l.Produce, 0.999), quantile(l.Echo, 0.99)}, err
 		}}
 }
 
 func endToEndBenchmark(name string, nodes int, acks int16) benchmark {
-	most := 1.4
+	limit := 1.4
 	if nodes > 1 {
-		most = 1.5
+		limit = 1.5
 	}
 	return benchmark{nodes: nodes, baseline: true,
 		rows: []benchmarkRow{
-			{name: name + "50", desc: "end-to-end latency, 1,000 records/s, p50", unit: "µs", limit: most},
-			{name: name + "99", desc: "… p99", unit: "µs"},
+			{name: name + "-p50", desc: "end-to-end latency, 1,000 records/s, p50", unit: "µs", limit: limit},
+			{name: name + "-p99", desc: "… p99", unit: "µs"},
 		},
 		on: func(b *broker) ([]float64, error) {
-			l, err := load.Paced(b.addr, acks, 1000, 100, 1, pacedFor)
+			l, err := load.Paced(b.addr, acks, 1000, 100, 1, pacedDuration)
 			return []float64{quantile(l.EndToEnd, 0.5), quantile(l.EndToEnd, 0.99)}, err
 		}}
 }

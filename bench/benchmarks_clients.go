@@ -30,22 +30,23 @@ var rdkafkaScript string
 func franzBenchmark() benchmark {
 	return benchmark{nodes: 1, repeats: 3,
 		rows: []benchmarkRow{
-			{name: "rfranz", desc: "franz-go produce, 100 B records", unit: "s/Mrec"},
-			{name: "rfranzin", desc: "… consume", unit: "s/Mrec"},
+			{name: "client-franz-go-produce", desc: "franz-go produce, 100 B records", unit: "s/Mrec"},
+			{name: "client-franz-go-consume", desc: "… consume", unit: "s/Mrec"},
 		},
 		on: func(b *broker) ([]float64, error) {
-			out, err := franzWrite(b.addr)
+			produce, err := franzProduce(b.addr)
 			if err != nil {
 				return nil, err
 			}
-			in, err := franzRead(b.addr)
-			return []float64{out, in}, err
+			consume, err := franzConsume(b.addr)
+			return []float64{produce, consume}, err
 		}}
 }
 
-// franzWrite returns the time in seconds to produce a million records with the default acks=all.
-func franzWrite(addr string) (float64, error) {
-	client, err := kgo.NewClient(kgo.SeedBrokers(addr), kgo.DefaultProduceTopic(load.Topic), kgo.ProducerBatchCompression(kgo.NoCompression()))
+// franzProduce returns the time in seconds to produce a million records with the default acks=all.
+func franzProduce(addr string) (float64, error) {
+	client, err := kgo.NewClient(kgo.SeedBrokers(addr), kgo.DefaultProduceTopic(load.Topic),
+		kgo.ProducerBatchCompression(kgo.NoCompression()))
 	if err != nil {
 		return 0, err
 	}
@@ -76,7 +77,7 @@ func franzWrite(addr string) (float64, error) {
 	return seconds / clientRecords * 1e6, err
 }
 
-func franzRead(addr string) (float64, error) {
+func franzConsume(addr string) (float64, error) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(addr), kgo.ConsumeTopics(load.Topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	if err != nil {
 		return 0, err
@@ -108,9 +109,9 @@ type clients struct {
 func javaBenchmark(tools javaTools) benchmark {
 	return benchmark{nodes: 1, repeats: 3,
 		rows: []benchmarkRow{
-			{name: "rjava", desc: "kafka-producer-perf-test, 100 B, acks=1", unit: "s/Mrec"},
-			{name: "rjavap99", desc: "… p99 latency", unit: "ms"},
-			{name: "rjavain", desc: "kafka-consumer-perf-test", unit: "s/Mrec"},
+			{name: "client-java-produce", desc: "kafka-producer-perf-test, 100 B, acks=1", unit: "s/Mrec"},
+			{name: "client-java-produce-p99", desc: "… p99 latency", unit: "ms"},
+			{name: "client-java-consume", desc: "kafka-consumer-perf-test", unit: "s/Mrec"},
 		},
 		on: func(b *broker) ([]float64, error) {
 			// Use more records than for the other clients, because the client's JVM warms up during the run.
@@ -185,8 +186,8 @@ func consumerPerf(text string) (perSecond float64, err error) {
 func rdkafkaBenchmark(python string) benchmark {
 	return benchmark{nodes: 1, repeats: 3,
 		rows: []benchmarkRow{
-			{name: "rrdkafka", desc: "librdkafka (Python) writes, 100 B, acks=1", unit: "s/Mrec"},
-			{name: "rrdkafkain", desc: "… consume", unit: "s/Mrec"},
+			{name: "client-librdkafka-produce", desc: "librdkafka (Python) produce, 100 B, acks=1", unit: "s/Mrec"},
+			{name: "client-librdkafka-consume", desc: "… consume", unit: "s/Mrec"},
 		},
 		on: func(b *broker) ([]float64, error) {
 			ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)

@@ -20,12 +20,12 @@ import (
 func groupBenchmark() benchmark {
 	return benchmark{nodes: 1, repeats: 2,
 		rows: []benchmarkRow{
-			{name: "g1", desc: "100 members join a group", unit: "CPU s", limit: 0.1, absolute: true},
-			{name: "g1wait", desc: "… time until all are assigned", unit: "s"},
-			{name: "g1x10", desc: "999 members join a group", unit: "CPU s", limit: 0.8, absolute: true},
-			{name: "g1x10w", desc: "… time until all are assigned", unit: "s"},
-			{name: "g1one", desc: "… one more member joins", unit: "CPU s"},
-			{name: "g1wall", desc: "… time until all are reassigned", unit: "s", limit: 1.4, absolute: true},
+			{name: "group-100-join-cpu", desc: "100 members join a group", unit: "CPU s", limit: 0.1, absolute: true},
+			{name: "group-100-join-time", desc: "… time until all are assigned", unit: "s"},
+			{name: "group-1000-join-cpu", desc: "999 members join a group", unit: "CPU s", limit: 0.8, absolute: true},
+			{name: "group-1000-join-time", desc: "… time until all are assigned", unit: "s"},
+			{name: "group-1000-rebalance-cpu", desc: "… one more member joins", unit: "CPU s"},
+			{name: "group-1000-rebalance-time", desc: "… time until all are reassigned", unit: "s", limit: 1.4, absolute: true},
 		},
 		on: func(b *broker) ([]float64, error) {
 			if err := b.createGroupTopic(); err != nil {
@@ -48,11 +48,11 @@ func consumerGroupBenchmark() benchmark {
 	const heartbeat = 5
 	return benchmark{nodes: 1, repeats: 2,
 		rows: []benchmarkRow{
-			{name: "g2join", desc: "KIP-848: 999 members join", unit: "s", limit: 10, absolute: true},
-			{name: "g2cpu", desc: "… broker CPU", unit: "CPU s", limit: 1, absolute: true},
-			{name: "g2", desc: "… one more joins, time until assigned", unit: "s", limit: 2 * heartbeat, absolute: true},
-			{name: "g2onecpu", desc: "… broker CPU", unit: "CPU s"},
-			{name: "g2tool", desc: "kafka-consumer-groups describes 1,000 groups", unit: "s", limit: 1, absolute: true},
+			{name: "group-kip848-join-time", desc: "KIP-848: 999 members join", unit: "s", limit: 10, absolute: true},
+			{name: "group-kip848-join-cpu", desc: "… broker CPU", unit: "CPU s", limit: 1, absolute: true},
+			{name: "group-kip848-rebalance-time", desc: "… one more joins, time until assigned", unit: "s", limit: 2 * heartbeat, absolute: true},
+			{name: "group-kip848-rebalance-cpu", desc: "… broker CPU", unit: "CPU s"},
+			{name: "group-describe-all", desc: "kafka-consumer-groups describes 1,000 groups", unit: "s", limit: 1, absolute: true},
 		},
 		on: func(b *broker) ([]float64, error) {
 			if err := b.checkConsumerProtocol(); err != nil {

@@ -24,7 +24,7 @@ const (
 // shareBenchmark measures the broker's CPU time while the members of a share group consume and accept records.
 func shareBenchmark() benchmark {
 	return benchmark{nodes: 1, repeats: 2,
-		rows: []benchmarkRow{{name: "q", desc: "share group accepts 1,000,000 records", unit: "CPU s"}},
+		rows: []benchmarkRow{{name: "share-group-cpu", desc: "share group accepts 1,000,000 records", unit: "CPU s"}},
 		on: func(b *broker) ([]float64, error) {
 			ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 			defer cancel()

@@ -22,13 +22,13 @@ func (p *nodeConfig) secure() (err error) {
 	}
 	s := httptest.NewTLSServer(nil) // used only for its 127.0.0.1 certificate
 	defer s.Close()
-	own := s.TLS.Certificates[0]
-	key, err := x509.MarshalPKCS8PrivateKey(own.PrivateKey)
+	cert := s.TLS.Certificates[0]
+	key, err := x509.MarshalPKCS8PrivateKey(cert.PrivateKey)
 	if err != nil {
 		return err
 	}
 	text := append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}),
-		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: own.Certificate[0]})...)
+		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Certificate[0]})...)
 	return os.WriteFile(p.keystore(), text, 0o600)
 }
 
@@ -53,14 +53,14 @@ func (p nodeConfig) security() []string {
 	}
 }
 
-// tlsBenchmark measures the cost of TLS for produce (as in row a2), fetch (b1) and idle connection memory (e3).
+// tlsBenchmark measures the cost of TLS with the loads of produce-1kb, fetch-catch-up and idle-connection-memory.
 func tlsBenchmark() benchmark {
 	const idle = 2000
 	return benchmark{nodes: 1,
 		rows: []benchmarkRow{
-			{name: "l1", desc: "produce over TLS, 16 × 1 KB", unit: "CPU s/GB"},
-			{name: "l2", desc: "fetch over TLS, catch-up, 1 MiB fetches", unit: "CPU s/GB"},
-			{name: "l3", desc: "memory per idle TLS connection", unit: "KiB", limit: 60, absolute: true},
+			{name: "tls-produce", desc: "produce over TLS, 16 × 1 KB", unit: "CPU s/GB"},
+			{name: "tls-fetch", desc: "fetch over TLS, catch-up, 1 MiB fetches", unit: "CPU s/GB"},
+			{name: "tls-connection-memory", desc: "memory per idle TLS connection", unit: "KiB", limit: 60, absolute: true},
 		},
 		cold: func(k kind, dir string) ([]float64, error) {
 			k = withSharedSettings(k, 1).encrypted()

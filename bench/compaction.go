@@ -23,16 +23,16 @@ import (
 func compactions() scenario {
 	return scenario{
 		rows: []value{
-			{name: "j", desc: "compaction, 10,000 keys", unit: "CPU s/Mrec", target: 1.5, relative: true},
-			{name: "jwide", desc: "compaction, 1,000,000 keys", unit: "CPU s/Mrec", target: 1.5, relative: true},
+			{name: "compaction-10k-keys", desc: "compaction, 10,000 keys", unit: "CPU s/Mrec", target: 1.5, relative: true},
+			{name: "compaction-1m-keys", desc: "compaction, 1,000,000 keys", unit: "CPU s/Mrec", target: 1.5, relative: true},
 		},
 		run: func(k kind, dir string) ([]measure, error) {
 			few, err := runCompaction(k, filepath.Join(dir, "few"), 3_000_000, 10_000)
 			if err != nil {
 				return nil, err
 			}
-			width, err := runCompaction(k, filepath.Join(dir, "wide"), 3_000_000, 1_000_000)
-			return []measure{few, width}, err
+			many, err := runCompaction(k, filepath.Join(dir, "many"), 3_000_000, 1_000_000)
+			return []measure{few, many}, err
 		},
 		repeats: 3,
 	}

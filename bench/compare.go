@@ -14,16 +14,26 @@ import (
 func compareKafka(args []string) error {
 	o := &options{flags: flag.NewFlagSet("kafka", flag.ContinueOnError)}
 	jars := o.flags.String("jars", "test/compat/java/target/broker", "directory of the Kafka broker JARs")
-	others := clients{}
-	o.flags.StringVar(&others.java.jars, "tools", "test/compat/java/target/tools", "directory of the Kafka tool JARs")
+	external := clients{}
+	o.flags.StringVar(&external.java.jars, "tools", "test/compat/java/target/tools", "directory of the Kafka tool JARs")
 	logging := o.flags.String("logging", "test/compat/java/log4j2-broker.xml", "Log4j configuration for the Kafka broker")
-	o.flags.StringVar(&others.java.logging, "tools-logging", "test/compat/java/log4j2-tools.xml", "Log4j configuration for the Kafka "+
-		"tools")
-	o.flags.StringVar(&others.python, "python", "test/compat/python/venv/bin/python", "Python interpreter with confluent-kafka installed")
+	o.flags.StringVar(&external.java.logging, "tools-logging", "test/compat/java/log4j2-tools.xml",
+		"Log4j configuration for the Kafka tools")
+	o.flags.StringVar(&external.python, "python", "test/compat/python/venv/bin/python", "Python interpreter with confluent-kafka installed")
 	warm := o.flags.Duration("warm", time.Minute, "warm-up duration for each broker")
 	quick := o.flags.Bool("quick", false, "measure each row once, after a 15 s warm-up")
 	report := o.flags.String("report", "", "also write the report to this file, and its charts to a sibling directory")
 	if err := o.parse(args); err != nil {
+		return err
+	}
+	all := benchmarks(external)
+	var available []string
+	for _, c := range all {
+		for _, r := range c.rows {
+			available = append(available, r.name)
+		}
+	}
+	if err := checkNames(o.flags.Args(), available); err != nil {
 		return err
 	}
 	if *quick {
@@ -38,8 +48,8 @@ func compareKafka(args []string) error {
 		return err
 	}
 	s := sides{brolga: brolga, kafka: kafkaKind(*jars, *logging), baseline: baseline, dir: o.dir}
-	t := &comparison{version: version, begun: time.Now(), repeats: o.pairs, warm: *warm, report: *report}
-	err = s.all(benchmarks(others), o.flags.Args(), o.pairs, *warm, t)
+	t := &comparison{version: version, begin: time.Now(), repeats: o.pairs, warm: *warm, report: *report}
+	err = s.all(all, o.flags.Args(), o.pairs, *warm, t)
 	fmt.Print(t)
 	return err
 }
@@ -89,10 +99,10 @@ func (t *comparison) add(c benchmark, st *runningBrokers, s sides, repeats int) 
 		b, _ := o.values(i, brolgaValues)
 		k, _ := o.values(i, kafkaValues)
 		f, _ := o.values(i, baselineValues)
-		fmt.Fprintf(os.Stderr, "%-9s %-42s brolga %s, Kafka %s, baseline %s %s\n",
+		fmt.Fprintf(os.Stderr, "%-31s %-42s brolga %s, Kafka %s, baseline %s %s\n",
 			r.name, r.desc, formatValue(medianOrNaN(b)), formatValue(medianOrNaN(k)), formatValue(medianOrNaN(f)), r.unit)
 	}
-	fmt.Fprintf(os.Stderr, "          %d repetitions, %v\n", len(o.repetitions), time.Since(begin).Round(time.Second))
+	fmt.Fprintf(os.Stderr, "  %d repetitions, %v\n", len(o.repetitions), time.Since(begin).Round(time.Second))
 	return t.write()
 }
 

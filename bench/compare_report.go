@@ -15,7 +15,7 @@ import (
 // comparison holds the results of `bench kafka`.
 type comparison struct {
 	version  string
-	begun    time.Time
+	begin    time.Time
 	repeats  int
 	warm     time.Duration
 	noise    noise
@@ -31,10 +31,10 @@ func (t *comparison) String() string {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	line("%s, brolga versus Apache Kafka %s (default JVM options: 1 GB heap, G1; %v warm-up) on %s; %s, total time %v.",
-		t.begun.UTC().Format("2006-01-02 15:04 UTC"), t.version, t.warm, machine(), runtime.Version(), time.Since(t.begun).Round(time.Minute))
+		t.begin.UTC().Format("2006-01-02 15:04 UTC"), t.version, t.warm, machine(), runtime.Version(), time.Since(t.begin).Round(time.Minute))
 	line("Command: `%s`. Medians of up to %d interleaved repetitions. %s.", strings.Join(os.Args, " "), t.repeats, &t.noise)
 	line("")
-	line("| row | benchmark | unit | brolga | Kafka | baseline | Kafka ÷ brolga | target | brolga ÷ baseline | target | ± | steady | |")
+	line("| benchmark | description | unit | brolga | Kafka | baseline | Kafka ÷ brolga | target | brolga ÷ baseline | target | ± | steady | |")
 	line("|---|---|---|---|---|---|---|---|---|---|---|---|---|")
 	for _, o := range t.outcomes {
 		for i, r := range o.rows {
@@ -59,17 +59,17 @@ func (o *outcome) line(i int, r benchmarkRow) string {
 	kafkas, _ := o.values(i, kafkaValues)
 	baselines, _ := o.values(i, baselineValues)
 	b, k, f := medianOrNaN(brolgas), medianOrNaN(kafkas), medianOrNaN(baselines)
-	times, most := "–", "–"
+	speedup, limit := "–", "–"
 	if r.minSpeedup > 0 {
-		times = fmt.Sprintf("≥ %.3g×", r.minSpeedup)
+		speedup = fmt.Sprintf("≥ %.3g×", r.minSpeedup)
 	}
 	baselineRatio := "–"
 	switch {
 	case r.limit == 0:
 	case r.absolute:
-		most = fmt.Sprintf("≤ %.3g %s", r.limit, r.unit)
+		limit = fmt.Sprintf("≤ %.3g %s", r.limit, r.unit)
 	default:
-		most = fmt.Sprintf("≤ %.3g×", r.limit)
+		limit = fmt.Sprintf("≤ %.3g×", r.limit)
 	}
 	if !math.IsNaN(f) {
 		baselineRatio = formatValue(b/f) + "×"
@@ -80,7 +80,7 @@ func (o *outcome) line(i int, r benchmarkRow) string {
 	}
 	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s | %s | %s | %s | %s | %.0f %% | %s | %s |", r.name, r.desc, r.unit,
 		formatValue(b), formatValue(k), formatValue(f), formatValue(k/b)+"×",
-		times, baselineRatio, most, 100*spreadOf(brolgas), machine, r.status(b, k, f))
+		speedup, baselineRatio, limit, 100*spreadOf(brolgas), machine, r.status(b, k, f))
 }
 
 // status describes which of the row's targets were missed, if any.
@@ -121,7 +121,7 @@ func (t *comparison) chart(line func(string, ...any)) {
 	line("Ratio of Kafka's value to brolga's, on a log2 scale (`|` marks the target):")
 	line("")
 	line("```")
-	group := byte(0)
+	family := ""
 	for _, o := range t.outcomes {
 		for i, r := range o.rows {
 			b, _ := o.values(i, brolgaValues)
@@ -130,11 +130,11 @@ func (t *comparison) chart(line func(string, ...any)) {
 			if math.IsNaN(ratio) || math.IsInf(ratio, 0) || ratio <= 0 {
 				continue
 			}
-			if group != 0 && r.name[0] != group {
+			if family != "" && familyOf(r.name) != family {
 				line("")
 			}
-			group = r.name[0]
-			line("%-9s %8s× %s", r.name, formatValue(ratio), bar(ratio, r.minSpeedup))
+			family = familyOf(r.name)
+			line("%-31s %8s× %s", r.name, formatValue(ratio), bar(ratio, r.minSpeedup))
 		}
 	}
 	line("```")

@@ -34,17 +34,26 @@ func TestRowSelection(t *testing.T) {
 		name, row string
 		want      bool
 	}{
-		{"c1p50", "c1p50", true}, {"c1", "c1p50", true}, {"c", "c1p50", true}, {"c2", "c1p50", false},
-		{"f1", "f10", false}, {"f", "f10", true}, {"i", "imany", false}, {"i", "idle", false}, {"i", "i", true},
-		{"", "i", false}, {"h", "hstop", false}, {"a1", "a", false},
+		{"fetch-tail", "fetch-tail", true}, {"fetch", "fetch-tail", true}, {"fetch-tail", "fetch-tail-10-consumers", true},
+		{"group-100", "group-1000-join-cpu", false}, {"tail", "fetch-tail", false}, {"fetch-tail", "fetch", false},
+		{"", "startup", false},
 	} {
 		if got := matchesRow(test.name, test.row); got != test.want {
 			t.Errorf("matchesRow(%q, %q) = %t", test.name, test.row, got)
 		}
 	}
 	c := latencyBenchmark()
-	if !c.selected(nil) || !c.selected([]string{"zz", "c1echo"}) || c.selected([]string{"zz"}) {
+	if !c.selected(nil) || !c.selected([]string{"zz", "latency-tcp-echo-p99"}) || c.selected([]string{"zz"}) {
 		t.Error("want a benchmark to be selected only by one of its rows or by an empty list")
+	}
+}
+
+func TestUnknownNameIsRejected(t *testing.T) {
+	if err := checkNames([]string{"produce", "failover-kill"}, baselineNames()); err != nil {
+		t.Error(err)
+	}
+	if err := checkNames([]string{"produce", "prod"}, baselineNames()); err == nil || !strings.Contains(err.Error(), "produce-100b") {
+		t.Errorf("got %v, want an error that lists the names", err)
 	}
 }
 
@@ -150,8 +159,8 @@ func TestFailedMeasurementIsNotRetried(t *testing.T) {
 }
 
 func TestComparisonReport(t *testing.T) {
-	row := benchmarkRow{name: "a1", desc: "produce", unit: "CPU s/GB", minSpeedup: 3, limit: 1.5}
-	table := comparison{version: "4.4.0", begun: time.Now(), repeats: 2, outcomes: []outcome{{
+	row := benchmarkRow{name: "produce-100b", desc: "produce", unit: "CPU s/GB", minSpeedup: 3, limit: 1.5}
+	table := comparison{version: "4.4.0", begin: time.Now(), repeats: 2, outcomes: []outcome{{
 		benchmark: benchmark{rows: []benchmarkRow{row}},
 		repetitions: []repetition{
 			{brolga: []float64{1}, kafka: []float64{8}, baseline: []float64{0.8}, steady: true},
@@ -162,10 +171,10 @@ func TestComparisonReport(t *testing.T) {
 	table.noise.calibrations = []calibration{{EchoMicros: 10, CRCGBs: 30}, {EchoMicros: 12, CRCGBs: 29}}
 	text := table.String()
 	for _, want := range []string{
-		"| a1 | produce | CPU s/GB | 1 | 8 | 0.8 | 8× | ≥ 3× | 1.25× | ≤ 1.5× | 0 % | 1 of 2 | met |",
+		"| produce-100b | produce | CPU s/GB | 1 | 8 | 0.8 | 8× | ≥ 3× | 1.25× | ≤ 1.5× | 0 % | 1 of 2 | met |",
 		"TCP echo 10.0 to 12.0 µs, CRC-32C 29.0 to 30.0 GB/s",
-		"- a1: baseline could not be measured: first second",
-		"a1               8× ██████|█████",
+		"- produce-100b: baseline could not be measured: first second",
+		"produce-100b                           8× ██████|█████",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is not in\n%s", want, text)

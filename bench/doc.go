@@ -1,13 +1,17 @@
 // Command bench compares brolga with a minimal Go broker (package baseline) and with Apache Kafka, interleaving the
 // runs on one machine.
 //
-//	bench [-brolga bin/brolga] [-pairs 5] [row …]   compare with the baseline broker (make bench)
-//	bench kafka [-pairs 5] [-warm 1m] [row …]       compare with Apache Kafka (make bench-kafka)
+//	bench workload [-thorough] [-report FILE]       compare clusters under real clients (make bench-workload)
+//	bench [-brolga bin/brolga] [-pairs 5] [name …]  compare with the baseline broker (make bench)
+//	bench kafka [-pairs 5] [-warm 1m] [name …]      compare with Apache Kafka (make bench-kafka)
 //	bench guard                                     check for regressions (make bench-guard)
 //	bench guard -record [-pairs 5]                  print a new baseline.json
 //	bench baseline -addr HOST:PORT -dir DIR         run the baseline broker (a follower with -leader)
 //
 // # Method
+//
+// Each benchmark is a row of the results table and has a name such as fetch-catch-up. A prefix such as fetch selects
+// all benchmarks that start with it.
 //
 // For each row of the results table, bench alternates between the two brokers, starting a new process in an empty
 // directory each time, and compares their CPU time. It computes the ratio within each pair of runs and reports medians.
@@ -22,6 +26,9 @@
 // implementation of the same work.
 //
 // # Subcommands
+//
+// The workload subcommand runs the load of package workload against one three-broker cluster of brolga and then one of
+// Kafka. It prints the results sections of README.md and docs/benchmarks.md, which also describes its method.
 //
 // The kafka subcommand measures each row against brolga, Apache Kafka and, where possible, the baseline broker in turn.
 // The brokers keep running across all single-broker rows, and the clusters across all three-broker rows. The JVMs are

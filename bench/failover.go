@@ -17,8 +17,8 @@ import (
 func failovers() scenario {
 	return scenario{
 		rows: []value{
-			{name: "h", desc: "next acks=all ack after leader kill -9", unit: "s", target: 1.5},
-			{name: "hstop", desc: "… SIGTERM", unit: "s", target: 0.3},
+			{name: "failover-kill", desc: "next acks=all ack after leader kill -9", unit: "s", target: 1.5},
+			{name: "failover-shutdown", desc: "… SIGTERM", unit: "s", target: 0.3},
 		},
 		run: func(k kind, dir string) (rows []measure, err error) {
 			b, err := k.of(3).startIn(dir)

@@ -19,6 +19,9 @@ import (
 //go:embed baseline.json
 var recordedRatios []byte
 
+// echoKey is the entry of baseline.json that holds the TCP echo time of the recording machine, in µs.
+const echoKey = "tcp-echo-microseconds"
+
 const (
 	guardRounds    = 3
 	guardPairs     = 1
@@ -34,7 +37,9 @@ const (
 
 // guarded lists the rows that make bench-guard checks. Each is measured as a ratio to the baseline broker in the same
 // run, which is largely independent of the machine's speed.
-var guarded = []string{"a1", "a4", "a5", "a6", "b1", "b2", "d", "e1"}
+var guarded = []string{
+	"produce-100b", "produce-unbatched", "produce-sequential", "replicated-100b", "fetch-catch-up", "fetch-tail", "startup", "idle-memory",
+}
 
 // guard returns an error if a row is significantly worse than its recorded ratio.
 func guard(args []string) error {
@@ -60,11 +65,11 @@ func guard(args []string) error {
 	}
 	// On a much slower machine, the same binary can have a different ratio to the baseline broker (for example, 1.4
 	// instead of 1.05). In that case, use the last release as a second reference.
-	slow := now.EchoMicros > recorded["echo"]*slowerMachine
+	slow := now.EchoMicros > recorded[echoKey]*slowerMachine
 	if slow {
 		fmt.Printf("a TCP echo takes %.0f µs here but took %.0f µs on the recording machine; apparent regressions will be compared with "+
 			"the last release\n",
-			now.EchoMicros, recorded["echo"])
+			now.EchoMicros, recorded[echoKey])
 	}
 	var failed []error
 	for _, r := range rows() {
@@ -77,7 +82,7 @@ func guard(args []string) error {
 			if err != nil {
 				return err
 			}
-			fmt.Printf("%-4s %-42s ratios %.2f, recorded %.2f, limit %.2f: %d of %d worse\n",
+			fmt.Printf("%-18s %-42s ratios %.2f, recorded %.2f, limit %.2f: %d of %d worse\n",
 				r.name, r.desc, rounds, recorded[r.name], limit, worse, len(rounds))
 			if worse < guardFailures {
 				break
@@ -91,8 +96,8 @@ func guard(args []string) error {
 				if worse, rounds, err = r.guard(before, b, o.dir, limit); err != nil {
 					return err
 				}
-				fmt.Printf("%-4s … versus last release %22s ratios %.2f, limit %.2f: %d of %d "+
-					"worse\n", r.name, "", rounds, limit, worse, len(rounds))
+				fmt.Printf("%-18s %-42s ratios %.2f, limit %.2f: %d of %d worse\n",
+					r.name, "… compared with the last release", rounds, limit, worse, len(rounds))
 				if worse < guardFailures {
 					break
 				}
@@ -108,7 +113,7 @@ func guard(args []string) error {
 
 // printBaseline measures the guarded rows and prints their median ratios in the format of baseline.json.
 func printBaseline(a, b kind, o *options, c calibration) error {
-	ratios := map[string]float64{"echo": math.Round(c.EchoMicros)}
+	ratios := map[string]float64{echoKey: math.Round(c.EchoMicros)}
 	for _, r := range rows() {
 		if !slices.Contains(guarded, r.name) {
 			continue
@@ -122,7 +127,9 @@ func printBaseline(a, b kind, o *options, c calibration) error {
 		}
 		ratios[r.name] = math.Round(100*res.median(ratioOf)) / 100
 	}
-	return json.NewEncoder(os.Stdout).Encode(ratios)
+	encoder := json.NewEncoder(os.Stdout)
+	encoder.SetIndent("", "  ")
+	return encoder.Encode(ratios)
 }
 
 // lastRelease builds the newest release in test/upgrade on first use.

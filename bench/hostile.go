@@ -2,10 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
-	"os"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/brolga-io/brolga/bench/load"
@@ -18,8 +14,8 @@ const hostileConnections = 5000
 func hostile() scenario {
 	return scenario{
 		rows: []value{
-			{name: "k", desc: "throughput with 5,000 hostile connections", unit: "× normal", target: 0.9, atLeast: true},
-			{name: "kmem", desc: "… peak memory", unit: "MiB", target: 1024},
+			{name: "hostile-throughput", desc: "throughput with 5,000 hostile connections", unit: "× normal", target: 0.9, atLeast: true},
+			{name: "hostile-memory", desc: "… peak memory", unit: "MiB", target: 1024},
 		},
 		run: runHostile, repeats: 3,
 	}
@@ -42,18 +38,18 @@ func runHostile(k kind, dir string) (rows []measure, err error) {
 	if err != nil {
 		return nil, err
 	}
-	var beside time.Duration
-	var besideErr error
-	err = load.Hostile(b.addr, hostileConnections, func() { beside, besideErr = b.mixedLoad() })
-	if err = errors.Join(err, besideErr); err != nil {
+	var during time.Duration
+	var duringErr error
+	err = load.Hostile(b.addr, hostileConnections, func() { during, duringErr = b.mixedLoad() })
+	if err = errors.Join(err, duringErr); err != nil {
 		return nil, err
 	}
 	after, err := b.mixedLoad()
 	if err != nil {
 		return nil, err
 	}
-	peak, err := b.peakMemory()
-	return withoutBaseline((before+after).Seconds()/2/beside.Seconds(), float64(peak)/(1<<20)), err
+	peak, err := b.peakRSS()
+	return withoutBaseline((before+after).Seconds()/2/during.Seconds(), float64(peak)/(1<<20)), err
 }
 
 // mixedLoad concurrently produces large batches and sequential single records, and returns the elapsed time.
@@ -66,16 +62,4 @@ func (b *broker) mixedLoad() (time.Duration, error) {
 	}()
 	_, readErr := load.RoundTrips(b.addr, load.All, 100, time.Second)
 	return time.Since(begin), errors.Join(<-written, readErr)
-}
-
-// peakMemory returns the process's peak RSS in bytes.
-func (b *broker) peakMemory() (int, error) {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", b.pid()))
-	if err != nil {
-		return 0, err
-	}
-	_, rest, _ := strings.Cut(string(text), "VmHWM:")
-	number, _, _ := strings.Cut(strings.TrimSpace(rest), " ")
-	kib, err := strconv.Atoi(number)
-	return kib << 10, err
 }

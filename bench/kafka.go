@@ -61,7 +61,7 @@ func formatKafka(jars string, at []nodeConfig) error {
 			"controller.listener.names=CONTROLLER",
 			"inter.broker.listener.name=PLAINTEXT",
 			"log.dirs=" + p.dir,
-		}, p.security(), equalSettings(len(at)), []string{""}), "\n")
+		}, p.security(), sharedSettings(len(at)), []string{""}), "\n")
 		if err := os.WriteFile(p.properties(), []byte(text), 0o600); err != nil {
 			return err
 		}
@@ -77,9 +77,9 @@ func formatKafka(jars string, at []nodeConfig) error {
 	return nil
 }
 
-// equalSettings returns the settings applied to both brolga and Kafka. All other settings have the same defaults in
+// sharedSettings returns the settings applied to both brolga and Kafka. All other settings have the same defaults in
 // both.
-func equalSettings(nodes int) []string {
+func sharedSettings(nodes int) []string {
 	internal := min(nodes, 3)
 	return []string{
 		fmt.Sprint("num.partitions=", partitions),
@@ -92,6 +92,5 @@ func equalSettings(nodes int) []string {
 		// Delete the logs of deleted topics promptly. With the default one-minute delay, deletion would disturb a later
 		// measurement.
 		"log.segment.delete.delay.ms=500",
-		"log.cleaner.backoff.ms=100",
 	}
 }

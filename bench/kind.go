@@ -91,11 +91,11 @@ func formatAll(binary string, at []nodeConfig) error {
 		voters = append(voters, fmt.Sprintf("%d@%s", i+1, at[i].controller))
 	}
 	for i, p := range at {
-		text := strings.Join(slices.Concat(common(p), []string{
+		text := strings.Join(slices.Concat(common(p), p.security(), []string{
 			"process.roles=broker,controller",
 			fmt.Sprint("node.id=", i+1),
 			"controller.quorum.voters=" + strings.Join(voters, ","),
-			"listeners=PLAINTEXT://" + p.addr + ",CONTROLLER://" + p.controller,
+			"listeners=PLAINTEXT://" + p.addr + p.listener() + ",CONTROLLER://" + p.controller,
 			"controller.listener.names=CONTROLLER",
 			"inter.broker.listener.name=PLAINTEXT",
 			"",

@@ -7,7 +7,6 @@ import (
 	"net"
 	"os"
 	"runtime"
-	"slices"
 	"strings"
 
 	"github.com/brolga-io/brolga/bench/baseline"
@@ -23,6 +22,8 @@ func main() {
 		err = guard(args[1:])
 	case len(args) > 0 && args[0] == "kafka":
 		err = compareKafka(args[1:])
+	case len(args) > 0 && args[0] == "workload":
+		err = runWorkload(args[1:])
 	default:
 		err = table(args)
 	}
@@ -89,6 +90,10 @@ func table(args []string) error {
 	if err != nil {
 		return err
 	}
+	names := o.flags.Args()
+	if err := checkNames(names, baselineNames()); err != nil {
+		return err
+	}
 	a, b, err := o.kinds()
 	if err != nil {
 		return err
@@ -99,11 +104,10 @@ func table(args []string) error {
 	}
 	fmt.Printf("calibration: TCP echo %.1f µs, CRC-32C %.1f GB/s; %d CPUs, load average %s\n",
 		c.EchoMicros, c.CRCGBs, runtime.NumCPU(), loadAverage())
-	fmt.Printf("%-7s %-42s %-15s %9s %9s %7s %7s %6s %8s %s\n",
-		"row", "benchmark", "unit", "baseline", "brolga", "ratio", "±", "target", "dropped", "")
-	names := o.flags.Args()
+	fmt.Printf("%-31s %-42s %-15s %9s %9s %7s %7s %6s %8s %s\n",
+		"benchmark", "description", "unit", "baseline", "brolga", "ratio", "±", "target", "dropped", "")
 	for _, r := range rows() {
-		if len(names) > 0 && !slices.Contains(names, r.name) {
+		if !selects(names, r.name) {
 			continue
 		}
 		res, err := r.run(a, b, o.dir, o.pairs)
@@ -113,7 +117,7 @@ func table(args []string) error {
 		r.print(&res)
 	}
 	for _, s := range scenarios() {
-		if !s.wants(names) {
+		if !s.selected(names) {
 			continue
 		}
 		if err := s.print(b, o.dir, o.pairs, names); err != nil {
@@ -123,8 +127,21 @@ func table(args []string) error {
 	return nil
 }
 
+// baselineNames returns the names of all rows that table can measure.
+func baselineNames() (names []string) {
+	for _, r := range rows() {
+		names = append(names, r.name)
+	}
+	for _, s := range scenarios() {
+		for _, v := range s.rows {
+			names = append(names, v.name)
+		}
+	}
+	return names
+}
+
 // lineFormat is the format of a table row.
-const lineFormat = "%-7s %-42s %-15s %9s %9s %7s %6.0f%% %6s %8d %s\n"
+const lineFormat = "%-31s %-42s %-15s %9s %9s %7s %6.0f%% %6s %8d %s\n"
 
 func (r row) print(res *result) {
 	status := "ok"

@@ -19,10 +19,11 @@ import (
 func manyMembers() scenario {
 	return scenario{
 		rows: []value{
-			{name: "g1", desc: "100 members join a group", unit: "CPU s", target: 0.1},
-			{name: "g1x10", desc: "999 members join a group", unit: "CPU s", target: 0.8},
-			{name: "g1one", desc: "… one more member joins", unit: "CPU s"},
-			{name: "g1wall", desc: "… time until all are reassigned", unit: "s", target: math.Round(10*(groupHeartbeat.Seconds()+0.4)) / 10},
+			{name: "group-100-join-cpu", desc: "100 members join a group", unit: "CPU s", target: 0.1},
+			{name: "group-1000-join-cpu", desc: "999 members join a group", unit: "CPU s", target: 0.8},
+			{name: "group-1000-rebalance-cpu", desc: "… one more member joins", unit: "CPU s"},
+			{name: "group-1000-rebalance-time", desc: "… time until all are reassigned", unit: "s",
+				target: math.Round(10*(groupHeartbeat.Seconds()+0.4)) / 10},
 		},
 		run:     runMembers,
 		repeats: 3,
@@ -108,8 +109,8 @@ type members struct {
 
 // join starts count members and measures the time until all have assignments, then repeats the measurement for one
 // additional member. The extra options apply to every member.
-func (b *broker) join(group string, count int, more ...kgo.Opt) (j joinResult, err error) {
-	m := &members{addr: b.addr, group: group, opts: more, owned: map[int]int{}, changed: make(chan struct{}, 1)}
+func (b *broker) join(group string, count int, extra ...kgo.Opt) (j joinResult, err error) {
+	m := &members{addr: b.addr, group: group, opts: extra, owned: map[int]int{}, changed: make(chan struct{}, 1)}
 	defer m.close()
 	begin := time.Now()
 	j.cpu, err = b.cpuOf(func() error {
@@ -181,19 +182,19 @@ func (m *members) addPartitions(number, partitions int) {
 
 // awaitBalance waits until all partitions are assigned across the given number of members.
 func (m *members) awaitBalance(holding int) error {
-	late := time.After(2 * time.Minute)
+	timeout := time.After(2 * time.Minute)
 	for {
 		m.mu.Lock()
 		done := m.holding == holding && m.total == groupPartitions
-		have, total := m.holding, m.total
+		owners, total := m.holding, m.total
 		m.mu.Unlock()
 		if done {
 			return nil
 		}
 		select {
 		case <-m.changed:
-		case <-late:
-			return fmt.Errorf("group %s: %d of %d members own %d of %d partitions", m.group, have, holding, total, groupPartitions)
+		case <-timeout:
+			return fmt.Errorf("group %s: %d of %d members own %d of %d partitions", m.group, owners, holding, total, groupPartitions)
 		}
 	}
 }

@@ -22,18 +22,18 @@ const perTopic = 1000
 func manyPartitions() scenario {
 	return scenario{
 		rows: []value{
-			{name: "f1", desc: "create 10,000 partitions", unit: "s", target: 1.5},
-			{name: "f1dirs", desc: "… until all directories exist", unit: "s"},
-			{name: "e2", desc: "memory per idle partition", unit: "KiB", target: 2},
-			{name: "idle", desc: "CPU per 5 s with 10,000 idle partitions", unit: "ms", target: 50},
-			{name: "f2", desc: "startup after clean shutdown", unit: "s", target: 0.6},
-			{name: "f2kill", desc: "startup after kill -9", unit: "s", target: 0.6},
-			{name: "e2kill", desc: "memory per idle partition after restart", unit: "KiB", target: 2},
+			{name: "partitions-10k-create", desc: "create 10,000 partitions", unit: "s", target: 1.5},
+			{name: "partitions-10k-directories", desc: "… until all directories exist", unit: "s"},
+			{name: "partitions-10k-memory", desc: "memory per idle partition", unit: "KiB", target: 2},
+			{name: "partitions-10k-idle-cpu", desc: "CPU per 5 s with 10,000 idle partitions", unit: "ms", target: 50},
+			{name: "partitions-10k-restart", desc: "startup after clean shutdown", unit: "s", target: 0.6},
+			{name: "partitions-10k-recovery", desc: "startup after kill -9", unit: "s", target: 0.6},
+			{name: "partitions-10k-recovery-memory", desc: "memory per idle partition after restart", unit: "KiB", target: 2},
 		},
 		run: func(k kind, dir string) ([]measure, error) {
 			r, err := runPartitions(k, dir, 10)
-			return append([]measure{{r.create, r.baseline}, {r.made, r.baseline}},
-				withoutBaseline(r.kibEach, r.idleMs, r.restart, r.afterKill, r.kibEachAfterKill)...), err
+			return append([]measure{{r.create, r.baseline}, {r.directories, r.baseline}},
+				withoutBaseline(r.kibPerPartition, r.idleMs, r.restart, r.afterKill, r.kibPerPartitionAfterKill)...), err
 		},
 		repeats: 3,
 	}
@@ -43,18 +43,18 @@ func manyPartitions() scenario {
 func veryManyPartitions() scenario {
 	return scenario{
 		rows: []value{
-			{name: "f3", desc: "create 100,000 partitions", unit: "s", target: 20},
-			{name: "f3dirs", desc: "… until all directories exist", unit: "s"},
-			{name: "f3mem", desc: "… idle memory", unit: "MB", target: 300},
-			{name: "f3fd", desc: "… open file descriptors", unit: "", target: 20_000},
-			{name: "f3idle", desc: "… idle CPU per 5 s", unit: "ms", target: 50},
-			{name: "f3start", desc: "startup after clean shutdown", unit: "s", target: 6},
-			{name: "f3kill", desc: "startup after kill -9", unit: "s", target: 6},
-			{name: "f3peak", desc: "… peak memory during startup", unit: "MB", target: 300},
+			{name: "partitions-100k-create", desc: "create 100,000 partitions", unit: "s", target: 20},
+			{name: "partitions-100k-directories", desc: "… until all directories exist", unit: "s"},
+			{name: "partitions-100k-memory", desc: "… idle memory", unit: "MB", target: 300},
+			{name: "partitions-100k-open-files", desc: "… open file descriptors", unit: "", target: 20_000},
+			{name: "partitions-100k-idle-cpu", desc: "… idle CPU per 5 s", unit: "ms", target: 50},
+			{name: "partitions-100k-restart", desc: "startup after clean shutdown", unit: "s", target: 6},
+			{name: "partitions-100k-recovery", desc: "startup after kill -9", unit: "s", target: 6},
+			{name: "partitions-100k-peak-memory", desc: "… peak memory during startup", unit: "MB", target: 300},
 		},
 		run: func(k kind, dir string) ([]measure, error) {
 			r, err := runPartitions(k, dir, 100)
-			return append([]measure{{r.create, r.baseline}, {r.made, r.baseline}},
+			return append([]measure{{r.create, r.baseline}, {r.directories, r.baseline}},
 				withoutBaseline(r.megabytes, r.descriptors, r.idleMs, r.restart, r.afterKill, r.peakMB)...), err
 		},
 		repeats: 1,
@@ -64,12 +64,12 @@ func veryManyPartitions() scenario {
 
 // partitionsRun holds the results of one broker with many partitions. Times are in seconds.
 type partitionsRun struct {
-	baseline                  float64 // time to create only the directories
-	create, made              float64
-	restart, afterKill        float64
-	megabytes, peakMB         float64
-	kibEach, kibEachAfterKill float64
-	descriptors, idleMs       float64
+	baseline                                  float64 // time to create only the directories
+	create, directories                       float64
+	restart, afterKill                        float64
+	megabytes, peakMB                         float64
+	kibPerPartition, kibPerPartitionAfterKill float64
+	descriptors, idleMs                       float64
 }
 
 // runPartitions creates topics with perTopic partitions each, leaves the broker idle, restarts
@@ -97,7 +97,7 @@ func runPartitions(k kind, dir string, topics int) (r partitionsRun, err error) 
 	if err := b.awaitDirs(topics * perTopic); err != nil {
 		return r, b.killAndJoin(err)
 	}
-	r.made = time.Since(begin).Seconds()
+	r.directories = time.Since(begin).Seconds()
 	if err := r.idle(b, empty, topics); err != nil {
 		return r, b.killAndJoin(err)
 	}
@@ -120,7 +120,7 @@ func runPartitions(k kind, dir string, topics int) (r partitionsRun, err error) 
 	if err == nil {
 		var rss int
 		rss, err = b.rss()
-		r.kibEachAfterKill = float64(rss-empty) / 1024 / float64(topics*perTopic)
+		r.kibPerPartitionAfterKill = float64(rss-empty) / 1024 / float64(topics*perTopic)
 	}
 	return r, b.killAndJoin(err)
 }
@@ -155,7 +155,7 @@ func (r *partitionsRun) idle(b *broker, empty, topics int) error {
 		return err
 	}
 	r.megabytes = float64(rss) / 1e6
-	r.kibEach = float64(rss-empty) / 1024 / float64(topics*perTopic)
+	r.kibPerPartition = float64(rss-empty) / 1024 / float64(topics*perTopic)
 	open, err := b.descriptors()
 	r.descriptors = float64(open)
 	return err
@@ -201,8 +201,8 @@ func (b *broker) createTopics(topics int) (seconds float64, err error) {
 	}
 	// Sleep between polls so that they do not slow the broker down.
 	for ; ; time.Sleep(5 * time.Millisecond) {
-		led, err := leaders(ctx, client, len(b.at))
-		if err != nil || led >= topics*perTopic {
+		online, err := leaders(ctx, client, len(b.at))
+		if err != nil || online >= topics*perTopic {
 			return time.Since(begin).Seconds(), err
 		}
 	}

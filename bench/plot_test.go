@@ -23,12 +23,12 @@ func TestPlots(t *testing.T) {
 	}
 	nan := math.NaN()
 	table := comparison{outcomes: []outcome{
-		rows(1, 8, 0.5, benchmarkRow{name: "a1", desc: "many & small <records>", unit: "s", minSpeedup: 3}),
-		rows(2, nan, 1, benchmarkRow{name: "a2"}),
-		rows(nan, 5, 1, benchmarkRow{name: "b1"}), // no value for brolga
-		rows(3, nan, nan, benchmarkRow{name: "b2"}),
-		rows(1, 0.5, nan, benchmarkRow{name: "c1"}, benchmarkRow{name: "c2"}),
-		rows(1, 7, 1, benchmarkRow{name: "a6", minSpeedup: 2.5}),
+		rows(1, 8, 0.5, benchmarkRow{name: "produce-small", desc: "many & small <records>", unit: "s", minSpeedup: 3}),
+		rows(2, nan, 1, benchmarkRow{name: "produce-large"}),
+		rows(nan, 5, 1, benchmarkRow{name: "fetch-tail"}), // no value for brolga
+		rows(3, nan, nan, benchmarkRow{name: "fetch-catch-up"}),
+		rows(1, 0.5, nan, benchmarkRow{name: "latency-p50"}, benchmarkRow{name: "latency-p99"}),
+		rows(1, 7, 1, benchmarkRow{name: "produce-replicated", minSpeedup: 2.5}),
 	}}
 	report := filepath.Join(t.TempDir(), "table.md")
 	table.report = report
@@ -39,8 +39,8 @@ func TestPlots(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for group, bars := range map[string]int{"a": 3 + 8, "c": 3 + 4} { // three rectangles belong to the legend
-		name := "table/" + group + ".svg"
+	for family, bars := range map[string]int{"produce": 3 + 8, "latency": 3 + 4} { // three rectangles belong to the legend
+		name := "table/" + family + ".svg"
 		if !strings.Contains(string(text), "("+name+")") {
 			t.Errorf("the report does not show %s", name)
 		}
@@ -62,7 +62,7 @@ func TestPlots(t *testing.T) {
 			}
 		}
 	}
-	if strings.Contains(string(text), "table/b.svg") {
-		t.Error("got a plot for a group with nothing to compare")
+	if strings.Contains(string(text), "table/fetch.svg") {
+		t.Error("got a plot for a family with nothing to compare")
 	}
 }

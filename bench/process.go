@@ -41,12 +41,12 @@ func (p nodeConfig) log() string { return p.dir + ".log" }
 
 // logTail returns the tail of the first process's log.
 func (b *broker) logTail() string {
-	const most = 2000
+	const maxBytes = 2000
 	text, err := os.ReadFile(b.at[0].log())
 	if err != nil {
 		return err.Error()
 	}
-	return string(text[max(0, len(text)-most):])
+	return string(text[max(0, len(text)-maxBytes):])
 }
 
 // newNodeConfigs allocates free addresses, and directories under dir, for count processes.

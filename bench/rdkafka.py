@@ -9,11 +9,11 @@ import time
 from confluent_kafka import Consumer, Producer
 
 
-def write(bootstrap, topic, records, size):
+def produce(bootstrap, topic, records, size):
     producer = Producer({"bootstrap.servers": bootstrap, "acks": 1, "queue.buffering.max.messages": 1000000})
     value, failed = bytes(size), []
 
-    def answered(error, _):
+    def on_delivery(error, _):
         if error:
             failed.append(error)
 
@@ -21,7 +21,7 @@ def write(bootstrap, topic, records, size):
     for _ in range(records):
         while True:
             try:
-                producer.produce(topic, value, on_delivery=answered)
+                producer.produce(topic, value, on_delivery=on_delivery)
                 break
             except BufferError:
                 producer.poll(0.01)
@@ -32,19 +32,19 @@ def write(bootstrap, topic, records, size):
     return time.monotonic() - begin
 
 
-def read(bootstrap, topic, records):
+def consume(bootstrap, topic, records):
     # By default, librdkafka pauses fetching for a second once 100,000 records are queued,
     # which penalizes a faster broker.
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": f"rdkafka-{time.time_ns()}",
                          "auto.offset.reset": "earliest", "fetch.queue.backoff.ms": 10})
     consumer.subscribe([topic])
-    count, begin, late = 0, None, time.monotonic() + 60
+    count, begin, deadline = 0, None, time.monotonic() + 60
     while count < records:
         batch = consumer.consume(min(10000, records - count), 1)  # asking for more would block for a second
         if batch and begin is None:
             begin = time.monotonic()  # exclude the time to join the group
         count += sum(1 for message in batch if not message.error())
-        if time.monotonic() > late:
+        if time.monotonic() > deadline:
             sys.exit(f"received only {count} of {records} records")
     consumer.close()
     return time.monotonic() - begin
@@ -52,5 +52,5 @@ def read(bootstrap, topic, records):
 
 if __name__ == "__main__":
     bootstrap, topic, records, size = sys.argv[1], sys.argv[2], int(sys.argv[3]), int(sys.argv[4])
-    for seconds in (write(bootstrap, topic, records, size), read(bootstrap, topic, records)):
+    for seconds in (produce(bootstrap, topic, records, size), consume(bootstrap, topic, records)):
         print(seconds / records * 1e6)

@@ -23,10 +23,10 @@ const (
 func recoveries() scenario {
 	return scenario{
 		rows: []value{
-			{name: "i", desc: "first ack after kill -9, 2 GB log", unit: "s", target: 0.5},
-			{name: "iscan", desc: "… full scan without checkpoints", unit: "GB/s", target: 2, atLeast: true},
-			{name: "imany", desc: "2 GB in 1,000 partitions, flushed, kill -9", unit: "s", target: 0.5},
-			{name: "imanyx", desc: "… full scan without checkpoints", unit: "GB/s", target: 2, atLeast: true},
+			{name: "recovery-time", desc: "first ack after kill -9, 2 GB log", unit: "s", target: 0.5},
+			{name: "recovery-scan", desc: "… full scan without checkpoints", unit: "GB/s", target: 2, atLeast: true},
+			{name: "recovery-1000-partitions-time", desc: "2 GB in 1,000 partitions, flushed, kill -9", unit: "s", target: 0.5},
+			{name: "recovery-1000-partitions-scan", desc: "… full scan without checkpoints", unit: "GB/s", target: 2, atLeast: true},
 		},
 		run: func(k kind, dir string) ([]measure, error) {
 			few, err := runRecovery(k, filepath.Join(dir, "few"), partitions, fillFew)
@@ -80,12 +80,12 @@ func killAndRecover(k kind, dir string, count int, fill func(addr, dir string) e
 // recoverOnly is the part of runRecovery that works with any broker.
 func recoverOnly(k kind, dir string) ([]float64, error) {
 	var values []float64
-	for _, of := range []struct {
+	for _, layout := range []struct {
 		name  string
 		count int
 		fill  func(addr, dir string) error
 	}{{"few", partitions, fillFew}, {"many", perTopic, fillMany}} {
-		b, seconds, err := killAndRecover(k, filepath.Join(dir, of.name), of.count, of.fill)
+		b, seconds, err := killAndRecover(k, filepath.Join(dir, layout.name), layout.count, layout.fill)
 		if err != nil {
 			return nil, err
 		}
@@ -100,7 +100,7 @@ func recoverOnly(k kind, dir string) ([]float64, error) {
 // runRecovery measures the normal recovery time, and the recovery throughput without checkpoints compared with a plain
 // scan of the files.
 func runRecovery(k kind, dir string, count int, fill func(addr, dir string) error) ([]measure, error) {
-	b, withPoints, err := killAndRecover(k, dir, count, fill)
+	b, withCheckpoints, err := killAndRecover(k, dir, count, fill)
 	if err != nil {
 		return nil, err
 	}
@@ -117,11 +117,11 @@ func runRecovery(k kind, dir string, count int, fill func(addr, dir string) erro
 	if err := os.Remove(filepath.Join(dir, "data", "recovery-point-offset-checkpoint")); err != nil {
 		return nil, err
 	}
-	b, all, err := k.restart(dir)
+	b, fullScan, err := k.restart(dir)
 	if err != nil {
 		return nil, err
 	}
-	return []measure{{withPoints, math.NaN()}, {gb / all, gb / plain}}, b.terminate(syscall.SIGKILL)
+	return []measure{{withCheckpoints, math.NaN()}, {gb / fullScan, gb / plain}}, b.terminate(syscall.SIGKILL)
 }
 
 // awaitFlush waits until count partitions have a recovery point, and then a little longer so that the latest records

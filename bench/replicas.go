@@ -15,10 +15,10 @@ import (
 func manyReplicas() scenario {
 	return scenario{
 		rows: []value{
-			{name: "f1x3", desc: "create 10,000 partitions × 3", unit: "s", target: 10},
-			{name: "f2x3", desc: "rejoin all ISRs after kill -9", unit: "s", target: 15},
-			{name: "e2x3", desc: "leader memory per idle partition × 3", unit: "KiB"},
-			{name: "idlex3", desc: "idle CPU per 5 s, all three brokers", unit: "ms"},
+			{name: "replicas-30k-create", desc: "create 10,000 partitions × 3", unit: "s", target: 10},
+			{name: "replicas-30k-rejoin", desc: "rejoin all ISRs after kill -9", unit: "s", target: 15},
+			{name: "replicas-30k-memory", desc: "leader memory per idle partition × 3", unit: "KiB"},
+			{name: "replicas-30k-idle-cpu", desc: "idle CPU per 5 s, all three brokers", unit: "ms"},
 		},
 		run:     runReplicas,
 		repeats: 3,
@@ -47,8 +47,8 @@ func runReplicas(k kind, dir string) (rows []measure, err error) {
 	if err := r.idle(b, empty, topics); err != nil {
 		return nil, err
 	}
-	back, err := b.rejoin(2, topics*perTopic)
-	return withoutBaseline(create, back, r.kibEach, r.idleMs), err
+	rejoin, err := b.rejoin(2, topics*perTopic)
+	return withoutBaseline(create, rejoin, r.kibPerPartition, r.idleMs), err
 }
 
 // rejoin kills process i and restarts it once it has left every ISR. It returns the time in seconds until the broker
@@ -76,8 +76,8 @@ func (b *broker) rejoin(i, partitions int) (seconds float64, err error) {
 	return time.Since(begin).Seconds(), err
 }
 
-// awaitISRs waits until the number of ISRs that contain the broker satisfies enough.
-func awaitISRs(ctx context.Context, client *kgo.Client, id int32, enough func(in int) bool) error {
+// awaitISRs waits until the number of ISRs that contain the broker satisfies done.
+func awaitISRs(ctx context.Context, client *kgo.Client, id int32, done func(in int) bool) error {
 	for {
 		req := kmsg.NewPtrMetadataRequest()
 		req.Topics = nil
@@ -93,7 +93,7 @@ func awaitISRs(ctx context.Context, client *kgo.Client, id int32, enough func(in
 				}
 			}
 		}
-		if enough(in) {
+		if done(in) {
 			return nil
 		}
 		time.Sleep(50 * time.Millisecond)

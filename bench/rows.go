@@ -30,25 +30,32 @@ func rows() []row {
 	produce := func(records, size, inFlight, bytes int, acks int16) func(*broker) (float64, error) {
 		return producing(load.Produce{Conns: 2, InFlight: inFlight, Records: records, Size: size, Bytes: bytes, Acks: acks})
 	}
-	const some, fewer, fewest = 400e6, 200e6, 40e6
+	const large, medium, small = 400e6, 200e6, 40e6
 	return []row{
-		{name: "a1", desc: "produce, 100 × 100 B", unit: "CPU s/GB", target: 1.5, on: produce(100, 100, 5, some, load.Leader)},
-		{name: "a2", desc: "produce, 16 × 1 KB", unit: "CPU s/GB", target: 1.3, on: produce(16, 1000, 5, some, load.Leader)},
-		{name: "a3", desc: "produce, 1 MB batches", unit: "CPU s/GB", target: 1.2, on: produce(1000, 1000, 5, some, load.Leader)},
-		{name: "a4", desc: "produce, single records, 100 in flight", unit: "CPU s/Mrec", target: 2, on: produce(1, 100, 100, fewer, load.Leader)},
-		{name: "a5", desc: "produce, one record in flight", unit: "CPU µs/request", target: 1.4, on: roundTrips(3 * time.Second)},
-		{name: "a6", desc: "acks=all, 3 brokers, 100 × 100 B", unit: "CPU s/GB", target: 1, nodes: 3, on: produce(100, 100, 5, fewer, load.All)},
-		{name: "a6kb", desc: "… 16 × 1 KB", unit: "CPU s/GB", target: 1, nodes: 3, on: produce(16, 1000, 5, fewer, load.All)},
-		{name: "a6one", desc: "… single records, 100 in flight", unit: "CPU s/Mrec", target: 1, nodes: 3,
-			on: produce(1, 100, 100, fewest, load.All)},
-		{name: "a7", desc: "… one record in flight, p50", unit: "µs", target: 1.5, nodes: 3, on: medianLatency(3*time.Second, load.All)},
-		{name: "b1", desc: "fetch, catch-up, 1 MiB fetches", unit: "CPU s/GB", target: 1.25, on: catchUp(some)},
-		{name: "b2", desc: "tailing fetch, 1 consumer", unit: "CPU µs/response", target: 1.4, on: tailing(1, 4*time.Second)},
-		{name: "b2x10", desc: "tailing fetch, 10 consumers", unit: "CPU µs/response", target: 1.4, on: tailing(10, 4*time.Second)},
-		{name: "d", desc: "startup to first acknowledged record", unit: "ms", target: 60, absolute: true, cold: firstAck},
-		{name: "e1", desc: "idle memory", unit: "MiB", target: 48, absolute: true, cold: idleMemory},
-		{name: "e1cpu", desc: "idle CPU", unit: "% of a core", target: 1, absolute: true, cold: idleCPU},
-		{name: "e3", desc: "memory per idle connection", unit: "KiB", target: 6, absolute: true, memory: true, on: idleConnections(8000)},
+		{name: "produce-100b", desc: "produce, 100 × 100 B", unit: "CPU s/GB", target: 1.5, on: produce(100, 100, 5, large, load.Leader)},
+		{name: "produce-1kb", desc: "produce, 16 × 1 KB", unit: "CPU s/GB", target: 1.3, on: produce(16, 1000, 5, large, load.Leader)},
+		{name: "produce-large-batches", desc: "produce, 1 MB batches", unit: "CPU s/GB", target: 1.2,
+			on: produce(1000, 1000, 5, large, load.Leader)},
+		{name: "produce-unbatched", desc: "produce, single records, 100 in flight", unit: "CPU s/Mrec", target: 2,
+			on: produce(1, 100, 100, medium, load.Leader)},
+		{name: "produce-sequential", desc: "produce, one record in flight", unit: "CPU µs/request", target: 1.4,
+			on: roundTrips(3 * time.Second)},
+		{name: "replicated-100b", desc: "acks=all, 3 brokers, 100 × 100 B", unit: "CPU s/GB", target: 1, nodes: 3,
+			on: produce(100, 100, 5, medium, load.All)},
+		{name: "replicated-1kb", desc: "… 16 × 1 KB", unit: "CPU s/GB", target: 1, nodes: 3, on: produce(16, 1000, 5, medium, load.All)},
+		{name: "replicated-unbatched", desc: "… single records, 100 in flight", unit: "CPU s/Mrec", target: 1, nodes: 3,
+			on: produce(1, 100, 100, small, load.All)},
+		{name: "replicated-sequential-p50", desc: "… one record in flight, p50", unit: "µs", target: 1.5, nodes: 3,
+			on: medianLatency(3*time.Second, load.All)},
+		{name: "fetch-catch-up", desc: "fetch, catch-up, 1 MiB fetches", unit: "CPU s/GB", target: 1.25, on: catchUp(large)},
+		{name: "fetch-tail", desc: "tailing fetch, 1 consumer", unit: "CPU µs/response", target: 1.4, on: tailing(1, 4*time.Second)},
+		{name: "fetch-tail-10-consumers", desc: "tailing fetch, 10 consumers", unit: "CPU µs/response", target: 1.4,
+			on: tailing(10, 4*time.Second)},
+		{name: "startup", desc: "startup to first acknowledged record", unit: "ms", target: 60, absolute: true, cold: firstAck},
+		{name: "idle-memory", desc: "idle memory", unit: "MiB", target: 48, absolute: true, cold: idleMemory},
+		{name: "idle-cpu", desc: "idle CPU", unit: "% of a core", target: 1, absolute: true, cold: idleCPU},
+		{name: "idle-connection-memory", desc: "memory per idle connection", unit: "KiB", target: 6, absolute: true,
+			memory: true, on: idleConnections(8000)},
 	}
 }
 

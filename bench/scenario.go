@@ -13,7 +13,7 @@ type scenario struct {
 	// run measures all rows once, in an empty directory.
 	run     func(k kind, dir string) ([]measure, error)
 	repeats int  // maximum repetitions; 0 means the value of -pairs
-	optIn   bool // run only if one of its rows is named explicitly
+	optIn   bool // run only if it is selected by name
 }
 
 // measure is a row's value together with its baseline: the value for a minimal program that does the same work on this
@@ -46,12 +46,12 @@ func scenarios() []scenario {
 	}
 }
 
-// wants reports whether any of the names matches one of the scenario's rows.
-func (s *scenario) wants(names []string) bool {
+// selected reports whether any of the names matches one of the scenario's rows.
+func (s *scenario) selected(names []string) bool {
 	if len(names) == 0 {
 		return !s.optIn
 	}
-	return slices.ContainsFunc(s.rows, func(v value) bool { return slices.Contains(names, v.name) })
+	return slices.ContainsFunc(s.rows, func(v value) bool { return selects(names, v.name) })
 }
 
 // measured holds the values of one repetition of a scenario.
@@ -79,7 +79,7 @@ func (s *scenario) print(k kind, dir string, repeats int, names []string) error 
 		steady = runs
 	}
 	for i, v := range s.rows {
-		if len(names) == 0 || slices.Contains(names, v.name) {
+		if selects(names, v.name) {
 			v.print(i, steady, dropped, dropped == len(runs))
 		}
 	}

@@ -23,9 +23,9 @@ const (
 func transactionBenchmark() benchmark {
 	return benchmark{nodes: 3,
 		rows: []benchmarkRow{
-			{name: "t1", desc: "single-record transaction, p50", unit: "µs"},
-			{name: "t100", desc: "… across 100 partitions, p50", unit: "µs"},
-			{name: "tcpu", desc: "… single record, 8 producers", unit: "CPU s/1,000"},
+			{name: "transaction-p50", desc: "single-record transaction, p50", unit: "µs"},
+			{name: "transaction-100-partitions-p50", desc: "… across 100 partitions, p50", unit: "µs"},
+			{name: "transaction-cpu", desc: "… single record, 8 producers", unit: "CPU s/1,000"},
 		},
 		on: func(b *broker) ([]float64, error) {
 			if err := b.createTxnTopic(); err != nil {
@@ -35,7 +35,7 @@ func transactionBenchmark() benchmark {
 			if err != nil {
 				return nil, err
 			}
-			width, err := b.transactions("wide", txnPartitions, 20)
+			wide, err := b.transactions("wide", txnPartitions, 20)
 			if err != nil {
 				return nil, err
 			}
@@ -49,7 +49,7 @@ func transactionBenchmark() benchmark {
 				wg.Wait()
 				return errors.Join(errs...)
 			})
-			return []float64{quantile(one, 0.5), quantile(width, 0.5), cpu * 1000 / (producers * each)}, err
+			return []float64{quantile(one, 0.5), quantile(wide, 0.5), cpu * 1000 / (producers * each)}, err
 		}}
 }
 
@@ -68,7 +68,7 @@ func (b *broker) createTxnTopic() error {
 	return nil
 }
 
-// transactions commits count transactions that each write one record to wide partitions, and returns their durations.
+// transactions commits count transactions that each write one record to width partitions, and returns their durations.
 // It omits the first transaction, which includes coordinator discovery.
 func (b *broker) transactions(id string, width, count int) ([]time.Duration, error) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.addr), kgo.TransactionalID(id), kgo.RecordPartitioner(kgo.ManualPartitioner()),
@@ -79,7 +79,7 @@ func (b *broker) transactions(id string, width, count int) ([]time.Duration, err
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
-	var took []time.Duration
+	var durations []time.Duration
 	for i := range count + 1 {
 		records := make([]*kgo.Record, width)
 		for p := range records {
@@ -96,22 +96,24 @@ func (b *broker) transactions(id string, width, count int) ([]time.Duration, err
 			return nil, err
 		}
 		if i > 0 {
-			took = append(took, time.Since(begin))
+			durations = append(durations, time.Since(begin))
 		}
 	}
-	return took, nil
+	return durations, nil
 }
 
 // readCommittedBenchmark compares read_committed with read_uncommitted consumers on a log that contains aborted transactions.
 func readCommittedBenchmark() benchmark {
 	return benchmark{nodes: 1,
-		rows: []benchmarkRow{{name: "b4", desc: "catch-up, read_committed ÷ read_uncommitted", unit: "× CPU", limit: 1.05, absolute: true}},
+		rows: []benchmarkRow{
+			{name: "fetch-read-committed", desc: "catch-up, read_committed ÷ read_uncommitted", unit: "× CPU", limit: 1.05, absolute: true},
+		},
 		on: func(b *broker) ([]float64, error) {
 			fill := load.Produce{Conns: partitions, InFlight: 5, Records: 100, Size: 100, Bytes: 200e6, Acks: load.Leader}
 			if _, _, err := fill.Run(b.addr, partitions); err != nil {
 				return nil, err
 			}
-			if err := b.abortSome(20); err != nil {
+			if err := b.abortTransactions(20); err != nil {
 				return nil, err
 			}
 			if _, _, err := fill.Run(b.addr, partitions); err != nil {
@@ -134,8 +136,8 @@ func readCommittedBenchmark() benchmark {
 		}}
 }
 
-// abortSome writes and aborts count transactions that span all partitions.
-func (b *broker) abortSome(count int) error {
+// abortTransactions writes and aborts count transactions that span all partitions.
+func (b *broker) abortTransactions(count int) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.addr), kgo.TransactionalID("aborts"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
 		return err

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// hostileFrame is the request size that a third of the hostile connections declare, and halfFrame is the number of
+// hostileFrame is the request size that a third of the hostile connections declare, and partialFrame is the number of
 // bytes that they actually send.
 const (
 	hostileFrame = 90 << 20
-	halfFrame    = 100 << 10
+	partialFrame = 100 << 10
 )
 
 // Hostile opens misbehaving connections and keeps them open while during runs. A third send nothing, a third send the
@@ -21,10 +21,10 @@ func Hostile(addr string, count int, during func()) error {
 			c.Close()
 		}
 	}()
-	begun := append(be.AppendUint32(nil, hostileFrame), make([]byte, halfFrame)...)
-	var asked []byte
+	partial := append(be.AppendUint32(nil, hostileFrame), make([]byte, partialFrame)...)
+	var fetches []byte
 	for range 50 {
-		asked = append(asked, fetchRequest(consumer, 0, 0, 1<<20, 0, uncommitted)...)
+		fetches = append(fetches, fetchRequest(consumer, 0, 0, 1<<20, 0, uncommitted)...)
 	}
 	for i := range count {
 		c, err := net.Dial("tcp", addr)
@@ -32,7 +32,7 @@ func Hostile(addr string, count int, during func()) error {
 			return err
 		}
 		conns = append(conns, c)
-		send := [][]byte{nil, begun, asked}[i%3]
+		send := [][]byte{nil, partial, fetches}[i%3]
 		if len(send) == 0 {
 			continue
 		}

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// maxJitter is the tolerance for timer jitter. A request sent within late of its scheduled time is timed from when it was
+// maxJitter is the tolerance for timer jitter. A request sent within maxJitter of its scheduled time is timed from when it was
 // sent. A later request was delayed by earlier responses, so it is timed from its scheduled time to avoid coordinated
 // omission.
 const maxJitter = time.Millisecond

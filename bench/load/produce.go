@@ -63,9 +63,9 @@ func (p Produce) runConn(addr string, request []byte, count int) error {
 	for group*len(request) < groupBytes && group < p.InFlight {
 		group++
 	}
-	var several []byte
+	var coalesced []byte
 	for range group {
-		several = append(several, request...)
+		coalesced = append(coalesced, request...)
 	}
 	received := make(chan int, p.InFlight+1)
 	failed := make(chan error, 1)
@@ -73,21 +73,21 @@ func (p Produce) runConn(addr string, request []byte, count int) error {
 		failed <- c.countResponses(count, received)
 		close(received)
 	}()
-	out := 0
+	inFlight := 0
 	for sent := 0; sent < count; {
-		for out > 0 && out+group > p.InFlight {
+		for inFlight > 0 && inFlight+group > p.InFlight {
 			n, open := <-received
 			if !open {
 				return <-failed
 			}
-			out -= n
+			inFlight -= n
 		}
 		n := min(group, count-sent)
-		if _, err := c.Write(several[:n*len(request)]); err != nil {
+		if _, err := c.Write(coalesced[:n*len(request)]); err != nil {
 			return err
 		}
 		sent += n
-		out += n
+		inFlight += n
 	}
 	for range received {
 	}

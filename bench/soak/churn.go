@@ -21,18 +21,18 @@ const churnEvery = 5 * time.Second
 func (r *run) runChurn(ctx context.Context) error {
 	admin := kadm.NewClient(r.client)
 	number := 0
-	var made []string // topics that may still exist
+	var topics []string // topics that may still exist
 	return every(ctx, churnEvery, func() error {
 		ctx, cancel := context.WithTimeout(ctx, 2*churnEvery)
 		defer cancel()
 		number++
 		name := fmt.Sprint("churn-", number)
-		made = append(made, name)
+		topics = append(topics, name)
 		if err := r.churn(ctx, admin, name, number); err != nil {
 			r.load.adminFailures.Add(1)
 		}
-		for len(made) > 2 {
-			resp, err := admin.DeleteTopic(ctx, made[0])
+		for len(topics) > 2 {
+			resp, err := admin.DeleteTopic(ctx, topics[0])
 			if err == nil {
 				err = resp.Err
 			}
@@ -40,7 +40,7 @@ func (r *run) runChurn(ctx context.Context) error {
 				r.load.adminFailures.Add(1)
 				break // retry in the next iteration
 			}
-			made = made[1:]
+			topics = topics[1:]
 		}
 		return nil
 	})

@@ -52,8 +52,8 @@ func evaluate(name, unit string, series []point, b bound) finding {
 
 // slope returns the median of the slopes between all pairs of points (the Theil-Sen estimator).
 func slope(series []point) float64 {
-	const most = 600 // longer series are downsampled, because the number of pairs is quadratic
-	step := (len(series) + most - 1) / most
+	const maxPoints = 600 // longer series are downsampled, because the number of pairs is quadratic
+	step := (len(series) + maxPoints - 1) / maxPoints
 	var slopes []float64
 	for i := 0; i < len(series); i += step {
 		for j := i + step; j < len(series); j += step {
