@@ -79,6 +79,9 @@ func (s *Set) BeginFetch(img *metadata.Image, version int16, req *wire.FetchRequ
 		s.fetches.Put(f)
 		return nil, err
 	}
+	if f.session != nil && f.replica < 0 {
+		f.recheckIdle(nowMs)
+	}
 	return f, nil
 }
 
@@ -163,7 +166,7 @@ func (f *Fetch) parts() *partList {
 
 // SessionID returns the session ID for the response, or 0 if there is no session.
 func (f *Fetch) SessionID() int32 {
-	if f.session == nil || f.session.list.count == 0 || f.session.id == 0 {
+	if f.session == nil || f.session.size() == 0 || f.session.id == 0 {
 		return 0
 	}
 	return f.session.id

@@ -31,6 +31,13 @@ type FetchPart struct {
 	sentWatermark int64
 	sentLogStart  int64
 
+	turn int64 // a session reads its partitions in ascending order of turn
+
+	// The following fields are used only while the partition is idle in a consumer's session.
+	idle      *idleParts // nil while the partition is active
+	idleIndex int        // position in idle.all
+	parked    bool       // in replica.idleFetches; guarded by replica.mu
+
 	prev, next *FetchPart
 }
 

@@ -51,13 +51,16 @@ func (r *FetchResult) Len() int { return r.Bytes }
 // ReadAt reads from the records. The server uses it when sendfile is unavailable.
 func (r *FetchResult) ReadAt(p []byte, off int64) (int, error) { return r.Records.ReadAt(p, off) }
 
-// readPartitions reads every partition once. urgent is true if the response must be sent immediately, because a
-// partition has an error or waiting cannot yield more data.
+// readPartitions reads every partition that is not idle. urgent is true if the response must be sent immediately,
+// because a partition has an error or waiting cannot yield more data.
 func (f *Fetch) readPartitions() (bytes int, urgent bool) {
+	if f.session != nil {
+		f.session.resumeWoken()
+	}
 	list := f.parts()
 	clear(f.Results)
 	f.Results = f.Results[:0]
-	urgent = list.count == 0
+	urgent = list.count == 0 && (f.session == nil || f.session.size() == 0)
 	for fp := list.first; fp != nil; fp = fp.next {
 		f.Results = append(f.Results, FetchResult{
 			Part: fp, Preferred: noReplica, HighWatermark: unknownOffset, LastStable: unknownOffset, LogStart: unknownOffset,
@@ -195,8 +198,13 @@ func (f *Fetch) keepReported() {
 	}
 	kept := f.Results[:0]
 	for i := range f.Results {
-		if f.session.report(&f.Results[i]) || !f.incremental {
-			kept = append(kept, f.Results[i])
+		r := &f.Results[i]
+		changed := f.session.report(r)
+		if f.rack == "" { // the preferred replica can change at any time
+			f.session.park(r)
+		}
+		if changed || !f.incremental {
+			kept = append(kept, *r)
 		}
 	}
 	clear(f.Results[len(kept):])

@@ -11,16 +11,24 @@ func (f *Fetch) Run(stop <-chan struct{}) {
 		return
 	}
 	bytes, urgent := f.readPartitions()
-	if urgent || f.maxWait <= 0 || bytes >= f.minBytes {
-		f.keepReported()
-		return
+	if !urgent && f.maxWait > 0 && bytes < f.minBytes {
+		bytes = f.waitForData(bytes, stop)
 	}
+	// A response without records reports every change, including those that do not wake an idle partition.
+	if bytes == 0 && f.session != nil && f.session.resumeAll() {
+		f.readPartitions()
+	}
+	f.keepReported()
+}
+
+// waitForData repeats the read until it yields the minimum bytes or the wait ends. It returns the bytes of the last read.
+func (f *Fetch) waitForData(bytes int, stop <-chan struct{}) int {
 	timer := f.startTimer()
 	defer timer.Stop()
 	begin := time.Now()
 	f.set.waitingFetches.Add(1)
 	defer f.set.waitingFetches.Add(-1)
-	for waiting := true; waiting && !urgent && bytes < f.minBytes; {
+	for waiting, urgent := true, false; waiting && !urgent && bytes < f.minBytes; {
 		if f.await(bytes) {
 			select {
 			case <-f.waiter.ch:
@@ -42,7 +50,7 @@ func (f *Fetch) Run(stop <-chan struct{}) {
 		bytes, urgent = f.readPartitions()
 	}
 	f.waited = time.Since(begin)
-	f.keepReported()
+	return bytes
 }
 
 // WaitingFetches returns the number of consumer fetches that are currently waiting for data.
@@ -80,7 +88,7 @@ func (f *Fetch) await(bytes int) bool {
 			return false
 		}
 	}
-	return true
+	return f.session == nil || f.session.idle.notify(&f.waiter)
 }
 
 // leave unregisters the fetch from all partitions.
@@ -89,4 +97,7 @@ func (f *Fetch) leave() {
 		f.waits[i].leave()
 	}
 	f.waits = f.waits[:0]
+	if f.session != nil {
+		f.session.idle.notify(nil)
+	}
 }

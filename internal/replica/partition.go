@@ -37,6 +37,7 @@ type Partition struct {
 	seenEnd     int64           // leader only: log end offset when remotes was last compared with it
 	pending     *isrChange      // leader only: ISR change proposed to the controller but not yet in the metadata
 	fetches     *fetchWait      // waiting consumer fetches
+	idleFetches partList        // this partition in the consumer sessions that skip it until it changes
 	feedEntries *feedEntry      // fetch sessions of followers
 	produces    produceWaits    // waiting produce requests
 	// startMoved is closed when a replica's log start offset changes. It is nil if there are no waiters.

@@ -136,6 +136,7 @@ func (p *Partition) endRole(code wire.ErrorCode, next *followerState) {
 // wakeAllLocked wakes all waiting fetches, because the partition's role has changed.
 func (p *Partition) wakeAllLocked() {
 	p.notifyStartMovedLocked()
+	p.wakeIdleLocked()
 	for n := p.fetches; n != nil; n = n.next {
 		n.w.wake()
 	}

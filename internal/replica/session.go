@@ -20,7 +20,9 @@ type Session struct {
 	byID  bool  // partitions are identified by topic ID (Fetch version 13 and later)
 	epoch int32 // expected in the next request
 	parts map[partKey]*FetchPart
-	list  partList
+	list  partList // the partitions that are not idle
+	idle  idleParts
+	turns int64 // the latest FetchPart.turn
 	// feed is set only for a follower's session, which belongs to one incarnation of one broker.
 	feed        *feed
 	replica     int32
@@ -45,9 +47,20 @@ func nextSessionEpoch(epoch int32) int32 {
 	return epoch + 1
 }
 
+// size returns the number of partitions in the session.
+func (s *Session) size() int { return s.list.count + len(s.idle.all) }
+
+// pushBack makes a partition the last to be read.
+func (s *Session) pushBack(fp *FetchPart) {
+	s.turns++
+	fp.turn = s.turns
+	s.list.pushBack(fp)
+}
+
 // put adds or updates a partition.
 func (s *Session) put(img *metadata.Image, t *wire.FetchRequestFetchTopic, p *wire.FetchRequestFetchPartition) {
 	if fp := s.parts[partKey{id: t.TopicId, name: t.Topic, number: p.Partition}]; fp != nil {
+		fp.unpark()
 		fp.update(p)
 		if s.feed != nil {
 			s.feed.requeue(fp.feedEntry)
@@ -58,7 +71,7 @@ func (s *Session) put(img *metadata.Image, t *wire.FetchRequestFetchTopic, p *wi
 		sentWatermark: unknownOffset, sentLogStart: unknownOffset}
 	fp.update(p)
 	s.parts[fp.key()] = fp
-	s.list.pushBack(fp)
+	s.pushBack(fp)
 	if s.feed != nil {
 		fp.feedEntry = &feedEntry{feed: s.feed, part: fp}
 		s.feed.requeue(fp.feedEntry)
@@ -78,7 +91,7 @@ func (s *Session) forget(t *wire.FetchRequestForgottenTopic) {
 	for _, number := range t.Partitions {
 		key := partKey{id: t.TopicId, name: t.Topic, number: number}
 		if fp := s.parts[key]; fp != nil {
-			s.list.remove(fp)
+			s.unlink(fp)
 			delete(s.parts, key)
 			if fp.feedEntry != nil {
 				fp.feedEntry.drop()
@@ -87,9 +100,10 @@ func (s *Session) forget(t *wire.FetchRequestForgottenTopic) {
 	}
 }
 
-// end removes a follower's session from the lists of its partitions.
+// end removes a session from the lists of its partitions.
 func (s *Session) end() {
 	if s.feed == nil {
+		s.resumeAll()
 		return
 	}
 	for fp := s.list.first; fp != nil; fp = fp.next {
@@ -109,7 +123,7 @@ func (s *Session) report(r *FetchResult) bool {
 	fp.sentWatermark, fp.sentLogStart = r.HighWatermark, r.LogStart
 	if r.Bytes > 0 && s.feed == nil {
 		s.list.remove(fp)
-		s.list.pushBack(fp)
+		s.pushBack(fp)
 	}
 	return changed || r.Bytes > 0 || r.Diverging || r.Preferred != noReplica
 }

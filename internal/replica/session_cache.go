@@ -161,14 +161,14 @@ func (c *Sessions) evictLocked(size int, nowMs int64) bool {
 		if oldest == nil || s.lastUsedMs < oldest.lastUsedMs {
 			oldest = s
 		}
-		if nowMs-s.createdMs > sessionEvictionMs && (smallest == nil || s.list.count < smallest.list.count) {
+		if nowMs-s.createdMs > sessionEvictionMs && (smallest == nil || s.size() < smallest.size()) {
 			smallest = s
 		}
 	}
 	switch {
 	case oldest != nil && nowMs-oldest.lastUsedMs > sessionEvictionMs:
 		c.removeLocked(oldest)
-	case smallest != nil && smallest.list.count < size:
+	case smallest != nil && smallest.size() < size:
 		c.removeLocked(smallest)
 	default:
 		return false
@@ -213,11 +213,11 @@ func (c *Sessions) finish(s *Session, nowMs int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s.busy, s.lastUsedMs = false, nowMs
-	peak := max(s.counted, s.list.count) // Go maps do not shrink
+	peak := max(s.counted, s.size()) // Go maps do not shrink
 	switch {
 	case s.removed || c.byID[s.id] != s:
 		s.end()
-	case s.list.count == 0, s.feed == nil && c.partitions-s.counted+peak > maxCachedPartitions:
+	case s.size() == 0, s.feed == nil && c.partitions-s.counted+peak > maxCachedPartitions:
 		c.removeLocked(s)
 	case s.feed == nil:
 		c.partitions, s.counted = c.partitions-s.counted+peak, peak

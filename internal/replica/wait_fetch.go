@@ -70,6 +70,7 @@ func (n *fetchWait) leave() {
 // readable bytes is estimated from the growth of the log; a fetch that is woken too early waits again. A fetch blocked
 // by an open transaction is woken when the transaction ends, because a small marker can make many bytes readable.
 func (p *Partition) wakeFetchesLocked() {
+	p.wakeIdleLocked()
 	if p.fetches == nil {
 		return
 	}
