@@ -261,10 +261,16 @@ func (r *workloadReport) scalingTable(m *markdown) {
 				rounded(r.get(broker, scalingName(n), requestsPerSecond)))
 		}
 		growth := r.get(broker, scalingName(many), cpuPerRecord) / r.get(broker, scalingName(few), cpuPerRecord)
+		// A producer combines records into fewer requests if the brokers cannot keep up.
+		requests := r.get(broker, scalingName(many), requestsPerSecond) / r.get(broker, scalingName(few), requestsPerSecond)
+		text := ratio(growth)
+		if math.Abs(requests-1) > 0.1 {
+			growth, text = math.NaN(), "Request rates differ"
+		}
 		if broker == "brolga" {
-			m.row("brolga", cell(few), cell(many), ratio(growth), verdict(growth, scalingTarget))
+			m.row("brolga", cell(few), cell(many), text, verdict(growth, scalingTarget))
 		} else {
-			m.row("Kafka", cell(few), cell(many), ratio(growth), "None")
+			m.row("Kafka", cell(few), cell(many), text, "None")
 		}
 	}
 }

@@ -42,6 +42,8 @@ func TestWorkloadReportWithPartialResults(t *testing.T) {
 	r.add("kafka", "workload-300-tls", metrics{cpuPerRecord: 1234, highestRate: 0, failedRate: 700})
 	r.add("brolga", scalingName(6), metrics{cpuPerRecord: 500, requestsPerSecond: 300})
 	r.add("brolga", scalingName(3000), metrics{cpuPerRecord: 700, requestsPerSecond: 299})
+	r.add("kafka", scalingName(6), metrics{cpuPerRecord: 900, requestsPerSecond: 300})
+	r.add("kafka", scalingName(3000), metrics{cpuPerRecord: 950, requestsPerSecond: 100})
 	text, err := os.ReadFile(r.report)
 	if err != nil {
 		t.Fatal(err)
@@ -54,6 +56,7 @@ func TestWorkloadReportWithPartialResults(t *testing.T) {
 		"| 300 | No | 45,700 (50,000) | At least 9,000 | 5.08 |",
 		"| 300 | Yes | None | Below 700 | – |",
 		"| brolga | 500 µs (300) | 700 µs (299) | 1.40 | ≤ 1.3, **missed** |",
+		"| Kafka | 900 µs (300) | 950 µs (100) | Request rates differ | None |",
 		"**Failed:** kafka, workload-3000: timed out",
 	} {
 		if !strings.Contains(string(text), want) {
