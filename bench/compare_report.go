@@ -34,7 +34,8 @@ func (t *comparison) String() string {
 		t.begin.UTC().Format("2006-01-02 15:04 UTC"), t.version, t.warm, machine(), runtime.Version(), time.Since(t.begin).Round(time.Minute))
 	line("Command: `%s`. Medians of up to %d interleaved repetitions. %s.", strings.Join(os.Args, " "), t.repeats, &t.noise)
 	line("")
-	line("| benchmark | description | unit | brolga | Kafka | baseline | Kafka ÷ brolga | target | brolga ÷ baseline | target | ± | steady | |")
+	line("| benchmark | description | unit | brolga | Kafka | baseline | " +
+		"Kafka ÷ brolga | target | brolga ÷ baseline | target | ± | steady | |")
 	line("|---|---|---|---|---|---|---|---|---|---|---|---|---|")
 	for _, o := range t.outcomes {
 		for i, r := range o.rows {
