@@ -11,7 +11,7 @@ EXTERNAL = $(WITH_BINARY) scripts/test-external.sh
 RACE_PACKAGES = $(patsubst %,./internal/%/...,api commitlog console container controller daemon group lab logdir logging \
 	membership node oauth peer quorum replica security server shard share txn) ./test/testcluster ./embedded
 INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/upgrade ./test/takeover ./test/harness \
-	./test/torture/cluster ./test/torture/disk ./test/ephemeral
+	./test/torture/cluster ./test/torture/disk ./test/ephemeral ./test/guide
 BROWSER_FLOWS = TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork|TestSchemaFlow
 NIGHTLY = test-full test-race-full test-integration-full test-browser test-apps test-images test-helm torture-short \
 	mutants mutants-keys fuzz simulate-new bench-guard test-release vulncheck

@@ -1,5 +1,6 @@
 # Prometheus alerting rules for brolga. Add this file to rule_files, and scrape every node in a job
-# named "brolga". docs/operate/monitoring.md describes the alerts.
+# named "brolga". Each alert links to its entry in the runbook, which the packages install in
+# /usr/share/doc/brolga.
 groups:
   # One rule for each finding of the health model, which the console and `brolga doctor` also use.
   # The thresholds are part of the model. `brolga doctor` shows the affected resources and the cause.
@@ -11,6 +12,7 @@ groups:
         annotations:
           summary: "No node is reachable"
           description: "Start the nodes, or repair the network."
+          runbook: "docs/operate/runbook.md#kafkaclusterunreachable"
 
       - alert: BrolgaCertificateExpired
         expr: brolga_health_finding{finding="certificate_expired"} > 0
@@ -18,6 +20,7 @@ groups:
         annotations:
           summary: "A TLS certificate on {{ $labels.instance }} has expired"
           description: "Replace the certificate in the key store, or run brolga secure again."
+          runbook: "docs/operate/runbook.md#brolgacertificateexpired"
 
       - alert: KafkaBrokerDown
         expr: max by (job) (brolga_health_finding{finding="broker_down"}) > 0
@@ -25,6 +28,7 @@ groups:
         annotations:
           summary: "{{ $value }} brokers are down"
           description: "Start the broker, or repair the network. If it was removed permanently, run kafka-cluster unregister."
+          runbook: "docs/operate/runbook.md#kafkabrokerdown"
 
       - alert: KafkaNoQuorum
         expr: min by (job) (brolga_health_finding{finding="no_quorum"}) > 0
@@ -33,6 +37,7 @@ groups:
         annotations:
           summary: "There is no active controller"
           description: "Start the stopped controllers, or repair the network between them."
+          runbook: "docs/operate/runbook.md#kafkanoquorum"
 
       - alert: KafkaNodeIsolated
         expr: brolga_health_finding{finding="no_quorum"} > 0 and on (job) min by (job) (brolga_health_finding{finding="no_quorum"}) == 0
@@ -41,6 +46,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is cut off from the active controller"
           description: "Restore the network between the node and the controller listeners."
+          runbook: "docs/operate/runbook.md#kafkanodeisolated"
 
       - alert: KafkaNodeUnreachable
         expr: up{job="brolga"} == 0
@@ -48,6 +54,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not responding"
           description: "Check that the node is running and that its address is reachable."
+          runbook: "docs/operate/runbook.md#kafkanodeunreachable"
 
       - alert: KafkaLogDirectoryOffline
         expr: brolga_health_finding{finding="log_dir_offline"} > 0
@@ -55,6 +62,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value }} offline log directories"
           description: "Check the broker's log for the I/O error, repair or replace the disk, and restart the broker."
+          runbook: "docs/operate/runbook.md#kafkalogdirectoryoffline"
 
       - alert: BrolgaDiskFull
         expr: brolga_health_finding{finding="disk_full"} > 0
@@ -62,6 +70,7 @@ groups:
         annotations:
           summary: "A disk on {{ $labels.instance }} is full, and produce requests are rejected"
           description: "Delete topics, reduce their retention or enlarge the disk."
+          runbook: "docs/operate/runbook.md#brolgadiskfull"
 
       - alert: KafkaPartitionsOffline
         expr: max by (job) (brolga_health_finding{finding="offline_partitions"}) > 0
@@ -69,6 +78,7 @@ groups:
         annotations:
           summary: "{{ $value }} partitions are offline"
           description: "Bring their replicas back online. If they are permanently lost, run an unclean leader election."
+          runbook: "docs/operate/runbook.md#kafkapartitionsoffline"
 
       - alert: KafkaPartitionsBelowMinISR
         expr: max by (job) (brolga_health_finding{finding="under_min_isr"}) > 0
@@ -76,6 +86,7 @@ groups:
         annotations:
           summary: "{{ $value }} partitions are below min.insync.replicas and reject produce requests with acks=all"
           description: "Bring the missing replicas back in sync."
+          runbook: "docs/operate/runbook.md#kafkapartitionsbelowminisr"
 
       - alert: KafkaControllerDown
         expr: max by (job) (brolga_health_finding{finding="controller_down"}) > 0
@@ -84,6 +95,7 @@ groups:
         annotations:
           summary: "{{ $value }} controllers are down or lagging"
           description: "Start the controller, or repair its network."
+          runbook: "docs/operate/runbook.md#kafkacontrollerdown"
 
       - alert: KafkaBrokerFenced
         expr: brolga_health_finding{finding="broker_fenced"} > 0
@@ -92,6 +104,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is running but fenced"
           description: "Check the broker's log and its connection to the controllers."
+          runbook: "docs/operate/runbook.md#kafkabrokerfenced"
 
       - alert: KafkaPartitionsUnderReplicated
         expr: max by (job) (brolga_health_finding{finding="under_replicated"}) > 0
@@ -100,6 +113,7 @@ groups:
         annotations:
           summary: "{{ $value }} partitions are under-replicated"
           description: "Check the logs, disks and network of the brokers that are missing from the ISR."
+          runbook: "docs/operate/runbook.md#kafkapartitionsunderreplicated"
 
       - alert: BrolgaDiskLow
         expr: brolga_health_finding{finding="disk_low"} > 0
@@ -108,6 +122,7 @@ groups:
         annotations:
           summary: "A disk on {{ $labels.instance }} is low on space"
           description: "Delete topics, reduce their retention or enlarge the disk."
+          runbook: "docs/operate/runbook.md#brolgadisklow"
 
       - alert: BrolgaCertificateExpiring
         expr: brolga_health_finding{finding="certificate_expiring"} > 0
@@ -115,6 +130,7 @@ groups:
         annotations:
           summary: "A TLS certificate on {{ $labels.instance }} expires within 14 days"
           description: "Replace the certificate in the key store, or run brolga secure again."
+          runbook: "docs/operate/runbook.md#brolgacertificateexpiring"
 
       - alert: KafkaGroupBlocked
         expr: max by (job) (brolga_health_finding{finding="group_blocked"}) > 0
@@ -122,6 +138,7 @@ groups:
         annotations:
           summary: "{{ $value }} consumer groups are blocked by an open transaction"
           description: "Commit or abort the transaction, or terminate it with kafka-transactions."
+          runbook: "docs/operate/runbook.md#kafkagroupblocked"
 
       - alert: KafkaGroupStalled
         expr: max by (job) (brolga_health_finding{finding="group_stalled"}) > 0
@@ -129,6 +146,7 @@ groups:
         annotations:
           summary: "{{ $value }} consumer groups have stopped committing offsets"
           description: "Check that the consumers are processing records and committing offsets."
+          runbook: "docs/operate/runbook.md#kafkagroupstalled"
 
       - alert: KafkaGroupLagGrowing
         expr: max by (job) (brolga_health_finding{finding="lag_growing"}) > 0
@@ -137,6 +155,7 @@ groups:
         annotations:
           summary: "{{ $value }} consumer groups are falling behind"
           description: "Add consumers, up to one per partition, or speed up record processing."
+          runbook: "docs/operate/runbook.md#kafkagrouplaggrowing"
 
       - alert: KafkaConnectorFailed
         expr: max by (job) (brolga_health_finding{finding="connector_failed"}) > 0
@@ -144,6 +163,7 @@ groups:
         annotations:
           summary: "{{ $value }} connectors have failed"
           description: "Read the stack trace in the connector's status, fix the cause and restart the failed tasks."
+          runbook: "docs/operate/runbook.md#kafkaconnectorfailed"
 
       - alert: KafkaConnectUnreachable
         expr: max by (job) (brolga_health_finding{finding="connect_unreachable"}) > 0
@@ -152,6 +172,7 @@ groups:
         annotations:
           summary: "Kafka Connect is unreachable"
           description: "Start the Connect workers, or correct console.connect.urls."
+          runbook: "docs/operate/runbook.md#kafkaconnectunreachable"
 
       - alert: BrolgaStatusUnknown
         expr: brolga_health_finding{finding="status_unknown"} > 0
@@ -160,6 +181,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} lacks current data for some health checks"
           description: "Resolve any other findings first, then check the brokers for overload and slow disks."
+          runbook: "docs/operate/runbook.md#brolgastatusunknown"
 
   # Events, trends and process limits, which are not part of the health model.
   - name: operations
@@ -169,6 +191,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "An out-of-sync replica was elected leader; records may have been lost"
+          runbook: "docs/operate/runbook.md#kafkauncleanelection"
 
       - alert: KafkaProduceSlow
         expr: kafka_network_requestmetrics_totaltimems{request="Produce",quantile="0.99"} > 1000
@@ -176,6 +199,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The p99 produce latency on {{ $labels.instance }} is {{ $value }} ms"
+          runbook: "docs/operate/runbook.md#kafkaproduceslow"
 
       - alert: KafkaCompactionStuck
         expr: sum by (instance) (kafka_log_logcleanermanager_uncleanable_partitions_count) > 0
@@ -183,6 +207,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot compact {{ $value }} partitions"
+          runbook: "docs/operate/runbook.md#kafkacompactionstuck"
 
       - alert: KafkaFileDescriptorsHigh
         expr: process_open_fds{job="brolga"} / process_max_fds > 0.8
@@ -190,6 +215,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is using {{ $value | humanizePercentage }} of its file descriptors"
+          runbook: "docs/operate/runbook.md#kafkafiledescriptorshigh"
 
       - alert: BrolgaDiskFillingUp
         expr: predict_linear(brolga_log_dir_usable_bytes[1h], 4 * 3600) < brolga_log_dir_reserve_bytes
@@ -197,12 +223,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} is projected to be full within 4 hours"
+          runbook: "docs/operate/runbook.md#brolgadiskfillingup"
 
       - alert: BrolgaCommittedRecordsLost
         expr: increase(brolga_replica_committedtruncations_total[10m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} truncated committed records that are missing on the leader"
+          runbook: "docs/operate/runbook.md#brolgacommittedrecordslost"
 
       - alert: BrolgaCorruptionFound
         expr: increase(brolga_replica_corruptions_total[10m]) > 0
@@ -210,6 +238,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} found a corrupt batch"
           description: "The disk may be failing. See the broker's log for the affected file."
+          runbook: "docs/operate/runbook.md#brolgacorruptionfound"
 
       - alert: BrolgaReplicaCorrupt
         expr: brolga_replica_corrupt_replicas > 0
@@ -218,6 +247,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has a corrupt replica that has not been repaired"
           description: "Without an intact in-sync replica, consumers of the partition fail with CORRUPT_MESSAGE."
+          runbook: "docs/operate/runbook.md#brolgareplicacorrupt"
 
       - alert: BrolgaLogDamaged
         expr: increase(brolga_replica_salvagedlogs_total[10m]) > 0
@@ -225,3 +255,4 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} found a damaged log and recovered its readable records"
           description: "The disk may be failing. See the broker's log for the affected partition."
+          runbook: "docs/operate/runbook.md#brolgalogdamaged"

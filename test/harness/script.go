@@ -5,7 +5,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"syscall"
 	"testing"
+	"time"
 )
 
 // RunScript runs a program in Python (with confluent-kafka), JavaScript (with kafkajs) or Go (with franz-go), depending
@@ -29,4 +31,15 @@ func RunScript(t testing.TB, path string) Result {
 		t.Fatalf("unsupported script type: %s", path)
 		return nil
 	}}.Run(t, "", path)
+}
+
+// Shell starts bash in a directory, with brolga and its tools on the PATH. It reads commands from its standard input.
+func Shell(t testing.TB, dir string) *Process {
+	t.Helper()
+	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), command(t, "bash"))
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "PATH="+filepath.Dir(Binary(t))+":"+os.Getenv("PATH"))
+	cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true}, time.Second
+	p := start(t, cmd)
+	t.Cleanup(func() { syscall.Kill(-p.Pid(), syscall.SIGKILL) }) // ends the commands that are still running
+	return p
 }
