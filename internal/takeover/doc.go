@@ -1,8 +1,8 @@
 // Package takeover imports the directories of a stopped single-node Apache Kafka cluster (KRaft, 3.3 to 4.4).
 //
-// Partitions and coordinator records already have brolga's format and stay in place. Only the metadata log is
-// converted: the package replays Kafka's latest snapshot and its log, copies Kafka's files to a backup, and has package
-// quorum replace them with one snapshot.
+// Partitions and coordinator records already have brolga's format and stay in place; compacted.go has one
+// exception. Only the metadata log is converted: the package replays Kafka's latest snapshot and its log, copies Kafka's
+// files to a backup, and has package quorum replace them with one snapshot.
 //
 // There is no separate export. Kafka can read the resulting log and everything that the node appends to it, so it can
 // start on the directory at any time and sees the current metadata. When it does, it creates its quorum-state file,

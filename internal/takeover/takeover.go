@@ -47,6 +47,9 @@ func Import(fsys vfs.FS, cfg *config.Static, log *slog.Logger) error {
 		if err != nil {
 			return fmt.Errorf("failed to back up the metadata log: %w", err)
 		}
+		if err := v.adoptCompactedLogs(); err != nil {
+			return err
+		}
 		if err := v.replaceLog(); err != nil {
 			return err
 		}

@@ -238,6 +238,8 @@ func TestCrashAtEveryOperation(t *testing.T) {
 	f.append(topic("u"))
 	f.roll()
 	f.append(topic("v"), partition("v", 0, 1))
+	f.writeCompactedLog()
+	f.write("/b/cleaner-offset-checkpoint", "0\n1\nt 0 30\n")
 	want, err := replay(f.fs, logDir)
 	f.check(err)
 	errCrash := errors.New("crash")
@@ -279,6 +281,9 @@ func checkAfterCrash(t *testing.T, f *fixture, after *vfs.Mem, want *metadata.Im
 	}
 	if s := load(t, after); !sameImage(s.image, want) || ranKafka(after, logDir) || !quorum.HasOwnState(after, logDir) {
 		t.Fatalf("got the topics %q after the next start", topics(s.image))
+	}
+	if got := recoverLog(after); got != "0 31 <nil>" {
+		t.Errorf("the compacted log has the offsets %s", got)
 	}
 	backup := fmt.Sprint(logDir, "/kafka-backup-", f.end)
 	for path, content := range files(t, f.fs, logDir) {

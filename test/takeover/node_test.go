@@ -52,7 +52,7 @@ func newNode(t *testing.T, s setup) *node {
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS",
 		"offsets.topic.replication.factor=1", "offsets.topic.num.partitions=2", "group.initial.rebalance.delay.ms=0",
 		"transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1", "transaction.state.log.num.partitions=2",
-		"log.cleaner.dedupe.buffer.size=2097152", "console.listener=none", "metrics.listener=none",
+		"log.cleaner.dedupe.buffer.size=2097152", "log.cleaner.backoff.ms=200", "console.listener=none", "metrics.listener=none",
 	}
 	n.properties = filepath.Join(n.dir, "server.properties")
 	format := []string{"-t", "MkU3OEVBNTcwNTJENDM2Qg", "-c", n.properties}

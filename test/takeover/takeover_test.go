@@ -5,6 +5,7 @@ package takeover
 import (
 	"context"
 	"fmt"
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"slices"
@@ -61,6 +62,9 @@ func roundTrip(n *node) {
 			})
 			n.check(open.EndTransaction(n.Context(), kgo.TryCommit))
 			n.verify(round - 1)
+		}
+		if round == 0 {
+			n.compact()
 		}
 		open = n.change(round)
 		before = n.settled()
@@ -149,6 +153,29 @@ func (n *node) change(round int) *kgo.Client {
 		n.consume(round, kgo.ConsumerGroup("consumer"), kgo.ServerSideBalancer())
 	}
 	return n.transact(round)
+}
+
+// compact has Kafka's cleaner leave empty segments, and a segment with a gap at its end.
+func (n *node) compact() {
+	client := n.client(kgo.ProducerBatchCompression(kgo.NoCompression()))
+	defer client.Close()
+	_, err := kadm.NewClient(client).CreateTopic(n.Context(), 2, 1, map[string]*string{
+		"cleanup.policy": new("compact"), "segment.bytes": new("1048576"), "min.cleanable.dirty.ratio": new("0"),
+	}, "compacted")
+	n.check(err)
+	for _, key := range strings.Fields("small a b a b a c") { // each large record starts a segment, except the first
+		r := &kgo.Record{Topic: "compacted", Key: []byte(key), Value: make([]byte, 600_000)}
+		if key == "small" {
+			r.Value = r.Value[:1]
+		}
+		n.check(client.ProduceSync(n.Context(), r).FirstErr())
+	}
+	harness.Eventually(n.T, timeout, func() error {
+		if got := len(n.records("compacted")); got != 4 {
+			return fmt.Errorf("the compacted topic has %d records", got)
+		}
+		return nil
+	})
 }
 
 // consume resumes a consumer group and checks that it receives exactly the records of this round.
@@ -292,7 +319,7 @@ func (n *node) describe() (lines []string, err error) {
 	for _, name := range meta.Topics.Names() {
 		if !strings.HasPrefix(name, "doomed") {
 			for _, r := range n.records(name) {
-				add("record", name, r.Partition, r.Offset, r.LeaderEpoch, r.ProducerID, r.Timestamp.UnixMilli(), string(r.Value))
+				add("record", name, r.Partition, r.Offset, r.LeaderEpoch, r.ProducerID, r.Timestamp.UnixMilli(), crc32.ChecksumIEEE(r.Value))
 			}
 		}
 	}
@@ -309,10 +336,12 @@ func (n *node) records(topic string) (all []*kgo.Record) {
 	defer client.Close()
 	ends, err := kadm.NewClient(client).ListEndOffsets(ctx, topic)
 	n.check(err)
-	for int64(len(all)) < ends[topic][0].Offset+ends[topic][1].Offset {
+	for next := [2]int64{}; next[0] < ends[topic][0].Offset || next[1] < ends[topic][1].Offset; {
 		fetches := client.PollFetches(ctx)
 		n.check(fetches.Err())
-		all = append(all, fetches.Records()...)
+		for _, r := range fetches.Records() {
+			all, next[r.Partition] = append(all, r), r.Offset+1
+		}
 	}
 	return all
 }
