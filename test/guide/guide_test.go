@@ -83,6 +83,7 @@ func TestGuide(t *testing.T) {
 	if output := w.next("Replacing a disk"); output != "" {
 		t.Errorf("partitions depend on one broker:\n%s", output)
 	}
+	w.next("Replacing a disk")
 	w.loseDisk("b2")
 	w.finish("Replacing a disk")
 
