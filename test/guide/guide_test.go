@@ -52,7 +52,8 @@ func (w *walk) finish(heading string) {
 	for len(w.sections[heading]) > 0 {
 		w.next(heading)
 	}
-	w.eventually("kafka-metadata-quorum $admin describe --replication", `\A.*\n([123]\s.*(Leader|Follower)\s*\n){3}(4\s.*\n)?\z`, 1)
+	const replication = "kafka-metadata-quorum $admin describe --replication"
+	w.eventually(replication, `\A.*\n([123]\s.*(Leader|Follower)\s*\n){3}(4\s.*\n)?\z`, 1)
 	w.run(`sed -e 's/=PLAIN/=SCRAM-SHA-512/' -e 's/plain.PlainLoginModule.*/scram.ScramLoginModule required username="shop" ` +
 		`password="change-me";/' brolga-secure/clients/client.properties > shop.properties`)
 	const shop = "--bootstrap-server b1:9092 --command-config shop.properties --topic orders"

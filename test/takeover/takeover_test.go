@@ -293,7 +293,8 @@ func (n *node) describe() (lines []string, err error) {
 		}
 		committed.Each(func(o kadm.OffsetResponse) { add("committed", group, o.Topic, o.Partition, o.At) })
 	}
-	acls, err := admin.DescribeACLs(ctx, kadm.NewACLs().AnyResource().Allow().AllowHosts().Operations().ResourcePatternType(kadm.ACLPatternAny))
+	anyACL := kadm.NewACLs().AnyResource().Allow().AllowHosts().Operations().ResourcePatternType(kadm.ACLPatternAny)
+	acls, err := admin.DescribeACLs(ctx, anyACL)
 	if err != nil {
 		return nil, err
 	}
