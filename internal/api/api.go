@@ -91,6 +91,9 @@ type Options struct {
 	CheckStores func(perBroker map[string]string) error
 	// Loggers manages the log levels of this process; may be nil.
 	Loggers Loggers
+	// Schemas validates records for topics that require registered schemas. If it is nil, those topics reject all records
+	// with a retriable error.
+	Schemas replica.SchemaValidator
 	// Metrics collects request metrics. It may be nil.
 	Metrics *metrics.Requests
 
@@ -130,6 +133,9 @@ func New(o Options) *API {
 	}
 	if a.Logins == nil {
 		a.Logins = &Logins{Of: func(string) *auth.Logins { return nil }, Image: a.Image}
+	}
+	if a.Schemas == nil {
+		a.Schemas = noSchemas{}
 	}
 	if a.Metrics == nil {
 		a.Metrics = new(metrics.Requests)

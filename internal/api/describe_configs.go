@@ -99,13 +99,19 @@ func (d configDescription) topic(name string) ([]configRow, error) {
 			rows[i] = d.topicRow(def, overrides)
 		}
 	}
+	for name := range overrides {
+		if def, _ := config.Topic(name); def.Own { // d.plain omits these
+			return d.topicRows(overrides), nil
+		}
+	}
 	return rows, nil
 }
 
 func (d configDescription) topicRows(overrides map[string]string) []configRow {
 	rows := []configRow{}
 	for _, def := range config.TopicDefs() {
-		if d.wanted(def) {
+		// A key that Kafka lacks is omitted unless it is in use, so that tools do not copy it to a Kafka cluster.
+		if _, set := overrides[def.Name]; d.wanted(def) && (!def.Own || set || len(d.keys) > 0) {
 			rows = append(rows, d.topicRow(def, overrides))
 		}
 	}

@@ -1,8 +1,11 @@
 package api
 
 import (
+	"errors"
+
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -18,7 +21,7 @@ func (r *produceRun) stagePart(t *produceTopic, j int) (*replica.Partition, erro
 	if err := q.check(t, j); err != nil {
 		return nil, err
 	}
-	o := replica.StageOptions{NowMs: r.conn.NowMs(), AllAcks: q.acks == acksAll, RejectZstd: q.version < 7}
+	o := replica.StageOptions{NowMs: r.conn.NowMs(), AllAcks: q.acks == acksAll, RejectZstd: q.version < 7, Schemas: r.api.Schemas}
 	if q.transactional != nil {
 		if err := r.transactional(part, p.records, &o); err != nil {
 			return nil, err
@@ -158,4 +161,11 @@ func notFound(err error) error {
 		return wire.NotLeaderOrFollower
 	}
 	return err
+}
+
+// noSchemas is the validator of a broker that cannot use a schema registry.
+type noSchemas struct{}
+
+func (noSchemas) Validate(string, *config.SchemaValidation, []byte) error {
+	return errors.New("this broker has no schema registry")
 }

@@ -1,12 +1,35 @@
 package batch
 
-// RecordSummary holds the fields of a record that compaction needs. Its slices are valid until the next call to Walker.Next.
+// RecordSummary holds the fields of a record that compaction and schema validation need. Its slices are valid until the
+// next call to Walker.Next.
 type RecordSummary struct {
 	OffsetDelta    int32
 	TimestampDelta int64
 	Key            []byte // nil means null
+	Value          []byte
 	HasValue       bool   // false for a tombstone
 	Raw            []byte // the whole record, with its length
+	headers        []byte // the number of headers, followed by the headers
+}
+
+// LastHeader returns the value of the last header with this key. It returns nil if there is none or its value is null.
+func (r *RecordSummary) LastHeader(key string) []byte {
+	if len(r.headers) <= 1 {
+		return nil
+	}
+	return r.findHeader(key)
+}
+
+func (r *RecordSummary) findHeader(key string) (found []byte) {
+	count, i := varint(r.headers, 0)
+	for range count {
+		var name, value []byte
+		name, i = sliceBytes(r.headers, i)
+		if value, i = sliceBytes(r.headers, i); string(name) == key {
+			found = value
+		}
+	}
+	return found
 }
 
 // Walker iterates over the records of a batch without allocating for each record, and without
@@ -119,7 +142,7 @@ func (r *RecordSummary) decode(b []byte) bool {
 	_, i := varlong(b, 1)
 	_, i = varint(b, i)
 	r.Key, i = sliceBytes(b, i)
-	valueLen, _ := varint(b, i)
-	r.HasValue = valueLen >= 0
+	r.Value, i = sliceBytes(b, i)
+	r.HasValue, r.headers = r.Value != nil, b[i:]
 	return true
 }

@@ -51,6 +51,13 @@ type TopicSettings struct {
 	RemoteCopyLagBytes              int64
 	LocalRetentionMs                int64
 	LocalRetentionBytes             int64
+	Schemas                         SchemaValidation
+}
+
+// SchemaValidation holds a topic's confluent.*.schema.validation and confluent.*.subject.name.strategy settings.
+type SchemaValidation struct {
+	Keys, Values               bool
+	KeyStrategy, ValueStrategy string // TopicNameStrategy, RecordNameStrategy or TopicRecordNameStrategy
 }
 
 // TopicValue returns the current value of a topic key in canonical form: the topic's own, else
@@ -132,6 +139,10 @@ func ResolveTopic(overrides map[string]string, broker Lookup) TopicSettings {
 		RemoteCopyLagBytes:          r.long("remote.copy.lag.bytes"),
 		LocalRetentionMs:            r.long("local.retention.ms"),
 		LocalRetentionBytes:         r.long("local.retention.bytes"),
+		Schemas: SchemaValidation{
+			Keys: r.bool("confluent.key.schema.validation"), KeyStrategy: r.text("confluent.key.subject.name.strategy"),
+			Values: r.bool("confluent.value.schema.validation"), ValueStrategy: r.text("confluent.value.subject.name.strategy"),
+		},
 	}
 }
 

@@ -1,5 +1,14 @@
 package config
 
+// Confluent's subject name strategies.
+const (
+	TopicNameStrategy       = "io.confluent.kafka.serializers.subject.TopicNameStrategy"
+	RecordNameStrategy      = "io.confluent.kafka.serializers.subject.RecordNameStrategy"
+	TopicRecordNameStrategy = "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy"
+)
+
+var subjectNameStrategies = Rule{Kind: OneOf, Values: []string{TopicNameStrategy, RecordNameStrategy, TopicRecordNameStrategy}}
+
 // topicKeys are the keys of a topic. Synonyms are the broker keys that provide their defaults, in order of precedence.
 // Sorted by name.
 var topicKeys = []Def{
@@ -18,6 +27,16 @@ var topicKeys = []Def{
 	{Name: "compression.zstd.level", Type: Int, Default: "3", Rule: Rule{Kind: Between, Min: -131072, Max: 22},
 		Importance: Medium, Synonyms: []string{"compression.zstd.level"},
 		Doc: "Compression level for zstd."},
+	{Name: "confluent.key.schema.validation", Type: Boolean, Default: "false", Importance: Low, Own: true,
+		Doc: "Whether the broker rejects records whose key does not have a schema ID that is registered under the key's subject."},
+	{Name: "confluent.key.subject.name.strategy", Type: String, Default: TopicNameStrategy, Rule: subjectNameStrategies,
+		Importance: Low, Own: true,
+		Doc: "Class name of the strategy that determines the subject of a record's key for schema validation."},
+	{Name: "confluent.value.schema.validation", Type: Boolean, Default: "false", Importance: Low, Own: true,
+		Doc: "Whether the broker rejects records whose value does not have a schema ID that is registered under the value's subject."},
+	{Name: "confluent.value.subject.name.strategy", Type: String, Default: TopicNameStrategy, Rule: subjectNameStrategies,
+		Importance: Low, Own: true,
+		Doc: "Class name of the strategy that determines the subject of a record's value for schema validation."},
 	{Name: "delete.retention.ms", Type: Long, Default: "86400000", Rule: Rule{Kind: AtLeast, Min: 0}, Importance: Medium,
 		Synonyms: []string{"log.cleaner.delete.retention.ms"},
 		Doc:      "Retention time in milliseconds for tombstones after compaction."},

@@ -17,6 +17,7 @@ func TestTopicDefaults(t *testing.T) {
 		FlushMessages: 9223372036854775807, FlushMs: 9223372036854775807,
 		MinCleanableDirtyRatio: 0.5, MaxCompactionLagMs: 9223372036854775807, DeleteRetentionMs: 86400000,
 		MinInsyncReplicas: 1, RemoteCopyLagBytes: -1, LocalRetentionMs: -2, LocalRetentionBytes: -2,
+		Schemas: config.SchemaValidation{KeyStrategy: config.TopicNameStrategy, ValueStrategy: config.TopicNameStrategy},
 	})
 }
 
@@ -75,6 +76,7 @@ func TestEveryTopicKeyAffectsSettings(t *testing.T) {
 	special := map[string]string{
 		"cleanup.policy": "compact", "compression.type": "gzip", "message.timestamp.type": "LogAppendTime",
 		"segment.bytes": "1048577", "internal.segment.bytes": "14",
+		"confluent.key.subject.name.strategy": config.RecordNameStrategy, "confluent.value.subject.name.strategy": config.RecordNameStrategy,
 	}
 	for _, d := range config.TopicDefs() {
 		v := special[d.Name]

@@ -45,7 +45,7 @@ func (d *decision) describeNewTopic(t *wire.CreateTopicsRequestCreatableTopic) [
 		value, overridden := overrides[def.Name]
 		source := config.SourceTopic
 		switch {
-		case !overridden && def.Internal:
+		case !overridden && (def.Internal || def.Own):
 			continue
 		case !overridden:
 			value, source = d.inherited(def)

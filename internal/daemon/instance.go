@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/node"
 	"github.com/brolga-io/brolga/internal/registry"
 	"github.com/brolga-io/brolga/internal/security"
+	"github.com/brolga-io/brolga/internal/validation"
 )
 
 // instance is a running node with its console. A process has one at a time.
@@ -28,6 +30,13 @@ type instance struct {
 // startInstance starts a node, its schema registry and its console.
 func startInstance(ctx context.Context, cfg *config.Static, o node.Options) (*instance, error) {
 	o.Preflight = func(s *security.Listeners) error { return errors.Join(checkRegistry(cfg), checkConsole(cfg, s)) }
+	external, err := externalRegistry(cfg)
+	if err != nil {
+		return nil, err
+	}
+	schemas := validation.New(o.Log, time.Now)
+	schemas.SetRegistry(external)
+	o.Schemas = schemas
 	started, err := node.Start(ctx, cfg, o)
 	if err != nil {
 		return nil, err
@@ -35,6 +44,9 @@ func startInstance(ctx context.Context, cfg *config.Static, o node.Options) (*in
 	n := &instance{Node: started, cfg: cfg, log: o.Log}
 	if err := n.serveRegistry(); err != nil {
 		return nil, errors.Join(err, n.Close())
+	}
+	if external == nil && n.registry != nil {
+		schemas.SetRegistry(builtInRegistry{n.registry})
 	}
 	if err := n.serveConsole(); err != nil {
 		return nil, errors.Join(err, n.Close())

@@ -6,6 +6,7 @@ import (
 	"net"
 
 	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/security"
 	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/shard"
@@ -27,6 +28,9 @@ type Options struct {
 
 	// Preflight, if not nil, runs the caller's own checks before the first write. An error aborts the start.
 	Preflight func(*security.Listeners) error
+
+	// Schemas is passed to api.Options.Schemas.
+	Schemas replica.SchemaValidator
 
 	// ClusterID is the configured cluster ID, or "".
 	ClusterID string

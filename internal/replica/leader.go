@@ -1,8 +1,12 @@
 package replica
 
 import (
+	"errors"
+	"fmt"
+
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/config"
 )
 
 // StageOptions controls how a client's batch is appended.
@@ -13,7 +17,19 @@ type StageOptions struct {
 	// Guarded requires calls to Guard and Verified before a batch can start a transaction. FromZero requires a new
 	// producer to start at sequence 0 (KIP-890).
 	Guarded, FromZero bool
+	// Schemas validates the batch if the topic requires registered schemas. It is nil for the broker's own records.
+	Schemas SchemaValidator
 }
+
+// SchemaValidator checks the schema IDs of a batch whose structure is valid. It may block briefly. It returns a
+// *batch.Error if the batch is invalid; any other error means that the result is unknown.
+type SchemaValidator interface {
+	Validate(topic string, rules *config.SchemaValidation, b []byte) error
+}
+
+// ErrSchemaValidation rejects a batch that could not be validated. It is reported as NOT_ENOUGH_REPLICAS, because all
+// clients retry after that error.
+var ErrSchemaValidation = fmt.Errorf("schema validation is unavailable: %w", ErrNotEnoughReplicas)
 
 // AppendInfo is the position of a batch in the log.
 type AppendInfo = commitlog.AppendInfo
@@ -82,6 +98,9 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 		BeforeMaxMs:    cfg.TimestampBeforeMaxMs,
 		AfterMaxMs:     cfg.TimestampAfterMaxMs,
 	})
+	if err == nil && l.schemas != nil && o.Schemas != nil {
+		err = p.validateSchemas(o.Schemas, l.schemas, b)
+	}
 	if err == nil && l.compression != nil {
 		b, err = l.compression.apply(b, &info)
 	}
@@ -95,6 +114,17 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 		p.rejected.forget(&info.Header)
 	}
 	return p.report(err)
+}
+
+func (p *Partition) validateSchemas(v SchemaValidator, rules *config.SchemaValidation, b []byte) error {
+	err := v.Validate(p.topic.Name, rules, b)
+	if _, invalid := errors.AsType[*batch.Error](err); err != nil && !invalid {
+		return fmt.Errorf("%w: %v", ErrSchemaValidation, err)
+	}
+	if err == nil && !p.topic.set.alive() { // the validator may have blocked
+		return ErrNotLeader
+	}
+	return err
 }
 
 // Guard reports whether a transactional batch would start a transaction in this partition. If so, the caller must

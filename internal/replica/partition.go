@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -53,10 +54,11 @@ type Partition struct {
 type leadership struct {
 	epoch          int32
 	partitionEpoch int32
-	isr            []int32      // from the metadata
-	minISR         int          // effective min.insync.replicas (KIP-966)
-	compression    *compression // nil for compression.type=producer
-	unreplicated   bool         // there is no other replica
+	isr            []int32                  // from the metadata
+	minISR         int                      // effective min.insync.replicas (KIP-966)
+	compression    *compression             // nil for compression.type=producer
+	schemas        *config.SchemaValidation // nil unless keys or values are validated
+	unreplicated   bool                     // there is no other replica
 	// epochStart is the log end offset at the start of the epoch. It is set only if there are other replicas.
 	epochStart int64
 }

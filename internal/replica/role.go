@@ -29,6 +29,9 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 		compression:    compressionOf(&settings.TopicSettings),
 		unreplicated:   len(mp.Replicas) == 1,
 	}
+	if settings.Schemas.Keys || settings.Schemas.Values {
+		next.schemas = &settings.Schemas
+	}
 	old := p.lead.Load()
 	sameEpoch := old != nil && old.epoch == next.epoch
 	switch {
