@@ -10,6 +10,8 @@ import (
 type producerOptions struct {
 	parser *joptsimple.Parser
 	set    *joptsimple.OptionSet
+	// schemaTool is set for Confluent's tools, which are documented with --property.
+	schemaTool bool
 
 	topic, bootstrap, brokerList, sync, compression    *joptsimple.Option
 	batchSize, retries, retryBackoff, linger, acks     *joptsimple.Option
@@ -166,7 +168,9 @@ func (o *producerOptions) replaceOld(env *process.Env) {
 		o.conf = o.oldConfig
 	}
 	if s.Has(o.property) {
-		env.Outln("Warning: --property is deprecated and will be removed in a future version. Use --reader-property instead.")
+		if !o.schemaTool {
+			env.Outln("Warning: --property is deprecated and will be removed in a future version. Use --reader-property instead.")
+		}
 		o.readerProperty = o.property
 	}
 	if s.Has(o.partitionMemory) {

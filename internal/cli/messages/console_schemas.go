@@ -50,6 +50,7 @@ func SchemaProducer(t schema.Type) func(*process.Env, []string) int {
 	return func(env *process.Env, args []string) int {
 		o := newProducerOptions()
 		o.lineReader.DefaultsTo(schemaClass(t, readerSuffix))
+		o.schemaTool = true
 		return runConsoleProducer(env, o, args)
 	}
 }

@@ -165,8 +165,8 @@ func (r *checkResult) print(env *process.Env) {
 	default:
 		env.Outf("The schema is not compatible with subject %s%s:\n", r.Subject, level)
 		for _, reason := range r.Reasons {
-			if !strings.HasPrefix(reason, "{oldSchema:") && !strings.HasPrefix(reason, "{validateFields:") {
-				env.Outln("  " + reason)
+			if text := describeReason(reason); text != "" {
+				env.Outln("  " + text)
 			}
 		}
 	}
@@ -192,4 +192,19 @@ func (r *checkResult) print(env *process.Env) {
 		}
 	}
 	env.Outf("Groups that consume %s: %s\n", r.Topic, cmp.Or(strings.Join(r.Groups, ", "), "none"))
+}
+
+// describeReason returns the readable part of one of Confluent's verbose compatibility messages, or "" if it has none.
+func describeReason(reason string) string {
+	if _, text, ok := strings.Cut(reason, "description:"); ok && strings.HasPrefix(reason, "{errorType:") {
+		text, _, _ = strings.Cut(strings.TrimSuffix(text, "}"), ", additionalInfo:")
+		return strings.TrimSuffix(strings.TrimLeft(text, `'"`), "'")
+	}
+	if version, ok := strings.CutPrefix(reason, "{oldSchemaVersion:"); ok {
+		return "(compared with version " + strings.Trim(version, " }") + ")"
+	}
+	if strings.HasPrefix(reason, "{oldSchema:") || strings.HasPrefix(reason, "{validateFields:") {
+		return ""
+	}
+	return reason
 }

@@ -34,7 +34,7 @@ type tool struct {
 func Run(env *process.Env, args []string) int {
 	t := &tool{env: env}
 	cmd := &cobra.Command{
-		Use:   "schema COMMAND",
+		Use:   "schema",
 		Short: "Manage the schemas in a schema registry",
 		Example: `  brolga schema register orders-value order.avsc
   brolga schema check order-v2.avsc --topic orders

@@ -170,7 +170,7 @@ func TestSchemaLifecycle(t *testing.T) {
 	n.expect(0, "schema check a/b v1.avsc", "has no versions")
 	n.expect(0, "schema register a/b v1.avsc", "version 1 with schema ID 1")
 	n.expect(1, "schema diff a/b", "only one version")
-	n.expect(1, "schema check a/b bad.avsc", "not compatible", "BACKWARD", "size")
+	n.expect(1, "schema check a/b bad.avsc", "not compatible", "BACKWARD", "size", "(compared with version 1)")
 	n.expect(1, "schema register a/b bad.avsc", "error code: 409")
 	n.expect(0, "schema check a/b v2.json", "is compatible")
 	n.expect(0, "schema register a/b v2.json", "version 2")
