@@ -35,7 +35,8 @@ func TestRequestsAreRejectedDuringAnUpgrade(t *testing.T) {
 	current := &wire.RegisterBrokerRecord{
 		BrokerId: 1, Features: []wire.RegisterBrokerRecordBrokerFeature{{Name: metadata.BalancerServed, MaxSupportedVersion: 1}},
 	}
-	status := quorum.Status{LeaderID: 1, Voters: []quorum.ReplicaStatus{{Member: quorum.Member{NodeID: 1}}, {Member: quorum.Member{NodeID: 2}}}}
+	voters := []quorum.ReplicaStatus{{Member: quorum.Member{NodeID: 1}}, {Member: quorum.Member{NodeID: 2}}}
+	status := quorum.Status{LeaderID: 1, Voters: voters}
 	for _, c := range []struct {
 		earlier wire.Record
 		want    error

@@ -130,7 +130,9 @@ func (b balancing) await(what string, done func(*balanceapi.Status) bool) (statu
 func (b balancing) awaitCopying() *balanceapi.Job {
 	b.T.Helper()
 	return b.await("a move in progress", func(s *balanceapi.Status) bool {
-		return s.Job != nil && slices.ContainsFunc(s.Job.Moving, func(m balanceapi.Move) bool { return m.CopiedBytes > 0 && m.CopiedBytes < m.Bytes })
+		return s.Job != nil && slices.ContainsFunc(s.Job.Moving, func(m balanceapi.Move) bool {
+			return m.CopiedBytes > 0 && m.CopiedBytes < m.Bytes
+		})
 	}).Job
 }
 
@@ -472,7 +474,8 @@ func TestImpossibleDecommissionsAreRejected(t *testing.T) {
 		if _, err := b.client.Start(context.Background(), ""); !errors.Is(err, balanceapi.StalePlan) {
 			t.Errorf("starting without a plan: %v", err)
 		}
-		if status := b.await("a status", func(*balanceapi.Status) bool { return true }); status.Job != nil || len(b.newestImage().BrokerModes()) > 0 {
+		status := b.await("a status", func(*balanceapi.Status) bool { return true })
+		if status.Job != nil || len(b.newestImage().BrokerModes()) > 0 {
 			t.Errorf("a rejected request has changed the cluster: %+v", status)
 		}
 	})
@@ -566,7 +569,9 @@ func TestAutomaticBalancingIsOptIn(t *testing.T) {
 }
 
 func TestBalancingRequiresAlterOnTheCluster(t *testing.T) {
-	overrides := []string{"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "allow.everyone.if.no.acl.found=true"}
+	overrides := []string{
+		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "allow.everyone.if.no.acl.found=true",
+	}
 	runBalancing(t, &Cluster{overrides: overrides}, 3, 0, func(b balancing) {
 		ctx := context.Background()
 		plan := b.plan(balanceapi.Maintenance, 0, 1)

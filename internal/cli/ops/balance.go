@@ -404,7 +404,8 @@ func (b *balancing) changeThrottle(args []string) error {
 		return errors.New("No operation is running. The default throttle is the setting balancer.throttle.bytes.per.second.")
 	}
 	job := status.Job
-	if _, err := retry(b, func(ctx context.Context) (*balanceapi.Status, error) { return b.client.SetThrottle(ctx, job.ID, rate) }); err != nil {
+	_, err = retry(b, func(ctx context.Context) (*balanceapi.Status, error) { return b.client.SetThrottle(ctx, job.ID, rate) })
+	if err != nil {
 		return err
 	}
 	b.env.Outf("The %s is now throttled to %s/s per broker.\n", job.Title(), health.FormatBytes(rate))
