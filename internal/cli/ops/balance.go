@@ -55,7 +55,7 @@ type balancing struct {
 func RunBalance(env *process.Env, args []string) int {
 	cmd := &cobra.Command{Use: "cluster"}
 	cmd.AddCommand((&balancing{env: env}).commands()...)
-	return runCobra(env, cmd, args)
+	return admin.RunCommand(env, cmd, args)
 }
 
 func (b *balancing) commands() []*cobra.Command {

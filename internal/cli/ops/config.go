@@ -54,11 +54,6 @@ given. With --bootstrap-server, shows the configuration of a running brolga or K
 	f.BoolVar(&a.changed, "changed", false, "show only keys that are explicitly set")
 	f.StringArrayVar(&a.names, "name", nil, "show only keys that contain `text` or match a pattern such as 'log.*.ms'; may be repeated")
 	f.BoolVar(&a.json, "json", false, "print JSON")
-	return runCobra(env, cmd, args)
-}
-
-// runCobra runs one of brolga's own commands. Errors are printed without the usage text.
-func runCobra(env *process.Env, cmd *cobra.Command, args []string) int {
 	return admin.RunCommand(env, cmd, args)
 }
 

@@ -83,7 +83,7 @@ Each finding includes a remedy. The exit code is 1 if any finding is serious.`,
 	d.local.flags(cmd)
 	cmd.Flags().BoolVar(&d.json, "json", false, "print the report as JSON")
 	cmd.Flags().StringVar(&d.connectURLs, "connect-url", "", "comma-separated `URLs` of Kafka Connect clusters to check")
-	return runCobra(env, cmd, args)
+	return admin.RunCommand(env, cmd, args)
 }
 
 func (d *doctor) run() error {

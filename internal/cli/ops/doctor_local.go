@@ -86,6 +86,9 @@ func (d *doctor) diagnoseRoutes(cfg *localConfig) (running bool) {
 		case p.speaksKafka && p.node == cfg.NodeID():
 			running, r.Reached = true, true
 			r.Result = "this node is already running; check it with --bootstrap-server " + r.Address
+		case p.connected && listenerNamed(cfg, r.Listener).Protocol != config.Plaintext && servedByBroker(r.Address):
+			running = true // the probe has no credentials, so the node's ID is unknown
+			r.Result = "a broker is already running; check it with --bootstrap-server " + r.Address + " and --command-config"
 		case p.connected:
 			r.Result = "in use by another process"
 		case !p.isLocal():

@@ -262,3 +262,19 @@ WARNING  It is slow (brokers 1, 2)
 		t.Errorf("got\n%s", out.String())
 	}
 }
+
+func TestDoctorRecognizesARunningSecuredNode(t *testing.T) {
+	t.Parallel()
+	address, controller := "127.0.0.1:"+clitest.ClosedPort(t), "127.0.0.1:"+clitest.ClosedPort(t)
+	secured := []string{"listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT", "sasl.enabled.mechanisms=PLAIN",
+		"sasl.mechanism.inter.broker.protocol=PLAIN", "listener.name.plaintext.plain.sasl.jaas.config=" +
+			`org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="b" user_a="b";`}
+	clitest.StartNode(t, 1, address, controller, "1@"+controller, false, secured...)
+	clitest.AwaitPort(t, address)
+	args := []string{"--override", "listeners=PLAINTEXT://" + address, "--override", "log.dirs=" + t.TempDir()}
+	for _, setting := range secured {
+		args = append(args, "--override", setting)
+	}
+	_, r := runDoctor(t, args...)
+	r.lacks(t, "Cannot bind listener")
+}

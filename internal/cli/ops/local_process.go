@@ -172,3 +172,9 @@ func ownAddress(address string) bool {
 	}
 	return false
 }
+
+// servedByBroker reports whether a server process of brolga or Kafka on this host listens on the port of an address.
+func servedByBroker(address string) bool {
+	p := listenerProcess(portOf(address))
+	return p != nil && serverArguments(p.pid) != nil
+}

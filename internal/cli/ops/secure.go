@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/secure"
@@ -66,7 +67,7 @@ exposed. It checks a server.properties file or, with --bootstrap-server, every r
 	f.BoolVar(&a.check, "check", false, "report who can access each endpoint and which are exposed")
 	a.connection.flags(cmd)
 	a.local.flags(cmd)
-	return runCobra(env, cmd, args)
+	return admin.RunCommand(env, cmd, args)
 }
 
 func (a *secureArgs) make(env *process.Env) error {
