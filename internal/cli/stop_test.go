@@ -27,6 +27,13 @@ var stopCommands = map[string][]string{
 	"kafka-console-producer": {"--bootstrap-server ADDRESS --topic t", "--bootstrap-server ADDRESS --topic t --sync"},
 	"kafka-console-consumer": {"--bootstrap-server ADDRESS --topic t",
 		"--bootstrap-server ADDRESS --topic t --partition 0 --offset earliest", "--bootstrap-server ADDRESS --include .*"},
+	"kafka-avro-console-producer":        {"--bootstrap-server ADDRESS --topic t --property value.schema.id=1" + stopRegistry},
+	"kafka-protobuf-console-producer":    {"--bootstrap-server ADDRESS --topic t --property use.latest.version=true" + stopRegistry},
+	"kafka-json-schema-console-producer": {"--bootstrap-server ADDRESS --topic t --property value.schema={}" + stopRegistry},
+	"kafka-avro-console-consumer":        {"--bootstrap-server ADDRESS --topic t"},
+	"kafka-protobuf-console-consumer":    {"--bootstrap-server ADDRESS --topic t"},
+	"kafka-json-schema-console-consumer": {"--bootstrap-server ADDRESS --topic t"},
+	"schema":                             {"list --registry ADDRESS"},
 	"kafka-consumer-groups": {"--bootstrap-server ADDRESS --describe --group g",
 		"--bootstrap-server ADDRESS --describe --all-groups"},
 	"kafka-share-groups":             {"--bootstrap-server ADDRESS --describe --group g", "--bootstrap-server ADDRESS --delete --all-groups"},
@@ -72,6 +79,8 @@ var stopCommands = map[string][]string{
 	"kubernetes": {"provision --bootstrap-server ADDRESS --file DIR/resources.json"},
 	"container":  {"cub kafka-ready -b ADDRESS 1 600"},
 }
+
+const stopRegistry = " --property schema.registry.url=ADDRESS"
 
 // stopInputs holds the input files of those commands. The server's quorum includes a second voter that does not exist.
 var stopInputs = map[string]string{

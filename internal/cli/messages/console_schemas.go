@@ -134,7 +134,7 @@ func newSchemaReader(env *process.Env, t schema.Type, topic string, props client
 		return nil, err
 	}
 	r := &schemaReader{lines: lines}
-	settings := serializerSettings{ctx: env.UntilStopped(), registry: registry, props: props, t: t, topic: topic}
+	settings := serializerSettings{ctx: env.UntilGraceExpires(), registry: registry, props: props, t: t, topic: topic}
 	if r.value, err = settings.serializer(); err != nil || !lines.parseKey {
 		return r, err
 	}

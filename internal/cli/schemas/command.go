@@ -61,7 +61,7 @@ func (t *tool) run(f func(args []string) error) func(*cobra.Command, []string) e
 }
 
 func (t *tool) connect() (err error) {
-	t.ctx, t.props = t.env.UntilStopped(), client.Props{}
+	t.ctx, t.props = context.Background(), client.Props{}
 	if t.commandConfig != "" {
 		if t.props, err = client.LoadProps(t.commandConfig); err != nil {
 			return fmt.Errorf("Failed to read %s: %w", t.commandConfig, err)

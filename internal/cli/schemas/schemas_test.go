@@ -341,7 +341,8 @@ func TestDetectType(t *testing.T) {
 		want       schema.Type
 	}{
 		{"a.json", order(""), schema.Avro}, {"-", `"string"`, schema.Avro}, {"a.json", `["null","int"]`, schema.Avro},
-		{"a.json", `{"type":"object"}`, schema.JSON}, {"-", `{"oneOf":[]}`, schema.JSON}, {"a.json", `{"$schema":"x","type":"string"}`, schema.JSON},
+		{"a.json", `{"type":"object"}`, schema.JSON}, {"-", `{"oneOf":[]}`, schema.JSON},
+		{"a.json", `{"$schema":"x","type":"string"}`, schema.JSON},
 		{"-", "// comment\nmessage A {}", schema.Protobuf}, {"a.proto", "", schema.Protobuf},
 	} {
 		if got := detectType(c.path, c.text); got != c.want {

@@ -136,8 +136,12 @@ func (t *tool) importArchive(path string, dryRun bool) error {
 		t.env.Outf("No conflicts. %s would be imported; %d already exist.\n", count(len(missing), "version"), existing)
 		return nil
 	}
+	t.ctx = t.env.UntilStopped() // restore the modes after a signal
 	if err := t.importVersions(a, missing); err != nil {
-		return err
+		if t.env.Stopped() != nil {
+			t.env.Errln("The import was interrupted. Run it again to complete it.")
+		}
+		return cmp.Or(t.env.Stopped(), err)
 	}
 	t.env.Outf("Imported %s; %d already existed.\n", count(len(missing), "version"), existing)
 	return nil

@@ -173,17 +173,9 @@ func (t *tool) confirm(yes bool, warning string) error {
 	}
 	t.env.Outf("%s Proceed? [y/N] ", warning)
 	_ = t.env.Flush()
-	answer := make(chan string, 1)
-	go func() { // reading from a terminal cannot be interrupted
-		line, _ := bufio.NewReader(t.env.Stdin).ReadString('\n')
-		answer <- strings.ToLower(strings.TrimSpace(line))
-	}()
-	select {
-	case a := <-answer:
-		if a == "y" || a == "yes" {
-			return nil
-		}
-	case <-t.ctx.Done():
+	line, _ := bufio.NewReader(t.env.Stdin).ReadString('\n')
+	if answer := strings.ToLower(strings.TrimSpace(line)); answer == "y" || answer == "yes" {
+		return nil
 	}
 	return errors.New("Nothing was changed.")
 }
