@@ -138,6 +138,9 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 	n.o.FS = n.space.FS()
 	defer context.AfterFunc(ctx, n.space.Stop)() // allows canceling a start that is waiting for disk space
 	n.descriptors = budgetDescriptors(descriptorLimit(), len(cfg.ControllerListeners()) > 0)
+	if cfg.String("schema.registry.listener") != "none" { // it has as many connections as the console
+		n.descriptors.clients = max(1, n.descriptors.clients-n.descriptors.web)
+	}
 	n.effective.Store(&config.Effective{Static: cfg})
 	n.cachedBufferBytes.Store(cachedBufferBytes(n.effective.Load(), groupBufferKey))
 	n.cachedShareBufferBytes.Store(cachedBufferBytes(n.effective.Load(), shareBufferKey))

@@ -67,22 +67,38 @@ func (l *logins) connContext(ctx context.Context, nc net.Conn) context.Context {
 }
 
 // ServeHTTP authenticates and serves a request from the network.
-func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, s.o.Hosts) }
+
+func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request, hosts []string) {
+	if r.URL.Path == "/readyz" {
+		s.respond(w, r, struct{}{}, s.checkReady(r.Context()))
+		return
+	}
 	peer, _ := netip.ParseAddrPort(r.RemoteAddr) // an invalid address matches no host-based ACL
 	from := peer.Addr().Unmap().WithZone("")
-	user, err := s.admit(r, from)
+	user, err := s.admit(r, from, hosts)
 	if err != nil {
 		if hasCode(err, codeUnauthenticated) {
 			w.Header().Set("WWW-Authenticate", `Basic realm="Schema Registry", charset="UTF-8"`)
 		}
-		respond(w, r, nil, err)
+		s.respond(w, r, nil, err)
 		return
 	}
 	s.serve(w, r, user, from)
 }
 
+// checkReady returns an error until the topic has been read. It needs no login, so it gives no details.
+func (s *Server) checkReady(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, staleAfter)
+	defer cancel()
+	if !s.log.Loaded() && s.log.CatchUp(ctx) != nil {
+		return fail(http.StatusServiceUnavailable, "The schemas have not been loaded yet.")
+	}
+	return nil
+}
+
 // admit returns the user of a request, or the reason to reject it.
-func (s *Server) admit(r *http.Request, from netip.Addr) (User, error) {
+func (s *Server) admit(r *http.Request, from netip.Addr, hosts []string) (User, error) {
 	anonymous := User{Principal: auth.Anonymous}
 	switch {
 	case s.o.Locked != "":
@@ -91,7 +107,7 @@ func (s *Server) admit(r *http.Request, from netip.Addr) (User, error) {
 		return User{}, fail(codeForbidden, "Cross-origin requests from browsers are not allowed.")
 	case s.o.Authenticate != nil:
 		return s.authenticate(r, from)
-	case !server.IsAllowedHost(r.Host, s.o.Hosts) && !isClusterLocal(r.Host):
+	case !server.IsAllowedHost(r.Host, hosts) && !isClusterLocal(r.Host):
 		return User{}, fail(codeForbidden, "The host name %.100q is not allowed. Add it to console.allowed.hosts or, for a standalone "+
 			"registry, to SCHEMA_REGISTRY_ALLOWED_HOSTS.", r.Host)
 	}

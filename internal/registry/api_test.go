@@ -334,3 +334,19 @@ func TestTransportActsAsThePrincipal(t *testing.T) {
 		resp.Body.Close()
 	}
 }
+
+// Karapace 1060 and Redpanda 5771.
+func TestProtobufAsASerializedDescriptorWithBuiltInImports(t *testing.T) {
+	r := newRegistry(t)
+	const protobuf = `"schemaType":"PROTOBUF"`
+	const text = `syntax = "proto3"; package shop; import "google/protobuf/timestamp.proto"; import "confluent/type/decimal.proto";
+		message Order { google.protobuf.Timestamp at = 1; confluent.type.Decimal price = 2; Line line = 3; } message Line { int32 n = 1; }`
+	r.register("s", body(text, protobuf), 1, 1)
+	r.register("s", body(strings.ReplaceAll(text, "; ", "; // comment\n"), protobuf), 1, 1)
+	serialized := r.has("GET /schemas/ids/1/schema?format=serialized", "")
+	r.has("GET /subjects/s/versions/1?format=serialized", "", quote(serialized))
+	r.has("POST /subjects/s", body(serialized, protobuf), `"id":1`)
+	r.register("s", body(serialized, protobuf), 1, 1)
+	r.has("POST /subjects/t/versions", body(serialized, protobuf), "message Order")
+	r.fails("POST /subjects/s/versions", avro("a"), 409, "different schema type")
+}

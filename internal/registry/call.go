@@ -59,7 +59,7 @@ type (
 func (s *Server) serve(w http.ResponseWriter, r *http.Request, user User, from netip.Addr) {
 	c := &call{Server: s, ctx: r.Context(), r: r, user: user, from: from, context: store.DefaultContext}
 	result, err := c.run()
-	respond(w, r, result, err)
+	s.respond(w, r, result, err)
 }
 
 func (c *call) run() (result any, err error) {
@@ -95,7 +95,7 @@ func (c *call) run() (result any, err error) {
 	if rt.freshness == direct {
 		return rt.handle(c)
 	}
-	err = c.read(func() (err error) {
+	err = c.read(rt.method == http.MethodPost || c.query.Get("format") != "", func() (err error) {
 		result, err = rt.handle(c)
 		return err
 	})
@@ -103,8 +103,11 @@ func (c *call) run() (result any, err error) {
 }
 
 // read calls f after catching up with the topic. If that takes longer than staleAfter, f is tried on the state in memory,
-// and only its success is accepted.
-func (c *call) read(f func() error) error {
+// and only its success is accepted. parses says whether f may parse schemas.
+func (c *call) read(parses bool, f func() error) error {
+	if inner := f; parses {
+		f = func() error { return c.compute(c.ctx, inner) }
+	}
 	if c.log.Loaded() {
 		ctx, cancel := context.WithTimeout(c.ctx, staleAfter)
 		stale := c.log.CatchUp(ctx) != nil
@@ -241,34 +244,52 @@ func page[T any](c *call, items []T) []T {
 }
 
 // respond writes the result of a handler or its error. Write errors mean that the client has gone.
-func respond(w http.ResponseWriter, r *http.Request, result any, err error) {
+func (s *Server) respond(w http.ResponseWriter, r *http.Request, result any, err error) {
 	status := http.StatusOK
 	if err != nil {
 		e := toAPIError(err)
 		status, result = e.status(), e
 	}
-	media := mediaV1
-	if accept := r.Header.Get("Accept"); !strings.Contains(accept, mediaV1) {
-		if strings.Contains(accept, mediaDefault) {
-			media = mediaDefault
-		} else if strings.Contains(accept, mediaJSON) {
-			media = mediaJSON
+	var body []byte
+	var elements jsonArray
+	switch result := result.(type) {
+	case noContent:
+		status = http.StatusNoContent
+	case rawBody:
+		body = result
+	case jsonArray:
+		elements = result
+	default:
+		body = store.Marshal(result)
+	}
+	size := min(int64(len(body)), responseBudget)
+	if elements != nil {
+		size = maxRecordBytes
+	}
+	if size > smallBodyBytes {
+		if !s.responses.TryAcquire(size) {
+			s.respond(w, r, nil, fail(http.StatusTooManyRequests, "Too many large responses are in progress. Try again later."))
+			return
+		}
+		defer s.responses.Release(size)
+	}
+	w.Header()["Content-Type"] = []string{mediaType(r.Header.Get("Accept"))}
+	w.WriteHeader(status)
+	if elements != nil {
+		_ = writeArray(bufio.NewWriter(w), elements)
+	} else {
+		_, _ = w.Write(body)
+	}
+}
+
+// mediaType returns the most specific of the API's media types that a client accepts.
+func mediaType(accept string) string {
+	for _, media := range []string{mediaV1, mediaDefault, mediaJSON} {
+		if strings.Contains(accept, media) {
+			return media
 		}
 	}
-	w.Header()["Content-Type"] = []string{media}
-	switch body := result.(type) {
-	case noContent:
-		w.WriteHeader(http.StatusNoContent)
-	case rawBody:
-		w.WriteHeader(status)
-		_, _ = w.Write(body)
-	case jsonArray:
-		w.WriteHeader(status)
-		_ = writeArray(bufio.NewWriter(w), body)
-	default:
-		w.WriteHeader(status)
-		_, _ = w.Write(store.Marshal(body))
-	}
+	return mediaV1
 }
 
 func writeArray(w *bufio.Writer, elements jsonArray) error {

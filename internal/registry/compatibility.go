@@ -56,15 +56,13 @@ func (c *call) compare(k *candidate, v *store.Version, direction string) (reason
 	} else if err != nil {
 		return nil, err
 	}
-	err = c.compute(c.ctx, func() {
-		if direction != "BACKWARD" {
-			reasons = schema.Incompatibilities(old, k.parsed)
-		}
-		if direction != "FORWARD" {
-			reasons = append(reasons, schema.Incompatibilities(k.parsed, old)...)
-		}
-	})
-	return reasons, err
+	if direction != "BACKWARD" {
+		reasons = schema.Incompatibilities(old, k.parsed)
+	}
+	if direction != "FORWARD" {
+		reasons = append(reasons, schema.Incompatibilities(k.parsed, old)...)
+	}
+	return reasons, c.ctx.Err()
 }
 
 // checkCompatible returns an error if the candidate cannot be registered after the earlier versions. The parameter force
@@ -82,10 +80,19 @@ func (c *call) checkCompatible(k *candidate, earlier []*store.Version) error {
 }
 
 // testCompatibility tests a schema against one version or, without one in the path, as a registration would.
-func (c *call) testCompatibility() (any, error) {
+// An outdated verdict would be wrong, so it fails if the cluster is unavailable.
+func (c *call) testCompatibility() (result any, err error) {
 	if err := c.log.CatchUp(c.ctx); err != nil {
 		return nil, err
 	}
+	err = c.compute(c.ctx, func() (err error) {
+		result, err = c.verdict()
+		return err
+	})
+	return result, err
+}
+
+func (c *call) verdict() (any, error) {
 	subject, err := c.subject(auth.Describe)
 	if err != nil {
 		return nil, err

@@ -55,14 +55,14 @@ func (p *parsedCache) put(v *store.Version, e parsedEntry) {
 	p.entries[v] = e
 }
 
-// compute runs CPU-intensive work once one of the maxParsers slots is free. f must not call compute.
-func (s *Server) compute(ctx context.Context, f func()) error {
+// compute runs a function that parses schemas once one of the maxParsers slots is free, which limits both CPU and memory.
+// f must not wait for the cluster.
+func (s *Server) compute(ctx context.Context, f func() error) error {
 	if err := s.parsers.Acquire(ctx, 1); err != nil {
 		return err
 	}
 	defer s.parsers.Release(1)
-	f()
-	return nil
+	return f()
 }
 
 // resolver collects the transitive closure of a schema's references.
@@ -109,11 +109,11 @@ func referenceNotFound(subject string, number int32) error {
 	return fail(codeInvalidSchema, "Invalid schema: No schema reference found for subject %q and version %d", subject, number)
 }
 
-func (s *Server) parse(ctx context.Context, source schema.Source) (parsed *schema.Schema, err error) {
-	var invalid error
-	if err := s.compute(ctx, func() { parsed, invalid = schema.Parse(source) }); err != nil {
+func parse(ctx context.Context, source schema.Source) (*schema.Schema, error) {
+	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+	parsed, invalid := schema.Parse(source)
 	if invalid != nil {
 		return nil, fail(codeInvalidSchema, "Invalid schema of type %s, details: %s", clip(string(cmp.Or(source.Type, schema.Avro)), 100),
 			clip(invalid.Error(), maxMessageBytes))
@@ -130,7 +130,7 @@ func (s *Server) parseVersion(ctx context.Context, v *store.Version) (*schema.Sc
 	if err := r.resolve(v.Subject, v.References); err != nil {
 		return nil, err
 	}
-	parsed, err := s.parse(ctx, schema.Source{Type: v.Type, Text: v.Text(), Dependencies: r.dependencies})
+	parsed, err := parse(ctx, schema.Source{Type: v.Type, Text: v.Text(), Dependencies: r.dependencies})
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/registry/store"
@@ -76,7 +77,7 @@ func (c *call) prepare(req *schemaRequest, subject string, adding bool) (*candid
 	}
 	if req.parsed == nil || source.Type != req.source.Type || source.Text != req.source.Text ||
 		!slices.Equal(source.Dependencies, req.source.Dependencies) {
-		if req.parsed, err = c.parse(c.ctx, source); err != nil {
+		if req.parsed, err = parse(c.ctx, source); err != nil {
 			return nil, err
 		}
 		req.source = source
@@ -221,8 +222,9 @@ func (c *call) registered(req *schemaRequest) (*candidate, *store.Version, error
 	}
 	versions := filterDeleted(c.store.Versions(subject), false)
 	if req.Version != 0 {
-		if versions = nil; c.find(subject, req.Version, false) != nil {
-			versions = append(versions, c.find(subject, req.Version, false))
+		versions = nil
+		if v := c.find(subject, req.Version, false); v != nil {
+			versions = []*store.Version{v}
 		}
 	}
 	if req.ID > 0 {
@@ -235,20 +237,24 @@ func (c *call) registered(req *schemaRequest) (*candidate, *store.Version, error
 }
 
 func (c *call) register() (any, error) {
-	req, err := c.schemaRequest()
-	if err != nil {
-		return nil, err
-	}
 	// Serializers register their schema at every start, which needs neither the writer nor a writable topic.
 	var v *store.Version
-	err = c.read(func() (err error) {
-		_, v, err = c.registered(req)
+	err := c.read(true, func() error {
+		req, err := c.schemaRequest()
+		if err == nil {
+			_, v, err = c.registered(req)
+		}
 		return err
 	})
 	if err == nil && v == nil {
 		var k *candidate
 		var number int32
-		err = c.update(func() (records store.Records, err error) {
+		decoded := sync.OnceValues(c.schemaRequest) // again, so that requests hold only their body while they wait for the writer
+		err = c.update(func() (records store.Records, _ error) {
+			req, err := decoded()
+			if err != nil {
+				return nil, err
+			}
 			if k, v, err = c.registered(req); err != nil || v != nil {
 				return nil, err
 			}

@@ -43,7 +43,9 @@ const (
 	smallBodyBytes = 32 << 10
 	// maxStoredBytes limits all stored schemas and configurations, which every node keeps in memory.
 	maxStoredBytes = 512 << 20
-	// maxParsers is the number of schemas that may be parsed or compared at the same time.
+	// responseBudget is shared by the responses that are larger than smallBodyBytes, while clients receive them.
+	responseBudget = 128 << 20
+	// maxParsers is the number of requests that may parse and compare schemas at the same time, besides the one that writes.
 	maxParsers      = 4
 	maxSubjectBytes = 1024
 	maxReferences   = 1000
@@ -96,20 +98,21 @@ type Options struct {
 
 // Server is a schema registry.
 type Server struct {
-	o       Options
-	store   *store.Store
-	log     *topiclog.Log
-	routes  []route
-	logins  *logins
-	origins *http.CrossOriginProtection
-	bodies  *semaphore.Weighted
-	parsers *semaphore.Weighted
-	parsed  parsedCache
+	o         Options
+	store     *store.Store
+	log       *topiclog.Log
+	routes    []route
+	logins    *logins
+	origins   *http.CrossOriginProtection
+	bodies    *semaphore.Weighted
+	parsers   *semaphore.Weighted
+	responses *semaphore.Weighted
+	parsed    parsedCache
 
 	ctx     context.Context
 	stop    context.CancelFunc
 	running sync.WaitGroup
-	web     *http.Server
+	web     []*http.Server
 }
 
 // New returns a registry that neither listens nor has connected to the cluster yet.
@@ -128,6 +131,7 @@ func New(o Options) (*Server, error) {
 	s := &Server{
 		o: o, store: store.New(), logins: newLogins(o.Now), origins: http.NewCrossOriginProtection(),
 		bodies: semaphore.NewWeighted(bodyBudget), parsers: semaphore.NewWeighted(maxParsers), routes: routes(),
+		responses: semaphore.NewWeighted(responseBudget),
 	}
 	s.store.Skipped = func(offset int64, err error) {
 		o.Log.Warn("The schema registry skipped a record that it cannot decode", "topic", o.Topic, "offset", offset, "err", err)
@@ -149,7 +153,7 @@ func ParseListener(address string) (hostPort string, err error) {
 }
 
 // Listen serves requests at an address of the form http[s]://host:port until Close, and returns the URL to display.
-// It must be called at most once.
+// It must not be called concurrently with itself or Close.
 func (s *Server) Listen(address string) (string, error) {
 	hostPort, err := ParseListener(address)
 	if err != nil {
@@ -168,13 +172,15 @@ func (s *Server) Listen(address string) (string, error) {
 		l = server.Secure(l, s.o.TLS)
 	}
 	host, _, _ := net.SplitHostPort(hostPort) // validated by ParseListener
-	s.o.Hosts = append([]string{host}, s.o.Hosts...)
-	s.web = &http.Server{
-		Handler: s, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 2 * requestTimeout, WriteTimeout: 3 * requestTimeout,
+	hosts := append([]string{host}, s.o.Hosts...)
+	web := &http.Server{
+		Handler:           http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, hosts) }),
+		ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 2 * requestTimeout, WriteTimeout: 3 * requestTimeout,
 		IdleTimeout: 5 * time.Minute, MaxHeaderBytes: 32 << 10, ErrorLog: slog.NewLogLogger(s.o.Log.Handler(), slog.LevelDebug),
 		BaseContext: func(net.Listener) context.Context { return s.ctx }, ConnContext: s.logins.connContext,
 	}
-	s.running.Go(func() { _ = s.web.Serve(l) }) // returns when the server is closed
+	s.web = append(s.web, web)
+	s.running.Go(func() { _ = web.Serve(l) }) // returns when the server is closed
 	return where, nil
 }
 
@@ -198,8 +204,8 @@ func (s *Server) Preload() {
 // Close stops the listener, cancels the requests in progress and closes the connections to the cluster.
 func (s *Server) Close() {
 	s.stop()
-	if s.web != nil {
-		_ = s.web.Close() // the error is that of closing the listener
+	for _, web := range s.web {
+		_ = web.Close() // the error is that of closing the listener
 	}
 	s.log.Close()
 	s.running.Wait()
@@ -241,7 +247,14 @@ func (s *Server) lookup(ctx context.Context, id schema.ID, subject func(*schema.
 		if len(versions) == 0 {
 			continue
 		}
-		parsed, err := s.parseVersion(ctx, versions[0])
+		parsed := s.parsed.get(versions[0])
+		var err error
+		if parsed == nil {
+			err = s.compute(ctx, func() (err error) {
+				parsed, err = s.parseVersion(ctx, versions[0])
+				return err
+			})
+		}
 		if hasCode(err, codeInvalidSchema) {
 			return nil, fmt.Errorf("%w: %v", ErrNotFound, err)
 		} else if err != nil {

@@ -3,30 +3,64 @@ package store
 import (
 	"encoding/json"
 	"slices"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
+// decodeChunk is the number of records that one goroutine decodes.
+const decodeChunk = 512
+
+// decoded is the part of a record that can be decoded without the state.
+type decoded struct {
+	key      key
+	spelling string // the key's bytes
+	keyErr   error
+	// version and versionErr are the result of decodeVersion, for a schemaRecord with a value.
+	version    *Version
+	versionErr error
+}
+
+// decodeAll decodes records concurrently, because that is most of the work of loading a large topic.
+func decodeAll(records []*kgo.Record) []decoded {
+	all := make([]decoded, len(records))
+	var decoders sync.WaitGroup
+	for start := 0; start < len(records); start += decodeChunk {
+		decoders.Go(func() {
+			var scratch []byte
+			for i := start; i < min(start+decodeChunk, len(records)); i++ {
+				r, d := records[i], &all[i]
+				d.spelling = string(r.Key)
+				if d.key, d.keyErr = decodeKey(d.spelling); d.key.kind == schemaRecord && r.Value != nil {
+					d.version, d.versionErr = decodeVersion(d.key, string(r.Value), &scratch)
+				}
+			}
+		})
+	}
+	decoders.Wait()
+	return all
+}
+
 // Apply applies records of the topic. Malformed records are reported to Skipped, and those of unknown types are ignored.
 func (s *Store) Apply(records []*kgo.Record) {
+	all := decodeAll(records)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, r := range records {
-		if err := s.apply(r); err != nil {
+	for i, r := range records {
+		if err := s.apply(r, &all[i]); err != nil {
 			s.Skipped(r.Offset, err)
 		}
 	}
 }
 
-func (s *Store) apply(r *kgo.Record) error {
-	spelling := string(r.Key)
-	k, err := decodeKey(spelling)
-	if err != nil {
-		return err
+func (s *Store) apply(r *kgo.Record, d *decoded) error {
+	if d.keyErr != nil {
+		return d.keyErr
 	}
+	k := d.key
 	switch k.kind {
 	case schemaRecord, configRecord, modeRecord, contextRecord:
-		s.trackSpelling(k, spelling, r.Value == nil)
+		s.trackSpelling(k, d.spelling, r.Value == nil)
 	case deleteSubjectRecord, clearSubjectRecord, noopRecord:
 	default:
 		return nil
@@ -35,9 +69,8 @@ func (s *Store) apply(r *kgo.Record) error {
 		s.applyTombstone(k)
 		return nil
 	}
-	raw := string(r.Value)
 	if k.kind == schemaRecord {
-		v, err := decodeVersion(k, raw, &s.scratch)
+		v, err := d.version, d.versionErr
 		c := s.context(ContextOf(k.subject))
 		c.maxID = max(c.maxID, v.ID) // even if the rest is unreadable
 		if err == nil {
@@ -46,6 +79,7 @@ func (s *Store) apply(r *kgo.Record) error {
 		}
 		return err
 	}
+	raw := string(r.Value)
 	value, err := parseObject(raw)
 	if err != nil {
 		return err

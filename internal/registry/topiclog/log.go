@@ -54,8 +54,9 @@ const (
 	fetchBytes   = 4 << 20
 	// watchWait is the maximum wait of the fetch request that watches for new records.
 	watchWait = 15 * time.Second
-	// retryBackoff is the pause after a failed attempt.
-	retryBackoff = 100 * time.Millisecond
+	// The pause after a failed attempt doubles from minBackoff to maxBackoff.
+	minBackoff = 20 * time.Millisecond
+	maxBackoff = time.Second
 )
 
 var errClosed = errors.New("the schema registry is shutting down")
@@ -191,7 +192,7 @@ func (l *Log) Refresh(ctx context.Context) error {
 // retry calls attempt until it succeeds, fails permanently or ctx is done. It returns the most informative error.
 func (l *Log) retry(ctx context.Context, attempt func() error) error {
 	var last error
-	for {
+	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
 		err := attempt()
 		if err == nil {
 			return nil
@@ -203,7 +204,7 @@ func (l *Log) retry(ctx context.Context, attempt func() error) error {
 		if isPermanent(err) {
 			return fmt.Errorf("failed to access topic %s: %w", l.o.Topic, err)
 		}
-		if !l.pause(ctx, retryBackoff) {
+		if !l.pause(ctx, backoff) {
 			return fmt.Errorf("failed to access topic %s: %w", l.o.Topic, last)
 		}
 	}

@@ -157,16 +157,34 @@ func (l *Log) startWatcher() {
 func (l *Log) watch(client *kgo.Client) {
 	defer client.Close()
 	for l.ctx.Err() == nil {
-		v, catchUp := l.snapshot(), l.Refresh
-		if !v.exists {
-			l.pause(l.ctx, watchWait)
-		} else if p, err := l.fetch(l.ctx, client, &v, watchWait, 1); err == nil && len(p.RecordBatches) > 0 {
+		catchUp := l.Refresh
+		if l.awaitRecords(client) {
 			catchUp = l.CatchUp
-		} else {
-			l.pause(l.ctx, retryBackoff)
 		}
 		if err := catchUp(l.ctx); err != nil && l.pause(l.ctx, watchWait) {
 			l.o.Log.Warn("The schema registry cannot follow its topic", "err", err)
 		}
 	}
+}
+
+// awaitRecords reports whether records have arrived within watchWait. It pauses after an error.
+func (l *Log) awaitRecords(client *kgo.Client) bool {
+	v := l.snapshot()
+	if !v.exists {
+		l.pause(l.ctx, watchWait)
+		return false
+	}
+	p, err := l.fetch(l.ctx, client, &v, watchWait, 1)
+	switch {
+	case err != nil:
+		l.pause(l.ctx, maxBackoff)
+		return false
+	case p.DivergingEpoch.EndOffset >= 0 && l.reading.lock(l.ctx) == nil:
+		// Catching up would not notice this if the topic has grown back to the same length.
+		defer l.reading.unlock()
+		if now := l.snapshot(); now.position == v.position && now.epoch == v.epoch {
+			l.reset("was truncated")
+		}
+	}
+	return len(p.RecordBatches) > 0
 }
