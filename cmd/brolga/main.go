@@ -28,6 +28,9 @@ func main() {
 		env.ContainerConfig = containerConfig
 	}
 	env.WebConsole = console.Run
+	env.SchemaRegistry = func(args []string, stdout, stderr io.Writer) int {
+		return daemon.RunRegistry(args, nil, stdout, stderr)
+	}
 	env.Lab = lab.Run
 	env.Quorum = runQuorum
 	env.Container = runContainer
@@ -76,8 +79,9 @@ func runContainerServer(args []string, s container.Options, stdout, stderr io.Wr
 func runContainer(args []string, stdout, stderr io.Writer) int {
 	return container.Run(args, container.Host{
 		Stdin: os.Stdin, Stdout: stdout, Stderr: stderr, Environ: os.Environ(), Setenv: os.Setenv,
-		Server:  runContainerServer,
-		Console: console.Run,
+		Server:   runContainerServer,
+		Console:  console.Run,
+		Registry: daemon.RunRegistry,
 		Tool: func(stdout, stderr io.Writer, args ...string) int {
 			tool := process.SystemEnv()
 			tool.Stdout, tool.Stderr, tool.Console = stdout, stderr, false

@@ -44,6 +44,8 @@ func verbs() []verb {
 		{"console", "console --bootstrap host:9092 [options]", "run the web console for any Kafka cluster", func(e *process.Env) runVerb {
 			return e.WebConsole
 		}},
+		{"schema-registry", "schema-registry --bootstrap host:9092 [options]", "run a schema registry for any Kafka cluster",
+			func(e *process.Env) runVerb { return e.SchemaRegistry }},
 		{"quorum", "quorum recover [server.properties]", "recover a metadata quorum that has lost its majority", func(e *process.Env) runVerb {
 			return e.Quorum
 		}},

@@ -31,8 +31,8 @@ func Configuration(environ []string) (properties, variables map[string]string, e
 	if err != nil {
 		return nil, nil, err
 	}
-	if c.kind == ConsoleOnly {
-		return nil, nil, errors.New("this container runs only the console and has no broker configuration")
+	if c.kind.isClient() {
+		return nil, nil, errors.New("this container runs only the " + string(c.kind) + " and has no broker configuration")
 	}
 	if err := check(c.env, c.kind); err != nil {
 		return nil, nil, err

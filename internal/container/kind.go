@@ -21,7 +21,12 @@ const (
 	Single Kind = "single node"
 	// ConsoleOnly is the web console for other clusters.
 	ConsoleOnly Kind = "console"
+	// RegistryOnly is a schema registry for another cluster.
+	RegistryOnly Kind = "schema registry"
 )
+
+// isClient reports whether a container runs no node.
+func (k Kind) isClient() bool { return k == ConsoleOnly || k == RegistryOnly }
 
 const (
 	clustersPrefix   = "KAFKA_CLUSTERS_"
@@ -39,6 +44,8 @@ func KindOf(e Environ) Kind {
 		return ZooKeeperBroker
 	case namesClusters(e) && !configuresBroker(e):
 		return ConsoleOnly
+	case configuresRegistry(e) && !configuresBroker(e):
+		return RegistryOnly
 	}
 	return Single
 }

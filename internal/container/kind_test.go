@@ -16,6 +16,8 @@ func TestKindOf(t *testing.T) {
 		{"a broker that shows another cluster as well", []string{"KAFKA_BROKER_ID=1", "KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=a:1"}, Single},
 		{"Kafka UI", []string{"KAFKA_CLUSTERS_0_NAME=local", "KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=kafka1:19092", "DYNAMIC_CONFIG_ENABLED=true"},
 			ConsoleOnly},
+		{"schema registry", []string{"SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS=kafka1:19092"}, RegistryOnly},
+		{"variables for a registry's clients", []string{"SCHEMA_REGISTRY_URL=http://sr", "SCHEMA_REGISTRY_PORT=tcp://10.0.0.1:8081"}, Single},
 		{"Kafka UI with our keys", []string{"KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=kafka1:19092", "KAFKA_CONSOLE_LISTENER=http://0.0.0.0:80",
 			"KAFKA_CONSOLE_READ_ONLY=true"}, ConsoleOnly},
 		{"only what has no effect", []string{"KAFKA_HEAP_OPTS=-Xmx1g", "KAFKA_JMX_PORT=1"}, Single},

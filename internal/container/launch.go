@@ -15,8 +15,11 @@ const (
 	topicPause   = time.Second
 )
 
-// launch runs the server or the console, and returns when it exits.
+// launch runs the server, the console or the schema registry, and returns when it exits.
 func (c *container) launch() error {
+	if c.kind == RegistryOnly {
+		return c.launchRegistry()
+	}
 	if c.kind == ConsoleOnly {
 		c.code = c.Console(consoleArguments(c.env), c.Stdout, c.Stderr)
 		return nil

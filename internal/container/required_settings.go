@@ -16,7 +16,7 @@ func missing(variable string) error {
 
 // check validates the environment. Errors use the wording of Confluent's image where it has one.
 func check(e Environ, kind Kind) error {
-	if kind == ZooKeeperReplacement || kind == ConsoleOnly {
+	if kind == ZooKeeperReplacement || kind.isClient() {
 		return nil
 	}
 	if err := rejectQuotes(e); err != nil {

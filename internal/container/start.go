@@ -135,7 +135,7 @@ func (c *container) run() error {
 	if err := c.configure(); err != nil {
 		return err
 	}
-	if c.kind != ConsoleOnly {
+	if !c.kind.isClient() {
 		c.println("===> Running preflight checks ... ")
 		if err := c.prepare(); err != nil {
 			return err
@@ -166,7 +166,7 @@ func (c *container) configure() error {
 	if _, invalid := levels(c.env); invalid != nil {
 		c.info("Ignoring invalid log level settings: " + strings.Join(invalid, ", "))
 	}
-	if c.kind == ConsoleOnly {
+	if c.kind.isClient() {
 		return nil
 	}
 	if err := c.readProperties(); err != nil {

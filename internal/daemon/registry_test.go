@@ -1,13 +1,22 @@
 package daemon
 
 import (
+	"crypto/tls"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"golang.org/x/crypto/bcrypt"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/auth/authtest"
+	"github.com/brolga-io/brolga/internal/config"
 )
 
 const anyRegistryPort = registryKey + "=http://127.0.0.1:0"
@@ -63,4 +72,124 @@ func TestABusyRegistryPortIsAWarning(t *testing.T) {
 	n := start(t, t.TempDir(), registryKey+"=http://"+busy.Addr().String())
 	defer n.stop()
 	mustEqual(t, strings.Contains(n.text.String(), "WARN The schema registry is not available to clients"), true)
+}
+
+func TestRegistryUsesTheClustersCredentialsAndACLs(t *testing.T) {
+	t.Parallel()
+	audit := filepath.Join(t.TempDir(), "audit.json")
+	n := start(t, t.TempDir(), anyRegistryPort, withAuthorizer, "super.users=User:ANONYMOUS", "audit.log.file="+audit,
+		"listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0", "sasl.enabled.mechanisms=PLAIN",
+		"listener.name.sasl_plaintext.plain.sasl.jaas.config="+auth.PlainModule+` required user_alice="pw";`)
+	const register = "POST /subjects/payroll-value/versions"
+	n.expectRegistry("", "GET /subjects", 401, "40101")
+	n.expectRegistry("alice:wrong", register, 401, "40101")
+	n.expectRegistry("alice:pw", register, 403, "WRITE on Topic payroll")
+	client := producePayroll(t, n)
+	setACL(t, client, "alice", "*", kmsg.ACLOperationWrite, allow)
+	n.expectRegistry("alice:pw", register, 200, `"id":1`)
+	n.expectRegistry("alice:pw", "GET /schemas/ids/1", 200, "int")
+	n.expectRegistry("alice:pw", "DELETE /subjects/payroll-value", 403, "DELETE")
+	setACL(t, client, "alice", "127.0.0.1", kmsg.ACLOperationAll, deny)
+	n.expectRegistry("alice:pw", "GET /schemas/ids/1", 403, "40301")
+	n.expectRegistry("alice:pw", "GET /subjects", 200, "[]")
+	n.stop()
+	mustEqual(t, strings.Contains(string(must(os.ReadFile(audit))(t)), `"request":"`+register), true)
+}
+
+func TestRegistryFollowsTheConsolesAccessRule(t *testing.T) {
+	t.Parallel()
+	secured := []string{anyRegistryPort, withAuthorizer, "super.users=User:ANONYMOUS"}
+	n := start(t, t.TempDir(), secured...)
+	n.expectRegistry("ANONYMOUS:x", "GET /subjects", 403, "locked")
+	n.stop()
+	n = start(t, t.TempDir(), append(secured, "console.allow.anonymous=true")...)
+	n.expectRegistry("", "GET /subjects", 200, "[]")
+	n.stop()
+	n = start(t, t.TempDir(), append(secured, "console.users.file="+writeUsers(t))...)
+	defer n.stop()
+	n.expectRegistry("", "GET /subjects", 401, "")
+	n.expectRegistry("viewer:pw", "POST /subjects/s/versions", 403, "read-only")
+	n.expectRegistry("editor:pw", "POST /subjects/s/versions", 200, "")
+}
+
+func writeUsers(t *testing.T) string {
+	file, hash := filepath.Join(t.TempDir(), "users"), string(must(bcrypt.GenerateFromPassword([]byte("pw"), bcrypt.MinCost))(t))
+	must(0, os.WriteFile(file, []byte("editor:"+hash+"\nviewer:"+hash+":read-only\n"), 0o600))(t)
+	return file
+}
+
+func TestRegistryOverHTTPS(t *testing.T) {
+	t.Parallel()
+	dir, a := t.TempDir(), authtest.NewAuthority(t)
+	store := filepath.Join(dir, "node.pem")
+	a.Store(store, "node", "localhost")
+	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{
+		RootCAs: a.Trust(filepath.Join(dir, "trust.pem")), ServerName: "localhost",
+	}}}
+	n := start(t, t.TempDir(), registryKey+"=https://127.0.0.1:0", "listener.name.schemaregistry.ssl.keystore.type=PEM",
+		"listener.name.schemaregistry.ssl.keystore.location="+store)
+	defer n.stop()
+	mustEqual(t, must(client.Get(n.registryURL+"/subjects"))(t).StatusCode, 200)
+
+	props := config.Properties{
+		"kafkastore.bootstrap.servers": n.address(), "listeners": "https://127.0.0.1:0", "ssl.keystore.type": "PEM",
+		"ssl.keystore.location": store, "ssl.truststore.type": "PEM", "ssl.truststore.location": filepath.Join(dir, "trust.pem"),
+	}
+	for clientAuth, accepted := range map[string]bool{"false": true, "true": false} {
+		props["ssl.client.auth"] = clientAuth
+		_, err := client.Get(startStandalone(t, props).registryURL + "/subjects")
+		mustEqual(t, err == nil, accepted)
+	}
+}
+
+func startStandalone(t *testing.T, props config.Properties) *running {
+	t.Helper()
+	s, urls, err := startRegistry(props, slog.New(slog.DiscardHandler))
+	must(0, err)(t)
+	t.Cleanup(s.Close)
+	return &running{instance: &instance{registryURL: urls[0]}, t: t}
+}
+
+func TestStandaloneRegistry(t *testing.T) {
+	t.Parallel()
+	n, _ := startWithLogins(t)
+	props := config.Properties{
+		"kafkastore.bootstrap.servers": "SASL_PLAINTEXT://" + n.Address("SASL_PLAINTEXT"), "kafkastore.sasl.mechanism": "PLAIN",
+		"kafkastore.sasl.jaas.config": auth.PlainModule + ` required username="alice" password="pw";`, "listeners": "http://127.0.0.1:0",
+	}
+	startStandalone(t, props).expectRegistry("", "GET /subjects", 500, "TOPIC_AUTHORIZATION_FAILED")
+
+	r := startStandalone(t, config.Properties{
+		"kafkastore.bootstrap.servers": "PLAINTEXT://" + n.address(), "listeners": "http://127.0.0.1:0", "kafkastore.topic": "mine",
+		"schema.compatibility.level": "full", "mode.mutability": "false", "users.file": writeUsers(t), "debug": "true",
+	})
+	r.expectRegistry("", "GET /config", 401, "")
+	r.expectRegistry("editor:pw", "GET /config", 200, "FULL")
+	r.expectRegistry("editor:pw", "PUT /mode", 422, "not allowed")
+	r.expectRegistry("editor:pw", "POST /subjects/s/versions", 200, `"id":1`)
+	mustEqual(t, n.Image().TopicByName("mine") != nil, true)
+}
+
+func TestStandaloneRegistryRejectsSettingsThatItCannotHonor(t *testing.T) {
+	for setting, want := range map[string]string{
+		"authentication.method=BASIC":                 "Unsupported security setting authentication.method",
+		"resource.extension.class=x.SecurityPlugin":   "Unsupported security setting",
+		"kafkastore.security.protocl=SSL":             "Unsupported security setting",
+		"kafkastore.ssl.truststore.locaton=/x":        "Unsupported security setting",
+		"user.file=/x":                                "Unsupported security setting",
+		"users.file=/does/not/exist":                  "failed to read",
+		"kafkastore.security.protocol=TLS":            "security.protocol",
+		"ssl.client.authentication=REQUIRED":          "https",
+		"kafkastore.bootstrap.servers=":               "Set kafkastore.bootstrap.servers",
+		"schema.compatibility.level=backwards":        "invalid compatibility level",
+		"kafkastore.topic.replication.factor=three":   "positive number",
+		"kafkastore.bootstrap.servers=kafka:nineties": "Invalid value",
+	} {
+		var stderr strings.Builder
+		stop := make(chan os.Signal, 1)
+		stop <- os.Interrupt
+		args := []string{"--bootstrap", "localhost:1", "--listener", "http://127.0.0.1:0", "--override", setting}
+		mustEqual(t, RunRegistry(args, stop, io.Discard, &stderr), exitFailed)
+		mustBeOneLine(t, stderr.String(), want)
+	}
 }

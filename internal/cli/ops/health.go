@@ -55,6 +55,9 @@ func RunHealth(env *process.Env, args []string) int {
 		if len(args) == 0 && errors.Is(err, syscall.ECONNREFUSED) && checkReady(ctx, consoleAddress(env)) == nil {
 			return nil // the container runs only the console
 		}
+		if len(args) == 0 && errors.Is(err, syscall.ECONNREFUSED) && env.Getenv("SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS") != "" {
+			return checkReady(ctx, registryAddress(env))
+		}
 		return err
 	}
 	err := check()
@@ -114,6 +117,17 @@ func consoleAddress(env *process.Env) string {
 		port = "8080"
 	}
 	return "http://localhost:" + port + env.Getenv("SERVER_SERVLET_CONTEXT_PATH")
+}
+
+// registryAddress returns the address of a container that runs only the schema registry, which also serves /readyz.
+func registryAddress(env *process.Env) string {
+	if first, _, _ := strings.Cut(env.Getenv("SCHEMA_REGISTRY_LISTENERS"), ","); first != "" {
+		return dialAddress(strings.TrimSpace(first))
+	}
+	if port := env.Getenv("SCHEMA_REGISTRY_PORT"); port != "" && !strings.Contains(port, ":") {
+		return "http://localhost:" + port
+	}
+	return "http://localhost:8081"
 }
 
 // healthClient skips certificate verification. A node's certificate rarely covers localhost, and the request contains

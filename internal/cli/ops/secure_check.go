@@ -32,6 +32,9 @@ type nodeAccess struct {
 // consoleEndpoint is the name of the console's entry in the report.
 const consoleEndpoint = "console"
 
+// registryListener is the key of the schema registry, which has the same users as the console.
+const registryListener = "schema.registry.listener"
+
 // endpoint is a network endpoint of a node.
 type endpoint struct {
 	name      string
@@ -234,7 +237,7 @@ func (n *nodeAccess) endpoints() []endpoint {
 	if len(controllers) > 0 && !strings.Contains(n.value("", "process.roles"), "controller") {
 		all = append(all, n.controllers(controllers[0], access.Secured)...)
 	}
-	for _, key := range []string{"console.listener", "metrics.listener"} {
+	for _, key := range []string{"console.listener", "metrics.listener", registryListener} {
 		if where := n.value("", key); strings.Contains(where, "://") { // skip the value "none"
 			all = append(all, n.web(key, where, access.Mode))
 		}
@@ -329,11 +332,11 @@ func (n *nodeAccess) controllers(listener string, secured bool) []endpoint {
 
 // web describes the console or metrics endpoint.
 func (n *nodeAccess) web(key, where string, mode config.ConsoleMode) endpoint {
-	name, _, _ := strings.Cut(key, ".")
+	name := strings.ReplaceAll(strings.TrimSuffix(key, ".listener"), ".", "")
 	scheme, address, _ := strings.Cut(where, "://")
 	address, _, _ = strings.Cut(address, "/")
 	e := endpoint{name: name, address: where, hostPort: address, encrypted: scheme == "https", access: "anyone on this host"}
-	local, isConsole := loopback(address), name == consoleEndpoint
+	local, isConsole := loopback(address), name == consoleEndpoint || key == registryListener
 	switch {
 	case isConsole && mode == config.ConsoleLocked:
 		e.access = "no one (locked until a login method is configured)"
@@ -345,6 +348,8 @@ func (n *nodeAccess) web(key, where string, mode config.ConsoleMode) endpoint {
 	case e.encrypted && n.ownClientAuth(name) == "required":
 		e.access = "clients with a certificate"
 	case local:
+	case key == registryListener:
+		e.access, e.open = "anyone", "anyone who can connect can change schemas; set console.users.file, or set "+key+" to a loopback address"
 	case isConsole:
 		e.access, e.open = "anyone", "anyone who can connect can view and change the cluster; set console.users.file, or set "+key+
 			" to a loopback address"

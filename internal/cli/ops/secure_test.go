@@ -22,6 +22,8 @@ func TestSecureCheck(t *testing.T) {
 			"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\nsuper.users=User:a;User:b\n", 1,
 			[]string{"OPEN     OUT: records and credentials are sent unencrypted",
 				"User:a, User:b have full access; the authorizer grants others what ACLs allow them"}},
+		{roles + "listeners=PLAINTEXT://localhost:9092\nschema.registry.listener=http://0.0.0.0:8081\n", 1,
+			[]string{"OPEN     schemaregistry: anyone who can connect can change schemas"}},
 		{roles + "listeners=PLAINTEXT://localhost:9092\nconsole.listener=http://0.0.0.0:8080\n", 1,
 			[]string{"OPEN     console: anyone who can connect can view and change the cluster"}},
 		{roles + "listeners=SASL_PLAINTEXT://localhost:9092\nsecurity.inter.broker.protocol=SASL_PLAINTEXT\n" +

@@ -33,6 +33,8 @@ type Env struct {
 	// Server runs "brolga server" with these arguments and returns the exit code. It is nil in a
 	// binary without the server.
 	Server func(args []string, stdout, stderr io.Writer) int
+	// SchemaRegistry is like Server for "brolga schema-registry".
+	SchemaRegistry func(args []string, stdout, stderr io.Writer) int
 	// WebConsole is like Server for "brolga console".
 	WebConsole func(args []string, stdout, stderr io.Writer) int
 	// Lab is like Server for "brolga lab".

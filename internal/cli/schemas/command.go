@@ -46,7 +46,7 @@ func Run(env *process.Env, args []string) int {
 		"`URL` of the schema registry (default: schema.registry.url in --command-config, $SCHEMA_REGISTRY_URL or "+client.DefaultRegistry+")")
 	cmd.PersistentFlags().StringVar(&t.commandConfig, "command-config", "", "client properties `file` with credentials and TLS settings")
 	cmd.AddCommand(t.listCommand(), t.getCommand(), t.registerCommand(), t.checkCommand(), t.diffCommand(), t.deleteCommand(),
-		t.exportCommand(), t.importCommand())
+		t.exportCommand(), t.importCommand(), t.takeOverCommand())
 	return admin.RunCommand(env, cmd, args)
 }
 
