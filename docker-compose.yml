@@ -21,6 +21,7 @@ services:
       KAFKA_LOG4J_LOGGERS: "kafka.controller=INFO,kafka.producer.async.DefaultEventHandler=INFO,state.change.logger=INFO"
       KAFKA_JMX_PORT: 9999
       KAFKA_LOG_DIRS: /var/lib/kafka/data/kafka1
+      KAFKA_SCHEMA_REGISTRY_LISTENER: http://0.0.0.0:8081 # deploy/schema-registry.yml publishes the port
     volumes:
       - kafka:/var/lib/kafka/data
 

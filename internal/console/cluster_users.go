@@ -79,6 +79,9 @@ func (ps *clusterUsers) logIn(
 		}
 		o := k.Options
 		o.Login = &sampler.Login{Mechanism: mechanism, User: user, Password: password}
+		if o.Registry.UseLogin {
+			o.Registry.User, o.Registry.Password = user, password
+		}
 		direct, _ := visitorOptions(o, from)
 		err := sampler.CheckLogin(ctx, direct, k.Log)
 		if errors.Is(err, sampler.ErrLogin) {

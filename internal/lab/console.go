@@ -27,6 +27,8 @@ func serveConsole(l *Lab) (stop func(), err error) {
 		administrator.Properties = l.o.clientProperties()
 		own.CollectAs = &administrator
 	}
+	const maxRegistryURLs = 3 // the controllers; the lab is unavailable without them
+	own.Registry.URLs, own.Registry.UseLogin = l.o.registryURLs()[:min(len(l.o.registryPorts), maxRegistryURLs)], l.o.secured != nil
 	delete(own.Properties, "sasl.mechanism") // users may log in with any mechanism
 	console.UseClusterLogin(&own)            // do not share the administrator's credentials
 	if l.o.secured != nil {

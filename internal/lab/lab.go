@@ -63,6 +63,9 @@ func (l *Lab) prepare() error {
 			return err
 		}
 	}
+	if l.o.registryPorts, err = l.o.chooseRegistryPorts(); err != nil {
+		return err
+	}
 	if l.o.Console != console.Off {
 		if l.o.metricsPorts, err = freePorts(l.o.Brokers); err != nil {
 			return err

@@ -16,6 +16,7 @@ const (
 	defaultBrokers        = 3
 	defaultPort           = 9092
 	defaultControllerPort = 19193
+	defaultRegistryPort   = 8081
 	defaultConsole        = "http://localhost:8080"
 )
 
@@ -32,6 +33,8 @@ type Options struct {
 	Port int
 	// ControllerPort is the port of the first controller; the others use consecutive ports.
 	ControllerPort int
+	// RegistryPort is the port of the first broker's schema registry; the others use consecutive ports. 0 disables it.
+	RegistryPort int
 	// Console is the console's address, http://host:port, or none.
 	Console string
 	// Secure enables TLS, authentication and authorization.
@@ -42,10 +45,15 @@ type Options struct {
 
 	secured      *secure.Directory // nil without Secure
 	metricsPorts []int             // one per broker; chosen at each start
+	// registryPorts has one port per broker, or none. A port that is in use is replaced by a free one.
+	registryPorts []int
 }
 
 func defaults() Options {
-	return Options{Dir: defaultDir, Brokers: defaultBrokers, Port: defaultPort, ControllerPort: defaultControllerPort, Console: defaultConsole}
+	return Options{
+		Dir: defaultDir, Brokers: defaultBrokers, Port: defaultPort, ControllerPort: defaultControllerPort, Console: defaultConsole,
+		RegistryPort: defaultRegistryPort,
+	}
 }
 
 // check validates the options and creates the lab's directory.
@@ -53,7 +61,8 @@ func (o *Options) check() error {
 	switch {
 	case o.Brokers < 1 || o.Brokers > maxBrokers:
 		return fmt.Errorf("The number of brokers must be from 1 to %d, not %d", maxBrokers, o.Brokers)
-	case o.Port < 1 || o.Port+o.Brokers > 1<<16 || o.ControllerPort < 1 || o.ControllerPort+o.Brokers > 1<<16:
+	case o.Port < 1 || o.Port+o.Brokers > 1<<16 || o.ControllerPort < 1 || o.ControllerPort+o.Brokers > 1<<16,
+		o.RegistryPort < 0 || o.RegistryPort+o.Brokers > 1<<16:
 		return errors.New("Ports must be in the range 1 to 65535")
 	}
 	abs, err := filepath.Abs(o.Dir)

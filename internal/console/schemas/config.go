@@ -19,6 +19,8 @@ type Config struct {
 	URLs []string
 	// User and Password are for basic authentication, which is not used if User is "".
 	User, Password string
+	// UseLogin replaces User and Password with the credentials of the user who has logged in to the cluster.
+	UseLogin bool
 	// TLS holds Java client properties for https, such as ssl.truststore.location.
 	TLS map[string]string
 	// KeyTemplate and ValueTemplate are the names of a topic's subjects, with %s in place of the topic. The defaults
