@@ -10,7 +10,7 @@
 #   kafka     Kafka's broker, tools, clients, Streams and Connect in test/compat/java/target
 #   python    confluent-kafka, pytest and Testcontainers in test/compat/python/venv
 #   junit     the Maven plugins and dependencies of examples/junit
-#   clients   kafka, python, junit, kcat, kafkajs, kafka-go and sarama
+#   clients   kafka, python, junit, kcat, kafkajs, Confluent's JavaScript serializers, kafka-go and sarama
 #   browser   Chromium; Playwright and axe in test/console/browser/node_modules
 #   network   nft and ip, for network faults
 #   docker    a Docker engine and Compose
@@ -148,6 +148,7 @@ install_clients() {
   install_junit
   program kcat kcat
   node_modules kafkajs
+  node_modules schemaregistry
   once golang/target/driver.stamp "$(digest golang/driver.sum golang/*.go)" \
     go build -trimpath -modfile golang/driver.mod -o golang/target/driver golang/{main,kafkago,sarama,sarama_relay}.go
 }

@@ -43,3 +43,18 @@ func Shell(t testing.TB, dir string) *Process {
 	t.Cleanup(func() { syscall.Kill(-p.Pid(), syscall.SIGKILL) }) // ends the commands that are still running
 	return p
 }
+
+// Serializers runs the driver for Confluent's serializers in a language, python or javascript.
+func Serializers(t testing.TB, language, stdin string, args ...string) Result {
+	t.Helper()
+	return Tools{"serializers", func(t testing.TB, _ string, args ...string) *exec.Cmd {
+		ctx := context.WithoutCancel(t.Context())
+		if language == "python" {
+			script := file(t, "python/serializers.py", "the Python serializers' driver")
+			return exec.CommandContext(ctx, file(t, "python/venv/bin/python", "librdkafka's Python binding"), append([]string{script}, args...)...)
+		}
+		file(t, "schemaregistry/node_modules/@confluentinc/schemaregistry", "Confluent's JavaScript serializers")
+		script := file(t, "schemaregistry/serializers.js", "the JavaScript serializers' driver")
+		return exec.CommandContext(ctx, command(t, "node"), append([]string{script}, args...)...)
+	}}.Run(t, stdin, language, args...)
+}
