@@ -210,8 +210,10 @@ func testUnit(m machine) {
 		m.run(configure + "log.dirs=" + dir + "; systemctl restart brolga")
 		m.await("journalctl --unit brolga | grep '" + dir + ".*" + message + "'")
 	}
-	// The drop-in is the one in docs/operate/install.md.
+	// The drop-in is the one in docs/operate/install.md. The node has a quorum because a standalone node records no boot ID.
 	m.run(configure + `$'log.dirs=/mnt/disk1/brolga\naudit.log.file=/var/log/brolga/audit.log'
+		printf '%s\n' controller.quorum.voters=1@localhost:9093 controller.listener.names=CONTROLLER \
+			listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093 >>/etc/brolga/server.properties
 		mkdir /etc/systemd/system/brolga.service.d
 		printf '[Unit]\nRequiresMountsFor=/mnt/disk1\n[Service]\nReadWritePaths=/mnt/disk1/brolga\n' \
 			>/etc/systemd/system/brolga.service.d/override.conf
