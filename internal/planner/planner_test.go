@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"slices"
+	"syscall"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -285,6 +286,12 @@ func TestPlansKeepTheInvariants(t *testing.T) {
 	})
 }
 
+func cpuSeconds() float64 {
+	var usage syscall.Rusage
+	syscall.Getrusage(syscall.RUSAGE_SELF, &usage)
+	return float64(usage.Utime.Nano()+usage.Stime.Nano()) / 1e9
+}
+
 // BenchmarkPlan plans for 1,000 brokers and 1,000,000 partitions. The target is 10 s.
 func BenchmarkPlan(b *testing.B) {
 	grow := func(n, racks int) func(*Input) {
@@ -320,9 +327,11 @@ func BenchmarkPlan(b *testing.B) {
 			in := newCluster(1, c.brokers, c.racks, 1000, 1000, 3, sizes()["skewed"])
 			c.change(&in)
 			var r Result
+			begin := cpuSeconds()
 			for b.Loop() {
 				r = Plan(in)
 			}
+			b.ReportMetric((cpuSeconds()-begin)/float64(b.N), "cpu-s/op")
 			b.ReportMetric(float64(r.MovedReplicas), "moves")
 		})
 	}
