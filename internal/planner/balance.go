@@ -97,8 +97,9 @@ func (p *planner) listMovable() {
 }
 
 // sorted returns the broker's movable replicas in order of size.
-func (b *broker) sorted() []replica {
+func (p *planner) sorted(b *broker) []replica {
 	if b.dirty {
+		b.movable = slices.DeleteFunc(b.movable, func(r replica) bool { return !slices.Contains(p.replicas[r.part], b.index) })
 		slices.SortFunc(b.movable, func(x, y replica) int {
 			if x.bytes != y.bytes {
 				return cmp.Compare(x.bytes, y.bytes)
@@ -124,14 +125,12 @@ func between(list []replica, low, high float64) []replica {
 // candidates returns the replicas with sizes in [low, high] that may move between two brokers. blocked is set if
 // there are replicas of that size, but rack placement keeps all of them from the destination's rack.
 func (p *planner) candidates(from, to *broker, low, high float64) (list []replica, blocked bool) {
-	sized := between(from.sorted(), low, high)
+	sized := between(p.sorted(from), low, high)
 	blocked = from.rack != to.rack && len(sized) > 0
 	for _, r := range sized {
-		switch part := int(r.part); {
-		case !slices.Contains(p.replicas[part], from.index):
-		case p.mayMove(part, from, to):
+		if p.mayMove(int(r.part), from, to) {
 			list, blocked = append(list, r), false
-		case blocked && p.inRack(part, to.rack) < p.inRack(part, from.rack):
+		} else if blocked && p.inRack(int(r.part), to.rack) < p.inRack(int(r.part), from.rack) {
 			blocked = false
 		}
 	}

@@ -119,7 +119,7 @@ type broker struct {
 	room int64
 	// shareBytes and shareReplicas are the broker's part of the total load.
 	shareBytes, shareReplicas float64
-	// movable lists the broker's unpinned replicas. It may include some that have left, and is sorted unless dirty is set.
+	// movable lists the broker's unpinned replicas. It is sorted, and free of stale entries, unless dirty is set.
 	movable []replica
 	dirty   bool
 }
@@ -272,7 +272,7 @@ func (p *planner) account(b *broker, part, sign int) {
 		b.room -= size
 		p.moved += float64(size)
 	}
-	p.changed[part] = true
+	b.dirty, p.changed[part] = true, true
 	p.steps++
 }
 
@@ -281,7 +281,7 @@ func (p *planner) move(part int, from, to *broker) {
 	p.replicas[part][slices.Index(p.replicas[part], from.index)] = to.index
 	p.account(from, part, -1)
 	p.account(to, part, 1)
-	to.movable, to.dirty = append(to.movable, p.replica(part)), true
+	to.movable = append(to.movable, p.replica(part))
 }
 
 // inRack counts the replicas of the partition in a rack.
