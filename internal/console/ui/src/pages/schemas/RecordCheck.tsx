@@ -145,7 +145,7 @@ function Result({ topic, part, result: r, newTab }: { topic: string; part: Paylo
       <div className="stack tight">
         <strong>Groups that consume {topic}</strong>
         {r.groups.length === 0 ? (
-          <p className="muted">None that you can see.</p>
+          <p className="muted">No groups found.</p>
         ) : (
           <ul className={css.list}>
             {r.groups.map((g) => (

@@ -3,7 +3,7 @@ import { get } from "../../api/client.ts";
 import type { SubjectPage } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { useDebounced } from "../../lib/debounce.ts";
-import { count } from "../../lib/format.ts";
+import { count, plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { disabledBy } from "../../lib/permissions.ts";
 import { useQuery } from "../../lib/url.ts";
@@ -44,7 +44,7 @@ export default function SchemasPage() {
       aside={
         registry && (
           <span className="muted">
-            {count(last.current?.total)} · {registry.builtIn ? "built-in registry" : "registry"}
+            {plural(last.current?.total ?? 0, "subject")} · {registry.builtIn ? "built-in registry" : "registry"}
             {registry.url && ` at ${registry.url}`}
           </span>
         )

@@ -190,7 +190,12 @@ function Version({ version: v }: { version: SchemaVersion }) {
           <ul className={css.list}>
             {v.references?.map((ref) => (
               <li key={ref.name}>
-                {link(ref)} <span className="muted">as</span> <code>{ref.name}</code>
+                {link(ref)}{" "}
+                {ref.name !== ref.subject && (
+                  <>
+                    <span className="muted">as</span> <code>{ref.name}</code>
+                  </>
+                )}
               </li>
             ))}
             {!v.references?.length && <li className="muted">None</li>}

@@ -61,7 +61,7 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
         <h3>{name}</h3>
         <span className="muted">
           {bytes(p.size)}
-          {decoded && p.deserializer && ` · ${p.schema?.type ? typeLabels[p.schema.type] : deserializerLabels[p.deserializer]}`}
+          {decoded && p.deserializer && !p.schema && ` · ${deserializerLabels[p.deserializer]}`}
         </span>
         <span className={css.views} role="group" aria-label={`${name} display mode`}>
           {modes.map((f) => (
@@ -103,6 +103,7 @@ function SchemaLine({ schema: s }: { schema: RecordSchema }) {
   const { id } = useCluster();
   return (
     <p className={`muted ${css.schema}`}>
+      {s.type && `${typeLabels[s.type]} · `}
       {s.subject ? <Link href={to.subject(id, s.subject, s.version)}>{schemaName(s)}</Link> : schemaName(s)}
       {s.inHeader && " (in a header)"}
       {s.message && ` · ${s.message}`}
