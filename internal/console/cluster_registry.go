@@ -21,8 +21,8 @@ func (s *Server) openRegistry(ctx context.Context, o ClusterOptions) (*schemas.R
 		return nil, nil
 	}
 	var dial, dialTLS schemas.Dialer
-	if o.Source == view.SourceAdded {
-		dial = o.Dial // rejects the addresses that users must not reach through the console
+	if o.Source == view.SourceAdded || o.Registry.UseLogin {
+		dial = o.Dial // rejects forbidden addresses, or connects from the user's address
 	}
 	if o.Registry.BuiltIn == nil {
 		var err error
@@ -69,7 +69,9 @@ type registryVariables map[string]string
 
 // apply configures the cluster's registry and default deserializers.
 func (v registryVariables) apply(o *ClusterOptions) (err error) {
-	o.Deserializers = view.Deserializers{KeyDeserializer: kafkaUISerde(v["DEFAULTKEYSERDE"]), ValueDeserializer: kafkaUISerde(v["DEFAULTVALUESERDE"])}
+	o.Deserializers = view.Deserializers{
+		KeyDeserializer: kafkaUISerde(v["DEFAULTKEYSERDE"]), ValueDeserializer: kafkaUISerde(v["DEFAULTVALUESERDE"]),
+	}
 	r := &o.Registry
 	if *r, err = schemas.ParseURLs(v["SCHEMAREGISTRY"]); err != nil {
 		return err

@@ -138,6 +138,8 @@ func TestUndecodableRecordsFallBackWithAReason(t *testing.T) {
 	respond := func(status int, body string) func(http.ResponseWriter, *http.Request) {
 		return func(w http.ResponseWriter, _ *http.Request) { http.Error(w, body, status) }
 	}
+	abort := func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }
+	hang := func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 	for want, c := range map[string]struct {
 		value   []byte
 		handler http.HandlerFunc
@@ -146,8 +148,8 @@ func TestUndecodableRecordsFallBackWithAReason(t *testing.T) {
 		"does not match its schema":              {value: framed(1, urgentOrder+"more")},
 		"denied access: No READ":                 {framed(1, urgentOrder), respond(403, `{"error_code":40301,"message":"No READ"}`)},
 		"returned an error: HTTP status 503":     {framed(1, urgentOrder), respond(503, "")},
-		"is unavailable":                         {framed(1, urgentOrder), func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }},
-		"did not respond in time":                {framed(1, urgentOrder), func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }},
+		"is unavailable":                         {framed(1, urgentOrder), abort},
+		"did not respond in time":                {framed(1, urgentOrder), hang},
 	} {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
@@ -170,7 +172,8 @@ func TestUndecodableRecordsFallBackWithAReason(t *testing.T) {
 func TestProduceWithSchema(t *testing.T) {
 	t.Parallel()
 	w, r := newSchemaEnv(t)
-	r.SeedSchema("events", 1, 2, sr.Schema{Type: sr.TypeProtobuf, Schema: `syntax = "proto3"; message A { string a = 1; } message B { int32 b = 1; }`})
+	r.SeedSchema("events", 1, 2, sr.Schema{Type: sr.TypeProtobuf,
+		Schema: `syntax = "proto3"; message A { string a = 1; } message B { int32 b = 1; }`})
 	r.SeedSchema("ids", 1, 3, sr.Schema{Type: sr.TypeJSON, Schema: `{"type":"integer"}`})
 	order := &view.RecordSchema{Subject: "orders-value"}
 	good := view.NewMessage{Value: new(`{"id":21,"note":"urgent"}`), ValueSchema: order}
@@ -240,7 +243,9 @@ func TestFramedRecordsSurviveRoundTrips(t *testing.T) {
 func TestSchemaCheckReportsUnreadableRecordsAndGroups(t *testing.T) {
 	t.Parallel()
 	w, _ := newSchemaEnv(t)
-	for _, value := range [][]byte{[]byte("too old"), framed(1, plainOrder), framed(1, urgentOrder), nil, []byte("text"), framed(1, plainOrder)} {
+	for _, value := range [][]byte{
+		[]byte("too old"), framed(1, plainOrder), framed(1, urgentOrder), nil, []byte("text"), framed(1, plainOrder),
+	} {
 		w.writeOrders(&kgo.Record{Value: value})
 	}
 	reader := w.client(kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"))
@@ -250,7 +255,8 @@ func TestSchemaCheckReportsUnreadableRecordsAndGroups(t *testing.T) {
 	}
 	var v view.SchemaCheckResult
 	eventually(t, "the group is listed", func() bool {
-		v = get[view.SchemaCheckResult](w, "POST", "topics/orders/schema-check", view.SchemaCheck{SchemaText: view.SchemaText{Schema: orderV2}, Records: 5})
+		v = get[view.SchemaCheckResult](w, "POST", "topics/orders/schema-check",
+			view.SchemaCheck{SchemaText: view.SchemaText{Schema: orderV2}, Records: 5})
 		return len(v.Groups) == 1 && v.Groups[0].Name == "billing"
 	})
 	if v.Checked != 5 || v.Unreadable != 3 || v.Null != 1 || len(v.Problems) != 2 {

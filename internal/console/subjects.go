@@ -51,7 +51,7 @@ type registryAccess struct {
 }
 
 func errNoRegistry() error {
-	return &failure.Error{Status: http.StatusNotFound, Code: failure.CodeNotAvailable, Message: "This cluster has no schema registry configured."}
+	return &failure.Error{Status: http.StatusNotFound, Code: failure.CodeNotAvailable, Message: "This cluster has no schema registry."}
 }
 
 func (c *call) registryOf(k *cluster) (*registryAccess, error) {
@@ -59,7 +59,7 @@ func (c *call) registryOf(k *cluster) (*registryAccess, error) {
 		return nil, errNoRegistry()
 	}
 	a := &registryAccess{Registry: k.registry, k: k}
-	if a.BuiltIn == nil {
+	if !a.AuthorizesUsers() {
 		a.denied = c.requireClusterAlter("You need ALTER on the cluster to change schemas, and to view subjects other than those of your topics.")
 		if a.denied != nil && !failure.Denied(a.denied) {
 			return nil, a.denied

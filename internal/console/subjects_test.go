@@ -1,7 +1,6 @@
 package console
 
 import (
-	"crypto/tls"
 	"encoding/pem"
 	"fmt"
 	"io"
@@ -97,7 +96,8 @@ func TestReadOnlyRegistryIsReported(t *testing.T) {
 	if v := get[view.SubjectPage](w, "GET", "subjects", nil).Registry; !strings.Contains(v.Notice, "read-only") {
 		t.Errorf("registry = %+v", v)
 	}
-	if v := get[view.Registered](w, "POST", "subjects/a/versions?dryRun=true", avroSchema(orderV1)); !strings.Contains(v.Blocked, "read-only") {
+	v := get[view.Registered](w, "POST", "subjects/a/versions?dryRun=true", avroSchema(orderV1))
+	if !strings.Contains(v.Blocked, "read-only") {
 		t.Errorf("dry run = %+v", v)
 	}
 }
@@ -140,9 +140,7 @@ func TestAddedClusterKeepsItsRegistry(t *testing.T) {
 	t.Parallel()
 	r := newFakeRegistry(t, srfake.WithAuth("Basic YWRhOmh1bnRlcjI=")) // ada:hunter2
 	r.SeedSchema("orders-value", 1, 1, sr.Schema{Schema: orderV1})
-	secure := httptest.NewUnstartedServer(r.Handler())
-	secure.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
-	secure.StartTLS()
+	secure := httptest.NewTLSServer(r.Handler())
 	defer secure.Close()
 	state := filepath.Join(t.TempDir(), "state.json")
 	withState := func(o *Options) { o.StateFile = state }
@@ -252,4 +250,16 @@ func TestSchemaRegistryFlag(t *testing.T) {
 	if err == nil || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("error %v", err)
 	}
+}
+
+// TestRegistryWithClusterLogin verifies that a lab's registry receives each user's own credentials.
+func TestRegistryWithClusterLogin(t *testing.T) {
+	t.Parallel()
+	r := newFakeRegistry(t, srfake.WithAuth("Basic YWRhOnB3")) // ada:pw
+	w := newSecured(t, r.configure, func(o *Options) { o.Clusters[0].Registry.UseLogin = true })
+	w.login("ada", "pw")
+	get[view.Registered](w, "POST", "subjects/other/versions", avroSchema(orderV1))
+	w.extra = http.Header{}
+	w.login("root", "pw")
+	w.rejected("GET", "subjects/other", nil, 403, "FORBIDDEN")
 }

@@ -62,7 +62,8 @@ func TestConsoleManagesBuiltInRegistry(t *testing.T) {
 	b.expect(http.StatusBadRequest, "POST", s+"/versions?dryRun=true", `{"schema":"{"}`)
 
 	incompatible := record(`{"name":"amount","type":"int"}`)
-	b.expectText("POST", s+"/versions?dryRun=true", incompatible, `"blocked"`, `"reasons":["The field 'amount'`, "Compared with version 1.")
+	b.expectText("POST", s+"/versions?dryRun=true", incompatible, `"reasons":["The field 'amount'`,
+		`"blocked":"The schema is not compatible with version 1."`)
 	b.expect(http.StatusConflict, "POST", s+"/versions", incompatible)
 	b.expectText("PATCH", s+"/config", `{"compatibility":"FORWARD"}`)
 	b.expectText("POST", s+"/versions", incompatible, `"version":2`)

@@ -92,7 +92,7 @@ func (r *Registry) Register(ctx context.Context, subject string, in view.NewSche
 		v.Message = fmt.Sprintf("Subject %s will be created.", subject)
 		d.Subject = subject
 		// No route validates the first version of a subject. An external registry may accept more than our parser.
-		if _, err = r.client.Parse(plain, d); err != nil && r.BuiltIn == nil {
+		if _, err = r.client.Parse(plain, d); err != nil && !r.AuthorizesUsers() {
 			v.Warnings, err = []string{"The registry may reject this schema. " + reason(err)}, nil
 		}
 	case errorCode(lookupErr) == sr.ErrInvalidSchema.Code:
@@ -115,8 +115,10 @@ func (r *Registry) checkCompatibility(ctx context.Context, subject string, d sch
 	}
 	v.Message = "The schema is compatible and will be added as a new version."
 	if !result.Is {
-		v.Message = "The schema is not compatible with the subject's earlier versions."
-		v.Blocked, v.Reasons = v.Message, readableReasons(result.Messages)
+		var with string
+		v.Reasons, with = readableReasons(result.Messages)
+		v.Message = "The schema is not compatible with " + with + "."
+		v.Blocked = v.Message
 	}
 	return nil
 }
@@ -126,16 +128,19 @@ var reasonSyntax = sync.OnceValue(func() *regexp.Regexp {
 })
 
 // readableReasons converts the messages of a verbose compatibility check, which Confluent's registry formats like
-// {errorType:'…', description:'…'}, to sentences. Other messages are kept as they are.
-func readableReasons(messages []string) []string {
+// {errorType:'…', description:'…'}, to sentences. Other messages are kept as they are. with names the version that conflicts.
+func readableReasons(messages []string) (reasons []string, with string) {
 	const maxReasons = 100
-	var reasons []string
+	with = "the subject's earlier versions"
 	for _, m := range messages[:min(len(messages), maxReasons)] {
 		if version, ok := strings.CutPrefix(m, "{oldSchemaVersion: "); ok {
-			m = "Compared with version " + strings.TrimSuffix(version, "}")
-		} else if strings.HasPrefix(m, "{oldSchema: ") || strings.HasPrefix(m, "{validateFields: ") || strings.HasPrefix(m, "{compatibility: ") {
+			with = "version " + wording.Clip(strings.TrimSuffix(version, "}"), 20)
 			continue
-		} else if parts := reasonSyntax().FindStringSubmatch(m); parts != nil {
+		}
+		if strings.HasPrefix(m, "{oldSchema: ") || strings.HasPrefix(m, "{validateFields: ") || strings.HasPrefix(m, "{compatibility: ") {
+			continue
+		}
+		if parts := reasonSyntax().FindStringSubmatch(m); parts != nil {
 			m = parts[2]
 			if parts[3] != "" && !strings.Contains(m, parts[3]) {
 				m += ": " + parts[3]
@@ -144,12 +149,14 @@ func readableReasons(messages []string) []string {
 		}
 		reasons = append(reasons, sentence(m))
 	}
-	return reasons
+	return reasons, with
 }
 
 // SetCompatibility sets the level of a subject, or the global level if subject is "". An empty level removes the
 // subject's own config.
-func (r *Registry) SetCompatibility(ctx context.Context, subject string, level view.Compatibility, dryRun bool) (view.Done, Request, error) {
+func (r *Registry) SetCompatibility(
+	ctx context.Context, subject string, level view.Compatibility, dryRun bool,
+) (view.Done, Request, error) {
 	done, verb := view.Done{DryRun: dryRun}, tense(dryRun)
 	q := Request{Method: http.MethodPut, Path: settingPath("config", subject), Body: map[string]view.Compatibility{"compatibility": level}}
 	switch {

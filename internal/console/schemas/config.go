@@ -65,6 +65,9 @@ func ParseURLs(list string) (Config, error) {
 // Configured reports whether the cluster has a registry.
 func (c *Config) Configured() bool { return len(c.URLs) > 0 || c.BuiltIn != nil }
 
+// AuthorizesUsers reports whether the registry sees each console user's own identity.
+func (c *Config) AuthorizesUsers() bool { return c.BuiltIn != nil || c.UseLogin }
+
 // CheckTemplate returns an error unless a subject name template is empty or contains %s exactly once.
 func CheckTemplate(template string) error {
 	if template != "" && strings.Count(template, "%s") != 1 {

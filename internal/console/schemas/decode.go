@@ -17,9 +17,10 @@ import (
 )
 
 const (
-	// PageWait and ExportWait limit how long a Decoder waits for the registry in each budgetPeriod. After that, records
-	// whose schema is not yet known are left undecoded.
-	PageWait   = 3 * time.Second
+	// PageWait limits how long a Decoder waits for the registry in each budgetPeriod. After that, records whose schema
+	// is not yet known are left undecoded.
+	PageWait = 3 * time.Second
+	// ExportWait replaces PageWait for an export.
 	ExportWait = 20 * time.Second
 	// budgetPeriod is the interval at which a long-running Decoder's waiting time and failed lookups are reset.
 	budgetPeriod = 30 * time.Second

@@ -54,6 +54,9 @@ func Open(ctx context.Context, c Config, dial, dialTLS Dialer, now func() time.T
 			DialContext: dial, DialTLSContext: dialTLS, MaxIdleConnsPerHost: parallelRequests, MaxConnsPerHost: 4 * parallelRequests,
 			IdleConnTimeout: 30 * time.Second, MaxResponseHeaderBytes: 64 << 10,
 		}
+		if len(urls) > 1 {
+			t.ResponseHeaderTimeout = requestTimeout / 3 // leaves time for the next server if one is frozen
+		}
 		context.AfterFunc(ctx, t.CloseIdleConnections)
 		next = t
 	}

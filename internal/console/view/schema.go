@@ -3,7 +3,7 @@ package view
 // SchemaRegistry describes the schema registry of a cluster.
 type SchemaRegistry struct {
 	Configured    bool          `json:"configured" doc:"If false, all other fields are absent."`
-	BuiltIn       bool          `json:"builtIn,omitempty" doc:"Whether the registry runs in this node."`
+	BuiltIn       bool          `json:"builtIn,omitempty" doc:"Whether the registry is part of this node or lab."`
 	URL           string        `json:"url,omitempty" doc:"Without credentials. Absent if the built-in registry could not open its port."`
 	Compatibility Compatibility `json:"compatibility,omitempty" doc:"The global level. Absent if it could not be read."`
 	Mode          string        `json:"mode,omitempty" doc:"READWRITE, READONLY, READONLY_OVERRIDE or IMPORT. Absent if it could not be read."`

@@ -2182,7 +2182,7 @@ export interface SubjectPage {
 export interface SchemaRegistry {
   /** If false, all other fields are absent. */
   configured: boolean;
-  /** Whether the registry runs in this node. */
+  /** Whether the registry is part of this node or lab. */
   builtIn?: boolean;
   /** Without credentials. Absent if the built-in registry could not open its port. */
   url?: string;
