@@ -1,6 +1,7 @@
 package avro
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -227,7 +228,8 @@ func (e *encoder) union(n *node, v *jsontree.Value) error {
 		return err == nil
 	}
 	for i, branch := range n.branches {
-		if _, short := splitName(branch.label()); len(v.Keys) == 1 && (v.Keys[0] == branch.label() || v.Keys[0] == short) && try(i, v.Items[0]) {
+		_, short := splitName(branch.label())
+		if len(v.Keys) == 1 && (v.Keys[0] == branch.label() || v.Keys[0] == short) && try(i, v.Items[0]) {
 			return nil
 		}
 	}
@@ -240,8 +242,8 @@ func (e *encoder) union(n *node, v *jsontree.Value) error {
 			}
 		}
 	}
-	if first != nil {
-		return first
+	if err := cmp.Or(e.budget.Err(), first); err != nil {
+		return err
 	}
 	var labels []string
 	for _, branch := range n.branches[:min(len(n.branches), 10)] {

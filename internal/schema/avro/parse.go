@@ -96,6 +96,11 @@ func Parse(text string, dependencies []string, lenient bool) (*Schema, error) {
 	if s.root, err = p.document(text); err != nil {
 		return nil, err
 	}
+	if !lenient {
+		if err := checkDefaults(p.added); err != nil {
+			return nil, err
+		}
+	}
 	// The library sees one self-contained schema. Dependencies were validated when they were registered, perhaps
 	// leniently, so their defaults are left out.
 	out := printer{resolved: true, omitDefaults: func(n *node) bool { return lenient || n.imported }}
@@ -107,6 +112,23 @@ func Parse(text string, dependencies []string, lenient bool) (*Schema, error) {
 		return nil, errors.New(strings.TrimPrefix(err.Error(), "avro: "))
 	}
 	return s, nil
+}
+
+// checkDefaults encodes every default value within one budget. The library does the same without one, and defaults
+// that rely on other defaults can be endless or exponentially large.
+func checkDefaults(types []*node) error {
+	var e encoder
+	for _, n := range types {
+		for _, f := range n.fields {
+			if f.fallback == nil {
+				continue
+			}
+			if err := e.value(f.typ, f.fallback); err != nil {
+				return fmt.Errorf("invalid default value for %s.%s: %w", n.name, f.name, err)
+			}
+		}
+	}
+	return nil
 }
 
 // RecordName returns the full name of a named type, and otherwise the name of the type, such as "string".

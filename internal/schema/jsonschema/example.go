@@ -222,8 +222,10 @@ func (g *generator) array(flat []*lib.Schema, brief bool) []any {
 	for _, s := range flat {
 		prefix, _ := items(s)
 		length, unique = max(length, len(prefix)), unique || s.UniqueItems
-		if s.MinItems != nil {
-			least = max(least, min(*s.MinItems, maxExampleLength))
+		for _, bound := range []*int{s.MinItems, s.MinContains} {
+			if bound != nil {
+				least = max(least, min(*bound, maxExampleLength))
+			}
 		}
 	}
 	if brief {

@@ -3,6 +3,7 @@
 package jsonschema
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -88,7 +89,7 @@ func (s *Schema) compile() (*program, error) {
 	c.UseRegexpEngine(p.compilePattern)
 	var err error
 	p.root, err = c.Compile(rootURL)
-	if err = firstError(l.exceeded, p.compileErr, err); err != nil {
+	if err = cmp.Or(l.exceeded, p.compileErr, err); err != nil {
 		return nil, explainCompile(err)
 	}
 	// The targets of dynamic references are not all reachable through the library's exported fields.
@@ -99,13 +100,6 @@ func (s *Schema) compile() (*program, error) {
 		}
 	}
 	return p, p.instrument(roots)
-}
-
-func firstError(errs ...error) error {
-	if i := slices.IndexFunc(errs, func(err error) bool { return err != nil }); i >= 0 {
-		return errs[i]
-	}
-	return nil
 }
 
 func explainCompile(err error) error {
@@ -172,7 +166,8 @@ func (l *loader) Load(location string) (any, error) {
 
 func knownDraft(uri string) bool {
 	_, path, _ := strings.Cut(strings.TrimSuffix(uri, "#"), "://json-schema.org/")
-	return slices.Contains([]string{"draft-04/schema", "draft-06/schema", "draft-07/schema", "draft/2019-09/schema", "draft/2020-12/schema"}, path)
+	draft, ok := strings.CutSuffix(path, "/schema")
+	return ok && slices.Contains([]string{"draft-04", "draft-06", "draft-07", "draft/2019-09", "draft/2020-12"}, draft)
 }
 
 // find returns the dependency for an absolute URL. A reference's name is usually the text of the $ref, which is relative

@@ -176,7 +176,8 @@ func (c *checker) split(s *lib.Schema) *shape {
 		parts = append(parts, &shape{form: negation, types: anyType, schema: &lib.Schema{Not: s.Not, Format: s.Format}})
 	}
 	if s.If != nil {
-		parts = append(parts, &shape{form: conditional, types: anyType, schema: &lib.Schema{If: s.If, Then: s.Then, Else: s.Else, Format: s.Format}})
+		parts = append(parts, &shape{form: conditional, types: anyType,
+			schema: &lib.Schema{If: s.If, Then: s.Then, Else: s.Else, Format: s.Format}})
 	}
 	if len(parts) == 0 {
 		return c.shapeOf(nil)

@@ -38,7 +38,7 @@ func (s *Schema) Encode(text []byte, _ []int) ([]byte, error) {
 	}
 	defer s.programs.Put(p)
 	err = p.validate(p.root, native(tree))
-	if err = firstError(p.budget.Err(), p.unsupported, err); err != nil {
+	if err = cmp.Or(p.budget.Err(), p.unsupported, err); err != nil {
 		return nil, explain(err)
 	}
 	return jsontree.Style{}.Append(nil, tree), nil
@@ -292,6 +292,9 @@ func explain(err error) error {
 		return err
 	}
 	failure = specific(failure)
+	if mismatch, ok := failure.ErrorKind.(*kind.Pattern); ok {
+		mismatch.Got = limit.Abbreviate(mismatch.Got)
+	}
 	text := (&lib.ValidationError{ErrorKind: failure.ErrorKind}).Error()
 	err = errors.New(limit.Truncate(strings.TrimPrefix(text, "at '': "), 500))
 	for _, token := range slices.Backward(failure.InstanceLocation) {

@@ -14,7 +14,7 @@ const maxNesting = 100
 
 // checkText bounds the depth and the size of the syntax tree before it is built. It returns the number of tokens.
 func checkText(text string, budget *limit.Budget) (tokens int, err error) {
-	depth, dots := 0, 0
+	depth, dots, longest := 0, 0, 0
 	skipTo := func(i int, end string) int {
 		if n := strings.Index(text[i:], end); n >= 0 {
 			return i + n + len(end) - 1
@@ -45,9 +45,14 @@ func checkText(text string, budget *limit.Budget) (tokens int, err error) {
 		case c == '.':
 			dots++
 		default:
+			start := i
 			for i+1 < len(text) && wordByte(c) && wordByte(text[i+1]) {
 				i++
 			}
+			longest = max(longest, i-start)
+		}
+		if c == '=' || c == '{' { // the parser builds the full name of each element several times
+			budget.Spend(depth * longest / 16)
 		}
 		if tokens++; depth+dots > maxNesting {
 			return 0, limit.Errorf("nested more than %d levels deep", maxNesting)

@@ -88,6 +88,7 @@ type loader struct {
 	loaded  map[string]*imported // nil while a file is being compiled
 	files   *protoregistry.Files
 	budget  limit.Budget
+	broken  bool // an import has failed, which a lenient parse cannot repair
 }
 
 type imported struct {
@@ -146,7 +147,7 @@ func (l *loader) compile(name, text string, lenient bool) (protoreflect.FileDesc
 	descriptor, err := l.deserialize(text)
 	if descriptor == nil && err == nil {
 		descriptor, err = l.parse(name, text, false)
-		if err != nil && lenient && !errors.Is(err, limit.ErrExceeded) {
+		if err != nil && lenient && !l.broken && !errors.Is(err, limit.ErrExceeded) {
 			descriptor, err = l.parse(name, text, true)
 		}
 	}
@@ -186,6 +187,7 @@ func (l *loader) imports(file *descriptorpb.FileDescriptorProto) (linker.Files, 
 	for _, name := range file.Dependency {
 		dependency, err := l.load(name)
 		if err != nil {
+			l.broken = true
 			return nil, err
 		}
 		files, paths = append(files, dependency.File), min(paths+dependency.paths, limit.Steps)
@@ -222,8 +224,11 @@ func (l *loader) parse(name, text string, lenient bool) (*descriptorpb.FileDescr
 		return nil, l.budget.Err()
 	}
 	symbols := new(linker.Symbols)
+	if lenient {
+		handler = reporter.NewHandler(reporter.NewReporter(ignoreUndefinedOptions, nil))
+	}
 	linked, err := linker.Link(parsed, imports, symbols, handler)
-	if err != nil {
+	if err != nil && (linked == nil || !errors.Is(err, reporter.ErrInvalidSource)) {
 		return nil, err
 	}
 	if lenient {
@@ -233,6 +238,13 @@ func (l *loader) parse(name, text string, lenient bool) (*descriptorpb.FileDescr
 	}
 	arrange(parsed, file.MessageType, entries)
 	return file, err
+}
+
+func ignoreUndefinedOptions(err reporter.ErrorWithPos) error {
+	if strings.Contains(err.Unwrap().Error(), ": unknown extension ") {
+		return nil
+	}
+	return err
 }
 
 // adapt removes "option map_entry = true" from messages and returns those messages. protoc forbids the option, but
