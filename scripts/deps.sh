@@ -7,7 +7,7 @@
 #
 #   console   build and lint tools for the console, in internal/console/ui/node_modules
 #   lint      console; golangci-lint and actionlint in bin/tools
-#   kafka     Kafka's broker, tools, clients, Streams and Connect in test/compat/java/target
+#   kafka     Kafka's broker, tools, clients, Streams and Connect, and Apache Avro, in test/compat/java/target
 #   python    confluent-kafka, pytest and Testcontainers in test/compat/python/venv
 #   junit     the Maven plugins and dependencies of examples/junit
 #   clients   kafka, python, junit, kcat, kafkajs, Confluent's JavaScript serializers, kafka-go and sarama
@@ -71,6 +71,7 @@ declare -A programs=(
   [streams]="java/src/WordCount.java ../apps/java/src/Ledger.java"
   [old]="java/src/Driver.java java/src/AdminDriver.java"
   [testcontainers]="java/src/Containers.java"
+  [avro]="java/src/AvroOracle.java"
   [flink]="../apps/java/src/Copier.java"
   [mirror]=""
   [spring]="../apps/java/src/Relay.java"
@@ -119,7 +120,7 @@ install_lint() {
   install_console
 }
 
-install_kafka() { profiles java broker tools connect streams old testcontainers; }
+install_kafka() { profiles java broker tools connect streams old avro testcontainers; }
 
 install_brokers() { profiles java broker-3.3 broker-3.9; }
 

@@ -10,6 +10,7 @@
     old      the Kafka 3.1 clients
     broker-3.9, broker-3.3  earlier brokers, whose data directories test/takeover imports
     testcontainers  Testcontainers with its two Kafka containers, for test/docker
+    avro     Apache Avro, the reference for compatibility decisions
   scripts/deps.sh copies each into target/<profile>, which git ignores.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
@@ -27,6 +28,7 @@
     <connect.version>4.3.1</connect.version>
     <old.version>3.1.2</old.version>
     <testcontainers.version>1.21.4</testcontainers.version>
+    <avro.version>1.12.1</avro.version>
     <log4j.version>2.25.4</log4j.version>
   </properties>
 
@@ -158,6 +160,21 @@
           <groupId>org.slf4j</groupId>
           <artifactId>slf4j-nop</artifactId>
           <version>1.7.36</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>avro</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.avro</groupId>
+          <artifactId>avro</artifactId>
+          <version>${avro.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-nop</artifactId>
+          <version>2.0.17</version>
         </dependency>
       </dependencies>
     </profile>
