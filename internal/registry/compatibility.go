@@ -57,10 +57,10 @@ func (c *call) compare(k *candidate, v *store.Version, direction string) (reason
 		return nil, err
 	}
 	if direction != "BACKWARD" {
-		reasons = schema.Incompatibilities(old, k.parsed)
+		reasons = schema.Explain(old, k.parsed, "old", "new")
 	}
 	if direction != "FORWARD" {
-		reasons = append(reasons, schema.Incompatibilities(k.parsed, old)...)
+		reasons = append(reasons, schema.Explain(k.parsed, old, "new", "old")...)
 	}
 	return reasons, c.ctx.Err()
 }

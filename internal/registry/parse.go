@@ -130,7 +130,7 @@ func (s *Server) parseVersion(ctx context.Context, v *store.Version) (*schema.Sc
 	if err := r.resolve(v.Subject, v.References); err != nil {
 		return nil, err
 	}
-	parsed, err := parse(ctx, schema.Source{Type: v.Type, Text: v.Text(), Dependencies: r.dependencies})
+	parsed, err := parse(ctx, schema.Source{Type: v.Type, Text: v.Text(), Dependencies: r.dependencies, Lenient: true})
 	if err != nil {
 		return nil, err
 	}

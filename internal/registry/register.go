@@ -77,7 +77,7 @@ func (c *call) prepare(req *schemaRequest, subject string, adding bool) (*candid
 	}
 	if req.parsed == nil || source.Type != req.source.Type || source.Text != req.source.Text ||
 		!slices.Equal(source.Dependencies, req.source.Dependencies) {
-		if req.parsed, err = parse(c.ctx, source); err != nil {
+		if req.parsed, err = c.parseCandidate(subject, source, importing); err != nil {
 			return nil, err
 		}
 		req.source = source
@@ -99,6 +99,30 @@ func (c *call) prepare(req *schemaRequest, subject string, adding bool) (*candid
 		k.inherit(previous)
 	}
 	return k, nil
+}
+
+// parseCandidate parses the schema of a request. Other registries accept some invalid schemas, so such a schema is accepted
+// if it is being imported or if the subject already has it, as its producers go on registering it after a takeover.
+func (c *call) parseCandidate(subject string, source schema.Source, importing bool) (*schema.Schema, error) {
+	parsed, invalid := parse(c.ctx, source)
+	if !hasCode(invalid, codeInvalidSchema) {
+		return parsed, invalid
+	}
+	source.Lenient = true
+	parsed, err := parse(c.ctx, source)
+	if err != nil {
+		return nil, invalid
+	}
+	if importing {
+		return parsed, nil
+	}
+	digests := digestsOf(parsed)
+	for _, v := range c.store.Versions(subject) {
+		if d, err := c.digests(c.ctx, v); err == nil && d.Canonical == digests.Canonical {
+			return parsed, nil
+		}
+	}
+	return nil, invalid
 }
 
 // resolveSource pins the candidate's references to the latest version where they ask for that, and collects their texts.
