@@ -380,6 +380,25 @@ func TestSchemasOutliveTheDeletionOfTheTopicInMemory(t *testing.T) {
 	r.register("s", body(record("a"), `"id":1`), 1, 1)
 }
 
+func TestSchemasOutliveTheAutomaticRecreationOfTheTopic(t *testing.T) {
+	t.Parallel()
+	k := startCluster(t)
+	r, other := k.registry(), k.registry()
+	r.register("s", avro("a"), 1, 1)
+	other.is("GET /subjects", "", `["s"]`)
+	must(k.admin.DeleteTopic(t.Context(), registry.Topic))
+	k.createTopic(1, "delete")
+	r.fails("POST /subjects/t/versions", avro("b"), 42205, "has been deleted", "brolga schema export")
+	r.has("GET /schemas", "", quote(record("a")))
+	other.has("GET /brolga/status", "", "has been deleted")
+	r.fails("POST /brolga/take-over", "", 42205, "cleanup.policy=compact")
+	r.has("GET /schemas", "", quote(record("a")))
+	k.configure("cleanup.policy=compact")
+	r.has("POST /brolga/take-over", "", `"readOnly":false`)
+	k.registry().register("t", avro("b"), 1, 2)
+	other.is("GET /subjects", "", `["t"]`)
+}
+
 func TestALargeSubjectIsDeletedInOneWrite(t *testing.T) {
 	t.Parallel()
 	k := startCluster(t)

@@ -91,6 +91,9 @@ type view struct {
 	epoch    int32 // leader epoch of the last applied record, or -1
 	owned    bool  // an ownership record has been applied, and no foreign record since
 	wasOwned bool
+	// orphaned is true while the state is that of a deleted topic whose successor is empty. Any client can recreate the
+	// topic by asking for it, which must not discard the last copy of the schemas.
+	orphaned bool
 	settings settings
 }
 
@@ -249,11 +252,11 @@ func (l *Log) Status() Status {
 func (v *view) readOnly(topic string) string {
 	const takeOver = "run `brolga schema take-over`"
 	switch unfit := v.unfit(topic); {
-	case unfit != "":
-		return unfit
-	case !v.exists && v.position > 0:
+	case v.orphaned, !v.exists && v.position > 0:
 		return "topic " + topic + " has been deleted, and its schemas exist only in this process's memory. Save them with `brolga schema " +
 			"export` before restarting, then " + takeOver + " to start a new topic, and import them"
+	case unfit != "":
+		return unfit
 	case !v.exists, v.owned, v.position == 0 && v.settings.createdHere:
 		return ""
 	case v.wasOwned:

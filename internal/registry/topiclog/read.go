@@ -42,8 +42,18 @@ func (l *Log) readToEnd(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if v.orphaned && end > 0 {
+		l.reset("was recreated")
+		return errReloading
+	}
 	if end < v.position {
-		l.reset("was truncated")
+		// ListOffsets identifies the topic by name, so this may be the end of its successor.
+		if err := l.locate(ctx, client); err != nil {
+			return err
+		}
+		if now := l.snapshot(); now.exists && now.position == v.position {
+			l.reset("was truncated")
+		}
 		return errReloading
 	}
 	for ; v.position < end; v = l.snapshot() {
@@ -97,7 +107,7 @@ func (l *Log) readNext(ctx context.Context, client *kgo.Client, v *view) error {
 func (l *Log) reset(why string) {
 	l.o.Log.Error("The schema registry's topic "+why+", so schemas may have been lost; reading it again", "topic", l.o.Topic)
 	l.loaded.Store(false)
-	l.change(func(v *view) { v.position, v.epoch, v.owned, v.wasOwned = 0, -1, false, false })
+	l.change(func(v *view) { v.position, v.epoch, v.owned, v.wasOwned, v.orphaned = 0, -1, false, false, false })
 	l.machine.Reset()
 }
 

@@ -100,6 +100,13 @@ func (l *Log) TakeOver(ctx context.Context, repairs func() []Record) error {
 		if needed = needed || v.readOnly(l.o.Topic) != ""; !needed || v.exists && v.owned {
 			return nil, nil
 		}
+		if v.exists && v.orphaned { // the repairs must be based on the new topic
+			if err := l.reading.lock(ctx); err != nil {
+				return nil, err
+			}
+			l.reset("was recreated")
+			l.reading.unlock()
+		}
 		return append([]Record{{[]byte(ownerKey), []byte(ownerValue)}}, repairs()...), nil
 	})
 }
