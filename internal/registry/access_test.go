@@ -128,7 +128,9 @@ func TestOtherSubjectsAreNotRevealed(t *testing.T) {
 		}
 	}
 	user.fails("POST /subjects/t-key/versions?format=resolved", reference("secret"), 40301)
-	user.has("PUT /config/t-key", `{"alias":"secret"}`)
+	user.fails("PUT /config/t-key", `{"alias":"secret"}`, 40301)
+	user.has("PUT /config/t-key", `{"alias":"t-value"}`)
+	admin.has("PUT /config/t-key", `{"alias":"secret"}`)
 	user.fails("GET /subjects/t-key/versions/1", "", 40301)
 	user.fails("POST /subjects/t-key/versions", avro("a", "b?"), 40301)
 	for _, want := range []string{"principal=User:admin verdict=Allowed operation=WRITE", "verdict=Denied operation=WRITE"} {

@@ -133,6 +133,9 @@ func (c *call) setConfig() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := c.checkAlias(scope, changes); err != nil {
+		return nil, err
+	}
 	var result store.Config
 	err = c.update(func() (records store.Records, err error) {
 		records, result = c.store.UpdateConfig(scope, changes)
@@ -141,6 +144,18 @@ func (c *call) setConfig() (any, error) {
 	response := configUpdate{result, result.Level}
 	response.Level = ""
 	return response, err
+}
+
+// checkAlias returns an error if changes set an alias for a subject that the user may not configure. An alias redirects
+// the requests of other users, including an administrator's deletions.
+func (c *call) checkAlias(scope string, changes store.Fields) error {
+	var alias string
+	if json.Unmarshal(changes["alias"], &alias) != nil || alias == "" {
+		return nil
+	}
+	audited := c.allowed
+	defer func() { c.allowed = audited }()
+	return c.require(auth.AlterConfigs, store.Qualify(store.ContextOf(scope), alias))
 }
 
 func (c *call) deleteConfig() (any, error) {
