@@ -350,3 +350,11 @@ func TestProtobufAsASerializedDescriptorWithBuiltInImports(t *testing.T) {
 	r.has("POST /subjects/t/versions", body(serialized, protobuf), "message Order")
 	r.fails("POST /subjects/s/versions", avro("a"), 409, "different schema type")
 }
+
+func TestTheOrderOfAvroPropertiesDoesNotMatter(t *testing.T) {
+	r := newRegistry(t)
+	r.register("s", body(`{"type":"bytes","logicalType":"decimal","precision":4,"scale":2}`), 1, 1)
+	reordered := body(`{"scale":2,"precision":4,"logicalType":"decimal","type":"bytes"}`)
+	r.has("POST /subjects/s", reordered, `"id":1`)
+	r.register("s", reordered, 1, 1)
+}

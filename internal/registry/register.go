@@ -174,7 +174,8 @@ func (c *call) existing(req *schemaRequest, k *candidate, versions []*store.Vers
 		if err != nil {
 			return nil, err
 		}
-		if (d.Canonical == k.digests.Canonical || k.loose && d.Normalized == k.digests.Normalized) &&
+		// As in Confluent's registry, the order of Avro properties and aliases never matters.
+		if (d.Canonical == k.digests.Canonical || (k.loose || v.Type == schema.Avro) && d.Normalized == k.digests.Normalized) &&
 			(annotatedAs(v, &k.content) || literal && annotatedAs(v, &req.Content)) && !c.isShadowed(v, d) {
 			return v, nil
 		}
