@@ -108,6 +108,23 @@ func (v *volume) checkTopics() error {
 	return nil
 }
 
+// checkLogEnd verifies that an incomplete batch at the end of the metadata log is only an interrupted write. Kafka syncs
+// a topic's records before it creates the partitions, so a partition of an unknown topic means that the log is truncated.
+func (v *volume) checkLogEnd() error {
+	if v.tornBytes == 0 {
+		return nil
+	}
+	for _, dir := range v.cfg.LogDirs() {
+		for _, tp := range logdir.Partitions(v.fs, dir) {
+			if !v.topicNames[tp.Topic] && tp.Topic != metadata.ClusterMetadataTopic {
+				return fmt.Errorf("its metadata log is truncated at offset %d and lacks the topic of %s; restore the directories from a "+
+					"backup, or move that partition elsewhere if its topic was deleted", v.end.EndOffset, filepath.Join(dir, tp.String()))
+			}
+		}
+	}
+	return nil
+}
+
 // sampleBytes is how much of each segment is searched for old message formats if the cluster has never used ZooKeeper.
 // A KRaft broker cannot write them, so they can only be in segments that were copied from elsewhere.
 const sampleBytes = 256 << 10

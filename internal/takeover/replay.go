@@ -27,6 +27,8 @@ type replayed struct {
 	dynamic   bool              // kraft.version is 1
 	zooKeeper int8              // the ZkMigrationState
 	tornBytes int64             // size of an incomplete write at the end of the log
+
+	topicNames map[string]bool // all replayed topics, including deleted ones
 }
 
 // replayer applies records.
@@ -51,6 +53,8 @@ type partitionKey struct {
 
 func newReplayer() *replayer {
 	return &replayer{
+		replayed: replayed{topicNames: map[string]bool{}},
+
 		editor: metadata.NewEditor(metadata.Empty()), partitions: map[wire.UUID]int32{}, early: map[partitionKey]*wire.PartitionRecord{},
 	}
 }
@@ -101,6 +105,8 @@ func (r *replayer) apply(record wire.Record) error {
 	switch record := record.(type) {
 	case *wire.ZkMigrationStateRecord:
 		r.zooKeeper = record.ZkMigrationState
+	case *wire.TopicRecord:
+		r.topicNames[record.Name] = true
 	case *wire.PartitionRecord:
 		next := partitionKey{record.TopicId, r.partitions[record.TopicId]}
 		if record.PartitionId < next.number {

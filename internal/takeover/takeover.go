@@ -112,7 +112,7 @@ func withVolume(fsys vfs.FS, cfg *config.Static, use func(*volume) error) (err e
 	if v.replayed, err = replay(fsys, v.logDir); err != nil {
 		return err
 	}
-	for _, check := range []func() error{v.checkSingleNode, v.checkFeatures, v.checkTopics} {
+	for _, check := range []func() error{v.checkSingleNode, v.checkFeatures, v.checkTopics, v.checkLogEnd} {
 		if err := check(); err != nil {
 			return err
 		}

@@ -195,6 +195,10 @@ var rejections = map[string]struct {
 		f.append(topic("v"))
 		f.write(firstSegment, strings.Replace(f.read(firstSegment), "\x02u", "\x02x", 1))
 	}},
+	"truncated log": {"lacks the topic of /b/u-0", func(f *fixture) {
+		f.appendBytes(dataBatch(f.end, encode(topic("u")))[:70])
+		f.write("/b/u-0/00000000000000000000.log", "")
+	}},
 	"torn earlier segment": {"incomplete batch", func(f *fixture) {
 		f.appendBytes([]byte{0})
 		f.roll()
@@ -227,6 +231,18 @@ func TestRejectionChangesNoFile(t *testing.T) {
 				t.Error("files were changed")
 			}
 		})
+	}
+}
+
+func TestInterruptedWriteAfterTopicDeletionIsAccepted(t *testing.T) {
+	f := newFixture(t)
+	f.append(topic("u"), partition("u", 0, 1), &wire.RemoveTopicRecord{TopicId: wire.UUID{1, 'u'}})
+	f.appendBytes(dataBatch(f.end, encode(topic("v")))[:70])
+	f.write("/a/t-0/00000000000000000000.log", "")
+	f.write("/b/u-0/00000000000000000000.log", "")
+	f.check(f.start(f.fs))
+	if got := topics(load(t, f.fs).image); got != "t:1" {
+		t.Errorf("got the topics %q, want t:1", got)
 	}
 }
 
