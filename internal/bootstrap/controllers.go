@@ -41,6 +41,11 @@ type controller struct {
 // hasLog reports whether the controller has a usable metadata log.
 func (c controller) hasLog() bool { return c.LastIndex > 0 && !c.Rejoining }
 
+// excludes reports whether the controller belongs to the cluster and has a dynamic quorum without the node.
+func (c controller) excludes(nodeID int32, clusterID string) bool {
+	return c.hasLog() && c.ClusterID == clusterID && c.Mode.Dynamic && c.Member(nodeID) == nil
+}
+
 // queryControllers queries the addresses in parallel. It returns the responses, the most authoritative first.
 func (o Options) queryControllers(addresses []string) []controller {
 	var (

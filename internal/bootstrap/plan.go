@@ -133,6 +133,11 @@ func (o Options) planFresh(ctx context.Context, id Identity, dir MetadataDir, fo
 		p = Plan{Observer: true}
 	}
 	controllers, err := o.awaitOwnNodeID(ctx, addresses)
+	if err == nil && len(p.Voters) > 0 && len(controllers) > 0 && controllers[0].excludes(self, id.ClusterID) {
+		// A removed voter has discarded its log, and may still have the list from before the quorum became dynamic.
+		o.warnOfOutdatedVoters(controllers[0].Members)
+		return Plan{Observer: true}, nil
+	}
 	if err == nil {
 		err = o.checkJoin(controllers, id.ClusterID)
 	}
