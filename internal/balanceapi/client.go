@@ -31,7 +31,8 @@ type PlanOptions struct {
 	Targets []int32
 	// Throttle is in bytes per second and broker. If it is 0, balancer.throttle.bytes.per.second applies.
 	Throttle int64
-	// Force allows maintenance although stopping the broker would take partitions below min.insync.replicas.
+	// Force allows maintenance although stopping the broker would take partitions below min.insync.replicas,
+	// or the controller quorum below a majority.
 	Force bool
 }
 

@@ -2,6 +2,7 @@ package balancer
 
 import (
 	"slices"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/balanceapi"
 	"github.com/brolga-io/brolga/internal/controller"
@@ -137,6 +138,26 @@ func (b *Balancer) checkStop(image *metadata.Image, p *plan, resting func(int32)
 			"Wait until they are back, or use --force.", targets, partitionsText(image, unsafe))
 	default:
 		p.warn("Stopping %s takes %s below min.insync.replicas.", targets, partitionsText(image, unsafe))
+	}
+	return b.checkMajority(p, resting)
+}
+
+// checkMajority is like checkStop for the controller quorum. It only warns if the quorum never has a voter to spare.
+func (b *Balancer) checkMajority(p *plan, resting func(int32) bool) error {
+	voters, affected, left := b.Quorum.Status().Voters, false, 0
+	for _, v := range voters {
+		affected = affected || slices.Contains(p.Targets, v.NodeID)
+		if !resting(v.NodeID) && time.Now().UnixMilli()-v.LastFetchMs <= voterSilence.Milliseconds() {
+			left++
+		}
+	}
+	switch targets := balanceapi.BrokersText(p.Targets); {
+	case !affected || 2*left > len(voters):
+	case p.force || len(voters) < 3:
+		p.warn("Stopping %s stops the whole cluster, because the controller quorum loses its majority.", targets)
+	default:
+		return reject("Stopping %s would stop the whole cluster, because only %d of %d controllers would be running and not in "+
+			"maintenance. Wait until a majority would remain, or use --force.", targets, left, len(voters))
 	}
 	return nil
 }

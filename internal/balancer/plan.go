@@ -162,6 +162,10 @@ func (b *Balancer) planDeparture(image *metadata.Image, p *plan, obstacles []str
 	if left := len(status.Voters) - len(members); len(members) > 0 && left < 3 {
 		p.warn("With %s, the controller quorum tolerates no failure.", balanceapi.Count(left, "voter"))
 	}
+	if len(members) > 0 && len(b.Static.Voters()) > 0 {
+		p.warn("Replace controller.quorum.voters with controller.quorum.bootstrap.servers on all nodes. A node with an empty disk " +
+			"cannot join with the outdated list.")
+	}
 	p.step("Exclude %s from new partitions, and remove the registration after shutdown.", targets)
 	return true, nil
 }

@@ -69,7 +69,7 @@ if they are voters. Afterwards, you can shut them down for good.`)
 		`Moves leadership off the brokers and keeps it away, so that you can stop them without
 affecting clients. The replicas stay. Use --end when the brokers are back.`)
 	maintenance.Flags().BoolVar(&b.end, "end", false, "end the maintenance and move leadership back")
-	maintenance.Flags().BoolVar(&b.force, "force", false, "proceed even if stopping the broker takes partitions below min.insync.replicas")
+	maintenance.Flags().BoolVar(&b.force, "force", false, "proceed even if stopping the broker violates min.insync.replicas or the quorum")
 	recommission := b.operation(balanceapi.Recommission, "recommission ID...", `Allows new replicas on decommissioned brokers again.`)
 
 	status := b.command("status", "Shows the brokers and the running or last operation.", cobra.NoArgs, b.status)
