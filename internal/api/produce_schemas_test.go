@@ -13,12 +13,17 @@ import (
 
 // scriptedSchemas returns err for every batch.
 type scriptedSchemas struct {
-	err   error
-	calls int
+	err    error
+	calls  int
+	during func() // if set, runs during the next validation
 }
 
 func (s *scriptedSchemas) Validate(string, *config.SchemaValidation, []byte) error {
 	s.calls++
+	if f := s.during; f != nil {
+		s.during = nil
+		f()
+	}
 	return s.err
 }
 
@@ -63,6 +68,14 @@ func TestUnavailableRegistryPreservesOrder(t *testing.T) {
 		schemas.err = nil
 		if got := produce(1); got.ErrorCode == 0 {
 			t.Fatal("the second batch was written before the first")
+		}
+		schemas.during = func() { // the same leader is elected again
+			change := isrChange("t", 0, 1)
+			change.Leader = 1
+			b.apply(change)
+		}
+		if got := produce(0); got.ErrorCode != wire.NotLeaderOrFollower {
+			t.Fatalf("after an election during the validation: %s, want NOT_LEADER_OR_FOLLOWER", got.ErrorCode.Name())
 		}
 		for sequence := range int32(2) {
 			if got := produce(sequence); got.ErrorCode != 0 || got.BaseOffset != int64(sequence) {

@@ -99,7 +99,7 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 		AfterMaxMs:     cfg.TimestampAfterMaxMs,
 	})
 	if err == nil && l.schemas != nil && o.Schemas != nil {
-		err = p.validateSchemas(o.Schemas, l.schemas, b)
+		err = p.validateSchemas(o.Schemas, l, b)
 	}
 	if err == nil && l.compression != nil {
 		b, err = l.compression.apply(b, &info)
@@ -116,12 +116,13 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 	return p.report(err)
 }
 
-func (p *Partition) validateSchemas(v SchemaValidator, rules *config.SchemaValidation, b []byte) error {
-	err := v.Validate(p.topic.Name, rules, b)
+func (p *Partition) validateSchemas(v SchemaValidator, l *leadership, b []byte) error {
+	err := v.Validate(p.topic.Name, l.schemas, b)
 	if _, invalid := errors.AsType[*batch.Error](err); err != nil && !invalid {
 		return fmt.Errorf("%w: %v", ErrSchemaValidation, err)
 	}
-	if err == nil && !p.topic.set.alive() { // the validator may have blocked
+	// The validator may have blocked, so the checks that preceded it may be out of date.
+	if err == nil && (p.lead.Load() != l || !p.topic.set.alive()) {
 		return ErrNotLeader
 	}
 	return err
