@@ -40,6 +40,7 @@ func TestMistakesInValuesAreRejected(t *testing.T) {
 		{`{"config": {"KAFKA_NUM_PARTITIONS": 1}}`, "KAFKA_NUM_PARTITIONS"},
 		{`{"config": {"listeners": "PLAINTEXT://:9092"}}`, "listeners is determined by the chart"},
 		{`{"replicas": 1, "config": {"min.insync.replicas": 2}}`, "min.insync.replicas (2) exceeds replicas (1)"},
+		{`{"podLabels": {"app.kubernetes.io/name": "kafka"}}`, "podLabels must not set app.kubernetes.io/name"},
 		{`{"topics": [{"name": "a b"}]}`, "/topics/0/name"},
 		{`{"topics": [{"name": "a", "replicationFactor": 4}]}`, "replicationFactor of a (4) exceeds"},
 		{`{"topics": [{"name": "a"}, {"name": "a"}]}`, "a is listed twice"},

@@ -11,6 +11,12 @@
 {{- fail "persistence.enabled=false requires a single node (replicas=1), because a cluster cannot survive the loss of most of its disks" -}}
 {{- end -}}
 
+{{- range list "name" "instance" "component" -}}
+{{- if hasKey $.Values.podLabels (print "app.kubernetes.io/" .) -}}
+{{- fail (printf "podLabels must not set app.kubernetes.io/%s, which the chart's selectors use" .) -}}
+{{- end -}}
+{{- end -}}
+
 {{- if not .Values.tls.enabled -}}
 {{- if .Values.tls.existingSecret }}{{ fail "tls.existingSecret requires tls.enabled" }}{{ end -}}
 {{- end -}}
