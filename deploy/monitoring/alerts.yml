@@ -256,3 +256,12 @@ groups:
           summary: "{{ $labels.instance }} found a damaged log and recovered its readable records"
           description: "The disk may be failing. See the broker's log for the affected partition."
           runbook: "docs/operate/runbook.md#brolgalogdamaged"
+
+      - alert: BrolgaSchemaRegistryReadOnly
+        expr: brolga_schema_registry_read_only > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The schema registry on {{ $labels.instance }} rejects changes because of the state of its topic"
+          description: "Producers with a new schema fail. The broker's log names the cause and the fix."
+          runbook: "docs/operate/runbook.md#brolgaschemaregistryreadonly"
