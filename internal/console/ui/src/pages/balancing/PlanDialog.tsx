@@ -80,7 +80,7 @@ export function PlanDialog({ operation: { kind, broker }, defaultThrottle, onClo
             </Note>
           )}
           {kind === "maintenance" && (force || error?.message.includes("--force")) && (
-            <Check label="Proceed even if partitions fall below min.insync.replicas" checked={force} onChange={setForce} />
+            <Check label="Proceed even if the quorum or min.insync.replicas would be lost" checked={force} onChange={setForce} />
           )}
           {plan ? <PlanDetails plan={plan} /> : !error && <p role="status">Planning…</p>}
           {(error || start.error) && (
