@@ -8,8 +8,8 @@ GOTEST = $(GO) tool gotestsum --format-hide-empty-pkg --hide-summary skipped -- 
 WITH_BINARY = BROLGA="$(CURDIR)/bin/brolga"
 EXTERNAL = $(WITH_BINARY) scripts/test-external.sh
 
-RACE_PACKAGES = $(patsubst %,./internal/%/...,api commitlog console container controller daemon group lab logdir logging \
-	membership node oauth peer quorum registry replica security server shard share txn) ./test/testcluster ./embedded
+RACE_PACKAGES = $(patsubst %,./internal/%/...,api balancer commitlog console container controller daemon group lab logdir logging \
+	membership node oauth peer quorum registry replica security server shard share txn validation) ./test/testcluster ./embedded
 INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/upgrade ./test/takeover ./test/harness \
 	./test/torture/cluster ./test/torture/disk ./test/ephemeral ./test/guide
 BROWSER_FLOWS = TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork|TestSchemaFlow
