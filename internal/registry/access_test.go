@@ -122,7 +122,9 @@ func TestOtherSubjectsAreNotRevealed(t *testing.T) {
 	user.is("GET /schemas/ids/1/subjects", "", `["t-value"]`)
 	user.is("GET /subjects/t-value/versions/1/referencedby", "", "[]")
 	user.is("GET /contexts", "", `["."]`)
-	for _, request := range []string{"GET /schemas", "GET /schemas/ids/2", "GET /schemas/ids/1?subject=secret", "GET /subjects/t-key/versions/1"} {
+	for _, request := range []string{
+		"GET /schemas", "GET /schemas/ids/2", "GET /schemas/ids/1?subject=secret", "GET /subjects/t-key/versions/1",
+	} {
 		if _, got := user.do(request, ""); strings.Contains(got, "secret") || strings.Contains(got, "hidden") {
 			t.Errorf("%s: %s", request, got)
 		}

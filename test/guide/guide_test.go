@@ -57,7 +57,8 @@ func (w *walk) finish(heading string) {
 	w.run(`sed -e 's/=PLAIN/=SCRAM-SHA-512/' -e 's/plain.PlainLoginModule.*/scram.ScramLoginModule required username="shop" ` +
 		`password="change-me";/' brolga-secure/clients/client.properties > shop.properties`)
 	const shop = "--bootstrap-server b1:9092 --command-config shop.properties --topic orders"
-	w.run(fmt.Sprintf("seq %d %d | sed 's/.*/&\t&/' | kafka-console-producer %s --reader-property parse.key=true", w.records+1, w.records+120, shop))
+	w.run(fmt.Sprintf("seq %d %d | sed 's/.*/&\t&/' | kafka-console-producer %s --reader-property parse.key=true",
+		w.records+1, w.records+120, shop))
 	w.records += 120
 	w.run(fmt.Sprintf("kafka-console-consumer %s --group shop --command-property enable.auto.commit=false --from-beginning "+
 		"--max-messages %d | sort -n | diff - <(seq %[2]d)", shop, w.records))

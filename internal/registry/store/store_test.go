@@ -17,8 +17,10 @@ import (
 func TestGUIDFollowsConfluentsDerivation(t *testing.T) {
 	c := Content{
 		Text: `"int"`, References: []Reference{{"n", "s", 258}},
-		Metadata: &Metadata{Tags: map[string][]string{"p": {"y", "x"}}, Properties: map[string]string{"b": "2", "a": "1"}, Sensitive: []string{"b"}},
-		RuleSet:  &RuleSet{DomainRules: []Rule{{Name: "r", Kind: "CONDITION", Mode: "WRITE", Type: "CEL", Expr: "e", Disabled: true}}},
+		Metadata: &Metadata{
+			Tags: map[string][]string{"p": {"y", "x"}}, Properties: map[string]string{"b": "2", "a": "1"}, Sensitive: []string{"b"},
+		},
+		RuleSet: &RuleSet{DomainRules: []Rule{{Name: "r", Kind: "CONDITION", Mode: "WRITE", Type: "CEL", Expr: "e", Disabled: true}}},
 	}
 	want := GUID(md5.Sum([]byte("\"int\"ns\x00\x00\x01\x02\x01pxya1b2b\x01rCONDITIONWRITECELe\x01")))
 	s := New()
