@@ -74,7 +74,17 @@ func Run(args []string, h Host) int {
 		fmt.Fprintln(h.Stderr, "Unexpected argument:", flags.Arg(0))
 		return 1
 	}
-	err := c.run(ctx)
+	done := make(chan error, 1)
+	go func() { done <- c.run(ctx) }()
+	var err error
+	select {
+	case err = <-done:
+	case <-ctx.Done():
+		// Only a node has to shut down. The other commands can be repeated, and may be waiting for a broker that hangs.
+		if err = ctx.Err(); args[0] == "run" {
+			err = <-done
+		}
+	}
 	switch {
 	case err == nil:
 		return 0
