@@ -71,13 +71,14 @@ var stopCommands = map[string][]string{
 	"kafka-cluster":              {"cluster-id --bootstrap-server ADDRESS"},
 	"kafka-run-class": {"kafka.admin.TopicCommand --bootstrap-server ADDRESS --list",
 		"org.apache.kafka.tools.consumer.ConsoleConsumer --bootstrap-server ADDRESS --topic t"},
-	"server":     {"DIR/server.properties"},
-	"console":    {"--bootstrap ADDRESS --listener http://127.0.0.1:0"},
-	"lab":        {"status --dir DIR"},
-	"secure":     {"--check --bootstrap-server ADDRESS"},
-	"quorum":     {"recover DIR/server.properties --dry-run"},
-	"kubernetes": {"provision --bootstrap-server ADDRESS --file DIR/resources.json"},
-	"container":  {"cub kafka-ready -b ADDRESS 1 600"},
+	"server":          {"DIR/server.properties"},
+	"console":         {"--bootstrap ADDRESS --listener http://127.0.0.1:0"},
+	"schema-registry": {"--bootstrap ADDRESS --listener http://127.0.0.1:0"},
+	"lab":             {"status --dir DIR"},
+	"secure":          {"--check --bootstrap-server ADDRESS"},
+	"quorum":          {"recover DIR/server.properties --dry-run"},
+	"kubernetes":      {"provision --bootstrap-server ADDRESS --file DIR/resources.json"},
+	"container":       {"cub kafka-ready -b ADDRESS 1 600"},
 }
 
 const stopRegistry = " --property schema.registry.url=ADDRESS"
@@ -315,7 +316,8 @@ func startStopped(t *testing.T, line string, at clusterFault) *stoppedTool {
 func (s *stoppedTool) check(t *testing.T, signal syscall.Signal) {
 	t.Helper()
 	status := s.cmd.ProcessState.Sys().(syscall.WaitStatus)
-	server := strings.HasPrefix(s.line, "server") || strings.HasPrefix(s.line, "kafka-server-start") || strings.HasPrefix(s.line, "console ")
+	server := strings.HasPrefix(s.line, "server") || strings.HasPrefix(s.line, "kafka-server-start") || strings.HasPrefix(s.line, "console ") ||
+		strings.HasPrefix(s.line, "schema-registry ")
 	code := status.ExitStatus()
 	switch {
 	case status.Signaled(), code == 128+int(signal):
@@ -374,7 +376,8 @@ func TestToolBeforeBroker(t *testing.T) {
 }
 
 // TestEveryToolWaits verifies that no tool gives up immediately or floods the terminal while its broker is down. The
-// exception is kafka-broker-api-versions, which tries each broker only once, as Kafka's tool does.
+// exceptions are kafka-broker-api-versions, which tries each broker only once, as Kafka's tool does, and producers that
+// cannot reach their schema registry.
 func TestEveryToolWaits(t *testing.T) {
 	t.Parallel()
 	for name, address := range map[string]string{"no broker": "127.0.0.1:" + clitest.ClosedPort(t),
@@ -385,7 +388,8 @@ func TestEveryToolWaits(t *testing.T) {
 			defer tools.Wait()
 			for name, lines := range stopCommands {
 				for _, args := range lines {
-					if strings.HasPrefix(name, "kafka-") && strings.Contains(args, "ADDRESS") && name != "kafka-broker-api-versions" {
+					if strings.HasPrefix(name, "kafka-") && strings.Contains(args, "ADDRESS") && name != "kafka-broker-api-versions" &&
+						!strings.HasSuffix(args, stopRegistry) {
 						started := time.Now()
 						s := startStopped(t, name+" "+args, clusterFault{address: address})
 						tools.Go(func() { toolWaits(t, s, started) })

@@ -24,8 +24,8 @@ func RunScript(t testing.TB, path string) Result {
 			cmd.Env = append(os.Environ(), "NODE_PATH="+filepath.Dir(file(t, "kafkajs/node_modules/kafkajs", "kafkajs")))
 			return cmd
 		case ".go":
-			cmd := exec.CommandContext(ctx, command(t, "go"), "run", path)
-			cmd.Dir = Root(t) // the root go.mod provides franz-go
+			cmd := exec.CommandContext(ctx, command(t, "go"), "run", "-trimpath", path) // shares the tests' build cache
+			cmd.Dir = Root(t)                                                           // the root go.mod provides franz-go
 			return cmd
 		}
 		t.Fatalf("unsupported script type: %s", path)
