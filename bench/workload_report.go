@@ -170,7 +170,7 @@ func (r *workloadReport) String() string {
 func (r *workloadReport) date() string { return r.begin.UTC().Format(time.DateOnly) }
 
 func (r *workloadReport) headlines(m *markdown) {
-	n := r.partitions[len(r.partitions)/2]
+	n := r.partitions[0] // with more partitions, a small machine overloads Kafka, which would exaggerate the difference
 	m.table("Benchmark", "brolga", "Kafka "+r.kafkaVersion)
 	row := func(title, benchmark string, of metric, unit string) {
 		b, k := r.both(benchmark, of)
