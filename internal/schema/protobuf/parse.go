@@ -53,13 +53,18 @@ func Parse(text string, dependencies map[string]string, lenient bool) (*Schema, 
 			return nil, err
 		}
 	}
+	if strings.TrimSpace(canonical) == `syntax = "proto2";` { // the default syntax, and no declarations
+		return nil, errEmpty
+	}
 	s.canonical = canonical
 	return s, nil
 }
 
+var errEmpty = errors.New("the schema is empty")
+
 func compile(text string, dependencies map[string]string, lenient bool) (*Schema, error) {
 	if strings.TrimSpace(text) == "" {
-		return nil, errors.New("the schema is empty")
+		return nil, errEmpty
 	}
 	l := loader{sources: dependencies, loaded: map[string]*imported{rootName: nil}, files: new(protoregistry.Files)}
 	file, err := l.compile(rootName, text, lenient)
