@@ -40,6 +40,8 @@ func TestWorkloadReportWithPartialResults(t *testing.T) {
 	r.add("kafka", "workload-300", metrics{cpuPerRecord: 400, p99Ms: 30, highestRate: 9000, failedRate: math.Inf(1), jitPercent: 8})
 	r.add("brolga", "workload-300-tls", metrics{cpuPerRecord: 100, highestRate: 0, failedRate: 100})
 	r.add("kafka", "workload-300-tls", metrics{cpuPerRecord: 1234, highestRate: 0, failedRate: 700})
+	r.add("brolga", "workload-6-tls", metrics{cpuPerRecord: 90, highestRate: 0, failedRate: 100})
+	r.add("kafka", "workload-6-tls", metrics{cpuPerRecord: 1111, highestRate: 0, failedRate: 700})
 	r.add("brolga", scalingName(6), metrics{cpuPerRecord: 500, requestsPerSecond: 300})
 	r.add("brolga", scalingName(3000), metrics{cpuPerRecord: 700, requestsPerSecond: 299})
 	r.add("kafka", scalingName(6), metrics{cpuPerRecord: 900, requestsPerSecond: 300})
@@ -49,7 +51,7 @@ func TestWorkloadReportWithPartialResults(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"| Broker CPU time per record with TLS | 100 µs | 1,230 µs |",
+		"| Broker CPU time per record with TLS | 90 µs | 1,110 µs |",
 		"| 300 | No | 100 µs | 400 µs | 0.25 | ≤ 0.2, **missed** | 12 ms | 30 ms |",
 		"| 300 | Yes | 100 µs | 1,230 µs | 0.081 | ≤ 0.5, met | – | – |",
 		"| 3,000 | No | – | – | – | ≤ 0.2 | – | – |",
