@@ -316,8 +316,8 @@ func startStopped(t *testing.T, line string, at clusterFault) *stoppedTool {
 func (s *stoppedTool) check(t *testing.T, signal syscall.Signal) {
 	t.Helper()
 	status := s.cmd.ProcessState.Sys().(syscall.WaitStatus)
-	server := strings.HasPrefix(s.line, "server") || strings.HasPrefix(s.line, "kafka-server-start") || strings.HasPrefix(s.line, "console ") ||
-		strings.HasPrefix(s.line, "schema-registry ")
+	server := strings.HasPrefix(s.line, "server") || strings.HasPrefix(s.line, "kafka-server-start") ||
+		strings.HasPrefix(s.line, "console ") || strings.HasPrefix(s.line, "schema-registry ")
 	code := status.ExitStatus()
 	switch {
 	case status.Signaled(), code == 128+int(signal):

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/auth/authtest"
+	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -106,6 +107,7 @@ func TestDashboardNames(t *testing.T) {
 		// needed for the certificate expiry metric
 		"console.listener=https://127.0.0.1:0", "ssl.keystore.type=PEM", "ssl.keystore.location="+store)
 	defer n.stop()
+	n.Metrics().SchemaRegistry.Set(func() metrics.SchemaRegistryCounts { return metrics.SchemaRegistryCounts{} }) // as daemon does
 	ctx := limit(t)
 	c := must(kgo.NewClient(kgo.SeedBrokers(n.address()), kgo.DefaultProduceTopic("t"),
 		kgo.ConsumeTopics("t"), kgo.ConsumerGroup("g"), kgo.AllowAutoTopicCreation()))(t)
