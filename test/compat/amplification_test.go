@@ -116,6 +116,7 @@ func startAttackedNode(t *testing.T) *attackedNode {
 	b := harness.Start(t, "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS",
 		"console.listener="+console, "console.allow.anonymous=true")
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.Address), kgo.DefaultProduceTopic("normal"),
+		kgo.DisableIdempotentWrite(), // an idempotent producer ignores its deadline, and would hang if the node exited
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.ZstdCompression()), kgo.ProducerBatchMaxBytes(16<<20))
 	if err != nil {
 		t.Fatal(err)
