@@ -3,6 +3,7 @@ package console
 import (
 	"encoding/base64"
 	"encoding/csv"
+	"encoding/json"
 	"net/http"
 	"slices"
 	"strconv"
@@ -112,12 +113,9 @@ func (e *exporter) write(d decodedRecord) error {
 	e.written++
 	e.line = exportLine(d)
 	if !e.csv {
-		b, err := encode(e.line)
-		if err != nil {
-			return err
-		}
-		_, err = e.w.Write(append(b, '\n'))
-		return err
+		out := json.NewEncoder(e.w) // encode would make a second copy of a large record
+		out.SetEscapeHTML(false)
+		return out.Encode(&e.line)
 	}
 	headers := ""
 	if len(r.Headers) > 0 {
