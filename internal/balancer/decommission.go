@@ -139,6 +139,6 @@ func (b *Balancer) markDecommissioned(e controller.Edit, j *job) error {
 			e.UnregisterIfStopped(id)
 		}
 	}
-	j.Message = fmt.Sprintf("You can now shut down %s for good.", balanceapi.BrokersText(j.Targets))
+	j.Message = fmt.Sprintf("You can now shut down %s permanently.", balanceapi.BrokersText(j.Targets))
 	return nil
 }

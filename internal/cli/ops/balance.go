@@ -64,7 +64,7 @@ func (b *balancing) commands() []*cobra.Command {
 A cluster whose brokers are all within 10% of their share is left as it is.`)
 	decommission := b.operation(balanceapi.Decommission, "decommission ID...",
 		`Moves all replicas off the brokers, and removes the nodes from the controller quorum
-if they are voters. Afterwards, you can shut them down for good.`)
+if they are voters. Afterwards, you can shut them down permanently.`)
 	maintenance := b.operation(balanceapi.Maintenance, "maintenance ID...",
 		`Moves leadership off the brokers and keeps it away, so that you can stop them without
 affecting clients. The replicas stay. Use --end when the brokers are back.`)
