@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -104,7 +105,7 @@ func (r *clusterRestore) run() error {
 		return fmt.Errorf("Nothing was restored: %w.", backupstore.Advise(err))
 	}
 	r.printSummary(req, result)
-	r.printNextSteps(local.Static, req.Entry)
+	r.printNextSteps(local.Static, req.Entry, result.Brokers)
 	return nil
 }
 
@@ -132,11 +133,12 @@ func (r *clusterRestore) printSummary(req restore.Request, result restore.Result
 	}
 }
 
-func (r *clusterRestore) printNextSteps(cfg *config.Static, e catalog.Entry) {
+func (r *clusterRestore) printNextSteps(cfg *config.Static, e catalog.Entry, brokers []int32) {
 	var steps []string
 	command := strings.Join(append([]string{"brolga server"}, r.local.server()...), " ")
 	start := "Start the node: " + command
-	if !cfg.IsStandalone() {
+	isOther := func(id int32) bool { return id != cfg.NodeID() }
+	if voters := cfg.Voters(); !cfg.IsStandalone() && (len(voters) != 1 || isOther(voters[0].ID) || slices.ContainsFunc(brokers, isOther)) {
 		steps = append(steps, "Run the same command for every other node, with --at "+e.ListedName()+".")
 		start = "Start the nodes, in any order: " + command
 	}

@@ -83,3 +83,26 @@ func TestRestoreClusterSaysHowToStartTheNode(t *testing.T) {
 		}
 	}
 }
+
+func TestRestoreClusterMentionsOtherNodesOnlyIfThereAreAny(t *testing.T) {
+	t.Parallel()
+	url := storeWithIncompleteBackup(t)
+	for _, c := range []struct {
+		voters, brokers string
+		others          bool
+	}{
+		{"1@127.0.0.1:9093", "1", false},
+		{"1@127.0.0.1:9093", "1,2", true},
+		{"1@127.0.0.1:9093,2@127.0.0.1:9094", "1", true},
+	} {
+		file := writeFile(t, "process.roles=broker,controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n"+
+			"listeners=PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093\ncontroller.quorum.voters="+c.voters+"\nlog.dirs="+t.TempDir())
+		env, out := process.SystemEnv(), new(bytes.Buffer)
+		env.Stdout, env.Stderr = out, out
+		args := []string{"cluster", file, "--from", url, "--lazy", "--at", "partial", "--brokers", c.brokers}
+		code := process.Run(env, func(env *process.Env) int { return RunRestore(env, args) })
+		if code != 0 || strings.Contains(out.String(), "every other node") != c.others {
+			t.Errorf("%+v: exit code %d with\n%s", c, code, out)
+		}
+	}
+}
