@@ -19,7 +19,7 @@ func TestCommandLine(t *testing.T) {
 	}{
 		{"", 0, "brolga TOOL [options]"}, {"--help", 0, "brolga TOOL [options]"}, {"help", 0, "brolga TOOL [options]"},
 		{"help topics", 1, "--under-replicated-partitions"}, {"version", 0, "Kafka " + process.Version},
-		{"--version", 0, "Kafka " + process.Version},
+		{"--version", 0, "Kafka " + process.Version}, {"help", 0, "brolga storage check"},
 		{"topcs", 1, "Did you mean topics?"}, {"kafka-topics.sh --version", 0, process.Version}, {"completion tcsh", 1, "Unsupported shell tcsh"},
 		{"completion bash", 0, "complete -o default -o nospace -F __start_brolga kafka-topics\n"},
 		{"completion zsh", 0, "compdef _brolga kafka-topics\n"}, {"completion fish", 0, "complete -c kafka-topics -n"},

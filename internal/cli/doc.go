@@ -1,10 +1,10 @@
 // Package cli implements the command table of the brolga binary, including help and shell completion.
 //
 // table.go lists the tools. They have Kafka's options, messages and exit codes, and are implemented in one package per
-// family: topics, groups, configs, acls, transactions, reassign, cluster, messages, ops and dumplog. Families do not
-// import each other. They share admin (the admin client and output formatting), client (connections), joptsimple and
-// argparse (option parsers), java (Java formats and exceptions) and process (streams and signals). Package clitest
-// provides test fixtures.
+// family: topics, groups, configs, acls, tokens, clientmetrics, transactions, reassign, cluster, messages, schemas, ops and
+// dumplog. Families do not import each other. They share admin (the admin client and output formatting), client
+// (connections), backupstore (access to backups), joptsimple and argparse (option parsers), java (Java formats and
+// exceptions) and process (streams and signals). Package clitest provides test fixtures.
 //
 // # Invariants
 //
@@ -13,8 +13,9 @@
 // with a panic or a stack trace; where the Java tool prints a trace, ours prints only its first line. The options of
 // every Kafka release since 2.8 are accepted, and the help shows those of the recorded version.
 //
-// Tools access clusters only through the Kafka protocol, so they work with any Kafka cluster. Only kafka-storage and
-// kafka-dump-log, which read or write files, use the storage packages.
+// The kafka-* tools access clusters only through the Kafka protocol, so they work with any Kafka cluster. Of those, only
+// kafka-storage and kafka-dump-log, which read or write files, use the storage packages. brolga's own commands also use its
+// private APIs, and those for backups access the object store.
 //
 // # Concurrency
 //

@@ -75,6 +75,7 @@ func printOverview(env *process.Env) {
   brolga restore cluster | topic | status | finish              restore a cluster or a topic from a backup
   brolga secure                                                 generate certificates and credentials; --check audits access
   brolga schema COMMAND                                         list, register, check, export and import schemas
+  brolga storage check | status | claim | accept-loss           check and manage tiered storage
   brolga health                                                 exit with 0 if the local node is ready for clients
   brolga version                                                print the version and the commit
   brolga TOOL [options]                                         run a tool, for example: brolga topics --list
