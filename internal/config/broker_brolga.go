@@ -98,7 +98,7 @@ var brolgaKeys = []Def{
 	{Name: "storage.s3.secret.access.key", Type: Password, Null: true, Importance: Low, Own: true,
 		Doc: "Secret access key that belongs to storage.s3.access.key.id."},
 	{Name: "storage.url", Type: String, Null: true, Importance: High, Own: true,
-		Doc: "Object store for tiered storage, the same on all brokers: s3://bucket/prefix or file:///directory."},
+		Doc: "Object store for tiered storage and backups, the same on all brokers: s3://bucket/prefix or file:///directory."},
 	{Name: "telemetry.max.series", Type: Int, Default: "50000", Rule: Rule{Kind: AtLeast, Min: 100}, Importance: Low, Own: true,
 		Doc: "Maximum number of series pushed by clients (KIP-714) that a broker holds and exposes on /metrics."},
 }
