@@ -35,6 +35,7 @@ func (l *lab) segment(broker int32) []byte {
 const (
 	offsetField = 3
 	lengthField = 9
+	epochField  = 12
 	magicField  = 16
 	recordBytes = batch.HeaderSize + 7
 )
@@ -268,6 +269,26 @@ func TestBothReplicasCorrupt(t *testing.T) {
 			l.mustProduce(p.Leader, "t", "more")
 		}, 1, 2)
 	}
+}
+
+// TestFollowerWithCorruptEpochIsRebuilt covers a follower that has derived its leader epochs from a corrupt batch. The leader
+// rejects its fetches with OFFSET_OUT_OF_RANGE, because their last epoch is in the future.
+func TestFollowerWithCorruptEpochIsRebuilt(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.topic("t", 1, 2, 3)
+		l.fill(1, 10)
+		l.kill(2)
+		l.corrupt(2, 4, epochField)
+		l.mustProduce(1, "t", "more")
+		l.brokers[2].flushed = 10 // recovery keeps the batch, and has no epoch checkpoint
+		l.restart(2, false)
+		l.scrub(2)
+		time.Sleep(time.Minute)
+		if p := l.state("t"); len(p.ISR) != 3 {
+			t.Fatalf("the follower has not rejoined the ISR: %+v", p)
+		}
+		l.wantRepaired(2)
+	}, 1, 2, 3)
 }
 
 // TestCorruptLeaderWaitsForAnInSyncReplica verifies that a corrupt leader does not resign in favor of a replica outside

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
@@ -185,8 +186,12 @@ func (f *fetcher) truncateTo(fp *followedPartition, to int64, how func(epoch int
 
 // outOfRange handles OFFSET_OUT_OF_RANGE. If retention has moved the leader's log start offset beyond this log's end,
 // the log restarts at that offset. Otherwise this log has no epochs and is longer than the leader's, so it is truncated
-// to the leader's end offset.
+// to the leader's end offset. A corrupt log may also end with an epoch that the leader has not reached; it is rebuilt.
 func (f *fetcher) outOfRange(fp *followedPartition, leaderStart int64) {
+	if fp.lastEpoch > fp.role.epoch && fp.log().Corrupt() {
+		f.failPart(fp, fmt.Errorf("%w: it ends with the future leader epoch %d", commitlog.ErrCorrupt, fp.lastEpoch))
+		return
+	}
 	if leaderStart > fp.offset {
 		f.truncateTo(fp, leaderStart, fp.log().RestartForLeader)
 		return
