@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -41,6 +42,10 @@ type RegistrarOptions struct {
 	Channel *Channel
 	Request wire.BrokerRegistrationRequest
 	Image   func() *metadata.Image
+	// RolledBack, if not nil, reports whether the node's disk has turned out to be an older copy. The broker then registers
+	// without its previous epoch, and calls MarkIncomplete so that a later process does the same.
+	RolledBack     func() bool
+	MarkIncomplete func() error
 	// RegisteredAs is called with the new broker epoch, before the broker is unfenced.
 	RegisteredAs func(epoch int64) error
 	// OfflineDirs returns the failed data directories. CordonedDirs returns those that accept no new replicas, or nil
@@ -115,7 +120,7 @@ func (r *Registrar) Alive() bool {
 // controller becomes active about that quickly.
 func (r *Registrar) register() (epoch int64, err error) {
 	for pause := time.Millisecond; ; pause = min(2*pause, catchUpPause) {
-		resp, err := r.Channel.register(&r.Request)
+		resp, err := r.tryRegister()
 		switch {
 		case err == nil && resp.ErrorCode == wire.None:
 			r.duplicate.Store(false)
@@ -136,6 +141,26 @@ func (r *Registrar) register() (epoch int64, err error) {
 			return 0, ErrStopped
 		}
 	}
+}
+
+// tryRegister sends one registration request. A volume snapshot of a running broker looks like the disk of a killed one, so
+// the previous epoch in the request may be a false claim to have all acknowledged records.
+func (r *Registrar) tryRegister() (*wire.BrokerRegistrationResponse, error) {
+	if r.RolledBack == nil || r.Request.PreviousBrokerEpoch < 0 {
+		return r.Channel.register(&r.Request)
+	}
+	leader := r.Channel.Leader() // read first, because RolledBack is conclusive only once there is a leader
+	if r.RolledBack() {
+		r.Log.Warn("This node's disk is an older copy; its replicas are not eligible to lead until they have caught up")
+		r.Request.PreviousBrokerEpoch = -1
+		if err := r.MarkIncomplete(); err != nil {
+			r.Log.Error("Failed to remove the broker epoch from all data directories", "broker", r.Request.BrokerId, "err", err)
+		}
+	}
+	if leader < 0 {
+		return nil, peer.ErrNoAddress
+	}
+	return r.Channel.register(&r.Request)
 }
 
 // recordFailure records a failed request. It logs a warning if no controller has responded for a long time, because the

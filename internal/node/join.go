@@ -115,6 +115,9 @@ func (n *Node) prepareRegistration() error {
 	if !n.isController() {
 		n.registrar.Controllers = n.controllerCandidates
 	}
+	if n.quorum != nil {
+		n.registrar.RolledBack, n.registrar.MarkIncomplete = n.quorum.RolledBack, n.dirs.MarkIncomplete
+	}
 	endpoints, err := advertise(n.cfg.AdvertisedListeners(), n.listeners)
 	if err != nil {
 		return err

@@ -46,6 +46,7 @@ type Quorum struct {
 	recorded        bool // the applied log contains a configuration
 	survey          survey
 	admission       admission
+	rolledBack      bool // see RolledBack
 	replicatedSaved replicatedSaved
 	hard            hardState // raft's current view; the disk may lag behind
 	pending         []appendWork

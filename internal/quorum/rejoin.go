@@ -58,6 +58,20 @@ func (q *Quorum) handleLostEntriesLocked(reason string) {
 	}
 }
 
+// handleShortLogLocked performs step 1 for a log that lacks entries which this controller has acknowledged.
+func (q *Quorum) handleShortLogLocked(reason string) {
+	q.rolledBack = q.rolledBack || q.table.lastIndex() > 0
+	q.handleLostEntriesLocked(reason)
+}
+
+// RolledBack reports whether this process has found its log to be an older, non-empty copy. A starting voter compares its log
+// with its peers' before Leader returns a leader. An observer never detects this.
+func (q *Quorum) RolledBack() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.rolledBack
+}
+
 func (q *Quorum) setLostLocked(lost bool) {
 	q.hard.Lost = lost
 	q.queueLocked(appendWork{update: func(h *hardState) { h.Lost = lost }})

@@ -59,7 +59,7 @@ func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 	case raftpb.MsgHeartbeat:
 		if m.GetCommit() > q.table.lastIndex() {
 			// The commit index in a heartbeat never exceeds the last entry that this node acknowledged.
-			q.handleLostEntriesLocked(fmt.Sprintf("it has acknowledged entry %d, but its log ends at entry %d", m.GetCommit(), q.table.lastIndex()))
+			q.handleShortLogLocked(fmt.Sprintf("it has acknowledged entry %d, but its log ends at entry %d", m.GetCommit(), q.table.lastIndex()))
 			return ErrLostEntries
 		}
 	case raftpb.MsgVote, raftpb.MsgPreVote:

@@ -260,7 +260,7 @@ func (q *Quorum) checkOwnLogLocked(peer *PeerState) {
 		q.handleLostEntriesLocked("the cluster has a metadata log but this disk has none")
 	case me == nil || me.Learner:
 	case peer.Replicated > q.table.lastIndex():
-		q.handleLostEntriesLocked("its metadata log is shorter than it was before, for example after a restore from a backup")
+		q.handleShortLogLocked("its metadata log is shorter than it was before, for example after a restore from a backup")
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -112,6 +113,34 @@ func TestOperatorMistakes(t *testing.T) {
 				c.overrides = []string{"metadata.log.max.snapshot.interval.ms=500"}
 			}
 			run(t, c, 3, func(c *Cluster) { runMistake(c, m, kind) })
+		})
+	}
+}
+
+// A volume snapshot of a running broker looks like the disk of a killed one, which has all acknowledged records. Only the
+// length of the metadata log shows that it is outdated. If the broker stayed eligible, it could be elected after an outage of
+// the whole cluster, and the other replicas would truncate their logs.
+func TestRolledBackVolumeIsNotComplete(t *testing.T) {
+	t.Parallel()
+	for _, rolledBack := range []bool{false, true} {
+		Run(t, 1, 3, nil, func(c *Cluster) {
+			victim := c.Members[2]
+			c.CreateTopic("t", 1)
+			c.Heal("t")
+			snapshot := copyOf(victim.files)
+			c.CreateTopic("later", 1)
+			time.Sleep(3 * time.Second)
+			for _, m := range c.Members {
+				m.Kill()
+			}
+			if rolledBack {
+				victim.files = snapshot
+			}
+			c.Heal("t", "later")
+			registered := c.log.matching(regexp.MustCompile(`Registering broker.* broker=3 .*intact=(\w+)`))
+			if len(registered) != 2 || registered[1][1] != fmt.Sprint(!rolledBack) {
+				c.failf("rolled back: %t, registrations: %q", rolledBack, registered)
+			}
 		})
 	}
 }
