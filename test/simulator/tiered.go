@@ -27,7 +27,7 @@ type tier struct {
 	// latency is the maximum additional latency of the store, even without faults.
 	latency time.Duration
 	*remoteLogs
-	healedAt   time.Duration // when the faults of the store ended for good
+	healedAt   time.Duration // when the faults of the store ended permanently
 	counts     TierCounts
 	registries []*metrics.Registry // of all processes
 }
