@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -35,6 +36,13 @@ func newWorld(t *testing.T, overrides ...string) *world {
 	} else {
 		w.url = "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(harness.FreePort(t)))
 		w.broker = harness.Start(t, append(overrides, "console.listener="+w.url)...)
+		harness.Eventually(t, time.Minute, func() error { // the console opens its port after the broker does
+			conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", strings.TrimPrefix(w.url, "http://"))
+			if err != nil {
+				return err
+			}
+			return conn.Close()
+		})
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /flood", w.flood)
