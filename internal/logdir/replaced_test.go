@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"testing"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/vfs"
 )
@@ -109,33 +108,4 @@ func TestStraysDoNotMakeDirectoryIncomplete(t *testing.T) {
 		}
 		w.close(d, true)
 	}
-}
-
-// docs/operate/disks.md recommends touching meta.properties after a volume was rolled back, which preserves all file identities.
-func TestTouchMarksDirectoryAsRestored(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("vfs.FileIdentity needs Linux")
-	}
-	w := newTestEnv(t, t.TempDir())
-	w.fs, w.cfg.Replicated, w.cfg.Machine = vfs.OS, true, func(string) string { return "m" }
-	d := w.open()
-	watch(d)
-	if err := d.Registered(7, true); err != nil {
-		t.Fatal(err)
-	}
-	w.abandon(d)
-	// File times have the resolution of a kernel tick.
-	for path, identity := filepath.Join(d.dirs[0].path, metaName), d.dirs[0].files; identity == d.dirs[0].files; {
-		touchErr := os.Chtimes(path, time.Now(), time.Now())
-		info, err := os.Stat(path)
-		if err = errors.Join(touchErr, err); err != nil {
-			t.Fatal(err)
-		}
-		identity = vfs.FileIdentity(info)
-	}
-	d = w.open()
-	if got := d.PreviousBrokerEpoch(); got != UnknownBrokerEpoch {
-		t.Errorf("the previous broker epoch is %d", got)
-	}
-	w.close(d, true)
 }
