@@ -5,9 +5,13 @@ package docker
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
+
+// composeLabel matches the JSON of a label that Compose v2 adds to the images that it builds.
+var composeLabel = regexp.MustCompile(`"com\.docker\.compose\.[^"]*":"[^"]*",?`)
 
 // TestBuildFromSource verifies that on a fresh clone, Compose builds the image from source using Dockerfile. If no
 // registry is reachable, the two base images are built locally. The image has a separate name, so that other tests are
@@ -45,7 +49,7 @@ func TestBuildFromSource(t *testing.T) {
 	const files = `find /etc/kafka /etc/confluent /opt /usr/bin /usr/local /var/lib/kafka /home -printf "%M %u %p %l\n" | sort && brolga help`
 	for what, of := range map[string]func(image string) string{
 		"configuration": func(image string) string {
-			return must(t, "docker", "image", "inspect", "--format", config, image)
+			return composeLabel.ReplaceAllString(must(t, "docker", "image", "inspect", "--format", config, image), "")
 		},
 		"files": func(image string) string {
 			return must(t, "docker", "run", "--rm", image, "bash", "-c", files)
