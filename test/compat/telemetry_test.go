@@ -164,7 +164,8 @@ func TestClientMetricsAreExposed(t *testing.T) {
 			`# TYPE org_apache_kafka_consumer_connection_creation_total counter`,
 			`org_apache_kafka_consumer_connection_creation_total` + java + `[^}]*\} [1-9]`,
 			`org_apache_kafka_consumer_coordinator_assigned_partitions` + java + `[^}]*group_id="java"[^}]*\} 1\n`,
-			`org_apache_kafka_consumer_connection_creation_total` + c + `[^}]*\} [1-9]`,
+			// librdkafka counts only the connections that it opens after receiving its subscription, and there may be none.
+			`org_apache_kafka_consumer_connection_creation_total` + c + `[^}]*\} \d+\n`,
 			`org_apache_kafka_consumer_coordinator_assigned_partitions` + c + `[^}]*group_id="c"[^}]*\} 1\n`,
 			`brolga_client_telemetry_dropped_points_total 0\n`,
 		} {
