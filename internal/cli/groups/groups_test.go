@@ -26,6 +26,7 @@ func TestResetPlan(t *testing.T) {
 		{"t,0,5\n", []string{"g", "h"}, "line 1: expected group,topic,partition,offset but found 3 fields"},
 		{"t,x,5\n", []string{"g"}, `line 1: invalid partition "x"`},
 		{"t,0,5\nt,0,y\n", []string{"g"}, `line 2: invalid offset "y"`},
+		{"t,0,5\n\"", []string{"g"}, `parse error on line 2, column 2: extraneous or missing " in quoted-field`},
 	} {
 		path := filepath.Join(t.TempDir(), "plan.csv")
 		if err := os.WriteFile(path, []byte(c.text), 0o600); err != nil {

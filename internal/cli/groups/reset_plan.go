@@ -29,14 +29,14 @@ func readResetPlan(path string, groups []string) (map[string]map[admin.TopicPart
 		if errors.Is(err, io.EOF) {
 			return plan, nil
 		}
-		line, _ := in.FieldPos(0)
-		if err == nil && len(fields) == 3 && len(groups) == 1 {
+		if err != nil { // a syntax error includes its line number
+			return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: fmt.Sprintf("%s, %v", path, err), Cause: err}
+		}
+		if len(fields) == 3 && len(groups) == 1 {
 			fields = append([]string{groups[0]}, fields...)
 		}
-		if err == nil {
-			err = addToPlan(plan, fields)
-		}
-		if err != nil {
+		if err := addToPlan(plan, fields); err != nil {
+			line, _ := in.FieldPos(0)
 			return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: fmt.Sprintf("%s, line %d: %v", path, line, err), Cause: err}
 		}
 	}
