@@ -98,9 +98,9 @@ test-helm: build
 simulate-new:
 	$(MAKE) simulate FIRST=$$(date -u +%Y%m%d)00000
 
-## vulncheck: check for known vulnerabilities; needs access to the Go vulnerability database
+## vulncheck: check for known vulnerabilities, also in the installed Go release; VULNDB=url selects a copy of the database
 vulncheck:
-	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/...
+	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 $(if $(VULNDB),-db $(VULNDB)) ./cmd/...
 
 ## dist: build archives for Linux and macOS, deb and rpm packages (amd64 and arm64) and checksums in dist/; needs Node.js
 dist:

@@ -17,7 +17,8 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true # go.mod names the oldest release, which lacks security fixes
       - run: make test
 
   tier:
@@ -38,7 +39,8 @@ jobs:
           fetch-depth: 0 # the upgrade tests build earlier commits
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true # go.mod names the oldest release, which lacks security fixes
       - uses: actions/setup-node@v5
         with:
           node-version: 20

@@ -19,7 +19,8 @@ jobs:
           fetch-depth: 0 # the upgrade tests build earlier commits
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true # go.mod names the oldest release, which lacks security fixes
       - uses: actions/setup-node@v5
         with:
           node-version: 20
