@@ -161,7 +161,7 @@ func (s *shardLog) Read(from int64, fn func(offset int64, r shard.Record) error)
 	if log == nil {
 		return from, ErrStorage
 	}
-	defer func() { s.p.recordCorrupt(err) }()
+	defer func() { _ = s.p.report(err) }() // a failed directory goes offline, so that another broker can load the state
 	if err := log.Load(); err != nil {
 		return from, err
 	}

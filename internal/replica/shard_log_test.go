@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
@@ -155,5 +156,26 @@ func TestShardLogOnAFailingDisk(t *testing.T) {
 	}
 	if len(w.logs.reports) == 0 {
 		t.Error("data directories were not notified")
+	}
+}
+
+// A shard does not retry a failed load, so its partition needs another leader.
+func TestShardLogReportsReadErrors(t *testing.T) {
+	w := newTestEnv(t)
+	fail := false
+	w.logs.env.FS = vfs.NewErrorFS(vfs.NewMem(), func(op vfs.Op, _ string) error {
+		if fail && op == vfs.OpRead {
+			return errors.New("disk gone")
+		}
+		return nil
+	})
+	l := w.topic("__consumer_offsets", 1).ShardLog(ShardLogOptions{NowMs: shardNow})
+	if _, err := l.Append(0, []shard.Record{record("a", "1")}); err != nil {
+		t.Fatal(err)
+	}
+	fail = true
+	_, err := l.Read(0, func(int64, shard.Record) error { return nil })
+	if len(w.logs.reports) == 0 || !errors.Is(w.logs.reports[0], commitlog.ErrStorage) {
+		t.Errorf("the read returned %v, and the data directories were notified of %v", err, w.logs.reports)
 	}
 }
