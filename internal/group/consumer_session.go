@@ -101,8 +101,12 @@ func (s *consumerSession) fence(t *shard.Operation, reason string) {
 	g.groupChange(t).leave(g.members[s.member])
 }
 
-// endSession drops the soft state and timers of a removed member.
+// endSession drops the soft state and timers of a removed member. A member that has rejoined while its removal was being
+// committed keeps them, or it would never expire.
 func (m *machine) endSession(group, member string) {
+	if g := m.modernGroup(group); g != nil && g.members[member] != nil {
+		return
+	}
 	if s := m.sessions[sessionKey{group, member}]; s != nil {
 		m.Shard.Cancel(s)
 		m.Shard.Cancel(revocationKey{s})

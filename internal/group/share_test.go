@@ -101,3 +101,22 @@ func TestShareInitializationBacksOff(t *testing.T) {
 		}
 	})
 }
+
+// Clients keep their member ID, so a member can rejoin while its removal is still being committed.
+func TestMemberThatRejoinsDuringItsRemovalExpires(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
+		a, b := w.newShareMember("g", "a", "t"), w.newShareMember("g", "b", "t")
+		w.shareHeartbeat(7*time.Second, a, b)
+		w.log.Hold()
+		left := a.send(&wire.ShareGroupHeartbeatRequest{GroupId: "g", MemberId: "a", MemberEpoch: leaveEpoch})
+		left.waiting()
+		a.epoch = joinEpoch
+		joined := a.send(a.request())
+		joined.waiting()
+		w.log.Release()
+		wantCode(t, "leave", left.result().ErrorCode, wire.None)
+		wantCode(t, "rejoin", joined.result().ErrorCode, wire.None)
+		w.shareHeartbeat(time.Minute, b)
+		w.expectShares("t:0,1,2,3", b)
+	})
+}
