@@ -3,17 +3,27 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+corpus="$(go env GOCACHE)/fuzz/$(go list -m)" # shared with go test -fuzz
+
+total=0
 failed=()
-packages=$(go list ./internal/...)
+packages=$(grep -rl --include='*_test.go' '^func Fuzz' internal | xargs -n 1 dirname | sort -u)
 for pkg in $packages; do
-  targets=$(go test -list '^Fuzz' "$pkg" | sed -n '/^Fuzz/p') # an assignment, so that a build failure ends the script
+  # go test -fuzz would link the binary again for each of the several hundred targets.
+  go test -c -fuzz . -o "$work/fuzz.test" "./$pkg"
+  targets=$(cd "$pkg" && "$work/fuzz.test" -test.list '^Fuzz')
   for target in $targets; do
     echo "== $pkg $target"
-    go test -run '^$' -fuzz "^$target\$" -fuzztime "${FUZZTIME:-10s}" "$pkg" || failed+=("$pkg $target")
+    total=$((total + 1))
+    (cd "$pkg" && "$work/fuzz.test" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "${FUZZTIME:-10s}" \
+      -test.fuzzcachedir "$corpus/$pkg") || failed+=("$pkg $target")
   done
 done
 
 for f in "${failed[@]}"; do
   echo "fuzz: $f failed"
 done
+echo "fuzz: $total targets, ${#failed[@]} failed"
 [ ${#failed[@]} = 0 ]
