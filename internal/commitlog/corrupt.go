@@ -172,29 +172,23 @@ func (v *segmentView) intactPrefix(r io.ReaderAt, pos, offset, maxBytes int64) (
 	return to, next, nil
 }
 
-// VerifyBytes verifies the CRCs in b, which is a copy of the whole slice s. It returns ErrCorrupt on a mismatch.
-func (l *Log) VerifyBytes(s *Slice, b []byte) error {
-	if s.n == 0 {
-		return nil
-	}
-	n, next, reason := new(verification).run(b, s.seg.base, s.seg.base)
-	if n == len(b) {
-		return nil
-	}
-	return l.corrupt(s.seg, s.pos+int64(n), max(next, s.FirstOffset), cmp.Or(reason, "invalid batch header"))
-}
-
 // copyChunkBytes is small enough for a chunk to stay in the CPU's cache while it is verified and processed.
 const copyChunkBytes = 256 << 10
 
-// CopyVerified is like CopyTo followed by VerifyBytes, but faster for large slices. It works in chunks and calls verified
-// after each with the size of the batches that are intact so far. It stops early if verified returns false or an error.
+// CopyVerified copies s, which Read returned, into dst and verifies its CRCs. It works in chunks and calls verified after
+// each with the size of the batches that are intact so far. It stops early if verified returns false or an error.
+// It returns ErrCorrupt, ErrStorage, ErrTruncated or the error from verified.
 func (l *Log) CopyVerified(s *Slice, dst []byte, verified func(n int) (more bool, err error)) error {
 	var v verification
 	for copied, intact, next := 0, 0, int64(0); copied < s.n; {
 		chunk := dst[copied:min(copied+copyChunkBytes, s.n)]
-		if err := s.copyAt(chunk, copied); err != nil {
+		switch err := s.copyAt(chunk, copied); {
+		case errors.Is(err, ErrTruncated):
 			return fmt.Errorf("failed to read %s: %w", l.Dir(), err)
+		case errors.Is(err, io.ErrUnexpectedEOF):
+			return l.corrupt(s.seg, s.pos+int64(intact), max(next, s.FirstOffset), "file is shorter than expected")
+		case err != nil:
+			return l.storage("read segment in", err)
 		}
 		copied += len(chunk)
 		n, end, reason := v.run(dst[intact:copied], s.seg.base, max(next, s.seg.base))

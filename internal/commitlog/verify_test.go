@@ -118,3 +118,20 @@ func TestCopyVerifiedAcrossChunks(t *testing.T) {
 		}
 	}
 }
+
+// A short file must not take the directory offline, because the other logs in it are intact.
+func TestCopyVerifiedReportsShortFileAsCorrupt(t *testing.T) {
+	w := newTestEnv(t)
+	l := w.open()
+	w.append(l, 1, records(1, 100, w.nowMs))
+	s, err := l.Read(0, 1<<30, l.EndOffset(), true)
+	w.must(err)
+	defer s.Release()
+	f, err := w.mem.Open(l.path(0, logSuffix), os.O_RDWR, 0)
+	w.must(err)
+	w.must(errors.Join(f.Truncate(int64(s.Len()-1)), f.Close()))
+	err = l.CopyVerified(&s, make([]byte, s.Len()), func(int) (bool, error) { return true, nil })
+	if !errors.Is(err, ErrCorrupt) || errors.Is(err, ErrStorage) {
+		t.Errorf("got %v, want ErrCorrupt", err)
+	}
+}

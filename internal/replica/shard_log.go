@@ -179,10 +179,8 @@ func (s *shardLog) Read(from int64, fn func(offset int64, r shard.Record) error)
 		if slice.Len() == 0 {
 			return end, nil // compaction has removed the rest
 		}
-		b, err := slice.Bytes()
-		if err == nil {
-			err = log.VerifyBytes(&slice, b)
-		}
+		b := make([]byte, slice.Len())
+		err = log.CopyVerified(&slice, b, func(int) (bool, error) { return true, nil })
 		after := slice.NextOffset
 		slice.Release()
 		if err != nil {

@@ -162,10 +162,12 @@ func TestShardLogOnAFailingDisk(t *testing.T) {
 // A shard does not retry a failed load, so its partition needs another leader.
 func TestShardLogReportsReadErrors(t *testing.T) {
 	w := newTestEnv(t)
-	fail := false
+	reads, failAt := 0, 0
 	w.logs.env.FS = vfs.NewErrorFS(vfs.NewMem(), func(op vfs.Op, _ string) error {
-		if fail && op == vfs.OpRead {
-			return errors.New("disk gone")
+		if op == vfs.OpRead {
+			if reads++; reads == failAt {
+				return errors.New("unreadable sector")
+			}
 		}
 		return nil
 	})
@@ -173,9 +175,15 @@ func TestShardLogReportsReadErrors(t *testing.T) {
 	if _, err := l.Append(0, []shard.Record{record("a", "1")}); err != nil {
 		t.Fatal(err)
 	}
-	fail = true
-	_, err := l.Read(0, func(int64, shard.Record) error { return nil })
-	if len(w.logs.reports) == 0 || !errors.Is(w.logs.reports[0], commitlog.ErrStorage) {
-		t.Errorf("the read returned %v, and the data directories were notified of %v", err, w.logs.reports)
+	// Fail each file read in turn. The last one reads the records.
+	for failAt = 1; ; failAt++ {
+		reads, w.logs.reports = 0, nil
+		_, err := l.Read(0, func(int64, shard.Record) error { return nil })
+		if reads < failAt && failAt > 1 {
+			break
+		}
+		if len(w.logs.reports) == 0 || !errors.Is(w.logs.reports[0], commitlog.ErrStorage) {
+			t.Fatalf("read %d: got %v, and the data directories were notified of %v", failAt, err, w.logs.reports)
+		}
 	}
 }
