@@ -60,6 +60,7 @@ var toolOfClass = map[string]string{
 	"FeatureCommand":            "kafka-features",
 	"MetadataQuorumCommand":     "kafka-metadata-quorum",
 	"ReassignPartitionsCommand": "kafka-reassign-partitions",
+	"TransactionsCommand":       "kafka-transactions",
 	"ReplicaVerificationTool":   "kafka-replica-verification",
 	"EndToEndLatency":           "kafka-e2e-latency",
 }

@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"maps"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -30,6 +32,18 @@ func TestRunByName(t *testing.T) {
 		env, stdout, stderr := clitest.Env("")
 		if code := Run(env, call[0], call[1:]); code != 0 || len(stdout.String()) != 23 {
 			t.Errorf("%v: exit %d, %q%q", call, code, stdout, stderr)
+		}
+	}
+}
+
+func TestRunClassKnowsEveryTool(t *testing.T) {
+	withClass := slices.Collect(maps.Values(toolOfClass))
+	for _, tool := range tools() {
+		// The schema tools are a producer or consumer with other defaults, and the other two are only scripts.
+		isScript := tool.name == "kafka-run-class" || tool.name == "kafka-server-stop" ||
+			strings.Contains(strings.TrimPrefix(tool.name, "kafka-"), "-console-")
+		if strings.HasPrefix(tool.name, "kafka-") && !isScript && !slices.Contains(withClass, tool.name) {
+			t.Errorf("kafka-run-class cannot run %s", tool.name)
 		}
 	}
 }
