@@ -48,6 +48,10 @@ func New(env *process.Env, kind string, props Props, opts ...kgo.Opt) (*Client, 
 		}
 	}
 	c := &Client{Env: env, kind: kind, Name: fmt.Sprintf("[%s clientId=%s]", kind, ClientLabel(kind, props))}
+	if classes := props["interceptor.classes"]; classes != "" {
+		env.Log("WARN", c.Name+" Ignoring interceptor.classes="+classes+", because Java classes cannot be loaded.",
+			"org.apache.kafka.common.config.AbstractConfig")
+	}
 	c.authFailed, c.failAuth = context.WithCancelCause(context.Background())
 	security, err := SecurityOptions(props, c.withBackoff)
 	if err != nil {

@@ -44,6 +44,15 @@ func newProducerConfig(props client.Props) (*producerConfig, error) {
 	if n.Err != nil {
 		return nil, n.Err
 	}
+	partitioner := kgo.UniformBytesPartitioner(int(max(batchSize, 1)), true, !ignoreKeys, nil)
+	switch class := props["partitioner.class"]; class {
+	case "", "org.apache.kafka.clients.producer.internals.DefaultPartitioner": // the default before Kafka 3.3
+	case "org.apache.kafka.clients.producer.RoundRobinPartitioner":
+		partitioner = kgo.RoundRobinPartitioner()
+	default:
+		return nil, client.ConfigError("Invalid value " + class + " for configuration partitioner.class: Java classes cannot be " +
+			"loaded. Remove the property, or use org.apache.kafka.clients.producer.RoundRobinPartitioner.")
+	}
 	c.opts = []kgo.Opt{
 		kgo.ProducerBatchCompression(codec),
 		kgo.ProducerLinger(linger),
@@ -62,7 +71,7 @@ func newProducerConfig(props client.Props) (*producerConfig, error) {
 		// handles all sizes.
 		kgo.ProducerBatchMaxBytes(int32(min(max(c.maxRequest, 512), 1<<30))),
 		kgo.BrokerMaxWriteBytes(int32(min(max(c.maxRequest, 100<<20), 1<<30))),
-		kgo.RecordPartitioner(kgo.UniformBytesPartitioner(int(max(batchSize, 1)), true, !ignoreKeys, nil)),
+		kgo.RecordPartitioner(partitioner),
 		kgo.AllowAutoTopicCreation(),
 	}
 	switch acks {
