@@ -7,6 +7,17 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 corpus="$(go env GOCACHE)/fuzz/$(go list -m)" # shared with go test -fuzz
 
+# fuzz PACKAGE TARGET
+fuzz() {
+  (cd "$1" && "$work/fuzz.test" -test.run '^$' -test.fuzz "^$2\$" -test.fuzztime "${FUZZTIME:-10s}" \
+    -test.fuzzcachedir "$corpus/$1") | tee "$work/output"
+}
+
+# Go's fuzzer occasionally reports the end of FUZZTIME as a failure, without a failing input.
+failed_spuriously() {
+  grep -qx '    context deadline exceeded' "$work/output" && ! grep -q 'Failing input written' "$work/output"
+}
+
 total=0
 failed=()
 packages=$(grep -rl --include='*_test.go' '^func Fuzz' internal | xargs -n 1 dirname | sort -u)
@@ -17,8 +28,7 @@ for pkg in $packages; do
   for target in $targets; do
     echo "== $pkg $target"
     total=$((total + 1))
-    (cd "$pkg" && "$work/fuzz.test" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "${FUZZTIME:-10s}" \
-      -test.fuzzcachedir "$corpus/$pkg") || failed+=("$pkg $target")
+    fuzz "$pkg" "$target" || { failed_spuriously && fuzz "$pkg" "$target"; } || failed+=("$pkg $target")
   done
 done
 
