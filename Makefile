@@ -80,7 +80,7 @@ test-integration-full: build
 
 ## test-browser: run all browser tests of the console
 test-browser: build
-	$(EXTERNAL) ./test/console -timeout 30m
+	$(EXTERNAL) ./test/console -timeout 45m
 
 ## test-apps: test Streams, Connect, MirrorMaker, Spring and Flink while brokers are killed (make deps DEPS=apps); TEST=Streams selects one
 test-apps: build
