@@ -2,6 +2,7 @@ package sampler
 
 import (
 	"context"
+	"reflect"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -25,7 +26,7 @@ func (k *Cluster) requestAny(ctx context.Context, req kmsg.Request) (kmsg.Respon
 	var failed error
 	for _, b := range brokers {
 		requestCtx, cancel := context.WithTimeout(ctx, anyBrokerTimeout)
-		resp, err := b.Request(requestCtx, req)
+		resp, err := b.Request(requestCtx, copyRequest(req))
 		cancel()
 		if err == nil {
 			k.lastBroker.CompareAndSwap(last, b) // a probe may have chosen another broker in the meantime
@@ -38,4 +39,12 @@ func (k *Cluster) requestAny(ctx context.Context, req kmsg.Request) (kmsg.Respon
 	}
 	k.lastBroker.Store(nil)
 	return nil, failed
+}
+
+// copyRequest returns a shallow copy of req. The client sets a request's version for each broker, and may still be encoding
+// the request of an attempt that has timed out.
+func copyRequest(req kmsg.Request) kmsg.Request {
+	c := reflect.New(reflect.TypeOf(req).Elem())
+	c.Elem().Set(reflect.ValueOf(req).Elem())
+	return c.Interface().(kmsg.Request)
 }

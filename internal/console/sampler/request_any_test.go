@@ -1,0 +1,31 @@
+package sampler
+
+import (
+	"log/slog"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+)
+
+// The client sets the version of a request and may still read it after a timeout, so attempts must not share one.
+func TestRequestAnySendsACopy(t *testing.T) {
+	fake, err := kfake.NewCluster(kfake.NumBrokers(1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer fake.Close()
+	k, err := Open(t.Context(), "fake", Options{Bootstrap: fake.ListenAddrs()}, slog.New(slog.DiscardHandler), time.Now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer k.Close()
+	req := newBrokerListRequest()
+	resp, err := k.requestAny(t.Context(), req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if req.GetVersion() != 0 || resp.GetVersion() == 0 {
+		t.Errorf("the caller's request has version %d, and the response version %d", req.GetVersion(), resp.GetVersion())
+	}
+}
