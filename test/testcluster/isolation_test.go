@@ -85,8 +85,9 @@ func TestStuckPartitionDoesNotDelayOtherTransactions(t *testing.T) {
 					check(beginAndProduce(ctx, client, "weak"))
 				}
 				for _, client := range beginning {
-					_, _, err := client.ProducerID(ctx)
-					check(err)
+					// Load the topic's metadata now. Later, the request could go to the frozen broker and delay the record.
+					check(beginAndProduce(ctx, client, "healthy"))
+					check(client.EndTransaction(ctx, kgo.TryCommit))
 				}
 				healthy := c.transactionalClients(0, 1, "healthy")[0]
 				commits := func() time.Duration {
