@@ -56,8 +56,9 @@ type Runtime struct {
 	timers timerHeap
 	alarm  Timer
 	// alarmMs is when the alarm fires, or noAlarm if it is not set.
-	alarmMs int64
-	closed  bool
+	alarmMs  int64
+	armCount uint64 // how often a timer has been armed
+	closed   bool
 }
 
 // NewRuntime returns a Runtime that uses clock, or the system clock if clock is nil.

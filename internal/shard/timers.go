@@ -18,7 +18,8 @@ type timer struct {
 	decide     Decide
 	// Guarded by the runtime's mu.
 	heapMs int64
-	index  int // position in the heap, or -1
+	order  uint64 // the runtime's armCount when the timer was last armed
+	index  int    // position in the heap, or -1
 }
 
 // Schedule runs decide on the loop after delayMs, unless the timer is canceled, is replaced by another Schedule with
@@ -80,7 +81,8 @@ func (rt *Runtime) arm(t *timer, atMs int64) {
 	if rt.closed {
 		return
 	}
-	t.heapMs = atMs
+	rt.armCount++
+	t.heapMs, t.order = atMs, rt.armCount
 	if t.index < 0 {
 		heap.Push(&rt.timers, t)
 	} else {
@@ -130,11 +132,19 @@ func (rt *Runtime) dispatchDueTimers() {
 	}
 }
 
-// timerHeap is a heap.Interface ordered by heapMs.
+// timerHeap is a heap.Interface ordered by heapMs, and then by the order of arming. Ties must not depend on the heap's
+// layout, which varies when timers are canceled in map order, or the simulator could not replay a seed.
 type timerHeap []*timer
 
-func (h timerHeap) Len() int           { return len(h) }
-func (h timerHeap) Less(i, j int) bool { return h[i].heapMs < h[j].heapMs }
+func (h timerHeap) Len() int { return len(h) }
+
+func (h timerHeap) Less(i, j int) bool {
+	if h[i].heapMs != h[j].heapMs {
+		return h[i].heapMs < h[j].heapMs
+	}
+	return h[i].order < h[j].order
+}
+
 func (h timerHeap) Swap(i, j int) {
 	h[i], h[j] = h[j], h[i]
 	h[i].index, h[j].index = i, j
