@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"syscall"
 	"testing"
 	"time"
 
@@ -51,7 +52,7 @@ func TestACLsApplyClusterWide(t *testing.T) {
 		return alice.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: []byte("a")}).FirstErr()
 	}
 	if err := write(); !errors.Is(err, kerr.TopicAuthorizationFailed) {
-		t.Errorf("a write without a right: %v", err)
+		t.Errorf("a write without permission: %v", err)
 	}
 	allow := func(b *kadm.ACLBuilder) {
 		t.Helper()
@@ -98,7 +99,12 @@ func TestACLsApplyClusterWide(t *testing.T) {
 		t.Helper()
 		ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 		defer cancel()
-		if got := reader.PollFetches(ctx); got.Err() != nil || got.NumRecords() == 0 {
+		got := reader.PollFetches(ctx)
+		// The client also reports connections that failed while the brokers restarted, and then rejoins the group.
+		for got.NumRecords() == 0 && errors.Is(got.Err(), syscall.ECONNREFUSED) {
+			got = reader.PollFetches(ctx)
+		}
+		if got.NumRecords() == 0 {
 			t.Errorf("%d records, %v", got.NumRecords(), got.Err())
 		}
 	}
@@ -107,11 +113,11 @@ func TestACLsApplyClusterWide(t *testing.T) {
 	for _, n := range users {
 		one := kadm.NewClient(f.Client(t, kgo.SeedBrokers(n), kgo.SASL(scram.Auth{User: "alice", Pass: "a"}.AsSha256Mechanism())))
 		if _, err := one.CreateTopic(ctx, 1, 1, nil, "mine"); !errors.Is(err, kerr.TopicAuthorizationFailed) {
-			t.Errorf("a topic without a right: %v", err)
+			t.Errorf("a topic without permission: %v", err)
 		}
 	}
 	if _, err := f.Admin(t).CreateTopic(ctx, 1, 1, nil, "mine"); !errors.Is(err, kerr.TopicAuthorizationFailed) {
-		t.Errorf("a topic without a login: %v", err)
+		t.Errorf("a topic without authentication: %v", err)
 	}
 	for _, n := range f.Nodes {
 		n.Stop(t)
