@@ -90,6 +90,7 @@ func (v *volume) checkTopics() error {
 			return slices.ContainsFunc(v.cfg.LogDirs(), func(dir string) bool { return wire.UUID(v.metas[dir].DirectoryID) == id })
 		})
 	}
+	var unassigned string // a partition whose directory Kafka had not recorded yet
 	for t := range v.image.Topics() {
 		remote := v.image.Config(metadata.TopicResource, t.Name)["remote.storage.enable"]
 		if strings.EqualFold(strings.TrimSpace(remote), "true") {
@@ -99,11 +100,19 @@ func (v *volume) checkTopics() error {
 			if !slices.Equal(p.Replicas, []int32{self}) {
 				return fmt.Errorf("partition %s-%d has the replicas %v, and %s", t.Name, number, p.Replicas, onlySingleNode)
 			}
-			if dir := p.Directory(self); slices.Contains(missing, dir) {
+			dir := p.Directory(self)
+			if slices.Contains(missing, dir) {
 				return fmt.Errorf("partition %s-%d is in the directory with the ID %v, which is not in log.dirs; use the same log.dirs as "+
 					"Kafka did", t.Name, number, dir)
 			}
+			if dir == metadata.UnassignedDir || dir == metadata.MigratingDir {
+				unassigned = fmt.Sprintf("%s-%d", t.Name, number)
+			}
 		}
+	}
+	if unassigned != "" && len(missing) > 0 {
+		return fmt.Errorf("partition %s may be in the directory with the ID %v, which is not in log.dirs; use the same log.dirs as "+
+			"Kafka did", unassigned, missing[0])
 	}
 	return nil
 }

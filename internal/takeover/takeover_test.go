@@ -185,10 +185,19 @@ var rejections = map[string]struct {
 	"corrupt state":       {"quorum-state", func(f *fixture) { f.write(stateFile, "{") }},
 	"missing partition":   {"not all partitions", func(f *fixture) { f.append(partition("t", 2, 1)) }},
 	"inconsistent record": {"already exists", func(f *fixture) { f.append(topic("t")) }},
-	"missing directory": {"not in log.dirs", func(f *fixture) {
+	"missing directory": {"t-1 is in the directory", func(f *fixture) {
 		p := partition("t", 1, 1)
 		p.Directories = []wire.UUID{{7}}
 		f.append(&wire.RegisterBrokerRecord{BrokerId: 1, LogDirs: p.Directories}, p)
+	}},
+	"missing directory and an unassigned partition": {"u-0 may be in", func(f *fixture) {
+		p := partition("u", 0, 1)
+		p.Directories = []wire.UUID{metadata.UnassignedDir}
+		f.append(&wire.RemoveTopicRecord{TopicId: wire.UUID{1, 't'}})
+		f.append(&wire.RegisterBrokerRecord{BrokerId: 1, LogDirs: []wire.UUID{{7}}}, topic("u"), p)
+	}},
+	"missing directory and a partition that predates directory IDs": {"t-0 may be in", func(f *fixture) {
+		f.append(&wire.RegisterBrokerRecord{BrokerId: 1, LogDirs: []wire.UUID{{7}}})
 	}},
 	"corruption before intact batches": {"followed by intact batches", func(f *fixture) {
 		f.append(topic("u"))
