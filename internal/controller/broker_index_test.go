@@ -101,7 +101,7 @@ func TestBrokerIndex(t *testing.T) {
 
 // Repeatedly creating and deleting topics must not make the index grow.
 func TestBrokerIndexDropsStaleEntries(t *testing.T) {
-	f := newFixture(t)
+	f := newFixture(t, "broker.session.timeout.ms=86400000") // the brokers send no heartbeats
 	f.start(3)
 	f.enableIndex(0)
 	f.create("stays", 1, 3)
