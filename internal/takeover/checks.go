@@ -18,7 +18,10 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-const onlySingleNode = "only a single-node cluster can be imported"
+const (
+	onlySingleNode = "only a single-node cluster can be imported"
+	notInLogDirs   = "which is not in log.dirs; use the same log.dirs as Kafka did, or if that disk is lost, start Kafka once without it"
+)
 
 // checkConfig verifies that the node is configured as a whole cluster.
 func checkConfig(cfg *config.Static) error {
@@ -90,7 +93,14 @@ func (v *volume) checkTopics() error {
 			return slices.ContainsFunc(v.cfg.LogDirs(), func(dir string) bool { return wire.UUID(v.metas[dir].DirectoryID) == id })
 		})
 	}
-	var unassigned string // a partition whose directory Kafka had not recorded yet
+	// The assigned directory is not enough: Kafka records it late for a new partition, and early for one that it moves.
+	present := map[commitlog.TopicPartition]bool{}
+	for _, dir := range v.cfg.LogDirs() {
+		for _, tp := range logdir.Partitions(v.fs, dir) {
+			present[tp] = true
+		}
+	}
+	var absent error
 	for t := range v.image.Topics() {
 		remote := v.image.Config(metadata.TopicResource, t.Name)["remote.storage.enable"]
 		if strings.EqualFold(strings.TrimSpace(remote), "true") {
@@ -100,21 +110,16 @@ func (v *volume) checkTopics() error {
 			if !slices.Equal(p.Replicas, []int32{self}) {
 				return fmt.Errorf("partition %s-%d has the replicas %v, and %s", t.Name, number, p.Replicas, onlySingleNode)
 			}
-			dir := p.Directory(self)
-			if slices.Contains(missing, dir) {
-				return fmt.Errorf("partition %s-%d is in the directory with the ID %v, which is not in log.dirs; use the same log.dirs as "+
-					"Kafka did", t.Name, number, dir)
+			tp := commitlog.TopicPartition{Topic: t.Name, Partition: number}
+			if dir := p.Directory(self); slices.Contains(missing, dir) {
+				return fmt.Errorf("partition %v is in the directory with the ID %v, %s", tp, dir, notInLogDirs)
 			}
-			if dir == metadata.UnassignedDir || dir == metadata.MigratingDir {
-				unassigned = fmt.Sprintf("%s-%d", t.Name, number)
+			if len(missing) > 0 && !present[tp] {
+				absent = fmt.Errorf("partition %v may be in the directory with the ID %v, %s", tp, missing[0], notInLogDirs)
 			}
 		}
 	}
-	if unassigned != "" && len(missing) > 0 {
-		return fmt.Errorf("partition %s may be in the directory with the ID %v, which is not in log.dirs; use the same log.dirs as "+
-			"Kafka did", unassigned, missing[0])
-	}
-	return nil
+	return absent
 }
 
 // checkLogEnd verifies that an incomplete batch at the end of the metadata log is only an interrupted write. Kafka syncs

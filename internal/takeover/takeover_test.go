@@ -55,6 +55,10 @@ func TestImportReplaysTheMetadata(t *testing.T) {
 			f.write("/b/t-0/00000000000000000000.log", string(dataBatch(0, nil))+string(make([]byte, 4096)))
 		}},
 		"migrated from ZooKeeper": {"t:1", func(f *fixture) { f.append(&wire.ZkMigrationStateRecord{ZkMigrationState: zkPostMigration}) }},
+		"missing directory without partitions": {"t:1", func(f *fixture) {
+			f.append(&wire.RegisterBrokerRecord{BrokerId: 1, LogDirs: []wire.UUID{{7}}})
+			f.write("/b/t-0/00000000000000000000.log", "")
+		}},
 		"removed broker": {"t:1", func(f *fixture) {
 			f.append(&wire.RegisterBrokerRecord{BrokerId: 2}, &wire.UnregisterBrokerRecord{BrokerId: 2})
 		}},
@@ -198,6 +202,15 @@ var rejections = map[string]struct {
 	}},
 	"missing directory and a partition that predates directory IDs": {"t-0 may be in", func(f *fixture) {
 		f.append(&wire.RegisterBrokerRecord{BrokerId: 1, LogDirs: []wire.UUID{{7}}})
+	}},
+	"missing source of an interrupted move": {"u-0 may be in", func(f *fixture) {
+		destination := wire.UUID{8, 1}
+		f.write("/b/meta.properties", f.read("/b/meta.properties")+"directory.id="+destination.String()+"\n")
+		f.write("/b/u-0.0123456789abcdef0123456789abcdef-future/00000000000000000000.log", "")
+		f.append(&wire.RemoveTopicRecord{TopicId: wire.UUID{1, 't'}})
+		p := partition("u", 0, 1)
+		p.Directories = []wire.UUID{destination}
+		f.append(&wire.RegisterBrokerRecord{BrokerId: 1, LogDirs: []wire.UUID{{7}, destination}}, topic("u"), p)
 	}},
 	"corruption before intact batches": {"followed by intact batches", func(f *fixture) {
 		f.append(topic("u"))
