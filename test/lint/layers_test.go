@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -22,7 +23,7 @@ func packageRules(t *testing.T) map[string]packageRule {
 	if err != nil {
 		t.Fatal(err)
 	}
-	row := regexp.MustCompile("(?m)^\\| ([0-9]) \\| `([a-z]+)` \\| .+ \\| ([a-z ]*)\\|$")
+	row := regexp.MustCompile("(?m)^\\| ([0-9]) \\| `([a-z/]+)` \\| .+ \\| ([a-z/ ]*)\\|$")
 	rules := map[string]packageRule{}
 	for _, m := range row.FindAllStringSubmatch(string(text), -1) {
 		layer, _ := strconv.Atoi(m[1])
@@ -36,6 +37,61 @@ func packageRules(t *testing.T) map[string]packageRule {
 		t.Fatalf("found only %d packages in ARCHITECTURE.md", len(rules))
 	}
 	return rules
+}
+
+// ruleFor returns the row that applies to a package: the one with the longest matching path, or "" if there is none.
+func ruleFor(rules map[string]packageRule, pkg string) string {
+	for ; pkg != "."; pkg = filepath.Dir(pkg) {
+		if _, ok := rules[pkg]; ok {
+			return pkg
+		}
+	}
+	return ""
+}
+
+func TestLongestMatchingRuleApplies(t *testing.T) {
+	rules := map[string]packageRule{"schema": {}, "schema/registry": {}, "remote/gc": {}}
+	for pkg, want := range map[string]string{
+		"schema/avro":           "schema",
+		"schema/registry":       "schema/registry",
+		"schema/registry/store": "schema/registry",
+		"schema/registryclient": "schema",
+		"remote/other":          "",
+	} {
+		if got := ruleFor(rules, pkg); got != want {
+			t.Errorf("the rule for %s is %q, want %q", pkg, got, want)
+		}
+	}
+}
+
+// TestTopLevelDirectoriesFormNoCycle covers what the compiler allows: a/x imports b, and b imports a/y.
+func TestTopLevelDirectoriesFormNoCycle(t *testing.T) {
+	imports := map[string][]string{}
+	for name, r := range packageRules(t) {
+		from, _, _ := strings.Cut(name, "/")
+		for other := range r.allowed {
+			if to, _, _ := strings.Cut(other, "/"); to != from {
+				imports[from] = append(imports[from], to)
+			}
+		}
+	}
+	checked := map[string]bool{}
+	var visit func(chain []string, dir string)
+	visit = func(chain []string, dir string) {
+		if i := slices.Index(chain, dir); i >= 0 {
+			t.Fatalf("top-level directories import each other: %s -> %s", strings.Join(chain[i:], " -> "), dir)
+		}
+		if checked[dir] {
+			return
+		}
+		for _, next := range imports[dir] {
+			visit(append(chain, dir), next)
+		}
+		checked[dir] = true
+	}
+	for dir := range imports {
+		visit(nil, dir)
+	}
 }
 
 func TestAllowedImportsAreInLowerLayers(t *testing.T) {
@@ -55,13 +111,14 @@ func TestAllowedImportsAreInLowerLayers(t *testing.T) {
 func TestImportsMatchArchitecture(t *testing.T) {
 	rules := packageRules(t)
 	for _, s := range sources(t) {
-		name := s.internalPackage()
-		if name == "" || s.test() {
+		pkg := s.internalPackage()
+		if pkg == "" || s.test() {
 			continue
 		}
+		name := ruleFor(rules, pkg)
 		r, ok := rules[name]
 		if !ok {
-			t.Errorf("package %s is not in ARCHITECTURE.md", name)
+			t.Errorf("package %s is not in ARCHITECTURE.md", pkg)
 			continue
 		}
 		for _, imp := range s.syntax.Imports {
@@ -70,9 +127,9 @@ func TestImportsMatchArchitecture(t *testing.T) {
 			if !own {
 				continue
 			}
-			other, _, _ := strings.Cut(rest, "/")
+			other := ruleFor(rules, rest)
 			if other != name && !r.allowed[other] {
-				t.Errorf("%s: %s may not import %s", s.at(imp), name, other)
+				t.Errorf("%s: %s may not import %s", s.at(imp), name, rest)
 			}
 		}
 	}

@@ -42,13 +42,13 @@ func (s source) imports(path string) bool {
 	return false
 }
 
-// internalPackage returns the top-level package under internal/ that contains the file, or "".
+// internalPackage returns the path of the file's package relative to internal/, or "" if it is elsewhere.
 func (s source) internalPackage() string {
-	parts := strings.Split(s.path, "/")
-	if len(parts) < 3 || parts[0] != "internal" {
+	pkg, ok := strings.CutPrefix(filepath.Dir(s.path), "internal/")
+	if !ok {
 		return ""
 	}
-	return parts[1]
+	return pkg
 }
 
 // at returns the file and line of a node.
