@@ -8,9 +8,9 @@ GOTEST = $(GO) tool gotestsum --format-hide-empty-pkg --hide-summary skipped -- 
 WITH_BINARY = BROLGA="$(CURDIR)/bin/brolga"
 EXTERNAL = $(WITH_BINARY) scripts/test-external.sh
 
-RACE_PACKAGES = $(patsubst %,./internal/%/...,api backup balancer commitlog console container controller daemon group lab logdir logging \
-	membership node oauth objstore peer quorum quota registry remotegc replica security server shard share telemetry tiered tiering \
-	topicrestore txn validation) ./test/testcluster ./embedded
+RACE_PACKAGES = $(patsubst %,./internal/%/...,api auth/oauth backup balancer cluster/membership commitlog console controller group \
+	launch/container launch/daemon launch/lab logdir logging node peer quorum quota remote replica schema/registry schema/validation \
+	server shard share telemetry tiering txn) ./test/testcluster ./embedded
 INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/upgrade ./test/takeover ./test/harness \
 	./test/torture/cluster ./test/torture/disk ./test/ephemeral ./test/guide ./test/tiering ./test/backup
 BROWSER_FLOWS = TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork|TestSchemaFlow|TestDenialsAndPresets
@@ -52,7 +52,7 @@ test-race: build
 ## test-integration: test clusters, upgrades, real clients, tool output and the main browser flows
 test-integration: build
 	$(EXTERNAL) '$(INTEGRATION_PACKAGES)' -parallel 4 -timeout 20m
-	$(GOTEST) -tags faults ./internal/daemon
+	$(GOTEST) -tags faults ./internal/launch/daemon
 	$(EXTERNAL) ./test/console -timeout 10m -run '^($(BROWSER_FLOWS))$$'
 
 ## smoke: run one torture round and one Compose file
@@ -145,7 +145,7 @@ bench-guard: build
 
 ## bench-tiered: measure tiered storage against its targets and against Kafka (make deps DEPS="s3 kafka brokers")
 bench-tiered: build
-	$(WITH_BINARY) $(GO) test -trimpath -tags integration -p 1 -run '^$$' -bench . -benchtime 1x -timeout 20m ./test/tiering ./internal/tiered
+	$(WITH_BINARY) $(GO) test -trimpath -tags integration -p 1 -run '^$$' -bench . -benchtime 1x -timeout 20m ./test/tiering ./internal/remote/remotelog
 	$(GO) test -trimpath -run '^$$' -bench Pointers -benchtime 1x ./internal/controller
 
 ## bench-backup: measure backup and restore against their targets (make deps DEPS=s3)

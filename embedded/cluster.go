@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/bootstrap"
+	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/logging"
 )
 

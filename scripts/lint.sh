@@ -16,7 +16,7 @@ go test -count=1 ./test/lint
 go mod tidy -diff
 bin/tools/golangci-lint run
 # Check the build configurations that golangci-lint does not cover.
-go vet ./internal/daemon
+go vet ./internal/launch/daemon
 GOOS=darwin GOARCH=arm64 go build -o /dev/null ./cmd/brolga
 bin/tools/actionlint
 $biome ci --error-on-warnings

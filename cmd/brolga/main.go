@@ -9,14 +9,14 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/cluster/recovery"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console"
-	"github.com/brolga-io/brolga/internal/container"
-	"github.com/brolga-io/brolga/internal/daemon"
-	"github.com/brolga-io/brolga/internal/kubernetes"
-	"github.com/brolga-io/brolga/internal/lab"
+	"github.com/brolga-io/brolga/internal/launch/container"
+	"github.com/brolga-io/brolga/internal/launch/daemon"
+	"github.com/brolga-io/brolga/internal/launch/kubernetes"
+	"github.com/brolga-io/brolga/internal/launch/lab"
 	"github.com/brolga-io/brolga/internal/peer"
-	"github.com/brolga-io/brolga/internal/recovery"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/tiered"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -39,7 +39,7 @@ func newTieredBroker(t *testing.T, partitions int, value string) *tieredBroker {
 			return ctx.Err()
 		}
 	}
-	storage, uploader := tiered.New(tiered.Options{Store: store, CacheBytes: 2 << 20}), tiered.New(tiered.Options{Store: store})
+	storage, uploader := remotelog.New(remotelog.Options{Store: store, CacheBytes: 2 << 20}), remotelog.New(remotelog.Options{Store: store})
 	t.Cleanup(storage.Close)
 	b.dataBroker = newDataBrokerWith(t, vfs.NewMem(), replica.FetchLimits{}, func(o *replica.Options) {
 		o.Storage = storage

@@ -10,8 +10,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/tiered"
-	"github.com/brolga-io/brolga/internal/tiered/catalog"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -49,7 +49,7 @@ func (a *attempt) storeProbe() error {
 		return err
 	}
 	a.id = attemptID{
-		StorageID: from.storageID, Probe: tiered.Object{ID: id, Generation: from.generation}, Coordinator: a.m.o.BrokerID,
+		StorageID: from.storageID, Probe: remotelog.Object{ID: id, Generation: from.generation}, Coordinator: a.m.o.BrokerID,
 		Offset: a.began.EndOffset(), Verify: from.verify,
 	}
 	if from.unsaved {

@@ -12,8 +12,8 @@ import (
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
 	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/internal/tiered/catalog"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 

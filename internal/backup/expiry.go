@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/tiered/catalog"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 

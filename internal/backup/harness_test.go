@@ -21,12 +21,12 @@ import (
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
-	"github.com/brolga-io/brolga/internal/objstore"
-	"github.com/brolga-io/brolga/internal/objstore/objstoretest"
 	"github.com/brolga-io/brolga/internal/ratelimit"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
+	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/tiered"
-	"github.com/brolga-io/brolga/internal/tiered/catalog"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -53,7 +53,7 @@ type broker struct {
 	m        *Manager
 	replicas *replica.Set
 	store    *objstoretest.Client
-	storage  *tiered.Storage
+	storage  *remotelog.Storage
 	throttle *ratelimit.Limiter
 	metrics  *metrics.Registry
 	image    *metadata.Image // guarded by cluster.applyMu, like pending
@@ -94,7 +94,7 @@ func (c *cluster) start(id int32) (stop func()) {
 	b.store = &objstoretest.Client{Bucket: c.bucket, Inject: func(op objstoretest.Op, name string) objstoretest.Fault {
 		return objstoretest.Fault{Err: c.event(fmt.Sprintf("%d %v %s", id, op, strings.Split(name, "/")[1]))}
 	}}
-	b.storage = tiered.New(tiered.Options{Store: b.store, SegmentBytes: segmentBytes})
+	b.storage = remotelog.New(remotelog.Options{Store: b.store, SegmentBytes: segmentBytes})
 	dirs := must(logdir.Open(logdir.Config{
 		Dirs: []string{"/data"}, NodeID: id, ClusterID: "backupAAAAAAAAAAAAAAAA", Format: true, Stepped: true,
 		NewID: func() logdir.UUID { return logdir.UUID{0: 1, 6: 0x40, 8: 0x80, 15: 1} },
@@ -133,7 +133,7 @@ func (c *cluster) start(id int32) (stop func()) {
 	}
 }
 
-func (b *broker) Storage() *tiered.Storage     { return b.storage }
+func (b *broker) Storage() *remotelog.Storage  { return b.storage }
 func (b *broker) Throttle() *ratelimit.Limiter { return b.throttle }
 func (b *broker) DeferCollection(func() bool)  {}
 
@@ -361,7 +361,7 @@ func (c *cluster) expect(topic string, start, end int64, records string) {
 	c.t.Helper()
 	d := c.newest()
 	p, got := d.Partition(keyOf(topic)), []string{}
-	storage := tiered.New(tiered.Options{Store: c.plainStore()})
+	storage := remotelog.New(remotelog.Options{Store: c.plainStore()})
 	defer storage.Close()
 	must(0, storage.Log(d.StorageID, p.Key, p.Log).Scan(c.t.Context(), func(_ batch.Header, raw []byte) error {
 		r := must(batch.NewReader(raw, batch.OutputCap(len(raw))))
@@ -383,7 +383,7 @@ func (c *cluster) expect(topic string, start, end int64, records string) {
 func (c *cluster) loseNewestSegment(topic string) {
 	d := c.newest()
 	at := d.Partition(keyOf(topic)).Log.Manifest
-	must(0, c.plainStore().Delete(c.t.Context(), tiered.Object{ID: at.Object, Generation: at.Generation}.Name(d.StorageID)))
+	must(0, c.plainStore().Delete(c.t.Context(), remotelog.Object{ID: at.Object, Generation: at.Generation}.Name(d.StorageID)))
 }
 
 func (c *cluster) emptyBucket() {

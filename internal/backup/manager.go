@@ -12,9 +12,9 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/ratelimit"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/internal/tiered"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -46,7 +46,7 @@ type Options struct {
 
 // Tiering is what backups share with tiered storage. *tiering.Manager implements it.
 type Tiering interface {
-	Storage() *tiered.Storage
+	Storage() *remotelog.Storage
 	Throttle() *ratelimit.Limiter
 	CheckOwner(context.Context) error
 	DeferCollection(postpone func() bool)
@@ -56,7 +56,7 @@ type Tiering interface {
 // Manager performs one broker's part of backups, and coordinates them while the broker is the storage coordinator.
 type Manager struct {
 	o       Options
-	storage *tiered.Storage
+	storage *remotelog.Storage
 	ctx     context.Context // ends when the manager is closed
 	cancel  context.CancelFunc
 	running sync.WaitGroup

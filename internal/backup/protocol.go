@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/tiered"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -25,7 +25,7 @@ const (
 type attemptID struct {
 	StorageID wire.UUID
 	// Probe is an object that the coordinator has stored for this attempt. It has the generation of the attempt's objects.
-	Probe       tiered.Object
+	Probe       remotelog.Object
 	Coordinator int32
 	// Offset is the end offset of the coordinator's metadata when the attempt began.
 	Offset int64

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/internal/tiered"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -135,7 +135,7 @@ var errNoProbe = errors.New("the store lacks an object that the storage coordina
 // findProbe returns an error unless this broker's store is the one in which the coordinator began the attempt.
 func (m *Manager) findProbe(ctx context.Context, id attemptID) error {
 	err := m.storage.Store().Get(ctx, id.Probe.Name(id.StorageID), 0, make([]byte, 1))
-	if errors.Is(err, tiered.ErrMissing) {
+	if errors.Is(err, remotelog.ErrMissing) {
 		return errNoProbe
 	}
 	return err

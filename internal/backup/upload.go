@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/tiered"
 )
 
 const (
@@ -177,7 +177,7 @@ func (src source) uploadToCheckpoint(e *entry, deadline time.Time) error {
 	}
 	next := *e
 	extended, err := src.extendPrevious(&next)
-	if _, damaged := errors.AsType[*tiered.DamageError](err); damaged {
+	if _, damaged := errors.AsType[*remotelog.DamageError](err); damaged {
 		src.s.m.o.Log.Warn("The previous backup of a partition is damaged; uploading it again", "topic", src.Partition.Topic(),
 			"partition", e.Key.Partition, "err", err)
 		*e, extended = entry{Key: e.Key}, false
@@ -216,7 +216,7 @@ func (src source) check() error {
 
 func (src source) compacted() bool { return src.Pin.Config().Compact && !src.HasRemote }
 
-func (src source) log(p metadata.RemoteLog) tiered.Log {
+func (src source) log(p metadata.RemoteLog) remotelog.Log {
 	return src.s.m.storage.Log(src.s.id.StorageID, src.Partition.Key(), p)
 }
 
@@ -318,16 +318,16 @@ func (src source) extend(e *entry, dense bool) error {
 	return nil
 }
 
-// findLast returns a *tiered.DamageError if the store lacks the newest object of a manifest, which an upload would take from the
+// findLast returns a *remotelog.DamageError if the store lacks the newest object of a manifest, which an upload would take from the
 // cache.
 func (src source) findLast(p metadata.RemoteLog) error {
 	if p.Empty() {
 		return nil
 	}
-	s, last := src.s, tiered.Object{ID: p.Manifest.Object, Generation: p.Manifest.Generation}
+	s, last := src.s, remotelog.Object{ID: p.Manifest.Object, Generation: p.Manifest.Generation}
 	err := s.m.storage.Store().Get(s.ctx, last.Name(s.id.StorageID), 0, make([]byte, 1))
-	if errors.Is(err, tiered.ErrMissing) {
-		return &tiered.DamageError{From: p.StartOffset, To: p.EndOffset, Err: err}
+	if errors.Is(err, remotelog.ErrMissing) {
+		return &remotelog.DamageError{From: p.StartOffset, To: p.EndOffset, Err: err}
 	}
 	return err
 }

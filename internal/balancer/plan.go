@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/balancer/planner"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/planner"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 

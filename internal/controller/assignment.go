@@ -4,8 +4,8 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/controller/placement"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/placement"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 

@@ -33,7 +33,7 @@ type Options struct {
 
 	// Bootstrap holds the first records of a new cluster, such as the features given to
 	// `kafka-storage format`. Without any, a cluster starts with the features of this release.
-	// The records of a restore.Plan may span several batches.
+	// The records of a clusterrestore.Plan may span several batches.
 	Bootstrap []wire.Record
 	// Probe, if not nil, is called on the loop when a broker's heartbeat connection breaks. It
 	// starts to dial the broker's endpoints and calls BrokerProcessDead if two dials at least 100

@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// restoredRecords returns bootstrap records like those of package restore, with topics whose replicas are on brokers 1 to 3.
+// restoredRecords returns bootstrap records like those of package clusterrestore, with topics whose replicas are on brokers 1 to 3.
 func restoredRecords(topics, partitions int) []wire.Record {
 	records := append(DefaultFeatures(metadata.LastMetadataVersion), clusterConfig(minISRKey, "2"))
 	for i := range topics {

@@ -6,11 +6,11 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/backup"
+	"github.com/brolga-io/brolga/internal/backup/topicrestore"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/topicrestore"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 

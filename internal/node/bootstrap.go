@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/api"
-	"github.com/brolga-io/brolga/internal/bootstrap"
+	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/server"

@@ -3,7 +3,7 @@ package node
 import (
 	"time"
 
-	"github.com/brolga-io/brolga/internal/membership"
+	"github.com/brolga-io/brolga/internal/cluster/membership"
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/wire"
 )

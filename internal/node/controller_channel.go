@@ -1,8 +1,8 @@
 package node
 
 import (
-	"github.com/brolga-io/brolga/internal/bootstrap"
-	"github.com/brolga-io/brolga/internal/membership"
+	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
+	"github.com/brolga-io/brolga/internal/cluster/membership"
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/quorum"
 	"github.com/brolga-io/brolga/internal/wire"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/balancer"
-	"github.com/brolga-io/brolga/internal/bootstrap"
+	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/peer"

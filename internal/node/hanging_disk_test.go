@@ -6,14 +6,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/directories"
+	"github.com/brolga-io/brolga/internal/logdir/assignment"
 )
 
 // TestResponsesDoNotWaitForHungDisk verifies that a client gets the response to a metadata change that another node has
 // committed, although this node cannot apply it yet.
 func TestResponsesDoNotWaitForHungDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := &Node{publisher: newPublisher(slog.New(slog.DiscardHandler)), hanging: &directories.HangingDisk{}}
+		n := &Node{publisher: newPublisher(slog.New(slog.DiscardHandler)), hanging: &assignment.HangingDisk{}}
 		began := time.Now()
 		if n.await(1); time.Since(began) == 0 {
 			t.Error("did not wait for what is on its way")

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/balancer"
-	"github.com/brolga-io/brolga/internal/bootstrap"
-	"github.com/brolga-io/brolga/internal/directories"
+	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
+	"github.com/brolga-io/brolga/internal/cluster/membership"
+	"github.com/brolga-io/brolga/internal/logdir/assignment"
 	"github.com/brolga-io/brolga/internal/logging"
-	"github.com/brolga-io/brolga/internal/membership"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -36,7 +36,7 @@ func (n *Node) join(ctx context.Context) error {
 			return err
 		}
 		n.publisher.ready = n.registrar.Registered
-		n.assigner = directories.NewAssigner(directories.AssignerOptions{
+		n.assigner = assignment.NewAssigner(assignment.AssignerOptions{
 			Log: n.log, Broker: n.cfg.NodeID(), Dirs: n.dirs, Epoch: n.brokerEpoch, Send: n.channel.AssignDirs,
 		})
 		n.logEnds = membership.StartLogEndReporter(membership.LogEndReporterOptions{
@@ -45,7 +45,7 @@ func (n *Node) join(ctx context.Context) error {
 		n.diskUsage = balancer.NewReporter(n.cfg.NodeID(), n.measureDisks, func(req *wire.ReportDiskUsageRequest) error {
 			return n.channel.ReportDiskUsage(req, n.balancer.Report)
 		})
-		strays := directories.NewStrays(n.log, n.dirs, n.cfg.NodeID(), func() bool { return n.metadataLog.Mode().Recoveries > 0 })
+		strays := assignment.NewStrays(n.log, n.dirs, n.cfg.NodeID(), func() bool { return n.metadataLog.Mode().Recoveries > 0 })
 		n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
 			n.reconfigure, strays.Step, n.replicas.Apply, n.notifyCoordinators,
 			n.countElections, n.logReplicaChanges, n.snapshots.step, n.trimmer.step, n.confirmShutdowns,

@@ -9,7 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/peer"
-	"github.com/brolga-io/brolga/internal/security"
+	"github.com/brolga-io/brolga/internal/server/security"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/brolga-io/brolga/internal/security"
 	"github.com/brolga-io/brolga/internal/server"
+	"github.com/brolga-io/brolga/internal/server/security"
 )
 
 // metricsServer serves /metrics, /healthz and /readyz (metrics.listener).

@@ -14,29 +14,29 @@ import (
 
 	"github.com/brolga-io/brolga/internal/api"
 	"github.com/brolga-io/brolga/internal/backup"
+	"github.com/brolga-io/brolga/internal/backup/topicrestore"
 	"github.com/brolga-io/brolga/internal/balancer"
-	"github.com/brolga-io/brolga/internal/bootstrap"
+	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
+	"github.com/brolga-io/brolga/internal/cluster/membership"
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
-	"github.com/brolga-io/brolga/internal/directories"
-	"github.com/brolga-io/brolga/internal/diskspace"
 	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/logdir"
+	"github.com/brolga-io/brolga/internal/logdir/assignment"
+	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/logging"
-	"github.com/brolga-io/brolga/internal/membership"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/quorum"
 	"github.com/brolga-io/brolga/internal/quota"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/security"
 	"github.com/brolga-io/brolga/internal/server"
+	"github.com/brolga-io/brolga/internal/server/security"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/share"
 	"github.com/brolga-io/brolga/internal/tiering"
-	"github.com/brolga-io/brolga/internal/topicrestore"
 	"github.com/brolga-io/brolga/internal/txn"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
@@ -91,8 +91,8 @@ type Node struct {
 	heartbeatWanted chan struct{}
 	logEnds         *membership.LogEndReporter
 	diskUsage       *balancer.Reporter
-	assigner        *directories.Assigner
-	hanging         *directories.HangingDisk // nil on a standalone or controller-only node
+	assigner        *assignment.Assigner
+	hanging         *assignment.HangingDisk // nil on a standalone or controller-only node
 	durability      *durability
 	replicas        *replica.Set
 	remote, tiering *tiering.Manager // the same on a broker, except that tiering is nil without storage.url

@@ -1,7 +1,7 @@
 package node
 
 import (
-	"github.com/brolga-io/brolga/internal/directories"
+	"github.com/brolga-io/brolga/internal/logdir/assignment"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -39,7 +39,7 @@ func (n *Node) watchDisks() {
 		return
 	}
 	session := n.durationOr("broker.session.timeout.ms", defaultSessionMs)
-	n.hanging = directories.NewHangingDisk(n.o.FS, directories.HangingDiskOptions{
+	n.hanging = assignment.NewHangingDisk(n.o.FS, assignment.HangingDiskOptions{
 		Log: n.log, Broker: n.cfg.NodeID(), Session: session, Image: n.Image,
 		Probe: func() {
 			if n.quorum != nil {

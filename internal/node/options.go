@@ -7,8 +7,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/security"
 	"github.com/brolga-io/brolga/internal/server"
+	"github.com/brolga-io/brolga/internal/server/security"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/vfs"
 )

@@ -6,11 +6,11 @@ import (
 	"log/slog"
 	"slices"
 
-	"github.com/brolga-io/brolga/internal/bootstrap"
+	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
+	"github.com/brolga-io/brolga/internal/cluster/kafkaimport"
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/internal/takeover"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -21,7 +21,7 @@ func (n *Node) preflight(ctx context.Context) (err error) {
 	overlay := vfs.NewOverlay(n.o.FS)
 	o := n.bootstrapOptions()
 	o.FS = overlay
-	if err := takeover.Check(overlay, n.cfg); err != nil {
+	if err := kafkaimport.Check(overlay, n.cfg); err != nil {
 		return err
 	}
 	for _, check := range []func() error{func() error { return bootstrap.Preflight(o) }, n.checkListeners} {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/api"
 	"github.com/brolga-io/brolga/internal/logging"
-	"github.com/brolga-io/brolga/internal/security"
+	"github.com/brolga-io/brolga/internal/server/security"
 )
 
 // openSecurity loads the TLS and SASL settings of the listeners.

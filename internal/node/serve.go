@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/cluster/membership"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logging"
-	"github.com/brolga-io/brolga/internal/membership"
 	"github.com/brolga-io/brolga/internal/server"
 )
 

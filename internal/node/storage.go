@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/bootstrap"
+	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
+	"github.com/brolga-io/brolga/internal/cluster/kafkaimport"
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/takeover"
 )
 
 // lateTransactionBufferMs is the time beyond the maximum timeout after which a transaction is considered hanging
@@ -21,7 +21,7 @@ const lateTransactionBufferMs = 5 * 60 * 1000
 // openStorage opens the data directories and recovers their logs.
 func (n *Node) openStorage() (err error) {
 	n.clusterID = n.identity.ClusterID
-	if err := takeover.Import(n.o.FS, n.cfg, n.log); err != nil {
+	if err := kafkaimport.Import(n.o.FS, n.cfg, n.log); err != nil {
 		return err
 	}
 	if n.dirs, err = logdir.Open(n.logDirConfig(), n.dataFS(), n.nowMs); err != nil {

@@ -8,16 +8,16 @@ import (
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/objstore"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/tiered"
 	"github.com/brolga-io/brolga/internal/tiering"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // buildTiering creates the manager of tiered storage on a broker. Without storage.url, it is idle unless the cluster is restored.
 func (n *Node) buildTiering() error {
-	store, err := tiered.OpenStore(n.cfg)
+	store, err := remotelog.OpenStore(n.cfg)
 	if store == nil && err == nil && n.isBroker() && n.cfg.Bool("remote.log.storage.system.enable") {
 		n.log.Warn("Tiered storage is disabled although remote.log.storage.system.enable is true; set storage.url")
 	}
@@ -28,7 +28,7 @@ func (n *Node) buildTiering() error {
 		BrokerID: n.cfg.NodeID(), BrokerEpoch: n.brokerEpoch, Store: store, Settings: n.topicSettings, Controller: n.channel,
 		Config:  func() tiering.Config { return tiering.ConfigOf(n.effective.Load()) },
 		Metrics: n.metrics, Log: n.logger(logging.Remote), Clock: n.o.Clock, ChangeStorage: n.channel.ChangeStorage,
-		OpenSource: func(url string) (objstore.Store, error) { return tiered.OpenURL(url, n.cfg.Set()) },
+		OpenSource: func(url string) (objstore.Store, error) { return remotelog.OpenURL(url, n.cfg.Set()) },
 		Find: func(image *metadata.Image, topicID wire.UUID, partition int32) (*replica.Partition, error) {
 			return n.replicas.FindByID(image, topicID, partition)
 		},

@@ -6,8 +6,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/brolga-io/brolga/internal/cluster/membership"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/membership"
 	"github.com/brolga-io/brolga/internal/peer"
 )
 

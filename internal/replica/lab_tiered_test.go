@@ -11,8 +11,8 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/objstore/objstoretest"
-	"github.com/brolga-io/brolga/internal/tiered"
+	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -48,7 +48,7 @@ func (s *labStore) remoteConfig() RemoteConfig {
 var storeDown = objstoretest.Fault{Err: objstoretest.ErrInjected}
 
 // connect returns a broker's view of the store, with an empty cache.
-func (s *labStore) connect() *tiered.Storage {
+func (s *labStore) connect() *remotelog.Storage {
 	if s.absent {
 		return nil
 	}
@@ -70,7 +70,7 @@ func (s *labStore) connect() *tiered.Storage {
 	}
 	var seed [32]byte
 	copy(seed[:], fmt.Sprint(rand.Uint64()))
-	return tiered.New(tiered.Options{Store: client, Rand: rand.NewChaCha8(seed)})
+	return remotelog.New(remotelog.Options{Store: client, Rand: rand.NewChaCha8(seed)})
 }
 
 // tier enables tiered storage for a topic and commits its first pointer.
@@ -98,7 +98,7 @@ func (l *lab) commit(topic string, r metadata.RemoteLog) {
 }
 
 // remoteLog returns the remote log of a topic, as seen by an uploader that shares no cache with the brokers.
-func (l *lab) remoteLog(topic string) (tiered.Log, metadata.RemoteLog) {
+func (l *lab) remoteLog(topic string) (remotelog.Log, metadata.RemoteLog) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	r, _ := l.image.RemoteLog(id(topic), 0)

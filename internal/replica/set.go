@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
-	"github.com/brolga-io/brolga/internal/tiered"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -72,7 +72,7 @@ type Options struct {
 	// writes are admitted.
 	Admit func(dir string, bytes int) bool
 	// Storage holds the remote logs. If it is nil, reads of remote records fail with ErrRemoteStorage.
-	Storage *tiered.Storage
+	Storage *remotelog.Storage
 	// AdvanceRemoteStart commits a new log start offset to the manifest pointer of a partition that this broker leads. It
 	// blocks, and is called without locks held. It may be nil if Storage is.
 	AdvanceRemoteStart func(p *Partition, offset int64) error

@@ -6,7 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/tiered"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -65,10 +65,10 @@ func (p *Partition) Remote() (metadata.RemoteLog, bool) {
 }
 
 // remoteLog returns the remote log that r refers to, or ErrRemoteStorage if this broker has no store.
-func (p *Partition) remoteLog(r *pointer) (tiered.Log, error) {
+func (p *Partition) remoteLog(r *pointer) (remotelog.Log, error) {
 	storage := p.topic.set.o.Storage
 	if storage == nil {
-		return tiered.Log{}, errNoStore
+		return remotelog.Log{}, errNoStore
 	}
 	return storage.Log(r.storage, metadata.RemoteLogKey{TopicID: p.topic.ID, Partition: p.number}, r.RemoteLog), nil
 }

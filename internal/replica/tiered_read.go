@@ -7,7 +7,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/internal/tiered"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -52,7 +52,7 @@ func (p *Partition) readRemote(q clientRead) (commitlog.Slice, []commitlog.Abort
 			return commitlog.Slice{}, nil, nil
 		case err == nil:
 			return records, aborted, nil
-		case errors.Is(err, tiered.ErrPending):
+		case errors.Is(err, remotelog.ErrPending):
 			return records, nil, ErrDownloading
 		case p.remote.Load() == r:
 			p.topic.counts.Remote().FetchErrors.Inc()
@@ -74,7 +74,7 @@ func (p *Partition) readThrough(r *pointer, q clientRead) (records commitlog.Sli
 		p.resumeRecovery()
 		return records, nil, errors.New("the local transaction indexes are being repaired")
 	}
-	got, err := log.Read(tiered.Query{Offset: q.offset, MaxOffset: q.end, MaxBytes: q.maxBytes, MinOneBatch: q.minOne,
+	got, err := log.Read(remotelog.Query{Offset: q.offset, MaxOffset: q.end, MaxBytes: q.maxBytes, MinOneBatch: q.minOne,
 		Committed: q.committedOnly}, q.ready)
 	if err != nil {
 		return records, nil, err

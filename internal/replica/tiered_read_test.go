@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/tiered"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -147,7 +147,7 @@ func (m *Manager) abandon(ctx context.Context, v *view, loss adminapi.Loss) (u *
 }
 
 // damageOf returns the damage that an error reports, or nil.
-func damageOf(err error) *tiered.DamageError {
-	d, _ := errors.AsType[*tiered.DamageError](err)
+func damageOf(err error) *remotelog.DamageError {
+	d, _ := errors.AsType[*remotelog.DamageError](err)
 	return d
 }

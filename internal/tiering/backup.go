@@ -5,19 +5,19 @@ import (
 
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/ratelimit"
-	"github.com/brolga-io/brolga/internal/tiered"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 )
 
 // Storage returns the broker's access to remote logs.
-func (m *Manager) Storage() *tiered.Storage { return m.storage }
+func (m *Manager) Storage() *remotelog.Storage { return m.storage }
 
 // Throttle returns the limiter of uploads, in bytes (remote.log.manager.copy.max.bytes.per.second).
 func (m *Manager) Throttle() *ratelimit.Limiter { return m.throttle }
 
-// CheckOwner returns an error unless this broker may delete from the store. See remotegc.Collector.CheckOwner.
+// CheckOwner returns an error unless this broker may delete from the store. See gc.Collector.CheckOwner.
 func (m *Manager) CheckOwner(ctx context.Context) error { return m.collector.CheckOwner(ctx) }
 
-// DeferCollection sets the function that can postpone garbage collection. See remotegc.Options.Defer. It must be called before
+// DeferCollection sets the function that can postpone garbage collection. See gc.Options.Defer. It must be called before
 // the first Apply.
 func (m *Manager) DeferCollection(postpone func() bool) { m.deferCollection = postpone }
 

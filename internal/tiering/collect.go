@@ -6,12 +6,12 @@ import (
 
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/remotegc"
+	"github.com/brolga-io/brolga/internal/remote/gc"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-func (m *Manager) newCollector() *remotegc.Collector {
-	return remotegc.New(remotegc.Options{
+func (m *Manager) newCollector() *gc.Collector {
+	return gc.New(gc.Options{
 		Storage: m.storage, BrokerID: m.o.BrokerID, Image: m.currentImage, Update: m.updateStorage, Interval: m.config.CollectInterval,
 		Now: m.wallTime, Log: m.o.Log, Metrics: &m.o.Metrics.Storage,
 		Defer: func() bool { return m.deferCollection != nil && m.deferCollection() },
@@ -68,7 +68,7 @@ func (m *Manager) Claim() error {
 		return reject(wire.InvalidRequest, "Garbage collection does not run while the cluster depends on the backup from which it was restored.")
 	}
 	switch err := m.collector.Claim(m.ctx); {
-	case errors.Is(err, remotegc.ErrNotCoordinator):
+	case errors.Is(err, gc.ErrNotCoordinator):
 		return reject(wire.NotCoordinator, "This broker is not the storage coordinator.")
 	case err != nil:
 		return reject(wire.KafkaStorageError, "Failed to claim the store: %v.", err)

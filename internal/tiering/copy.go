@@ -8,10 +8,10 @@ import (
 
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/objstore"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/internal/tiered"
-	"github.com/brolga-io/brolga/internal/tiered/catalog"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -107,11 +107,11 @@ func (m *Manager) copySource(image *metadata.Image) error {
 		}
 	}
 	m.setCopyBytes(func(remaining *int64) { *remaining = bytes })
-	copied := map[tiered.Object]bool{}
+	copied := map[remotelog.Object]bool{}
 	if keys = append(keys, restoring...); len(keys) > 0 {
 		id := image.Storage().ID
-		err := m.storage.Store().List(m.ctx, tiered.DataPrefix(id), func(listed objstore.Object) error {
-			if o, ok := tiered.ParseObject(id, listed.Name); ok && o.Generation <= image.Restore().SourceGeneration {
+		err := m.storage.Store().List(m.ctx, remotelog.DataPrefix(id), func(listed objstore.Object) error {
+			if o, ok := remotelog.ParseObject(id, listed.Name); ok && o.Generation <= image.Restore().SourceGeneration {
 				copied[o] = true
 			}
 			return nil
@@ -142,7 +142,7 @@ func (m *Manager) copySource(image *metadata.Image) error {
 }
 
 // copyLog copies the segments of one remote log, except those in copied and those that are no longer needed.
-func (m *Manager) copyLog(image *metadata.Image, key metadata.RemoteLogKey, copied map[tiered.Object]bool) error {
+func (m *Manager) copyLog(image *metadata.Image, key metadata.RemoteLogKey, copied map[remotelog.Object]bool) error {
 	id, generation := image.Storage().ID, image.Restore().SourceGeneration
 	pointer, _ := image.RemoteLog(key.TopicID, key.Partition)
 	left := pointer.Bytes
@@ -160,7 +160,7 @@ func (m *Manager) copyLog(image *metadata.Image, key metadata.RemoteLogKey, copi
 		now, exists := m.image.RemoteLog(key.TopicID, key.Partition)
 		return end > now.StartOffset, exists, nil
 	}
-	var segments []tiered.StoredSegment
+	var segments []remotelog.StoredSegment
 	if _, exists, err := needed(0); err != nil || !exists {
 		done(left)
 		return err
@@ -189,7 +189,7 @@ func (m *Manager) copyLog(image *metadata.Image, key metadata.RemoteLogKey, copi
 }
 
 // copyObject verifies an object of the source and stores it under the same ID and generation. It shares the upload throttle.
-func (m *Manager) copyObject(storageID wire.UUID, s tiered.StoredSegment) error {
+func (m *Manager) copyObject(storageID wire.UUID, s remotelog.StoredSegment) error {
 	for delay := m.throttle.Delay(); delay > 0 && m.ctx.Err() == nil; delay = m.throttle.Delay() {
 		m.sleep(m.ctx, min(delay, defaultInterval))
 	}

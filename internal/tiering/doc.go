@@ -2,7 +2,7 @@
 //
 // The leader of a partition commits its first, empty manifest pointer, uploads closed segments, and applies retention
 // by committing a higher log start offset. Every replica evicts the local segments that the pointer covers and that
-// local retention no longer keeps. Package tiered implements the formats and the reads, and package remotegc deletes
+// local retention no longer keeps. Package remotelog implements the formats and the reads, and package gc deletes
 // the objects that are no longer referenced.
 //
 // A restored partition of an untiered topic has a pointer too. Its replicas neither upload nor evict, but download the remote

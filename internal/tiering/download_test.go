@@ -16,10 +16,10 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/tiered"
-	"github.com/brolga-io/brolga/internal/tiered/catalog"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -83,7 +83,7 @@ func (b *broker) restored(name string, id wire.UUID, n int64, configs string, re
 		must(src.Append(0, builder.Build(nil), commitlog.AppendCheck{}))
 	}
 	key, pointer := metadata.RemoteLogKey{TopicID: id}, metadata.RemoteLog{LastEpoch: -1, Version: 1}
-	storage := tiered.New(tiered.Options{Store: b.source, SegmentBytes: segmentBytes / 2})
+	storage := remotelog.New(remotelog.Options{Store: b.source, SegmentBytes: segmentBytes / 2})
 	for pointer.EndOffset < n {
 		pointer = must(storage.Log(sourceID, key, pointer).Upload(b.t.Context(), src, n, 3))
 	}

@@ -18,10 +18,10 @@ import (
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
-	"github.com/brolga-io/brolga/internal/objstore"
-	"github.com/brolga-io/brolga/internal/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
+	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/tiered"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -303,7 +303,7 @@ func (b *broker) objects() (names []string) {
 }
 
 // stored returns the names of all data objects in the store.
-func (b *broker) stored() []string { return b.store.Names(tiered.DataPrefix(storageID)) }
+func (b *broker) stored() []string { return b.store.Names(remotelog.DataPrefix(storageID)) }
 
 func (b *broker) lose(names ...string) {
 	for _, name := range slices.Clone(names) {
@@ -315,7 +315,7 @@ func (b *broker) lose(names ...string) {
 func (b *broker) expectIntact() {
 	b.t.Helper()
 	p := b.pointer(0)
-	log := tiered.New(tiered.Options{Store: b.store}).Log(storageID, metadata.RemoteLogKey{TopicID: topicID}, p)
+	log := remotelog.New(remotelog.Options{Store: b.store}).Log(storageID, metadata.RemoteLogKey{TopicID: topicID}, p)
 	if d, err := log.FindDamage(b.t.Context(), p.EndOffset, 1<<30); d != nil || err != nil {
 		b.t.Fatalf("the remote log is unreadable: %v, %v", d, err)
 	}

@@ -15,12 +15,12 @@ import (
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
-	"github.com/brolga-io/brolga/internal/objstore"
 	"github.com/brolga-io/brolga/internal/ratelimit"
-	"github.com/brolga-io/brolga/internal/remotegc"
+	"github.com/brolga-io/brolga/internal/remote/gc"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/internal/tiered"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -51,7 +51,7 @@ type Options struct {
 	Go    func(func())            // starts a function that may block
 	Park  func(ready func() bool) // blocks until ready returns true
 	Rand  io.Reader               // must be safe for concurrent use, and must not fail
-	// SegmentBytes limits the batches in a remote segment; 0 means tiered.MaxSegmentBytes.
+	// SegmentBytes limits the batches in a remote segment; 0 means remotelog.MaxSegmentBytes.
 	SegmentBytes int
 }
 
@@ -68,8 +68,8 @@ type Manager struct {
 	cancel                  context.CancelFunc
 	running                 sync.WaitGroup
 	overlay                 overlay
-	storage                 *tiered.Storage
-	collector               *remotegc.Collector
+	storage                 *remotelog.Storage
+	collector               *gc.Collector
 	throttle, fetchThrottle *ratelimit.Limiter
 
 	mu     sync.Mutex
@@ -148,7 +148,7 @@ func New(o Options) *Manager {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	o.SegmentBytes = cmp.Or(o.SegmentBytes, tiered.MaxSegmentBytes)
+	o.SegmentBytes = cmp.Or(o.SegmentBytes, remotelog.MaxSegmentBytes)
 	m := &Manager{o: o, config: o.Config(), image: metadata.Empty(), topics: map[wire.UUID]*topic{}}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.throttle = ratelimit.New(o.Clock.Now, float64(m.config.UploadRate), m.config.UploadWindow)
@@ -159,7 +159,7 @@ func New(o Options) *Manager {
 	if o.Store == nil {
 		counters = new(metrics.Storage) // a broker without a store does not export them
 	}
-	m.storage = tiered.New(tiered.Options{
+	m.storage = remotelog.New(remotelog.Options{
 		Store: &m.overlay, CacheBytes: m.config.CacheBytes, SegmentBytes: o.SegmentBytes, Throttle: m.fetchThrottle, Metrics: counters,
 		Now: m.wallTime, Rand: o.Rand, Go: o.Go, Park: o.Park, AfterFunc: func(d time.Duration, f func()) { o.Clock.AfterFunc(d, f) },
 	})

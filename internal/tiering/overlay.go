@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/objstore"
-	"github.com/brolga-io/brolga/internal/tiered"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -74,7 +74,7 @@ func (o *overlay) ownStore() (objstore.Store, error) {
 func (o *overlay) Get(ctx context.Context, name string, off int64, buf []byte) error {
 	own, err := o.ownStore()
 	if s := o.state.Load(); s.NeedsSource() {
-		if object, ok := tiered.ParseObject(s.storageID, name); ok && object.Generation <= s.SourceGeneration {
+		if object, ok := remotelog.ParseObject(s.storageID, name); ok && object.Generation <= s.SourceGeneration {
 			failure := o.getSource(ctx, object.Name(s.SourceID), off, buf)
 			// This broker's metadata may be behind, so the object may have been copied and then deleted in the source. After
 			// other errors, the source may still write to buf.

@@ -4,14 +4,14 @@ import (
 	"fmt"
 
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/tiered"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 )
 
 // summary is what the leader has read from the manifest of one pointer version.
 type summary struct {
 	version  int64
 	segments int64
-	oldest   tiered.Segment
+	oldest   remotelog.Segment
 }
 
 // oldestExpired reports whether the oldest remote segment is known to be beyond retention.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/internal/tiered"
 )
 
 // scanner decides which tasks each partition needs. It inspects all partitions every Config.Interval, and single ones
@@ -101,7 +101,7 @@ type view struct {
 	restore        metadata.Restore
 	partitionEpoch int32
 	manifest       summary
-	damage         *tiered.DamageError
+	damage         *remotelog.DamageError
 }
 
 // view returns false if the replica is unavailable, or if the image is known to lack an accepted update.
@@ -129,7 +129,7 @@ func (m *Manager) view(p *partition) (view, bool) {
 	return v, current
 }
 
-func (m *Manager) remoteLog(v *view) tiered.Log {
+func (m *Manager) remoteLog(v *view) remotelog.Log {
 	return m.storage.Log(v.storage.ID, v.p.key, v.remote)
 }
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 

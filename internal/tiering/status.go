@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
-	"github.com/brolga-io/brolga/internal/tiered"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -138,7 +138,7 @@ func (p *partition) problem() (problem error, damaged bool) {
 }
 
 // damage returns the missing or corrupt data on which one of the partition's tasks is failing, or nil.
-func (p *partition) damage() *tiered.DamageError {
+func (p *partition) damage() *remotelog.DamageError {
 	for _, kind := range []taskKind{evictTask, uploadTask, expireTask, downloadTask} {
 		if d := damageOf(p.tasks[kind].err); d != nil {
 			return d

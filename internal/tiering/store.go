@@ -7,7 +7,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/tiered"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 )
 
 // Intervals of the background test of the store, which finds a wrong bucket or wrong credentials before they are needed.
@@ -53,7 +53,7 @@ func (m *Manager) check() error {
 	}
 	image := m.currentImage()
 	err := m.storage.CheckShared(ctx, image)
-	if cause := errors.Unwrap(err); image.Restore().NeedsSource() && errors.Is(cause, tiered.ErrMissing) {
+	if cause := errors.Unwrap(err); image.Restore().NeedsSource() && errors.Is(cause, remotelog.ErrMissing) {
 		err = cause // it names the store that lacks the object, which need not be storage.url
 	}
 	m.mu.Lock()

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/tiered"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 )
 
 // upload is a segment that is in the store, and the pointer update that would add it to the remote log.
@@ -64,11 +64,11 @@ func (m *Manager) checkSameStore(v *view) error {
 	if v.remote.Empty() {
 		return m.storage.CheckFirstUpload(m.ctx, m.currentImage())
 	}
-	probe := func(o tiered.Object) error {
+	probe := func(o remotelog.Object) error {
 		return m.storage.Store().Get(m.ctx, o.Name(v.storage.ID), 0, make([]byte, 1))
 	}
-	err := probe(tiered.Object{ID: v.remote.Manifest.Object, Generation: v.remote.Manifest.Generation})
-	if !errors.Is(err, tiered.ErrMissing) {
+	err := probe(remotelog.Object{ID: v.remote.Manifest.Object, Generation: v.remote.Manifest.Generation})
+	if !errors.Is(err, remotelog.ErrMissing) {
 		return err
 	}
 	for oldest, failure := range m.remoteLog(v).Segments(m.ctx) {
@@ -77,7 +77,7 @@ func (m *Manager) checkSameStore(v *view) error {
 		}
 		break
 	}
-	return &tiered.DamageError{From: v.remote.StartOffset, To: v.remote.EndOffset, Err: err}
+	return &remotelog.DamageError{From: v.remote.StartOffset, To: v.remote.EndOffset, Err: err}
 }
 
 // repairable reports whether a task has found a damaged segment whose records are all local. An unreadable manifest does

@@ -21,7 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/secure"
+	"github.com/brolga-io/brolga/internal/auth/provision"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -81,7 +81,7 @@ func TestFromPlainToSecured(t *testing.T) {
 		ports = append(ports, fmt.Sprintf("localhost:%d", harness.FreePort(t)))
 		voters = append(voters, fmt.Sprintf("%d@%s", n.ID, ports[n.ID-1]))
 	}
-	made, err := secure.Make(secure.Options{Dir: t.TempDir(), Hosts: []string{"localhost"}, Now: time.Now()})
+	made, err := provision.Make(provision.Options{Dir: t.TempDir(), Hosts: []string{"localhost"}, Now: time.Now()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +159,7 @@ func TestFromPlainToSecured(t *testing.T) {
 }
 
 // adminOptions returns the options with which a client connects as the administrator.
-func adminOptions(t *testing.T, made *secure.Directory, addresses []string) []kgo.Opt {
+func adminOptions(t *testing.T, made *provision.Directory, addresses []string) []kgo.Opt {
 	t.Helper()
 	props := made.ClientProperties()
 	entry, err := auth.ParseJAAS(props["sasl.jaas.config"])

@@ -20,7 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"github.com/brolga-io/brolga/internal/oauth/oauthtest"
+	"github.com/brolga-io/brolga/internal/auth/oauth/oauthtest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )

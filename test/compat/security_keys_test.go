@@ -23,9 +23,9 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/auth/authtest"
+	"github.com/brolga-io/brolga/internal/auth/oauth"
+	"github.com/brolga-io/brolga/internal/auth/oauth/oauthtest"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/oauth"
-	"github.com/brolga-io/brolga/internal/oauth/oauthtest"
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/test/harness"
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
-	"github.com/brolga-io/brolga/internal/oauth/oauthtest"
+	"github.com/brolga-io/brolga/internal/auth/oauth/oauthtest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 

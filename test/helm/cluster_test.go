@@ -20,7 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/secure"
+	"github.com/brolga-io/brolga/internal/auth/provision"
 )
 
 const initialResources = `
@@ -345,7 +345,7 @@ func TestDedicatedControllers(t *testing.T) {
 
 // createCertificate creates a Secret like those of cert-manager, and returns the authority's certificate.
 func createCertificate(r *release, secret string, hosts ...string) []byte {
-	dir, err := secure.Make(secure.Options{Dir: r.file("secure"), Hosts: hosts, Ports: []int{9092}, Now: time.Now()})
+	dir, err := provision.Make(provision.Options{Dir: r.file("secure"), Hosts: hosts, Ports: []int{9092}, Now: time.Now()})
 	r.check(err)
 	text, err := os.ReadFile(dir.Certificate(1))
 	r.check(err)

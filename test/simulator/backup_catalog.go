@@ -9,16 +9,16 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/objstore"
-	"github.com/brolga-io/brolga/internal/objstore/objstoretest"
-	"github.com/brolga-io/brolga/internal/tiered"
-	"github.com/brolga-io/brolga/internal/tiered/catalog"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
+	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // catalogView is what has been read from the bucket, with the production readers but without going through any broker.
 type catalogView struct {
-	reader   *tiered.Storage
+	reader   *remotelog.Storage
 	saved    map[wire.UUID]*savedBackup
 	pointers map[metadata.RemoteLogKey]pointerObjects
 }
@@ -52,9 +52,9 @@ func (b *backups) store() objstore.Store {
 	return directStore{&objstoretest.Client{Bucket: b.w.tier.bucket}, b}
 }
 
-func (b *backups) remoteLog(key metadata.RemoteLogKey, p metadata.RemoteLog) tiered.Log {
+func (b *backups) remoteLog(key metadata.RemoteLogKey, p metadata.RemoteLog) remotelog.Log {
 	if b.reader == nil {
-		b.reader = tiered.New(tiered.Options{
+		b.reader = remotelog.New(remotelog.Options{
 			Store: b.store(), Go: func(download func()) { download() }, AfterFunc: func(time.Duration, func()) {},
 		})
 	}
@@ -63,7 +63,7 @@ func (b *backups) remoteLog(key metadata.RemoteLogKey, p metadata.RemoteLog) tie
 
 func (b *backups) objectsOf(key metadata.RemoteLogKey, p metadata.RemoteLog) (names []string, err error) {
 	id := b.image.Storage().ID
-	err = b.remoteLog(key, p).Objects(context.Background(), func(o tiered.Object) { names = append(names, o.Name(id)) })
+	err = b.remoteLog(key, p).Objects(context.Background(), func(o remotelog.Object) { names = append(names, o.Name(id)) })
 	return slices.Compact(names), err
 }
 

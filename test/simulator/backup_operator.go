@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/tiered/catalog"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
 	"github.com/brolga-io/brolga/internal/wire"
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/backup/clusterrestore"
 	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/objstore/objstoretest"
-	"github.com/brolga-io/brolga/internal/restore"
-	"github.com/brolga-io/brolga/internal/tiered"
-	"github.com/brolga-io/brolga/internal/tiered/catalog"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -20,7 +20,7 @@ const restoreSpan = 2500 * time.Millisecond
 
 // restoration describes where a restored cluster came from.
 type restoration struct {
-	plan         *restore.Plan
+	plan         *clusterrestore.Plan
 	source       *cut
 	sourceBucket *objstoretest.Bucket
 	finishing    bool // restore finish has been requested
@@ -30,13 +30,13 @@ type restoration struct {
 func (b *backups) restoreCluster() {
 	w, ctx, rng := b.w, context.Background(), b.rng
 	store := &objstoretest.Client{Bucket: w.tier.bucket}
-	o := restore.Options{SourceURL: "s3://source", Lazy: rng.IntN(4) == 0}
+	o := clusterrestore.Options{SourceURL: "s3://source", Lazy: rng.IntN(4) == 0}
 	for id := range int32(oneOf(rng, 3, 3, 4, 5)) {
 		o.Brokers = append(o.Brokers, id+1)
 	}
 	var (
 		d    *catalog.Descriptor
-		plan *restore.Plan
+		plan *clusterrestore.Plan
 	)
 	entry, err := b.chooseBackup()
 	if err == nil {
@@ -50,7 +50,7 @@ func (b *backups) restoreCluster() {
 		err = catalog.Hold(ctx, store, entry, d, o.HoldID)
 	}
 	if err == nil {
-		plan, err = restore.NewPlan(d, o)
+		plan, err = clusterrestore.NewPlan(d, o)
 	}
 	if err != nil {
 		w.fail("B8 restore: failed to prepare the restore of %s: %v", entry.ListedName(), err)
@@ -259,7 +259,7 @@ func (b *backups) changesSource(p *process, op objstoretest.Op, name string) {
 		return
 	}
 	store := &objstoretest.Client{Bucket: b.sourceBucket}
-	for _, name := range b.sourceBucket.Names(tiered.DataPrefix(source)) {
+	for _, name := range b.sourceBucket.Names(remotelog.DataPrefix(source)) {
 		must(store.Delete(context.Background(), name))
 	}
 }
@@ -270,7 +270,7 @@ func (b *backups) locate(name string) (*objstoretest.Bucket, string) {
 	if !state.NeedsSource() || own.Object(name) != nil {
 		return own, name
 	}
-	if o, ok := tiered.ParseObject(b.image.Storage().ID, name); ok {
+	if o, ok := remotelog.ParseObject(b.image.Storage().ID, name); ok {
 		return b.sourceBucket, o.Name(state.SourceID)
 	}
 	return own, name

@@ -181,7 +181,7 @@ func (p *process) publish(image *metadata.Image, delta *metadata.Delta) {
 	p.wakeFetches()
 }
 
-// handleStrays deletes or renames the logs of unassigned partitions, as package directories does.
+// handleStrays deletes or renames the logs of unassigned partitions, as package assignment does.
 func (p *process) handleStrays(image *metadata.Image) {
 	all := p.dirs.All()
 	slices.SortFunc(all, comparePartitions)

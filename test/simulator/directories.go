@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// reportDirectories reports replica directories that differ from the metadata to the controller, as package directories
+// reportDirectories reports replica directories that differ from the metadata to the controller, as package assignment
 // does (KIP-858).
 func (p *process) reportDirectories() {
 	if !p.wrongDirs || p.reportingDirs || p.registrar.epoch < 0 {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/metrics"
-	"github.com/brolga-io/brolga/internal/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
 )
 
 // The additional topics of a tiered run, in which the steady, recreated and short topics are tiered too.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/objstore"
-	"github.com/brolga-io/brolga/internal/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
+	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/objstore/objstoretest"
-	"github.com/brolga-io/brolga/internal/tiered"
+	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/wire"
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
@@ -133,23 +133,23 @@ func (r *remoteLogs) verifyAll() map[string]bool {
 
 // newReader returns a reader without faults or latency, whose cache starts empty. It adds the objects that it reads to
 // names, unless that is nil.
-func (r *remoteLogs) newReader(names map[string]bool) *tiered.Storage {
+func (r *remoteLogs) newReader(names map[string]bool) *remotelog.Storage {
 	store := &objstoretest.Client{Bucket: r.t.bucket, Inject: func(_ objstoretest.Op, name string) objstoretest.Fault {
 		if names != nil {
 			names[name] = true
 		}
 		return objstoretest.Fault{}
 	}}
-	return tiered.New(tiered.Options{Store: store, Go: func(download func()) { download() }, AfterFunc: func(time.Duration, func()) {}})
+	return remotelog.New(remotelog.Options{Store: store, Go: func(download func()) { download() }, AfterFunc: func(time.Duration, func()) {}})
 }
 
 // verify checks T1 and T2 on a remote log, from an offset to its end.
-func (r *remoteLogs) verify(reader *tiered.Storage, l *remoteLog, from int64) {
+func (r *remoteLogs) verify(reader *remotelog.Storage, l *remoteLog, from int64) {
 	w, log := r.t.w, reader.Log(r.image.Storage().ID, l.key, l.pointer)
 	for next := from; next < l.pointer.EndOffset; {
-		q := tiered.Query{Offset: next, MaxOffset: l.pointer.EndOffset, MaxBytes: 1 << 20, MinOneBatch: true}
+		q := remotelog.Query{Offset: next, MaxOffset: l.pointer.EndOffset, MaxBytes: 1 << 20, MinOneBatch: true}
 		records, err := log.Read(q, nil)
-		if errors.Is(err, tiered.ErrPending) { // the download has already ended
+		if errors.Is(err, remotelog.ErrPending) { // the download has already ended
 			records, err = log.Read(q, nil)
 		}
 		if err != nil || len(records.Bytes) == 0 {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/objstore"
-	"github.com/brolga-io/brolga/internal/tiered/catalog"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 )
 
 // takeBackup has a broker take a complete backup, and returns its verified descriptor from the store.

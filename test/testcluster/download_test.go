@@ -17,12 +17,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/bootstrap"
+	"github.com/brolga-io/brolga/internal/backup/clusterrestore"
+	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/objstore"
-	"github.com/brolga-io/brolga/internal/restore"
-	"github.com/brolga-io/brolga/internal/tiered/catalog"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -124,7 +124,7 @@ func runRestored(t *testing.T, dir string, lazy bool, overrides []string, f func
 			m.files = vfs.NewMem()
 			cfg, err := config.Load(config.Standalone(), m.settings())
 			c.must(err)
-			_, err = restore.Prepare(c.T.Context(), restore.Request{Config: cfg, FS: m.files, Store: store, SourceURL: "file://" + dir,
+			_, err = clusterrestore.Prepare(c.T.Context(), clusterrestore.Request{Config: cfg, FS: m.files, Store: store, SourceURL: "file://" + dir,
 				Entry: entry, Backup: backup, Lazy: lazy, NewUUID: bootstrap.NewUUID})
 			c.must(err)
 		}

@@ -15,12 +15,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/bootstrap"
+	"github.com/brolga-io/brolga/internal/backup/clusterrestore"
+	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/objstore"
-	"github.com/brolga-io/brolga/internal/restore"
-	"github.com/brolga-io/brolga/internal/tiered/catalog"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 )
 
 // lostCluster is a cluster of three voters and one more broker, whose disks were wiped after a backup. Each of the six
@@ -28,7 +28,7 @@ import (
 // member and an offset.
 type lostCluster struct {
 	*Cluster
-	request restore.Request
+	request clusterrestore.Request
 }
 
 const lostPartitions = 6
@@ -51,7 +51,7 @@ func runLostCluster(t *testing.T, f func(c *lostCluster)) {
 		client := c.Client(adminapi.ClientOptions()...)
 		_, err := adminapi.Call[adminapi.BackupJob](c.T.Context(), client.Broker(1), adminapi.BackupCreateOperation, adminapi.CreateBackup{})
 		c.must(err)
-		r := restore.Request{
+		r := clusterrestore.Request{
 			Store: objstore.NewDir(dir, time.Minute), SourceURL: "file://" + dir, Brokers: []int32{1, 2, 3, 4}, NewUUID: bootstrap.NewUUID,
 		}
 		c.Eventually(time.Minute, "the backup", func() error {
@@ -101,13 +101,13 @@ func (c *lostCluster) joinAndCommit() {
 }
 
 // prepare runs `brolga restore cluster` for some members.
-func (c *lostCluster) prepare(r restore.Request, members ...*Member) {
+func (c *lostCluster) prepare(r clusterrestore.Request, members ...*Member) {
 	c.T.Helper()
 	for _, m := range members {
 		cfg, err := config.Load(config.Standalone(), m.settings())
 		c.must(err)
 		r.Config, r.FS = cfg, m.files
-		_, err = restore.Prepare(c.T.Context(), r)
+		_, err = clusterrestore.Prepare(c.T.Context(), r)
 		c.must(err)
 	}
 }

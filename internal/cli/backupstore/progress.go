@@ -6,7 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/health"
-	"github.com/brolga-io/brolga/internal/tiered/catalog"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
 )
 
 // Meter shows the progress of a long operation on standard error. On a terminal it rewrites one line; otherwise it prints a line

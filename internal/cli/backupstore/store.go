@@ -15,9 +15,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/objstore"
-	"github.com/brolga-io/brolga/internal/tiered"
-	"github.com/brolga-io/brolga/internal/tiered/catalog"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -75,7 +75,7 @@ func (f *Flags) Open(defaults map[string]string) (s *Store, err error) {
 			return nil, fmt.Errorf("Invalid storage ID %q. Run brolga backup list without --storage-id to see the IDs.", f.StorageID)
 		}
 	}
-	if s.Store, err = tiered.OpenURL(s.URL, settings); err != nil {
+	if s.Store, err = remotelog.OpenURL(s.URL, settings); err != nil {
 		return nil, fmt.Errorf("Failed to open the store: %w", err)
 	}
 	return s, nil

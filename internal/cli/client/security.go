@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/oauth"
+	"github.com/brolga-io/brolga/internal/auth/oauth"
 )
 
 // SecurityOptions converts security.protocol, the TLS and SASL settings and the socket buffer

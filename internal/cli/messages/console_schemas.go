@@ -21,7 +21,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/schema"
-	"github.com/brolga-io/brolga/internal/schemaclient"
+	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
 
 const (

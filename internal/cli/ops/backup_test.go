@@ -16,9 +16,9 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/backupstore"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
-	"github.com/brolga-io/brolga/internal/objstore"
-	"github.com/brolga-io/brolga/internal/tiered/catalog"
-	"github.com/brolga-io/brolga/internal/tiered/catalog/catalogtest"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/remote/catalog/catalogtest"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 

@@ -11,12 +11,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/backup/clusterrestore"
 	"github.com/brolga-io/brolga/internal/cli/backupstore"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/health"
-	"github.com/brolga-io/brolga/internal/restore"
-	"github.com/brolga-io/brolga/internal/tiered/catalog"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -71,7 +71,7 @@ func (r *clusterRestore) run() error {
 	case r.from.URL == "":
 		return errors.New("--from is required, for example --from s3://bucket/prefix")
 	}
-	req := restore.Request{
+	req := clusterrestore.Request{
 		Config: local.Static, FS: vfs.OS, Brokers: r.brokers, Lazy: r.lazy, NoSecurity: r.noSecurity,
 		NewUUID: func() (id wire.UUID) {
 			rand.Read(id[:]) // never fails: see crypto/rand
@@ -86,7 +86,7 @@ func (r *clusterRestore) run() error {
 			return fmt.Errorf("Invalid --topics: %w", err)
 		}
 	}
-	if err := restore.CheckEmpty(req.FS, req.Config); err != nil {
+	if err := clusterrestore.CheckEmpty(req.FS, req.Config); err != nil {
 		return fmt.Errorf("Nothing was restored: %w.", err)
 	}
 	store, err := r.from.Open(local.Set())
@@ -100,7 +100,7 @@ func (r *clusterRestore) run() error {
 	}
 	req.Store, req.SourceURL = store.Store, store.URL
 	req.Verify.Progress = func(p catalog.Progress) { meter.ShowBytes("Checking the backup", p) }
-	result, err := restore.Prepare(ctx, req)
+	result, err := clusterrestore.Prepare(ctx, req)
 	if meter.Clear(); err != nil {
 		return fmt.Errorf("Nothing was restored: %w.", backupstore.Advise(err))
 	}
@@ -109,19 +109,19 @@ func (r *clusterRestore) run() error {
 	return nil
 }
 
-func (r *clusterRestore) printSummary(req restore.Request, result restore.Result) {
+func (r *clusterRestore) printSummary(req clusterrestore.Request, result clusterrestore.Result) {
 	s, e := result.Summary, req.Entry
 	r.env.Outf("Node %d is ready to start from backup %s.\n\n", req.Config.NodeID(), e.ListedName())
 	r.env.Outf("Taken:    %s\n", backupTime(e.TimeMs))
 	r.env.Outf("Data:     %s, %s, %s\n", counted(s.Topics, "topic"), counted(s.Partitions, "partition"), health.FormatBytes(s.Bytes))
 	r.env.Outf("Security: %s, %s, %s\n", counted(s.ACLs, "ACL"), counted(s.Users, "SCRAM user"), counted(s.Quotas, "quota"))
-	r.env.Outf("Brokers:  %s\n", restore.JoinIDs(result.Brokers))
+	r.env.Outf("Brokers:  %s\n", clusterrestore.JoinIDs(result.Brokers))
 	var warnings []string
 	if !e.Complete {
 		warnings = append(warnings, "The backup is incomplete. Transactions and committed offsets may not match the records.")
 	}
 	if len(s.Incomplete) > 0 {
-		warnings = append(warnings, "Records may be missing from these partitions: "+restore.Abbreviate(s.Incomplete)+".")
+		warnings = append(warnings, "Records may be missing from these partitions: "+clusterrestore.Abbreviate(s.Incomplete)+".")
 	}
 	for _, o := range [][2]string{{"storage.s3.endpoint", r.from.Endpoint}, {"storage.s3.region", r.from.Region}} {
 		if o[1] != "" && o[1] != req.Config.String(o[0]) && req.Config.HasRole(config.RoleBroker) {

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/auth/provision"
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/secure"
 )
 
 // secureArgs holds the options of `brolga secure`.
@@ -83,7 +83,7 @@ func (a *secureArgs) make(env *process.Env) error {
 	if err != nil {
 		return err
 	}
-	d, err := secure.Make(secure.Options{
+	d, err := provision.Make(provision.Options{
 		Dir: a.dir, Hosts: a.hosts, Ports: []int{a.port}, Nodes: a.nodeCount, DataDir: data, Now: env.Now(),
 	})
 	if err != nil {

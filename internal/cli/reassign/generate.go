@@ -10,7 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/java"
-	"github.com/brolga-io/brolga/internal/placement"
+	"github.com/brolga-io/brolga/internal/controller/placement"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 

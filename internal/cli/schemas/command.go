@@ -14,7 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/schemaclient"
+	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
 
 // tool holds the state of one invocation.

@@ -19,8 +19,8 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/wording"
-	"github.com/brolga-io/brolga/internal/diskspace"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 )
 
 // slowProbeInterval is how often the log directories and the certificate of a broker are checked.

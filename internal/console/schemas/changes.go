@@ -16,7 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
 	"github.com/brolga-io/brolga/internal/schema"
-	"github.com/brolga-io/brolga/internal/schemaclient"
+	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
 
 // Request is a request that changes the registry.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/schema"
-	"github.com/brolga-io/brolga/internal/schemaclient"
+	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
 
 // maxCheckedIDs limits the lookups of one check. Binary data without a schema can have a different ID in each record.

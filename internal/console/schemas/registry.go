@@ -18,7 +18,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/wording"
-	"github.com/brolga-io/brolga/internal/schemaclient"
+	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
 
 const (

@@ -1,0 +1,176 @@
+package provision
+
+import (
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/big"
+	"net"
+	"os"
+	"slices"
+	"time"
+)
+
+// Certificate lifetimes. Browsers reject server certificates that are valid for more than 825 days.
+const (
+	authorityLifetime = 10 * 365 * 24 * time.Hour
+	nodeLifetime      = 397 * 24 * time.Hour
+	clockSkew         = time.Hour // tolerance for clocks that are behind
+)
+
+// authority is a certificate authority.
+type authority struct {
+	cert *x509.Certificate
+	key  crypto.Signer
+	pem  []byte // the certificate
+}
+
+// openAuthority reads the authority in a directory, or creates it.
+func openAuthority(certFile, keyFile string, now time.Time) (*authority, error) {
+	certText, err := os.ReadFile(certFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return newAuthority(certFile, keyFile, now)
+	}
+	if err != nil {
+		return nil, err
+	}
+	keyText, err := os.ReadFile(keyFile)
+	if err != nil {
+		return nil, fmt.Errorf("Failed to read the certificate authority's key, which is needed to issue certificates: %w", err)
+	}
+	a := &authority{pem: certText}
+	if a.cert, err = parseCertificate(certText); err != nil {
+		return nil, fmt.Errorf("%s: %w", certFile, err)
+	}
+	block, _ := pem.Decode(keyText)
+	if block == nil {
+		return nil, fmt.Errorf("%s is not a PEM-encoded key", keyFile)
+	}
+	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", keyFile, err)
+	}
+	signer, ok := key.(crypto.Signer)
+	if !ok {
+		return nil, fmt.Errorf("%s is not a signing key", keyFile)
+	}
+	a.key = signer
+	return a, nil
+}
+
+func newAuthority(certFile, keyFile string, now time.Time) (*authority, error) {
+	key, keyText, err := newKey()
+	if err != nil {
+		return nil, err
+	}
+	host, _ := os.Hostname() // informational only
+	template := &x509.Certificate{
+		SerialNumber: serialNumber(), Subject: pkix.Name{CommonName: "brolga " + host + " " + now.Format(time.DateOnly)},
+		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(authorityLifetime),
+		IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
+	}
+	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	if err != nil {
+		return nil, err
+	}
+	a := &authority{key: key, pem: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})}
+	if a.cert, err = x509.ParseCertificate(der); err != nil {
+		return nil, err
+	}
+	// Write the key first, because a later run cannot use the certificate without it.
+	if err := replaceFile(keyFile, keyText, secret); err != nil {
+		return nil, err
+	}
+	return a, replaceFile(certFile, a.pem, public)
+}
+
+// issue returns a node's PEM-encoded key and certificate chain, and the certificate's expiration time.
+func (a *authority) issue(hosts []string, now time.Time) ([]byte, time.Time, error) {
+	key, text, err := newKey()
+	if err != nil {
+		return nil, time.Time{}, err
+	}
+	template := &x509.Certificate{
+		SerialNumber: serialNumber(), Subject: pkix.Name{CommonName: NodeUser},
+		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(nodeLifetime),
+		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+	}
+	if template.NotAfter.After(a.cert.NotAfter) {
+		template.NotAfter = a.cert.NotAfter
+	}
+	for _, host := range hosts {
+		if ip := net.ParseIP(host); ip != nil {
+			template.IPAddresses = append(template.IPAddresses, ip)
+		} else {
+			template.DNSNames = append(template.DNSNames, host)
+		}
+	}
+	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, key.Public(), a.key)
+	return slices.Concat(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), a.pem), template.NotAfter, err
+}
+
+// Issue returns a new PEM-encoded key and certificate chain for a node with these names and addresses. caCert and caKey
+// are the PEM-encoded certificate and key of the certificate authority. The certificate is valid for 397 days, but not
+// longer than the authority.
+func Issue(caCert, caKey []byte, hosts []string, now time.Time) ([]byte, error) {
+	pair, err := tls.X509KeyPair(caCert, caKey)
+	if err != nil {
+		return nil, err
+	}
+	signer, ok := pair.PrivateKey.(crypto.Signer)
+	switch {
+	case !ok || !pair.Leaf.IsCA:
+		return nil, errors.New("the certificate is not that of a certificate authority")
+	case now.After(pair.Leaf.NotAfter):
+		return nil, fmt.Errorf("the certificate authority expired on %s", pair.Leaf.NotAfter.Format(time.DateOnly))
+	}
+	text, _, err := (&authority{cert: pair.Leaf, key: signer, pem: caCert}).issue(hosts, now)
+	return text, err
+}
+
+func newKey() (crypto.Signer, []byte, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, nil, err
+	}
+	der, err := x509.MarshalPKCS8PrivateKey(key) // Java reads only PKCS #8 keys
+	return key, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), err
+}
+
+func serialNumber() *big.Int {
+	var b [16]byte
+	_, _ = rand.Read(b[:]) // never fails
+	b[0] &= 0x7f
+	return new(big.Int).SetBytes(b[:])
+}
+
+// parseCertificate returns the first certificate in a PEM text.
+func parseCertificate(text []byte) (*x509.Certificate, error) {
+	for {
+		block, rest := pem.Decode(text)
+		switch {
+		case block == nil:
+			return nil, errors.New("no certificate found")
+		case block.Type == "CERTIFICATE":
+			return x509.ParseCertificate(block.Bytes)
+		}
+		text = rest
+	}
+}
+
+// hostsOf returns the names and addresses that a certificate is for.
+func hostsOf(c *x509.Certificate) []string {
+	hosts := slices.Clone(c.DNSNames)
+	for _, ip := range c.IPAddresses {
+		hosts = append(hosts, ip.String())
+	}
+	return hosts
+}

@@ -1,0 +1,316 @@
+package clusterrestore
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+const (
+	// producerIDJump exceeds the number of producer IDs that the source can have allocated after the backup.
+	producerIDJump = 1 << 32
+	// schemasTopic is the topic of the schema registry.
+	schemasTopic = "_schemas"
+	minISRKey    = "min.insync.replicas"
+)
+
+// Options selects what is restored, and to which brokers.
+type Options struct {
+	// Brokers are the IDs of the brokers that get replicas. There must be at least one.
+	Brokers []int32
+	// SourceURL is the store that has the backup, in the form of storage.url.
+	SourceURL string
+	// Topics selects topics by name; nil selects all. Internal topics and _schemas are always restored.
+	Topics *regexp.Regexp
+	// Lazy makes the cluster read from the source on demand, without writing to any store.
+	Lazy bool
+	// NoSecurity omits ACLs and SCRAM credentials.
+	NoSecurity bool
+	// HoldID names the hold on the backup, or is zero. It does not affect the plan's ID.
+	HoldID wire.UUID
+}
+
+// Plan is the initial metadata of a restored cluster.
+type Plan struct {
+	// SourceClusterID is the ID of the cluster that took the backup.
+	SourceClusterID string
+	// Records are for controller.Options.Bootstrap. The last one is the wire.RestoreRecord.
+	Records []wire.Record
+	// Summary is not stored in the plan's file.
+	Summary Summary
+}
+
+// Summary describes a plan to the operator.
+type Summary struct {
+	Topics, Partitions, ACLs, Users, Quotas int
+	// Bytes is the size of the records, for one replica.
+	Bytes int64
+	// Tiered lists the topics that use tiered storage.
+	Tiered []string
+	// Incomplete lists the partitions that do not reach the backup's checkpoint.
+	Incomplete []string
+	// Warnings describe how the restored cluster differs from the source.
+	Warnings []string
+}
+
+// State returns the record that describes the restore. It belongs to the plan.
+func (p *Plan) State() *wire.RestoreRecord { return p.Records[len(p.Records)-1].(*wire.RestoreRecord) }
+
+// planner builds a Plan.
+type planner struct {
+	Options
+	Plan
+	from   *catalog.Descriptor
+	state  wire.RestoreRecord
+	placer *placer
+	// excluded, fewerReplicas and lowerMinISR list the topics that warnings refer to.
+	excluded, fewerReplicas, lowerMinISR []string
+}
+
+// NewPlan returns the plan that restores a backup. It does not access the store, and equal arguments give equal plans. It
+// fails if this release does not support the backup's features, or if o.Topics selects no topic.
+func NewPlan(d *catalog.Descriptor, o Options) (*Plan, error) {
+	o.Brokers = slices.Compact(slices.Sorted(slices.Values(o.Brokers)))
+	if len(o.Brokers) == 0 || o.Brokers[0] < 0 {
+		return nil, errors.New("invalid --brokers: expected one or more broker IDs, such as 1,2,3")
+	}
+	p := &planner{Options: o, Plan: Plan{SourceClusterID: d.ClusterID}, from: d, placer: newPlacer(d.Image, o.Brokers)}
+	p.state = p.restoreRecord()
+	if err := p.addFeatures(); err != nil {
+		return nil, err
+	}
+	if err := p.addTopics(); err != nil {
+		return nil, err
+	}
+	p.addConfigs()
+	p.addPrincipals()
+	p.add(&wire.ProducerIdsRecord{BrokerId: -1, BrokerEpoch: -1, NextProducerId: p.state.FirstProducerId})
+	// The controller fills in the storage ID. It accepts new objects of the previous generation too.
+	p.add(&wire.StorageRecord{Generation: p.state.SourceGeneration + 2, Version: 1})
+	p.add(new(p.state))
+	p.addWarnings()
+	digest := sha256.Sum256(appendRecords(nil, p.Records))
+	p.State().PlanId, p.State().HoldId = wire.UUID(digest[:16]), o.HoldID
+	return &p.Plan, nil
+}
+
+func (p *planner) add(r wire.Record) { p.Records = append(p.Records, r) }
+
+func (p *planner) warn(format string, args ...any) {
+	p.Summary.Warnings = append(p.Summary.Warnings, fmt.Sprintf(format, args...))
+}
+
+func (p *planner) restoreRecord() wire.RestoreRecord {
+	d := p.from
+	r := wire.RestoreRecord{
+		BackupId: d.ID, BackupTimeMs: d.TimeMs, SourceUrl: p.SourceURL, SourceId: d.StorageID, Lazy: p.Lazy,
+		SourceGeneration: max(d.Generation, d.Image.Storage().Generation), FirstProducerId: d.Image.NextProducerID() + producerIDJump,
+	}
+	for t := range d.Image.Topics() {
+		for _, partition := range t.Partitions() {
+			r.LeaderEpoch = max(r.LeaderEpoch, partition.LeaderEpoch+1)
+		}
+	}
+	for i := range d.Partitions {
+		l := &d.Partitions[i].Log
+		r.LeaderEpoch, r.SourceGeneration = max(r.LeaderEpoch, l.LastEpoch+1), max(r.SourceGeneration, l.Manifest.Generation)
+	}
+	return r
+}
+
+func (p *planner) addFeatures() error {
+	levels := map[string]int16{}
+	maps.Copy(levels, p.from.Image.FinalizedFeatures())
+	levels[metadata.StorageVersion] = max(levels[metadata.StorageVersion], metadata.BackupLevel)
+	if levels[metadata.MetadataVersion] == 0 {
+		return errors.New("invalid backup: it has no " + metadata.MetadataVersion)
+	}
+	p.add(&wire.FeatureLevelRecord{Name: metadata.MetadataVersion, FeatureLevel: levels[metadata.MetadataVersion]})
+	for _, name := range slices.Sorted(maps.Keys(levels)) {
+		if f, _ := metadata.LookupFeature(name); levels[name] > f.Max {
+			return fmt.Errorf("the backup uses level %d of the feature %s, which this release does not support; restore it with a newer "+
+				"release", levels[name], name)
+		}
+		if name != metadata.MetadataVersion {
+			p.add(&wire.FeatureLevelRecord{Name: name, FeatureLevel: levels[name]})
+		}
+	}
+	return nil
+}
+
+func (p *planner) addTopics() error {
+	matched := false
+	for t := range p.from.Image.Topics() {
+		selected := p.Topics == nil || p.Topics.MatchString(t.Name)
+		if matched = matched || selected; !selected && !metadata.InternalTopic(t.Name) && t.Name != schemasTopic {
+			continue
+		}
+		if err := p.addTopic(t); err != nil {
+			return err
+		}
+	}
+	if p.Topics != nil && !matched {
+		return errors.New("--topics matches no topic of the backup; the expression must match the whole name")
+	}
+	return nil
+}
+
+// addTopic adds a topic whose partitions have no leader. All replicas are in the ISR, because they are equally empty, so
+// the controller elects the first one that starts.
+func (p *planner) addTopic(t *metadata.Topic) error {
+	p.add(&wire.TopicRecord{Name: t.Name, TopicId: t.ID})
+	p.add(&wire.RestoredTopicRecord{TopicId: t.ID})
+	directories := metadata.DirectoriesSupported(p.from.Image.Feature(metadata.MetadataVersion))
+	excluded, fewer := false, false
+	for number, old := range t.Partitions() {
+		key := metadata.RemoteLogKey{TopicID: t.ID, Partition: number}
+		saved := p.from.Partition(key)
+		if saved == nil || !saved.Log.Valid() {
+			return fmt.Errorf("invalid backup: it has no valid entry for %s-%d", t.Name, number)
+		}
+		replicas := p.placer.place(old)
+		r := &wire.PartitionRecord{
+			TopicId: t.ID, PartitionId: number, Replicas: replicas, Isr: replicas, Leader: metadata.NoLeader, LeaderEpoch: p.state.LeaderEpoch,
+		}
+		if directories {
+			r.Directories = slices.Repeat([]wire.UUID{metadata.UnassignedDir}, len(replicas))
+		}
+		pointer := saved.Log.Record(key)
+		pointer.Version = 1
+		p.add(r)
+		p.add(&pointer)
+		excluded, fewer = excluded || saved.Excluded, fewer || len(replicas) < len(assigned(old))
+		p.Summary.Partitions++
+		p.Summary.Bytes += saved.Log.Bytes
+		if saved.Incomplete {
+			p.Summary.Incomplete = append(p.Summary.Incomplete, t.Name+"-"+strconv.Itoa(int(number)))
+		}
+	}
+	configs := p.from.Image.Config(metadata.TopicResource, t.Name)
+	if len(p.addResource(metadata.Resource{Type: metadata.TopicResource, Name: t.Name}, configs)) > 0 {
+		p.lowerMinISR = append(p.lowerMinISR, t.Name)
+	}
+	if p.Summary.Topics++; config.IsTiered(configs) {
+		p.Summary.Tiered = append(p.Summary.Tiered, t.Name)
+	}
+	if excluded {
+		p.excluded = append(p.excluded, t.Name)
+	}
+	if fewer {
+		p.fewerReplicas = append(p.fewerReplicas, t.Name)
+	}
+	return nil
+}
+
+// addConfigs adds the configs of groups and client metrics, and the cluster-wide ones.
+func (p *planner) addConfigs() {
+	var brokers []string
+	for resource, configs := range p.from.Image.Configs() {
+		switch {
+		case resource.Type == metadata.GroupResource, resource.Type == metadata.ClientMetricsResource:
+			p.addResource(resource, configs)
+		case resource.Type != metadata.BrokerResource:
+		case resource.Name != "":
+			brokers = append(brokers, resource.Name)
+		default:
+			for _, key := range p.addResource(resource, configs) {
+				p.warn("The cluster-wide %s is lowered from %s to %d.", key, configs[key], len(p.Brokers))
+			}
+			for _, key := range slices.Sorted(maps.Keys(configs)) {
+				if isStoreKey(key) {
+					p.warn("The cluster-wide setting %s=%s is not restored.", key, configs[key])
+				}
+			}
+		}
+	}
+	if len(brokers) > 0 {
+		p.warn("The dynamic configs of individual brokers are not restored: %s.", Abbreviate(brokers))
+	}
+}
+
+// addResource adds the configs of one resource, and returns the keys whose values it has lowered to the number of brokers.
+func (p *planner) addResource(resource metadata.Resource, configs map[string]string) (lowered []string) {
+	for _, key := range slices.Sorted(maps.Keys(configs)) {
+		value := configs[key]
+		if isStoreKey(key) || isThrottleKey(key) {
+			continue
+		}
+		if n, err := strconv.Atoi(strings.TrimSpace(value)); err == nil && n > len(p.Brokers) &&
+			(key == minISRKey || key == "default.replication.factor") {
+			value, lowered = strconv.Itoa(len(p.Brokers)), append(lowered, key)
+		}
+		p.add(&wire.ConfigRecord{ResourceType: resource.Type, ResourceName: resource.Name, Name: key, Value: &value})
+	}
+	return lowered
+}
+
+func isStoreKey(key string) bool {
+	return strings.HasPrefix(key, "storage.") || strings.HasPrefix(key, "backup.")
+}
+
+// isThrottleKey reports whether a key belongs to a reassignment, which ended with the source.
+func isThrottleKey(key string) bool {
+	return strings.Contains(key, ".replication.throttled.") || key == "replica.alter.log.dirs.io.max.bytes.per.second"
+}
+
+// addPrincipals adds the quotas, ACLs and SCRAM credentials.
+func (p *planner) addPrincipals() {
+	users := map[string]bool{}
+	for r := range p.from.Image.Records() {
+		switch r := r.(type) {
+		case *wire.ClientQuotaRecord:
+			p.add(new(*r))
+			p.Summary.Quotas++
+		case *wire.AccessControlEntryRecord:
+			if !p.NoSecurity {
+				p.add(new(*r))
+				p.Summary.ACLs++
+			}
+		case *wire.UserScramCredentialRecord:
+			if !p.NoSecurity {
+				p.add(new(*r))
+				users[r.Name] = true
+			}
+		}
+	}
+	p.Summary.Users = len(users)
+}
+
+func (p *planner) addWarnings() {
+	n := len(p.Brokers)
+	if len(p.fewerReplicas) > 0 {
+		p.warn("The replication factor is lowered to %d for %s.", n, Abbreviate(p.fewerReplicas))
+	}
+	if len(p.lowerMinISR) > 0 {
+		p.warn("%s is lowered to %d for %s.", minISRKey, n, Abbreviate(p.lowerMinISR))
+	}
+	if p.placer.ignoresRacks {
+		p.warn("The source had racks, but replicas are placed without regard to them because the broker IDs differ. Run brolga cluster " +
+			"rebalance after the restore.")
+	}
+	if len(p.excluded) > 0 {
+		p.warn("These topics are restored empty because of backup.exclude.topics: %s.", Abbreviate(p.excluded))
+	}
+	if p.from.Image.DelegationTokenCount() > 0 && !p.NoSecurity {
+		p.warn("Delegation tokens are not restored. Their owners must create new ones.")
+	}
+}
+
+// Abbreviate joins the first 20 names with commas, and counts the rest.
+func Abbreviate(names []string) string {
+	const shown = 20
+	if len(names) <= shown {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
+}

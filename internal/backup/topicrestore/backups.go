@@ -1,0 +1,205 @@
+package topicrestore
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// A call of Topics waits up to listingWait for another one to end.
+const (
+	listingWait = 20 * time.Second
+	listingPoll = 50 * time.Millisecond
+)
+
+// topicSummary is a topic in a backup. Backup and Deleted are not set.
+type topicSummary struct {
+	id wire.UUID
+	adminapi.BackupTopic
+}
+
+// succession is a complete backup and the next one, or zero if there is none.
+type succession struct{ backup, next wire.UUID }
+
+func describe(b metadata.Backup) adminapi.Backup {
+	return adminapi.Backup{ID: b.ID.String(), Name: catalog.ListedName(b), Named: b.Name != "", TimeMs: b.TimeMs,
+		Complete: b.Complete, Damaged: b.Damaged}
+}
+
+// Topics returns the topics in the backup that q selects, or else the deleted topics of all complete backups. It omits internal
+// topics. If several deleted topics had the same name, it lists the newest.
+func (r *Restorer) Topics(q adminapi.BackupQuery) (adminapi.BackupTopics, error) {
+	result := adminapi.BackupTopics{Topics: []adminapi.BackupTopic{}}
+	if err := r.startListing(); err != nil {
+		return result, err
+	}
+	defer func() { <-r.listing }()
+	image, err := r.image()
+	if err != nil {
+		return result, err
+	}
+	if q.Name != "" {
+		b, err := selectBackup(image, q.Name)
+		if err != nil {
+			return result, err
+		}
+		all, err := r.summarize(image, b)
+		for _, t := range all {
+			t.Backup, t.Deleted = describe(b), image.TopicByID(t.id) == nil
+			result.Topics = append(result.Topics, t.BackupTopic)
+		}
+		return result, err
+	}
+	for t, err := range r.deletedTopics(image) {
+		if err != nil {
+			return result, err
+		}
+		result.Topics = append(result.Topics, t.BackupTopic)
+	}
+	slices.SortStableFunc(result.Topics, func(a, b adminapi.BackupTopic) int { return cmp.Compare(a.Topic, b.Topic) })
+	result.Topics = slices.CompactFunc(result.Topics, func(a, b adminapi.BackupTopic) bool { return a.Topic == b.Topic })
+	return result, nil
+}
+
+func (r *Restorer) startListing() error {
+	for range listingWait / listingPoll {
+		select {
+		case r.listing <- struct{}{}:
+			return nil
+		default:
+			r.sleep(listingPoll)
+		}
+	}
+	return reject(wire.RequestTimedOut, "The broker is busy reading backups for another request. Try again later.")
+}
+
+// deletedTopic is a topic that the cluster no longer has, and the newest complete backup of it.
+type deletedTopic struct {
+	adminapi.BackupTopic
+	backup metadata.Backup
+}
+
+// deletedTopics returns the deleted topics, starting with the newest backup. It ends at the first error.
+//
+// A topic is in consecutive backups, so the newest one that has it is the one whose successor does not. Caching only these
+// differences keeps the cache at about the size of one list of topics.
+func (r *Restorer) deletedTopics(image *metadata.Image) iter.Seq2[deletedTopic, error] {
+	backups := slices.DeleteFunc(image.Backups(), func(b metadata.Backup) bool { return !b.Complete })
+	keys := make([]succession, len(backups))
+	for i, b := range backups {
+		if keys[i].backup = b.ID; i > 0 {
+			keys[i-1].next = b.ID
+		}
+	}
+	r.mu.Lock()
+	maps.DeleteFunc(r.lastSeen, func(key succession, _ []topicSummary) bool { return !slices.Contains(keys, key) })
+	cached := maps.Clone(r.lastSeen)
+	r.mu.Unlock()
+
+	return func(yield func(deletedTopic, error) bool) {
+		var newer []topicSummary // all topics of backups[loaded]
+		loaded := len(backups)
+		for i, b := range slices.Backward(backups) {
+			topics, ok := cached[keys[i]]
+			if !ok {
+				var all []topicSummary
+				var err error
+				if loaded != i+1 {
+					newer, err = r.summarize(image, backups[i+1])
+				}
+				if err == nil {
+					all, err = r.summarize(image, b)
+				}
+				if err != nil {
+					yield(deletedTopic{}, err)
+					return
+				}
+				topics, newer, loaded = without(all, newer), all, i
+				r.mu.Lock()
+				r.lastSeen[keys[i]] = topics
+				r.mu.Unlock()
+			}
+			for _, t := range topics {
+				if t.Backup, t.Deleted = describe(b), true; image.TopicByID(t.id) == nil && !yield(deletedTopic{t.BackupTopic, b}, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// without returns the topics that are not among others. Both lists are sorted by name.
+func without(topics, others []topicSummary) (rest []topicSummary) {
+	for _, t := range topics {
+		i, found := slices.BinarySearchFunc(others, t.Topic, func(o topicSummary, name string) int { return cmp.Compare(o.Topic, name) })
+		if !found || others[i].id != t.id {
+			rest = append(rest, t)
+		}
+	}
+	return rest
+}
+
+// summarize returns the topics of a backup, sorted by name.
+func (r *Restorer) summarize(image *metadata.Image, b metadata.Backup) (all []topicSummary, _ error) {
+	d, err := r.load(image, b)
+	if err != nil {
+		return nil, err
+	}
+	for t := range d.Image.Topics() {
+		if metadata.InternalTopic(t.Name) {
+			continue
+		}
+		s := topicSummary{t.ID, adminapi.BackupTopic{Topic: t.Name, Partitions: t.PartitionCount()}}
+		for number := range t.Partitions() {
+			if p := d.Partition(metadata.RemoteLogKey{TopicID: t.ID, Partition: number}); p != nil {
+				s.Bytes, s.Excluded = s.Bytes+p.Log.Bytes, s.Excluded || p.Excluded
+			}
+		}
+		all = append(all, s)
+	}
+	return all, nil
+}
+
+func (r *Restorer) load(image *metadata.Image, b metadata.Backup) (*catalog.Descriptor, error) {
+	d, err := catalog.Load(r.ctx, r.o.Storage.Store(), image.Storage().ID, b)
+	if err != nil {
+		return nil, reject(wire.KafkaStorageError, "Failed to read backup %s: %v.", catalog.ListedName(b), err)
+	}
+	return d, nil
+}
+
+// selectBackup returns the registered backup that at selects; see catalog.Select.
+func selectBackup(image *metadata.Image, at string) (metadata.Backup, error) {
+	var entries []catalog.Entry
+	for _, b := range image.Backups() {
+		entries = append(entries, catalog.Entry{Backup: b, StorageID: image.Storage().ID})
+	}
+	if len(entries) == 0 {
+		return metadata.Backup{}, reject(wire.ResourceNotFound, "The cluster has no backups.")
+	}
+	e, err := catalog.Select(entries, at)
+	if err != nil {
+		return metadata.Backup{}, reject(wire.ResourceNotFound, "Failed to select a backup: %v.", err)
+	}
+	return e.Backup, nil
+}
+
+// backupFor returns the backup from which q restores.
+func (r *Restorer) backupFor(image *metadata.Image, q *adminapi.RestoreTopic) (metadata.Backup, error) {
+	if !q.Deleted {
+		return selectBackup(image, q.At)
+	}
+	for t, err := range r.deletedTopics(image) {
+		if err != nil || t.Topic == q.Topic {
+			return t.backup, err
+		}
+	}
+	return metadata.Backup{}, reject(wire.UnknownTopicOrPartition, "No complete backup has a deleted topic named %s.", q.Topic)
+}

@@ -1,0 +1,102 @@
+package topicrestore
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/controller"
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
+	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// workers limits the concurrent requests of a restore to the store and to group coordinators.
+const workers = 16
+
+// Options configures a Restorer. All fields are required except those with a default.
+type Options struct {
+	// Image returns this broker's newest metadata.
+	Image   func() *metadata.Image
+	Storage *remotelog.Storage
+	// Controller also identifies this broker.
+	Controller controller.StorageClient
+	// Send sends the newest version of an OffsetFetch or OffsetCommit request to a broker, which may be this one, and waits for
+	// the response. It must have a timeout.
+	Send func(broker int32, req wire.Request, resp wire.Message) error
+	// Log defaults to discarding.
+	Log *slog.Logger
+
+	// The simulator sets the following. By default they use the Go runtime.
+	Clock shard.Clock
+	Park  func(ready func() bool) // blocks until ready returns true
+}
+
+// Restorer lists and restores the topics in the cluster's backups. It runs one restore at a time, and holds at most two
+// backup descriptors in memory. Its errors are messages for an operator, and most of them wrap a wire.ErrorCode.
+type Restorer struct {
+	o      Options
+	ctx    context.Context
+	cancel context.CancelFunc
+
+	restoring atomic.Bool
+	// listing is full while a call of Topics is loading descriptors.
+	listing chan struct{}
+
+	mu sync.Mutex
+	// lastSeen caches the topics that a complete backup has and the next one lacks. Its values are immutable.
+	lastSeen map[succession][]topicSummary
+}
+
+// New returns a Restorer. It starts no goroutines and does not access the store.
+func New(o Options) *Restorer {
+	if o.Clock == nil {
+		o.Clock = shard.SystemClock{}
+	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+	r := &Restorer{o: o, listing: make(chan struct{}, 1), lastSeen: map[succession][]topicSummary{}}
+	r.ctx, r.cancel = context.WithCancel(context.Background())
+	return r
+}
+
+// Close makes running and later calls fail. It does not wait for them.
+func (r *Restorer) Close() { r.cancel() }
+
+// image returns the metadata if this broker is the storage coordinator.
+func (r *Restorer) image() (*metadata.Image, error) {
+	image := r.o.Image()
+	if id, _ := image.StorageCoordinator(); id != r.o.Controller.BrokerID {
+		return nil, reject(wire.NotCoordinator, "Broker %d is not the storage coordinator.", r.o.Controller.BrokerID)
+	}
+	return image, nil
+}
+
+// sleep waits for d, or until the Restorer is closed.
+func (r *Restorer) sleep(d time.Duration) {
+	ctx, wake := context.WithCancel(r.ctx)
+	defer wake()
+	defer r.o.Clock.AfterFunc(d, wake).Stop()
+	if r.o.Park != nil {
+		r.o.Park(func() bool { return ctx.Err() != nil })
+	} else {
+		<-ctx.Done()
+	}
+}
+
+// rejection is an error code with a message.
+type rejection struct {
+	code    wire.ErrorCode
+	message string
+}
+
+func (e *rejection) Error() string { return e.message }
+func (e *rejection) Unwrap() error { return e.code }
+
+func reject(code wire.ErrorCode, format string, args ...any) error {
+	return &rejection{code, fmt.Sprintf(format, args...)}
+}

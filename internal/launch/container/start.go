@@ -1,0 +1,418 @@
+package container
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/signal"
+	"os/user"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/brolga-io/brolga/internal/backup/clusterrestore"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logdir"
+	"github.com/brolga-io/brolga/internal/vfs"
+)
+
+// apacheClusterID is the default cluster ID of Apache's image.
+const apacheClusterID = "5L6g3nShT-eMCtK--X86sw"
+
+// container holds the state of a starting container.
+type container struct {
+	Host
+	env     Environ
+	kind    Kind
+	apache  bool // started like Apache's image
+	signals chan os.Signal
+	code    int // exit code of the server or console
+
+	hostname     string
+	mounts       mounts
+	zooKeeperDir string            // data directory of a ZooKeeperReplacement; "" selects a mounted volume
+	fromFile     map[string]string // variable → property of a mounted file that set it
+	prepared     bool
+	translation  *translation      // maps variables back to the user's names in errors
+	properties   map[string]string // nil until determined
+	scramUsers   []string          // initial users of a new cluster, for kafka-storage format --add-scram
+	file         string            // path of the properties file
+}
+
+// newContainer parses the command line, which may set variables, and the environment.
+func newContainer(args []string, h Host, signals chan os.Signal) (*container, error) {
+	c := &container{Host: h, env: ParseEnviron(h.Environ), signals: signals, fromFile: map[string]string{}}
+	if len(args) > 1 && args[0] == "--image" {
+		c.apache = args[1] == "apache"
+		args = args[2:]
+	}
+	if len(args) > 0 {
+		c.println("===> Overriding env params with args ...")
+	}
+	for _, arg := range args {
+		name, value, ok := strings.Cut(arg, "=")
+		if !ok || name == "" {
+			return nil, fmt.Errorf("%s is not of the form NAME=VALUE", arg)
+		}
+		c.env[name] = value
+		if err := h.Setenv(name, value); err != nil {
+			return nil, err
+		}
+	}
+	var err error
+	if c.hostname, err = os.Hostname(); err != nil {
+		return nil, err
+	}
+	c.mounts = readMounts("/proc/self/mountinfo")
+	mounted, err := c.mounts.file()
+	if err != nil {
+		return nil, err
+	}
+	if err := c.readMounted(mounted); err != nil {
+		return nil, err
+	}
+	return c, c.translate(dockerHost{c.hostname, "/etc/resolv.conf", engineSocket})
+}
+
+// system gives config providers access to the process environment and the file system.
+var system = config.Sources{Env: os.LookupEnv, File: os.ReadFile}
+
+// translate converts the variables of other images into Confluent's.
+func (c *container) translate(o containerHost) error {
+	id := c.env[clusterIDVariable]
+	t, err := translate(c.env, o)
+	if err != nil {
+		return err
+	}
+	maps.Copy(t.written, c.fromFile)
+	c.translation, c.env, c.kind = t, t.env, KindOf(t.env)
+	if c.env[clusterIDVariable] != id { // the server reads it from the process environment
+		return c.Setenv(clusterIDVariable, c.env[clusterIDVariable])
+	}
+	return nil
+}
+
+// readMounted uses the properties of a mounted file for variables that are not set. If the file is Bitnami's,
+// KAFKA_CFG_ variables are ignored.
+func (c *container) readMounted(path string) error {
+	if path == "" {
+		return nil
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	props, err := config.Parse(f)
+	if err != nil {
+		return fmt.Errorf("Failed to read %s: %w", path, err)
+	}
+	if path == bitnamiFile {
+		maps.DeleteFunc(c.env, func(name, _ string) bool { return strings.HasPrefix(name, bitnamiPrefix) })
+	}
+	if props["listeners"] == "" && props["advertised.listeners"] == "" {
+		props["listeners"] = "PLAINTEXT://:" + clientPort // Kafka's default
+	}
+	for name, value := range props {
+		if v := variableOf(name); c.env[v] == "" {
+			c.env[v] = value
+			c.fromFile[v] = name
+		}
+	}
+	return nil
+}
+
+// run performs all steps, like the entry points of the original images.
+func (c *container) run() error {
+	c.println("===> User")
+	c.println(whoami())
+	c.println("===> Configuring ...")
+	if err := c.configure(); err != nil {
+		return err
+	}
+	if !c.kind.isClient() {
+		c.println("===> Running preflight checks ... ")
+		if err := c.prepare(); err != nil {
+			return err
+		}
+	}
+	c.println("===> Launching ... ")
+	return c.launch()
+}
+
+// configure checks the environment and writes the properties.
+func (c *container) configure() error {
+	if err := check(c.env, c.kind); err != nil {
+		return c.translation.withUserNames(err)
+	}
+	if c.kind == KRaft {
+		c.println("Running in KRaft mode...")
+	}
+	c.println("This container is a " + string(c.kind) + ".")
+	for _, note := range c.translation.notes {
+		c.info(note)
+	}
+	if voters := "KAFKA_CONTROLLER_QUORUM_VOTERS"; c.kind == ZooKeeperBroker && c.env.has(voters) {
+		c.log("WARN", "Ignoring "+c.translation.nameOf(voters)+" because "+zooKeeperConnect+" is set and KAFKA_PROCESS_ROLES is not")
+	}
+	if without := ignored(c.env); without != nil {
+		c.info("Ignoring JVM settings because brolga does not run on the JVM: " + strings.Join(without, ", "))
+	}
+	if _, invalid := levels(c.env); invalid != nil {
+		c.info("Ignoring invalid log level settings: " + strings.Join(invalid, ", "))
+	}
+	if c.kind.isClient() {
+		return nil
+	}
+	if err := c.readProperties(); err != nil {
+		return err
+	}
+	var text bytes.Buffer
+	if err := WriteProperties(&text, c.properties); err != nil {
+		return err
+	}
+	c.file = propertiesFile
+	err := errors.ErrUnsupported
+	if c.kind != ZooKeeperReplacement && c.mounts.writes(c.file) {
+		err = os.WriteFile(c.file, text.Bytes(), 0o600)
+	}
+	if err != nil { // the file is mounted, owned by another user, or on a read-only file system
+		c.file = c.otherFile()
+		err = os.WriteFile(c.file, text.Bytes(), 0o600)
+	}
+	return err
+}
+
+// otherFile returns the path of the properties if propertiesFile is not writable. A ZooKeeperReplacement uses a different name,
+// because a broker may run in the same container.
+func (c *container) otherFile() string {
+	name := filepath.Base(propertiesFile)
+	if c.kind == ZooKeeperReplacement {
+		name = "controller.properties"
+	}
+	return filepath.Join(os.TempDir(), name)
+}
+
+// findFile locates the properties file that an earlier process wrote when the steps of run are invoked separately, and
+// creates it if there is none.
+func (c *container) findFile() error {
+	if c.file != "" {
+		return nil
+	}
+	for _, path := range []string{propertiesFile, c.otherFile()} {
+		if _, err := os.Stat(path); err == nil && c.mounts.writes(path) {
+			c.file = path
+			return nil
+		}
+	}
+	return c.configure()
+}
+
+// readProperties computes the properties on first use.
+func (c *container) readProperties() error {
+	if c.properties != nil {
+		return nil
+	}
+	at := nodeContext{hostname: c.hostname, dataDir: c.mounts.brokerDir(isFormatted), zooKeeperDir: c.zooKeeperDir}
+	if at.zooKeeperDir == "" {
+		at.zooKeeperDir = c.mounts.dir(zooKeeperVolumes)
+	}
+	dirs := propertiesOf(c.env)
+	if len(dirsOf(dirs)) == 0 {
+		dirs = map[string]string{"log.dirs": at.dataDir}
+	}
+	s, err := readStoredIdentity(dirs)
+	if err != nil {
+		return err
+	}
+	at.storedID, at.formatted = s.nodeID, s.clusterID != ""
+	p, err := properties(c.env, c.kind, at)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(readSecrets(p, os.ReadFile), readJAAS(c.env, p, os.ReadFile)); err != nil {
+		return err
+	}
+	if c.translation.bitnami {
+		if c.scramUsers, err = bitnamiSecurity(c.env, p, os.ReadFile); err != nil {
+			return err
+		}
+	}
+	if _, err := config.LoadFrom(maps.Clone(p), nil, system); err != nil {
+		return c.translation.withUserNames(err)
+	}
+	resolved, err := config.Properties(p).Resolve(system)
+	if err != nil {
+		return err
+	}
+	for _, key := range []string{"log.dirs", "log.dir"} { // prepare needs the resolved paths before the server starts
+		if _, set := p[key]; set {
+			p[key] = resolved[key]
+		}
+	}
+	c.properties = p
+	return nil
+}
+
+// prepare checks that the data directories are writable, and formats them if needed.
+func (c *container) prepare() error {
+	c.prepared = true
+	if err := c.readProperties(); err != nil {
+		return err
+	}
+	for _, dir := range dirsOf(c.properties) {
+		c.println("===> Check if " + dir + " is writable ...")
+		if err := writable(dir); err != nil {
+			return fmt.Errorf("%w%s\nCommand [/usr/local/bin/dub path %s writable] FAILED !", err, ownerAdvice(dir), dir)
+		}
+	}
+	if _, err := parseTopics(c.env); err != nil {
+		return c.translation.withUserNames(err)
+	}
+	s, err := readStoredIdentity(c.properties)
+	if err != nil {
+		return err
+	}
+	id, err := c.clusterID(s)
+	if err != nil || s.allFormatted || id == "" {
+		return err
+	}
+	if err := c.checkRestore(id); err != nil {
+		return err
+	}
+	c.println("===> Using provided cluster id " + id + " ...")
+	return c.format(id)
+}
+
+// checkRestore rejects the ID of the cluster whose backup this node is to restore. The server would reject it too, but only after
+// the directories had been formatted with it.
+func (c *container) checkRestore(id string) error {
+	cfg, err := config.LoadFrom(maps.Clone(config.Properties(c.properties)), nil, system)
+	if err != nil {
+		return err
+	}
+	plan, err := clusterrestore.ReadPlan(vfs.OS, cfg.MetadataLogDir())
+	if plan != nil && logdir.SameClusterID(plan.SourceClusterID, id) {
+		return fmt.Errorf("This node is to restore a backup of cluster %s, and cannot have that cluster's ID. Set %s to a new ID from "+
+			"kafka-storage random-uuid, the same on every node", id, c.translation.nameOf(clusterIDVariable))
+	}
+	return err
+}
+
+// clusterID returns the cluster ID to format with, or "" if the server generates one.
+func (c *container) clusterID(s storedIdentity) (string, error) {
+	wanted := strings.TrimSpace(c.env[clusterIDVariable])
+	switch {
+	case s.clusterID != "" && wanted != "" && !logdir.SameClusterID(wanted, s.clusterID):
+		return "", fmt.Errorf("Invalid cluster.id in: %s. Expected %s, but read %s", strings.Join(dirsOf(c.properties), ","), wanted, s.clusterID)
+	case s.clusterID != "":
+		return s.clusterID, nil
+	case wanted != "":
+		return wanted, nil
+	case c.kind == ZooKeeperReplacement && strings.Contains(c.properties["controller.quorum.voters"], ","):
+		return agreedClusterID(c.properties["controller.quorum.voters"]), nil
+	case c.kind == ZooKeeperBroker:
+		return c.controllerClusterID()
+	case c.kind == KRaft && c.apache:
+		return apacheClusterID, nil
+	}
+	cfg, err := config.LoadFrom(maps.Clone(config.Properties(c.properties)), nil, system)
+	if err != nil {
+		return "", err
+	}
+	if v := cfg.Voters(); cfg.IsStandalone() || len(v) == 1 && v[0].ID == cfg.NodeID() {
+		if c.scramUsers != nil {
+			return newClusterID(), nil // only kafka-storage can add users
+		}
+		return "", nil
+	}
+	return "", missing(c.translation.nameOf(clusterIDVariable))
+}
+
+// controllerClusterID fetches the cluster ID from the controllers that replace ZooKeeper.
+func (c *container) controllerClusterID() (string, error) {
+	addresses, err := ensembleAddresses(c.env[zooKeeperConnect])
+	if err != nil {
+		return "", err
+	}
+	seconds, err := strconv.ParseUint(c.env.or("KAFKA_CUB_ZK_TIMEOUT", "40"), 10, 16)
+	if err != nil {
+		return "", fmt.Errorf("Invalid number of seconds in KAFKA_CUB_ZK_TIMEOUT: %s", c.env["KAFKA_CUB_ZK_TIMEOUT"])
+	}
+	c.println("===> Check if Zookeeper is healthy ...")
+	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+	defer cancel()
+	ctx, cancel = context.WithTimeout(ctx, time.Duration(seconds)*time.Second)
+	defer cancel()
+	return fetchClusterID(ctx, addresses)
+}
+
+// format runs kafka-storage format.
+func (c *container) format(id string) error {
+	if err := c.findFile(); err != nil {
+		return err
+	}
+	args := []string{"kafka-storage", "format", "--ignore-formatted", "--cluster-id", id, "-c", c.file}
+	p := c.properties
+	if p["controller.quorum.voters"] == "" && p["controller.quorum.bootstrap.servers"] != "" && hasRole(c.env, "controller") {
+		args = append(args, "--standalone")
+	}
+	if hasRole(Environ{"KAFKA_PROCESS_ROLES": p["process.roles"]}, "controller") {
+		for _, user := range c.scramUsers {
+			args = append(args, "--add-scram", user)
+		}
+	}
+	if code := c.Tool(c.Stdout, c.Stderr, args...); code != 0 {
+		return fmt.Errorf("Command [kafka-storage format] FAILED !")
+	}
+	return nil
+}
+
+// writable checks that this user may create files in a directory, or may create the directory. It writes nothing, so it
+// also passes on a full disk.
+func writable(dir string) error {
+	err := unix.Access(dir+"/.", unix.W_OK|unix.X_OK) // the "/." suffix makes the check fail for a regular file
+	if parent := filepath.Dir(dir); errors.Is(err, os.ErrNotExist) && parent != dir {
+		return writable(parent)
+	}
+	if err != nil {
+		return &os.PathError{Op: "access", Path: dir, Err: err}
+	}
+	return nil
+}
+
+// ownerAdvice returns advice for a data directory that another user has formatted, as in Bitnami's image, or else "".
+func ownerAdvice(dir string) string {
+	var st unix.Stat_t
+	if unix.Stat(filepath.Join(dir, "meta.properties"), &st) != nil || int(st.Uid) == os.Getuid() {
+		return ""
+	}
+	return fmt.Sprintf(". The data belongs to user %d: run the container with --user %[1]d:%d (user: \"%[1]d:%[2]d\" in a Compose file)",
+		st.Uid, st.Gid)
+}
+
+// whoami returns the user and group in the format of id(1).
+func whoami() string {
+	text := fmt.Sprintf("uid=%d", os.Getuid())
+	if u, err := user.Current(); err == nil {
+		text += "(" + u.Username + ")"
+	}
+	return text + fmt.Sprintf(" gid=%d", os.Getgid())
+}
+
+// println prints a plain line, as the scripts of the original images do.
+func (c *container) println(text string) { fmt.Fprintln(c.Stdout, text) }
+
+// info prints an INFO line in the server's log format.
+func (c *container) info(text string) { c.log("INFO", text) }
+
+func (c *container) log(level, text string) {
+	fmt.Fprintf(c.Stdout, "[%s] %s %s (brolga.container)\n", time.Now().Format("2006-01-02 15:04:05,000"), level, text)
+}

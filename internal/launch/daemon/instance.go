@@ -1,0 +1,66 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/console"
+	"github.com/brolga-io/brolga/internal/node"
+	"github.com/brolga-io/brolga/internal/schema/registry"
+	"github.com/brolga-io/brolga/internal/schema/validation"
+	"github.com/brolga-io/brolga/internal/server/security"
+)
+
+// instance is a running node with its console. A process has one at a time.
+type instance struct {
+	*node.Node
+	cfg     *config.Static
+	log     *slog.Logger
+	console *console.Server // nil without a console
+	// consoleURL is "" without a console.
+	consoleURL string
+	registry   *registry.Server // nil without a schema registry
+	// registryURL is "" unless the schema registry is listening.
+	registryURL string
+}
+
+// startInstance starts a node, its schema registry and its console.
+func startInstance(ctx context.Context, cfg *config.Static, o node.Options) (*instance, error) {
+	o.Preflight = func(s *security.Listeners) error { return errors.Join(checkRegistry(cfg), checkConsole(cfg, s)) }
+	external, err := externalRegistry(cfg)
+	if err != nil {
+		return nil, err
+	}
+	schemas := validation.New(o.Log, time.Now)
+	schemas.SetRegistry(external)
+	o.Schemas = schemas
+	started, err := node.Start(ctx, cfg, o)
+	if err != nil {
+		return nil, err
+	}
+	n := &instance{Node: started, cfg: cfg, log: o.Log}
+	if err := n.serveRegistry(); err != nil {
+		return nil, errors.Join(err, n.Close())
+	}
+	if external == nil && n.registry != nil {
+		schemas.SetRegistry(builtInRegistry{n.registry})
+	}
+	if err := n.serveConsole(); err != nil {
+		return nil, errors.Join(err, n.Close())
+	}
+	return n, nil
+}
+
+// Close stops the console, the schema registry and then the node.
+func (n *instance) Close() error {
+	if n.console != nil {
+		n.console.Close()
+	}
+	if n.registry != nil {
+		n.registry.Close()
+	}
+	return n.Node.Close()
+}

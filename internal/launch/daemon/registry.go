@@ -1,0 +1,171 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/console"
+	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/schema/registry"
+	"github.com/brolga-io/brolga/internal/server/security"
+)
+
+const (
+	registryKey = "schema.registry.listener"
+	// defaultRegistryListener applies to a node without a configuration file.
+	defaultRegistryListener = "http://localhost:8081"
+
+	registryLocked = "The schema registry is locked because this node is secured and no listener accepts passwords without a client " +
+		"certificate; enable PLAIN or SCRAM on a listener, or set console.users.file or console.allow.anonymous"
+)
+
+// checkRegistry returns the error with which serveRegistry would reject the configuration.
+func checkRegistry(cfg *config.Static) error {
+	where := cfg.String(registryKey)
+	if _, err := registry.ParseListener(where); err != nil && where != registry.Off {
+		return fmt.Errorf("Invalid value %s for configuration %s: %w or %s", where, registryKey, err, registry.Off)
+	}
+	return nil
+}
+
+// serveRegistry starts the schema registry. If its port is in use, it logs a warning, and only this process can use it.
+func (n *instance) serveRegistry() error {
+	where := n.cfg.String(registryKey)
+	if where == registry.Off {
+		return nil
+	}
+	advertised := n.advertised(n.cfg.InterBrokerListener())
+	if advertised == "" {
+		n.log.Warn(registryKey + " has no effect on a node that is not a broker")
+		return nil
+	}
+	principal, unrestricted := n.Security().NodePrincipal()
+	if !unrestricted {
+		n.log.Warn("This node's principal is not in super.users, so the schema registry needs ACLs for its topic",
+			"principal", principal.String(), "topic", registry.Topic)
+	}
+	o := registry.Options{
+		Client: []kgo.Opt{kgo.SeedBrokers(advertised), kgo.Dialer(n.dialAs(principal, advertised))},
+		Hosts:  slices.Clone(n.cfg.List("console.allowed.hosts")), TLS: n.Security().WebTLS(security.SchemaRegistry),
+		ReplicationFactor: n.registryReplicas, MaxConns: n.MaxWebConns(), Log: n.log, Audit: n.AuditLog(),
+	}
+	for _, e := range n.Image().Broker(n.cfg.NodeID()).Endpoints {
+		o.Hosts = append(o.Hosts, e.Host)
+	}
+	if err := n.secureRegistry(&o); err != nil {
+		return err
+	}
+	s, err := registry.New(o)
+	if err != nil {
+		return err
+	}
+	n.registry = s
+	n.Metrics().SchemaRegistry.Set(s.Counts)
+	if n.Image().TopicByName(registry.Topic) != nil {
+		s.Preload()
+	}
+	if n.registryURL, err = s.Listen(where); errors.Is(err, registry.ErrListen) {
+		n.log.Warn("The schema registry is not available to clients: failed to open the port ("+registryKey+")", "err", err)
+		return nil
+	} else if err != nil {
+		return err
+	}
+	n.log.Info("The schema registry is available at " + n.registryURL)
+	if host, _ := registry.ParseListener(where); o.Authenticate != nil && o.TLS == nil && !isLoopback(host) {
+		n.log.Warn("The schema registry accepts passwords over unencrypted HTTP on a non-loopback address; use https in " + registryKey +
+			" or put a TLS proxy in front of it")
+	}
+	return nil
+}
+
+// advertised returns the host:port that this broker advertises for a listener, or "".
+func (n *instance) advertised(listener string) string {
+	if b := n.Image().Broker(n.cfg.NodeID()); b != nil {
+		if i := slices.IndexFunc(b.Endpoints, func(e metadata.Endpoint) bool { return e.Name == listener }); i >= 0 {
+			return net.JoinHostPort(b.Endpoints[i].Host, strconv.Itoa(int(b.Endpoints[i].Port)))
+		}
+	}
+	return ""
+}
+
+// registryReplicas returns the replication factor of the registry's topic. It counts brokers that are down, and is at
+// least a configured offsets.topic.replication.factor, so that a partly started cluster does not leave the schemas with one replica.
+func (n *instance) registryReplicas(int) int {
+	if n.cfg.IsStandalone() {
+		return 1
+	}
+	registered := len(slices.Collect(n.Image().Brokers()))
+	wanted := int(n.cfg.Int("offsets.topic.replication.factor"))
+	if n.cfg.IsSet("offsets.topic.replication.factor") {
+		return max(wanted, min(3, registered))
+	}
+	return min(wanted, registered)
+}
+
+// secureRegistry applies the console's access rule to the registry.
+func (n *instance) secureRegistry(o *registry.Options) (err error) {
+	if authorizer := n.Security().Authorizer(); authorizer != nil {
+		o.Authorize = func(q auth.Request) bool { return authorizer.Decide(n.Image().ACLIndex(), &q).Allowed }
+	}
+	switch access := n.Security().ConsoleAccess(); access.Mode {
+	case config.ConsoleClusterLogin:
+		o.Authenticate = n.clusterLogin(access)
+	case config.ConsoleUsersFile:
+		o.Authenticate, err = fileLogin(n.cfg.String("console.users.file"))
+	case config.ConsoleAnonymous:
+		if access.Secured {
+			n.log.Warn("The schema registry does not require a login (console.allow.anonymous); its clients act as User:ANONYMOUS")
+		}
+	default:
+		o.Locked = registryLocked + "."
+		n.log.Warn(registryLocked)
+	}
+	return err
+}
+
+// loginFunc is registry.Options.Authenticate.
+type loginFunc = func(ctx context.Context, user, password string, from netip.Addr) (registry.User, error)
+
+// clusterLogin verifies a password by authenticating to this broker from the client's address.
+func (n *instance) clusterLogin(access config.ConsoleAccess) loginFunc {
+	advertised := cmp.Or(n.advertised(access.Listener), n.Address(access.Listener))
+	dialers := n.userDialerFactory(advertised, access.Listener)
+	return func(ctx context.Context, user, password string, from netip.Addr) (registry.User, error) {
+		for _, mechanism := range sampler.LoginMechanisms {
+			if !slices.Contains(access.Mechanisms, mechanism) {
+				continue
+			}
+			err := sampler.CheckLogin(ctx, sampler.Options{
+				Name: "schema registry", Bootstrap: []string{advertised}, Dial: dialers(auth.User(user), from).Dial,
+				Login: &sampler.Login{Mechanism: mechanism, User: user, Password: password},
+			}, n.log)
+			if !errors.Is(err, sampler.ErrLogin) {
+				return registry.User{Principal: auth.User(user)}, err
+			}
+		}
+		return registry.User{}, registry.ErrCredentials
+	}
+}
+
+// fileLogin verifies passwords with a file in the format of console.users.file.
+func fileLogin(path string) (loginFunc, error) {
+	check, err := console.OpenUsersFile(path)
+	return func(_ context.Context, user, password string, _ netip.Addr) (registry.User, error) {
+		ok, readOnly, err := check(user, password)
+		if err == nil && !ok {
+			err = registry.ErrCredentials
+		}
+		return registry.User{Principal: auth.Anonymous, ReadOnly: readOnly}, err
+	}, err
+}

@@ -1,0 +1,113 @@
+package kubernetes
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/auth/provision"
+	"github.com/brolga-io/brolga/internal/config"
+)
+
+const scramMechanism = "SCRAM-SHA-512"
+
+// complete adds the pod's own settings to the properties from the environment. Setting one of them there is an error.
+func (p *pod) complete(properties map[string]string) error {
+	own := p.listenerProperties()
+	own["node.id"] = strconv.Itoa(int(p.id))
+	own["log.dirs"] = p.dataDir
+	own["metrics.listener"] = fmt.Sprintf("http://:%d", metricsPort)
+	if p.rack != "" {
+		own["broker.rack"] = p.rack
+	}
+	if p.isController() && !p.joining {
+		own["controller.quorum.voters"] = p.controllers.String()
+	} else {
+		own["controller.quorum.bootstrap.servers"] = strings.Join(p.controllers.addresses(), ",")
+	}
+	if p.joining {
+		own["controller.quorum.auto.join.enable"] = "true"
+	}
+	if p.keys != nil {
+		own["ssl.keystore.type"], own["ssl.keystore.location"] = "PEM", p.keys.file
+		own["ssl.truststore.type"], own["ssl.truststore.location"] = "PEM", p.trustFile()
+	}
+	if p.usesSASL() {
+		jaas, err := p.jaas(provision.NodeUser)
+		if err != nil {
+			return err
+		}
+		if _, err := p.password(provision.AdminUser); err != nil {
+			return err
+		}
+		own["sasl.enabled.mechanisms"] = scramMechanism
+		own["sasl.mechanism.inter.broker.protocol"] = scramMechanism
+		own["sasl.mechanism.controller.protocol"] = scramMechanism
+		own["listener.name.controller.scram-sha-512.sasl.jaas.config"] = jaas
+		if p.broker {
+			own["listener.name.internal.scram-sha-512.sasl.jaas.config"] = jaas
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(own)) {
+		if _, set := properties[key]; set {
+			return fmt.Errorf("%s is determined by the chart: remove it from config and extraEnv", key)
+		}
+	}
+	maps.Copy(properties, own)
+	return nil
+}
+
+// listenerProperties returns the roles and listeners. All listeners use the same security protocol.
+func (p *pod) listenerProperties() config.Properties {
+	var roles, listeners, advertised []string
+	add := func(name string, port int, address string) {
+		if address == "" {
+			address = fmt.Sprintf("%s:%d", p.fqdn(), port)
+		}
+		listeners = append(listeners, fmt.Sprintf("%s://:%d", name, port))
+		advertised = append(advertised, name+"://"+address)
+	}
+	own := config.Properties{"controller.listener.names": "CONTROLLER"}
+	if p.broker {
+		roles, own["inter.broker.listener.name"] = append(roles, "broker"), "INTERNAL"
+		add("CLIENT", clientPort, "")
+		add("INTERNAL", internalPort, "")
+	}
+	if p.advertised != "" {
+		add("EXTERNAL", externalPort, p.advertised)
+	}
+	if p.isController() {
+		roles = append(roles, "controller")
+		add("CONTROLLER", controllerPort, "")
+	}
+	own["process.roles"] = strings.Join(roles, ",")
+	own["listeners"], own["advertised.listeners"] = strings.Join(listeners, ","), strings.Join(advertised, ",")
+	own["listener.security.protocol.map"] = fmt.Sprintf("CLIENT:%s,INTERNAL:%[1]s,EXTERNAL:%[1]s,CONTROLLER:%[1]s", p.protocol())
+	return own
+}
+
+// clientProperties returns the settings with which the tools in the pod connect as the administrator.
+func (p *pod) clientProperties() (config.Properties, error) {
+	client := config.Properties{"security.protocol": p.protocol()}
+	if p.usesTLS() {
+		client["ssl.truststore.type"], client["ssl.truststore.location"] = "PEM", p.trustFile()
+	}
+	if !p.usesSASL() {
+		return client, nil
+	}
+	jaas, err := p.jaas(provision.AdminUser)
+	client["sasl.mechanism"], client["sasl.jaas.config"] = scramMechanism, jaas
+	return client, err
+}
+
+// jaas returns the sasl.jaas.config with which a built-in user authenticates.
+func (s secrets) jaas(user string) (string, error) {
+	password, err := s.password(user)
+	return auth.JAAS{
+		Module:  "org.apache.kafka.common.security.scram.ScramLoginModule",
+		Options: map[string]string{"username": user, "password": password},
+	}.String(), err
+}

@@ -1,0 +1,121 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"github.com/brolga-io/brolga/internal/auth/provision"
+)
+
+// secrets holds the directories at which Secrets are mounted. They determine the security protocol.
+type secrets struct {
+	tlsDir, caDir, authDir string
+}
+
+func (s *secrets) declare(f *flag.FlagSet) {
+	f.StringVar(&s.tlsDir, "tls-dir", "", "enable TLS with tls.crt, tls.key and ca.crt in this directory")
+	f.StringVar(&s.caDir, "ca-dir", "", "enable TLS with the certificate authority in this directory (tls.crt and tls.key)")
+	f.StringVar(&s.authDir, "auth-dir", "", "enable SCRAM with node-password and admin-password in this directory")
+}
+
+func (s secrets) usesTLS() bool  { return cmp.Or(s.tlsDir, s.caDir) != "" }
+func (s secrets) usesSASL() bool { return s.authDir != "" }
+
+// protocol returns the security.protocol of all listeners.
+func (s secrets) protocol() string {
+	protocol := "PLAINTEXT"
+	if s.usesTLS() {
+		protocol = "SSL"
+	}
+	if s.usesSASL() {
+		protocol = "SASL_" + protocol
+	}
+	return protocol
+}
+
+// trustFile returns the path of the certificates that nodes and clients trust.
+func (s secrets) trustFile() string {
+	if s.tlsDir != "" {
+		return filepath.Join(s.tlsDir, "ca.crt")
+	}
+	return filepath.Join(s.caDir, "tls.crt")
+}
+
+// password returns the password of provision.NodeUser or provision.AdminUser.
+func (s secrets) password(user string) (string, error) {
+	return readPassword(filepath.Join(s.authDir, user+"-password"))
+}
+
+// readPassword reads a password without the trailing newline that echo and most editors add.
+func readPassword(file string) (string, error) {
+	text, err := readSecret(file)
+	password := strings.TrimRight(string(text), "\r\n")
+	if err == nil && password == "" {
+		err = fmt.Errorf("the password in %s is empty", file)
+	}
+	return password, err
+}
+
+// readSecret reads one key of a mounted Secret.
+func readSecret(file string) ([]byte, error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, fmt.Errorf("failed to read the key %s of a Secret: %w", filepath.Base(file), err)
+	}
+	return text, nil
+}
+
+func readRoots(file string) (*x509.CertPool, error) {
+	text, err := readSecret(file)
+	if err != nil {
+		return nil, err
+	}
+	roots := x509.NewCertPool()
+	if !roots.AppendCertsFromPEM(text) {
+		return nil, fmt.Errorf("%s contains no PEM-encoded certificate", file)
+	}
+	return roots, nil
+}
+
+// connect returns a client that authenticates as a node, which only the internal and controller listeners allow. It
+// connects on first use, and the caller must close it.
+func (s secrets) connect(addresses ...string) (*kgo.Client, error) {
+	opts := []kgo.Opt{kgo.SeedBrokers(addresses...), kgo.ClientID("brolga-kubernetes"), kgo.DisableClientMetrics()}
+	if s.usesTLS() {
+		roots, err := readRoots(s.trustFile())
+		if err != nil {
+			return nil, err
+		}
+		opts = append(opts, kgo.DialTLSConfig(&tls.Config{RootCAs: roots}))
+	}
+	if s.usesSASL() {
+		password, err := s.password(provision.NodeUser)
+		if err != nil {
+			return nil, err
+		}
+		opts = append(opts, kgo.SASL(scram.Auth{User: provision.NodeUser, Pass: password}.AsSha512Mechanism()))
+	}
+	return kgo.NewClient(opts...)
+}
+
+// setPassword creates or replaces a user's SCRAM credential.
+func setPassword(ctx context.Context, client *kgo.Client, user, password string) error {
+	const iterations = 4096 // the default of kafka-configs
+	altered, err := kadm.NewClient(client).AlterUserSCRAMs(ctx, nil,
+		[]kadm.UpsertSCRAM{{User: user, Mechanism: kadm.ScramSha512, Iterations: iterations, Password: password}})
+	if err = cmp.Or(err, altered.Error()); err != nil {
+		return fmt.Errorf("failed to set the password of user %s: %w", user, err)
+	}
+	return nil
+}

@@ -1,0 +1,91 @@
+package lab
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+
+	"github.com/brolga-io/brolga/internal/auth/provision"
+)
+
+// Defaults of a lab.
+const (
+	defaultDir            = "brolga-lab"
+	defaultBrokers        = 3
+	defaultPort           = 9092
+	defaultControllerPort = 19193
+	defaultRegistryPort   = 8081
+	defaultConsole        = "http://localhost:8080"
+)
+
+// maxBrokers is the maximum number of brokers; each is a process.
+const maxBrokers = 15
+
+// Options configures a lab.
+type Options struct {
+	// Dir contains <id>/server.properties, <id>/data, <id>/server.log and the control socket.
+	Dir string
+	// Brokers is the number of brokers, 1 to 15; their IDs start at 1.
+	Brokers int
+	// Port is the port of the first broker; the others use consecutive ports.
+	Port int
+	// ControllerPort is the port of the first controller; the others use consecutive ports.
+	ControllerPort int
+	// RegistryPort is the port of the first broker's schema registry; the others use consecutive ports. 0 disables it.
+	RegistryPort int
+	// Console is the console's address, http://host:port, or none.
+	Console string
+	// Secure enables TLS, authentication and authorization.
+	Secure bool
+	// Program is the binary that is started as `Program server …`.
+	Program string
+	Log     *slog.Logger
+
+	secured      *provision.Directory // nil without Secure
+	metricsPorts []int                // one per broker; chosen at each start
+	// registryPorts has one port per broker, or none. A port that is in use is replaced by a free one.
+	registryPorts []int
+}
+
+func defaults() Options {
+	return Options{
+		Dir: defaultDir, Brokers: defaultBrokers, Port: defaultPort, ControllerPort: defaultControllerPort, Console: defaultConsole,
+		RegistryPort: defaultRegistryPort,
+	}
+}
+
+// check validates the options and creates the lab's directory.
+func (o *Options) check() error {
+	switch {
+	case o.Brokers < 1 || o.Brokers > maxBrokers:
+		return fmt.Errorf("The number of brokers must be from 1 to %d, not %d", maxBrokers, o.Brokers)
+	case o.Port < 1 || o.Port+o.Brokers > 1<<16 || o.ControllerPort < 1 || o.ControllerPort+o.Brokers > 1<<16,
+		o.RegistryPort < 0 || o.RegistryPort+o.Brokers > 1<<16:
+		return errors.New("Ports must be in the range 1 to 65535")
+	}
+	abs, err := filepath.Abs(o.Dir)
+	if err != nil {
+		return err
+	}
+	o.Dir = abs
+	return os.MkdirAll(abs, 0o755)
+}
+
+// voters returns the number of brokers that are also controllers. Three voters tolerate one failure, which is enough
+// for a lab.
+func (o *Options) voters() int {
+	const limit = 3
+	if o.Brokers < limit {
+		return 1
+	}
+	return limit
+}
+
+func (o *Options) brokerDir(id int32) string {
+	return filepath.Join(o.Dir, fmt.Sprint(id))
+}
+
+// socketPath returns the path of the control socket.
+func socketPath(dir string) string { return filepath.Join(dir, "control.sock") }

@@ -1,0 +1,29 @@
+package gc
+
+import (
+	"testing"
+	"time"
+)
+
+func TestRunsWaitForABackupAttempt(t *testing.T) {
+	c, attempting := newCluster(t), true
+	c.o.Defer = func() bool { return attempting }
+	c.pass(time.Minute)
+	if s := c.image.Storage(); s.Generation != 0 || c.Status().CompletedMs != 0 || len(s.Tokens) != 1 {
+		t.Fatalf("during the attempt, the state is %+v; want one token and no run", s)
+	}
+	attempting = false
+	if c.pass(time.Second); c.image.Storage().Generation != 1 || c.Status().CompletedMs == 0 {
+		t.Errorf("no run has followed the attempt: %+v", c.Status())
+	}
+}
+
+func TestCheckOwner(t *testing.T) {
+	c := newCluster(t)
+	c.pass(time.Minute)
+	must(t, c.CheckOwner(t.Context()))
+	c.clone().pass(time.Minute)
+	if c.CheckOwner(t.Context()) == nil {
+		t.Error("the token of a copy of the cluster went unnoticed")
+	}
+}

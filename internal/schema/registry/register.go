@@ -1,0 +1,387 @@
+package registry
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/schema"
+	"github.com/brolga-io/brolga/internal/schema/registry/store"
+)
+
+// versionProperty is the metadata property that holds the version number. It lets clients register equal schemas as
+// different versions.
+const versionProperty = "confluent:version"
+
+// schemaRequest is the body of a registration, a lookup or a compatibility test.
+type schemaRequest struct {
+	store.Content
+	// Version is 0 for any, latest for the latest or the next, and otherwise exact. ID is positive only in an import.
+	Version int32 `json:"version"`
+	ID      int32 `json:"id"`
+
+	TagsToAdd     []struct{} `json:"schemaTagsToAdd"`
+	TagsToRemove  []struct{} `json:"schemaTagsToRemove"`
+	PropagateTags bool       `json:"propagateSchemaTags"`
+
+	// source and parsed are the last result of parsing, because a request may be evaluated several times.
+	source schema.Source
+	parsed *schema.Schema
+}
+
+func (c *call) schemaRequest() (*schemaRequest, error) {
+	req := &schemaRequest{}
+	if err := c.decode(req); err != nil {
+		return nil, err
+	}
+	if len(req.TagsToAdd)+len(req.TagsToRemove) > 0 || req.PropagateTags {
+		return nil, fail(codeInvalidSchema, "Editing inline tags is not supported: put the tags in the schema or its metadata.")
+	}
+	if req.Version < latest {
+		return nil, fail(codeInvalidVersion, "The specified version '%d' is not a valid version id.", req.Version)
+	}
+	req.Type, req.Metadata = cmp.Or(req.Type, schema.Avro), req.Metadata.Merge(nil)
+	return req, completeRuleSet(req.RuleSet)
+}
+
+// candidate is a schema from a request, prepared for one subject.
+type candidate struct {
+	subject string
+	config  store.Config
+	// content is what would be stored, apart from versionProperty.
+	content store.Content
+	parsed  *schema.Schema
+	digests *store.Digests
+	// loose is true if schemas are compared in normalized form.
+	loose bool
+}
+
+// prepare resolves a request's references, parses it, and applies what it inherits. If adding is true, the references
+// must not be soft-deleted, and an empty text stands for the latest version.
+func (c *call) prepare(req *schemaRequest, subject string, adding bool) (*candidate, error) {
+	k := &candidate{subject: subject, config: c.effectiveConfig(subject), content: req.Content}
+	importing, previous := c.effectiveMode(subject) == modeImport, c.find(subject, latest, false)
+	if strings.TrimSpace(req.Text) == "" {
+		if previous == nil || !adding || importing || req.Metadata == nil && req.RuleSet == nil {
+			return nil, fail(codeInvalidSchema, "Empty schema")
+		}
+		k.content.Type, k.content.Text, k.content.References = previous.Type, previous.Text(), previous.References
+	}
+	source, err := c.resolveSource(k, adding && !importing)
+	if err != nil {
+		return nil, err
+	}
+	if req.parsed == nil || source.Type != req.source.Type || source.Text != req.source.Text ||
+		!slices.Equal(source.Dependencies, req.source.Dependencies) {
+		if req.parsed, err = c.parseCandidate(subject, source, importing); err != nil {
+			return nil, err
+		}
+		req.source = source
+	}
+	k.parsed, k.digests = req.parsed, digestsOf(req.parsed)
+	normalize := c.flag("normalize") || k.config.Normalize != nil && *k.config.Normalize
+	// A serialized descriptor has qualified type names where the text may not, so only the normalized forms can be equal.
+	serialized := source.Type == schema.Protobuf && !strings.ContainsAny(source.Text, ";{")
+	k.loose = !importing && (normalize || serialized)
+	switch {
+	case importing && source.Type == schema.Protobuf && !serialized:
+		// The text is kept, and with it the GUID, however the exporting registry formats Protobuf.
+	case normalize && !importing:
+		k.content.Text = k.parsed.Normalized()
+	default:
+		k.content.Text = k.parsed.Canonical()
+	}
+	if !importing {
+		k.inherit(previous)
+	}
+	return k, nil
+}
+
+// parseCandidate parses the schema of a request. Other registries accept some invalid schemas, so such a schema is accepted
+// if it is being imported or if the subject already has it, as its producers go on registering it after a takeover.
+func (c *call) parseCandidate(subject string, source schema.Source, importing bool) (*schema.Schema, error) {
+	parsed, invalid := parse(c.ctx, source)
+	if !hasCode(invalid, codeInvalidSchema) {
+		return parsed, invalid
+	}
+	source.Lenient = true
+	parsed, err := parse(c.ctx, source)
+	if err != nil {
+		return nil, invalid
+	}
+	if importing {
+		return parsed, nil
+	}
+	digests := digestsOf(parsed)
+	for _, v := range c.store.Versions(subject) {
+		if d, err := c.digests(c.ctx, v); err == nil && d.Canonical == digests.Canonical {
+			return parsed, nil
+		}
+	}
+	return nil, invalid
+}
+
+// resolveSource pins the candidate's references to the latest version where they ask for that, and collects their texts.
+func (c *call) resolveSource(k *candidate, onlyLive bool) (schema.Source, error) {
+	k.content.References = slices.Clone(k.content.References)
+	for i, ref := range k.content.References {
+		if ref.Name == "" || ref.Subject == "" {
+			return schema.Source{}, fail(codeInvalidSchema, "Invalid schema: a reference needs a name, a subject and a version")
+		}
+		subject := store.Qualify(store.ContextOf(k.subject), ref.Subject)
+		if err := c.require(auth.Describe, subject); err != nil {
+			return schema.Source{}, err
+		}
+		v := c.find(subject, ref.Version, !onlyLive)
+		if v == nil {
+			return schema.Source{}, referenceNotFound(subject, ref.Version)
+		}
+		k.content.References[i].Version = v.Number
+	}
+	r := resolver{store: c.store, check: func(subject string) error { return c.require(auth.Describe, subject) }}
+	err := r.resolve(k.subject, k.content.References)
+	return schema.Source{Type: k.content.Type, Text: k.content.Text, Dependencies: r.dependencies}, err
+}
+
+// inherit takes missing metadata and rules from the previous version, and applies the configured defaults and overrides.
+func (k *candidate) inherit(previous *store.Version) {
+	metadata, rules := k.content.Metadata, k.content.RuleSet
+	if previous != nil {
+		metadata, rules = cmp.Or(metadata, previous.Metadata), cmp.Or(rules, previous.RuleSet)
+	}
+	k.content.Metadata = k.config.DefaultMetadata.Merge(metadata).Merge(k.config.OverrideMetadata)
+	k.content.RuleSet = k.config.DefaultRuleSet.Merge(rules).Merge(k.config.OverrideRuleSet)
+}
+
+// existing returns the highest of versions that is the requested schema, or nil. If literal is true, a version also matches
+// with just the request's own metadata and rules.
+func (c *call) existing(req *schemaRequest, k *candidate, versions []*store.Version, literal bool) (*store.Version, error) {
+	pinned := req.Metadata.Property(versionProperty)
+	annotatedAs := func(v *store.Version, content *store.Content) bool {
+		return v.RuleSet.Equal(content.RuleSet) &&
+			v.Metadata.WithProperty(versionProperty, "").Equal(content.Metadata.WithProperty(versionProperty, ""))
+	}
+	for _, v := range slices.Backward(versions) {
+		if v.Type != k.content.Type || len(k.content.References) > 0 && !sameReferences(v.References, k.content.References, k.loose) ||
+			pinned != "" && pinned != cmp.Or(v.Metadata.Property(versionProperty), strconv.Itoa(int(v.Number))) {
+			continue
+		}
+		d, err := c.digests(c.ctx, v)
+		if err != nil {
+			return nil, err
+		}
+		// As in Confluent's registry, the order of Avro properties and aliases never matters.
+		if (d.Canonical == k.digests.Canonical || (k.loose || v.Type == schema.Avro) && d.Normalized == k.digests.Normalized) &&
+			(annotatedAs(v, &k.content) || literal && annotatedAs(v, &req.Content)) && !c.isShadowed(v, d) {
+			return v, nil
+		}
+	}
+	return nil, nil
+}
+
+// isShadowed reports whether a version's ID resolves to another schema, which only a second registry on the same topic
+// can cause. Such an ID must not be returned to a serializer.
+func (c *call) isShadowed(v *store.Version, own *store.Digests) bool {
+	others := c.store.ByID(store.ContextOf(v.Subject), v.ID)
+	if len(others) == 0 || others[0].GUID == v.GUID {
+		return false
+	}
+	first, err := c.digests(c.ctx, others[0])
+	return err != nil || first.Canonical != own.Canonical
+}
+
+func sameReferences(a, b []store.Reference, anyOrder bool) bool {
+	if anyOrder {
+		byName := func(x, y store.Reference) int { return strings.Compare(x.Name, y.Name) }
+		a, b = slices.SortedFunc(slices.Values(a), byName), slices.SortedFunc(slices.Values(b), byName)
+	}
+	return slices.Equal(a, b)
+}
+
+// findSchema looks up a schema under a subject by its content.
+func (c *call) findSchema() (any, error) {
+	subject, err := c.subject(auth.Describe)
+	if err != nil {
+		return nil, err
+	}
+	req, err := c.schemaRequest()
+	if err != nil {
+		return nil, err
+	}
+	var invalid error
+	for i, other := range c.searchPath(subject) {
+		k, err := c.prepare(req, other, false)
+		if hasCode(err, codeInvalidSchema) { // its references may exist in another context
+			if i == 0 {
+				invalid = err
+			}
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		if v, err := c.existing(req, k, filterDeleted(c.store.Versions(other), c.flag("deleted")), true); err != nil {
+			return nil, err
+		} else if v != nil {
+			return c.render(v, view{subject: true, id: true})
+		}
+	}
+	return nil, cmp.Or(invalid, c.notFound(subject, c.flag("deleted"), fail(codeSchemaNotFound, "Schema not found")))
+}
+
+// registered prepares a registration, and returns the version that makes it unnecessary, if there is one.
+func (c *call) registered(req *schemaRequest) (*candidate, *store.Version, error) {
+	subject, err := c.subject(auth.Write)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := checkName(subject); err != nil {
+		return nil, nil, err
+	}
+	k, err := c.prepare(req, subject, true)
+	if err != nil {
+		return nil, nil, err
+	}
+	versions := filterDeleted(c.store.Versions(subject), false)
+	if req.Version != 0 {
+		versions = nil
+		if v := c.find(subject, req.Version, false); v != nil {
+			versions = []*store.Version{v}
+		}
+	}
+	if req.ID > 0 {
+		versions = slices.DeleteFunc(slices.Clone(versions), func(v *store.Version) bool { return v.ID != req.ID })
+	}
+	config := &k.config
+	literal := config.DefaultMetadata == nil && config.OverrideMetadata == nil && config.DefaultRuleSet == nil && config.OverrideRuleSet == nil
+	v, err := c.existing(req, k, versions, literal)
+	return k, v, err
+}
+
+func (c *call) register() (any, error) {
+	// Serializers register their schema at every start, which needs neither the writer nor a writable topic.
+	var v *store.Version
+	err := c.read(true, func() error {
+		req, err := c.schemaRequest()
+		if err == nil {
+			_, v, err = c.registered(req)
+		}
+		return err
+	})
+	if err == nil && v == nil {
+		var k *candidate
+		var number int32
+		decoded := sync.OnceValues(c.schemaRequest) // again, so that requests hold only their body while they wait for the writer
+		err = c.update(func() (records store.Records, _ error) {
+			req, err := decoded()
+			if err != nil {
+				return nil, err
+			}
+			if k, v, err = c.registered(req); err != nil || v != nil {
+				return nil, err
+			}
+			records, number, err = c.add(req, k)
+			return records, err
+		})
+		if err == nil && v == nil {
+			if v = c.store.Version(k.subject, number); v == nil {
+				err = versionNotFound(number) // it has already been deleted again
+			}
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return c.render(v, view{subject: true, id: true})
+}
+
+// add returns the records that add a candidate to its subject, and its version number.
+func (c *call) add(req *schemaRequest, k *candidate) (records store.Records, number int32, err error) {
+	if err := c.checkWritable(k.subject); err != nil {
+		return nil, 0, err
+	}
+	all, importing := c.store.Versions(k.subject), c.effectiveMode(k.subject) == modeImport
+	if number = 1; len(all) > 0 {
+		number = all[len(all)-1].Number + 1
+	}
+	id := req.ID
+	switch {
+	case importing && id <= 0:
+		return nil, 0, notInMode(k.subject, "not in read-write")
+	case !importing && id > 0:
+		return nil, 0, notInMode(k.subject, "not in import")
+	case importing:
+		if req.Version > 0 {
+			number = req.Version
+		}
+		err = c.checkImport(k, number, id)
+	case req.Version > 0 && req.Version != number:
+		return nil, 0, fail(codeInvalidSchema, "Version is not one more than previous version")
+	default:
+		if req.Version != 0 || k.content.Metadata.Property(versionProperty) != "" {
+			k.content.Metadata = k.content.Metadata.WithProperty(versionProperty, strconv.Itoa(int(number)))
+		}
+		if err = c.checkCompatible(k, filterDeleted(all, false)); err == nil {
+			id, err = c.assignID(k)
+		}
+	}
+	if err != nil {
+		return nil, 0, err
+	}
+	if number < 1 {
+		return nil, 0, fail(codeNotPermitted, "Subject %s has used up its version numbers.", k.subject)
+	}
+	records = c.store.Register(k.subject, number, id, k.content)
+	for _, v := range all {
+		// As in Confluent's registry, the new version replaces a soft-deleted one of the same schema.
+		if !importing && v.Deleted && v.ID == id && len(c.store.Referrers(v)) == 0 {
+			records = append(records, c.store.Remove(v)...)
+		}
+	}
+	return records, number, c.checkSize(records)
+}
+
+// assignID returns the ID that the candidate already has in its context, or else the next one.
+func (c *call) assignID(k *candidate) (int32, error) {
+	context := store.ContextOf(k.subject)
+	for _, id := range c.store.IDs(context, k.content.GUID()) {
+		if others := c.store.ByID(context, id); len(others) > 0 && others[0].Content().Equal(&k.content) {
+			return id, nil
+		}
+	}
+	highest := c.store.MaxID(context)
+	if highest == math.MaxInt32 {
+		return 0, fail(codeNotPermitted, "Context %s has used up its schema IDs.", context)
+	}
+	return highest + 1, nil
+}
+
+// checkImport returns an error if importing the candidate would change the meaning of an ID or a version.
+func (c *call) checkImport(k *candidate, number, id int32) error {
+	context := store.ContextOf(k.subject)
+	if v := c.store.Version(k.subject, number); v != nil && v.ID != id {
+		return fail(codeNotPermitted, "Version %d of subject %s already exists with id %d.", number, k.subject, v.ID)
+	}
+	others := c.store.ByID(context, id)
+	if len(others) == 0 {
+		if c.store.RetiredForOther(context, id, k.content.GUID()) {
+			return fail(codeNotPermitted, "Id %d in context %s belonged to another schema, which was permanently deleted. Records may still "+
+				"refer to it, so it cannot be reused; import into another context.", id, context)
+		}
+		return nil
+	}
+	d, err := c.digests(c.ctx, others[0])
+	if err != nil {
+		return err
+	}
+	if d.Canonical == k.digests.Canonical {
+		k.content.Text = others[0].Text()
+	}
+	if !others[0].Content().Equal(&k.content) {
+		return fail(codeNotPermitted, "Overwrite new schema with id %d in context %s is not permitted.", id, context)
+	}
+	return nil
+}

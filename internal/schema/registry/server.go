@@ -1,0 +1,312 @@
+package registry
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/sync/semaphore"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/metrics"
+	"github.com/brolga-io/brolga/internal/schema"
+	"github.com/brolga-io/brolga/internal/schema/registry/store"
+	"github.com/brolga-io/brolga/internal/schema/registry/topiclog"
+	"github.com/brolga-io/brolga/internal/server"
+)
+
+// Topic is the default name of the topic that stores the schemas.
+const Topic = "_schemas"
+
+// Off is the listener address that disables the registry.
+const Off = "none"
+
+// Limits.
+const (
+	// maxBodyBytes limits a request body, and maxRecordBytes the stored form of a schema or configuration.
+	maxBodyBytes   = 2 << 20
+	maxRecordBytes = 1_000_000
+	// bodyBudget is shared by the bodies that are larger than smallBodyBytes. The connection limit bounds the others.
+	bodyBudget     = 16 << 20
+	smallBodyBytes = 32 << 10
+	// maxStoredBytes limits all stored schemas and configurations, which every node keeps in memory.
+	maxStoredBytes = 512 << 20
+	// responseBudget is shared by the responses that are larger than smallBodyBytes, while clients receive them.
+	responseBudget = 128 << 20
+	// maxParsers is the number of requests that may parse and compare schemas at the same time, besides the one that writes.
+	maxParsers      = 4
+	maxSubjectBytes = 1024
+	maxReferences   = 1000
+	defaultMaxConns = 1024
+
+	requestTimeout = 20 * time.Second
+	// staleAfter is how long a read waits to catch up before it responds with what this node already has.
+	staleAfter = 4 * time.Second
+)
+
+var (
+	// ErrNotFound is returned by Lookup for a schema that is not registered under the subject.
+	ErrNotFound = errors.New("the schema is not registered under the subject")
+	// ErrListen is returned by Listen if the port cannot be opened.
+	ErrListen = errors.New("failed to open the schema registry's listener")
+)
+
+// Options configure a Server. Only Client is required.
+type Options struct {
+	// Client holds the seed brokers and the security settings with which the registry accesses its topic.
+	Client []kgo.Opt
+	// Topic defaults to the constant Topic.
+	Topic string
+	// ReplicationFactor returns the topic's replication factor, given the number of live brokers. The default is at most 3.
+	ReplicationFactor func(liveBrokers int) int
+	// Compatibility is the level that applies if none has been set. It defaults to BACKWARD.
+	Compatibility string
+	// FixedModes rejects changes of modes.
+	FixedModes bool
+
+	// Locked, if not empty, rejects all requests on the listener with this explanation.
+	Locked string
+	// Authenticate verifies the credentials of HTTP Basic authentication, and returns ErrCredentials if they are wrong.
+	// If it is nil, no credentials are required and every client is User:ANONYMOUS.
+	Authenticate func(ctx context.Context, user, password string, from netip.Addr) (User, error)
+	// Authorize decides a request. If it is nil, everything is allowed.
+	Authorize func(auth.Request) bool
+	// Hosts are accepted in the Host header of unauthenticated requests, in addition to names that cannot be public.
+	Hosts []string
+	// TLS provides the settings of an https listener.
+	TLS func() *tls.Config
+	// MaxConns limits the connections to the listener.
+	MaxConns int
+
+	Now func() time.Time
+	Log *slog.Logger
+	// Audit, if set, receives denied requests and changes as events of the audit log.
+	Audit *slog.Logger
+}
+
+// Server is a schema registry.
+type Server struct {
+	o         Options
+	store     *store.Store
+	log       *topiclog.Log
+	routes    []route
+	logins    *logins
+	origins   *http.CrossOriginProtection
+	bodies    *semaphore.Weighted
+	parsers   *semaphore.Weighted
+	responses *semaphore.Weighted
+	parsed    parsedCache
+
+	ctx     context.Context
+	stop    context.CancelFunc
+	running sync.WaitGroup
+	web     []*http.Server
+}
+
+// New returns a registry that neither listens nor has connected to the cluster yet.
+func New(o Options) (*Server, error) {
+	o.Topic, o.MaxConns = cmp.Or(o.Topic, Topic), cmp.Or(o.MaxConns, defaultMaxConns)
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+	if o.Compatibility = strings.ToUpper(cmp.Or(o.Compatibility, "BACKWARD")); !isLevel(o.Compatibility) {
+		return nil, fmt.Errorf("invalid compatibility level %s: expected one of %s", o.Compatibility, levelNames)
+	}
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	if o.ReplicationFactor == nil {
+		o.ReplicationFactor = func(liveBrokers int) int { return min(3, liveBrokers) }
+	}
+	s := &Server{
+		o: o, store: store.New(), logins: newLogins(o.Now), origins: http.NewCrossOriginProtection(),
+		bodies: semaphore.NewWeighted(bodyBudget), parsers: semaphore.NewWeighted(maxParsers), routes: routes(),
+		responses: semaphore.NewWeighted(responseBudget),
+	}
+	s.store.Skipped = func(offset int64, err error) {
+		o.Log.Warn("The schema registry skipped a record that it cannot decode", "topic", o.Topic, "offset", offset, "err", err)
+	}
+	s.log = topiclog.New(topiclog.Options{Topic: o.Topic, Client: o.Client, ReplicationFactor: o.ReplicationFactor, Now: o.Now, Log: o.Log},
+		s.store)
+	s.ctx, s.stop = context.WithCancel(context.Background())
+	return s, nil
+}
+
+// ParseListener returns the host:port of an address of the form http[s]://host:port.
+func ParseListener(address string) (hostPort string, err error) {
+	u, err := url.Parse(address)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Port() == "" || u.RawQuery != "" || u.User != nil ||
+		strings.Trim(u.Path, "/") != "" {
+		return "", errors.New("expected http[s]://host:port")
+	}
+	return u.Host, nil
+}
+
+// Listen serves requests at an address of the form http[s]://host:port until Close, and returns the URL to display.
+// It must not be called concurrently with itself or Close.
+func (s *Server) Listen(address string) (string, error) {
+	hostPort, err := ParseListener(address)
+	if err != nil {
+		return "", fmt.Errorf("invalid schema registry listener %s: %w", address, err)
+	}
+	secured := strings.HasPrefix(strings.ToLower(address), "https:")
+	if secured && s.o.TLS == nil {
+		return "", fmt.Errorf("the schema registry listener %s needs a certificate", address)
+	}
+	l, err := server.Listen(hostPort)
+	if err != nil {
+		return "", fmt.Errorf("%w: %w", ErrListen, err)
+	}
+	where := server.URL(address, l.Addr(), "")
+	if l = server.LimitConns(l, s.o.MaxConns); secured {
+		l = server.Secure(l, s.o.TLS)
+	}
+	host, _, _ := net.SplitHostPort(hostPort) // validated by ParseListener
+	hosts := append([]string{host}, s.o.Hosts...)
+	web := &http.Server{
+		Handler:           http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, hosts) }),
+		ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 2 * requestTimeout, WriteTimeout: 3 * requestTimeout,
+		IdleTimeout: 5 * time.Minute, MaxHeaderBytes: 32 << 10, ErrorLog: slog.NewLogLogger(s.o.Log.Handler(), slog.LevelDebug),
+		BaseContext: func(net.Listener) context.Context { return s.ctx }, ConnContext: s.logins.connContext,
+	}
+	s.web = append(s.web, web)
+	s.running.Go(func() { _ = web.Serve(l) }) // returns when the server is closed
+	return where, nil
+}
+
+// Preload reads the topic in the background, instead of at the first request.
+func (s *Server) Preload() {
+	s.running.Go(func() {
+		for s.ctx.Err() == nil {
+			ctx, cancel := context.WithTimeout(s.ctx, requestTimeout)
+			err := s.log.CatchUp(ctx)
+			if err == nil || s.ctx.Err() != nil {
+				cancel()
+				return
+			}
+			s.o.Log.Warn("The schema registry has not loaded its schemas yet", "err", err)
+			<-ctx.Done()
+			cancel()
+		}
+	})
+}
+
+// Close stops the listener, cancels the requests in progress and closes the connections to the cluster.
+func (s *Server) Close() {
+	s.stop()
+	for _, web := range s.web {
+		_ = web.Close() // the error is that of closing the listener
+	}
+	s.log.Close()
+	s.running.Wait()
+}
+
+// Counts returns the values of the registry's metrics.
+func (s *Server) Counts() metrics.SchemaRegistryCounts {
+	subjects, bytes := s.store.Size()
+	return metrics.SchemaRegistryCounts{Subjects: subjects, Bytes: int(bytes), ReadOnly: s.log.Status().ReadOnly != ""}
+}
+
+// Generation changes whenever a version is deleted, so that callers can cache positive results of Lookup.
+func (s *Server) Generation() uint64 { return s.store.Generation() }
+
+// Lookup returns the schema with an ID or GUID in the default context if it is registered, and not deleted, under the
+// subject that the function derives from it. It catches up with the topic before it returns ErrNotFound; any other error
+// means that the registry is unavailable. It performs no authorization.
+func (s *Server) Lookup(ctx context.Context, id schema.ID, subject func(*schema.Schema) string) (*schema.Schema, error) {
+	if s.log.Loaded() {
+		if found, err := s.lookup(ctx, id, subject); !errors.Is(err, ErrNotFound) {
+			return found, err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	if err := s.log.CatchUp(ctx); err != nil {
+		return nil, err
+	}
+	return s.lookup(ctx, id, subject)
+}
+
+func (s *Server) lookup(ctx context.Context, id schema.ID, subject func(*schema.Schema) string) (*schema.Schema, error) {
+	ids := []int32{id.Number}
+	if id.GUID != (store.GUID{}) {
+		ids = s.store.IDs(store.DefaultContext, id.GUID)
+	}
+	for _, number := range ids {
+		versions := s.store.ByID(store.DefaultContext, number)
+		if len(versions) == 0 {
+			continue
+		}
+		parsed := s.parsed.get(versions[0])
+		var err error
+		if parsed == nil {
+			err = s.compute(ctx, func() (err error) {
+				parsed, err = s.parseVersion(ctx, versions[0])
+				return err
+			})
+		}
+		if hasCode(err, codeInvalidSchema) {
+			return nil, fmt.Errorf("%w: %v", ErrNotFound, err)
+		} else if err != nil {
+			return nil, err
+		}
+		wanted := s.resolveAlias(subject(parsed))
+		for _, v := range versions {
+			if v.Subject == wanted && !v.Deleted {
+				return parsed, nil
+			}
+		}
+	}
+	return nil, ErrNotFound
+}
+
+// Transport serves requests in process, authorized as principal from an address. The host of their URLs is ignored.
+func (s *Server) Transport(principal auth.Principal, from netip.Addr) http.RoundTripper {
+	return transport{s, User{Principal: principal}, from.Unmap().WithZone("")}
+}
+
+type transport struct {
+	s    *Server
+	user User
+	from netip.Addr
+}
+
+// RoundTrip implements http.RoundTripper. The body is streamed, so the caller decides how much of it is kept in memory.
+func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
+	body, sink := io.Pipe()
+	w := &pipedResponse{PipeWriter: sink, header: http.Header{}, status: make(chan int, 1)}
+	stop := context.AfterFunc(r.Context(), func() { sink.CloseWithError(r.Context().Err()) })
+	go func() {
+		t.s.serve(w, r, t.user, t.from)
+		stop()
+		sink.Close()
+		if r.Body != nil {
+			r.Body.Close()
+		}
+	}()
+	status := <-w.status
+	return &http.Response{
+		StatusCode: status, Status: fmt.Sprint(status, " ", http.StatusText(status)), Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,
+		Header: w.header, Body: body, ContentLength: -1, Request: r,
+	}, nil
+}
+
+// pipedResponse is the http.ResponseWriter of a transport. serve calls WriteHeader exactly once, before writing.
+type pipedResponse struct {
+	*io.PipeWriter
+	header http.Header
+	status chan int
+}
+
+func (p *pipedResponse) Header() http.Header    { return p.header }
+func (p *pipedResponse) WriteHeader(status int) { p.status <- status }

@@ -1,0 +1,126 @@
+package security_test
+
+import (
+	"log/slog"
+	"net"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/auth/oauth"
+	"github.com/brolga-io/brolga/internal/auth/oauth/oauthtest"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/server/security"
+)
+
+// TestNodesAuthenticateWithTokens verifies that a node authenticates to an inter-node listener with a token and learns the
+// session lifetime, and that a token without the required scope is rejected.
+func TestNodesAuthenticateWithTokens(t *testing.T) {
+	t.Parallel()
+	const jaas = "listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config=" + auth.OAuthModule +
+		` required unsecuredLoginStringClaim_sub="node"`
+	for more, right := range map[string]bool{"": true, ` unsecuredValidatorRequiredScope="x"`: false} {
+		n := start(t, "listeners=SASL_PLAINTEXT://127.0.0.1:0", "security.inter.broker.protocol=SASL_PLAINTEXT",
+			"sasl.enabled.mechanisms=OAUTHBEARER",
+			"sasl.mechanism.inter.broker.protocol=OAUTHBEARER", "connection.failed.authentication.delay.ms=20", jaas+more+";")
+		nc := must(net.Dial("tcp", n.Address("SASL_PLAINTEXT")))(t)
+		life, err := n.Security().LogIn("SASL_PLAINTEXT", nc)
+		nc.Close()
+		if (err == nil) != right || right && (life < 50*time.Minute || life > time.Hour) {
+			t.Errorf("%s: %v, %v", more, life, err)
+		}
+	}
+}
+
+// open loads the security settings of a node without starting it.
+func open(t *testing.T, settings ...string) (*security.Listeners, error) {
+	t.Helper()
+	effective := &config.Effective{Static: must(config.Load(config.Standalone(), settings))(t)}
+	s, err := security.Open(func() *config.Effective { return effective }, slog.New(slog.DiscardHandler))
+	if err == nil {
+		t.Cleanup(s.Close)
+	}
+	return s, err
+}
+
+// withOAuth returns the settings of a node whose clients authenticate with tokens.
+func withOAuth(more ...string) []string {
+	const listeners = "listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0"
+	return append([]string{listeners, "sasl.enabled.mechanisms=OAUTHBEARER"}, more...)
+}
+
+// TestOAuthKeysReachPackageOAuth verifies that every key is passed on with each possible prefix. Package oauth tests
+// their effects.
+func TestOAuthKeysReachPackageOAuth(t *testing.T) {
+	t.Parallel()
+	for _, d := range config.BrokerDefs() {
+		if !strings.HasPrefix(d.Name, "sasl.oauthbearer.") && !strings.HasPrefix(d.Name, "sasl.login.") || d.Type == config.Class {
+			continue
+		}
+		want := "7"
+		switch {
+		case d.Type == config.Boolean:
+			want = "true"
+		case d.Type == config.Double:
+			want = "0.25"
+		case d.Name == "sasl.oauthbearer.assertion.algorithm":
+			want = "ES256"
+		}
+		for _, prefix := range []string{"", "listener.name.a.", "listener.name.a.oauthbearer."} {
+			if got := must(open(t, prefix+d.Name+"="+want))(t).TokenSetting("a", d.Name); got != want {
+				t.Errorf("%s%s = %q, want %q", prefix, d.Name, got, want)
+			}
+		}
+	}
+}
+
+func TestNodeAuthenticatesWithTokenFromProvider(t *testing.T) {
+	t.Parallel()
+	p := oauthtest.Start(t, time.Hour)
+	const key = "sasl.oauthbearer."
+	for audience, accepted := range map[string]bool{oauthtest.Audience: true, "other": false} {
+		n := start(t, withOAuth("security.inter.broker.protocol=SASL_PLAINTEXT", "sasl.mechanism.inter.broker.protocol=OAUTHBEARER",
+			key+"token.endpoint.url="+p.TokenURL(), key+"client.credentials.client.id=node", key+"client.credentials.client.secret=node",
+			key+"jwks.endpoint.url="+p.KeysURL(), key+"expected.issuer="+p.URL, key+"expected.audience="+audience)...)
+		nc := must(net.Dial("tcp", n.Address("SASL_PLAINTEXT")))(t)
+		_, err := n.Security().LogIn("SASL_PLAINTEXT", nc)
+		nc.Close()
+		if (err == nil) != accepted {
+			t.Errorf("expected audience %s: got %v, want success: %t", audience, err, accepted)
+		}
+	}
+}
+
+func TestUnverifiedClaimsMustBeAllowed(t *testing.T) {
+	t.Parallel()
+	p := oauthtest.Start(t, time.Hour)
+	const key = "sasl.oauthbearer."
+	for _, c := range []struct{ name, claim, expected string }{
+		{"audience", "aud", "issuer=" + p.URL},
+		{"issuer", "iss", "audience=" + oauthtest.Audience},
+	} {
+		settings := withOAuth(key+"jwks.endpoint.url="+p.KeysURL(), key+"expected."+c.expected)
+		allow := key + "allow.unverified." + c.name + "=true"
+		if _, err := open(t, settings...); err == nil || !strings.Contains(err.Error(), allow) {
+			t.Errorf("without an expected %s: got %v, want an error that suggests %s", c.name, err, allow)
+		}
+		claims := p.Claims("alice")
+		claims[c.claim] = "anything"
+		logins := must(open(t, slices.Concat(settings, []string{allow})...))(t).Logins("SASL_PLAINTEXT")
+		if user, _, err := logins.Tokens(must(p.Sign(claims))(t)); user != "alice" || err != nil {
+			t.Errorf("with %s: got %q, %v, want alice", allow, user, err)
+		}
+	}
+}
+
+func TestUnsecuredHandlerClassAcceptsUnsignedTokens(t *testing.T) {
+	t.Parallel()
+	const class = "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler"
+	s := must(open(t, withOAuth("listener.name.sasl_plaintext.oauthbearer.sasl.server.callback.handler.class="+class)...))(t)
+	token := must(oauth.UnsecuredToken(map[string]string{"unsecuredLoginStringClaim_sub": "alice"}, time.Now()))(t)
+	if user, _, err := s.Logins("SASL_PLAINTEXT").Tokens(token); user != "alice" || err != nil {
+		t.Errorf("got %q, %v, want alice", user, err)
+	}
+}
