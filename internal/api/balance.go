@@ -3,8 +3,8 @@ package api
 import (
 	"errors"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/balanceapi"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -19,7 +19,7 @@ type Balancer interface {
 // planning, which makes every broker measure its replicas.
 func authorizeBalance(a *API, c *Call, req *wire.BalanceRequest) (*wire.DocumentResponse, func(*wire.DocumentResponse)) {
 	op := auth.Alter
-	if req.Action == balanceapi.ActionStatus {
+	if req.Action == adminapi.ActionStatus {
 		op = auth.Describe
 	}
 	return a.authorizeDocument(c, op), nil
@@ -39,7 +39,7 @@ func (a *API) balance(c *Call, req *wire.BalanceRequest) *wire.DocumentResponse 
 	}
 	if err != nil {
 		resp.ErrorCode, resp.ErrorMessage = controllerError(err)
-	} else if req.Action != balanceapi.ActionStatus {
+	} else if req.Action != adminapi.ActionStatus {
 		a.AwaitMetadata()
 	}
 	return resp

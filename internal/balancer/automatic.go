@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 )
@@ -107,16 +107,16 @@ func (b *Balancer) automate(image *metadata.Image, last *job) (due bool, err err
 		t.retryAt = time.Time{}
 		b.explain("")
 	case time.Now().Before(t.retryAt):
-	case len(t.dead) > 0 && last != nil && last.Kind == balanceapi.Repair && last.State == balanceapi.Canceled &&
+	case len(t.dead) > 0 && last != nil && last.Kind == adminapi.Repair && last.State == adminapi.Canceled &&
 		time.Now().UnixMilli()-last.EndedMs < max(s.deadMs, automaticRetry.Milliseconds()):
 		b.explain("The repair was canceled. It starts again after another balancer.dead.broker.timeout.ms.")
 	case len(t.dead) > 0:
-		err = b.startAutomatic(balanceapi.PlanOptions{Kind: balanceapi.Repair, Targets: t.dead[:min(len(t.dead), maxTargets)]}, nil)
+		err = b.startAutomatic(adminapi.PlanOptions{Kind: adminapi.Repair, Targets: t.dead[:min(len(t.dead), maxTargets)]}, nil)
 	case time.Since(t.joinedAt) < joinDelay:
 	case c.underReplicated > 0:
-		b.explain("The rebalance for " + balanceapi.BrokersText(t.joined) + " waits until all partitions are in sync.")
+		b.explain("The rebalance for " + adminapi.BrokersText(t.joined) + " waits until all partitions are in sync.")
 	default:
-		err = b.startAutomatic(balanceapi.PlanOptions{Kind: balanceapi.Rebalance}, t.joined)
+		err = b.startAutomatic(adminapi.PlanOptions{Kind: adminapi.Rebalance}, t.joined)
 	}
 	return due, err
 }
@@ -152,7 +152,7 @@ func (b *Balancer) watchJoins(image *metadata.Image, c *census) error {
 }
 
 // startAutomatic plans and starts a job, and records that it has taken the joined brokers into account.
-func (b *Balancer) startAutomatic(o balanceapi.PlanOptions, joined []int32) error {
+func (b *Balancer) startAutomatic(o adminapi.PlanOptions, joined []int32) error {
 	b.timers.retryAt = time.Now().Add(automaticRetry)
 	record := func(e controller.Edit) {
 		for _, id := range joined {
@@ -164,7 +164,7 @@ func (b *Balancer) startAutomatic(o balanceapi.PlanOptions, joined []int32) erro
 	case err != nil:
 	case p.ID != "":
 		err = b.with(b.changing, func() error { return b.startJob(p, "", record) })
-	case o.Kind == balanceapi.Repair:
+	case o.Kind == adminapi.Repair:
 		err = reject("%s", strings.Join(p.Warnings, " "))
 	default:
 		err = b.Controller.Edit(func(e controller.Edit) error {
@@ -172,7 +172,7 @@ func (b *Balancer) startAutomatic(o balanceapi.PlanOptions, joined []int32) erro
 			return nil
 		})
 	}
-	var rejected *balanceapi.Error
+	var rejected *adminapi.Error
 	if errors.As(err, &rejected) {
 		b.explain(strings.TrimSpace("The automatic " + string(o.Kind) + " cannot start. " + rejected.Message))
 		return nil

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -61,7 +61,7 @@ type Balancer struct {
 	reports  map[int32]progressReport
 	progress progress
 	census   *census
-	// automaticMessage is balanceapi.Status.AutomaticMessage.
+	// automaticMessage is adminapi.BalanceStatus.AutomaticMessage.
 	automaticMessage string
 }
 
@@ -125,8 +125,8 @@ func (b *Balancer) with(s semaphore, fn func() error) error {
 	case s <- struct{}{}:
 		defer func() { <-s }()
 		return fn()
-	case <-time.After(balanceapi.PlanTimeout / 2):
-		return &balanceapi.Error{Code: wire.RequestTimedOut, Message: "The balancer is busy. Try again."}
+	case <-time.After(adminapi.PlanTimeout / 2):
+		return &adminapi.Error{Code: wire.RequestTimedOut, Message: "The balancer is busy. Try again."}
 	case <-b.stop:
 		return wire.NotController
 	}
@@ -233,5 +233,5 @@ func (b *Balancer) minISR(image *metadata.Image, t *metadata.Topic) int {
 
 // reject returns the error for a request that cannot succeed as things are.
 func reject(format string, args ...any) error {
-	return &balanceapi.Error{Code: wire.InvalidRequest, Message: fmt.Sprintf(format, args...)}
+	return &adminapi.Error{Code: wire.InvalidRequest, Message: fmt.Sprintf(format, args...)}
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/quorum"
@@ -96,7 +96,7 @@ func (b *Balancer) replan(image *metadata.Image, j *job) error {
 	if err != nil {
 		return err
 	}
-	p := &plan{Plan: balanceapi.Plan{Kind: j.Kind, Targets: j.Targets, Throttle: j.Throttle}}
+	p := &plan{BalancePlan: adminapi.BalancePlan{Kind: j.Kind, Targets: j.Targets, Throttle: j.Throttle}}
 	obstacles := b.planMoves(p, image, s, slices.Concat(j.Targets, b.timers.dead))
 	if len(p.moves) == 0 {
 		obstacles = append(obstacles, "Waiting for other reassignments to complete.")
@@ -139,6 +139,6 @@ func (b *Balancer) markDecommissioned(e controller.Edit, j *job) error {
 			e.UnregisterIfStopped(id)
 		}
 	}
-	j.Message = fmt.Sprintf("You can now shut down %s permanently.", balanceapi.BrokersText(j.Targets))
+	j.Message = fmt.Sprintf("You can now shut down %s permanently.", adminapi.BrokersText(j.Targets))
 	return nil
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 )
@@ -236,7 +236,7 @@ func (s *step) accepts(id int32, m move) bool {
 
 // conclude ends a job that has no moves left, unless a decommission has more to do.
 func (b *Balancer) conclude(j *job) error {
-	if j.Kind == balanceapi.Decommission {
+	if j.Kind == adminapi.Decommission {
 		if done, err := b.concludeDecommission(j); !done || err != nil {
 			return err
 		}
@@ -246,14 +246,14 @@ func (b *Balancer) conclude(j *job) error {
 			return reject("The job has ended.")
 		}
 		switch {
-		case j.Kind == balanceapi.Decommission:
+		case j.Kind == adminapi.Decommission:
 			if err := b.markDecommissioned(e, j); err != nil {
 				return err
 			}
 		case j.Skipped > 0:
-			j.Message = fmt.Sprintf("Skipped %s because the cluster changed.", balanceapi.Count(j.Skipped, "partition"))
+			j.Message = fmt.Sprintf("Skipped %s because the cluster changed.", adminapi.Count(j.Skipped, "partition"))
 		}
-		j.end(e, balanceapi.Completed)
+		j.end(e, adminapi.Completed)
 		return nil
 	})
 	if err == nil {
@@ -263,7 +263,7 @@ func (b *Balancer) conclude(j *job) error {
 }
 
 // end stores the outcome of a job and removes everything else that it has stored or overridden.
-func (j *job) end(e controller.Edit, state balanceapi.State) {
+func (j *job) end(e controller.Edit, state adminapi.JobState) {
 	j.State, j.EndedMs = state, time.Now().UnixMilli()
 	j.save(e)
 	pendingTable.clear(e)
@@ -284,7 +284,7 @@ func (b *Balancer) cancel(id string) error {
 	var canceled *job
 	err := b.Controller.Edit(func(e controller.Edit) error {
 		j := loadJob(e.Image())
-		if j.id() == id && j != nil && j.State == balanceapi.Canceled {
+		if j.id() == id && j != nil && j.State == adminapi.Canceled {
 			return nil // a repeated request
 		}
 		if err := j.checkRunning(id); err != nil {
@@ -301,18 +301,18 @@ func (b *Balancer) cancel(id string) error {
 		}
 		if kept > 0 {
 			j.Message = fmt.Sprintf("The reassignment of %s continues without a throttle, because reverting it would leave too few "+
-				"in-sync replicas.", balanceapi.Count(kept, "partition"))
+				"in-sync replicas.", adminapi.Count(kept, "partition"))
 		}
 		for _, id := range j.Targets {
 			switch {
-			case j.Kind != balanceapi.Decommission:
+			case j.Kind != adminapi.Decommission:
 			case slices.Contains(j.InMaintenance, id):
 				modesTable.set(e, idText(id), string(metadata.Maintenance))
 			default:
 				modesTable.set(e, idText(id), "")
 			}
 		}
-		j.end(e, balanceapi.Canceled)
+		j.end(e, adminapi.Canceled)
 		canceled = j
 		return nil
 	})

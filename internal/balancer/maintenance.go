@@ -4,17 +4,17 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
 // transition returns the mode that an operation expects its targets to have, and the one that it gives them.
-func transition(kind balanceapi.Kind) (from, to metadata.BrokerMode) {
+func transition(kind adminapi.BalanceKind) (from, to metadata.BrokerMode) {
 	switch kind {
-	case balanceapi.Maintenance:
+	case adminapi.Maintenance:
 		return metadata.InService, metadata.Maintenance
-	case balanceapi.EndMaintenance:
+	case adminapi.EndMaintenance:
 		return metadata.Maintenance, metadata.InService
 	}
 	return metadata.Decommissioned, metadata.InService
@@ -37,7 +37,7 @@ func (b *Balancer) planModeChange(image *metadata.Image, p *plan) (needed bool, 
 			return false, reject("Broker %d is decommissioned. To use it again, run brolga cluster recommission %[1]d.", id)
 		}
 	}
-	targets := balanceapi.BrokersText(p.Targets)
+	targets := adminapi.BrokersText(p.Targets)
 	resting := func(id int32) bool {
 		if slices.Contains(p.Targets, id) {
 			return to == metadata.Maintenance
@@ -46,8 +46,8 @@ func (b *Balancer) planModeChange(image *metadata.Image, p *plan) (needed bool, 
 	}
 	b.planLeaders(image, p, resting)
 	switch {
-	case p.Kind == balanceapi.Maintenance:
-		p.step("Move the leadership of %s away from %s. No data is copied.", balanceapi.Count(p.Partitions, "partition"), targets)
+	case p.Kind == adminapi.Maintenance:
+		p.step("Move the leadership of %s away from %s. No data is copied.", adminapi.Count(p.Partitions, "partition"), targets)
 		p.step("Keep leadership away, also after a restart, until the maintenance ends.")
 		if err := b.checkStop(image, p, resting); err != nil {
 			return false, err
@@ -58,8 +58,8 @@ func (b *Balancer) planModeChange(image *metadata.Image, p *plan) (needed bool, 
 		return needed || p.Partitions > 0, nil
 	case !needed:
 		p.step("Nothing to do: there is no restriction on %s.", targets)
-	case p.Kind == balanceapi.EndMaintenance:
-		p.step("End the maintenance of %s, and return the leadership of %s.", targets, balanceapi.Count(p.Partitions, "partition"))
+	case p.Kind == adminapi.EndMaintenance:
+		p.step("End the maintenance of %s, and return the leadership of %s.", targets, adminapi.Count(p.Partitions, "partition"))
 	default:
 		p.step("Allow new partitions on %s. To move existing ones there, rebalance afterwards.", targets)
 	}
@@ -83,8 +83,8 @@ func (b *Balancer) planLeaders(image *metadata.Image, p *plan, resting func(int3
 			}
 			gained[part.Leader]--
 			gained[part.Replicas[i]]++
-			if p.Partitions++; len(p.Moves) < balanceapi.MaxListedMoves {
-				p.Moves = append(p.Moves, balanceapi.Move{Topic: t.Name, Partition: n, From: []int32{part.Leader}, To: part.Replicas[i : i+1]})
+			if p.Partitions++; len(p.Moves) < adminapi.MaxListedMoves {
+				p.Moves = append(p.Moves, adminapi.Move{Topic: t.Name, Partition: n, From: []int32{part.Leader}, To: part.Replicas[i : i+1]})
 			}
 		}
 	}
@@ -93,15 +93,15 @@ func (b *Balancer) planLeaders(image *metadata.Image, p *plan, resting func(int3
 		before := c.loads[broker.ID]
 		after := before
 		after.Leaders += gained[broker.ID]
-		p.Brokers = append(p.Brokers, balanceapi.BrokerPlan{Broker: broker, Before: before, After: after})
+		p.Brokers = append(p.Brokers, adminapi.BrokerPlan{Broker: broker, Before: before, After: after})
 	}
 }
 
 // checkStop checks what happens when all brokers in maintenance are stopped. It warns about partitions that never have
 // a replica to spare, and rejects the plan if others would fall below min.insync.replicas, unless it is forced.
 func (b *Balancer) checkStop(image *metadata.Image, p *plan, resting func(int32) bool) error {
-	targets := balanceapi.BrokersText(p.Targets)
-	if !slices.ContainsFunc(p.Brokers, func(other balanceapi.BrokerPlan) bool {
+	targets := adminapi.BrokersText(p.Targets)
+	if !slices.ContainsFunc(p.Brokers, func(other adminapi.BrokerPlan) bool {
 		return other.Online && !resting(other.ID) && !p.modes.Of(other.ID).Leaving()
 	}) {
 		return reject("No other broker is in service to take over from %s.", targets)
@@ -151,7 +151,7 @@ func (b *Balancer) checkMajority(p *plan, resting func(int32) bool) error {
 			left++
 		}
 	}
-	switch targets := balanceapi.BrokersText(p.Targets); {
+	switch targets := adminapi.BrokersText(p.Targets); {
 	case !affected || 2*left > len(voters):
 	case p.force || len(voters) < 3:
 		p.warn("Stopping %s stops the whole cluster, because the controller quorum loses its majority.", targets)
@@ -165,7 +165,7 @@ func (b *Balancer) checkMajority(p *plan, resting func(int32) bool) error {
 // changeModes executes a plan that is not a job.
 func (b *Balancer) changeModes(p *plan) error {
 	// Planning again repeats the safety checks, because a replica may have fallen out of sync since.
-	again, err := b.newPlan(balanceapi.PlanOptions{Kind: p.Kind, Targets: p.Targets, Force: p.force})
+	again, err := b.newPlan(adminapi.PlanOptions{Kind: p.Kind, Targets: p.Targets, Force: p.force})
 	if err != nil || again.ID == "" {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/balancer/planner"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -21,7 +21,7 @@ const maxTargets = 500
 
 // plan is an operation that has not started.
 type plan struct {
-	balanceapi.Plan
+	adminapi.BalancePlan
 	moves        []move
 	busiestBytes int64
 	force        bool
@@ -39,14 +39,14 @@ func (p *plan) warn(format string, args ...any) {
 }
 
 // newPlan plans an operation. The plan has no ID if there is nothing to do.
-func (b *Balancer) newPlan(o balanceapi.PlanOptions) (*plan, error) {
+func (b *Balancer) newPlan(o adminapi.PlanOptions) (*plan, error) {
 	image, err := b.latest()
 	if err != nil {
 		return nil, err
 	}
-	p := &plan{force: o.Force, lastJob: loadJob(image).id(), modes: maps.Clone(image.BrokerModes()), Plan: balanceapi.Plan{
+	p := &plan{force: o.Force, lastJob: loadJob(image).id(), modes: maps.Clone(image.BrokerModes()), BalancePlan: adminapi.BalancePlan{
 		Kind: o.Kind, Targets: slices.Compact(slices.Sorted(slices.Values(o.Targets))), Throttle: o.Throttle,
-		Warnings: []string{}, Moves: []balanceapi.Move{},
+		Warnings: []string{}, Moves: []adminapi.Move{},
 	}}
 	if err := b.checkRequest(image, p); err != nil {
 		return nil, err
@@ -66,11 +66,11 @@ func (b *Balancer) newPlan(o balanceapi.PlanOptions) (*plan, error) {
 // checkRequest rejects an operation that is invalid regardless of the partitions.
 func (b *Balancer) checkRequest(image *metadata.Image, p *plan) error {
 	if j := loadJob(image); j.running() && p.Kind.IsJob() {
-		return &balanceapi.Error{Code: wire.ReassignmentInProgress,
+		return &adminapi.Error{Code: wire.ReassignmentInProgress,
 			Message: fmt.Sprintf("The %s is still running. Wait for it, or cancel it with brolga cluster cancel.", j.Title())}
 	}
 	switch {
-	case (p.Kind == balanceapi.Rebalance) != (len(p.Targets) == 0):
+	case (p.Kind == adminapi.Rebalance) != (len(p.Targets) == 0):
 		return reject("A rebalance takes no broker ID, and every other operation at least one.")
 	case len(p.Targets) > maxTargets:
 		return reject("An operation takes at most %d brokers.", maxTargets)
@@ -82,11 +82,11 @@ func (b *Balancer) checkRequest(image *metadata.Image, p *plan) error {
 		case len(votersAmong(status, []int32{id})) > 0:
 			return reject("Node %d is a controller without the broker role. To remove it, use kafka-metadata-quorum remove-controller.", id)
 		default:
-			return &balanceapi.Error{Code: wire.BrokerIdNotRegistered, Message: fmt.Sprintf("Broker %d does not exist.", id)}
+			return &adminapi.Error{Code: wire.BrokerIdNotRegistered, Message: fmt.Sprintf("Broker %d does not exist.", id)}
 		}
 	}
 	outdated := func(id int32) error {
-		return &balanceapi.Error{Code: wire.UnsupportedVersion,
+		return &adminapi.Error{Code: wire.UnsupportedVersion,
 			Message: fmt.Sprintf("Node %d runs an earlier release without the balancer. Finish the upgrade first.", id)}
 	}
 	for broker := range image.Brokers() {
@@ -116,9 +116,9 @@ func (b *Balancer) planJob(image *metadata.Image, p *plan) (needed bool, err err
 	obstacles := b.planMoves(p, image, s, p.Targets)
 	switch {
 	case p.Replicas > 0:
-		p.step("Copy %s (%s) at up to %s/s per broker, in about %s.", balanceapi.Count(p.Replicas, "replica"), health.FormatBytes(p.Bytes),
+		p.step("Copy %s (%s) at up to %s/s per broker, in about %s.", adminapi.Count(p.Replicas, "replica"), health.FormatBytes(p.Bytes),
 			health.FormatBytes(p.Throttle), health.FormatDuration(time.Duration(p.Seconds)*time.Second))
-	case p.Kind == balanceapi.Rebalance && len(p.moves) == 0:
+	case p.Kind == adminapi.Rebalance && len(p.moves) == 0:
 		p.step("Nothing to move: the cluster is as balanced as its partitions allow.")
 	}
 	leaders := 0
@@ -128,9 +128,9 @@ func (b *Balancer) planJob(image *metadata.Image, p *plan) (needed bool, err err
 		}
 	}
 	if leaders > 0 {
-		p.step("Change the leader of %s.", balanceapi.Count(leaders, "partition"))
+		p.step("Change the leader of %s.", adminapi.Count(leaders, "partition"))
 	}
-	if p.Kind != balanceapi.Decommission {
+	if p.Kind != adminapi.Decommission {
 		p.Warnings = append(p.Warnings, obstacles...)
 		return len(p.moves) > 0, nil
 	}
@@ -139,12 +139,12 @@ func (b *Balancer) planJob(image *metadata.Image, p *plan) (needed bool, err err
 
 // planDeparture adds what a decommission does after the moves.
 func (b *Balancer) planDeparture(image *metadata.Image, p *plan, obstacles []string) (needed bool, err error) {
-	status, targets := b.Quorum.Status(), balanceapi.BrokersText(p.Targets)
+	status, targets := b.Quorum.Status(), adminapi.BrokersText(p.Targets)
 	if !slices.ContainsFunc(p.Targets, func(id int32) bool { return p.modes.Of(id) != metadata.Decommissioned }) {
 		p.step("Nothing to do: the decommission of %s is complete.", targets)
 		return false, nil
 	}
-	if !slices.ContainsFunc(p.Brokers, func(other balanceapi.BrokerPlan) bool {
+	if !slices.ContainsFunc(p.Brokers, func(other adminapi.BrokerPlan) bool {
 		return other.Online && !slices.Contains(p.Targets, other.ID) && !p.modes.Of(other.ID).Leaving()
 	}) {
 		obstacles = []string{"No other broker is running. Add one first."}
@@ -160,7 +160,7 @@ func (b *Balancer) planDeparture(image *metadata.Image, p *plan, obstacles []str
 		p.step("Remove node %d from the controller quorum.", m.NodeID)
 	}
 	if left := len(status.Voters) - len(members); len(members) > 0 && left < 3 {
-		p.warn("With %s, the controller quorum tolerates no failure.", balanceapi.Count(left, "voter"))
+		p.warn("With %s, the controller quorum tolerates no failure.", adminapi.Count(left, "voter"))
 	}
 	if len(members) > 0 && len(b.Static.Voters()) > 0 {
 		p.warn("Replace controller.quorum.voters with controller.quorum.bootstrap.servers on all nodes. A node with an empty disk " +
@@ -181,7 +181,7 @@ type model struct {
 }
 
 // newModel describes the cluster for the planner. If drain is empty, it is for a rebalance.
-func (b *Balancer) newModel(image *metadata.Image, s *survey, brokers []balanceapi.Broker, drain []int32) *model {
+func (b *Balancer) newModel(image *metadata.Image, s *survey, brokers []adminapi.Broker, drain []int32) *model {
 	m := &model{ids: make([]partitionID, 0, image.PartitionCount())}
 	m.DrainOnly, m.Partitions = len(drain) > 0, make([]planner.Partition, 0, image.PartitionCount())
 	for _, broker := range brokers {
@@ -225,8 +225,8 @@ func (b *Balancer) planMoves(p *plan, image *metadata.Image, s *survey, drain []
 	m := b.newModel(image, s, brokers, drain)
 	result := planner.Plan(m.Input)
 	for i, broker := range brokers {
-		p.Brokers = append(p.Brokers, balanceapi.BrokerPlan{
-			Broker: broker, Before: balanceapi.Load(result.Before[i]), After: balanceapi.Load(result.After[i]),
+		p.Brokers = append(p.Brokers, adminapi.BrokerPlan{
+			Broker: broker, Before: adminapi.BrokerLoad(result.Before[i]), After: adminapi.BrokerLoad(result.After[i]),
 		})
 	}
 	sent, received := map[int32]int64{}, map[int32]int64{}
@@ -245,7 +245,7 @@ func (b *Balancer) planMoves(p *plan, image *metadata.Image, s *survey, drain []
 			received[id] += next.size
 			p.busiestBytes = max(p.busiestBytes, sent[current.Leader], received[id])
 		}
-		if len(p.Moves) < balanceapi.MaxListedMoves {
+		if len(p.Moves) < adminapi.MaxListedMoves {
 			p.Moves = append(p.Moves, next.describe(t))
 		}
 	}
@@ -255,13 +255,13 @@ func (b *Balancer) planMoves(p *plan, image *metadata.Image, s *survey, drain []
 	return m.obstacles(image, result.Failures)
 }
 
-func (m move) describe(t *metadata.Topic) balanceapi.Move {
-	return balanceapi.Move{Topic: t.Name, Partition: m.partition, From: m.from, To: m.to, Bytes: m.bytes()}
+func (m move) describe(t *metadata.Topic) adminapi.Move {
+	return adminapi.Move{Topic: t.Name, Partition: m.partition, From: m.from, To: m.to, Bytes: m.bytes()}
 }
 
 func (p *plan) addWarnings(m *model) {
 	if m.unhealthy > 0 && !m.DrainOnly {
-		p.warn("The plan leaves out %s that are under-replicated or being reassigned.", balanceapi.Count(m.unhealthy, "partition"))
+		p.warn("The plan leaves out %s that are under-replicated or being reassigned.", adminapi.Count(m.unhealthy, "partition"))
 	}
 	racks, rackless := map[int32]string{}, []int32(nil)
 	for i, broker := range p.Brokers {
@@ -280,8 +280,8 @@ func (p *plan) addWarnings(m *model) {
 			p.warn("Broker %d is in maintenance or cordoned, and receives no replicas.", broker.ID)
 		}
 	}
-	if len(rackless) > 0 && slices.ContainsFunc(p.Brokers, func(b balanceapi.BrokerPlan) bool { return b.Rack != "" }) {
-		p.warn("broker.rack is not set on %s, although other brokers have a rack.", balanceapi.BrokersText(rackless))
+	if len(rackless) > 0 && slices.ContainsFunc(p.Brokers, func(b adminapi.BrokerPlan) bool { return b.Rack != "" }) {
+		p.warn("broker.rack is not set on %s, although other brokers have a rack.", adminapi.BrokersText(rackless))
 	}
 	spread := func(replicas []int32) (n int) {
 		for i, id := range replicas {
@@ -298,7 +298,7 @@ func (p *plan) addWarnings(m *model) {
 		}
 	}
 	if narrower > 0 {
-		p.warn("%s will be in fewer racks, because a rack has no other broker available.", balanceapi.Count(narrower, "partition"))
+		p.warn("%s will be in fewer racks, because a rack has no other broker available.", adminapi.Count(narrower, "partition"))
 	}
 }
 
@@ -332,7 +332,7 @@ func (m *model) obstacles(image *metadata.Image, failures []planner.Failure) (se
 func partitionsText(image *metadata.Image, ids []partitionID) string {
 	text := fmt.Sprintf("%s-%d", image.TopicByID(ids[0].topic).Name, ids[0].partition)
 	if len(ids) > 1 {
-		text += " and " + balanceapi.Count(len(ids)-1, "other partition")
+		text += " and " + adminapi.Count(len(ids)-1, "other partition")
 	}
 	return text
 }

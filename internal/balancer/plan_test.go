@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/quorum"
@@ -47,7 +47,7 @@ func TestRequestsAreRejectedDuringAnUpgrade(t *testing.T) {
 		{&wire.RegisterControllerRecord{ControllerId: 3}, nil}, // not a voter
 	} {
 		b := &Balancer{Options: Options{Quorum: fixedQuorum{status: status}}}
-		err := b.checkRequest(imageOf(t, current, c.earlier), &plan{Plan: balanceapi.Plan{Kind: balanceapi.Rebalance}})
+		err := b.checkRequest(imageOf(t, current, c.earlier), &plan{BalancePlan: adminapi.BalancePlan{Kind: adminapi.Rebalance}})
 		if !errors.Is(err, c.want) {
 			t.Errorf("with %+v: got %v, want %v", c.earlier, err, c.want)
 		}
@@ -79,9 +79,9 @@ func BenchmarkPlanMoves(b *testing.B) {
 	}
 	image := imageOf(b, records...)
 	for b.Loop() {
-		p := &plan{Plan: balanceapi.Plan{Kind: balanceapi.Rebalance, Throttle: 1 << 20}}
+		p := &plan{BalancePlan: adminapi.BalancePlan{Kind: adminapi.Rebalance, Throttle: 1 << 20}}
 		(&Balancer{Options: Options{Static: static}}).planMoves(p, image, s, nil)
-		marshal(p.Plan)
+		marshal(p.BalancePlan)
 		b.ReportMetric(float64(p.Replicas), "moves")
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -23,22 +23,22 @@ const (
 
 // Serve handles an authorized Balance request and returns the body of the response. Its errors wrap a wire.ErrorCode.
 func (b *Balancer) Serve(principal string, req *wire.BalanceRequest) ([]byte, error) {
-	if (req.Throttle != 0 || req.Action == balanceapi.ActionThrottle) && req.Throttle < balanceapi.MinThrottle {
-		return nil, reject("The throttle must be at least %d bytes per second.", balanceapi.MinThrottle)
+	if (req.Throttle != 0 || req.Action == adminapi.ActionThrottle) && req.Throttle < adminapi.MinThrottle {
+		return nil, reject("The throttle must be at least %d bytes per second.", adminapi.MinThrottle)
 	}
 	var change func() error
 	switch req.Action {
-	case balanceapi.ActionPlan:
+	case adminapi.ActionPlan:
 		return b.servePlan(req)
-	case balanceapi.ActionStart:
+	case adminapi.ActionStart:
 		change = func() error {
 			return b.startPlan(req.Id, strings.ToValidUTF8(principal[:min(len(principal), maxPrincipal)], ""))
 		}
-	case balanceapi.ActionCancel:
+	case adminapi.ActionCancel:
 		change = func() error { return b.cancel(req.Id) }
-	case balanceapi.ActionThrottle:
+	case adminapi.ActionThrottle:
 		change = func() error { return b.setThrottle(req.Id, req.Throttle) }
-	case balanceapi.ActionStatus:
+	case adminapi.ActionStatus:
 	default:
 		return nil, reject("Unknown action %.40q.", req.Action)
 	}
@@ -55,18 +55,18 @@ func (b *Balancer) Serve(principal string, req *wire.BalanceRequest) ([]byte, er
 }
 
 func (b *Balancer) servePlan(req *wire.BalanceRequest) (body []byte, err error) {
-	kind := balanceapi.Kind(req.Kind)
+	kind := adminapi.BalanceKind(req.Kind)
 	switch kind {
-	case balanceapi.Rebalance, balanceapi.Decommission, balanceapi.Maintenance, balanceapi.EndMaintenance, balanceapi.Recommission:
+	case adminapi.Rebalance, adminapi.Decommission, adminapi.Maintenance, adminapi.EndMaintenance, adminapi.Recommission:
 	default:
 		return nil, reject("Unknown operation %.40q.", req.Kind)
 	}
 	err = b.with(b.planning, func() error {
-		p, err := b.newPlan(balanceapi.PlanOptions{Kind: kind, Targets: req.BrokerIds, Throttle: req.Throttle, Force: req.Force})
+		p, err := b.newPlan(adminapi.PlanOptions{Kind: kind, Targets: req.BrokerIds, Throttle: req.Throttle, Force: req.Force})
 		if err != nil {
 			return err
 		}
-		body = marshal(p.Plan)
+		body = marshal(p.BalancePlan)
 		if p.ID != "" {
 			p.expires = time.Now().Add(planLifetime)
 			b.mu.Lock()
@@ -82,7 +82,7 @@ func (b *Balancer) servePlan(req *wire.BalanceRequest) (body []byte, err error) 
 func (p *plan) expired() bool { return time.Now().After(p.expires) }
 
 func stale(reason string) error {
-	return &balanceapi.Error{Code: balanceapi.StalePlan, Message: "The plan is out of date because " + reason + ". Nothing was changed."}
+	return &adminapi.Error{Code: adminapi.StalePlan, Message: "The plan is out of date because " + reason + ". Nothing was changed."}
 }
 
 // startPlan executes a plan that a client has confirmed.
@@ -124,7 +124,7 @@ func (b *Balancer) checkCurrent(image *metadata.Image, p *plan) error {
 			return stale(fmt.Sprintf("%s-%d has been reassigned", t.Name, m.partition))
 		}
 	}
-	if obstacle := quorumObstacle(b.Quorum.Status(), p.Targets, time.Now()); obstacle != "" && p.Kind == balanceapi.Decommission {
+	if obstacle := quorumObstacle(b.Quorum.Status(), p.Targets, time.Now()); obstacle != "" && p.Kind == adminapi.Decommission {
 		return reject("%s", obstacle)
 	}
 	return nil
@@ -161,13 +161,13 @@ func (b *Balancer) startJob(p *plan, principal string, also func(controller.Edit
 			}
 		})
 	}
-	j := &job{BusiestBytes: p.busiestBytes, Job: balanceapi.Job{
-		ID: p.ID, Kind: p.Kind, Targets: p.Targets, State: balanceapi.Running, StartedBy: principal, StartedMs: time.Now().UnixMilli(),
+	j := &job{BusiestBytes: p.busiestBytes, BalanceJob: adminapi.BalanceJob{
+		ID: p.ID, Kind: p.Kind, Targets: p.Targets, State: adminapi.Running, StartedBy: principal, StartedMs: time.Now().UnixMilli(),
 		Throttle: p.Throttle, Partitions: len(p.moves), Bytes: p.Bytes,
 	}}
 	edit(func(e controller.Edit) {
 		for _, id := range p.Targets {
-			if p.Kind != balanceapi.Decommission {
+			if p.Kind != adminapi.Decommission {
 				break
 			}
 			if p.modes.Of(id) == metadata.Maintenance {

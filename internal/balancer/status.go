@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
@@ -14,7 +14,7 @@ import (
 type census struct {
 	offset int64
 	// loads has an entry for each broker with replicas.
-	loads           map[int32]balanceapi.Load
+	loads           map[int32]adminapi.BrokerLoad
 	underReplicated int
 }
 
@@ -26,7 +26,7 @@ func (b *Balancer) count(image *metadata.Image) *census {
 	if c != nil && c.offset == image.EndOffset() {
 		return c
 	}
-	c = &census{offset: image.EndOffset(), loads: map[int32]balanceapi.Load{}}
+	c = &census{offset: image.EndOffset(), loads: map[int32]adminapi.BrokerLoad{}}
 	for t := range image.Topics() {
 		for _, p := range t.Partitions() {
 			if len(p.ISR) < len(p.Replicas) {
@@ -53,15 +53,15 @@ func (c *census) hosts(ids []int32) bool {
 }
 
 // brokers describes the brokers that are registered, have replicas or are listed in also, in order of their IDs.
-func (c *census) brokers(image *metadata.Image, also []int32) []balanceapi.Broker {
+func (c *census) brokers(image *metadata.Image, also []int32) []adminapi.Broker {
 	ids := slices.AppendSeq(slices.Clone(also), maps.Keys(c.loads))
 	for broker := range image.Brokers() {
 		ids = append(ids, broker.ID)
 	}
 	slices.Sort(ids)
-	var all []balanceapi.Broker
+	var all []adminapi.Broker
 	for _, id := range slices.Compact(ids) {
-		described := balanceapi.Broker{ID: id, Mode: string(image.BrokerModes().Of(id)), Online: active(image, id)}
+		described := adminapi.Broker{ID: id, Mode: string(image.BrokerModes().Of(id)), Online: active(image, id)}
 		if broker := image.Broker(id); broker != nil && broker.Rack != nil {
 			described.Rack = *broker.Rack
 		}
@@ -126,16 +126,16 @@ func (p *progress) estimate(j *job, catchingUp bool) (seconds int64, message str
 	return max(int64(math.Ceil(remaining)), 1), message
 }
 
-func (b *Balancer) status() (*balanceapi.Status, error) {
+func (b *Balancer) status() (*adminapi.BalanceStatus, error) {
 	image, err := b.latest()
 	if err != nil {
 		return nil, err
 	}
 	c, s := b.count(image), b.settings(image)
-	status := &balanceapi.Status{Automatic: s.automatic, DeadBrokerTimeoutMs: s.deadMs, DefaultThrottle: s.throttleBps}
+	status := &adminapi.BalanceStatus{Automatic: s.automatic, DeadBrokerTimeoutMs: s.deadMs, DefaultThrottle: s.throttleBps}
 	for _, broker := range c.brokers(image, nil) {
 		load := c.loads[broker.ID]
-		status.Brokers = append(status.Brokers, balanceapi.BrokerStatus{Broker: broker, Replicas: load.Replicas, Leaders: load.Leaders})
+		status.Brokers = append(status.Brokers, adminapi.BrokerStatus{Broker: broker, Replicas: load.Replicas, Leaders: load.Leaders})
 	}
 	j, moving := loadJob(image), movesInProgress(image)
 	b.mu.Lock()
@@ -144,7 +144,7 @@ func (b *Balancer) status() (*balanceapi.Status, error) {
 	if j == nil {
 		return status, nil
 	}
-	status.Job, j.Moving = &j.Job, []balanceapi.Move{}
+	status.Job, j.Moving = &j.BalanceJob, []adminapi.Move{}
 	if !j.running() {
 		return status, nil
 	}
@@ -160,7 +160,7 @@ func (b *Balancer) status() (*balanceapi.Status, error) {
 		j.CopiedBytes += described.CopiedBytes
 		j.Moving = append(j.Moving, described)
 	}
-	copying := slices.ContainsFunc(j.Moving, func(m balanceapi.Move) bool { return m.CopiedBytes < m.Bytes })
+	copying := slices.ContainsFunc(j.Moving, func(m adminapi.Move) bool { return m.CopiedBytes < m.Bytes })
 	j.RemainingSeconds, j.Message = b.progress.estimate(j, len(j.Moving) > 0 && !copying)
 	return status, nil
 }

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -57,7 +57,7 @@ func idText(id int32) string { return strconv.Itoa(int(id)) }
 
 // job is the stored form of a job. Its CopiedBytes count completed moves only.
 type job struct {
-	balanceapi.Job
+	adminapi.BalanceJob
 	// BusiestBytes is the most that any one broker sends or receives, which determines the duration.
 	BusiestBytes int64 `json:"busiestBytes"`
 	// InMaintenance lists the targets that return to maintenance if the job is canceled.
@@ -73,7 +73,7 @@ func loadJob(image *metadata.Image) *job {
 	return j
 }
 
-func (j *job) running() bool { return j != nil && j.State == balanceapi.Running }
+func (j *job) running() bool { return j != nil && j.State == adminapi.Running }
 
 func (j *job) id() string {
 	if j == nil {

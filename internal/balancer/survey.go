@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -119,8 +119,8 @@ func (b *Balancer) awaitAnswers(s *survey) (*metadata.Image, error) {
 		case len(silent) == 0:
 			return image, nil
 		case time.Now().After(deadline):
-			return nil, &balanceapi.Error{Code: wire.BrokerNotAvailable, Message: fmt.Sprintf(
-				"There is no disk usage report from %s after %v. Check the broker's log and disks.", balanceapi.BrokersText(silent), surveyTimeout)}
+			return nil, &adminapi.Error{Code: wire.BrokerNotAvailable, Message: fmt.Sprintf(
+				"There is no disk usage report from %s after %v. Check the broker's log and disks.", adminapi.BrokersText(silent), surveyTimeout)}
 		}
 	}
 	return nil, wire.NotController

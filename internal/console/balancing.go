@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
@@ -22,11 +22,11 @@ func (t *routeTable) balancing() {
 	t.patch(c, "changeBalancing", "Cancel the running operation, or change its throttle.", change((*call).changeBalancing))
 }
 
-func (k *cluster) balancer() balanceapi.Client { return balanceapi.Client{Kafka: k.Client} }
+func (k *cluster) balancer() adminapi.Balancer { return adminapi.Balancer{Kafka: k.Client} }
 
 // balancerError converts a rejection by the balancer to a Kafka error with the balancer's message.
 func balancerError(err error) error {
-	if rejected := (*balanceapi.Error)(nil); errors.As(err, &rejected) {
+	if rejected := (*adminapi.Error)(nil); errors.As(err, &rejected) {
 		return failure.OfBroker(int16(rejected.Code), &rejected.Message)
 	}
 	return err
@@ -70,7 +70,7 @@ func (c *call) balancing() (view.Balancing, error) {
 	return v, nil
 }
 
-func balancingMoves(moves []balanceapi.Move) (rows []view.BalancingMove) {
+func balancingMoves(moves []adminapi.Move) (rows []view.BalancingMove) {
 	for _, m := range moves {
 		rows = append(rows, view.BalancingMove{
 			Topic: m.Topic, Partition: m.Partition, From: m.From, To: m.To, Bytes: view.Int64(m.Bytes), Copied: view.Int64(m.CopiedBytes),
@@ -82,10 +82,10 @@ func balancingMoves(moves []balanceapi.Move) (rows []view.BalancingMove) {
 // checkBalancingQuery bounds what is sent to the cluster and repeated in the command line.
 func checkBalancingQuery(in view.BalancingQuery) error {
 	const maxBrokers = 500
-	switch kinds := []balanceapi.Kind{
-		balanceapi.Rebalance, balanceapi.Decommission, balanceapi.Maintenance, balanceapi.EndMaintenance, balanceapi.Recommission,
+	switch kinds := []adminapi.BalanceKind{
+		adminapi.Rebalance, adminapi.Decommission, adminapi.Maintenance, adminapi.EndMaintenance, adminapi.Recommission,
 	}; {
-	case !slices.Contains(kinds, balanceapi.Kind(in.Kind)):
+	case !slices.Contains(kinds, adminapi.BalanceKind(in.Kind)):
 		return failure.Invalid("kind", "Unknown operation.")
 	case len(in.Brokers) > maxBrokers:
 		return failure.Invalid("brokers", fmt.Sprintf("Select at most %d brokers.", maxBrokers))
@@ -104,10 +104,10 @@ func (k *cluster) balancingCommand(in view.BalancingQuery) string {
 		words = append(words, fmt.Sprint(id))
 	}
 	line := k.clusterCommand(words...)
-	switch kind := balanceapi.Kind(in.Kind); {
-	case kind == balanceapi.EndMaintenance:
+	switch kind := adminapi.BalanceKind(in.Kind); {
+	case kind == adminapi.EndMaintenance:
 		line.add("--end")
-	case kind == balanceapi.Maintenance && in.Force:
+	case kind == adminapi.Maintenance && in.Force:
 		line.add("--force")
 	case kind.IsJob() && in.Throttle > 0:
 		line.add("--throttle", text(in.Throttle))
@@ -123,8 +123,8 @@ func (c *call) planBalancing(in view.BalancingQuery) (view.BalancingPlan, error)
 	if err != nil {
 		return view.BalancingPlan{}, err
 	}
-	kind := balanceapi.Kind(in.Kind)
-	p, err := k.balancer().Plan(c, balanceapi.PlanOptions{Kind: kind, Targets: in.Brokers, Throttle: int64(in.Throttle), Force: in.Force})
+	kind := adminapi.BalanceKind(in.Kind)
+	p, err := k.balancer().Plan(c, adminapi.PlanOptions{Kind: kind, Targets: in.Brokers, Throttle: int64(in.Throttle), Force: in.Force})
 	if err != nil {
 		return view.BalancingPlan{}, balancerError(err)
 	}
@@ -132,7 +132,7 @@ func (c *call) planBalancing(in view.BalancingQuery) (view.BalancingPlan, error)
 		Done: view.Done{Message: strings.Join(p.Steps, " "), Command: k.balancingCommand(in), DryRun: true, Warnings: p.Warnings},
 		ID:   p.ID, Steps: p.Steps, Partitions: p.Partitions, Moves: balancingMoves(p.Moves),
 	}
-	load := func(l balanceapi.Load) view.BalancingLoad {
+	load := func(l adminapi.BrokerLoad) view.BalancingLoad {
 		if !kind.IsJob() {
 			l.Bytes = -1
 		}
@@ -173,12 +173,12 @@ func (c *call) startBalancing(in view.StartBalancing) (view.Done, error) {
 	} else {
 		var resting []int32
 		for _, b := range s.Brokers {
-			if b.Mode == string(balanceapi.Maintenance) {
+			if b.Mode == string(adminapi.Maintenance) {
 				resting = append(resting, b.ID)
 			}
 		}
 		if done.Message = "The plan was executed. No broker is in maintenance."; len(resting) > 0 {
-			done.Message = fmt.Sprintf("The plan was executed. In maintenance: %s.", balanceapi.BrokersText(resting))
+			done.Message = fmt.Sprintf("The plan was executed. In maintenance: %s.", adminapi.BrokersText(resting))
 		}
 	}
 	c.logChange(k, view.Event{Sentence: done.Message})
@@ -192,7 +192,7 @@ func (c *call) changeBalancing(in view.ChangeBalancing) (view.Done, error) {
 		return view.Done{}, err
 	case in.Job == "" || len(in.Job) > maxBalancingID:
 		return view.Done{}, failure.Invalid("job", "Specify the ID of the running operation.")
-	case !in.Cancel && in.Throttle < balanceapi.MinThrottle:
+	case !in.Cancel && in.Throttle < adminapi.MinThrottle:
 		return view.Done{}, failure.Invalid("throttle", "The throttle must be at least 1 KiB/s.")
 	}
 	done := view.Done{DryRun: c.dryRun, Command: k.clusterCommand("cancel").String(), Message: "The operation will be changed."}
@@ -202,7 +202,7 @@ func (c *call) changeBalancing(in view.ChangeBalancing) (view.Done, error) {
 	if c.dryRun {
 		return done, nil
 	}
-	var s *balanceapi.Status
+	var s *adminapi.BalanceStatus
 	if in.Cancel {
 		s, err = k.balancer().Cancel(c, in.Job)
 	} else {

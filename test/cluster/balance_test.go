@@ -14,7 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -79,7 +79,7 @@ func TestGrowAndShrinkACluster(t *testing.T) {
 		}
 		return out.String()
 	}
-	status := func() (s balanceapi.Status) {
+	status := func() (s adminapi.BalanceStatus) {
 		t.Helper()
 		if err := json.Unmarshal([]byte(run(0, "", "cluster", "status", "--json")), &s); err != nil {
 			t.Fatal(err)
@@ -115,7 +115,7 @@ func TestGrowAndShrinkACluster(t *testing.T) {
 	f.Node(quorum.LeaderID).Start(t)
 	run(0, "throttled to 10.0 MiB/s", "cluster", "throttle", "10M")
 	run(0, "", "cluster", "status", "--wait")
-	if s := status(); s.Job.State != balanceapi.Completed || s.Brokers[3].Replicas != 9 {
+	if s := status(); s.Job.State != adminapi.Completed || s.Brokers[3].Replicas != 9 {
 		t.Fatalf("job %+v, brokers %+v", s.Job, s.Brokers)
 	}
 

@@ -8,25 +8,25 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/adminapi"
 )
 
 func TestMaintenanceKeepsAMajorityOfVoters(t *testing.T) {
 	runBalancing(t, &Cluster{}, 4, 0, func(b balancing) {
 		b.Members[2].Stop()
 		time.Sleep(10 * time.Second)
-		b.mustReject("only 1 of 3 controllers", balanceapi.Maintenance, 2)
-		b.plan(balanceapi.Maintenance, 0, 3) // already down
-		b.plan(balanceapi.Maintenance, 0, 4) // not a voter
-		plan, err := b.client.Plan(context.Background(), balanceapi.PlanOptions{Kind: balanceapi.Maintenance, Targets: []int32{2}, Force: true})
+		b.mustReject("only 1 of 3 controllers", adminapi.Maintenance, 2)
+		b.plan(adminapi.Maintenance, 0, 3) // already down
+		b.plan(adminapi.Maintenance, 0, 4) // not a voter
+		plan, err := b.client.Plan(context.Background(), adminapi.PlanOptions{Kind: adminapi.Maintenance, Targets: []int32{2}, Force: true})
 		if b.must(err); !strings.Contains(fmt.Sprint(plan.Warnings), "loses its majority") {
 			t.Errorf("warnings %q", plan.Warnings)
 		}
 
 		b.Members[2].Start()
 		b.AwaitBrokers(4)
-		b.start(balanceapi.Maintenance, 0, 1)
-		b.mustReject("only 1 of 3 controllers", balanceapi.Maintenance, 2)
+		b.start(adminapi.Maintenance, 0, 1)
+		b.mustReject("only 1 of 3 controllers", adminapi.Maintenance, 2)
 	})
 }
 
@@ -36,10 +36,10 @@ func TestDecommissionedVoterOfAnUpgradedQuorumKeepsRunning(t *testing.T) {
 		b.CreateTopic("t", 4)
 		b.upgradeToDynamic()
 		leaving := b.activeController()
-		if plan := b.start(balanceapi.Decommission, 0, leaving.ID); !strings.Contains(fmt.Sprint(plan.Warnings), "bootstrap.servers") {
+		if plan := b.start(adminapi.Decommission, 0, leaving.ID); !strings.Contains(fmt.Sprint(plan.Warnings), "bootstrap.servers") {
 			t.Errorf("warnings %q", plan.Warnings)
 		}
-		b.awaitCompleted(balanceapi.Decommission)
+		b.awaitCompleted(adminapi.Decommission)
 		time.Sleep(15 * time.Second)
 		b.must(leaving.exited())
 		b.AwaitBrokers(4)

@@ -16,7 +16,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/balanceapi"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -32,7 +31,7 @@ const (
 // balancing is a cluster with a client for its balancer.
 type balancing struct {
 	*Cluster
-	client balanceapi.Client
+	client adminapi.Balancer
 }
 
 // runBalancing starts all but the last spare of n members, of which the first three are controllers.
@@ -48,7 +47,7 @@ func runBalancing(t *testing.T, c *Cluster, n, spare int, f func(b balancing)) {
 			m.Start()
 		}
 		c.AwaitBrokers(n - spare)
-		f(balancing{c, balanceapi.Client{Kafka: c.Client(adminapi.ClientOptions()...)}})
+		f(balancing{c, adminapi.Balancer{Kafka: c.Client(adminapi.ClientOptions()...)}})
 	})
 }
 
@@ -90,14 +89,14 @@ func rotations(n int, brokers ...int32) (lists [][]int32) {
 	return lists
 }
 
-func (b balancing) plan(kind balanceapi.Kind, throttle int64, targets ...int32) *balanceapi.Plan {
+func (b balancing) plan(kind adminapi.BalanceKind, throttle int64, targets ...int32) *adminapi.BalancePlan {
 	b.T.Helper()
-	plan, err := b.client.Plan(context.Background(), balanceapi.PlanOptions{Kind: kind, Targets: targets, Throttle: throttle})
+	plan, err := b.client.Plan(context.Background(), adminapi.PlanOptions{Kind: kind, Targets: targets, Throttle: throttle})
 	b.must(err)
 	return plan
 }
 
-func (b balancing) start(kind balanceapi.Kind, throttle int64, targets ...int32) *balanceapi.Plan {
+func (b balancing) start(kind adminapi.BalanceKind, throttle int64, targets ...int32) *adminapi.BalancePlan {
 	b.T.Helper()
 	plan := b.plan(kind, throttle, targets...)
 	_, err := b.client.Start(context.Background(), plan.ID)
@@ -106,15 +105,15 @@ func (b balancing) start(kind balanceapi.Kind, throttle int64, targets ...int32)
 }
 
 // mustReject checks that planning fails with a message that contains text, and that nothing was started.
-func (b balancing) mustReject(text string, kind balanceapi.Kind, targets ...int32) {
+func (b balancing) mustReject(text string, kind adminapi.BalanceKind, targets ...int32) {
 	b.T.Helper()
-	_, err := b.client.Plan(context.Background(), balanceapi.PlanOptions{Kind: kind, Targets: targets})
+	_, err := b.client.Plan(context.Background(), adminapi.PlanOptions{Kind: kind, Targets: targets})
 	if err == nil || !strings.Contains(err.Error(), text) {
 		b.T.Errorf("%s %v: got %v, want an error with %q", kind, targets, err, text)
 	}
 }
 
-func (b balancing) await(what string, done func(*balanceapi.Status) bool) (status *balanceapi.Status) {
+func (b balancing) await(what string, done func(*adminapi.BalanceStatus) bool) (status *adminapi.BalanceStatus) {
 	b.T.Helper()
 	b.Eventually(5*time.Minute, what, func() (err error) {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
@@ -128,19 +127,19 @@ func (b balancing) await(what string, done func(*balanceapi.Status) bool) (statu
 	return status
 }
 
-func (b balancing) awaitCopying() *balanceapi.Job {
+func (b balancing) awaitCopying() *adminapi.BalanceJob {
 	b.T.Helper()
-	return b.await("a move in progress", func(s *balanceapi.Status) bool {
-		return s.Job != nil && slices.ContainsFunc(s.Job.Moving, func(m balanceapi.Move) bool {
+	return b.await("a move in progress", func(s *adminapi.BalanceStatus) bool {
+		return s.Job != nil && slices.ContainsFunc(s.Job.Moving, func(m adminapi.Move) bool {
 			return m.CopiedBytes > 0 && m.CopiedBytes < m.Bytes
 		})
 	}).Job
 }
 
-func (b balancing) awaitCompleted(kind balanceapi.Kind) *balanceapi.Job {
+func (b balancing) awaitCompleted(kind adminapi.BalanceKind) *adminapi.BalanceJob {
 	b.T.Helper()
-	job := b.await("the job's end", func(s *balanceapi.Status) bool {
-		return s.Job != nil && s.Job.Kind == kind && s.Job.State == balanceapi.Completed
+	job := b.await("the job's end", func(s *adminapi.BalanceStatus) bool {
+		return s.Job != nil && s.Job.Kind == kind && s.Job.State == adminapi.Completed
 	}).Job
 	time.Sleep(time.Second) // for the images of the nodes
 	return job
@@ -240,8 +239,8 @@ func TestRebalanceLosesNothingWhileNodesAreKilled(t *testing.T) {
 		b.Members[3].Start()
 		b.AwaitBrokers(4)
 
-		plan := b.start(balanceapi.Rebalance, slowThrottle)
-		if !slices.ContainsFunc(plan.Moves, func(m balanceapi.Move) bool { return m.Topic == "t" && slices.Contains(m.To, 4) }) {
+		plan := b.start(adminapi.Rebalance, slowThrottle)
+		if !slices.ContainsFunc(plan.Moves, func(m adminapi.Move) bool { return m.Topic == "t" && slices.Contains(m.To, 4) }) {
 			t.Fatalf("the plan does not move the topic under load: %+v", plan.Moves)
 		}
 		for _, victim := range []func() *Member{b.activeController, func() *Member { return b.Members[3] }, b.activeController} {
@@ -250,11 +249,13 @@ func TestRebalanceLosesNothingWhileNodesAreKilled(t *testing.T) {
 			}
 			m := victim()
 			m.Kill()
-			b.await("a job that waits", func(s *balanceapi.Status) bool { return strings.Contains(s.Job.Message, fmt.Sprint("broker ", m.ID)) })
+			b.await("a job that waits", func(s *adminapi.BalanceStatus) bool {
+				return strings.Contains(s.Job.Message, fmt.Sprint("broker ", m.ID))
+			})
 			m.Start()
 			b.AwaitBrokers(4)
 		}
-		if job := b.awaitCompleted(balanceapi.Rebalance); job.Moved != plan.Partitions || job.CopiedBytes != plan.Bytes {
+		if job := b.awaitCompleted(adminapi.Rebalance); job.Moved != plan.Partitions || job.CopiedBytes != plan.Bytes {
 			t.Errorf("job %+v for a plan of %d partitions and %d bytes", job, plan.Partitions, plan.Bytes)
 		}
 		for _, m := range plan.Moves {
@@ -271,11 +272,11 @@ func TestRebalanceIsThrottledAndThenHasNothingToMove(t *testing.T) {
 	runBalancing(t, &Cluster{}, 4, 0, func(b balancing) {
 		b.fill("bulk", rotations(12, 1, 2, 3)...)
 		defer b.watchMinISR("bulk", 3)()
-		plan := b.start(balanceapi.Rebalance, slowThrottle)
-		b.mustReject("still running", balanceapi.Decommission, 4)
+		plan := b.start(adminapi.Rebalance, slowThrottle)
+		b.mustReject("still running", adminapi.Decommission, 4)
 		time.Sleep(10 * time.Second)
 		estimate := b.now() + time.Duration(b.awaitCopying().RemainingSeconds)*time.Second
-		job := b.awaitCompleted(balanceapi.Rebalance)
+		job := b.awaitCompleted(adminapi.Rebalance)
 		if took := (job.EndedMs - job.StartedMs) / 1000; took < plan.Seconds*8/10 || took > plan.Seconds*13/10 ||
 			(b.now()-estimate).Abs() > 12*time.Second {
 			t.Errorf("the job took %d s; %d s were planned, and the estimate was off by %v", took, plan.Seconds, b.now()-estimate)
@@ -285,7 +286,7 @@ func TestRebalanceIsThrottledAndThenHasNothingToMove(t *testing.T) {
 				t.Errorf("broker %d has %d replicas and %d leaders", id, replicas, leaders)
 			}
 		}
-		if again := b.plan(balanceapi.Rebalance, 0); plan.Replicas != 9 || again.ID != "" {
+		if again := b.plan(adminapi.Rebalance, 0); plan.Replicas != 9 || again.ID != "" {
 			t.Errorf("the first plan copied %d replicas, and the second is %+v", plan.Replicas, again)
 		}
 	})
@@ -294,20 +295,20 @@ func TestRebalanceIsThrottledAndThenHasNothingToMove(t *testing.T) {
 func TestStatusShowsAMoveThatCannotCatchUp(t *testing.T) {
 	runBalancing(t, &Cluster{}, 4, 0, func(b balancing) {
 		b.fill("bulk", []int32{4, 1, 2})
-		plan := b.start(balanceapi.Decommission, slowThrottle, 4)
+		plan := b.start(adminapi.Decommission, slowThrottle, 4)
 		client := b.Client()
 		_, _, err := client.ProducerID(context.Background())
 		b.must(err)
-		job := b.await("a warning", func(s *balanceapi.Status) bool {
+		job := b.await("a warning", func(s *adminapi.BalanceStatus) bool {
 			b.must(client.ProduceSync(context.Background(), &kgo.Record{Topic: "bulk", Value: make([]byte, 10_000)}).FirstErr())
-			return s.Job.RemainingSeconds < 0 || s.Job.State != balanceapi.Running
+			return s.Job.RemainingSeconds < 0 || s.Job.State != adminapi.Running
 		}).Job
 		if !strings.Contains(job.Message, "raise the throttle") {
 			t.Fatalf("job %+v", job)
 		}
 		_, err = b.client.SetThrottle(context.Background(), plan.ID, 1<<20)
 		b.must(err)
-		b.awaitCompleted(balanceapi.Decommission)
+		b.awaitCompleted(adminapi.Decommission)
 	})
 }
 
@@ -315,7 +316,7 @@ func TestCancelRevertsMovesAndRestoresTheThrottle(t *testing.T) {
 	runBalancing(t, &Cluster{}, 4, 0, func(b balancing) {
 		b.fill("bulk", rotations(6, 1, 2, 4)...)
 		before := b.throttleAsOperator("bulk")
-		plan := b.start(balanceapi.Decommission, balanceapi.MinThrottle, 4)
+		plan := b.start(adminapi.Decommission, adminapi.MinThrottle, 4)
 		b.awaitCopying()
 		if err := b.create("new", []int32{4, 1}); !errors.Is(err, kerr.InvalidReplicaAssignment) {
 			t.Errorf("a new replica on the broker: %v", err)
@@ -327,7 +328,7 @@ func TestCancelRevertsMovesAndRestoresTheThrottle(t *testing.T) {
 		b.AwaitBrokers(4)
 		b.awaitCopying()
 		status, err := b.client.Cancel(context.Background(), plan.ID)
-		if err != nil || status.Job.State != balanceapi.Canceled {
+		if err != nil || status.Job.State != adminapi.Canceled {
 			t.Fatalf("cancel: %+v, %v", status, err)
 		}
 		time.Sleep(5 * time.Second)
@@ -344,14 +345,14 @@ func TestCancelRevertsMovesAndRestoresTheThrottle(t *testing.T) {
 func TestCancelKeepsAMoveThatMinISRDependsOn(t *testing.T) {
 	runBalancing(t, &Cluster{}, 6, 0, func(b balancing) {
 		b.fill("bulk", []int32{1, 4, 5})
-		plan := b.start(balanceapi.Decommission, balanceapi.MinThrottle, 5)
+		plan := b.start(adminapi.Decommission, adminapi.MinThrottle, 5)
 		b.awaitCopying()
 		b.Members[3].Stop()
 		b.Members[4].Stop()
 		_, err := b.client.SetThrottle(context.Background(), plan.ID, 1<<20)
 		b.must(err)
 		isr := func() []int32 { return b.newestImage().TopicByName("bulk").Partition(0).ISR }
-		b.await("the new replica in sync", func(*balanceapi.Status) bool { return len(isr()) == 2 && !slices.Contains(isr(), 5) })
+		b.await("the new replica in sync", func(*adminapi.BalanceStatus) bool { return len(isr()) == 2 && !slices.Contains(isr(), 5) })
 		status, err := b.client.Cancel(context.Background(), plan.ID)
 		b.must(err)
 		if time.Sleep(time.Second); len(isr()) != 2 || !strings.Contains(status.Job.Message, "continues") {
@@ -369,13 +370,13 @@ func TestDecommissionCoexistsWithOtherChanges(t *testing.T) {
 			responses, err := admin.AlterPartitionAssignments(ctx, kadm.AlterPartitionAssignmentsReq{"bulk": {partition: replicas}})
 			b.must(errors.Join(err, responses.Error()))
 		}
-		stale := b.plan(balanceapi.Decommission, 0, 4)
+		stale := b.plan(adminapi.Decommission, 0, 4)
 		reassign(0, 2, 1, 4)
-		if _, err := b.client.Start(ctx, stale.ID); !errors.Is(err, balanceapi.StalePlan) {
+		if _, err := b.client.Start(ctx, stale.ID); !errors.Is(err, adminapi.StalePlan) {
 			t.Fatalf("a stale plan: %v", err)
 		}
 
-		plan := b.plan(balanceapi.Decommission, slowThrottle, 4)
+		plan := b.plan(adminapi.Decommission, slowThrottle, 4)
 		b.fill("late", []int32{4, 1, 2})
 		_, err := b.client.Start(ctx, plan.ID)
 		b.must(err)
@@ -384,7 +385,7 @@ func TestDecommissionCoexistsWithOtherChanges(t *testing.T) {
 		_, err = admin.DeleteTopic(ctx, "deleted")
 		b.must(err)
 		b.CreateTopic("created", 10)
-		job := b.awaitCompleted(balanceapi.Decommission)
+		job := b.awaitCompleted(adminapi.Decommission)
 		got := b.newestImage().TopicByName("bulk").Partition(moving.Partition).Replicas
 		if replicas, _ := b.hosted(4); replicas > 0 || job.Skipped == 0 || !slices.Equal(got, []int32{3, 5, 1}) {
 			t.Errorf("%d replicas are left, and the manual reassignment ended as %v: %+v", replicas, got, job)
@@ -392,14 +393,14 @@ func TestDecommissionCoexistsWithOtherChanges(t *testing.T) {
 
 		// The broker stays excluded across a restart, and is unregistered whenever it is down.
 		b.Members[3].Stop()
-		b.await("four brokers", func(s *balanceapi.Status) bool { return len(s.Brokers) == 4 })
+		b.await("four brokers", func(s *adminapi.BalanceStatus) bool { return len(s.Brokers) == 4 })
 		b.Members[3].Start()
 		b.AwaitBrokers(5)
 		b.CreateTopic("after", 10)
-		if replicas, _ := b.hosted(4); replicas > 0 || b.plan(balanceapi.Decommission, 0, 4).ID != "" {
+		if replicas, _ := b.hosted(4); replicas > 0 || b.plan(adminapi.Decommission, 0, 4).ID != "" {
 			t.Errorf("the decommissioned broker has %d replicas", replicas)
 		}
-		b.start(balanceapi.Recommission, 0, 4)
+		b.start(adminapi.Recommission, 0, 4)
 		b.must(b.create("again", []int32{4}))
 	})
 }
@@ -408,13 +409,13 @@ func TestUnreplicatedTopicStaysWritableDuringAMove(t *testing.T) {
 	runBalancing(t, &Cluster{}, 4, 0, func(b balancing) {
 		b.fill("single", []int32{4}) // min.insync.replicas is 2
 		before := b.visibleConfigs()
-		b.start(balanceapi.Decommission, 5000, 4)
+		b.start(adminapi.Decommission, 5000, 4)
 		b.awaitCopying()
 		begin := b.now()
 		if b.putNumbers("single", 0, 5); b.now()-begin > time.Second {
 			t.Errorf("writes were blocked for %v", b.now()-begin)
 		}
-		b.awaitCompleted(balanceapi.Decommission)
+		b.awaitCompleted(adminapi.Decommission)
 		b.mustHaveConfigs(before)
 	})
 }
@@ -427,10 +428,10 @@ func TestDecommissionRemovesTheVoteOfTheActiveController(t *testing.T) {
 		other := b.Members[leaving.ID%3]
 		other.Stop()
 		time.Sleep(5 * time.Second)
-		b.mustReject("no majority", balanceapi.Decommission, leaving.ID)
+		b.mustReject("no majority", adminapi.Decommission, leaving.ID)
 		b.Heal("t")
-		b.start(balanceapi.Decommission, 0, leaving.ID)
-		b.awaitCompleted(balanceapi.Decommission)
+		b.start(adminapi.Decommission, 0, leaving.ID)
+		b.awaitCompleted(adminapi.Decommission)
 		time.Sleep(15 * time.Second) // the node restarts as an observer and tries to join again
 		req := kmsg.NewPtrDescribeQuorumRequest()
 		req.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
@@ -442,7 +443,7 @@ func TestDecommissionRemovesTheVoteOfTheActiveController(t *testing.T) {
 			t.Fatalf("node %d has %d replicas, and the voters are %+v", leaving.ID, replicas, voters)
 		}
 		leaving.Stop()
-		b.await("three brokers", func(s *balanceapi.Status) bool { return len(s.Brokers) == 3 })
+		b.await("three brokers", func(s *adminapi.BalanceStatus) bool { return len(s.Brokers) == 3 })
 		b.mustHaveNumbers("t", 20)
 
 		// A new machine may reuse the ID.
@@ -451,7 +452,7 @@ func TestDecommissionRemovesTheVoteOfTheActiveController(t *testing.T) {
 		b.must(leaving.format())
 		b.dynamic = true
 		leaving.Start()
-		b.await("the new broker in service", func(s *balanceapi.Status) bool {
+		b.await("the new broker in service", func(s *adminapi.BalanceStatus) bool {
 			return len(s.Brokers) == 4 && s.Brokers[leaving.ID-1].Mode == ""
 		})
 	})
@@ -460,22 +461,22 @@ func TestDecommissionRemovesTheVoteOfTheActiveController(t *testing.T) {
 func TestImpossibleDecommissionsAreRejected(t *testing.T) {
 	runBalancing(t, &Cluster{overrides: []string{"log.dir.reserve.bytes=0"}}, 5, 1, func(b balancing) {
 		b.fill("wide", rotations(4, 1, 2, 3, 4)...)
-		b.mustReject("upgrade --feature kraft.version=1", balanceapi.Decommission, 3)
-		b.mustReject("no voter left", balanceapi.Decommission, 1, 2, 3)
-		b.mustReject("replication factor of wide-0 and 3 other partitions", balanceapi.Decommission, 4)
-		b.mustReject("Broker 9 does not exist", balanceapi.Decommission, 9)
-		b.mustReject("Unknown operation", balanceapi.Repair, 4)
+		b.mustReject("upgrade --feature kraft.version=1", adminapi.Decommission, 3)
+		b.mustReject("no voter left", adminapi.Decommission, 1, 2, 3)
+		b.mustReject("replication factor of wide-0 and 3 other partitions", adminapi.Decommission, 4)
+		b.mustReject("Broker 9 does not exist", adminapi.Decommission, 9)
+		b.mustReject("Unknown operation", adminapi.Repair, 4)
 		b.Members[4].files.Mount(dataDir, 300_000)
 		b.Members[4].Start()
 		b.AwaitBrokers(5)
-		b.mustReject("enough free disk space", balanceapi.Decommission, 4)
+		b.mustReject("enough free disk space", adminapi.Decommission, 4)
 		b.fill("single", []int32{4})
 		b.Members[3].Stop()
-		b.mustReject("no leader to copy single-0 from", balanceapi.Decommission, 4)
-		if _, err := b.client.Start(context.Background(), ""); !errors.Is(err, balanceapi.StalePlan) {
+		b.mustReject("no leader to copy single-0 from", adminapi.Decommission, 4)
+		if _, err := b.client.Start(context.Background(), ""); !errors.Is(err, adminapi.StalePlan) {
 			t.Errorf("starting without a plan: %v", err)
 		}
-		status := b.await("a status", func(*balanceapi.Status) bool { return true })
+		status := b.await("a status", func(*adminapi.BalanceStatus) bool { return true })
 		if status.Job != nil || len(b.newestImage().BrokerModes()) > 0 {
 			t.Errorf("a rejected request has changed the cluster: %+v", status)
 		}
@@ -493,11 +494,11 @@ func TestMaintenanceKeepsLeadershipAway(t *testing.T) {
 				t.Fatalf("broker 2 leads %d partitions, want %d", leaders, want)
 			}
 		}
-		if plan := b.start(balanceapi.Maintenance, 0, 2); plan.Partitions != 2 || !strings.Contains(fmt.Sprint(plan.Warnings), "single-0") {
+		if plan := b.start(adminapi.Maintenance, 0, 2); plan.Partitions != 2 || !strings.Contains(fmt.Sprint(plan.Warnings), "single-0") {
 			t.Errorf("plan %+v", plan)
 		}
 		mustLead(1) // no other broker has the unreplicated partition
-		b.mustReject("below min.insync.replicas", balanceapi.Maintenance, 3)
+		b.mustReject("below min.insync.replicas", adminapi.Maintenance, 3)
 		b.Members[1].Stop()
 		b.Heal("t", "single")
 		b.CreateTopic("created", 6)
@@ -512,7 +513,7 @@ func TestMaintenanceKeepsLeadershipAway(t *testing.T) {
 		b.Heal("t", "assigned")
 		mustLead(1)
 
-		b.start(balanceapi.EndMaintenance, 0, 2)
+		b.start(adminapi.EndMaintenance, 0, 2)
 		if _, leaders := b.hosted(2); leaders != 4 {
 			t.Errorf("broker 2 leads %d partitions after the maintenance", leaders)
 		}
@@ -523,7 +524,7 @@ func TestAutomaticBalancingIsOptIn(t *testing.T) {
 	runBalancing(t, &Cluster{overrides: []string{"balancer.dead.broker.timeout.ms=20000", "balancer.throttle.bytes.per.second=300000"}}, 5, 1,
 		func(b balancing) {
 			b.fill("bulk", rotations(10, 1, 2, 4)...)
-			anything := func(*balanceapi.Status) bool { return true }
+			anything := func(*adminapi.BalanceStatus) bool { return true }
 			b.Members[3].Kill()
 			time.Sleep(30 * time.Second)
 			if status := b.await("a status", anything); status.Job != nil {
@@ -537,32 +538,32 @@ func TestAutomaticBalancingIsOptIn(t *testing.T) {
 			}
 			_, err := b.Admin().AlterBrokerConfigs(context.Background(), enable)
 			b.must(err)
-			first := b.awaitCompleted(balanceapi.Rebalance)
+			first := b.awaitCompleted(adminapi.Rebalance)
 
 			b.Members[4].Start()
-			b.await("a second job", func(s *balanceapi.Status) bool { return s.Job.ID != first.ID })
-			job := b.awaitCompleted(balanceapi.Rebalance)
+			b.await("a second job", func(s *adminapi.BalanceStatus) bool { return s.Job.ID != first.ID })
+			job := b.awaitCompleted(adminapi.Rebalance)
 			if replicas, _ := b.hosted(5); replicas != 6 || job.StartedBy != "" || job.Throttle != 300_000 {
 				t.Fatalf("the new broker has %d replicas after %+v", replicas, job)
 			}
 
 			// A broker in maintenance may stay down.
-			b.start(balanceapi.Maintenance, 0, 4)
+			b.start(adminapi.Maintenance, 0, 4)
 			b.Members[3].Stop()
 			time.Sleep(30 * time.Second)
-			b.start(balanceapi.EndMaintenance, 0, 4)
+			b.start(adminapi.EndMaintenance, 0, 4)
 			time.Sleep(15 * time.Second)
 			if status := b.await("a status", anything); status.Job.ID != job.ID {
 				t.Fatalf("a job has started before the timeout: %+v", status.Job)
 			}
-			b.awaitCompleted(balanceapi.Repair)
+			b.awaitCompleted(adminapi.Repair)
 			for number, p := range b.newestImage().TopicByName("bulk").Partitions() {
 				if len(p.ISR) != 3 || slices.Contains(p.Replicas, 4) {
 					t.Errorf("partition %d has the replicas %v and the ISR %v", number, p.Replicas, p.ISR)
 				}
 			}
 			b.Members[3].Start()
-			b.awaitCompleted(balanceapi.Rebalance)
+			b.awaitCompleted(adminapi.Rebalance)
 			if replicas, _ := b.hosted(4); replicas != 6 {
 				t.Errorf("the broker that has returned has %d replicas", replicas)
 			}
@@ -575,14 +576,14 @@ func TestBalancingRequiresAlterOnTheCluster(t *testing.T) {
 	}
 	runBalancing(t, &Cluster{overrides: overrides}, 3, 0, func(b balancing) {
 		ctx := context.Background()
-		plan := b.plan(balanceapi.Maintenance, 0, 1)
+		plan := b.plan(adminapi.Maintenance, 0, 1)
 		acls := kadm.NewACLs().Allow("User:*").AllowHosts("*").Clusters().ResourcePatternType(kadm.ACLPatternLiteral).
 			Operations(kadm.OpDescribe, kadm.OpClusterAction, kadm.OpAlterConfigs)
 		_, err := b.Admin().CreateACLs(ctx, acls)
 		b.must(err)
 		time.Sleep(time.Second)
 		for range 4 { // the client takes turns between the brokers
-			_, planErr := b.client.Plan(ctx, balanceapi.PlanOptions{Kind: balanceapi.Rebalance})
+			_, planErr := b.client.Plan(ctx, adminapi.PlanOptions{Kind: adminapi.Rebalance})
 			_, startErr := b.client.Start(ctx, plan.ID)
 			_, cancelErr := b.client.Cancel(ctx, plan.ID)
 			_, throttleErr := b.client.SetThrottle(ctx, plan.ID, 5000)

@@ -16,7 +16,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/balanceapi"
 	"github.com/brolga-io/brolga/internal/wire"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
@@ -243,8 +242,8 @@ func TestNewReplicaCopiesOnlyTheLocalTail(t *testing.T) {
 	c.awaitEviction("t", 370, f.Node(1))
 	// With unlimited local retention, the new replica keeps everything that it copies.
 	c.await(0, "Completed", "configs", "--alter", "--topic", "t", "--delete-config", "local.retention.bytes")
-	plan, err := balanceapi.Client{Kafka: f.Client(t, adminapi.ClientOptions()...)}.Plan(t.Context(),
-		balanceapi.PlanOptions{Kind: balanceapi.Rebalance})
+	plan, err := adminapi.Balancer{Kafka: f.Client(t, adminapi.ClientOptions()...)}.Plan(t.Context(),
+		adminapi.PlanOptions{Kind: adminapi.Rebalance})
 	if err != nil || plan.Brokers[0].Before.Bytes != logBytes(f.Node(1), "t-0") {
 		t.Errorf("the balancer does not plan with the local size: %+v, %v", plan, err)
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/balanceapi"
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/health"
@@ -46,7 +45,7 @@ type balancing struct {
 
 	ctx    context.Context
 	admin  *admin.Client
-	client balanceapi.Client
+	client adminapi.Balancer
 }
 
 // RunBalance runs the balancing subcommand of `brolga cluster` that args start with. The exit code is 0 only if the
@@ -58,18 +57,18 @@ func RunBalance(env *process.Env, args []string) int {
 }
 
 func (b *balancing) commands() []*cobra.Command {
-	rebalance := b.operation(balanceapi.Rebalance, "rebalance",
+	rebalance := b.operation(adminapi.Rebalance, "rebalance",
 		`Moves replicas and leaders until disk use, replica counts and leader counts are even.
 A cluster whose brokers are all within 10% of their share is left as it is.`)
-	decommission := b.operation(balanceapi.Decommission, "decommission ID...",
+	decommission := b.operation(adminapi.Decommission, "decommission ID...",
 		`Moves all replicas off the brokers, and removes the nodes from the controller quorum
 if they are voters. Afterwards, you can shut them down permanently.`)
-	maintenance := b.operation(balanceapi.Maintenance, "maintenance ID...",
+	maintenance := b.operation(adminapi.Maintenance, "maintenance ID...",
 		`Moves leadership off the brokers and keeps it away, so that you can stop them without
 affecting clients. The replicas stay. Use --end when the brokers are back.`)
 	maintenance.Flags().BoolVar(&b.end, "end", false, "end the maintenance and move leadership back")
 	maintenance.Flags().BoolVar(&b.force, "force", false, "proceed even if stopping the broker violates min.insync.replicas or the quorum")
-	recommission := b.operation(balanceapi.Recommission, "recommission ID...", `Allows new replicas on decommissioned brokers again.`)
+	recommission := b.operation(adminapi.Recommission, "recommission ID...", `Allows new replicas on decommissioned brokers again.`)
 
 	status := b.command("status", "Shows the brokers and the running or last operation.", cobra.NoArgs, b.status)
 	status.Flags().BoolVar(&b.wait, "wait", false, "show the progress until the running operation ends")
@@ -96,9 +95,9 @@ func (b *balancing) command(use, about string, args cobra.PositionalArgs, run fu
 }
 
 // operation returns a command that shows a plan and executes it once it is confirmed.
-func (b *balancing) operation(kind balanceapi.Kind, use, about string) *cobra.Command {
+func (b *balancing) operation(kind adminapi.BalanceKind, use, about string) *cobra.Command {
 	args := cobra.NoArgs
-	if kind != balanceapi.Rebalance {
+	if kind != adminapi.Rebalance {
 		args = cobra.ArbitraryArgs
 	}
 	cmd := b.command(use, about, args, func(args []string) error { return b.operate(kind, args) })
@@ -122,7 +121,7 @@ func parseRate(text string) (int64, error) {
 		number, unit = number[:i], math.Pow(1024, float64(1+strings.IndexByte("KMG", number[i])))
 	}
 	n, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
-	if n *= unit; err != nil || !(n >= balanceapi.MinThrottle && n < 1<<60) {
+	if n *= unit; err != nil || !(n >= adminapi.MinThrottle && n < 1<<60) {
 		return 0, fmt.Errorf("Invalid throttle %q: use at least 1K, in bytes per second, such as 50M or 1G.", text)
 	}
 	return int64(n), nil
@@ -168,7 +167,7 @@ func retry[T any](b *balancing, request func(context.Context) (*T, error)) (*T, 
 	defer cancel()
 	for {
 		result, err := request(ctx)
-		var rejected *balanceapi.Error
+		var rejected *adminapi.Error
 		if err == nil || errors.As(err, &rejected) && rejected.Code != wire.NotController && rejected.Code != wire.RequestTimedOut {
 			return result, err
 		}
@@ -181,10 +180,10 @@ func retry[T any](b *balancing, request func(context.Context) (*T, error)) (*T, 
 	}
 }
 
-func (b *balancing) options(kind balanceapi.Kind, args []string) (o balanceapi.PlanOptions, err error) {
+func (b *balancing) options(kind adminapi.BalanceKind, args []string) (o adminapi.PlanOptions, err error) {
 	o.Kind, o.Force = kind, b.force
 	if b.end {
-		o.Kind = balanceapi.EndMaintenance
+		o.Kind = adminapi.EndMaintenance
 	}
 	for _, arg := range args {
 		id, err := strconv.ParseInt(arg, 10, 32)
@@ -195,7 +194,7 @@ func (b *balancing) options(kind balanceapi.Kind, args []string) (o balanceapi.P
 	}
 	slices.Sort(o.Targets)
 	switch {
-	case kind != balanceapi.Rebalance && len(args) == 0:
+	case kind != adminapi.Rebalance && len(args) == 0:
 		return o, fmt.Errorf("Specify a broker ID, for example: brolga cluster %s 4", kind)
 	case b.json && !b.dryRun:
 		return o, errors.New("--json requires --dry-run. For the progress as JSON, use brolga cluster status --json.")
@@ -205,7 +204,7 @@ func (b *balancing) options(kind balanceapi.Kind, args []string) (o balanceapi.P
 	return o, err
 }
 
-func (b *balancing) operate(kind balanceapi.Kind, args []string) error {
+func (b *balancing) operate(kind adminapi.BalanceKind, args []string) error {
 	o, err := b.options(kind, args)
 	if err == nil {
 		err = b.connect()
@@ -216,7 +215,7 @@ func (b *balancing) operate(kind balanceapi.Kind, args []string) error {
 	// With --yes, a plan that has become stale is replaced, because nobody has reviewed it.
 	const attempts = 3
 	for attempt := 1; ; attempt++ {
-		plan, err := retry(b, func(ctx context.Context) (*balanceapi.Plan, error) { return b.client.Plan(ctx, o) })
+		plan, err := retry(b, func(ctx context.Context) (*adminapi.BalancePlan, error) { return b.client.Plan(ctx, o) })
 		switch {
 		case errors.Is(err, wire.ReassignmentInProgress) && !b.dryRun:
 			return b.rejoin(o, err)
@@ -232,9 +231,9 @@ func (b *balancing) operate(kind balanceapi.Kind, args []string) error {
 		if err := confirm(b.ctx, b.env, b.yes, "Execute this plan?"); err != nil {
 			return err
 		}
-		status, err := retry(b, func(ctx context.Context) (*balanceapi.Status, error) { return b.client.Start(ctx, plan.ID) })
+		status, err := retry(b, func(ctx context.Context) (*adminapi.BalanceStatus, error) { return b.client.Start(ctx, plan.ID) })
 		switch {
-		case errors.Is(err, balanceapi.StalePlan) && (!b.yes || attempt < attempts):
+		case errors.Is(err, adminapi.StalePlan) && (!b.yes || attempt < attempts):
 			b.env.Outf("\n%s Planning again.\n\n", err)
 		case err != nil:
 			return err
@@ -250,7 +249,7 @@ func (b *balancing) operate(kind balanceapi.Kind, args []string) error {
 
 // rejoin follows the running job if it is the requested operation, so that a script can repeat a command. Otherwise it
 // returns busy.
-func (b *balancing) rejoin(o balanceapi.PlanOptions, busy error) error {
+func (b *balancing) rejoin(o adminapi.PlanOptions, busy error) error {
 	status, err := retry(b, b.client.Status)
 	if err != nil {
 		return err
@@ -280,14 +279,14 @@ const (
 )
 
 // follow shows the progress of the job in status until it ends.
-func (b *balancing) follow(status *balanceapi.Status) error {
+func (b *balancing) follow(status *adminapi.BalanceStatus) error {
 	job, out := status.Job, b.env.UnbufferedStdout()
 	if b.noWait {
 		b.env.Outf("To follow it: %s --wait %s\n", brolgaCommand("cluster status"), b.connectionFlags())
 		return nil
 	}
 	var printed time.Time
-	for job.State == balanceapi.Running {
+	for job.State == adminapi.Running {
 		switch {
 		case b.json:
 		case b.env.Console:
@@ -316,13 +315,13 @@ func (b *balancing) follow(status *balanceapi.Status) error {
 		}
 		b.env.Outln(outcomeText(job))
 	}
-	if job.State != balanceapi.Completed {
+	if job.State != adminapi.Completed {
 		return &process.ExitError{Code: 1}
 	}
 	return err
 }
 
-func (b *balancing) currentStatus() (*balanceapi.Status, error) {
+func (b *balancing) currentStatus() (*adminapi.BalanceStatus, error) {
 	if err := b.connect(); err != nil {
 		return nil, err
 	}
@@ -343,7 +342,7 @@ func (b *balancing) status([]string) error {
 	return nil
 }
 
-func running(s *balanceapi.Status) bool { return s.Job != nil && s.Job.State == balanceapi.Running }
+func running(s *adminapi.BalanceStatus) bool { return s.Job != nil && s.Job.State == adminapi.Running }
 
 func (b *balancing) cancel([]string) error {
 	status, err := b.currentStatus()
@@ -360,7 +359,7 @@ func (b *balancing) cancel([]string) error {
 		return nil
 	}
 	id := status.Job.ID
-	if status, err = retry(b, func(ctx context.Context) (*balanceapi.Status, error) { return b.client.Cancel(ctx, id) }); err != nil {
+	if status, err = retry(b, func(ctx context.Context) (*adminapi.BalanceStatus, error) { return b.client.Cancel(ctx, id) }); err != nil {
 		return err
 	}
 	b.env.Outln(outcomeText(status.Job))
@@ -380,7 +379,9 @@ func (b *balancing) changeThrottle(args []string) error {
 		return errors.New("No operation is running. The default throttle is the setting balancer.throttle.bytes.per.second.")
 	}
 	job := status.Job
-	_, err = retry(b, func(ctx context.Context) (*balanceapi.Status, error) { return b.client.SetThrottle(ctx, job.ID, rate) })
+	_, err = retry(b, func(ctx context.Context) (*adminapi.BalanceStatus, error) {
+		return b.client.SetThrottle(ctx, job.ID, rate)
+	})
 	if err != nil {
 		return err
 	}

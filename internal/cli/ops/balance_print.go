@@ -9,7 +9,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/balanceapi"
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/health"
@@ -30,7 +30,7 @@ func printTable(env *process.Env, rows []string) {
 }
 
 // brokerCells returns the cells for the columns BROKER, RACK and STATE.
-func brokerCells(b balanceapi.Broker) string {
+func brokerCells(b adminapi.Broker) string {
 	state := cmp.Or(b.Mode, "in service")
 	if !b.Online {
 		state = strings.TrimSuffix("down, "+b.Mode, ", ")
@@ -46,7 +46,7 @@ func change[T comparable](before, after T) string {
 	return fmt.Sprint(before, " -> ", after)
 }
 
-func (b *balancing) printPlan(p *balanceapi.Plan) {
+func (b *balancing) printPlan(p *adminapi.BalancePlan) {
 	rows := []string{"BROKER\tRACK\tSTATE\tREPLICAS\tLEADERS"}
 	if p.Kind.IsJob() {
 		rows[0] += "\tDISK USE"
@@ -62,7 +62,7 @@ func (b *balancing) printPlan(p *balanceapi.Plan) {
 	printTable(b.env, rows)
 	b.env.Outln("")
 	if b.verbose && len(p.Moves) > 0 {
-		b.printMoves(p.Moves, func(m balanceapi.Move) string { return health.FormatBytes(m.Bytes) })
+		b.printMoves(p.Moves, func(m adminapi.Move) string { return health.FormatBytes(m.Bytes) })
 		if more := p.Partitions - len(p.Moves); more > 0 {
 			b.env.Outf("and %d more\n", more)
 		}
@@ -74,7 +74,7 @@ func (b *balancing) printPlan(p *balanceapi.Plan) {
 	}
 }
 
-func (b *balancing) printMoves(moves []balanceapi.Move, size func(balanceapi.Move) string) {
+func (b *balancing) printMoves(moves []adminapi.Move, size func(adminapi.Move) string) {
 	rows := []string{"PARTITION\tFROM\tTO\tCOPY"}
 	for _, m := range moves {
 		rows = append(rows, fmt.Sprintf("%s-%d\t%s\t%s\t%s", m.Topic, m.Partition, admin.JoinIDs(m.From, ","), admin.JoinIDs(m.To, ","), size(m)))
@@ -83,49 +83,49 @@ func (b *balancing) printMoves(moves []balanceapi.Move, size func(balanceapi.Mov
 }
 
 // printModes prints the outcome of an operation that is not a job.
-func (b *balancing) printModes(o balanceapi.PlanOptions, s *balanceapi.Status) {
+func (b *balancing) printModes(o adminapi.PlanOptions, s *adminapi.BalanceStatus) {
 	b.env.Outln("")
 	for _, id := range o.Targets {
 		leaders := 0
-		if i := slices.IndexFunc(s.Brokers, func(b balanceapi.BrokerStatus) bool { return b.ID == id }); i >= 0 {
+		if i := slices.IndexFunc(s.Brokers, func(b adminapi.BrokerStatus) bool { return b.ID == id }); i >= 0 {
 			leaders = s.Brokers[i].Leaders
 		}
-		if o.Kind == balanceapi.Maintenance {
+		if o.Kind == adminapi.Maintenance {
 			b.env.Outf("Broker %d is in maintenance and leads %s. To end the maintenance: %s %[1]d --end %[4]s\n",
-				id, balanceapi.Count(leaders, "partition"), brolgaCommand("cluster maintenance"), b.connectionFlags())
+				id, adminapi.Count(leaders, "partition"), brolgaCommand("cluster maintenance"), b.connectionFlags())
 		} else {
-			b.env.Outf("Broker %d is in service and leads %s.\n", id, balanceapi.Count(leaders, "partition"))
+			b.env.Outf("Broker %d is in service and leads %s.\n", id, adminapi.Count(leaders, "partition"))
 		}
 	}
 }
 
-func progressText(j *balanceapi.Job) string {
+func progressText(j *adminapi.BalanceJob) string {
 	done := float64(j.Moved+j.Skipped) / float64(max(j.Partitions, 1))
 	if j.Bytes > 0 {
 		done = float64(j.CopiedBytes) / float64(j.Bytes)
 	}
 	text := fmt.Sprintf("%d%%: %s of %s, %d of %s", min(int(100*done), 99), health.FormatBytes(j.CopiedBytes), health.FormatBytes(j.Bytes),
-		j.Moved+j.Skipped, balanceapi.Count(j.Partitions, "partition"))
+		j.Moved+j.Skipped, adminapi.Count(j.Partitions, "partition"))
 	if j.RemainingSeconds >= 0 {
 		text += ", about " + health.FormatDuration(time.Duration(j.RemainingSeconds)*time.Second) + " remaining"
 	}
 	return strings.TrimSpace(text + ". " + j.Message)
 }
 
-func outcomeText(j *balanceapi.Job) string {
+func outcomeText(j *adminapi.BalanceJob) string {
 	verb := "completed in"
-	if j.State == balanceapi.Canceled {
+	if j.State == adminapi.Canceled {
 		verb = "was canceled after"
 	}
 	return strings.TrimSpace(fmt.Sprintf("The %s %s %s: %d of %s moved, %s copied. %s", j.Title(), verb,
-		health.FormatDuration(time.Duration(j.EndedMs-j.StartedMs)*time.Millisecond), j.Moved, balanceapi.Count(j.Partitions, "partition"),
+		health.FormatDuration(time.Duration(j.EndedMs-j.StartedMs)*time.Millisecond), j.Moved, adminapi.Count(j.Partitions, "partition"),
 		health.FormatBytes(j.CopiedBytes), j.Message))
 }
 
 // maxPrintedMoves limits the moves in progress that the status lists.
 const maxPrintedMoves = 20
 
-func (b *balancing) printStatus(s *balanceapi.Status) {
+func (b *balancing) printStatus(s *adminapi.BalanceStatus) {
 	rows := []string{"BROKER\tRACK\tSTATE\tREPLICAS\tLEADERS"}
 	for _, broker := range s.Brokers {
 		rows = append(rows, fmt.Sprintf("%s\t%d\t%d", brokerCells(broker.Broker), broker.Replicas, broker.Leaders))
@@ -137,7 +137,7 @@ func (b *balancing) printStatus(s *balanceapi.Status) {
 		b.env.Outf("The %s is running, throttled to %s/s per broker.\n%s\n", j.Title(), health.FormatBytes(j.Throttle), progressText(j))
 		if len(j.Moving) > 0 {
 			b.env.Outln("")
-			b.printMoves(j.Moving[:min(len(j.Moving), maxPrintedMoves)], func(m balanceapi.Move) string {
+			b.printMoves(j.Moving[:min(len(j.Moving), maxPrintedMoves)], func(m adminapi.Move) string {
 				return health.FormatBytes(m.CopiedBytes) + " of " + health.FormatBytes(m.Bytes)
 			})
 			if more := len(j.Moving) - maxPrintedMoves; more > 0 {

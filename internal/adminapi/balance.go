@@ -1,14 +1,8 @@
-// Package balanceapi defines the documents of the private Balance API, and a client for it. The balancer on the active
-// controller serves the API; `brolga cluster` and the console use it.
-//
-// An operation takes two requests. ActionPlan returns a Plan, which the controller keeps for a limited time, and
-// ActionStart executes exactly that plan. All other actions return a Status.
-package balanceapi
+package adminapi
 
 import (
 	"time"
 
-	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -21,32 +15,32 @@ const (
 	ActionThrottle = "throttle" // Id and Throttle
 )
 
-// Kind is a type of operation.
-type Kind string
+// BalanceKind is a type of operation.
+type BalanceKind string
 
-// Operations that run as a Job. Only the cluster itself starts a Repair, which re-replicates the partitions of dead
+// Operations that run as a BalanceJob. Only the cluster itself starts a Repair, which re-replicates the partitions of dead
 // brokers.
 const (
-	Rebalance    Kind = "rebalance"
-	Decommission Kind = "decommission"
-	Repair       Kind = "repair"
+	Rebalance    BalanceKind = "rebalance"
+	Decommission BalanceKind = "decommission"
+	Repair       BalanceKind = "repair"
 )
 
 // Operations that copy no data and are complete when ActionStart returns.
 const (
-	Maintenance    Kind = "maintenance"
-	EndMaintenance Kind = "end-maintenance"
-	Recommission   Kind = "recommission"
+	Maintenance    BalanceKind = "maintenance"
+	EndMaintenance BalanceKind = "end-maintenance"
+	Recommission   BalanceKind = "recommission"
 )
 
-// IsJob reports whether the operation runs as a Job.
-func (k Kind) IsJob() bool { return k == Rebalance || k == Decommission || k == Repair }
+// IsJob reports whether the operation runs as a BalanceJob.
+func (k BalanceKind) IsJob() bool { return k == Rebalance || k == Decommission || k == Repair }
 
 // MinThrottle is the lowest throttle, in bytes per second.
 const MinThrottle = 1024
 
-// Load is what a broker hosts.
-type Load struct {
+// BrokerLoad is what a broker hosts.
+type BrokerLoad struct {
 	// Bytes is 0 in the plans of operations that are not jobs.
 	Bytes    int64 `json:"bytes"`
 	Replicas int   `json:"replicas"`
@@ -66,8 +60,8 @@ type Broker struct {
 // BrokerPlan is the effect of a plan on a broker.
 type BrokerPlan struct {
 	Broker
-	Before Load `json:"before"`
-	After  Load `json:"after"`
+	Before BrokerLoad `json:"before"`
+	After  BrokerLoad `json:"after"`
 }
 
 // Move is a change to the replicas of a partition or, in an operation that is not a job, to its leader.
@@ -81,15 +75,15 @@ type Move struct {
 	CopiedBytes int64 `json:"copiedBytes"`
 }
 
-// MaxListedMoves limits the moves in a Plan or a Job.
+// MaxListedMoves limits the moves in a BalancePlan or a BalanceJob.
 const MaxListedMoves = 1000
 
-// Plan describes what an operation would do.
-type Plan struct {
+// BalancePlan describes what an operation would do.
+type BalancePlan struct {
 	// ID is empty if there is nothing to do.
-	ID      string  `json:"id"`
-	Kind    Kind    `json:"kind"`
-	Targets []int32 `json:"targets"`
+	ID      string      `json:"id"`
+	Kind    BalanceKind `json:"kind"`
+	Targets []int32     `json:"targets"`
 	// Steps are sentences that describe the operation, or explain why there is nothing to do.
 	Steps    []string     `json:"steps"`
 	Warnings []string     `json:"warnings"`
@@ -105,23 +99,23 @@ type Plan struct {
 	Seconds  int64 `json:"seconds"`
 }
 
-// State is the state of a Job.
-type State string
+// JobState is the state of a BalanceJob.
+type JobState string
 
 // The states of a job.
 const (
-	Running   State = "running"
-	Completed State = "completed"
-	Canceled  State = "canceled"
+	Running   JobState = "running"
+	Completed JobState = "completed"
+	Canceled  JobState = "canceled"
 )
 
-// Job is an operation that moves replicas. A cluster runs one at a time.
-type Job struct {
+// BalanceJob is an operation that moves replicas. A cluster runs one at a time.
+type BalanceJob struct {
 	// ID is that of the job's plan.
-	ID      string  `json:"id"`
-	Kind    Kind    `json:"kind"`
-	Targets []int32 `json:"targets"`
-	State   State   `json:"state"`
+	ID      string      `json:"id"`
+	Kind    BalanceKind `json:"kind"`
+	Targets []int32     `json:"targets"`
+	State   JobState    `json:"state"`
 	// StartedBy is a principal, or empty if the cluster started the job itself.
 	StartedBy string `json:"startedBy"`
 	// StartedMs and EndedMs are in Unix milliseconds. EndedMs is 0 while the job is running.
@@ -151,10 +145,10 @@ type BrokerStatus struct {
 	Leaders  int `json:"leaders"`
 }
 
-// Status is the state of the balancer.
-type Status struct {
+// BalanceStatus is the state of the balancer.
+type BalanceStatus struct {
 	// Job is the running job or else the last one, or nil if there has been none.
-	Job     *Job           `json:"job"`
+	Job     *BalanceJob    `json:"job"`
 	Brokers []BrokerStatus `json:"brokers"`
 	// Automatic, DeadBrokerTimeoutMs and DefaultThrottle are the values of the balancer's settings.
 	Automatic           bool  `json:"automatic"`
@@ -163,9 +157,6 @@ type Status struct {
 	// AutomaticMessage is a sentence about why a due automatic operation has not started. It may be empty.
 	AutomaticMessage string `json:"automaticMessage"`
 }
-
-// Error is a rejected request.
-type Error = adminapi.Error
 
 // StalePlan is the error code for a plan that has expired or no longer fits the cluster.
 const StalePlan = wire.InvalidUpdateVersion

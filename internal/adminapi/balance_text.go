@@ -1,4 +1,4 @@
-package balanceapi
+package adminapi
 
 import (
 	"fmt"
@@ -27,7 +27,7 @@ func Count(n int, noun string) string {
 }
 
 // Title names the job in a sentence, as in "the decommission of broker 4".
-func (j *Job) Title() string {
+func (j *BalanceJob) Title() string {
 	title := string(j.Kind)
 	if j.StartedBy == "" {
 		title = "automatic " + title
