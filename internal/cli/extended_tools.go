@@ -4,25 +4,26 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/cli/backup"
+	"github.com/brolga-io/brolga/internal/cli/balance"
 	"github.com/brolga-io/brolga/internal/cli/cluster"
-	"github.com/brolga-io/brolga/internal/cli/ops"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
 // runCluster runs `brolga cluster`, which is kafka-cluster with brolga's balancing commands added.
 func runCluster(env *process.Env, args []string) int {
-	if ops.IsBalanceCommand(subcommand(args)) {
-		return ops.RunBalance(env, args)
+	if balance.IsCommand(subcommand(args)) {
+		return balance.Run(env, args)
 	}
-	return runWithHelp(env, args, cluster.Run, ops.BalanceHelp)
+	return runWithHelp(env, args, cluster.Run, balance.Help)
 }
 
 // runStorage runs `brolga storage`, which is kafka-storage with the commands for tiered storage added.
 func runStorage(env *process.Env, args []string) int {
-	if ops.IsStorageCommand(subcommand(args)) {
-		return ops.RunStorage(env, args)
+	if backup.IsStorageCommand(subcommand(args)) {
+		return backup.RunStorage(env, args)
 	}
-	return runWithHelp(env, args, cluster.RunStorage, ops.StorageHelp)
+	return runWithHelp(env, args, cluster.RunStorage, backup.StorageHelp)
 }
 
 // subcommand returns the first argument that is not an option, or "".

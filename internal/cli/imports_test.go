@@ -9,16 +9,17 @@ import (
 
 func TestToolFamiliesDoNotImportEachOther(t *testing.T) {
 	families := []string{
-		"acls", "cluster", "configs", "dumplog", "groups", "messages", "ops", "reassign", "schemas", "topics", "transactions",
+		"acls", "backup", "balance", "clientmetrics", "cluster", "configs", "doctor", "dumplog", "groups", "messages", "ops", "reassign",
+		"schemas", "tokens", "topics", "transactions",
 	}
-	for _, dir := range append([]string{"admin"}, families...) {
+	for _, dir := range append([]string{"admin", "inspect"}, families...) {
 		pkg, err := build.ImportDir(dir, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, path := range slices.Concat(pkg.Imports, pkg.TestImports) {
 			if _, name, _ := strings.Cut(path, "/internal/cli/"); slices.Contains(families, name) {
-				t.Errorf("%s imports %s, want shared code in admin", dir, name)
+				t.Errorf("%s imports %s, want shared code in admin or inspect", dir, name)
 			}
 		}
 	}

@@ -5,9 +5,11 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/cli/acls"
+	"github.com/brolga-io/brolga/internal/cli/backup"
 	"github.com/brolga-io/brolga/internal/cli/clientmetrics"
 	"github.com/brolga-io/brolga/internal/cli/cluster"
 	"github.com/brolga-io/brolga/internal/cli/configs"
+	"github.com/brolga-io/brolga/internal/cli/doctor"
 	"github.com/brolga-io/brolga/internal/cli/dumplog"
 	"github.com/brolga-io/brolga/internal/cli/groups"
 	"github.com/brolga-io/brolga/internal/cli/messages"
@@ -76,10 +78,10 @@ func tools() []tool {
 		{name: "kafka-e2e-latency", about: "measure end-to-end latency from producer to consumer", run: messages.RunE2ELatency},
 		{name: "health", about: "exit with 0 if a node is ready for clients", run: ops.RunHealth, noShort: true},
 		{name: "config", about: "show a node's effective configuration and its sources", run: ops.RunConfig, noShort: true},
-		{name: "restore", about: "restore a cluster or a topic from a backup", run: ops.RunRestore, noShort: true},
+		{name: "restore", about: "restore a cluster or a topic from a backup", run: backup.RunRestore, noShort: true},
 		{name: "secure", about: "generate certificates and credentials, or audit access", run: ops.RunSecure, noShort: true},
-		{name: "backup", about: "create, list, delete, verify and copy backups", run: ops.RunBackup, noShort: true},
-		{name: "doctor", about: "diagnose connectivity, safety and capacity problems", run: ops.RunDoctor,
+		{name: "backup", about: "create, list, delete, verify and copy backups", run: backup.Run, noShort: true},
+		{name: "doctor", about: "diagnose connectivity, safety and capacity problems", run: doctor.Run,
 			noShort: true},
 		{name: "kafka-leader-election", about: "trigger a preferred or unclean leader election",
 			run: reassign.RunLeaderElection},

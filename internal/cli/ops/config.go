@@ -1,7 +1,6 @@
 package ops
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"path"
@@ -10,13 +9,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/inspect"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
 // configArgs holds the options of `brolga config`.
 type configArgs struct {
-	local      localArgs
-	connection connectionArgs
+	local      inspect.LocalArgs
+	connection inspect.ConnectionArgs
 	broker     int32
 	changed    bool
 	names      []string
@@ -41,15 +41,15 @@ given. With --bootstrap-server, shows the configuration of a running brolga or K
   brolga config --bootstrap-server localhost:9092 --name 'log.retention.*'
   brolga config --bootstrap-server localhost:9092 --broker 2 --json`,
 		RunE: func(_ *cobra.Command, args []string) error {
-			if err := a.local.parse(args); err != nil {
+			if err := a.local.Parse(args); err != nil {
 				return err
 			}
 			return a.run(env)
 		},
 	}
 	f := cmd.Flags()
-	a.local.flags(cmd)
-	a.connection.flags(cmd)
+	a.local.Register(cmd)
+	a.connection.Register(cmd)
 	f.Int32Var(&a.broker, "broker", a.broker, "`node.id` of the broker to describe; defaults to the bootstrap broker")
 	f.BoolVar(&a.changed, "changed", false, "show only keys that are explicitly set")
 	f.StringArrayVar(&a.names, "name", nil, "show only keys that contain `text` or match a pattern such as 'log.*.ms'; may be repeated")
@@ -62,17 +62,14 @@ func (a *configArgs) run(env *process.Env) error {
 	if err != nil {
 		return err
 	}
-	shown := []setting{}
+	shown := []inspect.Setting{}
 	for _, s := range settings {
-		if (!a.changed || s.changed()) && a.matchesName(s.Name) {
+		if (!a.changed || s.Changed()) && a.matchesName(s.Name) {
 			shown = append(shown, s)
 		}
 	}
 	if a.json {
-		out := json.NewEncoder(env.Stdout)
-		out.SetEscapeHTML(false)
-		out.SetIndent("", "  ")
-		return out.Encode(shown)
+		return admin.PrintJSON(env, shown)
 	}
 	env.Outln("# " + about)
 	printSettings(env, shown)
@@ -81,34 +78,34 @@ func (a *configArgs) run(env *process.Env) error {
 
 // settings returns the configuration of a running broker, or the configuration that a server on this host would start
 // with.
-func (a *configArgs) settings(env *process.Env) (all []setting, about string, err error) {
-	if !a.connection.given() {
+func (a *configArgs) settings(env *process.Env) (all []inspect.Setting, about string, err error) {
+	if !a.connection.Given() {
 		if a.broker >= 0 {
 			return nil, "", errors.New("--broker requires --bootstrap-server")
 		}
-		cfg, err := loadLocal(env, &a.local)
+		cfg, err := inspect.LoadLocal(env, &a.local)
 		if err != nil {
 			return nil, "", err
 		}
-		return cfg.settings(), "Startup configuration from " + cfg.about, nil
+		return cfg.Settings(), "Startup configuration from " + cfg.About, nil
 	}
-	t, err := a.connection.open(env)
+	t, err := a.connection.Open(env)
 	if err != nil {
 		return nil, "", err
 	}
 	defer t.Close()
-	broker, err := t.chooseBroker(a.broker)
+	broker, err := t.ChooseBroker(a.broker)
 	if err != nil {
 		return nil, "", err
 	}
-	all, err = t.brokerSettings(broker)
+	all, err = t.BrokerSettings(broker)
 	if err != nil {
 		return nil, "", err
 	}
 	about = fmt.Sprintf("Effective configuration of broker %d", broker)
 	if started := a.startupArgs(t, broker); started != nil {
-		if cfg, err := loadLocal(env, started); err == nil && cfg.given {
-			cfg.addSources(all)
+		if cfg, err := inspect.LoadLocal(env, started); err == nil && cfg.Given {
+			cfg.AddSources(all)
 			return all, about, nil
 		}
 	}
@@ -117,11 +114,11 @@ func (a *configArgs) settings(env *process.Env) (all []setting, about string, er
 
 // startupArgs returns the arguments that a running broker was started with. They come from this command's own
 // arguments, or from the broker's process if it runs on this host. It returns nil if they are unknown.
-func (a *configArgs) startupArgs(t *clusterView, broker int32) *localArgs {
-	if a.local.file != "" || len(a.local.overrides) > 0 || t.Env.ContainerConfig != nil {
+func (a *configArgs) startupArgs(t *inspect.ClusterView, broker int32) *inspect.LocalArgs {
+	if a.local.File != "" || len(a.local.Overrides) > 0 || t.Env.ContainerConfig != nil {
 		return &a.local
 	}
-	return t.localServerArgs(broker)
+	return t.LocalServerArgs(broker)
 }
 
 // matchesName reports whether a key matches one of the names on the command line.
@@ -135,12 +132,12 @@ func (a *configArgs) matchesName(key string) bool {
 }
 
 // printSettings prints a table. Long values do not widen their column.
-func printSettings(env *process.Env, all []setting) {
+func printSettings(env *process.Env, all []inspect.Setting) {
 	name, value := 0, 0
 	const widest = 32
 	for i := range all {
 		name = max(name, len(all[i].Name))
-		if n := len(all[i].text()); n <= widest {
+		if n := len(all[i].Text()); n <= widest {
 			value = max(value, n)
 		}
 	}
@@ -153,6 +150,6 @@ func printSettings(env *process.Env, all []setting) {
 		if s.Note != "" {
 			source += " (" + s.Note + ")"
 		}
-		env.Outf("%-*s  %-*s  %s\n", name, s.Name, value, s.text(), source)
+		env.Outf("%-*s  %-*s  %s\n", name, s.Name, value, s.Text(), source)
 	}
 }

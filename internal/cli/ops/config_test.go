@@ -1,96 +1,63 @@
 package ops
 
 import (
-	"bytes"
 	"encoding/json"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/cli/inspect"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 )
 
 func TestMain(m *testing.M) { clitest.Main(m) }
 
-// runOwnCommand runs one of brolga's own commands in this process.
-func runOwnCommand(t *testing.T, change func(*process.Env), args ...string) (code int, stdout, stderr string) {
-	t.Helper()
-	env := process.SystemEnv()
-	var out, errs bytes.Buffer
-	env.Stdout, env.Stderr = &out, &errs
-	if change != nil {
-		change(env)
-	}
-	run := map[string]func(*process.Env, []string) int{"config": RunConfig, "doctor": RunDoctor, "secure": RunSecure}[args[0]]
-	code = process.Run(env, func(env *process.Env) int { return run(env, args[1:]) })
-	return code, out.String(), errs.String()
-}
-
-// runBrolga runs the built binary and fails the test unless it exits with 0.
-func runBrolga(t *testing.T, args ...string) {
-	t.Helper()
-	if out, err := exec.Command(clitest.Binary(t), args...).CombinedOutput(); err != nil {
-		t.Fatalf("brolga %s: %v, want exit code 0\n%s", strings.Join(args, " "), err, out)
-	}
-}
-
-func writeFile(t *testing.T, text string) string {
-	t.Helper()
-	name := filepath.Join(t.TempDir(), "server.properties")
-	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return name
-}
-
 // jsonSettings runs `brolga config --json` and returns the settings by name.
-func jsonSettings(t *testing.T, change func(*process.Env), args ...string) map[string]setting {
+func jsonSettings(t *testing.T, change func(*process.Env), args ...string) map[string]inspect.Setting {
 	t.Helper()
-	code, out, errs := runOwnCommand(t, change, append([]string{"config", "--json"}, args...)...)
+	code, out, errs := clitest.RunOwnCommand(t, RunConfig, change, append([]string{"--json"}, args...)...)
 	if code != 0 {
 		t.Fatalf("exit %d: %s", code, errs)
 	}
-	var list []setting
+	var list []inspect.Setting
 	if err := json.Unmarshal([]byte(out), &list); err != nil {
 		t.Fatal(err)
 	}
-	settings := map[string]setting{}
+	settings := map[string]inspect.Setting{}
 	for _, s := range list {
 		settings[s.Name] = s
 	}
 	return settings
 }
 
-func (s setting) is(t *testing.T, value, source, from string) {
+func checkSetting(t *testing.T, s inspect.Setting, value, source, from string) {
 	t.Helper()
-	if s.text() != value || s.Source != source || s.From != from {
-		t.Errorf("%s is %s from %s %s, want %s from %s %s", s.Name, s.text(), s.Source, s.From, value, source, from)
+	if s.Text() != value || s.Source != source || s.From != from {
+		t.Errorf("%s is %s from %s %s, want %s from %s %s", s.Name, s.Text(), s.Source, s.From, value, source, from)
 	}
 }
 
 func TestConfigFromFile(t *testing.T) {
-	file := writeFile(t, "process.roles=broker,controller\nnode.id=7\nlog.retention.hours=5\nnum.partitions=2\n"+
+	file := clitest.WriteProperties(t, "process.roles=broker,controller\nnode.id=7\nlog.retention.hours=5\nnum.partitions=2\n"+
 		"config.providers=env\nconfig.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\n"+
 		"broker.rack=${env:BROLGA_TEST_RACK}\n"+
 		"ssl.key.password=geheim\nsome.plugin.secret=geheim\nlog.dirs=/data\n")
 	t.Setenv("BROLGA_TEST_RACK", "r7")
 	all := jsonSettings(t, nil, file, "--override", "num.partitions=9")
-	all["broker.rack"].is(t, "r7", fromFile, file)
-	all["log.retention.hours"].is(t, "5", fromFile, file)
-	all["broker.id"].is(t, "7", fromFile, file)
-	all["num.partitions"].is(t, "9", fromCommandLine, "")
-	all["log.retention.bytes"].is(t, "-1", fromDefault, "")
-	all["ssl.key.password"].is(t, "[hidden]", fromFile, file)
-	all["some.plugin.secret"].is(t, "[hidden]", fromFile, file)
-	all["ssl.keystore.key"].is(t, "null", fromDefault, "")
+	checkSetting(t, all["broker.rack"], "r7", inspect.FromFile, file)
+	checkSetting(t, all["log.retention.hours"], "5", inspect.FromFile, file)
+	checkSetting(t, all["broker.id"], "7", inspect.FromFile, file)
+	checkSetting(t, all["num.partitions"], "9", inspect.FromCommandLine, "")
+	checkSetting(t, all["log.retention.bytes"], "-1", inspect.FromDefault, "")
+	checkSetting(t, all["ssl.key.password"], "[hidden]", inspect.FromFile, file)
+	checkSetting(t, all["some.plugin.secret"], "[hidden]", inspect.FromFile, file)
+	checkSetting(t, all["ssl.keystore.key"], "null", inspect.FromDefault, "")
 	if want := len(config.BrokerDefs()); len(all) < want/2 {
 		t.Errorf("%d keys of %d", len(all), want)
 	}
-	_, text, _ := runOwnCommand(t, nil, "config", file, "--changed", "--name", "log.*.hours", "--name", "secret")
+	_, text, _ := clitest.RunOwnCommand(t, RunConfig, nil, file, "--changed", "--name", "log.*.hours", "--name", "secret")
 	if strings.Count(text, "\n") != 3 || strings.Contains(text, "geheim") || !strings.Contains(text, "(unknown, ignored)") {
 		t.Errorf("changed: %s", text)
 	}
@@ -104,8 +71,8 @@ func TestConfigFromContainerEnvironment(t *testing.T) {
 		}
 	}
 	all := jsonSettings(t, inContainer)
-	all["num.partitions"].is(t, "4", fromEnvironment, "KAFKA_NUM_PARTITIONS")
-	all["node.id"].is(t, "1", fromDefault, "")
+	checkSetting(t, all["num.partitions"], "4", inspect.FromEnvironment, "KAFKA_NUM_PARTITIONS")
+	checkSetting(t, all["node.id"], "1", inspect.FromDefault, "")
 	if !strings.Contains(all["node.id"].Note, "image") {
 		t.Errorf("%+v", all["node.id"])
 	}
@@ -118,14 +85,14 @@ func TestConfigReportsErrorsWithoutUsage(t *testing.T) {
 		want string
 	}{
 		{[]string{filepath.Join(t.TempDir(), "missing")}, "File not found"},
-		{[]string{writeFile(t, "node.id=1\n")}, `Missing required configuration "process.roles"`},
+		{[]string{clitest.WriteProperties(t, "node.id=1\n")}, `Missing required configuration "process.roles"`},
 		{[]string{"--broker", "1"}, "--broker requires --bootstrap-server"},
 		{[]string{"--loud"}, "unknown flag: --loud"},
 		{[]string{"a", "b"}, "Expected at most one configuration file, got 2: a b"},
 		{[]string{"--bootstrap-server", "localhost:1"}, "No broker is reachable: localhost:1 refuses connections"},
 		{[]string{"--bootstrap-server", "no.such.host.invalid:1"}, "unknown host no.such.host.invalid"},
 	} {
-		code, out, errs := runOwnCommand(t, nil, append([]string{"config"}, c.args...)...)
+		code, out, errs := clitest.RunOwnCommand(t, RunConfig, nil, c.args...)
 		if code != 1 || out != "" || strings.Count(errs, "\n") != 1 || !strings.Contains(errs, c.want) {
 			t.Errorf("%v: exit %d, %q, %q", c.args, code, out, errs)
 		}
@@ -136,17 +103,17 @@ func TestConfigFromRunningBroker(t *testing.T) {
 	t.Parallel()
 	b := clitest.StartBroker(t, 1)
 	for _, entity := range [][]string{{"--entity-default", "log.retention.ms=123456"}, {"--entity-name=1", "log.cleaner.threads=2"}} {
-		runBrolga(t, "kafka-configs", "--bootstrap-server", b.Bootstrap, "--alter", "--entity-type", "brokers",
+		clitest.RunBrolga(t, "kafka-configs", "--bootstrap-server", b.Bootstrap, "--alter", "--entity-type", "brokers",
 			entity[0], "--add-config", entity[1])
 	}
 	all := jsonSettings(t, nil, "--bootstrap-server", b.Bootstrap)
-	all["log.retention.ms"].is(t, "123456", fromAllBrokers, "")
-	all["log.cleaner.threads"].is(t, "2", fromBroker, "")
-	all["log.retention.bytes"].is(t, "-1", fromDefault, "")
-	if s := all["log.dirs"]; s.Source != fromFile || filepath.Base(s.From) != "server.properties" {
+	checkSetting(t, all["log.retention.ms"], "123456", inspect.FromAllBrokers, "")
+	checkSetting(t, all["log.cleaner.threads"], "2", inspect.FromBroker, "")
+	checkSetting(t, all["log.retention.bytes"], "-1", inspect.FromDefault, "")
+	if s := all["log.dirs"]; s.Source != inspect.FromFile || filepath.Base(s.From) != "server.properties" {
 		t.Errorf("%+v", s) // the source is found by inspecting the broker's process
 	}
-	code, _, errs := runOwnCommand(t, nil, "config", "--bootstrap-server", b.Bootstrap, "--broker", "5")
+	code, _, errs := clitest.RunOwnCommand(t, RunConfig, nil, "--bootstrap-server", b.Bootstrap, "--broker", "5")
 	if code != 1 || !strings.Contains(errs, "Broker 5 not found") {
 		t.Errorf("exit %d, %s", code, errs)
 	}

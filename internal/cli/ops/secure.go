@@ -12,14 +12,15 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth/provision"
 	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/inspect"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 )
 
 // secureArgs holds the options of `brolga secure`.
 type secureArgs struct {
-	local      localArgs
-	connection connectionArgs
+	local      inspect.LocalArgs
+	connection inspect.ConnectionArgs
 	dir        string
 	hosts      []string
 	port       int
@@ -47,12 +48,12 @@ exposed. It checks a server.properties file or, with --bootstrap-server, every r
   brolga lab --secure`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if a.check {
-				if err := a.local.parse(args); err != nil {
+				if err := a.local.Parse(args); err != nil {
 					return err
 				}
 				return a.runCheck(env)
 			}
-			if len(args) > 0 || a.connection.given() || a.local.overrides != nil {
+			if len(args) > 0 || a.connection.Given() || a.local.Overrides != nil {
 				return errors.New("A server.properties file, --bootstrap-server and --override can only be used with --check")
 			}
 			return a.make(env)
@@ -65,8 +66,8 @@ exposed. It checks a server.properties file or, with --bootstrap-server, every r
 	f.IntVar(&a.port, "port", 9092, "client listener `port`")
 	f.IntVar(&a.nodeCount, "nodes", 3, "`number` of nodes to generate private keys for; at least 3")
 	f.BoolVar(&a.check, "check", false, "report who can access each endpoint and which are exposed")
-	a.connection.flags(cmd)
-	a.local.flags(cmd)
+	a.connection.Register(cmd)
+	a.local.Register(cmd)
 	return admin.RunCommand(env, cmd, args)
 }
 
@@ -107,7 +108,7 @@ Connect as the admin user:
   kafka-topics --bootstrap-server %s --command-config %s --list
   kcat -F %s -L
 Client configurations for Python, Node.js and Go are in %s.
-`, a.dir, d.Until.Format(time.DateOnly), brolgaCommand("server"), at("server.properties"), at("docker-compose.yml"),
+`, a.dir, d.Until.Format(time.DateOnly), admin.BrolgaCommand("server"), at("server.properties"), at("docker-compose.yml"),
 		net.JoinHostPort(a.hosts[0], fmt.Sprint(a.port)), at("clients/client.properties"), at("clients/kcat.conf"), at("clients"))
 	return nil
 }

@@ -4,6 +4,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/brolga-io/brolga/internal/cli/clitest"
 )
 
 // TestSecureCheck verifies that --check lists every endpoint of a node and fails if one is exposed to other hosts.
@@ -37,7 +39,7 @@ func TestSecureCheck(t *testing.T) {
 		{"process.roles=broker\nnode.id=1\ncontroller.listener.names=C\nlistener.security.protocol.map=C:PLAINTEXT,SSL:SSL\n" +
 			"controller.quorum.bootstrap.servers=zoo1:2181\n" + mutualTLS, 1, []string{"OPEN     controller:", "zoo1:2181"}},
 	} {
-		code, out, errs := runOwnCommand(t, nil, "secure", "--check", writeFile(t, c.file))
+		code, out, errs := clitest.RunOwnCommand(t, RunSecure, nil, "--check", clitest.WriteProperties(t, c.file))
 		if code != c.code {
 			t.Errorf("exit %d, want %d, of\n%s%s", code, c.code, out, errs)
 		}
@@ -52,7 +54,7 @@ func TestSecureCheck(t *testing.T) {
 func TestSecureRejectsInvalidArguments(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "s")
 	for _, args := range [][]string{{"--port", "0"}, {"--host", "a b"}, {"server.properties"}, {"--override", "a=b"}} {
-		if code, _, errs := runOwnCommand(t, nil, append([]string{"secure", "--dir", dir}, args...)...); code != 1 ||
+		if code, _, errs := clitest.RunOwnCommand(t, RunSecure, nil, append([]string{"--dir", dir}, args...)...); code != 1 ||
 			strings.Count(errs, "\n") != 1 {
 			t.Errorf("%v: exit %d, %q", args, code, errs)
 		}

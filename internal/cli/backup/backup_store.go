@@ -1,0 +1,333 @@
+package backup
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/backupstore"
+	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
+)
+
+// openStore returns the store that the options name, or else that of the cluster, with its backups.
+func (b *backups) openStore() (*backupstore.Store, []catalog.Entry, error) {
+	defaults := map[string]string{}
+	if !b.from.Given() {
+		status, broker, err := b.clusterStatus()
+		switch {
+		case err != nil:
+			return nil, nil, err
+		case status.URL == "":
+			return nil, nil, errors.New("The cluster has no object store. Set storage.url on every broker, or specify a store with --from.")
+		case status.StorageID == "":
+			return nil, nil, errors.New("The cluster has no backups. Take one with brolga backup create.")
+		}
+		b.from.URL, b.from.StorageID = status.URL, cmp.Or(b.from.StorageID, status.StorageID)
+		// Without the permission to describe configs, the options and the environment must name the endpoint.
+		configs, _ := b.view.BrokerConfigs(broker, "storage.s3.endpoint", "storage.s3.region", "storage.s3.path.style")
+		for _, c := range configs {
+			if c.Value != nil && *c.Value != "" {
+				defaults[c.Name] = *c.Value
+			}
+		}
+		if os.Getenv("AWS_ENDPOINT_URL_S3") != "" || os.Getenv("AWS_ENDPOINT_URL") != "" {
+			delete(defaults, "storage.s3.endpoint") // this host may reach the store at another address than the brokers
+		}
+	}
+	store, err := b.from.Open(defaults)
+	if err != nil {
+		return nil, nil, err
+	}
+	entries, err := store.Backups(b.ctx)
+	if err != nil {
+		store.Close()
+		return nil, nil, err
+	}
+	return store, entries, nil
+}
+
+// listedBackup is an element of the JSON output of `brolga backup list`. A cluster reports only the embedded fields and StorageID.
+type listedBackup struct {
+	adminapi.Backup
+	StorageID  string `json:"storageId"`
+	ClusterID  string `json:"clusterId,omitempty"`
+	Export     bool   `json:"export,omitempty"`
+	Topics     int    `json:"topics,omitempty"`
+	Partitions int    `json:"partitions,omitempty"`
+	Bytes      int64  `json:"bytes,omitempty"`
+	// Error explains why the descriptor is unreadable.
+	Error string `json:"error,omitempty"`
+}
+
+func (l listedBackup) cells() string {
+	when, state := "unknown", "incomplete"
+	if l.TimeMs > 0 {
+		when = backupTime(l.TimeMs)
+	}
+	switch {
+	case l.Damaged:
+		state = "damaged"
+	case l.Error != "":
+		state = "newer format"
+	case l.Export:
+		state = "metadata export"
+	case l.Complete:
+		state = "complete"
+	}
+	return l.Name + "\t" + when + "\t" + state
+}
+
+func (b *backups) list([]string) error {
+	if b.from.Given() {
+		return b.listStore()
+	}
+	status, _, err := b.clusterStatus()
+	if err != nil {
+		return err
+	}
+	listed, rows := []listedBackup{}, []string{"NAME\tTIME\tSTATE"}
+	for _, backup := range status.Backups {
+		l := listedBackup{Backup: backup, StorageID: status.StorageID}
+		listed, rows = append(listed, l), append(rows, l.cells())
+	}
+	if b.json {
+		return admin.PrintJSON(b.env, listed)
+	}
+	b.env.Outf("Store: %s\n", cmp.Or(status.URL, "not set"))
+	if status.StorageID != "" {
+		b.env.Outf("Storage ID: %s\n", status.StorageID)
+	}
+	if status.IntervalMs > 0 {
+		b.env.Outf("Schedule: every %s\n\n", health.FormatDuration(time.Duration(status.IntervalMs)*time.Millisecond))
+	} else {
+		b.env.Outf("Schedule: none; set backup.interval.ms\n\n")
+	}
+	if len(listed) > 0 {
+		admin.PrintTable(b.env, rows)
+	} else if status.Unavailable == "" {
+		b.env.Outln("The cluster has no backups. Take one with brolga backup create.")
+	}
+	for _, job := range status.Jobs {
+		if !job.Done {
+			b.env.Outln(describeJob(&job))
+		}
+	}
+	if status.Unavailable != "" {
+		b.env.Outln("No backup can be taken. " + status.Unavailable)
+	}
+	return nil
+}
+
+func (b *backups) listStore() error {
+	store, entries, err := b.openStore()
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	// Only the cluster knows what its garbage collection has found to be missing.
+	status := new(adminapi.BackupStatus)
+	if b.brokers != nil {
+		if status, _, err = b.clusterStatus(); err != nil {
+			return err
+		}
+	}
+	listed, problems := []listedBackup{}, []string(nil)
+	for _, e := range entries {
+		l := listedBackup{StorageID: e.StorageID.String(), ClusterID: e.ClusterID, Export: e.Export, Topics: e.Topics,
+			Partitions: e.Partitions, Bytes: e.Bytes,
+			Backup: adminapi.Backup{ID: e.ID.String(), Name: e.ListedName(), Named: e.Name != "", TimeMs: e.TimeMs, Complete: e.Complete}}
+		l.Damaged = errors.Is(e.Err, catalog.ErrDamaged) || strings.TrimRight(status.URL, "/") == strings.TrimRight(store.URL, "/") &&
+			slices.ContainsFunc(status.Backups, func(r adminapi.Backup) bool { return r.ID == l.ID && r.Damaged })
+		if e.Err != nil {
+			l.Error, problems = e.Err.Error(), append(problems, fmt.Sprintf("Backup %s is unreadable: %v.", l.Name, e.Err))
+		}
+		listed = append(listed, l)
+	}
+	switch {
+	case b.json:
+		if err := admin.PrintJSON(b.env, listed); err != nil {
+			return err
+		}
+	case len(listed) == 0:
+		b.env.Outf("There are no backups in %s. The URL must be the cluster's storage.url, without the storage ID.\n", store.URL)
+	default:
+		b.env.Outf("Store: %s\n", store.URL)
+		b.printStored(listed)
+	}
+	if len(problems) > 0 {
+		return errors.New(strings.Join(problems, "\n"))
+	}
+	return nil
+}
+
+// printStored prints a table for each storage ID.
+func (b *backups) printStored(listed []listedBackup) {
+	for len(listed) > 0 {
+		id, cluster, rows := listed[0].StorageID, "", []string{"NAME\tTIME\tSTATE\tTOPICS\tPARTITIONS\tSIZE"}
+		for ; len(listed) > 0 && listed[0].StorageID == id; listed = listed[1:] {
+			l, sizes := listed[0], "-\t-\t-"
+			if !l.Export && l.Error == "" {
+				cluster, sizes = " (cluster "+l.ClusterID+")", fmt.Sprintf("%d\t%d\t%s", l.Topics, l.Partitions, health.FormatBytes(l.Bytes))
+			}
+			rows = append(rows, l.cells()+"\t"+sizes)
+		}
+		b.env.Outf("\nStorage ID: %s%s\n", id, cluster)
+		admin.PrintTable(b.env, rows)
+	}
+}
+
+// eachBackup calls process for the entries, newest first, and prints the text that it returns. It continues after a damaged
+// backup, and returns the number of them. If skipExpired is set, a backup that has disappeared is not an error.
+func (b *backups) eachBackup(entries []catalog.Entry, skipExpired bool, process func(catalog.Entry) (string, error)) (failed int, _ error) {
+	for _, e := range slices.Backward(entries) {
+		text, err := process(e)
+		b.meter.Clear()
+		damage, hasProblems := errors.AsType[*catalog.DamageError](err)
+		switch {
+		case err == nil:
+			b.env.Outf("%s: %s\n", e.ListedName(), text)
+		case errors.Is(err, catalog.ErrNotFound) && skipExpired:
+			b.env.Outf("%s: skipped, because it has just expired or been deleted\n", e.ListedName())
+		case hasProblems:
+			failed++
+			b.env.Outf("%s: DAMAGED\n", e.ListedName())
+			for _, p := range damage.Problems {
+				b.env.Outf("  %v\n", p)
+			}
+		case errors.Is(err, catalog.ErrDamaged), errors.Is(err, catalog.ErrNewerFormat):
+			failed++
+			b.env.Outf("%s: UNREADABLE: %v\n", e.ListedName(), err)
+		default:
+			return failed, fmt.Errorf("backup %s: %w", e.ListedName(), backupstore.Advise(err))
+		}
+		_ = b.env.Flush() // like the rest of the output, the line is dropped if stdout is closed
+	}
+	return failed, nil
+}
+
+func (b *backups) verify(args []string) error {
+	if b.all && len(args) > 0 {
+		return errors.New("--all cannot be combined with a name or a time.")
+	}
+	store, entries, err := b.openStore()
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	if !b.all || len(entries) == 0 {
+		e, err := store.SelectAmong(entries, firstArg(args))
+		if err != nil {
+			return err
+		}
+		entries = []catalog.Entry{e}
+	}
+	var label string
+	v := catalog.NewVerifier(store.Store, catalog.Options{Quick: b.quick, Progress: func(p catalog.Progress) { b.meter.ShowBytes(label, p) }})
+	failed, err := b.eachBackup(entries, b.all, func(e catalog.Entry) (string, error) {
+		label = "Verifying " + e.ListedName()
+		p, err := v.Verify(b.ctx, e)
+		text := "intact"
+		if b.quick {
+			text = "all objects exist"
+		}
+		switch {
+		case e.Export:
+			text += ", but it is only a metadata export"
+		case !e.Complete:
+			text += ", but the backup is incomplete"
+		}
+		return fmt.Sprintf("%s (%s in %s)", text, health.FormatBytes(p.Bytes), counted(p.Objects, "segment")), err
+	})
+	switch {
+	case err != nil:
+		return fmt.Errorf("Failed to verify %w.", err)
+	case failed > 0:
+		return fmt.Errorf("%s failed verification.", counted(failed, "backup"))
+	}
+	return nil
+}
+
+func (b *backups) copy(args []string) error {
+	if !b.to.Given() {
+		return errors.New("--to is required, for example --to s3://bucket/prefix")
+	}
+	store, entries, err := b.openStore()
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	to, err := b.to.OpenDestination(store)
+	if err != nil {
+		return err
+	}
+	defer to.Close()
+	// An object with an unknown name may be a complete backup.
+	selected := slices.DeleteFunc(slices.Clone(entries), func(e catalog.Entry) bool { return !e.Complete && !e.ID.IsZero() })
+	summary := "."
+	if len(args) > 0 || len(selected) == 0 {
+		e, err := store.SelectAmong(entries, firstArg(args))
+		if err != nil {
+			return err
+		}
+		selected = []catalog.Entry{e}
+	} else {
+		complete := len(selected)
+		if selected, err = b.missingFrom(to, selected); err != nil {
+			return fmt.Errorf("Failed to list the backups in %s: %w", to.URL, backupstore.Advise(err))
+		}
+		summary = fmt.Sprintf(", which already had %d.", complete-len(selected))
+	}
+	var label string
+	copied := 0
+	c := catalog.NewCopier(store.Store, to.Store, catalog.Options{Progress: func(p catalog.Progress) { b.meter.ShowBytes(label, p) }})
+	failed, err := b.eachBackup(selected, len(args) == 0, func(e catalog.Entry) (string, error) {
+		label = "Copying " + e.ListedName()
+		p, err := c.Copy(b.ctx, e)
+		if err == nil {
+			copied++
+		}
+		return fmt.Sprintf("copied (%s in %s)", health.FormatBytes(p.DownloadedBytes), counted(p.DownloadedObjects, "new segment")), err
+	})
+	switch {
+	case b.ctx.Err() != nil:
+		b.env.Errln("The copy was interrupted. Run the command again to continue it.")
+		return b.ctx.Err()
+	case err != nil:
+		return fmt.Errorf("Failed to copy %w.\nRun the command again to continue the copy.", err)
+	}
+	b.env.Outf("Copied %s to %s%s\n", counted(copied, "backup"), to.URL, summary)
+	if len(args) > 0 && copied > 0 {
+		b.env.Outln("Objects that the destination already had were not checked or replaced. Run brolga backup verify to check them.")
+	}
+	if failed > 0 {
+		return fmt.Errorf("%s could not be copied.", counted(failed, "backup"))
+	}
+	return nil
+}
+
+// missingFrom returns the entries that are not published in a store with the same size. They must be sorted by storage ID.
+func (b *backups) missingFrom(store *backupstore.Store, entries []catalog.Entry) (missing []catalog.Entry, _ error) {
+	sizes := map[string]int64{}
+	for i, e := range entries {
+		if i == 0 || e.StorageID != entries[i-1].StorageID {
+			objects, err := catalog.Objects(b.ctx, store.Store, catalog.BackupsPrefix(e.StorageID))
+			if err != nil {
+				return nil, err
+			}
+			for _, o := range objects {
+				sizes[o.Name] = o.Size
+			}
+		}
+		if size, ok := sizes[e.Object.Name]; !ok || size != e.Object.Size {
+			missing = append(missing, e)
+		}
+	}
+	return missing, nil
+}

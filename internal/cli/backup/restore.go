@@ -1,0 +1,137 @@
+package backup
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/health"
+)
+
+// restoreTimeout limits the operations of `brolga restore status` and `finish`, which do not access the store.
+const restoreTimeout = 30 * time.Second
+
+// RunRestore runs `brolga restore`.
+func RunRestore(env *process.Env, args []string) int {
+	s := &storage{env: env}
+	status := s.command("status", `Shows how much of the restored data the brokers have yet to download and copy, and whether
+retention is still suspended. The exit code is 1 if there is a problem.`, cobra.NoArgs, s.restoreStatus)
+	status.Short = "show the progress of a restore"
+	status.Flags().BoolVar(&s.json, "json", false, "print each broker's status as JSON")
+	finish := s.command("finish", `Resumes retention and offset expiry for all restored topics. Records and committed offsets that are
+older than their retention time are then deleted, so check the applications first.`, cobra.NoArgs, s.restoreFinish)
+	finish.Short = "resume retention after a restore"
+	finish.Flags().BoolVarP(&s.yes, "yes", "y", false, "proceed without asking")
+	cmd := &cobra.Command{Use: "restore", Long: "Restores a cluster or a topic from a backup.", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			_ = cmd.Help() // it only fails if the output does
+			return &process.ExitError{Code: 1}
+		}}
+	cmd.AddCommand(restoreClusterCommand(env), (&backups{storage: s}).restoreTopicCommand(), status, finish)
+	return admin.RunCommand(env, cmd, args)
+}
+
+// restoreProgress combines the brokers' views. Of the values that every broker reports, it takes the least advanced.
+func (s *storage) restoreProgress() (total adminapi.RestoreStatus, byBroker map[int32]*adminapi.RestoreStatus, problems []string) {
+	byBroker = map[int32]*adminapi.RestoreStatus{}
+	for _, r := range callBrokers[adminapi.RestoreStatus](s, restoreTimeout, adminapi.RestoreStatusOperation, nil) {
+		if r.err != nil {
+			problems = append(problems, fmt.Sprintf("Broker %d did not report: %v", r.id, r.err))
+			continue
+		}
+		v := r.value
+		if byBroker[r.id] = v; v.Error != "" {
+			problems = append(problems, fmt.Sprintf("Broker %d: %s", r.id, v.Error))
+		}
+		total.SourceURL, total.BackupTimeMs = cmp.Or(total.SourceURL, v.SourceURL), max(total.BackupTimeMs, v.BackupTimeMs)
+		total.SuspendedTopics, total.Partitions = max(total.SuspendedTopics, v.SuspendedTopics), max(total.Partitions, v.Partitions)
+		total.DownloadBytes, total.CopyBytes = total.DownloadBytes+v.DownloadBytes, max(total.CopyBytes, v.CopyBytes)
+		total.Lazy = total.Lazy || v.Lazy
+	}
+	return total, byBroker, problems
+}
+
+func (s *storage) restoreStatus([]string) error {
+	total, byBroker, problems := s.restoreProgress()
+	switch {
+	case s.json:
+		if err := admin.PrintJSON(s.env, byBroker); err != nil {
+			return err
+		}
+	case len(byBroker) > 0:
+		s.printRestore(total)
+	}
+	if len(problems) > 0 {
+		return errors.New(strings.Join(problems, "\n"))
+	}
+	return nil
+}
+
+func (s *storage) printRestore(r adminapi.RestoreStatus) {
+	if r.SourceURL == "" && r.Partitions == 0 && r.SuspendedTopics == 0 {
+		s.env.Outln("No restore is in progress.")
+		return
+	}
+	if r.SourceURL != "" {
+		s.env.Outf("Source: %s, backup of %s; the cluster still depends on it\n", r.SourceURL, backupTime(r.BackupTimeMs))
+	}
+	switch {
+	case r.Lazy:
+		s.env.Outln("Download: none; this lazy cluster reads from the backup, and works only as long as that exists")
+	case r.Partitions > 0:
+		s.env.Outf("Download: %s left, in %s\n", health.FormatBytes(r.DownloadBytes), counted(r.Partitions, "partition"))
+	default:
+		s.env.Outln("Download: complete")
+	}
+	if r.CopyBytes > 0 {
+		s.env.Outf("Copy to this cluster's store: %s left\n", health.FormatBytes(r.CopyBytes))
+	}
+	if r.SuspendedTopics > 0 {
+		s.env.Outf("Retention: suspended for %s until you run brolga restore finish\n", counted(r.SuspendedTopics, "topic"))
+	} else {
+		s.env.Outln("Retention: active")
+	}
+}
+
+func (s *storage) restoreFinish([]string) error {
+	total, byBroker, problems := s.restoreProgress()
+	if len(byBroker) == 0 {
+		return errors.New(strings.Join(problems, "\n"))
+	}
+	if total.SuspendedTopics == 0 {
+		s.env.Outln("No topic's retention is suspended.")
+		return nil
+	}
+	s.env.Outf("This resumes retention and offset expiry for %s. Records and committed offsets that are older than\n"+
+		"their retention time will be deleted permanently.\n", counted(total.SuspendedTopics, "restored topic"))
+	if err := admin.Confirm(s.ctx, s.env, s.yes, "Finish the restore?"); err != nil {
+		return err
+	}
+	broker := int32(-1)
+	for id := range byBroker {
+		broker = max(broker, id)
+	}
+	result, err := callBroker[adminapi.RestoreFinished](s.ctx, s.view, broker, restoreTimeout, adminapi.RestoreFinishOperation, nil)
+	if err != nil {
+		return fmt.Errorf("Failed to finish the restore; it is safe to run the command again: %w", err)
+	}
+	s.env.Outf("Retention has resumed for %s.\n", counted(result.Topics, "topic"))
+	return nil
+}
+
+func backupTime(unixMs int64) string { return time.UnixMilli(unixMs).UTC().Format(time.RFC3339) }
+
+// counted returns a number with a noun whose plural is regular.
+func counted(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
