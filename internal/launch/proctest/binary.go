@@ -1,0 +1,82 @@
+package proctest
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+)
+
+// built holds the executable that is built on demand if BROLGA is not set.
+var built struct {
+	dir  string // set by Main
+	once sync.Once
+	err  error
+}
+
+// Main runs the tests of a package that uses Binary, and exits. Call it from TestMain.
+func Main(m interface{ Run() int }) {
+	dir, err := os.MkdirTemp("", "brolga-bin")
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	built.dir = dir
+	code := m.Run()
+	os.RemoveAll(dir)
+	os.Exit(code)
+}
+
+// Binary returns the path of the brolga executable, in a directory that also contains the kafka-* links. The make
+// targets build it once and pass its path in the environment variable BROLGA. Otherwise the first call builds it from
+// the checkout.
+func Binary() (string, error) {
+	if path := os.Getenv("BROLGA"); path != "" {
+		if _, err := os.Stat(path); err != nil {
+			return "", fmt.Errorf("invalid BROLGA: %w", err)
+		}
+		return path, nil
+	}
+	if built.dir == "" {
+		return "", errors.New("TestMain must call proctest.Main")
+	}
+	path := filepath.Join(built.dir, "brolga")
+	built.once.Do(func() { built.err = build(path) })
+	return path, built.err
+}
+
+// build compiles the checkout to path and creates the links next to it.
+func build(path string) error {
+	goMod, err := exec.Command("go", "env", "GOMOD").Output()
+	if err != nil {
+		return fmt.Errorf("failed to find the checkout: %w", err)
+	}
+	root := filepath.Dir(string(goMod))
+	// go test caches a result until a file or directory opened by the test process changes. It does not track the files
+	// that the compiler reads, so walk the sources here.
+	for _, sources := range []string{"cmd", "internal"} {
+		err := filepath.WalkDir(filepath.Join(root, sources), func(_ string, entry fs.DirEntry, err error) error {
+			if err == nil && entry.Name() == "node_modules" {
+				return fs.SkipDir
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	for _, args := range [][]string{
+		{"go", "build", "-buildvcs=false", "-ldflags", "-s -w", "-o", path, "./cmd/brolga"},
+		{"sh", "scripts/link-tools.sh", filepath.Dir(path)},
+	} {
+		cmd := exec.Command(args[0], args[1:]...)
+		cmd.Dir = root
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("%s: %w\n%s", cmd, err, out)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,63 @@
+package proctest
+
+import (
+	"context"
+	"errors"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+func TestMain(m *testing.M) { Main(m) }
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestReservedAndUsedPortsAreNotAssigned(t *testing.T) {
+	var ports, others Ports
+	defer others.Release()
+	port, err := ports.Reserve(2)
+	check(t, err)
+	if others.reserve(port) || others.reserve(port+1) {
+		t.Error("a port was reserved twice")
+	}
+	l, err := net.Listen("tcp", loopback(port))
+	check(t, err)
+	defer l.Close()
+	ports.Release()
+	if others.reserve(port) {
+		t.Error("a port with a listener was reserved")
+	}
+}
+
+func TestStopKillsAProcessThatIgnoresTheSignal(t *testing.T) {
+	p, err := Start(exec.Command("sleep", "3600"))
+	check(t, err)
+	if err := p.Stop(syscall.SIGCONT, time.Millisecond); err == nil || p.Running() {
+		t.Errorf("got %v and running = %v, want an error and a killed process", err, p.Running())
+	}
+}
+
+func TestEarlyExitIsReportedAndLogged(t *testing.T) {
+	log := filepath.Join(t.TempDir(), "log")
+	for range 2 {
+		p, err := StartLogged(exec.Command("sh", "-c", "echo out; echo err >&2; exit 3"), log)
+		check(t, err)
+		err = p.AwaitReady(t.Context(), func(context.Context) error { return errors.New("not ready") })
+		if err == nil || !strings.Contains(err.Error(), "exit status 3") {
+			t.Errorf("got %v, want the exit status", err)
+		}
+	}
+	if text, err := os.ReadFile(log); string(text) != "out\nerr\nout\nerr\n" {
+		t.Errorf("got %q, %v; want the output of both runs", text, err)
+	}
+}
