@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"github.com/brolga-io/brolga/bench/load"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
 // encrypted returns k with an additional TLS listener.
@@ -16,8 +17,8 @@ func (k kind) encrypted() kind {
 }
 
 // secure assigns a TLS listener address to the process and writes its keystore.
-func (p *nodeConfig) secure() (err error) {
-	if p.tls, err = freeAddr(); err != nil {
+func (p *nodeConfig) secure(ports *proctest.Ports) error {
+	if err := ports.Assign(&p.tls); err != nil {
 		return err
 	}
 	s := httptest.NewTLSServer(nil) // used only for its 127.0.0.1 certificate

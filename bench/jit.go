@@ -37,8 +37,8 @@ func (b *broker) reniceCompilers(offset int) {
 // compilerThreads returns the CPU seconds of each JIT compiler thread, by thread ID.
 func (b *broker) compilerThreads() map[int]float64 {
 	threads := map[int]float64{}
-	for _, cmd := range b.cmds {
-		paths, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", cmd.Process.Pid)) // the pattern is valid
+	for _, p := range b.processes {
+		paths, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", p.Pid())) // the pattern is valid
 		for _, path := range paths {
 			stat, _ := os.ReadFile(path) // the thread may have exited
 			if seconds, ok := compilerSeconds(string(stat)); ok {

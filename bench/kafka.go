@@ -6,12 +6,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
-)
 
-// kafkaClusterID is an arbitrary valid cluster ID. The data directories are never reused.
-const kafkaClusterID = "MkU3OEVBNTcwNTJENDM2Qg"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
+)
 
 // jvmOptions returns the options that Kafka's start scripts set, such as the heap size and garbage collector. The JARs
 // from Maven do not include those scripts.
@@ -47,28 +45,15 @@ func kafkaVersion(jars string) (string, error) {
 // formatKafka writes the configuration files and formats the directories. This is excluded from Kafka's measured
 // startup time, although brolga's startup time includes formatting.
 func formatKafka(jars string, at []nodeConfig) error {
-	var voters []string
-	for i := range at {
-		voters = append(voters, fmt.Sprintf("%d@%s", i+1, at[i].controller))
-	}
 	for i, p := range at {
-		text := strings.Join(slices.Concat([]string{
-			"process.roles=broker,controller",
-			fmt.Sprint("node.id=", i+1),
-			"controller.quorum.voters=" + strings.Join(voters, ","),
-			"listeners=PLAINTEXT://" + p.addr + p.listener() + ",CONTROLLER://" + p.controller,
-			"advertised.listeners=PLAINTEXT://" + p.addr + p.listener(),
-			"controller.listener.names=CONTROLLER",
-			"inter.broker.listener.name=PLAINTEXT",
-			"log.dirs=" + p.dir,
-		}, p.security(), sharedSettings(len(at)), []string{""}), "\n")
-		if err := os.WriteFile(p.properties(), []byte(text), 0o600); err != nil {
+		settings := append(sharedSettings(len(at)), "advertised.listeners=PLAINTEXT://"+p.addr+p.listener(), "log.dirs="+p.dir)
+		if err := writeConfig(at, i, settings); err != nil {
 			return err
 		}
 		if _, err := os.Stat(filepath.Join(p.dir, "meta.properties")); err == nil {
 			continue
 		}
-		cmd := exec.Command("java", "-cp", filepath.Join(jars, "*"), "kafka.tools.StorageTool", "format", "-t", kafkaClusterID,
+		cmd := exec.Command("java", "-cp", filepath.Join(jars, "*"), "kafka.tools.StorageTool", "format", "-t", proctest.ClusterID,
 			"-c", p.properties())
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return errors.Join(fmt.Errorf("failed to format %s: %s", filepath.Base(p.dir), out), err)

@@ -1,14 +1,10 @@
 package main
 
 import (
-	"errors"
-	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
+
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
 // kind describes how to start one of the brokers under comparison.
@@ -86,28 +82,23 @@ func formatAll(binary string, at []nodeConfig) error {
 	if len(at) == 1 {
 		return nil
 	}
-	var voters []string
-	for i := range at {
-		voters = append(voters, fmt.Sprintf("%d@%s", i+1, at[i].controller))
-	}
 	for i, p := range at {
-		text := strings.Join(slices.Concat(common(p), p.security(), []string{
-			"process.roles=broker,controller",
-			fmt.Sprint("node.id=", i+1),
-			"controller.quorum.voters=" + strings.Join(voters, ","),
-			"listeners=PLAINTEXT://" + p.addr + p.listener() + ",CONTROLLER://" + p.controller,
-			"controller.listener.names=CONTROLLER",
-			"inter.broker.listener.name=PLAINTEXT",
-			"",
-		}), "\n")
-		if err := os.WriteFile(p.properties(), []byte(text), 0o600); err != nil {
+		if err := writeConfig(at, i, common(p)); err != nil {
 			return err
 		}
-		cmd := exec.Command(binary, "storage", "format", "--ignore-formatted", "--cluster-id", "4L6g3nShT-eMCtK--X86sw",
-			"--config", p.properties())
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return errors.Join(fmt.Errorf("failed to format %s: %s", filepath.Base(p.dir), out), err)
+		if err := proctest.Format(binary, p.properties(), "--ignore-formatted"); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// writeConfig writes the configuration file of node i of a combined-mode cluster, with additional settings.
+func writeConfig(at []nodeConfig, i int, settings []string) error {
+	var controllers []string
+	for _, p := range at {
+		controllers = append(controllers, p.controller)
+	}
+	node := proctest.CombinedNode(i+1, controllers, "PLAINTEXT://"+at[i].addr+at[i].listener())
+	return proctest.WriteConfig(at[i].properties(), slices.Concat(node, at[i].security(), settings))
 }

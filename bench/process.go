@@ -1,9 +1,9 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,6 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/brolga-io/brolga/bench/load"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // partitions is the partition count of the benchmark topic.
@@ -22,12 +24,13 @@ const partitions = 4
 
 // broker is a running single-node broker or cluster. The first node leads all partitions of the topic.
 type broker struct {
-	kind    kind
-	at      []nodeConfig
-	cmds    []*exec.Cmd
-	addr    string // address of the first node
-	dir     string
-	started time.Time
+	kind      kind
+	at        []nodeConfig
+	processes []*proctest.Process
+	addr      string // address of the first node
+	dir       string
+	ports     *proctest.Ports
+	started   time.Time
 }
 
 // nodeConfig holds the addresses and the directory of a process.
@@ -50,15 +53,11 @@ func (b *broker) logTail() string {
 }
 
 // newNodeConfigs allocates free addresses, and directories under dir, for count processes.
-func newNodeConfigs(dir string, count int) ([]nodeConfig, error) {
+func newNodeConfigs(ports *proctest.Ports, dir string, count int) ([]nodeConfig, error) {
 	var at []nodeConfig
 	for i := range count {
-		addr, err := freeAddr()
-		if err != nil {
-			return nil, err
-		}
-		controller, err := freeAddr()
-		if err != nil {
+		var addr, controller string
+		if err := ports.Assign(&addr, &controller); err != nil {
 			return nil, err
 		}
 		name := "data"
@@ -68,14 +67,6 @@ func newNodeConfigs(dir string, count int) ([]nodeConfig, error) {
 		at = append(at, nodeConfig{addr: addr, controller: controller, dir: filepath.Join(dir, name)})
 	}
 	return at, nil
-}
-
-func freeAddr() (string, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", err
-	}
-	return l.Addr().String(), l.Close()
 }
 
 // start starts the processes with an empty directory, without waiting for them.
@@ -93,13 +84,14 @@ func (k kind) start(parent string) (*broker, error) {
 
 // startIn starts the processes with an existing directory, without waiting for them.
 func (k kind) startIn(dir string) (*broker, error) {
-	at, err := newNodeConfigs(dir, k.nodes)
+	ports := &proctest.Ports{}
+	at, err := newNodeConfigs(ports, dir, k.nodes)
 	if err != nil {
 		return nil, err
 	}
 	for i := range at {
 		if k.tls {
-			if err := at[i].secure(); err != nil {
+			if err := at[i].secure(ports); err != nil {
 				return nil, err
 			}
 		}
@@ -109,7 +101,8 @@ func (k kind) startIn(dir string) (*broker, error) {
 			return nil, err
 		}
 	}
-	b := &broker{kind: k, at: at, cmds: make([]*exec.Cmd, k.nodes), addr: at[0].addr, dir: dir, started: time.Now()}
+	b := &broker{kind: k, at: at, processes: make([]*proctest.Process, k.nodes), addr: at[0].addr, dir: dir, ports: ports}
+	b.started = time.Now()
 	for i := range at {
 		if err := b.run(i); err != nil {
 			return nil, b.killAndJoin(err)
@@ -123,18 +116,9 @@ func (b *broker) run(i int) error {
 	args := b.kind.args(b.at, i)
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Stderr = os.Stderr
-	log, err := os.OpenFile(b.at[i].log(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	defer log.Close()
-	cmd.Stdout = log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // do not outlive the benchmark
-	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("failed to start %s: %w", b.kind.name, err)
-	}
-	b.cmds[i] = cmd
-	return nil
+	p, err := proctest.StartLogged(cmd, b.at[i].log())
+	b.processes[i] = p
+	return err
 }
 
 // ready waits until all partitions of the topic accept records.
@@ -152,26 +136,20 @@ func (b *broker) ready() error {
 const listenTimeout = 5 * time.Minute
 
 func (b *broker) awaitListening() error {
-	for deadline := time.Now().Add(listenTimeout); ; time.Sleep(time.Millisecond) {
-		c, err := net.Dial("tcp", b.addr)
-		if err == nil {
-			return c.Close()
-		}
-		if time.Now().After(deadline) {
-			return err
-		}
-	}
+	// The interval is the resolution of the startup benchmarks.
+	return waittest.Poll(context.Background(), listenTimeout, time.Millisecond, func() error { return proctest.Connect(b.addr) })
 }
 
 // stop kills the processes and removes their directory.
 func (b *broker) stop() error {
+	defer b.ports.Release()
 	return errors.Join(b.terminate(syscall.SIGKILL), os.RemoveAll(b.dir))
 }
 
 // cpu returns the CPU time of all processes.
 func (b *broker) cpu() (sum time.Duration, err error) {
-	for _, cmd := range b.cmds {
-		d, err := cpuOfProcess(cmd.Process.Pid)
+	for _, p := range b.processes {
+		d, err := cpuOfProcess(p.Pid())
 		if err != nil {
 			return 0, err
 		}
@@ -204,4 +182,4 @@ func (b *broker) rss() (int, error) {
 	return pages * os.Getpagesize(), err
 }
 
-func (b *broker) pid() int { return b.cmds[0].Process.Pid }
+func (b *broker) pid() int { return b.processes[0].Pid() }

@@ -12,7 +12,7 @@ import (
 // terminate signals the processes and waits for them to exit. It keeps their directory.
 func (b *broker) terminate(s syscall.Signal) error {
 	var errs []error
-	for i := range b.cmds {
+	for i := range b.processes {
 		errs = append(errs, b.terminateOne(i, s))
 	}
 	return errors.Join(errs...)
@@ -20,12 +20,12 @@ func (b *broker) terminate(s syscall.Signal) error {
 
 // terminateOne signals process i and waits for it to exit.
 func (b *broker) terminateOne(i int, s syscall.Signal) error {
-	if b.cmds[i] == nil {
+	if b.processes[i] == nil {
 		return nil
 	}
-	err := b.cmds[i].Process.Signal(s)
-	_ = b.cmds[i].Wait() // Wait returns an error for a killed process
-	b.cmds[i] = nil
+	err := b.processes[i].Signal(s)
+	<-b.processes[i].Done()
+	b.processes[i] = nil
 	return err
 }
 

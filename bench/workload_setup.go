@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/bench/workload"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // ordersTopic is the topic of all workload cases. It grows from one partition count to the next, because idle topics
@@ -163,14 +164,9 @@ func (s *suite) awaitInSync(ctx context.Context, t topic) error {
 
 // retry calls f until it succeeds, for at most stallTimeout.
 func (s *suite) retry(ctx context.Context, action string, f func() error) error {
-	for deadline := time.Now().Add(stallTimeout); ; time.Sleep(250 * time.Millisecond) {
-		err := f()
-		if err == nil {
-			return nil
-		}
-		if ctx.Err() != nil || time.Now().After(deadline) {
-			fmt.Fprintf(os.Stderr, "The log of broker 1 ends with:\n%s\n", s.cluster.logTail())
-			return fmt.Errorf("failed to %s: %w", action, err)
-		}
+	if err := waittest.Poll(ctx, stallTimeout, 250*time.Millisecond, f); err != nil {
+		fmt.Fprintf(os.Stderr, "The log of broker 1 ends with:\n%s\n", s.cluster.logTail())
+		return fmt.Errorf("failed to %s: %w", action, err)
 	}
+	return nil
 }

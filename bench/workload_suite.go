@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"os"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -51,14 +51,10 @@ func (s *suite) run(ctx context.Context) {
 		return
 	}
 	s.cluster = cluster
-	var processes []*os.Process
-	for _, cmd := range cluster.cmds {
-		processes = append(processes, cmd.Process)
-	}
+	processes := slices.Clone(cluster.processes)
 	s.measureCluster(ctx)
 	for _, p := range processes {
-		_ = p.Kill() // fails only if the process has already exited
-		_, _ = p.Wait()
+		p.Kill()
 	}
 	s.report.calibrate()
 }
@@ -185,7 +181,7 @@ func (s *suite) measureTLSFetch(ctx context.Context) error {
 	if _, _, err := fill.Run(s.cluster.addr, partitions); err != nil {
 		return err
 	}
-	leader := &broker{cmds: s.cluster.cmds[:1]}
+	leader := &broker{processes: s.cluster.processes[:1]}
 	var bytes int
 	read := func() error {
 		bytes = 0

@@ -21,6 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
 	"github.com/brolga-io/brolga/embedded"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // patience bounds every wait. It is only reached if a test fails.
@@ -141,7 +142,7 @@ func TestClusterSurvivesTheRestartOfEachNode(t *testing.T) {
 			}
 		}
 		admin := kadm.NewClient(newClient(t, c.Addrs()))
-		eventually(t, func() error {
+		waittest.Eventually(t, waittest.Timeout, func() error {
 			m, err := admin.Metadata(limit(t), "t")
 			if isr := m.Topics["t"].Partitions[0].ISR; err == nil && len(isr) != 3 {
 				return fmt.Errorf("the ISR is %v", isr)
@@ -221,18 +222,6 @@ func TestLogIsShownOnlyAfterAFailure(t *testing.T) {
 	}
 }
 
-func eventually(t *testing.T, cond func() error) {
-	t.Helper()
-	ctx := limit(t)
-	for err := cond(); err != nil; err = cond() {
-		select {
-		case <-ctx.Done():
-			t.Fatal(err)
-		case <-time.After(20 * time.Millisecond):
-		}
-	}
-}
-
 // expectNoLeaks fails the test if it ends with more goroutines, file descriptors or temporary files than it has now. The
 // test must not be parallel.
 func expectNoLeaks(t *testing.T) (verify func()) {
@@ -252,7 +241,7 @@ func expectNoLeaks(t *testing.T) (verify func()) {
 		if left, _ := filepath.Glob(filepath.Join(tmp, "*")); len(left) > 0 {
 			t.Errorf("left behind: %v", left)
 		}
-		eventually(t, func() error {
+		waittest.Eventually(t, waittest.Timeout, func() error {
 			if g, f := runtime.NumGoroutine(), descriptors(); g > goroutines || f > files {
 				stacks := make([]byte, 1<<16)
 				return fmt.Errorf("%d goroutines and %d descriptors, previously %d and %d\n%s",

@@ -84,7 +84,7 @@ func (r *run) runRestarts(ctx context.Context) error {
 			signal, count = syscall.SIGKILL, &r.load.kills
 		}
 		number++
-		if _, err := n.terminate(signal); err != nil {
+		if err := n.terminate(signal); err != nil {
 			return err
 		}
 		count.Add(1)

@@ -150,7 +150,7 @@ func (r *run) verify() error {
 		r.problem("%v", err)
 	}
 	for _, n := range r.cluster.nodes {
-		if _, err := n.terminate(syscall.SIGTERM); err != nil {
+		if err := n.terminate(syscall.SIGTERM); err != nil {
 			r.problem("%v", err)
 		}
 		if err := n.readLog(r.problem); err != nil {

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
 // stopCommands holds, for each tool and verb, arguments that make it contact a cluster or start its main work.
@@ -140,7 +141,7 @@ var clusterFaults = map[string]func(t *testing.T) clusterFault{
 	},
 	"a broker that dies": func(t *testing.T) clusterFault {
 		address, broker := startSingleBroker(t)
-		return clusterFault{address: address, inject: func() { _ = broker.Kill() }}
+		return clusterFault{address: address, inject: func() { broker.Kill() }}
 	},
 }
 
@@ -185,34 +186,18 @@ func silentResolver(t *testing.T) []string {
 	return within
 }
 
-func startSingleBroker(t *testing.T, overrides ...string) (string, *os.Process) {
+func startSingleBroker(t *testing.T, overrides ...string) (string, *proctest.Process) {
 	t.Helper()
 	address := "127.0.0.1:" + clitest.ClosedPort(t)
 	return address, startSingleBrokerAt(t, address, overrides...)
 }
 
-func startSingleBrokerAt(t *testing.T, address string, overrides ...string) *os.Process {
+func startSingleBrokerAt(t *testing.T, address string, overrides ...string) *proctest.Process {
 	t.Helper()
-	args := []string{"server"}
-	for _, o := range append([]string{"log.dirs=" + t.TempDir(), "listeners=PLAINTEXT://" + address, "console.listener=none",
-		"metrics.listener=none"}, overrides...) {
-		args = append(args, "--override", o)
-	}
-	cmd := exec.Command(clitest.Binary(t), args...)
-	var log clitest.Buffer
-	cmd.Stdout, cmd.Stderr = &log, &log
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-		if t.Failed() {
-			t.Logf("broker log:\n%s", clitest.LastLines(log.String(), 20))
-		}
-	})
+	overrides = append([]string{"listeners=PLAINTEXT://" + address}, overrides...)
+	p := clitest.StartProcess(t, "the broker", proctest.Standalone(clitest.Binary(t), t.TempDir(), overrides...))
 	clitest.AwaitPort(t, address)
-	return cmd.Process
+	return p
 }
 
 // TestEveryToolStops verifies that SIGINT and SIGTERM stop every tool within two seconds, with the JVM's exit code,

@@ -16,6 +16,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/spec"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // hostileBodies returns request bodies for type t in which one array has n minimal elements.
@@ -101,7 +102,7 @@ func TestNoRouteAmplifiesMemory(t *testing.T) {
 		}
 	}
 	get[view.TopicPage](w, "GET", "topics", nil)
-	eventually(t, "all memory is released", func() bool { return w.s.memory.Used() == 0 })
+	waittest.Until(t, "all memory is released", func() bool { return w.s.memory.Used() == 0 })
 }
 
 // TestLargeBatchIsDecodedIncrementally verifies that a batch larger than the per-partition memory limit is read in several

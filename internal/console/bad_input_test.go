@@ -18,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/filter"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // TestMessageContentIsReturnedAsData verifies that record contents are returned as JSON data and that the UI runs only
@@ -163,7 +164,7 @@ func TestStreamBelongsToItsSession(t *testing.T) {
 	w.rejected("POST", "/api/v1/stream/"+id, view.Subscribe{}, 404, "NOT_FOUND")
 	w.extra = ada
 	get[view.Done](w, "POST", "/api/v1/logout", struct{}{})
-	eventually(t, "the stream ends with the session", func() bool {
+	waittest.Until(t, "the stream ends with the session", func() bool {
 		w.s.streams.mu.Lock()
 		defer w.s.streams.mu.Unlock()
 		return len(w.s.streams.byID) == 0

@@ -19,6 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // newSecured starts a console for a secured cluster with three users: the super user root, ada, who can read the topic
@@ -85,7 +86,7 @@ func TestUsersSeeOnlyAuthorizedResources(t *testing.T) {
 	w.rejected("GET", "acls", nil, 403, "CLUSTER_AUTHORIZATION_FAILED")
 	get[view.Done](w, "POST", "/api/v1/logout", struct{}{})
 	w.rejected("GET", "topics", nil, 401, "UNAUTHENTICATED")
-	eventually(t, "connections end with the last session", func() bool {
+	waittest.Until(t, "connections end with the last session", func() bool {
 		w.s.clusterUsers.mu.Lock()
 		defer w.s.clusterUsers.mu.Unlock()
 		return len(w.s.clusterUsers.all) == 2
@@ -127,7 +128,7 @@ func TestPasswordChangeEndsSessions(t *testing.T) {
 		t.Errorf("command %s", trial.Command)
 	}
 	get[view.Done](w, "POST", "users", view.NewPassword{Name: "ada", Mechanism: "SCRAM-SHA-256", Password: "n3w"})
-	eventually(t, "ada is asked for her new password", func() bool {
+	waittest.Until(t, "ada is asked for her new password", func() bool {
 		w.extra = ada
 		status, _ := w.send("GET", "topics", nil)
 		return status == 401

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // produceHex writes one record to topic t for each hex string, with the same bytes as key and value.
@@ -114,7 +115,7 @@ func TestUnavailablePartitionIsSkippedWithWarning(t *testing.T) {
 		return resp, nil, true
 	})
 	var page view.MessagePage
-	eventually(t, "the console has learned the new leaders", func() bool {
+	waittest.Until(t, "the console has learned the new leaders", func() bool {
 		status, body := w.send("GET", "topics/t/messages?q=hello", nil)
 		if status == 200 {
 			page = readLines[view.MessagePage](t, body)[0]

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 func (w *testEnv) eventSentences() (all []string) {
@@ -33,7 +34,7 @@ func TestTopicChangesAreListedOnce(t *testing.T) {
 		"2 topics were deleted.", "Topic a was deleted.", "Topic a was expanded from 1 to 2 partitions.",
 		"Topic c was created with 1 partition.", "Topic b was created with 1 partition.", "Topic a was created with 1 partition.",
 	}
-	eventually(t, "all deletions are listed", func() bool { return len(w.eventSentences()) >= len(want) })
+	waittest.Until(t, "all deletions are listed", func() bool { return len(w.eventSentences()) >= len(want) })
 	if got := w.eventSentences(); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -53,11 +54,11 @@ func TestHistoryOfARemoteClusterIsFiltered(t *testing.T) {
 	get[view.Done](w, "POST", "topics", view.NewTopic{Name: "hidden", Partitions: 1, ReplicationFactor: 1})
 	get[view.Done](w, "DELETE", "topics/secret", nil)
 	get[view.Done](w, "DELETE", "topics/orders", nil)
-	eventually(t, "root sees all events", func() bool { return len(w.eventSentences()) == 3 })
+	waittest.Until(t, "root sees all events", func() bool { return len(w.eventSentences()) == 3 })
 	root := maps.Clone(w.extra)
 	w.extra = http.Header{}
 	w.login("ada", "pw")
-	eventually(t, "ada sees an event", func() bool { return len(w.eventSentences()) > 0 })
+	waittest.Until(t, "ada sees an event", func() bool { return len(w.eventSentences()) > 0 })
 	if _, text := w.send("GET", "events", nil); strings.Contains(text, "secret") || strings.Contains(text, "hidden") ||
 		strings.Contains(text, "root") || !strings.Contains(text, "Topic orders was deleted.") {
 		t.Errorf("ada sees %s", text)

@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // consume reads n records in a group and commits its position.
@@ -42,7 +43,7 @@ func TestGroups(t *testing.T) {
 	w.fill("t", 2, 40, strconv.Itoa)
 	c := w.consume("Pizza", "t", 30)
 	var g view.Group
-	eventually(t, "the group is behind by 10", func() bool {
+	waittest.Until(t, "the group is behind by 10", func() bool {
 		status, _ := w.send("GET", "groups/Pizza", nil)
 		if status != 200 {
 			return false
@@ -70,7 +71,7 @@ func TestGroups(t *testing.T) {
 		t.Errorf("the preview is %+v", r)
 	}
 	c.CloseAllowingRebalance()
-	eventually(t, "the group is empty", func() bool { return get[view.Group](w, "GET", "groups/Pizza", nil).State == "Empty" })
+	waittest.Until(t, "the group is empty", func() bool { return get[view.Group](w, "GET", "groups/Pizza", nil).State == "Empty" })
 	g = get[view.Group](w, "GET", "groups/Pizza", nil)
 	if g.Why[0].Code != "no_members" || !strings.Contains(g.Why[0].Command, "kafka-consumer-groups") {
 		t.Errorf("why: %+v", g.Why)
@@ -82,7 +83,7 @@ func TestGroups(t *testing.T) {
 	if of := get[view.GroupPage](w, "GET", "topics/t/groups", nil); of.Matched != 1 || of.Groups[0].Lag != 10 {
 		t.Errorf("topic: got %+v", of)
 	}
-	eventually(t, "the chart shows the lag", func() bool {
+	waittest.Until(t, "the chart shows the lag", func() bool {
 		return slices.Contains(get[view.GroupHistory](w, "GET", "groups/Pizza/history", nil).Lag.Values, 10)
 	})
 	_, _, csv := w.raw("GET", "/api/v1/clusters/fake/groups.csv", "")

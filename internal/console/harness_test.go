@@ -243,22 +243,6 @@ func (e *eventReader) next() ([]byte, error) {
 	}
 }
 
-// eventually retries until the condition holds.
-func eventually(t *testing.T, what string, blocking func() bool) {
-	t.Helper()
-	deadline := time.NewTimer(20 * time.Second)
-	defer deadline.Stop()
-	again := time.NewTicker(50 * time.Millisecond)
-	defer again.Stop()
-	for !blocking() {
-		select {
-		case <-deadline.C:
-			t.Fatalf("timed out waiting until %s", what)
-		case <-again.C:
-		}
-	}
-}
-
 // cheapHash returns a password hash that is fast to verify.
 func cheapHash(password string) (string, error) {
 	b, err := bcrypt.GenerateFromPassword([]byte(password), bcrypt.MinCost)

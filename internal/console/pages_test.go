@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // labStub is a lab with one broker.
@@ -162,7 +163,7 @@ func TestOfflineCluster(t *testing.T) {
 	if !strings.Contains(p.Message, "refused") || p.Hint == "" {
 		t.Errorf("problem %+v", p)
 	}
-	eventually(t, "the list says so", func() bool {
+	waittest.Until(t, "the list says so", func() bool {
 		return get[view.ClusterList](w, "GET", "/api/v1/clusters", nil).Clusters[1].Status == view.StatusOffline
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/schema"
 )
 
@@ -254,7 +255,7 @@ func TestSchemaCheckReportsUnreadableRecordsAndGroups(t *testing.T) {
 		t.Fatal(err)
 	}
 	var v view.SchemaCheckResult
-	eventually(t, "the group is listed", func() bool {
+	waittest.Until(t, "the group is listed", func() bool {
 		v = get[view.SchemaCheckResult](w, "POST", "topics/orders/schema-check",
 			view.SchemaCheck{SchemaText: view.SchemaText{Schema: orderV2}, Records: 5})
 		return len(v.Groups) == 1 && v.Groups[0].Name == "billing"

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // TestTailsInAStream verifies that tails share a stream with subscriptions and that a burst after a pause is delivered
@@ -59,7 +60,7 @@ func TestTailsInAStream(t *testing.T) {
 		read()
 	}
 	steer(view.Subscribe{Remove: []string{"a", "b"}})
-	eventually(t, "the tails end", func() bool {
+	waittest.Until(t, "the tails end", func() bool {
 		w.s.streams.mu.Lock()
 		defer w.s.streams.mu.Unlock()
 		return len(w.s.streams.byID) == 1

@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // fakeClock is a clock that can be advanced.
@@ -53,13 +54,13 @@ func TestOpenTransactions(t *testing.T) {
 	list := func(query string) view.TransactionPage {
 		return get[view.TransactionPage](w, "GET", "transactions"+query, nil)
 	}
-	eventually(t, "both are open", func() bool { return list("").Total == 2 })
+	waittest.Until(t, "both are open", func() bool { return list("").Total == 2 })
 	if blocking := list("?topic=t").Transactions[0].PartitionList[0].HoldsUp; blocking {
 		t.Error("a transaction that has just started must not block any group")
 	}
 	clock.forward(3 * time.Minute)
 	var shop view.Transaction
-	eventually(t, "the group waits for the transaction", func() bool {
+	waittest.Until(t, "the group waits for the transaction", func() bool {
 		found := list("?topic=t")
 		if found.Matched != 1 {
 			return false
@@ -75,7 +76,7 @@ func TestOpenTransactions(t *testing.T) {
 		t.Errorf("%d found", m)
 	}
 	var why view.Finding
-	eventually(t, "the group says so", func() bool {
+	waittest.Until(t, "the group says so", func() bool {
 		for _, f := range get[view.Group](w, "GET", "groups/Pizza", nil).Why {
 			if f.Code == "open_transaction" {
 				why = f
@@ -133,7 +134,7 @@ func TestGroupIsBlockedBehindMarkers(t *testing.T) {
 	w.begin("second", "t", 0)
 	clock.forward(time.Minute)
 	var groups []string
-	eventually(t, "somebody waits", func() bool {
+	waittest.Until(t, "somebody waits", func() bool {
 		if page := get[view.TransactionPage](w, "GET", "transactions", nil); len(page.Transactions) == 1 {
 			groups = page.Transactions[0].Groups
 		}
@@ -160,7 +161,7 @@ func TestHangingTransaction(t *testing.T) {
 	}
 	k := w.s.clusters.find("fake")
 	started := clock.now()
-	eventually(t, "it hangs", func() bool {
+	waittest.Until(t, "it hangs", func() bool {
 		open := list()
 		if len(open) != 0 && clock.now().Sub(started) < 5*time.Second {
 			t.Errorf("reported as hanging before its coordinator could account for it: %+v", open)
@@ -178,7 +179,7 @@ func TestHangingTransaction(t *testing.T) {
 		t.Errorf("transaction may still be active: %+v", young)
 	}
 	clock.forward(15 * time.Minute)
-	eventually(t, "it can be aborted", func() bool {
+	waittest.Until(t, "it can be aborted", func() bool {
 		trial := get[view.AbortedTransaction](w, "POST", at+"?dryRun=true", abort)
 		return trial.Blocked == "" && strings.Count(trial.Command, "abort --topic t --partition") == 2 &&
 			strings.Contains(trial.Command, "--start-offset 0")

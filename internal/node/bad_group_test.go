@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -66,15 +66,7 @@ func (r *testNode) awaitGroups() {
 		}
 		return roundTrip(r, &wire.DescribeGroupsRequest{Groups: []string{"g"}}, 5, &wire.DescribeGroupsResponse{}).Groups[0].ErrorCode
 	}
-	for begin := time.Now(); ; {
-		code := ready()
-		if code == wire.None {
-			return
-		}
-		if time.Since(begin) > time.Minute {
-			r.t.Fatalf("no coordinator: %v", code.Name())
-		}
-	}
+	waittest.Until(r.t, "the coordinator is ready", func() bool { return ready() == wire.None })
 }
 
 func TestEmptyGroupIDIsOnlyValidForOffsets(t *testing.T) {

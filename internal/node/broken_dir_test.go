@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -39,7 +40,7 @@ func newBrokenDir(t *testing.T) *brokenDir {
 		place, _ := b.dirs.Describe(commitlog.TopicPartition{Topic: topic})
 		b.topics, b.inBad[topic] = append(b.topics, topic), place.Dir == b.bad
 	}
-	eventually(t, "the controller knows the directories", func() bool {
+	waittest.Until(t, "the controller knows the directories", func() bool {
 		for _, topic := range b.topics {
 			if dir := b.Image().TopicByName(topic).Partition(0).Directory(1); dir == (wire.UUID{15: 1}) {
 				return false
@@ -160,7 +161,7 @@ func TestDirectoryBrokenAtStart(t *testing.T) {
 			}
 			b.start(t, vfs.OS)
 			defer b.stop()
-			eventually(t, "all topics are back", func() bool {
+			waittest.Until(t, "all topics are back", func() bool {
 				for _, end := range b.ends() {
 					if end != 1 {
 						return false

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -66,7 +67,7 @@ func TestCancelAbortsAWaitingStart(t *testing.T) { // not parallel, because it i
 				}
 			}
 			must(vfs.OS.Lock(filepath.Join(dir, ".lock")))(t).Close()
-			eventually(t, "the goroutines of the node have ended", func() bool { return runtime.NumGoroutine() <= before })
+			waittest.Until(t, "the goroutines of the node have ended", func() bool { return runtime.NumGoroutine() <= before })
 		})
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // TestFsyncAcknowledgesOnlySyncedRecords verifies that with log.durability=fsync, records are acknowledged after they are
@@ -73,7 +74,7 @@ func TestDurabilityIsClusterWide(t *testing.T) {
 	n = start(t, dir, "log.durability=fsync") // the first node with this setting
 	recorded := func(want string) {
 		t.Helper()
-		eventually(t, "it is recorded", func() bool {
+		waittest.Until(t, "it is recorded", func() bool {
 			return n.Image().Config(metadata.BrokerResource, "")[durabilityKey] == want && n.fsyncs() == (want == "fsync")
 		})
 		described := must(n.client().DescribeBrokerConfigs(limit(t), 1))(t)

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -13,7 +14,7 @@ func (r *testNode) joinConsumerGroup(member, topic string) (epoch int32) {
 	r.t.Helper()
 	req := consumerHeartbeat("g", member)
 	req.SubscribedTopicNames = []string{topic}
-	eventually(r.t, "an assignment", func() bool {
+	waittest.Until(r.t, "an assignment", func() bool {
 		resp := roundTrip(r, req, 1, &wire.ConsumerGroupHeartbeatResponse{})
 		epoch = resp.MemberEpoch
 		return resp.Assignment != nil && len(resp.Assignment.TopicPartitions) > 0
@@ -69,7 +70,7 @@ func TestGroupResponsesMatchKafka(t *testing.T) {
 		join := consumerHeartbeat("g", "b")
 		join.SubscribedTopicNames = []string{"t"}
 		mustEqual(t, roundTrip(n, join, 1, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode, wire.None)
-		eventually(t, "a revocation", func() bool {
+		waittest.Until(t, "a revocation", func() bool {
 			req := &wire.ConsumerGroupHeartbeatRequest{GroupId: "g", MemberId: "a", MemberEpoch: epoch, RebalanceTimeoutMs: -1}
 			a := roundTrip(n, req, 1, &wire.ConsumerGroupHeartbeatResponse{}).Assignment
 			return a != nil && len(a.TopicPartitions[0].Partitions) == 1
@@ -101,7 +102,7 @@ func TestRelativeLogDirsHaveAbsolutePathsInRequests(t *testing.T) {
 			Path: path, Topics: []wire.AlterReplicaLogDirsRequestAlterReplicaLogDirTopic{{Name: "t", Partitions: []int32{0}}},
 		}}}, 2, &wire.AlterReplicaLogDirsResponse{})
 		mustEqual(t, resp.Results[0].Partitions[0].ErrorCode, wire.None)
-		eventually(t, "the replica in "+path, func() bool {
+		waittest.Until(t, "the replica in "+path, func() bool {
 			replica, ok := must(n.client().DescribeAllLogDirs(limit(t), nil))(t)[1][path].Topics["t"][0]
 			return ok && !replica.IsFuture
 		})

@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -212,7 +213,7 @@ func shardLogHas(value, topic, name string) check {
 }
 
 func createsDeadLetterTopic(t *testing.T, n *testNode) {
-	eventually(t, "the dead letter is written", func() bool { return n.writeDeadLetter("dlq.new") == nil })
+	waittest.Until(t, "the dead letter is written", func() bool { return n.writeDeadLetter("dlq.new") == nil })
 }
 
 func requiresDeadLetterPrefix(t *testing.T, n *testNode) {
@@ -220,7 +221,7 @@ func requiresDeadLetterPrefix(t *testing.T, n *testNode) {
 		t.Fatalf("writing to a topic with the default prefix: got %v, want an error about the prefix", err)
 	}
 	n.create("dead.t", deadLettersKey, "true")
-	eventually(t, "the dead letter is written", func() bool { return n.writeDeadLetter("dead.t") == nil })
+	waittest.Until(t, "the dead letter is written", func() bool { return n.writeDeadLetter("dead.t") == nil })
 }
 
 func (r *testNode) writeDeadLetter(topic string) error {
@@ -301,7 +302,7 @@ func offsetsCodecs(t *testing.T, n *testNode) map[batch.Codec]int {
 func (r *testNode) initProducerID(id string) wire.ErrorCode {
 	r.t.Helper()
 	code := wire.None
-	eventually(r.t, "a coordinator of transactions", func() bool {
+	waittest.Until(r.t, "a coordinator of transactions", func() bool {
 		roundTrip(r, &wire.FindCoordinatorRequest{Key: id, KeyType: 1}, 3, &wire.FindCoordinatorResponse{})
 		req := &wire.InitProducerIdRequest{}
 		req.SetDefaults()
@@ -319,7 +320,7 @@ func rejectsTimeout(t *testing.T, n *testNode) {
 // expiresTransactionalID checks that an unused transactional ID is deleted.
 func expiresTransactionalID(t *testing.T, n *testNode) {
 	mustEqual(t, n.initProducerID("x"), wire.None)
-	eventually(t, "the transactional id expires", func() bool {
+	waittest.Until(t, "the transactional id expires", func() bool {
 		resp := roundTrip(n, &wire.ListTransactionsRequest{DurationFilter: -1}, 1, &wire.ListTransactionsResponse{})
 		return resp.ErrorCode == wire.None && len(resp.TransactionStates) == 0
 	})

@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -153,7 +154,7 @@ func internalTopicHas(value, topic, setting string) check {
 // client.
 func createsInternalTopic(topic string, kind int8, want string) func(*testing.T, *testNode) {
 	return func(t *testing.T, n *testNode) {
-		eventually(t, topic+" is created", func() bool {
+		waittest.Until(t, topic+" is created", func() bool {
 			roundTrip(n, &wire.FindCoordinatorRequest{Key: "x", KeyType: kind}, 3, &wire.FindCoordinatorResponse{})
 			return n.Image().TopicByName(topic) != nil
 		})
@@ -211,7 +212,7 @@ func expiresProducerID(t *testing.T, n *testNode) {
 	b := batch.NewBuilder(o)
 	b.Append(time.Now().UnixMilli(), nil, []byte("v"))
 	mustEqual(t, n.produceRaw("t", b.Build(nil)).ErrorCode, wire.None)
-	eventually(t, "the producer id expires", func() bool {
+	waittest.Until(t, "the producer id expires", func() bool {
 		topics := []wire.DescribeProducersRequestTopicRequest{{Name: "t", PartitionIndexes: []int32{0}}}
 		resp := roundTrip(n, &wire.DescribeProducersRequest{Topics: topics}, 0, &wire.DescribeProducersResponse{})
 		p := resp.Topics[0].Partitions[0]
@@ -231,7 +232,7 @@ func deletesSoonAfterStart(t *testing.T, key string) {
 	// much later.
 	n = start(t, dir, key+"=2000", "log.flush.offset.checkpoint.interval.ms=20")
 	defer n.stop()
-	eventually(t, "the record is deleted", func() bool {
+	waittest.Until(t, "the record is deleted", func() bool {
 		return n.fetchRaw("t", 0).ErrorCode == wire.OffsetOutOfRange
 	})
 }
@@ -241,6 +242,6 @@ func deletesRepeatedly(t *testing.T, n *testNode) {
 	n.create("t", "retention.ms", "1000", "message.timestamp.before.max.ms", "9223372036854775807")
 	for offset := range int64(2) {
 		mustEqual(t, n.produceRaw("t", recordsAt(batch.None, 10, 1)).ErrorCode, wire.None)
-		eventually(t, "the record is deleted", func() bool { return n.fetchRaw("t", offset).ErrorCode == wire.OffsetOutOfRange })
+		waittest.Until(t, "the record is deleted", func() bool { return n.fetchRaw("t", offset).ErrorCode == wire.OffsetOutOfRange })
 	}
 }

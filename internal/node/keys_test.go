@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -164,7 +165,7 @@ func withDynamic(value string, observe func(*testing.T, *testNode), more ...stri
 		if r := n.alterConfig(metadata.BrokerResource, broker, key, value); r.ErrorCode != wire.None {
 			t.Fatalf("setting %s=%s: %v: %s", key, value, r.ErrorCode, *r.ErrorMessage)
 		}
-		eventually(t, "the dynamic config is applied", func() bool {
+		waittest.Until(t, "the dynamic config is applied", func() bool {
 			return n.publisher.Applied().Config(metadata.BrokerResource, broker)[key] == value
 		})
 		observe(t, n)

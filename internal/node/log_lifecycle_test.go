@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -90,20 +91,6 @@ func (r *testNode) files(partition, suffix string) int {
 	return n
 }
 
-// eventually waits until cond is true, because some work of a broker is periodic.
-func eventually(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for ctx := limit(t); !cond(); {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			t.Fatalf("it did not happen: %s", what)
-		}
-	}
-}
-
 func TestSegmentSettingsAtRunTime(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir())
@@ -140,11 +127,11 @@ func TestRetentionDelaysFileDeletion(t *testing.T) {
 	}
 	begin := time.Now() // before the delay starts, so that a slow machine can only lengthen the measured time
 	n.set("t", "retention.bytes", "2000000")
-	eventually(t, "old segments are renamed", func() bool { return n.files("t-0", ".deleted") > 0 })
+	waittest.Until(t, "old segments are renamed", func() bool { return n.files("t-0", ".deleted") > 0 })
 	if got := n.fetchRaw("t", 0); got.ErrorCode != wire.OffsetOutOfRange {
 		t.Errorf("a record of a deleted segment: %v", got.ErrorCode.Name())
 	}
-	eventually(t, "they are removed", func() bool { return n.files("t-0", ".deleted") == 0 })
+	waittest.Until(t, "they are removed", func() bool { return n.files("t-0", ".deleted") == 0 })
 	if took := time.Since(begin); took < 3900*time.Millisecond {
 		t.Errorf("removed after %v, want 4s", took)
 	}
@@ -179,7 +166,7 @@ func TestRecreatedTopicStartsEmpty(t *testing.T) {
 	if code := resp.Responses[0].Partitions[0].ErrorCode; code != wire.UnknownTopicId {
 		t.Errorf("the old id: %v", code.Name())
 	}
-	eventually(t, "the old directory is removed", func() bool {
+	waittest.Until(t, "the old directory is removed", func() bool {
 		for _, name := range entries(t, n.dir) {
 			if strings.HasSuffix(name, "-delete") {
 				return false
@@ -292,7 +279,7 @@ func TestFlushMessages(t *testing.T) {
 	}
 	n.set("t", "flush.messages", "1")
 	n.produceRaw("t", recordsAt(batch.None, 10, now))
-	eventually(t, "records are flushed", func() bool {
+	waittest.Until(t, "records are flushed", func() bool {
 		p := must(n.replicas.Find(n.publisher.Image(), "t", 0))(t)
 		return p.Log().RecoveryPoint() == p.Log().EndOffset()
 	})
@@ -316,7 +303,7 @@ func TestOffsetsExpire(t *testing.T) {
 	if code := roundTrip(n, req, 2, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode; code != wire.None {
 		t.Fatal(code.Name())
 	}
-	eventually(t, "the offset expires", func() bool {
+	waittest.Until(t, "the offset expires", func() bool {
 		offset, _ := n.fetchOffset(8, "goes")
 		return offset == -1
 	})
@@ -349,7 +336,7 @@ func TestOneDirectoryFails(t *testing.T) {
 		}
 		return ok
 	}
-	eventually(t, "the directory is offline", func() bool {
+	waittest.Until(t, "the directory is offline", func() bool {
 		served()
 		n.dirs.Flush()
 		return n.dirs.Counts().OfflineDirectories == 1
@@ -397,6 +384,6 @@ func TestCompactionKeepsLatestValuePerKey(t *testing.T) {
 		}
 		c.Close()
 		p := must(n.replicas.Find(n.publisher.Image(), topic, 0))(t)
-		eventually(t, "it is compacted", func() bool { return p.Log().Size() < 2_500_000 })
+		waittest.Until(t, "it is compacted", func() bool { return p.Log().Size() < 2_500_000 })
 	}
 }

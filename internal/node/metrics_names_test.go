@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth/authtest"
 	"github.com/brolga-io/brolga/internal/metrics"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -151,7 +152,7 @@ func TestWaitingFetchesAreCounted(t *testing.T) {
 	req.Topics = []wire.FetchRequestFetchTopic{{Topic: probeTopic, Partitions: []wire.FetchRequestFetchPartition{p}}}
 	c := n.raw()
 	c.send(req, 12)
-	eventually(t, "the fetch is counted", func() bool { return n.replicaCounts().WaitingFetches == 1 })
+	waittest.Until(t, "the fetch is counted", func() bool { return n.replicaCounts().WaitingFetches == 1 })
 	n.mustBeHealthy("a record comes")
-	eventually(t, "it is counted no more", func() bool { return n.replicaCounts().WaitingFetches == 0 })
+	waittest.Until(t, "it is counted no more", func() bool { return n.replicaCounts().WaitingFetches == 0 })
 }

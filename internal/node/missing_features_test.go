@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -24,6 +25,6 @@ func TestSettingsOfMissingFeaturesAreLogged(t *testing.T) {
 		"Tiered storage is disabled although remote.log.storage.system.enable is true",
 		"are not assigned, as in Kafka 4.4: streams.num.warmup.replicas (",
 	} {
-		eventually(t, "the log contains "+want, func() bool { return strings.Contains(n.text.String(), want) })
+		waittest.Until(t, "the log contains "+want, func() bool { return strings.Contains(n.text.String(), want) })
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -35,7 +36,7 @@ func TestFailedDirectoryResignsCoordinator(t *testing.T) {
 	for i := range 20 {
 		group := fmt.Sprint("g", i)
 		groups = append(groups, group)
-		eventually(t, "a commit of "+group, func() bool { return b.commit(8, group, 7) == wire.None })
+		waittest.Until(t, "a commit of "+group, func() bool { return b.commit(8, group, 7) == wire.None })
 	}
 	broken.Store(true)
 	for _, topic := range b.topics {
@@ -43,7 +44,7 @@ func TestFailedDirectoryResignsCoordinator(t *testing.T) {
 			b.produceRaw(topic, recordsAt(batch.None, 1, time.Now().UnixMilli()))
 		}
 	}
-	eventually(t, "the directory is offline", func() bool { return strings.Contains(b.text.String(), "Data directory is offline") })
+	waittest.Until(t, "the directory is offline", func() bool { return strings.Contains(b.text.String(), "Data directory is offline") })
 	rejected := 0
 	for _, group := range groups {
 		req := &wire.OffsetFetchRequest{}

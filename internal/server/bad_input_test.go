@@ -16,6 +16,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // Tests for invalid input at the framing and transport level (see test/lint/testdata/bad-input.md).
@@ -338,7 +340,7 @@ func TestAnnouncedFramesTakeNoMemory(t *testing.T) {
 	for range n {
 		mustWrite(t, dialTCP(t, tcp.Addr().String()), lengthOnly(100<<20-1, make([]byte, 10)...))
 	}
-	waitFor(t, func() bool { return l.parked.Load() == n })
+	waittest.Until(t, "all connections are parked", func() bool { return l.parked.Load() == n })
 	if perConn := (heapInUse() - before) / n; perConn > 8<<10 {
 		t.Errorf("%d bytes of heap per connection", perConn)
 	}

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // TestRequestsHaveBoundedMemory opens many connections that each send the start of a huge request and then stall. They
@@ -108,7 +110,7 @@ func TestMemoryLimitDoesNotDeadlock(t *testing.T) {
 		})
 	}
 	clients.Wait()
-	waitFor(t, func() bool { return s.memory.used.Load() == 0 })
+	waittest.Until(t, "the memory is released", func() bool { return s.memory.used.Load() == 0 })
 }
 
 // TestShutdownWhileMemoryIsAwaited verifies that connections waiting for memory do not delay shutdown.
@@ -118,7 +120,7 @@ func TestShutdownWhileMemoryIsAwaited(t *testing.T) {
 		c := dialTCP(t, address)
 		go func() { _, _ = c.Write(lengthOnly(3<<20, make([]byte, 2<<20)...)) }()
 	}
-	waitFor(t, s.memory.contended)
+	waittest.Until(t, "a connection waits for memory", s.memory.contended)
 	begin := time.Now()
 	s.Shutdown(time.Minute)
 	if took := time.Since(begin); took > 30*time.Second || s.ConnectionCount() != 0 {

@@ -4,6 +4,8 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // disconnectHandler records whether each connection was closed by its peer.
@@ -31,7 +33,7 @@ func TestPeerClosed(t *testing.T) {
 			h := &disconnectHandler{newTestHandler(), make(chan bool, 1)}
 			s, addr := startTCP(t, Config{}, h)
 			c := dialTCP(t, addr)
-			waitFor(t, func() bool { return s.ConnectionCount() == 1 })
+			waittest.Until(t, "one connection is open", func() bool { return s.ConnectionCount() == 1 })
 			tc.end(s, c)
 			if got := <-h.ended; got != tc.want {
 				t.Errorf("PeerClosed() is %v", got)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // startTLS is like startTCP with a TLS listener. dial opens a connection to it.
@@ -80,7 +81,7 @@ func TestTLS(t *testing.T) {
 		t.Error("file content was altered in transit")
 	}
 	c.Close()
-	waitFor(t, func() bool { return s.ConnectionCount() == 0 })
+	waittest.Until(t, "all connections are closed", func() bool { return s.ConnectionCount() == 0 })
 }
 
 // TestIncompleteHandshakeTimesOut verifies that a client that does not complete its handshake is disconnected.
@@ -89,7 +90,7 @@ func TestIncompleteHandshakeTimesOut(t *testing.T) {
 	c := dialTCP(t, s.listeners[0].Addr().String())
 	mustWrite(t, c, []byte("\x16\x03\x01\x00\xff"))
 	mustBeClosed(t, c)
-	waitFor(t, func() bool { return s.ConnectionCount() == 0 })
+	waittest.Until(t, "all connections are closed", func() bool { return s.ConnectionCount() == 0 })
 }
 
 // TestResetDuringHandshakeLeaksNothing verifies that connections reset during the handshake leak no resources and do
@@ -107,7 +108,7 @@ func TestResetDuringHandshakeLeaksNothing(t *testing.T) {
 	c := dial()
 	mustWrite(t, c, frame(keyEcho, 1))
 	readResponse(t, c)
-	waitFor(t, func() bool { return s.ConnectionCount() == 1 && runtime.NumGoroutine() <= before+10 })
+	waittest.Until(t, "one connection is open", func() bool { return s.ConnectionCount() == 1 && runtime.NumGoroutine() <= before+10 })
 }
 
 // TestIdleTLSConnectionMemory verifies that an idle TLS connection uses at most 60 KiB. The client's end, which is in the same
@@ -121,7 +122,7 @@ func TestIdleTLSConnectionMemory(t *testing.T) {
 		mustWrite(t, c, frame(keyEcho, int32(i), make([]byte, 1000)...))
 		readResponse(t, c)
 	}
-	waitFor(t, func() bool { return s.ConnectionCount() == n })
+	waittest.Until(t, "all connections are open", func() bool { return s.ConnectionCount() == n })
 	if both := (heapInUse() - before) / n; both > 2*60<<10 {
 		t.Errorf("%d bytes per idle connection, both ends", both)
 	} else {

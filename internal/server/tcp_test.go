@@ -9,6 +9,8 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // startTCP starts a server on a real socket.
@@ -32,16 +34,6 @@ func dialTCP(t testing.TB, addr string) net.Conn {
 	}
 	t.Cleanup(func() { c.Close() })
 	return c
-}
-
-// waitFor yields the processor until cond is true.
-func waitFor(t testing.TB, cond func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(25 * time.Second); !cond(); runtime.Gosched() {
-		if time.Now().After(deadline) {
-			t.Fatal("condition not met within 10s")
-		}
-	}
 }
 
 // fileRange is a FileSlice of a real file.
@@ -131,7 +123,7 @@ func TestDisconnectDuringFileTransferReleasesSlice(t *testing.T) {
 		}
 		c.Close()
 	}
-	waitFor(t, func() bool { return s.ConnectionCount() == 0 })
+	waittest.Until(t, "all connections are closed", func() bool { return s.ConnectionCount() == 0 })
 }
 
 // TestRequestSentByteByByteIsServed sends one byte per segment.
@@ -182,7 +174,7 @@ func TestIdleConnectionMemory(t *testing.T) {
 			readResponse(t, c)
 		}
 	})
-	waitFor(t, func() bool { return s.ConnectionCount() == 0 })
+	waittest.Until(t, "all connections are closed", func() bool { return s.ConnectionCount() == 0 })
 	before := heapInUse()
 	for i := range n {
 		c := dialTCP(t, addr)
@@ -191,13 +183,13 @@ func TestIdleConnectionMemory(t *testing.T) {
 		mustWrite(t, c, frame(keyEcho, int32(i), make([]byte, 1000)...))
 		readResponse(t, c)
 	}
-	waitFor(t, func() bool { return s.ConnectionCount() == n })
+	waittest.Until(t, "all connections are open", func() bool { return s.ConnectionCount() == n })
 	s.mu.Lock()
 	for c := range s.open {
 		c.renew()
 	}
 	s.mu.Unlock()
-	waitFor(t, func() bool {
+	waittest.Until(t, "all connections are renewed", func() bool {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		for c := range s.open {

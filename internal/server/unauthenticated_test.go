@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // loginHandler authenticates every client on its first request.
@@ -99,7 +100,7 @@ func TestUnauthenticatedConnectionsDoNotLockOutClients(t *testing.T) {
 					longest = max(longest, time.Since(began))
 				}
 			}
-			waitFor(t, func() bool { return s.ConnectionCount() <= maxUnauthConns+4 })
+			waittest.Until(t, "the excess connections are closed", func() bool { return s.ConnectionCount() <= maxUnauthConns+4 })
 			held := heapInUse() - before
 			t.Logf("%d connections hold %d KiB, both ends; a login takes at most %v", kind.count, held>>10, longest)
 			if held > 64<<20 {
@@ -134,7 +135,7 @@ func TestLargeLoginsAreLimited(t *testing.T) {
 		t.Errorf("%d bytes are held", used)
 	}
 	logIn(t, addr, false)
-	waitFor(t, func() bool { return s.loginMemory.used.Load() <= loginMemoryBytes })
+	waittest.Until(t, "the memory is released", func() bool { return s.loginMemory.used.Load() <= loginMemoryBytes })
 	tooLong := dialTCP(t, addr)
 	mustWrite(t, tooLong, binary.BigEndian.AppendUint32(nil, defaultLoginBytes+1))
 	mustBeClosed(t, tooLong)

@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // ended describes how a request ended.
@@ -72,7 +74,7 @@ func TestPeerDisconnectsDuringRequest(t *testing.T) {
 				<-h.began
 			}
 			end(c)
-			waitFor(t, func() bool { return s.ConnectionCount() == 1 })
+			waittest.Until(t, "one connection is open", func() bool { return s.ConnectionCount() == 1 })
 			s.Shutdown(time.Second)
 			close(h.ended)
 			for e := range h.ended {

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 	"github.com/brolga-io/brolga/test/s3"
@@ -116,7 +117,7 @@ func takeBackup(t *testing.T, f *fleet.Fleet, name string) {
 // untilSuccess repeats a brolga command until it succeeds, or reports that an earlier attempt has.
 func untilSuccess(t *testing.T, f *fleet.Fleet, alreadyDone string, args ...string) {
 	t.Helper()
-	harness.Eventually(t, 3*time.Minute, func() error {
+	waittest.Eventually(t, 3*time.Minute, func() error {
 		r := harness.BrolgaTools().Run(t, "", "brolga", append(args, "--bootstrap-server", f.Bootstrap())...)
 		if r.Code == 0 || strings.Contains(r.Stderr, alreadyDone) {
 			return nil
@@ -131,7 +132,7 @@ func checkMaintenanceRan(t *testing.T, f *fleet.Fleet) {
 	t.Helper()
 	admin := f.Admin(t)
 	advanced := func(topic string, list func(context.Context, ...string) (kadm.ListedOffsets, error)) {
-		harness.Eventually(t, time.Minute, func() error {
+		waittest.Eventually(t, time.Minute, func() error {
 			if offsets, err := list(t.Context(), topic); err != nil || offsets[topic][0].Offset <= 0 {
 				return fmt.Errorf("no records of %s were removed: %+v, %w", topic, offsets, err)
 			}
@@ -230,7 +231,7 @@ func checkRestoredBank(t *testing.T, f *fleet.Fleet, required map[int]bool, next
 	}
 	awaitNoOpenTransaction(t, f, "postings", "accounts")
 	transfers := checkTransfers(t, f)
-	harness.Eventually(t, growthTimeout, func() error { return checkBalances(t, f, 2*len(transfers)) })
+	waittest.Eventually(t, growthTimeout, func() error { return checkBalances(t, f, 2*len(transfers)) })
 	ledger.Stdin.Close()
 	if code := ledger.Wait(t, time.Minute); code != 0 {
 		t.Errorf("Streams exited with %d", code)
@@ -246,7 +247,7 @@ func awaitNoOpenTransaction(t *testing.T, f *fleet.Fleet, topics ...string) {
 	t.Helper()
 	admin := f.Admin(t)
 	defer admin.Close()
-	harness.Eventually(t, 45*time.Second, func() error {
+	waittest.Eventually(t, 45*time.Second, func() error {
 		stable, err := admin.ListCommittedOffsets(t.Context(), topics...)
 		ends, endErr := admin.ListEndOffsets(t.Context(), topics...)
 		err = errors.Join(err, stable.Error(), endErr, ends.Error())

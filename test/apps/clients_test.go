@@ -5,6 +5,7 @@ package apps
 import (
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -34,7 +35,7 @@ func TestClients(t *testing.T) {
 	})
 	n := halt()
 	for _, topic := range copies {
-		harness.Eventually(t, growthTimeout, func() error { return checkOnceEach(t, f, topic, n) })
+		waittest.Eventually(t, growthTimeout, func() error { return checkOnceEach(t, f, topic, n) })
 	}
 	for _, stop := range stops {
 		stop()

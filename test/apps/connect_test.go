@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -48,7 +49,7 @@ func worker(t *testing.T, f *fleet.Fleet, more ...string) (properties, rest stri
 func configure(t *testing.T, rest, name, config string) {
 	t.Helper()
 	client := http.Client{Timeout: 30 * time.Second}
-	harness.Eventually(t, 90*time.Second, func() error {
+	waittest.Eventually(t, 90*time.Second, func() error {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodPut, rest+"/connectors/"+name+"/config", strings.NewReader(config))
 		if err != nil {
 			t.Fatal(err)
@@ -92,7 +93,7 @@ func TestConnect(t *testing.T) {
 	p = logOnFailure(t, harness.ConnectDistributed(t, properties))
 	awaitGrowth(t, f, "lines", "after the worker was killed")
 	n := stop()
-	harness.Eventually(t, 60*time.Second, func() error {
+	waittest.Eventually(t, 60*time.Second, func() error {
 		if _, err := fmt.Fprintln(lines, end); err != nil { // a transaction that is due is committed only with the next batch
 			t.Fatal(err)
 		}

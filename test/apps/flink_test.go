@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -29,7 +30,7 @@ func TestFlink(t *testing.T) {
 	p = run("restored")
 	awaitGrowth(t, f, "copied", "after the program was killed")
 	n := stop()
-	harness.Eventually(t, 90*time.Second, func() error { return checkOnceEach(t, f, "copied", n) })
+	waittest.Eventually(t, 90*time.Second, func() error { return checkOnceEach(t, f, "copied", n) })
 	p.Kill() // no more records are expected
 	if err := checkOnceEach(t, f, "copied", n); err != nil {
 		t.Error(err)

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -48,7 +49,7 @@ func TestMoveFromKafka(t *testing.T) {
 		t.Fatal(err)
 	}
 	logOnFailure(t, harness.MirrorMaker(t, file))
-	harness.Eventually(t, 2*time.Minute, func() error {
+	waittest.Eventually(t, 2*time.Minute, func() error {
 		if n := len(harness.AllRecords(t, to.Address, "orders")); n != all {
 			return fmt.Errorf("%d records of %d", n, all)
 		}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -25,7 +26,7 @@ func TestSpring(t *testing.T) {
 	p = run()
 	awaitGrowth(t, f, "invoices", "after the program was killed")
 	n := stop()
-	harness.Eventually(t, 90*time.Second, func() error { return checkOnceEach(t, f, "invoices", n) })
+	waittest.Eventually(t, 90*time.Second, func() error { return checkOnceEach(t, f, "invoices", n) })
 	p.Stdin.Close()
 	if code := p.Wait(t, 30*time.Second); code != 0 {
 		t.Errorf("the program exited with %d:\n%s", code, p.Stderr)

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -75,7 +76,7 @@ func TestStreamsProtocol(t *testing.T) {
 	awaitGrowth(t, f, "balances", "after the frozen instance has resumed")
 
 	n := stop()
-	harness.Eventually(t, growthTimeout, func() error { return checkBalances(t, f, n) })
+	waittest.Eventually(t, growthTimeout, func() error { return checkBalances(t, f, n) })
 	for _, i := range instances {
 		i.Stdin.Close()
 	}
@@ -98,7 +99,7 @@ func awaitTasks(t *testing.T, f *fleet.Fleet, members int) {
 	admin, client := f.Admin(t), f.Client(t)
 	defer admin.Close()
 	defer client.Close()
-	harness.Eventually(t, growthTimeout, func() error {
+	waittest.Eventually(t, growthTimeout, func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
 		coordinator := admin.FindGroupCoordinators(ctx, "bank")["bank"]

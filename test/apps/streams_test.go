@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -32,7 +33,7 @@ func TestStreams(t *testing.T) {
 	p = run()
 	awaitGrowth(t, f, "balances", "after the program was killed")
 	n := stop()
-	harness.Eventually(t, 60*time.Second, func() error { return checkBalances(t, f, n) })
+	waittest.Eventually(t, 60*time.Second, func() error { return checkBalances(t, f, n) })
 	p.Stdin.Close()
 	if code := p.Wait(t, 30*time.Second); code != 0 {
 		t.Errorf("Streams exited with %d:\n%s", code, p.Stderr)

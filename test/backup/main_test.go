@@ -20,12 +20,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 	"github.com/brolga-io/brolga/test/s3"
 )
 
-func TestMain(m *testing.M) { harness.Main(m) }
+func TestMain(m *testing.M) { proctest.Main(m) }
 
 // limit is the timeout of all waits. It allows for a busy machine.
 const limit = 90 * time.Second
@@ -97,7 +99,7 @@ func (c cluster) args(command string) []string {
 // await repeats a command until it succeeds and prints all of want.
 func (c cluster) await(command, want string) {
 	c.Helper()
-	harness.Eventually(c, limit, func() error {
+	waittest.Eventually(c, limit, func() error {
 		_, err := try(c, 0, want, c.args(command)...)
 		return err
 	})
@@ -172,7 +174,7 @@ func (c cluster) awaitDownload() {
 	c.Helper()
 	client := c.Client(c, adminapi.ClientOptions()...)
 	defer client.Close()
-	harness.Eventually(c, limit, func() error {
+	waittest.Eventually(c, limit, func() error {
 		s, err := adminapi.Call[adminapi.RestoreStatus](c.Context(), client.SeedBrokers()[0], adminapi.RestoreStatusOperation, nil)
 		if err == nil && (s.Partitions > 0 || s.SourceURL != "") {
 			err = fmt.Errorf("the restore is not done: %+v", s)

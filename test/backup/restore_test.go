@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 	"github.com/brolga-io/brolga/test/s3"
@@ -24,7 +25,7 @@ func registry(t *testing.T) (url string) { return fmt.Sprint("http://127.0.0.1:"
 // callRegistry returns the body of the first successful response.
 func callRegistry(t *testing.T, method, url, body string) (result string) {
 	t.Helper()
-	harness.Eventually(t, limit, func() error {
+	waittest.Eventually(t, limit, func() error {
 		req, _ := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
 		req.Header.Set("Content-Type", "application/json")
 		resp, err := http.DefaultClient.Do(req)

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -72,7 +73,7 @@ func TestACLsApplyClusterWide(t *testing.T) {
 		t.Helper()
 		for i := range f.Nodes {
 			each := f.Client(t, kgo.SeedBrokers(users[i]), kgo.SASL(scram.Auth{User: "admin", Pass: "a"}.AsSha256Mechanism()))
-			harness.Eventually(t, 30*time.Second, func() error {
+			waittest.Eventually(t, 30*time.Second, func() error {
 				all := kmsg.NewPtrDescribeACLsRequest()
 				all.ResourceType, all.ResourcePatternType, all.Operation, all.PermissionType = 1, 1, 1, 1
 				resp, err := each.SeedBrokers()[0].Request(ctx, all)

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -100,7 +101,7 @@ func TestGrowAndShrinkACluster(t *testing.T) {
 	}
 
 	run(0, "Started", "cluster", "rebalance", "--yes", "--no-wait", "--throttle", "10K")
-	harness.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, time.Minute, func() error {
 		if job := status().Job; job.CopiedBytes == 0 {
 			return fmt.Errorf("job %+v", job)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -111,7 +112,7 @@ func TestBrokenDirectory(t *testing.T) {
 // all of which have a leader.
 func awaitInSync(t *testing.T, admin *kadm.Client, topic string, broker int32, want int, what string) {
 	t.Helper()
-	harness.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, 20*time.Second, func() error {
 		topics, err := admin.ListTopics(limit(t), topic)
 		if err != nil {
 			return err

@@ -10,15 +10,15 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/harness"
 )
 
 // activeController waits until the quorum has a leader.
 func activeController(t *testing.T, f *fleet.Fleet) *fleet.Node {
 	t.Helper()
 	var id int32
-	harness.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, 30*time.Second, func() error {
 		p, err := describeQuorum(t, f)
 		if err == nil {
 			id = p.LeaderID
@@ -44,7 +44,7 @@ func TestActiveControllerIsKilled(t *testing.T) {
 		admin := f.Admin(t, kgo.SeedBrokers(seeds...))
 		active.Kill()
 		begin := time.Now()
-		harness.Eventually(t, 30*time.Second, func() error {
+		waittest.Eventually(t, 30*time.Second, func() error {
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 			defer cancel()
 			_, err := admin.CreateTopic(ctx, 1, 2, nil, fmt.Sprint("t", i))
@@ -77,12 +77,12 @@ func TestGroupMovesWithItsCoordinator(t *testing.T) {
 			}
 			got += fetches.NumRecords()
 		}
-		harness.Eventually(t, 30*time.Second, func() error { return client.CommitUncommittedOffsets(ctx) })
+		waittest.Eventually(t, 30*time.Second, func() error { return client.CommitUncommittedOffsets(ctx) })
 	}
 	committed := func() int64 {
 		t.Helper()
 		var at int64
-		harness.Eventually(t, 30*time.Second, func() error {
+		waittest.Eventually(t, 30*time.Second, func() error {
 			offsets, err := f.Admin(t).FetchOffsets(ctx, "g")
 			if o, ok := offsets.Lookup("t", 0); ok {
 				at = o.At

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -52,7 +53,7 @@ func TestDelegationTokensInACluster(t *testing.T) {
 			t.Errorf("broker %d, plaintext: got %v", n.ID, err)
 		}
 		var token *kmsg.CreateDelegationTokenResponse
-		harness.Eventually(t, time.Minute, func() (err error) {
+		waittest.Eventually(t, time.Minute, func() (err error) {
 			token, err = create(as(alice, addresses[i]))
 			return err
 		})
@@ -63,7 +64,7 @@ func TestDelegationTokensInACluster(t *testing.T) {
 		}
 		n.Stop(t)
 		next := addresses[(i+1)%len(addresses)]
-		harness.Eventually(t, time.Minute, func() error {
+		waittest.Eventually(t, time.Minute, func() error {
 			if _, err := kmsg.NewPtrMetadataRequest().RequestWith(t.Context(), as(bearer, next)); err != nil {
 				return err
 			}
@@ -94,8 +95,8 @@ func TestUnregisterController(t *testing.T) {
 		standby = f.Nodes[1]
 	}
 	for range 2 {
-		harness.Eventually(t, time.Minute, func() error { return unregister(standby, "is no longer registered") })
+		waittest.Eventually(t, time.Minute, func() error { return unregister(standby, "is no longer registered") })
 	}
 	standby.Stop(t)
-	harness.Eventually(t, time.Minute, func() error { return unregister(standby, "is not currently registered") })
+	waittest.Eventually(t, time.Minute, func() error { return unregister(standby, "is not currently registered") })
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/harness"
 )
 
 // producer sends records one at a time with acks=all. It tracks the time of the last acknowledgement and the longest
@@ -63,7 +63,7 @@ func produce(t *testing.T, f *fleet.Fleet, topic string) *producer {
 func (p *producer) await(t *testing.T, n int64) {
 	t.Helper()
 	want := p.count.Load() + n
-	harness.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, 30*time.Second, func() error {
 		if have := p.count.Load(); have < want {
 			return fmt.Errorf("%d records acknowledged, want %d", have, want)
 		}
@@ -134,7 +134,7 @@ func leaderOf(t *testing.T, f *fleet.Fleet, topic string, isr int) *fleet.Node {
 	admin := f.Admin(t)
 	defer admin.Close()
 	var p kadm.PartitionDetail
-	harness.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, 30*time.Second, func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
 		meta, err := admin.Metadata(ctx, topic)
@@ -197,7 +197,7 @@ func TestLeaderIsFrozen(t *testing.T) {
 		value := fmt.Sprint(i)
 		leader.Freeze(t)
 		begin := time.Now()
-		harness.Eventually(t, 30*time.Second, func() error { return produceWithNewClient(t, f, leader, "t", value) })
+		waittest.Eventually(t, 30*time.Second, func() error { return produceWithNewClient(t, f, leader, "t", value) })
 		times, acked = append(times, time.Since(begin)), append(acked, value)
 		leader.Signal(syscall.SIGCONT)
 	}

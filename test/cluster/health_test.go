@@ -21,6 +21,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth/authtest"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -70,7 +71,7 @@ func (o *observedNode) hasSummary(v view.Overview, prefix string) bool {
 func (o *observedNode) awaitOverview(prefix string) (v view.Overview) {
 	o.t.Helper()
 	start := time.Now()
-	harness.Eventually(o.t, time.Minute, func() error {
+	waittest.Eventually(o.t, time.Minute, func() error {
 		body, err := httpGet(o.console + "/api/v1/clusters/brolga/overview")
 		v = view.Overview{}
 		if err == nil && (json.Unmarshal(body, &v) != nil || !o.hasSummary(v, prefix)) {
@@ -115,7 +116,7 @@ func (o *observedNode) await(prefix string, names ...health.Name) view.Overview 
 func (o *observedNode) awaitMetric(name health.Name, value int) {
 	o.t.Helper()
 	want := fmt.Sprintf("brolga_health_finding{finding=%q,severity=%q} %d\n", name, name.Severity(), value)
-	harness.Eventually(o.t, time.Minute, func() error {
+	waittest.Eventually(o.t, time.Minute, func() error {
 		body, err := httpGet(o.metrics + "/metrics?name[]=brolga_health_finding")
 		if err == nil && !strings.Contains(string(body), want) {
 			err = fmt.Errorf("want %sgot\n%s", want, body)

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/test/harness"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // TestQuotasInCluster verifies that dedicated controllers enforce the mutation quota for all brokers together, and that a
@@ -53,7 +53,7 @@ func TestQuotasInCluster(t *testing.T) {
 	if err := create(app, 4, "t"); err != nil {
 		t.Fatal(err)
 	}
-	harness.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, 20*time.Second, func() error {
 		if err := create(f.Client(t, kgo.ClientID("app")), 5, "u"); err != kerr.ThrottlingQuotaExceeded {
 			return fmt.Errorf("creating a topic through the other broker: %v", err)
 		}

@@ -8,9 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // TestConsumersReadInTheirRack verifies that members of a consumer protocol group are assigned the partitions in their
@@ -45,7 +47,7 @@ func TestConsumersReadInTheirRack(t *testing.T) {
 	}
 	has := func(m *harness.Member, want ...string) {
 		t.Helper()
-		harness.Eventually(t, 30*time.Second, func() error {
+		waittest.Eventually(t, 30*time.Second, func() error {
 			if got, _ := m.Assigned(); !slices.Equal(got, want) {
 				return fmt.Errorf("%s has %v, want %v", m.Name, got, want)
 			}

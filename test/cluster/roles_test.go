@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/harness"
 )
 
 // separate prepares nodes 1 to 3 as controllers and the others as brokers.
@@ -56,7 +56,7 @@ func TestSeparateRoles(t *testing.T) {
 	}
 	for i, n := range f.Nodes[:3] {
 		n.Kill()
-		harness.Eventually(t, 30*time.Second, func() error {
+		waittest.Eventually(t, 30*time.Second, func() error {
 			_, err := f.Admin(t).CreateTopic(ctx, 1, 2, nil, fmt.Sprint("without-", i+1))
 			return unlessExists(err)
 		})
@@ -83,7 +83,7 @@ func TestSeparateRoles(t *testing.T) {
 // up.
 func mustObserve(t *testing.T, f *fleet.Fleet, observers ...int32) {
 	t.Helper()
-	harness.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, 30*time.Second, func() error {
 		p, err := describeQuorum(t, f)
 		if err != nil {
 			return err
@@ -159,7 +159,7 @@ func TestControllersDescribeThemselves(t *testing.T) {
 	t.Parallel()
 	f := fleet.Start(t, 3)
 	client := f.Client(t, kgo.SeedBrokers(f.Nodes[1].Controller))
-	harness.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, 30*time.Second, func() error {
 		req := kmsg.NewPtrDescribeClusterRequest()
 		req.EndpointType = 2
 		resp, err := client.Broker(-2147483648).Request(limit(t), req) // the first seed broker

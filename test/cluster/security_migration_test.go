@@ -22,6 +22,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/auth/provision"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -181,7 +182,7 @@ func roll(t *testing.T, f *fleet.Fleet, admin *kadm.Client, change func(*fleet.N
 		n.Stop(t)
 		change(n)
 		n.Start(t)
-		harness.Eventually(t, 60*time.Second, func() error {
+		waittest.Eventually(t, 60*time.Second, func() error {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
 			topics, err := admin.ListTopics(ctx, "t")

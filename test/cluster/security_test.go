@@ -21,6 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/brolga-io/brolga/internal/auth/oauth/oauthtest"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -105,7 +106,7 @@ func testInterNodeSecurity(t *testing.T, protocol string, overrides ...string) {
 	f.Nodes[0].Kill()
 	write()
 	f.Nodes[0].Start(t)
-	harness.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, 30*time.Second, func() error {
 		topics, err := f.Admin(t).ListTopics(ctx, "t")
 		if err != nil {
 			return err

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/harness"
 )
 
 // TestWrongIdentitiesAreExplained verifies that a node that does not belong to the cluster reports the cause and a
@@ -40,7 +40,7 @@ func TestWrongIdentitiesAreExplained(t *testing.T) {
 // mustLog waits until a node has logged a text.
 func mustLog(t *testing.T, n *fleet.Node, text string) {
 	t.Helper()
-	harness.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, 20*time.Second, func() error {
 		if !strings.Contains(n.Log(), text) {
 			return fmt.Errorf("node %d did not say %q", n.ID, text)
 		}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -70,7 +71,7 @@ func (p *pipe) write(t *testing.T, prefix string, n int) {
 func (p *pipe) awaitLines(t *testing.T) {
 	t.Helper()
 	want := strings.Join(p.lines, "\n") + "\n"
-	harness.Eventually(t, 60*time.Second, func() error {
+	waittest.Eventually(t, 60*time.Second, func() error {
 		got, err := os.ReadFile(filepath.Join(p.dir, "out"))
 		if err != nil {
 			return err

@@ -17,6 +17,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -116,7 +117,7 @@ func consoleGroup(t *testing.T, a *api, b *harness.Broker) {
 	}
 	text := "later"
 	request[view.Produced](a, "POST", "topics/mytopic/messages", view.Produce{Messages: []view.NewMessage{{Value: &text}}, Copies: 5})
-	harness.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, 20*time.Second, func() error {
 		page := request[view.GroupPage](a, "GET", "groups", nil)
 		if len(page.Groups) != 1 || page.Groups[0].Lag != 5 || page.Groups[0].Members != 1 {
 			return fmt.Errorf("groups %+v", page.Groups)
@@ -124,7 +125,7 @@ func consoleGroup(t *testing.T, a *api, b *harness.Broker) {
 		return nil
 	})
 	c.CloseAllowingRebalance()
-	harness.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, 20*time.Second, func() error {
 		if g := request[view.Group](a, "GET", "groups/Pizza", nil); g.State != "Empty" || g.Why[0].Code != "no_members" {
 			return fmt.Errorf("group %+v", g)
 		}
@@ -139,7 +140,7 @@ func consoleGroup(t *testing.T, a *api, b *harness.Broker) {
 
 func consoleConfigs(t *testing.T, a *api) {
 	request[view.Done](a, "PATCH", "topics/mytopic/configs", view.ConfigChange{Set: map[string]string{"retention.ms": "123456"}})
-	harness.Eventually(t, 10*time.Second, func() error {
+	waittest.Eventually(t, 10*time.Second, func() error {
 		for _, c := range request[view.ConfigList](a, "GET", "topics/mytopic/configs", nil).Configs {
 			if c.Name == "retention.ms" && *c.Value == "123456" && c.Source == "topic" {
 				return nil
@@ -167,7 +168,7 @@ func consoleCluster(t *testing.T, a *api) {
 	if q := request[view.Quorum](a, "GET", "quorum", nil); len(q.Voters) != 1 || q.Leader != q.Voters[0].ID {
 		t.Errorf("quorum %+v", q)
 	}
-	harness.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, 20*time.Second, func() error {
 		if br := request[view.Broker](a, "GET", "brokers/1", nil); len(br.LogDirList) != 1 || br.LogDirList[0].Replicas == 0 {
 			return fmt.Errorf("broker %+v", br)
 		}

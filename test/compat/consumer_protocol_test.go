@@ -9,8 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/harness"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // shortTimeoutLimits holds the broker settings that permit the timeouts that shortGroup sets.
@@ -73,7 +75,7 @@ func TestConsumerProtocol(t *testing.T) {
 // awaitGroupType waits until the group is listed with the given type.
 func awaitGroupType(t *testing.T, b *harness.Broker, group, want string) {
 	t.Helper()
-	harness.Eventually(t, 10*time.Second, func() error {
+	waittest.Eventually(t, 10*time.Second, func() error {
 		resp, err := kmsg.NewPtrListGroupsRequest().RequestWith(t.Context(), harness.NewFranz(t, b.Address))
 		if err != nil {
 			return err
@@ -139,7 +141,7 @@ func TestAssignmentInterval(t *testing.T) {
 	one := join()
 	awaitShares(t, []*harness.Member{one}, 4)
 	two := join()
-	harness.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, 20*time.Second, func() error {
 		req := kmsg.NewPtrConsumerGroupDescribeRequest()
 		req.Groups = []string{"patient"}
 		resp, err := req.RequestWith(t.Context(), harness.NewFranz(t, b.Address))

@@ -23,6 +23,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/auth/authtest"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/wire"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -112,7 +113,7 @@ func awaitTokens(c *rawConn, owners []string, want ...*wire.CreateDelegationToke
 	for i, name := range owners {
 		req.Owners[i].PrincipalType, req.Owners[i].PrincipalName = "User", name
 	}
-	harness.Eventually(c.t, 30*time.Second, func() error {
+	waittest.Eventually(c.t, 30*time.Second, func() error {
 		resp := callRaw[wire.DescribeDelegationTokenResponse](c, req, 3)
 		missing := slices.ContainsFunc(want, func(w *wire.CreateDelegationTokenResponse) bool {
 			return !slices.ContainsFunc(resp.Tokens, func(d wire.DescribeDelegationTokenResponseDescribedDelegationToken) bool {
@@ -140,9 +141,9 @@ func tokenAuth(token *wire.CreateDelegationTokenResponse) scram.Auth {
 	return scram.Auth{User: token.TokenId, Pass: base64.StdEncoding.EncodeToString(token.Hmac), IsToken: true}
 }
 
-func eventuallyCode(t *testing.T, want wire.ErrorCode, send func() wire.ErrorCode) {
+func awaitErrorCode(t *testing.T, want wire.ErrorCode, send func() wire.ErrorCode) {
 	t.Helper()
-	harness.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, 30*time.Second, func() error {
 		if got := send(); got != want {
 			return fmt.Errorf("got %s, want %s", got.Name(), want.Name())
 		}
@@ -190,7 +191,7 @@ func (b *delegationBroker) checkPermissions() {
 	}
 	b.allow("carol", auth.UserResource, "User:dave", auth.CreateTokens)
 	var forDave *wire.CreateDelegationTokenResponse
-	eventuallyCode(t, wire.None, func() wire.ErrorCode { forDave = createToken(carol, "User:dave", 60_000); return forDave.ErrorCode })
+	awaitErrorCode(t, wire.None, func() wire.ErrorCode { forDave = createToken(carol, "User:dave", 60_000); return forDave.ErrorCode })
 	if forDave.PrincipalName != "dave" || forDave.TokenRequesterPrincipalName != "carol" ||
 		forDave.ExpiryTimestampMs != forDave.MaxTimestampMs || forDave.MaxTimestampMs-forDave.IssueTimestampMs != 60_000 {
 		t.Errorf("created %+v", forDave)
@@ -245,7 +246,7 @@ func (b *delegationBroker) checkAuthentication() {
 	for what, a := range map[string]scram.Auth{"wrong password": wrongPassword, "without tokenauth": notMarked, "the owner's name": user} {
 		expectCode(t, what, dialRaw(t, b.sasl).authenticate(a.AsSha256Mechanism()).ErrorCode, wire.SaslAuthenticationFailed)
 	}
-	eventuallyCode(t, wire.None, func() wire.ErrorCode { return dialRaw(t, b.sasl).authenticate(good.AsSha512Mechanism()).ErrorCode })
+	awaitErrorCode(t, wire.None, func() wire.ErrorCode { return dialRaw(t, b.sasl).authenticate(good.AsSha512Mechanism()).ErrorCode })
 	c := dialRaw(t, b.sasl)
 	r := c.authenticate(good.AsSha256Mechanism())
 	if r.ErrorCode != wire.None || r.SessionLifetimeMs > dayMs || r.SessionLifetimeMs < dayMs/2 {
@@ -259,10 +260,10 @@ func (b *delegationBroker) checkAuthentication() {
 	}
 	expectCode(t, "without an ACL", describeCluster(), wire.ClusterAuthorizationFailed)
 	b.allow("bob", auth.Cluster, auth.ClusterName, auth.Describe)
-	eventuallyCode(t, wire.None, describeCluster)
+	awaitErrorCode(t, wire.None, describeCluster)
 
 	expectCode(t, "revocation", expireToken(bob, token.Hmac, -1).ErrorCode, wire.None)
-	eventuallyCode(t, wire.SaslAuthenticationFailed, func() wire.ErrorCode {
+	awaitErrorCode(t, wire.SaslAuthenticationFailed, func() wire.ErrorCode {
 		return dialRaw(t, b.sasl).authenticate(good.AsSha256Mechanism()).ErrorCode
 	})
 	expectCode(t, "an open session after the revocation", describeCluster(), wire.None)
@@ -279,7 +280,7 @@ func (b *delegationBroker) checkExpiry() {
 	awaitTokens(bob, nil, token, short)
 	expectCode(t, "authentication", expiring.authenticate(tokenAuth(short).AsSha256Mechanism()).ErrorCode, wire.None)
 	awaitTokens(bob, nil, token) // the controller removes the expired token
-	harness.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, 30*time.Second, func() error {
 		if expiring.try(&wire.MetadataRequest{}, 1, &wire.MetadataResponse{}) == nil {
 			return fmt.Errorf("the session outlives token %s", short.TokenId)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -26,7 +27,7 @@ func TestGroupAdmin(t *testing.T) {
 	harness.Franz{}.Consume(t, b.Address, "empty", []string{"read"}, 10)
 	member := harness.Join(t, harness.Librdkafka(), b.Address, "live", []string{"read"}, shortTimeouts...)
 	awaitShares(t, []*harness.Member{member}, 2)
-	harness.Eventually(t, 10*time.Second, func() error {
+	waittest.Eventually(t, 10*time.Second, func() error {
 		groups, err := admin.DescribeGroups(ctx, "live")
 		if err != nil {
 			return err

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -32,7 +33,7 @@ func spread(partitions, n int, text string) []harness.Record {
 // partition once.
 func awaitShares(t *testing.T, members []*harness.Member, sizes ...int) {
 	t.Helper()
-	harness.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, 30*time.Second, func() error {
 		var all []string
 		var got []int
 		for _, m := range members {
@@ -51,7 +52,7 @@ func awaitShares(t *testing.T, members []*harness.Member, sizes ...int) {
 // awaitRecords waits until the members have read each record exactly once.
 func awaitRecords(t *testing.T, members []*harness.Member, prefix string, n int) {
 	t.Helper()
-	harness.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, 20*time.Second, func() error {
 		times := map[string]int{}
 		for _, m := range members {
 			for _, r := range m.Records(t) {

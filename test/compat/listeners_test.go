@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -50,7 +51,7 @@ func TestAdvertisedAddressPerListener(t *testing.T) {
 
 		find := kmsg.NewPtrFindCoordinatorRequest()
 		find.CoordinatorKeys = []string{"group"}
-		harness.Eventually(t, 20*time.Second, func() error { // the first attempt creates the offsets topic
+		waittest.Eventually(t, 20*time.Second, func() error { // the first attempt creates the offsets topic
 			resp, err := client.Request(t.Context(), find)
 			if err != nil {
 				return err

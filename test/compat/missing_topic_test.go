@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -41,7 +42,7 @@ func TestConsumerBeforeTopic(t *testing.T) {
 				members[topic] = harness.Join(t, c.client, b.Address, topic, []string{topic}, c.props...)
 			}
 			for topic, m := range members {
-				harness.Eventually(t, time.Minute, func() error { return checkJoined(t, b, m, topic) })
+				waittest.Eventually(t, time.Minute, func() error { return checkJoined(t, b, m, topic) })
 				harness.Send(t, harness.Franz{}, b.Address, harness.To(topic), harness.Lines(topic))
 				awaitRecords(t, []*harness.Member{m}, topic, 1)
 			}

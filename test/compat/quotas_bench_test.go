@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -180,7 +181,7 @@ func BenchmarkQuotaOverhead(b *testing.B) {
 		address := fmt.Sprintf("127.0.0.1:%d", harness.FreePort(b))
 		harness.Server{Binary: binary}.Run(b, b.TempDir(), "--override", "listeners=PLAINTEXT://"+address, "--override", "log.dirs="+b.TempDir(),
 			"--override", "console.listener=none", "--override", "metrics.listener=none", "--override", "schema.registry.listener=none")
-		harness.Eventually(b, time.Minute, func() error { return harness.NewFranz(b, address).Ping(b.Context()) })
+		waittest.Eventually(b, time.Minute, func() error { return harness.NewFranz(b, address).Ping(b.Context()) })
 		createReadyTopic(b, address, "in", 1)
 		createReadyTopic(b, address, "out", 100)
 		clients[name] = dialRude(b, address, "c")

@@ -15,6 +15,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -135,7 +136,7 @@ func TestSerializersEvolveAndReadEachOthersRecords(t *testing.T) {
 
 func awaitRegistry(t *testing.T, url string) *sr.Client {
 	client := orFatal(sr.NewClient(sr.URLs(url)))(t)
-	harness.Eventually(t, time.Minute, func() error { _, err := client.Subjects(t.Context()); return err })
+	waittest.Eventually(t, time.Minute, func() error { _, err := client.Subjects(t.Context()); return err })
 	return client
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -116,7 +117,7 @@ func compacted(t *testing.T, b *harness.Broker, r *registry) {
 		t.Fatal(err)
 	}
 	soFar, _ := ends.Lookup("_schemas", 0)
-	harness.Eventually(t, 60*time.Second, func() error {
+	waittest.Eventually(t, 60*time.Second, func() error {
 		r.put("clock", 1, fmt.Sprint(time.Now().UnixNano()))
 		r.check(t)
 		newest, times := map[string]string{}, map[string]int{}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -88,7 +89,7 @@ func TestServerLogsReadiness(t *testing.T) {
 	t.Parallel()
 	onlyBrolga(t)
 	b := harness.Start(t)
-	harness.Eventually(t, 5*time.Second, func() error { // the server is ready before it logs this
+	waittest.Eventually(t, 5*time.Second, func() error { // the server is ready before it logs this
 		if !strings.Contains(b.Log(), "Kafka Server started") {
 			return errors.New("the log does not say that the server has started")
 		}

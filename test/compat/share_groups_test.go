@@ -10,9 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/harness"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // sendTexts produces one record per text, each in its own batch.
@@ -30,7 +32,7 @@ func sendTexts(t *testing.T, b *harness.Broker, topic string, texts ...string) {
 func awaitLines(t *testing.T, p *harness.Process, want ...string) {
 	t.Helper()
 	slices.Sort(want)
-	harness.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, time.Minute, func() error {
 		got := strings.Split(strings.TrimSpace(p.Stdout.String()), "\n")
 		slices.Sort(got)
 		if !slices.Equal(got, want) {
@@ -55,7 +57,7 @@ func abortText(t *testing.T, b *harness.Broker, topic, text string) {
 		t.Fatal(err)
 	}
 	admin := harness.Admin(t, b.Address)
-	harness.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, 20*time.Second, func() error {
 		stable, err := admin.ListCommittedOffsets(t.Context(), topic)
 		end, err2 := admin.ListEndOffsets(t.Context(), topic)
 		s, _ := stable.Lookup(topic, 0)
@@ -77,7 +79,7 @@ func TestShareGroupLimits(t *testing.T) {
 			"share.session.timeout.ms=2000,share.heartbeat.interval.ms=300")
 	sendTexts(t, b, "pile", append([]string{"renew"}, slices.Repeat([]string{"hold"}, 119)...)...)
 	worker := harness.JavaProgram(t, "broker", "ShareWorker", b.Address, "holders", "pile")
-	harness.Eventually(t, time.Minute, func() error {
+	waittest.Eventually(t, time.Minute, func() error {
 		output := worker.Stdout.String()
 		if held := strings.Count(output, "\thold\n"); held != 99 || strings.Count(output, "\t1\trenew\n") != 1 ||
 			!strings.Contains(output, "failed\tInvalidRecordStateException\n") {
@@ -86,7 +88,7 @@ func TestShareGroupLimits(t *testing.T) {
 		return nil
 	})
 	worker.Kill()
-	harness.Eventually(t, 30*time.Second, func() error { // without the setting it would take 45 s
+	waittest.Eventually(t, 30*time.Second, func() error { // without the setting it would take 45 s
 		req := kmsg.NewPtrShareGroupDescribeRequest()
 		req.GroupIDs = []string{"holders"}
 		resp, err := req.RequestWith(t.Context(), harness.NewFranz(t, b.Address))

@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -135,7 +136,7 @@ func internalTopics(t *testing.T, b *harness.Broker) {
 	if want := map[string]string{repartition: "delete", changelog: "compact"}; !maps.Equal(policies, want) {
 		t.Errorf("the internal topics are %v, want %v", policies, want)
 	}
-	harness.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, 30*time.Second, func() error {
 		starts, err := admin.ListStartOffsets(t.Context(), repartition)
 		if err != nil {
 			return err

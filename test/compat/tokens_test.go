@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
 	"github.com/brolga-io/brolga/internal/auth/oauth/oauthtest"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -128,7 +129,7 @@ func TestClientsReauthenticate(t *testing.T) {
 		writers = append(writers, harness.NewFranz(t, address, kgo.SASL(mechanism), kgo.DefaultProduceTopic("t")))
 	}
 	sent := 0
-	harness.Eventually(t, 90*time.Second, func() error {
+	waittest.Eventually(t, 90*time.Second, func() error {
 		for _, w := range writers {
 			if err := w.ProduceSync(t.Context(), kgo.StringRecord("x")).FirstErr(); err != nil {
 				t.Fatal(err)
@@ -143,7 +144,7 @@ func TestClientsReauthenticate(t *testing.T) {
 		}
 		return nil
 	})
-	harness.Eventually(t, 20*time.Second, func() error {
+	waittest.Eventually(t, 20*time.Second, func() error {
 		for _, m := range members {
 			if n := len(m.Records(t)); n != sent {
 				return fmt.Errorf("%s has read %d of %d records", m.Name, n, sent)

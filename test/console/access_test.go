@@ -20,6 +20,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -70,7 +71,7 @@ func TestDenialsAndPresets(t *testing.T) {
 	describe := kmsg.NewPtrMetadataRequest()
 	describe.Topics = []kmsg.MetadataRequestTopic{{Topic: new("orders")}, {Topic: new("payroll")}, {Topic: new("*")}}
 	for _, broker := range []int{2, 3} {
-		harness.Eventually(t, 30*time.Second, func() error {
+		waittest.Eventually(t, 30*time.Second, func() error {
 			_, err := app.Broker(broker).Request(t.Context(), describe)
 			return err
 		})

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -35,7 +36,7 @@ func TestConnectWorker(t *testing.T) {
 	}
 	harness.ConnectDistributed(t, filepath.Join(dir, "worker.properties"))
 	client := http.Client{Timeout: 30 * time.Second}
-	harness.Eventually(t, 3*time.Minute, func() error {
+	waittest.Eventually(t, 3*time.Minute, func() error {
 		resp, err := client.Get(rest + "/health")
 		if err != nil {
 			return err

@@ -4,6 +4,7 @@ package console
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -12,11 +13,11 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -28,27 +29,15 @@ func startWithConsole(t testing.TB, overrides ...string) (*harness.Broker, strin
 	}
 	url := "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(harness.FreePort(t)))
 	broker := harness.Start(t, append(overrides, "console.listener="+url)...)
-	awaitNoProblem(t, func() string {
+	waittest.Eventually(t, waittest.Timeout, func() error {
 		resp, err := http.Get(url + "/healthz")
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		resp.Body.Close()
-		return ""
+		return nil
 	})
 	return broker, url + "/api/v1/clusters/brolga"
-}
-
-// awaitNoProblem repeats a check until it returns "", because the console's samples trail the cluster.
-func awaitNoProblem(t testing.TB, check func() string) {
-	t.Helper()
-	tick, deadline := time.NewTicker(200*time.Millisecond), time.Now().Add(time.Minute)
-	defer tick.Stop()
-	for problem := check(); problem != ""; problem = check() {
-		if now := <-tick.C; now.After(deadline) {
-			t.Fatal(problem)
-		}
-	}
 }
 
 func getJSON[T any](t testing.TB, url string) (v T) {
@@ -184,11 +173,11 @@ func disagreements(t *testing.T, api string, want numbers) string {
 func TestNumbersAgreeWithTheTools(t *testing.T) {
 	t.Parallel()
 	broker, api := startWithConsole(t)
-	awaitNoProblem(t, func() string { // the burst must follow a sample
+	waittest.Eventually(t, waittest.Timeout, func() error { // the burst must follow a sample
 		if !slices.Contains(getJSON[view.ClusterHistory](t, api+"/history").Lag, 0) {
-			return "the charts have no sample"
+			return errors.New("the charts have no sample")
 		}
-		return ""
+		return nil
 	})
 	check := func(err error) {
 		t.Helper()
@@ -220,23 +209,26 @@ func TestNumbersAgreeWithTheTools(t *testing.T) {
 		harness.BrolgaTools().Run(t, "", "kafka-consumer-groups", "--bootstrap-server", broker.Address,
 			"--group", commit[0], "--topic", commit[1], "--reset-offsets", "--to-offset", commit[2], "--execute")
 	}
-	awaitNoProblem(t, func() string {
+	waittest.Eventually(t, waittest.Timeout, func() error {
 		want := toolNumbers(t, broker.Address)
 		if want["records"] != 51_016 || want["lag"] != 30_000+700+979 {
-			return fmt.Sprintf("the tools report %v", want)
+			return fmt.Errorf("the tools report %v", want)
 		}
-		return disagreements(t, api, want)
+		if problems := disagreements(t, api, want); problems != "" {
+			return errors.New(problems)
+		}
+		return nil
 	})
 
 	// The area under the chart of the rate is the number of records.
-	awaitNoProblem(t, func() string {
+	waittest.Eventually(t, waittest.Timeout, func() error {
 		h, total := getJSON[view.ClusterHistory](t, api+"/history"), 0.0
 		for i := 1; i < len(h.Times); i++ {
 			total += max(0, h.RecordsIn[i]) * float64(h.Times[i]-h.Times[i-1]) / 1000
 		}
 		if total < 0.99*51_016 || total > 1.01*51_016 {
-			return fmt.Sprintf("the chart accounts for %.0f records: %v", total, h)
+			return fmt.Errorf("the chart accounts for %.0f records: %v", total, h)
 		}
-		return ""
+		return nil
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -69,7 +70,7 @@ func treeTopology(application, input string, n int) []clitest.Subtopology {
 func awaitTopic(t *testing.T, address, topic string) string {
 	t.Helper()
 	admin := harness.Admin(t, address)
-	harness.Eventually(t, 30*time.Second, func() error {
+	waittest.Eventually(t, 30*time.Second, func() error {
 		ends, err := admin.ListEndOffsets(t.Context(), topic)
 		return errors.Join(err, ends.Error())
 	})

@@ -12,8 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/harness"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // world is a broker with a console. It also performs the actions that the browser tests request.
@@ -36,7 +38,7 @@ func newWorld(t *testing.T, overrides ...string) *world {
 	} else {
 		w.url = "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(harness.FreePort(t)))
 		w.broker = harness.Start(t, append(overrides, "console.listener="+w.url)...)
-		harness.Eventually(t, time.Minute, func() error { // the console opens its port after the broker does
+		waittest.Eventually(t, time.Minute, func() error { // the console opens its port after the broker does
 			conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", strings.TrimPrefix(w.url, "http://"))
 			if err != nil {
 				return err

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/test/harness"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // composeFile is an existing compose file that was written for another image.
@@ -85,7 +85,7 @@ func (f composeFile) run(t *testing.T) {
 // awaitClusterPage waits until the console lists the cluster defined by its environment variables.
 func awaitClusterPage(t *testing.T) {
 	t.Helper()
-	harness.Eventually(t, limit, func() error {
+	waittest.Eventually(t, limit, func() error {
 		if list := page(t, "http://127.0.0.1:8080/api/v1/clusters"); !strings.Contains(list, `"name":"local"`) ||
 			!strings.Contains(list, `"status":"online"`) {
 			return fmt.Errorf("the page has %s", list)

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -153,7 +154,7 @@ func (p *project) do(words ...string) string {
 func awaitHealthy(t *testing.T, containers ...string) {
 	t.Helper()
 	for _, c := range containers {
-		harness.Eventually(t, limit, func() error {
+		waittest.Eventually(t, limit, func() error {
 			if state := health(t, c); state != "running healthy" {
 				return fmt.Errorf("%s is %s", c, state)
 			}
@@ -211,7 +212,7 @@ func stopTimes(t *testing.T, container string, since time.Time) (signaled, ended
 func page(t *testing.T, url string) string {
 	t.Helper()
 	var body string
-	harness.Eventually(t, limit, func() error {
+	waittest.Eventually(t, limit, func() error {
 		resp, err := http.Get(url)
 		if err != nil {
 			return err

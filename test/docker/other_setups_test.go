@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/test/harness"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // TestThreeZooKeepers verifies that three controllers can replace three ZooKeeper nodes: one becomes the leader, any
@@ -35,7 +35,7 @@ func TestThreeZooKeepers(t *testing.T) {
 	}
 	must(t, "docker", "kill", leader)
 	l := lab{t, "kafka1"}
-	harness.Eventually(t, limit, func() error {
+	waittest.Eventually(t, limit, func() error {
 		if r := l.tool("", "kafka-topics", "--create", "--topic", "later", "--if-not-exists"); r.code != 0 {
 			return fmt.Errorf("without %s: %q %q", leader, r.stdout, r.stderr)
 		}
@@ -74,13 +74,13 @@ func TestTestcontainers(t *testing.T) {
 			}
 			must(t, "docker", "cp", local, id+":"+script)
 			started := regexp.MustCompile(`.*Transitioning from RECOVERY to RUNNING.*`)
-			harness.Eventually(t, limit, func() error {
+			waittest.Eventually(t, limit, func() error {
 				if logs := must(t, "docker", "logs", id); !started.MatchString(logs) {
 					return fmt.Errorf("the log is\n%s", logs)
 				}
 				return nil
 			})
-			harness.Eventually(t, limit, func() error {
+			waittest.Eventually(t, limit, func() error {
 				r := run(t, "", "bin/kafka-topics", "--bootstrap-server", address, "--describe")
 				if !strings.Contains(r.stdout, "Topic: orders\t") || !strings.Contains(r.stdout, "PartitionCount: 6\t") ||
 					!strings.Contains(r.stdout, "cleanup.policy=compact") || !strings.Contains(r.stdout, "Topic: plain\t") {

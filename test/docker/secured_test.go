@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/test/harness"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // secrets returns a world-readable directory with the files that the secured Compose files mount.
@@ -70,7 +70,7 @@ func TestSecuredComposeFiles(t *testing.T) {
 				words := append([]string{"exec", "-T", "broker", "kafka-topics", "--bootstrap-server", "broker:9092", "--list"}, more...)
 				return run(t, "", append(append([]string{}, p.compose...), words...)...)
 			}
-			harness.Eventually(t, limit, func() error {
+			waittest.Eventually(t, limit, func() error {
 				if r := list("--command-config", "/etc/kafka/secrets/"+name+".properties"); !strings.Contains(r.stdout, "orders\n") {
 					return fmt.Errorf("ended with %d: %s%s", r.code, r.stdout, r.stderr)
 				}

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/harness"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 const multiple = "docker-compose-multiple-kafka.yml"
@@ -57,7 +57,7 @@ done`)
 	runInContainer(l.T, l.container, "", "touch", "/tmp/stop")
 	acked := producer.awaitEnd()
 	checkStored(l, acked)
-	harness.Eventually(l.T, limit, func() error {
+	waittest.Eventually(l.T, limit, func() error {
 		seen := consumer.out.String()
 		for _, n := range acked {
 			if !strings.Contains(seen, "Your string message "+n+"\n") {
@@ -73,7 +73,7 @@ done`)
 func awaitPreferredLeaders(l lab) {
 	l.Helper()
 	begun := time.Now()
-	harness.Eventually(l.T, limit, func() error {
+	waittest.Eventually(l.T, limit, func() error {
 		described := l.tool("", "kafka-topics", "--describe")
 		partitions := leaders.FindAllStringSubmatch(described.stdout, -1)
 		if len(partitions) == 0 {
@@ -102,7 +102,7 @@ var (
 // awaitISR waits until both partitions have this number of in-sync replicas.
 func awaitISR(l lab, want int) {
 	l.Helper()
-	harness.Eventually(l.T, limit, func() error {
+	waittest.Eventually(l.T, limit, func() error {
 		r := l.tool("", "kafka-topics", "--describe", "--topic", "testreplicated")
 		all := inSync.FindAllStringSubmatch(r.stdout, -1)
 		for _, m := range all {
@@ -171,7 +171,7 @@ func begin(l lab, script string) *loop {
 func (p *loop) await(n int) {
 	p.Helper()
 	want := strings.Count(p.out.String(), "\n") + n
-	harness.Eventually(p.T, limit, func() error {
+	waittest.Eventually(p.T, limit, func() error {
 		if have := strings.Count(p.out.String(), "\n"); have < want {
 			return fmt.Errorf("%d lines are acknowledged, want %d", have, want)
 		}

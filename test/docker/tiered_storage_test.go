@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/test/harness"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // TestTieredStorageExample runs deploy/tiered-storage.yml. The image of the S3 server is built from a local SeaweedFS binary.
@@ -24,7 +24,7 @@ func TestTieredStorageExample(t *testing.T) {
 	l := lab{t, "kafka1"}
 	await := func(want string, words ...string) {
 		t.Helper()
-		harness.Eventually(t, 2*limit, func() error {
+		waittest.Eventually(t, 2*limit, func() error {
 			if r := runInContainer(t, "kafka1", "", append(words, "--bootstrap-server", inside)...); !strings.Contains(r.stdout, want) {
 				return fmt.Errorf("%v printed %s%s", words, r.stdout, r.stderr)
 			}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -85,7 +86,7 @@ func TestTutorial(t *testing.T) {
 			p.useFile(path.Join(zooKeeperDir, multiple))
 			p.awaitAll()
 		case strings.Contains(command, "--describe"):
-			harness.Eventually(t, limit, func() error { return compare(c, run(t, "", c.Words...)) })
+			waittest.Eventually(t, limit, func() error { return compare(c, run(t, "", c.Words...)) })
 		default:
 			if err := compare(c, run(t, "", c.Words...)); err != nil {
 				t.Fatal(err)

@@ -23,13 +23,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/launch/proctest"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
 // patience bounds every wait. It is only reached if a test fails.
 const patience = time.Minute
 
-func TestMain(m *testing.M) { harness.Main(m) }
+func TestMain(m *testing.M) { proctest.Main(m) }
 
 // server is an ephemeral server and the process that was started to run it, which is either the server or its parent.
 type server struct {
@@ -89,7 +91,7 @@ func check(t *testing.T, err error) {
 
 func awaitEmpty(t *testing.T, dir string) {
 	t.Helper()
-	harness.Eventually(t, patience, func() error {
+	waittest.Eventually(t, patience, func() error {
 		if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 			return fmt.Errorf("%s contains %v: %v", dir, left, err)
 		}
@@ -101,7 +103,7 @@ func awaitEmpty(t *testing.T, dir string) {
 func (s *server) awaitGone(t *testing.T) {
 	t.Helper()
 	awaitEmpty(t, s.tmp)
-	harness.Eventually(t, patience, func() error {
+	waittest.Eventually(t, patience, func() error {
 		if _, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", s.PID)); err == nil {
 			return errors.New("the server is still running")
 		}

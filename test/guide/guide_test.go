@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/test/harness"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 var codeBlock = regexp.MustCompile("(?ms)^```sh\n(.*?)^```$")
@@ -53,7 +53,7 @@ func (w *walk) finish(heading string) {
 		w.next(heading)
 	}
 	const replication = "kafka-metadata-quorum $admin describe --replication"
-	w.eventually(replication, `\A.*\n([123]\s.*(Leader|Follower)\s*\n){3}(4\s.*\n)?\z`, 1)
+	w.awaitMatches(replication, `\A.*\n([123]\s.*(Leader|Follower)\s*\n){3}(4\s.*\n)?\z`, 1)
 	w.run(`sed -e 's/=PLAIN/=SCRAM-SHA-512/' -e 's/plain.PlainLoginModule.*/scram.ScramLoginModule required username="shop" ` +
 		`password="change-me";/' brolga-secure/clients/client.properties > shop.properties`)
 	const shop = "--bootstrap-server b1:9092 --command-config shop.properties --topic orders"
@@ -72,7 +72,7 @@ func TestGuide(t *testing.T) {
 	w.open(guidePath)
 
 	w.finish("First production cluster")
-	w.eventually("kafka-topics $admin --describe --topic orders", `Isr: \d,\d,\d`, 12)
+	w.awaitMatches("kafka-topics $admin --describe --topic orders", `Isr: \d,\d,\d`, 12)
 	w.finish("Sizing")
 
 	w.finish("Adding a node")
@@ -80,7 +80,7 @@ func TestGuide(t *testing.T) {
 		t.Error("the new broker has no replicas")
 	}
 	w.finish("Removing a node")
-	w.eventually("kafka-topics $admin --describe", `Replicas: [\d,]*4`, 0)
+	w.awaitMatches("kafka-topics $admin --describe", `Replicas: [\d,]*4`, 0)
 
 	if output := w.next("Replacing a disk"); output != "" {
 		t.Errorf("partitions depend on one broker:\n%s", output)
@@ -120,12 +120,12 @@ func (w *walk) fullDisk() {
 	normal := w.overrides
 	w.overrides = append([]string{"--override", "log.dir.reserve.bytes=1000000000000000000"}, normal...)
 	w.run("ssh b1 sudo systemctl restart brolga")
-	w.eventually("brolga doctor $admin --json", `"disk_full"`, 1)
+	w.awaitMatches("brolga doctor $admin --json", `"disk_full"`, 1)
 	if output := w.next("Full disk"); !strings.Contains(output, `"partition":"orders-`) {
 		w.Errorf("the largest partitions are not listed:\n%s", output)
 	}
 	w.next("Full disk")
-	w.eventually("kafka-topics $admin --describe --topic orders", "retention.bytes=", 1)
+	w.awaitMatches("kafka-topics $admin --describe --topic orders", "retention.bytes=", 1)
 	w.overrides = normal
 	w.run("ssh b1 sudo systemctl restart brolga\nawait b1")
 	w.finish("Full disk")
@@ -140,8 +140,8 @@ func (w *walk) drill() {
 		w.loseDisk(server)
 	}
 	w.finish(heading)
-	w.eventually("kafka-consumer-groups $admin --describe --group audit", `^audit\s+orders\s+\d+\s+0\s`, 12)
-	w.eventually("brolga doctor $admin", `^The last good backup is .* old\.$`, 1)
+	w.awaitMatches("kafka-consumer-groups $admin --describe --group audit", `^audit\s+orders\s+\d+\s+0\s`, 12)
+	w.awaitMatches("brolga doctor $admin", `^The last good backup is .* old\.$`, 1)
 }
 
 // certificates checks that every node serves a new certificate without a restart.
@@ -156,7 +156,7 @@ func (w *walk) certificates() {
 	old := map[string]string{"b1": serial("b1"), "b2": serial("b2"), "b3": serial("b3")}
 	w.next("Certificates")
 	for server := range old {
-		harness.Eventually(w.T, timeout, func() error {
+		waittest.Eventually(w.T, timeout, func() error {
 			if serial(server) == old[server] {
 				return errors.New(server + " still has its old certificate")
 			}

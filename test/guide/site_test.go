@@ -15,10 +15,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/launch/proctest"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-func TestMain(m *testing.M) { harness.Main(m) }
+func TestMain(m *testing.M) { proctest.Main(m) }
 
 const timeout = 2 * time.Minute
 
@@ -158,10 +160,10 @@ func (s *site) loseDisk(server string) {
 	s.check(os.RemoveAll(filepath.Join(s.root, s.local(server), s.local("/var/lib/brolga"))))
 }
 
-// eventually repeats a command until its output has count matches of the pattern.
-func (s *site) eventually(command, pattern string, count int) {
+// awaitMatches repeats a command until its output has count matches of the pattern.
+func (s *site) awaitMatches(command, pattern string, count int) {
 	s.Helper()
-	harness.Eventually(s.T, timeout, func() error {
+	waittest.Eventually(s.T, timeout, func() error {
 		output := s.run(command + " || true")
 		if got := len(regexp.MustCompile("(?m)"+pattern).FindAllString(output, -1)); got != count {
 			return fmt.Errorf("%s: got %d matches of %s, want %d:\n%s", command, got, pattern, count, output)

@@ -1,81 +1,17 @@
 package harness
 
 import (
-	"fmt"
-	"io/fs"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"sync"
 	"testing"
+
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
-// built holds the executable that is built on demand if BROLGA is not set.
-var built struct {
-	dir  string // set by Main
-	once sync.Once
-	err  error
-}
-
-// Main runs the tests of a package that uses Binary, and exits. Call it from TestMain.
-func Main(m *testing.M) {
-	dir, err := os.MkdirTemp("", "brolga-bin")
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	built.dir = dir
-	code := m.Run()
-	os.RemoveAll(dir)
-	os.Exit(code)
-}
-
-// Binary returns the path of the brolga executable, in a directory that also contains the kafka-* links. The make
-// targets build it once and pass its path in the environment variable BROLGA. Otherwise the first call builds it from
-// the checkout.
+// Binary returns the result of proctest.Binary, or fails the test.
 func Binary(t testing.TB) string {
 	t.Helper()
-	if path := os.Getenv("BROLGA"); path != "" {
-		if _, err := os.Stat(path); err != nil {
-			t.Fatalf("BROLGA: %v", err)
-		}
-		return path
-	}
-	if built.dir == "" {
-		t.Fatal("TestMain must call harness.Main")
-	}
-	root, path := Root(t), filepath.Join(built.dir, "brolga")
-	built.once.Do(func() { built.err = build(root, path) })
-	if built.err != nil {
-		t.Fatal(built.err)
+	path, err := proctest.Binary()
+	if err != nil {
+		t.Fatal(err)
 	}
 	return path
-}
-
-// build compiles the checkout in root to path and creates the links next to it.
-func build(root, path string) error {
-	// go test caches a result until a file or directory opened by the test process changes. It does not track the files
-	// that the compiler reads, so walk the sources here.
-	for _, sources := range []string{"cmd", "internal"} {
-		err := filepath.WalkDir(filepath.Join(root, sources), func(_ string, entry fs.DirEntry, err error) error {
-			if err == nil && entry.Name() == "node_modules" {
-				return fs.SkipDir
-			}
-			return err
-		})
-		if err != nil {
-			return err
-		}
-	}
-	for _, args := range [][]string{
-		{"go", "build", "-buildvcs=false", "-ldflags", "-s -w", "-o", path, "./cmd/brolga"},
-		{"sh", "scripts/link-tools.sh", filepath.Dir(path)},
-	} {
-		cmd := exec.Command(args[0], args[1:]...)
-		cmd.Dir = root
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return fmt.Errorf("%s: %w\n%s", cmd, err, out)
-		}
-	}
-	return nil
 }

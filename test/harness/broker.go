@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"context"
 	"fmt"
 	"net"
 	"os/exec"
@@ -12,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
 // Broker is a broker in a separate process: brolga or, with COMPAT_TARGET=kafka, Apache Kafka. Its data is kept across
@@ -34,7 +33,6 @@ type target interface {
 	// command returns the command that starts a broker with these properties and with data in dir,
 	// which it may format.
 	command(t testing.TB, dir string, props map[string]string) *exec.Cmd
-	startTimeout() time.Duration
 	// stopTimeout returns the timeout and the expected exit code for a shutdown with SIGTERM.
 	stopTimeout() (limit time.Duration, code int)
 }
@@ -98,31 +96,13 @@ func (b *Broker) run(t testing.TB) {
 			t.Logf("broker log:\n%s", tail(b.Log(), 16<<10))
 		}
 	})
-	ctx, cancel := context.WithTimeout(t.Context(), b.target.startTimeout())
-	defer cancel()
-	for ping(ctx, b.Address) != nil {
-		select {
-		case <-b.process.Done():
-			t.Fatalf("the broker exited: %v", b.process.err)
-		case <-ctx.Done():
-			t.Fatal("timed out waiting for the broker to respond")
-		case <-time.After(10 * time.Millisecond):
-		}
+	if err := b.process.AwaitBroker(t.Context(), b.Address); err != nil {
+		t.Fatalf("the broker did not start: %v", err)
 	}
-}
-
-// ping requests the broker's metadata on a new connection.
-func ping(ctx context.Context, address string) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.RequestRetries(0))
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	return client.Ping(ctx)
 }
 
 // Pid returns the process ID.
-func (b *Broker) Pid() int { return b.process.cmd.Process.Pid }
+func (b *Broker) Pid() int { return b.process.Pid() }
 
 // Log returns the output of the broker, including earlier processes.
 func (b *Broker) Log() string {
@@ -162,23 +142,11 @@ func (b *Broker) Restart(t testing.TB, overrides ...string) {
 // brolga runs the built executable.
 type brolga struct{}
 
-func (brolga) startTimeout() time.Duration { return time.Minute }
-
 func (brolga) stopTimeout() (time.Duration, int) { return 20 * time.Second, 0 }
 
 func (brolga) command(t testing.TB, dir string, props map[string]string) *exec.Cmd {
 	t.Helper()
-	args := []string{"server"}
-	for key, value := range props {
-		args = append(args, "--override", key+"="+value)
-	}
-	args = append(args, "--override", "log.dirs="+dir+"/data")
-	for _, key := range []string{"console.listener", "metrics.listener", "schema.registry.listener"} {
-		if props[key] == "" {
-			args = append(args, "--override", key+"=none")
-		}
-	}
-	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), Binary(t), args...)
+	cmd := proctest.Standalone(Binary(t), dir+"/data", proctest.Lines(props)...)
 	cmd.Dir = dir
 	return cmd
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
 // apacheKafka runs the pinned release of Apache Kafka as a combined node, in a JVM small enough to run alongside the
@@ -20,11 +22,6 @@ type apacheKafka struct {
 
 // brokerClass is Kafka's main class.
 const brokerClass = "kafka.Kafka"
-
-// clusterID can be any valid ID, because the directory is always new.
-const clusterID = "MkU3OEVBNTcwNTJENDM2Qg"
-
-func (apacheKafka) startTimeout() time.Duration { return time.Minute }
 
 // stopTimeout implements target. 143 is the exit code of a JVM after SIGTERM.
 func (apacheKafka) stopTimeout() (time.Duration, int) { return 30 * time.Second, 143 }
@@ -46,16 +43,12 @@ func (k apacheKafka) command(t testing.TB, dir string, props map[string]string) 
 	all["controller.listener.names"] = "CONTROLLER"
 	all["controller.quorum.voters"] = "1@" + controller
 	all["log.dirs"] = filepath.Join(dir, "data")
-	var text strings.Builder
-	for key, value := range all {
-		fmt.Fprintf(&text, "%s=%s\n", key, value)
-	}
 	file := filepath.Join(dir, "server.properties")
-	if err := os.WriteFile(file, []byte(text.String()), 0o600); err != nil {
+	if err := proctest.WriteConfig(file, proctest.Lines(all)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "data", "meta.properties")); err != nil {
-		FormatKafka(t, "-t", clusterID, "-c", file)
+		FormatKafka(t, "-t", proctest.ClusterID, "-c", file)
 	}
 	return java(t, "broker", brokerClass, file)
 }

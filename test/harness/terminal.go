@@ -17,8 +17,7 @@ func (s Tools) StartOnTerminal(t testing.TB, tool string, args ...string) *Proce
 	cmd := s.cmd(t, tool, args...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = tty, tty, tty
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true, Ctty: 0}
-	p := &Process{Stdin: screen, Stdout: &Output{}, Stderr: &Output{}, cmd: cmd, done: make(chan struct{})}
-	p.launch(t)
+	p := &Process{Process: launch(t, cmd), Stdin: screen, Stdout: &Output{}, Stderr: &Output{}}
 	tty.Close()
 	read := make(chan struct{})
 	go func() {

@@ -22,6 +22,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -72,20 +73,6 @@ func run(stdin string, words ...string) (string, error) {
 	return stdout.String(), nil
 }
 
-// eventually is like harness.Eventually, but polls less often.
-func eventually(t *testing.T, cond func() error) {
-	t.Helper()
-	pause := time.NewTicker(300 * time.Millisecond)
-	defer pause.Stop()
-	harness.Eventually(t, limit, func() error {
-		err := cond()
-		if err != nil {
-			<-pause.C
-		}
-		return err
-	})
-}
-
 // controlPlane is etcd and kube-apiserver, with one namespace for the release, which is named brolga.
 type controlPlane struct {
 	*testing.T
@@ -118,7 +105,7 @@ func startControlPlane(t *testing.T) *controlPlane {
 		"--token-auth-file", c.write("tokens.csv", c.token+",admin,admin,system:masters\n"),
 		"--service-account-issuer", "https://kubernetes.default.svc",
 		"--service-account-key-file", keyFile, "--service-account-signing-key-file", keyFile)
-	eventually(t, func() error { return c.call("GET", "/readyz", nil, nil) })
+	waittest.Eventually(t, limit, func() error { return c.call("GET", "/readyz", nil, nil) })
 	labels := object{"pod-security.kubernetes.io/enforce": "restricted", "pod-security.kubernetes.io/warn": "restricted"}
 	c.check(c.call("POST", "/api/v1/namespaces", object{"metadata": object{"name": c.namespace, "labels": labels}}, nil))
 	return c
@@ -129,7 +116,7 @@ func (c *controlPlane) startControllers() {
 	c.start("kube-controller-manager", "--kubeconfig", c.file("kubeconfig"), "--secure-port", "0", "--leader-elect=false",
 		"--root-ca-file", c.file("apiserver.crt"), "--controllers",
 		"statefulset,job,serviceaccount,root-ca-cert-publisher,garbagecollector,pvc-protection,disruption")
-	eventually(c.T, func() error { return c.call("GET", c.path("serviceaccounts/default"), nil, nil) })
+	waittest.Eventually(c.T, limit, func() error { return c.call("GET", c.path("serviceaccounts/default"), nil, nil) })
 }
 
 // start runs a server until the test ends.

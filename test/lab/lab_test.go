@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -20,7 +21,7 @@ func lines(n int) []string {
 	return all[:n]
 }
 
-func TestMain(m *testing.M) { harness.Main(m) }
+func TestMain(m *testing.M) { proctest.Main(m) }
 
 // runPartsCAndD runs the command line and consumer group parts on a new broker and returns the
 // transcript.

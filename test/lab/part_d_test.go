@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -58,7 +59,7 @@ func committedOffsets(d *session) {
 func awaitStable(d *session, group string) {
 	d.Helper()
 	admin := harness.Admin(d, d.broker.Address)
-	harness.Eventually(d, limit, func() error {
+	waittest.Eventually(d, limit, func() error {
 		groups, err := admin.DescribeGroups(d.Context(), group)
 		if err != nil {
 			return err

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -79,7 +80,7 @@ func (w *failoverLab) failBroker(name string, begin, restore func(*fleet.Node)) 
 	}
 	started := time.Now()
 	begin(w.fleet.Node(int32(victim)))
-	harness.Eventually(w, limit, func() error {
+	waittest.Eventually(w, limit, func() error {
 		for _, p := range w.describe() {
 			if p.leader == victim || slices.Contains(p.isr, victim) || len(p.isr) != 2 {
 				return fmt.Errorf("%s of broker %d: %+v", name, victim, p)
@@ -94,7 +95,7 @@ func (w *failoverLab) failBroker(name string, begin, restore func(*fleet.Node)) 
 		w.Errorf("%s: under-replicated: %s", name, under)
 	}
 	restore(w.fleet.Node(int32(victim)))
-	harness.Eventually(w, limit, func() error {
+	waittest.Eventually(w, limit, func() error {
 		for _, p := range w.describe() {
 			if len(p.isr) != 3 || p.leader != p.replicas[0] {
 				return fmt.Errorf("broker %d is back: %+v", victim, p)
@@ -192,7 +193,7 @@ func (w *failoverLab) storedOnceInOrder(acked []int) {
 // seen checks that the long-running consumer has printed every acknowledged line.
 func (w *failoverLab) seen(reader *harness.Process, acked []int) {
 	w.Helper()
-	harness.Eventually(w, limit, func() error {
+	waittest.Eventually(w, limit, func() error {
 		out := reader.Stdout.String()
 		for _, n := range acked {
 			if !strings.Contains(out, fmt.Sprintf("Your string message %d\n", n)) {
@@ -247,7 +248,7 @@ func (l *producerLoop) run(t *testing.T, address string) {
 func (l *producerLoop) await(t *testing.T, n int) {
 	t.Helper()
 	want := l.count() + n
-	harness.Eventually(t, limit, func() error {
+	waittest.Eventually(t, limit, func() error {
 		if have := l.count(); have < want {
 			return fmt.Errorf("%d lines are acknowledged, want %d", have, want)
 		}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -90,7 +91,7 @@ func (m machine) run(script string, want ...string) string {
 // await repeats a script until it succeeds.
 func (m machine) await(script string) {
 	m.Helper()
-	harness.Eventually(m.T, 2*time.Minute, func() error {
+	waittest.Eventually(m.T, 2*time.Minute, func() error {
 		_, err := m.try(script)
 		return err
 	})

@@ -9,9 +9,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"syscall"
-	"time"
+
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
 // The only bucket and the credentials of a Server.
@@ -30,8 +30,7 @@ type Server struct {
 	Dir     string // for the data and the log
 	Address string // host:port
 
-	process *os.Process
-	exited  chan struct{}
+	process *proctest.Process
 }
 
 // Binary returns the path of the server in the checkout at root, or an error if it is not installed.
@@ -59,64 +58,46 @@ func (s *Server) Start(ctx context.Context) error {
 	if err := os.MkdirAll(filepath.Join(s.Dir, "data", Bucket), 0o755); err != nil {
 		return err
 	}
-	log, err := os.OpenFile(filepath.Join(s.Dir, "log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
-	if err != nil {
-		return err
-	}
-	defer log.Close()
 	cmd := exec.Command(s.Binary, "server", "--quiet", "--address", s.Address, "--certs-dir", filepath.Join(s.Dir, "certs"),
 		filepath.Join(s.Dir, "data"))
 	cmd.Env = []string{"HOME=" + s.Dir, "MINIO_ROOT_USER=" + AccessKey, "MINIO_ROOT_PASSWORD=" + SecretKey,
 		"MINIO_BROWSER=off", "MINIO_UPDATE=off"}
-	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	started, exited := make(chan error), make(chan struct{})
-	go func() {
-		runtime.LockOSThread() // Pdeathsig refers to the parent's thread
-		defer close(exited)
-		err := cmd.Start()
-		if started <- err; err == nil {
-			_ = cmd.Wait() // the server only exits when it is killed or fails to start, which awaitReady reports
-		}
-	}()
-	if err := <-started; err != nil {
+	logFile := filepath.Join(s.Dir, "log")
+	p, err := proctest.StartLogged(cmd, logFile)
+	if err != nil {
 		return err
 	}
-	s.process, s.exited = cmd.Process, exited
-	return s.awaitReady(ctx)
+	s.process = p
+	if err := p.AwaitReady(ctx, s.checkHealth); err != nil {
+		log, _ := os.ReadFile(logFile) // only for the message
+		return fmt.Errorf("the S3 server did not start: %w: %s", err, log)
+	}
+	return nil
 }
 
-func (s *Server) awaitReady(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	for {
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+s.Address+"/minio/health/cluster", nil)
-		if err != nil {
-			return err
-		}
-		if resp, err := http.DefaultClient.Do(req); err == nil {
-			if resp.Body.Close(); resp.StatusCode == http.StatusOK {
-				return nil
-			}
-		}
-		select {
-		case <-time.After(100 * time.Millisecond):
-			continue
-		case <-s.exited:
-		case <-ctx.Done():
-		}
-		log, _ := os.ReadFile(filepath.Join(s.Dir, "log")) // only for the message
-		return fmt.Errorf("the S3 server did not start: %s", log)
+func (s *Server) checkHealth(ctx context.Context) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+s.Address+"/minio/health/cluster", nil)
+	if err != nil {
+		return err
 	}
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return err
+	}
+	resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return fmt.Errorf("the health check returned %s", resp.Status)
+	}
+	return nil
 }
 
 // Kill kills the server with SIGKILL and reports whether it was running.
 func (s *Server) Kill() bool {
-	if s.process == nil {
+	if !s.process.Running() {
 		return false
 	}
-	err := s.process.Kill()
-	<-s.exited
-	return err == nil
+	s.process.Kill()
+	return true
 }
 
 // Pause suspends the server, so that it accepts connections but does not respond. It reports whether it was running.

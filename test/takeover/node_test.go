@@ -12,10 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/launch/proctest"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-func TestMain(m *testing.M) { harness.Main(m) }
+func TestMain(m *testing.M) { proctest.Main(m) }
 
 const timeout = 3 * time.Minute
 
@@ -91,7 +93,7 @@ func (n *node) startBrolga() { n.await(harness.RunServer(n.T, n.dir, n.propertie
 
 func (n *node) await(p *harness.Process) {
 	n.process = p
-	harness.Eventually(n.T, timeout, func() error {
+	waittest.Eventually(n.T, timeout, func() error {
 		select {
 		case <-p.Done():
 			n.Fatalf("the server exited:\n%s%s", p.Stdout, p.Stderr)

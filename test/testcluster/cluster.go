@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -234,15 +235,9 @@ func (c *Cluster) CreateTopic(name string, partitions int32, configs ...string) 
 // Eventually retries try until it succeeds, and fails the test after limit in simulated time.
 func (c *Cluster) Eventually(limit time.Duration, what string, try func() error) {
 	c.T.Helper()
-	for end := time.Now().Add(limit); ; time.Sleep(50 * time.Millisecond) {
-		err := try()
-		if err == nil {
-			return
-		}
-		if time.Now().After(end) {
-			c.failf("%s: %v after %v", what, err, limit)
-			c.T.FailNow()
-		}
+	if err := waittest.Poll(context.Background(), limit, 50*time.Millisecond, try); err != nil {
+		c.failf("%s: %v", what, err)
+		c.T.FailNow()
 	}
 }
 

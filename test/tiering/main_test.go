@@ -18,11 +18,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-func TestMain(m *testing.M) { harness.Main(m) }
+func TestMain(m *testing.M) { proctest.Main(m) }
 
 // limit is the timeout of all waits. It allows for a busy machine.
 const limit = 90 * time.Second
@@ -144,7 +146,7 @@ func (c cluster) replica(n *fleet.Node, topic string) (adminapi.TieredPartition,
 func (c cluster) awaitEviction(topic string, below int64, nodes ...*fleet.Node) {
 	c.Helper()
 	for _, n := range nodes {
-		harness.Eventually(c, limit, func() error {
+		waittest.Eventually(c, limit, func() error {
 			r, err := c.replica(n, topic)
 			if err == nil && r.LocalStartOffset < below {
 				err = fmt.Errorf("node %d has not evicted up to %d: %+v", n.ID, below, r)
@@ -157,7 +159,7 @@ func (c cluster) awaitEviction(topic string, below int64, nodes ...*fleet.Node) 
 // await runs a brolga command until it exits with the code and prints all of want, separated by |.
 func (c cluster) await(code int, want string, args ...string) {
 	c.Helper()
-	harness.Eventually(c, limit, func() error {
+	waittest.Eventually(c, limit, func() error {
 		cmd := exec.CommandContext(c.Context(), harness.Binary(c), slices.Concat(args, []string{"--bootstrap-server", c.Bootstrap()})...)
 		out, _ := cmd.CombinedOutput()
 		missing := slices.ContainsFunc(strings.Split(want, "|"), func(s string) bool { return !strings.Contains(string(out), s) })

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/wire"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
@@ -191,7 +192,7 @@ func TestGarbageCollectionStopsForACopyOfTheCluster(t *testing.T) {
 	c.awaitEviction("kept", 30, f.Nodes...)
 	c.await(1, "add --yes", "storage", "claim")
 	c.await(0, "Claimed the store", "storage", "claim", "--yes")
-	harness.Eventually(t, limit, func() error {
+	waittest.Eventually(t, limit, func() error {
 		if left := dataObjects(t, dir); slices.ContainsFunc(garbage, func(path string) bool { return slices.Contains(left, path) }) {
 			return fmt.Errorf("some of %v remain in %v", garbage, left)
 		}

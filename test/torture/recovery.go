@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/test/testcluster/dump"
 	"github.com/brolga-io/brolga/test/testcluster/history"
@@ -24,7 +25,7 @@ func (r *round) dryRunRecovery(n *cluster.Node) {
 		return
 	}
 	when := fmt.Sprintf("before start %d at %.1fs", n.Starts()+1, time.Since(r.begin).Seconds())
-	all, err := dump.Recover(vfs.OS, copied, cluster.ClusterID, int32(n.ID), when, topic)
+	all, err := dump.Recover(vfs.OS, copied, proctest.ClusterID, int32(n.ID), when, topic)
 	if err != nil {
 		r.reportViolation("I19 recovery safety: %v", err)
 	}

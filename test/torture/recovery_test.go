@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/test/testcluster/history"
@@ -23,7 +24,7 @@ func crashedDataDir(t *testing.T) string {
 		t.Fatal(err)
 	}
 	dirs, err := logdir.Open(logdir.Config{
-		Dirs: []string{dir}, NodeID: 1, ClusterID: cluster.ClusterID, Format: true, NewID: func() logdir.UUID { return logdir.UUID{9} },
+		Dirs: []string{dir}, NodeID: 1, ClusterID: proctest.ClusterID, Format: true, NewID: func() logdir.UUID { return logdir.UUID{9} },
 	},
 		vfs.OS, func() int64 { return time.Now().UnixMilli() })
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/s3"
 	"github.com/brolga-io/brolga/test/testcluster/history"
 	"github.com/brolga-io/brolga/test/torture/cluster"
@@ -267,7 +268,7 @@ func (r *round) heal(ctx context.Context, v *result) error {
 // await waits up to limit for a condition that the cluster must reach without intervention.
 func (r *round) await(ctx context.Context, v *result, what string, limit time.Duration, done func() error) error {
 	begin := time.Now()
-	err := r.cluster.Eventually(ctx, recoveryTimeout, done)
+	err := waittest.Poll(ctx, recoveryTimeout, cluster.PollInterval, done)
 	one := history.Wait{What: what, Took: time.Since(begin), Limit: limit, Done: err == nil}
 	r.h.Record(func(h *history.History) { h.Waits = append(h.Waits, one) })
 	v.Healed = max(v.Healed, one.Took.Seconds())

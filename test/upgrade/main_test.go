@@ -5,7 +5,7 @@ package upgrade
 import (
 	"testing"
 
-	"github.com/brolga-io/brolga/test/harness"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
-func TestMain(m *testing.M) { harness.Main(m) }
+func TestMain(m *testing.M) { proctest.Main(m) }

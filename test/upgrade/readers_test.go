@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -83,7 +84,7 @@ func TestGroupAcrossAnUpgrade(t *testing.T) {
 // upgraded.
 func awaitConsumerProtocol(t *testing.T, ctx context.Context, admin *kadm.Client) {
 	t.Helper()
-	harness.Eventually(t, timeout, func() error {
+	waittest.Eventually(t, timeout, func() error {
 		nodes, err := admin.ApiVersions(ctx)
 		if err != nil || len(nodes) != 3 {
 			return fmt.Errorf("%d nodes: %w", len(nodes), err)
@@ -146,7 +147,7 @@ func (r *readers) awaitProgress(t *testing.T) {
 	for p := range before {
 		before[p] = r.committed[p].Load()
 	}
-	harness.Eventually(t, timeout, func() error {
+	waittest.Eventually(t, timeout, func() error {
 		for p := range before {
 			if n := r.committed[p].Load(); n <= before[p] {
 				return fmt.Errorf("partition %d is still committed up to %d", p, n)
@@ -160,7 +161,7 @@ func (r *readers) awaitProgress(t *testing.T) {
 func (r *readers) awaitType(t *testing.T, ctx context.Context, want string) {
 	t.Helper()
 	client := r.f.Client(t)
-	harness.Eventually(t, timeout, func() error {
+	waittest.Eventually(t, timeout, func() error {
 		resp, err := kmsg.NewPtrListGroupsRequest().RequestWith(ctx, client) // sent to every broker
 		if err != nil {
 			return err

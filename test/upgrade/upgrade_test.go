@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -108,7 +109,7 @@ func upgrade(t *testing.T, from, to string) {
 // awaitInSync waits until all partitions have a leader and all replicas are in sync.
 func awaitInSync(t *testing.T, ctx context.Context, admin *kadm.Client) {
 	t.Helper()
-	harness.Eventually(t, timeout, func() error {
+	waittest.Eventually(t, timeout, func() error {
 		topics, err := admin.ListTopics(ctx)
 		if err != nil {
 			return err
@@ -167,7 +168,7 @@ func (l *load) awaitProgress(t *testing.T) {
 	for p := range before {
 		before[p] = l.acked[p].Load()
 	}
-	harness.Eventually(t, timeout, func() error {
+	waittest.Eventually(t, timeout, func() error {
 		for p := range before {
 			if n := l.acked[p].Load(); n < before[p]+20 {
 				return fmt.Errorf("partition %d: record %d after %d", p, n, before[p])

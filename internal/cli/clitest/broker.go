@@ -1,19 +1,20 @@
 package clitest
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/launch/proctest"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // Broker holds the addresses of node 1 of a test cluster.
@@ -58,29 +59,16 @@ func StartBroker(t *testing.T, brokers int, settings ...string) Broker {
 		}
 	}
 	AwaitPort(t, first.Bootstrap)
-	if !formsCluster(first.Bootstrap, brokers) {
-		t.Fatalf("%d nodes failed to form a cluster", brokers)
-	}
-	return first
-}
-
-// formsCluster waits up to a minute for the metadata to list all brokers, and reports whether it did.
-func formsCluster(addr string, brokers int) bool {
-	cl, err := kgo.NewClient(kgo.SeedBrokers(addr), kgo.RetryTimeout(time.Second))
+	cl, err := kgo.NewClient(kgo.SeedBrokers(first.Bootstrap), kgo.RetryTimeout(time.Second))
 	if err != nil {
-		return false
+		t.Fatal(err)
 	}
 	defer cl.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	for ctx.Err() == nil {
-		resp, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, cl)
-		if err == nil && len(resp.Brokers) == brokers {
-			return true
-		}
-		<-time.After(100 * time.Millisecond)
-	}
-	return false
+	waittest.Until(t, "all brokers have registered", func() bool {
+		resp, err := kmsg.NewPtrMetadataRequest().RequestWith(t.Context(), cl)
+		return err == nil && len(resp.Brokers) == brokers
+	})
+	return first
 }
 
 // StartNode starts one brolga process with both roles and does not wait for it. voters is the value of
@@ -114,23 +102,27 @@ metrics.listener=none
 		t.Fatal(err)
 	}
 	if format {
-		const clusterID = "MkU3OEVBNTcwNTJENDM2Qg"
-		out, err := exec.Command(Binary(t), "kafka-storage", "format", "--cluster-id", clusterID, "--config", file).CombinedOutput()
-		if err != nil {
-			t.Fatalf("%v: %s", err, out)
+		if err := proctest.Format(Binary(t), file); err != nil {
+			t.Fatal(err)
 		}
 	}
-	cmd := exec.Command(Binary(t), "server", file)
+	StartProcess(t, fmt.Sprint("broker ", id), exec.Command(Binary(t), "server", file))
+}
+
+// StartProcess starts a program and kills it when the test ends. If the test fails, the end of the output is logged.
+func StartProcess(t *testing.T, name string, cmd *exec.Cmd) *proctest.Process {
+	t.Helper()
 	var log Buffer
 	cmd.Stdout, cmd.Stderr = &log, &log
-	if err := cmd.Start(); err != nil {
+	p, err := proctest.Start(cmd)
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = cmd.Process.Signal(syscall.SIGTERM)
-		_ = cmd.Wait()
+		p.Kill()
 		if t.Failed() {
-			t.Logf("log of broker %d:\n%s", id, LastLines(log.String(), 20))
+			t.Logf("log of %s:\n%s", name, LastLines(log.String(), 20))
 		}
 	})
+	return p
 }

@@ -3,7 +3,7 @@ package doctor
 import (
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
-func TestMain(m *testing.M) { clitest.Main(m) }
+func TestMain(m *testing.M) { proctest.Main(m) }

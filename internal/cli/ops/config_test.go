@@ -10,9 +10,10 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/inspect"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
-func TestMain(m *testing.M) { clitest.Main(m) }
+func TestMain(m *testing.M) { proctest.Main(m) }
 
 // jsonSettings runs `brolga config --json` and returns the settings by name.
 func jsonSettings(t *testing.T, change func(*process.Env), args ...string) map[string]inspect.Setting {

@@ -2,6 +2,7 @@ package ops
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -9,9 +10,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 func TestServerArgs(t *testing.T) {
@@ -144,12 +145,7 @@ func TestStartAndStop(t *testing.T) {
 	if code, out := run("kafka-server-stop"); code != 0 || out != "" {
 		t.Errorf("stop: exit %d, %s", code, out)
 	}
-	for deadline := time.Now().Add(20 * time.Second); len(serverProcesses("/proc", binary, os.Getpid())) > 0; <-time.After(
-		20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the server did not exit")
-		}
-	}
+	waittest.Until(t, "the server exits", func() bool { return len(serverProcesses("/proc", binary, os.Getpid())) == 0 })
 	if code, out := run("kafka-server-stop"); code != 1 || out != "No kafka server to stop\n" {
 		t.Errorf("stop without a server: exit %d, %s", code, out)
 	}
@@ -159,13 +155,11 @@ func TestStartAndStop(t *testing.T) {
 // waiting for the port is not enough.
 func awaitLine(t *testing.T, file, text string) {
 	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); ; <-time.After(20 * time.Millisecond) {
+	waittest.Eventually(t, waittest.Timeout, func() error {
 		log, err := os.ReadFile(file)
-		if err == nil && bytes.Contains(log, []byte(text)) {
-			return
+		if err == nil && !bytes.Contains(log, []byte(text)) {
+			return fmt.Errorf("no %q in %s:\n%s", text, file, log)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("no %q in %s: %v\n%s", text, file, err, log)
-		}
-	}
+		return err
+	})
 }

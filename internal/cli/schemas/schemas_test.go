@@ -19,10 +19,11 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 	"github.com/brolga-io/brolga/internal/schema"
 )
 
-func TestMain(m *testing.M) { clitest.Main(m) }
+func TestMain(m *testing.M) { proctest.Main(m) }
 
 // node is a broker process with a schema registry, and a directory for the tools' files.
 type node struct {

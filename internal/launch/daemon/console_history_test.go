@@ -9,13 +9,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 const ownCluster = "/api/v1/clusters/brolga"
@@ -23,13 +23,12 @@ const ownCluster = "/api/v1/clusters/brolga"
 // await polls a route until its response satisfies a condition.
 func (b *browser) await(path string, done func(response string) bool) {
 	b.t.Helper()
-	tick, deadline := time.NewTicker(100*time.Millisecond), time.Now().Add(time.Minute)
-	defer tick.Stop()
-	for text := ""; !done(text); text = b.expect(http.StatusOK, "GET", path, "") {
-		if now := <-tick.C; now.After(deadline) {
-			b.t.Fatalf("%s never had the expected response; the last was %s", path, text)
+	waittest.Eventually(b.t, waittest.Timeout, func() error {
+		if text := b.expect(http.StatusOK, "GET", path, ""); !done(text) {
+			return fmt.Errorf("unexpected response from %s: %s", path, text)
 		}
-	}
+		return nil
+	})
 }
 
 func containing(part string) func(string) bool {

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 func provision(t *testing.T, bootstrap, resources string) error {
@@ -27,13 +28,6 @@ func adminOf(t *testing.T, bootstrap string) *kadm.Client {
 	must(t, err)
 	t.Cleanup(client.Close)
 	return kadm.NewClient(client)
-}
-
-func eventually(t *testing.T, attempt func(context.Context) error) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	must(t, retry(ctx, discard(), "", attempt))
 }
 
 func TestProvisionCreatesOnlyWhatIsMissing(t *testing.T) {
@@ -53,7 +47,8 @@ func TestProvisionCreatesOnlyWhatIsMissing(t *testing.T) {
 			{"resource": "transactionalId", "name": "tx-", "patternType": "prefixed", "operations": ["Write", "Describe"]},
 			{"resource": "cluster", "operations": ["DescribeConfigs"]}]}]}`, filepath.Join(mount(t, "p", "secret"), "p")))
 	wantError(t, err, "failed to create topic bad: Unknown topic config name: retention")
-	eventually(t, func(ctx context.Context) error {
+	waittest.Eventually(t, waittest.Timeout, func() error {
+		ctx := t.Context()
 		topics, err1 := admin.ListTopics(ctx, "old", "new")
 		users, err2 := admin.DescribeUserSCRAMs(ctx)
 		filter := kadm.NewACLs().AnyResource().ResourcePatternType(kadm.ACLPatternAny).Operations().Allow("User:new").AllowHosts()
@@ -100,7 +95,8 @@ func TestScaleDownRequiresEmptyNodes(t *testing.T) {
 	wantError(t, check(1, both), "")
 	wantError(t, check(1, "1@a:1"), "Node 2 is a voter")
 	must(t, provision(t, cluster.Bootstrap, `{"topics": [{"name": "t", "partitions": 4, "replicationFactor": 1}]}`))
-	eventually(t, func(ctx context.Context) error {
+	waittest.Eventually(t, waittest.Timeout, func() error {
+		ctx := t.Context()
 		self := &syncCheck{id: 1, broker: cluster.Bootstrap}
 		topics, err := adminOf(t, cluster.Bootstrap).ListTopics(ctx, "t")
 		return errors.Join(err, topics.Error(), self.check(ctx))

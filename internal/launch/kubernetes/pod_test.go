@@ -19,12 +19,12 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/auth/provision"
-	"github.com/brolga-io/brolga/internal/cli/clitest"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/launch/container"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
-func TestMain(m *testing.M) { clitest.Main(m) }
+func TestMain(m *testing.M) { proctest.Main(m) }
 
 func discard() *slog.Logger { return slog.New(slog.DiscardHandler) }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/schema/registry"
 	"github.com/brolga-io/brolga/internal/schema/registry/store"
@@ -316,7 +317,7 @@ func TestLookupAndGeneration(t *testing.T) {
 	check(schema.ID{Number: 1}, "other", registry.ErrNotFound)
 	before := reader.Generation()
 	writer.has("DELETE /subjects/s", "")
-	eventually(t, "the deletion reaches the other node without a request", func() bool { return reader.Generation() != before })
+	waittest.Until(t, "the deletion reaches the other node without a request", func() bool { return reader.Generation() != before })
 	check(schema.ID{Number: 1}, "s", registry.ErrNotFound)
 }
 

@@ -10,24 +10,13 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/schema/registry"
 )
-
-func eventually(t testing.TB, what string, done func() bool) {
-	t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for deadline := time.Now().Add(time.Minute); !done(); <-tick.C {
-		if time.Now().After(deadline) {
-			t.Fatal("timed out waiting until " + what)
-		}
-	}
-}
 
 func (k *cluster) createTopic(partitions int32, policy string) {
 	must(k.admin.CreateTopic(k.t.Context(), partitions, 1, map[string]*string{"cleanup.policy": &policy}, registry.Topic))
@@ -256,7 +245,7 @@ func TestADeletedIDIsNotReusedAfterCompactionAndRestart(t *testing.T) {
 	r.register("gone", avro("b"), 1, 2)
 	r.purge("gone")
 	k.configure("segment.ms=1", "min.cleanable.dirty.ratio=0", "delete.retention.ms=0")
-	eventually(t, "compaction has removed the schema and its tombstone", func() bool {
+	waittest.Until(t, "compaction has removed the schema and its tombstone", func() bool {
 		r.has("PUT /config", `{"compatibility":"FULL"}`)
 		return !slices.ContainsFunc(k.records(), func(r *kgo.Record) bool { return string(r.Key) == schemaKey("gone", 1) })
 	})
@@ -316,7 +305,7 @@ func TestAForeignWriterMakesTheRegistryReadOnly(t *testing.T) {
 	r := k.registry()
 	r.register("s", avro("a"), 1, 1)
 	k.produce(noopKey, "") // what Confluent's registry writes when it starts
-	eventually(t, "the metric changes without a request", func() bool { return r.Counts().ReadOnly })
+	waittest.Until(t, "the metric changes without a request", func() bool { return r.Counts().ReadOnly })
 	r.fails("POST /subjects/t/versions", avro("b"), 42205, "another schema registry has written")
 	k.registry().fails("POST /subjects/t/versions", avro("b"), 42205)
 	r.has("GET /schemas/ids/1", "")

@@ -3,10 +3,8 @@ package fleet
 import (
 	"context"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -16,6 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/launch/proctest"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -126,12 +126,8 @@ func (n *Node) Get(key string) string { return n.props[key] }
 // Config writes the node's server.properties and returns its path.
 func (n *Node) Config(t testing.TB) string {
 	t.Helper()
-	var b strings.Builder
-	for _, key := range slices.Sorted(maps.Keys(n.props)) {
-		fmt.Fprintf(&b, "%s=%s\n", key, n.props[key])
-	}
 	path := filepath.Join(n.Dir, "server.properties")
-	if err := os.WriteFile(path, []byte(b.String()), 0o600); err != nil {
+	if err := proctest.WriteConfig(path, proctest.Lines(n.props)); err != nil {
 		t.Fatal(err)
 	}
 	return path
@@ -186,7 +182,7 @@ func (n *Node) Freeze(t testing.TB) {
 	t.Helper()
 	n.process.Signal(syscall.SIGSTOP)
 	threads := fmt.Sprintf("/proc/%d/task", n.process.Pid())
-	harness.Eventually(t, 10*time.Second, func() error {
+	waittest.Eventually(t, 10*time.Second, func() error {
 		entries, err := os.ReadDir(threads)
 		for _, e := range entries {
 			stat, err := os.ReadFile(filepath.Join(threads, e.Name(), "stat"))
@@ -257,7 +253,7 @@ func (f *Fleet) AwaitBrokers(t testing.TB, want int) {
 			continue
 		}
 		client := f.Client(t, kgo.SeedBrokers(n.Address), kgo.RequestRetries(0))
-		harness.Eventually(t, startTimeout, func() error {
+		waittest.Eventually(t, startTimeout, func() error {
 			if n.Ended() {
 				return nil // the caller reports the unexpected exit
 			}

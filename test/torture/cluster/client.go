@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // Client returns a client of the cluster, which the caller must close.
@@ -150,20 +152,8 @@ func (n *Node) checkMetadata(ctx context.Context, topics []string, check metadat
 
 // AwaitInSync waits until CheckInSync returns nil.
 func (c *Cluster) AwaitInSync(ctx context.Context, limit time.Duration, topics ...string) error {
-	return c.Eventually(ctx, limit, func() error { return c.CheckInSync(ctx, topics...) })
+	return waittest.Poll(ctx, limit, PollInterval, func() error { return c.CheckInSync(ctx, topics...) })
 }
 
-// Eventually calls the function repeatedly until it returns nil or limit expires.
-func (c *Cluster) Eventually(ctx context.Context, limit time.Duration, attempt func() error) error {
-	begin := time.Now()
-	for {
-		err := attempt()
-		if err == nil || ctx.Err() != nil {
-			return err
-		}
-		if took := time.Since(begin); took > limit {
-			return fmt.Errorf("after %v: %w", took.Round(time.Second), err)
-		}
-		time.Sleep(200 * time.Millisecond)
-	}
-}
+// PollInterval is the pause between checks of a cluster's state.
+const PollInterval = 200 * time.Millisecond

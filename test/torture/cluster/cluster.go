@@ -5,10 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"sync"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
 // Options describe the cluster of a run.
@@ -40,11 +41,9 @@ type Cluster struct {
 	Nodes []*Node
 	TLS   *tls.Config // client TLS configuration; nil unless Secured
 
+	ports   proctest.Ports
 	running sync.WaitGroup
 }
-
-// ClusterID is the ID of every torture cluster. Sharing it is safe because the clusters never connect to each other.
-const ClusterID = "4L6g3nShT-eMCtK--X86sw"
 
 // New creates the network and the directories and formats the nodes without starting them.
 func New(o Options) (*Cluster, error) {
@@ -87,14 +86,7 @@ func (n *Node) Format(args ...string) error {
 	if n.c.Secured {
 		args = append(args, "--add-scram", fmt.Sprintf("%s=[name=%s,password=%s]", mechanism, clientUser, password))
 	}
-	args = append([]string{
-		"kafka-storage", "format", "--cluster-id", ClusterID, "--config", filepath.Join(n.Home, "server.properties"),
-	}, args...)
-	out, err := exec.Command(n.c.Binary, args...).CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("failed to format node %d: %w: %s", n.ID, err, out)
-	}
-	return nil
+	return proctest.Format(n.c.Binary, n.configFile(), args...)
 }
 
 // Start starts all nodes.
@@ -138,6 +130,7 @@ func (c *Cluster) Close() {
 		n.Kill()
 	}
 	c.running.Wait()
+	c.ports.Release()
 }
 
 // Node returns the node with the given ID, or nil.

@@ -3,11 +3,11 @@ package cluster
 import (
 	"fmt"
 	"maps"
-	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
 // Listener names. Inter-node traffic uses separate listeners from client traffic.
@@ -25,17 +25,8 @@ func (c *Cluster) assignAddresses(n *Node) (client, broker, controller string, e
 		n.Metrics = n.Host + ":9404"
 		return n.Host + ":9092", n.Host + ":9093", n.Host + ":9094", nil
 	}
-	var free [4]string
-	for i := range free {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return "", "", "", err
-		}
-		defer l.Close() // hold the port until all ports are chosen
-		free[i] = l.Addr().String()
-	}
-	n.Metrics = free[3]
-	return free[0], free[1], free[2], nil
+	err = c.ports.Assign(&client, &broker, &controller, &n.Metrics)
+	return client, broker, controller, err
 }
 
 // configure writes the properties of all nodes.
@@ -123,9 +114,7 @@ func (n *Node) restrictRole(controls bool) {
 
 // write writes the node's server.properties.
 func (n *Node) write() error {
-	var b strings.Builder
-	for _, key := range slices.Sorted(maps.Keys(n.props)) {
-		fmt.Fprintf(&b, "%s=%s\n", key, n.props[key])
-	}
-	return os.WriteFile(filepath.Join(n.Home, "server.properties"), []byte(b.String()), 0o600)
+	return proctest.WriteConfig(n.configFile(), proctest.Lines(n.props))
 }
+
+func (n *Node) configFile() string { return filepath.Join(n.Home, "server.properties") }

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -10,6 +9,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
 // Node is a member of a cluster, with its directory, its properties and its current process.
@@ -28,18 +29,11 @@ type Node struct {
 	mu            sync.Mutex
 	binary        string
 	limits        Limits
-	process       *process
+	process       *proctest.Process
+	paused        bool
 	starts        int
 	expectRunning bool // the process should be running, so an exit is unexpected
 	ends          []string
-}
-
-// process is a single run of a node's binary.
-type process struct {
-	cmd    *exec.Cmd
-	log    *os.File
-	done   chan struct{}
-	paused bool
 }
 
 // Start starts the node's process without waiting for it. It first calls Options.Before.
@@ -55,73 +49,66 @@ func (n *Node) Start() error {
 func (n *Node) StartDamaged() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.process != nil && n.process.running() {
+	if n.process.Running() {
 		return nil
 	}
 	return n.startLocked()
 }
 
 func (n *Node) startLocked() error {
-	log, err := os.OpenFile(n.LogFile(), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
-	if err != nil {
-		return err
-	}
-	args := n.limits.command([]string{n.binary, "server", filepath.Join(n.Home, "server.properties")})
+	n.recordExitLocked()
+	args := n.limits.command([]string{n.binary, "server", n.configFile()})
 	if n.c.Isolated {
 		args = append([]string{"nsenter", "--net=/run/netns/" + namespace(n.ID)}, args...)
 	}
-	p := &process{cmd: exec.Command(args[0], args[1:]...), log: log, done: make(chan struct{})}
-	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = n.Home, log, log
-	p.cmd.Env = append(append(os.Environ(), n.c.env(n.ID)...), n.limits.env()...)
-	if err := p.cmd.Start(); err != nil {
-		return errors.Join(err, log.Close())
+	cmd := exec.Command(args[0], args[1:]...)
+	cmd.Dir = n.Home
+	cmd.Env = append(append(os.Environ(), n.c.env(n.ID)...), n.limits.env()...)
+	p, err := proctest.StartLogged(cmd, n.LogFile())
+	if err != nil {
+		return err
 	}
 	n.process, n.expectRunning = p, true
+	n.paused = false
 	n.starts++
-	n.c.running.Go(func() { n.runProcess(p) })
+	n.c.running.Go(func() {
+		<-p.Done()
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.recordExitLocked()
+	})
 	return nil
 }
 
-// runProcess waits for a process to exit and records the exit if it is unexpected.
-func (n *Node) runProcess(p *process) {
-	err := p.cmd.Wait()
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	close(p.done)
-	p.log.Close()
-	if n.process == p && n.expectRunning {
-		n.expectRunning = false
-		n.ends = append(n.ends, fmt.Sprintf("node %d exited unexpectedly: %v", n.ID, err))
-		n.c.logf("node %d exited unexpectedly: %v", n.ID, err)
+// recordExitLocked records an unexpected exit, once. A caller may see the exit before the goroutine that waits for it does,
+// so this must precede anything that replaces the process, stops watching it or reads the exits.
+func (n *Node) recordExitLocked() {
+	if !n.expectRunning || n.process.Running() {
+		return
 	}
-}
-
-func (p *process) running() bool {
-	select {
-	case <-p.done:
-		return false
-	default:
-		return true
-	}
+	n.expectRunning = false
+	end := fmt.Sprintf("node %d exited unexpectedly: %v", n.ID, n.process.ExitState())
+	n.ends = append(n.ends, end)
+	n.c.logf("%s", end)
 }
 
 // Running reports whether the node's process is alive. A paused process counts as running.
 func (n *Node) Running() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.process != nil && n.process.running()
+	return n.process.Running()
 }
 
 // signal sends a signal to the process and returns the process, or nil if there is none.
-func (n *Node) signal(s syscall.Signal, expectRunning bool) *process {
+func (n *Node) signal(s syscall.Signal, expectRunning bool) *proctest.Process {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.process == nil || !n.process.running() {
+	if !n.process.Running() {
 		return nil
 	}
 	n.expectRunning = expectRunning
-	n.process.paused = s == syscall.SIGSTOP
-	if n.process.cmd.Process.Signal(s) != nil {
+	n.paused = s == syscall.SIGSTOP
+	if n.process.Signal(s) != nil {
 		return nil
 	}
 	return n.process
@@ -131,7 +118,7 @@ func (n *Node) signal(s syscall.Signal, expectRunning bool) *process {
 func (n *Node) Kill() bool {
 	p := n.signal(syscall.SIGKILL, false)
 	if p != nil {
-		<-p.done
+		<-p.Done()
 	}
 	return p != nil
 }
@@ -141,15 +128,7 @@ func (n *Node) AwaitExit(limit time.Duration) bool {
 	n.mu.Lock()
 	p := n.process
 	n.mu.Unlock()
-	if p == nil {
-		return true
-	}
-	select {
-	case <-p.done:
-		return true
-	case <-time.After(limit):
-		return false
-	}
+	return p == nil || p.AwaitExit(limit)
 }
 
 // Stop stops the process with SIGTERM. If it does not exit within limit, it is killed and Stop
@@ -159,13 +138,11 @@ func (n *Node) Stop(limit time.Duration) error {
 	if p == nil {
 		return nil
 	}
-	select {
-	case <-p.done:
-	case <-time.After(limit):
+	if !p.AwaitExit(limit) {
 		n.Kill()
 		return fmt.Errorf("node %d did not stop within %v", n.ID, limit)
 	}
-	if code := p.cmd.ProcessState.ExitCode(); code != 0 {
+	if code := p.ExitState().ExitCode(); code != 0 {
 		return fmt.Errorf("node %d exited with code %d", n.ID, code)
 	}
 	return nil
@@ -180,7 +157,7 @@ func (n *Node) pause(expectRunning bool) bool {
 		return false
 	}
 	for deadline := time.Now().Add(5 * time.Second); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
-		if threadsStopped(p.cmd.Process.Pid) {
+		if threadsStopped(p.Pid()) {
 			return true
 		}
 	}
@@ -220,7 +197,7 @@ func (n *Node) WhileSuspended(f func() error) error {
 func (n *Node) Paused() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.process != nil && n.process.running() && n.process.paused
+	return n.process.Running() && n.paused
 }
 
 // Unwatch allows the process to exit until the next Start or Watch. Call it before failing the node's disk or damaging
@@ -233,14 +210,15 @@ func (n *Node) Watch() { n.watch(true) }
 func (n *Node) watch(on bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.expectRunning = on && n.process != nil && n.process.running()
+	n.recordExitLocked()
+	n.expectRunning = on && n.process.Running()
 }
 
 // StartUnwatched starts a process that is allowed to exit.
 func (n *Node) StartUnwatched() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.process != nil && n.process.running() {
+	if n.process.Running() {
 		return nil
 	}
 	err := n.startLocked()
@@ -259,10 +237,10 @@ func (n *Node) SetBinary(binary string) {
 func (n *Node) Pid() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.process == nil || !n.process.running() {
+	if !n.process.Running() {
 		return 0
 	}
-	return n.process.cmd.Process.Pid
+	return n.process.Pid()
 }
 
 // LogFile returns the path of the file that collects the node's output across restarts.
@@ -272,6 +250,7 @@ func (n *Node) LogFile() string { return filepath.Join(n.Home, "node.log") }
 func (n *Node) UnexpectedExits() []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	n.recordExitLocked()
 	return append([]string{}, n.ends...)
 }
 

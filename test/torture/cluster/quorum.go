@@ -13,6 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
 // directoryID returns the ID of a node's metadata directory in a dynamic quorum.
@@ -31,7 +33,7 @@ func (c *Cluster) initialControllers() string {
 // RemoveVoter removes a node from the quorum. The node keeps running as a broker.
 func (c *Cluster) RemoveVoter(ctx context.Context, client *kgo.Client, n *Node) error {
 	req := kmsg.NewPtrRemoveRaftVoterRequest()
-	id := ClusterID
+	id := proctest.ClusterID
 	req.ClusterID, req.VoterID, req.VoterDirectoryID = &id, int32(n.ID), directoryID(n.ID)
 	return retry(ctx, kerr.VoterNotFound, func(ctx context.Context) error {
 		resp, err := req.RequestWith(ctx, client)
@@ -53,7 +55,7 @@ func (c *Cluster) AddVoter(ctx context.Context, client *kgo.Client, n *Node) err
 		return err
 	}
 	req := kmsg.NewPtrAddRaftVoterRequest()
-	id := ClusterID
+	id := proctest.ClusterID
 	req.ClusterID, req.TimeoutMillis, req.VoterID, req.VoterDirectoryID = &id, 10_000, int32(n.ID), directoryID(n.ID)
 	listener := kmsg.NewAddRaftVoterRequestListener()
 	listener.Name, listener.Host, listener.Port = controllerListener, host, uint16(port)

@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 const (
@@ -98,15 +100,6 @@ func expectResponse(t *testing.T, c net.Conn, correlation int32, body string) {
 	}
 }
 
-// until polls until the function returns true. It is bounded only by the test timeout.
-func until(is func() bool) {
-	for range time.Tick(time.Millisecond) {
-		if is() {
-			return
-		}
-	}
-}
-
 func TestForwardsWithoutFault(t *testing.T) {
 	p, c, _ := dialEcho(t)
 	big := string(bytes.Repeat([]byte("0123456789"), 300_000))
@@ -166,7 +159,7 @@ func TestHoldOneAPI(t *testing.T) {
 			_, _, err := receive(c)
 			got <- err
 		}()
-		until(func() bool { return p.Counts("a").Held > 0 })
+		waittest.Until(t, "a frame is held", func() bool { return p.Counts("a").Held > 0 })
 		select {
 		case err := <-got:
 			t.Fatalf("held frame was delivered: %v", err)
@@ -207,7 +200,7 @@ func TestHalfOpen(t *testing.T) {
 		p, c, dial := dialEcho(t)
 		p.Set("a", Fault{Swallow: d})
 		send(t, c, produceKey, 1, "lost")
-		until(func() bool { return p.Counts("a").Swallowed > 0 })
+		waittest.Until(t, "a frame is dropped", func() bool { return p.Counts("a").Swallowed > 0 })
 		p.Heal("a")
 		if _, text, err := receive(c); err == nil {
 			t.Errorf("%d: received %q", d, text)
@@ -226,7 +219,7 @@ func TestSlowClose(t *testing.T) {
 	if err := c.(*net.TCPConn).CloseWrite(); err != nil {
 		t.Fatal(err)
 	}
-	until(func() bool { return p.Counts("a").ClosedLate > 0 })
+	waittest.Until(t, "the connection is closed", func() bool { return p.Counts("a").ClosedLate > 0 })
 	p.Heal("a")
 	if _, err := c.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
 		t.Errorf("want EOF, got %v", err)
@@ -307,5 +300,5 @@ func TestUnreachableTarget(t *testing.T) {
 	if err == nil {
 		t.Error("got no error for an unreachable target")
 	}
-	until(func() bool { return p.Counts("a").Refused == 1 })
+	waittest.Until(t, "the connection is refused", func() bool { return p.Counts("a").Refused == 1 })
 }
