@@ -10,6 +10,8 @@ import (
 // Open can find the log end without reading batches. The index files are also completed, because Kafka runs recovery on
 // a segment that lacks them.
 func (l *Log) Close(clean bool) error {
+	// Compaction and Prepend check Closed under layoutMu before they create or rename a file, so they cannot touch a directory
+	// whose name is reused after Close.
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
 	var err error
@@ -19,6 +21,7 @@ func (l *Log) Close(clean bool) error {
 		if err == nil && !l.closed {
 			err = l.writeSnapshotLocked()
 		}
+		// Sync acquires syncing, which precedes mu in the lock order.
 		l.mu.Unlock()
 		if err == nil {
 			err = l.Sync()

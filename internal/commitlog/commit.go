@@ -14,6 +14,7 @@ func (l *Log) Commit() error {
 	err := l.commitLocked()
 	syncNow := err == nil && l.loadedState != nil && l.flush.records >= l.Config().FlushMessages
 	l.mu.Unlock()
+	// The fsync runs without mu, so that other producers can append meanwhile.
 	if syncNow {
 		return l.Sync()
 	}
@@ -30,6 +31,8 @@ func (l *Log) Append(epoch int32, b []byte, check AppendCheck) (AppendInfo, erro
 }
 
 func (l *Log) commitLocked() error {
+	// Another caller may have taken this caller's batches into its own write. An empty queue therefore means success only if
+	// the log has not failed.
 	switch {
 	case l.failed != nil:
 		return l.failed
@@ -63,6 +66,7 @@ func (l *Log) commitLocked() error {
 	size += l.staged.bytes
 	l.staged.reset()
 	l.publish(l.next, s, size)
+	// Readers also search the pending entries, so publishing the batches need not wait for this write.
 	if ix := s.ix.Load(); ix.shouldFlush() {
 		if err := l.writeIndexes(s, ix, false); err != nil {
 			return l.failLocked("write index in", err)

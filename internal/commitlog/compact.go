@@ -89,6 +89,8 @@ func (c *Compactor) Compact(l *Log, d CleanableRange, nowMs int64) (Compaction, 
 	err := p.run()
 	switch {
 	case err == nil:
+		// A truncation to a lower offset during the pass must remain recorded, so that the next CleanableRange resets the
+		// checkpoint.
 		l.truncatedTo.CompareAndSwap(cut, noTruncation)
 	case l.Closed():
 		err = ErrClosed

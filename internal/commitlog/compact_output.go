@@ -137,6 +137,8 @@ func (o *cleanedSegment) finish() error {
 	o.ix.mu.Lock()
 	o.ix.times.maybeAppend(o.ix.max)
 	o.ix.mu.Unlock()
+	// This fsync can take long and uses only the descriptor, so it precedes the lock. The remaining steps use paths, which
+	// belong to this log only while layoutMu excludes Close.
 	if err := o.f.Sync(); err != nil {
 		return o.l.storage("sync compacted segment in", err)
 	}

@@ -46,6 +46,8 @@ func (l *Log) CleanableRange(checkpoint, highWatermark, nowMs int64) (CleanableR
 		d.From, d.Reset = start, checkpoint != Unknown
 	}
 	cfg := l.Config()
+	// A record may supersede another only once it is committed and synced. If a truncation or a power failure then removed it,
+	// its key would be left without either value.
 	bound := min(stable, l.recoveryPoint.Load())
 	list := l.segmentList()
 	d.To = d.From

@@ -18,6 +18,7 @@ import (
 func (l *Log) swapIn(group []source, o *cleanedSegment) error {
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
+	// The sources were read without a lock. This is the last chance to give up, because recovery completes any .swap file.
 	if err := l.checkGroupPresent(group); err != nil {
 		return err
 	}
@@ -33,6 +34,8 @@ func (l *Log) swapIn(group []source, o *cleanedSegment) error {
 	o.f = nil
 	s.log.p.Store(h)
 	defer h.release()
+	// The sources are retired before the new file takes the name of the first. A reader could otherwise reopen that name and
+	// apply the old segment's positions to the new file.
 	if err := l.replaceGroup(group, s, o.p.purged); err != nil {
 		return err
 	}
@@ -102,6 +105,8 @@ func (l *Log) replaceGroup(group []source, s *segment, purged int64) error {
 	at := slices.Index(old, group[0].segment)
 	list := slices.Concat(old[:at], []*segment{s}, old[at+len(group):])
 	if purged > 0 {
+		// The version is odd until the list has been replaced, so that ReadForReplica never returns the compacted batches with
+		// the purge state from before the compaction.
 		l.purgeVersion.Add(1)
 		defer l.purgeVersion.Add(1)
 		l.recordPurgedLocked(purged)
@@ -124,12 +129,14 @@ func (l *Log) completeSwap(group []source, o *cleanedSegment) error {
 			}
 		}
 	}
+	// Only the .swap name tells recovery to remove the sources, so their removal must be durable before that name disappears.
 	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
 		return err
 	}
 	if err := l.env.FS.Rename(l.path(base, logSuffix+swapSuffix), l.path(base, logSuffix)); err != nil {
 		return err
 	}
+	// While the log file is still a .swap, recovery would remove a transaction index under its final name as that of a source.
 	if err := l.env.FS.SyncDir(l.Dir()); err != nil || !o.txns {
 		return err
 	}

@@ -141,6 +141,8 @@ func (l *Log) epochsToWriteLocked() []byte {
 		return nil
 	}
 	l.epochs.onDisk = true
+	// Sync writes the file without mu. Clearing dirty now, and not after the write, preserves a change that is made in
+	// between.
 	l.epochs.dirty = len(entries) != len(l.epochs.entries)
 	return encodeEpochs(entries)
 }

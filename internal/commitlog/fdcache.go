@@ -14,6 +14,7 @@ import (
 type FDCache struct {
 	max int
 
+	// mu guards open, hand and handle.slot. All logs share it, so files are opened and closed outside it.
 	mu   sync.Mutex
 	open []*handle
 	hand int
@@ -70,6 +71,7 @@ func (h *handle) release() {
 // add registers f and returns it with one reference for the caller.
 func (c *FDCache) add(f vfs.File) *handle {
 	h := &handle{f: f}
+	// The caller's reference is counted before the handle enters the cache, where another goroutine could evict and close it.
 	h.refs.Store(2)
 	h.used.Store(true)
 	c.mu.Lock()

@@ -35,6 +35,8 @@ func (l *Log) appendFetchedLocked(b []byte, gapsFrom int64) (int, error) {
 	if err := l.alignToFirstBatchLocked(b); err != nil {
 		return 0, err
 	}
+	// Staging changes the producer state, epochs and indexes and cannot be undone, so all batches are checked before the first
+	// is staged.
 	n, err := l.checkFetchedLocked(b, gapsFrom)
 	if err != nil {
 		return 0, err
@@ -46,6 +48,7 @@ func (l *Log) appendFetchedLocked(b []byte, gapsFrom int64) (int, error) {
 	if err := l.commitLocked(); err != nil {
 		return 0, err
 	}
+	// Aligning has lowered the log start offset. It is raised only now, because it must not exceed the log end offset.
 	if start > l.start.Load() {
 		return n, l.moveStartLocked(start)
 	}

@@ -67,6 +67,8 @@ func (f *Future) Copy() error {
 		return err
 	}
 	for {
+		// A round does not hold layoutMu, so a segment can vanish while it is copied. A read error counts only if the list is
+		// unchanged.
 		before := f.l.segments.Load()
 		n, err := f.round(f.l.segmentList())
 		switch {
@@ -164,6 +166,7 @@ func (f *Future) copySegment(s *segment, sealed bool) (copied int64, err error) 
 	if !sealed {
 		return copied, nil
 	}
+	// The first read of a segment may truncate and rewrite its index files, which must not happen in the middle of the copy.
 	f.l.indexMu.Lock()
 	defer f.l.indexMu.Unlock()
 	for _, suffix := range segmentSuffixes[1:] {

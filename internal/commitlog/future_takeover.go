@@ -20,6 +20,7 @@ func (f *Future) TakeOver(dir string, commit func() (taken bool, err error)) err
 	l := f.l
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
+	// A running Sync uses paths in the old directory without holding mu, so it must finish before the directory changes.
 	l.acquireSync()
 	defer l.releaseSync()
 	l.mu.Lock()
@@ -150,6 +151,8 @@ func (l *Log) switchDirLocked(dir string, list []*segment) {
 	}
 	l.segments.Store(&moved)
 	l.publish(l.end.Load(), tail, size)
+	// The old values are retired after the new list is stored, because a read that finds a retired segment is retried only if
+	// the list has changed.
 	for _, s := range list {
 		l.retireSegment(s)
 	}

@@ -19,6 +19,7 @@ func (l *Log) indexesOf(s *segment) (*indexes, error) {
 	if ix := s.ix.Load(); ix != nil {
 		return ix, nil
 	}
+	// Loading may rewrite the index files, and those of a retired segment may belong to its replacement by now.
 	if s.log.retired() {
 		return nil, l.storage("load index in", fs.ErrNotExist)
 	}

@@ -9,6 +9,7 @@ import (
 
 // indexes holds the offset and time indexes of a segment, and the state needed to add entries.
 type indexes struct {
+	// mu guards the fields of this group, because readers search the entries without Log.mu while appends add to them.
 	mu         sync.Mutex
 	offsets    offsetIndex
 	times      timeIndex

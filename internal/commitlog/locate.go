@@ -118,6 +118,8 @@ func (l *Log) locateReindexed(s *segment, r io.ReaderAt, offset, size int64) (ba
 
 // reindex rebuilds the indexes of s from its batches.
 func (l *Log) reindex(s *segment) error {
+	// s may be the active segment. The new indexes are built from the file, so staged batches must be written first, and no
+	// batch may be added to the old indexes in the meantime.
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err := l.commitLocked(); err != nil {

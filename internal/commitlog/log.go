@@ -33,6 +33,7 @@ type Log struct {
 	opts openState
 	cfg  atomic.Pointer[Config]
 
+	// These fields are read without mu, so that fetches and checkpoints do not wait for an append that is writing to the disk.
 	unused           atomic.Bool              // the log is unloaded and has no segments
 	listing          atomic.Pointer[Overview] // cached directory listing of an unloaded log
 	loaded           atomic.Bool              // the fields below are valid
@@ -62,8 +63,13 @@ type Log struct {
 	// mu. Appends do not acquire it.
 	layoutMu sync.RWMutex
 
+	// indexMu keeps two readers from repairing the same index files, and a reader from rewriting those of a segment that is
+	// being retired. It is acquired after mu and before indexes.mu.
 	indexMu sync.Mutex // held while the indexes of a sealed segment are loaded
 
+	// mu guards the fields below. It is held across the write of a commit, which keeps the file in offset order, but not
+	// across the fsyncs of Sync. The lock order is layoutMu, syncing, mu, indexMu, indexes.mu. No lock is acquired while pub
+	// is held.
 	mu     sync.Mutex
 	failed error // set once, by the first failed write
 	closed bool
@@ -146,6 +152,7 @@ func (l *Log) Fail(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	_ = l.failLocked("use", err)
+	// Checkpoints takes no lock and switches to opts as soon as loaded is false, so opts must be current by then.
 	if l.loaded.Load() {
 		l.opts.recoveryPoint, l.opts.logStart, _ = l.Checkpoints()
 	}
@@ -170,6 +177,8 @@ func (l *Log) Loaded() bool { return l.loaded.Load() }
 // FenceEpoch makes Stage reject leader epochs below epoch, even before a batch of the new epoch is appended. It is
 // called when the replica stops being the leader.
 func (l *Log) FenceEpoch(epoch int32) {
+	// Without mu, a role change does not wait for the disk. An append that has already passed its epoch check may still
+	// complete; BeginLeading and BeginFollowing wait for it.
 	for {
 		old := l.fence.Load()
 		if epoch <= old || l.fence.CompareAndSwap(old, epoch) {
@@ -202,6 +211,7 @@ func (l *Log) publish(end int64, seg *segment, size int64) {
 	}
 	l.published, l.tailSeg, l.tailSize = end, seg, size
 	l.pub.Unlock()
+	// Reads check their offset against published. Storing end last ensures that a read at a new EndOffset is in range.
 	l.end.Store(end)
 }
 

@@ -88,6 +88,7 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 	}
 	l.recordSalvageFilesLocked(entries)
 	l.loadedState = new(loadedState)
+	// The marker must be known before recovery, which otherwise infers the log start offset from the first segment.
 	l.findMarkerLocked(entries)
 	list := make([]*segment, 0, len(files.logs))
 	for _, f := range files.logs {
@@ -115,6 +116,7 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 		l.undoLoad()
 		return err
 	}
+	// Readers skip mu once loaded is set, so it is set only after the last step that can fail.
 	l.loaded.Store(true)
 	l.unused.Store(false)
 	return nil
@@ -140,6 +142,7 @@ type logFile struct{ base, size int64 }
 // classifyFiles classifies the directory entries, completes or rolls back interrupted compactions, and removes leftover
 // files.
 func (l *Log) classifyFiles(entries []fs.DirEntry) (dirListing, error) {
+	// Swaps are completed first, because they change which segments exist and therefore which indexes are orphans.
 	swapped, err := l.finishSwaps(entries)
 	if err == nil && swapped {
 		entries, err = l.readDir()

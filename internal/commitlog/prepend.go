@@ -43,6 +43,7 @@ func (l *Log) Prepend(p *Prefix) error {
 		return err
 	}
 	segments[0].producers = p.Producers
+	// Going from newest to oldest keeps the local log contiguous after each step, and therefore after a crash.
 	for _, s := range slices.Backward(segments) {
 		for _, t := range p.Aborted {
 			if t.LastOffset >= s.base && t.LastOffset < s.end {
@@ -158,6 +159,8 @@ func (l *Log) prependSegment(s *prefixSegment) error {
 		err = l.storage("write downloaded segment in", err)
 	}
 
+	// The file was written without layoutMu, which would have blocked read_committed fetches for that time. The log may have
+	// been closed, moved or truncated since createPrefixFile checked it.
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
 	if l.Closed() {
@@ -229,6 +232,7 @@ func (l *Log) installPrefix(p *prefixSegment, path string) error {
 	if i, found := slices.BinarySearch(l.snapshots, p.base); p.producers != nil && !found {
 		l.snapshots = slices.Insert(l.snapshots, i, p.base)
 	}
+	// layoutMu does not exclude a roll, so the list is read and replaced under mu.
 	l.segments.Store(new(slices.Concat([]*segment{s}, l.segmentList())))
 	return nil
 }

@@ -29,6 +29,7 @@ func (l *Log) ResumeReplay(snapshot []byte) (*ProducerReplay, error) {
 
 // ReplayAt returns the state before the batch that contains offset, including the transactions that are open there.
 func (l *Log) ReplayAt(offset int64) (*ProducerReplay, error) {
+	// The segments between the snapshot and offset must not be removed during the replay. Appends do not affect them.
 	l.layoutMu.RLock()
 	defer l.layoutMu.RUnlock()
 	if err := l.Load(); err != nil {

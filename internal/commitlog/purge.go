@@ -25,6 +25,8 @@ type PurgeState struct {
 // ReadForReplica is like Read, but also returns the purge state at the time of the read. It serves follower fetches.
 func (l *Log) ReadForReplica(offset int64, maxBytes int, maxOffset int64, minOneBatch bool) (Slice, PurgeState, error) {
 	for {
+		// This is a sequence lock with replaceGroup as the writer: the same even version before and after means that no purge
+		// overlapped the read.
 		version := l.purgeVersion.Load()
 		s, err := l.Read(offset, maxBytes, maxOffset, minOneBatch)
 		end := l.purgedTo.Load()

@@ -74,6 +74,8 @@ type readQuery struct {
 }
 
 func (l *Log) readOnce(q *readQuery) (Slice, error) {
+	// The tail is read before the list. A roll stores them in the opposite order, so the list includes the segment that end is
+	// in.
 	end, active, activeSize := l.tail()
 	if q.offset > end || q.offset < l.start.Load() && !q.pinned {
 		return Slice{}, ErrOffsetOutOfRange
@@ -93,6 +95,7 @@ func (l *Log) readOnce(q *readQuery) (Slice, error) {
 		v := segmentView{l: l, s: s, size: s.size.Load(), bound: bound}
 		switch {
 		case s == active:
+			// s.size may have grown since tail was called. Only activeSize corresponds to end.
 			v.size, v.end = activeSize, end
 		case i+1 < len(list):
 			v.end = list[i+1].base

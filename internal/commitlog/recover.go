@@ -75,6 +75,7 @@ func (l *Log) recoverOnceLocked() error {
 	if err := l.dropSnapshotsLocked(func(off int64) bool { return off > sc.next }); err != nil {
 		return err
 	}
+	// The removals must be durable before appends reuse the offsets, or a second crash could bring the old files back.
 	if l.flush.dirDirty {
 		if err := l.env.FS.SyncDir(l.Dir()); err != nil {
 			return l.storage("sync", err)
@@ -93,6 +94,7 @@ func (l *Log) recoverOnceLocked() error {
 	if start := l.savedStartLocked(); sc.next < start {
 		return l.resetLocked(start)
 	}
+	// The recovery point does not advance: after a killed process, the verified batches may be only in the page cache.
 	l.publishLoadedLocked(sc.next, max(l.opts.recoveryPoint, 0))
 	return l.recoverTxnIndexes(sc, i)
 }

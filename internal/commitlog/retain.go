@@ -134,6 +134,8 @@ func (l *Log) deleteOldestLocked(n int, nowMs int64) error {
 		}
 	}
 	rest := append([]*segment(nil), list[n:]...)
+	// The start offset advances first, then the list changes, and then the files are renamed. A read that misses a file
+	// therefore sees a new list, is retried, and reports an offset out of range instead of a disk failure.
 	if start := rest[0].base; start > l.start.Load() {
 		if err := l.moveStartLocked(start); err != nil {
 			return err

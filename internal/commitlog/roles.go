@@ -62,6 +62,8 @@ func (l *Log) Replicate(epoch int32, b []byte, gapsFrom int64) (end int64, lastE
 	if err = l.checkWritableLocked(); err != nil {
 		return Unknown, -1, err
 	}
+	// The check and the append share one critical section, so a late response from the old leader cannot land after
+	// BeginLeading or BeginFollowing has returned the log end offset.
 	if err = l.checkFenceLocked(epoch); err == nil {
 		_, err = l.appendFetchedLocked(b, gapsFrom)
 	}

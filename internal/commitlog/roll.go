@@ -2,6 +2,7 @@ package commitlog
 
 // rollLocked commits the staged batches to the active segment and then starts a new one at base.
 func (l *Log) rollLocked(base int64) error {
+	// The staged batches are already indexed at positions in the old segment, and the snapshot below includes them.
 	if err := l.commitLocked(); err != nil {
 		return err
 	}

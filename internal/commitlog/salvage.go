@@ -101,6 +101,7 @@ func (l *Log) ReleaseSalvaged() (lost []string, err error) {
 	if !l.anySalvaged.Load() || !l.anySalvaged.Swap(false) {
 		return nil, nil
 	}
+	// The records that were fetched again must be durable before the preserved copy is deleted.
 	if err := l.Sync(); err != nil {
 		return nil, err
 	}

@@ -75,6 +75,7 @@ func (l *Log) createSegmentLocked(base int64) (*segment, error) {
 	l.flush.created++
 	old := l.segmentList()
 	list := append(append(make([]*segment, 0, len(old)+1), old...), s)
+	// The list is stored before the tail is published; see readOnce.
 	l.segments.Store(&list)
 	l.publish(l.next, s, 0)
 	return s, nil

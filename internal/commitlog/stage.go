@@ -95,6 +95,7 @@ func (l *Log) Stage(epoch int32, b []byte, check AppendCheck) (AppendInfo, error
 		if err := l.loadRecentBatchesLocked(&h, check.Origin); err != nil {
 			return AppendInfo{}, err
 		}
+		// Duplicates are detected before the sequence check, which would reject a retry as out of order.
 		if dup := l.duplicateLocked(&h, check.Origin); dup != nil {
 			return l.duplicateInfo(dup), nil
 		}
@@ -111,6 +112,7 @@ func (l *Log) Stage(epoch int32, b []byte, check AppendCheck) (AppendInfo, error
 			}
 		}
 	}
+	// The roll precedes the update of the producer state, because the snapshot that it writes must not include this batch.
 	if err := l.maybeRollLocked(cfg, &h, l.next+int64(h.LastOffsetDelta)); err != nil {
 		return AppendInfo{}, err
 	}

@@ -63,6 +63,8 @@ func (l *Log) releaseSync() {
 // Sync flushes all committed batches to disk and advances the recovery point. An error fails the log permanently,
 // because the on-disk state is unknown after a failed fsync.
 func (l *Log) Sync() error {
+	// beginSync clears the dirty state before anything is durable. A second Sync must wait, or it could advance the recovery
+	// point while the directory or the epochs that the first has taken over are still unsynced.
 	l.acquireSync()
 	defer l.releaseSync()
 	job, err := l.beginSync()
@@ -81,6 +83,8 @@ func (l *Log) Sync() error {
 	if job.dir {
 		l.flush.durable = job.created
 	}
+	// Appends have continued during the fsyncs, so only job.end is known to be durable. After a truncation not even that is,
+	// because unsynced batches may have reused the offsets below it.
 	point := job.end
 	if l.flush.truncations != job.truncations {
 		point = min(point, l.end.Load(), l.recoveryPoint.Load())
@@ -93,7 +97,8 @@ func (l *Log) Sync() error {
 
 // syncJob is the part of a Sync that runs without the lock.
 type syncJob struct {
-	l           *Log
+	l *Log
+	// The files are opened under Log.mu, so they can be synced even if their segments are deleted before the job runs.
 	files       []*handle // log files, oldest first, then their indexes
 	txns        []int64
 	epochs      []byte // new contents of the leader epoch checkpoint, or nil
@@ -210,6 +215,7 @@ func (j *syncJob) run() error {
 			return err
 		}
 	}
+	// One directory sync covers both the new files and the rename of the epoch checkpoint.
 	if j.dir || j.epochs != nil {
 		if err := j.l.env.FS.SyncDir(j.l.Dir()); err != nil {
 			return err
@@ -255,6 +261,7 @@ func (l *Log) syncFile(name string) error {
 // lowerRecoveryPointLocked prepares for a truncation to offset. The lower recovery point must be durable before any
 // data is removed; otherwise a crash would look like corruption.
 func (l *Log) lowerRecoveryPointLocked(offset int64) error {
+	// A truncation above the recovery point counts too, because a running Sync may be about to advance the point past it.
 	l.flush.truncations++
 	if offset >= l.recoveryPoint.Load() {
 		return nil

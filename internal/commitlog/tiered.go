@@ -254,6 +254,8 @@ func (l *Log) Evict(below int64) (bytes int64, err error) {
 	if list := l.segmentList(); len(list) < 2 || list[1].base > below {
 		return 0, nil
 	}
+	// Only synced segments are evicted. Syncing before evictOldest takes layoutMu keeps read_committed fetches running
+	// meanwhile.
 	if l.recoveryPoint.Load() < below {
 		if err := l.Sync(); err != nil {
 			return 0, err
@@ -286,12 +288,15 @@ func (l *Log) evictOldest(below int64) (*segment, error) {
 	l.mu.Lock()
 	ok, err := l.evictableLocked(below) // the log may have been detached in the meantime
 	if ok {
+		// The list is read again, because a roll may have extended it while mu was not held.
 		l.segments.Store(new(slices.Clone(l.segmentList()[1:])))
 	}
 	l.mu.Unlock()
 	if !ok {
 		return nil, err
 	}
+	// The segment has left the list, so a read that misses its file is retried and gets ErrNotLocal. The rename syncs the
+	// directory, so it runs without mu.
 	err = l.renameDeleted(list[0])
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -316,6 +321,7 @@ func (l *Log) evictableLocked(below int64) (bool, error) {
 // prepareEviction reports whether the first segment may be evicted and, if so, saves any leader epochs that exist only in
 // memory. That is rare, because Sync saves them with their first records.
 func (l *Log) prepareEviction(below int64) (bool, error) {
+	// A running Sync has already marked the epochs as saved, but may not have written them yet.
 	l.acquireSync()
 	defer l.releaseSync()
 	l.mu.Lock()
@@ -366,6 +372,7 @@ func (l *Log) fail(op string, err error) error {
 // complete those that the remote log has for a read that ends at to. It returns ErrNotLocal if segments above remoteEnd
 // have been evicted.
 func (l *Log) AbortedAfter(remoteEnd, to int64) ([]AbortedTxn, error) {
+	// An eviction between the check and the collection would silently omit aborted transactions.
 	l.layoutMu.RLock()
 	defer l.layoutMu.RUnlock()
 	if err := l.Load(); err != nil {

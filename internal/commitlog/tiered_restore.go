@@ -65,6 +65,7 @@ func (l *Log) restore(epoch int32, start int64, state RemoteState, keep, ifEmpty
 	if err := l.enterEpochLocked(epoch); err != nil {
 		return 0, err
 	}
+	// The caller's own check held no lock, and the log may have been started or appended to since.
 	if ifEmpty && (l.next >= state.Offset || l.Size() > 0) {
 		return 0, nil
 	}
@@ -119,6 +120,8 @@ func (l *Log) skipToLocked(offset int64, epochs []epochEntry, ps *producers) err
 	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
 		return l.failLocked("sync", err)
 	}
+	// The owner may checkpoint this value at any moment. If a crash then undid the rename, the log would end below its
+	// recovery point.
 	l.recoveryPoint.Store(offset)
 	return nil
 }
@@ -203,6 +206,7 @@ func (l *Log) RepairState(state RemoteState) error {
 	}
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
+	// A running Sync could overwrite the repaired epoch checkpoint with the contents that it collected earlier.
 	l.acquireSync()
 	defer l.releaseSync()
 	l.mu.Lock()

@@ -116,6 +116,8 @@ func (l *Log) truncateAtLocked(list []*segment, i int, pos, end int64) error {
 	s := newSegment(old.base, pos)
 	s.inheritCorruption(old)
 	keep := append(append(make([]*segment, 0, i+1), list[:i]...), s)
+	// Readers do not hold mu, so the truncation is announced before any file changes. A reader that then sees missing or
+	// overwritten bytes also sees the cut or the new count, and does not report corruption.
 	old.cut.Store(&segmentCut{pos: pos, next: s})
 	l.recordTruncation(end)
 	l.segments.Store(&keep)
@@ -146,6 +148,8 @@ func (l *Log) afterTruncateLocked(s *segment, end int64) error {
 	if err := l.truncateTxnIndex(s, end); err != nil {
 		return l.failLocked("truncate transaction index in", err)
 	}
+	// The removals must be durable before mu is released and the offsets are reused. Recovery would trust a snapshot of the
+	// old records if it reappeared.
 	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
 		return l.failLocked("sync", err)
 	}

@@ -128,6 +128,8 @@ func (l *Log) readTxnIndex(s *segment) ([]AbortedTxn, error) {
 
 // appendTxnLocked adds an aborted transaction to the index of s.
 func (l *Log) appendTxnLocked(s *segment, t *completedTxn) error {
+	// The cache is invalidated after the write and with a new pointer, so that a reader of the old contents fails its
+	// CompareAndSwap in readTxnIndex.
 	defer s.aborts.Store(new(txnEntries))
 	f, err := l.env.FS.Open(l.path(s.base, txnSuffix), os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {

@@ -22,6 +22,8 @@ func (ps *producers) firstUnstable() int64 {
 // LastStableOffset returns the offset up to which a read_committed consumer may read. All records below it are below
 // highWatermark and are not part of an undecided transaction.
 func (l *Log) LastStableOffset(highWatermark int64) (int64, error) {
+	// Skipping mu is safe, because txnState changes when a transactional batch is staged, before any high watermark can cover
+	// it.
 	if l.txnState.Load() == txnsNone {
 		return highWatermark, nil
 	}
