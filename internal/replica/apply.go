@@ -30,6 +30,7 @@ func (s *Set) apply(img *metadata.Image, d *metadata.Delta) (recovering []*Parti
 		s.o.BeforeApply(img)
 	}
 	s.first = s.image.Swap(img) == nil
+	// Deletions precede creations, because a topic that is recreated in the same delta has the same directory names.
 	for _, t := range d.DeletedTopics {
 		s.drop(t)
 	}
@@ -60,6 +61,7 @@ func (s *Set) apply(img *metadata.Image, d *metadata.Delta) (recovering []*Parti
 			p.followPointer()
 		}
 	}
+	// Pruning after all assignments keeps the connection and session of a fetcher that loses some partitions and gains others.
 	s.fetchers.prune()
 	if len(d.Brokers) > 0 && s.o.AlterPartition != nil {
 		s.All((*Partition).reviewISR) // the set of brokers eligible for the ISR may have changed
@@ -114,6 +116,8 @@ func (s *Set) update(img *metadata.Image, t *metadata.Topic, numbers []int32) {
 			parts[number] = nil
 		}
 	}
+	// Roles are set before a new replica is published, so that its first request is not rejected, and before fetchers.assign,
+	// which reads them.
 	for _, p := range local {
 		p.setRole(t.Partition(p.number), settings)
 	}
@@ -186,6 +190,7 @@ func (s *Set) drop(t *metadata.Topic) {
 
 // removeReplica removes a replica from this broker. It notifies all waiting requests and then deletes the replica's files.
 func (s *Set) removeReplica(p *Partition) {
+	// removed is set first, so that the fetches that endRole wakes look the partition up again.
 	p.removed.Store(true)
 	p.endRole(ErrUnknownPartition, nil)
 	s.fetchers.assign(p)

@@ -94,6 +94,8 @@ func (c *Checkpoint) Pause() {
 	for i := 0; first && i < len(c.Marks); i++ {
 		m := &c.Marks[i]
 		p := m.Partition
+		// advance raises the high watermark under p.mu, so it cannot pass End between the read and the installation of the
+		// mark.
 		p.mu.Lock()
 		switch l := p.lead.Load(); {
 		case l == nil:
@@ -114,6 +116,8 @@ func (m *Mark) holds() bool {
 	if !c.paused.Load() {
 		return false
 	}
+	// paused is checked again under mu. Otherwise the partition could be added after Resume has taken the list, and its high
+	// watermark would stay behind until the next append or fetch.
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.paused.Load() && !m.held {
@@ -129,6 +133,7 @@ func (c *Checkpoint) Resume() (wasPaused bool) {
 	held := c.held
 	c.spent, c.held = true, nil
 	c.mu.Unlock()
+	// advance acquires Partition.mu, which precedes c.mu in the lock order.
 	for _, p := range held {
 		p.advance()
 	}

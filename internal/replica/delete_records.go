@@ -104,6 +104,7 @@ func (p *Partition) AwaitLowWatermark(start int64, until time.Time, stop <-chan 
 			p.mu.Unlock()
 			return lowWatermark, nil
 		}
+		// The channel is taken in the same critical section as the check, so a report that arrives after the unlock closes it.
 		if p.startMoved == nil {
 			p.startMoved = make(chan struct{})
 		}

@@ -11,6 +11,8 @@ import (
 type feed struct {
 	lastFetchMs atomic.Int64 // monotonic time of the follower's last fetch
 
+	// mu guards the fields below. Partitions queue their entries while they hold Partition.mu, so the fetch must not lock a
+	// partition while it holds mu.
 	mu     sync.Mutex
 	ready  []*feedEntry
 	urgent bool // an entry in ready has new records or a new role, not just a new high watermark
@@ -96,6 +98,7 @@ func (f *feed) takeReady(entries []*feedEntry) []*feedEntry {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, w := range f.ready {
+		// The flag is cleared before the partition is read, so that a change during the read queues the entry again.
 		w.queued = false
 		if !w.taken && !w.dropped {
 			w.taken = true
@@ -112,6 +115,7 @@ func (f *feed) takeReady(entries []*feedEntry) []*feedEntry {
 func (f *feed) park(d time.Duration, updated bool) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	// queue signals only a waiting fetch. A change since takeReady has therefore left nothing but this flag.
 	if f.urgent {
 		return false
 	}

@@ -106,6 +106,8 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 	if err != nil {
 		return err
 	}
+	// Attaching precedes the reads of the role and the offsets, so that every change is either seen here or queued in the
+	// feed.
 	w.attach(p)
 	l, err := p.leaderFor(fp.leaderEpoch)
 	if err != nil {
@@ -121,6 +123,7 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 		}
 		fp.fresh = false
 	}
+	// This is read after the position has been recorded, so that the response includes any advance that this fetch has caused.
 	r.HighWatermark = p.HighWatermark()
 	end := p.log.EndOffset()
 	if fp.offset >= end || limit <= 0 && !first {
@@ -178,6 +181,7 @@ func (f *Fetch) checkFollowerPosition(r *FetchResult, p *Partition, l *leadershi
 	if fp.offset > end {
 		return ErrOffsetOutOfRange
 	}
+	// The offset counts toward the high watermark only now that the follower is known to have this leader's records below it.
 	p.recordFollowerFetch(l, &fetchReport{replica: f.replica, brokerEpoch: f.brokerEpoch, endOffset: fp.offset,
 		durable: fp.durable, logStart: fp.logStart, condition: fp.condition, feed: f.session.feed})
 	return nil

@@ -83,9 +83,12 @@ func (f *Fetch) await(bytes int) bool {
 	case <-f.waiter.ch: // drain a stale signal
 	default:
 	}
+	// The drained signal may have come from a download. downloadEnded sets the flag before it signals, so checking in the
+	// opposite order cannot miss both.
 	if f.downloading && f.waiter.downloaded.Swap(false) {
 		return false
 	}
+	// A partition subtracts from missing as soon as the fetch is registered with it.
 	f.waiter.missing.Store(int64(f.minBytes - bytes))
 	f.waits = resize(f.waits, len(f.Results))
 	for i := range f.Results {

@@ -15,6 +15,8 @@ type fetcher struct {
 	conn Leader
 	stop chan struct{}
 
+	// mu guards inbox and stopped. Commands are queued, so that Apply never waits for a fetch in flight. The fetcher can
+	// therefore lag behind a role change; handle and the log's epoch fence discard what it fetched for the old role.
 	mu      sync.Mutex
 	inbox   []fetcherCommand
 	stopped bool

@@ -14,7 +14,8 @@ type isrChange struct {
 	shrinks bool
 	// resigns is set if the leader removes itself because its log is corrupt.
 	resigns bool
-	// settled is set once the request needs no retry. The outcome will appear in the metadata.
+	// settled is set once the request needs no retry. The outcome will appear in the metadata. Only the isrManager uses it,
+	// and the other fields do not change once proposed, so it reads them all without Partition.mu.
 	settled bool
 }
 
@@ -46,6 +47,8 @@ func (p *Partition) proposeJoinLocked(l *leadership, r *remoteReplica) (proposed
 	c := p.newChangeLocked(l, func(int32) bool { return true })
 	c.isr = append(c.isr, wire.AlterPartitionRequestBrokerState{BrokerId: r.id, BrokerEpoch: r.brokerEpoch})
 	c.joining = r.id
+	// mu has been held since the comparison with the high watermark, which waits for r from here on. The replica therefore has
+	// every committed record whenever the controller adds it.
 	p.pending = c
 	return true
 }

@@ -15,6 +15,8 @@ type isrManager struct {
 	s    *Set
 	wake chan struct{} // capacity 1
 
+	// mu guards queue and running. It is acquired after Partition.mu, so the queue is taken out before its partitions are
+	// locked.
 	mu      sync.Mutex
 	queue   []*Partition
 	running bool
@@ -114,6 +116,7 @@ func (k *isrManager) handleResponse(sent []sentChange, resp *wire.AlterPartition
 		code, ok := codes[partKey{id: a.p.topic.ID, number: a.p.number}]
 		if !ok || a.p.handleChangeResult(a.c, code) {
 			done = false
+			// enqueue would wake the manager at once and so skip the backoff.
 			k.mu.Lock()
 			k.queue = append(k.queue, a.p)
 			k.mu.Unlock()

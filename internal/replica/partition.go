@@ -20,7 +20,8 @@ type Partition struct {
 	// unopenable is set if log is nil because it is corrupt and may be the only copy.
 	unopenable bool
 
-	// At most one of lead and follow is set.
+	// At most one of lead and follow is set. They change only under both Set.applyMu and mu, so holding either keeps the role
+	// stable.
 	lead   atomic.Pointer[leadership]    // nil unless this broker is the leader
 	follow atomic.Pointer[followerState] // nil while this broker leads
 	// watermark is the high watermark, the exclusive offset up to which records are committed. It is unknownOffset
@@ -36,6 +37,9 @@ type Partition struct {
 	// The times at which the next spot checks are due, in monotonicMs.
 	consumerCheckMs, followerCheckMs atomic.Int64
 
+	// mu guards the fields below. Waiting requests register under it, and the role changes and the high watermark advances
+	// under it, so no wakeup is lost. It is acquired after Set.applyMu, Set.pauseMu and Sessions.mu, and before the log's
+	// mutex, feed.mu, idleParts.mu, isrManager.mu and Checkpoint.mu.
 	mu          sync.Mutex
 	remotes     []remoteReplica // leader only: replication state of the followers
 	seenEnd     int64           // leader only: log end offset when remotes was last compared with it

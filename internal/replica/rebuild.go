@@ -223,6 +223,7 @@ var errRoleChanged = errors.New("the replica's role has changed")
 
 // finishRebuild replaces p by a new Partition with the replacement log, unless its role has changed.
 func (s *Set) finishRebuild(p *Partition, role *followerState, replacement *commitlog.Log, watermark int64) error {
+	// applyMu keeps the replica from being elected, and its download from being confirmed, between these checks and the swap.
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
 	if s.closed || p.follow.Load() != role {
@@ -237,6 +238,7 @@ func (s *Set) finishRebuild(p *Partition, role *followerState, replacement *comm
 	if err := s.o.Rebuilder.FinishRebuild(p.id(), replacement); err != nil {
 		return err
 	}
+	// Marking p first makes update open a new Partition, without deleting the files.
 	p.removed.Store(true)
 	img := s.image.Load()
 	s.update(img, img.TopicByID(p.topic.ID), []int32{p.number})

@@ -121,6 +121,8 @@ type fetchReport struct {
 func (p *Partition) recordFollowerFetch(lead *leadership, n *fetchReport) {
 	nowMs := p.topic.set.monotonicMs()
 	p.mu.Lock()
+	// The caller compared the logs without mu. The result holds only for its leader epoch, but the ISR may have changed within
+	// that.
 	l := p.lead.Load()
 	r := find(p.remotes, n.replica)
 	if l == nil || l.epoch != lead.epoch || r == nil || n.brokerEpoch < r.brokerEpoch {

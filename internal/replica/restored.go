@@ -56,6 +56,8 @@ func (q *stateQueue) next() (fn func()) {
 		fn, q.other = q.other[0], q.other[1:]
 	default:
 		q.internal, q.other = nil, nil
+		// The worker is uncounted in the critical section that finds the queue empty, so goDownload never relies on one that
+		// is ending.
 		q.workers--
 	}
 	return fn
@@ -175,6 +177,8 @@ func (p *Partition) ConfirmDownload() (bool, error) {
 		}
 	}
 	s := p.topic.set
+	// applyMu orders this with finishRebuild: either the log has been replaced and p is gone, or mayReplaceWith sees
+	// confirmed. The sync precedes the lock, so that it does not delay metadata updates.
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
 	if p.Gone() || p.log.Corrupt() || p.remote.Load() == nil {
@@ -203,12 +207,14 @@ func (s *shardLog) Prepared(retry func()) bool {
 		return true
 	}
 	w := new(watcher)
+	// Notifications can be concurrent. Only the one that removes the watcher calls retry.
 	w.moved = func() {
 		if ready := prepared(); (ready || p.Gone() || p.follow.Load() != nil) && p.unwatch(w) && ready {
 			retry()
 		}
 	}
 	p.watch(w)
+	// The download may have ended between the first check and watch.
 	w.moved()
 	return false
 }

@@ -61,6 +61,7 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 		p.coverRemote()
 	}
 	p.releaseSalvaged()
+	// Requests use the role as soon as it is stored, so the log's epoch and the offsets above must be in place by then.
 	p.becomeLeader(next, sameEpoch, mp.Replicas)
 	if next.unreplicated && !sameEpoch && p.watermark.Load() != unknownOffset {
 		p.advance() // the high watermark was determined while there was no leader
@@ -110,6 +111,8 @@ func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, replicas []in
 		}
 		p.remotes = append(p.remotes, r)
 	}
+	// The proposal is dropped in the critical section that installs the new ISR. In between, the high watermark would not wait
+	// for a joining replica that the controller has already added.
 	if c := p.pending; c != nil && (!sameEpoch || c.partitionEpoch < next.partitionEpoch) {
 		p.pending = nil
 	}
@@ -127,6 +130,7 @@ func (p *Partition) becomeFollower(mp *metadata.Partition) {
 	if old := p.follow.Load(); old != nil && *old == *next {
 		return
 	}
+	// A request may still hold the old role, and the old fetcher a response. The fence makes the log reject both.
 	p.log.FenceEpoch(next.epoch)
 	p.endRole(ErrNotLeader, next)
 }
@@ -142,6 +146,7 @@ func (p *Partition) endRole(code wire.ErrorCode, next *followerState) {
 	p.wakeAllLocked()
 	watchers := p.watchers
 	p.mu.Unlock()
+	// Await checks the role under mu, so no request can start to wait after this call has emptied the list.
 	p.finishProduces(1<<63-1, code)
 	notifyWatchers(watchers)
 }

@@ -29,6 +29,7 @@ type Sessions struct {
 	max    int          // max.incremental.fetch.session.cache.slots
 	random func() int32 // generates session IDs
 
+	// mu guards the fields below. Ending a session locks its partitions, so mu is acquired before Partition.mu.
 	mu          sync.Mutex
 	byID        map[int32]*Session
 	ofFollowers int
@@ -68,6 +69,7 @@ func (c *Sessions) continueSession(img *metadata.Image, byID bool, req *wire.Fet
 	}
 	s.busy, s.lastUsedMs = true, nowMs
 	c.mu.Unlock()
+	// busy gives this fetch exclusive use of the session, so a large update does not hold the lock that all sessions share.
 	s.epoch = nextSessionEpoch(s.epoch)
 	for i := range req.ForgottenTopicsData {
 		s.forget(&req.ForgottenTopicsData[i])
@@ -192,6 +194,7 @@ func (c *Sessions) removeLocked(s *Session) {
 	if s.feed != nil {
 		c.ofFollowers--
 	}
+	// The fetch that owns a busy session is still using its lists, so finish ends it.
 	if !s.busy {
 		s.end()
 	}

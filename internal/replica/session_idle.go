@@ -22,6 +22,7 @@ type idleParts struct {
 	checkedMs   int64        // when all parts were last read
 	imageOffset int64        // end offset of the metadata at that time
 
+	// mu guards woken and waiter, which partitions access while they hold Partition.mu.
 	mu     sync.Mutex
 	woken  partList
 	waiter *fetchWaiter // the waiting fetch, or nil
@@ -120,6 +121,7 @@ func (s *Session) unlink(fp *FetchPart) {
 		s.list.remove(fp)
 		return
 	}
+	// unpark acquires Partition.mu, so it must precede idle.mu. Afterwards the part is certain to be in woken.
 	fp.unpark()
 	s.idle.mu.Lock()
 	defer s.idle.mu.Unlock()

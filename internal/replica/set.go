@@ -123,7 +123,9 @@ type Set struct {
 
 	pauseMu sync.Mutex // held by Checkpoint.Pause
 
-	applyMu  sync.Mutex // held by Apply
+	// applyMu guards the fields of this group and serializes all role changes, including those that complete a rebuild or a
+	// recovery. It is held across disk I/O, so produce and fetch requests never acquire it.
+	applyMu  sync.Mutex
 	configs  configCache
 	fetchers fetchers
 	closed   bool
@@ -131,6 +133,7 @@ type Set struct {
 	// recovering holds the partitions whose recovery starts when applyMu is released.
 	recovering []*Partition
 
+	// mu guards the two maps. It is separate from applyMu, so that lookups continue while Apply opens logs.
 	mu     sync.RWMutex
 	byName map[string]*Topic
 	byID   map[wire.UUID]*Topic
@@ -193,6 +196,7 @@ func (s *Set) Close() {
 		s.fetchers.closeAll()
 	}
 	s.applyMu.Unlock()
+	// A fetcher may be waiting for applyMu in finishRebuild, so the lock is released first.
 	s.running.Wait()
 }
 
@@ -246,6 +250,7 @@ func (s *Set) All(fn func(*Partition)) {
 		topics = append(topics, t)
 	}
 	s.mu.RUnlock()
+	// fn runs without mu, because it may look up topics or wait for a disk.
 	for _, t := range topics {
 		for _, p := range *t.parts.Load() {
 			if p != nil {

@@ -120,9 +120,12 @@ func shardError(err error) error {
 
 // Committed implements shard.Log.
 func (s *shardLog) Committed(epoch int32) int64 {
+	// Initializing the high watermark may acquire p.mu, so it precedes the lock.
 	s.p.HighWatermark()
 	s.p.mu.Lock()
 	defer s.p.mu.Unlock()
+	// The role and the high watermark are read together. Once the epoch has ended, the high watermark may cover another
+	// leader's records at the offsets of this shard's appends.
 	if l := s.p.lead.Load(); l != nil && l.epoch == epoch {
 		s.epoch, s.committed = epoch, s.p.watermark.Load()
 	}

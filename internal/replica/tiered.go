@@ -98,6 +98,7 @@ func (p *Partition) applyPointer(img *metadata.Image) {
 		p.confirmed.Store(false)
 		return
 	}
+	// The pointer is stored before AttachRemote permits evictions up to its end, and is cleared only after DetachRemote.
 	p.remote.Store(&pointer{log, img.Storage().ID, p.restoredIn(img, log)})
 	if p.report(p.log.AttachRemote(log.StartOffset, log.EndOffset)) == nil && p.log.NeedsRemoteState() {
 		p.scheduleRecovery()

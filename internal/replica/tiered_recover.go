@@ -103,6 +103,7 @@ func (p *Partition) resumeRecovery() {
 	if job == nil || p.Gone() {
 		return
 	}
+	// Many requests can arrive here at once. The one that wins the CompareAndSwap starts the only attempt.
 	if dueMs := job.dueMs.Load(); s.monotonicMs() < dueMs || !job.dueMs.CompareAndSwap(dueMs, attemptRunning) {
 		return
 	}
@@ -141,6 +142,8 @@ func (p *Partition) recoverFromRemote() error {
 			}
 		}
 	}
+	// applyMu is acquired only after the download, so that a slow store does not delay metadata updates. From here on, the
+	// pointer and the partition's metadata cannot change.
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
 	mp := s.metadataOf(p)
@@ -205,6 +208,7 @@ func (p *Partition) resumeAt(epoch int32, r *pointer, state commitlog.RemoteStat
 	if err != nil {
 		return p.report(err)
 	}
+	// mu is not needed, because neither advance nor followWatermark moves the high watermark of a replica without a role.
 	p.watermark.Store(state.Offset)
 	if expected {
 		return nil

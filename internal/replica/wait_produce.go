@@ -78,6 +78,8 @@ func (p *Partition) finishProduces(upTo int64, code wire.ErrorCode) {
 // the outcome is already known, the notification is sent before Await returns. epoch is the leader epoch of the append,
 // and untilMs is the request's deadline in Unix milliseconds.
 func (p *Partition) Await(required int64, epoch int32, to Completer, ticket uint64, nowMs, untilMs int64) {
+	// The checks and the registration share one critical section, so that neither advance nor endRole can miss the request.
+	// The epoch is checked first, because in a later one the high watermark may cover other records at these offsets.
 	p.mu.Lock()
 	l := p.lead.Load()
 	var code wire.ErrorCode

@@ -22,6 +22,7 @@ func (p *Partition) initWatermark() int64 {
 	}
 	hw := min(max(p.topic.set.checkpointed(p), start), end)
 	if hw != unknownOffset {
+		// mu is not held, so another goroutine may already have set and advanced the high watermark.
 		p.watermark.CompareAndSwap(unknownOffset, hw)
 	}
 	return max(p.watermark.Load(), start)
@@ -30,12 +31,14 @@ func (p *Partition) initWatermark() int64 {
 // advance raises the high watermark as far as the in-sync replicas allow, and notifies the requests that are waiting
 // for it or for new records. It is called after every commit and every follower fetch.
 func (p *Partition) advance() {
+	// The role is read under mu, so that the ISR, the pending change and the followers' offsets belong together.
 	p.mu.Lock()
 	l := p.lead.Load()
 	if l == nil {
 		p.mu.Unlock()
 		return
 	}
+	// Followers are notified even if the high watermark stays, because it cannot advance until they have fetched.
 	if !l.unreplicated {
 		p.notifyFeedsLocked()
 	}
@@ -52,6 +55,8 @@ func (p *Partition) advance() {
 	code := l.commitErrorCode()
 	listener, watchers := p.onCommit, p.watchers
 	p.mu.Unlock()
+	// The callbacks run without mu, because they may call back into the partition. Those of concurrent calls can therefore run
+	// in any order.
 	if waiting {
 		p.finishProduces(watermark, code)
 	}
@@ -114,6 +119,8 @@ func (p *Partition) followWatermark(role *followerState, leaders, end int64) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	// The fetcher checked the role without mu. If this broker has become the leader since, only its ISR may move the high
+	// watermark.
 	if p.follow.Load() != role || hw <= p.watermark.Load() {
 		return
 	}
