@@ -53,6 +53,7 @@ func (q *Quorum) runAppends() {
 			continue
 		}
 		began := q.opts.Clock.Now()
+		// The write runs without mu, so raft keeps ticking and replicating. Whatever it queues meanwhile shares the next sync.
 		if err := q.writeAll(todo); err != nil {
 			q.log.Error("Failed to write the metadata log", "err", err)
 			q.fail(fmt.Errorf("metadata log: %w", err))

@@ -126,6 +126,8 @@ func (q *Quorum) caughtUpLocked(raftID uint64) bool {
 
 // change proposes the configuration change that plan returns. plan is called with the mutex held.
 func (q *Quorum) change(done func(err error), plan func() (raftpb.ConfChangeType, uint64, members, error)) {
+	// Planning and proposing share one critical section. The entry lists all members, so a plan that was based on an earlier
+	// configuration would undo a change.
 	err := q.drive(func() error {
 		if q.activeLocked() == 0 {
 			return shard.ErrNotLeader

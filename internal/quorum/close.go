@@ -17,6 +17,7 @@ func (q *Quorum) Close() error {
 	}
 	q.closing = true
 	q.mu.Unlock()
+	// The transfer needs raft and the append loop, so stopped is set only afterwards. closing already rejects new proposals.
 	q.transferLeadership()
 	q.mu.Lock()
 	q.stopped = true
@@ -25,6 +26,7 @@ func (q *Quorum) Close() error {
 	}
 	q.dropReadsLocked()
 	q.endConfLocked(shard.ErrUnknownOutcome)
+	// drive no longer runs its function once stopped is set, so the callbacks of the failed operations are collected here.
 	fx := q.effects
 	q.effects = effects{}
 	for _, ob := range q.observers {
@@ -35,6 +37,7 @@ func (q *Quorum) Close() error {
 	q.mu.Unlock()
 	q.runEffects(fx, nil)
 	close(q.stop)
+	// Requests in flight do not watch q.stop, and would delay Wait until they time out.
 	if q.isObserver() {
 		q.opts.Source.Close()
 	}
@@ -42,6 +45,7 @@ func (q *Quorum) Close() error {
 		q.opts.Peers.CloseQueries()
 	}
 	q.running.Wait()
+	// The append loop has exited, so this goroutine now owns the disk. Updates of these fields may not have reached it yet.
 	q.disk.hard.Replicated = q.hard.Replicated
 	q.disk.hard.Lost = q.hard.Lost
 	return q.disk.close(clean)

@@ -47,6 +47,8 @@ func discard(fsys vfs.FS, dir string, applied uint64) error {
 	h.Bindings = nil // the bound directories may have been replaced by the time this controller is added again
 	// A controller catches up as an observer before it is added again, so it does not need to rejoin.
 	h.Lost, h.Replicated = false, 0
+	// The intent is saved before any file is deleted, so that a restart finishes the deletion instead of reporting lost
+	// entries.
 	if err := h.save(fsys, dir); err != nil {
 		return err
 	}
@@ -78,6 +80,7 @@ func (h *hardState) finishDiscard(fsys vfs.FS, dir string) error {
 			return err
 		}
 	}
+	// The deletions must be durable before the record of the intent is removed.
 	if err := fsys.SyncDir(dir); err != nil {
 		return err
 	}

@@ -40,6 +40,7 @@ func (d *disk) execute(w appendWork) error {
 	case w.probe:
 		return d.saveHard()
 	case w.bind != nil:
+		// The map is shared with d.saved, where a change would go unnoticed by differs, and at first with Quorum.hard.
 		d.hard.Bindings = maps.Clone(d.hard.Bindings)
 		d.hard.Bindings[w.bind.raftID] = w.bind.dir
 		return nil
@@ -171,6 +172,8 @@ func (d *disk) restart(id SnapshotID) error {
 	if err := d.saveHardAt(0); err != nil {
 		return err
 	}
+	// The rename commits the installation: after a crash, finishRestart abandons it before this point and completes it
+	// afterwards. The old log must stay intact until then.
 	if err := publishPart(d.fs, d.dir, id); err != nil {
 		return err
 	}
@@ -185,6 +188,7 @@ func (d *disk) beginAt(offset int64) error {
 	if err := d.log.Sync(); err != nil {
 		return err
 	}
+	// The marker is cleared only after the sync, so that a crash at any earlier point repeats the truncation.
 	d.hard.RestartOffset = 0
 	return d.saveHard()
 }

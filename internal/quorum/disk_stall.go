@@ -155,6 +155,8 @@ func (s *storage) readCold(first uint64, from, maxOffset int64) ([]byte, error) 
 		raw []byte
 		err error
 	}
+	// The mutex cannot be released in the middle of a call into raft. The read gets its own goroutine, so that it can be
+	// abandoned.
 	done := make(chan result, 1)
 	s.running.Go(func() {
 		raw, err := s.disk.readBatches(from, scanBytes, maxOffset)

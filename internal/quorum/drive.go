@@ -19,6 +19,8 @@ func (q *Quorum) drive(fn func() error) error {
 	q.effects = effects{}
 	listeners := q.listeners
 	q.mu.Unlock()
+	// Callbacks may call back into the quorum. Without the mutex, the effects of concurrent calls can overtake each other:
+	// raft tolerates reordered messages, and notifyRole and the listeners read the current state.
 	q.runEffects(fx, listeners)
 	return err
 }
@@ -41,6 +43,7 @@ func (q *Quorum) driveLocked(fn func() error) (err error) {
 	}()
 	err = fn()
 	q.processReadyLocked()
+	// A proposal derives its index from the table, so it has to wait until all of raft's output has been processed.
 	if q.directoriesPending {
 		q.shareDirectoriesLocked()
 		q.processReadyLocked()
@@ -69,6 +72,8 @@ func (q *Quorum) readyLocked(rd raft.Ready) {
 		q.recordStateLocked()
 	}
 	q.leadershipLocked()
+	// The entries of a Ready follow its snapshot, so the table is reset first. It is updated ahead of the disk, because the
+	// next Ready needs its offsets before this one has been written.
 	var restore *snapshotHeader
 	if !raft.IsEmptySnap(rd.Snapshot) {
 		restore = q.restoreLocked(rd.Snapshot)
@@ -85,6 +90,8 @@ func (q *Quorum) readyLocked(rd raft.Ready) {
 		case raft.LocalApplyThread:
 			q.applyLocked(m)
 		default:
+			// These messages need not wait for the disk. Raft attaches those that must, such as votes and acknowledgments, to
+			// the append task, and storedLocked releases them.
 			if !q.withheldLocked(m) {
 				q.effects.send = append(q.effects.send, m)
 			}
@@ -197,6 +204,7 @@ func (q *Quorum) runEffects(fx effects, listeners []func()) {
 func (q *Quorum) notifyRole() {
 	q.roleMu.Lock()
 	defer q.roleMu.Unlock()
+	// The state is read after roleMu is acquired. Otherwise a delayed call could deliver Lead after a newer Resign.
 	q.mu.Lock()
 	active := q.activeLocked()
 	q.mu.Unlock()

@@ -12,7 +12,8 @@ import (
 
 // snapshotFetch tracks the download of a snapshot that the leader has instructed this node to install.
 type snapshotFetch struct {
-	id     SnapshotID
+	id SnapshotID
+	// These fields are guarded by Quorum.mu. msg is replaced if the leader repeats it during the download.
 	msg    *raftpb.Message // raft's message, to be processed when the file is complete
 	header *snapshotHeader // set when the file is complete and verified
 	done   bool            // the download has succeeded or failed
@@ -46,6 +47,7 @@ func (q *Quorum) snapshotReadyLocked(m *raftpb.Message) bool {
 		}
 		return false
 	}
+	// Raft discards its log as soon as it accepts the message, so the message is held back until the file has been verified.
 	f = &snapshotFetch{id: id, msg: m}
 	q.fetching = f
 	q.running.Add(1)

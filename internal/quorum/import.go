@@ -41,6 +41,7 @@ func Import(fsys vfs.FS, dir string, in Imported) error {
 		ID: id, Index: uint64(id.EndOffset), LastTimestampMs: shard.WallMs(shard.SystemClock{}),
 		Members: members{in.Self}, Mode: Mode{Dynamic: in.Dynamic},
 	}
+	// The snapshot must be durable before Kafka's files, the only other copy of the metadata, are removed.
 	if err := writeSnapshot(fsys, dir, header, in.Records); err != nil {
 		return err
 	}
@@ -68,6 +69,7 @@ func Import(fsys vfs.FS, dir string, in Imported) error {
 	if err := errors.Join(d.close(true), fsys.SyncDir(dir)); err != nil {
 		return err
 	}
+	// This removal commits the import, so everything else has been synced before it.
 	if err := fsys.Remove(filepath.Join(dir, KafkaStateName)); err != nil {
 		return err
 	}

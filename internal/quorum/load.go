@@ -62,6 +62,7 @@ func (l *loader) load() (*loaded, error) {
 	if err := FinishDiscard(l.o.FS, l.o.Dir); err != nil {
 		return nil, err
 	}
+	// The log is opened after the hard state and the snapshots, which supply its recovery point and its start offset.
 	if err := l.loadHard(); err != nil {
 		return nil, err
 	}

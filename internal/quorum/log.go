@@ -34,6 +34,8 @@ func (q *Quorum) Append(epoch int32, recs []shard.Record) (endOffset int64, err 
 	if err != nil {
 		return 0, appendError(err)
 	}
+	// The entry gets its offsets only when drive processes raft's output, after the function above has returned. The mutex has
+	// been released since, so the index may hold another leader's entry.
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.proposedEndLocked(epoch, before+1)
@@ -117,6 +119,8 @@ func (q *Quorum) HighWatermark() int64 {
 // Role.Lead is called, the whole local log is committed.
 func (q *Quorum) Read(from int64, fn func(offset int64, r shard.Record) error) (next int64, err error) {
 	q.mu.Lock()
+	// The pin is taken together with the choice of the snapshot, so that adoptSnapshot keeps the log that follows it while it
+	// is read without the mutex.
 	q.pins++
 	end := q.highWatermark
 	snapshot := q.snapshotForLocked(from)

@@ -203,6 +203,8 @@ func (q *Quorum) mirrorBatches(raw []byte) error {
 	if err != nil {
 		return err
 	}
+	// Readers take the batches from the file, so they are written before the high watermark advances. Only this goroutine
+	// extends an observer's log, so the check above remains valid without the mutex.
 	if err := q.disk.mirror(raw, refs[len(refs)-1].term); err != nil {
 		return mirrorError{err}
 	}
@@ -295,6 +297,7 @@ func (q *Quorum) wipe() error {
 
 // mirror writes complete batches to an observer's log. epoch is the epoch of the last batch.
 func (d *disk) mirror(raw []byte, epoch int32) error {
+	// The term is saved first, because the loader rejects a log whose last epoch exceeds it.
 	if d.hard.Term < uint64(epoch) {
 		d.hard.advanceTerm(uint64(epoch))
 		if err := d.saveHard(); err != nil {

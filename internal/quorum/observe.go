@@ -51,6 +51,7 @@ func (q *Quorum) Observe(from int64, o Observer) (stop func()) {
 		return func() {}
 	}
 	q.observers = append(q.observers, ob)
+	// Close sets stopped under the mutex before it waits, so it cannot miss this goroutine.
 	q.running.Add(1)
 	go q.runObserver(ob)
 	return func() {
@@ -126,6 +127,8 @@ func (q *Quorum) feed(ob *observation) (fed bool, err error) {
 	}
 	// While a snapshot is being installed, the table is ahead of the disk and there is nothing to deliver.
 	wait := snapshot == nil && (ob.next >= end || ob.next < q.table.anchor.endOffset)
+	// The log is read and the observer is called without the mutex. The pin keeps adoptSnapshot from deleting the log
+	// meanwhile, but does not delay a snapshot from the leader, which is detected below.
 	q.pins++
 	q.mu.Unlock()
 	defer q.unpin()

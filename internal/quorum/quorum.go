@@ -31,6 +31,8 @@ type Quorum struct {
 	work    chan struct{} // capacity 1: the append loop has work
 	stop    chan struct{} // closed to end the append loop
 
+	// mu guards the fields from here to stall, except copyDeleted. Ticks and heartbeats need it, so it is not held while a
+	// file is written or a message is sent. It is acquired after roleMu.
 	mu              sync.Mutex
 	rn              *raft.RawNode
 	started         bool
@@ -212,6 +214,8 @@ func (q *Quorum) Start() {
 	q.started = true
 	q.campaign = q.aloneLocked()
 	q.running.Add(1)
+	// The append loop, which owns q.disk.hard, has not started yet. The map can be shared, because both sides copy it before a
+	// change.
 	q.disk.hard.Bindings = q.hard.Bindings
 	if q.opts.Rejoin {
 		q.setLostLocked(true)

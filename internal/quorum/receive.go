@@ -40,6 +40,7 @@ func (q *Quorum) Receive(req *wire.RaftMessagesRequest) error {
 			var rejected []error
 			for _, m := range msgs {
 				rejected = append(rejected, q.receiveLocked(from, m))
+				// receiveLocked validates a message against the table and the term, which must reflect the messages before it.
 				q.processReadyLocked()
 			}
 			return errors.Join(rejected...)

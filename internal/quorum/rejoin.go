@@ -108,6 +108,7 @@ func (q *Quorum) requestRejoin(leader uint64) {
 	if query.Action == ActionNone {
 		return
 	}
+	// The leader responds only after it has committed the change. The mutex is not held, so that this node keeps replicating.
 	state, err := q.opts.Peers.Query(leader, query)
 	if err != nil || query.Action != ActionReadmit || state.Admitted == 0 {
 		return // retried after the next survey

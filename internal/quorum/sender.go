@@ -34,6 +34,7 @@ type sender struct {
 	redial   time.Duration
 	nextDial time.Time
 
+	// mu guards the fields below. It is not held while dialing or writing, so an unreachable controller never blocks Send.
 	mu            sync.Mutex
 	queue         []*raftpb.Message
 	bytes         int

@@ -57,6 +57,7 @@ func (q *Quorum) AwaitCommitted(offset int64, maxWait time.Duration, stop <-chan
 			q.mu.Unlock()
 			return
 		}
+		// The channel is taken in the same critical section as the check, so a commit after the unlock closes it.
 		if q.commits == nil {
 			q.commits = make(chan struct{})
 		}

@@ -113,6 +113,8 @@ func (q *Quorum) adoptSnapshot(header *snapshotHeader) error {
 	q.obsoleteSnapshots = nil
 	q.bytesSinceSnapshot = q.table.bytes(header.Index+1, q.applied)
 	oldest := q.snapshots[0].position()
+	// If a reader holds a pin, the log is left for the next snapshot to delete. Otherwise the table is shortened before the
+	// mutex is released, so that later readers are directed to a snapshot instead of the segments that are deleted below.
 	compact := len(q.snapshots) == kept && q.pins == 0
 	if compact {
 		q.table.compact(oldest)

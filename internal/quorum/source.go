@@ -66,6 +66,7 @@ type NetworkSource struct {
 	req  wire.FetchRequest
 	resp wire.FetchResponse
 
+	// mu guards the fields of this group. It is not held during a request, because the connection calls address.
 	mu        sync.Mutex
 	next      int
 	endpoints map[int32]string // addresses of active controllers, by node ID
@@ -171,6 +172,7 @@ func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
 // Fetch implements Source.
 func (s *NetworkSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	f, err := s.fetch(offset, lastEpoch)
+	// addressOf may call Endpoint, so it runs before mu is acquired.
 	leader := ""
 	if err == nil && f.LeaderID >= 0 {
 		leader, _ = s.addressOf(f.LeaderID)

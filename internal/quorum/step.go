@@ -43,6 +43,7 @@ func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 	if q.survey.unverified || q.awaitsAdmissionLocked() || m.GetTerm() < q.admission.term && q.hard.Lost {
 		return ErrStarting
 	}
+	// The history is checked first, because identifyLocked may durably bind the raft ID to the sender's directory.
 	if err := q.checkHistoryLocked(from, m); err != nil {
 		q.survey.requested = true
 		return err

@@ -137,6 +137,7 @@ func (q *Quorum) runSurveys() {
 // surveyOnce queries the other members in parallel and evaluates the responses as they arrive, so that an unreachable
 // member does not delay a decision that can be made without it.
 func (q *Quorum) surveyOnce(others members, query Query) {
+	// The buffer lets the remaining queries finish after an early return. Close waits for them.
 	arrivals := make(chan response, len(others))
 	for _, m := range others {
 		q.running.Go(func() {

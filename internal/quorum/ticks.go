@@ -25,6 +25,8 @@ func (q *Quorum) tick(fired bool) {
 		}
 		return nil
 	})
+	// The timer is rearmed only after the tick, so ticks cannot pile up behind the mutex and then expire an election timeout
+	// at once.
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.rearmLocked()
