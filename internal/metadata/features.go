@@ -94,17 +94,3 @@ func (f FeatureSpec) DefaultLevel(metadataVersion int16) int16 {
 	}
 	return level
 }
-
-// recordsChanged lists the metadata.version levels that introduced records or fields that lower levels cannot store.
-var recordsChanged = []int16{7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33}
-
-// RecordsDiffer reports whether a downgrade of metadata.version from level high to low could
-// lose metadata.
-func RecordsDiffer(low, high int16) bool {
-	for _, level := range recordsChanged {
-		if low < level && level <= high {
-			return true
-		}
-	}
-	return false
-}

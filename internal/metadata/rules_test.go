@@ -59,9 +59,6 @@ func TestRecordVersions(t *testing.T) {
 		if got := MetadataVersionName(c.level); got != c.name {
 			t.Errorf("level %d is %q, want %q", c.level, got, c.name)
 		}
-		if got, ok := MetadataVersionLevel(c.name); !ok || got != c.level {
-			t.Errorf("%s is level %d, want %d", c.name, got, c.level)
-		}
 		for r, want := range map[wire.Record]int16{
 			&wire.RegisterBrokerRecord{}: c.register, &wire.TopicRecord{}: 0,
 			&wire.PartitionRecord{}: c.partition, &wire.PartitionChangeRecord{}: c.partition,
@@ -75,22 +72,19 @@ func TestRecordVersions(t *testing.T) {
 			}
 		}
 	}
-	if level, ok := MetadataVersionLevel("3.7"); !ok || level != 19 {
-		t.Errorf("3.7 is level %d", level)
-	}
-	if _, ok := MetadataVersionLevel("5.0"); ok || MetadataVersionName(34) != "" || MetadataVersionName(6) != "" {
+	if MetadataVersionName(34) != "" || MetadataVersionName(6) != "" {
 		t.Error("an unknown level has a name")
 	}
 }
 
-func TestMetadataChanged(t *testing.T) {
+func TestRecordsDiffer(t *testing.T) {
 	for _, c := range []struct {
 		from, to int16
 		want     bool
 	}{
-		{33, 33, false}, {33, 32, true}, {31, 30, false}, {24, 29, false}, {22, 23, true}, {7, 33, true},
+		{33, 33, false}, {32, 33, true}, {30, 31, false}, {24, 29, false}, {22, 23, true}, {7, 33, true},
 	} {
-		if got := MetadataChanged(c.from, c.to); got != c.want {
+		if got := RecordsDiffer(c.from, c.to); got != c.want {
 			t.Errorf("%d to %d: %v", c.from, c.to, got)
 		}
 	}

@@ -1,8 +1,6 @@
 package metadata
 
 import (
-	"slices"
-
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -31,23 +29,10 @@ func MetadataVersionName(level int16) string {
 	return metadataVersions[i].name
 }
 
-// MetadataVersionLevel is the inverse of MetadataVersionName. A release name without "-IV" means the last level of that
-// release.
-func MetadataVersionLevel(name string) (int16, bool) {
-	for i, v := range slices.Backward(metadataVersions) {
-		if v.name == name || v.name[:len("0.0")] == name {
-			return int16(i) + MinMetadataVersion, true
-		}
-	}
-	return 0, false
-}
-
-// MetadataChanged reports whether the record formats differ between two metadata.version levels.
-func MetadataChanged(from, to int16) bool {
-	low, high := min(from, to), max(from, to)
-	for level := low + 1; level <= high; level++ {
-		i := int(level - MinMetadataVersion)
-		if i >= 0 && i < len(metadataVersions) && metadataVersions[i].changed {
+// RecordsDiffer reports whether a downgrade of metadata.version from level high to low could lose metadata.
+func RecordsDiffer(low, high int16) bool {
+	for i, v := range metadataVersions {
+		if level := MinMetadataVersion + int16(i); v.changed && low < level && level <= high {
 			return true
 		}
 	}

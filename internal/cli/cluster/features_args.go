@@ -1,6 +1,9 @@
 package cluster
 
-import "github.com/brolga-io/brolga/internal/cli/argparse"
+import (
+	"github.com/brolga-io/brolga/internal/cli/argparse"
+	"github.com/brolga-io/brolga/internal/metadata"
+)
 
 // featureArgs are the subcommands and options of kafka-features.
 type featureArgs struct {
@@ -51,7 +54,7 @@ func newFeatureArgs() *featureArgs {
 	p.mapping = p.sub("version-mapping", "Look up the corresponding features for a given metadata version. "+
 		"Using the command with no --release-version  argument will return the mapping for the latest stable metadata version",
 		p.release.With("The release version to use for the corresponding feature mapping. The minimum is "+
-			metadataVersions()[0].release+"; the default is "+releaseOf(latestMetadataLevel)))
+			releaseOf(metadata.MinMetadataVersion)+"; the default is "+releaseOf(metadata.LastMetadataVersion)))
 	p.dependencies = p.sub("feature-dependencies", "Look up dependencies for a given feature version. "+
 		"If the feature is not known or the version not yet defined, an error is thrown. Multiple features can be specified.",
 		p.required.With("The feature and version to look up dependencies for, in feature=version format. For example: `metadata.version=5`."))

@@ -44,8 +44,8 @@ func (t *featureTool) change(verb string, kind int8) error {
 		}
 		levels["metadata.version"] = level
 		for _, f := range features() {
-			if at := f.defaultAt(level); kind != upgradeFeature || at > 0 {
-				levels[f.name] = at
+			if at := f.DefaultLevel(level); kind != upgradeFeature || at > 0 {
+				levels[f.Name] = at
 			}
 		}
 	}
@@ -161,7 +161,7 @@ func (t *featureTool) dependencies() error {
 		if err != nil {
 			return err
 		}
-		if f, known := findFeature(name); known && (level < 0 || level > f.max) {
+		if f, known := findFeature(name); known && (level < 0 || level > f.Max) {
 			return errors.New("No feature:" + name + " with feature level " + strconv.Itoa(int(level)))
 		}
 		if err := printDependencies(t.env, []string{name + "=" + strconv.Itoa(int(level))}); err != nil {

@@ -5,70 +5,34 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/metadata"
 )
 
-// metadataVersion is a level of metadata.version and the release that introduced it.
-type metadataVersion struct {
-	level   int16
-	release string
-}
-
-// metadataVersions returns the levels up to Kafka 4.4, followed by the one under development.
-func metadataVersions() []metadataVersion {
-	names := strings.Fields("3.3-IV3 3.4-IV0 3.5-IV0 3.5-IV1 3.5-IV2 3.6-IV0 3.6-IV1 3.6-IV2 3.7-IV0 3.7-IV1 3.7-IV2 3.7-IV3 3.7-IV4 " +
-		"3.8-IV0 3.9-IV0 4.0-IV0 4.0-IV1 4.0-IV2 4.0-IV3 4.1-IV0 4.1-IV1 4.2-IV0 4.2-IV1 4.3-IV0 4.4-IV0 4.4-IV1 4.4-IV2 4.5-IV0")
-	versions := make([]metadataVersion, len(names))
-	for i, name := range names {
-		versions[i] = metadataVersion{int16(7 + i), name}
-	}
-	return versions
-}
-
+// The tools also know the level that is under development in Kafka 4.4, which no broker supports.
 const (
-	latestMetadataLevel   = 33 // the latest production-ready level
-	unstableMetadataLevel = 34
+	unstableMetadataLevel = metadata.LastMetadataVersion + 1
+	unstableRelease       = "4.5-IV0"
 )
 
-// feature is a versioned feature other than metadata.version.
-type feature struct {
-	name string
-	max  int16
-	// from[i] is the lowest metadata.version for which level i+1 is the default.
-	from []int16
-	// needs is the lowest metadata.version that allows a level above 0.
-	needs int16
-}
-
-// features returns the features in the order in which kafka-storage prints them. The default of transaction.version
-// jumps from 0 to 2, because level 1 was never a default.
-func features() []feature {
-	return []feature{
-		{name: "kraft.version", max: 1, from: []int16{21}},
-		{name: "transaction.version", max: 2, from: []int16{24, 24}},
-		{name: "group.version", max: 1, from: []int16{22}},
-		{name: "eligible.leader.replicas.version", max: 1, from: []int16{26}, needs: 23},
-		{name: "share.version", max: 2, from: []int16{28, 31}},
-		{name: "streams.version", max: 1, from: []int16{29}},
+// features returns Kafka's features other than metadata.version, in the order in which kafka-storage prints them.
+func features() []metadata.FeatureSpec {
+	var specs []metadata.FeatureSpec
+	for _, name := range []string{
+		metadata.KRaftVersion, metadata.TransactionVersion, metadata.GroupVersion, metadata.ELRVersion, metadata.ShareVersion,
+		metadata.StreamsVersion,
+	} {
+		spec, _ := metadata.LookupFeature(name)
+		specs = append(specs, spec)
 	}
+	return specs
 }
 
-func (f feature) defaultAt(metadata int16) int16 {
-	level := int16(0)
-	for _, from := range f.from {
-		if metadata >= from {
-			level++
-		}
-	}
-	return level
-}
-
+// releaseOf returns the name of a level of metadata.version, or "" if the level is unknown.
 func releaseOf(level int16) string {
-	for _, v := range metadataVersions() {
-		if v.level == level {
-			return v.release
-		}
+	if level == unstableMetadataLevel {
+		return unstableRelease
 	}
-	return ""
+	return metadata.MetadataVersionName(level)
 }
 
 // parseRelease parses a version such as 4.0, 4.0.1 or 4.0-IV2 and returns the newest matching level. A level that is
@@ -81,14 +45,16 @@ func parseRelease(text string, unstable bool) (int16, error) {
 	}
 	found := int16(0)
 	var names []string
-	for _, v := range metadataVersions() {
-		if v.level > latestMetadataLevel && !unstable {
+	for level := metadata.MinMetadataVersion; level <= unstableMetadataLevel; level++ {
+		stable := level <= metadata.LastMetadataVersion
+		if !stable && !unstable {
 			continue
 		}
-		names = append(names, v.release)
-		release, _, _ := strings.Cut(v.release, "-")
-		if v.release == text || release == short && v.level <= latestMetadataLevel {
-			found = v.level
+		name := releaseOf(level)
+		names = append(names, name)
+		release, _, _ := strings.Cut(name, "-")
+		if name == text || release == short && stable {
+			found = level
 		}
 	}
 	if found == 0 {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/metadata"
 )
 
 func TestFeatureLevel(t *testing.T) {
@@ -24,7 +25,7 @@ func TestFeatureLevel(t *testing.T) {
 }
 
 func TestLevelText(t *testing.T) {
-	for level, want := range map[int16]string{7: "3.3-IV3", latestMetadataLevel: "4.4-IV2", 99: "UNKNOWN 99"} {
+	for level, want := range map[int16]string{7: "3.3-IV3", metadata.LastMetadataVersion: "4.4-IV2", 99: "UNKNOWN 99"} {
 		if got := levelText("metadata.version", level); got != want {
 			t.Errorf("%d is %s, want %s", level, got, want)
 		}

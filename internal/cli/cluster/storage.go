@@ -3,6 +3,7 @@ package cluster
 import (
 	"github.com/brolga-io/brolga/internal/cli/argparse"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/metadata"
 )
 
 // storageArgs are the subcommands and options of kafka-storage.
@@ -23,7 +24,7 @@ func newStorageArgs() *storageArgs {
 	s.mappingRelease = &argparse.Argument{
 		Names: []string{"--release-version", "-r"},
 		Help: "The release version to use for the corresponding feature mapping. The minimum is 3.3-IV3; the default is " +
-			releaseOf(latestMetadataLevel),
+			releaseOf(metadata.LastMetadataVersion),
 	}
 	s.mapping = s.sub("version-mapping", "Look up the corresponding features for a given metadata version. "+
 		"Using the command with no --release-version  argument will return the mapping for the latest stable metadata version", s.mappingRelease)
@@ -52,7 +53,7 @@ func (s *storageArgs) formatArgs() *argparse.Parser {
 	}
 	s.release = &argparse.Argument{Names: []string{"--release-version", "-r"},
 		Help: "The release version to use for the initial feature settings. The minimum is 3.3-IV3; the default is " +
-			releaseOf(latestMetadataLevel) +
+			releaseOf(metadata.LastMetadataVersion) +
 			". Note: formatted directories are not forward-compatible — the broker version must be greater than or equal " +
 			"to the kafka-storage tool that formatted the directory, regardless of this setting."}
 	s.feature = &argparse.Argument{

@@ -23,8 +23,8 @@ func (p *formatPlan) writeBootstrap(dir string) error {
 	records := []wire.Record{&wire.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: p.metadata}}
 	for _, f := range features() {
 		// kraft.version is stored with the quorum's voters, not in the metadata.
-		if level := p.levels[f.name]; level > 0 && f.name != "kraft.version" {
-			records = append(records, &wire.FeatureLevelRecord{Name: f.name, FeatureLevel: level})
+		if level := p.levels[f.Name]; level > 0 && f.Name != "kraft.version" {
+			records = append(records, &wire.FeatureLevelRecord{Name: f.Name, FeatureLevel: level})
 		}
 	}
 	for _, credential := range p.scram {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -24,7 +25,7 @@ func newUUID() wire.UUID {
 // printVersionMapping prints the feature levels that belong to a release.
 func printVersionMapping(env *process.Env, release string) error {
 	if release == "" {
-		release = releaseOf(latestMetadataLevel)
+		release = releaseOf(metadata.LastMetadataVersion)
 	}
 	level, err := parseRelease(release, true)
 	if err != nil {
@@ -32,7 +33,7 @@ func printVersionMapping(env *process.Env, release string) error {
 	}
 	env.Outf("metadata.version=%d (%s)\n", level, release)
 	for _, f := range features() {
-		env.Outf("%s=%d\n", f.name, f.defaultAt(level))
+		env.Outf("%s=%d\n", f.Name, f.DefaultLevel(level))
 	}
 	return nil
 }
@@ -56,10 +57,10 @@ func printDependencies(env *process.Env, wanted []string) error {
 		switch {
 		case !known:
 			return formatError("Unknown feature: " + name)
-		case level < 0 || level > f.max:
+		case level < 0 || level > f.Max:
 			return formatError(fmt.Sprintf("Feature level %d is not supported for feature %s", level, name))
-		case level > 0 && f.needs > 0:
-			env.Outf("%s=%d requires:\n    metadata.version=%d (%s)\n", name, level, f.needs, releaseOf(f.needs))
+		case level > 0 && f.Needs > 0:
+			env.Outf("%s=%d requires:\n    metadata.version=%d (%s)\n", name, level, f.Needs, releaseOf(f.Needs))
 		default:
 			env.Outf("%s=%d has no dependencies.\n", name, level)
 		}
@@ -67,11 +68,11 @@ func printDependencies(env *process.Env, wanted []string) error {
 	return nil
 }
 
-func findFeature(name string) (feature, bool) {
+func findFeature(name string) (metadata.FeatureSpec, bool) {
 	for _, f := range features() {
-		if f.name == name {
+		if f.Name == name {
 			return f, true
 		}
 	}
-	return feature{}, false
+	return metadata.FeatureSpec{}, false
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logdir"
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -125,7 +126,7 @@ func (s *storageArgs) readQuorum(r *argparse.Result, p *formatPlan) error {
 
 // readLevels parses --release-version and --feature.
 func (s *storageArgs) readLevels(r *argparse.Result, p *formatPlan) error {
-	p.metadata = latestMetadataLevel
+	p.metadata = metadata.LastMetadataVersion
 	if r.Has(s.release) {
 		level, err := parseRelease(r.Value(s.release), false)
 		if err != nil {
@@ -162,7 +163,7 @@ func (s *storageArgs) readLevels(r *argparse.Result, p *formatPlan) error {
 
 func (p *formatPlan) setLevels(given map[string]int16) error {
 	for _, f := range features() {
-		p.levels[f.name] = f.defaultAt(p.metadata)
+		p.levels[f.Name] = f.DefaultLevel(p.metadata)
 	}
 	for name, level := range given {
 		f, known := findFeature(name)
@@ -170,14 +171,14 @@ func (p *formatPlan) setLevels(given map[string]int16) error {
 		case !known:
 			var names []string
 			for _, f := range features() {
-				names = append(names, f.name)
+				names = append(names, f.Name)
 			}
 			slices.Sort(names)
 			return formatError("Unsupported feature: " + name + ". Supported features are: " + strings.Join(names, ", "))
-		case level < 0 || level > f.max:
+		case level < 0 || level > f.Max:
 			return formatError(fmt.Sprintf("No feature:%s with feature level %d", name, level))
-		case level > 0 && f.needs > p.metadata:
-			return formatError(fmt.Sprintf("%s could not be set to %d because it depends on metadata.version level %d", name, level, f.needs))
+		case level > 0 && f.Needs > p.metadata:
+			return formatError(fmt.Sprintf("%s could not be set to %d because it depends on metadata.version level %d", name, level, f.Needs))
 		}
 		p.levels[name] = level
 	}

@@ -229,7 +229,7 @@ func TestFeatureDefaults(t *testing.T) {
 		level, err := parseRelease(release, true)
 		got := fmt.Sprint(level)
 		for _, f := range features() {
-			got += fmt.Sprintf(" %d", f.defaultAt(level))
+			got += fmt.Sprintf(" %d", f.DefaultLevel(level))
 		}
 		if err != nil || got != want {
 			t.Errorf("%s: %s, %v, want %s", release, got, err, want)
