@@ -130,19 +130,16 @@ func TestRolls(t *testing.T) {
 			t.Errorf("%d segments", n)
 		}
 	})
-	t.Run("due", func(t *testing.T) {
+	t.Run("idle", func(t *testing.T) {
 		w := newTestEnv(t)
 		w.cfg.SegmentMs = hour
 		l := w.open()
-		if err := l.RollIfDue(w.nowMs + 10*hour); err != nil || count(l) != 0 {
-			t.Errorf("empty: %v", err)
-		}
-		w.append(l, 0, records(1, 1, w.nowMs))
-		if err := l.RollIfDue(w.nowMs + hour + 1); err != nil || count(l) != 2 {
-			t.Errorf("%d segments, %v", count(l), err)
-		}
-		if err := l.RollIfDue(w.nowMs + 9*hour); err != nil || count(l) != 2 {
-			t.Errorf("an empty segment: %d segments, %v", count(l), err)
+		for want := 1; want <= 3; want++ {
+			w.nowMs += 10 * hour
+			w.append(l, 0, records(1, 1, w.nowMs))
+			if n := count(l); n != want {
+				t.Errorf("%d segments, want %d", n, want)
+			}
 		}
 	})
 	t.Run("index", func(t *testing.T) {

@@ -128,7 +128,7 @@ func (f *compactRun) truncate(to int64) error {
 		}
 	}
 	f.epoch++
-	return f.l.AssignEpoch(f.epoch, f.l.EndOffset())
+	return nil
 }
 
 func (f *compactRun) script() error {

@@ -66,7 +66,7 @@ func (f *crashRun) truncate(to int64) error {
 		f.live = f.live[:len(f.live)-1]
 	}
 	f.epoch++
-	return f.l.AssignEpoch(f.epoch, f.l.EndOffset())
+	return nil
 }
 
 func (f *crashRun) retain(bytes int64) error {

@@ -108,21 +108,6 @@ func (l *Log) LatestEpoch() (int32, bool) {
 	return l.epochs.latest()
 }
 
-// AssignEpoch records that a leader epoch begins at startOffset. It becomes durable with the
-// first records of that epoch.
-func (l *Log) AssignEpoch(epoch int32, startOffset int64) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if err := l.checkWritableLocked(); err != nil {
-		return err
-	}
-	if err := l.loadEpochsLocked(); err != nil {
-		return err
-	}
-	l.epochs.assign(epoch, startOffset)
-	return nil
-}
-
 // EndOffsetForEpoch implements the OffsetForLeaderEpoch lookup. It returns the largest known epoch that is less than or
 // equal to epoch, and its end offset, or (-1, -1) if there is none.
 func (l *Log) EndOffsetForEpoch(epoch int32) (foundEpoch int32, endOffset int64) {

@@ -65,7 +65,6 @@ func TestKAFKA10778NoAppendAfterFailedWrite(t *testing.T) {
 				"commit": l.Commit, "sync": l.Sync, "quiesce": l.Quiesce,
 				"truncate": func() error { return l.TruncateTo(1) },
 				"start":    func() error { return l.AdvanceStartOffset(1) },
-				"roll":     func() error { return l.RollIfDue(w.nowMs) },
 				"follower": func() error { _, err := l.AppendAsFollower(records(1, 1, 1)); return err },
 				"retain":   func() error { _, err := l.EnforceRetention(w.nowMs, 1); return err },
 			} {
@@ -150,9 +149,6 @@ func TestKAFKA10432And10706RebuiltEpochCacheIsIdentical(t *testing.T) {
 	l := w.open(recoveryPoint(0))
 	for i := range 12 {
 		epoch := int32(5 + i/3*2)
-		if err := l.AssignEpoch(epoch, l.EndOffset()); err != nil {
-			t.Fatal(err)
-		}
 		w.append(l, epoch, records(2, 30, w.nowMs))
 	}
 	want := l.Epochs()
@@ -243,9 +239,6 @@ func TestKAFKA16541EpochCheckpointSurvivesPowerLoss(t *testing.T) {
 func changeEpochs(w *testEnv) (synced int64, err error) {
 	l, err := w.tryOpen(recoveryPoint(0))
 	for epoch := int32(1); epoch <= 5 && err == nil; epoch++ {
-		if err = l.AssignEpoch(epoch, l.EndOffset()); err != nil {
-			return synced, err
-		}
 		if _, err = l.Append(epoch, records(1, 20, w.nowMs), AppendCheck{}); err != nil {
 			return synced, err
 		}

@@ -110,10 +110,7 @@ func (mc *machine) produce(rt *rapid.T) {
 	mc.seq[id] = seq + int32(n)
 }
 
-func (mc *machine) newEpoch(rt *rapid.T) {
-	mc.m.epoch++
-	mc.ok(rt, mc.l.AssignEpoch(mc.m.epoch, mc.m.end))
-}
+func (mc *machine) newEpoch(*rapid.T) { mc.m.epoch++ }
 
 func (mc *machine) checkRead(rt *rapid.T) {
 	offset := rapid.Int64Range(0, mc.m.end+2).Draw(rt, "offset")

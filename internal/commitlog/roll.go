@@ -70,25 +70,3 @@ func (ix *indexes) trim() {
 		ix.times.pending = nil
 	}
 }
-
-// RollIfDue rolls the active segment if it has reached segment.ms at nowMs. It is needed only for idle logs, because
-// appends perform the same check.
-func (l *Log) RollIfDue(nowMs int64) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if err := l.checkWritableLocked(); err != nil {
-		return err
-	}
-	if len(l.segmentList()) == 0 {
-		return nil
-	}
-	s, err := l.activeLocked()
-	if err != nil {
-		return err
-	}
-	cfg := l.Config()
-	if s.size.Load()+l.staged.bytes == 0 || l.segmentAge(s.ix.Load(), cfg, nowMs) <= l.segmentMs(s.base, cfg) {
-		return nil
-	}
-	return l.rollLocked(l.next)
-}

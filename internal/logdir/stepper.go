@@ -44,16 +44,3 @@ func (d *Dirs) StepCommits() {
 		}
 	}
 }
-
-// CommitsWaiting reports whether any syncs are waiting for StepCommits.
-func (d *Dirs) CommitsWaiting() bool {
-	for _, dd := range d.dirs {
-		dd.commits.mu.Lock()
-		n := len(dd.commits.next)
-		dd.commits.mu.Unlock()
-		if n > 0 {
-			return true
-		}
-	}
-	return false
-}

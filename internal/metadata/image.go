@@ -163,9 +163,6 @@ func (i *Image) ELREnabled() bool { return i.features[ELRVersion] >= 1 }
 // NextProducerID returns the first unallocated producer ID.
 func (i *Image) NextProducerID() int64 { return i.producerIDs.Next }
 
-// LastProducerIDs returns the last allocation of producer IDs.
-func (i *Image) LastProducerIDs() ProducerIDs { return i.producerIDs }
-
 // ACLs returns all access control entries, sorted by ID.
 func (i *Image) ACLs() iter.Seq[*ACL] { return values(i.acls.all()) }
 
