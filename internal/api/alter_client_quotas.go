@@ -9,8 +9,6 @@ import (
 )
 
 // AlterClientQuotas (key 49), versions 0–1 (KIP-546). The logic is in controller/client_quotas.go.
-//
-// Earlier releases store ClientQuotaRecord without enforcing it, so the API does not depend on a feature level.
 func (a *API) alterClientQuotas(c *Call, req *wire.AlterClientQuotasRequest) *wire.AlterClientQuotasResponse {
 	resp, err := a.controller(c).AlterClientQuotas(c.caller(a), req, a.invalidQuotaHosts(c, req))
 	if err == nil {

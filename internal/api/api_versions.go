@@ -11,10 +11,11 @@ package api
 // UNSUPPORTED_VERSION and all supported versions.
 
 import (
+	"slices"
+
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/wire"
-	"slices"
 )
 
 // produceAdvertisedMin is the lowest advertised Produce version, although versions 0 to 2 are rejected, because
@@ -94,16 +95,12 @@ func (a *API) servedVersions(c *Call) []wire.ApiVersionsResponseApiVersion {
 	kind := a.listenerKind(c.Conn.Listener())
 	node := stateOf(c.Conn).softwareName == wire.NodeSoftwareName
 	admin := stateOf(c.Conn).softwareName == wire.AdminSoftwareName
-	consumers := allBrokersSupport(a.Image(), metadata.ConsumerGroupsServed)
 	keys := make([]wire.ApiVersionsResponseApiVersion, 0, len(a.rows))
 	for _, r := range a.sorted {
 		key := r.key
 		forTools := key == wire.APIKeyAdmin || key == wire.APIKeyBalance
 		if !r.listeners.Has(kind) || key >= wire.PrivateAPIKeys && !node && !(admin && forTools) {
 			continue
-		}
-		if key == wire.APIKeyConsumerGroupHeartbeat && !consumers {
-			continue // clients assume that their coordinator supports the same APIs as this broker
 		}
 		v := wire.ApiVersionsResponseApiVersion{ApiKey: key, MinVersion: r.min, MaxVersion: r.max}
 		if r.servedBy != servedLocally {

@@ -14,11 +14,9 @@ import (
 //	v1: regular expressions, and the client chooses its member id (KIP-1082)
 //
 // It fails with UNSUPPORTED_VERSION while the feature group.version is 0, or if group.coordinator.rebalance.protocols
-// lacks the protocol. Joining also fails while any registered broker runs a release without consumer groups, because
-// that broker could become the coordinator and would not load their members or offsets.
+// lacks the protocol.
 func (a *API) consumerGroupHeartbeat(c *Call, req *wire.ConsumerGroupHeartbeatRequest) *wire.ConsumerGroupHeartbeatResponse {
-	if c.Image.Feature(metadata.GroupVersion) < 1 || !slices.Contains(a.GroupProtocols, "consumer") ||
-		req.MemberEpoch == 0 && !allBrokersSupport(c.Image, metadata.ConsumerGroupsServed) {
+	if c.Image.Feature(metadata.GroupVersion) < 1 || !slices.Contains(a.GroupProtocols, "consumer") {
 		return &wire.ConsumerGroupHeartbeatResponse{ErrorCode: wire.UnsupportedVersion}
 	}
 	client := group.Client{ID: c.ClientID(), Host: c.Conn.RemoteAddr().Addr().Unmap().String()}

@@ -128,8 +128,7 @@ func newDataBrokerWith(t testing.TB, fs vfs.FS, limits replica.FetchLimits, chan
 	b.serveConn = func(c net.Conn) { l.conns <- c }
 	b.srv.Serve(listenerName, l)
 	t.Cleanup(func() { b.srv.Shutdown(time.Second) })
-	broker := &wire.RegisterBrokerRecord{BrokerId: 2, BrokerEpoch: 1,
-		Features: []wire.RegisterBrokerRecordBrokerFeature{{Name: metadata.ConsumerGroupsServed, MaxSupportedVersion: 1}}}
+	broker := &wire.RegisterBrokerRecord{BrokerId: 2, BrokerEpoch: 1}
 	broker.EndPoints = []wire.RegisterBrokerRecordBrokerEndpoint{{Name: listenerName, Host: "two", Port: 9094}}
 	b.apply(broker)
 	return b

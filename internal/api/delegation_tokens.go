@@ -7,7 +7,6 @@ package api
 // it to the controller. The controller repeats the checks that depend on the principal.
 
 import (
-	"errors"
 	"slices"
 	"strings"
 
@@ -31,15 +30,6 @@ func (a *API) allowsTokenRequests(c *Call) bool {
 	return c.Conn.Encrypted() && !c.principal().Is(auth.Anonymous)
 }
 
-// unsupportedByController translates the response of an active controller that runs an earlier release, which rejects the
-// envelope of an API that it does not know with INVALID_REQUEST.
-func unsupportedByController(err error) error {
-	if errors.Is(err, wire.InvalidRequest) {
-		return wire.UnsupportedVersion
-	}
-	return err
-}
-
 // changeTokens runs a request on the active controller. If the controller did not respond, it returns an error code.
 func changeTokens[Q wire.Request, R any, PR response[R]](
 	a *API, c *Call, req Q, method func(*controller.Controller, controller.Caller, Q) (PR, error),
@@ -53,7 +43,7 @@ func changeTokens[Q wire.Request, R any, PR response[R]](
 	})
 	switch {
 	case err != nil:
-		code, _ := controllerError(unsupportedByController(err))
+		code, _ := controllerError(err)
 		return nil, code
 	case local != nil:
 		return local, wire.None

@@ -172,8 +172,6 @@ func (a *API) controllerDenials(c *Call) (result adminapi.Denials, err error) {
 	switch err := a.callController(c, req, 0, &resp, here); {
 	case errors.Is(err, errBecameActive):
 		return a.listDenials(c, adminapi.DenialsQuery{})
-	case errors.Is(err, wire.InvalidRequest):
-		return result, reject(wire.UnsupportedVersion, "The active controller runs an earlier release.")
 	case err != nil:
 		return result, err
 	case resp.ErrorCode != wire.None:

@@ -46,9 +46,6 @@ func (a *API) coordinatorOf(c *Call, keyType int8, key string) wire.FindCoordina
 	switch keyType {
 	case coordinatorGroup:
 	case coordinatorTransaction:
-		if !allBrokersSupport(c.Image, metadata.TransactionsServed) {
-			return noCoordinator(key, wire.InvalidRequest, "Transactions are not supported until all brokers have been upgraded.")
-		}
 		name, partitionFor, coordinates = metadata.TransactionTopic, a.Transactions.PartitionFor, a.Transactions.Leads
 	case coordinatorShare:
 		if !share.ValidKey(key) {
@@ -80,16 +77,6 @@ func (a *API) coordinatorOf(c *Call, keyType int8, key string) wire.FindCoordina
 		return noCoordinator(key, wire.CoordinatorNotAvailable, wire.CoordinatorNotAvailable.Error())
 	}
 	return wire.FindCoordinatorResponseCoordinator{Key: key, NodeId: b.ID, Host: ep.Host, Port: int32(ep.Port)}
-}
-
-// allBrokersSupport reports whether every broker supports a feature, so that any of them can become the coordinator.
-func allBrokersSupport(image *metadata.Image, feature string) bool {
-	for b := range image.Brokers() {
-		if !b.Supports(feature) {
-			return false
-		}
-	}
-	return true
 }
 
 // createCoordinatorTopic creates the topic and waits for the image that contains it. If it

@@ -10,12 +10,11 @@ import (
 )
 
 // ShareGroupHeartbeat (key 76), version 1 (KIP-932). It fails with UNSUPPORTED_VERSION while the feature share.version
-// is 0. Joining also fails while any registered broker runs a release without share groups, because that broker could
-// become the coordinator and would not load their members or state.
+// is 0.
 //
 // The first heartbeat in a cluster creates __share_group_state, which is required to assign partitions.
 func (a *API) shareGroupHeartbeat(c *Call, req *wire.ShareGroupHeartbeatRequest) *wire.ShareGroupHeartbeatResponse {
-	if !servesShareGroups(c) || req.MemberEpoch == 0 && !allBrokersSupport(c.Image, metadata.ShareGroupsServed) {
+	if !servesShareGroups(c) {
 		return &wire.ShareGroupHeartbeatResponse{ErrorCode: wire.UnsupportedVersion}
 	}
 	if isLongMemberID(req.MemberId) {

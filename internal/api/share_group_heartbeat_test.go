@@ -9,16 +9,13 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestShareGroupsWaitForAllBrokers verifies that share groups cannot be joined while share.version is 0 or during an
-// upgrade, when a broker of an earlier release could become the coordinator.
-func TestShareGroupsWaitForAllBrokers(t *testing.T) {
+func TestShareGroupsRequireTheirFeature(t *testing.T) {
 	b := newDataBroker(t)
 	b.api.Groups = group.New(group.Options{
 		Runtime: shard.NewRuntime(nil), Partitions: func() int32 { return 1 }, MaxMessageBytes: func() int { return 1 << 20 },
 		Topics: func() group.Topics { return group.TopicsOf(b.now()) },
 	})
 	t.Cleanup(b.api.Groups.Close)
-	features := []wire.RegisterBrokerRecordBrokerFeature{{Name: metadata.ShareGroupsServed, MaxSupportedVersion: 1}}
 	c := b.client()
 	expect := func(when string, epoch int32, want wire.ErrorCode) {
 		t.Helper()
@@ -29,12 +26,9 @@ func TestShareGroupsWaitForAllBrokers(t *testing.T) {
 			t.Errorf("%s: %v, want %v", when, resp.ErrorCode.Name(), want.Name())
 		}
 	}
-	b.apply(&wire.RegisterBrokerRecord{BrokerId: 1, BrokerEpoch: 1, Features: features})
 	expect("without the feature", 3, wire.UnsupportedVersion)
-	b.apply(&wire.FeatureLevelRecord{Name: metadata.ShareVersion, FeatureLevel: 1}, &wire.RegisterBrokerRecord{BrokerId: 2, BrokerEpoch: 2},
+	b.apply(&wire.FeatureLevelRecord{Name: metadata.ShareVersion, FeatureLevel: 1},
 		&wire.TopicRecord{Name: metadata.ShareStateTopic, TopicId: wire.UUID{7}})
-	expect("join beside an earlier release", 0, wire.UnsupportedVersion)
 	expect("heartbeat of a member", 3, wire.NotCoordinator)
-	b.apply(&wire.RegisterBrokerRecord{BrokerId: 2, BrokerEpoch: 3, Features: features})
-	expect("join after the upgrade", 0, wire.NotCoordinator)
+	expect("join", 0, wire.NotCoordinator)
 }

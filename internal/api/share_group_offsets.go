@@ -67,7 +67,7 @@ func authorizeDescribeShareGroupOffsets(
 
 // AlterShareGroupOffsets (key 91), version 0.
 func (a *API) alterShareGroupOffsets(c *Call, req *wire.AlterShareGroupOffsetsRequest) *wire.AlterShareGroupOffsetsResponse {
-	if !servesShareGroups(c) || !allBrokersSupport(c.Image, metadata.ShareGroupsServed) {
+	if !servesShareGroups(c) {
 		message := wire.UnsupportedVersion.Error()
 		return &wire.AlterShareGroupOffsetsResponse{ErrorCode: wire.UnsupportedVersion, ErrorMessage: &message}
 	}

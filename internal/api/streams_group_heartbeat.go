@@ -16,14 +16,10 @@ import (
 //	v1: topology descriptions, and a 64-bit acceptable recovery lag
 //
 // It fails with UNSUPPORTED_VERSION while the feature streams.version is 0, or if group.coordinator.rebalance.protocols
-// lacks the protocol. Joining also fails while any registered broker runs a release without streams groups, because that
-// broker could become the coordinator and would not load their members.
+// lacks the protocol.
 func (a *API) streamsGroupHeartbeat(c *Call, req *wire.StreamsGroupHeartbeatRequest) *wire.StreamsGroupHeartbeatResponse {
 	if !a.servesStreamsGroups(c) {
 		return streamsHeartbeatError(wire.UnsupportedVersion, "")
-	}
-	if req.MemberEpoch == 0 && !allBrokersSupport(c.Image, metadata.StreamsGroupsServed) {
-		return streamsHeartbeatError(wire.UnsupportedVersion, "Streams groups are not available until all brokers have been upgraded.")
 	}
 	if problem := checkTopologyTopics(topologyTopics(req.Topology)); problem != "" {
 		return streamsHeartbeatError(wire.StreamsInvalidTopology, problem)

@@ -35,17 +35,7 @@ func newStreamsBroker(t *testing.T) *dataBroker {
 	b.api.Groups.Elected(0, 1, log)
 	synctest.Wait()
 	b.apply(&wire.FeatureLevelRecord{Name: metadata.StreamsVersion, FeatureLevel: 1})
-	for broker := range b.now().Brokers() {
-		b.apply(streamsBrokerRecord(broker.ID))
-	}
 	return b
-}
-
-func streamsBrokerRecord(id int32) *wire.RegisterBrokerRecord {
-	return &wire.RegisterBrokerRecord{
-		BrokerId: id, BrokerEpoch: 9,
-		Features: []wire.RegisterBrokerRecordBrokerFeature{{Name: metadata.StreamsGroupsServed, MaxSupportedVersion: 1}},
-	}
 }
 
 // joinStreams joins the group "g" with a topology that reads "in" and has the changelog "store".
@@ -60,9 +50,7 @@ func (c *client) joinStreams() *wire.StreamsGroupHeartbeatResponse {
 	return resp
 }
 
-// TestStreamsGroupsWaitForAllBrokers verifies that streams groups cannot be joined while they are disabled, or while a
-// broker of an earlier release could become the coordinator.
-func TestStreamsGroupsWaitForAllBrokers(t *testing.T) {
+func TestStreamsGroupsCanBeDisabled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newStreamsBroker(t)
 		b.topic("store", 1)
@@ -73,10 +61,7 @@ func TestStreamsGroupsWaitForAllBrokers(t *testing.T) {
 				t.Errorf("%s: %s, want %s", when, got.Name(), want.Name())
 			}
 		}
-		b.apply(&wire.RegisterBrokerRecord{BrokerId: 2, BrokerEpoch: 2})
-		expect("with an earlier release", wire.UnsupportedVersion)
-		b.apply(streamsBrokerRecord(2))
-		expect("after the upgrade", wire.None)
+		expect("by default", wire.None)
 		b.api.GroupProtocols = []string{"classic"}
 		expect("without the protocol", wire.UnsupportedVersion)
 		b.api.GroupProtocols = []string{"classic", "streams"}

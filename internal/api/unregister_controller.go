@@ -10,6 +10,6 @@ func (a *API) unregisterController(c *Call, req *wire.UnregisterControllerReques
 		return resp
 	}
 	resp = &wire.UnregisterControllerResponse{}
-	resp.ErrorCode, resp.ErrorMessage = controllerError(unsupportedByController(err))
+	resp.ErrorCode, resp.ErrorMessage = controllerError(err)
 	return resp
 }

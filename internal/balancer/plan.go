@@ -85,22 +85,6 @@ func (b *Balancer) checkRequest(image *metadata.Image, p *plan) error {
 			return &adminapi.Error{Code: wire.BrokerIdNotRegistered, Message: fmt.Sprintf("Broker %d does not exist.", id)}
 		}
 	}
-	outdated := func(id int32) error {
-		return &adminapi.Error{Code: wire.UnsupportedVersion,
-			Message: fmt.Sprintf("Node %d runs an earlier release without the balancer. Finish the upgrade first.", id)}
-	}
-	for broker := range image.Brokers() {
-		if !broker.Fenced && !broker.Supports(metadata.BalancerServed) {
-			return outdated(broker.ID)
-		}
-	}
-	for _, v := range status.Voters {
-		c := image.Controller(v.NodeID)
-		if c != nil && v.NodeID != status.LeaderID &&
-			!slices.ContainsFunc(c.Features, func(f metadata.FeatureRange) bool { return f.Name == metadata.BalancerServed }) {
-			return outdated(c.ID)
-		}
-	}
 	return nil
 }
 

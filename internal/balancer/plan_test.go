@@ -33,7 +33,7 @@ func imageOf(t testing.TB, records ...wire.Record) *metadata.Image {
 
 func TestRequestsAreRejectedDuringAnUpgrade(t *testing.T) {
 	current := &wire.RegisterBrokerRecord{
-		BrokerId: 1, Features: []wire.RegisterBrokerRecordBrokerFeature{{Name: metadata.BalancerServed, MaxSupportedVersion: 1}},
+		BrokerId: 1,
 	}
 	voters := []quorum.ReplicaStatus{{Member: quorum.Member{NodeID: 1}}, {Member: quorum.Member{NodeID: 2}}}
 	status := quorum.Status{LeaderID: 1, Voters: voters}

@@ -49,6 +49,8 @@ type Options struct {
 	Active func()
 
 	Log *slog.Logger
+	// UncleanWaitMs is how long an automatic unclean election waits for missing replicas; 0 means 5 s. The simulator shortens it.
+	UncleanWaitMs int64
 }
 
 // Quorum is the part of the metadata quorum that stores kraft.version (KIP-853).

@@ -137,12 +137,6 @@ func (d *decision) rejectNewToken(requester string, size int, invalid wire.Error
 	if code := d.tokensUnavailable(); code != wire.None {
 		return code
 	}
-	for b := range d.image.Brokers() {
-		if !b.Supports(metadata.DelegationTokensServed) {
-			d.Log.Warn("Cannot create delegation tokens until this broker is upgraded or unregistered", "broker", b.ID)
-			return wire.UnsupportedVersion
-		}
-	}
 	if invalid == wire.None && (size > maxTokenBytes || d.tokens.created[requester] >= maxTokensPerRequester) {
 		d.Log.Warn("Rejected a delegation token: it has too many renewers, or its requester has too many tokens", "principal", requester)
 		return wire.PolicyViolation

@@ -136,16 +136,6 @@ func TestDelegationTokensAreGated(t *testing.T) {
 	f.expectCode("without a secret", f.createToken("alice", -1).ErrorCode, wire.DelegationTokenAuthDisabled)
 	f = newFixtureWith(t, atMetadataVersion(13), tokenSecret)
 	f.expectCode("metadata.version 3.6-IV1", f.createToken("alice", -1).ErrorCode, wire.UnsupportedVersion)
-
-	f = newFixture(t, tokenSecret)
-	upgraded := registration(1, 1)
-	upgraded.Features = append(upgraded.Features, wire.BrokerRegistrationRequestFeature{
-		Name: metadata.DelegationTokensServed, MaxSupportedVersion: 1,
-	})
-	f.register(upgraded)
-	f.expectCode("all brokers upgraded", f.createToken("alice", -1).ErrorCode, wire.None)
-	f.register(registration(2, 1))
-	f.expectCode("a broker of an earlier release", f.createToken("alice", -1).ErrorCode, wire.UnsupportedVersion)
 }
 
 func TestUnregisterController(t *testing.T) {

@@ -22,7 +22,7 @@ func newDownloadFixture(t *testing.T, restore metadata.Restore, storage bool) *t
 }
 
 // inject commits records that no request can cause.
-func (f *tieredFixture) inject(records ...wire.Record) {
+func (f *fixture) inject(records ...wire.Record) {
 	if _, err := decide(f.c, func(d *decision) (struct{}, error) { d.records = records; return struct{}{}, nil }); err != nil {
 		f.t.Fatal(err)
 	}

@@ -155,7 +155,7 @@ func (c *partitionChange) elect() (leader int32, unclean bool) {
 	if !lastIsBack && !c.unclean {
 		return metadata.NoLeader, false
 	}
-	leader = c.electUnclean(lastIsBack)
+	leader = c.electUnclean()
 	return leader, leader != metadata.NoLeader
 }
 

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -19,9 +20,9 @@ import (
 const (
 	// uncleanWaitMs is how long an unclean election waits for replicas that have not reported or cannot lead yet.
 	uncleanWaitMs = 5000
-	// longUncleanWaitMs applies instead if the best replica so far is empty, or if the topic does not allow unclean
+	// longUncleanWaitFactor extends the wait if the best replica so far is empty, or if the topic does not allow unclean
 	// elections.
-	longUncleanWaitMs = 15_000
+	longUncleanWaitFactor = 3
 	// uncleanRetryMs is the interval at which a pending election is retried.
 	uncleanRetryMs = 500
 )
@@ -114,7 +115,6 @@ type uncleanCandidate struct {
 	brokerEpoch int64
 	electable   bool // the replica can be elected immediately
 	reachable   bool // the broker is sending heartbeats
-	legacy      bool // the broker runs a release that does not report log ends
 	reported    bool
 	log         logEndReport
 }
@@ -144,15 +144,6 @@ func (a *uncleanCandidate) String() string {
 	return text
 }
 
-// reportsLogEnds reports whether the partition has several replicas and at least one of their brokers supports
-// ReportLogEnds.
-func (c *partitionChange) reportsLogEnds() bool {
-	return len(c.replicas) > 1 && slices.ContainsFunc(c.replicas, func(id int32) bool {
-		b := c.d.image.Broker(id)
-		return b != nil && b.Supports(metadata.LogEndsReported)
-	})
-}
-
 // uncleanCandidates returns the replicas on registered brokers and online directories, in tie-breaking order.
 func (c *partitionChange) uncleanCandidates(e *uncleanElection) []*uncleanCandidate {
 	var all []*uncleanCandidate
@@ -161,8 +152,7 @@ func (c *partitionChange) uncleanCandidates(e *uncleanElection) []*uncleanCandid
 		if b == nil || !b.HasOnlineDir(c.directory(id)) {
 			continue
 		}
-		a := &uncleanCandidate{id: id, brokerEpoch: b.Epoch, electable: c.acceptable(id), reachable: c.d.sessionAlive(b),
-			legacy: !b.Supports(metadata.LogEndsReported)}
+		a := &uncleanCandidate{id: id, brokerEpoch: b.Epoch, electable: c.acceptable(id), reachable: c.d.sessionAlive(b)}
 		if r, ok := e.reports[id]; ok && r.brokerEpoch == b.Epoch {
 			a.reported, a.log = true, r
 		}
@@ -178,16 +168,13 @@ func (c *partitionChange) uncleanCandidates(e *uncleanElection) []*uncleanCandid
 // electUnclean chooses among replicas that may lack records. It is called if the topic or the request allows an unclean
 // election, or if the last leader has returned and no replica is known to be complete. It returns metadata.NoLeader if
 // the election must wait.
-func (c *partitionChange) electUnclean(lastIsBack bool) int32 {
+func (c *partitionChange) electUnclean() int32 {
 	first := slices.IndexFunc(c.replicas, c.acceptable)
 	switch {
 	case first < 0:
 		return metadata.NoLeader
-	case lastIsBack && (!c.reportsLogEnds() || !c.d.image.Broker(c.lastLeader()).Supports(metadata.LogEndsReported)):
-		c.choice = "the last leader; log ends are not reported"
-		return c.lastLeader()
-	case !c.reportsLogEnds():
-		c.choice = "the first available replica; log ends are not reported"
+	case len(c.replicas) == 1:
+		c.choice = "the only replica"
 		return c.replicas[first]
 	case c.from.Leader != metadata.NoLeader:
 		c.d.retryElectionsSoon()
@@ -212,14 +199,13 @@ func (c *partitionChange) electUnclean(lastIsBack bool) int32 {
 func (c *partitionChange) mustWait(e *uncleanElection, all []*uncleanCandidate, best *uncleanCandidate) bool {
 	known, missing, missingReachable, outranked := 0, false, false, false
 	for _, a := range all {
-		settled := a.reported || a.legacy && a.electable // no further report is expected
 		better := a.reported && !a.electable && a.outranks(best)
-		if settled {
+		if a.reported {
 			known++
 		}
 		outranked = outranked || better
-		missing = missing || !settled || better
-		missingReachable = missingReachable || a.reachable && (!settled || better)
+		missing = missing || !a.reported || better
+		missingReachable = missingReachable || a.reachable && (!a.reported || better)
 	}
 	if c.requested { // an explicit request does not wait for brokers that are down
 		c.d.awaitsLogEnds = c.d.awaitsLogEnds || missingReachable
@@ -228,12 +214,12 @@ func (c *partitionChange) mustWait(e *uncleanElection, all []*uncleanCandidate, 
 	if !missing {
 		return false
 	}
-	nowMs, waitMs := c.d.Runtime.MonotonicMs(), int64(uncleanWaitMs)
+	nowMs, waitMs := c.d.Runtime.MonotonicMs(), cmp.Or(c.d.UncleanWaitMs, uncleanWaitMs)
 	if !slices.ContainsFunc(all, func(a *uncleanCandidate) bool { return a.electable && a.brokerEpoch == e.firstCandidate }) {
 		e.sinceMs, e.firstCandidate = nowMs, best.brokerEpoch
 	}
 	if best.empty() || !c.unclean {
-		waitMs = longUncleanWaitMs
+		waitMs *= longUncleanWaitFactor
 	}
 	if nowMs-e.sinceMs < waitMs {
 		c.d.retryElectionsSoon()

@@ -3,7 +3,6 @@ package controller
 import (
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -59,22 +58,20 @@ func TestReportLogEndsKeepsOnlyCurrentReports(t *testing.T) {
 	}
 }
 
-// The preferred replica is empty. The other replica's broker runs a release that does not report log ends, so the
-// election must not wait for it.
-func TestUncleanElectionWithAnOldBroker(t *testing.T) {
+// The preferred replica is empty. The other replica's broker never reports its log end, and is elected after the wait.
+func TestUncleanElectionPrefersAnUnknownLogToAnEmptyOne(t *testing.T) {
 	f := newFixture(t)
 	epochs := f.start(2)
 	topic := f.create("t", 1, 2)
-	empty, old := topic.Partition(0).Replicas[0], topic.Partition(0).Replicas[1]
-	for _, id := range []int32{old, empty} {
+	empty, silent := topic.Partition(0).Replicas[0], topic.Partition(0).Replicas[1]
+	for _, id := range []int32{silent, empty} {
 		f.heartbeat(id, epochs[id], func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown, r.WantFence = true, true })
 	}
 	req := registration(empty, 2)
 	req.LogDirs = []wire.UUID{{3, 3}}
-	req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: metadata.LogEndsReported, MaxSupportedVersion: 1})
 	epoch := f.register(req)
 	f.heartbeat(empty, epoch)
-	f.heartbeat(old, f.register(registration(old, 2)))
+	f.heartbeat(silent, f.register(registration(silent, 2)))
 	assign := &wire.AssignReplicasToDirsRequest{BrokerId: empty, BrokerEpoch: epoch}
 	assign.Directories = []wire.AssignReplicasToDirsRequestDirectoryData{{
 		Id: req.LogDirs[0], Topics: []wire.AssignReplicasToDirsRequestTopicData{{
@@ -89,10 +86,10 @@ func TestUncleanElectionWithAnOldBroker(t *testing.T) {
 	if _, err := f.c.ReportLogEnds(Caller{}, report); err != nil {
 		t.Fatal(err)
 	}
-	if resp, err := f.c.tryElections(&wire.ElectLeadersRequest{ElectionType: electUnclean}, false); resp == nil {
+	if resp, err := f.c.tryElections(&wire.ElectLeadersRequest{ElectionType: electUnclean}, true); resp == nil {
 		t.Fatalf("the election waits: %v", err)
 	}
-	if p := f.image().TopicByName("t").Partition(0); p.Leader != old {
-		t.Errorf("got %s, want leader %d", partitionState(p), old)
+	if p := f.image().TopicByName("t").Partition(0); p.Leader != silent {
+		t.Errorf("got %s, want leader %d", partitionState(p), silent)
 	}
 }

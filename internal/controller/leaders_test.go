@@ -58,7 +58,23 @@ func (l *partitionFixture) fence(id int32) {
 	l.heartbeat(id, l.epochs[id], func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true })
 }
 
-func (l *partitionFixture) unfence(id int32) { l.heartbeat(id, l.epochs[id]) }
+func (l *partitionFixture) unfence(id int32) {
+	l.heartbeat(id, l.epochs[id])
+	l.reportLogEnds()
+}
+
+// reportLogEnds reports the same log for every replica, so that an unclean election does not have to wait.
+func (l *partitionFixture) reportLogEnds() {
+	l.t.Helper()
+	t := l.image().TopicByName("t")
+	for _, id := range t.Partition(0).Replicas {
+		end := wire.LogEnd{TopicId: t.ID, CurrentLeaderEpoch: t.Partition(0).LeaderEpoch, EndOffset: 1}
+		req := &wire.ReportLogEndsRequest{BrokerId: id, BrokerEpoch: l.epochs[id], Partitions: []wire.LogEnd{end}}
+		if _, err := l.c.ReportLogEnds(Caller{}, req); err != nil {
+			l.t.Fatal(err)
+		}
+	}
+}
 
 // rejoin expands the ISR on behalf of the leader.
 func (l *partitionFixture) rejoin(isr ...int32) {

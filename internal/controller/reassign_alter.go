@@ -124,7 +124,7 @@ func (c *partitionChange) cancelReassignment(topic string) *apiError {
 	case !c.unclean:
 		return reject(wire.InvalidReplicaAssignment, "Unable to revert partition assignment for %s:%d because it would require "+
 			"an unclean leader election.", topic, c.partition)
-	case c.elr && c.reportsLogEnds():
+	case c.elr && len(c.replicas) > 1:
 		return nil // the partition has no leader until the unclean election has compared the logs
 	}
 	c.isr = []int32{c.replicas[0]}

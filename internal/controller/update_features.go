@@ -117,23 +117,12 @@ func (d *decision) updateFeature(u *wire.UpdateFeaturesRequestFeatureUpdateKey, 
 }
 
 // kraftVersionUnchangeable returns the reason why kraft.version cannot be changed to the given level, or "" if it can.
-// Earlier releases list the level as supported, but could not read the log after the change.
 func (d *decision) kraftVersionUnchangeable(level int16) string {
 	switch {
 	case level == 0:
 		return "Can't downgrade the version of this feature."
 	case d.Quorum == nil:
 		return fmt.Sprintf("Local controller %d does not support this feature.", d.NodeID)
-	}
-	for b := range d.image.Brokers() {
-		if rangeOf(b.Features, metadata.QuorumModeServed).Max == 0 {
-			return fmt.Sprintf("Broker %d runs an earlier release: upgrade or unregister it first.", b.ID)
-		}
-	}
-	for c := range d.image.Controllers() {
-		if c.ID != d.NodeID && rangeOf(c.Features, metadata.QuorumModeServed).Max == 0 {
-			return fmt.Sprintf("Controller %d runs an earlier release: upgrade or unregister it first.", c.ID)
-		}
 	}
 	return ""
 }

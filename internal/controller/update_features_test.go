@@ -88,13 +88,6 @@ func TestUpgradeToARelease(t *testing.T) {
 	for _, spec := range metadata.Features() {
 		all = append(all, featureUpdate{Feature: spec.Name, MaxVersionLevel: spec.Max, UpgradeType: upgradeOnly})
 	}
-	if resp := f.update(false, all...); resp.ErrorCode != wire.InvalidUpdateVersion || quorum.dynamic {
-		t.Fatalf("with a broker of an earlier release: %s, dynamic %t", resp.ErrorCode.Name(), quorum.dynamic)
-	}
-	upgraded := registration(1, 1)
-	upgraded.Features = append(upgraded.Features,
-		wire.BrokerRegistrationRequestFeature{Name: metadata.QuorumModeServed, MaxSupportedVersion: 1})
-	f.register(upgraded)
 	for _, validateOnly := range []bool{true, false} {
 		resp := f.update(validateOnly, all...)
 		if resp.ErrorCode != wire.None || len(resp.Results) != len(all) || quorum.dynamic == validateOnly {

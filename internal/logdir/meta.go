@@ -38,12 +38,6 @@ func ReadMetaProperties(fsys vfs.FS, dir string) (MetaProperties, error) {
 	path := filepath.Join(dir, metaName)
 	b, err := vfs.ReadFile(fsys, path, maxMetaFile)
 	if errors.Is(err, fs.ErrNotExist) {
-		// Some earlier builds deferred the syncs of a first start and kept this marker until they completed. Any file
-		// in such a directory may be incomplete, so it must not be formatted as is.
-		if _, err := fsys.Stat(filepath.Join(dir, firstStartName)); err == nil {
-			return MetaProperties{}, fmt.Errorf("the data directory %s contains %s but no %s: its first start was interrupted before any "+
-				"change was acknowledged to a client; empty the directory and restart", dir, firstStartName, metaName)
-		}
 		return MetaProperties{}, fmt.Errorf("%s: %w", dir, ErrNotFormatted)
 	}
 	if err != nil {

@@ -14,7 +14,6 @@ const (
 	metaName              = "meta.properties"
 	cleanShutdownName     = ".kafka_cleanshutdown"
 	incarnationName       = ".brolga_incarnation"
-	firstStartName        = ".brolga_first_start"
 	recoveryPointName     = "recovery-point-offset-checkpoint"
 	logStartName          = "log-start-offset-checkpoint"
 	highWatermarkName     = "replication-offset-checkpoint"

@@ -116,13 +116,3 @@ func withID[T any](list []T, id func(T) int32, v T) []T {
 func withoutID[T any](list []T, i int) []T {
 	return slices.Delete(slices.Clone(list), i, i+1)
 }
-
-// Supports reports whether the broker supports a feature at a level above 0.
-func (b *Broker) Supports(feature string) bool {
-	for _, f := range b.Features {
-		if f.Name == feature {
-			return f.Max > 0
-		}
-	}
-	return false
-}

@@ -6,12 +6,8 @@ import (
 )
 
 // BalancerResource is the config resource type under which the balancer stores its state. It is specific to brolga,
-// and no config API accepts it. Earlier releases preserve its records without interpreting them.
+// and no config API accepts it.
 const BalancerResource int8 = 100
-
-// BalancerServed is advertised by brokers that report their disk usage and by controllers that run the balancer. See
-// TransactionsServed.
-const BalancerServed = "brolga.balancer"
 
 // BrokerModesName names the BalancerResource that maps broker IDs to their modes. A value is a BrokerMode. For
 // Decommissioned, the IDs of the broker's directories follow, separated by spaces.

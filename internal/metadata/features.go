@@ -11,30 +11,6 @@ const (
 	KRaftVersion       = "kraft.version"
 )
 
-// TransactionsServed is advertised by brokers that can lead partitions of __transaction_state. It is a broker
-// capability rather than a cluster feature: it is never finalized and is not visible to clients.
-const TransactionsServed = "brolga.transactions"
-
-// ConsumerGroupsServed is advertised by brokers that can coordinate consumer groups (KIP-848). See TransactionsServed.
-const ConsumerGroupsServed = "brolga.consumer.groups"
-
-// ShareGroupsServed is advertised by brokers that can coordinate share groups and lead partitions of
-// __share_group_state. See TransactionsServed.
-const ShareGroupsServed = "brolga.share.groups"
-
-// DelegationTokensServed is advertised by brokers that can authenticate delegation tokens. See TransactionsServed.
-const DelegationTokensServed = "brolga.delegation.tokens"
-
-// StreamsGroupsServed is advertised by brokers that can coordinate streams groups (KIP-1071). See TransactionsServed.
-const StreamsGroupsServed = "brolga.streams.groups"
-
-// LogEndsReported is advertised by brokers that send wire.ReportLogEndsRequest. See TransactionsServed.
-const LogEndsReported = "brolga.log.ends"
-
-// QuorumModeServed is advertised by brokers and controllers that can read the metadata log after an upgrade to
-// kraft.version 1 or a quorum recovery.
-const QuorumModeServed = "brolga.quorum.mode"
-
 // The levels of metadata.version that this release supports: 3.3-IV3 to 4.4-IV2.
 const (
 	MinMetadataVersion  int16 = 7

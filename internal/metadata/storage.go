@@ -13,7 +13,8 @@ import (
 // tiering, and BackupLevel enables backup and restore. Kafka does not have this feature.
 const StorageVersion = "brolga.storage.version"
 
-// StorageConfigured is advertised by brokers that have an object store (storage.url). See TransactionsServed.
+// StorageConfigured is advertised by brokers that have an object store (storage.url). It describes a broker's configuration,
+// so it is never finalized and is not visible to clients.
 const StorageConfigured = "brolga.storage"
 
 // RemoteLogKey identifies a tiered partition.

@@ -1,11 +1,7 @@
 package node
 
 import (
-	"errors"
 	"fmt"
-	"maps"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -99,50 +95,4 @@ func startOn(t *testing.T, fsys vfs.FS) (*testNode, error) {
 	text := &logText{}
 	n, err := Start(t.Context(), cfg, Options{Log: logging.New(text, logging.Options{}), FS: fsys})
 	return &testNode{n, t, crashDir, text}, err
-}
-
-// TestFirstStartMarkerDeletesNothing verifies that a directory with the marker file that earlier builds left after an
-// interrupted first start is rejected without being modified. If meta.properties exists, the marker is ignored.
-func TestFirstStartMarkerDeletesNothing(t *testing.T) {
-	t.Parallel()
-	const marker = ".brolga_first_start"
-	contents := func(dir string) map[string]string {
-		all := map[string]string{}
-		for _, pattern := range []string{"*", "*/*"} {
-			for _, path := range must(filepath.Glob(filepath.Join(dir, pattern)))(t) {
-				data, _ := os.ReadFile(path) // empty for a directory
-				all[path] = string(data)
-			}
-		}
-		return all
-	}
-	empty, withLog, used := t.TempDir(), t.TempDir(), t.TempDir()
-	start(t, withLog).stop()
-	n := start(t, used)
-	n.create("kept")
-	n.stop()
-	if err := errors.Join(
-		os.WriteFile(filepath.Join(empty, marker), nil, 0o600),
-		os.Rename(filepath.Join(withLog, "meta.properties"), filepath.Join(withLog, marker)),
-		os.WriteFile(filepath.Join(used, marker), nil, 0o600),
-	); err != nil {
-		t.Fatal(err)
-	}
-	for _, dir := range []string{empty, withLog} {
-		before := contents(dir)
-		n, err := tryStart(t, dir)
-		if err == nil {
-			n.stop()
-			t.Fatal("Start() succeeded after an interrupted first start, want an error")
-		}
-		mustBeOneLine(t, err.Error(), "its first start was interrupted")
-		if after := contents(dir); !maps.Equal(after, before) {
-			t.Errorf("files = %q, want them unchanged: %q", after, before)
-		}
-	}
-	n = start(t, used)
-	defer n.stop()
-	if n.Image().TopicByName("kept") == nil {
-		t.Error("the topic is lost, want a marker next to meta.properties to be ignored")
-	}
 }

@@ -6,6 +6,13 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
+// levelZeroCapabilities are advertised only for nodes that run commit 055cb387. Those disable transactions, groups and other
+// features while any node lacks the matching name, which would interrupt clients during a rolling upgrade.
+var levelZeroCapabilities = []string{
+	"brolga.transactions", "brolga.consumer.groups", "brolga.share.groups", "brolga.log.ends",
+	"brolga.quorum.mode", "brolga.balancer", "brolga.streams.groups", "brolga.delegation.tokens",
+}
+
 // controllerRegistration returns the request that registers this controller.
 func (n *Node) controllerRegistration() (wire.ControllerRegistrationRequest, error) {
 	req := wire.ControllerRegistrationRequest{ControllerId: n.cfg.NodeID(), IncarnationId: bootstrap.NewUUID()}
@@ -20,7 +27,7 @@ func (n *Node) controllerRegistration() (wire.ControllerRegistrationRequest, err
 			Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max,
 		})
 	}
-	for _, name := range []string{metadata.QuorumModeServed, metadata.BalancerServed} {
+	for _, name := range levelZeroCapabilities {
 		req.Features = append(req.Features, wire.ControllerRegistrationRequestFeature{Name: name, MaxSupportedVersion: 1})
 	}
 	return req, err
@@ -44,10 +51,7 @@ func (n *Node) registration() wire.BrokerRegistrationRequest {
 			Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max,
 		})
 	}
-	for _, name := range []string{
-		metadata.TransactionsServed, metadata.ConsumerGroupsServed, metadata.ShareGroupsServed, metadata.LogEndsReported,
-		metadata.QuorumModeServed, metadata.BalancerServed, metadata.StreamsGroupsServed, metadata.DelegationTokensServed,
-	} {
+	for _, name := range levelZeroCapabilities {
 		req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: name, MaxSupportedVersion: 1})
 	}
 	if n.tiering != nil {

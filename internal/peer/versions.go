@@ -12,6 +12,10 @@ import (
 // ErrVersion indicates that the two nodes have no version of the API in common. The request was not sent.
 var ErrVersion = errors.New("the nodes run incompatible releases")
 
+// ErrUnsupportedBuild indicates that another node is too old to share a cluster with this one.
+var ErrUnsupportedBuild = errors.New("it runs a build older than commit 055cb387, from which there is no rolling upgrade; " +
+	"stop all nodes, and then start them all with this build")
+
 // versionRange is the range of supported versions of an API.
 type versionRange struct{ min, max int16 }
 
@@ -58,9 +62,6 @@ func (c *Conn) version(key, newest int16) (int16, error) {
 	}
 	peerRange, known := (*supported)[key]
 	ours, _ := wire.LookupAPI(key)
-	if !known && key == wire.APIKeyRaftMessages {
-		peerRange, known = versionRange{}, true // the earliest releases list only public APIs
-	}
 	v := min(newest, peerRange.max)
 	if !known || v < peerRange.min || v < ours.MinVersion {
 		return 0, fmt.Errorf("%w: the remote node supports %s versions %d to %d, but this node supports %d to %d; upgrade through an "+

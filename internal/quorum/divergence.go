@@ -41,7 +41,7 @@ func (q *Quorum) compareLocked(peer *PeerState) error {
 	}
 	last := q.table.at(q.table.lastIndex())
 	switch {
-	case !peer.Detailed || peer.LastIndex == 0 || peer.Rejoining:
+	case peer.LastIndex == 0 || peer.Rejoining:
 		return nil
 	case peer.ClusterID != q.opts.ClusterID:
 		return fmt.Errorf("%w: controller %d belongs to cluster %s, but this node belongs to cluster %s",

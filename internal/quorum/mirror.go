@@ -148,7 +148,7 @@ func (q *Quorum) verifySource() error {
 		if err := q.compareLocked(&peer); err != nil {
 			return err
 		}
-		if peer.Detailed && peer.LastIndex < max(q.table.lastIndex(), 1) {
+		if peer.LastIndex < max(q.table.lastIndex(), 1) {
 			return errBehind // the controller's log is too short to be compared with this one
 		}
 		if q.hard.Term > 0 {

@@ -11,7 +11,7 @@ import (
 // The types in this file are sent in tagged fields of RaftMessages (docs/format/quorum.md). Later releases may append
 // fields to each encoding, so the decoders ignore trailing bytes.
 
-// Envelope accompanies raft messages. Earlier releases send the zero value.
+// Envelope accompanies raft messages.
 type Envelope struct {
 	// To is the receiver's metadata directory according to the sender's log, zero if it is not recorded.
 	To wire.UUID
@@ -92,8 +92,6 @@ type PeerState struct {
 	LastEpoch int32 // epoch of the controller's last entry
 	LastIndex uint64
 
-	// Detailed is false for earlier releases, which report none of the remaining fields.
-	Detailed  bool
 	ClusterID string // empty if the controller has not been formatted yet
 	NodeID    int32
 	Term      uint64
@@ -148,15 +146,12 @@ func (s *PeerState) Wire() *wire.RaftState {
 	return &wire.RaftState{LeaderId: s.LeaderID, LastEpoch: s.LastEpoch, LastIndex: int64(s.LastIndex), Detail: b}
 }
 
-// decodePeerState is the inverse of Wire. w is nil if the peer runs a release that does not report its state.
+// decodePeerState is the inverse of Wire.
 func decodePeerState(w *wire.RaftState) (s PeerState, err error) {
-	if w == nil {
-		return PeerState{LeaderID: -1}, nil
+	if w == nil || w.Detail == nil {
+		return PeerState{}, peer.ErrUnsupportedBuild
 	}
-	s = PeerState{LeaderID: w.LeaderId, LastEpoch: w.LastEpoch, LastIndex: uint64(w.LastIndex), Detailed: w.Detail != nil}
-	if !s.Detailed {
-		return s, nil
-	}
+	s = PeerState{LeaderID: w.LeaderId, LastEpoch: w.LastEpoch, LastIndex: uint64(w.LastIndex)}
 	r := wire.NewReader(w.Detail)
 	s.ClusterID, s.NodeID = r.CompactString(), r.Int32()
 	s.Term, s.Replicated, s.Admitted, s.First = uint64(r.Int64()), uint64(r.Int64()), uint64(r.Int64()), uint64(r.Int64())
@@ -182,7 +177,7 @@ func decodePeerState(w *wire.RaftState) (s PeerState, err error) {
 }
 
 // QueryPeer sends a query to the controller at the other end of conn. It returns an error if that node is neither a
-// member of a quorum nor about to form one.
+// member of a quorum nor about to form one, and peer.ErrUnsupportedBuild if it is too old to report its state.
 func QueryPeer(conn *peer.Conn, nodeID int32, directoryID wire.UUID, query Query) (PeerState, error) {
 	// The request carries no cluster ID, so that a controller of another cluster responds with its own ID instead of an
 	// error.
@@ -191,7 +186,7 @@ func QueryPeer(conn *peer.Conn, nodeID int32, directoryID wire.UUID, query Query
 	err := conn.RoundTrip(req, 0, &resp)
 	switch {
 	case err == nil && resp.ErrorCode == wire.InconsistentClusterId:
-		return decodePeerState(nil) // the peer runs a release without queries
+		return PeerState{}, peer.ErrUnsupportedBuild // it does not know queries
 	case err != nil:
 		return PeerState{}, err
 	case resp.ErrorCode != wire.None:
@@ -230,7 +225,7 @@ func (q *Quorum) stateLocked(requester int32, from uint64) PeerState {
 	last := q.table.at(q.table.lastIndex())
 	s := PeerState{
 		LeaderID: -1, LastEpoch: int32(last.term), LastIndex: last.index,
-		Detailed: true, ClusterID: q.opts.ClusterID, NodeID: q.opts.NodeID, Term: q.hard.Term,
+		ClusterID: q.opts.ClusterID, NodeID: q.opts.NodeID, Term: q.hard.Term,
 		Active: q.activeLocked() != 0, Rejoining: !q.mayVoteLocked(), Members: q.knownMembersLocked(), Mode: q.modeLocked(),
 		Replicated: q.hard.Replicated,
 	}

@@ -8,6 +8,8 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
+
+	"github.com/brolga-io/brolga/internal/peer"
 )
 
 // Raft is only safe if voters never lose their durable state. A controller therefore surveys (queries) the other
@@ -148,11 +150,14 @@ func (q *Quorum) surveyOnce(others members, query Query) {
 	var responses []response
 	for waiting := len(others); waiting > 0; waiting-- {
 		r := <-arrivals
-		if r.err == nil && (!r.Detailed || r.NodeID == r.member.NodeID) { // a different node ID means that the address is wrong
+		if r.err == nil && r.NodeID == r.member.NodeID { // a different node ID means that the address is wrong
 			responses = append(responses, r)
 		}
 		leader := uint64(0)
 		_ = q.drive(func() error { // nothing to do if the quorum has stopped
+			if errors.Is(r.err, peer.ErrUnsupportedBuild) {
+				q.rejectPeerLocked(fmt.Errorf("cannot form a quorum with controller %d: %w", r.member.NodeID, r.err))
+			}
 			if r.err != nil {
 				q.recordUnreachableLocked(r.member.RaftID)
 			}
@@ -164,6 +169,16 @@ func (q *Quorum) surveyOnce(others members, query Query) {
 			return
 		}
 	}
+}
+
+// rejectPeerLocked stops a controller that is still starting. One that has joined the quorum only warns, because a single
+// outdated process must not stop a running cluster.
+func (q *Quorum) rejectPeerLocked(err error) {
+	if q.survey.holding {
+		q.failLocked(err)
+		return
+	}
+	q.logWaitLocked(err.Error())
 }
 
 // evaluateLocked acts on the responses received so far; complete means that no more will arrive. It returns the raft ID
@@ -179,7 +194,7 @@ func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uin
 		case err != nil && q.lead == 0 && q.isOwnLeaderLocked(&r.PeerState):
 			q.failLocked(fmt.Errorf("%w, or this controller's log is outdated: %w", ErrMajorityLost, err))
 			return 0
-		case err == nil && (r.Active || !r.Detailed && r.LeaderID == r.member.NodeID):
+		case err == nil && r.Active:
 			q.followLocked(&r.PeerState)
 			return r.member.RaftID
 		case r.member.Learner:
@@ -236,9 +251,6 @@ func (q *Quorum) isFreshLocked() bool { return q.hard.Term == 0 && !q.hard.Lost 
 
 // agreesLocked reports whether a voter that shares this history counts toward a majority.
 func (q *Quorum) agreesLocked(r *response) bool {
-	if !r.Detailed {
-		return true
-	}
 	if r.LastIndex == 0 && !slices.Equal(NodeIDs(r.Members), NodeIDs(q.members)) {
 		q.logWaitLocked(fmt.Sprintf("Controller %d is configured with the voters %v, but this controller with %v; use the same list on all "+
 			"nodes",
@@ -277,7 +289,7 @@ func (q *Quorum) checkVoterSetLocked(peer *PeerState) bool {
 // compareVotersLocked returns ErrOtherVoters if this node has no log and peer's voters differ from the configured ones.
 func (q *Quorum) compareVotersLocked(peer *PeerState) error {
 	remote, local := NodeIDs(peer.Members), NodeIDs(q.opts.Voters)
-	if !peer.Detailed || !q.opts.Static || len(local) == 0 || q.table.lastIndex() > 0 || slices.Equal(remote, local) {
+	if !q.opts.Static || len(local) == 0 || q.table.lastIndex() > 0 || slices.Equal(remote, local) {
 		return nil
 	}
 	return fmt.Errorf("%w: controller %d has the voters %v, but this node is configured with "+
@@ -289,15 +301,12 @@ func (q *Quorum) followLocked(leader *PeerState) {
 	if q.lead != 0 || !q.checkVoterSetLocked(leader) {
 		return
 	}
-	if !leader.Detailed && q.awaitsAdmissionLocked() {
-		q.logWaitLocked("This controller cannot rejoin the quorum until the active controller is upgraded to this release")
-	}
 	if q.checkDuplicateLocked(leader.InUse); q.failed != nil {
 		return
 	}
 	me := leader.Member(q.opts.NodeID)
 	switch incomplete := q.hard.Lost || q.isFreshLocked() && q.survey.unverified; {
-	case !leader.Detailed || leader.Term < q.hard.Term && !incomplete:
+	case leader.Term < q.hard.Term && !incomplete:
 		q.checkOwnLogLocked(leader)
 	case me == nil || me.RaftID != q.opts.RaftID:
 		if incomplete {

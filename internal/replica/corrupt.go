@@ -73,7 +73,7 @@ func (p *Partition) readError(err error) error {
 		return ErrNotLeader
 	}
 	for i := range p.remotes {
-		if r := &p.remotes[i]; p.mayResignLocked() && contains(l.isr, r.id) && r.intact() {
+		if r := &p.remotes[i]; p.mayResign() && contains(l.isr, r.id) && r.intact() {
 			return ErrNotLeader
 		}
 	}
@@ -156,18 +156,12 @@ func (p *Partition) read(q clientRead) (records commitlog.Slice, aborted []commi
 	return p.read(q)
 }
 
-// resignRetryMs is the backoff after a controller running an earlier release rejects a resignation.
-const resignRetryMs = 60_000
-
-func (p *Partition) mayResignLocked() bool {
-	s := p.topic.set
-	return s.o.AlterPartition != nil && s.monotonicMs() >= p.resignAfterMs
-}
+func (p *Partition) mayResign() bool { return p.topic.set.o.AlterPartition != nil }
 
 // proposeResignationLocked proposes a new ISR that consists of the intact followers and excludes this leader, if the
 // leader's log is corrupt and there are such followers. The controller then elects one of them.
 func (p *Partition) proposeResignationLocked(l *leadership) (proposed bool) {
-	if !p.log.Corrupt() || !p.mayResignLocked() {
+	if !p.log.Corrupt() || !p.mayResign() {
 		return false
 	}
 	c := &isrChange{leaderEpoch: l.epoch, partitionEpoch: l.partitionEpoch, joining: noReplica, shrinks: true, resigns: true}

@@ -309,41 +309,6 @@ func TestCorruptLeaderWaitsForAnInSyncReplica(t *testing.T) {
 	}, 1, 2)
 }
 
-// TestCorruptionWithEarlierReleases verifies that with an old controller a corrupt leader stays in place and still
-// manages its ISR, and that with an old leader a corrupt follower is still rebuilt.
-func TestCorruptionWithEarlierReleases(t *testing.T) {
-	inLab(t, func(t *testing.T, l *lab) {
-		l.oldController, l.oldLeaders = true, true
-		l.topic("t", 1, 2, 3)
-		l.fill(1, 10)
-		l.corrupt(2, 4, recordBytes)
-		l.scrub(2)
-		l.awaitIdle("t")
-		l.wantRepaired(2)
-
-		l.corrupt(1, 4, recordBytes)
-		l.scrub(1)
-		time.Sleep(time.Second)
-		if err := l.fetchError(1, 4); err != wire.CorruptMessage {
-			t.Errorf("a fetch returns %v", err)
-		}
-		l.disconnect(3, 1)
-		time.Sleep(time.Second)
-		l.stageOnly(1, "t", "more")
-		time.Sleep(50 * time.Second)
-		if p := l.state("t"); p.Leader != 1 || len(p.ISR) != 2 {
-			t.Errorf("%+v", p)
-		}
-		l.mu.Lock()
-		l.oldController = false
-		l.mu.Unlock()
-		l.reconnect()
-		time.Sleep(time.Minute)
-		l.awaitIdle("t")
-		l.wantRepaired(1)
-	}, 1, 2, 3)
-}
-
 // TestRebuildWithoutDiskSpace verifies that a rebuild is discarded if the disk is full, and that the replica keeps its
 // old log until space is available.
 func TestRebuildWithoutDiskSpace(t *testing.T) {

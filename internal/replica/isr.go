@@ -158,12 +158,6 @@ func (p *Partition) classifyResult(c *isrChange, code wire.ErrorCode) (again, dr
 	if p.pending != c {
 		return false, false // the metadata update arrived before the response
 	}
-	if c.resigns && code == wire.InvalidRequest {
-		s.log.Warn("The controller does not support moving leadership away from a corrupt replica; upgrade it",
-			"topic", p.topic.Name, "partition", p.number)
-		p.pending, p.resignAfterMs = nil, s.monotonicMs()+resignRetryMs
-		return false, true
-	}
 	switch code {
 	case wire.None:
 		c.settled = true

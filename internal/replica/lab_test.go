@@ -22,11 +22,10 @@ import (
 // lab is a cluster of replica sets in one process with in-memory files and connections. Its
 // controller makes the same decisions as Kafka's. Use it in a synctest bubble.
 type lab struct {
-	t             testing.TB
-	unclean       bool // unclean.leader.election.enable
-	fsync         bool // log.durability=fsync
-	oldController bool // the controller rejects resignations
-	oldLeaders    bool // leaders ignore follower conditions and do not report purges
+	t          testing.TB
+	unclean    bool // unclean.leader.election.enable
+	fsync      bool // log.durability=fsync
+	oldLeaders bool // leaders ignore follower conditions and do not report purges
 
 	store labStore
 
@@ -364,9 +363,6 @@ func (l *lab) decide(topic wire.UUID, d *wire.AlterPartitionRequestPartitionData
 		r.Isr = append(r.Isr, s.BrokerId)
 	}
 	if !slices.Contains(r.Isr, p.Leader) {
-		if l.oldController {
-			return wire.InvalidRequest, nil
-		}
 		r.Leader, r.LeaderRecoveryState = r.Isr[0], metadata.Recovered
 		return wire.NewLeaderElected, r
 	}

@@ -53,8 +53,6 @@ type Partition struct {
 	onCommit   func() // called without mu when the high watermark has moved
 	watchers   []*watcher
 	mark       *Mark // nil unless the partition is part of a backup's checkpoint
-	// resignAfterMs is the monotonicMs before which the leader does not try to resign.
-	resignAfterMs int64
 }
 
 // leadership is the leader role in one epoch. It is immutable; an ISR change creates a new

@@ -151,12 +151,36 @@ func (r *registrar) heartbeat() {
 			return
 		case err == nil && resp.ErrorCode == wire.None:
 			r.lastHeartbeat, r.unfenced = began, !resp.IsFenced
+			r.reportLogEnds()
 			if !resp.IsFenced && !r.leaving {
 				wait = heartbeatEvery
 			}
 		}
 		p.w.after(wait, p, "heartbeat", r.heartbeat)
 	})
+}
+
+// reportLogEnds sends the log ends of leaderless partitions for unclean elections, as membership.LogEndReporter does.
+func (r *registrar) reportLogEnds() {
+	p, me := r.p, r.p.node.id
+	req := wire.ReportLogEndsRequest{BrokerId: me, BrokerEpoch: r.epoch}
+	for t := range p.feed.image.Topics() {
+		for number, mp := range t.Partitions() {
+			if mp.Leader != metadata.NoLeader || !slices.Contains(mp.Replicas, me) || slices.Contains(mp.ISR, me) ||
+				slices.Contains(mp.ELR, me) {
+				continue
+			}
+			end := wire.LogEnd{TopicId: t.ID, Partition: number, CurrentLeaderEpoch: mp.LeaderEpoch}
+			end.LastEpoch, end.EndOffset = p.replicas.LogEnd(t.ID, number)
+			req.Partitions = append(req.Partitions, end)
+		}
+	}
+	if len(req.Partitions) == 0 {
+		return
+	}
+	p.callController("log ends", func(c *controller.Controller, caller controller.Caller) (any, error) {
+		return c.ReportLogEnds(caller, &req)
+	}, func(any, error) {}) // the report is repeated after the next heartbeat
 }
 
 // publish notifies the components of a new image, in the same order as package node.

@@ -149,7 +149,8 @@ func (p *process) build() {
 	p.buildBackups()
 	if p.node.id <= voters {
 		p.controller = controller.New(controller.Options{
-			Runtime: p.runtime, MetadataLog: p.quorum, NodeID: p.node.id, ClusterID: clusterID, Static: p.static,
+			UncleanWaitMs: 150,
+			Runtime:       p.runtime, MetadataLog: p.quorum, NodeID: p.node.id, ClusterID: clusterID, Static: p.static,
 			Rand: rand.New(rand.NewPCG(p.rng.Uint64(), 1)), NewUUID: p.newUUID, Bootstrap: p.w.bootstrapRecords(),
 		})
 	}

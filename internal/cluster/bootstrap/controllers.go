@@ -2,6 +2,7 @@ package bootstrap
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -79,14 +80,13 @@ func (o Options) query(address string) (quorum.PeerState, error) {
 	conn := peer.NewConn(o.Peer, func() (string, bool) { return address, true })
 	defer conn.Close()
 	state, err := quorum.QueryPeer(conn, o.Config.NodeID(), wire.ZeroUUID, quorum.Query{})
-	if err == nil && state.Detailed {
-		return state, nil
+	if errors.Is(err, peer.ErrUnsupportedBuild) {
+		o.Log.Error("Cannot use a controller", "controller", address, "err", err)
 	}
-	if err != nil && err != error(wire.NotController) {
+	if err != error(wire.NotController) {
 		return state, err
 	}
-	// Controllers of earlier releases, and controllers that are observers, only report the cluster ID through
-	// DescribeCluster.
+	// A controller that is an observer reports only its cluster ID and leader, through DescribeCluster.
 	req := &wire.DescribeClusterRequest{}
 	req.SetDefaults()
 	req.EndpointType = toControllers
@@ -113,7 +113,7 @@ func (o Options) checkJoin(controllers []controller, clusterID string) (err erro
 			err = fmt.Errorf("Node %d belongs to cluster %s, but the controllers belong to another cluster: the controller at %s belongs to "+
 				"cluster %s. To join them, empty the data directories (log.dirs) and use CLUSTER_ID=%[4]s or kafka-storage format "+
 				"--cluster-id %[4]s; otherwise correct the controllers' addresses", o.Config.NodeID(), clusterID, c.address, c.ClusterID)
-		case c.Detailed && len(configured) > 0 && !slices.Equal(peerVoters, configured):
+		case len(configured) > 0 && !slices.Equal(peerVoters, configured):
 			err = fmt.Errorf("Node %d has no metadata log and cannot join the quorum at %s: that quorum has the voters %v, "+
 				"but controller.quorum.voters lists %v. %s", o.Config.NodeID(), c.address, peerVoters, configured, joinAdvice)
 		default:
@@ -166,9 +166,9 @@ func (o Options) discoverClusterID(ctx context.Context) (string, error) {
 }
 
 // hasConfiguredVoters reports whether a controller's members match controller.quorum.voters. It returns true if either
-// is unknown.
+// is unknown; an observer does not report its members.
 func (o Options) hasConfiguredVoters(c controller) bool {
-	return !c.Detailed || len(o.Config.Voters()) == 0 || slices.Equal(quorum.NodeIDs(c.Members), idsOf(o.Config.Voters()))
+	return len(c.Members) == 0 || len(o.Config.Voters()) == 0 || slices.Equal(quorum.NodeIDs(c.Members), idsOf(o.Config.Voters()))
 }
 
 // sleep waits for d and returns false if ctx is canceled first.

@@ -150,7 +150,7 @@ func (o Options) planFresh(ctx context.Context, id Identity, dir MetadataDir, fo
 		if !c.hasLog() || c.ClusterID != id.ClusterID || !o.hasConfiguredVoters(c) {
 			continue
 		}
-		if m := c.Member(self); c.Detailed && (m == nil || m.RaftID != p.RaftID || !p.Static && m.DirectoryID != dir.ID) {
+		if m := c.Member(self); m == nil || m.RaftID != p.RaftID || !p.Static && m.DirectoryID != dir.ID {
 			o.Log.Warn("The cluster already has a quorum, in which this node's metadata directory is not a voter", "controller", c.address)
 			return Plan{Observer: true}, nil
 		}

@@ -122,6 +122,8 @@ func (r *Registrar) register() (epoch int64, err error) {
 	for pause := time.Millisecond; ; pause = min(2*pause, catchUpPause) {
 		resp, err := r.tryRegister()
 		switch {
+		case r.Channel.controllerIsUnsupported():
+			return 0, fmt.Errorf("cannot register with the active controller: %w", peer.ErrUnsupportedBuild)
 		case err == nil && resp.ErrorCode == wire.None:
 			r.duplicate.Store(false)
 			return resp.BrokerEpoch, nil
