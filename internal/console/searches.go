@@ -14,7 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// storedSearch is a saved search in the state file or, without Cluster, in a dynamic config (see searches_shared.go).
+// storedSearch is a saved search in the state file or, without Cluster, in the cluster metadata (see searches_shared.go).
 type storedSearch struct {
 	Cluster string `json:"cluster,omitempty"`
 	searchTopic
@@ -24,7 +24,7 @@ type storedSearch struct {
 // searchTopic identifies the topic of a search.
 type searchTopic struct {
 	Topic   string `json:"topic"`
-	TopicID string `json:"topicId,omitempty"` // empty if unknown, as in the state file of an earlier release
+	TopicID string `json:"topicId,omitempty"` // empty if unknown
 }
 
 func newSearchTopic(name string, id [16]byte) searchTopic {
@@ -128,27 +128,27 @@ func (c *call) removeSearch() (view.Done, error) {
 	return view.Done{Message: "Search " + name + " was removed."}, c.changeSearch(k, topic, name, nil)
 }
 
-// searchesOf returns the saved searches of a topic, sorted by name. On a node, they include those that an earlier release
-// stored in its state file.
+// searchesOf returns the saved searches of a topic, sorted by name.
 func (c *call) searchesOf(k *cluster, topic searchTopic) []view.SavedSearch {
 	var all []view.SavedSearch
-	if k.ClusterConfigs != nil {
-		for _, s := range decodeSearches(k.ClusterConfigs()) {
+	if k.SavedSearches != nil {
+		for _, s := range decodeSearches(k.SavedSearches()) {
 			if s.matches(topic) {
 				all = append(all, s.SavedSearch)
 			}
 		}
+	} else {
+		all = c.s.clusters.localSearches(k.Name, topic)
 	}
-	all = append(all, c.s.clusters.localSearches(k.Name, topic)...)
-	slices.SortStableFunc(all, func(a, b view.SavedSearch) int { return cmp.Compare(a.Name, b.Name) })
-	return slices.CompactFunc(all, func(a, b view.SavedSearch) bool { return a.Name == b.Name })
+	slices.SortFunc(all, func(a, b view.SavedSearch) int { return cmp.Compare(a.Name, b.Name) })
+	return all
 }
 
 // changeSearch replaces the search with a name, or deletes it if search is nil. It logs the user and address, which the
 // broker does not see.
 func (c *call) changeSearch(k *cluster, topic searchTopic, name string, search *view.SavedSearch) error {
 	var err error
-	if k.ClusterConfigs != nil {
+	if k.SavedSearches != nil {
 		err = c.changeSharedSearch(k, topic, name, search)
 	} else {
 		err = c.s.clusters.changeLocalSearch(k.Name, topic, name, search)
@@ -161,9 +161,6 @@ func (c *call) changeSearch(k *cluster, topic searchTopic, name string, search *
 		verb = "Removed"
 	}
 	c.audit(k, fmt.Sprintf("%s search %s for topic %s.", verb, name, topic.Topic))
-	if k.ClusterConfigs != nil {
-		return c.s.clusters.changeLocalSearch(k.Name, topic, name, nil) // a local search of this name is obsolete
-	}
 	return nil
 }
 

@@ -19,9 +19,9 @@ import (
 	"github.com/brolga-io/brolga/internal/ratelimit"
 )
 
-// The consoles of a cluster's nodes share saved searches as cluster-wide dynamic broker configs, one for each search
-// (see docs/decisions). DescribeConfigs hides the values of unknown keys, so each node reads them from its own copy of
-// the metadata.
+// searchConfigPrefix equals metadata.SearchKeyPrefix. A node's console submits each search as a cluster-wide broker config with this
+// prefix, which the controller stores in a private resource (see docs/decisions). No API returns the values, so each node reads
+// them from its own copy of the metadata.
 const searchConfigPrefix = "console.saved.search."
 
 // Limits for shared searches, which every node keeps in memory and in its metadata log.
@@ -120,7 +120,7 @@ func (c *call) changeSharedSearch(k *cluster, topic searchTopic, name string, se
 	}
 	ctx, cancel := context.WithTimeout(c, searchVisibleTimeout)
 	defer cancel()
-	for k.ClusterConfigs()[key] != value && ctx.Err() == nil {
+	for k.SavedSearches()[key] != value && ctx.Err() == nil {
 		const step = 10 * time.Millisecond
 		select {
 		case <-ctx.Done(): // the change is committed and will appear later
@@ -133,7 +133,7 @@ func (c *call) changeSharedSearch(k *cluster, topic searchTopic, name string, se
 // reserveSearch checks the limits for a new value of a key. If they are reached, it returns the keys of the searches of
 // deleted and recreated topics, which must be removed to free space.
 func (k *cluster) reserveSearch(ctx context.Context, topic searchTopic, key string, size int) (obsolete []string, err error) {
-	configs := k.ClusterConfigs()
+	configs := k.SavedSearches()
 	others := decodeSearches(configs)
 	delete(others, key)
 	fits := func() bool {

@@ -69,6 +69,10 @@ func (d *decision) bootstrap() int16 {
 		first = append(first[:len(first):len(first)],
 			&wire.FeatureLevelRecord{Name: metadata.StorageVersion, FeatureLevel: metadata.BackupLevel})
 	}
+	if !d.restores() { // the records of a backup are in the formats of its own level
+		first = append(first[:len(first):len(first)],
+			&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion, FeatureLevel: metadata.LatestBrolgaLevel})
+	}
 	if elr && !hasClusterConfig(first, minISRKey) {
 		first = append(first[:len(first):len(first)], clusterMinISR(d.Static))
 	}

@@ -105,6 +105,13 @@ func (d *decision) updateFeature(u *wire.UpdateFeaturesRequestFeatureUpdateKey, 
 		if reason := d.downgradeStorage(u.MaxVersionLevel); reason != "" {
 			return invalid(reason)
 		}
+	case u.Feature == metadata.BrolgaVersion && u.MaxVersionLevel < current:
+		return invalid("Can't downgrade the version of this feature.")
+	case u.Feature == metadata.BrolgaVersion && current < metadata.PrivateSearchesLevel:
+		d.moveSearches()
+		if f := d.tooLarge(); f != nil {
+			return f
+		}
 	case u.MaxVersionLevel > 0 && proposed[metadata.MetadataVersion] < spec.Needs:
 		return invalid(fmt.Sprintf("%s could not be set to %d because it depends on %s level %d",
 			u.Feature, u.MaxVersionLevel, metadata.MetadataVersion, spec.Needs))

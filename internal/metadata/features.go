@@ -1,5 +1,7 @@
 package metadata
 
+import "fmt"
+
 // Names of the features that have a finalized level (KIP-584, KIP-1022).
 const (
 	MetadataVersion    = "metadata.version"
@@ -10,6 +12,31 @@ const (
 	TransactionVersion = "transaction.version"
 	KRaftVersion       = "kraft.version"
 )
+
+// BrolgaVersion is the feature that gates every new metadata record, file format and inter-node message that is specific to
+// brolga. Level 0 has the formats of commit 055cb387. A level cannot be lowered. See docs/releasing.md for adding one.
+const BrolgaVersion = "brolga.version"
+
+// The levels of BrolgaVersion.
+const (
+	// PrivateSearchesLevel stores the console's saved searches in SearchResource.
+	PrivateSearchesLevel int16 = 1
+	// LatestBrolgaLevel is the highest level that this release supports. New clusters start with it.
+	LatestBrolgaLevel = PrivateSearchesLevel
+)
+
+// BrolgaLevel returns the finalized level of BrolgaVersion.
+func (i *Image) BrolgaLevel() int16 { return i.Feature(BrolgaVersion) }
+
+// CheckBrolgaFeatures returns an error if one of brolga's own features is finalized at a level that this release does not support.
+func (i *Image) CheckBrolgaFeatures() error {
+	for _, name := range []string{StorageVersion, BrolgaVersion} {
+		if spec, _ := LookupFeature(name); i.Feature(name) > spec.Max {
+			return fmt.Errorf("%s is %d", name, i.Feature(name))
+		}
+	}
+	return nil
+}
 
 // The levels of metadata.version that this release supports: 3.3-IV3 to 4.4-IV2.
 const (
@@ -29,9 +56,10 @@ type FeatureSpec struct {
 	Needs int16
 }
 
-// featureSpecs is sorted by name and has the levels of Kafka 4.4. The controller finalizes StorageVersion for every new cluster.
+// featureSpecs is sorted by name and has the levels of Kafka 4.4. The controller finalizes brolga's features for every new cluster.
 var featureSpecs = []FeatureSpec{
 	{Name: StorageVersion, Max: BackupLevel},
+	{Name: BrolgaVersion, Max: LatestBrolgaLevel},
 	{Name: ELRVersion, Max: 1, Since: []int16{26}, Needs: 23},
 	{Name: GroupVersion, Max: 1, Since: []int16{22}},
 	{Name: KRaftVersion, Max: 1, Since: []int16{21}},

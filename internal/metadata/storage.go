@@ -10,7 +10,8 @@ import (
 )
 
 // StorageVersion is the feature that gates the metadata records and object formats of the object store. Level 1 enables
-// tiering, and BackupLevel enables backup and restore. Kafka does not have this feature.
+// tiering, and BackupLevel enables backup and restore. Kafka does not have this feature. It gets no further levels:
+// new formats are gated by BrolgaVersion.
 const StorageVersion = "brolga.storage.version"
 
 // StorageConfigured is advertised by brokers that have an object store (storage.url). It describes a broker's configuration,

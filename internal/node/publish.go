@@ -67,8 +67,19 @@ func (p *publisher) Batch(b quorum.Batch) error {
 		}
 	}
 	image, delta := p.editor.Publish(b.EndOffset, b.Epoch)
+	if err := checkLevels(image); err != nil {
+		return err
+	}
 	p.publish(image, delta)
 	p.appliedMs.Store(b.TimestampMs)
+	return nil
+}
+
+// checkLevels stops a node that was rolled back after the upgrade was finalized. It could misread records that it can still decode.
+func checkLevels(image *metadata.Image) error {
+	if err := image.CheckBrolgaFeatures(); err != nil {
+		return fmt.Errorf("the cluster was finalized by a newer release (%w); restart with the newer release", err)
+	}
 	return nil
 }
 
@@ -95,6 +106,9 @@ func (p *publisher) Snapshot(id quorum.SnapshotID, read func(each func([]byte) e
 		return fmt.Errorf("metadata snapshot %s: %w", id, explainNewer(err))
 	}
 	image, _ := editor.Publish(id.EndOffset, id.Epoch)
+	if err := checkLevels(image); err != nil {
+		return err
+	}
 	p.editor = editor
 	p.publish(image, metadata.Diff(p.next, image))
 	return nil

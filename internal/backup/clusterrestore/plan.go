@@ -212,12 +212,12 @@ func (p *planner) addTopic(t *metadata.Topic) error {
 	return nil
 }
 
-// addConfigs adds the configs of groups and client metrics, and the cluster-wide ones.
+// addConfigs adds the configs of groups and client metrics, the cluster-wide ones, and the saved searches.
 func (p *planner) addConfigs() {
 	var brokers []string
 	for resource, configs := range p.from.Image.Configs() {
 		switch {
-		case resource.Type == metadata.GroupResource, resource.Type == metadata.ClientMetricsResource:
+		case resource.Type == metadata.GroupResource, resource.Type == metadata.ClientMetricsResource, resource.Type == metadata.SearchResource:
 			p.addResource(resource, configs)
 		case resource.Type != metadata.BrokerResource:
 		case resource.Name != "":

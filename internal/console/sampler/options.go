@@ -68,9 +68,9 @@ type Options struct {
 	Collector *Cluster
 	// HostBroker is the ID of the broker that runs in this process, if any.
 	HostBroker *int32
-	// ClusterConfigs returns the cluster-wide dynamic broker configs, including hidden values. The result must not be
+	// SavedSearches returns the configs in the cluster metadata that hold the saved searches. The result must not be
 	// modified. It is nil unless the cluster runs in this process.
-	ClusterConfigs func() map[string]string
+	SavedSearches func() map[string]string
 	// Unrestricted is true if the cluster is known to have no authorizer.
 	Unrestricted bool
 	// Allows evaluates the current ACLs for this connection's principal. It is nil unless the cluster runs in this process.

@@ -205,7 +205,7 @@ func (n *instance) ownCluster(access config.ConsoleAccess) (console.ClusterOptio
 		Version: "brolga " + version.Current().Version + ", compatible with Kafka " + version.Kafka,
 	}
 	o.HostBroker, o.Unrestricted = &o.LocalBrokers[0], o.Authorizer == nil
-	o.ClusterConfigs = func() map[string]string { return n.Image().Config(metadata.BrokerResource, "") }
+	o.SavedSearches = func() map[string]string { return n.Image().SavedSearches() }
 	collector := o
 	for _, e := range b.Endpoints {
 		o.Listeners = append(o.Listeners, view.Advertised{Broker: n.cfg.NodeID(), Host: e.Host, Port: int32(e.Port), Note: e.Name})

@@ -129,10 +129,12 @@ func TestSavedSearchesAreStoredInTheClusterMetadata(t *testing.T) {
 	admin := kadm.NewClient(client)
 	mustEqual(t, fmt.Sprint(must(admin.ListTopicsWithInternal(t.Context()))(t).Names()), "[payroll]")
 	configs := must(admin.DescribeBrokerConfigs(t.Context()))(t)[0].Configs
-	i := slices.IndexFunc(configs, func(c kadm.Config) bool { return strings.HasPrefix(c.Key, "console.saved.search.") })
-	if i < 0 || configs[i].Value != nil || strings.Contains(configs[i].Key, "payroll") {
-		t.Errorf("want one config that reveals nothing, got %+v", configs)
+	if slices.ContainsFunc(configs, func(c kadm.Config) bool { return strings.HasPrefix(c.Key, "console.") }) {
+		t.Errorf("the search is listed as a broker config: %+v", configs)
 	}
+	replaced := must(admin.AlterBrokerConfigsState(t.Context(), []kadm.AlterConfig{{Name: "min.insync.replicas", Value: new("1")}}))(t)
+	check(t, replaced[0].Err)
+	b.await(searches, containing(search))
 	b.expect(http.StatusOK, "DELETE", searches+"/bonus", "")
 	b.await(searches, containing(`"searches":[]`))
 

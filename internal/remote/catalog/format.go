@@ -170,8 +170,8 @@ func (d *decoder) image(endOffset int64, epoch int32) (*metadata.Image, error) {
 		return nil, damaged("the descriptor is malformed")
 	}
 	image, _ := editor.Publish(endOffset, epoch)
-	if level := image.Feature(metadata.StorageVersion); level > metadata.BackupLevel {
-		return nil, fmt.Errorf("%w (%s is %d)", ErrNewerFormat, metadata.StorageVersion, level)
+	if err := image.CheckBrolgaFeatures(); err != nil {
+		return nil, fmt.Errorf("%w (%w)", ErrNewerFormat, err)
 	}
 	return image, nil
 }
