@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -56,7 +57,8 @@ func (a *API) sendEnvelope(c *Call, request []byte) ([]byte, error) {
 		ClientHostAddress: c.Conn.RemoteAddr().Addr().Unmap().AsSlice(),
 	}
 	deadline := time.Now().Add(a.forwardTimeout())
-	for pause := minForwardBackoff; ; pause = min(2*pause, maxForwardBackoff) {
+	backoff := sched.Backoff{Min: minForwardBackoff, Max: maxForwardBackoff}
+	for {
 		if a.Controller.IsActive() {
 			return nil, errBecameActive
 		}
@@ -77,10 +79,8 @@ func (a *API) sendEnvelope(c *Call, request []byte) ([]byte, error) {
 		if time.Now().After(deadline) {
 			return nil, err
 		}
-		select {
-		case <-c.Conn.Stopping():
+		if !sched.SleepUnless(c.Conn.Stopping(), backoff.Next()) {
 			return nil, err
-		case <-time.After(pause):
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -240,12 +241,7 @@ func (s *Logins) fail(c *server.Conn, err error, rejected *auth.LoginError) {
 	if s.Events != nil {
 		s.Events.Info("login", "verdict", "Refused", "host", hostText(from), "listener", c.Listener(), "mechanism", loginOf(c).mechanism)
 	}
-	late := time.NewTimer(s.failures.next(from, s.FailureDelay, c.NowMs()))
-	defer late.Stop()
-	select {
-	case <-late.C:
-	case <-c.Stopping():
-	}
+	sched.SleepUnless(c.Stopping(), s.failures.next(from, s.FailureDelay, c.NowMs()))
 }
 
 // Errors of re-authentication (KIP-368).

@@ -101,7 +101,7 @@ func (a *attempt) call(broker int32, operation string, entries []entry) (*messag
 // step runs an operation on all brokers that have not failed, concurrently, and waits for the uploads that it starts. It returns
 // the first failure of any step so far.
 func (a *attempt) step(operation string) error {
-	_ = a.m.storage.Parallel(len(a.brokers), len(a.brokers), func(i int) error {
+	_ = a.m.o.Sched.Parallel(len(a.brokers), len(a.brokers), func(i int) error {
 		b := a.brokers[i]
 		if b.response = nil; b.err != nil {
 			return nil

@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/remote/catalog"
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -29,7 +29,7 @@ type coordinator struct {
 	role    context.Context
 	resign  context.CancelFunc
 	sinceMs int64 // when it assumed the role, or the interval changed
-	timer   shard.Timer
+	timer   sched.Timer
 	working bool // work is running
 
 	jobs     []*job // oldest first
@@ -115,7 +115,7 @@ func (m *Manager) work() {
 func (m *Manager) nextTask() func() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	ctx, now := m.role, m.o.Clock.Now()
+	ctx, now := m.role, m.o.Sched.Now()
 	if ctx == nil || ctx.Err() != nil {
 		m.working = false
 		return nil
@@ -141,7 +141,7 @@ func (m *Manager) nextTask() func() {
 		return func() { m.run(ctx, j) }
 	}
 	m.working = false
-	m.timer = m.o.Clock.AfterFunc(delay, func() { m.update(m.wakeLocked) })
+	m.timer = m.o.Sched.AfterFunc(delay, func() { m.update(m.wakeLocked) })
 	return nil
 }
 
@@ -275,7 +275,7 @@ func (m *Manager) deferCollection() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.collectionDue = m.attempting; !m.attempting {
-		m.collectedAt, m.collectedIn = m.o.Clock.Now(), m.image.Storage().Generation
+		m.collectedAt, m.collectedIn = m.o.Sched.Now(), m.image.Storage().Generation
 		m.notifyLocked()
 	}
 	return m.attempting
@@ -290,7 +290,7 @@ func (m *Manager) beginAttempt(ctx context.Context) (end func()) {
 	m.await(ctx, collectionGrace, func() bool { return !m.collectionDue })
 	m.update(func() { m.attempting, m.collectionDue = true, false })
 	m.await(ctx, collectionGrace, func() bool {
-		return m.image.Storage().Generation != m.collectedIn || m.o.Clock.Now().Sub(m.collectedAt) >= collectionGrace
+		return m.image.Storage().Generation != m.collectedIn || m.o.Sched.Since(m.collectedAt) >= collectionGrace
 	})
 	return func() { m.update(func() { m.attempting = false }) }
 }

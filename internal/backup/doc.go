@@ -27,5 +27,5 @@
 // # Concurrency
 //
 // A Manager has no goroutine while it is idle, and a timer only on the storage coordinator of a cluster that uses backups. As in
-// package tiering, goroutines are started through Options.Go, wait through Options.Park and hold no mutex while they block.
+// package tiering, goroutines are started and wait through Options.Sched, and hold no mutex while they block.
 package backup

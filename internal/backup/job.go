@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -48,7 +49,7 @@ type baseline struct {
 // run makes attempts until one has registered and published a complete backup, or too many have failed.
 func (m *Manager) run(ctx context.Context, j *job) {
 	var err error
-	began := m.o.Clock.Now()
+	began := m.o.Sched.Now()
 	for failures := 0; ; {
 		if err = m.attempt(ctx, j, failures == maxAttempts-1); err == nil || ctx.Err() != nil {
 			break
@@ -62,7 +63,7 @@ func (m *Manager) run(ctx context.Context, j *job) {
 		m.o.Metrics.Backup.Retries.Inc()
 		m.o.Log.Debug("A backup attempt failed and will be repeated", "attempt", failures, "err", err)
 		m.update(func() { j.status.Phase, j.status.Error = "waiting to retry", err.Error() })
-		m.sleep(ctx, min(m.o.Timing.Backoff<<(failures-1), 50*m.o.Timing.Backoff))
+		m.o.Sched.Sleep(ctx, sched.Backoff{Min: m.o.Timing.Backoff, Max: 50 * m.o.Timing.Backoff}.Delay(failures-1))
 		m.update(func() { j.status.Attempt++ })
 	}
 	if err != nil && ctx.Err() != nil {
@@ -75,13 +76,13 @@ func (m *Manager) run(ctx context.Context, j *job) {
 		m.o.Log.Error("Failed to take a complete backup", "name", j.name, "err", err)
 	} else {
 		m.o.Log.Info("Completed a backup", "name", catalog.ListedName(result), "partitions", image.PartitionCount(),
-			"durationMs", m.o.Clock.Now().Sub(began).Milliseconds())
+			"durationMs", m.o.Sched.Since(began).Milliseconds())
 	}
 	m.update(func() {
 		j.from, j.status.Done, j.status.Phase, j.status.Error = baseline{}, true, "done", ""
 		if m.ranAt, m.failed = began, err != nil; m.failed {
 			j.status.Phase, j.status.Error = "failed", err.Error()
-			m.ranAt = m.o.Clock.Now()
+			m.ranAt = m.o.Sched.Now()
 		}
 		if saved && (err == nil || !result.Complete) { // a complete backup that is not published cannot be restored yet
 			j.status.Backup = new(Describe(result))

@@ -14,7 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/ratelimit"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -38,9 +38,7 @@ type Options struct {
 	Log *slog.Logger
 
 	// The simulator sets the following. By default they use the Go runtime.
-	Clock  shard.Clock
-	Go     func(func())            // starts a function that may block
-	Park   func(ready func() bool) // blocks until ready returns true
+	Sched  sched.Scheduler
 	Timing Timing
 }
 
@@ -76,12 +74,6 @@ type Manager struct {
 
 // New returns an idle manager. It starts nothing before the first call of Apply.
 func New(o Options) *Manager {
-	if o.Clock == nil {
-		o.Clock = shard.SystemClock{}
-	}
-	if o.Go == nil {
-		o.Go = func(fn func()) { go fn() }
-	}
 	if o.DiskLow == nil {
 		o.DiskLow = func() bool { return false }
 	}
@@ -140,15 +132,15 @@ func (m *Manager) current() (*metadata.Image, Config) {
 	return m.image, m.config
 }
 
-func (m *Manager) nowMs() int64 { return shard.WallMs(m.o.Clock) }
+func (m *Manager) nowMs() int64 { return m.o.Sched.WallMs() }
 
-// startLocked runs fn through Options.Go, unless the manager is closed.
+// startLocked runs fn through Options.Sched, unless the manager is closed.
 func (m *Manager) startLocked(fn func()) {
 	if m.ctx.Err() != nil {
 		return
 	}
 	m.running.Add(1)
-	m.o.Go(func() {
+	m.o.Sched.Go(func() {
 		defer m.running.Done()
 		fn()
 	})
@@ -176,7 +168,7 @@ func (m *Manager) await(ctx context.Context, limit time.Duration, ready func() b
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithCancel(ctx)
 		defer cancel()
-		defer m.o.Clock.AfterFunc(limit, cancel).Stop()
+		defer m.o.Sched.AfterFunc(limit, cancel).Stop()
 	}
 	for {
 		m.mu.Lock()
@@ -189,33 +181,8 @@ func (m *Manager) await(ctx context.Context, limit time.Duration, ready func() b
 		}
 		changed := m.changed
 		m.mu.Unlock()
-		m.wait(ctx, changed)
+		m.o.Sched.Wait(ctx, changed)
 	}
-}
-
-// wait blocks until done is closed or ctx ends.
-func (m *Manager) wait(ctx context.Context, done <-chan struct{}) {
-	if m.o.Park != nil {
-		m.o.Park(func() bool {
-			select {
-			case <-done:
-				return true
-			default:
-				return ctx.Err() != nil
-			}
-		})
-		return
-	}
-	select {
-	case <-done:
-	case <-ctx.Done():
-	}
-}
-
-func (m *Manager) sleep(ctx context.Context, d time.Duration) {
-	done := make(chan struct{})
-	defer m.o.Clock.AfterFunc(d, func() { close(done) }).Stop()
-	m.wait(ctx, done)
 }
 
 // awaitImage returns an image with at least the given end offset.

@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -25,7 +25,7 @@ type session struct {
 	busy       bool   // that step has not finished
 	checkpoint *replica.Checkpoint
 	pausedAt   time.Time
-	pauseTimer shard.Timer
+	pauseTimer sched.Timer
 	// heardAt and progressAt are the times of the last request and of the last finished upload.
 	heardAt, progressAt time.Time
 	response            message // the entries are set when the uploads are done
@@ -96,7 +96,7 @@ func (m *Manager) enter(operation string, id attemptID) (*session, error) {
 	default:
 		s.step, s.busy = operation, true
 	}
-	s.heardAt = m.o.Clock.Now()
+	s.heardAt = m.o.Sched.Now()
 	return s, nil
 }
 
@@ -110,7 +110,7 @@ func (m *Manager) begin(q *message) (*message, error) {
 	if coordinator, _ := image.StorageCoordinator(); coordinator != id.Coordinator || image.Storage().ID != id.StorageID {
 		return nil, fmt.Errorf("broker %d is not the storage coordinator", id.Coordinator)
 	}
-	now := m.o.Clock.Now()
+	now := m.o.Sched.Now()
 	s := &session{m: m, id: id, step: opBegin, busy: true, heardAt: now, progressAt: now}
 	s.ctx, s.cancel = context.WithCancelCause(m.ctx)
 	if err := m.findProbe(s.ctx, id); err != nil {
@@ -146,7 +146,7 @@ func (s *session) run(uploads func() []entry) {
 	m := s.m
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	s.response.entries, s.response.problem, s.progressAt = nil, "", m.o.Clock.Now()
+	s.response.entries, s.response.problem, s.progressAt = nil, "", m.o.Sched.Now()
 	m.startLocked(func() {
 		results := uploads()
 		// The store may have been replaced during the uploads. This also applies to what an aborted session has uploaded.
@@ -170,7 +170,7 @@ func (s *session) poll() (response *message) {
 func (s *session) prepare() error {
 	c := s.m.o.Replicas().NewCheckpoint()
 	s.m.update(func() {
-		s.checkpoint, s.busy, s.progressAt = c, false, s.m.o.Clock.Now()
+		s.checkpoint, s.busy, s.progressAt = c, false, s.m.o.Sched.Now()
 		s.m.startLocked(s.watch)
 	})
 	if s.ctx.Err() != nil {
@@ -183,7 +183,7 @@ func (s *session) pause() {
 	m := s.m
 	m.mu.Lock()
 	c := s.checkpoint
-	s.pausedAt, s.pauseTimer = m.o.Clock.Now(), m.o.Clock.AfterFunc(PauseLimit, func() { c.Resume() })
+	s.pausedAt, s.pauseTimer = m.o.Sched.Now(), m.o.Sched.AfterFunc(PauseLimit, func() { c.Resume() })
 	m.mu.Unlock()
 	c.Pause()
 	m.update(func() { s.busy = false })
@@ -192,7 +192,7 @@ func (s *session) pause() {
 func (s *session) resume() *message {
 	m := s.m
 	m.mu.Lock()
-	c, paused := s.checkpoint, min(m.o.Clock.Now().Sub(s.pausedAt), PauseLimit)
+	c, paused := s.checkpoint, min(m.o.Sched.Since(s.pausedAt), PauseLimit)
 	m.lastPause = paused
 	m.mu.Unlock()
 	response := &message{entries: make([]entry, 0, len(c.Marks))}
@@ -226,7 +226,7 @@ func (s *session) abort(cause error) {
 
 // watch aborts the session if the coordinator has gone or the pins could fill a disk. It ends when the session is idle without pins.
 func (s *session) watch() {
-	for s.m.sleep(s.ctx, s.m.o.Timing.Poll); s.ctx.Err() == nil; s.m.sleep(s.ctx, s.m.o.Timing.Poll) {
+	for s.m.o.Sched.Sleep(s.ctx, s.m.o.Timing.Poll) {
 		finished, err := s.check()
 		if err != nil {
 			s.m.o.Log.Warn("Abandoning a backup attempt", "err", err)
@@ -242,7 +242,7 @@ func (s *session) watch() {
 func (s *session) check() (finished bool, _ error) {
 	m, t := s.m, &s.m.o.Timing
 	m.mu.Lock()
-	c, step, busy, now := s.checkpoint, s.step, s.busy, m.o.Clock.Now()
+	c, step, busy, now := s.checkpoint, s.step, s.busy, m.o.Sched.Now()
 	unheard, stalled := now.Sub(s.heardAt), now.Sub(s.progressAt)
 	m.mu.Unlock()
 	switch {

@@ -39,7 +39,7 @@ type source struct {
 // forEach calls fn for all entries, on several goroutines.
 func (s *session) forEach(entries []entry, fn func(*entry)) {
 	_, c := s.m.current()
-	_ = s.m.storage.Parallel(len(entries), c.Uploads, func(i int) error {
+	_ = s.m.o.Sched.Parallel(len(entries), c.Uploads, func(i int) error {
 		fn(&entries[i])
 		return nil
 	})
@@ -49,7 +49,7 @@ func (s *session) forEach(entries []entry, fn func(*entry)) {
 // the upload to the checkpoint deals with them.
 func (s *session) uploadBacklog(entries []entry) []entry {
 	m := s.m
-	deadline := m.o.Clock.Now().Add(m.o.Timing.Backlog)
+	deadline := m.o.Sched.Now().Add(m.o.Timing.Backlog)
 	s.forEach(entries, func(e *entry) {
 		before := e.Log
 		image, _ := m.current()
@@ -98,7 +98,7 @@ func (src source) uploadFullSegment(e *entry, deadline time.Time) bool {
 	if bytes, err := src.Pin.Bytes(base.EndOffset, src.End, limit); err != nil || bytes < limit {
 		return false
 	}
-	if m.o.Clock.Now().After(deadline) {
+	if m.o.Sched.Now().After(deadline) {
 		m.update(func() { src.s.response.Progress.More = true })
 		return false
 	}
@@ -117,7 +117,7 @@ func (s *session) uploadAll(entries []entry) []entry {
 	c := s.checkpoint
 	m.mu.Unlock()
 	defer c.Release()
-	deadline := m.o.Clock.Now().Add(m.o.Timing.Wait)
+	deadline := m.o.Sched.Now().Add(m.o.Timing.Wait)
 	marks, wanted := make(map[metadata.RemoteLogKey]*replica.Mark, len(entries)), make(map[metadata.RemoteLogKey]bool, len(entries))
 	for i := range entries {
 		wanted[entries[i].Key] = true
@@ -158,13 +158,13 @@ func (s *session) noteProgress(partitions int32, bytes int64) {
 	defer s.m.mu.Unlock()
 	s.response.Progress.Partitions += partitions
 	s.response.Progress.Bytes += bytes
-	s.progressAt = s.m.o.Clock.Now()
+	s.progressAt = s.m.o.Sched.Now()
 }
 
 // pace waits for the upload throttle.
 func (s *session) pace() error {
 	for throttle := s.m.o.Tiering.Throttle(); s.ctx.Err() == nil && throttle.Delay() > 0; {
-		s.m.sleep(s.ctx, min(throttle.Delay(), s.m.o.Timing.Poll)) // the rate may change
+		s.m.o.Sched.Sleep(s.ctx, min(throttle.Delay(), s.m.o.Timing.Poll)) // the rate may change
 	}
 	return context.Cause(s.ctx)
 }
@@ -198,10 +198,10 @@ func (src source) awaitCommit(deadline time.Time) error {
 		if err := src.check(); err != nil {
 			return err
 		}
-		if src.s.m.o.Clock.Now().After(deadline) {
+		if src.s.m.o.Sched.Now().After(deadline) {
 			return fmt.Errorf("offset %d has not been committed; check the partition's in-sync replicas", src.End-1)
 		}
-		src.s.m.sleep(src.s.ctx, commitPoll)
+		src.s.m.o.Sched.Sleep(src.s.ctx, commitPoll)
 	}
 	return src.check()
 }

@@ -33,9 +33,9 @@ type timers struct {
 	retryAt  time.Time
 }
 
-func (t *timers) stopped(id int32) bool {
-	since, down := t.downSince[id]
-	return down && time.Since(since) >= stoppedAfter
+func (b *Balancer) stopped(id int32) bool {
+	since, down := b.timers.downSince[id]
+	return down && b.Sched.Since(since) >= stoppedAfter
 }
 
 // watch updates the timers of the brokers that are down, and unregisters those that are decommissioned. It reports
@@ -61,15 +61,15 @@ func (b *Balancer) watch(image *metadata.Image) (watching bool, err error) {
 			continue
 		}
 		if down[id] = t.downSince[id]; down[id].IsZero() {
-			down[id] = time.Now()
+			down[id] = b.Sched.Now()
 		}
 		switch {
 		case mode == metadata.Decommissioned:
-			if watching = true; t.stopped(id) {
+			if watching = true; b.stopped(id) {
 				leaving = append(leaving, id)
 			}
 		case s.deadMs >= 0 && c.hosts([]int32{id}):
-			if watching = true; time.Since(down[id]).Milliseconds() >= s.deadMs {
+			if watching = true; b.Sched.Since(down[id]).Milliseconds() >= s.deadMs {
 				t.dead = append(t.dead, id)
 			}
 		}
@@ -106,13 +106,13 @@ func (b *Balancer) automate(image *metadata.Image, last *job) (due bool, err err
 	case !due:
 		t.retryAt = time.Time{}
 		b.explain("")
-	case time.Now().Before(t.retryAt):
+	case b.Sched.Now().Before(t.retryAt):
 	case len(t.dead) > 0 && last != nil && last.Kind == adminapi.Repair && last.State == adminapi.Canceled &&
-		time.Now().UnixMilli()-last.EndedMs < max(s.deadMs, automaticRetry.Milliseconds()):
+		b.Sched.WallMs()-last.EndedMs < max(s.deadMs, automaticRetry.Milliseconds()):
 		b.explain("The repair was canceled. It starts again after another balancer.dead.broker.timeout.ms.")
 	case len(t.dead) > 0:
 		err = b.startAutomatic(adminapi.PlanOptions{Kind: adminapi.Repair, Targets: t.dead[:min(len(t.dead), maxTargets)]}, nil)
-	case time.Since(t.joinedAt) < joinDelay:
+	case b.Sched.Since(t.joinedAt) < joinDelay:
 	case c.underReplicated > 0:
 		b.explain("The rebalance for " + adminapi.BrokersText(t.joined) + " waits until all partitions are in sync.")
 	default:
@@ -132,7 +132,7 @@ func (b *Balancer) watchJoins(image *metadata.Image, c *census) error {
 		}
 	}
 	if t := &b.timers; !slices.Equal(joined, t.joined) {
-		t.joined, t.joinedAt, t.retryAt = joined, time.Now(), time.Time{}
+		t.joined, t.joinedAt, t.retryAt = joined, b.Sched.Now(), time.Time{}
 	}
 	for key := range balanced {
 		ids := splitIDs(key)
@@ -153,7 +153,7 @@ func (b *Balancer) watchJoins(image *metadata.Image, c *census) error {
 
 // startAutomatic plans and starts a job, and records that it has taken the joined brokers into account.
 func (b *Balancer) startAutomatic(o adminapi.PlanOptions, joined []int32) error {
-	b.timers.retryAt = time.Now().Add(automaticRetry)
+	b.timers.retryAt = b.Sched.Now().Add(automaticRetry)
 	record := func(e controller.Edit) {
 		for _, id := range joined {
 			balancedTable.set(e, idText(id), "true")

@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/quorum"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -22,12 +23,14 @@ type Quorum interface {
 	Remove(raftID uint64, done func(error))
 }
 
-// Options configures a Balancer. All fields are required.
+// Options configures a Balancer. All fields but Sched are required.
 type Options struct {
 	Controller *controller.Controller
 	Quorum     Quorum
 	Static     *config.Static
 	Log        *slog.Logger
+	// Sched provides the clock. The balancer is not simulated, so it must have no Stepper.
+	Sched sched.Scheduler
 }
 
 const (
@@ -106,26 +109,18 @@ func notify(c chan struct{}) {
 	}
 }
 
-// sleep returns false if stop is closed before d has passed.
-func sleep(d time.Duration, stop <-chan struct{}) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-stop:
-		return false
-	}
-}
-
 // semaphore is a lock that may be held while waiting for the metadata log.
 type semaphore chan struct{}
 
 // with runs fn while holding s. It gives up if the balancer stops, or if a client would no longer be waiting.
 func (b *Balancer) with(s semaphore, fn func() error) error {
+	late, timer := b.Sched.After(adminapi.PlanTimeout / 2)
+	defer timer.Stop()
 	select {
 	case s <- struct{}{}:
 		defer func() { <-s }()
 		return fn()
-	case <-time.After(adminapi.PlanTimeout / 2):
+	case <-late:
 		return &adminapi.Error{Code: wire.RequestTimedOut, Message: "The balancer is busy. Try again."}
 	case <-b.stop:
 		return wire.NotController
@@ -135,23 +130,31 @@ func (b *Balancer) with(s semaphore, fn func() error) error {
 func (b *Balancer) run() {
 	defer close(b.done)
 	for {
-		var timer <-chan time.Time
-		switch pause := b.tick(); {
-		case pause == stepInterval: // not shortened by the job's own changes
-			if !sleep(pause, b.stop) {
-				return
-			}
-			continue
-		case pause > 0:
-			timer = time.After(pause)
+		pause, wake := b.tick(), b.wake
+		if pause == stepInterval {
+			wake = nil // the job's own changes must not shorten the pause
 		}
-		select {
-		case <-b.stop:
+		if !awaitTick(b.Sched, pause, wake, b.stop) {
 			return
-		case <-b.wake:
-		case <-timer:
 		}
 	}
+}
+
+// awaitTick waits for a signal on wake, but no longer than pause unless that is 0. It returns false if stop is closed first.
+func awaitTick(s sched.Scheduler, pause time.Duration, wake, stop <-chan struct{}) bool {
+	var due <-chan struct{}
+	if pause > 0 {
+		var timer sched.Timer
+		due, timer = s.After(pause)
+		defer timer.Stop()
+	}
+	select {
+	case <-stop:
+		return false
+	case <-wake:
+	case <-due:
+	}
+	return true
 }
 
 // tick does the work that is due. It returns the time until the next tick, or 0 to wait for a metadata change.

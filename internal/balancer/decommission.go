@@ -61,10 +61,10 @@ func (b *Balancer) concludeDecommission(j *job) (done bool, err error) {
 		return false, err
 	}
 	if b.count(image).hosts(j.Targets) {
-		if time.Now().Before(b.nextReplan) {
+		if b.Sched.Now().Before(b.nextReplan) {
 			return false, nil
 		}
-		b.nextReplan = time.Now().Add(replanInterval)
+		b.nextReplan = b.Sched.Now().Add(replanInterval)
 		return false, b.replan(image, j)
 	}
 	status := b.Quorum.Status()
@@ -74,7 +74,7 @@ func (b *Balancer) concludeDecommission(j *job) (done bool, err error) {
 	}
 	// Voters that are down go first, so that the quorum has a majority after each removal.
 	next := slices.MinFunc(members, func(a, b quorum.ReplicaStatus) int { return int(a.LastFetchMs - b.LastFetchMs) })
-	if obstacle := quorumObstacle(status, []int32{next.NodeID}, time.Now()); obstacle != "" {
+	if obstacle := quorumObstacle(status, []int32{next.NodeID}, b.Sched.Now()); obstacle != "" {
 		b.observe(j, j.CopiedBytes, obstacle, false)
 		return false, nil
 	}
@@ -135,7 +135,7 @@ func (b *Balancer) markDecommissioned(e controller.Edit, j *job) error {
 			}
 		}
 		modesTable.set(e, idText(id), strings.Join(value, " "))
-		if b.timers.stopped(id) {
+		if b.stopped(id) {
 			e.UnregisterIfStopped(id)
 		}
 	}

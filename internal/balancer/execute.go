@@ -253,7 +253,7 @@ func (b *Balancer) conclude(j *job) error {
 		case j.Skipped > 0:
 			j.Message = fmt.Sprintf("Skipped %s because the cluster changed.", adminapi.Count(j.Skipped, "partition"))
 		}
-		j.end(e, adminapi.Completed)
+		b.end(e, j, adminapi.Completed)
 		return nil
 	})
 	if err == nil {
@@ -263,8 +263,8 @@ func (b *Balancer) conclude(j *job) error {
 }
 
 // end stores the outcome of a job and removes everything else that it has stored or overridden.
-func (j *job) end(e controller.Edit, state adminapi.JobState) {
-	j.State, j.EndedMs = state, time.Now().UnixMilli()
+func (b *Balancer) end(e controller.Edit, j *job, state adminapi.JobState) {
+	j.State, j.EndedMs = state, b.Sched.WallMs()
 	j.save(e)
 	pendingTable.clear(e)
 	movingTable.clear(e)
@@ -312,7 +312,7 @@ func (b *Balancer) cancel(id string) error {
 				modesTable.set(e, idText(id), "")
 			}
 		}
-		j.end(e, adminapi.Canceled)
+		b.end(e, j, adminapi.Canceled)
 		canceled = j
 		return nil
 	})

@@ -2,7 +2,6 @@ package balancer
 
 import (
 	"slices"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/controller"
@@ -147,7 +146,7 @@ func (b *Balancer) checkMajority(p *plan, resting func(int32) bool) error {
 	voters, affected, left := b.Quorum.Status().Voters, false, 0
 	for _, v := range voters {
 		affected = affected || slices.Contains(p.Targets, v.NodeID)
-		if !resting(v.NodeID) && time.Now().UnixMilli()-v.LastFetchMs <= voterSilence.Milliseconds() {
+		if !resting(v.NodeID) && b.Sched.Now().UnixMilli()-v.LastFetchMs <= voterSilence.Milliseconds() {
 			left++
 		}
 	}

@@ -133,7 +133,7 @@ func (b *Balancer) planDeparture(image *metadata.Image, p *plan, obstacles []str
 	}) {
 		obstacles = []string{"No other broker is running. Add one first."}
 	}
-	if obstacle := quorumObstacle(status, p.Targets, time.Now()); obstacle != "" {
+	if obstacle := quorumObstacle(status, p.Targets, b.Sched.Now()); obstacle != "" {
 		obstacles = append(obstacles, obstacle)
 	}
 	if len(obstacles) > 0 {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -23,6 +24,7 @@ type Measure func(wanted func(topic string, partition int32) bool, each func(top
 // moved every second while a job is running. Otherwise it is idle. Brokers send the reports because a dedicated
 // controller has no credentials for the inter-broker listener.
 type Reporter struct {
+	sched   sched.Scheduler
 	broker  int32
 	measure Measure
 	send    func(*wire.ReportDiskUsageRequest) error
@@ -35,9 +37,10 @@ type Reporter struct {
 }
 
 // NewReporter starts a Reporter. The caller must call Close.
-func NewReporter(broker int32, measure Measure, send func(*wire.ReportDiskUsageRequest) error) *Reporter {
+func NewReporter(s sched.Scheduler, broker int32, measure Measure, send func(*wire.ReportDiskUsageRequest) error) *Reporter {
 	r := &Reporter{
-		broker: broker, measure: measure, send: send, wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
+		sched: s, broker: broker, measure: measure, send: send,
+		wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
 	}
 	go r.run()
 	return r
@@ -61,18 +64,9 @@ func (r *Reporter) Close() {
 
 func (r *Reporter) run() {
 	defer close(r.done)
-	var timer <-chan time.Time
-	for {
-		select {
-		case <-r.stop:
-			return
-		case <-r.wake:
-		case <-timer:
-		}
-		timer = nil
-		if pause := r.tick(r.image.Load()); pause > 0 {
-			timer = time.After(pause)
-		}
+	var pause time.Duration
+	for awaitTick(r.sched, pause, r.wake, r.stop) {
+		pause = r.tick(r.image.Load())
 	}
 }
 
@@ -88,7 +82,7 @@ func (r *Reporter) tick(image *metadata.Image) time.Duration {
 		r.reported = time.Time{}
 		return 0
 	}
-	if wait := reportInterval - time.Since(r.reported); !r.reported.IsZero() && wait > 0 {
+	if wait := reportInterval - r.sched.Since(r.reported); !r.reported.IsZero() && wait > 0 {
 		return wait
 	}
 	if r.report(image, "", func(topic string, partition int32) bool {
@@ -97,7 +91,7 @@ func (r *Reporter) tick(image *metadata.Image) time.Duration {
 	}) != nil {
 		return reportRetry
 	}
-	r.reported = time.Now()
+	r.reported = r.sched.Now()
 	return reportInterval
 }
 

@@ -68,10 +68,10 @@ func (b *Balancer) servePlan(req *wire.BalanceRequest) (body []byte, err error) 
 		}
 		body = marshal(p.BalancePlan)
 		if p.ID != "" {
-			p.expires = time.Now().Add(planLifetime)
+			p.expires = b.Sched.Now().Add(planLifetime)
 			b.mu.Lock()
 			defer b.mu.Unlock()
-			b.plans = slices.DeleteFunc(b.plans, (*plan).expired)
+			b.plans = slices.DeleteFunc(b.plans, b.expired)
 			b.plans = append(slices.Delete(b.plans, 0, max(len(b.plans)+1-maxPlans, 0)), p)
 		}
 		return nil
@@ -79,7 +79,7 @@ func (b *Balancer) servePlan(req *wire.BalanceRequest) (body []byte, err error) 
 	return body, err
 }
 
-func (p *plan) expired() bool { return time.Now().After(p.expires) }
+func (b *Balancer) expired(p *plan) bool { return b.Sched.Now().After(p.expires) }
 
 func stale(reason string) error {
 	return &adminapi.Error{Code: adminapi.StalePlan, Message: "The plan is out of date because " + reason + ". Nothing was changed."}
@@ -92,7 +92,7 @@ func (b *Balancer) startPlan(id, principal string) error {
 		return err
 	}
 	b.mu.Lock()
-	b.plans = slices.DeleteFunc(b.plans, (*plan).expired)
+	b.plans = slices.DeleteFunc(b.plans, b.expired)
 	var p *plan
 	if i := slices.IndexFunc(b.plans, func(p *plan) bool { return p.ID == id }); i >= 0 {
 		p = b.plans[i]
@@ -124,7 +124,7 @@ func (b *Balancer) checkCurrent(image *metadata.Image, p *plan) error {
 			return stale(fmt.Sprintf("%s-%d has been reassigned", t.Name, m.partition))
 		}
 	}
-	if obstacle := quorumObstacle(b.Quorum.Status(), p.Targets, time.Now()); obstacle != "" && p.Kind == adminapi.Decommission {
+	if obstacle := quorumObstacle(b.Quorum.Status(), p.Targets, b.Sched.Now()); obstacle != "" && p.Kind == adminapi.Decommission {
 		return reject("%s", obstacle)
 	}
 	return nil
@@ -162,7 +162,7 @@ func (b *Balancer) startJob(p *plan, principal string, also func(controller.Edit
 		})
 	}
 	j := &job{BusiestBytes: p.busiestBytes, BalanceJob: adminapi.BalanceJob{
-		ID: p.ID, Kind: p.Kind, Targets: p.Targets, State: adminapi.Running, StartedBy: principal, StartedMs: time.Now().UnixMilli(),
+		ID: p.ID, Kind: p.Kind, Targets: p.Targets, State: adminapi.Running, StartedBy: principal, StartedMs: b.Sched.WallMs(),
 		Throttle: p.Throttle, Partitions: len(p.moves), Bytes: p.Bytes,
 	}}
 	edit(func(e controller.Edit) {

@@ -94,7 +94,7 @@ type sample struct {
 func (b *Balancer) observe(j *job, copied int64, message string, progressing bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	p, now := &b.progress, time.Now()
+	p, now := &b.progress, b.Sched.Now()
 	if p.job != j.ID || p.throttle != j.Throttle || !progressing {
 		*p = progress{job: j.ID, throttle: j.Throttle}
 	}

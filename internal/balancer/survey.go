@@ -102,7 +102,7 @@ func (b *Balancer) takeSurvey(before *metadata.Image) (s *survey, image *metadat
 }
 
 func (b *Balancer) awaitAnswers(s *survey) (*metadata.Image, error) {
-	for deadline := time.Now().Add(surveyTimeout); sleep(surveyPoll, b.stop); {
+	for deadline := b.Sched.Now().Add(surveyTimeout); b.Sched.SleepUnless(b.stop, surveyPoll); {
 		image, err := b.latest()
 		if err != nil {
 			return nil, err
@@ -118,7 +118,7 @@ func (b *Balancer) awaitAnswers(s *survey) (*metadata.Image, error) {
 		switch {
 		case len(silent) == 0:
 			return image, nil
-		case time.Now().After(deadline):
+		case b.Sched.Now().After(deadline):
 			return nil, &adminapi.Error{Code: wire.BrokerNotAvailable, Message: fmt.Sprintf(
 				"There is no disk usage report from %s after %v. Check the broker's log and disks.", adminapi.BrokersText(silent), surveyTimeout)}
 		}

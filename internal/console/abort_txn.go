@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // abortTransaction aborts an open transaction through its coordinator. A hanging transaction, which no coordinator
@@ -131,7 +132,7 @@ func (k *cluster) awaitEnd(ctx context.Context, s *sampler.Transaction) bool {
 	const timeout, pause = 5 * time.Second, 100 * time.Millisecond
 	waitCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	for sleep(waitCtx, pause) == nil {
+	for sched.Sleep(waitCtx, pause) == nil {
 		now := sampler.Transaction{ID: s.ID, Coordinator: s.Coordinator, State: s.State, Epoch: s.Epoch}
 		k.DescribeTransactions(waitCtx, []*sampler.Transaction{&now})
 		if !now.Open() || now.State == sampler.Ongoing && now.Epoch != s.Epoch {

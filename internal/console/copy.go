@@ -1,7 +1,6 @@
 package console
 
 import (
-	"context"
 	"fmt"
 	"strconv"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
 	"github.com/brolga-io/brolga/internal/ratelimit"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // resend produces copies of existing records.
@@ -209,22 +209,7 @@ func (j *copyJob) flush(client *kgo.Client, s *scan) error {
 	if err := s.checkBudget(); err != nil {
 		return err
 	}
-	return sleep(j.c, wait)
-}
-
-// sleep waits for d to elapse, or returns the context's error if ctx is done first.
-func sleep(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return ctx.Err()
-	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-timer.C:
-		return nil
-	}
+	return sched.Sleep(j.c, wait)
 }
 
 func copyCommand(k *cluster, from, to string) string {

@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/ratelimit"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // searchConfigPrefix equals metadata.SearchKeyPrefix. A node's console submits each search as a cluster-wide broker config with this
@@ -122,10 +123,7 @@ func (c *call) changeSharedSearch(k *cluster, topic searchTopic, name string, se
 	defer cancel()
 	for k.SavedSearches()[key] != value && ctx.Err() == nil {
 		const step = 10 * time.Millisecond
-		select {
-		case <-ctx.Done(): // the change is committed and will appear later
-		case <-time.After(step):
-		}
+		_ = sched.Sleep(ctx, step) // after a timeout, the change is committed and will appear later
 	}
 	return nil
 }

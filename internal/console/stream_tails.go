@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // streamTails holds the tails that share a push channel. Each tail runs in its own goroutine and blocks until the
@@ -41,7 +42,7 @@ func (ts streamTails) add(f view.Follow) bool {
 				_, p := c.explainError(err)
 				_ = out.send(view.TailEvent{Error: &p}) // fails only if the client has disconnected
 			}
-			_ = sleep(ctx, tailRetry)
+			_ = sched.Sleep(ctx, tailRetry)
 		}
 	})
 	return true

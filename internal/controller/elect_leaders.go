@@ -22,7 +22,7 @@ func (c *Controller) ElectLeaders(_ Caller, req *wire.ElectLeadersRequest) (*wir
 		if resp, err := c.tryElections(req, waitedMs >= uncleanWaitMs); resp != nil || err != nil {
 			return resp, err
 		}
-		c.machine.Runtime.Sleep(uncleanRetryMs * time.Millisecond)
+		c.machine.Runtime.SleepUnless(nil, uncleanRetryMs*time.Millisecond)
 	}
 }
 

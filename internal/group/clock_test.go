@@ -4,12 +4,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/shard"
 )
 
 // jumpingClock is a clock whose wall time can be advanced while it runs.
 type jumpingClock struct {
-	shard.SystemClock
+	sched.SystemClock
 	ahead atomic.Int64 // nanoseconds
 }
 

@@ -19,7 +19,7 @@ func (n *Node) buildBackups() {
 	n.backupConns = newBrokerConns(n, 15*time.Second)
 	client := controller.StorageClient{BrokerID: n.cfg.NodeID(), BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}
 	n.topicRestorer = topicrestore.New(topicrestore.Options{
-		Image: n.Image, Storage: n.tiering.Storage(), Controller: client, Log: n.logger(logging.Remote), Clock: n.o.Clock,
+		Image: n.Image, Storage: n.tiering.Storage(), Controller: client, Log: n.logger(logging.Remote), Sched: n.runtime.Scheduler,
 		Send: func(broker int32, req wire.Request, resp wire.Message) error {
 			return n.shareSender.send(broker, "topic restore", "", req, resp)
 		},
@@ -28,7 +28,7 @@ func (n *Node) buildBackups() {
 		BrokerID: n.cfg.NodeID(), ClusterID: n.clusterID, Tiering: n.tiering, Replicas: func() *replica.Set { return n.replicas },
 		Controller: client,
 		Config:     func() backup.Config { return backup.ConfigOf(n.effective.Load()) },
-		Metrics:    n.metrics, Log: n.logger(logging.Remote), Clock: n.o.Clock,
+		Metrics:    n.metrics, Log: n.logger(logging.Remote), Sched: n.runtime.Scheduler,
 		Send: func(broker int32, req *wire.BackupRequest) (*wire.DocumentResponse, error) {
 			resp := new(wire.DocumentResponse)
 			return resp, n.backupConns.pool.RoundTrip(broker, "backup", "", req, 0, resp)

@@ -82,7 +82,9 @@ func (n *Node) openController(plan bootstrap.Plan) (err error) {
 		Probe:            n.probes.Begin, Active: n.becameActive, Metrics: &n.metrics.Controller, Log: n.logger(logging.Controller),
 	})
 	relay.controller = n.controller
-	n.balancer = balancer.New(balancer.Options{Controller: n.controller, Quorum: n.quorum, Static: n.cfg, Log: n.logger(logging.Controller)})
+	n.balancer = balancer.New(balancer.Options{
+		Controller: n.controller, Quorum: n.quorum, Static: n.cfg, Log: n.logger(logging.Controller), Sched: n.runtime.Scheduler,
+	})
 	return nil
 }
 

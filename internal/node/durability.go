@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -165,12 +166,8 @@ func (n *Node) runRecordDurability() {
 		if err := n.recordDurability(own); err != nil {
 			n.log.Debug("Failed to record log.durability; retrying", "err", err)
 		}
-		t := time.NewTimer(recordBackoff)
-		select {
-		case <-d.stop:
-			t.Stop()
+		if !sched.SleepUnless(d.stop, recordBackoff) {
 			return
-		case <-t.C:
 		}
 	}
 }

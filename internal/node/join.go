@@ -42,7 +42,7 @@ func (n *Node) join(ctx context.Context) error {
 		n.logEnds = membership.StartLogEndReporter(membership.LogEndReporterOptions{
 			Log: n.log, Broker: n.cfg.NodeID(), LogEnd: n.replicas.LogEnd, Send: n.channel.ReportLogEnds,
 		})
-		n.diskUsage = balancer.NewReporter(n.cfg.NodeID(), n.measureDisks, func(req *wire.ReportDiskUsageRequest) error {
+		n.diskUsage = balancer.NewReporter(n.runtime.Scheduler, n.cfg.NodeID(), n.measureDisks, func(req *wire.ReportDiskUsageRequest) error {
 			return n.channel.ReportDiskUsage(req, n.balancer.Report)
 		})
 		strays := assignment.NewStrays(n.log, n.dirs, n.cfg.NodeID(), func() bool { return n.metadataLog.Mode().Recoveries > 0 })

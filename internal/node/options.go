@@ -7,9 +7,9 @@ import (
 
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/replica"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/server/security"
-	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -20,7 +20,7 @@ type Options struct {
 	FS     vfs.FS
 	Listen func(address string) (net.Listener, error)
 	Dial   peer.Dial
-	Clock  shard.Clock
+	Clock  sched.Clock
 	// Machine is passed to logdir.Config.Machine. It defaults to vfs.MachineOf, unless FS is set.
 	Machine func(dir string) string
 	// Space is passed to diskspace.Options.Space. If FS is nil, vfs.Space is used.
@@ -53,10 +53,10 @@ func (o Options) withDefaults() Options {
 		o.Dial = peer.DialTCP
 	}
 	if o.Clock == nil {
-		o.Clock = shard.SystemClock{}
+		o.Clock = sched.SystemClock{}
 	}
 	return o
 }
 
 // nowMs returns the wall-clock time in Unix milliseconds.
-func (n *Node) nowMs() int64 { return shard.WallMs(n.o.Clock) }
+func (n *Node) nowMs() int64 { return sched.WallMs(n.o.Clock) }

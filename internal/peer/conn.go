@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -19,14 +20,15 @@ type Conn struct {
 
 	// sem is a semaphore of capacity 1 that is held during a request and guards the fields below. It is a channel
 	// rather than a mutex, so that Close can interrupt waiters.
-	sem     chan struct{}
-	out     []byte
-	in      frameReader
-	at      string       // the address of nc, or of the last dial
-	next    int32        // last correlation ID used
-	link    progressConn // wraps nc for the current request
-	wait    backoff
-	latency latency // round-trip time to the peer
+	sem      chan struct{}
+	out      []byte
+	in       frameReader
+	at       string       // the address of nc, or of the last dial
+	next     int32        // last correlation ID used
+	link     progressConn // wraps nc for the current request
+	backoff  sched.Backoff
+	nextDial time.Time // earliest time of the next dial
+	latency  latency   // round-trip time to the peer
 	// versions holds the peer's supported API versions, or nil until they are negotiated.
 	versions atomic.Pointer[versions]
 
@@ -42,8 +44,8 @@ func NewConn(o Options, address func() (string, bool)) *Conn {
 	o = o.withDefaults()
 	return &Conn{
 		o: o, address: address, sem: make(chan struct{}, 1), done: make(chan struct{}),
-		in:   frameReader{maxBytes: o.MaxResponseBytes},
-		wait: backoff{min: o.MinBackoff, max: o.MaxBackoff},
+		in:      frameReader{maxBytes: o.MaxResponseBytes},
+		backoff: sched.Backoff{Min: o.MinBackoff, Max: o.MaxBackoff},
 	}
 }
 
@@ -111,7 +113,8 @@ func (c *Conn) connect() (net.Conn, error) {
 	if address != c.at {
 		c.drop()
 		c.at = address
-		c.wait.reset()
+		c.backoff.Reset()
+		c.nextDial = time.Time{}
 	}
 	c.mu.Lock()
 	nc, closed := c.nc, c.closed
@@ -129,15 +132,16 @@ func (c *Conn) connect() (net.Conn, error) {
 			c.lost(io.EOF)
 		}
 	}
-	if !c.wait.sleep(c.done) {
+	if !sched.SleepUnless(c.done, time.Until(c.nextDial)) {
 		return nil, ErrClosed
 	}
 	nc, err := c.o.Dial(address, c.latency.limit(c.o.ConnectTimeout))
 	if err != nil {
-		c.wait.failed()
+		c.nextDial = time.Now().Add(c.backoff.Next())
 		return nil, fmt.Errorf("%w to %s: %w", ErrConnect, address, err)
 	}
-	c.wait.reset()
+	c.backoff.Reset()
+	c.nextDial = time.Time{}
 	c.in.reset()
 	c.versions.Store(nil)
 	return nc, c.adopt(nc)

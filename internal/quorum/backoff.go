@@ -6,6 +6,8 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
+
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // linger waits for Options.Linger so that a leader can batch more records into one write. It returns false if the
@@ -65,7 +67,7 @@ func (q *Quorum) recordCandidacyLocked(msgs []*raftpb.Message) {
 		if m.GetType() != raftpb.MsgPreVote {
 			continue
 		}
-		longest := min(firstBackoff<<min(b.attempts, 20), q.opts.ElectionBackoff)
+		longest := sched.Backoff{Min: firstBackoff, Max: q.opts.ElectionBackoff}.Delay(b.attempts)
 		b.attempts++
 		b.ticks = int((rand.N(longest) + 1).Milliseconds() / q.opts.TickMs)
 		return

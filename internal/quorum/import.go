@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"path/filepath"
 
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -38,7 +38,7 @@ func Import(fsys vfs.FS, dir string, in Imported) error {
 	in.Self.RaftID, in.Self.Learner = InitialRaftID(in.Self.NodeID), false
 	id := SnapshotID{EndOffset: in.After.EndOffset + 1, Epoch: in.After.Epoch + 1}
 	header := snapshotHeader{
-		ID: id, Index: uint64(id.EndOffset), LastTimestampMs: shard.WallMs(shard.SystemClock{}),
+		ID: id, Index: uint64(id.EndOffset), LastTimestampMs: sched.WallMs(sched.SystemClock{}),
 		Members: members{in.Self}, Mode: Mode{Dynamic: in.Dynamic},
 	}
 	// The snapshot must be durable before Kafka's files, the only other copy of the metadata, are removed.
@@ -62,7 +62,7 @@ func Import(fsys vfs.FS, dir string, in Imported) error {
 		return err
 	}
 	d, _, err := tryDisk(&Options{FS: fsys, Dir: dir, RaftID: h.RaftID, DirectoryID: h.DirectoryID,
-		Clock: shard.SystemClock{}, Logger: slog.New(slog.DiscardHandler)})
+		Clock: sched.SystemClock{}, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -64,7 +64,7 @@ func inspect(overlay *vfs.Overlay, dir string, o Observer) (Stored, error) {
 		return Stored{}, err
 	}
 	opts := &Options{FS: overlay, Dir: dir, RaftID: h.RaftID, DirectoryID: h.DirectoryID, Peers: (*Network)(nil),
-		Clock: shard.SystemClock{}, Logger: slog.New(slog.DiscardHandler)}
+		Clock: sched.SystemClock{}, Logger: slog.New(slog.DiscardHandler)}
 	d, st, err := tryDisk(opts)
 	if err != nil {
 		return Stored{}, err

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -163,7 +163,7 @@ func (l *loader) openLog() error {
 	log, err := commitlog.Open(l.o.Dir, commitlog.Options{
 		Env: &commitlog.Env{
 			FS:  l.d.fs,
-			Now: func() int64 { return shard.WallMs(l.o.Clock) },
+			Now: func() int64 { return sched.WallMs(l.o.Clock) },
 			FDs: commitlog.NewFDCache(maxOpenFiles),
 		},
 		Config:         l.o.logConfig(),

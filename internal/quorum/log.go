@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/shard"
 	"go.etcd.io/raft/v3"
 )
@@ -56,7 +57,7 @@ func (q *Quorum) buildBatch(recs []shard.Record) ([]byte, error) {
 		panic("BUG: append without records")
 	}
 	b := batch.NewBuilder(batch.NoProducer())
-	nowMs := shard.WallMs(q.opts.Clock)
+	nowMs := sched.WallMs(q.opts.Clock)
 	for _, r := range recs {
 		b.Append(nowMs, r.Key, r.Value)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // An observer is a Quorum without a raft state machine. It fetches a copy of the committed log from the controllers
@@ -62,25 +63,20 @@ func (q *Quorum) applyMirroredLocked(h batch.Header, raw []byte) error {
 // runMirror fetches the committed log until the quorum is closed.
 func (q *Quorum) runMirror() {
 	defer q.running.Done()
-	pause := q.opts.RetryBackoff
+	backoff := sched.Backoff{Min: q.opts.RetryBackoff, Max: max(maxMirrorPause, q.opts.RetryBackoff)}
 	for !q.isStopped() {
 		err := q.mirrorOnce()
 		if err == nil {
-			pause = q.opts.RetryBackoff
+			backoff.Reset()
 			continue
 		}
 		if q.mirrorFailed(err) {
 			return
 		}
 		q.log.Debug("Failed to fetch the metadata log", "err", err)
-		t := time.NewTimer(pause)
-		select {
-		case <-t.C:
-		case <-q.stop:
-			t.Stop()
+		if !sched.SleepUnless(q.stop, backoff.Next()) {
 			return
 		}
-		pause = min(2*pause, max(maxMirrorPause, q.opts.RetryBackoff))
 	}
 }
 

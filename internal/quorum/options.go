@@ -9,7 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/metrics"
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 	"go.etcd.io/raft/v3/raftpb"
@@ -85,7 +85,7 @@ type Options struct {
 	// Metrics may be nil.
 	Metrics *metrics.Quorum
 
-	Clock  shard.Clock // nil means the system clock
+	Clock  sched.Clock // nil means the system clock
 	Logger *slog.Logger
 	// Log configures the metadata log; nil means the defaults. Its retention settings are ignored, because snapshots
 	// determine what is deleted.
@@ -124,7 +124,7 @@ func (o Options) withDefaults() (Options, error) {
 	o.Voters = slices.Clone(o.Voters)
 	slices.SortFunc(o.Voters, byRaftID)
 	if o.Clock == nil {
-		o.Clock = shard.SystemClock{}
+		o.Clock = sched.SystemClock{}
 	}
 	if o.Metrics == nil {
 		o.Metrics = new(metrics.Quorum)

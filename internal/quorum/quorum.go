@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -39,7 +39,7 @@ type Quorum struct {
 	closing         bool  // no more appends are accepted
 	stopped         bool  // raft has stopped
 	failed          error // the error that stopped raft
-	ticker          shard.Timer
+	ticker          sched.Timer
 	ticking         bool // the ticker is armed
 	table           *entryTable
 	members         members // last applied configuration

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -45,7 +45,7 @@ func Recover(fsys vfs.FS, dir string, r Recovery) (SnapshotID, error) {
 	slices.SortFunc(ms, byRaftID)
 	header := snapshotHeader{
 		ID:    SnapshotID{EndOffset: r.Old.EndOffset + RecoveryOffsetGap, Epoch: int32(term)},
-		Index: r.Old.lastIndex + RecoveryOffsetGap, LastTimestampMs: shard.WallMs(shard.SystemClock{}),
+		Index: r.Old.lastIndex + RecoveryOffsetGap, LastTimestampMs: sched.WallMs(sched.SystemClock{}),
 		Members: ms, Mode: Mode{Dynamic: r.Dynamic, Recoveries: r.Old.Mode.Recoveries + 1},
 	}
 	if err := writePart(fsys, filepath.Join(dir, header.ID.String()+partSuffix), header, r.Records); err != nil {
@@ -63,7 +63,7 @@ func Recover(fsys vfs.FS, dir string, r Recovery) (SnapshotID, error) {
 		return SnapshotID{}, err
 	}
 	d, _, err := tryDisk(&Options{FS: fsys, Dir: dir, RaftID: h.RaftID, DirectoryID: h.DirectoryID,
-		Clock: shard.SystemClock{}, Logger: slog.New(slog.DiscardHandler)})
+		Clock: sched.SystemClock{}, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return SnapshotID{}, err
 	}

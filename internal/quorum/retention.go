@@ -3,7 +3,7 @@ package quorum
 import (
 	"path/filepath"
 
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // Retention limits how long the previous snapshot, and the log between it and the latest snapshot, are retained as a
@@ -21,7 +21,7 @@ func (q *Quorum) snapshotsToRetainLocked() int {
 		return keptSnapshots
 	}
 	older, newest := &q.snapshots[n-2], &q.snapshots[n-1]
-	if r.Ms >= 0 && shard.WallMs(q.opts.Clock)-older.LastTimestampMs > r.Ms {
+	if r.Ms >= 0 && sched.WallMs(q.opts.Clock)-older.LastTimestampMs > r.Ms {
 		return 1
 	}
 	if r.Bytes >= 0 &&

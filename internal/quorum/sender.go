@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
@@ -30,9 +31,9 @@ type sender struct {
 	wake chan struct{} // capacity 1
 
 	// Owned by the sender's goroutine.
-	pipe     *peer.Pipe
-	redial   time.Duration
-	nextDial time.Time
+	pipe        *peer.Pipe
+	failedDials int
+	nextDial    time.Time
 
 	// mu guards the fields below. It is not held while dialing or writing, so an unreachable controller never blocks Send.
 	mu            sync.Mutex
@@ -147,11 +148,12 @@ func (s *sender) open() error {
 	}
 	pipe, err := peer.OpenPipe(s.net.o.Peer, address, wire.APIKeyRaftMessages, 0, s.handleResponse)
 	if err != nil {
-		s.redial = min(max(2*s.redial, s.net.o.RetryBackoff), max(maxRedial, s.net.o.RetryBackoff))
-		s.nextDial = time.Now().Add(s.redial)
+		backoff := sched.Backoff{Min: s.net.o.RetryBackoff, Max: max(maxRedial, s.net.o.RetryBackoff)}
+		s.nextDial = time.Now().Add(backoff.Delay(s.failedDials))
+		s.failedDials++
 		return err
 	}
-	s.pipe, s.redial = pipe, 0
+	s.pipe, s.failedDials = pipe, 0
 	return nil
 }
 
@@ -187,7 +189,7 @@ func (s *sender) broken() {
 	if !wasLost {
 		return
 	}
-	if !peer.Refused(s.open()) || !s.net.sleep(proofPause) || !peer.Refused(s.open()) {
+	if !peer.Refused(s.open()) || !sched.SleepUnless(s.net.stop, proofPause) || !peer.Refused(s.open()) {
 		return
 	}
 	s.net.o.Dead(s.to)

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"go.etcd.io/raft/v3/raftpb"
 )
@@ -129,7 +129,7 @@ func (q *Quorum) adoptSnapshot(header *snapshotHeader) error {
 	if !compact {
 		return nil
 	}
-	return q.disk.deleteBefore(oldest.endOffset, shard.WallMs(q.opts.Clock))
+	return q.disk.deleteBefore(oldest.endOffset, sched.WallMs(q.opts.Clock))
 }
 
 // forgetConfLocked drops configurations that were replaced before the given index.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -157,7 +157,7 @@ func (q *Quorum) replicaStatusLocked(m Member, match map[uint64]uint64) ReplicaS
 	if m.RaftID == q.opts.RaftID {
 		r.DirectoryID = q.opts.DirectoryID
 		r.LogEndOffset = q.table.end
-		r.LastFetchMs = shard.WallMs(q.opts.Clock)
+		r.LastFetchMs = sched.WallMs(q.opts.Clock)
 		r.LastCaughtUpMs = r.LastFetchMs
 		return r
 	}

@@ -10,6 +10,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // Raft is only safe if voters never lose their durable state. A controller therefore surveys (queries) the other
@@ -126,11 +127,7 @@ func (q *Quorum) runSurveys() {
 		default:
 			pause = min(pause+pause/8, maxSurveyPause/2)
 		}
-		timer := time.NewTimer(pause)
-		select {
-		case <-timer.C:
-		case <-q.stop:
-			timer.Stop()
+		if !sched.SleepUnless(q.stop, pause) {
 			return
 		}
 	}

@@ -186,18 +186,6 @@ func (w *Network) CloseQueries() {
 	}
 }
 
-// sleep waits for d and returns false if the network is closed first.
-func (w *Network) sleep(d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-w.stop:
-		return false
-	}
-}
-
 // fetchSnapshotVersion is the FetchSnapshot version used between nodes of this release.
 const fetchSnapshotVersion = 1
 

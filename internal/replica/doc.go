@@ -23,7 +23,7 @@
 //
 // Connection goroutines call into this package concurrently, alongside the single goroutine that calls [Set.Apply].
 // Each fetcher is a goroutine that replicates partitions from one leader broker. One more goroutine sends
-// AlterPartition requests to the controller. Downloads from remote storage are started with Options.Go.
+// AlterPartition requests to the controller. Downloads from remote storage are started with Options.Sched.
 //
 // Partition.mu guards role changes, the high watermark and the waiting requests. Roles are immutable values stored in
 // atomic pointers, so reading them needs no lock. Each follower's fetch session has a mutex for its list of changed

@@ -1,6 +1,10 @@
 package replica
 
-import "time"
+import (
+	"time"
+
+	"github.com/brolga-io/brolga/internal/sched"
+)
 
 // backoff implements exponential backoff. The first retries are quick, because most failures are caused by a role
 // change that one of the two brokers has not seen yet.
@@ -13,7 +17,7 @@ type backoff struct {
 const firstBackoff = 10 * time.Millisecond
 
 func (b *backoff) fail() {
-	wait := min(firstBackoff<<min(b.attempts, 16), max(b.max, firstBackoff))
+	wait := sched.Backoff{Min: firstBackoff, Max: max(b.max, firstBackoff)}.Delay(b.attempts)
 	b.attempts++
 	b.until = time.Now().Add(wait)
 }

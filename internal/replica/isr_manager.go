@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -59,7 +60,7 @@ func (k *isrManager) runISRManager() {
 	retry := time.NewTimer(0)
 	<-retry.C
 	defer retry.Stop()
-	wait := isrRetryMin
+	backoff := sched.Backoff{Min: isrRetryMin, Max: isrRetryMax}
 	for {
 		select {
 		case <-k.s.stop:
@@ -71,11 +72,10 @@ func (k *isrManager) runISRManager() {
 		case <-retry.C:
 		}
 		if k.send() {
-			wait = isrRetryMin
+			backoff.Reset()
 			continue
 		}
-		retry.Reset(wait)
-		wait = min(2*wait, isrRetryMax)
+		retry.Reset(backoff.Next())
 	}
 }
 

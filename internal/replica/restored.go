@@ -37,7 +37,7 @@ func (p *Partition) goDownload(fn func()) {
 	}
 	q.mu.Unlock()
 	if start {
-		p.topic.set.o.Go(func() {
+		p.topic.set.o.Sched.Go(func() {
 			for fn := q.next(); fn != nil; fn = q.next() {
 				fn()
 			}

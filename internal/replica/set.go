@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -82,8 +83,8 @@ type Options struct {
 	Started func(*Partition)
 	// RemoteConfig returns the current settings for tiered partitions. If it is nil, fetches do not extend their wait.
 	RemoteConfig func() RemoteConfig
-	// Go starts work that blocks on the store. It is called without locks held, and defaults to a go statement.
-	Go func(func())
+	// Sched starts work that blocks on the store.
+	Sched sched.Scheduler
 	// ReplicaMetrics may be nil.
 	ReplicaMetrics *metrics.Replica
 	// Metrics receives per-topic traffic metrics. It may be nil.
@@ -158,9 +159,6 @@ func NewSet(o Options) *Set {
 	}
 	if o.BrokerEpoch == nil {
 		o.BrokerEpoch = func() int64 { return -1 }
-	}
-	if o.Go == nil {
-		o.Go = func(f func()) { go f() }
 	}
 	o.Replication = o.Replication.withDefaults()
 	s := &Set{

@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // recovery is a pending download of the state that a log needs from its remote log: either the replica was elected with a
@@ -114,7 +115,7 @@ func (p *Partition) resumeRecovery() {
 			s.log.Warn("Failed to recover a replica from remote storage; it cannot lead until a retry succeeds",
 				"topic", p.topic.Name, "partition", p.number, "err", err)
 		}
-		backoff := min(minRecoveryBackoff<<min(job.failures, 16), maxRecoveryBackoff)
+		backoff := sched.Backoff{Min: minRecoveryBackoff, Max: maxRecoveryBackoff}.Delay(job.failures)
 		job.failures++
 		job.dueMs.Store(s.monotonicMs() + backoff.Milliseconds()) // the next attempt owns the job from here on
 	})

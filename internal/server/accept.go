@@ -4,6 +4,8 @@ import (
 	"errors"
 	"net"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // Bounds of the exponential backoff after Accept fails, typically because the process is out of file descriptors or
@@ -16,12 +18,12 @@ const (
 // runAccept accepts connections on a listener until it is closed.
 func (s *Server) runAccept(name string, l net.Listener, security *Security) {
 	defer s.loops.Done()
-	pause := minAcceptPause
+	backoff := sched.Backoff{Min: minAcceptPause, Max: maxAcceptPause}
 	own := s.newCreationLimiter()
 	for s.waitForSlot(name) {
 		nc, err := l.Accept()
 		if err == nil {
-			pause = minAcceptPause
+			backoff.Reset()
 			if s.rejectOverQuota(nc, name) {
 				continue // it does not count against the other clients' creation rate
 			}
@@ -34,11 +36,11 @@ func (s *Server) runAccept(name string, l net.Listener, security *Security) {
 		if errors.Is(err, net.ErrClosed) || s.stopped() {
 			return
 		}
+		pause := backoff.Next()
 		s.log.Warn("Failed to accept connection", "listener", name, "err", err, "pause", pause)
-		if !s.sleep(pause) {
+		if !sched.SleepUnless(s.stopping, pause) {
 			return
 		}
-		pause = min(2*pause, maxAcceptPause)
 	}
 }
 
@@ -85,18 +87,6 @@ func (s *Server) stopped() bool {
 	case <-s.stopping:
 		return true
 	default:
-		return false
-	}
-}
-
-// sleep waits for d. It returns false if the server stops first.
-func (s *Server) sleep(d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-s.stopping:
 		return false
 	}
 }

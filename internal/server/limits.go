@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/ratelimit"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // Limits holds the connection limits, where zero means unlimited. They can be changed at run time with SetLimits.
@@ -81,7 +82,7 @@ func (s *Server) waitForRate(listener string, own *ratelimit.Limiter) bool {
 		pause = max(pause, countCreation(s.creations, s.limits.MaxCreationRate))
 	}
 	s.mu.Unlock()
-	return pause <= 0 || s.sleep(pause)
+	return pause <= 0 || sched.SleepUnless(s.stopping, pause)
 }
 
 // admit registers a connection, or returns the reason for rejecting it.

@@ -4,6 +4,8 @@ import (
 	"net"
 	"net/netip"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // mute is a pending pause in the processing of a connection's requests.
@@ -93,7 +95,7 @@ func (s *Server) rejectOverQuota(nc net.Conn, listener string) bool {
 		delay = 0
 	}
 	s.conns.Go(func() {
-		s.sleep(delay)
+		sched.SleepUnless(s.stopping, delay)
 		_ = nc.Close() // nothing was written, so the error is irrelevant
 		s.delayedCloses.Add(-1)
 	})

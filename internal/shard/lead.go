@@ -83,7 +83,7 @@ func (s *Shard) moveToTarget(want target) {
 		close(closing)
 	}
 	if s.leading {
-		s.machine.Loaded(s.rt.wallMs())
+		s.machine.Loaded(s.rt.WallMs())
 	}
 }
 

@@ -90,7 +90,7 @@ func (s *Shard) decide(t task) {
 		}
 		return
 	}
-	res := t.decide(s.rt.wallMs())
+	res := t.decide(s.rt.WallMs())
 	if len(res.Records) == 0 {
 		s.awaitRead(res.Done)
 		return

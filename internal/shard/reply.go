@@ -1,6 +1,9 @@
 package shard
 
-import "github.com/brolga-io/brolga/internal/wire"
+import (
+	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/wire"
+)
 
 // Reply passes the response to one request from the loop to the waiting goroutine. Only the first response has an
 // effect. Reply implements Response; Send delivers Value.
@@ -40,7 +43,7 @@ func (r *Reply[T]) Completed() bool { return r.responded }
 
 // Wait blocks until the reply is complete and returns its value or error code.
 func (r *Reply[T]) Wait() (T, wire.ErrorCode) {
-	Await(r.rt, r.ch)
+	sched.Await(r.rt.Scheduler, r.ch)
 	o := <-r.ch
 	return o.value, o.code
 }

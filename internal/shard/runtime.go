@@ -3,58 +3,22 @@ package shard
 import (
 	"sync"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/sched"
 )
-
-// Clock is the time source of a Runtime. Timers use the monotonic reading of Now; the wall clock is only used for the
-// nowMs argument of decisions.
-type Clock interface {
-	Now() time.Time
-	// AfterFunc calls f on its own goroutine after d.
-	AfterFunc(d time.Duration, f func()) Timer
-}
-
-// WallClock is a Clock with a separate wall clock, which may jump without moving the timers.
-type WallClock interface {
-	Clock
-	WallMs() int64
-}
-
-// WallMs returns the clock's wall time in Unix milliseconds.
-func WallMs(c Clock) int64 {
-	if w, ok := c.(WallClock); ok {
-		return w.WallMs()
-	}
-	return c.Now().UnixMilli()
-}
-
-// Timer is the result of Clock.AfterFunc. *time.Timer implements it.
-type Timer interface {
-	Reset(d time.Duration) bool
-	Stop() bool
-}
-
-// SystemClock is the real clock, or the fake one of a testing/synctest bubble.
-type SystemClock struct{}
-
-// Now returns the current time.
-func (SystemClock) Now() time.Time { return time.Now() }
-
-// AfterFunc calls f in its own goroutine after d, like time.AfterFunc.
-func (SystemClock) AfterFunc(d time.Duration, f func()) Timer { return time.AfterFunc(d, f) }
 
 // Runtime runs any number of shards. It keeps their timers in a single heap, driven by one clock timer, and provides
 // goroutines for loops that are not run by a caller.
 type Runtime struct {
-	clock   Clock
-	stepper Stepper // nil except in simulations
-	begin   time.Time
+	sched.Scheduler
+	begin time.Time
 	// beginMs is the wall-clock time at begin.
 	beginMs int64
 	runs    sync.WaitGroup
 
 	mu     sync.Mutex
 	timers timerHeap
-	alarm  Timer
+	alarm  sched.Timer
 	// alarmMs is when the alarm fires, or noAlarm if it is not set.
 	alarmMs  int64
 	armCount uint64 // how often a timer has been armed
@@ -62,11 +26,13 @@ type Runtime struct {
 }
 
 // NewRuntime returns a Runtime that uses clock, or the system clock if clock is nil.
-func NewRuntime(clock Clock) *Runtime {
-	if clock == nil {
-		clock = SystemClock{}
-	}
-	return &Runtime{clock: clock, begin: clock.Now(), beginMs: WallMs(clock), alarmMs: noAlarm}
+func NewRuntime(clock sched.Clock) *Runtime { return NewSteppedRuntime(clock, nil) }
+
+// NewSteppedRuntime returns a Runtime that starts no goroutines. The stepper must not run a function before its Go method has
+// returned, and the clock must schedule AfterFunc callbacks in the same way.
+func NewSteppedRuntime(clock sched.Clock, stepper sched.Stepper) *Runtime {
+	s := sched.Scheduler{Clock: clock, Stepper: stepper}
+	return &Runtime{Scheduler: s, begin: s.Now(), beginMs: s.WallMs(), alarmMs: noAlarm}
 }
 
 // Close stops the timers and waits for all loops on Runtime goroutines to finish. Close the shards first.
@@ -81,12 +47,6 @@ func (rt *Runtime) Close() {
 	rt.runs.Wait()
 }
 
-// Now returns the time of the runtime's clock.
-func (rt *Runtime) Now() time.Time { return rt.clock.Now() }
-
-// wallMs returns the wall-clock time used for record timestamps.
-func (rt *Runtime) wallMs() int64 { return WallMs(rt.clock) }
-
 // MonotonicMs returns the milliseconds since the runtime was created. It is unaffected by wall clock jumps, so use it
 // to measure durations.
 func (rt *Runtime) MonotonicMs() int64 { return rt.monoMs() }
@@ -97,15 +57,15 @@ func (rt *Runtime) MonotonicMs() int64 { return rt.monoMs() }
 func (rt *Runtime) SteadyMs() int64 { return rt.beginMs + rt.monoMs() }
 
 // Monotonic is like MonotonicMs, but with the clock's full resolution.
-func (rt *Runtime) Monotonic() time.Duration { return rt.clock.Now().Sub(rt.begin) }
+func (rt *Runtime) Monotonic() time.Duration { return rt.Now().Sub(rt.begin) }
 
 // monoMs returns the time used for timers.
-func (rt *Runtime) monoMs() int64 { return rt.clock.Now().Sub(rt.begin).Milliseconds() }
+func (rt *Runtime) monoMs() int64 { return rt.Now().Sub(rt.begin).Milliseconds() }
 
 // spawn continues the shard's loop on a goroutine of the runtime.
 func (rt *Runtime) spawn(s *Shard) {
-	if rt.stepper != nil {
-		rt.stepper.Go(func() { s.runLoop(unlimited) })
+	if rt.Stepper != nil {
+		rt.Stepper.Go(func() { s.runLoop(unlimited) })
 		return
 	}
 	rt.runs.Add(1)

@@ -1,6 +1,10 @@
 package shard
 
-import "sync"
+import (
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/sched"
+)
 
 const (
 	// inlineSteps limits how many decisions one Submit runs on its caller's goroutine before a
@@ -125,7 +129,7 @@ func Call[T any](s *Shard, fn func(nowMs int64) ([]Record, T, error)) (T, error)
 		}
 		return Result{Records: recs, Done: notify}
 	}, notify)
-	Await(s.rt, result)
+	sched.Await(s.rt.Scheduler, result)
 	if err := <-result; err != nil {
 		var zero T
 		return zero, err
@@ -159,7 +163,7 @@ func (s *Shard) Close() {
 	s.target = target{gen: s.target.gen + 1}
 	s.startLocked()
 	s.mu.Unlock()
-	if s.rt.stepper != nil {
+	if s.rt.Stepper != nil {
 		s.runLoop(unlimited)
 	}
 	<-s.closing

@@ -109,7 +109,7 @@ func (rt *Runtime) setAlarmLocked() {
 	rt.alarmMs = rt.timers[0].heapMs
 	delay := time.Duration(max(rt.alarmMs-rt.monoMs(), 0)) * time.Millisecond
 	if rt.alarm == nil {
-		rt.alarm = rt.clock.AfterFunc(delay, rt.dispatchDueTimers)
+		rt.alarm = rt.AfterFunc(delay, rt.dispatchDueTimers)
 		return
 	}
 	rt.alarm.Reset(delay)

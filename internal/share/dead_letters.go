@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -106,7 +107,8 @@ func (p *partition) send(s offsetRange) (last int64, sent bool) {
 	}
 	now := wallMs()
 	letters, last, err := p.letters(s, c, now)
-	for pause := minDeadLetterBackoff; err == nil; {
+	backoff := sched.Backoff{Min: minDeadLetterBackoff, Max: maxDeadLetterBackoff}
+	for err == nil {
 		err = p.l.o.DeadLetters.WriteDeadLetters(c.DeadLetters, p.key.number, letters)
 		if err == nil {
 			p.l.o.Metrics.DeadLetters.Add(last - s.first + 1)
@@ -122,10 +124,10 @@ func (p *partition) send(s offsetRange) (last int64, sent bool) {
 		case tooLarge && c.CopyDeadLetters:
 			c.CopyDeadLetters = false // the record is too large with the added headers
 		case code.Retriable():
-			if !p.sleep(pause) {
+			if !p.l.o.Runtime.SleepUnless(p.ended, backoff.Next()) {
 				return last, false
 			}
-			pause, err = min(2*pause, maxDeadLetterBackoff), nil
+			err = nil
 			continue
 		default:
 			continue
@@ -140,19 +142,6 @@ func (p *partition) send(s offsetRange) (last int64, sent bool) {
 		"topic", p.source.Topic(), "partition", p.key.number, "firstOffset", s.first, "lastOffset", last,
 		"deadLetterTopic", c.DeadLetters, "err", err)
 	return last, true
-}
-
-// sleep waits for d and returns false if the partition is closed first.
-func (p *partition) sleep(d time.Duration) bool {
-	over, timer := p.l.o.Runtime.After(d)
-	defer timer.Stop()
-	p.l.o.Runtime.Park(func() bool { return len(over) > 0 || isClosed(p.ended) })
-	select {
-	case <-over:
-		return true
-	case <-p.ended:
-		return false
-	}
 }
 
 // letters builds a batch of dead-letter records and returns the last source offset in it. Unless copying is enabled,
@@ -188,12 +177,13 @@ var errClosedWhileReading = errors.New("the share partition was closed")
 
 // readPatiently reads from the source, and waits as long as the records are in remote storage and unavailable.
 func (p *partition) readPatiently(offset, end int64) (Records, error) {
-	for pause := minDeadLetterBackoff / 8; ; pause = min(2*pause, time.Second) {
+	backoff := sched.Backoff{Min: minDeadLetterBackoff / 8, Max: time.Second}
+	for {
 		records, _, err := p.source.Read(offset, maxDeadLetterBytes, end, false)
 		if !errors.Is(err, errDownloading) && !errors.Is(err, errRemoteStorage) {
 			return records, err
 		}
-		if !p.sleep(pause) {
+		if !p.l.o.Runtime.SleepUnless(p.ended, backoff.Next()) {
 			return records, errClosedWhileReading
 		}
 	}

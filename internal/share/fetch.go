@@ -3,6 +3,7 @@ package share
 import (
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -113,13 +114,7 @@ func (l *Leader) sessionFor(conn Conn, key sessionKey, req *wire.ShareFetchReque
 	}
 	s, err := l.begin(conn, key)
 	if err == wire.ShareSessionLimitReached {
-		over, timer := l.o.Runtime.After(time.Duration(req.MaxWaitMs) * time.Millisecond)
-		defer timer.Stop()
-		l.o.Runtime.Park(func() bool { return len(over) > 0 })
-		select {
-		case <-over:
-		case <-conn.Stopping():
-		}
+		l.o.Runtime.SleepUnless(conn.Stopping(), time.Duration(req.MaxWaitMs)*time.Millisecond)
 	}
 	return s, err
 }
@@ -181,7 +176,7 @@ func (f *fetchState) run(maxWait time.Duration) {
 		if f.await() {
 			continue // a newly loaded partition may have become ready before this fetch registered with it
 		}
-		rt.Park(func() bool { return len(f.waiter.ch) > 0 || len(over) > 0 || isClosed(f.s.abandoned) })
+		rt.Park(func() bool { return len(f.waiter.ch) > 0 || len(over) > 0 || sched.Closed(f.s.abandoned) })
 		last := false
 		select {
 		case <-f.waiter.ch:
@@ -198,15 +193,6 @@ func (f *fetchState) run(maxWait time.Duration) {
 			f.poll(true)
 			return
 		}
-	}
-}
-
-func isClosed(ch <-chan struct{}) bool {
-	select {
-	case <-ch:
-		return true
-	default:
-		return false
 	}
 }
 

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -33,7 +33,7 @@ type partition struct {
 	reading, contended bool
 	waiting            []*waiter // in order of arrival
 
-	timer shard.Timer // fires when the earliest lock expires
+	timer sched.Timer // fires when the earliest lock expires
 	alarm int64       // when the timer fires, or noDeadline if it is not set
 
 	writing     bool

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -103,12 +104,14 @@ func (p *Persister) run(group string, items []item, send func(broker int32, item
 		open[i] = i
 	}
 	begun := p.o.Runtime.Monotonic()
-	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
+	backoff := sched.Backoff{Min: minBackoff, Max: maxBackoff}
+	for {
+		pause := backoff.Next()
 		open = p.round(group, items, results, open, send)
 		if len(open) == 0 || p.closed.Load() || p.o.Runtime.Monotonic()-begun+pause > p.o.RetryTimeout {
 			return results
 		}
-		p.o.Runtime.Sleep(pause)
+		p.o.Runtime.SleepUnless(nil, pause)
 	}
 }
 
@@ -141,7 +144,7 @@ func (p *Persister) round(group string, items, results []item, open []int, send 
 		}
 	}
 	for range byBroker {
-		shard.Await(p.o.Runtime, rests)
+		sched.Await(p.o.Runtime.Scheduler, rests)
 		left = append(left, <-rests...)
 	}
 	return left

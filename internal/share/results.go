@@ -1,7 +1,7 @@
 package share
 
 import (
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -153,7 +153,7 @@ func (l *Leader) awaitResults(results []Result) {
 			continue
 		}
 		if late == nil {
-			var timer shard.Timer
+			var timer sched.Timer
 			late, timer = l.o.Runtime.After(ackTimeout)
 			defer timer.Stop()
 		}

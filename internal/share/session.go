@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/metrics"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -40,7 +41,7 @@ type session struct {
 }
 
 // requestLock is a mutex that may be held for a long time. Unlike sync.Mutex, it can be waited for under a
-// shard.Stepper.
+// sched.Stepper.
 type requestLock struct {
 	rt   *shard.Runtime
 	free chan struct{} // holds a value while unlocked
@@ -53,7 +54,7 @@ func newRequestLock(rt *shard.Runtime) requestLock {
 }
 
 func (l requestLock) Lock() {
-	shard.Await(l.rt, l.free)
+	sched.Await(l.rt.Scheduler, l.free)
 	<-l.free
 }
 

@@ -28,7 +28,7 @@ func (m *Manager) ExtendRemoteLog(ctx context.Context, key metadata.RemoteLogKey
 	u, proposed := &upload{epoch: epoch, base: base, next: next}, false
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer m.o.Clock.AfterFunc(requestTimeout, cancel).Stop()
+	defer m.o.Sched.AfterFunc(requestTimeout, cancel).Stop()
 	_ = m.updateUntil(ctx, key, func(ctx context.Context, v *view) (*update, error) {
 		if proposed || !v.leads || v.policy.copyDisabled || !u.extends(v) {
 			return nil, nil

@@ -12,6 +12,7 @@ import (
 
 func (m *Manager) newCollector() *gc.Collector {
 	return gc.New(gc.Options{
+		Sched:   m.o.Sched,
 		Storage: m.storage, BrokerID: m.o.BrokerID, Image: m.currentImage, Update: m.updateStorage, Interval: m.config.CollectInterval,
 		Now: m.wallTime, Log: m.o.Log, Metrics: &m.o.Metrics.Storage,
 		Defer: func() bool { return m.deferCollection != nil && m.deferCollection() },

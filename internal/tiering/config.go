@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // Config holds the broker settings of a Manager.
@@ -70,11 +71,8 @@ const maxDurationMs = 10 * 365 * 24 * 3600 * 1000
 
 // backoff returns the delay after the given number of consecutive failures. random is in [0, 1).
 func (c *Config) backoff(failures int, random float64) time.Duration {
-	d := c.Backoff
-	for ; failures > 1 && d < c.BackoffMax; failures-- {
-		d *= 2
-	}
-	return time.Duration(float64(min(d, c.BackoffMax)) * (1 + c.Jitter*(2*random-1)))
+	d := sched.Backoff{Min: c.Backoff, Max: c.BackoffMax}.Delay(failures - 1)
+	return time.Duration(float64(d) * (1 + c.Jitter*(2*random-1)))
 }
 
 // policy holds the settings of a tiered topic, with references to other settings resolved. Times are in milliseconds

@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/remote/catalog"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -25,7 +25,7 @@ var errNotCopied = errors.New("the cluster still needs the source")
 // the hold. It is guarded by Manager.mu.
 type copier struct {
 	running   bool // an attempt is running or scheduled
-	timer     shard.Timer
+	timer     sched.Timer
 	failures  int
 	err       error // of the last attempt
 	remaining int64 // bytes
@@ -121,7 +121,7 @@ func (m *Manager) copySource(image *metadata.Image) error {
 		}
 	}
 	var damaged error
-	err := m.storage.Parallel(len(keys), copyWorkers, func(i int) error {
+	err := m.o.Sched.Parallel(len(keys), copyWorkers, func(i int) error {
 		err := m.copyLog(image, keys[i], copied)
 		if err != nil {
 			err = fmt.Errorf("failed to copy %s-%d: %w", image.TopicByID(keys[i].TopicID).Name, keys[i].Partition, err)
@@ -191,7 +191,7 @@ func (m *Manager) copyLog(image *metadata.Image, key metadata.RemoteLogKey, copi
 // copyObject verifies an object of the source and stores it under the same ID and generation. It shares the upload throttle.
 func (m *Manager) copyObject(storageID wire.UUID, s remotelog.StoredSegment) error {
 	for delay := m.throttle.Delay(); delay > 0 && m.ctx.Err() == nil; delay = m.throttle.Delay() {
-		m.sleep(m.ctx, min(delay, defaultInterval))
+		m.o.Sched.Sleep(m.ctx, min(delay, defaultInterval))
 	}
 	m.throttle.Take(int(s.Size()))
 	data, err := s.Download(m.ctx)

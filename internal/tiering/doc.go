@@ -24,6 +24,6 @@
 // A Manager has no permanent goroutine, and no timer while the broker hosts no tiered partition. One scanner inspects
 // the partitions, using local state only, and queues tasks. Tasks call the store and run in three bounded FIFO pools, so
 // that a partition with a backlog takes turns with the others. One sender batches the pointer updates. All of them are
-// started through Options.Go, wait through Options.Park and hold no mutex while they block, which lets the simulator
+// started and wait through Options.Sched, and hold no mutex while they block, which lets the simulator
 // run them as coroutines.
 package tiering

@@ -69,7 +69,7 @@ func (m *Manager) planDownload(v *view) {
 		m.mu.Lock()
 		d := &v.p.download
 		d.remaining, d.measured = 0, true
-		due := d.reportedEpoch != v.partitionEpoch || m.o.Clock.Now().Sub(d.reportedAt) >= reportIntervals*m.config.Interval
+		due := d.reportedEpoch != v.partitionEpoch || m.o.Sched.Since(d.reportedAt) >= reportIntervals*m.config.Interval
 		m.mu.Unlock()
 		if due {
 			t.run = m.confirmDownload
@@ -131,7 +131,7 @@ func (m *Manager) confirmDownload(v *view) (*update, error) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	v.p.download.reportedAt, v.p.download.reportedEpoch = m.o.Clock.Now(), v.partitionEpoch
+	v.p.download.reportedAt, v.p.download.reportedEpoch = m.o.Sched.Now(), v.partitionEpoch
 	key := v.p.key
 	m.reports = append(m.reports, controller.Download{TopicID: key.TopicID, Partition: key.Partition, PartitionEpoch: v.partitionEpoch})
 	if !m.reporting {

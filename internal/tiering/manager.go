@@ -20,7 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -47,10 +47,8 @@ type Options struct {
 	Log *slog.Logger
 
 	// The simulator sets the following. By default they use the Go runtime.
-	Clock shard.Clock
-	Go    func(func())            // starts a function that may block
-	Park  func(ready func() bool) // blocks until ready returns true
-	Rand  io.Reader               // must be safe for concurrent use, and must not fail
+	Sched sched.Scheduler
+	Rand  io.Reader // must be safe for concurrent use, and must not fail
 	// SegmentBytes limits the batches in a remote segment; 0 means remotelog.MaxSegmentBytes.
 	SegmentBytes int
 }
@@ -81,7 +79,7 @@ type Manager struct {
 
 	scanner              scanner
 	uploads, expirations pool
-	throttled            shard.Timer // resumes the uploads; nil unless they are throttled
+	throttled            sched.Timer // resumes the uploads; nil unless they are throttled
 	updates              []*update   // waiting for the sender
 	sending              bool
 	suspended            *partition // the partition that AcceptLoss is examining
@@ -94,7 +92,7 @@ type Manager struct {
 
 	collecting               bool
 	deferCollection          func() bool // may be nil; see DeferCollection
-	collectTimer, probeTimer shard.Timer
+	collectTimer, probeTimer sched.Timer
 	foreign                  failure // set while the store does not have the cluster's remote logs
 }
 
@@ -136,12 +134,6 @@ const noVersion = -1
 
 // New returns a manager without partitions. It starts nothing before the first call of Apply.
 func New(o Options) *Manager {
-	if o.Clock == nil {
-		o.Clock = shard.SystemClock{}
-	}
-	if o.Go == nil {
-		o.Go = func(fn func()) { go fn() }
-	}
 	if o.Rand == nil {
 		o.Rand = rand.Reader
 	}
@@ -151,8 +143,8 @@ func New(o Options) *Manager {
 	o.SegmentBytes = cmp.Or(o.SegmentBytes, remotelog.MaxSegmentBytes)
 	m := &Manager{o: o, config: o.Config(), image: metadata.Empty(), topics: map[wire.UUID]*topic{}}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
-	m.throttle = ratelimit.New(o.Clock.Now, float64(m.config.UploadRate), m.config.UploadWindow)
-	m.fetchThrottle = ratelimit.New(o.Clock.Now, float64(m.config.FetchRate), m.config.FetchWindow)
+	m.throttle = ratelimit.New(o.Sched.Now, float64(m.config.UploadRate), m.config.UploadWindow)
+	m.fetchThrottle = ratelimit.New(o.Sched.Now, float64(m.config.FetchRate), m.config.FetchWindow)
 	m.overlay.own, m.overlay.open = o.Store, o.OpenSource
 	m.overlay.state.Store(new(overlayState))
 	counters := &o.Metrics.Storage
@@ -161,7 +153,7 @@ func New(o Options) *Manager {
 	}
 	m.storage = remotelog.New(remotelog.Options{
 		Store: &m.overlay, CacheBytes: m.config.CacheBytes, SegmentBytes: o.SegmentBytes, Throttle: m.fetchThrottle, Metrics: counters,
-		Now: m.wallTime, Rand: o.Rand, Go: o.Go, Park: o.Park, AfterFunc: func(d time.Duration, f func()) { o.Clock.AfterFunc(d, f) },
+		Now: m.wallTime, Rand: o.Rand, Sched: o.Sched,
 	})
 	m.collector = m.newCollector()
 	counters.Topics.Set(m.topicSizes)
@@ -179,7 +171,7 @@ func (m *Manager) Connect(o *replica.Options) {
 func (m *Manager) Close() {
 	m.mu.Lock()
 	m.cancel()
-	for _, t := range []shard.Timer{m.scanner.timer, m.throttled, m.collectTimer, m.probeTimer, m.copier.timer} {
+	for _, t := range []sched.Timer{m.scanner.timer, m.throttled, m.collectTimer, m.probeTimer, m.copier.timer} {
 		if t != nil {
 			t.Stop()
 		}
@@ -189,33 +181,14 @@ func (m *Manager) Close() {
 	m.running.Wait()
 }
 
-// afterLocked sets a timer that starts fn through Options.Go, unless the manager is closed.
-func (m *Manager) afterLocked(timer *shard.Timer, d time.Duration, fn func()) {
+// afterLocked sets a timer that starts fn through Options.Sched, unless the manager is closed.
+func (m *Manager) afterLocked(timer *sched.Timer, d time.Duration, fn func()) {
 	if m.ctx.Err() == nil {
-		*timer = m.o.Clock.AfterFunc(d, func() {
+		*timer = m.o.Sched.AfterFunc(d, func() {
 			m.mu.Lock()
 			defer m.mu.Unlock()
 			m.startLocked(fn)
 		})
-	}
-}
-
-// wait blocks until done is closed or ctx ends.
-func (m *Manager) wait(ctx context.Context, done <-chan struct{}) {
-	if m.o.Park != nil {
-		m.o.Park(func() bool {
-			select {
-			case <-done:
-				return true
-			default:
-				return ctx.Err() != nil
-			}
-		})
-		return
-	}
-	select {
-	case <-done:
-	case <-ctx.Done():
 	}
 }
 
@@ -227,19 +200,19 @@ func (m *Manager) random() float64 {
 }
 
 func (m *Manager) wallTime() time.Time {
-	if wall, ok := m.o.Clock.(shard.WallClock); ok {
+	if wall, ok := m.o.Sched.Clock.(sched.WallClock); ok {
 		return time.UnixMilli(wall.WallMs())
 	}
-	return m.o.Clock.Now()
+	return m.o.Sched.Now()
 }
 
-// startLocked runs fn through Options.Go, unless the manager is closed.
+// startLocked runs fn through Options.Sched, unless the manager is closed.
 func (m *Manager) startLocked(fn func()) {
 	if m.ctx.Err() != nil {
 		return
 	}
 	m.running.Add(1)
-	m.o.Go(func() {
+	m.o.Sched.Go(func() {
 		defer m.running.Done()
 		fn()
 	})
@@ -422,7 +395,7 @@ func (m *Manager) notifyLocked() {
 // withTimeout is context.WithTimeout on the manager's clock. The context also ends when the manager is closed.
 func (m *Manager) withTimeout(d time.Duration) (context.Context, func()) {
 	ctx, cancel := context.WithCancel(m.ctx)
-	timer := m.o.Clock.AfterFunc(d, cancel)
+	timer := m.o.Sched.AfterFunc(d, cancel)
 	return ctx, func() {
 		timer.Stop()
 		cancel()

@@ -65,22 +65,16 @@ func (m *Manager) updateUntil(ctx context.Context, key metadata.RemoteLogKey, pr
 			if m.submitAndWait(ctx, u) == nil {
 				continue
 			}
-			m.sleep(ctx, retryDelay)
+			m.o.Sched.Sleep(ctx, retryDelay)
 			continue
 		}
-		m.wait(ctx, changed)
+		m.o.Sched.Wait(ctx, changed)
 	}
 	return wire.RequestTimedOut
 }
 
 // retryDelay is the pause before a client's pointer update is prepared again.
 const retryDelay = 50 * time.Millisecond
-
-func (m *Manager) sleep(ctx context.Context, d time.Duration) {
-	done := make(chan struct{})
-	defer m.o.Clock.AfterFunc(d, func() { close(done) }).Stop()
-	m.wait(ctx, done)
-}
 
 // submitAndWait returns nil once the controller has accepted an update.
 func (m *Manager) submitAndWait(ctx context.Context, u *update) error {
@@ -91,7 +85,7 @@ func (m *Manager) submitAndWait(ctx context.Context, u *update) error {
 		close(done)
 	})
 	m.mu.Unlock()
-	m.wait(ctx, done)
+	m.o.Sched.Wait(ctx, done)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return result

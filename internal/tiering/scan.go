@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // scanner decides which tasks each partition needs. It inspects all partitions every Config.Interval, and single ones
@@ -19,7 +19,7 @@ type scanner struct {
 	all     []*partition // in the order in which they were added; may contain removed ones
 	queue   []*partition
 	running bool
-	timer   shard.Timer // nil while there are no partitions
+	timer   sched.Timer // nil while there are no partitions
 }
 
 // enqueueLocked requests an inspection. It is repeated when each task that is now busy has finished.
@@ -45,7 +45,7 @@ func (m *Manager) scheduleScanLocked() {
 		m.startLocked(m.scan)
 	}
 	if len(s.all) > 0 && s.timer == nil && m.ctx.Err() == nil {
-		s.timer = m.o.Clock.AfterFunc(m.config.Interval, m.enqueueAll)
+		s.timer = m.o.Sched.AfterFunc(m.config.Interval, m.enqueueAll)
 	}
 }
 
@@ -135,7 +135,7 @@ func (m *Manager) remoteLog(v *view) remotelog.Log {
 
 // layout returns the state of the local log.
 func (m *Manager) layout(v *view) (*layout, error) {
-	l := &layout{start: v.remote.StartOffset, remoteEnd: v.remote.EndOffset, nowMs: shard.WallMs(m.o.Clock), dueMs: math.MaxInt64}
+	l := &layout{start: v.remote.StartOffset, remoteEnd: v.remote.EndOffset, nowMs: m.o.Sched.WallMs(), dueMs: math.MaxInt64}
 	l.highWatermark = v.replica.HighWatermark()
 	var err error
 	if l.lastStable, err = v.log.LastStableOffset(l.highWatermark); err != nil {
@@ -201,7 +201,7 @@ func (m *Manager) inspect(v *view) {
 		return
 	}
 	now := state{v.policy, v.remote.Version, v.epoch, v.replica.HighWatermark(), v.log.Overview()}
-	if now == last.state && shard.WallMs(m.o.Clock) < last.dueMs {
+	if now == last.state && m.o.Sched.WallMs() < last.dueMs {
 		return
 	}
 	last.state = state{}
@@ -280,7 +280,7 @@ func (m *Manager) planEviction(v *view, l *layout) (idle bool) {
 		return false
 	}
 	m.clearFailure(v.p, evictTask)
-	if now := m.o.Clock.Now(); roll && !now.Before(v.p.inspected.rollAt) {
+	if now := m.o.Sched.Now(); roll && !now.Before(v.p.inspected.rollAt) {
 		m.mu.Lock()
 		v.p.inspected.rollAt = now.Add(m.config.RollInterval)
 		m.mu.Unlock()

@@ -69,7 +69,7 @@ func markDue(marks []dueMark, from, to int64, now time.Time) []dueMark {
 func (m *Manager) setReport(p *partition, r report) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if p.due = markDue(p.due, r.dueFrom, r.dueTo, m.o.Clock.Now()); len(p.due) > 0 {
+	if p.due = markDue(p.due, r.dueFrom, r.dueTo, m.o.Sched.Now()); len(p.due) > 0 {
 		r.dueSince = p.due[0].at
 	}
 	if errors.Is(r.problem, errGap) && !errors.Is(p.report.problem, errGap) {
@@ -190,7 +190,7 @@ func (m *Manager) describe(image *metadata.Image, s *snapshot) adminapi.TieredPa
 	}
 	row.RemoteBytes = s.remote.Bytes
 	if row.LagBytes = s.report.due.bytes; row.LagBytes > 0 {
-		row.LagMs = m.o.Clock.Now().Sub(s.report.dueSince).Milliseconds()
+		row.LagMs = m.o.Sched.Since(s.report.dueSince).Milliseconds()
 	}
 	if d := m.storage.Log(image.Storage().ID, s.key, s.remote).Damage(); d != nil && !s.damaged {
 		row.Problem, row.Damaged = d.Error(), true // a consumer has run into it

@@ -75,12 +75,12 @@ func (m *Manager) checkOwnStore(ctx context.Context) error {
 
 // Check writes, reads, lists and deletes a test object, and verifies that the store has the cluster's remote logs.
 func (m *Manager) Check() adminapi.StorageCheck {
-	began := m.o.Clock.Now()
+	began := m.o.Sched.Now()
 	result := adminapi.StorageCheck{URL: m.url()}
 	if err := m.check(); err != nil {
 		result.Error = err.Error()
 	}
-	result.DurationMs = m.o.Clock.Now().Sub(began).Milliseconds()
+	result.DurationMs = m.o.Sched.Since(began).Milliseconds()
 	return result
 }
 

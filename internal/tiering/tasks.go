@@ -65,7 +65,7 @@ func (m *Manager) poolOf(kind taskKind) *pool {
 // claimLocked marks a kind of task as busy, unless it already is or is backing off.
 func (m *Manager) claimLocked(p *partition, kind taskKind) bool {
 	s := &p.tasks[kind]
-	if s.busy || kind == uploadTask && p == m.suspended || s.failures > 0 && m.o.Clock.Now().Before(s.retryAt) {
+	if s.busy || kind == uploadTask && p == m.suspended || s.failures > 0 && m.o.Sched.Now().Before(s.retryAt) {
 		return false
 	}
 	s.busy, s.planned = true, p.scanned
@@ -101,7 +101,7 @@ func (m *Manager) dispatchLocked() {
 			return
 		}
 		if delay := m.throttle.Delay(); delay > 0 {
-			m.throttled = m.o.Clock.AfterFunc(delay, m.resumeUploads)
+			m.throttled = m.o.Sched.AfterFunc(delay, m.resumeUploads)
 			return
 		}
 		m.throttle.Take(int(bytes))
@@ -153,7 +153,7 @@ func (m *Manager) run(t *task) {
 // finishLocked records the outcome of a task. Only the first failure of a series is logged. The caller must call
 // scheduleScanLocked, unless it is the scanner.
 func (m *Manager) finishLocked(p *partition, kind taskKind, err error) {
-	s, now := &p.tasks[kind], m.o.Clock.Now()
+	s, now := &p.tasks[kind], m.o.Sched.Now()
 	s.busy = false
 	if s.planned != p.events {
 		m.requeueLocked(p) // an inspection may have found more work while the task was busy

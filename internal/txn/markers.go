@@ -3,15 +3,17 @@ package txn
 import (
 	"maps"
 	"slices"
+	"time"
 
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // Bounds of the backoff for retrying failed markers.
 const (
-	minMarkerBackoffMs = 20
-	maxMarkerBackoffMs = 1_000
+	minMarkerBackoff = 20 * time.Millisecond
+	maxMarkerBackoff = time.Second
 )
 
 // Marker is a transaction's commit or abort marker, which is written to each of its partitions.
@@ -33,7 +35,7 @@ type pendingMarkers struct {
 	// inFlight holds the remaining partitions whose marker is awaiting a response. They are not resent, because a
 	// duplicate could arrive after the transaction is complete and end the next one.
 	inFlight map[Partition]bool
-	pauseMs  int64
+	backoff  sched.Backoff
 }
 
 // markerJob is the part of a transaction's markers that goes to one broker.
@@ -52,7 +54,8 @@ func (m *machine) writeMarkers(id string) {
 	}
 	e := &pendingMarkers{
 		marker:    Marker{tx.producer, tx.status.commits(), m.Shard.Epoch(), tx.bumped},
-		remaining: slices.Clone(tx.partitions), inFlight: map[Partition]bool{}, pauseMs: minMarkerBackoffMs,
+		remaining: slices.Clone(tx.partitions), inFlight: map[Partition]bool{},
+		backoff: sched.Backoff{Min: minMarkerBackoff, Max: maxMarkerBackoff},
 	}
 	m.softStateOf(id).pendingMarkers = e
 	m.sendMarkers(id, e)
@@ -100,13 +103,12 @@ type retryKey string
 
 // retryMarkers resends the remaining markers after a backoff.
 func (m *machine) retryMarkers(id string, e *pendingMarkers) {
-	m.Shard.Schedule(retryKey(id), e.pauseMs, func(int64) shard.Result {
+	m.Shard.Schedule(retryKey(id), e.backoff.Next().Milliseconds(), func(int64) shard.Result {
 		if a := m.active[id]; a != nil && a.pendingMarkers == e {
 			m.sendMarkers(id, e)
 		}
 		return shard.Result{}
 	})
-	e.pauseMs = min(2*e.pauseMs, maxMarkerBackoffMs)
 }
 
 // markersWritten handles the response of one broker.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -144,26 +145,11 @@ func (s *Orphans) Close() {
 	s.running.Wait()
 }
 
-func (s *Orphans) isClosed() bool {
-	select {
-	case <-s.closing:
-		return true
-	default:
-		return false
-	}
-}
-
 func (s *Orphans) run() {
 	defer s.running.Done()
 	pending := map[Partition]bool{}
 	for {
-		over, timer := s.o.Runtime.After(orphanBackoff)
-		s.o.Runtime.Park(func() bool { return len(over) > 0 || s.isClosed() })
-		select {
-		case <-over:
-		case <-s.closing:
-			timer.Stop()
-		}
+		s.o.Runtime.SleepUnless(s.closing, orphanBackoff)
 		s.mu.Lock()
 		maps.Copy(pending, s.queued)
 		clear(s.queued)
@@ -177,7 +163,7 @@ func (s *Orphans) run() {
 			continue
 		}
 		for _, p := range slices.SortedFunc(maps.Keys(pending), comparePartitions) {
-			if !s.isClosed() && s.check(image, p) {
+			if !sched.Closed(s.closing) && s.check(image, p) {
 				delete(pending, p)
 			}
 		}

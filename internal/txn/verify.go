@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -54,8 +55,10 @@ func (v *Verifier) Close() { v.outbox.close() }
 // returns a code for each partition. All errors are retriable, except those indicating that the producer has no such
 // transaction.
 func (v *Verifier) Verify(add Addition) []wire.ErrorCode {
-	rt, pause := v.o.Runtime, minVerifyBackoff
-	for begun := rt.MonotonicMs(); ; pause = min(2*pause, v.o.Pause) {
+	rt := v.o.Runtime
+	backoff := sched.Backoff{Min: minVerifyBackoff, Max: v.o.Pause}
+	begun := rt.MonotonicMs()
+	for {
 		codes := v.verifyOnce(add)
 		again := false
 		for _, code := range codes {
@@ -64,7 +67,7 @@ func (v *Verifier) Verify(add Addition) []wire.ErrorCode {
 		if !again || rt.MonotonicMs()-begun >= v.o.GiveUpAfter.Milliseconds() {
 			return codes
 		}
-		rt.Sleep(pause)
+		rt.SleepUnless(nil, backoff.Next())
 	}
 }
 
@@ -72,7 +75,7 @@ func (v *Verifier) verifyOnce(add Addition) []wire.ErrorCode {
 	q := &verification{Addition: add, result: make(chan []wire.ErrorCode, 1)}
 	to, known := v.coordinatorOf(add.TransactionalID)
 	if known && v.outbox.add(to, q) {
-		shard.Await(v.o.Runtime, q.result)
+		sched.Await(v.o.Runtime.Scheduler, q.result)
 		if codes := <-q.result; codes != nil {
 			return codes
 		}

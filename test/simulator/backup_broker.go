@@ -44,11 +44,11 @@ func (p *process) buildBackups() {
 			Backoff: 15 * time.Millisecond, Poll: 200 * time.Millisecond, Wait: stepLimit / 2, Lease: 2 * time.Second, Stall: 4 * time.Second,
 			Backlog: time.Second, Retry: 500 * time.Millisecond, Maintenance: 400 * time.Millisecond, Day: 4 * time.Second,
 		},
-		Clock: skewedClock{clock{p}}, Go: stepper{p}.Call, Park: stepper{p}.Park,
+		Sched: p.skewedScheduler(),
 	})
 	p.topicRestorer = topicrestore.New(topicrestore.Options{
 		Image: func() *metadata.Image { return p.feed.image }, Storage: p.tiering.Storage(), Controller: p.storageClient(),
-		Send: p.sendToGroup, Log: p.traceLog(), Clock: clock{p}, Park: stepper{p}.Park,
+		Send: p.sendToGroup, Log: p.traceLog(), Sched: p.runtime.Scheduler,
 	})
 	p.orphans = txn.NewOrphans(txn.OrphanOptions{
 		Runtime: p.runtime, BrokerID: p.node.id, Coordinator: p.txns, Producers: p.replicas.LeaderProducers, Admin: p.askSettled,

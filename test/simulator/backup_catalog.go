@@ -55,7 +55,7 @@ func (b *backups) store() objstore.Store {
 func (b *backups) remoteLog(key metadata.RemoteLogKey, p metadata.RemoteLog) remotelog.Log {
 	if b.reader == nil {
 		b.reader = remotelog.New(remotelog.Options{
-			Store: b.store(), Go: func(download func()) { download() }, AfterFunc: func(time.Duration, func()) {},
+			Store: b.store(), Sched: checkerScheduler(),
 		})
 	}
 	return b.reader.Log(b.image.Storage().ID, key, p)

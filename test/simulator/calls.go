@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // call is an invocation of production code that may block. It runs as a coroutine: the simulation continues while it
@@ -72,17 +72,17 @@ func (w *simulation) resume() {
 // stepper runs the shards of a process.
 type stepper struct{ p *process }
 
-// Go implements shard.Stepper.
+// Go implements sched.Stepper.
 func (s stepper) Go(run func()) {
 	s.p.w.after(s.p.shortDelay(), s.p, "loop", run)
 }
 
-// Call implements shard.Stepper.
+// Call implements sched.Stepper.
 func (s stepper) Call(run func()) {
 	s.p.w.after(s.p.shortDelay(), s.p, "call", func() { s.p.call(run) })
 }
 
-// Park implements shard.Stepper.
+// Park implements sched.Stepper.
 func (s stepper) Park(ready func() bool) {
 	if ready() {
 		return
@@ -100,11 +100,11 @@ func (s stepper) Park(ready func() bool) {
 // clock is the clock for a process's shards.
 type clock struct{ p *process }
 
-// Now implements shard.Clock.
+// Now implements sched.Clock.
 func (c clock) Now() time.Time { return time.Now() }
 
-// AfterFunc implements shard.Clock.
-func (c clock) AfterFunc(d time.Duration, f func()) shard.Timer {
+// AfterFunc implements sched.Clock.
+func (c clock) AfterFunc(d time.Duration, f func()) sched.Timer {
 	t := &timer{p: c.p, f: f}
 	t.Reset(d)
 	return t
@@ -117,16 +117,30 @@ type timer struct {
 	e *event
 }
 
-// Reset implements shard.Timer.
+// Reset implements sched.Timer.
 func (t *timer) Reset(d time.Duration) bool {
 	t.Stop()
 	t.e = t.p.w.after(d, t.p, "timer", t.f)
 	return true
 }
 
-// Stop implements shard.Timer.
+// Stop implements sched.Timer.
 func (t *timer) Stop() bool {
 	t.p.w.cancel(t.e)
 	t.e = nil
 	return true
+}
+
+// checkerScheduler lets a checker read the store without adding events to the simulation.
+func checkerScheduler() sched.Scheduler {
+	return sched.Scheduler{Clock: timerlessClock{}, Stepper: sched.Inline{}}
+}
+
+type timerlessClock struct{ sched.SystemClock }
+
+// AfterFunc returns a timer that has been stopped.
+func (timerlessClock) AfterFunc(_ time.Duration, f func()) sched.Timer {
+	t := time.AfterFunc(time.Hour, f)
+	t.Stop()
+	return t
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/replica"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/tiering"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -41,12 +42,12 @@ func (p *process) buildTiering(o *replica.Options) {
 			return c
 		},
 		OpenSource: p.openSource, ChangeStorage: p.changeStorage,
-		Controller: storageController{p}, Metrics: registry, Log: p.traceLog(), Clock: skewedClock{clock{p}},
-		Go: stepper{p}.Call, Park: stepper{p}.Park, Rand: rand.NewChaCha8(seed), SegmentBytes: t.params.objectBytes,
+		Controller: storageController{p}, Metrics: registry, Log: p.traceLog(), Sched: p.skewedScheduler(),
+		Rand: rand.NewChaCha8(seed), SegmentBytes: t.params.objectBytes,
 	})
 	p.tiering.Connect(o)
 	startAtEnd := p.rng.IntN(3) == 0
-	o.Go, o.Metrics, o.Log = stepper{p}.Call, &registry.Topics, p.traceLog()
+	o.Sched, o.Metrics, o.Log = p.runtime.Scheduler, &registry.Topics, p.traceLog()
 	o.RemoteConfig = func() replica.RemoteConfig { return replica.RemoteConfig{StartAtRemoteEnd: startAtEnd} }
 }
 
@@ -73,7 +74,11 @@ func (t traceWriter) Write(line []byte) (int, error) {
 // skewedClock is a clock whose wall time may jump.
 type skewedClock struct{ clock }
 
-// WallMs implements shard.WallClock.
+func (p *process) skewedScheduler() sched.Scheduler {
+	return sched.Scheduler{Clock: skewedClock{clock{p}}, Stepper: stepper{p}}
+}
+
+// WallMs implements sched.WallClock.
 func (c skewedClock) WallMs() int64 { return c.p.wallMs() }
 
 // storageController implements tiering.Controller. As in a node, its calls block.

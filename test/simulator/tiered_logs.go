@@ -140,7 +140,7 @@ func (r *remoteLogs) newReader(names map[string]bool) *remotelog.Storage {
 		}
 		return objstoretest.Fault{}
 	}}
-	return remotelog.New(remotelog.Options{Store: store, Go: func(download func()) { download() }, AfterFunc: func(time.Duration, func()) {}})
+	return remotelog.New(remotelog.Options{Store: store, Sched: checkerScheduler()})
 }
 
 // verify checks T1 and T2 on a remote log, from an offset to its end.

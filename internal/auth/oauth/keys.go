@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
+
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // KeysConfig configures Keys. The fields are named after sasl.oauthbearer.jwks.endpoint.*.
@@ -81,34 +83,27 @@ func (k *Keys) Find(id string) []jose.JSONWebKey {
 
 // run refreshes the keys until ctx is done. failed is the error of the previous fetch.
 func (k *Keys) run(ctx context.Context, failed error) {
-	backoff := k.cfg.RetryBackoff
+	backoff := sched.Backoff{Min: k.cfg.RetryBackoff, Max: k.cfg.RetryBackoffMax}
 	for {
 		wait, refreshNow := max(k.cfg.Refresh, minFetchInterval), k.refreshNow
 		if failed != nil {
 			k.cfg.Log.Warn("Failed to fetch the identity provider's keys; retrying", "url", k.cfg.Name, "err", failed)
-			wait, refreshNow = backoff, nil
-			backoff = min(2*backoff, k.cfg.RetryBackoffMax)
+			wait, refreshNow = backoff.Next(), nil
 		} else {
-			backoff = k.cfg.RetryBackoff
+			backoff.Reset()
 		}
-		minWait := time.NewTimer(min(wait, minFetchInterval))
-		if !await(ctx, minWait, nil) || !await(ctx, time.NewTimer(wait-min(wait, minFetchInterval)), refreshNow) {
+		minWait := min(wait, minFetchInterval)
+		if sched.Sleep(ctx, minWait) != nil {
+			return
+		}
+		select {
+		case <-time.After(wait - minWait):
+		case <-refreshNow:
+		case <-ctx.Done():
 			return
 		}
 		failed = k.fetch(ctx)
 	}
-}
-
-// await returns true when the timer fires or early is signaled, and false when ctx is done.
-func await(ctx context.Context, timer *time.Timer, early <-chan struct{}) bool {
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-early:
-	case <-ctx.Done():
-		return false
-	}
-	return true
 }
 
 // fetch replaces the keys. On error it keeps the current ones.

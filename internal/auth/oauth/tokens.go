@@ -14,6 +14,8 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
+
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // TokensConfig configures Tokens. URL is sasl.oauthbearer.token.endpoint.url; the fields after it
@@ -87,13 +89,14 @@ func (t *Tokens) retrieve(ctx context.Context) (string, error) {
 		content, err := t.cfg.Client.Get(ctx, t.cfg.URL)
 		return strings.TrimSpace(string(content)), err
 	}
-	for backoff := t.cfg.RetryBackoff; ; backoff = min(2*backoff, t.cfg.RetryBackoffMax) {
+	backoff := sched.Backoff{Min: t.cfg.RetryBackoff, Max: t.cfg.RetryBackoffMax}
+	for {
 		token, err := t.request(ctx)
 		var status *statusError
 		if err == nil || errors.As(err, &status) && status.code < 500 && status.code != http.StatusRequestTimeout {
 			return token, err
 		}
-		if !await(ctx, time.NewTimer(backoff), nil) {
+		if sched.Sleep(ctx, backoff.Next()) != nil {
 			return "", err
 		}
 	}

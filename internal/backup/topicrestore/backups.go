@@ -74,7 +74,7 @@ func (r *Restorer) startListing() error {
 		case r.listing <- struct{}{}:
 			return nil
 		default:
-			r.sleep(listingPoll)
+			r.o.Sched.Sleep(r.ctx, listingPoll)
 		}
 	}
 	return reject(wire.RequestTimedOut, "The broker is busy reading backups for another request. Try again later.")

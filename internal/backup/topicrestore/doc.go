@@ -12,5 +12,5 @@
 // A failure before step 3 leaves only unreferenced objects. After it, repeating the request resumes at step 4: the topic ID
 // starts with a hash of the backup and the names, by which the topic is recognized.
 //
-// Goroutines, timers and waits go through Options and remotelog.Storage, so the package can run in the deterministic simulator.
+// Goroutines, timers and waits go through Options.Sched, so the package can run in the deterministic simulator.
 package topicrestore

@@ -37,17 +37,17 @@ func (j *job) commitOffsets(topicID wire.UUID, offsets []groupOffsets, mayCommit
 		j.warn("The offsets of %d of %d groups were not restored, because that requires the READ permission on the group and the new topic.",
 			denied, len(offsets))
 	}
-	deadline := j.o.Clock.Now().Add(commitTimeout)
-	inTime := func() bool { return j.ctx.Err() == nil && j.o.Clock.Now().Before(deadline) }
+	deadline := j.o.Sched.Now().Add(commitTimeout)
+	inTime := func() bool { return j.ctx.Err() == nil && j.o.Sched.Now().Before(deadline) }
 	for pending := slices.Clone(all); len(pending) > 0 && inTime(); {
-		_ = j.o.Storage.Parallel(len(pending), workers, func(i int) error { // each group has its own error
+		_ = j.o.Sched.Parallel(len(pending), workers, func(i int) error { // each group has its own error
 			if inTime() {
 				pending[i].err = j.commitGroup(topicID, pending[i])
 			}
 			return nil
 		})
 		if pending = slices.DeleteFunc(pending, func(g *groupCommit) bool { return !retriable(g.err) }); len(pending) > 0 {
-			j.sleep(commitBackoff)
+			j.o.Sched.Sleep(j.ctx, commitBackoff)
 		}
 	}
 	for _, g := range all {

@@ -228,7 +228,7 @@ func (j *job) create(q *adminapi.RestoreTopic) (id wire.UUID, err error) {
 		return id, err
 	}
 	generation := j.o.Image().Storage().Generation
-	err = j.o.Storage.Parallel(len(j.logs), workers, func(i int) (err error) {
+	err = j.o.Sched.Parallel(len(j.logs), workers, func(i int) (err error) {
 		req.Logs[i], err = j.log(j.original, i, j.logs[i]).Adopt(j.ctx, remotelog.Adoption{
 			TopicID: id, LeaderEpoch: lastEpoch + 1, TimestampMs: j.backup.TimeMs, Generation: generation,
 			Commits: func(producerID int64, epoch int16) bool {
@@ -299,7 +299,7 @@ func (j *job) configs() map[string]string {
 // verify checks that the objects of the topic exist. If the backup is known to be damaged, it reads every byte.
 func (j *job) verify() error {
 	if j.result.Backup.Damaged {
-		return j.o.Storage.Parallel(len(j.logs), workers, func(i int) error {
+		return j.o.Sched.Parallel(len(j.logs), workers, func(i int) error {
 			found, err := j.log(j.original, i, j.logs[i]).FindDamage(j.ctx, j.logs[i].EndOffset, math.MaxInt64)
 			if found != nil {
 				err = found
@@ -318,7 +318,7 @@ func (j *job) verify() error {
 			pieces = append(pieces, piece{i, from, min(from+size, l.EndOffset)})
 		}
 	}
-	return j.o.Storage.Parallel(len(pieces), workers, func(i int) error {
+	return j.o.Sched.Parallel(len(pieces), workers, func(i int) error {
 		p := pieces[i]
 		return j.storeError(j.original, p.partition, j.log(j.original, p.partition, j.logs[p.partition]).Verify(j.ctx, p.from, p.to))
 	})
@@ -327,7 +327,7 @@ func (j *job) verify() error {
 // decideTransactions loads the outcomes of the topic's open transactions, if it has any.
 func (j *job) decideTransactions() error {
 	open := make([]bool, len(j.logs))
-	err := j.o.Storage.Parallel(len(j.logs), workers, func(i int) error {
+	err := j.o.Sched.Parallel(len(j.logs), workers, func(i int) error {
 		producers, err := j.log(j.original, i, j.logs[i]).OpenTransactions(j.ctx)
 		open[i] = len(producers) > 0
 		return j.storeError(j.original, i, err)

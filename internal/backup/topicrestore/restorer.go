@@ -7,12 +7,11 @@ import (
 	"log/slog"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -33,8 +32,7 @@ type Options struct {
 	Log *slog.Logger
 
 	// The simulator sets the following. By default they use the Go runtime.
-	Clock shard.Clock
-	Park  func(ready func() bool) // blocks until ready returns true
+	Sched sched.Scheduler
 }
 
 // Restorer lists and restores the topics in the cluster's backups. It runs one restore at a time, and holds at most two
@@ -55,9 +53,6 @@ type Restorer struct {
 
 // New returns a Restorer. It starts no goroutines and does not access the store.
 func New(o Options) *Restorer {
-	if o.Clock == nil {
-		o.Clock = shard.SystemClock{}
-	}
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	r := &Restorer{o: o, listing: make(chan struct{}, 1), lastSeen: map[succession][]topicSummary{}}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
@@ -74,18 +69,6 @@ func (r *Restorer) image() (*metadata.Image, error) {
 		return nil, reject(wire.NotCoordinator, "Broker %d is not the storage coordinator.", r.o.Controller.BrokerID)
 	}
 	return image, nil
-}
-
-// sleep waits for d, or until the Restorer is closed.
-func (r *Restorer) sleep(d time.Duration) {
-	ctx, wake := context.WithCancel(r.ctx)
-	defer wake()
-	defer r.o.Clock.AfterFunc(d, wake).Stop()
-	if r.o.Park != nil {
-		r.o.Park(func() bool { return ctx.Err() != nil })
-	} else {
-		<-ctx.Done()
-	}
 }
 
 // rejection is an error code with a message.

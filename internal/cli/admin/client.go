@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -59,13 +60,14 @@ func adminFailed(cause error) error {
 func (a *Client) Retry(name string, try func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), a.Timeout)
 	defer cancel()
-	for backoff := 100 * time.Millisecond; ; backoff = min(2*backoff, time.Second) {
+	backoff := sched.Backoff{Min: 100 * time.Millisecond, Max: time.Second}
+	for {
 		err := try(ctx)
 		if err == nil {
 			return nil
 		}
 		again := isRetriable(err) || !a.Connected.Load() && kgo.IsRetryableBrokerErr(err)
-		if !again || process.Sleep(ctx, backoff) != nil {
+		if !again || sched.Sleep(ctx, backoff.Next()) != nil {
 			return a.explain(ctx, name, err)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/inspect"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -203,7 +204,7 @@ func (b *backups) withCoordinator(step func(*adminapi.BackupStatus) error) error
 		default:
 			b.meter.Show("Waiting for the storage coordinator")
 		}
-		if err := process.Sleep(b.ctx, delay); err != nil {
+		if err := sched.Sleep(b.ctx, delay); err != nil {
 			return err
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/inspect"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -172,7 +173,7 @@ func retry[T any](b *balancing, request func(context.Context) (*T, error)) (*T, 
 		if err == nil || errors.As(err, &rejected) && rejected.Code != wire.NotController && rejected.Code != wire.RequestTimedOut {
 			return result, err
 		}
-		if process.Sleep(ctx, 250*time.Millisecond) != nil {
+		if sched.Sleep(ctx, 250*time.Millisecond) != nil {
 			if stopped := b.env.Stopped(); stopped != nil {
 				return nil, stopped
 			}
@@ -296,7 +297,7 @@ func (b *balancing) follow(status *adminapi.BalanceStatus) error {
 			printed = b.env.Now()
 			fmt.Fprintln(out, progressText(job))
 		}
-		_ = process.Sleep(b.ctx, pollInterval) // retry notices a signal
+		_ = sched.Sleep(b.ctx, pollInterval) // retry notices a signal
 		next, err := retry(b, b.client.Status)
 		if err != nil {
 			b.env.Errf("\nThe %s continues in the cluster. Use brolga cluster status or brolga cluster cancel.\n", job.Title())

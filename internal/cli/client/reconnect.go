@@ -3,11 +3,12 @@ package client
 import (
 	"context"
 	"errors"
-	"math"
 	"math/rand/v2"
 	"net"
 	"sync"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // reconnects applies reconnect backoff per address, as Java's clients do. The library backs off between requests, but
@@ -31,14 +32,7 @@ func (r *reconnects) wait(ctx context.Context, address string) error {
 	if pause <= 0 {
 		return nil
 	}
-	timer := time.NewTimer(pause)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return sched.Sleep(ctx, pause)
 }
 
 // failed records the failure of a connection attempt that began at started. It reports whether to log the failure,
@@ -73,8 +67,8 @@ func (r *reconnects) note(address string, now reconnect) {
 
 // reconnectBackoff follows Java's defaults: 50 ms, doubling up to 1 s, with 20% jitter.
 func reconnectBackoff(fails int) time.Duration {
-	ms := 50 * math.Pow(2, float64(max(0, min(fails-1, 5))))
-	return time.Duration(min(ms, 1000) * (0.8 + 0.4*rand.Float64()) * float64(time.Millisecond))
+	d := sched.Backoff{Min: 50 * time.Millisecond, Max: time.Second}.Delay(fails - 1)
+	return time.Duration(float64(d) * (0.8 + 0.4*rand.Float64()))
 }
 
 // dialFunc opens a connection.

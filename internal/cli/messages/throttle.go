@@ -5,6 +5,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/ratelimit"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // throttle limits a loop to a number of iterations per second.
@@ -35,15 +36,8 @@ func newThrottle(env *process.Env, perSecond float64) *throttle {
 // interrupts the wait and stops the tool.
 func (t *throttle) wait() error {
 	delay := t.limiter.Take(1)
-	if delay < shortestPause {
-		return nil
-	}
-	timer := time.NewTimer(delay)
-	defer timer.Stop()
-	select {
-	case <-t.env.UntilStopped().Done():
+	if delay >= shortestPause && sched.Sleep(t.env.UntilStopped(), delay) != nil {
 		return t.env.Stopped()
-	case <-timer.C:
-		return nil
 	}
+	return nil
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/java"
-	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -25,13 +25,14 @@ type topicWaiter struct {
 // wait returns nil once the topic exists. It returns the error of Java's producer if the topic
 // cannot be used or the context ends.
 func (w *topicWaiter) wait(ctx context.Context, topic string) error {
-	for backoff := 100 * time.Millisecond; ; backoff = min(2*backoff, time.Second) {
+	backoff := sched.Backoff{Min: 100 * time.Millisecond, Max: time.Second}
+	for {
 		err := w.fetchMetadata(ctx, topic)
 		if err == nil || java.HasCode(err, wire.InvalidTopicException) || java.HasCode(err, wire.TopicAuthorizationFailed) ||
 			java.HasCode(err, wire.None) {
 			return err
 		}
-		if process.Sleep(ctx, backoff) != nil {
+		if sched.Sleep(ctx, backoff.Next()) != nil {
 			return ctx.Err()
 		}
 	}

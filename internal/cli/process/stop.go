@@ -125,15 +125,3 @@ func runStoppable(env *Env, run func(*Env) int) (code int, ended bool) {
 		}
 	}
 }
-
-// Sleep waits for d to elapse, or returns the context's error if ctx is done first.
-func Sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-timer.C:
-		return nil
-	}
-}

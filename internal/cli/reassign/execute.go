@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -142,7 +143,7 @@ func (t *reassignTool) startDirMoves(dirs map[partitionReplica]string) error {
 				plural(len(pending)), joinReplicas(pending)))
 		}
 		if len(pending) > 0 {
-			_ = process.Sleep(context.Background(), retryDirMove)
+			_ = sched.Sleep(context.Background(), retryDirMove)
 		}
 	}
 	return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/quorum"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -136,7 +137,7 @@ func (o Options) awaitOwnNodeID(ctx context.Context, addresses []string) ([]cont
 			return controllers, nil
 		case time.Since(began) > duplicateTimeout:
 			return nil, Explain(o, quorum.ErrDuplicateNode)
-		case !sleep(ctx, discoveryBackoff):
+		case sched.Sleep(ctx, discoveryBackoff) != nil:
 			return nil, ctx.Err()
 		}
 	}
@@ -159,7 +160,7 @@ func (o Options) discoverClusterID(ctx context.Context) (string, error) {
 				lastContact = time.Now()
 			}
 		}
-		if time.Since(lastContact) > discoveryTimeout || !sleep(ctx, discoveryBackoff) {
+		if time.Since(lastContact) > discoveryTimeout || sched.Sleep(ctx, discoveryBackoff) != nil {
 			return "", ctx.Err()
 		}
 	}
@@ -169,18 +170,6 @@ func (o Options) discoverClusterID(ctx context.Context) (string, error) {
 // is unknown; an observer does not report its members.
 func (o Options) hasConfiguredVoters(c controller) bool {
 	return len(c.Members) == 0 || len(o.Config.Voters()) == 0 || slices.Equal(quorum.NodeIDs(c.Members), idsOf(o.Config.Voters()))
-}
-
-// sleep waits for d and returns false if ctx is canceled first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // configuredControllers returns the configured addresses of controllers, without this node's entry among the voters.

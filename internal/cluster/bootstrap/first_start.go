@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/quorum"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -44,7 +45,7 @@ func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
 			o.Log.Warn("This node has no data and is waiting to join a cluster: " + waitsFor)
 			logged = time.Now()
 		}
-		if !sleep(ctx, discoveryBackoff) {
+		if sched.Sleep(ctx, discoveryBackoff) != nil {
 			return "", ctx.Err()
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -119,7 +120,9 @@ func (r *Registrar) Alive() bool {
 // register requests a broker epoch until the controller assigns one. The backoff starts at 1 ms, because a single
 // controller becomes active about that quickly.
 func (r *Registrar) register() (epoch int64, err error) {
-	for pause := time.Millisecond; ; pause = min(2*pause, catchUpPause) {
+	backoff := sched.Backoff{Min: time.Millisecond, Max: catchUpPause}
+	for {
+		pause := backoff.Next()
 		resp, err := r.tryRegister()
 		switch {
 		case r.Channel.controllerIsUnsupported():

@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // Probes checks whether a broker's process is dead after its connection has broken. The process is dead if two dials, a
@@ -58,12 +59,8 @@ func (p *Probes) run(brokerID int32, brokerEpoch int64, address string) {
 	if !p.refused(address) {
 		return
 	}
-	pause := time.NewTimer(probePause)
-	defer pause.Stop()
-	select {
-	case <-p.stop:
+	if !sched.SleepUnless(p.stop, probePause) {
 		return
-	case <-pause.C:
 	}
 	if p.refused(address) {
 		p.dead(brokerID, brokerEpoch)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/quorum"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -77,10 +78,8 @@ func (v *Voter) Run() {
 		if err := v.step(); err != nil {
 			v.Log.Debug("Failed to update this controller's quorum membership", "err", err)
 		}
-		select {
-		case <-v.stop:
+		if !sched.SleepUnless(v.stop, voterPause) {
 			return
-		case <-time.After(voterPause):
 		}
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"log/slog"
 	"os"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 const (
@@ -78,9 +80,7 @@ func (f *File) Run(ctx context.Context) {
 		if f.flush() {
 			continue
 		}
-		select {
-		case <-time.After(retryDelay):
-		case <-ctx.Done():
+		if sched.Sleep(ctx, retryDelay) != nil {
 			return
 		}
 	}

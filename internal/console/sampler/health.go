@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/connectors"
 	"github.com/brolga-io/brolga/internal/console/wording"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 const (
@@ -100,10 +101,8 @@ func (p *Poller[T]) sampled(now time.Time, maxAge time.Duration) bool {
 func awaitCondition(ctx context.Context, limit time.Duration, done func() bool) {
 	const step = 20 * time.Millisecond
 	for end := time.Now().Add(limit); !done() && time.Now().Before(end); {
-		select {
-		case <-ctx.Done():
+		if sched.Sleep(ctx, step) != nil {
 			return
-		case <-time.After(step):
 		}
 	}
 }

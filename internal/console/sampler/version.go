@@ -9,6 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
+
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // VersionGuess returns the configured version or else the Kafka release that matches the brokers' API versions. It
@@ -30,10 +32,8 @@ func (k *Cluster) awaitVersion(ctx context.Context) {
 		if k.Meta.Newest.Load() != nil {
 			k.detectVersion(ctx)
 		}
-		select {
-		case <-ctx.Done():
+		if sched.Sleep(ctx, pause) != nil {
 			return
-		case <-time.After(pause):
 		}
 	}
 }

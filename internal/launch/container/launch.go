@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 const (
@@ -94,12 +96,8 @@ func (c *container) runCreateTopics(topics []topicRequest, ending <-chan struct{
 				fmt.Fprintf(c.Stderr, "Failed to create initial topic %s: %s\n", w.name, strings.TrimSpace(output.String()))
 				break
 			}
-			pause := time.NewTimer(topicPause)
-			select {
-			case <-ending:
-				pause.Stop()
+			if !sched.SleepUnless(ending, topicPause) {
 				return
-			case <-pause.C:
 			}
 		}
 	}

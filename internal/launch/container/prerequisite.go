@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -133,12 +134,8 @@ func retry(ctx context.Context, try func() error) error {
 		if err == nil {
 			return nil
 		}
-		pause := time.NewTimer(retryBackoff)
-		select {
-		case <-ctx.Done():
-			pause.Stop()
+		if sched.Sleep(ctx, retryBackoff) != nil {
 			return err
-		case <-pause.C:
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -49,13 +50,9 @@ func fetchClusterID(ctx context.Context, addresses []string) (string, error) {
 				last = resp.ErrorCode
 			}
 		}
-		pause := time.NewTimer(retryBackoff)
-		select {
-		case <-ctx.Done():
-			pause.Stop()
+		if sched.Sleep(ctx, retryBackoff) != nil {
 			return "", fmt.Errorf("No controller is responding at %s, the address in KAFKA_ZOOKEEPER_CONNECT (%w). The ZooKeeper service must "+
 				"also use the brolga/brolga image, which runs a controller instead of ZooKeeper", strings.Join(addresses, ","), last)
-		case <-pause.C:
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/node"
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -26,11 +26,11 @@ const faultsVariable = "BROLGA_FAULTS"
 // faultyClock is a system clock with an offset on its wall clock. Timers and durations are unaffected, as on a machine
 // whose date is changed.
 type faultyClock struct {
-	shard.SystemClock
+	sched.SystemClock
 	offset atomic.Int64 // in ns
 }
 
-// WallMs implements shard.WallClock.
+// WallMs implements sched.WallClock.
 func (c *faultyClock) WallMs() int64 {
 	return time.Now().Add(time.Duration(c.offset.Load())).UnixMilli()
 }

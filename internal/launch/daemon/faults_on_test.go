@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/node"
-	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -53,7 +53,7 @@ func TestFaultyClock(t *testing.T) {
 			if !responses.Scan() || (responses.Text() == "ok") != command.ok {
 				t.Errorf("%q: %q", command.line, responses.Text())
 			}
-			wall := time.UnixMilli(shard.WallMs(clock))
+			wall := time.UnixMilli(sched.WallMs(clock))
 			if off := time.Until(wall) - command.offset; off > time.Second || off < -10*time.Second {
 				t.Errorf("%q: the wall clock is wrong by %v", command.line, time.Until(wall))
 			}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth/provision"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 const (
@@ -88,10 +89,8 @@ func (k *keyStore) check(cert, key []byte) error {
 // keepCurrent refreshes the file until ctx ends.
 func (k *keyStore) keepCurrent(ctx context.Context, log *slog.Logger) {
 	for {
-		select {
-		case <-ctx.Done():
+		if sched.Sleep(ctx, keyStoreInterval) != nil {
 			return
-		case <-time.After(keyStoreInterval):
 		}
 		if changed, err := k.refresh(time.Now()); err != nil {
 			log.Warn("Failed to renew the certificate; keeping the current one", "err", err)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/launch/container"
 	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // Host provides the commands with their process environment and the server.
@@ -123,10 +124,8 @@ func retry(ctx context.Context, log *slog.Logger, waitingFor string, attempt fun
 			log.Info("Waiting for "+waitingFor, "reason", err)
 			logged = time.Now()
 		}
-		select {
-		case <-ctx.Done():
+		if sched.Sleep(ctx, retryPause) != nil {
 			return err
-		case <-time.After(retryPause):
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -112,10 +113,8 @@ func (a *Assigner) Run() {
 		case <-a.wake:
 		}
 		for a.sendPending() {
-			select {
-			case <-a.stop:
+			if !sched.SleepUnless(a.stop, assignPause) {
 				return
-			case <-time.After(assignPause):
 			}
 		}
 	}

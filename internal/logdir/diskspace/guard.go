@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/metrics"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -326,10 +327,8 @@ func (g *Guard) retry(name string, bytes int, err error, op func() error) error 
 			g.countWaiting(d, 1, err)
 			defer g.countWaiting(d, -1, nil)
 		}
-		select {
-		case <-g.stop:
+		if !sched.SleepUnless(g.stop, retryInterval) {
 			return err
-		case <-time.After(retryInterval):
 		}
 	}
 	return err

@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -185,7 +186,7 @@ func (w *walker) download(ctx context.Context, s remotelog.StoredSegment, use fu
 func (w *walker) walk(ctx context.Context, d *Descriptor, visit func(remotelog.StoredSegment) (bool, error)) (Progress, error) {
 	options := remotelog.Options{Store: w.store}
 	if w.o.Workers == 1 {
-		options.Go = func(f func()) { f() }
+		options.Sched.Stepper = sched.Inline{}
 	}
 	storage := remotelog.New(options) // not closed, because that would close the caller's store
 	progress, problems := Progress{TotalBytes: d.Bytes()}, []Problem(nil)
@@ -205,7 +206,7 @@ func (w *walker) walk(ctx context.Context, d *Descriptor, visit func(remotelog.S
 	}
 	for partitions := range slices.Chunk(d.Partitions, walkPartitions) {
 		var tasks []task
-		err := storage.Parallel(len(partitions), w.o.Workers, func(i int) error {
+		err := options.Sched.Parallel(len(partitions), w.o.Workers, func(i int) error {
 			p := &partitions[i]
 			for s, err := range storage.Log(d.StorageID, p.Key, p.Log).StoredSegments(ctx) {
 				w.mu.Lock()
@@ -222,7 +223,7 @@ func (w *walker) walk(ctx context.Context, d *Descriptor, visit func(remotelog.S
 		if err != nil {
 			return progress, err
 		}
-		err = storage.Parallel(len(tasks), w.o.Workers, func(i int) (err error) {
+		err = options.Sched.Parallel(len(tasks), w.o.Workers, func(i int) (err error) {
 			t, downloaded := tasks[i], false
 			key := objectKey{d.StorageID, t.segment.Segment().Object}
 			w.mu.Lock()

@@ -142,7 +142,7 @@ func (c *Collector) objectsOf(ctx context.Context, d *catalog.Descriptor, previo
 		return p.Log.Empty() || previous[p.Key] != nil && previous[p.Key].log == p.Log
 	})
 	read := make([]*logObjects, len(changed))
-	err := c.o.Storage.Parallel(len(changed), concurrency, func(i int) error {
+	err := c.o.Sched.Parallel(len(changed), concurrency, func(i int) error {
 		p, l := changed[i], &logObjects{log: changed[i].Log}
 		err := c.o.Storage.Log(c.storageID, p.Key, p.Log).Objects(ctx, func(o remotelog.Object) { l.objects = append(l.objects, o) })
 		if err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -47,6 +48,8 @@ type Options struct {
 	Now     func() time.Time
 	Log     *slog.Logger
 	Metrics *metrics.Storage
+	// Sched runs concurrent requests to the store.
+	Sched sched.Scheduler
 }
 
 // Collector runs garbage collection while its broker is the storage coordinator.
@@ -57,7 +60,7 @@ type Collector struct {
 	storageID  wire.UUID // zero unless this broker is the coordinator
 	renewAt    time.Time
 	runAt      time.Time
-	retryDelay time.Duration
+	retries    int
 	candidates map[remotelog.Object]candidate
 	backups    index
 
@@ -151,7 +154,7 @@ func (c *Collector) Step(ctx context.Context) time.Duration {
 		id = image.Storage().ID
 	}
 	if id != c.storageID {
-		c.storageID, c.renewAt, c.runAt, c.retryDelay, c.candidates = id, time.Time{}, time.Time{}, 0, nil
+		c.storageID, c.renewAt, c.runAt, c.retries, c.candidates = id, time.Time{}, time.Time{}, 0, nil
 		c.backups = index{}
 		c.setStatus(func(s *adminapi.Collection) { *s = adminapi.Collection{} })
 	}
@@ -187,8 +190,9 @@ func (c *Collector) postponeRun(t time.Time) {
 
 // retrySoon schedules another run with exponential backoff, so that an alert clears soon after its cause is fixed.
 func (c *Collector) retrySoon() {
-	c.retryDelay = min(max(2*c.retryDelay, min(idleDelay, c.renewInterval())), c.o.Interval)
-	c.runAt = c.o.Now().Add(c.retryDelay)
+	backoff := sched.Backoff{Min: min(idleDelay, c.renewInterval()), Max: c.o.Interval}
+	c.runAt = c.o.Now().Add(backoff.Delay(c.retries))
+	c.retries++
 }
 
 var errImageBehind = errors.New("the image does not have the new generation yet")
@@ -222,7 +226,7 @@ func (c *Collector) step(ctx context.Context) error {
 	if c.Status().MissingObjects > 0 {
 		c.retrySoon()
 	} else {
-		c.retryDelay = 0
+		c.retries = 0
 	}
 	return nil
 }

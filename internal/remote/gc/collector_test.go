@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -71,8 +72,10 @@ func newCluster(t testing.TB) *cluster {
 
 func (c *cluster) restart() {
 	now := func() time.Time { return *c.now }
-	c.storage = remotelog.New(remotelog.Options{Store: c.store, Now: now, Go: func(f func()) { f() }})
-	c.Collector = New(Options{Storage: c.storage, BrokerID: 1, Now: now, Update: c.update, MarkDamaged: c.markDamaged,
+	c.storage = remotelog.New(remotelog.Options{Store: c.store, Now: now, Sched: sched.Scheduler{Stepper: sched.Inline{}}})
+	c.Collector = New(Options{
+		Sched:   sched.Scheduler{Stepper: sched.Inline{}},
+		Storage: c.storage, BrokerID: 1, Now: now, Update: c.update, MarkDamaged: c.markDamaged,
 		Image: func() *metadata.Image {
 			if c.stale != nil {
 				return c.stale

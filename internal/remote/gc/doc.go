@@ -21,6 +21,6 @@
 //
 // # Concurrency
 //
-// A Collector has no timers. Its owner calls Step in a loop, and all waits go through remotelog.Storage, so it can run in the
+// A Collector has no timers. Its owner calls Step in a loop, and all waits go through Options.Sched, so it can run in the
 // deterministic simulator. Status and Claim may be called concurrently with Step.
 package gc

@@ -92,7 +92,7 @@ func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
 		if err := c.checkOwner(ctx); err != nil {
 			return err
 		}
-		err := c.o.Storage.Parallel(len(batch), concurrency, func(i int) error {
+		err := c.o.Sched.Parallel(len(batch), concurrency, func(i int) error {
 			return c.o.Storage.Store().Delete(ctx, batch[i].Name(c.storageID))
 		})
 		if err != nil {
@@ -121,7 +121,7 @@ func (c *Collector) mark(ctx context.Context, image *metadata.Image) (*marks, er
 	}
 	m.damaged = make([]error, len(m.keys))
 	var mu sync.Mutex
-	err := c.o.Storage.Parallel(len(m.keys), concurrency, func(i int) error {
+	err := c.o.Sched.Parallel(len(m.keys), concurrency, func(i int) error {
 		p, _ := image.RemoteLog(m.keys[i].TopicID, m.keys[i].Partition)
 		err := c.o.Storage.Log(c.storageID, m.keys[i], p).Objects(ctx, func(o remotelog.Object) {
 			mu.Lock()

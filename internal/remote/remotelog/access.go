@@ -75,7 +75,7 @@ func readSection[T any](a access, at location, decode decodeFunc) (result T, err
 		err = ErrPending
 	case a.mode == budgeted:
 		it = c.pin(key, false, func(func(itemKey) bool) *item { return a.sectionItem(at, decode) })
-		if err = a.s.wait(a.ctx, it.done); err == nil {
+		if err = a.await(it.done); err == nil {
 			value, err = it.value, it.err
 		}
 		c.unpin(it, false)
@@ -225,7 +225,7 @@ func (a access) pinBlocks(e *entry, blocks []block, limit int, throttled bool) (
 	}
 	for {
 		it := c.pin(key, throttled, func(cached func(itemKey) bool) *item { return a.extentItem(e.Object, blocks, limit, cached) })
-		err := a.s.wait(a.ctx, it.done)
+		err := a.await(it.done)
 		if err == nil {
 			x := it.value.(extent)
 			switch intactEnd := x.position + int32(len(x.data)); {
@@ -240,4 +240,12 @@ func (a access) pinBlocks(e *entry, blocks []block, limit int, throttled bool) (
 			return nil, nil, damage(err, e.base, blocks[0].end)
 		}
 	}
+}
+
+// await returns nil once done is closed, or the context's error.
+func (a *access) await(done <-chan struct{}) error {
+	if a.s.o.Sched.Wait(a.ctx, done) {
+		return nil
+	}
+	return a.ctx.Err()
 }

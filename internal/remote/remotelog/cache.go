@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -114,7 +115,7 @@ func (c *cache) pinLoaded(key itemKey) *item {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	it := c.items[key]
-	if it == nil || !closed(it.done) {
+	if it == nil || !sched.Closed(it.done) {
 		return nil
 	}
 	it.pins++
@@ -135,7 +136,7 @@ func (c *cache) pin(key itemKey, throttled bool, create func(cached func(itemKey
 		if it.moveTo(&c.waiting); throttled && c.o.Throttle != nil {
 			it.moveTo(&c.throttled)
 		}
-	case closed(it.done):
+	case sched.Closed(it.done):
 		it.moveTo(nil)
 	}
 	it.pins++
@@ -166,7 +167,7 @@ func (c *cache) unpin(it *item, exhausted bool) {
 	switch {
 	case it.load != nil:
 		c.removeLocked(it) // nobody is waiting for the download any more
-	case closed(it.done):
+	case sched.Closed(it.done):
 		c.retireLocked(it)
 	}
 }
@@ -307,10 +308,10 @@ func (c *cache) unlock() {
 	c.starting, c.timerSet = nil, c.timerSet || setTimer
 	c.mu.Unlock()
 	for _, download := range starting {
-		c.o.Go(download)
+		c.o.Sched.Go(download)
 	}
 	if setTimer {
-		c.o.AfterFunc(min(pause, throttleRecheck), func() {
+		c.o.Sched.AfterFunc(min(pause, throttleRecheck), func() {
 			c.mu.Lock()
 			defer c.unlock()
 			c.timerSet = false

@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -37,15 +38,6 @@ type partition struct {
 	random  *rand.ChaCha8
 }
 
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
 func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
@@ -58,7 +50,7 @@ func newPartition(t testing.TB) *partition { return newPartitionIn(t, vfs.NewMem
 func newPartitionIn(t testing.TB, fs vfs.FS, dir string, segmentBytes int64) *partition {
 	p := &partition{t: t, fs: fs, store: objstoretest.New(), key: metadata.RemoteLogKey{TopicID: wire.UUID{2}},
 		pointer: metadata.RemoteLog{LastEpoch: -1, Version: 1}, random: rand.NewChaCha8([32]byte{})}
-	p.store.Sleep, p.store.Now = sleep, time.Now
+	p.store.Sleep, p.store.Now = sched.Sleep, time.Now
 	p.store.Inject = func(op objstoretest.Op, name string) objstoretest.Fault {
 		if f := p.fault.Load(); f != nil {
 			return (*f)(op, name)

@@ -109,7 +109,7 @@ func (l Log) download(q *Query, ready func()) (located, error) {
 	p.mu.Unlock()
 	p.discard(s, key, r)
 	query := *q
-	s.o.Go(func() { l.run(&query, next) })
+	s.o.Sched.Go(func() { l.run(&query, next) })
 	return located{}, ErrPending
 }
 
@@ -132,7 +132,7 @@ func (l Log) run(q *Query, r *pendingRead) {
 	p.running--
 	p.noteDamageLocked(key, err, s.o.Now())
 	p.mu.Unlock()
-	s.o.AfterFunc(keep, func() {
+	s.o.Sched.AfterFunc(keep, func() {
 		p.mu.Lock()
 		if p.byKey[key] == r && err == nil {
 			p.markSlowLocked(key)
@@ -146,7 +146,7 @@ func (l Log) run(q *Query, r *pendingRead) {
 // cancelIfIdle notifies the waiters of an unfinished read after every idleTime, so that those who still want it repeat it.
 // If none has, it cancels the read. A request that the store has already received continues, and its result is cached.
 func (p *pendingReads) cancelIfIdle(s *Storage, key readKey, r *pendingRead, cancel func()) {
-	s.o.AfterFunc(idleTime, func() {
+	s.o.Sched.AfterFunc(idleTime, func() {
 		p.mu.Lock()
 		waiters, idle := r.waiters, !r.done && len(r.waiters) == 0
 		if r.waiters = nil; idle {

@@ -48,7 +48,7 @@ func (l Log) Prefix(ctx context.Context, offset, maxBytes, maxMs int64) (_ *comm
 	entries = entries[first:]
 	p.Batches = make([][]byte, len(entries))
 	footers := make([]*footer, len(entries))
-	err = l.s.Parallel(len(entries), prefixRequests, func(i int) error {
+	err = l.s.o.Sched.Parallel(len(entries), prefixRequests, func(i int) error {
 		e := entries[i]
 		object, f, err := StoredSegment{l, *e}.download(ctx)
 		if err == nil {

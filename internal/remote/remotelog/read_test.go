@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/ratelimit"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // inBubble runs a test with a fake clock. Latencies cost no real time, and a deadlock fails the test.
@@ -142,7 +143,7 @@ func busyReaders(p *partition, s *Storage, n int, from, to int64) (stop func()) 
 	l := p.on(s)
 	for i := range n {
 		readers.Go(func() {
-			for r := rand.New(rand.NewPCG(uint64(i), 0)); sleep(ctx, time.Millisecond) == nil; {
+			for r := rand.New(rand.NewPCG(uint64(i), 0)); sched.Sleep(ctx, time.Millisecond) == nil; {
 				records, _ := read(l, query(from+r.Int64N(to-from)))
 				records.Release()
 			}
@@ -382,7 +383,7 @@ func TestPendingReadsAreLimited(t *testing.T) {
 	p.next = maxPendingReads
 	p.produce(0, 1, 1)
 	p.upload(p.next)
-	s := p.broker(Options{Go: func(func()) {}})
+	s := p.broker(Options{Sched: sched.Scheduler{Stepper: stalled{}}})
 	var err error
 	for offset := range p.next {
 		_, err = p.on(s).Read(query(offset), nil)
@@ -392,3 +393,8 @@ func TestPendingReadsAreLimited(t *testing.T) {
 		t.Errorf("got %v and %d waiters", err, waiters)
 	}
 }
+
+// stalled is a sched.Stepper that never starts a download.
+type stalled struct{ sched.Inline }
+
+func (stalled) Call(func()) {}

@@ -20,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/ratelimit"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -109,11 +110,9 @@ type Options struct {
 	Metrics  *metrics.Storage
 
 	// The simulator sets the following. By default they use the Go runtime and crypto/rand.
-	Now       func() time.Time
-	Rand      io.Reader                       // names objects; must be safe for concurrent use
-	Go        func(func())                    // starts a function that may block
-	Park      func(ready func() bool)         // blocks until ready returns true
-	AfterFunc func(d time.Duration, f func()) // calls f, which does not block, after d
+	Now   func() time.Time
+	Rand  io.Reader // names objects; must be safe for concurrent use
+	Sched sched.Scheduler
 }
 
 // Storage is a broker's access to remote logs.
@@ -140,12 +139,6 @@ func New(o Options) *Storage {
 	}
 	if o.Rand == nil {
 		o.Rand = rand.Reader
-	}
-	if o.Go == nil {
-		o.Go = func(f func()) { go f() }
-	}
-	if o.AfterFunc == nil {
-		o.AfterFunc = func(d time.Duration, f func()) { time.AfterFunc(d, f) }
 	}
 	s := &Storage{o: o}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
@@ -181,62 +174,4 @@ func (s *Storage) state() metrics.StoreState {
 		state.FailingSeconds = s.o.Now().Sub(h.Since).Seconds()
 	}
 	return state
-}
-
-// wait blocks until done is closed or ctx ends.
-func (s *Storage) wait(ctx context.Context, done <-chan struct{}) error {
-	if s.o.Park != nil {
-		s.o.Park(func() bool { return closed(done) || ctx.Err() != nil })
-	} else {
-		select {
-		case <-done:
-		case <-ctx.Done():
-		}
-	}
-	if closed(done) {
-		return nil
-	}
-	return ctx.Err()
-}
-
-func closed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
-	}
-}
-
-// Parallel calls fn(0) to fn(n-1) on up to workers goroutines, and waits for them. After an error, it starts no further
-// calls and returns the first error.
-func (s *Storage) Parallel(n, workers int, fn func(i int) error) error {
-	var (
-		mu      sync.Mutex
-		next    int
-		failure error
-		running = max(min(n, workers), 1)
-		done    = make(chan struct{})
-	)
-	// take records the result of a worker's last call, and returns its next argument.
-	take := func(err error) (int, bool) {
-		mu.Lock()
-		defer mu.Unlock()
-		if failure = cmp.Or(failure, err); failure == nil && next < n {
-			next++
-			return next - 1, true
-		}
-		if running--; running == 0 {
-			close(done)
-		}
-		return 0, false
-	}
-	for range max(min(n, workers), 1) {
-		s.o.Go(func() {
-			for i, ok := take(nil); ok; i, ok = take(fn(i)) {
-			}
-		})
-	}
-	_ = s.wait(context.Background(), done) // cannot fail without a deadline
-	return failure
 }

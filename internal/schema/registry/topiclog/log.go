@@ -25,6 +25,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // StateMachine is the state that the records of the topic build up.
@@ -194,8 +196,12 @@ func (l *Log) Refresh(ctx context.Context) error {
 
 // retry calls attempt until it succeeds, fails permanently or ctx is done. It returns the most informative error.
 func (l *Log) retry(ctx context.Context, attempt func() error) error {
+	waitCtx, cancel := context.WithCancel(ctx) // also ends when the log is closed
+	defer cancel()
+	defer context.AfterFunc(l.ctx, cancel)()
 	var last error
-	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
+	backoff := sched.Backoff{Min: minBackoff, Max: maxBackoff}
+	for {
 		err := attempt()
 		if err == nil {
 			return nil
@@ -207,7 +213,7 @@ func (l *Log) retry(ctx context.Context, attempt func() error) error {
 		if isPermanent(err) {
 			return fmt.Errorf("failed to access topic %s: %w", l.o.Topic, err)
 		}
-		if !l.pause(ctx, backoff) {
+		if sched.Sleep(waitCtx, backoff.Next()) != nil {
 			return fmt.Errorf("failed to access topic %s: %w", l.o.Topic, last)
 		}
 	}
@@ -217,19 +223,6 @@ func (l *Log) retry(ctx context.Context, attempt func() error) error {
 func isPermanent(err error) bool {
 	var code *kerr.Error
 	return errors.Is(err, errClosed) || errors.As(err, &code) && !code.Retriable
-}
-
-// pause waits for d. It returns false if ctx is done or the log is closed first.
-func (l *Log) pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-	case <-l.ctx.Done():
-	}
-	return false
 }
 
 // Status describes the topic as of the last time it was read.

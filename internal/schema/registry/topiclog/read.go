@@ -8,6 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // Timestamps with a special meaning in ListOffsets.
@@ -171,7 +173,7 @@ func (l *Log) watch(client *kgo.Client) {
 		if l.awaitRecords(client) {
 			catchUp = l.CatchUp
 		}
-		if err := catchUp(l.ctx); err != nil && l.pause(l.ctx, watchWait) {
+		if err := catchUp(l.ctx); err != nil && sched.SleepUnless(l.ctx.Done(), watchWait) {
 			l.o.Log.Warn("The schema registry cannot follow its topic", "err", err)
 		}
 	}
@@ -181,13 +183,13 @@ func (l *Log) watch(client *kgo.Client) {
 func (l *Log) awaitRecords(client *kgo.Client) bool {
 	v := l.snapshot()
 	if !v.exists {
-		l.pause(l.ctx, watchWait)
+		sched.SleepUnless(l.ctx.Done(), watchWait)
 		return false
 	}
 	p, err := l.fetch(l.ctx, client, &v, watchWait, 1)
 	switch {
 	case err != nil:
-		l.pause(l.ctx, maxBackoff)
+		sched.SleepUnless(l.ctx.Done(), maxBackoff)
 		return false
 	case p.DivergingEpoch.EndOffset >= 0 && l.reading.lock(l.ctx) == nil:
 		// Catching up would not notice this if the topic has grown back to the same length.

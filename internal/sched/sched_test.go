@@ -1,0 +1,98 @@
+package sched
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestBackoffDoublesUpToItsLimit(t *testing.T) {
+	b := Backoff{Min: 3, Max: 25}
+	for range 2 {
+		var got []time.Duration
+		for range 6 {
+			got = append(got, b.Next())
+		}
+		if want := []time.Duration{3, 6, 12, 24, 25, 25}; !slices.Equal(got, want) {
+			t.Errorf("got %v, want %v", got, want)
+		}
+		b.Reset()
+	}
+}
+
+func TestBackoffDoesNotOverflow(t *testing.T) {
+	b := Backoff{Min: time.Second, Max: math.MaxInt64}
+	for _, retries := range []int{34, 63, 64, math.MaxInt} {
+		if got := b.Delay(retries); got != b.Max {
+			t.Errorf("the delay after %d retries is %v", retries, got)
+		}
+	}
+}
+
+func TestSleepEndsWithItsContext(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if err := Sleep(ctx, time.Second); err != nil || time.Since(began) != time.Second {
+			t.Errorf("a full sleep returned %v after %v", err, time.Since(began))
+		}
+		if err := Sleep(ctx, time.Hour); err == nil || time.Since(began) != time.Minute {
+			t.Errorf("an interrupted sleep returned %v after %v", err, time.Since(began))
+		}
+		if SleepUnless(ctx.Done(), 0) || (Scheduler{}).Sleep(ctx, 0) {
+			t.Error("a retry loop without a delay would not stop")
+		}
+	})
+}
+
+func TestWaitPrefersCompletion(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	var s Scheduler
+	done := make(chan struct{})
+	if s.Wait(ctx, done) {
+		t.Error("an open channel was reported as closed")
+	}
+	close(done)
+	for range 100 {
+		if !s.Wait(ctx, done) {
+			t.Fatal("a closed channel was reported as open")
+		}
+	}
+}
+
+func TestParallelLimitsItsWorkers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		var seen atomic.Int64
+		err := Scheduler{}.Parallel(10, 3, func(i int) error {
+			time.Sleep(time.Second)
+			seen.Add(1 << i)
+			return nil
+		})
+		if err != nil || seen.Load() != 1<<10-1 || time.Since(began) != 4*time.Second {
+			t.Errorf("got %v and calls %b after %v", err, seen.Load(), time.Since(began))
+		}
+	})
+}
+
+func TestParallelStopsAtTheFirstError(t *testing.T) {
+	failure, calls := errors.New("failure"), 0
+	fail := func(int) error {
+		calls++
+		return failure
+	}
+	s := Scheduler{Stepper: Inline{}}
+	if err := s.Parallel(0, 3, fail); err != nil {
+		t.Errorf("without tasks: %v", err)
+	}
+	if err := s.Parallel(10, 3, fail); err != failure || calls != 1 {
+		t.Errorf("got %v after %d calls", err, calls)
+	}
+}
