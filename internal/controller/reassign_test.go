@@ -195,8 +195,9 @@ func TestCancelUncleanly(t *testing.T) {
 	l.fence(2)
 	l.unfence(2)
 	l.mustReassign()
+	l.reportLogEnds()
 	// As in Kafka, the replicas that were being removed are restored in ID order.
-	if got := l.assigned(); got != "[1 2] leader 1 epoch 2 isr [1] recovering" {
+	if got := l.assigned(); got != "[1 2] leader 1 epoch 3 isr [1] recovering" {
 		t.Fatal(got)
 	}
 	l.check()
