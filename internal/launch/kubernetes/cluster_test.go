@@ -18,7 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
-func provision(t *testing.T, bootstrap, resources string) error {
+func provisionResources(t *testing.T, bootstrap, resources string) error {
 	file := filepath.Join(mount(t, "resources.json", resources), "resources.json")
 	return (&provisioner{log: discard(), bootstrap: bootstrap, file: file, brokers: 1, timeout: time.Minute}).run(t.Context())
 }
@@ -39,9 +39,9 @@ func TestProvisionCreatesOnlyWhatIsMissing(t *testing.T) {
 	_, err := admin.AlterUserSCRAMs(t.Context(), nil,
 		[]kadm.UpsertSCRAM{{User: "old", Mechanism: kadm.ScramSha512, Iterations: customIterations, Password: "changed"}})
 	must(t, err)
-	must(t, provision(t, broker.Bootstrap, `{"topics": [{"name": "old", "partitions": 2}]}`))
+	must(t, provisionResources(t, broker.Bootstrap, `{"topics": [{"name": "old", "partitions": 2}]}`))
 
-	err = provision(t, broker.Bootstrap, fmt.Sprintf(`{
+	err = provisionResources(t, broker.Bootstrap, fmt.Sprintf(`{
 		"topics": [{"name": "bad", "config": {"retention": "1"}}, {"name": "old", "partitions": 9}, {"name": "new"}],
 		"users": [{"name": "old", "passwordFile": %q}, {"name": "new", "passwordFile": %[1]q, "acls": [
 			{"resource": "transactionalId", "name": "tx-", "patternType": "prefixed", "operations": ["Write", "Describe"]},
@@ -94,7 +94,7 @@ func TestScaleDownRequiresEmptyNodes(t *testing.T) {
 	const both = "1@a:1,2@b:1"
 	wantError(t, check(1, both), "")
 	wantError(t, check(1, "1@a:1"), "Node 2 is a voter")
-	must(t, provision(t, cluster.Bootstrap, `{"topics": [{"name": "t", "partitions": 4, "replicationFactor": 1}]}`))
+	must(t, provisionResources(t, cluster.Bootstrap, `{"topics": [{"name": "t", "partitions": 4, "replicationFactor": 1}]}`))
 	waittest.Eventually(t, waittest.Timeout, func() error {
 		ctx := t.Context()
 		self := &syncCheck{id: 1, broker: cluster.Bootstrap}
