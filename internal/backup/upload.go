@@ -65,6 +65,7 @@ func (s *session) uploadBacklog(entries []entry) []entry {
 
 func (s *session) uploadBacklogOf(p *replica.Partition, e *entry, deadline time.Time) {
 	m := s.m
+	p.ResumeRecovery()
 	epoch, leads := p.Leads()
 	// Logs are loaded here, so that the later steps are short.
 	if s.ctx.Err() != nil || !leads || p.Log().Unused() || p.Log().Load() != nil {

@@ -15,7 +15,7 @@ import (
 // never becomes the leader, and requests for it fail with a storage error.
 func (s *Set) Apply(img *metadata.Image, d *metadata.Delta) {
 	for _, p := range s.apply(img, d) {
-		p.resumeRecovery()
+		p.ResumeRecovery()
 	}
 }
 

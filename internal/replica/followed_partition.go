@@ -55,7 +55,7 @@ func (f *fetcher) handlePart(fp *followedPartition, d *wire.FetchResponsePartiti
 	case !f.skipUploaded(fp, d):
 		fp.download = nil
 		f.appendFetched(fp, d)
-		fp.p.resumeRecovery()
+		fp.p.ResumeRecovery()
 	}
 }
 

@@ -108,7 +108,6 @@ func (p *Partition) Leads() (epoch int32, ok bool) {
 	if l := p.lead.Load(); l != nil {
 		return l.epoch, true
 	}
-	p.resumeRecovery()
 	return -1, false
 }
 
@@ -126,7 +125,7 @@ func (p *Partition) leaderFor(clientEpoch int32) (*leadership, error) {
 	case p.log == nil:
 		return nil, ErrStorage
 	case l == nil:
-		p.resumeRecovery()
+		p.ResumeRecovery()
 		return nil, ErrNotLeader
 	}
 	return l, checkEpoch(clientEpoch, l.epoch)

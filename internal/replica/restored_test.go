@@ -137,7 +137,7 @@ func TestShardLogIsPreparedOnlyOnceItIsLocal(t *testing.T) {
 		}
 		l.store.inject(objstoretest.Fault{})
 		time.Sleep(10 * time.Second)
-		p.Leads()
+		p.ResumeRecovery()
 		synctest.Wait()
 		for range 3 {
 			if retries.Load() != 0 {

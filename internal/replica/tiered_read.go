@@ -71,7 +71,7 @@ func (p *Partition) readThrough(r *pointer, q clientRead) (records commitlog.Sli
 		return records, nil, err
 	}
 	if q.committedOnly && p.recovery.Load() != nil && p.log.NeedsRemoteState() {
-		p.resumeRecovery()
+		p.ResumeRecovery()
 		return records, nil, errors.New("the local transaction indexes are being repaired")
 	}
 	got, err := log.Read(remotelog.Query{Offset: q.offset, MaxOffset: q.end, MaxBytes: q.maxBytes, MinOneBatch: q.minOne,

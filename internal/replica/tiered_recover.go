@@ -98,8 +98,9 @@ func (p *Partition) scheduleRecovery() {
 	p.topic.set.recovering = append(p.topic.set.recovering, p)
 }
 
-// resumeRecovery starts the next attempt of a pending recovery if it is due.
-func (p *Partition) resumeRecovery() {
+// ResumeRecovery starts the next attempt of a pending recovery if it is due. It does not block. A recovery has no timer: it
+// is resumed by requests, by the fetcher, and for an idle leader by the periodic scan of package tiering.
+func (p *Partition) ResumeRecovery() {
 	job, s := p.recovery.Load(), p.topic.set
 	if job == nil || p.Gone() {
 		return

@@ -219,7 +219,7 @@ func TestLeaderThatLostItsLogResumesAtTheRemoteEnd(t *testing.T) {
 				}
 				l.store.inject(objstoretest.Fault{})
 				for range 10 {
-					l.part(1, "t").Leads()
+					l.part(1, "t").ResumeRecovery()
 					time.Sleep(time.Second)
 				}
 				l.mustProduce(1, "t", "f")

@@ -121,6 +121,7 @@ func (m *Manager) view(p *partition) (view, bool) {
 		return v, false
 	}
 	v.log = v.replica.Log()
+	v.replica.ResumeRecovery()
 	v.epoch, v.leads = v.replica.Leads()
 	mp := image.TopicByID(p.key.TopicID).Partition(p.key.Partition)
 	if v.partitionEpoch = mp.PartitionEpoch; !v.leads && mp.Leader == m.o.BrokerID {
