@@ -132,7 +132,6 @@ func (n *Node) buildServers() {
 		MaxRequestBytes: n.cfg.Int("socket.request.max.bytes"),
 		MaxMemory:       requestMemory(n.cfg),
 		MaxIdle:         time.Duration(n.cfg.Long("connections.max.idle.ms")) * time.Millisecond,
-		Trim:            trimMemory,
 		Log:             n.logger(logging.Server),
 	}
 	if len(n.controllerListeners) > 0 {

@@ -27,9 +27,8 @@ const (
 // join starts the quorum, registers this broker, and waits until its own image shows it as unfenced. At that point the
 // partitions that it leads are ready.
 func (n *Node) join(ctx context.Context) error {
-	n.trimmer = newTrimmer()
 	n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
-		n.reconfigure, n.countElections, n.logReplicaChanges, n.snapshots.step, n.trimmer.step,
+		n.reconfigure, n.countElections, n.logReplicaChanges, n.snapshots.step,
 	}
 	if n.isBroker() {
 		if err := n.prepareRegistration(); err != nil {
@@ -48,7 +47,7 @@ func (n *Node) join(ctx context.Context) error {
 		strays := assignment.NewStrays(n.log, n.dirs, n.cfg.NodeID(), func() bool { return n.metadataLog.Mode().Recoveries > 0 })
 		n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
 			n.reconfigure, strays.Step, n.replicas.Apply, n.notifyCoordinators,
-			n.countElections, n.logReplicaChanges, n.snapshots.step, n.trimmer.step, n.confirmShutdowns,
+			n.countElections, n.logReplicaChanges, n.snapshots.step, n.confirmShutdowns,
 			n.assigner.Step, n.logEnds.Step, n.logIneffectiveConfigs, n.diskUsage.Step, n.orphans.Apply,
 		}
 	}

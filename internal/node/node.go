@@ -81,7 +81,6 @@ type Node struct {
 	metadataLog metadataLog
 	publisher   *publisher
 	snapshots   *snapshots
-	trimmer     *trimmer
 	unobserve   func()
 
 	channel   *membership.Channel

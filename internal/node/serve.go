@@ -220,7 +220,6 @@ func (n *Node) stopBroker() {
 	if n.remote != nil {
 		n.remote.Close()
 	}
-	n.trimmer.close()
 	n.snapshots.close()
 	n.replicas.Close()
 }

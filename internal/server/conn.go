@@ -52,8 +52,7 @@ type Conn struct {
 	partialSince     atomic.Int64 // when the wait for the rest of a request started, in ms, or 0
 	closing          atomic.Bool
 	handshakeStarted atomic.Bool // TLS handshake bytes have been received
-	renewing         atomic.Bool // the goroutine is about to be replaced; see renew.go
-	used             atomic.Bool // the goroutine has run a handler
+	used             atomic.Bool // a request has arrived since the sweep last found the connection idle
 
 	muted  *mute                         // set by Mute; owned by the connection's goroutine
 	paused atomic.Pointer[chan struct{}] // set during a pause; abort closes it
@@ -120,35 +119,29 @@ func newConn(s *Server, nc net.Conn, listener string, security *Security) *Conn 
 	return c
 }
 
-// runRequests is the connection's goroutine. It reads requests and passes them to the handler,
-// and returns when the connection ends or another goroutine has replaced it.
+// runRequests is the connection's goroutine. It reads requests and passes them to the handler until the connection ends.
 func (c *Conn) runRequests() {
-	for c.serveNext() {
-		if c.used.Load() {
-			c.serveActive()
+	for {
+		if err := c.serveNext(); err != nil {
+			c.end(err)
 			return
 		}
 	}
 }
 
-// serveNext waits for data and processes all complete requests. It returns false if the goroutine must exit.
-func (c *Conn) serveNext() bool {
+// serveNext waits for data and processes all complete requests.
+func (c *Conn) serveNext() error {
 	if err := c.fill(); err != nil {
-		if !c.renewed(err) {
-			c.end(err)
-		}
-		return false
+		return err
 	}
 	if err := c.dispatch(); err != nil {
-		c.end(err)
-		return false
+		return err
 	}
 	size, frame := c.in.prepareRead()
 	if size > 0 && !c.grow(size, frame) {
-		c.end(errBroken)
-		return false
+		return errBroken
 	}
-	return true
+	return nil
 }
 
 // grow enlarges the read buffer for a large request, waiting for memory if necessary.

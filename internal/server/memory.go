@@ -24,7 +24,7 @@ type memory struct {
 	used atomic.Int64 // changed only while mu is held
 
 	mu        sync.Mutex
-	peak      int64         // maximum of used since resetPeak
+	peak      int64         // maximum of used, with which tests check the limit
 	waits     []*memoryWait // sorted by request size
 	overdraft *Conn         // the connection that may exceed the limit
 }
@@ -146,35 +146,3 @@ func (m *memory) contended() bool {
 
 // underPressure reports whether more than half of the memory is used.
 func (m *memory) underPressure() bool { return m.max > 0 && m.used.Load() > m.max/2 }
-
-// resetPeak returns the peak usage since the last call, and resets it.
-func (m *memory) resetPeak() int64 {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	high := m.peak
-	m.peak = m.used.Load()
-	return high
-}
-
-// Thresholds for returning memory to the OS after a burst of large requests. The Go runtime would otherwise retain it
-// for minutes.
-const (
-	trimBytes      = 64 << 20
-	trimIntervalMs = 10_000
-)
-
-// burst detects the end of a burst.
-type burst struct {
-	peak   int64 // maximum use since memory was last trimmed
-	lastMs int64
-}
-
-// over reports whether the burst has ended and memory should be trimmed. recent is the peak usage since the last call.
-func (b *burst) over(recent, nowMs int64) bool {
-	b.peak = max(b.peak, recent)
-	if b.peak < trimBytes || recent > b.peak/4 || nowMs-b.lastMs < trimIntervalMs {
-		return false
-	}
-	b.peak, b.lastMs = recent, nowMs
-	return true
-}

@@ -34,7 +34,7 @@ func TestRequestsHaveBoundedMemory(t *testing.T) {
 		mustWrite(t, large, frame(keyEcho, 2, make([]byte, size-12)...))
 		readResponse(t, large)
 		// One request may exceed the limit, and every connection always gets a read buffer.
-		if high := s.memory.resetPeak(); high > most+2*size+21*readBufBytes {
+		if high := s.memory.peakUsage(); high > most+2*size+21*readBufBytes {
 			t.Errorf("%d bytes were held, of %d", high, most)
 		}
 	})
@@ -59,7 +59,7 @@ func TestResponsesHaveBoundedMemory(t *testing.T) {
 		if _, body := readResponse(t, reader); len(body) != size-12 {
 			t.Errorf("response of %d bytes", len(body))
 		}
-		if high := s.memory.resetPeak(); high > most+2*size {
+		if high := s.memory.peakUsage(); high > most+2*size {
 			t.Errorf("%d bytes were held, of %d", high, most)
 		}
 	})
@@ -198,4 +198,10 @@ func TestLimitsOfListeners(t *testing.T) {
 		second.Close()
 		works(<-third)
 	})
+}
+
+func (m *memory) peakUsage() int64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.peak
 }

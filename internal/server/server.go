@@ -32,10 +32,6 @@ type Config struct {
 	// result rejects the connection, which is closed after that delay. It must not block.
 	AdmitConnection func(from netip.Addr, protected bool) time.Duration
 
-	// Trim, if not nil, is called when many connections have become idle. It returns memory to the
-	// system (debug.FreeOSMemory).
-	Trim func()
-
 	Metrics *metrics.Server // may be nil
 
 	Log *slog.Logger

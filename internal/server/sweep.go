@@ -90,6 +90,22 @@ func (c *Conn) responsesWait() bool {
 	return !q.idle()
 }
 
+// idleAfterMs is how long a connection must be unused before its response queue is shrunk.
+const idleAfterMs = 5_000
+
+// becameIdle reports whether the connection is idle and has not been marked as such.
+func (c *Conn) becameIdle(nowMs int64) bool {
+	v := c.phase.Load()
+	return phase(v&(1<<phaseBits-1)) == phaseParked && nowMs-v>>phaseBits > idleAfterMs && c.used.Load()
+}
+
+func (c *Conn) markIdle() {
+	c.used.Store(false)
+	if q := c.queue.Load(); q != nil {
+		q.shrinkIfIdle()
+	}
+}
+
 // sweepInterval returns a tenth of the shortest timeout, within fixed bounds, so that timeouts are enforced with about
 // 10% accuracy.
 func (cfg *Config) sweepInterval() time.Duration {
@@ -102,9 +118,7 @@ func (s *Server) runSweep() {
 	defer s.loops.Done()
 	tick := time.NewTicker(s.cfg.sweepInterval())
 	defer tick.Stop()
-	var due, grown []*Conn
-	var waves renewals
-	var large burst
+	var due, idle []*Conn
 	for {
 		select {
 		case <-s.stopping:
@@ -116,14 +130,14 @@ func (s *Server) runSweep() {
 		if awaited {
 			s.log.Warn("Requests are waiting for memory: queued.max.request.bytes has been reached")
 		}
-		due, grown = due[:0], grown[:0]
+		due, idle = due[:0], idle[:0]
 		s.mu.Lock()
 		for c := range s.open {
 			switch {
 			case c.overdue(nowMs, &s.cfg, awaited) != "":
 				due = append(due, c)
-			case c.oversized(nowMs):
-				grown = append(grown, c)
+			case c.becameIdle(nowMs):
+				idle = append(idle, c)
 			}
 		}
 		s.mu.Unlock()
@@ -131,13 +145,10 @@ func (s *Server) runSweep() {
 			s.log.Debug("Closing connection", "remote", c.remote, "reason", c.overdue(nowMs, &s.cfg, awaited))
 			c.abort()
 		}
-		for _, c := range grown {
-			c.renew()
-		}
-		if (waves.due(len(grown), nowMs) || large.over(s.memory.resetPeak(), nowMs)) && s.cfg.Trim != nil {
-			s.cfg.Trim()
+		for _, c := range idle {
+			c.markIdle()
 		}
 		clear(due)
-		clear(grown)
+		clear(idle)
 	}
 }

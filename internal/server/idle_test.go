@@ -19,7 +19,7 @@ func only(t *testing.T, s *Server) *Conn {
 	return nil
 }
 
-func TestIdleConnectionGetsANewGoroutine(t *testing.T) {
+func TestIdleConnectionKeepsServing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _, c := startPipe(t, Config{}, newTestHandler())
 		for i := range int32(3) {
@@ -31,11 +31,11 @@ func TestIdleConnectionGetsANewGoroutine(t *testing.T) {
 			}
 			time.Sleep(time.Minute)
 			synctest.Wait()
-			if conn := only(t, s); conn.used.Load() || conn.renewing.Load() {
-				t.Error("the goroutine was not replaced")
+			if only(t, s).used.Load() {
+				t.Error("the sweep has not marked the connection as idle")
 			}
 		}
-		// A partially received frame survives the renewal, and the request completes.
+		// A partially received frame survives the sweep, and the request completes.
 		in := frame(keyEcho, 9, []byte("abc")...)
 		mustWrite(t, c, in[:6])
 		time.Sleep(time.Minute)
@@ -46,7 +46,7 @@ func TestIdleConnectionGetsANewGoroutine(t *testing.T) {
 	})
 }
 
-func TestRenewedConnectionIsClosedWhenIdle(t *testing.T) {
+func TestUsedConnectionIsClosedWhenIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
 		s, _, c := startPipe(t, Config{MaxIdle: time.Minute}, h)
@@ -64,7 +64,7 @@ func TestRenewedConnectionIsClosedWhenIdle(t *testing.T) {
 	})
 }
 
-func TestShutdownOfRenewedConnections(t *testing.T) {
+func TestShutdownOfIdleConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
 		s, l, first := startPipe(t, Config{}, h)
@@ -80,21 +80,4 @@ func TestShutdownOfRenewedConnections(t *testing.T) {
 			t.Errorf("stopped after %v, handler notified of %d", d, h.gone)
 		}
 	})
-}
-
-func TestMemoryIsTrimmedAfterBurst(t *testing.T) {
-	var r renewals
-	now := int64(1_000_000)
-	for i, step := range []struct {
-		n    int
-		want bool
-	}{{999, false}, {0, false}, {1, false}, {0, true}, {0, false}, {5000, false}, {0, false}} {
-		now += 3_000
-		if got := r.due(step.n, now); got != step.want {
-			t.Errorf("step %d: %v", i, got)
-		}
-	}
-	if now += renewalBurstIntervalMs; !r.due(0, now) {
-		t.Error("the second wave was never trimmed")
-	}
 }
