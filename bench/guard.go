@@ -87,7 +87,8 @@ func guard(args []string) error {
 			if worse < guardFailures {
 				break
 			}
-			if slow {
+			// For an absolute row, the baseline value is a few milliseconds or MiB and is dominated by noise.
+			if slow || r.absolute {
 				before, err := lastRelease()
 				if err != nil {
 					return err
@@ -155,10 +156,7 @@ func (r row) guard(a, b kind, dir string, limit float64) (worse int, ratios []fl
 		}
 		ratio := res.median(ratioOf)
 		ratios = append(ratios, ratio)
-		// For an absolute row, the baseline value is a few milliseconds or MiB and is dominated by noise. Such a row
-		// regresses only if it also misses its target.
-		harmless := r.absolute && res.median(brolgaOf) <= r.target
-		if ratio > limit && !harmless {
+		if ratio > limit {
 			worse++
 		}
 	}

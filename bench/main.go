@@ -145,7 +145,7 @@ const lineFormat = "%-31s %-42s %-15s %9s %9s %7s %6.0f%% %6s %8d %s\n"
 
 func (r row) print(res *result) {
 	status := "ok"
-	if r.score(res) > r.target {
+	if r.target > 0 && r.score(res) > r.target {
 		status = "above target"
 	}
 	if res.unsteady {

@@ -14,7 +14,7 @@ type row struct {
 	desc string
 	unit string
 	// target is the maximum for brolga's value: a multiple of the baseline's value or, if absolute is set, a value in the
-	// row's unit.
+	// row's unit. It is 0 if the row has none, or one only in comparison with Kafka.
 	target   float64
 	absolute bool
 	nodes    int // number of brokers; 0 means 1
@@ -51,10 +51,10 @@ func rows() []row {
 		{name: "fetch-tail", desc: "tailing fetch, 1 consumer", unit: "CPU µs/response", target: 1.4, on: tailing(1, 4*time.Second)},
 		{name: "fetch-tail-10-consumers", desc: "tailing fetch, 10 consumers", unit: "CPU µs/response", target: 1.4,
 			on: tailing(10, 4*time.Second)},
-		{name: "startup", desc: "startup to first acknowledged record", unit: "ms", target: 60, absolute: true, cold: firstAck},
-		{name: "idle-memory", desc: "idle memory", unit: "MiB", target: 48, absolute: true, cold: idleMemory},
+		{name: "startup", desc: "startup to first acknowledged record", unit: "ms", absolute: true, cold: firstAck},
+		{name: "idle-memory", desc: "idle memory", unit: "MiB", absolute: true, cold: idleMemory},
 		{name: "idle-cpu", desc: "idle CPU", unit: "% of a core", target: 1, absolute: true, cold: idleCPU},
-		{name: "idle-connection-memory", desc: "memory per idle connection", unit: "KiB", target: 6, absolute: true,
+		{name: "idle-connection-memory", desc: "memory per idle connection", unit: "KiB", absolute: true,
 			memory: true, on: idleConnections(8000)},
 	}
 }

@@ -284,7 +284,8 @@ func (r *workloadReport) singleBrokerTable(m *markdown) {
 	m.row("Startup to the first acknowledged record", withUnit(b, "ms"), withUnit(k, "ms"), ratio(b/k),
 		verdict(b/k, 1/speedupTargets()["startup"]))
 	b, k = r.both("startup", memoryMiB)
-	m.row("Resident memory one second later", withUnit(b, "MiB"), withUnit(k, "MiB"), ratio(b/k), "None")
+	m.row("Resident memory one second later", withUnit(b, "MiB"), withUnit(k, "MiB"), ratio(b/k),
+		verdict(b/k, 1/speedupTargets()["idle-memory"]))
 }
 
 // verdict states a target maximum and whether the value meets it.
