@@ -30,16 +30,14 @@ type readers struct {
 	members   sync.WaitGroup
 }
 
-// TestGroupAcrossAnUpgrade verifies that a group keeps consuming while the nodes and its members are replaced. It
-// switches to the consumer protocol when the last node has been upgraded, and back to the classic protocol before the
-// rollback, as docs/operate/upgrades.md describes.
+// TestGroupAcrossAnUpgrade verifies that a group keeps consuming, and that members can join with the consumer protocol and
+// producers can use transactions, at every step of an upgrade and a rollback. The baseline disables both while any broker lacks
+// their capabilities.
 func TestGroupAcrossAnUpgrade(t *testing.T) {
 	t.Parallel()
-	harness.NightlyOnly(t)
-	const release = "3a4d381" // does not offer the consumer protocol
 	f := fleet.New(t, 3, "min.insync.replicas=2")
 	f.ExportClusterID(f.ClusterID)
-	newer, older := harness.Binary(t), olderBinary(t, release)
+	newer, older := harness.Binary(t), olderBinary(t, baseline)
 	f.Server.Binary = older
 	for _, n := range f.Nodes {
 		n.Start(t)
@@ -54,34 +52,25 @@ func TestGroupAcrossAnUpgrade(t *testing.T) {
 	load, r := begin(t, ctx, f), &readers{f: f}
 	r.replace(t, ctx, kgo.ServerSideBalancer())
 	r.awaitProgress(t)
-	f.Server.Binary = newer
-	for i, n := range f.Nodes {
-		n.Stop(t)
-		n.Start(t)
-		awaitInSync(t, ctx, admin)
-		r.awaitProgress(t)
-		if i == len(f.Nodes)-1 {
+	for _, program := range []string{newer, older} {
+		f.Server.Binary = program
+		for _, n := range f.Nodes {
+			n.Stop(t)
+			n.Start(t)
+			awaitInSync(t, ctx, admin)
 			awaitConsumerProtocol(t, ctx, admin)
+			r.replace(t, ctx, kgo.ServerSideBalancer())
+			r.awaitProgress(t)
+			r.awaitType(t, ctx, "consumer")
+			if _, _, err := f.Client(t, kgo.TransactionalID("upgrade")).ProducerID(ctx); err != nil {
+				t.Fatalf("failed to initialize a transactional producer after restarting node %d: %v", n.ID, err)
+			}
 		}
-		r.replace(t, ctx, kgo.ServerSideBalancer())
-		r.awaitProgress(t)
-	}
-	r.awaitType(t, ctx, "consumer")
-	r.replace(t, ctx)
-	r.awaitType(t, ctx, "classic")
-	f.Server.Binary = older
-	for _, n := range f.Nodes {
-		n.Stop(t)
-		n.Start(t)
-		awaitInSync(t, ctx, admin)
-		load.awaitProgress(t)
-		r.awaitProgress(t)
 	}
 	load.check(t, ctx, f)
 }
 
-// awaitConsumerProtocol waits until every node offers the consumer protocol, which a node does once all nodes have been
-// upgraded.
+// awaitConsumerProtocol waits until every node offers the consumer protocol.
 func awaitConsumerProtocol(t *testing.T, ctx context.Context, admin *kadm.Client) {
 	t.Helper()
 	waittest.Eventually(t, timeout, func() error {

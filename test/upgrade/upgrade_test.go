@@ -24,6 +24,7 @@ import (
 )
 
 const (
+	baseline   = "055cb387" // the oldest build that can share a cluster with this one
 	partitions = 3
 	topic      = "load"
 	timeout    = 90 * time.Second
