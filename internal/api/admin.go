@@ -36,19 +36,25 @@ func adminOperations() map[string]adminHandler {
 // adminHandler is an operation of the Admin API and the permission that it requires on the cluster.
 type adminHandler struct {
 	permission auth.Operation
-	serve      func(a *API, c *Call, arguments []byte) (any, error)
+	function   interface {
+		call(a *API, c *Call, arguments []byte) (any, error)
+	}
 }
 
-// adminOperation turns a function on documents into an adminHandler. The client receives the text of an error, with
-// the wire.ErrorCode that it wraps.
-func adminOperation[A, R any](permission auth.Operation, serve func(a *API, c *Call, arguments A) (R, error)) adminHandler {
-	return adminHandler{permission, func(a *API, c *Call, text []byte) (any, error) {
-		var arguments A
-		if err := json.Unmarshal(text, &arguments); err != nil {
-			return nil, reject(wire.InvalidRequest, fmt.Sprintf("Invalid arguments: %v.", err))
-		}
-		return serve(a, c, arguments)
-	}}
+// adminOperation returns an operation that the receiving broker serves.
+func adminOperation[A, R any](permission auth.Operation, f adminFunc[A, R]) adminHandler {
+	return adminHandler{permission, f}
+}
+
+// adminFunc implements an operation on documents. The client receives the text of an error, with the wire.ErrorCode that it wraps.
+type adminFunc[A, R any] func(a *API, c *Call, arguments A) (R, error)
+
+func (f adminFunc[A, R]) call(a *API, c *Call, text []byte) (any, error) {
+	var arguments A
+	if err := json.Unmarshal(text, &arguments); err != nil {
+		return nil, reject(wire.InvalidRequest, fmt.Sprintf("Invalid arguments: %v.", err))
+	}
+	return f(a, c, arguments)
 }
 
 // authorizeAdmin checks the operation's permission. An unknown operation requires DESCRIBE on the cluster.
@@ -90,7 +96,7 @@ func (a *API) runAdminOperation(c *Call, req *wire.AdminRequest) ([]byte, error)
 	case len(req.Arguments) > adminapi.MaxArgumentBytes:
 		return nil, reject(wire.InvalidRequest, fmt.Sprintf("The arguments exceed %d bytes.", adminapi.MaxArgumentBytes))
 	}
-	result, err := h.serve(a, c, req.Arguments)
+	result, err := h.function.call(a, c, req.Arguments)
 	if err != nil {
 		return nil, err
 	}

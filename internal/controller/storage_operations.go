@@ -9,7 +9,9 @@ import (
 )
 
 // storageHandler decides one operation of ChangeStorage for the broker that sent it.
-type storageHandler func(d *decision, broker int32, arguments []byte) (any, *apiError)
+type storageHandler interface {
+	serve(d *decision, broker int32, arguments []byte) (any, *apiError)
+}
 
 // storageHandlers returns the operations of ChangeStorage, by name.
 func storageHandlers() map[string]storageHandler {
@@ -31,15 +33,18 @@ func storageHandlers() map[string]storageHandler {
 	}
 }
 
-// storageOperation turns a function on documents into a storageHandler.
-func storageOperation[A, R any](serve func(d *decision, broker int32, arguments A) (R, *apiError)) storageHandler {
-	return func(d *decision, broker int32, text []byte) (any, *apiError) {
-		var arguments A
-		if err := json.Unmarshal(text, &arguments); err != nil {
-			return nil, reject(wire.InvalidRequest, "Invalid arguments: %v.", err)
-		}
-		return serve(d, broker, arguments)
+// storageFunc is a storageHandler that takes and returns documents.
+type storageFunc[A, R any] func(d *decision, broker int32, arguments A) (R, *apiError)
+
+// storageOperation infers the types of a function's documents.
+func storageOperation[A, R any](f storageFunc[A, R]) storageHandler { return f }
+
+func (f storageFunc[A, R]) serve(d *decision, broker int32, text []byte) (any, *apiError) {
+	var arguments A
+	if err := json.Unmarshal(text, &arguments); err != nil {
+		return nil, reject(wire.InvalidRequest, "Invalid arguments: %v.", err)
 	}
+	return f(d, broker, arguments)
 }
 
 // ChangeStorage runs an operation of backup or restore. A rejected operation changes nothing. The result is
@@ -64,15 +69,15 @@ func (d *decision) changeStorage(req *wire.ChangeStorageRequest) (any, *apiError
 	if _, f := d.brokerOf(req.BrokerId, req.BrokerEpoch); f != nil {
 		return nil, f
 	}
-	serve := storageHandlers()[req.Operation]
+	handler := storageHandlers()[req.Operation]
 	switch {
 	case d.image.Feature(metadata.StorageVersion) < metadata.BackupLevel:
 		return nil, reject(wire.UnsupportedVersion, "Backups require the feature %[1]s. Upgrade all nodes, then run "+
 			"kafka-features upgrade --feature %[1]s=%[2]d.", metadata.StorageVersion, metadata.BackupLevel)
-	case serve == nil:
+	case handler == nil:
 		return nil, reject(wire.UnsupportedVersion, "The controller does not support this operation. It may run an earlier release.")
 	}
-	return serve(d, req.BrokerId, req.Arguments)
+	return handler.serve(d, req.BrokerId, req.Arguments)
 }
 
 // backupLevelInUse returns the reason why the storage feature cannot be downgraded below metadata.BackupLevel, or "". In that

@@ -1,0 +1,21 @@
+package api
+
+import (
+	"reflect"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/wire/wiretest"
+)
+
+func TestAdminDocumentsMatchGolden(t *testing.T) {
+	got := map[string]string{}
+	for name, h := range adminOperations() {
+		signature := reflect.TypeOf(h.function)
+		got[name+" arguments"] = wiretest.Documents(t, signature.In(2))
+		got[name+" result"] = wiretest.Documents(t, signature.Out(0))
+	}
+	got["balance.plan result"] = wiretest.Documents(t, reflect.TypeFor[*adminapi.BalancePlan]())
+	got["balance.status result"] = wiretest.Documents(t, reflect.TypeFor[*adminapi.BalanceStatus]())
+	wiretest.Golden(t, "testdata/admin.golden", got)
+}

@@ -1,0 +1,75 @@
+package wire
+
+import (
+	"encoding/hex"
+	"fmt"
+	"reflect"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/wire/wiretest"
+)
+
+// goldenMessages returns examples of the private messages. They name their fields, so that reordering a definition changes the bytes.
+func goldenMessages() []Message {
+	pointer := RemoteLogRecord{
+		TopicId: UUID{1}, PartitionId: 2, ManifestObject: UUID{3}, ManifestGeneration: 4, ManifestOffset: 500, ManifestLength: 6,
+		StartOffset: 7, EndOffset: 1 << 40, LastEpoch: -1, Bytes: 10, Version: 11,
+	}
+	state := StorageRecord{StorageId: UUID{1}, Generation: 2, Version: 3, CollectedMs: 4, Tokens: []UUID{{5}, {6}}}
+	return []Message{
+		&RaftMessagesRequest{ClusterId: "c", NodeId: 1, DirectoryId: UUID{2}, Messages: [][]byte{{3}, {}, {4, 5}}, Context: []byte{6}},
+		&RaftMessagesRequest{Context: []byte{}},
+		&RaftMessagesResponse{ErrorCode: InconsistentClusterId, ErrorMessage: new("no")},
+		&RaftMessagesResponse{State: &RaftState{LeaderId: -1, LastEpoch: 2, LastIndex: 3, Detail: []byte{4}}},
+		&RaftMessagesResponse{State: &RaftState{}},
+		&ReportLogEndsRequest{BrokerId: 1, BrokerEpoch: 2, Partitions: []LogEnd{
+			{TopicId: UUID{3}, Partition: 4, CurrentLeaderEpoch: 5, LastEpoch: 6, EndOffset: 7}, {},
+		}},
+		&ReportLogEndsResponse{ErrorCode: StaleBrokerEpoch},
+		&BalanceRequest{Action: "plan", Kind: "decommission", Id: "x", BrokerIds: []int32{4, 5}, Throttle: 6, Force: true},
+		&ReportDiskUsageRequest{BrokerId: 1, Survey: "s", FreeBytes: -1, Replicas: []ReplicaSize{{TopicId: UUID{2}, Partition: 3, Bytes: 4}, {}}},
+		&ReportDiskUsageResponse{ErrorCode: NotController},
+		&AdminRequest{Operation: "storage.status", Arguments: []byte("{}")},
+		&DocumentResponse{ErrorCode: InvalidRequest, ErrorMessage: new("no"), Body: []byte("{}")},
+		&UpdateRemoteLogsRequest{BrokerId: 1, BrokerEpoch: 2, Updates: []RemoteLogUpdate{
+			{Log: pointer, LeaderEpoch: 3, OldestGeneration: -1}, {},
+		}},
+		&UpdateRemoteLogsResponse{ErrorCode: NotController, Results: []ErrorCode{None, FencedLeaderEpoch}},
+		&UpdateStorageRequest{BrokerId: 1, BrokerEpoch: 2, State: state},
+		&UpdateStorageResponse{ErrorCode: InvalidUpdateVersion},
+		&ChangeStorageRequest{BrokerId: 1, BrokerEpoch: 2, Operation: "backup.register", Arguments: []byte("{}")},
+		&BackupRequest{Operation: "pause", Arguments: []byte{1}},
+		&pointer,
+		&RemoveRemoteLogsRecord{TopicId: UUID{1}},
+		&state,
+		&BackupRecord{Id: UUID{1, 255}, Generation: 2, Length: 3, Name: "name", TimeMs: 4, Complete: true},
+		&RemoveBackupRecord{Id: UUID{1}},
+		&RemoveRemoteLogRecord{TopicId: UUID{1}, PartitionId: 2},
+		&RestoreRecord{
+			BackupId: UUID{1}, BackupTimeMs: 2, SourceUrl: "file:///x", SourceId: UUID{3}, SourceGeneration: 4, HoldId: UUID{5}, LeaderEpoch: 6,
+			Lazy: true, FirstProducerId: 7, PlanId: UUID{8},
+		},
+		&RestoredTopicRecord{TopicId: UUID{1}, Finished: true},
+	}
+}
+
+func TestPrivateMessagesMatchGolden(t *testing.T) {
+	got, examples := map[string]string{}, map[string]int{}
+	for _, m := range goldenMessages() {
+		checkPrivateRoundTrip(t, m)
+		typ := reflect.TypeOf(m).Elem()
+		examples[typ.Name()]++
+		name := fmt.Sprint(typ.Name(), " ", examples[typ.Name()])
+		got[name] = hex.EncodeToString(m.Append(nil, 0))
+		got[typ.Name()+" zero"] = hex.EncodeToString(reflect.New(typ).Interface().(Message).Append(nil, 0))
+		switch m := m.(type) {
+		case Record:
+			got[name+" stored"] = hex.EncodeToString(AppendMetadataRecord(nil, m, 0))
+			got[name+" printed"] = string(m.AppendJSON(nil, 0))
+		case Request:
+			api, _ := LookupAPI(m.APIKey())
+			got[typ.Name()+" API"] = fmt.Sprintf("%+v", api)
+		}
+	}
+	wiretest.Golden(t, "testdata/private.golden", got)
+}
