@@ -18,7 +18,7 @@ func (a *API) raftMessages(_ *Call, req *wire.RaftMessagesRequest) *wire.RaftMes
 		if err != nil {
 			return &wire.RaftMessagesResponse{ErrorCode: wire.InvalidRequest, ErrorMessage: new(err.Error())}
 		}
-		return &wire.RaftMessagesResponse{State: state}
+		return state
 	}
 	code, message := a.receiveRaft(req)
 	resp := &wire.RaftMessagesResponse{ErrorCode: code}

@@ -38,7 +38,7 @@ type participant struct {
 	request  []entry
 	response *message
 	marks    map[metadata.RemoteLogKey]entry
-	counted  progress // what the job's status includes
+	counted  wire.BackupProgress // what the job's status includes
 }
 
 // storeProbe stores the object by which brokers recognize that they share the coordinator's store.
@@ -81,7 +81,7 @@ func (a *attempt) setPhase(phase string) { a.m.update(func() { a.job.status.Phas
 
 // call runs an operation on a broker.
 func (a *attempt) call(broker int32, operation string, entries []entry) (*message, error) {
-	req := &wire.BackupRequest{Operation: operation, Arguments: (&message{header: header{Attempt: a.id}, entries: entries}).encode()}
+	req := &wire.BackupRequest{Operation: operation, Arguments: (&message{attempt: a.id, entries: entries}).encode()}
 	var resp *wire.DocumentResponse
 	var err error
 	if broker == a.m.o.BrokerID {
@@ -107,7 +107,7 @@ func (a *attempt) step(operation string) error {
 			return nil
 		}
 		response, err := a.call(b.id, operation, b.request)
-		for err == nil && (operation == opBegin || operation == opUpload) && !a.count(b, response.Progress) {
+		for err == nil && (operation == opBegin || operation == opUpload) && !a.count(b, response.progress) {
 			if err = a.ctx.Err(); err == nil {
 				response, err = a.call(b.id, opPoll, nil)
 			}
@@ -128,7 +128,7 @@ func (a *attempt) step(operation string) error {
 }
 
 // count adds a broker's progress to the job's status, and reports whether its uploads are done.
-func (a *attempt) count(b *participant, p progress) bool {
+func (a *attempt) count(b *participant, p wire.BackupProgress) bool {
 	a.m.mu.Lock()
 	defer a.m.mu.Unlock()
 	a.job.status.UploadedBytes += p.Bytes - b.counted.Bytes
@@ -224,7 +224,7 @@ func (a *attempt) uploadBacklog() error {
 	for _, b := range a.brokers {
 		if b.response != nil {
 			a.keep(b.response.entries)
-			if b.response.Progress.More && len(b.response.entries) > 0 {
+			if b.response.progress.More && len(b.response.entries) > 0 {
 				err = errMoreBacklog
 			}
 		}
@@ -255,7 +255,7 @@ func (a *attempt) checkpoint() (consistent bool, err error) {
 		for _, e := range b.response.entries {
 			b.marks[e.Key] = e
 		}
-		if longest = max(longest, b.response.Progress.PauseMicros); !b.response.Progress.Paused {
+		if longest = max(longest, b.response.progress.PauseMicros); !b.response.progress.Paused {
 			consistent = false
 			err = cmp.Or(err, fmt.Errorf("broker %d: the checkpoint took longer than %v; a broker or the network is overloaded", b.id, PauseLimit))
 		}

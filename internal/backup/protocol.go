@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 
@@ -33,17 +32,6 @@ type attemptID struct {
 	Verify bool
 }
 
-// progress is the state of a broker's part of an attempt.
-type progress struct {
-	// Done is set once the uploads of a step have ended, and More if that left part of the backlog for another attempt.
-	Done, More bool
-	// Paused is set in the response to opResume if the pause was not interrupted.
-	Paused      bool
-	PauseMicros int64
-	Partitions  int32 // uploaded up to the checkpoint
-	Bytes       int64
-}
-
 // entry is the state of one partition.
 type entry struct {
 	Key metadata.RemoteLogKey
@@ -56,19 +44,12 @@ type entry struct {
 	Complete bool
 }
 
-// header is the fixed part of a message.
-type header struct {
-	Version  int16
-	Attempt  attemptID // in requests
-	Progress progress  // in responses
-	Entries  int32
-}
-
-// message is the argument or the result of an operation. Its fields are encoded in order, big-endian and without padding,
-// because it may describe 100,000 partitions.
+// message is the argument or the result of an operation. It is sent as a wire.BackupMessage instead of JSON, because it may
+// describe 100,000 partitions.
 type message struct {
-	header
-	entries []entry
+	attempt  attemptID           // in requests
+	progress wire.BackupProgress // in responses
+	entries  []entry
 	// problem is the first reason why a partition was not uploaded.
 	problem string
 }
@@ -76,37 +57,48 @@ type message struct {
 var errMalformed = errors.New("malformed backup message")
 
 func (m *message) encode() []byte {
-	h := m.header
-	h.Entries = int32(len(m.entries))
-	b, err := binary.Append(nil, binary.BigEndian, &h)
-	if err == nil {
-		b, err = binary.Append(b, binary.BigEndian, m.entries)
+	id := m.attempt
+	w := wire.BackupMessage{Progress: m.progress, Entries: make([]wire.BackupEntry, len(m.entries)), Attempt: wire.BackupAttempt{
+		StorageId: id.StorageID, ProbeId: id.Probe.ID, ProbeGeneration: id.Probe.Generation,
+		Coordinator: id.Coordinator, Offset: id.Offset, Verify: id.Verify,
+	}}
+	for i, e := range m.entries {
+		l, at := e.Log, e.Log.Manifest
+		w.Entries[i] = wire.BackupEntry{
+			TopicId: e.Key.TopicID, Partition: e.Key.Partition, RewrittenMs: e.RewrittenMs, Epoch: e.Epoch, Complete: e.Complete,
+			ManifestObject: at.Object, ManifestGeneration: at.Generation, ManifestOffset: at.Offset, ManifestLength: at.Length,
+			StartOffset: l.StartOffset, EndOffset: l.EndOffset, LastEpoch: l.LastEpoch, Bytes: l.Bytes, Version: l.Version,
+		}
 	}
-	if err != nil {
-		panic("BUG: " + err.Error())
-	}
-	return append(b, m.problem...)
+	return append(w.Append(nil, 0), m.problem...)
 }
 
 func decodeMessage(b []byte) (*message, error) {
-	m := new(message)
-	n, err := binary.Decode(b, binary.BigEndian, &m.header)
+	var w wire.BackupMessage
+	r := wire.NewReader(b)
+	w.Decode(r, 0)
 	switch {
-	case err != nil || m.Entries < 0 || int(m.Entries) > (len(b)-n)/binary.Size(entry{}):
+	case r.Err() != nil:
 		return nil, errMalformed
-	case m.Version != 0:
-		return nil, fmt.Errorf("%w: unknown version %d", errMalformed, m.Version)
+	case w.Version != 0:
+		return nil, fmt.Errorf("%w: unknown version %d", errMalformed, w.Version)
 	}
-	b, m.entries = b[n:], make([]entry, m.Entries)
-	if n, err = binary.Decode(b, binary.BigEndian, m.entries); err != nil {
-		return nil, errMalformed
-	}
-	for i := range m.entries {
-		if !m.entries[i].Log.Valid() && m.entries[i].Log.Manifest != (metadata.ManifestLocation{}) {
+	id := w.Attempt
+	m := &message{progress: w.Progress, entries: make([]entry, len(w.Entries)), problem: string(r.Rest()), attempt: attemptID{
+		StorageID: id.StorageId, Probe: remotelog.Object{ID: id.ProbeId, Generation: id.ProbeGeneration},
+		Coordinator: id.Coordinator, Offset: id.Offset, Verify: id.Verify,
+	}}
+	for i, e := range w.Entries {
+		l := metadata.RemoteLog{StartOffset: e.StartOffset, EndOffset: e.EndOffset, LastEpoch: e.LastEpoch, Bytes: e.Bytes, Version: e.Version}
+		l.Manifest = metadata.ManifestLocation{
+			Object: e.ManifestObject, Generation: e.ManifestGeneration, Offset: e.ManifestOffset, Length: e.ManifestLength,
+		}
+		if !l.Valid() && l.Manifest != (metadata.ManifestLocation{}) {
 			return nil, fmt.Errorf("%w: invalid manifest pointer", errMalformed)
 		}
+		key := metadata.RemoteLogKey{TopicID: e.TopicId, Partition: e.Partition}
+		m.entries[i] = entry{Key: key, Log: l, RewrittenMs: e.RewrittenMs, Epoch: e.Epoch, Complete: e.Complete}
 	}
-	m.problem = string(b[n:])
 	return m, nil
 }
 

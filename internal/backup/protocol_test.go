@@ -22,17 +22,16 @@ func exampleMessage() *message {
 		},
 		RewrittenMs: 20, Epoch: 21, Complete: true,
 	}, {Epoch: -1}}}
-	m.Attempt = attemptID{
+	m.attempt = attemptID{
 		StorageID: wire.UUID{1}, Probe: remotelog.Object{ID: wire.UUID{2}, Generation: 3}, Coordinator: 4, Offset: 5, Verify: true,
 	}
-	m.Progress = progress{Done: true, PauseMicros: 6, Partitions: 7, Bytes: 8}
-	m.Entries = 2
+	m.progress = wire.BackupProgress{Done: true, PauseMicros: 6, Partitions: 7, Bytes: 8}
 	return m
 }
 
 func TestMessagesMatchGolden(t *testing.T) {
 	paused := &message{entries: []entry{}}
-	paused.Progress.Paused = true
+	paused.progress.Paused = true
 	got := map[string]string{"operations": strings.Join([]string{opBegin, opPrepare, opPause, opResume, opUpload, opPoll, opEnd}, " ")}
 	for name, m := range map[string]*message{"full": exampleMessage(), "paused": paused} {
 		got[name] = hex.EncodeToString(m.encode())

@@ -53,7 +53,7 @@ func (m *Manager) serve(operation string, q *message) (*message, error) {
 	if operation == opBegin {
 		return m.begin(q)
 	}
-	s, err := m.enter(operation, q.Attempt)
+	s, err := m.enter(operation, q.attempt)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +102,7 @@ func (m *Manager) enter(operation string, id attemptID) (*session, error) {
 
 // begin replaces the broker's session, and starts to upload the backlog.
 func (m *Manager) begin(q *message) (*message, error) {
-	id := q.Attempt
+	id := q.attempt
 	image, err := m.awaitImage(m.ctx, id.Offset)
 	if err != nil {
 		return nil, err
@@ -161,7 +161,7 @@ func (s *session) run(uploads func() []entry) {
 func (s *session) poll() (response *message) {
 	s.m.await(s.m.ctx, s.m.o.Timing.Poll, func() bool {
 		response = new(s.response)
-		response.Progress.Done = !s.busy
+		response.progress.Done = !s.busy
 		return !s.busy
 	})
 	return response
@@ -196,7 +196,7 @@ func (s *session) resume() *message {
 	m.lastPause = paused
 	m.mu.Unlock()
 	response := &message{entries: make([]entry, 0, len(c.Marks))}
-	response.Progress.Paused, response.Progress.PauseMicros = c.Resume(), paused.Microseconds()
+	response.progress.Paused, response.progress.PauseMicros = c.Resume(), paused.Microseconds()
 	for i := range c.Marks {
 		if mark := &c.Marks[i]; mark.Epoch >= 0 {
 			offsets := metadata.RemoteLog{StartOffset: mark.Pin.Start, EndOffset: mark.End}

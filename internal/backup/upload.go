@@ -100,7 +100,7 @@ func (src source) uploadFullSegment(e *entry, deadline time.Time) bool {
 		return false
 	}
 	if m.o.Sched.Now().After(deadline) {
-		m.update(func() { src.s.response.Progress.More = true })
+		m.update(func() { src.s.response.progress.More = true })
 		return false
 	}
 	if src.findLast(base) != nil || src.uploadSegment(&next, !src.isPointer(base)) != nil {
@@ -157,8 +157,8 @@ func (s *session) noteProgress(partitions int32, bytes int64) {
 	s.m.o.Metrics.Backup.UploadedBytes.Add(bytes)
 	s.m.mu.Lock()
 	defer s.m.mu.Unlock()
-	s.response.Progress.Partitions += partitions
-	s.response.Progress.Bytes += bytes
+	s.response.progress.Partitions += partitions
+	s.response.progress.Bytes += bytes
 	s.progressAt = s.m.o.Sched.Now()
 }
 

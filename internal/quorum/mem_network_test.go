@@ -126,7 +126,7 @@ func (w *memNetwork) respond(n *node, frame []byte) ([]byte, error) {
 		resp = &wire.RaftMessagesResponse{}
 		if len(req.Messages) == 0 {
 			state, _ := n.q.HandleQuery(&req)
-			resp = &wire.RaftMessagesResponse{State: state}
+			resp = state
 		} else if err := n.q.Receive(&req); err != nil {
 			text := err.Error()
 			resp = &wire.RaftMessagesResponse{ErrorCode: wire.InvalidRequest, ErrorMessage: &text}

@@ -127,8 +127,8 @@ func (s *PeerState) NeverContacted(nodeID int32) bool {
 	return m != nil && !m.Learner && m.DirectoryID.IsZero()
 }
 
-// Wire encodes the state for a RaftMessages response.
-func (s *PeerState) Wire() *wire.RaftState {
+// Wire encodes the state as a RaftMessages response.
+func (s *PeerState) Wire() *wire.RaftMessagesResponse {
 	b := wire.AppendInt32(wire.AppendCompactString(nil, s.ClusterID), s.NodeID)
 	for _, v := range []uint64{s.Term, s.Replicated, s.Admitted, s.First} {
 		b = wire.AppendInt64(b, int64(v))
@@ -143,15 +143,16 @@ func (s *PeerState) Wire() *wire.RaftState {
 	if !s.RestorePlan.IsZero() {
 		b = wire.AppendUUID(b, s.RestorePlan)
 	}
-	return &wire.RaftState{LeaderId: s.LeaderID, LastEpoch: s.LastEpoch, LastIndex: int64(s.LastIndex), Detail: b}
+	state := &wire.RaftState{LeaderId: s.LeaderID, LastEpoch: s.LastEpoch, LastIndex: int64(s.LastIndex)}
+	return &wire.RaftMessagesResponse{State: state, Detail: b}
 }
 
 // decodePeerState is the inverse of Wire.
-func decodePeerState(w *wire.RaftState) (s PeerState, err error) {
-	if w == nil || w.Detail == nil {
+func decodePeerState(w *wire.RaftMessagesResponse) (s PeerState, err error) {
+	if w.State == nil || w.Detail == nil {
 		return PeerState{}, peer.ErrUnsupportedBuild
 	}
-	s = PeerState{LeaderID: w.LeaderId, LastEpoch: w.LastEpoch, LastIndex: uint64(w.LastIndex)}
+	s = PeerState{LeaderID: w.State.LeaderId, LastEpoch: w.State.LastEpoch, LastIndex: uint64(w.State.LastIndex)}
 	r := wire.NewReader(w.Detail)
 	s.ClusterID, s.NodeID = r.CompactString(), r.Int32()
 	s.Term, s.Replicated, s.Admitted, s.First = uint64(r.Int64()), uint64(r.Int64()), uint64(r.Int64()), uint64(r.Int64())
@@ -192,12 +193,12 @@ func QueryPeer(conn *peer.Conn, nodeID int32, directoryID wire.UUID, query Query
 	case resp.ErrorCode != wire.None:
 		return PeerState{}, resp.ErrorCode
 	}
-	return decodePeerState(resp.State)
+	return decodePeerState(&resp)
 }
 
 // HandleQuery responds to a RaftMessages request without messages. With an Action it waits until the change is committed
 // or leadership is lost.
-func (q *Quorum) HandleQuery(req *wire.RaftMessagesRequest) (*wire.RaftState, error) {
+func (q *Quorum) HandleQuery(req *wire.RaftMessagesRequest) (*wire.RaftMessagesResponse, error) {
 	query, err := decodeQuery(req.Context)
 	if err != nil {
 		return nil, err

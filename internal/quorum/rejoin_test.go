@@ -387,7 +387,7 @@ func FuzzDecodePeerState(f *testing.F) {
 		if e, err := decodeEnvelope(b); err == nil && !slices.Equal(e.encode(), b[:24]) {
 			t.Errorf("%x became %+v", b, e)
 		}
-		if s, err := decodePeerState(&wire.RaftState{Detail: b}); err == nil {
+		if s, err := decodePeerState(&wire.RaftMessagesResponse{State: &wire.RaftState{}, Detail: b}); err == nil {
 			if again, err := decodePeerState(s.Wire()); err != nil || !reflect.DeepEqual(again, s) {
 				t.Errorf("%+v became %+v, %v", s, again, err)
 			}

@@ -33,19 +33,23 @@ func (l Listeners) Has(other Listeners) bool {
 
 // LookupAPI returns the API with the given key, which may be a private one.
 func LookupAPI(key int16) (API, bool) {
-	low, high := 0, len(apis)
+	table := apis[:]
+	if key >= PrivateAPIKeys {
+		table = privateAPIs[:]
+	}
+	low, high := 0, len(table)
 	for low < high {
 		middle := (low + high) / 2
 		switch {
-		case apis[middle].Key == key:
-			return apis[middle], true
-		case apis[middle].Key < key:
+		case table[middle].Key == key:
+			return table[middle], true
+		case table[middle].Key < key:
 			low = middle + 1
 		default:
 			high = middle
 		}
 	}
-	return privateAPI(key)
+	return API{}, false
 }
 
 // APIs returns all of Kafka's APIs, sorted by key.

@@ -85,7 +85,7 @@ func jsonUUIDs(dst []byte, v []UUID, null bool) []byte {
 	return jsonArray(dst, null, len(v), func(dst []byte, i int) []byte { return jsonString(dst, v[i].String()) })
 }
 
-func jsonNumbers[T int8 | int16 | int32 | int64](dst []byte, v []T, null bool) []byte {
+func jsonNumbers[T byte | int8 | int16 | int32 | int64](dst []byte, v []T, null bool) []byte {
 	return jsonArray(dst, null, len(v), func(dst []byte, i int) []byte { return strconv.AppendInt(dst, int64(v[i]), 10) })
 }
 

@@ -2,7 +2,8 @@
 // decoder, the request and response headers, and the tables of APIs and error codes.
 //
 // The gen_*.go files are generated from the message definitions in Kafka's jars; run `make generate` to update them.
-// The KAFKA_VERSION file in the repository root pins the release.
+// The KAFKA_VERSION file in the repository root pins the release. gen_private.go has brolga's own messages and records, which
+// are defined in the directory private.
 //
 // # Invariants
 //

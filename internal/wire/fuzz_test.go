@@ -51,7 +51,7 @@ func FuzzAnyRequest(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, key, version int16, body []byte) {
 		api, known := LookupAPI(key)
-		if !known {
+		if !known || key >= PrivateAPIKeys {
 			return
 		}
 		newMessage := func() Message { return NewRequest(key) }

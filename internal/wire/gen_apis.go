@@ -97,7 +97,7 @@ const (
 	APIKeyUnregisterController                  int16 = 94
 )
 
-// apis is sorted by key. APIs that Kafka has removed are omitted.
+// apis is sorted by key. Removed APIs are omitted.
 var apis = [...]API{
 	{APIKeyProduce, "Produce", 3, 13, 9, BrokerListener, false},
 	{APIKeyFetch, "Fetch", 4, 18, 12, BrokerListener | ControllerListener, false},

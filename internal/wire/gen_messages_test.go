@@ -2,7 +2,7 @@
 
 package wire
 
-// allMessages lists every generated message.
+// allMessages lists all of Kafka's messages.
 var allMessages = []messageInfo{
 	{"AbortTransactionRecord", "metadata", 25, 0, 0, 0, func() Message { return new(AbortTransactionRecord) }},
 	{"AbortedTxn", "data", -1, 0, 0, -1, func() Message { return new(AbortedTxn) }},

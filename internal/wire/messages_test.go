@@ -1,6 +1,9 @@
 package wire
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 // messageInfo describes a generated message for the tests.
 type messageInfo struct {
@@ -32,7 +35,7 @@ func (v versionRange) has(version int16) bool {
 }
 
 func lookupMessage(t testing.TB, name string) messageInfo {
-	for _, i := range allMessages {
+	for _, i := range slices.Concat(allMessages, allPrivateMessages) {
 		if i.name == name {
 			return i
 		}

@@ -20,7 +20,7 @@ func goldenMessages() []Message {
 		&RaftMessagesRequest{ClusterId: "c", NodeId: 1, DirectoryId: UUID{2}, Messages: [][]byte{{3}, {}, {4, 5}}, Context: []byte{6}},
 		&RaftMessagesRequest{Context: []byte{}},
 		&RaftMessagesResponse{ErrorCode: InconsistentClusterId, ErrorMessage: new("no")},
-		&RaftMessagesResponse{State: &RaftState{LeaderId: -1, LastEpoch: 2, LastIndex: 3, Detail: []byte{4}}},
+		&RaftMessagesResponse{State: &RaftState{LeaderId: -1, LastEpoch: 2, LastIndex: 3}, Detail: []byte{4}},
 		&RaftMessagesResponse{State: &RaftState{}},
 		&ReportLogEndsRequest{BrokerId: 1, BrokerEpoch: 2, Partitions: []LogEnd{
 			{TopicId: UUID{3}, Partition: 4, CurrentLeaderEpoch: 5, LastEpoch: 6, EndOffset: 7}, {},
@@ -39,6 +39,14 @@ func goldenMessages() []Message {
 		&UpdateStorageResponse{ErrorCode: InvalidUpdateVersion},
 		&ChangeStorageRequest{BrokerId: 1, BrokerEpoch: 2, Operation: "backup.register", Arguments: []byte("{}")},
 		&BackupRequest{Operation: "pause", Arguments: []byte{1}},
+		&BackupMessage{
+			Attempt:  BackupAttempt{StorageId: UUID{1}, ProbeId: UUID{2}, ProbeGeneration: 3, Coordinator: 4, Offset: 5, Verify: true},
+			Progress: BackupProgress{Done: true, PauseMicros: 6, Partitions: 7, Bytes: 8},
+			Entries: []BackupEntry{{
+				TopicId: UUID{9}, Partition: 10, ManifestObject: UUID{11}, ManifestGeneration: 12, ManifestOffset: 13, ManifestLength: 14,
+				StartOffset: 15, EndOffset: 16, LastEpoch: 17, Bytes: 18, Version: 19, RewrittenMs: 20, Epoch: 21, Complete: true,
+			}, {Epoch: -1}},
+		},
 		&pointer,
 		&RemoveRemoteLogsRecord{TopicId: UUID{1}},
 		&state,
@@ -69,6 +77,11 @@ func TestPrivateMessagesMatchGolden(t *testing.T) {
 		case Request:
 			api, _ := LookupAPI(m.APIKey())
 			got[typ.Name()+" API"] = fmt.Sprintf("%+v", api)
+		}
+	}
+	for _, info := range allPrivateMessages {
+		if examples[info.name] == 0 {
+			t.Errorf("goldenMessages has no %s", info.name)
 		}
 	}
 	wiretest.Golden(t, "testdata/private.golden", got)

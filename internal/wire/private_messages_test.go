@@ -65,7 +65,8 @@ func FuzzPrivateMessages(f *testing.F) {
 		f.Add(m.Append(nil, 0))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		for _, m := range privateMessages() {
+		for _, info := range allPrivateMessages {
+			m := info.new()
 			r := NewReader(b)
 			if m.Decode(r, 0); r.Err() == nil {
 				checkPrivateRoundTrip(t, m)

@@ -32,7 +32,7 @@ func TestRaftMessagesAreReadAsWritten(t *testing.T) {
 		{&RaftMessagesResponse{}, &RaftMessagesResponse{ErrorCode: 5}},
 		{&RaftMessagesRequest{Messages: [][]byte{{1}}, Context: []byte{4, 5}}, &RaftMessagesRequest{}},
 		{&RaftMessagesResponse{State: &RaftState{LeaderId: -1, LastEpoch: 2, LastIndex: 3}}, &RaftMessagesResponse{}},
-		{&RaftMessagesResponse{State: &RaftState{LastIndex: 3, Detail: make([]byte, 300)}}, &RaftMessagesResponse{}},
+		{&RaftMessagesResponse{State: &RaftState{LastIndex: 3}, Detail: make([]byte, 300)}, &RaftMessagesResponse{}},
 	} {
 		mustDecode(t, m.out, m.in.Append(nil, 0), 0)
 		if !reflect.DeepEqual(m.in, m.out) {

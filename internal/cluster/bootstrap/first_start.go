@@ -141,6 +141,6 @@ func (u *preClusterHandler) Serve(c *server.Conn, frame []byte, out *server.Resp
 	state := u.state
 	state.Rejoining = u.rejoining.Load()
 	out.B = wire.AppendResponseHeader(out.B, header.APIKey, header.APIVersion, header.CorrelationID)
-	out.B = (&wire.RaftMessagesResponse{State: state.Wire()}).Append(out.B, header.APIVersion)
+	out.B = state.Wire().Append(out.B, header.APIVersion)
 	return nil
 }

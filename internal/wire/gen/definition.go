@@ -18,8 +18,11 @@ type definition struct {
 	LatestVersionUnstable bool              `json:"latestVersionUnstable"`
 	Fields                []fieldDefinition `json:"fields"`
 	CommonStructs         []fieldDefinition `json:"commonStructs"`
+	About                 string            `json:"about"`
 
 	family family
+	// siblings are the other definitions that a field may name as its type.
+	siblings map[string]definition
 }
 
 // fieldDefinition is a field or a struct that several fields share.
@@ -33,6 +36,16 @@ type fieldDefinition struct {
 	Tag              *int              `json:"tag"`
 	Default          defaultValue      `json:"default"`
 	Fields           []fieldDefinition `json:"fields"`
+	About            string            `json:"about"`
+	EntityType       string            `json:"entityType"`
+	extensions
+}
+
+// extensions are the attributes of a field that Kafka's format lacks; see private/README.md.
+type extensions struct {
+	Packed     bool `json:"packed"`
+	Copy       bool `json:"copy"`
+	PrintBytes bool `json:"printBytes"`
 }
 
 // defaultValue is the text of a default, which may be a JSON string, number or boolean. As in Kafka, a JSON null means

@@ -7,16 +7,14 @@ var usesFlexible = regexp.MustCompile(`\bflexible\b`)
 
 // emitAppend writes the encoder of a struct.
 func emitAppend(w *writer, s *structType) {
-	method := "append"
 	if s.top {
-		method = "Append"
 		w.line("// Append implements Message.")
 	}
 	body := &writer{}
 	e := encoder{writer: body, s: s}
 	e.fields()
 	e.taggedFields()
-	w.line("func (m *%s) %s(dst []byte, version int16) []byte {", s.goName, method)
+	w.line("func (m *%s) %s(dst []byte, version int16) []byte {", s.goName, s.method("append"))
 	emitFlexible(w, s, body.String())
 	w.Write(body.Bytes())
 	w.line("return dst")
@@ -39,14 +37,14 @@ func (e *encoder) field(f *field, in versions, flexible string, tagged bool) {
 	nullable := f.nullable.and(in).condition(in)
 	name := "m." + f.goName
 	switch {
-	case f.array && f.kind == kindStruct:
-		e.structArray(f, flexible, nullable)
+	case f.looped():
+		e.loop(f, flexible, nullable)
 	case f.array:
 		e.line("dst = %s(dst, %s, %s, %s)", arrayAppender[f.kind], name, flexible, nullable)
-	case f.pointer() && f.kind == kindStruct:
+	case f.pointer() && f.kind == kindStruct && !(tagged && f.Packed):
 		e.nullableStruct(f, tagged)
 	case f.kind == kindStruct:
-		e.line("dst = %s.append(dst, version)", name)
+		e.line("dst = %s.%s(dst, version)", name, f.elem.method("append"))
 	case f.pointer():
 		e.line("dst = appendNullableString(dst, %s, %s, %s)", name, flexible, nullable)
 	case f.kind == kindString:
@@ -62,7 +60,7 @@ func (e *encoder) field(f *field, in versions, flexible string, tagged bool) {
 	}
 }
 
-func (e *encoder) structArray(f *field, flexible, nullable string) {
+func (e *encoder) loop(f *field, flexible, nullable string) {
 	name := "m." + f.goName
 	null := "false"
 	switch nullable {
@@ -74,7 +72,7 @@ func (e *encoder) structArray(f *field, flexible, nullable string) {
 	}
 	e.line("dst = appendLength(dst, len(%s), %s, %s)", name, null, flexible)
 	e.line("for i := range %s {", name)
-	e.line("dst = %s[i].append(dst, version)", name)
+	e.field(f.element("i"), f.present, flexible, false)
 	e.line("}")
 }
 
@@ -87,7 +85,7 @@ func (e *encoder) nullableStruct(f *field, tagged bool) {
 		e.line("dst = appendStructPresent(dst, %s != nil)", name)
 	}
 	e.line("if %s != nil {", name)
-	e.line("dst = %s.append(dst, version)", name)
+	e.line("dst = %s.%s(dst, version)", name, f.elem.method("append"))
 	e.line("}")
 }
 

@@ -7,16 +7,14 @@ import (
 
 // emitDecode writes the decoder of a struct.
 func emitDecode(w *writer, s *structType) {
-	method := "decode"
 	if s.top {
-		method = "Decode"
 		w.line("// Decode implements Message.")
 	}
 	body := &writer{}
 	d := decoder{writer: body, s: s}
 	d.fields()
 	d.taggedFields()
-	w.line("func (m *%s) %s(r *Reader, version int16) {", s.goName, method)
+	w.line("func (m *%s) %s(r *Reader, version int16) {", s.goName, s.method("decode"))
 	w.line("m.SetDefaults()")
 	emitFlexible(w, s, body.String())
 	w.Write(body.Bytes())
@@ -64,10 +62,13 @@ func (d *decoder) field(f *field, in versions, flexible string, tagged bool) {
 	nullable := f.nullable.and(in).condition(in)
 	name := "m." + f.goName
 	switch {
-	case f.array && f.kind == kindStruct:
-		d.structArray(f, flexible, nullable)
+	case f.looped():
+		d.loop(f, flexible, nullable)
 	case f.array:
 		d.line("%s = r.%s(%s, %s, %s)", name, arrayReader[f.kind], name, flexible, nullable)
+	case f.pointer() && tagged && f.Packed:
+		d.line("%s = new(%s)", name, f.elem.goName)
+		d.line("%s.decode(r, version)", name)
 	case f.pointer() && f.kind == kindStruct:
 		present := "structPresent"
 		if tagged {
@@ -76,14 +77,16 @@ func (d *decoder) field(f *field, in versions, flexible string, tagged bool) {
 		d.line("%s = nil", name)
 		d.line("if r.%s() {", present)
 		d.line("%s = new(%s)", name, f.elem.goName)
-		d.line("%s.decode(r, version)", name)
+		d.line("%s.%s(r, version)", name, f.elem.method("decode"))
 		d.line("}")
 	case f.kind == kindStruct:
-		d.line("%s.decode(r, version)", name)
+		d.line("%s.%s(r, version)", name, f.elem.method("decode"))
 	case f.pointer():
 		d.line("%s = r.nullableString(%s, %s)", name, flexible, nullable)
 	case f.kind == kindString:
 		d.line("%s = r.string(%s)", name, flexible)
+	case f.kind == kindBytes && f.Copy:
+		d.line("%s = slices.Clone(r.bytes(%s, %s))", name, flexible, nullable)
 	case f.kind == kindBytes, f.kind == kindRecords:
 		d.line("%s = r.bytes(%s, %s)", name, flexible, nullable)
 	case f.errors:
@@ -93,10 +96,9 @@ func (d *decoder) field(f *field, in versions, flexible string, tagged bool) {
 	}
 }
 
-func (d *decoder) structArray(f *field, flexible, nullable string) {
+func (d *decoder) loop(f *field, flexible, nullable string) {
 	name := "m." + f.goName
-	element := *f
-	element.array = false
+	element := f.element("len(" + name + ")-1")
 	length := fmt.Sprintf("n := r.arrayLength(%s, %s, %d)", flexible, nullable, element.minBytes(d.s.flexible))
 	if nullable == "false" { // emptied by SetDefaults
 		d.line("for %s; len(%s) < n && r.err == nil; {", length, name)
@@ -109,7 +111,7 @@ func (d *decoder) structArray(f *field, flexible, nullable string) {
 		defer d.line("}")
 	}
 	d.line("%s = extend(%s, n)", name, name)
-	d.line("%s[len(%s)-1].decode(r, version)", name, name)
+	d.field(element, f.present, flexible, false)
 	d.line("}")
 }
 
@@ -181,7 +183,7 @@ func emitFlexible(w *writer, s *structType, body string) {
 var valueReader = map[kind]string{
 	kindBool: "Bool", kindInt8: "Int8", kindInt16: "Int16", kindUint16: "Uint16",
 	kindInt32: "Int32", kindUint32: "Uint32", kindInt64: "Int64",
-	kindFloat64: "Float64", kindUUID: "UUID",
+	kindFloat64: "Float64", kindUUID: "UUID", kindVarint: "Varint", kindVarlong: "Varlong",
 }
 
 var arrayReader = map[kind]string{

@@ -6,8 +6,10 @@ import "strings"
 // in control records and group records.
 func (m *message) hasJSON() bool {
 	switch m.Type {
-	case "metadata", "coordinator-key", "coordinator-value", "data":
+	case "metadata", "coordinator-key", "coordinator-value":
 		return true
+	case "data":
+		return m.family != familyPrivate
 	}
 	return false
 }
@@ -15,12 +17,10 @@ func (m *message) hasJSON() bool {
 // emitJSON writes the method that prints a struct as Kafka's tools do: in definition order, omitting fields that the
 // version lacks and tagged fields that have their default value.
 func emitJSON(w *writer, s *structType) {
-	method := "appendJSON"
 	if s.top {
-		method = "AppendJSON"
 		w.line("// AppendJSON appends the message as Kafka's tools print it.")
 	}
-	w.line("func (m *%s) %s(dst []byte, version int16) []byte {", s.goName, method)
+	w.line("func (m *%s) %s(dst []byte, version int16) []byte {", s.goName, s.method("appendJSON"))
 	w.line("dst = append(dst, '{')")
 	for _, f := range s.fields {
 		emitJSONField(w, s, f)
@@ -81,6 +81,8 @@ func emitJSONValue(w *writer, f *field) {
 		w.line("dst = jsonNullableString(dst, %s)", name)
 	case f.kind == kindString:
 		w.line("dst = jsonString(dst, %s)", name)
+	case f.PrintBytes:
+		w.line("dst = jsonNumbers(dst, %s[:], false)", name)
 	case f.kind == kindUUID:
 		w.line("dst = jsonString(dst, %s.String())", name)
 	case f.kind == kindBytes, f.kind == kindRecords:

@@ -30,6 +30,9 @@ func emitStruct(w *writer, m *message, s *structType) {
 	}
 	w.line("type %s struct {", s.goName)
 	for _, f := range s.fields {
+		if f.about != "" {
+			w.line("// %s", f.about)
+		}
 		w.line("%s %s%s", f.goName, f.goType(), f.remark(s.valid))
 		if f.external {
 			emitExternalRecords(w, f)
@@ -64,6 +67,9 @@ func emitTopComment(w *writer, m *message, s *structType) {
 		versions += "; the latest version is unstable"
 	}
 	w.line("// %s is the %s (%s).", m.Name, m.role(), versions)
+	if m.family == familyPrivate && m.About != "" {
+		w.line("// %s", m.About)
+	}
 }
 
 // role describes the message's purpose, for its doc comment.
@@ -80,6 +86,9 @@ func (m *message) role() string {
 	case "coordinator-key", "coordinator-value":
 		part := strings.TrimPrefix(m.Type, "coordinator-")
 		return fmt.Sprintf("%s for record type %d of the %s coordinator", part, *m.APIKey, m.family)
+	}
+	if m.family == familyPrivate {
+		return "payload of a private API"
 	}
 	return "Kafka data structure of the same name"
 }
@@ -109,6 +118,10 @@ func (f *field) valueType() string {
 		return "ErrorCode"
 	case f.kind == kindStruct:
 		return f.elem.goName
+	case f.kind == kindVarint:
+		return "int32"
+	case f.kind == kindVarlong:
+		return "int64"
 	case f.kind == kindUUID:
 		return "UUID"
 	case f.kind == kindBytes, f.kind == kindRecords:

@@ -19,8 +19,7 @@ func byKey(messages []*message, messageType string, f family) []*message {
 }
 
 // emitAPIs writes the keys and the table of the APIs.
-func emitAPIs(w *writer, messages []*message) {
-	requests := byKey(messages, "request", noFamily)
+func emitAPIs(w *writer, table string, requests []*message) {
 	w.line("// API keys.")
 	w.line("const (")
 	for _, m := range requests {
@@ -28,8 +27,8 @@ func emitAPIs(w *writer, messages []*message) {
 	}
 	w.line(")")
 	w.line("")
-	w.line("// apis is sorted by key. APIs that Kafka has removed are omitted.")
-	w.line("var apis = [...]API{")
+	w.line("// %s is sorted by key. Removed APIs are omitted.", table)
+	w.line("var %s = [...]API{", table)
 	for _, m := range requests {
 		flexibleFrom := -1
 		if f := m.FlexibleVersions.and(m.ValidVersions); !f.empty() {

@@ -2,10 +2,9 @@ package main
 
 import "fmt"
 
-// emitMessageList writes the tables that the tests need: all messages, and the fields that differ between versions.
-func emitMessageList(w *writer, messages []*message) {
-	w.line("// allMessages lists every generated message.")
-	w.line("var allMessages = []messageInfo{")
+// emitMessageInfos writes a table of messages for the tests.
+func emitMessageInfos(w *writer, table string, messages []*message) {
+	w.line("var %s = []messageInfo{", table)
 	for _, m := range messages {
 		key, flexibleFrom := -1, -1
 		if m.APIKey != nil {
@@ -19,6 +18,12 @@ func emitMessageList(w *writer, messages []*message) {
 	}
 	w.line("}")
 	w.line("")
+}
+
+// emitMessageList writes the tables that the tests need: all messages, and the fields that differ between versions.
+func emitMessageList(w *writer, messages []*message) {
+	w.line("// allMessages lists all of Kafka's messages.")
+	emitMessageInfos(w, "allMessages", messages)
 	w.line("// fieldVersions lists the versions in which a field is present and nullable, for")
 	w.line("// every field that is absent or nullable in some version.")
 	w.line("var fieldVersions = map[string]fieldInfo{")

@@ -1,9 +1,10 @@
 // Command gen generates the gen_*.go files of package wire from the message definitions in Kafka's jars. It is run by
-// scripts/generate.sh, which fetches the jars of the release named in KAFKA_VERSION.
+// scripts/generate.sh, which fetches the jars of the release named in KAFKA_VERSION. Without -jars, it generates only the
+// code for brolga's own definitions (private.go).
 //
 // Usage:
 //
-//	gen -jars <dir> -errors <file> -kafka <version> -out <dir>
+//	gen [-jars <dir> -errors <file> -kafka <version>] -out <dir>
 //
 // A definition is a JSON tree of fields, each with a type and the version ranges in which it is present, nullable and
 // tagged. loadSources reads the definitions (source.go, definition.go), resolve converts each to Go structs (model.go,
@@ -15,6 +16,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -32,6 +34,9 @@ func main() {
 }
 
 func run(jars, errorsFile, kafka, out string) error {
+	if err := writePrivate(filepath.Join(out, "private"), out); err != nil || jars == "" {
+		return err
+	}
 	definitions, err := loadSources(jars)
 	if err != nil {
 		return err
@@ -40,19 +45,25 @@ func run(jars, errorsFile, kafka, out string) error {
 	if err != nil {
 		return err
 	}
+	messages, err := resolveAll(definitions)
+	if err != nil {
+		return err
+	}
+	return writeAll(out, kafka, messages, codes)
+}
+
+// resolveAll returns the messages of the definitions, sorted by name.
+func resolveAll(definitions []definition) ([]*message, error) {
 	var messages []*message
 	for _, d := range definitions {
 		m, err := resolve(d)
 		if err != nil {
-			return fmt.Errorf("%s: %w", d.Name, err)
+			return nil, fmt.Errorf("%s: %w", d.Name, err)
 		}
 		if m != nil {
 			messages = append(messages, m)
 		}
 	}
 	slices.SortFunc(messages, func(a, b *message) int { return strings.Compare(a.Name, b.Name) })
-	if err := checkNames(messages); err != nil {
-		return err
-	}
-	return writeAll(out, kafka, messages, codes)
+	return messages, checkNames(messages)
 }

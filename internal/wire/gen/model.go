@@ -36,6 +36,8 @@ type field struct {
 	nullable versions
 	tag      int
 	def      string
+	about    string
+	extensions
 }
 
 type kind string
@@ -48,6 +50,8 @@ const (
 	kindInt32   kind = "int32"
 	kindUint32  kind = "uint32"
 	kindInt64   kind = "int64"
+	kindVarint  kind = "varint"
+	kindVarlong kind = "varlong"
 	kindFloat64 kind = "float64"
 	kindUUID    kind = "uuid"
 	kindString  kind = "string"
@@ -56,10 +60,10 @@ const (
 	kindStruct  kind = "struct"
 )
 
-// wireBytes holds the encoded sizes of the fixed-size kinds.
+// wireBytes holds the minimum encoded sizes of the kinds that have no length prefix.
 var wireBytes = map[kind]int{
 	kindBool: 1, kindInt8: 1, kindInt16: 2, kindUint16: 2, kindInt32: 4, kindUint32: 4,
-	kindInt64: 8, kindFloat64: 8, kindUUID: 16,
+	kindInt64: 8, kindFloat64: 8, kindUUID: 16, kindVarint: 1, kindVarlong: 1,
 }
 
 // resolver turns one definition into structs.
@@ -123,6 +127,9 @@ func (r *resolver) fieldOf(d fieldDefinition) (*field, error) {
 		def:    string(d.Default),
 		tag:    -1,
 	}
+	if r.def.family == familyPrivate {
+		f.about, f.extensions = d.About, d.extensions
+	}
 	present := d.TaggedVersions
 	if d.Versions != nil {
 		present = *d.Versions
@@ -150,17 +157,27 @@ func (r *resolver) fieldOf(d fieldDefinition) (*field, error) {
 			return nil, err
 		}
 		f.elem = elem
+		if f.Packed {
+			elem.flexible = versions{}
+		}
 	}
 	f.external = f.kind == kindRecords && r.def.Type == "response"
-	f.errors = !f.array && f.kind == kindInt16 && strings.HasSuffix(f.goName, "ErrorCode")
+	f.errors = f.kind == kindInt16 && (!f.array && strings.HasSuffix(f.goName, "ErrorCode") || d.EntityType == "errorCode")
 	return f, f.check()
 }
 
-// elemOf returns the struct with the given name, which is defined inline, by an earlier field, or among the common
-// structs.
+// elemOf returns the struct with the given name, which is defined inline, by an earlier field, among the common
+// structs, or by another definition with the same versions.
 func (r *resolver) elemOf(name string, fields []fieldDefinition) (*structType, error) {
 	if s, ok := r.structs[name]; ok {
 		return s, nil
+	}
+	if d, ok := r.def.siblings[name]; ok && d.ValidVersions == r.def.ValidVersions {
+		m, err := resolve(d)
+		if err != nil {
+			return nil, err
+		}
+		return m.structs[0], nil
 	}
 	if fields == nil {
 		c, ok := r.common[name]
@@ -168,6 +185,9 @@ func (r *resolver) elemOf(name string, fields []fieldDefinition) (*structType, e
 			return nil, fmt.Errorf("unknown type %s", name)
 		}
 		fields = c.Fields
+	}
+	if r.def.family == familyPrivate {
+		return r.structOf(name, name, fields)
 	}
 	return r.structOf(name, nestedName(r.def.Name, name), fields)
 }
@@ -178,7 +198,9 @@ func (f *field) check() error {
 	switch {
 	case f.kind == kindRecords && !f.tagged.empty():
 		return fmt.Errorf("tagged records are not supported")
-	case f.array && (f.kind == kindBytes || f.kind == kindRecords):
+	case f.Packed && (f.elem == nil || f.elem.top || len(f.elem.taggedFields()) > 0):
+		return fmt.Errorf("only a nested struct without tagged fields can be packed")
+	case f.array && f.kind == kindRecords:
 		return fmt.Errorf("arrays of %s are not supported", f.kind)
 	case fixed && !f.array && !f.nullable.empty():
 		return fmt.Errorf("nullable %s is not supported", f.kind)
@@ -190,6 +212,25 @@ func (f *field) check() error {
 		return fmt.Errorf("field has tagged versions but no tag")
 	}
 	return nil
+}
+
+// looped reports whether the field is an array for which package wire has no helper, so that the generated code needs a loop.
+func (f *field) looped() bool { return f.array && (f.errors || arrayReader[f.kind] == "") }
+
+// element describes the element of an array at an index, which is a Go expression.
+func (f *field) element(index string) *field {
+	e := *f
+	e.goName += "[" + index + "]"
+	e.array, e.nullable = false, versions{}
+	return &e
+}
+
+// method returns the name of one of the struct's methods, which are exported only for a whole message.
+func (s *structType) method(name string) string {
+	if s.top {
+		return exported(name)
+	}
+	return name
 }
 
 // pointer reports whether the Go field is a pointer.

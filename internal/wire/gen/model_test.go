@@ -91,7 +91,7 @@ func TestMinimumSizes(t *testing.T) {
 func TestRejectedDefinitions(t *testing.T) {
 	for name, field := range map[string]string{
 		"unknown type":              `{"name": "A", "type": "Missing", "versions": "0+"}`,
-		"array of bytes":            `{"name": "A", "type": "[]bytes", "versions": "0+"}`,
+		"array of records":          `{"name": "A", "type": "[]records", "versions": "0+"}`,
 		"nullable number":           `{"name": "A", "type": "int8", "versions": "0+", "nullableVersions": "0+"}`,
 		"tag without number":        `{"name": "A", "type": "int8", "versions": "0+", "taggedVersions": "0+"}`,
 		"tagged records":            `{"name": "A", "type": "records", "versions": "0+", "taggedVersions": "0+", "tag": 0}`,

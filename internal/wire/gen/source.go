@@ -21,6 +21,7 @@ const (
 	familyGroup       family = "group"
 	familyTransaction family = "transaction"
 	familyShare       family = "share"
+	familyPrivate     family = "private" // brolga's own messages and records
 )
 
 // sources lists the jars that contain definitions, and the family of the records in each.
