@@ -9,7 +9,7 @@ import (
 )
 
 // Balancer sends Balance requests through a Kafka client that has the ClientOptions. Every request is safe to
-// repeat. A rejection is returned as an *Error, with the code wire.UnsupportedVersion if the cluster has no balancer.
+// repeat. A rejection is returned as a *wire.Error, with the code wire.UnsupportedVersion if the cluster has no balancer.
 type Balancer struct{ Kafka kmsg.Requestor }
 
 // PlanOptions are the parameters of an operation.

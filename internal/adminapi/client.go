@@ -29,23 +29,11 @@ func ClientOptions() []kgo.Opt {
 	return []kgo.Opt{kgo.MaxVersions(versions), kgo.SoftwareNameAndVersion(wire.AdminSoftwareName, "1")}
 }
 
-// Error is a rejected request.
-type Error struct {
-	Code    wire.ErrorCode
-	Message string
-}
-
-// Error returns the message.
-func (e *Error) Error() string { return e.Message }
-
-// Unwrap returns the error code.
-func (e *Error) Unwrap() error { return e.Code }
-
 // IsUnsupported reports whether a request failed because the broker is Apache Kafka or an earlier release.
 func IsUnsupported(err error) bool { return errors.Is(err, wire.UnsupportedVersion) }
 
 // Call runs an operation on a broker, such as client.Broker(id), whose client has the ClientOptions. arguments may be
-// nil. A rejection is returned as an *Error. If ctx has a deadline, the client waits for the response until then.
+// nil. A rejection is returned as a *wire.Error. If ctx has a deadline, the client waits for the response until then.
 func Call[T any](ctx context.Context, broker kmsg.Requestor, operation string, arguments any) (*T, error) {
 	text, err := json.Marshal(arguments)
 	if err != nil {
@@ -63,17 +51,13 @@ func Send[T any](ctx context.Context, to kmsg.Requestor, body wire.Request, time
 	raw, err := to.Request(ctx, &request{header{body.APIKey()}, body, timeout})
 	if err != nil {
 		if strings.Contains(err.Error(), "broker is too old") { // the library does not export this error
-			return nil, &Error{wire.UnsupportedVersion, "The broker does not support this request. It runs Apache Kafka or an earlier release."}
+			return nil, wire.Errorf(wire.UnsupportedVersion, "The broker does not support this request. It runs Apache Kafka or an earlier release.")
 		}
 		return nil, err
 	}
 	resp := raw.(*response).body
-	if resp.ErrorCode != wire.None {
-		e := &Error{resp.ErrorCode, resp.ErrorCode.Error()}
-		if resp.ErrorMessage != nil {
-			e.Message = *resp.ErrorMessage
-		}
-		return nil, e
+	if err := resp.Err(); err != nil {
+		return nil, err
 	}
 	result := new(T)
 	if err := json.Unmarshal(resp.Body, result); err != nil {

@@ -52,7 +52,7 @@ type adminFunc[A, R any] func(a *API, c *Call, arguments A) (R, error)
 func (f adminFunc[A, R]) call(a *API, c *Call, text []byte) (any, error) {
 	var arguments A
 	if err := json.Unmarshal(text, &arguments); err != nil {
-		return nil, reject(wire.InvalidRequest, fmt.Sprintf("Invalid arguments: %v.", err))
+		return nil, wire.Errorf(wire.InvalidRequest, "Invalid arguments: %v.", err)
 	}
 	return f(a, c, arguments)
 }
@@ -90,11 +90,11 @@ func (a *API) runAdminOperation(c *Call, req *wire.AdminRequest) ([]byte, error)
 	h, ok := a.adminOperations[req.Operation]
 	switch {
 	case !ok:
-		return nil, reject(wire.UnsupportedVersion, "The broker does not support this operation. It may run an earlier release.")
+		return nil, wire.Errorf(wire.UnsupportedVersion, "The broker does not support this operation. It may run an earlier release.")
 	case c.forwarded != nil && req.Operation != adminapi.DenialsOperation: // the others need a broker
-		return nil, reject(wire.InvalidRequest, "This operation cannot be forwarded.")
+		return nil, wire.Errorf(wire.InvalidRequest, "This operation cannot be forwarded.")
 	case len(req.Arguments) > adminapi.MaxArgumentBytes:
-		return nil, reject(wire.InvalidRequest, fmt.Sprintf("The arguments exceed %d bytes.", adminapi.MaxArgumentBytes))
+		return nil, wire.Errorf(wire.InvalidRequest, "The arguments exceed %d bytes.", adminapi.MaxArgumentBytes)
 	}
 	result, err := h.function.call(a, c, req.Arguments)
 	if err != nil {

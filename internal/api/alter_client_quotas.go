@@ -16,7 +16,7 @@ func (a *API) alterClientQuotas(c *Call, req *wire.AlterClientQuotasRequest) *wi
 		return resp
 	}
 	if errors.Is(err, wire.InvalidRequest) { // the active controller rejected the envelope
-		err = reject(wire.UnsupportedVersion, "The active controller does not support client quotas. Upgrade all controllers first.")
+		err = wire.Errorf(wire.UnsupportedVersion, "The active controller does not support client quotas. Upgrade all controllers first.")
 	}
 	resp = &wire.AlterClientQuotasResponse{}
 	code, message := controllerError(err)

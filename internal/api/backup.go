@@ -24,21 +24,21 @@ func (a *API) backup(_ *Call, req *wire.BackupRequest) *wire.DocumentResponse {
 
 func (a *API) backupStatus(*Call, struct{}) (adminapi.BackupStatus, error) {
 	if a.BackupStatus == nil {
-		return adminapi.BackupStatus{}, reject(wire.InvalidRequest, noBackupStore)
+		return adminapi.BackupStatus{}, wire.Errorf(wire.InvalidRequest, noBackupStore)
 	}
 	return a.BackupStatus(), nil
 }
 
 func (a *API) backupCreate(_ *Call, q adminapi.CreateBackup) (adminapi.BackupJob, error) {
 	if a.Backups == nil {
-		return adminapi.BackupJob{}, reject(wire.InvalidRequest, noBackupStore)
+		return adminapi.BackupJob{}, wire.Errorf(wire.InvalidRequest, noBackupStore)
 	}
 	return a.Backups.Create(q)
 }
 
 func (a *API) backupDelete(_ *Call, q adminapi.BackupQuery) (struct{}, error) {
 	if a.Backups == nil {
-		return struct{}{}, reject(wire.InvalidRequest, noBackupStore)
+		return struct{}{}, wire.Errorf(wire.InvalidRequest, noBackupStore)
 	}
 	return struct{}{}, a.Backups.Delete(q)
 }

@@ -30,7 +30,7 @@ func (a *API) balance(c *Call, req *wire.BalanceRequest) *wire.DocumentResponse 
 	resp, err := &wire.DocumentResponse{}, c.controllerErr
 	switch {
 	case errors.Is(err, wire.InvalidRequest): // the controller does not know the API in the envelope
-		err = reject(wire.UnsupportedVersion, "The active controller runs an earlier release. Finish the upgrade first.")
+		err = wire.Errorf(wire.UnsupportedVersion, "The active controller runs an earlier release. Finish the upgrade first.")
 	case err != nil:
 	case a.Balancer == nil:
 		err = wire.NotController

@@ -164,7 +164,7 @@ func aclDocument(a *auth.ACL) *adminapi.ACL {
 // controllerDenials forwards the query to the active controller, which authorizes the client again.
 func (a *API) controllerDenials(c *Call) (result adminapi.Denials, err error) {
 	if a.Quorum().LeaderID < 0 { // forwarding would block the connection until there is one
-		return result, reject(wire.NotController, "There is no active controller.")
+		return result, wire.Errorf(wire.NotController, "There is no active controller.")
 	}
 	var resp wire.DocumentResponse
 	here := func() error { return errBecameActive }

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 
@@ -17,11 +16,11 @@ func (d configDescription) broker(name string) ([]configRow, error) {
 	}
 	id, err := strconv.ParseInt(name, 10, 32)
 	if err != nil {
-		return nil, reject(wire.InvalidRequest, fmt.Sprintf("Broker id must be an integer, but it is: %s", name))
+		return nil, wire.Errorf(wire.InvalidRequest, "Broker id must be an integer, but it is: %s", name)
 	}
 	if int32(id) != d.a.BrokerID {
-		return nil, reject(wire.InvalidRequest,
-			fmt.Sprintf("Unexpected broker id, expected %d or empty string, but received %s", d.a.BrokerID, name))
+		return nil, wire.Errorf(wire.InvalidRequest,
+			"Unexpected broker id, expected %d or empty string, but received %s", d.a.BrokerID, name)
 	}
 	broker, stored := d.a.Config(), d.c.Image.Config(resourceBroker, name)
 	rows := []configRow{}

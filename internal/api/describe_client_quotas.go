@@ -1,7 +1,6 @@
 package api
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
@@ -44,24 +43,24 @@ func checkQuotaFilter(components []wire.DescribeClientQuotasRequestComponentData
 		f := &components[i]
 		switch {
 		case f.EntityType == "":
-			return reject(wire.InvalidRequest, "Invalid empty entity type.")
+			return wire.Errorf(wire.InvalidRequest, "Invalid empty entity type.")
 		case seen[f.EntityType]:
-			return reject(wire.InvalidRequest, fmt.Sprintf("Entity type %s cannot appear more than once in the filter.", f.EntityType))
+			return wire.Errorf(wire.InvalidRequest, "Entity type %s cannot appear more than once in the filter.", f.EntityType)
 		case f.EntityType != "user" && f.EntityType != "client-id" && f.EntityType != "ip":
-			return reject(wire.UnsupportedVersion, "Unsupported entity type "+f.EntityType)
+			return wire.Errorf(wire.UnsupportedVersion, "Unsupported entity type %s", f.EntityType)
 		case f.MatchType < matchExact || f.MatchType > matchSpecified:
-			return reject(wire.InvalidRequest, fmt.Sprintf("Unknown match type %d", f.MatchType))
+			return wire.Errorf(wire.InvalidRequest, "Unknown match type %d", f.MatchType)
 		case f.MatchType == matchExact && f.Match == nil:
-			return reject(wire.InvalidRequest, "Request specified MATCH_TYPE_EXACT, but set match string to null.")
+			return wire.Errorf(wire.InvalidRequest, "Request specified MATCH_TYPE_EXACT, but set match string to null.")
 		case f.MatchType == matchDefault && f.Match != nil:
-			return reject(wire.InvalidRequest, "Request specified MATCH_TYPE_DEFAULT, but also specified a match string.")
+			return wire.Errorf(wire.InvalidRequest, "Request specified MATCH_TYPE_DEFAULT, but also specified a match string.")
 		case f.MatchType == matchSpecified && f.Match != nil:
-			return reject(wire.InvalidRequest, "Request specified MATCH_TYPE_SPECIFIED, but also specified a match string.")
+			return wire.Errorf(wire.InvalidRequest, "Request specified MATCH_TYPE_SPECIFIED, but also specified a match string.")
 		}
 		seen[f.EntityType] = true
 	}
 	if seen["ip"] && len(seen) > 1 {
-		return reject(wire.InvalidRequest,
+		return wire.Errorf(wire.InvalidRequest,
 			"Invalid entity filter component combination. IP filter component should not be used with user or clientId filter component.")
 	}
 	return nil

@@ -2,7 +2,6 @@ package api
 
 import (
 	"slices"
-	"strconv"
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -72,12 +71,12 @@ func (d configDescription) describe(q *wire.DescribeConfigsRequestDescribeConfig
 	case resourceBrokerLogger:
 		return d.loggers(q.ResourceName)
 	}
-	return nil, reject(wire.InvalidRequest, "Unsupported resource type: "+strconv.Itoa(int(q.ResourceType)))
+	return nil, wire.Errorf(wire.InvalidRequest, "Unsupported resource type: %d", q.ResourceType)
 }
 
 func (d configDescription) topic(name string) ([]configRow, error) {
 	if fault := metadata.InvalidTopicNameReason(name); fault != "" {
-		return nil, reject(wire.InvalidTopicException, fault)
+		return nil, wire.Errorf(wire.InvalidTopicException, "%s", fault)
 	}
 	if d.c.Image.TopicByName(name) == nil {
 		return nil, wire.UnknownTopicOrPartition
@@ -130,7 +129,7 @@ func (d configDescription) topicRow(def config.Def, overrides map[string]string)
 
 func (d configDescription) group(name string) ([]configRow, error) {
 	if name == "" {
-		return nil, reject(wire.InvalidRequest, "Group name must not be empty")
+		return nil, wire.Errorf(wire.InvalidRequest, "Group name must not be empty")
 	}
 	configs := d.c.Image.Config(resourceGroup, name)
 	broker := d.a.Config()
@@ -150,7 +149,7 @@ func (d configDescription) group(name string) ([]configRow, error) {
 
 func (d configDescription) clientMetrics(name string) ([]configRow, error) {
 	if name == "" {
-		return nil, reject(wire.InvalidRequest, "Client metrics subscription name must not be empty")
+		return nil, wire.Errorf(wire.InvalidRequest, "Client metrics subscription name must not be empty")
 	}
 	configs := d.c.Image.Config(resourceClientMetrics, name)
 	rows := []configRow{}

@@ -74,3 +74,14 @@ func errorText(code wire.ErrorCode, message *string) string {
 	}
 	return code.Error()
 }
+
+// controllerError returns the code and message for an error that fails a whole request to the controller.
+func controllerError(err error) (wire.ErrorCode, *string) {
+	code := wire.NotController
+	var known wire.ErrorCode
+	if errors.As(err, &known) {
+		code = known
+	}
+	message := err.Error()
+	return code, &message
+}

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -38,14 +37,14 @@ func (a *API) loggerLevels() map[string]string {
 // loggers describes the log levels of this broker.
 func (d configDescription) loggers(broker string) ([]configRow, error) {
 	if broker == "" {
-		return nil, reject(wire.InvalidRequest, "Broker id must not be empty")
+		return nil, wire.Errorf(wire.InvalidRequest, "Broker id must not be empty")
 	}
 	id, err := strconv.ParseInt(broker, 10, 32)
 	if err != nil {
-		return nil, reject(wire.InvalidRequest, "Broker id must be an integer, but it is: "+broker)
+		return nil, wire.Errorf(wire.InvalidRequest, "Broker id must be an integer, but it is: %s", broker)
 	}
 	if int32(id) != d.a.BrokerID {
-		return nil, reject(wire.InvalidRequest, fmt.Sprintf("Unexpected broker id, expected %d but received %s", d.a.BrokerID, broker))
+		return nil, wire.Errorf(wire.InvalidRequest, "Unexpected broker id, expected %d but received %s", d.a.BrokerID, broker)
 	}
 	rows := []configRow{}
 	for name, level := range d.a.loggerLevels() {
@@ -97,7 +96,7 @@ func (a *API) alterWithLoggers(c *Call, req *wire.IncrementalAlterConfigsRequest
 			resp.Responses, others = append(resp.Responses, others[0]), others[1:]
 			continue
 		}
-		err := reject(wire.InvalidRequest, "Each resource must appear at most once.")
+		err := wire.Errorf(wire.InvalidRequest, "Each resource must appear at most once.")
 		if brokers[r.ResourceName] == 1 {
 			err = a.alterLoggers(r, req.ValidateOnly)
 		}
@@ -146,7 +145,7 @@ func (a *API) checkLoggers(r *alteredResource) error {
 	for i := range r.Configs {
 		op := &r.Configs[i]
 		if seen[op.Name] {
-			return reject(wire.InvalidRequest, "Error due to duplicate config keys")
+			return wire.Errorf(wire.InvalidRequest, "Error due to duplicate config keys")
 		}
 		seen[op.Name] = true
 		if op.Value == nil && op.ConfigOperation != opUnset {
@@ -154,14 +153,14 @@ func (a *API) checkLoggers(r *alteredResource) error {
 		}
 	}
 	if len(null) > 0 {
-		return reject(wire.InvalidRequest, "Null value not supported for : "+strings.Join(null, ", "))
+		return wire.Errorf(wire.InvalidRequest, "Null value not supported for : %s", strings.Join(null, ", "))
 	}
 	id, err := strconv.ParseInt(r.ResourceName, 10, 32)
 	switch {
 	case err != nil:
-		return reject(wire.InvalidRequest, "Node id must be an integer, but it is: "+r.ResourceName)
+		return wire.Errorf(wire.InvalidRequest, "Node id must be an integer, but it is: %s", r.ResourceName)
 	case int32(id) != a.BrokerID:
-		return reject(wire.InvalidRequest, fmt.Sprintf("Unexpected node id. Expected %d, but received %d", a.BrokerID, id))
+		return wire.Errorf(wire.InvalidRequest, "Unexpected node id. Expected %d, but received %d", a.BrokerID, id)
 	}
 	levels := a.loggerLevels()
 	for i := range r.Configs {
@@ -175,23 +174,23 @@ func (a *API) checkLoggers(r *alteredResource) error {
 func checkLogger(levels map[string]string, op *wire.IncrementalAlterConfigsRequestAlterableConfig) error {
 	switch op.ConfigOperation {
 	case opAppend:
-		return reject(wire.InvalidRequest, "APPEND operation is not allowed for the BROKER_LOGGER resource")
+		return wire.Errorf(wire.InvalidRequest, "APPEND operation is not allowed for the BROKER_LOGGER resource")
 	case opSubtract:
-		return reject(wire.InvalidRequest, "SUBTRACT operation is not allowed for the BROKER_LOGGER resource")
+		return wire.Errorf(wire.InvalidRequest, "SUBTRACT operation is not allowed for the BROKER_LOGGER resource")
 	case opSet, opUnset:
 	default:
-		return reject(wire.InvalidRequest, fmt.Sprintf("Unknown operation type %d is not allowed for the BROKER_LOGGER resource",
-			op.ConfigOperation))
+		return wire.Errorf(wire.InvalidRequest, "Unknown operation type %d is not allowed for the BROKER_LOGGER resource",
+			op.ConfigOperation)
 	}
 	_, exists := levels[op.Name]
 	switch {
 	case !exists:
-		return reject(wire.InvalidConfig, "Logger "+op.Name+" does not exist!")
+		return wire.Errorf(wire.InvalidConfig, "Logger %s does not exist!", op.Name)
 	case op.ConfigOperation == opSet && !slices.Contains(logLevels, *op.Value):
-		return reject(wire.InvalidConfig, "Cannot set the log level of "+op.Name+" to "+*op.Value+
-			" as it is not a supported log level. Valid log levels are "+strings.Join(logLevels, ", "))
+		return wire.Errorf(wire.InvalidConfig, "Cannot set the log level of %s to %s as it is not a supported log level. Valid log levels are %s",
+			op.Name, *op.Value, strings.Join(logLevels, ", "))
 	case op.ConfigOperation == opUnset && op.Name == rootLogger:
-		return reject(wire.InvalidRequest, "Removing the log level of the root logger is not allowed")
+		return wire.Errorf(wire.InvalidRequest, "Removing the log level of the root logger is not allowed")
 	}
 	return nil
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -57,13 +56,13 @@ func (a *API) checkVoterRequest(clusterID *string) error {
 
 func (a *API) addVoter(c *Call, req *wire.AddRaftVoterRequest) error {
 	if !a.MetadataLog.Mode().Dynamic {
-		return reject(wire.UnsupportedVersion, "Cluster doesn't support adding voter because the kraft.version feature is 0")
+		return wire.Errorf(wire.UnsupportedVersion, "Cluster doesn't support adding voter because the kraft.version feature is 0")
 	}
 	if req.VoterId < 0 || req.VoterDirectoryId.IsZero() || len(req.Listeners) == 0 {
-		return reject(wire.InvalidRequest, "Add voter request didn't include a voter id, a directory id and a listener")
+		return wire.Errorf(wire.InvalidRequest, "Add voter request didn't include a voter id, a directory id and a listener")
 	}
 	if mode := c.Image.BrokerModes().Of(req.VoterId); mode.Leaving() { // with auto-join, the node would undo its removal
-		return reject(wire.InvalidRequest, fmt.Sprintf("Node %d is %s; see brolga cluster recommission", req.VoterId, mode))
+		return wire.Errorf(wire.InvalidRequest, "Node %d is %s; see brolga cluster recommission", req.VoterId, mode)
 	}
 	m := quorum.Member{RaftID: quorum.JoinedRaftID(req.VoterDirectoryId), NodeID: req.VoterId, DirectoryID: req.VoterDirectoryId}
 	for _, l := range req.Listeners {
@@ -77,7 +76,7 @@ func (a *API) addVoter(c *Call, req *wire.AddRaftVoterRequest) error {
 			continue
 		}
 		if other.NodeID == m.NodeID && (other.DirectoryID != m.DirectoryID || !other.Learner) {
-			return reject(wire.DuplicateVoter, fmt.Sprintf("The voter id for %d is already part of the set of voters", m.NodeID))
+			return wire.Errorf(wire.DuplicateVoter, "The voter id for %d is already part of the set of voters", m.NodeID)
 		}
 	}
 	late := time.NewTimer(time.Duration(req.TimeoutMs) * time.Millisecond)
@@ -98,7 +97,7 @@ func (a *API) addVoter(c *Call, req *wire.AddRaftVoterRequest) error {
 			if removed != nil {
 				a.log.Warn("Failed to remove a controller that did not catch up; it remains a learner", "controller", m.NodeID, "err", removed)
 			}
-			return reject(wire.RequestTimedOut, fmt.Sprintf("Controller %d did not catch up with the metadata log in time", m.NodeID))
+			return wire.Errorf(wire.RequestTimedOut, "Controller %d did not catch up with the metadata log in time", m.NodeID)
 		}
 	}
 	return err
@@ -122,14 +121,14 @@ func (a *API) promote(raftID uint64, ackWhenCommitted bool) error {
 func (a *API) removeVoter(id int32, dir wire.UUID) error {
 	status := a.MetadataLog.Status()
 	if !status.Mode.Dynamic {
-		return reject(wire.UnsupportedVersion, "Cluster doesn't support removing voter because the kraft.version feature is 0")
+		return wire.Errorf(wire.UnsupportedVersion, "Cluster doesn't support removing voter because the kraft.version feature is 0")
 	}
 	for _, m := range slices.Concat(status.Voters, status.Learners) {
 		if m.NodeID == id && m.DirectoryID == dir {
 			return await(func(done func(error)) { a.MetadataLog.Remove(m.RaftID, done) })
 		}
 	}
-	return reject(wire.VoterNotFound, fmt.Sprintf("Cannot remove voter %d with directory id %s: it is not in the set of voters", id, dir))
+	return wire.Errorf(wire.VoterNotFound, "Cannot remove voter %d with directory id %s: it is not in the set of voters", id, dir)
 }
 
 // await waits for a quorum change to complete.

@@ -7,7 +7,7 @@ import (
 
 func (a *API) restoreFinish(*Call, struct{}) (adminapi.RestoreFinished, error) {
 	if a.FinishRestore == nil {
-		return adminapi.RestoreFinished{}, reject(wire.InvalidRequest, "This operation must be sent to a broker.")
+		return adminapi.RestoreFinished{}, wire.Errorf(wire.InvalidRequest, "This operation must be sent to a broker.")
 	}
 	topics, err := a.FinishRestore()
 	a.AwaitMetadata()

@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
@@ -17,7 +16,7 @@ type TopicRestorer interface {
 }
 
 func errNoBackups() error {
-	return reject(wire.InvalidRequest, "This broker cannot read backups. Set storage.url.")
+	return wire.Errorf(wire.InvalidRequest, "This broker cannot read backups. Set storage.url.")
 }
 
 func (a *API) backupTopics(c *Call, q adminapi.BackupQuery) (adminapi.BackupTopics, error) {
@@ -34,7 +33,7 @@ func (a *API) backupTopics(c *Call, q adminapi.BackupQuery) (adminapi.BackupTopi
 // restoreTopic requires the permissions that the caller would need to copy the topic and its offsets as a client.
 func (a *API) restoreTopic(c *Call, q adminapi.RestoreTopic) (none adminapi.RestoredTopic, _ error) {
 	denied := func(op auth.Operation, topic string) error {
-		return reject(wire.TopicAuthorizationFailed, fmt.Sprintf("%s needs the %s permission on topic %s.", c.principal(), op, topic))
+		return wire.Errorf(wire.TopicAuthorizationFailed, "%s needs the %s permission on topic %s.", c.principal(), op, topic)
 	}
 	q.As = cmp.Or(q.As, q.Topic)
 	switch {

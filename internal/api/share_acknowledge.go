@@ -5,7 +5,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/share"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -51,7 +50,7 @@ func (a *API) shareAcknowledge(c *Call, req *wire.ShareAcknowledgeRequest) *wire
 
 // rejectionMessage returns the error message for rejected acknowledgements, or nil.
 func rejectionMessage(err error) *string {
-	var rejection *share.Error
+	var rejection *wire.Error
 	if !errors.As(err, &rejection) {
 		return nil
 	}

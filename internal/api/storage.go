@@ -54,13 +54,13 @@ type Downloads interface {
 
 func (a *API) restoreStatus(*Call, struct{}) (adminapi.RestoreStatus, error) {
 	if a.Downloads == nil {
-		return adminapi.RestoreStatus{}, reject(wire.InvalidRequest, "This node is not a broker.")
+		return adminapi.RestoreStatus{}, wire.Errorf(wire.InvalidRequest, "This node is not a broker.")
 	}
 	return a.Downloads.RestoreStatus(), nil
 }
 
 func errNoStorage() error {
-	return reject(wire.InvalidRequest, "Tiered storage is disabled on this broker. Set storage.url.")
+	return wire.Errorf(wire.InvalidRequest, "Tiered storage is disabled on this broker. Set storage.url.")
 }
 
 func (a *API) storageStatus(c *Call, q adminapi.StorageStatusQuery) (adminapi.StorageStatus, error) {

@@ -181,10 +181,10 @@ func (m *Manager) addJobLocked(name string) *job {
 // checkRoleLocked returns the error for a request that only the coordinator serves.
 func (m *Manager) checkRoleLocked() error {
 	if reason := unavailable(m.image); reason != "" {
-		return reject(wire.InvalidRequest, "%s", reason)
+		return wire.Errorf(wire.InvalidRequest, "%s", reason)
 	}
 	if m.role == nil {
-		return reject(wire.NotCoordinator, "This broker is not the storage coordinator.")
+		return wire.Errorf(wire.NotCoordinator, "This broker is not the storage coordinator.")
 	}
 	return nil
 }
@@ -211,7 +211,7 @@ func (m *Manager) Create(q adminapi.CreateBackup) (adminapi.BackupJob, error) {
 		return adminapi.BackupJob{}, r
 	}
 	if unfinished >= maxWaitingJobs {
-		return adminapi.BackupJob{}, reject(wire.PolicyViolation, "%d backups are already waiting. Try again later.", unfinished)
+		return adminapi.BackupJob{}, wire.Errorf(wire.PolicyViolation, "%d backups are already waiting. Try again later.", unfinished)
 	}
 	j := m.addJobLocked(q.Name)
 	m.wakeLocked()

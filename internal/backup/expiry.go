@@ -123,13 +123,13 @@ func (m *Manager) Delete(q adminapi.BackupQuery) error {
 	}
 	b, found, err := m.find(ctx, image, q.Name)
 	if err == nil && !found {
-		return reject(wire.ResourceNotFound, "There is no backup named %s. Run brolga backup list to see the names.", q.Name)
+		return wire.Errorf(wire.ResourceNotFound, "There is no backup named %s. Run brolga backup list to see the names.", q.Name)
 	}
 	if err == nil {
 		err = m.delete(ctx, image.Storage().ID, b)
 	}
 	if err != nil {
-		return reject(wire.KafkaStorageError, "Failed to delete the backup: %v.", err)
+		return wire.Errorf(wire.KafkaStorageError, "Failed to delete the backup: %v.", err)
 	}
 	m.o.Log.Info("Deleted a backup at an operator's request", "name", q.Name)
 	return nil

@@ -201,16 +201,3 @@ func (m *Manager) commit(ctx context.Context, operation string, arguments any) (
 	}
 	return m.awaitImage(ctx, result.EndOffset)
 }
-
-// requestError is an error code with a message for the operator.
-type requestError struct {
-	code    wire.ErrorCode
-	message string
-}
-
-func (e *requestError) Error() string { return e.message }
-func (e *requestError) Unwrap() error { return e.code }
-
-func reject(code wire.ErrorCode, format string, args ...any) error {
-	return &requestError{code, fmt.Sprintf(format, args...)}
-}

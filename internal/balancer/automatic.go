@@ -9,6 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 const (
@@ -172,7 +173,7 @@ func (b *Balancer) startAutomatic(o adminapi.PlanOptions, joined []int32) error 
 			return nil
 		})
 	}
-	var rejected *adminapi.Error
+	var rejected *wire.Error
 	if errors.As(err, &rejected) {
 		b.explain(strings.TrimSpace("The automatic " + string(o.Kind) + " cannot start. " + rejected.Message))
 		return nil

@@ -1,7 +1,6 @@
 package balancer
 
 import (
-	"fmt"
 	"log/slog"
 	"strconv"
 	"sync"
@@ -121,7 +120,7 @@ func (b *Balancer) with(s semaphore, fn func() error) error {
 		defer func() { <-s }()
 		return fn()
 	case <-late:
-		return &adminapi.Error{Code: wire.RequestTimedOut, Message: "The balancer is busy. Try again."}
+		return &wire.Error{Code: wire.RequestTimedOut, Message: "The balancer is busy. Try again."}
 	case <-b.stop:
 		return wire.NotController
 	}
@@ -236,5 +235,5 @@ func (b *Balancer) minISR(image *metadata.Image, t *metadata.Topic) int {
 
 // reject returns the error for a request that cannot succeed as things are.
 func reject(format string, args ...any) error {
-	return &adminapi.Error{Code: wire.InvalidRequest, Message: fmt.Sprintf(format, args...)}
+	return wire.Errorf(wire.InvalidRequest, format, args...)
 }

@@ -66,7 +66,7 @@ func (b *Balancer) newPlan(o adminapi.PlanOptions) (*plan, error) {
 // checkRequest rejects an operation that is invalid regardless of the partitions.
 func (b *Balancer) checkRequest(image *metadata.Image, p *plan) error {
 	if j := loadJob(image); j.running() && p.Kind.IsJob() {
-		return &adminapi.Error{Code: wire.ReassignmentInProgress,
+		return &wire.Error{Code: wire.ReassignmentInProgress,
 			Message: fmt.Sprintf("The %s is still running. Wait for it, or cancel it with brolga cluster cancel.", j.Title())}
 	}
 	switch {
@@ -82,7 +82,7 @@ func (b *Balancer) checkRequest(image *metadata.Image, p *plan) error {
 		case len(votersAmong(status, []int32{id})) > 0:
 			return reject("Node %d is a controller without the broker role. To remove it, use kafka-metadata-quorum remove-controller.", id)
 		default:
-			return &adminapi.Error{Code: wire.BrokerIdNotRegistered, Message: fmt.Sprintf("Broker %d does not exist.", id)}
+			return &wire.Error{Code: wire.BrokerIdNotRegistered, Message: fmt.Sprintf("Broker %d does not exist.", id)}
 		}
 	}
 	return nil

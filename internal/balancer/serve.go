@@ -82,7 +82,7 @@ func (b *Balancer) servePlan(req *wire.BalanceRequest) (body []byte, err error) 
 func (b *Balancer) expired(p *plan) bool { return b.Sched.Now().After(p.expires) }
 
 func stale(reason string) error {
-	return &adminapi.Error{Code: adminapi.StalePlan, Message: "The plan is out of date because " + reason + ". Nothing was changed."}
+	return &wire.Error{Code: adminapi.StalePlan, Message: "The plan is out of date because " + reason + ". Nothing was changed."}
 }
 
 // startPlan executes a plan that a client has confirmed.

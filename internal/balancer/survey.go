@@ -119,7 +119,7 @@ func (b *Balancer) awaitAnswers(s *survey) (*metadata.Image, error) {
 		case len(silent) == 0:
 			return image, nil
 		case b.Sched.Now().After(deadline):
-			return nil, &adminapi.Error{Code: wire.BrokerNotAvailable, Message: fmt.Sprintf(
+			return nil, &wire.Error{Code: wire.BrokerNotAvailable, Message: fmt.Sprintf(
 				"There is no disk usage report from %s after %v. Check the broker's log and disks.", adminapi.BrokersText(silent), surveyTimeout)}
 		}
 	}

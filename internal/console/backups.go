@@ -20,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 func (t *routeTable) backups() {
@@ -59,7 +60,7 @@ func checkPlainName(field, name string) error {
 
 // adminError converts a rejection by the Admin API to a Kafka error with the broker's message, which names any missing ACL.
 func adminError(err error) error {
-	rejected, ok := errors.AsType[*adminapi.Error](err)
+	rejected, ok := errors.AsType[*wire.Error](err)
 	if !ok {
 		return err
 	}

@@ -26,7 +26,7 @@ func (k *cluster) balancer() adminapi.Balancer { return adminapi.Balancer{Kafka:
 
 // balancerError converts a rejection by the balancer to a Kafka error with the balancer's message.
 func balancerError(err error) error {
-	if rejected := (*adminapi.Error)(nil); errors.As(err, &rejected) {
+	if rejected := (*wire.Error)(nil); errors.As(err, &rejected) {
 		return failure.OfBroker(int16(rejected.Code), &rejected.Message)
 	}
 	return err

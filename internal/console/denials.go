@@ -107,7 +107,7 @@ func (c *call) collectDenials(k *cluster) (*mergedDenials, error) {
 	}
 	if len(all.nodes) == 0 {
 		problems := slices.Collect(maps.Values(all.failed))
-		if i := slices.IndexFunc(problems, func(err error) bool { return errors.As(err, new(*adminapi.Error)) }); i >= 0 {
+		if i := slices.IndexFunc(problems, func(err error) bool { return errors.As(err, new(*wire.Error)) }); i >= 0 {
 			return nil, denialProblem(problems[i])
 		}
 		return nil, cmp.Or(append(problems, context.DeadlineExceeded)...)
@@ -144,7 +144,7 @@ func (m *mergedDenials) add(node string, result *adminapi.Denials, problem error
 }
 
 func denialProblem(err error) *failure.Error {
-	rejected, ok := errors.AsType[*adminapi.Error](err)
+	rejected, ok := errors.AsType[*wire.Error](err)
 	switch {
 	case adminapi.IsUnsupported(err):
 		return &failure.Error{

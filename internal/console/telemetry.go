@@ -19,6 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 const (
@@ -155,7 +156,7 @@ func (c *call) clientSeries(q view.ClientSeriesQuery) (view.ClientSeries, error)
 	}
 	result, err := adminapi.Call[adminapi.TelemetrySeries](c, k.Client.Broker(int(q.Broker)), adminapi.TelemetrySeriesOperation,
 		adminapi.TelemetryInstance{Principal: q.Principal, Address: q.Address, InstanceID: q.InstanceID})
-	if rejected := (*adminapi.Error)(nil); errors.As(err, &rejected) {
+	if rejected := (*wire.Error)(nil); errors.As(err, &rejected) {
 		err = failure.OfBroker(int16(rejected.Code), &rejected.Message)
 	}
 	if err != nil {

@@ -73,7 +73,9 @@ func (d *decision) registerBackup(_ int32, r BackupRegistration) (StorageCommit,
 	case base != r.Base:
 		f = reject(wire.InvalidUpdateVersion, "The previous backup has been deleted or found damaged since this one began.")
 	default:
-		f = CheckNewBackup(d.image, b.Name).refusal()
+		if e := CheckNewBackup(d.image, b.Name); e != nil {
+			f = reject(e.Code, "%s", e.Message)
+		}
 	}
 	if f != nil {
 		return StorageCommit{}, f
@@ -82,34 +84,28 @@ func (d *decision) registerBackup(_ int32, r BackupRegistration) (StorageCommit,
 	return d.commit()
 }
 
-func (e *StorageRejection) refusal() *apiError {
-	if e == nil {
-		return nil
-	}
-	return reject(e.Code, "%s", e.Message)
-}
-
 // maxBackupName limits the length of a backup's name.
 const maxBackupName = 100
 
 // CheckNewBackup returns the reason why a backup of the given name, which may be empty, cannot be added to an image, or nil.
-func CheckNewBackup(image *metadata.Image, name string) *StorageRejection {
+func CheckNewBackup(image *metadata.Image, name string) *wire.Error {
 	if name != "" && (len(name) > maxBackupName || metadata.InvalidTopicNameReason(name) != "" || !isLetter(name[0])) {
 		// Times and generated names start with a digit.
-		return &StorageRejection{wire.InvalidRequest, "Invalid backup name: it must start with a letter and consist of at most 100 " +
+		return &wire.Error{Code: wire.InvalidRequest, Message: "Invalid backup name: it must start with a letter and consist of at most 100 " +
 			"ASCII letters, digits, '.', '_' and '-'."}
 	}
 	all, named := image.Backups(), 0
 	for _, b := range all {
 		if name != "" && b.Name == name {
-			return &StorageRejection{wire.DuplicateResource, "A backup named " + name + " already exists. Choose another name or delete it."}
+			return &wire.Error{Code: wire.DuplicateResource,
+				Message: "A backup named " + name + " already exists. Choose another name or delete it."}
 		}
 		if b.Name != "" {
 			named++
 		}
 	}
 	if len(all) >= MaxBackups || name != "" && named >= MaxNamedBackups {
-		return &StorageRejection{wire.PolicyViolation, "The cluster has too many backups. Delete some with brolga backup delete."}
+		return &wire.Error{Code: wire.PolicyViolation, Message: "The cluster has too many backups. Delete some with brolga backup delete."}
 	}
 	return nil
 }

@@ -111,20 +111,8 @@ type StorageClient struct {
 	Send func(*wire.ChangeStorageRequest) (*wire.DocumentResponse, error)
 }
 
-// StorageRejection is the controller's response to an operation that it has not performed.
-type StorageRejection struct {
-	Code    wire.ErrorCode
-	Message string
-}
-
-// Error returns the message.
-func (e *StorageRejection) Error() string { return e.Message }
-
-// Unwrap returns the error code.
-func (e *StorageRejection) Unwrap() error { return e.Code }
-
 // Call runs an operation and decodes its result into result, unless that is nil. If it fails with NOT_CONTROLLER,
-// REQUEST_TIMED_OUT or an error other than a *StorageRejection, the operation may still have taken effect.
+// REQUEST_TIMED_OUT or an error other than a *wire.Error, the operation may still have taken effect.
 func (c StorageClient) Call(operation string, arguments, result any) error {
 	text, err := json.Marshal(arguments)
 	if err != nil {
@@ -133,15 +121,11 @@ func (c StorageClient) Call(operation string, arguments, result any) error {
 	resp, err := c.Send(&wire.ChangeStorageRequest{
 		BrokerId: c.BrokerID, BrokerEpoch: c.BrokerEpoch(), Operation: operation, Arguments: text,
 	})
-	switch {
-	case err != nil:
+	if err == nil {
+		err = resp.Err()
+	}
+	if err != nil || result == nil {
 		return err
-	case resp.ErrorCode != wire.None && resp.ErrorMessage != nil:
-		return &StorageRejection{resp.ErrorCode, *resp.ErrorMessage}
-	case resp.ErrorCode != wire.None:
-		return &StorageRejection{resp.ErrorCode, resp.ErrorCode.Error()}
-	case result == nil:
-		return nil
 	}
 	return json.Unmarshal(resp.Body, result)
 }

@@ -22,24 +22,17 @@ type result struct {
 	kind        resultKind
 }
 
-// Error is an error code together with Kafka's message for the specific cause.
-type Error struct {
-	Code    wire.ErrorCode
-	Message string
-}
-
-func (r *Error) Error() string { return r.Message }
-func (r *Error) Unwrap() error { return r.Code }
-
 var (
-	errNothingAcquired       = &Error{wire.InvalidRecordState, "Batch record not found. The request batch offsets are not found in the cache."}
-	errFirstOffsetNotFetched = &Error{wire.InvalidRequest, "Batch record not found. The first offset in request is past acquired records."}
-	errLastOffsetNotFetched  = &Error{wire.InvalidRequest, "Batch record not found. The last offset in request is past acquired records."}
-	errNotAcquired           = &Error{wire.InvalidRecordState, "The offset cannot be acknowledged. The offset is not acquired."}
-	errNotOwner              = &Error{wire.InvalidRecordState, "Member is not the owner of offset"}
+	errNothingAcquired = wire.Errorf(wire.InvalidRecordState,
+		"Batch record not found. The request batch offsets are not found in the cache.")
+	errFirstOffsetNotFetched = wire.Errorf(wire.InvalidRequest,
+		"Batch record not found. The first offset in request is past acquired records.")
+	errLastOffsetNotFetched = wire.Errorf(wire.InvalidRequest, "Batch record not found. The last offset in request is past acquired records.")
+	errNotAcquired          = wire.Errorf(wire.InvalidRecordState, "The offset cannot be acknowledged. The offset is not acquired.")
+	errNotOwner             = wire.Errorf(wire.InvalidRecordState, "Member is not the owner of offset")
 	// errNoSharePartition is returned if the group has not fetched the partition from this broker.
-	errNoSharePartition = &Error{wire.UnknownTopicOrPartition, wire.UnknownTopicOrPartition.Error()}
-	errNoRenewal        = &Error{wire.InvalidRecordState, "Renewing acquisition locks is not enabled for the group."}
+	errNoSharePartition = wire.Errorf(wire.UnknownTopicOrPartition, "%v", wire.UnknownTopicOrPartition)
+	errNoRenewal        = wire.Errorf(wire.InvalidRecordState, "Renewing acquisition locks is not enabled for the group.")
 )
 
 // acknowledge applies a member's acknowledgements atomically. Only the member that has acquired a record may

@@ -26,7 +26,7 @@ func TestMembersAcquireDisjointRecords(t *testing.T) {
 		if all := w.l.Acquired(); len(all) != 1 || all[0].Records != 5 {
 			t.Errorf("members hold %+v", all)
 		}
-		w.expect(a.poll(result{25, 25, accept}), "rejected "+errNotOwner.Message)
+		w.expect(a.poll(result{25, 25, accept}), "rejected "+errNotOwner.Error())
 		if w.states.start != 25 {
 			t.Errorf("persisted start offset is %d", w.states.start)
 		}

@@ -60,22 +60,22 @@ func TestResults(t *testing.T) {
 	a, b := &member{"a"}, &member{"b"}
 	q := &queue{t: t, r: newRecords(0, nil), p: policy{deliveries: 5}}
 
-	q.expect(q.ack(a, accept, 0, 0), errNothingAcquired.Message)
+	q.expect(q.ack(a, accept, 0, 0), errNothingAcquired.Error())
 	q.expect(q.get(a, 1, false), "[{0 9 1}]") // a whole batch
 	q.expect(q.get(b, 3, true), "[{10 12 1}]")
-	q.expect(q.ack(a, accept, 10, 12), errNotOwner.Message) // acquired by b
-	q.expect(q.ack(a, accept, 13, 13), errNotAcquired.Message)
-	q.expect(q.ack(b, accept, 12, 20), errLastOffsetNotFetched.Message)
-	q.expect(q.ack(b, accept, 20, 21), errFirstOffsetNotFetched.Message)
+	q.expect(q.ack(a, accept, 10, 12), errNotOwner.Error()) // acquired by b
+	q.expect(q.ack(a, accept, 13, 13), errNotAcquired.Error())
+	q.expect(q.ack(b, accept, 12, 20), errLastOffsetNotFetched.Error())
+	q.expect(q.ack(b, accept, 20, 21), errFirstOffsetNotFetched.Error())
 	q.expect(q.ack(a, accept, 3, 4), "[0,20) 0-2:L1 3-4:D1 5-9:L1 10-12:L1 13-19:A0")
-	q.expect(q.ack(a, accept, 4, 4), errNotAcquired.Message) // duplicate acknowledgement
-	q.expect(q.ack(a, release, 4, 5), errNotAcquired.Message)
+	q.expect(q.ack(a, accept, 4, 4), errNotAcquired.Error()) // duplicate acknowledgement
+	q.expect(q.ack(a, release, 4, 5), errNotAcquired.Error())
 	q.expect(q.ack(a, accept, 0, 2), "[5,20) 5-9:L1 10-12:L1 13-19:A0") // the start offset advances
 	q.expect(q.ack(a, accept, 0, 1), "[5,20) 5-9:L1 10-12:L1 13-19:A0") // below the start offset
 	q.expect(q.ack(a, release, 6, 7), "[5,20) 5-5:L1 6-7:A1 8-9:L1 10-12:L1 13-19:A0")
 	q.expect(q.ack(b, reject, 11, 11), "[5,20) 5-5:L1 6-7:A1 8-9:L1 10-10:L1 11-11:X1 12-12:L1 13-19:A0")
 	q.expect(q.get(b, 3, true), "[{6 7 2} {13 13 1}]")
-	q.expect(q.ack(a, release, 6, 6), errNotOwner.Message) // now acquired by b
+	q.expect(q.ack(a, release, 6, 6), errNotOwner.Error()) // now acquired by b
 }
 
 func TestLockExpires(t *testing.T) {
@@ -85,7 +85,7 @@ func TestLockExpires(t *testing.T) {
 	q.now = 20
 	q.ack(a, renew, 5, 9)
 	q.now = 30
-	q.expect(q.ack(a, accept, 0, 0), errNotAcquired.Message) // the lock has expired, although the timer has not fired
+	q.expect(q.ack(a, accept, 0, 0), errNotAcquired.Error()) // the lock has expired, although the timer has not fired
 	q.r.expire(q.now, q.p)
 	q.expect(q.r.String(), "[0,10) 0-4:A1 5-9:L1")
 	q.expect(q.get(b, 5, true), "[{0 4 2}]")

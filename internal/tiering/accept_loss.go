@@ -20,19 +20,6 @@ const (
 	scrubBytes = 256 << 20
 )
 
-// requestError is an error code with a message for the operator.
-type requestError struct {
-	code    wire.ErrorCode
-	message string
-}
-
-func (e *requestError) Error() string { return e.message }
-func (e *requestError) Unwrap() error { return e.code }
-
-func reject(code wire.ErrorCode, format string, args ...any) error {
-	return &requestError{code, fmt.Sprintf(format, args...)}
-}
-
 // AcceptLoss finds the records of a partition that are in neither the remote log nor this leader's local log. Once the
 // request confirms the result, it raises the log start offset past them, and uploads the local records of a damaged
 // segment again. A store that is unavailable results in an error, never in a loss.
@@ -47,7 +34,7 @@ func (m *Manager) AcceptLoss(q adminapi.AcceptLoss) (loss adminapi.Loss, err err
 		found, err := m.findLoss(ctx, v)
 		switch {
 		case err != nil:
-			return nil, reject(wire.KafkaStorageError, "Cannot tell whether records are lost: %v.", err)
+			return nil, wire.Errorf(wire.KafkaStorageError, "Cannot tell whether records are lost: %v.", err)
 		case proposed && (found.Reason == "" || found.From >= loss.To && loss.To > loss.From):
 			return nil, nil
 		}
@@ -55,7 +42,7 @@ func (m *Manager) AcceptLoss(q adminapi.AcceptLoss) (loss adminapi.Loss, err err
 			return nil, nil
 		}
 		if loss.To != q.ConfirmedOffset {
-			return nil, reject(wire.InvalidRequest, "The unreadable records now end at offset %d instead of %d. Run the command again.",
+			return nil, wire.Errorf(wire.InvalidRequest, "The unreadable records now end at offset %d instead of %d. Run the command again.",
 				loss.To, q.ConfirmedOffset)
 		}
 		proposed = true
@@ -75,17 +62,17 @@ func (m *Manager) suspendUploads(q adminapi.AcceptLoss) (p *partition, release f
 	defer m.mu.Unlock()
 	t := m.image.TopicByName(q.Topic)
 	if t == nil || t.Partition(q.Partition) == nil {
-		return nil, nil, reject(wire.UnknownTopicOrPartition, "Partition %s-%d does not exist.", q.Topic, q.Partition)
+		return nil, nil, wire.Errorf(wire.UnknownTopicOrPartition, "Partition %s-%d does not exist.", q.Topic, q.Partition)
 	}
 	key := metadata.RemoteLogKey{TopicID: t.ID, Partition: q.Partition}
 	_, isTiered := m.image.RemoteLog(t.ID, q.Partition)
 	switch p = m.partitionLocked(key); {
 	case !isTiered:
-		return nil, nil, reject(wire.InvalidRequest, "Partition %s-%d has no remote log.", q.Topic, q.Partition)
+		return nil, nil, wire.Errorf(wire.InvalidRequest, "Partition %s-%d has no remote log.", q.Topic, q.Partition)
 	case p == nil:
 		return nil, nil, wire.NotLeaderOrFollower
 	case m.suspended != nil:
-		return nil, nil, reject(wire.InvalidRequest, "This broker is still examining a partition of %s.", m.suspended.topic.name)
+		return nil, nil, wire.Errorf(wire.InvalidRequest, "This broker is still examining a partition of %s.", m.suspended.topic.name)
 	}
 	m.suspended = p
 	return p, func() {
@@ -141,7 +128,7 @@ func (m *Manager) abandon(ctx context.Context, v *view, loss adminapi.Loss) (u *
 		}
 	}
 	if err != nil {
-		return nil, reject(wire.KafkaStorageError, "Failed to update the remote log: %v.", err)
+		return nil, wire.Errorf(wire.KafkaStorageError, "Failed to update the remote log: %v.", err)
 	}
 	return u, nil
 }

@@ -66,13 +66,14 @@ func (m *Manager) collect() {
 // can do this.
 func (m *Manager) Claim() error {
 	if m.currentImage().Restore().NeedsSource() {
-		return reject(wire.InvalidRequest, "Garbage collection does not run while the cluster depends on the backup from which it was restored.")
+		return wire.Errorf(wire.InvalidRequest,
+			"Garbage collection does not run while the cluster depends on the backup from which it was restored.")
 	}
 	switch err := m.collector.Claim(m.ctx); {
 	case errors.Is(err, gc.ErrNotCoordinator):
-		return reject(wire.NotCoordinator, "This broker is not the storage coordinator.")
+		return wire.Errorf(wire.NotCoordinator, "This broker is not the storage coordinator.")
 	case err != nil:
-		return reject(wire.KafkaStorageError, "Failed to claim the store: %v.", err)
+		return wire.Errorf(wire.KafkaStorageError, "Failed to claim the store: %v.", err)
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/share"
+	"github.com/brolga-io/brolga/internal/wire"
 	"github.com/brolga-io/brolga/test/testcluster/history"
 )
 
@@ -128,7 +129,7 @@ func (r *sharedRecords) rejected(results []delivery) {
 // acksCompleted is called when a leader has responded to acknowledgements. A nil error means that the coordinator has
 // persisted them.
 func (r *sharedRecords) acksCompleted(s *shareSession, at sharedPartition, results []delivery, err error, began time.Duration) {
-	var rejection *share.Error
+	var rejection *wire.Error
 	rejected := errors.As(err, &rejection)
 	renewedUntil := began + shareLock - time.Millisecond // a lower bound; leaders truncate their clock to milliseconds
 	for i := range results {

@@ -77,7 +77,7 @@ func (r *Restorer) startListing() error {
 			r.o.Sched.Sleep(r.ctx, listingPoll)
 		}
 	}
-	return reject(wire.RequestTimedOut, "The broker is busy reading backups for another request. Try again later.")
+	return wire.Errorf(wire.RequestTimedOut, "The broker is busy reading backups for another request. Try again later.")
 }
 
 // deletedTopic is a topic that the cluster no longer has, and the newest complete backup of it.
@@ -170,7 +170,7 @@ func (r *Restorer) summarize(image *metadata.Image, b metadata.Backup) (all []to
 func (r *Restorer) load(image *metadata.Image, b metadata.Backup) (*catalog.Descriptor, error) {
 	d, err := catalog.Load(r.ctx, r.o.Storage.Store(), image.Storage().ID, b)
 	if err != nil {
-		return nil, reject(wire.KafkaStorageError, "Failed to read backup %s: %v.", catalog.ListedName(b), err)
+		return nil, wire.Errorf(wire.KafkaStorageError, "Failed to read backup %s: %v.", catalog.ListedName(b), err)
 	}
 	return d, nil
 }
@@ -182,11 +182,11 @@ func selectBackup(image *metadata.Image, at string) (metadata.Backup, error) {
 		entries = append(entries, catalog.Entry{Backup: b, StorageID: image.Storage().ID})
 	}
 	if len(entries) == 0 {
-		return metadata.Backup{}, reject(wire.ResourceNotFound, "The cluster has no backups.")
+		return metadata.Backup{}, wire.Errorf(wire.ResourceNotFound, "The cluster has no backups.")
 	}
 	e, err := catalog.Select(entries, at)
 	if err != nil {
-		return metadata.Backup{}, reject(wire.ResourceNotFound, "Failed to select a backup: %v.", err)
+		return metadata.Backup{}, wire.Errorf(wire.ResourceNotFound, "Failed to select a backup: %v.", err)
 	}
 	return e.Backup, nil
 }
@@ -201,5 +201,5 @@ func (r *Restorer) backupFor(image *metadata.Image, q *adminapi.RestoreTopic) (m
 			return t.backup, err
 		}
 	}
-	return metadata.Backup{}, reject(wire.UnknownTopicOrPartition, "No complete backup has a deleted topic named %s.", q.Topic)
+	return metadata.Backup{}, wire.Errorf(wire.UnknownTopicOrPartition, "No complete backup has a deleted topic named %s.", q.Topic)
 }

@@ -54,12 +54,12 @@ func (r *Restorer) Restore(q adminapi.RestoreTopic, mayCommit func(group string)
 		return result, err
 	}
 	if !r.restoring.CompareAndSwap(false, true) {
-		return result, reject(wire.ThrottlingQuotaExceeded, "Another topic restore is running. Try again when it has finished.")
+		return result, wire.Errorf(wire.ThrottlingQuotaExceeded, "Another topic restore is running. Try again when it has finished.")
 	}
 	defer r.restoring.Store(false)
 	result, err := r.restore(q, mayCommit)
 	if r.ctx.Err() != nil {
-		return result, reject(wire.NotCoordinator, "The storage coordinator is shutting down. It is safe to repeat the restore.")
+		return result, wire.Errorf(wire.NotCoordinator, "The storage coordinator is shutting down. It is safe to repeat the restore.")
 	}
 	return result, err
 }
@@ -94,14 +94,14 @@ func (r *Restorer) restore(q adminapi.RestoreTopic, mayCommit func(group string)
 func checkRequest(q *adminapi.RestoreTopic) error {
 	for _, name := range []string{q.Topic, q.As} {
 		if reason := metadata.InvalidTopicNameReason(name); reason != "" {
-			return reject(wire.InvalidTopicException, "%s", reason)
+			return wire.Errorf(wire.InvalidTopicException, "%s", reason)
 		}
 		if metadata.InternalTopic(name) {
-			return reject(wire.InvalidTopicException, "%s is an internal topic, which only a cluster restore can restore.", name)
+			return wire.Errorf(wire.InvalidTopicException, "%s is an internal topic, which only a cluster restore can restore.", name)
 		}
 	}
 	if q.Deleted && q.At != "" {
-		return reject(wire.InvalidRequest, "--deleted selects the backup itself, so it cannot be combined with --at.")
+		return wire.Errorf(wire.InvalidRequest, "--deleted selects the backup itself, so it cannot be combined with --at.")
 	}
 	return nil
 }
@@ -124,7 +124,7 @@ func (r *Restorer) newJob(q *adminapi.RestoreTopic) (*job, error) {
 		return nil, err
 	}
 	if j.original = j.backup.Image.TopicByName(q.Topic); j.original == nil {
-		return nil, reject(wire.UnknownTopicOrPartition, "Backup %s has no topic %s. If the topic was deleted before then, use --deleted.",
+		return nil, wire.Errorf(wire.UnknownTopicOrPartition, "Backup %s has no topic %s. If the topic was deleted before then, use --deleted.",
 			j.result.Backup.Name, q.Topic)
 	}
 	if j.logs, err = j.logsOf(j.original); err != nil {
@@ -154,8 +154,9 @@ func checkUnused(image *metadata.Image, b metadata.Backup, q *adminapi.RestoreTo
 	case i < 0 || !image.RetentionSuspended(t.ID):
 		return errExists(q)
 	case backups[i].ID != b.ID:
-		return reject(wire.TopicAlreadyExists, "Topic %s has already been restored from backup %[2]s. To resume that restore, use --at %[2]s. "+
-			"To restore backup %s, choose another name with --as.", q.As, catalog.ListedName(backups[i]), catalog.ListedName(b))
+		return wire.Errorf(wire.TopicAlreadyExists,
+			"Topic %s has already been restored from backup %[2]s. To resume that restore, use --at %[2]s. "+
+				"To restore backup %s, choose another name with --as.", q.As, catalog.ListedName(backups[i]), catalog.ListedName(b))
 	}
 	return nil
 }
@@ -165,7 +166,8 @@ func errExists(q *adminapi.RestoreTopic) error {
 	if q.Deleted && q.As == q.Topic {
 		hint = " If clients have created it automatically, you can also stop them and delete it."
 	}
-	return reject(wire.TopicAlreadyExists, "Topic %s already exists, and a restore never overwrites a topic. Choose another name with --as.%s",
+	return wire.Errorf(wire.TopicAlreadyExists,
+		"Topic %s already exists, and a restore never overwrites a topic. Choose another name with --as.%s",
 		q.As, hint)
 }
 
@@ -175,10 +177,10 @@ func (j *job) logsOf(t *metadata.Topic) ([]metadata.RemoteLog, error) {
 	for i := range logs {
 		switch p := j.backup.Partition(metadata.RemoteLogKey{TopicID: t.ID, Partition: int32(i)}); {
 		case p == nil || p.Incomplete:
-			return nil, reject(wire.InvalidRequest, "Backup %s is incomplete: it lacks records of %s-%d. Choose another backup with --at.",
+			return nil, wire.Errorf(wire.InvalidRequest, "Backup %s is incomplete: it lacks records of %s-%d. Choose another backup with --at.",
 				j.result.Backup.Name, t.Name, i)
 		case p.Excluded:
-			return nil, reject(wire.InvalidRequest, "Backup %s has no records of %s, because backup.exclude.topics excluded the topic.",
+			return nil, wire.Errorf(wire.InvalidRequest, "Backup %s has no records of %s, because backup.exclude.topics excluded the topic.",
 				j.result.Backup.Name, t.Name)
 		default:
 			logs[i] = p.Log
@@ -194,11 +196,11 @@ func (j *job) log(t *metadata.Topic, partition int, l metadata.RemoteLog) remote
 // storeError describes a failure to access a partition in the backup. It returns nil if err is nil.
 func (j *job) storeError(t *metadata.Topic, partition int, err error) error {
 	if _, damaged := errors.AsType[*remotelog.DamageError](err); damaged {
-		return reject(wire.KafkaStorageError, "Backup %s is damaged. In %s-%d, %v. Choose another backup with --at.",
+		return wire.Errorf(wire.KafkaStorageError, "Backup %s is damaged. In %s-%d, %v. Choose another backup with --at.",
 			j.result.Backup.Name, t.Name, partition, err)
 	}
 	if err != nil {
-		return reject(wire.KafkaStorageError, "Failed to restore %s-%d from backup %s: %v.", t.Name, partition, j.result.Backup.Name, err)
+		return wire.Errorf(wire.KafkaStorageError, "Failed to restore %s-%d from backup %s: %v.", t.Name, partition, j.result.Backup.Name, err)
 	}
 	return nil
 }
@@ -255,12 +257,12 @@ func (j *job) create(q *adminapi.RestoreTopic) (id wire.UUID, err error) {
 
 func (j *job) callController(q *adminapi.RestoreTopic, req *controller.TopicRestore) (created controller.TopicRestored, _ error) {
 	err := j.o.Controller.Call(controller.CreateRestoredTopic, req, &created)
-	_, responded := errors.AsType[*controller.StorageRejection](err)
+	_, responded := errors.AsType[*wire.Error](err)
 	switch {
 	case errors.Is(err, wire.TopicAlreadyExists):
 		return created, errExists(q)
 	case err != nil && (!responded || errors.Is(err, wire.NotController) || errors.Is(err, wire.RequestTimedOut)):
-		return created, reject(wire.RequestTimedOut, "The controller did not confirm the restore (%v). It is safe to repeat it.", err)
+		return created, wire.Errorf(wire.RequestTimedOut, "The controller did not confirm the restore (%v). It is safe to repeat it.", err)
 	}
 	return created, err
 }

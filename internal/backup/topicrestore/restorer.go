@@ -3,7 +3,6 @@ package topicrestore
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -66,20 +65,7 @@ func (r *Restorer) Close() { r.cancel() }
 func (r *Restorer) image() (*metadata.Image, error) {
 	image := r.o.Image()
 	if id, _ := image.StorageCoordinator(); id != r.o.Controller.BrokerID {
-		return nil, reject(wire.NotCoordinator, "Broker %d is not the storage coordinator.", r.o.Controller.BrokerID)
+		return nil, wire.Errorf(wire.NotCoordinator, "Broker %d is not the storage coordinator.", r.o.Controller.BrokerID)
 	}
 	return image, nil
-}
-
-// rejection is an error code with a message.
-type rejection struct {
-	code    wire.ErrorCode
-	message string
-}
-
-func (e *rejection) Error() string { return e.message }
-func (e *rejection) Unwrap() error { return e.code }
-
-func reject(code wire.ErrorCode, format string, args ...any) error {
-	return &rejection{code, fmt.Sprintf(format, args...)}
 }

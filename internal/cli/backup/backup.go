@@ -151,7 +151,7 @@ func (v viewBrokers) delete(ctx context.Context, broker int32, name string) erro
 
 // isRejection reports whether a broker has responded with an error that retrying will not fix.
 func isRejection(err error) bool {
-	e, ok := errors.AsType[*adminapi.Error](err)
+	e, ok := errors.AsType[*wire.Error](err)
 	return ok && e.Code != wire.NotCoordinator
 }
 

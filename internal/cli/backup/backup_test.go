@@ -129,7 +129,7 @@ func (c *fakeBackups) respond() error {
 
 func (c *fakeBackups) create(_ context.Context, _ int32, name string) (*adminapi.BackupJob, error) {
 	if findBackup(&c.state, name) != nil {
-		return nil, &adminapi.Error{Code: wire.DuplicateResource, Message: "It already exists."}
+		return nil, &wire.Error{Code: wire.DuplicateResource, Message: "It already exists."}
 	}
 	c.created = append(c.created, name)
 	job := adminapi.BackupJob{ID: strings.Repeat("j", len(c.created)), Name: name, StartedMs: c.state.ScheduledSinceMs}
@@ -142,7 +142,7 @@ func (c *fakeBackups) create(_ context.Context, _ int32, name string) (*adminapi
 
 func (c *fakeBackups) delete(_ context.Context, _ int32, name string) error {
 	if findBackup(&c.state, name) == nil {
-		return &adminapi.Error{Code: wire.ResourceNotFound, Message: "There is no backup."}
+		return &wire.Error{Code: wire.ResourceNotFound, Message: "There is no backup."}
 	}
 	c.state.Backups = slices.DeleteFunc(c.state.Backups, func(b adminapi.Backup) bool { return b.Name == name })
 	return c.respond()

@@ -169,7 +169,7 @@ func retry[T any](b *balancing, request func(context.Context) (*T, error)) (*T, 
 	defer cancel()
 	for {
 		result, err := request(ctx)
-		var rejected *adminapi.Error
+		var rejected *wire.Error
 		if err == nil || errors.As(err, &rejected) && rejected.Code != wire.NotController && rejected.Code != wire.RequestTimedOut {
 			return result, err
 		}
