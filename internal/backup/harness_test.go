@@ -222,10 +222,10 @@ func (c *cluster) changeStorage(req *wire.ChangeStorageRequest) (*wire.DocumentR
 	case controller.RegisterBackup:
 		var r controller.BackupRegistration
 		must(0, json.Unmarshal(req.Arguments, &r))
-		if base, _ := image.Backup(r.Base.ID); base != r.Base || r.Backup.Generation != image.Storage().Generation {
+		if base, _ := image.Backup(r.Base.ID); base != metadata.Backup(r.Base) || r.Backup.Generation != image.Storage().Generation {
 			return &wire.DocumentResponse{ErrorCode: wire.InvalidUpdateVersion}, nil
 		}
-		c.apply(new(r.Backup.Record()))
+		c.apply(new(metadata.Backup(r.Backup).Record()))
 	case controller.RemoveBackup:
 		var q controller.BackupID
 		must(0, json.Unmarshal(req.Arguments, &q))

@@ -187,8 +187,9 @@ func (a *attempt) save(complete bool) error {
 		return err
 	}
 	defer release()
-	image, err := m.commit(a.ctx, controller.RegisterBackup,
-		controller.BackupRegistration{StorageID: d.StorageID, Backup: d.Backup, Base: j.from.backup})
+	image, err := m.commit(a.ctx, controller.RegisterBackup, controller.BackupRegistration{
+		StorageID: d.StorageID, Backup: controller.BackupDocument(d.Backup), Base: controller.BackupDocument(j.from.backup),
+	})
 	if err == nil {
 		err = catalog.Publish(a.ctx, store, d)
 	}

@@ -28,19 +28,32 @@ const (
 // StorageCommit is the result of an operation on backups.
 type StorageCommit struct {
 	// EndOffset is the lowest metadata.Image.EndOffset that reflects the operation.
-	EndOffset int64
+	EndOffset int64 `json:"EndOffset"`
 }
 
 // BackupID selects a registered backup.
-type BackupID struct{ ID wire.UUID }
+type BackupID struct {
+	ID wire.UUID `json:"ID"`
+}
 
 // BackupRegistration is a backup whose objects are all in the store.
 type BackupRegistration struct {
-	StorageID wire.UUID
+	StorageID wire.UUID `json:"StorageID"`
 	// Backup.Generation is the generation in which the backup began.
-	Backup metadata.Backup
+	Backup BackupDocument `json:"Backup"`
 	// Base is the backup whose manifests it extends, as it was registered at that time. It is zero if there is none.
-	Base metadata.Backup
+	Base BackupDocument `json:"Base"`
+}
+
+// BackupDocument is the form of a metadata.Backup in ChangeStorage. The two are convertible.
+type BackupDocument struct {
+	ID         wire.UUID `json:"ID"`
+	Generation int32     `json:"Generation"`
+	Length     int32     `json:"Length"`
+	Name       string    `json:"Name"`
+	TimeMs     int64     `json:"TimeMs"`
+	Complete   bool      `json:"Complete"`
+	Damaged    bool      `json:"Damaged"`
 }
 
 // commit returns the result of an operation that adds at most one record.
@@ -58,7 +71,7 @@ func (d *decision) syncStorage(int32, struct{}) (StorageCommit, *apiError) {
 }
 
 func (d *decision) registerBackup(_ int32, r BackupRegistration) (StorageCommit, *apiError) {
-	b, state := r.Backup, d.image.Storage()
+	b, state := metadata.Backup(r.Backup), d.image.Storage()
 	if _, repeated := d.image.Backup(b.ID); repeated {
 		return d.commit()
 	}
@@ -70,7 +83,7 @@ func (d *decision) registerBackup(_ int32, r BackupRegistration) (StorageCommit,
 		f = reject(wire.InvalidRequest, "The cluster still depends on the backup from which it was restored.")
 	case state.ID.IsZero() || r.StorageID != state.ID || b.Generation != state.Generation:
 		f = reject(wire.InvalidUpdateVersion, "Garbage collection has started since the backup began.")
-	case base != r.Base:
+	case base != metadata.Backup(r.Base):
 		f = reject(wire.InvalidUpdateVersion, "The previous backup has been deleted or found damaged since this one began.")
 	default:
 		if e := CheckNewBackup(d.image, b.Name); e != nil {

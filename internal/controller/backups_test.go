@@ -31,10 +31,10 @@ func TestRegisterBackup(t *testing.T) {
 	if now := f.image().Storage(); state.ID.IsZero() || now.ID != state.ID || now.Version != state.Version || f.log.End() == end {
 		t.Fatalf("the state changed from %+v to %+v, or nothing was written", state, now)
 	}
-	next := func(name string, base metadata.Backup) BackupRegistration {
-		return BackupRegistration{StorageID: state.ID, Base: base, Backup: metadata.Backup{ID: f.newUUID(), Length: 1, Name: name}}
+	next := func(name string, base BackupDocument) BackupRegistration {
+		return BackupRegistration{StorageID: state.ID, Base: base, Backup: BackupDocument{ID: f.newUUID(), Length: 1, Name: name}}
 	}
-	first := next("a", metadata.Backup{})
+	first := next("a", BackupDocument{})
 	f.callBackup(RegisterBackup, first, wire.None)
 	f.callBackup(RegisterBackup, first, wire.None)
 	f.callBackup(RegisterBackup, next("a", first.Backup), wire.DuplicateResource)
@@ -53,7 +53,7 @@ func TestRegisterBackup(t *testing.T) {
 	if err != nil || resp.ErrorCode != wire.None {
 		t.Fatal(resp, err)
 	}
-	f.callBackup(RegisterBackup, next("", metadata.Backup{}), wire.InvalidUpdateVersion)
+	f.callBackup(RegisterBackup, next("", BackupDocument{}), wire.InvalidUpdateVersion)
 	if all := f.image().Backups(); len(all) != 1 || !all[0].Damaged {
 		t.Errorf("the backups are %+v", all)
 	}

@@ -16,24 +16,59 @@ const CreateRestoredTopic = "restore.topic"
 // TopicRestore describes a topic to create from a backup.
 type TopicRestore struct {
 	// BackupID is the backup that keeps the shared objects from being deleted.
-	BackupID wire.UUID
-	Name     string
+	BackupID wire.UUID `json:"BackupID"`
+	Name     string    `json:"Name"`
 	// TopicID is new. The broker chooses it, because the manifests contain it.
-	TopicID wire.UUID
-	Configs map[string]string
+	TopicID wire.UUID         `json:"TopicID"`
+	Configs map[string]string `json:"Configs"`
 	// ReplicationFactor is reduced if the cluster has fewer brokers that accept replicas.
-	ReplicationFactor int
+	ReplicationFactor int `json:"ReplicationFactor"`
 	// LeaderEpoch is the first leader epoch of every partition. It must exceed the epochs in Logs.
-	LeaderEpoch int32
+	LeaderEpoch int32 `json:"LeaderEpoch"`
 	// Logs has the pointer of each partition. All objects that the backup lacks have the generation of their manifest.
-	Logs []metadata.RemoteLog
+	Logs []RemoteLogDocument `json:"Logs"`
 	// ValidateOnly checks everything except TopicID and the contents of Logs, and changes nothing.
-	ValidateOnly bool
+	ValidateOnly bool `json:"ValidateOnly"`
+}
+
+// RemoteLogDocument is the form of a metadata.RemoteLog in ChangeStorage.
+type RemoteLogDocument struct {
+	Manifest    ManifestDocument `json:"Manifest"`
+	StartOffset int64            `json:"StartOffset"`
+	EndOffset   int64            `json:"EndOffset"`
+	LastEpoch   int32            `json:"LastEpoch"`
+	Bytes       int64            `json:"Bytes"`
+	Version     int64            `json:"Version"`
+}
+
+// ManifestDocument is the form of a metadata.ManifestLocation in ChangeStorage. The two are convertible.
+type ManifestDocument struct {
+	Object     wire.UUID `json:"Object"`
+	Generation int32     `json:"Generation"`
+	Offset     int32     `json:"Offset"`
+	Length     int32     `json:"Length"`
+}
+
+// RemoteLogDocuments converts manifest pointers for TopicRestore.Logs.
+func RemoteLogDocuments(logs []metadata.RemoteLog) []RemoteLogDocument {
+	documents := make([]RemoteLogDocument, len(logs))
+	for i, l := range logs {
+		documents[i] = RemoteLogDocument{ManifestDocument(l.Manifest), l.StartOffset, l.EndOffset, l.LastEpoch, l.Bytes, l.Version}
+	}
+	return documents
+}
+
+// RemoteLog returns the manifest pointer that the document describes.
+func (l RemoteLogDocument) RemoteLog() metadata.RemoteLog {
+	return metadata.RemoteLog{
+		Manifest: metadata.ManifestLocation(l.Manifest), StartOffset: l.StartOffset, EndOffset: l.EndOffset,
+		LastEpoch: l.LastEpoch, Bytes: l.Bytes, Version: l.Version,
+	}
 }
 
 // TopicRestored is the result of CreateRestoredTopic.
 type TopicRestored struct {
-	ReplicationFactor int
+	ReplicationFactor int `json:"ReplicationFactor"`
 }
 
 func (d *decision) createRestoredTopic(broker int32, r TopicRestore) (TopicRestored, *apiError) {
@@ -63,7 +98,8 @@ func (d *decision) createRestoredTopic(broker int32, r TopicRestore) (TopicResto
 			p.LeaderEpoch = r.LeaderEpoch
 		}
 	}
-	for i, l := range r.Logs {
+	for i := range r.Logs {
+		l := r.Logs[i].RemoteLog()
 		if f := d.checkRestoredLog(l, r.LeaderEpoch); f != nil {
 			return TopicRestored{}, f
 		}

@@ -23,9 +23,9 @@ func newTopicRestore(t *testing.T) (*tieredFixture, func() TopicRestore) {
 	return f, func() TopicRestore {
 		return TopicRestore{
 			BackupID: backup.ID, Name: "new", TopicID: wire.UUID{8}, Configs: map[string]string{"cleanup.policy": "compact"},
-			ReplicationFactor: 3, LeaderEpoch: 9, Logs: []metadata.RemoteLog{
+			ReplicationFactor: 3, LeaderEpoch: 9, Logs: []RemoteLogDocument{
 				{StartOffset: 5, EndOffset: 5, LastEpoch: -1},
-				{Manifest: metadata.ManifestLocation{Object: wire.UUID{9}, Generation: 2, Length: 1}, EndOffset: 10, LastEpoch: 8},
+				{Manifest: ManifestDocument{Object: wire.UUID{9}, Generation: 2, Length: 1}, EndOffset: 10, LastEpoch: 8},
 			},
 		}
 	}
@@ -56,7 +56,7 @@ func TestRestoredTopicIsCreatedWithItsPointers(t *testing.T) {
 	for i, want := range r.Logs {
 		got, _ := image.RemoteLog(r.TopicID, int32(i))
 		p := image.TopicByName("new").Partition(int32(i))
-		if want.Version = got.Version; got != want || got.Version <= 0 || p.LeaderEpoch != 9 || len(p.Replicas) != 2 {
+		if want.Version = got.Version; got != want.RemoteLog() || got.Version <= 0 || p.LeaderEpoch != 9 || len(p.Replicas) != 2 {
 			t.Errorf("partition %d: %+v with pointer %+v", i, p, got)
 		}
 	}

@@ -250,7 +250,7 @@ func (f *fixture) content(partition int32) string {
 	f.t.Helper()
 	r := f.created[len(f.created)-1]
 	var out []string
-	l := f.storage.Log(storageID, metadata.RemoteLogKey{TopicID: r.TopicID, Partition: partition}, r.Logs[partition])
+	l := f.storage.Log(storageID, metadata.RemoteLogKey{TopicID: r.TopicID, Partition: partition}, r.Logs[partition].RemoteLog())
 	must(f.t, l.Scan(f.t.Context(), func(h batch.Header, raw []byte) error {
 		if !h.IsControl() {
 			return eachRecord(raw, func(_ int64, _, value []byte) error { out = append(out, string(value)); return nil })

@@ -218,7 +218,7 @@ func (j *job) create(q *adminapi.RestoreTopic) (id wire.UUID, err error) {
 	first, lastEpoch := j.original.Partition(0), j.lastEpoch()
 	req := controller.TopicRestore{
 		BackupID: j.backup.ID, Name: q.As, TopicID: id, Configs: j.configs(), LeaderEpoch: lastEpoch + epochGap,
-		ReplicationFactor: len(first.Replicas) - len(first.RemovingReplicas), Logs: slices.Clone(j.logs), ValidateOnly: true,
+		ReplicationFactor: len(first.Replicas) - len(first.RemovingReplicas), Logs: controller.RemoteLogDocuments(j.logs), ValidateOnly: true,
 	}
 	if _, err := j.callController(q, &req); err != nil {
 		return id, err
@@ -229,9 +229,10 @@ func (j *job) create(q *adminapi.RestoreTopic) (id wire.UUID, err error) {
 	if err := j.decideTransactions(); err != nil {
 		return id, err
 	}
+	adopted := make([]metadata.RemoteLog, len(j.logs))
 	generation := j.o.Image().Storage().Generation
 	err = j.o.Sched.Parallel(len(j.logs), workers, func(i int) (err error) {
-		req.Logs[i], err = j.log(j.original, i, j.logs[i]).Adopt(j.ctx, remotelog.Adoption{
+		adopted[i], err = j.log(j.original, i, j.logs[i]).Adopt(j.ctx, remotelog.Adoption{
 			TopicID: id, LeaderEpoch: lastEpoch + 1, TimestampMs: j.backup.TimeMs, Generation: generation,
 			Commits: func(producerID int64, epoch int16) bool {
 				return j.prepared.commits(producerID, epoch, j.original.Name, int32(i))
@@ -242,7 +243,7 @@ func (j *job) create(q *adminapi.RestoreTopic) (id wire.UUID, err error) {
 	if err != nil {
 		return id, err
 	}
-	req.ValidateOnly = false
+	req.Logs, req.ValidateOnly = controller.RemoteLogDocuments(adopted), false
 	created, err := j.callController(q, &req)
 	if err != nil {
 		return id, err

@@ -50,6 +50,9 @@ func fill(t *testing.T, v reflect.Value, counter *int) {
 	switch v.Kind() {
 	case reflect.Struct:
 		for i := range v.NumField() {
+			if f := v.Type().Field(i); !f.Anonymous && f.Tag.Get("json") == "" {
+				t.Errorf("%v.%s has no JSON tag, so renaming it would change the protocol", v.Type(), f.Name)
+			}
 			fill(t, v.Field(i), counter)
 		}
 	case reflect.Pointer:
