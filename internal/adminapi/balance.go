@@ -6,14 +6,42 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// The values of wire.BalanceRequest.Action, with the other fields that they use.
+// Operations of the balancer. Any broker accepts them, and the active controller serves them. Except where noted, they
+// require ALTER on the cluster and return a BalanceStatus.
 const (
-	ActionStatus   = "status"
-	ActionPlan     = "plan"     // Kind, BrokerIds, Force and Throttle, for which 0 is the cluster's default
-	ActionStart    = "start"    // Id
-	ActionCancel   = "cancel"   // Id
-	ActionThrottle = "throttle" // Id and Throttle
+	// BalanceStatusOperation has no arguments and requires DESCRIBE.
+	BalanceStatusOperation = "balance.status"
+	// BalancePlanOperation takes PlanOptions and returns a BalancePlan, which the controller keeps for a limited time.
+	BalancePlanOperation = "balance.plan"
+	// BalanceStartOperation takes a PlanID and executes exactly that plan.
+	BalanceStartOperation = "balance.start"
+	// BalanceCancelOperation takes a PlanID and cancels its job.
+	BalanceCancelOperation = "balance.cancel"
+	// BalanceThrottleOperation takes a JobThrottle.
+	BalanceThrottleOperation = "balance.throttle"
 )
+
+// PlanOptions are the parameters of an operation.
+type PlanOptions struct {
+	Kind    BalanceKind `json:"kind"`
+	Targets []int32     `json:"targets"`
+	// Throttle is in bytes per second and broker. If it is 0, balancer.throttle.bytes.per.second applies.
+	Throttle int64 `json:"throttle"`
+	// Force allows maintenance although stopping the broker would take partitions below min.insync.replicas,
+	// or the controller quorum below a majority.
+	Force bool `json:"force"`
+}
+
+// PlanID selects a plan, or the job that executes it.
+type PlanID struct {
+	ID string `json:"id"`
+}
+
+// JobThrottle is a new throttle for the running job, in bytes per second and broker.
+type JobThrottle struct {
+	ID       string `json:"id"`
+	Throttle int64  `json:"throttle"`
+}
 
 // BalanceKind is a type of operation.
 type BalanceKind string
@@ -26,7 +54,7 @@ const (
 	Repair       BalanceKind = "repair"
 )
 
-// Operations that copy no data and are complete when ActionStart returns.
+// Operations that copy no data and are complete when BalanceStartOperation returns.
 const (
 	Maintenance    BalanceKind = "maintenance"
 	EndMaintenance BalanceKind = "end-maintenance"

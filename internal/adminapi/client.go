@@ -21,7 +21,7 @@ import (
 // MaxArgumentBytes limits the JSON arguments of an operation.
 const MaxArgumentBytes = 64 << 10
 
-// ClientOptions returns the options that a Kafka client needs to send Admin and Balance requests.
+// ClientOptions returns the options that a Kafka client needs to run operations.
 func ClientOptions() []kgo.Opt {
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(wire.APIKeyAdmin, 0)
@@ -35,19 +35,27 @@ func IsUnsupported(err error) bool { return errors.Is(err, wire.UnsupportedVersi
 // Call runs an operation on a broker, such as client.Broker(id), whose client has the ClientOptions. arguments may be
 // nil. A rejection is returned as a *wire.Error. If ctx has a deadline, the client waits for the response until then.
 func Call[T any](ctx context.Context, broker kmsg.Requestor, operation string, arguments any) (*T, error) {
-	text, err := json.Marshal(arguments)
+	req, err := newRequest(operation, arguments)
 	if err != nil {
-		return nil, fmt.Errorf("invalid arguments for %s: %w", operation, err)
+		return nil, err
 	}
 	var timeout time.Duration
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = min(max(0, time.Until(deadline)), time.Hour)
 	}
-	return Send[T](ctx, broker, &wire.AdminRequest{Operation: operation, Arguments: text}, timeout)
+	return send[T](ctx, broker, req, timeout)
 }
 
-// Send sends a private request and decodes the document in its response. timeout is added to the client's read timeout.
-func Send[T any](ctx context.Context, to kmsg.Requestor, body wire.Request, timeout time.Duration) (*T, error) {
+func newRequest(operation string, arguments any) (*wire.AdminRequest, error) {
+	text, err := json.Marshal(arguments)
+	if err != nil {
+		return nil, fmt.Errorf("invalid arguments for %s: %w", operation, err)
+	}
+	return &wire.AdminRequest{Operation: operation, Arguments: text}, nil
+}
+
+// send sends a private request and decodes the document in its response. timeout is added to the client's read timeout.
+func send[T any](ctx context.Context, to kmsg.Requestor, body wire.Request, timeout time.Duration) (*T, error) {
 	raw, err := to.Request(ctx, &request{header{body.APIKey()}, body, timeout})
 	if err != nil {
 		if strings.Contains(err.Error(), "broker is too old") { // the library does not export this error

@@ -14,36 +14,42 @@ import (
 // adminOperations returns the operations of the private Admin API, by name.
 func adminOperations() map[string]adminHandler {
 	return map[string]adminHandler{
-		adminapi.TelemetryClientsOperation:  adminOperation(auth.DescribeConfigs, (*API).telemetryClients),
-		adminapi.TelemetrySeriesOperation:   adminOperation(auth.DescribeConfigs, (*API).telemetrySeries),
-		adminapi.StorageStatusOperation:     adminOperation(auth.Describe, (*API).storageStatus),
-		adminapi.StorageCheckOperation:      adminOperation(auth.Alter, (*API).storageCheck),
-		adminapi.StorageClaimOperation:      adminOperation(auth.Alter, (*API).storageClaim),
-		adminapi.StorageAcceptLossOperation: adminOperation(auth.Alter, (*API).storageAcceptLoss),
-		adminapi.BackupStatusOperation:      adminOperation(auth.Describe, (*API).backupStatus),
-		adminapi.BackupCreateOperation:      adminOperation(auth.Alter, (*API).backupCreate),
-		adminapi.BackupDeleteOperation:      adminOperation(auth.Alter, (*API).backupDelete),
-		adminapi.BackupTopicsOperation:      adminOperation(auth.Alter, (*API).backupTopics),
-		adminapi.RestoreTopicOperation:      adminOperation(auth.Alter, (*API).restoreTopic),
-		adminapi.RestoreStatusOperation:     adminOperation(auth.Describe, (*API).restoreStatus),
-		adminapi.DenialsOperation:           adminOperation(auth.Describe, (*API).listDenials),
-		adminapi.QuotaUsageOperation:        adminOperation(auth.DescribeConfigs, (*API).quotaUsage),
-		adminapi.RestoreFinishOperation:     adminOperation(auth.Alter, (*API).restoreFinish),
-		txn.SettledOperation:                adminOperation(auth.ClusterAction, (*API).settledTransactions),
+		adminapi.TelemetryClientsOperation:  adminOperation(servedLocally, auth.DescribeConfigs, (*API).telemetryClients),
+		adminapi.TelemetrySeriesOperation:   adminOperation(servedLocally, auth.DescribeConfigs, (*API).telemetrySeries),
+		adminapi.StorageStatusOperation:     adminOperation(servedLocally, auth.Describe, (*API).storageStatus),
+		adminapi.StorageCheckOperation:      adminOperation(servedLocally, auth.Alter, (*API).storageCheck),
+		adminapi.StorageClaimOperation:      adminOperation(servedLocally, auth.Alter, (*API).storageClaim),
+		adminapi.StorageAcceptLossOperation: adminOperation(servedLocally, auth.Alter, (*API).storageAcceptLoss),
+		adminapi.BackupStatusOperation:      adminOperation(servedLocally, auth.Describe, (*API).backupStatus),
+		adminapi.BackupCreateOperation:      adminOperation(servedLocally, auth.Alter, (*API).backupCreate),
+		adminapi.BackupDeleteOperation:      adminOperation(servedLocally, auth.Alter, (*API).backupDelete),
+		adminapi.BackupTopicsOperation:      adminOperation(servedLocally, auth.Alter, (*API).backupTopics),
+		adminapi.RestoreTopicOperation:      adminOperation(servedLocally, auth.Alter, (*API).restoreTopic),
+		adminapi.RestoreStatusOperation:     adminOperation(servedLocally, auth.Describe, (*API).restoreStatus),
+		adminapi.DenialsOperation:           adminOperation(servedByBoth, auth.Describe, (*API).listDenials),
+		adminapi.QuotaUsageOperation:        adminOperation(servedLocally, auth.DescribeConfigs, (*API).quotaUsage),
+		adminapi.RestoreFinishOperation:     adminOperation(servedLocally, auth.Alter, (*API).restoreFinish),
+		adminapi.BalanceStatusOperation:     adminOperation(servedByController, auth.Describe, (*API).balanceStatus),
+		adminapi.BalancePlanOperation:       adminOperation(servedByController, auth.Alter, (*API).balancePlan),
+		adminapi.BalanceStartOperation:      adminOperation(servedByController, auth.Alter, (*API).balanceStart),
+		adminapi.BalanceCancelOperation:     adminOperation(servedByController, auth.Alter, (*API).balanceCancel),
+		adminapi.BalanceThrottleOperation:   adminOperation(servedByController, auth.Alter, (*API).balanceThrottle),
+		txn.SettledOperation:                adminOperation(servedLocally, auth.ClusterAction, (*API).settledTransactions),
 	}
 }
 
-// adminHandler is an operation of the Admin API and the permission that it requires on the cluster.
+// adminHandler is an operation of the Admin API, the node that serves it and the permission that it requires on the cluster.
 type adminHandler struct {
+	servedBy   nodeRole
 	permission auth.Operation
 	function   interface {
 		call(a *API, c *Call, arguments []byte) (any, error)
 	}
 }
 
-// adminOperation returns an operation that the receiving broker serves.
-func adminOperation[A, R any](permission auth.Operation, f adminFunc[A, R]) adminHandler {
-	return adminHandler{permission, f}
+// adminOperation infers the types of a function's documents.
+func adminOperation[A, R any](servedBy nodeRole, permission auth.Operation, f adminFunc[A, R]) adminHandler {
+	return adminHandler{servedBy, permission, f}
 }
 
 // adminFunc implements an operation on documents. The client receives the text of an error, with the wire.ErrorCode that it wraps.
@@ -63,23 +69,22 @@ func authorizeAdmin(a *API, c *Call, req *wire.AdminRequest) (*wire.DocumentResp
 	if h, ok := a.adminOperations[req.Operation]; ok {
 		op = h.permission
 	}
-	return a.authorizeDocument(c, op), nil
-}
-
-// authorizeDocument returns the error response if the caller lacks a permission on the cluster, and otherwise nil.
-func (a *API) authorizeDocument(c *Call, op auth.Operation) *wire.DocumentResponse {
 	if a.checkClusterAccess(c, op) {
-		return nil
+		return nil, nil
 	}
 	message := fmt.Sprintf("%s needs the %s permission on the cluster.", c.principal(), op)
-	return &wire.DocumentResponse{ErrorCode: wire.ClusterAuthorizationFailed, ErrorMessage: &message}
+	return &wire.DocumentResponse{ErrorCode: wire.ClusterAuthorizationFailed, ErrorMessage: &message}, nil
 }
 
 // Admin (key 10030, private), version 0.
 func (a *API) admin(c *Call, req *wire.AdminRequest) *wire.DocumentResponse {
 	body, err := a.runAdminOperation(c, req)
 	resp := &wire.DocumentResponse{Body: body}
-	if err != nil {
+	switch {
+	case err == nil:
+	case a.adminOperations[req.Operation].servedBy == servedByController:
+		resp.ErrorCode, resp.ErrorMessage = controllerError(err)
+	default:
 		resp.ErrorCode, resp.ErrorMessage = wire.UnknownServerError, new(err.Error())
 		errors.As(err, &resp.ErrorCode)
 	}
@@ -91,8 +96,12 @@ func (a *API) runAdminOperation(c *Call, req *wire.AdminRequest) ([]byte, error)
 	switch {
 	case !ok:
 		return nil, wire.Errorf(wire.UnsupportedVersion, "The broker does not support this operation. It may run an earlier release.")
-	case c.forwarded != nil && req.Operation != adminapi.DenialsOperation: // the others need a broker
+	case c.forwarded != nil && h.servedBy == servedLocally:
 		return nil, wire.Errorf(wire.InvalidRequest, "This operation cannot be forwarded.")
+	case c.controllerErr != nil:
+		return nil, c.controllerErr
+	case h.servedBy == servedByController && a.Balancer == nil: // this process has no controller
+		return nil, wire.NotController
 	case len(req.Arguments) > adminapi.MaxArgumentBytes:
 		return nil, wire.Errorf(wire.InvalidRequest, "The arguments exceed %d bytes.", adminapi.MaxArgumentBytes)
 	}

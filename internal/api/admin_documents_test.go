@@ -4,7 +4,6 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/wire/wiretest"
 )
 
@@ -15,7 +14,5 @@ func TestAdminDocumentsMatchGolden(t *testing.T) {
 		got[name+" arguments"] = wiretest.Documents(t, signature.In(2))
 		got[name+" result"] = wiretest.Documents(t, signature.Out(0))
 	}
-	got["balance.plan result"] = wiretest.Documents(t, reflect.TypeFor[*adminapi.BalancePlan]())
-	got["balance.status result"] = wiretest.Documents(t, reflect.TypeFor[*adminapi.BalanceStatus]())
 	wiretest.Golden(t, "testdata/admin.golden", got)
 }

@@ -16,12 +16,14 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 	required := map[auth.Operation][]string{
 		auth.Describe: {
 			adminapi.StorageStatusOperation, adminapi.BackupStatusOperation, adminapi.RestoreStatusOperation, adminapi.DenialsOperation,
+			adminapi.BalanceStatusOperation,
 		},
 		auth.DescribeConfigs: {adminapi.TelemetryClientsOperation, adminapi.TelemetrySeriesOperation, adminapi.QuotaUsageOperation},
 		auth.Alter: {
 			adminapi.StorageCheckOperation, adminapi.StorageClaimOperation, adminapi.StorageAcceptLossOperation,
 			adminapi.BackupCreateOperation, adminapi.BackupDeleteOperation, adminapi.BackupTopicsOperation,
 			adminapi.RestoreTopicOperation, adminapi.RestoreFinishOperation,
+			adminapi.BalancePlanOperation, adminapi.BalanceStartOperation, adminapi.BalanceCancelOperation, adminapi.BalanceThrottleOperation,
 		},
 		auth.ClusterAction: {txn.SettledOperation},
 	}
@@ -30,7 +32,7 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			const cluster = 4
 			b := newDataBroker(t)
-			b.api.Authorizer = &auth.Authorizer{}
+			b.api.Authorizer, b.api.Balancer = &auth.Authorizer{}, echoBalancer{}
 			c := b.client()
 			// Invalid arguments show that an operation was authorized, without running it.
 			expect := func(code wire.ErrorCode, text string) {

@@ -1,48 +1,53 @@
 package api
 
 import (
-	"errors"
-
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Balancer serves the private balancing APIs on the active controller. Its errors wrap a wire.ErrorCode.
+// Balancer serves the balancing operations and ReportDiskUsage on the active controller. Its errors wrap a wire.ErrorCode.
 type Balancer interface {
-	// Serve returns the body of the response.
-	Serve(principal string, req *wire.BalanceRequest) ([]byte, error)
+	Status() (*adminapi.BalanceStatus, error)
+	Plan(o adminapi.PlanOptions) (*adminapi.BalancePlan, error)
+	Start(id, principal string) error
+	Cancel(id string) error
+	SetThrottle(id string, throttle int64) error
 	Report(req *wire.ReportDiskUsageRequest) error
 }
 
-// authorizeBalance requires DESCRIBE on the cluster for the status, and ALTER for everything else. That includes
-// planning, which makes every broker measure its replicas.
-func authorizeBalance(a *API, c *Call, req *wire.BalanceRequest) (*wire.DocumentResponse, func(*wire.DocumentResponse)) {
-	op := auth.Alter
-	if req.Action == adminapi.ActionStatus {
-		op = auth.Describe
-	}
-	return a.authorizeDocument(c, op), nil
+func (a *API) balanceStatus(*Call, struct{}) (*adminapi.BalanceStatus, error) {
+	return a.Balancer.Status()
 }
 
-// Balance (key 10020, private), version 0. The logic is in package balancer.
-func (a *API) balance(c *Call, req *wire.BalanceRequest) *wire.DocumentResponse {
-	resp, err := &wire.DocumentResponse{}, c.controllerErr
-	switch {
-	case errors.Is(err, wire.InvalidRequest): // the controller does not know the API in the envelope
-		err = wire.Errorf(wire.UnsupportedVersion, "The active controller runs an earlier release. Finish the upgrade first.")
-	case err != nil:
-	case a.Balancer == nil:
-		err = wire.NotController
-	default:
-		resp.Body, err = a.Balancer.Serve(c.principal().String(), req)
-	}
+// balancePlan requires ALTER although it changes nothing, because it makes every broker measure its replicas.
+func (a *API) balancePlan(_ *Call, o adminapi.PlanOptions) (*adminapi.BalancePlan, error) {
+	return a.Balancer.Plan(o)
+}
+
+func (a *API) balanceStart(c *Call, q adminapi.PlanID) (*adminapi.BalanceStatus, error) {
+	return a.balanceChanged(a.Balancer.Start(q.ID, c.principal().String()))
+}
+
+func (a *API) balanceCancel(_ *Call, q adminapi.PlanID) (*adminapi.BalanceStatus, error) {
+	return a.balanceChanged(a.Balancer.Cancel(q.ID))
+}
+
+func (a *API) balanceThrottle(_ *Call, q adminapi.JobThrottle) (*adminapi.BalanceStatus, error) {
+	return a.balanceChanged(a.Balancer.SetThrottle(q.ID, q.Throttle))
+}
+
+// balanceChanged returns the status right after a change, once this node has applied the change.
+func (a *API) balanceChanged(err error) (*adminapi.BalanceStatus, error) {
 	if err != nil {
-		resp.ErrorCode, resp.ErrorMessage = controllerError(err)
-	} else if req.Action != adminapi.ActionStatus {
-		a.AwaitMetadata()
+		return nil, err
 	}
-	return resp
+	defer a.AwaitMetadata()
+	return a.Balancer.Status()
+}
+
+// Balance (key 10020, private), version 0, is authorized and served as an Admin request; see adminapi/balance_compat.go.
+func (a *API) balance(c *Call, req *wire.BalanceRequest) *wire.DocumentResponse {
+	return authorized(authorizeAdmin, (*API).admin)(a, c, adminapi.FromBalance(req))
 }
 
 // ReportDiskUsage (key 10021, private), version 0.

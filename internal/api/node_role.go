@@ -28,7 +28,12 @@ func (a *API) controller(c *Call) *controller.Controller {
 
 // mustForward reports whether the request has to be forwarded to the active controller.
 func (a *API) mustForward(r *served, c *Call) bool {
-	return r.servedBy == servedByController && a.shouldForward(c)
+	servedBy := r.servedBy
+	if r.key == wire.APIKeyAdmin {
+		body := c.reader // a copy, so that the handler can still read the operation's name, which is the first field
+		servedBy = a.adminOperations[body.CompactString()].servedBy
+	}
+	return servedBy == servedByController && a.shouldForward(c)
 }
 
 // shouldForward reports whether the active controller is in another process and this node forwards

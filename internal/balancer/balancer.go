@@ -39,7 +39,7 @@ const (
 	watchInterval = time.Second
 )
 
-// Balancer serves the Balance API and drives jobs while its node is the active controller.
+// Balancer serves the balancing operations of the Admin API and drives jobs while its node is the active controller.
 type Balancer struct {
 	Options
 	// image is the latest committed metadata. It decides whether there is work; edits use the controller's own.

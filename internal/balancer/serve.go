@@ -21,52 +21,43 @@ const (
 	maxPrincipal = 256
 )
 
-// Serve handles an authorized Balance request and returns the body of the response. Its errors wrap a wire.ErrorCode.
-func (b *Balancer) Serve(principal string, req *wire.BalanceRequest) ([]byte, error) {
-	if (req.Throttle != 0 || req.Action == adminapi.ActionThrottle) && req.Throttle < adminapi.MinThrottle {
-		return nil, reject("The throttle must be at least %d bytes per second.", adminapi.MinThrottle)
-	}
-	var change func() error
-	switch req.Action {
-	case adminapi.ActionPlan:
-		return b.servePlan(req)
-	case adminapi.ActionStart:
-		change = func() error {
-			return b.startPlan(req.Id, strings.ToValidUTF8(principal[:min(len(principal), maxPrincipal)], ""))
-		}
-	case adminapi.ActionCancel:
-		change = func() error { return b.cancel(req.Id) }
-	case adminapi.ActionThrottle:
-		change = func() error { return b.setThrottle(req.Id, req.Throttle) }
-	case adminapi.ActionStatus:
-	default:
-		return nil, reject("Unknown action %.40q.", req.Action)
-	}
-	if change != nil {
-		if err := b.with(b.changing, change); err != nil {
-			return nil, err
-		}
-	}
-	status, err := b.status()
-	if err != nil {
-		return nil, err
-	}
-	return marshal(status), nil
+// Start executes a plan on behalf of a principal.
+func (b *Balancer) Start(id, principal string) error {
+	principal = strings.ToValidUTF8(principal[:min(len(principal), maxPrincipal)], "")
+	return b.with(b.changing, func() error { return b.startPlan(id, principal) })
 }
 
-func (b *Balancer) servePlan(req *wire.BalanceRequest) (body []byte, err error) {
-	kind := adminapi.BalanceKind(req.Kind)
-	switch kind {
+// Cancel cancels the running job.
+func (b *Balancer) Cancel(id string) error {
+	return b.with(b.changing, func() error { return b.cancel(id) })
+}
+
+// SetThrottle changes the throttle of the running job, in bytes per second and broker. Its next step applies the rate.
+func (b *Balancer) SetThrottle(id string, throttle int64) error {
+	if throttle < adminapi.MinThrottle {
+		return errLowThrottle
+	}
+	return b.with(b.changing, func() error { return b.setThrottle(id, throttle) })
+}
+
+var errLowThrottle = reject("The throttle must be at least %d bytes per second.", adminapi.MinThrottle)
+
+// Plan returns what an operation would do, and keeps the plan for Start.
+func (b *Balancer) Plan(o adminapi.PlanOptions) (result *adminapi.BalancePlan, err error) {
+	if o.Throttle != 0 && o.Throttle < adminapi.MinThrottle {
+		return nil, errLowThrottle
+	}
+	switch o.Kind {
 	case adminapi.Rebalance, adminapi.Decommission, adminapi.Maintenance, adminapi.EndMaintenance, adminapi.Recommission:
 	default:
-		return nil, reject("Unknown operation %.40q.", req.Kind)
+		return nil, reject("Unknown operation %.40q.", o.Kind)
 	}
 	err = b.with(b.planning, func() error {
-		p, err := b.newPlan(adminapi.PlanOptions{Kind: kind, Targets: req.BrokerIds, Throttle: req.Throttle, Force: req.Force})
+		p, err := b.newPlan(o)
 		if err != nil {
 			return err
 		}
-		body = marshal(p.BalancePlan)
+		result = new(p.BalancePlan)
 		if p.ID != "" {
 			p.expires = b.Sched.Now().Add(planLifetime)
 			b.mu.Lock()
@@ -76,7 +67,7 @@ func (b *Balancer) servePlan(req *wire.BalanceRequest) (body []byte, err error) 
 		}
 		return nil
 	})
-	return body, err
+	return result, err
 }
 
 func (b *Balancer) expired(p *plan) bool { return b.Sched.Now().After(p.expires) }
@@ -188,7 +179,6 @@ func (b *Balancer) startJob(p *plan, principal string, also func(controller.Edit
 	return err
 }
 
-// setThrottle changes the throttle of the running job. Its next step applies the rate.
 func (b *Balancer) setThrottle(id string, throttle int64) error {
 	return b.Controller.Edit(func(e controller.Edit) error {
 		j := loadJob(e.Image())

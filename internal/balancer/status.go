@@ -126,7 +126,8 @@ func (p *progress) estimate(j *job, catchingUp bool) (seconds int64, message str
 	return max(int64(math.Ceil(remaining)), 1), message
 }
 
-func (b *Balancer) status() (*adminapi.BalanceStatus, error) {
+// Status returns the state of the balancer.
+func (b *Balancer) Status() (*adminapi.BalanceStatus, error) {
 	image, err := b.latest()
 	if err != nil {
 		return nil, err
