@@ -64,3 +64,9 @@ func TestStorageSettings(t *testing.T) {
 		t.Errorf("unknown keys: %v", s.Unknown())
 	}
 }
+
+func TestStorageEndpointSchemeIsCaseInsensitive(t *testing.T) {
+	if _, err := Load(Standalone(), []string{"storage.url=s3://logs", "storage.s3.endpoint=HTTPS://minio:9000"}); err != nil {
+		t.Error(err)
+	}
+}

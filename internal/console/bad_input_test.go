@@ -295,13 +295,9 @@ func TestRequestCostIsLimited(t *testing.T) {
 	}
 }
 
-// TestOversizedAndSlowRequestsAreLimited verifies that the HTTP server limits requests that are too large or too slow.
-func TestOversizedAndSlowRequestsAreLimited(t *testing.T) {
+// TestOversizedRequestsAreLimited verifies that the HTTP server limits requests that are too large.
+func TestOversizedRequestsAreLimited(t *testing.T) {
 	w := newTestEnv(t)
-	h := w.s.http
-	if h.ReadHeaderTimeout == 0 || h.ReadTimeout == 0 || h.IdleTimeout == 0 || h.MaxHeaderBytes == 0 || h.MaxHeaderBytes > 64<<10 {
-		t.Errorf("limits %+v", h)
-	}
 	conn, err := net.Dial("tcp", strings.TrimPrefix(w.url, "http://"))
 	if err != nil {
 		t.Fatal(err)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // testEnv is a test environment consisting of a console and a fake cluster.
@@ -49,13 +49,11 @@ func newTestEnv(t *testing.T, change ...func(*Options)) *testEnv {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
+	t.Cleanup(w.s.Close)
+	if err := w.s.listen(web.Address{Host: "127.0.0.1", Port: "0"}); err != nil {
 		t.Fatal(err)
 	}
-	w.s.Serve(l)
-	t.Cleanup(w.s.Close)
-	w.url = "http://" + l.Addr().String()
+	w.url = "http://" + w.s.http.Address().HostPort()
 	return w
 }
 

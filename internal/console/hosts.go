@@ -1,22 +1,23 @@
 package console
 
 import (
+	"net"
 	"net/url"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/server"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // isAllowedHost reports whether the Host header of a request is acceptable.
 func (s *Server) isAllowedHost(hostPort string) bool {
-	return server.IsAllowedHost(hostPort, s.o.Hosts)
+	return web.IsAllowedHost(hostPort, s.o.Hosts)
 }
 
 // externalBasePath returns the console's base path as the browser sees it: the X-Forwarded-Prefix header if it is
 // valid, otherwise the configured base path.
 func (s *Server) externalBasePath(header string) string {
 	if header != "" {
-		if base, err := cleanBase(header); err == nil {
+		if base, err := web.CleanBasePath(header); err == nil {
 			return base
 		}
 	}
@@ -27,4 +28,12 @@ func (s *Server) externalBasePath(header string) string {
 func unescape(part string) (string, bool) {
 	text, err := url.PathUnescape(part)
 	return text, err == nil && !strings.Contains(text, "\x00")
+}
+
+// hostOnly returns the host of a host:port.
+func hostOnly(hostPort string) string {
+	if host, _, err := net.SplitHostPort(hostPort); err == nil {
+		return host
+	}
+	return strings.Trim(hostPort, "[]")
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sso"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
-	"github.com/brolga-io/brolga/internal/server"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // identity describes the caller of a request.
@@ -141,7 +141,7 @@ func (c *call) serve() error {
 		default:
 			return failure.TooMany("The console is handling too many requests. Try again in a moment.")
 		}
-		defer server.KeepConn(c)()
+		defer web.KeepConn(c)()
 	}
 	// httptest.ResponseRecorder does not support deadlines
 	_ = http.NewResponseController(c.w).SetWriteDeadline(time.Now().Add(responseTimeout))

@@ -226,19 +226,6 @@ func TestArguments(t *testing.T) {
 			t.Errorf("%v is accepted", wrong)
 		}
 	}
-	for address, want := range map[string]string{
-		"http://localhost:8080": "localhost:8080 ", "http://0.0.0.0:80/": "0.0.0.0:80 ", "http://x:1/a/b/": "x:1 /a/b", "https://x:1": "x:1 ",
-	} {
-		host, path, err := ParseListener(address)
-		if err != nil || host+" "+path != want {
-			t.Errorf("%s: %s %s %v", address, host, path, err)
-		}
-	}
-	for _, wrong := range []string{"", "x", "ftp://x:1", "http://x", "http://u:p@x:1", "http://x:1/<a>", "http://x:1/../b", "http://x:1?q"} {
-		if _, _, err := ParseListener(wrong); err == nil {
-			t.Errorf("%q is accepted", wrong)
-		}
-	}
 }
 
 // TestBasePath verifies that the console can be served under a configured base path or a proxy's path prefix.

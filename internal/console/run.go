@@ -20,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/sso"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // usage is printed for --help and after an invalid command line.
@@ -156,7 +157,7 @@ func parseArguments(args, environ []string, getenv func(string) string) (argumen
 	addSSOFlags(flags, &a.SSO)
 	flags.StringVar(&a.listener, "listener", a.listener, "")
 	flags.Func("certificate", "", func(v string) (err error) {
-		a.TLS, err = CertificateFile(v)
+		a.TLS, err = web.CertificateFile(v)
 		return err
 	})
 	flags.StringVar(&a.UsersFile, "users-file", "", "")

@@ -1,10 +1,10 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"sync"
 	"sync/atomic"
@@ -16,7 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sso"
 	"github.com/brolga-io/brolga/internal/console/ui"
 	"github.com/brolga-io/brolga/internal/ratelimit"
-	"github.com/brolga-io/brolga/internal/server"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // Server is the web console.
@@ -41,29 +41,24 @@ type Server struct {
 
 	sharedSearches sharedSearches
 
-	http    *http.Server
-	done    chan struct{}
-	started sync.Once
-	stop    context.CancelFunc
+	http *web.Server // nil until the console listens
+	stop context.CancelFunc
 }
 
 // maxInFlight is the maximum number of concurrent requests, including streams.
 const maxInFlight = 256
 
-// New creates a console. It sends no requests to clusters before Serve.
+// New creates a console. It sends no requests to clusters until it listens.
 func New(o Options) (*Server, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	if o.MaxConns == 0 {
-		o.MaxConns = maxConns
-	}
-	base, err := cleanBase(o.BasePath)
+	base, err := web.CleanBasePath(o.BasePath)
 	if err != nil {
 		return nil, err
 	}
 	o.BasePath = base
-	s := &Server{o: o, log: o.Log, now: o.Now, inFlight: make(chan struct{}, maxInFlight), done: make(chan struct{})}
+	s := &Server{o: o, log: o.Log, now: o.Now, inFlight: make(chan struct{}, maxInFlight)}
 	s.routes = sync.OnceValue(func() *http.ServeMux { return newMux(table(), o.Lab != nil, s.serveRoute) })
 	if s.pages, err = ui.Open(o.UIDir); err != nil {
 		return nil, err
@@ -87,73 +82,50 @@ func New(o Options) (*Server, error) {
 		stop()
 		return nil, err
 	}
-	s.http = &http.Server{
-		Handler:           s,
-		BaseContext:       func(net.Listener) context.Context { return ctx },
-		ConnContext:       server.WebConnContext,
-		ReadHeaderTimeout: 10 * time.Second,
-		ReadTimeout:       2 * time.Minute, // enough for a large body over a slow link
-		IdleTimeout:       2 * time.Minute,
-		MaxHeaderBytes:    32 << 10,
-		ErrorLog:          slog.NewLogLogger(o.Log.Handler(), slog.LevelDebug),
-	}
 	return s, nil
 }
 
-// Serve starts accepting connections from l in the background, until Close is called.
-func (s *Server) Serve(l net.Listener) {
-	s.started.Do(func() {
-		s.clusters.start()
-		if s.sso != nil && !s.o.Locked {
-			s.clusterUsers.start(s.checkSSO)
-		}
-		l = server.LimitConns(l, s.o.MaxConns)
-		if s.o.TLS != nil {
-			l = server.Secure(l, s.o.TLS)
-		}
-		go s.run(l)
-	})
-}
-
-func (s *Server) run(l net.Listener) {
-	defer close(s.done)
-	_ = s.http.Serve(l) // always returns an error once the server is closed
+// listen serves the console in the background, until Close is called.
+func (s *Server) listen(a web.Address) (err error) {
+	const readTimeout = 2 * time.Minute // enough for a large body over a slow link
+	a.Path = s.o.BasePath
+	s.http, err = web.Listen(a, web.Options{TLS: s.o.TLS, MaxConns: s.o.MaxConns, ReadTimeout: readTimeout, Log: s.log})
+	if err != nil {
+		return err
+	}
+	s.clusters.start()
+	if s.sso != nil && !s.o.Locked {
+		s.clusterUsers.start(s.checkSSO)
+	}
+	s.http.Serve(s.clusters.ctx, s)
+	return nil
 }
 
 // Close ends all streams and connections and waits for the console's goroutines.
 func (s *Server) Close() {
 	s.stop()
-	s.http.Close()
-	s.started.Do(func() { close(s.done) }) // Serve was never called
-	<-s.done
+	if s.http != nil {
+		s.http.Close()
+	}
 	s.clusterUsers.wait()
 	s.clusters.close()
 }
 
 // Listen starts a console at http[s]://host:port[/path] and returns the URL to show to users. If it cannot listen on
-// the address, the error wraps ErrListen.
+// the address, the error wraps web.ErrListen.
 func Listen(address string, o Options) (s *Server, where string, err error) {
-	host, path, err := ParseListener(address)
+	a, err := web.ParseAddressWithPath(address)
 	if err != nil {
-		return nil, "", err
+		return nil, "", fmt.Errorf("invalid console listener %s: %w", address, err)
 	}
-	if !isSecured(address) {
-		o.TLS = nil
-	} else if o.TLS == nil {
-		return nil, "", fmt.Errorf("console listener %s requires a certificate", address)
-	}
-	if o.BasePath == "" {
-		o.BasePath = path
-	}
-	o.Hosts = append(o.Hosts, hostOnly(host))
+	o.BasePath = cmp.Or(o.BasePath, a.Path)
+	o.Hosts = append(o.Hosts, a.Host)
 	if s, err = New(o); err != nil {
 		return nil, "", err
 	}
-	l, err := net.Listen("tcp", host)
-	if err != nil {
+	if err := s.listen(a); err != nil {
 		s.Close()
-		return nil, "", fmt.Errorf("%w: %w", ErrListen, err)
+		return nil, "", err
 	}
-	s.Serve(l)
-	return s, server.URL(address, l.Addr(), s.o.BasePath), nil
+	return s, s.http.Address().String(), nil
 }

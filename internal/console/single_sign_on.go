@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
 	"github.com/brolga-io/brolga/internal/ratelimit"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 const (
@@ -53,7 +54,7 @@ func (s *Server) openSSO(ctx context.Context) (err error) {
 
 // checkSSO logs why single sign-on would fail. The console starts regardless, and tries again at the next login.
 func (s *Server) checkSSO() {
-	if strings.HasPrefix(s.o.SSO.Issuer, "http://") {
+	if issuer, ok := web.ParseURL(s.o.SSO.Issuer); ok && issuer.Scheme == "http" {
 		s.log.Warn("The console's identity provider does not use https, so tokens can be intercepted", "issuer", s.o.SSO.Issuer)
 	}
 	if err := s.sso.Check(); err != nil && s.clusters.ctx.Err() == nil {

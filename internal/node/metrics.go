@@ -1,65 +1,51 @@
 package node
 
 import (
+	"context"
+	"errors"
 	"fmt"
-	"log/slog"
-	"net"
 	"net/http"
-	"net/url"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/server/security"
+	"github.com/brolga-io/brolga/internal/web"
 )
-
-// metricsServer serves /metrics, /healthz and /readyz (metrics.listener).
-type metricsServer struct {
-	http  *http.Server
-	conns net.Listener
-	done  chan struct{}
-	url   string
-}
 
 const metricsKey = "metrics.listener"
 
-// metricsAddress returns the host:port of metrics.listener, or "" if it is disabled.
-func (n *Node) metricsAddress() (string, error) {
+// metricsAddress returns the address in metrics.listener, or nil if it is disabled.
+func (n *Node) metricsAddress() (*web.Address, error) {
 	where := n.cfg.String(metricsKey)
-	if where == "none" {
-		return "", nil
+	if where == web.Off {
+		return nil, nil
 	}
-	u, err := url.Parse(where)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.Path != "" && u.Path != "/" {
-		return "", fmt.Errorf("Invalid value %s for configuration %s: expected http://host:port, https://host:port or "+
-			"none", where, metricsKey)
+	a, err := web.ParseAddress(where)
+	if err != nil {
+		return nil, fmt.Errorf("Invalid value %s for configuration %s: expected http://host:port, https://host:port or none", where, metricsKey)
 	}
-	return u.Host, nil
+	return &a, nil
 }
 
 // serveMetrics opens metrics.listener. If the port is in use, it logs a warning and the node runs without it.
 func (n *Node) serveMetrics() error {
 	address, err := n.metricsAddress()
-	if address == "" {
+	if address == nil {
 		return err
 	}
-	socket, err := net.Listen("tcp", address)
-	if err != nil {
+	n.metricsHTTP, err = web.Listen(*address, web.Options{
+		TLS: n.security.WebTLS(security.Metrics), MaxConns: n.descriptors.web, WriteTimeout: 30 * time.Second, Log: n.log,
+	})
+	if errors.Is(err, web.ErrListen) {
 		n.log.Warn("Metrics and health checks are disabled: failed to open the port ("+metricsKey+")", "err", err)
 		return nil
 	}
-	m := &metricsServer{conns: server.LimitConns(socket, n.descriptors.web), done: make(chan struct{})}
-	if current := n.security.WebTLS(security.Metrics); current != nil {
-		m.conns = server.Secure(m.conns, current)
+	if err != nil {
+		return err
 	}
-	const timeout = 10 * time.Second
-	m.http = &http.Server{Handler: n.metricsHandler(), ReadTimeout: timeout, WriteTimeout: 3 * timeout, MaxHeaderBytes: 16 << 10,
-		ErrorLog: slog.NewLogLogger(n.log.Handler(), slog.LevelDebug)}
-	n.metricsHTTP = m
-	go m.run()
-	m.url = server.URL(n.cfg.String(metricsKey), socket.Addr(), "/metrics")
-	n.log.Info("Metrics are available at " + m.url)
+	n.metricsHTTP.Serve(context.Background(), n.metricsHandler())
+	n.log.Info("Metrics are available at " + n.MetricsURL())
 	return nil
 }
 
@@ -68,17 +54,7 @@ func (n *Node) MetricsURL() string {
 	if n.metricsHTTP == nil {
 		return ""
 	}
-	return n.metricsHTTP.url
-}
-
-func (m *metricsServer) run() {
-	defer close(m.done)
-	_ = m.http.Serve(m.conns) // always returns an error after Close
-}
-
-func (m *metricsServer) close() {
-	m.http.Close()
-	<-m.done
+	return n.metricsHTTP.Address().String() + "/metrics"
 }
 
 func (n *Node) metricsHandler() http.Handler {

@@ -17,7 +17,7 @@ import (
 
 func (r *testNode) get(path string) (code int, body string) {
 	r.t.Helper()
-	resp, err := http.Get("http://" + r.metricsHTTP.conns.Addr().String() + path)
+	resp, err := http.Get("http://" + r.metricsHTTP.Address().HostPort() + path)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -134,7 +134,7 @@ func TestHealth(t *testing.T) {
 			t.Errorf("%s of a failed node: %d %q", path, code, body)
 		}
 	}
-	address := n.metricsHTTP.conns.Addr().String()
+	address := n.metricsHTTP.Address().HostPort()
 	n.stop()
 	if c, err := net.Dial("tcp", address); err == nil {
 		c.Close()

@@ -39,6 +39,7 @@ import (
 	"github.com/brolga-io/brolga/internal/tiering"
 	"github.com/brolga-io/brolga/internal/txn"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // Node is a running broker, controller or combined node.
@@ -126,7 +127,7 @@ type Node struct {
 	// serving is set while the listeners accept connections.
 	serving     atomic.Bool
 	metrics     *metrics.Registry
-	metricsHTTP *metricsServer
+	metricsHTTP *web.Server
 }
 
 // Start starts a node and returns once it is serving clients. On failure it closes everything that it opened and
@@ -147,7 +148,7 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 	n.o.FS = n.space.FS()
 	defer context.AfterFunc(ctx, n.space.Stop)() // allows canceling a start that is waiting for disk space
 	n.descriptors = budgetDescriptors(descriptorLimit(), len(cfg.ControllerListeners()) > 0)
-	if cfg.String("schema.registry.listener") != "none" { // it has as many connections as the console
+	if cfg.String("schema.registry.listener") != web.Off { // it has as many connections as the console
 		n.descriptors.clients = max(1, n.descriptors.clients-n.descriptors.web)
 	}
 	n.effective.Store(&config.Effective{Static: cfg})

@@ -119,7 +119,7 @@ func (n *Node) Close() error {
 		defer n.balancer.Wait()
 	}
 	if n.metricsHTTP != nil {
-		n.metricsHTTP.close()
+		n.metricsHTTP.Close()
 	}
 	approved := false
 	if n.serving.Load() && n.registrar != nil && usesControlledShutdown(n.cfg) {

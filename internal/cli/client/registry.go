@@ -18,6 +18,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // DefaultRegistry is the default of schema.registry.url.
@@ -85,8 +86,8 @@ func RegistryURLs(props Props) ([]*url.URL, error) {
 		if text = strings.TrimSpace(text); !strings.Contains(text, "://") {
 			text = "http://" + text
 		}
-		u, err := url.Parse(text)
-		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+		u, ok := web.ParseURL(text)
+		if !ok {
 			return nil, ConfigError("Invalid value for configuration schema.registry.url: expected http[s]://host:port")
 		}
 		urls = append(urls, u)

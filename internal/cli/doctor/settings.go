@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"slices"
@@ -168,6 +169,7 @@ func (d *doctor) checkEndpoints(node int32, brokers []int32, n *inspect.NodeAcce
 	for _, e := range n.Endpoints() {
 		if e.Name == inspect.ConsoleEndpoint && e.Open != "" {
 			_, port, _ := net.SplitHostPort(e.HostPort)
+			port = cmp.Or(port, "8080") // an invalid address has no port
 			fix := set("console.listener", "http://localhost:"+port)
 			if d.env.ContainerConfig != nil {
 				fix = []string{

@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // NodeAccess derives a node's access rules from its configuration.
@@ -119,8 +120,7 @@ func (n *NodeAccess) Endpoints() []Endpoint {
 		DenyByDefault: n.value("", "authorizer.class.name") != "" && n.value("", AllowEveryoneKey) != "true",
 		UsersFile:     n.value("", "console.users.file") != "",
 	}
-	optIn, canLock := n.get("console.allow.anonymous")
-	node.AllowAnonymous = strings.EqualFold(optIn, "true")
+	node.AllowAnonymous = strings.EqualFold(n.value("", "console.allow.anonymous"), "true")
 	controllers := config.SplitList(strings.ToUpper(n.value("", "controller.listener.names")))
 	for _, l := range config.SplitList(n.value("", "listeners")) {
 		name, address, _ := strings.Cut(l, "://")
@@ -135,14 +135,11 @@ func (n *NodeAccess) Endpoints() []Endpoint {
 		node.Listeners = append(node.Listeners, l)
 	}
 	access := node.Console()
-	if access.Mode == config.ConsoleLocked && !canLock {
-		access.Mode = config.ConsoleAnonymous // earlier releases cannot lock the console
-	}
 	if len(controllers) > 0 && !strings.Contains(n.value("", "process.roles"), "controller") {
 		all = append(all, n.controllers(controllers[0], access.Secured)...)
 	}
 	for _, key := range []string{"console.listener", "metrics.listener", registryListener} {
-		if where := n.value("", key); strings.Contains(where, "://") { // skip the value "none"
+		if where := n.value("", key); where != "" && where != web.Off {
 			mode := access.Mode
 			if key == "console.listener" && n.value("", "console.oidc.issuer.url") != "" {
 				mode = config.ConsoleLocked
@@ -244,10 +241,12 @@ func (n *NodeAccess) controllers(listener string, secured bool) []Endpoint {
 // web describes the console or metrics endpoint.
 func (n *NodeAccess) web(key, where string, mode config.ConsoleMode) Endpoint {
 	name := strings.ReplaceAll(strings.TrimSuffix(key, ".listener"), ".", "")
-	scheme, address, _ := strings.Cut(where, "://")
-	address, _, _ = strings.Cut(address, "/")
-	e := Endpoint{Name: name, Address: where, HostPort: address, Encrypted: scheme == "https", Access: "anyone on this host"}
-	local, isConsole := Loopback(address), name == ConsoleEndpoint || key == registryListener
+	address, err := web.ParseAddressWithPath(where)
+	if err != nil {
+		return Endpoint{Name: name, Address: where, Access: "unknown", Open: "invalid value for " + key + ": " + err.Error()}
+	}
+	e := Endpoint{Name: name, Address: where, HostPort: address.HostPort(), Encrypted: address.TLS, Access: "anyone on this host"}
+	local, isConsole := address.IsLoopback(), name == ConsoleEndpoint || key == registryListener
 	switch {
 	case isConsole && mode == config.ConsoleLocked:
 		e.Access = "no one (locked until a login method is configured)"

@@ -63,7 +63,7 @@ func (a *secureArgs) nodes(env *process.Env) ([]inspect.NodeAccess, error) {
 }
 
 // describeAllowEveryone returns the value of allow.everyone.if.no.acl.found, which brolga discloses only when it is requested
-// by name. It returns "unknown" for Kafka and for earlier brolga releases.
+// by name. It returns "unknown" for Kafka.
 func describeAllowEveryone(t *inspect.ClusterView, broker int32) string {
 	entries, _ := t.BrokerConfigs(broker, inspect.AllowEveryoneKey) // on error, the value is reported as unknown
 	for _, e := range entries {

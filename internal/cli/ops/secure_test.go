@@ -34,6 +34,9 @@ func TestSecureCheck(t *testing.T) {
 		{roles + "listeners=SSL://:9092\nsecurity.inter.broker.protocol=SSL\nssl.client.auth=required\nssl.keystore.location=/none\n", 0,
 			[]string{"clients with a certificate", "WARNING  SSL: the certificate is unusable"}},
 		{roles + "listeners=PLAINTEXT://localhost:9092\nmetrics.listener=http://:9404\n", 1, []string{"OPEN     metrics:"}},
+		{roles + "listeners=PLAINTEXT://localhost:9092\nmetrics.listener=HTTPS://:9404\nlistener.name.metrics.ssl.client.auth=required\n", 0,
+			[]string{"clients with a certificate"}},
+		{roles + "listeners=PLAINTEXT://localhost:9092\nmetrics.listener=SSL://localhost:9404\n", 1, []string{"invalid value for metrics"}},
 		{roles + mutualTLS, 0, []string{"no one (locked"}},
 		{roles + mutualTLS + "console.allow.anonymous=true\n", 1, []string{"OPEN     console:"}},
 		{"process.roles=broker\nnode.id=1\ncontroller.listener.names=C\nlistener.security.protocol.map=C:PLAINTEXT,SSL:SSL\n" +

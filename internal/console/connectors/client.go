@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // Cluster is a Kafka Connect cluster, reached through any one of its workers.
@@ -29,8 +31,8 @@ func Parse(s string) (Cluster, error) {
 	if !named || strings.Contains(name, ":") {
 		name, address = "", s
 	}
-	u, err := url.Parse(address)
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+	u, ok := web.ParseURL(address)
+	if !ok {
 		return Cluster{}, errors.New("invalid Connect cluster address: expected http://host:port or name=http://host:port")
 	}
 	c := Cluster{Name: name, User: u.User.Username()}

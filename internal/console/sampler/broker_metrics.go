@@ -21,6 +21,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/history"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // BrokerMetrics holds the metrics of the brokers that have a metrics.listener. Apache Kafka has no such listener.
@@ -126,23 +127,16 @@ func (k *Cluster) metricsURL(ctx context.Context, b Broker) (string, error) {
 // metricsAddress returns the URL at which this machine reaches a metrics listener. It returns "" for a loopback
 // listener on another machine.
 func metricsAddress(listener, brokerHost string, local bool) string {
-	u, err := url.Parse(listener)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" {
-		return ""
-	}
-	host := u.Hostname()
-	ip := net.ParseIP(host)
+	a, err := web.ParseAddress(listener)
 	switch {
-	case local && (host == "" || ip != nil && ip.IsUnspecified()):
-		host = "localhost"
-	case host == "localhost" || ip != nil && ip.IsLoopback():
-		if !local {
-			return ""
-		}
-	default:
-		host = brokerHost
+	case err != nil, a.IsLoopback() && !local:
+		return ""
+	case a.IsWildcard() && local:
+		a.Host = "localhost"
+	case !a.IsLoopback():
+		a.Host = brokerHost
 	}
-	return fmt.Sprintf("%s://%s/metrics", u.Scheme, net.JoinHostPort(host, u.Port()))
+	return a.String() + "/metrics"
 }
 
 func (s *metricsSource) read(ctx context.Context, address string) (Samples, error) {

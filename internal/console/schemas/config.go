@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
-	"net/url"
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // Config describes the schema registry of a cluster. The zero value means that it has none.
@@ -45,8 +45,8 @@ func ParseURLs(list string) (Config, error) {
 		if one = strings.TrimSpace(one); one == "" {
 			continue
 		}
-		u, err := url.Parse(one)
-		if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" || strings.ContainsAny(one, "?#") {
+		u, ok := web.ParseURL(one)
+		if !ok || u.Hostname() == "" || strings.ContainsAny(one, "?#") {
 			return Config{}, errors.New("invalid schema registry URL: expected http[s]://[user:password@]host:port[/path]")
 		}
 		if u.User != nil {

@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // CallbackPath is the path, below the console's base path, to which the identity provider redirects the browser.
@@ -78,8 +78,8 @@ func (c Config) Validate() error {
 
 // isWebURL reports whether s is an absolute http or https URL.
 func isWebURL(s string) bool {
-	u, err := url.Parse(s)
-	return err == nil && (u.Scheme == "https" || u.Scheme == "http") && u.Host != "" && u.User == nil
+	u, ok := web.ParseURL(s)
+	return ok && u.User == nil
 }
 
 func isPlainURL(s string) bool { return isWebURL(s) && !strings.ContainsAny(s, "?#") }

@@ -1,18 +1,17 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
 	"net/netip"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
@@ -25,6 +24,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/server/security"
 	"github.com/brolga-io/brolga/internal/version"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // consoleClusters is the file in the first data directory that stores the clusters added in the console.
@@ -41,9 +41,10 @@ type consoleServices struct {
 // consoleOptions returns the settings of the console that need no running node.
 func consoleOptions(cfg *config.Static) (o console.Options, services consoleServices, err error) {
 	where := cfg.String(consoleKey)
-	if _, _, err := console.ParseListener(where); err != nil {
+	address, err := web.ParseAddressWithPath(where)
+	if err != nil {
 		return o, services, fmt.Errorf("Invalid value %s for configuration %s: expected http[s]://host:port[/path] or "+
-			"%s", where, consoleKey, console.Off)
+			"%s", where, consoleKey, web.Off)
 	}
 	others, err := console.EnvironmentClusters(os.Environ())
 	if err != nil {
@@ -54,11 +55,7 @@ func consoleOptions(cfg *config.Static) (o console.Options, services consoleServ
 		StateFile: filepath.Join(cfg.LogDirs()[0], consoleClusters), UsersFile: cfg.String("console.users.file"),
 		HistoryDir: cfg.LogDirs()[0], SSO: ssoConfig(cfg),
 	}
-	if u, err := url.Parse(where); err == nil && (u.Path == "" || u.Path == "/") {
-		o.BasePath = console.EnvironmentBase(os.Getenv)
-	} else if err == nil {
-		o.BasePath = u.Path
-	}
+	o.BasePath = cmp.Or(address.Path, console.EnvironmentBase(os.Getenv))
 	if services.connect, err = connectors.ParseList(cfg.String("console.connect.urls")); err != nil {
 		return o, services, fmt.Errorf("Invalid value for configuration console.connect.urls: %w", err)
 	}
@@ -70,7 +67,7 @@ func consoleOptions(cfg *config.Static) (o console.Options, services consoleServ
 
 // checkConsole returns the error with which serveConsole would reject the configuration. It changes no file.
 func checkConsole(cfg *config.Static, listeners *security.Listeners) error {
-	if cfg.String(consoleKey) == console.Off {
+	if cfg.String(consoleKey) == web.Off {
 		return nil
 	}
 	o, _, err := consoleOptions(cfg)
@@ -89,7 +86,7 @@ func checkConsole(cfg *config.Static, listeners *security.Listeners) error {
 		o.Clusters = append([]console.ClusterOptions{own}, o.Clusters...)
 	}
 	o.Log = slog.New(slog.DiscardHandler)
-	s, err := console.New(o) // does not connect to any cluster until Serve
+	s, err := console.New(o) // does not connect to any cluster
 	if err == nil {
 		s.Close()
 	}
@@ -99,7 +96,7 @@ func checkConsole(cfg *config.Static, listeners *security.Listeners) error {
 // serveConsole opens console.listener. If the port is in use, it logs a warning and the node runs without the console.
 func (n *instance) serveConsole() error {
 	where := n.cfg.String(consoleKey)
-	if where == console.Off {
+	if where == web.Off {
 		return nil
 	}
 	o, services, err := consoleOptions(n.cfg)
@@ -134,7 +131,7 @@ func (n *instance) serveConsole() error {
 	}
 	n.logConsoleAccess(access, ok)
 	s, found, err := console.Listen(where, o)
-	if errors.Is(err, console.ErrListen) {
+	if errors.Is(err, web.ErrListen) {
 		n.log.Warn("The console is disabled: failed to open the port ("+consoleKey+")", "err", err)
 		return nil
 	}
@@ -144,8 +141,7 @@ func (n *instance) serveConsole() error {
 	n.console, n.consoleURL = s, found
 	n.ObserveClientsWith(s.ObserveClients)
 	n.log.Info("The console is available at " + found)
-	if host, _, err := console.ParseListener(where); err == nil && strings.HasPrefix(found, "http://") &&
-		s.LoginRequired() && !isLoopback(host) {
+	if a, err := web.ParseAddressWithPath(where); err == nil && s.LoginRequired() && !a.TLS && !a.IsLoopback() {
 		n.log.Warn("The console accepts passwords over unencrypted HTTP on a non-loopback address; use https in console.listener or put a " +
 			"TLS proxy in front of it")
 	}
@@ -163,13 +159,6 @@ func (n *instance) builtInRegistry(listener string) schemas.Config {
 		c.URLs = []string{n.registryURL}
 	}
 	return c
-}
-
-// isLoopback reports whether a host:port is only reachable from this machine.
-func isLoopback(hostPort string) bool {
-	host, _, err := net.SplitHostPort(hostPort)
-	ip := net.ParseIP(host)
-	return err == nil && (host == "localhost" || ip != nil && ip.IsLoopback())
 }
 
 // logConsoleAccess warns about settings that restrict or open the console unexpectedly.

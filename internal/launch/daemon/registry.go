@@ -19,6 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/schema/registry"
 	"github.com/brolga-io/brolga/internal/server/security"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 const (
@@ -33,8 +34,8 @@ const (
 // checkRegistry returns the error with which serveRegistry would reject the configuration.
 func checkRegistry(cfg *config.Static) error {
 	where := cfg.String(registryKey)
-	if _, err := registry.ParseListener(where); err != nil && where != registry.Off {
-		return fmt.Errorf("Invalid value %s for configuration %s: %w or %s", where, registryKey, err, registry.Off)
+	if _, err := web.ParseAddress(where); err != nil && where != web.Off {
+		return fmt.Errorf("Invalid value %s for configuration %s: %w or %s", where, registryKey, err, web.Off)
 	}
 	return nil
 }
@@ -42,8 +43,12 @@ func checkRegistry(cfg *config.Static) error {
 // serveRegistry starts the schema registry. If its port is in use, it logs a warning, and only this process can use it.
 func (n *instance) serveRegistry() error {
 	where := n.cfg.String(registryKey)
-	if where == registry.Off {
+	if where == web.Off {
 		return nil
+	}
+	address, err := web.ParseAddress(where)
+	if err != nil {
+		return err
 	}
 	advertised := n.advertised(n.cfg.InterBrokerListener())
 	if advertised == "" {
@@ -75,14 +80,14 @@ func (n *instance) serveRegistry() error {
 	if n.Image().TopicByName(registry.Topic) != nil {
 		s.Preload()
 	}
-	if n.registryURL, err = s.Listen(where); errors.Is(err, registry.ErrListen) {
+	if n.registryURL, err = s.Listen(address); errors.Is(err, web.ErrListen) {
 		n.log.Warn("The schema registry is not available to clients: failed to open the port ("+registryKey+")", "err", err)
 		return nil
 	} else if err != nil {
 		return err
 	}
 	n.log.Info("The schema registry is available at " + n.registryURL)
-	if host, _ := registry.ParseListener(where); o.Authenticate != nil && o.TLS == nil && !isLoopback(host) {
+	if o.Authenticate != nil && !address.TLS && !address.IsLoopback() {
 		n.log.Warn("The schema registry accepts passwords over unencrypted HTTP on a non-loopback address; use https in " + registryKey +
 			" or put a TLS proxy in front of it")
 	}

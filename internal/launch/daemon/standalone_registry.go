@@ -24,6 +24,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/schema/registry"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 const registryUsage = `USAGE: brolga schema-registry [schema-registry.properties] [options]
@@ -123,7 +124,14 @@ func (u unread) takeSecurity(prefix string, families ...string) client.Props {
 // startRegistry starts a standalone registry and returns its URLs.
 func startRegistry(props config.Properties, log *slog.Logger) (s *registry.Server, urls []string, err error) {
 	u := unread(maps.Clone(props))
-	listeners := config.SplitList(cmp.Or(u.take("listeners"), defaultRegistryListener))
+	var listeners []web.Address
+	for _, text := range config.SplitList(cmp.Or(u.take("listeners"), defaultRegistryListener)) {
+		a, err := web.ParseAddress(text)
+		if err != nil {
+			return nil, nil, fmt.Errorf("invalid schema registry listener %s: %w", text, err)
+		}
+		listeners = append(listeners, a)
+	}
 	o, secured, err := registryOptions(u, listeners)
 	if err != nil {
 		return nil, nil, err
@@ -154,7 +162,7 @@ func startRegistry(props config.Properties, log *slog.Logger) (s *registry.Serve
 }
 
 // registryOptions takes the properties that it knows from u. secured is true if the registry authenticates to the cluster.
-func registryOptions(u unread, listeners []string) (o registry.Options, secured bool, err error) {
+func registryOptions(u unread, listeners []web.Address) (o registry.Options, secured bool, err error) {
 	o.Topic = u.take("kafkastore.topic")
 	o.Compatibility = u.take("schema.compatibility.level", "avro.compatibility.level")
 	o.Hosts = append(config.SplitList(u.take("allowed.hosts")), u.take("host.name"))
@@ -219,7 +227,7 @@ func registrySeeds(list string, security client.Props) (seeds []string, err erro
 }
 
 // registryTLS returns the TLS settings of the https listeners, or nil if there are none.
-func registryTLS(u unread, listeners []string) (func() *tls.Config, error) {
+func registryTLS(u unread, listeners []web.Address) (func() *tls.Config, error) {
 	// The second key is the deprecated form, whose values are true and false.
 	clientAuth := strings.ToLower(u.take("ssl.client.authentication", "ssl.client.auth"))
 	clientAuth = cmp.Or(map[string]string{"": "none", "false": "none", "true": "required"}[clientAuth], clientAuth)
@@ -228,7 +236,7 @@ func registryTLS(u unread, listeners []string) (func() *tls.Config, error) {
 	}
 	settings := u.takeSecurity("", "ssl")
 	settings["ssl.client.auth"] = clientAuth
-	if !slices.ContainsFunc(listeners, func(l string) bool { return strings.HasPrefix(strings.ToLower(l), "https:") }) {
+	if !slices.ContainsFunc(listeners, func(a web.Address) bool { return a.TLS }) {
 		if clientAuth == "required" {
 			return nil, errors.New("ssl.client.authentication=REQUIRED needs an https address in listeners")
 		}

@@ -21,6 +21,7 @@ import (
 	"github.com/brolga-io/brolga/internal/launch/container"
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // Paths and ports that the chart's templates also use.
@@ -97,7 +98,7 @@ func (p *pod) run(ctx context.Context) error {
 		return err
 	}
 	ready := newReadiness(fmt.Sprintf("http://127.0.0.1:%d/readyz", metricsPort))
-	stopProbes, err := ready.serve(fmt.Sprintf(":%d", probePort))
+	stopProbes, err := ready.serve(web.Address{Port: strconv.Itoa(probePort)})
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -16,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/auth/provision"
-	"github.com/brolga-io/brolga/internal/server"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // readiness serves the pod's probes. Unlike the node's own endpoints, they respond while the node recovers its logs or
@@ -67,22 +66,13 @@ func (r *readiness) handler() http.Handler {
 }
 
 // serve serves the probes until stop is called.
-func (r *readiness) serve(address string) (stop func(), err error) {
-	socket, err := net.Listen("tcp", address)
+func (r *readiness) serve(address web.Address) (stop func(), err error) {
+	s, err := web.Listen(address, web.Options{MaxConns: 32, WriteTimeout: 10 * time.Second})
 	if err != nil {
-		return nil, fmt.Errorf("failed to open the port of the probes: %w", err)
+		return nil, fmt.Errorf("failed to serve the probes: %w", err)
 	}
-	const timeout, maxConns = 10 * time.Second, 32
-	s := &http.Server{Handler: r.handler(), ReadTimeout: timeout, WriteTimeout: timeout, MaxHeaderBytes: 16 << 10}
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		_ = s.Serve(server.LimitConns(socket, maxConns)) // always returns an error after Close
-	}()
-	return func() {
-		s.Close()
-		<-done
-	}, nil
+	s.Serve(context.Background(), r.handler())
+	return s.Close, nil
 }
 
 // catchUp waits until the started node is in sync, and then makes the pod ready.

@@ -8,12 +8,13 @@ import (
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/version"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // serveConsole serves the console from the lab's own process, so that it keeps running when brokers are stopped. stop
 // is nil if no console was requested.
 func serveConsole(l *Lab) (stop func(), err error) {
-	if l.o.Console == console.Off {
+	if l.o.Console == web.Off {
 		return nil, nil
 	}
 	own := console.ClusterOptions{Name: "lab", Source: view.SourceBuiltIn,
@@ -36,7 +37,7 @@ func serveConsole(l *Lab) (stop func(), err error) {
 	}
 	o := console.Options{Log: l.o.Log, Now: time.Now, Lab: l, HistoryDir: l.o.Dir, Clusters: []console.ClusterOptions{own}}
 	if l.o.secured != nil {
-		if o.TLS, err = console.CertificateFile(l.o.secured.Certificate(1)); err != nil {
+		if o.TLS, err = web.CertificateFile(l.o.secured.Certificate(1)); err != nil {
 			return nil, fmt.Errorf("failed to load the certificate: %w", err)
 		}
 	}

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // Lab is a running lab. It implements console.LabControl.
@@ -66,7 +66,7 @@ func (l *Lab) prepare() error {
 	if l.o.registryPorts, err = l.o.chooseRegistryPorts(); err != nil {
 		return err
 	}
-	if l.o.Console != console.Off {
+	if l.o.Console != web.Off {
 		if l.o.metricsPorts, err = freePorts(l.o.Brokers); err != nil {
 			return err
 		}

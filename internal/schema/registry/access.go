@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/netip"
 	"strings"
@@ -18,7 +17,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/schema/registry/store"
-	"github.com/brolga-io/brolga/internal/server"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // ErrCredentials is returned by Options.Authenticate for a wrong user name or password.
@@ -62,8 +61,8 @@ func newLogins(now func() time.Time) *logins {
 // connLoginKey is the context key of a connection's last login.
 type connLoginKey struct{}
 
-func (l *logins) connContext(ctx context.Context, nc net.Conn) context.Context {
-	return context.WithValue(server.WebConnContext(ctx, nc), connLoginKey{}, new(atomic.Pointer[login]))
+func (l *logins) connContext(ctx context.Context) context.Context {
+	return context.WithValue(ctx, connLoginKey{}, new(atomic.Pointer[login]))
 }
 
 // ServeHTTP authenticates and serves a request from the network.
@@ -107,7 +106,7 @@ func (s *Server) admit(r *http.Request, from netip.Addr, hosts []string) (User, 
 		return User{}, fail(codeForbidden, "Cross-origin requests from browsers are not allowed.")
 	case s.o.Authenticate != nil:
 		return s.authenticate(r, from)
-	case !server.IsAllowedHost(r.Host, hosts) && !isClusterLocal(r.Host):
+	case !web.IsAllowedHost(r.Host, hosts) && !isClusterLocal(r.Host):
 		return User{}, fail(codeForbidden, "The host name %.100q is not allowed. Add it to console.allowed.hosts or, for a standalone "+
 			"registry, to SCHEMA_REGISTRY_ALLOWED_HOSTS.", r.Host)
 	}

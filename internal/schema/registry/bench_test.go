@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/schema/registry"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // BenchmarkLookupByID compares lookups over HTTP with a handler that writes the same response from a byte slice. The
@@ -21,7 +22,7 @@ func BenchmarkLookupByID(b *testing.B) {
 	k := startCluster(b)
 	k.fill(100, schemas/100)
 	r := k.registry()
-	response, url := []byte(r.has("GET /schemas/ids/1", "")), must(r.Listen("http://127.0.0.1:0"))
+	response, url := []byte(r.has("GET /schemas/ids/1", "")), must(r.Listen(web.Address{Host: "127.0.0.1", Port: "0"}))
 	bare := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		w.Write(response)

@@ -18,7 +18,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/schema/registry/store"
-	"github.com/brolga-io/brolga/internal/server"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // Media types.
@@ -91,7 +91,7 @@ func (c *call) run() (result any, err error) {
 			return nil, err
 		}
 	}
-	defer server.KeepConn(ctx)()
+	defer web.KeepConn(ctx)()
 	if rt.freshness == direct {
 		return rt.handle(c)
 	}

@@ -8,10 +8,8 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/netip"
-	"net/url"
 	"strings"
 	"sync"
 	"time"
@@ -24,14 +22,11 @@ import (
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/schema/registry/store"
 	"github.com/brolga-io/brolga/internal/schema/registry/topiclog"
-	"github.com/brolga-io/brolga/internal/server"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // Topic is the default name of the topic that stores the schemas.
 const Topic = "_schemas"
-
-// Off is the listener address that disables the registry.
-const Off = "none"
 
 // Limits.
 const (
@@ -49,19 +44,14 @@ const (
 	maxParsers      = 4
 	maxSubjectBytes = 1024
 	maxReferences   = 1000
-	defaultMaxConns = 1024
 
 	requestTimeout = 20 * time.Second
 	// staleAfter is how long a read waits to catch up before it responds with what this node already has.
 	staleAfter = 4 * time.Second
 )
 
-var (
-	// ErrNotFound is returned by Lookup for a schema that is not registered under the subject.
-	ErrNotFound = errors.New("the schema is not registered under the subject")
-	// ErrListen is returned by Listen if the port cannot be opened.
-	ErrListen = errors.New("failed to open the schema registry's listener")
-)
+// ErrNotFound is returned by Lookup for a schema that is not registered under the subject.
+var ErrNotFound = errors.New("the schema is not registered under the subject")
 
 // Options configure a Server. Only Client is required.
 type Options struct {
@@ -109,15 +99,15 @@ type Server struct {
 	responses *semaphore.Weighted
 	parsed    parsedCache
 
-	ctx     context.Context
-	stop    context.CancelFunc
-	running sync.WaitGroup
-	web     []*http.Server
+	ctx       context.Context
+	stop      context.CancelFunc
+	running   sync.WaitGroup
+	listeners []*web.Server
 }
 
 // New returns a registry that neither listens nor has connected to the cluster yet.
 func New(o Options) (*Server, error) {
-	o.Topic, o.MaxConns = cmp.Or(o.Topic, Topic), cmp.Or(o.MaxConns, defaultMaxConns)
+	o.Topic = cmp.Or(o.Topic, Topic)
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.Compatibility = strings.ToUpper(cmp.Or(o.Compatibility, "BACKWARD")); !isLevel(o.Compatibility) {
 		return nil, fmt.Errorf("invalid compatibility level %s: expected one of %s", o.Compatibility, levelNames)
@@ -142,46 +132,20 @@ func New(o Options) (*Server, error) {
 	return s, nil
 }
 
-// ParseListener returns the host:port of an address of the form http[s]://host:port.
-func ParseListener(address string) (hostPort string, err error) {
-	u, err := url.Parse(address)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Port() == "" || u.RawQuery != "" || u.User != nil ||
-		strings.Trim(u.Path, "/") != "" {
-		return "", errors.New("expected http[s]://host:port")
-	}
-	return u.Host, nil
-}
-
-// Listen serves requests at an address of the form http[s]://host:port until Close, and returns the URL to display.
-// It must not be called concurrently with itself or Close.
-func (s *Server) Listen(address string) (string, error) {
-	hostPort, err := ParseListener(address)
+// Listen serves requests at an address until Close, and returns the URL to display. If the port cannot be opened, the
+// error wraps web.ErrListen. It must not be called concurrently with itself or Close.
+func (s *Server) Listen(a web.Address) (string, error) {
+	l, err := web.Listen(a, web.Options{
+		TLS: s.o.TLS, MaxConns: s.o.MaxConns, ConnContext: s.logins.connContext, Log: s.o.Log,
+		ReadTimeout: 2 * requestTimeout, WriteTimeout: 3 * requestTimeout, IdleTimeout: 5 * time.Minute,
+	})
 	if err != nil {
-		return "", fmt.Errorf("invalid schema registry listener %s: %w", address, err)
+		return "", err
 	}
-	secured := strings.HasPrefix(strings.ToLower(address), "https:")
-	if secured && s.o.TLS == nil {
-		return "", fmt.Errorf("the schema registry listener %s needs a certificate", address)
-	}
-	l, err := server.Listen(hostPort)
-	if err != nil {
-		return "", fmt.Errorf("%w: %w", ErrListen, err)
-	}
-	where := server.URL(address, l.Addr(), "")
-	if l = server.LimitConns(l, s.o.MaxConns); secured {
-		l = server.Secure(l, s.o.TLS)
-	}
-	host, _, _ := net.SplitHostPort(hostPort) // validated by ParseListener
-	hosts := append([]string{host}, s.o.Hosts...)
-	web := &http.Server{
-		Handler:           http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, hosts) }),
-		ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 2 * requestTimeout, WriteTimeout: 3 * requestTimeout,
-		IdleTimeout: 5 * time.Minute, MaxHeaderBytes: 32 << 10, ErrorLog: slog.NewLogLogger(s.o.Log.Handler(), slog.LevelDebug),
-		BaseContext: func(net.Listener) context.Context { return s.ctx }, ConnContext: s.logins.connContext,
-	}
-	s.web = append(s.web, web)
-	s.running.Go(func() { _ = web.Serve(l) }) // returns when the server is closed
-	return where, nil
+	hosts := append([]string{a.Host}, s.o.Hosts...)
+	l.Serve(s.ctx, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, hosts) }))
+	s.listeners = append(s.listeners, l)
+	return l.Address().String(), nil
 }
 
 // Preload reads the topic in the background, instead of at the first request.
@@ -204,8 +168,8 @@ func (s *Server) Preload() {
 // Close stops the listener, cancels the requests in progress and closes the connections to the cluster.
 func (s *Server) Close() {
 	s.stop()
-	for _, web := range s.web {
-		_ = web.Close() // the error is that of closing the listener
+	for _, l := range s.listeners {
+		l.Close()
 	}
 	s.log.Close()
 	s.running.Wait()

@@ -21,6 +21,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/server"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // Listeners holds the TLS and SASL settings of this node's listeners and of those that it
@@ -98,7 +99,8 @@ func (s *Listeners) open() error {
 		}
 	}
 	for name, key := range webListeners {
-		if strings.HasPrefix(s.cfg.String(key), "https:") {
+		// An invalid address is reported by the component that would listen on it.
+		if a, err := web.ParseAddressWithPath(s.cfg.String(key)); err == nil && a.TLS {
 			s.tls[name] = &listenerTLS{}
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-// The console and the metrics use TLS if their address begins with https. These constants are their listener names in
+// The console and the metrics use TLS if their address has the scheme https. These constants are their listener names in
 // keys such as listener.name.console.ssl.keystore.location. Without such keys, the node's ssl.* keys apply.
 const (
 	Console = "console"

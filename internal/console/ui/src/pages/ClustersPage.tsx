@@ -136,7 +136,7 @@ function AddCluster({ onClose }: { onClose: () => void }) {
               </Field>
             </div>
           )}
-          {registry.url.includes("https:") && (
+          {registry.url.toLowerCase().includes("https:") && (
             <Field label="Registry CA certificates" hint="PEM text. Required only if the registry's certificate is not publicly trusted">
               <textarea {...registryInput("certificates")} rows={3} />
             </Field>

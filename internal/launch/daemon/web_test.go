@@ -1,0 +1,56 @@
+package daemon
+
+import (
+	"crypto/tls"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/auth/authtest"
+)
+
+func TestUpperCaseHTTPSUsesTLSAndChecksClientCertificates(t *testing.T) {
+	t.Parallel()
+	dir, ca := t.TempDir(), authtest.NewAuthority(t)
+	store, trust := filepath.Join(dir, "node.pem"), filepath.Join(dir, "trust.pem")
+	own, roots := ca.Store(store, "node", "localhost"), ca.Trust(trust)
+	foreign := authtest.NewAuthority(t).Store(filepath.Join(dir, "foreign.pem"), "foreign")
+	more := []string{"ssl.keystore.type=PEM", "ssl.keystore.location=" + store, "ssl.truststore.type=PEM", "ssl.truststore.location=" + trust}
+	for name, key := range map[string]string{"console": consoleKey, "metrics": "metrics.listener", "schemaregistry": registryKey} {
+		more = append(more, key+"=HTTPS://127.0.0.1:0", "listener.name."+name+".ssl.client.auth=required")
+	}
+	n := start(t, t.TempDir(), more...)
+	defer n.stop()
+	served := func(url string, certificates ...tls.Certificate) bool {
+		settings := &tls.Config{RootCAs: roots, ServerName: "localhost", Certificates: certificates}
+		client := http.Client{Transport: &http.Transport{TLSClientConfig: settings, DisableKeepAlives: true}}
+		resp, err := client.Get(url)
+		if err != nil {
+			return false
+		}
+		resp.Body.Close()
+		return resp.StatusCode == http.StatusOK
+	}
+	for _, url := range []string{n.consoleURL, n.MetricsURL(), n.registryURL} {
+		_, rest, _ := strings.Cut(url, "://")
+		if !served(url, own) {
+			t.Errorf("%s rejects a trusted certificate", url)
+		}
+		if served(url) || served(url, foreign) {
+			t.Errorf("%s serves a client without a trusted certificate", url)
+		}
+		if served("http://" + rest) {
+			t.Errorf("%s serves plain HTTP", url)
+		}
+	}
+}
+
+func TestUnknownListenerSchemesAreRejected(t *testing.T) {
+	t.Parallel()
+	for _, key := range []string{consoleKey, "metrics.listener", registryKey} {
+		_, err := tryStart(t, t.TempDir(), key+"=SSL://127.0.0.1:0")
+		mustBeOneLine(t, fmt.Sprint(err), key+": expected http")
+	}
+}

@@ -1,0 +1,102 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+)
+
+// ErrListen is returned by Listen if the port cannot be opened.
+var ErrListen = errors.New("failed to open the HTTP listener")
+
+const (
+	defaultMaxConns = 1024
+	headerTimeout   = 10 * time.Second
+	maxHeaderBytes  = 32 << 10
+)
+
+// Options configure a Server. The zero value is valid for an http address.
+type Options struct {
+	// TLS is called for each connection to an https address, so that certificates can be replaced.
+	TLS func() *tls.Config
+	// MaxConns limits the connections. The default is 1,024.
+	MaxConns int
+	// ReadTimeout limits reading a request, and defaults to 10 seconds. IdleTimeout defaults to ReadTimeout.
+	ReadTimeout, IdleTimeout time.Duration
+	// WriteTimeout limits writing a response. If it is 0, the handler must set its own deadlines.
+	WriteTimeout time.Duration
+	// ConnContext, if set, adds values to the context of a new connection.
+	ConnContext func(context.Context) context.Context
+	// Log, if set, receives connection errors at the debug level, because any client can cause them.
+	Log *slog.Logger
+}
+
+// Server is an HTTP server with one listener.
+type Server struct {
+	address  Address
+	listener net.Listener
+	http     *http.Server
+	running  sync.WaitGroup
+}
+
+// Listen opens the port of an address. Connections wait until Serve is called.
+func Listen(a Address, o Options) (*Server, error) {
+	if a.TLS && o.TLS == nil {
+		return nil, fmt.Errorf("the listener %s requires a certificate", a)
+	}
+	l, err := net.Listen("tcp", a.HostPort())
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrListen, err)
+	}
+	a.Host, a.Port, _ = net.SplitHostPort(l.Addr().String()) // a TCP address always has both
+	if a.IsWildcard() {
+		a.Host = "localhost"
+	}
+	// The limit is below TLS, so that it also counts connections that never complete a handshake.
+	l = limitConns(l, cmp.Or(o.MaxConns, defaultMaxConns))
+	if a.TLS {
+		l = tls.NewListener(l, &tls.Config{
+			MinVersion:         tls.VersionTLS12,
+			GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return o.TLS(), nil },
+		})
+	}
+	readTimeout := cmp.Or(o.ReadTimeout, headerTimeout)
+	return &Server{address: a, listener: l, http: &http.Server{
+		ReadHeaderTimeout: headerTimeout,
+		ReadTimeout:       readTimeout,
+		WriteTimeout:      o.WriteTimeout,
+		IdleTimeout:       cmp.Or(o.IdleTimeout, readTimeout),
+		MaxHeaderBytes:    maxHeaderBytes,
+		ErrorLog:          slog.NewLogLogger(cmp.Or(o.Log, slog.New(slog.DiscardHandler)).Handler(), slog.LevelDebug),
+		ConnContext: func(ctx context.Context, nc net.Conn) context.Context {
+			if o.ConnContext != nil {
+				ctx = o.ConnContext(ctx)
+			}
+			return withConn(ctx, nc)
+		},
+	}}, nil
+}
+
+// Serve handles requests in the background until Close. Their contexts derive from ctx. It may be called only once.
+func (s *Server) Serve(ctx context.Context, h http.Handler) {
+	s.http.Handler = h
+	s.http.BaseContext = func(net.Listener) context.Context { return ctx }
+	s.running.Go(func() { _ = s.http.Serve(s.listener) }) // always returns an error after Close
+}
+
+// Address returns the address to show to users. It has the actual port, and localhost in place of a wildcard.
+func (s *Server) Address() Address { return s.address }
+
+// Close closes the port and all connections. It does not wait for handlers.
+func (s *Server) Close() {
+	_ = s.http.Close()
+	_ = s.listener.Close() // fails unless Serve has not started
+	s.running.Wait()
+}
