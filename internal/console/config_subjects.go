@@ -13,7 +13,9 @@ var configSubjects = map[string][]string{
 		"cordoned.", "num.recovery."},
 	"Replication": {"min.insync.", "unclean.", "leader.", "follower.", "replica.", "num.replica.",
 		"default.replication.", "replication.", "auto.leader.", "eligible.", "balancer."},
-	"Schemas":        {"confluent.key.", "confluent.value.", "confluent.schema.", "confluent.basic.auth.", "schema.registry."},
+	"Schemas": {
+		"confluent.key.", "confluent.value.", "confluent.schema.", "confluent.basic.auth.", "confluent.ssl.", "schema.registry.",
+	},
 	"Backups":        {"backup."},
 	"Tiered storage": {"remote.", "local.", "log.local.", "storage."},
 	"Topics":         {"auto.create.", "delete.topic.", "num.partitions", "create.topic.", "alter.config.", "confluent.topic."},

@@ -2,11 +2,8 @@ package client
 
 import (
 	"cmp"
-	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -38,45 +35,36 @@ func NewRegistry(props Props, now func() time.Time) (*schemaclient.Client, error
 	if err != nil {
 		return nil, err
 	}
-	transport := http.DefaultTransport.(*http.Transport).Clone()
+	o := schemaclient.Options{BearerToken: get("bearer.auth.token"), Timeout: registryTimeout, Now: now}
+	for _, u := range urls {
+		o.URLs = append(o.URLs, u.String())
+	}
 	if slices.ContainsFunc(urls, func(u *url.URL) bool { return u.Scheme == "https" }) {
-		if err := useRegistryTLS(transport, props); err != nil {
-			return nil, err
+		if o.TLS, err = registryTLS(props); err != nil {
+			return nil, ConfigError(err.Error())
 		}
 	}
-	var texts []string
-	for _, u := range urls {
-		texts = append(texts, u.String()) // net/http sends the credentials in a URL
-	}
-	opts := []sr.ClientOpt{
-		sr.URLs(texts...), sr.UserAgent("brolga"), sr.HTTPClient(&http.Client{Transport: transport, Timeout: registryTimeout}),
-	}
 	switch source, info := get("basic.auth.credentials.source"), get("basic.auth.user.info"); {
-	case get("bearer.auth.token") != "":
-		opts = append(opts, sr.BearerToken(get("bearer.auth.token")))
+	case o.BearerToken != "":
 	case source == "SASL_INHERIT":
 		entry, err := jaasEntry(props, props["sasl.mechanism"])
 		if err != nil {
 			return nil, err
 		}
 		if entry.Options["username"] != "" {
-			opts = append(opts, sr.BasicAuth(entry.Options["username"], entry.Options["password"]))
+			o.Login = url.UserPassword(entry.Options["username"], entry.Options["password"])
 		}
 	case source == "USER_INFO" || source == "" && info != "":
 		user, password, ok := strings.Cut(info, ":")
 		if !ok {
 			return nil, ConfigError("Invalid value for configuration basic.auth.user.info: expected user:password")
 		}
-		opts = append(opts, sr.BasicAuth(user, password))
+		o.Login = url.UserPassword(user, password)
 	case source != "" && source != "URL":
 		return nil, ConfigError("Invalid value " + source + " for configuration basic.auth.credentials.source: " +
 			"String must be one of: URL, USER_INFO, SASL_INHERIT")
 	}
-	rest, err := sr.NewClient(opts...)
-	if err != nil {
-		return nil, ConfigError(err.Error())
-	}
-	return schemaclient.New(rest, now), nil
+	return schemaclient.New(o)
 }
 
 // RegistryURLs parses schema.registry.url, a comma-separated list in which the scheme defaults to http.
@@ -95,22 +83,14 @@ func RegistryURLs(props Props) ([]*url.URL, error) {
 	return urls, nil
 }
 
-func useRegistryTLS(transport *http.Transport, props Props) error {
+func registryTLS(props Props) (*auth.TLS, error) {
 	prefix := ""
 	for key := range props {
 		if strings.HasPrefix(key, registryPrefix+"ssl.") {
 			prefix = registryPrefix
 		}
 	}
-	found, err := auth.LoadTLS(func(key string) (string, bool) { v, set := props[prefix+key]; return v, set }, os.ReadFile)
-	if err != nil {
-		return ConfigError(err.Error())
-	}
-	transport.DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		host, _, _ := net.SplitHostPort(address)
-		return (&tls.Dialer{Config: found.Client(host)}).DialContext(ctx, network, address)
-	}
-	return nil
+	return auth.LoadTLS(func(key string) (string, bool) { v, set := props[prefix+key]; return v, set }, os.ReadFile)
 }
 
 // ExplainRegistryError adds the error code or a remedy to an error from a registry client.

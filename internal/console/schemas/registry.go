@@ -60,16 +60,15 @@ func Open(ctx context.Context, c Config, dial, dialTLS Dialer, now func() time.T
 		context.AfterFunc(ctx, t.CloseIdleConnections)
 		next = t
 	}
-	options := []sr.ClientOpt{sr.URLs(urls...), sr.UserAgent("brolga-console"),
-		sr.HTTPClient(&http.Client{Transport: checkedTransport{next}, Timeout: requestTimeout})}
+	o := schemaclient.Options{URLs: urls, Transport: checkedTransport{next}, Timeout: requestTimeout, UserAgent: "brolga-console", Now: now}
 	if c.User != "" {
-		options = append(options, sr.BasicAuth(c.User, c.Password))
+		o.Login = url.UserPassword(c.User, c.Password)
 	}
-	rest, err := sr.NewClient(options...)
+	client, err := schemaclient.New(o)
 	if err != nil {
-		return nil, fmt.Errorf("failed to create a schema registry client: %w", err)
+		return nil, err
 	}
-	return &Registry{Config: c, ctx: ctx, now: now, client: schemaclient.New(rest, now), usages: map[lookupKey]usage{}}, nil
+	return &Registry{Config: c, ctx: ctx, now: now, client: client, usages: map[lookupKey]usage{}}, nil
 }
 
 // checkedTransport passes on only responses that can come from a schema registry. A user who enters the URL of another

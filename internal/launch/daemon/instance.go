@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"os"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
@@ -30,7 +31,7 @@ type instance struct {
 // startInstance starts a node, its schema registry and its console.
 func startInstance(ctx context.Context, cfg *config.Static, o node.Options) (*instance, error) {
 	o.Preflight = func(s *security.Listeners) error { return errors.Join(checkRegistry(cfg), checkConsole(cfg, s)) }
-	external, err := externalRegistry(cfg)
+	external, err := validation.NewRemote(cfg, os.ReadFile, time.Now)
 	if err != nil {
 		return nil, err
 	}

@@ -71,11 +71,6 @@ type cacheEntry struct {
 	expires time.Time
 }
 
-// New returns a client that sends its requests through rest.
-func New(rest *sr.Client, now func() time.Time) *Client {
-	return &Client{Client: rest, now: now, cache: map[cacheKey]cacheEntry{}}
-}
-
 // IsNotFound reports whether err is the registry's response for an unknown subject, version or schema.
 func IsNotFound(err error) bool {
 	e, ok := errors.AsType[*sr.ResponseError](err)
@@ -133,7 +128,7 @@ func (c *Client) Schema(ctx context.Context, id schema.ID, subject string) (*sch
 	if err == nil {
 		source, err = c.Source(ctx, d)
 	}
-	if response, ok := errors.AsType[*sr.ResponseError](err); err != nil && (!ok || response.StatusCode >= 500) {
+	if response, ok := errors.AsType[*sr.ResponseError](err); err != nil && (!ok || response.StatusCode >= 500 || IsOutage(err)) {
 		return nil, err
 	}
 	e = cacheEntry{err: err, expires: c.now().Add(notFoundTTL)}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -12,8 +11,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // remoteTTL is the longest time for which an ID is accepted after its deletion from an external registry.
@@ -26,30 +28,41 @@ type remote struct {
 	start  time.Time
 }
 
-// NewRemote returns the external registry at these HTTP URLs, which are tried in order. userInfo is "user:password" for
-// HTTP Basic authentication, or empty.
-func NewRemote(urls []string, userInfo string, now func() time.Time) (Registry, error) {
-	for _, text := range urls {
-		if u, err := url.Parse(text); err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil {
+// NewRemote returns the external registry that the confluent.* keys configure, or nil if there is none. read loads its
+// trust store and key store.
+func NewRemote(cfg *config.Static, read func(path string) ([]byte, error), now func() time.Time) (_ Registry, err error) {
+	o := schemaclient.Options{URLs: cfg.List("confluent.schema.registry.url"), Now: now}
+	if len(o.URLs) == 0 {
+		return nil, nil
+	}
+	o.Timeout = lookupTimeout / time.Duration(len(o.URLs)) // leaves time to try each URL
+	for _, text := range o.URLs {
+		if u, ok := web.ParseURL(text); !ok || u.User != nil {
 			return nil, errors.New("Invalid value for configuration confluent.schema.registry.url: expected http[s]://host:port, " +
 				"with any credentials in confluent.basic.auth.user.info")
 		}
 	}
-	opts := []sr.ClientOpt{sr.URLs(urls...), sr.UserAgent("brolga"), sr.HTTPClient(&http.Client{
-		Timeout: lookupTimeout / time.Duration(len(urls)), // leaves time to try each URL
-	})}
-	if userInfo != "" {
+	if userInfo := cfg.String("confluent.basic.auth.user.info"); userInfo != "" {
 		user, password, ok := strings.Cut(userInfo, ":")
 		if !ok {
 			return nil, errors.New("Invalid value for configuration confluent.basic.auth.user.info: expected user:password")
 		}
-		opts = append(opts, sr.BasicAuth(user, password))
+		o.Login = url.UserPassword(user, password)
 	}
-	rest, err := sr.NewClient(opts...)
+	o.TLS, err = auth.LoadTLS(func(key string) (string, bool) {
+		if _, known := config.Broker("confluent." + key); !known {
+			return "", false
+		}
+		return cfg.Lookup("confluent." + key)
+	}, read)
 	if err != nil {
-		return nil, fmt.Errorf("failed to create the schema registry client: %w", err)
+		return nil, fmt.Errorf("Invalid confluent.ssl.* settings: %w", err)
 	}
-	return &remote{client: schemaclient.New(rest, now), now: now, start: now()}, nil
+	client, err := schemaclient.New(o)
+	if err != nil {
+		return nil, err
+	}
+	return &remote{client: client, now: now, start: now()}, nil
 }
 
 // Generation implements Registry.
@@ -60,6 +73,9 @@ func (r *remote) Lookup(ctx context.Context, id schema.ID, subject func(*schema.
 	s, err := r.lookup(ctx, id, subject)
 	if schemaclient.IsNotFound(err) {
 		return nil, nil
+	}
+	if err != nil && !schemaclient.IsOutage(err) {
+		return nil, fmt.Errorf("%w %s: %w", errOneSchema, id, err)
 	}
 	return s, err
 }

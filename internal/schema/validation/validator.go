@@ -18,7 +18,7 @@ import (
 // Registry is the source of schemas.
 type Registry interface {
 	// Lookup returns the schema with an ID if it is registered under subject(schema), and nil if it is not. An error
-	// means that the registry is unavailable.
+	// means that the registry is unavailable, unless it wraps errOneSchema.
 	Lookup(ctx context.Context, id schema.ID, subject func(*schema.Schema) string) (*schema.Schema, error)
 	// Generation changes when earlier results of Lookup may no longer be valid. It is called once per batch.
 	Generation() uint64
@@ -47,8 +47,11 @@ type Validator struct {
 	registry   Registry
 	generation uint64
 	valid      map[usage]struct{}
-	failure    error // why the last lookup failed, or nil
+	failure    error // why the registry is unavailable, or nil
 	failedAt   time.Time
+	// failedIDs has the errors for single schemas, which are not looked up again before failedIDsUntil.
+	failedIDs      map[schema.ID]error
+	failedIDsUntil time.Time
 }
 
 // usage is a schema ID together with everything that determines its subject.
@@ -70,11 +73,13 @@ func (v *Validator) SetRegistry(r Registry) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.registry, v.valid, v.failure = r, nil, nil
+	clear(v.failedIDs)
 }
 
 var (
 	errNoRegistry = errors.New("this broker has no schema registry; set schema.registry.listener or confluent.schema.registry.url")
 	errTooManyIDs = errors.New("the batch has too many new schema IDs")
+	errOneSchema  = errors.New("failed to look up schema")
 )
 
 // Validate checks the schema IDs in b, which must be a batch that has passed batch.Validate. Null keys and values are
@@ -226,7 +231,7 @@ func (c *check) cached(u usage) bool {
 
 // lookUp resolves c.unknown, up to the first usage that is invalid.
 func (c *check) lookUp() error {
-	if err := c.v.recentFailure(); err != nil {
+	if err := c.v.recentFailure(c.unknown); err != nil {
 		return err
 	}
 	if c.registry == nil {
@@ -236,6 +241,9 @@ func (c *check) lookUp() error {
 	defer cancel()
 	for _, u := range c.unknown {
 		reason, err := c.resolve(ctx, u.usage)
+		if errors.Is(err, errOneSchema) {
+			return c.v.failID(u.id, err)
+		}
 		if err != nil {
 			return c.v.fail(err)
 		}
@@ -302,11 +310,16 @@ func (v *Validator) accept(u usage, generation uint64) {
 	}
 }
 
-func (v *Validator) recentFailure() error {
+func (v *Validator) recentFailure(usages []unknownUsage) error {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	if v.failure != nil && v.now().Sub(v.failedAt) < retryInterval {
 		return v.failure
+	}
+	for _, u := range usages {
+		if err := v.failedIDs[u.id]; err != nil && v.now().Before(v.failedIDsUntil) {
+			return err
+		}
 	}
 	return nil
 }
@@ -319,5 +332,20 @@ func (v *Validator) fail(err error) error {
 		v.log.Warn("Schema validation is unavailable; producers to topics that require it get a retriable error", "err", err)
 	}
 	v.failure, v.failedAt = err, v.now()
+	return err
+}
+
+// failID records an error that affects only one schema, and returns it. Clients choose the IDs, so it logs at most one
+// error per retryInterval.
+func (v *Validator) failID(id schema.ID, err error) error {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if !v.now().Before(v.failedIDsUntil) {
+		v.failedIDs, v.failedIDsUntil = map[schema.ID]error{}, v.now().Add(retryInterval)
+		v.log.Warn("A schema cannot be validated; producers that use it get a retriable error", "err", err)
+	}
+	if len(v.failedIDs) < maxLookups {
+		v.failedIDs[id] = err
+	}
 	return err
 }

@@ -1,0 +1,92 @@
+package schemaclient
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/web"
+)
+
+// Options configure a Client. URLs and Now are required.
+type Options struct {
+	// URLs are the registry's servers, which are tried in order. They may contain credentials.
+	URLs []string
+	// Login, if not nil, is sent with HTTP Basic authentication. BearerToken takes precedence.
+	Login       *url.Userinfo
+	BearerToken string
+	// TLS has the trust store and the key store for https URLs. If it is nil, the system's authorities are trusted.
+	TLS *auth.TLS
+	// Transport, if not nil, sends the requests and is responsible for TLS.
+	Transport http.RoundTripper
+	// Timeout limits a request to one server.
+	Timeout time.Duration
+	// UserAgent defaults to brolga.
+	UserAgent string
+	Now       func() time.Time
+}
+
+// New returns a client. It does not connect.
+func New(o Options) (*Client, error) {
+	if o.Transport == nil && o.TLS != nil {
+		o.Transport = tlsTransport(o.TLS)
+	}
+	var urls []string
+	for _, text := range o.URLs {
+		u, ok := web.ParseURL(text)
+		if !ok {
+			return nil, errors.New("invalid schema registry URL: expected http[s]://host:port")
+		}
+		urls = append(urls, u.String()) // package sr recognizes only schemes in lower case
+	}
+	opts := []sr.ClientOpt{
+		sr.URLs(urls...), sr.UserAgent(cmp.Or(o.UserAgent, "brolga")), sr.BearerToken(o.BearerToken),
+		sr.HTTPClient(&http.Client{Transport: o.Transport, Timeout: o.Timeout}),
+	}
+	if o.Login != nil {
+		password, _ := o.Login.Password()
+		opts = append(opts, sr.BasicAuth(o.Login.Username(), password))
+	}
+	rest, err := sr.NewClient(opts...)
+	if err != nil {
+		return nil, fmt.Errorf("failed to create the schema registry client: %w", err)
+	}
+	return &Client{Client: rest, now: o.Now, cache: map[cacheKey]cacheEntry{}}, nil
+}
+
+func tlsTransport(settings *auth.TLS) *http.Transport {
+	t := http.DefaultTransport.(*http.Transport).Clone()
+	t.DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		host, _, _ := net.SplitHostPort(address)
+		d := tls.Dialer{NetDialer: &net.Dialer{Timeout: t.TLSHandshakeTimeout}, Config: settings.Client(host)}
+		return d.DialContext(ctx, network, address)
+	}
+	// A connection through a proxy does not use DialTLSContext, but must use the same stores.
+	t.TLSClientConfig = settings.Client("")
+	t.TLSClientConfig.VerifyConnection = func(s tls.ConnectionState) error { return settings.Client(s.ServerName).VerifyConnection(s) }
+	return t
+}
+
+// IsOutage reports whether an error of a Client means that the registry is unreachable or overloaded. Any other error, such
+// as a denied subject or a schema that cannot be parsed, says nothing about requests for other schemas.
+func IsOutage(err error) bool {
+	if e, ok := errors.AsType[*sr.ResponseError](err); ok {
+		// A registry responds with 500 if it cannot process one stored schema.
+		return e.StatusCode > http.StatusInternalServerError || e.StatusCode == http.StatusTooManyRequests ||
+			e.StatusCode == http.StatusRequestTimeout
+	}
+	if e, ok := errors.AsType[*url.Error](err); ok {
+		return e.Op != "parse" // a JSON Schema can contain an invalid URL
+	}
+	_, isNetwork := errors.AsType[net.Error](err)
+	return isNetwork
+}
