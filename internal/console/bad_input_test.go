@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/failure"
@@ -467,47 +466,6 @@ func (w *testEnv) login(user, password string) {
 	}
 	cookie, _, _ := strings.Cut(h.Get("Set-Cookie"), ";")
 	w.extra = http.Header{"Cookie": {cookie}}
-}
-
-func TestSessionsExpire(t *testing.T) {
-	now := time.Unix(1_700_000_000, 0)
-	s := newSessions(func() time.Time { return now })
-	n := s.open("ada", nil)
-	if s.find(n.token) != n {
-		t.Fatal("a new session is not found")
-	}
-	now = now.Add(sessionTime + time.Second)
-	if s.find(n.token) != nil || n.ctx.Err() == nil {
-		t.Error("the old session is still valid")
-	}
-	for range maxSessions + 10 {
-		s.open("bob", nil)
-	}
-	if len(s.byToken) > maxSessions {
-		t.Errorf("%d sessions", len(s.byToken))
-	}
-}
-
-func TestUsersFile(t *testing.T) {
-	hash, err := cheapHash("x")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for text, want := range map[string]string{
-		"ada":                                "line 1: expected name:hash",
-		"ada:plain":                          "line 1: invalid bcrypt hash",
-		":" + hash:                           "line 1: expected name:hash",
-		"ada:" + hash + ":admin":             "must be read-only",
-		"ada:" + hash + "\nada:" + hash:      "duplicate user",
-		"# only\n\n":                         "",
-		"ada:" + hash + "\nb:" + hash + "\n": "",
-	} {
-		_, err := parseUsers([]byte(text))
-		switch {
-		case err == nil && want != "", err != nil && (want == "" || !strings.Contains(err.Error(), want)):
-			t.Errorf("%q: %v, want %q", text, err, want)
-		}
-	}
 }
 
 func TestEncodeHasNoNullLists(t *testing.T) {

@@ -165,8 +165,8 @@ func (c *call) viewOf(k *cluster) (*cluster, error) {
 	case k.anonymous != nil:
 		return k.anonymous.at(c.identity.ip)
 	case len(k.Mechanisms) > 0:
-		if c.identity.session != nil && c.identity.session.clusterUser != nil {
-			return c.identity.session.clusterUser.views.at(c.identity.ip)
+		if c.identity.session != nil && c.identity.session.ClusterUser != nil {
+			return c.identity.session.ClusterUser.Views.at(c.identity.ip)
 		}
 	case k.Source == view.SourceAdded: // the console connects to it from its own host
 		const message = "You need ALTER on the console's own cluster to use clusters that were added in the console."
@@ -174,7 +174,7 @@ func (c *call) viewOf(k *cluster) (*cluster, error) {
 			return nil, err
 		}
 		return k, nil
-	case c.identity.session.tokens() != nil: // an account with the identity provider must not be enough to use shared credentials
+	case c.identity.session.Tokens() != nil: // an account with the identity provider must not be enough to use shared credentials
 		const message = "You need ALTER on the console's own cluster to use clusters whose credentials all users share."
 		if err := c.requireClusterAlter(message); err != nil {
 			return nil, err

@@ -10,13 +10,13 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
@@ -84,12 +84,14 @@ func TestUsersSeeOnlyAuthorizedResources(t *testing.T) {
 	w.rejected("GET", "topics/secret/messages", nil, 404, "UNKNOWN_TOPIC_OR_PARTITION")
 	w.rejected("GET", "topics/secret/searches", nil, 404, "UNKNOWN_TOPIC_OR_PARTITION")
 	w.rejected("GET", "acls", nil, 403, "CLUSTER_AUTHORIZATION_FAILED")
+	var connections []context.Context
+	for _, header := range cookies {
+		connections = append(connections, w.s.identify(&http.Request{Header: header}).session.ClusterUser.Views.ctx)
+	}
 	get[view.Done](w, "POST", "/api/v1/logout", struct{}{})
 	w.rejected("GET", "topics", nil, 401, "UNAUTHENTICATED")
 	waittest.Until(t, "connections end with the last session", func() bool {
-		w.s.clusterUsers.mu.Lock()
-		defer w.s.clusterUsers.mu.Unlock()
-		return len(w.s.clusterUsers.all) == 2
+		return len(slices.DeleteFunc(slices.Clone(connections), func(ctx context.Context) bool { return ctx.Err() != nil })) == 2
 	})
 }
 
@@ -99,7 +101,8 @@ func TestBadClusterLogins(t *testing.T) {
 	w := newSecured(t)
 	wrong := w.rejected("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "hunter2"}, 401, "UNAUTHENTICATED")
 	for _, c := range []view.Credentials{
-		{User: "nobody", Password: "pw"}, {User: "ada"}, {Password: "pw"}, {User: "ada", Password: strings.Repeat("x", maxClusterPassword+1)},
+		{User: "nobody", Password: "pw"}, {User: "ada"}, {Password: "pw"},
+		{User: "ada", Password: strings.Repeat("x", login.MaxClusterPassword+1)},
 	} {
 		if got := w.rejected("POST", "/api/v1/login", c, 401, "UNAUTHENTICATED"); got.Message != wrong.Message {
 			t.Errorf("%s: %q, not %q", c.User, got.Message, wrong.Message)
@@ -146,28 +149,6 @@ func TestPasswordChangeEndsSessions(t *testing.T) {
 	}
 	get[view.Done](w, "DELETE", "users/ada", nil)
 	w.rejected("DELETE", "users/ada", nil, 404, "RESOURCE_NOT_FOUND")
-}
-
-// TestSessionsEnd verifies that a session expires after one idle hour, and after twelve hours regardless of activity.
-func TestSessionsEnd(t *testing.T) {
-	now := time.Now()
-	s := newSessions(func() time.Time { return now })
-	idle := s.open("ada", nil)
-	now = now.Add(idleTime + time.Second)
-	if s.find(idle.token) != nil || idle.ctx.Err() == nil {
-		t.Error("an idle session is still open")
-	}
-	busy := s.open("ada", nil)
-	for range int(sessionTime / idleTime) {
-		if s.find(busy.token) == nil {
-			t.Fatal("a session ended early")
-		}
-		now = now.Add(idleTime)
-	}
-	now = now.Add(time.Second)
-	if s.find(busy.token) != nil {
-		t.Error("a session never expires")
-	}
 }
 
 // TestAddedClustersArePrivate verifies that a cluster added by one user is not available to other users.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/sso"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
@@ -21,7 +22,7 @@ type identity struct {
 	name     string
 	address  string     // client IP address, used for rate limits
 	ip       netip.Addr // address in parsed form
-	session  *session
+	session  *login.Session[*userViews]
 	readOnly bool
 }
 
@@ -73,7 +74,7 @@ func (s *Server) admit(c *call) error {
 	if s.o.Locked {
 		return c.locked(isAPI)
 	}
-	if path == sso.CallbackPath && s.sso != nil {
+	if path == sso.CallbackPath && s.logins.SSO != nil {
 		return c.finishSSO()
 	}
 	if !isAPI || !strings.HasPrefix(rest, "/") {

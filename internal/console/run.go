@@ -17,6 +17,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/connectors"
+	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/sso"
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -227,7 +228,7 @@ func hashPassword(in io.Reader, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "No password was provided on standard input.")
 		return 1
 	}
-	hash, err := HashPassword([]byte(password))
+	hash, err := login.HashPassword([]byte(password))
 	if err != nil {
 		fmt.Fprintln(stderr, err)
 		return 1

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
@@ -120,8 +121,8 @@ func (c *call) setPassword(in view.NewPassword) (view.Done, error) {
 		return view.Done{}, failure.Invalid("mechanism", "Select a mechanism.")
 	case in.Password == "":
 		return view.Done{}, failure.Invalid("password", "Password is required.")
-	case len(in.Password) > maxClusterPassword:
-		return view.Done{}, failure.Invalid("password", fmt.Sprintf("The password must be at most %d bytes long.", maxClusterPassword))
+	case len(in.Password) > login.MaxClusterPassword:
+		return view.Done{}, failure.Invalid("password", fmt.Sprintf("The password must be at most %d bytes long.", login.MaxClusterPassword))
 	}
 	done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism),
 		Command: k.userCommand(in.Name, "--add-config", fmt.Sprintf("%s=[password=%s]", in.Mechanism, passwordPlaceholder)).String()}
@@ -136,7 +137,7 @@ func (c *call) setPassword(in view.NewPassword) (view.Done, error) {
 		return view.Done{}, err
 	}
 	c.logChange(k, view.Event{Sentence: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism)})
-	c.s.clusterUsers.recheck(in.Name)
+	c.s.logins.Recheck(in.Name)
 	return done, nil
 }
 
@@ -173,7 +174,7 @@ func (c *call) deleteUser() (view.Done, error) {
 		}
 	}
 	c.logChange(k, view.Event{Sentence: fmt.Sprintf("User %s was deleted.", name)})
-	c.s.clusterUsers.recheck(name)
+	c.s.logins.Recheck(name)
 	return done, nil
 }
 

@@ -10,10 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/budget"
+	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/sampler"
-	"github.com/brolga-io/brolga/internal/console/sso"
 	"github.com/brolga-io/brolga/internal/console/ui"
 	"github.com/brolga-io/brolga/internal/ratelimit"
 	"github.com/brolga-io/brolga/internal/web"
@@ -21,23 +20,19 @@ import (
 
 // Server is the web console.
 type Server struct {
-	o            Options
-	log          *slog.Logger
-	now          func() time.Time
-	routes       func() *http.ServeMux // built lazily on the first request
-	pages        *ui.Pages
-	users        *users
-	sessions     *sessions
-	sso          *sso.Provider // nil without single sign-on
-	ssoFailures  *ratelimit.Limiter
-	lockout      *auth.Lockout
-	clusters     *clusters
-	clusterUsers *clusterUsers
-	streams      *streams
-	inFlight     chan struct{}
-	memory       *budget.Pool
-	reads        *sampler.ReadBudget
-	backupReads  atomic.Int32 // see maxBackupReads
+	o           Options
+	log         *slog.Logger
+	now         func() time.Time
+	routes      func() *http.ServeMux // built lazily on the first request
+	pages       *ui.Pages
+	logins      *login.Store[*userViews]
+	ssoFailures *ratelimit.Limiter
+	clusters    *clusters
+	streams     *streams
+	inFlight    chan struct{}
+	memory      *budget.Pool
+	reads       *sampler.ReadBudget
+	backupReads atomic.Int32 // see maxBackupReads
 
 	sharedSearches sharedSearches
 
@@ -63,19 +58,18 @@ func New(o Options) (*Server, error) {
 	if s.pages, err = ui.Open(o.UIDir); err != nil {
 		return nil, err
 	}
-	if s.users, err = openUsers(o.UsersFile); err != nil {
-		return nil, err
-	}
-	s.sessions = newSessions(o.Now)
-	s.lockout = auth.NewLockout(o.Now)
+	s.ssoFailures = ratelimit.New(s.now, loggedFailuresPerMinute/time.Minute.Seconds(), time.Minute)
 	s.memory, s.reads = budget.New(requestMemory), sampler.NewReadBudget()
 	s.streams = newStreams()
 	s.sharedSearches.changes = ratelimit.New(o.Now, searchChangesPerSecond, searchChangeWindow)
 	s.sharedSearches.users = map[string]*ratelimit.Limiter{}
 	ctx, stop := context.WithCancel(context.Background())
 	s.stop = stop
-	s.clusterUsers = &clusterUsers{s: s}
-	if err = s.openSSO(ctx); err == nil {
+	s.logins, err = login.New(ctx, login.Options[*userViews]{
+		UsersFile: o.UsersFile, SSO: o.SSO, Clusters: o.Clusters, Locked: o.Locked,
+		Secured: s.securedCluster, Connect: s.openUserViews, Now: o.Now, Log: o.Log,
+	})
+	if err == nil {
 		s.clusters, err = openClusters(ctx, s)
 	}
 	if err != nil {
@@ -94,8 +88,8 @@ func (s *Server) listen(a web.Address) (err error) {
 		return err
 	}
 	s.clusters.start()
-	if s.sso != nil && !s.o.Locked {
-		s.clusterUsers.start(s.checkSSO)
+	if s.logins.SSO != nil && !s.o.Locked {
+		s.logins.Go(s.logins.CheckSSO)
 	}
 	s.http.Serve(s.clusters.ctx, s)
 	return nil
@@ -107,7 +101,7 @@ func (s *Server) Close() {
 	if s.http != nil {
 		s.http.Close()
 	}
-	s.clusterUsers.wait()
+	s.logins.Wait()
 	s.clusters.close()
 }
 

@@ -1,15 +1,13 @@
 package console
 
 import (
-	"context"
 	"net/http"
+	"net/netip"
 	"strings"
-	"time"
 
-	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/login"
+	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
 	"github.com/brolga-io/brolga/internal/version"
 )
 
@@ -23,8 +21,7 @@ const (
 	maxStreamsPerUser  = 20
 )
 
-// loginTimeout is the timeout for verifying a password against a cluster.
-const loginTimeout = 30 * time.Second
+const cookieName = "brolga_session"
 
 // meta returns the console settings that the UI loads at startup.
 func (c *call) meta() (view.Meta, error) {
@@ -37,7 +34,7 @@ func (c *call) meta() (view.Meta, error) {
 			PageSize: pageSize, Streams: maxStreamsPerUser, FilterBytes: maxFilterBytes,
 		},
 	}
-	m.PasswordLogin, m.SingleSignOn, m.LoginError = c.s.acceptsPasswords(), c.s.sso != nil, c.takeLoginError()
+	m.PasswordLogin, m.SingleSignOn, m.LoginError = c.s.logins.AcceptsPasswords(), c.s.logins.SSO != nil, c.takeLoginError()
 	if c.s.LoginRequired() && c.identity.session == nil {
 		m.Version, m.KafkaVersion = "", ""
 		return m, nil
@@ -49,72 +46,46 @@ func (c *call) meta() (view.Meta, error) {
 }
 
 func (c *call) login(in view.Credentials) (view.Session, error) {
-	if !c.s.LoginRequired() {
-		return view.Session{}, failure.Invalid("", "This console does not require a login.")
-	}
-	if !c.s.acceptsPasswords() {
-		return view.Session{}, failure.Forbidden("This console accepts only single sign-on.")
-	}
-	byUser, byAddress := "user "+wording.Clip(in.User, 100), auth.AddressKey(c.identity.ip)
-	if !c.s.lockout.Begin(byUser, byAddress) {
-		return view.Session{}, failure.TooMany("Too many failed login attempts. Try again in a minute.")
-	}
-	rejected := &failure.Error{Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "Invalid user name or " +
-		"password."}
-	u, clusterUser, ok, err := c.checkPassword(in)
-	c.s.lockout.End(!ok && err == nil, byUser, byAddress)
+	n, readOnly, err := c.s.logins.LogIn(in.User, in.Password, c.identity.ip, c.identity.session)
 	if err != nil {
 		return view.Session{}, err
 	}
-	if !ok {
-		c.s.log.Warn("Console login failed", "user", wording.Clip(in.User, 100), "address", c.identity.address)
-		return view.Session{}, rejected
-	}
-	c.openSession(in.User, clusterUser)
-	return view.Session{User: in.User, ReadOnly: u.readOnly || c.s.o.ReadOnly}, nil
+	c.setCookie(n.Token, int(login.SessionTime.Seconds()))
+	return view.Session{User: in.User, ReadOnly: readOnly || c.s.o.ReadOnly}, nil
 }
 
-// openSession replaces the caller's session, if any, with one for an authenticated user. clusterUser may be nil.
-func (c *call) openSession(name string, clusterUser *clusterUser) {
-	if c.identity.session != nil {
-		c.s.sessions.close(c.identity.session)
+// identify returns the identity of the caller of a request.
+func (s *Server) identify(r *http.Request) identity {
+	who := identity{address: hostOnly(r.RemoteAddr)}
+	if ip, err := netip.ParseAddr(who.address); err == nil {
+		who.ip = ip.Unmap().WithZone("")
 	}
-	n := c.s.sessions.open(name, clusterUser)
-	if clusterUser != nil {
-		context.AfterFunc(n.ctx, func() { c.s.clusterUsers.leave(clusterUser) })
+	if cookie, err := r.Cookie(cookieName); err == nil && s.LoginRequired() {
+		who.session, who.readOnly = s.logins.Identify(cookie.Value)
 	}
-	c.s.log.Info("Console login succeeded", "user", wording.Clip(name, 100), "address", c.identity.address)
-	c.setCookie(n.token, int(sessionTime.Seconds()))
+	if who.session != nil {
+		who.name = who.session.User
+	}
+	return who
+}
+
+// securedCluster returns the cluster whose credentials users log in with, or nil.
+func (s *Server) securedCluster() *sampler.Cluster {
+	if k := s.clusters.secured(); k != nil {
+		return k.Cluster
+	}
+	return nil
 }
 
 // LoginRequired reports whether users must authenticate.
-func (s *Server) LoginRequired() bool { return s.clusters.secured() != nil || s.users.required() }
-
-// checkPassword verifies a password against the secured cluster or, if there is none, against the users file.
-func (c *call) checkPassword(in view.Credentials) (u user, p *clusterUser, ok bool, err error) {
-	if k := c.s.clusters.secured(); k != nil {
-		// A client that disconnects must not cancel the check: a broker delays only failures, so the
-		// client would learn the result without being counted.
-		ctx, cancel := context.WithTimeout(c.s.clusters.ctx, loginTimeout)
-		defer cancel()
-		p, ok, err = c.s.clusterUsers.logIn(ctx, k, in.User, in.Password, c.identity.ip)
-		return user{}, p, ok, err
-	}
-	if len(in.Password) > maxPasswordLen {
-		return user{}, nil, false, nil
-	}
-	u, ok, err = c.s.users.checkPassword(in.User, in.Password)
-	return u, nil, ok, err
-}
+func (s *Server) LoginRequired() bool { return s.logins.Required() }
 
 func (c *call) logout() (view.LoggedOut, error) {
 	out := view.LoggedOut{Done: view.Done{Message: "Logged out."}}
-	if tokens := c.identity.session.tokens(); tokens != nil {
+	if tokens := c.identity.session.Tokens(); tokens != nil {
 		out.URL = tokens.LogoutURL()
 	}
-	if c.identity.session != nil {
-		c.s.sessions.close(c.identity.session)
-	}
+	c.s.logins.LogOut(c.identity.session)
 	c.setCookie("", -1)
 	return out, nil
 }

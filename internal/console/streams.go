@@ -52,7 +52,7 @@ func (ss *streams) open(c *call) (*stream, func(), error) {
 	}
 	ctx, cancel := context.WithCancel(c.Context)
 	if c.identity.session != nil {
-		stopAfter := context.AfterFunc(c.identity.session.ctx, cancel)
+		stopAfter := context.AfterFunc(c.identity.session.Context(), cancel)
 		was := cancel
 		cancel = func() { stopAfter(); was() }
 	}
@@ -73,7 +73,7 @@ func (ss *streams) close(s *stream) {
 
 // sessionEnded reports whether a stream's session has ended.
 func (c *call) sessionEnded() bool {
-	return c.identity.session != nil && c.s.sessions.find(c.identity.session.token) == nil
+	return c.identity.session != nil && !c.s.logins.KeepAlive(c.identity.session)
 }
 
 // sendToStream passes a request to the goroutine of the stream in the request path, which must belong to the caller.

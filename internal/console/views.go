@@ -3,13 +3,12 @@ package console
 import (
 	"context"
 	"crypto/sha256"
-	"net"
 	"net/netip"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 )
 
@@ -62,7 +61,7 @@ func (vs *userViews) at(from netip.Addr) (*cluster, error) {
 		vs.all[0].close()
 		vs.all = slices.Delete(vs.all, 0, 1)
 	}
-	o, visitor := visitorOptions(vs.options, from)
+	o, visitor := login.VisitorOptions(vs.options, from)
 	v := &userView{from: from, visitor: visitor, permissions: visitor.Permissions()}
 	ctx, stop := context.WithCancel(vs.ctx)
 	k, err := vs.s.openCluster(ctx, vs.id, o)
@@ -71,7 +70,7 @@ func (vs *userViews) at(from netip.Addr) (*cluster, error) {
 		return nil, err
 	}
 	k.Start()
-	if !vs.s.clusterUsers.start(func() { <-ctx.Done(); k.Close() }) {
+	if !vs.s.logins.Go(func() { <-ctx.Done(); k.Close() }) {
 		stop()
 		k.Close()
 		return nil, context.Canceled
@@ -81,34 +80,9 @@ func (vs *userViews) at(from netip.Addr) (*cluster, error) {
 	return k, nil
 }
 
-// visitorOptions returns the connection options for a user at a client address.
-func visitorOptions(o ClusterOptions, from netip.Addr) (ClusterOptions, sampler.Visitor) {
-	var v sampler.Visitor = remoteVisitor{from}
-	if o.Visit != nil {
-		who := auth.Anonymous
-		if o.Login != nil {
-			who = auth.User(o.Login.User)
-		}
-		v = o.Visit(who, from)
-		o.Registry.Principal, o.Registry.From = who, from
-		if local, ok := v.(sampler.LocalVisitor); ok {
-			o.Allows = local.Allows
-		}
-	}
-	if o.Dial == nil {
-		o.Dial = v.Dial
-	}
-	return o, v
+// openUserViews returns the views of a user who has just logged in from an address.
+func (s *Server) openUserViews(ctx context.Context, id string, o ClusterOptions, from netip.Addr) (*userViews, error) {
+	vs := &userViews{s: s, ctx: ctx, id: id, options: o, limit: maxUserAddresses}
+	_, err := vs.at(from)
+	return vs, err
 }
-
-// remoteVisitor is a user of a cluster that does not run in this process.
-type remoteVisitor struct{ from netip.Addr }
-
-// Dial implements sampler.Visitor.
-func (v remoteVisitor) Dial(ctx context.Context, network, address string) (net.Conn, error) {
-	return sampler.DialFrom(ctx, v.from, network, address)
-}
-
-// Permissions implements sampler.Visitor. The ACLs of a remote cluster are unknown, so cached responses expire by age
-// only.
-func (remoteVisitor) Permissions() [sha256.Size]byte { return [sha256.Size]byte{} }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/console"
+	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/schema/registry"
@@ -165,7 +165,7 @@ func (n *instance) clusterLogin(access config.ConsoleAccess) loginFunc {
 
 // fileLogin verifies passwords with a file in the format of console.users.file.
 func fileLogin(path string) (loginFunc, error) {
-	check, err := console.OpenUsersFile(path)
+	check, err := login.OpenUsersFile(path)
 	return func(_ context.Context, user, password string, _ netip.Addr) (registry.User, error) {
 		ok, readOnly, err := check(user, password)
 		if err == nil && !ok {
