@@ -41,10 +41,9 @@ func verbs() []verb {
 	return []verb{
 		{"server", "server [server.properties] [--override key=value …]", "start a broker", func(e *process.Env) runVerb { return e.Server }},
 		{"lab", "lab [--brokers 3]", "run a local cluster for learning and fault injection", func(e *process.Env) runVerb { return e.Lab }},
-		{"console", "console --bootstrap host:9092 [options]", "run the web console for any Kafka cluster", func(e *process.Env) runVerb {
-			return e.WebConsole
-		}},
-		{"schema-registry", "schema-registry --bootstrap host:9092 [options]", "run a schema registry for any Kafka cluster",
+		{"console", "console --bootstrap-server host:9092 [options]", "run the web console for any Kafka cluster",
+			func(e *process.Env) runVerb { return e.WebConsole }},
+		{"schema-registry", "schema-registry --bootstrap-server host:9092 [options]", "run a schema registry for any Kafka cluster",
 			func(e *process.Env) runVerb { return e.SchemaRegistry }},
 		{"quorum", "quorum recover [server.properties]", "recover a metadata quorum that has lost its majority", func(e *process.Env) runVerb {
 			return e.Quorum

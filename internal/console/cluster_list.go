@@ -48,7 +48,7 @@ func (c *call) addCluster(in view.NewCluster) (view.Done, error) {
 	if err := checkNewCluster(&in); err != nil {
 		return view.Done{}, err
 	}
-	done := view.Done{DryRun: c.dryRun, Command: "brolga console --bootstrap " + shellQuote(strings.Join(in.BootstrapServers, ","))}
+	done := view.Done{DryRun: c.dryRun, Command: "brolga console --bootstrap-server " + shellQuote(strings.Join(in.BootstrapServers, ","))}
 	if registry, err := addedRegistry(in.SchemaRegistry); err != nil {
 		return view.Done{}, err
 	} else if registry.Configured() {

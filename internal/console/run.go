@@ -2,12 +2,11 @@ package console
 
 import (
 	"bufio"
-	"cmp"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -15,7 +14,12 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/config/cmdline"
 	"github.com/brolga-io/brolga/internal/console/connectors"
 	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/schemas"
@@ -24,62 +28,23 @@ import (
 	"github.com/brolga-io/brolga/internal/web"
 )
 
-// usage is printed for --help and after an invalid command line.
-const usage = `USAGE: brolga console --bootstrap host:9092[,host:9092…] [options]
-
-  --bootstrap LIST     bootstrap servers of a cluster; repeat for each cluster
-  --name NAME          display name of the preceding cluster
-  --connect URL        Kafka Connect URL of the preceding cluster, as http://connect:8083 or name=URL
-  --schema-registry URL
-                       schema registry of the preceding cluster, as http://[user:password@]registry:8081
-  --property KEY=VALUE client property of the preceding cluster, such as security.protocol=SASL_SSL
-  --listener URL       address to listen on, with an optional base path (default http://localhost:8080)
-  --certificate FILE   PEM key and certificate for an https listener; reloaded when the file changes
-  --users-file FILE    console users, one name:bcrypt-hash[:read-only] per line
-  --read-only          reject all changes
-  --allowed-host NAME  host name to accept in addition to localhost and IP addresses
-  --state-file FILE    file that stores the clusters added in the console
-  --ui-dir DIR         serve the UI from a directory instead of the embedded files
-
-Single sign-on with OpenID Connect, for a cluster that accepts SASL/OAUTHBEARER:
-
-  --oidc-issuer URL    issuer URL of the identity provider
-  --oidc-client-id ID  client ID; set the secret, if any, in BROLGA_OIDC_CLIENT_SECRET
-  --oidc-redirect-url URL
-                       redirect URL (default: the address that the browser used, followed by /oidc/callback)
-  --oidc-scopes LIST   scopes to request (default openid,profile,email)
-  --oidc-parameter NAME=VALUE
-                       additional parameter of the authorization request; can be repeated
-  --oidc-token KIND    token to present to the brokers: access (default) or id
-  --oidc-user-claim NAME
-                       the brokers' sasl.oauthbearer.sub.claim.name (default sub)
-  --oidc-ca-file FILE  PEM certificates to trust for the identity provider
-  --oidc-required      do not accept passwords
-
-Clusters can also be defined with KAFKA_CLUSTERS_0_NAME, KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS and related variables.
-brolga console hash-password reads a password from standard input and prints its hash.`
-
 // arguments are the parsed arguments of brolga console.
 type arguments struct {
 	Options
 	listener string
+	// commandConfigs holds the properties from --command-config, by the index of their cluster.
+	commandConfigs map[int]config.Properties
+	invalid        error // the first invalid option of a cluster
 }
 
 // Run implements `brolga console`, which serves a standalone console for remote clusters. It runs until SIGTERM or
 // SIGINT and returns the exit code.
 func Run(args []string, stdout, stderr io.Writer) int {
-	if len(args) == 1 && args[0] == "hash-password" {
-		return hashPassword(os.Stdin, stdout, stderr)
-	}
-	a, err := parseArguments(args, os.Environ(), os.Getenv)
-	if errors.Is(err, flag.ErrHelp) {
-		fmt.Fprintln(stdout, usage)
-		return 0
-	}
-	if err != nil {
-		fmt.Fprintf(stderr, "%v\n\n%s\n", err, usage)
-		return 1
-	}
+	cmd := consoleCommand(os.Environ(), os.Getenv, func(a *arguments) error { return a.serve(stdout, stderr) })
+	return cmdline.Run(cmd, args, stdout, stderr)
+}
+
+func (a *arguments) serve(stdout, stderr io.Writer) error {
 	a.Log = slog.New(slog.NewTextHandler(stderr, nil))
 	if a.StateFile != "" {
 		a.HistoryDir = filepath.Dir(a.StateFile)
@@ -93,22 +58,53 @@ func Run(args []string, stdout, stderr io.Writer) int {
 	defer signal.Stop(signals)
 	s, where, err := Listen(a.listener, a.Options)
 	if err != nil {
-		fmt.Fprintln(stderr, err)
-		return 1
+		return err
 	}
 	fmt.Fprintf(stdout, "The console is available at %s\n", where)
 	<-signals
 	s.Close()
-	return 0
+	return nil
 }
 
-// parseArguments parses the command line and the environment.
-func parseArguments(args, environ []string, getenv func(string) string) (arguments, error) {
-	a := arguments{listener: "http://localhost:8080"}
-	flags := flag.NewFlagSet("brolga console", flag.ContinueOnError)
-	flags.SetOutput(io.Discard)
-	var invalid error
-	flags.Func("bootstrap", "", func(v string) error {
+// consoleCommand returns a command that passes the settings from its command line and the environment to run.
+func consoleCommand(environ []string, getenv func(string) string, run func(*arguments) error) *cobra.Command {
+	a := &arguments{commandConfigs: map[int]config.Properties{}}
+	cmd := &cobra.Command{
+		Use: "console --bootstrap-server host:9092[,host:9092…]", Args: cobra.NoArgs,
+		Long: `Runs the web console for any Kafka cluster. Clusters can also be defined with KAFKA_CLUSTERS_0_NAME,
+KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS and related variables.
+
+The --oidc options configure single sign-on with OpenID Connect, for a cluster that accepts SASL/OAUTHBEARER.`,
+		RunE: func(*cobra.Command, []string) error {
+			if err := a.complete(environ, getenv); err != nil {
+				return err
+			}
+			return run(a)
+		},
+	}
+	cmd.AddCommand(&cobra.Command{
+		Use: "hash-password", Short: "read a password from standard input and print its hash", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return hashPassword(cmd.InOrStdin(), cmd.OutOrStdout()) },
+	})
+	f := cmd.Flags()
+	f.SortFlags = false
+	a.addClusterFlags(f)
+	f.StringVar(&a.listener, "listener", "http://localhost:8080", "`URL` to listen on, with an optional base path")
+	f.Func("certificate", "PEM `file` with the key and certificate of an https listener; reloaded on change", func(v string) (err error) {
+		a.TLS, err = web.CertificateFile(v)
+		return err
+	})
+	f.StringVar(&a.UsersFile, "users-file", "", "`file` of console users, one name:bcrypt-hash[:read-only] per line")
+	f.BoolVar(&a.ReadOnly, "read-only", false, "reject all changes")
+	f.StringArrayVar(&a.Hosts, "allowed-host", nil, "host `name` to accept in addition to localhost and IP addresses")
+	f.StringVar(&a.StateFile, "state-file", defaultStateFile(), "`file` that stores the clusters added in the console")
+	f.StringVar(&a.UIDir, "ui-dir", "", "serve the UI from a `directory` instead of the embedded files")
+	addSSOFlags(f, &a.SSO)
+	return cmd
+}
+
+func (a *arguments) addClusterFlags(f *pflag.FlagSet) {
+	f.Func("bootstrap-server", "comma-separated `host:port` list of a cluster; repeat for each (alias: --bootstrap)", func(v string) error {
 		servers := splitServers(v)
 		if len(servers) == 0 {
 			return errors.New("must not be empty")
@@ -118,63 +114,61 @@ func parseArguments(args, environ []string, getenv func(string) string) (argumen
 		})
 		return nil
 	})
-	flags.Func("name", "", func(v string) error {
-		if len(a.Clusters) == 0 {
-			return errors.New("must follow --bootstrap")
+	f.Func("command-config", "client properties `file` with the security settings of the preceding cluster", func(v string) (err error) {
+		i := max(0, len(a.Clusters)-1) // as in the other commands, it may come before --bootstrap-server
+		if _, given := a.commandConfigs[i]; given {
+			return errors.New("the cluster already has a file; put each one after its --bootstrap-server")
 		}
-		a.Clusters[len(a.Clusters)-1].Name = v
-		return nil
-	})
-	flags.Func("connect", "", func(v string) error {
-		if len(a.Clusters) == 0 {
-			return errors.New("must follow --bootstrap")
-		}
-		at, err := connectors.Parse(v)
-		if err != nil {
-			return err
-		}
-		last := &a.Clusters[len(a.Clusters)-1]
-		last.Connect = append(last.Connect, at)
-		return nil
-	})
-	flags.Func("schema-registry", "", func(v string) error {
-		if len(a.Clusters) == 0 {
-			return errors.New("must follow --bootstrap")
-		}
-		// The flag package would print the rejected value, which may contain a password.
-		registry, err := schemas.ParseURLs(v)
-		a.Clusters[len(a.Clusters)-1].Registry, invalid = registry, cmp.Or(invalid, err)
-		return nil
-	})
-	flags.Func("property", "", func(v string) error {
-		// The flag package would print a rejected value, which may contain a password.
-		if key, value, ok := strings.Cut(v, "="); ok && len(a.Clusters) > 0 {
-			a.Clusters[len(a.Clusters)-1].Properties[key] = value
-		} else {
-			invalid = errors.New("--property must follow --bootstrap and have the form KEY=VALUE")
-		}
-		return nil
-	})
-	addSSOFlags(flags, &a.SSO)
-	flags.StringVar(&a.listener, "listener", a.listener, "")
-	flags.Func("certificate", "", func(v string) (err error) {
-		a.TLS, err = web.CertificateFile(v)
+		a.commandConfigs[i], err = cmdline.ReadSecurity(v)
 		return err
 	})
-	flags.StringVar(&a.UsersFile, "users-file", "", "")
-	flags.BoolVar(&a.ReadOnly, "read-only", false, "")
-	flags.StringVar(&a.StateFile, "state-file", defaultStateFile(), "")
-	flags.StringVar(&a.UIDir, "ui-dir", "", "")
-	flags.Func("allowed-host", "", func(v string) error { a.Hosts = append(a.Hosts, v); return nil })
-	if err := flags.Parse(args); err != nil || invalid != nil {
-		return a, cmp.Or(err, invalid)
+	add := func(name, usage string, set func(o *ClusterOptions, v string) error) {
+		f.Func(name, usage, func(v string) error {
+			err := errors.New("must follow --bootstrap-server")
+			if len(a.Clusters) > 0 {
+				err = set(&a.Clusters[len(a.Clusters)-1], v)
+			}
+			if err != nil && a.invalid == nil {
+				a.invalid = fmt.Errorf("--%s: %w", name, err)
+			}
+			return nil // the parser would print a rejected value, which may contain a password
+		})
 	}
-	if flags.NArg() > 0 {
-		return a, fmt.Errorf("unexpected argument %q", flags.Arg(0))
+	add("property", "client property of the preceding cluster, as `key=value`", func(o *ClusterOptions, v string) error {
+		key, value, ok := strings.Cut(v, "=")
+		if !ok {
+			return errors.New("expected key=value")
+		}
+		o.Properties[key] = value
+		return nil
+	})
+	add("name", "display `name` of the preceding cluster", func(o *ClusterOptions, v string) error { o.Name = v; return nil })
+	add("connect", "Kafka Connect `URL` of the preceding cluster, or name=URL", func(o *ClusterOptions, v string) error {
+		at, err := connectors.Parse(v)
+		o.Connect = append(o.Connect, at)
+		return err
+	})
+	add("schema-registry", "registry `URL` of the preceding cluster, with any credentials", func(o *ClusterOptions, v string) (err error) {
+		o.Registry, err = schemas.ParseURLs(v)
+		return err
+	})
+}
+
+// complete applies --command-config and the environment, once all options have been parsed.
+func (a *arguments) complete(environ []string, getenv func(string) string) error {
+	if a.invalid != nil {
+		return a.invalid
+	}
+	for i, props := range a.commandConfigs {
+		if i >= len(a.Clusters) {
+			return errors.New("--command-config requires --bootstrap-server")
+		}
+		maps.Copy(props, a.Clusters[i].Properties) // --property overrides the file
+		a.Clusters[i].Properties = props
 	}
 	env, err := EnvironmentClusters(environ)
 	if err != nil {
-		return a, err
+		return err
 	}
 	for i := range a.Clusters {
 		if o := &a.Clusters[i]; o.Properties["sasl.jaas.config"] == "" {
@@ -190,25 +184,29 @@ func parseArguments(args, environ []string, getenv func(string) string) (argumen
 		}
 	}
 	a.BasePath = EnvironmentBase(getenv)
-	return a, nil
+	return nil
 }
 
-func addSSOFlags(flags *flag.FlagSet, c *sso.Config) {
+func addSSOFlags(f *pflag.FlagSet, c *sso.Config) {
 	c.Scopes = []string{"openid", "profile", "email"}
-	flags.StringVar(&c.Issuer, "oidc-issuer", "", "")
-	flags.StringVar(&c.ClientID, "oidc-client-id", "", "")
-	flags.StringVar(&c.RedirectURL, "oidc-redirect-url", "", "")
-	flags.Func("oidc-scopes", "", func(v string) error { c.Scopes = strings.Fields(strings.ReplaceAll(v, ",", " ")); return nil })
-	flags.Func("oidc-parameter", "", func(v string) error { c.Parameters = append(c.Parameters, v); return nil })
-	flags.Func("oidc-token", "", func(v string) error {
-		if c.UseIDToken = v == "id"; !c.UseIDToken && v != "access" {
-			return errors.New("must be access or id")
-		}
+	f.StringVar(&c.Issuer, "oidc-issuer", "", "issuer `URL` of the identity provider")
+	f.StringVar(&c.ClientID, "oidc-client-id", "", "client `ID`; set the secret, if any, in BROLGA_OIDC_CLIENT_SECRET")
+	f.StringVar(&c.RedirectURL, "oidc-redirect-url", "", "redirect `URL` (default: /oidc/callback at the address that the browser used)")
+	f.Func("oidc-scopes", "`list` of scopes to request (default openid,profile,email)", func(v string) error {
+		c.Scopes = strings.Fields(strings.ReplaceAll(v, ",", " "))
 		return nil
 	})
-	flags.StringVar(&c.UserClaim, "oidc-user-claim", "", "")
-	flags.StringVar(&c.CAFile, "oidc-ca-file", "", "")
-	flags.BoolVar(&c.Required, "oidc-required", false, "")
+	f.StringArrayVar(&c.Parameters, "oidc-parameter", nil, "`name=value` to add to the authorization request; may be repeated")
+	f.Func("oidc-token", "`kind` of token to present to the brokers: access (default) or id", func(v string) error {
+		if v != "id" && v != "access" {
+			return errors.New("must be access or id")
+		}
+		c.UseIDToken = v == "id"
+		return nil
+	})
+	f.StringVar(&c.UserClaim, "oidc-user-claim", "", "`claim` in the brokers' sasl.oauthbearer.sub.claim.name (default sub)")
+	f.StringVar(&c.CAFile, "oidc-ca-file", "", "PEM `file` with the certificates to trust for the identity provider")
+	f.BoolVar(&c.Required, "oidc-required", false, "do not accept passwords")
 }
 
 // defaultStateFile returns a file in the user's configuration directory, or "" if there is
@@ -221,18 +219,16 @@ func defaultStateFile() string {
 	return filepath.Join(dir, "brolga", "console.json")
 }
 
-func hashPassword(in io.Reader, stdout, stderr io.Writer) int {
+func hashPassword(in io.Reader, stdout io.Writer) error {
 	line, err := bufio.NewReader(in).ReadString('\n')
 	password := strings.TrimRight(line, "\r\n")
 	if err != nil && !errors.Is(err, io.EOF) || password == "" {
-		fmt.Fprintln(stderr, "No password was provided on standard input.")
-		return 1
+		return errors.New("No password was provided on standard input.")
 	}
 	hash, err := login.HashPassword([]byte(password))
 	if err != nil {
-		fmt.Fprintln(stderr, err)
-		return 1
+		return err
 	}
 	fmt.Fprintln(stdout, hash)
-	return 0
+	return nil
 }

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"crypto/tls"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -17,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/auth/authtest"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/config/cmdline"
 )
 
 const anyRegistryPort = registryKey + "=http://127.0.0.1:0"
@@ -192,4 +194,14 @@ func TestStandaloneRegistryRejectsSettingsThatItCannotHonor(t *testing.T) {
 		mustEqual(t, RunRegistry(args, stop, io.Discard, &stderr), exitFailed)
 		mustBeOneLine(t, stderr.String(), want)
 	}
+}
+
+func TestStandaloneRegistryReadsCommandConfig(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "client.properties")
+	check(t, os.WriteFile(file, []byte("security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nclient.id=x\n"), 0o600))
+	var got string
+	cmd := registryCommand(func(props config.Properties) error { got = fmt.Sprint(props); return nil })
+	args := []string{"-override", "kafkastore.sasl.mechanism=M", "--command-config", file, "--bootstrap-server", "k:1"}
+	mustEqual(t, cmdline.Run(cmd, args, io.Discard, t.Output()), exitOK)
+	mustEqual(t, got, "map[kafkastore.bootstrap.servers:k:1 kafkastore.sasl.mechanism:M kafkastore.security.protocol:SASL_SSL]")
 }

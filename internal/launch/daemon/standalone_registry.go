@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/tls"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"log/slog"
@@ -17,35 +16,65 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/config/cmdline"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/schema/registry"
 	"github.com/brolga-io/brolga/internal/web"
 )
 
-const registryUsage = `USAGE: brolga schema-registry [schema-registry.properties] [options]
-
-Runs a schema registry for any Kafka cluster. The properties have the same names as in Confluent's registry.
-
-  --bootstrap LIST            the brokers, as host:9092[,host:9092…] (kafkastore.bootstrap.servers)
-  --listener URL              address to listen on (listeners; default http://localhost:8081)
-  --override property=value   override a property of the file; may be repeated`
-
 // RunRegistry is `brolga schema-registry`: it runs a standalone schema registry until SIGTERM or SIGINT, and returns the
 // exit code. signals may be nil, or contain a signal that arrived earlier.
 func RunRegistry(args []string, signals chan os.Signal, stdout, stderr io.Writer) int {
-	props, err := registryProperties(args)
-	if errors.Is(err, flag.ErrHelp) {
-		fmt.Fprintln(stdout, registryUsage)
-		return exitOK
-	} else if err != nil {
-		fmt.Fprintf(stderr, "%v\n\n%s\n", err, registryUsage)
-		return exitFailed
+	cmd := registryCommand(func(props config.Properties) error { return serveStandaloneRegistry(props, signals, stdout) })
+	return cmdline.Run(cmd, args, stdout, stderr)
+}
+
+// registryCommand returns a command that passes the properties from its command line to run.
+func registryCommand(run func(config.Properties) error) *cobra.Command {
+	var security config.Properties
+	overrides := config.Properties{}
+	cmd := &cobra.Command{
+		Use: "schema-registry [schema-registry.properties]", Args: cobra.MaximumNArgs(1),
+		Long: "Runs a schema registry for any Kafka cluster. The properties have the same names as in Confluent's registry.",
+		RunE: func(_ *cobra.Command, args []string) (err error) {
+			props := config.Properties{}
+			if len(args) > 0 {
+				if props, err = readProperties(args[0]); err != nil {
+					return err
+				}
+			}
+			for key, value := range security {
+				props["kafkastore."+key] = value
+			}
+			maps.Copy(props, overrides)
+			return run(props)
+		},
 	}
+	f := cmd.Flags()
+	f.Func("bootstrap-server", "comma-separated `host:port` list of brokers (kafkastore.bootstrap.servers; alias: --bootstrap)",
+		func(v string) error { overrides["kafkastore.bootstrap.servers"] = v; return nil })
+	f.Func("command-config", "client properties `file` with the security settings for the brokers",
+		func(v string) (err error) { security, err = cmdline.ReadSecurity(v); return err })
+	f.Func("listener", "`URL` to listen on (listeners; default "+defaultRegistryListener+")",
+		func(v string) error { overrides["listeners"] = v; return nil })
+	f.Func("override", "`property=value` that overrides the files; may be repeated", func(v string) error {
+		key, value, ok := strings.Cut(v, "=")
+		if !ok {
+			return errors.New("expected property=value")
+		}
+		overrides[key] = value
+		return nil
+	})
+	return cmd
+}
+
+func serveStandaloneRegistry(props config.Properties, signals chan os.Signal, stdout io.Writer) error {
 	log := logging.New(stdout, logging.Options{})
 	defer logging.Flush(log)
 	limitMemory()
@@ -56,42 +85,11 @@ func RunRegistry(args []string, signals chan os.Signal, stdout, stderr io.Writer
 	defer signal.Stop(signals)
 	s, _, err := startRegistry(props, log)
 	if err != nil {
-		fmt.Fprintln(stderr, err)
-		return exitFailed
+		return err
 	}
 	<-signals
 	s.Close()
-	return exitOK
-}
-
-// registryProperties returns the properties that the command line specifies.
-func registryProperties(args []string) (props config.Properties, err error) {
-	props = config.Properties{}
-	if len(args) > 0 && !strings.HasPrefix(args[0], "-") {
-		if props, err = readProperties(args[0]); err != nil {
-			return nil, err
-		}
-		args = args[1:]
-	}
-	flags := flag.NewFlagSet("brolga schema-registry", flag.ContinueOnError)
-	flags.SetOutput(io.Discard)
-	flags.Func("bootstrap", "", func(v string) error { props["kafkastore.bootstrap.servers"] = v; return nil })
-	flags.Func("listener", "", func(v string) error { props["listeners"] = v; return nil })
-	flags.Func("override", "", func(v string) error {
-		key, value, ok := strings.Cut(v, "=")
-		if !ok {
-			return errors.New("expected property=value")
-		}
-		props[key] = value
-		return nil
-	})
-	if err := flags.Parse(args); err != nil {
-		return nil, err
-	}
-	if flags.NArg() > 0 {
-		return nil, fmt.Errorf("unexpected argument %q", flags.Arg(0))
-	}
-	return props, nil
+	return nil
 }
 
 // unread holds the properties that have not been used yet.
@@ -215,8 +213,8 @@ func registrySeeds(list string, security client.Props) (seeds []string, err erro
 		seeds = append(seeds, server)
 	}
 	if len(seeds) == 0 {
-		return nil, errors.New("Set kafkastore.bootstrap.servers (SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS or --bootstrap) to brokers " +
-			"that use kafkastore.security.protocol")
+		return nil, errors.New("Set kafkastore.bootstrap.servers (SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS or --bootstrap-server) " +
+			"to brokers that use kafkastore.security.protocol")
 	}
 	probe, err := kgo.NewClient(kgo.SeedBrokers(seeds...)) // does not connect
 	if err != nil {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"io/fs"
 	"log/slog"
@@ -16,6 +15,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/launch/container"
@@ -78,8 +79,9 @@ type externalAccess struct {
 	port, firstPort int
 }
 
-func (p *pod) declare(f *flag.FlagSet) {
-	p.secrets.declare(f)
+func (p *pod) declare(cmd *cobra.Command) {
+	p.secrets.declare(cmd)
+	f := cmd.Flags()
 	f.StringVar(&p.domain, "domain", "", "DNS name of the pods' headless Service")
 	f.IntVar(&p.firstID, "first-node-id", 0, "node ID of the pod with ordinal 0")
 	f.BoolVar(&p.broker, "broker", false, "run a broker; a pod that is listed in --controllers also runs a controller")

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/tls"
 	"encoding/pem"
-	"flag"
 	"fmt"
 	"log/slog"
 	"net"
@@ -16,6 +15,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/auth/provision"
@@ -85,9 +86,9 @@ const threeVoters = "0@k-0.k:9093,1@k-1.k:9093,2@k-2.k:9093"
 func newPod(t *testing.T, name, options string, env ...string) *pod {
 	t.Helper()
 	p := &pod{env: container.ParseEnviron(append(env, "POD_NAME="+name)), log: discard(), runDir: t.TempDir(), dataDir: t.TempDir()}
-	flags := flag.NewFlagSet("run", flag.ContinueOnError)
-	p.declare(flags)
-	must(t, flags.Parse(strings.Fields("--diagnostic --domain=k --controllers="+threeVoters+" "+options)))
+	cmd := new(cobra.Command)
+	p.declare(cmd)
+	must(t, cmd.ParseFlags(strings.Fields("--diagnostic --domain=k --controllers="+threeVoters+" "+options)))
 	return p
 }
 

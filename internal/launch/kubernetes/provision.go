@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -15,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -58,8 +58,9 @@ type acl struct {
 	Operations  []kmsg.ACLOperation
 }
 
-func (p *provisioner) declare(f *flag.FlagSet) {
-	p.secrets.declare(f)
+func (p *provisioner) declare(cmd *cobra.Command) {
+	p.declareForClient(cmd)
+	f := cmd.Flags()
 	f.StringVar(&p.bootstrap, "bootstrap-server", "", "addresses of the brokers' internal listeners")
 	f.StringVar(&p.file, "file", "", "JSON file with the topics and users")
 	f.IntVar(&p.brokers, "brokers", 1, "number of brokers to wait for, so that the topics are spread over all of them")

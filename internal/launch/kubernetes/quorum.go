@@ -28,7 +28,7 @@ type controller struct {
 // controllerList is a flag in the format of controller.quorum.voters, sorted by node ID.
 type controllerList []controller
 
-// Set implements flag.Value.
+// Set implements pflag.Value.
 func (l *controllerList) Set(text string) error {
 	*l = nil
 	for entry := range strings.SplitSeq(text, ",") {
@@ -43,7 +43,7 @@ func (l *controllerList) Set(text string) error {
 	return nil
 }
 
-// String implements flag.Value.
+// String implements pflag.Value.
 func (l *controllerList) String() string {
 	var entries []string
 	for _, c := range *l {
@@ -51,6 +51,9 @@ func (l *controllerList) String() string {
 	}
 	return strings.Join(entries, ",")
 }
+
+// Type implements pflag.Value.
+func (*controllerList) Type() string { return "list" }
 
 func (l *controllerList) ids() (ids []int32) {
 	for _, c := range *l {

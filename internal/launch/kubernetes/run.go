@@ -3,15 +3,18 @@ package kubernetes
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"log/slog"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 
+	"github.com/spf13/cobra"
+
+	"github.com/brolga-io/brolga/internal/config/cmdline"
 	"github.com/brolga-io/brolga/internal/launch/container"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/sched"
@@ -25,17 +28,9 @@ type Host struct {
 	Server func(args []string, o container.Options, stdout, stderr io.Writer) int
 }
 
-const usage = `USAGE: brolga kubernetes COMMAND [options]
-
-The pods of the Helm chart run these commands. Add --help to list a command's options.
-
-  run           start the node of a StatefulSet's pod
-  provision     create the initial topics and users
-  check-scale   exit with 1 if a scale-down would remove replicas or voters`
-
 // command is a subcommand with its options.
 type command interface {
-	declare(*flag.FlagSet)
+	declare(*cobra.Command)
 	// run returns when its work is done or ctx is canceled by a signal.
 	run(ctx context.Context) error
 }
@@ -47,34 +42,36 @@ var errServerFailed = errors.New("the server failed")
 func Run(args []string, h Host) int {
 	env := container.ParseEnviron(h.Environ)
 	log := logging.New(h.Stdout, logging.Options{JSON: env["KAFKA_LOG_FORMAT"] == "json"}).With(logging.LoggerKey, "brolga.kubernetes")
-	// The kernel discards signals that PID 1 does not handle. The buffer keeps one for a server that has not started yet.
-	signals := make(chan os.Signal, 2)
+	signals := make(chan os.Signal, 2) // the buffer keeps a signal for a server that has not started yet
+	root := &cobra.Command{
+		Use: "kubernetes", Long: "The pods of the Helm chart run these commands.", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return errors.New(strings.TrimSpace(cmd.UsageString())) },
+	}
+	code := 0
+	add := func(name, about string, c command) {
+		cmd := &cobra.Command{Use: name, Short: about, Args: cobra.NoArgs}
+		cmd.Run = func(*cobra.Command, []string) { code = runUntilSignal(c, signals, h.Stderr) }
+		c.declare(cmd)
+		root.AddCommand(cmd)
+	}
+	add("run", "start the node of a StatefulSet's pod",
+		&pod{host: h, env: env, log: log, signals: signals, runDir: runDir, dataDir: dataDir, accountDir: accountDir})
+	add("provision", "create the initial topics and users", &provisioner{log: log})
+	add("check-scale", "exit with 1 if a scale-down would remove replicas or voters", &scaleCheck{log: log})
+	if invalid := cmdline.Run(root, args, h.Stdout, h.Stderr); invalid != 0 {
+		return invalid
+	}
+	return code
+}
+
+// runUntilSignal runs a command and returns its exit code.
+func runUntilSignal(c command, signals chan os.Signal, stderr io.Writer) int {
+	// The kernel discards signals that PID 1 does not handle.
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
 	defer signal.Stop(signals)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 
-	commands := map[string]command{
-		"run":         &pod{host: h, env: env, log: log, signals: signals, runDir: runDir, dataDir: dataDir, accountDir: accountDir},
-		"provision":   &provisioner{log: log},
-		"check-scale": &scaleCheck{log: log},
-	}
-	if len(args) == 0 || commands[args[0]] == nil {
-		fmt.Fprintln(h.Stderr, usage)
-		return 1
-	}
-	c, flags := commands[args[0]], flag.NewFlagSet("brolga kubernetes "+args[0], flag.ContinueOnError)
-	flags.SetOutput(h.Stderr)
-	c.declare(flags)
-	switch err := flags.Parse(args[1:]); {
-	case errors.Is(err, flag.ErrHelp):
-		return 0
-	case err != nil:
-		return 1
-	case flags.NArg() > 0:
-		fmt.Fprintln(h.Stderr, "Unexpected argument:", flags.Arg(0))
-		return 1
-	}
 	done := make(chan error, 1)
 	go func() { done <- c.run(ctx) }()
 	var err error
@@ -82,7 +79,8 @@ func Run(args []string, h Host) int {
 	case err = <-done:
 	case <-ctx.Done():
 		// Only a node has to shut down. The other commands can be repeated, and may be waiting for a broker that hangs.
-		if err = ctx.Err(); args[0] == "run" {
+		err = ctx.Err()
+		if _, isNode := c.(*pod); isNode {
 			err = <-done
 		}
 	}
@@ -93,7 +91,7 @@ func Run(args []string, h Host) int {
 	case ctx.Err() != nil:
 		return 128 + int((<-signals).(syscall.Signal))
 	default:
-		fmt.Fprintln(h.Stderr, err)
+		fmt.Fprintln(stderr, err)
 	}
 	return 1
 }

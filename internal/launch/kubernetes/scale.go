@@ -3,7 +3,6 @@ package kubernetes
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -12,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/config"
@@ -30,8 +30,9 @@ type scaleCheck struct {
 	lookup func(ctx context.Context, host string) ([]string, error) // nil selects DNS
 }
 
-func (s *scaleCheck) declare(f *flag.FlagSet) {
-	s.secrets.declare(f)
+func (s *scaleCheck) declare(cmd *cobra.Command) {
+	s.declareForClient(cmd)
+	f := cmd.Flags()
 	f.StringVar(&s.bootstrap, "bootstrap-server", "", "addresses of the remaining brokers' internal listeners")
 	f.StringVar(&s.domain, "domain", "", "DNS name of the pods' headless Service")
 	f.StringVar(&s.removedHosts, "removed-hosts", "", "DNS names of the first pods that would be removed, separated by commas")

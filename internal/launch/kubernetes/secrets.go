@@ -5,28 +5,47 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 
+	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/brolga-io/brolga/internal/auth/provision"
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/config/cmdline"
 )
 
 // secrets holds the directories at which Secrets are mounted. They determine the security protocol.
 type secrets struct {
 	tlsDir, caDir, authDir string
+	commandConfig          []kgo.Opt // replaces the directories
 }
 
-func (s *secrets) declare(f *flag.FlagSet) {
+func (s *secrets) declare(cmd *cobra.Command) {
+	f := cmd.Flags()
 	f.StringVar(&s.tlsDir, "tls-dir", "", "enable TLS with tls.crt, tls.key and ca.crt in this directory")
 	f.StringVar(&s.caDir, "ca-dir", "", "enable TLS with the certificate authority in this directory (tls.crt and tls.key)")
 	f.StringVar(&s.authDir, "auth-dir", "", "enable SCRAM with node-password and admin-password in this directory")
+}
+
+// declareForClient also adds --command-config, for the commands that only connect to a cluster.
+func (s *secrets) declareForClient(cmd *cobra.Command) {
+	s.declare(cmd)
+	cmd.Flags().Func("command-config", "client properties `file` with security settings, instead of the directories", func(v string) error {
+		props, err := cmdline.ReadSecurity(v)
+		if err == nil {
+			s.commandConfig, err = client.SecurityOptions(client.Props(props), nil)
+		}
+		return err
+	})
+	for _, dir := range []string{"tls-dir", "ca-dir", "auth-dir"} {
+		cmd.MarkFlagsMutuallyExclusive("command-config", dir)
+	}
 }
 
 func (s secrets) usesTLS() bool  { return cmp.Or(s.tlsDir, s.caDir) != "" }
@@ -106,7 +125,7 @@ func (s secrets) connect(addresses ...string) (*kgo.Client, error) {
 		}
 		opts = append(opts, kgo.SASL(scram.Auth{User: provision.NodeUser, Pass: password}.AsSha512Mechanism()))
 	}
-	return kgo.NewClient(opts...)
+	return kgo.NewClient(append(opts, s.commandConfig...)...)
 }
 
 // setPassword creates or replaces a user's SCRAM credential.

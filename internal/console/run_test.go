@@ -1,0 +1,48 @@
+package console
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/config/cmdline"
+)
+
+// parseArguments returns the settings that brolga console would serve.
+func parseArguments(args, environ []string, getenv func(string) string) (parsed arguments, err error) {
+	var stderr strings.Builder
+	cmd := consoleCommand(environ, getenv, func(a *arguments) error { parsed = *a; return nil })
+	if cmdline.Run(cmd, args, io.Discard, &stderr) != 0 {
+		err = errors.New(stderr.String())
+	}
+	return parsed, err
+}
+
+func TestCommandConfigAppliesToOneCluster(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "client.properties")
+	if err := os.WriteFile(file, []byte("security.protocol=SSL\nrequest.timeout.ms=1\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for line, want := range map[string]string{
+		"--command-config FILE --bootstrap-server a:1":                         "map[security.protocol:SSL]",
+		"-bootstrap a:1 --bootstrap-server b:1 --command-config FILE":          "map[]map[security.protocol:SSL]",
+		"--bootstrap a:1 --property security.protocol=x --command-config FILE": "map[security.protocol:x]",
+		"--command-config " + os.DevNull + " --bootstrap a:1 --property a=b":   "map[a:b]",
+		"--command-config FILE":                                                       "",
+		"--bootstrap a:1 --command-config FILE.missing":                               "",
+		"--command-config FILE --bootstrap a:1 --command-config FILE --bootstrap b:1": "",
+	} {
+		a, err := parseArguments(strings.Fields(strings.ReplaceAll(line, "FILE", file)), nil, os.Getenv)
+		var got strings.Builder
+		for _, o := range a.Clusters {
+			fmt.Fprint(&got, o.Properties)
+		}
+		if got.String() != want || (err != nil) != (want == "") {
+			t.Errorf("%s: %s, %v, want %q", line, &got, err, want)
+		}
+	}
+}
