@@ -64,6 +64,7 @@ last complete backup up to then. The exit code is 1 if anything is missing or co
 		cobra.MaximumNArgs(1), b.verify)
 	verify.Flags().BoolVar(&b.all, "all", false, "verify all backups; shared objects are downloaded once")
 	verify.Flags().BoolVar(&b.quick, "quick", false, "read only the manifests, and check that the other objects exist")
+	verify.Flags().BoolVar(&b.json, "json", false, "print the results as JSON")
 	duplicate := b.storeCommand("copy [NAME|TIME] --to URL", "copy backups to another store",
 		`Copies the complete backups that another store lacks, or the selected one. It verifies what it
 copies, overwrites and deletes nothing, and continues where an interrupted copy stopped. The copy

@@ -186,30 +186,60 @@ func (b *backups) printStored(listed []listedBackup) {
 // eachBackup calls process for the entries, newest first, and prints the text that it returns. It continues after a damaged
 // backup, and returns the number of them. If skipExpired is set, a backup that has disappeared is not an error.
 func (b *backups) eachBackup(entries []catalog.Entry, skipExpired bool, process func(catalog.Entry) (string, error)) (failed int, _ error) {
+	printf := b.env.Outf
+	if b.json {
+		printf = func(string, ...any) {} // the caller prints the results
+	}
 	for _, e := range slices.Backward(entries) {
 		text, err := process(e)
 		b.meter.Clear()
 		damage, hasProblems := errors.AsType[*catalog.DamageError](err)
 		switch {
 		case err == nil:
-			b.env.Outf("%s: %s\n", e.ListedName(), text)
+			printf("%s: %s\n", e.ListedName(), text)
 		case errors.Is(err, catalog.ErrNotFound) && skipExpired:
-			b.env.Outf("%s: skipped, because it has just expired or been deleted\n", e.ListedName())
+			printf("%s: skipped, because it has just expired or been deleted\n", e.ListedName())
 		case hasProblems:
 			failed++
-			b.env.Outf("%s: DAMAGED\n", e.ListedName())
+			printf("%s: DAMAGED\n", e.ListedName())
 			for _, p := range damage.Problems {
-				b.env.Outf("  %v\n", p)
+				printf("  %v\n", p)
 			}
 		case errors.Is(err, catalog.ErrDamaged), errors.Is(err, catalog.ErrNewerFormat):
 			failed++
-			b.env.Outf("%s: UNREADABLE: %v\n", e.ListedName(), err)
+			printf("%s: UNREADABLE: %v\n", e.ListedName(), err)
 		default:
 			return failed, fmt.Errorf("backup %s: %w", e.ListedName(), backupstore.Advise(err))
 		}
 		_ = b.env.Flush() // like the rest of the output, the line is dropped if stdout is closed
 	}
 	return failed, nil
+}
+
+// verifiedBackup is an element of the JSON output of `brolga backup verify`.
+type verifiedBackup struct {
+	ID       string   `json:"id"`
+	Name     string   `json:"name"`
+	OK       bool     `json:"ok"`
+	Complete bool     `json:"complete"`
+	Export   bool     `json:"export,omitempty"`
+	Bytes    int64    `json:"bytes"`
+	Segments int      `json:"segments"`
+	Problems []string `json:"problems,omitempty"`
+}
+
+func newVerifiedBackup(e catalog.Entry, p catalog.Progress, err error) verifiedBackup {
+	v := verifiedBackup{
+		ID: e.ID.String(), Name: e.ListedName(), OK: err == nil, Complete: e.Complete, Export: e.Export, Bytes: p.Bytes, Segments: p.Objects,
+	}
+	if damage, ok := errors.AsType[*catalog.DamageError](err); ok {
+		for _, problem := range damage.Problems {
+			v.Problems = append(v.Problems, problem.String())
+		}
+	} else if err != nil {
+		v.Problems = []string{err.Error()}
+	}
+	return v
 }
 
 func (b *backups) verify(args []string) error {
@@ -229,10 +259,14 @@ func (b *backups) verify(args []string) error {
 		entries = []catalog.Entry{e}
 	}
 	var label string
+	verified := []verifiedBackup{}
 	v := catalog.NewVerifier(store.Store, catalog.Options{Quick: b.quick, Progress: func(p catalog.Progress) { b.meter.ShowBytes(label, p) }})
 	failed, err := b.eachBackup(entries, b.all, func(e catalog.Entry) (string, error) {
 		label = "Verifying " + e.ListedName()
 		p, err := v.Verify(b.ctx, e)
+		if expired := b.all && errors.Is(err, catalog.ErrNotFound); !expired {
+			verified = append(verified, newVerifiedBackup(e, p, err))
+		}
 		text := "intact"
 		if b.quick {
 			text = "all objects exist"
@@ -245,6 +279,11 @@ func (b *backups) verify(args []string) error {
 		}
 		return fmt.Sprintf("%s (%s in %s)", text, health.FormatBytes(p.Bytes), counted(p.Objects, "segment")), err
 	})
+	if b.json {
+		if err := admin.PrintJSON(b.env, map[string]any{"ok": err == nil && failed == 0, "quick": b.quick, "backups": verified}); err != nil {
+			return err
+		}
+	}
 	switch {
 	case err != nil:
 		return fmt.Errorf("Failed to verify %w.", err)

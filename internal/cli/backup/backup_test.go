@@ -31,6 +31,9 @@ func expectBackup(t *testing.T, line string, code int, texts ...string) string {
 	if got != code || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(output, text) }) {
 		t.Errorf("%s: exit code %d, want %d with %q:\n%s", line, got, code, texts, output)
 	}
+	if strings.Contains(line, "--json") && !json.Valid(stdout.Bytes()) {
+		t.Errorf("%s: the output is not JSON:\n%s", line, stdout)
+	}
 	return stdout.String()
 }
 
@@ -60,6 +63,7 @@ func TestBackupCommandsOnAStore(t *testing.T) {
 	}
 	expectBackup(t, "verify"+from, 0, "second: intact", "4 segments")
 	expectBackup(t, "verify 2026-01-31T10:30Z"+from, 0, "first: intact")
+	expectBackup(t, "verify --json"+from, 0, "\n  \"ok\": true", `"name": "second"`, `"segments": 4`)
 	expectBackup(t, "verify partial"+from, 0, "incomplete")
 	expectBackup(t, "copy"+from+" --to file://"+dir+"/", 1, "same store")
 	expectBackup(t, "copy first"+from+to, 0, "2 new segments")
@@ -71,6 +75,7 @@ func TestBackupCommandsOnAStore(t *testing.T) {
 	os.WriteFile(path, corrupt, 0o600)
 	expectBackup(t, "verify --quick"+from, 0, "all objects exist")
 	expectBackup(t, "verify --all"+from, 1, "second: DAMAGED", "orders-1", segment, "first: intact", "2 backups failed")
+	expectBackup(t, "verify --all --json"+from, 1, "\n  \"ok\": false", "orders-1", segment)
 	expectBackup(t, "copy"+from+to, 1, "second: DAMAGED", "1 backup could not be copied")
 	expectBackup(t, "verify --from file://"+copyDir, 0, "first: intact")
 	os.WriteFile(path, intact, 0o600)

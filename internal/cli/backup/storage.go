@@ -56,6 +56,7 @@ func RunStorage(env *process.Env, args []string) int {
 func (s *storage) commands() []*cobra.Command {
 	check := s.command("check", `Makes every broker write, read, list and delete a test object in its store.
 The exit code is 0 only if all brokers succeed.`, cobra.NoArgs, s.check)
+	check.Flags().BoolVar(&s.json, "json", false, "print each broker's result as JSON")
 	status := s.command("status", `Shows the size and upload lag of each tiered topic, and any problems.
 The exit code is 1 if there is a problem.`, cobra.NoArgs, s.status)
 	status.Flags().StringVar(&s.topic, "topic", "", "list the replicas of this `topic`")
@@ -129,31 +130,58 @@ func callBrokers[T any](s *storage, timeout time.Duration, operation string, arg
 	return results
 }
 
+// checkedBroker is an element of the JSON output of `brolga storage check`.
+type checkedBroker struct {
+	Broker int32 `json:"broker"`
+	OK     bool  `json:"ok"`
+	adminapi.StorageCheck
+}
+
+func (c checkedBroker) String() string {
+	switch {
+	case c.OK:
+		return fmt.Sprintf("Broker %d: %s: OK (%d ms)", c.Broker, c.URL, c.DurationMs)
+	case c.URL == "":
+		return fmt.Sprintf("Broker %d: FAILED: %s", c.Broker, c.Error)
+	}
+	return fmt.Sprintf("Broker %d: %s: FAILED: %s", c.Broker, c.URL, c.Error)
+}
+
 func (s *storage) check([]string) error {
 	results := callBrokers[adminapi.StorageCheck](s, storageTimeout, adminapi.StorageCheckOperation, nil)
 	failed, urls := 0, map[string]bool{}
+	checked := []checkedBroker{}
 	for _, r := range results {
+		c := checkedBroker{Broker: r.id}
 		switch {
 		case r.err != nil:
-			s.env.Outf("Broker %d: FAILED: %v\n", r.id, r.err)
+			c.Error = r.err.Error()
 		case r.value.URL == "":
-			s.env.Outf("Broker %d: FAILED: storage.url is not set\n", r.id)
-		case r.value.Error != "":
-			s.env.Outf("Broker %d: %s: FAILED: %s\n", r.id, r.value.URL, r.value.Error)
+			c.Error = "storage.url is not set"
 		default:
-			s.env.Outf("Broker %d: %s: OK (%d ms)\n", r.id, r.value.URL, r.value.DurationMs)
-			urls[strings.TrimRight(r.value.URL, "/")] = true
-			continue
+			c.StorageCheck, c.OK = *r.value, r.value.Error == ""
 		}
-		failed++
+		if c.OK {
+			urls[strings.TrimRight(c.URL, "/")] = true
+		} else {
+			failed++
+		}
+		checked = append(checked, c)
 	}
+	var err error
 	switch {
 	case failed > 0:
-		return fmt.Errorf("The check failed on %d of %d brokers.", failed, len(results))
+		err = fmt.Errorf("The check failed on %d of %d brokers.", failed, len(results))
 	case len(urls) > 1:
-		return errors.New("The brokers have different values of storage.url. All brokers must use the same store.")
+		err = errors.New("The brokers have different values of storage.url. All brokers must use the same store.")
 	}
-	return nil
+	if s.json {
+		return cmp.Or(err, admin.PrintJSON(s.env, map[string]any{"ok": err == nil, "brokers": checked}))
+	}
+	for _, c := range checked {
+		s.env.Outln(c.String())
+	}
+	return err
 }
 
 func (s *storage) statuses() []brokerResult[adminapi.StorageStatus] {

@@ -35,13 +35,13 @@ const registryListener = "schema.registry.listener"
 
 // Endpoint is a network endpoint of a node.
 type Endpoint struct {
-	Name      string
-	Address   string // as configured
-	HostPort  string
-	Encrypted bool
-	Foreign   bool   // the endpoint belongs to another node
-	Access    string // description of who has access
-	Open      string // why the endpoint is exposed, or "" if it is not
+	Name      string `json:"name"`
+	Address   string `json:"address"` // as configured
+	HostPort  string `json:"-"`
+	Encrypted bool   `json:"encrypted"`
+	Foreign   bool   `json:"-"`              // the endpoint belongs to another node
+	Access    string `json:"access"`         // description of who has access
+	Open      string `json:"open,omitempty"` // why the endpoint is exposed, or "" if it is not
 }
 
 // AllowEveryoneKey is the configuration key that opens resources without ACLs to all users.

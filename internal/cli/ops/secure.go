@@ -26,6 +26,7 @@ type secureArgs struct {
 	port       int
 	nodeCount  int
 	check      bool
+	json       bool
 }
 
 // RunSecure runs `brolga secure`, which generates certificates, credentials and client configuration files.
@@ -56,6 +57,9 @@ exposed. It checks a server.properties file or, with --bootstrap-server, every r
 			if len(args) > 0 || a.connection.Given() || a.local.Overrides != nil {
 				return errors.New("A server.properties file, --bootstrap-server and --override can only be used with --check")
 			}
+			if a.json {
+				return errors.New("--json can only be used with --check")
+			}
 			return a.make(env)
 		},
 	}
@@ -66,6 +70,7 @@ exposed. It checks a server.properties file or, with --bootstrap-server, every r
 	f.IntVar(&a.port, "port", 9092, "client listener `port`")
 	f.IntVar(&a.nodeCount, "nodes", 3, "`number` of nodes to generate private keys for; at least 3")
 	f.BoolVar(&a.check, "check", false, "report who can access each endpoint and which are exposed")
+	f.BoolVar(&a.json, "json", false, "with --check, print the report as JSON")
 	a.connection.Register(cmd)
 	a.local.Register(cmd)
 	return admin.RunCommand(env, cmd, args)

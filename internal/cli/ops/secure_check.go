@@ -2,12 +2,26 @@ package ops
 
 import (
 	"fmt"
-	"text/tabwriter"
+	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
+
+// accessReport is the output of `brolga secure --check`.
+type accessReport struct {
+	OK    bool         `json:"ok"` // no unprotected endpoint is exposed to other hosts
+	Nodes []nodeReport `json:"nodes"`
+}
+
+type nodeReport struct {
+	About         string             `json:"about"`
+	Endpoints     []inspect.Endpoint `json:"endpoints"`
+	Authorization string             `json:"authorization"`
+	Warnings      []string           `json:"warnings,omitempty"`
+}
 
 // runCheck reports who can access the locally configured node or, with --bootstrap-server, each running broker. The
 // exit code is 1 if any endpoint is exposed to other hosts.
@@ -16,18 +30,26 @@ func (a *secureArgs) runCheck(env *process.Env) error {
 	if err != nil {
 		return err
 	}
-	open := false
-	for i, n := range nodes {
-		if i > 0 {
-			env.Outln("")
+	report := accessReport{OK: true}
+	for _, n := range nodes {
+		r := nodeReport{About: n.About, Endpoints: n.Endpoints(), Authorization: n.AuthorizationSummary()}
+		for _, e := range r.Endpoints {
+			report.OK = report.OK && e.Open == ""
+			if problem := certificateWarning(&n, e, env.Now()); problem != "" {
+				r.Warnings = append(r.Warnings, e.Name+": "+problem)
+			}
 		}
-		open = printAccess(env, &n) || open
+		report.Nodes = append(report.Nodes, r)
 	}
-	if open {
+	if a.json {
+		err = admin.PrintJSON(env, report)
+	} else {
+		report.print(env)
+	}
+	if !report.OK {
 		return &process.ExitError{Code: 1}
 	}
-	env.Outln("\nNo unprotected endpoints are exposed to other hosts.")
-	return nil
+	return err
 }
 
 func (a *secureArgs) nodes(env *process.Env) ([]inspect.NodeAccess, error) {
@@ -74,34 +96,34 @@ func describeAllowEveryone(t *inspect.ClusterView, broker int32) string {
 	return "unknown"
 }
 
-// printAccess prints the report for a node and reports whether any endpoint is exposed to other hosts.
-func printAccess(env *process.Env, n *inspect.NodeAccess) bool {
-	env.Outln(n.About + "\n")
-	all := n.Endpoints()
-	table := tabwriter.NewWriter(env.Stdout, 0, 0, 3, ' ', 0)
-	fmt.Fprintln(table, "LISTENER\tADDRESS\tENCRYPTED\tACCESS")
-	for _, e := range all {
-		encrypted := "no"
-		if e.Encrypted {
-			encrypted = "yes"
+func (r accessReport) print(env *process.Env) {
+	for i, n := range r.Nodes {
+		if i > 0 {
+			env.Outln("")
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", e.Name, e.Address, encrypted, e.Access)
-	}
-	_ = table.Flush() // the output is a buffer
-	env.Outln("\n" + n.AuthorizationSummary())
-	open := false
-	for _, e := range all {
-		if e.Open != "" {
-			env.Outf("\nOPEN     %s: %s\n", e.Name, e.Open)
-			open = true
+		env.Outln(n.About + "\n")
+		rows := []string{"LISTENER\tADDRESS\tENCRYPTED\tACCESS"}
+		for _, e := range n.Endpoints {
+			encrypted := "no"
+			if e.Encrypted {
+				encrypted = "yes"
+			}
+			rows = append(rows, strings.Join([]string{e.Name, e.Address, encrypted, e.Access}, "\t"))
 		}
-	}
-	for _, e := range all {
-		if problem := certificateWarning(n, e, env.Now()); problem != "" {
-			env.Outf("\nWARNING  %s: %s\n", e.Name, problem)
+		admin.PrintTable(env, rows)
+		env.Outln("\n" + n.Authorization)
+		for _, e := range n.Endpoints {
+			if e.Open != "" {
+				env.Outf("\nOPEN     %s: %s\n", e.Name, e.Open)
+			}
+		}
+		for _, warning := range n.Warnings {
+			env.Outln("\nWARNING  " + warning)
 		}
 	}
-	return open
+	if r.OK {
+		env.Outln("\nNo unprotected endpoints are exposed to other hosts.")
+	}
 }
 
 // certificateWarning returns a warning if an endpoint's certificate is unusable or expires within 30 days, and ""

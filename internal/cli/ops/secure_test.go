@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"encoding/json"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -51,12 +52,18 @@ func TestSecureCheck(t *testing.T) {
 				t.Errorf("%q is not in\n%s", want, out)
 			}
 		}
+		code, out, _ = clitest.RunOwnCommand(t, RunSecure, nil, "--check", "--json", clitest.WriteProperties(t, c.file))
+		var r accessReport
+		err := json.Unmarshal([]byte(out), &r)
+		if err != nil || code != c.code || r.OK != (code == 0) || r.OK == strings.Contains(out, `"open"`) {
+			t.Errorf("--json: exit %d, want %d, %v:\n%s", code, c.code, err, out)
+		}
 	}
 }
 
 func TestSecureRejectsInvalidArguments(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "s")
-	for _, args := range [][]string{{"--port", "0"}, {"--host", "a b"}, {"server.properties"}, {"--override", "a=b"}} {
+	for _, args := range [][]string{{"--json"}, {"--port", "0"}, {"--host", "a b"}, {"server.properties"}, {"--override", "a=b"}} {
 		if code, _, errs := clitest.RunOwnCommand(t, RunSecure, nil, append([]string{"--dir", dir}, args...)...); code != 1 ||
 			strings.Count(errs, "\n") != 1 {
 			t.Errorf("%v: exit %d, %q", args, code, errs)
