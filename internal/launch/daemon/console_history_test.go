@@ -24,8 +24,8 @@ const ownCluster = "/api/v1/clusters/brolga"
 func (b *browser) await(path string, done func(response string) bool) {
 	b.t.Helper()
 	waittest.Eventually(b.t, waittest.Timeout, func() error {
-		if text := b.expect(http.StatusOK, "GET", path, ""); !done(text) {
-			return fmt.Errorf("unexpected response from %s: %s", path, text)
+		if status, text := b.send("GET", path, ""); status != http.StatusOK || !done(text) {
+			return fmt.Errorf("unexpected response from %s: %d %s", path, status, text)
 		}
 		return nil
 	})
