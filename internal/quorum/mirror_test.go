@@ -47,7 +47,10 @@ func (s *linkSource) Verify(query Query, check func(PeerState) error) error {
 	nodes := slices.Collect(maps.Values(s.c.net.nodes))
 	s.c.net.mu.Unlock()
 	for _, n := range nodes {
-		encoded, _ := n.q.HandleQuery(&wire.RaftMessagesRequest{NodeId: 20, Context: query.encode()})
+		encoded, err := n.q.HandleQuery(&wire.RaftMessagesRequest{NodeId: 20, Context: query.encode()})
+		if err != nil { // the node has stopped
+			continue
+		}
 		if state, _ := decodePeerState(encoded); state.Active {
 			if err := check(state); errors.Is(err, ErrDiverged) {
 				return errors.Join(ErrNoSource, err)
