@@ -96,7 +96,7 @@ func TestCombinedNodes(t *testing.T) {
 	r.awaitRollout()
 	r.awaitProvisioning()
 	verify()
-	waittest.Eventually(t, limit, func() error {
+	waittest.EventuallyEvery(t, limit, pollInterval, func() error {
 		_, err := httpGet(r.web(), registry+"/subjects/orders-value/versions/1")
 		return err
 	})
@@ -143,7 +143,7 @@ func replaceVolumeSlowly(r *release) {
 	_, err = r.admin.AlterBrokerConfigs(r.Context(), set(kadm.SetConfig, "follower.replication.throttled.rate", "1000"), 0)
 	r.check(err)
 	r.loseVolume("brolga-0")
-	waittest.Eventually(r.T, limit, func() error {
+	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
 		ip := r.container("brolga-0").ip
 		if _, err := httpGet(r.web(), "http://"+r.fqdn("brolga-0.brolga-headless")+":9404/readyz"); err != nil {
 			return err
@@ -242,7 +242,7 @@ func TestFourthBroker(t *testing.T) {
 	r.kubectl("delete", "persistentvolumeclaim", "data-brolga-3")
 	r.awaitRollout()
 	r.check(r.inSync())
-	waittest.Eventually(t, limit, func() error {
+	waittest.EventuallyEvery(t, limit, pollInterval, func() error {
 		_, err := r.tryExec("brolga-0", append([]string{"brolga", "doctor"}, asAdmin...)...)
 		return err
 	})
@@ -269,7 +269,7 @@ func TestQuorumRecovery(t *testing.T) {
 	}
 	r.kubectl("delete", "persistentvolumeclaim", "data-brolga-0", "data-brolga-1", "--wait=false")
 	restart("true")
-	waittest.Eventually(t, limit, func() error {
+	waittest.EventuallyEvery(t, limit, pollInterval, func() error {
 		_, err := r.tryExec("brolga-2", "brolga", "quorum", "recover", "--dry-run")
 		return err
 	})
@@ -277,7 +277,7 @@ func TestQuorumRecovery(t *testing.T) {
 	restart("false")
 	r.awaitRollout()
 	r.awaitVoters(0, 1, 2)
-	waittest.Eventually(t, limit, func() error {
+	waittest.EventuallyEvery(t, limit, pollInterval, func() error {
 		after, err := r.admin.ListEndOffsets(t.Context(), "orders")
 		if err == nil && !maps.Equal(offsetsOf(after), offsetsOf(before)) {
 			err = fmt.Errorf("the end offsets changed from %v to %v", offsetsOf(before), offsetsOf(after))
@@ -381,7 +381,7 @@ func TestLoadBalancer(t *testing.T) {
 	r := newRelease(t, "--set", "replicas=1,persistence.enabled=false,external.enabled=true,topics[0].name=orders")
 	r.install()
 	r.connectGenerated()
-	waittest.Eventually(t, limit, func() error {
+	waittest.EventuallyEvery(t, limit, pollInterval, func() error {
 		if logs, err := run("", "docker", "logs", r.container("brolga-0").id); !strings.Contains(logs, "has no external address yet") {
 			return fmt.Errorf("%v: %s", err, logs)
 		}

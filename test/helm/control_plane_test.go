@@ -18,10 +18,10 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -105,7 +105,7 @@ func startControlPlane(t *testing.T) *controlPlane {
 		"--token-auth-file", c.write("tokens.csv", c.token+",admin,admin,system:masters\n"),
 		"--service-account-issuer", "https://kubernetes.default.svc",
 		"--service-account-key-file", keyFile, "--service-account-signing-key-file", keyFile)
-	waittest.Eventually(t, limit, func() error { return c.call("GET", "/readyz", nil, nil) })
+	waittest.EventuallyEvery(t, limit, pollInterval, func() error { return c.call("GET", "/readyz", nil, nil) })
 	labels := object{"pod-security.kubernetes.io/enforce": "restricted", "pod-security.kubernetes.io/warn": "restricted"}
 	c.check(c.call("POST", "/api/v1/namespaces", object{"metadata": object{"name": c.namespace, "labels": labels}}, nil))
 	return c
@@ -116,21 +116,21 @@ func (c *controlPlane) startControllers() {
 	c.start("kube-controller-manager", "--kubeconfig", c.file("kubeconfig"), "--secure-port", "0", "--leader-elect=false",
 		"--root-ca-file", c.file("apiserver.crt"), "--controllers",
 		"statefulset,job,serviceaccount,root-ca-cert-publisher,garbagecollector,pvc-protection,disruption")
-	waittest.Eventually(c.T, limit, func() error { return c.call("GET", c.path("serviceaccounts/default"), nil, nil) })
+	waittest.EventuallyEvery(c.T, limit, pollInterval, func() error { return c.call("GET", c.path("serviceaccounts/default"), nil, nil) })
 }
+
+// pollInterval is long because most checks start kubectl or docker.
+const pollInterval = 300 * time.Millisecond
 
 // start runs a server until the test ends.
 func (c *controlPlane) start(name string, args ...string) {
-	log, err := os.Create(c.file(name + ".log"))
+	log := c.file(name + ".log")
+	server, err := proctest.StartLogged(exec.Command(tool(c.T, name), args...), log)
 	c.check(err)
-	defer log.Close()
-	server := exec.Command(tool(c.T, name), args...)
-	server.Stdout, server.Stderr, server.SysProcAttr = log, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	c.check(server.Start())
 	c.Cleanup(func() {
-		server.Process.Kill()
-		if server.Wait(); server.ProcessState.Exited() {
-			text, _ := os.ReadFile(log.Name())
+		server.Kill()
+		if server.ExitState().Exited() {
+			text, _ := os.ReadFile(log)
 			c.Errorf("%s exited: %s", name, tail(string(text), 10))
 		}
 	})

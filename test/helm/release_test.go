@@ -112,7 +112,7 @@ func (r *release) post(url string, body object) error {
 // awaitRollout waits until every pod of the StatefulSets has the current specification and is ready.
 func (r *release) awaitRollout() {
 	r.Helper()
-	waittest.Eventually(r.T, limit, func() error {
+	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
 		var list struct {
 			Items []struct {
 				Metadata struct{ Generation int }
@@ -136,7 +136,7 @@ func (r *release) awaitRollout() {
 func (r *release) awaitCrash(texts ...string) {
 	r.Helper()
 	crash := ""
-	waittest.Eventually(r.T, limit, func() error {
+	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
 		r.locked(func() { crash, r.crashes = strings.Join(r.crashes, ""), nil })
 		if crash == "" {
 			return errors.New("no container has exited")
@@ -173,7 +173,7 @@ var asAdmin = []string{"--bootstrap-server", "brolga:9092", "--command-config", 
 // awaitVoters waits until the quorum has exactly these voters.
 func (r *release) awaitVoters(ids ...int) {
 	r.Helper()
-	waittest.Eventually(r.T, limit, func() error {
+	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
 		out, err := r.tryExec("brolga-0", slices.Concat([]string{"kafka-metadata-quorum"}, asAdmin, []string{"describe", "--replication"})...)
 		var voters []int
 		for line := range strings.Lines(out) {
@@ -192,7 +192,7 @@ func (r *release) awaitVoters(ids ...int) {
 func (r *release) metadata() kadm.Metadata {
 	r.Helper()
 	var m kadm.Metadata
-	waittest.Eventually(r.T, limit, func() (err error) {
+	waittest.EventuallyEvery(r.T, limit, pollInterval, func() (err error) {
 		m, err = r.admin.Metadata(r.Context())
 		return err
 	})
@@ -215,7 +215,7 @@ func (r *release) loseVolume(pod string) {
 	r.Helper()
 	r.kubectl("delete", "persistentvolumeclaim", "data-"+pod, "--wait=false")
 	r.kubectl("delete", "pod", pod)
-	waittest.Eventually(r.T, limit, func() error {
+	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
 		if r.container(pod).id == "" {
 			return fmt.Errorf("%s is not running", pod)
 		}

@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -103,15 +104,13 @@ func interrupt(d *session, p *harness.Process, n int) {
 // probe produces lines until a consumer that started at the end of the log prints one.
 func probe(d *session, p *harness.Process, topic string) {
 	d.Helper()
-	again := time.NewTicker(500 * time.Millisecond)
-	defer again.Stop()
-	end := time.After(limit)
-	for i := 0; !strings.Contains(p.Stdout.String(), "probe"); i++ {
-		harness.Send(d, harness.Franz{}, d.broker.Address, harness.To(topic), harness.Lines(fmt.Sprint("probe ", i)))
-		select {
-		case <-again.C:
-		case <-end:
-			d.Fatalf("the consumer shows nothing new: %s%s", p.Stdout, p.Stderr)
+	sent := 0
+	waittest.EventuallyEvery(d, limit, 500*time.Millisecond, func() error {
+		if strings.Contains(p.Stdout.String(), "probe") {
+			return nil
 		}
-	}
+		harness.Send(d, harness.Franz{}, d.broker.Address, harness.To(topic), harness.Lines(fmt.Sprint("probe ", sent)))
+		sent++
+		return fmt.Errorf("the consumer shows nothing new: %s%s", p.Stdout, p.Stderr)
+	})
 }

@@ -40,8 +40,14 @@ func Poll(ctx context.Context, limit, interval time.Duration, cond func() error)
 // Eventually calls cond until it returns nil. If that takes longer than limit, it fails the test with the last error.
 func Eventually(t T, limit time.Duration, cond func() error) {
 	t.Helper()
+	EventuallyEvery(t, limit, 20*time.Millisecond, cond)
+}
+
+// EventuallyEvery is Eventually with a given pause between calls, for a condition that is expensive to check.
+func EventuallyEvery(t T, limit, interval time.Duration, cond func() error) {
+	t.Helper()
 	// The test's context is not used, because it is already canceled when cleanup functions run.
-	if err := Poll(context.Background(), limit, 20*time.Millisecond, cond); err != nil {
+	if err := Poll(context.Background(), limit, interval, cond); err != nil {
 		t.Fatal(err)
 	}
 }
