@@ -1,7 +1,8 @@
 # Builds the image from source. `docker compose up` does this if the image does not exist yet.
 #
-#   docker build -t brolga/brolga .
+#   docker build --pull -t brolga/brolga .
 #
+# --pull replaces a cached Go image, which may lack security fixes, with the latest patch release.
 # GO_IMAGE can be any image with Go, and BASE any Debian-based image. Set GOPROXY and GOSUMDB to
 # use a module mirror, and BROLGA_VERSION and BROLGA_COMMIT to override what `brolga version`
 # reports. The file avoids cache mounts so that it also builds without BuildKit.

@@ -17,7 +17,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.x
+          go-version: ">=1.26.10 <1.27.0"
           check-latest: true # go.mod names the oldest release, which lacks security fixes
       - run: make test
 
@@ -39,7 +39,7 @@ jobs:
           fetch-depth: 0 # the upgrade tests build earlier commits
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.x
+          go-version: ">=1.26.10 <1.27.0"
           check-latest: true # go.mod names the oldest release, which lacks security fixes
       - uses: actions/setup-node@v5
         with:

@@ -39,8 +39,9 @@ jobs:
           fetch-depth: 0 # GoReleaser reads the tags
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.x
+          go-version: ">=1.26.10 <1.27.0"
           check-latest: true # go.mod names the oldest release, which lacks security fixes
+      - run: make vulncheck # with the toolchain that builds the release
       - uses: actions/setup-node@v5
         with:
           node-version: 20

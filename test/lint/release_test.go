@@ -1,0 +1,32 @@
+package lint_test
+
+import (
+	"go/version"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// TestReleaseIsBuiltWithPatchedGo verifies that the job that publishes a release installs the latest patch release of Go, and
+// checks it for vulnerabilities before building anything.
+func TestReleaseIsBuiltWithPatchedGo(t *testing.T) {
+	const oldestPatched = "go1.26.10"
+	_, job, _ := strings.Cut(readTracked(t, ".github/workflows/release.yml"), "\n  publish:\n")
+	steps, _, found := strings.Cut(job, "- run: scripts/goreleaser.sh release")
+	if !found {
+		t.Fatal("the publish job does not run GoReleaser")
+	}
+	setup, _, found := strings.Cut(steps, "- run: make vulncheck")
+	if !found || strings.Contains(job, "continue-on-error") || strings.Contains(job, " if: ") {
+		t.Error("a failure of make vulncheck does not prevent the release")
+	}
+	m := regexp.MustCompile(`go-version: ">=([\d.]+) .*\n +check-latest: true`).FindStringSubmatch(setup)
+	if m == nil || version.Compare("go"+m[1], oldestPatched) < 0 {
+		t.Errorf("the job must first install the latest patch release, and at least %s", oldestPatched)
+	}
+	for _, m := range regexp.MustCompile(`dockerfile: ([\w.]+)`).FindAllStringSubmatch(readTracked(t, ".goreleaser.yaml"), -1) {
+		if strings.Contains(readTracked(t, m[1]), "go build") {
+			t.Errorf("%s compiles the published image with another toolchain", m[1])
+		}
+	}
+}
