@@ -21,11 +21,14 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
 	"github.com/brolga-io/brolga/embedded"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // patience bounds every wait. It is only reached if a test fails.
 const patience = 2 * time.Minute
+
+func TestMain(m *testing.M) { proctest.Main(m) }
 
 func check(t *testing.T, err error) {
 	t.Helper()

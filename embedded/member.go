@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"sync/atomic"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/node"
 )
 
@@ -37,6 +39,7 @@ func (m *member) start(clusterID string) {
 	go func() {
 		defer close(r.done)
 		o := node.Options{Log: m.log, Listen: listen, ClusterID: clusterID}
+		o.Space = diskspace.FromEnv(os.Getenv, func(message string) { m.log.Warn(message) })
 		err := r.serve(ctx, m.cfg, o)
 		for node.Restarts(err) {
 			err = r.serve(ctx, m.cfg, o)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
@@ -41,7 +42,7 @@ func TestCancelAbortsAWaitingStart(t *testing.T) { // not parallel, because it i
 			defer cancel()
 			var sockets []*net.TCPListener
 			o := Options{
-				Log: slog.New(slog.DiscardHandler), ClusterID: c.clusterID,
+				Log: slog.New(slog.DiscardHandler), ClusterID: c.clusterID, Space: diskspace.Fake,
 				Listen: func(address string) (net.Listener, error) {
 					l, err := net.Listen("tcp", address)
 					if err == nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/logging"
 )
 
@@ -60,7 +61,7 @@ func tryStart(t *testing.T, dir string, more ...string) (*testNode, error) {
 		t.Fatal(err)
 	}
 	text := &logText{}
-	n, err := Start(t.Context(), cfg, Options{Log: logging.New(text, logging.Options{})})
+	n, err := Start(t.Context(), cfg, Options{Space: diskspace.Fake, Log: logging.New(text, logging.Options{})})
 	return &testNode{n, t, dir, text}, err
 }
 

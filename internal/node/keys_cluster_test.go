@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/quorum"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -90,7 +91,7 @@ func startIsolated(ctx context.Context, t *testing.T, clusterID string, dialed f
 	all := append(settings(t.TempDir(), "process.roles=broker", "controller.listener.names=C",
 		"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT"), more...)
 	n, err := Start(ctx, must(config.Load(config.Standalone(), all))(t), Options{
-		Log: slog.New(slog.DiscardHandler), ClusterID: clusterID,
+		Log: slog.New(slog.DiscardHandler), ClusterID: clusterID, Space: diskspace.Fake,
 		Dial: func(address string, _ time.Duration) (net.Conn, error) {
 			dialed(address)
 			return nil, syscall.ECONNREFUSED

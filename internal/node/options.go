@@ -23,7 +23,7 @@ type Options struct {
 	Clock  sched.Clock
 	// Machine is passed to logdir.Config.Machine. It defaults to vfs.MachineOf, unless FS is set.
 	Machine func(dir string) string
-	// Space is passed to diskspace.Options.Space. If FS is nil, vfs.Space is used.
+	// Space is passed to diskspace.Options.Space. It defaults to vfs.Space, unless FS is set.
 	Space func(dir string) (vfs.Usage, error)
 
 	// Preflight, if not nil, runs the caller's own checks before the first write. An error aborts the start.
@@ -38,7 +38,10 @@ type Options struct {
 
 func (o Options) withDefaults() Options {
 	if o.FS == nil {
-		o.FS, o.Space = vfs.OS, vfs.Space
+		o.FS = vfs.OS
+		if o.Space == nil {
+			o.Space = vfs.Space
+		}
 		if o.Machine == nil {
 			o.Machine = vfs.MachineOf
 		}

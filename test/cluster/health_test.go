@@ -10,7 +10,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -52,21 +51,6 @@ func httpGet(url string) ([]byte, error) {
 	return io.ReadAll(resp.Body)
 }
 
-var lowDiskClause = regexp.MustCompile(`low disk space on brokers? [\d, ]+; |; low disk space on brokers? [\d, ]+`)
-
-// hasSummary reports whether the summary starts with prefix. It ignores a disk_low finding that the test machine causes.
-func (o *observedNode) hasSummary(v view.Overview, prefix string) bool {
-	summary, findings := v.Verdict.Sentence, v.Verdict.Findings
-	switch {
-	case !harness.LowDiskSpace(o.t):
-	case len(findings) == 1 && findings[0].Code == string(health.DiskLow):
-		summary = fmt.Sprintf("Healthy: %d brokers, %d partitions", len(v.Brokers), v.Partitions)
-	default:
-		summary, prefix = lowDiskClause.ReplaceAllString(strings.ToLower(summary), ""), strings.ToLower(prefix)
-	}
-	return strings.HasPrefix(summary, prefix)
-}
-
 // awaitOverview waits for a summary that starts with prefix.
 func (o *observedNode) awaitOverview(prefix string) (v view.Overview) {
 	o.t.Helper()
@@ -74,7 +58,7 @@ func (o *observedNode) awaitOverview(prefix string) (v view.Overview) {
 	waittest.Eventually(o.t, time.Minute, func() error {
 		body, err := httpGet(o.console + "/api/v1/clusters/brolga/overview")
 		v = view.Overview{}
-		if err == nil && (json.Unmarshal(body, &v) != nil || !o.hasSummary(v, prefix)) {
+		if err == nil && (json.Unmarshal(body, &v) != nil || !strings.HasPrefix(v.Verdict.Sentence, prefix)) {
 			err = fmt.Errorf("want %q, got %.1500s", prefix, body)
 		}
 		return err
@@ -100,9 +84,6 @@ func (o *observedNode) await(prefix string, names ...health.Name) view.Overview 
 	}
 	var found []health.Name
 	for _, f := range report.Findings {
-		if f.Name == health.DiskLow && harness.LowDiskSpace(o.t) {
-			continue
-		}
 		if f.Name != "" && f.Cause != "" && f.Remedy != "" {
 			found = append(found, f.Name)
 		}

@@ -16,7 +16,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -160,9 +159,7 @@ func consoleConfigs(t *testing.T, a *api) {
 
 func consoleCluster(t *testing.T, a *api) {
 	o := request[view.Overview](a, "GET", "overview", nil)
-	findings := o.Verdict.Findings
-	onlyLowDisk := len(findings) == 1 && findings[0].Code == string(health.DiskLow) && harness.LowDiskSpace(t)
-	if o.Verdict.Status != view.LevelGood && !onlyLowDisk || len(o.Brokers) != 1 || o.ClusterID == "" || o.FirstRun {
+	if o.Verdict.Status != view.LevelGood || len(o.Brokers) != 1 || o.ClusterID == "" || o.FirstRun {
 		t.Errorf("overview %+v", o)
 	}
 	if q := request[view.Quorum](a, "GET", "quorum", nil); len(q.Voters) != 1 || q.Leader != q.Voters[0].ID {

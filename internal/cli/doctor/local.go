@@ -143,7 +143,8 @@ func (d *doctor) checkDirectory(cfg *inspect.LocalConfig, dir string) {
 		existing = filepath.Dir(existing)
 	}
 	d.checkVolume(dir, existing)
-	if u, err := vfs.Space(existing); err == nil && u.Total > 0 {
+	measure := diskspace.FromEnv(d.env.Getenv, func(message string) { d.env.Errln(message) })
+	if u, err := measure(existing); err == nil && u.Total > 0 {
 		space := health.LogDir{Broker: cfg.NodeID(), Path: dir, Total: u.Total, Usable: u.Usable, Reserve: cfg.Long("log.dir.reserve.bytes")}
 		if space.Reserve < 0 {
 			space.Reserve = diskspace.DefaultReserve(u.Total)

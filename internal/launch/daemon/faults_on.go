@@ -64,7 +64,7 @@ func enableFaults(socket string, o *node.Options) (func(), error) {
 	}
 	m := &faultServer{listener: l, conns: map[net.Conn]struct{}{}}
 	m.running.Go(m.runAccept)
-	o.Clock, o.FS, o.Machine, o.Space = &m.clock, vfs.NewErrorFS(vfs.OS, m.disk.before), vfs.MachineOf, vfs.Space
+	o.Clock, o.FS, o.Machine = &m.clock, vfs.NewErrorFS(vfs.OS, m.disk.before), vfs.MachineOf
 	return m.close, nil
 }
 

@@ -7,9 +7,13 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
+	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/node"
 )
+
+func TestMain(m *testing.M) { proctest.Main(m) }
 
 // running is a node started by a test, together with its console.
 type running struct {
@@ -35,7 +39,7 @@ func tryStart(t *testing.T, dir string, more ...string) (*running, error) {
 		t.Fatal(err)
 	}
 	text := &logText{}
-	n, err := startInstance(t.Context(), cfg, node.Options{Log: logging.New(text, logging.Options{})})
+	n, err := startInstance(t.Context(), cfg, node.Options{Space: diskspace.Fake, Log: logging.New(text, logging.Options{})})
 	return &running{n, t, text}, err
 }
 

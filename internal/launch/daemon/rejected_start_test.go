@@ -15,6 +15,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/node"
 	"github.com/brolga-io/brolga/internal/vfs"
@@ -172,7 +173,7 @@ func TestRejectedStartChangesNoFile(t *testing.T) {
 			cfg, err := config.Load(config.Standalone(), settings("", v.settings...))
 			if err == nil {
 				var n *instance
-				o := node.Options{Log: logging.New(&logText{}, logging.Options{}), ClusterID: v.clusterID}
+				o := node.Options{Space: diskspace.Fake, Log: logging.New(&logText{}, logging.Options{}), ClusterID: v.clusterID}
 				if n, err = startInstance(t.Context(), cfg, o); err == nil {
 					n.Close()
 					t.Fatal("the node started")

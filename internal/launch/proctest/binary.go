@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"sync"
+
+	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 )
 
 // built holds the executable that is built on demand if BROLGA is not set.
@@ -18,8 +20,14 @@ var built struct {
 }
 
 // Main runs the tests of a package that uses Binary, and exits. Call it from TestMain.
+//
+// Brokers and tools that the tests start, even through a shell, see a fixed amount of free space on the volume of the
+// temporary directories.
 func Main(m interface{ Run() int }) {
-	dir, err := os.MkdirTemp("", "brolga-bin")
+	dir, err := os.MkdirTemp(os.Getenv("GOTMPDIR"), "brolga-bin") // where t.TempDir creates its directories
+	if err == nil {
+		err = os.Setenv(diskspace.FakeVariable, dir)
+	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)

@@ -11,6 +11,12 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/logdir/diskspace"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 func TestMain(m *testing.M) { Main(m) }
@@ -59,5 +65,38 @@ func TestEarlyExitIsReportedAndLogged(t *testing.T) {
 	}
 	if text, err := os.ReadFile(log); string(text) != "out\nerr\nout\nerr\n" {
 		t.Errorf("got %q, %v; want the output of both runs", text, err)
+	}
+}
+
+func TestBrokerDoesNotSeeTheFreeSpaceOfTheHost(t *testing.T) {
+	binary, err := Binary()
+	check(t, err)
+	var ports Ports
+	defer ports.Release()
+	var address, controller string
+	check(t, ports.Assign(&address, &controller))
+	dir := t.TempDir()
+	file, log := filepath.Join(dir, "server.properties"), filepath.Join(dir, "log")
+	node := CombinedNode(1, []string{controller}, "PLAINTEXT://"+address)
+	check(t, WriteConfig(file, append(node, "log.dirs="+dir+"/data", "console.listener=none", "metrics.listener=none")))
+	check(t, Format(binary, file))
+	p, err := StartLogged(exec.Command(binary, "server", file), log)
+	check(t, err)
+	defer p.Kill()
+	check(t, p.AwaitBroker(t.Context(), address))
+
+	client, err := kgo.NewClient(kgo.SeedBrokers(address))
+	check(t, err)
+	defer client.Close()
+	resp, err := kmsg.NewPtrDescribeLogDirsRequest().RequestWith(t.Context(), client.SeedBrokers()[0])
+	check(t, err)
+	want, err := diskspace.Fake(dir)
+	check(t, err)
+	if len(resp.Dirs) != 1 || resp.Dirs[0].TotalBytes != want.Total || resp.Dirs[0].UsableBytes != want.Usable {
+		t.Errorf("got %+v, want %+v", resp.Dirs, want)
+	}
+	check(t, p.Stop(syscall.SIGTERM, waittest.Timeout))
+	if text, err := os.ReadFile(log); !strings.Contains(string(text), "WARN Reporting fake free space") {
+		t.Errorf("got %q, %v; want a warning", text, err)
 	}
 }

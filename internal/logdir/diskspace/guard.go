@@ -208,7 +208,7 @@ func (g *Guard) check() {
 		d.mu.Lock()
 		u, ok := g.measure(d)
 		complete := true
-		if ok && d.owned && d.waiting == 0 {
+		if ok && d.owned && d.waiting == 0 && u.Volume != fakeVolume {
 			var grown bool
 			if complete, grown = g.growBallastLocked(d, u); grown {
 				u, ok = g.measure(d)

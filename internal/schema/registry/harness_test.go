@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/node"
 	"github.com/brolga-io/brolga/internal/schema/registry"
 )
@@ -39,7 +40,7 @@ func startCluster(t testing.TB, settings ...string) *cluster {
 	cfg := must(config.Load(config.Standalone(), append([]string{
 		"listeners=PLAINTEXT://127.0.0.1:0", "log.dirs=" + t.TempDir(), "metrics.listener=none", "console.listener=none",
 	}, settings...)))
-	n := must(node.Start(t.Context(), cfg, node.Options{Log: slog.New(slog.DiscardHandler)}))
+	n := must(node.Start(t.Context(), cfg, node.Options{Space: diskspace.Fake, Log: slog.New(slog.DiscardHandler)}))
 	t.Cleanup(func() { n.Close() })
 	k := &cluster{t: t, address: n.Address("PLAINTEXT")}
 	k.client = must(kgo.NewClient(kgo.SeedBrokers(k.address), kgo.DefaultProduceTopic(registry.Topic), kgo.ProducerLinger(0)))

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/node"
 )
@@ -26,7 +27,7 @@ func start(t *testing.T, settings ...string) *running {
 	settings = append([]string{"log.dirs=" + t.TempDir(), "metrics.listener=none", "console.listener=none"}, settings...)
 	cfg := must(config.Load(config.Standalone(), settings))(t)
 	text := &logText{}
-	n, err := node.Start(t.Context(), cfg, node.Options{Log: logging.New(text, logging.Options{})})
+	n, err := node.Start(t.Context(), cfg, node.Options{Space: diskspace.Fake, Log: logging.New(text, logging.Options{})})
 	if err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}

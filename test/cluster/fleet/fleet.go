@@ -270,14 +270,7 @@ func (f *Fleet) AwaitBrokers(t testing.TB, want int) {
 }
 
 // Ended reports whether the node's last process has exited.
-func (n *Node) Ended() bool {
-	select {
-	case <-n.process.Done():
-		return true
-	default:
-		return false
-	}
-}
+func (n *Node) Ended() bool { return !n.process.Running() }
 
 // Node returns the node with this ID.
 func (f *Fleet) Node(id int32) *Node { return f.Nodes[id-1] }
