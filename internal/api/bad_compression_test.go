@@ -3,6 +3,7 @@ package api
 import (
 	"bytes"
 	"encoding/binary"
+	"os"
 	"runtime"
 	"syscall"
 	"testing"
@@ -85,7 +86,8 @@ func TestProduceRejectsDecompressionBombs(t *testing.T) {
 			if n := after.TotalAlloc - before.TotalAlloc; n > 16<<20 {
 				t.Errorf("%s bomb, version %d: %d MiB were allocated", name, version, n>>20)
 			}
-			if cpu > 2*time.Second { // decompressing 64 MiB takes a tenth of this
+			// Decompressing 64 MiB takes a tenth of this. The limit depends on the machine, so make test does not apply it.
+			if os.Getenv("BROLGA_TEST_FULL") == "1" && cpu > 2*time.Second {
 				t.Errorf("%s bomb, version %d: %v of the processor", name, version, cpu)
 			}
 		}

@@ -1,11 +1,13 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -21,7 +23,7 @@ import (
 func (w *testEnv) consume(group, topic string, n int) *kgo.Client {
 	w.t.Helper()
 	c := w.client(kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(), kgo.ClientID("reader"))
-	ctx, cancel := context.WithTimeout(w.t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(w.t.Context(), waittest.Timeout)
 	defer cancel()
 	var got []*kgo.Record
 	for len(got) < n {
@@ -102,7 +104,10 @@ func TestGroups(t *testing.T) {
 }
 
 func TestResetTargets(t *testing.T) {
-	w := newTestEnv(t)
+	var frozen atomic.Pointer[time.Time]
+	w := newTestEnv(t, func(o *Options) {
+		o.Now = func() time.Time { return *cmp.Or(frozen.Load(), new(time.Now())) }
+	})
 	w.topic("t", 2)
 	w.fill("t", 2, 40, strconv.Itoa) // 20 in each partition, one every two seconds
 	w.consume("other", "t", 40).CloseAllowingRebalance()
@@ -127,11 +132,14 @@ func TestResetTargets(t *testing.T) {
 			"[20]", "--topic t:1 --to-latest"},
 	} {
 		get[view.ResetResult](w, "POST", "groups/g/reset", view.Reset{To: view.ResetPlan, Offsets: base})
-		if form.in.To == view.ResetDuration { // between two seconds, with a large margin
-			form.in.DurationMs = number(time.Since(time.UnixMilli(1_700_000_009_050)).Milliseconds())
+		if form.in.To == view.ResetDuration {
+			now := time.Now()
+			frozen.Store(&now)
+			form.in.DurationMs = number(now.UnixMilli() - 1_700_000_010_000)
 		}
 		preview := get[view.ResetResult](w, "POST", "groups/g/reset?dryRun=true", form.in)
 		done := get[view.ResetResult](w, "POST", "groups/g/reset", form.in)
+		frozen.Store(nil)
 		var after []view.Int64
 		for _, row := range done.Partitions {
 			after = append(after, row.After)

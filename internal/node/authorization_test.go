@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -67,7 +68,7 @@ func produceAndFetch(t *testing.T, n *testNode, id wire.UUID) string {
 	for _, version := range []int16{9, 13} {
 		req := &wire.ProduceRequest{}
 		req.SetDefaults()
-		req.Acks, req.TimeoutMs = 1, 1000
+		req.Acks, req.TimeoutMs = 1, timeoutMs
 		topic := wire.ProduceRequestTopicProduceData{Name: "secret", TopicId: id}
 		topic.PartitionData = []wire.ProduceRequestPartitionProduceData{{Records: recordsAt(batch.None, 1, time.Now().UnixMilli())}}
 		req.TopicData = append(req.TopicData, topic)
@@ -76,12 +77,12 @@ func produceAndFetch(t *testing.T, n *testNode, id wire.UUID) string {
 	for _, version := range []int16{12, 13} {
 		req := &wire.FetchRequest{}
 		req.SetDefaults()
-		req.ReplicaId, req.MaxBytes, req.MinBytes, req.MaxWaitMs, req.SessionEpoch = -1, 1<<20, 1, 60_000, -1
+		req.ReplicaId, req.MaxBytes, req.MinBytes, req.MaxWaitMs, req.SessionEpoch = -1, 1<<20, 1, 3_600_000, -1
 		part := wire.FetchRequestFetchPartition{PartitionMaxBytes: 1 << 20, CurrentLeaderEpoch: -1, LastFetchedEpoch: -1}
 		req.Topics = []wire.FetchRequestFetchTopic{{Topic: "secret", TopicId: id, Partitions: []wire.FetchRequestFetchPartition{part}}}
 		begin := time.Now()
 		text += fmt.Sprint(int16(roundTrip(n, req, version, &wire.FetchResponse{}).Responses[0].Partitions[0].ErrorCode), " ")
-		if waited := time.Since(begin); waited > 20*time.Second {
+		if waited := time.Since(begin); waited > waittest.Timeout {
 			t.Errorf("a fetch took %v", waited)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 
 func joinRequest(group string) *wire.JoinGroupRequest {
 	return &wire.JoinGroupRequest{
-		GroupId: group, SessionTimeoutMs: 10_000, RebalanceTimeoutMs: 10_000, ProtocolType: "consumer",
+		GroupId: group, SessionTimeoutMs: timeoutMs, RebalanceTimeoutMs: timeoutMs, ProtocolType: "consumer",
 		Protocols: []wire.JoinGroupRequestProtocol{{Name: "range", Metadata: []byte("m")}},
 	}
 }

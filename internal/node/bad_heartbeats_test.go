@@ -10,7 +10,7 @@ import (
 // consumerHeartbeat returns the heartbeat with which a member joins.
 func consumerHeartbeat(group, member string) *wire.ConsumerGroupHeartbeatRequest {
 	return &wire.ConsumerGroupHeartbeatRequest{
-		GroupId: group, MemberId: member, RebalanceTimeoutMs: 10_000, SubscribedTopicNames: []string{probeTopic},
+		GroupId: group, MemberId: member, RebalanceTimeoutMs: timeoutMs, SubscribedTopicNames: []string{probeTopic},
 		TopicPartitions: []wire.ConsumerGroupHeartbeatRequestTopicPartitions{},
 	}
 }

@@ -22,7 +22,7 @@ type (
 )
 
 func createRequest(topics ...newTopic) *wire.CreateTopicsRequest {
-	return &wire.CreateTopicsRequest{TimeoutMs: 5000, Topics: topics}
+	return &wire.CreateTopicsRequest{TimeoutMs: timeoutMs, Topics: topics}
 }
 
 // small returns a topic with one partition.
@@ -176,7 +176,7 @@ func TestCreatePartitionsRejectsInvalidRequests(t *testing.T) {
 			{"a broker twice", 2, []assignment{{BrokerIds: []int32{1, 1}}}, wire.InvalidReplicaAssignment},
 			{"too few assignments", 3, []assignment{{BrokerIds: []int32{1}}}, wire.InvalidReplicaAssignment},
 		} {
-			req := &wire.CreatePartitionsRequest{TimeoutMs: 5000}
+			req := &wire.CreatePartitionsRequest{TimeoutMs: timeoutMs}
 			req.Topics = []wire.CreatePartitionsRequestCreatePartitionsTopic{{Name: probeTopic, Count: tc.count, Assignments: tc.on}}
 			resp := roundTrip(n, req, version, &wire.CreatePartitionsResponse{})
 			if code := resp.Results[0].ErrorCode; code != tc.want {
@@ -291,7 +291,7 @@ func TestDeleteTopicsRejectsInvalidRequests(t *testing.T) {
 	id := n.publisher.Image().TopicByName(name).ID
 	n.everyVersion(wire.APIKeyDeleteTopics, func(version int16) {
 		if version < 6 {
-			resp := roundTrip(n, &wire.DeleteTopicsRequest{TopicNames: []string{unknown, ""}, TimeoutMs: 1000}, version,
+			resp := roundTrip(n, &wire.DeleteTopicsRequest{TopicNames: []string{unknown, ""}, TimeoutMs: timeoutMs}, version,
 				&wire.DeleteTopicsResponse{})
 			if len(resp.Responses) != 2 {
 				t.Fatalf("got %d results, want 2", len(resp.Responses))
@@ -317,7 +317,7 @@ func TestDeleteTopicsRejectsInvalidRequests(t *testing.T) {
 			"an id twice":     {[]state{{TopicId: id}, {TopicId: id}}, wire.InvalidRequest},
 			"by both ways":    {[]state{{Name: &name}, {TopicId: id}}, wire.InvalidRequest},
 		} {
-			resp := roundTrip(n, &wire.DeleteTopicsRequest{Topics: tc.topics, TimeoutMs: 1000}, version, &wire.DeleteTopicsResponse{})
+			resp := roundTrip(n, &wire.DeleteTopicsRequest{Topics: tc.topics, TimeoutMs: timeoutMs}, version, &wire.DeleteTopicsResponse{})
 			if len(resp.Responses) == 0 {
 				t.Fatal("got no results, want at least one")
 			}

@@ -129,6 +129,7 @@ func (n *Node) buildServers() {
 	}
 	n.api = api.New(o)
 	cfg := server.Config{
+		Now:             n.o.Clock.Now,
 		MaxRequestBytes: n.cfg.Int("socket.request.max.bytes"),
 		MaxMemory:       requestMemory(n.cfg),
 		MaxIdle:         time.Duration(n.cfg.Long("connections.max.idle.ms")) * time.Millisecond,

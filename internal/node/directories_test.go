@@ -4,11 +4,11 @@ import (
 	"errors"
 	"os"
 	"testing"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -31,7 +31,7 @@ func TestDirectoriesAreAssigned(t *testing.T) {
 		}
 		return true
 	}
-	image := n.publisher.Await(20*time.Second, assigned)
+	image := n.publisher.Await(waittest.Timeout, assigned)
 	if !assigned(image) {
 		t.Fatal("the controller does not know where the replicas are")
 	}
@@ -45,7 +45,7 @@ func TestDirectoriesAreAssigned(t *testing.T) {
 	n.stop()
 	n = start(t, dirs)
 	defer n.stop()
-	n.publisher.Await(20*time.Second, func(image *metadata.Image) bool { return image.TopicByName("t") != nil && assigned(image) })
+	n.publisher.Await(waittest.Timeout, func(image *metadata.Image) bool { return image.TopicByName("t") != nil && assigned(image) })
 	if n.assigner.Request() != nil {
 		t.Error("a restart tells what is known")
 	}
@@ -70,7 +70,7 @@ func TestReplacedDirectoryIsAssigned(t *testing.T) {
 	n = start(t, dir, meta)
 	defer n.stop()
 	place := wire.UUID(n.dirs.Dirs()[0].DirectoryID)
-	image := n.publisher.Await(20*time.Second, func(image *metadata.Image) bool {
+	image := n.publisher.Await(waittest.Timeout, func(image *metadata.Image) bool {
 		topic := image.TopicByName("t")
 		return topic != nil && topic.Partition(0).Directory(1) == place && topic.Partition(0).Leader == 1
 	})

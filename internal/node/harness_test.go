@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // logText collects a node's log.
@@ -95,9 +96,12 @@ func (r *testNode) client(opts ...kgo.Opt) *kadm.Client {
 	return kadm.NewClient(c)
 }
 
+// timeoutMs is the value of request and session timeouts that must not expire.
+const timeoutMs = int32(waittest.Timeout / time.Millisecond)
+
 // limit returns a context with the standard test timeout.
 func limit(t *testing.T) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), waittest.Timeout)
 	t.Cleanup(cancel)
 	return ctx
 }

@@ -251,7 +251,9 @@ func joinIs(want wire.ErrorCode, ready func(*testNode)) func(*testing.T, *testNo
 	return func(t *testing.T, n *testNode) {
 		n.awaitGroups()
 		ready(n)
-		mustEqual(t, n.join(9, joinRequest("g")).ErrorCode, want)
+		req := joinRequest("g")
+		req.SessionTimeoutMs = 10_000
+		mustEqual(t, n.join(9, req).ErrorCode, want)
 	}
 }
 

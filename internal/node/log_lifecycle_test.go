@@ -24,7 +24,7 @@ func (r *testNode) produceRaw(topic string, recs []byte) wire.ProduceResponsePar
 	r.t.Helper()
 	req := &wire.ProduceRequest{}
 	req.SetDefaults()
-	req.Acks, req.TimeoutMs = -1, 5000
+	req.Acks, req.TimeoutMs = -1, timeoutMs
 	req.TopicData = []wire.ProduceRequestTopicProduceData{
 		{Name: topic, PartitionData: []wire.ProduceRequestPartitionProduceData{{Records: recs}}},
 	}
@@ -127,7 +127,7 @@ func TestRetentionDelaysFileDeletion(t *testing.T) {
 	}
 	begin := time.Now() // before the delay starts, so that a slow machine can only lengthen the measured time
 	n.set("t", "retention.bytes", "2000000")
-	waittest.Until(t, "old segments are renamed", func() bool { return n.files("t-0", ".deleted") > 0 })
+	waittest.Until(t, "old segments are renamed", func() bool { return n.files("t-0", "00000000000000000000.log") == 0 })
 	if got := n.fetchRaw("t", 0); got.ErrorCode != wire.OffsetOutOfRange {
 		t.Errorf("a record of a deleted segment: %v", got.ErrorCode.Name())
 	}

@@ -4,13 +4,14 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // TestReplicaMovesToAnotherDirectory verifies that when a replica moves under load, DescribeLogDirs lists the future
@@ -83,7 +84,7 @@ func TestReplicaMovesToAnotherDirectory(t *testing.T) {
 		at, _ := n.dirs.Describe(tp)
 		return at.Dir == target && image.TopicByName("t").Partition(0).Directory(1) == wire.UUID(at.DirectoryID)
 	}
-	if !assigned(n.publisher.Await(20*time.Second, assigned)) {
+	if !assigned(n.publisher.Await(waittest.Timeout, assigned)) {
 		at, _ := n.dirs.Describe(tp)
 		t.Fatalf("%+v, wanted in %s", at, target)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/quorum"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -107,7 +108,7 @@ func TestAwait(t *testing.T) {
 	p, _ := newTestPublisher(func(*metadata.Image) bool { return true })
 	arrived := make(chan int64)
 	go func() {
-		image := p.Await(30*time.Second, func(i *metadata.Image) bool { return i.EndOffset() >= 2 })
+		image := p.Await(waittest.Timeout, func(i *metadata.Image) bool { return i.EndOffset() >= 2 })
 		arrived <- image.EndOffset()
 	}()
 	for end := int64(1); end <= 2; end++ {

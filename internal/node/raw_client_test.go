@@ -113,7 +113,7 @@ func (r *testNode) mustBeHealthy(what string) {
 	r.t.Helper()
 	req := &wire.ProduceRequest{}
 	req.SetDefaults()
-	req.Acks, req.TimeoutMs = 1, 5000
+	req.Acks, req.TimeoutMs = 1, timeoutMs
 	b := batch.NewBuilder(batch.NoProducer())
 	b.Append(time.Now().UnixMilli(), []byte("k"), []byte("v"))
 	req.TopicData = []wire.ProduceRequestTopicProduceData{{

@@ -3,12 +3,17 @@ package node
 import (
 	"encoding/binary"
 	"io"
+	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -112,20 +117,32 @@ func TestFailedAuthenticationIsDelayed(t *testing.T) {
 	}
 }
 
+// skippingClock is a system clock that a test can advance.
+type skippingClock struct {
+	sched.SystemClock
+	skipped atomic.Int64 // in ns
+}
+
+func (c *skippingClock) Now() time.Time { return time.Now().Add(time.Duration(c.skipped.Load())) }
+
 // TestExpiredSessionRequiresReauthenticationAsSameUser verifies the effect of connections.max.reauth.ms.
 func TestExpiredSessionRequiresReauthenticationAsSameUser(t *testing.T) {
 	t.Parallel()
-	n := start(t, t.TempDir(), withLogins("listener.name.sasl_plaintext.plain.connections.max.reauth.ms=5000")...)
+	dir, clock := t.TempDir(), &skippingClock{}
+	logins := withLogins("listener.name.sasl_plaintext.plain.connections.max.reauth.ms=120000")
+	cfg := must(config.Load(config.Standalone(), settings(dir, logins...)))(t)
+	o := Options{Log: slog.New(slog.DiscardHandler), Space: diskspace.Fake, Clock: clock}
+	n := &testNode{must(Start(t.Context(), cfg, o))(t), t, dir, &logText{}}
 	defer n.stop()
 	late := n.raw()
-	if resp := late.authenticate("alice", "pw"); resp.ErrorCode != wire.None || resp.SessionLifetimeMs != 5000 {
+	if resp := late.authenticate("alice", "pw"); resp.ErrorCode != wire.None || resp.SessionLifetimeMs != 120_000 {
 		t.Fatalf("%+v", resp)
 	}
 	late.roundTrip(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
 	same, other := n.raw(), n.raw()
 	same.authenticate("alice", "pw")
 	other.authenticate("alice", "pw")
-	<-time.After(5100 * time.Millisecond)
+	clock.skipped.Store(int64(2 * time.Minute))
 	late.send(&wire.MetadataRequest{}, 9)
 	late.mustBeClosed("a request after the end")
 	if resp := same.authenticate("alice", "pw"); resp.ErrorCode != wire.None {

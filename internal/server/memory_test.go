@@ -99,7 +99,7 @@ func TestMemoryLimitDoesNotDeadlock(t *testing.T) {
 	var clients sync.WaitGroup
 	for range 8 {
 		c := dialTCP(t, address)
-		if err := c.SetDeadline(time.Now().Add(20 * time.Second)); err != nil {
+		if err := c.SetDeadline(time.Now().Add(waittest.Timeout)); err != nil {
 			t.Fatal(err)
 		}
 		go func() { _, _ = c.Write(request) }()
@@ -115,15 +115,15 @@ func TestMemoryLimitDoesNotDeadlock(t *testing.T) {
 
 // TestShutdownWhileMemoryIsAwaited verifies that connections waiting for memory do not delay shutdown.
 func TestShutdownWhileMemoryIsAwaited(t *testing.T) {
-	s, address := startTCP(t, Config{MaxMemory: 1 << 20}, newTestHandler())
+	s, address := startTCP(t, Config{MaxMemory: 1 << 20, FirstRequestTimeout: time.Hour, WriteTimeout: time.Hour}, newTestHandler())
 	for range 3 {
 		c := dialTCP(t, address)
 		go func() { _, _ = c.Write(lengthOnly(3<<20, make([]byte, 2<<20)...)) }()
 	}
 	waittest.Until(t, "a connection waits for memory", s.memory.contended)
 	begin := time.Now()
-	s.Shutdown(time.Minute)
-	if took := time.Since(begin); took > 30*time.Second || s.ConnectionCount() != 0 {
+	s.Shutdown(2 * waittest.Timeout)
+	if took := time.Since(begin); took > waittest.Timeout || s.ConnectionCount() != 0 {
 		t.Errorf("%d connections after a shutdown of %v", s.ConnectionCount(), took)
 	}
 	if n := s.memory.used.Load(); n != 0 {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"strings"
 	"testing"
-	"time"
 )
 
 // Tests for the codec cases in test/lint/testdata/bad-input.md, applied to every relevant message. Rows 24 and 25 are
@@ -43,15 +42,19 @@ func TestExcessiveTagCountIsRejected(t *testing.T) {
 		{0xff, 0xff, 0xff, 0x7f, 0, 0},
 		{0xff, 0xff, 0xff, 0xff, 0x0f, 0},
 	}
-	bodies, start := 0, time.Now()
 	forEachFlexible(t, func(t *testing.T, info messageInfo, version int16) {
 		for _, count := range counts {
-			bodies++
-			mustReject(t, info, version, append(defaultsUpToTags(info, version), count...))
+			r := NewReader(append(defaultsUpToTags(info, version), count...))
+			info.new().Decode(r, version)
+			if err := r.Err(); !errors.Is(err, ErrMalformed) || !strings.Contains(err.Error(), "tagged field count") {
+				t.Errorf("version %d, count % x: got %v, want the count to be rejected", version, count, err)
+			}
 		}
 	})
-	if each := time.Since(start) / time.Duration(bodies); each > 100*time.Millisecond {
-		t.Errorf("got %s for one body, want microseconds", each)
+	for _, count := range counts {
+		if tags := NewReader(count).tags(); tags.left != 0 {
+			t.Errorf("count % x leaves %d fields to read, want none", count, tags.left)
+		}
 	}
 }
 

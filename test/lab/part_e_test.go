@@ -167,7 +167,13 @@ var printed = regexp.MustCompile(`^Partition:(\d+)\tYour string message (\d+)$`)
 // its partition.
 func (w *failoverLab) storedOnceInOrder(acked []int) {
 	w.Helper()
-	r := w.run("kafka-console-consumer", "--topic", replicated, "--from-beginning", "--timeout-ms", "5000",
+	var ends [2]int
+	waittest.Eventually(w, limit, func() error {
+		out := w.run("kafka-get-offsets", "--topic", replicated).Stdout
+		_, err := fmt.Sscanf(out, replicated+":0:%d\n"+replicated+":1:%d\n", &ends[0], &ends[1])
+		return err
+	})
+	r := w.run("kafka-console-consumer", "--topic", replicated, "--from-beginning", "--max-messages", strconv.Itoa(ends[0]+ends[1]),
 		"--formatter-property", "print.partition=true")
 	last, stored := map[string]int{}, map[int]int{}
 	for line := range strings.Lines(r.Stdout) {

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
 // limit is the timeout for the output of a tool. A JVM on a busy machine is slow.
-const limit = 60 * time.Second
+const limit = waittest.Timeout
 
 // session is a lab session: a broker, a set of tools, and a transcript of their output.
 type session struct {

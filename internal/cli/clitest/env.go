@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // Env returns a process environment with the given standard input, a fixed clock and no signals, and
@@ -48,9 +49,9 @@ func (b *Buffer) String() string {
 	return b.buf.String()
 }
 
-// WaitLines returns once the buffer holds n complete lines, or after 30 seconds.
+// WaitLines returns once the buffer holds n complete lines, or after waittest.Timeout.
 func (b *Buffer) WaitLines(n int) {
-	deadline := time.After(30 * time.Second)
+	deadline := time.After(waittest.Timeout)
 	for {
 		b.mu.Lock()
 		if bytes.Count(b.buf.Bytes(), []byte("\n")) >= n {

@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // Subtopology is a subtopology that a StreamsMember joins with.
@@ -78,7 +80,7 @@ func (m StreamsMember) Join(t testing.TB, bootstrap string) (leave func()) {
 
 // heartbeat sends req to the coordinator, retrying while there is none, and updates it to acknowledge the response.
 func heartbeat(client *kgo.Client, req *kmsg.StreamsGroupHeartbeatRequest) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), waittest.Timeout)
 	defer cancel()
 	for {
 		coordinator := kadm.NewClient(client).FindGroupCoordinators(ctx, req.Group)[req.Group]

@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -51,21 +52,35 @@ func TestHealth(t *testing.T) {
 // becomes unready or the duration elapses.
 func TestHealthWatches(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
+	synctest.Test(t, testHealthWatches)
+}
+
+// handlerTransport serves requests without a network, which a synctest bubble cannot wait for.
+type handlerTransport http.HandlerFunc
+
+func (h handlerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	h(w, r)
+	return w.Result(), nil
+}
+
+func testHealthWatches(t *testing.T) {
+	network := healthClient.Transport
+	defer func() { healthClient.Transport = network }()
 	requests := 0
 	readyUntil := 1 << 20
-	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	healthClient.Transport = handlerTransport(func(w http.ResponseWriter, _ *http.Request) {
 		if requests++; requests > readyUntil {
 			http.Error(w, "the broker is fenced", http.StatusServiceUnavailable)
 		}
-	}))
-	defer srv.Close()
+	})
 	health := func() (code, questions int, stayed bool) {
 		requests = 0
 		var stderr bytes.Buffer
 		begin := time.Now()
-		const watch = 200 * time.Millisecond
+		const watch = time.Minute
 		code = RunHealth(&process.Env{Stdout: &stderr, Stderr: &stderr, Getenv: func(string) string { return "" }},
-			[]string{"--watch", watch.String(), srv.URL})
+			[]string{"--watch", watch.String(), "http://node"})
 		return code, requests, time.Since(begin) >= watch
 	}
 	if code, questions, _ := health(); code != 0 || questions != 1 {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -139,7 +140,7 @@ func TestForwarderClose(t *testing.T) {
 		if err == nil || errors.Is(err, wire.NotController) {
 			t.Errorf("closed: %v", err)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(waittest.Timeout):
 		t.Error("a request is still in progress")
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/node"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -92,7 +93,7 @@ func hangingOptions(t *testing.T) (*config.Static, *hangingFS, node.Options) {
 // TestStopWhileTheDiskHangs verifies that SIGTERM stops a process with a hung disk, both during and after startup.
 func TestStopWhileTheDiskHangs(t *testing.T) {
 	t.Parallel()
-	const most = stopTimeout + 30*time.Second // the disk hangs forever, so any limit proves that shutdown does not wait for it
+	const most = stopTimeout + waittest.Timeout // the disk hangs forever, so any limit proves that shutdown does not wait for it
 	t.Run("while it starts", func(t *testing.T) {
 		t.Parallel()
 		cfg, h, o := hangingOptions(t)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth/authtest"
 	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // TestCertificatesAreRenewed verifies that clients are identified by their certificates (ssl.client.auth,
@@ -84,7 +85,7 @@ func TestTrustIsRenewed(t *testing.T) {
 		c := must(tls.Dial("tcp", n.Address("SSL"), &tls.Config{RootCAs: anyNode,
 			Certificates: []tls.Certificate{a.Store(filepath.Join(dir, "client.pem"), "client")}}))(t)
 		defer c.Close()
-		c.SetDeadline(time.Now().Add(20 * time.Second))
+		c.SetDeadline(time.Now().Add(waittest.Timeout))
 		c.Write([]byte("\x00\x00\x00\x0a\x00\x12\x00\x00\x00\x00\x00\x01\xff\xff")) // ApiVersions
 		_, err := c.Read(make([]byte, 1))
 		return err == nil
@@ -113,7 +114,7 @@ func TestTLSListenerRejectsInvalidHandshakes(t *testing.T) {
 	n := start(t, authtest.TLSSettings(dir, "ssl.client.auth=required")...)
 	plain := must(net.Dial("tcp", n.Address("SSL")))(t)
 	defer plain.Close()
-	plain.SetDeadline(time.Now().Add(20 * time.Second))
+	plain.SetDeadline(time.Now().Add(waittest.Timeout))
 	plain.Write([]byte("\x00\x00\x00\x0c\x00\x12\x00\x00\x00\x00\x00\x01\x00\x01xx"))
 	for b := make([]byte, 100); ; {
 		n, err := plain.Read(b)
@@ -136,7 +137,7 @@ func TestTLSListenerRejectsInvalidHandshakes(t *testing.T) {
 	} {
 		c, err := tls.Dial("tcp", n.Address("SSL"), conf)
 		if err == nil { // in TLS 1.3 the client's handshake ends before the server has checked its certificate
-			c.SetDeadline(time.Now().Add(20 * time.Second))
+			c.SetDeadline(time.Now().Add(waittest.Timeout))
 			_, err = c.Read(make([]byte, 1))
 			c.Close()
 		}

@@ -20,7 +20,7 @@ import (
 )
 
 // startTimeout is the timeout for a cluster to form. It allows for a busy machine.
-const startTimeout = 60 * time.Second
+const startTimeout = waittest.Timeout
 
 // Node is a process of a cluster.
 type Node struct {
@@ -182,7 +182,7 @@ func (n *Node) Freeze(t testing.TB) {
 	t.Helper()
 	n.process.Signal(syscall.SIGSTOP)
 	threads := fmt.Sprintf("/proc/%d/task", n.process.Pid())
-	waittest.Eventually(t, 10*time.Second, func() error {
+	waittest.Eventually(t, waittest.Timeout, func() error {
 		entries, err := os.ReadDir(threads)
 		for _, e := range entries {
 			stat, err := os.ReadFile(filepath.Join(threads, e.Name(), "stat"))

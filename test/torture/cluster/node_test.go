@@ -5,7 +5,8 @@ import (
 	"path/filepath"
 	"runtime"
 	"testing"
-	"time"
+
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 // testNode returns a node whose binary only sleeps.
@@ -47,7 +48,7 @@ func TestWhileSuspended(t *testing.T) {
 				t.Error("process is still suspended")
 			}
 			p, err := os.FindProcess(n.Pid())
-			if err != nil || p.Kill() != nil || !n.AwaitExit(10*time.Second) {
+			if err != nil || p.Kill() != nil || !n.AwaitExit(waittest.Timeout) {
 				t.Fatal("process did not exit", err)
 			}
 			n.c.running.Wait()

@@ -6,9 +6,11 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"math/rand/v2"
 	"net"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/sched/waittest"
@@ -33,22 +35,24 @@ func echo(t *testing.T) string {
 			if err != nil {
 				return
 			}
-			go func() {
-				defer c.Close()
-				for r := (&reader{r: c}); ; {
-					b, err := r.next()
-					if err != nil {
-						return
-					}
-					isResponse := binary.BigEndian.AppendUint32(nil, uint32(len(b)-8))
-					if _, err := c.Write(append(isResponse, b[8:]...)); err != nil {
-						return
-					}
-				}
-			}()
+			go serveEcho(c)
 		}
 	}()
 	return l.Addr().String()
+}
+
+func serveEcho(c net.Conn) {
+	defer c.Close()
+	for r := (&reader{r: c}); ; {
+		b, err := r.next()
+		if err != nil {
+			return
+		}
+		isResponse := binary.BigEndian.AppendUint32(nil, uint32(len(b)-8))
+		if _, err := c.Write(append(isResponse, b[8:]...)); err != nil {
+			return
+		}
+	}
 }
 
 // dialEcho returns a proxy for an echo broker and a connection through it.
@@ -66,7 +70,7 @@ func dialEcho(t *testing.T) (*Proxy, net.Conn, func() net.Conn) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { c.Close() })
-		if err := c.SetDeadline(time.Now().Add(20 * time.Second)); err != nil {
+		if err := c.SetDeadline(time.Now().Add(waittest.Timeout)); err != nil {
 			t.Fatal(err)
 		}
 		return c
@@ -114,22 +118,30 @@ func TestForwardsWithoutFault(t *testing.T) {
 }
 
 func TestLatencyDoesNotAccumulate(t *testing.T) {
-	p, c, _ := dialEcho(t)
-	const latency, frames = 50 * time.Millisecond, 400 // 20 s in total if the delays accumulated
-	p.Set("a", Fault{Latency: latency, Jitter: 5 * time.Millisecond})
-	begin := time.Now()
-	for i := range int32(frames) {
-		send(t, c, produceKey, i, "x")
-	}
-	for i := range int32(frames) {
-		expectResponse(t, c, i, "x")
-	}
-	if took := time.Since(begin); took < 2*latency || took > frames*latency*3/4 {
-		t.Errorf("%d frames at once took %v, want %v to %v", frames, took, 2*latency, frames*latency*3/4)
-	}
-	if n := p.Counts("a"); n.Delayed != 2*frames {
-		t.Errorf("%v", n)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		const latency, jitter, frames = 50 * time.Millisecond, 5 * time.Millisecond, maxQueued
+		f := newFrontend("a", "", nil, slog.New(slog.DiscardHandler))
+		f.set(Fault{Latency: latency, Jitter: jitter})
+		c, client := net.Pipe()
+		server, broker := net.Pipe()
+		k := &link{f: f, client: client, server: server, ended: make(chan struct{}), rng: rand.New(rand.NewPCG(1, 1))}
+		defer k.end()
+		go k.run()
+		go serveEcho(broker)
+		begin := time.Now()
+		for i := range int32(frames) {
+			send(t, c, produceKey, i, "x")
+		}
+		for i := range int32(frames) {
+			expectResponse(t, c, i, "x")
+		}
+		if took := time.Since(begin); took < 2*latency || took > 2*(latency+jitter) {
+			t.Errorf("%d frames at once took %v, want one round trip", frames, took)
+		}
+		if n := f.counts.counts(); n.Delayed != 2*frames {
+			t.Errorf("%v", n)
+		}
+	})
 }
 
 func TestSplitFramesArriveIntact(t *testing.T) {
