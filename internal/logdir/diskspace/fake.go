@@ -12,9 +12,13 @@ import (
 // absolute path of a directory. It affects only that directory's volume, so a test can still mount and fill its own.
 const FakeVariable = "BROLGA_TEST_FAKE_DISK_SPACE"
 
-// fakeVolume identifies the volume that Fake reports. It gets no ballast, which would take real space: gigabytes if many
-// tests run at once.
-const fakeVolume = math.MaxUint64
+const (
+	// fakeVolume identifies the volume that Fake reports.
+	fakeVolume = math.MaxUint64
+	// fakeBallast is small because it takes real space, and tests run hundreds of nodes. The file must still exist, because it
+	// marks a directory as brolga's.
+	fakeBallast = 4 << 10
+)
 
 // Fake replaces vfs.Space in tests. It reports that half of the volume's 100 GiB are free.
 func Fake(dir string) (vfs.Usage, error) {

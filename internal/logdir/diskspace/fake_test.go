@@ -3,6 +3,7 @@ package diskspace
 import (
 	"log/slog"
 	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/vfs"
@@ -27,12 +28,12 @@ func TestSpaceIsFakedOnlyForTheNamedVolumeAndWithAWarning(t *testing.T) {
 	}
 }
 
-func TestFakeVolumeGetsNoBallast(t *testing.T) {
+func TestFakeVolumeGetsASmallBallast(t *testing.T) {
 	dir := t.TempDir()
 	g := New(Options{FS: vfs.OS, Space: Fake, Dirs: []string{dir}, Log: slog.New(slog.DiscardHandler)})
 	g.Start([]string{dir})
 	g.Close()
-	if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {
-		t.Errorf("got %v, %v; want an empty directory", files, err)
+	if data, err := os.ReadFile(filepath.Join(dir, ballastName)); len(data) != fakeBallast {
+		t.Errorf("got %d bytes, %v; want %d", len(data), err, fakeBallast)
 	}
 }

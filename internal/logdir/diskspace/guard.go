@@ -208,7 +208,7 @@ func (g *Guard) check() {
 		d.mu.Lock()
 		u, ok := g.measure(d)
 		complete := true
-		if ok && d.owned && d.waiting == 0 && u.Volume != fakeVolume {
+		if ok && d.owned && d.waiting == 0 {
 			var grown bool
 			if complete, grown = g.growBallastLocked(d, u); grown {
 				u, ok = g.measure(d)
@@ -224,6 +224,9 @@ func (g *Guard) check() {
 // needed.
 func (g *Guard) growBallastLocked(d *dir, u vfs.Usage) (complete, grown bool) {
 	path, want := filepath.Join(d.path, ballastName), g.ballastSize(d, u)
+	if u.Volume == fakeVolume {
+		want = fakeBallast
+	}
 	var have int64
 	if info, err := g.o.FS.Stat(path); err == nil {
 		have = info.Size()
