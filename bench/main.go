@@ -157,6 +157,9 @@ func (r row) print(res *result) {
 		target = fmt.Sprint(r.target)
 		spread = res.spread(brolgaOf)
 	}
+	if r.target == 0 {
+		target = "none"
+	}
 	fmt.Printf(lineFormat, r.name, r.desc, r.unit, number(res.median(baselineOf)), number(res.median(brolgaOf)),
 		number(res.median(ratioOf)), 100*spread, target, res.dropped, status)
 }
