@@ -76,7 +76,8 @@ func (s *BackupStatus) Observe(r *RestoreStatus, now time.Time) *health.Backups 
 		o.Interval = 0 // the schedule starts when the cluster no longer depends on the backup that it was restored from
 	case s.Coordinator < 0 && s.URL != "":
 		// This broker will be the coordinator once it is unfenced. In a new cluster, no backup has been missed yet.
-		if o.Obstacle = ""; len(s.Backups) > 0 {
+		o.Obstacle = ""
+		if len(s.Backups) > 0 {
 			o.Obstacle = "There is no storage coordinator, because every broker that has an object store is fenced."
 		}
 	}

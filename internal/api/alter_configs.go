@@ -71,7 +71,8 @@ func (a *API) incrementalAlterConfigs(c *Call, req *wire.IncrementalAlterConfigs
 	for i, r := range req.Resources {
 		changes := map[string]*string{}
 		for _, op := range r.Configs {
-			if changes[op.Name] = nil; op.ConfigOperation == opSet {
+			changes[op.Name] = nil
+			if op.ConfigOperation == opSet {
 				changes[op.Name] = op.Value
 			}
 		}
@@ -125,7 +126,8 @@ func (s *storeCheck) check(kind int8, name string, changes map[string]*string, r
 			maps.Copy(proposed, a.Config().PerBroker)
 		}
 		for key, value := range changes {
-			if delete(proposed, key); value != nil {
+			delete(proposed, key)
+			if value != nil {
 				proposed[key] = *value
 			}
 		}

@@ -145,7 +145,11 @@ func authorizeFindCoordinator(
 		resp := &wire.FindCoordinatorResponse{}
 		resp.SetDefaults()
 		row := noCoordinator(req.Key, code, code.Error())
-		resp.ErrorCode, resp.ErrorMessage, resp.NodeId, resp.Host, resp.Port = row.ErrorCode, row.ErrorMessage, row.NodeId, row.Host, row.Port
+		resp.ErrorCode = row.ErrorCode
+		resp.ErrorMessage = row.ErrorMessage
+		resp.NodeId = row.NodeId
+		resp.Host = row.Host
+		resp.Port = row.Port
 		return resp, nil
 	}
 	kept, denied := splitAllowed(req.CoordinatorKeys, func(key *string) bool { return may(*key) })

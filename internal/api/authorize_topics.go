@@ -171,7 +171,10 @@ func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wir
 		for i := range resp.Topics {
 			t := &resp.Topics[i]
 			if t.ErrorCode == wire.None && !a.isAllowed(c, auth.DescribeConfigs, auth.Topic, t.Name) {
-				t.TopicConfigErrorCode, t.Configs, t.NumPartitions, t.ReplicationFactor = wire.TopicAuthorizationFailed, nil, -1, -1
+				t.TopicConfigErrorCode = wire.TopicAuthorizationFailed
+				t.Configs = nil
+				t.NumPartitions = -1
+				t.ReplicationFactor = -1
 			}
 		}
 		for _, t := range denied {

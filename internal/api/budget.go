@@ -170,7 +170,8 @@ func dropRepeats(v reflect.Value) {
 func hashValue(h *maphash.Hash, v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:
-		if maphash.WriteComparable(h, v.IsNil()); !v.IsNil() {
+		maphash.WriteComparable(h, v.IsNil())
+		if !v.IsNil() {
 			hashValue(h, v.Elem())
 		}
 	case reflect.Struct:

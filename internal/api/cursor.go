@@ -143,7 +143,8 @@ func (c *cursor) tags() {
 			c.next(-1)
 		}
 		last = tag
-		if c.next(int(size)); c.bad {
+		c.next(int(size))
+		if c.bad {
 			return
 		}
 	}

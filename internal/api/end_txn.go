@@ -22,7 +22,8 @@ func (a *API) endTxn(c *Call, req *wire.EndTxnRequest) *wire.EndTxnResponse {
 	if code == txn.Stale {
 		return nil
 	}
-	if resp.ErrorCode = code; code == wire.None {
+	resp.ErrorCode = code
+	if code == wire.None {
 		resp.ProducerId, resp.ProducerEpoch = next.ID, next.Epoch
 	}
 	return resp

@@ -32,7 +32,8 @@ func (a *API) initProducerID(c *Call, req *wire.InitProducerIdRequest) *wire.Ini
 	case req.TransactionalId != nil:
 		got, code := a.Transactions.InitProducerID(clientConn(c), *req.TransactionalId, req.TransactionTimeoutMs,
 			txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch})
-		if resp.ErrorCode = code; code == wire.None {
+		resp.ErrorCode = code
+		if code == wire.None {
 			resp.ProducerId, resp.ProducerEpoch = got.ID, got.Epoch
 		}
 	default:

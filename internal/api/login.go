@@ -118,7 +118,8 @@ func (s *Logins) Serve(c *server.Conn, frame []byte, out *server.Response) error
 // handshake handles SaslHandshake.
 func (s *Logins) handshake(c *server.Conn, r *wire.Reader, version int16, out *server.Response) error {
 	var req wire.SaslHandshakeRequest
-	if req.Decode(r, version); r.Err() != nil {
+	req.Decode(r, version)
+	if r.Err() != nil {
 		return r.Err()
 	}
 	resp, keepOpen := s.begin(c, &req, version)
@@ -130,7 +131,8 @@ func (s *Logins) handshake(c *server.Conn, r *wire.Reader, version int16, out *s
 // authenticate handles SaslAuthenticate.
 func (s *Logins) authenticate(c *server.Conn, r *wire.Reader, version int16, out *server.Response) error {
 	var req wire.SaslAuthenticateRequest
-	if req.Decode(r, version); r.Err() != nil {
+	req.Decode(r, version)
+	if r.Err() != nil {
 		return r.Err()
 	}
 	resp, keepOpen := s.next(c, &req)

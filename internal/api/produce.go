@@ -288,7 +288,10 @@ func (r *produceRun) recycle() {
 	clear(r.req.parts)
 	clear(r.staged)
 	clear(r.dirty)
-	r.conn, r.out, r.image, r.topic = nil, nil, nil, nil
+	r.conn = nil
+	r.out = nil
+	r.image = nil
+	r.topic = nil
 	r.req.clientID, r.req.transactional = nil, nil
 	r.staged, r.dirty = r.staged[:0], r.dirty[:0]
 	if cap(r.req.parts) > maxKeptProduceParts || cap(r.staged) > maxKeptProduceParts {

@@ -61,7 +61,8 @@ func (r *produceRun) throttle(size int) int32 {
 	}
 	bytes := r.limit(quota.Produce)
 	wait := bytes.Charge(size)
-	if r.quotas.time = (quota.Limit{}); r.req.acks != acksNone {
+	r.quotas.time = (quota.Limit{})
+	if r.req.acks != acksNone {
 		r.quotas.time = r.limit(quota.Request)
 	}
 	if wait = max(wait, r.chargeTime(true)); wait > 0 {

@@ -113,7 +113,8 @@ func (a *API) Prepare(c *server.Conn, frame []byte) {
 		for len(parts) > 0 {
 			producer, some := parts[0].producer, parts
 			rest := slices.IndexFunc(parts, func(u unverifiedPart) bool { return u.producer != producer })
-			if parts = nil; rest >= 0 { // clients do not mix producers in one request
+			parts = nil
+			if rest >= 0 { // clients do not mix producers in one request
 				some, parts = some[:rest], some[rest:]
 			}
 			a.verify(q, producer, some, &p)

@@ -13,7 +13,8 @@ func (a *API) quotaUsage(*Call, struct{}) (adminapi.QuotaUsage, error) {
 			Throttled: u.Throttled, ThrottleMs: u.ThrottleMs, RemainingMs: u.Remaining.Milliseconds(),
 		}
 		for _, p := range u.Entity {
-			if b.Entity[p.Type] = ""; p.Name != nil {
+			b.Entity[p.Type] = ""
+			if p.Name != nil {
 				b.Entity[p.Type] = *p.Name
 			}
 		}

@@ -93,7 +93,11 @@ func (a *API) newCall(conn *server.Conn, frame []byte) *Call {
 	if c == nil {
 		c = &Call{}
 	}
-	c.Conn, c.NowMs, c.forwarded, c.controllerErr, c.asBroker = conn, conn.NowMs(), nil, nil, false
+	c.Conn = conn
+	c.NowMs = conn.NowMs()
+	c.forwarded = nil
+	c.controllerErr = nil
+	c.asBroker = false
 	c.Header.ClientID, c.logged = stateOf(conn).clientID, 0
 	c.reader.Reset(frame)
 	return c

@@ -19,7 +19,8 @@ func (a *API) shareAcknowledge(c *Call, req *wire.ShareAcknowledgeRequest) *wire
 		return resp
 	}
 	results, lockMs, err := a.Shares.Acknowledge(req, func(topic string) bool { return a.checkTopicAccess(c, auth.Read, topic) })
-	if resp.ErrorCode = errorCode(err); err != nil {
+	resp.ErrorCode = errorCode(err)
+	if err != nil {
 		return resp
 	}
 	resp.AcquisitionLockTimeoutMs = lockMs

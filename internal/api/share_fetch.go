@@ -35,7 +35,8 @@ func shareFetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 			defer limited.end(out)
 		}
 		got, err := a.Shares.Fetch(c.Conn, &req, func(topic string) bool { return a.checkTopicAccess(c, auth.Read, topic) })
-		if code = errorCode(err); err == nil {
+		code = errorCode(err)
+		if err == nil {
 			out.Owner = got
 			c.waited = got.Waited
 			a.fillShareFetch(c, &resp, got)

@@ -40,7 +40,8 @@ func (a *API) servesStreamsGroups(c *Call) bool {
 func streamsHeartbeatError(code wire.ErrorCode, message string) *wire.StreamsGroupHeartbeatResponse {
 	resp := &wire.StreamsGroupHeartbeatResponse{}
 	resp.SetDefaults()
-	if resp.ErrorCode = code; message != "" {
+	resp.ErrorCode = code
+	if message != "" {
 		message = message[:min(len(message), wire.MaxStringLength)]
 		resp.ErrorMessage = &message
 	}

@@ -115,7 +115,8 @@ func (t *topicCreations) run(group string, create func() string) string {
 	failure := create()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if delete(t.byGroup, group); failure != "" {
+	delete(t.byGroup, group)
+	if failure != "" {
 		t.set(group, topicCreation{failure: failure[:min(len(failure), wire.MaxStringLength)], retryAt: time.Now().Add(creationBackoff)})
 	}
 	return failure

@@ -82,7 +82,8 @@ func (l *Lockout) End(failed bool, keys ...string) {
 	defer l.mu.Unlock()
 	for _, key := range keys {
 		a := l.byKey[key]
-		if a.running--; failed {
+		a.running--
+		if failed {
 			a.failed = append(a.failed, l.now())
 		}
 		if a.running == 0 && len(a.failed) == 0 {

@@ -137,7 +137,8 @@ func fakeSalt(model, seed []byte) []byte {
 	for i, b := range salt {
 		salt[i] = digits[int(b)%len(digits)]
 	}
-	if salt[0] = digits[first]; len(salt) >= longest && model[0] == '1' {
+	salt[0] = digits[first]
+	if len(salt) >= longest && model[0] == '1' {
 		salt[0], salt[1] = '1', digits[first%24] // 2^130 starts with "1o" in base 36
 	}
 	return salt

@@ -103,7 +103,8 @@ func (a *attempt) call(broker int32, operation string, entries []entry) (*messag
 func (a *attempt) step(operation string) error {
 	_ = a.m.o.Sched.Parallel(len(a.brokers), len(a.brokers), func(i int) error {
 		b := a.brokers[i]
-		if b.response = nil; b.err != nil {
+		b.response = nil
+		if b.err != nil {
 			return nil
 		}
 		response, err := a.call(b.id, operation, b.request)
@@ -112,7 +113,8 @@ func (a *attempt) step(operation string) error {
 				response, err = a.call(b.id, opPoll, nil)
 			}
 		}
-		if b.request = nil; err != nil {
+		b.request = nil
+		if err != nil {
 			b.err = fmt.Errorf("broker %d: %w", b.id, err)
 		} else {
 			b.response = response
@@ -189,7 +191,8 @@ func (a *attempt) run() error {
 	if err != nil {
 		return cmp.Or(failure, err)
 	}
-	if a.image = image; stop(a.plan()) {
+	a.image = image
+	if stop(a.plan()) {
 		return failure
 	}
 	a.setPhase("uploading")
@@ -255,7 +258,8 @@ func (a *attempt) checkpoint() (consistent bool, err error) {
 		for _, e := range b.response.entries {
 			b.marks[e.Key] = e
 		}
-		if longest = max(longest, b.response.progress.PauseMicros); !b.response.progress.Paused {
+		longest = max(longest, b.response.progress.PauseMicros)
+		if !b.response.progress.Paused {
 			consistent = false
 			err = cmp.Or(err, fmt.Errorf("broker %d: the checkpoint took longer than %v; a broker or the network is overloaded", b.id, PauseLimit))
 		}

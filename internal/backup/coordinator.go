@@ -70,7 +70,10 @@ func (m *Manager) updateRoleLocked(review bool) {
 	switch coordinates := id == m.o.BrokerID && unavailable(m.image) == ""; {
 	case coordinates && m.role == nil:
 		m.role, m.resign = context.WithCancel(m.ctx)
-		m.sinceMs, m.published, m.maintainAt, m.ranAt = m.nowMs(), false, time.Time{}, time.Time{}
+		m.sinceMs = m.nowMs()
+		m.published = false
+		m.maintainAt = time.Time{}
+		m.ranAt = time.Time{}
 		m.wakeLocked()
 	case coordinates && review:
 		m.wakeLocked()
@@ -132,7 +135,8 @@ func (m *Manager) nextTask() func() {
 			pause = min(pause, m.o.Timing.Retry)
 		}
 		due := max(untilDue(m.image.Backups(), m.nowMs(), m.config.Interval), pause-now.Sub(m.ranAt))
-		if delay = min(delay, due); due <= 0 {
+		delay = min(delay, due)
+		if due <= 0 {
 			j = m.addJobLocked("")
 		}
 	}
@@ -261,7 +265,8 @@ func (m *Manager) metricsState() metrics.BackupState {
 	defer m.mu.Unlock()
 	s := metrics.BackupState{Interval: m.config.Interval.Seconds(), Pause: m.lastPause.Seconds()}
 	for _, b := range m.image.Backups() {
-		if s.Count++; b.Damaged {
+		s.Count++
+		if b.Damaged {
 			s.Damaged++
 		} else if b.Complete {
 			s.LastComplete = float64(b.TimeMs) / 1000
@@ -274,7 +279,8 @@ func (m *Manager) metricsState() metrics.BackupState {
 func (m *Manager) deferCollection() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.collectionDue = m.attempting; !m.attempting {
+	m.collectionDue = m.attempting
+	if !m.attempting {
 		m.collectedAt, m.collectedIn = m.o.Sched.Now(), m.image.Storage().Generation
 		m.notifyLocked()
 	}

@@ -79,8 +79,12 @@ func (m *Manager) run(ctx context.Context, j *job) {
 			"durationMs", m.o.Sched.Since(began).Milliseconds())
 	}
 	m.update(func() {
-		j.from, j.status.Done, j.status.Phase, j.status.Error = baseline{}, true, "done", ""
-		if m.ranAt, m.failed = began, err != nil; m.failed {
+		j.from = baseline{}
+		j.status.Done = true
+		j.status.Phase = "done"
+		j.status.Error = ""
+		m.ranAt, m.failed = began, err != nil
+		if m.failed {
 			j.status.Phase, j.status.Error = "failed", err.Error()
 			m.ranAt = m.o.Sched.Now()
 		}

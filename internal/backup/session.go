@@ -242,7 +242,10 @@ func (s *session) watch() {
 func (s *session) check() (finished bool, _ error) {
 	m, t := s.m, &s.m.o.Timing
 	m.mu.Lock()
-	c, step, busy, now := s.checkpoint, s.step, s.busy, m.o.Sched.Now()
+	c := s.checkpoint
+	step := s.step
+	busy := s.busy
+	now := m.o.Sched.Now()
 	unheard, stalled := now.Sub(s.heardAt), now.Sub(s.progressAt)
 	m.mu.Unlock()
 	switch {

@@ -79,7 +79,8 @@ func (s *session) uploadBacklogOf(p *replica.Partition, e *entry, deadline time.
 		src := source{&replica.Mark{Partition: p, Pin: pin, Epoch: epoch, End: end}, s}
 		src.Remote, src.HasRemote = p.Remote()
 		more := src.uploadFullSegment(e, deadline)
-		if pin.Release(); !more {
+		pin.Release()
+		if !more {
 			return
 		}
 	}
@@ -132,11 +133,13 @@ func (s *session) uploadAll(entries []entry) []entry {
 	}
 	s.forEach(entries, func(e *entry) {
 		mark := marks[e.Key]
-		if e.Complete = false; mark == nil {
+		e.Complete = false
+		if mark == nil {
 			return
 		}
 		err := source{mark, s}.uploadToCheckpoint(e, deadline)
-		if mark.Release(); err != nil {
+		mark.Release()
+		if err != nil {
 			mark.Partition.Report(err)
 			s.noteProblem(fmt.Errorf("failed to upload %s-%d: %w", mark.Partition.Topic(), e.Key.Partition, cmp.Or(context.Cause(s.ctx), err)))
 			return
@@ -296,7 +299,8 @@ func (src source) extend(e *entry, dense bool) error {
 	if err != nil {
 		return err
 	}
-	if e.Log = trimmed; s.id.Verify {
+	e.Log = trimmed
+	if s.id.Verify {
 		damage, err := src.log(e.Log).FindDamage(s.ctx, e.Log.EndOffset, 0)
 		if damage != nil {
 			return damage
@@ -343,7 +347,8 @@ func (src source) uploadSegment(e *entry, dense bool) error {
 	m.o.Tiering.Throttle().Take(int(bytes))
 	var image *metadata.Image
 	reserved := m.await(s.ctx, 0, func() bool {
-		if image = m.image; m.uploadBytes > 0 && m.uploadBytes+bytes > uploadMemory {
+		image = m.image
+		if m.uploadBytes > 0 && m.uploadBytes+bytes > uploadMemory {
 			return false
 		}
 		m.uploadBytes += bytes

@@ -66,11 +66,13 @@ func (b *Balancer) watch(image *metadata.Image) (watching bool, err error) {
 		}
 		switch {
 		case mode == metadata.Decommissioned:
-			if watching = true; b.stopped(id) {
+			watching = true
+			if b.stopped(id) {
 				leaving = append(leaving, id)
 			}
 		case s.deadMs >= 0 && c.hosts([]int32{id}):
-			if watching = true; b.Sched.Since(down[id]).Milliseconds() >= s.deadMs {
+			watching = true
+			if b.Sched.Since(down[id]).Milliseconds() >= s.deadMs {
 				t.dead = append(t.dead, id)
 			}
 		}

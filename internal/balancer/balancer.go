@@ -194,7 +194,11 @@ func (b *Balancer) forget() {
 	b.timers, b.nextReplan = timers{}, time.Time{}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.plans, b.reports, b.progress, b.census, b.automaticMessage = nil, nil, progress{}, nil, ""
+	b.plans = nil
+	b.reports = nil
+	b.progress = progress{}
+	b.census = nil
+	b.automaticMessage = ""
 }
 
 // latest returns the controller's metadata once it is committed.

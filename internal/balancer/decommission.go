@@ -37,7 +37,8 @@ func quorumObstacle(status quorum.Status, ids []int32, now time.Time) string {
 		if slices.Contains(ids, v.NodeID) {
 			continue
 		}
-		if remaining++; now.UnixMilli()-v.LastFetchMs > voterSilence.Milliseconds() {
+		remaining++
+		if now.UnixMilli()-v.LastFetchMs > voterSilence.Milliseconds() {
 			down = append(down, v.NodeID)
 		}
 	}

@@ -175,7 +175,8 @@ func (s *step) startMoves() {
 		}
 		var rest strings.Builder
 		for _, m := range decodeMoves(chunks[key]) {
-			if examined++; !s.start(m) {
+			examined++
+			if !s.start(m) {
 				rest.WriteString(m.encode())
 				s.pending = true
 			}
@@ -194,7 +195,8 @@ func (s *step) start(m move) bool {
 		return true
 	}
 	if len(added) == 0 {
-		if s.progressing = true; s.reordered >= maxReordered {
+		s.progressing = true
+		if s.reordered >= maxReordered {
 			return false
 		}
 		s.reordered++

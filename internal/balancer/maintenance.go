@@ -82,7 +82,8 @@ func (b *Balancer) planLeaders(image *metadata.Image, p *plan, resting func(int3
 			}
 			gained[part.Leader]--
 			gained[part.Replicas[i]]++
-			if p.Partitions++; len(p.Moves) < adminapi.MaxListedMoves {
+			p.Partitions++
+			if len(p.Moves) < adminapi.MaxListedMoves {
 				p.Moves = append(p.Moves, adminapi.Move{Topic: t.Name, Partition: n, From: []int32{part.Leader}, To: part.Replicas[i : i+1]})
 			}
 		}

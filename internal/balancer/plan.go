@@ -249,7 +249,8 @@ func (p *plan) addWarnings(m *model) {
 	}
 	racks, rackless := map[int32]string{}, []int32(nil)
 	for i, broker := range p.Brokers {
-		if racks[broker.ID] = broker.Rack; broker.Rack == "" && m.Brokers[i].State == planner.Active {
+		racks[broker.ID] = broker.Rack
+		if broker.Rack == "" && m.Brokers[i].State == planner.Active {
 			rackless = append(rackless, broker.ID)
 		}
 		switch {

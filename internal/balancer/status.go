@@ -34,7 +34,8 @@ func (b *Balancer) count(image *metadata.Image) *census {
 			}
 			for _, id := range p.Replicas {
 				load := c.loads[id]
-				if load.Replicas++; id == p.Leader {
+				load.Replicas++
+				if id == p.Leader {
 					load.Leaders++
 				}
 				c.loads[id] = load

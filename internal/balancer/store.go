@@ -174,7 +174,8 @@ const (
 func chunk(moves []move) (chunks []string) {
 	var b strings.Builder
 	for i, m := range moves {
-		if b.WriteString(m.encode()); b.Len() >= chunkBytes || i == len(moves)-1 {
+		b.WriteString(m.encode())
+		if b.Len() >= chunkBytes || i == len(moves)-1 {
 			chunks = append(chunks, b.String())
 			b.Reset()
 		}

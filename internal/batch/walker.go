@@ -25,7 +25,8 @@ func (r *RecordSummary) findHeader(key string) (found []byte) {
 	for range count {
 		var name, value []byte
 		name, i = sliceBytes(r.headers, i)
-		if value, i = sliceBytes(r.headers, i); string(name) == key {
+		value, i = sliceBytes(r.headers, i)
+		if string(name) == key {
 			found = value
 		}
 	}

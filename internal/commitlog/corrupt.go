@@ -193,7 +193,8 @@ func (l *Log) CopyVerified(s *Slice, dst []byte, verified func(n int) (more bool
 		}
 		copied += len(chunk)
 		n, end, reason := v.run(dst[intact:copied], s.seg.base, max(next, s.seg.base))
-		if intact, next = intact+n, end; reason != "" || copied == s.n && intact < s.n {
+		intact, next = intact+n, end
+		if reason != "" || copied == s.n && intact < s.n {
 			return l.corrupt(s.seg, s.pos+int64(intact), max(next, s.FirstOffset), cmp.Or(reason, "invalid batch header"))
 		}
 		if more, err := verified(intact); !more || err != nil {

@@ -119,7 +119,8 @@ func (l *Log) assignFrom(s *segment, r io.ReaderAt, end int64) error {
 		case err != nil:
 			return l.storage("read segment in", err)
 		}
-		if next = h.NextOffset(); h.BaseOffset < end {
+		next = h.NextOffset()
+		if h.BaseOffset < end {
 			l.epochs.assign(h.PartitionLeaderEpoch, h.BaseOffset)
 		}
 	}

@@ -26,7 +26,10 @@ var headerScanners = sync.Pool{New: func() any { return new(headerScanner) }}
 // newHeaderScanner returns a pooled scanner for the range [pos, end) of r. Release it with free.
 func newHeaderScanner(r io.ReaderAt, pos, end int64) *headerScanner {
 	h := headerScanners.Get().(*headerScanner)
-	h.r, h.pos, h.end, h.bufN = r, pos, end, 0
+	h.r = r
+	h.pos = pos
+	h.end = end
+	h.bufN = 0
 	return h
 }
 

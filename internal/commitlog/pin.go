@@ -149,7 +149,8 @@ func (p *Pin) eachSlice(from, to int64, fn func(*Slice) (more bool, err error)) 
 		}
 		more, err := fn(&s)
 		from = s.NextOffset
-		if s.Release(); err != nil || !more {
+		s.Release()
+		if err != nil || !more {
 			return err
 		}
 	}

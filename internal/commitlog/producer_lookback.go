@@ -33,7 +33,8 @@ func (l *Log) loadRecentBatchesLocked(h *batch.Header, origin Origin) error {
 		if err != nil {
 			return err
 		}
-		if found = append(earlier, found...); reset {
+		found = append(earlier, found...)
+		if reset {
 			break
 		}
 	}

@@ -82,7 +82,10 @@ func decodeProducers(b []byte, max int) (*producers, error) {
 			return nil, errBadSnapshot
 		}
 		if m.lastOffset >= 0 {
-			p.batches[0], p.n, p.partial, p.usedOffset = m, 1, true, m.lastOffset
+			p.batches[0] = m
+			p.n = 1
+			p.partial = true
+			p.usedOffset = m.lastOffset
 		}
 		if p.txnFirstOffset != Unknown {
 			ps.open = append(ps.open, openTxn{firstOffset: p.txnFirstOffset, producerID: p.id})

@@ -84,7 +84,8 @@ func (l *Log) recoverOnceLocked() error {
 	// A killed process may leave files whose directory entries have not been synced.
 	last := list[len(list)-1].base
 	l.flush.dirDirty = max(sc.next, last+1) > l.opts.recoveryPoint
-	if l.flush.parentDirty = l.flush.dirDirty; l.flush.dirDirty {
+	l.flush.parentDirty = l.flush.dirDirty
+	if l.flush.dirDirty {
 		l.flush.created++
 	}
 	l.recovery.ScannedBytes = sc.scanned

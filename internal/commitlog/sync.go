@@ -139,7 +139,11 @@ func (l *Log) beginSync() (*syncJob, error) {
 		job.release()
 		return nil, l.failLocked("open segment in", err)
 	}
-	l.flush.dirDirty, l.flush.parentDirty, l.flush.txnDirty, l.flush.records, l.flush.bytes = false, false, nil, 0, 0
+	l.flush.dirDirty = false
+	l.flush.parentDirty = false
+	l.flush.txnDirty = nil
+	l.flush.records = 0
+	l.flush.bytes = 0
 	return job, nil
 }
 

@@ -230,7 +230,8 @@ func (l *Log) Segments() ([]SegmentInfo, error) {
 		if info.MaxTimestampMs, _, err = l.largestTimestamp(s); err != nil {
 			return nil, err
 		}
-		if out = append(out, info); s == active {
+		out = append(out, info)
+		if s == active {
 			break // any later segment was created during this call
 		}
 	}

@@ -35,7 +35,8 @@ func (l *Log) Verify(pause func(n int) bool) error {
 	for i, s := range list {
 		end, active, size := l.tail()
 		if s != active {
-			if size = s.size.Load(); i+1 < len(list) {
+			size = s.size.Load()
+			if i+1 < len(list) {
 				end = list[i+1].base
 			}
 		}

@@ -87,7 +87,8 @@ func presetACLs(in view.ACLPreset) (acls []auth.ACL, options []string, err error
 			if f, ok := errors.AsType[*failure.Error](invalid); ok && f.Field == "name" {
 				f.Field = field
 			}
-			if err = cmp.Or(err, invalid); !slices.Contains(acls, a) {
+			err = cmp.Or(err, invalid)
+			if !slices.Contains(acls, a) {
 				acls = append(acls, a)
 			}
 		}

@@ -90,8 +90,10 @@ func (c *call) createACLs(k *cluster, acls ...auth.ACL) error {
 		n := kmsg.NewCreateACLsRequestCreation()
 		n.ResourceType, n.ResourceName, n.ResourcePatternType = kmsg.ACLResourceType(a.ResourceType), a.ResourceName,
 			kmsg.ACLResourcePatternType(a.PatternType)
-		n.Principal, n.Host, n.Operation, n.PermissionType = a.Principal, a.Host, kmsg.ACLOperation(a.Operation),
-			kmsg.ACLPermissionType(a.Permission)
+		n.Principal = a.Principal
+		n.Host = a.Host
+		n.Operation = kmsg.ACLOperation(a.Operation)
+		n.PermissionType = kmsg.ACLPermissionType(a.Permission)
 		req.Creations = append(req.Creations, n)
 	}
 	resp, err := req.RequestWith(c, k.Client)
@@ -116,8 +118,10 @@ func (c *call) removeACL(in view.ACL) (view.Done, error) {
 	f := kmsg.NewDeleteACLsRequestFilter()
 	f.ResourceType, f.ResourceName, f.ResourcePatternType = kmsg.ACLResourceType(a.ResourceType), &a.ResourceName,
 		kmsg.ACLResourcePatternType(a.PatternType)
-	f.Principal, f.Host, f.Operation, f.PermissionType = &a.Principal, &a.Host, kmsg.ACLOperation(a.Operation),
-		kmsg.ACLPermissionType(a.Permission)
+	f.Principal = &a.Principal
+	f.Host = &a.Host
+	f.Operation = kmsg.ACLOperation(a.Operation)
+	f.PermissionType = kmsg.ACLPermissionType(a.Permission)
 	req.Filters = append(req.Filters, f)
 	resp, err := req.RequestWith(c, k.Client)
 	if err != nil {

@@ -129,7 +129,8 @@ func (c *call) findBackups() (s backupState, err error) {
 		return s, err
 	}
 	status, err := callAdmin[adminapi.BackupStatus](c, s.k, s.Coordinator, adminapi.BackupStatusOperation, nil)
-	if s.coordinatorErr = err; err == nil {
+	s.coordinatorErr = err
+	if err == nil {
 		s.BackupStatus, s.broker = status, s.Coordinator
 	}
 	return s, nil
@@ -243,7 +244,8 @@ func (c *call) createBackup(in view.NewBackup) (view.Done, error) {
 	if _, err := callAdmin[adminapi.BackupJob](c, s.k, s.broker, adminapi.BackupCreateOperation, adminapi.CreateBackup(in)); err != nil {
 		return view.Done{}, err
 	}
-	if done.Message = "A backup was started."; in.Name != "" {
+	done.Message = "A backup was started."
+	if in.Name != "" {
 		done.Message = fmt.Sprintf("Backup %s was started.", in.Name)
 	}
 	c.logChange(s.k, view.Event{Sentence: done.Message})

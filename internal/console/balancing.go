@@ -177,7 +177,8 @@ func (c *call) startBalancing(in view.StartBalancing) (view.Done, error) {
 				resting = append(resting, b.ID)
 			}
 		}
-		if done.Message = "The plan was executed. No broker is in maintenance."; len(resting) > 0 {
+		done.Message = "The plan was executed. No broker is in maintenance."
+		if len(resting) > 0 {
 			done.Message = fmt.Sprintf("The plan was executed. In maintenance: %s.", adminapi.BrokersText(resting))
 		}
 	}

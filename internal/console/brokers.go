@@ -46,7 +46,8 @@ func (k *cluster) brokerRows(m *sampler.Metadata) []view.BrokerRow {
 	for _, t := range m.Topics {
 		for number, p := range t.Partitions {
 			if i, ok := at[p.Leader]; ok && rows[i].In != unknownRate {
-				if rows[i].In += e.Get(t.Name, int32(number)).In; fresh.Partition(t, int32(number)).Stale {
+				rows[i].In += e.Get(t.Name, int32(number)).In
+				if fresh.Partition(t, int32(number)).Stale {
 					rows[i].In = unknownRate
 				}
 			}

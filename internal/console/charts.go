@@ -79,7 +79,8 @@ func sparkline(values []float64, n int) []float64 {
 	line := make([]float64, min(n, len(values)))
 	for i := range line {
 		part := values[i*len(values)/len(line) : (i+1)*len(values)/len(line)]
-		if line[i] = slices.Max(part); slices.Min(part) < 0 {
+		line[i] = slices.Max(part)
+		if slices.Min(part) < 0 {
 			line[i] = history.Unknown
 		}
 	}

@@ -48,7 +48,8 @@ func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 	}
 	assigned, idle := 0, 0
 	for _, m := range s.Members {
-		if assigned += len(m.Assigned); len(m.Assigned) == 0 {
+		assigned += len(m.Assigned)
+		if len(m.Assigned) == 0 {
 			idle++
 		}
 	}

@@ -72,7 +72,10 @@ func (c *call) learnFacts(q view.LearnQuery) (view.LearnFacts, error) {
 	e := k.Ends.Fresh(c, k.Now, sampler.LiveAge)
 	t := m.Topics[q.Topic]
 	if t != nil && len(t.Partitions) > 0 {
-		v.TopicExists, v.Partitions, v.ReplicationFactor, v.UnderReplicated = true, len(t.Partitions), t.ReplicationFactor, t.UnderReplicated
+		v.TopicExists = true
+		v.Partitions = len(t.Partitions)
+		v.ReplicationFactor = t.ReplicationFactor
+		v.UnderReplicated = t.UnderReplicated
 		records, _, _ := e.Records(t.Name, len(t.Partitions))
 		v.Records = view.Int64(records)
 		v.Partitioner = explainPartition([]byte(q.Key), int32(len(t.Partitions)))

@@ -116,7 +116,8 @@ func (p *queryPlan) message(r *kgo.Record) view.Message {
 	seen := decoded.forFilter()
 	for _, f := range p.fields {
 		text, ok := f.Text(seen)
-		if text = strings.ToValidUTF8(wording.Clip(text, previewBytes), "\uFFFD"); ok {
+		text = strings.ToValidUTF8(wording.Clip(text, previewBytes), "\uFFFD")
+		if ok {
 			m.Fields = append(m.Fields, &text)
 		} else {
 			m.Fields = append(m.Fields, nil)

@@ -71,7 +71,10 @@ func (r *partitionReader) position() int64 {
 // startWindow starts a new window that ends at next.
 func (r *partitionReader) startWindow() {
 	r.from = max(r.stop, r.next-r.window)
-	r.readTo, r.found, r.bytes, r.read = r.from, nil, 0, 0
+	r.readTo = r.from
+	r.found = nil
+	r.bytes = 0
+	r.read = 0
 }
 
 // nextFetch returns the position of the next fetch.

@@ -21,7 +21,10 @@ func payload(part decodedPart, n int) view.Payload {
 	if len(b) == 0 && !part.converted() { // with the schema ID in a header, zero bytes can be a message
 		return p
 	}
-	p.Format, p.Deserializer, p.Error, p.Schema = view.KindBinary, view.Deserializer(part.Format), part.problem, part.schema()
+	p.Format = view.KindBinary
+	p.Deserializer = view.Deserializer(part.Format)
+	p.Error = part.problem
+	p.Schema = part.schema()
 	shown := truncate(b, n)
 	p.Truncated = len(shown) < len(b)
 	if part.Format == serde.String || serde.IsText(b) {

@@ -63,7 +63,8 @@ func compareQuotaEntities(a, b view.QuotaEntity) int {
 	others := quotaParts(&b)
 	for i, p := range quotaParts(&a) {
 		x, y := *p.name, *others[i].name
-		if ranks = cmp.Or(ranks, rank(x)-rank(y)); x != nil && y != nil {
+		ranks = cmp.Or(ranks, rank(x)-rank(y))
+		if x != nil && y != nil {
 			names = cmp.Or(names, cmp.Compare(*x, *y))
 		}
 	}

@@ -47,7 +47,8 @@ func (k *cluster) markExactCounts(ctx context.Context, rows []view.TopicRow) {
 	var candidates []*view.TopicRow
 	for i := range rows {
 		r := &rows[i]
-		if r.Exact = r.Records == 0; r.Records > 0 && r.CleanupPolicy == "delete" && m != nil && m.Topics[r.Name] != nil {
+		r.Exact = r.Records == 0
+		if r.Records > 0 && r.CleanupPolicy == "delete" && m != nil && m.Topics[r.Name] != nil {
 			r.Exact = true
 			candidates = append(candidates, r)
 		}

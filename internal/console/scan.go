@@ -200,7 +200,8 @@ func (s *scan) matches(r *kgo.Record) bool {
 		err = errors.New(problem) // the decoded record might have matched
 	}
 	if err != nil {
-		if s.progress.Errors++; s.progress.Problem == "" {
+		s.progress.Errors++
+		if s.progress.Problem == "" {
 			s.progress.Problem = wording.Clip(err.Error(), 200)
 		}
 		return false

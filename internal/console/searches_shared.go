@@ -137,7 +137,8 @@ func (k *cluster) reserveSearch(ctx context.Context, topic searchTopic, key stri
 	fits := func() bool {
 		ofTopic, topicBytes, bytes := 0, size, size
 		for key, s := range others {
-			if bytes += len(configs[key]); s.Topic == topic.Topic {
+			bytes += len(configs[key])
+			if s.Topic == topic.Topic {
 				ofTopic++
 				topicBytes += len(configs[key])
 			}

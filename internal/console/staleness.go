@@ -54,14 +54,16 @@ func markGroupRow(f *sampler.Freshness, s *sampler.Group, row *view.GroupRow) {
 }
 
 func markGroup(f *sampler.Freshness, s *sampler.Group, v *view.Group) {
-	if markGroupRow(f, s, &v.GroupRow); v.StaleSince == nil {
+	markGroupRow(f, s, &v.GroupRow)
+	if v.StaleSince == nil {
 		return
 	}
 	v.In, v.Out, v.DrainMs = unknownRate, unknownRate, nil
 	for i := range v.Offsets {
 		o := &v.Offsets[i]
 		stale := f.Commits(s).With(f.End(sampler.TopicPartition{Topic: o.Topic, Partition: o.Partition}))
-		if o.StaleSince = staleSince(stale); stale.Stale {
+		o.StaleSince = staleSince(stale)
+		if stale.Stale {
 			o.In, o.Out, o.TimeBehind = unknownRate, unknownRate, nil
 		}
 	}
@@ -105,7 +107,8 @@ func (k *cluster) markOverview(m *sampler.Metadata, r health.Report, v *view.Ove
 	records, bytes := f.UserTopics(), sampler.Staleness{}
 	for i, b := range m.Brokers {
 		k.markBroker(f, b, &v.Brokers[i])
-		if bytes = bytes.With(f.Sizes(b.ID)); !b.Online {
+		bytes = bytes.With(f.Sizes(b.ID))
+		if !b.Online {
 			bytes = bytes.With(sampler.Staleness{Stale: true})
 		}
 	}
@@ -116,7 +119,8 @@ func (k *cluster) markOverview(m *sampler.Metadata, r health.Report, v *view.Ove
 	if g := k.Groups.Newest.Load(); g == nil || g.Incomplete && v.Groups == 0 {
 		v.Groups = -1
 	}
-	if v.BytesIncomplete = bytes.Stale; bytes.Stale && v.Bytes == 0 {
+	v.BytesIncomplete = bytes.Stale
+	if bytes.Stale && v.Bytes == 0 {
 		v.Bytes = -1
 	}
 	v.TopTopics = slices.DeleteFunc(v.TopTopics, func(t view.TopicRate) bool { return f.Topic(m.Topics[t.Topic]).Stale })

@@ -40,7 +40,8 @@ func (c *call) storage(q view.StorageQuery) (v view.Storage, err error) {
 	var calls errgroup.Group
 	calls.SetLimit(concurrency)
 	for i, b := range m.Brokers {
-		if errs[i] = errors.New("the broker is down or fenced"); b.Online {
+		errs[i] = errors.New("the broker is down or fenced")
+		if b.Online {
 			calls.Go(func() error {
 				statuses[i], errs[i] = adminapi.Call[adminapi.StorageStatus](ctx, k.Client.Broker(int(b.ID)), adminapi.StorageStatusOperation,
 					adminapi.StorageStatusQuery{Topic: q.Topic})

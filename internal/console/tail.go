@@ -260,7 +260,8 @@ func (t *tail) addRecovered(ctx context.Context, topic *sampler.Topic) {
 	// The end is read first, so that no record is missed between the two requests.
 	ends := t.k.ListOffsets(ctx, 0, want)
 	for p, end := range ends {
-		if want[p] = t.started.UnixMilli(); end.Err != nil {
+		want[p] = t.started.UnixMilli()
+		if end.Err != nil {
 			delete(want, p)
 		}
 	}

@@ -110,7 +110,8 @@ func taskAssignments(members []sampler.Member) map[sampler.Task]view.StreamsTask
 		}
 		update(m.Streams.TargetActive, func(_ sampler.Task, t *view.StreamsTask) { t.NextOwner = &i })
 		update(m.Streams.Active, func(_ sampler.Task, t *view.StreamsTask) {
-			if t.Owner = &i; t.NextOwner != nil && *t.NextOwner == i {
+			t.Owner = &i
+			if t.NextOwner != nil && *t.NextOwner == i {
 				t.NextOwner = nil
 			}
 		})

@@ -19,7 +19,10 @@ func (c *partitionChange) completeReassignment() {
 	if len(isr) == 0 || len(replicas) == 0 || containsOther(replicas, isr) {
 		return
 	}
-	c.isr, c.replicas, c.adding, c.removing = isr, replicas, nil, nil
+	c.isr = isr
+	c.replicas = replicas
+	c.adding = nil
+	c.removing = nil
 }
 
 // setAssignment adds any changes to the replicas and their directories to r.

@@ -79,7 +79,8 @@ func normalizeQuotaEntity(requested []wire.AlterClientQuotasRequestEntityData) q
 func quotaEntityKey(entity quotaEntity) string {
 	var key []byte
 	for _, p := range entity {
-		if key = strconv.AppendQuote(key, p.EntityType); p.EntityName != nil {
+		key = strconv.AppendQuote(key, p.EntityType)
+		if p.EntityName != nil {
 			key = strconv.AppendQuote(append(key, '='), *p.EntityName)
 		}
 	}

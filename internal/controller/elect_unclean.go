@@ -197,7 +197,10 @@ func (c *partitionChange) electUnclean() int32 {
 
 // mustWait reports whether the election of best has to wait for a replica that may be better.
 func (c *partitionChange) mustWait(e *uncleanElection, all []*uncleanCandidate, best *uncleanCandidate) bool {
-	known, missing, missingReachable, outranked := 0, false, false, false
+	known := 0
+	missing := false
+	missingReachable := false
+	outranked := false
 	for _, a := range all {
 		better := a.reported && !a.electable && a.outranks(best)
 		if a.reported {

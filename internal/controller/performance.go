@@ -56,7 +56,10 @@ func (p *performance) observe(name string, began, ended time.Duration) {
 				"The slowest event was %s, which took %.2f ms.",
 				over.Milliseconds(), p.events, ms(p.total)/float64(p.events), p.name, ms(p.slowest)))
 		}
-		p.periodStart, p.events, p.total, p.slowest = ended, 0, 0, 0
+		p.periodStart = ended
+		p.events = 0
+		p.total = 0
+		p.slowest = 0
 	}
 	p.events++
 	p.total += took

@@ -298,7 +298,8 @@ func (a *taskAssigner) leastLoaded(task *placement) *thread {
 	var seen []*taskProcess
 	for goal := a.bestDiversity(task); len(a.processes) > 0 && (best == nil || task.diversity(best) < goal); {
 		p, _ := heap.Pop(&a.processes).(*taskProcess)
-		if seen = append(seen, p); best == nil || task.diversity(p) > task.diversity(best) {
+		seen = append(seen, p)
+		if best == nil || task.diversity(p) > task.diversity(best) {
 			best = p
 		}
 	}

@@ -168,7 +168,8 @@ func (u *uniformBuilder) assignByRack() {
 				// Assign round-robin, so that no member gets all partitions of one topic.
 				i := members[0]
 				u.assignTo(i, p)
-				if members = members[1:]; len(u.parts[i]) < peers.quota {
+				members = members[1:]
+				if len(u.parts[i]) < peers.quota {
 					members = append(members, i)
 				}
 				inRack[at] = members

@@ -59,7 +59,10 @@ func (m *machine) describeConsumerGroup(id string) *wire.ConsumerGroupDescribeRe
 		return d
 	}
 	c := g.groupChange(nil) // read-only
-	d.GroupState, d.GroupEpoch, d.AssignmentEpoch, d.AssignorName = g.state(), g.epoch, g.targetEpoch, c.assignorName()
+	d.GroupState = g.state()
+	d.GroupEpoch = g.epoch
+	d.AssignmentEpoch = g.targetEpoch
+	d.AssignorName = c.assignorName()
 	for _, mem := range g.sortedMembers() {
 		meta := mem.meta
 		row := wire.ConsumerGroupDescribeResponseMember{

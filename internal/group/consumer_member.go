@@ -122,7 +122,8 @@ func (h *consumerHeartbeat) merge(old *wire.ConsumerGroupMemberMetadataValue) *w
 		updated.SubscribedTopicNames = sortedNames(h.SubscribedTopicNames)
 	}
 	if h.SubscribedTopicRegex != nil {
-		if updated.SubscribedTopicRegex = h.SubscribedTopicRegex; *h.SubscribedTopicRegex == "" {
+		updated.SubscribedTopicRegex = h.SubscribedTopicRegex
+		if *h.SubscribedTopicRegex == "" {
 			updated.SubscribedTopicRegex = nil
 		}
 	}

@@ -20,7 +20,8 @@ func (c *consumerState) countSubscriptions(topics []string, more int) {
 		switch {
 		case c.wanted[topic] <= 0:
 			delete(c.wanted, topic)
-			if delete(groups, c.id); len(groups) == 0 {
+			delete(groups, c.id)
+			if len(groups) == 0 {
 				delete(c.index, topic)
 			}
 		case groups == nil:

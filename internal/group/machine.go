@@ -73,8 +73,10 @@ func newMachine(partition int32, o *Options) *machine {
 func (m *machine) reset() {
 	m.state = *newState()
 	m.groups = map[string]*classicGroup{}
-	m.sessions, m.assigning, m.bursts, m.initializing = map[sessionKey]*consumerSession{}, map[string]bool{},
-		map[string]joinBurst{}, map[string]bool{}
+	m.sessions = map[sessionKey]*consumerSession{}
+	m.assigning = map[string]bool{}
+	m.bursts = map[string]joinBurst{}
+	m.initializing = map[string]bool{}
 	m.streamsSessions = map[string]*streamsSession{}
 	m.backup = backupMembers{}
 	m.ForgetOperations()

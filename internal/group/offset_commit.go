@@ -137,7 +137,8 @@ func (c *Coordinator) commitBatch(r *commitRequest, earlier wire.ErrorCode) wire
 	result := uniformCommitResult(earlier)
 	if earlier == wire.None {
 		decided, code := shard.Execute(c.partitions, r.groupID, func(m *machine, t *shard.Operation) commitResult { return m.commit(t, r) })
-		if result = decided; code != wire.None {
+		result = decided
+		if code != wire.None {
 			result = uniformCommitResult(code)
 		}
 	}

@@ -61,7 +61,8 @@ func (s *state) apply(offset int64, record shard.Record) (deleted string, err er
 
 func (s *state) applyOffsetCommit(offset int64, r *wire.Reader, value []byte, t *shard.Txn) error {
 	var key wire.OffsetCommitKey
-	if key.Decode(r, 0); r.Err() != nil {
+	key.Decode(r, 0)
+	if r.Err() != nil {
 		return fmt.Errorf("%w: key of an offset commit: %w", errBadRecord, r.Err())
 	}
 	if value == nil {
@@ -121,7 +122,8 @@ func (s *state) removeOffset(recordOffset int64, key *wire.OffsetCommitKey) {
 
 func (s *state) applyGroupMetadata(r *wire.Reader, value []byte) (deleted string, err error) {
 	var key wire.GroupMetadataKey
-	if key.Decode(r, 0); r.Err() != nil {
+	key.Decode(r, 0)
+	if r.Err() != nil {
 		return "", fmt.Errorf("%w: key of group metadata: %w", errBadRecord, r.Err())
 	}
 	if value == nil {
@@ -167,7 +169,8 @@ func decodeValue(record wire.Record, value []byte) error {
 	if r.Err() == nil && (version < lowest || version > highest) {
 		return fmt.Errorf("%w: unsupported version %d (supported: %d to %d)", errBadRecord, version, lowest, highest)
 	}
-	if record.Decode(r, version); r.Err() != nil {
+	record.Decode(r, version)
+	if r.Err() != nil {
 		return fmt.Errorf("%w: %w", errBadRecord, r.Err())
 	}
 	return nil

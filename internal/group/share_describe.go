@@ -52,7 +52,10 @@ func (m *machine) describeShareGroup(id string) *wire.ShareGroupDescribeResponse
 		d.ErrorCode, d.ErrorMessage = wire.GroupIdNotFound, &message
 		return d
 	}
-	d.GroupState, d.GroupEpoch, d.AssignmentEpoch, d.AssignorName = g.status().state, g.epoch, g.targetEpoch, "simple"
+	d.GroupState = g.status().state
+	d.GroupEpoch = g.epoch
+	d.AssignmentEpoch = g.targetEpoch
+	d.AssignorName = "simple"
 	if len(g.members) == 0 {
 		d.AssignmentEpoch = g.epoch // an empty group's assignment is always up to date
 	}

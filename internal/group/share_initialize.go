@@ -168,7 +168,8 @@ func (m *machine) initialized(t *shard.Operation, req *wire.InitializeShareGroup
 	if done {
 		t.Append(sharedTopicsRecord(g.id, next))
 	}
-	if c.epoch = max(c.epoch, resp.laterEpoch); done && len(g.members) > 0 || resp.laterEpoch >= g.epoch {
+	c.epoch = max(c.epoch, resp.laterEpoch)
+	if done && len(g.members) > 0 || resp.laterEpoch >= g.epoch {
 		c.newEpoch()
 		c.scheduleTarget()
 	}

@@ -69,10 +69,14 @@ func (m *machine) describeStreamsGroup(id string, withDescription bool) *describ
 		return d
 	}
 	t, assignor := g.streams.topology, stickyAssignorName
-	d.GroupState, d.GroupEpoch, d.AssignmentEpoch, d.AssignorName = g.status().state, g.epoch, g.targetEpoch, &assignor
+	d.GroupState = g.status().state
+	d.GroupEpoch = g.epoch
+	d.AssignmentEpoch = g.targetEpoch
+	d.AssignorName = &assignor
 	d.Topology = describedTopology(t.Topology, t.configure(m.topics()))
 	if withDescription {
-		if d.TopologyDescription, d.TopologyDescriptionStatus = t.description, descriptionAvailable; t.description == nil {
+		d.TopologyDescription, d.TopologyDescriptionStatus = t.description, descriptionAvailable
+		if t.description == nil {
 			d.TopologyDescriptionStatus = descriptionNotStored
 		}
 	}

@@ -109,7 +109,8 @@ func (s *state) applyStreamsGroup(key, value []byte) error {
 	case *wire.StreamsGroupMemberMetadataKey:
 		if c := s.streamsGroup(k.GroupId, v != nil); c != nil {
 			v, _ := v.(*wire.StreamsGroupMemberMetadataValue)
-			if c.setMeta(k.MemberId, commonMeta(v)); v != nil {
+			c.setMeta(k.MemberId, commonMeta(v))
+			if v != nil {
 				c.members[k.MemberId].streams = v
 			}
 		}

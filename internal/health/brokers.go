@@ -31,7 +31,8 @@ func (e *evaluation) checkUnreachable(b Brokers) {
 			causes = append(causes, fmt.Sprintf("Broker %d at %s.", broker.ID, broker.Failure))
 		}
 	}
-	if f.Cause = sentences(causes); len(causes) == 0 {
+	f.Cause = sentences(causes)
+	if len(causes) == 0 {
 		f.Cause = fmt.Sprintf("Bootstrap server %s.", b.Unreachable)
 	}
 	if b.Unreachable.Kind == FailedCertificate {

@@ -48,7 +48,8 @@ func GroupTool(groupType string) string {
 func (e *evaluation) checkGroups(groups []Group, blocked []BlockedGroup) {
 	add := func(f Finding, names []string, predicate string) {
 		f.Count, f.Group = len(names), names[0]
-		if f.Summary = "group " + names[0] + " is " + predicate; len(names) > 1 {
+		f.Summary = "group " + names[0] + " is " + predicate
+		if len(names) > 1 {
 			f.Summary = fmt.Sprintf("%d groups are %s", len(names), predicate)
 		}
 		if f.Command == nil {

@@ -45,7 +45,8 @@ func Evaluate(o Observations) Report {
 	groups, _ := use(e, "consumer groups", o.Groups, GroupStalled, LagGrowing)
 	blocked, _ := use(e, "transactions", o.Blocked, GroupBlocked)
 	connect, _ := use(e, "connectors", o.Connect, ConnectorFailed, ConnectUnreachable)
-	if e.Checked = append(e.Checked, StatusUnknown); brokers.Probed {
+	e.Checked = append(e.Checked, StatusUnknown)
+	if brokers.Probed {
 		e.Checked = append(e.Checked, ClusterUnreachable, BrokerUnreachable, BrokerIsolated)
 	}
 

@@ -112,7 +112,10 @@ func (d *Dirs) openDuplicate(t duplicateDir, topicID UUID) error {
 	p := t.partition
 	log, err := commitlog.Open(filepath.Join(p.dir.path, p.tp.String()), commitlog.Options{Env: &d.env, Config: d.cfg.logConfig(p.tp),
 		RecoveryPoint: t.recoveryPoint, LogStartOffset: t.startOffset, CleanShutdown: t.clean})
-	p.log, p.err, p.topicID, p.idKnown = log, err, topicID, true
+	p.log = log
+	p.err = err
+	p.topicID = topicID
+	p.idKnown = true
 	if err != nil && !errors.Is(err, commitlog.ErrCorrupt) {
 		d.fail(p.dir, err)
 	}

@@ -260,7 +260,8 @@ func (d *Dirs) writeRecoveryPoints(dd *dataDir, lower map[commitlog.TopicPartiti
 		if low, ok := lower[p.tp]; ok {
 			point = min(point, low)
 		}
-		if points[i] = point; point > 0 {
+		points[i] = point
+		if point > 0 {
 			c.add(p.tp, point)
 		}
 	}

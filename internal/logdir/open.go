@@ -168,7 +168,11 @@ func (d *Dirs) openLogs(dd *dataDir) error {
 	close(work)
 	wg.Wait()
 	dd.markUnknownStale(func(tp commitlog.TopicPartition) bool { return d.partitions[tp] != nil && d.partitions[tp].dir == dd })
-	dd.recoveryPoints, dd.startOffsets, dd.watermarks, dd.cleaned, dd.live = nil, nil, nil, nil, nil
+	dd.recoveryPoints = nil
+	dd.startOffsets = nil
+	dd.watermarks = nil
+	dd.cleaned = nil
+	dd.live = nil
 	select {
 	case err := <-errs:
 		return err

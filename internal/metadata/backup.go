@@ -142,7 +142,8 @@ func (e *Editor) applyBackup(r wire.Record) error {
 		if e.next.TopicByID(r.TopicId) == nil {
 			return fmt.Errorf("%w: unknown topic ID %v", ErrMismatch, r.TopicId)
 		}
-		if touch(&e.touched.restored, r.TopicId); r.Finished {
+		touch(&e.touched.restored, r.TopicId)
+		if r.Finished {
 			e.next.restored.remove(e.owner, r.TopicId)
 		} else {
 			e.next.restored.set(e.owner, r.TopicId, struct{}{})

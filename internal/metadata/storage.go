@@ -178,7 +178,8 @@ func (i *Image) writeStorage(yield func(wire.Record) bool) bool {
 	}
 	r := new(wire.RemoteLogRecord)
 	for key, l := range i.RemoteLogs() {
-		if *r = l.Record(key); !yield(r) {
+		*r = l.Record(key)
+		if !yield(r) {
 			return false
 		}
 	}

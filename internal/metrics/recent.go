@@ -37,9 +37,14 @@ func (s *samples) rotateLocked(now time.Time) {
 	case s.began.IsZero():
 		s.began, s.beforeEmpty = now, true
 	case passed >= 2*recentSpan:
-		s.began, s.now, s.before, s.beforeEmpty = now, sample{}, sample{}, true
+		s.began = now
+		s.now = sample{}
+		s.before = sample{}
+		s.beforeEmpty = true
 	case passed >= recentSpan:
-		s.began, s.now, s.before, s.beforeEmpty = s.began.Add(recentSpan), sample{}, s.now, false
+		s.began = s.began.Add(recentSpan)
+		s.before, s.beforeEmpty = s.now, false
+		s.now = sample{}
 	}
 }
 

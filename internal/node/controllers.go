@@ -61,7 +61,10 @@ func (n *Node) quorumOptions(log *slog.Logger) quorum.Options {
 func (n *Node) openController(plan bootstrap.Plan) (err error) {
 	relay := &role{}
 	o := n.quorumOptions(n.logger(logging.Quorum))
-	o.RaftID, o.Voters, o.Static, o.Rejoin = plan.RaftID, plan.Voters, plan.Static, plan.Rejoin
+	o.RaftID = plan.RaftID
+	o.Voters = plan.Voters
+	o.Static = plan.Static
+	o.Rejoin = plan.Rejoin
 	o.Role, o.Failed = relay, n.quorumFailed
 	if !n.cfg.IsStandalone() {
 		n.network = n.newNetwork()

@@ -49,7 +49,8 @@ func (n *Node) storeHealth(image *metadata.Image, now time.Time) []health.Object
 		status = n.remote.Status(adminapi.StorageStatusQuery{})
 	}
 	o, restore := status.Observe(n.cfg.NodeID(), now), n.remote.RestoreStatus()
-	if o.Restore = restore.Observe(); status.ReportsBackups(o.Broker) {
+	o.Restore = restore.Observe()
+	if status.ReportsBackups(o.Broker) {
 		o.Backups = new(n.backupStatus()).Observe(&restore, now)
 	}
 	return []health.ObjectStore{o}

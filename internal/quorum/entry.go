@@ -131,7 +131,8 @@ func confChangeData(raw []byte) ([]byte, error) {
 	}
 	var rec wire.VotersRecord
 	r := wire.NewReader(value)
-	if rec.Decode(r, 0); r.Err() != nil {
+	rec.Decode(r, 0)
+	if r.Err() != nil {
 		return nil, fmt.Errorf("%w: %w", errEntry, r.Err())
 	}
 	plain := rec.Append(nil, 0)

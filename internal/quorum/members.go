@@ -227,7 +227,8 @@ func appendConfig(dst []byte, ms members, mode Mode) []byte {
 func decodeConfig(b []byte) (ms members, mode Mode, err error) {
 	if len(b) > 0 && b[0] == configVersion {
 		r := wire.NewReader(b[1:])
-		if mode = (Mode{Dynamic: r.Bool(), Recoveries: r.Uint32()}); r.Err() != nil {
+		mode = (Mode{Dynamic: r.Bool(), Recoveries: r.Uint32()})
+		if r.Err() != nil {
 			return nil, mode, fmt.Errorf("failed to decode the quorum mode: %w", r.Err())
 		}
 		b = r.Rest()

@@ -155,7 +155,10 @@ func decodePeerState(w *wire.RaftMessagesResponse) (s PeerState, err error) {
 	s = PeerState{LeaderID: w.State.LeaderId, LastEpoch: w.State.LastEpoch, LastIndex: uint64(w.State.LastIndex)}
 	r := wire.NewReader(w.Detail)
 	s.ClusterID, s.NodeID = r.CompactString(), r.Int32()
-	s.Term, s.Replicated, s.Admitted, s.First = uint64(r.Int64()), uint64(r.Int64()), uint64(r.Int64()), uint64(r.Int64())
+	s.Term = uint64(r.Int64())
+	s.Replicated = uint64(r.Int64())
+	s.Admitted = uint64(r.Int64())
+	s.First = uint64(r.Int64())
 	s.Active, s.Rejoining, s.InUse = r.Bool(), r.Bool(), r.Bool()
 	n := r.UVarint()
 	if n > maxFingerprints || s.First > maxIndex {

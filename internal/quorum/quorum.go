@@ -150,7 +150,10 @@ func (q *Quorum) open() error {
 	if err != nil {
 		return err
 	}
-	q.disk, q.table, q.hard, q.snapshots = d, st.table, st.hard, st.snapshots
+	q.disk = d
+	q.table = st.table
+	q.hard = st.hard
+	q.snapshots = st.snapshots
 	if n := len(st.snapshots); n > 0 {
 		q.setConfLocked(st.applied, st.snapshots[n-1].Members, st.snapshots[n-1].Mode)
 	} else {

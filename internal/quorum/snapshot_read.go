@@ -120,7 +120,8 @@ func (r *snapshotReader) header() (snapshotHeader, error) {
 func decodeSnapshotHeader(id SnapshotID, value []byte) (snapshotHeader, error) {
 	var rec wire.SnapshotHeaderRecord
 	r := wire.NewReader(value)
-	if rec.Decode(r, 0); r.Err() != nil {
+	rec.Decode(r, 0)
+	if r.Err() != nil {
 		return snapshotHeader{}, fmt.Errorf("%w: header: %w", errSnapshot, r.Err())
 	}
 	tag, err := findTag(value, len(rec.Append(nil, 0))-1)

@@ -184,7 +184,10 @@ func (s *NetworkSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	defer s.mu.Unlock()
 	switch {
 	case err != nil:
-		s.unresponsive, s.unresponsiveEpoch, s.skipped, s.at = s.at, s.epoch, 0, ""
+		s.unresponsive = s.at
+		s.unresponsiveEpoch = s.epoch
+		s.skipped = 0
+		s.at = ""
 		s.verified = ""
 	case f.LeaderID < 0:
 		s.at = "" // the controller has no leader and may be partitioned

@@ -126,7 +126,10 @@ func (q *Quorum) Status() Status {
 // describeLocked fills in the fields of st that describe this node.
 func (q *Quorum) describeLocked(st *Status) {
 	term, _ := q.table.term(q.table.lastIndex())
-	st.LogEndEpoch, st.Vote, st.Changing, st.State = int32(term), -1, q.confWait != nil, "follower"
+	st.LogEndEpoch = int32(term)
+	st.Vote = -1
+	st.Changing = q.confWait != nil
+	st.State = "follower"
 	if m := q.members.find(q.hard.Vote); m != nil {
 		st.Vote, st.VoteDirectory = m.NodeID, m.DirectoryID
 		if m.RaftID == q.opts.RaftID {

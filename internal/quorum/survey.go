@@ -110,7 +110,8 @@ func (q *Quorum) runSurveys() {
 		q.mu.Lock()
 		urgent := q.survey.holding || q.hard.Lost
 		due := q.failed == nil && (urgent || q.lead == 0 || q.survey.requested)
-		if q.survey.requested = false; q.lead != 0 {
+		q.survey.requested = false
+		if q.lead != 0 {
 			q.survey.inUseSince = time.Time{}
 		}
 		progress := q.lead != 0
@@ -298,7 +299,8 @@ func (q *Quorum) followLocked(leader *PeerState) {
 	if q.lead != 0 || !q.checkVoterSetLocked(leader) {
 		return
 	}
-	if q.checkDuplicateLocked(leader.InUse); q.failed != nil {
+	q.checkDuplicateLocked(leader.InUse)
+	if q.failed != nil {
 		return
 	}
 	me := leader.Member(q.opts.NodeID)

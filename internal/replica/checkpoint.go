@@ -87,7 +87,8 @@ func (c *Checkpoint) Pause() {
 	defer c.set.pauseMu.Unlock()
 	c.mu.Lock()
 	first := !c.spent
-	if c.spent = true; first {
+	c.spent = true
+	if first {
 		c.paused.Store(true)
 	}
 	c.mu.Unlock()

@@ -144,7 +144,8 @@ func (p *Partition) read(q clientRead) (records commitlog.Slice, aborted []commi
 			return p.readRemote(q)
 		}
 		r, corrupt := p.remote.Load(), errors.Is(err, commitlog.ErrCorrupt)
-		if err = p.readError(err); corrupt && r != nil && q.offset < r.EndOffset {
+		err = p.readError(err)
+		if corrupt && r != nil && q.offset < r.EndOffset {
 			return p.readRemote(q) // the uploaded copy was verified
 		}
 		return records, nil, err

@@ -61,7 +61,8 @@ func (fp *followedPartition) extendSpacePause() {
 	if fp.spacePauses == 0 || !fp.backoff.expired() {
 		return
 	}
-	if fp.spacePauses--; fp.admit(0) {
+	fp.spacePauses--
+	if fp.admit(0) {
 		fp.spacePauses = 0
 	}
 	if fp.spacePauses > 0 {

@@ -207,11 +207,17 @@ func (f *Fetch) Finish(nowMs int64) {
 	clear(f.requested)
 	clear(f.Results)
 	f.Results = f.Results[:0]
-	f.img, f.list, f.mayRead, f.admit = nil, partList{}, nil, nil
+	f.img = nil
+	f.list = partList{}
+	f.mayRead = nil
+	f.admit = nil
 	clear(f.entries)
 	f.entries = f.entries[:0]
 	if cap(f.requested) > keepParts || cap(f.Results) > keepParts {
-		f.requested, f.Results, f.waits, f.entries = nil, nil, nil, nil
+		f.requested = nil
+		f.Results = nil
+		f.waits = nil
+		f.entries = nil
 	}
 	f.set.fetches.Put(f)
 }

@@ -55,7 +55,10 @@ func (fp *FetchPart) key() partKey {
 // update stores the parameters of the client's latest request.
 func (fp *FetchPart) update(p *wire.FetchRequestFetchPartition) {
 	fp.offset, fp.maxBytes, fp.leaderEpoch = p.FetchOffset, p.PartitionMaxBytes, p.CurrentLeaderEpoch
-	fp.lastEpoch, fp.logStart, fp.durable, fp.fresh = p.LastFetchedEpoch, p.LogStartOffset, p.HighWatermark, true
+	fp.lastEpoch = p.LastFetchedEpoch
+	fp.logStart = p.LogStartOffset
+	fp.durable = p.HighWatermark
+	fp.fresh = true
 	fp.sequential, fp.condition = fp.readTo > 0 && fp.offset == fp.readTo, p.ReplicaDirectoryId
 }
 

@@ -149,7 +149,10 @@ func (f *fetcher) applyCommands() {
 		if fp != nil && fp.role != o.role {
 			// A new leader may have purged different tombstones, and its log may be intact.
 			f.cancelRebuild(fp)
-			fp.copiedSince, fp.repairAfterMs, fp.download, fp.start = nil, 0, nil, nil
+			fp.copiedSince = nil
+			fp.repairAfterMs = 0
+			fp.download = nil
+			fp.start = nil
 		}
 		if fp != nil && fp.p != o.p {
 			f.drop(fp) // the replica was recreated with a new log

@@ -188,7 +188,10 @@ func (in *frameBuffer) release() {
 func (in *frameBuffer) detach(frame []byte) (request []byte, own *buffer, held int) {
 	if len(frame) > readBufBytes && in.pending() == 0 {
 		own, held = in.buf, in.held
-		in.buf, in.held, in.at, in.have = nil, 0, 0, 0
+		in.buf = nil
+		in.held = 0
+		in.at = 0
+		in.have = 0
 		return frame, own, held
 	}
 	own = in.pool.get(len(frame))

@@ -113,7 +113,8 @@ func (a *acquirer) archive(first, last int64) {
 		return
 	}
 	// The gap exceeds the in-flight window. Skip all of it if no earlier records are in flight.
-	if r.compact(); len(r.ranges) == 0 && first <= r.end {
+	r.compact()
+	if len(r.ranges) == 0 && first <= r.end {
 		r.start, r.end = last+1, last+1
 	}
 }

@@ -170,7 +170,8 @@ func (f *fetchState) run(maxWait time.Duration) {
 	defer f.leave()
 	defer func() { f.out.Waited = rt.Monotonic() - begin }()
 	for {
-		if f.await(); f.poll(false) {
+		f.await()
+		if f.poll(false) {
 			return
 		}
 		if f.await() {

@@ -67,7 +67,10 @@ func (m *machine) Loaded(int64) {
 // Unloaded implements shard.Machine.
 func (m *machine) Unloaded(error) {
 	m.ForgetOperations()
-	m.states, m.end, m.kept, m.missing = map[stateKey]*partitionState{}, 0, 0, nil
+	m.states = map[stateKey]*partitionState{}
+	m.end = 0
+	m.kept = 0
+	m.missing = nil
 	m.ended, m.endedBefore = map[stateKey]endedState{}, 0
 }
 

@@ -64,7 +64,8 @@ func (m *machine) forgetTopics(t *shard.Operation) {
 		if m.o.Exists(k.topic, k.partition) {
 			continue
 		}
-		if missing[k.topic] = true; m.missing[k.topic] && len(t.Records) < maxTombstones {
+		missing[k.topic] = true
+		if m.missing[k.topic] && len(t.Records) < maxTombstones {
 			t.Append(tombstone(k))
 		}
 	}

@@ -174,7 +174,8 @@ func (l *Leader) end(s *session) {
 	defer l.mu.Unlock()
 	delete(l.sessions, s.key)
 	rest := slices.DeleteFunc(l.byConn[s.conn], func(x *session) bool { return x == s })
-	if l.byConn[s.conn] = rest; len(rest) == 0 {
+	l.byConn[s.conn] = rest
+	if len(rest) == 0 {
 		delete(l.byConn, s.conn)
 	}
 }

@@ -99,7 +99,10 @@ func (m *Manager) instance(s *Session, c *Client, id wire.UUID, nowMs int64) *in
 		in = &instance{key: key, version: noVersion}
 	}
 	if in.version != m.version {
-		in.version, in.assignment, in.exchange, in.origin = m.version, m.assign(c, id), newExchange(), s.id
+		in.version = m.version
+		in.assignment = m.assign(c, id)
+		in.exchange = newExchange()
+		in.origin = s.id
 		m.store.dropUnrequested(in)
 	}
 	s.current, in.session, in.seenMs = in, s.id, nowMs

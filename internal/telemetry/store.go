@@ -109,7 +109,8 @@ func (s *store) touch(in *instance, c *Client) {
 	if a == nil {
 		a = &account{name: name}
 	}
-	if in.labels = clientLabels(in.key, c); !s.reserve(a, 2*in.units("")) {
+	in.labels = clientLabels(in.key, c)
+	if !s.reserve(a, 2*in.units("")) {
 		return
 	}
 	in.account, in.element, in.series = a, a.instances.PushBack(in), map[string]*series{}
@@ -147,7 +148,8 @@ func (s *store) remove(in *instance) {
 	}
 	a := in.account
 	s.charge(a, -2*in.units(""))
-	if a.instances.Remove(in.element); a.instances.Len() == 0 {
+	a.instances.Remove(in.element)
+	if a.instances.Len() == 0 {
 		delete(s.accounts, a.name)
 	}
 	delete(s.instances, in.key)

@@ -124,7 +124,8 @@ func (m *Manager) view(p *partition) (view, bool) {
 	v.replica.ResumeRecovery()
 	v.epoch, v.leads = v.replica.Leads()
 	mp := image.TopicByID(p.key.TopicID).Partition(p.key.Partition)
-	if v.partitionEpoch = mp.PartitionEpoch; !v.leads && mp.Leader == m.o.BrokerID {
+	v.partitionEpoch = mp.PartitionEpoch
+	if !v.leads && mp.Leader == m.o.BrokerID {
 		v.epoch, v.recovering = mp.LeaderEpoch, true
 	}
 	return v, current

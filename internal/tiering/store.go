@@ -34,7 +34,8 @@ func (m *Manager) probe() {
 	h, next := m.storage.Health(), probeInterval
 	if first || restored || h.Err != nil || before != nil || m.wallTime().Sub(h.LastSuccess).Abs() >= probeInterval {
 		if err := m.check(); err != nil && m.ctx.Err() == nil {
-			if next = failingProbeInterval; first || h.Err == nil && before == nil {
+			next = failingProbeInterval
+			if first || h.Err == nil && before == nil {
 				m.o.Log.Error("The object store failed a test; uploads and reads of remote records will fail", "url", m.url(), "err", err)
 			}
 		}

@@ -88,7 +88,8 @@ func (tx *transaction) end(nowMs int64, commit, bump bool, spare int64) *transac
 		next.status = prepareCommit
 	}
 	if bump {
-		if next.producer.Epoch++; tx.producer.Epoch >= maxProducerEpoch {
+		next.producer.Epoch++
+		if tx.producer.Epoch >= maxProducerEpoch {
 			next.nextID = spare
 		}
 	}

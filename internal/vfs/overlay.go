@@ -205,7 +205,8 @@ func (o *Overlay) ReadDir(dir string) ([]fs.DirEntry, error) {
 		}
 	}
 	for name, child := range n.entries {
-		if delete(all, name); child != nil {
+		delete(all, name)
+		if child != nil {
 			all[name] = fs.FileInfoToDirEntry(memInfo{name: name, size: child.size, dir: child.dir})
 		}
 	}

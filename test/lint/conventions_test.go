@@ -2,7 +2,10 @@ package lint_test
 
 import (
 	"go/ast"
+	"go/token"
+	"go/types"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -67,4 +70,45 @@ func TestNoSleepingTests(t *testing.T) {
 			return true
 		})
 	}
+}
+
+// TestStatementsDoOneThing rejects two forms that hide a change of state in production code: a statement in an if header that the
+// condition does not use, and an assignment of four or more values.
+func TestStatementsDoOneThing(t *testing.T) {
+	for _, s := range sources(t) {
+		if s.internalPackage() == "" || s.test() || ast.IsGenerated(s.syntax) {
+			continue
+		}
+		ast.Inspect(s.syntax, func(n ast.Node) bool {
+			switch n := n.(type) {
+			case *ast.IfStmt:
+				if !conditionUsesHeader(n) {
+					t.Errorf("%s: move the statement out of the if header", s.at(n))
+				}
+			case *ast.AssignStmt:
+				if len(n.Rhs) >= 4 {
+					t.Errorf("%s: split this assignment of %d values", s.at(n), len(n.Rhs))
+				}
+			}
+			return true
+		})
+	}
+}
+
+func conditionUsesHeader(n *ast.IfStmt) bool {
+	used := func(target ast.Expr) bool {
+		for part := range ast.Preorder(n.Cond) {
+			if e, ok := part.(ast.Expr); ok && types.ExprString(e) == types.ExprString(target) {
+				return true
+			}
+		}
+		return false
+	}
+	switch header := n.Init.(type) {
+	case *ast.AssignStmt:
+		return header.Tok == token.DEFINE || slices.ContainsFunc(header.Lhs, used)
+	case *ast.IncDecStmt:
+		return used(header.X)
+	}
+	return n.Init == nil
 }

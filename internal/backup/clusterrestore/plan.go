@@ -152,7 +152,8 @@ func (p *planner) addTopics() error {
 	matched := false
 	for t := range p.from.Image.Topics() {
 		selected := p.Topics == nil || p.Topics.MatchString(t.Name)
-		if matched = matched || selected; !selected && !metadata.InternalTopic(t.Name) && t.Name != schemasTopic {
+		matched = matched || selected
+		if !selected && !metadata.InternalTopic(t.Name) && t.Name != schemasTopic {
 			continue
 		}
 		if err := p.addTopic(t); err != nil {
@@ -200,7 +201,8 @@ func (p *planner) addTopic(t *metadata.Topic) error {
 	if len(p.addResource(metadata.Resource{Type: metadata.TopicResource, Name: t.Name}, configs)) > 0 {
 		p.lowerMinISR = append(p.lowerMinISR, t.Name)
 	}
-	if p.Summary.Topics++; config.IsTiered(configs) {
+	p.Summary.Topics++
+	if config.IsTiered(configs) {
 		p.Summary.Tiered = append(p.Summary.Tiered, t.Name)
 	}
 	if excluded {

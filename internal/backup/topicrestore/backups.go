@@ -94,7 +94,8 @@ func (r *Restorer) deletedTopics(image *metadata.Image) iter.Seq2[deletedTopic, 
 	backups := slices.DeleteFunc(image.Backups(), func(b metadata.Backup) bool { return !b.Complete })
 	keys := make([]succession, len(backups))
 	for i, b := range backups {
-		if keys[i].backup = b.ID; i > 0 {
+		keys[i].backup = b.ID
+		if i > 0 {
 			keys[i-1].next = b.ID
 		}
 	}
@@ -127,7 +128,8 @@ func (r *Restorer) deletedTopics(image *metadata.Image) iter.Seq2[deletedTopic, 
 				r.mu.Unlock()
 			}
 			for _, t := range topics {
-				if t.Backup, t.Deleted = describe(b), true; image.TopicByID(t.id) == nil && !yield(deletedTopic{t.BackupTopic, b}, nil) {
+				t.Backup, t.Deleted = describe(b), true
+				if image.TopicByID(t.id) == nil && !yield(deletedTopic{t.BackupTopic, b}, nil) {
 					return
 				}
 			}

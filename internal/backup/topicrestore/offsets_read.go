@@ -124,10 +124,12 @@ func (r *offsetReplay) decode(k, v []byte) (key offsetKey, value *wire.OffsetCom
 		return key, nil, false, nil
 	}
 	var decoded wire.OffsetCommitKey
-	if decoded.Decode(in, 0); in.Err() != nil || decoded.Topic != r.topic.Name || r.topic.Partition(decoded.Partition) == nil {
+	decoded.Decode(in, 0)
+	if in.Err() != nil || decoded.Topic != r.topic.Name || r.topic.Partition(decoded.Partition) == nil {
 		return key, nil, false, in.Err()
 	}
-	if key = (offsetKey{decoded.Group, decoded.Partition}); v == nil {
+	key = (offsetKey{decoded.Group, decoded.Partition})
+	if v == nil {
 		return key, nil, true, nil
 	}
 	record, _, err := wire.DecodeGroupRecordValue(offsetCommit, v)
@@ -156,11 +158,13 @@ func (r *offsetReplay) dropPending(key offsetKey, position int64) {
 
 func (r *offsetReplay) end(txn offsetTxn, commit bool) {
 	p := r.pending[txn]
-	if delete(r.pending, txn); p == nil {
+	delete(r.pending, txn)
+	if p == nil {
 		return
 	}
 	for key, v := range p.values {
-		if p.remove(key); commit {
+		p.remove(key)
+		if commit {
 			r.commit(key, v)
 		}
 	}

@@ -62,7 +62,8 @@ func applyTransaction(byID map[string]preparedCommit, key, value []byte) error {
 	if err != nil || !ok {
 		return ignoreUnknownType(err)
 	}
-	if delete(byID, k.TransactionalId); value == nil {
+	delete(byID, k.TransactionalId)
+	if value == nil {
 		return nil
 	}
 	if decoded, _, err = wire.DecodeTransactionRecordValue(k.RecordType(), value); err != nil {

@@ -138,7 +138,10 @@ func (t *aclTool) addTo(r aclRules) error {
 	for _, e := range missing {
 		c := kmsg.NewCreateACLsRequestCreation()
 		c.ResourceType, c.ResourceName, c.ResourcePatternType = r.kind, r.name, r.pattern
-		c.Principal, c.Host, c.Operation, c.PermissionType = e.principal, e.host, kmsg.ACLOperation(e.operation), e.permission
+		c.Principal = e.principal
+		c.Host = e.host
+		c.Operation = kmsg.ACLOperation(e.operation)
+		c.PermissionType = e.permission
 		req.Creations = append(req.Creations, c)
 	}
 	resp, err := admin.Call[*kmsg.CreateACLsResponse](t.admin, "createAcls", req)
@@ -197,7 +200,10 @@ func (t *aclTool) removeFrom(r aclRules) error {
 	}
 	for _, e := range r.entries {
 		f := filter()
-		f.Principal, f.Host, f.Operation, f.PermissionType = &e.principal, &e.host, kmsg.ACLOperation(e.operation), e.permission
+		f.Principal = &e.principal
+		f.Host = &e.host
+		f.Operation = kmsg.ACLOperation(e.operation)
+		f.PermissionType = e.permission
 	}
 	if len(r.entries) == 0 {
 		filter()

@@ -73,7 +73,10 @@ func (a *Client) ListOffsetsAt(partitions []TopicPartition, timestamp int64, iso
 		rt.Topic = topic
 		for _, id := range ids {
 			rp := kmsg.NewListOffsetsRequestTopicPartition()
-			rp.Partition, rp.Timestamp, rp.MaxNumOffsets, rp.CurrentLeaderEpoch = id, timestamp, 1, -1
+			rp.Partition = id
+			rp.Timestamp = timestamp
+			rp.MaxNumOffsets = 1
+			rp.CurrentLeaderEpoch = -1
 			rt.Partitions = append(rt.Partitions, rp)
 		}
 		req.Topics = append(req.Topics, rt)

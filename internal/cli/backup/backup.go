@@ -324,7 +324,8 @@ func (b *backups) delete(args []string) error {
 		uncertain = found != nil // the request may have taken effect although it failed
 		return err
 	})
-	if b.meter.Clear(); err == nil {
+	b.meter.Clear()
+	if err == nil {
 		b.env.Outf("Deleted backup %s.\n", name)
 	}
 	return err

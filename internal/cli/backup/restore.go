@@ -47,7 +47,8 @@ func (s *storage) restoreProgress() (total adminapi.RestoreStatus, byBroker map[
 			continue
 		}
 		v := r.value
-		if byBroker[r.id] = v; v.Error != "" {
+		byBroker[r.id] = v
+		if v.Error != "" {
 			problems = append(problems, fmt.Sprintf("Broker %d: %s", r.id, v.Error))
 		}
 		total.SourceURL, total.BackupTimeMs = cmp.Or(total.SourceURL, v.SourceURL), max(total.BackupTimeMs, v.BackupTimeMs)

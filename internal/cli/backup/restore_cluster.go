@@ -102,7 +102,8 @@ func (r *clusterRestore) run() error {
 	req.Store, req.SourceURL = store.Store, store.URL
 	req.Verify.Progress = func(p catalog.Progress) { meter.ShowBytes("Checking the backup", p) }
 	result, err := clusterrestore.Prepare(ctx, req)
-	if meter.Clear(); err != nil {
+	meter.Clear()
+	if err != nil {
 		return fmt.Errorf("Nothing was restored: %w.", backupstore.Advise(err))
 	}
 	r.printSummary(req, result)

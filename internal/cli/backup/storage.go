@@ -243,7 +243,8 @@ func (s *storage) printTopics(first *adminapi.StorageStatus, statuses []*adminap
 		}
 	}
 	topics := adminapi.SumTopics(statuses)
-	if s.env.Outln(""); len(topics) == 0 {
+	s.env.Outln("")
+	if len(topics) == 0 {
 		if healthy { // otherwise, the leaders of tiered topics may not have reported them
 			s.env.Outln("No topic is tiered. To tier one, set remote.storage.enable=true on it.")
 		}

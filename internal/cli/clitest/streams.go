@@ -43,7 +43,10 @@ func (m StreamsMember) Join(t testing.TB, bootstrap string) (leave func()) {
 		t.Fatal(err)
 	}
 	req := kmsg.NewPtrStreamsGroupHeartbeatRequest()
-	req.Group, req.MemberID, req.ProcessID, req.RebalanceTimeoutMillis = m.Group, "member-of-"+m.Process, &m.Process, 60_000
+	req.Group = m.Group
+	req.MemberID = "member-of-" + m.Process
+	req.ProcessID = &m.Process
+	req.RebalanceTimeoutMillis = 60_000
 	req.Topology = &kmsg.StreamsGroupHeartbeatRequestTopology{Subtopologies: m.Topology}
 	req.ActiveTasks, req.StandbyTasks, req.WarmupTasks = []kmsg.TaskIDs{}, []kmsg.TaskIDs{}, []kmsg.TaskIDs{}
 	if err := heartbeat(client, req); err != nil {

@@ -107,7 +107,8 @@ func (t *streamsGroupsTool) deleteGroups() error {
 			failed = append(failed, fmt.Sprintf("* Group '%s' could not be deleted due to: %s", g, java.ExceptionLine(err)))
 			continue
 		}
-		if deleted = append(deleted, g); len(topics) > 0 {
+		deleted = append(deleted, g)
+		if len(topics) > 0 {
 			deletedInternal[g] = topics
 		}
 	}

@@ -229,7 +229,8 @@ func (n *NodeAccess) controllers(listener string, secured bool) []Endpoint {
 	for _, entry := range config.SplitList(quorum) {
 		address := entry[strings.Index(entry, "@")+1:]
 		e := Endpoint{Name: "controller", Address: address, HostPort: address, Encrypted: n.protocol(listener) == "SSL", Foreign: true}
-		if e.Access = "anyone who can connect"; secured || !Loopback(address) {
+		e.Access = "anyone who can connect"
+		if secured || !Loopback(address) {
 			e.Open = "the broker connects to the controller or ZooKeeper stand-in at " + address + " without authentication, " +
 				"so any client that reaches it can change topics, ACLs and users; use controllers with a secured listener"
 		}

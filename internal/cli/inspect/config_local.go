@@ -157,7 +157,10 @@ func (c *LocalConfig) setting(name string) Setting {
 	s := Setting{Name: name, Source: FromDefault}
 	if slices.Contains(c.unknown, name) {
 		// An unknown key may be a plug-in's password.
-		s.Source, s.From, s.Sensitive, s.Note = c.source[name], c.From[name], true, "unknown, ignored"
+		s.Source = c.source[name]
+		s.From = c.From[name]
+		s.Sensitive = true
+		s.Note = "unknown, ignored"
 		return s
 	}
 	s.describe()

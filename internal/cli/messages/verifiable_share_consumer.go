@@ -185,7 +185,8 @@ func (c *verifiableShareConsumer) received(records []*kgo.Record) error {
 		}
 		status := c.outcome(recordPosition{p, r.Offset})
 		c.client.MarkAcks(status, r)
-		if offsets[p] = append(offsets[p], r.Offset); status == kgo.AckRenew {
+		offsets[p] = append(offsets[p], r.Offset)
+		if status == kgo.AckRenew {
 			c.renewed = append(c.renewed, r)
 		}
 		counts[p].add(status)
@@ -264,8 +265,10 @@ func (c *verifiableShareConsumer) results(offsets map[partitionEvent][]int64, co
 	for p, taken := range offsets {
 		e.Count += len(taken)
 		if n := counts[p]; e.Types != nil {
-			e.Types.Accept, e.Types.Reject, e.Types.Renew, e.Types.Release = e.Types.Accept+n.Accept, e.Types.Reject+n.Reject,
-				e.Types.Renew+n.Renew, e.Types.Release+n.Release
+			e.Types.Accept += n.Accept
+			e.Types.Reject += n.Reject
+			e.Types.Renew += n.Renew
+			e.Types.Release += n.Release
 		}
 	}
 	c.events.write("offsets_acknowledged", e)

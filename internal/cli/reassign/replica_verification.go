@@ -205,7 +205,10 @@ func (v *replicaVerifier) fetchAll(ctx context.Context) (map[admin.TopicPartitio
 
 func (v *replicaVerifier) request(partitions []admin.TopicPartition) kmsg.Request {
 	req := kmsg.NewPtrFetchRequest()
-	req.MaxWaitMillis, req.MinBytes, req.MaxBytes, req.SessionEpoch = int32(v.maxWaitMs), 1, 0x7fffffff, -1
+	req.MaxWaitMillis = int32(v.maxWaitMs)
+	req.MinBytes = 1
+	req.MaxBytes = 0x7fffffff
+	req.SessionEpoch = -1
 	slices.SortFunc(partitions, admin.ComparePartitions)
 	for _, tp := range partitions {
 		if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != tp.Topic {

@@ -40,7 +40,8 @@ func lastRecords(ctx context.Context, cluster *admin.Client, topic string, n int
 			if err = cmp.Or(err, ctx.Err()); err != nil {
 				return nil, err
 			}
-			if tail.next = from; len(read) > 0 {
+			tail.next = from
+			if len(read) > 0 {
 				tail.oldest = read[0]
 			}
 			records = append(records, read...)

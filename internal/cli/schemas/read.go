@@ -89,7 +89,8 @@ func (t *tool) versions(subject string, deleted, lastOnly bool) ([]schemaclient.
 	if err != nil {
 		return nil, err
 	}
-	if slices.Sort(numbers); lastOnly && len(numbers) > 0 {
+	slices.Sort(numbers)
+	if lastOnly && len(numbers) > 0 {
 		numbers = numbers[len(numbers)-1:]
 		if len(live) > 0 {
 			numbers = []int{slices.Max(live)}
@@ -182,7 +183,8 @@ func (t *tool) diff(subject string, sides []string) error {
 		if err != nil {
 			return err
 		}
-		if slices.Sort(versions); len(versions) < 2 {
+		slices.Sort(versions)
+		if len(versions) < 2 {
 			return fmt.Errorf("Subject %s has only one version.", subject)
 		}
 		sides = []string{strconv.Itoa(versions[len(versions)-2]), "latest"}

@@ -58,7 +58,8 @@ func decodeVoters(data []byte) (voters []quorum.Member, err error) {
 			}
 			var rec wire.VotersRecord
 			in := wire.NewReader(r.Record().Value)
-			if rec.Decode(in, 0); in.Err() != nil {
+			rec.Decode(in, 0)
+			if in.Err() != nil {
 				return in.Err()
 			}
 			voters = members(&rec)

@@ -144,7 +144,8 @@ func (r *replayer) control(key, value []byte) (batch.ControlType, error) {
 		}
 	case t == batch.ControlKRaftVersion && version == 0:
 		var m wire.KRaftVersionRecord
-		if m.Decode(in, version); m.KRaftVersion > 1 {
+		m.Decode(in, version)
+		if m.KRaftVersion > 1 {
 			return t, fmt.Errorf("this release does not support level %d of the feature %s", m.KRaftVersion, metadata.KRaftVersion)
 		}
 		r.dynamic = m.KRaftVersion == 1

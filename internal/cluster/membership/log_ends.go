@@ -104,7 +104,8 @@ func (r *LogEndReporter) run() {
 		case <-r.wake:
 		case <-again:
 		}
-		if again = nil; r.report() {
+		again = nil
+		if r.report() {
 			again = time.After(logEndsInterval)
 		}
 	}

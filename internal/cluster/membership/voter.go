@@ -141,7 +141,8 @@ func (v *Voter) step() error {
 	case !v.Quorum.Dynamic() || v.Quorum.Rejoining():
 		return nil
 	}
-	if v.leaderlessChecks++; leader >= 0 {
+	v.leaderlessChecks++
+	if leader >= 0 {
 		v.leaderlessChecks = 0
 	}
 	for _, m := range v.Quorum.Members() {

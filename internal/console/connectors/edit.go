@@ -30,7 +30,8 @@ func (c Config) Patched(patch Config) Config {
 	result := Config{}
 	maps.Copy(result, c)
 	for key, value := range patch {
-		if result[key] = value; value == nil {
+		result[key] = value
+		if value == nil {
 			delete(result, key)
 		}
 	}

@@ -86,7 +86,10 @@ func (e *event) render(v *Viewer) (view.Event, bool) {
 	shown.MoreDetails = max(0, total-len(shown.Details))
 	if e.Sentence == "" && total == 1 && len(shown.Details) == 1 {
 		d := shown.Details[0]
-		shown.Sentence, shown.Topic, shown.Partition, shown.Details = d.Sentence, d.Topic, d.Partition, nil
+		shown.Sentence = d.Sentence
+		shown.Topic = d.Topic
+		shown.Partition = d.Partition
+		shown.Details = nil
 	} else {
 		shown.Sentence = joinSentence(e.Sentence, sum.summary())
 	}

@@ -117,7 +117,10 @@ func (k *Cluster) addBlockedGroups(ctx context.Context, b *BlockedGroups, g *Gro
 			}
 			found := health.BlockedGroup{Group: name, Producer: -1}
 			if t := h.Transaction; t != nil {
-				found.Producer, found.TransactionalID, found.Open, found.Hanging = t.Producer, t.ID, open, t.Hanging()
+				found.Producer = t.Producer
+				found.TransactionalID = t.ID
+				found.Open = open
+				found.Hanging = t.Hanging()
 			}
 			i := slices.IndexFunc(b.Groups[first:], func(other health.BlockedGroup) bool { return other.Producer == found.Producer })
 			if i < 0 {

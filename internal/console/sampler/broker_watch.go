@@ -103,12 +103,14 @@ func addOutageEvents(batch *history.Batch, failures map[int32]int, responds map[
 		e := view.Event{Kind: view.EventBroker, Broker: &id}
 		switch {
 		case ok:
-			if updated[id] = 0; n >= outageFailures {
+			updated[id] = 0
+			if n >= outageFailures {
 				e.Status, e.Sentence = view.LevelGood, fmt.Sprintf("Broker %d is responding again.", id)
 				batch.AddBroker(history.BrokerOnline, e)
 			}
 		case known:
-			if updated[id] = n + 1; n+1 == outageFailures {
+			updated[id] = n + 1
+			if n+1 == outageFailures {
 				e.Status, e.Sentence = view.LevelBad, fmt.Sprintf("Broker %d is down or unreachable.", id)
 				batch.AddBroker(history.BrokerUnresponsive, e)
 			}

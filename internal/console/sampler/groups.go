@@ -236,7 +236,10 @@ func (k *Cluster) addCommits(ctx context.Context, g, prev *Groups, names []strin
 func (s *Group) setError(err error) {
 	s.err = err
 	if errors.Is(err, kerr.GroupAuthorizationFailed) {
-		s.Members, s.Topology, s.Commits, s.At = nil, nil, nil, time.Time{}
+		s.Members = nil
+		s.Topology = nil
+		s.Commits = nil
+		s.At = time.Time{}
 	}
 }
 

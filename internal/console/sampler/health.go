@@ -80,7 +80,8 @@ func (p *Poller[T]) runWhileWatched(ctx context.Context, now func() time.Time, w
 		case <-p.wake:
 		}
 		p.poll(ctx, now)
-		if next = nil; watched() {
+		next = nil
+		if watched() {
 			next = time.After(p.fast)
 		}
 	}
@@ -176,7 +177,8 @@ func (k *Cluster) ObserveBrokers() health.Observations {
 
 func (k *Cluster) observeBrokers(p *Probe, m *Metadata) health.Observations {
 	o := health.Observations{Now: k.Now()}
-	if o.Brokers.MaxAge = maxProbeAge; p != nil {
+	o.Brokers.MaxAge = maxProbeAge
+	if p != nil {
 		o.Brokers.At, o.Brokers.Value = p.At, health.Brokers{Probed: true, List: p.observeAll(m), Unreachable: p.unreachable()}
 		o.Quorum = p.quorum()
 	}
@@ -191,7 +193,8 @@ func (k *Cluster) observations(ctx context.Context) health.Observations {
 		o.LogDirs, o.ObjectStores, o.Certificates = p.logDirs(), p.objectStores(), k.certificates(p)
 		countLeaders(o.Brokers.Value.List, m)
 	}
-	if o.Partitions.MaxAge = maxSampleAge; m != nil {
+	o.Partitions.MaxAge = maxSampleAge
+	if m != nil {
 		o.Partitions.At, o.Partitions.Value = k.Meta.SampledAt(), k.partitionStates(ctx, m)
 	}
 	k.observeClients(&o, maxSampleAge)
@@ -318,7 +321,8 @@ func (p *Probe) logDirs() health.Sample[[]health.LogDir] {
 func (p *Probe) objectStores() (s health.Sample[[]health.ObjectStore]) {
 	for _, e := range p.sortedEndpoints() {
 		if e.store != nil && e.responds() && !e.describeDenied {
-			if s.Value = append(s.Value, *e.store); s.At.IsZero() || e.storeAt.Before(s.At) {
+			s.Value = append(s.Value, *e.store)
+			if s.At.IsZero() || e.storeAt.Before(s.At) {
 				s.At, s.MaxAge = e.storeAt, maxProbeAge+slowProbeInterval
 			}
 		}

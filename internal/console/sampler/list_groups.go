@@ -50,7 +50,8 @@ func (k *Cluster) listGroups(ctx context.Context, g, prev *Groups) error {
 			g.Groups[name] = &kept
 		}
 	}
-	if g.completeAt = g.At; g.Incomplete {
+	g.completeAt = g.At
+	if g.Incomplete {
 		g.completeAt = prev.completeAt
 	}
 	return nil

@@ -37,7 +37,10 @@ func (e *endpoint) ping(ctx context.Context, k *Cluster, retry bool) {
 	if e.failingSince.IsZero() {
 		e.failingSince = started
 	}
-	e.reserve, e.dirs, e.dirsAt, e.tlsAt = nil, nil, time.Time{}, time.Time{}
+	e.reserve = nil
+	e.dirs = nil
+	e.dirsAt = time.Time{}
+	e.tlsAt = time.Time{}
 	e.store, e.storeAt = nil, time.Time{}
 	e.notAfter = expiredAt(e.err)
 }
@@ -45,7 +48,8 @@ func (e *endpoint) ping(ctx context.Context, k *Cluster, retry bool) {
 // probe updates e, which holds the previous result, by contacting the broker.
 func (e *endpoint) probe(ctx context.Context, k *Cluster) {
 	started, hadController := k.Now(), !e.noController
-	if e.ping(ctx, k, e.responds()); !e.responds() {
+	e.ping(ctx, k, e.responds())
+	if !e.responds() {
 		return
 	}
 	if !e.plaintext && started.Sub(e.tlsAt) >= slowProbeInterval {
@@ -167,7 +171,8 @@ func (e *endpoint) describeLogDirs(ctx context.Context, k *Cluster) error {
 	e.dirs, e.dirsAt = nil, k.Now()
 	for _, d := range resp.Dirs {
 		dir := health.LogDir{Broker: e.id, Path: wording.Clip(d.Dir, 500), Offline: d.ErrorCode != 0, Total: d.TotalBytes, Usable: d.UsableBytes}
-		if dir.Reserve = diskspace.DefaultReserve(d.TotalBytes); e.reserve != nil && *e.reserve >= 0 {
+		dir.Reserve = diskspace.DefaultReserve(d.TotalBytes)
+		if e.reserve != nil && *e.reserve >= 0 {
 			dir.Reserve = *e.reserve
 		}
 		e.dirs = append(e.dirs, dir)

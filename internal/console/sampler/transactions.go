@@ -166,7 +166,11 @@ func (k *Cluster) describeAtBroker(ctx context.Context, broker int32, list []*Tr
 		if s == nil || d.ErrorCode != 0 {
 			continue
 		}
-		s.State, s.Producer, s.Epoch, s.TimeoutMs, s.Began = d.State, d.ProducerID, int32(d.ProducerEpoch), d.TimeoutMillis, d.StartTimestamp
+		s.State = d.State
+		s.Producer = d.ProducerID
+		s.Epoch = int32(d.ProducerEpoch)
+		s.TimeoutMs = d.TimeoutMillis
+		s.Began = d.StartTimestamp
 		for _, t := range d.Topics {
 			for _, p := range t.Partitions {
 				s.Partitions = append(s.Partitions, TransactionPartition{TopicPartition: TopicPartition{t.Topic, p}, From: -1})

@@ -168,7 +168,8 @@ func (r *Registry) SetCompatibility(
 			done.Message = fmt.Sprintf("Subject %s already uses the global compatibility level.", subject)
 			return done, q, nil
 		}
-		if delete(config, "compatibilityLevel"); len(config) > 0 {
+		delete(config, "compatibilityLevel")
+		if len(config) > 0 {
 			others := wording.Clip(strings.Join(slices.Sorted(maps.Keys(config)), ", "), 300)
 			done.Warnings = append(done.Warnings, "This also removes the subject's other settings: "+others+".")
 		}

@@ -42,7 +42,8 @@ func (r *Registry) NewCheck(ctx context.Context, in view.SchemaText, key bool) (
 func (c *Check) Add(ctx context.Context, r *kgo.Record) error {
 	data := schemaclient.DataOf(r, c.checker.Key)
 	if id, _, ok := schema.Unframe(data.Bytes, data.Header); ok {
-		if c.ids[id] = true; len(c.ids) > maxCheckedIDs {
+		c.ids[id] = true
+		if len(c.ids) > maxCheckedIDs {
 			return ErrTooManyIDs
 		}
 	}

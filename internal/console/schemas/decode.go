@@ -167,8 +167,11 @@ func (d *Decoder) decodeWith(l *lookup, data schemaclient.Data, out *Decoded) (o
 	v.Type, v.ID = view.SchemaType(l.schema.Type()), cmp.Or(v.ID, l.usage.number)
 	if err != nil {
 		out.Problem = "The data does not match its schema. " + sentence(err.Error())
-	} else if name = l.schema.RecordName(f.Message); l.schema.Type() == schema.Protobuf {
-		v.Message = name
+	} else {
+		name = l.schema.RecordName(f.Message)
+		if l.schema.Type() == schema.Protobuf {
+			v.Message = name
+		}
 	}
 	out.writer = f
 	i := slices.IndexFunc(l.usage.versions, func(u view.SubjectVersion) bool {
@@ -272,7 +275,8 @@ func (r *Registry) usageOf(ctx context.Context, k lookupKey) usage {
 		if err != nil || len(ids) == 0 {
 			return u
 		}
-		if u.number = ids[0].ID; ids[0].Context != "." && ids[0].Context != "" {
+		u.number = ids[0].ID
+		if ids[0].Context != "." && ids[0].Context != "" {
 			prefix = ":" + ids[0].Context + ":"
 		}
 	}

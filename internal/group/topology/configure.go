@@ -246,7 +246,8 @@ func (t *Topology) copartition(decided map[string]int32, count func(topic string
 			}
 			for _, i := range g.RepartitionSourceTopics {
 				info := &s.RepartitionSourceTopics[i]
-				if repartition[info.Name] = count(info.Name); info.Partitions != 0 {
+				repartition[info.Name] = count(info.Name)
+				if info.Partitions != 0 {
 					fixed[info.Name] = count(info.Name)
 				}
 			}

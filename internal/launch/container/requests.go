@@ -46,7 +46,8 @@ func fetchClusterID(ctx context.Context, addresses []string) (string, error) {
 			if err == nil && resp.ErrorCode == wire.None && resp.ClusterId != "" {
 				return resp.ClusterId, nil
 			}
-			if last = err; err == nil {
+			last = err
+			if err == nil {
 				last = resp.ErrorCode
 			}
 		}

@@ -103,7 +103,10 @@ func (n *instance) serveConsole() error {
 	if err != nil {
 		return err
 	}
-	o.Log, o.MaxConns, o.Unhealthy, o.Unready = n.log, n.MaxWebConns(), n.Unhealthy, n.Unready
+	o.Log = n.log
+	o.MaxConns = n.MaxWebConns()
+	o.Unhealthy = n.Unhealthy
+	o.Unready = n.Unready
 	o.TLS = n.Security().WebTLS(security.Console)
 	access, err := withSSO(n.Security().ConsoleAccess(), n.cfg, &o.SSO)
 	if err != nil {

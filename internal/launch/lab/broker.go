@@ -119,7 +119,10 @@ func (b *broker) runLocked() error {
 		log.Close()
 		return fmt.Errorf("Failed to start broker %d: %w", b.id, err)
 	}
-	b.cmd, b.ready, b.ended, b.last = cmd, make(chan struct{}), make(chan struct{}), ""
+	b.cmd = cmd
+	b.ready = make(chan struct{})
+	b.ended = make(chan struct{})
+	b.last = ""
 	b.setLocked(view.LabStarting)
 	go b.runReader(out, cmd)
 	go b.runWaiter(cmd, b.ended, stderr, outW, log)

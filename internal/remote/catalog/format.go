@@ -230,9 +230,16 @@ func decodeHeader(b []byte) (e Entry, rest []byte, err error) {
 		return e, nil, fmt.Errorf("%w (descriptor version %d)", ErrNewerFormat, version)
 	}
 	d := decoder{b: header[preambleBytes:]}
-	e.StorageID, e.ID, e.Generation, e.TimeMs = d.uuid(), d.uuid(), d.int32(), d.int64()
+	e.StorageID = d.uuid()
+	e.ID = d.uuid()
+	e.Generation = d.int32()
+	e.TimeMs = d.int64()
 	e.Complete, e.Export = d.flags()
-	e.Name, e.ClusterID, e.Topics, e.Partitions, e.Bytes = d.string(), d.string(), int(d.int32()), int(d.int32()), d.int64()
+	e.Name = d.string()
+	e.ClusterID = d.string()
+	e.Topics = int(d.int32())
+	e.Partitions = int(d.int32())
+	e.Bytes = d.int64()
 	if d.bad || len(d.b) > 0 || e.Partitions < 0 {
 		return Entry{}, nil, damaged("the descriptor's header is malformed")
 	}
@@ -280,7 +287,10 @@ func decodeDescriptor(b []byte) (*Descriptor, error) {
 		p := &d.Partitions[i]
 		p.Key = metadata.RemoteLogKey{TopicID: body.uuid(), Partition: body.int32()}
 		p.Log.Manifest = metadata.ManifestLocation{Object: body.uuid(), Generation: body.int32(), Offset: body.int32(), Length: body.int32()}
-		p.Log.StartOffset, p.Log.EndOffset, p.Log.LastEpoch, p.Log.Bytes = body.int64(), body.int64(), body.int32(), body.int64()
+		p.Log.StartOffset = body.int64()
+		p.Log.EndOffset = body.int64()
+		p.Log.LastEpoch = body.int32()
+		p.Log.Bytes = body.int64()
 		p.Incomplete, p.Excluded = body.flags()
 		p.RewrittenMs = body.int64()
 	}
@@ -318,7 +328,8 @@ func decodeExport(b []byte) (*Descriptor, error) {
 	for t := range image.Topics() {
 		for index := range t.Partitions() {
 			log, ok := image.RemoteLog(t.ID, index)
-			if log.Version = 0; !ok {
+			log.Version = 0
+			if !ok {
 				log.LastEpoch = -1
 			}
 			d.Partitions = append(d.Partitions, Partition{Key: metadata.RemoteLogKey{TopicID: t.ID, Partition: index}, Log: log, Incomplete: true})

@@ -214,7 +214,8 @@ func (w *walker) walk(ctx context.Context, d *Descriptor, visit func(remotelog.S
 					tasks = append(tasks, task{p.Key, s})
 				}
 				err = noteLocked(p.Key, err)
-				if w.mu.Unlock(); err != nil {
+				w.mu.Unlock()
+				if err != nil {
 					return err
 				}
 			}

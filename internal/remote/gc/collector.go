@@ -154,7 +154,11 @@ func (c *Collector) Step(ctx context.Context) time.Duration {
 		id = image.Storage().ID
 	}
 	if id != c.storageID {
-		c.storageID, c.renewAt, c.runAt, c.retries, c.candidates = id, time.Time{}, time.Time{}, 0, nil
+		c.storageID = id
+		c.renewAt = time.Time{}
+		c.runAt = time.Time{}
+		c.retries = 0
+		c.candidates = nil
 		c.backups = index{}
 		c.setStatus(func(s *adminapi.Collection) { *s = adminapi.Collection{} })
 	}
@@ -175,7 +179,8 @@ func (c *Collector) Step(ctx context.Context) time.Duration {
 			c.o.Log.Warn("Garbage collection of the object store failed and will be retried", "err", err)
 		}
 		c.setStatus(func(s *adminapi.Collection) { s.Error = err.Error() })
-		if c.retrySoon(); c.until(c.runAt) < c.until(c.renewAt) {
+		c.retrySoon()
+		if c.until(c.runAt) < c.until(c.renewAt) {
 			c.renewAt = c.runAt // the ownership check may be what has failed
 		}
 	}

@@ -236,7 +236,8 @@ func (a access) pinBlocks(e *entry, blocks []block, limit int, throttled bool) (
 			default: // an earlier block of a shared download is corrupt, but this one may be intact
 			}
 		}
-		if c.unpin(it, false); err != nil {
+		c.unpin(it, false)
+		if err != nil {
 			return nil, nil, damage(err, e.base, blocks[0].end)
 		}
 	}

@@ -59,7 +59,8 @@ func (a access) finalState() (*manifest, *commitlog.ProducerReplay, error) {
 // The caller must keep l reachable until the pointer is committed. Objects of a failed call are left to garbage collection.
 func (l Log) Adopt(ctx context.Context, a Adoption) (metadata.RemoteLog, error) {
 	p := l.p
-	if p.Version = 0; p.Empty() {
+	p.Version = 0
+	if p.Empty() {
 		p.LastEpoch = -1
 		return p, nil
 	}
@@ -127,7 +128,8 @@ func (l Log) Scan(ctx context.Context, fn func(h batch.Header, raw []byte) error
 				}
 				return fn(h, raw)
 			})
-			if l.s.cache.buffers.put(x.data); err != nil {
+			l.s.cache.buffers.put(x.data)
+			if err != nil {
 				return err
 			}
 		}

@@ -98,7 +98,8 @@ func (it *item) moveTo(l *list.List) {
 	if it.in != nil {
 		it.in.Remove(it.element)
 	}
-	if it.in, it.element = l, nil; l != nil {
+	it.in, it.element = l, nil
+	if l != nil {
 		it.element = l.PushBack(it)
 	}
 }
@@ -133,7 +134,8 @@ func (c *cache) pin(key itemKey, throttled bool, create func(cached func(itemKey
 	case it == nil:
 		it = create(c.hasLocked)
 		c.addLocked(it)
-		if it.moveTo(&c.waiting); throttled && c.o.Throttle != nil {
+		it.moveTo(&c.waiting)
+		if throttled && c.o.Throttle != nil {
 			it.moveTo(&c.throttled)
 		}
 	case sched.Closed(it.done):

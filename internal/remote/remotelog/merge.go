@@ -60,7 +60,10 @@ func (a access) merge(m *manifest, b *builder) error {
 		add(object[:e.bytes], f)
 	}
 	add(b.data, &b.footer)
-	b.data, b.position, b.merged, b.footer = data, int32(len(mergedMagic)), b.footer.base-merged.base, merged
+	b.data = data
+	b.position = int32(len(mergedMagic))
+	b.merged = b.footer.base - merged.base
+	b.footer = merged
 	m.entries = m.entries[:keep]
 	return nil
 }

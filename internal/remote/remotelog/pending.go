@@ -128,7 +128,10 @@ func (l Log) run(q *Query, r *pendingRead) {
 	if r.slow || err != nil {
 		keep = max(keep, resultTime-s.o.Now().Sub(r.asked).Abs())
 	}
-	r.found, r.err, r.done, r.waiters = found, err, true, nil
+	r.found = found
+	r.err = err
+	r.done = true
+	r.waiters = nil
 	p.running--
 	p.noteDamageLocked(key, err, s.o.Now())
 	p.mu.Unlock()
@@ -149,7 +152,8 @@ func (p *pendingReads) cancelIfIdle(s *Storage, key readKey, r *pendingRead, can
 	s.o.Sched.AfterFunc(idleTime, func() {
 		p.mu.Lock()
 		waiters, idle := r.waiters, !r.done && len(r.waiters) == 0
-		if r.waiters = nil; idle {
+		r.waiters = nil
+		if idle {
 			delete(p.byKey, key)
 			p.markSlowLocked(key)
 		}
@@ -183,7 +187,8 @@ func (p *pendingReads) served(s *Storage, key readKey, next int64) {
 	p.mu.Lock()
 	r := p.byKey[key]
 	done := r != nil && r.done
-	if delete(p.slow, key); done && r.slow {
+	delete(p.slow, key)
+	if done && r.slow {
 		p.markSlowLocked(readKey{key.log, next, key.committed})
 	}
 	p.mu.Unlock()

@@ -171,8 +171,11 @@ func (f *located) records(q *Query, c *cache) (Records, error) {
 			from += len(raw)
 		} else if h.NextOffset() > q.MaxOffset || to+len(raw)-from > q.MaxBytes && !(isFirst && q.MinOneBatch) {
 			break
-		} else if r.NextOffset = h.NextOffset(); isFirst {
-			r.FirstOffset = h.BaseOffset
+		} else {
+			r.NextOffset = h.NextOffset()
+			if isFirst {
+				r.FirstOffset = h.BaseOffset
+			}
 		}
 		to += len(raw)
 	}

@@ -35,7 +35,8 @@ func (s *streams) advance(from, to streamKey, n int64, now time.Time) (before in
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if age := now.Sub(s.since).Abs(); s.current == nil || age >= streamPeriod || len(s.current) >= maxStreams {
-		if s.previous = s.current; age >= 2*streamPeriod {
+		s.previous = s.current
+		if age >= 2*streamPeriod {
 			s.previous = nil
 		}
 		s.current, s.since = map[streamKey]int64{}, now

@@ -99,7 +99,8 @@ func (a access) scan(e *entry, b block, ts int64, fn func(commitlog.TimestampedO
 		if err != nil {
 			return damage(corrupt("invalid batch header"), e.base, b.end)
 		}
-		if data = rest; h.MaxTimestamp < ts || h.NextOffset() <= a.p.StartOffset {
+		data = rest
+		if h.MaxTimestamp < ts || h.NextOffset() <= a.p.StartOffset {
 			continue
 		}
 		r, err := batch.NewReader(raw, batch.OutputCap(len(raw)))

@@ -223,7 +223,8 @@ func (b *builder) read(src Source, to int64, limit int) error {
 		if err != nil {
 			return err
 		}
-		if next.Release(); next.Len() == 0 || next.FirstOffset >= to {
+		next.Release()
+		if next.Len() == 0 || next.FirstOffset >= to {
 			b.footer.end = to
 		}
 	}
@@ -256,7 +257,8 @@ func (b *builder) index(at int, to int64) (more bool, err error) {
 		if h.Count > 0 {
 			last.maxTimestamp = max(last.maxTimestamp, h.MaxTimestamp)
 		}
-		if at += len(raw); aborted {
+		at += len(raw)
+		if aborted {
 			f.aborted = append(f.aborted, t)
 		}
 		if len(f.aborted) == maxSegmentAborts {

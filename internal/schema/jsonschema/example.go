@@ -124,7 +124,8 @@ func (g *generator) candidate(all, flat []*lib.Schema, variant int) (any, bool) 
 	var listed []any
 	for _, s := range flat {
 		types &= declaredTypes(s)
-		if listed = append(listed, s.Examples...); s.Default != nil {
+		listed = append(listed, s.Examples...)
+		if s.Default != nil {
 			listed = append(listed, *s.Default)
 		}
 		listed = append(listed, enumValues(s)...)

@@ -240,7 +240,8 @@ func (c *checker) object(reader, writer *shape) (problems []problem) {
 			}
 			found = fail(noun + "_ADDED_TO_OPEN_CONTENT_MODEL")
 		case read && !written:
-			if found = c.moved("PROPERTY", true, model, found); missing {
+			found = c.moved("PROPERTY", true, model, found)
+			if missing {
 				found = c.add(fail("REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL"), "", found...)
 			}
 		default:

@@ -137,7 +137,8 @@ func sample(out []rune, re *syntax.Regexp, repeat int) []rune {
 	case syntax.OpStar, syntax.OpPlus:
 		times = repeat
 	case syntax.OpRepeat:
-		if times = max(re.Min, repeat); re.Max >= 0 {
+		times = max(re.Min, repeat)
+		if re.Max >= 0 {
 			times = min(times, re.Max)
 		}
 	}

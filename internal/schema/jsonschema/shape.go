@@ -197,7 +197,13 @@ func asSchema(v any) *lib.Schema {
 // simpleShape returns the simple keywords of s, or nil if it has none.
 func (c *checker) simpleShape(s *lib.Schema) *shape {
 	only := *s
-	only.Ref, only.RecursiveRef, only.DynamicRef, only.Not, only.If, only.Then, only.Else = nil, nil, nil, nil, nil, nil, nil
+	only.Ref = nil
+	only.RecursiveRef = nil
+	only.DynamicRef = nil
+	only.Not = nil
+	only.If = nil
+	only.Then = nil
+	only.Else = nil
 	only.AllOf, only.AnyOf, only.OneOf = nil, nil, nil
 	result := &shape{form: simple, schema: &only, types: declaredTypes(s), properties: map[string]*lib.Schema{}}
 	result.patterns = map[string]patternSchema{}
@@ -211,7 +217,8 @@ func (c *checker) simpleShape(s *lib.Schema) *shape {
 		c.evaluated(result, s, map[*lib.Schema]bool{})
 	}
 	prefix, rest := items(s)
-	if result.prefix, result.rest = prefix, asSchema(rest); rest == nil {
+	result.prefix, result.rest = prefix, asSchema(rest)
+	if rest == nil {
 		result.rest = s.UnevaluatedItems
 	}
 	constrained := result.types != anyType || s.UniqueItems || s.Pattern != nil ||

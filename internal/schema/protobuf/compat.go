@@ -30,7 +30,8 @@ type checker struct {
 }
 
 func (c *checker) report(kind, path string) {
-	if c.problems++; len(c.reasons) == limit.Reasons {
+	c.problems++
+	if len(c.reasons) == limit.Reasons {
 		return
 	}
 	var format string // the arguments are the path, the reader and the writer

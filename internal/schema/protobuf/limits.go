@@ -54,7 +54,8 @@ func checkText(text string, budget *limit.Budget) (tokens int, err error) {
 		if c == '=' || c == '{' { // the parser builds the full name of each element several times
 			budget.Spend(depth * longest / 16)
 		}
-		if tokens++; depth+dots > maxNesting {
+		tokens++
+		if depth+dots > maxNesting {
 			return 0, limit.Errorf("nested more than %d levels deep", maxNesting)
 		}
 	}
@@ -98,7 +99,8 @@ func (c nameCharger) scope(m *descriptorpb.DescriptorProto, prefix, scopes int) 
 	references := len(m.Extension) + len(m.GetOptions().GetUninterpretedOption())
 	for _, fields := range [][]*descriptorpb.FieldDescriptorProto{m.Field, m.Extension} {
 		for _, field := range fields {
-			if references += len(field.GetOptions().GetUninterpretedOption()); field.TypeName != nil {
+			references += len(field.GetOptions().GetUninterpretedOption())
+			if field.TypeName != nil {
 				references++
 			}
 		}

@@ -125,7 +125,8 @@ func (l *loader) load(name string) (*imported, error) {
 		if err != nil {
 			return nil, err
 		}
-		if imports = append(imports, dependency.File); file.Imports().Get(i).IsPublic {
+		imports = append(imports, dependency.File)
+		if file.Imports().Get(i).IsPublic {
 			result.paths += dependency.paths
 		}
 	}
@@ -290,7 +291,8 @@ func arrange(parsed parser.Result, messages []*descriptorpb.DescriptorProto, ent
 			implied = append(implied, message)
 			continue
 		}
-		if written = append(written, message); entries[node] {
+		written = append(written, message)
+		if entries[node] {
 			message.Options = &descriptorpb.MessageOptions{MapEntry: proto.Bool(true)}
 		}
 	}

@@ -157,7 +157,8 @@ func (s *scanner) value(read, written protoreflect.FieldDescriptor, number proto
 	}
 	var reader, writer protoreflect.MessageDescriptor
 	if read != nil {
-		if reader = read.Message(); read.Kind() == protoreflect.StringKind && !utf8.Valid(data) {
+		reader = read.Message()
+		if read.Kind() == protoreflect.StringKind && !utf8.Valid(data) {
 			return 0, errors.New("the value is not valid UTF-8 and cannot be read as a string")
 		}
 	}

@@ -203,7 +203,8 @@ func completeRuleSet(rules *store.RuleSet) error {
 			case r.Mode != modes[2] && strings.Contains(r.OnSuccess+r.OnFailure, ","):
 				problem = "two actions require the mode " + modes[2]
 			}
-			if names[r.Name] = true; problem != "" {
+			names[r.Name] = true
+			if problem != "" {
 				return fail(codeInvalidRuleSet, "Invalid rule '%s': %s.", clip(r.Name, 256), problem)
 			}
 		}

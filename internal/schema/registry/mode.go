@@ -113,7 +113,8 @@ func (c *call) deleteMode() (any, error) {
 	recursive := c.flag("recursive") && isContext(scope)
 	var deleted modeBody
 	err = c.update(func() (records store.Records, err error) {
-		if deleted.Mode = c.store.Mode(scope); isTopLevel(scope) {
+		deleted.Mode = c.store.Mode(scope)
+		if isTopLevel(scope) {
 			deleted.Mode = c.effectiveMode(scope)
 		}
 		if deleted.Mode == "" && !recursive {

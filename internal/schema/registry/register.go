@@ -304,7 +304,8 @@ func (c *call) add(req *schemaRequest, k *candidate) (records store.Records, num
 		return nil, 0, err
 	}
 	all, importing := c.store.Versions(k.subject), c.effectiveMode(k.subject) == modeImport
-	if number = 1; len(all) > 0 {
+	number = 1
+	if len(all) > 0 {
 		number = all[len(all)-1].Number + 1
 	}
 	id := req.ID

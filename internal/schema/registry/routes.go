@@ -101,7 +101,8 @@ func (c *call) match() (*route, error) {
 		if !slices.EqualFunc(rt.path, segments, func(pattern, segment string) bool { return pattern == segment || pattern == "{}" }) {
 			continue
 		}
-		if status = http.StatusMethodNotAllowed; rt.method != method {
+		status = http.StatusMethodNotAllowed
+		if rt.method != method {
 			continue
 		}
 		for j, pattern := range rt.path {

@@ -260,7 +260,8 @@ func (c *call) deleteVersion() (any, error) {
 		if err := c.checkUnreferenced([]*store.Version{v}, func(r *store.Version) bool { return permanent || !r.Deleted }); err != nil {
 			return nil, err
 		}
-		if deleted = v.Number; permanent {
+		deleted = v.Number
+		if permanent {
 			return c.purge(subject, v), nil
 		}
 		return c.store.SoftDelete(v), nil

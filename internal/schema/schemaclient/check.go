@@ -84,7 +84,8 @@ func (c *Checker) Add(ctx context.Context, r *kgo.Record) error {
 	if err != nil {
 		c.Report.Unreadable++
 		p := c.Report.problem(truncate(err.Error()), id)
-		if p.Count++; len(p.Examples) < maxExamples {
+		p.Count++
+		if len(p.Examples) < maxExamples {
 			p.Examples = append(p.Examples, Example{Partition: r.Partition, Offset: r.Offset, Data: exampleText(data.Bytes, f)})
 		}
 	}

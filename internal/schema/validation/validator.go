@@ -193,7 +193,8 @@ func (c *check) visit(p *part, index int32, data, header []byte) {
 	}
 	// The schema's type is unknown here, so for other types these bytes are just the start of the data.
 	if _, payload, err := schema.MessageIndex(rest); err == nil && p.strategy != config.TopicNameStrategy {
-		if u.message = string(rest[:len(rest)-len(payload)]); c.cached(u) {
+		u.message = string(rest[:len(rest)-len(payload)])
+		if c.cached(u) {
 			return
 		}
 	}

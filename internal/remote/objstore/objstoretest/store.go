@@ -127,7 +127,8 @@ func (c *Client) do(ctx context.Context, op Op, name string, bytes int, effect f
 	case f.Late && (op == Put || op == Delete):
 		c.late, err = append(c.late, func() { _ = effect(f) }), ErrInjected
 	default:
-		if err = effect(f); f.LoseResponse {
+		err = effect(f)
+		if f.LoseResponse {
 			err = ErrInjected
 		}
 	}

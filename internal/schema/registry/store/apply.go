@@ -160,10 +160,12 @@ func (s *Store) trackSpelling(k key, spelling string, tombstone bool) {
 	if !tombstone {
 		live = append(live, spelling)
 	}
-	if s.spellings[k] = live; len(live) == 0 {
+	s.spellings[k] = live
+	if len(live) == 0 {
 		delete(s.spellings, k)
 	}
-	if delete(s.halfDeleted, k); tombstone && len(live) > 0 {
+	delete(s.halfDeleted, k)
+	if tombstone && len(live) > 0 {
 		s.halfDeleted[k] = true
 	}
 }
@@ -236,7 +238,8 @@ func (v *Version) referenceKey(r Reference) key {
 func (s *Store) index(v *Version) {
 	c := s.context(ContextOf(v.Subject))
 	others := c.byID[v.ID]
-	if c.byID[v.ID] = append(others, v); len(others) == 0 {
+	c.byID[v.ID] = append(others, v)
+	if len(others) == 0 {
 		delete(c.retired, v.ID)
 	}
 	if ids := c.byGUID[v.GUID]; !slices.Contains(ids, v.ID) {
@@ -255,19 +258,22 @@ func (s *Store) index(v *Version) {
 func (s *Store) unindex(v *Version) {
 	c := s.context(ContextOf(v.Subject))
 	others := without(c.byID[v.ID], slices.Index(c.byID[v.ID], v))
-	if c.byID[v.ID] = others; len(others) == 0 {
+	c.byID[v.ID] = others
+	if len(others) == 0 {
 		delete(c.byID, v.ID)
 		c.retired[v.ID] = v.GUID
 	}
 	if !slices.ContainsFunc(others, func(other *Version) bool { return other.GUID == v.GUID }) {
 		ids := c.byGUID[v.GUID]
-		if c.byGUID[v.GUID] = without(ids, slices.Index(ids, v.ID)); len(ids) == 1 {
+		c.byGUID[v.GUID] = without(ids, slices.Index(ids, v.ID))
+		if len(ids) == 1 {
 			delete(c.byGUID, v.GUID)
 		}
 	}
 	for _, r := range v.References {
 		target := v.referenceKey(r)
-		if delete(s.referrers[target], v.key()); len(s.referrers[target]) == 0 {
+		delete(s.referrers[target], v.key())
+		if len(s.referrers[target]) == 0 {
 			delete(s.referrers, target)
 		}
 	}

@@ -108,7 +108,8 @@ func (s *Store) UpdateConfig(scope string, changes Fields) (Records, Config) {
 	defer s.mu.RUnlock()
 	fields := fieldsOf(s.configs[scope].raw)
 	for name, value := range changes {
-		if fields[name] = value; string(value) == "null" || string(value) == `""` {
+		fields[name] = value
+		if string(value) == "null" || string(value) == `""` {
 			delete(fields, name)
 		}
 	}

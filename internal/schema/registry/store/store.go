@@ -63,8 +63,14 @@ func (s *Store) Reset() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	before := s.contexts
-	s.subjects, s.contexts, s.configs, s.modes = map[string][]*Version{}, map[string]*context{}, map[string]Config{}, map[string]string{}
-	s.referrers, s.spellings, s.halfDeleted, s.bytes = map[key]map[key]bool{}, map[key][]string{}, map[key]bool{}, 0
+	s.subjects = map[string][]*Version{}
+	s.contexts = map[string]*context{}
+	s.configs = map[string]Config{}
+	s.modes = map[string]string{}
+	s.referrers = map[key]map[key]bool{}
+	s.spellings = map[key][]string{}
+	s.halfDeleted = map[key]bool{}
+	s.bytes = 0
 	for name, old := range before {
 		c := s.context(name)
 		c.maxID, c.retired = old.maxID, old.retired

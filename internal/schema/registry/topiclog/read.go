@@ -109,7 +109,13 @@ func (l *Log) readNext(ctx context.Context, client *kgo.Client, v *view) error {
 func (l *Log) reset(why string) {
 	l.o.Log.Error("The schema registry's topic "+why+", so schemas may have been lost; reading it again", "topic", l.o.Topic)
 	l.loaded.Store(false)
-	l.change(func(v *view) { v.position, v.epoch, v.owned, v.wasOwned, v.orphaned = 0, -1, false, false, false })
+	l.change(func(v *view) {
+		v.position = 0
+		v.epoch = -1
+		v.owned = false
+		v.wasOwned = false
+		v.orphaned = false
+	})
 	l.machine.Reset()
 }
 

@@ -92,7 +92,13 @@ func (l *Log) locate(ctx context.Context, client *kgo.Client) error {
 		return err
 	}
 	if recreated && before.position > 0 {
-		l.change(func(v *view) { v.position, v.epoch, v.owned, v.wasOwned, v.orphaned = 0, -1, false, false, true })
+		l.change(func(v *view) {
+			v.position = 0
+			v.epoch = -1
+			v.owned = false
+			v.wasOwned = false
+			v.orphaned = true
+		})
 	}
 	l.change(func(v *view) { v.location, v.located, v.settings = found, true, configured })
 	return nil
