@@ -53,6 +53,7 @@ func testBackup(t testing.TB, more ...wire.Record) *catalog.Descriptor {
 		setting(metadata.BrokerResource, "2", "num.io.threads", "3"),
 		setting(metadata.GroupResource, "g", "consumer.session.timeout.ms", "50000"),
 		setting(metadata.ClientMetricsResource, "m", "interval.ms", "1000"),
+		setting(metadata.SearchResource, "", metadata.SearchKeyPrefix+"1", "query"),
 		setting(metadata.BalancerResource, metadata.BrokerModesName, "3", string(metadata.Maintenance)),
 		setting(metadata.TopicResource, "orders", minISRKey, "2"),
 		setting(metadata.TopicResource, "orders", "follower.replication.throttled.replicas", "*"),
@@ -120,7 +121,8 @@ func TestPlanKeepsClusterStateAndDropsNodeState(t *testing.T) {
 {2 payments} map[retention.ms:5]
 {4 } map[log.retention.ms:1000 min.insync.replicas:2]
 {16 m} map[interval.ms:1000]
-{32 g} map[consumer.session.timeout.ms:50000]`)
+{32 g} map[consumer.session.timeout.ms:50000]
+{101 } map[console.saved.search.1:query]`)
 	want(t, "features", image.FinalizedFeatures(), "map[brolga.storage.version:2 metadata.version:30 transaction.version:1]")
 	want(t, "ACLs, users and quotas", []int{
 		len(slices.Collect(image.ACLs())), len(slices.Collect(image.ScramCredentials())), len(slices.Collect(image.ClientQuotas())),

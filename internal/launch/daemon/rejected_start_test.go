@@ -17,8 +17,10 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/node"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // fileTree returns the modification time and checksum of everything below root.
@@ -125,6 +127,7 @@ var rejectedStarts = []struct {
 	}},
 	{"newer format: second directory", "newer release", func(v *volume) { v.replace("b/meta.properties", "#", "brolga.format=2") }},
 	{"newer metadata record", "newer release", appendUnknownRecord},
+	{"newer feature level", "newer release", finalizeUnknownLevel},
 	{"damaged raft state", "raft-state", func(v *volume) { v.write(metadataLog+"/raft-state", "x") }},
 	{"truncated metadata log", "metadata quorum", func(v *volume) { check(v.T, os.Truncate(v.path(firstSegment), 100)) }},
 	{"damaged bootstrap records", "bootstrap.checkpoint", func(v *volume) { v.write("a/bootstrap.checkpoint", strings.Repeat("x", 100)) }},
@@ -196,13 +199,22 @@ const firstSegment = metadataLog + "/00000000000000000000.log"
 
 // appendUnknownRecord appends a metadata record of a type that this release does not know.
 func appendUnknownRecord(v *volume) {
+	v.appendRecord([]byte{1, 120, 0, 0}) // frame version, type, version, no tagged fields
+}
+
+func finalizeUnknownLevel(v *volume) {
+	r := &wire.FeatureLevelRecord{Name: metadata.BrolgaVersion, FeatureLevel: metadata.LatestBrolgaLevel + 1}
+	v.appendRecord(wire.AppendMetadataRecord(nil, r, 0))
+}
+
+func (v *volume) appendRecord(value []byte) {
 	data := must(os.ReadFile(v.path(firstSegment)))(v.T)
 	var last batch.Header
 	check(v.T, batch.ForEach(data, func(h batch.Header, _ []byte) error { last = h; return nil }))
 	o := batch.NoProducer()
 	o.BaseOffset, o.LeaderEpoch = last.NextOffset(), last.PartitionLeaderEpoch
 	b := batch.NewBuilder(o)
-	b.Append(last.MaxTimestamp, nil, []byte{1, 120, 0, 0}) // frame version, type, version, no tagged fields
+	b.Append(last.MaxTimestamp, nil, value)
 	v.write(firstSegment, string(data)+string(b.Build(nil)))
 }
 
