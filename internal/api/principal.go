@@ -26,7 +26,7 @@ const (
 	// Kafka skips it.
 	brokerTag      = 10_000
 	brokerTagBytes = 4
-	// onBehalfTag holds forwarded.onBehalfOf. Earlier releases skip it.
+	// onBehalfTag holds forwarded.onBehalfOf.
 	onBehalfTag = 10_001
 )
 

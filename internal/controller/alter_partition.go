@@ -18,7 +18,7 @@ type (
 // neither fenced nor shutting down (KIP-841, KIP-903).
 //
 // A leader whose log is corrupt resigns by requesting the recovery state RECOVERING with an ISR that contains only
-// other in-sync replicas. One of them is elected, and the response is NEW_LEADER_ELECTED. Kafka and earlier releases
+// other in-sync replicas. One of them is elected, and the response is NEW_LEADER_ELECTED. Kafka controllers
 // reject such a request with INVALID_REQUEST.
 func (c *Controller) AlterPartition(caller Caller, req *wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error) {
 	resp := &wire.AlterPartitionResponse{}

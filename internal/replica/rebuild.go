@@ -33,7 +33,7 @@ type rebuild struct {
 }
 
 // Followers report their condition in the ReplicaDirectoryId field of a fetch request, which is otherwise used only by
-// the metadata quorum. Leaders running earlier releases ignore it.
+// the metadata quorum.
 var (
 	reportCorrupt    = metadata.LostDir       // the log is complete, but has a corrupt batch
 	reportRebuilding = metadata.UnassignedDir // the fetch offset is that of a replacement log
