@@ -23,10 +23,13 @@ func (b *broker) terminateOne(i int, s syscall.Signal) error {
 	if b.processes[i] == nil {
 		return nil
 	}
-	err := b.processes[i].Signal(s)
+	// The baseline's followers exit by themselves when their leader does.
+	if err := b.processes[i].Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) {
+		return err
+	}
 	<-b.processes[i].Done()
 	b.processes[i] = nil
-	return err
+	return nil
 }
 
 // killAndJoin kills the processes and returns err joined with any resulting error.
