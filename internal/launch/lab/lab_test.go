@@ -16,6 +16,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
 // TestMain lets the test binary act as the broker.
@@ -44,31 +45,6 @@ func fakeServer(file string) int {
 	return 0
 }
 
-// consecutivePorts returns the first of n consecutive free ports.
-func consecutivePorts(t *testing.T, n int) int {
-	t.Helper()
-	for range 50 {
-		probe, err := net.Listen("tcp", "localhost:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		first := probe.Addr().(*net.TCPAddr).Port
-		probe.Close()
-		free := first+n < 1<<16
-		for i := 0; free && i < n; i++ {
-			l, err := net.Listen("tcp", fmt.Sprintf("localhost:%d", first+i))
-			if free = err == nil; free {
-				l.Close()
-			}
-		}
-		if free {
-			return first
-		}
-	}
-	t.Fatal("no ports in a row are free")
-	return 0
-}
-
 // testLab opens a lab with three fake brokers, and returns it together with a function that returns the lab's output.
 func testLab(t *testing.T) (*Lab, func() string) {
 	t.Helper()
@@ -76,7 +52,13 @@ func testLab(t *testing.T) (*Lab, func() string) {
 	var output bytes.Buffer
 	o := defaults()
 	o.Dir, o.Program, o.Console = t.TempDir(), os.Args[0], "none"
-	o.Port = consecutivePorts(t, 6)
+	var ports proctest.Ports
+	t.Cleanup(ports.Release)
+	first, err := ports.Reserve(6)
+	if err != nil {
+		t.Fatal(err)
+	}
+	o.Port = first
 	o.ControllerPort = o.Port + 3
 	l, err := Open(o, func(id int32, what string) {
 		mu.Lock()
