@@ -81,14 +81,14 @@ func New(o Options) *Balancer {
 func (b *Balancer) Activate() {
 	b.activated.Store(true)
 	b.startOnce.Do(func() { go b.run() })
-	notify(b.wake)
+	sched.Notify(b.wake)
 }
 
 // Step receives each committed image. It does not block.
 func (b *Balancer) Step(image *metadata.Image, d *metadata.Delta) {
 	b.image.Store(image)
 	if len(d.Brokers) > 0 || len(d.Configs) > 0 {
-		notify(b.wake)
+		sched.Notify(b.wake)
 	}
 }
 
@@ -100,13 +100,6 @@ func (b *Balancer) Stop() {
 
 // Wait waits for the goroutine after Stop. An edit in progress delays it until the controller is closed.
 func (b *Balancer) Wait() { <-b.done }
-
-func notify(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
 
 // semaphore is a lock that may be held while waiting for the metadata log.
 type semaphore chan struct{}

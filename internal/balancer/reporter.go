@@ -51,7 +51,7 @@ func (r *Reporter) Step(image *metadata.Image, d *metadata.Delta) {
 	r.image.Store(image)
 	for _, c := range d.Configs {
 		if c.Type == metadata.BalancerResource && c.Name == string(stateTable) {
-			notify(r.wake)
+			sched.Notify(r.wake)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/ratelimit"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // cleaners holds the log cleaner goroutines and their shared state.
@@ -129,10 +130,8 @@ var errStopped = errors.New("cleaner stopped")
 
 // cleanDirtiest compacts one log. It returns false if none needs it.
 func (c *cleaners) cleanDirtiest(worker *commitlog.Compactor) bool {
-	select {
-	case <-c.stop:
+	if sched.Closed(c.stop) {
 		return false
-	default:
 	}
 	p, dirt := c.pickDirtiest()
 	if p == nil {

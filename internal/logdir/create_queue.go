@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/ratelimit"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // syncCreatesPerSecond limits how many partition directories per second Create makes synchronously. The directories of a
@@ -34,10 +35,7 @@ func (m *createQueue) add(p *partition) {
 	m.mu.Lock()
 	m.queue = append(m.queue, p)
 	m.mu.Unlock()
-	select {
-	case m.wake <- struct{}{}:
-	default:
-	}
+	sched.Notify(m.wake)
 }
 
 // next returns the oldest partition in the queue, or nil.
@@ -63,10 +61,8 @@ func (d *Dirs) runCreateQueue(wake <-chan struct{}) {
 		case <-wake:
 		}
 		for d.createNextDir() {
-			select {
-			case <-d.stop:
+			if sched.Closed(d.stop) {
 				return // the remaining directories are created after the next start
-			default:
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -24,10 +25,7 @@ func (d *Dirs) markDirty(l *commitlog.Log) {
 	}
 	d.dirty[l] = nowMs
 	if len(d.dirty) == 1 {
-		select {
-		case d.wakeFlusher <- struct{}{}:
-		default:
-		}
+		sched.Notify(d.wakeFlusher)
 	}
 }
 
@@ -55,10 +53,7 @@ func (d *Dirs) markRolled(l *commitlog.Log) {
 	d.dirtyMu.Lock()
 	d.rolled[l] = struct{}{}
 	d.dirtyMu.Unlock()
-	select {
-	case d.rolls <- struct{}{}:
-	default:
-	}
+	sched.Notify(d.rolls)
 }
 
 func (d *Dirs) drainRolled() []*commitlog.Log {

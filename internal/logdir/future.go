@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/ratelimit"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // Errors returned by MoveTo.
@@ -215,10 +216,7 @@ func (s *futures) add(f *future) {
 }
 
 func (s *futures) wakeMover() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
+	sched.Notify(s.wake)
 }
 
 // forget removes and cancels a move, if it is still registered.

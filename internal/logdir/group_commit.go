@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // Waiter is notified when a log has been synced. Synced is called without any of this package's locks held and must
@@ -50,10 +51,7 @@ func (g *groupCommit) enqueue(d *Dirs, dd *dataDir, r commitRequest) bool {
 		d.commitWg.Go(func() { d.runCommits(dd) })
 	}
 	g.next = append(g.next, r)
-	select {
-	case g.wake <- struct{}{}:
-	default:
-	}
+	sched.Notify(g.wake)
 	return true
 }
 

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -25,10 +26,8 @@ func (d *Dirs) runMover() {
 		}
 		for f := d.futures.claim(); f != nil; f = d.futures.claim() {
 			if err := d.move(f); err != nil {
-				select {
-				case <-d.stop:
+				if sched.Closed(d.stop) {
 					return // the move restarts after the next start
-				default:
 				}
 				d.moveFailed(f, err)
 			}
@@ -50,10 +49,8 @@ func (d *Dirs) move(f *future) error {
 
 // moveFailed aborts a move after an error. If the source directory has failed, the copy is kept until the next start.
 func (d *Dirs) moveFailed(f *future, err error) {
-	select {
-	case <-f.cancel:
+	if sched.Closed(f.cancel) {
 		return
-	default:
 	}
 	d.cfg.Logger.Error("Failed to move partition to another data directory", "topic", f.tp.Topic,
 		"partition", f.tp.Partition, "to", f.dir.path, "err", err)

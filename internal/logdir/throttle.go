@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/ratelimit"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 const (
@@ -41,12 +42,5 @@ func (d *Dirs) pause(delay time.Duration, cancel <-chan struct{}) bool {
 		case <-tick:
 		}
 	}
-	select {
-	case <-d.stop:
-		return false
-	case <-cancel:
-		return false
-	default:
-		return true
-	}
+	return !sched.Closed(d.stop) && !sched.Closed(cancel)
 }

@@ -86,10 +86,7 @@ func (n *Node) applyDurability(image *metadata.Image, e *config.Effective) {
 		n.log.Warn(fmt.Sprintf("Ignoring %s=%s in this node's configuration because the cluster uses %s. To change it for all nodes, run: "+
 			"kafka-configs --alter --entity-type brokers --entity-default --add-config %s=%s", durabilityKey, own, value, durabilityKey, own))
 	case !recorded && set:
-		select {
-		case d.record <- struct{}{}:
-		default:
-		}
+		sched.Notify(d.record)
 	}
 	d.logged = true
 	if fsync := value == durableFsync; fsync != n.fsyncs() {

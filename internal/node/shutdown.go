@@ -5,6 +5,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cluster/membership"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // Close must finish within the time that package daemon allows after a signal. Each step has a deadline measured from
@@ -39,8 +40,5 @@ func (n *Node) confirmShutdowns(image *metadata.Image, _ *metadata.Delta) {
 
 // heartbeatNow triggers an immediate heartbeat.
 func (n *Node) heartbeatNow() {
-	select {
-	case n.heartbeatWanted <- struct{}{}:
-	default:
-	}
+	sched.Notify(n.heartbeatWanted)
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"runtime/debug"
 
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/shard"
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -127,10 +128,7 @@ func (q *Quorum) appendLocked(entries []*raftpb.Entry) int64 {
 // queueLocked queues a task for the append loop.
 func (q *Quorum) queueLocked(w appendWork) {
 	q.pending = append(q.pending, w)
-	select {
-	case q.work <- struct{}{}:
-	default:
-	}
+	sched.Notify(q.work)
 }
 
 // leadershipLocked records the start of a new leader epoch on this node, and fails pending operations if the node is

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // Batch is one committed batch of the metadata log.
@@ -80,10 +81,7 @@ func (q *Quorum) wakeObserversLocked() {
 		q.commits = nil
 	}
 	for _, ob := range q.observers {
-		select {
-		case ob.wake <- struct{}{}:
-		default:
-		}
+		sched.Notify(ob.wake)
 	}
 }
 
@@ -101,12 +99,10 @@ func (q *Quorum) runObserver(ob *observation) {
 			return
 		}
 		if fed {
-			select {
-			case <-ob.stop:
+			if sched.Closed(ob.stop) {
 				return
-			default:
-				continue
 			}
+			continue
 		}
 		select {
 		case <-ob.stop:

@@ -52,10 +52,7 @@ func (s *sender) push(m *raftpb.Message) {
 		s.bytes += size
 	}
 	s.mu.Unlock()
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
+	sched.Notify(s.wake)
 }
 
 // run sends queued messages until the network is closed.

@@ -4,6 +4,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // feed collects the changed partitions of a follower's fetch session, so that a fetch reads only those, regardless of
@@ -68,10 +70,7 @@ func (f *feed) queueLocked(w *feedEntry) {
 }
 
 func (f *feed) signal() {
-	select {
-	case f.wake <- struct{}{}:
-	default:
-	}
+	sched.Notify(f.wake)
 }
 
 // queueWatermark records that a partition has a new high watermark. A waiting fetch completes after a short delay.

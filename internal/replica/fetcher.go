@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -60,10 +61,7 @@ func (f *fetcher) send(o fetcherCommand) {
 	f.mu.Lock()
 	f.inbox = append(f.inbox, o)
 	f.mu.Unlock()
-	select {
-	case f.wake <- struct{}{}:
-	default:
-	}
+	sched.Notify(f.wake)
 }
 
 // close stops the fetcher and aborts any request in flight.
@@ -87,10 +85,8 @@ func (f *fetcher) runFetcher() {
 		}
 	}()
 	for {
-		select {
-		case <-f.stop:
+		if sched.Closed(f.stop) {
 			return
-		default:
 		}
 		send, wait := f.prepare()
 		if send {
@@ -224,10 +220,8 @@ func (f *fetcher) handleResponse(err error) {
 
 // log logs a failed fetch, only once per series of consecutive failures.
 func (f *fetcher) log(err error) {
-	select {
-	case <-f.stop:
+	if sched.Closed(f.stop) {
 		return
-	default:
 	}
 	if f.failed.attempts == 1 {
 		f.s.log.Warn("Failed to fetch from leader; retrying", "broker", f.key.leader, "err", err)

@@ -34,10 +34,7 @@ func (k *isrManager) enqueue(p *Partition) {
 	k.mu.Lock()
 	k.queue = append(k.queue, p)
 	k.mu.Unlock()
-	select {
-	case k.wake <- struct{}{}:
-	default:
-	}
+	sched.Notify(k.wake)
 }
 
 // start starts the manager's goroutine, unless it is already running. It is called when this broker leads a replicated

@@ -1,6 +1,10 @@
 package replica
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+
+	"github.com/brolga-io/brolga/internal/sched"
+)
 
 // fetchWaiter is a fetch that waits for more bytes. It is part of a pooled Fetch, so waiting
 // allocates nothing.
@@ -18,10 +22,7 @@ func (w *fetchWaiter) downloadEnded() {
 
 // wake makes the fetch read its partitions again. Spurious wakeups are harmless.
 func (w *fetchWaiter) wake() {
-	select {
-	case w.ch <- struct{}{}:
-	default:
-	}
+	sched.Notify(w.ch)
 }
 
 // fetchWait is a fetchWaiter's entry in a partition's wait list.

@@ -140,6 +140,14 @@ func Closed(ch <-chan struct{}) bool {
 	}
 }
 
+// Notify wakes the receiver of ch, which must be buffered, without blocking. If a signal is already pending, the two are merged.
+func Notify(ch chan<- struct{}) {
+	select {
+	case ch <- struct{}{}:
+	default:
+	}
+}
+
 // Parallel calls fn(0) to fn(n-1) on up to workers goroutines, and waits for them. After an error, it starts no further
 // calls and returns the first error.
 func (s Scheduler) Parallel(n, workers int, fn func(i int) error) error {

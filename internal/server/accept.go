@@ -83,10 +83,5 @@ func (s *Server) tune(tcp *net.TCPConn) {
 }
 
 func (s *Server) stopped() bool {
-	select {
-	case <-s.stopping:
-		return true
-	default:
-		return false
-	}
+	return sched.Closed(s.stopping)
 }

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"sync"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // responseQueue holds a connection's delayed responses, and all responses after them, in request order.
@@ -117,10 +119,7 @@ func (q *responseQueue) fillLocked(ticket uint64, code int16) {
 }
 
 func (q *responseQueue) wakeWriter() {
-	select {
-	case q.wake <- struct{}{}:
-	default:
-	}
+	sched.Notify(q.wake)
 }
 
 // expire sets the remaining error codes of the first response to its timeout code if its deadline has passed.

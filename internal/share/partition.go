@@ -52,10 +52,7 @@ type waiter struct {
 }
 
 func (w *waiter) wake() {
-	select {
-	case w.ch <- struct{}{}:
-	default:
-	}
+	sched.Notify(w.ch)
 }
 
 // addSession adds a session. It returns false if the partition is closed or has a different leader epoch.

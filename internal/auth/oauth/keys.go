@@ -73,10 +73,7 @@ func (k *Keys) Find(id string) []jose.JSONWebKey {
 		}
 	}
 	if found == nil {
-		select {
-		case k.refreshNow <- struct{}{}:
-		default:
-		}
+		sched.Notify(k.refreshNow)
 	}
 	return found
 }

@@ -284,12 +284,7 @@ func (r *Registrar) replaced(image *metadata.Image) error {
 }
 
 func (r *Registrar) wantsShutdown() bool {
-	select {
-	case <-r.shutdownRequested:
-		return true
-	default:
-		return false
-	}
+	return sched.Closed(r.shutdownRequested)
 }
 
 func (r *Registrar) heartbeat(epoch int64) *wire.BrokerHeartbeatRequest {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -89,10 +90,7 @@ func (r *LogEndReporter) noteLocked(id partitionID, p *metadata.Partition) {
 		return
 	}
 	r.leaderless[id] = p.LeaderEpoch
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
+	sched.Notify(r.wake)
 }
 
 func (r *LogEndReporter) run() {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // Retention is how long events and samples are kept.
@@ -85,10 +86,7 @@ func (s *Store) Names() (topics, groups []string) {
 const unnamed = ""
 
 func (s *Store) notify() {
-	select {
-	case s.changed <- struct{}{}:
-	default:
-	}
+	sched.Notify(s.changed)
 }
 
 func millis(t time.Time) view.Millis { return view.Millis(t.UnixMilli()) }

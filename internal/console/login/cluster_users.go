@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // ClusterUser is a cluster user with one set of credentials. Sessions with the same credentials share it. The user
@@ -134,9 +135,6 @@ func (s *Store[V]) Recheck(user string) {
 		if p.User != user {
 			continue
 		}
-		select {
-		case p.recheck <- struct{}{}:
-		default: // a check is already pending
-		}
+		sched.Notify(p.recheck) // a check is already pending
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/history"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // Collector intervals. The sampling intervals grow with the number of partitions, up to maxSampleInterval.
@@ -75,10 +76,7 @@ func (k *Cluster) addRestartEvent() {
 func (k *Cluster) touchCharts() {
 	now := k.Now()
 	if k.chartsWatchedUntil.Swap(now.Add(watchTime).UnixNano()) < now.UnixNano() {
-		select {
-		case k.sampleNow <- struct{}{}:
-		default:
-		}
+		sched.Notify(k.sampleNow)
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // Poller repeats a request and caches the latest result. While no page is open, it polls at the slow rate and backs off
@@ -115,10 +117,7 @@ func (p *Poller[T]) poll(ctx context.Context, now func() time.Time) {
 
 // PollNow triggers a poll without waiting for the result.
 func (p *Poller[T]) PollNow() {
-	select {
-	case p.wake <- struct{}{}:
-	default:
-	}
+	sched.Notify(p.wake)
 }
 
 // refresh triggers a poll that starts after the call, and waits until it finishes or ctx is canceled.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/serde"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
@@ -230,10 +231,8 @@ func (d *Decoder) find(k lookupKey, budget budgetKey) (found *lookup, problem st
 
 // await waits for a lookup within the time that is left, and reports whether it has finished.
 func (d *Decoder) await(l *lookup) bool {
-	select {
-	case <-l.done:
+	if sched.Closed(l.done) {
 		return true
-	default:
 	}
 	if d.waited >= d.Wait {
 		return false

@@ -76,10 +76,7 @@ func (a *Assigner) Check(t *metadata.Topic, number int32) {
 		return
 	}
 	a.pending[key] = actual
-	select {
-	case a.wake <- struct{}{}:
-	default:
-	}
+	sched.Notify(a.wake)
 }
 
 // place returns the directory of a replica. If a replica was not opened and its directory was never reported, it must
