@@ -1,6 +1,8 @@
 package api
 
 import (
+	"slices"
+
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -13,12 +15,7 @@ const aclUnknown = 0
 
 // anyUnknown reports whether one of the enumerated values is UNKNOWN.
 func anyUnknown(values ...int8) bool {
-	for _, v := range values {
-		if v == aclUnknown {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(values, aclUnknown)
 }
 
 // DescribeAcls (key 29), versions 1–3; v1: pattern types (KIP-290).

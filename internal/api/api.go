@@ -183,10 +183,8 @@ func New(o Options) *API {
 
 // listenerKind returns which APIs a listener serves.
 func (a *API) listenerKind(name string) wire.Listeners {
-	for _, n := range a.ControllerListeners {
-		if n == name {
-			return wire.ControllerListener
-		}
+	if slices.Contains(a.ControllerListeners, name) {
+		return wire.ControllerListener
 	}
 	return wire.BrokerListener
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -168,7 +169,7 @@ func (s *Static) checkControllerListeners() error {
 // checkEarlyStart checks that the listeners in early.start.listeners exist.
 func (s *Static) checkEarlyStart() error {
 	for _, name := range s.List("early.start.listeners") {
-		known := contains(s.controllerNames, strings.ToUpper(name))
+		known := slices.Contains(s.controllerNames, strings.ToUpper(name))
 		for _, l := range s.listeners {
 			known = known || strings.EqualFold(l.Name, name)
 		}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -81,7 +82,7 @@ func (s *Static) checkGroups() error {
 			"the only supported value is ",
 			inMemoryDescriptions, "; Java classes cannot be loaded")
 	}
-	if !contains(s.List("group.coordinator.rebalance.protocols"), "classic") {
+	if !slices.Contains(s.List("group.coordinator.rebalance.protocols"), "classic") {
 		return invalid("Disabling the 'classic' protocol is not supported.")
 	}
 	return nil

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -25,7 +26,7 @@ func (s *Static) checkLog() error {
 	}
 	var foreign []string
 	for _, dir := range s.List("cordoned.log.dirs") {
-		if dir != "*" && !contains(s.LogDirs(), dir) {
+		if dir != "*" && !slices.Contains(s.LogDirs(), dir) {
 			foreign = append(foreign, dir)
 		}
 	}

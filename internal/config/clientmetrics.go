@@ -2,6 +2,7 @@ package config
 
 import (
 	"regexp/syntax"
+	"slices"
 	"strings"
 )
 
@@ -51,5 +52,5 @@ func ValidateClientMetrics(configs map[string]string) (badRequest bool, err erro
 func SplitClientMatch(entry string) (selector, pattern string, ok bool) {
 	selector, pattern, found := strings.Cut(strings.TrimRight(entry, "="), "=")
 	selector, pattern = strings.TrimSpace(selector), strings.TrimSpace(pattern)
-	return selector, pattern, found && contains(clientSelectors, selector) && !strings.Contains(pattern, "=")
+	return selector, pattern, found && slices.Contains(clientSelectors, selector) && !strings.Contains(pattern, "=")
 }

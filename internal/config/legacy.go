@@ -1,6 +1,9 @@
 package config
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // removedKeys are obsolete keys of earlier Kafka releases. They are accepted silently, because old files contain them.
 // Sorted by name.
@@ -31,5 +34,5 @@ var removedKeys = []string{
 
 // removed reports whether name is an obsolete key of an earlier Kafka release.
 func removed(name string) bool {
-	return strings.HasPrefix(name, "zookeeper.") || contains(removedKeys, name)
+	return strings.HasPrefix(name, "zookeeper.") || slices.Contains(removedKeys, name)
 }

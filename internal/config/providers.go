@@ -3,6 +3,7 @@ package config
 import (
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -71,7 +72,7 @@ func (p Properties) providers(from Sources) (map[string]provider, error) {
 			return nil, invalid(providersKey, " lists ", name, ", but ", prefix, "class is not set.")
 		}
 		one := provider{from: from, kind: strings.TrimSuffix(strings.TrimPrefix(class, providersClass), "ConfigProvider")}
-		if class != providersClass+one.kind+"ConfigProvider" || !contains([]string{"EnvVar", "File", "Directory"}, one.kind) {
+		if class != providersClass+one.kind+"ConfigProvider" || !slices.Contains([]string{"EnvVar", "File", "Directory"}, one.kind) {
 			return nil, invalidValue(prefix+"class", class, "Class "+class+" could not be found.")
 		}
 		for _, path := range SplitList(p[prefix+"param.allowed.paths"]) {

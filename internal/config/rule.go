@@ -2,6 +2,7 @@ package config
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -68,7 +69,7 @@ func (r Rule) checkNumber(name, text string, n float64) error {
 func (r Rule) checkString(name, s string) error {
 	switch r.Kind {
 	case OneOf:
-		if !contains(r.Values, s) {
+		if !slices.Contains(r.Values, s) {
 			return invalidValue(name, s, "String must be one of: "+strings.Join(r.Values, ", "))
 		}
 	case OneOfFold:
@@ -108,14 +109,12 @@ func (r Rule) checkList(name string, items []string) error {
 			return &InvalidError{"Configuration '" + name + "' must not be empty. Valid values include: [" + strings.Join(r.Values, ", ") + "]"}
 		}
 	}
-	for _, s := range items {
-		if s == "" {
-			return &InvalidError{"Configuration '" + name + "' values must not be empty."}
-		}
+	if slices.Contains(items, "") {
+		return &InvalidError{"Configuration '" + name + "' values must not be empty."}
 	}
 	if r.Kind == ListOf || r.Kind == NonEmptyListOf {
 		for _, s := range items {
-			if !contains(r.Values, s) {
+			if !slices.Contains(r.Values, s) {
 				return invalidValue(name, s, "String must be one of: "+strings.Join(r.Values, ", "))
 			}
 		}
@@ -155,15 +154,6 @@ func checkAutoOffsetReset(name, s string) error {
 	}
 	return invalidValue(name, s, "Invalid value `"+s+"` for configuration "+name+
 		". The value must be either 'earliest', 'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'.")
-}
-
-func contains(values []string, s string) bool {
-	for _, v := range values {
-		if v == s {
-			return true
-		}
-	}
-	return false
 }
 
 func digits(s string) bool {

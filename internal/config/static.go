@@ -1,6 +1,7 @@
 package config
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -74,9 +75,7 @@ func Load(props Properties, overrides []string) (*Static, error) {
 // LoadFrom is Load with references to config.providers replaced by their values.
 func LoadFrom(props Properties, overrides []string, from Sources) (*Static, error) {
 	merged := make(Properties, len(props)+len(overrides))
-	for k, v := range props {
-		merged[k] = v
-	}
+	maps.Copy(merged, props)
 	for _, o := range overrides {
 		k, v, ok := strings.Cut(o, "=")
 		if !ok || k == "" {
@@ -230,9 +229,7 @@ func (s *Static) Unknown() []string { return s.unknown }
 // passwords: do not log it.
 func (s *Static) Set() map[string]string {
 	out := make(map[string]string, len(s.set))
-	for k, v := range s.set {
-		out[k] = v
-	}
+	maps.Copy(out, s.set)
 	return out
 }
 

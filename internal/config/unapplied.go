@@ -173,7 +173,7 @@ func (s *Static) unappliedReason(name string, known bool, listener, mechanism, k
 		return "there is no listener " + strings.ToUpper(listener)
 	case !protocol.uses(key):
 		return "the protocol of listener " + strings.ToUpper(listener) + " is " + protocol.String()
-	case mechanism != "" && !contains([]string{"plain", "scram-sha-256", "scram-sha-512", "oauthbearer", "gssapi"}, mechanism),
+	case mechanism != "" && !slices.Contains([]string{"plain", "scram-sha-256", "scram-sha-512", "oauthbearer", "gssapi"}, mechanism),
 		mechanism != "" && mechanism != "oauthbearer" && strings.HasPrefix(key, "sasl.oauthbearer."):
 		return "it does not apply to the SASL mechanism " + mechanism
 	}

@@ -2,6 +2,7 @@ package config
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -112,7 +113,7 @@ func SplitList(value string) []string {
 func withoutDuplicates(items []string) []string {
 	kept := items[:0]
 	for _, s := range items {
-		if !contains(kept, s) {
+		if !slices.Contains(kept, s) {
 			kept = append(kept, s)
 		}
 	}

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"maps"
 	"strconv"
 
 	"github.com/brolga-io/brolga/internal/config"
@@ -47,9 +48,7 @@ func (a *alteration) touches(key string) bool {
 // after returns the configs that result from the alteration.
 func (a *alteration) after() map[string]string {
 	after := make(map[string]string, len(a.old)+len(a.changes))
-	for key, value := range a.old {
-		after[key] = value
-	}
+	maps.Copy(after, a.old)
 	for _, c := range a.changes {
 		if c.value == nil {
 			delete(after, c.key)

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"fmt"
+	"maps"
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -149,9 +150,7 @@ func (m *machine) Snapshot() any {
 		stored = append(stored, wire.AppendMetadataRecord(nil, r, metadata.RecordVersion(r, metadata.LastMetadataVersion)))
 	}
 	fencedAt := make(map[int32]int64, len(m.fencedAt))
-	for id, offset := range m.fencedAt {
-		fencedAt[id] = offset
-	}
+	maps.Copy(fencedAt, m.fencedAt)
 	return struct {
 		Records  [][]byte
 		End      int64

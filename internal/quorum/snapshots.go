@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/sched"
@@ -170,12 +171,7 @@ func (q *Quorum) ReadSnapshot(id SnapshotID, position int64, maxBytes int) (part
 }
 
 func (q *Quorum) hasSnapshot(id SnapshotID) bool {
-	for _, held := range q.Snapshots() {
-		if held == id {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(q.Snapshots(), id)
 }
 
 // restoreLocked resets the table to start at the end of a snapshot that raft has decided to restore. The append loop

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -73,7 +74,7 @@ func (p *Partition) readError(err error) error {
 		return ErrNotLeader
 	}
 	for i := range p.remotes {
-		if r := &p.remotes[i]; p.mayResign() && contains(l.isr, r.id) && r.intact() {
+		if r := &p.remotes[i]; p.mayResign() && slices.Contains(l.isr, r.id) && r.intact() {
 			return ErrNotLeader
 		}
 	}
@@ -169,7 +170,7 @@ func (p *Partition) proposeResignationLocked(l *leadership) (proposed bool) {
 	for i := range p.remotes {
 		r := &p.remotes[i]
 		switch {
-		case !contains(l.isr, r.id) || !r.intact():
+		case !slices.Contains(l.isr, r.id) || !r.intact():
 		case r.endOffset == unknownOffset:
 			return false // wait until the follower reports its condition in a fetch or leaves the ISR
 		case p.topic.set.eligible(r):

@@ -12,7 +12,7 @@ func (f *fetcher) throttles(fp *followedPartition) bool {
 		return false
 	}
 	mp := f.s.metadataOf(fp.p)
-	return mp == nil || !contains(mp.ISR, f.s.o.BrokerID)
+	return mp == nil || !slices.Contains(mp.ISR, f.s.o.BrokerID)
 }
 
 // recordThrottled counts the bytes that a throttled partition received against the throttle.

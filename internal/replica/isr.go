@@ -1,6 +1,10 @@
 package replica
 
-import "github.com/brolga-io/brolga/internal/wire"
+import (
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/wire"
+)
 
 // isrChange is an ISR change proposed to the controller. A partition has at most one pending change. It remains pending
 // until metadata with a higher partition epoch arrives, or until a response guarantees that it will never be applied
@@ -37,7 +41,7 @@ func (s *Set) eligible(r *remoteReplica) bool {
 func (p *Partition) proposeJoinLocked(l *leadership, r *remoteReplica) (proposed bool) {
 	s := p.topic.set
 	switch {
-	case p.pending != nil || contains(l.isr, r.id) || s.o.AlterPartition == nil:
+	case p.pending != nil || slices.Contains(l.isr, r.id) || s.o.AlterPartition == nil:
 		return false
 	case r.ackedOffset < p.watermark.Load() || r.ackedOffset < l.epochStart || !s.eligible(r):
 		return false

@@ -1,6 +1,10 @@
 package replica
 
-import "github.com/brolga-io/brolga/internal/wire"
+import (
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/wire"
+)
 
 // preferredReplica returns the replica from which a consumer in the given rack should read offset, or noReplica for the
 // leader. It prefers the leader if it is in that rack, then the most up-to-date replica in the rack, and falls back to
@@ -19,7 +23,7 @@ func (p *Partition) preferredReplica(rack string, offset int64) int32 {
 	best := remoteReplica{id: noReplica}
 	for _, r := range p.remotes {
 		switch {
-		case !contains(l.isr, r.id) || r.endOffset < offset || r.logStart > offset || !s.inRack(r.id, rack):
+		case !slices.Contains(l.isr, r.id) || r.endOffset < offset || r.logStart > offset || !s.inRack(r.id, rack):
 		case best.id == noReplica || r.endOffset > best.endOffset ||
 			r.endOffset == best.endOffset && r.caughtUpMs > best.caughtUpMs:
 			best = r

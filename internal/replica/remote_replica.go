@@ -2,6 +2,7 @@ package replica
 
 import (
 	"math"
+	"slices"
 
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -141,7 +142,7 @@ func (p *Partition) recordFollowerFetch(lead *leadership, n *fetchReport) {
 	}
 	r.logStart, r.brokerEpoch, r.feed = n.logStart, n.brokerEpoch, n.feed
 	joins := p.proposeJoinLocked(l, r)
-	review := r.rebuilding && contains(l.isr, r.id) || p.log.Corrupt()
+	review := r.rebuilding && slices.Contains(l.isr, r.id) || p.log.Corrupt()
 	p.mu.Unlock()
 	if joins {
 		p.topic.set.isr.enqueue(p)

@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"slices"
+
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -101,7 +103,7 @@ func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, replicas []in
 			continue
 		}
 		r := newRemote(id)
-		if contains(next.isr, id) {
+		if slices.Contains(next.isr, id) {
 			r.caughtUpMs = nowMs // grace period for the first fetch
 		}
 		if sameEpoch {
@@ -161,13 +163,4 @@ func (p *Partition) wakeAllLocked() {
 	for w := p.feedEntries; w != nil; w = w.next {
 		w.feed.queue(w)
 	}
-}
-
-func contains(ids []int32, id int32) bool {
-	for _, x := range ids {
-		if x == id {
-			return true
-		}
-	}
-	return false
 }

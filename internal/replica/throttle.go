@@ -2,6 +2,7 @@ package replica
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"time"
 
@@ -74,5 +75,5 @@ func (p *Partition) throttles(replica int32) bool {
 		return false
 	}
 	l := p.lead.Load()
-	return l != nil && !contains(l.isr, replica)
+	return l != nil && !slices.Contains(l.isr, replica)
 }

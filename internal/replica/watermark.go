@@ -1,6 +1,10 @@
 package replica
 
-import "github.com/brolga-io/brolga/internal/wire"
+import (
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/wire"
+)
 
 // HighWatermark returns this replica's high watermark, the exclusive offset up to which records are known to be
 // committed.
@@ -103,7 +107,7 @@ func (p *Partition) raiseLocked(l *leadership) (moved bool) {
 // waitsForLocked reports whether the high watermark must wait for r. That is the case if r is in the ISR, has been
 // proposed for it, or is about to join it (Kafka's maximal ISR and shouldWaitForReplicaToJoinIsr).
 func (p *Partition) waitsForLocked(l *leadership, r *remoteReplica) bool {
-	if contains(l.isr, r.id) || p.pending != nil && p.pending.joining == r.id {
+	if slices.Contains(l.isr, r.id) || p.pending != nil && p.pending.joining == r.id {
 		return true
 	}
 	s := p.topic.set

@@ -78,11 +78,9 @@ func (w *peerWatch) start(loops *sync.WaitGroup) bool {
 	if w.raw, err = w.epoll.SyscallConn(); err != nil {
 		return false
 	}
-	loops.Add(1)
-	go func() {
-		defer loops.Done()
+	loops.Go(func() {
 		w.run()
-	}()
+	})
 	return true
 }
 

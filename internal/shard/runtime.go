@@ -68,9 +68,7 @@ func (rt *Runtime) spawn(s *Shard) {
 		rt.Stepper.Go(func() { s.runLoop(unlimited) })
 		return
 	}
-	rt.runs.Add(1)
-	go func() {
-		defer rt.runs.Done()
+	rt.runs.Go(func() {
 		s.runLoop(unlimited)
-	}()
+	})
 }

@@ -3,6 +3,7 @@ package groups
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/cli/admin"
@@ -219,9 +220,7 @@ func (t *offsetResetter) atTimestamp(partitions []admin.TopicPartition, at time.
 		}
 	}
 	ends, err := t.offsetsAt(beyond, admin.LatestOffset)
-	for tp, end := range ends {
-		offsets[tp] = end
-	}
+	maps.Copy(offsets, ends)
 	return offsets, err
 }
 
@@ -241,9 +240,7 @@ func (t *offsetResetter) currentOffsets(group string, partitions []admin.TopicPa
 		}
 	}
 	ends, err := t.offsetsAt(uncommitted, admin.LatestOffset)
-	for tp, end := range ends {
-		offsets[tp] = end
-	}
+	maps.Copy(offsets, ends)
 	return offsets, err
 }
 

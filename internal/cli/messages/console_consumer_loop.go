@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"sync"
 	"time"
 
@@ -256,14 +257,9 @@ func pollError(fetches kgo.Fetches) error {
 // endsMembership reports whether an error is fatal to group membership. After any other error, the library rejoins
 // automatically.
 func endsMembership(k *kerr.Error) bool {
-	for _, end := range []*kerr.Error{kerr.GroupAuthorizationFailed, kerr.TopicAuthorizationFailed, kerr.InvalidGroupID,
+	return slices.Contains([]*kerr.Error{kerr.GroupAuthorizationFailed, kerr.TopicAuthorizationFailed, kerr.InvalidGroupID,
 		kerr.FencedInstanceID, kerr.GroupMaxSizeReached, kerr.InconsistentGroupProtocol, kerr.UnsupportedVersion,
-		kerr.InvalidSessionTimeout, kerr.UnsupportedAssignor, kerr.SaslAuthenticationFailed} {
-		if k == end {
-			return true
-		}
-	}
-	return false
+		kerr.InvalidSessionTimeout, kerr.UnsupportedAssignor, kerr.SaslAuthenticationFailed}, k)
 }
 
 func (c *consoleConsumer) runPollWatch(ctx context.Context, cancel context.CancelCauseFunc, nextCommit, deadline time.Time) {

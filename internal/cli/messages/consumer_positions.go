@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -50,9 +51,7 @@ func (p *positions) changed() map[string]map[int32]kgo.EpochOffset {
 	all := map[string]map[int32]kgo.EpochOffset{}
 	for topic, partitions := range p.next {
 		all[topic] = map[int32]kgo.EpochOffset{}
-		for id, at := range partitions {
-			all[topic][id] = at
-		}
+		maps.Copy(all[topic], partitions)
 	}
 	return all
 }

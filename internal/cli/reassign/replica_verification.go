@@ -179,9 +179,7 @@ func (v *replicaVerifier) fetchAll(ctx context.Context) (map[admin.TopicPartitio
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	for id, partitions := range v.replicas {
-		all.Add(1)
-		go func() {
-			defer all.Done()
+		all.Go(func() {
 			resp, err := v.admin.Broker(int(id)).RetriableRequest(ctx, v.request(partitions))
 			mu.Lock()
 			defer mu.Unlock()
@@ -190,7 +188,7 @@ func (v *replicaVerifier) fetchAll(ctx context.Context) (map[admin.TopicPartitio
 			} else {
 				v.collect(fetched, id, resp.(*kmsg.FetchResponse))
 			}
-		}()
+		})
 	}
 	done := make(chan struct{})
 	go func() { all.Wait(); close(done) }()

@@ -3,6 +3,7 @@ package filter
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 	"unicode/utf8"
 )
 
@@ -126,10 +127,8 @@ func (s *scanner) elements(end byte, each func(n int) error) error {
 // isName compares a quoted name with an unquoted one.
 func (s *scanner) isName(quoted []byte, name string) bool {
 	inner := quoted[1 : len(quoted)-1]
-	for _, c := range inner {
-		if c == '\\' {
-			return unquote(quoted) == name
-		}
+	if slices.Contains(inner, '\\') {
+		return unquote(quoted) == name
 	}
 	return string(inner) == name
 }

@@ -3,6 +3,7 @@ package sampler
 import (
 	"context"
 	"errors"
+	"maps"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -99,9 +100,7 @@ func (f *Fetcher) fetchOnce(ctx context.Context, positions []FetchFrom) map[int3
 			got := f.fetchFromLeader(ctx, leader, part)
 			mu.Lock()
 			defer mu.Unlock()
-			for p, g := range got {
-				all[p] = g
-			}
+			maps.Copy(all, got)
 		})
 	}
 	running.Wait()

@@ -2,6 +2,7 @@ package sampler
 
 import (
 	"context"
+	"maps"
 	"strconv"
 	"sync"
 	"time"
@@ -91,9 +92,7 @@ func (p *TopicConfigs) store(all map[string]TopicConfig) {
 	if len(p.known) > maxTopicConfigs {
 		clear(p.known)
 	}
-	for topic, known := range all {
-		p.known[topic] = known
-	}
+	maps.Copy(p.known, all)
 	close(p.updated)
 	p.updated = make(chan struct{})
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -75,10 +76,8 @@ func ensureAll(e Environ, names []string) error {
 }
 
 func ensureOne(e Environ, names []string) error {
-	for _, name := range names {
-		if e.has(name) {
-			return nil
-		}
+	if slices.ContainsFunc(names, e.has) {
+		return nil
 	}
 	return fmt.Errorf("One of %v is required.", names)
 }

@@ -2,6 +2,7 @@ package assignment
 
 import (
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -91,12 +92,7 @@ func (a *Assigner) place(tp commitlog.TopicPartition, assigned wire.UUID) (wire.
 }
 
 func isReplica(p *metadata.Partition, broker int32) bool {
-	for _, id := range p.Replicas {
-		if id == broker {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(p.Replicas, broker)
 }
 
 // Run sends pending assignments until Close is called. Accepted assignments appear in a later image; the others are
