@@ -292,8 +292,8 @@ func (t *TLS) Replaces(earlier *TLS, otherName, otherHosts bool) error {
 	if otherHosts {
 		return nil
 	}
-	for _, name := range hostsOf(was) {
-		if !slices.Contains(hostsOf(now), name) {
+	for _, name := range CertificateHosts(was) {
+		if !slices.Contains(CertificateHosts(now), name) {
 			return fmt.Errorf("the new certificate does not cover %s, but the current one does; set ssl.allow.san.changes=true to allow "+
 				"this", name)
 		}
@@ -301,7 +301,8 @@ func (t *TLS) Replaces(earlier *TLS, otherName, otherHosts bool) error {
 	return nil
 }
 
-func hostsOf(c *x509.Certificate) []string {
+// CertificateHosts returns the names and addresses that a certificate is for.
+func CertificateHosts(c *x509.Certificate) []string {
 	hosts := slices.Clone(c.DNSNames)
 	for _, ip := range c.IPAddresses {
 		hosts = append(hosts, ip.String())

@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/budget"
 	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/web"
 )
 
 // Size limits for request bodies, in bytes. bodyLimit selects the limit for a route.
@@ -91,26 +92,10 @@ func (c *call) receiveBody() error {
 			break
 		}
 	}
-	values := countValues(b.Bytes())
+	values := int64(web.CountJSONValues(b.Bytes()))
 	if values*bodyValueCost > requestMemory || limit != maxBodyBytes && values > maxBodyValues {
 		return tooLarge("The request has too many elements. Split it into smaller requests.")
 	}
 	c.body = b.Bytes()
 	return c.memory.add(values * bodyValueCost)
-}
-
-// countValues returns an upper bound on the number of array elements and object members in a JSON text.
-func countValues(text []byte) (n int64) {
-	inString := false
-	for i := 0; i < len(text); i++ {
-		switch b := text[i]; {
-		case inString && b == '\\':
-			i++
-		case b == '"':
-			inString = !inString
-		case !inString && (b == ',' || b == '[' || b == '{'):
-			n++
-		}
-	}
-	return n
 }

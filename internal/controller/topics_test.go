@@ -30,10 +30,10 @@ func TestTopicNameCollision(t *testing.T) {
 		requested := name.Draw(t, "name")
 		want := false
 		for n := range taken {
-			want = want || metadata.MetricName(n) == metadata.MetricName(requested)
+			want = want || metricName(n) == metricName(requested)
 		}
 		got := colliding(image, "", requested)
-		if (got != "") != want || want && (!taken[got] || metadata.MetricName(got) != metadata.MetricName(requested)) {
+		if (got != "") != want || want && (!taken[got] || metricName(got) != metricName(requested)) {
 			t.Fatalf("%q among %v: %q", requested, taken, got)
 		}
 	})
@@ -279,3 +279,5 @@ func TestOverlongDirectoryNameIsRejected(t *testing.T) {
 		t.Errorf("a shorter name: %s", *f.text)
 	}
 }
+
+func metricName(topic string) string { return strings.ReplaceAll(topic, ".", "_") }

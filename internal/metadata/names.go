@@ -1,7 +1,5 @@
 package metadata
 
-import "strings"
-
 // The internal topics (KIP-98, KIP-932) and the metadata log.
 const (
 	OffsetsTopic         = "__consumer_offsets"
@@ -41,9 +39,4 @@ func InvalidTopicNameReason(name string) string {
 func topicNameByte(c byte) bool {
 	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' ||
 		c == '.' || c == '_' || c == '-'
-}
-
-// MetricName returns the topic's name in metrics. It must be unique in a cluster.
-func MetricName(topic string) string {
-	return strings.ReplaceAll(topic, ".", "_")
 }

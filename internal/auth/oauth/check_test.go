@@ -82,7 +82,7 @@ func provided(t testing.TB) (rsaKey *rsa.PrivateKey, ecKey *ecdsa.PrivateKey, c 
 	if err != nil {
 		t.Fatal(err)
 	}
-	keys, err := ParseKeys(content)
+	keys, err := parseKeys(content, func(string, error) {})
 	if err != nil || len(keys) != 2 {
 		t.Fatalf("%d keys, %v", len(keys), err)
 	}

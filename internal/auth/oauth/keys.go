@@ -118,12 +118,6 @@ func (k *Keys) fetch(ctx context.Context) error {
 	return err
 }
 
-// ParseKeys parses a JWKS and returns the keys that can verify signatures. Symmetric keys and encryption keys are
-// omitted.
-func ParseKeys(content []byte) ([]jose.JSONWebKey, error) {
-	return parseKeys(content, func(string, error) {})
-}
-
 // minRSABits is the smallest RSA key that Kafka accepts (RFC 7518, section 3.3).
 const minRSABits = 2048
 
@@ -149,6 +143,8 @@ func parseKey(fields map[string]any) (key jose.JSONWebKey, err error) {
 	return key, err
 }
 
+// parseKeys parses a JWKS and returns the keys that can verify signatures. Symmetric keys and encryption keys are omitted, and
+// unusable keys are reported to the callback.
 func parseKeys(content []byte, skipped func(id string, cause error)) ([]jose.JSONWebKey, error) {
 	var set struct{ Keys []any }
 	if err := json.Unmarshal(content, &set); err != nil {

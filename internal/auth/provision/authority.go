@@ -165,12 +165,3 @@ func parseCertificate(text []byte) (*x509.Certificate, error) {
 		text = rest
 	}
 }
-
-// hostsOf returns the names and addresses that a certificate is for.
-func hostsOf(c *x509.Certificate) []string {
-	hosts := slices.Clone(c.DNSNames)
-	for _, ip := range c.IPAddresses {
-		hosts = append(hosts, ip.String())
-	}
-	return hosts
-}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/config"
 )
 
@@ -139,7 +140,7 @@ func (d *Directory) findHosts(node string, hosts []string) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", node, err)
 		}
-		d.Hosts, d.Renewed = append(d.Hosts, hostsOf(old)...), true
+		d.Hosts, d.Renewed = append(d.Hosts, auth.CertificateHosts(old)...), true
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	}

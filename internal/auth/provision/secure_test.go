@@ -76,7 +76,7 @@ func TestSecondRunRenewsCertificates(t *testing.T) {
 		t.Error(err)
 	}
 	for _, host := range []string{"broker.example", "other.example", "10.0.0.1", "localhost", "::1", "kafka3"} {
-		if !slices.Contains(hostsOf(renewed.Certificate()), host) {
+		if !slices.Contains(auth.CertificateHosts(renewed.Certificate()), host) {
 			t.Errorf("the certificate is not for %s", host)
 		}
 	}

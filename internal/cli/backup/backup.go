@@ -283,7 +283,7 @@ func (b *backups) create(args []string) error {
 			job.Error, job.Backup.Name)
 	case !b.json:
 		b.env.Outf("Created backup %s of %s: %s, %s uploaded in %s.\n", job.Backup.Name, backupTime(job.Backup.TimeMs),
-			counted(job.Partitions, "partition"), health.FormatBytes(job.UploadedBytes), b.env.Now().Sub(began).Round(10*time.Millisecond))
+			adminapi.Count(job.Partitions, "partition"), health.FormatBytes(job.UploadedBytes), b.env.Now().Sub(began).Round(10*time.Millisecond))
 	}
 	return nil
 }

@@ -277,7 +277,7 @@ func (b *backups) verify(args []string) error {
 		case !e.Complete:
 			text += ", but the backup is incomplete"
 		}
-		return fmt.Sprintf("%s (%s in %s)", text, health.FormatBytes(p.Bytes), counted(p.Objects, "segment")), err
+		return fmt.Sprintf("%s (%s in %s)", text, health.FormatBytes(p.Bytes), adminapi.Count(p.Objects, "segment")), err
 	})
 	if b.json {
 		if err := admin.PrintJSON(b.env, map[string]any{"ok": err == nil && failed == 0, "quick": b.quick, "backups": verified}); err != nil {
@@ -288,7 +288,7 @@ func (b *backups) verify(args []string) error {
 	case err != nil:
 		return fmt.Errorf("Failed to verify %w.", err)
 	case failed > 0:
-		return fmt.Errorf("%s failed verification.", counted(failed, "backup"))
+		return fmt.Errorf("%s failed verification.", adminapi.Count(failed, "backup"))
 	}
 	return nil
 }
@@ -332,7 +332,7 @@ func (b *backups) copy(args []string) error {
 		if err == nil {
 			copied++
 		}
-		return fmt.Sprintf("copied (%s in %s)", health.FormatBytes(p.DownloadedBytes), counted(p.DownloadedObjects, "new segment")), err
+		return fmt.Sprintf("copied (%s in %s)", health.FormatBytes(p.DownloadedBytes), adminapi.Count(p.DownloadedObjects, "new segment")), err
 	})
 	switch {
 	case b.ctx.Err() != nil:
@@ -341,12 +341,12 @@ func (b *backups) copy(args []string) error {
 	case err != nil:
 		return fmt.Errorf("Failed to copy %w.\nRun the command again to continue the copy.", err)
 	}
-	b.env.Outf("Copied %s to %s%s\n", counted(copied, "backup"), to.URL, summary)
+	b.env.Outf("Copied %s to %s%s\n", adminapi.Count(copied, "backup"), to.URL, summary)
 	if len(args) > 0 && copied > 0 {
 		b.env.Outln("Objects that the destination already had were not checked or replaced. Run brolga backup verify to check them.")
 	}
 	if failed > 0 {
-		return fmt.Errorf("%s could not be copied.", counted(failed, "backup"))
+		return fmt.Errorf("%s could not be copied.", adminapi.Count(failed, "backup"))
 	}
 	return nil
 }

@@ -87,7 +87,7 @@ func (s *storage) printRestore(r adminapi.RestoreStatus) {
 	case r.Lazy:
 		s.env.Outln("Download: none; this lazy cluster reads from the backup, and works only as long as that exists")
 	case r.Partitions > 0:
-		s.env.Outf("Download: %s left, in %s\n", health.FormatBytes(r.DownloadBytes), counted(r.Partitions, "partition"))
+		s.env.Outf("Download: %s left, in %s\n", health.FormatBytes(r.DownloadBytes), adminapi.Count(r.Partitions, "partition"))
 	default:
 		s.env.Outln("Download: complete")
 	}
@@ -95,7 +95,7 @@ func (s *storage) printRestore(r adminapi.RestoreStatus) {
 		s.env.Outf("Copy to this cluster's store: %s left\n", health.FormatBytes(r.CopyBytes))
 	}
 	if r.SuspendedTopics > 0 {
-		s.env.Outf("Retention: suspended for %s until you run brolga restore finish\n", counted(r.SuspendedTopics, "topic"))
+		s.env.Outf("Retention: suspended for %s until you run brolga restore finish\n", adminapi.Count(r.SuspendedTopics, "topic"))
 	} else {
 		s.env.Outln("Retention: active")
 	}
@@ -111,7 +111,7 @@ func (s *storage) restoreFinish([]string) error {
 		return nil
 	}
 	s.env.Outf("This resumes retention and offset expiry for %s. Records and committed offsets that are older than\n"+
-		"their retention time will be deleted permanently.\n", counted(total.SuspendedTopics, "restored topic"))
+		"their retention time will be deleted permanently.\n", adminapi.Count(total.SuspendedTopics, "restored topic"))
 	if err := admin.Confirm(s.ctx, s.env, s.yes, "Finish the restore?"); err != nil {
 		return err
 	}
@@ -123,16 +123,8 @@ func (s *storage) restoreFinish([]string) error {
 	if err != nil {
 		return fmt.Errorf("Failed to finish the restore; it is safe to run the command again: %w", err)
 	}
-	s.env.Outf("Retention has resumed for %s.\n", counted(result.Topics, "topic"))
+	s.env.Outf("Retention has resumed for %s.\n", adminapi.Count(result.Topics, "topic"))
 	return nil
 }
 
 func backupTime(unixMs int64) string { return time.UnixMilli(unixMs).UTC().Format(time.RFC3339) }
-
-// counted returns a number with a noun whose plural is regular.
-func counted(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/backup/clusterrestore"
 	"github.com/brolga-io/brolga/internal/cli/backupstore"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
@@ -115,8 +116,8 @@ func (r *clusterRestore) printSummary(req clusterrestore.Request, result cluster
 	s, e := result.Summary, req.Entry
 	r.env.Outf("Node %d is ready to start from backup %s.\n\n", req.Config.NodeID(), e.ListedName())
 	r.env.Outf("Taken:    %s\n", backupTime(e.TimeMs))
-	r.env.Outf("Data:     %s, %s, %s\n", counted(s.Topics, "topic"), counted(s.Partitions, "partition"), health.FormatBytes(s.Bytes))
-	r.env.Outf("Security: %s, %s, %s\n", counted(s.ACLs, "ACL"), counted(s.Users, "SCRAM user"), counted(s.Quotas, "quota"))
+	r.env.Outf("Data:     %s, %s, %s\n", adminapi.Count(s.Topics, "topic"), adminapi.Count(s.Partitions, "partition"), health.FormatBytes(s.Bytes))
+	r.env.Outf("Security: %s, %s, %s\n", adminapi.Count(s.ACLs, "ACL"), adminapi.Count(s.Users, "SCRAM user"), adminapi.Count(s.Quotas, "quota"))
 	r.env.Outf("Brokers:  %s\n", clusterrestore.JoinIDs(result.Brokers))
 	var warnings []string
 	if !e.Complete {

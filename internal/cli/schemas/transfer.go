@@ -36,13 +36,6 @@ type modeBody struct {
 	Mode string `json:"mode"`
 }
 
-func settingPath(setting, subject string) string {
-	if subject == "" {
-		return "/" + setting
-	}
-	return "/" + setting + "/" + schemaclient.Escape(subject)
-}
-
 func (t *tool) exportCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "export", Short: "Print all schemas with their IDs, and the compatibility settings, as JSON", Args: arguments(0, 0),
@@ -78,7 +71,7 @@ func (t *tool) export() error {
 	}
 	for _, scope := range append(scopes, subjects...) {
 		var c config
-		if err := t.registry.Do(t.ctx, http.MethodGet, settingPath("config", scope), nil, &c); err == nil {
+		if err := t.registry.Do(t.ctx, http.MethodGet, schemaclient.SettingPath("config", scope), nil, &c); err == nil {
 			a.Configs[scope] = c
 		} else if !schemaclient.IsNotFound(err) {
 			return err
@@ -97,7 +90,7 @@ func (t *tool) export() error {
 // ownMode returns the mode of a subject, or "" if it inherits its mode.
 func (t *tool) ownMode(subject string) (string, error) {
 	var body modeBody
-	err := t.registry.Do(t.ctx, http.MethodGet, settingPath("mode", subject), nil, &body)
+	err := t.registry.Do(t.ctx, http.MethodGet, schemaclient.SettingPath("mode", subject), nil, &body)
 	if schemaclient.IsNotFound(err) {
 		return "", nil
 	}
@@ -284,7 +277,7 @@ func (t *tool) importVersions(a archive, missing []schemaclient.Definition) (err
 			c["compatibility"] = level
 			delete(c, "compatibilityLevel")
 		}
-		if err := t.registry.Do(t.ctx, http.MethodPut, settingPath("config", scope), c, nil); err != nil {
+		if err := t.registry.Do(t.ctx, http.MethodPut, schemaclient.SettingPath("config", scope), c, nil); err != nil {
 			return fmt.Errorf("Failed to import the config of %s: %w", cmp.Or(scope, "the registry"), err)
 		}
 	}
@@ -294,11 +287,11 @@ func (t *tool) importVersions(a archive, missing []schemaclient.Definition) (err
 // setMode sets the mode of a subject. The empty mode makes it inherit its mode.
 func (t *tool) setMode(ctx context.Context, subject, mode string) (err error) {
 	if mode == "" {
-		if err = t.registry.Do(ctx, http.MethodDelete, settingPath("mode", subject), nil, nil); schemaclient.IsNotFound(err) {
+		if err = t.registry.Do(ctx, http.MethodDelete, schemaclient.SettingPath("mode", subject), nil, nil); schemaclient.IsNotFound(err) {
 			return nil
 		}
 	} else {
-		err = t.registry.Do(sr.WithParams(ctx, sr.Force), http.MethodPut, settingPath("mode", subject), modeBody{mode}, nil)
+		err = t.registry.Do(sr.WithParams(ctx, sr.Force), http.MethodPut, schemaclient.SettingPath("mode", subject), modeBody{mode}, nil)
 	}
 	if err != nil {
 		return fmt.Errorf("Failed to change the mode of subject %s: %w", subject, err)

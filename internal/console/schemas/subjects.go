@@ -24,14 +24,6 @@ const detailsTimeout = 10 * time.Second
 // maxReferencing is the maximum number of schemas that are listed as referencing a version.
 const maxReferencing = 100
 
-// settingPath returns the path of a subject's config or mode, or of the global one if subject is "".
-func settingPath(setting, subject string) string {
-	if subject == "" {
-		return "/" + setting
-	}
-	return "/" + setting + "/" + schemaclient.Escape(subject)
-}
-
 func versionPath(subject string, version int) string {
 	return schemaclient.SubjectPath(subject) + "/versions/" + strconv.Itoa(version)
 }
@@ -46,7 +38,7 @@ func (r *Registry) Describe(ctx context.Context, subject string) view.SchemaRegi
 	var mode struct {
 		Mode string `json:"mode"`
 	}
-	if r.get(ctx, settingPath("mode", subject), &mode, sr.DefaultToGlobal) != nil {
+	if r.get(ctx, schemaclient.SettingPath("mode", subject), &mode, sr.DefaultToGlobal) != nil {
 		return v
 	}
 	what := "The schema registry"
@@ -74,7 +66,7 @@ func (r *Registry) level(ctx context.Context, subject string, params ...sr.Param
 	var config struct {
 		Level view.Compatibility `json:"compatibilityLevel"`
 	}
-	err := r.get(ctx, settingPath("config", subject), &config, params...)
+	err := r.get(ctx, schemaclient.SettingPath("config", subject), &config, params...)
 	if schemaclient.IsNotFound(err) || !slices.Contains(config.Level.Values(), string(config.Level)) && err == nil {
 		return "", nil
 	}

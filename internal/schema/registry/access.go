@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/schema/limit"
 	"github.com/brolga-io/brolga/internal/schema/registry/store"
 	"github.com/brolga-io/brolga/internal/web"
 )
@@ -148,7 +149,7 @@ func (s *Server) authenticate(r *http.Request, from netip.Addr) (user User, err 
 		defer cancel()
 		user, err := s.o.Authenticate(ctx, name, password, from)
 		if errors.Is(err, ErrCredentials) {
-			s.o.Log.Info("Failed authentication at the schema registry", "user", clip(name, 100), "host", from.String())
+			s.o.Log.Info("Failed authentication at the schema registry", "user", limit.Truncate(name, 100), "host", from.String())
 			return User{}, fail(codeUnauthenticated, "Invalid user name or password.")
 		} else if err != nil {
 			s.o.Log.Warn("The schema registry failed to verify a password", "err", err)
@@ -177,13 +178,6 @@ func (l *logins) remember(user User, digest [sha256.Size]byte) *login {
 	}
 	l.recent[digest] = &login{user, digest, l.now().Add(loginLifetime)}
 	return l.recent[digest]
-}
-
-func clip(text string, bytes int) string {
-	if len(text) <= bytes {
-		return text
-	}
-	return strings.ToValidUTF8(text[:bytes], "") + "..."
 }
 
 // request returns the ACL request for an operation on a scope. A context is the cluster, and a subject is the topic
@@ -226,7 +220,7 @@ func (c *call) audit(q *auth.Request, verdict string) {
 	fields := []slog.Attr{
 		slog.String("principal", q.Principal.String()), slog.String("verdict", verdict), slog.String("operation", q.Operation.String()),
 		slog.String("host", q.Host.String()), slog.String("listener", "schema-registry"), slog.String("resourceType", q.Resource.String()),
-		slog.String("resourceName", clip(q.Name, 512)), slog.String("request", c.r.Method+" "+clip(c.r.URL.RequestURI(), 512)),
+		slog.String("resourceName", limit.Truncate(q.Name, 512)), slog.String("request", c.r.Method+" "+limit.Truncate(c.r.URL.RequestURI(), 512)),
 	}
 	if c.o.Audit != nil {
 		c.o.Audit.LogAttrs(c.ctx, slog.LevelInfo, "decision", fields...)

@@ -199,7 +199,7 @@ func (c *call) decode(into any) error {
 	if text := strings.TrimSpace(string(c.body[:min(len(c.body), 16)])); text == "null" || len(c.body) == 0 {
 		return fail(http.StatusUnprocessableEntity, "The request body must not be empty.")
 	}
-	if countValues(c.body) > maxBodyValues {
+	if web.CountJSONValues(c.body) > maxBodyValues {
 		return fail(http.StatusRequestEntityTooLarge, "The request has more than %d JSON values.", maxBodyValues)
 	}
 	if err := json.Unmarshal(c.body, into); err != nil {
@@ -210,22 +210,6 @@ func (c *call) decode(into any) error {
 
 // maxBodyValues limits the JSON values in a request, because three bytes can decode to a struct of hundreds.
 const maxBodyValues = 10_000
-
-// countValues returns an upper bound on the number of array elements and object members in a JSON text.
-func countValues(text []byte) (n int) {
-	inString := false
-	for i := 0; i < len(text); i++ {
-		switch b := text[i]; {
-		case inString && b == '\\':
-			i++
-		case b == '"':
-			inString = !inString
-		case !inString && (b == ',' || b == '[' || b == '{'):
-			n++
-		}
-	}
-	return n
-}
 
 // flag returns a boolean query parameter. Python clients send True.
 func (c *call) flag(name string) bool { return strings.EqualFold(c.query.Get(name), "true") }

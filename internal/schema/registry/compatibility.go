@@ -7,6 +7,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/schema"
+	"github.com/brolga-io/brolga/internal/schema/limit"
 	"github.com/brolga-io/brolga/internal/schema/registry/store"
 )
 
@@ -35,7 +36,7 @@ func (c *call) incompatibilities(k *candidate, earlier []*store.Version) ([]stri
 		}
 		if len(reasons) > 0 {
 			return append(reasons, fmt.Sprintf("{oldSchemaVersion: %d}", v.Number),
-				fmt.Sprintf("{oldSchema: '%s'}", clip(v.Text(), maxMessageBytes)),
+				fmt.Sprintf("{oldSchema: '%s'}", limit.Truncate(v.Text(), maxMessageBytes)),
 				fmt.Sprintf("{validateFields: 'false', compatibility: '%s'}", k.config.Level)), nil
 		}
 		if !transitive {

@@ -9,6 +9,7 @@ import (
 	"unicode"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/schema/limit"
 	"github.com/brolga-io/brolga/internal/schema/registry/store"
 )
 
@@ -205,7 +206,7 @@ func completeRuleSet(rules *store.RuleSet) error {
 			}
 			names[r.Name] = true
 			if problem != "" {
-				return fail(codeInvalidRuleSet, "Invalid rule '%s': %s.", clip(r.Name, 256), problem)
+				return fail(codeInvalidRuleSet, "Invalid rule '%s': %s.", limit.Truncate(r.Name, 256), problem)
 			}
 		}
 	}

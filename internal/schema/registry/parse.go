@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/brolga-io/brolga/internal/schema"
+	"github.com/brolga-io/brolga/internal/schema/limit"
 	"github.com/brolga-io/brolga/internal/schema/registry/store"
 )
 
@@ -115,8 +116,8 @@ func parse(ctx context.Context, source schema.Source) (*schema.Schema, error) {
 	}
 	parsed, invalid := schema.Parse(source)
 	if invalid != nil {
-		return nil, fail(codeInvalidSchema, "Invalid schema of type %s, details: %s", clip(string(cmp.Or(source.Type, schema.Avro)), 100),
-			clip(invalid.Error(), maxMessageBytes))
+		return nil, fail(codeInvalidSchema, "Invalid schema of type %s, details: %s", limit.Truncate(string(cmp.Or(source.Type, schema.Avro)), 100),
+			limit.Truncate(invalid.Error(), maxMessageBytes))
 	}
 	return parsed, nil
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/schema"
+	"github.com/brolga-io/brolga/internal/schema/limit"
 	"github.com/brolga-io/brolga/internal/schema/registry/store"
 )
 
@@ -119,7 +120,7 @@ func (c *call) versionsOfID() ([]*store.Version, error) {
 // visible returns the versions that the user may read, or an error if there are none.
 func (c *call) visible(versions []*store.Version) ([]*store.Version, error) {
 	if len(versions) == 0 {
-		return nil, fail(codeSchemaNotFound, "Schema %s not found", clip(c.params[0], 100))
+		return nil, fail(codeSchemaNotFound, "Schema %s not found", limit.Truncate(c.params[0], 100))
 	}
 	if c.o.Authorize == nil {
 		return versions, nil

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/schema/limit"
 	"github.com/brolga-io/brolga/internal/schema/registry/store"
 )
 
@@ -37,7 +38,7 @@ func (c *call) subject(op auth.Operation) (string, error) {
 }
 
 func invalidSubject(subject string) error {
-	return fail(codeInvalidSubject, "The specified subject '%s' is not a valid.", clip(subject, 100))
+	return fail(codeInvalidSubject, "The specified subject '%s' is not a valid.", limit.Truncate(subject, 100))
 }
 
 // checkName returns an error if nothing may be stored under a subject or context.
@@ -60,7 +61,7 @@ func (c *call) versionNumber() (int32, error) {
 	n, err := strconv.ParseInt(text, 10, 32)
 	if err != nil || n < 1 && n != latest {
 		return 0, fail(codeInvalidVersion, "The specified version '%s' is not a valid version id. Allowed values are between [1, 2^31-1] "+
-			`and the string "latest"`, clip(text, 100))
+			`and the string "latest"`, limit.Truncate(text, 100))
 	}
 	return int32(n), nil
 }

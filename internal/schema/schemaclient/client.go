@@ -230,3 +230,11 @@ func (c *Client) Lookup(ctx context.Context, subject string, d Definition) (foun
 	err = c.Do(ctx, http.MethodPost, SubjectPath(subject), d, &found)
 	return found, err
 }
+
+// SettingPath returns the path of a subject's config or mode, or of the global one if subject is "".
+func SettingPath(setting, subject string) string {
+	if subject == "" {
+		return "/" + setting
+	}
+	return "/" + setting + "/" + Escape(subject)
+}
