@@ -125,8 +125,9 @@ func (w *memNetwork) respond(n *node, frame []byte) ([]byte, error) {
 		req.Decode(r, 0)
 		resp = &wire.RaftMessagesResponse{}
 		if len(req.Messages) == 0 {
-			state, _ := n.q.HandleQuery(&req)
-			resp = state
+			if resp, err = n.q.HandleQuery(&req); err != nil {
+				resp = &wire.RaftMessagesResponse{ErrorCode: wire.InvalidRequest}
+			}
 		} else if err := n.q.Receive(&req); err != nil {
 			text := err.Error()
 			resp = &wire.RaftMessagesResponse{ErrorCode: wire.InvalidRequest, ErrorMessage: &text}
