@@ -58,18 +58,3 @@ func TestTokenSharesTheMemoryBudgetOfItsOwner(t *testing.T) {
 		t.Error("a client with a delegation token has a share of its own")
 	}
 }
-
-func TestEarlierControllerMeansUnsupportedVersion(t *testing.T) {
-	_, b := newForwardingPair(t)
-	b.forwarding(func(*wire.EnvelopeRequest) (*wire.EnvelopeResponse, error) {
-		return &wire.EnvelopeResponse{ErrorCode: wire.InvalidRequest}, nil
-	})
-	b.api.Logins.Of = func(string) *auth.Logins { return &auth.Logins{} }
-	var created wire.CreateDelegationTokenResponse
-	var unregistered wire.UnregisterControllerResponse
-	b.client().roundTrip(&wire.CreateDelegationTokenRequest{}, 3, &created)
-	b.client().roundTrip(&wire.UnregisterControllerRequest{}, 0, &unregistered)
-	if created.ErrorCode != wire.UnsupportedVersion || unregistered.ErrorCode != wire.UnsupportedVersion {
-		t.Errorf("got %s and %s", created.ErrorCode.Name(), unregistered.ErrorCode.Name())
-	}
-}

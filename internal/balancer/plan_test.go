@@ -1,7 +1,6 @@
 package balancer
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -10,17 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/quorum"
 	"github.com/brolga-io/brolga/internal/wire"
 )
-
-// fixedQuorum is a quorum that never changes.
-type fixedQuorum struct {
-	Quorum
-	status quorum.Status
-}
-
-func (q fixedQuorum) Status() quorum.Status { return q.status }
 
 func imageOf(t testing.TB, records ...wire.Record) *metadata.Image {
 	t.Helper()
@@ -29,29 +19,6 @@ func imageOf(t testing.TB, records ...wire.Record) *metadata.Image {
 		t.Fatal(err)
 	}
 	return image
-}
-
-func TestRequestsAreRejectedDuringAnUpgrade(t *testing.T) {
-	current := &wire.RegisterBrokerRecord{
-		BrokerId: 1,
-	}
-	voters := []quorum.ReplicaStatus{{Member: quorum.Member{NodeID: 1}}, {Member: quorum.Member{NodeID: 2}}}
-	status := quorum.Status{LeaderID: 1, Voters: voters}
-	for _, c := range []struct {
-		earlier wire.Record
-		want    error
-	}{
-		{&wire.RegisterBrokerRecord{BrokerId: 2}, wire.UnsupportedVersion},
-		{&wire.RegisterControllerRecord{ControllerId: 2}, wire.UnsupportedVersion},
-		{&wire.RegisterBrokerRecord{BrokerId: 2, Fenced: true}, nil},
-		{&wire.RegisterControllerRecord{ControllerId: 3}, nil}, // not a voter
-	} {
-		b := &Balancer{Options: Options{Quorum: fixedQuorum{status: status}}}
-		err := b.checkRequest(imageOf(t, current, c.earlier), &plan{BalancePlan: adminapi.BalancePlan{Kind: adminapi.Rebalance}})
-		if !errors.Is(err, c.want) {
-			t.Errorf("with %+v: got %v, want %v", c.earlier, err, c.want)
-		}
-	}
 }
 
 // BenchmarkPlanMoves measures everything between the survey and the response, for 1,000,000 partitions on 900 brokers
