@@ -116,8 +116,10 @@ func (r *clusterRestore) printSummary(req clusterrestore.Request, result cluster
 	s, e := result.Summary, req.Entry
 	r.env.Outf("Node %d is ready to start from backup %s.\n\n", req.Config.NodeID(), e.ListedName())
 	r.env.Outf("Taken:    %s\n", backupTime(e.TimeMs))
-	r.env.Outf("Data:     %s, %s, %s\n", adminapi.Count(s.Topics, "topic"), adminapi.Count(s.Partitions, "partition"), health.FormatBytes(s.Bytes))
-	r.env.Outf("Security: %s, %s, %s\n", adminapi.Count(s.ACLs, "ACL"), adminapi.Count(s.Users, "SCRAM user"), adminapi.Count(s.Quotas, "quota"))
+	r.env.Outf("Data:     %s, %s, %s\n",
+		adminapi.Count(s.Topics, "topic"), adminapi.Count(s.Partitions, "partition"), health.FormatBytes(s.Bytes))
+	r.env.Outf("Security: %s, %s, %s\n",
+		adminapi.Count(s.ACLs, "ACL"), adminapi.Count(s.Users, "SCRAM user"), adminapi.Count(s.Quotas, "quota"))
 	r.env.Outf("Brokers:  %s\n", clusterrestore.JoinIDs(result.Brokers))
 	var warnings []string
 	if !e.Complete {

@@ -158,7 +158,8 @@ func (r *Registry) SetCompatibility(
 	ctx context.Context, subject string, level view.Compatibility, dryRun bool,
 ) (view.Done, Request, error) {
 	done, verb := view.Done{DryRun: dryRun}, tense(dryRun)
-	q := Request{Method: http.MethodPut, Path: schemaclient.SettingPath("config", subject), Body: map[string]view.Compatibility{"compatibility": level}}
+	body := map[string]view.Compatibility{"compatibility": level}
+	q := Request{Method: http.MethodPut, Path: schemaclient.SettingPath("config", subject), Body: body}
 	switch {
 	case level == "" && subject != "":
 		q.Method, q.Body = http.MethodDelete, nil

@@ -220,7 +220,8 @@ func (c *call) audit(q *auth.Request, verdict string) {
 	fields := []slog.Attr{
 		slog.String("principal", q.Principal.String()), slog.String("verdict", verdict), slog.String("operation", q.Operation.String()),
 		slog.String("host", q.Host.String()), slog.String("listener", "schema-registry"), slog.String("resourceType", q.Resource.String()),
-		slog.String("resourceName", limit.Truncate(q.Name, 512)), slog.String("request", c.r.Method+" "+limit.Truncate(c.r.URL.RequestURI(), 512)),
+		slog.String("resourceName", limit.Truncate(q.Name, 512)),
+		slog.String("request", c.r.Method+" "+limit.Truncate(c.r.URL.RequestURI(), 512)),
 	}
 	if c.o.Audit != nil {
 		c.o.Audit.LogAttrs(c.ctx, slog.LevelInfo, "decision", fields...)

@@ -116,8 +116,8 @@ func parse(ctx context.Context, source schema.Source) (*schema.Schema, error) {
 	}
 	parsed, invalid := schema.Parse(source)
 	if invalid != nil {
-		return nil, fail(codeInvalidSchema, "Invalid schema of type %s, details: %s", limit.Truncate(string(cmp.Or(source.Type, schema.Avro)), 100),
-			limit.Truncate(invalid.Error(), maxMessageBytes))
+		return nil, fail(codeInvalidSchema, "Invalid schema of type %s, details: %s",
+			limit.Truncate(string(cmp.Or(source.Type, schema.Avro)), 100), limit.Truncate(invalid.Error(), maxMessageBytes))
 	}
 	return parsed, nil
 }
