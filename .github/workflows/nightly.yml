@@ -24,4 +24,5 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 20
+      - uses: mamba-org/setup-micromamba@v2
       - run: sudo env "PATH=$PATH" CI=true make nightly # network faults and power failures require root
