@@ -2,8 +2,6 @@ package schemaclient
 
 import (
 	"cmp"
-	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -37,16 +35,21 @@ type Options struct {
 
 // New returns a client. It does not connect.
 func New(o Options) (*Client, error) {
-	if o.Transport == nil && o.TLS != nil {
-		o.Transport = tlsTransport(o.TLS)
-	}
-	var urls []string
+	var urls, hosts []string
 	for _, text := range o.URLs {
 		u, ok := web.ParseURL(text)
 		if !ok {
 			return nil, errors.New("invalid schema registry URL: expected http[s]://host:port")
 		}
 		urls = append(urls, u.String()) // package sr recognizes only schemes in lower case
+		hosts = append(hosts, u.Hostname())
+	}
+	if o.Transport == nil && o.TLS != nil {
+		t := tlsTransport{o.TLS, map[string]*http.Transport{}}
+		for _, host := range hosts {
+			t.byHost[host] = t.forHost(host)
+		}
+		o.Transport = t
 	}
 	opts := []sr.ClientOpt{
 		sr.URLs(urls...), sr.UserAgent(cmp.Or(o.UserAgent, "brolga")), sr.BearerToken(o.BearerToken),
@@ -63,17 +66,27 @@ func New(o Options) (*Client, error) {
 	return &Client{Client: rest, now: o.Now, cache: map[cacheKey]cacheEntry{}}, nil
 }
 
-func tlsTransport(settings *auth.TLS) *http.Transport {
-	t := http.DefaultTransport.(*http.Transport).Clone()
-	t.DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		host, _, _ := net.SplitHostPort(address)
-		d := tls.Dialer{NetDialer: &net.Dialer{Timeout: t.TLSHandshakeTimeout}, Config: settings.Client(host)}
-		return d.DialContext(ctx, network, address)
+// tlsTransport has one transport per host, because the host whose certificate is expected is part of a TLS configuration. It
+// cannot be taken from the handshake, which omits IP addresses, or from the dialed address, which may be a proxy's.
+type tlsTransport struct {
+	settings *auth.TLS
+	byHost   map[string]*http.Transport // not modified after New
+}
+
+func (t tlsTransport) forHost(host string) *http.Transport {
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	transport.TLSClientConfig = t.settings.Client(host)
+	return transport
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t tlsTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	transport := t.byHost[r.URL.Hostname()]
+	if transport == nil { // the target of a redirect
+		transport = t.forHost(r.URL.Hostname())
+		transport.DisableKeepAlives = true
 	}
-	// A connection through a proxy does not use DialTLSContext, but must use the same stores.
-	t.TLSClientConfig = settings.Client("")
-	t.TLSClientConfig.VerifyConnection = func(s tls.ConnectionState) error { return settings.Client(s.ServerName).VerifyConnection(s) }
-	return t
+	return transport.RoundTrip(r)
 }
 
 // IsOutage reports whether an error of a Client means that the registry is unreachable or overloaded. Any other error, such
