@@ -89,13 +89,13 @@ func (t tlsTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return transport.RoundTrip(r)
 }
 
-// IsOutage reports whether an error of a Client means that the registry is unreachable or overloaded. Any other error, such
-// as a denied subject or a schema that cannot be parsed, says nothing about requests for other schemas.
+// IsOutage reports whether an error of a Client means that the registry is unreachable, is overloaded or rejects the credentials.
+// Any other error, such as a denied subject or a schema that cannot be parsed, says nothing about requests for other schemas.
 func IsOutage(err error) bool {
 	if e, ok := errors.AsType[*sr.ResponseError](err); ok {
 		// A registry responds with 500 if it cannot process one stored schema.
 		return e.StatusCode > http.StatusInternalServerError || e.StatusCode == http.StatusTooManyRequests ||
-			e.StatusCode == http.StatusRequestTimeout
+			e.StatusCode == http.StatusRequestTimeout || e.StatusCode == http.StatusUnauthorized
 	}
 	if e, ok := errors.AsType[*url.Error](err); ok {
 		return e.Op != "parse" // a JSON Schema can contain an invalid URL

@@ -56,7 +56,7 @@ func (f *fixture) produce(topic string, id int) string {
 func TestErrorForOneSchemaDoesNotFailOtherTopics(t *testing.T) {
 	const unparsable, disconnect = 200, 0
 	for status, others := range map[int]string{
-		401: "valid", 403: "valid", 422: "valid", 500: "valid", unparsable: "valid", 429: "retry", 503: "retry", disconnect: "retry",
+		401: "retry", 403: "valid", 422: "valid", 500: "valid", unparsable: "valid", 429: "retry", 503: "retry", disconnect: "retry",
 	} {
 		t.Run(strconv.Itoa(status), func(t *testing.T) {
 			var repaired atomic.Bool
