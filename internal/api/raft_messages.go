@@ -38,6 +38,10 @@ func (a *API) receiveRaft(req *wire.RaftMessagesRequest) (wire.ErrorCode, string
 				"directory, or controller.quorum.voters has the wrong address",
 			req.NodeId, req.ClusterId, a.BrokerID, a.ClusterID)
 	}
+	if err := quorum.CheckSender(req, a.Image().BrolgaLevel()); err != nil {
+		a.log.Warn("Rejected the messages of a controller", "err", err)
+		return wire.UnsupportedVersion, err.Error()
+	}
 	err := a.MetadataLog.Receive(req)
 	switch {
 	case err == nil:

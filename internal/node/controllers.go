@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/quorum"
 )
@@ -129,7 +130,7 @@ func (n *Node) controllerCandidates() []string {
 func (n *Node) newNetwork() *quorum.Network {
 	return quorum.NewNetwork(quorum.NetworkOptions{
 		Peer: n.peerOptions("raft", n.durationOr("controller.quorum.request.timeout.ms", 2000)), ClusterID: n.clusterID,
-		NodeID: n.cfg.NodeID(), DirectoryID: n.metadata.ID,
+		NodeID: n.cfg.NodeID(), DirectoryID: n.metadata.ID, MaxLevel: metadata.LatestBrolgaLevel,
 		Address:     n.raftAddress,
 		Name:        func(raftID uint64) string { return n.quorum.Name(raftID) },
 		Dead:        func(raftID uint64) { n.quorum.LeaderDead(raftID) },

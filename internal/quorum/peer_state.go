@@ -17,10 +17,13 @@ type Envelope struct {
 	To wire.UUID
 	// Replicated is an index up to which every member has stored the log.
 	Replicated uint64
+	// MaxLevel is the highest level of brolga.version that the sender supports. Commit 055cb387 omits it.
+	MaxLevel int16
 }
 
 func (e Envelope) encode() []byte {
-	return wire.AppendInt64(wire.AppendUUID(nil, e.To), int64(e.Replicated))
+	b := wire.AppendInt64(wire.AppendUUID(nil, e.To), int64(e.Replicated))
+	return wire.AppendInt16(b, e.MaxLevel)
 }
 
 func decodeEnvelope(b []byte) (Envelope, error) {
@@ -29,10 +32,28 @@ func decodeEnvelope(b []byte) (Envelope, error) {
 	}
 	r := wire.NewReader(b)
 	e := Envelope{To: r.UUID(), Replicated: uint64(r.Int64())}
+	if r.Remaining() > 0 {
+		e.MaxLevel = r.Int16()
+	}
 	if r.Err() != nil {
 		return Envelope{}, fmt.Errorf("%w: envelope: %w", errMessage, r.Err())
 	}
 	return e, nil
+}
+
+// CheckSender returns an error if the sender of raft messages does not support the finalized level of brolga.version. Dropping
+// its messages keeps it from winning an election, after which it would write metadata by the rules of a lower level.
+func CheckSender(req *wire.RaftMessagesRequest, finalized int16) error {
+	e, err := decodeEnvelope(req.Context)
+	switch {
+	case err != nil:
+		return err
+	case req.Context == nil:
+		return fmt.Errorf("controller %d runs a build older than commit 055cb387; upgrade it", req.NodeId)
+	case e.MaxLevel < finalized:
+		return fmt.Errorf("controller %d does not support the finalized brolga.version %d; upgrade it", req.NodeId, finalized)
+	}
+	return nil
 }
 
 // Envelope returns the Envelope to send with messages to the given member.

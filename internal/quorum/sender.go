@@ -115,9 +115,11 @@ func (s *sender) nextRequest() []*raftpb.Message {
 }
 
 func (s *sender) write(msgs []*raftpb.Message) error {
+	envelope := s.net.o.Envelope(s.to)
+	envelope.MaxLevel = s.net.o.MaxLevel
 	req := &wire.RaftMessagesRequest{
 		ClusterId: s.net.o.ClusterID, NodeId: s.net.o.NodeID, DirectoryId: s.net.o.DirectoryID,
-		Messages: make([][]byte, len(msgs)), Context: s.net.o.Envelope(s.to).encode(),
+		Messages: make([][]byte, len(msgs)), Context: envelope.encode(),
 	}
 	for i, m := range msgs {
 		b, err := proto.Marshal(m)

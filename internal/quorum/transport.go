@@ -19,6 +19,7 @@ type NetworkOptions struct {
 	ClusterID   string
 	NodeID      int32
 	DirectoryID wire.UUID
+	MaxLevel    int16 // see Envelope
 	// Address returns a controller's address, or false if it is unknown.
 	Address func(raftID uint64) (string, bool)
 	// Dead is called when a controller's process has exited: its connection was closed and two further dials were

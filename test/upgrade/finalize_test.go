@@ -4,6 +4,7 @@ package upgrade
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -64,6 +65,16 @@ func TestFinalizingNeedsEveryNodeAndPreventsARollback(t *testing.T) {
 	f.Server.Binary = older
 	n.Start(t)
 	expectExit(t, n, "rejected the registration")
+
+	// A node without the broker role does not exit, but is kept out of the quorum.
+	listeners := strings.Split(n.Get("listeners"), ",")
+	listeners = slices.DeleteFunc(listeners, func(l string) bool { return !strings.HasPrefix(l, "CONTROLLER:") })
+	n.Set("process.roles=controller", "listeners="+listeners[0], "advertised.listeners="+listeners[0])
+	logged := len(n.Log())
+	n.Start(t)
+	waittest.Until(t, "the controller's messages are rejected", func() bool {
+		return strings.Contains(n.Log()[logged:], "does not support the finalized brolga.version 1")
+	})
 }
 
 // TestUnsupportedBuildNeedsAFullRestart attempts a rolling upgrade from a build before the baseline, and then follows the advice
