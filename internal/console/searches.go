@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -153,7 +154,7 @@ func (c *call) changeSearch(k *cluster, topic searchTopic, name string, search *
 	} else {
 		err = c.s.clusters.changeLocalSearch(k.Name, topic, name, search)
 	}
-	if err != nil {
+	if err != nil && !errors.Is(err, errSearchNotVisible) {
 		return err
 	}
 	verb := "Saved"
@@ -161,7 +162,7 @@ func (c *call) changeSearch(k *cluster, topic searchTopic, name string, search *
 		verb = "Removed"
 	}
 	c.audit(k, fmt.Sprintf("%s search %s for topic %s.", verb, name, topic.Topic))
-	return nil
+	return err
 }
 
 func (cs *clusters) localSearches(cluster string, topic searchTopic) []view.SavedSearch {

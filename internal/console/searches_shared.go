@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -38,6 +39,10 @@ const (
 	// searchVisibleTimeout is how long a change waits for this node's metadata to contain it.
 	searchVisibleTimeout = 3 * time.Second
 )
+
+// errSearchNotVisible means that a change is committed, but this node's metadata does not show it.
+var errSearchNotVisible error = &failure.Error{Status: http.StatusGatewayTimeout, Code: failure.CodeTimedOut,
+	Message: "The controller accepted the change, but it has not taken effect on this node. Reload the list, and check the controllers."}
 
 // sharedSearches serializes and throttles this node's changes.
 type sharedSearches struct {
@@ -121,9 +126,11 @@ func (c *call) changeSharedSearch(k *cluster, topic searchTopic, name string, se
 	}
 	ctx, cancel := context.WithTimeout(c, searchVisibleTimeout)
 	defer cancel()
-	for k.SavedSearches()[key] != value && ctx.Err() == nil {
+	for k.SavedSearches()[key] != value {
 		const step = 10 * time.Millisecond
-		_ = sched.Sleep(ctx, step) // after a timeout, the change is committed and will appear later
+		if sched.Sleep(ctx, step) != nil {
+			return errSearchNotVisible
+		}
 	}
 	return nil
 }
