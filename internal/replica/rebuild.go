@@ -106,8 +106,8 @@ func (f *fetcher) postponeRebuild(fp *followedPartition) {
 }
 
 // rebuildUnusable starts a rebuild for a log that is too corrupt to be appended to or compared with the
-// leader's. It waits until the replica has left the ISR, because a leader of an earlier release would
-// count the replacement's offsets as replicated.
+// leader's. It waits until the replica has left the ISR, so that the replacement's offsets cannot be
+// counted as replicated.
 func (f *fetcher) rebuildUnusable(fp *followedPartition) (started bool) {
 	mp := f.s.metadataOf(fp.p)
 	if mp == nil || mp.LeaderEpoch != fp.role.epoch || slices.Contains(mp.ISR, f.s.o.BrokerID) {
