@@ -1,9 +1,9 @@
 package quorum
 
 import (
+	"bytes"
 	"errors"
 	"reflect"
-	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/cryptotest"
@@ -384,7 +384,7 @@ func FuzzDecodePeerState(f *testing.F) {
 				t.Errorf("%+v became %+v, %v", query, again, err)
 			}
 		}
-		if e, err := decodeEnvelope(b); err == nil && !slices.Equal(e.encode(), b[:24]) {
+		if e, err := decodeEnvelope(b); err == nil && !bytes.HasPrefix(e.encode(), b[:min(len(b), 26)]) {
 			t.Errorf("%x became %+v", b, e)
 		}
 		if s, err := decodePeerState(&wire.RaftMessagesResponse{State: &wire.RaftState{}, Detail: b}); err == nil {
