@@ -26,7 +26,7 @@ var everyKey = target{pkg: "./internal/node", name: "TestEveryKey"}
 // BROLGA_IGNORE_KEY, with or without a listener prefix. Static values are validated first, unless
 // BROLGA_IGNORE_INVALID is set.
 var ignoreKey = mutant{edits: []edit{
-	{"internal/config/static.go", `"slices"`, `"maps"; "os"; "slices"`},
+	{"internal/config/static.go", `"slices"`, `"os"; "slices"`},
 	{"internal/config/static.go", "merged, err := merged.Resolve(from)", `
 	if os.Getenv("BROLGA_IGNORE_INVALID") == "" {
 		if _, err := loadMerged(maps.Clone(merged), from); err != nil {
