@@ -1,7 +1,9 @@
 package load
 
 import (
+	"errors"
 	"fmt"
+	"syscall"
 	"time"
 )
 
@@ -11,7 +13,20 @@ const formTimeout = 30 * time.Second
 // Create creates the topic with the given replication factor and returns once it accepts writes. It retries until
 // enough brokers are registered and any previous topic of the same name has been deleted.
 func Create(addr string, partitions, replicas int) error {
-	c, err := dial(addr)
+	return repeatAfterReset(func() error { return create(addr, partitions, replicas) })
+}
+
+// repeatAfterReset calls connect a second time if its connection is reset. A starting brolga node opens and closes its ports
+// once to check them, which resets a connection that arrives in between.
+func repeatAfterReset(connect func() error) error {
+	if err := connect(); !errors.Is(err, syscall.ECONNRESET) {
+		return err
+	}
+	return connect()
+}
+
+func create(addr string, partitions, replicas int) error {
+	c, err := dialWithRetry(addr)
 	if err != nil {
 		return err
 	}
@@ -69,6 +84,10 @@ func (c *conn) produceWithRetry(request []byte) error {
 // FirstAck connects as soon as the broker is listening and returns when the first record is acknowledged. If auto is
 // set, it first sends a Metadata request to auto-create the topic.
 func FirstAck(addr string, auto bool) error {
+	return repeatAfterReset(func() error { return connectAndProduce(addr, auto) })
+}
+
+func connectAndProduce(addr string, auto bool) error {
 	c, err := dialWithRetry(addr)
 	if err != nil {
 		return err
