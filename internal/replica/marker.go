@@ -33,6 +33,10 @@ func (p *Partition) AppendMarker(m Marker, nowMs int64) (required int64, epoch i
 	info, err := p.log.Append(l.epoch, b, commitlog.AppendCheck{Origin: commitlog.Coordinator, Bumped: m.Bumped})
 	switch {
 	case errors.Is(err, commitlog.ErrRepeatedMarker):
+		// A concurrent request may have staged the original without writing it yet.
+		if err := p.log.Commit(); err != nil {
+			return 0, 0, p.report(err)
+		}
 		required = p.log.EndOffset()
 	case err != nil:
 		return 0, 0, p.report(err)
