@@ -25,6 +25,9 @@ func (l *Log) Check() error {
 	if err := l.commitLocked(); err != nil {
 		return err
 	}
+	if err := l.Corruption(); err != nil {
+		return err
+	}
 	c := &checker{l: l, epochs: epochCache{loaded: true}}
 	for i, s := range l.segmentList() {
 		if i > 0 && s.base < c.next {

@@ -23,8 +23,8 @@ func TestCheckpointsWhileALogLoads(t *testing.T) {
 			t.Error(err)
 		}
 		callers.Wait()
-		if _, start, needed := l.Checkpoints(); start != 0 || needed {
-			t.Errorf("begins at %d, %v", start, needed)
+		if _, start := l.Checkpoints(); start != 0 {
+			t.Errorf("begins at %d", start)
 		}
 		if err := l.Close(true); err != nil {
 			t.Error(err)

@@ -26,15 +26,23 @@ func (l *Log) Close(clean bool) error {
 		if err == nil {
 			err = l.Sync()
 		}
+		if err == nil {
+			err = l.saveManifest(true)
+		}
 		if errors.Is(err, ErrClosed) {
 			err = nil
 		}
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if l.loadedState != nil {
+		// A running Flush writes by path, and the directory name may be reused after Close.
+		l.manifest.writeMu.Lock()
+		defer l.manifest.writeMu.Unlock()
+	}
 	if l.loaded.Load() {
 		// Save the values that Checkpoints returns after the log is closed.
-		l.opts.recoveryPoint, l.opts.logStart, _ = l.Checkpoints()
+		l.opts.recoveryPoint, l.opts.logStart = l.Checkpoints()
 		if clean && err == nil && !l.closed {
 			err = l.completeIndexesLocked()
 		}
@@ -101,7 +109,7 @@ func (l *Log) Quiesce() error {
 func (l *Log) completeIndexesLocked() error {
 	for _, s := range l.segmentList() {
 		ix := s.ix.Load()
-		if ix == nil {
+		if ix == nil || s.damage.Load() != nil {
 			continue
 		}
 		if err := l.writeIndexes(s, ix, true); err != nil {

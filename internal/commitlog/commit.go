@@ -53,6 +53,11 @@ func (l *Log) commitLocked() error {
 	}
 	// Update the transaction index before advancing the log end, so that a read_committed reader that sees the marker
 	// also finds the aborted transaction.
+	if len(l.staged.aborted) > 0 {
+		// The lock covers publish too, because a rebuild of the index sees only published markers.
+		l.txnMu.Lock()
+		defer l.txnMu.Unlock()
+	}
 	for i := range l.staged.aborted {
 		if err := l.appendTxnLocked(s, &l.staged.aborted[i]); err != nil {
 			return err

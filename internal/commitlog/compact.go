@@ -131,6 +131,10 @@ func (p *compactionPass) run() error {
 	if len(sources) == 0 || p.cleanable.From >= p.cleanable.To {
 		return nil
 	}
+	// Compacting around damage could purge the tombstones of records that come back when the file is restored.
+	if err := p.l.CheckFiles(); err != nil {
+		return err
+	}
 	if err := p.mapKeys(sources); err != nil {
 		return err
 	}
@@ -168,6 +172,10 @@ func (p *compactionPass) sources() []source {
 	var out []source
 	list := p.l.segmentList()
 	for i := 0; i+1 < len(list) && list[i+1].base <= p.cleanable.To; i++ {
+		if list[i].damage.Load() != nil && list[i+1].base <= p.l.start.Load() {
+			out = nil // retention will delete everything up to here
+			continue
+		}
 		out = append(out, source{list[i], list[i+1].base})
 	}
 	return out
@@ -213,7 +221,7 @@ func (p *compactionPass) replace(group []source) error {
 	}
 	out := newCleanedSegment(p, group)
 	for _, s := range group {
-		if err := p.eachBatch(s.segment, 0, out.batch); err != nil {
+		if err := p.eachBatch(s, 0, out.batch); err != nil {
 			out.discard()
 			return err
 		}

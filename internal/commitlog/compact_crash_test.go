@@ -89,7 +89,7 @@ func (f *compactRun) seal() error {
 	}
 	f.l.mu.Unlock()
 	if err == nil {
-		err = f.l.Sync()
+		err = f.l.Flush()
 	}
 	if err == nil {
 		f.synced = f.l.RecoveryPoint()
@@ -192,7 +192,7 @@ func (f *compactRun) verify(mem *vfs.Mem, what string) {
 	f.t.Helper()
 	w := *f.testEnv
 	w.mem = mem
-	w.env = &Env{FS: mem, Now: f.env.Now, FDs: NewFDCache(16)}
+	w.env = &Env{VerifyFiles: true, FS: mem, Now: f.env.Now, FDs: NewFDCache(16)}
 	l := f.recovered(&w, what)
 	if err := w.seal(l); err != nil {
 		f.t.Fatalf("%s: %v", what, err)
@@ -225,7 +225,7 @@ func (w *testEnv) seal(l *Log) error {
 	if err != nil {
 		return err
 	}
-	return l.Sync()
+	return l.Flush()
 }
 
 // compare replays the committed records of l and of the model up to the same end.
@@ -365,7 +365,7 @@ func (f *compactRun) losePowerAgain(base *vfs.Mem, op int) {
 				fmt.Sprintf("operation %d, then %d of recovery, seed %d", op, second, seed))
 		}
 	}}
-	w.env = &Env{Now: f.env.Now, FDs: NewFDCache(16), FS: again.on(base)}
+	w.env = &Env{VerifyFiles: true, Now: f.env.Now, FDs: NewFDCache(16), FS: again.on(base)}
 	if _, err := w.tryOpen(f.checkpoints); err != nil {
 		f.t.Fatalf("operation %d: %v", op, err)
 	}

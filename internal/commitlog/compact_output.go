@@ -159,10 +159,7 @@ func (o *cleanedSegment) writeTxns() error {
 		return nil
 	}
 	o.txns = true
-	var b []byte
-	for i := range o.aborted {
-		b = append(b, o.aborted[i].encode()...)
-	}
+	b := encodeTxnIndex(o.aborted)
 	f, err := o.l.env.FS.Open(o.path(txnSuffix), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
 		return err

@@ -9,7 +9,8 @@ import (
 
 // eachBatch verifies the order and CRC of each batch in s from position pos, and calls visit for it. The arguments to
 // visit are valid only during the call.
-func (p *compactionPass) eachBatch(s *segment, pos int64, visit func(h *batch.Header, raw []byte) error) error {
+func (p *compactionPass) eachBatch(src source, pos int64, visit func(h *batch.Header, raw []byte) error) error {
+	s := src.segment
 	f, err := p.l.openLog(s)
 	if err != nil {
 		return p.l.storage("open segment in", err)
@@ -30,7 +31,7 @@ func (p *compactionPass) eachBatch(s *segment, pos int64, visit func(h *batch.He
 		start := pos
 		for len(b) >= batch.HeaderSize {
 			h, err := batch.ParseHeader(b)
-			if err != nil || checkOrder(s.base, next, &h) != nil || int64(h.Size()) > size-pos {
+			if err != nil || checkOrder(s.base, next, &h) != nil || h.NextOffset() > src.next || int64(h.Size()) > size-pos {
 				return p.l.corrupt(s, pos, next, "invalid batch header")
 			}
 			if h.Size() > len(b) {
@@ -100,11 +101,11 @@ func (p *compactionPass) mapKeys(sources []source) error {
 		if s.next <= d.From {
 			continue
 		}
-		pos, err := p.l.indexedPosition(s.segment, d.From)
+		pos, err := p.l.scanStart(s.segment, d.From)
 		if err != nil {
 			return err
 		}
-		if err := p.eachBatch(s.segment, pos, visit); errors.Is(err, errMapFull) {
+		if err := p.eachBatch(s, pos, visit); errors.Is(err, errMapFull) {
 			break
 		} else if err != nil {
 			return err

@@ -22,6 +22,14 @@ func (l *Log) swapIn(group []source, o *cleanedSegment) error {
 	if err := l.checkGroupPresent(group); err != nil {
 		return err
 	}
+	l.mu.Lock()
+	for _, g := range group {
+		g.compacting = true
+	}
+	l.mu.Unlock()
+	if err := l.saveManifest(true); err != nil {
+		return err
+	}
 	base := group[0].base
 	if err := l.renameToSwap(o); err != nil {
 		l.mu.Lock()
@@ -30,6 +38,7 @@ func (l *Log) swapIn(group []source, o *cleanedSegment) error {
 	}
 	s := newSegment(base, o.size)
 	s.ix.Store(o.ix)
+	s.txnSum.Store(txnChecksum(0, encodeTxnIndex(o.aborted)))
 	h := l.env.FDs.add(o.f) // this reference keeps the file open until it has its final name
 	o.f = nil
 	s.log.p.Store(h)
@@ -42,6 +51,9 @@ func (l *Log) swapIn(group []source, o *cleanedSegment) error {
 	err := l.completeSwap(group, o)
 	if err == nil {
 		err = l.writeSealed(s)
+	}
+	if err == nil {
+		err = l.saveManifest(true)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -23,29 +23,58 @@ func (l *Log) MarkCorrupt(err error) (first bool) {
 		return false
 	}
 	if !l.loaded.Load() {
-		return !l.anyCorrupt.Swap(true) // each load attempt creates new segment values
+		l.anyCorrupt.Store(true)
+		return !l.reportedUnopenable.Swap(true) // each load attempt creates new segment values
 	}
 	if e.seg == nil || !slices.Contains(l.segmentList(), e.seg) {
 		return false
 	}
 	l.anyCorrupt.Store(true)
-	if !e.seg.corrupt.CompareAndSwap(nil, e) {
+	e.seg.corrupt.CompareAndSwap(nil, e)
+	if e.seg.reported.Swap(true) {
 		return false
+	}
+	if e.End > 0 {
+		return true // the manifest reveals the damage again after a restart
 	}
 	// The file is only a hint for RecheckCorrupt. Without it, scrubbing or a read finds the batch again.
 	_ = vfs.WriteFile(l.env.FS, l.path(e.seg.base, "."+strconv.FormatInt(e.Position, 10)+corruptMarkerSuffix), nil)
 	return true
 }
 
+// noteCorrupt marks a segment in which the log itself has found corruption, without an operation to return the error from.
+func (l *Log) noteCorrupt(e *CorruptError) {
+	l.anyCorrupt.Store(true)
+	if e.seg.corrupt.CompareAndSwap(nil, e) {
+		l.unreported.CompareAndSwap(nil, e)
+	}
+}
+
+// noteIfCorrupt passes corruption to noteCorrupt, and returns any other error.
+func (l *Log) noteIfCorrupt(err error) error {
+	var e *CorruptError
+	if !errors.As(err, &e) || e.seg == nil {
+		return err
+	}
+	l.noteCorrupt(e)
+	return nil
+}
+
 // corruptMarkerSuffix is the suffix of an empty file, "<segment base>.<position>.corrupt", that records the location of a
 // corrupt batch across restarts.
 const corruptMarkerSuffix = ".corrupt"
 
-// RecheckCorrupt verifies the batches that were marked corrupt before the last restart. It returns ErrCorrupt for the
-// first one that is still corrupt and removes the hints before it. It does no I/O if there are no hints or the log is
-// not loaded.
+// RecheckCorrupt returns ErrCorrupt, once, for corruption that no operation may have reported yet: damage that was found while
+// loading, and the first batch that was marked before the last restart and is still corrupt. It removes the hints before that
+// one. It does no I/O if there are no hints or the log is not loaded.
 func (l *Log) RecheckCorrupt() error {
-	if !l.loaded.Load() || !l.anyCorruptMarker.Swap(false) {
+	if !l.loaded.Load() {
+		return nil
+	}
+	if e := l.unreported.Load(); e != nil && l.unreported.CompareAndSwap(e, nil) {
+		return e
+	}
+	if !l.anyCorruptMarker.Load() || !l.anyCorruptMarker.Swap(false) {
 		return nil
 	}
 	entries, err := l.readDir()
@@ -104,14 +133,19 @@ func (l *Log) Corrupt() bool {
 	if !l.anyCorrupt.Load() {
 		return false
 	}
-	return !l.loaded.Load() || slices.ContainsFunc(l.segmentList(), func(s *segment) bool { return s.corrupt.Load() != nil })
+	return !l.loaded.Load() || l.Corruption() != nil
 }
 
-// inheritCorruption marks s, which takes over the file of old, as corrupt if it still contains the corrupt bytes.
-func (s *segment) inheritCorruption(old *segment) {
-	if e := old.corrupt.Load(); e != nil && e.Position < s.size.Load() {
-		s.corrupt.Store(e)
+// Corruption returns the first known corruption in the segments from the log start offset on, or nil. It neither loads nor
+// locks the log.
+func (l *Log) Corruption() error {
+	list := l.segmentList()
+	for _, s := range list[max(segmentFor(list, l.start.Load()), 0):] {
+		if e := s.corrupt.Load(); e != nil {
+			return e
+		}
 	}
+	return nil
 }
 
 // VerifySlice verifies the CRC and order of the batches in the first MiB of s, and always of the first batch. Read
@@ -154,6 +188,7 @@ func (v *segmentView) intactPrefix(r io.ReaderAt, pos, offset, maxBytes int64) (
 		return pos, offset, v.l.storage("read segment in", err)
 	}
 	to, next = pos, offset
+	epoch := batch.NoLeaderEpoch
 	for lastPos, lastOffset := pos, offset; to < v.size; {
 		rest := b[to-pos:]
 		h, err := batch.ParseHeader(rest)
@@ -162,11 +197,18 @@ func (v *segmentView) intactPrefix(r io.ReaderAt, pos, offset, maxBytes int64) (
 			return to, next, v.l.corrupt(v.s, to, next, "invalid batch header")
 		case to > pos && h.BaseOffset < next:
 			return lastPos, lastOffset, v.l.corrupt(v.s, lastPos, lastOffset, "batch offsets overlap")
+		case h.PartitionLeaderEpoch >= 0 && h.PartitionLeaderEpoch < epoch:
+			return lastPos, lastOffset, v.l.corrupt(v.s, lastPos, lastOffset, badEpoch(&h))
+		case to < v.s.loadedSize && v.l.isFutureEpoch(h.PartitionLeaderEpoch):
+			return to, next, v.l.corrupt(v.s, to, next, badEpoch(&h))
+		case v.end > 0 && h.NextOffset() > v.end:
+			return to, next, v.l.corrupt(v.s, to, next, "batch offset is beyond the end of its segment")
 		case to-pos+int64(h.Size()) > limit || h.NextOffset() > v.bound:
 			return to, next, nil
 		case !batch.CheckCRC(rest[:h.Size()]):
 			return to, next, v.l.corrupt(v.s, to, next, "CRC mismatch")
 		}
+		epoch = h.PartitionLeaderEpoch
 		lastPos, lastOffset = to, next
 		to, next = to+int64(h.Size()), h.NextOffset()
 	}

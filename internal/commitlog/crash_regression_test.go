@@ -238,7 +238,7 @@ func TestFailedSyncIsFinal(t *testing.T) {
 			t.Errorf("sync %d: %v", i, err)
 		}
 	}
-	if point, _, _ := l.Checkpoints(); point != 1 {
+	if point, _ := l.Checkpoints(); point != 1 {
 		t.Errorf("the recovery point is %d", point)
 	}
 	if _, err := l.Append(1, records(1, 10, w.nowMs), AppendCheck{}); !errors.Is(err, ErrStorage) {

@@ -134,7 +134,7 @@ func (f *randomRun) wantDuplicate(l *Log, end int64) error {
 }
 
 func (f *randomRun) sync() error {
-	err := f.l.Sync()
+	err := f.l.Flush()
 	if err == nil {
 		f.synced = f.l.RecoveryPoint()
 	}
@@ -143,11 +143,9 @@ func (f *randomRun) sync() error {
 
 // save writes the checkpoint files.
 func (f *randomRun) save() error {
-	point, start, needed := f.l.Checkpoints()
+	point, start := f.l.Checkpoints()
 	f.durable = point
-	if needed {
-		f.startSaved = start
-	}
+	f.startSaved = start
 	return nil
 }
 
@@ -213,7 +211,7 @@ func (f *randomRun) reopen(clean bool) error {
 		return err
 	}
 	if clean {
-		f.synced, _, _ = f.l.Checkpoints()
+		f.synced, _ = f.l.Checkpoints()
 		if err := f.save(); err != nil {
 			return err
 		}
@@ -247,7 +245,7 @@ func (f *randomRun) afterPowerLoss(mem *vfs.Mem, op int, what string) {
 		return
 	}
 	w := *f.testEnv
-	w.mem, w.env = mem, &Env{FS: mem, Now: f.env.Now, FDs: NewFDCache(16)}
+	w.mem, w.env = mem, &Env{VerifyFiles: true, FS: mem, Now: f.env.Now, FDs: NewFDCache(16)}
 	l := f.recovered(&w, what)
 	if l.StartOffset() > f.synced {
 		return // the log has no synced data left
@@ -266,10 +264,10 @@ func (f *randomRun) losePowerAgain(base *vfs.Mem, op int) {
 		what := fmt.Sprintf("operation %d, then %d of recovery", op, second)
 		w := *f.testEnv
 		w.mem = base.CrashClone(keepRandomWrites(uint64(op), uint64(second)))
-		w.env = &Env{FS: w.mem, Now: f.env.Now, FDs: NewFDCache(16)}
+		w.env = &Env{VerifyFiles: true, FS: w.mem, Now: f.env.Now, FDs: NewFDCache(16)}
 		f.recovered(&w, what)
 	}}
-	w.env = &Env{Now: f.env.Now, FDs: NewFDCache(16), FS: again.on(base)}
+	w.env = &Env{VerifyFiles: true, Now: f.env.Now, FDs: NewFDCache(16), FS: again.on(base)}
 	if _, err := w.tryOpen(f.checkpoints); err != nil {
 		f.t.Fatalf("operation %d: %v", op, err)
 	}

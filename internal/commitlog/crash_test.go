@@ -51,7 +51,7 @@ func (f *crashRun) appendOne(raw []byte) error {
 }
 
 func (f *crashRun) sync() error {
-	if err := f.l.Sync(); err != nil {
+	if err := f.l.Flush(); err != nil {
 		return err
 	}
 	f.durable = f.l.RecoveryPoint()
@@ -138,7 +138,7 @@ func (f *crashRun) verify(mem *vfs.Mem, what string) {
 	f.t.Helper()
 	w := *f.testEnv
 	w.mem = mem
-	w.env = &Env{FS: mem, Now: f.env.Now, FDs: NewFDCache(16)}
+	w.env = &Env{VerifyFiles: true, FS: mem, Now: f.env.Now, FDs: NewFDCache(16)}
 	l, err := w.tryOpen(recoveryPoint(f.durable))
 	if err != nil {
 		f.t.Fatalf("%s: open: %v", what, err)

@@ -21,12 +21,19 @@ type Env struct {
 	// new recovery point. Otherwise a crash after the truncation would look like a loss of flushed data.
 	LowerRecoveryPoint func(dir string, offset int64) error
 
+	// VerifyFiles makes logs keep a manifest of their files, and verify the files that an earlier process wrote before using
+	// them. The owner must call Flush after Dirty, and checkpoint every start offset other than 0.
+	VerifyFiles bool
+
+	// SaveStartOffset, if set, is called with the log locked after its start offset has decreased, and must checkpoint it.
+	SaveStartOffset func(dir string) error
+
 	// MakeDir creates the directory of a log that was opened with CreateOnFirstUse. It is called with the log locked. It returns
 	// ErrClosed if the log is about to be deleted.
 	MakeDir func(dir string) error
 
-	// Dirty, if set, is called on the first write after a Sync. It is called with the log locked and must not call back
-	// into the log.
+	// Dirty, if set, is called on the first write after a Sync, and when the manifest needs a Flush. It is called with the
+	// log locked and must not call back into the log.
 	Dirty func(*Log)
 
 	// Rolled, if set, is called when a log with cleanup.policy=compact or remote.storage.enable=true rolls a segment.

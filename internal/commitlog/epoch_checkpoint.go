@@ -25,19 +25,19 @@ var errBadCheckpoint = errors.New("malformed checkpoint file")
 // loadEpochsLocked fills the epoch cache.
 func (l *Log) loadEpochsLocked() error {
 	if l.loadedState != nil && l.epochs.loaded {
-		return nil
+		return l.checkLatestEpochLocked()
 	}
 	if err := l.loadLocked(); err != nil {
 		return err
 	}
 	if l.epochs.loaded {
-		return nil // recovery has already filled it
+		return l.checkLatestEpochLocked() // recovery has already filled it
 	}
 	if err := l.readEpochsLocked(l.end.Load()); err != nil {
 		return err
 	}
 	l.epochs.truncateStart(l.start.Load())
-	return nil
+	return l.checkLatestEpochLocked()
 }
 
 // readEpochsLocked reads the checkpoint file's entries for offsets below end. If the file is
@@ -94,6 +94,9 @@ func (l *Log) rebuildEpochsLocked(end int64) error {
 			break
 		}
 		h, err := l.openLog(s)
+		if errors.Is(err, ErrCorrupt) {
+			continue // the segment is marked as damaged
+		}
 		if err != nil {
 			return l.storage("open segment in", err)
 		}

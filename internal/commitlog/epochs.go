@@ -17,6 +17,9 @@ type epochCache struct {
 	loaded  bool
 	dirty   bool // entries differ from the checkpoint file
 	onDisk  bool // the checkpoint file exists
+	// unchecked is the offset below which the entries have not been compared with the batches. See checkEpochsLocked.
+	unchecked     int64
+	latestChecked bool
 }
 
 // latest returns the newest epoch.
@@ -116,6 +119,10 @@ func (l *Log) EndOffsetForEpoch(epoch int32) (foundEpoch int32, endOffset int64)
 	if l.loadEpochsLocked() != nil {
 		return -1, -1
 	}
+	// The end of the newest epoch needs no check, so a follower that has caught up causes no I/O.
+	if _, end := l.epochs.endOffset(epoch, l.end.Load()); end >= 0 && end < l.epochs.unchecked && l.checkEpochsLocked(end-1) != nil {
+		return -1, -1
+	}
 	return l.epochs.endOffset(epoch, l.end.Load())
 }
 
@@ -123,7 +130,7 @@ func (l *Log) EndOffsetForEpoch(epoch int32) (foundEpoch int32, endOffset int64)
 func (l *Log) EpochAt(offset int64) int32 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.loadEpochsLocked() != nil {
+	if l.checkEpochsLocked(offset) != nil {
 		return -1
 	}
 	epoch, _ := l.epochs.at(offset)
@@ -140,7 +147,7 @@ type EpochEntry struct {
 func (l *Log) Epochs() []EpochEntry {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.loadEpochsLocked() != nil {
+	if l.checkEpochsLocked(0) != nil {
 		return nil
 	}
 	out := make([]EpochEntry, len(l.epochs.entries))

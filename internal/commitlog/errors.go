@@ -56,12 +56,16 @@ type CorruptError struct {
 	File     string
 	Position int64 // first unreadable byte in File
 	Offset   int64 // first lost offset
+	End      int64 // if the whole file is damaged, the offset at which it should end; otherwise 0
 	Reason   string
 
 	seg *segment // nil unless the bytes of a segment are corrupt
 }
 
 func (e *CorruptError) Error() string {
+	if e.End > 0 {
+		return fmt.Sprintf("log is corrupt: %s (offsets %d to %d): %s", e.File, e.Offset, e.End-1, e.Reason)
+	}
 	return fmt.Sprintf("log is corrupt: %s at position %d (offset %d): %s", e.File, e.Position, e.Offset, e.Reason)
 }
 

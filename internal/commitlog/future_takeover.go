@@ -72,7 +72,10 @@ func (f *Future) completeLocked(list []*segment) error {
 	if err := f.removeObsolete(list); err != nil {
 		return err
 	}
-	var names []string
+	if err := l.saveManifestLocked(); err != nil {
+		return err
+	}
+	names := []string{manifestName}
 	if n := len(list); n > 0 {
 		for _, suffix := range segmentSuffixes[1:] {
 			names = append(names, offsetName(list[n-1].base, suffix))
@@ -145,8 +148,7 @@ func (l *Log) switchDirLocked(dir string, list []*segment) {
 	var size int64
 	for i, s := range list {
 		size = s.size.Load()
-		tail = newSegment(s.base, size)
-		tail.inheritCorruption(s)
+		tail = s.successor(size)
 		moved[i] = tail
 	}
 	l.segments.Store(&moved)

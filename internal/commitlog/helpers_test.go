@@ -30,7 +30,7 @@ func newTestEnv(t testing.TB) *testEnv {
 	if err := w.mem.SyncDir("data"); err != nil {
 		t.Fatal(err)
 	}
-	w.env = &Env{FS: w.mem, Now: func() int64 { return w.nowMs }, FDs: NewFDCache(64)}
+	w.env = &Env{VerifyFiles: true, FS: w.mem, Now: func() int64 { return w.nowMs }, FDs: NewFDCache(64)}
 	return w
 }
 

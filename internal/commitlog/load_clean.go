@@ -18,11 +18,14 @@ func (l *Log) loadCleanLocked() error {
 	}
 	last := list[len(list)-1]
 	ix, end, err := l.loadIndexes(last, last.size.Load())
-	if point := l.opts.recoveryPoint; errors.Is(err, ErrCorrupt) && point != Unknown || err == nil && point > end {
+	if point := l.flushedLocked(); errors.Is(err, ErrCorrupt) && point != Unknown || err == nil && point > end {
 		return l.recoverLocked()
 	}
 	if err != nil {
 		return err
+	}
+	if l.env.VerifyFiles && !l.opts.adopt && l.opts.recoveryPoint != Unknown && end > l.opts.recoveryPoint {
+		return l.recoverLocked()
 	}
 	if err := l.checkLastBatch(last, ix); err != nil {
 		return err
@@ -77,6 +80,9 @@ func (l *Log) publishLoadedFromLocked(start, end, recoveryPoint int64) {
 	}
 	l.start.Store(start)
 	l.epochs.truncateStart(start)
+	if l.env.VerifyFiles {
+		l.epochs.unchecked = end
+	}
 	l.next = end
 	l.recordPurgedLocked(end)
 	l.recoveryPoint.Store(min(recoveryPoint, end))
@@ -86,12 +92,15 @@ func (l *Log) publishLoadedFromLocked(start, end, recoveryPoint int64) {
 // loadEmptyLocked loads a directory without segments. The log either never had any or has lost them all.
 func (l *Log) loadEmptyLocked() error {
 	start := l.savedStartLocked()
-	if point := l.opts.recoveryPoint; point > start {
+	if point := l.flushedLocked(); point > start {
 		if !l.opts.salvage {
 			return fmt.Errorf("%w: %w", &CorruptError{File: l.Dir(), Offset: start, Reason: "no segment files found"}, ErrNoSegments)
 		}
 		l.recovery.LostFrom, l.recovery.LostTo = start, point
-		start = point // offsets must never be reused
+		// An untiered log restarts at its old start offset. As a leader, it would make its followers adopt a higher one.
+		if l.tier != nil {
+			start = point // offsets must never be reused
+		}
 	}
 	return l.resetLocked(start)
 }

@@ -83,37 +83,48 @@ func (l *Log) indexedPosition(s *segment, offset int64) (int64, error) {
 }
 
 // locate returns the first batch in the first size bytes of s that ends at or after offset; ok is false if there is
-// none. An index entry is trusted only if a valid batch starts at its position.
+// none. It rebuilds an invalid index, so the caller must not hold mu.
 func (l *Log) locate(s *segment, r io.ReaderAt, offset, size int64) (h batch.Header, pos int64, ok bool, err error) {
-	if at, found := l.readHints.find(s, offset); found {
-		h, pos, ok, err = scanTo(r, at, size, offset)
-		if err == nil && (!ok || h.BaseOffset <= offset) {
-			return h, pos, ok, nil
+	found, err := l.search(s, r, offset, size)
+	if err == nil && found.badIndex && s.corrupt.Load() == nil {
+		err = l.storage("rebuild index in", l.reindex(s))
+	}
+	return found.header, found.pos, found.ok, err
+}
+
+// searchResult is the result of search.
+type searchResult struct {
+	header   batch.Header
+	pos      int64
+	ok       bool
+	badIndex bool // the index has an invalid entry
+}
+
+// search is like locate, but only bypasses an invalid index. An entry is trusted only if a valid batch that does not start
+// after offset is at its position.
+func (l *Log) search(s *segment, r io.ReaderAt, offset, size int64) (found searchResult, err error) {
+	if at, ok := l.readHints.find(s, offset); ok {
+		found, err = scanTo(r, at, size, offset)
+		if err == nil && (!found.ok || found.header.BaseOffset <= offset) {
+			return found, nil
 		}
 	}
 	at, err := l.indexedPosition(s, offset)
 	if errors.Is(err, ErrCorrupt) {
 		at = 0 // the segment cannot be indexed, but the batches before the corrupt one can be read
 	} else if err != nil {
-		return h, 0, false, err
+		return searchResult{}, err
 	}
-	h, pos, ok, err = scanTo(r, at, size, offset)
-	if errors.Is(err, errBadHeader) && at > 0 && s.corrupt.Load() == nil {
-		h, pos, ok, err = l.locateReindexed(s, r, offset, size)
+	found, err = scanTo(r, at, size, offset)
+	overshot := found.ok && found.pos == at && found.header.BaseOffset > offset
+	if at > 0 && (overshot || errors.Is(err, errBadHeader) && s.corrupt.Load() == nil) {
+		found, err = scanTo(r, 0, size, offset)
+		found.badIndex = true
 	}
 	if errors.Is(err, errBadHeader) {
-		return h, 0, false, l.corrupt(s, pos, offset, "invalid batch header")
+		return searchResult{}, l.corrupt(s, found.pos, offset, "invalid batch header")
 	}
-	return h, pos, ok, l.storage("read segment in", err)
-}
-
-// locateReindexed searches from the start of the segment and then rebuilds its invalid indexes.
-func (l *Log) locateReindexed(s *segment, r io.ReaderAt, offset, size int64) (batch.Header, int64, bool, error) {
-	h, pos, ok, err := scanTo(r, 0, size, offset)
-	if err != nil {
-		return h, pos, ok, err
-	}
-	return h, pos, ok, l.reindex(s)
+	return found, l.storage("read segment in", err)
 }
 
 // reindex rebuilds the indexes of s from its batches.
@@ -146,17 +157,40 @@ func (l *Log) reindex(s *segment) error {
 }
 
 // scanTo scans from a batch boundary to the first batch that ends at or after offset.
-func scanTo(r io.ReaderAt, from, size, offset int64) (h batch.Header, pos int64, ok bool, err error) {
+func scanTo(r io.ReaderAt, from, size, offset int64) (searchResult, error) {
 	p := newHeaderScanner(r, from, size)
 	defer p.free()
 	for {
-		pos = p.pos
-		h, err = p.next()
+		pos := p.pos
+		h, err := p.next()
 		if errors.Is(err, io.EOF) {
-			return h, pos, false, nil
+			return searchResult{pos: pos}, nil
 		}
 		if err != nil || h.LastOffset() >= offset {
-			return h, pos, err == nil, err
+			return searchResult{header: h, pos: pos, ok: err == nil}, err
 		}
 	}
+}
+
+// scanStart returns a verified batch boundary in s from which a scan reaches the batch that contains offset.
+func (l *Log) scanStart(s *segment, offset int64) (int64, error) {
+	if offset <= s.base {
+		return 0, nil
+	}
+	h, err := l.openLog(s)
+	if err != nil {
+		return 0, l.storage("open segment in", err)
+	}
+	defer h.release()
+	found, err := l.search(s, h.f, offset, s.size.Load())
+	return found.pos, err
+}
+
+// ignoreLostIndex drops the error of an index file that was deleted or truncated while in use. Without an entry, the segment is
+// scanned from its start.
+func ignoreLostIndex(err error) error {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return nil
+	}
+	return err
 }

@@ -24,6 +24,9 @@ type Options struct {
 	// Salvage opens the intact prefix of a log whose flushed data is damaged or missing, instead of failing with
 	// ErrCorrupt. The removed bytes are preserved until ReleaseSalvaged is called.
 	Salvage bool
+	// Adopt indicates that Kafka or an earlier release may have changed the files. Open discards the manifest, loads the log
+	// and accepts its files as they are.
+	Adopt bool
 }
 
 // Log is the log of a partition.
@@ -34,24 +37,27 @@ type Log struct {
 	cfg  atomic.Pointer[Config]
 
 	// These fields are read without mu, so that fetches and checkpoints do not wait for an append that is writing to the disk.
-	unused           atomic.Bool              // the log is unloaded and has no segments
-	listing          atomic.Pointer[Overview] // cached directory listing of an unloaded log
-	loaded           atomic.Bool              // the fields below are valid
-	start            atomic.Int64
-	end              atomic.Int64 // log end offset visible to readers
-	recoveryPoint    atomic.Int64
-	fence            atomic.Int32 // lowest leader epoch that may append
-	segments         atomic.Pointer[[]*segment]
-	truncations      atomic.Int32 // number of truncations
-	truncatedTo      atomic.Int64 // lowest truncation offset since the last compaction, or noTruncation
-	readHints        readHintCache
-	txnState         atomic.Int32
-	anyCorrupt       atomic.Bool   // MarkCorrupt has reported corruption
-	anyCorruptMarker atomic.Bool   // there may be files for RecheckCorrupt
-	anySalvaged      atomic.Bool   // there may be files for ReleaseSalvaged
-	purgeVersion     atomic.Uint32 // twice PurgeState.Version; odd while a purge is replacing segments
-	purgedTo         atomic.Int64  // Purges.End
-	tiered           atomic.Bool   // see Tiered
+	unused             atomic.Bool              // the log is unloaded and has no segments
+	listing            atomic.Pointer[Overview] // cached directory listing of an unloaded log
+	loaded             atomic.Bool              // the fields below are valid
+	start              atomic.Int64
+	end                atomic.Int64 // log end offset visible to readers
+	recoveryPoint      atomic.Int64
+	fence              atomic.Int32 // lowest leader epoch that may append
+	segments           atomic.Pointer[[]*segment]
+	truncations        atomic.Int32 // number of truncations
+	truncatedTo        atomic.Int64 // lowest truncation offset since the last compaction, or noTruncation
+	readHints          readHintCache
+	txnState           atomic.Int32
+	anyCorrupt         atomic.Bool                  // corruption has been found
+	unreported         atomic.Pointer[CorruptError] // see RecheckCorrupt
+	reportedUnopenable atomic.Bool                  // MarkCorrupt has reported that the log cannot be loaded
+	anyCorruptMarker   atomic.Bool                  // there may be files for RecheckCorrupt
+	anySalvaged        atomic.Bool                  // there may be files for ReleaseSalvaged
+	lossAccepted       atomic.Bool                  // see LossAccepted
+	purgeVersion       atomic.Uint32                // twice PurgeState.Version; odd while a purge is replacing segments
+	purgedTo           atomic.Int64                 // Purges.End
+	tiered             atomic.Bool                  // see Tiered
 
 	// pub lets readers see the end offset and the size of the active segment change atomically.
 	pub       sync.Mutex
@@ -96,13 +102,18 @@ type loadedState struct {
 	deletedSegments []deletedSegment
 	recovery        Recovery
 	tier            *tierState // nil unless the log is tiered
+
+	// These fields have their own synchronization.
+	manifest manifestState
+	// txnMu guards the transaction index files and their checksums. It is acquired after mu.
+	txnMu sync.Mutex
 }
 
 // openState holds the Options that are needed to load the log.
 type openState struct {
 	recoveryPoint, logStart    int64
 	clean, salvage, dirPending bool
-	signalled                  bool // the operator requested the salvage with SalvageSignal
+	adopt                      bool
 }
 
 // Dir returns the directory of the log.
@@ -154,21 +165,22 @@ func (l *Log) Fail(err error) {
 	_ = l.failLocked("use", err)
 	// Checkpoints takes no lock and switches to opts as soon as loaded is false, so opts must be current by then.
 	if l.loaded.Load() {
-		l.opts.recoveryPoint, l.opts.logStart, _ = l.Checkpoints()
+		l.opts.recoveryPoint, l.opts.logStart = l.Checkpoints()
 	}
 	l.loaded.Store(false) // forces every operation through loadLocked
 }
 
 // Checkpoints returns the values to write to the checkpoint files: the recovery point (Unknown if there has never been
-// one) and the start offset. startNeeded is true if the start offset cannot be derived from the segment names.
-// Checkpoints does not load the log.
-func (l *Log) Checkpoints() (recoveryPoint, start int64, startNeeded bool) {
+// one) and the start offset. It does not load the log.
+func (l *Log) Checkpoints() (recoveryPoint, start int64) {
 	if !l.loaded.Load() {
-		return l.opts.recoveryPoint, l.opts.logStart, l.opts.logStart > 0
+		return l.opts.recoveryPoint, l.opts.logStart
 	}
-	start = l.start.Load()
-	list := l.segmentList()
-	return l.recoveryPoint.Load(), start, start > 0 && (len(list) == 0 || start != list[0].base || l.tiered.Load())
+	recoveryPoint = l.recoveryPoint.Load()
+	if abort := l.manifest.unlistedAbort.Load(); abort > 0 {
+		recoveryPoint = min(recoveryPoint, abort)
+	}
+	return recoveryPoint, l.start.Load()
 }
 
 // Loaded reports whether the log is loaded. After a clean shutdown, a log is loaded on first use.

@@ -287,7 +287,7 @@ func (mc *machine) retain(rt *rapid.T) {
 }
 
 func (mc *machine) sync(rt *rapid.T) {
-	mc.ok(rt, mc.l.Sync())
+	mc.ok(rt, mc.l.Flush())
 	if p := mc.l.RecoveryPoint(); p != mc.m.end {
 		rt.Fatalf("recovery point %d after sync, end %d", p, mc.m.end)
 	}
@@ -300,14 +300,14 @@ func (mc *machine) restart(rt *rapid.T) {
 	if _, err := mc.l.Append(mc.m.epoch, records(1, 1, 0), AppendCheck{}); !errors.Is(err, ErrClosed) {
 		rt.Fatalf("append after close: %v", err)
 	}
-	point, start, _ := mc.l.Checkpoints()
+	point, start := mc.l.Checkpoints()
 	mc.l = mc.w.open(func(o *Options) { o.CleanShutdown, o.RecoveryPoint, o.LogStartOffset = true, point, start })
 	mc.m.synced = mc.m.end
 }
 
 // kill simulates a restart after kill -9, which leaves the files unchanged.
 func (mc *machine) kill(rt *rapid.T) {
-	_, start, _ := mc.l.Checkpoints()
+	_, start := mc.l.Checkpoints()
 	mc.l = mc.w.open(func(o *Options) { o.RecoveryPoint, o.LogStartOffset = mc.m.synced, start })
 	if r := mc.l.Recovered(); r.TruncatedBytes != 0 {
 		rt.Fatalf("recovery cut %+v", r)

@@ -71,7 +71,7 @@ func isSegmentSuffix(suffix string) bool {
 // isLeftover reports whether a file was left behind by an interrupted operation and can be deleted. Files that belong
 // to other packages, such as KRaft snapshots, never match.
 func isLeftover(name string) bool {
-	if name == epochCheckpointName+vfs.TempSuffix || name == partitionMetadataName+vfs.TempSuffix {
+	if name == epochCheckpointName+vfs.TempSuffix || name == partitionMetadataName+vfs.TempSuffix || name == manifestName+vfs.TempSuffix {
 		return true
 	}
 	_, suffix, ok := parseOffsetName(name)

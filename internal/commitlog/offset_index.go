@@ -50,10 +50,11 @@ func (x *offsetIndex) find(l *Log, base int64, below func(offsetEntry) bool) (e 
 	}
 	h, err := x.file.acquire(l, base, indexSuffix, 0)
 	if err != nil {
-		return offsetEntry{}, false, err
+		return offsetEntry{}, false, ignoreLostIndex(err)
 	}
 	defer h.release()
-	return searchEntries(h.f, x.onDisk, below)
+	e, ok, err = searchEntries(h.f, x.onDisk, below)
+	return e, ok, ignoreLostIndex(err)
 }
 
 // searchEntries narrows the search to one page by reading single entries, and then searches that page in memory.

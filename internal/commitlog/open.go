@@ -12,13 +12,18 @@ import (
 // unsynced data, truncates a torn tail, and returns ErrCorrupt if it finds damage below the recovery point.
 func Open(dir string, o Options) (*Log, error) {
 	l := &Log{env: o.Env, opts: openState{recoveryPoint: o.RecoveryPoint, logStart: o.LogStartOffset,
-		clean: o.CleanShutdown, salvage: o.Salvage, dirPending: o.CreateOnFirstUse}}
+		clean: o.CleanShutdown, salvage: o.Salvage, dirPending: o.CreateOnFirstUse, adopt: o.Adopt}}
 	l.dir.Store(&dir)
 	l.cfg.Store(o.Config)
 	l.fence.Store(-1)
 	l.truncatedTo.Store(noTruncation)
 	empty := o.RecoveryPoint <= 0 && o.LogStartOffset <= 0 && !o.Salvage
-	if o.CleanShutdown {
+	if o.Adopt {
+		if err := l.forgetManifest(); err != nil {
+			return nil, err
+		}
+	}
+	if o.CleanShutdown && !o.Adopt {
 		l.unused.Store(empty && o.RecoveryPoint == 0)
 		return l, nil
 	}
@@ -82,7 +87,11 @@ func (l *Log) loadLocked() error {
 
 // loadFromLocked loads the log. entries are the files in its directory.
 func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
-	files, err := l.classifyFiles(entries)
+	m, err := l.readManifest(entries)
+	if err != nil {
+		return err
+	}
+	files, err := l.classifyFiles(entries, m)
 	if err != nil {
 		return err
 	}
@@ -97,20 +106,20 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 	l.segments.Store(&list)
 	l.flush.parentDirty = len(list) == 0
 	l.snapshots = files.snapshots
-	if l.opts.clean {
+	err = l.compareFilesLocked(m)
+	if err == nil && l.opts.clean {
 		err = l.loadCleanLocked()
-	} else {
+	} else if err == nil {
 		err = l.recoverLocked()
 	}
 	if err == nil {
 		err = l.repairTxnIndexesLocked(entries)
 	}
-	if err == nil && l.opts.signalled {
-		l.recordTruncation(l.next) // resets the cleaner's checkpoint
-		err = l.removeSignalLocked()
-	}
 	if err == nil {
 		err = l.applyHintLocked()
+	}
+	if err == nil {
+		err = l.finishManifestLocked()
 	}
 	if err != nil {
 		l.undoLoad()
@@ -128,6 +137,7 @@ func (l *Log) undoLoad() {
 		l.closeSegment(s)
 	}
 	l.segments.Store(nil)
+	l.unreported.Store(nil)
 	l.loadedState = nil
 }
 
@@ -140,8 +150,8 @@ type dirListing struct {
 type logFile struct{ base, size int64 }
 
 // classifyFiles classifies the directory entries, completes or rolls back interrupted compactions, and removes leftover
-// files.
-func (l *Log) classifyFiles(entries []fs.DirEntry) (dirListing, error) {
+// files. It keeps the indexes of missing segments that the manifest m lists, because their aborted transactions are still needed.
+func (l *Log) classifyFiles(entries []fs.DirEntry, m *manifest) (dirListing, error) {
 	// Swaps are completed first, because they change which segments exist and therefore which indexes are orphans.
 	swapped, err := l.finishSwaps(entries)
 	if err == nil && swapped {
@@ -153,6 +163,11 @@ func (l *Log) classifyFiles(entries []fs.DirEntry) (dirListing, error) {
 	var d dirListing
 	var orphans []string
 	have := map[int64]bool{}
+	if m != nil {
+		for _, s := range m.sealed {
+			have[s.base] = s.end > max(m.start, l.opts.logStart)
+		}
+	}
 	for _, e := range entries {
 		offset, suffix, ok := parseOffsetName(e.Name())
 		switch {

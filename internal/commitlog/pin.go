@@ -116,7 +116,7 @@ func (p *Pin) epochsLocked() []EpochEntry {
 func (p *Pin) Epochs() []EpochEntry {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.loadEpochsLocked() != nil {
+	if p.checkEpochsLocked(0) != nil {
 		return nil
 	}
 	return p.epochsLocked()
@@ -137,13 +137,15 @@ func (p *Pin) End() int64 { return max(p.Start, p.end.Load()) }
 
 // Read is like Log.Read, but also serves the offsets between Start and the current log start offset.
 func (p *Pin) Read(offset int64, maxBytes int, maxOffset int64, minOneBatch bool) (Slice, error) {
-	return p.read(readQuery{offset, int64(max(maxBytes, 0)), maxOffset, minOneBatch, offset >= p.Start})
+	return p.read(readQuery{
+		offset: offset, maxBytes: int64(max(maxBytes, 0)), maxOffset: maxOffset, minOne: minOneBatch, pinned: offset >= p.Start,
+	})
 }
 
 // eachSlice calls fn for consecutive slices of the offsets [from, to), until it returns false.
 func (p *Pin) eachSlice(from, to int64, fn func(*Slice) (more bool, err error)) error {
 	for from < to {
-		s, err := p.Read(from, math.MaxInt32, to, true)
+		s, err := p.read(readQuery{offset: from, maxBytes: math.MaxInt32, maxOffset: to, minOne: true, pinned: from >= p.Start, sizeOnly: true})
 		if err != nil || s.Len() == 0 {
 			return err
 		}

@@ -210,6 +210,10 @@ func (l *Log) checkPrefixFits(s *prefixSegment) error {
 func (l *Log) installPrefix(p *prefixSegment, path string) error {
 	s := newSegment(p.base, p.size)
 	s.ix.Store(p.ix)
+	s.txnSum.Store(txnChecksum(0, p.txnIndex))
+	if p.producers != nil {
+		l.recordSnapshot(p.base, p.producers)
+	}
 	err := l.writePrefixIndexes(p, s)
 	if err == nil {
 		err = l.env.FS.SyncDir(l.Dir())
@@ -234,6 +238,7 @@ func (l *Log) installPrefix(p *prefixSegment, path string) error {
 	}
 	// layoutMu does not exclude a roll, so the list is read and replaced under mu.
 	l.segments.Store(new(slices.Concat([]*segment{s}, l.segmentList())))
+	l.markManifestOutdatedLocked()
 	return nil
 }
 

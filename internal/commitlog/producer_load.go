@@ -34,7 +34,7 @@ func (l *Log) replayProducers(ps *producers, from int64) error {
 	r := replay{l: l, ps: ps, from: from, completed: func(t completedTxn) { l.unreplicated = append(l.unreplicated, t) }}
 	list := l.segmentList()
 	for i := max(segmentFor(list, from), 0); i < len(list); i++ {
-		pos, err := l.indexedPosition(list[i], from)
+		pos, err := l.scanStart(list[i], from)
 		if err != nil {
 			return err
 		}
@@ -60,7 +60,7 @@ func (l *Log) producersBefore(offset int64) (*producers, int64, error) {
 		if err != nil {
 			continue
 		}
-		if ps, err := decodeProducers(b, l.env.maxProducers()); err == nil {
+		if ps, err := l.decodeSnapshot(off, b); err == nil {
 			return ps, off, nil
 		}
 	}
@@ -79,6 +79,11 @@ type replay struct {
 func (r *replay) segment(s *segment, pos int64) error {
 	l := r.l
 	f, err := l.openLog(s)
+	if e := s.damage.Load(); err != nil && e != nil && e.End <= l.start.Load() {
+		// The records were deleted. Any transaction that was open may have ended among them.
+		*r.ps = *newProducers(r.ps.max)
+		return nil
+	}
 	if err != nil {
 		return l.storage("open segment in", err)
 	}

@@ -48,6 +48,9 @@ func (l *Log) loadRecentBatchesLocked(h *batch.Header, origin Origin) error {
 // precedes that offset in s, it sets reset and omits the batches before the marker.
 func (l *Log) batchesOf(s *segment, p *producer, before int64) (found []batchMeta, reset bool, _ error) {
 	f, err := l.openLog(s)
+	if errors.Is(err, ErrCorrupt) {
+		return nil, true, nil // the batches before a damaged segment are not the latest
+	}
 	if err != nil {
 		return nil, false, l.storage("open segment in", err)
 	}

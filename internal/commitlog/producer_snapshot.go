@@ -107,7 +107,9 @@ func (l *Log) writeSnapshotLocked() error {
 	if err != nil {
 		return l.failLocked("create snapshot in", err)
 	}
-	_, err = f.WriteAt(l.producers.encode(), 0)
+	b := l.producers.encode()
+	l.recordSnapshot(l.next, b)
+	_, err = f.WriteAt(b, 0)
 	if cerr := f.Close(); err == nil {
 		err = cerr
 	}
@@ -189,7 +191,7 @@ func (l *Log) newestSnapshotLocked() (*producers, int64, error) {
 			return nil, 0, l.storage("read snapshot in", err)
 		}
 		if err == nil {
-			if ps, err := decodeProducers(b, l.env.maxProducers()); err == nil {
+			if ps, err := l.decodeSnapshot(off, b); err == nil {
 				return ps, off, nil
 			}
 		}

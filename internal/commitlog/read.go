@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"math"
 
 	"github.com/brolga-io/brolga/internal/batch"
 )
@@ -11,12 +12,19 @@ import (
 // Read returns up to maxBytes of whole batches, starting with the batch that contains offset. No batch extends beyond
 // the exclusive bound maxOffset, which is typically the high watermark or last stable offset. If minOneBatch is set,
 // the first batch is returned even if it exceeds maxBytes (KIP-74). The slice never spans segments. CRCs are verified
-// only in segments marked by MarkCorrupt.
+// only in segments marked by MarkCorrupt and, with Env.VerifyFiles, in the batches that an earlier process wrote.
 //
 // The first batch may start before offset; readers skip those records. The slice is empty at the log end or at
 // maxOffset. Read returns ErrOffsetOutOfRange, ErrNotLocal, ErrCorrupt, ErrStorage or ErrClosed.
 func (l *Log) Read(offset int64, maxBytes int, maxOffset int64, minOneBatch bool) (Slice, error) {
 	return l.read(readQuery{offset: offset, maxBytes: int64(max(maxBytes, 0)), maxOffset: maxOffset, minOne: minOneBatch})
+}
+
+// BytesAt returns the size of the batches from offset up to maxOffset or the end of that segment, without reading them.
+func (l *Log) BytesAt(offset, maxOffset int64) (int64, error) {
+	s, err := l.read(readQuery{offset: offset, maxBytes: math.MaxInt32, maxOffset: maxOffset, minOne: true, sizeOnly: true})
+	defer s.Release()
+	return int64(s.Len()), err
 }
 
 func (l *Log) read(q readQuery) (Slice, error) {
@@ -54,6 +62,13 @@ func (l *Log) ReadCommitted(offset int64, maxBytes int, maxOffset int64, minOneB
 		return s, nil, err
 	}
 	aborted, err := l.collectAborted(offset, s.NextOffset)
+	if lost, ok := errors.AsType[*lostOutcomeError](err); ok && lost.firstOffset > max(offset, s.FirstOffset) {
+		s.Release()
+		if s, err = l.Read(offset, maxBytes, lost.firstOffset, minOneBatch); err != nil {
+			return s, nil, err
+		}
+		aborted, err = l.collectAborted(offset, s.NextOffset)
+	}
 	if err != nil {
 		s.Release()
 		return Slice{}, nil, err
@@ -71,6 +86,7 @@ type readQuery struct {
 	maxOffset int64
 	minOne    bool
 	pinned    bool // the offset may be below the log start offset
+	sizeOnly  bool // the records will not be used, so they need not be verified
 }
 
 func (l *Log) readOnce(q *readQuery) (Slice, error) {
@@ -104,6 +120,9 @@ func (l *Log) readOnce(q *readQuery) (Slice, error) {
 		if err != nil || found {
 			return slice, err
 		}
+		if e := s.damage.Load(); e != nil {
+			return Slice{}, e
+		}
 		// Compaction may have removed all batches between offset and the next segment.
 	}
 	return empty, nil
@@ -121,6 +140,12 @@ type segmentView struct {
 // readSegment reads from the view's segment. found is false if no batch in it ends at or after the requested offset.
 func (v *segmentView) readSegment(q *readQuery) (_ Slice, found bool, err error) {
 	h, err := v.l.openLog(v.s)
+	if e := v.s.damage.Load(); err != nil && e != nil && e.Position > 0 {
+		v.size = e.Position
+		if h, err = v.s.log.acquire(v.l, v.s.base, logSuffix, 0); err != nil {
+			err = e
+		}
+	}
 	if err != nil {
 		return Slice{}, false, v.l.storage("open segment in", err)
 	}
@@ -131,13 +156,20 @@ func (v *segmentView) readSegment(q *readQuery) (_ Slice, found bool, err error)
 		}
 	}()
 	marked := v.s.corrupt.Load() != nil
-	if pos, found := v.l.readHints.find(v.s, q.offset); found && !marked && v.includesAll(pos, q) {
+	if pos, found := v.l.readHints.find(v.s, q.offset); found && !marked && !v.s.needsVerification(pos) && v.includesAll(pos, q) {
 		// Fast path: a tailing reader resumes where its last read ended and receives the rest of the segment.
 		v.l.readHints.put(v.s, q.offset, v.end, v.size)
 		keep = true
 		return Slice{h: h, seg: v.s, pos: pos, n: int(v.size - pos), FirstOffset: q.offset, NextOffset: v.end}, true, nil
 	}
 	first, pos, ok, err := v.l.locate(v.s, h.f, q.offset, v.size)
+	switch {
+	case err != nil || v.s.loadedSize == 0:
+	case !ok:
+		err = v.checkSeek(h.f, q.offset, v.size)
+	case first.BaseOffset != q.offset && v.s.needsVerification(pos):
+		err = v.checkSeek(h.f, q.offset, pos+int64(first.Size()))
+	}
 	if err != nil || !ok {
 		return Slice{}, false, err
 	}
@@ -148,6 +180,11 @@ func (v *segmentView) readSegment(q *readQuery) (_ Slice, found bool, err error)
 	if errors.Is(err, ErrCorrupt) || marked && err == nil && to > pos {
 		if to, next, err = v.intactPrefix(h.f, pos, first.BaseOffset, q.maxBytes); to > pos {
 			err = nil // return the intact prefix; the next read reports the error
+		}
+	} else if err == nil && !q.sizeOnly && v.s.needsVerification(pos) {
+		var intactTo, intactNext int64
+		if intactTo, intactNext, err = v.verifyLoaded(h.f, pos, to, first.BaseOffset); err != nil && intactTo > pos {
+			to, next, err = intactTo, intactNext, nil
 		}
 	}
 	if err != nil {

@@ -16,6 +16,8 @@ type Recovery struct {
 	TruncatedReason string // why the first truncated batch was invalid
 	// Torn is set if the truncated tail was a single partial batch, as left by an interrupted write.
 	Torn bool
+	// Kept is set if the truncated tail may have had committed records, and was saved in files with the suffix ".lost".
+	Kept bool
 	// LostFrom and LostTo delimit the flushed offsets that were lost. The range is empty unless the log was salvaged.
 	LostFrom, LostTo int64
 }
@@ -52,7 +54,7 @@ func (l *Log) recoverOnceLocked() error {
 	}
 	point := list[0].base
 	if !l.opts.salvage {
-		point = max(l.opts.recoveryPoint, point)
+		point = max(l.flushedLocked(), point)
 	}
 	if err := l.checkFlushed(list, point); err != nil {
 		return err
@@ -83,27 +85,27 @@ func (l *Log) recoverOnceLocked() error {
 	}
 	// A killed process may leave files whose directory entries have not been synced.
 	last := list[len(list)-1].base
-	l.flush.dirDirty = max(sc.next, last+1) > l.opts.recoveryPoint
+	l.flush.dirDirty = max(sc.next, last+1) > l.flushedLocked()
 	l.flush.parentDirty = l.flush.dirDirty
 	if l.flush.dirDirty {
 		l.flush.created++
 	}
 	l.recovery.ScannedBytes = sc.scanned
-	if lost := l.opts.recoveryPoint; l.opts.salvage && sc.next < lost {
+	if lost := l.flushedLocked(); l.opts.salvage && sc.next < lost {
 		l.recovery.LostFrom, l.recovery.LostTo = sc.next, lost
 	}
 	if start := l.savedStartLocked(); sc.next < start {
 		return l.resetLocked(start)
 	}
 	// The recovery point does not advance: after a killed process, the verified batches may be only in the page cache.
-	l.publishLoadedLocked(sc.next, max(l.opts.recoveryPoint, 0))
+	l.publishLoadedLocked(sc.next, max(l.flushedLocked(), 0))
 	return l.recoverTxnIndexes(sc, i)
 }
 
 // checkFlushed returns ErrCorrupt if a segment below the recovery point is empty.
 func (l *Log) checkFlushed(list []*segment, point int64) error {
 	for i := 0; i+1 < len(list) && list[i+1].base <= point; i++ {
-		if list[i].size.Load() == 0 {
+		if list[i].size.Load() == 0 && list[i].damage.Load() == nil {
 			return l.corrupt(list[i], 0, list[i].base, "the segment is empty")
 		}
 	}
@@ -131,7 +133,7 @@ func (l *Log) recoveryStart(sc *scan, list []*segment, i int, point int64) (int6
 	if err != nil {
 		return 0, err
 	}
-	if sc.next < point && (i == len(list)-1 || !looksCompacted(s, h.f)) {
+	if sc.next < point && (i == len(list)-1 || !l.mayEndInGapLocked(s, h.f, list[i+1].base-sc.next)) {
 		return 0, l.corrupt(s, s.size.Load(), sc.next, "the log ends below its recovery point")
 	}
 	return end, l.keepIndexes(s, end)
@@ -170,6 +172,10 @@ func (sc *scan) scanUntil(s *segment, r io.ReaderAt, from, point int64) (int64, 
 		}
 		if err != nil {
 			return at, sc.l.storage("read segment in", err)
+		}
+		// The recovery point is the end of a batch, and only sealed segments are compacted.
+		if h.BaseOffset > sc.next && h.NextOffset() > point && sc.l.env.VerifyFiles && sc.at == len(sc.l.segmentList())-1 {
+			return at, sc.l.corrupt(s, at, sc.next, "the offset of the batch is beyond the recovery point")
 		}
 		if last >= 0 {
 			sc.last = lastBatch{segment: sc.at, pos: at, flushed: true, next: sc.next, epoch: sc.epoch}

@@ -157,8 +157,8 @@ func TestCorruption(t *testing.T) {
 		t.Errorf("missing log: %v", err)
 	}
 	l := empty.open(recoveryPoint(5), func(o *Options) { o.Salvage = true })
-	if l.EndOffset() != 5 || l.StartOffset() != 5 {
-		t.Errorf("no offset may be used twice: %d", l.EndOffset())
+	if l.StartOffset() != 0 || l.Recovered().LostTo != 5 {
+		t.Errorf("the log starts at %d after %+v", l.StartOffset(), l.Recovered())
 	}
 }
 

@@ -95,9 +95,15 @@ func (l *Log) checkRetentionLocked(candidate *OldSegment, s *segment, cfg *Confi
 }
 
 // largestTimestamp returns the largest timestamp in s or, if its records have none, the
-// modification time of its file.
+// modification time of its file. A damaged segment counts as being as old as the next intact one.
 func (l *Log) largestTimestamp(s *segment) (ts int64, ofFile bool, err error) {
 	ix, err := l.indexesOf(s)
+	if s.damage.Load() != nil {
+		list := l.segmentList()
+		if i := segmentFor(list, s.base) + 1; i < len(list) {
+			return l.largestTimestamp(list[i])
+		}
+	}
 	if err != nil {
 		return 0, false, err
 	}
@@ -142,6 +148,9 @@ func (l *Log) deleteOldestLocked(n int, nowMs int64) error {
 		}
 	}
 	l.segments.Store(&rest)
+	if err := l.saveManifestLocked(); err != nil {
+		return err
+	}
 	for _, s := range list[:n] {
 		if err := l.deleteLaterLocked(s, nowMs); err != nil {
 			return l.failLocked("delete segment in", err)
@@ -287,5 +296,6 @@ func (l *Log) moveStartLocked(offset int64) error {
 	}
 	l.start.Store(offset)
 	l.truncateEpochsLocked(offset)
+	l.markManifestOutdatedLocked()
 	return nil
 }

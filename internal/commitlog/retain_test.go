@@ -109,9 +109,9 @@ func TestDeleteRecords(t *testing.T) {
 	if done, err := l.EnforceRetention(w.nowMs, 60); err != nil || len(done.Deleted) != 2 {
 		t.Errorf("%d deleted, %v", len(done.Deleted), err)
 	}
-	_, start, needed := l.Checkpoints()
-	if start != 25 || !needed {
-		t.Error(start, needed)
+	_, start := l.Checkpoints()
+	if start != 25 {
+		t.Error(start)
 	}
 	l = w.open(func(o *Options) { o.RecoveryPoint, o.LogStartOffset = 0, start })
 	if l.StartOffset() != 25 || l.EpochAt(25) != 2 || l.EpochAt(24) != -1 {

@@ -30,6 +30,7 @@ func (l *Log) rollLocked(base int64) error {
 	if _, err := l.createSegmentLocked(base); err != nil {
 		return err
 	}
+	l.markManifestOutdatedLocked()
 	if l.env.Rolled != nil && (l.Config().Compact || l.Config().Remote) {
 		l.env.Rolled(l)
 	}

@@ -19,46 +19,38 @@ const (
 	lostSuffix = ".lost"
 )
 
-// SalvageSignal is the name of a file that an operator creates in a log's directory to request a salvage on the next
-// load. The file is removed afterwards.
-const SalvageSignal = "salvage.signal"
-
-// recordSalvageFilesLocked looks for the operator's signal and for the files of an earlier salvage or
-// MarkCorrupt.
+// recordSalvageFilesLocked looks for the files of an earlier salvage, MarkCorrupt or LossPlan.
 func (l *Log) recordSalvageFilesLocked(entries []fs.DirEntry) {
 	has := func(match func(name string) bool) bool {
 		return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return match(e.Name()) })
 	}
 	l.anySalvaged.Store(has(func(name string) bool { return strings.HasSuffix(name, keptSuffix) }))
 	l.anyCorruptMarker.Store(has(func(name string) bool { return strings.HasSuffix(name, corruptMarkerSuffix) }))
-	if has(func(name string) bool { return name == SalvageSignal }) {
-		l.opts.signalled, l.opts.salvage, l.opts.clean = true, true, false
-	}
-}
-
-// removeSignalLocked removes the operator's signal, which applies to one load only.
-func (l *Log) removeSignalLocked() error {
-	if err := l.removeIfExists(l.join(SalvageSignal)); err != nil {
-		return l.storage("remove "+SalvageSignal+" in", err)
-	}
-	return l.storage("sync", l.env.FS.SyncDir(l.Dir()))
+	l.lossAccepted.Store(hasFile(entries, lossAcceptedName))
 }
 
 // keepSalvagedLocked durably saves the data that a truncation is about to remove: the first segment in list from
 // position at, and all later segments.
-func (l *Log) keepSalvagedLocked(list []*segment, at int64) error {
-	suffix := keptSuffix
-	if l.opts.signalled {
-		suffix = lostSuffix
-	}
+func (l *Log) keepSalvagedLocked(list []*segment, at int64, suffix string) error {
 	name := func(s *segment, at int64) string {
-		return l.path(s.base, fmt.Sprintf(".%d.%d%s", at, max(l.opts.recoveryPoint, 0), suffix))
+		// An earlier copy from the same position may have other records, unless it is that of an interrupted salvage.
+		for position := strconv.FormatInt(at, 10); ; position = "0" + position {
+			path := l.path(s.base, fmt.Sprintf(".%s.%d%s", position, max(l.flushedLocked(), 0), suffix))
+			if _, err := l.env.FS.Stat(path); err != nil || suffix == keptSuffix {
+				return path
+			}
+		}
 	}
-	l.anySalvaged.Store(true)
+	if suffix == keptSuffix {
+		l.anySalvaged.Store(true)
+	}
 	// Go from newest to oldest, so that a crash leaves no gap. The corrupt batch is saved last, so it is detected again
 	// after a crash.
 	for i := len(list) - 1; i >= 0; i-- {
 		s := list[i]
+		if s.size.Load() == 0 {
+			continue
+		}
 		var err error
 		if i > 0 || at < 0 {
 			l.closeSegment(s)

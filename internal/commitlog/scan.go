@@ -94,7 +94,7 @@ func (sc *scan) follows(prev, s *segment) (string, error) {
 			return "", sc.l.storage("open segment in", err)
 		}
 		defer h.release()
-		if looksCompacted(prev, h.f) {
+		if sc.l.mayEndInGapLocked(prev, h.f, s.base-sc.next) {
 			return "", nil
 		}
 	}
@@ -250,10 +250,8 @@ func (sc *scan) cut(list []*segment, i int, at int64, reason string) error {
 // truncateRecoveredLocked truncates segment i at position at (or removes it if at is -1) and removes all later
 // segments.
 func (l *Log) truncateRecoveredLocked(list []*segment, i int, at int64, reason string) error {
-	if l.opts.salvage {
-		if err := l.keepSalvagedLocked(list[i:], at); err != nil {
-			return err
-		}
+	if err := l.keepDiscardedLocked(list[i:], at); err != nil {
+		return err
 	}
 	l.recovery.TruncatedReason = reason
 	keep := i
@@ -271,10 +269,26 @@ func (l *Log) truncateRecoveredLocked(list []*segment, i int, at int64, reason s
 	return l.dropSegmentsLocked(keep)
 }
 
+// keepDiscardedLocked saves the data that recovery is about to remove, unless it is only an interrupted write.
+func (l *Log) keepDiscardedLocked(list []*segment, at int64) error {
+	if l.opts.salvage {
+		return l.keepSalvagedLocked(list, at, keptSuffix)
+	}
+	if !l.env.VerifyFiles {
+		return nil
+	}
+	if keep, err := l.mayHoldCommitted(list, max(at, 0)); !keep {
+		return err
+	}
+	l.recovery.Torn = false // a corrupt length makes a batch look torn
+	l.recovery.Kept = true
+	return l.keepSalvagedLocked(list, at, lostSuffix)
+}
+
 // truncateFile truncates and syncs the log file of s, so that the removed bytes cannot
 // reappear after new ones.
 func (l *Log) truncateFile(s *segment, size int64) error {
-	h, err := l.openLog(s)
+	h, err := s.log.acquire(l, s.base, logSuffix, 0) // the segment may be damaged
 	if err != nil {
 		return l.storage("open segment in", err)
 	}

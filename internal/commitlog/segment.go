@@ -17,8 +17,21 @@ type segment struct {
 
 	aborts atomic.Pointer[txnEntries] // cached transaction index; see readTxnIndex
 
-	corrupt atomic.Pointer[CorruptError] // set by MarkCorrupt
-	cut     atomic.Pointer[segmentCut]   // set before the file is truncated
+	corrupt  atomic.Pointer[CorruptError] // set by MarkCorrupt
+	reported atomic.Bool                  // MarkCorrupt has returned true
+	cut      atomic.Pointer[segmentCut]   // set before the file is truncated
+
+	damage      atomic.Pointer[CorruptError]  // set, along with corrupt, by markDamaged
+	unconfirmed atomic.Pointer[sealedSegment] // set until the file has been compared with this entry of the manifest
+	// txnSum is the checksum of the transaction index: 0 if there is none, and Unknown if it must be rebuilt before use.
+	txnSum atomic.Int64
+	// loadedSize is the number of bytes that an earlier process wrote, of which reads have verified the first verifiedSize.
+	loadedSize   int64
+	verifiedSize atomic.Int64
+
+	// Guarded by Log.mu.
+	entry      *sealedSegment // nil until the manifest lists the segment
+	compacting bool           // the manifest must not list the segment, because it is about to be replaced
 }
 
 // segmentCut records that a segment's file was truncated, so that its slices can detect overwritten data.
@@ -33,9 +46,34 @@ func newSegment(base, size int64) *segment {
 	return s
 }
 
-// openLog returns a reference to the segment's .log file.
+// successor returns a new value for the first size bytes of the file of s.
+func (s *segment) successor(size int64) *segment {
+	next := newSegment(s.base, size)
+	next.txnSum.Store(s.txnSum.Load())
+	next.loadedSize = min(s.loadedSize, size)
+	if e := s.corrupt.Load(); e != nil && e.Position < size {
+		next.corrupt.Store(e)
+		next.reported.Store(s.reported.Load())
+	}
+	return next
+}
+
+// openLog returns a reference to the segment's .log file, or ErrCorrupt if the segment is damaged.
 func (l *Log) openLog(s *segment) (*handle, error) {
-	return s.log.acquire(l, s.base, logSuffix, 0)
+	if e := s.damage.Load(); e != nil {
+		return nil, e
+	}
+	h, err := s.log.acquire(l, s.base, logSuffix, 0)
+	if err != nil {
+		return nil, l.explainMissing(s, err)
+	}
+	if entry := s.unconfirmed.Load(); entry != nil {
+		if err := l.confirm(s, entry, h.f); err != nil {
+			h.release()
+			return nil, err
+		}
+	}
+	return h, nil
 }
 
 // closeSegment closes all descriptors of s.
@@ -118,4 +156,12 @@ func segmentFor(list []*segment, offset int64) int {
 		}
 	}
 	return lo - 1
+}
+
+// activeBase returns the base offset of the active segment, or 0 if there is none.
+func (l *Log) activeBase() int64 {
+	if list := l.segmentList(); len(list) > 0 {
+		return list[len(list)-1].base
+	}
+	return 0
 }

@@ -158,6 +158,9 @@ func (l *Log) collectDirtyLocked(job *syncJob) error {
 			continue
 		}
 		h, err := l.openLog(s)
+		if !active && errors.Is(err, ErrCorrupt) {
+			continue // the segment is marked as damaged
+		}
 		if err != nil {
 			return err
 		}
@@ -181,14 +184,14 @@ func (l *Log) collectDirtyLocked(job *syncJob) error {
 
 func (l *Log) collectIndexes(job *syncJob, s *segment, ix *indexes) error {
 	if ix.offsets.onDisk > 0 {
-		h, err := ix.offsets.file.acquire(l, s.base, indexSuffix, 0)
+		h, err := ix.offsets.file.acquire(l, s.base, indexSuffix, os.O_CREATE)
 		if err != nil {
 			return err
 		}
 		job.files = append(job.files, h)
 	}
 	if ix.times.onDisk > 0 {
-		h, err := ix.times.file.acquire(l, s.base, timeSuffix, 0)
+		h, err := ix.times.file.acquire(l, s.base, timeSuffix, os.O_CREATE)
 		if err != nil {
 			return err
 		}
@@ -270,11 +273,12 @@ func (l *Log) lowerRecoveryPointLocked(offset int64) error {
 	if offset >= l.recoveryPoint.Load() {
 		return nil
 	}
+	// The value in memory changes first. A concurrent checkpoint could otherwise write the old one again after the callback.
+	l.recoveryPoint.Store(offset)
 	if f := l.env.LowerRecoveryPoint; f != nil {
 		if err := f(l.Dir(), offset); err != nil {
 			return l.failLocked("lower the recovery point of", err)
 		}
 	}
-	l.recoveryPoint.Store(offset)
 	return nil
 }

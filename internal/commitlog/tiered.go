@@ -76,12 +76,18 @@ func (l *Log) AttachRemote(start, end int64) error {
 		if err := l.loadEpochsLocked(); err != nil {
 			return err
 		}
-		if start < end && start < l.start.Load() && l.startIsInferred() {
+		lowered := start < end && start < l.start.Load() && l.startIsInferred()
+		if lowered {
 			// Segments may have been lost together with the marker, which must not hide the remote records.
 			l.start.Store(start)
 		}
 		if err := l.markLocked(); err != nil {
 			return err
+		}
+		if lowered {
+			if err := l.saveLowerStartLocked(); err != nil {
+				return err
+			}
 		}
 	}
 	l.tier.remoteStart, l.tier.remoteEnd = start, end
@@ -142,6 +148,10 @@ func (l *Log) DetachRemote() error {
 }
 
 func (l *Log) unmarkLocked() error {
+	// Without the marker, only the manifest can explain why the first segment is above the log start offset.
+	if err := l.saveManifestLocked(); err != nil {
+		return err
+	}
 	if err := l.removeIfExists(l.path(l.tier.marker, markerSuffix)); err != nil {
 		return l.failLocked("remove the tiered storage marker in", err)
 	}
@@ -186,9 +196,9 @@ func (l *Log) applyHintLocked() error {
 // savedStartLocked returns the persisted log start offset while the log is being loaded.
 func (l *Log) savedStartLocked() int64 {
 	if l.tier != nil {
-		return max(l.opts.logStart, l.tier.marker)
+		return max(l.opts.logStart, l.manifest.start, l.tier.marker)
 	}
-	return max(l.opts.logStart, 0)
+	return max(l.opts.logStart, l.manifest.start)
 }
 
 // keepsSegments reports whether retention and compaction are disabled because the log is or will be tiered.
@@ -298,7 +308,9 @@ func (l *Log) evictOldest(below int64) (*segment, error) {
 	}
 	// The segment has left the list, so a read that misses its file is retried and gets ErrNotLocal. The rename syncs the
 	// directory, so it runs without mu.
-	err = l.renameDeleted(list[0])
+	if err = l.saveManifest(true); err == nil {
+		err = l.renameDeleted(list[0])
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err == nil {

@@ -123,7 +123,7 @@ func (l *Log) skipToLocked(offset int64, epochs []epochEntry, ps *producers) err
 	// The owner may checkpoint this value at any moment. If a crash then undid the rename, the log would end below its
 	// recovery point.
 	l.recoveryPoint.Store(offset)
-	return nil
+	return l.saveManifestLocked()
 }
 
 // keepDivergedLocked preserves the segments from the first offset below end whose leader epoch differs from the remote
@@ -144,15 +144,18 @@ func (l *Log) keepDivergedLocked(remote *epochCache, end, start int64) (kept int
 	if err := l.lowerRecoveryPointLocked(min(start, l.start.Load(), list[0].base)); err != nil {
 		return 0, err
 	}
+	if err := l.saveManifestLocked(); err != nil {
+		return 0, err
+	}
 	// Go from newest to oldest, so that a crash leaves no gap.
 	for _, s := range slices.Backward(list[max(segmentFor(list, diverged), 0):]) {
 		list = list[:len(list)-1]
 		l.segments.Store(new(slices.Clone(list)))
-		if s.size.Load() > 0 {
+		if s.size.Load() > 0 && !s.missing() {
 			kept++
 			err = l.env.FS.Rename(l.path(s.base, logSuffix), l.path(s.base, fmt.Sprintf(".epoch-%d%s", l.fence.Load(), lostSuffix)))
 		} else {
-			err = l.env.FS.Remove(l.path(s.base, logSuffix))
+			err = l.removeIfExists(l.path(s.base, logSuffix))
 		}
 		if err == nil {
 			err = l.env.FS.SyncDir(l.Dir())
@@ -242,7 +245,7 @@ func (l *Log) RepairState(state RemoteState) error {
 		return l.failLocked("sync", err)
 	}
 	l.tier.lacking = false
-	return nil
+	return l.saveManifestLocked()
 }
 
 // replayFromLocked replays the batches from offset onto ps, the producer state there. It replaces the transaction index
@@ -294,7 +297,9 @@ func (l *Log) saveSnapshotLocked(offset int64, ps *producers) error {
 	if err != nil {
 		return l.failLocked("create snapshot in", err)
 	}
-	if _, err = f.WriteAt(ps.encode(), 0); err == nil {
+	b := ps.encode()
+	l.recordSnapshot(offset, b)
+	if _, err = f.WriteAt(b, 0); err == nil {
 		err = f.Sync()
 	}
 	if err = errors.Join(err, f.Close()); err != nil {

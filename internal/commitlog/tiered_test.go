@@ -75,7 +75,7 @@ func (w *testEnv) evicted() *Log {
 // withDisk returns an environment with the given disk.
 func (w *testEnv) withDisk(mem *vfs.Mem) *testEnv {
 	other := *w
-	other.mem, other.env = mem, &Env{FS: mem, Now: w.env.Now, FDs: NewFDCache(16)}
+	other.mem, other.env = mem, &Env{VerifyFiles: true, FS: mem, Now: w.env.Now, FDs: NewFDCache(16)}
 	return &other
 }
 
@@ -163,9 +163,9 @@ func TestTieredStartOffsetSurvivesRestarts(t *testing.T) {
 
 	w.must(l.AdvanceStartOffset(5))
 	w.must(l.Close(true))
-	_, start, needed := l.Checkpoints()
-	if start != 5 || !needed {
-		t.Fatalf("the checkpoint has start offset %d, %v", start, needed)
+	_, start := l.Checkpoints()
+	if start != 5 {
+		t.Fatalf("the checkpoint has start offset %d", start)
 	}
 	l = w.open(cleanAt(historyEnd), func(o *Options) { o.LogStartOffset = start })
 	if o := l.Overview(); o.Start != 5 || l.Loaded() {
@@ -180,8 +180,8 @@ func TestRetentionDoesNotLookLikeLostState(t *testing.T) {
 	w.must(l.AdvanceStartOffset(16))
 	_, err := l.EnforceRetention(w.nowMs, historyEnd)
 	w.must(errors.Join(err, l.Sync()))
-	if _, start, needed := l.Checkpoints(); start != 16 || !needed {
-		t.Errorf("the checkpoint has start offset %d, %v", start, needed)
+	if _, start := l.Checkpoints(); start != 16 {
+		t.Errorf("the checkpoint has start offset %d", start)
 	}
 	l = w.withDisk(w.mem.CrashClone(crashNothingKept)).open() // before the checkpoint is written
 	if w.must(l.AttachRemote(16, 18)); l.NeedsRemoteState() {

@@ -48,7 +48,7 @@ func (x *timeIndex) find(l *Log, base, ts int64) (e timeEntry, ok bool, err erro
 	}
 	h, err := x.file.acquire(l, base, timeSuffix, 0)
 	if err != nil {
-		return timeEntry{}, false, err
+		return timeEntry{}, false, ignoreLostIndex(err)
 	}
 	defer h.release()
 	lo, hi := 0, x.onDisk
@@ -56,7 +56,7 @@ func (x *timeIndex) find(l *Log, base, ts int64) (e timeEntry, ok bool, err erro
 	for lo < hi {
 		mid := lo + (hi-lo)/2
 		if err := vfs.ReadFull(h.f, b[:], int64(mid)*timeEntrySize); err != nil {
-			return timeEntry{}, false, err
+			return timeEntry{}, false, ignoreLostIndex(err)
 		}
 		if got := decodeTimeEntry(b[:]); got.timestamp <= ts {
 			e, ok = got, true

@@ -114,7 +114,10 @@ func (l *Log) maxTimestamp() (found TimestampedOffset, ok bool, err error) {
 	if err := l.commitStaged(); err != nil {
 		return found, false, err
 	}
-	list := slices.Clone(l.segmentList())
+	list := slices.DeleteFunc(slices.Clone(l.segmentList()), func(s *segment) bool {
+		e := s.damage.Load()
+		return e != nil && e.End <= l.start.Load()
+	})
 	tops := make(map[*segment]timeEntry, len(list))
 	for _, s := range list {
 		ix, err := l.indexesOf(s)
@@ -186,7 +189,7 @@ func (l *Log) searchTime(s *segment, from, size int64, match func(ts int64) bool
 		return found, false, l.storage("open segment in", err)
 	}
 	defer f.release()
-	pos, err := l.indexedPosition(s, from)
+	pos, err := l.scanStart(s, from)
 	if err != nil {
 		return found, false, err
 	}

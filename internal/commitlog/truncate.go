@@ -3,6 +3,7 @@ package commitlog
 import (
 	"errors"
 	"io"
+	"io/fs"
 	"math"
 )
 
@@ -71,9 +72,11 @@ func (l *Log) truncationPoint(s *segment, offset int64) (pos, end int64, err err
 		return 0, 0, l.storage("open segment in", err)
 	}
 	defer h.release()
-	if _, pos, _, err = l.locate(s, h.f, offset, s.size.Load()); err != nil {
+	found, err := l.search(s, h.f, offset, s.size.Load())
+	if err != nil {
 		return 0, 0, err
 	}
+	pos = found.pos
 	from, err := l.indexedPosition(s, offset-1)
 	if err != nil {
 		return 0, 0, err
@@ -113,8 +116,7 @@ func (l *Log) truncateAtLocked(list []*segment, i int, pos, end int64) error {
 		return err
 	}
 	old := list[i]
-	s := newSegment(old.base, pos)
-	s.inheritCorruption(old)
+	s := old.successor(pos)
 	keep := append(append(make([]*segment, 0, i+1), list[:i]...), s)
 	// Readers do not hold mu, so the truncation is announced before any file changes. A reader that then sees missing or
 	// overwritten bytes also sees the cut or the new count, and does not report corruption.
@@ -125,13 +127,20 @@ func (l *Log) truncateAtLocked(list []*segment, i int, pos, end int64) error {
 	l.publish(end, s, pos)
 	l.readHints.clear()
 	l.closeSegment(old)
+	if err := l.saveManifestLocked(); err != nil {
+		return err
+	}
 	if err := l.removeSegments(list[i+1:]); err != nil {
 		return l.failLocked("remove segment in", err)
 	}
 	if err := l.truncateFile(s, pos); err != nil {
 		return l.failLocked("truncate", err)
 	}
-	if err := l.keepIndexes(s, pos); err != nil {
+	// A reader may be loading the indexes of s, which is already published.
+	l.indexMu.Lock()
+	err := l.keepIndexes(s, pos)
+	l.indexMu.Unlock()
+	if err != nil {
 		return l.failLocked("truncate indexes in", err)
 	}
 	return l.afterTruncateLocked(s, end)
@@ -204,12 +213,16 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 	if err := l.lowerMarkerLocked(offset); err != nil {
 		return err
 	}
+	// Until the new segment exists, a lower start offset would look like the loss of the oldest segments.
+	oldStart := l.start.Load()
+	if err := l.writeManifestLocked(&manifest{start: max(oldStart, offset), tail: max(l.activeBase(), offset)}); err != nil {
+		return err
+	}
 	none := []*segment{}
 	l.recordTruncation(offset)
 	l.segments.Store(&none)
 	l.next = offset
 	l.start.Store(offset)
-	l.recoveryPoint.Store(offset)
 	l.publish(offset, nil, 0)
 	l.readHints.clear()
 	s, err := l.replaceSegmentsLocked(list, offset)
@@ -225,7 +238,12 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 	}
 	l.producers = newProducers(l.env.maxProducers())
 	l.updateTxnStateLocked()
-	return nil
+	// The owner may checkpoint this value at any moment, so it is raised only after the new segment is durable.
+	l.recoveryPoint.Store(offset)
+	if offset < oldStart {
+		return l.saveLowerStartLocked()
+	}
+	return l.saveManifestLocked()
 }
 
 // replaceSegmentsLocked replaces all segments by an empty one that begins at offset.
@@ -237,7 +255,7 @@ func (l *Log) replaceSegmentsLocked(list []*segment, offset int64) (*segment, er
 			continue
 		}
 		s.cut.Store(&segmentCut{})
-		if err := l.truncateFile(s, 0); err != nil {
+		if err := l.truncateFile(s, 0); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, l.failLocked("truncate", err)
 		}
 		l.closeSegment(s)

@@ -3,6 +3,7 @@ package commitlog
 import (
 	"encoding/binary"
 	"errors"
+	"hash/crc32"
 	"io/fs"
 	"os"
 
@@ -31,6 +32,22 @@ func (t *AbortedTxn) encode() []byte {
 	b = be.AppendUint64(b, uint64(t.FirstOffset))
 	b = be.AppendUint64(b, uint64(t.LastOffset))
 	return be.AppendUint64(b, uint64(t.LastStableOffset))
+}
+
+func encodeTxnIndex(entries []AbortedTxn) []byte {
+	var b []byte
+	for i := range entries {
+		b = append(b, entries[i].encode()...)
+	}
+	return b
+}
+
+// txnChecksum returns the value of segment.txnSum after b has been appended to an index with the checksum sum.
+func txnChecksum(sum int64, b []byte) int64 {
+	if sum == Unknown {
+		return Unknown
+	}
+	return int64(crc32.Update(uint32(sum), castagnoli, b))
 }
 
 // decodeTxnIndex returns the entries of a .txnindex file. ok is false if any entry is invalid for a segment that starts
@@ -76,6 +93,9 @@ func (l *Log) collectAborted(from, to int64) ([]AbortedTxn, error) {
 	var out []AbortedTxn
 	for i := max(segmentFor(list, from), 0); i < len(list); i++ {
 		entries, err := l.readTxnIndex(list[i])
+		if err != nil && list[i].damage.Load() != nil && i > 0 && to <= list[i].base {
+			return out, l.checkDecidedBefore(list[i], to)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -92,45 +112,71 @@ func (l *Log) collectAborted(from, to int64) ([]AbortedTxn, error) {
 	return out, nil
 }
 
+// lostOutcomeError indicates a transaction whose marker may have been in a damaged segment.
+type lostOutcomeError struct {
+	error
+	firstOffset int64
+}
+
+func (e *lostOutcomeError) Unwrap() error { return e.error }
+
+// checkDecidedBefore returns a lostOutcomeError unless all transactions that start below offset end before the damaged segment s.
+func (l *Log) checkDecidedBefore(s *segment, offset int64) error {
+	cached := s.aborts.Load()
+	if cached == nil || cached.firstOpen == nil {
+		ps, err := l.replayBefore(s.base, s.base, nil)
+		if err != nil {
+			return err
+		}
+		cached = &txnEntries{firstOpen: new(ps.firstUnstable())}
+		s.aborts.Store(cached)
+	}
+	if *cached.firstOpen < offset {
+		return &lostOutcomeError{s.damage.Load(), *cached.firstOpen}
+	}
+	return nil
+}
+
 // txnEntries caches the entries of a transaction index. A read_committed fetch may need the entries of every segment up
 // to the log end, and must not read a file for each.
 type txnEntries struct {
 	known bool // false if the file must be read again
 	list  []AbortedTxn
+	// firstOpen is set for a damaged segment without an index. It is the result of firstUnstable at the segment's base.
+	firstOpen *int64
 }
 
 // maxKeptTxns limits the number of cached entries per segment (32 bytes each).
 const maxKeptTxns = 4096
 
 // readTxnIndex returns the aborted transactions whose marker is in s. The caller must not modify the result. As in
-// Kafka, a missing file means that there are none; this is verified against the batches only when the log is loaded.
+// Kafka, a missing file means that there are none. An index that is malformed or has the wrong checksum is rebuilt.
 func (l *Log) readTxnIndex(s *segment) ([]AbortedTxn, error) {
-	before := s.aborts.Load()
-	if before != nil && before.known {
-		return before.list, nil
+	if cached := s.aborts.Load(); cached != nil && cached.known {
+		return cached.list, nil
 	}
+	l.txnMu.Lock()
+	defer l.txnMu.Unlock()
 	b, err := vfs.ReadFile(l.env.FS, l.path(s.base, txnSuffix), maxTxnIndex)
-	if errors.Is(err, fs.ErrNotExist) {
-		s.aborts.CompareAndSwap(before, &txnEntries{known: true}) // fails if an entry was written concurrently
-		return nil, nil
+	if errors.Is(err, vfs.ErrTooLarge) {
+		return l.rebuildTxnIndex(s)
 	}
-	if err != nil && !errors.Is(err, vfs.ErrTooLarge) {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, l.storage("read transaction index in", err)
 	}
-	if entries, ok := decodeTxnIndex(b, s.base); ok && err == nil {
-		if len(entries) <= maxKeptTxns {
-			s.aborts.CompareAndSwap(before, &txnEntries{true, entries})
-		}
-		return entries, nil
+	entries, ok := decodeTxnIndex(b, s.base)
+	if !ok || l.env.VerifyFiles && txnChecksum(0, b) != s.txnSum.Load() {
+		return l.rebuildTxnIndex(s)
 	}
-	return l.rebuildTxnIndex(s)
+	if len(entries) <= maxKeptTxns {
+		s.aborts.Store(&txnEntries{known: true, list: entries})
+	}
+	return entries, nil
 }
 
-// appendTxnLocked adds an aborted transaction to the index of s.
+// appendTxnLocked adds an aborted transaction to the index of s. The caller holds txnMu.
 func (l *Log) appendTxnLocked(s *segment, t *completedTxn) error {
-	// The cache is invalidated after the write and with a new pointer, so that a reader of the old contents fails its
-	// CompareAndSwap in readTxnIndex.
-	defer s.aborts.Store(new(txnEntries))
+	s.aborts.Store(nil)
 	f, err := l.env.FS.Open(l.path(s.base, txnSuffix), os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
 		return l.failLocked("open transaction index in", err)
@@ -144,43 +190,58 @@ func (l *Log) appendTxnLocked(s *segment, t *completedTxn) error {
 	if _, err := f.WriteAt(e.encode(), size-size%txnEntrySize); err != nil {
 		return l.failLocked("write transaction index in", err)
 	}
+	if s.txnSum.Load() == 0 && l.env.VerifyFiles {
+		l.manifest.unlistedAbort.Store(t.lastOffset)
+		l.markManifestOutdatedLocked()
+	}
+	s.txnSum.Store(txnChecksum(s.txnSum.Load(), e.encode()))
 	l.flush.txnDirty = append(l.flush.txnDirty, s.base)
 	l.flush.dirDirty = l.flush.dirDirty || size == 0 // a new file's directory entry must be synced too
 	return nil
 }
 
-// rebuildTxnIndex rebuilds the transaction index of s from the producer state before s and its
-// batches.
+// rebuildTxnIndex rebuilds the transaction index of s from the producer state before s and its batches. The caller holds
+// txnMu, unless the log is being loaded.
 func (l *Log) rebuildTxnIndex(s *segment) ([]AbortedTxn, error) {
-	ps, from, err := l.producersBefore(s.base)
-	if err != nil {
-		return nil, err
+	if e := s.damage.Load(); e != nil {
+		return nil, e
 	}
 	var out []AbortedTxn
-	r := replay{l: l, ps: ps, from: from, completed: func(t completedTxn) {
+	_, err := l.replayBefore(s.base, s.base+1, func(t completedTxn) {
 		if t.aborted && t.lastOffset >= s.base {
 			out = append(out, AbortedTxn{t.producerID, t.firstOffset, t.lastOffset, t.lastStable})
 		}
-	}}
-	list := l.segmentList()
-	for i := max(segmentFor(list, from), 0); i < len(list) && list[i].base <= s.base; i++ {
-		if err := r.segment(list[i], 0); err != nil {
-			return nil, err
-		}
+	})
+	if err != nil {
+		return nil, err
 	}
 	return out, l.writeTxnIndex(s, out)
 }
 
-// writeTxnIndex replaces the transaction index of s.
+// replayBefore replays the segments that start below end onto the latest snapshot at or before offset snapshot.
+func (l *Log) replayBefore(snapshot, end int64, completed func(completedTxn)) (*producers, error) {
+	ps, from, err := l.producersBefore(snapshot)
+	if err != nil {
+		return nil, err
+	}
+	r := replay{l: l, ps: ps, from: from, completed: completed}
+	list := l.segmentList()
+	for i := max(segmentFor(list, from), 0); i < len(list) && list[i].base < end; i++ {
+		if err := r.segment(list[i], 0); err != nil {
+			return nil, err
+		}
+	}
+	return ps, nil
+}
+
+// writeTxnIndex replaces the transaction index of s. The caller holds txnMu, or both layoutMu and mu.
 func (l *Log) writeTxnIndex(s *segment, entries []AbortedTxn) error {
-	defer s.aborts.Store(new(txnEntries))
+	b := encodeTxnIndex(entries)
+	s.aborts.Store(nil)
+	s.txnSum.Store(txnChecksum(0, b))
 	path := l.path(s.base, txnSuffix)
 	if len(entries) == 0 {
 		return l.storage("remove transaction index in", l.removeIfExists(path))
-	}
-	var b []byte
-	for i := range entries {
-		b = append(b, entries[i].encode()...)
 	}
 	return l.storage("write transaction index in", vfs.WriteFileAtomic(l.env.FS, path, b))
 }
@@ -189,6 +250,9 @@ func (l *Log) writeTxnIndex(s *segment, entries []AbortedTxn) error {
 // in a partial entry, or one that is missing along with its segment's offset index (as in Kafka's LogLoader). entries
 // is the directory listing from before the log was loaded.
 func (l *Log) repairTxnIndexesLocked(entries []fs.DirEntry) error {
+	if l.env.VerifyFiles && !l.opts.adopt {
+		return nil // the checksums reveal such damage
+	}
 	indexed, aborted := map[int64]bool{}, map[int64]bool{}
 	for _, e := range entries {
 		switch base, suffix, _ := parseOffsetName(e.Name()); suffix {
@@ -229,11 +293,5 @@ func (l *Log) truncateTxnIndex(s *segment, end int64) error {
 	if n == len(entries) {
 		return nil
 	}
-	f, err := l.env.FS.Open(l.path(s.base, txnSuffix), os.O_RDWR, 0)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	defer s.aborts.Store(new(txnEntries))
-	return f.Truncate(int64(n) * txnEntrySize)
+	return l.writeTxnIndex(s, entries[:n])
 }

@@ -44,7 +44,7 @@ func (l *Log) Overview() Overview {
 // overviewFromListing computes an Overview from the directory listing. After a clean close, the recovery point is the log end
 // offset.
 func (l *Log) overviewFromListing() Overview {
-	recoveryPoint, start, _ := l.Checkpoints()
+	recoveryPoint, start := l.Checkpoints()
 	o := Overview{Start: Unknown, End: recoveryPoint}
 	entries, err := l.env.FS.ReadDir(l.Dir())
 	if err != nil {
@@ -73,7 +73,7 @@ func (l *Log) overviewFromListing() Overview {
 // unusedDirectory reports whether a directory contains no files that need recovery.
 func unusedDirectory(entries []fs.DirEntry) bool {
 	for _, e := range entries {
-		if _, _, ok := parseOffsetName(e.Name()); ok || isLeftover(e.Name()) {
+		if _, _, ok := parseOffsetName(e.Name()); ok || isLeftover(e.Name()) || e.Name() == manifestName {
 			return false
 		}
 	}

@@ -28,6 +28,9 @@ func (l *Log) Verify(pause func(n int) bool) error {
 	} else if err != nil {
 		return err
 	}
+	if err := l.CheckFiles(); errors.Is(err, ErrStorage) { // damaged segments are reported below
+		return err
+	}
 	cuts := l.truncations.Load()
 	v := verification{l: l, pause: pause}
 	list := l.segmentList()
@@ -71,6 +74,9 @@ func (l *Log) verifyUnloaded(pause func(n int) bool) (done bool) {
 			}
 			list = append(list, newSegment(base, fi.Size()))
 		}
+	}
+	if !l.matchesManifest(entries, list) {
+		return false
 	}
 	v := verification{l: l, pause: pause}
 	for i, s := range list {

@@ -34,13 +34,13 @@ func TestBackground(t *testing.T) {
 		w.fill(l, 10)
 		time.Sleep(7 * time.Second)
 		synctest.Wait()
-		if got := w.readFile("data/recovery-point-offset-checkpoint"); !strings.Contains(got, "a 0 10\n") {
+		if got := readRows(t, w.mem, "data/recovery-point-offset-checkpoint"); !strings.Contains(got, "a 0 10\n") {
 			t.Errorf("recovery points %q", got)
 		}
-		if got := w.readFile("data/replication-offset-checkpoint"); got != "0\n1\na 0 4\n" {
+		if got := readRows(t, w.mem, "data/replication-offset-checkpoint"); got != "0\n1\na 0 4\n" {
 			t.Errorf("high watermarks %q", got)
 		}
-		if got := w.readFile("data/log-start-offset-checkpoint"); got != "0\n0\n" {
+		if got := readRows(t, w.mem, "data/log-start-offset-checkpoint"); got != "0\n0\n" {
 			t.Errorf("start offsets %q", got)
 		}
 		if err := l.AdvanceStartOffset(3); err != nil {
@@ -48,7 +48,7 @@ func TestBackground(t *testing.T) {
 		}
 		time.Sleep(6 * time.Second)
 		synctest.Wait()
-		if got := w.readFile("data/log-start-offset-checkpoint"); got != "0\n1\na 0 3\n" {
+		if got := readRows(t, w.mem, "data/log-start-offset-checkpoint"); got != "0\n1\na 0 3\n" {
 			t.Errorf("start offsets %q", got)
 		}
 		time.Sleep(2 * time.Minute)
@@ -205,7 +205,7 @@ func TestTruncationBelowTheCheckpoint(t *testing.T) {
 		if err := l.TruncateTo(4); err != nil {
 			t.Fatal(err)
 		}
-		if got := w.readFile("data/recovery-point-offset-checkpoint"); got != "0\n2\na 0 4\nb 0 5\n" {
+		if got := readRows(t, w.mem, "data/recovery-point-offset-checkpoint"); got != "0\n2\na 0 4\nb 0 5\n" {
 			t.Errorf("%q", got)
 		}
 		w.fill(l, 1)

@@ -5,8 +5,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -22,24 +24,33 @@ var errBadCheckpoint = errors.New("malformed checkpoint file")
 const maxCheckpointFile = 256 << 20
 
 // readCheckpoint reads a checkpoint file of dir. It returns nil if there is none and
-// errBadCheckpoint if it is malformed.
-func readCheckpoint(fsys vfs.FS, dir, name string) (offsets, error) {
+// errBadCheckpoint if it is malformed. foreign is set if the file has no checksum, so Kafka or an earlier release wrote it.
+func readCheckpoint(fsys vfs.FS, dir, name string) (o offsets, foreign bool, err error) {
 	path := filepath.Join(dir, name)
 	b, err := vfs.ReadFile(fsys, path, maxCheckpointFile)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, nil
+		return nil, false, nil
 	case errors.Is(err, vfs.ErrTooLarge):
-		return nil, fmt.Errorf("%s: %w", path, errBadCheckpoint)
+		return nil, false, fmt.Errorf("%s: %w", path, errBadCheckpoint)
 	case err != nil:
-		return nil, err
+		return nil, false, err
 	}
-	o, err := parseCheckpoint(b)
+	o, err = parseCheckpoint(b)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return nil, false, fmt.Errorf("%s: %w", path, err)
 	}
-	return o, nil
+	return o, !hasChecksum(b), nil
 }
+
+// checksumRow returns the last row of a checkpoint file whose other rows are text. To Kafka and earlier releases it is an
+// unknown partition without records, which they drop when they rewrite the file.
+func checksumRow(text []byte) []byte {
+	return fmt.Appendf(nil, "brolga:crc:%08x 0 0\n", crc32.ChecksumIEEE(text))
+}
+
+// hasChecksum reports whether a file has a checksum row, even a damaged one. Topic names cannot contain a colon.
+func hasChecksum(b []byte) bool { return bytes.IndexByte(b, ':') >= 0 }
 
 // parseCheckpoint parses a checkpoint file: a version, a count, and one "topic partition offset" line per entry.
 func parseCheckpoint(b []byte) (offsets, error) {
@@ -48,6 +59,13 @@ func parseCheckpoint(b []byte) (offsets, error) {
 	n, err := strconv.Atoi(string(bytes.TrimSpace(count)))
 	if err != nil || !ok && n != 0 || string(bytes.TrimSpace(version)) != "0" || n != lines(b) {
 		return nil, errBadCheckpoint
+	}
+	if hasChecksum(b) {
+		last := bytes.LastIndexByte(b[:len(b)-1], '\n') + 1
+		if !bytes.Equal(b[last:], checksumRow(b[:last])) {
+			return nil, errBadCheckpoint
+		}
+		b = b[:last]
 	}
 	o := make(offsets, n)
 	topic := ""
@@ -98,6 +116,11 @@ func (c *checkpoint) add(tp commitlog.TopicPartition, offset int64) {
 
 // bytes returns the content of the file.
 func (c *checkpoint) bytes() []byte {
+	return slices.Concat(fmt.Appendf(nil, "0\n%d\n", c.rows+1), c.text, checksumRow(c.text))
+}
+
+// foreignBytes returns the content of the file as Kafka would write it.
+func (c *checkpoint) foreignBytes() []byte {
 	return append(fmt.Appendf(nil, "0\n%d\n", c.rows), c.text...)
 }
 

@@ -234,7 +234,7 @@ func TestCleanerKeepsItsCheckpoint(t *testing.T) {
 		t.Fatalf("%+v, size %d", s, l.Size())
 	}
 	b, err := vfs.ReadFile(w.mem, "data/cleaner-offset-checkpoint", 1000)
-	if err != nil || !strings.HasPrefix(string(b), "0\n1\nt 0 ") {
+	if err != nil || !strings.HasPrefix(string(b), "0\n2\nt 0 ") {
 		t.Fatalf("%q %v", b, err)
 	}
 	if err := w.d.Close(true); err != nil {
@@ -254,8 +254,8 @@ func TestCleanerKeepsItsCheckpoint(t *testing.T) {
 	if err := w.d.Delete(tp, id); err != nil {
 		t.Fatal(err)
 	}
-	if b, err := vfs.ReadFile(w.mem, "data/cleaner-offset-checkpoint", 1000); err != nil || string(b) != "0\n0\n" {
-		t.Fatalf("%q %v", b, err)
+	if got := readRows(t, w.mem, "data/cleaner-offset-checkpoint"); got != "0\n0\n" {
+		t.Fatalf("%q", got)
 	}
 	l = w.create("t")
 	w.fill(l, 3<<20)

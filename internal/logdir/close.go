@@ -58,7 +58,7 @@ func (d *Dirs) closeDir(dd *dataDir, late func() bool) error {
 	if err != nil || !clean {
 		return err
 	}
-	if err := d.writeRecoveryPoints(dd, nil); err != nil {
+	if err := d.writeRecoveryPoints(dd); err != nil {
 		return err
 	}
 	if unsynced > 0 {

@@ -22,7 +22,7 @@ func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home DirAssignm
 	}
 	log, err := d.Get(tp)
 	if err == nil {
-		return log, d.checkTopicID(tp, topicID)
+		return log, d.checkTopicID(tp, topicID, home)
 	}
 	if !errors.Is(err, ErrUnknownPartition) {
 		return nil, err
@@ -36,6 +36,9 @@ func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home DirAssignm
 	dd, err := d.place(tp, home)
 	if err != nil {
 		return nil, err
+	}
+	if p := d.takeMissing(tp); p != nil && home.OnlyReplica && !p.dir.offline() {
+		return d.reopenMissing(p, topicID)
 	}
 	if err := d.rewriteStale(dd, tp); err != nil {
 		d.fail(dd, err)
@@ -71,15 +74,15 @@ func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home DirAssignm
 // checkTopicID verifies the topic ID of an existing partition. An empty partition without an ID, left by a crash during
 // its creation, is assigned the new ID. If it has records, they may belong to an older topic with the same name whose
 // ID was lost in a power failure. The ID is synced with the first records, so none of them was ever acknowledged as
-// durable.
-func (d *Dirs) checkTopicID(tp commitlog.TopicPartition, topicID UUID) error {
+// durable. If records were synced, the file is damaged instead, and the only replica gets the ID back, as in Kafka.
+func (d *Dirs) checkTopicID(tp commitlog.TopicPartition, topicID UUID, home DirAssignment) error {
 	id, err := d.TopicID(tp)
 	switch {
 	case err != nil:
 		return err
 	case id == topicID:
 		return nil
-	case id != UUID{}:
+	case id != UUID{} && !IsDamagedID(id, topicID):
 		return fmt.Errorf("%s has topic ID %s, expected %s: %w", tp, FormatID(id), FormatID(topicID), ErrExists)
 	}
 	d.mu.Lock()
@@ -88,7 +91,11 @@ func (d *Dirs) checkTopicID(tp commitlog.TopicPartition, topicID UUID) error {
 	switch {
 	case p == nil:
 		return fmt.Errorf("%s: %w", tp, ErrUnknownPartition)
-	case p.log != nil && p.log.Size() > 0:
+	case p.log == nil || p.log.Size() == 0:
+	case id != UUID{} || home.OnlyReplica && p.log.RecoveryPoint() != 0:
+		d.cfg.Logger.Warn("Restoring the topic ID in a missing or corrupt partition.metadata file; check the disk",
+			"topic", tp.Topic, "partition", tp.Partition)
+	default:
 		return fmt.Errorf("%s has records but no topic ID: %w", tp, ErrExists)
 	}
 	path := filepath.Join(p.dir.path, tp.String())
@@ -100,4 +107,46 @@ func (d *Dirs) checkTopicID(tp commitlog.TopicPartition, topicID UUID) error {
 	p.topicID, p.idKnown = topicID, true
 	d.mu.Unlock()
 	return nil
+}
+
+// IsDamagedID reports whether stored is a damaged copy of the random ID want. Two independent IDs never have that much in common.
+func IsDamagedID(stored, want UUID) bool {
+	const minEqualBytes = 11
+	equal := 0
+	for i := range want {
+		if want[i] != 0 && stored[i] == want[i] {
+			equal++
+		}
+	}
+	return equal >= minEqualBytes
+}
+
+func (d *Dirs) takeMissing(tp commitlog.TopicPartition) *partition {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	p := d.missing[tp]
+	delete(d.missing, tp)
+	return p
+}
+
+// reopenMissing recreates the deleted directory of a partition, as a log that has lost all its segments. A new log would hide
+// the loss and reuse the offsets.
+func (d *Dirs) reopenMissing(p *partition, topicID UUID) (*commitlog.Log, error) {
+	p.topicID, p.idKnown, p.dirPending = topicID, true, true
+	p.written = max(p.written, p.watermark)
+	if err := d.createDirNow(p); err != nil {
+		d.fail(p.dir, err)
+		return nil, err
+	}
+	p.log, p.err = commitlog.Open(filepath.Join(p.dir.path, p.tp.String()), commitlog.Options{Env: &d.env,
+		Config: d.cfg.logConfig(p.tp), RecoveryPoint: p.written, LogStartOffset: p.start})
+	d.mu.Lock()
+	d.setLocked(p.tp, p)
+	d.mu.Unlock()
+	p.dir.addCount(+1)
+	if err := errors.Join(d.writeRecoveryPoints(p.dir), d.writeStartOffsets(p.dir)); err != nil {
+		d.fail(p.dir, err)
+		return nil, err
+	}
+	return p.log, p.err
 }

@@ -23,6 +23,7 @@ type dataDir struct {
 	machine     string
 	files       string                // file identity of meta.properties, used to detect copied directories; "" if unknown
 	replaced    bool                  // files were deleted or restored since the previous process; see checkReplaced
+	foreign     bool                  // Kafka or an earlier release was the last to use the directory
 	allSynced   bool                  // SyncAll has succeeded
 	failure     atomic.Pointer[error] // set once, when the directory goes offline
 	cordoned    atomic.Bool           // accepts no new partitions
@@ -90,9 +91,10 @@ func (dd *dataDir) readState(fsys vfs.FS, cfg *Config) error {
 		return err
 	}
 	dd.machine = cfg.Machine(dd.path)
+	foreign := map[string]bool{}
 	for name, into := range map[string]*offsets{recoveryPointName: &dd.recoveryPoints, logStartName: &dd.startOffsets,
 		highWatermarkName: &dd.watermarks, cleanerOffsetName: &dd.cleaned} {
-		*into, err = readCheckpoint(fsys, dd.path, name)
+		*into, foreign[name], err = readCheckpoint(fsys, dd.path, name)
 		if errors.Is(err, errBadCheckpoint) {
 			cfg.Logger.Warn("Ignoring malformed checkpoint file", "err", err)
 			*into = nil
@@ -100,6 +102,10 @@ func (dd *dataDir) readState(fsys vfs.FS, cfg *Config) error {
 			return err
 		}
 	}
+	dd.foreign = foreign[logStartName] || dd.startOffsets == nil && foreign[recoveryPointName]
+	// The start offsets are written before the high watermarks. If they were lost, the manifests may lack the latest ones, so
+	// the replicas must learn them from their leaders before they lead.
+	dd.replaced = dd.replaced || dd.startOffsets == nil && dd.watermarks != nil
 	return nil
 }
 

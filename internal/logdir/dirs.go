@@ -40,6 +40,7 @@ type Dirs struct {
 	mu          sync.RWMutex
 	partitions  map[commitlog.TopicPartition]*partition
 	duplicates  map[commitlog.TopicPartition][]duplicateDir // directories of the partitions whose error is ErrDuplicate
+	missing     map[commitlog.TopicPartition]*partition     // partitions that had records, but had no directory at startup
 	closed      bool
 	watermarks  func(commitlog.TopicPartition) (int64, bool)
 	onShortened func(commitlog.TopicPartition)
@@ -75,8 +76,9 @@ type partition struct {
 	tp  commitlog.TopicPartition
 	dir *dataDir
 
-	log *commitlog.Log // nil when err is set
-	err error          // why the log could not be opened
+	log   *commitlog.Log // nil when err is set
+	err   error          // why the log could not be opened
+	start int64          // checkpointed log start offset at startup, or Unknown
 
 	stray atomic.Bool // MarkStray is about to rename the directory
 

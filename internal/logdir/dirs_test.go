@@ -29,7 +29,7 @@ func TestCleanRestart(t *testing.T) {
 	if got := w.readFile("data/.kafka_cleanshutdown"); got != `{"version":0,"brokerEpoch":42}` {
 		t.Error(got)
 	}
-	if got := w.readFile("data/recovery-point-offset-checkpoint"); got != "0\n1\na 0 10\n" {
+	if got := readRows(t, w.mem, "data/recovery-point-offset-checkpoint"); got != "0\n1\na 0 10\n" {
 		t.Errorf("%q", got)
 	}
 	if got := w.readFile("data/a-0/partition.metadata"); got != "version: 0\ntopic_id: "+FormatID(id(1))+"\n" {
@@ -260,6 +260,7 @@ func TestFromKafka(t *testing.T) {
 	if err := w.mem.MkdirAll("data/__transaction_state-0", 0o755); err != nil { // listed in the checkpoints but missing from the test data
 		t.Fatal(err)
 	}
+	w.put("data/__transaction_state-0/00000000000000001000.log", "")
 	d := w.open()
 	if d.PreviousBrokerEpoch() != 105 {
 		t.Error(d.PreviousBrokerEpoch())
@@ -274,8 +275,8 @@ func TestFromKafka(t *testing.T) {
 	}
 	w.fill(w.get(d, tp("txn", 0)), 0)
 	w.close(d, true)
-	if !strings.Contains(w.readFile("data/recovery-point-offset-checkpoint"), "plain 0 600\ntxn 0 62\n") {
-		t.Error(w.readFile("data/recovery-point-offset-checkpoint"))
+	if !strings.Contains(readRows(t, w.mem, "data/recovery-point-offset-checkpoint"), "plain 0 600\ntxn 0 62\n") {
+		t.Error(readRows(t, w.mem, "data/recovery-point-offset-checkpoint"))
 	}
 }
 

@@ -158,7 +158,7 @@ func (d *Dirs) flush(logs []*commitlog.Log) {
 		if dd.offline() || !dd.synced.Swap(false) {
 			continue
 		}
-		if err := d.writeRecoveryPoints(dd, nil); err != nil {
+		if err := d.writeRecoveryPoints(dd); err != nil {
 			d.fail(dd, err)
 		}
 	}
@@ -183,7 +183,7 @@ func (d *Dirs) syncEach(logs []*commitlog.Log) {
 		}
 		d.beginFlush(l)
 		begin := time.Now()
-		err := l.Sync()
+		err := l.Flush()
 		d.cfg.FlushTimes.Observe(time.Since(begin))
 		if err != nil {
 			if !isClosed(err) {
@@ -239,21 +239,17 @@ func (d *Dirs) setLocked(tp commitlog.TopicPartition, p *partition) {
 	p.dir.ordered = nil
 }
 
-// writeRecoveryPoints rewrites the recovery point checkpoint of dd. lower, if not nil, overrides the recovery points of
-// logs that are about to be truncated. Logs that have never been flushed have no entry.
-func (d *Dirs) writeRecoveryPoints(dd *dataDir, lower map[commitlog.TopicPartition]int64) error {
-	partitions := d.inDir(dd)
+// writeRecoveryPoints rewrites the recovery point checkpoint of dd. Logs that have never been flushed have no entry.
+func (d *Dirs) writeRecoveryPoints(dd *dataDir) error {
 	dd.checkpointMu.Lock()
 	defer dd.checkpointMu.Unlock()
+	partitions := d.inDir(dd) // under the lock, so that the value of a replaced log never overwrites a newer one
 	var c checkpoint
 	points := make([]int64, len(partitions))
 	for i, p := range partitions {
 		point := p.written // a damaged log keeps its checkpointed value
 		if p.log != nil {
-			point, _, _ = p.log.Checkpoints()
-		}
-		if low, ok := lower[p.tp]; ok {
-			point = min(point, low)
+			point, _ = p.log.Checkpoints()
 		}
 		points[i] = point
 		if point > 0 {
@@ -272,13 +268,7 @@ func (d *Dirs) writeRecoveryPoints(dd *dataDir, lower map[commitlog.TopicPartiti
 // lowerRecoveryPoint ensures that the checkpointed recovery point of the log in dir, which is about to be truncated, is
 // at most offset. It is called with that log's mutex held.
 func (d *Dirs) lowerRecoveryPoint(dir string, offset int64) error {
-	tp, ok := commitlog.ParseTopicPartition(filepath.Base(dir))
-	if !ok {
-		return nil
-	}
-	d.mu.RLock()
-	p := d.partitions[tp]
-	d.mu.RUnlock()
+	p := d.partitionAt(dir)
 	if p == nil {
 		return nil
 	}
@@ -288,5 +278,16 @@ func (d *Dirs) lowerRecoveryPoint(dir string, offset int64) error {
 	if fine {
 		return nil
 	}
-	return d.writeRecoveryPoints(p.dir, map[commitlog.TopicPartition]int64{tp: offset})
+	return d.writeRecoveryPoints(p.dir)
+}
+
+// partitionAt returns the partition whose log is in dir, or nil.
+func (d *Dirs) partitionAt(dir string) *partition {
+	tp, ok := commitlog.ParseTopicPartition(filepath.Base(dir))
+	if !ok {
+		return nil
+	}
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	return d.partitions[tp]
 }

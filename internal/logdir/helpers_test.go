@@ -3,6 +3,9 @@ package logdir
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -144,3 +147,17 @@ func (w *testEnv) close(d *Dirs, clean bool) {
 }
 
 var errDisk = errors.New("input/output error")
+
+// readRows returns a checkpoint file as Kafka would write it, after verifying its checksum.
+func readRows(t testing.TB, fsys vfs.FS, path string) string {
+	t.Helper()
+	b, err := vfs.ReadFile(fsys, path, maxCheckpointFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := parseCheckpoint(b); err != nil || !hasChecksum(b) {
+		t.Fatalf("%q: %v", b, err)
+	}
+	rows := slices.Collect(strings.Lines(string(b)))
+	return fmt.Sprintf("0\n%d\n%s", len(rows)-3, strings.Join(rows[2:len(rows)-1], ""))
+}

@@ -106,6 +106,7 @@ func (d *Dirs) Retain(nowMs int64) {
 			if p.log == nil || p.log.Unused() {
 				continue
 			}
+			d.reportCorrupt(p.tp, p.log.CheckFiles())
 			done, err := retain(p, watermarks, nowMs)
 			d.logRetained(p, &done)
 			if d.logLate(p, nowMs) {

@@ -115,6 +115,7 @@ func (d *Dirs) checkReplaced(dd *dataDir) error {
 		if watermark > 0 && d.partitions[tp] == nil && !dd.wasRetired(tp) {
 			d.cfg.Logger.Warn("Partition directory is missing", "dir", dd.path, "topic", tp.Topic, "partition", tp.Partition)
 			dd.replaced = true
+			d.missing[tp] = dd.newPartition(tp)
 		}
 	}
 	return nil

@@ -86,7 +86,7 @@ func (d *Dirs) takeOver(f *future) error {
 		return errMoveEnded
 	}
 	// Drop any checkpoint entries of an earlier partition with the same name.
-	if err := d.writeRecoveryPoints(f.dir, nil); err != nil {
+	if err := d.writeRecoveryPoints(f.dir); err != nil {
 		return errors.Join(commitlog.ErrTarget, err)
 	}
 	old := p.log.Dir()
@@ -131,7 +131,7 @@ func (d *Dirs) switchDirectory(f *future, p *partition, err error) {
 // finishMove writes the partition's checkpoint entries in the new directory and then deletes the old copy.
 func (d *Dirs) finishMove(f *future, p *partition, old, live string) {
 	for _, write := range []func(*dataDir) error{
-		func(dd *dataDir) error { return d.writeRecoveryPoints(dd, nil) }, d.checkpoint, d.writeCleanerCheckpoint,
+		func(dd *dataDir) error { return d.writeRecoveryPoints(dd) }, d.checkpoint, d.writeCleanerCheckpoint,
 	} {
 		if err := write(f.dir); err != nil {
 			d.fail(f.dir, err)
@@ -145,7 +145,7 @@ func (d *Dirs) finishMove(f *future, p *partition, old, live string) {
 	}
 	if err == nil {
 		p.dir.removeLater(name, d.now()+p.log.Config().FileDeleteDelayMs)
-		err = d.writeRecoveryPoints(p.dir, nil)
+		err = d.writeRecoveryPoints(p.dir)
 	}
 	if err == nil {
 		err = d.writeCleanerCheckpoint(p.dir)

@@ -36,12 +36,13 @@ func newDirs(cfg Config, fsys vfs.FS, now func() int64) *Dirs {
 		busy: map[commitlog.TopicPartition]chan struct{}{}, dirty: map[*commitlog.Log]int64{}, flushed: map[*commitlog.Log]int64{},
 		rolled: map[*commitlog.Log]struct{}{}, rolls: make(chan struct{}, 1), wakeFlusher: make(chan struct{}, 1),
 		deletesDue:  map[*commitlog.Log]int64{},
+		missing:     map[commitlog.TopicPartition]*partition{},
 		brokerEpoch: UnknownBrokerEpoch}
 	d.futures = newFutures(d.newLimiter(ratelimit.Unlimited, d.cfg.MoveWindow))
 	d.createQueue.limiter = d.newLimiter(syncCreatesPerSecond, time.Second)
 	d.env = commitlog.Env{FS: fsys, Now: now, FDs: commitlog.NewFDCache(d.cfg.MaxOpenFiles),
 		ProducerIDExpirationMs: cfg.ProducerIDExpirationMs, LowerRecoveryPoint: d.lowerRecoveryPoint, Dirty: d.markDirty,
-		Rolled: d.markRolled, DeleteDue: d.markDeleteDue, MakeDir: d.createDir}
+		Rolled: d.markRolled, DeleteDue: d.markDeleteDue, MakeDir: d.createDir, VerifyFiles: true, SaveStartOffset: d.saveStartOffsetOf}
 	if cfg.ProducerIDExpirationMs > 0 {
 		d.idExpirationMs.Store(cfg.ProducerIDExpirationMs)
 		d.env.ProducerIDExpiration = d.idExpirationMs.Load
@@ -183,7 +184,7 @@ func (d *Dirs) openLogs(dd *dataDir) error {
 
 func (dd *dataDir) newPartition(tp commitlog.TopicPartition) *partition {
 	return &partition{tp: tp, dir: dd, written: lookup(dd.recoveryPoints, tp), watermark: lookup(dd.watermarks, tp),
-		cleaned: lookup(dd.cleaned, tp)}
+		cleaned: lookup(dd.cleaned, tp), start: lookup(dd.startOffsets, tp)}
 }
 
 // recoveryPoint returns the checkpointed recovery point of tp. It is 0 for a partition that is missing from a valid
@@ -210,6 +211,7 @@ func (d *Dirs) openLog(p *partition) error {
 		RecoveryPoint:  p.dir.recoveryPoint(p.tp),
 		LogStartOffset: lookup(p.dir.startOffsets, p.tp),
 		CleanShutdown:  p.dir.clean,
+		Adopt:          p.dir.foreign,
 	})
 	if err == nil && d.cfg.Replicated && !log.Unused() {
 		err = log.Load()
@@ -233,9 +235,10 @@ func (d *Dirs) logRecovery(tp commitlog.TopicPartition, log *commitlog.Log) {
 	if !log.Loaded() {
 		return
 	}
-	if r := log.Recovered(); r.LostTo > r.LostFrom {
-		d.cfg.Logger.Warn("Salvaged corrupt log as requested", "topic", tp.Topic, "partition", tp.Partition,
-			"lostFrom", r.LostFrom, "lostTo", r.LostTo)
+	if r := log.Recovered(); r.Kept {
+		d.cfg.Logger.Error("Truncated the log at damaged unflushed data; the removed records are kept in .lost files in its directory",
+			"topic", tp.Topic, "partition", tp.Partition, "bytes", r.TruncatedBytes, "reason", r.TruncatedReason,
+			"endOffset", log.EndOffset())
 	} else if r.TruncatedBytes > 0 {
 		d.cfg.Logger.Warn("Truncated invalid unflushed data at the end of the log", "topic", tp.Topic, "partition", tp.Partition,
 			"bytes", r.TruncatedBytes, "reason", r.TruncatedReason, "endOffset", log.EndOffset())

@@ -14,6 +14,8 @@ type DirAssignment struct {
 	Dir UUID
 	// MayHaveData is set if this broker may have held committed records of the partition before this process started.
 	MayHaveData bool
+	// OnlyReplica is set if the partition existed before this process started, and has no other replica.
+	OnlyReplica bool
 }
 
 // lostDir is Kafka's DirectoryId.LOST: the partition's directory failed before its ID was reported.

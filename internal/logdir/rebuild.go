@@ -134,7 +134,7 @@ func (d *Dirs) exchange(p *partition, replacement *commitlog.Log) (*partition, e
 	next.topicID, next.idKnown, next.watermark = p.topicID, p.idKnown, min(p.watermark, end)
 	d.setLocked(p.tp, next)
 	d.mu.Unlock()
-	if err := errors.Join(d.writeRecoveryPoints(dd, nil), d.writeStartOffsets(dd), d.writeCleanerCheckpoint(dd)); err != nil {
+	if err := errors.Join(d.writeRecoveryPoints(dd), d.writeStartOffsets(dd), d.writeCleanerCheckpoint(dd)); err != nil {
 		return nil, err
 	}
 	name := retiredName(p.tp, d.cfg.NewID(), deleteSuffix)

@@ -215,7 +215,7 @@ func (d *Dirs) Salvage(tp commitlog.TopicPartition) (*commitlog.Log, commitlog.R
 		return p.log, p.log.Recovered(), nil
 	}
 	log, err := commitlog.Open(filepath.Join(p.dir.path, tp.String()), commitlog.Options{Env: &d.env,
-		Config: d.cfg.logConfig(tp), RecoveryPoint: p.written, LogStartOffset: commitlog.Unknown, Salvage: true})
+		Config: d.cfg.logConfig(tp), RecoveryPoint: p.written, LogStartOffset: p.start, Salvage: true})
 	if err != nil {
 		return nil, commitlog.Recovery{}, err
 	}

@@ -38,7 +38,7 @@ func (d *Dirs) rewriteStale(dd *dataDir, tp commitlog.TopicPartition) error {
 	dropped := dd.stale
 	dd.stale = nil
 	dd.mu.Unlock()
-	err := d.writeRecoveryPoints(dd, nil)
+	err := d.writeRecoveryPoints(dd)
 	if err == nil {
 		err = d.checkpoint(dd)
 	}

@@ -100,12 +100,21 @@ func (d *Dirs) writeStartOffsets(dd *dataDir) error {
 	defer dd.checkpointMu.Unlock()
 	var starts checkpoint
 	for _, p := range d.inDir(dd) {
-		if p.log == nil {
-			continue
+		start := p.start // a damaged log keeps its checkpointed value
+		if p.log != nil {
+			_, start = p.log.Checkpoints()
 		}
-		if _, start, needed := p.log.Checkpoints(); needed {
+		if start > 0 {
 			starts.add(p.tp, start)
 		}
 	}
 	return d.replaceLocked(dd, logStartName, &starts)
+}
+
+// saveStartOffsetOf checkpoints the start offset of the log in dir. It is called with that log's mutex held.
+func (d *Dirs) saveStartOffsetOf(dir string) error {
+	if p := d.partitionAt(dir); p != nil {
+		return d.writeStartOffsets(p.dir)
+	}
+	return nil
 }

@@ -45,7 +45,7 @@ func (d *Dirs) syncDir(dd *dataDir) error {
 	if err := d.syncLogs(tails); err != nil {
 		return err
 	}
-	return d.writeRecoveryPoints(dd, nil)
+	return d.writeRecoveryPoints(dd)
 }
 
 // syncLogs syncs logs and their directories concurrently.

@@ -204,7 +204,7 @@ func (s *Set) removeReplica(p *Partition) {
 func (s *Set) dirAssignment(mp *metadata.Partition) logdir.DirAssignment {
 	me := s.o.BrokerID
 	counts := mp.Leader == me || slices.Contains(mp.ISR, me) || slices.Contains(mp.ELR, me)
-	return logdir.DirAssignment{Dir: mp.Directory(me), MayHaveData: s.first && counts}
+	return logdir.DirAssignment{Dir: mp.Directory(me), MayHaveData: s.first && counts, OnlyReplica: s.first && len(mp.Replicas) == 1}
 }
 
 // open creates the replica and opens its log. If the log is damaged and another replica has the data, open keeps the

@@ -32,15 +32,19 @@ func (p *Partition) recordCorrupt(err error) {
 	if !p.log.MarkCorrupt(err) {
 		return
 	}
+	if p.skipDeletedSegments() {
+		p.recordCorrupt(p.log.Corruption()) // there may be other damage
+		return
+	}
 	s := p.topic.set
 	s.o.ReplicaMetrics.Corruptions.Inc()
 	if !p.log.Loaded() {
 		s.logUnopenable(p, err)
 		return
 	}
-	s.log.Error("Found a corrupt batch in a log; check the disk. The log will be repaired if an intact in-sync replica exists. "+
-		"Otherwise fetches of the batch fail with CORRUPT_MESSAGE, and no data is "+
-		"deleted", "topic", p.topic.Name, "partition", p.number, "err", err)
+	s.log.Error("Found corrupt or missing data in a log; check the disk. The log will be repaired if an intact in-sync replica exists. "+
+		"Otherwise fetches of that data fail with CORRUPT_MESSAGE, and nothing is deleted: "+acceptLossAdvice,
+		"topic", p.topic.Name, "partition", p.number, "err", err)
 	p.reviewISR()
 	p.wakeFetcher()
 }
@@ -57,8 +61,10 @@ func (p *Partition) load() error {
 	err := p.log.Load()
 	if err != nil {
 		p.recordCorrupt(err)
+		return err
 	}
-	return err
+	_ = p.report(p.log.RecheckCorrupt()) // the intact part of the log remains usable
+	return nil
 }
 
 // readError reports a read error and returns the error to send to the client. Java consumers treat CORRUPT_MESSAGE as
@@ -146,6 +152,9 @@ func (p *Partition) read(q clientRead) (records commitlog.Slice, aborted []commi
 		}
 		r, corrupt := p.remote.Load(), errors.Is(err, commitlog.ErrCorrupt)
 		err = p.readError(err)
+		if corrupt && q.offset < p.log.StartOffset() {
+			return records, nil, ErrOffsetOutOfRange // see skipDeletedSegments
+		}
 		if corrupt && r != nil && q.offset < r.EndOffset {
 			return p.readRemote(q) // the uploaded copy was verified
 		}

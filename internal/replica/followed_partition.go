@@ -62,8 +62,8 @@ func (f *fetcher) handlePart(fp *followedPartition, d *wire.FetchResponsePartiti
 // appendFetched appends the leader's records and updates the high watermark and the log start.
 func (f *fetcher) appendFetched(fp *followedPartition, d *wire.FetchResponsePartitionData) {
 	log := fp.log()
-	if log.Corrupt() && fp.rebuild == nil && f.s.monotonicMs() >= fp.repairAfterMs {
-		f.startRebuild(fp, rebuild{target: fp.offset, matched: true, optional: true}, "the log has a corrupt batch")
+	if (log.Corrupt() || log.LossAccepted()) && fp.rebuild == nil && f.s.monotonicMs() >= fp.repairAfterMs {
+		f.startRebuild(fp, rebuild{target: fp.offset, matched: true, optional: true}, "the log has corrupt or missing records")
 		return
 	}
 	if len(d.Records) > 0 && !fp.admit(len(d.Records)) {

@@ -189,7 +189,7 @@ func (b *labBroker) start(mem *vfs.Mem, watermarks map[commitlog.TopicPartition]
 	b.logs = &labLogs{mem: mem, flushed: b.flushed, watermarks: watermarks, starts: b.starts,
 		open:  map[commitlog.TopicPartition]*commitlog.Log{},
 		saved: maps.Clone(b.starts),
-		env:   &commitlog.Env{FS: mem, Now: func() int64 { return testNowMs }, FDs: commitlog.NewFDCache(64)}}
+		env:   &commitlog.Env{VerifyFiles: true, FS: mem, Now: func() int64 { return testNowMs }, FDs: commitlog.NewFDCache(64)}}
 	if b.logs.saved == nil {
 		b.logs.saved = map[commitlog.TopicPartition]int64{}
 	}

@@ -14,7 +14,7 @@ import (
 func (s *Set) salvage(p *Partition, home logdir.DirAssignment, settings *topicConfig, cause error) (*commitlog.Log, error) {
 	s.o.ReplicaMetrics.Corruptions.Inc()
 	others := s.hasOtherEligibleLeader(p)
-	if !others && !errors.Is(cause, commitlog.ErrNoSegments) {
+	if !others && !(errors.Is(cause, commitlog.ErrNoSegments) && p.toleratesDeletion(&settings.log)) {
 		p.unopenable = true
 		return nil, cause
 	}
@@ -26,19 +26,48 @@ func (s *Set) salvage(p *Partition, home logdir.DirAssignment, settings *topicCo
 		"partition", p.number, "lostFrom", lost.LostFrom, "lostTo", lost.LostTo)
 	s.o.ReplicaMetrics.SalvagedLogs.Inc()
 	log, err := s.o.Logs.Create(p.id(), p.topic.ID, home, &settings.log) // verifies the topic ID
-	if err == nil && lost.LostTo > lost.LostFrom && log.LocalStartOffset() == log.EndOffset() && others {
-		// No records are left. If the empty log started at the old end offset and this broker became the leader, the
-		// followers would delete everything below that offset.
+	switch {
+	case err != nil || lost.LostTo <= lost.LostFrom || log.LocalStartOffset() != log.EndOffset():
+	case others:
+		// No records are left, so the log must not claim to have reached its old end offset.
 		err = log.TruncateFullyAndStartAt(lost.LostFrom)
+	case log.EndOffset() < lost.LostTo:
+		err = log.TruncateFullyAndStartAt(lost.LostTo) // offsets must never be reused
 	}
 	return log, err
 }
 
+// acceptLossAdvice says how to repair a log that has no intact replica.
+const acceptLossAdvice = "stop the broker, and either restore the file or run `brolga log accept-loss PARTITION-DIRECTORY`, " +
+	"which shows the lost offsets first"
+
+// toleratesDeletion reports whether deleting the oldest segment files by hand amounts to early retention. That is not so if
+// other replicas would delete their copies too, or if the oldest records of a compacted or internal topic are still current.
+func (p *Partition) toleratesDeletion(cfg *commitlog.Config) bool {
+	mp := p.topic.set.metadataOf(p)
+	return mp != nil && len(mp.Replicas) == 1 && !cfg.Compact && !p.topic.Internal
+}
+
+// skipDeletedSegments advances the log start offset past the oldest segments if an operator has deleted them to free space,
+// and reports whether it did.
+func (p *Partition) skipDeletedSegments() bool {
+	if p.log.Tiered() || !p.toleratesDeletion(p.log.Config()) {
+		return false
+	}
+	from, to := p.log.MissingPrefix()
+	if from == to || p.log.AdvanceStartOffset(to) != nil {
+		return false
+	}
+	p.topic.set.log.Warn("The oldest segment files of the only replica are missing; continuing without their records. "+
+		"To free space, lower the retention or use kafka-delete-records instead of deleting files",
+		"topic", p.topic.Name, "partition", p.number, "lostFrom", from, "logStartOffset", to)
+	return true
+}
+
 // logUnopenable logs that the only copy of a partition cannot be opened because it is corrupt.
 func (s *Set) logUnopenable(p *Partition, err error) {
-	s.log.Error("Failed to open a corrupt log, and no other replica is in sync; requests will fail with CORRUPT_MESSAGE. Restore the "+
-		"segment file or, to discard all records from the corrupt batch onward, create the file "+commitlog.SalvageSignal+
-		" in the partition directory. Then restart the broker", "topic", p.topic.Name, "partition", p.number, "err", err)
+	s.log.Error("Failed to open a corrupt log, and no other replica is in sync; requests will fail with CORRUPT_MESSAGE. To repair it, "+
+		acceptLossAdvice, "topic", p.topic.Name, "partition", p.number, "err", err)
 }
 
 // hasOtherEligibleLeader reports whether another broker is eligible for leadership, in which case the damaged local log is not

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -75,7 +74,7 @@ func TestNATS7549DamagedLogIsSalvaged(t *testing.T) {
 	}, 1, 2)
 }
 
-// TestOnlyCopyIsSalvagedOnRequestOnly verifies that the only copy is truncated only at the operator's request, and that
+// TestOnlyCopyIsSalvagedOnRequestOnly verifies that the only copy is changed only at the operator's request, and that
 // the removed bytes are preserved.
 func TestOnlyCopyIsSalvagedOnRequestOnly(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
@@ -93,17 +92,11 @@ func TestOnlyCopyIsSalvagedOnRequestOnly(t *testing.T) {
 			t.Fatal("the segment has changed")
 		}
 		l.kill(2)
-		signal := "/t-0/" + commitlog.SalvageSignal
-		if err := vfs.WriteFile(l.brokers[2].logs.mem, signal, nil); err != nil {
-			t.Fatal(err)
-		}
+		l.acceptLoss(2)
 		l.restart(2, false)
 		l.mustProduce(2, "t", "more")
-		if got := l.values(2, "t"); len(got) != 11 || !slices.Equal(l.salvageFiles(2), []string{".lost"}) {
+		if got := l.values(2, "t"); len(got) != 20 || !slices.Equal(l.salvageFiles(2), []string{".lost"}) {
 			t.Errorf("the log is %v, with the files %v", got, l.salvageFiles(2))
-		}
-		if _, err := l.brokers[2].logs.mem.Stat(signal); err == nil {
-			t.Error("the signal file would apply to later corruption too")
 		}
 	}, 2)
 }

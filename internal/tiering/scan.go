@@ -150,13 +150,12 @@ func (m *Manager) layout(v *view) (*layout, error) {
 	}
 	for _, s := range l.segments {
 		if s.Base < l.remoteEnd && l.remoteEnd < s.End {
-			rest, err := v.log.Read(max(l.remoteEnd, v.log.StartOffset()), math.MaxInt32, s.End, true)
+			rest, err := v.log.BytesAt(max(l.remoteEnd, v.log.StartOffset()), s.End)
 			if err != nil {
 				v.replica.Report(err)
 				return nil, err
 			}
-			l.uploadedBytes = max(0, s.Bytes-int64(rest.Len()))
-			rest.Release()
+			l.uploadedBytes = max(0, s.Bytes-rest)
 		}
 	}
 	return l, nil

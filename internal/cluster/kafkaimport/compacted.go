@@ -30,6 +30,9 @@ func (v *volume) adoptCompactedLogs() error {
 			}
 			return adoptCompactedLog(v.fs, filepath.Join(dir, tp.String()), point)
 		})
+		if err == nil {
+			err = logdir.MarkForeign(v.fs, dir)
+		}
 		if err != nil {
 			return err
 		}

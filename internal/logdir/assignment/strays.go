@@ -60,6 +60,9 @@ func (s *strays) handleStray(image *metadata.Image, tp commitlog.TopicPartition)
 		return
 	}
 	t := image.TopicByID(wire.UUID(id))
+	if named := image.TopicByName(tp.Topic); t == nil && named != nil && logdir.IsDamagedID(id, logdir.UUID(named.ID)) {
+		id = logdir.UUID{}
+	}
 	if id == (logdir.UUID{}) {
 		t = image.TopicByName(tp.Topic) // Create verifies that the log belongs to this topic
 	}
