@@ -71,6 +71,7 @@ func printOverview(env *process.Env) {
   brolga completion bash                                        generate a shell completion script
   brolga config [server.properties]                             show a node's effective configuration and its sources
   brolga doctor [server.properties]                             diagnose connectivity, safety and capacity problems
+  brolga log accept-loss PARTITION-DIRECTORY                    give up the unreadable records of a damaged partition
   brolga restore cluster | topic | status | finish              restore a cluster or a topic from a backup
   brolga secure                                                 generate certificates and credentials; --check audits access
   brolga schema COMMAND                                         list, register, check, export and import schemas

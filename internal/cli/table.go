@@ -78,6 +78,7 @@ func tools() []tool {
 		{name: "kafka-e2e-latency", about: "measure end-to-end latency from producer to consumer", run: messages.RunE2ELatency},
 		{name: "health", about: "exit with 0 if a node is ready for clients", run: ops.RunHealth, noShort: true},
 		{name: "config", about: "show a node's effective configuration and its sources", run: ops.RunConfig, noShort: true},
+		{name: "log", about: "repair the log of a partition on a stopped broker", run: ops.RunLog, noShort: true},
 		{name: "restore", about: "restore a cluster or a topic from a backup", run: backup.RunRestore, noShort: true},
 		{name: "secure", about: "generate certificates and credentials, or audit access", run: ops.RunSecure, noShort: true},
 		{name: "backup", about: "create, list, delete, verify and copy backups", run: backup.Run, noShort: true},
