@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -20,7 +21,7 @@ const promotePause = 20 * time.Millisecond
 // request also waits. If AckWhenCommitted is false, the response is sent as soon as the promotion is in the leader's
 // log.
 func (a *API) addRaftVoter(c *Call, req *wire.AddRaftVoterRequest) *wire.AddRaftVoterResponse {
-	err := a.checkVoterRequest(req.ClusterId)
+	err := cmp.Or(c.controllerErr, a.checkVoterRequest(req.ClusterId))
 	if err == nil {
 		err = a.addVoter(c, req)
 	}
@@ -30,8 +31,8 @@ func (a *API) addRaftVoter(c *Call, req *wire.AddRaftVoterRequest) *wire.AddRaft
 }
 
 // RemoveRaftVoter (key 81), version 0 (KIP-853).
-func (a *API) removeRaftVoter(_ *Call, req *wire.RemoveRaftVoterRequest) *wire.RemoveRaftVoterResponse {
-	err := a.checkVoterRequest(req.ClusterId)
+func (a *API) removeRaftVoter(c *Call, req *wire.RemoveRaftVoterRequest) *wire.RemoveRaftVoterResponse {
+	err := cmp.Or(c.controllerErr, a.checkVoterRequest(req.ClusterId))
 	if err == nil {
 		err = a.removeVoter(req.VoterId, req.VoterDirectoryId)
 	}
@@ -144,6 +145,8 @@ func (a *API) voterError(err error) (wire.ErrorCode, *string) {
 	switch {
 	case err == nil:
 		return wire.None, nil
+	case errors.Is(err, wire.NotController):
+		code = wire.NotLeaderOrFollower
 	case errors.As(err, &code):
 	case errors.Is(err, quorum.ErrStatic):
 		code = wire.UnsupportedVersion

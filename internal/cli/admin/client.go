@@ -166,3 +166,8 @@ func IsUnsupported(err error) bool { return java.HasCode(err, wire.UnsupportedVe
 func (a *Client) ForNode(node *kgo.Broker) *Client {
 	return &Client{Client: a.Client, Timeout: a.Timeout, Only: node}
 }
+
+// WithTimeout returns a client whose calls take at most the given time. It shares the connections of a.
+func (a *Client) WithTimeout(limit time.Duration) *Client {
+	return &Client{Client: a.Client, Timeout: min(a.Timeout, limit), Only: a.Only}
+}

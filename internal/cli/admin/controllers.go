@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net"
 	"strconv"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/java"
@@ -39,6 +40,20 @@ func OpenControllers(env *process.Env, props client.Props, bootstrap string) (*C
 
 // Active returns a client that sends all requests to the active controller.
 func (c *Controllers) Active() (*Client, error) { return c.Node(c.Cluster.ControllerID) }
+
+// FindActive is like Active, but first asks the controllers which of them is active now. Each has the given time to respond.
+func (c *Controllers) FindActive(timeout time.Duration) (*Client, error) {
+	for _, n := range c.Cluster.Nodes {
+		a, err := c.Node(n.ID)
+		if err != nil {
+			return nil, err
+		}
+		if cluster, err := a.WithTimeout(timeout).DescribeCluster(ClusterQuery{controllers: true}); err == nil && cluster.ControllerID == n.ID {
+			return a, nil
+		}
+	}
+	return c.Active()
+}
 
 // Node returns a client that sends all requests to one controller, or a TimeoutException if the ID is unknown.
 func (c *Controllers) Node(id int32) (*Client, error) {

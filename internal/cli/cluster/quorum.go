@@ -159,7 +159,7 @@ func (t *quorumTool) removeController() error {
 	if !unregister {
 		return nil
 	}
-	if err := unregisterController(t.admin, id); err != nil {
+	if err := t.unregister(id); err != nil {
 		return process.Terse(fmt.Sprintf("Failed to unregister controller %d: %s. %s", id, err, howToUnregister(id)))
 	}
 	t.env.Outf("Unregistered KRaft controller %d\n", id)
@@ -168,16 +168,6 @@ func (t *quorumTool) removeController() error {
 
 func howToUnregister(id int32) string {
 	return fmt.Sprintf("To unregister the controller from the cluster, run `kafka-cluster.sh unregister-controller --id %d`.", id)
-}
-
-func (t *quorumTool) removeVoter(id int32, directory wire.UUID) error {
-	req := kmsg.NewPtrRemoveRaftVoterRequest()
-	req.VoterID, req.VoterDirectoryID = id, directory
-	resp, err := admin.Call[*kmsg.RemoveRaftVoterResponse](t.admin, "removeRaftVoter", req)
-	if err != nil {
-		return err
-	}
-	return java.BrokerError(resp.ErrorCode, resp.ErrorMessage)
 }
 
 // parseDirectoryID parses a directory ID. Its errors have the text of Java's Uuid class.
@@ -207,14 +197,7 @@ func (t *quorumTool) addController() error {
 			return err
 		}
 		defer t.Close()
-		req := kmsg.NewPtrAddRaftVoterRequest()
-		req.TimeoutMillis = int32(t.admin.Timeout.Milliseconds())
-		req.VoterID, req.VoterDirectoryID, req.Listeners = c.id, c.directory, c.listeners
-		resp, err := admin.Call[*kmsg.AddRaftVoterResponse](t.admin, "addRaftVoter", req)
-		if err == nil {
-			err = java.BrokerError(resp.ErrorCode, resp.ErrorMessage)
-		}
-		if err != nil {
+		if err := t.addVoter(c); err != nil {
 			return java.ExecutionFailed(err)
 		}
 	}
