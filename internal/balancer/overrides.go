@@ -44,8 +44,8 @@ func (b *Balancer) wantedOverrides(image *metadata.Image, j *job, moving []move)
 		}
 		add(leaderReplicas, m.from)
 		add(followerReplicas, m.added())
-		if factor, seen := topics[m.topic]; !seen || len(m.to) < factor {
-			topics[m.topic] = len(m.to)
+		if factor, seen := topics[m.topic]; !seen || len(m.from) < factor {
+			topics[m.topic] = len(m.from)
 		}
 	}
 	for key, entries := range lists {
@@ -53,16 +53,24 @@ func (b *Balancer) wantedOverrides(image *metadata.Image, j *job, moving []move)
 		wanted[key] = strings.Join(entries, ",")
 	}
 	// The effective min.insync.replicas is capped at the number of replicas, including those that are being added. A topic
-	// with fewer replicas than that would reject writes during a move, so it is pinned to its effective value.
+	// with fewer replicas than that would reject writes during a move, so it is pinned to the value that was in effect before.
 	for id, factor := range topics {
 		key, t := overrideKey(minISRKey, id.String()), image.TopicByID(id)
-		if _, set := stored[key]; set || b.minISR(image, t) > factor {
-			if largest := largestFactor(t); set || b.minISR(image, t) > largest {
-				wanted[key] = strconv.Itoa(largest)
-			}
+		if b.configuredMinISR(image, t, stored[key]) > factor {
+			wanted[key] = strconv.Itoa(factor)
 		}
 	}
 	return wanted
+}
+
+// configuredMinISR returns the min.insync.replicas that a topic would have without the job's override.
+func (b *Balancer) configuredMinISR(image *metadata.Image, t *metadata.Topic, record string) int {
+	configs := map[string]string{}
+	if value, _ := overrideNumber(image.Config(metadata.TopicResource, t.Name)[minISRKey], record, ""); value != "" {
+		configs[minISRKey] = value
+	}
+	minISR, _ := config.ElectionSettings(configs, b.cluster(image).Lookup)
+	return minISR
 }
 
 // largestFactor returns the highest replication factor among a topic's partitions.
