@@ -22,16 +22,23 @@ func (p *planner) replica(part int) replica {
 	return replica{bytes: p.partitions[part].Bytes, part: int32(part), order: uint32(part) * 2654435761}
 }
 
-// balance evens out bytes and replica counts if either is outside the tolerance.
+// balance spreads the topics, and then evens out bytes and replica counts if either is outside the tolerance.
 func (p *planner) balance() {
 	p.computeShares()
 	p.least = p.moved
 	for _, b := range p.active {
 		p.least += max(-b.excessBytes(), 0)
 	}
+	start := p.steps
+	p.spreadReplicas()
+	p.required = p.moved
 	listed := false
-	for range maxRounds {
-		bytesOff := slices.ContainsFunc(p.active, func(b *broker) bool { return b.bytesOff(tolerance) })
+	for round := range maxRounds {
+		limit := tolerance
+		if round == 0 && p.steps > start {
+			limit = band // spreading must not leave a broker at the edge of the tolerance
+		}
+		bytesOff := slices.ContainsFunc(p.active, func(b *broker) bool { return b.bytesOff(limit) })
 		countsOff := slices.ContainsFunc(p.active, func(b *broker) bool { return countOff(b.Replicas, b.shareReplicas) })
 		if !bytesOff && !countsOff {
 			return
@@ -69,7 +76,7 @@ func (p *planner) penalty() float64 {
 
 // affordable reports whether the plan stays within the allowance if it copies more bytes.
 func (p *planner) affordable(more int64) bool {
-	return more <= 0 || p.moved+float64(more) <= allowance*p.least
+	return more <= 0 || p.moved+float64(more) <= allowance*max(p.least, p.required)
 }
 
 // extra returns by how many bytes a move makes the plan grow.
@@ -197,7 +204,7 @@ func (p *planner) shiftBytes(from, to *broker, overshoot float64, countsOff bool
 		default:
 			i = p.rand.IntN(i)
 		}
-		if r := list[i]; p.fits(to, int(r.part)) {
+		if r := list[i]; p.mayMove(int(r.part), from, to) {
 			p.move(int(r.part), from, to)
 			ahead += float64(r.bytes) - ideal
 		}
@@ -297,7 +304,7 @@ func (p *planner) shiftReplicas(from, to *broker) (blocked bool) {
 		if high, ok = limit(); !ok || float64(r.bytes) > high || !p.fits(to, int(r.part)) {
 			break
 		}
-		if urgent || p.affordable(p.extra(r, from, to)) {
+		if p.keepsSpread(int(r.part), from, to) && (urgent || p.affordable(p.extra(r, from, to))) {
 			p.move(int(r.part), from, to)
 		}
 	}

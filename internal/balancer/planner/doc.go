@@ -5,11 +5,12 @@
 //
 //  1. No replica stays on a draining broker, and each partition has the requested replication factor.
 //  2. The replicas of a partition are spread over as many racks as possible.
-//  3. Brokers store the same number of bytes.
-//  4. Brokers host the same number of replicas.
-//  5. Brokers are the preferred leader of the same number of partitions.
+//  3. Brokers host the same number of each topic's replicas, because traffic is usually concentrated in a few topics.
+//  4. Brokers store the same number of bytes.
+//  5. Brokers host the same number of replicas.
+//  6. Brokers are the preferred leader of the same number of partitions, of each topic and then in total.
 //
-// Goals 3 to 5 are met if every broker is within 10% of its share, and nothing moves for a goal that is met. Otherwise
+// Goals 3 to 6 are met if every broker is within 10% of its share, and nothing moves for a goal that is met. Otherwise
 // the plan aims for 2%, so that ordinary growth does not call for another plan soon.
 //
 // # Invariants

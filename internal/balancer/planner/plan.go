@@ -32,12 +32,16 @@ type Broker struct {
 
 // Partition describes a partition.
 type Partition struct {
+	// Topic identifies the topic. The partitions of a topic must be adjacent in Input.Partitions.
+	Topic int
 	// Replicas are the IDs of distinct brokers, with the preferred leader first. The planner does not modify them.
 	Replicas []int32
 	// Bytes is the local disk space that one replica needs.
 	Bytes int64
 	// ReplicationFactor is the required number of replicas, or 0 to keep the current number.
 	ReplicationFactor int
+	// Lagging lists the replicas that are out of sync. A lower replication factor removes them first, even from frozen brokers.
+	Lagging []int32
 	// Pinned partitions count toward the load of their brokers, but do not change.
 	Pinned bool
 }
@@ -64,7 +68,7 @@ var (
 	ErrNoSpace       = errors.New("no suitable broker has enough free disk space")
 )
 
-// Failure is a partition that keeps a replica on a draining broker, or lacks a replica.
+// Failure is a partition that keeps a replica on a draining broker, or does not reach its replication factor.
 type Failure struct {
 	Partition int
 	// Err is ErrTooFewBrokers or ErrNoSpace.
@@ -105,7 +109,7 @@ const (
 	// maxRounds limits the alternations between bytes and replica counts, and maxSweeps the passes within one of them.
 	maxRounds, maxSweeps = 4, 12
 	// allowance is the factor by which a plan may copy more than the minimum to bring brokers within the band.
-	allowance = 1.09
+	allowance = 1.15
 	// maxAttempts limits the number of plans to choose from, and attemptPartitions their total size.
 	maxAttempts, attemptPartitions = 64, 50_000
 )
@@ -133,7 +137,10 @@ type planner struct {
 	brokers  []*broker
 	active   []*broker
 	// racks lists the active brokers of each rack that has any.
-	racks [][]*broker
+	racks  [][]*broker
+	topics []*topic
+	// topicOf is indexed by partition. It holds nil for the only partition of a topic.
+	topicOf []*topic
 	// meanSize is the mean size of the replicas on active brokers.
 	meanSize float64
 	// steps counts the changes so far.
@@ -142,7 +149,9 @@ type planner struct {
 	cursor int
 	// moved is the number of bytes that the plan copies so far, and least the number that perfect balance requires.
 	moved, least float64
-	rand         *rand.Rand
+	// required is the value of moved once racks and topics are spread.
+	required float64
+	rand     *rand.Rand
 	// bias multiplies the preferred size of the replicas to move. Some attempts favor large ones, which are harder to fit.
 	bias float64
 	// drew is set if the assignment depends on rand.
@@ -240,6 +249,7 @@ func newPlanner(in Input, seed uint64) *planner {
 			b.room = int64(maxFill*(float64(b.Bytes)+float64(b.FreeBytes))) - b.Bytes
 		}
 	}
+	p.findTopics()
 	return p
 }
 
@@ -268,6 +278,9 @@ func (p *planner) account(b *broker, part, sign int) {
 	size := int64(sign) * p.partitions[part].Bytes
 	b.Bytes += size
 	b.Replicas += sign
+	if t := p.topicOf[part]; t != nil && t.counts != nil {
+		t.counts[b.index] += int32(sign)
+	}
 	if !p.hosted(b, part) {
 		b.room -= size
 		p.moved += float64(size)
@@ -294,8 +307,9 @@ func (p *planner) inRack(part int, rack int32) (n int) {
 	return n
 }
 
-// mayMove reports whether to can take over a replica without making the partition's rack spread worse.
+// mayMove reports whether to can take over a replica without harming the spread of the partition over racks, or that of
+// its topic over brokers.
 func (p *planner) mayMove(part int, from, to *broker) bool {
 	return !slices.Contains(p.replicas[part], to.index) &&
-		(from.rack == to.rack || p.inRack(part, to.rack) < p.inRack(part, from.rack)) && p.fits(to, part)
+		(from.rack == to.rack || p.inRack(part, to.rack) < p.inRack(part, from.rack)) && p.fits(to, part) && p.keepsSpread(part, from, to)
 }

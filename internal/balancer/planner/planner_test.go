@@ -39,7 +39,7 @@ func newCluster(seed uint64, brokers, racks, topics, partitions, factor int, siz
 	for topic := range topics {
 		placer := placement.New(placed, r)
 		for range partitions {
-			in.Partitions = append(in.Partitions, Partition{Replicas: placer.Place(factor), Bytes: size(r, topic)})
+			in.Partitions = append(in.Partitions, Partition{Topic: topic, Replicas: placer.Place(factor), Bytes: size(r, topic)})
 		}
 	}
 	return in
@@ -122,7 +122,7 @@ func TestAddingABrokerMovesLittleMoreThanItsShare(t *testing.T) {
 				}
 				moved, apart := float64(r.MovedBytes)/least, spread(r.After, bytesOf)
 				worstMoved, worstSpread = max(worstMoved, moved), max(worstSpread, apart)
-				if moved > 1.1 || apart > 1.1 {
+				if moved > 1.2 || apart > 1.1 { // spreading each topic limits the choice of sizes
 					t.Errorf("%s, seed %d, %v: moved %.3f of the minimum, spread %.3f: %v", name, seed, shape, moved, apart, r.After)
 				}
 				if spread(r.After, replicasOf) > 1.35 || spread(r.After, leadersOf) > 1.2 {
@@ -150,6 +150,48 @@ func TestNewBrokerGetsAMixOfTopics(t *testing.T) {
 		if slices.Min(perTopic) < 55 || slices.Max(perTopic) > 95 {
 			t.Errorf("unit %d: replicas per topic are %v, want about 75 each", unit, perTopic)
 		}
+	}
+}
+
+func TestEveryTopicIsSpread(t *testing.T) {
+	distributions := sizes()
+	distributions["empty"] = func(*rand.Rand, int) int64 { return 0 }
+	for name, size := range distributions {
+		for seed, c := range []struct{ brokers, racks, partitions, factor int }{
+			{6, 0, 12, 2}, {6, 3, 12, 3}, {6, 3, 12, 2}, {6, 0, 6, 1}, {4, 0, 8, 3}, {5, 0, 7, 2}, {9, 0, 3, 3},
+		} {
+			in := newCluster(uint64(seed), 3, c.racks, 10, c.partitions, c.factor, size)
+			for len(in.Brokers) < c.brokers {
+				addBroker(&in, c.racks)
+			}
+			t.Run(fmt.Sprint(name, c), func(t *testing.T) { mustSpread(t, in, c.partitions, c.factor) })
+		}
+	}
+}
+
+func TestTopicsAreSpreadAlthoughTheTotalsAreEven(t *testing.T) {
+	in := newCluster(1, 4, 0, 0, 0, 0, nil)
+	for i := range int32(16) {
+		first := i/8*2 + 1
+		in.Partitions = append(in.Partitions, Partition{Topic: int(i / 8), Replicas: []int32{first + i%2, first + 1 - i%2}, Bytes: mib})
+	}
+	mustSpread(t, in, 8, 2)
+}
+
+// mustSpread checks that one plan brings every broker within one replica and one leader of its share of each topic.
+func mustSpread(t *testing.T, in Input, partitions, factor int) {
+	in = applied(in, Plan(in))
+	share := float64(partitions) / float64(len(in.Brokers))
+	for topic := range slices.Chunk(in.Partitions, partitions) {
+		loads := newPlanner(Input{Brokers: in.Brokers, Partitions: topic}, 0).loads(len(in.Brokers))
+		for _, l := range loads {
+			if math.Abs(float64(l.Leaders)-share) > 1 || math.Abs(float64(l.Replicas)-math.Round(share*float64(factor))) > 1 {
+				t.Fatalf("topic %d: %v", topic[0].Topic, loads)
+			}
+		}
+	}
+	if again := Plan(in); len(again.Moves) > 0 {
+		t.Errorf("a second plan has %d moves from %v to %v", len(again.Moves), again.Before, again.After)
 	}
 }
 
@@ -227,6 +269,7 @@ func drawInput(t *rapid.T) Input {
 	for range rapid.IntRange(0, 80).Draw(t, "partitions") {
 		order := rapid.Permutation(ids[:rapid.IntRange(1, len(ids)).Draw(t, "among")]).Draw(t, "order")
 		in.Partitions = append(in.Partitions, Partition{
+			Topic:    len(in.Partitions) / 13,
 			Replicas: order[:rapid.IntRange(1, min(4, len(order))).Draw(t, "factor")], Bytes: rapid.Int64Range(0, 200).Draw(t, "size") * mib,
 			Pinned: rapid.IntRange(0, 9).Draw(t, "pinned") == 9, ReplicationFactor: max(rapid.IntRange(-20, 4).Draw(t, "newFactor"), 0),
 		})

@@ -43,7 +43,7 @@ func (p *planner) complete(part int) error {
 	for len(p.replicas[part]) > factor {
 		b := p.mostRedundant(part)
 		if b == nil {
-			break
+			return ErrTooFewBrokers
 		}
 		p.replicas[part] = slices.DeleteFunc(p.replicas[part], func(i int32) bool { return i == b.index })
 		p.account(b, part, -1)
@@ -77,12 +77,12 @@ func (p *planner) cost(b *broker, part int) float64 {
 	return cost
 }
 
-// mostRedundant returns the replica that a partition misses least: one on a draining broker, or else the one on the
+// mostRedundant returns the replica that a partition misses least: one that is draining or lagging, or else the one on the
 // busiest broker of the rack with the most replicas. It returns nil if all are frozen.
 func (p *planner) mostRedundant(part int) (chosen *broker) {
 	for _, i := range p.replicas[part] {
 		switch b := p.brokers[i]; {
-		case b.State == Draining:
+		case b.State == Draining || slices.Contains(p.partitions[part].Lagging, b.ID):
 			return b
 		case b.State == Frozen:
 		case chosen == nil ||
