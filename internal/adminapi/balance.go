@@ -30,7 +30,19 @@ type PlanOptions struct {
 	// Force allows maintenance although stopping the broker would take partitions below min.insync.replicas,
 	// or the controller quorum below a majority.
 	Force bool `json:"force"`
+	FactorChange
 }
+
+// FactorChange holds the parameters of a ReplicationFactor operation.
+type FactorChange struct {
+	Factor int `json:"replicationFactor,omitempty"`
+	// Topics lists up to MaxTopics topics that get exactly Factor replicas. If it is empty, all partitions with fewer replicas
+	// are raised to Factor, including those of internal topics.
+	Topics []string `json:"topics,omitempty"`
+}
+
+// MaxTopics limits FactorChange.Topics, so that a job fits into a config value.
+const MaxTopics = 100
 
 // PlanID selects a plan, or the job that executes it.
 type PlanID struct {
@@ -49,9 +61,10 @@ type BalanceKind string
 // Operations that run as a BalanceJob. Only the cluster itself starts a Repair, which re-replicates the partitions of dead
 // brokers.
 const (
-	Rebalance    BalanceKind = "rebalance"
-	Decommission BalanceKind = "decommission"
-	Repair       BalanceKind = "repair"
+	Rebalance         BalanceKind = "rebalance"
+	Decommission      BalanceKind = "decommission"
+	Repair            BalanceKind = "repair"
+	ReplicationFactor BalanceKind = "replication-factor"
 )
 
 // Operations that copy no data and are complete when BalanceStartOperation returns.
@@ -62,7 +75,12 @@ const (
 )
 
 // IsJob reports whether the operation runs as a BalanceJob.
-func (k BalanceKind) IsJob() bool { return k == Rebalance || k == Decommission || k == Repair }
+func (k BalanceKind) IsJob() bool {
+	return k == Rebalance || k == Decommission || k == Repair || k == ReplicationFactor
+}
+
+// TakesBrokers reports whether the operation has targets.
+func (k BalanceKind) TakesBrokers() bool { return k != Rebalance && k != ReplicationFactor }
 
 // MinThrottle is the lowest throttle, in bytes per second.
 const MinThrottle = 1024
@@ -112,6 +130,7 @@ type BalancePlan struct {
 	ID      string      `json:"id"`
 	Kind    BalanceKind `json:"kind"`
 	Targets []int32     `json:"targets"`
+	FactorChange
 	// Steps are sentences that describe the operation, or explain why there is nothing to do.
 	Steps    []string     `json:"steps"`
 	Warnings []string     `json:"warnings"`
@@ -144,6 +163,7 @@ type BalanceJob struct {
 	Kind    BalanceKind `json:"kind"`
 	Targets []int32     `json:"targets"`
 	State   JobState    `json:"state"`
+	FactorChange
 	// StartedBy is a principal, or empty if the cluster started the job itself.
 	StartedBy string `json:"startedBy"`
 	// StartedMs and EndedMs are in Unix milliseconds. EndedMs is 0 while the job is running.
@@ -155,6 +175,8 @@ type BalanceJob struct {
 	Partitions int `json:"partitions"`
 	Moved      int `json:"moved"`
 	Skipped    int `json:"skipped"`
+	// Incomplete is set if a completed ReplicationFactor job has missed partitions that were created or reassigned meanwhile.
+	Incomplete bool `json:"incomplete,omitempty"`
 	// Bytes is the planned amount to copy, without the skipped moves.
 	Bytes       int64 `json:"bytes"`
 	CopiedBytes int64 `json:"copiedBytes"`

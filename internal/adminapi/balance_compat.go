@@ -40,6 +40,10 @@ func sendAsBalance[T any](ctx context.Context, to kmsg.Requestor, req *wire.Admi
 	if err := json.Unmarshal(req.Arguments, &a); err != nil {
 		return nil, err
 	}
+	if a.Kind == ReplicationFactor { // the request has no fields for its parameters
+		return nil, wire.Errorf(wire.UnsupportedVersion,
+			"This cluster cannot change replication factors. Upgrade all nodes, or use kafka-reassign-partitions.")
+	}
 	return send[T](ctx, to, &wire.BalanceRequest{
 		Action: strings.TrimPrefix(req.Operation, balancePrefix),
 		Kind:   string(a.Kind), Id: a.ID, BrokerIds: a.Targets, Throttle: a.Throttle, Force: a.Force,

@@ -56,3 +56,11 @@ func TestBalanceKeyIsUsedOnlyIfTheOperationsAreUnsupported(t *testing.T) {
 		}
 	}
 }
+
+func TestReplicationFactorIsNotSentWithTheBalanceKey(t *testing.T) {
+	broker := &balanceRecorder{admin: wire.UnsupportedVersion}
+	_, err := Balancer{broker}.Plan(t.Context(), PlanOptions{Kind: ReplicationFactor, FactorChange: FactorChange{Factor: 3}})
+	if !IsUnsupported(err) || len(broker.received) > 0 {
+		t.Errorf("got %v after sending %+v", err, broker.received)
+	}
+}

@@ -28,6 +28,9 @@ func Count(n int, noun string) string {
 
 // Title names the job in a sentence, as in "the decommission of broker 4".
 func (j *BalanceJob) Title() string {
+	if j.Kind == ReplicationFactor {
+		return fmt.Sprintf("change to replication factor %d", j.Factor)
+	}
 	title := string(j.Kind)
 	if j.StartedBy == "" {
 		title = "automatic " + title

@@ -1,6 +1,6 @@
-// Package balancer rebalances a cluster, decommissions brokers and puts them into maintenance. It runs on the active
-// controller, plans with package planner, and executes a plan as ordinary partition reassignments, a bounded number at
-// a time. Brokers only report their disk usage, and only when asked to (reporter.go).
+// Package balancer rebalances a cluster, changes replication factors, decommissions brokers and puts them into maintenance.
+// It runs on the active controller, plans with package planner, and executes a plan as ordinary partition reassignments, a bounded
+// number at a time. Brokers only report their disk usage, and only when asked to (reporter.go).
 //
 // # Invariants
 //
@@ -10,6 +10,7 @@
 //     configs that it has overridden (overrides.go).
 //   - A replica is removed only when all of the partition's target replicas are in sync. A move is reverted only if that
 //     keeps min.insync.replicas.
+//   - An override never raises min.insync.replicas.
 //   - A partition that someone else has reassigned since it was planned is left alone.
 //   - A vote is removed only while a majority of the remaining voters is running.
 //

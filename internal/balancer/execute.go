@@ -195,6 +195,10 @@ func (s *step) start(m move) bool {
 		return true
 	}
 	if len(added) == 0 {
+		if lagging := difference(m.to, p.ISR); len(m.to) < len(m.from) && len(lagging) > 0 {
+			s.block(fmt.Sprintf("Waiting for broker %d, whose replica of %s-%d is out of sync.", lagging[0], t.Name, m.partition))
+			return false
+		}
 		s.progressing = true
 		if s.reordered >= maxReordered {
 			return false
@@ -251,6 +255,12 @@ func (b *Balancer) conclude(j *job) error {
 		case j.Kind == adminapi.Decommission:
 			if err := b.markDecommissioned(e, j); err != nil {
 				return err
+			}
+		case j.Kind == adminapi.ReplicationFactor:
+			if missed := missedPartitions(e.Image(), j); len(missed) > 0 {
+				j.Incomplete = true
+				j.Message = fmt.Sprintf("The cluster changed meanwhile, and the replication factor of %s is not %d. Run the command again.",
+					partitionsText(e.Image(), missed), j.Factor)
 			}
 		case j.Skipped > 0:
 			j.Message = fmt.Sprintf("Skipped %s because the cluster changed.", adminapi.Count(j.Skipped, "partition"))

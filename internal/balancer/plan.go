@@ -46,7 +46,8 @@ func (b *Balancer) newPlan(o adminapi.PlanOptions) (*plan, error) {
 	}
 	p := &plan{force: o.Force, lastJob: loadJob(image).id(), modes: maps.Clone(image.BrokerModes()), BalancePlan: adminapi.BalancePlan{
 		Kind: o.Kind, Targets: slices.Compact(slices.Sorted(slices.Values(o.Targets))), Throttle: o.Throttle,
-		Warnings: []string{}, Moves: []adminapi.Move{},
+		FactorChange: adminapi.FactorChange{Factor: o.Factor, Topics: slices.Compact(slices.Sorted(slices.Values(o.Topics)))},
+		Warnings:     []string{}, Moves: []adminapi.Move{},
 	}}
 	if err := b.checkRequest(image, p); err != nil {
 		return nil, err
@@ -70,8 +71,8 @@ func (b *Balancer) checkRequest(image *metadata.Image, p *plan) error {
 			Message: fmt.Sprintf("The %s is still running. Wait for it, or cancel it with brolga cluster cancel.", j.Title())}
 	}
 	switch {
-	case (p.Kind == adminapi.Rebalance) != (len(p.Targets) == 0):
-		return reject("A rebalance takes no broker ID, and every other operation at least one.")
+	case p.Kind.TakesBrokers() == (len(p.Targets) == 0):
+		return reject("A rebalance or a change of the replication factor takes no broker ID, and every other operation at least one.")
 	case len(p.Targets) > maxTargets:
 		return reject("An operation takes at most %d brokers.", maxTargets)
 	}
@@ -85,10 +86,10 @@ func (b *Balancer) checkRequest(image *metadata.Image, p *plan) error {
 			return &wire.Error{Code: wire.BrokerIdNotRegistered, Message: fmt.Sprintf("Broker %d does not exist.", id)}
 		}
 	}
-	return nil
+	return b.checkFactor(image, p)
 }
 
-// planJob plans a rebalance, a decommission or a repair, and reports whether there is anything to do.
+// planJob plans an operation that moves replicas, and reports whether there is anything to do.
 func (b *Balancer) planJob(image *metadata.Image, p *plan) (needed bool, err error) {
 	if p.Throttle == 0 {
 		p.Throttle = b.settings(image).throttleBps
@@ -98,6 +99,11 @@ func (b *Balancer) planJob(image *metadata.Image, p *plan) (needed bool, err err
 		return false, err
 	}
 	obstacles := b.planMoves(p, image, s, p.Targets)
+	if p.Kind == adminapi.ReplicationFactor {
+		if err := b.describeFactor(image, p, obstacles); err != nil {
+			return false, err
+		}
+	}
 	switch {
 	case p.Replicas > 0:
 		p.step("Copy %s (%s) at up to %s/s per broker, in about %s.", adminapi.Count(p.Replicas, "replica"), health.FormatBytes(p.Bytes),
@@ -140,6 +146,11 @@ func (b *Balancer) planDeparture(image *metadata.Image, p *plan, obstacles []str
 		return false, reject("Cannot decommission %s. %s", targets, strings.Join(obstacles, " "))
 	}
 	members := votersAmong(status, p.Targets)
+	if p.Kind == adminapi.ReplicationFactor {
+		if err := b.describeFactor(image, p, obstacles); err != nil {
+			return false, err
+		}
+	}
 	for _, m := range members {
 		p.step("Remove node %d from the controller quorum.", m.NodeID)
 	}
@@ -160,14 +171,14 @@ type model struct {
 	ids []partitionID
 	// unhealthy counts the partitions that are left alone because they are under-replicated or being reassigned.
 	unhealthy int
-	// leaderless and fragile are partitions on draining brokers that cannot move.
-	leaderless, fragile []partitionID
+	// leaderless, fragile and reassigning are partitions that have to change but cannot.
+	leaderless, fragile, reassigning []partitionID
 }
 
-// newModel describes the cluster for the planner. If drain is empty, it is for a rebalance.
-func (b *Balancer) newModel(image *metadata.Image, s *survey, brokers []adminapi.Broker, drain []int32) *model {
+// newModel describes the cluster for the planner.
+func (b *Balancer) newModel(planned *plan, image *metadata.Image, s *survey, brokers []adminapi.Broker, drain []int32) *model {
 	m := &model{ids: make([]partitionID, 0, image.PartitionCount())}
-	m.DrainOnly, m.Partitions = len(drain) > 0, make([]planner.Partition, 0, image.PartitionCount())
+	m.DrainOnly, m.Partitions = planned.Kind != adminapi.Rebalance, make([]planner.Partition, 0, image.PartitionCount())
 	for _, broker := range brokers {
 		described := planner.Broker{ID: broker.ID, Rack: broker.Rack, FreeBytes: -1}
 		if free, known := s.free[broker.ID]; known {
@@ -184,14 +195,22 @@ func (b *Balancer) newModel(image *metadata.Image, s *survey, brokers []adminapi
 	for t := range image.Topics() {
 		// Adding a replica to a partition with fewer than this would raise its effective min.insync.replicas.
 		safeFactor := min(b.minISR(image, t), largestFactor(t))
+		topic := len(m.ids)
 		for n, p := range t.Partitions() {
 			id := partitionID{t.ID, n}
-			part := planner.Partition{Replicas: target(p), Bytes: s.size(id), Pinned: true}
+			part := planner.Partition{Topic: topic, Replicas: target(p), Bytes: s.size(id), Pinned: true}
+			resized := planned.resizes(t, len(part.Replicas))
 			switch draining := overlap(part.Replicas, drain); {
+			case resized && p.Reassigning():
+				m.reassigning = append(m.reassigning, id)
 			case p.Reassigning() || !m.DrainOnly && (len(p.ISR) < len(p.Replicas) || p.Leader == metadata.NoLeader):
 				m.unhealthy++
-			case draining && p.Leader == metadata.NoLeader:
+			case (draining || resized) && p.Leader == metadata.NoLeader:
 				m.leaderless = append(m.leaderless, id)
+			case resized:
+				part.Pinned = false
+				part.ReplicationFactor = planned.Factor
+				part.Lagging = difference(p.Replicas, p.ISR)
 			case len(p.Replicas) >= safeFactor:
 				part.Pinned = false
 			case draining:
@@ -203,10 +222,10 @@ func (b *Balancer) newModel(image *metadata.Image, s *survey, brokers []adminapi
 	return m
 }
 
-// planMoves fills in the moves of a job. It returns the reasons why replicas have to stay on draining brokers.
+// planMoves fills in the moves of a job. It returns the reasons why required moves are impossible.
 func (b *Balancer) planMoves(p *plan, image *metadata.Image, s *survey, drain []int32) (obstacles []string) {
 	brokers := b.count(image).brokers(image, drain)
-	m := b.newModel(image, s, brokers, drain)
+	m := b.newModel(p, image, s, brokers, drain)
 	result := planner.Plan(m.Input)
 	for i, broker := range brokers {
 		p.Brokers = append(p.Brokers, adminapi.BrokerPlan{
@@ -278,7 +297,7 @@ func (p *plan) addWarnings(m *model) {
 	}
 	narrower := 0
 	for _, m := range p.moves {
-		if spread(m.to) < spread(m.from) {
+		if spread(m.to) < min(spread(m.from), len(m.to)) {
 			narrower++
 		}
 	}
@@ -287,7 +306,7 @@ func (p *plan) addWarnings(m *model) {
 	}
 }
 
-// obstacles explains the partitions that cannot leave a draining broker, with an example of each reason.
+// obstacles explains the partitions that cannot change as required, with an example of each reason.
 func (m *model) obstacles(image *metadata.Image, failures []planner.Failure) (sentences []string) {
 	var crowded, full []partitionID
 	for _, f := range failures {
@@ -301,10 +320,13 @@ func (m *model) obstacles(image *metadata.Image, failures []planner.Failure) (se
 		partitions []partitionID
 		format     string
 	}{
-		{crowded, "Too few other brokers are available for the replication factor of %s. Add a broker, or lower the replication factor."},
+		{crowded, "Too few other brokers are available for the replication factor of %s. Add a broker, or lower the replication factor " +
+			"with brolga cluster replication-factor."},
 		{full, "No suitable broker has enough free disk space for %s. Add a broker or disk space, or delete data."},
 		{m.leaderless, "There is no leader to copy %s from. Start the brokers that have the data, or delete the topic."},
-		{m.fragile, "A move would take %s below min.insync.replicas. Give all partitions of the topic the same replication factor."},
+		{m.fragile, "A move would take %s below min.insync.replicas. Give all partitions of the topic the same replication factor " +
+			"with brolga cluster replication-factor."},
+		{m.reassigning, "The reassignment of %s is still running. Wait until it has completed."},
 	} {
 		if len(reason.partitions) > 0 {
 			sentences = append(sentences, fmt.Sprintf(reason.format, partitionsText(image, reason.partitions)))

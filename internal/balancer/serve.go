@@ -48,7 +48,8 @@ func (b *Balancer) Plan(o adminapi.PlanOptions) (result *adminapi.BalancePlan, e
 		return nil, errLowThrottle
 	}
 	switch o.Kind {
-	case adminapi.Rebalance, adminapi.Decommission, adminapi.Maintenance, adminapi.EndMaintenance, adminapi.Recommission:
+	case adminapi.Rebalance, adminapi.Decommission, adminapi.Maintenance, adminapi.EndMaintenance, adminapi.Recommission,
+		adminapi.ReplicationFactor:
 	default:
 		return nil, reject("Unknown operation %.40q.", o.Kind)
 	}
@@ -154,7 +155,7 @@ func (b *Balancer) startJob(p *plan, principal string, also func(controller.Edit
 	}
 	j := &job{BusiestBytes: p.busiestBytes, BalanceJob: adminapi.BalanceJob{
 		ID: p.ID, Kind: p.Kind, Targets: p.Targets, State: adminapi.Running, StartedBy: principal, StartedMs: b.Sched.WallMs(),
-		Throttle: p.Throttle, Partitions: len(p.moves), Bytes: p.Bytes,
+		Throttle: p.Throttle, Partitions: len(p.moves), Bytes: p.Bytes, FactorChange: p.FactorChange,
 	}}
 	edit(func(e controller.Edit) {
 		for _, id := range p.Targets {

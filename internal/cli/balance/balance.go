@@ -25,6 +25,7 @@ import (
 // Help lists the subcommands that `brolga cluster` has in addition to those of kafka-cluster.
 const Help = `balancing commands:
     rebalance            Even out disk use, replicas and leaders.
+    replication-factor   Change the number of replicas of topics.
     decommission         Move all replicas off a broker and remove its vote.
     maintenance          Move leadership off a broker, or back with --end.
     recommission         Return a decommissioned broker to service.
@@ -42,6 +43,8 @@ type balancing struct {
 	env        *process.Env
 	connection inspect.ConnectionArgs
 	throttle   string
+	topics     []string
+	allTopics  bool
 
 	yes, dryRun, noWait, wait, verbose, force, end, json bool
 
@@ -60,8 +63,14 @@ func Run(env *process.Env, args []string) int {
 
 func (b *balancing) commands() []*cobra.Command {
 	rebalance := b.operation(adminapi.Rebalance, "rebalance",
-		`Moves replicas and leaders until disk use, replica counts and leader counts are even.
-A cluster whose brokers are all within 10% of their share is left as it is.`)
+		`Moves replicas and leaders until disk use, replica counts and leader counts are even,
+and each topic is spread over the brokers. A cluster whose brokers are all within 10%
+of their share is left as it is.`)
+	factor := b.operation(adminapi.ReplicationFactor, "replication-factor N (--topic NAME... | --all-topics)",
+		`Adds or removes replicas until each partition of the topics has N, and spreads their leaders.
+The topics stay available.`)
+	factor.Flags().StringSliceVar(&b.topics, "topic", nil, "`name` of a topic; repeat the option or separate names with commas")
+	factor.Flags().BoolVar(&b.allTopics, "all-topics", false, "raise all topics with fewer replicas, including internal ones")
 	decommission := b.operation(adminapi.Decommission, "decommission ID...",
 		`Moves all replicas off the brokers, and removes the nodes from the controller quorum
 if they are voters. Afterwards, you can shut them down permanently.`)
@@ -79,7 +88,7 @@ affecting clients. The replicas stay. Use --end when the brokers are back.`)
 		cobra.ExactArgs(1), b.changeThrottle)
 	cancel := b.command("cancel", "Cancels the running operation. Moves in progress are reverted, and completed ones stay.",
 		cobra.NoArgs, b.cancel)
-	return []*cobra.Command{rebalance, decommission, maintenance, recommission, status, throttle, cancel}
+	return []*cobra.Command{rebalance, factor, decommission, maintenance, recommission, status, throttle, cancel}
 }
 
 func (b *balancing) command(use, about string, args cobra.PositionalArgs, run func(args []string) error) *cobra.Command {
@@ -187,6 +196,12 @@ func (b *balancing) options(kind adminapi.BalanceKind, args []string) (o adminap
 	if b.end {
 		o.Kind = adminapi.EndMaintenance
 	}
+	if kind == adminapi.ReplicationFactor {
+		if o.FactorChange, err = b.factorChange(args); err != nil {
+			return o, err
+		}
+		args = nil
+	}
 	for _, arg := range args {
 		id, err := strconv.ParseInt(arg, 10, 32)
 		if err != nil || id < 0 {
@@ -195,8 +210,9 @@ func (b *balancing) options(kind adminapi.BalanceKind, args []string) (o adminap
 		o.Targets = append(o.Targets, int32(id))
 	}
 	slices.Sort(o.Targets)
+	o.Targets = slices.Compact(o.Targets)
 	switch {
-	case kind != adminapi.Rebalance && len(args) == 0:
+	case kind.TakesBrokers() && len(args) == 0:
 		return o, fmt.Errorf("Specify a broker ID, for example: brolga cluster %s 4", kind)
 	case b.json && !b.dryRun:
 		return o, errors.New("--json requires --dry-run. For the progress as JSON, use brolga cluster status --json.")
@@ -204,6 +220,17 @@ func (b *balancing) options(kind adminapi.BalanceKind, args []string) (o adminap
 		o.Throttle, err = parseRate(b.throttle)
 	}
 	return o, err
+}
+
+func (b *balancing) factorChange(args []string) (c adminapi.FactorChange, err error) {
+	if len(args) != 1 || b.allTopics == (len(b.topics) > 0) {
+		return c, errors.New("Specify a number and either --topic or --all-topics, for example: brolga cluster replication-factor 3 --all-topics")
+	}
+	if c.Factor, err = strconv.Atoi(args[0]); err != nil || c.Factor < 1 {
+		return c, fmt.Errorf("Invalid replication factor %q: use a positive number.", args[0])
+	}
+	c.Topics = slices.Compact(slices.Sorted(slices.Values(b.topics)))
+	return c, nil
 }
 
 func (b *balancing) operate(kind adminapi.BalanceKind, args []string) error {
@@ -256,7 +283,8 @@ func (b *balancing) rejoin(o adminapi.PlanOptions, busy error) error {
 	if err != nil {
 		return err
 	}
-	if j := status.Job; j == nil || j.Kind != o.Kind || !slices.Equal(j.Targets, o.Targets) {
+	j := status.Job
+	if j == nil || j.Kind != o.Kind || !slices.Equal(j.Targets, o.Targets) || j.Factor != o.Factor || !slices.Equal(j.Topics, o.Topics) {
 		return busy
 	}
 	b.env.Outf("The %s has already started.\n", status.Job.Title())
@@ -317,7 +345,7 @@ func (b *balancing) follow(status *adminapi.BalanceStatus) error {
 		}
 		b.env.Outln(outcomeText(job))
 	}
-	if job.State != adminapi.Completed {
+	if job.State != adminapi.Completed || job.Incomplete {
 		return &process.ExitError{Code: 1}
 	}
 	return err

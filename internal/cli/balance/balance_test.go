@@ -21,13 +21,15 @@ func TestParseRate(t *testing.T) {
 
 func TestBalanceCommandsRejectMistakesBeforeConnecting(t *testing.T) {
 	for args, want := range map[string]string{
-		"rebalance":               "--bootstrap-server is required",
-		"rebalance 4":             `unknown command "4"`,
-		"rebalance --json":        "--json requires --dry-run",
-		"rebalance --throttle 50": "Invalid throttle",
-		"decommission":            "Specify a broker ID",
-		"maintenance four":        "Invalid broker ID",
-		"throttle fast":           "Invalid throttle",
+		"rebalance":                      "--bootstrap-server is required",
+		"rebalance 4":                    `unknown command "4"`,
+		"rebalance --json":               "--json requires --dry-run",
+		"rebalance --throttle 50":        "Invalid throttle",
+		"decommission":                   "Specify a broker ID",
+		"maintenance four":               "Invalid broker ID",
+		"replication-factor 3":           "either --topic or --all-topics",
+		"replication-factor 0 --topic t": "Invalid replication factor",
+		"throttle fast":                  "Invalid throttle",
 	} {
 		env, out := process.SystemEnv(), new(bytes.Buffer)
 		env.Stdout, env.Stderr = out, out

@@ -1,3 +1,3 @@
 // Package balance implements the balancing subcommands of brolga cluster: rebalance, decommission, maintenance,
-// recommission, status, throttle and cancel.
+// replication-factor, recommission, status, throttle and cancel.
 package balance

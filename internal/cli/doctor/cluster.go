@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
 	"github.com/brolga-io/brolga/internal/config"
@@ -23,7 +24,7 @@ func (d *doctor) diagnoseCluster() error {
 	if err != nil || server == "" {
 		return err
 	}
-	t, err := (&inspect.ConnectionArgs{Servers: server, CommandConfig: d.connection.CommandConfig}).Open(d.env)
+	t, err := (&inspect.ConnectionArgs{Servers: server, CommandConfig: d.connection.CommandConfig}).Open(d.env, adminapi.ClientOptions()...)
 	if err != nil {
 		d.addIncomplete(err)
 		return nil

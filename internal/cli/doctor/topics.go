@@ -2,13 +2,16 @@ package doctor
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
 )
@@ -113,7 +116,7 @@ func (d *doctor) checkMinISR(all []*partitionView, settings map[string]topicSett
 	affected := slices.DeleteFunc(slices.Clone(all), func(p *partitionView) bool { return settings[p.Topic].minISR <= len(p.Replicas) })
 	if len(affected) > 0 {
 		d.addFinding(serious, nil, "min.insync.replicas exceeds the replication factor of "+partitionsText(affected)+
-			", so produce requests with acks=all are rejected",
+			", so acks=all stores fewer copies than configured, and fails if any replica is down",
 			fmt.Sprintf("%s --alter --entity-type topics --entity-name %s --add-config min.insync.replicas=%d",
 				d.tool("configs"), affected[0].Topic, max(1, len(affected[0].Replicas)-1)))
 	}
@@ -144,6 +147,17 @@ func (d *doctor) checkSingleReplicas(t *inspect.ClusterView, all []*partitionVie
 	if len(single) == 0 {
 		return
 	}
+	d.addFinding(warning, nil, "Partitions with a single replica: "+partitionsText(single)+
+		". A broker failure takes them offline; a disk failure loses data", d.addReplicas(t, single)...)
+}
+
+// addReplicas returns the commands that replicate partitions. Apache Kafka and earlier builds need a reassignment.
+func (d *doctor) addReplicas(t *inspect.ClusterView, single []*partitionView) []string {
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	if _, err := adminapi.Call[adminapi.BalanceStatus](ctx, t.Client, adminapi.BalanceStatusOperation, nil); !adminapi.IsUnsupported(err) {
+		return []string{d.tool(fmt.Sprintf("cluster replication-factor %d --all-topics", min(3, len(t.Cluster.Nodes))))}
+	}
 	const limit = 100 // partitions per reassignment
 	ids := t.Cluster.IDs()
 	moves := struct {
@@ -168,8 +182,7 @@ func (d *doctor) checkSingleReplicas(t *inspect.ClusterView, all []*partitionVie
 	if len(single) > limit {
 		fix = append(fix, fmt.Sprintf("# This covers the first %d partitions. Run brolga doctor again for the rest.", limit))
 	}
-	d.addFinding(warning, nil, "Partitions with a single replica: "+partitionsText(single)+
-		". A broker failure takes them offline; a disk failure loses data", fix...)
+	return fix
 }
 
 // checkPartitionCount reports a broker with too many partitions.
