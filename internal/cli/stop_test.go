@@ -86,6 +86,7 @@ var stopCommands = map[string][]string{
 	"lab":             {"status --dir DIR"},
 	"restore": {"status --bootstrap-server ADDRESS", "finish --bootstrap-server ADDRESS --yes", "topic t --bootstrap-server ADDRESS",
 		"cluster DIR/server.properties --lazy --from s3://bucket --endpoint http://ADDRESS"},
+	"log":        {"accept-loss DIR/t-0 --dry-run"},
 	"secure":     {"--check --bootstrap-server ADDRESS"},
 	"quorum":     {"recover DIR/server.properties --dry-run"},
 	"kubernetes": {"provision --bootstrap-server ADDRESS --file DIR/resources.json"},

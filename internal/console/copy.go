@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"time"
@@ -98,8 +99,9 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 		return write(view.CopyEvent{End: &end})
 	}
 	if err := j.run(s); err != nil {
-		return err
+		return j.explainStop(err)
 	}
+	end.Warnings = s.warnings()
 	end.Progress, end.Written = s.progress, j.written
 	end.Message = fmt.Sprintf("%s copied from %s to %s.", wording.Count(int(j.written), "record"), p.topic.Name, to.Name)
 	c.logChange(p.k, view.Event{Topic: to.Name, Sentence: end.Message})
@@ -168,10 +170,19 @@ func (j *copyJob) run(s *scan) error {
 		}
 		return j.flush(client, s)
 	})
-	if err != nil {
+	// The records that were read before a failure are still copied, so that the offset in the error is where to continue.
+	return cmp.Or(j.flush(client, s), err, s.checkFinished())
+}
+
+// explainStop adds the number of copied records to the error that ended a copy.
+func (j *copyJob) explainStop(err error) error {
+	f, ok := failure.Explain(err)
+	if !ok || j.written == 0 {
 		return err
 	}
-	return j.flush(client, s)
+	stopped := *f
+	stopped.Message = fmt.Sprintf("The copy stopped after %s. %s", wording.Count(int(j.written), "record"), f.Message)
+	return &stopped
 }
 
 func (j *copyJob) record(r *kgo.Record) *kgo.Record {
@@ -198,6 +209,7 @@ func (j *copyJob) flush(client *kgo.Client, s *scan) error {
 		return nil
 	}
 	if err := client.ProduceSync(j.c, j.batch...).FirstErr(); err != nil {
+		j.batch = nil
 		return explainProduceError(err)
 	}
 	j.written += view.Int64(len(j.batch))

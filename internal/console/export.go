@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/csv"
 	"encoding/json"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
@@ -68,6 +70,7 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 		})
 	}
 	s := p.scan(longBudget)
+	s.keepUndecodable = true
 	err = s.run(c, func(r *kgo.Record) error {
 		if q.Limit > 0 && out.written == q.Limit {
 			return errStopScan
@@ -83,6 +86,15 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 		defer c.memory.release(encoded)
 		return out.write(decoded)
 	})
+	err = cmp.Or(err, s.checkFinished())
+	if err == nil && s.deleted.count > 0 {
+		err = &failure.Error{Status: http.StatusConflict, Code: failure.CodeNotAvailable, Message: s.progress.Warning}
+	}
+	_ = out.control.SetWriteDeadline(time.Now().Add(responseTimeout)) // if this fails, so does the write
+	if err != nil && out.written == 0 {
+		c.w.Header().Del("Content-Disposition")
+		return err
+	}
 	out.table.Flush()
 	if err != nil {
 		// An incomplete file must not look complete. Aborting before the final chunk makes the browser report a failed
@@ -95,17 +107,20 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 
 // exporter writes records as NDJSON or CSV.
 type exporter struct {
-	control *http.ResponseController
-	w       http.ResponseWriter
-	table   *csv.Writer
-	csv     bool
-	written int
-	line    exportedRecord
+	control  *http.ResponseController
+	w        http.ResponseWriter
+	table    *csv.Writer
+	csv      bool
+	written  int
+	extended time.Time // when the write deadline was last set
+	line     exportedRecord
 }
 
 func (e *exporter) write(d decodedRecord) error {
 	r := d.record
-	if e.written%256 == 0 {
+	// A slow store or a quota can make the wait for a record longer than the timeout for writing it.
+	if time.Since(e.extended) > time.Second {
+		e.extended = time.Now()
 		if err := e.control.SetWriteDeadline(time.Now().Add(responseTimeout)); err != nil {
 			return err
 		}

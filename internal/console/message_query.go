@@ -227,15 +227,15 @@ func (c *call) offsetsForTime(p *queryPlan, timestamp int64) map[sampler.TopicPa
 // scan creates a scan for a plan.
 func (p *queryPlan) scan(budget scanBudget) *scan {
 	s := &scan{forward: p.cursor.Forward, filter: p.filter, budget: budget, now: p.k.Now,
-		decoder: p.decoder, unavailable: unavailable{}, strict: p.strict,
-		fetch: &sampler.Fetcher{
-			Cluster: p.k.Cluster, Topic: p.topic, Committed: p.query.Isolation == view.ReadCommitted, Control: p.query.Control, MaxBytes: 256 << 10,
-		}}
+		decoder: p.decoder, unavailable: unavailable{}, strict: p.strict}
 	maps.Copy(s.unavailable, p.unavailable)
 	s.progress.Unavailable = s.unavailable.view()
+	maxBytes := int32(256 << 10)
 	if p.filter != nil || budget == longBudget {
-		s.fetch.MaxBytes = 1 << 20
+		maxBytes = 1 << 20
 	}
+	s.fetch = p.k.Reader(p.topic, maxBytes)
+	s.fetch.Committed, s.fetch.Control = p.query.Isolation == view.ReadCommitted, p.query.Control
 	if p.query.Until != nil {
 		s.until = int64(*p.query.Until)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/rangeread"
 )
 
 // listMessages returns one page of records.
@@ -110,9 +111,10 @@ func (c *call) readRecord(k *cluster, t *sampler.Topic, partition int32, offset 
 	if partition < 0 || int(partition) >= len(t.Partitions) {
 		return nil, failure.NotFound("Partition not found.")
 	}
-	f := &sampler.Fetcher{Cluster: k.Cluster, Topic: t, Control: true, MaxBytes: 1}
-	got := f.Fetch(c, []sampler.FetchFrom{{Partition: partition, Offset: offset}})[partition]
-	if got.Err != nil && !errors.Is(got.Err, kerr.OffsetOutOfRange) {
+	f := k.Reader(t, 1)
+	f.Control = true
+	got := f.Read(c, []rangeread.Position{{Partition: partition, Offset: offset}})[partition]
+	if got.Err != nil && !errors.Is(got.Err, kerr.OffsetOutOfRange) && !errors.Is(got.Err, rangeread.ErrDeleted) {
 		return nil, failure.OfPartition(t.Name, partition, got.Err)
 	}
 	for _, r := range got.Records {

@@ -2,11 +2,14 @@ package console
 
 import (
 	"context"
+	"errors"
+	"math"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/rangeread"
 )
 
 // outcomes determines whether transactional records were committed or aborted. Brokers reveal the outcome only
@@ -40,9 +43,6 @@ func (o *outcomes) outcome(ctx context.Context, r *kgo.Record) view.Outcome {
 	c, ok := o.known[r.Partition]
 	if !ok || r.Offset < c.from || r.Offset >= c.next {
 		c = o.fetchCommitted(ctx, r.Partition, max(0, r.Offset-outcomeLookback), r.Offset)
-		if c.next <= r.Offset {
-			c = o.fetchCommitted(ctx, r.Partition, r.Offset, r.Offset) // the log start offset may be inside the lookback range
-		}
 		o.known[r.Partition] = c
 	}
 	switch {
@@ -58,12 +58,16 @@ func (o *outcomes) outcome(ctx context.Context, r *kgo.Record) view.Outcome {
 
 // fetchCommitted fetches the committed records in a range. If the fetch fails, the offsets field of the result is nil.
 func (o *outcomes) fetchCommitted(ctx context.Context, partition int32, from, upTo int64) committed {
-	f := &sampler.Fetcher{Cluster: o.k.Cluster, Topic: o.topic, Committed: true, MaxBytes: 1 << 20}
+	f := o.k.Reader(o.topic, 1<<20)
+	f.Committed = true
 	c := committed{from: from, next: from, offsets: map[int64]bool{}}
 	for c.next <= upTo {
-		got := f.Fetch(ctx, []sampler.FetchFrom{{Partition: partition, Offset: c.next}})[partition]
+		got := f.Read(ctx, []rangeread.Position{{Partition: partition, Offset: c.next}})[partition]
+		if got.Err != nil && !(errors.Is(got.Err, rangeread.ErrDeleted) && got.Next <= upTo) {
+			return committed{next: math.MaxInt64} // spares the other records the wait
+		}
 		if got.Err != nil {
-			return committed{from: from, next: from}
+			c.from = got.Next
 		}
 		for _, r := range got.Records {
 			c.offsets[r.Offset] = true

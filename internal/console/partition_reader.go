@@ -1,11 +1,12 @@
 package console
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/rangeread"
 )
 
 // partitionReader reads a partition forward or backward. It buffers the records that pass the filter until the scan
@@ -78,17 +79,21 @@ func (r *partitionReader) startWindow() {
 }
 
 // nextFetch returns the position of the next fetch.
-func (r *partitionReader) nextFetch() sampler.FetchFrom {
+func (r *partitionReader) nextFetch() rangeread.Position {
 	if r.forward {
-		return sampler.FetchFrom{Partition: r.partition, Offset: r.next}
+		return rangeread.Position{Partition: r.partition, Offset: r.next, End: r.stop}
 	}
-	return sampler.FetchFrom{Partition: r.partition, Offset: r.readTo}
+	return rangeread.Position{Partition: r.partition, Offset: r.readTo, End: r.next}
 }
 
-// add stores the fetched records for which keep returns true. Records outside the requested
-// range are ignored.
-func (r *partitionReader) add(f sampler.Fetched, keep func(*kgo.Record) bool) {
-	if f.Err != nil {
+// add stores the fetched records for which keep returns true.
+func (r *partitionReader) add(f rangeread.Result, keep func(*kgo.Record) bool) {
+	switch deleted := errors.Is(f.Err, rangeread.ErrDeleted); {
+	case deleted && !r.forward:
+		r.stop = f.Next
+		r.startWindow()
+		return
+	case f.Err != nil && !deleted:
 		r.err = f.Err
 		return
 	}
@@ -98,7 +103,7 @@ func (r *partitionReader) add(f sampler.Fetched, keep func(*kgo.Record) bool) {
 	}
 	for _, rec := range f.Records {
 		r.read += recordBytes(rec)
-		if rec.Offset >= r.from && rec.Offset < r.next && keep(rec) {
+		if keep(rec) {
 			r.found = append(r.found, rec)
 			r.bytes += recordBytes(rec)
 		}
@@ -113,7 +118,7 @@ func (r *partitionReader) add(f sampler.Fetched, keep func(*kgo.Record) bool) {
 		r.startWindow()
 		return
 	}
-	if f.Next > r.readTo && f.Next < r.next {
+	if f.Next < r.next {
 		r.readTo = f.Next
 		return
 	}
@@ -133,15 +138,11 @@ func (r *partitionReader) finishWindow() {
 	}
 }
 
-func (r *partitionReader) addForward(f sampler.Fetched, keep func(*kgo.Record) bool) {
+func (r *partitionReader) addForward(f rangeread.Result, keep func(*kgo.Record) bool) {
 	for _, rec := range f.Records {
-		if rec.Offset >= r.next && rec.Offset < r.stop && keep(rec) {
+		if keep(rec) {
 			r.buf = append(r.buf, rec)
 		}
-	}
-	if f.Next <= r.next {
-		r.next = r.stop // the remaining records were deleted in the meantime
-		return
 	}
 	r.next = f.Next
 }

@@ -54,6 +54,7 @@ func (c *call) redrive(in view.Redrive, write func(view.RedriveEvent) error) err
 	if err != nil {
 		return err
 	}
+	warnings = append(warnings, j.warnings...)
 	if j.saveErr != nil {
 		f, _ := failure.Explain(j.saveErr)
 		warnings = append(warnings, "Failed to save the redrive progress: "+f.Message)
@@ -85,7 +86,8 @@ type redriveJob struct {
 	targets    map[string]int64
 	reasons    map[string]int64
 	reported   time.Time
-	saveErr    error // first error from saving the progress
+	warnings   []string // about records that could not be read
+	saveErr    error    // first error from saving the progress
 }
 
 // letter pairs the position of a dead letter with the record to produce to its original topic.
@@ -124,6 +126,7 @@ func (j *redriveJob) runAll() error {
 	if err := j.flush(); err != nil {
 		return err
 	}
+	j.warnings = s.warnings()
 	if !s.progress.Complete {
 		return &failure.Error{
 			Status: 503, Code: failure.CodeTimedOut, Message: fmt.Sprintf("Stopped after %s.", wording.Count(int(j.progress.Seen), "record")),
@@ -190,6 +193,9 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 		// Unless errors.deadletterqueue.copy.record.enable is set, the key and value exist only in the original topic.
 		original, err := j.c.readRecord(j.p.k, t, o.Partition, o.Offset)
 		if err != nil {
+			if f, _ := failure.Explain(err); f.Code != failure.CodeNotFound {
+				return nil, err
+			}
 			return nil, failure.NotFound("The dead letter has no payload, and the original record no longer exists.")
 		}
 		back.Key, back.Value, back.Headers = original.Key, original.Value, original.Headers

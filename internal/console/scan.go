@@ -3,21 +3,22 @@ package console
 import (
 	"context"
 	"errors"
+	"fmt"
+	"net/http"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/filter"
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/rangeread"
 )
 
 // scan reads the partitions of a topic in parallel and merges the records by time.
 type scan struct {
-	fetch   *sampler.Fetcher
+	fetch   *rangeread.Reader
 	readers []*partitionReader
 	forward bool
 	until   int64 // exclusive timestamp, 0 for none
@@ -28,6 +29,11 @@ type scan struct {
 	decoder     recordDecoder
 	unavailable unavailable
 	strict      bool // fail instead of skipping a partition that becomes unavailable
+	// keepUndecodable passes on the records whose schema cannot be applied, because they might match the filter.
+	keepUndecodable bool
+	deleted         offsetRanges // offsets that were deleted before they were read
+	undecodable     offsetRanges // offsets on which the filter failed
+	firstProblem    string
 
 	started  time.Time
 	progress view.Progress
@@ -48,6 +54,9 @@ var (
 	pageBudget = scanBudget{5 * time.Second, 256 << 20}
 	longBudget = scanBudget{10 * time.Minute, 64 << 30}
 )
+
+// jobPatience is how long a copy, export or redrive waits for a partition once it is under way, when giving up is costly.
+const jobPatience = 25 * time.Second
 
 // reportEvery is the interval of progress reports.
 const reportEvery = 250 * time.Millisecond
@@ -119,7 +128,7 @@ func (s *scan) before(a, b *kgo.Record) bool {
 // to determine which comes next.
 func (s *scan) fetchMissing(ctx context.Context) error {
 	for {
-		var positions []sampler.FetchFrom
+		var positions []rangeread.Position
 		for _, r := range s.readers {
 			if len(r.buf) == 0 && !r.done() {
 				positions = append(positions, r.nextFetch())
@@ -131,7 +140,7 @@ func (s *scan) fetchMissing(ctx context.Context) error {
 		if err := s.checkBudget(); err != nil || s.stopped != "" {
 			return err
 		}
-		got := s.fetch.Fetch(ctx, positions)
+		got := s.fetch.Read(ctx, positions)
 		if err := ctx.Err(); err != nil {
 			return err
 		}
@@ -140,22 +149,19 @@ func (s *scan) fetchMissing(ctx context.Context) error {
 			if !ok {
 				continue
 			}
+			if errors.Is(f.Err, rangeread.ErrDeleted) {
+				s.deleted.add(r.partition, min(r.next, r.stop), f.Next)
+				s.updateWarning()
+			}
 			r.add(f, s.matches)
-			if r.err != nil && !s.skipDeleted(r) && !s.skipUnavailable(r) {
-				return failure.OfPartition(s.fetch.Topic.Name, r.partition, r.err)
+			if r.err != nil && !s.skipUnavailable(r) {
+				return failure.OfPartition(s.fetch.Name, r.partition, r.err)
 			}
 		}
+		if s.strict {
+			s.fetch.Patience = jobPatience
+		}
 	}
-}
-
-// skipDeleted finishes a reader whose offsets were deleted during the scan, and reports whether that was the cause of
-// its error.
-func (s *scan) skipDeleted(r *partitionReader) bool {
-	if !errors.Is(r.err, kerr.OffsetOutOfRange) {
-		return false
-	}
-	r.err, r.next = nil, r.stop
-	return true
 }
 
 // skipUnavailable records that a partition has become unavailable. It returns false if the scan must
@@ -165,8 +171,38 @@ func (s *scan) skipUnavailable(r *partitionReader) bool {
 		return false
 	}
 	s.unavailable[r.partition] = r.err
-	s.progress.Unavailable = s.unavailable.view()
+	s.updateWarning()
 	return true
+}
+
+func (s *scan) updateWarning() { s.progress.Unavailable = s.deleted.addWarning(s.unavailable.view()) }
+
+// warnings describes the records of the range that a finished scan has not passed on.
+func (s *scan) warnings() (all []string) {
+	if s.progress.Warning != "" {
+		all = append(all, s.progress.Warning)
+	}
+	if n := int(s.progress.Errors); n > 0 {
+		all = append(all, fmt.Sprintf("Skipped %s on which the filter could not be evaluated: %s", wording.Count(n, "record"), s.progress.Problem))
+	}
+	return all
+}
+
+// checkFinished returns an error if the scan has used up its budget before the end of the range.
+func (s *scan) checkFinished() error {
+	var unread offsetRanges
+	for _, r := range s.readers {
+		if at := r.position(); at != r.stop && (len(r.buf) > 0 || !r.done()) {
+			unread.add(r.partition, min(at, r.stop), max(at, r.stop))
+		}
+	}
+	if s.stopped == "limit" || unread.count == 0 {
+		return nil
+	}
+	return &failure.Error{Status: http.StatusServiceUnavailable, Code: failure.CodeTimedOut,
+		Message: fmt.Sprintf("The limit of %.0f minutes or %d GiB was reached before reading %s.",
+			s.budget.time.Minutes(), s.budget.bytes>>30, &unread),
+		Hint: "Continue from these offsets, or select a smaller range."}
 }
 
 // checkBudget checks the budget and reports the progress.
@@ -197,12 +233,19 @@ func (s *scan) matches(r *kgo.Record) bool {
 	decoded := s.decoder.decode(r)
 	hit, err := s.filter.Match(decoded.forFilter())
 	if problem := decoded.schemaProblem(); problem != "" && !hit {
+		if s.keepUndecodable {
+			return true
+		}
 		err = errors.New(problem) // the decoded record might have matched
 	}
 	if err != nil {
 		s.progress.Errors++
-		if s.progress.Problem == "" {
-			s.progress.Problem = wording.Clip(err.Error(), 200)
+		if s.firstProblem == "" {
+			s.firstProblem = wording.Clip(err.Error(), 200)
+		}
+		if s.undecodable.count <= maxListedRanges {
+			s.undecodable.add(r.Partition, r.Offset, r.Offset+1)
+			s.progress.Problem = fmt.Sprintf("%s (%s)", s.firstProblem, &s.undecodable)
 		}
 		return false
 	}

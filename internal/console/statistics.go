@@ -7,13 +7,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/tally"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/rangeread"
 )
 
 func (t *routeTable) statistics() {
@@ -27,6 +26,7 @@ func (t *routeTable) statistics() {
 type statisticsScan struct {
 	decoder    recordDecoder
 	started    time.Time
+	deleted    offsetRanges
 	v          view.Statistics
 	keys       *tally.Keys
 	sizes      struct{ key, value, headers tally.Sizes }
@@ -60,7 +60,7 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 	n := &statisticsScan{started: c.s.now(), keys: tally.NewKeys(), times: tally.NewTimes(), partitions: map[int32]*view.PartitionCount{}}
 	n.v.Oldest, n.v.Newest = -1, -1
 	n.decoder, n.v.Unavailable = decoder, skipped.view()
-	var positions []sampler.FetchFrom
+	var positions []rangeread.Position
 	for _, p := range slices.Sorted(maps.Keys(bounds)) {
 		b := bounds[p]
 		if q.Newest > 0 {
@@ -69,15 +69,15 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 		n.partitions[p] = &view.PartitionCount{Partition: p}
 		n.v.Total += view.Int64(b.End - b.Start)
 		if b.End > b.Start {
-			positions = append(positions, sampler.FetchFrom{Partition: p, Offset: b.Start})
+			positions = append(positions, rangeread.Position{Partition: p, Offset: b.Start, End: b.End})
 		}
 	}
-	fetch := &sampler.Fetcher{Cluster: k.Cluster, Topic: t, MaxBytes: 1 << 20}
+	fetch := k.Reader(t, 1<<20)
 	const reportEvery = 500 * time.Millisecond
 	reported := n.started
 	for len(positions) > 0 {
 		now := min(len(positions), statisticsPartitions)
-		rest, err := n.read(c, fetch, positions[:now], bounds)
+		rest, err := n.read(c, fetch, positions[:now])
 		if err != nil {
 			return err
 		}
@@ -97,31 +97,28 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 // read fetches and counts the records at the given positions. It returns the next position of each partition that has
 // more records.
 func (n *statisticsScan) read(
-	ctx context.Context, fetch *sampler.Fetcher, positions []sampler.FetchFrom, bounds map[int32]sampler.Bounds,
-) ([]sampler.FetchFrom, error) {
-	got := fetch.Fetch(ctx, positions)
+	ctx context.Context, fetch *rangeread.Reader, positions []rangeread.Position,
+) ([]rangeread.Position, error) {
+	got := fetch.Read(ctx, positions)
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	var rest []sampler.FetchFrom
+	var rest []rangeread.Position
 	for _, at := range positions {
-		f, end := got[at.Partition], bounds[at.Partition].End
+		f := got[at.Partition]
 		switch {
-		case errors.Is(f.Err, kerr.OffsetOutOfRange): // deleted in the meantime
-			f.Next = end
+		case errors.Is(f.Err, rangeread.ErrDeleted):
+			n.deleted.add(at.Partition, at.Offset, f.Next)
 		case f.Err != nil:
-			return nil, failure.OfPartition(fetch.Topic.Name, at.Partition, f.Err)
-		case f.Next <= at.Offset:
-			f.Next = end // compaction has removed the remaining records
+			return nil, failure.OfPartition(fetch.Name, at.Partition, f.Err)
 		}
 		for _, r := range f.Records {
-			if r.Offset < end {
-				n.add(r)
-			}
+			n.add(r)
 		}
-		n.v.Seen += view.Int64(min(f.Next, end) - at.Offset)
-		if f.Next < end {
-			rest = append(rest, sampler.FetchFrom{Partition: at.Partition, Offset: f.Next})
+		n.v.Seen += view.Int64(f.Next - at.Offset)
+		at.Offset = f.Next
+		if at.Offset < at.End {
+			rest = append(rest, at)
 		}
 	}
 	return rest, nil
@@ -164,6 +161,7 @@ func (n *statisticsScan) add(r *kgo.Record) {
 func (n *statisticsScan) statistics(now time.Time) view.Statistics {
 	const topKeys = 20
 	v := n.v
+	v.Unavailable = n.deleted.addWarning(v.Unavailable)
 	v.Millis = view.Millis(now.Sub(n.started).Milliseconds())
 	v.Keys, v.Values, v.Headers = sizeStatistics(&n.sizes.key), sizeStatistics(&n.sizes.value), sizeStatistics(&n.sizes.headers)
 	distinct, exact := n.keys.Distinct()

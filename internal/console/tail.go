@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/rangeread"
 	"github.com/brolga-io/brolga/internal/ratelimit"
 )
 
@@ -26,7 +27,7 @@ const (
 	maxPendingBytes = 4 << 20
 )
 
-// tail streams the new records of a topic. It polls with a sampler.Fetcher, which bounds the memory for decoded
+// tail streams the new records of a topic. It polls with a rangeread.Reader, which bounds the memory for decoded
 // records. A tail is used only by its own goroutine.
 type tail struct {
 	c       *call
@@ -220,25 +221,27 @@ func (t *tail) fetch(ctx context.Context) error {
 	}
 	t.addRecovered(ctx, topic)
 	skipped := maps.Clone(t.query.unavailable)
-	var positions []sampler.FetchFrom
+	var positions []rangeread.Position
 	for number, offset := range t.next {
 		if int(number) < len(topic.Partitions) && topic.Partitions[number].Leader < 0 {
 			skipped[number] = kerr.LeaderNotAvailable
 			continue
 		}
-		positions = append(positions, sampler.FetchFrom{Partition: number, Offset: offset})
+		positions = append(positions, rangeread.Position{Partition: number, Offset: offset})
 	}
-	f := &sampler.Fetcher{
-		Cluster: k.Cluster, Topic: topic, Committed: t.query.query.Isolation == view.ReadCommitted, MaxBytes: 1 << 20, NoWait: true,
-	}
-	for number, got := range f.Fetch(ctx, positions) {
+	f := k.Reader(topic, 1<<20)
+	f.Committed = t.query.query.Isolation == view.ReadCommitted
+	f.MaxWait = 0
+	for number, got := range f.Poll(ctx, positions) {
 		switch {
+		case errors.Is(got.Err, rangeread.ErrDeleted):
+			t.next[number] = got.Next
 		case errors.Is(got.Err, kerr.OffsetOutOfRange):
 			t.seekToEnd(number)
 		case got.Err != nil && isUnavailable(got.Err):
 			skipped[number] = got.Err // the next poll retries
 		case got.Err != nil:
-			err = got.Err
+			err = failure.OfPartition(t.topic, number, got.Err)
 		default:
 			t.next[number] = got.Next
 			t.add(got.Records)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -14,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/rangeread"
 )
 
 // unavailable holds the partitions that a read skips, with the cause for each.
@@ -27,7 +29,8 @@ func isUnavailable(err error) bool {
 	if errors.As(err, new(*failure.Error)) || errors.Is(err, context.Canceled) {
 		return false
 	}
-	return kerr.IsRetriable(err) || failure.Unreachable(err) || errors.Is(err, context.DeadlineExceeded)
+	return kerr.IsRetriable(err) || failure.Unreachable(err) || errors.Is(err, context.DeadlineExceeded) ||
+		errors.Is(err, rangeread.ErrStalled) || errors.Is(err, rangeread.ErrThrottled)
 }
 
 // availableBounds returns the offset ranges of the partitions that can be read, and the other
@@ -92,7 +95,13 @@ func (u unavailable) view() view.Unavailable {
 	case errors.Is(err, kerr.LeaderNotAvailable):
 		cause = "no leader"
 	case errors.Is(err, kerr.KafkaStorageError):
-		cause = "storage error"
+		cause = "storage error: a disk or the object store has failed"
+	case errors.Is(err, rangeread.ErrStalled):
+		cause = "no records returned: the object store may be slow or unavailable"
+	case errors.Is(err, rangeread.ErrThrottled):
+		cause = "throttled by a quota"
+	case errors.Is(err, kerr.CorruptMessage):
+		cause = "corrupt records"
 	case errors.Is(err, errMissedFirstPage):
 		cause = "missing since the first page; refresh to retry"
 	}
@@ -105,5 +114,46 @@ func (u unavailable) view() view.Unavailable {
 	if len(numbers) > 1 {
 		warning = fmt.Sprintf("Partitions %s are unavailable (%s). Their records are not included.", list, cause)
 	}
+	for _, p := range numbers[:min(len(numbers), maxListedRanges)] {
+		if failed, ok := errors.AsType[*rangeread.Error](u[p]); ok {
+			warning += fmt.Sprintf(" Reading partition %d stopped at offset %d.", p, failed.Offset)
+		}
+	}
 	return view.Unavailable{UnavailablePartitions: numbers, Warning: warning}
+}
+
+// maxListedRanges limits the offsets that a message names.
+const maxListedRanges = 10
+
+// offsetRanges collects offsets for a message.
+type offsetRanges struct {
+	listed []string
+	count  int
+}
+
+// add adds the offsets [from, to) of a partition.
+func (o *offsetRanges) add(partition int32, from, to int64) {
+	o.count++
+	switch {
+	case o.count > maxListedRanges:
+	case to == from+1:
+		o.listed = append(o.listed, fmt.Sprintf("offset %d of partition %d", from, partition))
+	default:
+		o.listed = append(o.listed, fmt.Sprintf("offsets %d to %d of partition %d", from, to-1, partition))
+	}
+}
+
+func (o *offsetRanges) String() string {
+	if o.count > len(o.listed) {
+		return strings.Join(o.listed, ", ") + " and others"
+	}
+	return strings.Join(o.listed, ", ")
+}
+
+// addWarning returns u with a warning that the offsets, if any, were deleted during a read.
+func (o *offsetRanges) addWarning(u view.Unavailable) view.Unavailable {
+	if o.count > 0 {
+		u.Warning = strings.TrimSpace(u.Warning + " Records were deleted before they could be read: " + o.String() + ".")
+	}
+	return u
 }

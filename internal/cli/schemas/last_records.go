@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -12,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/rangeread"
 )
 
 // partitionTail is a partition that is read backward, in windows of increasing size.
@@ -29,6 +32,9 @@ func lastRecords(ctx context.Context, cluster *admin.Client, topic string, n int
 	if err != nil {
 		return nil, err
 	}
+	reader := rangeread.Reader{
+		Topic: &r, Name: topic, ID: r.detail.ID, Committed: true, MaxBytes: 1 << 20, MaxWait: 500 * time.Millisecond, Patience: 7 * time.Second,
+	}
 	newestFirst := func(a, b *kgo.Record) int {
 		return cmp.Or(b.Timestamp.Compare(a.Timestamp), cmp.Compare(b.Offset, a.Offset), cmp.Compare(a.Partition, b.Partition))
 	}
@@ -36,9 +42,9 @@ func lastRecords(ctx context.Context, cluster *admin.Client, topic string, n int
 	for window := int64(n/max(len(tails), 1) + 1); len(tails) > 0; window = min(2*window, max(int64(n), 1000)) {
 		for _, tail := range tails {
 			from := max(tail.start, tail.next-window)
-			read, err := r.read(tail.partition, from, tail.next)
-			if err = cmp.Or(err, ctx.Err()); err != nil {
-				return nil, err
+			read, err := reader.ReadAll(ctx, rangeread.Position{Partition: tail.partition, Offset: from, End: tail.next})
+			if err != nil {
+				return nil, fmt.Errorf("partition %d: %w", tail.partition, err)
 			}
 			tail.next = from
 			if len(read) > 0 {
@@ -58,15 +64,15 @@ func lastRecords(ctx context.Context, cluster *admin.Client, topic string, n int
 	return records[:min(n, len(records))], nil
 }
 
-// tailReader fetches offset ranges directly, because a consumer cannot tell where a range ends if its last records are
-// aborted or compacted.
+// tailReader locates the partitions of a topic and their ends.
 type tailReader struct {
 	cluster *admin.Client
 	topic   string
 	detail  kadm.TopicDetail
 }
 
-func (r *tailReader) refresh(ctx context.Context) error {
+// Refresh implements rangeread.Topic.
+func (r *tailReader) Refresh(ctx context.Context) error {
 	req := kmsg.NewPtrMetadataRequest()
 	req.AllowAutoTopicCreation = false
 	req.Topics = []kmsg.MetadataRequestTopic{{Topic: &r.topic}}
@@ -94,7 +100,7 @@ func (r *tailReader) refresh(ctx context.Context) error {
 func (r *tailReader) tails() (tails []*partitionTail, err error) {
 	offsets := kadm.NewClient(r.cluster.Client.Client)
 	err = r.cluster.Retry("listOffsets", func(ctx context.Context) error {
-		if err := r.refresh(ctx); err != nil {
+		if err := r.Refresh(ctx); err != nil {
 			return err
 		}
 		starts, startErr := offsets.ListStartOffsets(ctx, r.topic)
@@ -110,56 +116,8 @@ func (r *tailReader) tails() (tails []*partitionTail, err error) {
 	return tails, err
 }
 
-// read returns the committed records with offsets from from to to, exclusive.
-func (r *tailReader) read(partition int32, from, to int64) (records []*kgo.Record, err error) {
-	for from < to {
-		var part kgo.FetchPartition
-		next := from
-		err := r.cluster.Retry("fetch", func(ctx context.Context) (err error) {
-			if part, next, err = r.fetch(ctx, partition, from); err != nil {
-				return cmp.Or(r.refresh(ctx), err)
-			}
-			return nil
-		})
-		if err != nil {
-			return nil, err
-		}
-		for _, record := range part.Records {
-			if record.Offset < to {
-				records = append(records, record)
-			}
-		}
-		if next <= from {
-			break // the remaining records were deleted
-		}
-		from = next
-	}
-	return records, nil
-}
+// Leader implements rangeread.Topic.
+func (r *tailReader) Leader(partition int32) int32 { return r.detail.Partitions[partition].Leader }
 
-// fetch returns the records at an offset, and the offset to fetch next.
-func (r *tailReader) fetch(ctx context.Context, partition int32, offset int64) (kgo.FetchPartition, int64, error) {
-	leader := r.detail.Partitions[partition].Leader
-	if leader < 0 {
-		return kgo.FetchPartition{}, offset, kerr.LeaderNotAvailable
-	}
-	p := kmsg.NewFetchRequestTopicPartition()
-	p.Partition, p.FetchOffset, p.PartitionMaxBytes = partition, offset, 1<<20
-	req := kmsg.NewPtrFetchRequest()
-	req.IsolationLevel = 1
-	req.Topics = []kmsg.FetchRequestTopic{{Topic: r.topic, TopicID: r.detail.ID, Partitions: []kmsg.FetchRequestTopicPartition{p}}}
-	resp, err := req.RequestWith(ctx, r.cluster.Broker(int(leader)))
-	if err == nil {
-		err = kerr.ErrorForCode(resp.ErrorCode)
-	}
-	if err != nil || len(resp.Topics) == 0 || len(resp.Topics[0].Partitions) == 0 {
-		return kgo.FetchPartition{}, offset, cmp.Or(err, error(kerr.UnknownTopicOrPartition))
-	}
-	got := &resp.Topics[0].Partitions[0]
-	if got.ErrorCode == kerr.OffsetOutOfRange.Code { // retention has overtaken the reader
-		return kgo.FetchPartition{}, got.LogStartOffset, nil
-	}
-	opts := kgo.ProcessFetchPartitionOpts{Offset: offset, IsolationLevel: kgo.ReadCommitted(), Topic: r.topic, Partition: partition}
-	part, next := kgo.ProcessFetchPartition(opts, got, kgo.DefaultDecompressor(), nil)
-	return part, next, part.Err
-}
+// Broker implements rangeread.Topic.
+func (r *tailReader) Broker(id int32) kmsg.Requestor { return r.cluster.Broker(int(id)) }

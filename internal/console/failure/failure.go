@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/rangeread"
 )
 
 // Error codes that originate in the console. All other codes are Kafka error names.
@@ -74,6 +75,12 @@ func Explain(err error) (f *Error, ok bool) {
 		return own, true
 	case errors.As(err, &kafka):
 		return ofKafka(kafka), true
+	case errors.Is(err, rangeread.ErrStalled):
+		return &Error{Status: http.StatusGatewayTimeout, Code: CodeTimedOut,
+			Message: "The broker returned no records. The object store may be slow or unavailable.", Hint: "Check the Overview page."}, true
+	case errors.Is(err, rangeread.ErrThrottled):
+		return &Error{Status: http.StatusServiceUnavailable, Code: CodeTimedOut,
+			Message: "The broker is throttling the console.", Hint: "Check the quotas of your user."}, true
 	case errors.Is(err, context.DeadlineExceeded):
 		return &Error{Status: http.StatusGatewayTimeout, Code: CodeTimedOut,
 			Message: "The request to the cluster timed out.", Hint: "A broker may be offline. Check the Overview page."}, true
@@ -103,6 +110,9 @@ func ofKafka(e *kerr.Error) *Error {
 		status = http.StatusForbidden
 	case kerr.UnsupportedVersion:
 		status = http.StatusNotImplemented
+	case kerr.KafkaStorageError:
+		return &Error{Status: http.StatusServiceUnavailable, Code: e.Message,
+			Message: "A disk is full or has failed, or the object store is unavailable."}
 	default:
 		if e.Retriable {
 			status = http.StatusServiceUnavailable
@@ -149,11 +159,18 @@ func OfBroker(code int16, words *string) error {
 
 // OfPartition returns the user-facing form of err, prefixed with the partition in which it occurred.
 func OfPartition(topic string, partition int32, err error) error {
+	read, whileReading := errors.AsType[*rangeread.Error](err)
+	if whileReading && errors.Is(err, kerr.TopicAuthorizationFailed) {
+		return NeedOnTopic("READ", topic)
+	}
 	f, _ := Explain(err)
 	if f.NamesACL {
 		return f
 	}
 	named := *f
 	named.Message = fmt.Sprintf("Partition %d of %s: %s", partition, wording.Clip(topic, 249), f.Message)
+	if whileReading {
+		named.Message += fmt.Sprintf(" Reading stopped at offset %d.", read.Offset)
+	}
 	return &named
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/rangeread"
 )
 
 // blockingAfter is how long a transaction must be open before it is reported. Every transaction blocks consumers
@@ -93,9 +95,10 @@ func (k *Cluster) isEmptyRange(ctx context.Context, p TopicPartition, from, to i
 	if known || m == nil || m.Topics[p.Topic] == nil || ctx.Err() != nil {
 		return empty
 	}
-	f := &Fetcher{Cluster: k, Topic: m.Topics[p.Topic], Committed: true, MaxBytes: 64 << 10}
+	f := k.Reader(m.Topics[p.Topic], 64<<10)
+	f.Committed = true
 	for next := from; next < to; {
-		got := f.fetchOnce(ctx, []FetchFrom{{p.Partition, next}})[p.Partition]
+		got := f.Poll(ctx, []rangeread.Position{{Partition: p.Partition, Offset: next}})[p.Partition]
 		switch {
 		case got.Err != nil:
 			return false // not cached, so the next call retries
@@ -103,7 +106,7 @@ func (k *Cluster) isEmptyRange(ctx context.Context, p TopicPartition, from, to i
 			k.emptyRanges.put(at, false)
 			return false
 		case got.Next <= next:
-			next = to // no records remain
+			next = to // the last stable offset has been reached
 		default:
 			next = got.Next
 		}

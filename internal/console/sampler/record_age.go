@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/rangeread"
 )
 
 // timestampCache caches the timestamps of the records at the groups' committed offsets.
@@ -26,7 +27,7 @@ const maxAges = 5000
 func (k *Cluster) RecordAges(ctx context.Context, want map[TopicPartition]int64) map[TopicPartition]view.Millis {
 	found := map[TopicPartition]view.Millis{}
 	now := k.Now().UnixMilli()
-	byTopic := map[string][]FetchFrom{}
+	byTopic := map[string][]rangeread.Position{}
 	k.timestampCache.mu.Lock()
 	if len(k.timestampCache.known) > maxAges {
 		k.timestampCache.known = nil
@@ -36,7 +37,7 @@ func (k *Cluster) RecordAges(ctx context.Context, want map[TopicPartition]int64)
 			found[p] = view.Millis(max(0, now-at))
 			continue
 		}
-		byTopic[p.Topic] = append(byTopic[p.Topic], FetchFrom{p.Partition, offset})
+		byTopic[p.Topic] = append(byTopic[p.Topic], rangeread.Position{Partition: p.Partition, Offset: offset})
 	}
 	k.timestampCache.mu.Unlock()
 	m := k.Meta.Newest.Load()
@@ -51,8 +52,9 @@ func (k *Cluster) RecordAges(ctx context.Context, want map[TopicPartition]int64)
 		if t == nil {
 			continue
 		}
-		f := &Fetcher{Cluster: k, Topic: t, MaxBytes: 1, Control: true}
-		for number, got := range f.fetchOnce(requestCtx, positions) {
+		f := k.Reader(t, 1)
+		f.Control = true
+		for number, got := range f.Poll(requestCtx, positions) {
 			if got.Err != nil || len(got.Records) == 0 {
 				continue
 			}

@@ -54,6 +54,8 @@ const (
 	// fetchTimeout limits a fetch request, which may return fetchBytes.
 	fetchTimeout = 10 * time.Second
 	fetchBytes   = 4 << 20
+	// remoteWait is the maximum wait of other fetch requests, for records that the broker must download first.
+	remoteWait = 500 * time.Millisecond
 	// watchWait is the maximum wait of the fetch request that watches for new records.
 	watchWait = 15 * time.Second
 	// The pause after a failed attempt doubles from minBackoff to maxBackoff.

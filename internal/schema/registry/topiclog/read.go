@@ -9,14 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/rangeread"
 	"github.com/brolga-io/brolga/internal/sched"
 )
 
-// Timestamps with a special meaning in ListOffsets.
-const (
-	latestOffset   = -1
-	earliestOffset = -2
-)
+// latestOffset is the timestamp with which ListOffsets returns the high watermark.
+const latestOffset = -1
 
 var (
 	errReloading  = errors.New("the topic must be read again")
@@ -40,7 +38,7 @@ func (l *Log) readToEnd(ctx context.Context) error {
 	}
 	l.startWatcher()
 	// Unlike Fetch, ListOffsets fails while a new leader's high watermark is behind that of its predecessor (KIP-207).
-	end, err := l.listOffset(ctx, client, &v, latestOffset)
+	end, err := l.endOffset(ctx, client, &v)
 	if err != nil {
 		return err
 	}
@@ -68,31 +66,19 @@ func (l *Log) readToEnd(ctx context.Context) error {
 
 // readNext fetches and applies the records at the current position.
 func (l *Log) readNext(ctx context.Context, client *kgo.Client, v *view) error {
-	p, err := l.fetch(ctx, client, v, 0, fetchBytes)
-	if errors.Is(err, kerr.OffsetOutOfRange) {
-		start, err := l.listOffset(ctx, client, v, earliestOffset)
-		if err != nil {
-			return err
-		}
-		if start <= v.position {
-			return errReloading
-		}
-		l.change(func(v *view) { v.position, v.epoch, v.owned = start, -1, false })
+	fetched := l.fetch(ctx, client, v, remoteWait, fetchBytes)
+	switch {
+	case errors.Is(fetched.Err, rangeread.ErrDeleted):
+		l.change(func(v *view) { v.position, v.epoch, v.owned = fetched.Next, -1, false })
 		return nil
-	}
-	if err != nil {
-		return err
-	}
-	if p.DivergingEpoch.EndOffset >= 0 {
+	case errors.Is(fetched.Err, kerr.OffsetOutOfRange):
+		return errReloading
+	case errors.Is(fetched.Err, rangeread.ErrDiverged):
 		l.reset("was truncated")
 		return errReloading
-	}
-	fetched, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: v.position, Topic: l.o.Topic}, p,
-		kgo.DefaultDecompressor(), nil)
-	if fetched.Err != nil {
+	case fetched.Err != nil:
 		return fetched.Err
-	}
-	if next <= v.position {
+	case fetched.Next == v.position:
 		return errNoProgress
 	}
 	l.machine.Apply(fetched.Records)
@@ -100,7 +86,7 @@ func (l *Log) readNext(ctx context.Context, client *kgo.Client, v *view) error {
 		for _, r := range fetched.Records {
 			l.observeLocked(r)
 		}
-		v.position = next
+		v.position = fetched.Next
 	})
 	return nil
 }
@@ -119,9 +105,9 @@ func (l *Log) reset(why string) {
 	l.machine.Reset()
 }
 
-func (l *Log) listOffset(ctx context.Context, client *kgo.Client, v *view, timestamp int64) (int64, error) {
+func (l *Log) endOffset(ctx context.Context, client *kgo.Client, v *view) (int64, error) {
 	partition := kmsg.NewListOffsetsRequestTopicPartition()
-	partition.CurrentLeaderEpoch, partition.Timestamp = v.leaderEpoch, timestamp
+	partition.CurrentLeaderEpoch, partition.Timestamp = v.leaderEpoch, latestOffset
 	req := kmsg.NewPtrListOffsetsRequest()
 	req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: l.o.Topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{partition}}}
 	resp, err := request[*kmsg.ListOffsetsResponse](ctx, client.Broker(int(v.leader)), req)
@@ -135,27 +121,24 @@ func (l *Log) listOffset(ctx context.Context, client *kgo.Client, v *view, times
 	return p.Offset, kerr.ErrorForCode(p.ErrorCode)
 }
 
-func (l *Log) fetch(
-	ctx context.Context, client *kgo.Client, v *view, wait time.Duration, maxBytes int32,
-) (*kmsg.FetchResponseTopicPartition, error) {
-	partition := kmsg.NewFetchRequestTopicPartition()
-	partition.CurrentLeaderEpoch, partition.FetchOffset, partition.LastFetchedEpoch = v.leaderEpoch, v.position, v.epoch
-	partition.PartitionMaxBytes = maxBytes
-	req := kmsg.NewPtrFetchRequest()
-	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = int32(wait.Milliseconds()), 1, maxBytes
-	req.Topics = []kmsg.FetchRequestTopic{{Topic: l.o.Topic, TopicID: v.id, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
+// fetch makes one attempt to read at the position of v. Retrying is left to the caller, because a new leader may also mean a
+// new topic.
+func (l *Log) fetch(ctx context.Context, client *kgo.Client, v *view, wait time.Duration, maxBytes int32) rangeread.Result {
 	ctx, cancel := context.WithTimeout(ctx, wait+fetchTimeout)
 	defer cancel()
-	resp, err := req.RequestWith(ctx, client.Broker(int(v.leader)))
-	if err != nil {
-		return nil, err
-	}
-	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return nil, errMalformed
-	}
-	p := &resp.Topics[0].Partitions[0]
-	return p, kerr.ErrorForCode(p.ErrorCode)
+	r := rangeread.Reader{Topic: fixedLeader{client, v.leader}, Name: l.o.Topic, ID: v.id, MaxBytes: maxBytes, MaxWait: wait}
+	return r.Poll(ctx, []rangeread.Position{{Offset: v.position, Epochs: &rangeread.Epochs{Leader: v.leaderEpoch, LastRecord: v.epoch}}})[0]
 }
+
+// fixedLeader is a rangeread.Topic whose leader has already been located.
+type fixedLeader struct {
+	client *kgo.Client
+	id     int32
+}
+
+func (f fixedLeader) Leader(int32) int32             { return f.id }
+func (f fixedLeader) Broker(id int32) kmsg.Requestor { return f.client.Broker(int(id)) }
+func (f fixedLeader) Refresh(context.Context) error  { return nil }
 
 func (l *Log) startWatcher() {
 	l.mu.Lock()
@@ -192,17 +175,17 @@ func (l *Log) awaitRecords(client *kgo.Client) bool {
 		sched.SleepUnless(l.ctx.Done(), watchWait)
 		return false
 	}
-	p, err := l.fetch(l.ctx, client, &v, watchWait, 1)
-	switch {
-	case err != nil:
+	fetched := l.fetch(l.ctx, client, &v, watchWait, 1)
+	switch diverged := errors.Is(fetched.Err, rangeread.ErrDiverged); {
+	case fetched.Err != nil && !diverged:
 		sched.SleepUnless(l.ctx.Done(), maxBackoff)
 		return false
-	case p.DivergingEpoch.EndOffset >= 0 && l.reading.lock(l.ctx) == nil:
+	case diverged && l.reading.lock(l.ctx) == nil:
 		// Catching up would not notice this if the topic has grown back to the same length.
 		defer l.reading.unlock()
 		if now := l.snapshot(); now.position == v.position && now.epoch == v.epoch {
 			l.reset("was truncated")
 		}
 	}
-	return len(p.RecordBatches) > 0
+	return fetched.Next > v.position
 }
