@@ -72,7 +72,8 @@ func runKubernetes(args []string, stdout, stderr io.Writer) int {
 }
 
 func runContainerServer(args []string, s container.Options, stdout, stderr io.Writer) int {
-	return daemon.RunWith(args, daemon.Options(s), stdout, stderr)
+	o := daemon.Options{Listen: s.Listen, Started: s.Started, Signals: s.Signals, Levels: s.Levels, AutoFormatted: true}
+	return daemon.RunWith(args, o, stdout, stderr)
 }
 
 // runContainer implements `brolga container`, providing it with the server, the console and the tools.

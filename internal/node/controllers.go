@@ -66,6 +66,7 @@ func (n *Node) openController(plan bootstrap.Plan) (err error) {
 	o.Voters = plan.Voters
 	o.Static = plan.Static
 	o.Rejoin = plan.Rejoin
+	o.AwaitAllVoters = n.awaitsAllVoters()
 	o.Role, o.Failed = relay, n.quorumFailed
 	if !n.cfg.IsStandalone() {
 		n.network = n.newNetwork()
@@ -90,6 +91,15 @@ func (n *Node) openController(plan bootstrap.Plan) (err error) {
 		Controller: n.controller, Quorum: n.quorum, Static: n.cfg, Log: n.logger(logging.Controller), Sched: n.runtime.Scheduler,
 	})
 	return nil
+}
+
+// awaitsAllVoters reports whether creating the metadata log requires all voters. If directories are formatted automatically, an
+// empty one may be an unmounted volume, and a missing voter may have the cluster's log.
+func (n *Node) awaitsAllVoters() bool {
+	if voters := n.cfg.String("controller.quorum.first.start.voters"); voters != "auto" {
+		return voters == "all"
+	}
+	return n.o.AutoFormatted || n.o.ClusterID != "" || n.identity.New
 }
 
 // openObserver opens this node's copy of the metadata log.

@@ -55,6 +55,7 @@ var clusterKeys = []keyCheck{
 	{"socket.connection.setup.timeout.max.ms", passes("7000", "channel.Requests.o.ConnectTimeout", "7s", singleVoter...)},
 	{"controller.quorum.fetch.timeout.ms", passes("7000", "quorum.opts.ElectionTicks", fmt.Sprint(7000/quorum.DefaultTickMs))},
 	{"controller.quorum.election.timeout.ms", passes("7000", "quorum.opts.ElectionTicks", fmt.Sprint(7000/quorum.DefaultTickMs))},
+	{"controller.quorum.first.start.voters", passes("majority", "quorum.opts.AwaitAllVoters", "false")},
 	{"controller.quorum.fetch.max.bytes", passes("70000", "quorum.opts.MaxMessageBytes", "70000")},
 	{"controller.quorum.fetch.snapshot.max.bytes", passes("70000", "quorum.opts.MaxSnapshotPart", "70000")},
 	{"controller.quorum.append.linger.ms", passes("7", "quorum.opts.Linger", "7ms")},

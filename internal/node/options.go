@@ -34,6 +34,8 @@ type Options struct {
 
 	// ClusterID is the configured cluster ID, or "".
 	ClusterID string
+	// AutoFormatted means that the caller formats empty directories at every start, as a container does.
+	AutoFormatted bool
 }
 
 func (o Options) withDefaults() Options {

@@ -79,9 +79,7 @@ func filesOf(t *testing.T, mem *vfs.Mem) map[string][]byte {
 }
 
 // TestFlippedBytes flips one bit in each byte of each file in the metadata directory, after both a clean stop and a
-// kill. The node must either return all acknowledged records in a new epoch or fail to start. The exception is the last
-// entries after a kill: the hard state does not record that they were synced, so a flipped bit looks like a torn write
-// and they are truncated.
+// kill. The node must either return all acknowledged records in a new epoch or fail to start.
 func TestFlippedBytes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for the race tier")
@@ -99,11 +97,7 @@ func flipEach(t *testing.T, clean bool) {
 	if err != nil || !slices.Equal(values, want) {
 		t.Fatalf("without a flip: %v, %d values of %d", err, len(values), len(want))
 	}
-	harmless, rejected, cut := map[string]int{}, map[string]int{}, 0
-	sure := len(want)
-	if !clean {
-		sure -= 6 // covered by the latest snapshot
-	}
+	harmless, rejected := map[string]int{}, map[string]int{}
 	all := filesOf(t, base)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		kind := name[strings.LastIndexByte(name, '.')+1:]
@@ -123,15 +117,13 @@ func flipEach(t *testing.T, clean bool) {
 				harmless[kind]++
 			case err != nil && len(err.Error()) > 20 && !strings.Contains(err.Error(), "BUG"):
 				rejected[kind]++
-			case err == nil && epoch == led && kind == "log" && len(values) >= sure && slices.Equal(values, want[:len(values)]):
-				cut++
 			default:
 				t.Errorf("%s, byte %d: epoch %d instead of %d, %d values of %d: %v", name, at, epoch, led, len(values), len(want), err)
 			}
 		}
 		t.Logf("%s: %d bytes", name, len(all[name]))
 	}
-	t.Logf("harmless %v, rejected %v, truncated as a torn write %d", harmless, rejected, cut)
+	t.Logf("harmless %v, rejected %v", harmless, rejected)
 	if rejected["log"] == 0 || rejected[hardStateName] != len(all[path.Join(metadataDir, hardStateName)]) || harmless["checkpoint"] == 0 {
 		t.Error("the directory lacks an expected file")
 	}

@@ -17,7 +17,7 @@ func (l *loader) buildTable(from position) (*entryTable, error) {
 	t := newEntryTable(from)
 	for end := l.d.log.EndOffset(); t.end < end; {
 		raw, err := l.d.readBatches(t.end, scanBytes, end)
-		if errors.Is(err, commitlog.ErrCorrupt) {
+		if errors.Is(err, commitlog.ErrCorrupt) || errors.Is(err, commitlog.ErrOffsetOutOfRange) {
 			return nil, fmt.Errorf("%w: %w", ErrLostEntries, err)
 		}
 		if err != nil {
@@ -40,6 +40,10 @@ func (l *loader) addBatches(t *entryTable, raw []byte) error {
 		}
 		if !batch.CheckCRC(b) {
 			return fmt.Errorf("%w: the batch at offset %d is corrupt", ErrLostEntries, h.BaseOffset)
+		}
+		// The CRC does not cover the epoch, but every leader begins with an empty entry.
+		if lastTerm > 0 && uint64(h.PartitionLeaderEpoch) > lastTerm && !isNoOp(b) {
+			return fmt.Errorf("%w: epoch %d cannot begin at offset %d", ErrLostEntries, h.PartitionLeaderEpoch, h.BaseOffset)
 		}
 		t.add(entryRef{base: h.BaseOffset, size: int32(len(b)), term: h.PartitionLeaderEpoch, crc: h.CRC}, h.NextOffset())
 		if !h.IsControl() {

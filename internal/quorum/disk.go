@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 
@@ -20,6 +21,8 @@ type disk struct {
 	log      *commitlog.Log
 	saved    hardState // current content of the file
 	hard     hardState // content to write at the next sync
+	mark     flushMark
+	markFile vfs.File // nil until the mark is first written
 	// commit is raft's commit index. It is copied to the hard state only after the entries up to it are synced, because
 	// until then the disk may hold conflicting entries at those indexes.
 	commit uint64
@@ -99,9 +102,12 @@ func (d *disk) append(entries []*raftpb.Entry, base int64) error {
 // maxKeptBuffer is the capacity of the largest buffer that is reused between appends.
 const maxKeptBuffer = 256 << 10
 
-// truncate removes a suffix that conflicts with the leader's log. It first lowers SyncedOffset, so that a crash does
-// not make the truncation look like data loss.
+// truncate removes a suffix that conflicts with the leader's log. It first lowers the flush mark and SyncedOffset, so that a
+// crash does not make the truncation look like data loss.
 func (d *disk) truncate(offset int64) error {
+	if err := d.lowerMark(offset); err != nil {
+		return err
+	}
 	if offset < d.saved.SyncedOffset {
 		if err := d.saveHardAt(offset); err != nil {
 			return err
@@ -124,8 +130,11 @@ func (d *disk) sync() error {
 		d.dirty = false
 	}
 	d.hard.Commit = d.commit
-	if !d.conf && d.log.RecoveryPoint()-d.saved.SyncedOffset < maxSyncedOffsetLag {
-		return nil
+	if synced := d.log.RecoveryPoint(); !d.conf && synced-d.saved.SyncedOffset < maxSyncedOffsetLag {
+		if synced <= flushedOffset(&d.saved, d.mark) {
+			return nil
+		}
+		return d.saveMark(synced)
 	}
 	// After a configuration change is stored, persist the commit index that covers the previous change. Otherwise,
 	// after a crash, the node could start an election with a configuration that is two changes old, whose majority need
@@ -134,8 +143,8 @@ func (d *disk) sync() error {
 	return d.saveHard()
 }
 
-// maxSyncedOffsetLag is the number of records by which SyncedOffset may trail the synced log. After a crash, corruption
-// in those records is indistinguishable from a torn write.
+// maxSyncedOffsetLag is the number of records by which SyncedOffset may trail the synced log. Only the flush mark covers
+// those records.
 const maxSyncedOffsetLag = 1000
 
 // saveHard writes the hard state, with the offset up to which the log is synced.
@@ -182,6 +191,9 @@ func (d *disk) restart(id SnapshotID) error {
 
 // beginAt truncates the log fully, makes it start at offset, and marks the restart as complete.
 func (d *disk) beginAt(offset int64) error {
+	if err := d.lowerMark(0); err != nil {
+		return err
+	}
 	if err := d.log.TruncateFullyAndStartAt(offset); err != nil {
 		return err
 	}
@@ -203,6 +215,9 @@ func (d *disk) close(clean bool) error {
 	}
 	if cerr := d.log.Close(clean && err == nil); err == nil {
 		err = cerr
+	}
+	if d.markFile != nil {
+		err = errors.Join(err, d.markFile.Close())
 	}
 	return err
 }

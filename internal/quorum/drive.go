@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"errors"
 	"fmt"
 	"runtime/debug"
 
@@ -36,7 +37,11 @@ func (q *Quorum) driveLocked(fn func() error) (err error) {
 		return ErrClosed
 	}
 	defer func() {
-		if r := recover(); r != nil {
+		r := recover()
+		if cause, ok := r.(error); ok && errors.Is(cause, ErrLostEntries) {
+			q.failLocked(cause)
+			err = q.failed
+		} else if r != nil {
 			q.log.Error("Quorum stopped: internal error", "err", r, "stack", string(debug.Stack()))
 			q.failLocked(fmt.Errorf("BUG: the metadata quorum: %v", r))
 			err = q.failed

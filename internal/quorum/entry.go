@@ -36,6 +36,11 @@ var noOpBatch = sync.OnceValue(func() []byte {
 	return b.Build(nil)
 })
 
+// isNoOp reports whether a batch stores an empty entry.
+func isNoOp(raw []byte) bool {
+	return bytes.Equal(raw[batch.HeaderSize:], noOpBatch()[batch.HeaderSize:])
+}
+
 // entryBatch returns the batch that stores the entry, with the offset and epoch unset. The caller must not modify it.
 // The result depends only on the entry, so that every voter stores the same bytes.
 func entryBatch(e *raftpb.Entry) ([]byte, error) {

@@ -45,16 +45,8 @@ func Import(fsys vfs.FS, dir string, in Imported) error {
 	if err := writeSnapshot(fsys, dir, header, in.Records); err != nil {
 		return err
 	}
-	entries, err := fsys.ReadDir(dir)
-	if err != nil {
+	if err := removeFilesExcept(fsys, dir, id.String(), KafkaStateName); err != nil {
 		return err
-	}
-	for _, e := range entries {
-		if name := e.Name(); !e.IsDir() && name != id.String() && name != KafkaStateName {
-			if err := fsys.Remove(filepath.Join(dir, name)); err != nil {
-				return err
-			}
-		}
 	}
 	// The loader starts the log at the snapshot, as it does after fetching one.
 	h := hardState{RaftID: in.Self.RaftID, DirectoryID: in.Self.DirectoryID, Term: uint64(id.Epoch), RestartOffset: id.EndOffset}

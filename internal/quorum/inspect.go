@@ -7,7 +7,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/vfs"
-	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // Stored describes the metadata log in a directory. It is the zero value if there is none.
@@ -27,6 +26,8 @@ type Stored struct {
 	LastEpoch                  int32
 	// Damage is the error that prevented Salvage from reading the whole log, or nil.
 	Damage error
+	// LostEndOffset is the offset that a damaged log is known to have reached. The records from EndOffset up to it are lost.
+	LostEndOffset int64
 
 	lastIndex uint64
 }
@@ -36,24 +37,6 @@ func (s Stored) Fresh() bool { return s.Term == 0 && !s.Rejoining }
 
 // Inspect reads the metadata log in dir without modifying any file. It returns the same errors as Open.
 func Inspect(fsys vfs.FS, dir string) (Stored, error) { return inspect(vfs.NewOverlay(fsys), dir, nil) }
-
-// Salvage is like Inspect, but also passes the latest snapshot and all later batches, committed or not, to o. If the
-// log is corrupt, it reads the intact prefix.
-func Salvage(fsys vfs.FS, dir string, o Observer) (Stored, error) {
-	s, damage := inspect(vfs.NewOverlay(fsys), dir, o)
-	if !errors.Is(damage, ErrLostEntries) && !errors.Is(damage, ErrDamagedState) {
-		return s, damage
-	}
-	// With a SyncedOffset of 0, the loader treats the corruption as a torn write.
-	overlay := vfs.NewOverlay(fsys)
-	old, _, _ := loadHardState(overlay, dir)
-	if err := (&hardState{RaftID: 1, DirectoryID: wire.UUID{1}, Term: maxTerm, Commit: old.Commit}).save(overlay, dir); err != nil {
-		return Stored{}, err
-	}
-	s, err := inspect(overlay, dir, o)
-	s.Term, s.Damage = max(old.Term, uint64(s.LastEpoch)), damage
-	return s, err
-}
 
 func inspect(overlay *vfs.Overlay, dir string, o Observer) (Stored, error) {
 	if err := FinishDiscard(overlay, dir); err != nil {

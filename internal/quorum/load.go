@@ -99,6 +99,13 @@ func (l *loader) loadHard() error {
 	}
 	l.found = found
 	l.d.saved, l.d.hard = h, h
+	if l.d.mark, err = loadFlushMark(l.o.FS, l.o.Dir); err != nil {
+		return err
+	}
+	if l.d.mark.term > h.Term {
+		return fmt.Errorf("%w: %s is missing or outdated, because this node has been in epoch %d",
+			ErrLostEntries, filepath.Join(l.o.Dir, hardStateName), l.d.mark.term)
+	}
 	return nil
 }
 
@@ -167,7 +174,7 @@ func (l *loader) openLog() error {
 			FDs: commitlog.NewFDCache(maxOpenFiles),
 		},
 		Config:         l.o.logConfig(),
-		RecoveryPoint:  l.d.saved.SyncedOffset,
+		RecoveryPoint:  flushedOffset(&l.d.saved, l.d.mark),
 		LogStartOffset: start,
 	})
 	if errors.Is(err, commitlog.ErrCorrupt) {
@@ -180,6 +187,10 @@ func (l *loader) openLog() error {
 	if !l.found && (log.EndOffset() > 0 || len(l.snaps) > 0) {
 		return fmt.Errorf("%s is missing although the metadata log ends at offset %d, so this node's votes are lost; %w",
 			filepath.Join(l.o.Dir, hardStateName), log.EndOffset(), ErrLostEntries)
+	}
+	if r := log.Recovered(); r.TruncatedBytes > 0 {
+		l.o.Logger.Warn("Removed an interrupted write from the end of the metadata log",
+			"offset", log.EndOffset(), "bytes", r.TruncatedBytes, "reason", r.TruncatedReason)
 	}
 	return log.Sync()
 }
@@ -259,8 +270,8 @@ func (l *loader) result(t *entryTable) (*loaded, error) {
 	if last.term > h.Term {
 		return nil, fmt.Errorf("%w: the log is in epoch %d, but %s is in epoch %d", ErrLostEntries, last.term, hardStateName, h.Term)
 	}
-	if end := l.d.log.EndOffset(); end < h.SyncedOffset {
-		return nil, fmt.Errorf("%w: the log ends at offset %d, but was synced up to offset %d", ErrLostEntries, end, h.SyncedOffset)
+	if end, flushed := l.d.log.EndOffset(), flushedOffset(&h, l.d.mark); end < flushed {
+		return nil, fmt.Errorf("%w: the log ends at offset %d, but was synced up to offset %d", ErrLostEntries, end, flushed)
 	}
 	st := &loaded{table: t, snapshots: l.snaps}
 	if n := len(l.snaps); n > 0 {

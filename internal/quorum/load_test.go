@@ -247,10 +247,11 @@ func TestSnapshotInsideTheLog(t *testing.T) {
 	for i := range uint64(5) {
 		m.Entries = append(m.Entries, entryOf(i+1, 1+i/3, raftpb.EntryNormal, dataBatch("a", "b")))
 	}
+	m.Entries[3].Data = nil // the first entry of an epoch is empty
 	if err := errors.Join(d.execute(appendWork{msg: m}), d.sync(), d.close(true)); err != nil {
 		t.Fatal(err)
 	}
-	header := snapshotHeader{ID: SnapshotID{EndOffset: 8, Epoch: 2}, Index: 4, Members: testMembers(1)}
+	header := snapshotHeader{ID: SnapshotID{EndOffset: 7, Epoch: 2}, Index: 4, Members: testMembers(1)}
 	if err := writeSnapshot(fs, metadataDir, header, adder("state")); err != nil {
 		t.Fatal(err)
 	}
@@ -261,7 +262,7 @@ func TestSnapshotInsideTheLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer q.Close()
-	if want := (position{index: 5, endOffset: 10, term: 2}); q.table.at(5) != want || q.table.firstIndex() != 1 || q.applied != 4 {
+	if want := (position{index: 5, endOffset: 9, term: 2}); q.table.at(5) != want || q.table.firstIndex() != 1 || q.applied != 4 {
 		t.Fatalf("the log is [%d, %d], applied %d", q.table.firstIndex(), q.table.lastIndex(), q.applied)
 	}
 }

@@ -138,7 +138,7 @@ func (q *Quorum) Read(from int64, fn func(offset int64, r shard.Record) error) (
 		from = snapshot.ID.EndOffset
 	}
 	for from < end {
-		raw, err := q.disk.readBatches(from, scanBytes, end)
+		raw, err := q.readCommitted(from, scanBytes, end)
 		if err != nil {
 			return 0, err
 		}

@@ -134,7 +134,7 @@ func (q *Quorum) feed(ob *observation) (fed bool, err error) {
 	case snapshot != nil:
 		return true, q.feedSnapshot(ob, snapshot)
 	}
-	raw, err := q.disk.readBatches(ob.next, scanBytes, end)
+	raw, err := q.readCommitted(ob.next, scanBytes, end)
 	if err != nil {
 		if q.supersededBySnapshot(ob.next) {
 			return true, nil

@@ -64,6 +64,8 @@ type Options struct {
 	// Rejoin means that the cluster already has a metadata log although this controller has none, so the controller must
 	// not take part in a first election.
 	Rejoin bool
+	// AwaitAllVoters forbids creating a new log until every voter has reported that it has none. Otherwise a majority is enough.
+	AwaitAllVoters bool
 
 	// Source, if set, makes this node an observer that fetches the committed log from Source instead of running raft.
 	// Voters may then be empty, and Role and Transport may be nil.

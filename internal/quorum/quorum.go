@@ -81,7 +81,7 @@ type Quorum struct {
 	snapshots          []snapshotHeader // complete snapshots, oldest first
 	bytesSinceSnapshot int64            // bytes applied since the newest snapshot
 	obsoleteSnapshots  []snapshotHeader // snapshots whose files can be deleted
-	pins               int              // number of readers that prevent log deletion
+	pins               int              // number of readers that prevent the deletion of segments and snapshots
 	transferDone       chan struct{}    // closed when the leadership transfer succeeds or fails
 	transferTarget     uint64           // raft ID of the leadership transfer's target
 	stats              metricsState

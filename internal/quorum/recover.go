@@ -44,7 +44,7 @@ func Recover(fsys vfs.FS, dir string, r Recovery) (SnapshotID, error) {
 	}
 	slices.SortFunc(ms, byRaftID)
 	header := snapshotHeader{
-		ID:    SnapshotID{EndOffset: r.Old.EndOffset + RecoveryOffsetGap, Epoch: int32(term)},
+		ID:    SnapshotID{EndOffset: max(r.Old.EndOffset, r.Old.LostEndOffset) + RecoveryOffsetGap, Epoch: int32(term)},
 		Index: r.Old.lastIndex + RecoveryOffsetGap, LastTimestampMs: sched.WallMs(sched.SystemClock{}),
 		Members: ms, Mode: Mode{Dynamic: r.Dynamic, Recoveries: r.Old.Mode.Recoveries + 1},
 	}
@@ -62,22 +62,14 @@ func Recover(fsys vfs.FS, dir string, r Recovery) (SnapshotID, error) {
 	if err := publishPart(fsys, dir, header.ID); err != nil {
 		return SnapshotID{}, err
 	}
+	// The old segments may be too damaged to open, and the old snapshots must never serve as a fallback for the new one.
+	if err := removeFilesExcept(fsys, dir, header.ID.String(), SnapshotID{}.String(), hardStateName); err != nil {
+		return SnapshotID{}, err
+	}
 	d, _, err := tryDisk(&Options{FS: fsys, Dir: dir, RaftID: h.RaftID, DirectoryID: h.DirectoryID,
 		Clock: sched.SystemClock{}, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return SnapshotID{}, err
 	}
-	return header.ID, errors.Join(d.close(true), removeSnapshotsBefore(fsys, dir, header.ID))
-}
-
-// removeSnapshotsBefore deletes the snapshots of the old history, so that they cannot be used as a fallback if the new
-// one is corrupt.
-func removeSnapshotsBefore(fsys vfs.FS, dir string, id SnapshotID) error {
-	ids, err := listSnapshots(fsys, dir)
-	for _, old := range ids {
-		if old != id {
-			err = errors.Join(err, fsys.Remove(filepath.Join(dir, old.String())))
-		}
-	}
-	return errors.Join(err, fsys.SyncDir(dir))
+	return header.ID, errors.Join(d.close(true), fsys.SyncDir(dir))
 }

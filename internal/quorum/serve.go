@@ -43,7 +43,7 @@ func (q *Quorum) FetchCommitted(offset int64, lastEpoch int32, maxBytes int) (Co
 		return c, nil
 	}
 	var err error
-	c.Batches, err = q.disk.readBatches(offset, maxBytes, c.HighWatermark)
+	c.Batches, err = q.readCommitted(offset, maxBytes, c.HighWatermark)
 	return c, err
 }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"slices"
 
@@ -88,7 +89,7 @@ func (q *Quorum) snapshotHeaderAt(id SnapshotID) (*snapshotHeader, error) {
 	q.pins++
 	q.mu.Unlock()
 	defer q.unpin()
-	raw, err := q.disk.readBatches(from, batch.HeaderSize, p.endOffset)
+	raw, err := q.readCommitted(from, batch.HeaderSize, p.endOffset)
 	if err != nil {
 		return nil, err
 	}
@@ -110,8 +111,11 @@ func (q *Quorum) adoptSnapshot(header *snapshotHeader) error {
 		q.obsoleteSnapshots = append(q.obsoleteSnapshots, q.snapshots[:n]...)
 		q.snapshots = q.snapshots[n:]
 	}
-	old := q.obsoleteSnapshots
-	q.obsoleteSnapshots = nil
+	// A reader with a pin may have chosen a snapshot that it has not opened yet.
+	var old []snapshotHeader
+	if q.pins == 0 {
+		old, q.obsoleteSnapshots = q.obsoleteSnapshots, nil
+	}
 	q.bytesSinceSnapshot = q.table.bytes(header.Index+1, q.applied)
 	oldest := q.snapshots[0].position()
 	// If a reader holds a pin, the log is left for the next snapshot to delete. Otherwise the table is shortened before the
@@ -123,7 +127,7 @@ func (q *Quorum) adoptSnapshot(header *snapshotHeader) error {
 	}
 	q.mu.Unlock()
 	for _, h := range old {
-		if err := q.opts.FS.Remove(filepath.Join(q.opts.Dir, h.ID.String())); err != nil {
+		if err := q.opts.FS.Remove(filepath.Join(q.opts.Dir, h.ID.String())); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("failed to remove metadata snapshot: %w", err)
 		}
 	}
@@ -157,6 +161,11 @@ func (q *Quorum) Snapshots() []SnapshotID {
 func (q *Quorum) ReadSnapshot(id SnapshotID, position int64, maxBytes int) (part []byte, size int64, err error) {
 	if !q.hasSnapshot(id) {
 		return nil, 0, ErrSnapshotNotFound
+	}
+	if position == 0 {
+		if err := q.verifySnapshot(id); err != nil {
+			return nil, 0, err
+		}
 	}
 	r, err := openSnapshot(q.opts.FS, filepath.Join(q.opts.Dir, id.String()), id)
 	if err != nil {

@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/brolga-io/brolga/internal/batch"
@@ -58,6 +59,9 @@ func (s *storage) Entries(lo, hi, maxSize uint64) ([]*raftpb.Entry, error) {
 		}
 		var err error
 		if out, err = s.readEntries(out, i, min(hi, max(s.table.cacheFirst, i+1))); err != nil {
+			if !errors.Is(err, raft.ErrCompacted) {
+				err = fmt.Errorf("%w: %w", ErrLostEntries, err) // raft panics with it, and drive stops the quorum
+			}
 			return nil, err
 		}
 	}

@@ -344,6 +344,13 @@ func (q *Quorum) evaluateFreshLocked(responses []response, t surveyResult) {
 	case len(t.agreeing)+1 == voters:
 		q.survey.unverified = false
 		q.releaseInTurnLocked(t)
+	case q.opts.AwaitAllVoters:
+		missing := slices.DeleteFunc(NodeIDs(q.members), func(id int32) bool {
+			return id == q.opts.NodeID || slices.ContainsFunc(t.agreeing, func(r response) bool { return r.NodeID == id })
+		})
+		q.logWaitLocked(fmt.Sprintf("This node has no metadata log and is waiting for the controllers %v, which may have one. If the "+
+			"cluster has run before, mount this node's volume and restart it. If the cluster is new, start all voters, or set "+
+			"controller.quorum.first.start.voters=majority on the running ones for the first start", missing))
 	case q.opts.Clock.Now().Sub(q.survey.began) >= firstStartTimeout &&
 		!slices.ContainsFunc(t.agreeing, func(r response) bool { return r.member.RaftID < q.opts.RaftID }):
 		q.log.Warn("Creating a new metadata log although some voters are unreachable", "responding", len(responses)+1, "voters", voters)

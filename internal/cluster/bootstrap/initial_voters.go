@@ -30,7 +30,8 @@ func FormattedVoters(fsys vfs.FS, metadataDir string) ([]quorum.Member, error) {
 	}
 	voters, err := decodeVoters(data)
 	if err != nil {
-		return nil, fmt.Errorf("failed to decode %s: %w", path, err)
+		return nil, fmt.Errorf("failed to decode %s: %w. The file lists the initial controllers: restore it, or format an empty "+
+			"directory with the original kafka-storage format options and copy the file from there", path, err)
 	}
 	return voters, nil
 }

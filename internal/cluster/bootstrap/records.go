@@ -62,7 +62,8 @@ func formattedRecords(fsys vfs.FS, dir string) ([]wire.Record, error) {
 		return r.Err()
 	})
 	if err != nil {
-		return nil, fmt.Errorf("failed to decode %s: %w", path, err)
+		return nil, fmt.Errorf("failed to decode %s: %w. The file is needed only to create a cluster: delete it if the cluster has run "+
+			"before, and otherwise empty the directory and format it again", path, err)
 	}
 	return records, nil
 }

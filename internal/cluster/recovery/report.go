@@ -53,6 +53,12 @@ func (s *survivor) report(w io.Writer) {
 	if s.stored.Damage != nil {
 		fmt.Fprintf(w, "  - The log is corrupt, so only its intact prefix is used: %v\n", s.stored.Damage)
 	}
+	if from, to := s.stored.EndOffset, s.stored.LostEndOffset; to > from {
+		fmt.Fprintf(w, "  - The metadata records at offsets %d to %d.\n", from, to-1)
+	}
+	if image.Feature(metadata.MetadataVersion) == 0 {
+		fmt.Fprintln(w, "  - ALL metadata, because the beginning of the log is lost. Prefer a backup or a broker's copy, if there is one.")
+	}
 	if s.stored.Rejoining {
 		fmt.Fprintln(w, "  - This controller had not finished copying the log. Prefer another survivor, or a broker's copy.")
 	}

@@ -69,8 +69,11 @@ func (s *survivor) read() (err error) {
 	if s.stored, err = quorum.Salvage(s.fs, s.dir, &s.replay); err != nil {
 		return fmt.Errorf("Failed to read the metadata log in %s: %w", s.dir, err)
 	}
-	if s.replay.image.Feature(metadata.MetadataVersion) == 0 {
-		return fmt.Errorf("%s contains no metadata: run the command on a controller that still has its data", s.dir)
+	// The only voter has no other controller to turn to, so its operator may accept even the loss of everything.
+	lastResort := s.stored.Damage != nil && (s.cfg.IsStandalone() || len(s.cfg.Voters()) == 1)
+	if s.replay.image.Feature(metadata.MetadataVersion) == 0 && !lastResort {
+		return fmt.Errorf("%s contains no metadata: run the command on a controller that still has its data, or copy that "+
+			"directory from a stopped broker or a backup first", s.dir)
 	}
 	formatted, err := bootstrap.FormattedVoters(s.fs, s.cfg.MetadataLogDir())
 	if s.members = s.stored.Members; s.members == nil {

@@ -43,6 +43,8 @@ type Options struct {
 	Signals chan os.Signal
 	// Levels maps loggers to their levels: TRACE, DEBUG, INFO, WARN, ERROR or FATAL. "root" sets the default.
 	Levels map[string]string
+	// AutoFormatted is passed to node.Options.
+	AutoFormatted bool
 }
 
 // RunWith is Run with Options.
@@ -74,7 +76,7 @@ func serve(cfg *config.Static, s Options, logTo, stderr io.Writer, ready func(*i
 	}
 	signal.Notify(s.Signals, syscall.SIGTERM, syscall.SIGINT)
 	defer signal.Stop(s.Signals)
-	o := node.Options{Log: log, Listen: s.Listen, ClusterID: strings.TrimSpace(os.Getenv("CLUSTER_ID"))}
+	o := node.Options{Log: log, Listen: s.Listen, ClusterID: strings.TrimSpace(os.Getenv("CLUSTER_ID")), AutoFormatted: s.AutoFormatted}
 	o.Space = diskspace.FromEnv(os.Getenv, func(message string) { log.Warn(message) })
 	stopFaults, err := enableFaults(os.Getenv(faultsVariable), &o)
 	if err != nil {
