@@ -63,7 +63,7 @@ smoke: build
 ## nightly: run everything that is too slow for CI; each part is also a target
 nightly:
 	$(MAKE) deps
-	$(MAKE) deps DEPS="apps brokers compose helm release"
+	$(MAKE) deps DEPS="apps brokers compose helm release versions"
 	$(MAKE) -j 1 --keep-going $(NIGHTLY)
 
 ## test-full: run make test with full matrices instead of samples

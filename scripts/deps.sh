@@ -17,6 +17,7 @@
 #   s3        MinIO in bin/tools/s3; needs micromamba
 #   compose   Compose v2, for deploy/zookeeper-era; SeaweedFS in bin/tools/seaweedfs (make nightly only)
 #   brokers   Kafka 3.3 and 3.9, for test/takeover; a tiered storage plug-in for Kafka (make nightly only)
+#   versions  the client releases in test/compat/releases.txt; needs micromamba (make nightly only)
 #   release   docker; GoReleaser in bin/tools; qemu-user (make nightly only)
 #   apps      Spring Kafka, MirrorMaker 2 and Flink in test/apps/java/target (make nightly only)
 #   helm      Helm, a Kubernetes control plane and promtool in bin/tools/helm; needs micromamba (make nightly only)
@@ -179,6 +180,32 @@ conda_packages() { # directory package…
 conda_tool() { once "$root/bin/tools/$1/.stamp" "$2" conda_packages "$root/bin/tools/$1" "$2"; } # directory package
 
 install_s3() { conda_tool s3 minio-server=2025.01.20; }
+
+java_release() { # version source…
+  local version=$1
+  shift
+  rm -rf "java/target/java-$version"
+  mvn -q -B -Dstyle.color=never -f java/pom.xml -P old "-Dold.version=$version" dependency:copy-dependencies -DincludeScope=runtime \
+    "-DoutputDirectory=target/java-$version"
+  classes java "java-$version" "$@"
+}
+
+# The binding's wheels contain the librdkafka of the same version. The older ones do not exist for recent versions of Python.
+install_versions() {
+  local family version sources
+  program mvn maven
+  program javac default-jdk-headless
+  conda_tool python python=3.11
+  read -ra sources <<<"${programs[old]}"
+  while read -r -u 3 family version; do
+    if [ "$family" = java ]; then
+      once "java/target/java-$version.stamp" "$(digest java/pom.xml "${sources[@]}")" java_release "$version" "${sources[@]}"
+    else
+      once "python/target/$version.stamp" "$version" "$root/bin/tools/python/bin/python" -m pip install -q --disable-pip-version-check \
+        --only-binary :all: --upgrade --target "python/target/$version" "confluent-kafka==$version"
+    fi
+  done 3<releases.txt
+}
 
 install_compose() {
   "$root/scripts/docker.sh" compose

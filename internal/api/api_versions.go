@@ -106,6 +106,9 @@ func (a *API) servedVersions(c *Call) []wire.ApiVersionsResponseApiVersion {
 		if !r.listeners.Has(kind) || key >= wire.PrivateAPIKeys && !node && !(admin && forTools) {
 			continue
 		}
+		if isTelemetryAPI(key) && (a.Telemetry == nil || !a.Telemetry.Advertised()) {
+			continue
+		}
 		v := wire.ApiVersionsResponseApiVersion{ApiKey: key, MinVersion: r.min, MaxVersion: r.max}
 		if r.servedBy != servedLocally {
 			// The active controller handles this API and may run a different release.

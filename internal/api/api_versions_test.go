@@ -7,10 +7,10 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// brokerRows returns the APIs that brokers offer to clients.
+// brokerRows returns the APIs that brokers offer to clients by default.
 func brokerRows() (rows []row) {
 	for _, r := range table() {
-		if api, _ := wire.LookupAPI(r.key); api.Listeners.Has(wire.BrokerListener) && r.key < wire.PrivateAPIKeys {
+		if api, _ := wire.LookupAPI(r.key); api.Listeners.Has(wire.BrokerListener) && r.key < wire.PrivateAPIKeys && !isTelemetryAPI(r.key) {
 			rows = append(rows, r)
 		}
 	}

@@ -90,7 +90,7 @@ func table() []row {
 		{69, 0, 1, servedLocally, typed(authorized(authorizeConsumerGroupDescribe, (*API).consumerGroupDescribe))},
 		{70, 0, 0, servedLocally, typed(onCluster(auth.ClusterAction, (*API).controllerRegistration))},
 		{71, 0, 0, servedLocally, typed((*API).getTelemetrySubscriptions)},
-		{72, 0, 0, servedLocally, typed((*API).pushTelemetry)},
+		{72, 0, 0, servedLocally, allowNullMetrics(typed((*API).pushTelemetry))},
 		{73, 0, 0, servedLocally, typed(onCluster(auth.ClusterAction, (*API).assignReplicasToDirs))},
 		{74, 0, 1, servedLocally, typed(onCluster(auth.DescribeConfigs, (*API).listConfigResources))},
 		{75, 0, 0, servedLocally, typed(authorized(authorizeDescribeTopicPartitions, (*API).describeTopicPartitions))},

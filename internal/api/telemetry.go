@@ -1,10 +1,12 @@
 package api
 
 // GetTelemetrySubscriptions (key 71) and PushTelemetry (key 72), version 0 (KIP-714). The logic is in package telemetry.
-// As in Kafka, they need no permission. Unlike Kafka, the broker advertises them without a plug-in.
+// As in Kafka, they need no permission. They are served even while they are not advertised, because a connection may be older than
+// the deletion of the last subscription.
 
 import (
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/telemetry"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -14,6 +16,25 @@ func (a *API) getTelemetrySubscriptions(c *Call, req *wire.GetTelemetrySubscript
 		return &wire.GetTelemetrySubscriptionsResponse{ErrorCode: wire.UnsupportedVersion}
 	}
 	return a.Telemetry.GetSubscriptions(&stateOf(c.Conn).telemetry, c.telemetryClient(), req)
+}
+
+func isTelemetryAPI(key int16) bool {
+	return key == wire.APIKeyGetTelemetrySubscriptions || key == wire.APIKeyPushTelemetry
+}
+
+// allowNullMetrics reads a null payload of PushTelemetry as an empty one. The protocol does not allow it, but librdkafka up to
+// 2.10.0 sends it if none of its metrics match the subscription (librdkafka issue 5106).
+func allowNullMetrics(next handler) handler {
+	const lengthAt = 22 // after the instance ID, the subscription ID, the terminating flag and the codec
+	const null, empty = 0, 1
+	return func(a *API, c *Call, r *wire.Reader, out *server.Response) error {
+		body := r.Rest()
+		if len(body) > lengthAt && body[lengthAt] == null {
+			body[lengthAt] = empty
+		}
+		r.Reset(body)
+		return next(a, c, r, out)
+	}
 }
 
 func (a *API) pushTelemetry(c *Call, req *wire.PushTelemetryRequest) *wire.PushTelemetryResponse {

@@ -49,17 +49,13 @@ func (r *replay) compare(t *testing.T, path string, s step, out output) {
 	}
 }
 
-// withoutUnsupportedAPIs applies the flags unsupported:, unlisted: and builtin: to a recorded list of API versions.
+// withoutUnsupportedAPIs applies the flags unsupported: and unlisted: to a recorded list of API versions.
 func withoutUnsupportedAPIs(recorded string, flags []string) string {
 	for _, flag := range flags {
 		kind, apis, _ := strings.Cut(flag, ":")
 		if with, ok := map[string]string{"unsupported": "${1}UNSUPPORTED${2}", "unlisted": ""}[kind]; ok {
 			line := regexp.MustCompile(`(\t(?:` + strings.ReplaceAll(apis, ",", "|") + `)\(\d+\): ).*\](,?\n)`)
 			recorded = line.ReplaceAllString(recorded, with)
-		}
-		if kind == "builtin" {
-			line := regexp.MustCompile(`(\t(?:` + strings.ReplaceAll(apis, ",", "|") + `)\(\d+\): )UNSUPPORTED`)
-			recorded = line.ReplaceAllString(recorded, "${1}0 [usable: 0]")
 		}
 	}
 	return recorded

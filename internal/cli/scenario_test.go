@@ -40,7 +40,6 @@ import (
 //
 //	unsupported:API,…  these APIs are listed as UNSUPPORTED
 //	unlisted:API,…     these APIs are not listed; the tool omits unsupported APIs that only controllers use
-//	builtin:API,…      these APIs have version 0, although Kafka lists them as UNSUPPORTED unless it has a plug-in
 type step struct {
 	verb  string
 	name  string

@@ -116,6 +116,8 @@ var brolgaKeys = []Def{
 		Doc: "Secret access key that belongs to storage.s3.access.key.id."},
 	{Name: "storage.url", Type: String, Null: true, Importance: High, Own: true,
 		Doc: "Object store for tiered storage and backups, the same on all brokers: s3://bucket/prefix or file:///directory."},
+	{Name: "telemetry.enable", Type: Boolean, Default: "false", Importance: Low, Own: true,
+		Doc: "Whether to offer the client telemetry APIs (KIP-714) even without a subscription, so that running clients notice the first one."},
 	{Name: "telemetry.max.series", Type: Int, Default: "50000", Rule: Rule{Kind: AtLeast, Min: 100}, Importance: Low, Own: true,
 		Doc: "Maximum number of series pushed by clients (KIP-714) that a broker holds and exposes on /metrics."},
 }

@@ -15,7 +15,7 @@ import (
 
 // Options configures a Manager. All fields are required.
 type Options struct {
-	// Config provides telemetry.max.bytes and telemetry.max.series.
+	// Config provides telemetry.enable, telemetry.max.bytes and telemetry.max.series.
 	Config *config.Static
 	// Image returns the newest metadata, which contains the subscriptions.
 	Image func() *metadata.Image
@@ -53,6 +53,15 @@ func New(o Options) *Manager {
 	o.Metrics.Usage.Set(m.usage)
 	o.Metrics.Series.Set(m.allSeries)
 	return m
+}
+
+// Advertised reports whether clients should be offered the telemetry APIs. By default they are not until a subscription exists,
+// because merely asking for subscriptions can make some Java clients send records to the wrong broker (KAFKA-20393).
+func (m *Manager) Advertised() bool {
+	for range m.o.Image().ConfigsOfType(metadata.ClientMetricsResource) {
+		return true
+	}
+	return m.o.Config.Bool("telemetry.enable")
 }
 
 // Session is the telemetry state of a connection. The zero value is ready to use. Its requests must not overlap.
@@ -152,7 +161,9 @@ func (m *Manager) GetSubscriptions(
 	return &wire.GetTelemetrySubscriptionsResponse{
 		ClientInstanceId: id, SubscriptionId: in.assignment.id, RequestedMetrics: in.assignment.prefixes,
 		PushIntervalMs: in.assignment.intervalMs, TelemetryMaxBytes: int32(m.maxBytes), DeltaTemporality: true,
-		AcceptedCompressionTypes: []int8{int8(batch.Zstd), int8(batch.LZ4), int8(batch.Gzip), int8(batch.Snappy)},
+		// Offering a codec aborts librdkafka 2.5.0 if none of its metrics match (librdkafka issue 4833), and fails Java 3.8 to 4.0.0
+		// if it cannot load the native library (KAFKA-19506). Bindings report their own names and versions, so no client is offered one.
+		AcceptedCompressionTypes: []int8{},
 	}
 }
 

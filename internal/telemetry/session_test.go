@@ -21,3 +21,22 @@ func TestInstancesDoNotRetainClosedConnections(t *testing.T) {
 	}
 	f.checkAccounting()
 }
+
+func TestAdvertisedOnlyIfEnabledOrSubscribed(t *testing.T) {
+	for enabled, settings := range map[bool][]string{false: nil, true: {"telemetry.enable=true"}} {
+		f := newFixture(t, settings...)
+		if !f.Advertised() {
+			t.Errorf("%v: not advertised with a subscription", settings)
+		}
+		f.configure("all", "metrics", "", "interval.ms", "")
+		if f.Advertised() != enabled {
+			t.Errorf("%v: Advertised is %v without a subscription", settings, !enabled)
+		}
+	}
+}
+
+func TestNoCodecIsOffered(t *testing.T) {
+	if codecs := newFixture(t).connect("a").sub.AcceptedCompressionTypes; len(codecs) > 0 {
+		t.Errorf("the codecs %v are offered", codecs)
+	}
+}

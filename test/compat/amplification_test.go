@@ -114,7 +114,7 @@ type attackedNode struct {
 func startAttackedNode(t *testing.T) *attackedNode {
 	console := fmt.Sprintf("http://127.0.0.1:%d", harness.FreePort(t))
 	b := harness.Start(t, "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS",
-		"console.listener="+console, "console.allow.anonymous=true")
+		"console.listener="+console, "console.allow.anonymous=true", "telemetry.enable=true")
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.Address), kgo.DefaultProduceTopic("normal"),
 		kgo.DisableIdempotentWrite(), // an idempotent producer ignores its deadline, and would hang if the node exited
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.ZstdCompression()), kgo.ProducerBatchMaxBytes(16<<20))

@@ -12,7 +12,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/wire"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -43,13 +42,6 @@ func recordedAPIVersions(t *testing.T) map[int16]versionRange {
 func TestAPIVersionsMatchKafka(t *testing.T) {
 	t.Parallel()
 	want := recordedAPIVersions(t)
-	if !harness.Kafka() {
-		// Kafka offers these only if a metrics reporter plugin is installed.
-		for _, key := range []int16{wire.APIKeyGetTelemetrySubscriptions, wire.APIKeyPushTelemetry} {
-			a, _ := wire.LookupAPI(key)
-			want[key] = versionRange{a.MinVersion, a.MaxVersion}
-		}
-	}
 	resp, err := kmsg.NewPtrApiVersionsRequest().RequestWith(t.Context(), harness.NewFranz(t, harness.Start(t).Address))
 	if err != nil {
 		t.Fatal(err)

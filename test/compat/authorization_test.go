@@ -249,9 +249,6 @@ func servedToClients(t *testing.T) ([]int16, *kversion.Versions) {
 		if k.ApiKey == 17 || k.ApiKey == 18 || k.ApiKey == 36 {
 			continue
 		}
-		if k.ApiKey == 71 || k.ApiKey == 72 {
-			continue // client telemetry needs no permission, and Kafka advertises it only with a plug-in
-		}
 		keys = append(keys, k.ApiKey)
 		oldest.SetMaxKeyVersion(k.ApiKey, k.MinVersion)
 		if k.ApiKey == 0 {

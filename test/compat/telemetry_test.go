@@ -57,7 +57,9 @@ func pushTelemetry(c *rawConn, sub *wire.GetTelemetrySubscriptionsResponse, chan
 func TestTelemetryProtocol(t *testing.T) {
 	t.Parallel()
 	settings := []string{"telemetry.max.bytes=1000"}
+	var codecs []int8
 	if harness.Kafka() {
+		codecs = []int8{4, 3, 1, 2}
 		settings = append(settings, "metric.reporters=TelemetryPlugin")
 	}
 	b := harness.Start(t, settings...)
@@ -65,7 +67,7 @@ func TestTelemetryProtocol(t *testing.T) {
 
 	idle := getSubscriptions(c, wire.UUID{})
 	if idle.ErrorCode != wire.None || idle.ClientInstanceId.IsZero() || len(idle.RequestedMetrics) > 0 || idle.PushIntervalMs != 300_000 ||
-		!idle.DeltaTemporality || idle.TelemetryMaxBytes != 1000 || !slices.Equal(idle.AcceptedCompressionTypes, []int8{4, 3, 1, 2}) {
+		!idle.DeltaTemporality || idle.TelemetryMaxBytes != 1000 || !slices.Equal(idle.AcceptedCompressionTypes, codecs) {
 		t.Errorf("without a subscription: %+v", idle)
 	}
 	again := getSubscriptions(c, idle.ClientInstanceId)

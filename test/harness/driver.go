@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"fmt"
+	"os"
 	"os/exec"
 	"strconv"
 	"strings"
@@ -55,6 +56,31 @@ func Librdkafka() Client {
 		script := file(t, "python/driver.py", "the Python driver")
 		return exec.CommandContext(context.WithoutCancel(t.Context()), python, append([]string{script}, args...)...)
 	}}
+}
+
+// Releases returns the earlier releases of the Java client and of librdkafka that test/compat/releases.txt lists.
+func Releases(t testing.TB) (clients []Client) {
+	t.Helper()
+	list, err := os.ReadFile(file(t, "releases.txt", "the list of client releases"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(list)) {
+		family, version, _ := strings.Cut(strings.TrimSpace(line), " ")
+		name := family + "-" + version
+		if family == "java" {
+			clients = append(clients, javaDriver(name, name))
+			continue
+		}
+		clients = append(clients, driver{name, func(t testing.TB, args ...string) *exec.Cmd {
+			python := file(t, "../../bin/tools/python/bin/python", "Python (DEPS=versions)")
+			script := file(t, "python/driver.py", "the Python driver")
+			cmd := exec.CommandContext(context.WithoutCancel(t.Context()), python, append([]string{script}, args...)...)
+			cmd.Env = append(cmd.Environ(), "PYTHONPATH="+file(t, "python/target/"+version, name+" (DEPS=versions)"))
+			return cmd
+		}})
+	}
+	return clients
 }
 
 // KafkaJS returns kafkajs, running on Node.js.

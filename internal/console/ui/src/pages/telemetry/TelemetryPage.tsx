@@ -68,7 +68,7 @@ export default function TelemetryPage() {
 function emptyText(t: Telemetry, search: string): string {
   if (search) return "No clients match the search.";
   if (t.subscriptions.length === 0) return "Clients push metrics only if a subscription requests them.";
-  return "No clients yet. A client that is already running can take five minutes to notice a new subscription.";
+  return "No clients yet. A running client can take five minutes to notice a subscription, and may need a restart for the first one.";
 }
 
 function lastPush(c: TelemetryClient): string {
