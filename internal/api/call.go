@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/telemetry"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -103,6 +104,7 @@ type connState struct {
 	hasProduced    bool // a Produce request has been received
 	prepaid        bool // the next Produce request has already been charged
 	fetchThrottled bool // the last fetch was throttled
+	fetchTurns     replica.Turns
 }
 
 func stateOf(c *server.Conn) *connState { return c.State.(*connState) }

@@ -90,7 +90,7 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		})
 	}
 	if limited != nil {
-		f.fetch.Throttle(limited.admit)
+		f.fetch.Throttle(limited.admit, &stateOf(c.Conn).fetchTurns)
 		defer limited.end(out)
 	}
 	f.fetch.Run(c.Conn.Stopping())

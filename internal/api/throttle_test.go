@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -163,6 +164,48 @@ func TestConsumerRate(t *testing.T) {
 				t.Errorf("reconnect %v: the rate is %.3f of the quota", reconnect, ratio)
 			}
 		})
+	}
+}
+
+// TestThrottledPartitionsTakeTurns uses batches of which the second partition's fit into what the first leaves of a response.
+func TestThrottledPartitionsTakeTurns(t *testing.T) {
+	for _, client := range []string{"rotating", "fixed", "session"} {
+		for _, sizes := range [][]int{{4500, 4500}, {4500, 200}} {
+			withQuotas(t, func(t *testing.T, b *dataBroker) {
+				c := b.client()
+				for i := range 60 {
+					c.roundTrip(produceTo("t", int32(i%2), 1, batchOfSize(sizes[i%2])), 12, &wire.ProduceResponse{})
+				}
+				session := c.session(12, 0, 1).SessionId
+				b.setQuota(quota.Fetch, 20_000)
+				req := fetchFrom("t", 0, 0)
+				parts := append(req.Topics[0].Partitions, fetchFrom("t", 1, 0).Topics[0].Partitions...)
+				req.Topics[0].Partitions = parts
+				var read [2]int
+				for i := range int32(100) {
+					switch client {
+					case "rotating":
+						slices.Reverse(parts)
+					case "session":
+						req = nextFetch(session, i+1)
+					}
+					var resp wire.FetchResponse
+					c.roundTrip(req, 12, &resp)
+					if i < 20 || len(resp.Responses) == 0 {
+						continue // the burst, or a withheld response
+					}
+					for j, p := range resp.Responses[0].Partitions {
+						read[p.PartitionIndex] += len(p.Records)
+						if client != "session" && p.PartitionIndex != parts[j].Partition {
+							t.Fatal("the response is not in the order of the request")
+						}
+					}
+				}
+				if 3*min(read[0], read[1]) <= read[0]+read[1] {
+					t.Errorf("%s, batches of %v: the partitions returned %v bytes", client, sizes, read)
+				}
+			})
+		}
 	}
 }
 

@@ -28,6 +28,7 @@ type Fetch struct {
 	maybeFenced   bool                    // this broker may have been fenced, so it rejects clients
 	mayRead       func(topic string) bool // nil allows all topics
 	admit         func(bytes int) bool    // nil admits every response
+	turns         *Turns                  // set together with admit
 	incremental   bool
 	minBytes      int
 	maxBytes      int
@@ -95,8 +96,13 @@ func (s *Set) BeginFetch(img *metadata.Image, version int16, req *wire.FetchRequ
 func (f *Fetch) Restrict(mayRead func(topic string) bool) { f.mayRead = mayRead }
 
 // Throttle makes Run ask admit whether a consumer may receive the bytes of records that it has read. If not, the response is
-// empty and the session is unchanged, so that the next fetch reports the same partitions.
-func (f *Fetch) Throttle(admit func(bytes int) bool) { f.admit = admit }
+// empty and the session is unchanged, so that the next fetch reports the same partitions. turns belongs to the connection.
+func (f *Fetch) Throttle(admit func(bytes int) bool, turns *Turns) {
+	f.admit, f.turns = admit, turns
+	if f.session == nil {
+		f.readInTurn()
+	}
+}
 
 // withhold empties the response. Clients do not expect an empty full response to start a session.
 func (f *Fetch) withhold() {
@@ -210,7 +216,7 @@ func (f *Fetch) Finish(nowMs int64) {
 	f.img = nil
 	f.list = partList{}
 	f.mayRead = nil
-	f.admit = nil
+	f.admit, f.turns = nil, nil
 	clear(f.entries)
 	f.entries = f.entries[:0]
 	if cap(f.requested) > keepParts || cap(f.Results) > keepParts {

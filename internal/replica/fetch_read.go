@@ -200,8 +200,13 @@ func (f *Fetch) topicName(fp *FetchPart, p *Partition) string {
 // keepReported drops the results that an incremental response omits, and updates the session.
 func (f *Fetch) keepReported() {
 	if f.session == nil {
+		if f.turns != nil {
+			f.endTurns()
+			f.restoreOrder()
+		}
 		return
 	}
+	f.endTurns()
 	kept := f.Results[:0]
 	for i := range f.Results {
 		r := &f.Results[i]

@@ -111,8 +111,7 @@ func (s *Session) end() {
 	}
 }
 
-// report reports whether an incremental response must include the partition, and records the values sent. Partitions
-// that return records move to the end of the list, so that a small response limit does not starve the others.
+// report reports whether an incremental response must include the partition, and records the values sent.
 func (s *Session) report(r *FetchResult) bool {
 	fp := r.Part
 	if r.Err != nil {
@@ -121,9 +120,5 @@ func (s *Session) report(r *FetchResult) bool {
 	}
 	changed := fp.sentWatermark != r.HighWatermark || fp.sentLogStart != r.LogStart
 	fp.sentWatermark, fp.sentLogStart = r.HighWatermark, r.LogStart
-	if r.Bytes > 0 && s.feed == nil {
-		s.list.remove(fp)
-		s.pushBack(fp)
-	}
 	return changed || r.Bytes > 0 || r.Diverging || r.Preferred != noReplica
 }

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -96,4 +97,42 @@ func TestFollowerThrottleDoesNotDelayInSyncReplicas(t *testing.T) {
 			t.Errorf("five records took %v", took)
 		}
 	}, 1, 2)
+}
+
+// TestThrottledReplicasAllMakeProgress copies partitions that share a throttle, between one or several pairs of brokers.
+func TestThrottledReplicasAllMakeProgress(t *testing.T) {
+	for _, sides := range [][]string{{"leader"}, {"follower"}, {"leader", "follower"}} {
+		for _, pairs := range [][2][2]int32{{{1, 2}, {1, 2}}, {{1, 2}, {1, 3}}, {{1, 3}, {2, 3}}} {
+			t.Run(fmt.Sprint(sides, pairs), func(t *testing.T) {
+				inLab(t, func(t *testing.T, l *lab) {
+					for _, b := range l.brokers {
+						limit := func() int64 { return 2000 }
+						b.set.leaderThrottle.rate, b.set.followerThrottle.rate = limit, limit
+						b.set.o.Replication.FetchMaxBytes = 1500
+					}
+					topics := []string{"a", "b", "c", "d"}
+					for i, name := range topics {
+						l.topic(name, pairs[i%2][0])
+						for range 60 {
+							l.mustProduce(pairs[i%2][0], name, strings.Repeat("x", 1000))
+						}
+						for _, side := range sides {
+							l.apply(&wire.ConfigRecord{ResourceType: 2, ResourceName: name, Name: side + ".replication.throttled.replicas", Value: new("*")})
+						}
+					}
+					for i, name := range topics {
+						l.moveTo(name, keepLeader, nil, pairs[i%2][:]...)
+					}
+					<-time.After(40 * time.Second)
+					var copied []int64
+					for i, name := range topics {
+						copied = append(copied, l.part(pairs[i%2][1], name).log.EndOffset())
+					}
+					if 2*slices.Min(copied) <= slices.Max(copied) {
+						t.Errorf("the partitions have copied %v records", copied)
+					}
+				}, 1, 2, 3)
+			})
+		}
+	}
 }
