@@ -159,10 +159,10 @@ func (m *Manager) GetSubscriptions(
 	}
 	in.lastError = wire.None
 	return &wire.GetTelemetrySubscriptionsResponse{
-		ClientInstanceId: id, SubscriptionId: in.assignment.id, RequestedMetrics: in.assignment.prefixes,
+		ClientInstanceId: id, SubscriptionId: in.assignment.id, RequestedMetrics: in.assignment.prefixesFor(c),
 		PushIntervalMs: in.assignment.intervalMs, TelemetryMaxBytes: int32(m.maxBytes), DeltaTemporality: true,
-		// Offering a codec aborts librdkafka 2.5.0 if none of its metrics match (librdkafka issue 4833), and fails Java 3.8 to 4.0.0
-		// if it cannot load the native library (KAFKA-19506). Bindings report their own names and versions, so no client is offered one.
+		// Java 3.8 to 4.0.0 fails in poll if it cannot load the library of the first codec (KAFKA-19506). Pushes are small and
+		// rare, so no client is offered one.
 		AcceptedCompressionTypes: []int8{},
 	}
 }

@@ -2,6 +2,7 @@ package telemetry
 
 import (
 	"runtime"
+	"slices"
 	"testing"
 	"weak"
 
@@ -38,5 +39,16 @@ func TestAdvertisedOnlyIfEnabledOrSubscribed(t *testing.T) {
 func TestNoCodecIsOffered(t *testing.T) {
 	if codecs := newFixture(t).connect("a").sub.AcceptedCompressionTypes; len(codecs) > 0 {
 		t.Errorf("the codecs %v are offered", codecs)
+	}
+}
+
+func TestLibrdkafka250IsAskedForAMetricThatItHas(t *testing.T) {
+	f := newFixture(t)
+	f.configure("all", "metrics", "org.apache.kafka.producer.")
+	for version, want := range map[string]bool{"2.5.0": true, "2.5.0-rdkafka-2.5.0": true, "2.8.0": false} {
+		sub := f.GetSubscriptions(&Session{}, &Client{SoftwareVersion: version}, &wire.GetTelemetrySubscriptionsRequest{})
+		if slices.Contains(sub.RequestedMetrics, "org.apache.kafka.consumer.connection.creation.total") != want {
+			t.Errorf("%s is asked for %v", version, sub.RequestedMetrics)
+		}
 	}
 }
