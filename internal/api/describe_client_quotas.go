@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/quota"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -92,8 +93,21 @@ func quotaEntry(q *metadata.ClientQuota) wire.DescribeClientQuotasResponseEntryD
 	for _, p := range q.Entity {
 		e.Entity = append(e.Entity, wire.DescribeClientQuotasResponseEntityData{EntityType: p.Type, EntityName: p.Name})
 	}
-	for _, key := range slices.Sorted(maps.Keys(q.Values)) {
+	for _, key := range quotaKeys(q) {
 		e.Values = append(e.Values, wire.DescribeClientQuotasResponseValueData{Key: key, Value: q.Values[key]})
 	}
 	return e
+}
+
+// quotaKeys returns the keys in the order that Kafka has for quotas that were set together. The protocol specifies none, but
+// some clients depend on it. It is that of a java.util.HashMap, whose table grows with the fourth key.
+func quotaKeys(q *metadata.ClientQuota) []string {
+	order := []quota.Kind{quota.Fetch, quota.Mutation, quota.Request, quota.Produce}
+	if len(q.Values) >= len(order) {
+		order = []quota.Kind{quota.Produce, quota.Fetch, quota.Mutation, quota.Request}
+	}
+	rank := func(key string) int {
+		return slices.IndexFunc(order, func(k quota.Kind) bool { return k.Key() == key })
+	}
+	return slices.SortedFunc(maps.Keys(q.Values), func(a, b string) int { return rank(a) - rank(b) })
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/test/harness"
@@ -25,11 +26,13 @@ func TestThrottledConsumersReadAllPartitions(t *testing.T) {
 	const size, backlog, warmUp, measured = 100_000, 45, 8, 32
 	url := fmt.Sprint("http://127.0.0.1:", harness.FreePort(t))
 	b := harness.Start(t, "quota.window.num=2", "metrics.listener="+url, "storage.url=file://"+t.TempDir(),
-		"remote.log.manager.task.interval.ms=200", "log.retention.check.interval.ms=200", "log.initial.task.delay.ms=0")
+		"remote.log.manager.task.interval.ms=200", "log.retention.check.interval.ms=200", "log.initial.task.delay.ms=0",
+		fmt.Sprint("fetch.max.bytes=", size*3/2))
 	topics := []string{"local", "remote"}
 	harness.CreateTopic(t, b.Address, "local", 2)
 	harness.CreateTopic(t, b.Address, "remote", 2, "remote.storage.enable=true", "segment.bytes=1048576", "local.retention.bytes=1")
-	producer := harness.NewFranz(t, b.Address, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	producer := harness.NewFranz(t, b.Address, kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.ProducerBatchCompression(kgo.NoCompression()))
 	for i := range int32(4 * backlog) {
 		record := &kgo.Record{Topic: topics[i%2], Partition: i / 2 % 2, Value: make([]byte, size)}
 		if err := producer.ProduceSync(t.Context(), record).FirstErr(); err != nil {
@@ -69,6 +72,37 @@ func TestThrottledConsumersReadAllPartitions(t *testing.T) {
 			if len(read) < 4 || slices.Min(slices.Collect(maps.Values(read))) < measured/8 {
 				t.Errorf("the records by partition are %v", read)
 			}
+		})
+	}
+}
+
+func TestQuotaValuesAreInKafkasOrder(t *testing.T) {
+	t.Parallel()
+	admin := dialRude(t, harness.Start(t).Address, "admin")
+	for user, want := range map[string][]string{
+		"two":       {"request_percentage", "producer_byte_rate"},
+		"three":     {"consumer_byte_rate", "request_percentage", "producer_byte_rate"},
+		"mutations": {"consumer_byte_rate", "controller_mutation_rate", "producer_byte_rate"},
+		"four":      {"producer_byte_rate", "consumer_byte_rate", "controller_mutation_rate", "request_percentage"},
+	} {
+		entry := quotaEntry("user=" + user)
+		for _, key := range slices.Sorted(slices.Values(want)) {
+			entry.Ops = append(entry.Ops, quotaOp{Key: key, Value: 1000})
+		}
+		alter := &kmsg.AlterClientQuotasRequest{Entries: []kmsg.AlterClientQuotasRequestEntry{entry}}
+		rudeCall[*kmsg.AlterClientQuotasResponse](t, admin, alter, 1)
+		describe := &kmsg.DescribeClientQuotasRequest{Components: []kmsg.DescribeClientQuotasRequestComponent{{EntityType: "user", Match: &user}}}
+		waittest.Eventually(t, 30*time.Second, func() error {
+			var got []string
+			for _, e := range rudeCall[*kmsg.DescribeClientQuotasResponse](t, admin, describe, 1).Entries {
+				for _, v := range e.Values {
+					got = append(got, v.Key)
+				}
+			}
+			if !slices.Equal(got, want) {
+				return fmt.Errorf("got %v, want %v", got, want)
+			}
+			return nil
 		})
 	}
 }
