@@ -68,6 +68,8 @@ var faults = []struct {
 	{func(o *Observations) { o.Quorum.Value.Voters[1] = NewVoter(100, -1, 5) }, "Controller 100 is down or lagging.", "2 of its 3 voters"},
 	{func(o *Observations) { degrade(o, 1, 1, 2) }, "1 under-replicated partition.", "broker 3 are missing from the ISR of t-0"},
 	{func(o *Observations) { degrade(o, 1, 1) }, "1 partition below min.insync.replicas; 1 under-replicated partition.", "acks=all"},
+	{func(o *Observations) { degrade(o, 1, 1, 2); o.Partitions.Value.Degraded[0].Internal = true },
+		"1 under-replicated partition (1 in internal topics).", "t-0"},
 	{func(o *Observations) { degrade(o, -1, 1, 2, 3) }, "1 offline partition.", "t-0"},
 	{func(o *Observations) { o.LogDirs.Value[0].Offline = true }, "Offline log directory on broker 1.", "/data"},
 	{func(o *Observations) { o.LogDirs.Value[0].Usable = 50 << 20 }, "Disk full on broker 1.", "50.0 MiB of 100 GiB"},

@@ -139,6 +139,8 @@ type Partition struct {
 	Leader        int32 // -1 if there is none
 	Replicas, ISR []int32
 	MinISR        int // min.insync.replicas, or 0 if it is unknown
+	// Internal is set for the partitions that Partitions.Total does not count.
+	Internal bool
 }
 
 // LogDir is a log directory. Sizes are in bytes and describe its volume; Total is not positive if

@@ -9,6 +9,7 @@ import (
 func (e *evaluation) checkPartitions(degraded []Partition) {
 	add := func(f Finding, option string, matches func(Partition) bool, describe func(f *Finding, names, brokers string)) {
 		var names []string
+		internal := 0
 		for _, p := range degraded {
 			if !matches(p) {
 				continue
@@ -17,6 +18,9 @@ func (e *evaluation) checkPartitions(degraded []Partition) {
 				f.Topic = p.Topic
 			}
 			names = append(names, fmt.Sprintf("%s-%d", p.Topic, p.Number))
+			if p.Internal {
+				internal++
+			}
 			for _, id := range p.Replicas {
 				if (p.Leader < 0 && f.Name == OfflinePartitions || !slices.Contains(p.ISR, id)) && !slices.Contains(f.Brokers, id) {
 					f.Brokers = append(f.Brokers, id)
@@ -27,6 +31,9 @@ func (e *evaluation) checkPartitions(degraded []Partition) {
 			slices.Sort(f.Brokers)
 			f.Command = []string{"kafka-topics", "--describe", option}
 			describe(&f, list(names), nodes("broker", f.Brokers))
+			if internal > 0 { // Partitions.Total leaves them out
+				f.Summary += fmt.Sprintf(" (%d in internal topics)", internal)
+			}
 			e.add(f)
 		}
 	}

@@ -370,7 +370,8 @@ func (k *Cluster) partitionStates(ctx context.Context, m *Metadata) health.Parti
 		for number, p := range m.Topics[name].Partitions {
 			if p.Leader < 0 || len(p.ISR) < len(p.Replicas) {
 				states.Degraded = append(states.Degraded, health.Partition{
-					Topic: name, Number: int32(number), Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, MinISR: configs[name].MinISR})
+					Topic: name, Number: int32(number), Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, MinISR: configs[name].MinISR,
+					Internal: m.Topics[name].IsInternal()})
 			}
 		}
 	}

@@ -150,7 +150,7 @@ func (gh *groupHistory) trend() view.Trend {
 	before, now := mean(values[:third]), mean(values[len(values)-third:])
 	// Consumers commit every five seconds by default, and records consumed between commits appear as lag.
 	const commits = 10 // seconds
-	margin := max(1, gh.lag.last()*0.02, gh.out.last()*commits)
+	margin := max(1, gh.out.last()*commits)
 	switch {
 	case now > before+margin:
 		return view.TrendGrowing

@@ -44,6 +44,12 @@ func TestTrendIgnoresNewAndResetOffsets(t *testing.T) {
 			n := int64(1000 + i*500)
 			return observation{n + int64(i*20), []int64{n - int64(i%3)*50, n, n}}
 		})},
+		"stopped with a large backlog": {view.TrendGrowing, repeat(13, func(i int) observation {
+			return observation{1e9 + int64(i), []int64{0, 0, 0}}
+		})},
+		"catching up on a large backlog": {view.TrendFalling, repeat(13, func(i int) observation {
+			return observation{1e9, []int64{int64(i) * 100, 0, 0}}
+		})},
 		"falling behind": {view.TrendGrowing, repeat(10, func(i int) observation {
 			return observation{1000 + int64(i)*100, []int64{900, 900, 900}}
 		})},

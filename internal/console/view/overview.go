@@ -11,8 +11,8 @@ type Overview struct {
 	InternalTopics     int          `json:"internalTopics"`
 	Partitions         int          `json:"partitions" doc:"Excludes internal topics, as do topics and records."`
 	InternalPartitions int          `json:"internalPartitions"`
-	UnderReplicated    int          `json:"underReplicated" doc:"Partitions with fewer in-sync replicas than replicas."`
-	Offline            int          `json:"offline" doc:"Partitions without a leader."`
+	UnderReplicated    int          `json:"underReplicated" doc:"Partitions with fewer in-sync replicas than replicas, including internal ones."`
+	Offline            int          `json:"offline" doc:"Partitions without a leader, including internal ones."`
 	Groups             int          `json:"groups"`
 	Records            Int64        `json:"records" doc:"Sum of end offset minus start offset over all partitions."`
 	RecordsExact       bool         `json:"recordsExact" doc:"If false, records is an upper bound (compaction, transaction markers)."`

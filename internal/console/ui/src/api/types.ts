@@ -178,9 +178,9 @@ export interface Overview {
   /** Excludes internal topics, as do topics and records. */
   partitions: number;
   internalPartitions: number;
-  /** Partitions with fewer in-sync replicas than replicas. */
+  /** Partitions with fewer in-sync replicas than replicas, including internal ones. */
   underReplicated: number;
-  /** Partitions without a leader. */
+  /** Partitions without a leader, including internal ones. */
   offline: number;
   groups: number;
   /** Sum of end offset minus start offset over all partitions. */
