@@ -12,7 +12,7 @@ RACE_PACKAGES = $(patsubst %,./internal/%/...,api auth/oauth backup balancer clu
 	launch/container launch/daemon launch/lab logdir logging node peer quorum quota remote replica schema/registry schema/validation \
 	server shard share telemetry tiering txn) ./test/testcluster ./embedded
 INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/upgrade ./test/takeover ./test/harness \
-	./test/torture/cluster ./test/torture/disk ./test/ephemeral ./test/guide ./test/tiering ./test/backup
+	./test/torture/cluster ./test/torture/disk ./test/ephemeral ./test/guide ./test/tiering ./test/backup ./test/monitoring
 BROWSER_FLOWS = TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork|TestSchemaFlow|TestDenialsAndPresets
 NIGHTLY = test-full test-race-full test-integration-full test-browser test-apps test-images test-helm torture-short \
 	mutants mutants-keys fuzz simulate-new bench-guard test-release vulncheck
@@ -63,7 +63,7 @@ smoke: build
 ## nightly: run everything that is too slow for CI; each part is also a target
 nightly:
 	$(MAKE) deps
-	$(MAKE) deps DEPS="apps brokers compose helm release versions"
+	$(MAKE) deps DEPS="apps brokers compose helm prometheus release versions"
 	$(MAKE) -j 1 --keep-going $(NIGHTLY)
 
 ## test-full: run make test with full matrices instead of samples

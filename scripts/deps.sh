@@ -20,7 +20,8 @@
 #   versions  the client releases in test/compat/releases.txt; needs micromamba (make nightly only)
 #   release   docker; GoReleaser in bin/tools; qemu-user (make nightly only)
 #   apps      Spring Kafka, MirrorMaker 2 and Flink in test/apps/java/target (make nightly only)
-#   helm      Helm, a Kubernetes control plane and promtool in bin/tools/helm; needs micromamba (make nightly only)
+#   prometheus  Prometheus and promtool in bin/tools/prometheus (make nightly only)
+#   helm      prometheus; Helm and a Kubernetes control plane in bin/tools/helm; needs micromamba (make nightly only)
 #
 # Missing system programs are installed from Debian's packages, which needs root or sudo.
 set -euo pipefail
@@ -222,21 +223,27 @@ install_release() {
 install_apps() { profiles ../apps/java spring mirror flink; }
 
 # Debian's prometheus package is unpacked instead of installed, because installing it starts a server.
-helm_tools() { # directory package…
-  local dir=$1
-  conda_packages "$@"
-  if command -v promtool >/dev/null; then
-    ln -s "$(command -v promtool)" "$dir/bin/"
+prometheus_tools() { # directory
+  local dir=$1 deb
+  rm -rf "$dir"
+  mkdir -p "$dir"
+  if command -v prometheus >/dev/null && command -v promtool >/dev/null; then
+    ln -s "$(command -v prometheus)" "$(command -v promtool)" "$dir/"
     return
   fi
-  (cd "$dir" && { apt-get download -qq promtool 2>/dev/null || apt-get download -qq prometheus; } && dpkg-deb -x prom*.deb debian)
-  mv "$dir/debian/usr/bin/promtool" "$dir/bin/"
-  rm -rf "$dir/debian" "$dir"/prom*.deb
+  (cd "$dir" && { apt-get download -qq prometheus promtool 2>/dev/null || apt-get download -qq prometheus; })
+  for deb in "$dir"/*.deb; do dpkg-deb -x "$deb" "$dir/debian"; done
+  mv "$dir"/debian/usr/bin/prom{etheus,tool} "$dir/"
+  rm -rf "$dir/debian" "$dir"/*.deb
 }
+
+install_prometheus() { once "$root/bin/tools/prometheus/.stamp" debian prometheus_tools "$root/bin/tools/prometheus"; }
 
 install_helm() {
   local dir=$root/bin/tools/helm versions=(kubernetes-helm=4.2 kubernetes-server=1.34 kubernetes-client=1.34 etcd=3.4)
-  once "$dir/.stamp" "${versions[*]}" helm_tools "$dir" "${versions[@]}"
+  once "$dir/.stamp" "${versions[*]}" conda_packages "$dir" "${versions[@]}"
+  install_prometheus
+  ln -sf ../../prometheus/promtool "$dir/bin/"
   install_docker
 }
 

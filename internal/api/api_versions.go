@@ -41,6 +41,7 @@ func apiVersions(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		st.softwareName, st.softwareVersion = req.ClientSoftwareName, req.ClientSoftwareVersion
 		a.fillApiVersions(c, resp)
 	}
+	c.row.countError(resp.ErrorCode)
 	resp.ThrottleTimeMs = a.throttleTimeMs(c)
 	out.B = resp.Append(out.B, c.Version)
 	return nil

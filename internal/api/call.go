@@ -97,6 +97,7 @@ type connState struct {
 	heartbeatSource *brokerIncarnation // the broker process whose heartbeats use this connection, or nil
 	number          uint64             // increases with each new connection
 	prepared        preparedProduce
+	prepareTime     time.Duration // how long the next run of Produce requests has waited in Prepare
 	telemetry       telemetry.Session
 
 	// The remaining fields are used only while the cluster has client quotas.

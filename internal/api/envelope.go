@@ -55,7 +55,10 @@ func (a *API) openEnvelope(c *Call, req *wire.EnvelopeRequest) ([]byte, wire.Err
 	inner.row, inner.waited = r, 0
 	r.measured(a.Metrics)
 	err = r.serve(a, inner, &inner.reader, &out)
-	r.count(a.Metrics, inner.Version, time.Since(begin), inner.waited, 1)
+	took := time.Since(begin)
+	a.count(inner, took)
+	r.api.Send.Observe(0) // sending counts toward the envelope
+	r.api.Total.Observe(took)
 	if err != nil {
 		return nil, wire.InvalidRequest
 	}

@@ -24,6 +24,7 @@ func errorFieldsOf(t reflect.Type) errorFields {
 	for i := range t.NumField() {
 		field := t.Field(i).Type
 		switch {
+		case t.Field(i).Name == "TopicConfigErrorCode": // it would count every failed CreateTopics entry as a success too
 		case field == reflect.TypeFor[wire.ErrorCode]():
 			e.codes = append(e.codes, i)
 		case field.Kind() == reflect.Struct:
@@ -85,10 +86,44 @@ func (s *served) countErrors(t *errorCounts) {
 	if t.none == 0 && len(t.others) == 0 {
 		t.none = 1
 	}
+	s.addErrors(t)
+}
+
+func (s *served) addErrors(t *errorCounts) {
 	if t.none > 0 {
 		s.noErrors.Add(t.none)
 	}
 	for code, n := range t.others {
 		s.api.Error(code.Name()).Add(n)
 	}
+}
+
+// countError counts one error code.
+func (s *served) countError(code wire.ErrorCode) {
+	if code == wire.None {
+		s.noErrors.Inc()
+	} else {
+		s.api.Error(code.Name()).Inc()
+	}
+}
+
+// countEncoded counts the error codes of an encoded response with its header. It returns the response and the position of its
+// body, or nil if it is invalid.
+func (c *Call) countEncoded(encoded []byte) (resp wire.Message, body int) {
+	resp = wire.NewResponse(c.Header.APIKey)
+	r := wire.NewReader(encoded)
+	if _, err := wire.DecodeResponseHeader(r, c.Header.APIKey, c.Version); err != nil || resp == nil {
+		return nil, 0
+	}
+	body = len(encoded) - r.Remaining()
+	resp.Decode(r, c.Version)
+	if r.Err() != nil {
+		return nil, 0
+	}
+	var tally errorCounts
+	value := reflect.ValueOf(resp).Elem()
+	fields := errorFieldsOf(value.Type())
+	fields.each(value, func(code *wire.ErrorCode) { tally.add(*code) })
+	c.row.countErrors(&tally)
+	return resp, body
 }

@@ -25,8 +25,8 @@ func (a *API) forwardRequest(r *served, c *Call, frame []byte, begin int, out *s
 	switch {
 	case err == nil:
 		out.B = append(out.B[:begin], reply...)
-		if c.quotas.table != nil {
-			a.throttleForwarded(c, out, begin)
+		if resp, body := c.countEncoded(reply); resp != nil && c.quotas.table != nil {
+			a.throttleForwarded(c, resp, out, begin+body)
 		}
 		return nil
 	case errors.Is(err, errBecameActive):

@@ -43,10 +43,8 @@ type produceRun struct {
 	quotas                produceQuotas
 
 	begin       time.Time
-	localTime   time.Duration // time until the responses could be sent
-	errorCounts errorCounts   // error codes of the partitions; a pending one is counted with its result at staging
-	count       int64         // number of requests, all of the same version
-	version     int16
+	errorCounts errorCounts // error codes of the partitions, except the pending ones, which the server counts
+	count       int64       // number of requests
 }
 
 // stagedPart is a staged batch whose response is written but not yet valid.
@@ -116,7 +114,8 @@ func (r *produceRun) Stage(frame []byte) error {
 	}
 	defer r.clearPrepared()
 	r.recordClient()
-	r.count, r.version = r.count+1, q.version
+	r.count++
+	r.api.produceRow.received(r.api.Metrics, q.version)
 	if q.acks == acksNone {
 		if limited {
 			r.throttle(len(frame))
@@ -175,6 +174,7 @@ func (r *produceRun) stageWithoutResponse() error {
 		for j := range r.req.parts[t.first : t.first+t.count] {
 			part, err := r.stagePart(t, j)
 			if err != nil {
+				r.errorCounts.add(produceErrorCode(r.req.version, err))
 				failed = err
 				continue
 			}
@@ -228,21 +228,22 @@ func (r *produceRun) Commit() error {
 		s := &r.staged[i]
 		err := r.dirty[s.dirty].err
 		switch {
-		case s.acks == acksNone:
-			if err != nil {
-				failed = err
-			}
+		case s.acks == acksNone && err != nil:
+			r.errorCounts.add(produceErrorCode(s.version, err))
+			failed = err
 		case err != nil:
 			code := produceErrorCode(s.version, err)
 			r.errorCounts.add(code)
 			r.rewriteAsError(s, code)
 		case s.acks == acksAll:
-			r.errorCounts.add(r.completeOrWait(s))
+			r.completeOrWait(s)
 		default:
 			r.errorCounts.none++
 		}
 	}
-	r.localTime = time.Since(r.begin)
+	if r.count > 0 {
+		r.measure()
+	}
 	if r.quotas.table != nil {
 		r.chargeTime(false)
 		r.quotas = produceQuotas{}
@@ -250,16 +251,31 @@ func (r *produceRun) Commit() error {
 	return failed
 }
 
+// measure records what is known about the run's requests. The server records the rest when it has sent their responses.
+func (r *produceRun) measure() {
+	row, st := r.api.produceRow, stateOf(r.conn)
+	local := time.Since(r.begin)
+	row.api.Local.ObserveN(local, r.count)
+	row.addErrors(&r.errorCounts)
+	r.out.Measure(&row.meter, r.begin.Add(-st.prepareTime), local)
+	if unanswered := r.count - int64(r.out.Next()); unanswered > 0 { // acks=0
+		row.api.Remote.ObserveN(st.prepareTime, unanswered)
+		row.api.Send.ObserveN(0, unanswered)
+		row.api.Total.ObserveN(st.prepareTime+local, unanswered)
+	}
+	r.count, r.errorCounts, st.prepareTime = 0, errorCounts{}, 0
+}
+
 // completeOrWait completes the response to an acks=all batch if the batch is committed, and otherwise leaves its error
 // code pending.
-func (r *produceRun) completeOrWait(s *stagedPart) wire.ErrorCode {
+func (r *produceRun) completeOrWait(s *stagedPart) {
 	code, known := s.part.Committed(s.required, s.epoch)
 	if known {
 		putCode(r.out.Bytes(), s.errorAt, code)
-		return code
+		r.errorCounts.add(code)
+		return
 	}
 	s.ticket, s.pending = r.out.AddPendingCode(s.responseIndex, s.errorAt), true
-	return wire.None
 }
 
 // OnQueued implements server.Run.
@@ -277,13 +293,6 @@ const maxKeptProduceParts = 4096
 
 func (r *produceRun) recycle() {
 	a := r.api
-	if r.count > 0 {
-		a.produceRow.count(a.Metrics, r.version, r.localTime, 0, r.count)
-		a.produceRow.countErrors(&r.errorCounts)
-		a.produceRow.api.Total.ObserveN(time.Since(r.begin), r.count)
-		a.produceRow.api.Send.ObserveN(time.Since(r.begin)-r.localTime, r.count)
-		r.count, r.errorCounts = 0, errorCounts{}
-	}
 	clear(r.req.topics)
 	clear(r.req.parts)
 	clear(r.staged)

@@ -2,6 +2,7 @@ package api
 
 import (
 	"slices"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/replica"
@@ -101,6 +102,8 @@ func (a *API) unverifiedParts(q *produceRequest, r *produceRun) []unverifiedPart
 
 // Prepare implements server.Handler.
 func (a *API) Prepare(c *server.Conn, frame []byte) {
+	begin := time.Now()
+	defer func() { stateOf(c).prepareTime = time.Since(begin) }()
 	awaitHeld(c)
 	r := &produceRun{api: a, conn: c, image: a.Image()}
 	q := &r.req

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/metrics"
+	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -16,6 +17,7 @@ type served struct {
 	api       *metrics.API
 	versions  []*metrics.Request // indexed by version - row.min
 	noErrors  *metrics.Counter
+	meter     server.Meter
 }
 
 // measured returns the metrics of the API.
@@ -24,6 +26,7 @@ func (s *served) measured(m *metrics.Requests) *metrics.API {
 		api, _ := wire.LookupAPI(s.key)
 		s.api = m.API(api.Name)
 		s.noErrors = s.api.Error(wire.None.Name())
+		s.meter = server.Meter{API: s.api, Completed: func(code int16) { s.countError(wire.ErrorCode(code)) }}
 		for v := s.min; v <= s.max; v++ {
 			s.versions = append(s.versions, s.api.Version(v))
 		}
@@ -31,11 +34,29 @@ func (s *served) measured(m *metrics.Requests) *metrics.API {
 	return s.api
 }
 
-// count adds finished requests to the metrics: the total time, and the part of it spent
-// waiting.
-func (s *served) count(m *metrics.Requests, version int16, took, waited time.Duration, requests int64) {
-	api := s.measured(m)
-	s.versions[version-s.min].Requests.Add(requests)
-	api.Local.ObserveN(took-waited, requests)
-	api.Remote.ObserveN(waited, requests)
+// received counts a request.
+func (s *served) received(m *metrics.Requests, version int16) {
+	s.measured(m)
+	s.versions[version-s.min].Requests.Inc()
+}
+
+// count adds a request whose handler has returned to the metrics.
+func (a *API) count(c *Call, took time.Duration) {
+	waited := c.waited
+	if delegates(c.row.key) || c.row == a.metadataFetchRow {
+		waited = took
+	}
+	c.row.received(a.Metrics, c.Version)
+	c.row.api.Local.Observe(took - waited)
+	c.row.api.Remote.Observe(waited)
+}
+
+// delegates reports whether the handler of an API does little but wait for a coordinator, the controller or other replicas.
+func delegates(key int16) bool {
+	switch key {
+	case wire.APIKeyShareFetch, wire.APIKeyFindCoordinator, wire.APIKeySaslHandshake, wire.APIKeySaslAuthenticate,
+		wire.APIKeyDescribeDelegationToken, wire.APIKeyAlterReplicaLogDirs, wire.APIKeyFetchSnapshot:
+		return false
+	}
+	return !measuresWaits(key) && !isTelemetryAPI(key)
 }

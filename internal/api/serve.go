@@ -80,7 +80,10 @@ func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error
 	} else {
 		err = r.serve(a, c, &c.reader, out)
 	}
-	r.count(a.Metrics, c.Version, time.Since(begin), c.waited, 1)
+	if r.key == wire.APIKeySaslHandshake || r.key == wire.APIKeySaslAuthenticate {
+		c.countEncoded(out.B[header:]) // Logins encodes these, and also runs without an API
+	}
+	a.count(c, time.Since(begin))
 	if c.quotas.table != nil {
 		a.endThrottled(c)
 		c.quotas = callQuotas{}

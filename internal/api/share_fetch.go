@@ -50,15 +50,9 @@ func shareFetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		}
 	}
 	resp.ErrorCode, resp.ThrottleTimeMs = code, a.throttleTimeMs(c)
-	c.row.countErrors(countShareErrors(code))
+	c.row.countError(code)
 	out.B = resp.Append(out.B, c.Version)
 	return nil
-}
-
-func countShareErrors(code wire.ErrorCode) *errorCounts {
-	var tally errorCounts
-	tally.add(code)
-	return &tally
 }
 
 // checkShare rejects a request if share groups are disabled, the client may not read the group, or the member ID is
@@ -89,6 +83,9 @@ func (a *API) fillShareFetch(c *Call, resp *wire.ShareFetchResponse, got *share.
 			AcknowledgeErrorCode: errorCode(p.ResultErr), AcknowledgeErrorMessage: rejectionMessage(p.ResultErr), Records: noRecords,
 			CurrentLeader: wire.ShareFetchResponseLeaderIdAndEpoch{LeaderId: metadata.NoLeader, LeaderEpoch: -1}}
 		tally.add(row.ErrorCode)
+		if row.AcknowledgeErrorCode != wire.None {
+			tally.add(row.AcknowledgeErrorCode)
+		}
 		if n := p.Records.Len(); n > 0 {
 			row.Records, row.RecordsSize = nil, int32(n) // the records are sent from the file
 		}

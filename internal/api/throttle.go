@@ -145,27 +145,17 @@ func (a *API) setThrottleTime(c *Call, resp wire.Message) {
 	}
 }
 
-// throttleForwarded applies the throttle time in the active controller's response, which starts at begin in out. It
+// throttleForwarded applies the throttle time in the active controller's response, whose body is at that position in out. It
 // replaces that time if this broker's request quota requires a longer one.
-func (a *API) throttleForwarded(c *Call, out *server.Response, begin int) {
-	resp := wire.NewResponse(c.Header.APIKey)
-	if resp == nil {
-		return
-	}
-	r := wire.NewReader(out.B[begin:])
-	if _, err := wire.DecodeResponseHeader(r, c.Header.APIKey, c.Version); err != nil {
-		return
-	}
-	body := len(out.B) - r.Remaining()
-	resp.Decode(r, c.Version)
+func (a *API) throttleForwarded(c *Call, resp wire.Message, out *server.Response, body int) {
 	field := throttleField(resp)
-	if r.Err() != nil || !field.IsValid() {
+	if !field.IsValid() {
 		return
 	}
 	c.quotas.throttle = time.Duration(field.Int()) * time.Millisecond
 	if ms := int64(a.throttleTimeMs(c)); ms > field.Int() {
 		field.SetInt(ms)
-		out.B = append(out.B[:body], resp.Append(nil, c.Version)...) // resp may alias out.B
+		out.B = resp.Append(out.B[:body], c.Version)
 	}
 }
 

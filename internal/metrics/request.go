@@ -12,7 +12,7 @@ type Request struct {
 }
 
 // API measures the requests of an API across all versions. As in Kafka, local time is spent processing the request,
-// remote time waiting for data, replicas or group members, and send time writing the response.
+// remote time waiting for data, replicas, a coordinator or the controller, and send time writing the response.
 type API struct {
 	Total  Histogram // from reading the request to the end of sending the response
 	Local  Histogram
@@ -110,8 +110,8 @@ func (r *Requests) collect(out *emitter, now time.Time) {
 		out.histogram(prefix+"totaltimems", "Total time in milliseconds from receiving a request to sending its "+
 			"response.", "request", a.name, a.Total.snapshot(now))
 		out.histogram(prefix+"localtimems", "Time in milliseconds spent processing a request.", "request", a.name, a.Local.snapshot(now))
-		out.histogram(prefix+"remotetimems", "Time in milliseconds that a request waited for data, replicas or group "+
-			"members.", "request", a.name, a.Remote.snapshot(now))
+		out.histogram(prefix+"remotetimems", "Time in milliseconds that a request waited for data, replicas, a coordinator "+
+			"or the controller.", "request", a.name, a.Remote.snapshot(now))
 		out.histogram(prefix+"responsesendtimems", "Time in milliseconds spent sending a response.", "request", a.name, a.Send.snapshot(now))
 		// The goroutine that reads a request also processes it and writes the response: there are
 		// no queues.

@@ -139,7 +139,10 @@ func (c *Conn) sendStaged(a *StagedResponses) (queued bool, err error) {
 		if len(a.b) == 0 {
 			return false, nil
 		}
-		return false, c.write(a.b)
+		sending := time.Now()
+		err = c.write(a.b)
+		a.timing.record(len(a.ends), sending, time.Now())
+		return false, err
 	}
 	if q.push(a, c.srv.now()) {
 		c.srv.conns.Add(1)
@@ -175,14 +178,16 @@ func (c *Conn) serve(frame []byte) error {
 	err := c.srv.handler.Serve(c, request, out)
 	release()
 	if err != nil {
+		out.sent(time.Now())
 		return err
 	}
 	out.seal()
 	sending := time.Now()
-	if err := c.send(out); err != nil {
+	err = c.send(out)
+	out.sent(sending)
+	if err != nil {
 		return err
 	}
-	out.sent(sending)
 	c.srv.memory.requestDone(c)
 	c.nowMs = c.srv.now().UnixMilli()
 	if out.CloseAfter {

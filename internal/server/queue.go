@@ -21,6 +21,7 @@ type responseQueue struct {
 	base         uint64 // position of b[0]
 	responses    ring[queuedResponse]
 	pendingCodes ring[queuedCode]
+	taken        []timedResponses // the responses that are being written
 
 	writing bool // runResponses is running
 	broken  bool // the connection has failed
@@ -35,6 +36,7 @@ type queuedResponse struct {
 	pendingCodes int
 	deadline     time.Time
 	timeoutCode  int16
+	timing       timing
 }
 
 type queuedCode struct {
@@ -70,6 +72,8 @@ func (q *responseQueue) push(a *StagedResponses, now time.Time) (start bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.broken {
+		dropped := time.Now()
+		a.timing.record(len(a.ends), dropped, dropped)
 		return false
 	}
 	from := q.base + uint64(len(q.b))
@@ -87,6 +91,7 @@ func (q *responseQueue) push(a *StagedResponses, now time.Time) (start bool) {
 			pendingCodes: e.pendingCodes,
 			deadline:     now.Add(time.Duration(e.timeoutMs) * time.Millisecond),
 			timeoutCode:  e.timeoutCode,
+			timing:       a.timing,
 		})
 		code += e.pendingCodes
 	}
@@ -112,6 +117,9 @@ func (q *responseQueue) fillLocked(ticket uint64, code int16) {
 		binary.BigEndian.PutUint16(q.b[h.pos-q.base:], uint16(code))
 	}
 	a := q.responses.at(h.response)
+	if m := a.timing.meter; m != nil {
+		m.Completed(code)
+	}
 	a.open--
 	if a.open == 0 && h.response == q.responses.first() {
 		q.wakeWriter()
@@ -152,6 +160,10 @@ func (q *responseQueue) takeComplete(dst []byte) (out []byte, deadline time.Time
 	end := q.base
 	for a := q.responses.head(); a != nil && a.open == 0; a = q.responses.head() {
 		end = a.end
+		if n := len(q.taken); n == 0 || q.taken[n-1].timing != a.timing {
+			q.taken = append(q.taken, timedResponses{timing: a.timing})
+		}
+		q.taken[len(q.taken)-1].count++
 		for range a.pendingCodes {
 			q.pendingCodes.pop()
 		}
@@ -190,14 +202,20 @@ func (q *responseQueue) shrinkLocked() {
 	if cap(q.b) > keepQueueBytes {
 		q.b = nil
 	}
+	q.taken = nil
 	q.responses.shrink()
 	q.pendingCodes.shrink()
 }
 
-// written wakes the callers of waitBelow after responses were sent.
-func (q *responseQueue) written() {
+// written records the responses of a write that started at the given time, and wakes the callers of waitBelow.
+func (q *responseQueue) written(since time.Time) {
+	now := time.Now()
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	for i := range q.taken {
+		q.taken[i].record(q.taken[i].count, since, now)
+	}
+	q.taken = q.taken[:0]
 	q.changed.Broadcast()
 }
 
@@ -205,6 +223,12 @@ func (q *responseQueue) written() {
 func (q *responseQueue) fail() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	if !q.broken { // a client that gives up has waited longest, so its requests must count
+		now := time.Now()
+		for n := q.responses.first(); n < q.responses.next; n++ {
+			q.responses.at(n).timing.record(1, now, now)
+		}
+	}
 	q.broken = true
 	q.wakeWriter()
 	q.changed.Broadcast()

@@ -26,12 +26,12 @@ func (c *Conn) runResponses() {
 		case done:
 			return
 		case len(out.b) > 0:
+			sending := time.Now()
 			if err := c.write(out.b); err != nil {
 				q.fail()
 				c.abort()
-				continue
 			}
-			q.written()
+			q.written(sending)
 			continue
 		}
 		wait := deadline.Sub(c.srv.now())

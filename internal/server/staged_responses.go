@@ -8,6 +8,7 @@ type StagedResponses struct {
 	b            []byte
 	ends         []responseEnd
 	pendingCodes []pendingCode
+	timing       timing
 
 	start       int    // start of the response being written
 	firstTicket uint64 // ticket of the first pending error code
@@ -61,4 +62,5 @@ func (a *StagedResponses) AddPendingCode(response, pos int) (ticket uint64) {
 func (a *StagedResponses) reset(firstTicket uint64) {
 	a.b, a.ends, a.pendingCodes = a.b[:0], a.ends[:0], a.pendingCodes[:0]
 	a.start, a.firstTicket = 0, firstTicket
+	a.timing = timing{}
 }

@@ -171,6 +171,9 @@ func tail(s string) string { return s[max(0, len(s)-8<<10):] }
 // Log returns the output of all processes of the node so far.
 func (n *Node) Log() string { return n.log + n.process.Stdout.String() + n.process.Stderr.String() }
 
+// Pid returns the ID of the process.
+func (n *Node) Pid() int { return n.process.Pid() }
+
 // Kill kills the process with SIGKILL.
 func (n *Node) Kill() { n.process.Kill() }
 

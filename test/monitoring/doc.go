@@ -1,0 +1,3 @@
+// Package monitoring compares the request metrics with what a client measures, and checks with a real Prometheus that the alerting
+// rules fire under their faults.
+package monitoring
