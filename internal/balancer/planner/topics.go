@@ -136,6 +136,7 @@ func (p *planner) spreadReplicas() {
 func (p *planner) spreadTopic(all []*holding) {
 	start := p.steps
 	exhausted := map[[2]int32]bool{}
+	blocked := make([]bool, len(p.racks)) // the racks that can take nothing from the current source
 	for before := -1; p.steps > before; {
 		before = p.steps
 		slices.SortFunc(all, func(a, b *holding) int {
@@ -146,18 +147,21 @@ func (p *planner) spreadTopic(all []*holding) {
 		})
 		takers := slices.Clone(all)
 		for _, from := range slices.Backward(all) {
+			clear(blocked)
 			for i, to := range takers {
 				if from.excess() < epsilon || to.excess() > -epsilon || from.excess()-to.excess() < 1+epsilon {
 					break
 				}
 				pair := [2]int32{from.index, to.index}
-				if exhausted[pair] || p.steps == start && !from.off() && !to.off() {
+				if blocked[to.rack] || exhausted[pair] || p.steps == start && !from.off() && !to.off() {
 					continue
 				}
 				if p.handOver(from, to) {
 					takers = slices.Delete(takers, i, i+1)
 					break
 				}
+				blocked[to.rack] = to.rack != from.rack &&
+					!slices.ContainsFunc(from.movable, func(part int) bool { return p.inRack(part, to.rack) < p.inRack(part, from.rack) })
 				if len(from.movable) > sampledReplicas { // a short list is cheaper to search again
 					exhausted[pair] = true
 				}
