@@ -25,11 +25,11 @@ func (echoBalancer) Plan(o adminapi.PlanOptions) (*adminapi.BalancePlan, error) 
 // balanceRequests returns a request for each operation, by the response of echoBalancer.
 func balanceRequests() map[string]*wire.BalanceRequest {
 	return map[string]*wire.BalanceRequest{
-		"[status]":                          {Action: "status"},
+		"[status]": {Action: "status"},
 		"[plan {maintenance [1 2] 3 true {0 []}}]": {Action: "plan", Kind: "maintenance", BrokerIds: []int32{1, 2}, Throttle: 3, Force: true},
-		"[start x User:ANONYMOUS]":          {Action: "start", Id: "x"},
-		"[cancel x]":                        {Action: "cancel", Id: "x"},
-		"[throttle x 3]":                    {Action: "throttle", Id: "x", Throttle: 3},
+		"[start x User:ANONYMOUS]":                 {Action: "start", Id: "x"},
+		"[cancel x]":                               {Action: "cancel", Id: "x"},
+		"[throttle x 3]":                           {Action: "throttle", Id: "x", Throttle: 3},
 	}
 }
 
