@@ -75,7 +75,7 @@ func (f *Future) completeLocked(list []*segment) error {
 	if err := l.saveManifestLocked(); err != nil {
 		return err
 	}
-	names := []string{manifestName}
+	names := []string{manifestName, evictedBatchesName, lossAcceptedName}
 	if n := len(list); n > 0 {
 		for _, suffix := range segmentSuffixes[1:] {
 			names = append(names, offsetName(list[n-1].base, suffix))

@@ -11,8 +11,11 @@ import (
 // also be detected after a restart. The other four are read from the log on demand, when a producer sends a batch that
 // does not follow its last one, as a retry after a restart does.
 
-// maxLookbackSegments is the maximum number of segments searched for a producer's earlier batches.
-const maxLookbackSegments = 2
+// The search for a producer's earlier batches ends once it has covered this many segments and this many bytes.
+const (
+	lookbackSegments = 2
+	lookbackBytes    = 64 << 20
+)
 
 // loadRecentBatchesLocked loads the earlier batches of h's producer if its state came from a snapshot and h may be a duplicate of
 // one of them.
@@ -28,7 +31,8 @@ func (l *Log) loadRecentBatchesLocked(h *batch.Header, origin Origin) error {
 	before, missing := p.batches[0].firstOffset(), keptBatches-int(p.n)
 	var found []batchMeta // ascending
 	list := l.segmentList()
-	for i := len(list) - 1; i >= max(0, len(list)-maxLookbackSegments) && len(found) < missing; i-- {
+	i, bytes := len(list)-1, int64(0)
+	for ; i >= 0 && len(found) < missing && (i >= len(list)-lookbackSegments || bytes < lookbackBytes); i-- {
 		earlier, reset, err := l.batchesOf(list[i], p, before)
 		if err != nil {
 			return err
@@ -37,6 +41,14 @@ func (l *Log) loadRecentBatchesLocked(h *batch.Header, origin Origin) error {
 		if reset {
 			break
 		}
+		bytes += list[i].size.Load()
+	}
+	if i < 0 && len(found) < missing && l.tier != nil {
+		earlier, err := l.evictedBatchesOf(p, min(before, l.localStart()))
+		if err != nil {
+			return err
+		}
+		found = append(earlier, found...)
 	}
 	found = found[max(0, len(found)-missing):]
 	known := append(found, p.batches[:p.n]...)

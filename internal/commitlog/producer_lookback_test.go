@@ -1,7 +1,10 @@
 package commitlog
 
 import (
+	"bytes"
+	"encoding/binary"
 	"errors"
+	"hash/crc32"
 	"testing"
 )
 
@@ -42,4 +45,35 @@ func TestLastFiveBatchesSurviveRestart(t *testing.T) {
 			w.checked(l)
 		})
 	}
+}
+
+func TestRetriesAreRecognizedInSmallAndEvictedSegments(t *testing.T) {
+	for evicted := range int64(keptBatches + 1) {
+		w := newTestEnv(t)
+		l := w.open()
+		for sequence := range int32(keptBatches) {
+			w.append(l, 0, produced(1, 0, sequence, 1, w.nowMs))
+			w.must(l.Roll())
+		}
+		w.must(errors.Join(l.Sync(), l.AttachRemote(0, keptBatches)))
+		_, err := l.Evict(evicted)
+		w.must(err)
+		l = w.open(recoveryPoint(keptBatches))
+		for sequence := range int32(keptBatches) {
+			info, err := l.Append(0, produced(1, 0, sequence, 1, w.nowMs), AppendCheck{})
+			if !info.Duplicate || info.BaseOffset != int64(sequence) {
+				t.Errorf("sequence %d with %d evicted batches: %+v, %v", sequence, evicted, info, err)
+			}
+		}
+	}
+}
+
+func FuzzEvictedBatches(f *testing.F) {
+	f.Add(produced(1, 0, 0, 1, 0))
+	f.Fuzz(func(t *testing.T, b []byte) {
+		once := decodeEvictedBatches(binary.BigEndian.AppendUint32(bytes.Clone(b), crc32.Checksum(b, castagnoli))).encode()
+		if !bytes.Equal(decodeEvictedBatches(once).encode(), once) {
+			t.Error("the encoding is not stable")
+		}
+	})
 }

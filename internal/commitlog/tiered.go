@@ -293,6 +293,9 @@ func (l *Log) evictOldest(below int64) (*segment, error) {
 	if err := l.persistProducersAt(list[1].base); err != nil {
 		return nil, err
 	}
+	if err := l.keepEvictedBatches(list[0], list[1]); err != nil {
+		return nil, err
+	}
 	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
 		return nil, l.fail("sync", err)
 	}

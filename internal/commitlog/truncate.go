@@ -213,6 +213,9 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 	if err := l.lowerMarkerLocked(offset); err != nil {
 		return err
 	}
+	if err := l.removeIfExists(l.join(evictedBatchesName)); err != nil {
+		return l.failLocked("remove the evicted batches in", err)
+	}
 	// Until the new segment exists, a lower start offset would look like the loss of the oldest segments.
 	oldStart := l.start.Load()
 	if err := l.writeManifestLocked(&manifest{start: max(oldStart, offset), tail: max(l.activeBase(), offset)}); err != nil {
