@@ -22,6 +22,8 @@ const MaxStoragePartitions = 10_000
 type StorageStatusQuery struct {
 	// Topic selects all partitions of one topic. If it is empty, only partitions with a problem are listed.
 	Topic string `json:"topic,omitempty"`
+	// Test starts a test of the store if it has not been used recently. The broker sets it for requests from clients.
+	Test bool `json:"-"`
 }
 
 // StorageStatus is one broker's view of tiered storage. Times are in Unix milliseconds.
@@ -33,6 +35,8 @@ type StorageStatus struct {
 	// Error describes why requests to the store have been failing since ErrorSinceMs. It is empty if they succeed.
 	Error        string `json:"error,omitempty"`
 	ErrorSinceMs int64  `json:"errorSinceMs,omitempty"`
+	// Testing is set while it is not yet known whether an idle store works. Ask again shortly.
+	Testing bool `json:"testing,omitempty"`
 	// BacklogBytes is the size of the closed segments, of both leaders and followers, that are not yet in the store.
 	BacklogBytes int64 `json:"backlogBytes"`
 	// Coordinator is the broker that runs garbage collection, or -1. Only that broker sets Collection.

@@ -64,6 +64,7 @@ func errNoStorage() error {
 }
 
 func (a *API) storageStatus(c *Call, q adminapi.StorageStatusQuery) (adminapi.StorageStatus, error) {
+	q.Test = true
 	if a.Tiering != nil {
 		return a.Tiering.Status(q), nil
 	}

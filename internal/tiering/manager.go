@@ -93,6 +93,7 @@ type Manager struct {
 	collecting               bool
 	deferCollection          func() bool // may be nil; see DeferCollection
 	collectTimer, probeTimer sched.Timer
+	testing                  bool    // see testIfIdle
 	foreign                  failure // set while the store does not have the cluster's remote logs
 }
 

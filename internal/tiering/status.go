@@ -147,7 +147,10 @@ func (p *partition) damage() *remotelog.DamageError {
 	return nil
 }
 
-// Status returns this broker's view of tiered storage. It does not access the store, and loads no log.
+// maxSilence is how long the store may leave all requests unanswered before Status reports it. They time out much later.
+const maxSilence = 3 * time.Second
+
+// Status returns this broker's view of tiered storage. It does not wait for the store, and loads no log.
 func (m *Manager) Status(q adminapi.StorageStatusQuery) adminapi.StorageStatus {
 	image, all := m.snapshots()
 	status := adminapi.StorageStatus{URL: m.url(), Topics: []adminapi.TieredTopic{}, Partitions: []adminapi.TieredPartition{}}
@@ -156,7 +159,10 @@ func (m *Manager) Status(q adminapi.StorageStatusQuery) adminapi.StorageStatus {
 	}
 	if since, err := m.storeFailure(); err != nil {
 		status.Error, status.ErrorSinceMs = err.Error(), since.UnixMilli()
+	} else if silent := m.storage.Health().Silent; silent >= maxSilence {
+		status.Error, status.ErrorSinceMs = "the store is not responding", m.o.Sched.WallMs()-silent.Milliseconds()
 	}
+	status.Testing = q.Test && status.Error == "" && m.testIfIdle()
 	if status.Coordinator, _ = image.StorageCoordinator(); status.Coordinator == m.o.BrokerID {
 		status.Collection = new(m.collector.Status())
 	}

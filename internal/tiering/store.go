@@ -7,6 +7,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
 )
 
@@ -43,6 +44,24 @@ func (m *Manager) probe() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.afterLocked(&m.probeTimer, next, m.probe)
+}
+
+// testIfIdle starts a test of a store that has not responded recently, and reports whether one is running. Someone who is
+// looking for the cause of a problem should not have to wait for the next probe.
+func (m *Manager) testIfIdle() (running bool) {
+	idle := m.wallTime().Sub(m.storage.Health().LastSuccess).Abs() >= maxSilence
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if idle && !m.testing && m.o.Store != nil && !m.image.Restore().Lazy {
+		m.testing = true
+		m.startLocked(func() {
+			_ = m.storage.Store().List(m.ctx, "ping/", func(objstore.Object) error { return nil }) // Health has the outcome
+			m.mu.Lock()
+			defer m.mu.Unlock()
+			m.testing = false
+		})
+	}
+	return idle && m.testing
 }
 
 // check tests that the store works and that it has the cluster's remote logs.

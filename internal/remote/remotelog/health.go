@@ -20,6 +20,8 @@ type Health struct {
 	Since time.Time
 	// LastSuccess is the time of the latest successful request, or zero.
 	LastSuccess time.Time
+	// Silent is how long requests have been outstanding without any of them ending. Large uploads are not counted.
+	Silent time.Duration
 }
 
 // Health returns the state of the store without accessing it.
@@ -27,6 +29,9 @@ func (s *Storage) Health() Health {
 	s.store.mu.Lock()
 	defer s.store.mu.Unlock()
 	h := Health{LastSuccess: s.store.lastSuccess}
+	if s.store.outstanding > 0 {
+		h.Silent = s.store.o.Now().Sub(s.store.silentSince)
+	}
 	for _, f := range s.store.failures {
 		if f.err != nil && (h.Err == nil || f.since.Before(h.Since)) {
 			h.Err, h.Since = advise(f.err), f.since
@@ -73,10 +78,27 @@ type observedStore struct {
 
 	mu          sync.Mutex
 	lastSuccess time.Time
+	outstanding int
+	silentSince time.Time
 	failures    [operations]struct {
 		err   error
 		since time.Time
 	}
+}
+
+// begin counts a request as outstanding until end is first called.
+func (s *observedStore) begin() (end func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.outstanding == 0 {
+		s.silentSince = s.o.Now()
+	}
+	s.outstanding++
+	return sync.OnceFunc(func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.outstanding--
+	})
 }
 
 // record records the outcome of a request that transferred n bytes, and returns err.
@@ -96,6 +118,7 @@ func (s *observedStore) record(op operation, n int, err error) error {
 	now := s.o.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.silentSince = now
 	switch f := &s.failures[op]; {
 	case err == nil:
 		f.err, s.lastSuccess = nil, now
@@ -116,18 +139,25 @@ func (s *observedStore) failing(op operation) bool {
 
 // Put implements objstore.Store.
 func (s *observedStore) Put(ctx context.Context, name string, data []byte) error {
+	if len(data) <= 1<<20 {
+		defer s.begin()()
+	}
 	return s.record(putOp, len(data), s.o.Store.Put(ctx, name, data))
 }
 
 // Get implements objstore.Store.
 func (s *observedStore) Get(ctx context.Context, name string, off int64, buf []byte) error {
+	defer s.begin()()
 	return s.record(getOp, len(buf), s.o.Store.Get(ctx, name, off, buf))
 }
 
 // List implements objstore.Store.
 func (s *observedStore) List(ctx context.Context, prefix string, fn func(objstore.Object) error) error {
 	var stopped error
+	responded := s.begin()
+	defer responded()
 	err := s.o.Store.List(ctx, prefix, func(o objstore.Object) error {
+		responded()
 		stopped = fn(o)
 		return stopped
 	})
@@ -140,6 +170,7 @@ func (s *observedStore) List(ctx context.Context, prefix string, fn func(objstor
 
 // Delete implements objstore.Store.
 func (s *observedStore) Delete(ctx context.Context, name string) error {
+	defer s.begin()()
 	return s.record(deleteOp, 0, s.o.Store.Delete(ctx, name))
 }
 
@@ -148,6 +179,7 @@ const corruptAttempts = 3
 
 // download fills buf from an object and passes it to verify. It returns verify's error if the last attempt fails too.
 func (s *observedStore) download(ctx context.Context, name string, position int32, buf []byte, verify func([]byte) error) error {
+	defer s.begin()()
 	for attempt := 1; ; attempt++ {
 		err := s.o.Store.Get(ctx, name, int64(position), buf)
 		if errors.Is(err, objstore.ErrShort) {
