@@ -24,7 +24,7 @@ import (
 )
 
 func (t *routeTable) backups() {
-	t.tag = "backups"
+	t.tag = backupsTag
 	const c = "/clusters/{cluster}"
 	t.get(c+"/backups", "listBackups", "List the backups, with the progress of backup jobs and restores.", noInput((*call).backups))
 	t.post(c+"/backups", "createBackup", "Start a backup. The job runs in the cluster.", change((*call).createBackup))
@@ -332,3 +332,6 @@ func (c *call) finishRestore() (view.Done, error) {
 	c.logChange(s.k, view.Event{Sentence: done.Message})
 	return done, nil
 }
+
+// backupsTag is the tag of the routes that need the object store.
+const backupsTag = "backups"

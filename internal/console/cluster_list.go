@@ -28,6 +28,9 @@ func (c *call) listClusters() (view.ClusterList, error) {
 func (k *cluster) row() view.Cluster {
 	v := view.Cluster{ID: k.ID, Name: k.Name, Source: k.Source, BootstrapServers: k.Bootstrap, ReadOnly: k.ReadOnly}
 	v.Status, v.Problem = k.Status()
+	if v.Status == view.StatusOffline && k.Source == view.SourceAdded && allLoopback(k.Bootstrap) {
+		v.Problem += " " + loopbackHint
+	}
 	if m := k.Meta.Newest.Load(); m != nil {
 		v.ClusterID, v.Brokers, v.Topics = m.ClusterID, k.OnlineBrokers(m), len(m.Names)-m.Internal
 		v.Partitions = m.Partitions - m.InternalPartitions
@@ -48,6 +51,7 @@ func (c *call) addCluster(in view.NewCluster) (view.Done, error) {
 	if err := checkNewCluster(&in); err != nil {
 		return view.Done{}, err
 	}
+	note := c.resolveLoopback(&in)
 	done := view.Done{DryRun: c.dryRun, Command: "brolga console --bootstrap-server " + shellQuote(strings.Join(in.BootstrapServers, ","))}
 	if registry, err := addedRegistry(in.SchemaRegistry); err != nil {
 		return view.Done{}, err
@@ -56,8 +60,8 @@ func (c *call) addCluster(in view.NewCluster) (view.Done, error) {
 	}
 	if c.dryRun {
 		sentence, err := c.tryCluster(in)
-		done.Message = sentence
-		return done, err
+		done.Message = sentence + note
+		return done, explainLoopback(in.BootstrapServers, err)
 	}
 	owner := ""
 	if c.s.clusters.secured() != nil {
@@ -67,7 +71,7 @@ func (c *call) addCluster(in view.NewCluster) (view.Done, error) {
 	if err != nil {
 		return view.Done{}, err
 	}
-	done.Message = fmt.Sprintf("Cluster %s was added.", k.Name)
+	done.Message = fmt.Sprintf("Cluster %s was added.", k.Name) + note
 	c.s.log.Info("Cluster added through the console", "cluster", wording.Clip(k.Name, 100), "user", c.identity.name,
 		"address", c.identity.address)
 	return done, nil

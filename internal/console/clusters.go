@@ -197,6 +197,9 @@ func (cs *clusters) open(o ClusterOptions) (*cluster, error) {
 	if o.Visit != nil && len(o.Mechanisms) == 0 {
 		k.anonymous = &userViews{s: cs.s, ctx: cs.ctx, id: k.ID, options: o, limit: maxAnonymousAddresses}
 	}
+	if k.perUser() {
+		k.Client.Close() // k is only a template, but its client would refresh its metadata without credentials
+	}
 	cs.all = append(cs.all, k)
 	return k, nil
 }

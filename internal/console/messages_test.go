@@ -8,7 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
 
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -425,5 +427,34 @@ func TestListIncludesFieldsAndSearchMatch(t *testing.T) {
 	}
 	if p := w.rejected("GET", "topics/t/messages?fields=%3D", nil, 400, "INVALID_REQUEST"); p.Field != "fields" {
 		t.Errorf("%+v", p)
+	}
+}
+
+// TestScanSaysWhatItDidNotRead covers records that cannot be decoded, and records that are deleted during the scan.
+func TestScanSaysWhatItDidNotRead(t *testing.T) {
+	w := newTestEnv(t)
+	w.topic("t", 1)
+	w.fill("t", 1, 10, func(i int) string { return map[bool]string{true: "not JSON", false: `{"n":1}`}[i == 7] })
+	admin := kadm.NewClient(w.client())
+	w.fake.ControlKey(kmsg.Fetch.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
+		w.fake.DropControl()
+		w.fake.SleepControl(func() {
+			if _, err := admin.DeleteRecords(t.Context(), kadm.Offsets{"t": {0: {Topic: "t", At: 4}}}); err != nil {
+				t.Error(err)
+			}
+		})
+		return nil, nil, false
+	})
+	page := get[view.MessagePage](w, "GET", "/api/v1/clusters/fake/topics/t/messages?position=oldest&filter=value.n==1", nil)
+	if len(page.Messages) != 5 || !strings.Contains(page.Progress.Warning, "offsets 0 to 3 of partition 0") ||
+		!strings.Contains(page.Progress.Problem, "offset 7 of partition 0") {
+		t.Errorf("%d records, %+v", len(page.Messages), page.Progress)
+	}
+}
+
+func TestExhaustedBudgetIsNotSuccess(t *testing.T) {
+	s := &scan{budget: longBudget, stopped: "time", readers: []*partitionReader{newPartitionReader(2, true, 40, 100, 1)}}
+	if err := s.checkFinished(); err == nil || !strings.Contains(err.Error(), "offsets 40 to 99 of partition 2") {
+		t.Error(err)
 	}
 }

@@ -146,7 +146,7 @@ func (c *call) serve() error {
 	}
 	// httptest.ResponseRecorder does not support deadlines
 	_ = http.NewResponseController(c.w).SetWriteDeadline(time.Now().Add(responseTimeout))
-	return rt.serve(c)
+	return c.serveUnlessOutage()
 }
 
 // requireWritable rejects a mutating request if the console, the user or the cluster is read-only. Read-only mode is

@@ -44,10 +44,10 @@ func (l *lineWriter) write(event any) error {
 // finish ends the response. An error before the first line is returned as a regular error response; a later error is
 // written as the last line.
 func (l *lineWriter) finish(err error) error {
-	if err == nil || !l.started || l.c.Err() != nil {
+	if err == nil || !l.started || l.c.r.Context().Err() != nil {
 		return err
 	}
-	_, p := l.c.explainError(err)
+	_, p := l.c.explainError(l.c.withOutage(err))
 	return ignoreDisconnect(l.write(map[string]any{"error": p}))
 }
 

@@ -52,6 +52,8 @@ type Cluster struct {
 
 	version             atomic.Pointer[string] // inferred from ApiVersions
 	metrics             *metricsSource
+	search              *kgo.Client // see searchClient
+	searchOnce          sync.Once
 	timestampCache      timestampCache
 	emptyRanges         emptyRanges
 	watchedUntil        atomic.Int64 // Unix time in nanoseconds
@@ -184,6 +186,10 @@ func (k *Cluster) Start() {
 func (k *Cluster) Close() {
 	k.stop()
 	k.Client.Close() // interrupts requests to unresponsive brokers
+	k.searchOnce.Do(func() {})
+	if k.search != nil {
+		k.search.Close()
+	}
 	k.running.Wait()
 	k.Producers.close()
 	k.metrics.http.CloseIdleConnections()

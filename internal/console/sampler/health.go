@@ -45,10 +45,7 @@ func (k *Cluster) openHealth() {
 }
 
 func (k *Cluster) startHealth() {
-	k.running.Go(func() {
-		defer k.prober.close()
-		k.Probes.runWhileWatched(k.ctx, k.Now, k.watched)
-	})
+	k.StartProbes()
 	k.running.Go(func() { k.Blocked.runWhileWatched(k.ctx, k.Now, k.watched) })
 	if len(k.Connect) > 0 {
 		k.running.Go(func() { k.connectors.runWhileWatched(k.ctx, k.Now, k.watched) })

@@ -1,6 +1,7 @@
 package sampler
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -28,12 +29,18 @@ type ListedOffset struct {
 // requested partition, with Err set if the lookup failed.
 func (k *Cluster) ListOffsets(ctx context.Context, isolation int8, want map[TopicPartition]int64) map[TopicPartition]ListedOffset {
 	found := make(map[TopicPartition]ListedOffset, len(want))
-	remaining := want
-	if m := k.Meta.Newest.Load(); m != nil && len(want) > maxRoutedPartitions {
+	remaining, client := want, k.Client
+	for _, timestamp := range want {
+		if timestamp >= 0 {
+			client = k.searchClient()
+			break
+		}
+	}
+	if m := k.Meta.Newest.Load(); m != nil && len(want) > maxRoutedPartitions && client == k.Client {
 		remaining = k.listOffsetsAtLeaders(ctx, m, isolation, want, found)
 	}
 	if len(remaining) > 0 {
-		for _, shard := range k.Client.RequestSharded(ctx, newListOffsetsRequest(isolation, remaining)) {
+		for _, shard := range client.RequestSharded(ctx, newListOffsetsRequest(isolation, remaining)) {
 			addListedOffsets(found, shard)
 		}
 	}
@@ -43,6 +50,13 @@ func (k *Cluster) ListOffsets(ctx context.Context, isolation int8, want map[Topi
 		}
 	}
 	return found
+}
+
+// searchClient returns the client for lookups by timestamp. These may wait for the object store, and would hold up all other
+// requests on their connection.
+func (k *Cluster) searchClient() *kgo.Client {
+	k.searchOnce.Do(func() { k.search, _ = kgo.NewClient(k.ClientOptions...) }) // Open has validated the options
+	return cmp.Or(k.search, k.Client)
 }
 
 // maxRoutedPartitions is the size of the largest ListOffsets request that the client library routes. It fetches the
@@ -89,6 +103,7 @@ func (k *Cluster) listOffsetsAtLeaders(
 func newListOffsetsRequest(isolation int8, want map[TopicPartition]int64) *kmsg.ListOffsetsRequest {
 	req := kmsg.NewPtrListOffsetsRequest()
 	req.IsolationLevel = isolation
+	req.TimeoutMillis = int32(readPatience.Milliseconds())
 	index := make(map[string]int, len(want))
 	for p, timestamp := range want {
 		i, ok := index[p.Topic]

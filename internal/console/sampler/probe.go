@@ -263,6 +263,9 @@ func (p *Probe) conclusive(m *Metadata) bool {
 			return false
 		}
 	}
+	if slices.ContainsFunc(p.sortedEndpoints(), func(e *endpoint) bool { return e.store != nil && e.testingStore }) {
+		return false
+	}
 	return !p.hasUnprobed(m) && (p.source == nil || !slices.ContainsFunc(p.source.quorum.CurrentVoters, p.undecided))
 }
 
@@ -285,14 +288,15 @@ type endpoint struct {
 	quorum       kmsg.DescribeQuorumResponseTopicPartition // zero if unknown
 	quorumAt     time.Time                                 // when it was requested
 
-	dirs      []health.LogDir
-	dirsAt    time.Time
-	reserve   *int64              // log.dir.reserve.bytes; nil until it has been requested
-	store     *health.ObjectStore // nil if the broker uses neither tiered storage nor backups
-	storeAt   time.Time
-	plaintext bool
-	notAfter  time.Time // expiry of the certificate; zero if unknown
-	tlsAt     time.Time
+	dirs         []health.LogDir
+	dirsAt       time.Time
+	reserve      *int64              // log.dir.reserve.bytes; nil until it has been requested
+	store        *health.ObjectStore // nil if the broker uses neither tiered storage nor backups
+	storeAt      time.Time
+	testingStore bool // the broker has yet to find out whether its store works
+	plaintext    bool
+	notAfter     time.Time // expiry of the certificate; zero if unknown
+	tlsAt        time.Time
 }
 
 func (e *endpoint) responds() bool { return e.err == nil }

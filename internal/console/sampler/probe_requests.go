@@ -61,7 +61,8 @@ func (e *endpoint) probe(ctx context.Context, k *Cluster) {
 	if e.id != unknownBroker && started.Sub(e.dirsAt) >= slowProbeInterval {
 		_ = attempt(ctx, false, func(ctx context.Context) error { return e.describeLogDirs(ctx, k) }) // the last sample expires
 	}
-	if age := started.Sub(e.storeAt); e.id != unknownBroker && (age >= time.Minute || e.store != nil && age >= slowProbeInterval) {
+	age := started.Sub(e.storeAt)
+	if e.id != unknownBroker && (age >= time.Minute || e.store != nil && (age >= slowProbeInterval || e.testingStore)) {
 		_ = attempt(ctx, false, func(ctx context.Context) error { return e.readStorageStatus(ctx, k) }) // the last sample expires
 	}
 	e.checkController(ctx, k, hadController)
@@ -198,6 +199,7 @@ func (e *endpoint) readStorageStatus(ctx context.Context, k *Cluster) error {
 		return err
 	}
 	e.store, e.storeAt = nil, k.Now()
+	e.testingStore = status.Testing
 	o := status.Observe(e.id, e.storeAt)
 	o.Backups, o.Restore = backups.Observe(restore, e.storeAt), restore.Observe()
 	if status.InUse() || o.Backups != nil || o.Restore != (health.Restore{}) {

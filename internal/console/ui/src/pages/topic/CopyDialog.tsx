@@ -33,6 +33,7 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
         if (event.error) setError(new ApiError(event.error.code, event.error.message, event.error.hint));
         if (event.end) {
           toast("good", event.end.message, event.end.command);
+          for (const warning of event.end.warnings ?? []) toast("bad", warning);
           onClose();
         }
       });

@@ -1,0 +1,65 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/spec"
+	"github.com/brolga-io/brolga/internal/health"
+)
+
+// outageGrace is how long a request may wait during an outage. It outlasts a controller failover and the first health probe.
+const outageGrace = 7500 * time.Millisecond
+
+// serveUnlessOutage calls the route's handler. If that waits or fails while something that it depends on is down, the error names
+// the cause.
+func (c *call) serveUnlessOutage() error {
+	k := c.find(c.pathValue("cluster"))
+	if k == nil || c.route.Form == spec.SSE { // event streams report the cluster's health themselves
+		return c.route.serve(c)
+	}
+	needs := []health.Name{health.NoQuorum}
+	if c.route.Tag == backupsTag {
+		needs = append(needs, health.StorageUnavailable)
+	}
+	ctx, cancel := context.WithCancelCause(c.Context)
+	defer cancel(nil)
+	c.Context = ctx
+	watchdog := time.AfterFunc(outageGrace, func() {
+		if f := k.AwaitOutage(ctx, needs...); f != nil {
+			cancel(c.outageError(f))
+		}
+	})
+	defer watchdog.Stop()
+	err := c.withOutage(c.route.serve(c))
+	if err == nil || ctx.Err() != nil {
+		return err
+	}
+	if f, _ := failure.Explain(err); f.Status >= http.StatusBadGateway {
+		if outage := k.Outage(health.NoQuorum, health.StorageUnavailable); outage != nil {
+			named := *f
+			named.Message, named.Hint = f.Message+" "+outage.Title()+". "+outage.Cause, outage.Remedy
+			return &named
+		}
+	}
+	return err
+}
+
+// withOutage replaces the error of a request that serveUnlessOutage has canceled.
+func (c *call) withOutage(err error) error {
+	if outage, ok := errors.AsType[*failure.Error](context.Cause(c.Context)); ok && err != nil {
+		return outage
+	}
+	return err
+}
+
+func (c *call) outageError(f *health.Finding) error {
+	message := f.Title() + ". " + f.Cause
+	if c.route.Changes && !c.dryRun {
+		message += " The change may still take effect, completely or in part."
+	}
+	return &failure.Error{Status: http.StatusServiceUnavailable, Code: failure.CodeOffline, Message: message, Hint: f.Remedy}
+}

@@ -1,0 +1,44 @@
+package sampler
+
+import (
+	"context"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/sched"
+)
+
+// Outage returns the first of the named findings that the latest probe supports, or nil. It sends no requests.
+func (k *Cluster) Outage(names ...health.Name) *health.Finding {
+	p := k.Probes.Newest.Load()
+	if p == nil {
+		return nil
+	}
+	o := k.observeBrokers(p, k.Meta.Newest.Load())
+	o.ObjectStores = p.objectStores()
+	report := health.Evaluate(o)
+	for _, name := range names {
+		if f := report.Find(name); f != nil {
+			return f
+		}
+	}
+	return nil
+}
+
+// AwaitOutage keeps the probes running until Outage returns a finding. It returns nil if ctx ends first.
+func (k *Cluster) AwaitOutage(ctx context.Context, names ...health.Name) *health.Finding {
+	for {
+		k.Touch()
+		if f := k.Outage(names...); f != nil || sched.Sleep(ctx, 200*time.Millisecond) != nil {
+			return f
+		}
+	}
+}
+
+// StartProbes starts only the part of Start that Outage needs.
+func (k *Cluster) StartProbes() {
+	k.running.Go(func() {
+		defer k.prober.close()
+		k.Probes.runWhileWatched(k.ctx, k.Now, k.watched)
+	})
+}
