@@ -43,7 +43,7 @@ func commandLine(env *process.Env, code *int) *cobra.Command {
 	}
 	for _, t := range tools() {
 		add := func(t tool, name string, aliases ...string) {
-			cmd := through(name, t.about, func(args []string) int { return t.start(env, args) })
+			cmd := through(name, t.about, func(args []string) int { return t.watched().start(env, args) })
 			cmd.Aliases, cmd.ValidArgsFunction, cmd.Hidden = aliases, t.complete(env), t.short != nil
 			root.AddCommand(cmd)
 		}

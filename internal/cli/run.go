@@ -3,12 +3,15 @@ package cli
 import (
 	"fmt"
 	"io"
+	"math"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/cli/inspect"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
@@ -92,4 +95,22 @@ Each tool can also be invoked by its Kafka name through a symbolic link, with or
 
 func (t tool) start(env *process.Env, args []string) int {
 	return process.Run(env, func(env *process.Env) int { return t.run(env, args) })
+}
+
+// watched returns a tool that also warns about an outage while it runs. It applies to brolga TOOL, but not to the kafka-* links,
+// whose output must match Kafka's.
+func (t tool) watched() tool {
+	if t.name == "doctor" { // reports outages itself
+		return t
+	}
+	// Producers and consumers can run for days, and should not keep probing every broker.
+	watchFor := 15 * time.Second
+	if !strings.HasPrefix(t.name, "kafka-") {
+		watchFor = math.MaxInt64
+	}
+	run := t.run
+	t.run = func(env *process.Env, args []string) int {
+		return inspect.WatchOutage(env, args, watchFor, func() int { return run(env, args) })
+	}
+	return t
 }

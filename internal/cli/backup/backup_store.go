@@ -45,6 +45,7 @@ func (b *backups) openStore() (*backupstore.Store, []catalog.Entry, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	store.Env = b.env
 	entries, err := store.Backups(b.ctx)
 	if err != nil {
 		store.Close()
@@ -325,6 +326,7 @@ func (b *backups) copy(args []string) error {
 	}
 	var label string
 	copied := 0
+	b.meter.ExpectBytes()
 	c := catalog.NewCopier(store.Store, to.Store, catalog.Options{Progress: func(p catalog.Progress) { b.meter.ShowBytes(label, p) }})
 	failed, err := b.eachBackup(selected, len(args) == 0, func(e catalog.Entry) (string, error) {
 		label = "Copying " + e.ListedName()

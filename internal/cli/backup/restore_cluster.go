@@ -95,6 +95,7 @@ func (r *clusterRestore) run() error {
 	if err != nil {
 		return err
 	}
+	store.Env = r.env
 	defer store.Close()
 	ctx, meter := r.env.UntilStopped(), backupstore.NewMeter(r.env)
 	if req.Entry, req.Backup, err = store.Select(ctx, r.at); err != nil {

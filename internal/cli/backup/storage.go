@@ -18,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/inspect"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // StorageHelp lists the subcommands that `brolga storage` has in addition to those of kafka-storage.
@@ -186,7 +187,13 @@ func (s *storage) check([]string) error {
 
 func (s *storage) statuses() []brokerResult[adminapi.StorageStatus] {
 	const timeout = 10 * time.Second
-	return callBrokers[adminapi.StorageStatus](s, timeout, adminapi.StorageStatusOperation, adminapi.StorageStatusQuery{Topic: s.topic})
+	testing := func(r brokerResult[adminapi.StorageStatus]) bool { return r.value != nil && r.value.Testing }
+	for began := time.Now(); ; {
+		all := callBrokers[adminapi.StorageStatus](s, timeout, adminapi.StorageStatusOperation, adminapi.StorageStatusQuery{Topic: s.topic})
+		if !slices.ContainsFunc(all, testing) || time.Since(began) > timeout/2 || sched.Sleep(s.ctx, 100*time.Millisecond) != nil {
+			return all
+		}
+	}
 }
 
 func (s *storage) status([]string) error {

@@ -9,12 +9,15 @@ import (
 	"github.com/brolga-io/brolga/internal/remote/catalog"
 )
 
+const slowStore = "still waiting for the object store. Check that it is running and reachable."
+
 // Meter shows the progress of a long operation on standard error. On a terminal it rewrites one line; otherwise it prints a line
 // every ten seconds. It is not safe for concurrent use.
 type Meter struct {
 	env   *process.Env
 	shown time.Time
-	open  bool // the terminal's current line shows the progress
+	stall *time.Timer // nil unless a transfer is in progress
+	open  bool        // the terminal's current line shows the progress
 }
 
 // NewMeter returns a Meter that prints nothing for an operation that ends soon.
@@ -34,12 +37,24 @@ func (m *Meter) Show(text string) {
 
 // ShowBytes reports the progress of verifying or copying, after a label such as "Verifying nightly".
 func (m *Meter) ShowBytes(label string, p catalog.Progress) {
+	m.ExpectBytes()
 	m.Show(fmt.Sprintf("%s: %s of %s (%d%%)", label, health.FormatBytes(p.Bytes), health.FormatBytes(p.TotalBytes),
 		min(100, 100*p.Bytes/max(p.TotalBytes, 1))))
 }
 
+// ExpectBytes prints a warning unless ShowBytes or Clear is called soon.
+func (m *Meter) ExpectBytes() {
+	if m.stall == nil {
+		m.stall = m.env.WarnIfSlow(slowStore)
+	}
+	m.stall.Reset(process.SlowResponse)
+}
+
 // Clear removes the progress from the terminal. Call it before printing anything else.
 func (m *Meter) Clear() {
+	if m.stall != nil {
+		m.stall.Stop()
+	}
 	if m.open {
 		m.env.Errf("\r\x1b[K")
 		m.open = false

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/remote/catalog"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
@@ -49,6 +50,8 @@ type Store struct {
 	// StorageID is zero unless the backups of one cluster were selected.
 	StorageID wire.UUID
 	settings  map[string]string
+	// Env, if set, receives a warning if the store is slow to respond.
+	Env *process.Env
 }
 
 // Open returns the store without accessing it. defaults holds broker configs, such as the result of config.Static.Set, which apply
@@ -132,6 +135,9 @@ func (s *Store) Close() {
 
 // Backups lists the backups of the selected cluster, or else of all clusters.
 func (s *Store) Backups(ctx context.Context) (entries []catalog.Entry, err error) {
+	if s.Env != nil {
+		defer s.Env.WarnIfSlow(slowStore).Stop()
+	}
 	if dir, ok := strings.CutPrefix(s.URL, "file://"); ok {
 		if _, err := os.Stat(dir); err != nil { // the store would treat it as empty
 			return nil, fmt.Errorf("Failed to list the backups in %s: %w", s.URL, err)

@@ -68,6 +68,7 @@ func Run(env *process.Env, args []string) int {
   safety        replication, leader election, controllers, data directories, clocks, security
   capacity      memory, file descriptors, connections, partitions
 
+In the container of a running broker, it checks both the configuration and the cluster.
 Each finding includes a remedy. The exit code is 1 if any finding is serious.`,
 		Example: `  brolga doctor --bootstrap-server localhost:9092
   brolga doctor server.properties`,

@@ -8,9 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
-	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console/connectors"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/health"
@@ -19,12 +17,8 @@ import (
 // observe samples the cluster in the same way as the console. It returns a bootstrap server that
 // responds, or "".
 func (d *doctor) observe() (string, error) {
-	props, err := d.connection.ReadProps()
+	o, err := d.connection.SamplerOptions()
 	if err != nil {
-		return "", err
-	}
-	o := sampler.Options{Bootstrap: config.SplitList(d.connection.Servers)}
-	if o.Security, err = client.SecurityOptions(props, nil); err != nil {
 		return "", err
 	}
 	if o.Connect, err = connectors.ParseList(d.connectURLs); err != nil {

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
@@ -33,10 +35,20 @@ func (d *doctor) diagnoseLocal() error {
 	if cfg.IsStandalone() || len(cfg.Voters()) == 1 && cfg.HasRole(config.RoleBroker) {
 		s.brokerCount = 1
 	}
-	d.checkSettings(s)
 	running := d.diagnoseRoutes(cfg)
 	if !running {
 		d.checkPorts(cfg)
+	}
+	if d.env.ContainerConfig != nil && d.local.File == "" {
+		d.connection.Servers = d.ownAddress(cfg)
+	}
+	if d.connection.Given() {
+		err = d.diagnoseOwnCluster(s)
+	} else {
+		d.checkSettings(s)
+	}
+	if err != nil {
+		return err
 	}
 	var open []string
 	for _, l := range cfg.Listeners() {
@@ -55,6 +67,68 @@ func (d *doctor) diagnoseLocal() error {
 		d.addFinding(warning, nil, fmt.Sprintf("The open file limit of %d is too low for a broker", n), "ulimit -n 100000")
 	}
 	return nil
+}
+
+// ownAddress returns an address at which the broker in this container responds to a client with the given credentials, or "".
+// It prefers the inter-broker listener, because the other brokers can be reached on that one too.
+func (d *doctor) ownAddress(cfg *inspect.LocalConfig) (found string) {
+	props, _ := d.connection.ReadProps() // diagnoseCluster reports the error
+	protocol := cmp.Or(props["security.protocol"], config.Plaintext.String())
+	listening := false
+	for _, r := range d.report.Listeners {
+		l := listenerNamed(cfg, r.Listener)
+		host := l.Host
+		if host == "" || net.ParseIP(host).IsUnspecified() {
+			host = "localhost"
+		}
+		address := net.JoinHostPort(host, fmt.Sprint(l.Port))
+		if !inspect.ServedByBroker(address) {
+			continue
+		}
+		listening = true
+		if strings.EqualFold(l.Protocol.String(), protocol) && (found == "" || l.Name == cfg.InterBrokerListener()) {
+			found = address
+		}
+	}
+	if listening && found == "" {
+		d.addFinding(unknown, nil, "The running cluster was not checked, because no listener uses the protocol "+protocol,
+			admin.BrolgaCommand("doctor")+" --command-config client.properties")
+	}
+	return found
+}
+
+// diagnoseOwnCluster adds the health of the cluster that the node in this container belongs to.
+func (d *doctor) diagnoseOwnCluster(s *nodeSettings) error {
+	server, err := d.observe()
+	if err != nil {
+		return err
+	}
+	d.report.About += "; cluster at " + d.connection.Servers
+	s.brokerCount = len(d.observed.Brokers.Value.List)
+	for _, r := range d.report.Listeners {
+		r.Result, _, _ = strings.Cut(r.Result, "; check it with")
+	}
+	if server != "" && !health.Evaluate(d.observed).Critical() {
+		if err := d.diagnoseOwnTopics(); err != nil {
+			d.addIncomplete(err)
+		}
+	}
+	s.hasOffsetsTopic = d.hasTopic("__consumer_offsets")
+	d.checkSettings(s)
+	return nil
+}
+
+func (d *doctor) diagnoseOwnTopics() error {
+	t, err := d.connection.Open(d.env, adminapi.ClientOptions()...)
+	if err != nil {
+		return err
+	}
+	defer t.Close()
+	d.skipUnavailableBrokers(t)
+	if err := d.readTopics(t); err != nil {
+		return err
+	}
+	return errors.Join(d.diagnoseTopics(t), d.diagnoseQuorum(t), d.diagnoseProducers(t))
 }
 
 // setLocally returns the command that sets a key in this node's configuration source.

@@ -91,6 +91,9 @@ func (d *doctor) checkReplication(s *nodeSettings) {
 		}
 		return
 	}
+	if s.brokerCount == 0 && strings.Count(s.get("controller.quorum.voters"), ",") == 0 {
+		return // a configuration with one controller does not show whether there are other brokers
+	}
 	want := 3
 	if s.brokerCount > 0 {
 		want = min(want, s.brokerCount)

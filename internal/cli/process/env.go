@@ -112,3 +112,11 @@ func (e *Env) LogException(level, text, logger string, err error) {
 
 // Errf prints formatted text to standard error.
 func (e *Env) Errf(format string, args ...any) { fmt.Fprintf(e.Stderr, format, args...) }
+
+// SlowResponse is how long a command waits for a server before it says so.
+const SlowResponse = 6 * time.Second
+
+// WarnIfSlow prints a warning after SlowResponse, unless the timer is stopped first.
+func (e *Env) WarnIfSlow(text string) *time.Timer {
+	return time.AfterFunc(SlowResponse, func() { e.Errln("Warning: " + text) })
+}

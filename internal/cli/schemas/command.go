@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
+	"net/http/httptrace"
 	"net/url"
 	"slices"
 
@@ -56,6 +57,14 @@ func (t *tool) run(f func(args []string) error) func(*cobra.Command, []string) e
 		if err := t.connect(); err != nil {
 			return err
 		}
+		slow := t.env.WarnIfSlow("still waiting for the schema registry. It cannot respond while the cluster has no controller quorum " +
+			"or its topic has no leader; run brolga doctor to check.")
+		slow.Stop() // it runs only during a request
+		defer slow.Stop()
+		t.ctx = httptrace.WithClientTrace(t.ctx, &httptrace.ClientTrace{
+			GetConn:              func(string) { slow.Reset(process.SlowResponse) },
+			GotFirstResponseByte: func() { slow.Stop() },
+		})
 		return client.ExplainRegistryError(f(args))
 	}
 }

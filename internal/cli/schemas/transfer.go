@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/http/httptrace"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -129,7 +130,7 @@ func (t *tool) importArchive(path string, dryRun bool) error {
 		t.env.Outf("No conflicts. %s would be imported; %d already exist.\n", count(len(missing), "version"), existing)
 		return nil
 	}
-	t.ctx = t.env.UntilStopped() // restore the modes after a signal
+	t.ctx = httptrace.WithClientTrace(t.env.UntilStopped(), httptrace.ContextClientTrace(t.ctx)) // restore the modes after a signal
 	if err := t.importVersions(a, missing); err != nil {
 		if t.env.Stopped() != nil {
 			t.env.Errln("The import was interrupted. Run it again to complete it.")

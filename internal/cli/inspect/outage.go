@@ -1,0 +1,106 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/sched"
+)
+
+// watchAfter is how long a command runs before the cluster is probed. Most have finished by then.
+const watchAfter = 1500 * time.Millisecond
+
+// explainWithin is how long after its start a failed command may be delayed to find the cause.
+const explainWithin = 9 * time.Second
+
+// WatchOutage runs a command, and prints a warning if the cluster in its arguments has no controller quorum or object store, so
+// that it neither waits silently nor fails with only a timeout. It watches for at most limit.
+func WatchOutage(env *process.Env, args []string, limit time.Duration, run func() int) (code int) {
+	a := ConnectionArgs{
+		Servers:       cmp.Or(optionValue(args, "--bootstrap-server"), optionValue(args, "--broker-list")),
+		CommandConfig: optionValue(args, "--command-config"),
+	}
+	if !a.Given() {
+		return run()
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	began, done := time.Now(), make(chan struct{})
+	var failed atomic.Bool
+	var printing sync.Mutex
+	watcher := time.AfterFunc(watchAfter, func() {
+		defer close(done)
+		f := a.awaitOutage(ctx, &failed)
+		printing.Lock()
+		defer printing.Unlock()
+		if f != nil && ctx.Err() == nil {
+			env.Errf("Warning: %s. %s %s\n", f.Summary, f.Cause, f.Remedy)
+		}
+	})
+	code = run()
+	if !watcher.Stop() && code == 1 { // other codes stand for success, a signal or wrong usage
+		failed.Store(true)
+		sched.SleepUnless(done, explainWithin-time.Since(began))
+	}
+	// The probes may be stuck on the network, so they are only kept from printing.
+	printing.Lock()
+	defer printing.Unlock()
+	cancel()
+	return code
+}
+
+// awaitOutage returns nil if ctx ends first, or if the options are invalid, which the command itself reports. If once
+// is set, one probe suffices.
+func (a *ConnectionArgs) awaitOutage(ctx context.Context, once *atomic.Bool) *health.Finding {
+	o, err := a.SamplerOptions()
+	if err != nil {
+		return nil
+	}
+	k, err := sampler.Open(ctx, "command", o, slog.New(slog.DiscardHandler), time.Now)
+	if err != nil {
+		return nil
+	}
+	defer k.Close()
+	k.StartProbes()
+	for {
+		k.Touch()
+		last := once.Load() && k.Probes.Newest.Load() != nil
+		f := k.Outage(health.NoQuorum, health.BrokerIsolated, health.StorageUnavailable)
+		if f != nil || last || sched.Sleep(ctx, 100*time.Millisecond) != nil {
+			return f
+		}
+	}
+}
+
+// SamplerOptions returns the options for observing the cluster in the same way as the console.
+func (a *ConnectionArgs) SamplerOptions() (o sampler.Options, err error) {
+	props, err := a.ReadProps()
+	if err != nil {
+		return o, err
+	}
+	o.Bootstrap = config.SplitList(a.Servers)
+	o.Security, err = client.SecurityOptions(props, nil)
+	return o, err
+}
+
+// optionValue returns the value of an option in a command line that has not been parsed, or "".
+func optionValue(args []string, name string) string {
+	for i, arg := range args {
+		if value, ok := strings.CutPrefix(arg, name+"="); ok {
+			return value
+		}
+		if arg == name && i+1 < len(args) {
+			return args[i+1]
+		}
+	}
+	return ""
+}
