@@ -15,7 +15,7 @@
 #   network   nft and ip, for network faults
 #   docker    a Docker engine and Compose
 #   s3        MinIO in bin/tools/s3; needs micromamba
-#   compose   Compose v2, for deploy/zookeeper-era; SeaweedFS in bin/tools/seaweedfs (make nightly only)
+#   compose   Compose v2, for the tutorial; SeaweedFS in bin/tools/seaweedfs (make nightly only)
 #   brokers   Kafka 3.3 and 3.9, for test/takeover; a tiered storage plug-in for Kafka (make nightly only)
 #   versions  the client releases in test/compat/releases.txt; needs micromamba (make nightly only)
 #   release   docker; GoReleaser in bin/tools; qemu-user (make nightly only)

@@ -1,12 +1,12 @@
 # ZooKeeper, one broker and Kafka UI, configured as for Confluent's Kafka 3 images. The brolga
-# image replaces cp-zookeeper, cp-kafka and kafka-ui. Used by docs/tutorial.md; requires Compose v2.
+# image replaces cp-zookeeper, cp-kafka and kafka-ui. Used by docs/tutorial.md.
 
-# Gives the containers the names that the lab uses, such as tp-docker-kafka-kafka1-1.
-name: tp-docker-kafka
-
+# The containers have the names that the lab uses. They are explicit because Compose v1 would use underscores.
 services:
   zoo1:
     image: brolga/brolga
+    build: ../.. # builds the image for all services; Compose v1 needs it on the first one to start
+    container_name: tp-docker-kafka-zoo1-1
     pull_policy: never
     hostname: zoo1
     ports:
@@ -18,7 +18,7 @@ services:
 
   kafka1:
     image: brolga/brolga
-    build: ../.. # builds the image for all services
+    container_name: tp-docker-kafka-kafka1-1
     pull_policy: never
     hostname: kafka1
     ports:
@@ -41,6 +41,7 @@ services:
 
   kafka-ui:
     image: brolga/brolga
+    container_name: tp-docker-kafka-kafka-ui-1
     pull_policy: never
     ports:
       - "${DOCKER_HOST_IP:-127.0.0.1}:8080:8080"

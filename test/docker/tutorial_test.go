@@ -16,19 +16,16 @@ import (
 
 const (
 	zooKeeperDir = "deploy/zookeeper-era"
-	// tutorialProject is the project name in those files; test/lint checks it.
+	// tutorialProject is the project name in its .env file.
 	tutorialProject = "tp-docker-kafka"
 )
 
-// tutorialContainer returns the default container name of a service in zooKeeperDir.
+// tutorialContainer returns the container name of a service in zooKeeperDir.
 func tutorialContainer(service string) string { return tutorialProject + "-" + service + "-1" }
 
 // upZooKeeper starts a Compose file in zooKeeperDir and waits until its containers are healthy.
 func upZooKeeper(t *testing.T, file string) *project {
 	t.Helper()
-	if exec.Command("docker", "compose", "version").Run() != nil {
-		t.Fatal("Compose v2 is missing; run make deps DEPS=compose")
-	}
 	p := upAs(t, tutorialProject, path.Join(zooKeeperDir, file))
 	p.awaitAll()
 	return p
@@ -46,6 +43,27 @@ func TestZooKeeperEra(t *testing.T) {
 	commandLine(l)
 	committedOffsets(l)
 	page(t, "http://127.0.0.1:8080/actuator/health")
+
+	report := runInContainer(t, tutorialContainer("kafka1"), "", "brolga", "doctor").stdout
+	if !strings.Contains(report, "Healthy: 1 broker") || strings.Contains(report, "REPLICATION_FACTOR=3") {
+		t.Errorf("brolga doctor printed:\n%s", report)
+	}
+	awaitClusterPage(t)
+	const clusters = "http://127.0.0.1:8080/api/v1/clusters"
+	add := func(query, address string) string {
+		return must(t, "curl", "-s", "-H", "Content-Type: application/json", clusters+query,
+			"-d", `{"name":"mine","bootstrapServers":["`+address+`"]}`)
+	}
+	if text := add("?dryRun=true", "localhost:9099"); !strings.Contains(text, "localhost is that container") {
+		t.Errorf("an address that no cluster advertises gets no hint: %s", text)
+	}
+	added := add("", "localhost:9092")
+	waittest.Eventually(t, limit, func() error {
+		if list := page(t, clusters); strings.Count(list, `"status":"online"`) != 2 {
+			return fmt.Errorf("after %s, the page has %s", added, list)
+		}
+		return nil
+	})
 }
 
 // TestZooKeeperEraThreeBrokers verifies that no record is lost while two of three brokers fail in turn.
@@ -56,6 +74,9 @@ func TestZooKeeperEraThreeBrokers(t *testing.T) {
 
 // TestTutorial verifies that the commands in the tutorial produce the output shown there.
 func TestTutorial(t *testing.T) {
+	if exec.Command("docker", "compose", "version").Run() != nil {
+		t.Fatal("Compose v2 is missing; run make deps DEPS=compose")
+	}
 	p := upZooKeeper(t, "docker-compose.yml")
 	awaitClusterPage(t)
 	compare := func(c harness.DocumentedCommand, r result) error {

@@ -25,7 +25,7 @@ func TestComposeFilesPublishOnLoopback(t *testing.T) {
 	}
 }
 
-// TestTutorialComposeFiles verifies the project name and default container names, on which the lab's docker exec
+// TestTutorialComposeFiles verifies the container names, on which the lab's docker exec
 // command depends. It also verifies that Compose builds the image, which is not published.
 func TestTutorialComposeFiles(t *testing.T) {
 	const command = "docker exec -ti tp-docker-kafka-kafka1-1 bash"
@@ -35,10 +35,10 @@ func TestTutorialComposeFiles(t *testing.T) {
 	for _, name := range []string{"docker-compose.yml", "docker-compose-multiple-kafka.yml"} {
 		text := readTracked(t, "deploy/zookeeper-era/"+name)
 		for part, want := range map[string]int{
-			"\nname: tp-docker-kafka\n": 1,
-			"container_name:":           0,
-			"build: ../..":              1,
-			"pull_policy: never":        strings.Count(text, "image: brolga/brolga"),
+			"\nname:": 0, // rejected by Compose v1
+			"container_name: tp-docker-kafka-kafka1-1\n": 1,
+			"build: ../..":       1,
+			"pull_policy: never": strings.Count(text, "image: brolga/brolga"),
 		} {
 			if got := strings.Count(text, part); got != want {
 				t.Errorf("%s contains %q %d times, want %d", name, part, got, want)
