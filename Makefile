@@ -14,10 +14,12 @@ RACE_PACKAGES = $(patsubst %,./internal/%/...,api auth/oauth backup balancer clu
 INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/upgrade ./test/takeover ./test/harness \
 	./test/torture/cluster ./test/torture/disk ./test/ephemeral ./test/guide ./test/tiering ./test/backup ./test/monitoring
 BROWSER_FLOWS = TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork|TestSchemaFlow|TestDenialsAndPresets
+PROFILE_SAMPLE = TestExactlyOnce|TestGroupAdmin|TestSerializersEvolveAndReadEachOthersRecords
+PROFILE_SUITES = BROLGA_TEST_FULL=1 $(EXTERNAL) './test/profile ./test/compat ./test/lab ./test/console' -p 1 -parallel 2 -timeout 90m
 NIGHTLY = test-full test-race-full test-integration-full test-browser test-apps test-images test-helm torture-short \
-	mutants mutants-keys fuzz simulate-new bench-guard test-release vulncheck
+	mutants mutants-keys fuzz simulate-new bench-guard test-release vulncheck test-profile-full
 
-.PHONY: run build help deps test lint test-race test-integration smoke nightly $(NIGHTLY) dist generate console screenshots \
+.PHONY: run build help deps test lint test-race test-integration test-profile smoke nightly $(NIGHTLY) dist generate console screenshots \
 	bench bench-kafka bench-workload bench-tiered bench-backup bench-controller bench-packages soak churn build-torture torture torture-long torture-tiered simulate crash-points clean
 
 ## run: build and start a broker on localhost:9092, with data in ./brolga-data
@@ -54,6 +56,17 @@ test-integration: build
 	$(EXTERNAL) '$(INTEGRATION_PACKAGES)' -parallel 4 -timeout 20m
 	$(GOTEST) -tags faults ./internal/launch/daemon
 	$(EXTERNAL) ./test/console -timeout 10m -run '^($(BROWSER_FLOWS))$$'
+
+## test-profile: run a sample of the client, tool, console and registry tests on a cluster with every feature enabled
+test-profile: build
+	$(EXTERNAL) ./test/profile -timeout 6m
+	BROLGA_TEST_PROFILE=everything $(EXTERNAL) ./test/compat -parallel 3 -timeout 6m -run '^($(PROFILE_SAMPLE))$$'
+	BROLGA_TEST_PROFILE=restored $(EXTERNAL) ./test/compat -timeout 6m -run '^(TestConsole|TestKcatCodecs)$$'
+
+## test-profile-full: run all those tests on that cluster, and on one that was restored from a backup
+test-profile-full: build
+	BROLGA_TEST_PROFILE=everything $(PROFILE_SUITES)
+	BROLGA_TEST_PROFILE=restored $(PROFILE_SUITES)
 
 ## smoke: run one torture round and one Compose file
 smoke: build

@@ -4,6 +4,7 @@ package compat
 
 import (
 	"encoding/binary"
+	"errors"
 	"hash/crc32"
 	"testing"
 	"time"
@@ -12,6 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // sequence identifies a batch of an idempotent producer.
@@ -50,7 +54,19 @@ func batch(s sequence, values ...string) []byte {
 
 // produce sends a batch to partition 0 of a topic with acks=all. It returns the offset and the
 // error of the response.
-func produce(t *testing.T, client *kgo.Client, topic string, records []byte) (int64, error) {
+func produce(t *testing.T, client *kgo.Client, topic string, records []byte) (offset int64, err error) {
+	t.Helper()
+	waittest.Eventually(t, time.Minute, func() error {
+		offset, err = produceOnce(t, client, topic, records)
+		if harness.Nodes() > 1 && (errors.Is(err, kerr.NotLeaderForPartition) || errors.Is(err, kerr.NotEnoughReplicas)) {
+			return err
+		}
+		return nil
+	})
+	return offset, err
+}
+
+func produceOnce(t *testing.T, client *kgo.Client, topic string, records []byte) (int64, error) {
 	t.Helper()
 	known, err := kadm.NewClient(client).ListTopics(t.Context(), topic)
 	if err != nil {
@@ -62,7 +78,7 @@ func produce(t *testing.T, client *kgo.Client, topic string, records []byte) (in
 	rt.Topic, rt.TopicID, rp.Records = topic, known[topic].ID, records
 	rt.Partitions = append(rt.Partitions, rp)
 	req.Topics = append(req.Topics, rt)
-	resp, err := client.Broker(1).RetriableRequest(t.Context(), req)
+	resp, err := client.Broker(max(1, int(known[topic].Partitions[0].Leader))).RetriableRequest(t.Context(), req)
 	if err != nil {
 		t.Fatalf("produce: %v", err)
 	}

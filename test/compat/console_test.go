@@ -148,7 +148,7 @@ func consoleConfigs(t *testing.T, a *api) {
 		return fmt.Errorf("retention.ms was not changed")
 	})
 	d := request[view.TopicDefaults](a, "GET", "topic-defaults", nil)
-	if len(d.Configs) < 20 || d.Partitions < 1 || d.Brokers != 1 {
+	if len(d.Configs) < 20 || d.Partitions < 1 || d.Brokers != harness.Nodes() {
 		t.Errorf("defaults: %d configs, %d partitions", len(d.Configs), d.Partitions)
 	}
 	request[view.Done](a, "PATCH", "brokers/default/configs", view.ConfigChange{Set: map[string]string{"log.cleaner.threads": "2"}})
@@ -159,10 +159,10 @@ func consoleConfigs(t *testing.T, a *api) {
 
 func consoleCluster(t *testing.T, a *api) {
 	o := request[view.Overview](a, "GET", "overview", nil)
-	if o.Verdict.Status != view.LevelGood || len(o.Brokers) != 1 || o.ClusterID == "" || o.FirstRun {
+	if o.Verdict.Status != view.LevelGood || len(o.Brokers) != harness.Nodes() || o.ClusterID == "" || o.FirstRun {
 		t.Errorf("overview %+v", o)
 	}
-	if q := request[view.Quorum](a, "GET", "quorum", nil); len(q.Voters) != 1 || q.Leader != q.Voters[0].ID {
+	if q := request[view.Quorum](a, "GET", "quorum", nil); len(q.Voters) != harness.Nodes() || q.Leader != o.Controller {
 		t.Errorf("quorum %+v", q)
 	}
 	waittest.Eventually(t, 20*time.Second, func() error {

@@ -169,6 +169,7 @@ func createReadyTopic(t testing.TB, address, topic string, size int) {
 
 // TestClientQuotas verifies errors and throttle times that are the same as Kafka's.
 func TestClientQuotas(t *testing.T) {
+	harness.NotInProfile(t, "the profile's user quotas take precedence over those of this test")
 	t.Parallel()
 	b := harness.Start(t)
 	admin := dialRude(t, b.Address, "admin")
@@ -359,6 +360,7 @@ func (q quotaCheck) connections(t *testing.T) {
 
 // TestClientsUnderQuotas verifies that real clients are throttled and still deliver every record exactly once.
 func TestClientsUnderQuotas(t *testing.T) {
+	harness.NotInProfile(t, "the profile's user quotas take precedence over those of this test")
 	t.Parallel()
 	const count = 200
 	var records []harness.Record

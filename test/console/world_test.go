@@ -125,6 +125,7 @@ func (w *world) fill() {
 	if err := client.ProduceSync(w.t.Context(), records...).FirstErr(); err != nil {
 		w.t.Fatal(err)
 	}
+	harness.AwaitEviction(w.t, w.broker.Address, "orders")
 	reader := harness.NewFranz(w.t, w.broker.Address, kgo.ConsumerGroup("Pizza"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
 	for read := 0; read < 50; {
 		fetches := reader.PollRecords(w.t.Context(), 50-read)

@@ -25,7 +25,8 @@ type Broker struct {
 	target    target
 	overrides map[string]string
 	process   *Process
-	log       string // output of earlier processes
+	log       string    // output of earlier processes
+	peers     []*Broker // the other nodes of a Cluster
 }
 
 // target abstracts how one kind of broker is run.
@@ -43,6 +44,9 @@ func Start(t testing.TB, overrides ...string) *Broker {
 	t.Helper()
 	if Kafka() {
 		return StartKafka(t, overrides...)
+	}
+	if Profile() != "" {
+		return startProfile(t, overrides)
 	}
 	return startTarget(t, brolga{}, overrides)
 }
@@ -72,19 +76,26 @@ func startTarget(t testing.TB, kind target, overrides []string) *Broker {
 		},
 	}
 	b.overrides["listeners"] = "PLAINTEXT://" + b.Address
+	b.set(overrides)
+	// The test may configure several listeners. Address refers to the first.
+	_, first, _ := strings.Cut(b.overrides["listeners"], "://")
+	b.Address, _, _ = strings.Cut(first, ",")
+	b.launch(t)
+	b.await(t)
+	return b
+}
+
+func (b *Broker) nodes() []*Broker { return append([]*Broker{b}, b.peers...) }
+
+func (b *Broker) set(overrides []string) {
 	for _, o := range overrides {
 		key, value := cut(o)
 		b.overrides[key] = value
 	}
-	// The test may configure several listeners. Address refers to the first.
-	_, first, _ := strings.Cut(b.overrides["listeners"], "://")
-	b.Address, _, _ = strings.Cut(first, ",")
-	b.run(t)
-	return b
 }
 
-// run starts the process and waits until it responds.
-func (b *Broker) run(t testing.TB) {
+// launch starts the process.
+func (b *Broker) launch(t testing.TB) {
 	t.Helper()
 	cmd := b.target.command(t, b.Dir, b.overrides)
 	if b.Wrapper != nil {
@@ -96,8 +107,15 @@ func (b *Broker) run(t testing.TB) {
 			t.Logf("broker log:\n%s", tail(b.Log(), 16<<10))
 		}
 	})
-	if err := b.process.AwaitBroker(t.Context(), b.Address); err != nil {
-		t.Fatalf("the broker did not start: %v", err)
+}
+
+// await waits until every node responds.
+func (b *Broker) await(t testing.TB) {
+	t.Helper()
+	for _, node := range b.nodes() {
+		if err := node.process.AwaitBroker(t.Context(), node.Address); err != nil {
+			t.Fatalf("the broker did not start: %v", err)
+		}
 	}
 }
 
@@ -111,6 +129,9 @@ func (b *Broker) Log() string {
 
 // Kill kills the broker with SIGKILL.
 func (b *Broker) Kill() {
+	for _, peer := range b.peers {
+		peer.Kill()
+	}
 	b.process.Kill()
 	b.log = b.Log()
 	b.process.Stdout, b.process.Stderr = &Output{}, &Output{}
@@ -120,10 +141,14 @@ func (b *Broker) Kill() {
 // is wrong.
 func (b *Broker) Stop(t testing.TB) {
 	t.Helper()
-	b.process.Signal(syscall.SIGTERM)
+	for _, node := range b.nodes() {
+		node.process.Signal(syscall.SIGTERM)
+	}
 	limit, want := b.target.stopTimeout()
-	if code := b.process.Wait(t, limit); code != want {
-		t.Fatalf("the broker exited with code %d", code)
+	for _, node := range b.nodes() {
+		if code := node.process.Wait(t, limit); code != want {
+			t.Fatalf("the broker exited with code %d", code)
+		}
 	}
 	b.Kill()
 }
@@ -132,11 +157,11 @@ func (b *Broker) Stop(t testing.TB) {
 // overrides.
 func (b *Broker) Restart(t testing.TB, overrides ...string) {
 	t.Helper()
-	for _, o := range overrides {
-		key, value := cut(o)
-		b.overrides[key] = value
+	for _, node := range b.nodes() {
+		node.set(overrides)
+		node.launch(t)
 	}
-	b.run(t)
+	b.await(t)
 }
 
 // brolga runs the built executable.

@@ -158,6 +158,7 @@ func (d driver) Produce(t testing.TB, address string, to []Target, records []Rec
 
 func (d driver) Consume(t testing.TB, address, group string, topics []string, count int, props ...string) []Record {
 	t.Helper()
+	AwaitEviction(t, address, topics...)
 	if group == "" {
 		group = "-"
 	}

@@ -32,7 +32,7 @@ func Admin(t testing.TB, address string) *kadm.Client {
 	return kadm.NewClient(NewFranz(t, address))
 }
 
-// CreateTopic creates a topic with one replica. Configs are key=value.
+// CreateTopic creates a topic with one replica, or with three in a Cluster. Configs are key=value.
 func CreateTopic(t testing.TB, address, topic string, partitions int32, configs ...string) {
 	t.Helper()
 	m := map[string]*string{}
@@ -40,7 +40,11 @@ func CreateTopic(t testing.TB, address, topic string, partitions int32, configs 
 		key, value := cut(c)
 		m[key] = &value
 	}
-	if _, err := Admin(t, address).CreateTopic(t.Context(), partitions, 1, m, topic); err != nil {
+	replicas := int16(1)
+	if _, ok := clusters.Load(address); ok {
+		replicas = 3
+	}
+	if _, err := Admin(t, address).CreateTopic(t.Context(), partitions, replicas, m, topic); err != nil {
 		t.Fatalf("create %s: %v", topic, err)
 	}
 }
@@ -85,6 +89,7 @@ func franzProduce(t testing.TB, address string, to Target, records []Record) []A
 // Consume reads records as a member of group, or without a group if group is empty.
 func (Franz) Consume(t testing.TB, address, group string, topics []string, count int, props ...string) []Record {
 	t.Helper()
+	AwaitEviction(t, address, topics...)
 	ctx, cancel := context.WithTimeout(t.Context(), clientTimeout)
 	defer cancel()
 	opts := []kgo.Opt{kgo.ConsumeTopics(topics...), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart())}

@@ -1,8 +1,7 @@
 package harness
 
 import (
-	"encoding/binary"
-	"io"
+	"errors"
 	"net"
 	"testing"
 	"time"
@@ -41,23 +40,7 @@ func (c *WireClient) Login(user, password string) {
 // RoundTrip sends a request and decodes the response into resp. It fails the test on a connection or decoding error.
 func (c *WireClient) RoundTrip(req wire.Request, version int16, resp wire.Message) {
 	c.t.Helper()
-	check := func(_ int, err error) {
-		c.t.Helper()
-		if err != nil {
-			c.t.Fatalf("API %d: %v", req.APIKey(), err)
-		}
+	if err := errors.Join(c.conn.SetDeadline(time.Now().Add(time.Minute)), roundTrip(c.conn, req, version, resp)); err != nil {
+		c.t.Fatalf("API %d: %v", req.APIKey(), err)
 	}
-	header := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: version, ClientID: new("test")}
-	frame := req.Append(header.Append(make([]byte, 4)), version)
-	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
-	check(0, c.conn.SetDeadline(time.Now().Add(time.Minute)))
-	check(c.conn.Write(frame))
-	check(io.ReadFull(c.conn, frame[:4]))
-	frame = make([]byte, binary.BigEndian.Uint32(frame))
-	check(io.ReadFull(c.conn, frame))
-	r := wire.NewReader(frame)
-	_, err := wire.DecodeResponseHeader(r, req.APIKey(), version)
-	check(0, err)
-	resp.Decode(r, version)
-	check(0, r.Err())
 }
