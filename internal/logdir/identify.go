@@ -110,7 +110,7 @@ func (dd *dataDir) mayFormat(fsys vfs.FS, cfg *Config, notFormatted error) error
 	case err != nil:
 		return err
 	case holds:
-		return fmt.Errorf("%s contains logs, but its meta.properties is missing", dd.path)
+		return fmt.Errorf("%s contains logs, but its meta.properties is missing. Restore the file or, %s, %s", dd.path, ifOwnLogs, formatAgain)
 	case !cfg.Format:
 		return fatalError{notFormatted}
 	}

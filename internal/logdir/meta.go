@@ -33,6 +33,12 @@ const (
 	hiddenIDPrefix = "#brolga.directory.id="
 )
 
+// Parts of the advice for a meta.properties file that is missing or corrupt.
+const (
+	ifOwnLogs   = "if you are sure that the logs belong to this node and cluster"
+	formatAgain = "write a new one with kafka-storage format --ignore-formatted --cluster-id <id> --config <file>"
+)
+
 // ReadMetaProperties reads the identity of dir, or returns ErrNotFormatted.
 func ReadMetaProperties(fsys vfs.FS, dir string) (MetaProperties, error) {
 	path := filepath.Join(dir, metaName)
@@ -44,8 +50,11 @@ func ReadMetaProperties(fsys vfs.FS, dir string) (MetaProperties, error) {
 		return MetaProperties{}, err
 	}
 	m, err := parseMeta(b)
-	if err != nil {
+	if errors.As(err, new(fatalError)) {
 		return m, fmt.Errorf("%s: %w", path, err)
+	}
+	if err != nil {
+		return m, fmt.Errorf("%s: %w. Restore the file or, %s, delete it and %s", path, err, ifOwnLogs, formatAgain)
 	}
 	return m, nil
 }

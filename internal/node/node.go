@@ -164,7 +164,7 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 		n.openStorage, n.listen, n.build, func() error { return n.join(ctx) }, n.serve, n.serveMetrics,
 	} {
 		if err := step(); err != nil {
-			return nil, errors.Join(err, n.Close())
+			return nil, errors.Join(explainDiskError(err), n.Close())
 		}
 	}
 	return n, nil
@@ -188,7 +188,7 @@ func (n *Node) ActiveController() int32 {
 // fail reports a fatal error. Only the first one is kept.
 func (n *Node) fail(err error) {
 	select {
-	case n.failed <- err:
+	case n.failed <- explainDiskError(err):
 	default:
 	}
 }

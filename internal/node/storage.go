@@ -3,6 +3,8 @@ package node
 import (
 	"errors"
 	"fmt"
+	"strings"
+	"syscall"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
@@ -82,9 +84,18 @@ func (n *Node) logConfig() *commitlog.Config {
 	return replica.LogConfig(config.ResolveTopic(nil, n.cfg.Lookup))
 }
 
+// explainDiskError adds advice to a failed file operation. Other errors are returned unchanged.
+func explainDiskError(err error) error {
+	const advice = "Check the mount and the files' permissions, repair or replace the disk if it has failed, and restart the node"
+	if !errors.Is(err, commitlog.ErrStorage) && !errors.Is(err, syscall.EIO) || strings.Contains(err.Error(), advice) {
+		return err
+	}
+	return fmt.Errorf("%w. %s", err, advice)
+}
+
 // directoryFailed is called when a data directory goes offline.
 func (n *Node) directoryFailed(f logdir.Failure) {
-	n.log.Error("Data directory is offline", "dir", f.Dir, "partitions", len(f.Partitions), "err", f.Err)
+	n.log.Error("Data directory is offline", "dir", f.Dir, "partitions", len(f.Partitions), "err", explainDiskError(f.Err))
 	n.resignOffline(f.Partitions)
 	n.heartbeatNow()
 	if len(n.cfg.LogDirs()) == 1 || f.Dir == n.cfg.MetadataLogDir() {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"syscall"
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logdir"
@@ -213,8 +212,6 @@ func Explain(o Options, err error) error {
 	case errors.Is(err, quorum.ErrDuplicateNode):
 		advice = fmt.Sprintf("Two processes have node.id=%d: stop the other one, or give this one its own node.id and empty data "+
 			"directories", o.Config.NodeID())
-	case errors.Is(err, syscall.EIO):
-		advice = "Repair the disk, or copy the files that can be read to a new one, and start this node again"
 	case !errors.Is(err, quorum.ErrLostEntries) && !errors.Is(err, quorum.ErrOtherOwner) && !errors.Is(err, quorum.ErrDamagedState):
 	case !o.Config.HasRole(config.RoleController):
 		advice = "To replace this broker's copy, " + rejoin
