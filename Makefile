@@ -20,7 +20,8 @@ NIGHTLY = test-full test-race-full test-integration-full test-browser test-apps 
 	mutants mutants-keys fuzz simulate-new bench-guard test-release vulncheck test-profile-full
 
 .PHONY: run build help deps test lint test-race test-integration test-profile smoke nightly $(NIGHTLY) dist generate console screenshots \
-	bench bench-kafka bench-workload bench-tiered bench-backup bench-controller bench-packages soak churn build-torture torture torture-long torture-tiered simulate crash-points clean
+	bench bench-kafka bench-workload bench-tiered bench-backup bench-controller bench-packages soak churn build-torture torture torture-long torture-tiered simulate crash-points clean \
+	sweep sweep-kafka
 
 ## run: build and start a broker on localhost:9092, with data in ./brolga-data
 run: build
@@ -82,6 +83,14 @@ nightly:
 ## test-full: run make test with full matrices instead of samples
 test-full: build
 	BROLGA_TEST_FULL=1 $(WITH_BINARY) $(GOTEST) -timeout 60m ./...
+
+## sweep: run the complete file fault sweep, which is also part of test-full, and print its results
+sweep:
+	BROLGA_TEST_FULL=1 $(GO) test ./test/testcluster -count 1 -v -timeout 30m -run '^TestFileFaults$$'
+
+## sweep-kafka: measure Apache Kafka with the segment, index and checkpoint faults of the sweep
+sweep-kafka:
+	$(GO) test -tags integration ./test/faultsweep -count 1 -v -timeout 45m
 
 ## test-race-full: run all in-process tests with the race detector
 test-race-full: build

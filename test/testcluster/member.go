@@ -45,6 +45,8 @@ type Member struct {
 	generation atomic.Int64 // changes whenever a process starts or ends; odd while one is running
 	proc       *process     // nil if no process is running
 	resume     func()       // ends a stalled disk; nil if it is not stalled
+	// inject, if set, can fail the file operations of this and later processes.
+	inject atomic.Pointer[vfs.Injector]
 }
 
 // process is one process of a node.
@@ -130,6 +132,12 @@ func (m *Member) start(mayExit bool) {
 	}
 	p := &process{m: m, files: m.files, disk: newDisk(m.files),
 		started: make(chan struct{}), ended: make(chan struct{}), mayExit: mayExit}
+	p.disk.FS = vfs.NewErrorFS(p.disk.FS, func(op vfs.Op, name string) error {
+		if inject := m.inject.Load(); inject != nil {
+			return (*inject)(op, name)
+		}
+		return nil
+	})
 	p.settings, p.clusterID = m.settings(), m.ClusterID
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	m.proc = p
