@@ -177,7 +177,7 @@ func (n *Node) offsetsMaxMessageBytes() int {
 // watermark returns a partition's current high watermark.
 func (n *Node) watermark(tp commitlog.TopicPartition) (int64, bool) {
 	p, err := n.replicas.Find(n.publisher.Image(), tp.Topic, tp.Partition)
-	if err != nil {
+	if err != nil || p.Log() == nil { // the replica has failed to open its log
 		return 0, false
 	}
 	return p.HighWatermark(), true

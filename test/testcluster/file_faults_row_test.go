@@ -195,6 +195,9 @@ func (r *sweepRow) follow(message string) bool {
 		if strings.Contains(r.victim.mustRecoverQuorum(), "The metadata records at offsets") {
 			r.outcome, r.expected = faultsweep.Reported, nil
 		}
+	case says("has no metadata log.*start with empty directories") && r.nodes == 1:
+		r.victim.wipe()
+		r.outcome, r.expected = faultsweep.Reported, nil
 	case says("brolga log accept-loss"):
 		now := func() int64 { return time.Now().UnixMilli() }
 		r.c.must(logdir.AcceptLoss(files, dataDir+"/"+soloTopic+"-0", now, func(plan *commitlog.LossPlan) bool {
