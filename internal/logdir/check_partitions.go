@@ -19,9 +19,6 @@ func CheckPartitionsNotKafka(fsys vfs.FS, dirs []string) error {
 		if HoldsMetadataLog(fsys, dir) {
 			return nil
 		}
-		if points, foreign, _ := readCheckpoint(fsys, dir, recoveryPointName); len(points) > 0 && !foreign {
-			return nil
-		}
 		entries, _ := fsys.ReadDir(dir) // Open reports a directory that cannot be read
 		for _, e := range entries {
 			if strings.HasPrefix(e.Name(), ownFilePrefix) {

@@ -81,7 +81,7 @@ func (h *hardState) finishDiscard(fsys vfs.FS, dir string) error {
 		}
 	}
 	// The deletions must be durable before the record of the intent is removed.
-	if err := fsys.SyncDir(dir); err != nil {
+	if err := errors.Join(fsys.SyncDir(dir), removeFlushMark(fsys, dir)); err != nil {
 		return err
 	}
 	if h.RaftID != JoinedRaftID(h.DirectoryID) {

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	flushMarkName  = "flushed-offset"
+	flushMarkName  = ".brolga_metadata_flushed"
 	flushMarkBytes = 8 + 8 + 4
 )
 
@@ -39,8 +39,20 @@ func decodeFlushMark(b []byte) flushMark {
 	return flushMark{term: binary.BigEndian.Uint64(b), offset: int64(binary.BigEndian.Uint64(b[8:]))}
 }
 
+// flushMarkPath returns the mark of the log in dir. It is outside dir, so that it also reveals an old copy of the whole directory.
+func flushMarkPath(dir string) string { return filepath.Join(filepath.Dir(dir), flushMarkName) }
+
+// removeFlushMark durably removes the mark of a log that is being replaced.
+func removeFlushMark(fsys vfs.FS, dir string) error {
+	err := fsys.Remove(flushMarkPath(dir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return errors.Join(err, fsys.SyncDir(filepath.Dir(dir)))
+}
+
 func loadFlushMark(fsys vfs.FS, dir string) (flushMark, error) {
-	b, err := vfs.ReadFile(fsys, filepath.Join(dir, flushMarkName), flushMarkBytes)
+	b, err := vfs.ReadFile(fsys, flushMarkPath(dir), flushMarkBytes)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, vfs.ErrTooLarge) {
 		err = nil
 	}
@@ -58,12 +70,12 @@ func flushedOffset(h *hardState, m flushMark) int64 {
 // saveMark durably records that the log is synced up to offset.
 func (d *disk) saveMark(offset int64) error {
 	if d.markFile == nil {
-		f, err := d.fs.Open(filepath.Join(d.dir, flushMarkName), os.O_CREATE|os.O_RDWR, 0o644)
+		f, err := d.fs.Open(flushMarkPath(d.dir), os.O_CREATE|os.O_RDWR, 0o644)
 		if err != nil {
 			return err
 		}
 		d.markFile = f
-		if err := errors.Join(f.Truncate(flushMarkBytes), d.fs.SyncDir(d.dir)); err != nil {
+		if err := errors.Join(f.Truncate(flushMarkBytes), d.fs.SyncDir(filepath.Dir(d.dir))); err != nil {
 			return err
 		}
 	}

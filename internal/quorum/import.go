@@ -45,7 +45,7 @@ func Import(fsys vfs.FS, dir string, in Imported) error {
 	if err := writeSnapshot(fsys, dir, header, in.Records); err != nil {
 		return err
 	}
-	if err := removeFilesExcept(fsys, dir, id.String(), KafkaStateName); err != nil {
+	if err := errors.Join(removeFilesExcept(fsys, dir, id.String(), KafkaStateName), removeFlushMark(fsys, dir)); err != nil {
 		return err
 	}
 	// The loader starts the log at the snapshot, as it does after fetching one.

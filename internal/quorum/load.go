@@ -99,11 +99,14 @@ func (l *loader) loadHard() error {
 	}
 	l.found = found
 	l.d.saved, l.d.hard = h, h
+	if !found {
+		return nil
+	}
 	if l.d.mark, err = loadFlushMark(l.o.FS, l.o.Dir); err != nil {
 		return err
 	}
 	if l.d.mark.term > h.Term {
-		return fmt.Errorf("%w: %s is missing or outdated, because this node has been in epoch %d",
+		return fmt.Errorf("%w: %s is outdated, because this node has been in epoch %d",
 			ErrLostEntries, filepath.Join(l.o.Dir, hardStateName), l.d.mark.term)
 	}
 	return nil
@@ -187,6 +190,11 @@ func (l *loader) openLog() error {
 	if !l.found && (log.EndOffset() > 0 || len(l.snaps) > 0) {
 		return fmt.Errorf("%s is missing although the metadata log ends at offset %d, so this node's votes are lost; %w",
 			filepath.Join(l.o.Dir, hardStateName), log.EndOffset(), ErrLostEntries)
+	}
+	if !l.found { // the operator may have moved a damaged log away
+		if err := removeFlushMark(l.o.FS, l.o.Dir); err != nil {
+			return err
+		}
 	}
 	if r := log.Recovered(); r.TruncatedBytes > 0 {
 		l.o.Logger.Warn("Removed an interrupted write from the end of the metadata log",

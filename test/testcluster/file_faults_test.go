@@ -116,7 +116,7 @@ func (s *sweepState) groupOf(kind string) string {
 // faults returns the faults to run for a kind of file.
 func (s *sweepState) faults(kind, file string) []string {
 	topic, _, _ := strings.Cut(kind, "-0:")
-	if s.nodes == 1 && s.histories[topic] != nil && topic != soloTopic {
+	if s.nodes == 1 && (s.histories[topic] != nil || topic == lateTopic) && topic != soloTopic {
 		return nil // only the history of soloTopic can account for an accepted loss
 	}
 	faults := append(faultsweep.Faults(file), "read-error")
