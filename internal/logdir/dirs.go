@@ -189,6 +189,7 @@ func (d *Dirs) TopicID(tp commitlog.TopicPartition) (UUID, error) {
 	}
 	id, err := p.readTopicID(d.fs)
 	if err != nil {
+		d.fail(p.dir, err)
 		return id, err
 	}
 	d.mu.Lock()

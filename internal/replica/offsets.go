@@ -75,7 +75,6 @@ func (p *Partition) OffsetForContext(ctx context.Context, q OffsetQuery) (FoundO
 	found, ok, err := p.lookUpTiered(ctx, q.Timestamp)
 	switch {
 	case err != nil:
-		p.recordCorrupt(err)
 		return offsetNotFound, err
 	case ok && found.Offset < end:
 		return found, nil
@@ -91,7 +90,8 @@ func (p *Partition) fetchableEnd(q OffsetQuery, watermark int64) (int64, error) 
 	case q.ToLogEnd:
 		return p.log.EndOffset(), nil
 	case q.CommittedOnly:
-		return p.log.LastStableOffset(watermark)
+		stable, err := p.log.LastStableOffset(watermark)
+		return stable, p.report(err)
 	}
 	return watermark, nil
 }
@@ -100,10 +100,10 @@ func (p *Partition) fetchableEnd(q OffsetQuery, watermark int64) (int64, error) 
 func (p *Partition) lookUp(timestamp int64) (FoundOffset, bool, error) {
 	if timestamp == MaxTimestamp {
 		f, ok, err := p.log.MaxTimestamp()
-		return FoundOffset(f), ok, err
+		return FoundOffset(f), ok, p.report(err)
 	}
 	f, ok, err := p.log.OffsetForTime(timestamp)
-	return FoundOffset(f), ok, err
+	return FoundOffset(f), ok, p.report(err)
 }
 
 // EndOfEpoch handles one partition of an OffsetForLeaderEpoch request. It returns the largest leader epoch in the log

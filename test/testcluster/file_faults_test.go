@@ -28,6 +28,11 @@ var (
 		"log.dirs=" + dataDir + "," + secondDataDir, "log.scrub.bytes.per.second=0",
 		"metadata.log.max.record.bytes.between.snapshots=1000", "internal.metadata.log.segment.bytes=1000",
 	})
+	// sweepRegressions are the rows that have found a bug, and are always part of the sample.
+	sweepRegressions = []string{
+		"kill/plain-0:partition.metadata/read-error", "running/plain-0:middle.timeindex/read-error", "term/data:meta.properties/zeros",
+		"term-single/__cluster_metadata-0:directory/delete", "kill-single/__cluster_metadata-0:directory/stale",
+	}
 	ioFaults = map[string]vfs.Op{"read-error": vfs.OpRead, "write-error": vfs.OpWrite}
 )
 
@@ -125,7 +130,9 @@ func (s *sweepState) faults(kind, file string) []string {
 	}
 	return slices.DeleteFunc(faults, func(fault string) bool {
 		_, io := ioFaults[fault]
-		return !full() && crc32.ChecksumIEEE([]byte(s.name+kind+fault))%sweepSample != 0 || !io && s.versions.Damage(file, fault) == nil
+		row := path.Join(s.name, kind, fault)
+		selected := full() || crc32.ChecksumIEEE([]byte(row))%sweepSample == 0 || slices.Contains(sweepRegressions, row)
+		return !selected || !io && s.versions.Damage(file, fault) == nil
 	})
 }
 
