@@ -74,7 +74,8 @@ func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home DirAssignm
 // checkTopicID verifies the topic ID of an existing partition. An empty partition without an ID, left by a crash during
 // its creation, is assigned the new ID. If it has records, they may belong to an older topic with the same name whose
 // ID was lost in a power failure. The ID is synced with the first records, so none of them was ever acknowledged as
-// durable. If records were synced, the file is damaged instead, and the only replica gets the ID back, as in Kafka.
+// durable. If records were synced or there was no power failure, the file is damaged instead. A replica that the cluster relies on
+// then gets the ID back, as in Kafka: with an empty log, it could become the leader and make the others truncate theirs.
 func (d *Dirs) checkTopicID(tp commitlog.TopicPartition, topicID UUID, home DirAssignment) error {
 	id, err := d.TopicID(tp)
 	switch {
@@ -92,7 +93,7 @@ func (d *Dirs) checkTopicID(tp commitlog.TopicPartition, topicID UUID, home DirA
 	case p == nil:
 		return fmt.Errorf("%s: %w", tp, ErrUnknownPartition)
 	case p.log == nil || p.log.Size() == 0:
-	case id != UUID{} || home.OnlyReplica && p.log.RecoveryPoint() != 0:
+	case id != UUID{} || (home.OnlyReplica || home.MayHaveData) && (p.log.RecoveryPoint() != 0 || p.dir.keptWrites()):
 		d.cfg.Logger.Warn("Restoring the topic ID in a missing or corrupt partition.metadata file; check the disk",
 			"topic", tp.Topic, "partition", tp.Partition)
 	default:

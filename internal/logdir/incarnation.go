@@ -97,6 +97,11 @@ func (d *Dirs) intactSince(dd *dataDir) int64 {
 	return last.BrokerEpoch
 }
 
+// keptWrites reports whether all writes of the previous process have survived, because it synced them or the machine kept running.
+func (dd *dataDir) keptWrites() bool {
+	return dd.clean || dd.previous != nil && dd.previous.Machine != "" && dd.previous.Machine == dd.machine
+}
+
 // checkReplaced detects whether files in dd were deleted or restored from a copy, which invalidates its clean shutdown
 // and incarnation files. It runs after all partitions have been found.
 func (d *Dirs) checkReplaced(dd *dataDir) error {

@@ -32,6 +32,7 @@ var (
 	sweepRegressions = []string{
 		"kill/plain-0:partition.metadata/read-error", "running/plain-0:middle.timeindex/read-error", "term/data:meta.properties/zeros",
 		"term-single/__cluster_metadata-0:directory/delete", "kill-single/__cluster_metadata-0:directory/stale",
+		"term-all/plain-0:partition.metadata/delete",
 	}
 	ioFaults = map[string]vfs.Op{"read-error": vfs.OpRead, "write-error": vfs.OpWrite}
 )
