@@ -42,12 +42,12 @@ func TestNoCodecIsOffered(t *testing.T) {
 	}
 }
 
-func TestLibrdkafka250IsAskedForAMetricThatItHas(t *testing.T) {
+func TestLibrdkafka250IsAskedForAllMetrics(t *testing.T) {
 	f := newFixture(t)
 	f.configure("all", "metrics", "org.apache.kafka.producer.")
 	for version, want := range map[string]bool{"2.5.0": true, "2.5.0-rdkafka-2.5.0": true, "2.8.0": false} {
 		sub := f.GetSubscriptions(&Session{}, &Client{SoftwareVersion: version}, &wire.GetTelemetrySubscriptionsRequest{})
-		if slices.Contains(sub.RequestedMetrics, "org.apache.kafka.consumer.connection.creation.total") != want {
+		if slices.Equal(sub.RequestedMetrics, []string{allMetrics}) != want {
 			t.Errorf("%s is asked for %v", version, sub.RequestedMetrics)
 		}
 	}

@@ -162,18 +162,12 @@ func (a assignment) requests(name string) bool {
 	return slices.ContainsFunc(a.prefixes, func(p string) bool { return p == allMetrics || strings.HasPrefix(name, p) })
 }
 
-// prefixesFor returns the prefixes to send to a client. librdkafka 2.5.0 aborts the process if it has none of the requested metrics
-// (librdkafka issue 4833), so it is also asked for one that it always has, which the broker discards. Its bindings have their own
-// names and patch versions.
+// prefixesFor returns the prefixes to send to a client. librdkafka 2.5.0 aborts the process if none of its metrics is requested
+// (librdkafka issue 4833), and also if only some of several prefixes match. It is therefore asked for everything, and the broker
+// discards the surplus. Its bindings have their own names and patch versions.
 func (a assignment) prefixesFor(c *Client) []string {
-	prefixes := slices.Clip(a.prefixes)
-	if len(prefixes) == 0 || !strings.Contains(c.SoftwareVersion, "2.5.") {
-		return prefixes
+	if len(a.prefixes) > 0 && strings.Contains(c.SoftwareVersion, "2.5.") {
+		return []string{allMetrics}
 	}
-	for _, role := range []string{"consumer", "producer"} {
-		if name := "org.apache.kafka." + role + ".connection.creation.total"; !a.requests(name) {
-			prefixes = append(prefixes, name)
-		}
-	}
-	return prefixes
+	return a.prefixes
 }
