@@ -179,15 +179,8 @@ func (c *call) setOffsets(p *queryPlan) error {
 	if q.Position == view.PositionTime {
 		times = c.offsetsForTime(p, int64(*q.Timestamp))
 	}
-	ends := map[sampler.TopicPartition]sampler.ListedOffset{}
-	if q.Until != nil {
-		ends = c.offsetsForTime(p, int64(*q.Until))
-	}
 	for number, b := range p.bounds {
 		at := sampler.TopicPartition{Topic: p.topic.Name, Partition: number}
-		if l, ok := ends[at]; ok && l.Err == nil && l.Offset >= 0 {
-			b.End = min(b.End, l.Offset)
-		}
 		switch {
 		case !p.cursor.Forward:
 			p.cursor.At[number], p.cursor.Stop[number] = b.End, b.Start
@@ -236,9 +229,7 @@ func (p *queryPlan) scan(budget scanBudget) *scan {
 	}
 	s.fetch = p.k.Reader(p.topic, maxBytes)
 	s.fetch.Committed, s.fetch.Control = p.query.Isolation == view.ReadCommitted, p.query.Control
-	if p.query.Until != nil {
-		s.until = int64(*p.query.Until)
-	}
+	s.times = newTimeRange(p.query)
 	for _, number := range slices.Sorted(maps.Keys(p.cursor.At)) {
 		at, stop := p.cursor.At[number], p.cursor.Stop[number]
 		if p.bounds != nil {

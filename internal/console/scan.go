@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -21,7 +22,7 @@ type scan struct {
 	fetch   *rangeread.Reader
 	readers []*partitionReader
 	forward bool
-	until   int64 // exclusive timestamp, 0 for none
+	times   *timeRange // nil without an end time
 	filter  *filter.Program
 	budget  scanBudget
 	now     func() time.Time
@@ -80,12 +81,7 @@ func (s *scan) run(ctx context.Context, each func(*kgo.Record) error) error {
 		if s.stopped != "" {
 			break
 		}
-		rec := r.buf[0]
-		if s.until > 0 && s.forward && rec.Timestamp.UnixMilli() >= s.until {
-			r.buf, r.next = nil, r.stop
-			continue
-		}
-		err := each(rec)
+		err := each(r.buf[0])
 		if errors.Is(err, errStopScan) {
 			s.stopped = "limit"
 			break
@@ -154,6 +150,9 @@ func (s *scan) fetchMissing(ctx context.Context) error {
 				s.updateWarning()
 			}
 			r.add(f, s.matches)
+			if s.times != nil && s.times.stopIfPassed(r, s.budget.bytes/lookaheadShare/int64(len(s.readers))) {
+				s.updateWarning()
+			}
 			if r.err != nil && !s.skipUnavailable(r) {
 				return failure.OfPartition(s.fetch.Name, r.partition, r.err)
 			}
@@ -175,7 +174,12 @@ func (s *scan) skipUnavailable(r *partitionReader) bool {
 	return true
 }
 
-func (s *scan) updateWarning() { s.progress.Unavailable = s.deleted.addWarning(s.unavailable.view()) }
+func (s *scan) updateWarning() {
+	s.progress.Unavailable = s.deleted.addWarning(s.unavailable.view())
+	if s.times != nil && s.times.unread.count > 0 {
+		s.progress.Warning = strings.TrimSpace(s.progress.Warning + " " + s.times.warning())
+	}
+}
 
 // warnings describes the records of the range that a finished scan has not passed on.
 func (s *scan) warnings() (all []string) {
@@ -222,10 +226,13 @@ func (s *scan) checkBudget() error {
 	return s.report(s.progress)
 }
 
-// matches applies the filter to a record.
+// matches applies the time range and the filter to a record.
 func (s *scan) matches(r *kgo.Record) bool {
 	s.progress.Scanned++
 	s.progress.Bytes += view.Int64(recordBytes(r))
+	if s.times != nil && !s.times.admit(r) {
+		return false
+	}
 	if s.filter == nil {
 		s.progress.Matched++
 		return true
