@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -153,5 +154,10 @@ func isTransient(err error) bool {
 	if err == nil || errors.Is(err, kerr.CorruptMessage) {
 		return false
 	}
-	return kerr.IsRetriable(err) || kgo.IsRetryableBrokerErr(err) || errors.Is(err, io.EOF) || errors.As(err, new(net.Error))
+	return kerr.IsRetriable(err) || BrokerLost(err) || errors.Is(err, io.EOF) || errors.As(err, new(net.Error))
+}
+
+// BrokerLost reports whether a franz-go request failed because its connection broke or its broker has left the metadata.
+func BrokerLost(err error) bool {
+	return kgo.IsRetryableBrokerErr(err) || strings.HasSuffix(err.Error(), "unknown broker") // the library does not export this error
 }

@@ -8,13 +8,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/rangeread"
 )
 
 // Unreachable reports whether err is a connection error.
 func Unreachable(err error) bool {
 	var network net.Error
 	var op *net.OpError
-	return errors.As(err, &network) || errors.As(err, &op) || errors.Is(err, kgo.ErrClientClosed) ||
+	return errors.As(err, &network) || errors.As(err, &op) || errors.Is(err, kgo.ErrClientClosed) || rangeread.BrokerLost(err) ||
 		strings.Contains(err.Error(), "unable to dial") || strings.Contains(err.Error(), "broker closed")
 }
 
@@ -34,6 +35,8 @@ func reachProblem(err error) string {
 		return "cannot resolve host " + wording.Clip(dns.Name, 100) + "."
 	case errors.As(err, &op) && op.Addr != nil:
 		return "cannot connect to " + op.Addr.String() + " (" + op.Err.Error() + ")."
+	case rangeread.BrokerLost(err) && !errors.As(err, new(*kgo.ErrFirstReadEOF)):
+		return "the connection to a broker was lost."
 	}
 	return wording.Clip(err.Error(), 200)
 }
