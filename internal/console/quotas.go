@@ -16,6 +16,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -215,7 +216,7 @@ func (c *call) quotaUsage() (view.QuotaUsage, error) {
 	for i, b := range m.Brokers {
 		if b.Online {
 			requests.Go(func() {
-				reports[i], errs[i] = adminapi.Call[adminapi.QuotaUsage](ctx, k.Client.Broker(int(b.ID)), adminapi.QuotaUsageOperation, nil)
+				reports[i], errs[i] = sampler.CallBroker[adminapi.QuotaUsage](ctx, k.Cluster, b, adminapi.QuotaUsageOperation, nil)
 			})
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -43,7 +44,7 @@ func (c *call) storage(q view.StorageQuery) (v view.Storage, err error) {
 		errs[i] = errors.New("the broker is down or fenced")
 		if b.Online {
 			calls.Go(func() error {
-				statuses[i], errs[i] = adminapi.Call[adminapi.StorageStatus](ctx, k.Client.Broker(int(b.ID)), adminapi.StorageStatusOperation,
+				statuses[i], errs[i] = sampler.CallBroker[adminapi.StorageStatus](ctx, k.Cluster, b, adminapi.StorageStatusOperation,
 					adminapi.StorageStatusQuery{Topic: q.Topic})
 				return nil
 			})

@@ -103,7 +103,7 @@ func (k *cluster) addTelemetryClients(ctx context.Context, search string, v *vie
 	for i, b := range m.Brokers {
 		if b.Online {
 			wg.Go(func() {
-				results[i], errs[i] = adminapi.Call[adminapi.TelemetryClients](ctx, k.Client.Broker(int(b.ID)),
+				results[i], errs[i] = sampler.CallBroker[adminapi.TelemetryClients](ctx, k.Cluster, b,
 					adminapi.TelemetryClientsOperation, adminapi.TelemetryQuery{Search: search})
 			})
 		}

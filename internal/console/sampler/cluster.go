@@ -53,6 +53,7 @@ type Cluster struct {
 	version             atomic.Pointer[string] // inferred from ApiVersions
 	metrics             *metricsSource
 	search              *kgo.Client // see searchClient
+	direct              directClients
 	searchOnce          sync.Once
 	timestampCache      timestampCache
 	emptyRanges         emptyRanges
@@ -113,6 +114,7 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 	}
 	k.Admin = kadm.NewClient(k.Client)
 	k.Admin.SetTimeoutMillis(10_000)
+	k.direct.byBroker = map[int32]*prober{}
 	k.Producers = newProducers(k)
 	k.Meta = newPoller(time.Second, unwatchedInterval, k.FetchMetadata)
 	k.Ends = newPoller(time.Second, unwatchedInterval, k.fetchEnds)
@@ -186,6 +188,7 @@ func (k *Cluster) Start() {
 func (k *Cluster) Close() {
 	k.stop()
 	k.Client.Close() // interrupts requests to unresponsive brokers
+	k.direct.close()
 	k.searchOnce.Do(func() {})
 	if k.search != nil {
 		k.search.Close()

@@ -43,7 +43,7 @@ const unknownBroker = -1
 const probeTimeout = 2 * time.Second
 
 // prober owns the connections for probes. They are separate from the cluster's, because a DescribeQuorum
-// request blocks its connection while there is no active controller. Only the probe poller uses it.
+// request blocks its connection while there is no active controller. It is not safe for concurrent use.
 type prober struct {
 	client    *kgo.Client // nil before the first probe
 	addresses []string    // the seed brokers of client
