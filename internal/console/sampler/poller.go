@@ -30,6 +30,7 @@ type Poller[T any] struct {
 	err     error           // error of the latest request
 	at      time.Time       // time of the latest result
 	cost    time.Duration
+	polled  time.Time // when the latest request ended
 }
 
 // A poller waits costFactor times the duration of its last request before sending the next. While a page is open, that
@@ -104,7 +105,7 @@ func (p *Poller[T]) poll(ctx context.Context, now func() time.Time) {
 		p.Newest.Store(nil) // the permission has been revoked
 	}
 	p.mu.Lock()
-	p.err = err
+	p.err, p.polled = err, now()
 	p.cost = now().Sub(begun)
 	if err == nil {
 		p.at = now()
@@ -136,14 +137,21 @@ func (p *Poller[T]) refresh(ctx context.Context) {
 // cheapRequest is the request duration up to which a page waits for a refresh.
 const cheapRequest = 50 * time.Millisecond
 
+// maxErrorAge is how long the failure of an on-demand request stands for the state of the cluster.
+const maxErrorAge = 10 * time.Second
+
 // Fresh returns a result that is at most maxAge old if requests are fast, and the latest result otherwise. It returns
 // nil if no request has succeeded yet.
 func (p *Poller[T]) Fresh(ctx context.Context, now func() time.Time, maxAge time.Duration) *T {
 	maxAge = max(maxAge, p.floor())
 	p.mu.Lock()
 	age, cost, failing := now().Sub(p.at), p.cost, p.err != nil
+	outdated := failing && p.slow == 0 && now().Sub(p.polled) > maxErrorAge
 	p.mu.Unlock()
 	have := p.Newest.Load()
+	if outdated {
+		have, failing = nil, false // wait as for the first request
+	}
 	if have != nil && (age <= maxAge || cost > cheapRequest || failing) {
 		p.pollIfOld(age, maxAge)
 		return have

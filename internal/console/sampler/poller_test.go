@@ -167,3 +167,21 @@ func TestRingAndTrend(t *testing.T) {
 		}
 	}
 }
+
+func TestOnDemandPollerRetriesAfterAnOldError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		recovery := time.Now().Add(time.Second)
+		p := newPoller(time.Second, 0, func(context.Context, *int) (*int, error) {
+			if time.Now().Before(recovery) {
+				return nil, errors.New("down")
+			}
+			return new(int), nil
+		})
+		go p.run(t.Context(), time.Now, func() bool { return true })
+		p.refresh(t.Context())
+		<-time.After(time.Minute)
+		if p.Fresh(t.Context(), time.Now, time.Second) == nil {
+			t.Error("no result a minute after the recovery")
+		}
+	})
+}
