@@ -67,6 +67,7 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 	if out.csv {
 		_ = out.table.Write([]string{
 			"partition", "offset", "timestamp", "key", "value", "headers", "encoding", "keyDeserializer", "valueDeserializer",
+			"keyError", "valueError",
 		})
 	}
 	s := p.scan(longBudget)
@@ -78,6 +79,9 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 		decoded := rawRecord(r)
 		if !q.Raw {
 			decoded = p.decoder.decode(r)
+		} else if p.filter != nil { // mark the records that are included only because they might match
+			seen := p.decoder.decode(r)
+			decoded.key.problem, decoded.value.problem = seen.key.problem, seen.value.problem
 		}
 		encoded := escapedFactor * int64(decoded.size()+16*len(r.Headers))
 		if err := c.memory.add(encoded); err != nil {
@@ -142,7 +146,7 @@ func (e *exporter) write(d decodedRecord) error {
 	}
 	return e.table.Write([]string{strconv.Itoa(int(r.Partition)), strconv.FormatInt(r.Offset, 10),
 		r.Timestamp.UTC().Format("2006-01-02T15:04:05.000Z"), cell(e.line.Key), cell(e.line.Value), safeCell(headers), string(e.line.Encoding),
-		e.line.KeyDeserializer, e.line.ValueDeserializer})
+		e.line.KeyDeserializer, e.line.ValueDeserializer, safeCell(e.line.KeyError), safeCell(e.line.ValueError)})
 }
 
 func cell(s *string) string {

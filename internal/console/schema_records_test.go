@@ -270,3 +270,17 @@ func TestSchemaCheckReportsUnreadableRecordsAndGroups(t *testing.T) {
 		t.Errorf("problem = %+v", p)
 	}
 }
+
+func TestFilteredExportsMarkUndecodableRecords(t *testing.T) {
+	t.Parallel()
+	w, _ := newSchemaEnv(t)
+	w.writeOrders(&kgo.Record{Value: framed(77, urgentOrder)})
+	const path = "topics/orders/messages/export?q=absent"
+	_, export := w.send("GET", path, nil)
+	reason := readLines[exportedRecord](t, export)[0].ValueError
+	for _, form := range []string{"&raw=true", "&format=csv"} {
+		if _, export := w.send("GET", path+form, nil); reason == "" || !strings.Contains(export, reason) {
+			t.Errorf("%s: %q is missing from %s", form, reason, export)
+		}
+	}
+}
