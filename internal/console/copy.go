@@ -91,7 +91,10 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 	if in.PerSecond > 0 {
 		j.limiter = ratelimit.New(time.Now, float64(in.PerSecond), 0)
 	}
-	end := view.CopyEnd{Done: view.Done{DryRun: c.dryRun, Command: copyCommand(p.k, p.topic.Name, to.Name)}}
+	end := view.CopyEnd{Done: view.Done{DryRun: c.dryRun}}
+	if p.selectsAll() { // Kafka's tools cannot express the other selections
+		end.Command = copyCommand(p.k, p.topic.Name, to.Name)
+	}
 	s := p.scan(longBudget)
 	if c.dryRun {
 		end.Message = fmt.Sprintf("Up to %d records will be copied from %s to %s.", s.progress.Total, p.topic.Name, to.Name)
@@ -222,6 +225,13 @@ func (j *copyJob) flush(client *kgo.Client, s *scan) error {
 		return err
 	}
 	return sched.Sleep(j.c, wait)
+}
+
+// selectsAll reports whether the query covers the whole topic.
+func (p *queryPlan) selectsAll() bool {
+	q := p.query
+	return p.filter == nil && q.Until == nil && q.Limit <= 0 && q.Cursor == "" && q.Isolation != view.ReadCommitted &&
+		q.Position != view.PositionOffset && q.Position != view.PositionTime && len(p.bounds) == len(p.topic.Partitions)
 }
 
 func copyCommand(k *cluster, from, to string) string {

@@ -458,3 +458,15 @@ func TestExhaustedBudgetIsNotSuccess(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestOnlyAWholeCopyHasACommand(t *testing.T) {
+	w := newTestEnv(t)
+	w.topic("t", 2)
+	w.topic("to", 1)
+	for i, q := range []view.MessageQuery{{}, {Search: "a"}, {Until: new(view.Int64(5))}, {Limit: 1}, {Partitions: []int32{0}}} {
+		_, text := w.send("POST", "topics/t/messages/copy?dryRun=true", view.CopyRange{MessageQuery: q, To: "to"})
+		if command := readLines[view.CopyEvent](t, text)[0].End.Command; (command != "") != (i == 0) {
+			t.Errorf("%+v: got command %q", q, command)
+		}
+	}
+}
