@@ -42,6 +42,9 @@ func (c *call) listMessages(q view.MessageQuery) (view.MessagePage, error) {
 	}
 	page.Progress = s.progress
 	page.Progress.Matched = view.Int64(len(page.Messages))
+	if s.times != nil {
+		page.Progress.Total = max(c.estimateInRange(p, s.times), page.Progress.Matched)
+	}
 	addCursors(&page, p, s)
 	return page, nil
 }

@@ -63,3 +63,16 @@ func (t *timeRange) stopIfPassed(r *partitionReader, lookahead int64) bool {
 func (t *timeRange) warning() string {
 	return fmt.Sprintf("Reading stopped well past the end time. Any records with earlier timestamps in %s are not included.", &t.unread)
 }
+
+// estimateInRange returns the number of offsets left before the end time, assuming that timestamps are in order.
+func (c *call) estimateInRange(p *queryPlan, t *timeRange) (n view.Int64) {
+	for at, listed := range c.offsetsForTime(p, t.until) {
+		next, stop := p.cursor.At[at.Partition], p.cursor.Stop[at.Partition]
+		end := max(next, stop)
+		if listed.Err == nil && listed.Offset >= 0 {
+			end = min(end, listed.Offset)
+		}
+		n += view.Int64(max(0, end-min(next, stop)))
+	}
+	return n
+}

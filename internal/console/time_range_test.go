@@ -34,7 +34,7 @@ func TestTimeRangeNamesUnreadOffsets(t *testing.T) {
 	w.topic("t", 1)
 	w.fill("t", 1, 800, func(int) string { return strings.Repeat("x", 10_000) })
 	page := get[view.MessagePage](w, "GET", "topics/t/messages?position=oldest&until=1700000003000", nil)
-	if len(page.Messages) != 3 || page.Next != "" || !strings.Contains(page.Progress.Warning, "799") {
+	if len(page.Messages) != 3 || page.Progress.Total != 3 || page.Next != "" || !strings.Contains(page.Progress.Warning, "799") {
 		t.Errorf("got %d records: %+v", len(page.Messages), page.Progress)
 	}
 }
