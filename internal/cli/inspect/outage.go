@@ -9,6 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
@@ -30,6 +33,10 @@ func WatchOutage(env *process.Env, args []string, limit time.Duration, run func(
 		Servers:       cmp.Or(optionValue(args, "--bootstrap-server"), optionValue(args, "--broker-list")),
 		CommandConfig: optionValue(args, "--command-config"),
 	}
+	await := a.awaitOutage
+	if a.Servers == "" {
+		a.Servers, await = optionValue(args, "--bootstrap-controller"), a.awaitNoController
+	}
 	if !a.Given() {
 		return run()
 	}
@@ -39,7 +46,7 @@ func WatchOutage(env *process.Env, args []string, limit time.Duration, run func(
 	var printing sync.Mutex
 	watcher := time.AfterFunc(watchAfter, func() {
 		defer close(done)
-		f := a.awaitOutage(ctx, &failed)
+		f := await(ctx, &failed)
 		printing.Lock()
 		defer printing.Unlock()
 		if f != nil && ctx.Err() == nil {
@@ -79,6 +86,55 @@ func (a *ConnectionArgs) awaitOutage(ctx context.Context, once *atomic.Bool) *he
 			return f
 		}
 	}
+}
+
+// electionGrace is how long the controllers may be without a leader before that counts as an outage.
+const electionGrace = 3 * time.Second
+
+// awaitNoController is awaitOutage for controller listeners, which do not serve the requests of a health probe.
+func (a *ConnectionArgs) awaitNoController(ctx context.Context, once *atomic.Bool) *health.Finding {
+	o, err := a.SamplerOptions()
+	if err != nil {
+		return nil
+	}
+	controllers, err := kgo.NewClient(append(o.Security, kgo.SeedBrokers(o.Bootstrap...), kgo.DisableClientMetrics())...)
+	if err != nil {
+		return nil
+	}
+	defer controllers.Close()
+	for since := time.Now(); time.Since(since) < electionGrace; {
+		if !isLeaderless(ctx, controllers.SeedBrokers()) {
+			if once.Load() {
+				return nil
+			}
+			since = time.Now()
+		}
+		if sched.Sleep(ctx, 250*time.Millisecond) != nil {
+			return nil
+		}
+	}
+	return &health.Finding{Summary: "The controller quorum has no leader", Cause: "No controller that responds knows an active controller.",
+		Remedy: "Check that a majority of the controllers are running and can reach each other."}
+}
+
+// isLeaderless reports whether some controller responds, and none names an active controller.
+func isLeaderless(ctx context.Context, controllers []*kgo.Broker) (leaderless bool) {
+	const controllerEndpoints = 2
+	for _, controller := range controllers {
+		req := kmsg.NewPtrDescribeClusterRequest()
+		req.EndpointType = controllerEndpoints
+		attempt, cancel := context.WithTimeout(ctx, time.Second)
+		resp, err := req.RequestWith(attempt, controller)
+		cancel()
+		if err != nil || resp.ErrorCode != 0 {
+			continue
+		}
+		if resp.ControllerID >= 0 {
+			return false
+		}
+		leaderless = true
+	}
+	return leaderless
 }
 
 // SamplerOptions returns the options for observing the cluster in the same way as the console.
