@@ -36,11 +36,11 @@ func (d *doctor) diagnoseLocal() error {
 		s.brokerCount = 1
 	}
 	running := d.diagnoseRoutes(cfg)
-	if !running {
-		d.checkPorts(cfg)
-	}
 	if d.env.ContainerConfig != nil && d.local.File == "" {
 		d.connection.Servers = d.ownAddress(cfg)
+	}
+	if !running && !d.connection.Given() { // an unresponsive broker still holds its own ports
+		d.checkPorts(cfg)
 	}
 	if d.connection.Given() {
 		err = d.diagnoseOwnCluster(s)

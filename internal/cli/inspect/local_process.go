@@ -172,7 +172,14 @@ func ownAddress(address string) bool {
 // ServedByBroker reports whether a server process of brolga or Kafka on this host listens on the port of an address.
 func ServedByBroker(address string) bool {
 	p := ListenerProcess(PortOf(address))
-	return p != nil && serverArguments(p.PID) != nil
+	return p != nil && (serverArguments(p.PID) != nil || runsThisExecutable(p.PID))
+}
+
+// runsThisExecutable reports whether another process runs brolga. In a container, a broker has the name of one of many entry points.
+func runsThisExecutable(pid int) bool {
+	own, ownErr := os.Stat("/proc/self/exe")
+	other, err := os.Stat(fmt.Sprintf("/proc/%d/exe", pid))
+	return pid != os.Getpid() && ownErr == nil && err == nil && os.SameFile(own, other)
 }
 
 // SetInFile returns the command that sets a key in a properties file by appending a line,
