@@ -72,6 +72,9 @@ func (c *Controllers) Node(id int32) (*Client, error) {
 		c.open[id] = a
 		return a, nil
 	}
+	if id == -1 {
+		return nil, java.TimedOut("Timed out waiting for a node assignment. The quorum has no active controller")
+	}
 	return nil, java.TimedOut(fmt.Sprintf("Timed out waiting for a node assignment. Controller %d is not known", id))
 }
 
