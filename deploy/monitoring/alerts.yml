@@ -88,6 +88,24 @@ groups:
           description: "Bring the missing replicas back in sync."
           runbook: "docs/operate/runbook.md#kafkapartitionsbelowminisr"
 
+      - alert: BrolgaCoordinatorFailed
+        expr: brolga_health_finding{finding="coordinator_failed"} > 0
+        for: 1m
+        labels: {severity: critical, finding: coordinator_failed}
+        annotations:
+          summary: "{{ $labels.instance }} cannot load a coordinator"
+          description: "Its groups or transactions are unavailable. Run brolga doctor for the cause."
+          runbook: "docs/operate/runbook.md#brolgacoordinatorfailed"
+
+      - alert: BrolgaLostRecordsKept
+        expr: brolga_health_finding{finding="lost_records"} > 0
+        for: 1m
+        labels: {severity: warning, finding: lost_records}
+        annotations:
+          summary: "{{ $labels.instance }} keeps copies of records that were removed from a log"
+          description: "Run brolga doctor to list the files. Read and then delete them."
+          runbook: "docs/operate/runbook.md#brolgalostrecordskept"
+
       - alert: BrolgaRemoteDataLost
         expr: brolga_health_finding{finding="remote_data_lost"} > 0
         for: 1m
@@ -323,7 +341,7 @@ groups:
       - alert: BrolgaReplicaCorrupt
         expr: brolga_replica_corrupt_replicas > 0
         for: 30m
-        labels: {severity: critical}
+        labels: {severity: critical, finding: replica_corrupt}
         annotations:
           summary: "{{ $labels.instance }} has a corrupt replica that has not been repaired"
           description: "Without an intact in-sync replica, consumers of the partition fail with CORRUPT_MESSAGE."

@@ -26,6 +26,7 @@ func adminOperations() map[string]adminHandler {
 		adminapi.BackupTopicsOperation:      adminOperation(servedLocally, auth.Alter, (*API).backupTopics),
 		adminapi.RestoreTopicOperation:      adminOperation(servedLocally, auth.Alter, (*API).restoreTopic),
 		adminapi.RestoreStatusOperation:     adminOperation(servedLocally, auth.Describe, (*API).restoreStatus),
+		adminapi.ReplicaStatusOperation:     adminOperation(servedLocally, auth.Describe, (*API).replicaStatus),
 		adminapi.DenialsOperation:           adminOperation(servedByBoth, auth.Describe, (*API).listDenials),
 		adminapi.QuotaUsageOperation:        adminOperation(servedLocally, auth.DescribeConfigs, (*API).quotaUsage),
 		adminapi.RestoreFinishOperation:     adminOperation(servedLocally, auth.Alter, (*API).restoreFinish),

@@ -16,7 +16,7 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 	required := map[auth.Operation][]string{
 		auth.Describe: {
 			adminapi.StorageStatusOperation, adminapi.BackupStatusOperation, adminapi.RestoreStatusOperation, adminapi.DenialsOperation,
-			adminapi.BalanceStatusOperation,
+			adminapi.BalanceStatusOperation, adminapi.ReplicaStatusOperation,
 		},
 		auth.DescribeConfigs: {adminapi.TelemetryClientsOperation, adminapi.TelemetrySeriesOperation, adminapi.QuotaUsageOperation},
 		auth.Alter: {

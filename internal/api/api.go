@@ -50,6 +50,8 @@ type Options struct {
 	FinishRestore func() (topics int, err error)
 	// Downloads serves the partitions that are being restored, also without storage.url. It is nil if the node is not a broker.
 	Downloads Downloads
+	// ReplicaStatus returns the problems of this node's replicas. It may be nil.
+	ReplicaStatus func() adminapi.ReplicaStatus
 	// Forward sends an envelope to the active controller and returns the response. It returns
 	// wire.NotController, or an error that wraps it, if no active controller is known, and any
 	// other error if the outcome is unknown. nil if there are no other nodes.

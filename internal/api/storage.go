@@ -63,6 +63,13 @@ func errNoStorage() error {
 	return wire.Errorf(wire.InvalidRequest, "Tiered storage is disabled on this broker. Set storage.url.")
 }
 
+func (a *API) replicaStatus(*Call, struct{}) (status adminapi.ReplicaStatus, _ error) {
+	if a.ReplicaStatus != nil {
+		status = a.ReplicaStatus()
+	}
+	return status, nil
+}
+
 func (a *API) storageStatus(c *Call, q adminapi.StorageStatusQuery) (adminapi.StorageStatus, error) {
 	q.Test = true
 	if a.Tiering != nil {

@@ -16,6 +16,7 @@ func (l *Log) Close(clean bool) error {
 	defer l.layoutMu.Unlock()
 	var err error
 	if clean && l.loaded.Load() {
+		_ = l.restoreActive() // commitLocked returns the error
 		l.mu.Lock()
 		err = l.commitLocked()
 		if err == nil && !l.closed {
@@ -82,6 +83,9 @@ func (l *Log) mapClosedError(err error) error {
 func (l *Log) Quiesce() error {
 	if !l.loaded.Load() {
 		return nil
+	}
+	if err := l.restoreActive(); err != nil {
+		return err
 	}
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()

@@ -105,6 +105,34 @@ func (l *Log) checkFile(s *segment, end int64) error {
 	return l.checkSize(s, end, info.Size(), s.size.Load())
 }
 
+// restoreActive writes the file of the active segment again if it was deleted while it was open. Appends to the deleted file
+// succeed, but their records would vanish when it is closed.
+func (l *Log) restoreActive() error {
+	list := l.segmentList()
+	if !l.env.VerifyFiles || len(list) == 0 {
+		return nil
+	}
+	s := list[len(list)-1]
+	path := l.path(s.base, logSuffix)
+	if _, err := l.env.FS.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if _, active, _ := l.tail(); active != s || !l.loaded.Load() {
+		return nil // the log itself has removed the file
+	}
+	err := l.copyTail(s, 0, path)
+	if err == nil {
+		err = l.env.FS.SyncDir(l.Dir())
+	}
+	if err != nil {
+		return l.failLocked("restore the deleted active segment of", err)
+	}
+	s.log.close(l)
+	return nil
+}
+
 // MissingPrefix returns the offsets [from, to) at the start of the log whose segment files were deleted. The range is empty
 // if the oldest segment exists. It does not load the log.
 func (l *Log) MissingPrefix() (from, to int64) {

@@ -25,6 +25,13 @@ func (l *Log) checkLatestEpochLocked() error {
 	return nil
 }
 
+// CheckEpochs returns the error, if any, that keeps EndOffsetForEpoch from finding an epoch.
+func (l *Log) CheckEpochs() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.checkEpochsLocked(0)
+}
+
 // checkEpochsLocked loads the epochs and verifies those of the offsets from on.
 func (l *Log) checkEpochsLocked(from int64) error {
 	if err := l.loadEpochsLocked(); err != nil {

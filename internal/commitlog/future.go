@@ -20,6 +20,7 @@ type Future struct {
 	pace func(bytes int) error
 
 	copies map[*segment]*segmentCopy
+	lost   []string // names of the lost files that have been copied
 	buf    []byte
 	end    atomic.Int64
 	bytes  atomic.Int64
@@ -75,7 +76,7 @@ func (f *Future) Copy() error {
 		case err != nil && (f.l.segments.Load() == before || errors.Is(err, ErrTarget)):
 			return err
 		case err == nil && n < futureChunk:
-			return nil
+			return f.copyLostFiles()
 		}
 	}
 }

@@ -92,6 +92,9 @@ func (f *Future) completeLocked(list []*segment) error {
 			return err
 		}
 	}
+	if err := f.copyLostFiles(); err != nil {
+		return err
+	}
 	if err := f.writeEpochsLocked(); err != nil {
 		return err
 	}
@@ -127,7 +130,7 @@ func (f *Future) removeObsolete(list []*segment) error {
 	for _, e := range entries {
 		offset, suffix, ok := parseOffsetName(e.Name())
 		stale := ok && (!isSegmentSuffix(suffix) || !bases[offset]) || strings.HasPrefix(e.Name(), epochCheckpointName)
-		if !stale {
+		if !stale || IsLostFile(e.Name()) {
 			continue
 		}
 		if err := f.l.removeIfExists(f.path(e.Name())); err != nil {

@@ -55,6 +55,7 @@ type Log struct {
 	anyCorruptMarker   atomic.Bool                  // there may be files for RecheckCorrupt
 	anySalvaged        atomic.Bool                  // there may be files for ReleaseSalvaged
 	lossAccepted       atomic.Bool                  // see LossAccepted
+	anyCopies          atomic.Bool                  // there may be files for LostFiles
 	purgeVersion       atomic.Uint32                // twice PurgeState.Version; odd while a purge is replacing segments
 	purgedTo           atomic.Int64                 // Purges.End
 	tiered             atomic.Bool                  // see Tiered

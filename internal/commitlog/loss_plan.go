@@ -127,8 +127,18 @@ func (p *lossPlanner) readState(o Options) (files []logFile, err error) {
 		p.End = max(p.End, files[0].base)
 	}
 	p.epochs.entries, _ = readEpochCheckpoint(l.env.FS, l.join(epochCheckpointName)) // the batches have the epochs too
-	p.producers = newProducers(l.env.maxProducers())
-	return files, nil
+	// A transaction may have begun before the first segment, for example in records that are now remote.
+	first := p.End
+	for _, f := range files {
+		if f.base <= p.Start {
+			first = f.base
+		}
+	}
+	var at int64
+	if p.producers, at, err = l.producersBefore(first); at != first {
+		p.producers = newProducers(l.env.maxProducers())
+	}
+	return files, err
 }
 
 // scannedBatch is an intact batch and its position.

@@ -35,6 +35,9 @@ type manifestState struct {
 // Flush calls Sync and then updates the manifest if necessary. It is meant for a background flusher: acknowledgements wait
 // only for Sync, so the manifest adds no fsync to them.
 func (l *Log) Flush() error {
+	if err := l.restoreActive(); err != nil {
+		return err
+	}
 	if err := l.Sync(); err != nil {
 		return err
 	}

@@ -70,6 +70,7 @@ func (l *Log) compareSealedLocked(m *manifest, list []*segment) ([]*segment, err
 			if err := l.env.FS.Rename(l.path(base, logSuffix), l.path(base, ".stale"+lostSuffix)); err != nil {
 				return nil, l.storage("set aside a stale segment in", err)
 			}
+			l.anyCopies.Store(true)
 			list = slices.Delete(list, i+1, i+2)
 		}
 	}

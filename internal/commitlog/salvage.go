@@ -26,6 +26,7 @@ func (l *Log) recordSalvageFilesLocked(entries []fs.DirEntry) {
 	}
 	l.anySalvaged.Store(has(func(name string) bool { return strings.HasSuffix(name, keptSuffix) }))
 	l.anyCorruptMarker.Store(has(func(name string) bool { return strings.HasSuffix(name, corruptMarkerSuffix) }))
+	l.noteCopies(entries)
 	l.lossAccepted.Store(hasFile(entries, lossAcceptedName))
 }
 
@@ -41,6 +42,7 @@ func (l *Log) keepSalvagedLocked(list []*segment, at int64, suffix string) error
 			}
 		}
 	}
+	l.anyCopies.Store(true)
 	if suffix == keptSuffix {
 		l.anySalvaged.Store(true)
 	}
@@ -70,7 +72,7 @@ func (l *Log) keepSalvagedLocked(list []*segment, at int64, suffix string) error
 
 // copyTail copies the bytes of s from position at to a new file and syncs it.
 func (l *Log) copyTail(s *segment, at int64, path string) error {
-	src, err := l.openLog(s)
+	src, err := s.log.acquire(l, s.base, logSuffix, 0) // the segment may be damaged
 	if err != nil {
 		return err
 	}
@@ -115,6 +117,7 @@ func (l *Log) ReleaseSalvaged() (lost []string, err error) {
 		if err == nil && point <= l.recoveryPoint.Load() {
 			err = l.env.FS.Remove(l.join(e.Name()))
 		} else {
+			l.anyCopies.Store(true)
 			lost = append(lost, l.join(stem+lostSuffix))
 			err = l.env.FS.Rename(l.join(e.Name()), l.join(stem+lostSuffix))
 		}

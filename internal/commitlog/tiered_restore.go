@@ -153,6 +153,7 @@ func (l *Log) keepDivergedLocked(remote *epochCache, end, start int64) (kept int
 		l.segments.Store(new(slices.Clone(list)))
 		if s.size.Load() > 0 && !s.missing() {
 			kept++
+			l.anyCopies.Store(true)
 			err = l.env.FS.Rename(l.path(s.base, logSuffix), l.path(s.base, fmt.Sprintf(".epoch-%d%s", l.fence.Load(), lostSuffix)))
 		} else {
 			err = l.removeIfExists(l.path(s.base, logSuffix))

@@ -63,6 +63,7 @@ func (l *Log) overviewFromListing() Overview {
 			o.Bytes += fi.Size()
 		}
 	}
+	l.noteCopies(entries)
 	if marker, tiered := markerIn(entries); tiered {
 		o.Start = marker
 	}

@@ -20,6 +20,8 @@ type (
 // A leader whose log is corrupt resigns by requesting the recovery state RECOVERING with an ISR that contains only
 // other in-sync replicas. One of them is elected, and the response is NEW_LEADER_ELECTED. Kafka controllers
 // reject such a request with INVALID_REQUEST.
+//
+// From metadata.HandoverLevel on, a follower disputes the leader in the same way, with an ISR that contains only itself.
 func (c *Controller) AlterPartition(caller Caller, req *wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error) {
 	resp := &wire.AlterPartitionResponse{}
 	// A request that does not fit into one batch is split across several.
@@ -93,6 +95,9 @@ func (d *decision) alterPartition(
 	}
 	members := requestedISR(caller.Version, requested)
 	code := checkAlterPartition(broker, p, requested, members)
+	if d.isDispute(broker, p, requested, idsOf(members)) {
+		return none, d.dispute(broker, t, requested.PartitionIndex)
+	}
 	if code == wire.None && !d.mayJoinISR(members) {
 		code = wire.IneligibleReplica
 	}
@@ -182,6 +187,31 @@ func checkAlterPartition(broker int32, p *metadata.Partition, requested *partiti
 func isResignation(p *metadata.Partition, requested *partitionRequest, isr []int32) bool {
 	return requested.LeaderRecoveryState == metadata.Recovering && len(isr) > 0 && !slices.Contains(isr, p.Leader) &&
 		!containsOther(isr, p.ISR) && !repeats(isr)
+}
+
+// isDispute reports whether a follower is requesting to replace the current leader, which lacks some of its records. The
+// partition epoch is irrelevant, because dispute depends only on the current state.
+func (d *decision) isDispute(broker int32, p *metadata.Partition, requested *partitionRequest, isr []int32) bool {
+	return requested.LeaderRecoveryState == metadata.Recovering && broker != p.Leader && slices.Equal(isr, []int32{broker}) &&
+		requested.LeaderEpoch == p.LeaderEpoch && d.image.BrolgaLevel() >= metadata.HandoverLevel
+}
+
+// dispute elects the broker as the only member of the ISR, if it is in the ISR or the ELR. Nothing has then been committed
+// without it, so a mistaken dispute is just a clean election. For the same reason, the other members remain eligible.
+func (d *decision) dispute(broker int32, t *metadata.Topic, partition int32) wire.ErrorCode {
+	p := t.Partition(partition)
+	var c partitionChange
+	c.begin(d, d.electionSettings(t.Name), t.ID, partition, p)
+	if !slices.Contains(slices.Concat(p.ISR, p.ELR), broker) || !c.acceptable(broker) {
+		return wire.IneligibleReplica
+	}
+	c.isr, c.recovery = []int32{broker}, metadata.Recovered
+	r := c.record()
+	if r == nil || r.Leader != broker {
+		return wire.IneligibleReplica
+	}
+	d.add(r)
+	return wire.NewLeaderElected
 }
 
 func repeats(ids []int32) bool {

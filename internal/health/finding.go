@@ -23,6 +23,9 @@ const (
 	DiskFull            Name = "disk_full"
 	OfflinePartitions   Name = "offline_partitions"
 	UnderMinISR         Name = "under_min_isr"
+	ReplicaCorrupt      Name = "replica_corrupt"
+	CoordinatorFailed   Name = "coordinator_failed"
+	LostRecords         Name = "lost_records"
 	RemoteDataLost      Name = "remote_data_lost"
 	StorageUnavailable  Name = "storage_unavailable"
 	ControllerDown      Name = "controller_down"
@@ -50,8 +53,8 @@ const (
 func Names() []Name {
 	return []Name{
 		ClusterUnreachable, CertificateExpired, BrokerDown, NoQuorum, BrokerIsolated, BrokerUnreachable, LogDirOffline, DiskFull,
-		OfflinePartitions, UnderMinISR, RemoteDataLost, StorageUnavailable,
-		ControllerDown, BrokerFenced, UnderReplicated, DiskLow, UploadsLagging, StorageGCSuspended,
+		OfflinePartitions, UnderMinISR, ReplicaCorrupt, CoordinatorFailed, RemoteDataLost, StorageUnavailable,
+		ControllerDown, BrokerFenced, UnderReplicated, LostRecords, DiskLow, UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy, CertificateExpiring,
 		GroupBlocked, GroupStalled, LagGrowing, ConnectorFailed, ConnectUnreachable,
 		StatusUnknown,

@@ -24,6 +24,7 @@ type Observations struct {
 	Partitions   Sample[Partitions]
 	LogDirs      Sample[[]LogDir]
 	ObjectStores Sample[[]ObjectStore]
+	Replicas     Sample[[]ReplicaProblem]
 	Certificates Sample[[]Certificate]
 	Groups       Sample[[]Group]
 	Blocked      Sample[[]BlockedGroup]

@@ -113,6 +113,7 @@ func (d *Dirs) exchange(p *partition, replacement *commitlog.Log) (*partition, e
 		},
 		func() error { return d.renameDurably(dd, live, replaced) },
 		func() error { return d.renameDurably(dd, replacement.Dir(), live) },
+		func() error { return d.moveLostFiles(replaced, live) },
 	} {
 		if err := step(); err != nil {
 			return nil, err
@@ -145,6 +146,17 @@ func (d *Dirs) exchange(p *partition, replacement *commitlog.Log) (*partition, e
 	return next, nil
 }
 
+// moveLostFiles keeps the copies of removed records from being deleted along with a replaced log.
+func (d *Dirs) moveLostFiles(from, to string) error {
+	entries, err := d.fs.ReadDir(from)
+	for _, e := range entries {
+		if commitlog.IsLostFile(e.Name()) {
+			err = errors.Join(err, d.fs.Rename(filepath.Join(from, e.Name()), filepath.Join(to, e.Name())), d.fs.SyncDir(to))
+		}
+	}
+	return err
+}
+
 func (d *Dirs) renameDurably(dd *dataDir, from, to string) error {
 	if err := d.fs.Rename(from, to); err != nil {
 		return err
@@ -169,6 +181,9 @@ func (d *Dirs) recoverRebuild(dd *dataDir) error {
 	}
 	to := filepath.Join(dd.path, tp.String())
 	if _, err := d.fs.Stat(to); err == nil {
+		if err := d.moveLostFiles(replaced, to); err != nil {
+			return err
+		}
 		to = filepath.Join(dd.path, retiredName(tp, d.cfg.NewID(), deleteSuffix))
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return err

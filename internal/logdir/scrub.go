@@ -1,11 +1,5 @@
 package logdir
 
-import (
-	"errors"
-
-	"github.com/brolga-io/brolga/internal/commitlog"
-)
-
 // scrubBytesPerLog is a fixed cost charged per log in addition to its size, so that many small logs are throttled too.
 const scrubBytesPerLog = 64 << 10
 
@@ -36,9 +30,7 @@ func (d *Dirs) runScrubber() {
 			}
 			err = log.Verify(pace)
 			d.reportCorrupt(tp, err)
-			if errors.Is(err, commitlog.ErrStorage) {
-				d.cfg.Logger.Error("Scrubber failed to read log; check the disk", "topic", tp.Topic, "partition", tp.Partition, "err", err)
-			}
+			d.Report(log, err)
 		}
 		select {
 		case <-tick:

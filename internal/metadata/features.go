@@ -21,8 +21,10 @@ const BrolgaVersion = "brolga.version"
 const (
 	// PrivateSearchesLevel stores the console's saved searches in SearchResource.
 	PrivateSearchesLevel int16 = 1
+	// HandoverLevel lets a follower dispute a leader that has lost records, and report that its disk is full.
+	HandoverLevel int16 = 2
 	// LatestBrolgaLevel is the highest level that this release supports. New clusters start with it.
-	LatestBrolgaLevel = PrivateSearchesLevel
+	LatestBrolgaLevel = HandoverLevel
 )
 
 // BrolgaLevel returns the finalized level of BrolgaVersion.

@@ -117,6 +117,7 @@ func (n *Node) buildServers() {
 	}
 	if n.isBroker() {
 		o.FinishRestore = controller.StorageClient{BrokerID: o.BrokerID, BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}.FinishRestore
+		o.ReplicaStatus = n.replicaStatus
 	}
 	if n.balancer != nil {
 		o.Balancer = n.balancer

@@ -1,13 +1,17 @@
 package node
 
 import (
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
+	"github.com/brolga-io/brolga/internal/replica"
 )
 
 // ObserveClientsWith sets the function that adds consumer groups and connectors to the observations
@@ -24,6 +28,7 @@ func (n *Node) Health() health.Report {
 	o := health.Observations{Now: now, Brokers: health.Current(brokers, now), Quorum: health.Current(n.quorumHealth(now), now),
 		Partitions: health.Current(n.partitionHealth(image), now), LogDirs: health.Current(n.logDirHealth(), now),
 		Certificates: health.Current(n.Certificates(), now), ObjectStores: health.Current(n.storeHealth(image, now), now)}
+	o.Replicas = health.Current(n.replicaStatus().Problems, now)
 	if o.Quorum.Value.Leader < 0 {
 		o.Brokers.At, o.Partitions.At = time.Time{}, time.Time{} // the metadata is no longer being updated
 	}
@@ -70,6 +75,36 @@ func (n *Node) partitionHealth(image *metadata.Image) health.Partitions {
 		}
 	}
 	return all
+}
+
+func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
+	if !n.isBroker() {
+		return status
+	}
+	counts := map[health.Name]int{}
+	add := func(name health.Name, p *replica.Partition, detail string) {
+		counts[name]++
+		if counts[name] <= adminapi.MaxReplicaProblems {
+			status.Problems = append(status.Problems,
+				health.ReplicaProblem{Name: name, Broker: n.cfg.NodeID(), Partition: fmt.Sprintf("%s-%d", p.Topic(), p.Number()), Detail: detail})
+		}
+	}
+	n.replicas.All(func(p *replica.Partition) {
+		found := p.Problems()
+		if found.Corrupt != nil {
+			add(health.ReplicaCorrupt, p, found.Corrupt.Error())
+		}
+		if found.Load != nil {
+			add(health.CoordinatorFailed, p, found.Load.Error())
+		}
+		if files := found.LostFiles; len(files) == 1 {
+			add(health.LostRecords, p, files[0])
+		} else if len(files) > 1 {
+			add(health.LostRecords, p, fmt.Sprintf("%s and %d more in that directory", files[0], len(files)-1))
+		}
+	})
+	slices.SortStableFunc(status.Problems, func(a, b health.ReplicaProblem) int { return strings.Compare(a.Partition, b.Partition) })
+	return status
 }
 
 func (n *Node) logDirHealth() []health.LogDir {

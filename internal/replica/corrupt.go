@@ -32,7 +32,7 @@ func (p *Partition) recordCorrupt(err error) {
 	if !p.log.MarkCorrupt(err) {
 		return
 	}
-	if p.skipDeletedSegments() {
+	if p.skipDeletedSegments() || p.evictDamaged(err) {
 		p.recordCorrupt(p.log.Corruption()) // there may be other damage
 		return
 	}
@@ -60,8 +60,7 @@ func (p *Partition) wakeFetcher() {
 func (p *Partition) load() error {
 	err := p.log.Load()
 	if err != nil {
-		p.recordCorrupt(err)
-		return err
+		return p.report(err)
 	}
 	_ = p.report(p.log.RecheckCorrupt()) // the intact part of the log remains usable
 	return nil
@@ -141,6 +140,9 @@ type clientRead struct {
 }
 
 func (p *Partition) read(q clientRead) (records commitlog.Slice, aborted []commitlog.AbortedTxn, err error) {
+	if r := p.remote.Load(); r != nil && q.offset < r.EndOffset && p.log.LossAccepted() && q.offset >= p.log.StartOffset() {
+		return p.readRemote(q) // the local log may have a gap where the store has the records
+	}
 	if q.committedOnly {
 		records, aborted, err = p.log.ReadCommitted(q.offset, q.maxBytes, q.end, q.minOne)
 	} else {
@@ -170,23 +172,25 @@ func (p *Partition) read(q clientRead) (records commitlog.Slice, aborted []commi
 func (p *Partition) mayResign() bool { return p.topic.set.o.AlterPartition != nil }
 
 // proposeResignationLocked proposes a new ISR that consists of the intact followers and excludes this leader, if the
-// leader's log is corrupt and there are such followers. The controller then elects one of them.
+// leader's log is corrupt or its disk is full, and there are such followers. The controller then elects one of them.
 func (p *Partition) proposeResignationLocked(l *leadership) (proposed bool) {
-	if !p.log.Corrupt() || !p.mayResign() {
+	corrupt := p.needsRebuild()
+	if !p.mayResign() || !corrupt && (p.admit(0) || !p.topic.set.handsOver()) {
 		return false
 	}
 	c := &isrChange{leaderEpoch: l.epoch, partitionEpoch: l.partitionEpoch, joining: noReplica, shrinks: true, resigns: true}
 	for i := range p.remotes {
 		r := &p.remotes[i]
 		switch {
-		case !slices.Contains(l.isr, r.id) || !r.intact():
+		case !slices.Contains(l.isr, r.id) || !r.intact() || r.full && !corrupt:
 		case r.endOffset == unknownOffset:
 			return false // wait until the follower reports its condition in a fetch or leaves the ISR
 		case p.topic.set.eligible(r):
 			c.isr = append(c.isr, wire.AlterPartitionRequestBrokerState{BrokerId: r.id, BrokerEpoch: r.brokerEpoch})
 		}
 	}
-	if len(c.isr) == 0 {
+	// With fewer replicas than min.insync.replicas, writes would still fail, and this one would rejoin and be elected again.
+	if len(c.isr) == 0 || !corrupt && len(c.isr) < l.minISR {
 		return false
 	}
 	p.pending = c

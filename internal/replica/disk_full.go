@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/batch"
@@ -49,6 +50,10 @@ func leadingMarkers(records []byte) []byte {
 
 // pauseForSpace pauses a partition because there is no disk space for its next batch.
 func (f *fetcher) pauseForSpace(fp *followedPartition) {
+	if f.markFull(fp) {
+		f.restart(fp) // tells the leader first, which would otherwise wait for this replica
+		return
+	}
 	fp.spacePauses = spacePausesPerFetch
 	fp.backoff.pause(spacePause)
 	if !fp.paused {
@@ -68,4 +73,41 @@ func (fp *followedPartition) extendSpacePause() {
 	if fp.spacePauses > 0 {
 		fp.backoff.pause(spacePause)
 	}
+}
+
+// markFull makes the partition's fetches report a full disk. It returns false if that changes nothing.
+func (f *fetcher) markFull(fp *followedPartition) bool {
+	if fp.full || !f.s.handsOver() {
+		return false
+	}
+	fp.full = true
+	f.full = append(f.full, fp)
+	return true
+}
+
+// checkFull tells the leader about the partitions that have space again, even if they are idle.
+func (f *fetcher) checkFull() {
+	if len(f.full) == 0 || f.s.monotonicMs() < f.checkFullMs {
+		return
+	}
+	f.checkFullMs = f.s.monotonicMs() + spacePause.Milliseconds()
+	f.full = slices.DeleteFunc(f.full, func(fp *followedPartition) bool {
+		fp.full = !fp.p.admit(0)
+		if !fp.full && fp.inSession {
+			f.markDue(fp)
+		}
+		return !fp.full
+	})
+}
+
+// excludesFullLocked reports whether followers with a full disk should be kept out of the ISR, where they would hold up
+// producers and could be elected. That is pointless unless enough replicas have space to accept writes.
+func (p *Partition) excludesFullLocked(l *leadership) bool {
+	withSpace := len(l.isr)
+	for i := range p.remotes {
+		if r := &p.remotes[i]; r.full && slices.Contains(l.isr, r.id) {
+			withSpace--
+		}
+	}
+	return withSpace >= l.minISR && p.admit(0)
 }

@@ -100,7 +100,7 @@ func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err 
 	}
 	r.HighWatermark, r.LogStart = p.HighWatermark(), p.log.StartOffset()
 	if r.LastStable, err = p.log.LastStableOffset(r.HighWatermark); err != nil {
-		return false, err
+		return false, p.readError(err)
 	}
 	end := r.HighWatermark
 	if f.committedOnly {
@@ -147,6 +147,9 @@ func (r *FetchResult) checkDivergence(p *Partition) error {
 	}
 	epoch, endOffset := p.log.EndOffsetForEpoch(fp.lastEpoch)
 	if endOffset == unknownOffset {
+		if err := p.log.CheckEpochs(); err != nil {
+			return p.readError(err) // a consumer would reset its offset otherwise
+		}
 		return ErrOffsetOutOfRange
 	}
 	if epoch < fp.lastEpoch || endOffset < fp.offset {

@@ -28,6 +28,8 @@ type fetcher struct {
 	due           []*followedPartition // offset or epoch must be sent in the next request
 	paused        []*followedPartition // backing off after a failure
 	throttled     []*followedPartition // delayed by the follower throttle
+	full          []*followedPartition // reported as having a full disk
+	checkFullMs   int64                // when to check them again
 	forget        []*followedPartition // to be removed from the leader's session
 	unsynced      []*followedPartition // appended to by the current response
 	startAdvanced []*followedPartition // log start offset advanced by the current response
@@ -108,6 +110,7 @@ func (f *fetcher) runFetcher() {
 // wait instead.
 func (f *fetcher) prepare() (send bool, wait time.Duration) {
 	f.applyCommands()
+	f.checkFull()
 	rest := f.resumePaused()
 	if next := f.admitThrottled(); next > 0 && (rest == 0 || next < rest) {
 		rest = next
@@ -191,6 +194,9 @@ func (f *fetcher) locate(fp *followedPartition) {
 		return
 	}
 	fp.offset, fp.lastEpoch, fp.located = end, epoch, true
+	if !fp.p.admit(0) {
+		f.markFull(fp)
+	}
 	f.markUnsynced(fp)   // recovered records may not be synced yet
 	fp.p.HighWatermark() // initializes the high watermark
 	f.markDue(fp)

@@ -26,7 +26,11 @@ type followedPartition struct {
 	caughtUp    bool // the last response brought the log up to the leader's high watermark
 	backoff     backoff
 
-	spacePauses int // remaining disk-full pauses before the next fetch
+	spacePauses int  // remaining disk-full pauses before the next fetch
+	full        bool // in fetcher.full
+
+	disputed   *followerState // the role in which a truncation was first delayed, at disputedMs
+	disputedMs int64
 
 	rebuild       *rebuild // nil unless the log is being rebuilt; offset and lastEpoch then describe its replacement
 	repairAfterMs int64    // monotonicMs before which a corrupt log is not rebuilt in this leader epoch
@@ -62,7 +66,7 @@ func (f *fetcher) handlePart(fp *followedPartition, d *wire.FetchResponsePartiti
 // appendFetched appends the leader's records and updates the high watermark and the log start.
 func (f *fetcher) appendFetched(fp *followedPartition, d *wire.FetchResponsePartitionData) {
 	log := fp.log()
-	if (log.Corrupt() || log.LossAccepted()) && fp.rebuild == nil && f.s.monotonicMs() >= fp.repairAfterMs {
+	if (fp.p.needsRebuild() || log.LossAccepted()) && fp.rebuild == nil && f.s.monotonicMs() >= fp.repairAfterMs {
 		f.startRebuild(fp, rebuild{target: fp.offset, matched: true, optional: true}, "the log has corrupt or missing records")
 		return
 	}
@@ -160,6 +164,12 @@ func (f *fetcher) truncate(fp *followedPartition, epoch int32, endOffset int64) 
 func (f *fetcher) truncateTo(fp *followedPartition, to int64, how func(epoch int32, offset int64) (int64, int32, error)) {
 	p := fp.p
 	from := fp.offset
+	if fp.rebuild == nil && to < from {
+		if err := f.protectTail(fp, to); err != nil {
+			f.backOff(fp, err)
+			return
+		}
+	}
 	end, epoch, err := how(fp.role.epoch, to)
 	switch {
 	case errors.Is(err, commitlog.ErrStaleEpoch):

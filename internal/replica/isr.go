@@ -16,7 +16,7 @@ type isrChange struct {
 	// proposed. A replica being removed is waited for until the metadata confirms the change.
 	joining int32
 	shrinks bool
-	// resigns is set if the leader removes itself because its log is corrupt.
+	// resigns is set if the leader is to be replaced: it cannot serve, or this follower disputes it.
 	resigns bool
 	// settled is set once the request needs no retry. The outcome will appear in the metadata. Only the isrManager uses it,
 	// and the other fields do not change once proposed, so it reads them all without Partition.mu.
@@ -44,6 +44,8 @@ func (p *Partition) proposeJoinLocked(l *leadership, r *remoteReplica) (proposed
 	case p.pending != nil || slices.Contains(l.isr, r.id) || s.o.AlterPartition == nil:
 		return false
 	case r.ackedOffset < p.watermark.Load() || r.ackedOffset < l.epochStart || !s.eligible(r):
+		return false
+	case r.full && p.excludesFullLocked(l):
 		return false
 	case r.logStart != unknownOffset && r.logStart < p.log.StartOffset():
 		return false // if elected, the replica would restore records that were deleted while it was out of sync
@@ -78,7 +80,7 @@ func (p *Partition) newChangeLocked(l *leadership, stays func(id int32) bool) *i
 }
 
 // reviewISR proposes removing replicas that are being rebuilt or have lagged for longer than replica.lag.time.max.ms.
-// If there are none, it proposes adding a replica that has caught up. A leader with a corrupt log proposes to resign
+// If there are none, it proposes adding a replica that has caught up. A leader that cannot serve proposes to resign
 // instead.
 func (p *Partition) reviewISR() {
 	s := p.topic.set
@@ -100,7 +102,7 @@ func (p *Partition) reviewISR() {
 		switch {
 		case r == nil:
 			return id == s.o.BrokerID
-		case r.rebuilding:
+		case r.rebuilding, r.full && p.excludesFullLocked(l):
 			return false
 		case r.endOffset == unknownOffset:
 			return r.caughtUp(end, nowMs, s.firstFetchTimeoutMs())

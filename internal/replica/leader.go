@@ -83,6 +83,7 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 		return ErrNotEnoughReplicas
 	}
 	if !p.admit(len(b)) {
+		p.reviewISR() // another replica may have space
 		return ErrDiskFull
 	}
 	cfg := p.log.Config()

@@ -30,10 +30,14 @@ type Partition struct {
 	throttled atomic.Uint32
 	removed   atomic.Bool // deleted, reassigned or rebuilt; callers must look up the partition again
 	confirmed atomic.Bool // ConfirmDownload has returned true for the current pointer or a predecessor
-	rejected  rejectedBatches
-	fetcher   atomic.Pointer[fetcher]  // nil unless the replica is following a leader
-	remote    atomic.Pointer[pointer]  // nil unless the partition is tiered or being restored
-	recovery  atomic.Pointer[recovery] // nil unless the log needs state from the remote log
+	// watermarkCurrent is set once this process has learned the high watermark from a leader, or has raised it as the leader.
+	watermarkCurrent      atomic.Bool
+	unreplayable, rebuilt atomic.Bool // see shardLog.LoadEnded
+	loadError             atomic.Pointer[error]
+	rejected              rejectedBatches
+	fetcher               atomic.Pointer[fetcher]  // nil unless the replica is following a leader
+	remote                atomic.Pointer[pointer]  // nil unless the partition is tiered or being restored
+	recovery              atomic.Pointer[recovery] // nil unless the log needs state from the remote log
 	// The times at which the next spot checks are due, in monotonicMs.
 	consumerCheckMs, followerCheckMs atomic.Int64
 
@@ -43,7 +47,7 @@ type Partition struct {
 	mu          sync.Mutex
 	remotes     []remoteReplica // leader only: replication state of the followers
 	seenEnd     int64           // leader only: log end offset when remotes was last compared with it
-	pending     *isrChange      // leader only: ISR change proposed to the controller but not yet in the metadata
+	pending     *isrChange      // ISR change proposed to the controller but not yet in the metadata
 	fetches     *fetchWait      // waiting consumer fetches
 	idleFetches partList        // this partition in the consumer sessions that skip it until it changes
 	feedEntries *feedEntry      // fetch sessions of followers

@@ -37,6 +37,7 @@ type rebuild struct {
 var (
 	reportCorrupt    = metadata.LostDir       // the log is complete, but has a corrupt batch
 	reportRebuilding = metadata.UnassignedDir // the fetch offset is that of a replacement log
+	reportFull       = wire.UUID{15: 3}       // the disk is full; since metadata.HandoverLevel
 )
 
 // log returns the log that fetched batches are appended to.
@@ -52,8 +53,10 @@ func (fp *followedPartition) condition() wire.UUID {
 	switch {
 	case fp.rebuild != nil:
 		return reportRebuilding
-	case fp.p.log.Corrupt():
+	case fp.p.needsRebuild():
 		return reportCorrupt
+	case fp.full:
+		return reportFull
 	}
 	return wire.UUID{}
 }
@@ -203,6 +206,9 @@ func (f *fetcher) continueRebuild(fp *followedPartition, d *wire.FetchResponsePa
 	if err == nil && (fp.offset < d.HighWatermark || fp.offset < r.target) {
 		return
 	}
+	if err == nil && fp.p.watermark.Load() > fp.offset {
+		err = fp.p.log.SaveTail(fp.offset, true, fp.p.admit) // the leader has lost these records
+	}
 	if err == nil {
 		err = r.log.Sync() // sync before finishRebuild blocks metadata updates
 	}
@@ -243,6 +249,7 @@ func (s *Set) finishRebuild(p *Partition, role *followerState, replacement *comm
 	img := s.image.Load()
 	s.update(img, img.TopicByID(p.topic.ID), []int32{p.number})
 	if next := p.topic.Partition(p.number); next.log != nil {
+		next.rebuilt.Store(p.rebuilt.Load() || p.unreplayable.Load())
 		next.confirmed.Store(p.confirmed.Load())
 		next.followWatermark(next.follow.Load(), watermark, end)
 	}

@@ -25,6 +25,8 @@ type remoteReplica struct {
 	// corrupt and rebuilding hold the condition reported in the last fetch. During a rebuild, endOffset refers to the
 	// replacement log, which a crash would discard, so it does not count as replicated.
 	corrupt, rebuilding bool
+	// full is set if the replica has reported a full disk.
+	full bool
 	// movedMs is when endOffset last changed.
 	movedMs int64
 
@@ -136,13 +138,14 @@ func (p *Partition) recordFollowerFetch(lead *leadership, n *fetchReport) {
 	end := p.seenEnd
 	r.recordFetch(n.endOffset, end, nowMs)
 	r.durable, r.corrupt, r.rebuilding = n.durable, n.condition == reportCorrupt, n.condition == reportRebuilding
+	r.full = n.condition == reportFull
 	r.updateAckedOffset(p.topic.set.flusher() != nil)
 	if r.logStart != n.logStart {
 		p.notifyStartMovedLocked()
 	}
 	r.logStart, r.brokerEpoch, r.feed = n.logStart, n.brokerEpoch, n.feed
 	joins := p.proposeJoinLocked(l, r)
-	review := r.rebuilding && slices.Contains(l.isr, r.id) || p.log.Corrupt()
+	review := (r.rebuilding || r.full) && slices.Contains(l.isr, r.id) || p.needsRebuild()
 	p.mu.Unlock()
 	if joins {
 		p.topic.set.isr.enqueue(p)

@@ -79,7 +79,7 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 		switch {
 		case mp.LeaderRecoveryState == metadata.Recovering:
 			p.proposeRecovered()
-		case len(mp.ISR) < len(mp.Replicas) || p.log.Corrupt():
+		case len(mp.ISR) < len(mp.Replicas) || p.needsRebuild():
 			p.reviewISR() // replicas join one at a time, so the next one may be ready
 		}
 	}

@@ -45,7 +45,7 @@ const acceptLossAdvice = "stop the broker, and either restore the file or run `b
 // other replicas would delete their copies too, or if the oldest records of a compacted or internal topic are still current.
 func (p *Partition) toleratesDeletion(cfg *commitlog.Config) bool {
 	mp := p.topic.set.metadataOf(p)
-	return mp != nil && len(mp.Replicas) == 1 && !cfg.Compact && !p.topic.Internal
+	return mp != nil && len(mp.Replicas) == 1 && !cfg.Compact && !cfg.Remote && !p.topic.Internal
 }
 
 // skipDeletedSegments advances the log start offset past the oldest segments if an operator has deleted them to free space,
@@ -61,6 +61,21 @@ func (p *Partition) skipDeletedSegments() bool {
 	p.topic.set.log.Warn("The oldest segment files of the only replica are missing; continuing without their records. "+
 		"To free space, lower the retention or use kafka-delete-records instead of deleting files",
 		"topic", p.topic.Name, "partition", p.number, "lostFrom", from, "logStartOffset", to)
+	return true
+}
+
+// evictDamaged evicts a damaged file of the only replica if it has been uploaded, and reports whether it did.
+func (p *Partition) evictDamaged(cause error) bool {
+	damage, _ := errors.AsType[*commitlog.CorruptError](cause)
+	r, mp := p.remote.Load(), p.topic.set.metadataOf(p)
+	if r == nil || r.restored || mp == nil || len(mp.Replicas) > 1 || damage.End == 0 || damage.End > r.EndOffset {
+		return false
+	}
+	if _, err := p.log.Evict(damage.End); err != nil || p.log.LocalStartOffset() < damage.End {
+		return false
+	}
+	p.topic.set.log.Warn("A local segment is damaged; its records are served from the object store",
+		"topic", p.topic.Name, "partition", p.number, "err", cause)
 	return true
 }
 

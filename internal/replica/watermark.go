@@ -101,6 +101,7 @@ func (p *Partition) raiseLocked(l *leadership) (moved bool) {
 		return false
 	}
 	p.watermark.Store(hw)
+	p.markWatermarkCurrent()
 	return true
 }
 
@@ -114,9 +115,16 @@ func (p *Partition) waitsForLocked(l *leadership, r *remoteReplica) bool {
 	return r.ackedOffset != unknownOffset && r.caughtUp(p.seenEnd, s.monotonicMs(), s.lagMs()) && s.eligible(r)
 }
 
+func (p *Partition) markWatermarkCurrent() {
+	if !p.watermarkCurrent.Load() { // a load is cheaper than a store
+		p.watermarkCurrent.Store(true)
+	}
+}
+
 // followWatermark raises a follower's high watermark to the leader's, capped at its own log end offset. It never lowers
 // it.
 func (p *Partition) followWatermark(role *followerState, leaders, end int64) {
+	p.markWatermarkCurrent()
 	hw := min(leaders, end)
 	if hw <= p.watermark.Load() {
 		return
@@ -133,7 +141,7 @@ func (p *Partition) followWatermark(role *followerState, leaders, end int64) {
 }
 
 // lowerWatermark lowers a follower's high watermark after its log was truncated below it, and reports whether that was
-// necessary. If so, committed records were lost, which only an unclean election can cause.
+// necessary. If so, committed records were lost, which only an unclean election or a rolled-back leader can cause.
 func (p *Partition) lowerWatermark(end int64) (lost bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

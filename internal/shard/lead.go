@@ -69,6 +69,7 @@ func (s *Shard) moveToTarget(want target) {
 				s.loadFailed(want.epoch, err)
 			}
 		}
+		s.reportLoad(want, err)
 	}
 	s.mu.Lock()
 	s.readyGen = want.gen
@@ -85,6 +86,25 @@ func (s *Shard) moveToTarget(want target) {
 	if s.leading {
 		s.machine.Loaded(s.rt.WallMs())
 	}
+}
+
+// LoadObserver is implemented by a Log that reacts to failed loads. A shard with such a log retries them.
+type LoadObserver interface {
+	// LoadEnded is called on the loop with the outcome of each load that was not superseded.
+	LoadEnded(err error)
+}
+
+func (s *Shard) reportLoad(want target, err error) {
+	observer, ok := s.log.(LoadObserver)
+	if !ok {
+		return
+	}
+	observer.LoadEnded(err)
+	if err == nil {
+		s.loadRetry.Reset()
+		return
+	}
+	s.rt.Scheduler.AfterFunc(s.loadRetry.Next(), func() { s.reload(want.gen) })
 }
 
 // reload applies the target of the given generation again, unless it has been replaced.

@@ -25,7 +25,7 @@ type PartitionsOptions[M CoordinatorMachine] struct {
 	CommitTimeoutMs int64
 	// New returns the machine of a partition.
 	New func(number int32) M
-	// LoadFailed is called if a partition cannot be loaded and stays unavailable.
+	// LoadFailed is called if a partition cannot be loaded.
 	LoadFailed func(number, epoch int32, err error)
 }
 

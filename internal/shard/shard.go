@@ -2,6 +2,7 @@ package shard
 
 import (
 	"sync"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/sched"
 )
@@ -19,7 +20,7 @@ type Options struct {
 	Log     Log
 	Machine Machine
 	// LoadFailed, if not nil, is called on the loop if a load fails. The shard then rejects all decisions with
-	// ErrLoadFailed until the next Lead.
+	// ErrLoadFailed until the next Lead, or until a retry succeeds (see LoadObserver).
 	LoadFailed func(epoch int32, err error)
 }
 
@@ -53,6 +54,7 @@ type Shard struct {
 	timers     map[any]*timer
 	todo       []task // tasks of the current round, starting with the running one
 	spare      []task
+	loadRetry  sched.Backoff
 }
 
 // task is a queued decision.
@@ -71,6 +73,7 @@ type target struct {
 // New returns a shard that is not leading yet, and registers it for the log's commit notifications.
 func New(rt *Runtime, o Options) *Shard {
 	s := &Shard{rt: rt, log: o.Log, machine: o.Machine, loadFailed: o.LoadFailed, notLeading: ErrNotLeader}
+	s.loadRetry = sched.Backoff{Min: time.Second, Max: time.Minute}
 	s.confirmer, _ = o.Log.(Confirmer)
 	s.log.OnCommit(s.wakeCommit)
 	return s

@@ -163,7 +163,7 @@ func TestAlertsForUncleanElection(t *testing.T) {
 	s.Node(2).Start(t)
 	s.fires("KafkaUncleanElection")
 	s.Node(1).Start(t)
-	s.fires("BrolgaCommittedRecordsLost")
+	s.fires("BrolgaCommittedRecordsLost", "BrolgaLostRecordsKept")
 }
 
 func TestAlertsForCorruption(t *testing.T) {
@@ -175,6 +175,20 @@ func TestAlertsForCorruption(t *testing.T) {
 	s.flip(s.glob(s.Node(1).Dir + "/data/t-0/*.log")[0], 1000)
 	s.brolga("configs --alter --topic t --add-config cleanup.policy=compact")
 	s.fires("BrolgaCorruptionFound", "BrolgaReplicaCorrupt", "KafkaCompactionStuck")
+}
+
+func TestAlertForFailedCoordinator(t *testing.T) {
+	s := alertSite(t, 1)
+	s.start("offsets.topic.num.partitions=1")
+	s.brolga("topics --create --topic t")
+	for _, group := range []string{"a", "b"} {
+		s.brolga("consumer-groups --reset-offsets --to-earliest --topic t --execute --group " + group)
+	}
+	s.watch()
+	s.Node(1).Stop(t)
+	s.flip(s.glob(s.Node(1).Dir + "/data/__consumer_offsets-0/*.log")[0], 70)
+	s.Node(1).Start(t)
+	s.fires("BrolgaCoordinatorFailed")
 }
 
 func TestAlertForDamagedLog(t *testing.T) {

@@ -188,6 +188,7 @@ func (k *Cluster) observations(ctx context.Context) health.Observations {
 	o := k.observeBrokers(p, m)
 	if p != nil {
 		o.LogDirs, o.ObjectStores, o.Certificates = p.logDirs(), p.objectStores(), k.certificates(p)
+		o.Replicas = health.Current(p.replicaProblems(), o.Now) // LogDirs reports if they are outdated
 		countLeaders(o.Brokers.Value.List, m)
 	}
 	o.Partitions.MaxAge = maxSampleAge
@@ -312,6 +313,15 @@ func (p *Probe) logDirs() health.Sample[[]health.LogDir] {
 		}
 	}
 	return s
+}
+
+func (p *Probe) replicaProblems() (all []health.ReplicaProblem) {
+	for _, e := range p.sortedEndpoints() {
+		if e.responds() && !e.describeDenied {
+			all = append(all, e.replicas.Problems...)
+		}
+	}
+	return all
 }
 
 // objectStores returns the state of object storage on the responding brokers, with the time of the oldest response.

@@ -290,8 +290,9 @@ type endpoint struct {
 
 	dirs         []health.LogDir
 	dirsAt       time.Time
-	reserve      *int64              // log.dir.reserve.bytes; nil until it has been requested
-	store        *health.ObjectStore // nil if the broker uses neither tiered storage nor backups
+	reserve      *int64                 // log.dir.reserve.bytes; nil until it has been requested
+	store        *health.ObjectStore    // nil if the broker uses neither tiered storage nor backups
+	replicas     adminapi.ReplicaStatus // sampled together with dirs
 	storeAt      time.Time
 	testingStore bool // the broker has yet to find out whether its store works
 	plaintext    bool

@@ -59,7 +59,12 @@ func (e *endpoint) probe(ctx context.Context, k *Cluster) {
 		return
 	}
 	if e.id != unknownBroker && started.Sub(e.dirsAt) >= slowProbeInterval {
-		_ = attempt(ctx, false, func(ctx context.Context) error { return e.describeLogDirs(ctx, k) }) // the last sample expires
+		_ = attempt(ctx, false, func(ctx context.Context) error { // the last sample expires
+			if err := callIfSupported(ctx, e.broker, adminapi.ReplicaStatusOperation, &e.replicas); err != nil {
+				return err
+			}
+			return e.describeLogDirs(ctx, k)
+		})
 	}
 	age := started.Sub(e.storeAt)
 	if e.id != unknownBroker && (age >= time.Minute || e.store != nil && (age >= slowProbeInterval || e.testingStore)) {

@@ -1,0 +1,14 @@
+package adminapi
+
+import "github.com/brolga-io/brolga/internal/health"
+
+// ReplicaStatusOperation returns a ReplicaStatus. Every broker serves it. Like DescribeLogDirs, it requires DESCRIBE.
+const ReplicaStatusOperation = "replica.status"
+
+// MaxReplicaProblems limits the problems of each kind in a ReplicaStatus.
+const MaxReplicaProblems = 100
+
+// ReplicaStatus lists the problems of a broker's replicas.
+type ReplicaStatus struct {
+	Problems []health.ReplicaProblem `json:"problems"`
+}

@@ -1,0 +1,106 @@
+package commitlog
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+const (
+	// unconfirmedSuffix marks a copy of truncated records that were probably never committed. It expires after unconfirmedMs.
+	unconfirmedSuffix = ".unconfirmed"
+	unconfirmedMs     = 7 * 24 * 3600 * 1000
+)
+
+// IsLostFile reports whether a file in a partition directory is a copy of removed records that only an operator may delete.
+func IsLostFile(name string) bool { return strings.HasSuffix(name, lostSuffix) }
+
+// ErrNoSpaceToCopy indicates that there is not enough disk space for SaveTail. The log is unaffected.
+var ErrNoSpaceToCopy = errors.New("not enough disk space for a copy of the records that must be truncated")
+
+// SaveTail durably copies the local batches from offset on, which are about to be truncated, to files in the log's directory.
+// If committed is set, LostFiles lists them. Otherwise they expire after a week. admit reports whether the disk has space.
+func (l *Log) SaveTail(offset int64, committed bool, admit func(bytes int) bool) error {
+	l.layoutMu.RLock()
+	defer l.layoutMu.RUnlock()
+	if err := l.Load(); err != nil {
+		return err
+	}
+	suffix := unconfirmedSuffix
+	if committed {
+		suffix = lostSuffix
+	}
+	offset = max(offset, l.start.Load())
+	list := l.segmentList()
+	list = slices.DeleteFunc(slices.Clone(list[max(segmentFor(list, offset), 0):]), (*segment).missing)
+	if len(list) == 0 {
+		return nil
+	}
+	at, _ := l.scanStart(list[0], offset) // a corrupt segment is copied from its start
+	bytes := -at
+	for _, s := range list {
+		bytes += s.size.Load()
+	}
+	if !admit(int(bytes)) {
+		return ErrNoSpaceToCopy
+	}
+	defer l.anyCopies.Store(true)
+	for _, s := range list {
+		if at < s.size.Load() {
+			name := l.path(max(s.base, offset), fmt.Sprintf(".truncated-%d%s", l.fence.Load(), suffix))
+			if err := l.copyTail(s, at, name); err != nil {
+				return l.storage("copy the tail of", err)
+			}
+		}
+		at = 0
+	}
+	return l.storage("sync", l.env.FS.SyncDir(l.Dir()))
+}
+
+// noteCopies records whether a listing of the directory has files for LostFiles.
+func (l *Log) noteCopies(entries []fs.DirEntry) {
+	isCopy := func(e fs.DirEntry) bool {
+		return IsLostFile(e.Name()) || strings.HasSuffix(e.Name(), unconfirmedSuffix)
+	}
+	if slices.ContainsFunc(entries, isCopy) {
+		l.anyCopies.Store(true)
+	}
+}
+
+// LostFiles returns the paths of the copies of removed records, and deletes expired ones. It does not load the log, and usually
+// does no I/O.
+func (l *Log) LostFiles() (paths []string) {
+	if !l.loaded.Load() {
+		l.Overview() // lists the directory once
+	}
+	if !l.anyCopies.Load() {
+		return nil
+	}
+	entries, _ := l.readDir() // other operations report a failed disk
+	for _, e := range entries {
+		if IsLostFile(e.Name()) {
+			paths = append(paths, l.join(e.Name()))
+		} else if strings.HasSuffix(e.Name(), unconfirmedSuffix) {
+			if info, err := e.Info(); err == nil && l.env.Now()-info.ModTime().UnixMilli() > unconfirmedMs {
+				_ = l.removeIfExists(l.join(e.Name())) // the next call tries again
+			}
+		}
+	}
+	return paths
+}
+
+// copyLostFiles adds the lost files that the copy does not have yet.
+func (f *Future) copyLostFiles() error {
+	for _, path := range f.l.LostFiles() {
+		if name := filepath.Base(path); !slices.Contains(f.lost, name) {
+			if _, err := f.copyFile(name); err != nil {
+				return err
+			}
+			f.lost = append(f.lost, name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,44 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+)
+
+// ReplicaProblem is a problem that a broker has with one of its replicas.
+type ReplicaProblem struct {
+	// Name is CoordinatorFailed, ReplicaCorrupt or LostRecords.
+	Name      Name   `json:"name"`
+	Broker    int32  `json:"broker"`
+	Partition string `json:"partition"` // TOPIC-N
+	Detail    string `json:"detail"`
+}
+
+func (e *evaluation) checkReplicas(problems []ReplicaProblem) {
+	for _, f := range []Finding{
+		{Name: CoordinatorFailed, Summary: "a coordinator has failed to load on ",
+			Remedy: "The broker retries, and hands over to an intact replica if there is one. If this persists, " +
+				"see docs/operate/corruption.md."},
+		{Name: ReplicaCorrupt, Summary: "records are missing or corrupt on ",
+			Remedy: "Check the disk. The broker rebuilds the log if an intact replica is in sync. Otherwise stop the broker, and " +
+				"restore the file or run brolga log accept-loss."},
+		{Name: LostRecords, Summary: "copies of removed records are kept on ",
+			Remedy: "Read the .lost files as described in docs/operate/corruption.md, produce what you need again, and delete them."},
+	} {
+		var causes []string
+		for _, p := range problems {
+			if p.Name != f.Name {
+				continue
+			}
+			causes = append(causes, fmt.Sprintf("Partition %s on broker %d: %s.", p.Partition, p.Broker, p.Detail))
+			if !slices.Contains(f.Brokers, p.Broker) {
+				f.Brokers = append(f.Brokers, p.Broker)
+			}
+		}
+		if len(causes) > 0 {
+			f.Count, f.Cause = len(causes), sentences(causes)
+			f.Summary += nodes("broker", f.Brokers)
+			e.add(f)
+		}
+	}
+}

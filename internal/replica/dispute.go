@@ -1,0 +1,77 @@
+package replica
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// A leader whose volume was rolled back looks intact to itself and to the controller. Only its followers can notice, when it
+// asks them to truncate committed records. See DESIGN.md.
+
+// disputeWaitMs is how long a follower delays such a truncation, so that it or another eligible replica can be elected.
+const disputeWaitMs = 15_000
+
+var errDisputed = errors.New("the leader lacks records that this replica has; waiting for an election")
+
+// handsOver reports whether all brokers understand disputes and reports of a full disk.
+func (s *Set) handsOver() bool {
+	return s.o.AlterPartition != nil && s.image.Load().BrolgaLevel() >= metadata.HandoverLevel
+}
+
+// protectTail returns nil once the records from offset to on may be truncated.
+func (f *fetcher) protectTail(fp *followedPartition, to int64) error {
+	p := fp.p
+	committed := max(to, p.log.LocalStartOffset()) < p.HighWatermark()
+	// After a restart, the high watermark comes from a checkpoint that may be several seconds old.
+	if !committed && p.watermarkCurrent.Load() {
+		return nil
+	}
+	if f.awaitElection(fp, to, committed) {
+		return errDisputed
+	}
+	return p.report(p.log.SaveTail(to, committed, p.admit))
+}
+
+// awaitElection disputes the leader if this replica is eligible, and reports whether an election may yet save the records.
+func (f *fetcher) awaitElection(fp *followedPartition, to int64, committed bool) bool {
+	mp := f.s.metadataOf(fp.p)
+	if mp == nil || !f.s.handsOver() {
+		return false
+	}
+	nowMs := f.s.monotonicMs()
+	if fp.disputed != fp.role {
+		fp.disputed, fp.disputedMs = fp.role, nowMs
+	}
+	switch eligible := slices.Contains(slices.Concat(mp.ISR, mp.ELR), f.s.o.BrokerID); {
+	case nowMs-fp.disputedMs > disputeWaitMs:
+		return false
+	case !eligible:
+		return committed && len(mp.ELR) > 0 // joining the ISR would end the eligibility of those replicas
+	case !committed:
+		// This is most likely an ordinary crash. An election is free only if it truncates nothing from the leader.
+		if end, err := f.leaderEnd(fp); err != nil || end > to {
+			return err != nil
+		}
+	}
+	fp.p.proposeDispute(fp.role, mp.PartitionEpoch)
+	return true
+}
+
+// proposeDispute asks the controller to elect this follower. The request is dropped when the role changes.
+func (p *Partition) proposeDispute(role *followerState, partitionEpoch int32) {
+	s := p.topic.set
+	s.isr.start()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.follow.Load() != role || p.pending != nil {
+		return
+	}
+	s.log.Info("Requesting leadership, because the leader lacks records that may have been committed",
+		"topic", p.topic.Name, "partition", p.number, "broker", role.leader, "highWatermark", p.watermark.Load())
+	p.pending = &isrChange{leaderEpoch: role.epoch, partitionEpoch: partitionEpoch, joining: noReplica, resigns: true,
+		isr: []wire.AlterPartitionRequestBrokerState{{BrokerId: s.o.BrokerID, BrokerEpoch: s.o.BrokerEpoch()}}}
+	s.isr.enqueue(p)
+}
