@@ -43,7 +43,7 @@ func (d *decision) register(caller Caller, req *wire.BrokerRegistrationRequest) 
 	}
 	// A broker sends its previous epoch only if it cannot have lost acknowledged records, such as after a clean
 	// shutdown. A broker without a previous registration is assumed to have lost records.
-	intact := old != nil && req.PreviousBrokerEpoch == old.Epoch
+	intact := old != nil && (req.PreviousBrokerEpoch == old.Epoch || continuesRegistration(req, old))
 	lost := func(p *metadata.Partition) bool { return !d.keepsDirectory(req, p) }
 	kept := func(p *metadata.Partition) bool { return d.keepsDirectory(req, p) && (old != nil || !d.neverLed(p)) }
 	if d.removeWipedReplicas(req.BrokerId, lost) || d.removeBroker(req.BrokerId, intact, kept) {
@@ -56,6 +56,12 @@ func (d *decision) register(caller Caller, req *wire.BrokerRegistrationRequest) 
 	d.Log.Info("Registering broker", "broker", req.BrokerId, "epoch", r.BrokerEpoch, "intact", intact,
 		"changedPartitions", len(d.records)-1)
 	return r.BrokerEpoch, false, nil
+}
+
+// continuesRegistration reports whether the broker's previous process crashed before it could save its epoch, and has therefore
+// acknowledged nothing. The first halves of their incarnation IDs are then equal; see logdir.Dirs.Registering.
+func continuesRegistration(req *wire.BrokerRegistrationRequest, old *metadata.Broker) bool {
+	return req.PreviousBrokerEpoch >= 0 && [8]byte(req.IncarnationId[:]) == [8]byte(old.IncarnationID[:])
 }
 
 // keepsDirectory reports whether the registering broker still has the replica's log directory. If the directory was

@@ -11,7 +11,8 @@ import (
 // Registering durably records the incarnation ID with which this process is about to register, and returns the ID to
 // use. A process may crash after the controller has assigned its epoch but before Registered has saved it. It has
 // acknowledged nothing, so the directories are still complete, but the next process could not prove that, because the
-// controller has a newer epoch. The next process therefore reuses the incarnation ID and receives the same epoch.
+// controller has a newer epoch. The next process therefore reuses the first half of the incarnation ID, which the controller
+// accepts as proof. With the whole ID, a process that runs on a snapshot of that moment would lead in its predecessor's epochs.
 //
 // If this process cannot prove that it has every acknowledged record, it permanently discards the previous epoch,
 // because its successor would find repaired logs that look complete.
@@ -20,7 +21,8 @@ func (d *Dirs) Registering(incarnationID UUID) (UUID, error) {
 		return incarnationID, d.MarkIncomplete()
 	}
 	if before := d.registering(); before != (UUID{}) {
-		return before, nil
+		copy(incarnationID[:8], before[:])
+		return incarnationID, nil
 	}
 	var errs []error
 	for _, dd := range d.dirs {
