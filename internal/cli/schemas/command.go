@@ -61,7 +61,7 @@ func (t *tool) run(f func(args []string) error) func(*cobra.Command, []string) e
 			"or its topic has no leader; run brolga doctor to check.")
 		slow.Stop() // it runs only during a request
 		defer slow.Stop()
-		t.ctx = httptrace.WithClientTrace(t.ctx, &httptrace.ClientTrace{
+		t.ctx = httptrace.WithClientTrace(schemaclient.RequireCurrent(t.ctx), &httptrace.ClientTrace{
 			GetConn:              func(string) { slow.Reset(process.SlowResponse) },
 			GotFirstResponseByte: func() { slow.Stop() },
 		})

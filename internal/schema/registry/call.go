@@ -108,7 +108,8 @@ func (c *call) read(parses bool, f func() error) error {
 	if inner := f; parses {
 		f = func() error { return c.compute(c.ctx, inner) }
 	}
-	if c.log.Loaded() {
+	// This is not no-cache, which Java's HTTP client adds to the requests of serializers.
+	if c.log.Loaded() && c.r.Header.Get("Cache-Control") != "max-age=0" {
 		ctx, cancel := context.WithTimeout(c.ctx, staleAfter)
 		stale := c.log.CatchUp(ctx) != nil
 		cancel()

@@ -2,6 +2,7 @@ package schemaclient
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -53,7 +54,7 @@ func New(o Options) (*Client, error) {
 	}
 	opts := []sr.ClientOpt{
 		sr.URLs(urls...), sr.UserAgent(cmp.Or(o.UserAgent, "brolga")), sr.BearerToken(o.BearerToken),
-		sr.HTTPClient(&http.Client{Transport: o.Transport, Timeout: o.Timeout}),
+		sr.HTTPClient(&http.Client{Transport: o.Transport, Timeout: o.Timeout}), sr.PreReq(setCacheControl),
 	}
 	if o.Login != nil {
 		password, _ := o.Login.Password()
@@ -64,6 +65,21 @@ func New(o Options) (*Client, error) {
 		return nil, fmt.Errorf("failed to create the schema registry client: %w", err)
 	}
 	return &Client{Client: rest, now: o.Now, cache: map[cacheKey]cacheEntry{}}, nil
+}
+
+type currentKey struct{}
+
+// RequireCurrent returns a context in which reads fail if the registry cannot catch up with its topic. By default, it responds
+// with what it has, which keeps serializers working.
+func RequireCurrent(ctx context.Context) context.Context {
+	return context.WithValue(ctx, currentKey{}, true)
+}
+
+func setCacheControl(r *http.Request) error {
+	if r.Context().Value(currentKey{}) != nil {
+		r.Header.Set("Cache-Control", "max-age=0")
+	}
+	return nil
 }
 
 // tlsTransport has one transport per host, because the host whose certificate is expected is part of a TLS configuration. It
