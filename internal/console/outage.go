@@ -39,6 +39,7 @@ func (c *call) serveUnlessOutage() error {
 		return err
 	}
 	if f, _ := failure.Explain(err); f.Status >= http.StatusBadGateway {
+		k.AwaitProbe(ctx)
 		if outage := k.Outage(health.NoQuorum, health.StorageUnavailable); outage != nil {
 			named := *f
 			named.Message, named.Hint = f.Message+" "+outage.Title()+". "+outage.Cause, outage.Remedy

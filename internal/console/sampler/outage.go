@@ -35,6 +35,16 @@ func (k *Cluster) AwaitOutage(ctx context.Context, names ...health.Name) *health
 	}
 }
 
+// AwaitProbe waits briefly for a recent probe, because the probes pause while nobody uses the console.
+func (k *Cluster) AwaitProbe(ctx context.Context) {
+	const recent = 3 * time.Second
+	ctx, cancel := context.WithTimeout(ctx, recent)
+	defer cancel()
+	for !k.Probes.sampled(k.Now(), recent) && sched.Sleep(ctx, 50*time.Millisecond) == nil {
+		k.Touch()
+	}
+}
+
 // StartProbes starts only the part of Start that Outage needs.
 func (k *Cluster) StartProbes() {
 	k.running.Go(func() {
