@@ -14,6 +14,7 @@ import (
 
 // TestAdminClients verifies that the admin clients of all languages get the same results for the same operations.
 func TestAdminClients(t *testing.T) {
+	harness.NotInProfile(t, "it expects one broker")
 	t.Parallel()
 	b := harness.Start(t)
 	for _, c := range harness.Sample(harness.Java(), harness.OldJava(), harness.Librdkafka(), harness.KafkaJS()) {

@@ -67,6 +67,7 @@ type groupValue struct {
 // TestKafkaDumpsOurGroups verifies that Kafka's kafka-dump-log can decode the offset and classic group records that the
 // group coordinator writes.
 func TestKafkaDumpsOurGroups(t *testing.T) {
+	harness.NotInProfile(t, "it reads the files of a single broker")
 	harness.NightlyOnly(t)
 	t.Parallel()
 	b := harness.Start(t, diskOverrides...)

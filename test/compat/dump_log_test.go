@@ -48,6 +48,7 @@ func partitionFiles(t *testing.T, b *harness.Broker, partition, suffix string) [
 // TestKafkaDumpsOurFiles verifies that Kafka's kafka-dump-log can read every file of a partition and shows the same
 // records that clients receive.
 func TestKafkaDumpsOurFiles(t *testing.T) {
+	harness.NotInProfile(t, "it reads local segments, which the profile evicts")
 	harness.NightlyOnly(t)
 	t.Parallel()
 	b := harness.Start(t, diskOverrides...)

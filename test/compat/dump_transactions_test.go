@@ -17,6 +17,7 @@ import (
 // TestKafkaDumpsOurTransactions verifies that Kafka's kafka-dump-log can decode the records that the transaction
 // coordinator writes: each state of a transactional ID, with the partitions of an open transaction.
 func TestKafkaDumpsOurTransactions(t *testing.T) {
+	harness.NotInProfile(t, "it reads local segments, which the profile evicts")
 	harness.NightlyOnly(t)
 	t.Parallel()
 	b := harness.Start(t, diskOverrides...)

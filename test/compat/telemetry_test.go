@@ -144,6 +144,7 @@ func checkInvalidPushes(t *testing.T, c *rawConn, fresh func() *wire.GetTelemetr
 
 // TestClientMetricsAreExposed checks that the metrics of real clients reach /metrics, with the broker's labels.
 func TestClientMetricsAreExposed(t *testing.T) {
+	harness.NotInProfile(t, "it scrapes one broker, and a client may push to any")
 	if harness.Kafka() {
 		t.Skip("Apache Kafka passes client metrics to a plug-in")
 	}

@@ -21,6 +21,7 @@ import (
 func ptr(s string) *string { return &s }
 
 func TestCreateTopics(t *testing.T) {
+	harness.NotInProfile(t, "it expects one broker")
 	t.Parallel()
 	b := harness.Start(t, "num.partitions=3")
 	admin := harness.Admin(t, b.Address)
@@ -197,6 +198,7 @@ func TestAutoCreationOff(t *testing.T) {
 }
 
 func TestAlterConfigs(t *testing.T) {
+	harness.NotInProfile(t, "it expects no broker settings other than its own")
 	t.Parallel()
 	b := harness.Start(t, "log.retention.hours=24", "log.segment.bytes=2000000")
 	admin := harness.Admin(t, b.Address)

@@ -10,6 +10,7 @@ import (
 
 func TestToolsPrintTheSameAsKafkas(t *testing.T) {
 	harness.NightlyOnly(t)
+	harness.NotInProfile(t, "two clusters place their replicas differently")
 	t.Parallel()
 	compare(t, runPartsCAndD(t, harness.BrolgaTools()), runPartsCAndD(t, harness.JavaTools()))
 }

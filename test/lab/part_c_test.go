@@ -29,6 +29,9 @@ func topics(d *session) {
 	}
 	d.run("", "kafka-topics.sh", "--create", "--topic", "mailbox")
 	d.run("", "kafka-topics", "--list")
+	if harness.Profile() != "" {
+		return // the remaining output is that of a single broker
+	}
 	one := d.run("", "kafka-topics", "--describe", "--topic", "mailbox").Stdout
 	d.expect("describe", one, `^Topic: mailbox\tTopicId: [A-Za-z0-9_-]{22}\tPartitionCount: 1\tReplicationFactor: 1\tConfigs: .*$`)
 	d.expect("describe", one, `^\tTopic: mailbox\tPartition: 0\tLeader: 1\tReplicas: 1\tIsr: 1`)

@@ -23,6 +23,7 @@ func TestTutorial(t *testing.T) {
 
 // runDocumentedCommands runs commands against a new broker, whose address replaces bootstrap.
 func runDocumentedCommands(t *testing.T, bootstrap string, commands []harness.DocumentedCommand) {
+	harness.NotInProfile(t, "the documented output is that of a single broker")
 	d := &session{T: t, broker: harness.Start(t), tools: harness.BrolgaTools()}
 	for _, c := range commands {
 		for i, w := range c.Words {
