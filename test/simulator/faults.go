@@ -36,6 +36,8 @@ func (w *simulation) plan() {
 		all = backupFaults()
 	} else if w.tier != nil {
 		all = append(all, tieredFaults()...)
+	} else if w.run.Handover {
+		all = append(all, fault{"full disk", 25, fullDisk}, fault{"dispute", 25, groundlessDispute})
 	}
 	weights := 0
 	for _, f := range all {

@@ -34,7 +34,7 @@ func (w *simulation) heal() {
 	w.stopped = true
 	w.net.heal()
 	for _, n := range w.nodes {
-		n.slow, n.holdOff = 0, false
+		n.slow, n.holdOff, n.full = 0, false, false
 		if p := n.proc; p != nil && !p.dead {
 			p.pausedUntil = 0
 			p.files.dieAt, p.files.failAt = 0, 0

@@ -29,6 +29,7 @@ type node struct {
 	skew         time.Duration // offset of the wall clock
 	slow         time.Duration // maximum duration of a sync
 	lostData     bool          // lost data and has not rejoined all its ISRs yet
+	full         bool          // the disk has reached its reserve
 	holdOff      bool          // a fault prevents it from being started
 }
 

@@ -24,6 +24,11 @@ func (r Run) backedUp() Run {
 	return r
 }
 
+func (r Run) withHandover() Run {
+	r.Handover = true
+	return r
+}
+
 func (r Run) lasting(d time.Duration) Run {
 	r.Span = d
 	return r

@@ -192,6 +192,9 @@ func (p *process) buildReplicas() {
 	if p.w.run.Fsync {
 		o.Flusher = flusher{p}
 	}
+	if p.w.run.Handover {
+		o.Admit = func(string, int) bool { return !p.node.full }
+	}
 	p.buildTiering(&o)
 	p.replicas = replica.NewSet(o)
 	p.dirs.SetReplicas(p.replicas)

@@ -28,6 +28,8 @@ type Run struct {
 	Tiered bool
 	// Backups replaces the workload by one that is backed up, and then continues it in a restored cluster. It excludes Tiered.
 	Backups bool
+	// Handover adds full disks and groundless disputes, and ends with the rollback of a volume.
+	Handover bool
 
 	Nodes      int  // 3 to 5
 	Fsync      bool // log.durability=fsync
@@ -74,6 +76,9 @@ func (r Run) String() string {
 	}
 	if r.Backups {
 		s += ".backedUp()"
+	}
+	if r.Handover {
+		s += ".withHandover()"
 	}
 	if r.Only != nil {
 		s += ".only(" + strings.Trim(strings.ReplaceAll(fmt.Sprint(r.Only), " ", ", "), "[]") + ")"
@@ -140,6 +145,9 @@ func (w *simulation) runPhases() {
 	if w.backups != nil {
 		w.backups.finish()
 		return
+	}
+	if w.run.Handover {
+		w.rollBackVolume()
 	}
 	w.finish()
 }

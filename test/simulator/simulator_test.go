@@ -61,6 +61,11 @@ func TestBackupSeeds(t *testing.T) {
 	runSeeds(t, bySize(1, 3, 100), func(seed uint64) Run { return Of(seed).backedUp() }).checkBackups(t)
 }
 
+// TestHandoverSeeds is TestSeeds with the faults that make a leader hand over.
+func TestHandoverSeeds(t *testing.T) {
+	runSeeds(t, bySize(1, 7, 200), func(seed uint64) Run { return Of(seed).withHandover() })
+}
+
 func runSeeds(t *testing.T, otherwise uint64, runOf func(seed uint64) Run) *summary {
 	seeds, first := number(t, "BROLGA_SIM_SEEDS", otherwise), number(t, "BROLGA_SIM_FIRST_SEED", 1)
 	more := number(t, "BROLGA_SIM_TXNS", 0) // for runs that concentrate on transactions
@@ -119,6 +124,7 @@ func TestBackupReplay(t *testing.T) {
 
 // TestTrace prints the events of the seed in BROLGA_SIM_TRACE. BROLGA_SIM_MILLIS and BROLGA_SIM_ONLY restrict it to a
 // shrunk run. BROLGA_SIM_TIERED=1 selects the run of TestTieredSeeds, and BROLGA_SIM_BACKUPS=1 that of TestBackupSeeds.
+// BROLGA_SIM_HANDOVER=1 selects that of TestHandoverSeeds.
 func TestTrace(t *testing.T) {
 	seed := number(t, "BROLGA_SIM_TRACE", 0)
 	if seed == 0 {
@@ -127,6 +133,7 @@ func TestTrace(t *testing.T) {
 	r := Of(seed)
 	r.MoreTxns = int(number(t, "BROLGA_SIM_TXNS", 0))
 	r.Tiered = number(t, "BROLGA_SIM_TIERED", 0) == 1
+	r.Handover = number(t, "BROLGA_SIM_HANDOVER", 0) == 1
 	r.Backups = number(t, "BROLGA_SIM_BACKUPS", 0) == 1
 	if span := number(t, "BROLGA_SIM_MILLIS", 0); span > 0 {
 		r.Span = time.Duration(span) * time.Millisecond
