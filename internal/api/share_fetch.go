@@ -137,7 +137,7 @@ func addShareFiles(out *server.Response, resp *wire.ShareFetchResponse, got *sha
 	for t := range resp.Responses {
 		for p := range resp.Responses[t].Partitions {
 			if row := &resp.Responses[t].Partitions[p]; row.RecordsSize > 0 {
-				out.AddFile(row.RecordsAt, sharedRecords{&got.Parts[i].Records})
+				out.AddFile(row.RecordsAt, sharedRecords{&got.Parts[i]})
 			}
 			i++
 		}
@@ -145,10 +145,12 @@ func addShareFiles(out *server.Response, resp *wire.ShareFetchResponse, got *sha
 }
 
 // sharedRecords implements server.FileSlice.
-type sharedRecords struct{ *share.Records }
+type sharedRecords struct{ *share.FetchedPart }
+
+func (r sharedRecords) Len() int { return r.Records.Len() }
 
 func (r sharedRecords) Region() (fd uintptr, pos int64, ok bool) {
-	file, pos, _ := r.File()
+	file, pos, _ := r.Records.File()
 	if file == nil {
 		return 0, 0, false
 	}

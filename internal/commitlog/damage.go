@@ -109,7 +109,7 @@ func (l *Log) checkFile(s *segment, end int64) error {
 // succeed, but their records would vanish when it is closed.
 func (l *Log) restoreActive() error {
 	list := l.segmentList()
-	if !l.env.VerifyFiles || len(list) == 0 {
+	if len(list) == 0 {
 		return nil
 	}
 	s := list[len(list)-1]

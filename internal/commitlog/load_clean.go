@@ -94,9 +94,12 @@ func (l *Log) loadEmptyLocked() error {
 	start := l.savedStartLocked()
 	if point := l.flushedLocked(); point > start {
 		if !l.opts.salvage {
-			return fmt.Errorf("%w: %w", &CorruptError{File: l.Dir(), Offset: start, Reason: "no segment files found"}, ErrNoSegments)
+			return fmt.Errorf("%w: %w", &CorruptError{File: l.Dir(), Offset: start, End: point, Reason: "no segment files found"}, ErrNoSegments)
 		}
 		l.recovery.LostFrom, l.recovery.LostTo = start, point
+		if err := l.keepMissingLocked(start, point); err != nil {
+			return err
+		}
 		// An untiered log restarts at its old start offset. As a leader, it would make its followers adopt a higher one.
 		if l.tier != nil {
 			start = point // offsets must never be reused

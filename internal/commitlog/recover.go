@@ -93,6 +93,9 @@ func (l *Log) recoverOnceLocked() error {
 	l.recovery.ScannedBytes = sc.scanned
 	if lost := l.flushedLocked(); l.opts.salvage && sc.next < lost {
 		l.recovery.LostFrom, l.recovery.LostTo = sc.next, lost
+		if err := l.keepMissingLocked(sc.next, lost); err != nil {
+			return err
+		}
 	}
 	if start := l.savedStartLocked(); sc.next < start {
 		return l.resetLocked(start)

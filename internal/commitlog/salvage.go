@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/brolga-io/brolga/internal/vfs"
 )
 
 // Salvaging a log truncates it at the first corrupt batch. The removed bytes stay in its directory, in
@@ -68,6 +70,16 @@ func (l *Log) keepSalvagedLocked(list []*segment, at int64, suffix string) error
 		}
 	}
 	return nil
+}
+
+// keepMissingLocked leaves an empty file for the offsets [from, to) if there were no bytes to keep, so that the loss is reported
+// like any other unless a replica has the records.
+func (l *Log) keepMissingLocked(from, to int64) error {
+	if !l.env.VerifyFiles || l.anySalvaged.Swap(true) {
+		return nil
+	}
+	path := l.path(from, fmt.Sprintf(".missing.%d%s", to, keptSuffix))
+	return l.storage("record the missing offsets of", vfs.WriteFileAtomic(l.env.FS, path, nil))
 }
 
 // copyTail copies the bytes of s from position at to a new file and syncs it.

@@ -117,6 +117,9 @@ var faults = []struct {
 	{func(o *Observations) {
 		o.ObjectStores.Value[0].Restore.Error, o.ObjectStores.Value[0].Stalled = "denied", []PartitionProblem{{"t-0", "denied"}}
 	}, "The restore is failing on broker 1.", "Broker 1: denied."},
+	{replicaProblem(ReplicaCorrupt), "Records are missing or corrupt on broker 2.", "t-0 on broker 2: detail"},
+	{replicaProblem(CoordinatorFailed), "A coordinator has failed to load on broker 2.", "t-0 on broker 2: detail"},
+	{replicaProblem(LostRecords), "Copies of removed records are kept on broker 2.", "t-0 on broker 2: detail"},
 	{func(o *Observations) { o.Groups.Value[0].Growing = true }, "Group g is falling behind.", "commits"},
 	{func(o *Observations) { o.Groups.Value[0].Stalled = StalledAfter }, "Group g is stalled.", "2 minutes"},
 	{func(o *Observations) {
@@ -128,6 +131,13 @@ var faults = []struct {
 	{func(o *Observations) { o.Partitions.At = now.Add(-84 * time.Second) }, "The status of partitions is unknown.", "84 seconds ago"},
 	{func(o *Observations) { o.Brokers.At = time.Time{} }, "The status of brokers is unknown.", "No current data"},
 	{func(o *Observations) { o.Quorum.Denied = true }, "No problems found: 3 brokers online. Not authorized to check controllers.", ""},
+}
+
+func replicaProblem(name Name) func(*Observations) {
+	return func(o *Observations) {
+		o.Replicas.At, o.Replicas.MaxAge = o.Brokers.At, o.Brokers.MaxAge
+		o.Replicas.Value = []ReplicaProblem{{Name: name, Broker: 2, Partition: "t-0", Detail: "detail"}}
+	}
 }
 
 func TestEvaluate(t *testing.T) {
@@ -184,6 +194,7 @@ func TestEveryFindingHasAlertRuleAndDocumentation(t *testing.T) {
 	rules, docs := read("../../deploy/monitoring/alerts.yml"), read("../../docs/operate/monitoring.md")
 	// Reachability depends on the observer, so these rules cannot use the finding's own series.
 	derived := map[Name]string{ClusterUnreachable: "up{", BrokerUnreachable: "up{", BrokerIsolated: `{finding="no_quorum"}`}
+	derived[ReplicaCorrupt] = "brolga_replica_corrupt_replicas" // names the broker
 	for _, name := range Names() {
 		severity := name.Severity()
 		if severity == Unknown {

@@ -174,7 +174,9 @@ func (p *Partition) mayResign() bool { return p.topic.set.o.AlterPartition != ni
 // proposeResignationLocked proposes a new ISR that consists of the intact followers and excludes this leader, if the
 // leader's log is corrupt or its disk is full, and there are such followers. The controller then elects one of them.
 func (p *Partition) proposeResignationLocked(l *leadership) (proposed bool) {
-	corrupt := p.needsRebuild()
+	// Another replica may have the records that an operator gave up. It gets one chance, so that leadership cannot circle.
+	offersLoss := p.log.LossAccepted() && (!p.lossOffered || p.lossOfferedIn == l.epoch)
+	corrupt := p.needsRebuild() || offersLoss
 	if !p.mayResign() || !corrupt && (p.admit(0) || !p.topic.set.handsOver()) {
 		return false
 	}
@@ -192,6 +194,9 @@ func (p *Partition) proposeResignationLocked(l *leadership) (proposed bool) {
 	// With fewer replicas than min.insync.replicas, writes would still fail, and this one would rejoin and be elected again.
 	if len(c.isr) == 0 || !corrupt && len(c.isr) < l.minISR {
 		return false
+	}
+	if offersLoss {
+		p.lossOffered, p.lossOfferedIn = true, l.epoch
 	}
 	p.pending = c
 	return true

@@ -32,7 +32,12 @@ func (f *fetcher) protectTail(fp *followedPartition, to int64) error {
 	if f.awaitElection(fp, to, committed) {
 		return errDisputed
 	}
-	return p.report(p.log.SaveTail(to, committed, p.admit))
+	if err := p.log.SaveTail(to, committed, p.admit); err != nil {
+		return p.report(err)
+	}
+	f.s.log.Info("Copied the records that will be truncated to the partition directory; see docs/operate/corruption.md",
+		"topic", p.topic.Name, "partition", p.number, "offset", to, "knownToBeCommitted", committed)
+	return nil
 }
 
 // awaitElection disputes the leader if this replica is eligible, and reports whether an election may yet save the records.

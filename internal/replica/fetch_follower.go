@@ -140,6 +140,7 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 		}
 	}
 	limit = max(min(limit, int(fp.maxBytes)), 0)
+	r.source = p
 	r.Records, r.Purges, err = p.log.ReadForReplica(fp.offset, limit, end, first)
 	if err == nil && !fp.sequential && !p.spotCheck(&r.Records, true) {
 		r.Records, r.Purges, err = p.log.ReadForReplica(fp.offset, limit, end, first)

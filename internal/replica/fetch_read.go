@@ -34,6 +34,7 @@ type FetchResult struct {
 	Purges    commitlog.PurgeState
 	HasPurges bool
 
+	source *Partition
 	lead   *leadership
 	follow *followerState
 }
@@ -51,7 +52,21 @@ func (r *FetchResult) Region() (fd uintptr, pos int64, ok bool) {
 func (r *FetchResult) Len() int { return r.Bytes }
 
 // ReadAt reads from the records. The server uses it when sendfile is unavailable.
-func (r *FetchResult) ReadAt(p []byte, off int64) (int, error) { return r.Records.ReadAt(p, off) }
+func (r *FetchResult) ReadAt(p []byte, off int64) (int, error) {
+	n, err := r.Records.ReadAt(p, off)
+	if err != nil && r.source != nil {
+		r.source.CheckFailedRead(&r.Records)
+	}
+	return n, err
+}
+
+// CheckFailedRead reads records again that could not be sent, so that a failed disk or a truncated file is handled like in any
+// other read.
+func (p *Partition) CheckFailedRead(records *commitlog.Slice) {
+	if !records.InMemory() {
+		_ = p.report(p.log.VerifySlice(records))
+	}
+}
 
 // readPartitions reads every partition that is not idle. urgent is true if the response must be sent immediately,
 // because a partition has an error or waiting cannot yield more data.
@@ -124,6 +139,7 @@ func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err 
 		return false, nil
 	}
 	limit = max(min(limit, int(r.Part.maxBytes)), 0)
+	r.source = p
 	r.Records, r.Aborted, err = p.read(clientRead{offset: offset, end: end, maxBytes: limit, minOne: first,
 		committedOnly: f.committedOnly, sequential: r.Part.sequential, ready: f.downloaded})
 	if err == ErrDownloading {

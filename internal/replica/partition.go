@@ -51,7 +51,10 @@ type Partition struct {
 	fetches     *fetchWait      // waiting consumer fetches
 	idleFetches partList        // this partition in the consumer sessions that skip it until it changes
 	feedEntries *feedEntry      // fetch sessions of followers
-	produces    produceWaits    // waiting produce requests
+
+	lossOfferedIn int32        // the leader epoch in which lossOffered was set
+	lossOffered   bool         // this replica has proposed to resign because of an accepted loss
+	produces      produceWaits // waiting produce requests
 	// startMoved is closed when a replica's log start offset changes. It is nil if there are no waiters.
 	startMoved chan struct{}
 	onCommit   func() // called without mu when the high watermark has moved

@@ -14,7 +14,7 @@ import (
 func (s *Set) salvage(p *Partition, home logdir.DirAssignment, settings *topicConfig, cause error) (*commitlog.Log, error) {
 	s.o.ReplicaMetrics.Corruptions.Inc()
 	others := s.hasOtherEligibleLeader(p)
-	if !others && !(errors.Is(cause, commitlog.ErrNoSegments) && p.toleratesDeletion(&settings.log)) {
+	if !others && !(errors.Is(cause, commitlog.ErrNoSegments) && (p.toleratesDeletion(&settings.log) || p.wasUploaded(cause))) {
 		p.unopenable = true
 		return nil, cause
 	}
@@ -62,6 +62,13 @@ func (p *Partition) skipDeletedSegments() bool {
 		"To free space, lower the retention or use kafka-delete-records instead of deleting files",
 		"topic", p.topic.Name, "partition", p.number, "lostFrom", from, "logStartOffset", to)
 	return true
+}
+
+// wasUploaded reports whether the object store has all the records that a CorruptError describes.
+func (p *Partition) wasUploaded(cause error) bool {
+	damage, _ := errors.AsType[*commitlog.CorruptError](cause)
+	remote, ok := p.topic.set.image.Load().RemoteLog(p.topic.ID, p.number)
+	return ok && damage.End <= remote.EndOffset
 }
 
 // evictDamaged evicts a damaged file of the only replica if it has been uploaded, and reports whether it did.

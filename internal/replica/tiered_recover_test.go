@@ -201,8 +201,8 @@ func TestElectionAfterRetentionDoesNotNeedTheStore(t *testing.T) {
 func TestLeaderThatLostItsLogResumesAtTheRemoteEnd(t *testing.T) {
 	for name, lose := range map[string]func(l *lab){
 		"disk":     func(l *lab) { l.wipe(1) },
-		"segments": func(l *lab) { l.removeFiles(1, ".log"); l.brokers[1].flushed = 5; l.restart(1, false) },
-		"files":    func(l *lab) { l.removeFiles(1, ""); l.brokers[1].flushed = 5; l.restart(1, false) },
+		"segments": func(l *lab) { l.removeFiles(1, ".log"); l.brokers[1].flushed = 4; l.restart(1, false) },
+		"files":    func(l *lab) { l.removeFiles(1, ""); l.brokers[1].flushed = 4; l.restart(1, false) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			inTieredLab(t, func(t *testing.T, l *lab) {
@@ -228,6 +228,19 @@ func TestLeaderThatLostItsLogResumesAtTheRemoteEnd(t *testing.T) {
 			}, 1)
 		})
 	}
+}
+
+func TestMissingRecordsThatWereNotUploadedAreNotGivenUp(t *testing.T) {
+	inTieredLab(t, func(t *testing.T, l *lab) {
+		l.kill(1)
+		l.removeFiles(1, ".log")
+		l.brokers[1].flushed = 5
+		l.restart(1, false)
+		time.Sleep(time.Minute)
+		if _, err := l.produce(1, "t", "x"); !errors.Is(err, ErrCorrupt) {
+			t.Errorf("a write that would reuse offset 4: %v", err)
+		}
+	}, 1)
 }
 
 func TestLeaderBehindAnEmptyRemoteLog(t *testing.T) {

@@ -112,7 +112,7 @@ func (p *Partition) waitsForLocked(l *leadership, r *remoteReplica) bool {
 		return true
 	}
 	s := p.topic.set
-	return r.ackedOffset != unknownOffset && r.caughtUp(p.seenEnd, s.monotonicMs(), s.lagMs()) && s.eligible(r)
+	return !r.full && r.ackedOffset != unknownOffset && r.caughtUp(p.seenEnd, s.monotonicMs(), s.lagMs()) && s.eligible(r)
 }
 
 func (p *Partition) markWatermarkCurrent() {

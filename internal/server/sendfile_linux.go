@@ -53,6 +53,10 @@ func (c *Conn) sendfile(head []byte, s FileSlice, fd uintptr, pos int64) (done b
 		}
 		return true
 	})
+	if errors.Is(opErr, syscall.EIO) || errors.Is(opErr, syscall.ENODATA) {
+		// Only a read through s tells its owner that the file is damaged.
+		_, _ = s.ReadAt(make([]byte, min(left, sendfileStepBytes)), int64(s.Len()-left))
+	}
 	if opErr == nil {
 		opErr = werr
 	}

@@ -156,7 +156,7 @@ func (f *fetchState) take(c *claim) bool {
 		c.records.Cut(from, to)
 		p.source.Sent(c.records.Len())
 		out := f.out.part(p.key.topic, p.key.number)
-		out.Records, out.Acquired = c.records, a.acquired
+		out.Records, out.Acquired, out.source = c.records, a.acquired, p.source
 		f.records, f.bytes = f.records-a.taken, f.bytes-c.records.Len()
 	}
 	p.unclaim(&f.waiter, rest || a.full || a.r == nil || c.records.NextOffset < c.end)

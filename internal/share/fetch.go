@@ -29,6 +29,17 @@ type FetchedPart struct {
 	// it.
 	Records  Records
 	Acquired []Acquired
+
+	source Source
+}
+
+// ReadAt reads from Records, and reports a failure to the partition.
+func (p *FetchedPart) ReadAt(b []byte, off int64) (int, error) {
+	n, err := p.Records.ReadAt(b, off)
+	if err != nil {
+		p.source.CheckFailedRead(&p.Records)
+	}
+	return n, err
 }
 
 // Fetch opens or continues a member's share session, applies its acknowledgements, and acquires records for it

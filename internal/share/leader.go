@@ -27,6 +27,8 @@ type Source interface {
 	Read(offset int64, maxBytes int, end int64, committedOnly bool) (Records, []commitlog.AbortedTxn, error)
 	// Sent records the number of bytes sent to a member.
 	Sent(bytes int)
+	// CheckFailedRead handles records whose file could not be read.
+	CheckFailedRead(*Records)
 	// Watch calls moved whenever new records may be readable or the leader epoch changes.
 	Watch(moved func()) (stop func())
 }

@@ -282,10 +282,11 @@ type fakeSource struct {
 	next    int
 }
 
-func (s *fakeSource) Topic() string       { return topicName }
-func (s *fakeSource) Gone() bool          { return false }
-func (s *fakeSource) Log() *commitlog.Log { return s.log }
-func (s *fakeSource) Sent(int)            {}
+func (s *fakeSource) Topic() string            { return topicName }
+func (s *fakeSource) Gone() bool               { return false }
+func (s *fakeSource) Log() *commitlog.Log      { return s.log }
+func (s *fakeSource) Sent(int)                 {}
+func (s *fakeSource) CheckFailedRead(*Records) {}
 
 func (s *fakeSource) Readable(committedOnly bool) (epoch int32, start, end int64, err error) {
 	s.mu.Lock()

@@ -1,0 +1,138 @@
+package replica
+
+import (
+	"errors"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+func (l *lab) enableHandover() {
+	l.apply(&wire.FeatureLevelRecord{Name: "brolga.version", FeatureLevel: metadata.HandoverLevel})
+}
+
+func TestTruncatedCommittedRecordsAreCopied(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.enableHandover()
+		l.topic("t", 1, 2)
+		l.fill(1, 3)
+		l.disconnect(2, 1)
+		l.change("t", 1, 1)
+		time.Sleep(time.Minute)
+		l.mustProduce(1, "t", "only here")
+		l.change("t", 2, 2) // an unclean election
+		l.reconnect()
+		l.wantCount(3, 1, 2)
+		files := l.part(1, "t").Problems().LostFiles
+		if len(files) != 1 {
+			t.Fatalf("copies: %v", files)
+		}
+		b, err := vfs.ReadFile(l.brokers[1].logs.mem, files[0], 1<<20)
+		l.must(err)
+		if got := valuesOf(t, b); len(got) != 1 {
+			t.Errorf("the copy has %v", got)
+		}
+	}, 1, 2)
+}
+
+func TestFullLeaderHandsOverWithoutFlapping(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		var full [4]atomic.Bool
+		for id, b := range l.brokers {
+			b.set.o.Admit = func(string, int) bool { return !full[id].Load() }
+		}
+		l.enableHandover()
+		l.topic("t", 1, 2, 3)
+		l.fill(1, 3)
+		produceFor := func(seconds int) (err error) {
+			for range seconds {
+				time.Sleep(time.Second)
+				_, err = l.produce(l.state("t").Leader, "t", "x")
+			}
+			return err
+		}
+		full[1].Store(true)
+		if err := produceFor(3); err != nil || slices.Contains(l.state("t").ISR, 1) {
+			t.Fatalf("with one full disk: %v, %+v", err, l.state("t"))
+		}
+		full[2].Store(true)
+		full[3].Store(true)
+		_ = produceFor(5)
+		epoch := l.state("t").LeaderEpoch
+		if err := produceFor(300); !errors.Is(err, ErrDiskFull) || l.state("t").LeaderEpoch != epoch {
+			t.Fatalf("with all disks full: %v, %+v; want epoch %d", err, l.state("t"), epoch)
+		}
+		for i := range full {
+			full[i].Store(false)
+		}
+		if err := produceFor(30); err != nil || len(l.state("t").ISR) != 3 {
+			t.Errorf("with space again: %v, %+v", err, l.state("t"))
+		}
+	}, 1, 2, 3)
+}
+
+func TestFailedCoordinatorHandsOverOnce(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.topic("t", 1, 2)
+		l.fill(1, 3)
+		for _, want := range []int32{2, 1, 1, 1} {
+			(&shardLog{p: l.leaderOf("t")}).LoadEnded(errors.New("undecodable record"))
+			l.wantCount(3, 1, 2)
+			if got := l.state("t").Leader; got != want {
+				t.Fatalf("the leader is %d, want %d", got, want)
+			}
+		}
+		if l.leaderOf("t").Problems().Load == nil {
+			t.Error("the failure is not reported")
+		}
+	}, 1, 2)
+}
+
+func TestLeaderWithAcceptedLossYieldsToAnIntactReplica(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.fillSegments(1, 2)
+		l.kill(2)
+		l.kill(1)
+		l.deleteSegments(1, 5)
+		l.acceptLoss(1)
+		l.restart(1, false)
+		l.restart(2, false)
+		l.wantCount(20, 1, 2)
+	}, 1, 2)
+}
+
+func TestDeletedActiveSegmentIsWrittenAgain(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.fillSegments(1)
+		l.deleteSegments(1, 15)
+		l.fill(1, 2)
+		l.must(l.part(1, "t").log.Flush())
+		l.fill(1, 2)
+		l.kill(1)
+		l.restart(1, false)
+		l.wantCount(24, 1)
+	}, 1)
+}
+
+func TestRecordsMissingOnAllReplicasAreReported(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.fillSegments(1, 2)
+		for _, id := range []int32{2, 1} {
+			l.kill(id)
+			l.brokers[id].flushed = 20
+			l.deleteSegments(id, 15)
+		}
+		l.change("t", -1, 1, 2)
+		l.restart(1, false)
+		l.restart(2, false)
+		time.Sleep(time.Minute)
+		if found := l.leaderOf("t").Problems(); len(found.LostFiles) != 1 {
+			t.Errorf("%+v", found)
+		}
+	}, 1, 2)
+}
