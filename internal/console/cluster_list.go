@@ -46,6 +46,9 @@ func (k *cluster) row() view.Cluster {
 func (c *call) addCluster(in view.NewCluster) (view.Done, error) {
 	// The console would connect from its own host, which may reach listeners that the user cannot.
 	if err := c.requireClusterAlter("You need ALTER on this cluster to add other clusters."); err != nil {
+		if home, _ := c.viewOf(c.homeCluster()); home != nil {
+			err = home.nameOutage(c, err)
+		}
 		return view.Done{}, err
 	}
 	if err := checkNewCluster(&in); err != nil {

@@ -20,13 +20,19 @@ func (c *call) labStatus() (view.Lab, error) {
 	return view.Lab{Brokers: c.s.o.Lab.Brokers()}, nil
 }
 
+// homeCluster returns the cluster that authorizes the console's users, or nil.
+func (c *call) homeCluster() *cluster {
+	home := c.s.clusters.secured()
+	if all := c.s.clusters.list(); home == nil && len(all) > 0 && all[0].anonymous != nil {
+		return all[0]
+	}
+	return home
+}
+
 // requireClusterAlter returns a 403 error unless the user has ALTER on the cluster that authorizes the console's users. The
 // result is never cached. If there is no such cluster, all users are allowed.
 func (c *call) requireClusterAlter(deniedMessage string) error {
-	home := c.s.clusters.secured()
-	if all := c.s.clusters.list(); home == nil && len(all) > 0 && all[0].anonymous != nil {
-		home = all[0]
-	}
+	home := c.homeCluster()
 	if home == nil {
 		return nil
 	}

@@ -38,6 +38,11 @@ func (c *call) serveUnlessOutage() error {
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
+	return k.nameOutage(ctx, err)
+}
+
+// nameOutage adds the cluster's outage, if any, to an error that it may have caused.
+func (k *cluster) nameOutage(ctx context.Context, err error) error {
 	if f, _ := failure.Explain(err); f.Status >= http.StatusBadGateway {
 		k.AwaitProbe(ctx)
 		if outage := k.Outage(health.NoQuorum, health.StorageUnavailable); outage != nil {

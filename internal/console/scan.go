@@ -187,7 +187,8 @@ func (s *scan) warnings() (all []string) {
 		all = append(all, s.progress.Warning)
 	}
 	if n := int(s.progress.Errors); n > 0 {
-		all = append(all, fmt.Sprintf("Skipped %s on which the filter could not be evaluated: %s", wording.Count(n, "record"), s.progress.Problem))
+		all = append(all, fmt.Sprintf("Skipped %s on which the filter could not be evaluated: %s",
+			wording.Count(n, "record"), s.progress.Problem))
 	}
 	return all
 }
