@@ -22,11 +22,13 @@ func javaPartition(key string, partitions int) int {
 }
 
 func TestPartBOfTheLab(t *testing.T) {
+	harness.NotInProfile(t, "the lab shows one replica")
 	w := newWorld(t)
 	runBrowser(t, "lab_b.test.mjs", w.env(fmt.Sprintf("KEY_PARTITION=%d", javaPartition("my key", 5)))...)
 }
 
 func TestPages(t *testing.T) {
+	harness.NotInProfile(t, "it expects a cluster without an authorizer")
 	w := newWorld(t, withMetrics(t)...)
 	w.fill()
 	runBrowser(t, "pages.test.mjs", w.env()...)
@@ -68,6 +70,7 @@ func TestKeyboard(t *testing.T) {
 }
 
 func TestChanges(t *testing.T) {
+	harness.NotInProfile(t, "it expects no topic configs from the broker's settings")
 	t.Parallel()
 	w := newWorld(t)
 	w.fill()
@@ -75,6 +78,7 @@ func TestChanges(t *testing.T) {
 }
 
 func TestProduce(t *testing.T) {
+	harness.NotInProfile(t, "its records of several megabytes exceed the quota")
 	t.Parallel()
 	runBrowser(t, "produce.test.mjs", newWorld(t).env()...)
 }
@@ -92,6 +96,7 @@ func TestFaults(t *testing.T) {
 }
 
 func TestOverview(t *testing.T) {
+	harness.NotInProfile(t, "it needs the metrics of every broker, and only one has a metrics listener")
 	if harness.Kafka() {
 		t.Skip("Apache Kafka has no metrics.listener")
 	}

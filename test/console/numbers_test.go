@@ -171,6 +171,7 @@ func disagreements(t *testing.T, api string, want numbers) string {
 }
 
 func TestNumbersAgreeWithTheTools(t *testing.T) {
+	harness.NotInProfile(t, "it expects the disk usage of one replica")
 	t.Parallel()
 	broker, api := startWithConsole(t)
 	waittest.Eventually(t, waittest.Timeout, func() error { // the burst must follow a sample

@@ -25,6 +25,7 @@ import (
 // TestOpenTransactions blocks read_committed consumers with an open transaction and a hanging one. The console must
 // show and abort both, after which consumers skip the aborted records.
 func TestOpenTransactions(t *testing.T) {
+	harness.NotInProfile(t, "it sends raw requests to one broker, which must lead all partitions")
 	t.Parallel()
 	w := newWorld(t, "transaction.partition.verification.enable=false")
 	harness.CreateTopic(t, w.broker.Address, "orders", 3)

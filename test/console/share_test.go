@@ -15,6 +15,7 @@ import (
 
 // TestShareGroup tests the display of a share group's acquired, released and archived records, and its dead letters.
 func TestShareGroup(t *testing.T) {
+	harness.NotInProfile(t, "it needs the metrics of every broker, and only one has a metrics listener")
 	t.Parallel()
 	locked, archived := "3", "2"
 	if harness.Kafka() {

@@ -34,9 +34,10 @@ var (
 		"offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1", "share.coordinator.state.topic.num.partitions=1",
 		"auto.create.topics.enable=false", "log.index.size.max.bytes=4096", "log.index.interval.bytes=200",
 	}
-	// SmallSegments and Compacted are topic configs.
+	// SmallSegments holds the configs of a topic that rolls often.
 	SmallSegments = []string{"internal.segment.bytes=2048"}
-	Compacted     = []string{"internal.segment.bytes=1024", "cleanup.policy=compact", "min.cleanable.dirty.ratio=0.01"}
+	// Compacted holds the configs of a topic that is compacted often.
+	Compacted = []string{"internal.segment.bytes=1024", "cleanup.policy=compact", "min.cleanable.dirty.ratio=0.01"}
 
 	// ErrWrong means that the cluster gave a wrong answer without an error.
 	ErrWrong = errors.New("wrong answer")

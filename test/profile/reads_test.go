@@ -97,7 +97,7 @@ func TestReadsAreComplete(t *testing.T) {
 		times                    int
 	}{
 		{"GET", "/messages/export?position=oldest", "", "record-", records},
-		{"GET", "/messages?position=newest&limit=1", "", "record-499", 1},
+		{"GET", "/messages/export?position=newest&limit=1", "", "record-499", 1},
 		{"POST", "/messages/scan", `{"position":"oldest","q":"record-477"}`, "record-477", 1},
 		{"POST", "/messages/copy", `{"position":"oldest","to":"copy"}`, "500 records copied", 1},
 		{"POST", "/redrive?dryRun=true", `{}`, "500 records from t will be redriven", 1},
