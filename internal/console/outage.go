@@ -17,6 +17,10 @@ const outageGrace = 7500 * time.Millisecond
 // serveUnlessOutage calls the route's handler. If that waits or fails while something that it depends on is down, the error names
 // the cause.
 func (c *call) serveUnlessOutage() error {
+	// The context is replaced first, because find may start goroutines that use it.
+	ctx, cancel := context.WithCancelCause(c.Context)
+	defer cancel(nil)
+	c.Context = ctx
 	k := c.find(c.pathValue("cluster"))
 	if k == nil || c.route.Form == spec.SSE { // event streams report the cluster's health themselves
 		return c.route.serve(c)
@@ -25,9 +29,6 @@ func (c *call) serveUnlessOutage() error {
 	if c.route.Tag == backupsTag {
 		needs = append(needs, health.StorageUnavailable)
 	}
-	ctx, cancel := context.WithCancelCause(c.Context)
-	defer cancel(nil)
-	c.Context = ctx
 	watchdog := time.AfterFunc(outageGrace, func() {
 		if f := k.AwaitOutage(ctx, needs...); f != nil {
 			cancel(c.outageError(f))
