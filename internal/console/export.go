@@ -72,6 +72,9 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 	}
 	s := p.scan(longBudget)
 	s.keepUndecodable = true
+	if s.times != nil {
+		s.times.exhaustive = true // a file cannot name the offsets that were not read
+	}
 	err = s.run(c, func(r *kgo.Record) error {
 		if q.Limit > 0 && out.written == q.Limit {
 			return errStopScan

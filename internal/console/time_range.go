@@ -14,6 +14,7 @@ type timeRange struct {
 	from, until int64               // inclusive and exclusive
 	later       map[int32]recordRun // by partition, the current run of records past the end time
 	unread      offsetRanges
+	exhaustive  bool // never stop before the end of a partition
 }
 
 // recordRun is the size of a sequence of consecutive records.
@@ -52,7 +53,7 @@ func (t *timeRange) admit(r *kgo.Record) bool {
 
 // stopIfPassed stops a forward reader whose last lookahead bytes were all past the end time, and reports whether it did.
 func (t *timeRange) stopIfPassed(r *partitionReader, lookahead int64) bool {
-	if run := t.later[r.partition]; !r.forward || r.done() || run.records < minLookahead || run.bytes < lookahead {
+	if run := t.later[r.partition]; t.exhaustive || !r.forward || r.done() || run.records < minLookahead || run.bytes < lookahead {
 		return false
 	}
 	t.unread.add(r.partition, r.next, r.stop)
