@@ -57,7 +57,7 @@ func TestFinalizingNeedsEveryNodeAndPreventsARollback(t *testing.T) {
 		f.AwaitBrokers(t, 3)
 	}
 	expect(t, f, true, "brolga.version", "kafka-features describe")
-	expect(t, f, true, "upgraded to 1", finalize)
+	expect(t, f, true, "upgraded to 2", finalize)
 	expect(t, f, false, "Can't downgrade", "kafka-features disable --feature brolga.version")
 
 	n := f.Nodes[0]
@@ -108,7 +108,7 @@ func TestUnsupportedBuildNeedsAFullRestart(t *testing.T) {
 	const create = "kafka-topics --create --topic t --config remote.storage.enable=true"
 	const finalize = "kafka-features upgrade --feature brolga.storage.version=1"
 	expect(t, f, false, finalize, create)
-	expect(t, f, true, "upgraded to 1", finalize)
+	expect(t, f, true, "upgraded to 2", finalize)
 	expect(t, f, true, "Created", create)
 	expect(t, f, false, "Topic t uses tiered storage", "kafka-features disable --feature brolga.storage.version")
 }
