@@ -177,7 +177,8 @@ func silentResolver(t *testing.T) []string {
 	}
 	t.Cleanup(func() { server.Close() })
 	conf := filepath.Join(t.TempDir(), "resolv.conf")
-	if err := os.WriteFile(conf, []byte("nameserver "+address+"\n"), 0o600); err != nil {
+	// By default, a lookup fails after ten seconds, which is just when awaitIdle gives up and the signal is sent.
+	if err := os.WriteFile(conf, []byte("nameserver "+address+"\noptions timeout:30 attempts:5\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	within := []string{"unshare", "--mount", "sh", "-c", "mount --bind " + conf + ` /etc/resolv.conf && exec "$@"`, "sh"}
