@@ -177,8 +177,7 @@ func silentResolver(t *testing.T) []string {
 	}
 	t.Cleanup(func() { server.Close() })
 	conf := filepath.Join(t.TempDir(), "resolv.conf")
-	// By default, a lookup fails after ten seconds, which is just when awaitIdle gives up and the signal is sent.
-	if err := os.WriteFile(conf, []byte("nameserver "+address+"\noptions timeout:30 attempts:5\n"), 0o600); err != nil {
+	if err := os.WriteFile(conf, []byte("nameserver "+address+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	within := []string{"unshare", "--mount", "sh", "-c", "mount --bind " + conf + ` /etc/resolv.conf && exec "$@"`, "sh"}
@@ -328,10 +327,10 @@ func (s *stoppedTool) check(t *testing.T, signal syscall.Signal) {
 	}
 }
 
-// awaitIdle waits up to ten seconds until all tools have exited or stopped using CPU time.
+// awaitIdle waits until all tools have exited or stopped using CPU time. It gives up well before a DNS lookup times out.
 func awaitIdle(all []*stoppedTool) {
 	used := ""
-	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); <-time.After(300 * time.Millisecond) {
+	for end := time.Now().Add(4 * time.Second); time.Now().Before(end); <-time.After(300 * time.Millisecond) {
 		now := ""
 		for _, s := range all {
 			stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", s.cmd.Process.Pid))
