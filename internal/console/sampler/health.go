@@ -111,16 +111,17 @@ func (k *Cluster) Observe(ctx context.Context) health.Observations {
 	return k.observations(ctx)
 }
 
-// AwaitSamples waits up to awaitLimit for new samples after a period without viewers. Otherwise it
-// returns immediately.
+// AwaitSamples waits up to awaitLimit for new samples on its first call and after a period without viewers.
+// Otherwise it returns immediately.
 func (k *Cluster) AwaitSamples(ctx context.Context) {
-	k.Touch()
 	k.awaitMu.Lock()
-	if !k.Probes.sampled(k.Now(), awaitLimit) && time.Since(k.awaitUntil) > awaitLimit {
+	idle := k.awaitUntil.IsZero() || !k.Probes.sampled(k.Now(), awaitLimit)
+	if idle && time.Since(k.awaitUntil) > awaitLimit {
 		k.awaitUntil = time.Now().Add(awaitLimit)
 	}
 	limit := time.Until(k.awaitUntil)
 	k.awaitMu.Unlock()
+	k.Touch() // after the check, because a fast probe would hide that the other samples are old
 	awaitCondition(ctx, limit, k.hasRecentSamples)
 }
 
