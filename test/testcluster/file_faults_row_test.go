@@ -151,7 +151,7 @@ func (r *sweepRow) checkOthers() error {
 	return r.await(slices.DeleteFunc(slices.Sorted(maps.Keys(r.expected)), func(topic string) bool { return topic == soloTopic }))
 }
 
-// repair waits until the victim serves everything. If it does not get there by itself, the operator follows its advice. One step
+// repair waits until the victim serves everything. If it does not recover automatically, the operator follows its advice. One step
 // may lead to a second, as when a new meta.properties no longer matches the metadata log.
 func (r *sweepRow) repair() error {
 	for step, seen := 0, 0; len(r.expected) > 0; step++ {
