@@ -23,8 +23,10 @@ const (
 	PrivateSearchesLevel int16 = 1
 	// HandoverLevel lets a follower dispute a leader that has lost records, and report that its disk is full.
 	HandoverLevel int16 = 2
+	// RepairLevel identifies the object store, allows remote logs to be repaired, and reserves schema IDs in the metadata.
+	RepairLevel int16 = 3
 	// LatestBrolgaLevel is the highest level that this release supports. New clusters start with it.
-	LatestBrolgaLevel = HandoverLevel
+	LatestBrolgaLevel = RepairLevel
 )
 
 // BrolgaLevel returns the finalized level of BrolgaVersion.
