@@ -105,10 +105,35 @@ func (c *Controller) UpdateStorage(_ Caller, req *wire.UpdateStorageRequest) (*w
 			code = wire.InvalidRequest
 		default:
 			next.Version++
+			next.StoreId = current.StoreID
 			d.add(&next)
 		}
 		return &wire.UpdateStorageResponse{ErrorCode: code}, nil
 	})
+}
+
+// IdentifyStore is the operation of ChangeStorage that sets metadata.Storage.StoreID. It takes a StoreIdentity, and returns one whose
+// ID is the current one, whether or not it has changed.
+const IdentifyStore = "store.identify"
+
+// StoreIdentity is a compare-and-set of the store's identity from Previous to ID.
+type StoreIdentity struct {
+	Previous wire.UUID `json:"previous"`
+	ID       wire.UUID `json:"id"`
+}
+
+func (d *decision) identifyStore(_ int32, q StoreIdentity) (StoreIdentity, *apiError) {
+	state := d.image.Storage().Record()
+	switch {
+	case d.image.BrolgaLevel() < metadata.RepairLevel:
+		return q, reject(wire.UnsupportedVersion, "The store identity requires %s=%d.", metadata.BrolgaVersion, metadata.RepairLevel)
+	case state.StorageId.IsZero() || q.ID.IsZero():
+		return q, reject(wire.InvalidRequest, "The storage ID or the identity is missing.")
+	case state.StoreId == q.Previous:
+		state.StoreId = q.ID
+		d.add(&state)
+	}
+	return StoreIdentity{q.Previous, state.StoreId}, nil
 }
 
 // checkTiering returns an error if an alteration enables tiered storage where it is unavailable. A topic that is

@@ -16,6 +16,8 @@ type storageHandler interface {
 // storageHandlers returns the operations of ChangeStorage, by name.
 func storageHandlers() map[string]storageHandler {
 	return map[string]storageHandler{
+		IdentifyStore: storageOperation((*decision).identifyStore),
+
 		// Backups.
 		SyncStorage:       storageOperation((*decision).syncStorage),
 		RegisterBackup:    storageOperation((*decision).registerBackup),

@@ -43,6 +43,9 @@ type RemoteLog struct {
 	StartOffset, EndOffset int64
 	// LastEpoch is the leader epoch of the record before EndOffset, or -1 if it is unknown.
 	LastEpoch int32
+	// StaleGeneration is 0 unless a quorum recovery may have lost updates of the pointer. It is then the first garbage collection
+	// generation that the surviving metadata had not reached. The leader clears it once it has searched the store for later uploads.
+	StaleGeneration int32
 	// Bytes is the size of the batches in the remote segments that are not wholly below StartOffset.
 	Bytes int64
 	// Version is assigned by the controller and increases with every update. It is never 0.
@@ -51,6 +54,9 @@ type RemoteLog struct {
 
 // Empty reports whether the remote log has no records.
 func (l RemoteLog) Empty() bool { return l.Manifest == ManifestLocation{} }
+
+// Stale reports whether the store may have later uploads. The partition is unavailable meanwhile, because it could reuse their offsets.
+func (l RemoteLog) Stale() bool { return l.StaleGeneration != 0 }
 
 // Valid reports whether the fields are consistent with each other.
 func (l RemoteLog) Valid() bool {
@@ -67,6 +73,7 @@ func (l RemoteLog) Record(key RemoteLogKey) wire.RemoteLogRecord {
 		ManifestObject: l.Manifest.Object, ManifestGeneration: l.Manifest.Generation,
 		ManifestOffset: l.Manifest.Offset, ManifestLength: l.Manifest.Length,
 		StartOffset: l.StartOffset, EndOffset: l.EndOffset, LastEpoch: l.LastEpoch, Bytes: l.Bytes, Version: l.Version,
+		StaleGeneration: l.StaleGeneration,
 	}
 }
 
@@ -75,6 +82,7 @@ func RemoteLogOf(r *wire.RemoteLogRecord) (RemoteLogKey, RemoteLog) {
 	return RemoteLogKey{r.TopicId, r.PartitionId}, RemoteLog{
 		Manifest:    ManifestLocation{r.ManifestObject, r.ManifestGeneration, r.ManifestOffset, r.ManifestLength},
 		StartOffset: r.StartOffset, EndOffset: r.EndOffset, LastEpoch: r.LastEpoch, Bytes: r.Bytes, Version: r.Version,
+		StaleGeneration: r.StaleGeneration,
 	}
 }
 
@@ -93,11 +101,14 @@ type Storage struct {
 	CollectedMs int64
 	// Tokens are the ownership tokens that this cluster may have written to the store. They must not be modified.
 	Tokens []wire.UUID
+	// StoreID names the object by which brokers recognize the cluster's store. It is zero until the first use at RepairLevel.
+	StoreID wire.UUID
 }
 
 // Record returns the record that sets the state. It shares Tokens.
 func (s Storage) Record() wire.StorageRecord {
-	return wire.StorageRecord{StorageId: s.ID, Generation: s.Generation, Version: s.Version, CollectedMs: s.CollectedMs, Tokens: s.Tokens}
+	return wire.StorageRecord{StorageId: s.ID, Generation: s.Generation, Version: s.Version, CollectedMs: s.CollectedMs, Tokens: s.Tokens,
+		StoreId: s.StoreID}
 }
 
 // RemoteLog returns the manifest pointer of a partition, or false if it has none.
@@ -168,7 +179,7 @@ func (e *Editor) removeRemoteLogs(topicID wire.UUID) {
 func (e *Editor) setStorage(r *wire.StorageRecord) {
 	e.touched.storage, e.next.storage = true, Storage{}
 	if r.StorageId != wire.ZeroUUID {
-		e.next.storage = Storage{r.StorageId, r.Generation, r.Version, r.CollectedMs, append([]wire.UUID(nil), r.Tokens...)}
+		e.next.storage = Storage{r.StorageId, r.Generation, r.Version, r.CollectedMs, append([]wire.UUID(nil), r.Tokens...), r.StoreId}
 	}
 }
 

@@ -2,9 +2,10 @@
 
 package wire
 
-import "slices"
-
-import "strconv"
+import (
+	"slices"
+	"strconv"
+)
 
 // API keys.
 const (
@@ -696,6 +697,7 @@ type RemoteLogRecord struct {
 	LastEpoch          int32
 	Bytes              int64
 	Version            int64
+	StaleGeneration    int32 // tag 0
 }
 
 // RecordType implements Record.
@@ -717,6 +719,7 @@ func (m *RemoteLogRecord) SetDefaults() {
 	m.LastEpoch = 0
 	m.Bytes = 0
 	m.Version = 0
+	m.StaleGeneration = 0
 }
 
 // Decode implements Message.
@@ -733,7 +736,14 @@ func (m *RemoteLogRecord) Decode(r *Reader, version int16) {
 	m.LastEpoch = r.Varint()
 	m.Bytes = r.Varlong()
 	m.Version = r.Varlong()
-	r.skipTags()
+	for tags := r.tags(); tags.next(r); {
+		switch tags.tag {
+		case 0:
+			m.StaleGeneration = r.Int32()
+		default:
+			tags.skip(r)
+		}
+	}
 }
 
 // Append implements Message.
@@ -749,7 +759,14 @@ func (m *RemoteLogRecord) Append(dst []byte, version int16) []byte {
 	dst = AppendVarint(dst, m.LastEpoch)
 	dst = AppendVarlong(dst, m.Bytes)
 	dst = AppendVarlong(dst, m.Version)
+	count, field := len(dst), 0
 	dst = append(dst, 0)
+	if m.StaleGeneration != 0 {
+		dst[count]++
+		dst, field = beginTag(dst, 0)
+		dst = AppendInt32(dst, m.StaleGeneration)
+		dst = endTag(dst, field)
+	}
 	return dst
 }
 
@@ -778,6 +795,10 @@ func (m *RemoteLogRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = strconv.AppendInt(dst, int64(m.Bytes), 10)
 	dst = jsonKey(dst, "version")
 	dst = strconv.AppendInt(dst, int64(m.Version), 10)
+	if m.StaleGeneration != 0 {
+		dst = jsonKey(dst, "staleGeneration")
+		dst = strconv.AppendInt(dst, int64(m.StaleGeneration), 10)
+	}
 	return append(dst, '}')
 }
 
@@ -1263,6 +1284,7 @@ type StorageRecord struct {
 	Version     int64
 	CollectedMs int64
 	Tokens      []UUID
+	StoreId     UUID // tag 0
 }
 
 // RecordType implements Record.
@@ -1278,6 +1300,7 @@ func (m *StorageRecord) SetDefaults() {
 	m.Version = 0
 	m.CollectedMs = 0
 	m.Tokens = m.Tokens[:0]
+	m.StoreId = ZeroUUID
 }
 
 // Decode implements Message.
@@ -1288,7 +1311,14 @@ func (m *StorageRecord) Decode(r *Reader, version int16) {
 	m.Version = r.Int64()
 	m.CollectedMs = r.Int64()
 	m.Tokens = r.uuids(m.Tokens, true, false)
-	r.skipTags()
+	for tags := r.tags(); tags.next(r); {
+		switch tags.tag {
+		case 0:
+			m.StoreId = r.UUID()
+		default:
+			tags.skip(r)
+		}
+	}
 }
 
 // Append implements Message.
@@ -1298,7 +1328,14 @@ func (m *StorageRecord) Append(dst []byte, version int16) []byte {
 	dst = AppendInt64(dst, m.Version)
 	dst = AppendInt64(dst, m.CollectedMs)
 	dst = appendUUIDs(dst, m.Tokens, true, false)
+	count, field := len(dst), 0
 	dst = append(dst, 0)
+	if m.StoreId != ZeroUUID {
+		dst[count]++
+		dst, field = beginTag(dst, 0)
+		dst = AppendUUID(dst, m.StoreId)
+		dst = endTag(dst, field)
+	}
 	return dst
 }
 
@@ -1315,6 +1352,10 @@ func (m *StorageRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = strconv.AppendInt(dst, int64(m.CollectedMs), 10)
 	dst = jsonKey(dst, "tokens")
 	dst = jsonUUIDs(dst, m.Tokens, false)
+	if m.StoreId != ZeroUUID {
+		dst = jsonKey(dst, "storeId")
+		dst = jsonString(dst, m.StoreId.String())
+	}
 	return append(dst, '}')
 }
 

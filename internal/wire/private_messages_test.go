@@ -7,8 +7,8 @@ import (
 )
 
 func privateMessages() []Message {
-	pointer := RemoteLogRecord{UUID{1}, 2, UUID{3}, 4, 5, 6, 7, 1 << 40, -1, 10, 11}
-	state := StorageRecord{UUID{1}, 2, 3, 4, []UUID{{5}, {6}}}
+	pointer := RemoteLogRecord{UUID{1}, 2, UUID{3}, 4, 5, 6, 7, 1 << 40, -1, 10, 11, 0}
+	state := StorageRecord{UUID{1}, 2, 3, 4, []UUID{{5}, {6}}, UUID{}}
 	return []Message{
 		&AdminRequest{Operation: "storage.status", Arguments: []byte("{}")},
 		&BalanceRequest{Action: "plan", Kind: "decommission", Id: "x", BrokerIds: []int32{4, 5}, Throttle: 6, Force: true},
@@ -20,6 +20,7 @@ func privateMessages() []Message {
 		&UpdateRemoteLogsResponse{NotController, []ErrorCode{None, FencedLeaderEpoch}},
 		&UpdateStorageRequest{1, 2, state},
 		&UpdateStorageResponse{InvalidUpdateVersion},
+		&RemoteLogRecord{StaleGeneration: 1}, &StorageRecord{StoreId: UUID{1}},
 		&pointer, &state, &RemoveRemoteLogsRecord{UUID{1}},
 		&ChangeStorageRequest{1, 2, "backup.register", []byte("{}")}, &BackupRequest{"pause", []byte("{}")},
 		&BackupRecord{UUID{1}, 2, 3, "name", 4, true, false}, &RemoveBackupRecord{UUID{1}}, &RemoveRemoteLogRecord{UUID{1}, 2},
