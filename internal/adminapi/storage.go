@@ -1,19 +1,33 @@
 package adminapi
 
+import (
+	"fmt"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
 // Operations on tiered storage.
 const (
 	// StorageStatusOperation takes a StorageStatusQuery and returns a StorageStatus. It requires DESCRIBE on the cluster,
 	// and does not access the store.
 	StorageStatusOperation = "storage.status"
-	// StorageCheckOperation writes, reads, lists and deletes a test object, and returns a StorageCheck. It requires ALTER.
+	// StorageCheckOperation writes, reads, lists and deletes a test object. It takes a StorageCheckQuery, returns a
+	// StorageCheck and requires ALTER.
 	StorageCheckOperation = "storage.check"
 	// StorageClaimOperation removes the ownership tokens of other clusters, so that garbage collection resumes. It must
 	// be sent to the storage coordinator, requires ALTER and returns an empty object.
 	StorageClaimOperation = "storage.claim"
-	// StorageAcceptLossOperation takes an AcceptLoss and returns a Loss. It must be sent to the partition leader and
-	// requires ALTER.
-	StorageAcceptLossOperation = "storage.accept-loss"
+	// StorageRepairOperation takes a RepairRequest and returns a RepairPlan. It must be sent to the partition leader and requires ALTER.
+	StorageRepairOperation = "storage.repair"
+	// StorageCopyOperation takes a CopyReplica and returns a ReplicaCopy. It must be sent to a replica and requires ALTER.
+	StorageCopyOperation = "storage.copy-replica"
+	// StorageAdoptOperation takes an AdoptStore and returns a StoreContents. It requires ALTER.
+	StorageAdoptOperation = "storage.adopt"
 )
+
+// RepairTimeout limits the repair, copy and adopt operations. A broker runs one repair or copy at a time.
+const RepairTimeout = 6 * time.Hour
 
 // MaxStoragePartitions limits StorageStatus.Partitions.
 const MaxStoragePartitions = 10_000
@@ -97,34 +111,104 @@ type Collection struct {
 	Damaged        []string `json:"damaged,omitempty"`
 }
 
+// StorageCheckQuery extends a check by the steps that show whether brokers share their store.
+type StorageCheckQuery struct {
+	// Leave asks for an object to be left in the store, whose ID is StorageCheck.Probe.
+	Leave bool `json:"leave,omitempty"`
+	// Find is the ID of such an object, which must exist. Remove is the ID of one to delete.
+	Find   wire.UUID `json:"find,omitzero"`
+	Remove wire.UUID `json:"remove,omitzero"`
+}
+
 // StorageCheck is the result of a broker's test of its store.
 type StorageCheck struct {
 	// URL is the broker's storage.url, or empty if it has none.
 	URL string `json:"url"`
 	// Error names the step that failed and the setting to correct. It is empty if the test passed.
-	Error      string `json:"error,omitempty"`
-	DurationMs int64  `json:"durationMs"`
+	Error      string    `json:"error,omitempty"`
+	DurationMs int64     `json:"durationMs"`
+	Probe      wire.UUID `json:"probe,omitzero"`
 }
 
-// AcceptLoss asks a leader to find the unreadable part of a remote log, and to abandon it.
-type AcceptLoss struct {
-	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
-	// ConfirmedOffset is 0 for a dry run. Otherwise it is the Loss.To of a dry run, and the operation fails if the result
-	// would now be different.
-	ConfirmedOffset int64 `json:"confirmedOffset,omitempty"`
-	// Reupload is the Loss.Reupload of a dry run. It confirms the operation even if ConfirmedOffset is 0.
-	Reupload bool `json:"reupload,omitempty"`
-}
-
-// Loss is the range of offsets, excluding To, that is abandoned by raising the log start offset. From equals To if all
-// records are readable.
-type Loss struct {
+// OffsetRange is the offsets from From up to, but excluding, To.
+type OffsetRange struct {
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
-	// Reupload is set if the records from To on are damaged too, but the leader has them and uploads them again. This may
-	// be all that is needed, with From equal to To.
-	Reupload bool `json:"reupload,omitempty"`
-	// Reason describes the missing or corrupt data.
-	Reason string `json:"reason,omitempty"`
+}
+
+// String names the first and the last offset.
+func (r OffsetRange) String() string {
+	if r.To == r.From+1 {
+		return fmt.Sprintf("offset %d", r.From)
+	}
+	return fmt.Sprintf("offsets %d to %d", r.From, r.To-1)
+}
+
+// RepairRequest asks a leader to examine or repair its remote log.
+type RepairRequest struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	// Apply is false for a dry run, which verifies the indexes of all segments.
+	Apply bool `json:"apply,omitempty"`
+	// Scrub selects the segments that are verified completely. With Apply, it is RepairPlan.Damaged of the dry run.
+	Scrub []OffsetRange `json:"scrub,omitempty"`
+	// Accept lists the offsets that are abandoned if there is no copy of them.
+	Accept []OffsetRange `json:"accept,omitempty"`
+	// Copies has records that followers have uploaded for this repair.
+	Copies []ReplicaCopy `json:"copies,omitempty"`
+}
+
+// RepairPlan is what a repair has found. remotelog.RepairPlan describes the fields.
+type RepairPlan struct {
+	Reason      string                 `json:"reason,omitempty"`
+	Damaged     []OffsetRange          `json:"damaged,omitempty"`
+	Found       []OffsetRange          `json:"found,omitempty"`
+	Unconfirmed []OffsetRange          `json:"unconfirmed,omitempty"`
+	Forked      bool                   `json:"forked,omitempty"`
+	Rebuilt     []OffsetRange          `json:"rebuilt,omitempty"`
+	Lost        []OffsetRange          `json:"lost,omitempty"`
+	Aborted     []UndecidedTransaction `json:"aborted,omitempty"`
+}
+
+// Intact reports whether there is nothing to repair.
+func (p *RepairPlan) Intact() bool { return len(p.Damaged)+len(p.Found) == 0 }
+
+// UndecidedTransaction is a transaction whose outcome is among the lost records.
+type UndecidedTransaction struct {
+	ProducerID  int64 `json:"producerId"`
+	FirstOffset int64 `json:"firstOffset"`
+}
+
+// CopyReplica asks a replica to upload its local records in a range of offsets.
+type CopyReplica struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	OffsetRange
+}
+
+// ReplicaCopy has the offsets that a replica has uploaded, and the location of their manifest. It stays valid for at least
+// storage.gc.interval.ms.
+type ReplicaCopy struct {
+	OffsetRange
+	Object     wire.UUID `json:"object"`
+	Generation int32     `json:"generation"`
+	Position   int32     `json:"position"`
+	Length     int32     `json:"length"`
+}
+
+// AdoptStore asks a broker to make its store the cluster's. Without Apply, it is a dry run.
+type AdoptStore struct {
+	Apply bool `json:"apply,omitempty"`
+	// AllowedMissing is the highest StoreContents.Missing with which the store is adopted.
+	AllowedMissing int `json:"allowedMissing,omitempty"`
+}
+
+// StoreContents compares a broker's store with the cluster metadata.
+type StoreContents struct {
+	URL string `json:"url"`
+	// Current is set if it already is the cluster's store. The counts are then 0.
+	Current bool `json:"current,omitempty"`
+	// Expected is the number of manifests and backup descriptors in the metadata, and Missing the number that the store lacks.
+	Expected int `json:"expected"`
+	Missing  int `json:"missing"`
 }

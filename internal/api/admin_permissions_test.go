@@ -20,7 +20,8 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 		},
 		auth.DescribeConfigs: {adminapi.TelemetryClientsOperation, adminapi.TelemetrySeriesOperation, adminapi.QuotaUsageOperation},
 		auth.Alter: {
-			adminapi.StorageCheckOperation, adminapi.StorageClaimOperation, adminapi.StorageAcceptLossOperation,
+			adminapi.StorageCheckOperation, adminapi.StorageClaimOperation, adminapi.StorageRepairOperation,
+			adminapi.StorageCopyOperation, adminapi.StorageAdoptOperation,
 			adminapi.BackupCreateOperation, adminapi.BackupDeleteOperation, adminapi.BackupTopicsOperation,
 			adminapi.RestoreTopicOperation, adminapi.RestoreFinishOperation,
 			adminapi.BalancePlanOperation, adminapi.BalanceStartOperation, adminapi.BalanceCancelOperation, adminapi.BalanceThrottleOperation,

@@ -39,9 +39,11 @@ func (a *API) changeStorage(c *Call, req *wire.ChangeStorageRequest) *wire.Docum
 // Tiering serves the Admin API's operations on tiered storage. *tiering.Manager implements it.
 type Tiering interface {
 	Status(adminapi.StorageStatusQuery) adminapi.StorageStatus
-	Check() adminapi.StorageCheck
+	Check(adminapi.StorageCheckQuery) adminapi.StorageCheck
 	Claim() error
-	AcceptLoss(adminapi.AcceptLoss) (adminapi.Loss, error)
+	Repair(adminapi.RepairRequest) (adminapi.RepairPlan, error)
+	CopyReplica(adminapi.CopyReplica) (adminapi.ReplicaCopy, error)
+	Adopt(adminapi.AdoptStore) (adminapi.StoreContents, error)
 }
 
 // Downloads reports on restored partitions. *tiering.Manager implements it.
@@ -94,11 +96,11 @@ func StatusWithoutStore(image *metadata.Image) adminapi.StorageStatus {
 	return s
 }
 
-func (a *API) storageCheck(*Call, struct{}) (adminapi.StorageCheck, error) {
+func (a *API) storageCheck(_ *Call, q adminapi.StorageCheckQuery) (adminapi.StorageCheck, error) {
 	if a.Tiering == nil {
 		return adminapi.StorageCheck{Error: errNoStorage().Error()}, nil
 	}
-	return a.Tiering.Check(), nil
+	return a.Tiering.Check(q), nil
 }
 
 func (a *API) storageClaim(*Call, struct{}) (struct{}, error) {
@@ -108,9 +110,12 @@ func (a *API) storageClaim(*Call, struct{}) (struct{}, error) {
 	return struct{}{}, a.Tiering.Claim()
 }
 
-func (a *API) storageAcceptLoss(_ *Call, q adminapi.AcceptLoss) (adminapi.Loss, error) {
-	if a.Tiering == nil {
-		return adminapi.Loss{}, errNoStorage()
+// withTiering returns an operation that calls a method of Tiering, or fails on a broker without a store.
+func withTiering[A, R any](method func(Tiering, A) (R, error)) adminFunc[A, R] {
+	return func(a *API, _ *Call, arguments A) (result R, _ error) {
+		if a.Tiering == nil {
+			return result, errNoStorage()
+		}
+		return method(a.Tiering, arguments)
 	}
-	return a.Tiering.AcceptLoss(q)
 }

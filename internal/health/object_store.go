@@ -59,8 +59,8 @@ func (e *evaluation) checkObjectStores(stores []ObjectStore, dirs []LogDir) {
 			}
 			return []string{fmt.Sprintf("Broker %d, for %s: %s.", s.Broker, FormatDuration(s.FailingFor), s.Error)}
 		})
-	add(Finding{Name: RemoteDataLost, Remedy: "Check that all brokers use the same bucket and that no lifecycle rule deletes from it. " +
-		"Restore the objects, or abandon their records with brolga storage accept-loss."},
+	add(Finding{Name: RemoteDataLost, Remedy: "Run brolga storage repair, which shows what can be recovered. " +
+		"Check that no lifecycle rule deletes from the bucket."},
 		"remote data is missing or corrupt according to ", " Consumers that reach these records wait.",
 		func(s ObjectStore) []string { return s.describe(s.Damaged) })
 	add(Finding{Name: UploadsLagging, Remedy: "Run brolga storage status, and check the bandwidth to the store and " +

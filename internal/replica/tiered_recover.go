@@ -36,7 +36,7 @@ func (p *Partition) continuesRemote(r *pointer) bool {
 		return false
 	case r.empty() || p.log.StartOffset() >= r.EndOffset:
 		return true
-	case first == end && first > r.EndOffset:
+	case first == end && first > r.EndOffset && p.log.NeedsRemoteState():
 		return false // all segments were lost, and only the end offset is left
 	}
 	epoch := p.log.EpochAt(r.EndOffset - 1)
@@ -47,6 +47,10 @@ func (p *Partition) continuesRemote(r *pointer) bool {
 // completed, so that neither followers nor consumers see the log.
 func (p *Partition) mayLead(epoch int32) bool {
 	r := p.remote.Load()
+	if r != nil && r.Stale() {
+		p.postponeLeading(epoch)
+		return false
+	}
 	if r == nil || r.EndOffset == 0 && p.log.Unused() || p.load() != nil {
 		return true
 	}
@@ -66,10 +70,15 @@ func (p *Partition) mayLead(epoch int32) bool {
 	if p.continuesRemote(r) && !p.repairable(r) {
 		return true
 	}
+	p.postponeLeading(epoch)
+	return false
+}
+
+// postponeLeading leaves an elected replica without a role until a recovery has completed.
+func (p *Partition) postponeLeading(epoch int32) {
 	p.log.FenceEpoch(epoch)
 	p.endRole(ErrNotLeader, nil)
 	p.scheduleRecovery()
-	return false
 }
 
 // repairable reports whether the log has lost state that the remote log can supply.
@@ -102,7 +111,7 @@ func (p *Partition) scheduleRecovery() {
 // is resumed by requests, by the fetcher, and for an idle leader by the periodic scan of package tiering.
 func (p *Partition) ResumeRecovery() {
 	job, s := p.recovery.Load(), p.topic.set
-	if job == nil || p.Gone() {
+	if r := p.remote.Load(); job == nil || p.Gone() || r != nil && r.Stale() {
 		return
 	}
 	// Many requests can arrive here at once. The one that wins the CompareAndSwap starts the only attempt.

@@ -3,6 +3,7 @@ package tiering
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -54,11 +55,21 @@ func (m *Manager) collect() {
 	m.mu.Lock()
 	before := m.coordinatesLocked()
 	m.mu.Unlock()
+	if before {
+		_ = m.identity.renew(m.ctx) // the next step tries again, and the collector reports a store that fails
+	}
 	delay := m.collector.Step(m.ctx)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.collecting = before || m.coordinatesLocked(); m.collecting {
 		m.afterLocked(&m.collectTimer, delay, m.collect)
+	}
+}
+
+// retryCollectionLocked repeats a garbage collection that has found a problem, so that its report does not outlast the cause.
+func (m *Manager) retryCollectionLocked() {
+	if m.collector.Retry() && m.collectTimer != nil && m.collectTimer.Stop() {
+		m.afterLocked(&m.collectTimer, time.Second, m.collect) // more repairs may follow
 	}
 }
 

@@ -2,6 +2,8 @@ package tiering
 
 import (
 	"errors"
+	"fmt"
+	"math"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -30,19 +33,25 @@ func TestMissingSegmentIsUploadedAgainBeforeEviction(t *testing.T) {
 	}
 }
 
+// accepting returns the request that repairs partition 0 and may abandon the offsets [from, to).
+func accepting(from, to int64) adminapi.RepairRequest {
+	return adminapi.RepairRequest{Topic: "t", Apply: true, Scrub: []adminapi.OffsetRange{{To: math.MaxInt64}},
+		Accept: []adminapi.OffsetRange{{From: from, To: to}}}
+}
+
 func TestAcceptLoss(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		local string // local.retention.bytes
 		lost  []int
-		want  adminapi.Loss
+		want  string
 	}{
-		{"nothing", "1", nil, adminapi.Loss{}},
-		{"evicted segments", "1", []int{0, 2}, adminapi.Loss{To: 30}},
-		{"manifest", "1", []int{4}, adminapi.Loss{To: 50}},
-		{"manifest, partly local", "2500", []int{4}, adminapi.Loss{To: 30, Reupload: true}},
-		{"evicted and local segments", "2500", []int{0, 3}, adminapi.Loss{To: 10}},
-		{"everything, all local", "-1", []int{0, 1, 2, 3, 4}, adminapi.Loss{Reupload: true}},
+		{"nothing", "1", nil, "[]"},
+		{"evicted segments", "1", []int{0, 2}, "[offsets 0 to 9 offsets 20 to 29]"},
+		{"manifest", "1", []int{4}, "[offsets 40 to 49]"},
+		{"manifest, partly local", "2500", []int{4}, "[]"},
+		{"evicted and local segments", "2500", []int{0, 3}, "[offsets 0 to 9]"},
+		{"everything, all local", "-1", []int{0, 1, 2, 3, 4}, "[]"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			run(t, "", func(b *broker) {
@@ -53,23 +62,55 @@ func TestAcceptLoss(t *testing.T) {
 				for _, i := range c.lost {
 					b.lose(objects[i])
 				}
-				q := adminapi.AcceptLoss{Topic: "t"}
-				loss := must(b.m.AcceptLoss(q))
-				if c.want.Reason = loss.Reason; loss != c.want || b.pointer(0) != before || (loss.Reason == "") != (c.lost == nil) {
-					t.Fatalf("the dry run found %+v, want %+v; the pointer is %+v", loss, c.want, b.pointer(0))
+				plan := must(b.m.Repair(adminapi.RepairRequest{Topic: "t"}))
+				if fmt.Sprint(plan.Lost) != c.want || b.pointer(0) != before || plan.Intact() != (c.lost == nil) {
+					t.Fatalf("the dry run found %+v, want %s; the pointer is %+v", plan, c.want, b.pointer(0))
 				}
-				q.ConfirmedOffset, q.Reupload = loss.To, loss.Reupload
-				if got := must(b.m.AcceptLoss(q)); got != loss {
-					t.Errorf("accepted %+v, want %+v", got, loss)
-				}
+				must(b.m.Repair(adminapi.RepairRequest{Topic: "t", Apply: true, Scrub: plan.Damaged, Accept: plan.Lost}))
 				b.configure("local.retention.bytes=1")
 				b.produce(0, 10)
 				b.pass(5 * tick)
-				b.expect(c.want.To, 60, 60)
-				b.expectIntact()
+				b.expect(0, 60, 60)
+				if b.expectIntact(); b.status().Problem != "" {
+					t.Errorf("got the status %+v", b.status())
+				}
 			})
 		})
 	}
+}
+
+func TestUploadsThatTheMetadataHasLostAreFound(t *testing.T) {
+	for _, staleGeneration := range []int32{0, 1} {
+		run(t, "", func(b *broker) {
+			b.create(1, "local.retention.bytes=1")
+			b.produce(0, 15)
+			b.pass(2 * tick)
+			old := b.pointer(0)
+			b.produce(0, 20)
+			b.pass(2 * tick)
+			b.failAll(objstore.ErrUnreachable)
+			old.StaleGeneration = staleGeneration
+			b.apply(elect(metadata.NoLeader))
+			b.apply(new(old.Record(metadata.RemoteLogKey{TopicID: topicID})), elect(1))
+			b.pass(time.Minute)
+			if _, leads := b.partition(0).Leads(); leads == old.Stale() || b.status().Problem == "" {
+				t.Errorf("leads: %v; status: %+v", leads, b.status())
+			}
+			b.failAll(nil)
+			b.pass(time.Minute)
+			b.produce(0, 10)
+			b.pass(2 * tick)
+			b.expect(0, 40, 40)
+			b.expectIntact()
+		})
+	}
+}
+
+func elect(leader int32) wire.Record {
+	r := new(wire.PartitionChangeRecord)
+	r.SetDefaults()
+	r.TopicId, r.PartitionId, r.Leader = topicID, 0, leader
+	return r
 }
 
 func TestAcceptLossAbandonsOnlyWhatWasConfirmed(t *testing.T) {
@@ -78,14 +119,15 @@ func TestAcceptLossAbandonsOnlyWhatWasConfirmed(t *testing.T) {
 		b.produce(0, 55)
 		b.pass(2 * tick)
 		b.lose(b.objects()[:2]...)
-		if _, err := b.m.AcceptLoss(adminapi.AcceptLoss{Topic: "t", ConfirmedOffset: 10}); !errors.Is(err, wire.InvalidRequest) {
-			t.Errorf("with an outdated offset: got %v", err)
+		before := b.pointer(0)
+		if must(b.m.Repair(accepting(0, 10))); b.pointer(0) != before {
+			t.Error("more was abandoned than was confirmed")
 		}
 		b.failData(objstoretest.Get, unreachable)
-		if _, err := b.m.AcceptLoss(adminapi.AcceptLoss{Topic: "t", ConfirmedOffset: 50}); !errors.Is(err, wire.KafkaStorageError) {
+		if _, err := b.m.Repair(accepting(0, 50)); !errors.Is(err, wire.KafkaStorageError) {
 			t.Errorf("during an outage: got %v", err)
 		}
-		if _, err := b.m.AcceptLoss(adminapi.AcceptLoss{Topic: "t", Partition: 1}); !errors.Is(err, wire.UnknownTopicOrPartition) {
+		if _, err := b.m.Repair(adminapi.RepairRequest{Topic: "t", Partition: 1}); !errors.Is(err, wire.UnknownTopicOrPartition) {
 			t.Errorf("for an unknown partition: got %v", err)
 		}
 		b.expect(0, 50, 50)
@@ -105,9 +147,9 @@ func TestGapIsReportedUntilItsLossIsAccepted(t *testing.T) {
 		if !b.status().Damaged {
 			t.Errorf("got the status %+v", b.status())
 		}
-		must(b.m.AcceptLoss(adminapi.AcceptLoss{Topic: "t", ConfirmedOffset: 40}))
+		must(b.m.Repair(accepting(0, 40)))
 		b.pass(tick)
-		b.expect(40, 50, 40)
+		b.expect(0, 50, 40)
 		if b.expectIntact(); b.status().Damaged {
 			t.Errorf("got the status %+v", b.status())
 		}
@@ -122,23 +164,17 @@ func TestAcceptLossFreesALeaderThatCannotReadTheManifest(t *testing.T) {
 		// Another leader has uploaded more than this replica has, and that object is lost.
 		ahead := b.pointer(0)
 		ahead.Manifest.Object, ahead.EndOffset, ahead.Version = wire.UUID{9}, 40, ahead.Version+1
-		elect := func(leader int32) wire.Record {
-			r := new(wire.PartitionChangeRecord)
-			r.SetDefaults()
-			r.TopicId, r.PartitionId, r.Leader = topicID, 0, leader
-			return r
-		}
 		b.apply(elect(metadata.NoLeader))
 		b.apply(new(ahead.Record(metadata.RemoteLogKey{TopicID: topicID})), elect(1))
 		b.pass(time.Minute)
 		if _, leads := b.partition(0).Leads(); leads || b.status().Problem == "" {
 			t.Fatalf("leads: %v; status: %+v", leads, b.status())
 		}
-		must(b.m.AcceptLoss(adminapi.AcceptLoss{Topic: "t", ConfirmedOffset: 40}))
+		must(b.m.Repair(accepting(0, 40)))
 		b.pass(10 * tick)
 		b.produce(0, 15)
 		b.pass(tick)
-		b.expect(40, 50, 40)
+		b.expect(0, 50, 40)
 	})
 }
 
@@ -154,7 +190,9 @@ func TestFirstUploadIsNotCommittedInAnotherStore(t *testing.T) {
 		if s := b.status(); s.Damaged || !strings.Contains(s.Problem, "does not have this cluster's data") {
 			t.Errorf("got the status %+v", s)
 		}
-		must(b.m.AcceptLoss(adminapi.AcceptLoss{Topic: "t", Partition: 1, ConfirmedOffset: 10}))
+		q := accepting(0, 10)
+		q.Partition = 1
+		must(b.m.Repair(q))
 		b.pass(time.Minute)
 		b.expect(0, 10, 10)
 	})

@@ -14,15 +14,17 @@
 //   - Only records that are committed and synced are uploaded.
 //   - Every pointer update names the version that it replaces and the leader epoch in which it was prepared, so a
 //     repeated or late update is rejected.
-//   - The log start offset rises only through retention, DeleteRecords or an operator's accept-loss, and is committed
+//   - The log start offset rises only through retention or DeleteRecords, and is committed
 //     to the pointer before any file is deleted.
 //   - A local segment above the log start offset is evicted only after this broker has read the footers of the remote
 //     segments that cover it.
+//   - A store without the cluster's identity is not changed, and nothing is concluded from what it lacks.
+//   - Only an operator's accept-loss abandons records.
 //
 // # Concurrency
 //
 // A Manager has no permanent goroutine, and no timer while the broker hosts no tiered partition. One scanner inspects
-// the partitions, using local state only, and queues tasks. Tasks call the store and run in three bounded FIFO pools, so
+// the partitions, using local state only, and queues tasks. Tasks call the store and run in bounded FIFO pools, so
 // that a partition with a backlog takes turns with the others. One sender batches the pointer updates. All of them are
 // started and wait through Options.Sched, and hold no mutex while they block, which lets the simulator
 // run them as coroutines.

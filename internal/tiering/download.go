@@ -53,10 +53,12 @@ func wantsDownload(topic string, restore metadata.Restore) bool {
 // so it has none until an attempt has failed.
 func recoveryProblem(v *view) error {
 	switch restored, err := v.replica.Starting(); {
-	case !restored:
-		return errRecovering
+	case v.remote.Stale():
+		return errStale
 	case err != nil:
 		return fmt.Errorf("%w: %w", errRecovering, err)
+	case !restored:
+		return errRecovering
 	}
 	return nil
 }
@@ -159,11 +161,15 @@ func (m *Manager) sendReports() {
 }
 
 func (m *Manager) changeStorage(operation string, arguments any) error {
+	return m.callController(operation, arguments, nil)
+}
+
+func (m *Manager) callController(operation string, arguments, result any) error {
 	if m.o.ChangeStorage == nil {
 		return wire.UnsupportedVersion
 	}
 	client := controller.StorageClient{BrokerID: m.o.BrokerID, BrokerEpoch: m.o.BrokerEpoch, Send: m.o.ChangeStorage}
-	return client.Call(operation, arguments, nil)
+	return client.Call(operation, arguments, result)
 }
 
 // RestoreStatus returns this broker's view of the restores that are not finished. It does not access the store.

@@ -60,6 +60,13 @@ func (b *broker) changeStorage(req *wire.ChangeStorageRequest) (*wire.DocumentRe
 				records = append(records, &wire.RemoveRemoteLogRecord{TopicId: d.TopicID, PartitionId: d.Partition})
 			}
 		}
+	case controller.IdentifyStore:
+		var q controller.StoreIdentity
+		must(0, json.Unmarshal(req.Arguments, &q))
+		state := b.image.Storage()
+		state.StoreID = q.ID
+		b.applyLocked([]wire.Record{new(state.Record())})
+		return &wire.DocumentResponse{Body: req.Arguments}, nil
 	case controller.MarkSourceCopied:
 		r.Copied = true
 		records = append(records, new(r.Record()))
@@ -216,8 +223,8 @@ func TestLazyClusterNeverWritesToAStore(t *testing.T) {
 				if _, ok := b.m.currentImage().RemoteLog(offsetsID, 0); ok {
 					t.Error("the internal topic was not downloaded")
 				}
-				if b.m.Claim() == nil || b.m.Check().Error != "" || b.m.RestoreStatus().Error != "" {
-					t.Errorf("check: %+v; status: %+v", b.m.Check(), b.m.RestoreStatus())
+				if b.m.Claim() == nil || b.m.Check(adminapi.StorageCheckQuery{}).Error != "" || b.m.RestoreStatus().Error != "" {
+					t.Errorf("check: %+v; status: %+v", b.m.Check(adminapi.StorageCheckQuery{}), b.m.RestoreStatus())
 				}
 				if err := b.m.storage.Store().Put(t.Context(), "x", nil); !errors.Is(err, errLazy) {
 					t.Errorf("Put returned %v", err)

@@ -19,6 +19,9 @@ func (m *Manager) evict(v *view) (*update, error) {
 	if len(l.segments) > maxEvictions {
 		below = min(below, l.segments[maxEvictions].Base)
 	}
+	if err := m.identity.verify(m.ctx, identityValidity); err != nil {
+		return nil, err
+	}
 	from := l.segments[0].Base
 	if err := m.remoteLog(v).Verify(m.ctx, from, below); err != nil {
 		return nil, fmt.Errorf("failed to verify the remote log: %w", err)

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
@@ -66,6 +67,7 @@ type Manager struct {
 	cancel                  context.CancelFunc
 	running                 sync.WaitGroup
 	overlay                 overlay
+	identity                identifiedStore
 	storage                 *remotelog.Storage
 	collector               *gc.Collector
 	throttle, fetchThrottle *ratelimit.Limiter
@@ -82,7 +84,10 @@ type Manager struct {
 	throttled            sched.Timer // resumes the uploads; nil unless they are throttled
 	updates              []*update   // waiting for the sender
 	sending              bool
-	suspended            *partition // the partition that AcceptLoss is examining
+
+	repairing *partition // the partition of the running Repair or CopyReplica
+	searches  pool
+	inventory *remotelog.Inventory // owned by the running search
 
 	downloads pool
 	reports   []controller.Download // waiting for sendReports
@@ -115,6 +120,7 @@ type partition struct {
 	tasks   [taskKinds]taskState
 	// events counts the reasons for an inspection so far, and scanned is its value when the last inspection began.
 	events, scanned uint64
+	suspended       bool // a repair keeps all tasks from starting
 	// updating is set while a pointer update is waiting for the controller's response.
 	updating bool
 	// replaced is the pointer version that the last accepted update replaced, or noVersion. The image is stale for as
@@ -126,8 +132,9 @@ type partition struct {
 	due      []dueMark
 	download download
 
-	unsent    *upload    // the last upload, which may not have been committed; owned by the upload task
-	inspected inspection // owned by the scanner
+	unsent    *upload      // the last upload, which may not have been committed; owned by the upload task
+	searched  atomic.Int64 // one more than the remote end offset at which a search last found nothing
+	inspected inspection   // owned by the scanner
 }
 
 // noVersion differs from the version of every pointer, and from 0, which stands for no pointer.
@@ -146,8 +153,11 @@ func New(o Options) *Manager {
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.throttle = ratelimit.New(o.Sched.Now, float64(m.config.UploadRate), m.config.UploadWindow)
 	m.fetchThrottle = ratelimit.New(o.Sched.Now, float64(m.config.FetchRate), m.config.FetchWindow)
-	m.overlay.own, m.overlay.open = o.Store, o.OpenSource
-	m.overlay.state.Store(new(overlayState))
+	m.identity.m, m.overlay.open = m, o.OpenSource
+	if o.Store != nil {
+		m.overlay.own = &m.identity
+	}
+	m.overlay.apply(m.image)
 	counters := &o.Metrics.Storage
 	if o.Store == nil {
 		counters = new(metrics.Storage) // a broker without a store does not export them
@@ -223,12 +233,16 @@ func (m *Manager) startLocked(fn func()) {
 func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	before := m.image
 	m.image = image
 	if m.o.Store == nil && image.Restore().BackupID.IsZero() && image.RemoteLogCount() == 0 && len(m.topics) == 0 {
 		return
 	}
 	if !m.probing && m.usesStoreLocked() {
 		m.probing = true
+		m.startLocked(m.probe)
+	}
+	if before.Storage().StoreID != image.Storage().StoreID && m.probeTimer != nil && m.probeTimer.Stop() {
 		m.startLocked(m.probe)
 	}
 	m.startCollectorLocked()
@@ -256,6 +270,7 @@ func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
 		}
 	}
 	for _, key := range d.RemoteLogs {
+		m.noteRepairLocked(before, key)
 		if t, tracked := image.TopicByID(key.TopicID), m.topics[key.TopicID]; t != nil && (tracked == nil || !tracked.tiered) {
 			m.trackLocked(t, []int32{key.Partition})
 		}

@@ -11,7 +11,6 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
-	"github.com/brolga-io/brolga/internal/wire"
 )
 
 var (
@@ -24,23 +23,16 @@ var (
 type overlay struct {
 	own  objstore.Store // nil without storage.url
 	open func(url string) (objstore.Store, error)
-	// state is replaced before any replica sees the image that changes it.
-	state atomic.Pointer[overlayState]
+	// image is replaced before any replica sees it.
+	image atomic.Pointer[metadata.Image]
 
 	mu     sync.Mutex
 	source objstore.Store // opened on first use
 }
 
-type overlayState struct {
-	storageID wire.UUID
-	metadata.Restore
-}
+func (o *overlay) apply(image *metadata.Image) { o.image.Store(image) }
 
-func (o *overlay) apply(image *metadata.Image) {
-	if next := (overlayState{image.Storage().ID, image.Restore()}); next != *o.state.Load() {
-		o.state.Store(new(next))
-	}
-}
+func (o *overlay) restore() metadata.Restore { return o.image.Load().Restore() }
 
 // sourceStore returns the store that has the backup. It performs no I/O.
 func (o *overlay) sourceStore() (_ objstore.Store, err error) {
@@ -52,7 +44,7 @@ func (o *overlay) sourceStore() (_ objstore.Store, err error) {
 		err = errors.New("this broker cannot read backups")
 	default:
 		var source objstore.Store
-		if source, err = o.open(o.state.Load().SourceURL); err == nil {
+		if source, err = o.open(o.restore().SourceURL); err == nil {
 			o.source = source
 		}
 	}
@@ -62,7 +54,7 @@ func (o *overlay) sourceStore() (_ objstore.Store, err error) {
 // ownStore returns the cluster's own store, if it may be used.
 func (o *overlay) ownStore() (objstore.Store, error) {
 	switch {
-	case o.state.Load().Lazy:
+	case o.restore().Lazy:
 		return nil, errLazy
 	case o.own == nil:
 		return nil, errNoStore
@@ -73,8 +65,8 @@ func (o *overlay) ownStore() (objstore.Store, error) {
 // Get implements objstore.Store.
 func (o *overlay) Get(ctx context.Context, name string, off int64, buf []byte) error {
 	own, err := o.ownStore()
-	if s := o.state.Load(); s.NeedsSource() {
-		if object, ok := remotelog.ParseObject(s.storageID, name); ok && object.Generation <= s.SourceGeneration {
+	if s := o.restore(); s.NeedsSource() {
+		if object, ok := remotelog.ParseObject(o.image.Load().Storage().ID, name); ok && object.Generation <= s.SourceGeneration {
 			failure := o.getSource(ctx, object.Name(s.SourceID), off, buf)
 			// This broker's metadata may be behind, so the object may have been copied and then deleted in the source. After
 			// other errors, the source may still write to buf.
@@ -95,7 +87,7 @@ func (o *overlay) getSource(ctx context.Context, name string, off int64, buf []b
 	if err == nil {
 		err = source.Get(ctx, name, off, buf)
 	}
-	switch url := o.state.Load().SourceURL; {
+	switch url := o.restore().SourceURL; {
 	case err == nil:
 		return nil
 	case errors.Is(err, objstore.ErrNotFound):
@@ -121,6 +113,33 @@ func (o *overlay) List(ctx context.Context, prefix string, fn func(objstore.Obje
 		return err
 	}
 	return own.List(ctx, prefix, fn)
+}
+
+// listData lists the data objects, including those that have not been copied from the source yet. It may report some twice.
+func (o *overlay) listData(ctx context.Context, prefix string, fn func(objstore.Object) error) error {
+	if r := o.restore(); r.NeedsSource() {
+		source, err := o.sourceStore()
+		if err != nil {
+			return err
+		}
+		empty := true
+		err = source.List(ctx, remotelog.DataPrefix(r.SourceID), func(listed objstore.Object) error {
+			empty = false
+			object, ok := remotelog.ParseObject(r.SourceID, listed.Name)
+			if !ok || object.Generation > r.SourceGeneration {
+				return nil
+			}
+			listed.Name = object.Name(o.image.Load().Storage().ID)
+			return fn(listed)
+		})
+		if err == nil && empty {
+			err = fmt.Errorf("%s, from which this cluster was restored, has none of the backup's objects; check that it is mounted", r.SourceURL)
+		}
+		if err != nil || r.Lazy {
+			return err
+		}
+	}
+	return o.List(ctx, prefix, fn)
 }
 
 // Delete implements objstore.Store.

@@ -188,6 +188,11 @@ func (m *Manager) inspect(v *view) {
 		m.clearFailure(v.p, uploadTask)
 		m.clearFailure(v.p, expireTask)
 	}
+	if v.recovering && v.remote.Stale() {
+		m.planSearch(v)
+	} else if !v.leads {
+		m.clearFailure(v.p, searchTask)
+	}
 	if v.restoring {
 		m.planDownload(v)
 	}
@@ -253,14 +258,17 @@ func (m *Manager) planLeader(v *view, l *layout, r *report) (idle bool) {
 	if local := v.log.LocalStartOffset(); local > l.remoteEnd {
 		if local > v.log.StartOffset() { // otherwise, retention is about to close the gap
 			r.problem = fmt.Errorf("offsets %d to %d: %w", l.remoteEnd, local-1, errGap)
+			m.planSearch(v)
+			return false
 		}
 		return idle
 	}
+	m.clearFailure(v.p, searchTask)
 	r.dueTo, r.due = l.uploadable(&v.policy)
 	limit := int64(m.o.SegmentBytes)
 	switch {
 	case repairable(v):
-		m.queue(&task{p: v.p, kind: uploadTask, bytes: limit, run: m.repair})
+		m.queue(&task{p: v.p, kind: uploadTask, bytes: limit, run: m.reupload})
 	case r.dueTo > l.remoteEnd:
 		epoch, to := v.epoch, r.dueTo
 		m.queue(&task{p: v.p, kind: uploadTask, bytes: min(r.due.bytes, limit), run: func(v *view) (*update, error) {

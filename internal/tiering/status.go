@@ -17,8 +17,10 @@ import (
 )
 
 // errGap is the problem of a leader whose local log starts after the end of the remote log.
-var errGap = errors.New("records are missing between the remote log and this replica's local log; elect another leader, " +
-	"or run brolga storage accept-loss")
+var errGap = errors.New("records are missing between the remote log and this replica's local log; run brolga storage repair")
+
+// errStale is the problem of a leader after a quorum recovery.
+var errStale = errors.New("after a quorum recovery, the partition is unavailable until its leader has searched the store for uploads")
 
 // errRecovering is the problem of a new leader whose log does not continue the remote log.
 var errRecovering = errors.New("the partition is unavailable until its leader has read the end of the remote log")
@@ -124,8 +126,10 @@ const reportedFailures = 2
 // problem returns why the partition makes no progress, and whether the cause is lost data.
 func (p *partition) problem() (problem error, damaged bool) {
 	switch {
+	case errors.Is(p.report.problem, errStale) && p.tasks[searchTask].err != nil:
+		return fmt.Errorf("%w: %w", errStale, p.tasks[searchTask].err), false
 	case p.report.problem != nil:
-		return p.report.problem, errors.Is(p.report.problem, errGap)
+		return p.report.problem, errors.Is(p.report.problem, errGap) || damageOf(p.report.problem) != nil
 	case p.damage() != nil:
 		return p.damage(), true
 	}

@@ -3,6 +3,7 @@ package tiering
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
@@ -33,7 +34,8 @@ func (m *Manager) probe() {
 		return
 	}
 	h, next := m.storage.Health(), probeInterval
-	if first || restored || h.Err != nil || before != nil || m.wallTime().Sub(h.LastSuccess).Abs() >= probeInterval {
+	idle := m.wallTime().Sub(h.LastSuccess).Abs() >= probeInterval
+	if first || restored || h.Err != nil || before != nil || idle || m.identity.verify(m.ctx, 0) != nil {
 		if err := m.check(); err != nil && m.ctx.Err() == nil {
 			next = failingProbeInterval
 			if first || h.Err == nil && before == nil {
@@ -68,11 +70,15 @@ func (m *Manager) testIfIdle() (running bool) {
 func (m *Manager) check() error {
 	ctx, cancel := m.withTimeout(requestTimeout * 4)
 	defer cancel()
+	failed := m.storage.Health().Err != nil
 	if err := m.checkOwnStore(ctx); err != nil {
 		return err
 	}
 	image := m.currentImage()
-	err := m.storage.CheckShared(ctx, image)
+	var err error
+	if !identifies(image) || image.Restore().NeedsSource() {
+		err = m.storage.CheckShared(ctx, image)
+	}
 	if cause := errors.Unwrap(err); image.Restore().NeedsSource() && errors.Is(cause, remotelog.ErrMissing) {
 		err = cause // it names the store that lacks the object, which need not be storage.url
 	}
@@ -82,6 +88,9 @@ func (m *Manager) check() error {
 		m.foreign.since = m.wallTime()
 	}
 	m.foreign.err = err
+	if err == nil && failed {
+		m.retryCollectionLocked()
+	}
 	return err
 }
 
@@ -90,14 +99,27 @@ func (m *Manager) checkOwnStore(ctx context.Context) error {
 	if m.o.Store == nil || m.currentImage().Restore().Lazy {
 		return nil
 	}
+	if err := m.identity.verify(ctx, 0); errors.Is(err, errWrongStore) {
+		return err // Check has better advice for the other errors
+	}
 	return m.storage.Check(ctx)
 }
 
-// Check writes, reads, lists and deletes a test object, and verifies that the store has the cluster's remote logs.
-func (m *Manager) Check() adminapi.StorageCheck {
+// Check writes, reads, lists and deletes a test object, and verifies that the store is the cluster's.
+func (m *Manager) Check(q adminapi.StorageCheckQuery) adminapi.StorageCheck {
 	began := m.o.Sched.Now()
 	result := adminapi.StorageCheck{URL: m.url()}
-	if err := m.check(); err != nil {
+	err := m.check()
+	switch {
+	case err != nil || m.currentImage().Restore().Lazy:
+	case q.Leave:
+		result.Probe, err = m.storage.LeaveProbe(m.ctx)
+	case !q.Find.IsZero():
+		err = m.storage.FindProbe(m.ctx, q.Find)
+	case !q.Remove.IsZero():
+		err = m.storage.RemoveProbe(m.ctx, q.Remove)
+	}
+	if err != nil {
 		result.Error = err.Error()
 	}
 	result.DurationMs = m.o.Sched.Since(began).Milliseconds()
@@ -106,7 +128,10 @@ func (m *Manager) Check() adminapi.StorageCheck {
 
 // storeFailure returns why the store is unusable, if it is.
 func (m *Manager) storeFailure() (since time.Time, _ error) {
-	if h := m.storage.Health(); h.Err != nil {
+	if wrong := m.identity.failure(); wrong.err != nil {
+		return wrong.since, fmt.Errorf("%s: %w", m.url(), wrong.err)
+	}
+	if h := m.storage.Health(); h.Err != nil && !errors.Is(h.Err, remotelog.ErrCorrupt) { // damage is reported per partition
 		return h.Since, h.Err
 	}
 	m.mu.Lock()

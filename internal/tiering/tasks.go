@@ -15,11 +15,12 @@ const (
 	expireTask
 	evictTask
 	downloadTask // also confirms a complete download
+	searchTask   // finds uploads that the metadata has lost
 	taskKinds
 )
 
 func (k taskKind) String() string {
-	return [...]string{"upload", "retention", "eviction", "download"}[k]
+	return [...]string{"upload", "retention", "eviction", "download", "search"}[k]
 }
 
 type taskState struct {
@@ -58,6 +59,8 @@ func (m *Manager) poolOf(kind taskKind) *pool {
 		return &m.uploads
 	case downloadTask:
 		return &m.downloads
+	case searchTask:
+		return &m.searches
 	}
 	return &m.expirations
 }
@@ -65,7 +68,7 @@ func (m *Manager) poolOf(kind taskKind) *pool {
 // claimLocked marks a kind of task as busy, unless it already is or is backing off.
 func (m *Manager) claimLocked(p *partition, kind taskKind) bool {
 	s := &p.tasks[kind]
-	if s.busy || kind == uploadTask && p == m.suspended || s.failures > 0 && m.o.Sched.Now().Before(s.retryAt) {
+	if s.busy || p.suspended || s.failures > 0 && m.o.Sched.Now().Before(s.retryAt) {
 		return false
 	}
 	s.busy, s.planned = true, p.scanned
@@ -91,6 +94,11 @@ func (m *Manager) queue(t *task) {
 func (m *Manager) dispatchLocked() {
 	for pl := &m.expirations; len(pl.queue) > 0 && pl.running < m.config.Expirations; {
 		m.runNextLocked(pl)
+	}
+	if pl := &m.searches; pl.running == 0 && len(pl.queue) > 0 {
+		m.runNextLocked(pl)
+	} else if pl.running == 0 {
+		m.inventory = nil
 	}
 	for pl := &m.downloads; len(pl.queue) > 0 && pl.running < maxDownloads && pl.bytes+pl.queue[0].bytes <= downloadMemory; {
 		m.runNextLocked(pl)
@@ -172,5 +180,12 @@ func (m *Manager) finishLocked(p *partition, kind taskKind, err error) {
 		}
 		s.failures++
 		s.err, s.retryAt = err, now.Add(m.config.backoff(s.failures, m.random()))
+	}
+}
+
+// clearFailures forgets the failures of all tasks, which are then retried at once.
+func (p *partition) clearFailures() {
+	for kind, s := range p.tasks {
+		p.tasks[kind] = taskState{busy: s.busy}
 	}
 }

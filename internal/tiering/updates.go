@@ -94,8 +94,8 @@ func (m *Manager) complete(batch []*update, resp *wire.UpdateRemoteLogsResponse,
 			u.p.replaced = u.Log.Version
 			u.p.replaced = m.stillReplacedLocked(u.p)
 			m.enqueueLocked(u.p)
-			for kind := 0; u.repairs && kind < int(taskKinds); kind++ {
-				u.p.tasks[kind] = taskState{busy: u.p.tasks[kind].busy}
+			if u.repairs {
+				u.p.clearFailures()
 			}
 		} else {
 			err = fmt.Errorf("failed to update the manifest pointer: %w", err)

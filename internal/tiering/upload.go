@@ -1,9 +1,7 @@
 package tiering
 
 import (
-	"context"
 	"errors"
-	"fmt"
 
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
@@ -59,9 +57,12 @@ func (m *Manager) upload(v *view, epoch int32, to int64) (*update, error) {
 
 // checkSameStore returns an error unless the store has the newest or the oldest object of a remote log. An upload takes
 // the manifest from the cache, so it would otherwise continue the log in a bucket that has been replaced, or under the
-// mount point of a missing file system. For an empty remote log, it looks for those of other partitions.
+// mount point of a missing file system. For an empty remote log, it looks for the store's identity or, without one, for
+// the objects of other partitions.
 func (m *Manager) checkSameStore(v *view) error {
-	if v.remote.Empty() {
+	if v.remote.Empty() && identifies(m.currentImage()) {
+		return m.identity.verify(m.ctx, 0)
+	} else if v.remote.Empty() {
 		return m.storage.CheckFirstUpload(m.ctx, m.currentImage())
 	}
 	probe := func(o remotelog.Object) error {
@@ -78,38 +79,4 @@ func (m *Manager) checkSameStore(v *view) error {
 		break
 	}
 	return &remotelog.DamageError{From: v.remote.StartOffset, To: v.remote.EndOffset, Err: err}
-}
-
-// repairable reports whether a task has found a damaged segment whose records are all local. An unreadable manifest does
-// not qualify, because it may mean that this broker has the wrong bucket.
-func repairable(v *view) bool {
-	d := v.damage
-	return d != nil && !v.policy.readOnly && d.From >= v.log.LocalStartOffset() && d.From >= v.remote.StartOffset &&
-		(d.From > v.remote.StartOffset || d.To < v.remote.EndOffset)
-}
-
-// repair uploads a damaged segment and all later ones again, under new names.
-func (m *Manager) repair(v *view) (*update, error) {
-	if !v.leads || !repairable(v) {
-		return nil, errConflict
-	}
-	u, err := m.reupload(m.ctx, v, v.remote, v.damage.From)
-	if err != nil {
-		return nil, err
-	}
-	m.o.Log.Error("A remote segment is missing or corrupt; its records were uploaded again from the local log",
-		"topic", v.replica.Topic(), "partition", v.p.key.Partition, "err", v.damage)
-	return u, nil
-}
-
-// reupload returns the update that replaces the segments of remote from the given offset on.
-func (m *Manager) reupload(ctx context.Context, v *view, remote metadata.RemoteLog, from int64) (*update, error) {
-	next, err := m.storage.Log(v.storage.ID, v.p.key, remote).Reupload(ctx, v.log, from, v.storage.Generation)
-	if err != nil {
-		v.replica.Report(err)
-		return nil, fmt.Errorf("failed to upload offsets from %d again: %w", from, err)
-	}
-	u := v.replaceWith(next, v.storage.Generation)
-	u.repairs = true
-	return u, nil
 }

@@ -77,6 +77,8 @@ var arguments = map[string]string{
 	"share-groups":               "--describe --group g" + bootstrap,
 	"storage accept-loss":        "t-0" + bootstrap,
 	"storage check":              bootstrap,
+	"storage adopt":              "--yes" + bootstrap,
+	"storage repair":             "t-0" + bootstrap,
 	"storage claim":              "--yes" + bootstrap,
 	"storage status":             bootstrap,
 	"streams-application-reset":  "--application-id a --input-topics t --dry-run" + bootstrap,

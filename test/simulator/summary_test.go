@@ -108,7 +108,7 @@ func (s *summary) checkTiering(t *testing.T) {
 	if s.runs < 50 {
 		return
 	}
-	if min(c.Lookups, c.Deletes, c.Expirations, c.Restores) < s.runs/4 {
+	if min(c.Lookups, c.Deletes, c.Expirations, c.Restores, c.Repairs) < s.runs/4 {
 		t.Errorf("too little tiering in %d runs: %+v", s.runs, c)
 	}
 	for _, f := range tieredFaults() {

@@ -24,6 +24,9 @@ type tier struct {
 	params tierParams
 	bucket *objstoretest.Bucket
 	faults storeFaults
+	// The node unmounted sees mountPoint instead of the bucket. Both may be nil.
+	unmounted  *node
+	mountPoint *objstoretest.Bucket
 	// latency is the maximum additional latency of the store, even without faults.
 	latency time.Duration
 	*remoteLogs
@@ -54,12 +57,13 @@ type TierCounts struct {
 	Expirations int // pointer updates that raised the log start offset
 	Deletes     int // objects that garbage collection deleted
 	Restores    int // attempts to restart a replica from the remote log
-	Gaps        int // runs of accept-loss
+	Gaps        int // gaps that the operator has closed
+	Repairs     int // damaged objects that the operator has dealt with
 }
 
 func (c *TierCounts) add(o TierCounts) {
 	*c = TierCounts{c.Uploads + o.Uploads, c.Evictions + o.Evictions, c.RemoteReads + o.RemoteReads, c.Lookups + o.Lookups,
-		c.Expirations + o.Expirations, c.Deletes + o.Deletes, c.Restores + o.Restores, c.Gaps + o.Gaps}
+		c.Expirations + o.Expirations, c.Deletes + o.Deletes, c.Restores + o.Restores, c.Gaps + o.Gaps, c.Repairs + o.Repairs}
 }
 
 func newTier(w *simulation) *tier {
@@ -123,7 +127,7 @@ func (t *tier) load() {
 	c.addReader(lossyTopic, 0)
 	s := new(script)
 	c.perform(s, func() { t.lookUpTimestamps(s) })
-	t.w.after(time.Second, nil, "operator", t.closeGaps)
+	t.w.after(time.Second, nil, "operator", t.operate)
 	if t.params.late {
 		for _, name := range []string{steadyTopic, shortTopic} {
 			t.w.after(time.Duration(t.rng.Int64N(int64(t.w.run.Span))), nil, "enable tiering", func() { t.setTiered(name, true) })

@@ -32,7 +32,8 @@ func (p *process) buildTiering(o *replica.Options) {
 	id := p.newUUID()
 	copy(seed[:], id[:])
 	p.tiering = tiering.New(tiering.Options{
-		BrokerID: p.node.id, BrokerEpoch: func() int64 { return p.registrar.epoch }, Store: t.client(p, t.bucket), Settings: p.topicSettings,
+		BrokerID: p.node.id, BrokerEpoch: func() int64 { return p.registrar.epoch }, Store: t.client(p, t.bucketOf(p.node)),
+		Settings: p.topicSettings,
 		Find: func(image *metadata.Image, topicID wire.UUID, number int32) (*replica.Partition, error) {
 			return p.replicas.FindByID(image, topicID, number)
 		},

@@ -87,7 +87,7 @@ func (t *tier) served(p *process, req *wire.FetchRequest, resp *wire.FetchRespon
 	}
 	next := q.FetchOffset
 	_ = batch.ForEach(d.Records, func(h batch.Header, _ []byte) error { // the reader reports invalid batches
-		if h.BaseOffset > next || h.LastOffset() < next {
+		if !l.abandoned(next, h.BaseOffset) || h.LastOffset() < next {
 			t.w.fail("T3 no skip: a fetch of %v@%d from node %d continues at %d instead of %d", l.at, q.FetchOffset, p.node.id, h.BaseOffset, next)
 		}
 		next = h.LastOffset() + 1

@@ -20,7 +20,7 @@ func tieredFaults() []fault {
 	return []fault{
 		{"store outage", 8, storeOutage}, {"slow store", 5, slowStore}, {"flaky store", 8, flakyStore},
 		{"toggle tiering", 7, toggleTiering}, {"unclean election", 7, uncleanElection}, {"delete tiered records", 4, deleteTieredRecords},
-		{"wipe", 4, wipe}, {"reassign", 4, reassign},
+		{"wipe", 4, wipe}, {"reassign", 4, reassign}, {"damage object", 12, damageObject}, {"unmount store", 4, unmountStore},
 	}
 }
 
@@ -188,24 +188,31 @@ func deleteTieredRecords(w *simulation, rng *rand.Rand) bool {
 	return true
 }
 
-// closeGaps is an operator who runs accept-loss if a leader reports a gap between the remote log and its own. That can happen
-// to a replica that was down while tiering was enabled. T5 checks that only records that it had deleted are abandoned.
-func (t *tier) closeGaps() {
-	t.w.after(time.Second, nil, "operator", t.closeGaps)
+// operate is an operator who repairs damaged objects, and who deletes the records up to a gap between the remote log and the leader's.
+// A replica that was down while tiering was enabled can have such a gap. T5 checks that it had already deleted those records.
+func (t *tier) operate() {
+	t.w.after(time.Second, nil, "operator", t.operate)
 	for _, l := range t.logs {
 		topic := t.image.TopicByID(l.key.TopicID)
-		if l.topic != toggledTopic && l.topic != shortTopic || topic.Partition(0).Leader < 0 {
+		if l.topic != toggledTopic && l.topic != shortTopic && l.damage == nil || topic.Partition(0).Leader < 0 {
 			continue
 		}
 		p := t.w.node(topic.Partition(0).Leader).proc
 		if p == nil || p.dead || p.tiering == nil || p.pausedUntil > t.w.now() {
 			continue
 		}
+		if l.damage != nil {
+			p.call(func() { t.repair(p, l) })
+			continue
+		}
 		for _, s := range p.tiering.Status(adminapi.StorageStatusQuery{Topic: l.topic}).Partitions {
 			if s.Leader && s.Damaged && s.LocalStartOffset > s.RemoteEndOffset {
 				p.call(func() {
-					loss, err := p.tiering.AcceptLoss(adminapi.AcceptLoss{Topic: l.topic, ConfirmedOffset: s.LocalStartOffset})
-					t.w.note("accept-loss on %v: %+v, %v", l.at, loss, err)
+					part, err := p.replicas.FindByID(p.feed.image, topic.ID, 0)
+					if err == nil {
+						err = p.tiering.AdvanceStart(part, s.LocalStartOffset)
+					}
+					t.w.note("closing the gap of %v: %v", l.at, err)
 					t.counts.Gaps++
 				})
 			}

@@ -17,6 +17,7 @@ import (
 // topic gets a new leader and accepts records.
 func (t *tier) heal() {
 	defer func() { t.faults, t.healedAt = storeFaults{}, t.w.now() }()
+	t.mount()
 	if !t.params.outageAtEnd {
 		return
 	}
@@ -74,6 +75,11 @@ func (t *tier) produceToPlain() (acked bool) {
 
 // unfinished describes tiering work that is outstanding, or returns "" if there is none (T7).
 func (t *tier) unfinished() string {
+	for _, l := range t.logs {
+		if l.damage != nil {
+			return fmt.Sprintf("T10 repair: %v is still damaged", l.at)
+		}
+	}
 	image := t.w.newestImage()
 	for topic := range image.Topics() {
 		for number, mp := range topic.Partitions() {
@@ -138,6 +144,12 @@ func (t *tier) prepareHistory(h *history.History) {
 	h.Polls = slices.DeleteFunc(h.Polls, func(p history.Poll) bool { return lossy(p.Partition) && p.Consumer != remoteReader })
 	h.Ends = slices.DeleteFunc(h.Ends, func(e history.End) bool { return lossy(e.Partition) })
 	h.Replicas = slices.DeleteFunc(h.Replicas, func(r history.Replica) bool { return lossy(r.Partition) && !r.Final })
+	// The checkers know no holes. T2 and T3 have compared the records of such a log.
+	if slices.ContainsFunc(t.logs, func(l *remoteLog) bool { return len(l.holes) > 0 }) {
+		h.Polls = slices.DeleteFunc(h.Polls, func(p history.Poll) bool { return lossy(p.Partition) })
+		h.Final = slices.DeleteFunc(h.Final, func(p history.Poll) bool { return lossy(p.Partition) })
+		h.Replicas = slices.DeleteFunc(h.Replicas, func(r history.Replica) bool { return lossy(r.Partition) })
+	}
 	h.Replicas = append(h.Replicas, t.asReplicas()...)
 }
 

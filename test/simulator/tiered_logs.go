@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/objstore/objstoretest"
@@ -27,6 +28,8 @@ import (
 //	T7 progress:     uploads, eviction and retention catch up once the faults have ended.
 //	T8 leaks:        every unreferenced object is deleted in the end.
 //	T9 timestamps:   a lookup finds the first record at or after a timestamp, wherever it is stored.
+//	T10 repair:      a damaged object costs at most its own records. T1 is suspended until it has been repaired.
+//	T11 identity:    nothing is written to a store that is not the cluster's.
 
 // remoteReader is the consumer in the history that reads each remote segment when its pointer is committed. The checkers
 // of package history then verify that these records were committed, and that they are never lost or replaced.
@@ -49,6 +52,8 @@ type remoteLog struct {
 	pointer metadata.RemoteLog // zero if there is none
 	batches []remoteBatch      // all that were ever in the remote log, by offset
 	allowed int64              // the highest legitimate log start offset
+	damage  *damage
+	holes   []adminapi.OffsetRange // whose loss the operator has accepted
 }
 
 type remoteBatch struct {
@@ -152,11 +157,19 @@ func (r *remoteLogs) verify(reader *remotelog.Storage, l *remoteLog, from int64)
 		if errors.Is(err, remotelog.ErrPending) { // the download has already ended
 			records, err = log.Read(q, nil)
 		}
+		if d, ok := errors.AsType[*remotelog.DamageError](err); ok && l.damage != nil {
+			next = d.To
+			continue
+		}
 		if err != nil || len(records.Bytes) == 0 {
 			w.fail("T1 existence: %v@%d is unreadable in the remote log %+v: %v", l.at, next, l.pointer, err)
 			return
 		}
 		err = eachBatch(records.Bytes, func(h batch.Header, raw []byte, values []string) {
+			if h.Count == 0 && l.abandoned(next, h.NextOffset()) {
+				next = h.NextOffset()
+				return
+			}
 			if h.BaseOffset > next || h.LastOffset() < next {
 				w.fail("T2 content: the remote log of %v continues at %d instead of %d", l.at, h.BaseOffset, next)
 			}

@@ -51,7 +51,8 @@ func TestStorageOperationsRequireAlter(t *testing.T) {
 	c.await(1, "needs the ALTER permission", "storage", "check")
 	c.await(0, "No topic is tiered", "storage", "status")
 	client := f.Client(t, adminapi.ClientOptions()...)
-	for _, operation := range []string{adminapi.StorageClaimOperation, adminapi.StorageAcceptLossOperation} {
+	for _, operation := range []string{adminapi.StorageClaimOperation, adminapi.StorageRepairOperation,
+		adminapi.StorageCopyOperation, adminapi.StorageAdoptOperation} {
 		if _, err := adminapi.Call[struct{}](t.Context(), client, operation, nil); !errors.Is(err, wire.ClusterAuthorizationFailed) {
 			t.Errorf("%s: %v", operation, err)
 		}
@@ -155,13 +156,11 @@ func TestCorruptDataIsNeverServedOrSkipped(t *testing.T) {
 	if err := os.Remove(oldest); err != nil {
 		t.Fatal(err)
 	}
-	c.await(1, "permanently deletes offsets 0 to|add --yes", "storage", "accept-loss", "t-0")
-	c.await(0, "The log start offset of t-0 is now", "storage", "accept-loss", "t-0", "--yes")
-	r, err := c.replica(node, "t")
-	if err != nil || r.StartOffset == 0 || r.StartOffset > 30 {
-		t.Fatalf("after accepting the loss: %+v, %v", r, err)
+	c.await(1, "Lost:|offsets 0 to|add --yes", "storage", "accept-loss", "t-0")
+	output, _ := c.run("storage", "accept-loss", "t-0", "--yes")
+	if lost := c.mustConsumeExcept("t", 100, output); lost == 0 || lost > 30 {
+		t.Fatal(output)
 	}
-	c.mustConsume("t", r.StartOffset, 100)
 	c.await(0, "none", "storage", "status")
 }
 

@@ -57,12 +57,19 @@ func Prepare(ctx context.Context, r Request) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
+	var laterWarnings []string
+	if d.Export {
+		if d, laterWarnings, err = withLaterUploads(ctx, r.Store, d); err != nil {
+			return Result{}, err
+		}
+	}
 	plan, err := NewPlan(d, Options{
 		Brokers: brokers, SourceURL: strings.TrimRight(r.SourceURL, "/"), Topics: r.Topics, Lazy: r.Lazy, NoSecurity: r.NoSecurity,
 	})
 	if err != nil {
 		return Result{}, err
 	}
+	plan.Summary.Warnings = append(plan.Summary.Warnings, laterWarnings...)
 	if tiered := plan.Summary.Tiered; len(tiered) > 0 && r.lacksStore() {
 		return Result{}, fmt.Errorf("storage.url is not set, but the backup has tiered topics (%s). Set storage.url, which may be the "+
 			"URL in --from, or omit those topics with --topics", Abbreviate(tiered))

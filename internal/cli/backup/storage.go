@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -26,6 +25,8 @@ const StorageHelp = `tiered storage commands:
     check                Test every broker's access to the object store.
     status               Show local and remote sizes, upload lag and problems.
     claim                Resume garbage collection after an ownership conflict.
+    adopt                Use a store that lacks the cluster's identity.
+    repair               Find missing and corrupt objects, and repair what has a copy.
     accept-loss          Abandon remote records that can no longer be read.`
 
 // IsStorageCommand reports whether name is one of the subcommands in StorageHelp.
@@ -40,12 +41,19 @@ type storage struct {
 	topic      string
 	yes, json  bool
 
+	dryRun, quick, allowMissing bool
+
 	ctx  context.Context
 	view *inspect.ClusterView
+	// unreachable describes a broker that did not report its partitions, if there is one.
+	unreachable error
 }
 
 // storageTimeout limits an operation, which may wait for several requests to the store.
 const storageTimeout = 5 * time.Minute
+
+// statusTimeout limits a request for a broker's status.
+const statusTimeout = 10 * time.Second
 
 // RunStorage runs the tiered storage subcommand of `brolga storage` that args start with.
 func RunStorage(env *process.Env, args []string) int {
@@ -55,8 +63,8 @@ func RunStorage(env *process.Env, args []string) int {
 }
 
 func (s *storage) commands() []*cobra.Command {
-	check := s.command("check", `Makes every broker write, read, list and delete a test object in its store.
-The exit code is 0 only if all brokers succeed.`, cobra.NoArgs, s.check)
+	check := s.command("check", `Makes every broker write, read, list and delete a test object in its store, and checks that all
+of them share the cluster's store. The exit code is 0 only if all brokers succeed.`, cobra.NoArgs, s.check)
 	check.Flags().BoolVar(&s.json, "json", false, "print each broker's result as JSON")
 	status := s.command("status", `Shows the size and upload lag of each tiered topic, and any problems.
 The exit code is 1 if there is a problem.`, cobra.NoArgs, s.status)
@@ -64,12 +72,24 @@ The exit code is 1 if there is a problem.`, cobra.NoArgs, s.status)
 	status.Flags().BoolVar(&s.json, "json", false, "print each broker's status as JSON")
 	claim := s.command("claim", `Declares this cluster the only user of its directory in the store, so that garbage collection
 resumes. Objects that only a copy of this cluster refers to will be deleted.`, cobra.NoArgs, s.claim)
-	acceptLoss := s.command("accept-loss TOPIC-N", `Finds the remote records of a partition that are missing or corrupt, and moves the log
-start offset past them. This also deletes all earlier records of the partition.`, cobra.ExactArgs(1), s.acceptLoss)
-	for _, cmd := range []*cobra.Command{claim, acceptLoss} {
+	adopt := s.command("adopt", `Makes the store that the brokers see the cluster's store, although it lacks the cluster's identity.
+Use it after the store was lost or was restored from an older copy.`, cobra.NoArgs, s.adopt)
+	adopt.Flags().BoolVar(&s.allowMissing, "allow-missing", false, "adopt the store even if it lacks the cluster's newest objects")
+	repair := s.command("repair [TOPIC-N ...]",
+		`Reads the remote records of the given partitions, or of all tiered ones, and shows a plan for any
+damage. It then rebuilds the partition from intact objects, replicas and backups. It deletes no
+records. The exit code is 1 if damage remains.`, cobra.ArbitraryArgs, s.repair)
+	repair.Flags().StringVar(&s.topic, "topic", "", "examine all partitions of this `topic`")
+	acceptLoss := s.command("accept-loss TOPIC-N", `Repairs a partition, and permanently abandons the remote records of which there is no copy.
+Consumers then skip their offsets. All other records are kept.`, cobra.ExactArgs(1), s.acceptLoss)
+	for _, cmd := range []*cobra.Command{repair, acceptLoss} {
+		cmd.Flags().BoolVar(&s.dryRun, "dry-run", false, "only show the plan")
+		cmd.Flags().BoolVar(&s.quick, "quick", false, "read only the indexes of the objects, and the records on which a consumer has failed")
+	}
+	for _, cmd := range []*cobra.Command{claim, adopt, repair, acceptLoss} {
 		cmd.Flags().BoolVarP(&s.yes, "yes", "y", false, "proceed without asking")
 	}
-	return []*cobra.Command{check, status, claim, acceptLoss}
+	return []*cobra.Command{check, status, claim, adopt, repair, acceptLoss}
 }
 
 func (s *storage) command(use, about string, args cobra.PositionalArgs, run func(args []string) error) *cobra.Command {
@@ -148,8 +168,37 @@ func (c checkedBroker) String() string {
 	return fmt.Sprintf("Broker %d: %s: FAILED: %s", c.Broker, c.URL, c.Error)
 }
 
-func (s *storage) check([]string) error {
+// checkBrokers tests each broker's store, and then whether those that work find an object that the first of them has written.
+func (s *storage) checkBrokers() []brokerResult[adminapi.StorageCheck] {
 	results := callBrokers[adminapi.StorageCheck](s, storageTimeout, adminapi.StorageCheckOperation, nil)
+	var working []*brokerResult[adminapi.StorageCheck]
+	for i, r := range results {
+		if r.err == nil && r.value.Error == "" {
+			working = append(working, &results[i])
+		}
+	}
+	if len(working) < 2 {
+		return results
+	}
+	check := func(r *brokerResult[adminapi.StorageCheck], q adminapi.StorageCheckQuery) {
+		r.value, r.err = callBroker[adminapi.StorageCheck](s.ctx, s.view, r.id, storageTimeout, adminapi.StorageCheckOperation, q)
+	}
+	first := working[0]
+	check(first, adminapi.StorageCheckQuery{Leave: true})
+	if first.err != nil || first.value.Error != "" {
+		return results
+	}
+	var calls sync.WaitGroup
+	for _, r := range working[1:] {
+		calls.Go(func() { check(r, adminapi.StorageCheckQuery{Find: first.value.Probe}) })
+	}
+	calls.Wait()
+	check(first, adminapi.StorageCheckQuery{Remove: first.value.Probe})
+	return results
+}
+
+func (s *storage) check([]string) error {
+	results := s.checkBrokers()
 	failed, urls := 0, map[string]bool{}
 	checked := []checkedBroker{}
 	for _, r := range results {
@@ -186,11 +235,10 @@ func (s *storage) check([]string) error {
 }
 
 func (s *storage) statuses() []brokerResult[adminapi.StorageStatus] {
-	const timeout = 10 * time.Second
 	testing := func(r brokerResult[adminapi.StorageStatus]) bool { return r.value != nil && r.value.Testing }
 	for began := time.Now(); ; {
-		all := callBrokers[adminapi.StorageStatus](s, timeout, adminapi.StorageStatusOperation, adminapi.StorageStatusQuery{Topic: s.topic})
-		if !slices.ContainsFunc(all, testing) || time.Since(began) > timeout/2 || sched.Sleep(s.ctx, 100*time.Millisecond) != nil {
+		all := callBrokers[adminapi.StorageStatus](s, statusTimeout, adminapi.StorageStatusOperation, adminapi.StorageStatusQuery{Topic: s.topic})
+		if !slices.ContainsFunc(all, testing) || time.Since(began) > statusTimeout/2 || sched.Sleep(s.ctx, 100*time.Millisecond) != nil {
 			return all
 		}
 	}
@@ -318,59 +366,4 @@ func (s *storage) claim([]string) error {
 	}
 	s.env.Outln("Claimed the store. Garbage collection resumes with its next run.")
 	return nil
-}
-
-func (s *storage) acceptLoss(args []string) error {
-	cut := strings.LastIndexByte(args[0], '-')
-	number, err := strconv.ParseInt(args[0][cut+1:], 10, 32)
-	if cut < 1 || err != nil {
-		return fmt.Errorf("Invalid partition %q: use TOPIC-N, such as orders-0.", args[0])
-	}
-	req := adminapi.AcceptLoss{Topic: args[0][:cut], Partition: int32(number)}
-	leader, err := s.leaderOf(req.Topic, req.Partition)
-	if err != nil {
-		return err
-	}
-	const timeout = time.Hour // the leader reads the remote log
-	loss, err := callBroker[adminapi.Loss](s.ctx, s.view, leader, timeout, adminapi.StorageAcceptLossOperation, req)
-	if err != nil {
-		return err
-	}
-	if loss.From == loss.To && !loss.Reupload {
-		s.env.Outf("All records of %s are readable. Nothing was changed.\n", args[0])
-		return nil
-	}
-	s.env.Outf("Part of %s cannot be read: %s\n", args[0], loss.Reason)
-	question := "Upload them?"
-	if loss.Reupload {
-		s.env.Outf("The leader still has the records from offset %d on, and will upload them again.\n", loss.To)
-	}
-	if loss.From < loss.To {
-		s.env.Outf("Accepting the loss permanently deletes offsets %d to %d, including those that are still readable.\n", loss.From, loss.To-1)
-		s.env.Outf("A wrong storage.url on broker %d also makes records unreadable. Rule that out with brolga storage check.\n", leader)
-		question = "Delete these records?"
-	}
-	if err := admin.Confirm(s.ctx, s.env, s.yes, question); err != nil {
-		return err
-	}
-	req.ConfirmedOffset, req.Reupload = loss.To, loss.Reupload
-	if _, err := callBroker[adminapi.Loss](s.ctx, s.view, leader, timeout, adminapi.StorageAcceptLossOperation, req); err != nil {
-		return err
-	}
-	s.env.Outf("The log start offset of %s is now %d.\n", args[0], loss.To)
-	return nil
-}
-
-// leaderOf returns the broker that leads a tiered partition.
-func (s *storage) leaderOf(topic string, partition int32) (int32, error) {
-	s.topic = topic
-	var failure error
-	for _, r := range s.statuses() {
-		if r.err != nil {
-			failure = fmt.Errorf("Failed to find the leader of %s-%d. Broker %d: %w", topic, partition, r.id, r.err)
-		} else if slices.ContainsFunc(r.value.Partitions, func(p adminapi.TieredPartition) bool { return p.Partition == partition && p.Leader }) {
-			return r.id, nil
-		}
-	}
-	return 0, cmp.Or(failure, fmt.Errorf("Partition %s-%d does not exist, is not tiered or has no leader.", topic, partition))
 }

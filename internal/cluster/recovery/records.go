@@ -15,6 +15,7 @@ import (
 const (
 	producerIDGap = 1_000_000_000
 	epochGap      = 100_000 // leader epochs and partition epochs
+	generationGap = 100_000 // garbage collection generations
 )
 
 // replay builds the image of a metadata log. It implements quorum.Observer.
@@ -75,6 +76,15 @@ func writeRecovered(image *metadata.Image, lost []int32, add func(value []byte) 
 				return fmt.Errorf("the epoch of partition %d of topic %v is too high for another recovery", r.PartitionId, r.TopicId)
 			}
 			recoverPartition(r, lost, image.ELREnabled())
+		case *wire.StorageRecord:
+			r.Generation += generationGap
+			// Objects that look unreferenced may belong to a topic that only the lost voters knew. Without its ownership tokens, the
+			// cluster deletes nothing until an operator claims the store.
+			r.Tokens = nil
+		case *wire.RemoteLogRecord:
+			if r.StaleGeneration == 0 && !image.Restoring(r.TopicId, r.PartitionId) && !image.Restore().Lazy {
+				r.StaleGeneration = image.Storage().Generation + 1
+			}
 		case *wire.ProducerIdsRecord:
 			continue
 		}

@@ -50,6 +50,10 @@ func (s *survivor) report(w io.Writer) {
 	fmt.Fprintln(w, "\nWhat may be lost")
 	fmt.Fprintf(w, "  - Metadata changes after %s: topics, partitions, reassignments, configurations, ACLs and credentials.\n"+
 		"    Deletions and revoked permissions after that time are undone.\n", since)
+	if !image.Storage().ID.IsZero() {
+		fmt.Fprintln(w, "  - The remote records of topics that were tiered after that time. Other tiered partitions are unavailable until\n"+
+			"    they have found their last uploads in the object store. Nothing there is deleted until you run brolga storage claim.")
+	}
 	if s.stored.Damage != nil {
 		fmt.Fprintf(w, "  - The log is corrupt, so only its intact prefix is used: %v\n", s.stored.Damage)
 	}

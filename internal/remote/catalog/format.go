@@ -328,7 +328,7 @@ func decodeExport(b []byte) (*Descriptor, error) {
 	for t := range image.Topics() {
 		for index := range t.Partitions() {
 			log, ok := image.RemoteLog(t.ID, index)
-			log.Version = 0
+			log.Version, log.StaleGeneration = 0, 0
 			if !ok {
 				log.LastEpoch = -1
 			}

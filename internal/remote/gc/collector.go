@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
@@ -64,6 +65,8 @@ type Collector struct {
 	candidates map[remotelog.Object]candidate
 	backups    index
 
+	retry atomic.Bool
+
 	mu        sync.Mutex
 	committed metadata.Storage // the result of the last Update
 	status    adminapi.Collection
@@ -93,6 +96,14 @@ func (c *Collector) Status() adminapi.Collection {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.status
+}
+
+// Retry makes the next Step start a run if the last one has failed or found damage, and reports whether it does.
+func (c *Collector) Retry() bool {
+	if s := c.Status(); s.Error != "" || len(s.Damaged) > 0 {
+		c.retry.Store(true)
+	}
+	return c.retry.Load()
 }
 
 func (c *Collector) setStatus(change func(*adminapi.Collection)) {
@@ -164,6 +175,10 @@ func (c *Collector) Step(ctx context.Context) time.Duration {
 	}
 	if id.IsZero() {
 		return min(idleDelay, c.renewInterval())
+	}
+	if c.retry.Swap(false) {
+		c.runAt, c.renewAt = time.Time{}, time.Time{}
+		c.retries = 0
 	}
 	err := c.step(ctx)
 	switch {

@@ -11,6 +11,7 @@
 //   - An object is a candidate only if its generation is below G-1, where G is the generation in the image that was
 //     marked. The controller rejects pointers to new objects that old, so an unreachable object never becomes reachable
 //     again. A collector with a stale image, such as a deposed coordinator, is therefore harmless.
+//   - The exception is a repair, so nothing is deleted while a pointer is stale or a manifest has a placeholder.
 //   - Nothing is deleted unless every descriptor and manifest was read. Those of backups are immutable, so a
 //     coordinator reads them only once.
 //   - A published backup is kept whether or not it is registered, so it survives a rollback of the metadata.

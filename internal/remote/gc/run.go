@@ -64,6 +64,12 @@ func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
 	if err := c.checkOwner(ctx); err != nil {
 		return err
 	}
+	for key, p := range image.RemoteLogs() {
+		if p.Stale() {
+			return fmt.Errorf("nothing can be deleted until the leader of %s-%d has searched for the uploads that the quorum recovery "+
+				"has missed", image.TopicByID(key.TopicID).Name, key.Partition)
+		}
+	}
 	exports, published, err := c.listBackups(ctx)
 	if err != nil {
 		return err
@@ -213,7 +219,7 @@ func (c *Collector) report(ctx context.Context, image *metadata.Image, m *marks)
 			names = append(names, name)
 		}
 		if incomplete == nil && m.damaged[i] != nil {
-			incomplete = fmt.Errorf("nothing can be deleted until the manifest of %s is repaired or abandoned: %w", name, m.damaged[i])
+			incomplete = fmt.Errorf("nothing can be deleted until %s is repaired with brolga storage repair: %w", name, m.damaged[i])
 		}
 	}
 	backups, err := c.reportBackups(ctx, m.references, owners)

@@ -3,6 +3,7 @@ package remotelog
 import (
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 	"slices"
 
@@ -121,13 +122,26 @@ func (a access) page(p *page) ([]entry, error) {
 	return m.entries, nil
 }
 
+func (l Log) placeholderError(e *entry) error {
+	if e.ID.IsZero() {
+		return damage(ErrMissing, e.base, e.end)
+	}
+	return damage(fmt.Errorf("a repair found no intact copy of %s: %w", e.Name(l.storageID), ErrMissing), e.base, e.end)
+}
+
 func (a access) footer(e *entry) (*footer, error) {
+	if e.placeholder() {
+		return nil, a.placeholderError(e)
+	}
 	f, err := readSection[*footer](a, e.footer(), footerDecoder(*e))
 	return f, damage(err, e.base, e.end)
 }
 
 // snapshot returns the producer snapshot at the end of a segment. The caller must not modify it.
 func (a access) snapshot(e *entry) ([]byte, error) {
+	if e.placeholder() {
+		return nil, a.placeholderError(e)
+	}
 	if e.snapshotLength == 0 {
 		return commitlog.EmptyProducerSnapshot(), nil
 	}

@@ -42,15 +42,21 @@ func (a access) finalState() (*manifest, *commitlog.ProducerReplay, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	snapshot, err := a.snapshot(m.last())
+	producers, err := a.producersAfter(m.last())
+	return m, producers, err
+}
+
+// producersAfter returns the producer state at the end of a segment.
+func (a access) producersAfter(e *entry) (*commitlog.ProducerReplay, error) {
+	snapshot, err := a.snapshot(e)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	producers, err := commitlog.DetachedReplay(snapshot)
 	if err != nil {
-		return nil, nil, damage(corrupt(err.Error()), m.last().base, m.last().end)
+		return nil, damage(corrupt(err.Error()), e.base, e.end)
 	}
-	return m, producers, nil
+	return producers, nil
 }
 
 // Adopt returns a pointer for the same partition of a new topic, with version 0. The new remote log shares all segments of l,
@@ -86,8 +92,8 @@ func (l Log) Adopt(ctx context.Context, a Adoption) (metadata.RemoteLog, error) 
 		if _, err := b.index(0, p.EndOffset+int64(len(segment))); err != nil {
 			return l.p, err
 		}
-		object := Object{Generation: a.Generation}
-		if object.ID, err = l.s.NewID(); err != nil {
+		object, err := l.s.newObject(m, a.Generation)
+		if err != nil {
 			return l.p, err
 		}
 		m = m.successor(p.StartOffset)

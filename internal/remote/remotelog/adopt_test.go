@@ -106,10 +106,8 @@ func TestAdoptedLogSharesSegmentsAndPages(t *testing.T) {
 		t.Errorf("a pointer to the original's manifest: %v", err)
 	}
 
-	// Reupload continues from a manifest of the original.
-	lost := p.segments()[10]
+	// A repair keeps the segments of the original.
 	p.remove(10)
-	p.pointer, err = p.cold().Reupload(t.Context(), p.src, lost.Base, 0)
-	must(t, err)
+	p.repair(RepairOptions{Local: p.src})
 	p.checkRead(p.cold(), query(3))
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 const (
@@ -30,7 +31,7 @@ func (s *Storage) Check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	name := fmt.Sprintf("%s%x", checkPrefix, id[:])
+	name := checkName(id)
 	if err := s.store.Put(ctx, name, id[:]); err != nil {
 		return advise(err)
 	}
@@ -129,4 +130,30 @@ func (s *Storage) findAnyManifest(ctx context.Context, image *metadata.Image, ke
 			"all brokers: %w", errors.Unwrap(err))
 	}
 	return nil
+}
+
+func checkName(id wire.UUID) string { return fmt.Sprintf("%s%x", checkPrefix, id[:]) }
+
+// LeaveProbe writes an object by which other brokers can tell whether they share this store. Check removes a forgotten one.
+func (s *Storage) LeaveProbe(ctx context.Context) (wire.UUID, error) {
+	id, err := s.NewID()
+	if err == nil {
+		err = s.store.Put(ctx, checkName(id), id[:])
+	}
+	return id, advise(err)
+}
+
+// FindProbe returns an error unless the store has the object of LeaveProbe.
+func (s *Storage) FindProbe(ctx context.Context, id wire.UUID) error {
+	err := s.store.Get(ctx, checkName(id), 0, make([]byte, 1))
+	if errors.Is(err, ErrMissing) {
+		return errors.New("the store is not shared: it lacks an object that another broker has just written; storage.url must lead to " +
+			"the same bucket or shared file system on all brokers")
+	}
+	return advise(err)
+}
+
+// RemoveProbe deletes the object of LeaveProbe.
+func (s *Storage) RemoveProbe(ctx context.Context, id wire.UUID) error {
+	return advise(s.store.Delete(ctx, checkName(id)))
 }

@@ -40,10 +40,12 @@ func (e *DamageError) Unwrap() error { return e.Err }
 
 // damage returns err as a DamageError if it is caused by a missing or corrupt object.
 func damage(err error, from, to int64) error {
-	if errors.Is(err, ErrMissing) || errors.Is(err, ErrCorrupt) {
+	if isDamage(err) {
 		return &DamageError{From: from, To: to, Err: err}
 	}
 	return err
 }
 
 func corrupt(reason string) error { return fmt.Errorf("%w: %s", ErrCorrupt, reason) }
+
+func isDamage(err error) bool { return errors.Is(err, ErrMissing) || errors.Is(err, ErrCorrupt) }

@@ -19,7 +19,7 @@ type Log struct {
 	storageID wire.UUID
 	key       metadata.RemoteLogKey
 	p         metadata.RemoteLog
-	// rewound is set if p was derived from an entry of a verified manifest. Its manifest may then be that of the topic from
+	// rewound is set if p was derived from an object that a repair has found. Its manifest may then be that of the topic from
 	// which this one was restored.
 	rewound bool
 }
@@ -118,6 +118,9 @@ func (l Log) Objects(ctx context.Context, fn func(Object)) error {
 	for e, err := range a.entries(m, 0, nil) {
 		if err != nil {
 			return err
+		}
+		if e.placeholder() {
+			return l.placeholderError(e) // it is unknown which objects a repair will need
 		}
 		fn(e.Object)
 	}

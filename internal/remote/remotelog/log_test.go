@@ -325,8 +325,7 @@ func TestFindDamageAndReupload(t *testing.T) {
 			t.Fatalf("%s: found %v, %v", name, d, err)
 		}
 		before := p.pointer
-		p.pointer, err = p.cold().Reupload(ctx, p.src, d.From, 1)
-		must(t, err)
+		p.repair(RepairOptions{Local: p.src})
 		if before.Manifest = p.pointer.Manifest; before != p.pointer {
 			t.Errorf("%s: the pointer changed from %+v to %+v", name, before, p.pointer)
 		}

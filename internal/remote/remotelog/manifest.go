@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/metadata"
 )
 
 const (
@@ -36,6 +37,9 @@ type entry struct {
 	snapshotLength, footerLength, manifestLength int32 // snapshotLength is 0 if there are no producers
 	uploadedMs                                   int64
 }
+
+// placeholder reports whether the entry stands for offsets that a repair did not find, and whose loss has not been accepted.
+func (e *entry) placeholder() bool { return e.footerLength == 0 }
 
 func (e *entry) snapshot() location {
 	return location{e.Object, e.position + int32(e.bytes), e.snapshotLength}
@@ -73,6 +77,25 @@ func (m *manifest) base() int64 {
 		return m.pages[0].base
 	}
 	return m.entries[0].base
+}
+
+// logStart returns the log start offset at the time of the upload, at which the leader epochs were cut off.
+func (m *manifest) logStart() int64 {
+	firstEnd := m.entries[0].end
+	if len(m.pages) > 0 {
+		firstEnd = m.pages[0].end
+	}
+	if len(m.epochs) == 0 || m.epochs[0].StartOffset >= firstEnd {
+		return m.base()
+	}
+	return max(m.base(), m.epochs[0].StartOffset)
+}
+
+// pointer returns the pointer to a stored manifest, without Bytes and Version.
+func (m *manifest) pointer(at location, start int64) metadata.RemoteLog {
+	end := m.last().end
+	return metadata.RemoteLog{StartOffset: start, EndOffset: end, LastEpoch: m.history().at(end - 1),
+		Manifest: metadata.ManifestLocation{Object: at.ID, Generation: at.Generation, Offset: at.position, Length: at.length}}
 }
 
 func (m *manifest) size() int {

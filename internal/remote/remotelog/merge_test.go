@@ -124,15 +124,13 @@ func TestMergingDoesNotHideCorruption(t *testing.T) {
 	}
 }
 
-func TestReuploadContinuesFromAMergedSegment(t *testing.T) {
+func TestRepairContinuesFromAMergedSegment(t *testing.T) {
 	p := newPartition(t)
 	for range mergeRun + 3 {
 		p.produce(0, 100, 1)
 		p.uploadMerging()
 	}
 	p.remove(1)
-	var err error
-	p.pointer, err = p.cold().Reupload(t.Context(), p.src, mergeRun, 0)
-	must(t, err)
+	p.repair(RepairOptions{Local: p.src})
 	p.checkRead(p.cold(), query(0))
 }

@@ -239,3 +239,14 @@ func (l Log) Damage() *DamageError {
 	}
 	return nil
 }
+
+// NoteDamage replaces the result of Damage by what a repair has found, which may be nil.
+func (l Log) NoteDamage(d *DamageError) {
+	p := &l.s.reads
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	delete(p.damaged, l.key)
+	if d != nil {
+		p.noteDamageLocked(readKey{log: l.key, offset: d.To - 1}, d, l.s.o.Now())
+	}
+}

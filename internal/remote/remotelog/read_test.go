@@ -206,9 +206,7 @@ func TestFailedReadIsRetriedWithNewPointer(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		var err error
-		p.pointer, err = p.cold().Reupload(t.Context(), p.src, 0, 0)
-		must(t, err)
+		p.repair(RepairOptions{Local: p.src})
 		p.checkRead(p.on(s), query(0))
 	})
 }

@@ -19,7 +19,9 @@ func (l Log) StoredSegments(ctx context.Context) iter.Seq2[StoredSegment, error]
 	return func(yield func(StoredSegment, error) bool) {
 		for e, err := range l.access(ctx, fresh).all(0) {
 			s := StoredSegment{log: l}
-			if err == nil {
+			if err == nil && e.placeholder() {
+				err = l.placeholderError(e)
+			} else if err == nil {
 				s.e = *e
 			}
 			if !yield(s, err) {

@@ -78,8 +78,8 @@ func (l Log) upload(ctx context.Context, src Source, to int64, generation int32,
 			return l.p, err
 		}
 	}
-	object := Object{Generation: generation}
-	if object.ID, err = l.s.NewID(); err != nil {
+	object, err := l.s.newObject(m, generation)
+	if err != nil {
 		return l.p, err
 	}
 	snapshot, err := b.finish(m, src.Epochs(), identity{l.key, object.ID}, generation, l.s.o.Now().UnixMilli())
@@ -93,17 +93,14 @@ func (l Log) upload(ctx context.Context, src Source, to int64, generation int32,
 	l.s.buffers.Put(buffer)
 
 	// The next upload needs the manifest and the snapshot.
-	e, p := m.last(), l.p
+	e := m.last()
 	at := e.manifest()
 	l.s.cache.offer(l.itemKey(object, at.position), m, sectionCost(at))
 	if e.snapshotLength > 0 {
 		l.s.cache.offer(l.itemKey(object, e.snapshot().position), snapshot, sectionCost(e.snapshot()))
 	}
-	p.Manifest = metadata.ManifestLocation{Object: object.ID, Generation: generation, Offset: at.position, Length: at.length}
-	p.EndOffset, p.Bytes, p.LastEpoch = e.end, p.Bytes+added, -1
-	if len(m.epochs) > 0 {
-		p.LastEpoch = m.epochs[len(m.epochs)-1].Epoch
-	}
+	p := m.pointer(at, l.p.StartOffset)
+	p.Bytes, p.Version = l.p.Bytes+added, l.p.Version
 	return p, nil
 }
 
@@ -126,41 +123,6 @@ func (a access) resume(src Source) (*manifest, *commitlog.ProducerReplay, error)
 		return nil, nil, damage(corrupt(err.Error()), m.last().base, m.last().end)
 	}
 	return m.successor(a.p.StartOffset), producers, nil
-}
-
-// Reupload replaces the segment that holds the offset from, and all later ones, with new objects. It returns a pointer with
-// the same offsets. src must have all records of those segments. If from is the log start offset, no existing object is
-// read. See Upload for the errors.
-func (l Log) Reupload(ctx context.Context, src Source, from int64, generation int32) (metadata.RemoteLog, error) {
-	original := l.p
-	// Every segment ends with the manifest that was current when it was uploaded.
-	rewound := metadata.RemoteLog{StartOffset: l.p.StartOffset, EndOffset: l.p.StartOffset, LastEpoch: -1, Version: l.p.Version}
-	if from > l.p.StartOffset {
-		for e, err := range l.access(ctx, direct).all(0) {
-			if d, ok := errors.AsType[*DamageError](err); ok && d.From >= from || err == nil && e.end > from {
-				break
-			}
-			if err != nil {
-				return original, err
-			}
-			at := e.manifest()
-			rewound.Manifest = metadata.ManifestLocation{Object: at.ID, Generation: at.Generation, Offset: at.position, Length: at.length}
-			rewound.EndOffset, rewound.Bytes = e.end, rewound.Bytes+e.bytes
-		}
-	}
-	if rewound.EndOffset == original.EndOffset {
-		return original, nil
-	}
-	for l.p, l.rewound = rewound, true; l.p.EndOffset < original.EndOffset; {
-		var err error
-		if l.p, err = l.Upload(ctx, src, original.EndOffset, generation); err != nil {
-			return original, err
-		}
-	}
-	l.s.reads.mu.Lock()
-	defer l.s.reads.mu.Unlock()
-	delete(l.s.reads.damaged, l.key)
-	return l.p, nil
 }
 
 // builder builds the object of a segment.

@@ -1,0 +1,341 @@
+package backup
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/cli/admin"
+)
+
+// tieredPartition is a partition with a remote log, and the state of its replicas on the brokers that have responded.
+type tieredPartition struct {
+	topic     string
+	number    int32
+	leader    int32 // -1 if it has not responded
+	followers map[int32]adminapi.TieredPartition
+}
+
+func (p *tieredPartition) String() string { return fmt.Sprintf("%s-%d", p.topic, p.number) }
+
+// partitionsOf returns the partitions of a tiered topic, in order.
+func (s *storage) partitionsOf(topic string) []*tieredPartition {
+	byNumber := map[int32]*tieredPartition{}
+	q := adminapi.StorageStatusQuery{Topic: topic}
+	for _, r := range callBrokers[adminapi.StorageStatus](s, statusTimeout, adminapi.StorageStatusOperation, q) {
+		if r.err != nil {
+			s.unreachable = fmt.Errorf("Broker %d did not respond: %w", r.id, r.err)
+			continue
+		}
+		for _, replica := range r.value.Partitions {
+			p := cmp.Or(byNumber[replica.Partition], &tieredPartition{topic, replica.Partition, -1, map[int32]adminapi.TieredPartition{}})
+			byNumber[replica.Partition] = p
+			if replica.Leader {
+				p.leader = r.id
+			} else {
+				p.followers[r.id] = replica
+			}
+		}
+	}
+	return slices.SortedFunc(maps.Values(byNumber), func(a, b *tieredPartition) int { return cmp.Compare(a.number, b.number) })
+}
+
+// findPartition returns the partition that is named as TOPIC-N.
+func (s *storage) findPartition(name string) (*tieredPartition, error) {
+	cut := strings.LastIndexByte(name, '-')
+	number, err := strconv.ParseInt(name[cut+1:], 10, 32)
+	if cut < 1 || err != nil {
+		return nil, fmt.Errorf("Invalid partition %q: use TOPIC-N, such as orders-0.", name)
+	}
+	for _, p := range s.partitionsOf(name[:cut]) {
+		if p.number == int32(number) {
+			return p, nil
+		}
+	}
+	return nil, errors.Join(fmt.Errorf("Partition %s does not exist, is not tiered or has no leader.", name), s.unreachable)
+}
+
+// selectPartitions returns the named partitions, those of --topic, or else all that are tiered.
+func (s *storage) selectPartitions(names []string) (all []*tieredPartition, _ error) {
+	for _, name := range names {
+		p, err := s.findPartition(name)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, p)
+	}
+	if s.topic != "" {
+		found := s.partitionsOf(s.topic)
+		if len(found) == 0 {
+			return nil, errors.Join(fmt.Errorf("Topic %s does not exist or is not tiered.", s.topic), s.unreachable)
+		}
+		return append(all, found...), nil
+	} else if len(names) > 0 {
+		return all, nil
+	}
+	topics := map[string]bool{}
+	for _, r := range s.statuses() {
+		if r.err != nil {
+			s.unreachable = fmt.Errorf("Broker %d did not respond: %w", r.id, r.err)
+			continue
+		}
+		for _, t := range r.value.Topics {
+			topics[t.Topic] = true
+		}
+		for _, p := range r.value.Partitions { // includes the failing partitions of restored topics
+			topics[p.Topic] = true
+		}
+	}
+	for _, topic := range slices.Sorted(maps.Keys(topics)) {
+		all = append(all, s.partitionsOf(topic)...)
+	}
+	return all, nil
+}
+
+func (s *storage) repair(names []string) error {
+	partitions, err := s.selectPartitions(names)
+	if err != nil {
+		return err
+	}
+	var failures []error
+	intact := 0
+	for _, p := range partitions {
+		r := &repair{storage: s, p: p}
+		if err := r.examine(); err != nil {
+			failures = append(failures, err)
+		} else if r.plan.Intact() {
+			intact++
+		} else if err := r.repair(); err != nil {
+			failures = append(failures, fmt.Errorf("%v: %w", p, err))
+		}
+		if s.ctx.Err() != nil {
+			return s.ctx.Err()
+		}
+	}
+	if intact > 0 {
+		s.env.Outf("Found no damage in %s.%s\n", adminapi.Count(intact, "partition"), s.quickNote())
+	}
+	if s.unreachable != nil && len(names) == 0 {
+		failures = append(failures, fmt.Errorf("Some partitions may not have been examined. %w", s.unreachable))
+	} else if len(partitions) == 0 {
+		s.env.Outln("No topic is tiered.")
+	}
+	return errors.Join(failures...)
+}
+
+func (s *storage) quickNote() string {
+	if s.quick {
+		return " Because of --quick, the records themselves were not read."
+	}
+	return ""
+}
+
+func (s *storage) acceptLoss(args []string) error {
+	p, err := s.findPartition(args[0])
+	if err != nil {
+		return err
+	}
+	r := &repair{storage: s, p: p}
+	if err := r.examine(); err != nil {
+		return err
+	}
+	switch {
+	case r.plan.Intact() && s.quick:
+		s.env.Outf("Found no damage in %v.%s Nothing was changed.\n", p, s.quickNote())
+		return nil
+	case r.plan.Intact():
+		s.env.Outf("All records of %v are readable. Nothing was changed.\n", p)
+		return nil
+	case len(r.plan.Lost) == 0:
+		return r.repair()
+	}
+	r.printPlan()
+	s.env.Outln("Accepting the loss is permanent. Consumers will skip the lost offsets; all other records are kept.")
+	if s.dryRun {
+		return errors.New("Nothing was changed, because of --dry-run.")
+	}
+	if err := admin.Confirm(s.ctx, s.env, s.yes, "Abandon the lost records?"); err != nil {
+		return err
+	}
+	accepted := r.plan.Lost
+	if err := r.apply(accepted); err != nil {
+		return err
+	}
+	for _, l := range r.plan.Lost {
+		if !slices.ContainsFunc(accepted, func(a adminapi.OffsetRange) bool { return a.From <= l.From && a.To >= l.To }) {
+			return fmt.Errorf("The repair has found more damage, at %v. Run the command again.", l)
+		}
+	}
+	if len(r.plan.Lost) == 0 {
+		s.env.Outf("Repaired %v. No records were lost.\n", p)
+	} else {
+		s.env.Outf("Repaired %v. Abandoned %s.\n", p, formatRanges(r.plan.Lost))
+	}
+	return nil
+}
+
+// repair is the repair of one partition.
+type repair struct {
+	*storage
+	p    *tieredPartition
+	plan *adminapi.RepairPlan
+}
+
+func (r *repair) call(q adminapi.RepairRequest) (err error) {
+	q.Topic, q.Partition = r.p.topic, r.p.number
+	r.plan, err = callBroker[adminapi.RepairPlan](r.ctx, r.view, r.p.leader, adminapi.RepairTimeout, adminapi.StorageRepairOperation, q)
+	return err
+}
+
+func (r *repair) examine() error {
+	if r.p.leader < 0 {
+		return errors.Join(fmt.Errorf("Partition %v has no leader.", r.p), r.unreachable)
+	}
+	var q adminapi.RepairRequest
+	if !r.quick {
+		q.Scrub = []adminapi.OffsetRange{{To: math.MaxInt64}}
+	}
+	if err := r.call(q); err != nil {
+		return fmt.Errorf("Failed to examine %v on broker %d: %w", r.p, r.p.leader, err)
+	}
+	return nil
+}
+
+func (r *repair) repair() error {
+	r.printPlan()
+	if r.dryRun {
+		return errors.New("The partition needs a repair. Nothing was changed, because of --dry-run.")
+	}
+	if len(r.plan.Found)+len(r.plan.Rebuilt)+len(r.followerCopies()) > 0 {
+		if err := admin.Confirm(r.ctx, r.env, r.yes, "Repair the partition? No records are deleted."); err != nil {
+			return err
+		}
+		if err := r.apply(nil); err != nil {
+			return err
+		}
+	}
+	if len(r.plan.Lost) > 0 {
+		return fmt.Errorf("There is no copy of %s, so consumers still stop at the damage. Restore the objects and repair again, or "+
+			"abandon those records with: brolga storage accept-loss %v", formatRanges(r.plan.Lost), r.p)
+	}
+	r.env.Outf("Repaired %v. No records were lost.\n", r.p)
+	return nil
+}
+
+// followerCopy is a range of offsets that only a follower may have.
+type followerCopy struct {
+	broker int32
+	adminapi.OffsetRange
+}
+
+func (r *repair) followerCopies() (copies []followerCopy) {
+	for _, id := range slices.Sorted(maps.Keys(r.p.followers)) {
+		f := r.p.followers[id]
+		for _, l := range r.plan.Lost {
+			if from, to := max(l.From, f.LocalStartOffset), min(l.To, f.EndOffset); from < to {
+				copies = append(copies, followerCopy{id, adminapi.OffsetRange{From: from, To: to}})
+			}
+		}
+	}
+	return copies
+}
+
+func (r *repair) apply(accept []adminapi.OffsetRange) error {
+	q := adminapi.RepairRequest{Apply: true, Scrub: r.plan.Damaged, Accept: accept}
+	for _, c := range r.followerCopies() {
+		args := adminapi.CopyReplica{Topic: r.p.topic, Partition: r.p.number, OffsetRange: c.OffsetRange}
+		copied, err := callBroker[adminapi.ReplicaCopy](r.ctx, r.view, c.broker, adminapi.RepairTimeout, adminapi.StorageCopyOperation, args)
+		if err != nil {
+			return fmt.Errorf("Nothing was changed, because broker %d failed to upload %v: %w", c.broker, c.OffsetRange, err)
+		}
+		q.Copies = append(q.Copies, *copied)
+	}
+	return r.call(q)
+}
+
+func (r *repair) printPlan() {
+	plan, out := r.plan, r.env.Outf
+	out("%v: %s\n", r.p, cmp.Or(plan.Reason, "the store has uploads that are missing from the metadata"))
+	for _, step := range []struct {
+		text   string
+		ranges []adminapi.OffsetRange
+	}{
+		{"Link intact objects:", plan.Found}, {"Upload again:       ", plan.Rebuilt}, {"Lost:               ", plan.Lost},
+	} {
+		if len(step.ranges) > 0 {
+			out("  %s %s\n", step.text, formatRanges(step.ranges))
+		}
+	}
+	for _, c := range r.followerCopies() {
+		out("  The follower on broker %d still has %v. They are recovered unless its log has diverged.\n", c.broker, c.OffsetRange)
+	}
+	for _, t := range plan.Aborted {
+		out("  The outcome of the transaction of producer %d from offset %d is lost. Accepting the loss aborts it.\n",
+			t.ProducerID, t.FirstOffset)
+	}
+	if plan.Forked {
+		out("  Warning: a copy of this cluster has uploaded other records at the same offsets. Neither version is used.\n")
+	}
+	if len(plan.Unconfirmed) > 0 {
+		out("  Warning: the objects of %s were identified by their leader epochs only. If a copy of this cluster has used\n"+
+			"  the same store, the newest of them may be the copy's.\n", formatRanges(plan.Unconfirmed))
+	}
+	if len(plan.Lost) > 0 && r.unreachable != nil {
+		out("  Warning: a broker that is down may still have the lost records. %v\n", r.unreachable)
+	}
+}
+
+func formatRanges(ranges []adminapi.OffsetRange) string {
+	texts := make([]string, len(ranges))
+	for i, r := range ranges {
+		texts[i] = r.String()
+	}
+	return strings.Join(texts, ", ")
+}
+
+func (s *storage) adopt([]string) error {
+	results := callBrokers[adminapi.StoreContents](s, adminapi.RepairTimeout, adminapi.StorageAdoptOperation, adminapi.AdoptStore{})
+	var current, others []brokerResult[adminapi.StoreContents]
+	for _, r := range results {
+		switch {
+		case slices.Contains(s.view.Fenced, r.id):
+		case r.err != nil:
+			return fmt.Errorf("Nothing was changed. Broker %d: %w", r.id, r.err)
+		case r.value.Current:
+			current = append(current, r)
+		default:
+			others = append(others, r)
+		}
+	}
+	if len(others) == 0 {
+		s.env.Outln("The brokers already use the cluster's store. Nothing was changed.")
+		return nil
+	} else if len(current) > 0 {
+		return fmt.Errorf("Nothing was changed, because broker %d still sees the cluster's store at %s, and broker %d does not. "+
+			"Give all brokers the same store first.", current[0].id, current[0].value.URL, others[0].id)
+	}
+	best := slices.MinFunc(others, func(a, b brokerResult[adminapi.StoreContents]) int { return a.value.Missing - b.value.Missing })
+	c := best.value
+	s.env.Outf("On broker %d, %s has the newest objects of %d of the cluster's %d tiered partitions and backups.\n",
+		best.id, c.URL, c.Expected-c.Missing, c.Expected)
+	if c.Missing > 0 && !s.allowMissing {
+		return errors.New("Nothing was changed, because objects are missing. Mount the store, correct storage.url or finish copying it. " +
+			"Only if the objects are permanently lost, add --allow-missing.")
+	}
+	if err := admin.Confirm(s.ctx, s.env, s.yes, "Use this store from now on?"); err != nil {
+		return err
+	}
+	q := adminapi.AdoptStore{Apply: true, AllowedMissing: c.Missing}
+	_, err := callBroker[adminapi.StoreContents](s.ctx, s.view, best.id, adminapi.RepairTimeout, adminapi.StorageAdoptOperation, q)
+	if err != nil {
+		return err
+	}
+	s.env.Outln("Adopted the store. Check its contents with brolga storage repair and brolga backup verify.")
+	return nil
+}
