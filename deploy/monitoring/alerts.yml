@@ -112,7 +112,7 @@ groups:
         labels: {severity: critical, finding: remote_data_lost}
         annotations:
           summary: "{{ $labels.instance }} has found missing or corrupt remote data"
-          description: "Restore the objects, or abandon their records with brolga storage accept-loss."
+          description: "Run brolga storage repair, which shows what can be recovered."
           runbook: "docs/operate/runbook.md#brolgaremotedatalost"
 
       - alert: BrolgaStorageUnavailable
