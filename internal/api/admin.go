@@ -7,6 +7,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/txn"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -37,6 +38,10 @@ func adminOperations() map[string]adminHandler {
 		adminapi.BalanceStartOperation:     adminOperation(servedByController, auth.Alter, (*API).balanceStart),
 		adminapi.BalanceCancelOperation:    adminOperation(servedByController, auth.Alter, (*API).balanceCancel),
 		adminapi.BalanceThrottleOperation:  adminOperation(servedByController, auth.Alter, (*API).balanceThrottle),
+		adminapi.SchemaStatusOperation:     topicOperation(servedLocally, auth.Describe, (*API).schemaStatus),
+		adminapi.SchemaReserveOperation:    topicOperation(servedByController, auth.Write, (*API).schemaReserve),
+		adminapi.SchemaRecordOperation:     topicOperation(servedByController, auth.Write, (*API).schemaRecord),
+		adminapi.SchemaCheckpointOperation: topicOperation(servedByController, auth.Write, (*API).schemaCheckpoint),
 		txn.SettledOperation:               adminOperation(servedLocally, auth.ClusterAction, (*API).settledTransactions),
 	}
 }
@@ -45,14 +50,32 @@ func adminOperations() map[string]adminHandler {
 type adminHandler struct {
 	servedBy   nodeRole
 	permission auth.Operation
-	function   interface {
+	// onTopic is set if function checks the permission instead, on the topic in its arguments.
+	onTopic  bool
+	function interface {
 		call(a *API, c *Call, arguments []byte) (any, error)
 	}
 }
 
 // adminOperation infers the types of a function's documents.
 func adminOperation[A, R any](servedBy nodeRole, permission auth.Operation, f adminFunc[A, R]) adminHandler {
-	return adminHandler{servedBy, permission, f}
+	return adminHandler{servedBy: servedBy, permission: permission, function: f}
+}
+
+// topicOperation is like adminOperation, but requires the permission on the topic in the arguments.
+func topicOperation[A interface{ TopicName() string }, R any](servedBy nodeRole, op auth.Operation, f adminFunc[A, R]) adminHandler {
+	h := adminOperation(servedBy, op, func(a *API, c *Call, arguments A) (none R, _ error) {
+		topic := arguments.TopicName()
+		if metadata.InvalidTopicNameReason(topic) != "" {
+			return none, wire.Errorf(wire.InvalidTopicException, "Invalid topic name.")
+		}
+		if !a.checkTopicAccess(c, op, topic) {
+			return none, wire.Errorf(wire.TopicAuthorizationFailed, "%s needs the %s permission on topic %s.", c.principal(), op, topic)
+		}
+		return f(a, c, arguments)
+	})
+	h.onTopic = true
+	return h
 }
 
 // adminFunc implements an operation on documents. The client receives the text of an error, with the wire.ErrorCode that it wraps.
@@ -69,10 +92,11 @@ func (f adminFunc[A, R]) call(a *API, c *Call, text []byte) (any, error) {
 // authorizeAdmin checks the operation's permission. An unknown operation requires DESCRIBE on the cluster.
 func authorizeAdmin(a *API, c *Call, req *wire.AdminRequest) (*wire.DocumentResponse, func(*wire.DocumentResponse)) {
 	op := auth.Describe
-	if h, ok := a.adminOperations[req.Operation]; ok {
+	h, ok := a.adminOperations[req.Operation]
+	if ok {
 		op = h.permission
 	}
-	if a.checkClusterAccess(c, op) {
+	if h.onTopic || a.checkClusterAccess(c, op) {
 		return nil, nil
 	}
 	message := fmt.Sprintf("%s needs the %s permission on the cluster.", c.principal(), op)

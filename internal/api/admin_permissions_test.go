@@ -53,6 +53,25 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 			expect(wire.InvalidRequest, "Invalid arguments")
 		})
 	}
+	for operation, permission := range map[string]auth.Operation{
+		adminapi.SchemaStatusOperation: auth.Describe, adminapi.SchemaReserveOperation: auth.Write,
+		adminapi.SchemaRecordOperation: auth.Write, adminapi.SchemaCheckpointOperation: auth.Write,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			const topic = 2
+			b := newDataBroker(t)
+			b.api.Authorizer, b.api.Balancer = &auth.Authorizer{}, echoBalancer{}
+			b.apply(allow(1, topic, "granted", permission), allow(2, topic, "readable", auth.Read))
+			for name, denied := range map[string]bool{"granted": false, "other": true, "readable": permission == auth.Write} {
+				var resp wire.DocumentResponse
+				b.client().roundTrip(&wire.AdminRequest{Operation: operation, Arguments: fmt.Appendf(nil, `{"topic":%q}`, name)}, 0, &resp)
+				if (resp.ErrorCode == wire.TopicAuthorizationFailed) != denied || resp.ErrorCode == wire.ClusterAuthorizationFailed {
+					t.Errorf("%s on %s: got %v", operation, name, resp.ErrorCode)
+				}
+			}
+		})
+		delete(untested, operation)
+	}
 	for operation := range untested {
 		t.Errorf("the permission of %s is not tested", operation)
 	}

@@ -40,7 +40,7 @@ func ConfigOf(e *config.Effective) Config {
 
 // excludes reports whether the records of a topic are left out of backups.
 func (c *Config) excludes(topic string) bool {
-	if metadata.InternalTopic(topic) || topic == "_schemas" {
+	if metadata.InternalTopic(topic) || topic == metadata.SchemasTopic {
 		return false
 	}
 	return slices.ContainsFunc(c.Exclude, func(pattern string) bool {

@@ -40,11 +40,12 @@ func (f *apiError) codeOf() wire.ErrorCode {
 	return code
 }
 
-// requestError wraps a shard error, which fails the whole request, with the corresponding error code.
+// requestError wraps a shard error, which fails the whole request, with the corresponding error code. A *wire.Error is a
+// decision's own rejection, and already has one.
 func requestError(err error) error {
-	switch {
-	case err == nil:
-		return nil
+	switch _, rejected := errors.AsType[*wire.Error](err); {
+	case err == nil, rejected:
+		return err
 	case errors.Is(err, shard.ErrUnknownOutcome):
 		// The records may still be committed, so return a retriable error.
 		return fmt.Errorf("%w: %w", wire.RequestTimedOut, err)

@@ -29,6 +29,7 @@ func (m *machine) submitRestore() {
 		d.add(&wire.AbortTransactionRecord{})
 	}
 	level := d.bootstrap()
+	d.skipLostSchemaIDs()
 	for i, r := range d.records {
 		if s, ok := r.(*wire.StorageRecord); ok && s.StorageId.IsZero() {
 			state := *s

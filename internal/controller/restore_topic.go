@@ -107,6 +107,7 @@ func (d *decision) createRestoredTopic(broker int32, r TopicRestore) (TopicResto
 		d.add(new(l.Record(metadata.RemoteLogKey{TopicID: r.TopicID, Partition: int32(i)})))
 	}
 	d.add(&wire.RestoredTopicRecord{TopicId: r.TopicID})
+	d.restoreSchemaTopic(&r)
 	d.caller = caller
 	return TopicRestored{replicas}, nil
 }

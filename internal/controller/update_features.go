@@ -107,8 +107,13 @@ func (d *decision) updateFeature(u *wire.UpdateFeaturesRequestFeatureUpdateKey, 
 		}
 	case u.Feature == metadata.BrolgaVersion && u.MaxVersionLevel < current:
 		return invalid("Can't downgrade the version of this feature.")
-	case u.Feature == metadata.BrolgaVersion && current < metadata.PrivateSearchesLevel:
-		d.moveSearches()
+	case u.Feature == metadata.BrolgaVersion:
+		if current < metadata.PrivateSearchesLevel {
+			d.moveSearches()
+		}
+		if current < metadata.RepairLevel && u.MaxVersionLevel >= metadata.RepairLevel {
+			d.noteSchemasTopic()
+		}
 		if f := d.tooLarge(); f != nil {
 			return f
 		}

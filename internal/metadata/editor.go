@@ -75,6 +75,10 @@ func (e *Editor) apply(r wire.Record) error {
 		e.setConfig(r)
 	case *wire.FeatureLevelRecord:
 		return e.setFeature(r)
+	case *wire.SchemaIdsRecord:
+		e.addSchemaIDs(r)
+	case *wire.SchemaTopicRecord:
+		e.setSchemaTopic(r)
 	case *wire.ProducerIdsRecord:
 		return e.setProducerIDs(r)
 	case *wire.RemoteLogRecord:

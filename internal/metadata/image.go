@@ -26,6 +26,7 @@ type Image struct {
 	scram        tree[ScramKey, *ScramCredential]
 	tokens       tree[string, *DelegationToken]
 	producerIDs  ProducerIDs
+	schemas      schemaIDs
 	remoteLogs   tree[RemoteLogKey, *RemoteLog]
 	storage      Storage
 	backups      tree[wire.UUID, *Backup]
@@ -56,6 +57,7 @@ func Empty() *Image {
 		aclIndex:     new(auth.Index),
 		scram:        newTree[ScramKey, *ScramCredential](compareScramKeys),
 		tokens:       newTree[string, *DelegationToken](strings.Compare),
+		schemas:      newSchemaIDs(),
 		producerIDs:  ProducerIDs{Broker: -1, BrokerEpoch: -1},
 		remoteLogs:   newTree[RemoteLogKey, *RemoteLog](compareRemoteLogKeys),
 	}

@@ -51,6 +51,10 @@ func newPrivateRecord(recordType int16) Record {
 		return new(RestoreRecord)
 	case 10007:
 		return new(RestoredTopicRecord)
+	case 10012:
+		return new(SchemaIdsRecord)
+	case 10013:
+		return new(SchemaTopicRecord)
 	}
 	return nil
 }
@@ -1273,6 +1277,189 @@ func (m *RestoredTopicRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = jsonNumbers(dst, m.TopicId[:], false)
 	dst = jsonKey(dst, "finished")
 	dst = strconv.AppendBool(dst, m.Finished)
+	return append(dst, '}')
+}
+
+// SchemaIdsRecord is the record of type 10012 in the metadata log (version 0, flexible from version 0).
+// It sets the ID counter of a schema registry's context, and adds IDs. Without Topic, it sets the cluster's Skipped.
+type SchemaIdsRecord struct {
+	Topic   string
+	Context string
+	Highest int32
+	Skipped int64
+	Ids     []SchemaFingerprint
+}
+
+// RecordType implements Record.
+func (*SchemaIdsRecord) RecordType() int16 { return 10012 }
+
+// RecordVersions implements Record.
+func (*SchemaIdsRecord) RecordVersions() (lowest, highest int16) { return 0, 0 }
+
+// SetDefaults implements Message.
+func (m *SchemaIdsRecord) SetDefaults() {
+	m.Topic = ""
+	m.Context = ""
+	m.Highest = 0
+	m.Skipped = 0
+	m.Ids = m.Ids[:0]
+}
+
+// Decode implements Message.
+func (m *SchemaIdsRecord) Decode(r *Reader, version int16) {
+	m.SetDefaults()
+	m.Topic = r.string(true)
+	m.Context = r.string(true)
+	m.Highest = r.Int32()
+	m.Skipped = r.Int64()
+	for n := r.arrayLength(true, false, 21); len(m.Ids) < n && r.err == nil; {
+		m.Ids = extend(m.Ids, n)
+		m.Ids[len(m.Ids)-1].decode(r, version)
+	}
+	r.skipTags()
+}
+
+// Append implements Message.
+func (m *SchemaIdsRecord) Append(dst []byte, version int16) []byte {
+	dst = appendString(dst, m.Topic, true)
+	dst = appendString(dst, m.Context, true)
+	dst = AppendInt32(dst, m.Highest)
+	dst = AppendInt64(dst, m.Skipped)
+	dst = appendLength(dst, len(m.Ids), false, true)
+	for i := range m.Ids {
+		dst = m.Ids[i].append(dst, version)
+	}
+	dst = append(dst, 0)
+	return dst
+}
+
+// AppendJSON appends the message as Kafka's tools print it.
+func (m *SchemaIdsRecord) AppendJSON(dst []byte, version int16) []byte {
+	dst = append(dst, '{')
+	dst = jsonKey(dst, "topic")
+	dst = jsonString(dst, m.Topic)
+	dst = jsonKey(dst, "context")
+	dst = jsonString(dst, m.Context)
+	dst = jsonKey(dst, "highest")
+	dst = strconv.AppendInt(dst, int64(m.Highest), 10)
+	dst = jsonKey(dst, "skipped")
+	dst = strconv.AppendInt(dst, int64(m.Skipped), 10)
+	dst = jsonKey(dst, "ids")
+	dst = jsonArray(dst, false, len(m.Ids), func(dst []byte, i int) []byte { return m.Ids[i].appendJSON(dst, version) })
+	return append(dst, '}')
+}
+
+// SchemaFingerprint is a nested struct of SchemaIdsRecord.
+type SchemaFingerprint struct {
+	Id          int32
+	Fingerprint UUID
+}
+
+// SetDefaults sets every field to its default value.
+func (m *SchemaFingerprint) SetDefaults() {
+	m.Id = 0
+	m.Fingerprint = ZeroUUID
+}
+
+func (m *SchemaFingerprint) decode(r *Reader, version int16) {
+	m.SetDefaults()
+	m.Id = r.Int32()
+	m.Fingerprint = r.UUID()
+	r.skipTags()
+}
+
+func (m *SchemaFingerprint) append(dst []byte, version int16) []byte {
+	dst = AppendInt32(dst, m.Id)
+	dst = AppendUUID(dst, m.Fingerprint)
+	dst = append(dst, 0)
+	return dst
+}
+
+func (m *SchemaFingerprint) appendJSON(dst []byte, version int16) []byte {
+	dst = append(dst, '{')
+	dst = jsonKey(dst, "id")
+	dst = strconv.AppendInt(dst, int64(m.Id), 10)
+	dst = jsonKey(dst, "fingerprint")
+	dst = jsonString(dst, m.Fingerprint.String())
+	return append(dst, '}')
+}
+
+// SchemaTopicRecord is the record of type 10013 in the metadata log (version 0, flexible from version 0).
+// It describes the records that a schema registry's topic is known to have had.
+type SchemaTopicRecord struct {
+	Topic   string
+	TopicId UUID
+	// The epoch in which EndOffset was observed.
+	LeaderEpoch int32
+	StartOffset int64
+	// The IDs in the records below it are reserved.
+	EndOffset int64
+	// Records were lost, and nobody has accepted that.
+	Truncated bool
+	// The topic predates reservations, and its IDs are not known yet.
+	Unread bool
+}
+
+// RecordType implements Record.
+func (*SchemaTopicRecord) RecordType() int16 { return 10013 }
+
+// RecordVersions implements Record.
+func (*SchemaTopicRecord) RecordVersions() (lowest, highest int16) { return 0, 0 }
+
+// SetDefaults implements Message.
+func (m *SchemaTopicRecord) SetDefaults() {
+	m.Topic = ""
+	m.TopicId = ZeroUUID
+	m.LeaderEpoch = 0
+	m.StartOffset = 0
+	m.EndOffset = 0
+	m.Truncated = false
+	m.Unread = false
+}
+
+// Decode implements Message.
+func (m *SchemaTopicRecord) Decode(r *Reader, version int16) {
+	m.SetDefaults()
+	m.Topic = r.string(true)
+	m.TopicId = r.UUID()
+	m.LeaderEpoch = r.Int32()
+	m.StartOffset = r.Int64()
+	m.EndOffset = r.Int64()
+	m.Truncated = r.Bool()
+	m.Unread = r.Bool()
+	r.skipTags()
+}
+
+// Append implements Message.
+func (m *SchemaTopicRecord) Append(dst []byte, version int16) []byte {
+	dst = appendString(dst, m.Topic, true)
+	dst = AppendUUID(dst, m.TopicId)
+	dst = AppendInt32(dst, m.LeaderEpoch)
+	dst = AppendInt64(dst, m.StartOffset)
+	dst = AppendInt64(dst, m.EndOffset)
+	dst = AppendBool(dst, m.Truncated)
+	dst = AppendBool(dst, m.Unread)
+	dst = append(dst, 0)
+	return dst
+}
+
+// AppendJSON appends the message as Kafka's tools print it.
+func (m *SchemaTopicRecord) AppendJSON(dst []byte, version int16) []byte {
+	dst = append(dst, '{')
+	dst = jsonKey(dst, "topic")
+	dst = jsonString(dst, m.Topic)
+	dst = jsonKey(dst, "topicId")
+	dst = jsonString(dst, m.TopicId.String())
+	dst = jsonKey(dst, "leaderEpoch")
+	dst = strconv.AppendInt(dst, int64(m.LeaderEpoch), 10)
+	dst = jsonKey(dst, "startOffset")
+	dst = strconv.AppendInt(dst, int64(m.StartOffset), 10)
+	dst = jsonKey(dst, "endOffset")
+	dst = strconv.AppendInt(dst, int64(m.EndOffset), 10)
+	dst = jsonKey(dst, "truncated")
+	dst = strconv.AppendBool(dst, m.Truncated)
+	dst = jsonKey(dst, "unread")
+	dst = strconv.AppendBool(dst, m.Unread)
 	return append(dst, '}')
 }
 

@@ -24,6 +24,8 @@ var allPrivateMessages = []messageInfo{
 	{"ReportLogEndsResponse", "response", 10010, 0, 0, 0, func() Message { return new(ReportLogEndsResponse) }},
 	{"RestoreRecord", "metadata", 10006, 0, 0, 0, func() Message { return new(RestoreRecord) }},
 	{"RestoredTopicRecord", "metadata", 10007, 0, 0, 0, func() Message { return new(RestoredTopicRecord) }},
+	{"SchemaIdsRecord", "metadata", 10012, 0, 0, 0, func() Message { return new(SchemaIdsRecord) }},
+	{"SchemaTopicRecord", "metadata", 10013, 0, 0, 0, func() Message { return new(SchemaTopicRecord) }},
 	{"StorageRecord", "metadata", 10002, 0, 0, 0, func() Message { return new(StorageRecord) }},
 	{"UpdateRemoteLogsRequest", "request", 10040, 0, 0, 0, func() Message { return new(UpdateRemoteLogsRequest) }},
 	{"UpdateRemoteLogsResponse", "response", 10040, 0, 0, 0, func() Message { return new(UpdateRemoteLogsResponse) }},
@@ -50,6 +52,8 @@ func FuzzReportLogEndsRequest(f *testing.F)     { fuzzMessage(f, "ReportLogEndsR
 func FuzzReportLogEndsResponse(f *testing.F)    { fuzzMessage(f, "ReportLogEndsResponse") }
 func FuzzRestoreRecord(f *testing.F)            { fuzzMessage(f, "RestoreRecord") }
 func FuzzRestoredTopicRecord(f *testing.F)      { fuzzMessage(f, "RestoredTopicRecord") }
+func FuzzSchemaIdsRecord(f *testing.F)          { fuzzMessage(f, "SchemaIdsRecord") }
+func FuzzSchemaTopicRecord(f *testing.F)        { fuzzMessage(f, "SchemaTopicRecord") }
 func FuzzStorageRecord(f *testing.F)            { fuzzMessage(f, "StorageRecord") }
 func FuzzUpdateRemoteLogsRequest(f *testing.F)  { fuzzMessage(f, "UpdateRemoteLogsRequest") }
 func FuzzUpdateRemoteLogsResponse(f *testing.F) { fuzzMessage(f, "UpdateRemoteLogsResponse") }

@@ -57,6 +57,8 @@ func goldenMessages() []Message {
 			BackupId: UUID{1}, BackupTimeMs: 2, SourceUrl: "file:///x", SourceId: UUID{3}, SourceGeneration: 4, HoldId: UUID{5}, LeaderEpoch: 6,
 			Lazy: true, FirstProducerId: 7, PlanId: UUID{8},
 		},
+		&SchemaIdsRecord{Topic: "t", Context: ".", Highest: 1, Skipped: 2, Ids: []SchemaFingerprint{{Id: 3, Fingerprint: UUID{4}}}},
+		&SchemaTopicRecord{Topic: "t", TopicId: UUID{1}, LeaderEpoch: 2, StartOffset: 3, EndOffset: 4, Truncated: true, Unread: true},
 		&RestoredTopicRecord{TopicId: UUID{1}, Finished: true},
 	}
 }

@@ -19,9 +19,7 @@ import (
 const (
 	// producerIDJump exceeds the number of producer IDs that the source can have allocated after the backup.
 	producerIDJump = 1 << 32
-	// schemasTopic is the topic of the schema registry.
-	schemasTopic = "_schemas"
-	minISRKey    = "min.insync.replicas"
+	minISRKey      = "min.insync.replicas"
 )
 
 // Options selects what is restored, and to which brokers.
@@ -94,6 +92,7 @@ func NewPlan(d *catalog.Descriptor, o Options) (*Plan, error) {
 	}
 	p.addConfigs()
 	p.addPrincipals()
+	p.addSchemaIDs()
 	p.add(&wire.ProducerIdsRecord{BrokerId: -1, BrokerEpoch: -1, NextProducerId: p.state.FirstProducerId})
 	// The controller fills in the storage ID. It accepts new objects of the previous generation too.
 	p.add(&wire.StorageRecord{Generation: p.state.SourceGeneration + 2, Version: 1})
@@ -153,7 +152,7 @@ func (p *planner) addTopics() error {
 	for t := range p.from.Image.Topics() {
 		selected := p.Topics == nil || p.Topics.MatchString(t.Name)
 		matched = matched || selected
-		if !selected && !metadata.InternalTopic(t.Name) && t.Name != schemasTopic {
+		if !selected && !metadata.InternalTopic(t.Name) && t.Name != metadata.SchemasTopic {
 			continue
 		}
 		if err := p.addTopic(t); err != nil {
@@ -286,6 +285,24 @@ func (p *planner) addPrincipals() {
 		}
 	}
 	p.Summary.Users = len(users)
+}
+
+// addSchemaIDs adds the reservations of the schema registries.
+func (p *planner) addSchemaIDs() {
+	image := p.from.Image
+	if image.BrolgaLevel() < metadata.RepairLevel {
+		return
+	}
+	for r := range image.SchemaRecords() {
+		if t, ok := r.(*wire.SchemaTopicRecord); ok {
+			// The metadata may be slightly newer than the records. Only an empty topic, as in a metadata export, counts as a loss.
+			t.EndOffset = min(t.EndOffset, 1)
+		}
+		p.add(r)
+	}
+	if image.SkippedSchemaIDs() == 0 {
+		p.add(&wire.SchemaIdsRecord{}) // the controller adds the gap to this record
+	}
 }
 
 func (p *planner) addWarnings() {

@@ -62,7 +62,7 @@ func testBackup(t testing.TB, more ...wire.Record) *catalog.Descriptor {
 	for id := int32(1); id <= 3; id++ {
 		records = append(records, &wire.RegisterBrokerRecord{BrokerId: id})
 	}
-	for i, name := range []string{"orders", "payments", metadata.OffsetsTopic, schemasTopic} {
+	for i, name := range []string{"orders", "payments", metadata.OffsetsTopic, metadata.SchemasTopic} {
 		id := wire.UUID{byte(i + 1)}
 		records = append(records, &wire.TopicRecord{Name: name, TopicId: id})
 		for p := range int32(15) {

@@ -105,7 +105,7 @@ func (h Host) recover(serverArgs []string, dryRun, confirmed bool) (err error) {
 	if err != nil {
 		return fmt.Errorf("Failed to back up the metadata log, so nothing was changed: %w", err)
 	}
-	if err := s.recover(); err != nil {
+	if err := s.recover(h.Now()); err != nil {
 		return fmt.Errorf("The recovery failed; the old metadata log is in %s. Fix the cause and run the command again: %w", backup, err)
 	}
 	s.reportNextSteps(h.Stdout, backup)

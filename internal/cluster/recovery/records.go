@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/quorum"
@@ -61,8 +62,8 @@ func (r *replay) Batch(b quorum.Batch) error {
 func (*replay) Failed(error) {}
 
 // writeRecovered calls add with each record of the recovered metadata. The replicas on the brokers in lost are treated
-// as lost.
-func writeRecovered(image *metadata.Image, lost []int32, add func(value []byte) error) error {
+// as lost. age is the time since the last change of the image.
+func writeRecovered(image *metadata.Image, lost []int32, age time.Duration, add func(value []byte) error) error {
 	level := image.Feature(metadata.MetadataVersion)
 	write := func(r wire.Record) error {
 		return add(wire.AppendMetadataRecord(nil, r, metadata.RecordVersion(r, level)))
@@ -89,6 +90,11 @@ func writeRecovered(image *metadata.Image, lost []int32, add func(value []byte) 
 			continue
 		}
 		if err := write(r); err != nil {
+			return err
+		}
+	}
+	if image.BrolgaLevel() >= metadata.RepairLevel {
+		if err := write(&wire.SchemaIdsRecord{Skipped: image.SkippedSchemaIDs() + metadata.SchemaIDGap(age)}); err != nil {
 			return err
 		}
 	}

@@ -195,7 +195,11 @@ func (s *survivor) vacancies() []quorum.Member {
 }
 
 // recover replaces the metadata log.
-func (s *survivor) recover() error {
+func (s *survivor) recover(now time.Time) error {
+	var age time.Duration
+	if s.replay.timestampMs > 0 {
+		age = now.Sub(time.UnixMilli(s.replay.timestampMs))
+	}
 	self := quorum.Member{NodeID: s.cfg.NodeID(), DirectoryID: wire.UUID(s.meta.DirectoryID)}
 	for _, m := range slices.Concat(s.members, bootstrap.ConfiguredVoters(s.cfg)) { // the configuration comes last and takes precedence
 		if m.NodeID == self.NodeID {
@@ -204,7 +208,9 @@ func (s *survivor) recover() error {
 	}
 	_, err := quorum.Recover(s.fs, s.dir, quorum.Recovery{
 		Old: s.stored, Self: self, Vacant: s.vacancies(), Dynamic: s.dynamic,
-		Records: func(add func(value []byte) error) error { return writeRecovered(s.replay.image, s.lostBrokers(), add) },
+		Records: func(add func(value []byte) error) error {
+			return writeRecovered(s.replay.image, s.lostBrokers(), age, add)
+		},
 	})
 	return err
 }

@@ -1,0 +1,29 @@
+package api
+
+import (
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/metadata"
+)
+
+// The Admin operations of schema registries. The logic is in controller/schema_ids.go.
+
+func (a *API) schemaStatus(_ *Call, q adminapi.SchemaTopic) (adminapi.SchemaStatus, error) {
+	image := a.Image()
+	known, _ := image.SchemaTopic(q.Topic)
+	return adminapi.SchemaStatus{
+		Reserves: image.BrolgaLevel() >= metadata.RepairLevel, Floor: image.SchemaIDFloor(),
+		TopicID: known.TopicId, EndOffset: known.EndOffset, Loss: image.SchemaLoss(q.Topic),
+	}, nil
+}
+
+func (a *API) schemaReserve(c *Call, q adminapi.SchemaReservation) (adminapi.SchemaReserved, error) {
+	return a.controller(c).ReserveSchemaID(q)
+}
+
+func (a *API) schemaRecord(c *Call, q adminapi.SchemaIDs) (struct{}, error) {
+	return a.controller(c).RecordSchemaIDs(q)
+}
+
+func (a *API) schemaCheckpoint(c *Call, q adminapi.SchemaCheckpoint) (struct{}, error) {
+	return a.controller(c).CheckpointSchemas(q)
+}
