@@ -56,6 +56,7 @@ func (c *call) resend(in view.Resend) (view.Produced, error) {
 			Timestamp: c.s.now(), Partition: k.choosePartition(to, in.Partition, r.Key)})
 	}
 	result := view.Produced{Done: view.Done{DryRun: c.dryRun, Command: resendCommand(k, t.Name, to.Name, in.Messages[0])}}
+	result.Warnings = schemasWarning(altersSchemas, to.Name)
 	if c.dryRun {
 		result.Message = fmt.Sprintf("%s will be produced to %s.", wording.Count(len(records), "record"), to.Name)
 		for _, r := range records {
@@ -91,7 +92,7 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 	if in.PerSecond > 0 {
 		j.limiter = ratelimit.New(time.Now, float64(in.PerSecond), 0)
 	}
-	end := view.CopyEnd{Done: view.Done{DryRun: c.dryRun}}
+	end := view.CopyEnd{Done: view.Done{DryRun: c.dryRun, Warnings: schemasWarning(altersSchemas, to.Name)}}
 	if p.selectsAll() { // Kafka's tools cannot express the other selections
 		end.Command = copyCommand(p.k, p.topic.Name, to.Name)
 	}
@@ -104,7 +105,7 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 	if err := j.run(s); err != nil {
 		return j.explainStop(err)
 	}
-	end.Warnings = s.warnings()
+	end.Warnings = append(end.Warnings, s.warnings()...)
 	end.Progress, end.Written = s.progress, j.written
 	end.Message = fmt.Sprintf("%s copied from %s to %s.", wording.Count(int(j.written), "record"), p.topic.Name, to.Name)
 	c.logChange(p.k, view.Event{Topic: to.Name, Sentence: end.Message})

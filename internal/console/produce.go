@@ -35,6 +35,7 @@ func (c *call) produce(in view.Produce) (view.Produced, error) {
 		return view.Produced{}, err
 	}
 	result := view.Produced{Done: view.Done{DryRun: c.dryRun, Command: produceCommand(k, t.Name, in, records)}}
+	result.Warnings = schemasWarning(altersSchemas, t.Name)
 	if len(encoder.encoders) > 0 {
 		result.Command = encoder.command(t.Name, in)
 	}

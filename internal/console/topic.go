@@ -138,6 +138,7 @@ func (c *call) changeTopicConfigs(in view.ConfigChange) (view.Done, error) {
 	}
 	done := view.Done{Command: k.alterConfigsCommand(in, "--entity-type", "topics", "--entity-name", t.Name).String(), DryRun: c.dryRun,
 		Message: fmt.Sprintf("%s of %s will be changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), t.Name)}
+	done.Warnings = schemasWarning(risksSchemas, t.Name)
 	if !c.dryRun {
 		done.Message = fmt.Sprintf("%s of %s changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), t.Name)
 		c.logChange(k, view.Event{Topic: t.Name, Sentence: done.Message})
@@ -171,6 +172,7 @@ func (c *call) addPartitions(in view.AddPartitions) (view.Done, error) {
 	done := view.Done{Command: k.command("kafka-topics", "--alter", "--topic", t.Name, "--partitions", strconv.Itoa(in.Total)).String(),
 		DryRun: c.dryRun, Message: fmt.Sprintf("Topic %s will have %s.", t.Name, wording.Count(in.Total, "partition")),
 		Warnings: []string{"Keys may map to different partitions after this change. Existing records are not moved."}}
+	done.Warnings = append(schemasWarning(splitsSchemas, t.Name), done.Warnings...)
 	if !c.dryRun {
 		done.Message = fmt.Sprintf("Topic %s now has %s.", t.Name, wording.Count(in.Total, "partition"))
 		c.logObservedChange(k, history.PartitionsAdded, done.Message, t.Name)
@@ -195,6 +197,7 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 	if in.Unclean {
 		how, word = kadm.ElectLiveReplica, "unclean"
 		result.Warnings = append(result.Warnings, "Records that exist only on the offline replicas will be permanently lost.")
+		result.Warnings = append(result.Warnings, schemasWarning(losesSchemas, t.Name)...)
 	}
 	line := k.command("kafka-leader-election", "--election-type", word, "--topic", t.Name)
 	if len(partitions) == 1 {

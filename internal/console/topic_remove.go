@@ -43,6 +43,7 @@ func (c *call) deleteTopic() (view.Done, error) {
 	}
 	done := view.Done{Command: k.command("kafka-topics", "--delete", "--topic", topicPattern(t.Name)).String(), DryRun: c.dryRun,
 		Message: fmt.Sprintf("Topic %s was deleted.", t.Name)}
+	done.Warnings = schemasWarning(losesSchemas, t.Name)
 	if t.IsInternal() {
 		done.Warnings = append(done.Warnings, "This is an internal topic that stores committed offsets or transaction state.")
 	}
@@ -91,18 +92,19 @@ func (c *call) bulkTopics(in view.BulkTopics) (view.BulkResult, error) {
 	result.DryRun = c.dryRun
 	failed := 0
 	for _, name := range in.Topics {
-		line, err := c.bulkOne(k, in, name)
+		done, err := c.bulkOne(k, in, name)
+		result.Warnings = append(result.Warnings, done.Warnings...)
 		item := view.ItemResult{Name: name, OK: err == nil}
 		if err != nil {
 			failed++
 			_, p := c.explainError(err)
 			item.Problem = p.Message
 		}
-		if line != "" {
+		if done.Command != "" {
 			if result.Command != "" {
 				result.Command += "\n"
 			}
-			result.Command += line
+			result.Command += done.Command
 		}
 		result.Results = append(result.Results, item)
 	}
@@ -111,7 +113,7 @@ func (c *call) bulkTopics(in view.BulkTopics) (view.BulkResult, error) {
 	return result, nil
 }
 
-func (c *call) bulkOne(k *cluster, in view.BulkTopics, name string) (string, error) {
+func (c *call) bulkOne(k *cluster, in view.BulkTopics, name string) (view.Done, error) {
 	one := *c
 	one.pathValue = func(v string) string {
 		if v == "topic" {
@@ -121,10 +123,9 @@ func (c *call) bulkOne(k *cluster, in view.BulkTopics, name string) (string, err
 	}
 	if in.Action == view.ActionPurge {
 		done, err := one.purgeTopic()
-		return done.Command, err
+		return done.Done, err
 	}
-	done, err := one.changeTopicConfigs(view.ConfigChange{Set: in.Set, Unset: in.Unset})
-	return done.Command, err
+	return one.changeTopicConfigs(view.ConfigChange{Set: in.Set, Unset: in.Unset})
 }
 
 // deleteRecords advances the log start offsets of a topic's partitions.
@@ -141,6 +142,7 @@ func (c *call) deleteRecords(in view.DeleteRecords) (view.DeletedRecords, error)
 		return view.DeletedRecords{}, err
 	}
 	result := view.DeletedRecords{Done: view.Done{DryRun: c.dryRun, Command: deleteRecordsCommand(k, t.Name, targets)}}
+	result.Warnings = schemasWarning(losesSchemas, t.Name)
 	var responses kadm.DeleteRecordsResponses
 	if !c.dryRun {
 		offsets := kadm.Offsets{}

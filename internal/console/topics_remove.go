@@ -51,6 +51,7 @@ func (c *call) deleteTopics(k *cluster, topics []string) (view.BulkResult, error
 	result := view.BulkResult{
 		Done: view.Done{DryRun: c.dryRun, Command: k.command("kafka-topics", "--delete", "--topic", topicPattern(names...)).String()},
 	}
+	result.Warnings = schemasWarning(losesSchemas, there...)
 	if internal > 0 && c.dryRun {
 		result.Warnings = append(result.Warnings,
 			fmt.Sprintf("The selection includes %s used internally for committed offsets or transaction "+
