@@ -97,6 +97,15 @@ groups:
           description: "Its groups or transactions are unavailable. Run brolga doctor for the cause."
           runbook: "docs/operate/runbook.md#brolgacoordinatorfailed"
 
+      - alert: BrolgaSchemasLost
+        expr: brolga_health_finding{finding="schemas_lost"} > 0
+        for: 1m
+        labels: {severity: critical, finding: schemas_lost}
+        annotations:
+          summary: "{{ $labels.instance }} reports that the schema registry has lost schemas"
+          description: "The topic _schemas was deleted or has lost records. Run brolga schema export before you restart any broker."
+          runbook: "docs/operate/runbook.md#brolgaschemaslost"
+
       - alert: BrolgaLostRecordsKept
         expr: brolga_health_finding{finding="lost_records"} > 0
         for: 1m

@@ -41,7 +41,7 @@ func Evaluate(o Observations) Report {
 	dirs, _ := use(e, "log directories", o.LogDirs, LogDirOffline, DiskFull, DiskLow)
 	stores, _ := use(e, "object stores", o.ObjectStores, RemoteDataLost, StorageUnavailable, UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy)
-	replicas, _ := use(e, "replicas", o.Replicas, ReplicaCorrupt, CoordinatorFailed, LostRecords)
+	replicas, _ := use(e, "replicas", o.Replicas, ReplicaCorrupt, CoordinatorFailed, LostRecords, SchemasLost)
 	certificates, _ := use(e, "certificates", o.Certificates, CertificateExpired, CertificateExpiring)
 	groups, _ := use(e, "consumer groups", o.Groups, GroupStalled, LagGrowing)
 	blocked, _ := use(e, "transactions", o.Blocked, GroupBlocked)
@@ -62,6 +62,7 @@ func Evaluate(o Observations) Report {
 		e.checkPartitions(partitions.Degraded)
 		e.checkLogDirs(dirs)
 		e.checkReplicas(replicas)
+		e.checkSchemas(replicas)
 		e.checkObjectStores(stores, dirs)
 		e.checkBackups(stores)
 		e.checkRestores(stores)

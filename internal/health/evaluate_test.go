@@ -118,6 +118,7 @@ var faults = []struct {
 		o.ObjectStores.Value[0].Restore.Error, o.ObjectStores.Value[0].Stalled = "denied", []PartitionProblem{{"t-0", "denied"}}
 	}, "The restore is failing on broker 1.", "Broker 1: denied."},
 	{replicaProblem(ReplicaCorrupt), "Records are missing or corrupt on broker 2.", "t-0 on broker 2: detail"},
+	{replicaProblem(SchemasLost), "The schema registry has lost schemas.", "cannot be decoded: detail"},
 	{replicaProblem(CoordinatorFailed), "A coordinator has failed to load on broker 2.", "t-0 on broker 2: detail"},
 	{replicaProblem(LostRecords), "Copies of removed records are kept on broker 2.", "t-0 on broker 2: detail"},
 	{func(o *Observations) { o.Groups.Value[0].Growing = true }, "Group g is falling behind.", "commits"},

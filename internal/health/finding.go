@@ -25,6 +25,7 @@ const (
 	UnderMinISR         Name = "under_min_isr"
 	ReplicaCorrupt      Name = "replica_corrupt"
 	CoordinatorFailed   Name = "coordinator_failed"
+	SchemasLost         Name = "schemas_lost"
 	LostRecords         Name = "lost_records"
 	RemoteDataLost      Name = "remote_data_lost"
 	StorageUnavailable  Name = "storage_unavailable"
@@ -53,7 +54,7 @@ const (
 func Names() []Name {
 	return []Name{
 		ClusterUnreachable, CertificateExpired, BrokerDown, NoQuorum, BrokerIsolated, BrokerUnreachable, LogDirOffline, DiskFull,
-		OfflinePartitions, UnderMinISR, ReplicaCorrupt, CoordinatorFailed, RemoteDataLost, StorageUnavailable,
+		OfflinePartitions, UnderMinISR, ReplicaCorrupt, CoordinatorFailed, SchemasLost, RemoteDataLost, StorageUnavailable,
 		ControllerDown, BrokerFenced, UnderReplicated, LostRecords, DiskLow, UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy, CertificateExpiring,
 		GroupBlocked, GroupStalled, LagGrowing, ConnectorFailed, ConnectUnreachable,

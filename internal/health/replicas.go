@@ -7,7 +7,7 @@ import (
 
 // ReplicaProblem is a problem that a broker has with one of its replicas.
 type ReplicaProblem struct {
-	// Name is CoordinatorFailed, ReplicaCorrupt or LostRecords.
+	// Name is CoordinatorFailed, ReplicaCorrupt, LostRecords or SchemasLost. Every broker reports the last one.
 	Name      Name   `json:"name"`
 	Broker    int32  `json:"broker"`
 	Partition string `json:"partition"` // TOPIC-N
@@ -41,4 +41,15 @@ func (e *evaluation) checkReplicas(problems []ReplicaProblem) {
 			e.add(f)
 		}
 	}
+}
+
+func (e *evaluation) checkSchemas(problems []ReplicaProblem) {
+	i := slices.IndexFunc(problems, func(p ReplicaProblem) bool { return p.Name == SchemasLost })
+	if i < 0 {
+		return
+	}
+	e.add(Finding{Name: SchemasLost, Count: 1, Summary: "the schema registry has lost schemas",
+		Cause: "Records that use the lost schemas cannot be decoded: " + problems[i].Detail + ".",
+		Remedy: "Before you restart a registry, save the schemas in its memory with brolga schema export. Then restore the topic with " +
+			"brolga restore topic, or accept the loss with brolga schema take-over, and import them. See docs/use/schema-registry.md."})
 }

@@ -103,6 +103,12 @@ func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
 			add(health.LostRecords, p, fmt.Sprintf("%s and %d more in that directory", files[0], len(files)-1))
 		}
 	})
+	if loss := n.Image().SchemaLoss(metadata.SchemasTopic); loss != "" {
+		status.Problems = append(status.Problems, health.ReplicaProblem{
+			Name: health.SchemasLost, Broker: n.cfg.NodeID(), Partition: metadata.SchemasTopic + "-0",
+			Detail: "topic " + metadata.SchemasTopic + " " + loss,
+		})
+	}
 	slices.SortStableFunc(status.Problems, func(a, b health.ReplicaProblem) int { return strings.Compare(a.Partition, b.Partition) })
 	return status
 }

@@ -261,7 +261,12 @@ func TestAlertsForConnectAndSchemas(t *testing.T) {
 	state.Store("FAILED")
 	s.firesWithin(2*time.Minute, "KafkaConnectorFailed", "BrolgaSchemaRegistryReadOnly")
 	connect.Close()
-	s.firesWithin(2*time.Minute, "KafkaConnectUnreachable")
+	s.brolga("configs --alter --topic _schemas --add-config cleanup.policy=compact")
+	resp, err = http.Post(s.Node(1).Get("schema.registry.listener")+"/brolga/take-over", "application/json", nil)
+	s.must(err)
+	resp.Body.Close()
+	s.brolga("topics --delete --topic _schemas")
+	s.firesWithin(2*time.Minute, "KafkaConnectUnreachable", "BrolgaSchemasLost")
 }
 
 func TestAlertsForGroups(t *testing.T) {

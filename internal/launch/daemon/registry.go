@@ -77,7 +77,7 @@ func (n *instance) serveRegistry() error {
 	}
 	n.registry = s
 	n.Metrics().SchemaRegistry.Set(s.Counts)
-	if n.Image().TopicByName(registry.Topic) != nil {
+	if _, existed := n.Image().SchemaTopic(registry.Topic); existed || n.Image().TopicByName(registry.Topic) != nil {
 		s.Preload()
 	}
 	if n.registryURL, err = s.Listen(address); errors.Is(err, web.ErrListen) {

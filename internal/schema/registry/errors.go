@@ -84,6 +84,9 @@ func toAPIError(err error) *apiError {
 	if e, ok := errors.AsType[topiclog.ReadOnlyError](err); ok {
 		return &apiError{codeNotPermitted, e.Error()}
 	}
+	if e, ok := errors.AsType[topiclog.RefusedError](err); ok {
+		return &apiError{codeNotPermitted, e.Error()}
+	}
 	switch {
 	case errors.Is(err, kerr.MessageTooLarge), errors.Is(err, kerr.RecordListTooLarge):
 		return &apiError{codeTooLarge, "The change is larger than the topic's max.message.bytes: " + err.Error()}

@@ -67,6 +67,11 @@ func (k *cluster) registry(changes ...func(*registry.Options)) *instance {
 	return &instance{Server: s, t: k.t}
 }
 
+// asOnKafka hides the Admin API from a registry, so that it cannot reserve IDs.
+func asOnKafka(o *registry.Options) {
+	o.Client = append(o.Client, kgo.SoftwareNameAndVersion("test", "1"))
+}
+
 // do sends a request such as "GET /subjects".
 func (r *instance) do(request, body string) (status int, response string) {
 	method, path, _ := strings.Cut(request, " ")

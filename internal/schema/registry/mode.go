@@ -168,11 +168,18 @@ type Status struct {
 	ReadOnly bool  `json:"readOnly"`
 	// Reason explains why the registry is read-only, and how to fix that.
 	Reason string `json:"reason,omitempty"`
+	// ReservesIDs is set if IDs are reserved in the cluster metadata, so that they outlive the topic.
+	ReservesIDs bool `json:"reservesIds"`
+	// Loss says how the topic has lost schemas, such as "has been deleted", until it is restored or taken over.
+	Loss string `json:"loss,omitempty"`
 }
 
 func (c *call) status() Status {
 	s := c.log.Status()
-	return Status{Topic: c.o.Topic, Exists: s.Exists, Offset: s.Offset, ReadOnly: s.ReadOnly != "", Reason: s.ReadOnly}
+	return Status{
+		Topic: c.o.Topic, Exists: s.Exists, Offset: s.Offset, ReadOnly: s.ReadOnly != "", Reason: s.ReadOnly,
+		ReservesIDs: s.Reserves, Loss: s.Loss,
+	}
 }
 
 func (c *call) getStatus() (any, error) {

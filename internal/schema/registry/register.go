@@ -2,7 +2,6 @@ package registry
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -308,6 +307,10 @@ func (c *call) add(req *schemaRequest, k *candidate) (records store.Records, num
 	if len(all) > 0 {
 		number = all[len(all)-1].Number + 1
 	}
+	// If a version was lost, giving its number to another schema would change the meaning of those that reference it.
+	for !importing && len(c.store.Referrers(&store.Version{Subject: k.subject, Number: number})) > 0 {
+		number++
+	}
 	id := req.ID
 	switch {
 	case importing && id <= 0:
@@ -325,15 +328,19 @@ func (c *call) add(req *schemaRequest, k *candidate) (records store.Records, num
 		if req.Version != 0 || k.content.Metadata.Property(versionProperty) != "" {
 			k.content.Metadata = k.content.Metadata.WithProperty(versionProperty, strconv.Itoa(int(number)))
 		}
-		if err = c.checkCompatible(k, filterDeleted(all, false)); err == nil {
-			id, err = c.assignID(k)
-		}
+		err = c.checkCompatible(k, filterDeleted(all, false))
 	}
 	if err != nil {
 		return nil, 0, err
 	}
 	if number < 1 {
 		return nil, 0, fail(codeNotPermitted, "Subject %s has used up its version numbers.", k.subject)
+	}
+	if err := c.checkSize(c.store.Register(k.subject, number, id, k.content)); err != nil {
+		return nil, 0, err
+	}
+	if id, err = c.assignID(req, k); err != nil {
+		return nil, 0, err
 	}
 	records = c.store.Register(k.subject, number, id, k.content)
 	for _, v := range all {
@@ -342,22 +349,7 @@ func (c *call) add(req *schemaRequest, k *candidate) (records store.Records, num
 			records = append(records, c.store.Remove(v)...)
 		}
 	}
-	return records, number, c.checkSize(records)
-}
-
-// assignID returns the ID that the candidate already has in its context, or else the next one.
-func (c *call) assignID(k *candidate) (int32, error) {
-	context := store.ContextOf(k.subject)
-	for _, id := range c.store.IDs(context, k.content.GUID()) {
-		if others := c.store.ByID(context, id); len(others) > 0 && others[0].Content().Equal(&k.content) {
-			return id, nil
-		}
-	}
-	highest := c.store.MaxID(context)
-	if highest == math.MaxInt32 {
-		return 0, fail(codeNotPermitted, "Context %s has used up its schema IDs.", context)
-	}
-	return highest + 1, nil
+	return records, number, nil
 }
 
 // checkImport returns an error if importing the candidate would change the meaning of an ID or a version.

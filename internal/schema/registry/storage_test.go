@@ -116,7 +116,7 @@ func TestIDsAreAssignedOnlyAfterReadingTheTopic(t *testing.T) {
 	t.Parallel()
 	k := startCluster(t)
 	for i := 1; i <= 5; i++ {
-		k.registry().register(fmt.Sprint("s", i), avro(fmt.Sprint("f", i)), 1, i)
+		k.registry(asOnKafka).register(fmt.Sprint("s", i), avro(fmt.Sprint("f", i)), 1, i)
 	}
 }
 
@@ -139,7 +139,7 @@ func TestConcurrentWritersNeverShareAnIDOrAVersion(t *testing.T) {
 	var mu sync.Mutex
 	acknowledged := map[[2]int]string{}
 	for n := range nodes {
-		r := k.registry()
+		r := k.registry(asOnKafka)
 		writers.Go(func() {
 			for i := range each {
 				text := record(fmt.Sprintf("f%d_%d?", n, i))
@@ -185,7 +185,7 @@ func (c heldConn) Write(b []byte) (int, error) {
 func (k *cluster) whileHeld(meanwhile func(), register func(*instance)) {
 	hold := heldConn{armed: new(atomic.Bool), held: make(chan struct{}), release: make(chan struct{})}
 	hold.armed.Store(true)
-	paused := k.registry(func(o *registry.Options) {
+	paused := k.registry(asOnKafka, func(o *registry.Options) {
 		o.Client = append(o.Client, kgo.Dialer(func(ctx context.Context, network, address string) (nc net.Conn, err error) {
 			c := hold
 			c.Conn, err = new(net.Dialer).DialContext(ctx, network, address)
@@ -203,7 +203,7 @@ func (k *cluster) whileHeld(meanwhile func(), register func(*instance)) {
 func TestAPausedWriterIsFenced(t *testing.T) {
 	t.Parallel()
 	k := startCluster(t)
-	active, next := k.registry(), 1
+	active, next := k.registry(asOnKafka), 1
 	add := func() {
 		active.register("s", avro(fmt.Sprint("f", next, "?")), next, next)
 		next++
@@ -249,7 +249,7 @@ func TestADeletedIDIsNotReusedAfterCompactionAndRestart(t *testing.T) {
 		r.has("PUT /config", `{"compatibility":"FULL"}`)
 		return !slices.ContainsFunc(k.records(), func(r *kgo.Record) bool { return string(r.Key) == schemaKey("gone", 1) })
 	})
-	restarted := k.registry()
+	restarted := k.registry(asOnKafka)
 	restarted.register("new", avro("c"), 1, 3)
 	restarted.has("PUT /mode/i", `{"mode":"IMPORT"}`)
 	restarted.fails("POST /subjects/i/versions", body(record("d"), `"id":2`), 42205)

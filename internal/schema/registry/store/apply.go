@@ -73,6 +73,7 @@ func (s *Store) apply(r *kgo.Record, d *decoded) error {
 		v, err := d.version, d.versionErr
 		c := s.context(ContextOf(k.subject))
 		c.maxID = max(c.maxID, v.ID) // even if the rest is unreadable
+		c.changedAt, v.offset = r.Offset, r.Offset
 		if err == nil {
 			v.Timestamp = r.Timestamp.UnixMilli()
 			s.put(v)
@@ -105,6 +106,7 @@ func (s *Store) apply(r *kgo.Record, d *decoded) error {
 			c := s.context(k.subject)
 			c.retired[k.number], _ = ParseGUID(value.Get("guid").Str)
 			c.maxID = max(c.maxID, k.number)
+			c.changedAt = r.Offset
 		}
 	}
 	return nil

@@ -136,7 +136,8 @@ type Version struct {
 	// Digests caches hashes of the parsed schema for the caller.
 	Digests *atomic.Pointer[Digests]
 
-	raw string // the record's value, with any fields that are not known here; Literal is a part of it
+	offset int64
+	raw    string // the record's value, with any fields that are not known here; Literal is a part of it
 }
 
 // Digests are the SHA-256 hashes of a schema's canonical and normalized text.

@@ -49,6 +49,8 @@ type context struct {
 	byGUID  map[GUID][]int32
 	retired map[int32]GUID // IDs without versions; the GUID is zero if it is not known
 	maxID   int32
+	// changedAt is the offset of the last record that has an ID.
+	changedAt int64
 }
 
 // New returns an empty store.

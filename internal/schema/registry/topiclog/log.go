@@ -6,11 +6,12 @@
 // A write is based on everything before it: its producer ID and epoch are derived from the offset up to which the writer
 // has read, so the partition leader accepts one write per offset and fences all others. See
 // docs/decisions/0008-schema-registry-fencing.md. Nothing is written to a topic that this package did not create, or
-// that another program has written to, until TakeOver.
+// that another program has written to, until TakeOver. On a brolga cluster, a schema ID is reserved in the cluster metadata
+// before it is written.
 //
 // # Concurrency
 //
-// All methods are safe for concurrent use. The StateMachine is called by one goroutine at a time. There are no
+// All methods are safe for concurrent use. The StateMachine is changed by one goroutine at a time. There are no
 // connections before the first call, and no goroutine while the topic does not exist.
 package topiclog
 
@@ -18,6 +19,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -26,7 +28,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // StateMachine is the state that the records of the topic build up.
@@ -35,6 +39,10 @@ type StateMachine interface {
 	Apply(records []*kgo.Record)
 	// Reset empties the state before the topic is read again, after it was recreated or truncated.
 	Reset()
+	// HasID reports whether a context has or had an ID.
+	HasID(context string, id int32) bool
+	// IDsSince returns the IDs in the records from an offset on, without Topic.
+	IDsSince(offset int64) iter.Seq[adminapi.SchemaIDs]
 }
 
 // Options configure a Log.
@@ -57,7 +65,7 @@ const (
 	// remoteWait is the maximum wait of other fetch requests, for records that the broker must download first.
 	remoteWait = 500 * time.Millisecond
 	// watchWait is the maximum wait of the fetch request that watches for new records.
-	watchWait = 15 * time.Second
+	watchWait = 5 * time.Second
 	// The pause after a failed attempt doubles from minBackoff to maxBackoff.
 	minBackoff = 20 * time.Millisecond
 	maxBackoff = time.Second
@@ -78,6 +86,12 @@ type Log struct {
 	started  atomic.Uint64
 	finished uint64
 	loaded   atomic.Bool
+	// deciding, guarded by writing, is the view that the write in progress is based on.
+	deciding view
+	// reserved, guarded by writing, is the new ID that the write in progress has reserved, if its ID is not 0.
+	reserved adminapi.SchemaReservation
+	// settled wakes keepCheckpoint.
+	settled chan struct{}
 
 	mu       sync.Mutex
 	client   *kgo.Client
@@ -99,6 +113,14 @@ type view struct {
 	// topic by asking for it, which must not discard the last copy of the schemas.
 	orphaned bool
 	settings settings
+	// start is the log start offset. trimmed is set if it has passed records that were applied, so that the state has schemas
+	// that the topic lacks.
+	start   int64
+	trimmed bool
+	// claimedAt is the offset of an ownership record that was applied since start was last read, or 0.
+	claimedAt int64
+	cluster   adminapi.SchemaStatus
+	settled   adminapi.SchemaLog // as of the last time that the end was reached
 }
 
 // semaphore is a mutex whose Lock can be canceled.
@@ -118,6 +140,7 @@ func (s semaphore) unlock() { <-s }
 // New returns a Log. It does not connect to the cluster.
 func New(o Options, machine StateMachine) *Log {
 	l := &Log{o: o, machine: machine, reading: make(semaphore, 1), writing: make(semaphore, 1), view: view{epoch: -1}}
+	l.settled = make(chan struct{}, 1)
 	l.ctx, l.stop = context.WithCancel(context.Background())
 	return l
 }
@@ -164,6 +187,7 @@ func (l *Log) connect() (client *kgo.Client, err error) {
 
 func (l *Log) newClient() (*kgo.Client, error) {
 	opts := []kgo.Opt{kgo.ClientID("brolga-schema-registry"), kgo.RequestRetries(0), kgo.DisableClientMetrics()}
+	opts = append(opts, adminapi.ClientOptions()...)
 	return kgo.NewClient(append(opts, l.o.Client...)...)
 }
 
@@ -223,6 +247,12 @@ func (l *Log) retry(ctx context.Context, attempt func() error) error {
 
 // isPermanent reports whether repeating a request is pointless. Network errors and timeouts are not permanent.
 func isPermanent(err error) bool {
+	if code, ok := errors.AsType[wire.ErrorCode](err); ok {
+		if code == wire.UnknownTopicOrPartition { // from the controller, whose metadata is never behind
+			return true
+		}
+		err = kerr.ErrorForCode(int16(code))
+	}
 	var code *kerr.Error
 	return errors.Is(err, errClosed) || errors.As(err, &code) && !code.Retriable
 }
@@ -235,12 +265,18 @@ type Status struct {
 	Offset int64
 	// ReadOnly explains why writes are rejected and how to fix that. It is empty if they are accepted.
 	ReadOnly string
+	// Reserves is set if IDs are reserved in the cluster metadata. Loss is adminapi.SchemaStatus.Loss.
+	Reserves bool
+	Loss     string
 }
 
 // Status returns the status without sending a request.
 func (l *Log) Status() Status {
 	v := l.snapshot()
-	return Status{ClusterID: v.clusterID, Exists: v.exists, Offset: v.position, ReadOnly: v.readOnly(l.o.Topic)}
+	return Status{
+		ClusterID: v.clusterID, Exists: v.exists, Offset: v.position, ReadOnly: v.readOnly(l.o.Topic),
+		Reserves: v.cluster.Reserves, Loss: v.cluster.Loss,
+	}
 }
 
 // readOnly returns the reason why the topic must not be written to, or "".
@@ -249,7 +285,13 @@ func (v *view) readOnly(topic string) string {
 	switch unfit := v.unfit(topic); {
 	case v.orphaned, !v.exists && v.position > 0:
 		return "topic " + topic + " has been deleted, and its schemas exist only in this process's memory. Save them with `brolga schema " +
-			"export` before restarting, then " + takeOver + " to start a new topic, and import them"
+			"export` before restarting. Then restore the topic from a backup or " + takeOver + " to start a new one, and import them"
+	case v.trimmed:
+		return "records of topic " + topic + " have been deleted, and their schemas exist only in this process's memory. Save them with " +
+			"`brolga schema export` before restarting, then " + takeOver + ", and import them"
+	case v.cluster.Loss != "" && !v.owned && !v.wasOwned:
+		return "topic " + topic + " " + v.cluster.Loss + ". Restore it with `brolga restore topic`, or " + takeOver +
+			" to continue without the lost schemas"
 	case unfit != "":
 		return unfit
 	case !v.exists, v.owned, v.position == 0 && v.settings.createdHere:

@@ -13,8 +13,11 @@ import (
 	"github.com/brolga-io/brolga/internal/sched"
 )
 
-// latestOffset is the timestamp with which ListOffsets returns the high watermark.
-const latestOffset = -1
+// The timestamps with which ListOffsets returns the high watermark and the log start offset.
+const (
+	latestOffset   = -1
+	earliestOffset = -2
+)
 
 var (
 	errReloading  = errors.New("the topic must be read again")
@@ -38,7 +41,7 @@ func (l *Log) readToEnd(ctx context.Context) error {
 	}
 	l.startWatcher()
 	// Unlike Fetch, ListOffsets fails while a new leader's high watermark is behind that of its predecessor (KIP-207).
-	end, err := l.endOffset(ctx, client, &v)
+	end, err := l.listOffset(ctx, client, &v.location, latestOffset)
 	if err != nil {
 		return err
 	}
@@ -61,6 +64,10 @@ func (l *Log) readToEnd(ctx context.Context) error {
 			return err
 		}
 	}
+	if v.claimedAt > 0 { // a take-over may have accepted a loss that this node has not noticed yet
+		return errReloading
+	}
+	l.settle()
 	return nil
 }
 
@@ -87,6 +94,10 @@ func (l *Log) readNext(ctx context.Context, client *kgo.Client, v *view) error {
 			l.observeLocked(r)
 		}
 		v.position = fetched.Next
+		// Markers, such as the one that ends a restored log, are not returned, and may have a later epoch than the last record.
+		if n := len(fetched.Records); n == 0 || fetched.Records[n-1].Offset+1 < fetched.Next {
+			v.epoch = -1
+		}
 	})
 	return nil
 }
@@ -101,13 +112,14 @@ func (l *Log) reset(why string) {
 		v.owned = false
 		v.wasOwned = false
 		v.orphaned = false
+		v.trimmed = false
 	})
 	l.machine.Reset()
 }
 
-func (l *Log) endOffset(ctx context.Context, client *kgo.Client, v *view) (int64, error) {
+func (l *Log) listOffset(ctx context.Context, client *kgo.Client, v *location, timestamp int64) (int64, error) {
 	partition := kmsg.NewListOffsetsRequestTopicPartition()
-	partition.CurrentLeaderEpoch, partition.Timestamp = v.leaderEpoch, latestOffset
+	partition.CurrentLeaderEpoch, partition.Timestamp = v.leaderEpoch, timestamp
 	req := kmsg.NewPtrListOffsetsRequest()
 	req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: l.o.Topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{partition}}}
 	resp, err := request[*kmsg.ListOffsetsResponse](ctx, client.Broker(int(v.leader)), req)
@@ -150,6 +162,7 @@ func (l *Log) startWatcher() {
 	if client, err := l.newClient(); err == nil {
 		l.watching = true
 		l.watcher.Go(func() { l.watch(client) })
+		l.watcher.Go(l.keepCheckpoint)
 	}
 }
 

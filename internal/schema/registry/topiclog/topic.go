@@ -71,7 +71,11 @@ func (l *Log) locate(ctx context.Context, client *kgo.Client) error {
 		found.clusterID = *resp.ClusterID
 	}
 	if topic.ErrorCode == kerr.UnknownTopicOrPartition.Code {
-		l.change(func(v *view) { v.location, v.located = found, false })
+		cluster, err := l.clusterStatus(ctx, -1)
+		if err != nil {
+			return err
+		}
+		l.change(func(v *view) { v.location, v.located, v.cluster = found, false, cluster })
 		return nil
 	}
 	if err := kerr.ErrorForCode(topic.ErrorCode); err != nil {
@@ -91,6 +95,14 @@ func (l *Log) locate(ctx context.Context, client *kgo.Client) error {
 	if err != nil {
 		return err
 	}
+	cluster, err := l.clusterStatus(ctx, found.leader)
+	if err != nil {
+		return err
+	}
+	start, err := l.listOffset(ctx, client, &found, earliestOffset)
+	if err != nil {
+		return err
+	}
 	if recreated && before.position > 0 {
 		l.change(func(v *view) {
 			v.position = 0
@@ -100,7 +112,16 @@ func (l *Log) locate(ctx context.Context, client *kgo.Client) error {
 			v.orphaned = true
 		})
 	}
-	l.change(func(v *view) { v.location, v.located, v.settings = found, true, configured })
+	trimmed := !recreated && before.position > 0 && (before.trimmed || start > before.start)
+	l.change(func(v *view) {
+		v.location, v.located = found, true
+		v.settings, v.cluster = configured, cluster
+		v.start, v.trimmed = start, trimmed
+		v.claimedAt = 0
+	})
+	if trimmed && before.claimedAt >= start { // another node has accepted the loss
+		l.reset("has lost records")
+	}
 	return nil
 }
 

@@ -63,6 +63,7 @@ func (l *Log) observeLocked(r *kgo.Record) {
 	}
 	if string(r.Key) == ownerKey {
 		v.owned, v.wasOwned = true, true
+		v.claimedAt = r.Offset
 	}
 	l.pending.landed = l.pending.landed || ours
 }
@@ -89,15 +90,15 @@ func (l *Log) Update(ctx context.Context, decide func() ([]Record, error)) error
 	})
 }
 
-// TakeOver marks the topic as ours, and appends the records that repairs returns with the mark. It does nothing if the
-// topic already accepts writes. It returns a ReadOnlyError if the topic's configuration is unsafe.
+// TakeOver marks the topic as ours, and appends the records that repairs returns with the mark. It writes nothing if the
+// topic already accepts writes. It also accepts any loss of schemas. It returns a ReadOnlyError if the topic's configuration is unsafe.
 func (l *Log) TakeOver(ctx context.Context, repairs func() []Record) error {
 	needed := false
-	return l.update(ctx, func(v *view) ([]Record, error) {
+	err := l.update(ctx, func(v *view) ([]Record, error) {
 		if reason := v.unfit(l.o.Topic); reason != "" {
 			return nil, ReadOnlyError(reason)
 		}
-		if needed = needed || v.readOnly(l.o.Topic) != ""; !needed || v.exists && v.owned {
+		if needed = needed || v.readOnly(l.o.Topic) != ""; !needed || v.exists && v.owned && !v.trimmed {
 			return nil, nil
 		}
 		if v.exists && v.orphaned { // the repairs must be based on the new topic
@@ -109,6 +110,16 @@ func (l *Log) TakeOver(ctx context.Context, repairs func() []Record) error {
 		}
 		return append([]Record{{[]byte(ownerKey), []byte(ownerValue)}}, repairs()...), nil
 	})
+	if err != nil {
+		return err
+	}
+	if err := l.CatchUp(ctx); err != nil {
+		return err
+	}
+	if err := l.checkpoint(ctx, new(l.snapshot()), true); err != nil {
+		return err
+	}
+	return l.Refresh(ctx)
 }
 
 func (l *Log) update(ctx context.Context, decide func(*view) ([]Record, error)) error {
@@ -116,12 +127,14 @@ func (l *Log) update(ctx context.Context, decide func(*view) ([]Record, error)) 
 		return err
 	}
 	defer l.writing.unlock()
+	l.reserved.ID = 0
 	if err := l.Refresh(ctx); err != nil {
 		return err
 	}
 	for {
 		// The position is taken first: if the state advances while decide runs, the write is fenced.
 		v := l.snapshot()
+		l.deciding = v
 		records, err := decide(&v)
 		if err != nil || len(records) == 0 {
 			return err

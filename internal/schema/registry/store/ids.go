@@ -1,0 +1,78 @@
+package store
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"iter"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// Fingerprint returns a hash of what an ID stands for. Unlike the GUID, it covers the type and the IDs of the references, because
+// a subject and a version number can mean another schema after the topic was lost. The cluster metadata stores it, so its
+// definition must not change.
+func (s *Store) Fingerprint(contextName string, c *Content) wire.UUID {
+	b := fmt.Appendf(nil, "%q %d %s", c.Type, len(c.Text), c.Text)
+	for _, r := range c.References {
+		var id int32
+		if v := s.Version(Qualify(contextName, r.Subject), r.Version); v != nil {
+			id = v.ID
+		}
+		b = fmt.Appendf(b, " %d", id)
+	}
+	// Clients do not preserve the difference between missing and empty annotations.
+	annotations := Content{References: c.References, Metadata: cmp.Or(c.Metadata, &Metadata{}), RuleSet: cmp.Or(c.RuleSet, &RuleSet{})}
+	sum := sha256.Sum256(annotations.appendAnnotations(append(b, ';')))
+	return wire.UUID(sum[:16])
+}
+
+// HasID implements topiclog.StateMachine.
+func (s *Store) HasID(contextName string, id int32) bool {
+	return inContext(s, contextName, func(c *context) bool {
+		_, retired := c.retired[id]
+		return retired || len(c.byID[id]) > 0
+	})
+}
+
+// IDsSince implements topiclog.StateMachine.
+func (s *Store) IDsSince(offset int64) iter.Seq[adminapi.SchemaIDs] {
+	return func(yield func(adminapi.SchemaIDs) bool) {
+		for name, versions := range s.addedSince(offset) {
+			ids := adminapi.SchemaIDs{Context: name, Highest: s.MaxID(name)}
+			for _, v := range versions {
+				if len(ids.IDs) == adminapi.MaxSchemaIDs {
+					if !yield(ids) {
+						return
+					}
+					ids.IDs = nil
+				}
+				ids.IDs = append(ids.IDs, adminapi.SchemaID{ID: v.ID, Fingerprint: s.Fingerprint(name, v.Content())})
+			}
+			if !yield(ids) {
+				return
+			}
+		}
+	}
+}
+
+// addedSince returns the contexts that have changed from an offset on, with one version for each of their new IDs.
+func (s *Store) addedSince(offset int64) map[string][]*Version {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	added := map[string][]*Version{}
+	for name, c := range s.contexts {
+		if c.changedAt < offset {
+			continue
+		}
+		var found []*Version
+		for _, versions := range c.byID {
+			if versions[0].offset >= offset {
+				found = append(found, versions[0])
+			}
+		}
+		added[name] = found
+	}
+	return added
+}
