@@ -69,6 +69,7 @@ type format interface {
 	Decode(payload []byte, message []int, plain bool) ([]byte, error)
 	Encode(json []byte, message []int) ([]byte, error)
 	Example(message []int) []byte
+	FieldNames() []string
 }
 
 // Message identifies a Protobuf message by its full name and its index path.

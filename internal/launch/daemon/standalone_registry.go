@@ -104,6 +104,18 @@ func (u unread) take(keys ...string) (value string) {
 	return value
 }
 
+// takeBool removes a key and returns its value, or nil if it is not set.
+func (u unread) takeBool(key string) (value *bool, _ error) {
+	if text := u.take(key); text != "" {
+		parsed, err := strconv.ParseBool(text)
+		if err != nil {
+			return nil, fmt.Errorf("Invalid value for configuration %s: expected true or false", key)
+		}
+		value = &parsed
+	}
+	return value, nil
+}
+
 // takeSecurity removes the TLS and SASL settings of a Kafka client that start with prefix+family, and returns them
 // without the prefix.
 func (u unread) takeSecurity(prefix string, families ...string) client.Props {
@@ -164,11 +176,17 @@ func registryOptions(u unread, listeners []web.Address) (o registry.Options, sec
 	o.Topic = u.take("kafkastore.topic")
 	o.Compatibility = u.take("schema.compatibility.level", "avro.compatibility.level")
 	o.Hosts = append(config.SplitList(u.take("allowed.hosts")), u.take("host.name"))
-	mutable, err := strconv.ParseBool(cmp.Or(u.take("mode.mutability"), "true"))
+	mutable, err := u.takeBool("mode.mutability")
 	if err != nil {
-		return o, false, errors.New("Invalid value for configuration mode.mutability: expected true or false")
+		return o, false, err
 	}
-	o.FixedModes = !mutable
+	o.FixedModes = mutable != nil && !*mutable
+	if o.ValidateFields, err = u.takeBool("schema.validate.fields"); err != nil {
+		return o, false, err
+	}
+	if o.ValidateNewSchemas, err = u.takeBool("schema.validate.new.schemas"); err != nil {
+		return o, false, err
+	}
 	replicas, err := strconv.Atoi(cmp.Or(u.take("kafkastore.topic.replication.factor"), "3"))
 	if err != nil || replicas < 1 {
 		return o, false, errors.New("Invalid value for configuration kafkastore.topic.replication.factor: expected a positive number")
@@ -248,11 +266,15 @@ func registryTLS(u unread, listeners []web.Address) (func() *tls.Config, error) 
 	return func() *tls.Config { return conf }, err
 }
 
-// checkRest rejects the remaining properties if they may be meant to restrict access, and otherwise logs their names.
+// checkRest rejects the remaining properties if they may be meant to restrict access or would change responses, and otherwise logs their names.
 func (u unread) checkRest(log *slog.Logger) error {
 	sensitive := regexp.MustCompile(`ssl|tls|sasl|secur|auth|acl|user|login|jaas|password|secret|extension|servlet|encoder`)
+	behavioral := regexp.MustCompile(`\.search\.|^schema\.(providers|canonicalize|validate)|^size\.limit|update\.handlers`)
 	keys := slices.Sorted(maps.Keys(u))
 	for _, key := range keys {
+		if behavioral.MatchString(key) && u[key] != "" && u[key] != "false" {
+			return fmt.Errorf("Unsupported setting %s: check its spelling, or remove it", key)
+		}
 		if sensitive.MatchString(key) && u[key] != "" {
 			return fmt.Errorf("Unsupported security setting %s: check its spelling, or remove it. To require a login, set users.file "+
 				"(SCHEMA_REGISTRY_USERS_FILE)", key)

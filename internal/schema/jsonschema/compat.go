@@ -17,10 +17,19 @@ import (
 // The check is a conservative proof that one set of values contains the other. docs/use/schema-compatibility.md lists
 // the cases in which it follows Confluent instead. The error reports an exceeded limit or an invalid schema.
 func Incompatibilities(reader, writer *Schema, readerName, writerName string) ([]string, error) {
+	return incompatibilities(reader, writer, readerName, writerName, false)
+}
+
+// LenientIncompatibilities is like Incompatibilities, but allows optional properties to be added and removed in any content model.
+func LenientIncompatibilities(reader, writer *Schema, readerName, writerName string) ([]string, error) {
+	return incompatibilities(reader, writer, readerName, writerName, true)
+}
+
+func incompatibilities(reader, writer *Schema, readerName, writerName string, lenient bool) ([]string, error) {
 	if reader.canonical == writer.canonical && maps.Equal(reader.dependencies, writer.dependencies) {
 		return nil, nil
 	}
-	c := checker{failed: map[comparison][]problem{}, shapes: map[*lib.Schema]*shape{}}
+	c := checker{failed: map[comparison][]problem{}, shapes: map[*lib.Schema]*shape{}, lenient: lenient}
 	for i, s := range []*Schema{reader, writer} {
 		p, err := s.acquire(&c.budget)
 		if err != nil {
@@ -50,6 +59,7 @@ type comparison struct {
 }
 
 type checker struct {
+	lenient  bool
 	programs [2]*program
 	shapes   map[*lib.Schema]*shape
 	failed   map[comparison][]problem
@@ -62,7 +72,9 @@ type checker struct {
 func (c *checker) add(problems []problem, path string, found ...problem) []problem {
 	for _, p := range found[:min(len(found), max(limit.Reasons-len(problems), 0))] {
 		c.budget.Spend(1 + len(p.path)/32)
-		problems = append(problems, problem{p.kind, path + p.path})
+		if !c.tolerates(p.kind) {
+			problems = append(problems, problem{p.kind, path + p.path})
+		}
 	}
 	return problems
 }

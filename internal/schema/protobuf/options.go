@@ -51,6 +51,9 @@ func (p *printer) options(source proto.Message, scope protoreflect.FullName) []o
 			options = append(options, option{key, p.charge(name + " = " + value)})
 		}
 	}
+	options = slices.DeleteFunc(options, func(o option) bool {
+		return p.plain && strings.HasPrefix(o.text, "(") && !strings.HasPrefix(strings.TrimLeft(o.text, "(."), "confluent.")
+	})
 	return p.sortOptions(options)
 }
 

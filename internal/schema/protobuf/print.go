@@ -18,6 +18,7 @@ import (
 type printer struct {
 	*Schema
 	normalize bool
+	plain     bool                           // omit extensions and custom options
 	packages  map[protoreflect.FullName]bool // the packages of all files, and their parents
 	out       strings.Builder
 	indent    int
@@ -26,7 +27,22 @@ type printer struct {
 }
 
 func (s *Schema) print(normalize bool) (string, error) {
-	p := printer{Schema: s, normalize: normalize, packages: map[protoreflect.FullName]bool{}}
+	return s.printWith(&printer{normalize: normalize})
+}
+
+// WithoutExtensions returns the canonical text without extensions, extension ranges and custom options other than Confluent's.
+func (s *Schema) WithoutExtensions() (string, error) { return s.printWith(&printer{plain: true}) }
+
+// declared returns the extensions to write. The group of an omitted one becomes a message, which preserves the message indexes.
+func (p *printer) declared(extensions protoreflect.ExtensionDescriptors) []protoreflect.FieldDescriptor {
+	if p.plain {
+		return nil
+	}
+	return all(extensions)
+}
+
+func (s *Schema) printWith(p *printer) (string, error) {
+	p.Schema, p.packages = s, map[protoreflect.FullName]bool{}
 	s.files.RangeFiles(func(file protoreflect.FileDescriptor) bool {
 		for name := file.Package(); name != ""; name = name.Parent() {
 			p.packages[name] = true
@@ -36,7 +52,7 @@ func (s *Schema) print(normalize bool) (string, error) {
 	p.header()
 	file := s.file
 	p.statements(p.options(file.Options(), file.Package()))
-	p.definitions(file.Messages(), file.Enums(), all(file.Extensions()))
+	p.definitions(file.Messages(), file.Enums(), p.declared(file.Extensions()))
 	p.extensions(file.Extensions())
 	p.section(file.Services().Len())
 	for _, service := range all(file.Services()) {
@@ -196,7 +212,7 @@ func (p *printer) message(m protoreflect.MessageDescriptor) {
 	p.reserved(reserved, int(protowire.MaxValidNumber), m.ReservedNames())
 	p.statements(p.options(m.Options(), m.FullName()))
 
-	members := append(all(m.Fields()), all(m.Extensions())...)
+	members := append(all(m.Fields()), p.declared(m.Extensions())...)
 	explicit := p.explicitEntries(m.Messages(), groupsOf(members))
 	var plain []protoreflect.FieldDescriptor
 	var oneofs []protoreflect.OneofDescriptor
@@ -218,6 +234,9 @@ func (p *printer) message(m protoreflect.MessageDescriptor) {
 	}
 
 	order := make([]int, m.ExtensionRanges().Len())
+	if p.plain {
+		order = nil
+	}
 	for i := range order {
 		order[i] = i
 	}
@@ -334,6 +353,9 @@ func (p *printer) shadowed(name string, inner, outer protoreflect.FullName, incl
 
 // extensions writes one extend block for each extended message.
 func (p *printer) extensions(extensions protoreflect.ExtensionDescriptors) {
+	if p.plain {
+		return
+	}
 	var order []protoreflect.MessageDescriptor
 	fields := map[protoreflect.MessageDescriptor][]protoreflect.FieldDescriptor{}
 	for _, field := range all(extensions) {

@@ -75,6 +75,9 @@ func (c *call) run() (result any, err error) {
 	}
 	if c.r.URL.RawQuery != "" {
 		c.query = c.r.URL.Query()
+		if err := c.checkQuery(); err != nil {
+			return nil, err
+		}
 	}
 	if rt.freshness == cached && c.query.Get("format") == "" && c.log.Loaded() {
 		if result, err = rt.handle(c); err == nil { // the common case needs no timer
@@ -217,7 +220,7 @@ func (c *call) flag(name string) bool { return strings.EqualFold(c.query.Get(nam
 
 // page returns the part of items that the parameters offset and limit select. It is never nil.
 func page[T any](c *call, items []T) []T {
-	offset, _ := strconv.Atoi(c.query.Get("offset")) // invalid values select everything
+	offset, _ := strconv.Atoi(c.query.Get("offset")) // validated by checkQuery
 	limit, _ := strconv.Atoi(c.query.Get("limit"))
 	if items = items[min(max(offset, 0), len(items)):]; len(items) == 0 {
 		return []T{}

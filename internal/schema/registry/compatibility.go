@@ -21,6 +21,15 @@ func isLevel(level string) bool { return slices.Contains(strings.Split(levelName
 // incompatibilities returns the reasons why a candidate violates its compatibility level, given the earlier versions in
 // ascending order. It stops at the highest version that conflicts.
 func (c *call) incompatibilities(k *candidate, earlier []*store.Version) ([]string, error) {
+	if !isPolicy(k.config.Policy) { // another registry has stored it
+		return nil, fail(codeInvalidLevel, "The compatibilityPolicy of subject %s is not supported. Set it to STRICT or LENIENT.", k.subject)
+	}
+	settings := fmt.Sprintf("{validateFields: '%t', compatibility: '%s'}", isOn(k.config.ValidateFields), k.config.Level)
+	if reasons, err := k.validateFields(earlier); err != nil {
+		return nil, err
+	} else if len(reasons) > 0 {
+		return append(reasons, settings), nil
+	}
 	direction, transitive := strings.CutSuffix(k.config.Level, "_TRANSITIVE")
 	if direction == "NONE" {
 		return nil, nil
@@ -36,8 +45,7 @@ func (c *call) incompatibilities(k *candidate, earlier []*store.Version) ([]stri
 		}
 		if len(reasons) > 0 {
 			return append(reasons, fmt.Sprintf("{oldSchemaVersion: %d}", v.Number),
-				fmt.Sprintf("{oldSchema: '%s'}", limit.Truncate(v.Text(), maxMessageBytes)),
-				fmt.Sprintf("{validateFields: 'false', compatibility: '%s'}", k.config.Level)), nil
+				fmt.Sprintf("{oldSchema: '%s'}", limit.Truncate(v.Text(), maxMessageBytes)), settings), nil
 		}
 		if !transitive {
 			break
@@ -57,11 +65,15 @@ func (c *call) compare(k *candidate, v *store.Version, direction string) (reason
 	} else if err != nil {
 		return nil, err
 	}
+	explain := schema.Explain
+	if k.config.Policy == policyLenient {
+		explain = schema.ExplainLeniently
+	}
 	if direction != "BACKWARD" {
-		reasons = schema.Explain(old, k.parsed, "old", "new")
+		reasons = explain(old, k.parsed, "old", "new")
 	}
 	if direction != "FORWARD" {
-		reasons = append(reasons, schema.Explain(k.parsed, old, "new", "old")...)
+		reasons = append(reasons, explain(k.parsed, old, "new", "old")...)
 	}
 	return reasons, c.ctx.Err()
 }
@@ -118,7 +130,8 @@ func (c *call) verdict() (any, error) {
 	k, err := c.prepare(req, subject, true)
 	if err == nil {
 		reasons, err = c.incompatibilities(k, earlier)
-	} else if hasCode(err, codeInvalidSchema) && c.flag("verbose") {
+	}
+	if hasCode(err, codeInvalidSchema) && c.flag("verbose") {
 		reasons, err = []string{err.Error()}, nil
 	}
 	result := map[string]any{"is_compatible": len(reasons) == 0}

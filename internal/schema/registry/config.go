@@ -3,6 +3,7 @@ package registry
 import (
 	"cmp"
 	"encoding/json"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -45,10 +46,13 @@ func (s *Server) effectiveConfig(scope string) store.Config {
 		e.Level, e.Policy = cmp.Or(e.Level, p.Level), cmp.Or(e.Policy, p.Policy)
 		e.Normalize, e.CompatibilityGroup = cmp.Or(e.Normalize, p.Normalize), cmp.Or(e.CompatibilityGroup, p.CompatibilityGroup)
 		e.ValidateFields, e.ValidateRules = cmp.Or(e.ValidateFields, p.ValidateFields), cmp.Or(e.ValidateRules, p.ValidateRules)
+		e.ValidateNewSchemas = cmp.Or(e.ValidateNewSchemas, p.ValidateNewSchemas)
 		e.DefaultMetadata, e.OverrideMetadata = cmp.Or(e.DefaultMetadata, p.DefaultMetadata), cmp.Or(e.OverrideMetadata, p.OverrideMetadata)
 		e.DefaultRuleSet, e.OverrideRuleSet = cmp.Or(e.DefaultRuleSet, p.DefaultRuleSet), cmp.Or(e.OverrideRuleSet, p.OverrideRuleSet)
 	}
 	e.Level = cmp.Or(e.Level, s.o.Compatibility)
+	e.ValidateFields = cmp.Or(e.ValidateFields, s.o.ValidateFields)
+	e.ValidateNewSchemas = cmp.Or(e.ValidateNewSchemas, s.o.ValidateNewSchemas)
 	return e
 }
 
@@ -85,13 +89,13 @@ type configUpdate struct {
 }
 
 // configChanges validates the request body and returns the fields to store. A null field is to be removed.
-func (c *call) configChanges() (store.Fields, error) {
+func (c *call) configChanges(scope string) (store.Fields, error) {
 	var req configUpdate
 	var given store.Fields
 	if err := cmp.Or(c.decode(&req), c.decode(&given)); err != nil {
 		return nil, err
 	}
-	if _, ok := given["compatibility"]; ok {
+	if _, ok := given["compatibility"]; ok && (req.Compatibility != "" || req.Level == "") {
 		req.Level, given["compatibilityLevel"] = req.Compatibility, given["compatibility"]
 	}
 	req.Level, req.Policy = strings.ToUpper(req.Level), strings.ToUpper(req.Policy)
@@ -99,18 +103,22 @@ func (c *call) configChanges() (store.Fields, error) {
 	case (req.Level != "" || string(given["compatibilityLevel"]) == `""`) && !isLevel(req.Level):
 		return nil, fail(codeInvalidLevel, "Invalid compatibility level. Valid values are none, backward, forward, full, "+
 			"backward_transitive, forward_transitive, and full_transitive")
-	case req.Policy != "" && req.Policy != "STRICT":
-		return nil, fail(codeInvalidLevel, "Only the compatibility policy STRICT is supported.")
-	case req.ValidateFields != nil && *req.ValidateFields:
-		return nil, fail(http.StatusUnprocessableEntity, "validateFields is not supported.")
+	case !isPolicy(req.Policy):
+		return nil, fail(codeInvalidLevel, "Only the compatibility policies STRICT and LENIENT are supported.")
+	case req.AliasForDeks != "":
+		return nil, fail(http.StatusUnprocessableEntity, "aliasForDeks is not supported, because there is no DEK registry.")
+	case req.Alias != "" && isContext(scope):
+		return nil, fail(http.StatusUnprocessableEntity, "Only a subject can have an alias.")
 	}
-	if err := cmp.Or(completeRuleSet(req.DefaultRuleSet), completeRuleSet(req.OverrideRuleSet), checkName(req.Alias)); err != nil {
+	validate := !isOff(cmp.Or(req.ValidateRules, c.effectiveConfig(scope).ValidateRules))
+	err := cmp.Or(completeRuleSet(req.DefaultRuleSet, validate), completeRuleSet(req.OverrideRuleSet, validate), checkName(req.Alias))
+	if err != nil {
 		return nil, err
 	}
 	changes := store.Fields{}
 	for _, name := range []string{
 		"alias", "aliasForDeks", "normalize", "validateFields", "validateRules", "compatibilityLevel", "compatibilityPolicy",
-		"compatibilityGroup", "defaultMetadata", "overrideMetadata", "defaultRuleSet", "overrideRuleSet",
+		"compatibilityGroup", "defaultMetadata", "overrideMetadata", "defaultRuleSet", "overrideRuleSet", "validateNewSchemas",
 	} {
 		if _, ok := given[name]; ok {
 			changes[name] = json.RawMessage("null")
@@ -122,6 +130,11 @@ func (c *call) configChanges() (store.Fields, error) {
 	if len(changes) == 0 {
 		return nil, fail(codeInvalidLevel, `The request contains no known setting. Send, for example, {"compatibility": "FULL"}.`)
 	}
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		if changes[name] == nil && name != "compatibility" && string(given[name]) != "null" {
+			return nil, fail(http.StatusUnprocessableEntity, "The setting %s is not supported.", limit.Abbreviate(name))
+		}
+	}
 	return changes, nil
 }
 
@@ -130,7 +143,7 @@ func (c *call) setConfig() (any, error) {
 	if err = cmp.Or(err, checkName(scope)); err != nil {
 		return nil, err
 	}
-	changes, err := c.configChanges()
+	changes, err := c.configChanges(scope)
 	if err != nil {
 		return nil, err
 	}
@@ -175,10 +188,13 @@ func (c *call) deleteConfig() (any, error) {
 	return deleted, err
 }
 
-// completeRuleSet validates rules and fills in their defaults. rules may be nil.
-func completeRuleSet(rules *store.RuleSet) error {
+// completeRuleSet fills in the defaults of rules, and optionally validates them. rules may be nil.
+func completeRuleSet(rules *store.RuleSet, validate bool) error {
 	if rules == nil {
 		return nil
+	}
+	if !slices.Contains([]string{"", "ALL", "CLIENT", "GATEWAY", "SERVER", "NONE"}, rules.EnableAt) {
+		return fail(codeInvalidRuleSet, "Invalid rule set: enableAt must be ALL, CLIENT, GATEWAY, SERVER or NONE.")
 	}
 	for phase, list := range [][]store.Rule{rules.MigrationRules, rules.DomainRules, rules.EncodingRules} {
 		modes, names := []string{"WRITE", "READ", "WRITEREAD"}, map[string]bool{}
@@ -205,7 +221,7 @@ func completeRuleSet(rules *store.RuleSet) error {
 				problem = "two actions require the mode " + modes[2]
 			}
 			names[r.Name] = true
-			if problem != "" {
+			if problem != "" && validate {
 				return fail(codeInvalidRuleSet, "Invalid rule '%s': %s.", limit.Truncate(r.Name, 256), problem)
 			}
 		}

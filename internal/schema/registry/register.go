@@ -44,7 +44,8 @@ func (c *call) schemaRequest() (*schemaRequest, error) {
 		return nil, fail(codeInvalidVersion, "The specified version '%d' is not a valid version id.", req.Version)
 	}
 	req.Type, req.Metadata = cmp.Or(req.Type, schema.Avro), req.Metadata.Merge(nil)
-	return req, completeRuleSet(req.RuleSet)
+	config := c.effectiveConfig(c.resolveAlias(store.Qualify(c.context, c.params[0])))
+	return req, completeRuleSet(req.RuleSet, !isOff(config.ValidateRules))
 }
 
 // candidate is a schema from a request, prepared for one subject.
@@ -70,7 +71,7 @@ func (c *call) prepare(req *schemaRequest, subject string, adding bool) (*candid
 		}
 		k.content.Type, k.content.Text, k.content.References = previous.Type, previous.Text(), previous.References
 	}
-	source, err := c.resolveSource(k, adding && !importing)
+	source, err := c.resolveSource(k, adding && !importing && !isOff(k.config.ValidateNewSchemas))
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +113,7 @@ func (c *call) parseCandidate(subject string, source schema.Source, importing bo
 	if err != nil {
 		return nil, invalid
 	}
-	if importing {
+	if importing || isOff(c.effectiveConfig(subject).ValidateNewSchemas) {
 		return parsed, nil
 	}
 	digests := digestsOf(parsed)
@@ -159,6 +160,7 @@ func (k *candidate) inherit(previous *store.Version) {
 // existing returns the highest of versions that is the requested schema, or nil. If literal is true, a version also matches
 // with just the request's own metadata and rules.
 func (c *call) existing(req *schemaRequest, k *candidate, versions []*store.Version, literal bool) (*store.Version, error) {
+	versions = exactLast(req, versions)
 	pinned := req.Metadata.Property(versionProperty)
 	annotatedAs := func(v *store.Version, content *store.Content) bool {
 		return v.RuleSet.Equal(content.RuleSet) &&

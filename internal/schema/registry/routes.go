@@ -71,6 +71,7 @@ func routes() (all []route) {
 	add("POST /", direct, constant(struct{}{}))
 	add("GET /v1/metadata/id", current, (*call).getClusterID)
 	add("GET /v1/metadata/version", direct, (*call).getServerVersion)
+	add("GET /v1/metadata/deployment", direct, constant(map[string][]string{"attributes": {}}))
 	add("GET /brolga/status", direct, (*call).getStatus)
 	add("POST /brolga/take-over", direct, (*call).takeOver)
 	return all

@@ -64,7 +64,7 @@ func (c *call) render(v *store.Version, w view) (any, error) {
 		}
 		w.literal = string(store.Marshal(text))
 	}
-	if c.query.Get("referenceFormat") == "qualified" {
+	if strings.EqualFold(c.query.Get("referenceFormat"), "qualified") {
 		for _, r := range v.References {
 			r.Subject = store.Qualify(store.ContextOf(v.Subject), r.Subject)
 			w.references = append(w.references, r)
@@ -78,7 +78,8 @@ func (c *call) render(v *store.Version, w view) (any, error) {
 func (c *call) formatted(v *store.Version) (string, error) {
 	format := c.query.Get("format")
 	serialized := v.Type == schema.Protobuf && format == "serialized"
-	if resolved := v.Type == schema.Avro && format == "resolved" && len(v.References) > 0; !serialized && !resolved {
+	plain := v.Type == schema.Protobuf && format == "ignore_extensions"
+	if resolved := v.Type == schema.Avro && format == "resolved" && len(v.References) > 0; !serialized && !resolved && !plain {
 		return v.Text(), nil
 	}
 	parsed, err := c.parseVersion(c.ctx, v)
@@ -87,6 +88,9 @@ func (c *call) formatted(v *store.Version) (string, error) {
 	}
 	if serialized {
 		return parsed.Serialized(), nil
+	}
+	if plain {
+		return parsed.WithoutExtensions()
 	}
 	return parsed.Resolved(), nil
 }
@@ -222,12 +226,12 @@ func (c *call) listIDsOfGUID() (any, error) {
 }
 
 // subjectPrefix returns a filter for the parameter subjectPrefix. A prefix without a context matches only the default
-// context, and no prefix matches all contexts.
-func (c *call) subjectPrefix() func(subject string) bool {
+// context. Without the parameter, the filter matches the context fallback.
+func (c *call) subjectPrefix(fallback string) func(subject string) bool {
 	prefix := store.Qualify(c.context, c.query.Get("subjectPrefix"))
 	context, start := store.Split(prefix)
-	if c.query.Get("subjectPrefix") == "" && !c.prefixed {
-		context = store.AnyContext
+	if !c.query.Has("subjectPrefix") && !c.prefixed {
+		context = fallback
 	}
 	return func(subject string) bool {
 		own, name := store.Split(subject)
@@ -236,7 +240,7 @@ func (c *call) subjectPrefix() func(subject string) bool {
 }
 
 func (c *call) listSchemas() (any, error) {
-	matches, ruleType := c.subjectPrefix(), c.query.Get("ruleType")
+	matches, ruleType := c.subjectPrefix(store.DefaultContext), c.query.Get("ruleType")
 	aliases := map[string][]string{}
 	if c.flag("aliases") {
 		aliases = c.store.Aliases()

@@ -63,6 +63,8 @@ type Options struct {
 	ReplicationFactor func(liveBrokers int) int
 	// Compatibility is the level that applies if none has been set. It defaults to BACKWARD.
 	Compatibility string
+	// ValidateFields and ValidateNewSchemas, if not nil, replace the defaults of those settings.
+	ValidateFields, ValidateNewSchemas *bool
 	// FixedModes rejects changes of modes.
 	FixedModes bool
 

@@ -133,7 +133,7 @@ func (c *call) pathVersion(includeDeleted bool) (*store.Version, error) {
 }
 
 func (c *call) listSubjects() (any, error) {
-	matches, all, onlyDeleted := c.subjectPrefix(), c.flag("deleted"), c.flag("deletedOnly")
+	matches, all, onlyDeleted := c.subjectPrefix(store.AnyContext), c.flag("deleted"), c.flag("deletedOnly")
 	return page(c, slices.DeleteFunc(c.store.Subjects(), func(subject string) bool {
 		deleted := c.find(subject, latest, false) == nil
 		return !matches(subject) || onlyDeleted && !deleted || !onlyDeleted && !all && deleted || !c.canSee(subject)

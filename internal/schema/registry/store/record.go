@@ -209,6 +209,7 @@ type Config struct {
 	AliasForDeks       string    `json:"aliasForDeks,omitempty"`
 	Normalize          *bool     `json:"normalize,omitempty"`
 	ValidateFields     *bool     `json:"validateFields,omitempty"`
+	ValidateNewSchemas *bool     `json:"validateNewSchemas,omitempty"`
 	ValidateRules      *bool     `json:"validateRules,omitempty"`
 	Level              string    `json:"compatibilityLevel,omitempty"`
 	Policy             string    `json:"compatibilityPolicy,omitempty"`
