@@ -20,7 +20,7 @@ func privateMessages() []Message {
 		&UpdateRemoteLogsResponse{NotController, []ErrorCode{None, FencedLeaderEpoch}},
 		&UpdateStorageRequest{1, 2, state},
 		&UpdateStorageResponse{InvalidUpdateVersion},
-		&RemoteLogRecord{StaleGeneration: 1}, &StorageRecord{StoreId: UUID{1}},
+		&RemoteLogRecord{StaleGeneration: 1}, &StorageRecord{Tokens: []UUID{{2}}, StoreId: UUID{1}},
 		&pointer, &state, &RemoveRemoteLogsRecord{UUID{1}},
 		&ChangeStorageRequest{1, 2, "backup.register", []byte("{}")}, &BackupRequest{"pause", []byte("{}")},
 		&BackupRecord{UUID{1}, 2, 3, "name", 4, true, false}, &RemoveBackupRecord{UUID{1}}, &RemoveRemoteLogRecord{UUID{1}, 2},
