@@ -164,9 +164,11 @@ func TestStandaloneRegistry(t *testing.T) {
 	r := startStandalone(t, config.Properties{
 		"kafkastore.bootstrap.servers": "PLAINTEXT://" + n.address(), "listeners": "http://127.0.0.1:0", "kafkastore.topic": "mine",
 		"schema.compatibility.level": "full", "mode.mutability": "false", "users.file": writeUsers(t), "debug": "true",
+		"schema.validate.fields": "true", "schema.validate.new.schemas": "false",
 	})
 	r.expectRegistry("", "GET /config", 401, "")
 	r.expectRegistry("editor:pw", "GET /config", 200, "FULL")
+	r.expectRegistry("editor:pw", "GET /config/s?defaultToGlobal=true", 200, `"validateFields":true,"validateNewSchemas":false`)
 	r.expectRegistry("editor:pw", "PUT /mode", 422, "not allowed")
 	r.expectRegistry("editor:pw", "POST /subjects/s/versions", 200, `"id":1`)
 	mustEqual(t, n.Image().TopicByName("mine") != nil, true)
@@ -178,6 +180,8 @@ func TestStandaloneRegistryRejectsSettingsThatItCannotHonor(t *testing.T) {
 		"resource.extension.class=x.SecurityPlugin":   "Unsupported security setting",
 		"kafkastore.security.protocl=SSL":             "Unsupported security setting",
 		"kafkastore.ssl.truststore.locaton=/x":        "Unsupported security setting",
+		"schema.search.max.limit=10":                  "Unsupported setting",
+		"schema.validate.fields=maybe":                "true or false",
 		"user.file=/x":                                "Unsupported security setting",
 		"users.file=/does/not/exist":                  "failed to read",
 		"kafkastore.security.protocol=TLS":            "security.protocol",
