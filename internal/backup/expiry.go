@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -121,6 +122,7 @@ func (m *Manager) Delete(q adminapi.BackupQuery) error {
 	if err != nil {
 		return err
 	}
+	ctx = objstore.WithRetries(ctx)
 	b, found, err := m.find(ctx, image, q.Name)
 	if err == nil && !found {
 		return wire.Errorf(wire.ResourceNotFound, "There is no backup named %s. Run brolga backup list to see the names.", q.Name)

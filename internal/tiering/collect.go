@@ -8,6 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/gc"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -80,7 +81,7 @@ func (m *Manager) Claim() error {
 		return wire.Errorf(wire.InvalidRequest,
 			"Garbage collection does not run while the cluster depends on the backup from which it was restored.")
 	}
-	switch err := m.collector.Claim(m.ctx); {
+	switch err := m.collector.Claim(objstore.WithRetries(m.ctx)); {
 	case errors.Is(err, gc.ErrNotCoordinator):
 		return wire.Errorf(wire.NotCoordinator, "This broker is not the storage coordinator.")
 	case err != nil:

@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -54,7 +55,7 @@ type Restorer struct {
 func New(o Options) *Restorer {
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	r := &Restorer{o: o, listing: make(chan struct{}, 1), lastSeen: map[succession][]topicSummary{}}
-	r.ctx, r.cancel = context.WithCancel(context.Background())
+	r.ctx, r.cancel = context.WithCancel(objstore.WithRetries(context.Background()))
 	return r
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/inspect"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -107,7 +108,7 @@ func (b *backups) storeCommand(use, short, about string, args cobra.PositionalAr
 		case !b.from.Given():
 			return errors.New("Specify the store with --from URL or --config FILE, or a running cluster with --bootstrap-server.")
 		}
-		b.ctx, b.meter = b.env.UntilStopped(), backupstore.NewMeter(b.env)
+		b.ctx, b.meter = objstore.WithRetries(b.env.UntilStopped()), backupstore.NewMeter(b.env)
 		defer b.meter.Clear()
 		err := run(args)
 		return cmp.Or(b.env.Stopped(), err)

@@ -19,6 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -97,7 +98,7 @@ func (r *clusterRestore) run() error {
 	}
 	store.Env = r.env
 	defer store.Close()
-	ctx, meter := r.env.UntilStopped(), backupstore.NewMeter(r.env)
+	ctx, meter := objstore.WithRetries(r.env.UntilStopped()), backupstore.NewMeter(r.env)
 	if req.Entry, req.Backup, err = store.Select(ctx, r.at); err != nil {
 		return err
 	}

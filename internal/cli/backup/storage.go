@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/inspect"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/sched"
 )
 
@@ -102,7 +103,7 @@ func (s *storage) command(use, about string, args cobra.PositionalArgs, run func
 			return err
 		}
 		defer s.view.Close()
-		s.ctx = s.env.UntilStopped()
+		s.ctx = objstore.WithRetries(s.env.UntilStopped())
 		err = run(args)
 		return cmp.Or(s.env.Stopped(), err)
 	}

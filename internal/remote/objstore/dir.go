@@ -53,7 +53,7 @@ func (d *Dir) do(ctx context.Context, verb, name string, n int, op func(path str
 			err := d.checkMounted()
 			if err == nil {
 				// The file system may have disappeared during the operation.
-				err = cmp.Or(op(path), d.checkMounted())
+				err = cmp.Or(retryFile(ctx, func() error { return op(path) }), d.checkMounted())
 			}
 			done <- err
 		}()
@@ -212,6 +212,7 @@ func (d *Dir) list(ctx context.Context, prefix string, fn func(Object) error) er
 func (d *Dir) stat(ctx context.Context, prefix string, entries []fs.DirEntry) ([]fs.FileInfo, error) {
 	var infos []fs.FileInfo
 	err := d.do(ctx, "list", prefix, 0, func(string) error {
+		infos = nil // of a failed attempt
 		for _, e := range entries {
 			if info, err := e.Info(); err == nil {
 				infos = append(infos, info)

@@ -14,6 +14,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -45,7 +46,13 @@ type S3 struct {
 	bucket, prefix string
 	encryption     encrypt.ServerSide
 	timeout        time.Duration
+	responded      atomic.Bool // the server has responded to a request
 }
+
+var (
+	errBrokenResponse = errors.New("the response broke off")
+	errRangeIgnored   = errors.New("the server ignored the requested range")
+)
 
 const (
 	// s3Attempts is the number of times that a request is sent if it fails with a transient error.
@@ -98,12 +105,25 @@ func (s *S3) Close() error {
 // Put implements Store. The server verifies the content against the Content-MD5 header.
 func (s *S3) Put(ctx context.Context, name string, data []byte) error {
 	sum := contentMD5(data)
-	ctx, cancel := context.WithTimeoutCause(ctx, deadline(s.timeout, len(data)), ErrTimeout)
-	defer cancel()
-	// The signature covers Content-MD5, so hashing the body a second time would add nothing.
-	_, err := s.client.PutObject(ctx, s.bucket, s.prefix+name, bytes.NewReader(data), int64(len(data)),
-		sum, "", minio.PutObjectOptions{DisableContentSha256: true, ServerSideEncryption: s.encryption})
-	return s.wrap(ctx, "write", name, err)
+	return s.do(ctx, "write", name, len(data), func(ctx context.Context) error {
+		// The signature covers Content-MD5, so hashing the body a second time would add nothing.
+		_, err := s.client.PutObject(ctx, s.bucket, s.prefix+name, bytes.NewReader(data), int64(len(data)),
+			sum, "", minio.PutObjectOptions{DisableContentSha256: true, ServerSideEncryption: s.encryption})
+		return err
+	})
+}
+
+// do sends a request that transfers n bytes. Each attempt has its own deadline.
+func (s *S3) do(ctx context.Context, verb, name string, n int, request func(context.Context) error) error {
+	for r := new(retrier); ; {
+		attempt, cancel := context.WithTimeoutCause(ctx, deadline(s.timeout, n), ErrTimeout)
+		err := request(attempt)
+		result := s.wrap(attempt, verb, name, err)
+		cancel()
+		if !s.again(ctx, r, err) {
+			return result
+		}
+	}
 }
 
 // contentMD5 returns the value of the Content-MD5 header. It hashes in chunks, because the runtime cannot preempt a single
@@ -121,9 +141,7 @@ func (s *S3) Get(ctx context.Context, name string, off int64, buf []byte) error 
 	if len(buf) == 0 {
 		return nil // HTTP has no empty ranges
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, deadline(s.timeout, len(buf)), ErrTimeout)
-	defer cancel()
-	return s.wrap(ctx, "read", name, s.get(ctx, name, off, buf))
+	return s.do(ctx, "read", name, len(buf), func(ctx context.Context) error { return s.get(ctx, name, off, buf) })
 }
 
 func (s *S3) get(ctx context.Context, name string, off int64, buf []byte) error {
@@ -137,20 +155,22 @@ func (s *S3) get(ctx context.Context, name string, off int64, buf []byte) error 
 	}
 	defer body.Close()
 	if off > 0 && !strings.HasPrefix(header.Get("Content-Range"), fmt.Sprintf("bytes %d-", off)) {
-		return errors.New("the server ignored the requested range")
+		return errRangeIgnored
 	}
 	if info.Size >= 0 && info.Size < int64(len(buf)) {
 		return ErrShort
 	}
-	_, err = io.ReadFull(body, buf)
+	if _, err = io.ReadFull(body, buf); err != nil && ctx.Err() == nil {
+		return fmt.Errorf("%w: %w", errBrokenResponse, err)
+	}
 	return err
 }
 
 // Delete implements Store.
 func (s *S3) Delete(ctx context.Context, name string) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, deadline(s.timeout, 0), ErrTimeout)
-	defer cancel()
-	err := s.wrap(ctx, "delete", name, s.client.RemoveObject(ctx, s.bucket, s.prefix+name, minio.RemoveObjectOptions{}))
+	err := s.do(ctx, "delete", name, 0, func(ctx context.Context) error {
+		return s.client.RemoveObject(ctx, s.bucket, s.prefix+name, minio.RemoveObjectOptions{})
+	})
 	if errors.Is(err, ErrNotFound) {
 		return nil
 	}
@@ -168,25 +188,43 @@ func (s *S3) List(ctx context.Context, prefix string, fn func(Object) error) err
 }
 
 // list lists the keys under prefix. Unless it is recursive, it returns each directory as one name that ends with a slash.
+// After a transient error, a recursive listing continues behind its last key, and another one starts over.
 func (s *S3) list(ctx context.Context, prefix string, recursive bool, fn func(Object) error) error {
+	options := minio.ListObjectsOptions{Prefix: s.prefix + prefix, Recursive: recursive}
+	for r := new(retrier); ; {
+		cause, err := s.listOnce(ctx, prefix, options, func(o Object) error {
+			if recursive {
+				options.StartAfter = s.prefix + o.Name
+				*r = retrier{}
+			}
+			return fn(o)
+		})
+		if !s.again(ctx, r, cause) {
+			return err
+		}
+	}
+}
+
+// listOnce makes one attempt. cause is the client's error, if err comes from that.
+func (s *S3) listOnce(ctx context.Context, prefix string, options minio.ListObjectsOptions, fn func(Object) error) (cause, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	timeout := deadline(s.timeout, 0)
 	timer := time.AfterFunc(timeout, func() { cancel(ErrTimeout) })
 	defer timer.Stop()
-	for o := range s.client.ListObjectsIter(ctx, s.bucket, minio.ListObjectsOptions{Prefix: s.prefix + prefix, Recursive: recursive}) {
+	for o := range s.client.ListObjectsIter(ctx, s.bucket, options) {
 		if o.Err != nil {
-			return s.wrap(ctx, "list", prefix, o.Err)
+			return o.Err, s.wrap(ctx, "list", prefix, o.Err)
 		}
 		timer.Stop()
 		if name, ok := strings.CutPrefix(o.Key, s.prefix); ok && name != "" {
 			if err := fn(Object{Name: name, Size: o.Size, Modified: o.LastModified}); err != nil {
-				return err
+				return nil, err
 			}
 		}
 		timer.Reset(timeout)
 	}
-	return s.wrap(ctx, "list", prefix, ctx.Err()) // the iterator ends silently if it is cancelled
+	return ctx.Err(), s.wrap(ctx, "list", prefix, ctx.Err()) // the iterator ends silently if it is cancelled
 }
 
 // wrap names the request in err and classifies it.

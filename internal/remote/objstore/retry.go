@@ -1,0 +1,96 @@
+package objstore
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+)
+
+// Limits on the retries that WithRetries enables.
+const (
+	// retryPeriod is how long a request is repeated after its first failure.
+	retryPeriod = 30 * time.Second
+	// firstRetryPeriod applies until the server has responded for the first time, because its address may be mistyped.
+	firstRetryPeriod = 5 * time.Second
+
+	minRetryDelay, maxRetryDelay = 50 * time.Millisecond, 2 * time.Second
+)
+
+type retriesKey struct{}
+
+// WithRetries returns a context under which an S3 or a Dir repeats a request for up to 30 seconds if it fails with a transient
+// error. It is for work that would otherwise have to start over, such as a command. Background tasks have their own backoff.
+func WithRetries(ctx context.Context) context.Context {
+	return context.WithValue(ctx, retriesKey{}, true)
+}
+
+// retrier paces the attempts of one request. The zero value is ready to use.
+type retrier struct {
+	failures int
+	since    time.Time // the first failure
+}
+
+// again is called after a transient failure. If the request should be repeated, it waits and returns true. A request gets the
+// given number of attempts, and under WithRetries as many more as begin within the period.
+func (r *retrier) again(ctx context.Context, attempts int, period time.Duration) bool {
+	if r.failures == 0 {
+		r.since = time.Now()
+	}
+	r.failures++
+	if r.failures >= attempts && (ctx.Value(retriesKey{}) == nil || time.Since(r.since) >= period) {
+		return false
+	}
+	select {
+	case <-time.After(min(minRetryDelay<<min(r.failures-1, 10), maxRetryDelay)):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// again reports whether a request that has ended with err, as the client returned it, should be repeated.
+func (s *S3) again(ctx context.Context, r *retrier, err error) bool {
+	response, rejected := errors.AsType[minio.ErrorResponse](err)
+	broken := errors.Is(err, errBrokenResponse) || errors.Is(err, io.ErrUnexpectedEOF)
+	if err == nil || rejected || broken {
+		s.responded.Store(true)
+	}
+	switch {
+	case err == nil, errors.Is(err, ErrShort), errors.Is(err, ErrNoCredentials), errors.Is(err, errRangeIgnored):
+		return false
+	case rejected && !transient(&response):
+		return false
+	case broken: // the client repeats a request only until the response has begun
+		return r.again(ctx, s3Attempts, retryPeriod)
+	case !s.responded.Load():
+		return r.again(ctx, 1, firstRetryPeriod)
+	}
+	return r.again(ctx, 1, retryPeriod)
+}
+
+func transient(r *minio.ErrorResponse) bool {
+	switch r.StatusCode {
+	case http.StatusRequestTimeout, http.StatusTooManyRequests, http.StatusInternalServerError, http.StatusBadGateway,
+		http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+		return true
+	}
+	return slices.Contains([]string{"RequestTimeout", "IncompleteBody", "BadDigest", "OperationAborted", "SlowDown"}, r.Code)
+}
+
+// retryFile runs op, and repeats it after the errors from which a network file system can recover.
+func retryFile(ctx context.Context, op func() error) error {
+	for r := new(retrier); ; {
+		err := op()
+		errno, _ := errors.AsType[syscall.Errno](err)
+		recoverable := errno == syscall.EIO || errno == syscall.ESTALE || errno.Timeout()
+		if !recoverable || !r.again(ctx, 1, retryPeriod/2) { // ends before the default timeout would hide the error
+			return err
+		}
+	}
+}

@@ -1,0 +1,93 @@
+package objstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"testing/synctest"
+)
+
+// breakOff sends half of h's response.
+func breakOff(h http.Handler, w http.ResponseWriter, r *http.Request) {
+	whole := httptest.NewRecorder()
+	h.ServeHTTP(whole, r)
+	maps.Copy(w.Header(), whole.Header())
+	w.Header().Set("Content-Length", fmt.Sprint(whole.Body.Len()))
+	w.WriteHeader(whole.Code)
+	w.Write(whole.Body.Bytes()[:whole.Body.Len()/2])
+}
+
+func TestBrokenResponsesAreRepeated(t *testing.T) {
+	t.Parallel()
+	h, _ := fakeS3(t)
+	var reads atomic.Int32
+	s := serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Has("list-type") {
+			r.URL.RawQuery += "&max-keys=1"
+		}
+		if r.Method == http.MethodGet && reads.Add(1)%2 == 1 {
+			breakOff(h, w, r)
+		} else {
+			h.ServeHTTP(w, r)
+		}
+	}), nil)
+	for i := range 4 {
+		must(t, s.Put(t.Context(), fmt.Sprint("x/", i), []byte("data")))
+	}
+	buf := make([]byte, 4)
+	must(t, s.Get(t.Context(), "x/0", 0, buf))
+	if listed := fmt.Sprint(names(t, s, "x/")); string(buf) != "data" || listed != "[x/0:4 x/1:4 x/2:4 x/3:4]" {
+		t.Errorf("read %q and listed %s", buf, listed)
+	}
+}
+
+func TestWithRetriesOutlastsOnlyTransientErrors(t *testing.T) {
+	t.Parallel()
+	for name, request := range map[string]func(context.Context, Store) error{
+		"put":    func(ctx context.Context, s Store) error { return s.Put(ctx, "x", []byte{1}) },
+		"get":    func(ctx context.Context, s Store) error { return s.Get(ctx, "x", 0, []byte{0}) },
+		"list":   func(ctx context.Context, s Store) error { return s.List(ctx, "", func(Object) error { return nil }) },
+		"delete": func(ctx context.Context, s Store) error { return s.Delete(ctx, "x") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			h, _ := fakeS3(t)
+			var failures, status atomic.Int32
+			s := serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if failures.Add(-1) >= 0 {
+					w.WriteHeader(int(status.Load()))
+				} else {
+					h.ServeHTTP(w, r)
+				}
+			}), nil)
+			must(t, s.Put(t.Context(), "x", []byte{1}))
+			for code, want := range map[int32]error{http.StatusServiceUnavailable: nil, http.StatusForbidden: ErrDenied} {
+				failures.Store(s3Attempts)
+				status.Store(code)
+				if err := request(WithRetries(t.Context()), s); !errors.Is(err, want) {
+					t.Errorf("status %d: got %v, want %v", code, err, want)
+				}
+			}
+		})
+	}
+}
+
+func TestFileErrorsAreRetriedForALimitedTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		attempts := func(ctx context.Context, err error) (n int) {
+			retryFile(ctx, func() error { n++; return err })
+			return n
+		}
+		ctx := WithRetries(t.Context())
+		stale, full, background := attempts(ctx, syscall.ESTALE), attempts(ctx, syscall.ENOSPC), attempts(t.Context(), syscall.ESTALE)
+		if stale < 10 || full != 1 || background != 1 {
+			t.Errorf("%d, %d and %d attempts", stale, full, background)
+		}
+	})
+}
