@@ -298,6 +298,9 @@ func (c *cluster) clean(topic string) {
 	for i := range int64(2) {
 		if nowMs := time.Now().UnixMilli() + i*30*24*3600*1000; log.Config().Compact {
 			dirty := must(log.CleanableRange(commitlog.Unknown, p.HighWatermark(), nowMs))
+			if dirty.Pinned {
+				break
+			}
 			must(commitlog.NewCompactor(commitlog.CompactorOptions{MapBytes: 1 << 16, MapLoad: 0.9}).Compact(log, dirty, nowMs))
 		}
 	}

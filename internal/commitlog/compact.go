@@ -13,6 +13,7 @@ var (
 	// ErrSegmentsChanged indicates that retention or truncation deleted segments while they were being compacted, or that
 	// the log has been pinned. The next attempt starts from the remaining segments.
 	ErrSegmentsChanged = errors.New("segments changed during compaction")
+	errPinned          = fmt.Errorf("%w: the log is pinned", ErrSegmentsChanged)
 	// ErrKeyMapTooSmall indicates that the key map cannot hold the keys of a single batch (see
 	// log.cleaner.dedupe.buffer.size).
 	ErrKeyMapTooSmall = errors.New("the cleaner's key map is too small for the keys of a single batch")
@@ -33,12 +34,16 @@ type CompactorOptions struct {
 	Chunk int
 	// Pace, if set, is called after each read or write. It may block, and an error aborts the compaction.
 	Pace func(bytes int) error
+	// AwaitPin, if set, is called when a Pin keeps segments from being replaced. It blocks until released is closed, or aborts the
+	// compaction with an error. Without it, the compaction fails with ErrSegmentsChanged.
+	AwaitPin func(released <-chan struct{}) error
 }
 
 // Compactor compacts logs one at a time. It is not safe for concurrent use.
 type Compactor struct {
 	keys   *keyMap
 	pace   func(int) error
+	await  func(<-chan struct{}) error
 	chunk  int64
 	read   []byte
 	write  []byte // backing storage for cleaned.buf
@@ -58,6 +63,7 @@ func NewCompactor(o CompactorOptions) *Compactor {
 	}
 	return &Compactor{
 		keys: newKeyMap(o.MapBytes, o.MapLoad), pace: o.Pace, chunk: int64(max(o.Chunk, minCompactChunk)), ahead: new(prefetchReader),
+		await: o.AwaitPin,
 	}
 }
 
@@ -233,13 +239,28 @@ func (p *compactionPass) replace(group []source) error {
 		out.discard()
 		return err
 	}
-	if err := p.l.swapIn(group, out); err != nil {
+	if err := p.swapIn(group, out); err != nil {
 		out.discard()
 		return err
 	}
 	p.done.Before += len(group)
 	p.done.After++
 	return nil
+}
+
+// swapIn is Log.swapIn, but waits while the log is pinned. If it gave up, a pass that takes longer than the interval between
+// backups would never finish.
+func (p *compactionPass) swapIn(group []source, out *cleanedSegment) error {
+	for {
+		if err := p.l.swapIn(group, out); !errors.Is(err, errPinned) || p.await == nil {
+			return err
+		}
+		if released := p.l.pinReleased(); released != nil {
+			if err := p.await(released); err != nil {
+				return err
+			}
+		}
+	}
 }
 
 // Closed reports whether the log was closed.

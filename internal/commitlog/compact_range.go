@@ -14,6 +14,8 @@ type CleanableRange struct {
 	// Reset is set if the checkpoint was outside the log or above a truncation point and must be replaced with From.
 	Reset bool
 
+	// Pinned is set if a compaction cannot replace segments until a Pin has been released.
+	Pinned bool
 	// NoPurge is set by the caller to retain tombstones and markers even after delete.retention.ms.
 	NoPurge bool
 }
@@ -71,9 +73,7 @@ func (l *Log) CleanableRange(checkpoint, highWatermark, nowMs int64) (CleanableR
 		d.Overdue = d.Overdue || overdue
 		d.To = next
 	}
-	if d.To > d.From && l.blockedByPin() {
-		d.To, d.DirtyBytes, d.Overdue = d.From, 0, false
-	}
+	d.Pinned = d.To > d.From && l.blockedByPin()
 	return d, nil
 }
 

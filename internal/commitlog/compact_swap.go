@@ -76,8 +76,11 @@ func (l *Log) checkGroupPresent(group []source) error {
 	}
 	list := l.segmentList()
 	at := slices.Index(list, group[0].segment)
-	if at < 0 || at+len(group) >= len(list) || l.blockedByPinLocked() {
+	if at < 0 || at+len(group) >= len(list) {
 		return ErrSegmentsChanged
+	}
+	if l.blockedByPinLocked() {
+		return errPinned
 	}
 	for i, g := range group {
 		if list[at+i] != g.segment {

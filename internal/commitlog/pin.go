@@ -16,13 +16,14 @@ var ErrUnpinned = errors.New("the pinned records may have changed")
 type Pin struct {
 	*Log
 	// Start is the log start offset at the time that the pin was taken.
-	Start       int64
-	truncations int32
+	Start int64
 
 	// Guarded by Log.mu.
 	next               *Pin
 	epochs             []EpochEntry // the history before the log start offset last advanced
 	blocking, released bool
+	truncatedTo        int64         // the lowest truncation offset, or noTruncation
+	done               chan struct{} // closed by Release; nil unless a compaction is waiting
 }
 
 // Pin pins all records of the log. It loads the log unless that is unused.
@@ -38,7 +39,7 @@ func (l *Log) Pin() (*Pin, error) {
 		}
 		p.Start = l.start.Load()
 	}
-	p.truncations, p.next, l.pins = l.truncations.Load(), l.pins, p
+	p.truncatedTo, p.next, l.pins = noTruncation, l.pins, p
 	return p, nil
 }
 
@@ -46,6 +47,9 @@ func (l *Log) Pin() (*Pin, error) {
 func (p *Pin) Release() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.done != nil && !p.released {
+		close(p.done)
+	}
 	p.released = true
 	for at := &p.pins; *at != nil; at = &(*at).next {
 		if *at == p {
@@ -57,13 +61,16 @@ func (p *Pin) Release() {
 
 // Check returns nil if everything that has been read through the pin so far is valid. Otherwise it returns ErrUnpinned,
 // ErrClosed or the error that failed the log.
-func (p *Pin) Check() error {
+func (p *Pin) Check() error { return p.CheckBelow(noTruncation) }
+
+// CheckBelow is like Check, for the offsets below end, which must be a batch boundary.
+func (p *Pin) CheckBelow(end int64) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
 	case p.closed:
 		return ErrClosed
-	case p.released || p.truncations != p.Log.truncations.Load():
+	case p.released || p.truncatedTo < end:
 		return ErrUnpinned
 	}
 	return p.failed
@@ -88,6 +95,26 @@ func (l *Log) blockedByPin() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.blockedByPinLocked()
+}
+
+// truncatePinsLocked invalidates the pinned records from offset on.
+func (l *Log) truncatePinsLocked(offset int64) {
+	for p := l.pins; p != nil; p = p.next {
+		p.truncatedTo = min(p.truncatedTo, offset)
+	}
+}
+
+// pinReleased returns a channel that is closed when one of the log's pins is released, or nil if there is none.
+func (l *Log) pinReleased() <-chan struct{} {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.blockedByPinLocked() {
+		return nil
+	}
+	if l.pins.done == nil {
+		l.pins.done = make(chan struct{})
+	}
+	return l.pins.done
 }
 
 // truncateEpochsLocked forgets the leader epochs below a new log start offset, except in the pins.

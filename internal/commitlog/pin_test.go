@@ -54,7 +54,6 @@ func TestPinStopsCompaction(t *testing.T) {
 	if _, err := compactor.Compact(l, begun, w.nowMs); !errors.Is(err, ErrSegmentsChanged) {
 		t.Errorf("a compaction that began before the pin returned %v", err)
 	}
-	w.compact(l, Unknown)
 	if dense, err := p.Dense(0, 3); !dense || err != nil {
 		t.Errorf("the pinned log was compacted: %v", err)
 	}
@@ -77,7 +76,34 @@ func TestPinStopsEvictionAndNoticesTruncation(t *testing.T) {
 		t.Errorf("evicted %d pinned bytes: %v", n, err)
 	}
 	w.must(l.TruncateTo(15))
+	if end := l.EndOffset(); p.CheckBelow(end) != nil || p.CheckBelow(16) == nil {
+		t.Errorf("below the truncation: %v; across it: %v", p.CheckBelow(end), p.CheckBelow(16))
+	}
 	if err := p.Check(); !errors.Is(err, ErrUnpinned) {
 		t.Errorf("after a truncation: %v", err)
+	}
+}
+
+func TestCompactionOutlastsPins(t *testing.T) {
+	w := newCompactEnv(t)
+	l := w.open()
+	w.append(l, 0, keyed(w.nowMs, put("a", "1"), put("a", "2")))
+	w.roll(l)
+	p, waits := w.pin(l), 0
+	dirty, err := l.CleanableRange(Unknown, 2, w.nowMs)
+	w.must(err)
+	compactor := NewCompactor(CompactorOptions{MapBytes: 1 << 16, MapLoad: 0.9, AwaitPin: func(released <-chan struct{}) error {
+		if dense, err := p.Dense(0, 2); !dense {
+			t.Errorf("the pinned log was compacted: %v", err)
+		}
+		p.Release()
+		<-released
+		if waits++; waits < 3 {
+			p = w.pin(l) // the next backup is faster than the cleaner
+		}
+		return nil
+	}})
+	if done, err := compactor.Compact(l, dirty, w.nowMs); err != nil || done.Kept != 1 || done.After != 1 || waits != 3 {
+		t.Errorf("got %+v, %v after %d waits", done, err, waits)
 	}
 }

@@ -14,6 +14,7 @@ const noTruncation = math.MaxInt64
 // mu.
 func (l *Log) recordTruncation(offset int64) {
 	l.truncations.Add(1)
+	l.truncatePinsLocked(offset)
 	l.truncatedTo.Store(min(l.truncatedTo.Load(), offset))
 }
 
@@ -223,6 +224,7 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 	}
 	none := []*segment{}
 	l.recordTruncation(offset)
+	l.truncatePinsLocked(-1) // the records below offset disappear too
 	l.segments.Store(&none)
 	l.next = offset
 	l.start.Store(offset)

@@ -114,7 +114,22 @@ func (c *cleaners) newWorker() *commitlog.Compactor {
 		chunk = max(c.cfg.BufferBytes/c.cfg.Threads/2, 1)
 	}
 	return commitlog.NewCompactor(commitlog.CompactorOptions{
-		MapBytes: c.cfg.DedupeBufferBytes / int64(c.cfg.Threads), MapLoad: c.cfg.LoadFactor, Pace: c.pace, Chunk: chunk})
+		MapBytes: c.cfg.DedupeBufferBytes / int64(c.cfg.Threads), MapLoad: c.cfg.LoadFactor, Pace: c.pace, Chunk: chunk,
+		AwaitPin: c.awaitPin,
+	})
+}
+
+// awaitPin waits until a backup has uploaded the log that is being compacted.
+func (c *cleaners) awaitPin(released <-chan struct{}) error {
+	if c.d.cfg.Stepped {
+		return commitlog.ErrSegmentsChanged // a step must not block
+	}
+	select {
+	case <-released:
+		return nil
+	case <-c.stop:
+		return errStopped
+	}
 }
 
 // pace throttles the cleaner after each read or write.

@@ -24,7 +24,7 @@ func (c *cleaners) pickDirtiest() (*partition, commitlog.CleanableRange) {
 		ratio := dirt.Ratio()
 		dirtiest = max(dirtiest, ratio)
 		due := ratio > p.log.Config().MinCleanableDirtyRatio || dirt.Overdue
-		if due && dirt.DirtyBytes > 0 && (best == nil || ratio > bestDirt.Ratio()) {
+		if due && dirt.DirtyBytes > 0 && (best == nil || precedes(&dirt, &bestDirt)) {
 			best, bestDirt = p, dirt
 		}
 	}
@@ -38,6 +38,14 @@ func (c *cleaners) pickDirtiest() (*partition, commitlog.CleanableRange) {
 		c.busy[best] = struct{}{}
 	}
 	return best, bestDirt
+}
+
+// precedes reports whether a should be compacted before b. Pinned logs come last, because the cleaner may have to wait for them.
+func precedes(a, b *commitlog.CleanableRange) bool {
+	if a.Pinned != b.Pinned {
+		return b.Pinned
+	}
+	return a.Ratio() > b.Ratio()
 }
 
 // candidates returns the logs with cleanup.policy=compact that are eligible for compaction.
