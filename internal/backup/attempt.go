@@ -35,6 +35,7 @@ type attempt struct {
 type participant struct {
 	id       int32
 	err      error // excludes the broker from further steps
+	idle     bool  // it led no partition at the start, so its failure matters only if plan misses a mark
 	request  []entry
 	response *message
 	marks    map[metadata.RemoteLogKey]entry
@@ -122,7 +123,7 @@ func (a *attempt) step(operation string) error {
 		return nil
 	})
 	for _, b := range a.brokers {
-		if b.err != nil {
+		if b.err != nil && !b.idle {
 			return b.err
 		}
 	}
@@ -218,8 +219,9 @@ func (a *attempt) uploadBacklog() error {
 		backlog[p.Leader] = entries
 	})
 	for b := range a.image.Brokers() {
-		if entries, leads := backlog[b.ID]; leads {
-			a.brokers = append(a.brokers, &participant{id: b.ID, request: entries})
+		// Any running broker may lead a partition by the time of the checkpoint.
+		if entries, leads := backlog[b.ID]; leads || !b.Fenced {
+			a.brokers = append(a.brokers, &participant{id: b.ID, request: entries, idle: !leads})
 		}
 	}
 	slices.SortFunc(a.brokers, func(a, b *participant) int { return cmp.Compare(a.id, b.id) })
@@ -308,12 +310,12 @@ func (a *attempt) isNew(key metadata.RemoteLogKey, p *metadata.Partition) bool {
 
 // upload has the brokers upload their partitions. It returns nil if all have reached the checkpoint.
 func (a *attempt) upload() error {
-	requested := make([]int, len(a.brokers))
+	requested := make([][]entry, len(a.brokers))
 	for i, b := range a.brokers {
-		requested[i] = len(b.request)
+		requested[i] = b.request
 	}
-	err := a.step(opUpload)
-	for i, b := range a.brokers {
+	_ = a.step(opUpload) // a failure matters only if it leaves a partition short of the checkpoint
+	for _, b := range a.brokers {
 		if b.response == nil {
 			continue
 		}
@@ -321,14 +323,74 @@ func (a *attempt) upload() error {
 		for _, e := range b.response.entries {
 			if mark, ok := b.marks[e.Key]; ok && e.Complete && e.Log.EndOffset == mark.Log.EndOffset {
 				a.exact[e.Key] = e
-				requested[i]--
 			}
 		}
-		if requested[i] != 0 {
-			err = cmp.Or(err, fmt.Errorf("broker %d: %s", b.id, cmp.Or(b.response.problem, "some partitions were not uploaded")))
+	}
+	if err := a.dropDeletedTopics(); err != nil {
+		return err
+	}
+	for i, b := range a.brokers {
+		switch {
+		case !slices.ContainsFunc(requested[i], func(e entry) bool { return a.lacks(e.Key) }):
+		case b.err != nil:
+			return b.err
+		default:
+			return fmt.Errorf("broker %d: %s", b.id, cmp.Or(b.response.problem, "some partitions were not uploaded"))
 		}
 	}
-	return err
+	return nil
+}
+
+// lacks reports whether a partition belongs in the backup, but has not reached the checkpoint.
+func (a *attempt) lacks(key metadata.RemoteLogKey) bool {
+	_, exact := a.exact[key]
+	return !exact && a.image.TopicByID(key.TopicID) != nil
+}
+
+// dropDeletedTopics leaves out the topics that were deleted before they had been uploaded, as if that had preceded the checkpoint.
+func (a *attempt) dropDeletedTopics() error {
+	if len(a.exact) == a.image.PartitionCount() {
+		return nil
+	}
+	now, err := a.m.commit(a.ctx, controller.SyncStorage, struct{}{}) // a leader may have learned of a deletion first
+	if err != nil {
+		return err
+	}
+	var removals []wire.Record
+	for t := range a.image.Topics() {
+		for number := range t.Partitions() {
+			if now.TopicByID(t.ID) == nil && a.lacks(metadata.RemoteLogKey{TopicID: t.ID, Partition: number}) {
+				a.m.o.Log.Info("A topic was deleted during the backup, and is left out of it", "topic", t.Name)
+				removals = append(removals, &wire.RemoveTopicRecord{TopicId: t.ID})
+				break
+			}
+		}
+	}
+	image, _, err := a.image.Apply(removals, a.image.EndOffset(), a.image.Epoch())
+	if err != nil {
+		return err
+	}
+	a.image = image
+	a.m.update(func() {
+		s := &a.job.status
+		s.Partitions = image.PartitionCount()
+		s.PartitionsDone = min(s.PartitionsDone, s.Partitions)
+	})
+	return nil
+}
+
+// overtaken reports whether a partition has been created or has changed its leader since the attempt began.
+func (a *attempt) overtaken() bool {
+	now, _ := a.m.current()
+	for t := range now.Topics() {
+		before := a.began.TopicByID(t.ID)
+		for number, p := range t.Partitions() {
+			if before == nil || before.Partition(number) == nil || before.Partition(number).LeaderEpoch != p.LeaderEpoch {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // maxClockSkew is how far another coordinator's clock may be ahead without changing the order of backups.

@@ -211,16 +211,6 @@ func TestRecordsDeletedAfterTheCheckpointAreSaved(t *testing.T) {
 	})
 }
 
-func TestElectionDuringAnUploadFailsIt(t *testing.T) {
-	run(t, "", func(c *cluster) {
-		c.both()
-		c.on(put(2, "data"), 1, do(func() { c.elect("b", 2, 2) }))
-		if j := c.complete(2); j.UploadedBytes != 2*c.leader("a").Log().Size() {
-			t.Errorf("%d bytes were uploaded; the second attempt must reuse the finished upload", j.UploadedBytes)
-		}
-	})
-}
-
 func TestPurgedTombstoneDoesNotReviveItsKey(t *testing.T) {
 	for _, later := range []string{"compact", "delete"} {
 		t.Run(later, func(t *testing.T) {

@@ -18,6 +18,9 @@ import (
 // take over 20 seconds, which is enough to elect new leaders after a broker has failed.
 const maxAttempts = 10
 
+// maxOvertaken is the number of further attempts that may fail while partitions are created or leaders move.
+const maxOvertaken = 50
+
 // errMoreBacklog ends an attempt that has uploaded as much backlog as it may. It does not count as a failure.
 var errMoreBacklog = errors.New("the backlog is still being uploaded")
 
@@ -32,6 +35,8 @@ type job struct {
 	probe attemptID
 	// submitted has the backups that the job has asked the controller to register, whatever the outcome.
 	submitted []wire.UUID
+	// overtaken is set if the last attempt may have failed only because the cluster was changing.
+	overtaken bool
 }
 
 // baseline has the manifests that an attempt extends: those of a backup, and what earlier attempts have added to them. It is
@@ -50,20 +55,26 @@ type baseline struct {
 func (m *Manager) run(ctx context.Context, j *job) {
 	var err error
 	began := m.o.Sched.Now()
-	for failures := 0; ; {
+	for failures, excused := 0, 0; ; {
+		j.overtaken = false
 		if err = m.attempt(ctx, j, failures == maxAttempts-1); err == nil || ctx.Err() != nil {
 			break
 		}
 		if errors.Is(err, errMoreBacklog) {
 			continue
 		}
-		if failures++; failures == maxAttempts || errors.Is(err, wire.PolicyViolation) {
+		if j.overtaken && excused < maxOvertaken {
+			excused++
+		} else {
+			failures++
+		}
+		if failures == maxAttempts || errors.Is(err, wire.PolicyViolation) {
 			break
 		}
 		m.o.Metrics.Backup.Retries.Inc()
 		m.o.Log.Debug("A backup attempt failed and will be repeated", "attempt", failures, "err", err)
 		m.update(func() { j.status.Phase, j.status.Error = "waiting to retry", err.Error() })
-		m.o.Sched.Sleep(ctx, sched.Backoff{Min: m.o.Timing.Backoff, Max: 50 * m.o.Timing.Backoff}.Delay(failures-1))
+		m.o.Sched.Sleep(ctx, sched.Backoff{Min: m.o.Timing.Backoff, Max: 50 * m.o.Timing.Backoff}.Delay(max(failures-1, 0)))
 		m.update(func() { j.status.Attempt++ })
 	}
 	if err != nil && ctx.Err() != nil {
@@ -132,6 +143,7 @@ func (m *Manager) attempt(ctx context.Context, j *job, last bool) error {
 	if err == nil {
 		return a.save(true)
 	}
+	j.overtaken = a.overtaken()
 	m.mu.Lock()
 	collectionDue := m.collectionDue // the next generation would invalidate the uploads
 	m.mu.Unlock()

@@ -131,6 +131,14 @@ func (s *session) uploadAll(entries []entry) []entry {
 			mark.Release()
 		}
 	}
+	// Compacted logs go first, because the cleaner waits for their pins.
+	first := 0
+	for i, e := range entries {
+		if mark := marks[e.Key]; mark != nil && (source{mark, s}).compacted() {
+			entries[first], entries[i] = e, entries[first]
+			first++
+		}
+	}
 	s.forEach(entries, func(e *entry) {
 		mark := marks[e.Key]
 		e.Complete = false
@@ -198,6 +206,9 @@ func (src source) uploadToCheckpoint(e *entry, deadline time.Time) error {
 
 // awaitCommit waits until the records up to the checkpoint are committed.
 func (src source) awaitCommit(deadline time.Time) error {
+	if src.Committed {
+		return src.check()
+	}
 	for src.End > src.Pin.Start && src.Partition.HighWatermark() < src.End {
 		if err := src.check(); err != nil {
 			return err
@@ -207,11 +218,17 @@ func (src source) awaitCommit(deadline time.Time) error {
 		}
 		src.s.m.o.Sched.Sleep(src.s.ctx, commitPoll)
 	}
-	return src.check()
+	err := src.check()
+	src.Committed = err == nil
+	return err
 }
 
 // check returns nil if everything that has been read so far was the leader's log at the checkpoint.
+// Committed records remain valid when the leadership moves, unless an unclean election truncates them.
 func (src source) check() error {
+	if src.Committed {
+		return cmp.Or(context.Cause(src.s.ctx), src.Pin.CheckBelow(src.End))
+	}
 	if epoch, leads := src.Partition.Leads(); !leads || epoch != src.Epoch {
 		return errDeposed
 	}

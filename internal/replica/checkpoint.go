@@ -40,6 +40,8 @@ type Mark struct {
 	// Epoch and End are set by Pause. Epoch is -1 if this broker no longer led the partition.
 	Epoch int32
 	End   int64
+	// Committed is set if the high watermark is known to have reached End in Epoch.
+	Committed bool
 
 	c    *Checkpoint
 	held bool // the partition is in c.held; guarded by c.mu
@@ -107,6 +109,7 @@ func (c *Checkpoint) Pause() {
 			// A new leader's high watermark may be lower than one that clients have already seen.
 			m.Epoch, m.End, p.mark = l.epoch, max(p.watermark.Load(), l.epochStart, m.Pin.Start), m
 		}
+		m.Committed = m.Epoch >= 0 && m.End <= max(p.watermark.Load(), m.Pin.Start)
 		p.mu.Unlock()
 	}
 }
