@@ -11,6 +11,9 @@ const (
 	BackupCreateOperation = "backup.create"
 	// BackupDeleteOperation takes a BackupQuery, deletes that backup and returns an empty object. It requires ALTER.
 	BackupDeleteOperation = "backup.delete"
+	// BackupCheckOperation takes a CheckBackups and returns CheckedBackups. The coordinator checks the backups in its own store,
+	// and sets or clears their damage flags. It requires ALTER, and fails with THROTTLING_QUOTA_EXCEEDED while another one runs.
+	BackupCheckOperation = "backup.check"
 	// BackupTopicsOperation takes a BackupQuery and returns BackupTopics. It requires ALTER, and lists only the topics that the
 	// caller may describe.
 	BackupTopicsOperation = "backup.topics"
@@ -90,6 +93,31 @@ type BackupQuery struct {
 	// Name is a Backup.Name. For BackupTopicsOperation, it may be empty, which selects the deleted topics of all complete
 	// backups, each in the newest backup that has it.
 	Name string `json:"name"`
+}
+
+// MaxChecked is the number of IDs, and of suspects, that fit into the arguments of one BackupCheckOperation.
+const MaxChecked = 500
+
+// CheckBackups asks for a check that the objects of backups exist.
+type CheckBackups struct {
+	// IDs are values of Backup.ID. Those that are not registered are ignored.
+	IDs []string `json:"ids"`
+	// Suspects names objects of these backups that seem to be corrupt. The coordinator reads them in full.
+	Suspects []string `json:"suspects,omitempty"`
+}
+
+// CheckedBackups is the result of BackupCheckOperation.
+type CheckedBackups struct {
+	Backups []CheckedBackup `json:"backups"`
+}
+
+// CheckedBackup is the state of a backup in the cluster's store.
+type CheckedBackup struct {
+	ID string `json:"id"`
+	// Problem describes the damage, or is empty if there is none.
+	Problem string `json:"problem,omitempty"`
+	// Repaired is set if one copy of the descriptor was replaced with the other.
+	Repaired bool `json:"repaired,omitempty"`
 }
 
 // BackupTopics lists topics that can be restored, sorted by name.

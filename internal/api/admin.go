@@ -26,6 +26,7 @@ func adminOperations() map[string]adminHandler {
 		adminapi.BackupStatusOperation:     adminOperation(servedLocally, auth.Describe, (*API).backupStatus),
 		adminapi.BackupCreateOperation:     adminOperation(servedLocally, auth.Alter, (*API).backupCreate),
 		adminapi.BackupDeleteOperation:     adminOperation(servedLocally, auth.Alter, (*API).backupDelete),
+		adminapi.BackupCheckOperation:      adminOperation(servedLocally, auth.Alter, (*API).backupCheck),
 		adminapi.BackupTopicsOperation:     adminOperation(servedLocally, auth.Alter, (*API).backupTopics),
 		adminapi.RestoreTopicOperation:     adminOperation(servedLocally, auth.Alter, (*API).restoreTopic),
 		adminapi.RestoreStatusOperation:    adminOperation(servedLocally, auth.Describe, (*API).restoreStatus),

@@ -10,6 +10,7 @@ type Backups interface {
 	Serve(*wire.BackupRequest) *wire.DocumentResponse
 	Create(adminapi.CreateBackup) (adminapi.BackupJob, error)
 	Delete(adminapi.BackupQuery) error
+	Check(adminapi.CheckBackups) (adminapi.CheckedBackups, error)
 }
 
 const noBackupStore = "This broker has no object store. Set storage.url on every broker."
@@ -41,4 +42,11 @@ func (a *API) backupDelete(_ *Call, q adminapi.BackupQuery) (struct{}, error) {
 		return struct{}{}, wire.Errorf(wire.InvalidRequest, noBackupStore)
 	}
 	return struct{}{}, a.Backups.Delete(q)
+}
+
+func (a *API) backupCheck(_ *Call, q adminapi.CheckBackups) (adminapi.CheckedBackups, error) {
+	if a.Backups == nil {
+		return adminapi.CheckedBackups{}, wire.Errorf(wire.InvalidRequest, noBackupStore)
+	}
+	return a.Backups.Check(q)
 }

@@ -51,7 +51,7 @@ func (a *attempt) storeProbe() error {
 	}
 	a.id = attemptID{
 		StorageID: from.storageID, Probe: remotelog.Object{ID: id, Generation: from.generation}, Coordinator: a.m.o.BrokerID,
-		Offset: a.began.EndOffset(), Verify: from.verify,
+		Offset: a.began.EndOffset(),
 	}
 	if from.unsaved {
 		// Uploads of earlier attempts are reused only if the store has not been replaced since.
@@ -406,8 +406,6 @@ func (a *attempt) describe(complete bool) (*catalog.Descriptor, error) {
 	}
 	if complete {
 		d.Name = a.job.name // otherwise the command can be run again
-	} else {
-		d.Damaged = from.verify // not every manifest has been verified
 	}
 	a.eachPartition(func(_ *metadata.Topic, key metadata.RemoteLogKey, _ *metadata.Partition, excluded bool) {
 		e, exact := a.exact[key]

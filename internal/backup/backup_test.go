@@ -357,7 +357,7 @@ func TestDamagedBackupIsNotExtended(t *testing.T) {
 		c.elect("a", metadata.NoLeader, 1)
 		c.incomplete("no leader") // keeps the damaged manifest
 		c.elect("a", 1, 1)
-		if j := c.complete(1); j.UploadedBytes != c.leader("a").Log().Size() {
+		if j := c.complete(2); j.UploadedBytes != c.leader("a").Log().Size() {
 			t.Errorf("%d bytes were uploaded, want only the damaged partition", j.UploadedBytes)
 		}
 		c.expect("a", 0, 1, "k=1")

@@ -42,6 +42,10 @@ type coordinator struct {
 	published  bool
 	editing    bool // a descriptor is being published or deleted
 
+	// checkAt is the time of the next periodic check of the backups' objects, and checking is set while one runs.
+	checkAt  time.Time
+	checking bool
+
 	attempting bool
 	// collectionDue is set while garbage collection is waiting for an attempt to end. collectedAt is when it was last allowed to
 	// run, and collectedIn the generation at that time.
@@ -74,6 +78,7 @@ func (m *Manager) updateRoleLocked(review bool) {
 		m.published = false
 		m.maintainAt = time.Time{}
 		m.ranAt = time.Time{}
+		m.checkAt = time.Time{}
 		m.wakeLocked()
 	case coordinates && review:
 		m.wakeLocked()
@@ -127,7 +132,7 @@ func (m *Manager) nextTask() func() {
 		m.maintainAt = now.Add(m.o.Timing.Maintenance)
 		return func() { m.maintain(ctx) }
 	}
-	j, delay := m.waitingLocked(func(*job) bool { return true }), m.maintainAt.Sub(now)
+	j, delay := m.waitingLocked(func(*job) bool { return true }), min(m.maintainAt.Sub(now), m.scheduleCheckLocked(ctx))
 	if j == nil && m.config.Interval > 0 {
 		// The pause after the last job also applies if its backup's time is far off because clocks differ.
 		pause := m.config.Interval

@@ -10,8 +10,8 @@
 //  4. resume: once all have paused, they resume and return the offsets. See replica.Checkpoint for why these are consistent.
 //  5. upload: they extend each partition's manifest exactly to its offset, and release its pin.
 //
-// The coordinator then uploads the descriptor, registers it with the controller and publishes it. Brokers keep nothing between
-// attempts: the coordinator supplies the manifests to extend, from the latest backup or from the job's earlier attempts.
+// The coordinator then verifies and uploads the descriptor, registers it with the controller and publishes it. Brokers keep nothing
+// between attempts: the coordinator supplies the manifests to extend, from the latest backup or from the job's earlier attempts.
 //
 // # Invariants
 //
@@ -21,6 +21,7 @@
 //   - every uploaded record was committed and synced, and its log was pinned from before the pause until after the upload;
 //   - no manifest was extended across offsets that compaction had removed;
 //   - all brokers found the attempt's probe object in their store, before and after their uploads;
+//   - after the uploads, the store listed every object with the right size, and none was known to be corrupt;
 //   - it began in the garbage collection generation in which it was registered, and the backup that it extends is still
 //     registered.
 //

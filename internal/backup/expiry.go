@@ -186,7 +186,7 @@ func (m *Manager) publishMissing(ctx context.Context) (err error) {
 		if listed[catalog.PublishedName(id, b)] {
 			continue
 		}
-		// Garbage collection reports damaged backups.
+		// The periodic check reports damaged backups.
 		if err := m.publishAgain(ctx, id, b); err != nil && !errors.Is(err, catalog.ErrDamaged) {
 			return err
 		}

@@ -226,6 +226,13 @@ func (c *cluster) changeStorage(req *wire.ChangeStorageRequest) (*wire.DocumentR
 			return &wire.DocumentResponse{ErrorCode: wire.InvalidUpdateVersion}, nil
 		}
 		c.apply(new(metadata.Backup(r.Backup).Record()))
+	case controller.MarkBackupDamaged, controller.MarkBackupIntact:
+		var q controller.BackupID
+		must(0, json.Unmarshal(req.Arguments, &q))
+		if b, ok := image.Backup(q.ID); ok {
+			b.Damaged = req.Operation == controller.MarkBackupDamaged
+			c.apply(new(b.Record()))
+		}
 	case controller.RemoveBackup:
 		var q controller.BackupID
 		must(0, json.Unmarshal(req.Arguments, &q))

@@ -37,18 +37,18 @@ type job struct {
 	submitted []wire.UUID
 	// overtaken is set if the last attempt may have failed only because the cluster was changing.
 	overtaken bool
+	// damage has the problems that the last failed verification has found.
+	damage map[string]bool
 }
 
 // baseline has the manifests that an attempt extends: those of a backup, and what earlier attempts have added to them. It is
-// valid only in one generation, and only while that backup's registration is unchanged.
+// valid only in one generation, and only while that backup is the newest.
 type baseline struct {
 	storageID  wire.UUID
 	generation int32
 	backup     metadata.Backup // zero if there is none
-	// verify is set if objects of the manifests, or of the cluster's pointers, may be missing or corrupt.
-	verify  bool
-	entries map[metadata.RemoteLogKey]entry
-	unsaved bool // entries has uploads that no backup refers to
+	entries    map[metadata.RemoteLogKey]entry
+	unsaved    bool // entries has uploads that no backup refers to
 }
 
 // run makes attempts until one has registered and published a complete backup, or too many have failed.
@@ -68,7 +68,7 @@ func (m *Manager) run(ctx context.Context, j *job) {
 		} else {
 			failures++
 		}
-		if failures == maxAttempts || errors.Is(err, wire.PolicyViolation) {
+		if failures == maxAttempts || errors.Is(err, wire.PolicyViolation) || errors.Is(err, errRemoteDamage) {
 			break
 		}
 		m.o.Metrics.Backup.Retries.Inc()
@@ -90,7 +90,7 @@ func (m *Manager) run(ctx context.Context, j *job) {
 			"durationMs", m.o.Sched.Since(began).Milliseconds())
 	}
 	m.update(func() {
-		j.from = baseline{}
+		j.from, j.damage = baseline{}, nil
 		j.status.Done = true
 		j.status.Phase = "done"
 		j.status.Error = ""
@@ -140,10 +140,14 @@ func (m *Manager) attempt(ctx context.Context, j *job, last bool) error {
 		return err
 	}
 	err = a.run()
+	j.overtaken = err != nil && a.overtaken()
 	if err == nil {
-		return a.save(true)
+		err = a.save(true)
+		if !errors.Is(err, catalog.ErrDamaged) && !errors.Is(err, errRemoteDamage) {
+			return err
+		}
+		last = last || errors.Is(err, errRemoteDamage) // the other partitions are still worth saving
 	}
-	j.overtaken = a.overtaken()
 	m.mu.Lock()
 	collectionDue := m.collectionDue // the next generation would invalidate the uploads
 	m.mu.Unlock()
@@ -164,17 +168,15 @@ func (m *Manager) loadBaseline(ctx context.Context, from *baseline, image *metad
 		switch d, err := catalog.Load(ctx, m.storage.Store(), next.storageID, next.backup); {
 		case errors.Is(err, catalog.ErrDamaged):
 			m.o.Log.Warn("The previous backup is missing or corrupt; uploading all records again", "err", err)
-			next.verify = true
 		case err != nil:
 			return fmt.Errorf("failed to read the previous backup: %w", err)
 		default:
-			next.verify = next.backup.Damaged
 			for _, p := range d.Partitions {
 				next.entries[p.Key] = entry{Key: p.Key, Log: p.Log, RewrittenMs: p.RewrittenMs}
 			}
 		}
 	}
-	if from.storageID == next.storageID && from.generation == next.generation && from.backup == next.backup && from.verify == next.verify {
+	if from.storageID == next.storageID && from.generation == next.generation && from.backup.ID == next.backup.ID {
 		maps.Copy(next.entries, from.entries)
 		next.unsaved = from.unsaved
 	}
@@ -182,13 +184,18 @@ func (m *Manager) loadBaseline(ctx context.Context, from *baseline, image *metad
 	return nil
 }
 
-// save uploads, registers and publishes the attempt's descriptor.
+// save verifies, uploads, registers and publishes the attempt's descriptor.
 func (a *attempt) save(complete bool) error {
 	m, j, store := a.m, a.job, a.m.storage.Store()
 	a.setPhase("saving")
 	d, err := a.describe(complete)
 	if err != nil {
 		return err
+	}
+	if complete {
+		if err := a.verify(d); err != nil {
+			return err
+		}
 	}
 	if err := catalog.Upload(a.ctx, store, d); err != nil {
 		return fmt.Errorf("failed to upload the descriptor: %w", err)
@@ -212,6 +219,9 @@ func (a *attempt) save(complete bool) error {
 	if err != nil {
 		m.update(func() { m.published = false })
 		return err
+	}
+	if !complete && (j.from.backup.Damaged || j.damage != nil) {
+		m.checkSoon() // it may have inherited the damage
 	}
 	for _, id := range superseded {
 		// If this fails, the backup remains until it expires.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/controller"
@@ -58,6 +59,8 @@ type Manager struct {
 	ctx     context.Context // ends when the manager is closed
 	cancel  context.CancelFunc
 	running sync.WaitGroup
+
+	checkRequested atomic.Bool // Check is running
 
 	mu     sync.Mutex
 	config Config

@@ -28,7 +28,8 @@ type attemptID struct {
 	Coordinator int32
 	// Offset is the end offset of the coordinator's metadata when the attempt began.
 	Offset int64
-	// Verify is set if the manifests to extend may be damaged.
+	// Verify is set if the manifests to extend may be damaged. Only the coordinators of earlier releases set it, which do not
+	// verify a backup themselves.
 	Verify bool
 }
 

@@ -197,6 +197,9 @@ func (src source) uploadToCheckpoint(e *entry, deadline time.Time) error {
 	if !extended {
 		next = src.fresh(e.Key)
 		err = src.extend(&next, false)
+		if _, damaged := errors.AsType[*remotelog.DamageError](err); damaged && src.HasRemote {
+			err = fmt.Errorf("%w; %w", err, errRemoteDamage)
+		}
 	}
 	if err == nil || next.Log.EndOffset > e.Log.EndOffset {
 		*e = next

@@ -17,6 +17,8 @@ const (
 	RemoveBackup = "backup.remove"
 	// MarkBackupDamaged takes a BackupID and flags that backup, if it is registered.
 	MarkBackupDamaged = "backup.damaged"
+	// MarkBackupIntact takes a BackupID and removes that flag.
+	MarkBackupIntact = "backup.intact"
 )
 
 // Limits on the registered backups. Named ones never expire, so they must leave room for the others.
@@ -133,8 +135,16 @@ func (d *decision) removeBackup(_ int32, q BackupID) (StorageCommit, *apiError) 
 }
 
 func (d *decision) markBackupDamaged(_ int32, q BackupID) (StorageCommit, *apiError) {
-	if b, ok := d.image.Backup(q.ID); ok && !b.Damaged {
-		b.Damaged = true
+	return d.setBackupDamaged(q.ID, true)
+}
+
+func (d *decision) markBackupIntact(_ int32, q BackupID) (StorageCommit, *apiError) {
+	return d.setBackupDamaged(q.ID, false)
+}
+
+func (d *decision) setBackupDamaged(id wire.UUID, damaged bool) (StorageCommit, *apiError) {
+	if b, ok := d.image.Backup(id); ok && b.Damaged != damaged {
+		b.Damaged = damaged
 		d.add(new(b.Record()))
 	}
 	return d.commit()

@@ -23,6 +23,7 @@ func storageHandlers() map[string]storageHandler {
 		RegisterBackup:    storageOperation((*decision).registerBackup),
 		RemoveBackup:      storageOperation((*decision).removeBackup),
 		MarkBackupDamaged: storageOperation((*decision).markBackupDamaged),
+		MarkBackupIntact:  storageOperation((*decision).markBackupIntact),
 
 		// Downloads.
 		ReportDownloads:  storageOperation((*decision).reportDownloads),

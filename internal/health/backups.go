@@ -78,8 +78,8 @@ func (e *evaluation) checkBackups(stores []ObjectStore) {
 	if n := len(b.Damaged); n > 0 {
 		e.add(Finding{Name: BackupDamaged, Count: n, Summary: count(n, "backup") + pick(n, " is", " are") + " damaged",
 			Cause: "Objects of " + list(b.Damaged) + " are missing or corrupt.",
-			Remedy: "Check that no lifecycle rule deletes from the bucket. Take a new backup with brolga backup create, check it with " +
-				"brolga backup verify, and remove the damaged ones with brolga backup delete."})
+			Remedy: "Check that no lifecycle rule deletes from the bucket. Take a new backup with brolga backup create. Then put " +
+				"back the objects that brolga backup verify --all lists and run it again, or remove the damaged backups with brolga backup delete."})
 	}
 }
 

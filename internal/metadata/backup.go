@@ -24,7 +24,7 @@ type Backup struct {
 	TimeMs int64
 	// Complete is set if the backup has every partition up to a consistent checkpoint.
 	Complete bool
-	// Damaged is set if garbage collection has found an object of the backup to be missing or corrupt.
+	// Damaged is set while an object of the backup is known to be missing or corrupt.
 	Damaged bool
 }
 

@@ -24,6 +24,8 @@ import (
 const (
 	// backupStatusTimeout limits the operations that do not access the store.
 	backupStatusTimeout = 10 * time.Second
+	// backupReadTimeout limits those that check every object of a backup or a topic.
+	backupReadTimeout = time.Hour
 	// coordinatorTimeout is how long a command waits for a storage coordinator that responds.
 	coordinatorTimeout = 2 * time.Minute
 	// The delay between requests grows from minBackupPoll to maxBackupPoll.
@@ -47,7 +49,7 @@ func Run(env *process.Env, args []string) int {
 		`Takes a consistent backup of the cluster and waits until it is complete. Only records that no
 earlier backup has are uploaded. A backup with a NAME never expires. The exit code is 0 only if the
 backup is complete.`,
-		cobra.MaximumNArgs(1), b.create)
+		optionalName, b.create)
 	create.Flags().BoolVar(&b.json, "json", false, "print the result as JSON")
 	remove := b.clusterCommand("delete NAME", "delete a backup",
 		`Deletes a backup. Garbage collection later deletes the objects that no other backup needs.`,
@@ -61,8 +63,10 @@ store. Times are in UTC.`,
 	list.Flags().BoolVar(&b.json, "json", false, "print the backups as JSON")
 	verify := b.storeCommand("verify [NAME|TIME]", "check that a backup is intact",
 		`Downloads a backup, by default the newest complete one, and checks every byte. A TIME selects the
-last complete backup up to then. The exit code is 1 if anything is missing or corrupt.`,
-		cobra.MaximumNArgs(1), b.verify)
+last complete backup up to then. The exit code is 1 if anything is missing or corrupt. With
+--bootstrap-server, the cluster confirms the result in its own store, and sets or clears the
+backup's damage flag.`,
+		optionalName, b.verify)
 	verify.Flags().BoolVar(&b.all, "all", false, "verify all backups; shared objects are downloaded once")
 	verify.Flags().BoolVar(&b.quick, "quick", false, "read only the manifests, and check that the other objects exist")
 	verify.Flags().BoolVar(&b.json, "json", false, "print the results as JSON")
@@ -70,7 +74,7 @@ last complete backup up to then. The exit code is 1 if anything is missing or co
 		`Copies the complete backups that another store lacks, or the selected one. It verifies what it
 copies, overwrites and deletes nothing, and continues where an interrupted copy stopped. The copy
 can be restored without the original.`,
-		cobra.MaximumNArgs(1), b.copy)
+		optionalName, b.copy)
 	f := duplicate.Flags()
 	f.StringVar(&b.to.URL, "to", "", "`URL` of the destination: s3://bucket/prefix or file:///path")
 	f.StringVar(&b.to.Endpoint, "to-endpoint", "", "`URL` of the destination's S3-compatible server (default: that of the source)")
@@ -211,6 +215,31 @@ func (b *backups) withCoordinator(step func(*adminapi.BackupStatus) error) error
 		}
 	}
 }
+
+// callCoordinator runs an idempotent operation that reads from the store, and waits while the coordinator is busy with another.
+func callCoordinator[T any](b *backups, progress, operation string, arguments any) (result *T, err error) {
+	err = b.withCoordinator(func(status *adminapi.BackupStatus) (err error) {
+		b.meter.Show(progress)
+		result, err = callBroker[T](b.ctx, b.view, status.Coordinator, backupReadTimeout, operation, arguments)
+		if errors.Is(err, wire.ThrottlingQuotaExceeded) {
+			progress = "Waiting for another request to finish"
+			return errPending
+		}
+		return err
+	})
+	b.meter.Clear()
+	return result, err
+}
+
+// optionalName accepts at most one argument. An empty one, as from an unset shell variable, must not select the default.
+func optionalName(cmd *cobra.Command, args []string) error {
+	if slices.Contains(args, "") {
+		return errEmptyName
+	}
+	return cobra.MaximumNArgs(1)(cmd, args)
+}
+
+var errEmptyName = errors.New("The name of the backup is empty. Run brolga backup list to see the names.")
 
 func findBackup(status *adminapi.BackupStatus, name string) *adminapi.Backup {
 	if i := slices.IndexFunc(status.Backups, func(b adminapi.Backup) bool { return b.Name == name }); i >= 0 {

@@ -132,7 +132,7 @@ func (b *backups) listStore() error {
 		return err
 	}
 	defer store.Close()
-	// Only the cluster knows what its garbage collection has found to be missing.
+	// Only the cluster knows what its checks have found to be missing.
 	status := new(adminapi.BackupStatus)
 	if b.brokers != nil {
 		if status, _, err = b.clusterStatus(); err != nil {
@@ -215,83 +215,6 @@ func (b *backups) eachBackup(entries []catalog.Entry, skipExpired bool, process 
 		_ = b.env.Flush() // like the rest of the output, the line is dropped if stdout is closed
 	}
 	return failed, nil
-}
-
-// verifiedBackup is an element of the JSON output of `brolga backup verify`.
-type verifiedBackup struct {
-	ID       string   `json:"id"`
-	Name     string   `json:"name"`
-	OK       bool     `json:"ok"`
-	Complete bool     `json:"complete"`
-	Export   bool     `json:"export,omitempty"`
-	Bytes    int64    `json:"bytes"`
-	Segments int      `json:"segments"`
-	Problems []string `json:"problems,omitempty"`
-}
-
-func newVerifiedBackup(e catalog.Entry, p catalog.Progress, err error) verifiedBackup {
-	v := verifiedBackup{
-		ID: e.ID.String(), Name: e.ListedName(), OK: err == nil, Complete: e.Complete, Export: e.Export, Bytes: p.Bytes, Segments: p.Objects,
-	}
-	if damage, ok := errors.AsType[*catalog.DamageError](err); ok {
-		for _, problem := range damage.Problems {
-			v.Problems = append(v.Problems, problem.String())
-		}
-	} else if err != nil {
-		v.Problems = []string{err.Error()}
-	}
-	return v
-}
-
-func (b *backups) verify(args []string) error {
-	if b.all && len(args) > 0 {
-		return errors.New("--all cannot be combined with a name or a time.")
-	}
-	store, entries, err := b.openStore()
-	if err != nil {
-		return err
-	}
-	defer store.Close()
-	if !b.all || len(entries) == 0 {
-		e, err := store.SelectAmong(entries, firstArg(args))
-		if err != nil {
-			return err
-		}
-		entries = []catalog.Entry{e}
-	}
-	var label string
-	verified := []verifiedBackup{}
-	v := catalog.NewVerifier(store.Store, catalog.Options{Quick: b.quick, Progress: func(p catalog.Progress) { b.meter.ShowBytes(label, p) }})
-	failed, err := b.eachBackup(entries, b.all, func(e catalog.Entry) (string, error) {
-		label = "Verifying " + e.ListedName()
-		p, err := v.Verify(b.ctx, e)
-		if expired := b.all && errors.Is(err, catalog.ErrNotFound); !expired {
-			verified = append(verified, newVerifiedBackup(e, p, err))
-		}
-		text := "intact"
-		if b.quick {
-			text = "all objects exist"
-		}
-		switch {
-		case e.Export:
-			text += ", but it is only a metadata export"
-		case !e.Complete:
-			text += ", but the backup is incomplete"
-		}
-		return fmt.Sprintf("%s (%s in %s)", text, health.FormatBytes(p.Bytes), adminapi.Count(p.Objects, "segment")), err
-	})
-	if b.json {
-		if err := admin.PrintJSON(b.env, map[string]any{"ok": err == nil && failed == 0, "quick": b.quick, "backups": verified}); err != nil {
-			return err
-		}
-	}
-	switch {
-	case err != nil:
-		return fmt.Errorf("Failed to verify %w.", err)
-	case failed > 0:
-		return fmt.Errorf("%s failed verification.", adminapi.Count(failed, "backup"))
-	}
-	return nil
 }
 
 func (b *backups) copy(args []string) error {

@@ -68,8 +68,15 @@ func (d *Descriptor) Validate() error {
 		return errors.New("the storage ID, generation or time is invalid")
 	case len(d.Name) > maxNameBytes || len(d.ClusterID) > maxNameBytes:
 		return fmt.Errorf("the name or the cluster ID is longer than %d bytes", maxNameBytes)
+	case !validName(d.Name):
+		return fmt.Errorf("the name %q is invalid", d.Name)
 	case len(d.Partitions) != d.Image.PartitionCount():
 		return fmt.Errorf("the metadata has %d partitions, but %d are described", d.Image.PartitionCount(), len(d.Partitions))
+	}
+	for t := range d.Image.Topics() {
+		if metadata.InvalidTopicNameReason(t.Name) != "" { // a restore would use it as the name of a directory
+			return fmt.Errorf("the topic name %q is invalid", t.Name)
+		}
 	}
 	for i, p := range d.Partitions {
 		t := d.Image.TopicByID(p.Key.TopicID)
@@ -86,6 +93,9 @@ func (d *Descriptor) Validate() error {
 	}
 	return nil
 }
+
+// validName reports whether a backup's name is empty, or safe to print and to pass to a command.
+func validName(name string) bool { return name == "" || metadata.InvalidTopicNameReason(name) == "" }
 
 // CompareKeys is the order of Descriptor.Partitions.
 func CompareKeys(a, b metadata.RemoteLogKey) int {

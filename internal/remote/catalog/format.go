@@ -240,7 +240,7 @@ func decodeHeader(b []byte) (e Entry, rest []byte, err error) {
 	e.Topics = int(d.int32())
 	e.Partitions = int(d.int32())
 	e.Bytes = d.int64()
-	if d.bad || len(d.b) > 0 || e.Partitions < 0 {
+	if d.bad || len(d.b) > 0 || e.Partitions < 0 || !validName(e.Name) {
 		return Entry{}, nil, damaged("the descriptor's header is malformed")
 	}
 	return e, b[end:], nil

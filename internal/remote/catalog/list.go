@@ -92,6 +92,7 @@ func ListStorage(ctx context.Context, store objstore.Store, storageID wire.UUID)
 			return nil, err
 		}
 		e.StorageID, e.Object = storageID, o
+		e.Err = e.adviseCopy(e.Err)
 		entries = append(entries, e)
 	}
 	return entries, nil
@@ -153,7 +154,7 @@ func ParseTime(s string) (unixMs int64, ok bool) {
 // backup up to then, or empty, which selects the newest complete backup. entries must be in the order of List.
 //
 // Select never chooses between clusters, and never skips an unreadable backup in favor of an older one. The error matches
-// ErrNotFound, ErrAmbiguous, ErrDamaged or ErrNewerFormat.
+// ErrNotFound, ErrAmbiguous, ErrDamaged or ErrNewerFormat. With the last two, it also returns the unreadable entry.
 func Select(entries []Entry, at string) (Entry, error) {
 	matches := filter(entries, func(e Entry) bool { return at != "" && (e.ListedName() == at || e.derivedName() == at) })
 	if len(matches) > 1 {
@@ -184,7 +185,7 @@ func Select(entries []Entry, at string) (Entry, error) {
 		e = matches[i]
 	}
 	if e.Err != nil {
-		return Entry{}, fmt.Errorf("backup %s is unreadable: %w; to use another backup, select it by name", e.ListedName(), e.Err)
+		return e, fmt.Errorf("backup %s is unreadable: %w; to use another backup, select it by name", e.ListedName(), e.Err)
 	}
 	return e, nil
 }

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -165,11 +166,48 @@ func Load(ctx context.Context, store objstore.Store, storageID wire.UUID, b meta
 		return nil, fmt.Errorf("%w: failed to read its descriptor %s: %w", ErrDamaged, name, objstore.ErrNotFound)
 	case err != nil:
 		return nil, err
-	case d.ID != b.ID:
+	case !sameBackup(d.Backup, b):
 		return nil, damaged(name + " has the descriptor of another backup")
 	}
 	d.Backup = b
 	return d, nil
+}
+
+func sameBackup(a, b metadata.Backup) bool { return a.ID == b.ID && a.Name == b.Name }
+
+// Copies is the state of the two copies of a registered backup's descriptor.
+type Copies struct {
+	// Descriptor comes from an intact copy.
+	*Descriptor
+	// Broken names the other copy if that is missing or corrupt.
+	Broken  string
+	encoded []byte
+}
+
+// LoadCopies reads both copies of a registered backup's descriptor. publishedSize is the size of the published one in a listing,
+// or 0. The error matches ErrDamaged if neither is intact.
+func LoadCopies(ctx context.Context, store objstore.Store, storageID wire.UUID, b metadata.Backup, publishedSize int64) (Copies, error) {
+	var c Copies
+	data, published := DataObject(b).Name(storageID), PublishedName(storageID, b)
+	for _, o := range []objstore.Object{{Name: data, Size: int64(b.Length)}, {Name: published, Size: cmp.Or(publishedSize, int64(b.Length))}} {
+		switch d, encoded, err := readObject(ctx, store, storageID, o); {
+		case err == nil && sameBackup(d.Backup, b):
+			c.Descriptor, c.encoded = d, encoded
+		case err == nil, errors.Is(err, ErrDamaged), errors.Is(err, ErrNotFound):
+			c.Broken = o.Name
+		default:
+			return c, err
+		}
+	}
+	if c.Descriptor == nil {
+		return c, damaged("both copies of its descriptor, " + data + " and " + published + ", are missing or corrupt")
+	}
+	return c, nil
+}
+
+// Repair replaces the broken copy with the intact one.
+func (c Copies) Repair(ctx context.Context, store objstore.Store) error {
+	return store.Put(ctx, c.Broken, c.encoded)
 }
 
 // Read reads the descriptor of a listed backup. The error matches ErrDamaged, ErrNewerFormat or ErrNotFound, or comes from the store.
@@ -177,7 +215,16 @@ func Read(ctx context.Context, store objstore.Store, e Entry) (*Descriptor, erro
 	if e.Err != nil {
 		return nil, e.Err
 	}
-	return ReadObject(ctx, store, e.StorageID, e.Object)
+	d, err := ReadObject(ctx, store, e.StorageID, e.Object)
+	return d, e.adviseCopy(err)
+}
+
+// adviseCopy adds the remedy to the error of a corrupt published descriptor.
+func (e Entry) adviseCopy(err error) error {
+	if !errors.Is(err, ErrDamaged) || e.Export {
+		return err
+	}
+	return fmt.Errorf("%w; replace %s with its second copy, %s", err, e.Object.Name, DataObject(e.Backup).Name(e.StorageID))
 }
 
 // Hold keeps the cluster that took a backup from deleting its objects until Release is called with the same random ID, even if

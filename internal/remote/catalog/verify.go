@@ -37,11 +37,14 @@ type Progress struct {
 // Options configures verification and copying.
 type Options struct {
 	// Quick makes verification read only the manifests, and check the existence and size of the other objects with a listing.
+	// It also downloads the objects that have a corruption marker; see Verifier.UpdateMarkers.
 	Quick bool
 	// Workers is the number of concurrent requests; 0 means 32. With 1, no goroutines are started.
 	Workers int
 	// Progress, if not nil, is called after each segment. The calls are not concurrent.
 	Progress func(Progress)
+	// Sched runs the concurrent requests.
+	Sched sched.Scheduler
 }
 
 // Problem describes offsets of a backup that cannot be read.
@@ -74,32 +77,51 @@ func (e *DamageError) Unwrap() error { return ErrDamaged }
 // overlaps and, unless o.Quick is set, that every byte is intact. It returns a *DamageError with all the problems that it finds.
 // Any other error, which may match ErrNewerFormat, means that the check is unfinished.
 func Verify(ctx context.Context, store objstore.Store, d *Descriptor, o Options) error {
-	_, err := NewVerifier(store, o).verify(ctx, d)
+	_, err := NewVerifier(store, o).VerifyRecords(ctx, d)
 	return err
 }
 
 // Verifier verifies several backups, and downloads the objects that they share only once. It is not safe for concurrent use.
-type Verifier struct{ w *walker }
+type Verifier struct {
+	w *walker
+	// markers has the corruption markers of each cluster, as they were first listed.
+	markers  map[wire.UUID]map[remotelog.Object]bool
+	suspects map[string]bool // by name
+	// corrupt has the verdicts on the objects that were downloaded: nil, or why the object is corrupt. It is guarded by w.mu.
+	corrupt map[objectKey]error
+}
 
 // NewVerifier returns a Verifier. The backups must have been listed before its first use.
-func NewVerifier(store objstore.Store, o Options) *Verifier { return &Verifier{newWalker(store, o)} }
+func NewVerifier(store objstore.Store, o Options) *Verifier {
+	return &Verifier{
+		w: newWalker(store, o), markers: map[wire.UUID]map[remotelog.Object]bool{}, suspects: map[string]bool{}, corrupt: map[objectKey]error{},
+	}
+}
 
-// Verify reads the descriptor of a listed backup and is then like the function Verify. The error matches ErrNotFound if the backup
-// has expired in the meantime.
+// Verify reads both copies of a listed backup's descriptor, and is otherwise like the function Verify. The error matches
+// ErrNotFound if the backup has expired in the meantime.
 func (v *Verifier) Verify(ctx context.Context, e Entry) (Progress, error) {
 	d, err := Read(ctx, v.w.store, e)
 	if err != nil {
 		return Progress{}, err
 	}
-	progress, err := v.verify(ctx, d)
+	progress, err := v.VerifyRecords(ctx, d)
+	if err == nil && !d.Export {
+		_, err = Load(ctx, v.w.store, d.StorageID, d.Backup)
+	}
 	return progress, unlessExpired(ctx, v.w.store, e, err)
 }
 
-func (v *Verifier) verify(ctx context.Context, d *Descriptor) (Progress, error) {
+// VerifyRecords is like the function Verify.
+func (v *Verifier) VerifyRecords(ctx context.Context, d *Descriptor) (Progress, error) {
 	if !v.w.o.Quick {
 		return v.w.walk(ctx, d, func(s remotelog.StoredSegment) (bool, error) {
-			return true, v.w.download(ctx, s, func([]byte) error { return nil })
+			return true, v.download(ctx, d.StorageID, s)
 		})
+	}
+	marked, err := v.marked(ctx, d.StorageID)
+	if err != nil {
+		return Progress{}, err
 	}
 	sizes, err := v.w.sizes(ctx, v.w.store, d.StorageID)
 	if err != nil {
@@ -109,6 +131,9 @@ func (v *Verifier) verify(ctx context.Context, d *Descriptor) (Progress, error) 
 		segment := s.Segment()
 		cause, name := remotelog.ErrMissing, segment.Object.Name(d.StorageID)
 		if size, ok := sizes[segment.Object]; size == s.Size() {
+			if marked[segment.Object] || v.suspects[name] {
+				return true, v.download(ctx, d.StorageID, s)
+			}
 			return false, nil
 		} else if ok {
 			cause = fmt.Errorf("%w: it has %d bytes instead of %d", remotelog.ErrCorrupt, size, s.Size())
@@ -184,7 +209,7 @@ func (w *walker) download(ctx context.Context, s remotelog.StoredSegment, use fu
 // walk calls visit for each segment of a backup whose object has not been visited successfully before. visit reports whether it
 // downloaded the object. walk continues after a *remotelog.DamageError.
 func (w *walker) walk(ctx context.Context, d *Descriptor, visit func(remotelog.StoredSegment) (bool, error)) (Progress, error) {
-	options := remotelog.Options{Store: w.store}
+	options := remotelog.Options{Store: w.store, Sched: w.o.Sched}
 	if w.o.Workers == 1 {
 		options.Sched.Stepper = sched.Inline{}
 	}

@@ -81,6 +81,13 @@ func (c *Collector) markBackups(ctx context.Context, image *metadata.Image, publ
 // markReference adds the objects of r to c.backups, unless an earlier run has. It records damage in r, and returns other errors.
 func (c *Collector) markReference(ctx context.Context, r *reference, previous loggedObjects) error {
 	if owner := c.backups.owners[r.key]; owner != nil {
+		if owner.damaged { // the descriptor may have been repaired since
+			_, err := c.readDescriptor(ctx, r)
+			if err != nil && !errors.Is(err, catalog.ErrDamaged) && !errors.Is(err, catalog.ErrNotFound) {
+				return err
+			}
+			owner.damaged = r.damaged || err != nil
+		}
 		r.found, r.damaged = r.object.Name != "", owner.damaged // the store may have been replaced since
 		return nil
 	}
@@ -170,7 +177,7 @@ func (c *Collector) objectsOf(ctx context.Context, d *catalog.Descriptor, previo
 // reportBackups flags the registered backups that are damaged. It returns the names of all damaged backups and holds, and an error
 // if the marks are incomplete.
 func (c *Collector) reportBackups(ctx context.Context, all []*reference, missing map[string]bool) (names []string, incomplete error) {
-	// A coordinator with the wrong storage.url finds none of the descriptors, and the flag cannot be removed.
+	// A coordinator with the wrong storage.url finds none of the descriptors.
 	rightStore := slices.ContainsFunc(all, func(r *reference) bool { return r.found })
 	for _, r := range all {
 		if !r.damaged && !missing[r.key] {

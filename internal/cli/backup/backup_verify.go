@@ -1,0 +1,208 @@
+package backup
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/backupstore"
+	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// verifiedBackup is an element of the JSON output of `brolga backup verify`.
+type verifiedBackup struct {
+	ID       string   `json:"id"`
+	Name     string   `json:"name"`
+	OK       bool     `json:"ok"`
+	Complete bool     `json:"complete"`
+	Export   bool     `json:"export,omitempty"`
+	Bytes    int64    `json:"bytes"`
+	Segments int      `json:"segments"`
+	Problems []string `json:"problems,omitempty"`
+	// Flagged is the cluster's damage flag after the verification, if that is known.
+	Flagged *bool `json:"flagged,omitempty"`
+}
+
+func newVerifiedBackup(e catalog.Entry, p catalog.Progress, err error) verifiedBackup {
+	v := verifiedBackup{
+		ID: e.ID.String(), Name: e.ListedName(), OK: err == nil, Complete: e.Complete, Export: e.Export, Bytes: p.Bytes, Segments: p.Objects,
+	}
+	if damage, ok := errors.AsType[*catalog.DamageError](err); ok {
+		for _, problem := range damage.Problems {
+			v.Problems = append(v.Problems, problem.String())
+		}
+	} else if err != nil {
+		v.Problems = []string{err.Error()}
+	}
+	return v
+}
+
+func (b *backups) verify(args []string) error {
+	if b.all && len(args) > 0 {
+		return errors.New("--all cannot be combined with a name or a time.")
+	}
+	// The registrations are read first, so that the listing has every backup that was published by then.
+	status := new(adminapi.BackupStatus)
+	if b.brokers != nil {
+		var err error
+		if status, _, err = b.clusterStatus(); err != nil {
+			return err
+		}
+	}
+	store, entries, err := b.openStore()
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	entries = withUnlisted(entries, status, store)
+	if !b.all || len(entries) == 0 {
+		e, err := store.SelectAmong(entries, firstArg(args))
+		if err != nil && (b.brokers == nil || e.Err == nil) { // the cluster must learn of an unreadable backup
+			return err
+		}
+		entries = []catalog.Entry{e}
+	}
+	var label string
+	verified := []verifiedBackup{}
+	v := catalog.NewVerifier(store.Store, catalog.Options{Quick: b.quick, Progress: func(p catalog.Progress) { b.meter.ShowBytes(label, p) }})
+	failed, err := b.eachBackup(entries, b.all, func(e catalog.Entry) (string, error) {
+		label = "Verifying " + e.ListedName()
+		p, err := v.Verify(b.ctx, e)
+		if expired := b.all && errors.Is(err, catalog.ErrNotFound); !expired {
+			verified = append(verified, newVerifiedBackup(e, p, err))
+		}
+		text := "intact"
+		if b.quick {
+			text = "all objects exist"
+		}
+		switch {
+		case e.Export:
+			text += ", but it is only a metadata export"
+		case !e.Complete:
+			text += ", but the backup is incomplete"
+		}
+		return fmt.Sprintf("%s (%s in %s)", text, health.FormatBytes(p.Bytes), adminapi.Count(p.Objects, "segment")), err
+	})
+	if err := b.updateFlags(status, verified, v.Corrupt()); err != nil {
+		b.env.Errf("Warning: The cluster's damage flags were not updated: %v\n", err)
+	}
+	if b.json {
+		ok := err == nil && failed == 0
+		if err := admin.PrintJSON(b.env, map[string]any{"ok": ok, "quick": b.quick, "backups": verified}); err != nil {
+			return err
+		}
+	}
+	switch {
+	case err != nil:
+		return fmt.Errorf("Failed to verify %w.", err)
+	case failed > 0 && b.brokers == nil:
+		return fmt.Errorf("%s failed verification. If a cluster uses this store, run the command again with --bootstrap-server, so that "+
+			"its next backup avoids the damage.", adminapi.Count(failed, "backup"))
+	case failed > 0:
+		return fmt.Errorf("%s failed verification.", adminapi.Count(failed, "backup"))
+	}
+	return nil
+}
+
+// withUnlisted adds the registered backups that the cluster's store does not list, so that an older one is not verified in their place.
+func withUnlisted(entries []catalog.Entry, status *adminapi.BackupStatus, store *backupstore.Store) []catalog.Entry {
+	storageID, _ := wire.ParseUUID(status.StorageID)
+	if strings.TrimRight(status.URL, "/") != strings.TrimRight(store.URL, "/") || cmp.Or(store.StorageID, storageID) != storageID {
+		return entries
+	}
+	saving := slices.ContainsFunc(status.Jobs, func(j adminapi.BackupJob) bool { return j.Phase == "saving" })
+	next := len(entries)
+	for n, r := range slices.Backward(status.Backups) {
+		id, _ := wire.ParseUUID(r.ID)
+		i := slices.IndexFunc(entries, func(e catalog.Entry) bool { return e.ID == id })
+		if i < 0 && saving && n == len(status.Backups)-1 {
+			continue // it is about to be published
+		}
+		if i < 0 {
+			i = next
+			entries = slices.Insert(entries, i, catalog.Entry{
+				Backup: metadata.Backup{ID: id, TimeMs: r.TimeMs, Complete: r.Complete}, StorageID: storageID,
+				Err: fmt.Errorf("%w: its descriptor is missing from %s", catalog.ErrDamaged, catalog.BackupsPrefix(storageID)),
+			})
+		}
+		e := &entries[i]
+		if e.Err == nil && e.ListedName() != r.Name {
+			e.Err = fmt.Errorf("%w: %s has the name %s", catalog.ErrDamaged, e.Object.Name, e.ListedName())
+		}
+		if e.Err != nil {
+			e.Name = r.Name
+		}
+		next = i
+	}
+	return entries
+}
+
+// updateFlags has the cluster check its backups that have failed verification or are flagged, and prints what it has found.
+func (b *backups) updateFlags(status *adminapi.BackupStatus, verified []verifiedBackup, corrupt []string) error {
+	var ids []string
+	byID := map[string]*verifiedBackup{}
+	for i := range verified {
+		v := &verified[i]
+		switch at := slices.IndexFunc(status.Backups, func(r adminapi.Backup) bool { return r.ID == v.ID }); {
+		case at < 0:
+		case v.OK && !status.Backups[at].Damaged:
+			v.Flagged = new(false)
+		default:
+			ids, byID[v.ID] = append(ids, v.ID), v
+		}
+	}
+	corrupt = slices.DeleteFunc(corrupt, func(name string) bool { return !strings.HasPrefix(name, status.StorageID+"/") })
+	for ids := range slices.Chunk(ids, adminapi.MaxChecked) {
+		checked, err := b.checkInCluster(ids, corrupt)
+		if err != nil {
+			return err
+		}
+		for _, c := range checked {
+			if v := byID[c.ID]; v != nil {
+				v.Flagged = new(c.Problem != "")
+				if !b.json {
+					b.env.Outln(describeCheck(v, c))
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// checkInCluster sends the suspects in as many requests as they need. The cluster remembers the corrupt ones,
+// so the last result covers all.
+func (b *backups) checkInCluster(ids, suspects []string) ([]adminapi.CheckedBackup, error) {
+	for {
+		n := min(len(suspects), adminapi.MaxChecked)
+		result, err := callCoordinator[adminapi.CheckedBackups](b, "Waiting for the cluster to check its store", adminapi.BackupCheckOperation,
+			adminapi.CheckBackups{IDs: ids, Suspects: suspects[:n]})
+		if err != nil {
+			return nil, err
+		}
+		if suspects = suspects[n:]; len(suspects) == 0 {
+			return result.Backups, nil
+		}
+	}
+}
+
+func describeCheck(v *verifiedBackup, c adminapi.CheckedBackup) string {
+	switch {
+	case c.Problem != "" && v.OK:
+		return fmt.Sprintf("The cluster still flags %s, because in its own store %s.", v.Name, c.Problem)
+	case c.Problem != "":
+		return fmt.Sprintf("The cluster has flagged %s as damaged. Take a new backup with brolga backup create.", v.Name)
+	case v.OK:
+		return fmt.Sprintf("The cluster has cleared the damage flag of %s.", v.Name)
+	case c.Repaired:
+		return fmt.Sprintf("The cluster has repaired the descriptor of %s from its second copy. Run brolga backup verify again.", v.Name)
+	}
+	return fmt.Sprintf("The cluster finds no damage to %s in its own store. Check that this host sees the same store, and run brolga "+
+		"backup verify again.", v.Name)
+}
