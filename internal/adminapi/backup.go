@@ -20,6 +20,13 @@ const (
 	// RestoreTopicOperation takes a RestoreTopic and returns a RestoredTopic. It requires ALTER, READ on the original topic and
 	// CREATE on the new one.
 	RestoreTopicOperation = "restore.topic"
+	// RestorePlanOperation takes a RestoreTopic and returns a RestorePlan. It changes nothing, but requires the same permissions.
+	RestorePlanOperation = "restore.plan"
+	// RestoreRoomOperation returns a RestoreRoom. Every broker serves it. It requires CLUSTER_ACTION.
+	RestoreRoomOperation = "restore.room"
+	// RestoreExpiryOperation returns a RestoreExpiry. Every broker serves it. It requires ALTER, and names only the topics that the
+	// caller may describe.
+	RestoreExpiryOperation = "restore.expiry"
 	// RestoreStatusOperation returns a RestoreStatus. Every broker serves it, without accessing the store. It requires DESCRIBE.
 	RestoreStatusOperation = "restore.status"
 	// RestoreFinishOperation resumes retention and offset expiry for all restored topics, and returns a RestoreFinished. Every
@@ -135,6 +142,8 @@ type BackupTopic struct {
 	// Excluded is set if the backup has none of the topic's records because of backup.exclude.topics.
 	Excluded bool   `json:"excluded,omitempty"`
 	Backup   Backup `json:"backup"`
+	// TopicID tells apart the topics that have had the same name.
+	TopicID string `json:"topicId,omitempty"`
 }
 
 // RestoreTopic asks for a topic of a backup to be restored under an unused name.
@@ -143,12 +152,17 @@ type RestoreTopic struct {
 	// At is a Backup.Name, or a time that selects the last complete backup up to then. By default, the newest complete backup
 	// is used.
 	At string `json:"at,omitempty"`
-	// Deleted selects the newest complete backup that has a deleted topic of this name. It excludes At.
+	// Deleted selects the newest complete backup that has a deleted topic of this name. With At, it only requires that
+	// the topic in that backup has been deleted.
 	Deleted bool `json:"deleted,omitempty"`
 	// As is the name of the new topic. By default it is Topic.
 	As string `json:"as,omitempty"`
 	// WithOffsets also restores the committed offsets of groups that have no members.
 	WithOffsets bool `json:"withOffsets,omitempty"`
+	// SkipDiskCheck restores the topic even if the brokers lack the space to download it.
+	SkipDiskCheck bool `json:"skipDiskCheck,omitempty"`
+	// AllowDamaged restores the topic even if some of its objects are missing or corrupt.
+	AllowDamaged bool `json:"allowDamaged,omitempty"`
 }
 
 // RestoredTopic is the result of restoring a topic.

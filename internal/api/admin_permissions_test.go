@@ -24,9 +24,10 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 			adminapi.StorageCopyOperation, adminapi.StorageAdoptOperation,
 			adminapi.BackupCreateOperation, adminapi.BackupDeleteOperation, adminapi.BackupTopicsOperation,
 			adminapi.RestoreTopicOperation, adminapi.RestoreFinishOperation,
+			adminapi.BackupCheckOperation, adminapi.RestorePlanOperation, adminapi.RestoreExpiryOperation,
 			adminapi.BalancePlanOperation, adminapi.BalanceStartOperation, adminapi.BalanceCancelOperation, adminapi.BalanceThrottleOperation,
 		},
-		auth.ClusterAction: {txn.SettledOperation},
+		auth.ClusterAction: {txn.SettledOperation, adminapi.RestoreRoomOperation},
 	}
 	untested := adminOperations()
 	for permission, operations := range required {

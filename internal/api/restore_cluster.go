@@ -2,6 +2,7 @@ package api
 
 import (
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -16,4 +17,24 @@ func (a *API) restoreFinish(*Call, struct{}) (adminapi.RestoreFinished, error) {
 
 func (a *API) settledTransactions(*Call, struct{}) ([]int32, error) {
 	return a.Transactions.Settled(), nil
+}
+
+func (a *API) restoreRoom(*Call, struct{}) (adminapi.RestoreRoom, error) {
+	if a.RestoreRoom == nil {
+		return adminapi.RestoreRoom{}, wire.Errorf(wire.InvalidRequest, "This operation must be sent to a broker.")
+	}
+	return a.RestoreRoom(), nil
+}
+
+func (a *API) restoreExpiry(c *Call, _ struct{}) (adminapi.RestoreExpiry, error) {
+	if a.Downloads == nil {
+		return adminapi.RestoreExpiry{}, wire.Errorf(wire.InvalidRequest, "This operation must be sent to a broker.")
+	}
+	result := a.Downloads.RestoreExpiry()
+	for i, t := range result.Topics {
+		if !a.isAllowed(c, auth.Describe, auth.Topic, t.Topic) {
+			result.Topics[i] = adminapi.ExpiringTopic{}
+		}
+	}
+	return result, nil
 }

@@ -18,6 +18,10 @@ func (twoTopics) Topics(adminapi.BackupQuery) (adminapi.BackupTopics, error) {
 	return adminapi.BackupTopics{Topics: []adminapi.BackupTopic{{Topic: "old"}, {Topic: "secret"}}}, nil
 }
 
+func (twoTopics) Plan(q adminapi.RestoreTopic) (adminapi.RestorePlan, error) {
+	return adminapi.RestorePlan{As: q.As}, nil
+}
+
 func (twoTopics) Restore(q adminapi.RestoreTopic, mayCommit func(string) bool) (adminapi.RestoredTopic, error) {
 	result := adminapi.RestoredTopic{Topic: q.As}
 	for _, group := range []string{"mine", "theirs"} {
@@ -54,6 +58,7 @@ func TestTopicRestorePermissions(t *testing.T) {
 		b.apply(allow(3, cluster, auth.ClusterName, auth.Alter), allow(4, topic, "old", auth.Describe))
 		expect(list, "old", "secret")
 		expect(restore, "READ permission on topic old", "mine")
+		expect(adminapi.RestorePlanOperation, "READ permission on topic old", "new")
 		b.apply(allow(5, topic, "old", auth.Read))
 		expect(restore, "CREATE permission on topic new", "mine")
 		b.apply(allow(6, topic, "new", auth.Create))

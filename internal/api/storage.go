@@ -49,6 +49,7 @@ type Tiering interface {
 // Downloads reports on restored partitions. *tiering.Manager implements it.
 type Downloads interface {
 	RestoreStatus() adminapi.RestoreStatus
+	RestoreExpiry() adminapi.RestoreExpiry
 	// UsesStore reports whether the broker has a store or reads from a backup. Status is valid only in that case.
 	UsesStore() bool
 	Status(adminapi.StorageStatusQuery) adminapi.StorageStatus

@@ -74,7 +74,9 @@ func (m *Manager) scheduleCheckLocked(ctx context.Context) time.Duration {
 
 func (m *Manager) checkPeriodically(ctx context.Context, image *metadata.Image) {
 	store := &pacedStore{Store: m.storage.Store(), sched: m.o.Sched}
-	if _, err := m.newChecker(ctx, store, 1).run(image, image.Backups()); err != nil && ctx.Err() == nil {
+	c, requests := m.newChecker(ctx, store, 1), m.checkCount.Load()
+	c.outdated = func() bool { return m.checkCount.Load() != requests }
+	if _, err := c.run(image, image.Backups()); err != nil && ctx.Err() == nil {
 		m.o.Log.Warn("The periodic check of the backups failed and will be repeated", "err", err)
 	}
 	m.update(func() {
@@ -110,6 +112,7 @@ func (m *Manager) Check(q adminapi.CheckBackups) (result adminapi.CheckedBackups
 	}
 	defer m.checkRequested.Store(false)
 	c := m.newChecker(ctx, m.storage.Store(), 0)
+	m.checkCount.Add(1)
 	c.verifier.Suspect(q.Suspects)
 	selected := slices.DeleteFunc(image.Backups(), func(b metadata.Backup) bool { return !slices.Contains(q.IDs, b.ID.String()) })
 	result.Backups, err = c.run(image, selected)
@@ -131,12 +134,14 @@ type checker struct {
 	verifier *catalog.Verifier
 	// intact is the last backup that has passed. Its neighbors have the same manifests for idle partitions.
 	intact *catalog.Descriptor
+	// outdated reports whether an operator's check has seen a later state of the store, which this pass must not overrule.
+	outdated func() bool
 }
 
 // newChecker returns a checker. See catalog.Options for workers.
 func (m *Manager) newChecker(ctx context.Context, store objstore.Store, workers int) *checker {
 	return &checker{
-		m: m, ctx: objstore.WithRetries(ctx), store: store, intact: new(catalog.Descriptor),
+		m: m, ctx: objstore.WithRetries(ctx), store: store, intact: new(catalog.Descriptor), outdated: func() bool { return false },
 		verifier: catalog.NewVerifier(store, catalog.Options{Quick: true, Workers: workers, Sched: m.o.Sched}),
 	}
 }
@@ -180,6 +185,9 @@ func (c *checker) run(image *metadata.Image, backups []metadata.Backup) (results
 		// The markers come first, or another check could clear the flag again.
 		if err := c.verifier.UpdateMarkers(c.ctx, id); err != nil {
 			return nil, err
+		}
+		if c.outdated() && b.Damaged != (result.Problem != "") {
+			return nil, nil // the next pass is already due
 		}
 		if err := c.flag(b, result.Problem); err != nil {
 			return nil, err

@@ -13,12 +13,13 @@ import (
 
 // Config holds the broker settings of a Manager.
 type Config struct {
-	Interval        time.Duration // backup.interval.ms; 0 disables the schedule
-	Retention       time.Duration // backup.retention.ms
-	Exclude         []string      // backup.exclude.topics
-	CollectInterval time.Duration // storage.gc.interval.ms
-	Uploads         int           // remote.log.manager.copier.thread.pool.size
-	URL             string        // storage.url
+	Interval        time.Duration     // backup.interval.ms; 0 disables the schedule
+	Retention       time.Duration     // backup.retention.ms
+	Exclude         []string          // backup.exclude.topics
+	CollectInterval time.Duration     // storage.gc.interval.ms
+	Uploads         int               // remote.log.manager.copier.thread.pool.size
+	URL             string            // storage.url
+	Defaults        map[string]string // config.RetentionDefaults
 }
 
 // ConfigOf returns the settings in a broker's effective configuration.
@@ -34,7 +35,7 @@ func ConfigOf(e *config.Effective) Config {
 	return Config{
 		Interval: ms("backup.interval.ms"), Retention: ms("backup.retention.ms"), Exclude: config.SplitList(exclude),
 		CollectInterval: ms("storage.gc.interval.ms"), Uploads: int(number("remote.log.manager.copier.thread.pool.size")),
-		URL: e.Static.String("storage.url"),
+		URL: e.Static.String("storage.url"), Defaults: config.RetentionDefaults(e.Lookup),
 	}
 }
 

@@ -60,7 +60,8 @@ type Manager struct {
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 
-	checkRequested atomic.Bool // Check is running
+	checkRequested atomic.Bool  // Check is running
+	checkCount     atomic.Int64 // the calls of Check
 
 	mu     sync.Mutex
 	config Config

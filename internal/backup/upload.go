@@ -343,18 +343,12 @@ func (src source) extend(e *entry, dense bool) error {
 	return nil
 }
 
-// findLast returns a *remotelog.DamageError if the store lacks the newest object of a manifest, which an upload would take from the
-// cache.
+// findLast returns a *remotelog.DamageError if a manifest is missing or corrupt in the store. An upload would take it from the cache.
 func (src source) findLast(p metadata.RemoteLog) error {
-	if p.Empty() {
-		return nil
+	for _, err := range src.log(p).StoredSegments(src.s.ctx) {
+		return err
 	}
-	s, last := src.s, remotelog.Object{ID: p.Manifest.Object, Generation: p.Manifest.Generation}
-	err := s.m.storage.Store().Get(s.ctx, last.Name(s.id.StorageID), 0, make([]byte, 1))
-	if errors.Is(err, remotelog.ErrMissing) {
-		return &remotelog.DamageError{From: p.StartOffset, To: p.EndOffset, Err: err}
-	}
-	return err
+	return nil
 }
 
 // uploadSegment extends e by one segment. See extend for dense.

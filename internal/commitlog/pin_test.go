@@ -82,6 +82,10 @@ func TestPinStopsEvictionAndNoticesTruncation(t *testing.T) {
 	if err := p.Check(); !errors.Is(err, ErrUnpinned) {
 		t.Errorf("after a truncation: %v", err)
 	}
+	w.must(l.TruncateFullyAndStartAt(100))
+	if err := p.CheckBelow(1); !errors.Is(err, ErrUnpinned) {
+		t.Errorf("after the log has restarted at a later offset: %v", err)
+	}
 }
 
 func TestCompactionOutlastsPins(t *testing.T) {

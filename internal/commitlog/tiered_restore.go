@@ -147,6 +147,7 @@ func (l *Log) keepDivergedLocked(remote *epochCache, end, start int64) (kept int
 	if err := l.saveManifestLocked(); err != nil {
 		return 0, err
 	}
+	l.truncatePinsLocked(-1)
 	// Go from newest to oldest, so that a crash leaves no gap.
 	for _, s := range slices.Backward(list[max(segmentFor(list, diverged), 0):]) {
 		list = list[:len(list)-1]

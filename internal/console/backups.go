@@ -271,19 +271,19 @@ func (c *call) backupTopics(q view.BackupTopicQuery) (v view.BackupTopics, _ err
 	for _, t := range result.Topics {
 		v.Topics = append(v.Topics, view.BackupTopic{
 			Name: t.Topic, Partitions: t.Partitions, Bytes: view.Int64(t.Bytes), Deleted: t.Deleted, Excluded: t.Excluded,
-			Backup: backupView(t.Backup),
+			Backup: backupView(t.Backup), ID: t.TopicID,
 		})
 	}
 	return v, nil
 }
 
-func (c *call) restoreTopic(in view.RestoreTopic) (view.Done, error) {
+func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ error) {
 	if err := cmp.Or(checkPlainName("backup", in.Backup), checkPlainName("topic", in.Topic), checkPlainName("as", in.As)); err != nil {
-		return view.Done{}, err
+		return done, err
 	}
 	s, err := c.findBackupCoordinator()
 	if err != nil {
-		return view.Done{}, err
+		return done, err
 	}
 	line := s.k.brolgaCommand("restore", "topic").add("--at", in.Backup, "--as="+in.As)
 	if in.WithOffsets {
@@ -292,18 +292,26 @@ func (c *call) restoreTopic(in view.RestoreTopic) (view.Done, error) {
 	if strings.HasPrefix(in.Topic, "-") {
 		line.add("--")
 	}
-	done := view.Done{DryRun: c.dryRun, Command: line.add(in.Topic).String(), Message: fmt.Sprintf("Topic %s will be created.", in.As)}
+	done.Done = view.Done{DryRun: c.dryRun, Command: line.add(in.Topic).String(), Message: fmt.Sprintf("Topic %s will be created.", in.As)}
+	q := adminapi.RestoreTopic{Topic: in.Topic, At: in.Backup, As: in.As, WithOffsets: in.WithOffsets}
 	if c.dryRun {
 		// The request itself is left to the broker, which accepts it if it repeats an interrupted one.
 		if _, err := s.m.Topic(in.As); err == nil {
-			return view.Done{}, failure.Invalid("as", "A topic with this name exists, and a restore never overwrites a topic.")
+			return done, failure.Invalid("as", "A topic with this name exists, and a restore never overwrites a topic.")
 		}
+		plan, err := readBackup[adminapi.RestorePlan](c, s.k, s.broker, adminapi.RestorePlanOperation, q)
+		if err != nil {
+			return done, err
+		}
+		for _, fact := range plan.Facts() {
+			done.Facts = append(done.Facts, view.RestoreFact{Label: fact[0], Value: fact[1]})
+		}
+		done.Blocked, done.Warnings = plan.Blocked, plan.Warnings
 		return done, nil
 	}
-	result, err := readBackup[adminapi.RestoredTopic](c, s.k, s.broker, adminapi.RestoreTopicOperation,
-		adminapi.RestoreTopic{Topic: in.Topic, At: in.Backup, As: in.As, WithOffsets: in.WithOffsets})
+	result, err := readBackup[adminapi.RestoredTopic](c, s.k, s.broker, adminapi.RestoreTopicOperation, q)
 	if err != nil {
-		return view.Done{}, err
+		return done, err
 	}
 	done.Message = fmt.Sprintf("Topic %s was restored from backup %s (%s).", in.As, result.Backup.Name, health.FormatBytes(result.Bytes))
 	if in.WithOffsets {
@@ -315,22 +323,40 @@ func (c *call) restoreTopic(in view.RestoreTopic) (view.Done, error) {
 	return done, nil
 }
 
-func (c *call) finishRestore() (view.Done, error) {
+func (c *call) finishRestore() (done view.RestoreFinish, _ error) {
 	s, err := c.findBackups()
 	if err != nil {
-		return view.Done{}, err
+		return done, err
 	}
-	done := view.Done{DryRun: c.dryRun, Command: s.k.brolgaCommand("restore", "finish").String(),
+	done.Done = view.Done{DryRun: c.dryRun, Command: s.k.brolgaCommand("restore", "finish").String(),
 		Message: "Restored records and committed offsets that are older than their retention time will be permanently deleted."}
 	if c.dryRun {
+		done.Deletions = c.restoreDeletions(&s)
 		return done, nil
 	}
 	if _, err := callAdmin[adminapi.RestoreFinished](c, s.k, s.broker, adminapi.RestoreFinishOperation, nil); err != nil {
-		return view.Done{}, err
+		return done, err
 	}
 	done.Message = "Retention has resumed for all restored topics."
 	c.logChange(s.k, view.Event{Sentence: done.Message})
 	return done, nil
+}
+
+// restoreDeletions describes what retention will delete. The partitions of a broker that does not report are shown as unavailable.
+func (c *call) restoreDeletions(s *backupState) []string {
+	reports := make([]*adminapi.RestoreExpiry, len(s.m.Brokers))
+	var calls errgroup.Group
+	calls.SetLimit(maxBackupReads)
+	for i, b := range s.m.Brokers {
+		if b.Online {
+			calls.Go(func() (err error) {
+				reports[i], err = callAdmin[adminapi.RestoreExpiry](c, s.k, b.ID, adminapi.RestoreExpiryOperation, nil)
+				return err
+			})
+		}
+	}
+	_ = calls.Wait() // a broker that failed has no report
+	return adminapi.DescribeExpiry(slices.DeleteFunc(reports, func(r *adminapi.RestoreExpiry) bool { return r == nil }))
 }
 
 // backupsTag is the tag of the routes that need the object store.

@@ -1,12 +1,14 @@
 package node
 
 import (
+	"encoding/json"
 	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/backup"
 	"github.com/brolga-io/brolga/internal/backup/topicrestore"
+	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metrics"
@@ -20,6 +22,7 @@ func (n *Node) buildBackups() {
 	client := controller.StorageClient{BrokerID: n.cfg.NodeID(), BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}
 	n.topicRestorer = topicrestore.New(topicrestore.Options{
 		Image: n.Image, Storage: n.tiering.Storage(), Controller: client, Log: n.logger(logging.Remote), Sched: n.runtime.Scheduler,
+		Config: func() config.Effective { return *n.effective.Load() }, Room: n.askRestoreRoom,
 		Send: func(broker int32, req wire.Request, resp wire.Message) error {
 			return n.shareSender.send(broker, "topic restore", "", req, resp)
 		},
@@ -44,4 +47,21 @@ func (n *Node) backupStatus() adminapi.BackupStatus {
 		return backup.StatusOf(n.Image(), backup.ConfigOf(n.effective.Load()))
 	}
 	return n.backups.Status()
+}
+
+func (n *Node) restoreRoom() adminapi.RestoreRoom {
+	bytes, known := n.space.Room(n.cfg.LogDirs()...)
+	return adminapi.RestoreRoom{Bytes: max(0, bytes-n.remote.RestoreStatus().DownloadBytes), Known: known}
+}
+
+// askRestoreRoom returns a broker's restoreRoom, which is unknown if it does not respond.
+func (n *Node) askRestoreRoom(broker int32) (room adminapi.RestoreRoom) {
+	if broker == n.cfg.NodeID() {
+		return n.restoreRoom()
+	}
+	req, resp := &wire.AdminRequest{Operation: adminapi.RestoreRoomOperation, Arguments: []byte("{}")}, new(wire.DocumentResponse)
+	if n.backupConns.send(broker, "restore plan", "", req, resp) != nil || resp.Err() != nil || json.Unmarshal(resp.Body, &room) != nil {
+		return adminapi.RestoreRoom{}
+	}
+	return room
 }

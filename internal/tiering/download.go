@@ -22,13 +22,16 @@ const (
 	reportIntervals = 5
 )
 
-var errNoSpace = errors.New("the disk is too full for the remaining records; free up space or reassign the partition")
+var errNoSpace = errors.New("the download is paused, because the disk is too full for the remaining records and the producers; " +
+	"free up space or reassign the partition")
 
 // download is the progress of a replica that is being restored.
 type download struct {
 	// remaining is the approximate size of the records that are not local. It is valid if measured is set.
 	remaining int64
 	measured  bool
+	// refused is the size of the last download that did not fit.
+	refused int64
 	// The replica was last reported as complete at reportedAt, in reportedEpoch of the partition.
 	reportedAt    time.Time
 	reportedEpoch int32
@@ -93,12 +96,15 @@ func canDownload(v *view) bool {
 // download adds the newest remote records that are not local to the local log.
 func (m *Manager) download(v *view) (*update, error) {
 	first, cfg := v.log.LocalStartOffset(), v.log.Config()
+	m.mu.Lock()
+	refused := v.p.download.refused
+	m.mu.Unlock()
 	switch {
 	case !canDownload(v):
 		return nil, errConflict
 	case first > v.remote.EndOffset:
 		return nil, fmt.Errorf("offsets %d to %d: %w", v.remote.EndOffset, first-1, errGap)
-	case !v.replica.Admit(0):
+	case !v.replica.Admit(0), !m.hasRoom(v, max(refused, 1)):
 		return nil, errNoSpace
 	}
 	prefix, remaining, err := m.remoteLog(v).Prefix(m.ctx, first, min(cfg.SegmentBytes, int64(m.o.SegmentBytes)), cfg.SegmentMs)
@@ -109,7 +115,11 @@ func (m *Manager) download(v *view) (*update, error) {
 	for _, run := range prefix.Batches {
 		bytes += len(run)
 	}
-	if !v.replica.Admit(bytes) {
+	defer m.prepending.Add(-int64(bytes))
+	if !m.hasRoom(v, m.prepending.Add(int64(bytes))) || !v.replica.Admit(bytes) {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		v.p.download.refused = int64(bytes)
 		return nil, errNoSpace
 	}
 	switch err := v.replica.Prepend(prefix); {
@@ -121,8 +131,18 @@ func (m *Manager) download(v *view) (*update, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	v.p.download.remaining, v.p.download.measured = remaining, true
+	v.p.download.refused = 0
 	m.enqueueLocked(v.p)
 	return nil, nil
+}
+
+// hasRoom reports whether a download leaves enough space for producers. Clients need the internal topics in any case.
+func (m *Manager) hasRoom(v *view, bytes int64) bool {
+	if m.o.Room == nil || metadata.InternalTopic(v.p.topic.name) {
+		return true
+	}
+	room, known := m.o.Room(v.log.Dir())
+	return !known || bytes <= room
 }
 
 // confirmDownload syncs a complete replica and queues its report to the controller. The view's partition epoch was read first, so

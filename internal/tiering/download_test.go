@@ -322,3 +322,27 @@ func TestReplicaMayApplyTheRemovalOfItsPointerFirst(t *testing.T) {
 		})
 	}
 }
+
+func TestDownloadLeavesRoomForProducers(t *testing.T) {
+	runRestored(t, "", false, func(b *broker) {
+		var room atomic.Int64
+		room.Store(1)
+		b.m.o.Room = func(...string) (int64, bool) { return room.Load(), true }
+		b.apply(b.restored("t", topicID, 20, "retention.ms=1000")...)
+		b.pass(time.Minute)
+		b.produce(0, 5)
+		b.expectLog(0, 20, 25, true)
+		if s := b.m.RestoreStatus(); !strings.Contains(s.Error, "paused") {
+			t.Errorf("the status is %+v", s)
+		}
+		if e := b.m.RestoreExpiry().Topics[0]; e.Offsets != 25 || e.ExpiredOffsets != 20 || e.Checked != 0 {
+			t.Errorf("during the download, the expiry is %+v", e)
+		}
+		room.Store(1 << 30)
+		b.pass(2 * time.Minute)
+		b.expectLog(0, 0, 25, false)
+		if e := b.m.RestoreExpiry().Topics[0]; e.ExpiredOffsets != 25 || e.Checked != 1 {
+			t.Errorf("after the download, the expiry is %+v", e)
+		}
+	})
+}

@@ -239,6 +239,7 @@ func (m *Manager) Adopt(q adminapi.AdoptStore) (adminapi.StoreContents, error) {
 	}
 	ctx, cancel := m.withTimeout(adminapi.RepairTimeout)
 	defer cancel()
+	ctx = objstore.WithRetries(ctx)
 	err := m.identity.verify(ctx, 0)
 	if result.Current = err == nil; result.Current {
 		return result, nil

@@ -38,6 +38,8 @@ type Options struct {
 	ChangeStorage func(*wire.ChangeStorageRequest) (*wire.DocumentResponse, error)
 	// Find is replica.Set.FindByID.
 	Find func(image *metadata.Image, topicID wire.UUID, partition int32) (*replica.Partition, error)
+	// Room is diskspace.Guard.Room. If it is nil, downloads continue until the disk is full.
+	Room func(dirs ...string) (bytes int64, known bool)
 	// Settings returns the effective settings of a topic in an image.
 	Settings func(image *metadata.Image, topic string) config.TopicSettings
 	// Config returns the current broker settings. It is called by New, and by Apply when a broker config has changed.
@@ -100,6 +102,9 @@ type Manager struct {
 	collectTimer, probeTimer sched.Timer
 	testing                  bool    // see testIfIdle
 	foreign                  failure // set while the store does not have the cluster's remote logs
+
+	// prepending is the size of the downloaded records that are being written.
+	prepending atomic.Int64
 }
 
 // topic is a topic that is tiered or being restored, and has at least one such replica on this broker.

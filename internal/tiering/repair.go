@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/catalog"
+	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -181,6 +182,7 @@ func (m *Manager) CopyReplica(q adminapi.CopyReplica) (adminapi.ReplicaCopy, err
 	}
 	ctx, cancel := m.withTimeout(adminapi.RepairTimeout)
 	defer cancel()
+	ctx = objstore.WithRetries(ctx)
 	// The high watermark may be out of date. The leader uses only the batches whose leader epochs match its own.
 	from, to := max(q.From, v.log.LocalStartOffset()), min(q.To, v.log.EndOffset())
 	copied := metadata.RemoteLog{StartOffset: from, EndOffset: from}

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/backup"
 	"github.com/brolga-io/brolga/internal/backup/topicrestore"
 	"github.com/brolga-io/brolga/internal/config"
@@ -48,7 +49,9 @@ func (p *process) buildBackups() {
 	})
 	p.topicRestorer = topicrestore.New(topicrestore.Options{
 		Image: func() *metadata.Image { return p.feed.image }, Storage: p.tiering.Storage(), Controller: p.storageClient(),
-		Send: p.sendToGroup, Log: p.traceLog(), Sched: p.runtime.Scheduler,
+		Config: func() config.Effective { return config.Effective{Static: p.static} },
+		Room:   func(int32) adminapi.RestoreRoom { return adminapi.RestoreRoom{Bytes: 1 << 40, Known: true} },
+		Send:   p.sendToGroup, Log: p.traceLog(), Sched: p.runtime.Scheduler,
 	})
 	p.orphans = txn.NewOrphans(txn.OrphanOptions{
 		Runtime: p.runtime, BrokerID: p.node.id, Coordinator: p.txns, Producers: p.replicas.LeaderProducers, Admin: p.askSettled,

@@ -34,6 +34,8 @@ type Options struct {
 	Lazy bool
 	// NoSecurity omits ACLs and SCRAM credentials.
 	NoSecurity bool
+	// Defaults is the config.RetentionDefaults of the new brokers, or nil if that is unknown.
+	Defaults map[string]string
 	// HoldID names the hold on the backup, or is zero. It does not affect the plan's ID.
 	HoldID wire.UUID
 }
@@ -53,6 +55,10 @@ type Summary struct {
 	Topics, Partitions, ACLs, Users, Quotas int
 	// Bytes is the size of the records, for one replica.
 	Bytes int64
+	// Downloads is the size of the records that each broker will download.
+	Downloads map[int32]int64
+	// Retention has the source's defaults that have become configs of the topics that inherited them.
+	Retention map[string]string
 	// Tiered lists the topics that use tiered storage.
 	Tiered []string
 	// Incomplete lists the partitions that do not reach the backup's checkpoint.
@@ -84,6 +90,7 @@ func NewPlan(d *catalog.Descriptor, o Options) (*Plan, error) {
 	}
 	p := &planner{Options: o, Plan: Plan{SourceClusterID: d.ClusterID}, from: d, placer: newPlacer(d.Image, o.Brokers)}
 	p.state = p.restoreRecord()
+	p.Summary.Downloads, p.Summary.Retention = map[int32]int64{}, map[string]string{}
 	if err := p.addFeatures(); err != nil {
 		return nil, err
 	}
@@ -172,6 +179,8 @@ func (p *planner) addTopic(t *metadata.Topic) error {
 	p.add(&wire.RestoredTopicRecord{TopicId: t.ID})
 	directories := metadata.DirectoriesSupported(p.from.Image.Feature(metadata.MetadataVersion))
 	excluded, fewer := false, false
+	configs := p.topicConfigs(t.Name)
+	downloaded := !config.IsTiered(configs) && (!p.Lazy || metadata.InternalTopic(t.Name))
 	for number, old := range t.Partitions() {
 		key := metadata.RemoteLogKey{TopicID: t.ID, Partition: number}
 		saved := p.from.Partition(key)
@@ -192,11 +201,15 @@ func (p *planner) addTopic(t *metadata.Topic) error {
 		excluded, fewer = excluded || saved.Excluded, fewer || len(replicas) < len(assigned(old))
 		p.Summary.Partitions++
 		p.Summary.Bytes += saved.Log.Bytes
+		if downloaded {
+			for _, broker := range replicas {
+				p.Summary.Downloads[broker] += saved.Log.Bytes
+			}
+		}
 		if saved.Incomplete {
 			p.Summary.Incomplete = append(p.Summary.Incomplete, t.Name+"-"+strconv.Itoa(int(number)))
 		}
 	}
-	configs := p.from.Image.Config(metadata.TopicResource, t.Name)
 	if len(p.addResource(metadata.Resource{Type: metadata.TopicResource, Name: t.Name}, configs)) > 0 {
 		p.lowerMinISR = append(p.lowerMinISR, t.Name)
 	}
@@ -211,6 +224,28 @@ func (p *planner) addTopic(t *metadata.Topic) error {
 		p.fewerReplicas = append(p.fewerReplicas, t.Name)
 	}
 	return nil
+}
+
+// topicConfigs returns a topic's configs, and the retention settings that it inherited from the source's server.properties, except
+// those that it is known to inherit again.
+func (p *planner) topicConfigs(topic string) map[string]string {
+	own := p.from.Image.Config(metadata.TopicResource, topic)
+	if metadata.InternalTopic(topic) {
+		return own
+	}
+	configs := config.InheritedRetention(own, p.from.Defaults)
+	clusterWide := p.from.Image.Config(metadata.BrokerResource, "") // these are restored too
+	maps.DeleteFunc(configs, func(key, value string) bool {
+		d, _ := config.Topic(key)
+		inherited, known := clusterWide[d.Synonyms[0]]
+		if !known {
+			inherited, known = p.Defaults[key]
+		}
+		return known && inherited == value
+	})
+	maps.Copy(p.Summary.Retention, configs)
+	maps.Copy(configs, own)
+	return configs
 }
 
 // addConfigs adds the configs of groups and client metrics, the cluster-wide ones, and the saved searches.

@@ -34,6 +34,10 @@ type Request struct {
 	Brokers          []int32
 	Topics           *regexp.Regexp
 	Lazy, NoSecurity bool
+	// AllowDamaged turns missing and corrupt objects into a warning.
+	AllowDamaged bool
+	// Approve, if not nil, is called with the verified plan before anything is written. Prepare returns its error.
+	Approve func(Result) error
 	// Verify configures the verification. Quick is always set.
 	Verify catalog.Options
 	// NewUUID returns a random ID.
@@ -65,20 +69,34 @@ func Prepare(ctx context.Context, r Request) (Result, error) {
 	}
 	plan, err := NewPlan(d, Options{
 		Brokers: brokers, SourceURL: strings.TrimRight(r.SourceURL, "/"), Topics: r.Topics, Lazy: r.Lazy, NoSecurity: r.NoSecurity,
+		Defaults: brokerDefaults(cfg, brokers),
 	})
 	if err != nil {
 		return Result{}, err
 	}
-	plan.Summary.Warnings = append(plan.Summary.Warnings, laterWarnings...)
 	if tiered := plan.Summary.Tiered; len(tiered) > 0 && r.lacksStore() {
 		return Result{}, fmt.Errorf("storage.url is not set, but the backup has tiered topics (%s). Set storage.url, which may be the "+
 			"URL in --from, or omit those topics with --topics", Abbreviate(tiered))
 	}
 	r.Verify.Quick = true
 	if err := catalog.Verify(ctx, r.Store, restoredPart(d, plan), r.Verify); err != nil {
-		return Result{}, fmt.Errorf("failed to verify backup %s: %w", r.Entry.ListedName(), err)
+		switch {
+		case !errors.Is(err, catalog.ErrDamaged):
+			return Result{}, fmt.Errorf("failed to verify backup %s: %w", r.Entry.ListedName(), err)
+		case !r.AllowDamaged:
+			return Result{}, fmt.Errorf("failed to verify backup %s: %w. Choose another backup with --at, or restore the intact records with "+
+				"--allow-damaged", r.Entry.ListedName(), err)
+		}
+		plan.Summary.Warnings = append(plan.Summary.Warnings, fmt.Sprintf("Run brolga storage repair after the start, because %v.", err))
 	}
 	earlier, _ := ReadPlan(r.FS, cfg.MetadataLogDir()) // an unreadable plan is replaced
+	plan.Summary.Warnings = append(plan.Summary.Warnings, laterWarnings...)
+	plan.Summary.Warnings = append(plan.Summary.Warnings, r.warnings(plan, earlier, brokers)...)
+	if r.Approve != nil {
+		if err := r.Approve(Result{plan, brokers}); err != nil {
+			return Result{}, err
+		}
+	}
 	// Only a controller's plan reaches the metadata, so the cluster would never release a hold of a broker.
 	if !r.Lazy && cfg.HasRole(config.RoleController) {
 		plan.State().HoldId = r.holdID(plan, earlier)
@@ -89,7 +107,6 @@ func Prepare(ctx context.Context, r Request) (Result, error) {
 				"With read-only credentials, use --lazy", err)
 		}
 	}
-	plan.Summary.Warnings = append(plan.Summary.Warnings, r.warnings(plan, earlier, brokers)...)
 	return Result{plan, brokers}, r.write(plan)
 }
 
@@ -152,6 +169,15 @@ func defaultBrokers(cfg *config.Static, d *catalog.Descriptor) (ids []int32, wha
 		return SourceBrokers(d.Image), "the brokers of the backup"
 	}
 	return voterIDs(cfg), "controller.quorum.voters"
+}
+
+// brokerDefaults returns the retention defaults of the new brokers if all nodes are brokers. Otherwise, a dedicated controller
+// could not know them, and would arrive at another plan.
+func brokerDefaults(cfg *config.Static, brokers []int32) map[string]string {
+	if cfg.IsStandalone() || slices.Equal(brokers, voterIDs(cfg)) {
+		return config.RetentionDefaults(cfg.Lookup)
+	}
+	return nil
 }
 
 func voterIDs(cfg *config.Static) (ids []int32) {

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
@@ -13,7 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// A call of Topics waits up to listingWait for another one to end.
+// A call of Topics or Plan waits up to listingWait for another one to end.
 const (
 	listingWait = 20 * time.Second
 	listingPoll = 50 * time.Millisecond
@@ -34,7 +35,7 @@ func describe(b metadata.Backup) adminapi.Backup {
 }
 
 // Topics returns the topics in the backup that q selects, or else the deleted topics of all complete backups. It omits internal
-// topics. If several deleted topics had the same name, it lists the newest.
+// topics. If several deleted topics had the same name, it lists each, newest first.
 func (r *Restorer) Topics(q adminapi.BackupQuery) (adminapi.BackupTopics, error) {
 	result := adminapi.BackupTopics{Topics: []adminapi.BackupTopic{}}
 	if err := r.startListing(); err != nil {
@@ -64,7 +65,6 @@ func (r *Restorer) Topics(q adminapi.BackupQuery) (adminapi.BackupTopics, error)
 		result.Topics = append(result.Topics, t.BackupTopic)
 	}
 	slices.SortStableFunc(result.Topics, func(a, b adminapi.BackupTopic) int { return cmp.Compare(a.Topic, b.Topic) })
-	result.Topics = slices.CompactFunc(result.Topics, func(a, b adminapi.BackupTopic) bool { return a.Topic == b.Topic })
 	return result, nil
 }
 
@@ -158,7 +158,7 @@ func (r *Restorer) summarize(image *metadata.Image, b metadata.Backup) (all []to
 		if metadata.InternalTopic(t.Name) {
 			continue
 		}
-		s := topicSummary{t.ID, adminapi.BackupTopic{Topic: t.Name, Partitions: t.PartitionCount()}}
+		s := topicSummary{t.ID, adminapi.BackupTopic{Topic: t.Name, TopicID: t.ID.String(), Partitions: t.PartitionCount()}}
 		for number := range t.Partitions() {
 			if p := d.Partition(metadata.RemoteLogKey{TopicID: t.ID, Partition: number}); p != nil {
 				s.Bytes, s.Excluded = s.Bytes+p.Log.Bytes, s.Excluded || p.Excluded
@@ -172,7 +172,8 @@ func (r *Restorer) summarize(image *metadata.Image, b metadata.Backup) (all []to
 func (r *Restorer) load(image *metadata.Image, b metadata.Backup) (*catalog.Descriptor, error) {
 	d, err := catalog.Load(r.ctx, r.o.Storage.Store(), image.Storage().ID, b)
 	if err != nil {
-		return nil, wire.Errorf(wire.KafkaStorageError, "Failed to read backup %s: %v.", catalog.ListedName(b), err)
+		return nil, wire.Errorf(wire.KafkaStorageError, "Failed to read backup %s: %v. Run brolga backup verify %[1]s, or choose another "+
+			"backup with --at NAME.", catalog.ListedName(b), err)
 	}
 	return d, nil
 }
@@ -193,15 +194,64 @@ func selectBackup(image *metadata.Image, at string) (metadata.Backup, error) {
 	return e.Backup, nil
 }
 
-// backupFor returns the backup from which q restores.
-func (r *Restorer) backupFor(image *metadata.Image, q *adminapi.RestoreTopic) (metadata.Backup, error) {
-	if !q.Deleted {
-		return selectBackup(image, q.At)
-	}
-	for t, err := range r.deletedTopics(image) {
-		if err != nil || t.Topic == q.Topic {
-			return t.backup, err
+// backupFor returns the backup from which q restores. Unless q names it, it also returns the deleted topics of the same name.
+func (r *Restorer) backupFor(image *metadata.Image, q *adminapi.RestoreTopic) (b metadata.Backup, namesakes []deletedTopic, err error) {
+	if !q.Deleted || q.At != "" {
+		if b, err = selectBackup(image, q.At); err != nil || (catalog.Entry{Backup: b}).Named(q.At) {
+			return b, nil, err
 		}
 	}
-	return metadata.Backup{}, wire.Errorf(wire.UnknownTopicOrPartition, "No complete backup has a deleted topic named %s.", q.Topic)
+	for t, err := range r.deletedTopics(image) {
+		if err != nil {
+			return b, nil, err
+		}
+		if t.Topic == q.Topic {
+			namesakes = append(namesakes, t)
+		}
+	}
+	if b.ID.IsZero() {
+		if len(namesakes) == 0 {
+			return b, nil, wire.Errorf(wire.UnknownTopicOrPartition, "No complete backup has a deleted topic named %s.", q.Topic)
+		}
+		b = namesakes[0].backup
+	}
+	return b, namesakes, nil
+}
+
+// checkChoice returns an error if the operator, who has not named the backup, may have meant another one.
+func (j *job) checkChoice(q *adminapi.RestoreTopic, namesakes []deletedTopic) error {
+	source := j.source()
+	if q.Deleted && !source.Deleted {
+		return wire.Errorf(wire.InvalidRequest, "The topic %s in backup %s has not been deleted. Choose an earlier backup, or omit --deleted.",
+			q.Topic, source.Backup.Name)
+	}
+	if (catalog.Entry{Backup: j.backup.Backup}).Named(q.At) {
+		return nil
+	}
+	limit, limited := catalog.ParseTime(q.At)
+	choices := []string{source.Choice()}
+	for _, t := range namesakes {
+		if t.TopicID != source.TopicID && (!limited || t.Backup.TimeMs <= limit) {
+			choices = append(choices, t.Choice())
+		}
+	}
+	if len(choices) > 1 {
+		return wire.Errorf(wire.InvalidRequest, "The backups have %d different topics named %s, because it was deleted and created again. "+
+			"Choose one of these backups with --at NAME:\n  %s", len(choices), q.Topic, strings.Join(choices[:min(len(choices), maxChoices)], "\n  "))
+	}
+	published, err := catalog.Objects(j.ctx, j.o.Storage.Store(), catalog.BackupsPrefix(j.backup.StorageID))
+	if err != nil {
+		return wire.Errorf(wire.KafkaStorageError, "Failed to list the backups: %v.", err)
+	}
+	now := j.o.Image()
+	for _, o := range slices.Backward(published) {
+		b, ok := catalog.ParsePublishedName(j.backup.StorageID, o.Name)
+		_, registered := now.Backup(b.ID)
+		if ok && b.Complete && !registered && b.TimeMs > j.backup.TimeMs && (!limited || b.TimeMs <= limit) {
+			return wire.Errorf(wire.InvalidRequest, "The store has the later backup %s from another history of this cluster, as after a "+
+				"rollback or a quorum recovery. Only brolga restore cluster can use it. To use this cluster's own backup, choose it with "+
+				"--at NAME:\n  %s", catalog.ListedName(b), choices[0])
+		}
+	}
+	return nil
 }

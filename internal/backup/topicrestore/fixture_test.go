@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/catalog"
@@ -30,6 +31,7 @@ type fixture struct {
 	r       *Restorer
 	logs    map[metadata.RemoteLogKey]*commitlog.Log
 	ids     byte
+	room    int64 // of each broker
 
 	mu      sync.Mutex
 	current *metadata.Image
@@ -50,10 +52,14 @@ func must(t *testing.T, err error) {
 }
 
 func newFixture(t *testing.T) *fixture {
-	f := &fixture{t: t, store: objstoretest.New(), current: metadata.Empty(), ids: 1,
+	f := &fixture{t: t, store: objstoretest.New(), current: metadata.Empty(), ids: 1, room: 1 << 30,
 		logs: map[metadata.RemoteLogKey]*commitlog.Log{}, offsets: map[string]int64{}}
 	f.storage = remotelog.New(remotelog.Options{Store: f.store})
+	static, err := config.Load(config.Standalone(), nil)
+	must(t, err)
 	f.r = New(Options{Image: f.image, Storage: remotelog.New(remotelog.Options{Store: f.store}), Send: f.coordinate,
+		Config:     func() config.Effective { return config.Effective{Static: static} },
+		Room:       func(int32) adminapi.RestoreRoom { return adminapi.RestoreRoom{Bytes: f.room, Known: true} },
 		Controller: controller.StorageClient{BrokerID: 1, BrokerEpoch: func() int64 { return 0 }, Send: f.control}})
 	f.apply(&wire.StorageRecord{StorageId: storageID, Version: 1},
 		&wire.RegisterBrokerRecord{BrokerId: 1, Features: []wire.RegisterBrokerRecordBrokerFeature{{Name: metadata.StorageConfigured}}})

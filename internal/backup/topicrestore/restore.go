@@ -29,9 +29,11 @@ const (
 	verifyPieceBytes = 1 << 30
 	// maxWarnings limits the warnings in a result.
 	maxWarnings = 100
+	// maxChoices limits the backups that an error lists.
+	maxChoices = 50
 )
 
-// job is one call of Restore.
+// job is one call of Restore or Plan.
 type job struct {
 	*Restorer
 	image    *metadata.Image
@@ -100,9 +102,6 @@ func checkRequest(q *adminapi.RestoreTopic) error {
 			return wire.Errorf(wire.InvalidTopicException, "%s is an internal topic, which only a cluster restore can restore.", name)
 		}
 	}
-	if q.Deleted && q.At != "" {
-		return wire.Errorf(wire.InvalidRequest, "--deleted selects the backup itself, so it cannot be combined with --at.")
-	}
 	return nil
 }
 
@@ -112,7 +111,7 @@ func (r *Restorer) newJob(q *adminapi.RestoreTopic) (*job, error) {
 	if err != nil {
 		return nil, err
 	}
-	b, err := r.backupFor(image, q)
+	b, namesakes, err := r.backupFor(image, q)
 	if err == nil {
 		err = checkUnused(image, b, q)
 	}
@@ -133,7 +132,7 @@ func (r *Restorer) newJob(q *adminapi.RestoreTopic) (*job, error) {
 	for _, l := range j.logs {
 		j.result.Partitions, j.result.Bytes = j.result.Partitions+1, j.result.Bytes+l.Bytes
 	}
-	return j, nil
+	return j, j.checkChoice(q, namesakes)
 }
 
 // origin returns the start of the ID of a topic that q restores from a backup.
@@ -193,11 +192,17 @@ func (j *job) log(t *metadata.Topic, partition int, l metadata.RemoteLog) remote
 	return j.o.Storage.Log(j.backup.StorageID, metadata.RemoteLogKey{TopicID: t.ID, Partition: int32(partition)}, l)
 }
 
+// damageError reports a missing or corrupt object.
+type damageError struct{ text string }
+
+func (e *damageError) Error() string { return e.text + " Choose another backup with --at." }
+
+func (e *damageError) Unwrap() error { return wire.KafkaStorageError }
+
 // storeError describes a failure to access a partition in the backup. It returns nil if err is nil.
 func (j *job) storeError(t *metadata.Topic, partition int, err error) error {
 	if _, damaged := errors.AsType[*remotelog.DamageError](err); damaged {
-		return wire.Errorf(wire.KafkaStorageError, "Backup %s is damaged. In %s-%d, %v. Choose another backup with --at.",
-			j.result.Backup.Name, t.Name, partition, err)
+		return &damageError{fmt.Sprintf("Backup %s is damaged. In %s-%d, %v.", j.result.Backup.Name, t.Name, partition, err)}
 	}
 	if err != nil {
 		return wire.Errorf(wire.KafkaStorageError, "Failed to restore %s-%d from backup %s: %v.", t.Name, partition, j.result.Backup.Name, err)
@@ -215,16 +220,24 @@ func (j *job) create(q *adminapi.RestoreTopic) (id wire.UUID, err error) {
 		return id, err
 	}
 	copy(id[:], origin(j.backup.ID, q))
-	first, lastEpoch := j.original.Partition(0), j.lastEpoch()
-	req := controller.TopicRestore{
-		BackupID: j.backup.ID, Name: q.As, TopicID: id, Configs: j.configs(), LeaderEpoch: lastEpoch + epochGap,
-		ReplicationFactor: len(first.Replicas) - len(first.RemovingReplicas), Logs: controller.RemoteLogDocuments(j.logs), ValidateOnly: true,
-	}
-	if _, err := j.callController(q, &req); err != nil {
+	plan, req, err := j.plan(q)
+	if err != nil {
 		return id, err
 	}
+	if plan.Blocked != "" {
+		return id, wire.Errorf(wire.PolicyViolation, "%s", plan.Blocked)
+	}
+	req.TopicID = id
+	lastEpoch := j.lastEpoch()
 	if err := j.verify(); err != nil {
-		return id, err
+		damage, damaged := errors.AsType[*damageError](err)
+		switch {
+		case !damaged:
+			return id, err
+		case !q.AllowDamaged:
+			return id, fmt.Errorf("%w To restore the intact records, add --allow-damaged.", err)
+		}
+		j.warn("%s Consumers stop at the damage until you run brolga storage repair --topic %s.", damage.text, q.As)
 	}
 	if err := j.decideTransactions(); err != nil {
 		return id, err
@@ -248,9 +261,8 @@ func (j *job) create(q *adminapi.RestoreTopic) (id wire.UUID, err error) {
 	if err != nil {
 		return id, err
 	}
-	if created.ReplicationFactor < req.ReplicationFactor {
-		j.warn("The replication factor is %d instead of %d, because the cluster has too few brokers. Check min.insync.replicas.",
-			created.ReplicationFactor, req.ReplicationFactor)
+	if created.ReplicationFactor < plan.ReplicationFactor {
+		j.warnReplicas(created.ReplicationFactor, req.ReplicationFactor)
 	}
 	j.o.Log.Info("Restored topic", "topic", q.As, "topicId", id.String(), "original", q.Topic, "backup", j.result.Backup.Name)
 	return id, nil
@@ -284,9 +296,10 @@ func (j *job) lastEpoch() (epoch int32) {
 	return epoch
 }
 
-// configs returns the configs of the new topic.
+// configs returns the configs that the new topic takes over from the original.
 func (j *job) configs() map[string]string {
-	configs := maps.Clone(j.backup.Image.Config(metadata.TopicResource, j.original.Name))
+	configs := map[string]string{}
+	maps.Copy(configs, j.backup.Image.Config(metadata.TopicResource, j.original.Name))
 	// Throttles refer to the replicas of the original.
 	delete(configs, "leader.replication.throttled.replicas")
 	delete(configs, "follower.replication.throttled.replicas")

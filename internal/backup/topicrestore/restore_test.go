@@ -98,6 +98,10 @@ func TestPartialRestoresAreRejected(t *testing.T) {
 	}
 	must(t, f.store.Delete(t.Context(), firstObject(f.backup("missing"))))
 	f.rejects(q("missing"), "Backup missing is damaged. In t-0, offsets 0 to 0")
+	salvaged := f.restore(adminapi.RestoreTopic{Topic: "t", As: "salvaged", At: "missing", AllowDamaged: true})
+	if !strings.Contains(fmt.Sprint(salvaged.Warnings), "offsets 0 to 0") {
+		t.Errorf("warnings: %q", salvaged.Warnings)
+	}
 	f.store.Object(firstObject(f.backup("corrupt", func(d *catalog.Descriptor) { d.Damaged = true })))[0]++
 	f.rejects(q("corrupt"), "Backup corrupt is damaged")
 
@@ -116,7 +120,7 @@ func TestInvalidRequestsAreRejected(t *testing.T) {
 	f.rejects(adminapi.RestoreTopic{Topic: "unknown"}, "Backup b has no topic unknown")
 	f.rejects(adminapi.RestoreTopic{Topic: "t", As: "new", At: "unknown"}, "Failed to select a backup")
 	f.rejects(adminapi.RestoreTopic{Topic: "t", As: "new", Deleted: true}, "No complete backup has a deleted topic")
-	f.rejects(adminapi.RestoreTopic{Topic: "t", As: "new", Deleted: true, At: "b"}, "cannot be combined")
+	f.rejects(adminapi.RestoreTopic{Topic: "t", As: "new", Deleted: true, At: "b"}, "has not been deleted")
 	f.rejects(adminapi.RestoreTopic{Topic: metadata.OffsetsTopic, As: "new"}, "internal topic")
 	f.rejects(adminapi.RestoreTopic{Topic: "t", As: "a/b"}, "invalid")
 	f.deleteTopic("t")
@@ -210,18 +214,18 @@ func TestDeletedTopicsComeFromTheirNewestCompleteBackup(t *testing.T) {
 	f.backup("incomplete", func(d *catalog.Descriptor) { d.Complete = false })
 	f.deleteTopic("t")
 	f.backup("b4")
-	expect("", "early@b1:true t@b3:true")
+	expect("", "early@b1:true t@b3:true t@b1:true")
 	expect("b2", "kept@b2:false t@b2:true")
 
 	gets := f.store.Stats(objstoretest.Get)
 	if list(""); f.store.Stats(objstoretest.Get) != gets {
 		t.Error("the descriptors were read again")
 	}
-	if f.restore(adminapi.RestoreTopic{Topic: "t", Deleted: true}); f.content(0) != "second more reset" {
+	if f.restore(adminapi.RestoreTopic{Topic: "t", Deleted: true, At: "b3"}); f.content(0) != "second more reset" {
 		t.Errorf("restored %q", f.content(0))
 	}
 	f.apply(&wire.RemoveBackupRecord{Id: b3.ID})
-	expect("", "early@b1:true t@b2:true")
+	expect("", "early@b1:true t@b2:true t@b1:true")
 
 	// An unreadable backup may be the newest one of the topic.
 	must(t, f.store.Delete(t.Context(), catalog.DataObject(f.backup("lost").Backup).Name(storageID)))

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
@@ -28,6 +30,10 @@ type Options struct {
 	// Send sends the newest version of an OffsetFetch or OffsetCommit request to a broker, which may be this one, and waits for
 	// the response. It must have a timeout.
 	Send func(broker int32, req wire.Request, resp wire.Message) error
+	// Config returns this broker's current configuration.
+	Config func() config.Effective
+	// Room asks a broker, which may be this one, for its disk space. It must have a timeout.
+	Room func(broker int32) adminapi.RestoreRoom
 	// Log defaults to discarding.
 	Log *slog.Logger
 
@@ -43,7 +49,7 @@ type Restorer struct {
 	cancel context.CancelFunc
 
 	restoring atomic.Bool
-	// listing is full while a call of Topics is loading descriptors.
+	// listing is full while a call of Topics or Plan is loading descriptors.
 	listing chan struct{}
 
 	mu sync.Mutex

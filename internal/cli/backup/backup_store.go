@@ -235,7 +235,7 @@ func (b *backups) copy(args []string) error {
 	selected := slices.DeleteFunc(slices.Clone(entries), func(e catalog.Entry) bool { return !e.Complete && !e.ID.IsZero() })
 	summary := "."
 	if len(args) > 0 || len(selected) == 0 {
-		e, err := store.SelectAmong(entries, firstArg(args))
+		e, err := store.SelectAmong(b.ctx, entries, firstArg(args))
 		if err != nil {
 			return err
 		}

@@ -63,7 +63,7 @@ func (b *backups) verify(args []string) error {
 	defer store.Close()
 	entries = withUnlisted(entries, status, store)
 	if !b.all || len(entries) == 0 {
-		e, err := store.SelectAmong(entries, firstArg(args))
+		e, err := store.SelectAmong(b.ctx, ownHistory(entries, status, firstArg(args)), firstArg(args))
 		if err != nil && (b.brokers == nil || e.Err == nil) { // the cluster must learn of an unreadable backup
 			return err
 		}
@@ -142,6 +142,17 @@ func withUnlisted(entries []catalog.Entry, status *adminapi.BackupStatus, store 
 		next = i
 	}
 	return entries
+}
+
+// ownHistory returns the entries that the cluster has registered, unless there are none or at names another.
+func ownHistory(entries []catalog.Entry, status *adminapi.BackupStatus, at string) []catalog.Entry {
+	own := slices.DeleteFunc(slices.Clone(entries), func(e catalog.Entry) bool {
+		return !slices.ContainsFunc(status.Backups, func(r adminapi.Backup) bool { return r.ID == e.ID.String() })
+	})
+	if len(own) == 0 || slices.ContainsFunc(entries, func(e catalog.Entry) bool { return e.Named(at) }) {
+		return entries
+	}
+	return own
 }
 
 // updateFlags has the cluster check its backups that have failed verification or are flagged, and prints what it has found.

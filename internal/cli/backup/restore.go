@@ -15,8 +15,23 @@ import (
 	"github.com/brolga-io/brolga/internal/health"
 )
 
-// restoreTimeout limits the operations of `brolga restore status` and `finish`, which do not access the store.
+// restoreTimeout limits the operations of `brolga restore status` and `finish`.
 const restoreTimeout = 30 * time.Second
+
+const (
+	dryRunUsage        = "show the plan and change nothing"
+	allowDamagedUsage  = "restore although objects are missing or corrupt; run brolga storage repair afterwards"
+	dryRunResult       = "Nothing was changed, because of --dry-run."
+	skipDiskCheckUsage = "restore although the disks are too small; records that do not fit are read from the store"
+)
+
+// checkAt rejects an empty --at, as from an unset shell variable, which would select the newest backup.
+func checkAt(cmd *cobra.Command, _ []string) error {
+	if at := cmd.Flag("at"); at.Changed && at.Value.String() == "" {
+		return errEmptyName
+	}
+	return nil
+}
 
 // RunRestore runs `brolga restore`.
 func RunRestore(env *process.Env, args []string) int {
@@ -26,9 +41,11 @@ retention is still suspended. The exit code is 1 if there is a problem.`, cobra.
 	status.Short = "show the progress of a restore"
 	status.Flags().BoolVar(&s.json, "json", false, "print each broker's status as JSON")
 	finish := s.command("finish", `Resumes retention and offset expiry for all restored topics. Records and committed offsets that are
-older than their retention time are then deleted, so check the applications first.`, cobra.NoArgs, s.restoreFinish)
+older than their retention time are then deleted, so check the applications first. The command
+lists the topics that will lose records before it asks for confirmation.`, cobra.NoArgs, s.restoreFinish)
 	finish.Short = "resume retention after a restore"
 	finish.Flags().BoolVarP(&s.yes, "yes", "y", false, "proceed without asking")
+	finish.Flags().BoolVar(&s.dryRun, "dry-run", false, dryRunUsage)
 	cmd := &cobra.Command{Use: "restore", Long: "Restores a cluster or a topic from a backup.", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			_ = cmd.Help() // it only fails if the output does
@@ -112,6 +129,19 @@ func (s *storage) restoreFinish([]string) error {
 	}
 	s.env.Outf("This resumes retention and offset expiry for %s. Records and committed offsets that are older than\n"+
 		"their retention time will be deleted permanently.\n", adminapi.Count(total.SuspendedTopics, "restored topic"))
+	var reports []*adminapi.RestoreExpiry
+	for _, r := range callBrokers[adminapi.RestoreExpiry](s, restoreTimeout, adminapi.RestoreExpiryOperation, nil) {
+		if r.err != nil {
+			s.env.Outf("Warning: Broker %d did not report: %v\n", r.id, r.err)
+		} else {
+			reports = append(reports, r.value)
+		}
+	}
+	s.env.Outf("\n%s\n", strings.Join(adminapi.DescribeExpiry(reports), "\n"))
+	if s.dryRun {
+		s.env.Outln(dryRunResult)
+		return nil
+	}
 	if err := admin.Confirm(s.ctx, s.env, s.yes, "Finish the restore?"); err != nil {
 		return err
 	}

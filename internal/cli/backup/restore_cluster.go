@@ -18,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/remote/catalog"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/vfs"
@@ -26,12 +27,14 @@ import (
 
 // clusterRestore holds the arguments of `brolga restore cluster`.
 type clusterRestore struct {
-	env              *process.Env
-	local            inspect.LocalArgs
-	from             backupstore.Flags
-	at, topics       string
-	brokers          []int32
-	lazy, noSecurity bool
+	env                   *process.Env
+	local                 inspect.LocalArgs
+	from                  backupstore.Flags
+	at, topics            string
+	brokers               []int32
+	lazy, noSecurity      bool
+	dryRun, skipDiskCheck bool
+	allowDamaged          bool
 }
 
 func restoreClusterCommand(env *process.Env) *cobra.Command {
@@ -42,6 +45,7 @@ func restoreClusterCommand(env *process.Env) *cobra.Command {
 its data directories must be empty. Run the same command for every node, then start the nodes as
 usual. The cluster serves clients at once, and downloads the records in the background.
 In a container, omit FILE to use the configuration from the environment.`,
+		PreRunE: checkAt,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if err := r.local.Parse(args); err != nil {
 				return err
@@ -60,6 +64,9 @@ In a container, omit FILE to use the configuration from the environment.`,
 	f.StringVar(&r.topics, "topics", "", "restore only the topics whose whole name matches this `regexp`, besides the internal ones")
 	f.BoolVar(&r.lazy, "lazy", false, "create a test cluster that reads from the backup on demand and never writes to the store")
 	f.BoolVar(&r.noSecurity, "no-security", false, "omit ACLs and SCRAM users")
+	f.BoolVar(&r.skipDiskCheck, "skip-disk-check", false, skipDiskCheckUsage)
+	f.BoolVar(&r.dryRun, "dry-run", false, dryRunUsage)
+	f.BoolVar(&r.allowDamaged, "allow-damaged", false, allowDamagedUsage)
 	r.local.Register(cmd)
 	return cmd
 }
@@ -75,7 +82,7 @@ func (r *clusterRestore) run() error {
 		return errors.New("--from is required, for example --from s3://bucket/prefix")
 	}
 	req := clusterrestore.Request{
-		Config: local.Static, FS: vfs.OS, Brokers: r.brokers, Lazy: r.lazy, NoSecurity: r.noSecurity,
+		Config: local.Static, FS: vfs.OS, Brokers: r.brokers, Lazy: r.lazy, NoSecurity: r.noSecurity, AllowDamaged: r.allowDamaged,
 		NewUUID: func() (id wire.UUID) {
 			rand.Read(id[:]) // never fails: see crypto/rand
 			return id
@@ -104,26 +111,64 @@ func (r *clusterRestore) run() error {
 	}
 	req.Store, req.SourceURL = store.Store, store.URL
 	req.Verify.Progress = func(p catalog.Progress) { meter.ShowBytes("Checking the backup", p) }
+	req.Approve = func(result clusterrestore.Result) error {
+		meter.Clear()
+		return r.approve(req, result)
+	}
 	result, err := clusterrestore.Prepare(ctx, req)
 	meter.Clear()
+	if errors.Is(err, errDryRun) {
+		r.env.Outln("\n" + dryRunResult)
+		return nil
+	}
 	if err != nil {
 		return fmt.Errorf("Nothing was restored: %w.", backupstore.Advise(err))
 	}
-	r.printSummary(req, result)
+	r.env.Outf("\nNode %d is ready to start from backup %s.\n", req.Config.NodeID(), req.Entry.ListedName())
 	r.printNextSteps(local.Static, req.Entry, result.Brokers)
 	return nil
 }
 
-func (r *clusterRestore) printSummary(req clusterrestore.Request, result clusterrestore.Result) {
+var errDryRun = errors.New("this is a dry run")
+
+// approve prints the plan, and returns nil if it should be carried out.
+func (r *clusterRestore) approve(req clusterrestore.Request, result clusterrestore.Result) error {
+	disks := diskspace.New(diskspace.Options{
+		Space:        diskspace.FromEnv(r.env.Getenv, func(message string) { r.env.Errln(message) }),
+		ReserveBytes: req.Config.Long("log.dir.reserve.bytes"),
+	})
+	var room adminapi.RestoreRoom
+	room.Bytes, room.Known = disks.InitialRoom(req.Config.LogDirs()...)
+	needed := result.Summary.Downloads[req.Config.NodeID()]
+	r.printSummary(req, result, adminapi.DescribeDisk(needed, room))
+	switch {
+	case room.Known && needed > room.Bytes && !r.skipDiskCheck:
+		return errors.New("the node has too little disk space for its replicas. Enlarge log.dirs, add brokers, or select fewer topics with " +
+			"--topics. With --skip-disk-check, the records that do not fit are read from the store")
+	case r.dryRun:
+		return errDryRun
+	}
+	return nil
+}
+
+func (r *clusterRestore) printSummary(req clusterrestore.Request, result clusterrestore.Result, disk string) {
 	s, e := result.Summary, req.Entry
-	r.env.Outf("Node %d is ready to start from backup %s.\n\n", req.Config.NodeID(), e.ListedName())
+	r.env.Outf("Backup:   %s\n", e.ListedName())
 	r.env.Outf("Taken:    %s\n", backupTime(e.TimeMs))
 	r.env.Outf("Data:     %s, %s, %s\n",
 		adminapi.Count(s.Topics, "topic"), adminapi.Count(s.Partitions, "partition"), health.FormatBytes(s.Bytes))
 	r.env.Outf("Security: %s, %s, %s\n",
 		adminapi.Count(s.ACLs, "ACL"), adminapi.Count(s.Users, "SCRAM user"), adminapi.Count(s.Quotas, "quota"))
 	r.env.Outf("Brokers:  %s\n", clusterrestore.JoinIDs(result.Brokers))
+	r.env.Outf("Disk:     %s\n", disk)
+	if len(s.Retention) > 0 {
+		r.env.Outf("Topics keep the settings that they inherited in the source: %s.\n", config.JoinSettings(s.Retention))
+	}
 	var warnings []string
+	if req.Backup.Defaults == nil {
+		warnings = append(warnings, "The backup does not record the defaults for retention.ms, retention.bytes and cleanup.policy in the "+
+			"source's server.properties. Topics that inherited them get those of the new brokers, so compare the files before you start.")
+	}
 	if !e.Complete {
 		warnings = append(warnings, "The backup is incomplete. Transactions and committed offsets may not match the records.")
 	}

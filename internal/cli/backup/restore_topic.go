@@ -1,9 +1,11 @@
 package backup
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -12,15 +14,13 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// restoreTopicTimeout limits a topic restore, which checks every object of the topic.
-const restoreTopicTimeout = time.Hour
-
 func (b *backups) restoreTopicCommand() *cobra.Command {
 	var q adminapi.RestoreTopic
 	cmd := b.clusterCommand("topic TOPIC", "restore one topic into the running cluster",
 		`Restores a topic from a backup of this cluster, under a name that is not in use. The new topic
-can be read and written at once. By default, the newest complete backup is used. If the command
-is interrupted, run it again.`,
+can be read and written at once. By default, the newest complete backup is used. The command prints
+its plan first, and asks you to choose a backup if several topics have had the name. If it is
+interrupted, run it again.`,
 		cobra.ExactArgs(1), func(args []string) error {
 			q.Topic = args[0]
 			return b.restoreTopic(q)
@@ -29,27 +29,52 @@ is interrupted, run it again.`,
 	cmd.Flags().BoolVar(&q.Deleted, "deleted", false, "use the newest complete backup that has a deleted topic of this name")
 	cmd.Flags().StringVar(&q.As, "as", "", "`name` of the new topic (default: TOPIC)")
 	cmd.Flags().BoolVar(&q.WithOffsets, "with-offsets", false, "also restore the committed offsets of groups that have no members")
+	cmd.Flags().BoolVar(&q.SkipDiskCheck, "skip-disk-check", false, skipDiskCheckUsage)
+	cmd.Flags().BoolVar(&b.dryRun, "dry-run", false, dryRunUsage)
+	cmd.Flags().BoolVar(&q.AllowDamaged, "allow-damaged", false, allowDamagedUsage)
+	cmd.PreRunE = checkAt
 	return cmd
 }
 
+// showPlan prints the plan of a restore, and returns an error if it cannot be carried out.
+func (b *backups) showPlan(q adminapi.RestoreTopic) (*adminapi.RestorePlan, error) {
+	plan, err := callCoordinator[adminapi.RestorePlan](b, "Reading the backups", adminapi.RestorePlanOperation, q)
+	switch {
+	case errors.Is(err, wire.UnsupportedVersion) && q.At != "" && !b.dryRun:
+		b.env.Outln("Warning: The storage coordinator runs an earlier release, so there is no plan and no check of the disk space.")
+		return new(adminapi.RestorePlan), nil
+	case errors.Is(err, wire.UnsupportedVersion):
+		return nil, fmt.Errorf("Failed to get a plan: %w To restore without one, choose the backup with --at.", err)
+	case err != nil:
+		return nil, err
+	}
+	for _, fact := range plan.Facts() {
+		b.env.Outf("%-10s %s\n", fact[0]+":", fact[1])
+	}
+	for _, warning := range plan.Warnings {
+		b.env.Outln("Warning: " + warning)
+	}
+	b.env.Outln("")
+	_ = b.env.Flush() // like the rest of the output, the plan is dropped if stdout is closed
+	if plan.Blocked != "" {
+		return nil, errors.New(plan.Blocked)
+	}
+	return plan, nil
+}
+
 func (b *backups) restoreTopic(q adminapi.RestoreTopic) error {
-	var r *adminapi.RestoredTopic
-	sent := false
-	err := b.withCoordinator(func(status *adminapi.BackupStatus) (err error) { // the request is idempotent
-		if !sent {
-			b.meter.Show("Checking and restoring " + q.Topic)
-		}
-		sent = true
-		r, err = callBroker[adminapi.RestoredTopic](b.ctx, b.view, status.Coordinator, restoreTopicTimeout, adminapi.RestoreTopicOperation, q)
-		if errors.Is(err, wire.ThrottlingQuotaExceeded) {
-			b.meter.Show("Waiting for another topic restore")
-			return errPending
-		}
-		return err
-	})
-	b.meter.Clear()
+	plan, err := b.showPlan(q)
 	if err != nil {
-		if sent && !isRejection(err) {
+		return err
+	}
+	if b.dryRun {
+		b.env.Outln(dryRunResult)
+		return nil
+	}
+	q.At, q.Deleted = cmp.Or(plan.Source.Backup.Name, q.At), false // a newer backup must not replace the one in the plan
+	r, err := callCoordinator[adminapi.RestoredTopic](b, "Checking and restoring "+q.Topic, adminapi.RestoreTopicOperation, q)
+	if err != nil {
+		if !isRejection(err) {
 			b.env.Errln("The cluster may still restore the topic. Run the command again to see the result.")
 		}
 		return err
@@ -68,7 +93,9 @@ func (b *backups) restoreTopic(q adminapi.RestoreTopic) error {
 		b.env.Outln("No group's offsets were restored.")
 	}
 	for _, warning := range r.Warnings {
-		b.env.Outln("Warning: " + warning)
+		if !slices.Contains(plan.Warnings, warning) {
+			b.env.Outln("Warning: " + warning)
+		}
 	}
 	b.env.Outf("Retention is suspended for %s until you run brolga restore finish.\n", r.Topic)
 	return nil

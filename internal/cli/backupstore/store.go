@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/remote/catalog"
@@ -160,7 +161,7 @@ func (s *Store) Select(ctx context.Context, at string) (catalog.Entry, *catalog.
 	if err != nil {
 		return catalog.Entry{}, nil, err
 	}
-	e, err := s.SelectAmong(entries, at)
+	e, err := s.SelectAmong(ctx, entries, at)
 	if err != nil {
 		return e, nil, err
 	}
@@ -174,13 +175,29 @@ func (s *Store) Select(ctx context.Context, at string) (catalog.Entry, *catalog.
 	return e, d, nil
 }
 
-// SelectAmong is catalog.Select with an error that is suitable for printing.
-func (s *Store) SelectAmong(entries []catalog.Entry, at string) (catalog.Entry, error) {
+// SelectAmong is catalog.Select with an error that is suitable for printing. It does not choose between histories.
+func (s *Store) SelectAmong(ctx context.Context, entries []catalog.Entry, at string) (catalog.Entry, error) {
 	e, err := catalog.Select(entries, at)
 	if err != nil {
 		return e, fmt.Errorf("Failed to select a backup in %s: %w.", s.URL, err)
 	}
-	return e, nil
+	if e.Named(at) {
+		return e, nil
+	}
+	heads, err := catalog.Histories(ctx, s.Store, entries, e)
+	if err != nil {
+		return e, fmt.Errorf("Failed to select a backup in %s: %w.", s.URL, Advise(err))
+	}
+	if len(heads) == 0 {
+		return e, nil
+	}
+	var choices []string
+	for _, h := range heads {
+		choices = append(choices, adminapi.DescribeBackup(h.ListedName(), h.TimeMs, h.Bytes))
+	}
+	return e, fmt.Errorf("The backups in %s seem to belong to different histories, as after a rollback of the cluster's disks or a quorum "+
+		"recovery. These are the newest of each:\n  %s\nChoose a backup by name; for a restore, with --at NAME. brolga backup list --from %[1]s "+
+		"shows them all.", s.URL, strings.Join(choices, "\n  "))
 }
 
 // Advise adds what the user of a command should check to an error of the store. It returns other errors unchanged.

@@ -70,6 +70,7 @@ type BackupTopic struct {
 	Deleted    bool   `json:"deleted" doc:"Whether the topic has been deleted since. Its name may have been reused."`
 	Excluded   bool   `json:"excluded" doc:"Whether backup.exclude.topics left out its records."`
 	Backup     Backup `json:"backup"`
+	ID         string `json:"id" doc:"The topic ID, which tells apart the topics that have had the same name."`
 }
 
 // RestoreTopic asks for a topic of a backup to be restored.
@@ -78,4 +79,23 @@ type RestoreTopic struct {
 	Topic       string `json:"topic" doc:"The name of the topic in the backup."`
 	As          string `json:"as" doc:"The name of the new topic, which must not be in use."`
 	WithOffsets bool   `json:"withOffsets,omitempty" doc:"Also restore the committed offsets of groups that have no members."`
+}
+
+// RestorePlan is the result of restoring a topic. Only a dry run sets Facts and Blocked.
+type RestorePlan struct {
+	Done
+	Facts   []RestoreFact `json:"facts" doc:"The plan, as brolga restore topic prints it."`
+	Blocked string        `json:"blocked,omitempty" doc:"Why the restore would be rejected."`
+}
+
+// RestoreFact is one line of a RestorePlan.
+type RestoreFact struct {
+	Label string `json:"label"`
+	Value string `json:"value"`
+}
+
+// RestoreFinish is the result of finishing a restore.
+type RestoreFinish struct {
+	Done
+	Deletions []string `json:"deletions" doc:"What retention will delete. Only a dry run sets it."`
 }

@@ -40,6 +40,7 @@ func TestConsoleBacksUpAndRestoresATopic(t *testing.T) {
 	b.await(backups+"/topics", containing(`"deleted":true`))
 	mustContain(t, b.expect(http.StatusForbidden, "POST", restore+"/topic", request), "CREATE permission on topic payroll")
 	setACL(t, admin, "alice", "*", kmsg.ACLOperationCreate, allow)
+	mustContain(t, b.expect(http.StatusOK, "POST", restore+"/topic?dryRun=true", request), `{"label":"Backup","value":"before"}`)
 	mustContain(t, b.expect(http.StatusOK, "POST", restore+"/topic", request), "was restored from backup before")
 	b.await(payroll+"/messages?position=oldest", containing("confidential"))
 	mustContain(t, b.expect(http.StatusBadRequest, "POST", restore+"/topic?dryRun=true", request), "never overwrites")

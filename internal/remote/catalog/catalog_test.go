@@ -65,10 +65,11 @@ func TestDescriptorKeepsEverythingButPasswords(t *testing.T) {
 	for name, value := range map[string]string{"ssl.key.password": "hunter2", "plugin.token": "hunter2", "log.retention.ms": "1000"} {
 		c.Apply(&wire.ConfigRecord{ResourceType: metadata.BrokerResource, ResourceName: "1", Name: name, Value: &value})
 	}
+	c.Defaults = map[string]string{"retention.ms": "-1", "cleanup.policy": "compact"}
 	want := c.Backup("nightly", false)
 	got, err := catalog.Read(t.Context(), store, list(t, store)[0])
 	must(t, err)
-	if configs := got.Image.Config(metadata.BrokerResource, "1"); len(configs) != 1 || got.Image.EndOffset() != c.Image.EndOffset() {
+	if configs := got.Image.Config(metadata.BrokerResource, "1"); len(configs) != 1 || got.Image.EndOffset() != want.Image.EndOffset() {
 		t.Errorf("configs %v, end offset %d", configs, got.Image.EndOffset())
 	}
 	if !bytes.Equal(catalog.Encode(got), catalog.Encode(want)) {
@@ -104,7 +105,7 @@ func TestNewerFormatsAreNotDamage(t *testing.T) {
 	c, _ := newCluster(t)
 	header, body := split(t, catalog.Encode(c.Backup("", true)))
 	version := slices.Clone(header)
-	version[5] = 2
+	version[5] = 3
 	c.Apply(&wire.FeatureLevelRecord{Name: metadata.StorageVersion, FeatureLevel: metadata.BackupLevel + 1})
 	for name, b := range map[string][]byte{
 		"version":       join(version, body),
@@ -138,6 +139,8 @@ func FuzzDescriptor(f *testing.F) {
 	c, _ := newCluster(f)
 	header, body := split(f, catalog.Encode(c.Backup("a", true)))
 	f.Add(header, body)
+	c.Defaults = map[string]string{"retention.ms": "-1"}
+	f.Add(split(f, catalog.Encode(c.Backup("b", true))))
 	f.Fuzz(func(t *testing.T, header, body []byte) {
 		catalog.Decode(withCRC(append(withCRC(header), body...)))
 		if d, err := catalog.Decode(join(header, body)); err == nil && d.Validate() != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"slices"
 
 	"github.com/klauspost/compress/snappy"
@@ -30,6 +31,8 @@ var (
 const (
 	descriptorMagic   = "BRBD"
 	descriptorVersion = 1
+	// defaultsVersion adds Descriptor.Defaults. It is written only if there are any.
+	defaultsVersion = 2
 	// In every version, a descriptor starts with the magic number, the version, the length of the header's fields, the fields
 	// and a CRC, which together take at most maxHeaderBytes. A corrupt version is thus not mistaken for a newer one.
 	preambleBytes  = 4 + 2 + 2
@@ -204,12 +207,21 @@ func Encode(d *Descriptor) []byte {
 		body.flags(p.Incomplete, p.Excluded)
 		body.int64(p.RewrittenMs)
 	}
+	version := int16(descriptorVersion)
+	if len(d.Defaults) > 0 {
+		version = defaultsVersion
+		body.int32(int32(len(d.Defaults)))
+		for _, key := range slices.Sorted(maps.Keys(d.Defaults)) {
+			body.string(key)
+			body.string(d.Defaults[key])
+		}
+	}
 	body.int64(d.Image.EndOffset())
 	body.int32(d.Image.Epoch())
 	body.records(d.Image)
 
 	e := encoder{[]byte(descriptorMagic)}
-	e.int16(descriptorVersion)
+	e.int16(version)
 	e.int16(int16(len(header.b)))
 	return appendChecksum(slices.Concat(appendChecksum(append(e.b, header.b...)), snappy.Encode(nil, body.b)))
 }
@@ -226,7 +238,7 @@ func decodeHeader(b []byte) (e Entry, rest []byte, err error) {
 	if !ok {
 		return e, nil, damaged("CRC mismatch in the descriptor's header")
 	}
-	if version != descriptorVersion {
+	if version != descriptorVersion && version != defaultsVersion {
 		return e, nil, fmt.Errorf("%w (descriptor version %d)", ErrNewerFormat, version)
 	}
 	d := decoder{b: header[preambleBytes:]}
@@ -293,6 +305,13 @@ func decodeDescriptor(b []byte) (*Descriptor, error) {
 		p.Log.Bytes = body.int64()
 		p.Incomplete, p.Excluded = body.flags()
 		p.RewrittenMs = body.int64()
+	}
+	if binary.BigEndian.Uint16(b[len(descriptorMagic):]) == defaultsVersion {
+		d.Defaults = map[string]string{}
+		for n := body.int32(); n > 0 && !body.bad; n-- {
+			key := body.string()
+			d.Defaults[key] = body.string()
+		}
 	}
 	d.Image, err = body.image(body.int64(), body.int32())
 	return d, err

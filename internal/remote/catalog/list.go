@@ -156,7 +156,7 @@ func ParseTime(s string) (unixMs int64, ok bool) {
 // Select never chooses between clusters, and never skips an unreadable backup in favor of an older one. The error matches
 // ErrNotFound, ErrAmbiguous, ErrDamaged or ErrNewerFormat. With the last two, it also returns the unreadable entry.
 func Select(entries []Entry, at string) (Entry, error) {
-	matches := filter(entries, func(e Entry) bool { return at != "" && (e.ListedName() == at || e.derivedName() == at) })
+	matches := filter(entries, func(e Entry) bool { return e.Named(at) })
 	if len(matches) > 1 {
 		var names []string
 		for _, e := range matches {

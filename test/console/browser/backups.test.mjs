@@ -41,6 +41,7 @@ test("a deleted topic is restored with its records and offsets", { timeout: 240_
     await click(page.getByRole("table", { name: "Deleted topics" }), "Restore orders");
     await dialog.getByLabel("Also restore the committed offsets").check();
     await assertCommand(dialog, /brolga restore topic .*--with-offsets orders/);
+    await dialog.getByText(/needed, .* available/).waitFor();
     await assertAccessible(page, "restore dialog");
     await shot(page, "backups-restore");
     await click(dialog, "Restore");
@@ -52,6 +53,7 @@ test("a deleted topic is restored with its records and offsets", { timeout: 240_
     await shot(page, "backups");
 
     await click(page, "Finish restore…");
+    await dialog.getByText(/No records are due for deletion|Topic orders/).waitFor();
     await click(dialog, "Resume retention");
     await page.getByRole("heading", { name: "Restore", exact: true }).waitFor({ state: "detached" });
     await assertFits(page, "backups");

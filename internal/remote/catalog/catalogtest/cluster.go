@@ -23,6 +23,8 @@ type Cluster struct {
 	Now time.Time
 	// Partitions has the remote logs that the next backup includes.
 	Partitions []catalog.Partition
+	// Defaults is as in catalog.Descriptor.
+	Defaults map[string]string
 
 	t       testing.TB
 	storage *remotelog.Storage
@@ -81,15 +83,17 @@ func (c *Cluster) Upload(partition, segments int) (names []string) {
 	return names
 }
 
-// Backup uploads and publishes a descriptor.
+// Backup uploads, publishes and registers a descriptor.
 func (c *Cluster) Backup(name string, complete bool) *catalog.Descriptor {
 	c.t.Helper()
 	id, err := c.storage.NewID()
 	c.must(err)
 	d := &catalog.Descriptor{Backup: metadata.Backup{ID: id, Name: name, TimeMs: c.Now.UnixMilli(), Complete: complete},
 		StorageID: c.StorageID, ClusterID: "cluster", Image: c.Image, Partitions: append([]catalog.Partition(nil), c.Partitions...)}
+	d.Defaults = c.Defaults
 	c.must(catalog.Upload(c.t.Context(), c.storage.Store(), d))
 	c.must(catalog.Publish(c.t.Context(), c.storage.Store(), d))
+	c.Apply(new(d.Record()))
 	c.Now = c.Now.Add(time.Hour)
 	return d
 }

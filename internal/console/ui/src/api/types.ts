@@ -2375,6 +2375,8 @@ export interface BackupTopic {
   /** Whether backup.exclude.topics left out its records. */
   excluded: boolean;
   backup: Backup;
+  /** The topic ID, which tells apart the topics that have had the same name. */
+  id: string;
 }
 
 export interface RestoreTopic {
@@ -2386,6 +2388,37 @@ export interface RestoreTopic {
   as: string;
   /** Also restore the committed offsets of groups that have no members. */
   withOffsets?: boolean;
+}
+
+export interface RestorePlan {
+  /** Summary of the change. */
+  message: string;
+  /** Equivalent command line. */
+  command: string;
+  /** Whether the request was only validated and nothing was changed. */
+  dryRun: boolean;
+  warnings: string[];
+  /** The plan, as brolga restore topic prints it. */
+  facts: RestoreFact[];
+  /** Why the restore would be rejected. */
+  blocked?: string;
+}
+
+export interface RestoreFact {
+  label: string;
+  value: string;
+}
+
+export interface RestoreFinish {
+  /** Summary of the change. */
+  message: string;
+  /** Equivalent command line. */
+  command: string;
+  /** Whether the request was only validated and nothing was changed. */
+  dryRun: boolean;
+  warnings: string[];
+  /** What retention will delete. Only a dry run sets it. */
+  deletions: string[];
 }
 
 export interface BrokerMetrics {
@@ -3505,9 +3538,9 @@ export interface Api {
   /** List the topics in a backup, or the deleted topics that can be restored. */
   listBackupTopics: { params: { cluster: string }; query: BackupTopicQuery; body: undefined; answer: BackupTopics };
   /** Restore a topic from a backup under an unused name. This can take minutes. */
-  restoreTopic: { params: { cluster: string }; query: DryRun; body: RestoreTopic; answer: Done };
+  restoreTopic: { params: { cluster: string }; query: DryRun; body: RestoreTopic; answer: RestorePlan };
   /** Resume retention and offset expiry for all restored topics. */
-  finishRestore: { params: { cluster: string }; query: DryRun; body: undefined; answer: Done };
+  finishRestore: { params: { cluster: string }; query: DryRun; body: undefined; answer: RestoreFinish };
   /** Get a broker's request statistics by API and the values of its /metrics endpoint, except for those of groups and topics. Available for brolga brokers only. */
   getBrokerMetrics: { params: { cluster: string; broker: string }; query: undefined; body: undefined; answer: BrokerMetrics };
   /** List the client metrics subscriptions and the clients that they apply to. */

@@ -1,5 +1,5 @@
 import { useState } from "react";
-import type { BackupJob, Restore } from "../../api/types.ts";
+import type { BackupJob, Restore, RestoreFinish } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { ago, bytes, count, plural } from "../../lib/format.ts";
 import { disabledBy } from "../../lib/permissions.ts";
@@ -78,7 +78,7 @@ export function RestoreProgress({ restore: r, onChanged }: { restore: Restore; o
         </Note>
       )}
       {finishing && (
-        <ChangeDialog
+        <ChangeDialog<RestoreFinish>
           title="Finish the restore"
           action="Resume retention"
           danger
@@ -86,10 +86,18 @@ export function RestoreProgress({ restore: r, onChanged }: { restore: Restore; o
           onClose={() => setFinishing(false)}
           onDone={onChanged}
         >
-          <p>
-            This resumes retention and offset expiry for {plural(r.suspendedTopics, "restored topic")}. Records and committed offsets that
-            are older than their retention time will be permanently deleted.
-          </p>
+          {(dryRun) => (
+            <>
+              <p>
+                This resumes retention and offset expiry for {plural(r.suspendedTopics, "restored topic")}. Records and committed offsets
+                that are older than their retention time will be permanently deleted.
+              </p>
+              {!dryRun.result && !dryRun.error && <p className="muted">Checking what retention will delete…</p>}
+              {dryRun.result?.deletions.map((line) => (
+                <p key={line}>{line}</p>
+              ))}
+            </>
+          )}
         </ChangeDialog>
       )}
     </Section>

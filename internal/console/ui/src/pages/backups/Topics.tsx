@@ -1,6 +1,6 @@
 import { useState } from "react";
 import { get } from "../../api/client.ts";
-import type { BackupTopic, BackupTopics, RestoreTopic } from "../../api/types.ts";
+import type { BackupTopic, BackupTopics, RestorePlan, RestoreTopic } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { ago, bytes, count, time } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
@@ -9,7 +9,7 @@ import { useSettings } from "../../lib/settings.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Check, Field } from "../../parts/Field.tsx";
 import { Section, Show } from "../../parts/Page.tsx";
-import { PlainTable } from "../../parts/Plain.tsx";
+import { Facts, PlainTable } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
 
 const maxRows = 100;
@@ -62,6 +62,7 @@ function TopicTable({ label, topics, onRestore }: { label: string; topics: Backu
   const { denied } = useCluster();
   const [search, setSearch] = useState("");
   const matching = topics.filter((t) => t.name.toLowerCase().includes(search.toLowerCase()));
+  const reused = (t: BackupTopic) => topics.some((other) => other.name === t.name && other.id !== t.id);
   return (
     <>
       {(topics.length > 10 || search) && (
@@ -87,9 +88,10 @@ function TopicTable({ label, topics, onRestore }: { label: string; topics: Backu
         }
       >
         {matching.slice(0, maxRows).map((t) => (
-          <tr key={t.name}>
+          <tr key={`${t.name}/${t.id}`}>
             <td>
               {t.name} {t.deleted && <span className="muted">(deleted)</span>}
+              {reused(t) && <div className="muted">Topic ID {t.id}</div>}
             </td>
             <td className="num">{count(t.partitions)}</td>
             <td className="num nowrap">{t.excluded ? "excluded" : bytes(t.bytes)}</td>
@@ -100,7 +102,7 @@ function TopicTable({ label, topics, onRestore }: { label: string; topics: Backu
               <button
                 type="button"
                 className="btn small"
-                aria-label={`Restore ${t.name}`}
+                aria-label={reused(t) ? `Restore ${t.name} from ${t.backup.name}` : `Restore ${t.name}`}
                 {...disabledBy(denied("cluster", "ALTER") ?? (t.excluded ? "backup.exclude.topics left out its records." : undefined))}
                 onClick={() => onRestore(t)}
               >
@@ -122,7 +124,7 @@ function RestoreDialog({ topic, onClose, onDone }: { topic: BackupTopic; onClose
   const [withOffsets, setWithOffsets] = useState(false);
   const body: RestoreTopic = { backup: topic.backup.name, topic: topic.name, as, withOffsets };
   return (
-    <ChangeDialog
+    <ChangeDialog<RestorePlan>
       title={`Restore ${topic.name}`}
       action="Restore"
       change={as ? { method: "POST", path: api(id, "/restore/topic"), body } : undefined}
@@ -140,7 +142,8 @@ function RestoreDialog({ topic, onClose, onDone }: { topic: BackupTopic; onClose
             <input className="input" data-first autoComplete="off" value={as} onChange={(e) => setAs(e.target.value.trim())} />
           </Field>
           <Check label="Also restore the committed offsets of groups without members" checked={withOffsets} onChange={setWithOffsets} />
-          {topic.backup.damaged && <Note level="warning">The backup is damaged. The restore fails if this topic is affected.</Note>}
+          {dryRun.result && <Facts facts={dryRun.result.facts.map((f) => [f.label, f.value])} />}
+          {dryRun.result?.blocked && <Note level="bad">{dryRun.result.blocked}</Note>}
           {!topic.backup.complete && <Note level="warning">The backup is incomplete. The restore fails if this topic is affected.</Note>}
         </>
       )}
