@@ -172,19 +172,24 @@ func (p *partition) letters(s offsetRange, c *GroupConfig, nowMs int64) (b []byt
 	return builder.Build(nil), s.last, nil
 }
 
-// errClosedWhileReading ends the wait for remote records when the partition is closed.
+// errClosedWhileReading ends the wait for unreadable records when the partition is closed.
 var errClosedWhileReading = errors.New("the share partition was closed")
 
-// readPatiently reads from the source, and waits as long as the records are in remote storage and unavailable.
-func (p *partition) readPatiently(offset, end int64) (Records, error) {
+// readPatiently returns batches from the source and the offset after them. It retries for as long as the records exist but are
+// unreadable: the object store may be down, or the log may have been closed because another broker is taking over.
+func (p *partition) readPatiently(offset, end int64) (b []byte, next int64, _ error) {
 	backoff := sched.Backoff{Min: minDeadLetterBackoff / 8, Max: time.Second}
 	for {
 		records, _, err := p.source.Read(offset, maxDeadLetterBytes, end, false)
-		if !errors.Is(err, errDownloading) && !errors.Is(err, errRemoteStorage) {
-			return records, err
+		if err == nil && records.Len() > 0 {
+			b, err = records.Bytes()
+			records.Release()
+		}
+		if err == nil || errors.Is(err, commitlog.ErrOffsetOutOfRange) && p.source.Log().StartOffset() > offset {
+			return b, records.NextOffset, err
 		}
 		if !p.l.o.Runtime.SleepUnless(p.ended, backoff.Next()) {
-			return records, errClosedWhileReading
+			return nil, offset, errClosedWhileReading
 		}
 	}
 }
@@ -195,20 +200,12 @@ func (p *partition) readRecords(first, last int64, into map[int64]batch.Record) 
 	log := p.source.Log()
 	next := max(first, log.StartOffset())
 	for bytes := 0; next <= last; {
-		slice, err := p.readPatiently(next, log.EndOffset())
-		if errors.Is(err, commitlog.ErrOffsetOutOfRange) && log.StartOffset() > next {
+		b, after, err := p.readPatiently(next, log.EndOffset())
+		if errors.Is(err, commitlog.ErrOffsetOutOfRange) {
 			next = log.StartOffset() // retention has deleted records in the meantime
 			continue
 		}
-		if err != nil {
-			return last, err
-		}
-		if slice.Len() == 0 {
-			return last, nil
-		}
-		b, err := slice.Bytes()
-		slice.Release()
-		if err != nil {
+		if err != nil || len(b) == 0 {
 			return last, err
 		}
 		err = batch.ForEach(b, func(h batch.Header, raw []byte) error {
@@ -235,7 +232,7 @@ func (p *partition) readRecords(first, last int64, into map[int64]batch.Record) 
 		if bytes >= maxDeadLetterBytes {
 			return next - 1, nil
 		}
-		next = max(next, slice.NextOffset)
+		next = max(next, after)
 	}
 	return last, nil
 }

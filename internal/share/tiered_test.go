@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
 // failReads makes the source return err, and notifies its watchers when the records become readable.
@@ -49,6 +51,8 @@ func TestStoreFailureKeepsLocksAndSkipsNothing(t *testing.T) {
 		}
 		w.expect(a.ack(result{1, 1, reject}), "")
 		time.Sleep(10 * time.Second)
+		w.source.failReads(commitlog.ErrClosed)
+		time.Sleep(2 * time.Second)
 		w.source.failReads(nil)
 		w.expect(a.poll(), "2-2:1 ")
 		time.Sleep(10 * time.Second)
