@@ -36,7 +36,7 @@ func (s *StorageStatus) Observe(broker int32, now time.Time) health.ObjectStore 
 				continue
 			}
 			if !slices.ContainsFunc(o.Damaged, func(p health.PartitionProblem) bool { return p.Partition == name }) {
-				o.Damaged = append(o.Damaged, health.PartitionProblem{Partition: name, Problem: "a referenced object is missing from the store"})
+				o.Damaged = append(o.Damaged, health.PartitionProblem{Partition: name, Problem: "a referenced object is missing or corrupt"})
 			}
 		}
 	}

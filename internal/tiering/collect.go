@@ -74,6 +74,14 @@ func (m *Manager) retryCollectionLocked() {
 	}
 }
 
+// exportNewLocked has the metadata exported soon if a partition has just become tiered.
+func (m *Manager) exportNewLocked(before *metadata.Image, key metadata.RemoteLogKey) {
+	_, existed := before.RemoteLog(key.TopicID, key.Partition)
+	if !existed && m.collecting && m.collector.RequestExport() && m.collectTimer != nil && m.collectTimer.Stop() {
+		m.afterLocked(&m.collectTimer, min(gc.ExportDelay(m.image), m.config.CollectInterval), m.collect)
+	}
+}
+
 // Claim removes the ownership tokens of other clusters, so that garbage collection resumes. Only the storage coordinator
 // can do this.
 func (m *Manager) Claim() error {

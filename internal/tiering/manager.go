@@ -276,6 +276,7 @@ func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
 	}
 	for _, key := range d.RemoteLogs {
 		m.noteRepairLocked(before, key)
+		m.exportNewLocked(before, key)
 		if t, tracked := image.TopicByID(key.TopicID), m.topics[key.TopicID]; t != nil && (tracked == nil || !tracked.tiered) {
 			m.trackLocked(t, []int32{key.Partition})
 		}

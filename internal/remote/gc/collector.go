@@ -65,7 +65,7 @@ type Collector struct {
 	candidates map[remotelog.Object]candidate
 	backups    index
 
-	retry atomic.Bool
+	retry, exportDue atomic.Bool
 
 	mu        sync.Mutex
 	committed metadata.Storage // the result of the last Update
@@ -199,7 +199,11 @@ func (c *Collector) Step(ctx context.Context) time.Duration {
 			c.renewAt = c.runAt // the ownership check may be what has failed
 		}
 	}
-	return max(min(c.until(c.renewAt), c.until(c.runAt)), imageDelay)
+	next := min(c.until(c.renewAt), c.until(c.runAt))
+	if err == nil && c.exportDue.Load() {
+		next = min(next, ExportDelay(image))
+	}
+	return max(next, imageDelay)
 }
 
 func (c *Collector) postponeRun(t time.Time) {
@@ -234,8 +238,9 @@ func (c *Collector) step(ctx context.Context) error {
 		}
 	}
 	if !due {
-		return nil
+		return c.refreshExport(ctx)
 	}
+	c.exportDue.Store(false) // the run exports this image
 	image := c.o.Image()
 	if image.Storage().ID != c.storageID || image.Storage().Generation < c.state().Generation {
 		return errImageBehind

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/catalog"
@@ -58,6 +59,25 @@ func (c *Collector) export(ctx context.Context, image *metadata.Image, exports [
 	return nil
 }
 
+// RequestExport makes a later Step replace the export without waiting for a run, because a partition that is missing from it could
+// not be restored. It returns false if that has already been requested.
+func (c *Collector) RequestExport() bool { return !c.exportDue.Swap(true) }
+
+func (c *Collector) refreshExport(ctx context.Context) error {
+	if !c.exportDue.Swap(false) {
+		return nil
+	}
+	// After an error, the next run is early and exports the metadata.
+	if err := c.checkOwner(ctx); err != nil {
+		return err
+	}
+	exports, published, err := c.listBackups(ctx)
+	if err != nil {
+		return err
+	}
+	return c.export(ctx, c.o.Image(), exports, published)
+}
+
 // backedUp reports whether a recent backup has the records of the tiered partitions.
 func (c *Collector) backedUp(ctx context.Context, image *metadata.Image, published []objstore.Object) bool {
 	for _, b := range slices.Backward(image.Backups()) {
@@ -68,12 +88,22 @@ func (c *Collector) backedUp(ctx context.Context, image *metadata.Image, publish
 		if image.RemoteLogCount() == 0 {
 			return true
 		}
-		// A topic that backup.exclude.topics matches can be recovered only from an export.
+		// A newer topic, or one that backup.exclude.topics matches, can be recovered only from an export.
 		d, err := catalog.ReadObject(ctx, c.o.Storage.Store(), c.storageID, o)
-		return err == nil && !slices.ContainsFunc(d.Partitions, func(p catalog.Partition) bool {
-			remote, _ := image.RemoteLog(p.Key.TopicID, p.Key.Partition)
-			return p.Excluded && !remote.Empty()
-		})
+		if err != nil {
+			return false
+		}
+		for key, remote := range image.RemoteLogs() {
+			if p := d.Partition(key); p == nil && !image.Restoring(key.TopicID, key.Partition) || p != nil && p.Excluded && !remote.Empty() {
+				return false
+			}
+		}
+		return true
 	}
 	return false
+}
+
+// ExportDelay returns how long a requested export waits for further partitions. It grows with the size of the export.
+func ExportDelay(image *metadata.Image) time.Duration {
+	return 2*time.Second + time.Duration(image.PartitionCount())*time.Millisecond
 }
