@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -81,5 +82,22 @@ func TestElectionsDoNotUseUpTheAttempts(t *testing.T) {
 		c.complete(2*maxAttempts + 1)
 		c.on("after resume", -1, do(func() { c.elect("b", 2, 2) }))
 		c.incomplete("was not serving partition b-0")
+	})
+}
+
+func TestAbortedUploadIsNoFailureOfTheStore(t *testing.T) {
+	run(t, "", func(c *cluster) {
+		c.both()
+		b := c.brokers[2]
+		c.on(put(2, "data"), -1, func() error {
+			var s *session
+			b.m.update(func() { s = b.m.session })
+			s.abort(errInjected)
+			return context.Cause(s.ctx) // as the real stores do
+		})
+		c.incomplete(errInjected.Error())
+		if err := b.storage.Health().Err; err != nil {
+			t.Error(err)
+		}
 	})
 }

@@ -43,6 +43,19 @@ func TestBackupDoesNotInheritAMissingObject(t *testing.T) {
 	})
 }
 
+func TestCorruptManifestIsNotExtendedFromTheCache(t *testing.T) {
+	run(t, "", func(c *cluster) {
+		c.both()
+		c.complete(1)
+		d := c.newest()
+		at := d.Partition(keyOf("b")).Log.Manifest
+		c.bucket.Object(remotelog.Object{ID: at.Object, Generation: at.Generation}.Name(d.StorageID))[at.Offset+at.Length-1] ^= 1
+		c.produce("b", "k=2")
+		c.complete(1)
+		c.expect("b", 0, 2, "k=1 k=2")
+	})
+}
+
 func TestMissingTieredObjectNeedsARepair(t *testing.T) {
 	run(t, "", func(c *cluster) {
 		c.create("t", "remote.storage.enable=true", 2)

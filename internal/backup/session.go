@@ -213,9 +213,14 @@ func (s *session) resume() *message {
 	return response
 }
 
+// abortError matches context.Canceled, so that the requests that it interrupts do not count as failures of the store.
+type abortError struct{ error }
+
+func (e abortError) Unwrap() []error { return []error{e.error, context.Canceled} }
+
 // abort ends the session, and releases its pins and high watermarks.
 func (s *session) abort(cause error) {
-	s.cancel(cause)
+	s.cancel(abortError{cause})
 	s.m.mu.Lock()
 	c := s.checkpoint
 	s.m.mu.Unlock()

@@ -124,7 +124,6 @@ func (j *job) checkDisks(plan *adminapi.RestorePlan) bool {
 	for i, room := range rooms {
 		plan.Room.Bytes += room.Bytes
 		if !room.Known {
-			j.warn("Broker %d did not report its free disk space.", brokers[i])
 			plan.Room.Known, room.Bytes = false, share
 		} else if room.Bytes < share {
 			j.warn("The download may pause on broker %d for lack of disk space: about %s.", brokers[i], adminapi.DescribeDisk(share, room))

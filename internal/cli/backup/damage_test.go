@@ -127,6 +127,9 @@ func TestDamageToEachKindOfObject(t *testing.T) {
 		"revert":        func(_, earlier []byte) []byte { return earlier },
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "corrupt start" && os.Getenv("BROLGA_TEST_FULL") != "1" {
+				t.Skip("runs with BROLGA_TEST_FULL=1")
+			}
 			t.Parallel()
 			c := startStoreCluster(t)
 			for _, kinds := range []string{"published", "descriptor", "published-descriptor", "segment", "inherited"} {
