@@ -324,10 +324,25 @@ func TestEmptiedBucket(t *testing.T) {
 	}
 }
 
+func TestBucketEmptiedAfterTheVerification(t *testing.T) {
+	run(t, "", func(c *cluster) {
+		c.create("b", "", 2)
+		c.produce("b", "k=1")
+		c.on("after upload", 1, do(func() { c.on(put(1, "data"), 1, do(c.emptyBucket)) }))
+		c.complete(3)
+		c.expect("b", 0, 1, "k=1")
+	})
+}
+
 func TestStoreReplacedOnOneBrokerDuringTheAttempt(t *testing.T) {
 	run(t, "", func(c *cluster) {
 		c.both()
 		c.on("before upload", 1, do(func() { c.brokers[2].store.Bucket = new(objstoretest.Bucket) }))
+		must(c.coordinator().Create(adminapi.CreateBackup{Name: "name"}))
+		c.pass(time.Millisecond)
+		if j := c.coordinator().Status().Jobs[0]; !strings.Contains(j.Error, "broker 2: the store lacks an object") {
+			t.Errorf("the first attempt does not name the broker: %+v", j)
+		}
 		c.incomplete("the store lacks an object")
 	})
 }
@@ -335,8 +350,12 @@ func TestStoreReplacedOnOneBrokerDuringTheAttempt(t *testing.T) {
 func TestUploadsOfAFailedAttemptAreLostWithTheBucket(t *testing.T) {
 	run(t, "", func(c *cluster) {
 		c.both()
-		c.on(controller.RegisterBackup, 1, func() error { c.emptyBucket(); return errInjected })
-		c.complete(3)
+		c.on(controller.RegisterBackup, 1, func() error {
+			c.emptyBucket()
+			c.elect("a", metadata.NoLeader, 1) // an incomplete backup is not verified
+			return errInjected
+		})
+		c.incomplete("no leader")
 		c.expect("b", 0, 1, "k=1")
 	})
 }
