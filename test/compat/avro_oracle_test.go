@@ -220,7 +220,10 @@ func TestAvroAgreesWithJava(t *testing.T) {
 			problem = fmt.Sprintf("canonical text:\n%s\n%s\n%s\n%s", ours.readerText, java[1], ours.writerText, java[2])
 		case java[3] != "" && !sameJSON(ours.json, java[3]): // Java prints nothing for a record that has no scalar values
 			problem = fmt.Sprintf("our JSON is %s, Java's is %s", ours.json, java[3])
-		case len(kinds) == 0 && ours.readErr != nil:
+		case ours.readErr == nil && java[4] != "":
+			problem = "we call the record readable, but Java fails with " + java[4]
+		case len(kinds) == 0 && ours.readErr != nil && java[4] == "" &&
+			!strings.Contains(ours.readErr.Error(), "alias has no effect"): // Java replaces the value with the default
 			problem = fmt.Sprintf("compatible, but the record is not readable: %v", ours.readErr)
 		}
 		if problem != "" {

@@ -3,6 +3,7 @@ package avro
 import (
 	"encoding/hex"
 	"fmt"
+	"math"
 	"math/big"
 	"strconv"
 	"strings"
@@ -17,13 +18,21 @@ const maxDecimalSize = 80
 
 func (n *node) logicalType() string { return n.source.Get("logicalType").Str() }
 
-// decimal returns the parameters of a valid decimal type.
+// decimal returns the parameters of a valid decimal type. The specification says to ignore an invalid one.
 func (n *node) decimal() (precision, scale int, ok bool) {
 	if n.logicalType() != "decimal" || n.kind != "bytes" && n.kind != "fixed" || n.size > maxDecimalSize {
 		return 0, 0, false
 	}
 	precision, _ = strconv.Atoi(n.source.Get("precision").Describe())
-	scale, _ = strconv.Atoi(n.source.Get("scale").Describe())
+	if given := n.source.Get("scale"); given != nil {
+		var err error
+		if scale, err = strconv.Atoi(given.Describe()); err != nil {
+			return 0, 0, false
+		}
+	}
+	if precision > math.MaxInt32 || n.kind == "fixed" && float64(precision) > math.Log10(2)*float64(8*n.size-1) {
+		return 0, 0, false
+	}
 	return precision, scale, precision > 0 && scale >= 0 && scale <= min(precision, limit.NumberLength/2)
 }
 

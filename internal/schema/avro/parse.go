@@ -1,6 +1,6 @@
 // Package avro implements Avro schemas for package schema.
 //
-// The twmb/avro library decides whether a schema is valid. This package keeps its own type graph because canonical
+// The twmb/avro library decides whether the structure of a schema is valid. This package keeps its own type graph because canonical
 // text, compatibility reasons and JSON output must match Apache Avro's Java library, including the order of
 // properties and fields, and because records must be processed within a budget.
 package avro
@@ -22,6 +22,7 @@ import (
 type Schema struct {
 	root  *node
 	named map[string]*node
+	own   []*node // the named types that are not from dependencies
 }
 
 // node is an Avro type. All uses of a named type share one node, so the graph can have cycles.
@@ -30,6 +31,7 @@ type node struct {
 	name     string // the full name of a record, enum or fixed
 	isError  bool   // a record that was declared with the type "error"
 	imported bool   // a named type that is defined by a dependency
+	complete bool   // a named type whose definition has ended
 	aliases  []string
 	source   *jsontree.Value // the defining object, or nil
 	fields   []*field
@@ -96,39 +98,19 @@ func Parse(text string, dependencies []string, lenient bool) (*Schema, error) {
 	if s.root, err = p.document(text); err != nil {
 		return nil, err
 	}
+	s.own = p.added
 	if !lenient {
-		if err := checkDefaults(p.added); err != nil {
+		for _, err := range s.mistakes {
 			return nil, err
 		}
 	}
-	// The library sees one self-contained schema. Dependencies were validated when they were registered, perhaps
-	// leniently, so their defaults are left out.
-	out := printer{resolved: true, omitDefaults: func(n *node) bool { return lenient || n.imported }}
-	var options []avro.SchemaOpt
-	if lenient {
-		options = append(options, avro.WithLaxNames(nil))
-	}
-	if _, err := avro.Parse(out.print(s), options...); err != nil {
+	// The library sees one self-contained schema, without the attributes for which it is stricter than Java and the
+	// specification: an invalid logical type must be ignored, and any string is an alias.
+	out := printer{resolved: true, detail: structureOnly}
+	if _, err := avro.Parse(out.print(s), avro.WithLaxNames(nil)); err != nil {
 		return nil, errors.New(strings.TrimPrefix(err.Error(), "avro: "))
 	}
 	return s, nil
-}
-
-// checkDefaults encodes every default value within one budget. The library does the same without one, and defaults
-// that rely on other defaults can be endless or exponentially large.
-func checkDefaults(types []*node) error {
-	var e encoder
-	for _, n := range types {
-		for _, f := range n.fields {
-			if f.fallback == nil {
-				continue
-			}
-			if err := e.value(f.typ, f.fallback); err != nil {
-				return fmt.Errorf("invalid default value for %s.%s: %w", n.name, f.name, err)
-			}
-		}
-	}
-	return nil
 }
 
 // RecordName returns the full name of a named type, and otherwise the name of the type, such as "string".
@@ -237,13 +219,24 @@ func (p *parser) define(v *jsontree.Value, kind, namespace string) (*node, error
 	if err != nil {
 		return nil, err
 	}
-	if n.kind != "" {
-		// Referenced schemas often repeat a shared type. Java accepts that if the definitions are equal.
-		if style := (jsontree.Style{Sorted: true}); n.imported && slices.Equal(style.Append(nil, n.source), style.Append(nil, v)) {
-			return n, nil
-		}
-		return nil, fmt.Errorf("the type %q is defined twice", name)
+	if n.kind == "" {
+		return p.fill(n, v, kind, namespace)
 	}
+	// Referenced and generated schemas often repeat a shared type. Java accepts that if the definitions are equal.
+	again, err := p.fill(&node{name: name}, v, kind, namespace)
+	if err != nil {
+		return nil, err
+	}
+	if !n.complete || outline(n) != outline(again) {
+		return nil, fmt.Errorf("the type %q is defined twice, in different ways", name)
+	}
+	return n, nil
+}
+
+// fill sets the attributes of a named type from its definition.
+func (p *parser) fill(n *node, v *jsontree.Value, kind, namespace string) (_ *node, err error) {
+	defer func() { n.complete = true }()
+	name := n.name
 	n.kind, n.source, n.index = kind, v, map[string]int{}
 	if n.aliases, err = stringList(v, "aliases"); err != nil {
 		return nil, err

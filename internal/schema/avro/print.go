@@ -20,9 +20,35 @@ func (s *Schema) Normalized() string { return (&printer{sorted: true}).print(s) 
 // Resolved is like Canonical, but includes the definitions of types from dependencies.
 func (s *Schema) Resolved() string { return (&printer{resolved: true}).print(s) }
 
+// Imported returns the normalized schema with the definitions of types from dependencies. It is the same however the
+// types are divided between the schema and its dependencies.
+func (s *Schema) Imported() string { return (&printer{resolved: true, sorted: true}).print(s) }
+
+// Undocumented is like Imported, without documentation.
+func (s *Schema) Undocumented() string {
+	return (&printer{resolved: true, sorted: true, detail: withoutDocs}).print(s)
+}
+
+// outline returns the definition of a named type without documentation, and with only the names of the types in it.
+func outline(n *node) string {
+	p := printer{sorted: true, shallow: true, detail: withoutDocs, defined: map[*node]bool{}}
+	p.definition(n, "")
+	return string(p.out)
+}
+
+// detail selects the attributes that are printed.
+type detail int
+
+const (
+	everything detail = iota
+	withoutDocs
+	structureOnly // also without defaults, aliases and properties
+)
+
 type printer struct {
 	sorted, resolved bool
-	omitDefaults     func(*node) bool
+	shallow          bool
+	detail           detail
 	named            map[string]*node
 	defined          map[*node]bool
 	out              []byte
@@ -111,6 +137,8 @@ func (p *printer) node(n *node, namespace string) {
 			return
 		}
 		p.raw("}")
+	case p.shallow:
+		p.string(n.name)
 	case p.defined[n] || n.imported && !p.resolved:
 		// A name without a namespace is also looked up in the null namespace, so Java writes no leading dot.
 		name := relativeName(n.name, namespace)
@@ -126,7 +154,6 @@ func (p *printer) node(n *node, namespace string) {
 func (p *printer) definition(n *node, enclosing string) {
 	p.defined[n] = true
 	namespace, name := splitName(n.name)
-	omitDefaults := p.omitDefaults != nil && p.omitDefaults(n)
 	p.raw("{")
 	if n.isError {
 		p.member("type", "error")
@@ -137,7 +164,7 @@ func (p *printer) definition(n *node, enclosing string) {
 	if namespace != enclosing {
 		p.member("namespace", namespace)
 	}
-	if doc := n.source.Get("doc"); doc.Is(jsontree.String) && (doc.Text != "" || !p.sorted) {
+	if doc := n.source.Get("doc"); doc.Is(jsontree.String) && p.detail == everything && (doc.Text != "" || !p.sorted) {
 		p.value("doc", doc)
 	}
 	switch n.kind {
@@ -145,13 +172,13 @@ func (p *printer) definition(n *node, enclosing string) {
 		p.key("fields")
 		p.raw("[")
 		for _, f := range n.fields {
-			p.field(f, namespace, omitDefaults)
+			p.field(f, namespace)
 		}
 		p.raw("]")
 		p.properties(n.source)
 	case "enum":
 		p.list("symbols", n.symbols)
-		if symbol := n.source.Get("default"); symbol.Is(jsontree.String) && !omitDefaults {
+		if symbol := n.source.Get("default"); symbol.Is(jsontree.String) && p.detail != structureOnly {
 			p.value("default", symbol)
 		}
 		p.properties(n.source, "default")
@@ -164,16 +191,16 @@ func (p *printer) definition(n *node, enclosing string) {
 	p.raw("}")
 }
 
-func (p *printer) field(f *field, namespace string, omitDefault bool) {
+func (p *printer) field(f *field, namespace string) {
 	p.out = append(jsontree.Comma(p.out), '{')
 	p.member("name", f.name)
 	p.key("type")
 	p.node(f.typ, namespace)
-	if doc := f.source.Get("doc"); doc.Is(jsontree.String) {
+	if doc := f.source.Get("doc"); doc.Is(jsontree.String) && p.detail == everything {
 		p.value("doc", doc)
 	}
 	switch {
-	case f.fallback == nil || omitDefault:
+	case f.fallback == nil || p.detail == structureOnly:
 	case p.sorted && f.fallback.Is(jsontree.Number) && (f.typ.kind == "float" || f.typ.kind == "double"):
 		p.key("default")
 		p.raw(javaDouble(f.fallback.Text))
@@ -191,7 +218,7 @@ func (p *printer) field(f *field, namespace string, omitDefault bool) {
 }
 
 func (p *printer) aliases(aliases []string, rename func(string) string) {
-	if len(aliases) == 0 {
+	if len(aliases) == 0 || p.detail == structureOnly {
 		return
 	}
 	aliases = slices.Clone(aliases)
@@ -217,6 +244,9 @@ func (p *printer) properties(v *jsontree.Value, reserved ...string) int {
 }
 
 func (p *printer) members(v *jsontree.Value, reserved func(string) bool) int {
+	if p.detail == structureOnly {
+		return 0
+	}
 	keys := slices.DeleteFunc(slices.Clone(v.Names()), reserved)
 	if p.sorted {
 		// The logical type and its parameters come first.

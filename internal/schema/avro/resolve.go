@@ -3,13 +3,15 @@ package avro
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/brolga-io/brolga/internal/schema/limit"
 )
 
 // CanRead applies schema resolution to one record. Only the union branches, enum symbols and collection items that
-// the record uses have to resolve, so it can succeed for schemas that are incompatible in general.
+// the record uses have to resolve, so it can succeed for schemas that are incompatible in general. Where Java's reader
+// is stricter than the specification, it follows Java.
 func (s *Schema) CanRead(writer *Schema, payload []byte) error {
 	r := resolver{newInput(writer.root, payload)}
 	return r.read(s.root, writer.root)
@@ -71,6 +73,10 @@ func (r *resolver) match(reader, writer *node) (*node, error) {
 			best = c
 			break
 		}
+		// In a union, Java finds an enum or a fixed only by its full name.
+		if reader.kind == "union" && (c.kind == "enum" || c.kind == "fixed") && !r.sameFullName(c, writer) {
+			continue
+		}
 		if best == nil && (c.kind == writer.kind && namesMatch(c, writer, &r.budget) || promotable(c.kind, writer.kind)) {
 			best = c
 		}
@@ -86,6 +92,11 @@ func (r *resolver) match(reader, writer *node) (*node, error) {
 	return nil, fmt.Errorf("a value of type %s cannot be read as %s", writer.label(), reader.label())
 }
 
+// sameFullName reports whether the writer's full name is the reader's name or one of its aliases.
+func (r *resolver) sameFullName(reader, writer *node) bool {
+	return reader.name == writer.name || r.budget.Spend(len(reader.aliases)/8) && slices.Contains(reader.aliases, writer.name)
+}
+
 func (r *resolver) record(reader, writer *node) error {
 	targets := map[*field]*node{}
 	if reader != nil {
@@ -93,12 +104,18 @@ func (r *resolver) record(reader, writer *node) error {
 			switch matches := writerFields(f, writer, &r.budget); {
 			case r.budget.Err() != nil:
 				return r.budget.Err()
+			case len(matches) == 1 && matches[0].name != f.name && !r.sameFullName(reader, writer):
+				return limit.InField(f.name, fmt.Errorf("its alias has no effect in Java unless the record has the alias %s", writer.name))
 			case len(matches) == 1:
 				targets[matches[0]] = f.typ
 			case len(matches) > 1:
 				return limit.InField(f.name, errors.New("its name and aliases match more than one field of the record"))
 			case f.fallback == nil:
 				return limit.InField(f.name, errors.New("it is missing from the record and has no default value"))
+			default:
+				if err := checkDefault(f.typ, f.fallback, true, &r.budget); err != nil {
+					return limit.InField(f.name, fmt.Errorf("it is missing from the record and has an invalid default value: %w", err))
+				}
 			}
 		}
 	}
