@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -19,6 +20,7 @@ func noPanic(t *testing.T, err error) {
 
 // checkSchema checks the properties that hold for every schema that Parse accepts.
 func checkSchema(t *testing.T, source schema.Source, other *schema.Schema) {
+	schema.Unformatted(source.Type, source.Text)
 	s, err := schema.Parse(source)
 	if noPanic(t, err); err != nil {
 		return
@@ -34,6 +36,7 @@ func checkSchema(t *testing.T, source schema.Source, other *schema.Schema) {
 			wantText(t, "Canonical", again.Canonical(), s.Canonical())
 		default:
 			wantText(t, "Normalized", again.Normalized(), text)
+			wantText(t, "Messages", fmt.Sprint(again.Messages()), fmt.Sprint(s.Messages()))
 		}
 	}
 	noPanic(t, errors.New(strings.Join(append(schema.Incompatibilities(s, other), schema.Incompatibilities(other, s)...), "")))
@@ -65,6 +68,11 @@ func fuzzSchemas(f *testing.F, typ schema.Type, seeds ...string) {
 	other := parse(f, typ, seeds[0])
 	for _, seed := range seeds {
 		f.Add(seed, false)
+	}
+	for _, a := range awkwardSchemas(f) {
+		if a.Type == typ {
+			f.Add(a.Text, true)
+		}
 	}
 	f.Fuzz(func(t *testing.T, text string, lenient bool) {
 		checkSchema(t, schema.Source{Type: typ, Text: text, Lenient: lenient}, other)

@@ -49,7 +49,7 @@ func TestParsingReadsNoFilesOrURLs(t *testing.T) {
 	defer server.Close()
 	dir := t.TempDir()
 	t.Chdir(dir)
-	for name, text := range map[string]string{"a.json": `{"type":"string"}`, "a.proto": proto3("")} {
+	for name, text := range map[string]string{"a.json": `{"type":"string"}`, "a.proto": proto3("message A {}")} {
 		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -59,13 +59,13 @@ func TestParsingReadsNoFilesOrURLs(t *testing.T) {
 			`{"$ref":"` + prefix + `a.json"}`,
 			`{"$id":"` + prefix + `b.json","items":{"$ref":"a.json"}}`,
 			`{` + draft2020 + `"$dynamicRef":"` + prefix + `a.json"}`,
-			`{"items":{"$id":"x","$schema":"` + prefix + `a.json"}}`,
 		} {
 			_, err := schema.Parse(schema.Source{Type: schema.JSON, Text: text})
 			wantError(t, err, "files and URLs are never read")
 		}
 		encode(t, parse(t, schema.JSON, `{"$schema":"`+prefix+`a.json"}`), "1") // an unknown meta-schema means draft 7
-		_, err := schema.Parse(schema.Source{Type: schema.Protobuf, Text: proto3(`import "` + prefix + `a.proto";`)})
+		encode(t, parse(t, schema.JSON, `{"items":{"$id":"x","$schema":"`+prefix+`a.json"}}`), "1")
+		_, err := schema.Parse(schema.Source{Type: schema.Protobuf, Text: proto3(`import "` + prefix + `a.proto"; message M { A a = 1; }`)})
 		wantError(t, err, "is not built in")
 	}
 }
@@ -147,13 +147,6 @@ func TestJSONDrafts(t *testing.T) {
 			t.Errorf("%s accepts %s", c.keywords, c.invalid)
 		}
 	}
-}
-
-func TestPatternsThatNeedBacktracking(t *testing.T) {
-	s := parse(t, schema.JSON, `{"properties":{"a":{"not":{"pattern":"^(?!x)"}}}}`)
-	encode(t, s, `{"b":"x"}`)
-	_, err := s.Encode([]byte(`{"a":"y"}`), nil)
-	wantError(t, err, "cannot be evaluated")
 }
 
 func TestJSONCompatibility(t *testing.T) {

@@ -259,20 +259,17 @@ func TestInvalidProtobufSchemas(t *testing.T) {
 		"":                                       "empty",
 		`{"type":"string"}`:                      "line 1:1: syntax error",
 		proto3("message M {\n Missing m = 1; }"): "line 2:2: field M.m: unknown type Missing",
-		proto3("message M { int32 a = 1; int32 b = 1; }"): "same tag",
-		proto3(`import "other.proto";`):                   `the import "other.proto" is not built in: add a reference with that name`,
-		proto3("enum E { A = 1; }"):                       "zero",
+		proto3("message M { int32 a = 1; int32 b = 1; }"):      "same tag",
+		proto3(`import "other.proto"; message M { O o = 1; }`): `the import "other.proto" is not built in: add a reference`,
+		proto3("enum E {}"): "no values",
 	} {
 		_, err := schema.Parse(schema.Source{Type: schema.Protobuf, Text: text})
 		wantError(t, err, want)
 	}
 }
 
-func TestLenientProtobufKeepsUndefinedOptions(t *testing.T) {
+func TestProtobufKeepsUndefinedOptions(t *testing.T) {
 	source := schema.Source{Type: schema.Protobuf, Text: proto3(`message M { int32 f = 1 [(a.b).c = 5, (d) = {e: "f"}]; }`)}
-	_, err := schema.Parse(source)
-	wantError(t, err, "unknown extension a.b")
-	source.Lenient = true
 	s, err := schema.Parse(source)
 	if err != nil {
 		t.Fatal(err)

@@ -1,6 +1,8 @@
 package schema
 
 import (
+	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -49,6 +51,10 @@ type Source struct {
 	// Lenient accepts mistakes that other registries let through, such as invalid Avro defaults and namespaces. Set it
 	// for a schema that is already registered, so that its records remain readable.
 	Lenient bool
+
+	// SkipMapEntries says that the sender of a Protobuf schema does not count map entries in its message indexes, even
+	// where the schema lists them among the messages.
+	SkipMapEntries bool
 }
 
 // Schema is a parsed schema. It is immutable and safe for concurrent use.
@@ -65,6 +71,7 @@ type Schema struct {
 type format interface {
 	Canonical() string
 	Normalized() string
+	Imported() string
 	RecordName(message []int) string
 	Decode(payload []byte, message []int, plain bool) ([]byte, error)
 	Encode(json []byte, message []int) ([]byte, error)
@@ -124,7 +131,7 @@ func (s *Schema) parse(source Source) (err error) {
 	case Avro:
 		s.format, err = avro.Parse(source.Text, texts, source.Lenient)
 	case Protobuf:
-		s.format, err = protobuf.Parse(source.Text, named, source.Lenient)
+		s.format, err = protobuf.Parse(source.Text, named, protobuf.Options{Lenient: source.Lenient, SkipMapEntries: source.SkipMapEntries})
 	case JSON:
 		s.format, err = jsonschema.Parse(source.Text, named, source.Lenient)
 	}
@@ -154,6 +161,38 @@ func (s *Schema) Serialized() string {
 		return p.Serialized()
 	}
 	return s.canonical
+}
+
+// CountsMapEntries reports whether the index of some Protobuf message counts a map entry that precedes it.
+func (s *Schema) CountsMapEntries() bool {
+	p, ok := s.format.(*protobuf.Schema)
+	return ok && p.CountsMapEntries()
+}
+
+// SerializedWithPlaceholders is like Serialized, for a consumer that skips map entries when it follows a message index.
+// An empty message holds the position of each entry that the indexes count.
+func (s *Schema) SerializedWithPlaceholders() string {
+	if p, ok := s.format.(*protobuf.Schema); ok {
+		return p.SerializedWithPlaceholders()
+	}
+	return s.canonical
+}
+
+// Imported returns an opaque text that covers what the dependencies contribute. Two schemas decode every record
+// identically if this text is equal, and Canonical or Normalized is too. For Avro, it covers the whole schema.
+func (s *Schema) Imported() string { return s.format.Imported() }
+
+// Unformatted returns the text of a schema, which need not be valid, without its formatting. It is for comparing
+// schemas that cannot be parsed.
+func Unformatted(typ Type, text string) string {
+	if typ == Protobuf && len(text) <= MaxSchemaSize {
+		return protobuf.Unformatted(text)
+	}
+	var compact bytes.Buffer
+	if json.Compact(&compact, []byte(text)) != nil {
+		return text
+	}
+	return compact.String()
 }
 
 // Resolved returns the text for format=resolved: an Avro schema with its references inlined, otherwise Canonical.
@@ -257,6 +296,9 @@ func Explain(reader, writer *Schema, readerName, writerName string) []string {
 		return []string{"Incompatible because of different schema type"}
 	}
 	reasons, err := compare(reader, writer, readerName, writerName)
+	if (err != nil || len(reasons) > 0) && identical(reader, writer) {
+		return nil
+	}
 	if err != nil {
 		kind := "INVALID_SCHEMA"
 		if errors.Is(err, ErrLimit) {
@@ -265,6 +307,29 @@ func Explain(reader, writer *Schema, readerName, writerName string) []string {
 		return []string{fmt.Sprintf("{errorType:'%s', description:'The schemas could not be compared: %v'}", kind, err)}
 	}
 	return reasons[:min(len(reasons), MaxReasons)]
+}
+
+// identical reports whether two schemas are the same, which makes them compatible even if they cannot be compared.
+func identical(a, b *Schema) bool {
+	if x, ok := a.format.(*avro.Schema); ok {
+		return x.Undocumented() == b.format.(*avro.Schema).Undocumented()
+	}
+	return a.canonical == b.canonical && a.Imported() == b.Imported()
+}
+
+// CheckEvolvable returns an error if the schema cannot be compared with later versions that keep its declarations.
+func (s *Schema) CheckEvolvable() error {
+	reasons, err := compare(s, s, "new", "old")
+	if len(reasons) > 0 {
+		return errors.New(reasons[0])
+	}
+	return err
+}
+
+// InheritsMistakes reports whether s is an Avro schema whose invalid names and defaults are all in the schema old too.
+func (s *Schema) InheritsMistakes(old *Schema) bool {
+	current, ok := s.format.(*avro.Schema)
+	return ok && old.typ == Avro && current.InheritsMistakes(old.format.(*avro.Schema))
 }
 
 func compare(reader, writer *Schema, readerName, writerName string) (_ []string, err error) {

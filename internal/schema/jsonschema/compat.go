@@ -2,7 +2,6 @@ package jsonschema
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 
@@ -26,10 +25,8 @@ func LenientIncompatibilities(reader, writer *Schema, readerName, writerName str
 }
 
 func incompatibilities(reader, writer *Schema, readerName, writerName string, lenient bool) ([]string, error) {
-	if reader.canonical == writer.canonical && maps.Equal(reader.dependencies, writer.dependencies) {
-		return nil, nil
-	}
 	c := checker{failed: map[comparison][]problem{}, shapes: map[*lib.Schema]*shape{}, lenient: lenient}
+	c.outlines, c.equal = map[*lib.Schema]outline{}, map[[2]*lib.Schema]bool{}
 	for i, s := range []*Schema{reader, writer} {
 		p, err := s.acquire(&c.budget)
 		if err != nil {
@@ -37,6 +34,9 @@ func incompatibilities(reader, writer *Schema, readerName, writerName string, le
 		}
 		defer s.programs.Put(p)
 		c.programs[i] = p
+	}
+	if c.same(c.programs[0].root, c.programs[1].root) {
+		return nil, nil
 	}
 	// A comparison in progress is assumed to succeed, which ends recursion. If such an assumption turns out to be wrong,
 	// the successes that relied on it are void, and the check starts again with the failures that it has found.
@@ -66,6 +66,10 @@ type checker struct {
 	assumed  map[comparison]bool // comparisons that have succeeded or are in progress; true once the result was reused
 	retry    bool
 	budget   limit.Budget
+
+	outlines    map[*lib.Schema]outline
+	equal       map[[2]*lib.Schema]bool // the results of same
+	equalBudget limit.Budget            // once it is spent, subschemas count as changed
 }
 
 // add appends the problems found at a relative path, up to the limit on reasons.
@@ -102,7 +106,7 @@ func (c *checker) check(r, w *shape, types typeSet) []problem {
 		c.assumed[key] = true
 		return nil
 	}
-	if !c.budget.Spend(3) || !c.budget.Enter() {
+	if !c.budget.Spend(3) || c.unchanged(r, w) || !c.budget.Enter() {
 		return nil
 	}
 	defer c.budget.Leave()
@@ -120,6 +124,10 @@ func (c *checker) compare(r, w *shape, types typeSet) []problem {
 	switch {
 	case w.form == enumeration:
 		return c.values(r, w, types)
+	case (r.form == anyOf || r.form == oneOf) && slices.ContainsFunc(r.parts, func(part *shape) bool {
+		return w.form != simple && c.budget.Spend(1) && c.unchanged(part, w)
+	}):
+		return nil
 	case w.form == anyOf || w.form == oneOf:
 		return c.alternatives(r, w, types)
 	case r.form == allOf:

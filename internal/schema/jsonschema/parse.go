@@ -63,6 +63,15 @@ func (s *Schema) Normalized() string {
 	return string(jsontree.Style{Sorted: true}.Append(nil, tree))
 }
 
+// Imported returns the names and texts of the dependencies.
+func (s *Schema) Imported() string {
+	var parts []string
+	for _, name := range sortedKeys(s.dependencies) {
+		parts = append(parts, name, s.dependencies[name])
+	}
+	return strings.Join(parts, "\x00")
+}
+
 // RecordName returns the title.
 func (s *Schema) RecordName([]int) string { return s.title }
 
@@ -80,8 +89,17 @@ func (s *Schema) acquire(budget *limit.Budget) (*program, error) {
 }
 
 func (s *Schema) compile() (*program, error) {
+	p, err := s.compileDocuments(nil)
+	if err != nil && !errors.Is(err, limit.ErrExceeded) {
+		return s.compileDocuments(s.referencedNames())
+	}
+	return p, err
+}
+
+// compileDocuments compiles the schema and its dependencies. If referenced is not nil, it repairs them first.
+func (s *Schema) compileDocuments(referenced map[string]bool) (*program, error) {
 	p := &program{patterns: map[string]*pattern{}, order: map[string]int{}}
-	l := &loader{Schema: s, program: p, references: map[string]bool{}}
+	l := &loader{Schema: s, program: p, references: map[string]bool{}, referenced: referenced}
 	c := lib.NewCompiler()
 	c.DefaultDraft(lib.Draft7)
 	c.AssertFormat() // only to keep the names of formats; see instrument
@@ -129,6 +147,7 @@ type loader struct {
 	dynamic    []string          // locations of dynamic anchors
 	ids        map[string]string // dependencies by $id; built on demand
 	idLength   int               // of the enclosing IDs, against which references are resolved
+	referenced map[string]bool   // for repair, or nil
 	exceeded   error
 }
 
@@ -160,6 +179,9 @@ func (l *loader) Load(location string) (any, error) {
 	// Like Confluent, treat a document with an unknown meta-schema as draft 7.
 	if object, ok := document.(map[string]any); ok && tree.Get("$schema").Is(jsontree.String) && !knownDraft(tree.Get("$schema").Text) {
 		delete(object, "$schema")
+	}
+	if object, ok := document.(map[string]any); ok && l.referenced != nil {
+		repair(object, l.referenced)
 	}
 	return document, nil
 }

@@ -1,12 +1,12 @@
 package jsonschema
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
 	"regexp/syntax"
 	"strings"
 
+	"github.com/dlclark/regexp2/v2"
 	lib "github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/brolga-io/brolga/internal/schema/limit"
@@ -15,31 +15,40 @@ import (
 // maxPatternSize bounds the total size of a schema's patterns, in characters and operators after repetitions are expanded.
 const maxPatternSize = 500_000
 
-// pattern is a regular expression that runs in linear time and charges the budget of its program.
+// pattern is a regular expression that charges the budget of its program.
 type pattern struct {
-	program  *program
-	source   string
-	tree     *syntax.Regexp // nil if the pattern needs backtracking
-	size     int
-	compiled *regexp.Regexp // set on first use
+	program     *program
+	source      string
+	tree        *syntax.Regexp // nil if the pattern needs backtracking
+	size        int
+	unsupported bool // neither engine understands it
+
+	// One of these is set on first use.
+	compiled    *regexp.Regexp
+	backtracker *regexp2.Regexp
 }
 
-// compilePattern implements lib.RegexpEngine. It accepts lookaround and backreferences, which are valid in JSON Schema,
-// so that such schemas can be registered and compared. Only evaluating them fails.
+// compilePattern implements lib.RegexpEngine. It accepts any pattern in Java's syntax, so that such schemas can be
+// registered and compared even if evaluating them fails.
 func (p *program) compilePattern(source string) (lib.Regexp, error) {
 	if known := p.patterns[source]; known != nil {
 		return known, nil
 	}
 	re := &pattern{program: p, source: source}
 	// Charge before parsing, because a class such as \pL expands to hundreds of ranges.
-	p.patternSize += len(source) + 200*(strings.Count(source, `\p`)+strings.Count(source, `\P`))
+	p.patternSize += len(source) + 200*(strings.Count(source, `\p`)+strings.Count(source, `\P`)) +
+		10*(strings.Count(source, `\s`)+strings.Count(source, `\S`))
 	if p.patternSize <= maxPatternSize {
 		var err error
 		if re.tree, err = syntax.Parse(translate(source), syntax.Perl); err == nil {
 			re.size = expandedSize(re.tree)
 			p.patternSize += re.size
-		} else if !unsupportedSyntax(err) {
-			return nil, err
+		} else if p.patternSize += 200 + 10*len(source); p.patternSize <= maxPatternSize {
+			p.backtrackers++
+			if _, err = compileBacktracking(source, backtrackingSlots); err != nil && !looksLikeJava(source) {
+				return nil, err
+			}
+			re.unsupported = err != nil
 		}
 	}
 	if p.patternSize > maxPatternSize {
@@ -48,36 +57,6 @@ func (p *program) compilePattern(source string) (lib.Regexp, error) {
 	}
 	p.patterns[source] = re
 	return re, nil
-}
-
-// unsupportedSyntax reports whether an error can be caused by a pattern that is valid in ECMAScript or Java.
-func unsupportedSyntax(err error) bool {
-	e, _ := errors.AsType[*syntax.Error](err)
-	switch e.Code {
-	case syntax.ErrInvalidPerlOp, syntax.ErrInvalidNamedCapture, syntax.ErrInvalidEscape, syntax.ErrInvalidRepeatSize:
-		return true
-	case syntax.ErrInvalidCharRange: // an unknown Unicode property, but not a reversed range
-		return strings.HasPrefix(e.Expr, `\`)
-	}
-	return e.Code == syntax.ErrInvalidRepeatOp && strings.HasSuffix(e.Expr, "+") // a possessive quantifier
-}
-
-// translate rewrites ECMAScript's \uXXXX as \x{XXXX}.
-func translate(source string) string {
-	var out strings.Builder
-	for i := 0; i < len(source); i++ {
-		switch {
-		case strings.HasPrefix(source[i:], `\u`) && i+6 <= len(source):
-			out.WriteString(`\x{` + source[i+2:i+6] + `}`)
-			i += 5
-		case source[i] == '\\' && i+1 < len(source):
-			out.WriteString(source[i : i+2])
-			i++
-		default:
-			out.WriteByte(source[i])
-		}
-	}
-	return out.String()
 }
 
 func expandedSize(re *syntax.Regexp) int {
@@ -102,12 +81,15 @@ func (re *pattern) MatchString(s string) bool {
 	if !p.budget.Spend(1 + re.size*len(s)/128) {
 		return false
 	}
+	if re.tree == nil && !re.unsupported {
+		return re.backtrack(s)
+	}
 	if re.compiled == nil && re.tree != nil {
-		re.compiled, _ = regexp.Compile(translate(re.source))
+		// The empty group rules out Go's one-pass matcher, which copies a character class for each repetition.
+		re.compiled, _ = regexp.Compile("()" + translate(re.source))
 	}
 	if re.compiled == nil {
-		p.unsupported = fmt.Errorf("the pattern %q cannot be evaluated: only RE2 syntax is supported, without lookaround or backreferences",
-			limit.Abbreviate(re.source))
+		p.unsupported = fmt.Errorf("the pattern %q cannot be evaluated: use ECMA-262 syntax", limit.Abbreviate(re.source))
 		return false
 	}
 	return re.compiled.MatchString(s)

@@ -46,11 +46,12 @@ func (s *Schema) Encode(text []byte, _ []int) ([]byte, error) {
 
 // program is a compiled schema with the state of the operation that is using it.
 type program struct {
-	root        *lib.Schema
-	patterns    map[string]*pattern
-	patternSize int
-	compileErr  error
-	order       map[string]int // the rank of each property name's first appearance, which the library does not keep
+	root         *lib.Schema
+	patterns     map[string]*pattern
+	patternSize  int
+	backtrackers int // the number of patterns that need backtracking
+	compileErr   error
+	order        map[string]int // the rank of each property name's first appearance, which the library does not keep
 
 	budget      *limit.Budget
 	weight      int   // the cost of one step for the current value

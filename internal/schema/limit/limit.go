@@ -1,5 +1,6 @@
 // Package limit bounds the time and memory that untrusted schemas and records can consume. Work is counted in steps
-// rather than measured with a clock, so every node reaches the same result for the same input.
+// rather than measured with a clock, so every node reaches the same result for the same input. The exception is
+// backtracking in JSON Schema patterns, whose time is converted to steps.
 package limit
 
 import (
@@ -54,6 +55,13 @@ func (b *Budget) Enter() bool {
 	}
 	b.depth++
 	return true
+}
+
+// Stop ends the operation with err, unless it has already exceeded a limit.
+func (b *Budget) Stop(err error) {
+	if b.err == nil {
+		b.err = err
+	}
 }
 
 // Leave ends the level that Enter began.

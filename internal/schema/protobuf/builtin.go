@@ -27,9 +27,8 @@ func metaOption(name string) bool {
 	}, name)
 }
 
-// wellKnown returns one of the files in google/protobuf, or nil. References cannot replace them.
-func wellKnown(name string) protoreflect.FileDescriptor {
-	for _, file := range []protoreflect.FileDescriptor{
+func wellKnownFiles() []protoreflect.FileDescriptor {
+	return []protoreflect.FileDescriptor{
 		anypb.File_google_protobuf_any_proto,
 		apipb.File_google_protobuf_api_proto,
 		descriptorpb.File_google_protobuf_descriptor_proto,
@@ -41,7 +40,12 @@ func wellKnown(name string) protoreflect.FileDescriptor {
 		timestamppb.File_google_protobuf_timestamp_proto,
 		typepb.File_google_protobuf_type_proto,
 		wrapperspb.File_google_protobuf_wrappers_proto,
-	} {
+	}
+}
+
+// wellKnown returns one of the files in google/protobuf, or nil. References cannot replace them.
+func wellKnown(name string) protoreflect.FileDescriptor {
+	for _, file := range wellKnownFiles() {
 		if file.Path() == name {
 			return file
 		}
@@ -67,6 +71,23 @@ func builtIn(name string) string {
 	}
 	if file, ok := strings.CutPrefix(name, "google/type/"); ok && googleType(file) != "" {
 		return `syntax = "proto3"; package google.type; ` + googleType(file)
+	}
+	return ""
+}
+
+// builtInPath returns the built-in file that defines a top-level type, or "".
+func builtInPath(typeName string) string {
+	full := protoreflect.FullName(typeName)
+	for _, file := range wellKnownFiles() {
+		if file.Package() == full.Parent() && (file.Messages().ByName(full.Name()) != nil || file.Enums().ByName(full.Name()) != nil) {
+			return file.Path()
+		}
+	}
+	// The other files are named after their type.
+	path := strings.NewReplacer(".", "/", "TimeZone", "datetime", "Period", "_period", "Text", "_text", "Number", "_number",
+		"Address", "_address").Replace(typeName)
+	if path = strings.ToLower(path) + ".proto"; builtIn(path) != "" {
+		return path
 	}
 	return ""
 }

@@ -3,11 +3,14 @@ package protobuf
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"strings"
 
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protopath"
+	"google.golang.org/protobuf/reflect/protorange"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/dynamicpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
@@ -174,8 +177,28 @@ func (s *Schema) Encode(text []byte, index []int) ([]byte, error) {
 		}
 		return nil, cleanError(err)
 	}
+	if s.relaxed {
+		if err := protorange.Range(message, checkZeros); err != nil {
+			return nil, err
+		}
+	}
 	payload, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend([]byte{}, message)
 	return payload, cleanError(err)
+}
+
+// checkZeros rejects the value zero in a proto3 enum that starts with another value. Zero is left out of the record,
+// and a consumer would read the first value.
+func checkZeros(path protopath.Values) error {
+	m, ok := path.Index(-1).Value.Interface().(protoreflect.Message)
+	if !ok {
+		return nil
+	}
+	for _, field := range all(m.Descriptor().Fields()) {
+		if field.Enum() != nil && !field.IsList() && !m.Has(field) && m.Get(field).Enum() != field.Default().Enum() {
+			return limit.InField(string(field.Name()), errors.New("zero cannot be written, because it is not the enum's first value"))
+		}
+	}
+	return nil
 }
 
 func anyDepth(v *jsontree.Value) (depth int) {

@@ -86,7 +86,7 @@ func oneofPath(oneof protoreflect.OneofDescriptor) string {
 func (c *checker) definitions(readers, writers protoreflect.MessageDescriptors) {
 	for _, writer := range all(writers) {
 		switch reader := readers.ByName(writer.Name()); {
-		case writer.IsMapEntry():
+		case writer.IsMapEntry() || strings.HasSuffix(string(writer.Name()), placeholderSuffix):
 		case reader == nil:
 			c.report("MESSAGE_REMOVED", pathOf(writer))
 		default:

@@ -12,8 +12,9 @@ import (
 // default of the Java and C++ runtimes.
 const maxNesting = 100
 
-// checkText bounds the depth and the size of the syntax tree before it is built. It returns the number of tokens.
-func checkText(text string, budget *limit.Budget) (tokens int, err error) {
+// checkText bounds the depth and the size of the syntax tree before it is built.
+func checkText(text string, budget *limit.Budget) error {
+	tokens := 0
 	depth, dots, longest := 0, 0, 0
 	skipTo := func(i int, end string) int {
 		if n := strings.Index(text[i:], end); n >= 0 {
@@ -56,11 +57,11 @@ func checkText(text string, budget *limit.Budget) (tokens int, err error) {
 		}
 		tokens++
 		if depth+dots > maxNesting {
-			return 0, limit.Errorf("nested more than %d levels deep", maxNesting)
+			return limit.Errorf("nested more than %d levels deep", maxNesting)
 		}
 	}
 	budget.Spend(5 * tokens)
-	return tokens, budget.Err()
+	return budget.Err()
 }
 
 func wordByte(c byte) bool {

@@ -221,34 +221,38 @@ func quote(s string) string {
 	return string(append(out, '"'))
 }
 
-// uninterpreted formats the options that a lenient parse could not resolve.
+// uninterpreted formats the options that could not be resolved.
 func uninterpreted(items protoreflect.List) []option {
 	var options []option
 	for _, item := range all(items) {
-		o := item.Message().Interface().(*descriptorpb.UninterpretedOption)
-		var parts []string
-		for _, part := range o.Name {
-			if part.GetIsExtension() {
-				parts = append(parts, "("+part.GetNamePart()+")")
-			} else {
-				parts = append(parts, part.GetNamePart())
-			}
-		}
-		value := o.GetIdentifierValue()
-		switch {
-		case o.PositiveIntValue != nil:
-			value = fmt.Sprint(o.GetPositiveIntValue())
-		case o.NegativeIntValue != nil:
-			value = fmt.Sprint(o.GetNegativeIntValue())
-		case o.DoubleValue != nil:
-			value = float(o.GetDoubleValue(), 64)
-		case o.AggregateValue != nil:
-			value = "{ " + o.GetAggregateValue() + " }"
-		case o.IdentifierValue == nil:
-			value = quote(string(o.StringValue))
-		}
-		name := strings.Join(parts, ".")
+		name, value := rawOption(item.Message().Interface().(*descriptorpb.UninterpretedOption))
 		options = append(options, option{name, name + " = " + value})
 	}
 	return options
+}
+
+// rawOption returns the two sides of an option assignment as text.
+func rawOption(o *descriptorpb.UninterpretedOption) (name, value string) {
+	var parts []string
+	for _, part := range o.Name {
+		if part.GetIsExtension() {
+			parts = append(parts, "("+part.GetNamePart()+")")
+		} else {
+			parts = append(parts, part.GetNamePart())
+		}
+	}
+	value = o.GetIdentifierValue()
+	switch {
+	case o.PositiveIntValue != nil:
+		value = fmt.Sprint(o.GetPositiveIntValue())
+	case o.NegativeIntValue != nil:
+		value = fmt.Sprint(o.GetNegativeIntValue())
+	case o.DoubleValue != nil:
+		value = float(o.GetDoubleValue(), 64)
+	case o.AggregateValue != nil:
+		value = "{ " + o.GetAggregateValue() + " }"
+	case o.IdentifierValue == nil:
+		value = quote(string(o.StringValue))
+	}
+	return strings.Join(parts, "."), value
 }

@@ -2,6 +2,8 @@
 //
 // A schema arrives as .proto text or as a base64 FileDescriptorProto. Either is compiled and printed in canonical form,
 // and the canonical text is compiled again. Equal canonical text therefore implies equal behavior.
+//
+// A file is compiled by protoc's rules if possible, and otherwise by the wider rules of Confluent's registry.
 package protobuf
 
 import (
@@ -34,13 +36,18 @@ type Schema struct {
 	file      protoreflect.FileDescriptor
 	files     *protoregistry.Files // file and its imports
 	types     *dynamicpb.Types
+	symbols   symbols
+	sources   map[string]string
+	relaxed   bool // some file is not valid by protoc's rules
 	canonical string
 }
 
-// Parse parses a schema whose imports are built in or in dependencies, by name. If lenient is set, it skips the checks
-// that protoc makes but Confluent's registry does not, and keeps options that are not defined.
-func Parse(text string, dependencies map[string]string, lenient bool) (*Schema, error) {
-	s, err := compile(text, dependencies, lenient)
+// Options are the settings of Parse. See schema.Source.
+type Options struct{ Lenient, SkipMapEntries bool }
+
+// Parse parses a schema whose imports are built in or in dependencies, by name. Any other import is taken to be empty.
+func Parse(text string, dependencies map[string]string, o Options) (*Schema, error) {
+	s, err := compile(text, dependencies, o)
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +56,12 @@ func Parse(text string, dependencies map[string]string, lenient bool) (*Schema, 
 		return nil, err
 	}
 	if canonical != text {
-		if s, err = compile(canonical, dependencies, lenient); err != nil {
+		relaxed := s.relaxed
+		s, err = compile(canonical, dependencies, o)
+		if err == nil && (relaxed || s.relaxed) { // the two sets of rules do not resolve the same options
+			canonical, err = s.print(false)
+		}
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -62,16 +74,19 @@ func Parse(text string, dependencies map[string]string, lenient bool) (*Schema, 
 
 var errEmpty = errors.New("the schema is empty")
 
-func compile(text string, dependencies map[string]string, lenient bool) (*Schema, error) {
+func compile(text string, dependencies map[string]string, o Options) (*Schema, error) {
 	if strings.TrimSpace(text) == "" {
 		return nil, errEmpty
 	}
-	l := loader{sources: dependencies, loaded: map[string]*imported{rootName: nil}, files: new(protoregistry.Files)}
-	file, err := l.compile(rootName, text, lenient)
+	l := loader{sources: dependencies, loaded: map[string]*imported{rootName: nil}, files: new(protoregistry.Files), symbols: symbols{}}
+	file, err := l.compile(rootName, text, o)
 	if err != nil {
 		return nil, cleanError(err)
 	}
-	return &Schema{file: file, files: l.files, types: dynamicpb.NewTypes(l.files)}, nil
+	l.symbols.add(file.Messages(), file.Enums())
+	return &Schema{
+		file: file, files: l.files, types: dynamicpb.NewTypes(l.files), symbols: l.symbols, sources: dependencies, relaxed: l.relaxed,
+	}, nil
 }
 
 // cleanError removes the prefix of the Protobuf library, which varies its spelling on purpose.
@@ -93,12 +108,15 @@ type loader struct {
 	loaded  map[string]*imported // nil while a file is being compiled
 	files   *protoregistry.Files
 	budget  limit.Budget
-	broken  bool // an import has failed, which a lenient parse cannot repair
+	symbols symbols // of the imported files
+	broken  bool    // an import has failed, which the relaxed rules cannot repair
+	relaxed bool    // a file has needed the relaxed rules
+	missing string  // an import that is neither built in nor referenced
 }
 
 type imported struct {
-	linker.File
-	paths int // the number of import paths to the files that this one makes visible, including itself
+	linker.File     // nil if protocompile cannot use the file
+	paths       int // the number of import paths to the files that this one makes visible, including itself
 }
 
 // load returns an imported file.
@@ -130,9 +148,14 @@ func (l *loader) load(name string) (*imported, error) {
 			result.paths += dependency.paths
 		}
 	}
-	result.File, err = linker.NewFile(file, imports)
+	if !slices.Contains(imports, nil) {
+		if linked, err := linker.NewFile(file, imports); err == nil {
+			result.File = linked
+		}
+	}
+	l.symbols.add(file.Messages(), file.Enums())
 	l.loaded[name] = result
-	return result, err
+	return result, nil
 }
 
 func (l *loader) find(name string) (protoreflect.FileDescriptor, error) {
@@ -142,25 +165,41 @@ func (l *loader) find(name string) (protoreflect.FileDescriptor, error) {
 	text, ok := l.sources[name]
 	if !ok {
 		if text = builtIn(name); text == "" {
-			return nil, fmt.Errorf("the import %q is not built in: add a reference with that name", limit.Abbreviate(name))
+			l.missing = name // it often defines only options
+			l.budget.Spend(limit.Steps / limit.Dependencies / 2)
 		}
 	}
-	return l.compile(name, text, true)
+	return l.compile(name, text, Options{Lenient: true})
 }
 
 // compile turns text or a serialized descriptor into a validated descriptor, and registers it.
-func (l *loader) compile(name, text string, lenient bool) (protoreflect.FileDescriptor, error) {
+func (l *loader) compile(name, text string, o Options) (protoreflect.FileDescriptor, error) {
+	file, err := l.compileStandard(name, text, o)
+	if err == nil || l.broken || errors.Is(err, limit.ErrExceeded) {
+		return file, err
+	}
+	return l.compileRelaxed(name, text, o)
+}
+
+// prepare names a file, and puts its messages at the indexes that its sender uses.
+func prepare(file *descriptorpb.FileDescriptorProto, name string, o Options) {
+	file.Name, file.SourceCodeInfo = &name, nil
+	if o.SkipMapEntries {
+		skipEntries(file)
+	}
+	holdPositions(file, false)
+}
+
+// compileStandard compiles a file by protoc's rules.
+func (l *loader) compileStandard(name, text string, o Options) (protoreflect.FileDescriptor, error) {
 	descriptor, err := l.deserialize(text)
 	if descriptor == nil && err == nil {
-		descriptor, err = l.parse(name, text, false)
-		if err != nil && lenient && !l.broken && !errors.Is(err, limit.ErrExceeded) {
-			descriptor, err = l.parse(name, text, true)
-		}
+		descriptor, err = l.parse(name, text)
 	}
 	if err != nil {
 		return nil, err
 	}
-	descriptor.Name, descriptor.SourceCodeInfo = &name, nil
+	prepare(descriptor, name, o)
 	file, err := protodesc.NewFile(descriptor, l.files)
 	if err != nil {
 		return nil, err
@@ -202,9 +241,8 @@ func (l *loader) imports(file *descriptorpb.FileDescriptorProto) (linker.Files, 
 	return files, l.budget.Err()
 }
 
-func (l *loader) parse(name, text string, lenient bool) (*descriptorpb.FileDescriptorProto, error) {
-	tokens, err := checkText(text, &l.budget)
-	if err != nil {
+func (l *loader) parse(name, text string) (*descriptorpb.FileDescriptorProto, error) {
+	if err := checkText(text, &l.budget); err != nil {
 		return nil, err
 	}
 	handler := reporter.NewHandler(nil)
@@ -213,44 +251,38 @@ func (l *loader) parse(name, text string, lenient bool) (*descriptorpb.FileDescr
 		return nil, err
 	}
 	entries, usesMeta := adapt(tree)
-	parsed, err := parser.ResultFromAST(tree, !lenient, handler)
+	parsed, err := parser.ResultFromAST(tree, true, handler)
 	if err != nil {
 		return nil, err
 	}
 	file := parsed.FileDescriptorProto()
-	// Confluent's registry knows its own options without an import.
-	if usesMeta && file.GetPackage() != "confluent" && !slices.Contains(file.Dependency, metaImport) {
-		file.Dependency = append(file.Dependency, metaImport)
+	if usesMeta {
+		importMeta(file)
 	}
 	imports, err := l.imports(file)
 	if err != nil {
 		return nil, err
 	}
-	if lenient && !l.budget.Spend(tokens*tokens/5000) { // lenient interpretation copies an element's options for each option
-		return nil, l.budget.Err()
+	if slices.Contains(imports, nil) {
+		return nil, errors.New("an import is not valid by protoc's rules")
 	}
-	symbols := new(linker.Symbols)
-	if lenient {
-		handler = reporter.NewHandler(reporter.NewReporter(ignoreUndefinedOptions, nil))
-	}
-	linked, err := linker.Link(parsed, imports, symbols, handler)
-	if err != nil && (linked == nil || !errors.Is(err, reporter.ErrInvalidSource)) {
+	table := new(linker.Symbols)
+	linked, err := linker.Link(parsed, imports, table, handler)
+	if err != nil {
 		return nil, err
 	}
-	if lenient {
-		_, err = options.InterpretOptionsLenient(linked)
-	} else if _, err = options.InterpretOptions(linked, handler); err == nil {
-		err = linked.ValidateOptions(handler, symbols)
+	if _, err = options.InterpretOptions(linked, handler); err == nil {
+		err = linked.ValidateOptions(handler, table)
 	}
 	arrange(parsed, file.MessageType, entries)
 	return file, err
 }
 
-func ignoreUndefinedOptions(err reporter.ErrorWithPos) error {
-	if strings.Contains(err.Unwrap().Error(), ": unknown extension ") {
-		return nil
+// importMeta adds the import for Confluent's options, which its registry knows without one.
+func importMeta(file *descriptorpb.FileDescriptorProto) {
+	if file.GetPackage() != "confluent" && !slices.Contains(file.Dependency, metaImport) {
+		file.Dependency = append(file.Dependency, metaImport)
 	}
-	return err
 }
 
 // adapt removes "option map_entry = true" from messages and returns those messages. protoc forbids the option, but
@@ -312,8 +344,10 @@ func (s *Schema) Normalized() string {
 }
 
 // Serialized returns the schema as a base64 FileDescriptorProto.
-func (s *Schema) Serialized() string {
-	data, _ := proto.MarshalOptions{Deterministic: true, AllowPartial: true}.Marshal(protodesc.ToFileDescriptorProto(s.file))
+func (s *Schema) Serialized() string { return serialize(protodesc.ToFileDescriptorProto(s.file)) }
+
+func serialize(file *descriptorpb.FileDescriptorProto) string {
+	data, _ := proto.MarshalOptions{Deterministic: true, AllowPartial: true}.Marshal(file)
 	return base64.StdEncoding.EncodeToString(data)
 }
 
@@ -325,12 +359,12 @@ func (s *Schema) messages() protoreflect.MessageDescriptors {
 	return s.file.Messages()
 }
 
-// EachMessage calls visit with the full name and the index path of every message other than a map entry.
+// EachMessage calls visit with the full name and the index path of every message that can be the type of a record.
 func (s *Schema) EachMessage(visit func(name string, index []int)) {
 	var walk func(messages protoreflect.MessageDescriptors, parent []int)
 	walk = func(messages protoreflect.MessageDescriptors, parent []int) {
 		for i := range messages.Len() {
-			if message := messages.Get(i); !message.IsMapEntry() {
+			if message := messages.Get(i); addressable(message) {
 				index := append(slices.Clone(parent), i)
 				visit(string(message.FullName()), index)
 				walk(message.Messages(), index)
@@ -346,7 +380,7 @@ func (s *Schema) message(index []int) (message protoreflect.MessageDescriptor, e
 	}
 	messages := s.messages()
 	for _, i := range index {
-		if i < 0 || i >= messages.Len() {
+		if i < 0 || i >= messages.Len() || !addressable(messages.Get(i)) {
 			return nil, fmt.Errorf("the schema has no message with index %s", limit.Abbreviate(fmt.Sprint(index)))
 		}
 		message = messages.Get(i)

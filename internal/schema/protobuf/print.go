@@ -154,7 +154,7 @@ func isGroup(field protoreflect.FieldDescriptor) bool {
 // explicitEntries returns the number of leading messages that must be written out even if they are map entries,
 // because omitting an entry would change the index of a later message.
 func (p *printer) explicitEntries(messages protoreflect.MessageDescriptors, groups map[protoreflect.Descriptor]bool) int {
-	for i := messages.Len() - 1; i >= 0 && !p.normalize; i-- {
+	for i := messages.Len() - 1; i >= 0; i-- {
 		if message := messages.Get(i); !message.IsMapEntry() && !groups[message] {
 			return i
 		}
@@ -344,7 +344,7 @@ func (p *printer) shadowed(name string, inner, outer protoreflect.FullName, incl
 		candidate := scope.Append(protoreflect.Name(name))
 		found, _ := p.files.FindDescriptorByName(candidate)
 		field, isField := found.(protoreflect.FieldDescriptor)
-		if p.packages[candidate] || found != nil && (!isField || includeFields || field.IsExtension()) {
+		if p.packages[candidate] || p.symbols[candidate] != nil || found != nil && (!isField || includeFields || field.IsExtension()) {
 			return true
 		}
 	}
@@ -385,7 +385,8 @@ func (p *printer) enum(e protoreflect.EnumDescriptor) {
 	}
 	values := all(e.Values())
 	if p.normalize {
-		// The first value is the default, so it stays first, although Confluent moves it.
+		// The first value is the default, so it stays first, although Confluent moves it. Aliases keep their order too,
+		// because a number is decoded as the first of its names.
 		first := values[0].Number()
 		rank := func(v protoreflect.EnumValueDescriptor) int64 {
 			if v.Number() == first {
@@ -393,9 +394,7 @@ func (p *printer) enum(e protoreflect.EnumDescriptor) {
 			}
 			return int64(v.Number())
 		}
-		slices.SortFunc(values, func(a, b protoreflect.EnumValueDescriptor) int {
-			return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Name(), b.Name()))
-		})
+		slices.SortStableFunc(values, func(a, b protoreflect.EnumValueDescriptor) int { return cmp.Compare(rank(a), rank(b)) })
 	}
 	for _, value := range values {
 		p.write(fmt.Sprintf("%s = %d%s;\n", value.Name(), value.Number(), brackets(p.options(value.Options(), e.FullName().Parent()))))

@@ -20,8 +20,7 @@ func (s *Schema) CanRead(writer *Schema, payload []byte, index []int) error {
 	if err != nil {
 		return err
 	}
-	found, _ := s.files.FindDescriptorByName(written.FullName())
-	reader, ok := found.(protoreflect.MessageDescriptor)
+	reader, ok := s.symbols[written.FullName()].(protoreflect.MessageDescriptor)
 	if !ok {
 		return fmt.Errorf("the schema has no message %s", limit.Abbreviate(string(written.FullName())))
 	}

@@ -195,7 +195,7 @@ func TestHostileRequestsGetAClearError(t *testing.T) {
 	r.fails(register, body(`"int"`, `"metadata":{"properties":{"a":"`+strings.Repeat("x", 1_100_000)+`"}}`), 42209)
 	r.fails(register, body(strings.Repeat(`{"type":"array","items":`, 20_000)+`"int"`+strings.Repeat("}", 20_000)), 42201)
 	r.fails(register, body(`{"$ref":"file:///etc/passwd"}`, `"schemaType":"JSON"`), 42201)
-	r.fails(register, body(`syntax = "proto3"; import "/etc/passwd";`, `"schemaType":"PROTOBUF"`), 42201)
+	r.fails(register, body(`syntax = "proto3"; import "/etc/passwd"; message M { P p = 1; }`, `"schemaType":"PROTOBUF"`), 42201)
 	r.fails("POST /subjects/"+strings.Repeat("s", 2000)+"/versions", avro("a"), 42208)
 	r.register("s", avro("a"), 1, 1)
 }
