@@ -235,7 +235,7 @@ func (s serializerSettings) serializer() (serializer, error) {
 			return nil, err
 		}
 		if id == nil {
-			registered, err := s.register(subject, d, inHeader)
+			registered, err := s.register(subject, d, parsed, inHeader)
 			if err != nil {
 				return nil, err
 			}
@@ -347,9 +347,11 @@ func (s serializerSettings) message(parsed *schema.Schema) ([]int, error) {
 }
 
 // register returns the ID or GUID of d under the subject, registering it if that is enabled.
-func (s serializerSettings) register(subject string, d schemaclient.Definition, guid bool) (id schema.ID, err error) {
+func (s serializerSettings) register(subject string, d schemaclient.Definition, parsed *schema.Schema, guid bool,
+) (id schema.ID, err error) {
 	ctx := s.ctx
-	if isTrue(s.props["normalize.schemas"]) {
+	// A registry takes normalization to mean that message indexes skip map entries.
+	if isTrue(s.props["normalize.schemas"]) && !parsed.CountsMapEntries() {
 		ctx = sr.WithParams(ctx, sr.Normalize)
 	}
 	request := schemaclient.Definition{Type: d.Type, Schema: d.Schema, References: d.References, Metadata: d.Metadata, RuleSet: d.RuleSet}

@@ -59,6 +59,12 @@ func (c *call) compare(k *candidate, v *store.Version, direction string) (reason
 	if v.Type != k.content.Type {
 		return []string{"Incompatible because of different schema type"}, nil
 	}
+	if k.parsed == nil {
+		if d, err := c.digests(c.ctx, v); err != nil || k.matches(d) {
+			return nil, err
+		}
+		return []string{"The new schema cannot be parsed"}, nil
+	}
 	old, err := c.parseVersion(c.ctx, v)
 	if hasCode(err, codeInvalidSchema) {
 		return []string{"The old schema cannot be parsed: " + err.Error()}, nil

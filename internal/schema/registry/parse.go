@@ -3,7 +3,6 @@ package registry
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"sync"
 
 	"github.com/brolga-io/brolga/internal/schema"
@@ -140,19 +139,15 @@ func (s *Server) parseVersion(ctx context.Context, v *store.Version) (*schema.Sc
 	return parsed, nil
 }
 
-func digestsOf(parsed *schema.Schema) *store.Digests {
-	return &store.Digests{Canonical: sha256.Sum256([]byte(parsed.Canonical())), Normalized: sha256.Sum256([]byte(parsed.Normalized()))}
-}
-
 // digests returns the hashes by which a stored version is compared with other schemas. The stored text cannot be used,
-// because another registry may have formatted it differently. They are zero if the version cannot be parsed.
+// because another registry may have formatted it differently.
 func (s *Server) digests(ctx context.Context, v *store.Version) (*store.Digests, error) {
 	if d := v.Digests.Load(); d != nil {
 		return d, nil
 	}
 	parsed, err := s.parseVersion(ctx, v)
 	if hasCode(err, codeInvalidSchema) {
-		return &store.Digests{}, nil
+		return textDigests(v.Content()), nil // not kept, because a missing reference may appear
 	} else if err != nil {
 		return nil, err
 	}

@@ -54,7 +54,7 @@ type candidate struct {
 	config  store.Config
 	// content is what would be stored, apart from versionProperty.
 	content store.Content
-	parsed  *schema.Schema
+	parsed  *schema.Schema // nil for a stored or imported schema that cannot be parsed
 	digests *store.Digests
 	// loose is true if schemas are compared in normalized form.
 	loose bool
@@ -71,29 +71,24 @@ func (c *call) prepare(req *schemaRequest, subject string, adding bool) (*candid
 		}
 		k.content.Type, k.content.Text, k.content.References = previous.Type, previous.Text(), previous.References
 	}
-	source, err := c.resolveSource(k, adding && !importing && !isOff(k.config.ValidateNewSchemas))
-	if err != nil {
-		return nil, err
-	}
-	if req.parsed == nil || source.Type != req.source.Type || source.Text != req.source.Text ||
-		!slices.Equal(source.Dependencies, req.source.Dependencies) {
-		if req.parsed, err = c.parseCandidate(subject, source, importing); err != nil {
-			return nil, err
-		}
-		req.source = source
-	}
-	k.parsed, k.digests = req.parsed, digestsOf(req.parsed)
 	normalize := c.flag("normalize") || k.config.Normalize != nil && *k.config.Normalize
 	// A serialized descriptor has qualified type names where the text may not, so only the normalized forms can be equal.
-	serialized := source.Type == schema.Protobuf && !strings.ContainsAny(source.Text, ";{")
+	serialized := isSerialized(&k.content)
 	k.loose = !importing && (normalize || serialized)
+	if err := c.parseCandidate(req, k, adding, importing); err != nil {
+		return nil, err
+	}
 	switch {
-	case importing && source.Type == schema.Protobuf && !serialized:
+	case k.parsed == nil:
+	case importing && k.content.Type == schema.Protobuf && !serialized:
 		// The text is kept, and with it the GUID, however the exporting registry formats Protobuf.
 	case normalize && !importing:
 		k.content.Text = k.parsed.Normalized()
 	default:
 		k.content.Text = k.parsed.Canonical()
+	}
+	if !importing && k.parsed != nil && k.parsed.CountsMapEntries() {
+		k.content.Text += countedNote
 	}
 	if !importing {
 		k.inherit(previous)
@@ -101,28 +96,29 @@ func (c *call) prepare(req *schemaRequest, subject string, adding bool) (*candid
 	return k, nil
 }
 
-// parseCandidate parses the schema of a request. Other registries accept some invalid schemas, so such a schema is accepted
-// if it is being imported or if the subject already has it, as its producers go on registering it after a takeover.
-func (c *call) parseCandidate(subject string, source schema.Source, importing bool) (*schema.Schema, error) {
-	parsed, invalid := parse(c.ctx, source)
-	if !hasCode(invalid, codeInvalidSchema) {
-		return parsed, invalid
-	}
-	source.Lenient = true
-	parsed, err := parse(c.ctx, source)
-	if err != nil {
-		return nil, invalid
-	}
-	if importing || isOff(c.effectiveConfig(subject).ValidateNewSchemas) {
-		return parsed, nil
-	}
-	digests := digestsOf(parsed)
-	for _, v := range c.store.Versions(subject) {
-		if d, err := c.digests(c.ctx, v); err == nil && d.Canonical == digests.Canonical {
-			return parsed, nil
+// parseCandidate sets the parsed form and the digests of a candidate.
+func (c *call) parseCandidate(req *schemaRequest, k *candidate, adding, importing bool) error {
+	source, err := c.resolveSource(k, adding && !importing && !isOff(k.config.ValidateNewSchemas))
+	if hasCode(err, codeInvalidSchema) { // a stored schema may have lost a reference
+		if k.digests = textDigests(&k.content); c.isStored(k) {
+			return nil
 		}
 	}
-	return nil, invalid
+	if err != nil {
+		return err
+	}
+	source.SkipMapEntries = !importing && req.Text == source.Text && c.skipsMapEntries(&k.content)
+	if req.parsed == nil || source.Type != req.source.Type || source.Text != req.source.Text ||
+		source.SkipMapEntries != req.source.SkipMapEntries || !slices.Equal(source.Dependencies, req.source.Dependencies) {
+		if req.parsed, err = parse(c.ctx, source); hasCode(err, codeInvalidSchema) {
+			return c.admit(k, source, importing, err)
+		} else if err != nil {
+			return err
+		}
+		req.source = source
+	}
+	k.parsed, k.digests = req.parsed, digestsOf(req.parsed)
+	return nil
 }
 
 // resolveSource pins the candidate's references to the latest version where they ask for that, and collects their texts.
@@ -175,9 +171,7 @@ func (c *call) existing(req *schemaRequest, k *candidate, versions []*store.Vers
 		if err != nil {
 			return nil, err
 		}
-		// As in Confluent's registry, the order of Avro properties and aliases never matters.
-		if (d.Canonical == k.digests.Canonical || (k.loose || v.Type == schema.Avro) && d.Normalized == k.digests.Normalized) &&
-			(annotatedAs(v, &k.content) || literal && annotatedAs(v, &req.Content)) && !c.isShadowed(v, d) {
+		if k.matches(d) && (annotatedAs(v, &k.content) || literal && annotatedAs(v, &req.Content)) && !c.isShadowed(v, d) {
 			return v, nil
 		}
 	}
@@ -192,7 +186,7 @@ func (c *call) isShadowed(v *store.Version, own *store.Digests) bool {
 		return false
 	}
 	first, err := c.digests(c.ctx, others[0])
-	return err != nil || first.Canonical != own.Canonical
+	return err != nil || first.Canonical != own.Canonical || first.Imported != own.Imported
 }
 
 func sameReferences(a, b []store.Reference, anyOrder bool) bool {

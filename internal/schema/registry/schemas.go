@@ -83,11 +83,13 @@ func (c *call) formatted(v *store.Version) (string, error) {
 		return v.Text(), nil
 	}
 	parsed, err := c.parseVersion(c.ctx, v)
-	if err != nil {
+	if hasCode(err, codeInvalidSchema) && c.r.Method == http.MethodPost {
+		return v.Text(), nil // a registration or a lookup must still return the ID
+	} else if err != nil {
 		return "", err
 	}
 	if serialized {
-		return parsed.Serialized(), nil
+		return c.serialized(v, parsed), nil
 	}
 	if plain {
 		return parsed.WithoutExtensions()

@@ -70,7 +70,11 @@ func (k *candidate) validateFields(earlier []*store.Version) (reasons []string, 
 		}
 	}
 	reserved := reservedFields(k.content.Metadata)
-	for _, name := range k.parsed.FieldNames() {
+	var fields []string
+	if k.parsed != nil {
+		fields = k.parsed.FieldNames()
+	}
+	for _, name := range fields {
 		if k.content.Type == schema.JSON && strings.HasPrefix(name, "$$") {
 			return nil, fail(codeInvalidSchema, "Invalid schema: validateFields forbids the prefix $$ of property %s", limit.Abbreviate(name))
 		}

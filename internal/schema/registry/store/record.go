@@ -140,8 +140,8 @@ type Version struct {
 	raw    string // the record's value, with any fields that are not known here; Literal is a part of it
 }
 
-// Digests are the SHA-256 hashes of a schema's canonical and normalized text.
-type Digests struct{ Canonical, Normalized [32]byte }
+// Digests are the SHA-256 hashes of a schema's canonical and normalized text, and of what it imports.
+type Digests struct{ Canonical, Normalized, Imported [32]byte }
 
 // Text returns the schema text.
 func (v *Version) Text() string { return gjson.Parse(v.Literal).Str }
