@@ -362,3 +362,27 @@ func FuzzParseArchive(f *testing.F) {
 		}
 	})
 }
+
+func TestTakeOverFirstListsUnusableSchemas(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	n.expect(0, "kafka-topics --create --topic _schemas --partitions 1 --config cleanup.policy=compact --bootstrap-server "+n.bootstrap)
+	var records strings.Builder
+	for subject, members := range map[string]string{
+		"good":      `"id":1,"schema":"\"int\""`,
+		":.dev:bad": `"id":2,"schema":"\"Missing\"","deleted":true`,
+		"remote":    `"id":3,"schemaType":"JSON","schema":"{\"$ref\":\"https://example.com/a\"}"`,
+		"orphan":    `"id":4,"schema":"\"A\"","references":[{"name":"A","subject":"gone","version":1}]`,
+	} {
+		fmt.Fprintf(&records, `{"keytype":"SCHEMA","subject":%q,"version":1,"magic":1}`+"\t", subject)
+		fmt.Fprintf(&records, `{"subject":%q,"version":1,%s}`+"\n", subject, members)
+	}
+	if _, stderr, code := n.run(records.String(), n.tool("kafka-console-producer", "_schemas", "parse.key=true")...); code != 0 {
+		t.Fatal(stderr)
+	}
+	out := n.expect(0, "schema take-over --yes", ":.dev:bad (ID 2) cannot be decoded", "remote (ID 3) cannot be evolved",
+		"orphan (ID 4) cannot be decoded", "Checked 4 versions", "3 problems")
+	if strings.Index(out, "Took over") < strings.Index(out, "Checked") {
+		t.Errorf("the list does not come first:\n%s", out)
+	}
+}

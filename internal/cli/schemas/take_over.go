@@ -1,9 +1,15 @@
 package schemas
 
 import (
+	"errors"
+	"fmt"
 	"net/http"
+	"net/url"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
 
 // registryStatus is the response of the routes under /brolga, which only brolga's registry has.
@@ -19,7 +25,9 @@ func (t *tool) takeOverCommand() *cobra.Command {
 		Use: "take-over", Short: "Let brolga write to a _schemas topic that another registry has used", Args: arguments(0, 0),
 		Long: `brolga's registry is read-only if it did not create its topic, or if another registry has written to it since.
 Stop the other registry, then run this command. All subjects, versions and IDs are kept.
-If the topic was deleted or has lost records, this command accepts the loss: export the schemas first.`,
+If the topic was deleted or has lost records, this command accepts the loss: export the schemas first.
+
+Before it asks for confirmation, it lists the schemas that brolga cannot decode or check for compatibility.`,
 	}
 	cmd.RunE = t.run(func([]string) error {
 		var status registryStatus
@@ -37,6 +45,9 @@ If the topic was deleted or has lost records, this command accepts the loss: exp
 		if status.Loss != "" {
 			risk = "Topic " + status.Topic + " " + status.Loss + ". The registry will continue without the lost schemas."
 		}
+		if err := t.listUnusable(); err != nil {
+			return fmt.Errorf("Failed to check the stored schemas: %w", err)
+		}
 		if err := t.confirm(yes, risk); err != nil {
 			return err
 		}
@@ -48,4 +59,38 @@ If the topic was deleted or has lost records, this command accepts the loss: exp
 	})
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return cmd
+}
+
+// listUnusable prints the stored versions that cannot be decoded or evolved. It includes soft-deleted ones, because
+// records may still have their IDs.
+func (t *tool) listUnusable() error {
+	var versions []schemaclient.Definition
+	ctx := sr.WithParams(t.ctx, sr.ShowDeleted, sr.SubjectPrefix(":*:")) // in all contexts
+	if err := t.registry.Do(ctx, http.MethodGet, "/schemas", nil, &versions); err != nil {
+		return err
+	}
+	unusable := 0
+	for _, d := range versions {
+		parsed, err := t.registry.Parse(t.ctx, d)
+		_, unreachable := errors.AsType[*url.Error](err)
+		response, rejected := errors.AsType[*sr.ResponseError](err)
+		problem := "cannot be decoded or evolved"
+		switch {
+		case unreachable || rejected && response.StatusCode >= http.StatusInternalServerError:
+			return err
+		case rejected && !schemaclient.IsNotFound(err):
+			problem = "could not be checked"
+		case err == nil:
+			problem, err = "cannot be evolved", parsed.CheckEvolvable()
+		}
+		if err != nil {
+			unusable++
+			t.env.Outf("  Version %d of subject %s (ID %d) %s: %v\n", d.Version, d.Subject, d.ID, problem, err)
+		}
+	}
+	t.env.Outf("Checked %s that you may read, and found %s.\n", count(len(versions), "version"), count(unusable, "problem"))
+	if unusable > 0 {
+		t.env.Outf("Clients can still use these schemas. To register a later version, set the subject's compatibility level to NONE.\n")
+	}
+	return t.env.Flush()
 }
