@@ -13,11 +13,35 @@ import (
 // the record uses have to resolve, so it can succeed for schemas that are incompatible in general. Where Java's reader
 // is stricter than the specification, it follows Java.
 func (s *Schema) CanRead(writer *Schema, payload []byte) error {
-	r := resolver{newInput(writer.root, payload)}
+	r := resolver{input: newInput(writer.root, payload), layouts: map[[2]*node]bool{}}
 	return r.read(s.root, writer.root)
 }
 
-type resolver struct{ input }
+type resolver struct {
+	input
+	layouts map[[2]*node]bool // the results of sameLayout; a pair that is being compared counts as equal
+}
+
+// sameLayout reports whether two types differ at most in their namespaces. Java resolves such unions by position.
+func (r *resolver) sameLayout(reader, writer *node) bool {
+	pair := [2]*node{reader, writer}
+	if same, known := r.layouts[pair]; known {
+		return same
+	}
+	if !r.budget.Spend(4+len(reader.symbols)/8) || !r.budget.Enter() {
+		return false
+	}
+	defer r.budget.Leave()
+	r.layouts[pair] = true
+	same := reader.kind == writer.kind && namesMatch(reader, writer, &r.budget) && reader.size == writer.size &&
+		slices.Equal(reader.symbols, writer.symbols) && (reader.element == nil || r.sameLayout(reader.element, writer.element)) &&
+		slices.EqualFunc(reader.branches, writer.branches, r.sameLayout) &&
+		slices.EqualFunc(reader.fields, writer.fields, func(a, b *field) bool {
+			return slices.Contains(writerFields(a, writer, &r.budget), b) && r.sameLayout(a.typ, b.typ)
+		})
+	r.layouts[pair] = same
+	return same
+}
 
 // read consumes one value. A nil reader skips it.
 func (r *resolver) read(reader, writer *node) error {
@@ -29,6 +53,9 @@ func (r *resolver) read(reader, writer *node) error {
 		branch, err := r.branch(writer)
 		if err != nil {
 			return err
+		}
+		if reader != nil && (branch.kind == "enum" || branch.kind == "fixed") && r.sameLayout(reader, writer) {
+			reader = branch
 		}
 		return r.read(reader, branch)
 	}
@@ -73,7 +100,7 @@ func (r *resolver) match(reader, writer *node) (*node, error) {
 			best = c
 			break
 		}
-		// In a union, Java finds an enum or a fixed only by its full name.
+		// In a union whose layout has changed, Java finds an enum or a fixed only by its full name.
 		if reader.kind == "union" && (c.kind == "enum" || c.kind == "fixed") && !r.sameFullName(c, writer) {
 			continue
 		}
