@@ -1,14 +1,15 @@
-"""Confluent's Python serializers: serializers.py URL write|read, with JSON on standard input and output.
+"""Confluent's Python serializers: serializers.py URL write|read|exchange, with JSON on standard input and output.
 
 write registers the given schemas and prints one serialized record per format.
 read deserializes the records of each format. See schema_registry_test.go.
+exchange does both with nested types and references. See schema_exchange_test.go.
 """
 
 import base64
 import json
 import sys
 
-from confluent_kafka.schema_registry import SchemaRegistryClient, header_schema_id_serializer
+from confluent_kafka.schema_registry import Schema, SchemaReference, SchemaRegistryClient, header_schema_id_serializer
 from confluent_kafka.schema_registry.avro import AvroDeserializer, AvroSerializer
 from confluent_kafka.schema_registry.json_schema import JSONDeserializer, JSONSerializer
 from confluent_kafka.schema_registry.protobuf import ProtobufDeserializer, ProtobufSerializer
@@ -29,6 +30,28 @@ def protobuf_class():
     descriptor = descriptor_pool.Default().AddSerializedFile(file.SerializeToString())
     return message_factory.GetMessageClass(descriptor.message_types_by_name["User"])
 
+
+def exchange(topic, spec):
+    value, ctx = given["value"], context(topic)
+    schema = Schema(spec["Text"], spec["Type"], [SchemaReference(spec["Name"], spec["Name"], 1)])
+    if spec["Type"] == "AVRO":
+        write, read = AvroSerializer(client, schema), AvroDeserializer(client)
+    elif spec["Type"] == "JSON":
+        write, read = JSONSerializer(schema, client), JSONDeserializer(None, schema_registry_client=client)
+    else:
+        deposit = message_factory.GetMessageClass(descriptor_pool.Default().FindMessageTypeByName("Event.Deposit"))
+        write, read, value = ProtobufSerializer(deposit, client), ProtobufDeserializer(deposit, {}, client), deposit(**value)
+    return {
+        "read": [read(base64.b64decode(record), ctx) for record in given["records"].get(topic, [])],
+        "written": base64.b64encode(write(value, ctx)).decode(),
+    }
+
+
+if sys.argv[2] == "exchange":
+    for encoded in given["files"]:
+        descriptor_pool.Default().AddSerializedFile(base64.b64decode(encoded))
+    print(json.dumps({topic: exchange(topic, spec) for topic, spec in given["topics"].items()}, default=json_format.MessageToDict))
+    sys.exit()
 
 User = protobuf_class()
 if sys.argv[2] == "write":

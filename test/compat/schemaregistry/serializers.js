@@ -1,4 +1,4 @@
-// Confluent's JavaScript serializers: serializers.js URL write|read, like python/serializers.py.
+// Confluent's JavaScript serializers: serializers.js URL write|read|exchange, like python/serializers.py.
 const fs = require("node:fs");
 const sr = require("@confluentinc/schemaregistry");
 const { create, createFileRegistry, fromBinary } = require("@bufbuild/protobuf");
@@ -34,4 +34,27 @@ async function read() {
   return values;
 }
 
-(process.argv[3] === "write" ? write() : read()).then((result) => console.log(JSON.stringify(result)));
+async function exchange() {
+  const [money, bank] = given.files.map((file) => fromBinary(FileDescriptorProtoSchema, Buffer.from(file, "base64")));
+  const Deposit = createFileRegistry(bank, () => money).getMessage("Event.Deposit");
+  const results = {};
+  for (const [topic, spec] of Object.entries(given.topics)) {
+    const form = { AVRO: "Avro", JSON: "Json", PROTOBUF: "Protobuf" }[spec.Type];
+    const protobuf = form === "Protobuf";
+    const reader = new sr[`${form}Deserializer`](client, sr.SerdeType.VALUE, {});
+    const read = [];
+    for (const record of given.records[topic] ?? []) {
+      read.push(await reader.deserialize(topic, Buffer.from(record, "base64")));
+    }
+    const writer = new sr[`${form}Serializer`](client, sr.SerdeType.VALUE, { autoRegisterSchemas: protobuf, useLatestVersion: !protobuf });
+    if (protobuf) {
+      writer.registry.add(Deposit);
+    }
+    const written = await writer.serialize(topic, protobuf ? create(Deposit, given.value) : given.value);
+    results[topic] = { read, written: written.toString("base64") };
+  }
+  return JSON.parse(JSON.stringify(results, (key, value) => (key === "$typeName" ? undefined : value)));
+}
+
+const modes = { write, read, exchange };
+modes[process.argv[3]]().then((result) => console.log(JSON.stringify(result)));
