@@ -150,7 +150,9 @@ func (r *repairer) subschemas(object map[string]any, scope string) {
 			for _, name := range sortedKeys(members) {
 				if list, ok := members[name].([]any); !ok || !strings.HasPrefix(keyword, "depend") {
 					members[name] = r.schema(members[name], scope)
-				} else if members[name] = distinct(list); len(list) == 0 {
+				} else if len(list) > 0 {
+					members[name] = distinct(list)
+				} else {
 					delete(members, name)
 				}
 			}

@@ -14,7 +14,8 @@ import (
 
 func digestsOf(parsed *schema.Schema) *store.Digests {
 	d := &store.Digests{Canonical: sha256.Sum256([]byte(parsed.Canonical())), Imported: sha256.Sum256([]byte(parsed.Imported()))}
-	if d.Normalized = d.Imported; parsed.Type() != schema.Avro {
+	d.Normalized = d.Imported
+	if parsed.Type() != schema.Avro {
 		d.Normalized = sha256.Sum256([]byte(parsed.Normalized()))
 	}
 	return d

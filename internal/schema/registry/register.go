@@ -100,7 +100,8 @@ func (c *call) prepare(req *schemaRequest, subject string, adding bool) (*candid
 func (c *call) parseCandidate(req *schemaRequest, k *candidate, adding, importing bool) error {
 	source, err := c.resolveSource(k, adding && !importing && !isOff(k.config.ValidateNewSchemas))
 	if hasCode(err, codeInvalidSchema) { // a stored schema may have lost a reference
-		if k.digests = textDigests(&k.content); c.isStored(k) {
+		k.digests = textDigests(&k.content)
+		if c.isStored(k) {
 			return nil
 		}
 	}
