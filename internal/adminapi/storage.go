@@ -168,6 +168,8 @@ type RepairPlan struct {
 	Rebuilt     []OffsetRange          `json:"rebuilt,omitempty"`
 	Lost        []OffsetRange          `json:"lost,omitempty"`
 	Aborted     []UndecidedTransaction `json:"aborted,omitempty"`
+	// Replicas lists the brokers that may have a copy of the lost records.
+	Replicas []int32 `json:"replicas,omitempty"`
 }
 
 // Intact reports whether there is nothing to repair.

@@ -92,7 +92,7 @@ func (d *decision) updateRemoteLog(broker int32, u *wire.RemoteLogUpdate) wire.E
 }
 
 // UpdateStorage commits the state of garbage collection. It is a compare-and-set on the state's version, which fails
-// with INVALID_UPDATE_VERSION. The generation may only stay or increase by one, and the storage ID cannot change.
+// with INVALID_UPDATE_VERSION. The generation cannot decrease, and the storage ID cannot change.
 func (c *Controller) UpdateStorage(_ Caller, req *wire.UpdateStorageRequest) (*wire.UpdateStorageResponse, error) {
 	return decide(c, func(d *decision) (*wire.UpdateStorageResponse, error) {
 		current, next := d.image.Storage(), req.State
@@ -101,7 +101,7 @@ func (c *Controller) UpdateStorage(_ Caller, req *wire.UpdateStorageRequest) (*w
 		case code != wire.None:
 		case current.ID == wire.ZeroUUID || next.StorageId != current.ID || next.Version != current.Version:
 			code = wire.InvalidUpdateVersion
-		case next.Generation != current.Generation && next.Generation != current.Generation+1, len(next.Tokens) > metadata.MaxStorageTokens:
+		case next.Generation < current.Generation, len(next.Tokens) > metadata.MaxStorageTokens:
 			code = wire.InvalidRequest
 		default:
 			next.Version++

@@ -146,11 +146,10 @@ func TestUnsafeStorageUpdatesAreRejected(t *testing.T) {
 	f := newTieredFixture(t)
 	f.commit(0, 0)
 	for name, change := range map[string]func(*wire.StorageRecord){
-		"stale version":      func(s *wire.StorageRecord) { s.Version-- },
-		"other storage ID":   func(s *wire.StorageRecord) { s.StorageId[0]++ },
-		"skipped generation": func(s *wire.StorageRecord) { s.Generation += 2 },
-		"lower generation":   func(s *wire.StorageRecord) { s.Generation-- },
-		"too many tokens":    func(s *wire.StorageRecord) { s.Tokens = make([]wire.UUID, metadata.MaxStorageTokens+1) },
+		"stale version":    func(s *wire.StorageRecord) { s.Version-- },
+		"other storage ID": func(s *wire.StorageRecord) { s.StorageId[0]++ },
+		"lower generation": func(s *wire.StorageRecord) { s.Generation-- },
+		"too many tokens":  func(s *wire.StorageRecord) { s.Tokens = make([]wire.UUID, metadata.MaxStorageTokens+1) },
 	} {
 		if f.updateStorage(change) == wire.None {
 			t.Errorf("%s: accepted", name)

@@ -47,6 +47,7 @@ func (m *Manager) coordinatesLocked() bool {
 func (m *Manager) startCollectorLocked() {
 	if !m.collecting && m.coordinatesLocked() {
 		m.collecting = true
+		m.identity.expire()
 		m.startLocked(m.collect)
 	}
 }
@@ -95,5 +96,8 @@ func (m *Manager) Claim() error {
 	case err != nil:
 		return wire.Errorf(wire.KafkaStorageError, "Failed to claim the store: %v.", err)
 	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.retryCollectionLocked()
 	return nil
 }

@@ -158,8 +158,20 @@ func (s *identifiedStore) identify(ctx context.Context, state metadata.Storage) 
 	return result.ID, nil
 }
 
-// renew gives the store a new identity, once per process. Moving to another bucket requires a restart, so the old bucket and any
-// other copies then stop passing for the cluster's store.
+// restarts reports whether a broker has gone down or registered again, either of which may mean that it gets another storage.url.
+func restarts(before, now *metadata.Broker) bool {
+	return now != nil && (before == nil || before.Epoch != now.Epoch || now.Fenced && !before.Fenced)
+}
+
+// expire makes the next call of renew take effect.
+func (s *identifiedStore) expire() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.renewed = false
+}
+
+// renew gives the store a new identity, if this or another broker has restarted since the last time. Using another bucket requires a
+// restart, so an old bucket or a copy does not pass for the cluster's store.
 func (s *identifiedStore) renew(ctx context.Context) error {
 	image := s.m.overlay.image.Load()
 	s.mu.Lock()

@@ -90,6 +90,8 @@ type Manager struct {
 	repairing *partition // the partition of the running Repair or CopyReplica
 	searches  pool
 	inventory *remotelog.Inventory // owned by the running search
+	// lastInventory is that of the last requested repair, until the next probe of the store.
+	lastInventory *remotelog.Inventory
 
 	downloads pool
 	reports   []controller.Download // waiting for sendReports
@@ -249,6 +251,12 @@ func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
 	}
 	if before.Storage().StoreID != image.Storage().StoreID && m.probeTimer != nil && m.probeTimer.Stop() {
 		m.startLocked(m.probe)
+	}
+	if m.collecting && slices.ContainsFunc(d.Brokers, func(id int32) bool { return restarts(before.Broker(id), image.Broker(id)) }) {
+		m.identity.expire()
+		if m.collectTimer != nil && m.collectTimer.Stop() {
+			m.startLocked(m.collect)
+		}
 	}
 	m.startCollectorLocked()
 	m.startCopierLocked()

@@ -27,8 +27,9 @@ func (m *Manager) Repair(q adminapi.RepairRequest) (adminapi.RepairPlan, error) 
 	var plan remotelog.RepairPlan
 	var proposed *metadata.RemoteLog
 	var log remotelog.Log
+	var replicas []int32
 	err = m.updateNow(p.key, adminapi.RepairTimeout, func(ctx context.Context, v *view) (*update, error) {
-		log = m.remoteLog(v)
+		log, replicas = m.remoteLog(v), v.replicas
 		if proposed != nil && v.remote.Manifest == proposed.Manifest && !v.remote.Stale() {
 			return nil, nil
 		}
@@ -36,6 +37,9 @@ func (m *Manager) Repair(q adminapi.RepairRequest) (adminapi.RepairPlan, error) 
 		err := m.checkOwnStore(ctx)
 		if err == nil {
 			next, plan, err = log.Repair(ctx, m.requestedRepair(ctx, v, &q))
+		}
+		for i := 0; i < len(plan.Corrupt) && err == nil && !v.restore.Lazy; i++ {
+			err = catalog.MarkCorrupt(ctx, m.storage.Store(), v.storage.ID, plan.Corrupt[i])
 		}
 		if err != nil {
 			v.replica.Report(err)
@@ -56,16 +60,20 @@ func (m *Manager) Repair(q adminapi.RepairRequest) (adminapi.RepairPlan, error) 
 	}
 	switch {
 	case !q.Apply && len(plan.Damaged) > 0:
-		log.NoteDamage(&remotelog.DamageError{From: plan.Damaged[0].From, To: plan.Damaged[0].To, Err: errNeedsRepair})
-	case !q.Apply:
-		log.NoteDamage(nil)
+		log.NoteDamage(needsRepair(plan.Damaged[0]))
 	case len(q.Accept) == 0 && len(plan.Lost) > 0:
-		log.NoteDamage(&remotelog.DamageError{From: plan.Lost[0].From, To: plan.Lost[0].To, Err: errNeedsRepair})
+		log.NoteDamage(needsRepair(plan.Lost[0]))
+	default:
+		log.NoteDamage(nil)
 	}
-	return describePlan(&plan), nil
+	result := describePlan(&plan)
+	result.Replicas = replicas
+	return result, nil
 }
 
-var errNeedsRepair = errors.New("brolga storage repair has found a missing or corrupt object")
+func needsRepair(r remotelog.Range) *remotelog.DamageError {
+	return &remotelog.DamageError{From: r.From, To: r.To, Err: errors.New("an object is missing or corrupt")}
+}
 
 // beginRepair limits the broker to one requested repair at a time. If exclusive is set, the partition starts no task until release
 // is called, because a change of the pointer would make the repair start again.
@@ -94,14 +102,23 @@ func (m *Manager) beginRepair(topic string, number int32, exclusive bool) (p *pa
 }
 
 func (m *Manager) repairOptions(v *view) remotelog.RepairOptions {
+	committed := v.replica.HighWatermark()
+	if !v.leads && len(v.replicas) == 1 {
+		committed = v.log.EndOffset() // the checkpoint may be behind
+	}
 	return remotelog.RepairOptions{
 		Inventory: m.storage.NewInventory(v.storage.ID, m.overlay.listData), Generation: v.storage.Generation,
-		Local: v.log, Leading: v.leads, HighWatermark: v.replica.HighWatermark(),
+		Local: v.log, Leading: v.leads, HighWatermark: committed,
 	}
 }
 
 func (m *Manager) requestedRepair(ctx context.Context, v *view, q *adminapi.RepairRequest) remotelog.RepairOptions {
 	o := m.repairOptions(v)
+	// An operator often repairs many partitions in a row.
+	m.mu.Lock()
+	o.Inventory.ReuseHeads(m.lastInventory)
+	m.lastInventory = o.Inventory
+	m.mu.Unlock()
 	o.DryRun, o.Probe = !q.Apply, !q.Apply
 	for _, r := range q.Scrub {
 		o.Scrub = append(o.Scrub, remotelog.Range(r))
@@ -253,6 +270,9 @@ func (m *Manager) search(v *view) (*update, error) {
 		v.replica.Report(err)
 		return nil, err
 	}
+	if len(plan.Lost) > 0 && (next != v.remote || next.Stale()) {
+		m.remoteLog(v).NoteDamage(needsRepair(plan.Lost[0]))
+	}
 	if plan.Forked {
 		m.o.Log.Error("Ignored uploads that conflict with each other; a copy of this cluster has used the same store",
 			"topic", v.replica.Topic(), "partition", v.p.key.Partition, "from", next.EndOffset)
@@ -274,7 +294,9 @@ func (m *Manager) noteRepairLocked(before *metadata.Image, key metadata.RemoteLo
 	if !old.Stale() && (now.Empty() || old.Manifest == now.Manifest || old.EndOffset != now.EndOffset) {
 		return
 	}
-	m.storage.Log(m.image.Storage().ID, key, now).NoteDamage(nil)
+	if !old.Stale() {
+		m.storage.Log(m.image.Storage().ID, key, now).NoteDamage(nil)
+	}
 	if p := m.partitionLocked(key); p != nil {
 		p.clearFailures()
 	}

@@ -100,6 +100,7 @@ type view struct {
 	restoring      bool
 	restore        metadata.Restore
 	partitionEpoch int32
+	replicas       []int32
 	manifest       summary
 	damage         *remotelog.DamageError
 }
@@ -124,7 +125,7 @@ func (m *Manager) view(p *partition) (view, bool) {
 	v.replica.ResumeRecovery()
 	v.epoch, v.leads = v.replica.Leads()
 	mp := image.TopicByID(p.key.TopicID).Partition(p.key.Partition)
-	v.partitionEpoch = mp.PartitionEpoch
+	v.partitionEpoch, v.replicas = mp.PartitionEpoch, mp.Replicas
 	if !v.leads && mp.Leader == m.o.BrokerID {
 		v.epoch, v.recovering = mp.LeaderEpoch, true
 	}

@@ -29,6 +29,9 @@ func (m *Manager) probe() {
 	m.mu.Lock()
 	first, before, restored := m.probeTimer == nil, m.foreign.err, m.image.Restore().NeedsSource()
 	used := m.usesStoreLocked()
+	if m.repairing == nil {
+		m.lastInventory = nil
+	}
 	m.mu.Unlock()
 	if !used {
 		return
@@ -118,6 +121,8 @@ func (m *Manager) Check(q adminapi.StorageCheckQuery) adminapi.StorageCheck {
 		err = m.storage.FindProbe(m.ctx, q.Find)
 	case !q.Remove.IsZero():
 		err = m.storage.RemoveProbe(m.ctx, q.Remove)
+	default:
+		err = m.collector.RefreshOwner(m.ctx)
 	}
 	if err != nil {
 		result.Error = err.Error()

@@ -4,6 +4,7 @@ package tiering
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -236,4 +237,14 @@ func TestMoveToAnotherBucket(t *testing.T) {
 	restart(func() {}, moved, old)
 	c.await(1, "Broker 2: file://"+old+": FAILED: this is not the cluster's store", "storage", "check")
 	c.await(1, "Give all brokers the same store", "storage", "adopt", "--yes")
+
+	// A rolling move leaves the two brokers with different copies.
+	restart(func() {}, moved, moved)
+	c.await(0, "Last garbage collection", "storage", "status")
+	copied := t.TempDir()
+	waittest.Eventually(t, limit, func() error { return errors.Join(os.RemoveAll(copied), os.CopyFS(copied, os.DirFS(moved))) })
+	f.Node(2).Stop(t)
+	f.Node(2).Set("storage.url=file://" + copied)
+	f.Node(2).Start(t)
+	c.await(1, "not the cluster's store", "storage", "status")
 }

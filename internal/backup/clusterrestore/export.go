@@ -8,21 +8,20 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/catalog"
-	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/remote/remotelog"
 )
 
 // withLaterUploads returns a metadata export whose tiered partitions include what the source uploaded after it, and warnings about
 // the uploads that it cannot include.
-func withLaterUploads(ctx context.Context, store objstore.Store, d *catalog.Descriptor) (*catalog.Descriptor, []string, error) {
-	storage := remotelog.New(remotelog.Options{Store: store})
-	inventory := storage.NewInventory(d.StorageID, store.List)
+func (r Request) withLaterUploads(ctx context.Context, d *catalog.Descriptor) (*catalog.Descriptor, []string, error) {
+	storage := remotelog.New(remotelog.Options{Store: r.Store})
+	inventory := storage.NewInventory(d.StorageID, r.Store.List)
 	extended := *d
 	extended.Partitions = slices.Clone(d.Partitions)
 	var added, omitted, warnings []string
 	for i := range extended.Partitions {
 		p := &extended.Partitions[i]
-		later, err := storage.Log(d.StorageID, p.Key, p.Log).FindLater(ctx, inventory, d.Generation)
+		later, err := storage.Log(d.StorageID, p.Key, p.Log).FindLater(ctx, inventory, d.Generation, r.AllowDamaged)
 		if err != nil {
 			return nil, nil, fmt.Errorf("failed to search for uploads after the export: %w", err)
 		}
@@ -42,8 +41,8 @@ func withLaterUploads(ctx context.Context, store objstore.Store, d *catalog.Desc
 		warnings = append(warnings, "These partitions include records that were uploaded after the export: "+Abbreviate(added)+".")
 	}
 	if len(omitted) > 0 {
-		warnings = append(warnings, "Later uploads of these partitions are not restored, because they need a missing object, they "+
-			"conflict, or the topic was not tiered at the time of the export: "+Abbreviate(omitted)+".")
+		warnings = append(warnings, "Later uploads of these partitions are not restored, because they are damaged "+
+			"(see --allow-damaged), they conflict, or the topic was not tiered at the time of the export: "+Abbreviate(omitted)+".")
 	}
 	unknown := slices.DeleteFunc(inventory.UploadedAfter(d.TimeMs), func(key metadata.RemoteLogKey) bool { return d.Partition(key) != nil })
 	if len(unknown) > 0 {

@@ -63,7 +63,7 @@ func Prepare(ctx context.Context, r Request) (Result, error) {
 	}
 	var laterWarnings []string
 	if d.Export {
-		if d, laterWarnings, err = withLaterUploads(ctx, r.Store, d); err != nil {
+		if d, laterWarnings, err = r.withLaterUploads(ctx, d); err != nil {
 			return Result{}, err
 		}
 	}

@@ -208,7 +208,8 @@ func describeCheck(v *verifiedBackup, c adminapi.CheckedBackup) string {
 	case c.Problem != "" && v.OK:
 		return fmt.Sprintf("The cluster still flags %s, because in its own store %s.", v.Name, c.Problem)
 	case c.Problem != "":
-		return fmt.Sprintf("The cluster has flagged %s as damaged. Take a new backup with brolga backup create.", v.Name)
+		return fmt.Sprintf("The cluster has flagged %s as damaged. Take a new backup with brolga backup create. "+
+			"If a tiered topic is affected, run brolga storage repair first.", v.Name)
 	case v.OK:
 		return fmt.Sprintf("The cluster has cleared the damage flag of %s.", v.Name)
 	case c.Repaired:

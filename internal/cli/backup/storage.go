@@ -42,7 +42,7 @@ type storage struct {
 	topic      string
 	yes, json  bool
 
-	dryRun, quick, allowMissing bool
+	dryRun, quick, allowMissing, ignoreOffline bool
 
 	ctx  context.Context
 	view *inspect.ClusterView
@@ -83,6 +83,7 @@ records. The exit code is 1 if damage remains.`, cobra.ArbitraryArgs, s.repair)
 	repair.Flags().StringVar(&s.topic, "topic", "", "examine all partitions of this `topic`")
 	acceptLoss := s.command("accept-loss TOPIC-N", `Repairs a partition, and permanently abandons the remote records of which there is no copy.
 Consumers then skip their offsets. All other records are kept.`, cobra.ExactArgs(1), s.acceptLoss)
+	acceptLoss.Flags().BoolVar(&s.ignoreOffline, "ignore-offline-replicas", false, "proceed although an offline replica may have the records")
 	for _, cmd := range []*cobra.Command{repair, acceptLoss} {
 		cmd.Flags().BoolVar(&s.dryRun, "dry-run", false, "only show the plan")
 		cmd.Flags().BoolVar(&s.quick, "quick", false, "read only the indexes of the objects, and the records on which a consumer has failed")
@@ -345,6 +346,8 @@ func (s *storage) printReplicas(results []brokerResult[adminapi.StorageStatus]) 
 }
 
 func (s *storage) claim([]string) error {
+	// A check makes the coordinator look for foreign tokens now, instead of within five minutes.
+	callBrokers[adminapi.StorageCheck](s, statusTimeout, adminapi.StorageCheckOperation, nil)
 	results := s.statuses()
 	i := slices.IndexFunc(results, func(r brokerResult[adminapi.StorageStatus]) bool { return r.err == nil && r.value.Collection != nil })
 	if i < 0 {

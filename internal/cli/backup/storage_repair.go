@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/backup/clusterrestore"
 	"github.com/brolga-io/brolga/internal/cli/admin"
 )
 
@@ -136,9 +137,22 @@ func (s *storage) quickNote() string {
 	return ""
 }
 
+// requireSharedStore returns an error unless the running brokers have the same store. A recent copy of it has the identity too.
+func (s *storage) requireSharedStore() error {
+	for _, r := range s.checkBrokers() {
+		if r.err == nil && r.value.Error != "" {
+			return fmt.Errorf("Nothing was changed, because the store fails its check on broker %d: %s.", r.id, r.value.Error)
+		}
+	}
+	return nil
+}
+
 func (s *storage) acceptLoss(args []string) error {
 	p, err := s.findPartition(args[0])
 	if err != nil {
+		return err
+	}
+	if err := s.requireSharedStore(); err != nil {
 		return err
 	}
 	r := &repair{storage: s, p: p}
@@ -156,6 +170,9 @@ func (s *storage) acceptLoss(args []string) error {
 		return r.repair()
 	}
 	r.printPlan()
+	if len(r.offlineReplicas()) > 0 && !s.ignoreOffline {
+		return errors.New("Nothing was changed. Start those brokers or, if they are lost, add --ignore-offline-replicas.")
+	}
 	s.env.Outln("Accepting the loss is permanent. Consumers will skip the lost offsets; all other records are kept.")
 	if s.dryRun {
 		return errors.New("Nothing was changed, because of --dry-run.")
@@ -221,7 +238,7 @@ func (r *repair) repair() error {
 		}
 	}
 	if len(r.plan.Lost) > 0 {
-		return fmt.Errorf("There is no copy of %s, so consumers still stop at the damage. Restore the objects and repair again, or "+
+		return fmt.Errorf("There is no copy of %s, so the partition is still damaged. Restore the objects and repair again, or "+
 			"abandon those records with: brolga storage accept-loss %v", formatRanges(r.plan.Lost), r.p)
 	}
 	r.env.Outf("Repaired %v. No records were lost.\n", r.p)
@@ -286,9 +303,16 @@ func (r *repair) printPlan() {
 		out("  Warning: the objects of %s were identified by their leader epochs only. If a copy of this cluster has used\n"+
 			"  the same store, the newest of them may be the copy's.\n", formatRanges(plan.Unconfirmed))
 	}
-	if len(plan.Lost) > 0 && r.unreachable != nil {
-		out("  Warning: a broker that is down may still have the lost records. %v\n", r.unreachable)
+	if offline := r.offlineReplicas(); len(plan.Lost) > 0 && len(offline) > 0 {
+		out("  Warning: the replicas on these brokers are offline, and may have the lost records: %s.\n", clusterrestore.JoinIDs(offline))
 	}
+}
+
+func (r *repair) offlineReplicas() []int32 {
+	return slices.DeleteFunc(slices.Clone(r.plan.Replicas), func(id int32) bool {
+		_, reported := r.p.followers[id]
+		return reported || id == r.p.leader
+	})
 }
 
 func formatRanges(ranges []adminapi.OffsetRange) string {

@@ -19,7 +19,7 @@ func (e Entry) Named(at string) bool {
 	return at != "" && (e.ListedName() == at || e.derivedName() == at)
 }
 
-// Histories returns the newest complete backup of each of two histories if a cluster's backups are from more than one, or else
+// Histories returns the newest complete backup of each history if a cluster's backups are from more than one, or else
 // nil. That happens if the metadata was rolled back or the disks were cloned, and the order of the backups then does not say which
 // is current. entries must be in the order of List, and selected is the result of Select.
 //
@@ -47,7 +47,8 @@ func Histories(ctx context.Context, store objstore.Store, entries []Entry, selec
 		if err != nil || len(tokens) == 0 && mayHaveExpired(other, d) {
 			return nil, err
 		}
-		return []Entry{last, other}, nil
+		more, err := Histories(ctx, store, unknown, selected)
+		return append([]Entry{last, other}, filter(more, func(e Entry) bool { return e.ID != other.ID })...), err
 	}
 	return nil, nil
 }

@@ -22,6 +22,11 @@ func markerName(storageID wire.UUID, o remotelog.Object) string {
 	return markersPrefix(storageID) + strings.TrimPrefix(o.Name(storageID), remotelog.DataPrefix(storageID))
 }
 
+// MarkCorrupt writes an object's marker, so that no later backup inherits it unverified.
+func MarkCorrupt(ctx context.Context, store objstore.Store, storageID wire.UUID, o remotelog.Object) error {
+	return store.Put(ctx, markerName(storageID, o), []byte(o.Name(storageID)))
+}
+
 // marked returns the objects of a cluster that have a marker.
 func (v *Verifier) marked(ctx context.Context, storageID wire.UUID) (map[remotelog.Object]bool, error) {
 	if marked, ok := v.markers[storageID]; ok {
@@ -86,7 +91,7 @@ func (v *Verifier) UpdateMarkers(ctx context.Context, storageID wire.UUID) error
 	marked := v.markers[storageID]
 	for _, name := range v.Corrupt() {
 		if o, ok := remotelog.ParseObject(storageID, name); ok && !marked[o] {
-			if err := v.w.store.Put(ctx, markerName(storageID, o), []byte(name)); err != nil {
+			if err := MarkCorrupt(ctx, v.w.store, storageID, o); err != nil {
 				return err
 			}
 			marked[o] = true

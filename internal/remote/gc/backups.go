@@ -178,7 +178,7 @@ func (c *Collector) objectsOf(ctx context.Context, d *catalog.Descriptor, previo
 // if the marks are incomplete.
 func (c *Collector) reportBackups(ctx context.Context, all []*reference, missing map[string]bool) (names []string, incomplete error) {
 	// A coordinator with the wrong storage.url finds none of the descriptors.
-	rightStore := slices.ContainsFunc(all, func(r *reference) bool { return r.found })
+	rightStore := !c.state().StoreID.IsZero() || slices.ContainsFunc(all, func(r *reference) bool { return r.found })
 	for _, r := range all {
 		if !r.damaged && !missing[r.key] {
 			continue

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/catalog"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
+	"github.com/brolga-io/brolga/internal/remote/remotelog"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -91,7 +93,7 @@ func (c *Collector) foreignTokens(ctx context.Context, storageID wire.UUID) ([]s
 
 // checkOwner returns errContested if another cluster uses the same objects.
 func (c *Collector) checkOwner(ctx context.Context) error {
-	foreign, err := c.foreignTokens(ctx, c.storageID)
+	foreign, err := c.foreignTokens(ctx, c.state().ID)
 	if err != nil {
 		return err
 	}
@@ -116,6 +118,36 @@ func (c *Collector) CheckOwner(ctx context.Context) error {
 	return err
 }
 
+// RefreshOwner updates Status().Contested on the storage coordinator. It may be called concurrently with Step.
+func (c *Collector) RefreshOwner(ctx context.Context) error {
+	if image := c.o.Image(); c.coordinates(image) && !image.Storage().ID.IsZero() {
+		if err := c.checkOwner(ctx); !errors.Is(err, errContested) {
+			return err
+		}
+	}
+	return nil
+}
+
+// disown starts a generation in which all existing objects are too old to be taken for this cluster's latest uploads.
+func (c *Collector) disown(ctx context.Context) error {
+	if c.o.Image().BrolgaLevel() < metadata.RepairLevel {
+		return nil
+	}
+	id, newest := c.state().ID, int32(0)
+	err := c.o.Storage.Store().List(ctx, remotelog.DataPrefix(id), func(listed objstore.Object) error {
+		if o, ok := remotelog.ParseObject(id, listed.Name); ok && o.Generation < math.MaxInt32/2 {
+			newest = max(newest, o.Generation)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	next := c.state()
+	next.Generation = max(next.Generation, newest+2)
+	return c.commit(ctx, next)
+}
+
 // Claim makes this cluster the only owner of its objects, by deleting the tokens and exports of others. Later runs delete
 // every object that only another cluster refers to, except those of its published backups. A cluster that is still running contests
 // the claim with its next token. Claim returns ErrNotCoordinator, or an error of the store or the controller.
@@ -137,6 +169,9 @@ func (c *Collector) Claim(ctx context.Context) error {
 		c.setStatus(func(s *adminapi.Collection) { s.Contested = s.Contested && err != nil })
 		return err
 	}
+	if err := c.disown(ctx); err != nil {
+		return err
+	}
 	exports, err := c.list(ctx, catalog.BackupsPrefix(id))
 	if err != nil {
 		return err
@@ -152,6 +187,7 @@ func (c *Collector) Claim(ctx context.Context) error {
 			return err
 		}
 	}
+	c.retry.Store(true) // the export has to be replaced
 	c.o.Log.Warn("Claimed the object store; garbage collection resumes", "foreignTokens", len(foreign))
 	c.setStatus(func(s *adminapi.Collection) { s.Contested = false })
 	return nil

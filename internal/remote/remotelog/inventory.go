@@ -9,6 +9,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -44,7 +45,7 @@ func (s *Storage) newObject(m *manifest, generation int32) (Object, error) {
 type ListFunc func(ctx context.Context, prefix string, fn func(objstore.Object) error) error
 
 // Inventory finds the objects that no readable manifest refers to. It lists the store on first use, and can then serve many
-// partitions, provided that they do not upload meanwhile. It takes up to 200 bytes per object, and is not safe for concurrent use.
+// partitions, provided that they do not upload meanwhile. It takes up to 400 bytes per object, and is not safe for concurrent use.
 type Inventory struct {
 	s         *Storage
 	storageID wire.UUID
@@ -52,9 +53,17 @@ type Inventory struct {
 
 	sizes   map[Object]int64 // nil until the store has been listed
 	objects []Object
-	// heads has the manifests of the objects whose generation is at least surveyed.
+	// heads and wrecks describe the segments whose generation is at least surveyed.
 	heads    map[metadata.RemoteLogKey][]head
+	wrecks   []wreck
 	surveyed int32
+	read     map[Object]*head // the intact heads that this or an earlier inventory has surveyed
+}
+
+// wreck is a segment whose manifest is corrupt.
+type wreck struct {
+	Object
+	key metadata.RemoteLogKey // according to its footer; zero if that is lost too
 }
 
 // head is a remote log as it was after one upload, according to the manifest at the end of that object.
@@ -66,7 +75,16 @@ type head struct {
 
 // NewInventory returns an inventory of the data objects that list reports. It performs no I/O.
 func (s *Storage) NewInventory(storageID wire.UUID, list ListFunc) *Inventory {
-	return &Inventory{s: s, storageID: storageID, list: list, heads: map[metadata.RemoteLogKey][]head{}, surveyed: math.MaxInt32}
+	return &Inventory{s: s, storageID: storageID, list: list, heads: map[metadata.RemoteLogKey][]head{}, surveyed: math.MaxInt32,
+		read: map[Object]*head{}}
+}
+
+// ReuseHeads saves v from reading the manifests that an earlier inventory has found intact. That one may be nil,
+// and must not be used again.
+func (v *Inventory) ReuseHeads(earlier *Inventory) {
+	if earlier != nil && earlier.storageID == v.storageID {
+		v.read = earlier.read
+	}
 }
 
 func (v *Inventory) load(ctx context.Context) error {
@@ -93,12 +111,57 @@ func (v *Inventory) lacks(e *entry) bool {
 	return v.sizes != nil && v.sizes[e.Object] < int64(e.manifest().next(0).position)
 }
 
-// predecessor returns the listed object that o links to, or the zero value.
-func (v *Inventory) predecessor(o Object) Object {
-	if i := slices.IndexFunc(v.objects, func(p Object) bool { return p != o && linkTo(p) == linkIn(o) }); i >= 0 {
-		return v.objects[i]
+// linked returns the listed objects that a link refers to. There may be several, because a repair's replacement of a segment has
+// the same end of its ID.
+func (v *Inventory) linked(to link) (all []Object) {
+	for _, o := range v.objects {
+		if linkTo(o) == to {
+			all = append(all, o)
+		}
 	}
-	return Object{}
+	return all
+}
+
+// predecessor returns the object that o links to and its head. Both are zero if it is missing, and the head is if it is corrupt.
+func (v *Inventory) predecessor(ctx context.Context, o Object) (previous Object, h *head, err error) {
+	for _, previous = range v.linked(linkIn(o)) {
+		if h, err = v.readHead(ctx, previous); h != nil || err != nil {
+			break
+		}
+	}
+	return previous, h, err
+}
+
+// readWreck describes an object that has no head, or returns nil if it is no segment.
+func (v *Inventory) readWreck(ctx context.Context, o Object) (*wreck, error) {
+	const tailBytes, descriptorMagic = 1 << 20, "BRBD"
+	size, name := v.sizes[o], o.Name(v.storageID)
+	if size < batch.HeaderSize {
+		return nil, nil
+	}
+	start, tail := make([]byte, len(descriptorMagic)), make([]byte, min(size, tailBytes))
+	err := v.s.store.Get(ctx, name, 0, start)
+	if errors.Is(err, ErrMissing) || err == nil && string(start) == descriptorMagic {
+		return nil, nil
+	} else if err == nil {
+		err = v.s.store.Get(ctx, name, size-int64(len(tail)), tail)
+	}
+	if err != nil {
+		return nil, err
+	}
+	w := &wreck{Object: o}
+	if section := tail[findSection(tail, footerMagic, identity{object: o.ID}):]; len(section) > 0 {
+		if f, _ := salvageFooter(section, identityIn(section)); f != nil {
+			w.key = identityIn(section).log
+		}
+	}
+	return w, nil
+}
+
+// identityIn returns the identity in the header of a section, without verifying it.
+func identityIn(section []byte) identity {
+	d := decoder{b: section[6:]}
+	return identity{metadata.RemoteLogKey{TopicID: d.uuid(), Partition: d.int32()}, d.uuid()}
 }
 
 // readHead returns the head in a listed object, or nil if the object is not a segment or its manifest is corrupt.
@@ -147,8 +210,7 @@ func trailingManifest(object []byte) (*manifest, identity, error) {
 		return nil, identity{}, corrupt("there is no manifest")
 	}
 	b := object[len(object)-n:]
-	d := decoder{b: b[6:]}
-	id := identity{metadata.RemoteLogKey{TopicID: d.uuid(), Partition: d.int32()}, d.uuid()}
+	id := identityIn(b)
 	m, err := decodeManifest(b, id)
 	return m, id, err
 }
@@ -163,17 +225,25 @@ func (v *Inventory) survey(ctx context.Context, key metadata.RemoteLogKey, gener
 		unread := slices.DeleteFunc(slices.Clone(v.objects), func(o Object) bool {
 			return o.Generation < generation || o.Generation >= v.surveyed
 		})
-		found := make([]*head, len(unread))
+		found, wrecks := make([]*head, len(unread)), make([]*wreck, len(unread))
 		err := v.s.o.Sched.Parallel(len(unread), surveyRequests, func(i int) (err error) {
-			found[i], err = v.readHead(ctx, unread[i])
+			if found[i] = v.read[unread[i]]; found[i] != nil {
+				return nil
+			}
+			if found[i], err = v.readHead(ctx, unread[i]); found[i] == nil && err == nil {
+				wrecks[i], err = v.readWreck(ctx, unread[i])
+			}
 			return err
 		})
 		if err != nil {
 			return nil, err
 		}
-		for _, h := range found {
+		for i, h := range found {
 			if h != nil {
+				v.read[unread[i]] = h
 				v.heads[h.key] = append(v.heads[h.key], *h)
+			} else if wrecks[i] != nil {
+				v.wrecks = append(v.wrecks, *wrecks[i])
 			}
 		}
 		v.surveyed = generation

@@ -240,13 +240,16 @@ func (l Log) Damage() *DamageError {
 	return nil
 }
 
-// NoteDamage replaces the result of Damage by what a repair has found, which may be nil.
+// NoteDamage replaces the result of Damage by what a repair has found, which may be nil. It does not expire.
 func (l Log) NoteDamage(d *DamageError) {
 	p := &l.s.reads
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.damaged, l.key)
 	if d != nil {
-		p.noteDamageLocked(readKey{log: l.key, offset: d.To - 1}, d, l.s.o.Now())
+		const forever = 10 * 365 * 24 * time.Hour
+		if len(p.damaged) < maxDamagedLogs {
+			p.damaged[l.key] = readDamage{d, l.s.o.Now().Add(forever), d.To - 1}
+		}
 	}
 }

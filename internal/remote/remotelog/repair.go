@@ -19,7 +19,8 @@ type RepairOptions struct {
 	Inventory *Inventory
 	// Local is the leader's log, or nil. It must not evict during the repair.
 	Local *commitlog.Log
-	// Leading is set if Local is being served. No upload that ends beyond HighWatermark is then adopted.
+	// Leading is set if Local is being served. No upload that ends beyond HighWatermark is then adopted. Otherwise, an upload
+	// may replace the local records from HighWatermark on.
 	Leading       bool
 	HighWatermark int64
 	// Copies returns other remote logs of the partition that are known to be this cluster's, such as those of its backups. It may be
@@ -40,6 +41,8 @@ type RepairPlan struct {
 	// Damaged lists the offsets of missing or corrupt objects, and Reason describes the first damage.
 	Damaged []Range
 	Reason  string
+	// Corrupt lists the objects that exist but fail verification.
+	Corrupt []Object
 	// Found lists the offsets of intact objects that the pointer does not reach, and Unconfirmed those of them that were recognized by
 	// nothing but their partition and leader epochs.
 	Found, Unconfirmed []Range
@@ -71,6 +74,7 @@ type repairer struct {
 	pages        []page // of the root manifest
 	segments     []segment
 	copies       []source // nil until they are needed
+	unlinked     []Range  // offsets to whose objects no link leads
 	original     Log
 }
 
@@ -140,6 +144,7 @@ func (r *repairer) findSegments() (err error) {
 		return err
 	}
 	if end := max(r.start, r.p.EndOffset); r.localTrusted && localStart > end {
+		r.unlinked = append(r.unlinked, Range{From: end, To: localStart})
 		r.note(fmt.Errorf("offsets %d to %d are in neither the remote log nor the leader's log", end, localStart-1))
 		r.segments = append(r.segments, r.unknown(end, localStart, Object{})...)
 	}
@@ -225,8 +230,8 @@ func (r *repairer) search(from, to int64, last Object) (tail []segment, err erro
 	}
 	var h *head
 	for o, steps := last, 0; !o.ID.IsZero() && steps <= len(v.objects); steps++ {
-		previous := v.predecessor(o)
-		if h, err = v.readHead(r.ctx, previous); err != nil {
+		var previous Object
+		if previous, h, err = v.predecessor(r.ctx, o); err != nil {
 			return nil, err
 		}
 		if h != nil && (h.key.Partition != r.key.Partition || h.p.EndOffset > to) {
@@ -271,6 +276,7 @@ func (r *repairer) searchByEpoch(from, to int64, last Object) (*head, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.unlinked = append(r.unlinked, Range{From: from, To: to})
 	heads = slices.DeleteFunc(heads, func(h head) bool {
 		end := h.p.EndOffset
 		return end <= from || end > to || h.p.LastEpoch > r.p.LastEpoch || differ(h.p.LastEpoch, r.epochAt(end-1))
@@ -305,6 +311,9 @@ func (r *repairer) checkSegments() error {
 		s := &r.segments[i]
 		if s.damaged = failures[i] != nil; s.damaged {
 			r.note(failures[i])
+			if errors.Is(failures[i], ErrCorrupt) {
+				r.plan.Corrupt = append(r.plan.Corrupt, s.Object)
+			}
 			r.plan.Damaged = addRange(r.plan.Damaged, max(s.base, r.start), s.end)
 		} else if s.found {
 			r.plan.Found = addRange(r.plan.Found, max(s.base, r.start), s.end)

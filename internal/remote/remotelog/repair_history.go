@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -92,9 +93,47 @@ func (r *repairer) findLater(generation int32) (metadata.RemoteLog, error) {
 	}
 	best, err := r.choose(later, math.MaxInt64)
 	if best == nil {
-		return r.p, err
+		best = &head{p: r.p}
 	}
-	return best.p, nil
+	if err != nil || r.plan.Forked {
+		return best.p, err
+	}
+	return r.addWrecks(best.p, generation)
+}
+
+// addWrecks extends p by the damaged uploads that follow it, if the local log does not show how far the partition had got. The
+// manifest of the result is then unreadable.
+func (r *repairer) addWrecks(p metadata.RemoteLog, generation int32) (metadata.RemoteLog, error) {
+	for _, w := range r.o.Inventory.wrecks {
+		follows := !p.Empty() && linkIn(w.Object) == linkTo(locationOf(p.Manifest).Object)
+		if w.Generation < generation || w.key != r.key && !(w.key.TopicID.IsZero() && follows) || r.localHistory().end > p.EndOffset {
+			continue
+		}
+		remains, err := r.salvage(w.Object, p.EndOffset, math.MaxInt64)
+		if err != nil {
+			return p, err
+		}
+		next := p
+		next.Manifest = metadata.ManifestLocation{Object: w.ID, Generation: w.Generation, Length: sectionOverhead}
+		for _, run := range remains.runs {
+			next.EndOffset = run.to
+			_ = batch.ForEach(run.data, func(h batch.Header, _ []byte) error { // they have been verified
+				next.LastEpoch = h.PartitionLeaderEpoch
+				return nil
+			})
+		}
+		if remains.footer == nil {
+			next.EndOffset++ // the number of lost records is unknown, but the loss must be reported
+		} else if follows || remains.footer.base == p.EndOffset {
+			next.EndOffset = remains.footer.end
+		} else {
+			continue
+		}
+		if next.EndOffset > p.EndOffset && next.LastEpoch >= p.LastEpoch && (!r.o.Leading || next.EndOffset <= r.o.HighWatermark) {
+			return r.addWrecks(next, generation)
+		}
+	}
+	return p, nil
 }
 
 // continues reports whether an upload extends the pointer without contradicting the local log.
@@ -115,8 +154,9 @@ func (r *repairer) continues(h head) (bool, error) {
 	local := r.localHistory()
 	last := min(local.end, h.p.EndOffset) - 1
 	if differ(local.at(last), m.history().at(last)) {
-		// A replica that has not led yet may itself be the one that has diverged.
-		return !r.o.Leading && h.p.LastEpoch > local.at(local.end-1), nil
+		// A replica that has not led yet may itself be the one that has diverged, but not in its committed records.
+		committed := min(last, r.o.HighWatermark-1)
+		return !r.o.Leading && !differ(local.at(committed), m.history().at(committed)) && h.p.LastEpoch > local.at(local.end-1), nil
 	}
 	forked, err := conflict(upload.readRun, r.readLocal, last)
 	return !forked, err
@@ -181,13 +221,14 @@ func conflict(a, b source, offset int64) (bool, error) {
 type Later struct {
 	// Log is the newest usable pointer, which may be the original one.
 	Log metadata.RemoteLog
-	// Omitted is set if there are even later uploads, which conflict with each other or need a missing object.
+	// Omitted is set if there are even later uploads, which conflict with each other or need a damaged object.
 	Omitted bool
 }
 
 // FindLater finds the uploads that followed an old pointer, as Repair does, but never writes to the store. generation is the garbage
-// collection generation of the pointer's metadata. The log start offset rises to that of the last upload.
-func (l Log) FindLater(ctx context.Context, v *Inventory, generation int32) (Later, error) {
+// collection generation of the pointer's metadata. The log start offset rises to that of the last upload. With allowDamaged, the
+// result may need a repair.
+func (l Log) FindLater(ctx context.Context, v *Inventory, generation int32, allowDamaged bool) (Later, error) {
 	r := &repairer{access: l.access(ctx, direct), o: RepairOptions{Inventory: v, Leading: true, HighWatermark: math.MaxInt64}}
 	for {
 		p, err := r.findLater(generation - 1)
@@ -208,7 +249,7 @@ func (l Log) FindLater(ctx context.Context, v *Inventory, generation int32) (Lat
 				p.Bytes += e.bytes
 			}
 		}
-		if usable == p.EndOffset {
+		if usable == p.EndOffset || allowDamaged {
 			result.Log = p
 			return result, nil
 		}

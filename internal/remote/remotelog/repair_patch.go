@@ -79,6 +79,9 @@ func (p *patch) remainsOf(i int) (_ *remains, err error) {
 		s := &p.segments[i]
 		p.salvaged = i
 		p.current, err = p.salvage(s.Object, s.base, s.end)
+		if err == nil && p.current.contradicts(&s.entry) {
+			p.current = new(remains)
+		}
 	}
 	return p.current, err
 }
@@ -169,7 +172,7 @@ func (p *patch) flush() error {
 	end := p.b.footer.end
 	if p.w != nil {
 		replaced := slices.IndexFunc(p.segments, func(s segment) bool { return s.end >= end })
-		if err := p.w.store(&p.b, p.segments[replaced].uploadedMs); err != nil {
+		if err := p.w.store(&p.b, &p.segments[replaced].entry); err != nil {
 			return err
 		}
 	}

@@ -2,6 +2,7 @@ package remotelog
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/batch"
@@ -120,16 +121,15 @@ func (r *repairer) loadCopies() (_ []source, err error) {
 	if r.original.p != r.p {
 		logs = append(logs, r.original)
 	}
-	// An older manifest may list a segment that a repair has replaced since. The replacement has the same upload time.
-	if slices.ContainsFunc(r.segments, func(s segment) bool { return s.damaged && s.found && s.end < r.p.EndOffset }) {
-		heads, err := r.o.Inventory.survey(r.ctx, r.key, 0)
-		if err != nil {
-			return nil, err
+	// The manifest may list a segment that a repair has replaced since.
+	for _, s := range r.segments {
+		if !s.damaged || s.ID.IsZero() {
+			continue
 		}
-		for _, h := range heads {
-			if slices.ContainsFunc(r.segments, func(s segment) bool {
-				return s.damaged && s.uploadedMs == h.uploadedMs && s.base < h.p.EndOffset && h.p.EndOffset <= s.end
-			}) {
+		for _, o := range r.o.Inventory.linked(linkTo(s.Object)) {
+			if h, err := r.o.Inventory.readHead(r.ctx, o); err != nil {
+				return nil, err
+			} else if h != nil && o != s.Object && h.key.Partition == r.key.Partition {
 				logs = append(logs, r.open(h.p).Log)
 			}
 		}
@@ -147,7 +147,41 @@ func (r *repairer) loadCopies() (_ []source, err error) {
 			return nil, err
 		}
 	}
+	for _, w := range r.o.Inventory.wrecks {
+		follows := slices.ContainsFunc(r.segments, func(s segment) bool { return !s.ID.IsZero() && linkTo(s.Object) == linkIn(w.Object) })
+		known := slices.ContainsFunc(r.segments, func(s segment) bool { return s.Object == w.Object })
+		if len(r.unlinked) > 0 && !known && (w.key == r.key || w.key.TopicID.IsZero() && follows) {
+			r.copies = append(r.copies, r.agreeing(r.readWreck(w.Object)))
+		}
+	}
 	return r.copies, nil
+}
+
+// readWreck returns the source for a damaged object to which no link leads. It serves only the offsets of placeholders.
+func (r *repairer) readWreck(o Object) source {
+	end := int64(math.MaxInt64)
+	return func(offset int64) (joined run, _ error) {
+		if offset >= end {
+			return run{}, nil
+		}
+		remains, err := r.salvage(o, -1, math.MaxInt64)
+		if err != nil {
+			return run{}, err
+		}
+		end = 0
+		for _, next := range remains.runs {
+			end = next.to
+			wanted := next.to > offset && within(r.unlinked, next.to-1) && slices.ContainsFunc(r.segments, func(s segment) bool {
+				return s.placeholder() && max(next.from, r.start) >= s.base && next.to <= s.end
+			})
+			if wanted && joined.to == 0 {
+				joined = run{next.from, next.to, slices.Clone(next.data)}
+			} else if wanted && joined.to == next.from {
+				joined.to, joined.data = next.to, append(joined.data, next.data...)
+			}
+		}
+		return joined, nil
+	}
 }
 
 // salvage returns the intact parts of an object that has the offsets [base, end). base is negative if it is unknown.
@@ -177,5 +211,5 @@ func (r *repairer) plausible(h *batch.Header) bool {
 	if known := r.epochAt(h.LastOffset()); known >= 0 {
 		return h.PartitionLeaderEpoch == known
 	}
-	return h.PartitionLeaderEpoch <= r.p.LastEpoch
+	return h.PartitionLeaderEpoch <= r.p.LastEpoch || h.BaseOffset >= r.p.EndOffset
 }

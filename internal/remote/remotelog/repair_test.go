@@ -287,6 +287,64 @@ func TestRepairOfARepairedLog(t *testing.T) {
 	p.expectOffsets(0, 1, 2, 3, 4, 5)
 }
 
+func TestRepairThatTheMetadataHasLost(t *testing.T) {
+	p := newPartition(t)
+	p.grow(3)
+	old := p.pointer
+	p.remove(1)
+	p.repair(RepairOptions{Local: p.src})
+	p.collect()
+	p.pointer = old
+	p.repair(RepairOptions{})
+	p.checkRead(p.cold(), query(0))
+}
+
+func TestUnlinkedObjectWithACorruptManifest(t *testing.T) {
+	for _, stale := range []bool{false, true} {
+		p := newPartition(t)
+		p.grow(1)
+		old := p.pointer
+		p.grow(3)
+		p.evict()
+		p.object(1)[len(p.object(1))-1] ^= 1
+		p.remove(2)
+		p.remove(3)
+		o := RepairOptions{Local: p.src, Accept: everything()}
+		if stale {
+			old.StaleGeneration = 1
+			p.pointer, o = old, RepairOptions{}
+		}
+		p.repair(o)
+		p.expectOffsets(0, 1, 2, 3)
+	}
+}
+
+func TestLaterUploadReplacesOnlyUncommittedRecords(t *testing.T) {
+	for watermark, want := range map[int64]int64{2: 4, 3: 2} {
+		p := newPartition(t)
+		p.grow(1)
+		other := p.fork()
+		other.epoch++
+		other.grow(1)
+		p.produce(0, 20, 1)
+		p.pointer.StaleGeneration = 1
+		p.repair(RepairOptions{Local: p.src, HighWatermark: watermark})
+		if p.pointer.EndOffset != want {
+			t.Errorf("with the high watermark %d, the remote log ends at %d", watermark, p.pointer.EndOffset)
+		}
+	}
+}
+
+func TestTruncatedForeignObjectIsNotSalvaged(t *testing.T) {
+	p, other := newPartition(t), newPartition(t)
+	p.grow(2)
+	other.produce(0, 20, 0)
+	other.produce(0, 20, 0)
+	must(t, p.store.Put(t.Context(), p.segments()[0].Object.Name(testStorageID), other.want(0, 2)))
+	p.repair(RepairOptions{Accept: everything()})
+	p.expectOffsets(2, 3)
+}
+
 func TestRepairOfPages(t *testing.T) {
 	for _, lost := range []int{5, pageEntries - 1, pageEntries, 2*pageEntries - 1, 2 * pageEntries} {
 		p := newPartition(t)
@@ -327,7 +385,7 @@ func TestLaterUploads(t *testing.T) {
 			old := p.pointer
 			c.history(p)
 			p.pointer = old
-			later, err := p.cold().FindLater(t.Context(), p.leader.NewInventory(testStorageID, p.store.List), 0)
+			later, err := p.cold().FindLater(t.Context(), p.leader.NewInventory(testStorageID, p.store.List), 0, false)
 			p.pointer.StaleGeneration = 1
 			p.repair(RepairOptions{})
 			for _, got := range []metadata.RemoteLog{later.Log, p.pointer} {

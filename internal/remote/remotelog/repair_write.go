@@ -129,17 +129,22 @@ func (w *writer) copySegment(e *entry) error {
 	if err != nil {
 		return err
 	}
-	return w.store(&builder{data: object[:e.snapshot().position], position: e.position, footer: *f, producers: producers}, e.uploadedMs)
+	return w.store(&builder{data: object[:e.snapshot().position], position: e.position, footer: *f, producers: producers}, e)
 }
 
-// store adds a new segment. It has the upload time of the one that it replaces, which retention may depend on.
-func (w *writer) store(b *builder, uploadedMs int64) error {
+// store adds a new segment. It has the upload time of the one that it replaces, which retention may depend on, and the
+// same end of its ID, so that a manifest from before the repair still leads to it.
+func (w *writer) store(b *builder, replaced *entry) error {
 	w.turnPage()
 	o, err := w.s.newObject(w.m, w.o.Generation)
 	if err != nil {
 		return err
 	}
-	if _, err := b.finish(w.m, nil, identity{w.key, o.ID}, o.Generation, uploadedMs); err != nil {
+	if !replaced.ID.IsZero() && replaced.end == b.footer.end {
+		same := linkTo(replaced.Object)
+		copy(o.ID[len(o.ID)-linkBytes:], same[:])
+	}
+	if _, err := b.finish(w.m, nil, identity{w.key, o.ID}, o.Generation, replaced.uploadedMs); err != nil {
 		return err
 	}
 	w.at = w.m.last().manifest()

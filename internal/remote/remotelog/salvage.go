@@ -56,6 +56,25 @@ func salvage(object []byte, id identity, base, end int64, plausible func(*batch.
 	return r
 }
 
+// contradicts reports whether batches that no footer vouches for cannot be those of a manifest entry.
+func (r *remains) contradicts(e *entry) bool {
+	if r.footer != nil || e.placeholder() {
+		return false
+	}
+	size, newest := int64(0), batch.NoTimestamp
+	for _, run := range r.runs {
+		size += int64(len(run.data))
+		_ = batch.ForEach(run.data, func(h batch.Header, _ []byte) error { // they have been verified
+			if h.Count > 0 {
+				newest = max(newest, h.MaxTimestamp)
+			}
+			return nil
+		})
+	}
+	complete := len(r.runs) == 1 && r.runs[0].from <= e.base && r.runs[0].to == e.end
+	return size > e.bytes || newest > e.maxTimestamp || complete && (size != e.bytes || newest != e.maxTimestamp)
+}
+
 // findSection returns the position of a section, or len(object). No record can imitate one, because the object ID was chosen later.
 func findSection(object []byte, magic string, id identity) int {
 	const idPosition = sectionHeaderSize - len(id.object)
