@@ -2,10 +2,9 @@
 
 package wire
 
-import (
-	"slices"
-	"strconv"
-)
+import "slices"
+
+import "strconv"
 
 // API keys.
 const (

@@ -22,7 +22,7 @@ func TestRecoveryDistrustsTheStorageState(t *testing.T) {
 	}
 	for range 2 { // a second recovery must not narrow the search
 		r := newReplay()
-		read := func(each func([]byte) error) error { return writeRecovered(image, nil, each) }
+		read := func(each func([]byte) error) error { return writeRecovered(image, nil, 0, each) }
 		if err := r.Snapshot(quorum.SnapshotID{EndOffset: 9}, read); err != nil {
 			t.Fatal(err)
 		}

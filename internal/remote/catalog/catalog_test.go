@@ -140,7 +140,8 @@ func FuzzDescriptor(f *testing.F) {
 	header, body := split(f, catalog.Encode(c.Backup("a", true)))
 	f.Add(header, body)
 	c.Defaults = map[string]string{"retention.ms": "-1"}
-	f.Add(split(f, catalog.Encode(c.Backup("b", true))))
+	header, body = split(f, catalog.Encode(c.Backup("b", true)))
+	f.Add(header, body)
 	f.Fuzz(func(t *testing.T, header, body []byte) {
 		catalog.Decode(withCRC(append(withCRC(header), body...)))
 		if d, err := catalog.Decode(join(header, body)); err == nil && d.Validate() != nil {
