@@ -237,7 +237,8 @@ func (j *job) checkChoice(q *adminapi.RestoreTopic, namesakes []deletedTopic) er
 	}
 	if len(choices) > 1 {
 		return wire.Errorf(wire.InvalidRequest, "The backups have %d different topics named %s, because it was deleted and created again. "+
-			"Choose one of these backups with --at NAME:\n  %s", len(choices), q.Topic, strings.Join(choices[:min(len(choices), maxChoices)], "\n  "))
+			"Choose one of these backups with --at NAME:\n  %s", len(choices), q.Topic,
+			strings.Join(choices[:min(len(choices), maxChoices)], "\n  "))
 	}
 	published, err := catalog.Objects(j.ctx, j.o.Storage.Store(), catalog.BackupsPrefix(j.backup.StorageID))
 	if err != nil {

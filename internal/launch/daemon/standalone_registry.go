@@ -266,7 +266,8 @@ func registryTLS(u unread, listeners []web.Address) (func() *tls.Config, error) 
 	return func() *tls.Config { return conf }, err
 }
 
-// checkRest rejects the remaining properties if they may be meant to restrict access or would change responses, and otherwise logs their names.
+// checkRest rejects the remaining properties if they may be meant to restrict access or would change responses, and otherwise
+// logs their names.
 func (u unread) checkRest(log *slog.Logger) error {
 	sensitive := regexp.MustCompile(`ssl|tls|sasl|secur|auth|acl|user|login|jaas|password|secret|extension|servlet|encoder`)
 	behavioral := regexp.MustCompile(`\.search\.|^schema\.(providers|canonicalize|validate)|^size\.limit|update\.handlers`)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -44,12 +45,9 @@ func (s *Schema) mistakes(yield func(string, error) bool) {
 
 // InheritsMistakes reports whether every name and default that is invalid in s is also invalid in old.
 func (s *Schema) InheritsMistakes(old *Schema) bool {
-	known := map[string]bool{}
-	for key := range old.mistakes {
-		known[key] = true
-	}
-	for key := range s.mistakes {
-		if !known[key] {
+	known := maps.Collect(old.mistakes)
+	for key := range maps.Collect(s.mistakes) {
+		if known[key] == nil {
 			return false
 		}
 	}
