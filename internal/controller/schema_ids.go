@@ -188,7 +188,12 @@ func (d *decision) noteSchemasTopic() {
 
 // restoreSchemaTopic makes a restored topic the successor of the registry's topic with its name, if there was one.
 func (d *decision) restoreSchemaTopic(r *TopicRestore) {
-	if lost, ok := d.image.SchemaTopic(r.Name); ok {
+	lost, ok := d.image.SchemaTopic(r.Name)
+	if !ok && r.Name == metadata.SchemasTopic && d.image.BrolgaLevel() >= metadata.RepairLevel {
+		// The topic was lost before IDs were reserved, so nothing is known of those that are newer than the backup.
+		lost.Unread = true
+	}
+	if ok || lost.Unread {
 		d.skipUnreadSchemas(lost)
 		d.add(&wire.SchemaTopicRecord{Topic: r.Name, TopicId: r.TopicID, StartOffset: r.Logs[0].StartOffset})
 	}

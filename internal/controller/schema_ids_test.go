@@ -106,3 +106,14 @@ func TestSchemaReservationsAreLimitedAndInSnapshots(t *testing.T) {
 		t.Errorf("the snapshot has %+v and the highest ID %d", got, counter.Highest)
 	}
 }
+
+func TestSchemaIDsAreSkippedIfTheRestoredTopicWasLostBeforeFinalizing(t *testing.T) {
+	tiered, valid := newTopicRestore(t)
+	r := valid()
+	r.Name = metadata.SchemasTopic
+	if _, err := tiered.restoreTopic(r); err != nil {
+		t.Fatal(err)
+	}
+	f := schemaFixture{tiered.fixture, adminapi.SchemaTopic{Topic: r.Name}, adminapi.SchemaLog{TopicID: r.TopicID, Owned: true}}
+	f.reserve(".", 1, 1_000_001, nil)
+}
