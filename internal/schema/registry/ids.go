@@ -1,8 +1,11 @@
 package registry
 
 import (
+	"errors"
+
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/schema/registry/store"
+	"github.com/brolga-io/brolga/internal/schema/registry/topiclog"
 )
 
 // assignID returns the ID of a candidate that has passed all checks: the one that an import asks for, the one that it already has
@@ -25,4 +28,26 @@ func (c *call) assignID(req *schemaRequest, k *candidate) (int32, error) {
 		}
 	}
 	return c.log.Reserve(c.ctx, q)
+}
+
+// checkReferrers returns an error if importing a version in the place of a lost one would change the meaning of a schema that
+// references it. The reservation of that schema's ID covers the IDs of all its references, so it is checked when the last
+// one returns. Until then, the schema cannot be resolved.
+func (c *call) checkReferrers(added *store.Version) error {
+	for _, v := range c.store.Referrers(added) {
+		with, original, complete := c.store.FingerprintsWith(v, added)
+		if !complete {
+			continue
+		}
+		// original matches if the references were already missing when the ID was reserved, so nothing is known of them.
+		q := adminapi.SchemaReservation{Context: store.ContextOf(v.Subject), ID: v.ID, Fingerprint: with, Original: original}
+		_, err := c.log.Reserve(c.ctx, q)
+		if _, refused := errors.AsType[topiclog.RefusedError](err); refused {
+			return fail(codeNotPermitted, "The schema with ID %d references version %d of subject %s, and this import could change its "+
+				"meaning. Import its lost references with their original IDs, or delete it permanently first.", v.ID, added.Number, added.Subject)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
 }

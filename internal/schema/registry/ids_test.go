@@ -138,3 +138,48 @@ func TestConcurrentReservationsLeaveNoGaps(t *testing.T) {
 		r.is(fmt.Sprintf("GET /schemas/ids/%d/subjects", id), "", `["s"]`)
 	}
 }
+
+func TestAnImportCannotReplaceALostReference(t *testing.T) {
+	t.Parallel()
+	k := startCluster(t)
+	r := k.registry()
+	const enum = `{"type":"enum","name":"E","symbols":["A"]}`
+	r.register("e", body(enum), 1, 1)
+	r.register("r", avro("credit"), 1, 2)
+	r.register("kept", body(`["E","R"]`, twoReferences), 1, 3)
+	k.deleteRecords(3)
+	r.has("POST /brolga/take-over", "")
+	r.has("PUT /mode?force=true", `{"mode":"IMPORT"}`)
+	r.register("e", body(enum, `"id":1`), 1, 1)
+	r.fails("POST /subjects/r/versions", body(record("debit"), `"id":9`), 42205, "ID 3")
+	r.register("r", body(record("credit"), `"id":2`), 1, 2)
+	r.has("GET /schemas/ids/3?format=resolved", "", "credit")
+}
+
+const twoReferences = `"references":[{"name":"E","subject":"e","version":1},{"name":"R","subject":"r","version":1}]`
+
+func TestReferencesThatAnotherRegistryLostCanBeImported(t *testing.T) {
+	t.Parallel()
+	k := startCluster(t)
+	k.createTopic(1, "compact")
+	k.produce(schemaKey("kept", 1), body(`["E","R"]`, `"subject":"kept","version":1,"id":3,`+twoReferences))
+	r := k.registry()
+	r.has("POST /brolga/take-over", "")
+	r.has("PUT /mode?force=true", `{"mode":"IMPORT"}`)
+	r.register("e", body(`{"type":"enum","name":"E","symbols":["A"]}`, `"id":1`), 1, 1)
+	r.register("r", body(record("credit"), `"id":2`), 1, 2)
+	r.has("GET /schemas/ids/3?format=resolved", "", "credit")
+}
+
+func TestAStoredSchemaResolvesIfItsReferenceIsSoftDeleted(t *testing.T) {
+	t.Parallel()
+	r := startCluster(t).registry()
+	const references = `"references":[{"name":"R","subject":"r","version":1}]`
+	r.register("r", avro("a"), 1, 1)
+	r.has("DELETE /subjects/r", "")
+	r.has("PUT /mode/s", `{"mode":"IMPORT"}`)
+	r.register("s", body(`["R"]`, references+`,"id":2`), 1, 2)
+	r.has("DELETE /mode/s", "")
+	r.register("s", body(`["R"]`, references), 1, 2)
+	r.fails("POST /subjects/s/versions", body(`["R","null"]`, references), 42201, "No schema reference")
+}

@@ -100,6 +100,10 @@ func (c *call) prepare(req *schemaRequest, subject string, adding bool) (*candid
 func (c *call) parseCandidate(req *schemaRequest, k *candidate, adding, importing bool) error {
 	source, err := c.resolveSource(k, adding && !importing && !isOff(k.config.ValidateNewSchemas))
 	if hasCode(err, codeInvalidSchema) { // a stored schema may have lost a reference
+		if adding && c.parseCandidate(req, k, false, importing) == nil && c.isStored(k) { // it is only soft-deleted
+			return nil
+		}
+		k.parsed = nil
 		k.digests = textDigests(&k.content)
 		if c.isStored(k) {
 			return nil
@@ -352,7 +356,11 @@ func (c *call) add(req *schemaRequest, k *candidate) (records store.Records, num
 // checkImport returns an error if importing the candidate would change the meaning of an ID or a version.
 func (c *call) checkImport(k *candidate, number, id int32) error {
 	context := store.ContextOf(k.subject)
-	if v := c.store.Version(k.subject, number); v != nil && v.ID != id {
+	if v := c.store.Version(k.subject, number); v == nil {
+		if err := c.checkReferrers(&store.Version{Subject: k.subject, Number: number, ID: id}); err != nil {
+			return err
+		}
+	} else if v.ID != id {
 		return fail(codeNotPermitted, "Version %d of subject %s already exists with id %d.", number, k.subject, v.ID)
 	}
 	others := c.store.ByID(context, id)

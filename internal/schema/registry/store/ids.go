@@ -14,10 +14,36 @@ import (
 // a subject and a version number can mean another schema after the topic was lost. The cluster metadata stores it, so its
 // definition must not change.
 func (s *Store) Fingerprint(contextName string, c *Content) wire.UUID {
+	return fingerprint(contextName, c, s.Version)
+}
+
+// FingerprintsWith returns the fingerprint that a version would have if a missing reference of it were added, and the one
+// that it has without the references that were stored after it. complete is false if another reference is missing too.
+func (s *Store) FingerprintsWith(v, added *Version) (with, original wire.UUID, complete bool) {
+	contextName, content := ContextOf(v.Subject), v.Content()
+	complete = true
+	with = fingerprint(contextName, content, func(subject string, number int32) *Version {
+		if subject == added.Subject && number == added.Number {
+			return added
+		}
+		found := s.Version(subject, number)
+		complete = complete && found != nil
+		return found
+	})
+	original = fingerprint(contextName, content, func(subject string, number int32) *Version {
+		if found := s.Version(subject, number); found != nil && found.offset < v.offset {
+			return found
+		}
+		return nil
+	})
+	return with, original, complete
+}
+
+func fingerprint(contextName string, c *Content, find func(subject string, number int32) *Version) wire.UUID {
 	b := fmt.Appendf(nil, "%q %d %s", c.Type, len(c.Text), c.Text)
 	for _, r := range c.References {
 		var id int32
-		if v := s.Version(Qualify(contextName, r.Subject), r.Version); v != nil {
+		if v := find(Qualify(contextName, r.Subject), r.Version); v != nil {
 			id = v.ID
 		}
 		b = fmt.Appendf(b, " %d", id)
