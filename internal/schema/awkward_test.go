@@ -128,3 +128,12 @@ func TestBacktrackingHasOneLimitForAllValues(t *testing.T) {
 		}
 	}
 }
+
+func TestUndefinedOptionsEqualWhatConfluentStores(t *testing.T) {
+	with := func(value string) *schema.Schema {
+		return parse(t, schema.Protobuf, proto3(`message M { int32 a = 1 [(x.y).z = `+value+`]; }`))
+	}
+	sent := with(`{b{min:-1 max:"}"} a:[{n:2},{n:1}]}`)
+	wantText(t, "Canonical", sent.Canonical(), with(`{b: {min: -1, max: "}"}, a: [{n: 2}, {n: 1}]}`).Canonical())
+	wantText(t, "Normalized", sent.Normalized(), with(`{a: [{n: 2}, {n: 1}], b: {max: "}", min: -1}}`).Canonical())
+}

@@ -124,11 +124,15 @@ func restore(m protoreflect.Message) {
 	}
 }
 
-// withoutSeparators removes the optional commas and semicolons between the members of an option's value.
+// withoutSeparators removes the optional commas and semicolons between the members of an option's value. Like
+// Confluent's registry, it adds the optional colon before a message.
 func withoutSeparators(value string) string {
 	var kept []string
 	inList := []bool{false}
 	for token, significant := range tokens(value) {
+		if token == "{" && !inList[len(inList)-1] && len(kept) > 0 && kept[len(kept)-1] != ":" {
+			kept = append(kept, ":")
+		}
 		switch token {
 		case "[", "{", "<":
 			inList = append(inList, token == "[")

@@ -44,7 +44,7 @@ func (p *printer) options(source proto.Message, scope protoreflect.FullName) []o
 		if field.IsExtension() {
 			key, name = string(field.FullName()), "("+p.optionName(field, scope)+")"
 		} else if name == "uninterpreted_option" {
-			options = append(options, uninterpreted(decoded.Get(field).List())...)
+			options = append(options, p.uninterpreted(decoded.Get(field).List())...)
 			continue
 		}
 		for _, value := range p.values(field, decoded.Get(field)) {
@@ -222,13 +222,45 @@ func quote(s string) string {
 }
 
 // uninterpreted formats the options that could not be resolved.
-func uninterpreted(items protoreflect.List) []option {
+func (p *printer) uninterpreted(items protoreflect.List) []option {
 	var options []option
 	for _, item := range all(items) {
 		name, value := rawOption(item.Message().Interface().(*descriptorpb.UninterpretedOption))
+		if p.normalize && strings.HasPrefix(value, "{") {
+			value = p.sortMembers(value)
+		}
 		options = append(options, option{name, name + " = " + value})
 	}
 	return options
+}
+
+// sortMembers sorts the members of every message in the text of an option's value.
+func (p *printer) sortMembers(value string) string {
+	stack := [][]string{nil} // the parts of each open bracket, starting with the bracket
+	for token, significant := range tokens(value) {
+		switch top := len(stack) - 1; {
+		case !significant:
+		case token == "{" || token == "[" || token == "<":
+			stack = append(stack, []string{token})
+		case top > 0 && (token == "}" || token == "]" || token == ">"):
+			parts := slices.Concat(stack[top][:1], sortedMembers(stack[top][1:]), []string{token})
+			stack[top-1] = append(stack[top-1], p.charge(strings.Join(parts, " ")))
+			stack = stack[:top]
+		default:
+			stack[top] = append(stack[top], token)
+		}
+	}
+	return strings.Join(slices.Concat(stack...), " ")
+}
+
+// sortedMembers sorts a sequence of name, colon and value by name. Anything else, such as a list, keeps its order.
+func sortedMembers(parts []string) []string {
+	members := slices.Collect(slices.Chunk(parts, 3))
+	if slices.ContainsFunc(members, func(m []string) bool { return len(m) < 3 || m[1] != ":" }) {
+		return parts
+	}
+	slices.SortStableFunc(members, func(a, b []string) int { return cmp.Compare(a[0], b[0]) })
+	return slices.Concat(members...)
 }
 
 // rawOption returns the two sides of an option assignment as text.
