@@ -36,6 +36,8 @@ type partition struct {
 	next    int64
 	epoch   int32
 	random  *rand.ChaCha8
+
+	repaired bool // the remote log may have holes
 }
 
 func must(t testing.TB, err error) {

@@ -124,7 +124,12 @@ func (p *patch) skip(to int64) (err error) {
 		case staysOpen:
 		}
 	}
-	if int64(len(aborted)) > to-hole.From {
+	if int64(len(aborted)+len(committed)) > to-hole.From {
+		if committed, err = p.withoutLaterCommits(committed, to); err != nil {
+			return err
+		}
+	}
+	if int64(len(aborted)+len(committed)) > to-hole.From {
 		return p.widen(to)
 	}
 	if p.w != nil && !p.accepts(hole) {
@@ -142,12 +147,7 @@ func (p *patch) skip(to int64) (err error) {
 		}
 		end := batch.EndTxnMarker{Commit: i >= len(aborted), CoordinatorEpoch: max(t.CoordinatorEpoch, 0)}
 		marker := batch.BuildMarker(t.ProducerID, t.ProducerEpoch, end, p.timestampMs)
-		if offset < to {
-			err = p.addNew(marker, offset)
-		} else {
-			err = p.applyOnly(marker) // consumers need no commit marker
-		}
-		if err != nil {
+		if err := p.addNew(marker, offset); err != nil {
 			return err
 		}
 	}
@@ -160,7 +160,42 @@ func (p *patch) skip(to int64) (err error) {
 	}), to-1)
 }
 
-// widen also abandons the batch at the end of a hole that is too small for its abort markers.
+// withoutLaterCommits omits the transactions that need no new marker, because their producer's next one is a commit. It looks
+// from an offset up to the next hole or the end of the segment after the patch.
+func (p *patch) withoutLaterCommits(open []commitlog.ProducerState, offset int64) ([]commitlog.ProducerState, error) {
+	commits := map[int64]bool{}
+	scan := func(h batch.Header, raw []byte) error {
+		if _, seen := commits[h.ProducerID]; seen || !h.IsControl() || h.BaseOffset < offset {
+			return nil
+		}
+		m, _, _, err := batch.ParseMarker(raw)
+		commits[h.ProducerID] = m.Commit
+		return err
+	}
+	for offset < p.to {
+		next, err := p.nextRun(offset)
+		if err == nil && next.from > offset {
+			break
+		}
+		if err = cmp.Or(err, batch.ForEach(next.data, scan)); err != nil {
+			return nil, err
+		}
+		offset = next.to
+	}
+	if offset >= p.to && p.after < len(p.segments) {
+		e := p.segments[p.after].entry
+		object, err := StoredSegment{p.Log, e}.Download(p.ctx)
+		if err == nil {
+			err = batch.ForEach(object[e.position:][:e.bytes], scan)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return slices.DeleteFunc(open, func(t commitlog.ProducerState) bool { return commits[t.ProducerID] }), nil
+}
+
+// widen also abandons the batch at the end of a hole that is too small for its markers.
 func (p *patch) widen(to int64) error {
 	if to == p.to {
 		return errNoRoom

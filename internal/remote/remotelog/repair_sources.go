@@ -121,6 +121,7 @@ func (r *repairer) loadCopies() (_ []source, err error) {
 	if r.original.p != r.p {
 		logs = append(logs, r.original)
 	}
+	r.copies = []source{}
 	// The manifest may list a segment that a repair has replaced since.
 	for _, s := range r.segments {
 		if !s.damaged || s.ID.IsZero() {
@@ -131,10 +132,11 @@ func (r *repairer) loadCopies() (_ []source, err error) {
 				return nil, err
 			} else if h != nil && o != s.Object && h.key.Partition == r.key.Partition {
 				logs = append(logs, r.open(h.p).Log)
+			} else if h == nil && o != s.Object {
+				r.copies = append(r.copies, r.agreeing(r.readWreck(o, func(run) bool { return true })))
 			}
 		}
 	}
-	r.copies = []source{}
 	for _, l := range logs {
 		if l.p.Empty() {
 			continue
@@ -151,14 +153,21 @@ func (r *repairer) loadCopies() (_ []source, err error) {
 		follows := slices.ContainsFunc(r.segments, func(s segment) bool { return !s.ID.IsZero() && linkTo(s.Object) == linkIn(w.Object) })
 		known := slices.ContainsFunc(r.segments, func(s segment) bool { return s.Object == w.Object })
 		if len(r.unlinked) > 0 && !known && (w.key == r.key || w.key.TopicID.IsZero() && follows) {
-			r.copies = append(r.copies, r.agreeing(r.readWreck(w.Object)))
+			r.copies = append(r.copies, r.agreeing(r.readWreck(w.Object, r.isUnlinked)))
 		}
 	}
 	return r.copies, nil
 }
 
-// readWreck returns the source for a damaged object to which no link leads. It serves only the offsets of placeholders.
-func (r *repairer) readWreck(o Object) source {
+// isUnlinked reports whether a run is within a placeholder to whose objects no link leads.
+func (r *repairer) isUnlinked(x run) bool {
+	return within(r.unlinked, x.to-1) && slices.ContainsFunc(r.segments, func(s segment) bool {
+		return s.placeholder() && max(x.from, r.start) >= s.base && x.to <= s.end
+	})
+}
+
+// readWreck returns the source for the usable runs of a damaged object that is not among the segments.
+func (r *repairer) readWreck(o Object, usable func(run) bool) source {
 	end := int64(math.MaxInt64)
 	return func(offset int64) (joined run, _ error) {
 		if offset >= end {
@@ -171,9 +180,7 @@ func (r *repairer) readWreck(o Object) source {
 		end = 0
 		for _, next := range remains.runs {
 			end = next.to
-			wanted := next.to > offset && within(r.unlinked, next.to-1) && slices.ContainsFunc(r.segments, func(s segment) bool {
-				return s.placeholder() && max(next.from, r.start) >= s.base && next.to <= s.end
-			})
+			wanted := next.to > offset && usable(next)
 			if wanted && joined.to == 0 {
 				joined = run{next.from, next.to, slices.Clone(next.data)}
 			} else if wanted && joined.to == next.from {

@@ -159,20 +159,25 @@ func (p *partition) harm(rng *rand.Rand, s Segment) (flipped bool) {
 
 // TestRepairSweep damages objects at random, repairs the log, accepts the loss and compares what a consumer reads.
 func TestRepairSweep(t *testing.T) {
-	seeds := uint64(400)
+	seeds := uint64(200)
 	if os.Getenv("BROLGA_TEST_FULL") != "" {
 		seeds = 20_000
 	}
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			inBubble(t, func(_ *testing.T, p *partition) { p.sweep(rand.New(rand.NewPCG(seed, 0))) })
+			inBubble(t, func(_ *testing.T, p *partition) {
+				rng := rand.New(rand.NewPCG(seed, 0))
+				p.randomTransactions(rng)
+				p.raiseStart(rng.Int64N(2) * rng.Int64N(20))
+				p.sweep(rng, rng.IntN(4))
+				p.sweep(rng, 2*rng.IntN(2)) // the older segments now have outdated manifests
+			})
 		})
 	}
 }
 
-func (p *partition) sweep(rng *rand.Rand) {
-	p.randomTransactions(rng)
-	p.raiseStart(rng.Int64N(2) * rng.Int64N(20))
+// sweep runs one round. The leader has no log if local is 0, all records if it is 1, and otherwise has evicted them.
+func (p *partition) sweep(rng *rand.Rand, local int) {
 	before, segments := p.pointer, p.segments()
 	committed, err := p.readCommitted(1 << 20)
 	must(p.t, err)
@@ -183,7 +188,6 @@ func (p *partition) sweep(rng *rand.Rand) {
 		harmed = append(harmed, Range{From: segments[i].Base, To: segments[i].End})
 	}
 	var o RepairOptions
-	local := rng.IntN(4)
 	if local > 0 {
 		o.Local = p.src
 	}
@@ -197,11 +201,11 @@ func (p *partition) sweep(rng *rand.Rand) {
 		err != nil && len(plan.Lost) == 0 || local == 1 && len(plan.Lost) > 0 {
 		p.t.Fatalf("before accepting a loss, read %v, %v; want %v; plan %+v", got, err, committed, plan)
 	}
-	if len(harmed) == 1 && flipped &&
+	if !p.repaired && len(harmed) == 1 && flipped &&
 		(len(plan.Lost) > 1 || len(plan.Lost) == 1 && plan.Lost[0].To > plan.Lost[0].From+1 || plan.Aborted != nil) {
 		p.t.Errorf("one flipped bit costs %+v", plan)
 	}
-	o.Accept = plan.Lost
+	o.Accept, p.repaired = plan.Lost, true
 	plan = p.repair(o)
 	p.collect()
 	if again := p.repair(o); len(again.Damaged)+len(again.Found) > 0 {
