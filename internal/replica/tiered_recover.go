@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/sched"
@@ -227,6 +228,30 @@ func (p *Partition) resumeAt(epoch int32, r *pointer, state commitlog.RemoteStat
 	p.topic.set.log.Error("The new leader's log does not continue the remote log, because of an unclean election or lost files; "+
 		"resuming at the remote end offset. Any diverging records are preserved in .lost files", "topic", p.topic.Name,
 		"partition", p.number, "epoch", epoch, "localEndOffset", from, "remoteEndOffset", state.Offset, "lostFiles", kept)
+	return p.report(p.abortOpenTransactions(epoch))
+}
+
+// abortOpenTransactions ends the transactions whose markers may have been among the records that a new leader has lost. They would
+// otherwise block read_committed consumers, or share the outcome of their producer's next transaction.
+func (p *Partition) abortOpenTransactions(epoch int32) error {
+	producers, err := p.log.ActiveProducers()
+	if err != nil {
+		return err
+	}
+	for _, t := range producers {
+		if t.TxnStartOffset < 0 {
+			continue
+		}
+		p.topic.set.log.Error("Aborting a transaction whose end may have been lost", "topic", p.topic.Name, "partition", p.number,
+			"producerId", t.ProducerID, "firstOffset", t.TxnStartOffset)
+		if _, err := p.log.BeginLeading(epoch); err != nil {
+			return err
+		}
+		marker := batch.BuildMarker(t.ProducerID, t.ProducerEpoch, batch.EndTxnMarker{CoordinatorEpoch: t.CoordinatorEpoch}, t.LastTimestamp)
+		if _, err := p.log.Append(epoch, marker, commitlog.AppendCheck{Origin: commitlog.Coordinator}); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

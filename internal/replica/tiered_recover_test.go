@@ -396,3 +396,19 @@ func BenchmarkAddTieredReplica(b *testing.B) {
 	small := join(4)
 	b.ReportMetric(join(400).Seconds()/small.Seconds(), "x-with-100x-remote")
 }
+
+func TestLeaderThatLostAMarkerAbortsTheTransaction(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.topic("t", 1)
+		l.tier("t")
+		l.write(9, 0, true, "aborted")
+		l.archive("t")
+		l.endTxn(9, false)
+		l.kill(1)
+		l.wipe(1)
+		time.Sleep(10 * time.Second)
+		l.write(9, 1, true, "committed")
+		l.endTxn(9, true)
+		l.wantRecords(1, "committed")
+	}, 1)
+}
