@@ -71,6 +71,9 @@ func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) 
 	if s.progress.Warning != "" {
 		v.Warnings = append(v.Warnings, s.progress.Warning)
 	}
+	if k, _, _, err := c.findTopic(); err == nil {
+		k.AwaitRefresh(c, k.Groups) // unlike a page, the result is not updated when the next sample arrives
+	}
 	groups, err := c.topicGroups(view.GroupQuery{Limit: pageSize})
 	if err != nil {
 		f, _ := failure.Explain(err)
