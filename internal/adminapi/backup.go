@@ -22,8 +22,8 @@ const (
 	RestoreTopicOperation = "restore.topic"
 	// RestorePlanOperation takes a RestoreTopic and returns a RestorePlan. It changes nothing, but requires the same permissions.
 	RestorePlanOperation = "restore.plan"
-	// RestoreRoomOperation returns a RestoreRoom. Every broker serves it. It requires CLUSTER_ACTION.
-	RestoreRoomOperation = "restore.room"
+	// RestoreSpaceOperation returns a RestoreSpace. Every broker serves it. It requires CLUSTER_ACTION.
+	RestoreSpaceOperation = "restore.space"
 	// RestoreExpiryOperation returns a RestoreExpiry. Every broker serves it. It requires ALTER, and names only the topics that the
 	// caller may describe.
 	RestoreExpiryOperation = "restore.expiry"

@@ -20,8 +20,8 @@ func (t BackupTopic) Choice() string {
 	return fmt.Sprintf("%s, topic ID %s", DescribeBackup(t.Backup.Name, t.Backup.TimeMs, t.Bytes), t.TopicID)
 }
 
-// RestoreRoom is the disk space that a broker can give to another restore without affecting producers.
-type RestoreRoom struct {
+// RestoreSpace is the disk space that a broker can give to another restore without affecting producers.
+type RestoreSpace struct {
 	Bytes int64 `json:"bytes"`
 	Known bool  `json:"known"`
 }
@@ -33,23 +33,23 @@ type RestorePlan struct {
 	ReplicationFactor int         `json:"replicationFactor"`
 	// Retention lists the cleanup policy and retention settings of the new topic.
 	Retention string `json:"retention"`
-	// DiskBytes is what all replicas will download, and Room the total over the brokers.
-	DiskBytes int64       `json:"diskBytes"`
-	Room      RestoreRoom `json:"room"`
+	// DiskBytes is what all replicas will download, and Space the total over the brokers.
+	DiskBytes int64        `json:"diskBytes"`
+	Space     RestoreSpace `json:"space"`
 	// Blocked explains why the restore would be rejected, or is empty.
 	Blocked  string   `json:"blocked,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
 }
 
 // DescribeDisk compares the space that a restore needs with what is available.
-func DescribeDisk(needed int64, room RestoreRoom) string {
+func DescribeDisk(needed int64, space RestoreSpace) string {
 	switch {
 	case needed == 0:
 		return "nothing to download"
-	case !room.Known:
+	case !space.Known:
 		return health.FormatBytes(needed) + " needed, free space unknown"
 	}
-	return health.FormatBytes(needed) + " needed, " + health.FormatBytes(room.Bytes) + " available"
+	return health.FormatBytes(needed) + " needed, " + health.FormatBytes(space.Bytes) + " available"
 }
 
 // Facts returns the labels and values that the command and the console show.
@@ -61,7 +61,7 @@ func (p *RestorePlan) Facts() [][2]string {
 		{"Topic", fmt.Sprintf("%s (ID %s), %s, %s", s.Topic, s.TopicID, Count(s.Partitions, "partition"), health.FormatBytes(s.Bytes))},
 		{"New topic", fmt.Sprintf("%s, replication factor %d", p.As, p.ReplicationFactor)},
 		{"Retention", p.Retention},
-		{"Disk", DescribeDisk(p.DiskBytes, p.Room)},
+		{"Disk", DescribeDisk(p.DiskBytes, p.Space)},
 	}
 }
 

@@ -30,7 +30,7 @@ func adminOperations() map[string]adminHandler {
 		adminapi.BackupTopicsOperation:     adminOperation(servedLocally, auth.Alter, (*API).backupTopics),
 		adminapi.RestoreTopicOperation:     adminOperation(servedLocally, auth.Alter, (*API).restoreTopic),
 		adminapi.RestorePlanOperation:      adminOperation(servedLocally, auth.Alter, (*API).restorePlan),
-		adminapi.RestoreRoomOperation:      adminOperation(servedLocally, auth.ClusterAction, (*API).restoreRoom),
+		adminapi.RestoreSpaceOperation:     adminOperation(servedLocally, auth.ClusterAction, (*API).restoreSpace),
 		adminapi.RestoreExpiryOperation:    adminOperation(servedLocally, auth.Alter, (*API).restoreExpiry),
 		adminapi.RestoreStatusOperation:    adminOperation(servedLocally, auth.Describe, (*API).restoreStatus),
 		adminapi.ReplicaStatusOperation:    adminOperation(servedLocally, auth.Describe, (*API).replicaStatus),

@@ -27,7 +27,7 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 			adminapi.BackupCheckOperation, adminapi.RestorePlanOperation, adminapi.RestoreExpiryOperation,
 			adminapi.BalancePlanOperation, adminapi.BalanceStartOperation, adminapi.BalanceCancelOperation, adminapi.BalanceThrottleOperation,
 		},
-		auth.ClusterAction: {txn.SettledOperation, adminapi.RestoreRoomOperation},
+		auth.ClusterAction: {txn.SettledOperation, adminapi.RestoreSpaceOperation},
 	}
 	untested := adminOperations()
 	for permission, operations := range required {

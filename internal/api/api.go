@@ -46,8 +46,8 @@ type Options struct {
 	BackupStatus func() adminapi.BackupStatus
 	// TopicRestorer is nil without storage.url.
 	TopicRestorer TopicRestorer
-	// RestoreRoom returns the disk space for restores. It is nil without the broker role.
-	RestoreRoom func() adminapi.RestoreRoom
+	// RestoreSpace returns the disk space for restores. It is nil without the broker role.
+	RestoreSpace func() adminapi.RestoreSpace
 	// FinishRestore resumes the retention of restored topics and returns their number. It is nil without the broker role.
 	FinishRestore func() (topics int, err error)
 	// Downloads serves the partitions that are being restored, also without storage.url. It is nil if the node is not a broker.

@@ -19,11 +19,11 @@ func (a *API) settledTransactions(*Call, struct{}) ([]int32, error) {
 	return a.Transactions.Settled(), nil
 }
 
-func (a *API) restoreRoom(*Call, struct{}) (adminapi.RestoreRoom, error) {
-	if a.RestoreRoom == nil {
-		return adminapi.RestoreRoom{}, wire.Errorf(wire.InvalidRequest, "This operation must be sent to a broker.")
+func (a *API) restoreSpace(*Call, struct{}) (adminapi.RestoreSpace, error) {
+	if a.RestoreSpace == nil {
+		return adminapi.RestoreSpace{}, wire.Errorf(wire.InvalidRequest, "This operation must be sent to a broker.")
 	}
-	return a.RestoreRoom(), nil
+	return a.RestoreSpace(), nil
 }
 
 func (a *API) restoreExpiry(c *Call, _ struct{}) (adminapi.RestoreExpiry, error) {

@@ -22,7 +22,7 @@ func (n *Node) buildBackups() {
 	client := controller.StorageClient{BrokerID: n.cfg.NodeID(), BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}
 	n.topicRestorer = topicrestore.New(topicrestore.Options{
 		Image: n.Image, Storage: n.tiering.Storage(), Controller: client, Log: n.logger(logging.Remote), Sched: n.runtime.Scheduler,
-		Config: func() config.Effective { return *n.effective.Load() }, Room: n.askRestoreRoom,
+		Config: func() config.Effective { return *n.effective.Load() }, Space: n.askRestoreSpace,
 		Send: func(broker int32, req wire.Request, resp wire.Message) error {
 			return n.shareSender.send(broker, "topic restore", "", req, resp)
 		},
@@ -49,19 +49,19 @@ func (n *Node) backupStatus() adminapi.BackupStatus {
 	return n.backups.Status()
 }
 
-func (n *Node) restoreRoom() adminapi.RestoreRoom {
-	bytes, known := n.space.Room(n.cfg.LogDirs()...)
-	return adminapi.RestoreRoom{Bytes: max(0, bytes-n.remote.RestoreStatus().DownloadBytes), Known: known}
+func (n *Node) restoreSpace() adminapi.RestoreSpace {
+	bytes, known := n.space.Space(n.cfg.LogDirs()...)
+	return adminapi.RestoreSpace{Bytes: max(0, bytes-n.remote.RestoreStatus().DownloadBytes), Known: known}
 }
 
-// askRestoreRoom returns a broker's restoreRoom, which is unknown if it does not respond.
-func (n *Node) askRestoreRoom(broker int32) (room adminapi.RestoreRoom) {
+// askRestoreSpace returns a broker's restoreSpace, which is unknown if it does not respond.
+func (n *Node) askRestoreSpace(broker int32) (space adminapi.RestoreSpace) {
 	if broker == n.cfg.NodeID() {
-		return n.restoreRoom()
+		return n.restoreSpace()
 	}
-	req, resp := &wire.AdminRequest{Operation: adminapi.RestoreRoomOperation, Arguments: []byte("{}")}, new(wire.DocumentResponse)
-	if n.backupConns.send(broker, "restore plan", "", req, resp) != nil || resp.Err() != nil || json.Unmarshal(resp.Body, &room) != nil {
-		return adminapi.RestoreRoom{}
+	req, resp := &wire.AdminRequest{Operation: adminapi.RestoreSpaceOperation, Arguments: []byte("{}")}, new(wire.DocumentResponse)
+	if n.backupConns.send(broker, "restore plan", "", req, resp) != nil || resp.Err() != nil || json.Unmarshal(resp.Body, &space) != nil {
+		return adminapi.RestoreSpace{}
 	}
-	return room
+	return space
 }

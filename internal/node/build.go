@@ -123,7 +123,7 @@ func (n *Node) buildServers() {
 		o.Balancer = n.balancer
 	}
 	if n.remote != nil {
-		o.Downloads, o.RestoreRoom = n.remote, n.restoreRoom
+		o.Downloads, o.RestoreSpace = n.remote, n.restoreSpace
 	}
 	if n.tiering != nil {
 		o.Tiering, o.Backups, o.TopicRestorer = n.tiering, n.backups, n.topicRestorer

@@ -28,7 +28,7 @@ func (n *Node) buildTiering() error {
 		BrokerID: n.cfg.NodeID(), BrokerEpoch: n.brokerEpoch, Store: store, Settings: n.topicSettings, Controller: n.channel,
 		Config:  func() tiering.Config { return tiering.ConfigOf(n.effective.Load()) },
 		Metrics: n.metrics, Log: n.logger(logging.Remote), Sched: n.runtime.Scheduler, ChangeStorage: n.channel.ChangeStorage,
-		Room:       n.space.Room,
+		Space:      n.space.Space,
 		OpenSource: func(url string) (objstore.Store, error) { return remotelog.OpenURL(url, n.cfg.Set()) },
 		Find: func(image *metadata.Image, topicID wire.UUID, partition int32) (*replica.Partition, error) {
 			return n.replicas.FindByID(image, topicID, partition)

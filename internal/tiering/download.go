@@ -138,10 +138,10 @@ func (m *Manager) download(v *view) (*update, error) {
 
 // hasRoom reports whether a download leaves enough space for producers. Clients need the internal topics in any case.
 func (m *Manager) hasRoom(v *view, bytes int64) bool {
-	if m.o.Room == nil || metadata.InternalTopic(v.p.topic.name) {
+	if m.o.Space == nil || metadata.InternalTopic(v.p.topic.name) {
 		return true
 	}
-	room, known := m.o.Room(v.log.Dir())
+	room, known := m.o.Space(v.log.Dir())
 	return !known || bytes <= room
 }
 

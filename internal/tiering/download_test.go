@@ -327,7 +327,7 @@ func TestDownloadLeavesRoomForProducers(t *testing.T) {
 	runRestored(t, "", false, func(b *broker) {
 		var room atomic.Int64
 		room.Store(1)
-		b.m.o.Room = func(...string) (int64, bool) { return room.Load(), true }
+		b.m.o.Space = func(...string) (int64, bool) { return room.Load(), true }
 		b.apply(b.restored("t", topicID, 20, "retention.ms=1000")...)
 		b.pass(time.Minute)
 		b.produce(0, 5)

@@ -38,8 +38,8 @@ type Options struct {
 	ChangeStorage func(*wire.ChangeStorageRequest) (*wire.DocumentResponse, error)
 	// Find is replica.Set.FindByID.
 	Find func(image *metadata.Image, topicID wire.UUID, partition int32) (*replica.Partition, error)
-	// Room is diskspace.Guard.Room. If it is nil, downloads continue until the disk is full.
-	Room func(dirs ...string) (bytes int64, known bool)
+	// Space is diskspace.Guard.Space. If it is nil, downloads continue until the disk is full.
+	Space func(dirs ...string) (bytes int64, known bool)
 	// Settings returns the effective settings of a topic in an image.
 	Settings func(image *metadata.Image, topic string) config.TopicSettings
 	// Config returns the current broker settings. It is called by New, and by Apply when a broker config has changed.

@@ -50,7 +50,7 @@ func (p *process) buildBackups() {
 	p.topicRestorer = topicrestore.New(topicrestore.Options{
 		Image: func() *metadata.Image { return p.feed.image }, Storage: p.tiering.Storage(), Controller: p.storageClient(),
 		Config: func() config.Effective { return config.Effective{Static: p.static} },
-		Room:   func(int32) adminapi.RestoreRoom { return adminapi.RestoreRoom{Bytes: 1 << 40, Known: true} },
+		Space:  func(int32) adminapi.RestoreSpace { return adminapi.RestoreSpace{Bytes: 1 << 40, Known: true} },
 		Send:   p.sendToGroup, Log: p.traceLog(), Sched: p.runtime.Scheduler,
 	})
 	p.orphans = txn.NewOrphans(txn.OrphanOptions{

@@ -59,7 +59,7 @@ func newFixture(t *testing.T) *fixture {
 	must(t, err)
 	f.r = New(Options{Image: f.image, Storage: remotelog.New(remotelog.Options{Store: f.store}), Send: f.coordinate,
 		Config:     func() config.Effective { return config.Effective{Static: static} },
-		Room:       func(int32) adminapi.RestoreRoom { return adminapi.RestoreRoom{Bytes: f.room, Known: true} },
+		Space:      func(int32) adminapi.RestoreSpace { return adminapi.RestoreSpace{Bytes: f.room, Known: true} },
 		Controller: controller.StorageClient{BrokerID: 1, BrokerEpoch: func() int64 { return 0 }, Send: f.control}})
 	f.apply(&wire.StorageRecord{StorageId: storageID, Version: 1},
 		&wire.RegisterBrokerRecord{BrokerId: 1, Features: []wire.RegisterBrokerRecordBrokerFeature{{Name: metadata.StorageConfigured}}})

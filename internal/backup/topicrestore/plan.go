@@ -64,7 +64,7 @@ func (j *job) plan(q *adminapi.RestoreTopic) (adminapi.RestorePlan, controller.T
 	}
 	if !config.IsTiered(req.Configs) && !j.checkDisks(&plan) && !q.SkipDiskCheck {
 		plan.Blocked = fmt.Sprintf("The replicas of %s do not fit on the brokers' disks (in total, %s). Free up space or add brokers. With "+
-			"--skip-disk-check, the records that do not fit are read from the store.", q.As, adminapi.DescribeDisk(plan.DiskBytes, plan.Room))
+			"--skip-disk-check, the records that do not fit are read from the store.", q.As, adminapi.DescribeDisk(plan.DiskBytes, plan.Space))
 	}
 	plan.Warnings = j.result.Warnings
 	return plan, req, nil
@@ -99,7 +99,7 @@ func (j *job) keepRetention(configs map[string]string) string {
 }
 
 // checkDisks adds the disk space to the plan, and reports whether the replicas may fit. The controller places them evenly, whatever
-// the free space, so it also warns about each broker that lacks room for its share.
+// the free space, so it also warns about each broker that lacks space for its share.
 func (j *job) checkDisks(plan *adminapi.RestorePlan) bool {
 	var brokers []int32
 	modes := j.image.BrokerModes()
@@ -108,28 +108,28 @@ func (j *job) checkDisks(plan *adminapi.RestorePlan) bool {
 			brokers = append(brokers, b.ID)
 		}
 	}
-	rooms := make([]adminapi.RestoreRoom, len(brokers))
+	spaces := make([]adminapi.RestoreSpace, len(brokers))
 	_ = j.o.Sched.Parallel(len(brokers), workers, func(i int) error {
 		if !j.image.Broker(brokers[i]).Fenced {
-			rooms[i] = j.o.Room(brokers[i])
+			spaces[i] = j.o.Space(brokers[i])
 		}
 		return nil
 	})
 	size := plan.Source.Bytes
-	plan.DiskBytes, plan.Room.Known = size*int64(plan.ReplicationFactor), true
+	plan.DiskBytes, plan.Space.Known = size*int64(plan.ReplicationFactor), true
 	largest := slices.MaxFunc(j.logs, func(a, b metadata.RemoteLog) int { return cmp.Compare(a.Bytes, b.Bytes) }).Bytes
 	n := int64(max(len(brokers), 1))
 	share := max(largest, (plan.DiskBytes+n-1)/n)
 	usable, fitLargest := int64(0), 0
-	for i, room := range rooms {
-		plan.Room.Bytes += room.Bytes
-		if !room.Known {
-			plan.Room.Known, room.Bytes = false, share
-		} else if room.Bytes < share {
-			j.warn("The download may pause on broker %d for lack of disk space: about %s.", brokers[i], adminapi.DescribeDisk(share, room))
+	for i, space := range spaces {
+		plan.Space.Bytes += space.Bytes
+		if !space.Known {
+			plan.Space.Known, space.Bytes = false, share
+		} else if space.Bytes < share {
+			j.warn("The download may pause on broker %d for lack of disk space: about %s.", brokers[i], adminapi.DescribeDisk(share, space))
 		}
-		usable += min(room.Bytes, size) // a broker has at most one replica of each partition
-		if room.Bytes >= largest {
+		usable += min(space.Bytes, size) // a broker has at most one replica of each partition
+		if space.Bytes >= largest {
 			fitLargest++
 		}
 	}

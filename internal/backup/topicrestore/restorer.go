@@ -32,8 +32,8 @@ type Options struct {
 	Send func(broker int32, req wire.Request, resp wire.Message) error
 	// Config returns this broker's current configuration.
 	Config func() config.Effective
-	// Room asks a broker, which may be this one, for its disk space. It must have a timeout.
-	Room func(broker int32) adminapi.RestoreRoom
+	// Space asks a broker, which may be this one, for its disk space. It must have a timeout.
+	Space func(broker int32) adminapi.RestoreSpace
 	// Log defaults to discarding.
 	Log *slog.Logger
 

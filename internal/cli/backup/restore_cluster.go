@@ -137,7 +137,7 @@ func (r *clusterRestore) approve(req clusterrestore.Request, result clusterresto
 		Space:        diskspace.FromEnv(r.env.Getenv, func(message string) { r.env.Errln(message) }),
 		ReserveBytes: req.Config.Long("log.dir.reserve.bytes"),
 	})
-	var room adminapi.RestoreRoom
+	var room adminapi.RestoreSpace
 	room.Bytes, room.Known = disks.InitialRoom(req.Config.LogDirs()...)
 	needed := result.Summary.Downloads[req.Config.NodeID()]
 	r.printSummary(req, result, adminapi.DescribeDisk(needed, room))

@@ -14,11 +14,11 @@ func (g *Guard) room(u vfs.Usage) int64 {
 	return max(0, u.Usable-g.reserve(u)-min(u.Total/10, maxWarnBytes))
 }
 
-// Room measures how many bytes a restore may write to the volumes of the given directories without affecting producers. The
+// Space measures how many bytes a restore may write to the volumes of the given directories without affecting producers. The
 // directories need not exist yet. known is false if the free space of one of them cannot be determined.
-func (g *Guard) Room(dirs ...string) (bytes int64, known bool) { return g.sumVolumes(dirs, g.room) }
+func (g *Guard) Space(dirs ...string) (bytes int64, known bool) { return g.sumVolumes(dirs, g.room) }
 
-// InitialRoom is Room for a node that has yet to create its ballast.
+// InitialRoom is Space for a node that has yet to create its ballast.
 func (g *Guard) InitialRoom(dirs ...string) (bytes int64, known bool) {
 	return g.sumVolumes(dirs, func(u vfs.Usage) int64 { return max(0, g.room(u)-min(u.Total/10, maxBallast)) })
 }

@@ -53,15 +53,15 @@ type Inventory struct {
 
 	sizes   map[Object]int64 // nil until the store has been listed
 	objects []Object
-	// heads and wrecks describe the segments whose generation is at least surveyed.
+	// heads and damaged describe the segments whose generation is at least surveyed.
 	heads    map[metadata.RemoteLogKey][]head
-	wrecks   []wreck
+	damaged  []damagedObject
 	surveyed int32
 	read     map[Object]*head // the intact heads that this or an earlier inventory has surveyed
 }
 
-// wreck is a segment whose manifest is corrupt.
-type wreck struct {
+// damagedObject is a segment whose manifest is corrupt.
+type damagedObject struct {
 	Object
 	key metadata.RemoteLogKey // according to its footer; zero if that is lost too
 }
@@ -132,8 +132,8 @@ func (v *Inventory) predecessor(ctx context.Context, o Object) (previous Object,
 	return previous, h, err
 }
 
-// readWreck describes an object that has no head, or returns nil if it is no segment.
-func (v *Inventory) readWreck(ctx context.Context, o Object) (*wreck, error) {
+// readDamaged describes an object that has no head, or returns nil if it is no segment.
+func (v *Inventory) readDamaged(ctx context.Context, o Object) (*damagedObject, error) {
 	const tailBytes, descriptorMagic = 1 << 20, "BRBD"
 	size, name := v.sizes[o], o.Name(v.storageID)
 	if size < batch.HeaderSize {
@@ -149,7 +149,7 @@ func (v *Inventory) readWreck(ctx context.Context, o Object) (*wreck, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &wreck{Object: o}
+	w := &damagedObject{Object: o}
 	if section := tail[findSection(tail, footerMagic, identity{object: o.ID}):]; len(section) > 0 {
 		if f, _ := salvageFooter(section, identityIn(section)); f != nil {
 			w.key = identityIn(section).log
@@ -225,13 +225,13 @@ func (v *Inventory) survey(ctx context.Context, key metadata.RemoteLogKey, gener
 		unread := slices.DeleteFunc(slices.Clone(v.objects), func(o Object) bool {
 			return o.Generation < generation || o.Generation >= v.surveyed
 		})
-		found, wrecks := make([]*head, len(unread)), make([]*wreck, len(unread))
+		found, damaged := make([]*head, len(unread)), make([]*damagedObject, len(unread))
 		err := v.s.o.Sched.Parallel(len(unread), surveyRequests, func(i int) (err error) {
 			if found[i] = v.read[unread[i]]; found[i] != nil {
 				return nil
 			}
 			if found[i], err = v.readHead(ctx, unread[i]); found[i] == nil && err == nil {
-				wrecks[i], err = v.readWreck(ctx, unread[i])
+				damaged[i], err = v.readDamaged(ctx, unread[i])
 			}
 			return err
 		})
@@ -242,8 +242,8 @@ func (v *Inventory) survey(ctx context.Context, key metadata.RemoteLogKey, gener
 			if h != nil {
 				v.read[unread[i]] = h
 				v.heads[h.key] = append(v.heads[h.key], *h)
-			} else if wrecks[i] != nil {
-				v.wrecks = append(v.wrecks, *wrecks[i])
+			} else if damaged[i] != nil {
+				v.damaged = append(v.damaged, *damaged[i])
 			}
 		}
 		v.surveyed = generation

@@ -98,13 +98,13 @@ func (r *repairer) findLater(generation int32) (metadata.RemoteLog, error) {
 	if err != nil || r.plan.Forked {
 		return best.p, err
 	}
-	return r.addWrecks(best.p, generation)
+	return r.addDamaged(best.p, generation)
 }
 
-// addWrecks extends p by the damaged uploads that follow it, if the local log does not show how far the partition had got. The
+// addDamaged extends p by the damaged uploads that follow it, if the local log does not show how far the partition had got. The
 // manifest of the result is then unreadable.
-func (r *repairer) addWrecks(p metadata.RemoteLog, generation int32) (metadata.RemoteLog, error) {
-	for _, w := range r.o.Inventory.wrecks {
+func (r *repairer) addDamaged(p metadata.RemoteLog, generation int32) (metadata.RemoteLog, error) {
+	for _, w := range r.o.Inventory.damaged {
 		follows := !p.Empty() && linkIn(w.Object) == linkTo(locationOf(p.Manifest).Object)
 		if w.Generation < generation || w.key != r.key && !(w.key.TopicID.IsZero() && follows) || r.localHistory().end > p.EndOffset {
 			continue
@@ -130,7 +130,7 @@ func (r *repairer) addWrecks(p metadata.RemoteLog, generation int32) (metadata.R
 			continue
 		}
 		if next.EndOffset > p.EndOffset && next.LastEpoch >= p.LastEpoch && (!r.o.Leading || next.EndOffset <= r.o.HighWatermark) {
-			return r.addWrecks(next, generation)
+			return r.addDamaged(next, generation)
 		}
 	}
 	return p, nil

@@ -133,7 +133,7 @@ func (r *repairer) loadCopies() (_ []source, err error) {
 			} else if h != nil && o != s.Object && h.key.Partition == r.key.Partition {
 				logs = append(logs, r.open(h.p).Log)
 			} else if h == nil && o != s.Object {
-				r.copies = append(r.copies, r.agreeing(r.readWreck(o, func(run) bool { return true })))
+				r.copies = append(r.copies, r.agreeing(r.readDamaged(o, func(run) bool { return true })))
 			}
 		}
 	}
@@ -149,11 +149,11 @@ func (r *repairer) loadCopies() (_ []source, err error) {
 			return nil, err
 		}
 	}
-	for _, w := range r.o.Inventory.wrecks {
+	for _, w := range r.o.Inventory.damaged {
 		follows := slices.ContainsFunc(r.segments, func(s segment) bool { return !s.ID.IsZero() && linkTo(s.Object) == linkIn(w.Object) })
 		known := slices.ContainsFunc(r.segments, func(s segment) bool { return s.Object == w.Object })
 		if len(r.unlinked) > 0 && !known && (w.key == r.key || w.key.TopicID.IsZero() && follows) {
-			r.copies = append(r.copies, r.agreeing(r.readWreck(w.Object, r.isUnlinked)))
+			r.copies = append(r.copies, r.agreeing(r.readDamaged(w.Object, r.isUnlinked)))
 		}
 	}
 	return r.copies, nil
@@ -166,8 +166,8 @@ func (r *repairer) isUnlinked(x run) bool {
 	})
 }
 
-// readWreck returns the source for the usable runs of a damaged object that is not among the segments.
-func (r *repairer) readWreck(o Object, usable func(run) bool) source {
+// readDamaged returns the source for the usable runs of a damaged object that is not among the segments.
+func (r *repairer) readDamaged(o Object, usable func(run) bool) source {
 	end := int64(math.MaxInt64)
 	return func(offset int64) (joined run, _ error) {
 		if offset >= end {
