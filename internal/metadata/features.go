@@ -25,8 +25,10 @@ const (
 	HandoverLevel int16 = 2
 	// RepairLevel identifies the object store, allows remote logs to be repaired, and reserves schema IDs in the metadata.
 	RepairLevel int16 = 3
+	// RolesLevel stores roles in the metadata, and forwards the groups of a principal to the controller.
+	RolesLevel int16 = 4
 	// LatestBrolgaLevel is the highest level that this release supports. New clusters start with it.
-	LatestBrolgaLevel = RepairLevel
+	LatestBrolgaLevel = RolesLevel
 )
 
 // BrolgaLevel returns the finalized level of BrolgaVersion.

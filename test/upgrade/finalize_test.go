@@ -46,7 +46,7 @@ func expectExit(t *testing.T, n *fleet.Node, want string) {
 
 func TestFinalizingNeedsEveryNodeAndPreventsARollback(t *testing.T) {
 	t.Parallel()
-	const finalize = "kafka-features upgrade --feature brolga.version=3"
+	const finalize = "kafka-features upgrade --feature brolga.version=4"
 	f, older := fleet.New(t, 3), olderBinary(t, baseline)
 	startAll(t, f, older)
 	f.Server.Binary = harness.Binary(t)
@@ -57,7 +57,7 @@ func TestFinalizingNeedsEveryNodeAndPreventsARollback(t *testing.T) {
 		f.AwaitBrokers(t, 3)
 	}
 	expect(t, f, true, "brolga.version", "kafka-features describe")
-	expect(t, f, true, "upgraded to 3", finalize)
+	expect(t, f, true, "upgraded to 4", finalize)
 	expect(t, f, false, "Can't downgrade", "kafka-features disable --feature brolga.version")
 
 	n := f.Nodes[0]
@@ -73,7 +73,7 @@ func TestFinalizingNeedsEveryNodeAndPreventsARollback(t *testing.T) {
 	logged := len(n.Log())
 	n.Start(t)
 	waittest.Until(t, "the controller's messages are rejected", func() bool {
-		return strings.Contains(n.Log()[logged:], "does not support the finalized brolga.version 3")
+		return strings.Contains(n.Log()[logged:], "does not support the finalized brolga.version 4")
 	})
 }
 
