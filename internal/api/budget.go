@@ -85,8 +85,8 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 
 // budgetOwner returns the client that a request is charged to.
 func (c *Call) budgetOwner() budgetOwner {
-	owner := budgetOwner{principal: c.principal(), forwarded: c.forwarded != nil}
-	owner.principal.Token = false // a delegation token must not give its owner a second share
+	// A delegation token or another set of groups must not give a user a second share.
+	owner := budgetOwner{principal: c.principal().Identity(), forwarded: c.forwarded != nil}
 	switch {
 	case !owner.principal.Is(auth.Anonymous):
 	case owner.forwarded:

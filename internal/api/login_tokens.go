@@ -34,7 +34,7 @@ func (s *Logins) findToken(c *server.Conn, mechanism string) auth.ScramLookup {
 // identify returns the principal of a completed exchange, and the time at which its credential expires or 0.
 func (s *Logins) identify(c *server.Conn, l *login, user string) (principal auth.Principal, untilMs int64, err error) {
 	if !l.exchange.UsesDelegationToken() {
-		return auth.User(user), l.exchange.UntilMs(), nil
+		return auth.Principal{Type: auth.UserType, Name: user, Groups: l.exchange.Groups()}, l.exchange.UntilMs(), nil
 	}
 	// The token may have been revoked since the exchange began.
 	t := s.validToken(user, c.NowMs())

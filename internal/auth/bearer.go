@@ -5,14 +5,15 @@ import (
 	"strings"
 )
 
-// TokenCheck validates an OAUTHBEARER access token. It returns the token's user and its expiration time in Unix
+// TokenCheck validates an OAUTHBEARER access token. It returns the token's user, with its groups, and its expiration time in Unix
 // milliseconds. The error is for the log and must not be sent to the client.
-type TokenCheck func(token string) (user string, untilMs int64, err error)
+type TokenCheck func(token string) (user Principal, untilMs int64, err error)
 
 // bearerServer is the server side of an OAUTHBEARER exchange (RFC 7628).
 type bearerServer struct {
 	check   TokenCheck
 	untilMs int64
+	groups  Groups
 }
 
 // rejectedToken is the response to every rejected token.
@@ -25,16 +26,16 @@ func (s *bearerServer) step(message []byte) (response []byte, user string, err e
 	if err != nil {
 		return nil, "", &LoginError{text: invalidCredentials(OAuthBearer), Reason: err}
 	}
-	user, untilMs, err := s.check(token)
+	principal, untilMs, err := s.check(token)
 	if err != nil {
 		return nil, "", &LoginError{text: rejectedToken, Reason: err, Response: []byte(rejectedToken)}
 	}
-	if authzID != "" && authzID != user {
+	if authzID != "" && authzID != principal.Name {
 		return nil, "",
 			loginError("Authentication failed: Client requested an authorization id that is different from the token's principal name")
 	}
-	s.untilMs = untilMs
-	return []byte{}, user, nil
+	s.untilMs, s.groups = untilMs, principal.Groups
+	return []byte{}, principal.Name, nil
 }
 
 var errBearer = errors.New("Invalid OAUTHBEARER client first message")

@@ -41,11 +41,11 @@ func TestBearerMessages(t *testing.T) {
 // TestBearerExchange verifies that a rejected token first gets an error response and that authentication fails on the next
 // message. A client cannot act as another user.
 func TestBearerExchange(t *testing.T) {
-	logins := &Logins{Tokens: func(token string) (string, int64, error) {
+	logins := &Logins{Tokens: func(token string) (Principal, int64, error) {
 		if token != "right" {
-			return "", 0, errors.New("wrong")
+			return Principal{}, 0, errors.New("wrong")
 		}
-		return "alice", 1234, nil
+		return User("alice"), 1234, nil
 	}}
 	for message, want := range map[string]struct{ user, response, err string }{
 		"n,,\x01auth=Bearer right\x01\x01":        {"alice", "", ""},

@@ -65,6 +65,14 @@ func (x *Exchange) Step(token []byte) (response []byte, user string, err error) 
 	return []byte{}, user, err
 }
 
+// Groups returns the groups of the authenticated user.
+func (x *Exchange) Groups() Groups {
+	if x.bearer == nil {
+		return Groups{}
+	}
+	return x.bearer.groups
+}
+
 // UntilMs returns the expiration time of the client's credential in Unix milliseconds, or 0 if it does not expire.
 func (x *Exchange) UntilMs() int64 {
 	if x.bearer == nil {

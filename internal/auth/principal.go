@@ -11,10 +11,17 @@ type Principal struct {
 	Type, Name string
 	// Token is true if the client authenticated with a delegation token of this principal (KIP-48).
 	Token bool
+	// Groups holds the user's groups at the identity provider. They can differ between two logins of one user, so use
+	// Identity as the key of anything that is counted per user.
+	Groups Groups
 }
 
-// UserType is the type of all principals that brolga creates.
-const UserType = "User"
+// Principal types. Clients authenticate as users. ACLs can also name the groups and roles that users belong to.
+const (
+	UserType  = "User"
+	GroupType = "Group"
+	RoleType  = "Role"
+)
 
 // Anonymous is the principal of clients that do not have to authenticate.
 var Anonymous = Principal{Type: UserType, Name: "ANONYMOUS"}
@@ -27,6 +34,9 @@ func (p Principal) String() string { return p.Type + ":" + p.Name }
 
 // Is reports whether both are the same principal, regardless of how they authenticated.
 func (p Principal) Is(other Principal) bool { return p.Name == other.Name && p.Type == other.Type }
+
+// Identity returns the principal without the details of its login.
+func (p Principal) Identity() Principal { return Principal{Type: p.Type, Name: p.Name} }
 
 // ParsePrincipal parses User:alice. The name may contain colons.
 func ParsePrincipal(text string) (Principal, error) {

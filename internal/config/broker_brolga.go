@@ -92,6 +92,8 @@ var brolgaKeys = []Def{
 		Doc: "Address of /metrics, /healthz and /readyz: http://host:port, or https (listener.name.metrics.ssl.…); none disables it."},
 	{Name: "sasl.node.migration.listeners", Type: List, Default: "", Importance: Low, Own: true,
 		Doc: "Listeners that also accept the nodes' own SCRAM credential, while inter.broker.listener.name is being changed."},
+	{Name: "sasl.oauthbearer.groups.claim.name", Type: String, Null: true, Importance: Medium, Own: true,
+		Doc: "Claim that holds a user's groups, which ACLs and roles name as Group:NAME. Use dots for a nested claim."},
 	{Name: "schema.registry.listener", Type: String, Default: "none", Rule: Rule{Kind: NonEmpty}, Importance: Medium, Own: true,
 		Doc: "Address of the schema registry: http[s]://host:port or none. Without a configuration file it is http://localhost:8081."},
 	{Name: "storage.cache.bytes", Type: Long, Default: "268435456", Rule: Rule{Kind: AtLeast, Min: 1048576}, Importance: Medium, Own: true,

@@ -9,6 +9,8 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
+
+	"github.com/brolga-io/brolga/internal/auth"
 )
 
 // Rules defines which tokens are accepted. The fields are named after their sasl.oauthbearer.* keys.
@@ -17,6 +19,7 @@ type Rules struct {
 	ExpectedIssuer   string   // "" accepts any issuer
 	ScopeClaim       string   // scope.claim.name
 	SubClaim         string   // sub.claim.name, the claim that holds the user name
+	GroupsClaim      string   // groups.claim.name; "" ignores groups
 	ClockSkew        time.Duration
 }
 
@@ -43,13 +46,13 @@ const (
 var errSignature = errors.New("the token is not signed by any of the provider's keys")
 
 // Check implements auth.TokenCheck.
-func (c *Checker) Check(token string) (user string, untilMs int64, err error) {
+func (c *Checker) Check(token string) (user auth.Principal, untilMs int64, err error) {
 	if strings.IndexByte(token, '.') > maxHeaderBytes {
-		return "", 0, errors.New("the token's header is too long")
+		return auth.Principal{}, 0, errors.New("the token's header is too long")
 	}
 	parsed, err := jwt.ParseSigned(token, algorithms)
 	if err != nil {
-		return "", 0, fmt.Errorf("malformed token: %w", err)
+		return auth.Principal{}, 0, fmt.Errorf("malformed token: %w", err)
 	}
 	header := parsed.Headers[0]
 	keys := c.Keys(header.KeyID)
@@ -62,28 +65,28 @@ func (c *Checker) Check(token string) (user string, untilMs int64, err error) {
 		if err := parsed.Claims(keys[i].Key, &claims, &all); errors.Is(err, jose.ErrCryptoFailure) {
 			continue
 		} else if err != nil {
-			return "", 0, fmt.Errorf("malformed token: %w", err)
+			return auth.Principal{}, 0, fmt.Errorf("malformed token: %w", err)
 		}
 		return c.Rules.check(&claims, all, c.Now())
 	}
-	return "", 0, errSignature
+	return auth.Principal{}, 0, errSignature
 }
 
 // check validates the claims of a token whose signature has been verified.
-func (r *Rules) check(claims *jwt.Claims, all map[string]any, now time.Time) (user string, untilMs int64, err error) {
+func (r *Rules) check(claims *jwt.Claims, all map[string]any, now time.Time) (user auth.Principal, untilMs int64, err error) {
 	if claims.Expiry == nil || claims.IssuedAt == nil {
-		return "", 0, errors.New("the token is missing the exp or iat claim")
+		return auth.Principal{}, 0, errors.New("the token is missing the exp or iat claim")
 	}
 	expected := jwt.Expected{Issuer: r.ExpectedIssuer, AnyAudience: r.ExpectedAudience, Time: now}
 	if err := claims.ValidateWithLeeway(expected, r.ClockSkew); err != nil {
-		return "", 0, err
+		return auth.Principal{}, 0, err
 	}
 	if err := checkScope(r.ScopeClaim, all[r.ScopeClaim]); err != nil {
-		return "", 0, err
+		return auth.Principal{}, 0, err
 	}
-	user, _ = all[r.SubClaim].(string)
-	if strings.TrimSpace(user) == "" {
-		return "", 0, fmt.Errorf("the token's %s claim does not contain a user name", r.SubClaim)
+	user, err = principalOf(all, r.SubClaim, r.GroupsClaim)
+	if err != nil {
+		return auth.Principal{}, 0, err
 	}
 	return user, claims.Expiry.Time().Add(r.ClockSkew).UnixMilli(), nil
 }

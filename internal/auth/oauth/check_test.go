@@ -112,8 +112,8 @@ func TestOnlyValidSignedTokensAreAccepted(t *testing.T) {
 		"ended within the skew": signed(t, jose.RS256, r, kid("r"), claims("exp", at.Unix()-29)),
 		"one audience":          signed(t, jose.RS256, r, kid("r"), claims("aud", "kafka", "scope", "a b")),
 	} {
-		if user, untilMs, err := c.Check(token); user != "alice" || err != nil || untilMs <= at.UnixMilli() {
-			t.Errorf("%s: %q until %d, %v", what, user, untilMs, err)
+		if user, untilMs, err := c.Check(token); user.Name != "alice" || err != nil || untilMs <= at.UnixMilli() {
+			t.Errorf("%s: %q until %d, %v", what, user.Name, untilMs, err)
 		}
 	}
 	public := x509.MarshalPKCS1PublicKey(&r.PublicKey)
@@ -162,8 +162,8 @@ func TestOnlyValidSignedTokensAreAccepted(t *testing.T) {
 		"encrypted":        good + "." + parts[1] + "." + parts[2],
 		"nothing":          "", "dots": "..",
 	} {
-		if user, _, err := c.Check(token); user != "" || err == nil {
-			t.Errorf("%s: %q gets in", what, user)
+		if user, _, err := c.Check(token); user.Name != "" || err == nil {
+			t.Errorf("%s: %q gets in", what, user.Name)
 		}
 	}
 }
@@ -173,8 +173,8 @@ func TestClaimNames(t *testing.T) {
 	_, e, c := provided(t)
 	c.Rules = Rules{SubClaim: "client_id", ScopeClaim: "scp"}
 	token := signed(t, jose.ES256, e, map[string]any{"kid": "e"}, claims("client_id", "app", "aud", nil, "iss", nil, "scope", ""))
-	if user, untilMs, err := c.Check(token); user != "app" || untilMs != (at.Unix()+300)*1000 || err != nil {
-		t.Errorf("%q until %d, %v", user, untilMs, err)
+	if user, untilMs, err := c.Check(token); user.Name != "app" || untilMs != (at.Unix()+300)*1000 || err != nil {
+		t.Errorf("%q until %d, %v", user.Name, untilMs, err)
 	}
 }
 
@@ -211,11 +211,11 @@ func FuzzTokens(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, token string) {
-		if user, _, err := c.Check(token); err == nil && (user == "" || !verifies(r.Public(), token) && !verifies(e.Public(), token)) {
-			t.Errorf("%q logs in as %q", token, user)
+		if user, _, err := c.Check(token); err == nil && (user.Name == "" || !verifies(r.Public(), token) && !verifies(e.Public(), token)) {
+			t.Errorf("%q logs in as %q", token, user.Name)
 		}
-		if user, untilMs, err := u.Check(token); err == nil && (user == "" || untilMs <= at.UnixMilli()) {
-			t.Errorf("%q logs in as %q until %d", token, user, untilMs)
+		if user, untilMs, err := u.Check(token); err == nil && (user.Name == "" || untilMs <= at.UnixMilli()) {
+			t.Errorf("%q logs in as %q until %d", token, user.Name, untilMs)
 		}
 	})
 }
@@ -251,8 +251,8 @@ func TestUnsecuredTokens(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if user, _, err := u.Check(token); user != tc.user || (err == nil) != (tc.user != "") {
-			t.Errorf("%+v: %q, %v", tc, user, err)
+		if user, _, err := u.Check(token); user.Name != tc.user || (err == nil) != (tc.user != "") {
+			t.Errorf("%+v: %q, %v", tc, user.Name, err)
 		}
 	}
 	for key, value := range map[string]string{
@@ -270,6 +270,6 @@ func TestUnsecuredTokens(t *testing.T) {
 		t.Fatal(err)
 	}
 	if user, _, err := u.Check(signed(t, jose.RS256, r, nil, claims())); err == nil {
-		t.Errorf("a signed token is not checked and logs in %q", user)
+		t.Errorf("a signed token is not checked and logs in %q", user.Name)
 	}
 }

@@ -109,6 +109,7 @@ func (s Settings) Check(log *slog.Logger) (check auth.TokenCheck, close func(), 
 			return nil, nil, err
 		}
 		log.Warn("Unsecured tokens are accepted, so any client can authenticate as any user. Set " + key + " for production")
+		u.groups = strings.TrimSpace(s.Get(GroupsClaimKey))
 		return u.Check, func() {}, nil
 	}
 	rules, err := s.rules(log)
@@ -168,6 +169,7 @@ func (s Settings) rules(log *slog.Logger) (Rules, error) {
 		ExpectedIssuer: s.Get("sasl.oauthbearer.expected.issuer"),
 		ScopeClaim:     orElse(s.Get("sasl.oauthbearer.scope.claim.name"), "scope"),
 		SubClaim:       orElse(s.Get("sasl.oauthbearer.sub.claim.name"), "sub"),
+		GroupsClaim:    strings.TrimSpace(s.Get(GroupsClaimKey)),
 		ClockSkew:      time.Duration(s.number("sasl.oauthbearer.clock.skew.seconds", 30, &errs)) * time.Second,
 	}
 	for name := range strings.SplitSeq(s.Get("sasl.oauthbearer.expected.audience"), ",") {

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/auth"
 )
 
 // Kafka's unsecured tokens (RFC 7515, appendix A.5) have no signature, so any client can claim any identity. They are
@@ -72,6 +74,7 @@ func UnsecuredToken(options map[string]string, now time.Time) (string, error) {
 // Unsecured validates unsecured tokens.
 type Unsecured struct {
 	principal, scope string
+	groups           string // the claim in GroupsClaimKey
 	required         []string
 	skew             time.Duration
 	now              func() time.Time
@@ -90,13 +93,13 @@ func NewUnsecured(options map[string]string, now func() time.Time) (*Unsecured, 
 }
 
 // Check implements auth.TokenCheck.
-func (u *Unsecured) Check(token string) (user string, untilMs int64, err error) {
+func (u *Unsecured) Check(token string) (user auth.Principal, untilMs int64, err error) {
 	header, rest, _ := strings.Cut(token, ".")
 	content, unsigned := strings.CutSuffix(rest, ".")
 	var h struct{ Alg string }
 	claims := map[string]any{}
 	if !unsigned || decodePart(header, &h) != nil || h.Alg != "none" || decodePart(content, &claims) != nil {
-		return "", 0, errors.New("not an unsecured token")
+		return auth.Principal{}, 0, errors.New("not an unsecured token")
 	}
 	seconds := func(claim string) (at float64, set bool, err error) {
 		value, set := claims[claim]
@@ -110,20 +113,21 @@ func (u *Unsecured) Check(token string) (user string, untilMs int64, err error) 
 	iat, _, err2 := seconds("iat")
 	nbf, _, err3 := seconds("nbf")
 	if err := errors.Join(err1, err2, err3); err != nil {
-		return "", 0, err
+		return auth.Principal{}, 0, err
 	}
 	now, skew := float64(u.now().UnixMilli())/1000, u.skew.Seconds()
 	switch {
 	case !hasExp || exp <= iat || exp <= nbf || now-skew >= exp:
-		return "", 0, errors.New("the token has expired or has no valid expiration time")
+		return auth.Principal{}, 0, errors.New("the token has expired or has no valid expiration time")
 	case now+skew < max(iat, nbf):
-		return "", 0, errors.New("the token is not valid yet")
+		return auth.Principal{}, 0, errors.New("the token is not valid yet")
 	}
 	if has := scopes(claims[u.scope]); slices.ContainsFunc(u.required, func(s string) bool { return !slices.Contains(has, s) }) {
-		return "", 0, fmt.Errorf("the token does not have all required scopes %v", u.required)
+		return auth.Principal{}, 0, fmt.Errorf("the token does not have all required scopes %v", u.required)
 	}
-	if user, _ = claims[u.principal].(string); strings.TrimSpace(user) == "" {
-		return "", 0, fmt.Errorf("the token's %s claim does not contain a user name", u.principal)
+	user, err = principalOf(claims, u.principal, u.groups)
+	if err != nil {
+		return auth.Principal{}, 0, err
 	}
 	return user, int64((exp + skew) * 1000), nil
 }

@@ -109,7 +109,7 @@ func TestUnverifiedClaimsMustBeAllowed(t *testing.T) {
 		claims := p.Claims("alice")
 		claims[c.claim] = "anything"
 		logins := must(open(t, slices.Concat(settings, []string{allow})...))(t).Logins("SASL_PLAINTEXT")
-		if user, _, err := logins.Tokens(must(p.Sign(claims))(t)); user != "alice" || err != nil {
+		if user, _, err := logins.Tokens(must(p.Sign(claims))(t)); user.Name != "alice" || err != nil {
 			t.Errorf("with %s: got %q, %v, want alice", allow, user, err)
 		}
 	}
@@ -120,7 +120,7 @@ func TestUnsecuredHandlerClassAcceptsUnsignedTokens(t *testing.T) {
 	const class = "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler"
 	s := must(open(t, withOAuth("listener.name.sasl_plaintext.oauthbearer.sasl.server.callback.handler.class="+class)...))(t)
 	token := must(oauth.UnsecuredToken(map[string]string{"unsecuredLoginStringClaim_sub": "alice"}, time.Now()))(t)
-	if user, _, err := s.Logins("SASL_PLAINTEXT").Tokens(token); user != "alice" || err != nil {
+	if user, _, err := s.Logins("SASL_PLAINTEXT").Tokens(token); user.Name != "alice" || err != nil {
 		t.Errorf("got %q, %v, want alice", user, err)
 	}
 }
