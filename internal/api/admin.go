@@ -46,6 +46,7 @@ func adminOperations() map[string]adminHandler {
 		adminapi.SchemaReserveOperation:    topicOperation(servedByController, auth.Write, (*API).schemaReserve),
 		adminapi.SchemaRecordOperation:     topicOperation(servedByController, auth.Write, (*API).schemaRecord),
 		adminapi.SchemaCheckpointOperation: topicOperation(servedByController, auth.Write, (*API).schemaCheckpoint),
+		adminapi.PermissionsOperation:      selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).listPermissions)),
 		txn.SettledOperation:               adminOperation(servedLocally, auth.ClusterAction, (*API).settledTransactions),
 	}
 }
@@ -54,9 +55,9 @@ func adminOperations() map[string]adminHandler {
 type adminHandler struct {
 	servedBy   nodeRole
 	permission auth.Operation
-	// onTopic is set if function checks the permission instead, on the topic in its arguments.
-	onTopic  bool
-	function interface {
+	// checksAccess is set if function checks the permission instead, because it depends on the arguments.
+	checksAccess bool
+	function     interface {
 		call(a *API, c *Call, arguments []byte) (any, error)
 	}
 }
@@ -78,7 +79,12 @@ func topicOperation[A interface{ TopicName() string }, R any](servedBy nodeRole,
 		}
 		return f(a, c, arguments)
 	})
-	h.onTopic = true
+	return selfAuthorized(h)
+}
+
+// selfAuthorized marks an operation whose function checks the permission.
+func selfAuthorized(h adminHandler) adminHandler {
+	h.checksAccess = true
 	return h
 }
 
@@ -100,7 +106,7 @@ func authorizeAdmin(a *API, c *Call, req *wire.AdminRequest) (*wire.DocumentResp
 	if ok {
 		op = h.permission
 	}
-	if h.onTopic || a.checkClusterAccess(c, op) {
+	if h.checksAccess || a.checkClusterAccess(c, op) {
 		return nil, nil
 	}
 	message := fmt.Sprintf("%s needs the %s permission on the cluster.", c.principal(), op)

@@ -73,7 +73,31 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 		})
 		delete(untested, operation)
 	}
+	delete(untested, adminapi.PermissionsOperation) // see TestClientsCanListOnlyTheirOwnPermissions
 	for operation := range untested {
 		t.Errorf("the permission of %s is not tested", operation)
 	}
+}
+
+func TestClientsCanListOnlyTheirOwnPermissions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const topic, cluster = 2, 4
+		b := newDataBroker(t)
+		b.api.Authorizer = &auth.Authorizer{Super: []auth.Principal{auth.User("root")}}
+		expect := func(arguments string, code wire.ErrorCode, part string) {
+			t.Helper()
+			var resp wire.DocumentResponse
+			b.client().roundTrip(&wire.AdminRequest{Operation: adminapi.PermissionsOperation, Arguments: []byte(arguments)}, 0, &resp)
+			if resp.ErrorCode != code || !strings.Contains(string(resp.Body), part) {
+				t.Errorf("%.50s: got %v %s, want %v with %s", arguments, resp.ErrorCode, resp.Body, code, part)
+			}
+		}
+		b.apply(allow(1, topic, ":.dev:t", auth.Read))
+		expect(`{"topics":["t",":.dev:t"]}`, wire.None, fmt.Sprintf(`"cluster":0,"topics":[0,%d]`, 1<<auth.Read|1<<auth.Describe))
+		expect(`{"host":"example.com"}`, wire.InvalidRequest, "")
+		expect(`{"topics":[`+strings.Repeat(`"",`, adminapi.MaxPermissionsTopics)+`""]}`, wire.InvalidRequest, "")
+		expect(`{"user":"root"}`, wire.ClusterAuthorizationFailed, "")
+		b.apply(allow(2, cluster, auth.ClusterName, auth.Describe))
+		expect(`{"user":"root","topics":["t"]}`, wire.None, fmt.Sprintf(`"topics":[%d]`, allOperations(topicOperations)))
+	})
 }
