@@ -102,3 +102,10 @@ func IsAllowedHost(hostPort string, allowed []string) bool {
 	}
 	return slices.ContainsFunc(allowed, func(h string) bool { return strings.EqualFold(h, host) })
 }
+
+// IsClusterLocal reports whether a host is in a domain that Kubernetes or Docker uses and nobody can register publicly.
+func IsClusterLocal(hostPort string) bool {
+	host, _, _ := strings.Cut(strings.ToLower(hostPort), ":")
+	host = strings.TrimSuffix(host, ".")
+	return strings.HasSuffix(host, ".svc") || strings.HasSuffix(host, ".cluster.local") || strings.HasSuffix(host, ".internal")
+}

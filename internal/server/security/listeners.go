@@ -102,6 +102,8 @@ func (s *Listeners) open() error {
 		// An invalid address is reported by the component that would listen on it.
 		if a, err := web.ParseAddressWithPath(s.cfg.String(key)); err == nil && a.TLS {
 			s.tls[name] = &listenerTLS{}
+		} else if clientAuth, _ := s.settings(name)("ssl.client.auth"); err == nil && strings.EqualFold(clientAuth, "required") {
+			return fmt.Errorf("listener.name.%s.ssl.client.auth=required needs an https address in %s", name, key)
 		}
 	}
 	for name, l := range s.tls {
