@@ -11,7 +11,6 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/cluster/recovery"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/launch/container"
 	"github.com/brolga-io/brolga/internal/launch/daemon"
 	"github.com/brolga-io/brolga/internal/launch/kubernetes"
@@ -27,7 +26,7 @@ func main() {
 	if container.InContainer() {
 		env.ContainerConfig = containerConfig
 	}
-	env.WebConsole = console.Run
+	env.WebConsole = daemon.RunConsole
 	env.SchemaRegistry = func(args []string, stdout, stderr io.Writer) int {
 		return daemon.RunRegistry(args, nil, stdout, stderr)
 	}
@@ -81,7 +80,7 @@ func runContainer(args []string, stdout, stderr io.Writer) int {
 	return container.Run(args, container.Host{
 		Stdin: os.Stdin, Stdout: stdout, Stderr: stderr, Environ: os.Environ(), Setenv: os.Setenv,
 		Server:   runContainerServer,
-		Console:  console.Run,
+		Console:  daemon.RunConsole,
 		Registry: daemon.RunRegistry,
 		Tool: func(stdout, stderr io.Writer, args ...string) int {
 			tool := process.SystemEnv()

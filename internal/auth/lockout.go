@@ -7,14 +7,27 @@ import (
 	"time"
 )
 
-// Lockout limits failed logins by user name and by address. Attempts in progress count against the limit, so concurrent
-// requests cannot test more passwords than sequential ones.
+// Lockout limits failed logins by address and, with a higher limit that one address cannot reach, by user name. A user
+// who has logged in from an address has a separate limit there, so failures elsewhere or for other names do not affect
+// a running application. Attempts in progress count against the limits, so concurrent requests cannot test more
+// passwords than sequential ones.
 type Lockout struct {
 	now func() time.Time
 
 	mu       sync.Mutex
 	finished *sync.Cond // signaled when an attempt finishes
-	byKey    map[string]*attempts
+	byKey    map[lockoutKey]*attempts
+	known    map[string][]string // by user, the addresses of successful logins, the most recent last
+}
+
+// lockoutKey is a user, an address, or a user at an address.
+type lockoutKey struct{ user, address string }
+
+func (k lockoutKey) limit() int {
+	if k.address == "" {
+		return MaxUserLoginAttempts
+	}
+	return MaxLoginAttempts
 }
 
 type attempts struct {
@@ -22,17 +35,24 @@ type attempts struct {
 	running int
 }
 
-// MaxLoginAttempts is the number of failed logins within a minute that locks out a key.
-const MaxLoginAttempts = 10
+// The numbers of failed logins within a minute that lock out an address, and a user at all new addresses.
+const (
+	MaxLoginAttempts     = 10
+	MaxUserLoginAttempts = 30
+)
 
 const (
 	attemptWindow  = time.Minute
 	maxLockoutKeys = 10_000
+	// maxKnownUsers limits the users whose addresses are remembered, and maxKnownAddresses the addresses of each.
+	maxKnownUsers     = 2000
+	maxKnownAddresses = 256
+	maxLockoutName    = 100
 )
 
 // NewLockout returns a Lockout that reads the time from now.
 func NewLockout(now func() time.Time) *Lockout {
-	l := &Lockout{now: now, byKey: map[string]*attempts{}}
+	l := &Lockout{now: now, byKey: map[lockoutKey]*attempts{}, known: map[string][]string{}}
 	l.finished = sync.NewCond(&l.mu)
 	return l
 }
@@ -46,19 +66,64 @@ func AddressKey(addr netip.Addr) string {
 	return "address " + addr.String()
 }
 
-// Begin reserves an attempt for all keys, or returns false if any of them is locked out. It blocks while the attempts
-// in progress could reach the limit. If it returns true, the caller must call End.
-func (l *Lockout) Begin(keys ...string) bool {
+// Begin reserves an attempt to log in with a password, or returns nil during a lockout. It blocks while the attempts in
+// progress could reach a limit. The caller must call end, with an error if the password could not be checked.
+func (l *Lockout) Begin(name string, from netip.Addr) (end func(accepted bool, err error)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	pair := lockoutKey{"user " + name[:min(len(name), maxLockoutName)], AddressKey(from)}
+	keys := []lockoutKey{{user: pair.user}, {address: pair.address}}
+	limiting := keys
+	if slices.Contains(l.known[pair.user], pair.address) {
+		limiting, keys = []lockoutKey{pair}, append(keys, pair)
+	}
+	if !l.reserve(limiting, keys...) {
+		return nil
+	}
+	return func(accepted bool, err error) {
+		l.finish(!accepted && err == nil, keys...)
+		if accepted {
+			l.remember(pair)
+		}
+	}
+}
+
+// BeginToken is like Begin for a token, whose user is unknown until it is accepted. Tokens have their own limit for each address.
+func (l *Lockout) BeginToken(from netip.Addr) (end func(accepted bool, err error)) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	key := lockoutKey{"token", AddressKey(from)}
+	if !l.reserve([]lockoutKey{key}, key) {
+		return nil
+	}
+	return func(accepted bool, err error) { l.finish(!accepted && err == nil, key) }
+}
+
+// remember records a successful login. A user's addresses displace only that user's own.
+func (l *Lockout) remember(pair lockoutKey) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	others := slices.DeleteFunc(l.known[pair.user], func(address string) bool { return address == pair.address })
+	delete(l.known, pair.user)
+	for user := range l.known {
+		if len(l.known) < maxKnownUsers {
+			break
+		}
+		delete(l.known, user)
+	}
+	l.known[pair.user] = append(others[max(0, len(others)+1-maxKnownAddresses):], pair.address)
+}
+
+// reserve starts an attempt for all keys, or returns false if a limiting one is locked out. The caller holds l.mu.
+func (l *Lockout) reserve(limiting []lockoutKey, keys ...lockoutKey) bool {
 	for {
 		undecided := false
-		for _, key := range keys {
+		for _, key := range limiting {
 			if a := l.byKey[key]; a != nil {
-				if l.recent(a) >= MaxLoginAttempts {
+				if l.recent(a) >= key.limit() {
 					return false
 				}
-				undecided = undecided || len(a.failed)+a.running >= MaxLoginAttempts
+				undecided = undecided || len(a.failed)+a.running >= key.limit()
 			}
 		}
 		if !undecided {
@@ -76,15 +141,15 @@ func (l *Lockout) Begin(keys ...string) bool {
 	return true
 }
 
-// End records the result of an attempt.
-func (l *Lockout) End(failed bool, keys ...string) {
+// finish records the result of an attempt.
+func (l *Lockout) finish(failed bool, keys ...lockoutKey) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, key := range keys {
 		a := l.byKey[key]
 		a.running--
 		if failed {
-			a.failed = append(a.failed, l.now())
+			a.failed = append(a.failed[max(0, len(a.failed)+1-key.limit()):], l.now())
 		}
 		if a.running == 0 && len(a.failed) == 0 {
 			delete(l.byKey, key)
@@ -103,7 +168,7 @@ func (l *Lockout) recent(a *attempts) int {
 // evict shrinks a full table. Keys with the fewest failures are evicted first, so that a flood of other names cannot
 // unlock an account that is under attack.
 func (l *Lockout) evict() {
-	for failures := 0; len(l.byKey) >= maxLockoutKeys && failures <= MaxLoginAttempts; failures++ {
+	for failures := 0; len(l.byKey) >= maxLockoutKeys && failures <= MaxUserLoginAttempts; failures++ {
 		for key, a := range l.byKey {
 			if a.running == 0 && l.recent(a) <= failures {
 				delete(l.byKey, key)

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"net/netip"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -10,7 +11,7 @@ import (
 )
 
 func TestLockoutCountsConcurrentAttempts(t *testing.T) {
-	for failed, want := range map[bool]int32{true: MaxLoginAttempts, false: 200} {
+	for failed, want := range map[bool]int32{true: MaxUserLoginAttempts, false: 200} {
 		synctest.Test(t, func(t *testing.T) {
 			l := NewLockout(time.Now)
 			var checked atomic.Int32
@@ -18,10 +19,10 @@ func TestLockoutCountsConcurrentAttempts(t *testing.T) {
 			release := make(chan struct{})
 			for i := range 200 {
 				all.Go(func() {
-					if address := strconv.Itoa(i); l.Begin("admin", address) {
+					if end := l.Begin("admin", host(i)); end != nil {
 						checked.Add(1)
 						<-release
-						l.End(failed, "admin", address)
+						end(!failed, nil)
 					}
 				})
 			}
@@ -38,17 +39,55 @@ func TestLockoutCountsConcurrentAttempts(t *testing.T) {
 func TestLockoutSurvivesAFloodOfNames(t *testing.T) {
 	now := time.Now()
 	l := NewLockout(func() time.Time { return now })
-	for l.Begin("admin") {
-		l.End(true, "admin")
+	for i := range MaxUserLoginAttempts {
+		try(l, "admin", i, false)
 	}
 	for i := range 2 * maxLockoutKeys {
-		l.Begin(strconv.Itoa(i))
-		l.End(true, strconv.Itoa(i))
+		try(l, strconv.Itoa(i), i, false)
 	}
-	if l.Begin("admin") || len(l.byKey) > maxLockoutKeys {
+	if try(l, "admin", 50_000, true) || len(l.byKey) > maxLockoutKeys+1 {
 		t.Errorf("admin is unlocked, or %d names are kept", len(l.byKey))
 	}
-	if now = now.Add(attemptWindow); !l.Begin("admin") {
+	now = now.Add(attemptWindow)
+	if !try(l, "admin", 0, true) {
 		t.Error("the lock does not expire")
 	}
+}
+
+func host(i int) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, byte(i >> 8), byte(i)}) }
+
+// try reports whether a password from the host with a number is checked.
+func try(l *Lockout, user string, from int, correct bool) bool {
+	end := l.Begin(user, host(from))
+	if end != nil {
+		end(correct, nil)
+	}
+	return end != nil
+}
+
+func TestGuessesDoNotLockOutApplications(t *testing.T) {
+	l := NewLockout(func() time.Time { return time.Time{} })
+	guess := func(user string, from, want int) {
+		t.Helper()
+		checked := 0
+		for checked < 100 && try(l, user, from, false) {
+			checked++
+		}
+		if checked != want {
+			t.Errorf("%d guesses for %s from host %d were checked, want %d", checked, user, from, want)
+		}
+	}
+	guess("app", 1, MaxLoginAttempts)
+	guess("other", 1, 0)
+	if !try(l, "app", 0, true) {
+		t.Error("one address has prevented the first login from another")
+	}
+	guess("app", 2, MaxLoginAttempts)
+	guess("app", 3, MaxLoginAttempts)
+	guess("app", 4, 0)
+	guess("other", 0, MaxLoginAttempts)
+	if !try(l, "app", 0, true) {
+		t.Error("the application is locked out at its own address")
+	}
+	guess("app", 0, MaxLoginAttempts)
 }

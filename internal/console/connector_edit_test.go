@@ -2,12 +2,17 @@ package console
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
+
+	"golang.org/x/crypto/bcrypt"
 
 	"github.com/brolga-io/brolga/internal/console/connectors"
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -133,4 +138,23 @@ func TestConnectorChangesRequireAlterAndWriteAccess(t *testing.T) {
 	if _, requests := worker.state(); requests != 0 {
 		t.Errorf("the worker received %d requests", requests)
 	}
+}
+
+func TestUsersFromAFileNeedThePermissionForConnectors(t *testing.T) {
+	t.Parallel()
+	hash, _ := bcrypt.GenerateFromPassword([]byte("pw"), bcrypt.MinCost)
+	file := filepath.Join(t.TempDir(), "users")
+	if err := os.WriteFile(file, fmt.Appendf(nil, "ada:%s\nops:%[1]s:connectors\neve:%[1]s:read-only:connectors", hash), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, option := withWorker(t)
+	w := newTestEnv(t, option, func(o *Options) { o.UsersFile = file })
+	for user, code := range map[string]string{"ada": "FORBIDDEN", "eve": "READ_ONLY"} {
+		w.login(user, "pw")
+		w.rejected("POST", "connectors/etl", view.NewConnector{}, 403, code)
+		w.rejected("PATCH", "connectors/etl/db", view.ConnectorEdit{}, 403, code)
+		w.rejected("DELETE", "connectors/etl/db", nil, 403, code)
+	}
+	w.login("ops", "pw")
+	w.rejected("DELETE", "connectors/etl/db", nil, 502, "NOT_AVAILABLE") // by the worker, which cannot delete
 }

@@ -29,8 +29,8 @@ type Options struct {
 	// Hosts are accepted host names, in addition to IP addresses, localhost and names without a
 	// dot.
 	Hosts []string
-	// UsersFile is the path of a file with lines of the form name:bcrypt-hash[:read-only]. If it is empty, no login is
-	// required.
+	// UsersFile is the path of a file with lines of the form name:bcrypt-hash[:read-only][:connectors]. If it is empty,
+	// no login is required.
 	UsersFile string
 	// SSO configures single sign-on, which requires a cluster with OAUTHBEARER in its Mechanisms.
 	SSO sso.Config

@@ -31,7 +31,9 @@ import (
 // arguments are the parsed arguments of brolga console.
 type arguments struct {
 	Options
-	listener string
+	listener      string
+	registryLogin bool
+	registryCA    string
 	// commandConfigs holds the properties from --command-config, by the index of their cluster.
 	commandConfigs map[int]config.Properties
 	invalid        error // the first invalid option of a cluster
@@ -94,7 +96,7 @@ The --oidc options configure single sign-on with OpenID Connect, for a cluster t
 		a.TLS, err = web.CertificateFile(v)
 		return err
 	})
-	f.StringVar(&a.UsersFile, "users-file", "", "`file` of console users, one name:bcrypt-hash[:read-only] per line")
+	f.StringVar(&a.UsersFile, "users-file", "", "`file` of console users, one name:bcrypt-hash[:read-only][:connectors] per line")
 	f.BoolVar(&a.ReadOnly, "read-only", false, "reject all changes")
 	f.StringArrayVar(&a.Hosts, "allowed-host", nil, "host `name` to accept in addition to localhost and IP addresses")
 	f.StringVar(&a.StateFile, "state-file", defaultStateFile(), "`file` that stores the clusters added in the console")
@@ -152,6 +154,14 @@ func (a *arguments) addClusterFlags(f *pflag.FlagSet) {
 		o.Registry, err = schemas.ParseURLs(v)
 		return err
 	})
+	f.BoolVar(&a.registryLogin, "schema-registry-login", false, "send each user's own password or token to the schema registry")
+	add("history-config", "client properties `file` of the user that collects the preceding cluster's history",
+		func(o *ClusterOptions, v string) error {
+			props, err := cmdline.ReadSecurity(v)
+			o.CollectAs = &ClusterOptions{Properties: props}
+			return err
+		})
+	f.StringVar(&a.registryCA, "schema-registry-ca-file", "", "PEM `file` with the certificates to trust for --schema-registry")
 }
 
 // complete applies --command-config and the environment, once all options have been parsed.
@@ -171,8 +181,8 @@ func (a *arguments) complete(environ []string, getenv func(string) string) error
 		return err
 	}
 	for i := range a.Clusters {
-		if o := &a.Clusters[i]; o.Properties["sasl.jaas.config"] == "" {
-			UseClusterLogin(o)
+		if err := a.completeCluster(&a.Clusters[i]); err != nil {
+			return err
 		}
 	}
 	a.Clusters = append(a.Clusters, env...)
@@ -182,8 +192,33 @@ func (a *arguments) complete(environ []string, getenv func(string) string) error
 		if a.SSO.Enabled() && len(o.Mechanisms) > 1 { // sasl.mechanism is not set
 			o.Mechanisms = append(slices.Clone(o.Mechanisms), auth.OAuthBearer)
 		}
+		o.Registry.UseLogin = a.registryLogin && len(o.Mechanisms) > 0 && o.Registry.Configured() && o.Registry.User == ""
+	}
+	if a.registryLogin && !slices.ContainsFunc(a.Clusters, func(o ClusterOptions) bool { return o.Registry.UseLogin }) {
+		return errors.New("--schema-registry-login requires a cluster that users log in to, and a --schema-registry without credentials")
 	}
 	a.BasePath = EnvironmentBase(getenv)
+	return nil
+}
+
+// completeCluster derives the settings of a cluster on the command line from one another.
+func (a *arguments) completeCluster(o *ClusterOptions) error {
+	if a.registryCA != "" {
+		o.Registry.TLS = map[string]string{"ssl.truststore.type": "PEM", "ssl.truststore.location": a.registryCA}
+	}
+	if o.CollectAs != nil {
+		collector := *o
+		collector.CollectAs, collector.Registry, collector.Properties = nil, schemas.Config{}, maps.Clone(o.Properties)
+		maps.Copy(collector.Properties, o.CollectAs.Properties)
+		o.CollectAs = &collector
+	}
+	if o.Properties["sasl.jaas.config"] == "" {
+		UseClusterLogin(o)
+	}
+	if o.CollectAs != nil && len(o.Mechanisms) == 0 {
+		return errors.New("--history-config is for a cluster that users log in to: in --command-config, set security.protocol to " +
+			"SASL_SSL or SASL_PLAINTEXT, and leave out sasl.jaas.config")
+	}
 	return nil
 }
 

@@ -69,6 +69,9 @@ func (s *Store[V]) LogInWithToken(tokens *sso.Session, from netip.Addr, previous
 		o.Bootstrap, o.Protocol, o.Visit = l.Bootstrap, l.Protocol, l.Visit
 	}
 	o.Login = &sampler.Login{Mechanism: auth.OAuthBearer, User: tokens.User, Tokens: tokens}
+	if o.Registry.UseLogin {
+		o.Registry.Token = tokens.Token
+	}
 	ctx, cancel := context.WithTimeout(s.ctx, loginTimeout)
 	defer cancel()
 	direct, _ := VisitorOptions(o, from)

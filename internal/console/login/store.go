@@ -74,12 +74,12 @@ func (s *Store[V]) LogIn(name, password string, from netip.Addr, previous *Sessi
 	if !s.AcceptsPasswords() {
 		return nil, false, failure.Forbidden("This console accepts only single sign-on.")
 	}
-	byUser, byAddress := "user "+wording.Clip(name, 100), auth.AddressKey(from)
-	if !s.lockout.Begin(byUser, byAddress) {
+	end := s.lockout.Begin(name, from)
+	if end == nil {
 		return nil, false, failure.TooMany("Too many failed login attempts. Try again in a minute.")
 	}
 	u, p, ok, err := s.checkPassword(name, password, from)
-	s.lockout.End(!ok && err == nil, byUser, byAddress)
+	end(ok, err)
 	if err != nil {
 		return nil, false, err
 	}
@@ -148,6 +148,18 @@ func (s *Store[V]) Identify(token string) (n *Session[V], readOnly bool) {
 		return nil, false
 	}
 	return n, u.readOnly
+}
+
+// AllowsConnectors reports whether the users file, if it applies to a session, lets its user access Kafka Connect.
+func (s *Store[V]) AllowsConnectors(n *Session[V]) bool {
+	if n == nil {
+		return !s.Required()
+	}
+	if n.ClusterUser != nil {
+		return true
+	}
+	u, _ := s.users.find(n.User)
+	return u.connectors
 }
 
 // KeepAlive records activity in a session, and reports whether it is still open.

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -12,8 +13,8 @@ import (
 	"golang.org/x/crypto/bcrypt"
 )
 
-// users holds the contents of the users file. Each line has the form name:bcrypt-hash, with an optional :read-only
-// suffix. Changes to the file take effect without a restart.
+// users holds the contents of the users file. Each line has the form name:bcrypt-hash, optionally followed by
+// :read-only, :connectors or both. Changes to the file take effect without a restart.
 type users struct {
 	path string
 	// checking limits the number of concurrent password checks, because bcrypt is CPU-intensive.
@@ -25,8 +26,9 @@ type users struct {
 }
 
 type user struct {
-	hash     []byte
-	readOnly bool
+	hash       []byte
+	readOnly   bool
+	connectors bool
 }
 
 // maxUsersBytes is the maximum size of the users file.
@@ -82,10 +84,10 @@ func parseUsers(b []byte) (map[string]user, error) {
 		}
 		fields := strings.Split(line, ":")
 		switch {
-		case len(fields) < 2 || len(fields) > 3 || fields[0] == "":
-			return nil, fmt.Errorf("line %d: expected name:hash or name:hash:read-only", n)
-		case len(fields) == 3 && fields[2] != "read-only":
-			return nil, fmt.Errorf("line %d: the third field must be read-only", n)
+		case len(fields) < 2 || fields[0] == "":
+			return nil, fmt.Errorf("line %d: expected name:hash[:read-only][:connectors]", n)
+		case slices.ContainsFunc(fields[2:], func(option string) bool { return option != "read-only" && option != "connectors" }):
+			return nil, fmt.Errorf("line %d: the fields after the hash must be read-only or connectors", n)
 		}
 		if _, err := bcrypt.Cost([]byte(fields[1])); err != nil {
 			return nil, fmt.Errorf("line %d: invalid bcrypt hash (generate one with brolga console hash-password)", n)
@@ -93,7 +95,7 @@ func parseUsers(b []byte) (map[string]user, error) {
 		if _, twice := byName[fields[0]]; twice {
 			return nil, fmt.Errorf("line %d: duplicate user", n)
 		}
-		byName[fields[0]] = user{[]byte(fields[1]), len(fields) == 3}
+		byName[fields[0]] = user{[]byte(fields[1]), slices.Contains(fields[2:], "read-only"), slices.Contains(fields[2:], "connectors")}
 	}
 	return byName, lines.Err()
 }

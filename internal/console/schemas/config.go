@@ -21,6 +21,8 @@ type Config struct {
 	User, Password string
 	// UseLogin replaces User and Password with the credentials of the user who has logged in to the cluster.
 	UseLogin bool
+	// Token, if set, returns the bearer token of a single sign-on user.
+	Token func() (string, error)
 	// TLS holds Java client properties for https, such as ssl.truststore.location.
 	TLS map[string]string
 	// KeyTemplate and ValueTemplate are the names of a topic's subjects, with %s in place of the topic. The defaults

@@ -59,6 +59,9 @@ func Open(ctx context.Context, c Config, dial, dialTLS Dialer, now func() time.T
 		}
 		context.AfterFunc(ctx, t.CloseIdleConnections)
 		next = t
+		if c.Token != nil {
+			next = bearerTransport{t, c.Token}
+		}
 	}
 	o := schemaclient.Options{URLs: urls, Transport: checkedTransport{next}, Timeout: requestTimeout, UserAgent: "brolga-console", Now: now}
 	if c.User != "" {
@@ -69,6 +72,23 @@ func Open(ctx context.Context, c Config, dial, dialTLS Dialer, now func() time.T
 		return nil, err
 	}
 	return &Registry{Config: c, ctx: ctx, now: now, client: client, usages: map[lookupKey]usage{}}, nil
+}
+
+// bearerTransport adds the current token to each request.
+type bearerTransport struct {
+	next  http.RoundTripper
+	token func() (string, error)
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t bearerTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+	token, err := t.token()
+	if err != nil {
+		return nil, err
+	}
+	req = req.Clone(req.Context())
+	req.Header.Set("Authorization", "Bearer "+token)
+	return t.next.RoundTrip(req)
 }
 
 // checkedTransport passes on only responses that can come from a schema registry. A user who enters the URL of another

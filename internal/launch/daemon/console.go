@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"net/netip"
@@ -31,6 +32,12 @@ import (
 const consoleClusters = "console-clusters.json"
 
 const consoleKey = "console.listener"
+
+// RunConsole is `brolga console`: it runs a standalone console within the process's memory limit, and returns the exit code.
+func RunConsole(args []string, stdout, stderr io.Writer) int {
+	limitMemory()
+	return console.Run(args, stdout, stderr)
+}
 
 // consoleServices are the external services that the console uses with this node's cluster.
 type consoleServices struct {

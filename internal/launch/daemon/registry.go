@@ -3,6 +3,7 @@ package daemon
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -27,8 +28,8 @@ const (
 	// defaultRegistryListener applies to a node without a configuration file.
 	defaultRegistryListener = "http://localhost:8081"
 
-	registryLocked = "The schema registry is locked because this node is secured and no listener accepts passwords without a client " +
-		"certificate; enable PLAIN or SCRAM on a listener, or set console.users.file or console.allow.anonymous"
+	registryLocked = "The schema registry is locked because this node is secured and no listener accepts logins without a client " +
+		"certificate; enable PLAIN, SCRAM or OAUTHBEARER on a listener, or set console.users.file or console.allow.anonymous"
 )
 
 // checkRegistry returns the error with which serveRegistry would reject the configuration.
@@ -87,7 +88,7 @@ func (n *instance) serveRegistry() error {
 		return err
 	}
 	n.log.Info("The schema registry is available at " + n.registryURL)
-	if o.Authenticate != nil && !address.TLS && !address.IsLoopback() {
+	if (o.Authenticate != nil || o.AuthenticateToken != nil) && !address.TLS && !address.IsLoopback() {
 		n.log.Warn("The schema registry accepts passwords over unencrypted HTTP on a non-loopback address; use https in " + registryKey +
 			" or put a TLS proxy in front of it")
 	}
@@ -123,18 +124,25 @@ func (n *instance) secureRegistry(o *registry.Options) (err error) {
 	if authorizer := n.Security().Authorizer(); authorizer != nil {
 		o.Authorize = func(q auth.Request) bool { return authorizer.Decide(n.Image().ACLIndex(), &q).Allowed }
 	}
-	switch access := n.Security().ConsoleAccess(); access.Mode {
+	access := n.Security().ConsoleAccess()
+	if access.TokenListener != "" {
+		o.AuthenticateToken = n.tokenLogin(access.TokenListener)
+	}
+	switch access.Mode {
 	case config.ConsoleClusterLogin:
 		o.Authenticate = n.clusterLogin(access)
 	case config.ConsoleUsersFile:
 		o.Authenticate, err = fileLogin(n.cfg.String("console.users.file"))
 	case config.ConsoleAnonymous:
+		o.Identify = func(*x509.Certificate) (registry.User, error) { return registry.User{Principal: auth.Anonymous}, nil }
 		if access.Secured {
 			n.log.Warn("The schema registry does not require a login (console.allow.anonymous); its clients act as User:ANONYMOUS")
 		}
 	default:
-		o.Locked = registryLocked + "."
-		n.log.Warn(registryLocked)
+		if o.AuthenticateToken == nil {
+			o.Locked = registryLocked + "."
+			n.log.Warn(registryLocked)
+		}
 	}
 	return err
 }
@@ -160,6 +168,18 @@ func (n *instance) clusterLogin(access config.ConsoleAccess) loginFunc {
 			}
 		}
 		return registry.User{}, registry.ErrCredentials
+	}
+}
+
+// tokenLogin validates bearer tokens as a listener does.
+func (n *instance) tokenLogin(listener string) func(context.Context, string) (registry.User, error) {
+	return func(_ context.Context, token string) (registry.User, error) {
+		principal, _, err := n.Security().Logins(listener).Tokens(token)
+		if err != nil {
+			n.log.Info("The schema registry rejected a token", "reason", err)
+			return registry.User{}, registry.ErrCredentials
+		}
+		return registry.User{Principal: principal}, nil
 	}
 }
 

@@ -23,13 +23,15 @@ import (
 
 const anyRegistryPort = registryKey + "=http://127.0.0.1:0"
 
-// callRegistry sends a request such as "GET /subjects" as user:password, which may be empty. The body is a schema.
+// callRegistry sends a request such as "GET /subjects" with user:password, a token or neither. The body is a schema.
 func (r *running) callRegistry(login, request string) (status int, body string) {
 	r.t.Helper()
 	method, path, _ := strings.Cut(request, " ")
 	req := must(http.NewRequest(method, r.registryURL+path, strings.NewReader(`{"schema":"\"int\""}`)))(r.t)
 	if user, password, ok := strings.Cut(login, ":"); ok {
 		req.SetBasicAuth(user, password)
+	} else if login != "" {
+		req.Header.Set("Authorization", "Bearer "+login)
 	}
 	resp := must(http.DefaultClient.Do(req))(r.t)
 	defer resp.Body.Close()
@@ -159,7 +161,7 @@ func TestStandaloneRegistry(t *testing.T) {
 		"kafkastore.bootstrap.servers": "SASL_PLAINTEXT://" + n.Address("SASL_PLAINTEXT"), "kafkastore.sasl.mechanism": "PLAIN",
 		"kafkastore.sasl.jaas.config": auth.PlainModule + ` required username="alice" password="pw";`, "listeners": "http://127.0.0.1:0",
 	}
-	startStandalone(t, props).expectRegistry("", "GET /subjects", 500, "TOPIC_AUTHORIZATION_FAILED")
+	startStandalone(t, props).expectRegistry("alice:pw", "GET /subjects", 500, "TOPIC_AUTHORIZATION_FAILED")
 
 	r := startStandalone(t, config.Properties{
 		"kafkastore.bootstrap.servers": "PLAINTEXT://" + n.address(), "listeners": "http://127.0.0.1:0", "kafkastore.topic": "mine",

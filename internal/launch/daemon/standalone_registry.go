@@ -14,7 +14,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -25,6 +27,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config/cmdline"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/schema/registry"
+	"github.com/brolga-io/brolga/internal/schema/registry/clusterauth"
 	"github.com/brolga-io/brolga/internal/web"
 )
 
@@ -131,8 +134,34 @@ func (u unread) takeSecurity(prefix string, families ...string) client.Props {
 	return found
 }
 
+// standaloneRegistry is a registry and what it depends on. Any of the fields may be nil.
+type standaloneRegistry struct {
+	server  *registry.Server
+	cluster *clusterauth.Cluster
+	audit   *logging.AuditFile
+}
+
+// Close stops the registry.
+func (s *standaloneRegistry) Close() {
+	if s.server != nil {
+		s.server.Close()
+	}
+	if s.cluster != nil {
+		s.cluster.Close()
+	}
+	if s.audit != nil {
+		s.audit.Close()
+	}
+}
+
 // startRegistry starts a standalone registry and returns its URLs.
-func startRegistry(props config.Properties, log *slog.Logger) (s *registry.Server, urls []string, err error) {
+func startRegistry(props config.Properties, log *slog.Logger) (_ *standaloneRegistry, urls []string, err error) {
+	s := &standaloneRegistry{}
+	defer func() {
+		if err != nil {
+			s.Close()
+		}
+	}()
 	u := unread(maps.Clone(props))
 	var listeners []web.Address
 	for _, text := range config.SplitList(cmp.Or(u.take("listeners"), defaultRegistryListener)) {
@@ -142,78 +171,84 @@ func startRegistry(props config.Properties, log *slog.Logger) (s *registry.Serve
 		}
 		listeners = append(listeners, a)
 	}
-	o, secured, err := registryOptions(u, listeners)
+	o, err := s.options(u, listeners, log)
 	if err != nil {
 		return nil, nil, err
 	}
-	o.Log = log
+	auditFile := u.take("audit.log.file")
 	if err := u.checkRest(log); err != nil {
 		return nil, nil, err
 	}
-	if s, err = registry.New(o); err != nil {
+	if auditFile != "" {
+		if s.audit, err = logging.OpenAuditFile(auditFile, -1, log); err != nil {
+			return nil, nil, fmt.Errorf("Invalid value %s for configuration audit.log.file: %w", auditFile, err)
+		}
+		o.Audit = s.audit.Logger()
+	}
+	if s.server, err = registry.New(o); err != nil {
 		return nil, nil, err
 	}
 	for _, listener := range listeners {
-		url, err := s.Listen(listener)
+		url, err := s.server.Listen(listener)
 		if err != nil {
-			s.Close()
 			return nil, nil, err
 		}
 		urls = append(urls, url)
+		if o.Authenticate != nil && !listener.TLS && !listener.IsLoopback() {
+			log.Warn("The schema registry accepts passwords over unencrypted HTTP on a non-loopback address; use https in listeners")
+		}
 	}
-	if secured && o.Authenticate == nil {
-		log.Warn("The cluster is secured, but a standalone schema registry does not apply its ACLs: anyone who can connect can change " +
-			"schemas. Set users.file, or use the registry that is built into the brokers")
-	}
-	s.Preload()
+	s.server.Preload()
 	// Testcontainers and scripts wait for the first words, which Confluent's registry prints.
 	log.Info("Server started, listening for requests... The schema registry is available at " + strings.Join(urls, ", "))
 	return s, urls, nil
 }
 
-// registryOptions takes the properties that it knows from u. secured is true if the registry authenticates to the cluster.
-func registryOptions(u unread, listeners []web.Address) (o registry.Options, secured bool, err error) {
+// options takes the properties that it knows from u, and sets s.cluster.
+func (s *standaloneRegistry) options(u unread, listeners []web.Address, log *slog.Logger) (o registry.Options, err error) {
+	o.Log = log
 	o.Topic = u.take("kafkastore.topic")
 	o.Compatibility = u.take("schema.compatibility.level", "avro.compatibility.level")
 	o.Hosts = append(config.SplitList(u.take("allowed.hosts")), u.take("host.name"))
 	mutable, err := u.takeBool("mode.mutability")
 	if err != nil {
-		return o, false, err
+		return o, err
 	}
 	o.FixedModes = mutable != nil && !*mutable
 	if o.ValidateFields, err = u.takeBool("schema.validate.fields"); err != nil {
-		return o, false, err
+		return o, err
 	}
 	if o.ValidateNewSchemas, err = u.takeBool("schema.validate.new.schemas"); err != nil {
-		return o, false, err
+		return o, err
 	}
 	replicas, err := strconv.Atoi(cmp.Or(u.take("kafkastore.topic.replication.factor"), "3"))
 	if err != nil || replicas < 1 {
-		return o, false, errors.New("Invalid value for configuration kafkastore.topic.replication.factor: expected a positive number")
+		return o, errors.New("Invalid value for configuration kafkastore.topic.replication.factor: expected a positive number")
 	}
-	o.ReplicationFactor = func(liveBrokers int) int { return min(replicas, liveBrokers) }
-	if file := u.take("users.file"); file != "" {
-		if o.Authenticate, err = fileLogin(file); err != nil {
-			return o, false, err
-		}
+	fewest, err := strconv.Atoi(cmp.Or(u.take("kafkastore.topic.min.replication.factor"), "1"))
+	if err != nil || fewest < 1 {
+		return o, errors.New("Invalid value for configuration kafkastore.topic.min.replication.factor: expected a positive number")
 	}
-	if strings.EqualFold(u["authentication.method"], "NONE") {
-		u.take("authentication.method")
+	o.ReplicationFactor = func(liveBrokers int) int { return max(fewest, min(replicas, liveBrokers)) }
+	access, err := takeRegistryAccess(u)
+	if err != nil {
+		return o, err
 	}
-	if o.TLS, err = registryTLS(u, listeners); err != nil {
-		return o, false, err
+	if o.TLS, err = registryTLS(u, listeners, log); err != nil {
+		return o, err
 	}
 	security := u.takeSecurity("kafkastore.", "ssl", "sasl")
 	security["security.protocol"] = strings.ToUpper(u.take("kafkastore.security.protocol"))
 	seeds, err := registrySeeds(u.take("kafkastore.bootstrap.servers"), security)
 	if err != nil {
-		return o, false, err
+		return o, err
 	}
 	if o.Client, err = client.SecurityOptions(security, nil); err != nil {
-		return o, false, fmt.Errorf("Invalid kafkastore settings: %w", err)
+		return o, fmt.Errorf("Invalid kafkastore settings: %w", err)
 	}
 	o.Client = append(o.Client, kgo.SeedBrokers(seeds...))
-	return o, strings.HasPrefix(security["security.protocol"], "SASL") || security["ssl.keystore.location"] != "", nil
+	s.cluster, err = access.apply(&o, security, seeds)
+	return o, err
 }
 
 // registrySeeds returns the addresses in a list of [PROTOCOL://]host:port that use the security protocol. If that is not
@@ -243,7 +278,7 @@ func registrySeeds(list string, security client.Props) (seeds []string, err erro
 }
 
 // registryTLS returns the TLS settings of the https listeners, or nil if there are none.
-func registryTLS(u unread, listeners []web.Address) (func() *tls.Config, error) {
+func registryTLS(u unread, listeners []web.Address, log *slog.Logger) (func() *tls.Config, error) {
 	// The second key is the deprecated form, whose values are true and false.
 	clientAuth := strings.ToLower(u.take("ssl.client.authentication", "ssl.client.auth"))
 	clientAuth = cmp.Or(map[string]string{"": "none", "false": "none", "true": "required"}[clientAuth], clientAuth)
@@ -252,24 +287,49 @@ func registryTLS(u unread, listeners []web.Address) (func() *tls.Config, error) 
 	}
 	settings := u.takeSecurity("", "ssl")
 	settings["ssl.client.auth"] = clientAuth
+	if clientAuth == "required" && slices.ContainsFunc(listeners, func(a web.Address) bool { return !a.TLS }) {
+		return nil, errors.New("ssl.client.authentication=REQUIRED needs https in every address in listeners")
+	}
 	if !slices.ContainsFunc(listeners, func(a web.Address) bool { return a.TLS }) {
-		if clientAuth == "required" {
-			return nil, errors.New("ssl.client.authentication=REQUIRED needs an https address in listeners")
-		}
 		return nil, nil
 	}
-	loaded, err := auth.LoadTLS(func(key string) (string, bool) { v, ok := settings[key]; return v, ok }, os.ReadFile)
-	if err != nil {
-		return nil, err
+	return reloadingTLS(settings, time.Now, log)
+}
+
+// tlsReloadInterval is the age at which a new connection reads the key store and the trust store again.
+const tlsReloadInterval = 10 * time.Second
+
+// reloadingTLS returns a function that provides the current TLS settings, so that certificates can be renewed without a restart.
+func reloadingTLS(settings client.Props, now func() time.Time, log *slog.Logger) (func() *tls.Config, error) {
+	load := func() (*tls.Config, error) {
+		loaded, err := auth.LoadTLS(func(key string) (string, bool) { v, ok := settings[key]; return v, ok }, os.ReadFile)
+		if err != nil {
+			return nil, err
+		}
+		return loaded.Server()
 	}
-	conf, err := loaded.Server()
-	return func() *tls.Config { return conf }, err
+	var mu sync.Mutex
+	current, err := load()
+	loadedAt := now()
+	return func() *tls.Config {
+		mu.Lock()
+		defer mu.Unlock()
+		if now().Sub(loadedAt) >= tlsReloadInterval {
+			loadedAt = now()
+			if renewed, err := load(); err != nil {
+				log.Warn("Failed to reload the certificates; keeping the current ones", "err", err)
+			} else {
+				current = renewed
+			}
+		}
+		return current
+	}, err
 }
 
 // checkRest rejects the remaining properties if they may be meant to restrict access or would change responses, and otherwise
 // logs their names.
 func (u unread) checkRest(log *slog.Logger) error {
-	sensitive := regexp.MustCompile(`ssl|tls|sasl|secur|auth|acl|user|login|jaas|password|secret|extension|servlet|encoder`)
+	sensitive := regexp.MustCompile(`ssl|tls|sasl|secur|auth|acl|user|login|jaas|password|secret|extension|servlet|encoder|audit|anonymous`)
 	behavioral := regexp.MustCompile(`\.search\.|^schema\.(providers|canonicalize|validate)|^size\.limit|update\.handlers`)
 	keys := slices.Sorted(maps.Keys(u))
 	for _, key := range keys {

@@ -54,3 +54,26 @@ func TestUnknownListenerSchemesAreRejected(t *testing.T) {
 		mustBeOneLine(t, fmt.Sprint(err), key+": expected http")
 	}
 }
+
+func TestClientCertificatesCannotBeRequiredWithoutHTTPS(t *testing.T) {
+	t.Parallel()
+	for name, key := range map[string]string{"console": consoleKey, "metrics": "metrics.listener", "schemaregistry": registryKey} {
+		_, err := tryStart(t, t.TempDir(), key+"=http://127.0.0.1:0", "listener.name."+name+".ssl.client.auth=required")
+		mustBeOneLine(t, fmt.Sprint(err), "needs an https address in "+key)
+	}
+	_, _, err := startRegistry(map[string]string{"listeners": "https://127.0.0.1:0,http://127.0.0.1:0", "ssl.client.auth": "true"}, nil)
+	mustBeOneLine(t, fmt.Sprint(err), "https in every address")
+}
+
+func TestMetricsRejectForeignHostNames(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir(), "metrics.listener=http://127.0.0.1:0", "console.allowed.hosts=proxy.example.com")
+	defer n.stop()
+	for host, want := range map[string]int{"localhost:9404": 200, "proxy.example.com": 200, "rebound.example.com:9404": 403} {
+		req := must(http.NewRequest(http.MethodGet, n.MetricsURL(), nil))(t)
+		req.Host = host
+		resp := must(http.DefaultClient.Do(req))(t)
+		resp.Body.Close()
+		mustEqual(t, resp.StatusCode, want)
+	}
+}

@@ -5,6 +5,8 @@ import (
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -21,7 +23,7 @@ import (
 	"github.com/brolga-io/brolga/internal/web"
 )
 
-// ErrCredentials is returned by Options.Authenticate for a wrong user name or password.
+// ErrCredentials is returned by Options.Authenticate and its relatives for wrong or missing credentials.
 var ErrCredentials = errors.New("invalid credentials")
 
 // User is an authenticated client.
@@ -29,12 +31,15 @@ type User struct {
 	Principal auth.Principal
 	// ReadOnly denies all changes, regardless of ACLs.
 	ReadOnly bool
+	// Source, if set, replaces Options.Authorize.
+	Source PermissionSource
 }
 
 const (
 	// loginLifetime is how long verified credentials are accepted without verifying them again.
 	loginLifetime = 30 * time.Second
-	maxLogins     = 10_000
+	// maxLogins limits the remembered logins, each of which can retain a token of 32 KiB.
+	maxLogins = 2000
 	// maxCredentialBytes limits a user name and a password, each.
 	maxCredentialBytes = 1024
 )
@@ -80,6 +85,9 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request, hosts []strin
 	if err != nil {
 		if hasCode(err, codeUnauthenticated) {
 			w.Header().Set("WWW-Authenticate", `Basic realm="Schema Registry", charset="UTF-8"`)
+			if s.o.AuthenticateToken != nil {
+				w.Header().Add("WWW-Authenticate", `Bearer realm="Schema Registry"`)
+			}
 		}
 		s.respond(w, r, nil, err)
 		return
@@ -94,71 +102,170 @@ func (s *Server) checkReady(ctx context.Context) error {
 	if !s.log.Loaded() && s.log.CatchUp(ctx) != nil {
 		return fail(http.StatusServiceUnavailable, "The schemas have not been loaded yet.")
 	}
+	if s.o.Ready != nil && s.o.Ready(ctx) != nil {
+		return fail(http.StatusServiceUnavailable, "Permissions cannot be verified yet.")
+	}
 	return nil
 }
 
 // admit returns the user of a request, or the reason to reject it.
 func (s *Server) admit(r *http.Request, from netip.Addr, hosts []string) (User, error) {
-	anonymous := User{Principal: auth.Anonymous}
+	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	switch {
 	case s.o.Locked != "":
 		return User{}, fail(codeForbidden, "%s", s.o.Locked)
 	case s.origins.Check(r) != nil:
 		return User{}, fail(codeForbidden, "Cross-origin requests from browsers are not allowed.")
-	case s.o.Authenticate != nil:
+	case s.o.AuthenticateToken != nil && strings.EqualFold(scheme, "Bearer"):
+		return s.authenticateToken(strings.TrimSpace(token), from)
+	case s.o.Authenticate != nil && scheme != "":
 		return s.authenticate(r, from)
-	case !web.IsAllowedHost(r.Host, hosts) && !isClusterLocal(r.Host):
+	}
+	user, err := s.identify(r)
+	switch {
+	case errors.Is(err, ErrCredentials):
+		return User{}, s.loginRequired()
+	case err != nil:
+		return User{}, accessError(err)
+	case !web.IsAllowedHost(r.Host, hosts) && !web.IsClusterLocal(r.Host):
 		return User{}, fail(codeForbidden, "The host name %.100q is not allowed. Add it to console.allowed.hosts or, for a standalone "+
 			"registry, to SCHEMA_REGISTRY_ALLOWED_HOSTS.", r.Host)
 	}
-	return anonymous, nil
+	return user, nil
 }
 
-// isClusterLocal reports whether a host is in a domain that Kubernetes or Docker uses and nobody can register publicly.
-func isClusterLocal(hostPort string) bool {
-	host, _, _ := strings.Cut(strings.ToLower(hostPort), ":")
-	host = strings.TrimSuffix(host, ".")
-	return strings.HasSuffix(host, ".svc") || strings.HasSuffix(host, ".cluster.local") || strings.HasSuffix(host, ".internal")
+// identify returns the user of a request without a password or token.
+func (s *Server) identify(r *http.Request) (User, error) {
+	switch {
+	case s.o.Identify != nil && r.TLS != nil && len(r.TLS.VerifiedChains) > 0:
+		return s.o.Identify(r.TLS.VerifiedChains[0][0])
+	case s.o.Identify != nil:
+		return s.o.Identify(nil)
+	case s.o.Authenticate != nil || s.o.AuthenticateToken != nil:
+		return User{}, ErrCredentials
+	}
+	return User{Principal: auth.Anonymous}, nil
+}
+
+func (s *Server) loginRequired() error {
+	if s.o.Authenticate == nil {
+		return fail(codeUnauthenticated, "Authentication is required: send a bearer token.")
+	}
+	return fail(codeUnauthenticated, "Authentication is required: use HTTP Basic authentication with your user name and password.")
 }
 
 // authenticate checks the credentials of HTTP Basic authentication. A lockout does not affect connections that have
 // already logged in, just as it does not end the console's sessions.
-func (s *Server) authenticate(r *http.Request, from netip.Addr) (user User, err error) {
+func (s *Server) authenticate(r *http.Request, from netip.Addr) (User, error) {
 	name, password, ok := r.BasicAuth()
 	if !ok || name == "" || password == "" || len(name) > maxCredentialBytes || len(password) > maxCredentialBytes {
-		return user, fail(codeUnauthenticated, "Authentication is required: use HTTP Basic authentication with your user name and password.")
+		return User{}, s.loginRequired()
 	}
-	l := s.logins
-	mac := hmac.New(sha256.New, l.secret)
-	fmt.Fprintf(mac, "%s %s:%s", from, name, password)
-	digest := [sha256.Size]byte(mac.Sum(nil))
+	a := attempt{
+		scheme: "Basic", name: name, from: from, digest: s.logins.digest(fmt.Sprintf("Basic %s %s:%s", from, name, password)),
+		check: func(ctx context.Context) (User, error) { return s.o.Authenticate(ctx, name, password, from) },
+		end:   func(bool, error) {},
+	}
 	onConn, _ := r.Context().Value(connLoginKey{}).(*atomic.Pointer[login])
 	if onConn == nil {
 		onConn = new(atomic.Pointer[login])
 	}
-	if last := onConn.Swap(nil); last == nil || last.digest != digest {
-		keys := []string{"user " + name, auth.AddressKey(from)}
-		if !l.lockout.Begin(keys...) {
-			return user, fail(http.StatusTooManyRequests, "Too many failed logins. Try again in a minute.")
-		}
-		defer func() { l.lockout.End(hasCode(err, codeUnauthenticated), keys...) }()
+	if last := onConn.Swap(nil); last == nil || last.digest != a.digest {
+		a.end = s.logins.lockout.Begin(name, from)
 	}
-	found := l.find(digest)
-	if found == nil {
-		ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
-		defer cancel()
-		user, err := s.o.Authenticate(ctx, name, password, from)
-		if errors.Is(err, ErrCredentials) {
-			s.o.Log.Info("Failed authentication at the schema registry", "user", limit.Truncate(name, 100), "host", from.String())
-			return User{}, fail(codeUnauthenticated, "Invalid user name or password.")
-		} else if err != nil {
-			s.o.Log.Warn("The schema registry failed to verify a password", "err", err)
-			return User{}, fail(http.StatusServiceUnavailable, "The password cannot be verified at the moment.")
-		}
-		found = l.remember(user, digest)
+	found, err := s.verify(a)
+	if err != nil {
+		return User{}, err
 	}
 	onConn.Store(found)
 	return found.User, nil
+}
+
+// authenticateToken checks a bearer token. Tokens cannot be guessed, so a lockout does not affect those that have been accepted.
+func (s *Server) authenticateToken(token string, from netip.Addr) (User, error) {
+	a := attempt{
+		scheme: "Bearer", from: from, digest: s.logins.digest(fmt.Sprintf("Bearer %s %s", from, token)), notAfter: tokenExpiry(token),
+		check: func(ctx context.Context) (User, error) { return s.o.AuthenticateToken(ctx, token) },
+		end:   func(bool, error) {},
+	}
+	if !s.logins.wasAccepted(a.digest) {
+		a.end = s.logins.lockout.BeginToken(from)
+	}
+	found, err := s.verify(a)
+	if err != nil {
+		return User{}, err
+	}
+	return found.User, nil
+}
+
+// tokenExpiry returns the expiration time that a JWT claims, or the zero time. It is only used to shorten a login.
+func tokenExpiry(token string) time.Time {
+	_, rest, _ := strings.Cut(token, ".")
+	encoded, _, _ := strings.Cut(rest, ".")
+	text, err := base64.RawURLEncoding.DecodeString(encoded)
+	var claims struct{ Exp float64 }
+	if err != nil || json.Unmarshal(text, &claims) != nil || claims.Exp == 0 {
+		return time.Time{}
+	}
+	return time.Unix(int64(claims.Exp), 0)
+}
+
+// attempt is a login with a password or a token.
+type attempt struct {
+	scheme, name string
+	from         netip.Addr
+	digest       [sha256.Size]byte
+	notAfter     time.Time // zero if the credentials do not expire
+	check        func(context.Context) (User, error)
+	end          func(accepted bool, err error) // from auth.Lockout; nil during a lockout
+}
+
+// verify checks credentials, unless they were accepted recently.
+func (s *Server) verify(a attempt) (*login, error) {
+	if a.end == nil {
+		return nil, fail(http.StatusTooManyRequests, "Too many failed logins. Try again in a minute.")
+	}
+	if found := s.logins.find(a.digest); found != nil {
+		a.end(true, nil)
+		return found, nil
+	}
+	// A client that disconnects must not cancel the check: a broker delays only failures, so the client would learn the
+	// result without being counted.
+	ctx, cancel := context.WithTimeout(s.ctx, requestTimeout)
+	defer cancel()
+	user, err := a.check(ctx)
+	if errors.Is(err, ErrCredentials) {
+		a.end(false, nil)
+		s.logins.forget(a.digest)
+		s.o.Log.Info("Failed authentication at the schema registry", "scheme", a.scheme, "user", limit.Truncate(a.name, 100),
+			"host", a.from.String())
+		return nil, accessError(err)
+	}
+	defer a.end(err == nil, err)
+	if err != nil {
+		s.o.Log.Warn("The schema registry failed to verify credentials", "err", err)
+		return nil, accessError(err)
+	}
+	return s.logins.remember(user, a), nil
+}
+
+func (l *logins) digest(credentials string) [sha256.Size]byte {
+	mac := hmac.New(sha256.New, l.secret)
+	mac.Write([]byte(credentials))
+	return [sha256.Size]byte(mac.Sum(nil))
+}
+
+// wasAccepted reports whether credentials were valid when they were last verified.
+func (l *logins) wasAccepted(digest [sha256.Size]byte) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.recent[digest] != nil
+}
+
+func (l *logins) forget(digest [sha256.Size]byte) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.recent, digest)
 }
 
 func (l *logins) find(digest [sha256.Size]byte) *login {
@@ -170,14 +277,18 @@ func (l *logins) find(digest [sha256.Size]byte) *login {
 	return nil
 }
 
-func (l *logins) remember(user User, digest [sha256.Size]byte) *login {
+func (l *logins) remember(user User, a attempt) *login {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.recent) >= maxLogins {
 		clear(l.recent)
 	}
-	l.recent[digest] = &login{user, digest, l.now().Add(loginLifetime)}
-	return l.recent[digest]
+	found := &login{user, a.digest, l.now().Add(loginLifetime)}
+	if !a.notAfter.IsZero() && a.notAfter.Before(found.expires) {
+		found.expires = a.notAfter
+	}
+	l.recent[a.digest] = found
+	return found
 }
 
 // request returns the ACL request for an operation on a scope. A context is the cluster, and a subject is the topic
@@ -196,13 +307,16 @@ func (c *call) request(op auth.Operation, scope string) auth.Request {
 
 // canSee reports whether the user may read a subject. It logs nothing, because listings call it for every subject.
 func (c *call) canSee(subject string) bool {
-	return c.o.Authorize == nil || c.o.Authorize(c.request(auth.Describe, subject))
+	return c.allows(c.request(auth.Describe, subject))
 }
 
 // require returns an error unless the user may perform an operation on a subject or context.
-func (c *call) require(op auth.Operation, scope string) error {
+func (c *call) require(op auth.Operation, scope string) error { return c.requireAs(op, scope, scope) }
+
+// requireAs is like require for a scope that the client has called by another name. The error reveals only that name.
+func (c *call) requireAs(op auth.Operation, scope, name string) error {
 	q := c.request(op, scope)
-	if (op == auth.Describe || !c.user.ReadOnly) && (c.o.Authorize == nil || c.o.Authorize(q)) {
+	if (op == auth.Describe || !c.user.ReadOnly) && c.allows(q) {
 		if op != auth.Describe {
 			c.allowed = &q
 		}
@@ -212,11 +326,14 @@ func (c *call) require(op auth.Operation, scope string) error {
 	if op != auth.Describe && c.user.ReadOnly {
 		return fail(codeForbidden, "This user is read-only.")
 	}
-	return fail(codeForbidden, "%s is denied operation %s on %s %s.", q.Principal, op, q.Resource, q.Name)
+	return fail(codeForbidden, "%s is denied operation %s on %s %s.", q.Principal, op, q.Resource, c.request(op, name).Name)
 }
 
 // audit logs a denied request or a change.
 func (c *call) audit(q *auth.Request, verdict string) {
+	if len(c.undecided) > 0 {
+		return // the request will be repeated
+	}
 	fields := []slog.Attr{
 		slog.String("principal", q.Principal.String()), slog.String("verdict", verdict), slog.String("operation", q.Operation.String()),
 		slog.String("host", q.Host.String()), slog.String("listener", "schema-registry"), slog.String("resourceType", q.Resource.String()),

@@ -3,6 +3,7 @@ package registry_test
 import (
 	"bytes"
 	"context"
+	"encoding/base64"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -41,19 +42,108 @@ func checkPassword(_ context.Context, user, password string, _ netip.Addr) (regi
 
 // secured returns a registry on which admin and viewer may do everything, and any other user what the name lists, such
 // as READ@orders+WRITE@orders.
-func secured(t *testing.T, audit *bytes.Buffer) *instance {
+func secured(t *testing.T, audit *bytes.Buffer, standalone bool) *instance {
 	return startCluster(t).registry(func(o *registry.Options) {
 		o.Authenticate, o.Audit = checkPassword, slog.New(slog.NewTextHandler(audit, nil))
 		o.Authorize = func(q auth.Request) bool {
 			name := q.Principal.Name
 			return name == "admin" || name == "viewer" || slices.Contains(strings.Split(name, "+"), fmt.Sprint(q.Operation, "@", q.Name))
 		}
+		if standalone {
+			authorize := o.Authorize
+			o.Authorize = nil
+			o.Authenticate = func(ctx context.Context, name, password string, from netip.Addr) (registry.User, error) {
+				user, err := checkPassword(ctx, name, password, from)
+				user.Source = permissionSource{user.Principal, authorize}
+				return user, err
+			}
+		}
 	})
 }
 
-func TestEachRouteNeedsItsPermission(t *testing.T) {
+type permissionSource struct {
+	principal auth.Principal
+	authorize func(auth.Request) bool
+}
+
+func (s permissionSource) Permissions(_ context.Context, _ netip.Addr, topics []string) (registry.Permissions, error) {
+	byName := map[string]int32{}
+	for _, name := range append(topics, auth.ClusterName) {
+		for _, op := range []auth.Operation{auth.Describe, auth.Write, auth.Delete, auth.Alter, auth.AlterConfigs} {
+			if s.authorize(auth.Request{Principal: s.principal, Operation: op, Name: name}) {
+				byName[name] |= 1 << op
+			}
+		}
+	}
+	return registry.Permissions{Cluster: byName[auth.ClusterName], Topics: byName}, nil
+}
+
+// inBothModes runs a test with the authorization of the built-in and of the standalone registry.
+func inBothModes(t *testing.T, test func(t *testing.T, standalone bool)) {
 	t.Parallel()
-	r := secured(t, new(bytes.Buffer))
+	t.Run("built-in", func(t *testing.T) { test(t, false) })
+	t.Run("standalone", func(t *testing.T) { test(t, true) })
+}
+
+func TestReferencesAndAliasesRevealNothing(t *testing.T) {
+	inBothModes(t, func(t *testing.T, standalone bool) {
+		var audit bytes.Buffer
+		r := secured(t, &audit, standalone)
+		admin, user := r.as("admin", "pw"), r.as("DESCRIBE@t+WRITE@t+ALTER_CONFIGS@t", "pw")
+		array := func(items string) string { return `{"type":"array","items":` + items + `}` }
+		admin.register("payroll", avro("salary"), 1, 1)
+		admin.register("t-value", body(array(`"R"`), `"references":[{"name":"R","subject":"payroll","version":1}]`), 1, 2)
+		admin.has("PUT /config/t-value", `{"compatibility":"FULL"}`)
+		admin.has("PUT /config/t-key", `{"alias":"payroll"}`)
+		if strings.Contains(audit.String(), "Denied") {
+			t.Errorf("allowed requests were logged as denied:\n%s", &audit)
+		}
+		for _, request := range []string{
+			"GET /subjects/t-value/versions/1?format=resolved", "GET /schemas/ids/2/schema?format=resolved",
+			"POST /compatibility/subjects/t-value/versions?verbose=true", "POST /subjects/t-value/versions",
+			"GET /subjects/t-key/versions/1", "GET /config/t-key", "GET /config/t-key?defaultToGlobal=true", "DELETE /config/t-key",
+		} {
+			for client, want := range map[*instance]bool{admin: true, user: false} {
+				admin.has("PUT /config/t-key", `{"alias":"payroll"}`)
+				_, got := client.do(request, body(array(record("other"))))
+				if revealed := strings.Contains(got, "salary") || strings.Contains(got, "payroll"); revealed != want {
+					t.Errorf("%s: revealed is %v: %s", request, revealed, got)
+				}
+			}
+		}
+	})
+}
+
+func TestATokenIsNotRememberedBeyondItsExpiry(t *testing.T) {
+	t.Parallel()
+	var seconds atomic.Int64
+	token := "e30." + base64.RawURLEncoding.EncodeToString([]byte(`{"exp":40}`)) + ".signature"
+	r := startCluster(t).registry(func(o *registry.Options) {
+		o.Now = func() time.Time { return time.Unix(seconds.Load(), 0) }
+		o.AuthenticateToken = func(_ context.Context, got string) (registry.User, error) {
+			if got != token || seconds.Load() >= 40 {
+				return registry.User{}, registry.ErrCredentials
+			}
+			return registry.User{Principal: auth.User("app")}, nil
+		}
+	})
+	app, forger := r.with("Authorization", "bearer "+token), r.with("Authorization", "Bearer forged")
+	r.fails("GET /", "", 40101, "bearer token")
+	app.has("GET /", "")
+	for range auth.MaxLoginAttempts {
+		forger.fails("GET /", "", 40101)
+	}
+	forger.fails("GET /", "", 429)
+	seconds.Store(35)
+	app.has("GET /", "")
+	seconds.Store(40)
+	app.fails("GET /", "", 40101)
+}
+
+func TestEachRouteNeedsItsPermission(t *testing.T) { inBothModes(t, testEachRouteNeedsItsPermission) }
+
+func testEachRouteNeedsItsPermission(t *testing.T, standalone bool) {
+	r := secured(t, new(bytes.Buffer), standalone)
 	guid := r.as("admin", "pw").has("POST /subjects/t-value/versions", body(record("a"), `"metadata":{}`))
 	guid = strings.Split(strings.Split(guid, `"guid":"`)[1], `"`)[0]
 	const describe, alter, alterCluster = "DESCRIBE@t", "ALTER_CONFIGS@t", "ALTER_CONFIGS@kafka-cluster"
@@ -106,10 +196,11 @@ func TestEachRouteNeedsItsPermission(t *testing.T) {
 	}
 }
 
-func TestOtherSubjectsAreNotRevealed(t *testing.T) {
-	t.Parallel()
+func TestOtherSubjectsAreNotRevealed(t *testing.T) { inBothModes(t, testOtherSubjectsAreNotRevealed) }
+
+func testOtherSubjectsAreNotRevealed(t *testing.T, standalone bool) {
 	var audit bytes.Buffer
-	r := secured(t, &audit)
+	r := secured(t, &audit, standalone)
 	admin, user := r.as("admin", "pw"), r.as("DESCRIBE@t+WRITE@t+ALTER_CONFIGS@t", "pw")
 	reference := func(subject string) string {
 		return body(`["null","R"]`, `"references":[{"name":"R","subject":"`+subject+`","version":1}]`)

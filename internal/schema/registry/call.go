@@ -43,6 +43,9 @@ type call struct {
 	prefixed bool
 	// allowed is the last permission for a change that was granted.
 	allowed *auth.Request
+	// granted is what the user's PermissionSource has reported, and undecided has the topics about which it must be asked.
+	granted   Permissions
+	undecided map[string]bool
 }
 
 // Results of handlers that are not encoded with encoding/json.
@@ -80,8 +83,9 @@ func (c *call) run() (result any, err error) {
 		}
 	}
 	if rt.freshness == cached && c.query.Get("format") == "" && c.log.Loaded() {
-		if result, err = rt.handle(c); err == nil { // the common case needs no timer
-			return result, nil
+		result, err = c.withPermissions(rt, func() (any, error) { return rt.handle(c) })
+		if err == nil || hasCode(err, http.StatusServiceUnavailable) { // the common case needs no timer
+			return result, err
 		}
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, requestTimeout)
@@ -95,6 +99,11 @@ func (c *call) run() (result any, err error) {
 		}
 	}
 	defer web.KeepConn(ctx)()
+	return c.withPermissions(rt, func() (any, error) { return c.dispatch(rt) })
+}
+
+// dispatch calls the handler of a route, on state that is as fresh as the route requires.
+func (c *call) dispatch(rt *route) (result any, err error) {
 	if rt.freshness == direct {
 		return rt.handle(c)
 	}
@@ -119,8 +128,10 @@ func (c *call) read(parses bool, f func() error) error {
 		if !stale {
 			return f()
 		}
-		if c.log.Loaded() && f() == nil {
-			return nil
+		if c.log.Loaded() {
+			if err := f(); err == nil || len(c.undecided) > 0 {
+				return err
+			}
 		}
 	}
 	if err := c.log.CatchUp(c.ctx); err != nil {
@@ -134,6 +145,9 @@ func (c *call) update(decide func() (store.Records, error)) error {
 	changed := false
 	err := c.log.Update(c.ctx, func() (records store.Records, err error) {
 		records, err = decide()
+		if len(c.undecided) > 0 {
+			return nil, statusError(http.StatusForbidden) // withPermissions repeats the request
+		}
 		changed = len(records) > 0
 		return records, err
 	})

@@ -44,6 +44,9 @@ func (c *call) incompatibilities(k *candidate, earlier []*store.Version) ([]stri
 			return nil, err
 		}
 		if len(reasons) > 0 {
+			if c.checkReferencesVisible(v) != nil {
+				reasons = []string{"The details are omitted because the old schema references a subject that you may not describe"}
+			}
 			return append(reasons, fmt.Sprintf("{oldSchemaVersion: %d}", v.Number),
 				fmt.Sprintf("{oldSchema: '%s'}", limit.Truncate(v.Text(), maxMessageBytes)), settings), nil
 		}

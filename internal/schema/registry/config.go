@@ -60,7 +60,7 @@ func (s *Server) effectiveConfig(scope string) store.Config {
 func (c *call) ownConfig(scope string) (store.Config, bool) {
 	config, ok := c.store.Config(scope)
 	config.Level = c.effectiveConfig(scope).Level
-	return config, ok || isTopLevel(scope)
+	return c.withoutHiddenAlias(scope, config), ok || isTopLevel(scope)
 }
 
 func isTopLevel(scope string) bool {
@@ -73,7 +73,7 @@ func (c *call) getConfig() (any, error) {
 		return nil, err
 	}
 	if c.flag("defaultToGlobal") {
-		return c.effectiveConfig(scope), nil
+		return c.withoutHiddenAlias(scope, c.effectiveConfig(scope)), nil
 	}
 	if config, ok := c.ownConfig(scope); ok {
 		return config, nil

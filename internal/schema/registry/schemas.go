@@ -82,6 +82,11 @@ func (c *call) formatted(v *store.Version) (string, error) {
 	if resolved := v.Type == schema.Avro && format == "resolved" && len(v.References) > 0; !serialized && !resolved && !plain {
 		return v.Text(), nil
 	}
+	if v.Type == schema.Avro { // the other formats do not include the referenced schemas
+		if err := c.checkReferencesVisible(v); err != nil {
+			return "", err
+		}
+	}
 	parsed, err := c.parseVersion(c.ctx, v)
 	if hasCode(err, codeInvalidSchema) && c.r.Method == http.MethodPost {
 		return v.Text(), nil // a registration or a lookup must still return the ID
@@ -128,7 +133,7 @@ func (c *call) visible(versions []*store.Version) ([]*store.Version, error) {
 	if len(versions) == 0 {
 		return nil, fail(codeSchemaNotFound, "Schema %s not found", limit.Truncate(c.params[0], 100))
 	}
-	if c.o.Authorize == nil {
+	if c.isUnrestricted() {
 		return versions, nil
 	}
 	allowed := slices.DeleteFunc(slices.Clone(versions), func(v *store.Version) bool { return !c.canSee(v.Subject) })

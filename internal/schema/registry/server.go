@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -71,8 +72,14 @@ type Options struct {
 	// Locked, if not empty, rejects all requests on the listener with this explanation.
 	Locked string
 	// Authenticate verifies the credentials of HTTP Basic authentication, and returns ErrCredentials if they are wrong.
-	// If it is nil, no credentials are required and every client is User:ANONYMOUS.
 	Authenticate func(ctx context.Context, user, password string, from netip.Addr) (User, error)
+	// AuthenticateToken does the same for a bearer token.
+	AuthenticateToken func(ctx context.Context, token string) (User, error)
+	// Identify returns the user of any other request, given its verified client certificate or nil. By default, that is
+	// User:ANONYMOUS if neither passwords nor tokens are accepted, and otherwise ErrCredentials.
+	Identify func(*x509.Certificate) (User, error)
+	// Ready, if set, is an additional condition of /readyz.
+	Ready func(context.Context) error
 	// Authorize decides a request. If it is nil, everything is allowed.
 	Authorize func(auth.Request) bool
 	// Hosts are accepted in the Host header of unauthenticated requests, in addition to names that cannot be public.

@@ -30,11 +30,12 @@ func (s *Server) resolveAlias(subject string) string {
 
 // subject returns the subject in the path, after resolving an alias, if the user may perform op on it.
 func (c *call) subject(op auth.Operation) (string, error) {
-	subject := c.resolveAlias(store.Qualify(c.context, c.params[0]))
+	requested := store.Qualify(c.context, c.params[0])
+	subject := c.resolveAlias(requested)
 	if _, name := store.Split(subject); name == "" {
-		return "", invalidSubject(subject)
+		return "", invalidSubject(requested)
 	}
-	return subject, c.require(op, subject)
+	return subject, c.requireAs(op, subject, requested)
 }
 
 func invalidSubject(subject string) error {

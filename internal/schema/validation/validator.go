@@ -273,9 +273,9 @@ func (c *check) resolve(ctx context.Context, u usage) (reason string, err error)
 		return "", err
 	}
 	message, _, indexErr := schema.MessageIndex([]byte(u.message))
-	subject, exists := "", false
+	subject := ""
 	s, err := c.registry.Lookup(ctx, u.id, func(s *schema.Schema) string {
-		subject, exists = "", true
+		subject = ""
 		if s.Type() != schema.Protobuf || strategy == schema.TopicName || indexErr == nil {
 			subject = strategy.Subject(u.topic, u.key, s, message)
 		}
@@ -284,12 +284,10 @@ func (c *check) resolve(ctx context.Context, u usage) (reason string, err error)
 	switch prefix := fmt.Sprintf("Schema %s of the record's %s", u.id, partName(u.key)); {
 	case err != nil:
 		return "", err
-	case !exists:
-		return prefix + " is not registered.", nil
-	case subject == "":
-		return prefix + " has no record name, which the subject name strategy of topic " + u.topic + " requires.", nil
-	case s == nil:
-		return prefix + " is not registered under subject " + subject + ".", nil
+	case s == nil && strategy == schema.TopicName:
+		return prefix + " is not registered under subject " + u.topic + "-" + partName(u.key) + ".", nil
+	case s == nil || subject == "": // the producer may not be allowed to read the schema, so its record name is not revealed
+		return prefix + " is not registered under the subject that the strategy of topic " + u.topic + " derives from its record name.", nil
 	case s.Type() != schema.Protobuf:
 		u = whole
 	}
