@@ -45,8 +45,9 @@ archives:
       - { src: docker-compose*.yml, info: *root }
       - { src: Dockerfile.binary, dst: Dockerfile, info: *root }
       - { src: deploy/image/install.sh, info: *root }
-      - { src: deploy/package/brolga.service, info: *root }
-      - { src: deploy/package/server.properties, info: *root }
+      - { src: deploy/package/*.service, info: *root }
+      - { src: deploy/package/*.properties, info: *root }
+      - { src: deploy/package/console.env, info: *root }
   - id: darwin
     ids: [darwin]
     wrap_in_directory: true
@@ -83,7 +84,15 @@ nfpms:
         dst: /etc/brolga/server.properties
         type: config|noreplace
         file_info: { mode: 0o640, owner: root, group: brolga } # it may contain passwords
-      - { src: deploy/package/brolga.service, dst: /usr/lib/systemd/system/brolga.service }
+      - src: deploy/package/console.env
+        dst: /etc/brolga/console.env
+        type: config|noreplace
+        file_info: { mode: 0o640, owner: root, group: brolga-console }
+      - src: deploy/package/schema-registry.properties
+        dst: /etc/brolga/schema-registry.properties
+        type: config|noreplace
+        file_info: { mode: 0o640, owner: root, group: brolga-schema-registry }
+      - { src: deploy/package/*.service, dst: /usr/lib/systemd/system/ }
       - { src: bin/release/completions/bash/*, dst: /usr/share/bash-completion/completions/ }
       - { src: bin/release/completions/fish/*, dst: /usr/share/fish/vendor_completions.d/ }
       - { src: bin/release/completions/zsh/_brolga, dst: /usr/share/zsh/vendor-completions/_brolga, packager: deb }
@@ -93,6 +102,13 @@ nfpms:
       - { src: bin/release/THIRD_PARTY_LICENSES, dst: /usr/share/doc/brolga/THIRD_PARTY_LICENSES }
       - { src: CHANGELOG.md, dst: /usr/share/doc/brolga/CHANGELOG.md }
       - { src: docs/operate, dst: /usr/share/doc/brolga/docs/operate, type: tree }
+
+# The archive, the packages and the image of a platform contain the same binary.
+sboms:
+  - artifacts: binary
+    documents: ["brolga_{{ .Version }}_{{ .Os }}_{{ .Arch }}.spdx.json"]
+    cmd: bash
+    args: ["{{ .Env.PWD }}/scripts/sbom.sh", $artifact, "{{ .Version }}", $document]
 
 checksum:
   name_template: SHA256SUMS

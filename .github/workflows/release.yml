@@ -17,6 +17,8 @@ jobs:
         run: |
           grep -qxF "const Source = \"${GITHUB_REF_NAME#v}\"" internal/version/build.go ||
             { echo "::error::Set Source in internal/version/build.go to ${GITHUB_REF_NAME#v} before tagging"; exit 1; }
+          grep -qxF "appVersion: ${GITHUB_REF_NAME#v}" deploy/helm/brolga/Chart.yaml ||
+            { echo "::error::Set appVersion in deploy/helm/brolga/Chart.yaml to ${GITHUB_REF_NAME#v} before tagging"; exit 1; }
 
   ci:
     needs: version
@@ -33,6 +35,8 @@ jobs:
     permissions:
       contents: write # the draft release
       packages: write # the image
+      id-token: write # signs the attestations
+      attestations: write
     steps:
       - uses: actions/checkout@v5
         with:
@@ -51,7 +55,24 @@ jobs:
           registry: ghcr.io
           username: ${{ github.actor }}
           password: ${{ secrets.GITHUB_TOKEN }}
+      - run: scripts/goreleaser.sh install
       - run: scripts/goreleaser.sh release --clean
         env:
           GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}
           BUILDX_NO_DEFAULT_ATTESTATIONS: "1" # docker manifest cannot combine images that have attestations
+      - name: Attest the archives, the packages and the SBOMs
+        uses: actions/attest-build-provenance@v3
+        with:
+          subject-checksums: dist/SHA256SUMS
+      - name: Find the digest of the image that was pushed
+        id: image
+        run: |
+          digest=$(jq --exit-status --raw-output --arg name "ghcr.io/brolga-io/brolga:${GITHUB_REF_NAME#v}" \
+            '.[] | select(.type == "Docker Manifest" and .name == $name) | .extra.Digest' dist/artifacts.json)
+          echo "digest=$digest" >>"$GITHUB_OUTPUT"
+      - name: Attest the image
+        uses: actions/attest-build-provenance@v3
+        with:
+          subject-name: ghcr.io/brolga-io/brolga
+          subject-digest: ${{ steps.image.outputs.digest }}
+          push-to-registry: true

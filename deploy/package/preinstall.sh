@@ -1,7 +1,9 @@
 #!/bin/sh
-# Creates the service user before the files are unpacked, because the configuration belongs to its group.
+# Creates the services' users before the files are unpacked, because the configuration belongs to their groups.
 set -e
 
-getent group brolga >/dev/null || groupadd --system brolga
-getent passwd brolga >/dev/null ||
-  useradd --system --gid brolga --home-dir /var/lib/brolga --no-create-home --shell /usr/sbin/nologin --comment 'brolga broker' brolga
+for user in brolga brolga-console brolga-schema-registry; do
+  getent group $user >/dev/null || groupadd --system $user
+  getent passwd $user >/dev/null ||
+    useradd --system --gid $user --home-dir /var/lib/$user --no-create-home --shell /usr/sbin/nologin --comment "$user service" $user
+done

@@ -4,9 +4,11 @@ package release
 
 import (
 	"debug/buildinfo"
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
 	"strings"
 	"testing"
 
@@ -34,7 +36,7 @@ func TestChecksumsCoverEveryFile(t *testing.T) {
 	t.Parallel()
 	verified := shell(t, distDir(t), "LC_ALL=C sha256sum --check SHA256SUMS")
 	for _, arch := range []string{"amd64", "arm64"} {
-		for _, suffix := range []string{"linux_%.tar.gz", "darwin_%.tar.gz", "linux_%.deb", "linux_%.rpm"} {
+		for _, suffix := range []string{"linux_%.tar.gz", "darwin_%.tar.gz", "linux_%.deb", "linux_%.rpm", "linux_%.spdx.json", "darwin_%.spdx.json"} {
 			name := filepath.Base(artifact(t, distDir(t), strings.Replace(suffix, "%", arch, 1)))
 			if !strings.Contains(verified, name+": OK") {
 				t.Errorf("SHA256SUMS does not list %s", name)
@@ -76,6 +78,7 @@ func TestArchives(t *testing.T) {
 					t.Errorf("THIRD_PARTY_LICENSES lacks %s", name)
 				}
 			}
+			checkSBOM(t, artifact(t, distDir(t), platform+".spdx.json"), info)
 			if goos != runtime.GOOS || goarch != runtime.GOARCH {
 				return
 			}
@@ -87,5 +90,27 @@ func TestArchives(t *testing.T) {
 				t.Errorf("kafka-topics.sh --version printed %q, want %q", got, want)
 			}
 		})
+	}
+}
+
+// checkSBOM verifies that an SBOM lists what a binary contains, and not the tools that built its console.
+func checkSBOM(t *testing.T, file string, info *buildinfo.BuildInfo) {
+	var sbom struct {
+		Packages []struct{ Name, VersionInfo string }
+	}
+	if err := json.Unmarshal([]byte(shell(t, ".", "cat "+file)), &sbom); err != nil {
+		t.Fatal(err)
+	}
+	versions := map[string]string{}
+	for _, p := range sbom.Packages {
+		versions[p.Name] = p.VersionInfo
+	}
+	for _, m := range append(info.Deps, &debug.Module{Path: "stdlib", Version: info.GoVersion}) {
+		if versions[m.Path] != m.Version {
+			t.Errorf("the SBOM has %s %q, want %s", m.Path, versions[m.Path], m.Version)
+		}
+	}
+	if versions["react-dom"] == "" || versions["typescript"] != "" {
+		t.Errorf("the SBOM does not list exactly the console's runtime packages: %v", versions)
 	}
 }

@@ -145,6 +145,7 @@ func TestPackages(t *testing.T) {
 		t.Run(f.name, func(t *testing.T) { testLifecycle(boot(t, systemd, f.name), f) })
 	}
 	t.Run("unit", func(t *testing.T) { testUnit(boot(t, systemd, "deb")) })
+	t.Run("services", func(t *testing.T) { testServices(boot(t, systemd, "deb")) })
 	t.Run("completions", func(t *testing.T) {
 		m := boot(t, "sleep infinity", "deb")
 		m.run("dpkg --install /new.deb")
@@ -231,4 +232,29 @@ func testUnit(m machine) {
 	m.await("test $(" + mainPID + ") != " + pid + "; brolga health")
 	m.run("kafka-console-consumer --topic t --partition 0 --offset 0 --max-messages 1"+bootstrap, "precious")
 	m.run("systemctl stop brolga; systemctl show --property Result brolga", "Result=success")
+}
+
+// testServices runs the console and the schema registry next to a broker, and kills them.
+func testServices(m machine) {
+	m.run(`dpkg --install /new.deb; echo console.listener=none >>/etc/brolga/server.properties
+		systemctl enable --now brolga brolga-console brolga-schema-registry`)
+	m.await("brolga health")
+	m.run("echo precious | kafka-console-producer --topic t" + bootstrap)
+	broker := m.run(mainPID)
+	for name, works := range map[string]string{
+		"console": get(8080, "/api/v1/clusters/brolga/topics/t"), "schema-registry": get(8081, "/subjects"),
+	} {
+		unit := "brolga-" + name
+		m.run(`test -z "$(systemd-analyze verify ` + unit + `.service 2>&1)"`)
+		m.run(`systemd-analyze security --threshold 20 --offline true ` + unit + ".service")
+		m.await(works + " | grep '200 OK'")
+		pid := m.run(mainPID + "-" + name)
+		m.run("stat -c %U /proc/"+pid+"; systemctl show --property MemoryMax "+unit, unit, "MemoryMax=1073741824")
+		m.run("runuser -u " + unit + " -- test ! -r /etc/brolga/server.properties -a ! -x /var/lib/brolga")
+		m.run("kill -KILL " + pid)
+		m.run("kafka-console-consumer --topic t --partition 0 --offset 0 --max-messages 1"+bootstrap, "precious")
+		m.await(works + " | grep '200 OK'")
+	}
+	m.run("test $(" + mainPID + ") = " + broker + "; ls /var/lib/brolga-console/console-history-*")
+	m.run(`dpkg --remove brolga; test -z "$(systemctl list-units --state active --no-legend 'brolga*'; find /etc/systemd -name 'brolga*')"`)
 }

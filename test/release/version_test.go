@@ -54,3 +54,9 @@ func TestVersionScript(t *testing.T) {
 		shell(t, dir, `grep 'archiveCommit = "`+head+`"' a/internal/version/build.go`)
 	}
 }
+
+func TestChartPinsTheVersionOfTheSource(t *testing.T) {
+	if got := shell(t, harness.Root(t), "sed -n 's/^appVersion: //p' deploy/helm/brolga/Chart.yaml"); got != version.Source {
+		t.Errorf("the chart's appVersion is %q, want %s", got, version.Source)
+	}
+}

@@ -3,6 +3,7 @@ package daemon
 import (
 	"math"
 	"os"
+	"path"
 	"runtime/debug"
 	"strconv"
 	"strings"
@@ -22,7 +23,8 @@ func limitMemory() {
 	if unix.Getrlimit(unix.RLIMIT_DATA, &data) == nil {
 		limit = min(limit, data.Cur)
 	}
-	for _, file := range []string{"/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"} {
+	cgroups, _ := os.ReadFile("/proc/self/cgroup") // only Linux has it
+	for _, file := range memoryLimitFiles(string(cgroups)) {
 		text, _ := os.ReadFile(file) // a missing file means no limit
 		if n, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64); err == nil {
 			limit = min(limit, n)
@@ -31,4 +33,23 @@ func limitMemory() {
 	if limit < 1<<50 {
 		debug.SetMemoryLimit(int64(limit / 3 * 2))
 	}
+}
+
+// memoryLimitFiles returns the files that can limit a process with the given /proc/self/cgroup. A container sees its
+// cgroup at the root, but a systemd service does not.
+func memoryLimitFiles(cgroups string) []string {
+	groups := []string{""}
+	for line := range strings.Lines(cgroups) {
+		fields := strings.SplitN(strings.TrimSpace(line), ":", 3)
+		if len(fields) == 3 && (fields[1] == "" || fields[1] == "memory") {
+			for group := fields[2]; len(group) > 1; group = path.Dir(group) {
+				groups = append(groups, group)
+			}
+		}
+	}
+	var files []string
+	for _, group := range groups {
+		files = append(files, "/sys/fs/cgroup"+group+"/memory.max", "/sys/fs/cgroup/memory"+group+"/memory.limit_in_bytes")
+	}
+	return files
 }
