@@ -27,9 +27,7 @@ func main() {
 		env.ContainerConfig = containerConfig
 	}
 	env.WebConsole = daemon.RunConsole
-	env.SchemaRegistry = func(args []string, stdout, stderr io.Writer) int {
-		return daemon.RunRegistry(args, nil, stdout, stderr)
-	}
+	env.SchemaRegistry = runRegistry
 	env.Lab = lab.Run
 	env.Quorum = runQuorum
 	env.Container = runContainer
@@ -67,7 +65,13 @@ func containerConfig() (config.Properties, map[string]string, error) {
 }
 
 func runKubernetes(args []string, stdout, stderr io.Writer) int {
-	return kubernetes.Run(args, kubernetes.Host{Stdout: stdout, Stderr: stderr, Environ: os.Environ(), Server: runContainerServer})
+	return kubernetes.Run(args, kubernetes.Host{
+		Stdout: stdout, Stderr: stderr, Environ: os.Environ(), Server: runContainerServer, Console: daemon.RunConsole, Registry: runRegistry,
+	})
+}
+
+func runRegistry(args []string, stdout, stderr io.Writer) int {
+	return daemon.RunRegistry(args, nil, stdout, stderr)
 }
 
 func runContainerServer(args []string, s container.Options, stdout, stderr io.Writer) int {

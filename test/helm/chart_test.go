@@ -61,6 +61,10 @@ func TestMistakesInValuesAreRejected(t *testing.T) {
 		{`{"backup": {"intervalMs": 900000}}`, "backup settings require storage.url"},
 		{`{"storage": {"url": "s3://b"}, "backup": {"intervalMs": 900}}`, "/backup/intervalMs"},
 		{`{"storage": {"url": "s3://b"}, "backup": {"excludeTopics": ["a.*b"]}}`, "/backup/excludeTopics"},
+		{`{"users": [{"name": "brolga-console"}]}`, "brolga-console is a built-in user"},
+		{`{"console": {"tlsSecret": "mine"}}`, "console.tlsSecret requires tls.existingSecret"},
+		{`{"config": {"listener.name.console.ssl.client.auth": "required"}}`, "standaloneServices=false"},
+		{`{"config": {"console.users.file": "/u"}, "auth": {"enabled": false}, "schemaRegistry": {"enabled": true}}`, "could not log in"},
 		{`{"fullnameOverride": "` + strings.Repeat("a", 41) + `"}`, "at most 40"},
 	} {
 		_, err := run(c.values, tool(t, "helm"), "template", "brolga", chart, "--values", "-")
@@ -146,7 +150,7 @@ func acceptsEveryOption(c *controlPlane) {
 		c.check(err)
 	}
 	c.helm("install", "brolga", chart, "--values", everything)
-	objects := c.kubectl("get", "statefulsets,poddisruptionbudgets,networkpolicies,servicemonitors,services", "--output", "json")
+	objects := c.kubectl("get", "statefulsets,deployments,poddisruptionbudgets,networkpolicies,servicemonitors,services", "--output", "json")
 	objects = strings.Join(strings.Fields(objects), "")
 	want, err := os.ReadFile("test/helm/testdata/everything.txt")
 	c.check(err)
@@ -184,7 +188,7 @@ func keepsGeneratedSecrets(c *controlPlane) {
 	unchanged("applying the output of helm template")
 
 	// With existing Secrets, the output is reproducible.
-	values = append(values, "--set", "tls.existingSecret=a,auth.existingSecret=b,users[0].existingSecret=c")
+	values = append(values, "--set", "tls.existingSecret=a,auth.existingSecret=b,users[0].existingSecret=c,console.existingSecret=d")
 	if render := append([]string{"template"}, values...); c.helm(render...) != c.helm(render...) { //nolint:staticcheck // two runs
 		c.Error("helm template has random output with existing Secrets")
 	}

@@ -115,7 +115,7 @@ func startControlPlane(t *testing.T) *controlPlane {
 func (c *controlPlane) startControllers() {
 	c.start("kube-controller-manager", "--kubeconfig", c.file("kubeconfig"), "--secure-port", "0", "--leader-elect=false",
 		"--root-ca-file", c.file("apiserver.crt"), "--controllers",
-		"statefulset,job,serviceaccount,root-ca-cert-publisher,garbagecollector,pvc-protection,disruption")
+		"statefulset,deployment,replicaset,endpointslice,job,serviceaccount,root-ca-cert-publisher,garbagecollector,pvc-protection,disruption")
 	waittest.EventuallyEvery(c.T, limit, pollInterval, func() error { return c.call("GET", c.path("serviceaccounts/default"), nil, nil) })
 }
 

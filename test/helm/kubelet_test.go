@@ -5,6 +5,7 @@ package helm
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -55,7 +56,7 @@ type pod struct {
 }
 
 type probe struct {
-	HTTPGet          struct{ Path, Port string }
+	HTTPGet          struct{ Path, Port, Scheme string }
 	FailureThreshold int
 }
 
@@ -89,6 +90,7 @@ type kubelet struct {
 type container struct {
 	id, ip string
 	names  []string // in DNS
+	ports  []string
 	ready  bool
 }
 
@@ -238,10 +240,12 @@ func (k *kubelet) locked(f func()) {
 // runProbes reports changes of the pod's readiness until ctx ends.
 func (k *kubelet) runProbes(ctx context.Context, p pod, c *container) {
 	spec := p.Spec.Containers[0]
+	// Like a real kubelet, it does not verify certificates.
+	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 	get := func(probe *probe) error {
 		for _, port := range spec.Ports {
 			if port.Name == probe.HTTPGet.Port {
-				_, err := httpGet(http.DefaultClient, fmt.Sprintf("http://%s:%d%s", c.ip, port.ContainerPort, probe.HTTPGet.Path))
+				_, err := httpGet(client, fmt.Sprintf("%s://%s:%d%s", probe.HTTPGet.Scheme, c.ip, port.ContainerPort, probe.HTTPGet.Path))
 				return err
 			}
 		}
@@ -281,6 +285,9 @@ func httpGet(client *http.Client, url string) (string, error) {
 func (k *kubelet) report(p pod, phase string, ready bool) {
 	condition := object{"type": "Ready", "status": map[bool]string{true: "True", false: "False"}[ready], "lastTransitionTime": time.Now()}
 	status := object{"phase": phase, "conditions": []object{condition}}
+	if ip := k.container(p.Metadata.Name).ip; ip != "" {
+		status["podIP"], status["podIPs"] = ip, []object{{"ip": ip}}
+	}
 	k.call("PATCH", k.path("pods/"+p.Metadata.Name+"/status"), object{"status": status}, nil)
 }
 
@@ -325,7 +332,11 @@ func (k *kubelet) startContainer(p pod, node int) (*container, error) {
 	}
 	id = strings.TrimSpace(id)
 	ip, _ := run("", "docker", "inspect", "--format", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", id)
-	return &container{id: id, ip: strings.TrimSpace(ip), names: names}, nil
+	c := &container{id: id, ip: strings.TrimSpace(ip), names: names}
+	for _, port := range spec.Ports {
+		c.ports = append(c.ports, strconv.Itoa(port.ContainerPort))
+	}
+	return c, nil
 }
 
 // dnsNames returns the names of the Services that select a pod, and the pod's own name in its headless Service.
@@ -366,6 +377,7 @@ func (k *kubelet) mount(p pod, v volume, path string) (string, error) {
 		if err := k.call("GET", k.path("persistentvolumeclaims/"+v.PersistentVolumeClaim.ClaimName), nil, &claim); err != nil {
 			return "", err
 		}
+		k.call("PATCH", k.path("persistentvolumeclaims/"+claim.Metadata.Name+"/status"), object{"status": object{"phase": "Bound"}}, nil)
 		dir := k.file(claim.Metadata.UID)
 		return "--volume=" + dir + ":" + path, errors.Join(os.MkdirAll(dir+"/lost+found", 0o700),
 			os.Chown(dir, 0, p.Spec.SecurityContext.FSGroup), os.Chmod(dir, 0o775|os.ModeSetgid))
@@ -436,7 +448,7 @@ func (k *kubelet) dial(ctx context.Context, network, address string) (net.Conn, 
 	ip := ""
 	k.locked(func() {
 		for _, c := range k.running {
-			if slices.Contains(c.names, host) && (ip == "" || c.ready) {
+			if slices.Contains(c.names, host) && slices.Contains(c.ports, port) && (ip == "" || c.ready) {
 				ip = c.ip
 			}
 		}

@@ -39,7 +39,7 @@ type release struct {
 // newRelease prepares a release whose pods use an ID that the image does not know.
 func newRelease(t *testing.T, values ...string) *release {
 	t.Helper()
-	values = append(values, "--set", "image.tag=helm-test,minReadySeconds=0",
+	values = append(values, "--set", "image.repository=brolga/brolga,image.tag=helm-test,minReadySeconds=0",
 		"--set", "podSecurityContext.runAsUser=1000730000,podSecurityContext.runAsGroup=4242,podSecurityContext.fsGroup=4343")
 	return &release{kubelet: startKubelet(startControlPlane(t)), values: values}
 }
@@ -109,8 +109,14 @@ func (r *release) post(url string, body object) error {
 	return nil
 }
 
-// awaitRollout waits until every pod of the StatefulSets has the current specification and is ready.
+// awaitRollout waits until every pod of the StatefulSets and Deployments has the current specification and is ready.
 func (r *release) awaitRollout() {
+	r.Helper()
+	r.awaitAll("statefulsets")
+	r.awaitAll("deployments")
+}
+
+func (r *release) awaitAll(kind string) {
 	r.Helper()
 	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
 		var list struct {
@@ -120,7 +126,7 @@ func (r *release) awaitRollout() {
 				Status   struct{ ObservedGeneration, Replicas, ReadyReplicas, UpdatedReplicas int }
 			}
 		}
-		err := r.call("GET", "/apis/apps/v1/namespaces/"+r.namespace+"/statefulsets", nil, &list)
+		err := r.call("GET", "/apis/apps/v1/namespaces/"+r.namespace+"/"+kind, nil, &list)
 		for _, s := range list.Items {
 			n, status := s.Spec.Replicas, s.Status
 			if status.ObservedGeneration != s.Metadata.Generation ||

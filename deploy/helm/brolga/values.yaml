@@ -26,8 +26,9 @@ controllers:
   tolerations: []
 
 image:
-  repository: brolga/brolga
-  tag: latest
+  repository: ghcr.io/brolga-io/brolga
+  # The default is the chart's appVersion.
+  tag: ""
   # Takes precedence over the tag, for example sha256:….
   digest: ""
   pullPolicy: IfNotPresent
@@ -95,12 +96,52 @@ rack:
   enabled: false
   topologyKey: topology.kubernetes.io/zone
 
+# Whether the console and the schema registry run in their own Deployments instead of in the brokers. The default is true,
+# except for a single combined node.
+standaloneServices: null
+
 # To reach the console or the schema registry through an Ingress, add its host to console.allowed.hosts under config.
 console:
   enabled: true
+  # The remaining settings apply to the Deployment. Its volume holds the history, saved searches and added clusters.
+  persistence:
+    enabled: true
+    size: 1Gi
+    # The default is that of the brokers.
+    storageClass: ""
+  # A Secret with the key "password" for the user brolga-console. Without it, the chart generates the password.
+  existingSecret: ""
+  # A Secret with tls.crt, tls.key and ca.crt, from the same authority as tls.existingSecret, which is the default.
+  tlsSecret: ""
+  resources:
+    requests:
+      cpu: 50m
+      memory: 128Mi
+    limits:
+      memory: 1Gi
+  podAnnotations: {}
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
 
 schemaRegistry:
   enabled: false
+  # The remaining settings apply to the Deployment.
+  replicas: 2
+  # A Secret with the key "password" for the user brolga-schema-registry. Without it, the chart generates the password.
+  existingSecret: ""
+  # A Secret with tls.crt, tls.key and ca.crt, from the same authority as tls.existingSecret, which is the default.
+  tlsSecret: ""
+  resources:
+    requests:
+      cpu: 50m
+      memory: 128Mi
+    limits:
+      memory: 1Gi
+  podAnnotations: {}
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
 
 # The object store for tiered storage and backups. See docs/operate/tiered-storage.md.
 storage:
@@ -142,7 +183,7 @@ podDisruptionBudget:
   enabled: true
 
 networkPolicy:
-  # Restricts the internal and controller ports to the release's own pods.
+  # Restricts the internal and controller ports to the release's nodes and Jobs.
   enabled: true
   # NetworkPolicy peers that may reach the client port, the console and the schema registry. Empty allows all.
   clients: []

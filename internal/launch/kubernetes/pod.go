@@ -18,6 +18,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/auth/provision"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/launch/container"
 	"github.com/brolga-io/brolga/internal/logdir"
@@ -63,6 +64,8 @@ type pod struct {
 	tlsHosts    string
 	external    externalAccess
 	diagnostic  bool
+	registryURL string
+	registry    secrets // of registryUser
 
 	name       string
 	ordinal    int
@@ -92,6 +95,8 @@ func (p *pod) declare(cmd *cobra.Command) {
 		"defaults to the load balancer of the Service <pod>-external")
 	f.IntVar(&p.external.port, "external-port", 0, "port for external clients")
 	f.IntVar(&p.external.firstPort, "external-first-port", 0, "port for external clients, to which the ordinal is added")
+	f.StringVar(&p.registryURL, "schema-registry", "", "URL of the standalone schema registry that validates records")
+	f.StringVar(&p.registry.authDir, "schema-registry-auth-dir", "", "directory with "+registryUser+"-password")
 	f.BoolVar(&p.diagnostic, "diagnostic", false, "write the configuration and wait for a signal without starting the node")
 }
 
@@ -172,22 +177,26 @@ func (p *pod) prepare(ctx context.Context) (levels map[string]string, err error)
 	if err := p.complete(server); err != nil {
 		return nil, err
 	}
-	client, err := p.clientProperties()
+	client, err := p.clientProperties(provision.AdminUser)
 	if err != nil {
 		return nil, err
 	}
 	for name, properties := range map[string]map[string]string{serverFile: server, clientFile: client} {
-		var text bytes.Buffer
-		if err := container.WriteProperties(&text, properties); err != nil {
-			return nil, err
-		}
-		if err := os.WriteFile(filepath.Join(p.runDir, name), text.Bytes(), 0o600); err != nil {
+		if err := writeProperties(filepath.Join(p.runDir, name), properties); err != nil {
 			return nil, err
 		}
 	}
 	p.log.Info("Configured the node", "pod", p.name, "nodeId", p.id, "roles", server["process.roles"], "rack", p.rack,
 		"advertisedListeners", server["advertised.listeners"])
 	return levels, nil
+}
+
+func writeProperties(path string, properties map[string]string) error {
+	var text bytes.Buffer
+	if err := container.WriteProperties(&text, properties); err != nil {
+		return err
+	}
+	return os.WriteFile(path, text.Bytes(), 0o600)
 }
 
 // findRack reads the rack from the pod's copy of the label, or else from the Kubernetes node.

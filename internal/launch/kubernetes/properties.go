@@ -57,7 +57,24 @@ func (p *pod) complete(properties map[string]string) error {
 		}
 	}
 	maps.Copy(properties, own)
-	return nil
+	return p.addRegistry(properties)
+}
+
+// addRegistry makes the broker validate records with the release's standalone registry, unless it has another one.
+func (p *pod) addRegistry(properties map[string]string) error {
+	if p.registryURL == "" || properties["confluent.schema.registry.url"] != "" {
+		return nil
+	}
+	properties["confluent.schema.registry.url"] = p.registryURL
+	if p.usesTLS() {
+		properties["confluent.ssl.truststore.type"], properties["confluent.ssl.truststore.location"] = "PEM", p.trustFile()
+	}
+	if !p.registry.usesSASL() {
+		return nil
+	}
+	password, err := p.registry.password(registryUser)
+	properties["confluent.basic.auth.user.info"] = registryUser + ":" + password
+	return err
 }
 
 // listenerProperties returns the roles and listeners. All listeners use the same security protocol.
@@ -89,16 +106,16 @@ func (p *pod) listenerProperties() config.Properties {
 	return own
 }
 
-// clientProperties returns the settings with which the tools in the pod connect as the administrator.
-func (p *pod) clientProperties() (config.Properties, error) {
-	client := config.Properties{"security.protocol": p.protocol()}
-	if p.usesTLS() {
-		client["ssl.truststore.type"], client["ssl.truststore.location"] = "PEM", p.trustFile()
+// clientProperties returns the settings with which a client connects as a built-in user, or without credentials for "".
+func (s secrets) clientProperties(user string) (config.Properties, error) {
+	client := config.Properties{"security.protocol": s.protocol()}
+	if s.usesTLS() {
+		client["ssl.truststore.type"], client["ssl.truststore.location"] = "PEM", s.trustFile()
 	}
-	if !p.usesSASL() {
+	if !s.usesSASL() || user == "" {
 		return client, nil
 	}
-	jaas, err := p.jaas(provision.AdminUser)
+	jaas, err := s.jaas(user)
 	client["sasl.mechanism"], client["sasl.jaas.config"] = scramMechanism, jaas
 	return client, err
 }

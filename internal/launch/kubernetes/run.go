@@ -26,6 +26,8 @@ type Host struct {
 	Environ        []string // name=value
 	// Server is `brolga server`; it returns the exit code.
 	Server func(args []string, o container.Options, stdout, stderr io.Writer) int
+	// Console and Registry are `brolga console` and `brolga schema-registry`.
+	Console, Registry func(args []string, stdout, stderr io.Writer) int
 }
 
 // command is a subcommand with its options.
@@ -56,6 +58,8 @@ func Run(args []string, h Host) int {
 	}
 	add("run", "start the node of a StatefulSet's pod",
 		&pod{host: h, env: env, log: log, signals: signals, runDir: runDir, dataDir: dataDir, accountDir: accountDir})
+	add("console", "start a standalone console", &service{host: h, env: env, log: log, runDir: runDir, user: consoleUser})
+	add("schema-registry", "start a standalone schema registry", &service{host: h, env: env, log: log, runDir: runDir, user: registryUser})
 	add("provision", "create the initial topics and users", &provisioner{log: log})
 	add("check-scale", "exit with 1 if a scale-down would remove replicas or voters", &scaleCheck{log: log})
 	if invalid := cmdline.Run(root, args, h.Stdout, h.Stderr); invalid != 0 {
@@ -78,9 +82,10 @@ func runUntilSignal(c command, signals chan os.Signal, stderr io.Writer) int {
 	select {
 	case err = <-done:
 	case <-ctx.Done():
-		// Only a node has to shut down. The other commands can be repeated, and may be waiting for a broker that hangs.
+		// Only a server has to shut down. The other commands can be repeated, and may be waiting for a broker that hangs.
 		err = ctx.Err()
-		if _, isNode := c.(*pod); isNode {
+		switch c.(type) {
+		case *pod, *service:
 			err = <-done
 		}
 	}

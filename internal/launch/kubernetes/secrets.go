@@ -71,7 +71,7 @@ func (s secrets) trustFile() string {
 	return filepath.Join(s.caDir, "tls.crt")
 }
 
-// password returns the password of provision.NodeUser or provision.AdminUser.
+// password returns the password of a built-in user.
 func (s secrets) password(user string) (string, error) {
 	return readPassword(filepath.Join(s.authDir, user+"-password"))
 }

@@ -75,7 +75,11 @@ func (l *logins) connContext(ctx context.Context) context.Context {
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, s.o.Hosts) }
 
 func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request, hosts []string) {
-	if r.URL.Path == "/readyz" {
+	switch r.URL.Path {
+	case "/healthz":
+		s.respond(w, r, struct{}{}, nil)
+		return
+	case "/readyz":
 		s.respond(w, r, struct{}{}, s.checkReady(r.Context()))
 		return
 	}

@@ -18,10 +18,11 @@ restarts no pod. `brolga kubernetes run` adds the settings that differ between p
   "initial.broker.registration.timeout.ms" 600000
   "console.listener" "none"
 -}}
-{{- if and .broker $values.console.enabled -}}
+{{- $builtIn := and .broker (not (include "brolga.standalone" .root)) -}}
+{{- if and $builtIn $values.console.enabled -}}
 {{- $_ := set $config "console.listener" (printf "%s://0.0.0.0:8080" $scheme) -}}
 {{- end -}}
-{{- if and .broker $values.schemaRegistry.enabled -}}
+{{- if and $builtIn $values.schemaRegistry.enabled -}}
 {{- $_ := set $config "schema.registry.listener" (printf "%s://0.0.0.0:8081" $scheme) -}}
 {{- end -}}
 {{- if and .broker $values.storage.url -}}
@@ -38,6 +39,7 @@ restarts no pod. `brolga kubernetes run` adds the settings that differ between p
 {{- if $values.auth.enabled -}}
 {{- $_ := set $config "authorizer.class.name" "org.apache.kafka.metadata.authorizer.StandardAuthorizer" -}}
 {{- $_ = set $config "super.users" (printf "User:%s" (concat (list "node" "admin") $values.auth.superUsers | join ";User:")) -}}
+{{- if .broker }}{{ $_ = set $config "sasl.oauthbearer.reserved.subjects" "brolga-console,brolga-schema-registry" }}{{ end -}}
 {{- end -}}
 {{- range $key, $value := $values.config -}}
 {{- $_ := set $config $key $value -}}
@@ -47,7 +49,12 @@ restarts no pod. `brolga kubernetes run` adds the settings that differ between p
 {{- $own := get $values.config "console.allowed.hosts" | include "brolga.configValue" -}}
 {{- $_ := set $config "console.allowed.hosts" (list (include "brolga.hosts" .root) $own | compact) -}}
 {{- end -}}
-{{- range $key, $value := $config }}
+{{- include "brolga.variables" $config -}}
+{{- end -}}
+
+{{/* The KAFKA_ variables for a dictionary of server properties. */}}
+{{- define "brolga.variables" -}}
+{{- range $key, $value := . }}
 - name: KAFKA_{{ $key | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
   {{- /* Kubernetes expands $(NAME) and reduces $$ to $. */}}
   value: {{ include "brolga.configValue" $value | replace "$$" "$$$$" | replace "$(" "$$(" | quote }}
@@ -58,7 +65,7 @@ restarts no pod. `brolga kubernetes run` adds the settings that differ between p
 {{- define "brolga.hosts" -}}
 {{- $hosts := list -}}
 {{- range list (include "brolga.fullname" .) (printf "%s-console" (include "brolga.fullname" .)) -}}
-{{- $hosts = append $hosts (printf "%s,%[1]s.%s,%[1]s.%[2]s.svc,%[1]s.%[3]s" . $.Release.Namespace (include "brolga.serviceDomain" $)) -}}
+{{- $hosts = append $hosts (include "brolga.serviceHosts" (list $ .)) -}}
 {{- end -}}
 {{- concat $hosts .Values.tls.extraHosts | join "," -}}
 {{- end -}}

@@ -73,7 +73,7 @@ controllers.dedicated={{ .Values.controllers.dedicated }}, firstNodeId={{ int .V
 
 {{- define "brolga.image" -}}
 {{- with .Values.image -}}
-image: {{ ternary (printf "%s:%v" .repository .tag) (printf "%s@%s" .repository .digest) (empty .digest) | quote }}
+image: {{ ternary (printf "%s:%v" .repository (.tag | default $.Chart.AppVersion)) (printf "%s@%s" .repository .digest) (empty .digest) | quote }}
 imagePullPolicy: {{ .pullPolicy }}
 {{- end -}}
 {{- end -}}

@@ -15,6 +15,17 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "brolga.selector" . | nindent 14 }}
+            matchExpressions:
+              - {key: app.kubernetes.io/component, operator: NotIn, values: [console, schema-registry]}
+    # The console and the schema registry are clients. The console also reads the brokers' metrics.
+    - from:
+        - podSelector:
+            matchLabels:
+              {{- include "brolga.selector" . | nindent 14 }}
+      ports:
+        - port: 9092
+        - port: 8081
+        - port: 9404
     - ports:
         - port: 9092
         {{- if .Values.console.enabled }}

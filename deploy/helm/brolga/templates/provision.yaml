@@ -6,7 +6,7 @@
 {{- $topics = append $topics (set (omit . "config") "config" $config) -}}
 {{- end -}}
 {{- $users := list -}}
-{{- range $i, $user := .Values.users -}}
+{{- range $i, $user := (include "brolga.users" . | fromJsonArray) -}}
 {{- $users = append $users (set (omit $user "existingSecret") "passwordFile" (printf "/etc/brolga/users/%d" $i)) -}}
 {{- end -}}
 {{- toPrettyJson (dict "topics" $topics "users" $users) -}}
@@ -24,7 +24,7 @@
         - name: provision
           mountPath: /etc/brolga/provision
           readOnly: true
-        {{- if .Values.users }}
+        {{- if (include "brolga.users" . | fromJsonArray) }}
         - name: users
           mountPath: /etc/brolga/users
           readOnly: true
@@ -34,11 +34,11 @@
     - name: provision
       configMap:
         name: {{ include "brolga.fullname" . }}-provision
-    {{- if .Values.users }}
+    {{- if (include "brolga.users" . | fromJsonArray) }}
     - name: users
       projected:
         sources:
-          {{- range $i, $user := .Values.users }}
+          {{- range $i, $user := (include "brolga.users" . | fromJsonArray) }}
           - secret:
               name: {{ include "brolga.userSecret" (list $ $user) | quote }}
               items:
@@ -49,7 +49,7 @@
     {{- include "brolga.secretVolumes" (dict "root" . "job" true "optional" false) | trim | nindent 4 }}
 {{- end -}}
 
-{{- if or .Values.topics .Values.users }}
+{{- if or .Values.topics (include "brolga.users" . | fromJsonArray) }}
 {{- $name := include "brolga.fullname" . }}
 {{- $resources := include "brolga.resources" . }}
 {{- $pod := include "brolga.provisionPod" . }}

@@ -35,6 +35,27 @@ metadata:
   {{- include "brolga.metadata" . | nindent 2 }}
 data:
   ca.crt: {{ get $data "tls.crt" | b64dec | quote }}
+
+{{- /* The services get a certificate instead of the authority's key. The name of its Secret depends on the hosts. */}}
+{{- range $service := include "brolga.services" . | fromJson }}
+{{- $issued := (lookup "v1" "Secret" $.Release.Namespace .certificate).data | default dict }}
+{{- if not $issued }}
+{{- $addresses := list "127.0.0.1" "::1" }}
+{{- $names := list "localhost" }}
+{{- range .hosts }}
+{{- if regexMatch "^[0-9.]+$|:" . }}{{ $addresses = append $addresses . }}{{ else }}{{ $names = append $names . }}{{ end }}
+{{- end }}
+{{- $new := buildCustomCert (get $data "tls.crt") (get $data "tls.key") | genSignedCert .name $addresses $names 3650 }}
+{{- $issued = dict "tls.crt" (b64enc $new.Cert) "tls.key" (b64enc $new.Key) "ca.crt" (get $data "tls.crt") }}
+{{- else if ne (get $issued "ca.crt") (get $data "tls.crt") }}
+{{- fail (printf "the certificate authority has changed: also delete the Secret %s" .certificate) }}
+{{- end }}
+---
+{{ include "brolga.generatedSecret" (list $ .certificate) }}
+type: kubernetes.io/tls
+data:
+  {{- toYaml $issued | nindent 2 }}
+{{- end }}
 {{- end }}
 
 {{- if and .Values.auth.enabled (not .Values.auth.existingSecret) }}
@@ -46,7 +67,7 @@ data:
   {{- (lookup "v1" "Secret" .Release.Namespace $secret).data | default $new | toYaml | nindent 2 }}
 {{- end }}
 
-{{- range .Values.users }}
+{{- range (include "brolga.users" . | fromJsonArray) }}
 {{- if not .existingSecret }}
 {{- $secret := include "brolga.userSecret" (list $ .) }}
 {{- $new := dict "username" (b64enc .name) "password" (randAlphaNum 32 | b64enc) }}

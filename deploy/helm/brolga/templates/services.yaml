@@ -1,4 +1,5 @@
 {{- $name := include "brolga.fullname" . -}}
+{{- $services := include "brolga.services" . | fromJson -}}
 # Gives each pod a DNS name. Nodes must reach each other before they can become ready.
 apiVersion: v1
 kind: Service
@@ -27,7 +28,10 @@ metadata:
 spec:
   selector:
     {{- include "brolga.selector" . | nindent 4 }}
+    {{- /* A named port routes only to the pods that declare it, so the registry has the same address wherever it runs. */}}
+    {{- if not (hasKey $services "schema-registry") }}
     app.kubernetes.io/component: broker
+    {{- end }}
   ports:
     - {name: tcp-kafka, port: 9092, targetPort: kafka}
     {{- if .Values.schemaRegistry.enabled }}
@@ -41,13 +45,28 @@ metadata:
   name: {{ $name }}-console
   {{- include "brolga.metadata" . | nindent 2 }}
 spec:
-  # Each node keeps its own login sessions.
+  # Each process keeps its own login sessions.
   sessionAffinity: ClientIP
   selector:
     {{- include "brolga.selector" . | nindent 4 }}
-    app.kubernetes.io/component: broker
+    app.kubernetes.io/component: {{ ternary "console" "broker" (hasKey $services "console") }}
   ports:
     - {name: console, port: 8080, targetPort: console}
+{{- end }}
+{{- if hasKey $services "schema-registry" }}
+---
+# For an Ingress and kubectl port-forward, which need a Service that selects only the registry.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-schema-registry
+  {{- include "brolga.metadata" . | nindent 2 }}
+spec:
+  selector:
+    {{- include "brolga.selector" . | nindent 4 }}
+    app.kubernetes.io/component: schema-registry
+  ports:
+    - {name: registry, port: 8081, targetPort: registry}
 {{- end }}
 {{- with $external := .Values.external }}
 {{- range $ordinal := until (ternary (int $.Values.replicas) 0 .enabled) }}

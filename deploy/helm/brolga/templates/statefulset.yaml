@@ -5,6 +5,8 @@
 {{- end -}}
 {{- range $set := $sets }}
 {{- $broker := eq .component "broker" }}
+{{- $builtIn := not (include "brolga.standalone" $) }}
+{{- $registry := and $broker (get (include "brolga.services" $ | fromJson) "schema-registry") }}
 {{- $selector := printf "%s\napp.kubernetes.io/component: %s" (include "brolga.selector" $) .component }}
 {{- $volume := printf "size=%s, storageClass=%s" .values.persistence.size .values.persistence.storageClass }}
 {{- $installed := dig "metadata" "annotations" "brolga.io/volume" $volume (lookup "apps/v1" "StatefulSet" $.Release.Namespace .name) }}
@@ -88,6 +90,12 @@ spec:
             {{- end }}
             {{- if $broker }}
             - --broker
+            {{- if $registry }}
+            - --schema-registry={{ include "brolga.registryURL" . }}
+            {{- if .Values.auth.enabled }}
+            - --schema-registry-auth-dir=/etc/brolga/schema-registry
+            {{- end }}
+            {{- end }}
             {{- if and .Values.tls.enabled (not .Values.tls.existingSecret) }}
             - {{ printf "--tls-hosts=%s" (include "brolga.hosts" .) | quote }}
             {{- end }}
@@ -146,10 +154,10 @@ spec:
             {{- if .Values.external.enabled }}
             - {name: external, containerPort: 9094}
             {{- end }}
-            {{- if .Values.console.enabled }}
+            {{- if and $builtIn .Values.console.enabled }}
             - {name: console, containerPort: 8080}
             {{- end }}
-            {{- if .Values.schemaRegistry.enabled }}
+            {{- if and $builtIn .Values.schemaRegistry.enabled }}
             - {name: registry, containerPort: 8081}
             {{- end }}
             {{- end }}
@@ -187,6 +195,11 @@ spec:
             - name: tmp
               mountPath: /tmp
             {{- include "brolga.secretMounts" . | trim | nindent 12 }}
+            {{- if and $registry .Values.auth.enabled }}
+            - name: schema-registry
+              mountPath: /etc/brolga/schema-registry
+              readOnly: true
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -201,6 +214,10 @@ spec:
           emptyDir: {}
         {{- end }}
         {{- include "brolga.secretVolumes" (dict "root" . "job" false "optional" false) | trim | nindent 8 }}
+        {{- if and $registry .Values.auth.enabled }}
+        - name: schema-registry
+          {{- include "brolga.passwordVolume" (list . $registry.user) | nindent 10 }}
+        {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -77,9 +77,29 @@
 {{- end -}}
 {{- end -}}
 
+{{- range .Values.users -}}
+{{- if has .name (list "brolga-console" "brolga-schema-registry") }}{{ fail (printf "users: %s is a built-in user" .name) }}{{ end -}}
+{{- end -}}
+{{- range $key, $service := pick .Values "console" "schemaRegistry" -}}
+{{- if and .tlsSecret (not $.Values.tls.existingSecret) }}{{ fail (printf "%s.tlsSecret requires tls.existingSecret" $key) }}{{ end -}}
+{{- if and .existingSecret (not $.Values.auth.enabled) }}{{ fail (printf "%s.existingSecret requires auth.enabled" $key) }}{{ end -}}
+{{- end -}}
+{{- if include "brolga.standalone" . -}}
+{{- $settings := keys .Values.config -}}
+{{- range .Values.extraEnv }}{{ $settings = trimPrefix "KAFKA_" .name | lower | replace "_" "." | append $settings }}{{ end -}}
+{{- range $settings -}}
+{{- if regexMatch "^listener\\.name\\.(console|schemaregistry)\\." . -}}
+{{- fail (printf "config: %s applies only to a service in the brokers: remove it, or set standaloneServices=false" .) -}}
+{{- end -}}
+{{- end -}}
+{{- if and (has "console.users.file" $settings) .Values.schemaRegistry.enabled (not .Values.auth.enabled) -}}
+{{- fail "with console.users.file, the console and the brokers could not log in to a standalone schema registry: set auth.enabled, or standaloneServices=false" -}}
+{{- end -}}
+{{- end -}}
+
 {{- $seen = dict -}}
 {{- $secrets := dict -}}
-{{- range $user := .Values.users -}}
+{{- range $user := (include "brolga.users" . | fromJsonArray) -}}
 {{- if has .name (list "node" "admin") }}{{ fail (printf "users: %s is a built-in user; see auth.existingSecret" .name) }}{{ end -}}
 {{- if hasKey $seen .name }}{{ fail (printf "users: %s is listed twice" .name) }}{{ end -}}
 {{- $secret := include "brolga.userSecret" (list $ .) -}}

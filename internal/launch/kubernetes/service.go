@@ -1,0 +1,177 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/launch/container"
+)
+
+// The users, ports and paths of the services, which the chart's templates also use.
+const (
+	consoleUser      = "brolga-console"
+	registryUser     = "brolga-schema-registry"
+	consolePort      = 8080
+	registryPort     = 8081
+	consoleStateFile = "/var/lib/brolga-console/state/console.json"
+)
+
+// service is `brolga kubernetes console` or `brolga kubernetes schema-registry`. It translates the mounted Secrets, and the
+// server properties that would configure the built-in service, into the command line of the standalone one.
+type service struct {
+	host   Host
+	env    container.Environ
+	log    *slog.Logger
+	runDir string
+	user   string // consoleUser or registryUser
+
+	secrets
+	bootstrap, registryURL string
+}
+
+func (s *service) declare(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringVar(&s.bootstrap, "bootstrap-server", "", "addresses of the brokers' client listeners")
+	f.StringVar(&s.tlsDir, "tls-dir", "", "enable TLS with tls.crt, tls.key and ca.crt in this directory")
+	f.StringVar(&s.authDir, "auth-dir", "", "enable SCRAM with "+s.user+"-password in this directory")
+	if s.user == consoleUser {
+		f.StringVar(&s.registryURL, "schema-registry", "", "URL of the release's schema registry")
+	}
+}
+
+func (s *service) run(ctx context.Context) error {
+	if s.bootstrap == "" {
+		return errors.New("--bootstrap-server is required")
+	}
+	var running sync.WaitGroup
+	defer running.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if s.usesTLS() {
+		keys := &keyStore{secrets: s.secrets, file: s.keyFile()}
+		if _, err := keys.refresh(time.Now()); err != nil {
+			return err
+		}
+		running.Go(func() { keys.keepCurrent(ctx, s.log) })
+	}
+	arguments, serve := s.registryArguments, s.host.Registry
+	if s.user == consoleUser {
+		arguments, serve = s.consoleArguments, s.host.Console
+	}
+	settings, _ := container.ServerSettings(s.env)
+	args, err := arguments(settings)
+	if err != nil || ctx.Err() != nil {
+		return err
+	}
+	if serve(args, s.host.Stdout, s.host.Stderr) != 0 {
+		return errServerFailed
+	}
+	return nil
+}
+
+func (s *service) keyFile() string { return filepath.Join(s.runDir, "service.pem") }
+
+// commonArguments returns the options that both services have. The service connects as user, or without credentials for "".
+func (s *service) commonArguments(port int, user string) ([]string, error) {
+	scheme := "http"
+	if s.usesTLS() {
+		scheme = "https"
+	}
+	file, err := s.writeClient(clientFile, user)
+	return []string{"--bootstrap-server=" + s.bootstrap, "--command-config=" + file, fmt.Sprintf("--listener=%s://0.0.0.0:%d", scheme, port)}, err
+}
+
+func (s *service) writeClient(name, user string) (path string, _ error) {
+	properties, err := s.clientProperties(user)
+	if err != nil {
+		return "", err
+	}
+	path = filepath.Join(s.runDir, name)
+	return path, writeProperties(path, properties)
+}
+
+func (s *service) registryArguments(settings map[string]string) ([]string, error) {
+	args, err := s.commonArguments(registryPort, registryUser)
+	set := func(key, value string) { args = append(args, "--override="+key+"="+value) }
+	set("allowed.hosts", settings["console.allowed.hosts"])
+	set("audit.log.file", settings["audit.log.file"])
+	set("kafkastore.topic.min.replication.factor", settings["offsets.topic.replication.factor"])
+	if s.usesTLS() {
+		set("ssl.keystore.type", "PEM")
+		set("ssl.keystore.location", s.keyFile())
+	}
+	return args, err
+}
+
+// consoleFlags maps server properties to the options of brolga console. Those with lists are repeated for each element.
+var consoleFlags = []struct {
+	key, flag string
+	list      bool
+}{
+	{"console.allowed.hosts", "allowed-host", true},
+	{"console.connect.urls", "connect", true},
+	{"console.read.only", "read-only", false},
+	{"console.schema.registry.url", "schema-registry", false},
+	{"console.users.file", "users-file", false},
+	{"console.oidc.ca.file", "oidc-ca-file", false},
+	{"console.oidc.client.id", "oidc-client-id", false},
+	{"console.oidc.issuer.url", "oidc-issuer", false},
+	{"console.oidc.parameters", "oidc-parameter", true},
+	{"console.oidc.redirect.url", "oidc-redirect-url", false},
+	{"console.oidc.required", "oidc-required", false},
+	{"console.oidc.scopes", "oidc-scopes", false},
+	{"console.oidc.token", "oidc-token", false},
+}
+
+func (s *service) consoleArguments(settings map[string]string) ([]string, error) {
+	args, err := s.commonArguments(consolePort, "")
+	if err != nil {
+		return nil, err
+	}
+	args = append(args, "--name=brolga", "--state-file="+consoleStateFile)
+	if s.usesTLS() {
+		args = append(args, "--certificate="+s.keyFile())
+	}
+	if s.usesSASL() {
+		file, err := s.writeClient("history.properties", consoleUser)
+		if err != nil {
+			return nil, err
+		}
+		args = append(args, "--history-config="+file)
+	}
+	if s.registryURL != "" && settings["console.schema.registry.url"] == "" {
+		args = append(args, "--schema-registry="+s.registryURL, fmt.Sprint("--schema-registry-login=", s.usesSASL()))
+		if s.usesTLS() {
+			args = append(args, "--schema-registry-ca-file="+s.trustFile())
+		}
+	}
+	for _, f := range consoleFlags {
+		values := []string{strings.TrimSpace(settings[f.key])}
+		if f.list || values[0] == "" {
+			values = config.SplitList(values[0])
+		}
+		for _, value := range values {
+			args = append(args, "--"+f.flag+"="+value)
+		}
+	}
+	if settings["console.oidc.issuer.url"] == "" {
+		return args, nil
+	}
+	const listener, claim = "listener.name.client.", "sasl.oauthbearer.sub.claim.name"
+	args = append(args, "--oidc-user-claim="+cmp.Or(settings[listener+"oauthbearer."+claim], settings[listener+claim], settings[claim]))
+	if secret := settings["console.oidc.client.secret"]; secret != "" {
+		err = os.Setenv("BROLGA_OIDC_CLIENT_SECRET", secret)
+	}
+	return args, err
+}

@@ -1,0 +1,37 @@
+package kubernetes
+
+import (
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/launch/container"
+)
+
+func TestServicesKeepTheSettingsOfTheBuiltInOnes(t *testing.T) {
+	for user, want := range map[string][]string{
+		consoleUser: {
+			"--read-only=true", "--allowed-host=a", "--allowed-host=b", "--schema-registry-login=true", "--listener=https://0.0.0.0:8080",
+		},
+		registryUser: {"--override=allowed.hosts=a,b", "--listener=https://0.0.0.0:8081"},
+	} {
+		var got []string
+		serve := func(args []string, _, _ io.Writer) int { got = args; return 0 }
+		s := service{
+			host: Host{Console: serve, Registry: serve}, log: discard(), runDir: t.TempDir(), user: user, bootstrap: "k:9092",
+			env:     container.Environ{"KAFKA_CONSOLE_READ_ONLY": "true", "KAFKA_CONSOLE_ALLOWED_HOSTS": "a,b"},
+			secrets: secrets{tlsDir: mountCertificate(t, "a"), authDir: mount(t, user+"-password", "s3cret\n")}, registryURL: "https://r",
+		}
+		must(t, s.run(t.Context()))
+		for _, arg := range want {
+			if !slices.Contains(got, arg) {
+				t.Errorf("%s: %v lacks %s", user, got, arg)
+			}
+		}
+		// With credentials in this file, all visitors of the console would share them.
+		if text := read(t, s.runDir, clientFile); strings.Contains(text, "s3cret") != (user == registryUser) {
+			t.Errorf("%s connects with:\n%s", user, text)
+		}
+	}
+}

@@ -1,0 +1,141 @@
+//go:build integration
+
+package helm
+
+import (
+	"errors"
+	"fmt"
+	"net/http/cookiejar"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/version"
+)
+
+func TestOnlyASingleNodeHasBuiltInServices(t *testing.T) {
+	for values, standalone := range map[string]bool{
+		"replicas=3": true, "replicas=1,controllers.dedicated=true": true, "replicas=1,standaloneServices=true": true,
+		"replicas=1": false, "standaloneServices=false": false,
+	} {
+		out, err := run("", tool(t, "helm"), "template", "brolga", chart, "--set", "schemaRegistry.enabled=true,"+values)
+		if err != nil || (strings.Count(out, "kind: Deployment") == 2) != standalone || strings.Contains(out, "0.0.0.0:808") == standalone {
+			t.Errorf("%s: %v\n%s", values, err, out)
+		}
+		if strings.Count(out, " image: ") != strings.Count(out, "/brolga:"+version.Source+`"`) {
+			t.Errorf("%s: an image is not pinned to %s", values, version.Source)
+		}
+		for manifest := range strings.SplitSeq(out, "\n---") {
+			if strings.Contains(manifest, "kind: Deployment") && regexp.MustCompile(`brolga-(ca|auth)|serviceAccountName`).MatchString(manifest) {
+				t.Errorf("a service has the nodes' credentials:\n%s", manifest)
+			}
+		}
+	}
+}
+
+// TestStandaloneServices moves the console and the schema registry out of the brokers, uses them, and kills them.
+func TestStandaloneServices(t *testing.T) {
+	r := newRelease(t, "--set", `schemaRegistry.enabled=true,config.audit\.log\.file=/tmp/audit.log`)
+	r.values = append(r.values, "--values", r.write("values.yaml", initialResources), "--set", "standaloneServices=false")
+	r.install()
+	r.connectGenerated()
+	r.awaitRollout()
+	r.awaitProvisioning()
+	password := string(r.secret("brolga-user-shop")["password"])
+	admin, shop := "https://admin:"+r.password+"@brolga:8081", "https://shop:"+password+"@brolga:8081"
+	r.check(r.post(admin+"/subjects/payroll-value/versions", object{"schema": `"int"`}))
+	verify := r.load()
+	r.helm(upgrade("standaloneServices=true")...)
+	r.awaitRollout()
+	r.awaitProvisioning()
+	checkEndpoints(r)
+
+	r.check(r.post(shop+"/subjects/ordered-value/versions", object{"schema": `"string"`}))
+	_, err := httpGet(r.web(), shop+"/schemas/ids/1")
+	wantError(t, err, "403")
+	_, err = r.admin.CreateTopic(t.Context(), 1, 3, map[string]*string{"confluent.value.schema.validation": new("true")}, "ordered")
+	r.check(err)
+	for id, want := range map[byte]error{1: kerr.InvalidRecord, 2: nil} {
+		producer := r.client("shop", password, kgo.RecordDeliveryTimeout(limit))
+		err := producer.ProduceSync(t.Context(), &kgo.Record{Topic: "ordered", Value: []byte{0, 0, 0, 0, id, 0}}).FirstErr()
+		if !errors.Is(err, want) {
+			t.Errorf("schema %d: got %v, want %v", id, err, want)
+		}
+	}
+	r.awaitConsole("shop", password, "/subjects", "ordered-value")
+	r.awaitConsole("shop", password, "/events", "ordered")
+	r.kubectl("delete", "pods", "--selector", "app.kubernetes.io/component=console")
+	r.awaitRollout()
+
+	broker := r.container("brolga-0").id
+	for _, component := range []string{"console", "schema-registry"} {
+		user, selector := "brolga-"+component, "app.kubernetes.io/component="+component
+		own := r.client(user, string(r.secret("brolga-user-" + user)["password"]), kgo.ConsumeTopics("orders"))
+		wantError(t, own.PollFetches(t.Context()).Err(), "TOPIC_AUTHORIZATION_FAILED")
+		own.Close()
+		for pod := range strings.FieldsSeq(r.kubectl("get", "pods", "--selector", selector, "--output", "jsonpath={..metadata.name}")) {
+			_, err := run("", "docker", "kill", r.container(pod).id)
+			r.check(err)
+			r.awaitCrash(pod + " exited with 137")
+		}
+	}
+	r.check(r.client("shop", password).ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr())
+	verify()
+	if r.container("brolga-0").id != broker {
+		t.Error("a broker was restarted")
+	}
+	r.kubectl("delete", "pods", "--selector", "app.kubernetes.io/component in (console,schema-registry)")
+	r.awaitRollout()
+	r.awaitConsole("shop", password, "/events", "ordered")
+	r.awaitConsole("shop", password, "/subjects", "ordered-value")
+}
+
+// checkEndpoints verifies that Kubernetes routes each port of the Service brolga to the right pods.
+func checkEndpoints(r *release) {
+	want := map[string]*regexp.Regexp{
+		"9092": regexp.MustCompile(`^( ?brolga-\d)*$`), "8081": regexp.MustCompile(`^( ?brolga-schema-registry-\S+)*$`),
+	}
+	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
+		out := r.kubectl("get", "endpointslices", "--selector", "kubernetes.io/service-name=brolga", "--output",
+			`jsonpath={range .items[*]}{..port}={..targetRef.name};{end}`)
+		routed := 0
+		for slice := range strings.SplitSeq(out, ";") {
+			ports, pods, _ := strings.Cut(slice, "=")
+			for port := range strings.FieldsSeq(ports) {
+				routed += len(strings.Fields(pods))
+				if !want[port].MatchString(pods) {
+					return fmt.Errorf("port %s is routed to %s", port, pods)
+				}
+			}
+		}
+		if routed != 5 {
+			return fmt.Errorf("want three brokers and two registries: %s", out)
+		}
+		return nil
+	})
+}
+
+// awaitConsole logs in, and waits until a route of the cluster returns a text. The user must not see the topic payroll.
+func (r *release) awaitConsole(user, password, route, text string) {
+	r.Helper()
+	const api = "https://brolga-console:8080/api/v1"
+	browser := r.web()
+	browser.Jar, _ = cookiejar.New(nil)
+	resp, err := browser.Post(api+"/login", "application/json", strings.NewReader(fmt.Sprintf(`{"user":%q,"password":%q}`, user, password)))
+	r.check(err)
+	resp.Body.Close()
+	waittest.EventuallyEvery(r.T, limit, pollInterval, func() error {
+		body, err := httpGet(browser, api+"/clusters/brolga"+route)
+		if strings.Contains(body, "payroll") {
+			r.Fatalf("%s reveals a hidden topic: %s", route, body)
+		}
+		if err == nil && !strings.Contains(body, text) {
+			err = fmt.Errorf("%s lacks %s: %s", route, text, body)
+		}
+		return err
+	})
+}
