@@ -6,6 +6,8 @@
 // replicas or voters. The package uses the cluster only through the Kafka protocol, and reads the Kubernetes API only for
 // a node's labels and a load balancer's address.
 //
+// `console` and `schema-registry` run those services in their own pods, with the settings of the built-in ones.
+//
 // # Invariants
 //
 //   - Pods never format a directory or choose a cluster ID. The controllers agree on one at their first start (package
