@@ -16,12 +16,12 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 	required := map[auth.Operation][]string{
 		auth.Describe: {
 			adminapi.StorageStatusOperation, adminapi.BackupStatusOperation, adminapi.RestoreStatusOperation, adminapi.DenialsOperation,
-			adminapi.BalanceStatusOperation, adminapi.ReplicaStatusOperation,
+			adminapi.BalanceStatusOperation, adminapi.ReplicaStatusOperation, adminapi.RoleListOperation, adminapi.ExplainOperation,
 		},
 		auth.DescribeConfigs: {adminapi.TelemetryClientsOperation, adminapi.TelemetrySeriesOperation, adminapi.QuotaUsageOperation},
 		auth.Alter: {
 			adminapi.StorageCheckOperation, adminapi.StorageClaimOperation, adminapi.StorageRepairOperation,
-			adminapi.StorageCopyOperation, adminapi.StorageAdoptOperation,
+			adminapi.StorageCopyOperation, adminapi.StorageAdoptOperation, adminapi.RoleChangeOperation,
 			adminapi.BackupCreateOperation, adminapi.BackupDeleteOperation, adminapi.BackupTopicsOperation,
 			adminapi.RestoreTopicOperation, adminapi.RestoreFinishOperation,
 			adminapi.BackupCheckOperation, adminapi.RestorePlanOperation, adminapi.RestoreExpiryOperation,

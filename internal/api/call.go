@@ -98,6 +98,7 @@ type connState struct {
 	number          uint64             // increases with each new connection
 	prepared        preparedProduce
 	prepareTime     time.Duration // how long the next run of Produce requests has waited in Prepare
+	grants          writeGrants
 	telemetry       telemetry.Session
 
 	// The remaining fields are used only while the cluster has client quotas.

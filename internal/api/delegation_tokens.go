@@ -30,6 +30,12 @@ func (a *API) allowsTokenRequests(c *Call) bool {
 	return c.Conn.Encrypted() && !c.principal().Is(auth.Anonymous)
 }
 
+// losesGroups reports whether a token with an owner would let the client act as itself without its groups, and thereby escape
+// their DENY ACLs. A copy of the groups in the token would not help, because it would outlive changes at the identity provider.
+func (c *Call) losesGroups(owner string) bool {
+	return c.principal().Groups.Reported() && c.principal().String() == owner
+}
+
 // changeTokens runs a request on the active controller. If the controller did not respond, it returns an error code.
 func changeTokens[Q wire.Request, R any, PR response[R]](
 	a *API, c *Call, req Q, method func(*controller.Controller, controller.Caller, Q) (PR, error),
@@ -56,7 +62,7 @@ func (a *API) createDelegationToken(c *Call, req *wire.CreateDelegationTokenRequ
 	owner := controller.TokenOwner(requester, req)
 	code := controller.CheckTokenPrincipals(owner, req)
 	switch {
-	case !a.allowsTokenRequests(c):
+	case !a.allowsTokenRequests(c), c.losesGroups(owner.String()):
 		code = wire.DelegationTokenRequestNotAllowed
 	case !owner.Is(requester) && !a.checkAccess(c, auth.CreateTokens, auth.UserResource, owner.String()):
 		code = wire.DelegationTokenAuthorizationFailed
@@ -74,7 +80,7 @@ func (a *API) createDelegationToken(c *Call, req *wire.CreateDelegationTokenRequ
 }
 
 func (a *API) renewDelegationToken(c *Call, req *wire.RenewDelegationTokenRequest) *wire.RenewDelegationTokenResponse {
-	if !a.allowsTokenRequests(c) {
+	if !a.allowsTokenRequests(c) || c.principal().Groups.Reported() { // see losesGroups; only the controller can look up the owner
 		return &wire.RenewDelegationTokenResponse{ErrorCode: wire.DelegationTokenRequestNotAllowed, ExpiryTimestampMs: noTimestamp}
 	}
 	resp, code := changeTokens(a, c, req, (*controller.Controller).RenewDelegationToken)
@@ -115,7 +121,7 @@ func (a *API) describeDelegationToken(c *Call, req *wire.DescribeDelegationToken
 	for t := range c.Image.DelegationTokens() {
 		wanted := req.Owners == nil || owners[t.Owner] || owners[t.Requester] ||
 			slices.ContainsFunc(t.Renewers, func(r string) bool { return owners[r] })
-		if wanted && a.mayDescribeToken(c, principal, t) {
+		if wanted && !c.losesGroups(t.Owner) && a.mayDescribeToken(c, principal, t) {
 			resp.Tokens = append(resp.Tokens, describeToken(t, a.Logins.TokenSecret))
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Limits of a denialLog. With names of at most maxLoggedName bytes, it holds less than 2 MiB.
+// Limits of a denialLog. With names of at most maxLoggedName bytes, it holds less than 2 MiB, not counting the shared sets of groups.
 const (
 	maxDenials             = 1000
 	maxDenialsPerPrincipal = 100
@@ -36,12 +36,14 @@ type denial struct {
 	inexact, console bool
 
 	count, firstMs, lastMs int64
+	groups                 auth.Groups // of the last denied request
 	apiKey                 int16
 	clientID               string
 }
 
 // add records a denial. It copies the strings that it keeps, which may point into a request buffer.
 func (l *denialLog) add(q auth.Request, apiKey int16, clientID string, nowMs int64) {
+	groups := q.Principal.Groups
 	name, principal := clipName(q.Name, maxLoggedName), clipName(q.Principal.Name, maxLoggedName)
 	inexact, console := name != q.Name || principal != q.Principal.Name, clientID == adminapi.ConsoleClientID
 	q.Name, q.Principal, clientID = name, auth.Principal{Type: q.Principal.Type, Name: principal}, clipName(clientID, maxDenialClientID)
@@ -62,6 +64,7 @@ func (l *denialLog) add(q auth.Request, apiKey int16, clientID string, nowMs int
 		d.clientID = strings.Clone(clientID)
 	}
 	d.count, d.lastMs, d.apiKey = d.count+1, nowMs, apiKey
+	d.groups = groups
 	l.byPrincipal[d.request.Principal] = append(own, d)
 }
 
@@ -129,6 +132,7 @@ func (a *API) listDenials(c *Call, query adminapi.DenialsQuery) (adminapi.Denial
 	result := adminapi.Denials{Node: a.BrokerID}
 	for _, d := range a.denials.recent(c.NowMs) {
 		q := d.request
+		q.Principal.Groups = d.groups
 		api, _ := wire.LookupAPI(d.apiKey)
 		entry := adminapi.Denial{
 			DenialKey: adminapi.DenialKey{

@@ -41,7 +41,7 @@ func (s *Logins) identify(c *server.Conn, l *login, user string) (principal auth
 	if t == nil {
 		return principal, 0, auth.InvalidCredentials(l.mechanism)
 	}
-	if principal, err = auth.ParsePrincipal(t.Owner); err != nil {
+	if principal, err = auth.ParsePrincipal(t.Owner); err != nil || auth.IsGroupOrRole(t.Owner) {
 		return principal, 0, errors.New("the delegation token has an invalid owner")
 	}
 	principal.Token = true

@@ -28,6 +28,8 @@ const (
 	brokerTagBytes = 4
 	// onBehalfTag holds forwarded.onBehalfOf.
 	onBehalfTag = 10_001
+	// groupsTag holds the principal's groups, if its login reports them. Earlier releases skip it; see checkForwardable.
+	groupsTag = 10_002
 )
 
 // append appends the principal field of an envelope: a version followed by Kafka's DefaultPrincipalData. It omits the host.
@@ -36,16 +38,27 @@ func (f forwarded) append(dst []byte) []byte {
 	dst = wire.AppendCompactString(dst, f.principal.Type)
 	dst = wire.AppendCompactString(dst, f.principal.Name)
 	dst = wire.AppendBool(dst, f.principal.Token)
-	dst = wire.AppendUVarint(dst, 1+uint32(min(len(f.onBehalfOf), 1)))
+	tags := 1 + uint32(min(len(f.onBehalfOf), 1))
+	if f.principal.Groups.Reported() {
+		tags++
+	}
+	dst = wire.AppendUVarint(dst, tags)
 	dst = wire.AppendUVarint(dst, brokerTag)
 	dst = wire.AppendUVarint(dst, brokerTagBytes)
 	dst = wire.AppendInt32(dst, f.broker)
 	if f.onBehalfOf != "" {
-		dst = wire.AppendUVarint(dst, onBehalfTag)
-		dst = wire.AppendUVarint(dst, uint32(len(f.onBehalfOf)))
-		dst = append(dst, f.onBehalfOf...)
+		dst = appendTaggedText(dst, onBehalfTag, f.onBehalfOf)
+	}
+	if f.principal.Groups.Reported() {
+		dst = appendTaggedText(dst, groupsTag, f.principal.Groups.Encode())
 	}
 	return dst
+}
+
+func appendTaggedText(dst []byte, tag uint32, text string) []byte {
+	dst = wire.AppendUVarint(dst, tag)
+	dst = wire.AppendUVarint(dst, uint32(len(text)))
+	return append(dst, text...)
 }
 
 // parseForwarded is the inverse of forwarded.append. The broker is controller.NoBroker if the sender, for example a
@@ -65,8 +78,15 @@ func parseForwarded(b []byte) (forwarded, error) {
 		case tag == brokerTag && size == brokerTagBytes:
 			f.broker = r.Int32()
 		default:
-			if tag == onBehalfTag {
-				f.onBehalfOf = string(b[len(b)-r.Remaining():][:size])
+			switch value := b[len(b)-r.Remaining():][:size]; tag {
+			case onBehalfTag:
+				f.onBehalfOf = string(value)
+			case groupsTag:
+				groups, err := auth.DecodeGroups(string(value))
+				if err != nil {
+					return forwarded{}, errPrincipal
+				}
+				f.principal.Groups = groups
 			}
 			for range size {
 				r.Int8()

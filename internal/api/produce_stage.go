@@ -103,7 +103,7 @@ func (r *produceRun) authorizeWrite(kind auth.ResourceType, name string) bool {
 	q := auth.Request{
 		Principal: r.conn.Principal(), Host: r.conn.RemoteAddr().Addr().Unmap().WithZone(""), Operation: auth.Write, Resource: kind, Name: name,
 	}
-	v := r.api.Authorizer.Decide(r.image.ACLIndex(), &q)
+	v := stateOf(r.conn).grants.decide(r.api.Authorizer, r.image.ACLIndex(), &q)
 	denials := last.denials
 	if !v.Allowed {
 		if denials++; denials <= maxLoggedDenials {

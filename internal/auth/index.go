@@ -5,11 +5,12 @@ import (
 	"strings"
 )
 
-// Index holds ACLs in a form that is fast to search and cheap to change. It is immutable; the
+// Index holds ACLs and roles in a form that is fast to search and cheap to change. It is immutable; the
 // zero Index is empty.
 type Index struct {
 	types [resourceTypes]resources
 	count int
+	roles *node[*node[[]string]] // the sorted roles of each member, by its type and name
 }
 
 // resources holds the ACLs of one resource type. Each principal has its own radix tree, so a lookup skips the ACLs of
@@ -43,7 +44,7 @@ func (x *Index) Decide(q *Request) Decision {
 		return Decision{NoACLs: true}
 	}
 	r := &x.types[q.Resource]
-	if by := r.decide(q, Literal); by != nil {
+	if by := x.decide(q, Literal); by != nil {
 		return Decision{Allowed: by.permission == Allow, By: by.acl}
 	}
 	return Decision{NoACLs: !hasACLs(r.hasACLs, q.Name)}
@@ -51,8 +52,18 @@ func (x *Index) Decide(q *Request) Decision {
 
 // decide returns the deciding rule for a name or, with Prefixed, for all names that begin with it. It returns nil if no
 // rule applies.
-func (r *resources) decide(q *Request, pattern PatternType) *rule {
-	return precedence(decide(r.anyUser, q, pattern), decide(r.named.get(q.Principal.Name), q, pattern))
+func (x *Index) decide(q *Request, pattern PatternType) *rule {
+	r := &x.types[q.Resource]
+	by := precedence(decide(r.anyUser, q, pattern), decide(r.named.get(q.Principal.Name), q, pattern))
+	if !x.HasMemberships(&q.Principal) {
+		return by
+	}
+	as := *q
+	for m := range x.Memberships(q.Principal) {
+		as.Principal.Type = m.Type
+		by = precedence(by, decide(r.named.get(m.Name), &as, pattern))
+	}
+	return by
 }
 
 // precedence returns the rule that takes precedence: a DENY over an ALLOW, and otherwise the more specific one.
@@ -128,28 +139,37 @@ func hasACLs(names *node[aclCounts], name string) bool {
 // type. That requires an ALLOW that no DENY overrides.
 func (x *Index) AnyAllowed(q Request) bool {
 	r := &x.types[q.Resource]
-	userRules := r.named.get(q.Principal.Name)
-	if by := precedence(decidingRule(nil, r.anyUser.get(Wildcard).literal, &q),
-		decidingRule(nil, userRules.get(Wildcard).literal, &q)); by != nil {
+	q.Name = "" // only the ACLs for all resources cover the empty prefix
+	if by := x.decide(&q, Prefixed); by != nil {
 		return by.permission == Allow
 	}
-	return r.anyAllowed(r.anyUser, &q) || r.anyAllowed(userRules, &q)
+	if x.anyAllowed(r.anyUser, &q, q.Principal.Type) || x.anyAllowed(r.named.get(q.Principal.Name), &q, q.Principal.Type) {
+		return true
+	}
+	for m := range x.Memberships(q.Principal) {
+		if x.anyAllowed(r.named.get(m.Name), &q, m.Type) {
+			return true
+		}
+	}
+	return false
 }
 
-// anyAllowed searches the subtree at n for an ALLOW that no DENY overrides.
-func (r *resources) anyAllowed(n *node[patterns], q *Request) bool {
+// anyAllowed searches the subtree at n for an ALLOW for a type of principal that no DENY overrides.
+func (x *Index) anyAllowed(n *node[patterns], q *Request, kind string) bool {
 	if n == nil {
 		return false
 	}
+	as := *q
+	as.Principal.Type = kind
 	for _, pattern := range [...]PatternType{Literal, Prefixed} {
-		if by := decidingRule(nil, *n.value.at(pattern), q); by != nil && by.permission == Allow {
+		if by := decidingRule(nil, *n.value.at(pattern), &as); by != nil && by.permission == Allow {
 			q.Name = by.acl.ResourceName
-			if r.decide(q, pattern).permission == Allow {
+			if x.decide(q, pattern).permission == Allow {
 				return true
 			}
 		}
 	}
-	return slices.ContainsFunc(n.children, func(child *node[patterns]) bool { return r.anyAllowed(child, q) })
+	return slices.ContainsFunc(n.children, func(child *node[patterns]) bool { return x.anyAllowed(child, q, kind) })
 }
 
 // Has reports whether the index contains an ACL.

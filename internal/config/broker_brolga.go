@@ -94,6 +94,8 @@ var brolgaKeys = []Def{
 		Doc: "Listeners that also accept the nodes' own SCRAM credential, while inter.broker.listener.name is being changed."},
 	{Name: "sasl.oauthbearer.groups.claim.name", Type: String, Null: true, Importance: Medium, Own: true,
 		Doc: "Claim that holds a user's groups, which ACLs and roles name as Group:NAME. Use dots for a nested claim."},
+	{Name: "sasl.oauthbearer.reserved.subjects", Type: List, Default: "", Importance: Medium, Own: true,
+		Doc: "User names that no token may have, in addition to the names with which this node authenticates to others."},
 	{Name: "schema.registry.listener", Type: String, Default: "none", Rule: Rule{Kind: NonEmpty}, Importance: Medium, Own: true,
 		Doc: "Address of the schema registry: http[s]://host:port or none. Without a configuration file it is http://localhost:8081."},
 	{Name: "storage.cache.bytes", Type: Long, Default: "268435456", Rule: Rule{Kind: AtLeast, Min: 1048576}, Importance: Medium, Own: true,

@@ -24,7 +24,8 @@ var restrictiveKeys = []string{
 	authorizerKey, reauthKey, clientAuthKey, "ssl.cipher.suites", "ssl.enabled.protocols", "ssl.principal.mapping.rules",
 	"ssl.truststore.certificates", "ssl.truststore.location", "sasl.enabled.mechanisms", "sasl.oauthbearer.expected.audience",
 	"sasl.oauthbearer.expected.issuer", "sasl.oauthbearer.jwks.endpoint.url", "sasl.oauthbearer.jwt.validator.class",
-	"sasl.oauthbearer.groups.claim.name", "sasl.oauthbearer.sub.claim.name", "sasl.server.callback.handler.class",
+	"sasl.oauthbearer.groups.claim.name", "sasl.oauthbearer.reserved.subjects", "sasl.oauthbearer.sub.claim.name",
+	"sasl.server.callback.handler.class",
 }
 
 var placeholder = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\$\{[A-Za-z_][^}\s]*\}`) })

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -23,7 +24,7 @@ func (c *Controller) CreateAcls(caller Caller, req *wire.CreateAclsRequest) (*wi
 				ResourceType: auth.ResourceType(a.ResourceType), PatternType: auth.PatternType(a.ResourcePatternType), ResourceName: a.ResourceName,
 				Principal: a.Principal, Host: a.Host, Operation: auth.Operation(a.Operation), Permission: auth.Permission(a.PermissionType),
 			}
-			if f := checkACL(&entry); f != nil {
+			if f := cmp.Or(checkACL(&entry), d.checkACLPrincipal(entry.Principal)); f != nil {
 				resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = f.parts()
 				continue
 			}

@@ -94,7 +94,8 @@ func CheckTokenPrincipals(owner auth.Principal, req *wire.CreateDelegationTokenR
 	notUser := func(r wire.CreateDelegationTokenRequestCreatableRenewers) bool {
 		return r.PrincipalType != auth.UserType
 	}
-	if owner.Type == "" || strings.Contains(owner.Type, ":") || slices.ContainsFunc(req.Renewers, notUser) {
+	invalidOwner := owner.Type == "" || strings.Contains(owner.Type, ":") || auth.IsGroupOrRole(owner.String())
+	if invalidOwner || slices.ContainsFunc(req.Renewers, notUser) {
 		return wire.InvalidPrincipalType
 	}
 	return wire.None

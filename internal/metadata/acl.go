@@ -55,6 +55,11 @@ type ACLFilter struct {
 	Operation, Permission int8
 }
 
+// ResourceACLs returns the filter for all entries that apply to a resource.
+func ResourceACLs(kind auth.ResourceType, name string) ACLFilter {
+	return ACLFilter{ResourceType: int8(kind), ResourceName: &name, PatternType: matchPattern, Operation: anyACLValue, Permission: anyACLValue}
+}
+
 // Matches reports whether the filter selects an entry (Kafka's AclBindingFilter).
 func (f *ACLFilter) Matches(a *ACL) bool {
 	one := func(wanted, value int8) bool { return wanted == anyACLValue || wanted == value }

@@ -124,13 +124,15 @@ func (e *Editor) applyNode(r wire.Record) error {
 	return nil
 }
 
-// applySecurity applies records about ACLs, credentials, quotas and delegation tokens.
+// applySecurity applies records about ACLs, roles, credentials, quotas and delegation tokens.
 func (e *Editor) applySecurity(r wire.Record) error {
 	switch r := r.(type) {
 	case *wire.AccessControlEntryRecord:
 		e.setACL(r)
 	case *wire.RemoveAccessControlEntryRecord:
 		return e.removeACL(r)
+	case *wire.RoleMemberRecord:
+		e.setRoleMember(r)
 	case *wire.UserScramCredentialRecord:
 		e.setScram(r)
 	case *wire.RemoveUserScramCredentialRecord:

@@ -22,7 +22,8 @@ type Image struct {
 	configs      tree[Resource, *overrides]
 	quotas       tree[string, *ClientQuota]
 	acls         tree[wire.UUID, *ACL]
-	aclIndex     *auth.Index // index over acls
+	aclIndex     *auth.Index // index over acls and roles
+	roles        tree[auth.RoleMember, struct{}]
 	scram        tree[ScramKey, *ScramCredential]
 	tokens       tree[string, *DelegationToken]
 	producerIDs  ProducerIDs
@@ -55,6 +56,7 @@ func Empty() *Image {
 		restored:     newTree[wire.UUID, struct{}](compareUUIDs),
 		acls:         newTree[wire.UUID, *ACL](compareUUIDs),
 		aclIndex:     new(auth.Index),
+		roles:        newTree[auth.RoleMember, struct{}](compareRoleMembers),
 		scram:        newTree[ScramKey, *ScramCredential](compareScramKeys),
 		tokens:       newTree[string, *DelegationToken](strings.Compare),
 		schemas:      newSchemaIDs(),

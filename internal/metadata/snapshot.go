@@ -148,6 +148,12 @@ func (i *Image) writeProducerIDs(yield func(wire.Record) bool) bool {
 }
 
 func (i *Image) writeSecurity(yield func(wire.Record) bool) bool {
+	// Members come first, so that no prefix of the records has the ACLs without the members that a DENY applies to.
+	for m := range i.RoleMembers() {
+		if !yield(&wire.RoleMemberRecord{Role: m.Role, Member: m.Member}) {
+			return false
+		}
+	}
 	for a := range i.ACLs() {
 		r := &wire.AccessControlEntryRecord{
 			Id: a.ID, ResourceType: a.ResourceType, ResourceName: a.ResourceName, PatternType: a.PatternType,

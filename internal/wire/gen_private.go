@@ -54,6 +54,8 @@ func newPrivateRecord(recordType int16) Record {
 		return new(SchemaIdsRecord)
 	case 10013:
 		return new(SchemaTopicRecord)
+	case 10016:
+		return new(RoleMemberRecord)
 	}
 	return nil
 }
@@ -1276,6 +1278,58 @@ func (m *RestoredTopicRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = jsonNumbers(dst, m.TopicId[:], false)
 	dst = jsonKey(dst, "finished")
 	dst = strconv.AppendBool(dst, m.Finished)
+	return append(dst, '}')
+}
+
+// RoleMemberRecord is the record of type 10016 in the metadata log (version 0, flexible from version 0).
+// It adds a user or a group to a role, or removes it.
+type RoleMemberRecord struct {
+	Role string
+	// A principal such as User:alice or Group:payments.
+	Member  string
+	Removed bool
+}
+
+// RecordType implements Record.
+func (*RoleMemberRecord) RecordType() int16 { return 10016 }
+
+// RecordVersions implements Record.
+func (*RoleMemberRecord) RecordVersions() (lowest, highest int16) { return 0, 0 }
+
+// SetDefaults implements Message.
+func (m *RoleMemberRecord) SetDefaults() {
+	m.Role = ""
+	m.Member = ""
+	m.Removed = false
+}
+
+// Decode implements Message.
+func (m *RoleMemberRecord) Decode(r *Reader, version int16) {
+	m.SetDefaults()
+	m.Role = r.string(true)
+	m.Member = r.string(true)
+	m.Removed = r.Bool()
+	r.skipTags()
+}
+
+// Append implements Message.
+func (m *RoleMemberRecord) Append(dst []byte, version int16) []byte {
+	dst = appendString(dst, m.Role, true)
+	dst = appendString(dst, m.Member, true)
+	dst = AppendBool(dst, m.Removed)
+	dst = append(dst, 0)
+	return dst
+}
+
+// AppendJSON appends the message as Kafka's tools print it.
+func (m *RoleMemberRecord) AppendJSON(dst []byte, version int16) []byte {
+	dst = append(dst, '{')
+	dst = jsonKey(dst, "role")
+	dst = jsonString(dst, m.Role)
+	dst = jsonKey(dst, "member")
+	dst = jsonString(dst, m.Member)
+	dst = jsonKey(dst, "removed")
+	dst = strconv.AppendBool(dst, m.Removed)
 	return append(dst, '}')
 }
 

@@ -24,6 +24,7 @@ var allPrivateMessages = []messageInfo{
 	{"ReportLogEndsResponse", "response", 10010, 0, 0, 0, func() Message { return new(ReportLogEndsResponse) }},
 	{"RestoreRecord", "metadata", 10006, 0, 0, 0, func() Message { return new(RestoreRecord) }},
 	{"RestoredTopicRecord", "metadata", 10007, 0, 0, 0, func() Message { return new(RestoredTopicRecord) }},
+	{"RoleMemberRecord", "metadata", 10016, 0, 0, 0, func() Message { return new(RoleMemberRecord) }},
 	{"SchemaIdsRecord", "metadata", 10012, 0, 0, 0, func() Message { return new(SchemaIdsRecord) }},
 	{"SchemaTopicRecord", "metadata", 10013, 0, 0, 0, func() Message { return new(SchemaTopicRecord) }},
 	{"StorageRecord", "metadata", 10002, 0, 0, 0, func() Message { return new(StorageRecord) }},
@@ -52,6 +53,7 @@ func FuzzReportLogEndsRequest(f *testing.F)     { fuzzMessage(f, "ReportLogEndsR
 func FuzzReportLogEndsResponse(f *testing.F)    { fuzzMessage(f, "ReportLogEndsResponse") }
 func FuzzRestoreRecord(f *testing.F)            { fuzzMessage(f, "RestoreRecord") }
 func FuzzRestoredTopicRecord(f *testing.F)      { fuzzMessage(f, "RestoredTopicRecord") }
+func FuzzRoleMemberRecord(f *testing.F)         { fuzzMessage(f, "RoleMemberRecord") }
 func FuzzSchemaIdsRecord(f *testing.F)          { fuzzMessage(f, "SchemaIdsRecord") }
 func FuzzSchemaTopicRecord(f *testing.F)        { fuzzMessage(f, "SchemaTopicRecord") }
 func FuzzStorageRecord(f *testing.F)            { fuzzMessage(f, "StorageRecord") }

@@ -76,3 +76,15 @@ func nestedGroupNames(claims map[string]any, path string) ([]string, error) {
 	}
 	return nil, nil
 }
+
+// UnverifiedClaim returns a string claim of a token that this process has obtained itself, or "".
+func UnverifiedClaim(token, claim string) string {
+	_, rest, _ := strings.Cut(token, ".")
+	content, _, _ := strings.Cut(rest, ".")
+	var claims map[string]any
+	if decodePart(content, &claims) != nil {
+		return ""
+	}
+	value, _ := claims[claim].(string)
+	return value
+}

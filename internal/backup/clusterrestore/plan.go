@@ -32,7 +32,7 @@ type Options struct {
 	Topics *regexp.Regexp
 	// Lazy makes the cluster read from the source on demand, without writing to any store.
 	Lazy bool
-	// NoSecurity omits ACLs and SCRAM credentials.
+	// NoSecurity omits ACLs, roles and SCRAM credentials.
 	NoSecurity bool
 	// Defaults is the config.RetentionDefaults of the new brokers, or nil if that is unknown.
 	Defaults map[string]string
@@ -299,7 +299,7 @@ func isThrottleKey(key string) bool {
 	return strings.Contains(key, ".replication.throttled.") || key == "replica.alter.log.dirs.io.max.bytes.per.second"
 }
 
-// addPrincipals adds the quotas, ACLs and SCRAM credentials.
+// addPrincipals adds the quotas, ACLs, roles and SCRAM credentials.
 func (p *planner) addPrincipals() {
 	users := map[string]bool{}
 	for r := range p.from.Image.Records() {
@@ -311,6 +311,10 @@ func (p *planner) addPrincipals() {
 			if !p.NoSecurity {
 				p.add(new(*r))
 				p.Summary.ACLs++
+			}
+		case *wire.RoleMemberRecord:
+			if !p.NoSecurity {
+				p.add(new(*r))
 			}
 		case *wire.UserScramCredentialRecord:
 			if !p.NoSecurity {

@@ -45,6 +45,7 @@ func testBackup(t testing.TB, more ...wire.Record) *catalog.Descriptor {
 		&wire.UserScramCredentialRecord{Name: "alice", Mechanism: 1, Iterations: 4096,
 			Salt: []byte{1}, StoredKey: []byte{2}, ServerKey: []byte{3}},
 		&wire.ClientQuotaRecord{Entity: []wire.ClientQuotaRecordEntityData{{EntityType: "user"}}, Key: "producer_byte_rate", Value: 1000},
+		&wire.RoleMemberRecord{Role: "readers", Member: "Group:sales"},
 		&wire.DelegationTokenRecord{TokenId: "token"},
 		setting(metadata.BrokerResource, "", "log.retention.ms", "1000"),
 		setting(metadata.BrokerResource, "", minISRKey, "2"),
@@ -124,6 +125,7 @@ func TestPlanKeepsClusterStateAndDropsNodeState(t *testing.T) {
 {32 g} map[consumer.session.timeout.ms:50000]
 {101 } map[console.saved.search.1:query]`)
 	want(t, "features", image.FinalizedFeatures(), "map[brolga.storage.version:2 metadata.version:30 transaction.version:1]")
+	want(t, "role members", image.MembersOf("readers"), "[Group:sales]")
 	want(t, "ACLs, users and quotas", []int{
 		len(slices.Collect(image.ACLs())), len(slices.Collect(image.ScramCredentials())), len(slices.Collect(image.ClientQuotas())),
 	}, "[1 1 1]")
@@ -201,6 +203,7 @@ func TestPlanOptions(t *testing.T) {
 	}
 	want(t, "topics", names, "[__consumer_offsets _schemas orders]")
 	want(t, "configs of an omitted topic", image.Config(metadata.TopicResource, "payments"), "map[]")
+	want(t, "role members", image.RoleMemberCount(), "0")
 	want(t, "ACLs and users", len(slices.Collect(image.ACLs()))+len(slices.Collect(image.ScramCredentials())), "0")
 
 	ids := map[wire.UUID]bool{}

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"slices"
 
 	"github.com/brolga-io/brolga/internal/auth"
 )
@@ -23,6 +24,13 @@ func (s *Listeners) openAuthorizer(nodeListeners []string) error {
 	if err != nil {
 		return fmt.Errorf("Invalid value %s for configuration super.users: %w", superUsers, err)
 	}
+	super = slices.DeleteFunc(super, func(p auth.Principal) bool {
+		ignored := auth.IsGroupOrRole(p.String())
+		if ignored {
+			s.log.Warn("Ignoring " + p.String() + " in super.users, which can only list users; grant it permissions with ACLs instead")
+		}
+		return ignored
+	})
 	s.authorizer = &auth.Authorizer{Super: super, AllowIfNoACL: everyone}
 	if s.cfg.IsStandalone() {
 		s.authorizer.Self = &auth.Principal{Type: "Node", Name: rand.Text()} // random, so that no Envelope can claim it

@@ -125,7 +125,11 @@ func (s *Listeners) open() error {
 	if err := s.openLogins(slices.Compact(names)); err != nil {
 		return err
 	}
-	return s.openAuthorizer(nodeListeners)
+	if err := s.openAuthorizer(nodeListeners); err != nil {
+		return err
+	}
+	s.reserveNodeNames()
+	return nil
 }
 
 // nodeListeners returns the listeners that are used for connections between nodes.

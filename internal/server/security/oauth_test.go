@@ -124,3 +124,31 @@ func TestUnsecuredHandlerClassAcceptsUnsignedTokens(t *testing.T) {
 		t.Errorf("got %q, %v, want alice", user, err)
 	}
 }
+
+func TestTokensCannotHaveTheNamesOfNodes(t *testing.T) {
+	t.Parallel()
+	const internal, unsecured = "listener.name.internal.", auth.OAuthModule + ` required unsecuredLoginStringClaim_sub="node";`
+	for _, tc := range []struct {
+		mechanism, jaas, issuer string
+		acceptsNode             bool
+	}{
+		{"PLAIN", auth.PlainModule + ` required username="node" password="pw" user_node="pw";`, "", false},
+		{"SCRAM-SHA-256", auth.ScramModule + ` required username="node" password="pw";`, "", false},
+		{"OAUTHBEARER", unsecured, "", true},
+		{"OAUTHBEARER", unsecured, "https://another.example.com", false},
+	} {
+		s := must(open(t, "listeners=INTERNAL://127.0.0.1:0,CLIENTS://127.0.0.1:0", "inter.broker.listener.name=INTERNAL",
+			"listener.security.protocol.map=INTERNAL:SASL_PLAINTEXT,CLIENTS:SASL_PLAINTEXT", "sasl.enabled.mechanisms=OAUTHBEARER",
+			"listener.name.clients.oauthbearer.sasl.server.callback.handler.class="+
+				"org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler",
+			"listener.name.clients.sasl.oauthbearer.expected.issuer="+tc.issuer, "sasl.oauthbearer.reserved.subjects=admin",
+			"sasl.mechanism.inter.broker.protocol="+tc.mechanism, internal+"sasl.enabled.mechanisms="+tc.mechanism,
+			internal+strings.ToLower(tc.mechanism)+".sasl.jaas.config="+tc.jaas))(t)
+		for user, want := range map[string]bool{"alice": true, "node": tc.acceptsNode, "admin": false, "ANONYMOUS": false} {
+			token := must(oauth.UnsecuredToken(map[string]string{"unsecuredLoginStringClaim_sub": user}, time.Now()))(t)
+			if _, _, err := s.Logins("CLIENTS").Tokens(token); (err == nil) != want {
+				t.Errorf("%s with nodes that use %s %s: got %v", user, tc.mechanism, tc.issuer, err)
+			}
+		}
+	}
+}

@@ -20,7 +20,8 @@ import (
 type listenerLogins struct {
 	current   *auth.Logins
 	own       *peer.Login
-	closeKeys func() // stops the key refresh of current.Tokens
+	nodeUsers []string // the users as which nodes authenticate with a password
+	closeKeys func()   // stops the key refresh of current.Tokens
 }
 
 const migrationKey = "sasl.node.migration.listeners"
@@ -162,6 +163,9 @@ func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth
 	}
 	if own {
 		l.own = &peer.Login{Mechanism: mechanism, User: user, Password: password}
+	}
+	if forNodes {
+		l.nodeUsers = append(l.nodeUsers, user)
 	}
 	if mechanism == auth.Plain || !forNodes {
 		return nil

@@ -1,0 +1,180 @@
+package api
+
+import (
+	"errors"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/controller"
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// maxConditionalACLs limits adminapi.Explanation.Conditional.
+const maxConditionalACLs = 20
+
+func errRolesNeedAuthorizer() error {
+	return wire.Errorf(wire.SecurityDisabled, "Roles have no effect without an authorizer. Set authorizer.class.name on every node.")
+}
+
+// listRoles implements adminapi.RoleListOperation.
+func (a *API) listRoles(c *Call, _ struct{}) (adminapi.Roles, error) {
+	if a.Authorizer == nil {
+		return adminapi.Roles{}, errRolesNeedAuthorizer()
+	}
+	byName := map[string]*adminapi.Role{}
+	role := func(name string) *adminapi.Role {
+		if byName[name] == nil {
+			byName[name] = &adminapi.Role{Name: name, Members: []string{}}
+		}
+		return byName[name]
+	}
+	for m := range c.Image.RoleMembers() {
+		r := role(m.Role)
+		r.Members = append(r.Members, m.Member)
+	}
+	for acl := range c.Image.ACLs() {
+		switch name, ok := strings.CutPrefix(acl.Principal, auth.RoleType+":"); {
+		case !ok:
+		case auth.Permission(acl.Permission) == auth.Deny:
+			role(name).Denies++
+		default:
+			role(name).Allows++
+		}
+	}
+	result := adminapi.Roles{Roles: []adminapi.Role{}}
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		result.Roles = append(result.Roles, *byName[name])
+	}
+	return result, nil
+}
+
+// changeRole implements adminapi.RoleChangeOperation.
+func (a *API) changeRole(c *Call, q adminapi.RoleChange) (adminapi.RoleChanged, error) {
+	if a.Authorizer == nil {
+		return adminapi.RoleChanged{}, errRolesNeedAuthorizer()
+	}
+	changed, err := a.controller(c).ChangeRole(q)
+	if err == nil {
+		a.AwaitMetadata()
+	}
+	return changed, err
+}
+
+// explainAccess implements adminapi.ExplainOperation.
+func (a *API) explainAccess(c *Call, question adminapi.AccessQuestion) (adminapi.Explanation, error) {
+	q, err := c.parseQuestion(question)
+	if err != nil {
+		return adminapi.Explanation{}, wire.Errorf(wire.InvalidRequest, "Invalid arguments: %v.", err)
+	}
+	e := adminapi.Explanation{Principal: q.Principal.String(), Groups: slices.Collect(q.Principal.Groups.All())}
+	if a.Authorizer == nil {
+		e.Allowed, e.Reason = true, "No authorizer is configured, so everything is allowed."
+		return e, nil
+	}
+	index := c.Image.ACLIndex()
+	for m := range index.Memberships(q.Principal) {
+		if m.Type == auth.RoleType {
+			e.Roles = append(e.Roles, m.Name)
+		}
+	}
+	slices.Sort(e.Roles)
+	e.Roles = slices.Compact(e.Roles)
+	v := a.Authorizer.Decide(index, &q)
+	e.Allowed, e.Rule = v.Allowed, aclDocument(v.By)
+	switch {
+	case a.Authorizer.IsSuper(q.Principal):
+		e.Reason = "The principal is listed in super.users."
+	case v.By != nil && !v.Allowed:
+		e.Reason = strings.TrimSpace("An ACL denies it, and DENY takes precedence over ALLOW. " + index.ExplainMembership(q.Principal, v.By))
+	case v.By != nil:
+		e.Reason = strings.TrimSpace("An ACL allows it. " + index.ExplainMembership(q.Principal, v.By))
+		e.Conditional = conditionalACLs(c.Image, &q, auth.Deny)
+	case v.Allowed:
+		e.Reason = "The resource has no ACLs, and allow.everyone.if.no.acl.found is true."
+	default:
+		e.Reason = "No ACL allows it."
+		e.Conditional = conditionalACLs(c.Image, &q, auth.Allow)
+	}
+	return e, nil
+}
+
+func (c *Call) parseQuestion(question adminapi.AccessQuestion) (q auth.Request, err error) {
+	q = c.request(auth.Operation(question.Operation), auth.ResourceType(question.ResourceType), question.ResourceName)
+	if q.Operation < auth.Read || q.Operation > auth.TwoPhaseCommit || q.Resource < auth.Topic || q.Resource > auth.UserResource {
+		return q, errors.New("expected a single operation and a resource type")
+	}
+	if question.Principal != "" {
+		q.Host = netip.Addr{}
+		if q.Principal, err = auth.ParsePrincipal(question.Principal); err != nil {
+			return q, err
+		}
+	}
+	if len(question.Groups) > 0 {
+		if q.Principal.Groups, err = auth.NewGroups(question.Groups...); err != nil {
+			return q, err
+		}
+	}
+	if question.Host != "" {
+		q.Host, err = netip.ParseAddr(question.Host)
+		q.Host = q.Host.Unmap().WithZone("")
+	}
+	return q, err
+}
+
+// conditionalACLs returns the ACLs with a permission that would apply to q with other groups or from another host.
+func conditionalACLs(image *metadata.Image, q *auth.Request, permission auth.Permission) (found []adminapi.ACL) {
+	possible := image.ACLIndex().ACLPrincipals(q.Principal)
+	for m := range image.RoleMembers() {
+		if strings.HasPrefix(m.Member, auth.GroupType+":") {
+			possible[auth.RoleType+":"+m.Role] = true
+		}
+	}
+	filter := metadata.ResourceACLs(q.Resource, q.Name)
+	for record := range image.ACLs() {
+		if !filter.Matches(record) || len(found) == maxConditionalACLs {
+			continue
+		}
+		acl := record.Entry()
+		mayApply := possible[acl.Principal] || strings.HasPrefix(acl.Principal, auth.GroupType+":")
+		if mayApply && acl.Permission == permission && acl.Covers(q.Operation) {
+			found = append(found, *aclDocument(&acl))
+		}
+	}
+	return found
+}
+
+// checkForwardable returns an error if the active controller may run a release that ignores groups and roles, and the request
+// would then escape a DENY or create an ACL that is not enforced.
+func (a *API) checkForwardable(c *Call) error {
+	if a.Authorizer == nil || c.asBroker || c.Image.BrolgaLevel() >= metadata.RolesLevel {
+		return nil
+	}
+	if c.Header.APIKey == wire.APIKeyCreateAcls {
+		var req wire.CreateAclsRequest
+		body := c.reader // a copy, so that the handler can still read the request
+		err := a.decode(c, &body, &req)
+		c.reserved.release()
+		if err != nil {
+			return wire.InvalidRequest
+		}
+		if slices.ContainsFunc(req.Creations, func(acl wire.CreateAclsRequestAclCreation) bool { return auth.IsGroupOrRole(acl.Principal) }) {
+			return controller.CheckRolesLevel(c.Image)
+		}
+	}
+	p := c.principal()
+	if !p.Groups.Reported() || a.Authorizer.IsSuper(p) {
+		return nil
+	}
+	applies := c.Image.ACLIndex().ACLPrincipals(p)
+	for acl := range c.Image.ACLs() {
+		if auth.Permission(acl.Permission) == auth.Deny && auth.IsGroupOrRole(acl.Principal) && applies[acl.Principal] {
+			return wire.Errorf(wire.ClusterAuthorizationFailed, "One of your groups has a DENY ACL. %v", controller.CheckRolesLevel(c.Image))
+		}
+	}
+	return nil
+}
