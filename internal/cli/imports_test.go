@@ -10,7 +10,7 @@ import (
 func TestToolFamiliesDoNotImportEachOther(t *testing.T) {
 	families := []string{
 		"acls", "backup", "balance", "clientmetrics", "cluster", "configs", "doctor", "dumplog", "groups", "messages", "ops", "reassign",
-		"schemas", "tokens", "topics", "transactions",
+		"roles", "schemas", "tokens", "topics", "transactions",
 	}
 	for _, dir := range append([]string{"admin", "inspect"}, families...) {
 		pkg, err := build.ImportDir(dir, 0)

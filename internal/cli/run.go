@@ -76,6 +76,7 @@ func printOverview(env *process.Env) {
   brolga doctor [server.properties]                             diagnose connectivity, safety and capacity problems
   brolga log accept-loss PARTITION-DIRECTORY                    give up the unreadable records of a damaged partition
   brolga restore cluster | topic | status | finish              restore a cluster or a topic from a backup
+  brolga role list | add | remove | delete | explain            manage roles, and explain a user's access
   brolga secure                                                 generate certificates and credentials; --check audits access
   brolga schema COMMAND                                         list, register, check, export and import schemas
   brolga storage check | status | claim | accept-loss           check and manage tiered storage

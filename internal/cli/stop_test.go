@@ -68,6 +68,7 @@ var stopCommands = map[string][]string{
 	"kafka-e2e-latency":               {"--bootstrap-server ADDRESS --topic t --num-records 1000000 --producer-acks 1 --record-size 10"},
 	"health":                          {"http://ADDRESS"},
 	"config":                          {"--bootstrap-server ADDRESS"},
+	"role":                            {"add r User:a --bootstrap-server ADDRESS"},
 	"backup":                          {"create --bootstrap-server ADDRESS", "verify --bootstrap-server ADDRESS"},
 	"doctor":                          {"--bootstrap-server ADDRESS", "DIR/server.properties"},
 	"kafka-leader-election":           {"--bootstrap-server ADDRESS --election-type preferred --all-topic-partitions"},

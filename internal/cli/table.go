@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/ops"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/cli/reassign"
+	"github.com/brolga-io/brolga/internal/cli/roles"
 	"github.com/brolga-io/brolga/internal/cli/schemas"
 	"github.com/brolga-io/brolga/internal/cli/tokens"
 	"github.com/brolga-io/brolga/internal/cli/topics"
@@ -80,6 +81,7 @@ func tools() []tool {
 		{name: "config", about: "show a node's effective configuration and its sources", run: ops.RunConfig, noShort: true},
 		{name: "log", about: "repair the log of a partition on a stopped broker", run: ops.RunLog, noShort: true},
 		{name: "restore", about: "restore a cluster or a topic from a backup", run: backup.RunRestore, noShort: true},
+		{name: "role", about: "manage roles, and explain a user's access", run: roles.Run, noShort: true},
 		{name: "secure", about: "generate certificates and credentials, or audit access", run: ops.RunSecure, noShort: true},
 		{name: "backup", about: "create, list, delete, verify and copy backups", run: backup.Run, noShort: true},
 		{name: "doctor", about: "diagnose connectivity, safety and capacity problems", run: doctor.Run,

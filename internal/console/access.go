@@ -2,6 +2,7 @@ package console
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -39,6 +40,12 @@ func (c *call) access(q view.AccessQuery) (view.Access, error) {
 			return view.Access{}, failure.Invalid("principal", "The principal must have the form User:name.")
 		}
 	}
+	if a.only.Groups, err = parseGroups(q.Groups); err != nil {
+		return view.Access{}, err
+	}
+	if q.Groups != "" && q.Principal == "" {
+		return view.Access{}, failure.Invalid("principal", "Enter the user who has these groups.")
+	}
 	all, err := k.describeACLs(c)
 	if err != nil {
 		return view.Access{}, err
@@ -49,14 +56,20 @@ func (c *call) access(q view.AccessQuery) (view.Access, error) {
 	if k.Authorizer != nil {
 		a.settings, result.Complete = *k.Authorizer, true
 	}
-	a.index = new(auth.Index).Change(nil, all)
+	if a.members, err = k.roleMembers(c, all); err != nil {
+		return view.Access{}, err
+	}
+	a.index = new(auth.Index).Change(nil, all).ChangeRoles(nil, a.members)
 	for _, acl := range all {
 		if acl.ResourceType == a.resource && (acl.PatternType == auth.Prefixed && strings.HasPrefix(a.name, acl.ResourceName) ||
 			acl.PatternType == auth.Literal && (acl.ResourceName == a.name || acl.ResourceName == auth.Wildcard)) {
 			a.relevant = append(a.relevant, acl)
 		}
 	}
-	if !result.Complete && k.Login != nil && !a.host.IsValid() && k.authorizedOperations(c, a.resource, a.name).allows(a.operation) {
+	result.DependsOnGroups = slices.ContainsFunc(a.named(), func(p auth.Principal) bool { return p.Type == auth.GroupType })
+	// If groups matter, they could be why the brokers authorize the user.
+	if !result.Complete && !result.DependsOnGroups && k.Login != nil && !a.host.IsValid() &&
+		k.authorizedOperations(c, a.resource, a.name).allows(a.operation) {
 		a.confirmed = auth.User(k.Login.User)
 	}
 	result.Verdicts = a.decisions()
@@ -77,6 +90,7 @@ type accessCheck struct {
 
 	settings auth.Authorizer
 	index    *auth.Index
+	members  []auth.RoleMember
 	relevant []auth.ACL // ACLs that match the resource, for any operation
 }
 
@@ -90,19 +104,31 @@ func (a *accessCheck) decisions() []view.AccessVerdict {
 		if a.confirmed.Name != "" {
 			who = append(who, a.confirmed)
 		}
-		var others []auth.Principal
-		for _, acl := range a.relevant {
-			p, err := auth.ParsePrincipal(acl.Principal)
-			if err == nil && !slices.ContainsFunc(who, p.Is) && !slices.ContainsFunc(others, p.Is) && !p.Is(otherUsers) {
-				others = append(others, p)
-			}
-		}
-		slices.SortFunc(others, func(a, b auth.Principal) int { return strings.Compare(a.String(), b.String()) })
+		others := slices.DeleteFunc(a.named(), func(p auth.Principal) bool { return slices.ContainsFunc(who, p.Is) || p.Is(otherUsers) })
 		who = append(append(who, others...), otherUsers)
 	}
 	var all []view.AccessVerdict
 	for _, p := range who {
 		all = append(all, a.of(p)...)
+	}
+	return all
+}
+
+// named returns the principals of the relevant ACLs and the members of the roles among them, sorted.
+func (a *accessCheck) named() (all []auth.Principal) {
+	names := map[string]bool{}
+	for _, acl := range a.relevant {
+		names[acl.Principal] = true
+	}
+	for _, m := range a.members {
+		if names[auth.RoleType+":"+m.Role] {
+			names[m.Member] = true
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		if p, err := auth.ParsePrincipal(name); err == nil {
+			all = append(all, p)
+		}
 	}
 	return all
 }
@@ -117,9 +143,10 @@ func (a *accessCheck) of(p auth.Principal) []view.AccessVerdict {
 	if usual.By == view.BySuperUser {
 		return all
 	}
+	applies := a.index.ACLPrincipals(p)
 	var ranges []netip.Prefix
 	for _, acl := range a.relevant {
-		if acl.Host == auth.Wildcard || acl.Principal != p.String() && acl.Principal != otherUsers.String() {
+		if acl.Host == auth.Wildcard || !applies[acl.Principal] {
 			continue
 		}
 		if r, err := parseRange(acl.Host); err == nil && !slices.Contains(ranges, r) {
@@ -146,9 +173,9 @@ func (a *accessCheck) of(p auth.Principal) []view.AccessVerdict {
 // hasHostRules reports whether an ACL allows the confirmed user from specific hosts, which may be why the
 // brokers authorize it.
 func (a *accessCheck) hasHostRules() bool {
+	applies := a.index.ACLPrincipals(a.confirmed)
 	return slices.ContainsFunc(a.relevant, func(acl auth.ACL) bool {
-		return acl.Host != auth.Wildcard && acl.Permission == auth.Allow &&
-			(acl.Principal == a.confirmed.String() || acl.Principal == otherUsers.String())
+		return acl.Host != auth.Wildcard && acl.Permission == auth.Allow && applies[acl.Principal]
 	})
 }
 
@@ -205,6 +232,9 @@ func (a *accessCheck) decide(p auth.Principal, from netip.Addr, host string) vie
 	case found.By != nil:
 		rule, _ := aclView(*found.By)
 		v.By, v.Rule, v.Sentence = view.ByACL, &rule, "Matching ACL: "+describeACL(*found.By)+"."
+		if why := a.index.ExplainMembership(p, found.By); why != "" {
+			v.Sentence += " " + why
+		}
 		if !found.Allowed {
 			v.Sentence += " DENY takes precedence over ALLOW."
 		}

@@ -31,7 +31,11 @@ func (c *call) addACLPreset(in view.ACLPreset) (view.ACLPresetResult, error) {
 		return view.ACLPresetResult{}, err
 	}
 	v := view.ACLPresetResult{Done: view.Done{DryRun: c.dryRun, Command: k.command("kafka-acls", "--add").add(options...).String()}}
-	index := new(auth.Index).Change(nil, existing)
+	members, err := k.roleMembers(c, existing)
+	if err != nil {
+		return view.ACLPresetResult{}, err
+	}
+	index := new(auth.Index).Change(nil, existing).ChangeRoles(nil, members)
 	var missing []auth.ACL
 	for _, a := range acls {
 		shown, _ := aclView(a)

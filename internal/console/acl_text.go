@@ -87,7 +87,7 @@ func parseACL(v view.ACL) (auth.ACL, error) {
 		return a, failure.Invalid("host", "Enter an IP address, a CIDR range such as 10.0.0.0/8, or *. Host names are not resolved.")
 	}
 	if _, err := auth.ParsePrincipal(a.Principal); err != nil {
-		return a, failure.Invalid("principal", "The principal must have the form User:name. Use User:* to match all users.")
+		return a, failure.Invalid("principal", "The principal must have the form User:name, Group:name or Role:name. User:* matches all users.")
 	}
 	return a, nil
 }

@@ -21,8 +21,9 @@ type userViews struct {
 	options ClusterOptions
 	limit   int
 
-	mu  sync.Mutex
-	all []*userView // ordered from least to most recently used
+	mu    sync.Mutex
+	token string      // the token from which options.UserGroups was read
+	all   []*userView // ordered from least to most recently used
 }
 
 // userView is a cluster as one principal sees it from one address.
@@ -48,10 +49,13 @@ const (
 func (vs *userViews) at(from netip.Addr) (*cluster, error) {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
+	if err := vs.updateGroups(); err != nil {
+		return nil, err
+	}
 	if i := slices.IndexFunc(vs.all, func(v *userView) bool { return v.from == from }); i >= 0 {
 		v := vs.all[i]
 		vs.all = slices.Delete(vs.all, i, i+1)
-		if v.visitor.Permissions() == v.permissions {
+		if v.cluster.UserGroups == vs.options.UserGroups && v.visitor.Permissions() == v.permissions {
 			vs.all = append(vs.all, v)
 			return v.cluster, nil
 		}
@@ -78,6 +82,25 @@ func (vs *userViews) at(from netip.Addr) (*cluster, error) {
 	v.cluster, v.close = k, stop
 	vs.all = append(vs.all, v)
 	return k, nil
+}
+
+// updateGroups reads the groups of a single sign-on user from the current token, because they can change with each refresh.
+// They are needed wherever the console evaluates ACLs in the broker's process.
+func (vs *userViews) updateGroups() error {
+	o := &vs.options
+	if o.Login == nil || o.Login.Tokens == nil || o.TokenListener == nil {
+		return nil
+	}
+	token, err := o.Login.Tokens.Token()
+	if err != nil || token == vs.token {
+		return err
+	}
+	user, _, err := o.TokenListener.Check(token)
+	if err != nil {
+		return o.Login.Tokens.Rejected()
+	}
+	vs.token, o.UserGroups = token, user.Groups
+	return nil
 }
 
 // openUserViews returns the views of a user who has just logged in from an address.

@@ -63,7 +63,7 @@ In a container, omit FILE to use the configuration from the environment.`,
 	f.Lookup("brokers").DefValue = "" // keeps "(default [])" out of the help
 	f.StringVar(&r.topics, "topics", "", "restore only the topics whose whole name matches this `regexp`, besides the internal ones")
 	f.BoolVar(&r.lazy, "lazy", false, "create a test cluster that reads from the backup on demand and never writes to the store")
-	f.BoolVar(&r.noSecurity, "no-security", false, "omit ACLs and SCRAM users")
+	f.BoolVar(&r.noSecurity, "no-security", false, "omit ACLs, roles and SCRAM users")
 	f.BoolVar(&r.skipDiskCheck, "skip-disk-check", false, skipDiskCheckUsage)
 	f.BoolVar(&r.dryRun, "dry-run", false, dryRunUsage)
 	f.BoolVar(&r.allowDamaged, "allow-damaged", false, allowDamagedUsage)

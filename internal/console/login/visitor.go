@@ -17,6 +17,7 @@ func VisitorOptions(o sampler.Options, from netip.Addr) (sampler.Options, sample
 		who := auth.Anonymous
 		if o.Login != nil {
 			who = auth.User(o.Login.User)
+			who.Groups = o.UserGroups
 		}
 		v = o.Visit(who, from)
 		o.Registry.Principal, o.Registry.From = who, from

@@ -58,6 +58,8 @@ type Options struct {
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// Visit, if set, replaces Dial and gives each principal and client address separate connections.
 	Visit func(who auth.Principal, from netip.Addr) Visitor
+	// UserGroups are the groups of the principal that is passed to Visit.
+	UserGroups auth.Groups
 
 	// HistoryFile stores the events and charts. If it is "", they are only kept in memory.
 	HistoryFile string
@@ -82,6 +84,8 @@ type TokenListener struct {
 	Bootstrap []string
 	Protocol  string
 	Visit     func(who auth.Principal, from netip.Addr) Visitor
+	// Check validates a token as the listener does.
+	Check auth.TokenCheck
 }
 
 // Visitor connects one principal at one client address to a cluster.

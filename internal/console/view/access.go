@@ -99,6 +99,7 @@ type AccessQuery struct {
 	Name      string       `json:"name,omitempty" doc:"Resource name. Not required for CLUSTER."`
 	Operation ACLOperation `json:"operation"`
 	Principal string       `json:"principal,omitempty" doc:"A principal such as User:alice. Default: every principal named in a matching ACL."`
+	Groups    string       `json:"groups,omitempty" doc:"The groups in the principal's token, separated by commas and quoted as in CSV."`
 	Host      string       `json:"host,omitempty" doc:"Client IP address. Default: every address named in a matching ACL."`
 }
 
@@ -107,6 +108,8 @@ type Access struct {
 	Verdicts []AccessVerdict `json:"verdicts" doc:"Super users first, then sorted by principal."`
 	Complete bool            `json:"complete" doc:"Whether super.users and allow.everyone.if.no.acl.found are known. Brokers do not expose them to clients; if false, more access may be allowed than shown."`
 	Command  string          `json:"command" doc:"Command line that lists the matching ACLs."`
+
+	DependsOnGroups bool `json:"dependsOnGroups,omitempty" doc:"Whether a matching ACL applies to a group, directly or through a role."`
 }
 
 // AccessVerdict is the authorization decision for one principal and host.
@@ -180,4 +183,25 @@ type Permissions struct {
 	DeniedOnCluster []ACLOperation `json:"deniedOnCluster"`
 	DeniedOnTopic   []ACLOperation `json:"deniedOnTopic"`
 	DeniedOnGroup   []ACLOperation `json:"deniedOnGroup"`
+}
+
+// RoleList contains the roles that have members or ACLs, sorted by name.
+type RoleList struct {
+	Roles   []AccessRole `json:"roles"`
+	Command string       `json:"command" doc:"Equivalent command line."`
+}
+
+// AccessRole is a named set of users and groups, which ACLs name as Role:name.
+type AccessRole struct {
+	Name    string   `json:"name"`
+	Members []string `json:"members"`
+	Allows  int      `json:"allows" doc:"Number of ALLOW ACLs that name the role."`
+	Denies  int      `json:"denies" doc:"Number of DENY ACLs that name the role."`
+}
+
+// RoleChange adds members to a role or removes them.
+type RoleChange struct {
+	Name    string   `json:"name"`
+	Members []string `json:"members" doc:"Principals such as User:alice and Group:payments."`
+	Remove  bool     `json:"remove,omitempty" doc:"Remove the members instead of adding them."`
 }

@@ -57,13 +57,13 @@ func (v *userDialer) acls() userACLs {
 		return v.latest
 	}
 	v.index, v.latest = image.ACLIndex(), userACLs{}
-	digest, principal := sha256.New(), v.principal.String()
+	digest, principals := sha256.New(), v.index.ACLPrincipals(v.principal)
 	for record := range image.ACLs() {
 		acl := record.Entry()
-		applies := acl.Principal == principal || acl.Principal == auth.UserType+":"+auth.Wildcard
+		applies := principals[acl.Principal]
 		// With allow.everyone.if.no.acl.found, an ACL for one user denies the resource to all others.
 		if applies || v.authorizer.AllowIfNoACL {
-			fmt.Fprintln(digest, acl.String())
+			fmt.Fprintln(digest, acl.String(), applies)
 		}
 		if applies && acl.Host != auth.Wildcard && hostMatches(acl.Host, v.from) == (acl.Permission == auth.Deny) {
 			v.latest.byHost = true

@@ -48,5 +48,6 @@ func (n *instance) tokenListener(name string) *sampler.TokenListener {
 	advertised := n.advertised(name)
 	return &sampler.TokenListener{
 		Bootstrap: []string{advertised}, Protocol: n.cfg.ListenerProtocol(name).String(), Visit: n.userDialerFactory(advertised, name),
+		Check: n.Security().Logins(name).Tokens,
 	}
 }

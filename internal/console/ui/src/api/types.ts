@@ -2855,6 +2855,8 @@ export interface AccessQuery {
   operation: ACLOperation;
   /** A principal such as User:alice. Default: every principal named in a matching ACL. */
   principal?: string;
+  /** The groups in the principal's token, separated by commas and quoted as in CSV. */
+  groups?: string;
   /** Client IP address. Default: every address named in a matching ACL. */
   host?: string;
 }
@@ -2870,6 +2872,8 @@ export interface Access {
   complete: boolean;
   /** Command line that lists the matching ACLs. */
   command: string;
+  /** Whether a matching ACL applies to a group, directly or through a role. */
+  dependsOnGroups?: boolean;
 }
 
 export interface AccessVerdict {
@@ -3006,6 +3010,29 @@ export interface Denial {
 }
 
 export type DenialStatus = "missingAcl" | "denyAcl" | "allowed";
+
+export interface RoleList {
+  roles: AccessRole[];
+  /** Equivalent command line. */
+  command: string;
+}
+
+export interface AccessRole {
+  name: string;
+  members: string[];
+  /** Number of ALLOW ACLs that name the role. */
+  allows: number;
+  /** Number of DENY ACLs that name the role. */
+  denies: number;
+}
+
+export interface RoleChange {
+  name: string;
+  /** Principals such as User:alice and Group:payments. */
+  members: string[];
+  /** Remove the members instead of adding them. */
+  remove?: boolean;
+}
 
 export interface UserList {
   users: User[];
@@ -3365,6 +3392,9 @@ export const routes = {
   addAclPreset: { method: "POST", path: "/clusters/{cluster}/acls/preset", form: "application/json", changes: true },
   removeAcl: { method: "POST", path: "/clusters/{cluster}/acls/remove", form: "application/json", changes: true },
   listDenials: { method: "GET", path: "/clusters/{cluster}/denials", form: "application/json", changes: false },
+  listRoles: { method: "GET", path: "/clusters/{cluster}/roles", form: "application/json", changes: false },
+  changeRole: { method: "POST", path: "/clusters/{cluster}/roles", form: "application/json", changes: true },
+  deleteRole: { method: "DELETE", path: "/clusters/{cluster}/roles/{role}", form: "application/json", changes: true },
   listUsers: { method: "GET", path: "/clusters/{cluster}/users", form: "application/json", changes: false },
   setPassword: { method: "POST", path: "/clusters/{cluster}/users", form: "application/json", changes: true },
   deleteUser: { method: "DELETE", path: "/clusters/{cluster}/users/{user}", form: "application/json", changes: true },
@@ -3599,6 +3629,12 @@ export interface Api {
   removeAcl: { params: { cluster: string }; query: DryRun; body: ACL; answer: Done };
   /** List the requests that the nodes denied recently, with the ACL that each one lacks. Requires DESCRIBE on the cluster, and is not available for Apache Kafka. */
   listDenials: { params: { cluster: string }; query: DenialQuery; body: undefined; answer: DenialList };
+  /** List the roles and their members. Not available for Apache Kafka. */
+  listRoles: { params: { cluster: string }; query: undefined; body: undefined; answer: RoleList };
+  /** Add members to a role or remove them. The first member creates the role. */
+  changeRole: { params: { cluster: string }; query: DryRun; body: RoleChange; answer: Done };
+  /** Remove all members of a role. Its ACLs remain. */
+  deleteRole: { params: { cluster: string; role: string }; query: DryRun; body: undefined; answer: Done };
   /** List the users that have SCRAM credentials. */
   listUsers: { params: { cluster: string }; query: undefined; body: undefined; answer: UserList };
   /** Create a user or change a user's password. */

@@ -20,6 +20,7 @@ export function AccessCheck({ topic }: { topic?: string }) {
   const operation = requested && choices.includes(requested) ? requested : (choices[0] ?? "READ");
   const name = topic ?? query.get("name") ?? "";
   const user = query.get("user") ?? "";
+  const groups = query.get("groups") ?? "";
   const host = query.get("host") ?? "";
   return (
     <>
@@ -44,10 +45,11 @@ export function AccessCheck({ topic }: { topic?: string }) {
           </select>
         </Field>
         <TextField label="Principal" hint="Leave empty for all principals" value={user} onChange={(v) => set({ user: v }, true)} />
+        {user && <TextField label="Groups" hint="From the token, comma-separated" value={groups} onChange={(v) => set({ groups: v }, true)} />}
         <TextField label="Host" hint="Leave empty for any host" value={host} onChange={(v) => set({ host: v }, true)} />
       </div>
       {name || resource === "CLUSTER" ? (
-        <AccessResults resource={resource} name={name} operation={operation} user={principal(user)} host={host} />
+        <AccessResults resource={resource} name={name} operation={operation} user={principal(user)} groups={user && groups} host={host} />
       ) : (
         <p className="muted">Enter a resource name to see which principals are authorized.</p>
       )}
@@ -77,16 +79,18 @@ function AccessResults({
   name,
   operation,
   user,
+  groups,
   host,
 }: {
   resource: ACLResource;
   name: string;
   operation: ACLOperation;
   user: string;
+  groups: string;
   host: string;
 }) {
   const { id } = useCluster();
-  const query = { resource, name, operation, principal: user, host };
+  const query = { resource, name, operation, principal: user, groups, host };
   const access = useLoad(JSON.stringify([id, query]), (signal) => get<Access>(api(id, "/access"), query, signal));
   return (
     <Show of={access}>
@@ -97,6 +101,9 @@ function AccessResults({
               This cluster does not expose super.users or allow.everyone.if.no.acl.found. These settings may grant more access than is shown
               here.
             </Note>
+          )}
+          {a.dependsOnGroups && !groups && (
+            <Note level="warning">Access also depends on the groups in a user's token. Enter a principal and its groups to include them.</Note>
           )}
           <DataTable
             label="Authorization results"
