@@ -8,11 +8,14 @@ package api
 import (
 	"bytes"
 	"fmt"
+	"net"
 	"runtime"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -128,4 +131,51 @@ func BenchmarkFetch(b *testing.B) {
 	b.ReportAllocs()
 	b.ResetTimer()
 	br.replay(req, b.N, 1)
+}
+
+// loggedInAs authenticates every connection as one principal.
+type loggedInAs struct {
+	*API
+	principal auth.Principal
+}
+
+func (h loggedInAs) Connected(c *server.Conn) {
+	h.API.Connected(c)
+	c.LoggedIn(h.principal, 0)
+}
+
+// BenchmarkProduceAuthorization compares a user with one ACL to one with 50 groups and 50 roles among 10,000 ACLs. It is the
+// worst case: each request has one record and is authorized separately, and the network costs nothing.
+func BenchmarkProduceAuthorization(b *testing.B) {
+	run := func(name string, user auth.Principal, records ...wire.Record) {
+		b.Run(name, func(b *testing.B) {
+			br := onDisk(b)
+			br.api.Authorizer = &auth.Authorizer{}
+			br.apply(records...)
+			srv, l := server.New(server.Config{}, loggedInAs{br.api, user}), newPipeListener()
+			br.dial, br.serveConn = l.dial, func(c net.Conn) { l.conns <- c }
+			srv.Serve(listenerName, l)
+			defer srv.Shutdown(0)
+			req := produceTo("t", 0, acksOne, plainBatch(1, 100))
+			if code := br.client().produce(9, req).ErrorCode; code != wire.None {
+				b.Fatal(code)
+			}
+			b.ReportAllocs()
+			b.ResetTimer()
+			before := cpuTime(b)
+			br.replay(br.client().encode(req, 9), b.N, 1)
+			b.ReportMetric(float64(cpuTime(b)-before)/float64(b.N), "cpu-ns/op")
+		})
+	}
+	var groups []string
+	records := []wire.Record{aclFor(0, "Role:team-49", "t", auth.Write, auth.Allow)}
+	for i := range 50 {
+		groups = append(groups, fmt.Sprint("team-", i))
+		records = append(records, &wire.RoleMemberRecord{Role: groups[i], Member: "Group:" + groups[i]})
+	}
+	for i := 1; i < 10_000; i++ {
+		records = append(records, aclFor(i, "Group:"+groups[i%50], fmt.Sprint("t", i), auth.Write, auth.Allow))
+	}
+	run("one ACL", auth.User("alice"), aclFor(0, "User:alice", "t", auth.Write, auth.Allow))
+	run("groups and roles", memberOf(groups...), records...)
 }

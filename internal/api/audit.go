@@ -83,6 +83,18 @@ func (s *Logins) logLogin(principal auth.Principal, from netip.Addr, listener, m
 		slog.GroupAttrs(logging.AuditKey, fields...))
 }
 
+// AuditCertificates returns a server.Security.CertificateChecked that writes to an audit log.
+func AuditCertificates(events *slog.Logger, listener string) func(netip.Addr, auth.Principal, string) {
+	return func(from netip.Addr, p auth.Principal, subject string) {
+		by := logging.Client{Principal: p.String(), Host: hostText(from), Listener: listener}
+		if p == (auth.Principal{}) {
+			logging.AuditRefusedLogin(events, by, "SSL", subject)
+			return
+		}
+		logging.AuditLogin(events, by, "SSL")
+	}
+}
+
 // isAdminOperation reports whether an operation modifies anything other than records and offsets.
 func isAdminOperation(op auth.Operation) bool {
 	return op == auth.Create || op == auth.Delete || op == auth.Alter || op == auth.AlterConfigs || op == auth.CreateTokens

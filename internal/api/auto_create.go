@@ -58,6 +58,7 @@ func (a *API) createNeeded(c *Call, req *wire.CreateTopicsRequest) (*wire.Create
 	if err != nil {
 		return nil, err
 	}
+	a.auditChange(c, req, resp)
 	a.AwaitMetadata()
 	return resp, nil
 }

@@ -25,7 +25,9 @@ func (a *API) forwardRequest(r *served, c *Call, frame []byte, begin int, out *s
 	switch {
 	case err == nil:
 		out.B = append(out.B[:begin], reply...)
-		if resp, body := c.countEncoded(reply); resp != nil && c.quotas.table != nil {
+		resp, body := c.countEncoded(reply)
+		a.auditForwarded(c, resp)
+		if resp != nil && c.quotas.table != nil {
 			a.throttleForwarded(c, resp, out, begin+body)
 		}
 		return nil

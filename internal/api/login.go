@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/sched"
@@ -240,9 +241,8 @@ func (s *Logins) fail(c *server.Conn, err error, rejected *auth.LoginError) {
 		}
 		s.Log.Info("Failed authentication: "+err.Error(), details...)
 	}
-	if s.Events != nil {
-		s.Events.Info("login", "verdict", "Refused", "host", hostText(from), "listener", c.Listener(), "mechanism", loginOf(c).mechanism)
-	}
+	l := loginOf(c)
+	logging.AuditRefusedLogin(s.Events, logging.Client{Host: hostText(from), Listener: c.Listener()}, l.mechanism, l.exchange.ClaimedUser())
 	sched.SleepUnless(c.Stopping(), s.failures.next(from, s.FailureDelay, c.NowMs()))
 }
 

@@ -70,6 +70,7 @@ func (a *API) createAsClient(c *Call, topics []wire.CreateTopicsRequestCreatable
 			failed = append(failed, req.Topics[i].Name+" ("+errorText(code, message)+")")
 		}
 	} else {
+		a.auditChange(c, req, resp)
 		a.AwaitMetadata()
 		for i := range resp.Topics {
 			if t := &resp.Topics[i]; t.ErrorCode != wire.None && t.ErrorCode != wire.TopicAlreadyExists {

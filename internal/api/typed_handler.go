@@ -19,7 +19,7 @@ func typed[PQ request[Q], PR response[R], Q, R any](method func(*API, *Call, PQ)
 	downgrades := downgradesOf(PQ(new(Q)).APIKey())
 	readOnly := isDescribeAPI(PQ(new(Q)).APIKey())
 	return func(a *API, c *Call, r *wire.Reader, out *server.Response) error {
-		req := PQ(new(Q))
+		req, body := PQ(new(Q)), *r
 		if err := a.decode(c, r, req); err != nil {
 			return err
 		}
@@ -29,9 +29,15 @@ func typed[PQ request[Q], PR response[R], Q, R any](method func(*API, *Call, PQ)
 				dropRepeatedPartitions(req)
 			}
 		}
+		audited := a.isAudited(c, req)
 		resp := method(a, c, req)
 		if resp == nil {
 			return server.ErrClose
+		}
+		if audited {
+			req = PQ(new(Q)) // authorization has removed the denied resources from the first copy
+			req.Decode(new(body), c.Version)
+			a.auditChange(c, req, resp)
 		}
 		fields := errorFields()
 		c.errors = errorCounts{}

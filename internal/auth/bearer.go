@@ -1,7 +1,9 @@
 package auth
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"strings"
 )
 
@@ -9,9 +11,18 @@ import (
 // milliseconds. The error is for the log and must not be sent to the client.
 type TokenCheck func(token string) (user Principal, untilMs int64, err error)
 
+// ReservedNameError is the user name of a valid token that is rejected because of that name.
+type ReservedNameError string
+
+// Error implements error.
+func (e ReservedNameError) Error() string {
+	return fmt.Sprintf("the token's user name %q is reserved", string(e))
+}
+
 // bearerServer is the server side of an OAUTHBEARER exchange (RFC 7628).
 type bearerServer struct {
 	check   TokenCheck
+	claimed string
 	untilMs int64
 	groups  Groups
 }
@@ -27,6 +38,10 @@ func (s *bearerServer) step(message []byte) (response []byte, user string, err e
 		return nil, "", &LoginError{text: invalidCredentials(OAuthBearer), Reason: err}
 	}
 	principal, untilMs, err := s.check(token)
+	s.claimed = cmp.Or(principal.Name, authzID)
+	if reserved, ok := errors.AsType[ReservedNameError](err); ok {
+		s.claimed = string(reserved)
+	}
 	if err != nil {
 		return nil, "", &LoginError{text: rejectedToken, Reason: err, Response: []byte(rejectedToken)}
 	}

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"bytes"
 	"crypto/hmac"
 	"crypto/pbkdf2"
 	"crypto/rand"
@@ -32,6 +33,8 @@ type Exchange struct {
 	plain  PlainUsers
 	scram  *ScramServer
 	bearer *bearerServer
+
+	plainUser string
 }
 
 // Begin starts an exchange. find looks up SCRAM users in the metadata, and strangers provides fake credentials for
@@ -61,8 +64,22 @@ func (x *Exchange) Step(token []byte) (response []byte, user string, err error) 
 	case x.bearer != nil:
 		return x.bearer.step(token)
 	}
+	if parts := bytes.SplitN(token, []byte{0}, 4); len(parts) == 3 {
+		x.plainUser = string(parts[1])
+	}
 	user, err = x.plain.Check(token)
 	return []byte{}, user, err
+}
+
+// ClaimedUser returns the user name that the client has sent, without any proof, or "" if it is unknown.
+func (x *Exchange) ClaimedUser() string {
+	switch {
+	case x.scram != nil:
+		return x.scram.conversation.Username()
+	case x.bearer != nil:
+		return x.bearer.claimed
+	}
+	return x.plainUser
 }
 
 // Groups returns the groups of the authenticated user.

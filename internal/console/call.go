@@ -29,6 +29,7 @@ type call struct {
 	route     *route
 	body      []byte
 	memory    *lease
+	trail     *auditTrail
 }
 
 // readBody decodes a JSON body. Unknown fields are errors, because they would otherwise be
@@ -81,6 +82,9 @@ func (c *call) respond(a any, err error) error {
 	if err != nil {
 		return err
 	}
+	if c.trail != nil {
+		c.trail.response = b
+	}
 	// The response stays in memory until the client has read it, so it counts against the budget. The result of a
 	// change is sent even if the budget is exhausted.
 	if err := c.memory.add(int64(cap(b))); err != nil && !c.route.Changes {
@@ -111,6 +115,7 @@ func (c *call) respondError(err error) {
 func (c *call) explainError(err error) (*failure.Error, view.Problem) {
 	f, ok := failure.Explain(err)
 	f = c.nameMissingACL(f)
+	c.trail.failed(f)
 	p := f.Problem()
 	if !ok {
 		p.ID = newToken(6)

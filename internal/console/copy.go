@@ -103,6 +103,9 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 		return write(view.CopyEvent{End: &end})
 	}
 	if err := j.run(s); err != nil {
+		if j.written > 0 {
+			c.trail.changed(fmt.Sprintf("%s copied to %s.", wording.Count(int(j.written), "record"), to.Name))
+		}
 		return j.explainStop(err)
 	}
 	end.Warnings = append(end.Warnings, s.warnings()...)

@@ -60,6 +60,7 @@ func (c *call) logObservedChange(k *cluster, change history.Change, sentence str
 
 func (c *call) audit(k *cluster, sentence string) {
 	k.Changes.Add(1)
+	c.trail.changed(sentence)
 	k.Log.Info("Changed through the console", "change", wording.Clip(sentence, 256), "user", c.identity.name, "address", c.identity.address)
 }
 

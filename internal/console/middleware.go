@@ -109,6 +109,8 @@ func (s *Server) serveAPI(c *call, path string) error {
 func (s *Server) serveRoute(rt *route, w http.ResponseWriter, r *http.Request) {
 	c := &call{Context: r.Context(), s: s, w: w, r: r, route: rt, pathValue: r.PathValue, memory: &lease{pool: s.memory}}
 	defer c.memory.end()
+	c.trail = new(auditTrail)
+	defer c.auditRequest()
 	if err := c.serve(); err != nil {
 		c.respondError(err)
 	}

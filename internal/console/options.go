@@ -15,6 +15,8 @@ import (
 // Options configure a console.
 type Options struct {
 	Log *slog.Logger
+	// Audit, if set, receives logins and attempted changes as events of the audit log.
+	Audit *slog.Logger
 	// Now returns the current time.
 	Now func() time.Time
 	// Clusters lists the statically configured clusters.

@@ -57,6 +57,11 @@ func (c *call) finishSSO() error {
 		c.writeCookie(loginCookie, "", -1, http.SameSiteLaxMode)
 		session, err = c.s.logins.LogInWithToken(tokens, c.identity.ip, c.identity.session)
 	}
+	user := ""
+	if tokens != nil {
+		user = tokens.User
+	}
+	c.auditLogin("OIDC", user, err)
 	if err == nil {
 		c.setCookie(session.Token, int(login.SessionTime.Seconds()))
 	} else {

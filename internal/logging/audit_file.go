@@ -2,6 +2,7 @@ package logging
 
 import (
 	"bytes"
+	"context"
 	"log/slog"
 	"os"
 	"sync"
@@ -13,6 +14,9 @@ const (
 	// auditQueue is the maximum number of events waiting to be written. Further events are dropped and counted, so that
 	// clients never wait for this file.
 	auditQueue = 10_000
+	// Changes are queued up to these higher limits, so that a flood of denials or logins cannot displace them.
+	auditChangeQueue = 50_000
+	auditChangeBytes = 32 << 20
 	// auditBatch is the approximate number of bytes per write.
 	auditBatch = 64 << 10
 	// auditCheckInterval is the interval between checks whether the file was rotated.
@@ -30,6 +34,7 @@ type AuditFile struct {
 	file      *os.File
 	lastCheck time.Time
 	queue     chan []byte
+	queued    atomic.Int64 // bytes in queue
 	lost      atomic.Int64
 	stop      chan struct{}
 	done      sync.WaitGroup
@@ -38,11 +43,11 @@ type AuditFile struct {
 // OpenAuditFile opens or creates the file at path for appending. Every event carries the node ID.
 // Later write errors are reported to log.
 func OpenAuditFile(path string, node int32, log *slog.Logger) (*AuditFile, error) {
-	f := &AuditFile{path: path, log: log, queue: make(chan []byte, auditQueue), stop: make(chan struct{}), lastCheck: time.Now()}
+	f := &AuditFile{path: path, log: log, queue: make(chan []byte, auditChangeQueue), stop: make(chan struct{}), lastCheck: time.Now()}
 	if err := f.open(); err != nil {
 		return nil, err
 	}
-	lines := newRepeatHandler(slog.NewJSONHandler(f, &slog.HandlerOptions{ReplaceAttr: func(groups []string, a slog.Attr) slog.Attr {
+	options := &slog.HandlerOptions{ReplaceAttr: func(groups []string, a slog.Attr) slog.Attr {
 		switch {
 		case len(groups) > 0:
 		case a.Key == slog.LevelKey:
@@ -51,9 +56,11 @@ func OpenAuditFile(path string, node int32, log *slog.Logger) (*AuditFile, error
 			a.Key = "event"
 		}
 		return a
-	}}))
+	}}
+	lines := newRepeatHandler(slog.NewJSONHandler(f, options))
+	changes := slog.NewJSONHandler(changeWriter{f}, options)
 	lines.lines.field = "repeated"
-	f.repeats, f.events = lines.lines, slog.New(lines).With("node", node)
+	f.repeats, f.events = lines.lines, slog.New(auditHandler{lines, changes}).With("node", node)
 	f.done.Go(f.run)
 	return f, nil
 }
@@ -81,12 +88,54 @@ func (f *AuditFile) open() error {
 
 // Write queues a line without blocking.
 func (f *AuditFile) Write(line []byte) (int, error) {
-	select {
-	case f.queue <- bytes.Clone(line):
-	default:
-		f.lost.Add(1)
-	}
+	f.enqueue(line, auditQueue, auditChangeBytes/2)
 	return len(line), nil
+}
+
+func (f *AuditFile) enqueue(line []byte, maxLines int, maxBytes int64) {
+	if len(f.queue) < maxLines && f.queued.Load() < maxBytes {
+		select {
+		case f.queue <- bytes.Clone(line):
+			f.queued.Add(int64(len(line)))
+			return
+		default:
+		}
+	}
+	f.lost.Add(1)
+}
+
+// changeWriter queues the lines of changes.
+type changeWriter struct{ f *AuditFile }
+
+// Write implements io.Writer.
+func (w changeWriter) Write(line []byte) (int, error) {
+	w.f.enqueue(line, auditChangeQueue, auditChangeBytes)
+	return len(line), nil
+}
+
+// auditHandler passes changes to a handler of their own. Combining repeated ones would lose their order, and with it the
+// final state.
+type auditHandler struct {
+	slog.Handler
+	changes slog.Handler
+}
+
+// Handle implements slog.Handler.
+func (h auditHandler) Handle(ctx context.Context, r slog.Record) error {
+	if r.Level == levelChange {
+		return h.changes.Handle(ctx, r)
+	}
+	return h.Handler.Handle(ctx, r)
+}
+
+// WithAttrs implements slog.Handler.
+func (h auditHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return auditHandler{h.Handler.WithAttrs(attrs), h.changes.WithAttrs(attrs)}
+}
+
+// WithGroup implements slog.Handler.
+func (h auditHandler) WithGroup(name string) slog.Handler {
+	return auditHandler{h.Handler.WithGroup(name), h.changes.WithGroup(name)}
 }
 
 // run writes queued lines until Close.
@@ -111,6 +160,7 @@ func (f *AuditFile) write(batch []byte) {
 		batch = append(batch, <-f.queue...)
 		count++
 	}
+	f.queued.Add(-int64(len(batch)))
 	if now := time.Now(); now.Sub(f.lastCheck) >= auditCheckInterval {
 		f.lastCheck = now
 		f.reopenIfRotated()
@@ -122,7 +172,7 @@ func (f *AuditFile) write(batch []byte) {
 		return
 	}
 	if lost := f.lost.Swap(0); lost > 0 {
-		f.events.Info("lost", "count", lost)
+		f.events.Log(context.Background(), levelChange, "lost", "count", lost)
 	}
 }
 

@@ -25,6 +25,10 @@ func TestAuditFileIsFull(t *testing.T) {
 	for i := range auditQueue + 3 {
 		f.events.Info("login", "principal", i)
 	}
+	const changes = 2 * repeatsShown // which are neither dropped nor combined
+	for range changes {
+		AuditChange(f.events, Client{}, "DeleteTopics", Succeeded)
+	}
 	if err := os.Rename(path, path+".1"); err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +37,7 @@ func TestAuditFileIsFull(t *testing.T) {
 		f.write(<-f.queue)
 	}
 	events := auditEvents(t, path)
-	if len(events) != auditQueue+1 || events[0] != "login 0" || !slices.Contains(events, "lost 3") {
+	if len(events) != auditQueue+changes+1 || events[0] != "login 0" || !slices.Contains(events, "lost 3") {
 		t.Errorf("%d events, the first is %q", len(events), events[0])
 	}
 	if old := auditEvents(t, path+".1"); len(old) != 0 {

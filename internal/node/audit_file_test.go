@@ -62,8 +62,10 @@ func TestAuditFile(t *testing.T) {
 	alice.roundTrip(createRequest(small("t")), 7, &wire.CreateTopicsResponse{})
 	alice.roundTrip(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
 	n.stop()
-	// Skip the node's own authentication.
-	events := slices.DeleteFunc(auditEvents(t, path), func(e string) bool { return strings.Contains(e, "User:node") })
+	// Skip the node's own authentication, and the events that TestEveryAdministrativeAPIIsAudited covers.
+	events := slices.DeleteFunc(auditEvents(t, path), func(e string) bool {
+		return strings.Contains(e, "User:node") || strings.HasPrefix(e, "change")
+	})
 	want := []string{"login Refused SASL_PLAINTEXT PLAIN", "login User:bob LoggedIn SASL_PLAINTEXT PLAIN"}
 	for range repeatsShown {
 		want = append(want, "decision User:bob Denied SASL_PLAINTEXT CREATE t DefaultDeny")

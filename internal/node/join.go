@@ -69,7 +69,7 @@ func (n *Node) join(ctx context.Context) error {
 		n.publisher.seen = n.leaveQuorum
 	}
 	for _, l := range n.controllerListeners {
-		n.controllerServer.ServeSecured(l.Name, l.socket, n.security.Server(l.Name))
+		n.controllerServer.ServeSecured(l.Name, l.socket, n.listenerSecurity(l.Name))
 	}
 	n.metadataLog.Start()
 	if len(n.controllerListeners) > 0 {

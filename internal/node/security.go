@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/api"
 	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/server/security"
 )
 
@@ -37,4 +38,13 @@ func (n *Node) apiLogins() *api.Logins {
 		FailureDelay: time.Duration(n.cfg.Int("connection.failed.authentication.delay.ms")) * time.Millisecond,
 		Metrics:      &n.metrics.Server, TokenSecret: n.cfg.String("delegation.token.secret.key"),
 	}
+}
+
+// listenerSecurity returns the security requirements of a listener, whose certificate logins go to the audit log.
+func (n *Node) listenerSecurity(listener string) server.Security {
+	s := n.security.Server(listener)
+	if n.audit != nil {
+		s.CertificateChecked = api.AuditCertificates(n.audit.Logger(), listener)
+	}
+	return s
 }

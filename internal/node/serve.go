@@ -24,7 +24,7 @@ func (n *Node) serve() error {
 		return err
 	}
 	for _, l := range n.listeners {
-		n.server.ServeSecured(l.Name, l.socket, n.security.Server(l.Name))
+		n.server.ServeSecured(l.Name, l.socket, n.listenerSecurity(l.Name))
 	}
 	n.serving.Store(true)
 	if n.isBroker() {

@@ -4,8 +4,10 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"net"
+	"net/netip"
 
 	"github.com/brolga-io/brolga/internal/auth"
 )
@@ -19,6 +21,9 @@ type Security struct {
 	// Certified returns the principal for the client's certificate. If it is nil, certificates are
 	// ignored. An error closes the connection.
 	Certified func(tls.ConnectionState) (auth.Principal, error)
+	// CertificateChecked, if set, is told of each client that has authenticated with a certificate or failed to. subject is
+	// the name in its certificate, if known, and the principal is empty after a failure.
+	CertificateChecked func(from netip.Addr, p auth.Principal, subject string)
 	// Login requires clients to authenticate with SASL. Until they do, all requests go to Handler.Serve, which calls
 	// Conn.LoggedIn on success.
 	Login bool
@@ -86,11 +91,34 @@ func (e handshakeError) Unwrap() error { return e.err }
 // runSecured performs the TLS handshake and then serves requests. A handshake that takes too
 // long is ended by the sweep, like a connection that sends no request.
 func (c *Conn) runSecured() {
-	if err := c.handshake(); err != nil {
+	err := c.handshake()
+	c.reportCertificate(err)
+	if err != nil {
 		c.end(handshakeError{err})
 		return
 	}
 	c.runRequests()
+}
+
+// reportCertificate passes the result of the handshake to Security.CertificateChecked.
+func (c *Conn) reportCertificate(err error) {
+	if c.security.CertificateChecked == nil {
+		return
+	}
+	chain, subject := c.secured.ConnectionState().PeerCertificates, ""
+	if untrusted, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		chain = untrusted.UnverifiedCertificates
+	}
+	if len(chain) > 0 {
+		subject = chain[0].Subject.String()
+	}
+	switch from := c.RemoteAddr().Addr().Unmap(); {
+	case errors.Is(err, io.EOF): // a port check
+	case err != nil:
+		c.security.CertificateChecked(from, auth.Principal{}, subject)
+	case len(chain) > 0 && !c.security.Login:
+		c.security.CertificateChecked(from, c.session.principal, subject)
+	}
 }
 
 func (c *Conn) handshake() error {

@@ -39,7 +39,7 @@ func TestConfiguredValuesReachOptions(t *testing.T) {
 	props := config.Standalone()
 	maps.Copy(props, map[string]string{
 		oauth + "clock.skew.seconds": "1", oauth + "expected.audience": "a, b", oauth + "expected.issuer": "issuer",
-		oauth + "scope.claim.name": "scp", oauth + "sub.claim.name": "client_id",
+		oauth + "scope.claim.name": "scp", oauth + "sub.claim.name": "client_id", GroupsClaimKey: "teams",
 		oauth + "jwks.endpoint.refresh.ms": "2", oauth + "jwks.endpoint.retry.backoff.ms": "3",
 		oauth + "jwks.endpoint.retry.backoff.max.ms": "4",
 		oauth + "token.endpoint.url":                 "https://provider/token", oauth + "scope": "kafka",
@@ -99,6 +99,7 @@ func TestConfiguredValuesReachOptions(t *testing.T) {
 	equal("keys", keys, KeysConfig{Name: at.String(), Refresh: 2 * ms, RetryBackoff: 3 * ms, RetryBackoffMax: 4 * ms, Log: log})
 	equal("rules", rules, Rules{
 		ExpectedAudience: []string{"a", "b"}, ExpectedIssuer: "issuer", ScopeClaim: "scp", SubClaim: "client_id", ClockSkew: time.Second,
+		GroupsClaim: "teams",
 	})
 }
 

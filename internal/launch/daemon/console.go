@@ -111,6 +111,7 @@ func (n *instance) serveConsole() error {
 		return err
 	}
 	o.Log = n.log
+	o.Audit = n.AuditLog()
 	o.MaxConns = n.MaxWebConns()
 	o.Unhealthy = n.Unhealthy
 	o.Unready = n.Unready

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/schema/limit"
 	"github.com/brolga-io/brolga/internal/schema/registry/store"
 	"github.com/brolga-io/brolga/internal/web"
@@ -126,6 +127,7 @@ func (s *Server) admit(r *http.Request, from netip.Addr, hosts []string) (User, 
 		return s.authenticate(r, from)
 	}
 	user, err := s.identify(r)
+	s.auditCertificate(r, from, user, err)
 	switch {
 	case errors.Is(err, ErrCredentials):
 		return User{}, s.loginRequired()
@@ -227,6 +229,7 @@ type attempt struct {
 // verify checks credentials, unless they were accepted recently.
 func (s *Server) verify(a attempt) (*login, error) {
 	if a.end == nil {
+		logging.AuditRefusedLogin(s.o.Audit, auditClient(User{}, a.from), a.scheme, a.name)
 		return nil, fail(http.StatusTooManyRequests, "Too many failed logins. Try again in a minute.")
 	}
 	if found := s.logins.find(a.digest); found != nil {
@@ -241,6 +244,7 @@ func (s *Server) verify(a attempt) (*login, error) {
 	if errors.Is(err, ErrCredentials) {
 		a.end(false, nil)
 		s.logins.forget(a.digest)
+		logging.AuditRefusedLogin(s.o.Audit, auditClient(User{}, a.from), a.scheme, a.name)
 		s.o.Log.Info("Failed authentication at the schema registry", "scheme", a.scheme, "user", limit.Truncate(a.name, 100),
 			"host", a.from.String())
 		return nil, accessError(err)
@@ -250,6 +254,7 @@ func (s *Server) verify(a attempt) (*login, error) {
 		s.o.Log.Warn("The schema registry failed to verify credentials", "err", err)
 		return nil, accessError(err)
 	}
+	logging.AuditLogin(s.o.Audit, auditClient(user, a.from), a.scheme)
 	return s.logins.remember(user, a), nil
 }
 
@@ -340,7 +345,7 @@ func (c *call) audit(q *auth.Request, verdict string) {
 	}
 	fields := []slog.Attr{
 		slog.String("principal", q.Principal.String()), slog.String("verdict", verdict), slog.String("operation", q.Operation.String()),
-		slog.String("host", q.Host.String()), slog.String("listener", "schema-registry"), slog.String("resourceType", q.Resource.String()),
+		slog.String("host", q.Host.String()), slog.String("listener", auditListener), slog.String("resourceType", q.Resource.String()),
 		slog.String("resourceName", limit.Truncate(q.Name, 512)),
 		slog.String("request", c.r.Method+" "+limit.Truncate(c.r.URL.RequestURI(), 512)),
 	}

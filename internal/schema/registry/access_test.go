@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -348,4 +349,32 @@ func FuzzRequests(f *testing.F) {
 			t.Errorf("got %d %s", status, got)
 		}
 	})
+}
+
+func TestChangesAndLoginsAreAudited(t *testing.T) {
+	t.Parallel()
+	var audit bytes.Buffer
+	r := secured(t, &audit, false)
+	for _, tc := range []struct{ user, password, request, body, event string }{
+		{"admin", "wrong", "GET /subjects", "", "verdict=Refused mechanism=Basic user=admin"},
+		{"admin", "pw", "GET /subjects", "", "User:admin.*verdict=LoggedIn"},
+		{"admin", "pw", "POST /subjects/s/versions", avro("a"), "outcome=Succeeded.*resourceName=s.*id:1"},
+		{"admin", "pw", "POST /subjects/s/versions", avro("a"), "^$"},
+		{"admin", "pw", "POST /subjects/s/versions", avro("a", "b"), "outcome=Failed.*error=Conflict"},
+		{"admin", "pw", "PUT /config/s", `{"compatibility":"NONE"}`, "outcome=Succeeded.*compatibility:NONE"},
+		{"admin", "pw", "DELETE /config/s", "", "DELETE outcome=Succeeded path=/config/s"},
+		{"admin", "pw", "PUT /mode/s", `{"mode":"READONLY"}`, "outcome=Succeeded.*mode:READONLY"},
+		{"admin", "pw", "DELETE /mode/s", "", "DELETE outcome=Succeeded path=/mode/s"},
+		{"nobody", "pw", "DELETE /subjects/s", "", "User:nobody.*outcome=Denied"},
+		{"nobody", "pw", "DELETE /contexts/c", "", "outcome=Denied"},
+		{"nobody", "pw", "POST /brolga/take-over", "{}", "outcome=Denied"},
+		{"admin", "pw", "DELETE /subjects/s/versions/1", "", "outcome=Succeeded"},
+		{"admin", "pw", "DELETE /subjects/s?permanent=true", "", "outcome=Succeeded.*permanent=true"},
+	} {
+		audit.Reset()
+		r.as(tc.user, tc.password).do(tc.request, tc.body)
+		if !regexp.MustCompile(tc.event).Match(audit.Bytes()) {
+			t.Errorf("%s: no event matches %s:\n%s", tc.request, tc.event, &audit)
+		}
+	}
 }

@@ -43,6 +43,8 @@ type call struct {
 	prefixed bool
 	// allowed is the last permission for a change that was granted.
 	allowed *auth.Request
+	// mayChange is set if the route makes changes, and changed once the request has made one.
+	mayChange, changed bool
 	// granted is what the user's PermissionSource has reported, and undecided has the topics about which it must be asked.
 	granted   Permissions
 	undecided map[string]bool
@@ -62,6 +64,7 @@ type (
 func (s *Server) serve(w http.ResponseWriter, r *http.Request, user User, from netip.Addr) {
 	c := &call{Server: s, ctx: r.Context(), r: r, user: user, from: from, context: store.DefaultContext}
 	result, err := c.run()
+	c.auditChange(result, err)
 	s.respond(w, r, result, err)
 }
 
@@ -76,6 +79,7 @@ func (c *call) run() (result any, err error) {
 	if err != nil {
 		return nil, err
 	}
+	c.mayChange = rt.changes()
 	if c.r.URL.RawQuery != "" {
 		c.query = c.r.URL.Query()
 		if err := c.checkQuery(); err != nil {
@@ -152,6 +156,7 @@ func (c *call) update(decide func() (store.Records, error)) error {
 		return records, err
 	})
 	if err == nil && changed {
+		c.changed = true
 		c.audit(c.allowed, "Allowed")
 	}
 	return err

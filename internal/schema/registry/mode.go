@@ -194,6 +194,7 @@ func (c *call) takeOver() (any, error) {
 	if err := c.log.TakeOver(c.ctx, c.store.Repairs); err != nil {
 		return nil, err
 	}
+	c.changed = true
 	c.audit(c.allowed, "Allowed")
 	return c.status(), nil
 }

@@ -98,7 +98,7 @@ func checkSubject(user string, provider [3]string, reserved []string, own []*tok
 		}
 	}
 	if taken {
-		return fmt.Errorf("the token's user name %q is reserved: the nodes use it, or it is in %s", user, reservedSubjectsKey)
+		return fmt.Errorf("%w: the nodes use it, or it is in %s", auth.ReservedNameError(user), reservedSubjectsKey)
 	}
 	return nil
 }
