@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
@@ -42,6 +43,7 @@ type Logins struct {
 	TokenSecret string
 
 	failures         failures
+	groupsChecked    atomic.Pointer[auth.Index] // the last index that warnOfIgnoredGroups has examined
 	tokenCredentials auth.TokenCredentials
 }
 
@@ -276,6 +278,9 @@ func (s *Logins) admitted(c *server.Conn, l *login, user string, reply []byte) (
 	}
 	if life := s.Of(c.Listener()).LifeMs[l.mechanism]; life > 0 && (until == 0 || c.NowMs()+life < until) {
 		until = c.NowMs() + life
+	}
+	if l.mechanism == auth.OAuthBearer && !principal.Groups.Reported() {
+		s.warnOfIgnoredGroups(c.Listener())
 	}
 	s.logLogin(principal, c.RemoteAddr().Addr(), c.Listener(), l.mechanism, again)
 	*l = login{versions: true, lastMechanism: l.mechanism, doneMs: c.NowMs(), expires: until != 0}

@@ -14,7 +14,7 @@ func (a *API) listPermissions(c *Call, query adminapi.PermissionsQuery) (result 
 		return result, wire.Errorf(wire.InvalidRequest, "A request can name at most %d topics.", adminapi.MaxPermissionsTopics)
 	}
 	q := c.request(auth.Describe, auth.Cluster, auth.ClusterName)
-	if other := auth.User(query.User); query.User != "" && other != q.Principal {
+	if other := auth.User(query.User); query.User != "" && !other.Is(q.Principal) {
 		if !a.checkClusterAccess(c, auth.Describe) {
 			return result, wire.Errorf(wire.ClusterAuthorizationFailed, "%s needs the DESCRIBE permission on the cluster.", c.principal())
 		}

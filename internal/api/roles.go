@@ -178,3 +178,23 @@ func (a *API) checkForwardable(c *Call) error {
 	}
 	return nil
 }
+
+// warnOfIgnoredGroups is called when a listener has accepted a token without reading its groups. It logs a warning if groups
+// matter, once for each version of the ACLs and roles.
+func (s *Logins) warnOfIgnoredGroups(listener string) {
+	image := s.Image()
+	if s.Log == nil || s.groupsChecked.Swap(image.ACLIndex()) == image.ACLIndex() {
+		return
+	}
+	named := false
+	for acl := range image.ACLs() {
+		named = named || strings.HasPrefix(acl.Principal, auth.GroupType+":")
+	}
+	for m := range image.RoleMembers() {
+		named = named || strings.HasPrefix(m.Member, auth.GroupType+":")
+	}
+	if named {
+		s.Log.Warn("ACLs or roles name groups, but they do not apply on this listener; set sasl.oauthbearer.groups.claim.name",
+			"listener", listener)
+	}
+}

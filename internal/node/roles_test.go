@@ -1,6 +1,7 @@
 package node
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -59,6 +60,10 @@ func TestGroupsAndRoles(t *testing.T) {
 	change(`{"role":"r","add":["Group:sales"]}`, wire.None)
 	change(`{"role":"r","add":["Role:other"]}`, wire.InvalidRequest)
 	change(`{"role":"r","remove":["Group:sales","User:typo"]}`, wire.ResourceNotFound)
+	n.stop()
+	n = start(t, dir, append(settings, "sasl.oauthbearer.groups.claim.name=")...)
+	create(n.withGroups("sales"), wire.TopicAuthorizationFailed)
+	mustEqual(t, strings.Count(n.text.String(), "ACLs or roles name groups"), 1)
 	n.stop()
 	n = start(t, dir, settings...)
 	defer n.stop()
