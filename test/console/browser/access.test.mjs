@@ -96,3 +96,29 @@ test("a preset previews and creates the ACLs of kafka-acls", { timeout: 120_000 
     assert.deepEqual(await lines("shop"), await lines("tool"));
   });
 });
+
+test("roles are managed, and explain access", { timeout: 180_000 }, async (t) => {
+  await run("acls", ["--add", "--allow-principal", "Role:finance", "--operation", "Read", "--topic", "ledger"]);
+  await withPage(t, options, async (page) => {
+    await open(page, "root", "roles");
+    const dialog = page.getByRole("dialog");
+    const remove = page.getByRole("button", { name: "Remove Group:staff from finance" });
+    await page.getByRole("button", { name: "Add member" }).click();
+    await dialog.getByLabel("Role", { exact: true }).fill("finance");
+    await dialog.getByLabel("Member", { exact: true }).fill("Group:staff");
+    await dialog.getByRole("button", { name: "Add", exact: true }).click();
+    await remove.waitFor();
+    await review(page, "roles");
+
+    await page.goto(`${base}/clusters/brolga/access?name=ledger&operation=READ&user=ada`);
+    await page.getByText("Access also depends on the groups").waitFor();
+    await page.getByLabel("Groups", { exact: true }).fill("staff");
+    await page.getByText("member of Role:finance through Group:staff").waitFor();
+    await shot(page, "roles-explained");
+
+    await page.goto(`${base}/clusters/brolga/access/roles`);
+    await remove.click();
+    await dialog.getByRole("button", { name: "Remove", exact: true }).click();
+    await page.getByText("no members").waitFor();
+  });
+});

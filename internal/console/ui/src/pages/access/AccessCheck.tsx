@@ -45,7 +45,9 @@ export function AccessCheck({ topic }: { topic?: string }) {
           </select>
         </Field>
         <TextField label="Principal" hint="Leave empty for all principals" value={user} onChange={(v) => set({ user: v }, true)} />
-        {user && <TextField label="Groups" hint="From the token, comma-separated" value={groups} onChange={(v) => set({ groups: v }, true)} />}
+        {user && (
+          <TextField label="Groups" hint="From the token, comma-separated" value={groups} onChange={(v) => set({ groups: v }, true)} />
+        )}
         <TextField label="Host" hint="Leave empty for any host" value={host} onChange={(v) => set({ host: v }, true)} />
       </div>
       {name || resource === "CLUSTER" ? (
@@ -103,7 +105,9 @@ function AccessResults({
             </Note>
           )}
           {a.dependsOnGroups && !groups && (
-            <Note level="warning">Access also depends on the groups in a user's token. Enter a principal and its groups to include them.</Note>
+            <Note level="warning">
+              Access also depends on the groups in a user's token. Enter a principal and its groups to include them.
+            </Note>
           )}
           <DataTable
             label="Authorization results"

@@ -18,7 +18,8 @@ interface Membership {
   member?: string;
 }
 
-const memberships = (role: AccessRole): Membership[] => (role.members.length ? role.members.map((member) => ({ role, member })) : [{ role }]);
+const memberships = (role: AccessRole): Membership[] =>
+  role.members.length ? role.members.map((member) => ({ role, member })) : [{ role }];
 
 /** Lists and manages the members of roles. */
 export function Roles() {
@@ -39,7 +40,15 @@ export function Roles() {
               <button type="button" className="btn primary" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setAdding(true)}>
                 Add member
               </button>
-              <input className="input" style={{ maxWidth: 280 }} type="search" aria-label="Search roles and members" placeholder="Search roles and members" value={search} onChange={(e) => setSearch(e.target.value)} />
+              <input
+                className="input"
+                style={{ maxWidth: 280 }}
+                type="search"
+                aria-label="Search roles and members"
+                placeholder="Search roles and members"
+                value={search}
+                onChange={(e) => setSearch(e.target.value)}
+              />
               <span className="muted">An ACL for Role:name applies to all members of the role.</span>
             </div>
             <DataTable
@@ -77,10 +86,22 @@ const columns = (denied: string | undefined, remove: (m: Membership) => void): C
     cell: (m) =>
       m.member && (
         <span className="row">
-          <button type="button" className="btn small" {...disabledBy(denied)} aria-label={`Remove ${m.member} from ${m.role.name}`} onClick={() => remove(m)}>
+          <button
+            type="button"
+            className="btn small"
+            {...disabledBy(denied)}
+            aria-label={`Remove ${m.member} from ${m.role.name}`}
+            onClick={() => remove(m)}
+          >
             Remove…
           </button>
-          <button type="button" className="btn small danger" {...disabledBy(denied)} aria-label={`Delete role ${m.role.name}`} onClick={() => remove({ role: m.role })}>
+          <button
+            type="button"
+            className="btn small danger"
+            {...disabledBy(denied)}
+            aria-label={`Delete role ${m.role.name}`}
+            onClick={() => remove({ role: m.role })}
+          >
             Delete role…
           </button>
         </span>
@@ -110,7 +131,14 @@ function AddDialog({ roles, onClose, onDone }: DialogProps & { roles: AccessRole
       {(dryRun) => (
         <>
           <Field label="Role" hint="An existing role or a new one" error={fieldError(dryRun, "name")}>
-            <input className="input" data-first autoComplete="off" list="role-names" value={name} onChange={(e) => setName(e.target.value.trim())} />
+            <input
+              className="input"
+              data-first
+              autoComplete="off"
+              list="role-names"
+              value={name}
+              onChange={(e) => setName(e.target.value.trim())}
+            />
           </Field>
           <datalist id="role-names">
             {roles.map((r) => (
