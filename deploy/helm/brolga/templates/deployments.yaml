@@ -146,7 +146,10 @@ metadata:
     helm.sh/resource-policy: keep
 spec:
   accessModes: [ReadWriteOnce]
-  {{- with dig "persistence" "storageClass" "" $service | default .Values.persistence.storageClass }}
+  {{- /* The class of a claim cannot change, so an existing one does not follow that of the brokers. */}}
+  {{- $existing := lookup "v1" "PersistentVolumeClaim" .Release.Namespace $service.name }}
+  {{- $class := ternary .Values.persistence.storageClass (dig "spec" "storageClassName" "" $existing) (empty $existing) }}
+  {{- with dig "persistence" "storageClass" "" $service | default $class }}
   storageClassName: {{ . | quote }}
   {{- end }}
   resources:
