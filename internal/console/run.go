@@ -25,6 +25,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/sso"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/web"
 )
 
@@ -32,6 +33,7 @@ import (
 type arguments struct {
 	Options
 	listener      string
+	auditFile     string
 	registryLogin bool
 	registryCA    string
 	// commandConfigs holds the properties from --command-config, by the index of their cluster.
@@ -54,6 +56,14 @@ func (a *arguments) serve(stdout, stderr io.Writer) error {
 			a.Log.Warn("Failed to create the directory for the history; keeping it in memory", "err", err)
 			a.HistoryDir = ""
 		}
+	}
+	if a.auditFile != "" {
+		audit, err := logging.OpenAuditFile(a.auditFile, -1, a.Log)
+		if err != nil {
+			return fmt.Errorf("--audit-log-file: %w", err)
+		}
+		defer audit.Close()
+		a.Audit = audit.Logger()
 	}
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
@@ -100,6 +110,7 @@ The --oidc options configure single sign-on with OpenID Connect, for a cluster t
 	f.BoolVar(&a.ReadOnly, "read-only", false, "reject all changes")
 	f.StringArrayVar(&a.Hosts, "allowed-host", nil, "host `name` to accept in addition to localhost and IP addresses")
 	f.StringVar(&a.StateFile, "state-file", defaultStateFile(), "`file` that stores the clusters added in the console")
+	f.StringVar(&a.auditFile, "audit-log-file", "", "`file` to which logins and changes are appended as JSON")
 	f.StringVar(&a.UIDir, "ui-dir", "", "serve the UI from a `directory` instead of the embedded files")
 	addSSOFlags(f, &a.SSO)
 	return cmd

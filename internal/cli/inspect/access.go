@@ -147,7 +147,7 @@ func (n *NodeAccess) Endpoints() []Endpoint {
 					mode = config.ConsoleClusterLogin
 				}
 			}
-			all = append(all, n.web(key, where, mode))
+			all = append(all, n.web(key, where, mode, key == registryListener && access.TokenListener != ""))
 		}
 	}
 	return all
@@ -239,8 +239,8 @@ func (n *NodeAccess) controllers(listener string, secured bool) []Endpoint {
 	return all
 }
 
-// web describes the console or metrics endpoint.
-func (n *NodeAccess) web(key, where string, mode config.ConsoleMode) Endpoint {
+// web describes the console or metrics endpoint. tokens is true if it accepts bearer tokens.
+func (n *NodeAccess) web(key, where string, mode config.ConsoleMode, tokens bool) Endpoint {
 	name := strings.ReplaceAll(strings.TrimSuffix(key, ".listener"), ".", "")
 	address, err := web.ParseAddressWithPath(where)
 	if err != nil {
@@ -249,6 +249,8 @@ func (n *NodeAccess) web(key, where string, mode config.ConsoleMode) Endpoint {
 	e := Endpoint{Name: name, Address: where, HostPort: address.HostPort(), Encrypted: address.TLS, Access: "anyone on this host"}
 	local, isConsole := address.IsLoopback(), name == ConsoleEndpoint || key == registryListener
 	switch {
+	case tokens && mode != config.ConsoleAnonymous:
+		e.Access = "users with a token or, if enabled, a password"
 	case isConsole && mode == config.ConsoleLocked:
 		e.Access = "no one (locked until a login method is configured)"
 		return e

@@ -38,6 +38,9 @@ func TestSecureCheck(t *testing.T) {
 		{roles + "listeners=PLAINTEXT://localhost:9092\nmetrics.listener=HTTPS://:9404\nlistener.name.metrics.ssl.client.auth=required\n", 0,
 			[]string{"clients with a certificate"}},
 		{roles + "listeners=PLAINTEXT://localhost:9092\nmetrics.listener=SSL://localhost:9404\n", 1, []string{"invalid value for metrics"}},
+		{roles + "listeners=SASL_PLAINTEXT://localhost:9092\nsecurity.inter.broker.protocol=SASL_PLAINTEXT\n" +
+			"sasl.enabled.mechanisms=OAUTHBEARER\nsasl.mechanism.inter.broker.protocol=OAUTHBEARER\nschema.registry.listener=http://:8081\n", 1,
+			[]string{"users with a token or", "OPEN     schemaregistry:"}},
 		{roles + mutualTLS, 0, []string{"no one (locked"}},
 		{roles + mutualTLS + "console.allow.anonymous=true\n", 1, []string{"OPEN     console:"}},
 		{"process.roles=broker\nnode.id=1\ncontroller.listener.names=C\nlistener.security.protocol.map=C:PLAINTEXT,SSL:SSL\n" +

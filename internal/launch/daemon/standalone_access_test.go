@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/auth/authtest"
 	"github.com/brolga-io/brolga/internal/auth/oauth/oauthtest"
@@ -158,9 +159,18 @@ func TestBothRegistriesAcceptBearerTokens(t *testing.T) {
 	claims := idp.Claims("app")
 	claims["aud"], claims["iss"] = "kafka", "idp"
 	n, client, props := startForRegistry(t, anyRegistryPort, "sasl.enabled.mechanisms=PLAIN,OAUTHBEARER",
+		"sasl.oauthbearer.groups.claim.name=groups",
 		"sasl.oauthbearer.jwks.endpoint.url="+idp.KeysURL(), "sasl.oauthbearer.expected.audience=kafka", "sasl.oauthbearer.expected.issuer=idp")
 	defer n.stop()
 	setACL(t, client, "app", "*", kmsg.ACLOperationWrite, allow)
+	admin := must(kgo.NewClient(append(adminapi.ClientOptions(), kgo.SeedBrokers(n.address()))...))(t)
+	defer admin.Close()
+	must(kadm.NewClient(admin).CreateACLs(t.Context(), kadm.NewACLs().Topics("payroll").Deny("Role:barred").
+		Operations(kadm.OpAll).ResourcePatternType(kadm.ACLPatternLiteral)))(t)
+	changeRole := func(change adminapi.RoleChange) {
+		change.Role = "barred"
+		must(adminapi.Call[struct{}](t.Context(), admin.SeedBrokers()[0], adminapi.RoleChangeOperation, change))(t)
+	}
 	token := func(claim string, value any) string {
 		changed := maps.Clone(claims)
 		changed[claim] = value
@@ -169,6 +179,12 @@ func TestBothRegistriesAcceptBearerTokens(t *testing.T) {
 	for _, r := range []*running{n, startStandalone(t, props)} {
 		r.expectRegistry(token("sub", "app"), registerPayroll, 200, `"id":1`)
 		r.expectRegistry(token("sub", "other"), "GET /schemas/ids/1", 403, "User:other")
+		intern := token("groups", []string{"interns"})
+		changeRole(adminapi.RoleChange{Add: []string{"Group:interns"}})
+		r.expectRegistry(intern, "GET /schemas/ids/1", 403, "")
+		changeRole(adminapi.RoleChange{Remove: []string{"Group:interns"}})
+		r.expectRegistry(intern, "GET /schemas/ids/1", 200, "")
+		r.expectRegistry(token("sub", "ANONYMOUS"), "GET /schemas/ids/1", 401, "") // the node's name
 		r.expectRegistry(token("aud", "mail"), "GET /schemas/ids/1", 401, "")
 		r.expectRegistry(token("exp", 1000), "GET /schemas/ids/1", 401, "")
 		r.expectRegistry("not a token", "GET /schemas/ids/1", 401, "")

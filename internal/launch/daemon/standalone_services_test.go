@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
@@ -62,7 +63,7 @@ func TestStandaloneServicesUseEachUsersLoginAndCanBeKilled(t *testing.T) {
 	check(t, os.WriteFile(dir+"/history", []byte(history), 0o600))
 	console, consoleProcess := startService(t, "console", "--bootstrap-server="+n.Address("SASL_PLAINTEXT"), "--name=brolga",
 		"--property=security.protocol=SASL_PLAINTEXT", "--history-config="+dir+"/history", "--state-file="+dir+"/state",
-		"--schema-registry="+registry.registryURL, "--schema-registry-login",
+		"--schema-registry="+registry.registryURL, "--schema-registry-login", "--audit-log-file="+dir+"/console.log",
 		"--oidc-issuer="+idp.URL, "--oidc-ca-file="+idp.CAFile, "--oidc-client-id="+ssotest.ClientID)
 
 	b := newBrowser(t, console, "127.0.0.1")
@@ -78,17 +79,32 @@ func TestStandaloneServicesUseEachUsersLoginAndCanBeKilled(t *testing.T) {
 		mustEqual(t, strings.Contains(b.expect(http.StatusOK, "GET", ownCluster+path, ""), "payroll"), false)
 	}
 
+	for _, file := range []string{"/console.log", "/registry.log"} {
+		waittest.Eventually(t, waittest.Timeout, func() error {
+			if events := must(os.ReadFile(dir + file))(t); !regexp.MustCompile(`alice.*Succeeded.*payroll`).Match(events) {
+				return fmt.Errorf("%s lacks the change:\n%s", file, events)
+			}
+			return nil
+		})
+	}
 	for _, path := range []string{"", "?permanent=true"} {
 		registry.expectRegistry("alice:pw", "DELETE /subjects/payroll-value"+path, 200, "")
 	}
 	consumer := must(kgo.NewClient(kgo.SeedBrokers(n.address()), kgo.ConsumeTopics("payroll")))(t)
 	defer consumer.Close()
-	check(t, consumer.PollRecords(t.Context(), 1).Err())
+	consumeOne := func() {
+		for records := 0; records == 0; { // a poll can be empty
+			fetches := consumer.PollFetches(t.Context())
+			check(t, fetches.Err())
+			records = fetches.NumRecords()
+		}
+	}
+	consumeOne()
 	for _, p := range []*proctest.Process{registryProcess, consoleProcess} {
 		b.expect(http.StatusOK, "GET", ownCluster+"/topics", "")
 		p.Kill()
 		check(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: "payroll"}).FirstErr())
-		mustEqual(t, consumer.PollRecords(t.Context(), 1).NumRecords(), 1)
+		consumeOne()
 	}
 	registry, _ = startService(t, registryArgs...)
 	registry.expectRegistry("alice:pw", registerPayroll, 200, `"id":2`)

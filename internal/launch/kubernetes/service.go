@@ -119,6 +119,7 @@ var consoleFlags = []struct {
 	key, flag string
 	list      bool
 }{
+	{"audit.log.file", "audit-log-file", false},
 	{"console.allowed.hosts", "allowed-host", true},
 	{"console.connect.urls", "connect", true},
 	{"console.read.only", "read-only", false},
