@@ -7,11 +7,13 @@ package api
 // it to the controller. The controller repeats the checks that depend on the principal.
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/controller"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -34,6 +36,27 @@ func (a *API) allowsTokenRequests(c *Call) bool {
 // their DENY ACLs. A copy of the groups in the token would not help, because it would outlive changes at the identity provider.
 func (c *Call) losesGroups(owner string) bool {
 	return c.principal().Groups.Reported() && c.principal().String() == owner
+}
+
+var errOwnerGroupsUnknown = errors.New("a DENY ACL applies to a group, and the groups of the delegation token's owner are unknown; " +
+	"a token that another user has requested needs an owner with a SCRAM credential")
+
+// mayEscapeGroupDeny reports whether a token that was requested for another user, as by a job scheduler, could escape a DENY
+// for one of that user's groups. An owner with a SCRAM credential can log in without groups anyway.
+func mayEscapeGroupDeny(image *metadata.Image, owner auth.Principal, requester string) bool {
+	hasCredential := func(mechanism string) bool {
+		return image.ScramCredential(metadata.ScramKey{User: owner.Name, Mechanism: auth.ScramNumber(mechanism)}) != nil
+	}
+	if owner.String() == requester || slices.ContainsFunc(auth.Mechanisms, hasCredential) {
+		return false
+	}
+	appliesToGroup := groupPrincipals(image)
+	for acl := range image.ACLs() {
+		if auth.Permission(acl.Permission) == auth.Deny && appliesToGroup(acl.Principal) {
+			return true
+		}
+	}
+	return false
 }
 
 // changeTokens runs a request on the active controller. If the controller did not respond, it returns an error code.
@@ -66,6 +89,9 @@ func (a *API) createDelegationToken(c *Call, req *wire.CreateDelegationTokenRequ
 		code = wire.DelegationTokenRequestNotAllowed
 	case !owner.Is(requester) && !a.checkAccess(c, auth.CreateTokens, auth.UserResource, owner.String()):
 		code = wire.DelegationTokenAuthorizationFailed
+	case code == wire.None && mayEscapeGroupDeny(c.Image, owner, requester.String()):
+		a.log.Info("Rejected a delegation token", "owner", logging.Clip(owner.String()), "err", errOwnerGroupsUnknown)
+		code = wire.DelegationTokenRequestNotAllowed
 	case code == wire.None:
 		var resp *wire.CreateDelegationTokenResponse
 		if resp, code = changeTokens(a, c, req, (*controller.Controller).CreateDelegationToken); resp != nil {

@@ -44,6 +44,9 @@ func (s *Logins) identify(c *server.Conn, l *login, user string) (principal auth
 	if principal, err = auth.ParsePrincipal(t.Owner); err != nil || auth.IsGroupOrRole(t.Owner) {
 		return principal, 0, errors.New("the delegation token has an invalid owner")
 	}
+	if mayEscapeGroupDeny(s.Image(), principal, t.Requester) {
+		return principal, 0, errOwnerGroupsUnknown
+	}
 	principal.Token = true
 	return principal, min(t.ExpiryTimeMs, t.MaxTimeMs), nil
 }

@@ -126,21 +126,28 @@ func (c *Call) parseQuestion(question adminapi.AccessQuestion) (q auth.Request, 
 	return q, err
 }
 
-// conditionalACLs returns the ACLs with a permission that would apply to q with other groups or from another host.
-func conditionalACLs(image *metadata.Image, q *auth.Request, permission auth.Permission) (found []adminapi.ACL) {
-	possible := image.ACLIndex().ACLPrincipals(q.Principal)
+// groupPrincipals returns a function that reports whether the principal of an ACL is a group, or a role that contains one.
+func groupPrincipals(image *metadata.Image) func(principal string) bool {
+	const prefix = auth.GroupType + ":"
+	roles := map[string]bool{}
 	for m := range image.RoleMembers() {
-		if strings.HasPrefix(m.Member, auth.GroupType+":") {
-			possible[auth.RoleType+":"+m.Role] = true
+		if strings.HasPrefix(m.Member, prefix) {
+			roles[auth.RoleType+":"+m.Role] = true
 		}
 	}
+	return func(principal string) bool { return roles[principal] || strings.HasPrefix(principal, prefix) }
+}
+
+// conditionalACLs returns the ACLs with a permission that would apply to q with other groups or from another host.
+func conditionalACLs(image *metadata.Image, q *auth.Request, permission auth.Permission) (found []adminapi.ACL) {
+	own, appliesToGroup := image.ACLIndex().ACLPrincipals(q.Principal), groupPrincipals(image)
 	filter := metadata.ResourceACLs(q.Resource, q.Name)
 	for record := range image.ACLs() {
 		if !filter.Matches(record) || len(found) == maxConditionalACLs {
 			continue
 		}
 		acl := record.Entry()
-		mayApply := possible[acl.Principal] || strings.HasPrefix(acl.Principal, auth.GroupType+":")
+		mayApply := own[acl.Principal] || appliesToGroup(acl.Principal)
 		if mayApply && acl.Permission == permission && acl.Covers(q.Operation) {
 			found = append(found, *aclDocument(&acl))
 		}
@@ -186,12 +193,9 @@ func (s *Logins) warnOfIgnoredGroups(listener string) {
 	if s.Log == nil || s.groupsChecked.Swap(image.ACLIndex()) == image.ACLIndex() {
 		return
 	}
-	named := false
+	named, appliesToGroup := false, groupPrincipals(image)
 	for acl := range image.ACLs() {
-		named = named || strings.HasPrefix(acl.Principal, auth.GroupType+":")
-	}
-	for m := range image.RoleMembers() {
-		named = named || strings.HasPrefix(m.Member, auth.GroupType+":")
+		named = named || appliesToGroup(acl.Principal)
 	}
 	if named {
 		s.Log.Warn("ACLs or roles name groups, but they do not apply on this listener; set sasl.oauthbearer.groups.claim.name",

@@ -96,7 +96,7 @@ func TestDelegationTokenAuthorization(t *testing.T) {
 	mustEqual(t, bob.createToken(owned("User", "alice")).ErrorCode, wire.DelegationTokenAuthorizationFailed)
 	mustEqual(t, alice.createToken(owned("", "bob")).ErrorCode, wire.InvalidPrincipalType)
 	for owner, want := range map[[2]string]wire.ErrorCode{
-		{"User", "alice"}: wire.None, {"User", "bob"}: wire.ClusterAuthorizationFailed, {"Group", "alice"}: wire.ClusterAuthorizationFailed,
+		{"User", "alice"}: wire.None, {"User", "bob"}: wire.ClusterAuthorizationFailed, {"Service", "alice"}: wire.ClusterAuthorizationFailed,
 	} {
 		c := n.raw()
 		mustEqual(t, c.authenticateWithToken(alice.createToken(owned(owner[0], owner[1])), func() {}).ErrorCode, wire.None)

@@ -55,7 +55,12 @@ func TestGroupsAndRoles(t *testing.T) {
 		mustEqual(t, resp.Topics[0].ErrorCode, want)
 	}
 	addACL("Role:r", auth.Allow, wire.None)
+	var early wire.CreateDelegationTokenResponse
+	asAdmin(&wire.CreateDelegationTokenRequest{OwnerPrincipalType: new("User"), OwnerPrincipalName: new("alice")}, 3, &early)
+	useToken := func() wire.ErrorCode { return n.raw().authenticateWithToken(&early, func() {}).ErrorCode }
+	mustEqual(t, useToken(), wire.None)
 	addACL("Group:interns", auth.Deny, wire.None)
+	mustEqual(t, useToken(), wire.SaslAuthenticationFailed)
 	addACL("Group:*", auth.Deny, wire.InvalidRequest)
 	change(`{"role":"r","add":["Group:sales"]}`, wire.None)
 	change(`{"role":"r","add":["Role:other"]}`, wire.InvalidRequest)
@@ -78,7 +83,7 @@ func TestGroupsAndRoles(t *testing.T) {
 	var created wire.CreateDelegationTokenResponse
 	intern.roundTrip(&wire.CreateDelegationTokenRequest{}, 3, &created)
 	mustEqual(t, created.ErrorCode, wire.DelegationTokenRequestNotAllowed)
-	for kind, want := range map[string]wire.ErrorCode{"Role": wire.InvalidPrincipalType, "User": wire.None} {
+	for kind, want := range map[string]wire.ErrorCode{"Role": wire.InvalidPrincipalType, "User": wire.DelegationTokenRequestNotAllowed} {
 		asAdmin(&wire.CreateDelegationTokenRequest{OwnerPrincipalType: &kind, OwnerPrincipalName: new("alice")}, 3, &created)
 		mustEqual(t, created.ErrorCode, want)
 	}
