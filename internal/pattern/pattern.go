@@ -1,49 +1,123 @@
-// Package pattern compiles regular expressions that come from clients. Package regexp expands counted repetitions, so a
-// pattern of a few kilobytes can take gigabytes to compile, and matching costs time in proportion to that size.
+// Package pattern is the cost model for regular expressions that come from users. A pattern of a few kilobytes can take minutes to
+// parse and gigabytes to compile or match, and none of that can be interrupted, so each step is charged before it starts.
+//
+// The unit of cost is one instruction of a compiled pattern. Other work counts as the instructions that take as much time or memory.
 package pattern
 
 import (
-	"fmt"
+	"errors"
 	"regexp"
 	"regexp/syntax"
-	"strings"
 )
 
-// MaxSize is the maximum size of a pattern, counted in characters and operators after repetitions are expanded. It is
-// roughly the size of the largest pattern without repetitions that fits into a Kafka protocol string.
-const MaxSize = 40_000
+const (
+	// MaxCost is the budget of Parse. It is roughly the cost of the largest plain pattern that fits into a Kafka protocol string.
+	MaxCost = 40_000
+	// MaxBytes is the most that parsing, compiling and matching a pattern of MaxCost allocates.
+	MaxBytes = 32 << 20
+	// MaxSteps limits Pattern.Steps for one value to about a second.
+	MaxSteps = 1 << 27
+// maxParseCost limits the text of one pattern, even if it shares a larger budget.
+maxParseCost = 2*MaxCost
+)
 
-// Compile is like regexp.Compile, but returns an error for a pattern larger than MaxSize.
-func Compile(expr string) (*regexp.Regexp, error) {
-	// Check before parsing, because the parser expands a class such as \pL to about a thousand times its length.
-	if len(expr) > MaxSize || len(expr)+(strings.Count(expr, `\p`)+strings.Count(expr, `\P`))*unicodeClassSize > MaxSize {
-		return nil, errTooLarge
+// ErrTooLarge is returned for a pattern that exceeds its budget.
+var ErrTooLarge = errors.New("the regular expression is too large; use fewer repetitions, groups or Unicode ranges")
+
+// Budget is the cost that is left for a set of patterns, such as those of one schema.
+type Budget int
+
+func (b *Budget) spend(cost int) error {
+	*b -= Budget(cost)
+	if *b < 0 {
+		return ErrTooLarge
 	}
-	parsed, err := syntax.Parse(expr, syntax.Perl)
+	return nil
+}
+
+// Pattern is a valid expression in RE2 syntax that is within its budget.
+type Pattern struct {
+	// Tree must not be modified.
+	Tree *syntax.Regexp
+
+	expr         string
+	instructions int
+}
+
+// Parse parses a pattern that has a budget of MaxCost to itself.
+func Parse(expr string) (*Pattern, error) { return new(Budget(MaxCost)).Parse(expr) }
+
+// Compile is like regexp.Compile, within a budget of MaxCost.
+func Compile(expr string) (*regexp.Regexp, error) {
+	p, err := Parse(expr)
 	if err != nil {
 		return nil, err
 	}
-	if size(parsed) > MaxSize {
-		return nil, errTooLarge
-	}
-	return regexp.Compile(expr)
+	return p.Compile()
 }
 
-const unicodeClassSize = 200
+// Parse parses a pattern and charges its cost.
+func (b *Budget) Parse(expr string) (*Pattern, error) {
+cost := parseCost(expr)
+if cost > maxParseCost {
+return nil, ErrTooLarge
+}
+	if err := b.spend(cost); err != nil {
+		return nil, err
+	}
+	tree, err := syntax.Parse(expr, syntax.Perl)
+	if err != nil {
+		return nil, err
+	}
+	p := &Pattern{Tree: tree, expr: expr, instructions: instructions(tree)}
+	// While matching, each instruction can have a thread, and each thread has the positions of all groups.
+	threads := p.instructions * tree.MaxCap() / 32
+	if threads > MaxCost {
+		return nil, ErrTooLarge
+	}
+	if err := b.spend(max(p.instructions-len(expr), 0) + threads); err != nil {
+		return nil, err
+	}
+	return p, nil
+}
 
-var errTooLarge = fmt.Errorf("the regular expression expands to more than %d characters and operators", MaxSize)
+// Check is Parse for a caller that only validates.
+func (b *Budget) Check(expr string) error {
+	_, err := b.Parse(expr)
+	return err
+}
 
-// size returns the expanded size of re, or some number above MaxSize.
-func size(re *syntax.Regexp) int {
+// ChargeBacktracking charges a pattern that the caller is about to compile with regexp2, which does not expand repetitions. The
+// caller must limit the time and the stack of each match.
+func (b *Budget) ChargeBacktracking(expr string) error {
+	cost := 200 + 10*len(expr) + 4*parseCost(expr)
+	if ignoresCase(expr) { // this engine also folds the ranges of negated classes
+		cost += countAll(expr, `\W`, `\S`, `\D`, `\P`, `\p`, `[:^`) * lastFolded / foldsPerUnit
+	}
+	ranges := countRanges(expr)
+	return b.spend(cost + ranges*ranges/64) // it sorts a class again for each range
+}
+
+// Compile compiles the pattern.
+func (p *Pattern) Compile() (*regexp.Regexp, error) {
+	// The empty group rules out the one-pass matcher, which copies a character class for each instruction that precedes or repeats it.
+	return regexp.Compile("(?:)" + p.expr)
+}
+
+// Steps returns the most steps that matching a text of that length can take.
+func (p *Pattern) Steps(length int) int { return p.instructions * length }
+
+// instructions returns the size of re after repetitions are expanded. The parser limits it to some millions.
+func instructions(re *syntax.Regexp) int {
 	n := 1
 	if re.Op == syntax.OpLiteral {
 		n = len(re.Rune)
 	}
 	for _, sub := range re.Sub {
-		n = min(n+size(sub), MaxSize+1)
+		n += instructions(sub)
 	}
 	if re.Op == syntax.OpRepeat {
 		n *= max(re.Min, re.Max, 1)
 	}
-	return min(n, MaxSize+1)
+	return n
 }

@@ -1,6 +1,9 @@
 package pattern
 
 import (
+	"regexp"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -18,4 +21,51 @@ func TestCompileLimitsTheExpandedSize(t *testing.T) {
 			t.Errorf("Compile(%.40q) returned %v, want success %t", expr, err, ok)
 		}
 	}
+}
+
+// class returns a class of n separate characters.
+func class(n int) string {
+	var runes []rune
+	for i := range rune(n) {
+		runes = append(runes, 0x1000+2*i)
+	}
+	return "[" + string(runes) + "]"
+}
+
+func TestSlowPatternsAreRejectedBeforeParsing(t *testing.T) {
+	for _, expr := range []string{
+		"(?i)[" + strings.Repeat("B-\U0001e942", 100) + "]",
+		"(?s-m)(?mi:[" + strings.Repeat(`B-\x{0000000001e942}`, 100) + "])",
+		strings.Repeat("(?:", 2000) + class(5000) + strings.Repeat("|a)", 2000),
+	} {
+		if parseCost(expr) <= MaxCost {
+			t.Errorf("%.40q costs only %d", expr, parseCost(expr))
+		}
+	}
+}
+
+// FuzzCompile verifies that an accepted pattern stays within MaxBytes, and keeps its meaning.
+func FuzzCompile(f *testing.F) {
+	for _, expr := range []string{
+		"^" + class(10_000) + "{990}$", strings.Repeat("(a?)", 5000), strings.Repeat("(a?)", 600), strings.Repeat("a{0,1000}", 19),
+		strings.Repeat(".", MaxCost-1), "(?i)" + strings.Repeat(`\pL`, 190), `^a|(b)$`, `(?i)\QA`, "|a", "*", "(?i)*",
+	} {
+		f.Add(expr, "aaab")
+	}
+	f.Fuzz(func(t *testing.T, expr, text string) {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		re, err := Compile(expr)
+		if err != nil {
+			return
+		}
+		got := re.FindStringSubmatchIndex(text)
+		runtime.ReadMemStats(&after)
+		if n := after.TotalAlloc - before.TotalAlloc; n > MaxBytes {
+			t.Errorf("%.40q allocates %d MiB", expr, n>>20)
+		}
+		if want := regexp.MustCompile(expr).FindStringSubmatchIndex(text); !slices.Equal(got, want) {
+			t.Errorf("%.40q matches at %v, want %v", expr, got, want)
+		}
+	})
 }

@@ -1,0 +1,88 @@
+package pattern
+
+import (
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// These estimates do not tokenize a pattern, so they hold for every dialect, and for invalid patterns. They err on the high side.
+
+const (
+	// unicodeClassCost is the cost of a class such as \pL, which has hundreds of ranges.
+	unicodeClassCost = 200
+	// lastFolded is the highest character that has another case. To ignore case, a parser visits each character of a range up to it.
+	lastFolded   = 0x1e943
+	foldsPerUnit = 32
+)
+
+// parseCost returns the cost of parsing a pattern.
+func parseCost(expr string) int {
+	cost := len(expr) + countUnicodeClasses(expr)*unicodeClassCost
+	// Alternatives of single characters are merged into one class, which is sorted again in each enclosing group.
+	cost += min(strings.Count(expr, "(?"), strings.Count(expr, "|")) * countRanges(expr) / 64
+	if ignoresCase(expr) {
+		for _, rest, found := strings.Cut(expr, "-"); found; _, rest, found = strings.Cut(rest, "-") {
+			if end := rangeEnd(rest); end >= utf8.RuneSelf {
+				cost += min(end, lastFolded) / foldsPerUnit
+			}
+		}
+	}
+	return cost
+}
+
+func countAll(expr string, parts ...string) (n int) {
+	for _, part := range parts {
+		n += strings.Count(expr, part)
+	}
+	return n
+}
+
+// countUnicodeClasses omits the spaces, which have few ranges and are part of ECMA-262's \s.
+func countUnicodeClasses(expr string) int {
+	return countAll(expr, `\p`, `\P`) - strings.Count(expr, `\p{Zs}`)
+}
+
+// countRanges estimates the ranges outside ASCII that a class of the pattern can have.
+func countRanges(expr string) int {
+	n := countAll(expr, `\x`, `\u`) + min(countUnicodeClasses(expr), 4)*unicodeClassCost
+	for _, r := range expr {
+		if r >= utf8.RuneSelf {
+			n++
+		}
+	}
+	return n
+}
+
+// ignoresCase reports whether a pattern may set the flag i.
+func ignoresCase(expr string) bool {
+	for _, rest, found := strings.Cut(expr, "(?"); found; _, rest, found = strings.Cut(rest, "(?") {
+		end := strings.IndexFunc(rest, func(r rune) bool { return !unicode.IsLetter(r) && r != '-' && r != '+' })
+		if end > 0 && strings.ContainsAny(rest[:end], "iI") {
+			return true
+		}
+	}
+	return false
+}
+
+// rangeEnd returns at least the character that starts text, which may be an escape sequence.
+func rangeEnd(text string) int {
+	text, escaped := strings.CutPrefix(text, `\`)
+	r, _ := utf8.DecodeRuneInString(text)
+	switch {
+	case text == "":
+		return 0
+	case !escaped:
+		return int(r)
+	case strings.HasPrefix(text, "x{"), strings.HasPrefix(text, "u{"):
+		digits, _, closed := strings.Cut(text[2:min(len(text), 10)], "}")
+		if n, err := strconv.ParseUint(digits, 16, 31); closed && err == nil {
+			return int(n)
+		}
+		return lastFolded
+	case r == 'u': // it may be half of a surrogate pair
+		return lastFolded
+	}
+	return max(int(r), 0o777)
+}
