@@ -239,3 +239,44 @@ func TestCompatibilityChecksAreBounded(t *testing.T) {
 		})
 	}
 }
+
+func TestSizeCoversTheHeap(t *testing.T) {
+	long := strings.Repeat("n", 500)
+	for name, source := range map[string]schema.Source{
+		"Avro fields":       {Text: `{"type":"record","name":"R","fields":[` + series(2000, `{"name":"f%[1]d","type":["null","int"]}`, ",") + `]}`},
+		"Avro names":        {Text: `{"type":"fixed","size":1,"name":"` + long + `.R","aliases":[` + series(2000, `"a%[1]d"`, ",") + `]}`},
+		"Avro properties":   {Text: `{"type":"int","x":[` + strings.Repeat(`{"":0},`, 10_000) + `0]}`},
+		"Protobuf fields":   {Type: schema.Protobuf, Text: `syntax="proto3";message M{` + series(2000, `map<int32,M>f%[1]d=%[2]d;`, "") + `}`},
+		"Protobuf names":    {Type: schema.Protobuf, Text: `package ` + long + `;` + series(2000, `message M%[1]d{}`, "")},
+		"Protobuf messages": {Type: schema.Protobuf, Text: series(2000, `message M%[1]d{}`, "")},
+		"JSON":              {Type: schema.JSON, Text: `{"properties":{` + series(1000, `"p%[1]d":{"pattern":"a{99}%[1]d"}`, ",") + `}}`},
+	} {
+		heap := func() int {
+			var stats runtime.MemStats
+			runtime.GC()
+			runtime.GC()
+			runtime.ReadMemStats(&stats)
+			return int(stats.HeapAlloc)
+		}
+		s, err := schema.Parse(source)
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		with := heap()
+		size := s.Size() // the last use
+		if retained := with - heap(); retained > size {
+			t.Errorf("%s: %d bytes are retained, but %d are counted", name, retained, size)
+		}
+	}
+}
+
+func TestSlowPatternsAreRejected(t *testing.T) {
+	for _, engine := range []string{"", "(?=a)"} {
+		for _, expr := range []string{"(?i)[" + strings.Repeat("B-\U0001e942", 200) + "]", strings.Repeat("(a?)", 20_000)} {
+			_, err := schema.Parse(schema.Source{Type: schema.JSON, Text: `{"pattern":"` + engine + expr + `"}`})
+			if !errors.Is(err, schema.ErrLimit) {
+				t.Errorf("%.20q: %v", engine+expr, err)
+			}
+		}
+	}
+}

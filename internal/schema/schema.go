@@ -65,6 +65,7 @@ type Schema struct {
 	typ       Type
 	format    format
 	canonical string
+	size      int
 }
 
 // format is the part of a schema that every language implements in the same shape.
@@ -77,6 +78,7 @@ type format interface {
 	Encode(json []byte, message []int) ([]byte, error)
 	Example(message []int) []byte
 	FieldNames() []string
+	Size() int
 }
 
 // Message identifies a Protobuf message by its full name and its index path.
@@ -142,8 +144,13 @@ func (s *Schema) parse(source Source) (err error) {
 	if s.canonical = s.format.Canonical(); len(s.canonical) > MaxSchemaSize {
 		return limit.Errorf("its canonical form is larger than %d bytes", MaxSchemaSize)
 	}
+	const overhead, perDependency = 1 << 10, 100
+	s.size = overhead + perDependency*len(texts) + 2*(total+len(s.canonical)) + s.format.Size()
 	return nil
 }
+
+// Size estimates the memory that the schema retains, in bytes. It can be a hundred times the length of the text.
+func (s *Schema) Size() int { return s.size }
 
 // Type returns the language of the schema. It is never empty.
 func (s *Schema) Type() Type { return s.typ }

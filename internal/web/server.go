@@ -17,7 +17,8 @@ import (
 var ErrListen = errors.New("failed to open the HTTP listener")
 
 const (
-	defaultMaxConns = 1024
+	// DefaultMaxConns is the default of Options.MaxConns.
+	DefaultMaxConns = 1024
 	headerTimeout   = 10 * time.Second
 	maxHeaderBytes  = 32 << 10
 )
@@ -60,7 +61,7 @@ func Listen(a Address, o Options) (*Server, error) {
 		a.Host = "localhost"
 	}
 	// The limit is below TLS, so that it also counts connections that never complete a handshake.
-	l = limitConns(l, cmp.Or(o.MaxConns, defaultMaxConns))
+	l = limitConns(l, cmp.Or(o.MaxConns, DefaultMaxConns))
 	if a.TLS {
 		l = tls.NewListener(l, &tls.Config{
 			MinVersion:         tls.VersionTLS12,

@@ -30,7 +30,7 @@ type generator struct {
 
 // value appends a value of type n. If there is none, it appends nothing and returns false.
 func (g *generator) value(n *node) bool {
-	if g.active[n] || len(g.out)+n.size > limit.RecordSize/2 || !g.budget.Spend(n.size/64) || !g.budget.Enter() {
+	if g.active[n] || len(g.out)+n.size > limit.ExampleSize || !g.budget.Spend(n.size/64) || !g.budget.Enter() {
 		return false
 	}
 	defer g.budget.Leave()

@@ -23,6 +23,7 @@ type Schema struct {
 	root  *node
 	named map[string]*node
 	own   []*node // the named types that are not from dependencies
+	size  int
 }
 
 // node is an Avro type. All uses of a named type share one node, so the graph can have cycles.
@@ -99,6 +100,7 @@ func Parse(text string, dependencies []string, lenient bool) (*Schema, error) {
 		return nil, err
 	}
 	s.own = p.added
+	s.size = bytesPerValue*p.values + bytesPerStep*p.budget.Spent()
 	if !lenient {
 		for _, err := range s.mistakes {
 			return nil, err
@@ -116,10 +118,17 @@ func Parse(text string, dependencies []string, lenient bool) (*Schema, error) {
 // RecordName returns the full name of a named type, and otherwise the name of the type, such as "string".
 func (s *Schema) RecordName([]int) string { return s.root.label() }
 
+// The memory of a JSON value with its node, and of the part of a full name that costs one step.
+const bytesPerValue, bytesPerStep = 300, 10
+
+// Size estimates the memory that the schema retains besides its texts.
+func (s *Schema) Size() int { return s.size }
+
 type parser struct {
 	named  map[string]*node
 	added  []*node // the named types that the current document introduced
 	budget limit.Budget
+	values int // at least the JSON values in all documents
 }
 
 func (p *parser) document(text string) (*node, error) {
@@ -128,6 +137,7 @@ func (p *parser) document(text string) (*node, error) {
 		return nil, err
 	}
 	p.added = nil
+	p.values += 1 + strings.Count(text, ",") + strings.Count(text, "[") + strings.Count(text, "{")
 	root, err := p.parse(tree, "")
 	if err != nil {
 		return nil, err

@@ -297,7 +297,7 @@ func (g *generator) strings(flat []*lib.Schema, variant int) (candidates []any) 
 		}
 		if re, ok := s.Pattern.(*pattern); ok && re.tree != nil {
 			for _, repeat := range []int{1 + variant, max(least, 1) + variant} {
-				if g.budget.Spend(re.size * repeat) {
+				if g.budget.Spend(re.parsed.Steps(1) * repeat) {
 					text := string(sample(nil, re.tree, repeat))
 					g.budget.Spend(len(text) / 8)
 					candidates = append(candidates, text, text+strings.Repeat("a", max(least-len(text), 0)))

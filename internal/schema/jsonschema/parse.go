@@ -72,6 +72,10 @@ func (s *Schema) Imported() string {
 	return strings.Join(parts, "\x00")
 }
 
+// Size returns the memory that the schema retains besides its texts. Compiled programs do not count, because the garbage collector
+// takes them out of their pool.
+func (s *Schema) Size() int { return len(s.title) }
+
 // RecordName returns the title.
 func (s *Schema) RecordName([]int) string { return s.title }
 
@@ -98,7 +102,7 @@ func (s *Schema) compile() (*program, error) {
 
 // compileDocuments compiles the schema and its dependencies. If referenced is not nil, it repairs them first.
 func (s *Schema) compileDocuments(referenced map[string]bool) (*program, error) {
-	p := &program{patterns: map[string]*pattern{}, order: map[string]int{}}
+	p := &program{patterns: map[string]*pattern{}, order: map[string]int{}, patternBudget: maxPatternCost}
 	l := &loader{Schema: s, program: p, references: map[string]bool{}, referenced: referenced}
 	c := lib.NewCompiler()
 	c.DefaultDraft(lib.Draft7)

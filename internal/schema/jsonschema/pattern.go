@@ -1,27 +1,29 @@
 package jsonschema
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"regexp/syntax"
-	"strings"
 
 	"github.com/dlclark/regexp2/v2"
 	lib "github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/brolga-io/brolga/internal/schema/limit"
+
+	costmodel "github.com/brolga-io/brolga/internal/pattern"
 )
 
-// maxPatternSize bounds the total size of a schema's patterns, in characters and operators after repetitions are expanded.
-const maxPatternSize = 500_000
+// maxPatternCost is the budget for all patterns of a schema.
+const maxPatternCost = 500_000
 
 // pattern is a regular expression that charges the budget of its program.
 type pattern struct {
 	program     *program
 	source      string
-	tree        *syntax.Regexp // nil if the pattern needs backtracking
-	size        int
-	unsupported bool // neither engine understands it
+	tree        *syntax.Regexp     // nil if the pattern needs backtracking
+	parsed      *costmodel.Pattern // likewise
+	unsupported bool               // neither engine understands it
 
 	// One of these is set on first use.
 	compiled    *regexp.Regexp
@@ -35,42 +37,40 @@ func (p *program) compilePattern(source string) (lib.Regexp, error) {
 		return known, nil
 	}
 	re := &pattern{program: p, source: source}
-	// Charge before parsing, because a class such as \pL expands to hundreds of ranges.
-	p.patternSize += len(source) + 200*(strings.Count(source, `\p`)+strings.Count(source, `\P`)) +
-		10*(strings.Count(source, `\s`)+strings.Count(source, `\S`))
-	if p.patternSize <= maxPatternSize {
-		var err error
-		if re.tree, err = syntax.Parse(translate(source), syntax.Perl); err == nil {
-			re.size = expandedSize(re.tree)
-			p.patternSize += re.size
-		} else if p.patternSize += 200 + 10*len(source); p.patternSize <= maxPatternSize {
-			p.backtrackers++
-			if _, err = compileBacktracking(source, backtrackingSlots); err != nil && !looksLikeJava(source) {
-				return nil, err
-			}
-			re.unsupported = err != nil
-		}
-	}
-	if p.patternSize > maxPatternSize {
-		p.compileErr = limit.Errorf("its patterns expand to more than %d characters and operators", maxPatternSize)
+	err := re.parse()
+	if errors.Is(err, costmodel.ErrTooLarge) {
+		p.compileErr = limit.Errorf("its patterns expand to more than %d characters and operators", maxPatternCost)
 		return nil, p.compileErr
+	} else if err != nil {
+		return nil, err
 	}
 	p.patterns[source] = re
 	return re, nil
 }
 
-func expandedSize(re *syntax.Regexp) int {
-	size := 1
-	if re.Op == syntax.OpLiteral {
-		size = len(re.Rune)
+// parse selects the engine, and charges the pattern's cost.
+func (re *pattern) parse() (err error) {
+	p := re.program
+	if len(re.source) > int(p.patternBudget) { // translating would expand it further
+		return costmodel.ErrTooLarge
 	}
-	for _, sub := range re.Sub {
-		size += expandedSize(sub)
+	re.parsed, err = p.patternBudget.Parse(translate(re.source))
+	if err == nil {
+		re.tree = re.parsed.Tree
+		return nil
 	}
-	if re.Op == syntax.OpRepeat {
-		size *= max(re.Min, re.Max, 1)
+	if errors.Is(err, costmodel.ErrTooLarge) {
+		return err
 	}
-	return min(size, maxPatternSize+1)
+	if err := p.patternBudget.ChargeBacktracking(re.source); err != nil {
+		return err
+	}
+	p.backtrackers++
+	if _, err = compileBacktracking(re.source, backtrackingSlots); err != nil && !looksLikeJava(re.source) {
+		return err
+	}
+	re.unsupported = err != nil
+	return nil
 }
 
 func (re *pattern) String() string { return re.source }
@@ -78,15 +78,18 @@ func (re *pattern) String() string { return re.source }
 // MatchString implements lib.Regexp.
 func (re *pattern) MatchString(s string) bool {
 	p := re.program
-	if !p.budget.Spend(1 + re.size*len(s)/128) {
+	steps := 1
+	if re.parsed != nil {
+		steps += re.parsed.Steps(len(s)) / 128
+	}
+	if !p.budget.Spend(steps) {
 		return false
 	}
 	if re.tree == nil && !re.unsupported {
 		return re.backtrack(s)
 	}
 	if re.compiled == nil && re.tree != nil {
-		// The empty group rules out Go's one-pass matcher, which copies a character class for each repetition.
-		re.compiled, _ = regexp.Compile("()" + translate(re.source))
+		re.compiled, _ = re.parsed.Compile()
 	}
 	if re.compiled == nil {
 		p.unsupported = fmt.Errorf("the pattern %q cannot be evaluated: use ECMA-262 syntax", limit.Abbreviate(re.source))

@@ -15,6 +15,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/schema/jsontree"
 	"github.com/brolga-io/brolga/internal/schema/limit"
+
+	costmodel "github.com/brolga-io/brolga/internal/pattern"
 )
 
 // Decode returns a record without white space. It does not validate, so that invalid records can be inspected.
@@ -46,12 +48,12 @@ func (s *Schema) Encode(text []byte, _ []int) ([]byte, error) {
 
 // program is a compiled schema with the state of the operation that is using it.
 type program struct {
-	root         *lib.Schema
-	patterns     map[string]*pattern
-	patternSize  int
-	backtrackers int // the number of patterns that need backtracking
-	compileErr   error
-	order        map[string]int // the rank of each property name's first appearance, which the library does not keep
+	root          *lib.Schema
+	patterns      map[string]*pattern
+	patternBudget costmodel.Budget
+	backtrackers  int // the number of patterns that need backtracking
+	compileErr    error
+	order         map[string]int // the rank of each property name's first appearance, which the library does not keep
 
 	budget      *limit.Budget
 	weight      int   // the cost of one step for the current value

@@ -22,6 +22,9 @@ const (
 	Subschemas   = 10_000
 )
 
+// ExampleSize limits a generated record, which can repeat a long name for every field.
+const ExampleSize = 1 << 20
+
 // ErrExceeded is wrapped by every error that reports an exceeded limit.
 var ErrExceeded = errors.New("limit exceeded")
 

@@ -63,7 +63,7 @@ func (g *generator) message(m protoreflect.MessageDescriptor) bool {
 		g.out = append(g.out, text...)
 		return true
 	}
-	if g.active[m] || len(g.active) >= maxNesting-2 || len(g.out) > limit.RecordSize/2 || !g.budget.Spend(1+m.Fields().Len()) {
+	if g.active[m] || len(g.active) >= maxNesting-2 || len(g.out) > limit.ExampleSize || !g.budget.Spend(1+m.Fields().Len()) {
 		return false
 	}
 	g.active[m] = true
@@ -80,7 +80,8 @@ func (g *generator) message(m protoreflect.MessageDescriptor) bool {
 		case required:
 			return false
 		default:
-			g.out = g.out[:start]
+			brief = brief || len(g.out) > limit.ExampleSize
+g.out = g.out[:start]
 		}
 	}
 	g.out = append(g.out, '}')
@@ -120,5 +121,5 @@ func (g *generator) field(field protoreflect.FieldDescriptor) bool {
 		g.out = append(g.out, '0')
 	}
 	g.out = append(g.out, closing...)
-	return len(g.out) <= limit.RecordSize/2
+	return len(g.out) <= limit.ExampleSize
 }

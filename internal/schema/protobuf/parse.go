@@ -40,6 +40,7 @@ type Schema struct {
 	sources   map[string]string
 	relaxed   bool // some file is not valid by protoc's rules
 	canonical string
+	steps     int // that compiling took
 }
 
 // Options are the settings of Parse. See schema.Source.
@@ -72,6 +73,12 @@ func Parse(text string, dependencies map[string]string, o Options) (*Schema, err
 	return s, nil
 }
 
+// Size estimates the memory that the schema retains besides its texts. The steps count both tokens and the lengths of full names.
+func (s *Schema) Size() int {
+	const overhead, bytesPerStep = 8 << 10, 64
+	return overhead + bytesPerStep*s.steps
+}
+
 var errEmpty = errors.New("the schema is empty")
 
 func compile(text string, dependencies map[string]string, o Options) (*Schema, error) {
@@ -86,6 +93,7 @@ func compile(text string, dependencies map[string]string, o Options) (*Schema, e
 	l.symbols.add(file.Messages(), file.Enums())
 	return &Schema{
 		file: file, files: l.files, types: dynamicpb.NewTypes(l.files), symbols: l.symbols, sources: dependencies, relaxed: l.relaxed,
+		steps: l.budget.Spent(),
 	}, nil
 }
 

@@ -41,6 +41,8 @@ type call struct {
 	params   []string
 	context  string
 	prefixed bool
+	// compared holds the results of the comparisons so far.
+	compared map[comparison][]string
 	// allowed is the last permission for a change that was granted.
 	allowed *auth.Request
 	// mayChange is set if the route makes changes, and changed once the request has made one.
@@ -65,7 +67,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, user User, from n
 	c := &call{Server: s, ctx: r.Context(), r: r, user: user, from: from, context: store.DefaultContext}
 	result, err := c.run()
 	c.auditChange(result, err)
-	s.respond(w, r, result, err)
+	s.respondTo(c.client(), w, r, result, err)
 }
 
 func (c *call) run() (result any, err error) {
@@ -102,7 +104,10 @@ func (c *call) run() (result any, err error) {
 			return nil, err
 		}
 	}
-	defer web.KeepConn(ctx)()
+	if c.keptConns.TryAcquire(c.client(), 1) { // the user's other connections may be closed to make room
+		defer c.keptConns.Release(c.client(), 1)
+		defer web.KeepConn(ctx)()
+	}
 	return c.withPermissions(rt, func() (any, error) { return c.dispatch(rt) })
 }
 
@@ -122,7 +127,7 @@ func (c *call) dispatch(rt *route) (result any, err error) {
 // and only its success is accepted. parses says whether f may parse schemas.
 func (c *call) read(parses bool, f func() error) error {
 	if inner := f; parses {
-		f = func() error { return c.compute(c.ctx, inner) }
+		f = func() error { return c.compute(inner) }
 	}
 	// This is not no-cache, which Java's HTTP client adds to the requests of serializers.
 	if c.log.Loaded() && c.r.Header.Get("Cache-Control") != "max-age=0" {
@@ -146,6 +151,11 @@ func (c *call) read(parses bool, f func() error) error {
 
 // update makes the change that decide returns, and logs it. decide may be called several times.
 func (c *call) update(decide func() (store.Records, error)) error {
+	return withSlot(c.ctx, c.writers, c.client(), func() error { return c.write(decide) })
+}
+
+// write is update for a caller that holds the user's writer slot.
+func (c *call) write(decide func() (store.Records, error)) error {
 	changed := false
 	err := c.log.Update(c.ctx, func() (records store.Records, err error) {
 		records, err = decide()
@@ -160,20 +170,6 @@ func (c *call) update(decide func() (store.Records, error)) error {
 		c.audit(c.allowed, "Allowed")
 	}
 	return err
-}
-
-// checkSize returns an error if records that add to the state exceed a limit.
-func (c *call) checkSize(records store.Records) error {
-	for _, r := range records {
-		if len(r.Key)+len(r.Value) > maxRecordBytes {
-			return fail(codeTooLarge, "The schema or configuration is too large: the limit is %d bytes.", maxRecordBytes)
-		}
-	}
-	if _, bytes := c.store.Size(); bytes > maxStoredBytes {
-		return fail(codeNotPermitted, "The schema registry is full (%d MiB). Permanently delete subjects that are no longer needed.",
-			maxStoredBytes>>20)
-	}
-	return nil
 }
 
 // receiveBody reads the request body. The caller must call release, even after an error.
@@ -200,10 +196,10 @@ func (c *call) receiveBody() (release func(), err error) {
 		if size <= 0 {
 			size = maxBodyBytes
 		}
-		if c.bodies.Acquire(c.ctx, size) != nil {
+		if c.bodies.Acquire(c.ctx, c.client(), size) != nil {
 			return release, fail(http.StatusTooManyRequests, "Too many large requests are in progress. Try again later.")
 		}
-		release = func() { c.bodies.Release(size) }
+		release = func() { c.bodies.Release(c.client(), size) }
 		var rest []byte
 		rest, err = io.ReadAll(io.LimitReader(c.r.Body, maxBodyBytes-smallBodyBytes+1))
 		c.body = append(c.body, rest...)
@@ -250,8 +246,13 @@ func page[T any](c *call, items []T) []T {
 	return items
 }
 
-// respond writes the result of a handler or its error. Write errors mean that the client has gone.
+// respond is respondTo for a request that has no user.
 func (s *Server) respond(w http.ResponseWriter, r *http.Request, result any, err error) {
+	s.respondTo(client{}, w, r, result, err)
+}
+
+// respondTo writes the result of a handler or its error. Write errors mean that the client has gone.
+func (s *Server) respondTo(who client, w http.ResponseWriter, r *http.Request, result any, err error) {
 	status := http.StatusOK
 	if err != nil {
 		e := toAPIError(err)
@@ -269,16 +270,16 @@ func (s *Server) respond(w http.ResponseWriter, r *http.Request, result any, err
 	default:
 		body = store.Marshal(result)
 	}
-	size := min(int64(len(body)), responseBudget)
+	size := min(int64(len(body)), responseBudget/2)
 	if elements != nil {
 		size = maxRecordBytes
 	}
 	if size > smallBodyBytes {
-		if !s.responses.TryAcquire(size) {
+		if !s.responses.TryAcquire(who, size) {
 			s.respond(w, r, nil, fail(http.StatusTooManyRequests, "Too many large responses are in progress. Try again later."))
 			return
 		}
-		defer s.responses.Release(size)
+		defer s.responses.Release(who, size)
 	}
 	w.Header()["Content-Type"] = []string{mediaType(r.Header.Get("Accept"))}
 	w.WriteHeader(status)

@@ -36,10 +36,10 @@ func (c *call) incompatibilities(k *candidate, earlier []*store.Version) ([]stri
 	}
 	group := k.config.CompatibilityGroup
 	for _, v := range slices.Backward(earlier) {
-		if group != "" && v.Metadata.Property(group) != k.content.Metadata.Property(group) {
+		if group != "" && v.Metadata().Property(group) != k.content.Metadata.Property(group) {
 			continue
 		}
-		reasons, err := c.compare(k, v, direction)
+		reasons, err := c.compareOnce(k, v, direction)
 		if err != nil {
 			return nil, err
 		}
@@ -55,6 +55,26 @@ func (c *call) incompatibilities(k *candidate, earlier []*store.Version) ([]stri
 		}
 	}
 	return nil, nil
+}
+
+// comparison holds the inputs of compare.
+type comparison struct {
+	candidate         store.Digests
+	version           *store.Version
+	direction, policy string
+}
+
+// compareOnce is compare, but reuses the request's earlier result.
+func (c *call) compareOnce(k *candidate, v *store.Version, direction string) ([]string, error) {
+	key := comparison{*k.digests, v, direction, k.config.Policy}
+	if reasons, ok := c.compared[key]; ok {
+		return reasons, nil
+	}
+	reasons, err := c.compare(k, v, direction)
+	if err == nil && c.compared != nil {
+		c.compared[key] = reasons
+	}
+	return reasons, err
 }
 
 // compare checks a candidate against one version. direction is BACKWARD, FORWARD or FULL.
@@ -107,7 +127,7 @@ func (c *call) testCompatibility() (result any, err error) {
 	if err := c.log.CatchUp(c.ctx); err != nil {
 		return nil, err
 	}
-	err = c.compute(c.ctx, func() (err error) {
+	err = c.compute(func() (err error) {
 		result, err = c.verdict()
 		return err
 	})

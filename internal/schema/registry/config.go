@@ -153,7 +153,8 @@ func (c *call) setConfig() (any, error) {
 	var result store.Config
 	err = c.update(func() (records store.Records, err error) {
 		records, result = c.store.UpdateConfig(scope, changes)
-		return records, cmp.Or(c.checkWritable(scope), c.checkSize(records))
+		records = store.OwnedBy(c.owner(), records)
+		return records, cmp.Or(c.checkWritable(scope), c.checkSize(scope, records))
 	})
 	response := configUpdate{result, result.Level}
 	response.Level = ""

@@ -91,7 +91,12 @@ func (c *call) setMode() (any, error) {
 		}
 	}
 	return modeBody{mode}, c.update(func() (store.Records, error) {
-		records := c.store.SetMode(scope, mode)
+		records := store.OwnedBy(c.owner(), c.store.SetMode(scope, mode))
+		if scope != "" && c.store.Mode(scope) == "" { // a full registry must not be stuck in a mode that forbids deletions
+			if err := c.checkSize(scope, records); err != nil {
+				return nil, err
+			}
+		}
 		if mode != modeImport || c.effectiveMode(scope) == modeImport || c.flag("force") {
 			return records, nil
 		}

@@ -11,9 +11,8 @@ import (
 )
 
 const (
-	// maxCachedBytes limits the text, including dependencies, of the parsed schemas that are kept. Parsed schemas are
-	// some tens of times larger than their text.
-	maxCachedBytes = 4 << 20
+	// maxCachedBytes limits the memory of the parsed schemas that are kept. A larger schema is kept alone.
+	maxCachedBytes = 48 << 20
 	// maxDependencyBytes limits the text of the schemas that one schema references, directly or indirectly.
 	maxDependencyBytes = 8 << 20
 )
@@ -53,16 +52,6 @@ func (p *parsedCache) put(v *store.Version, e parsedEntry) {
 		delete(p.entries, other)
 	}
 	p.entries[v] = e
-}
-
-// compute runs a function that parses schemas once one of the maxParsers slots is free, which limits both CPU and memory.
-// f must not wait for the cluster.
-func (s *Server) compute(ctx context.Context, f func() error) error {
-	if err := s.parsers.Acquire(ctx, 1); err != nil {
-		return err
-	}
-	defer s.parsers.Release(1)
-	return f()
 }
 
 // resolver collects the transitive closure of a schema's references.
@@ -134,8 +123,7 @@ func (s *Server) parseVersion(ctx context.Context, v *store.Version) (*schema.Sc
 	if err != nil {
 		return nil, err
 	}
-	const overhead = 256
-	s.parsed.put(v, parsedEntry{parsed, overhead + len(v.Literal) + r.bytes})
+	s.parsed.put(v, parsedEntry{parsed, parsed.Size() + v.Size()}) // the key keeps even a deleted version alive
 	return parsed, nil
 }
 

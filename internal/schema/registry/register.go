@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/schema"
@@ -152,24 +151,28 @@ func (c *call) resolveSource(k *candidate, onlyLive bool) (schema.Source, error)
 func (k *candidate) inherit(previous *store.Version) {
 	metadata, rules := k.content.Metadata, k.content.RuleSet
 	if previous != nil {
-		metadata, rules = cmp.Or(metadata, previous.Metadata), cmp.Or(rules, previous.RuleSet)
+		metadata, rules = cmp.Or(metadata, previous.Metadata()), cmp.Or(rules, previous.RuleSet())
 	}
 	k.content.Metadata = k.config.DefaultMetadata.Merge(metadata).Merge(k.config.OverrideMetadata)
 	k.content.RuleSet = k.config.DefaultRuleSet.Merge(rules).Merge(k.config.OverrideRuleSet)
 }
 
 // existing returns the highest of versions that is the requested schema, or nil. If literal is true, a version also matches
-// with just the request's own metadata and rules.
+// with just the request's own metadata and rules. A version with exactly those is preferred.
 func (c *call) existing(req *schemaRequest, k *candidate, versions []*store.Version, literal bool) (*store.Version, error) {
-	versions = exactLast(req, versions)
+	annotated := slices.ContainsFunc(versions, (*store.Version).Annotated)
+	var highest *store.Version
 	pinned := req.Metadata.Property(versionProperty)
 	annotatedAs := func(v *store.Version, content *store.Content) bool {
-		return v.RuleSet.Equal(content.RuleSet) &&
-			v.Metadata.WithProperty(versionProperty, "").Equal(content.Metadata.WithProperty(versionProperty, ""))
+		return v.RuleSet().Equal(content.RuleSet) &&
+			v.Metadata().WithProperty(versionProperty, "").Equal(content.Metadata.WithProperty(versionProperty, ""))
 	}
 	for _, v := range slices.Backward(versions) {
+		if err := c.ctx.Err(); err != nil {
+			return nil, err
+		}
 		if v.Type != k.content.Type || len(k.content.References) > 0 && !sameReferences(v.References, k.content.References, k.loose) ||
-			pinned != "" && pinned != cmp.Or(v.Metadata.Property(versionProperty), strconv.Itoa(int(v.Number))) {
+			pinned != "" && pinned != cmp.Or(v.Metadata().Property(versionProperty), strconv.Itoa(int(v.Number))) {
 			continue
 		}
 		d, err := c.digests(c.ctx, v)
@@ -177,10 +180,13 @@ func (c *call) existing(req *schemaRequest, k *candidate, versions []*store.Vers
 			return nil, err
 		}
 		if k.matches(d) && (annotatedAs(v, &k.content) || literal && annotatedAs(v, &req.Content)) && !c.isShadowed(v, d) {
-			return v, nil
+			if !annotated || v.Metadata().Equal(req.Metadata) && v.RuleSet().Equal(req.RuleSet) {
+				return v, nil
+			}
+			highest = cmp.Or(highest, v)
 		}
 	}
-	return nil, nil
+	return highest, nil
 }
 
 // isShadowed reports whether a version's ID resolves to another schema, which only a second registry on the same topic
@@ -272,30 +278,51 @@ func (c *call) register() (any, error) {
 		return err
 	})
 	if err == nil && v == nil {
-		var k *candidate
-		var number int32
-		decoded := sync.OnceValues(c.schemaRequest) // again, so that requests hold only their body while they wait for the writer
-		err = c.update(func() (records store.Records, _ error) {
-			req, err := decoded()
-			if err != nil {
-				return nil, err
-			}
-			if k, v, err = c.registered(req); err != nil || v != nil {
-				return nil, err
-			}
-			records, number, err = c.add(req, k)
-			return records, err
+		err = withSlot(c.ctx, c.writers, c.client(), func() (err error) {
+			v, err = c.registerNew()
+			return err
 		})
-		if err == nil && v == nil {
-			if v = c.store.Version(k.subject, number); v == nil {
-				err = versionNotFound(number) // it has already been deleted again
-			}
-		}
 	}
 	if err != nil {
 		return nil, err
 	}
 	return c.render(v, view{subject: true, id: true})
+}
+
+// registerNew adds the requested version, unless another request has done so. The caller holds the user's writer slot.
+func (c *call) registerNew() (v *store.Version, err error) {
+	req, err := c.schemaRequest() // again, so that requests hold only their body while they wait for the slot
+	if err != nil {
+		return nil, err
+	}
+	if err := c.compute(func() error { return c.rehearse(req) }); err != nil {
+		return nil, err
+	}
+	var k *candidate
+	var number int32
+	err = c.write(func() (records store.Records, err error) {
+		if k, v, err = c.registered(req); err != nil || v != nil {
+			return nil, err
+		}
+		records, number, err = c.add(req, k)
+		return records, err
+	})
+	if err == nil && v == nil {
+		if v = c.store.Version(k.subject, number); v == nil {
+			err = versionNotFound(number) // it has already been deleted again
+		}
+	}
+	return v, err
+}
+
+// rehearse parses and compares a new schema ahead of time, so that other users do not wait for that behind the topic's only writer.
+func (c *call) rehearse(req *schemaRequest) error {
+	c.compared = map[comparison][]string{}
+	k, v, err := c.registered(req)
+	if err == nil && v == nil && !c.flag("force") && c.effectiveMode(k.subject) == modeReadWrite {
+		_, _ = c.incompatibilities(k, filterDeleted(c.store.Versions(k.subject), false)) // the writer reaches the verdict
+	}
+	return cmp.Or(err, c.ctx.Err())
 }
 
 // add returns the records that add a candidate to its subject, and its version number.
@@ -337,13 +364,13 @@ func (c *call) add(req *schemaRequest, k *candidate) (records store.Records, num
 	if number < 1 {
 		return nil, 0, fail(codeNotPermitted, "Subject %s has used up its version numbers.", k.subject)
 	}
-	if err := c.checkSize(c.store.Register(k.subject, number, id, k.content)); err != nil {
+	if err := c.checkSize(k.subject, store.OwnedBy(c.owner(), c.store.Register(k.subject, number, id, k.content))); err != nil {
 		return nil, 0, err
 	}
 	if id, err = c.assignID(req, k); err != nil {
 		return nil, 0, err
 	}
-	records = c.store.Register(k.subject, number, id, k.content)
+	records = store.OwnedBy(c.owner(), c.store.Register(k.subject, number, id, k.content))
 	for _, v := range all {
 		// As in Confluent's registry, the new version replaces a soft-deleted one of the same schema.
 		if !importing && v.Deleted && v.ID == id && len(c.store.Referrers(v)) == 0 {

@@ -130,3 +130,11 @@ func (c *call) getServerVersion() (any, error) {
 	build := version.Current()
 	return map[string]string{"version": build.Version, "commitId": build.Commit}, nil
 }
+
+// Routes returns the method and path of every operation, such as "GET /subjects/{}/versions".
+func Routes() (all []string) {
+	for _, rt := range routes() {
+		all = append(all, rt.method+" /"+strings.Join(rt.path, "/"))
+	}
+	return all
+}

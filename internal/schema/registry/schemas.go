@@ -43,11 +43,11 @@ func appendVersion(b []byte, v *store.Version, w view) []byte {
 	if len(w.references) > 0 {
 		b = append(append(b, `,"references":`...), store.Marshal(w.references)...)
 	}
-	if v.Metadata != nil {
-		b = append(append(b, `,"metadata":`...), store.Marshal(v.Metadata)...)
+	if metadata := v.Metadata(); metadata != nil {
+		b = append(append(b, `,"metadata":`...), store.Marshal(metadata)...)
 	}
-	if v.RuleSet != nil {
-		b = append(append(b, `,"ruleSet":`...), store.Marshal(v.RuleSet)...)
+	if rules := v.RuleSet(); rules != nil {
+		b = append(append(b, `,"ruleSet":`...), store.Marshal(rules)...)
 	}
 	b = append(append(b, `,"schema":`...), cmp.Or(w.literal, v.Literal)...)
 	b = strconv.AppendInt(append(b, `,"ts":`...), v.Timestamp, 10)
@@ -265,7 +265,7 @@ func (c *call) listSchemas() (any, error) {
 			versions = versions[len(versions)-1:]
 		}
 		for _, v := range versions {
-			if ruleType == "" || slices.ContainsFunc(v.RuleSet.All(), func(r store.Rule) bool { return r.Type == ruleType }) {
+			if ruleType == "" || slices.ContainsFunc(v.RuleSet().All(), func(r store.Rule) bool { return r.Type == ruleType }) {
 				found = append(found, v)
 			}
 		}

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"golang.org/x/sync/semaphore"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/metrics"
@@ -32,17 +31,8 @@ const Topic = "_schemas"
 // Limits.
 const (
 	// maxBodyBytes limits a request body, and maxRecordBytes the stored form of a schema or configuration.
-	maxBodyBytes   = 2 << 20
-	maxRecordBytes = 1_000_000
-	// bodyBudget is shared by the bodies that are larger than smallBodyBytes. The connection limit bounds the others.
-	bodyBudget     = 16 << 20
-	smallBodyBytes = 32 << 10
-	// maxStoredBytes limits all stored schemas and configurations, which every node keeps in memory.
-	maxStoredBytes = 512 << 20
-	// responseBudget is shared by the responses that are larger than smallBodyBytes, while clients receive them.
-	responseBudget = 128 << 20
-	// maxParsers is the number of requests that may parse and compare schemas at the same time, besides the one that writes.
-	maxParsers      = 4
+	maxBodyBytes    = 2 << 20
+	maxRecordBytes  = 1_000_000
 	maxSubjectBytes = 1024
 	maxReferences   = 1000
 
@@ -88,6 +78,8 @@ type Options struct {
 	TLS func() *tls.Config
 	// MaxConns limits the connections to the listener.
 	MaxConns int
+	// Capacity limits the memory of the stored schemas and settings. The default depends on the memory limit of the process.
+	Capacity int64
 
 	Now func() time.Time
 	Log *slog.Logger
@@ -97,16 +89,14 @@ type Options struct {
 
 // Server is a schema registry.
 type Server struct {
-	o         Options
-	store     *store.Store
-	log       *topiclog.Log
-	routes    []route
-	logins    *logins
-	origins   *http.CrossOriginProtection
-	bodies    *semaphore.Weighted
-	parsers   *semaphore.Weighted
-	responses *semaphore.Weighted
-	parsed    parsedCache
+	o       Options
+	store   *store.Store
+	log     *topiclog.Log
+	routes  []route
+	logins  *logins
+	origins *http.CrossOriginProtection
+	budgets
+	parsed parsedCache
 
 	ctx       context.Context
 	stop      context.CancelFunc
@@ -117,6 +107,7 @@ type Server struct {
 // New returns a registry that neither listens nor has connected to the cluster yet.
 func New(o Options) (*Server, error) {
 	o.Topic = cmp.Or(o.Topic, Topic)
+	o.Capacity = cmp.Or(o.Capacity, defaultCapacity())
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.Compatibility = strings.ToUpper(cmp.Or(o.Compatibility, "BACKWARD")); !isLevel(o.Compatibility) {
 		return nil, fmt.Errorf("invalid compatibility level %s: expected one of %s", o.Compatibility, levelNames)
@@ -129,8 +120,7 @@ func New(o Options) (*Server, error) {
 	}
 	s := &Server{
 		o: o, store: store.New(), logins: newLogins(o.Now), origins: http.NewCrossOriginProtection(),
-		bodies: semaphore.NewWeighted(bodyBudget), parsers: semaphore.NewWeighted(maxParsers), routes: routes(),
-		responses: semaphore.NewWeighted(responseBudget),
+		budgets: newBudgets(o.MaxConns), routes: routes(),
 	}
 	s.store.Skipped = func(offset int64, err error) {
 		o.Log.Warn("The schema registry skipped a record that it cannot decode", "topic", o.Topic, "offset", offset, "err", err)
@@ -223,7 +213,7 @@ func (s *Server) lookup(ctx context.Context, id schema.ID, subject func(*schema.
 		parsed := s.parsed.get(versions[0])
 		var err error
 		if parsed == nil {
-			err = s.compute(ctx, func() (err error) {
+			err = withSlot(ctx, s.parsers, client{}, func() (err error) {
 				parsed, err = s.parseVersion(ctx, versions[0])
 				return err
 			})

@@ -83,27 +83,11 @@ func (k *candidate) validateFields(earlier []*store.Version) (reasons []string, 
 		}
 	}
 	if len(earlier) > 0 {
-		for _, name := range slices.Sorted(maps.Keys(reservedFields(earlier[len(earlier)-1].Metadata))) {
+		for _, name := range slices.Sorted(maps.Keys(reservedFields(earlier[len(earlier)-1].Metadata()))) {
 			if !reserved[name] {
 				add("The reserved field %s was removed from "+reservedProperty+".", name)
 			}
 		}
 	}
 	return reasons, nil
-}
-
-// exactLast moves the versions with exactly the requested metadata to the end, where a lookup starts. It does not modify versions.
-func exactLast(req *schemaRequest, versions []*store.Version) []*store.Version {
-	if !slices.ContainsFunc(versions, func(v *store.Version) bool { return v.Metadata != nil || v.RuleSet != nil }) {
-		return versions
-	}
-	var exact, others []*store.Version
-	for _, v := range versions {
-		if v.Metadata.Equal(req.Metadata) && v.RuleSet.Equal(req.RuleSet) {
-			exact = append(exact, v)
-		} else {
-			others = append(others, v)
-		}
-	}
-	return append(others, exact...)
 }

@@ -201,9 +201,10 @@ func (c *call) findByMetadata() (any, error) {
 	}
 	keys, values := c.query["key"], c.query["value"]
 	for _, v := range slices.Backward(filterDeleted(c.store.Versions(subject), c.flag("deleted"))) {
-		matches := v.Metadata != nil
+		metadata := v.Metadata()
+		matches := metadata != nil
 		for i := 0; matches && i < min(len(keys), len(values)); i++ {
-			value, ok := v.Metadata.Properties[keys[i]]
+			value, ok := metadata.Properties[keys[i]]
 			matches = ok && value == values[i]
 		}
 		if matches {

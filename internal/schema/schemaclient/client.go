@@ -41,8 +41,8 @@ const (
 	// a permission can be revoked.
 	foundTTL    = time.Minute
 	notFoundTTL = 5 * time.Second
-	// maxCacheBytes limits the size of the cached schemas' text. Each entry counts as at least minEntryBytes.
-	maxCacheBytes = 4 << 20
+	// maxCacheBytes limits the memory of the cached schemas. Each entry counts as at least minEntryBytes.
+	maxCacheBytes = 32 << 20
 	minEntryBytes = 1 << 10
 	// maxDependencies and maxDependencyBytes limit the transitive references of one schema.
 	maxDependencies    = 1000
@@ -54,6 +54,8 @@ const (
 type Client struct {
 	*sr.Client
 	now func() time.Time
+
+parsing sync.Mutex
 
 	mu    sync.Mutex
 	cache map[cacheKey]cacheEntry
@@ -133,12 +135,12 @@ func (c *Client) Schema(ctx context.Context, id schema.ID, subject string) (*sch
 	}
 	e = cacheEntry{err: err, expires: c.now().Add(notFoundTTL)}
 	if err == nil {
-		e.schema, e.err = schema.Parse(source)
+		e.schema, e.err = c.parseSource(source)
 		e.expires = c.now().Add(foundTTL)
 	}
-	size := max(len(source.Text), minEntryBytes)
-	for _, dependency := range source.Dependencies {
-		size += len(dependency.Text)
+	size := minEntryBytes
+	if e.schema != nil {
+		size += e.schema.Size()
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -156,7 +158,14 @@ func (c *Client) Parse(ctx context.Context, d Definition) (*schema.Schema, error
 	if err != nil {
 		return nil, err
 	}
-	return schema.Parse(source)
+	return c.parseSource(source)
+}
+
+// parseSource parses one schema at a time, because that can take hundreds of times the memory of its text.
+func (c *Client) parseSource(source schema.Source) (*schema.Schema, error) {
+c.parsing.Lock()
+defer c.parsing.Unlock()
+return schema.Parse(source)
 }
 
 // Source fetches the transitive references of d, including soft-deleted ones. If d has an ID, it is parsed leniently.

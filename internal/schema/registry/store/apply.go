@@ -91,7 +91,6 @@ func (s *Store) apply(r *kgo.Record, d *decoded) error {
 		if err := json.Unmarshal(r.Value, &config); err != nil {
 			return err
 		}
-		s.bytes += int64(len(raw) - len(s.configs[k.subject].raw))
 		s.configs[k.subject] = config
 	case modeRecord:
 		s.modes[k.subject] = value.Get("mode").Str
@@ -109,17 +108,20 @@ func (s *Store) apply(r *kgo.Record, d *decoded) error {
 			c.changedAt = r.Offset
 		}
 	}
+	if s.has(k) || k.kind == noopRecord && k.subject != "" {
+		s.recharge(k, chargeOf(k, raw))
+	}
 	return nil
 }
 
 func (s *Store) applyTombstone(k key) {
+	s.recharge(k, charge{})
 	switch k.kind {
 	case schemaRecord:
 		if v := versionIn(s.subjects[k.subject], k.number); v != nil {
 			s.remove(v)
 		}
 	case configRecord:
-		s.bytes -= int64(len(s.configs[k.subject].raw))
 		delete(s.configs, k.subject)
 	case modeRecord:
 		delete(s.modes, k.subject)
@@ -254,7 +256,7 @@ func (s *Store) index(v *Version) {
 		}
 		s.referrers[target][v.key()] = true
 	}
-	s.bytes += int64(len(v.raw))
+	s.account(v.charge, 1)
 }
 
 func (s *Store) unindex(v *Version) {
@@ -279,6 +281,6 @@ func (s *Store) unindex(v *Version) {
 			delete(s.referrers, target)
 		}
 	}
-	s.bytes -= int64(len(v.raw))
+	s.account(v.charge, -1)
 	s.generation.Add(1)
 }

@@ -95,7 +95,7 @@ func (s *Store) Purge(versions ...*Version) Records {
 	for _, v := range versions {
 		at := contextID{ContextOf(v.Subject), v.ID}
 		if removed[at]++; removed[at] == len(s.contexts[at.context].byID[v.ID]) {
-			records = append(records, s.retire(at.context, v.ID, v.GUID)...)
+			records = append(records, OwnedBy(v.charge.owner, s.retire(at.context, v.ID, v.GUID))...)
 		}
 	}
 	return records

@@ -129,8 +129,6 @@ type Version struct {
 	Timestamp  int64
 	Type       schema.Type
 	References []Reference
-	Metadata   *Metadata
-	RuleSet    *RuleSet
 	// Literal is the schema text as a JSON string, with quotes.
 	Literal string
 	// Digests caches hashes of the parsed schema for the caller.
@@ -138,6 +136,9 @@ type Version struct {
 
 	offset int64
 	raw    string // the record's value, with any fields that are not known here; Literal is a part of it
+	// metadata and ruleSet are parts of raw too. Decoded, they can be ten times as large.
+	metadata, ruleSet string
+	charge            charge
 }
 
 // Digests are the SHA-256 hashes of a schema's canonical and normalized text, and of what it imports.
@@ -146,9 +147,30 @@ type Digests struct{ Canonical, Normalized, Imported [32]byte }
 // Text returns the schema text.
 func (v *Version) Text() string { return gjson.Parse(v.Literal).Str }
 
+// Metadata decodes the version's metadata, which may be nil.
+func (v *Version) Metadata() *Metadata { return decodeValid[Metadata](v.metadata) }
+
+// RuleSet decodes the version's rules, which may be nil.
+func (v *Version) RuleSet() *RuleSet { return decodeValid[RuleSet](v.ruleSet) }
+
+// Annotated reports whether the version has metadata or rules.
+func (v *Version) Annotated() bool { return v.metadata != "" || v.ruleSet != "" }
+
+// Size estimates the memory that the version retains.
+func (v *Version) Size() int { return int(v.charge.Bytes) }
+
+func decodeValid[T any](text string) *T {
+	if text == "" {
+		return nil
+	}
+	var value *T
+	_ = json.Unmarshal([]byte(text), &value) // decodeVersion has checked it
+	return value
+}
+
 // Content returns the version's content.
 func (v *Version) Content() *Content {
-	return &Content{Type: v.Type, References: v.References, Metadata: v.Metadata, RuleSet: v.RuleSet, Text: v.Text()}
+	return &Content{Type: v.Type, References: v.References, Metadata: v.Metadata(), RuleSet: v.RuleSet(), Text: v.Text()}
 }
 
 func (v *Version) key() key { return key{schemaRecord, v.Subject, v.Number} }
@@ -161,6 +183,8 @@ func decodeVersion(k key, raw string, scratch *[]byte) (*Version, error) {
 	if err != nil {
 		return v, err
 	}
+	v.charge = chargeOf(k, raw)
+	var annotations Content
 	var text string
 	var storedGUID []byte
 	object.ForEach(func(name, value gjson.Result) bool {
@@ -184,9 +208,11 @@ func decodeVersion(k key, raw string, scratch *[]byte) (*Version, error) {
 				err = errors.Join(err, json.Unmarshal([]byte(value.Raw), &v.References))
 			}
 		case "metadata":
-			err = errors.Join(err, json.Unmarshal([]byte(value.Raw), &v.Metadata))
+			err = errors.Join(err, json.Unmarshal([]byte(value.Raw), &annotations.Metadata))
+			v.metadata = value.Raw
 		case "ruleSet":
-			err = errors.Join(err, json.Unmarshal([]byte(value.Raw), &v.RuleSet))
+			err = errors.Join(err, json.Unmarshal([]byte(value.Raw), &annotations.RuleSet))
+			v.ruleSet = value.Raw
 		}
 		return true
 	})
@@ -196,7 +222,7 @@ func decodeVersion(k key, raw string, scratch *[]byte) (*Version, error) {
 	if len(storedGUID) == len(v.GUID) {
 		v.GUID = GUID(storedGUID)
 	} else {
-		annotations := Content{References: v.References, Metadata: v.Metadata, RuleSet: v.RuleSet}
+		annotations.References = v.References
 		*scratch = annotations.appendAnnotations(append((*scratch)[:0], text...))
 		v.GUID = md5.Sum(*scratch)
 	}

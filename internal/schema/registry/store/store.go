@@ -39,6 +39,8 @@ type Store struct {
 	// halfDeleted holds the keys whose last record is a tombstone that does not match all of their spellings.
 	halfDeleted map[key]bool
 	bytes       int64
+	usage       map[string]Usage // by owner
+	charges     map[key]charge   // of the records other than versions
 	scratch     []byte
 }
 
@@ -73,6 +75,8 @@ func (s *Store) Reset() {
 	s.spellings = map[key][]string{}
 	s.halfDeleted = map[key]bool{}
 	s.bytes = 0
+	s.usage = map[string]Usage{}
+	s.charges = map[key]charge{}
 	for name, old := range before {
 		c := s.context(name)
 		c.maxID, c.retired = old.maxID, old.retired
@@ -106,7 +110,7 @@ func inContext[T any](s *Store, name string, f func(*context) T) (found T) {
 // Generation changes after a version has been deleted or replaced.
 func (s *Store) Generation() uint64 { return s.generation.Load() }
 
-// Size returns the number of subjects, including soft-deleted ones, and the bytes of all stored schemas and configurations.
+// Size returns the number of subjects, including soft-deleted ones, and an estimate of the memory that the store retains.
 func (s *Store) Size() (subjects int, bytes int64) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

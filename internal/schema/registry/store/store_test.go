@@ -4,6 +4,7 @@ import (
 	"crypto/md5"
 	"encoding/json"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -123,4 +124,43 @@ func FuzzApply(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestSizeCoversTheHeap(t *testing.T) {
+	metadata := &Metadata{Tags: map[string][]string{}}
+	for i := range 100 {
+		metadata.Tags[fmt.Sprint(i)] = []string{}
+	}
+	heap := func() int64 {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int64(stats.HeapAlloc)
+	}
+	for name, change := range map[string]func(s *Store, subject string, id int32) Records{
+		"metadata": func(s *Store, subject string, id int32) Records {
+			return s.Register(subject, 1, id, Content{Metadata: metadata})
+		},
+		"contexts": func(s *Store, subject string, id int32) Records {
+			return s.Register(":."+subject+":s", 1, id, Content{})
+		},
+		"references": func(s *Store, subject string, id int32) Records {
+			return s.Register(subject, 1, id, Content{Text: subject, References: []Reference{{"a", "a", id}, {"b", "b", id}, {"c", "c", id}}})
+		},
+		"modes":       func(s *Store, subject string, _ int32) Records { return s.SetMode(subject, "READONLY") },
+		"retired IDs": func(s *Store, _ string, id int32) Records { return s.retire(".", id, GUID{}) },
+		"configurations": func(s *Store, subject string, _ int32) Records {
+			records, _ := s.UpdateConfig(subject, Fields{"defaultMetadata": Marshal(metadata)})
+			return records
+		},
+	} {
+		before, s := heap(), New()
+		for id := range int32(1000) {
+			s.Apply(toLog(OwnedBy("User:a", change(s, fmt.Sprint(id), id))))
+		}
+		retained := heap() - before
+		if _, size := s.Size(); retained > size || size > 4*retained || s.UsageOf("User:a").Bytes != size {
+			t.Errorf("%s: %d bytes are retained, %d are counted, and the owner has %+v", name, retained, size, s.UsageOf("User:a"))
+		}
+	}
 }

@@ -2,6 +2,7 @@ package topiclog
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"time"
 
@@ -139,7 +140,30 @@ func (l *Log) fetch(ctx context.Context, client *kgo.Client, v *view, wait time.
 	ctx, cancel := context.WithTimeout(ctx, wait+fetchTimeout)
 	defer cancel()
 	r := rangeread.Reader{Topic: fixedLeader{client, v.leader}, Name: l.o.Topic, ID: v.id, MaxBytes: maxBytes, MaxWait: wait}
+	r.Decode = decodeSome
 	return r.Poll(ctx, []rangeread.Position{{Offset: v.position, Epochs: &rangeread.Epochs{Leader: v.leaderEpoch, LastRecord: v.epoch}}})[0]
+}
+
+// maxDecodedBytes limits the records that are decoded at once. A response can decompress to a thousand times its size, and may be
+// full of records that have since been replaced, which the registry's capacity does not limit.
+const maxDecodedBytes = 16 << 20
+
+// decodeSome decodes the batches of a response until they exceed maxDecodedBytes.
+func decodeSome(o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition) (all kgo.FetchPartition, next int64) {
+	const lengthAt, lengthEnd = 8, 12
+	one, decompressor, decoded := *p, kgo.DefaultDecompressor(), 0
+	for rest := p.RecordBatches; len(rest) >= lengthEnd && decoded < maxDecodedBytes && all.Err == nil; {
+		size := min(lengthEnd+int(binary.BigEndian.Uint32(rest[lengthAt:])), len(rest))
+		one.RecordBatches, rest = rest[:size], rest[size:]
+		var part kgo.FetchPartition
+		part, o.Offset = kgo.ProcessFetchPartition(o, &one, decompressor, nil)
+		for _, r := range part.Records {
+			decoded += len(r.Key) + len(r.Value)
+		}
+		part.Records = append(all.Records, part.Records...)
+		all = part
+	}
+	return all, o.Offset
 }
 
 // fixedLeader is a rangeread.Topic whose leader has already been located.
