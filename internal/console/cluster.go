@@ -25,6 +25,9 @@ func (k *cluster) perUser() bool { return len(k.Mechanisms) > 0 || k.anonymous !
 
 func (s *Server) openCluster(ctx context.Context, id string, o ClusterOptions) (*cluster, error) {
 	o.Reads = s.reads
+	if o.Login != nil {
+		o.Reads = s.reads.For(o.Login.User)
+	}
 	registry, err := s.openRegistry(ctx, o)
 	if err != nil {
 		return nil, err

@@ -76,6 +76,8 @@ func (c *call) groupOffsets(k *cluster, s *sampler.Group, e *sampler.Ends) []vie
 	owner := map[sampler.TopicPartition]sampler.Member{}
 	partitions := map[sampler.TopicPartition]bool{}
 	for _, m := range s.Members {
+		const maxRepeated = 300 // a client chooses these IDs, and each of its rows has them
+		m.ID, m.ClientID = wording.Clip(m.ID, maxRepeated), wording.Clip(m.ClientID, maxRepeated)
 		for _, p := range m.Assigned {
 			owner[p] = m
 			partitions[p] = true

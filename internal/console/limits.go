@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console/budget"
 	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/web"
 )
 
@@ -22,7 +23,9 @@ const (
 const (
 	// requestMemory is the budget shared by the bodies, responses and subscriptions of all requests. Fetched records
 	// have a separate budget, sampler.ReadBudget.
-	requestMemory = 192 << 20
+	requestMemory = 240 << 20
+	// userMemory is the part of it that one user can hold. It has room for the largest body.
+	userMemory = 176 << 20
 	// perRequestAllowance is the amount that each request may use without drawing on requestMemory, so that large requests never
 	// block small ones. The connection limit bounds the total.
 	perRequestAllowance = 256 << 10
@@ -44,9 +47,18 @@ func (rt *route) bodyLimit() int64 {
 	return defaultBodyBytes
 }
 
+// owner returns who a request is charged to: the user or, without a login, the address.
+func (i identity) owner() string {
+	if i.session == nil {
+		return "address " + i.address
+	}
+	return "user " + i.name
+}
+
 // lease is the memory that a request has reserved.
 type lease struct {
-	pool *budget.Pool
+	pool  *fair.Semaphore[string]
+	owner string // see identity.owner
 
 	mu    sync.Mutex
 	bytes int64
@@ -57,10 +69,10 @@ func (l *lease) add(n int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	charge := max(0, l.bytes+n-perRequestAllowance) - max(0, l.bytes-perRequestAllowance)
-	if charge <= 0 {
-		l.pool.Release(-charge)
-	} else if err := l.pool.Acquire(charge); err != nil {
-		return err
+	if charge < 0 {
+		l.pool.Release(l.owner, -charge)
+	} else if charge > 0 && !l.pool.TryAcquire(l.owner, charge) {
+		return budget.ErrExhausted
 	}
 	l.bytes += n
 	return nil
@@ -93,7 +105,7 @@ func (c *call) receiveBody() error {
 		}
 	}
 	values := int64(web.CountJSONValues(b.Bytes()))
-	if values*bodyValueCost > requestMemory || limit != maxBodyBytes && values > maxBodyValues {
+	if values*bodyValueCost > userMemory || limit != maxBodyBytes && values > maxBodyValues {
 		return tooLarge("The request has too many elements. Split it into smaller requests.")
 	}
 	c.body = b.Bytes()

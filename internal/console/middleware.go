@@ -121,6 +121,8 @@ func (c *call) serve() error {
 	s, rt := c.s, c.route
 	c.dryRun = rt.Changes && c.r.URL.Query().Get("dryRun") == "true"
 	c.identity = s.identify(c.r)
+	owner := c.identity.owner()
+	c.memory.owner = owner
 	anonymous := s.LoginRequired() && c.identity.session == nil
 	if anonymous && rt.ID != "getMeta" && rt.ID != "login" && rt.ID != "beginSingleSignOn" {
 		return &failure.Error{Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "Authentication required."}
@@ -138,12 +140,10 @@ func (c *call) serve() error {
 		}
 	}
 	if !anonymous { // unauthenticated clients must not use up the slots of logged-in users
-		select {
-		case s.inFlight <- struct{}{}:
-			defer func() { <-s.inFlight }()
-		default:
+		if !s.inFlight.TryAcquire(owner, 1) {
 			return failure.TooMany("The console is handling too many requests. Try again in a moment.")
 		}
+		defer s.inFlight.Release(owner, 1)
 		defer web.KeepConn(c)()
 	}
 	// httptest.ResponseRecorder does not support deadlines

@@ -10,10 +10,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/budget"
 	"github.com/brolga-io/brolga/internal/console/login"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/ui"
+	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/ratelimit"
 	"github.com/brolga-io/brolga/internal/web"
 )
@@ -29,8 +29,8 @@ type Server struct {
 	ssoFailures *ratelimit.Limiter
 	clusters    *clusters
 	streams     *streams
-	inFlight    chan struct{}
-	memory      *budget.Pool
+	inFlight    *fair.Semaphore[string]
+	memory      *fair.Semaphore[string]
 	reads       *sampler.ReadBudget
 	backupReads atomic.Int32 // see maxBackupReads
 
@@ -53,13 +53,13 @@ func New(o Options) (*Server, error) {
 		return nil, err
 	}
 	o.BasePath = base
-	s := &Server{o: o, log: o.Log, now: o.Now, inFlight: make(chan struct{}, maxInFlight)}
+	s := &Server{o: o, log: o.Log, now: o.Now, inFlight: fair.NewSemaphore[string](maxInFlight, maxInFlight/2)}
 	s.routes = sync.OnceValue(func() *http.ServeMux { return newMux(table(), o.Lab != nil, s.serveRoute) })
 	if s.pages, err = ui.Open(o.UIDir); err != nil {
 		return nil, err
 	}
 	s.ssoFailures = ratelimit.New(s.now, loggedFailuresPerMinute/time.Minute.Seconds(), time.Minute)
-	s.memory, s.reads = budget.New(requestMemory), sampler.NewReadBudget()
+	s.memory, s.reads = fair.NewSemaphore[string](requestMemory, userMemory), sampler.NewReadBudget()
 	s.streams = newStreams()
 	s.sharedSearches.changes = ratelimit.New(o.Now, searchChangesPerSecond, searchChangeWindow)
 	s.sharedSearches.users = map[string]*ratelimit.Limiter{}

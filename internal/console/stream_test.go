@@ -11,8 +11,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/brolga-io/brolga/internal/console/budget"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/fair"
 )
 
 // apply applies a delta to a value, as the UI does.
@@ -180,7 +180,7 @@ func (s *slowReader) SetWriteDeadline(time.Time) error { return nil }
 func TestSlowReader(t *testing.T) {
 	w := &slowReader{ResponseRecorder: *httptest.NewRecorder(), now: time.UnixMilli(0)}
 	c := &call{Context: t.Context(), w: w, route: &route{}, s: &Server{now: func() time.Time { return w.now }, clusters: &clusters{}},
-		memory: &lease{pool: budget.New(requestMemory)}}
+		memory: &lease{pool: fair.NewSemaphore[string](requestMemory, userMemory)}}
 	ch := &pushStream{
 		c: c, out: newEventWriter(c), subs: []*subscription{{Subscription: view.Subscription{Name: "x", Kind: view.SubClusters}, changes: -1}},
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/pattern"
 )
 
 func (t *routeTable) schemas() {
@@ -215,6 +216,9 @@ func (c *call) schemaVersion() (view.SchemaVersion, error) {
 func (c *call) schemaExample(q view.ExampleQuery) (view.SchemaExample, error) {
 	a, subject, version, err := c.findVersion()
 	if err != nil {
+		return view.SchemaExample{}, err
+	}
+	if err := c.memory.add(pattern.MaxBytes); err != nil { // it evaluates the patterns of a JSON Schema
 		return view.SchemaExample{}, err
 	}
 	text, err := a.Example(c, subject, version, q.Message)

@@ -3,21 +3,32 @@ package budget
 import (
 	"runtime"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/fair"
 )
 
 // Pool is a memory budget, in bytes, shared by requests. It is safe for concurrent use.
 type Pool struct {
-	limit      int64
-	used       atomic.Int64
-	collecting sync.Mutex
+	bytes      *fair.Semaphore[string]
+	user       string
+	limit      int64 // for one user
+	collecting *sync.Mutex
 }
 
-// New returns a pool of limit bytes.
-func New(limit int64) *Pool { return &Pool{limit: limit} }
+// New returns a pool of total bytes, of which one user can hold four fifths.
+func New(total int64) *Pool {
+	limit := total / 5 * 4
+	return &Pool{bytes: fair.NewSemaphore[string](total, limit), limit: limit, collecting: new(sync.Mutex)}
+}
+
+// For returns a view of the pool that charges a user.
+func (p *Pool) For(user string) *Pool {
+	view := *p
+	view.user = user
+	return &view
+}
 
 // ErrExhausted is returned, with HTTP status 429, when a pool cannot satisfy a reservation.
 var ErrExhausted = failure.TooMany("The console does not have enough memory for this request. Try again later, or request fewer " +
@@ -25,22 +36,17 @@ var ErrExhausted = failure.TooMany("The console does not have enough memory for 
 
 // Acquire reserves n bytes or returns ErrExhausted. It never blocks.
 func (p *Pool) Acquire(n int64) error {
-	for {
-		used := p.used.Load()
-		if n > p.limit-used {
-			return ErrExhausted
-		}
-		if p.used.CompareAndSwap(used, used+n) {
-			return nil
-		}
+	if !p.bytes.TryAcquire(p.user, n) {
+		return ErrExhausted
 	}
+	return nil
 }
 
 // Release returns n bytes to the pool.
-func (p *Pool) Release(n int64) { p.used.Add(-n) }
+func (p *Pool) Release(n int64) { p.bytes.Release(p.user, n) }
 
 // Used returns the number of reserved bytes.
-func (p *Pool) Used() int64 { return p.used.Load() }
+func (p *Pool) Used() int64 { return p.bytes.Used() }
 
 // Buffer returns an empty buffer with a capacity of size bytes. The pool is charged size+overhead bytes until the
 // garbage collector frees the buffer, so callers may retain slices of it freely. If the pool is full, Buffer forces a

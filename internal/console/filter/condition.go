@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/brolga-io/brolga/internal/pattern"
 )
 
 // compareNode compares two operands. If an operand has several values, the condition holds if any of them matches.
@@ -94,24 +96,21 @@ func (n inNode) String() string {
 type matchNode struct {
 	a    operand
 	re   *regexp.Regexp
-	size int // see regexpSize
+	cost *pattern.Pattern
 }
-
-// maxRegexpSteps limits the product of a regular expression's size and the length of its input.
-const maxRegexpSteps = 1 << 27
 
 var errRegexpCost = errors.New("the text is too long for this regular expression")
 
 func (n matchNode) test(r *Record) (bool, error) {
 	hit, steps := false, 0
 	err := n.a.each(r, func(v value) bool {
-		if steps += n.size * len(v.text); steps > maxRegexpSteps {
+		if steps += n.cost.Steps(len(v.text)); steps > pattern.MaxSteps {
 			return false
 		}
 		hit = !v.isNull() && n.re.MatchString(v.text)
 		return !hit
 	})
-	if steps > maxRegexpSteps {
+	if steps > pattern.MaxSteps {
 		return false, errRegexpCost
 	}
 	return hit, err

@@ -1,13 +1,15 @@
 package filter
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
-	"regexp/syntax"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/pattern"
 )
 
 // MaxBytes is the maximum length of an expression.
@@ -72,7 +74,7 @@ func newParser(src string) (*parser, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &parser{tokens: tokens}
+	p := &parser{patterns: maxPatternCost, tokens: tokens}
 	if p.is(tokEnd, "") {
 		return nil, &Error{0, 0, "The expression is empty."}
 	}
@@ -80,10 +82,10 @@ func newParser(src string) (*parser, error) {
 }
 
 type parser struct {
-	regexpSize int // total size of the regular expressions parsed so far
-	tokens     []token
-	i          int
-	depth      int
+	patterns pattern.Budget // what is left for further regular expressions
+	tokens   []token
+	i        int
+	depth    int
 }
 
 func (p *parser) peek() token { return p.tokens[p.i] }
@@ -278,37 +280,22 @@ func (p *parser) regularExpression(a operand) (node, error) {
 	if t.kind != tokText {
 		return nil, p.errorAt(t, "Expected a quoted regular expression after matches.")
 	}
-	size := 0
-	if parsed, err := syntax.Parse(t.text, syntax.Perl); err == nil { // regexp.Compile reports a syntax error below
-		size = regexpSize(parsed)
-	}
-	if p.regexpSize += size; p.regexpSize > maxRegexpSize {
+	parsed, err := p.patterns.Parse(t.text)
+	if errors.Is(err, pattern.ErrTooLarge) {
 		return nil, p.errorAt(t, "The regular expression is too large. Use smaller repetition counts.")
 	}
-	re, err := regexp.Compile(t.text)
+	var re *regexp.Regexp
+	if err == nil {
+		re, err = parsed.Compile()
+	}
 	if err != nil {
 		return nil, p.errorAt(t, "Invalid regular expression: "+strings.TrimPrefix(err.Error(), "error parsing regexp: ")+".")
 	}
-	return matchNode{a, re, size}, nil
+	return matchNode{a, re, parsed}, nil
 }
 
-// maxRegexpSize limits the total number of instructions in the regular expressions of a filter.
-const maxRegexpSize = 5000
-
-// regexpSize estimates the number of instructions that a regular expression compiles to.
-func regexpSize(re *syntax.Regexp) int {
-	n := 1
-	if re.Op == syntax.OpLiteral {
-		n = len(re.Rune)
-	}
-	for _, sub := range re.Sub {
-		n += regexpSize(sub)
-	}
-	if re.Op == syntax.OpRepeat {
-		n *= max(re.Min, re.Max, 1)
-	}
-	return n
-}
+// maxPatternCost is the budget for all regular expressions of a filter.
+const maxPatternCost = 5000
 
 func (p *parser) argument() (operand, error) {
 	if p.depth++; p.depth > maxNesting {

@@ -132,9 +132,10 @@ func (k *Cluster) addMembers(ctx context.Context, g *Groups, names []string) {
 	}
 	if len(classic) > 0 {
 		described, err := k.Admin.DescribeGroups(ctx, classic...)
+		meta := k.Meta.Fresh(ctx, k.Now, time.Hour)
 		for _, name := range classic {
 			d, ok := described[name]
-			g.Groups[name].setClassic(d, ok, err)
+			g.Groups[name].setClassic(meta, d, ok, err)
 		}
 	}
 	if len(modern) > 0 {
@@ -146,12 +147,39 @@ func (k *Cluster) addMembers(ctx context.Context, g *Groups, names []string) {
 	}
 }
 
-func (s *Group) setClassic(d kadm.DescribedGroup, ok bool, err error) {
+// The leader of a classic group can assign anything, because the broker does not decode assignments. Partitions that are not in the
+// metadata may also be new, deleted or hidden from the user, so a group keeps up to maxUnknownPartitions that have a valid length.
+const (
+	maxUnknownPartitions = 2000
+	maxTopicNameLength   = 249
+)
+
+// assignmentFilter selects the assigned partitions of one group that are kept.
+type assignmentFilter struct {
+	meta    *Metadata // may be nil
+	unknown int
+}
+
+func (f *assignmentFilter) keeps(topic string, partition int32) bool {
+	if len(topic) > maxTopicNameLength {
+		return false
+	}
+	if f.meta != nil {
+		if t := f.meta.Topics[topic]; t != nil && partition >= 0 && int(partition) < len(t.Partitions) {
+			return true
+		}
+	}
+	f.unknown++
+	return f.unknown <= maxUnknownPartitions
+}
+
+func (s *Group) setClassic(meta *Metadata, d kadm.DescribedGroup, ok bool, err error) {
 	if !ok || d.Err != nil {
 		s.err = errors.Join(err, d.Err)
 		return
 	}
 	s.State, s.Assignor, s.ProtocolType = d.State, d.Protocol, d.ProtocolType
+	filter := assignmentFilter{meta: meta}
 	s.Members = make([]Member, 0, len(d.Members))
 	for _, m := range d.Members {
 		member := Member{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost}
@@ -161,11 +189,14 @@ func (s *Group) setClassic(d kadm.DescribedGroup, ok bool, err error) {
 		if a, ok := m.Assigned.AsConsumer(); ok {
 			for _, t := range a.Topics {
 				for _, p := range t.Partitions {
-					member.Assigned = append(member.Assigned, TopicPartition{t.Topic, p})
+					if filter.keeps(t.Topic, p) {
+						member.Assigned = append(member.Assigned, TopicPartition{t.Topic, p})
+					}
 				}
 			}
 		}
 		slices.SortFunc(member.Assigned, ComparePartitions)
+		member.Assigned = slices.Clone(slices.Compact(member.Assigned))
 		s.Members = append(s.Members, member)
 	}
 }

@@ -29,6 +29,9 @@ func NewReadBudget() *ReadBudget {
 	return &ReadBudget{memory: budget.New(160 << 20), fetches: make(chan struct{}, 8)}
 }
 
+// For returns a view of the budget that charges a user.
+func (b *ReadBudget) For(user string) *ReadBudget { return &ReadBudget{b.memory.For(user), b.fetches} }
+
 const (
 	// recordOverhead and headerOverhead are the bytes that the client library allocates per record and per header. On
 	// the wire, these can be as small as 7 and 2 bytes.

@@ -27,8 +27,8 @@ const (
 	budgetPeriod = 30 * time.Second
 	// retryAfter is how long a Decoder remembers a failed lookup.
 	retryAfter = 10 * time.Second
-	// maxDecoderBytes limits the text of the schemas that a Decoder holds. Each lookup counts as at least 1 KiB.
-	maxDecoderBytes = 4 << 20
+	// maxDecoderBytes limits the memory of the schemas that a Decoder holds. Each lookup counts as at least 1 KiB.
+	maxDecoderBytes = 32 << 20
 
 	usageTTL  = time.Minute
 	maxUsages = 1000
@@ -213,7 +213,7 @@ func (d *Decoder) find(k lookupKey, budget budgetKey) (found *lookup, problem st
 		return nil, "The schema registry did not respond in time."
 	case l.err == nil:
 		l.counted, d.outage = true, ""
-		d.bytes += len(l.schema.Canonical())
+		d.bytes += l.schema.Size()
 		return l, ""
 	}
 	problem = fmt.Sprintf("Failed to load schema %s. %s", k.id, reason(l.err))
