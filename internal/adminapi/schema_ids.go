@@ -22,6 +22,8 @@ const MaxSchemaIDs = 500
 // SchemaTopic identifies a registry by its topic.
 type SchemaTopic struct {
 	Topic string `json:"topic"`
+	// Principal is who the request is charged to. The node sets it.
+	Principal string `json:"-"`
 }
 
 // TopicName returns the topic on which the operation is authorized.

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"regexp/syntax"
 	"slices"
 	"strings"
 )
@@ -19,8 +18,9 @@ var clientSelectors = []string{
 }
 
 // ValidateClientMetrics checks a client-metrics subscription. If badRequest is true, the error
-// code is INVALID_REQUEST (unknown names, intervals out of range), otherwise INVALID_CONFIG.
-func ValidateClientMetrics(configs map[string]string) (badRequest bool, err error) {
+// code is INVALID_REQUEST (unknown names, intervals out of range), otherwise INVALID_CONFIG. checkPattern validates a
+// regular expression.
+func ValidateClientMetrics(configs map[string]string, checkPattern func(string) error) (badRequest bool, err error) {
 	for _, name := range sortedKeys(configs) {
 		d, ok := ClientMetrics(name)
 		if !ok {
@@ -36,10 +36,10 @@ func ValidateClientMetrics(configs map[string]string) (badRequest bool, err erro
 				return true, invalid("Invalid value ", value, " for interval.ms, interval must be between 100 and 3600000 (1 hour)")
 			}
 		case "match":
-			for _, pattern := range SplitList(value) {
-				_, expr, ok := SplitClientMatch(pattern)
-				if _, err := syntax.Parse(expr, syntax.Perl); err != nil || !ok {
-					return false, invalid("Illegal client matching pattern: ", pattern)
+			for _, entry := range SplitList(value) {
+				_, expr, ok := SplitClientMatch(entry)
+				if !ok || checkPattern(expr) != nil {
+					return false, invalid("Illegal client matching pattern: ", entry)
 				}
 			}
 		}

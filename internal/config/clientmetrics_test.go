@@ -6,15 +6,16 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/pattern"
 )
 
 func TestClientMetricsPatternIsNotExpanded(t *testing.T) {
 	configs := map[string]string{"match": "client_id=(?:" + strings.Repeat("a", 3000) + "){1000}"}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	_, err := config.ValidateClientMetrics(configs)
+	_, err := config.ValidateClientMetrics(configs, new(pattern.Budget(pattern.MaxCost)).Check)
 	runtime.ReadMemStats(&after)
-	if allocated := after.TotalAlloc - before.TotalAlloc; err != nil || allocated > 16<<20 {
-		t.Errorf("validation allocated %d MiB and returned %v, want at most 16 MiB and no error", allocated>>20, err)
+	if allocated := after.TotalAlloc - before.TotalAlloc; err == nil || allocated > 16<<20 {
+		t.Errorf("validation allocated %d MiB and returned %v, want at most 16 MiB and an error", allocated>>20, err)
 	}
 }

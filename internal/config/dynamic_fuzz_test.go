@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/pattern"
 )
 
 // FuzzDynamic verifies that any value of any key, for every resource type, is either rejected or can be resolved.
@@ -31,7 +32,7 @@ func FuzzDynamic(f *testing.F) {
 			e := config.Effective{Static: static}
 			e.GroupSynonyms(key, configs)
 		}
-		_, _ = config.ValidateClientMetrics(configs)
+		_, _ = config.ValidateClientMetrics(configs, new(pattern.Budget(pattern.MaxCost)).Check)
 		if limits, err := config.ParseIPLimits(value); err == nil {
 			for host, n := range limits {
 				if n < 0 {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/pattern"
 )
 
 // The files in testdata were recorded from the pinned Kafka release with
@@ -242,7 +243,7 @@ func TestUpdatesMatchKafka(t *testing.T) {
 		case "group":
 			err = config.ValidateGroup(configs, static.Lookup)
 		default:
-			_, err = config.ValidateClientMetrics(configs)
+			_, err = config.ValidateClientMetrics(configs, new(pattern.Budget(pattern.MaxCost)).Check)
 		}
 		got := "ok"
 		if err != nil {

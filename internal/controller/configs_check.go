@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/pattern"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -56,7 +57,7 @@ func (d *decision) checkAlteration(caller Caller, a *alteration) *apiError {
 		if name == "" {
 			return reject(wire.InvalidRequest, "Subscription name can't be empty")
 		}
-		bad, err := config.ValidateClientMetrics(a.after())
+		bad, err := config.ValidateClientMetrics(a.after(), new(pattern.Budget(pattern.MaxCost)).Check)
 		if bad {
 			return invalidConfig(wire.InvalidRequest, err)
 		}

@@ -20,11 +20,11 @@ const (
 // ReserveSchemaID implements adminapi.SchemaReserveOperation.
 func (c *Controller) ReserveSchemaID(q adminapi.SchemaReservation) (adminapi.SchemaReserved, error) {
 	return decide(c, func(d *decision) (result adminapi.SchemaReserved, _ error) {
-		counter, err := d.schemaCounter(q.Topic, q.Context)
+		counter, err := d.schemaCounter(q.SchemaTopic, q.Context)
 		if err != nil {
 			return result, err
 		}
-		topic, skipped, err := d.observeSchemaLog(q.Topic, q.Log)
+		topic, skipped, err := d.observeSchemaLog(q.SchemaTopic, q.Log)
 		if err != nil {
 			return result, err
 		}
@@ -42,6 +42,7 @@ func (c *Controller) ReserveSchemaID(q adminapi.SchemaReservation) (adminapi.Sch
 			SchemaTopic: q.SchemaTopic, Context: q.Context, Highest: q.Highest,
 			IDs: []adminapi.SchemaID{{ID: result.ID, Fingerprint: q.Fingerprint}},
 		})
+		d.chargeSchemaUsage(q.SchemaTopic)
 		return result, nil
 	})
 }
@@ -66,9 +67,10 @@ func (d *decision) nextSchemaID(counter *metadata.SchemaCounter, q *adminapi.Sch
 // RecordSchemaIDs implements adminapi.SchemaRecordOperation.
 func (c *Controller) RecordSchemaIDs(q adminapi.SchemaIDs) (struct{}, error) {
 	return decide(c, func(d *decision) (struct{}, error) {
-		counter, err := d.schemaCounter(q.Topic, q.Context)
+		counter, err := d.schemaCounter(q.SchemaTopic, q.Context)
 		if err == nil {
 			d.addSchemaIDs(&counter, q)
+			d.chargeSchemaUsage(q.SchemaTopic)
 		}
 		return struct{}{}, err
 	})
@@ -77,7 +79,7 @@ func (c *Controller) RecordSchemaIDs(q adminapi.SchemaIDs) (struct{}, error) {
 // CheckpointSchemas implements adminapi.SchemaCheckpointOperation.
 func (c *Controller) CheckpointSchemas(q adminapi.SchemaCheckpoint) (struct{}, error) {
 	return decide(c, func(d *decision) (struct{}, error) {
-		t, _, err := d.observeSchemaLog(q.Topic, q.Log)
+		t, _, err := d.observeSchemaLog(q.SchemaTopic, q.Log)
 		if err != nil {
 			return struct{}{}, err
 		}
@@ -88,39 +90,43 @@ func (c *Controller) CheckpointSchemas(q adminapi.SchemaCheckpoint) (struct{}, e
 			t.Truncated = t.Truncated && !q.AcceptLoss
 		}
 		d.setSchemaTopic(t)
+		d.chargeSchemaUsage(q.SchemaTopic)
 		return struct{}{}, nil
 	})
 }
 
 // checkSchemaTopic returns an error if nothing can be stored for a registry.
-func (d *decision) checkSchemaTopic(name string) error {
+func (d *decision) checkSchemaTopic(q adminapi.SchemaTopic) error {
+	name := q.Topic
 	switch _, known := d.image.SchemaTopic(name); {
 	case d.image.BrolgaLevel() < metadata.RepairLevel:
 		return wire.Errorf(wire.UnsupportedVersion, "Reserving schema IDs requires %s=%d.", metadata.BrolgaVersion, metadata.RepairLevel)
 	case known:
 	case d.image.TopicByName(name) == nil:
 		return wire.Errorf(wire.UnknownTopicOrPartition, "The schema registry's topic does not exist.")
-	case d.image.SchemaUsage(name).Topics >= maxSchemaTopics:
-		return wire.Errorf(wire.PolicyViolation, "%d topics have stored schemas, which is the limit. Use the topic %s.",
-			maxSchemaTopics, metadata.SchemasTopic)
+	case d.schemaRoom(q).Topics <= 0:
+		return wire.Errorf(wire.PolicyViolation, "Too many topics have stored schemas. Use one of them, or the topic %s.", metadata.SchemasTopic)
 	}
 	return nil
 }
 
 // schemaCounter returns the counter of a context, or an error if it cannot be stored.
-func (d *decision) schemaCounter(topic, context string) (metadata.SchemaCounter, error) {
-	counter, ok := d.image.SchemaCounter(metadata.SchemaContext{Topic: topic, Name: context})
-	if !ok && (len(context) > maxSchemaContextBytes || d.image.SchemaUsage(topic).Contexts >= maxSchemaContexts) {
-		return counter, wire.Errorf(wire.PolicyViolation, "Schema IDs can be reserved for at most %d contexts, with names of up to %d "+
-			"bytes. Use an existing context.", maxSchemaContexts, maxSchemaContextBytes)
+func (d *decision) schemaCounter(q adminapi.SchemaTopic, context string) (metadata.SchemaCounter, error) {
+	counter, ok := d.image.SchemaCounter(metadata.SchemaContext{Topic: q.Topic, Name: context})
+	switch {
+	case ok:
+	case len(context) > maxSchemaContextBytes:
+		return counter, wire.Errorf(wire.PolicyViolation, "The name of a context can have at most %d bytes.", maxSchemaContextBytes)
+	case d.schemaRoom(q).Contexts <= 0, q.Topic != metadata.SchemasTopic && d.image.SchemaContexts(q.Topic) >= maxContextsPerCustomTopic:
+		return counter, wire.Errorf(wire.PolicyViolation, "This registry cannot reserve schema IDs for more contexts. Use an existing context.")
 	}
-	return counter, d.checkSchemaTopic(topic)
+	return counter, d.checkSchemaTopic(q)
 }
 
 // addSchemaIDs reserves the IDs that are not reserved yet. A fingerprint is never replaced.
 func (d *decision) addSchemaIDs(counter *metadata.SchemaCounter, q adminapi.SchemaIDs) {
 	r := &wire.SchemaIdsRecord{Topic: q.Topic, Context: q.Context, Highest: max(counter.Highest, q.Highest), Skipped: counter.Skipped}
-	room := maxSchemaFingerprints - d.image.SchemaUsage(q.Topic).Fingerprints
+	room := d.schemaRoom(q.SchemaTopic).Fingerprints
 	for _, id := range q.IDs {
 		r.Highest = max(r.Highest, id.ID)
 		if _, ok := counter.Fingerprint(id.ID); !ok && len(r.Ids) < room {
@@ -134,8 +140,9 @@ func (d *decision) addSchemaIDs(counter *metadata.SchemaCounter, q adminapi.Sche
 
 // observeSchemaLog compares a registry's log with what it is known to have had. It returns the state to store, and the
 // resulting Image.SkippedSchemaIDs.
-func (d *decision) observeSchemaLog(name string, log adminapi.SchemaLog) (t wire.SchemaTopicRecord, skipped int64, _ error) {
-	if err := d.checkSchemaTopic(name); err != nil {
+func (d *decision) observeSchemaLog(q adminapi.SchemaTopic, log adminapi.SchemaLog) (t wire.SchemaTopicRecord, skipped int64, _ error) {
+	name := q.Topic
+	if err := d.checkSchemaTopic(q); err != nil {
 		return t, 0, err
 	}
 	if current := d.image.TopicByName(name); current == nil || current.ID != log.TopicID {

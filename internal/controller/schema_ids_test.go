@@ -86,12 +86,22 @@ func TestSchemaReservationsAreLimitedAndInSnapshots(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for i := range maxSchemaContexts - 1 {
+	for i := range maxContextsPerCustomTopic - 1 {
 		f.reserve(fmt.Sprint(".", i), 1, 1, nil)
 	}
 	f.reserve(".last", 1, 0, wire.PolicyViolation)
 	f.reserve(".", 1, 110_001, nil)
 	builtIn.reserve(".last", 1, 1, nil)
+
+	// More topics give a principal no more than half of the contexts.
+	f.use("second")
+	for i := range maxContextsPerCustomTopic {
+		f.reserve(fmt.Sprint(".", i), 1, 1, nil)
+	}
+	f.use("third")
+	f.reserve(".", 1, 0, wire.PolicyViolation)
+	f.topic.Principal = "User:other"
+	f.reserve(".", 1, 1, nil)
 
 	e := metadata.NewEditor(metadata.Empty())
 	for r := range f.image().Records() {
@@ -101,7 +111,10 @@ func TestSchemaReservationsAreLimitedAndInSnapshots(t *testing.T) {
 	}
 	loaded, _ := e.Publish(1, 1)
 	counter, _ := loaded.SchemaCounter(metadata.SchemaContext{Topic: "custom", Name: "."})
-	want := metadata.SchemaUsage{Topics: 1, Contexts: maxSchemaContexts, Fingerprints: maxSchemaFingerprints}
+	if got := loaded.SchemaUsageOf("User:other"); got.Topics != 1 || got.Contexts != 1 || got.Fingerprints != 1 {
+		t.Errorf("the snapshot has %+v", got)
+	}
+	want := metadata.SchemaUsage{Topics: 3, Contexts: maxSchemaContexts/2 + 1, Fingerprints: maxSchemaFingerprints/2 + 1}
 	if got := loaded.SchemaUsage("custom"); got != want || counter.Highest != 110_001 {
 		t.Errorf("the snapshot has %+v and the highest ID %d", got, counter.Highest)
 	}

@@ -77,6 +77,8 @@ func (e *Editor) apply(r wire.Record) error {
 		return e.setFeature(r)
 	case *wire.SchemaIdsRecord:
 		e.addSchemaIDs(r)
+	case *wire.SchemaUsageRecord:
+		e.next.schemas.principals.set(e.owner, r.Principal, *r)
 	case *wire.SchemaTopicRecord:
 		e.setSchemaTopic(r)
 	case *wire.ProducerIdsRecord:

@@ -49,11 +49,13 @@ type schemaIDs struct {
 	counters        tree[SchemaContext, SchemaCounter]
 	skipped         int64
 	builtIn, others SchemaUsage
+	principals      tree[string, wire.SchemaUsageRecord] // their parts of others
 }
 
 func newSchemaIDs() schemaIDs {
 	return schemaIDs{
-		topics: newTree[string, wire.SchemaTopicRecord](strings.Compare),
+		principals: newTree[string, wire.SchemaUsageRecord](strings.Compare),
+		topics:     newTree[string, wire.SchemaTopicRecord](strings.Compare),
 		counters: newTree[SchemaContext, SchemaCounter](func(a, b SchemaContext) int {
 			return cmp.Or(strings.Compare(a.Topic, b.Topic), strings.Compare(a.Name, b.Name))
 		}),
@@ -69,6 +71,24 @@ func (s *schemaIDs) usage(topic string) *SchemaUsage {
 
 // SchemaUsage returns the usage of SchemasTopic or, for any other topic, that of all other topics together.
 func (i *Image) SchemaUsage(topic string) SchemaUsage { return *i.schemas.usage(topic) }
+
+// SchemaUsageOf returns what a principal has added for topics other than SchemasTopic.
+func (i *Image) SchemaUsageOf(principal string) wire.SchemaUsageRecord {
+	usage, _ := i.schemas.principals.get(principal)
+	usage.Principal = principal
+	return usage
+}
+
+// SchemaContexts returns the number of contexts that a topic has reserved IDs for.
+func (i *Image) SchemaContexts(topic string) (n int) {
+	for context := range i.schemas.counters.from(SchemaContext{Topic: topic}) {
+		if context.Topic != topic {
+			break
+		}
+		n++
+	}
+	return n
+}
 
 // SchemaCounter returns the counter of a context, or an empty one and false.
 func (i *Image) SchemaCounter(context SchemaContext) (SchemaCounter, bool) {
@@ -151,6 +171,11 @@ func (i *Image) SchemaRecords() iter.Seq[wire.Record] {
 func (i *Image) writeSchemaIDs(yield func(wire.Record) bool) bool {
 	for _, t := range i.schemas.topics.all() {
 		if !yield(&t) {
+			return false
+		}
+	}
+	for _, usage := range i.schemas.principals.all() {
+		if !yield(&usage) {
 			return false
 		}
 	}

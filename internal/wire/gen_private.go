@@ -54,6 +54,8 @@ func newPrivateRecord(recordType int16) Record {
 		return new(SchemaIdsRecord)
 	case 10013:
 		return new(SchemaTopicRecord)
+	case 10014:
+		return new(SchemaUsageRecord)
 	case 10016:
 		return new(RoleMemberRecord)
 	}
@@ -1513,6 +1515,63 @@ func (m *SchemaTopicRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = strconv.AppendBool(dst, m.Truncated)
 	dst = jsonKey(dst, "unread")
 	dst = strconv.AppendBool(dst, m.Unread)
+	return append(dst, '}')
+}
+
+// SchemaUsageRecord is the record of type 10014 in the metadata log (version 0, flexible from version 0).
+// It counts the entries that a principal has added for schema registries whose topic is not _schemas.
+type SchemaUsageRecord struct {
+	Principal    string
+	Topics       int32
+	Contexts     int32
+	Fingerprints int32
+}
+
+// RecordType implements Record.
+func (*SchemaUsageRecord) RecordType() int16 { return 10014 }
+
+// RecordVersions implements Record.
+func (*SchemaUsageRecord) RecordVersions() (lowest, highest int16) { return 0, 0 }
+
+// SetDefaults implements Message.
+func (m *SchemaUsageRecord) SetDefaults() {
+	m.Principal = ""
+	m.Topics = 0
+	m.Contexts = 0
+	m.Fingerprints = 0
+}
+
+// Decode implements Message.
+func (m *SchemaUsageRecord) Decode(r *Reader, version int16) {
+	m.SetDefaults()
+	m.Principal = r.string(true)
+	m.Topics = r.Int32()
+	m.Contexts = r.Int32()
+	m.Fingerprints = r.Int32()
+	r.skipTags()
+}
+
+// Append implements Message.
+func (m *SchemaUsageRecord) Append(dst []byte, version int16) []byte {
+	dst = appendString(dst, m.Principal, true)
+	dst = AppendInt32(dst, m.Topics)
+	dst = AppendInt32(dst, m.Contexts)
+	dst = AppendInt32(dst, m.Fingerprints)
+	dst = append(dst, 0)
+	return dst
+}
+
+// AppendJSON appends the message as Kafka's tools print it.
+func (m *SchemaUsageRecord) AppendJSON(dst []byte, version int16) []byte {
+	dst = append(dst, '{')
+	dst = jsonKey(dst, "principal")
+	dst = jsonString(dst, m.Principal)
+	dst = jsonKey(dst, "topics")
+	dst = strconv.AppendInt(dst, int64(m.Topics), 10)
+	dst = jsonKey(dst, "contexts")
+	dst = strconv.AppendInt(dst, int64(m.Contexts), 10)
+	dst = jsonKey(dst, "fingerprints")
+	dst = strconv.AppendInt(dst, int64(m.Fingerprints), 10)
 	return append(dst, '}')
 }
 

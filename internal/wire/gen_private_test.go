@@ -27,6 +27,7 @@ var allPrivateMessages = []messageInfo{
 	{"RoleMemberRecord", "metadata", 10016, 0, 0, 0, func() Message { return new(RoleMemberRecord) }},
 	{"SchemaIdsRecord", "metadata", 10012, 0, 0, 0, func() Message { return new(SchemaIdsRecord) }},
 	{"SchemaTopicRecord", "metadata", 10013, 0, 0, 0, func() Message { return new(SchemaTopicRecord) }},
+	{"SchemaUsageRecord", "metadata", 10014, 0, 0, 0, func() Message { return new(SchemaUsageRecord) }},
 	{"StorageRecord", "metadata", 10002, 0, 0, 0, func() Message { return new(StorageRecord) }},
 	{"UpdateRemoteLogsRequest", "request", 10040, 0, 0, 0, func() Message { return new(UpdateRemoteLogsRequest) }},
 	{"UpdateRemoteLogsResponse", "response", 10040, 0, 0, 0, func() Message { return new(UpdateRemoteLogsResponse) }},
@@ -56,6 +57,7 @@ func FuzzRestoredTopicRecord(f *testing.F)      { fuzzMessage(f, "RestoredTopicR
 func FuzzRoleMemberRecord(f *testing.F)         { fuzzMessage(f, "RoleMemberRecord") }
 func FuzzSchemaIdsRecord(f *testing.F)          { fuzzMessage(f, "SchemaIdsRecord") }
 func FuzzSchemaTopicRecord(f *testing.F)        { fuzzMessage(f, "SchemaTopicRecord") }
+func FuzzSchemaUsageRecord(f *testing.F)        { fuzzMessage(f, "SchemaUsageRecord") }
 func FuzzStorageRecord(f *testing.F)            { fuzzMessage(f, "StorageRecord") }
 func FuzzUpdateRemoteLogsRequest(f *testing.F)  { fuzzMessage(f, "UpdateRemoteLogsRequest") }
 func FuzzUpdateRemoteLogsResponse(f *testing.F) { fuzzMessage(f, "UpdateRemoteLogsResponse") }

@@ -58,6 +58,7 @@ func goldenMessages() []Message {
 			Lazy: true, FirstProducerId: 7, PlanId: UUID{8},
 		},
 		&SchemaIdsRecord{Topic: "t", Context: ".", Highest: 1, Skipped: 2, Ids: []SchemaFingerprint{{Id: 3, Fingerprint: UUID{4}}}},
+		&SchemaUsageRecord{Principal: "User:a", Topics: 1, Contexts: 2, Fingerprints: 3},
 		&RoleMemberRecord{Role: "r", Member: "User:u", Removed: true},
 		&SchemaTopicRecord{Topic: "t", TopicId: UUID{1}, LeaderEpoch: 2, StartOffset: 3, EndOffset: 4, Truncated: true, Unread: true},
 		&RestoredTopicRecord{TopicId: UUID{1}, Finished: true},

@@ -53,7 +53,9 @@ func fill(t *testing.T, v reflect.Value, counter *int) {
 			if f := v.Type().Field(i); !f.Anonymous && f.Tag.Get("json") == "" {
 				t.Errorf("%v.%s has no JSON tag, so renaming it would change the protocol", v.Type(), f.Name)
 			}
-			fill(t, v.Field(i), counter)
+			if v.Type().Field(i).Tag.Get("json") != "-" {
+				fill(t, v.Field(i), counter)
+			}
 		}
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
