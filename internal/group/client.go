@@ -15,6 +15,16 @@ type Client struct {
 	ID string
 	// Host is the remote IP address without a port, as formatted by net/netip.
 	Host string
+	// ReserveForPattern, if set, waits until the client may use the memory of a regular expression, and returns the function that
+	// releases it.
+	ReserveForPattern func() (release func(), err error)
+}
+
+func (c Client) reserveForPattern() (release func(), err error) {
+	if c.ReserveForPattern == nil {
+		return func() {}, nil
+	}
+	return c.ReserveForPattern()
 }
 
 // javaHost formats an address as Java's InetAddress.toString does, because that text is stored
@@ -47,11 +57,11 @@ func javaHost(host string) string {
 }
 
 // memberID returns the ID for a new member: its instance ID or client ID, a dash and a random UUID. The prefix is
-// truncated if the ID would exceed the protocol's string length limit.
+// truncated, because a group can have thousands of pending member IDs.
 func memberID(prefix string, random wire.UUID) string {
-	const uuidLength = 36
-	if most := wire.MaxStringLength - uuidLength - 1; len(prefix) > most {
-		prefix = prefix[:most]
+	const maxPrefix = 512
+	if len(prefix) > maxPrefix {
+		prefix = strings.ToValidUTF8(prefix[:maxPrefix], "")
 	}
 	return prefix + "-" + uuidText(random)
 }

@@ -56,7 +56,12 @@ func (c *Coordinator) ConsumerGroupHeartbeat(
 		case result.resp != nil:
 			return result.resp
 		}
+		release, err := client.reserveForPattern()
+		if err != nil {
+			return heartbeatError(wire.CoordinatorLoadInProgress, err.Error())
+		}
 		topics, err := resolveRegex(c.opts.Topics(), result.resolve, mayDescribe)
+		release()
 		if err != nil {
 			return heartbeatError(wire.InvalidRegularExpression,
 				fmt.Sprintf("SubscribedTopicRegex `%s` is not a valid regular expression: %s.", result.resolve, err))

@@ -15,6 +15,8 @@ const offsetsTopic = "__consumer_offsets"
 type Options struct {
 	Runtime *shard.Runtime
 	Config  Config
+	// Capacity limits the memory of the state, in bytes. 0 means no limit.
+	Capacity int64
 	// Topics returns the latest metadata image. It is called from any goroutine.
 	Topics func() Topics
 	// ConsumerGroup returns the settings of a consumer group. It is called from
@@ -51,6 +53,7 @@ type Options struct {
 type Coordinator struct {
 	opts       Options
 	partitions *shard.Partitions[*machine]
+	ledger     *shard.Ledger
 }
 
 // New returns a Coordinator that leads no partition yet.
@@ -62,8 +65,9 @@ func New(o Options) *Coordinator {
 		o.Metrics = new(metrics.Group)
 	}
 	c := &Coordinator{opts: o}
+	c.ledger = shard.NewLedger(shard.LedgerOptions{Capacity: o.Capacity, Extra: extraBytes, Now: o.Runtime.Now, Log: o.Log})
 	c.partitions = shard.NewPartitions(shard.PartitionsOptions[*machine]{
-		Runtime: o.Runtime, Count: o.Partitions, Alive: o.Alive, CommitTimeoutMs: o.Config.OffsetCommitTimeoutMs,
+		Ledger: c.ledger, Runtime: o.Runtime, Count: o.Partitions, Alive: o.Alive, CommitTimeoutMs: o.Config.OffsetCommitTimeoutMs,
 		New: func(number int32) *machine { return newMachine(number, &c.opts) },
 		LoadFailed: func(number, epoch int32, err error) {
 			o.Log.Error("Failed to load groups; they remain unavailable", "topic", offsetsTopic, "partition", number, "epoch", epoch, "err", err)

@@ -19,7 +19,7 @@ func (c *Coordinator) JoinGroup(client Client, version int16, req *wire.JoinGrou
 	}
 	req.Protocols = uniqueProtocols(req.Protocols)
 	resp, code := shard.Start(c.partitions, req.GroupId, func(m *machine, t *shard.Operation, r *shard.Reply[*wire.JoinGroupResponse]) {
-		m.join(t, &joinRequest{JoinGroupRequest: req, client: client, version: version, reply: r})
+		m.joinWithinMemory(t, &joinRequest{JoinGroupRequest: req, client: client, version: version, reply: r})
 	}).Wait()
 	if code != wire.None {
 		return joinError(req.MemberId, code)

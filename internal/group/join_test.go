@@ -419,7 +419,7 @@ func TestPendingMemberIDsAreBounded(t *testing.T) {
 
 func TestMemberIDsAlwaysFitAString(t *testing.T) {
 	id := memberID(strings.Repeat("x", 40_000), wire.UUID{1})
-	if len(id) != wire.MaxStringLength || !strings.HasSuffix(id, "-01000000-0000-4000-8000-000000000000") {
+	if len(id) != 512+37 || !strings.HasSuffix(id, "-01000000-0000-4000-8000-000000000000") {
 		t.Fatalf("%d bytes, ends in %s", len(id), id[len(id)-40:])
 	}
 }

@@ -168,6 +168,7 @@ func (m *machine) forget(id string) {
 		}
 		g.abandon(code)
 		delete(m.groups, id)
+		m.SetSoftBytes(id, 0)
 	}
 }
 
@@ -180,4 +181,5 @@ func (m *machine) forgetIfIdle(g *classicGroup) {
 		return // the append of the empty group's record failed
 	}
 	delete(m.groups, g.id)
+	m.SetSoftBytes(g.id, 0)
 }

@@ -75,7 +75,8 @@ func (n *Node) buildBroker() {
 	n.buildShareGroups()
 	n.buildShareLeader()
 	n.groups = group.New(group.Options{
-		Runtime: n.runtime, Config: groupConfig(n.cfg), Topics: func() group.Topics {
+		Capacity: partOfMemory(4),
+		Runtime:  n.runtime, Config: groupConfig(n.cfg), Topics: func() group.Topics {
 			return group.TopicsOf(n.publisher.Image())
 		}, ConsumerGroup: n.consumerGroupConfig, ShareGroup: n.shareGroupConfig, ShareStates: n.sharePersister, ListOffsets: n.listOffsets,
 		Partitions: n.offsetsPartitions, MaxMessageBytes: n.offsetsMaxMessageBytes, NewUUID: bootstrap.NewUUID,

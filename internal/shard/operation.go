@@ -110,6 +110,7 @@ type Operations struct {
 	timeoutMs   int64
 	pending     pendingOperations
 	uncommitted int
+	metered     *metered // nil without a Ledger
 }
 
 // OwnOperations returns the operations of the machine that embeds them.
@@ -147,6 +148,10 @@ func (ts *Operations) Decision(f Failer, fn func(t *Operation)) Decide {
 			return Result{}
 		}
 		ts.uncommitted++
+		if f != nil && !ts.metered.admits(t.Records) {
+			t.done(ErrFull) // like a rejected append
+			return Result{}
+		}
 		ts.pending.push(ts, t)
 		return Result{Records: t.Records, Done: t.done}
 	}

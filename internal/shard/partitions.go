@@ -23,6 +23,8 @@ type PartitionsOptions[M CoordinatorMachine] struct {
 	Alive func() bool
 	// CommitTimeoutMs is how long a response waits for its records to be committed.
 	CommitTimeoutMs int64
+	// Ledger limits the memory of the machines. It may be nil.
+	Ledger *Ledger
 	// New returns the machine of a partition.
 	New func(number int32) M
 	// LoadFailed is called if a partition cannot be loaded.
@@ -86,8 +88,13 @@ func (p *Partitions[M]) Elected(number, epoch int32, log Log) {
 
 func (p *Partitions[M]) newPartition(number int32, log Log) *Partition[M] {
 	m := p.o.New(number)
+	var machine Machine = m
+	if p.o.Ledger != nil {
+		m.OwnOperations().metered = newMetered(m, p.o.Ledger)
+		machine = m.OwnOperations().metered
+	}
 	s := New(p.o.Runtime, Options{
-		Log: log, Machine: m,
+		Log: log, Machine: machine,
 		LoadFailed: func(epoch int32, err error) { p.o.LoadFailed(number, epoch, err) },
 	})
 	m.OwnOperations().Attach(p.o.Runtime, s, p.o.CommitTimeoutMs)

@@ -44,6 +44,8 @@ type Sender interface {
 type Options struct {
 	Runtime *shard.Runtime
 	Config  Config
+	// Capacity limits the memory of the state, in bytes. 0 means no limit.
+	Capacity int64
 	// Image returns the latest metadata image.
 	Image func() *metadata.Image
 	// Partitions returns the number of partitions of __transaction_state or, before the topic
@@ -62,6 +64,7 @@ type Options struct {
 type Coordinator struct {
 	o          Options
 	partitions *shard.Partitions[*machine]
+	ledger     *shard.Ledger
 	markers    *markerChannel
 }
 
@@ -72,8 +75,9 @@ func New(o Options) *Coordinator {
 	}
 	c := &Coordinator{o: o}
 	c.markers = newMarkerChannel(o.Runtime, o.Sender)
+	c.ledger = shard.NewLedger(shard.LedgerOptions{Capacity: o.Capacity, Now: o.Runtime.Now, Log: o.Log})
 	c.partitions = shard.NewPartitions(shard.PartitionsOptions[*machine]{
-		Runtime: o.Runtime, Count: o.Partitions, Alive: o.Alive, CommitTimeoutMs: o.Config.CommitTimeoutMs,
+		Ledger: c.ledger, Runtime: o.Runtime, Count: o.Partitions, Alive: o.Alive, CommitTimeoutMs: o.Config.CommitTimeoutMs,
 		New: func(number int32) *machine { return newMachine(number, &c.o, c.markers) },
 		LoadFailed: func(number, epoch int32, err error) {
 			o.Log.Error("Failed to load transactional IDs; they remain "+
@@ -105,3 +109,6 @@ func (c *Coordinator) Close() {
 	c.partitions.Close()
 	c.markers.outbox.close()
 }
+
+// Use notes that a user is making a request about a transactional ID, until done is called. See shard.Ledger.
+func (c *Coordinator) Use(id, user string) (done func()) { return c.ledger.Use(id, user) }
