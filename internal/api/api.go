@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
+	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
@@ -138,6 +139,7 @@ type API struct {
 	heartbeats       heartbeatConns
 	markerConns      latestCoordinatorConns
 	budget           *memoryBudget
+	pinned           *fair.Semaphore[budgetOwner] // threads; see work.go
 	metadataRepeats  metadataRepeats
 	streamsCreations topicCreations
 	denials          denialLog
@@ -176,6 +178,7 @@ func New(o Options) *API {
 		a.rows[r.key] = &served{row: r, listeners: api.Listeners}
 	}
 	a.budget = newMemoryBudget()
+	a.pinned = fair.NewSemaphore[budgetOwner](maxPinned, maxPinnedPerClient)
 	a.metadataRepeats.seed = maphash.MakeSeed()
 	a.sorted = slices.SortedFunc(maps.Values(a.rows), func(x, y *served) int { return int(x.key) - int(y.key) })
 	a.produceRow = a.rows[wire.APIKeyProduce]

@@ -5,14 +5,16 @@ import (
 	"hash/maphash"
 	"reflect"
 	"slices"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/pattern"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // An array element of a few bytes is decoded into a struct and gets its own row in the response, so a request can
 // expand greatly. The number of elements in a request is therefore limited, and large requests reserve memory for their
-// worst case before they are decoded. Small requests never wait.
+// worst case before they are decoded. Small requests wait only if they need a regular expression.
 const (
 	// maxElements limits the total number of array elements in a client's request. Inter-node requests and Metadata use
 	// Kafka's limit for a single array instead.
@@ -67,8 +69,12 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 	if size > maxDecodedBytes && !member {
 		return fmt.Errorf("request of %d bytes exceeds the limit for API key %d (%d bytes)", size, c.Header.APIKey, maxDecodedBytes)
 	}
+	var patternBytes int64
+	if c.Header.APIKey == wire.APIKeyListTransactions || c.Header.APIKey == wire.APIKeyConsumerGroupHeartbeat {
+		patternBytes = pattern.MaxBytes // adding it later could deadlock
+	}
 	cost := func(elements int) int64 {
-		return min(int64(elements)*elementCost*int64(max(1, maxElements/limit))+int64(size)*byteCost, clientBudget)
+		return min(int64(elements)*elementCost*int64(max(1, maxElements/limit))+int64(size)*byteCost+patternBytes, clientBudget)
 	}
 	var err error
 	if c.reserved, err = a.budget.reserve(c.budgetOwner(), cost(min(size, limit))); err != nil {
@@ -83,6 +89,15 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 	return r.Err()
 }
 
+// reserveForPattern reserves the memory of a regular expression, unless decode has done so.
+func (a *API) reserveForPattern(c *Call) (err error) {
+	if c.reserved.bytes == 0 {
+		defer c.addRemoteTime(time.Now())
+		c.reserved, err = a.budget.reserve(c.budgetOwner(), pattern.MaxBytes)
+	}
+	return err
+}
+
 // budgetOwner returns the client that a request is charged to.
 func (c *Call) budgetOwner() budgetOwner {
 	// A delegation token or another set of groups must not give a user a second share.
@@ -95,6 +110,14 @@ func (c *Call) budgetOwner() budgetOwner {
 		owner.host = c.Conn.RemoteAddr().Addr().Unmap()
 	}
 	return owner
+}
+
+// stateOwner returns the user that a coordinator charges for what the request stores, or "" without authentication.
+func (c *Call) stateOwner() string {
+	if p := c.principal(); !p.Is(auth.Anonymous) {
+		return p.Name
+	}
+	return ""
 }
 
 // namedPartitions is the set of partitions seen so far in a request.

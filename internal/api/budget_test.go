@@ -57,8 +57,8 @@ func TestOneClientCannotExhaustMemoryBudget(t *testing.T) {
 		held.release()
 		held.release()
 		other.release()
-		if len(b.shares) != 0 || !b.total.TryAcquire(totalBudget) {
-			t.Errorf("memory or %d shares remain after all reservations were released", len(b.shares))
+		if b.Used() != 0 {
+			t.Errorf("%d bytes remain after all reservations were released", b.Used())
 		}
 	})
 }

@@ -1,6 +1,9 @@
 package api
 
 import (
+	"regexp"
+
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/pattern"
 	"github.com/brolga-io/brolga/internal/txn"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -35,16 +38,25 @@ func (a *API) describeTransactions(_ *Call, req *wire.DescribeTransactionsReques
 //
 //	v1  filter by duration (KIP-994)
 //	v2  filter by transactional ID pattern (KIP-1152)
-func (a *API) listTransactions(_ *Call, req *wire.ListTransactionsRequest) *wire.ListTransactionsResponse {
+func (a *API) listTransactions(c *Call, req *wire.ListTransactionsRequest) *wire.ListTransactionsResponse {
 	resp := &wire.ListTransactionsResponse{}
 	f := txn.Filter{States: req.StateFilters, ProducerIDs: req.ProducerIdFilters, MinDurationMs: req.DurationFilter}
+	var parsed *pattern.Pattern
+	var re *regexp.Regexp
 	if req.TransactionalIdPattern != nil && *req.TransactionalIdPattern != "" {
-		re, err := pattern.Compile("^(?:" + *req.TransactionalIdPattern + ")$")
+		err := a.reserveForPattern(c)
+		if err != nil {
+			resp.ErrorCode = wire.CoordinatorLoadInProgress
+			return resp
+		}
+		parsed, err = pattern.Parse("^(?:" + *req.TransactionalIdPattern + ")$")
+		if err == nil {
+			re, err = parsed.Compile()
+		}
 		if err != nil {
 			resp.ErrorCode = wire.InvalidRegularExpression
 			return resp
 		}
-		f.Matches = re.MatchString
 	}
 	resp.UnknownStateFilters = f.UnknownStates()
 	if len(resp.UnknownStateFilters) > 0 && len(resp.UnknownStateFilters) == len(f.States) {
@@ -53,6 +65,16 @@ func (a *API) listTransactions(_ *Call, req *wire.ListTransactionsRequest) *wire
 	found, code := a.Transactions.List(f)
 	resp.ErrorCode = code
 	for _, d := range found {
+		// Matching can be slow, so it does not run on the coordinator's loop.
+		switch {
+		case re == nil:
+		case !a.isAllowed(c, auth.Describe, auth.TransactionalID, d.ID):
+			continue
+		case parsed.Steps(len(d.ID)) > pattern.MaxSteps:
+			return &wire.ListTransactionsResponse{ErrorCode: wire.InvalidRegularExpression}
+		case !re.MatchString(d.ID):
+			continue
+		}
 		resp.TransactionStates = append(resp.TransactionStates, wire.ListTransactionsResponseTransactionState{
 			TransactionalId: d.ID, ProducerId: d.Producer.ID, TransactionState: d.State,
 		})

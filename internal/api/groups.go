@@ -18,6 +18,7 @@ import (
 func (a *API) joinGroup(c *Call, req *wire.JoinGroupRequest) *wire.JoinGroupResponse {
 	client := group.Client{ID: c.ClientID(), Host: c.Conn.RemoteAddr().Addr().Unmap().String()}
 	defer c.addRemoteTime(time.Now())
+	defer a.Groups.Use(req.GroupId, c.stateOwner())()
 	return a.Groups.JoinGroup(client, c.Version, req)
 }
 
@@ -26,6 +27,7 @@ func (a *API) joinGroup(c *Call, req *wire.JoinGroupRequest) *wire.JoinGroupResp
 //	v3: static members; v5: protocol type and name are checked (KIP-559)
 func (a *API) syncGroup(c *Call, req *wire.SyncGroupRequest) *wire.SyncGroupResponse {
 	defer c.addRemoteTime(time.Now())
+	defer a.Groups.Use(req.GroupId, c.stateOwner())()
 	return a.Groups.SyncGroup(c.Version, req)
 }
 
@@ -45,6 +47,7 @@ func (a *API) leaveGroup(c *Call, req *wire.LeaveGroupRequest) *wire.LeaveGroupR
 //
 //	v6: leader epoch; v7: static members; v9: member epochs; v10: topic ids
 func (a *API) offsetCommit(c *Call, req *wire.OffsetCommitRequest) *wire.OffsetCommitResponse {
+	defer a.Groups.Use(req.GroupId, c.stateOwner())()
 	return a.Groups.OffsetCommit(c.Version, req)
 }
 

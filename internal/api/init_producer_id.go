@@ -30,6 +30,7 @@ func (a *API) initProducerID(c *Call, req *wire.InitProducerIdRequest) *wire.Ini
 	case req.TransactionalId != nil && *req.TransactionalId == "":
 		resp.ErrorCode = wire.InvalidRequest
 	case req.TransactionalId != nil:
+		defer a.Transactions.Use(*req.TransactionalId, c.stateOwner())()
 		got, code := a.Transactions.InitProducerID(clientConn(c), *req.TransactionalId, req.TransactionTimeoutMs,
 			txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch})
 		resp.ErrorCode = code

@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/replica"
+	"github.com/brolga-io/brolga/internal/txn"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -208,6 +209,7 @@ func TestOffsetForLeaderEpoch(t *testing.T) {
 func TestInitProducerID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
+		b.api.Transactions = new(txn.Coordinator) // it only rejects the timeout
 		c := b.client()
 		send := func(version int16, change func(*wire.InitProducerIdRequest)) wire.InitProducerIdResponse {
 			t.Helper()

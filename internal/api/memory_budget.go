@@ -4,13 +4,10 @@ import (
 	"context"
 	"errors"
 	"net/netip"
-	"sync"
-	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/fair"
 )
 
 const (
@@ -36,95 +33,45 @@ type budgetOwner struct {
 }
 
 // memoryBudget limits the memory of large requests, in total and for each client. It is safe for concurrent use.
-type memoryBudget struct {
-	total *semaphore.Weighted
-	used  atomic.Int64 // bytes acquired from total
-
-	mu     sync.Mutex
-	shares map[budgetOwner]*clientShare // only clients that hold or are waiting for a reservation
-}
-
-// clientShare is one client's part of a memoryBudget.
-type clientShare struct {
-	budget   *memoryBudget
-	owner    budgetOwner
-	free     *semaphore.Weighted
-	requests int // guarded by budget.mu
-}
+type memoryBudget struct{ *fair.Semaphore[budgetOwner] }
 
 // reservation is memory that a request holds. The zero value holds none.
 type reservation struct {
-	share *clientShare
-	bytes int64
+	budget *memoryBudget
+	owner  budgetOwner
+	bytes  int64
 }
 
 func newMemoryBudget() *memoryBudget {
-	return &memoryBudget{total: semaphore.NewWeighted(totalBudget), shares: map[budgetOwner]*clientShare{}}
+	return &memoryBudget{fair.NewSemaphore[budgetOwner](totalBudget, clientBudget)}
 }
 
 // reserve waits until bytes, at most clientBudget, are available to owner. It returns errOverBudget after budgetTimeout.
 func (b *memoryBudget) reserve(owner budgetOwner, bytes int64) (reservation, error) {
-	b.mu.Lock()
-	share := b.shares[owner]
-	if share == nil {
-		share = &clientShare{budget: b, owner: owner, free: semaphore.NewWeighted(clientBudget)}
-		b.shares[owner] = share
-	}
-	share.requests++
-	b.mu.Unlock()
-
-	// Acquire the client's share first, so that its waiting requests are not queued ahead of those of other clients.
-	deadline := time.Now().Add(budgetTimeout)
-	if acquireBefore(deadline, share.free, bytes) {
-		if acquireBefore(deadline, b.total, bytes) {
-			b.used.Add(bytes)
-			return reservation{share, bytes}, nil
+	if !b.TryAcquire(owner, bytes) {
+		ctx, cancel := context.WithTimeout(context.Background(), budgetTimeout)
+		defer cancel()
+		if b.Acquire(ctx, owner, bytes) != nil {
+			return reservation{}, errOverBudget
 		}
-		share.free.Release(bytes)
 	}
-	share.endRequest()
-	return reservation{}, errOverBudget
-}
-
-func acquireBefore(deadline time.Time, s *semaphore.Weighted, n int64) bool {
-	if s.TryAcquire(n) {
-		return true
-	}
-	ctx, cancel := context.WithDeadline(context.Background(), deadline)
-	defer cancel()
-	return s.Acquire(ctx, n) == nil
-}
-
-func (s *clientShare) endRequest() {
-	s.budget.mu.Lock()
-	defer s.budget.mu.Unlock()
-	if s.requests--; s.requests == 0 {
-		delete(s.budget.shares, s.owner)
-	}
+	return reservation{b, owner, bytes}, nil
 }
 
 // shrink reduces the reservation to bytes and returns the excess to the budget.
 func (r *reservation) shrink(bytes int64) {
 	if excess := r.bytes - bytes; excess > 0 {
-		r.share.budget.used.Add(-excess)
-		r.share.budget.total.Release(excess)
-		r.share.free.Release(excess)
+		r.budget.Release(r.owner, excess)
 		r.bytes = bytes
 	}
 }
 
 // release returns the reserved memory to the budget. It is idempotent.
-func (r *reservation) release() {
-	if r.share != nil {
-		r.shrink(0)
-		r.share.endRequest()
-		r.share = nil
-	}
-}
+func (r *reservation) release() { r.shrink(0) }
 
 // limitWait returns how long a fetch may wait for records. Waiting fetches must not block other large requests for long.
 func (r *reservation) limitWait(waitMs int32) int32 {
-	if r.share != nil && r.share.budget.used.Load() > longPollBudget {
+	if r.bytes > 0 && r.budget.Used() > longPollBudget {
 		return min(waitMs, shortPollMs)
 	}
 	return waitMs

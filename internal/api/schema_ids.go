@@ -17,13 +17,16 @@ func (a *API) schemaStatus(_ *Call, q adminapi.SchemaTopic) (adminapi.SchemaStat
 }
 
 func (a *API) schemaReserve(c *Call, q adminapi.SchemaReservation) (adminapi.SchemaReserved, error) {
+	q.Principal = c.principal().String()
 	return a.controller(c).ReserveSchemaID(q)
 }
 
 func (a *API) schemaRecord(c *Call, q adminapi.SchemaIDs) (struct{}, error) {
+	q.Principal = c.principal().String()
 	return a.controller(c).RecordSchemaIDs(q)
 }
 
 func (a *API) schemaCheckpoint(c *Call, q adminapi.SchemaCheckpoint) (struct{}, error) {
+	q.Principal = c.principal().String()
 	return a.controller(c).CheckpointSchemas(q)
 }

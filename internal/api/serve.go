@@ -73,7 +73,10 @@ func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error
 	begin := time.Now()
 	c.row, c.waited = r, 0
 	out.Measure(r.measured(a.Metrics), begin)
-	c.quotas.table, c.quotas.begin = a.Quotas.Table(), begin
+	c.quotas.table, c.quotas.work.begin = a.Quotas.Table(), begin
+	if c.quotas.table != nil {
+		a.beginWork(c, len(frame))
+	}
 	if a.mustForward(r, c) {
 		err = a.forwardRequest(r, c, frame, header, out)
 		c.waited = time.Since(begin)
@@ -86,7 +89,6 @@ func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error
 	a.count(c, time.Since(begin))
 	if c.quotas.table != nil {
 		a.endThrottled(c)
-		c.quotas = callQuotas{}
 	}
 	return err
 }
@@ -108,6 +110,8 @@ func (a *API) newCall(conn *server.Conn, frame []byte) *Call {
 
 func (a *API) endCall(c *Call) {
 	c.reserved.release()
+	a.endWork(&c.quotas.work)
+	c.quotas = callQuotas{}
 	c.resetRows()
 	a.calls.Put(c)
 }

@@ -25,6 +25,7 @@ func (a *API) shareGroupHeartbeat(c *Call, req *wire.ShareGroupHeartbeatRequest)
 		a.createCoordinatorTopic(c, metadata.ShareStateTopic)
 	}
 	client := group.Client{ID: c.ClientID(), Host: c.Conn.RemoteAddr().Addr().Unmap().String()}
+	defer a.Groups.Use(req.GroupId, c.stateOwner())()
 	return a.Groups.ShareGroupHeartbeat(client, req)
 }
 

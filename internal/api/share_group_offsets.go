@@ -74,6 +74,7 @@ func (a *API) alterShareGroupOffsets(c *Call, req *wire.AlterShareGroupOffsetsRe
 	if c.Image.TopicByName(metadata.ShareStateTopic) == nil {
 		a.createCoordinatorTopic(c, metadata.ShareStateTopic)
 	}
+	defer a.Groups.Use(req.GroupId, c.stateOwner())()
 	return a.Groups.AlterShareGroupOffsets(req)
 }
 

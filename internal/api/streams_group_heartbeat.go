@@ -25,6 +25,7 @@ func (a *API) streamsGroupHeartbeat(c *Call, req *wire.StreamsGroupHeartbeatRequ
 		return streamsHeartbeatError(wire.StreamsInvalidTopology, problem)
 	}
 	client := group.Client{ID: c.ClientID(), Host: c.Conn.RemoteAddr().Addr().Unmap().String()}
+	defer a.Groups.Use(req.GroupId, c.stateOwner())()
 	resp, missing := a.Groups.StreamsGroupHeartbeat(client, c.Version, req)
 	if len(missing) > 0 {
 		a.createInternalTopics(c, req.GroupId, missing, resp)

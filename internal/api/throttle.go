@@ -16,8 +16,8 @@ import (
 // callQuotas is the state of a Call for client quotas. Its table is nil if the cluster has no quotas.
 type callQuotas struct {
 	table *quota.Table
-	// begin is when the handler started, and charged is the part of its time that has been charged.
-	begin   time.Time
+	work  workMeter
+	// charged is the part of the work that has been charged.
 	charged time.Duration
 	// throttle is the throttle time so far. It is final once reported is set.
 	throttle time.Duration
@@ -71,21 +71,13 @@ func (a *API) endThrottled(c *Call) {
 	}
 }
 
-// maxBlockingCharge limits the time that is charged for a request whose handler waits for a coordinator, the controller or
-// replication. Such a handler does not measure its waits, which use no CPU.
-const maxBlockingCharge = 250 * time.Microsecond
-
 // chargeTime charges the handler's time since the last charge to request_percentage (KIP-124).
 func (a *API) chargeTime(c *Call, throttle bool) time.Duration {
 	l := a.limit(c, quota.Request)
 	if !l.Applies() {
 		return 0
 	}
-	took := time.Since(c.quotas.begin) - c.waited
-	if !measuresWaits(c.Header.APIKey) {
-		took = min(took, maxBlockingCharge)
-	}
-	more := max(took-c.quotas.charged, 0)
+	more := max(c.quotas.work.read(c.waited)-c.quotas.charged, 0)
 	c.quotas.charged += more
 	return l.ChargeTime(more, throttle)
 }

@@ -18,6 +18,7 @@ const txnOffsetsAdd = 5
 //	v5  no AddOffsetsToTxn before it (KIP-890)
 //	v6  topic ids, STALE_MEMBER_EPOCH, GROUP_ID_NOT_FOUND (KIP-1319)
 func (a *API) txnOffsetCommit(c *Call, req *wire.TxnOffsetCommitRequest) *wire.TxnOffsetCommitResponse {
+	defer a.Groups.Use(req.GroupId, c.stateOwner())()
 	if c.Version < txnOffsetsAdd && !a.verificationEnabled() {
 		return a.Groups.TxnOffsetCommit(c.Version, req, func(int32) wire.ErrorCode { return wire.None })
 	}

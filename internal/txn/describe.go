@@ -43,8 +43,6 @@ type Filter struct {
 	ProducerIDs []int64
 	// MinDurationMs selects transactions that started more than this long ago. A negative value selects all.
 	MinDurationMs int64
-	// Matches filters by transactional ID. If nil, all IDs match.
-	Matches func(id string) bool
 }
 
 // UnknownStates returns the entries of States that are not valid state names.
@@ -58,12 +56,11 @@ func (f *Filter) UnknownStates() []string {
 	return unknown
 }
 
-func (f *Filter) matches(id string, tx *transaction, nowMs int64) bool {
+func (f *Filter) matches(tx *transaction, nowMs int64) bool {
 	switch {
 	case len(f.States) > 0 && !slices.Contains(f.States, tx.status.String()):
 	case len(f.ProducerIDs) > 0 && !slices.Contains(f.ProducerIDs, tx.producer.ID):
 	case f.MinDurationMs >= 0 && nowMs-tx.startMs <= f.MinDurationMs:
-	case f.Matches != nil && !f.Matches(id):
 	default:
 		return true
 	}
@@ -78,7 +75,7 @@ func (c *Coordinator) List(f Filter) ([]Description, wire.ErrorCode) {
 		r := shard.NewReply[[]Description](c.o.Runtime)
 		p.Run(r, func(t *shard.Operation) {
 			for id, tx := range p.Machine.ids {
-				if f.matches(id, tx, t.NowMs) {
+				if f.matches(tx, t.NowMs) {
 					r.Value = append(r.Value, tx.describe(id))
 				}
 			}
