@@ -17,7 +17,7 @@ BROWSER_FLOWS = TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork|TestSchemaFl
 PROFILE_SAMPLE = TestExactlyOnce|TestGroupAdmin|TestSerializersEvolveAndReadEachOthersRecords
 PROFILE_SUITES = BROLGA_TEST_FULL=1 $(EXTERNAL) './test/profile ./test/compat ./test/lab ./test/console' -p 1 -parallel 2 -timeout 90m
 NIGHTLY = test-full test-race-full test-integration-full test-browser test-apps test-images test-helm torture-short \
-	mutants mutants-keys fuzz simulate-new bench-guard test-release vulncheck test-profile-full
+	mutants mutants-keys amplification fuzz simulate-new bench-guard test-release vulncheck test-profile-full
 
 .PHONY: run build help deps test lint test-race test-integration test-profile smoke nightly $(NIGHTLY) dist generate console screenshots \
 	bench bench-kafka bench-workload bench-tiered bench-backup bench-controller bench-packages soak churn build-torture torture torture-long torture-tiered simulate crash-points clean \
@@ -56,6 +56,7 @@ test-race: build
 test-integration: build
 	$(EXTERNAL) '$(INTEGRATION_PACKAGES)' -parallel 4 -timeout 20m
 	$(GOTEST) -tags faults ./internal/launch/daemon
+	$(GOTEST) -tags integration ./test/amplification
 	$(EXTERNAL) ./test/console -timeout 10m -run '^($(BROWSER_FLOWS))$$'
 
 ## test-profile: run a sample of the client, tool, console and registry tests on a cluster with every feature enabled
@@ -227,6 +228,10 @@ simulate:
 ## mutants: apply each bug in test/mutation/testdata and check that its test fails; MUTANTS="name..." selects some
 mutants:
 	$(GO) run ./test/mutation $(MUTANTS)
+
+## amplification: search every API and route for small inputs that use much memory; SEED=n selects other inputs
+amplification:
+	BROLGA_TEST_FULL=1 BROLGA_AMPLIFICATION_SEED=$(SEED) $(GO) test -tags integration -count 1 -timeout 90m ./test/amplification
 
 ## mutants-keys: ignore each configuration key in turn and check that its tests fail; KEYS="key..." selects some
 mutants-keys:

@@ -1,0 +1,16 @@
+// Package amplification searches for small inputs that make a node allocate or retain much memory.
+//
+// The targets are the APIs that the node lists, the routes in the console's OpenAPI description and the schema registry's routes, so
+// a new one is covered without a change here. For each, a generator builds a valid request from its type, including the documents
+// that it embeds: consumer assignments, record batches, schemas, filters and regular expressions. It then inflates one string, one
+// list or one of each, because amplification is usually the product of a length and a count.
+//
+// The node is a child process that is limited to 1 GiB, and the sender has permissions only on its own topics, groups and
+// transactional IDs. If a request stores anything, an administrator then calls every API and route that displays data, and the node
+// is killed and must start again.
+//
+//	go test -tags integration ./test/amplification                      # a sample
+//	BROLGA_TEST_FULL=1 go test -tags integration ./test/amplification   # every combination
+//
+// BROLGA_AMPLIFICATION_SEED selects other sizes, characters and regular expressions.
+package amplification
