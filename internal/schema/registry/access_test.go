@@ -378,3 +378,18 @@ func TestChangesAndLoginsAreAudited(t *testing.T) {
 		}
 	}
 }
+
+func FuzzAuthorizationHeader(f *testing.F) {
+	f.Add("Bearer e30.eyJleHAiOjFlOTl9.x")
+	f.Add("Basic YTpi")
+	f.Add("Bearer")
+	r := startCluster(f).registry(func(o *registry.Options) {
+		o.AuthenticateToken = func(context.Context, string) (registry.User, error) { return registry.User{}, registry.ErrCredentials }
+	})
+	f.Fuzz(func(t *testing.T, header string) {
+		client := (&instance{Server: r.Server, t: t}).with("Authorization", header)
+		if status, got := client.do("GET /subjects", ""); status != http.StatusUnauthorized && status != http.StatusTooManyRequests {
+			t.Errorf("got %d %s", status, got)
+		}
+	})
+}

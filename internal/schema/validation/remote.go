@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -96,8 +97,28 @@ func (r *remote) lookup(ctx context.Context, id schema.ID, subject func(*schema.
 		return nil, err
 	}
 	s, err := r.client.Schema(ctx, schema.ID{Number: int32(number)}, "")
-	if err != nil || !slices.Contains(subjects, subject(s)) {
+	if err != nil {
+		return nil, err
+	}
+	wanted := subject(s)
+	if wanted != "" && !slices.Contains(subjects, wanted) {
+		wanted, err = r.aliasOf(ctx, wanted)
+	}
+	if err != nil || !slices.Contains(subjects, wanted) {
 		return nil, err
 	}
 	return s, nil
+}
+
+// aliasOf returns the subject that a subject is an alias for, or "" if there is none that the broker may read.
+func (r *remote) aliasOf(ctx context.Context, subject string) (string, error) {
+	var settings struct{ Alias string }
+	err := r.client.Do(ctx, http.MethodGet, "/config/"+url.PathEscape(subject), nil, &settings)
+	if response, ok := errors.AsType[*sr.ResponseError](err); ok && response.StatusCode < 500 && !schemaclient.IsOutage(err) {
+		return "", nil
+	}
+	if network, ok := errors.AsType[*url.Error](err); ok {
+		network.URL = "/config" // the producer gets this error, and the subject may be the record name of a hidden schema
+	}
+	return strings.TrimPrefix(settings.Alias, ":.:"), err
 }

@@ -126,3 +126,26 @@ func TestExternalRegistryWithTLS(t *testing.T) {
 		}
 	}
 }
+
+func TestExternalRegistryResolvesAliases(t *testing.T) {
+	registry := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/config/renamed-value":
+			fmt.Fprint(w, `{"alias":"healthy-value"}`)
+		case "/config/other-value":
+			w.WriteHeader(http.StatusNotFound)
+		case "/config/unknown-value":
+			w.WriteHeader(http.StatusInternalServerError)
+		default:
+			serveAnyID(w, r)
+		}
+	}))
+	defer registry.Close()
+	for topic, want := range map[string]string{"renamed": "valid", "other": "[0]", "configured": "[0]", "unknown": "retry"} {
+		f := newFixture()
+		must(t, f.useRemote(registry.URL))
+		if got := f.produce(topic, 1); got != want {
+			t.Errorf("%s: got %s, want %s", topic, got, want)
+		}
+	}
+}

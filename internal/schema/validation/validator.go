@@ -334,8 +334,8 @@ func (v *Validator) fail(err error) error {
 	return err
 }
 
-// failID records an error that affects only one schema, and returns it. Clients choose the IDs, so it logs at most one
-// error per retryInterval.
+// failID records an error that affects only one schema, and returns the error for the client. Clients choose the IDs, so it
+// logs at most one error per retryInterval.
 func (v *Validator) failID(id schema.ID, err error) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -343,6 +343,7 @@ func (v *Validator) failID(id schema.ID, err error) error {
 		v.failedIDs, v.failedIDsUntil = map[schema.ID]error{}, v.now().Add(retryInterval)
 		v.log.Warn("A schema cannot be validated; producers that use it get a retriable error", "err", err)
 	}
+	err = fmt.Errorf("%w %s; see the broker's log", errOneSchema, id) // the cause may quote a schema that the producer cannot read
 	if len(v.failedIDs) < maxLookups {
 		v.failedIDs[id] = err
 	}
