@@ -69,3 +69,19 @@ func TestOneUserCannotHoldAllBodiesOrParsers(t *testing.T) {
 		t.Errorf("one user has %d parsers", n)
 	}
 }
+
+func TestCompressedHistoryIsLoadedInParts(t *testing.T) {
+	t.Parallel()
+	k := startCluster(t)
+	r := k.registry()
+	const count = 20 // together, more than is decoded at once
+	for i := range count {
+		r.has(fmt.Sprint("PUT /config/s", i), `{"compatibilityGroup":"`+strings.Repeat("x", 950_000)+`"}`)
+	}
+	r.register("last", avro("a"), 1, 1)
+	loaded := k.registry()
+	loaded.is("GET /subjects", "", `["last"]`)
+	if got, want := loaded.Counts(), r.Counts(); got != want {
+		t.Errorf("loaded %+v, want %+v", got, want)
+	}
+}

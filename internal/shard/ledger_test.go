@@ -1,0 +1,54 @@
+package shard
+
+import (
+	"log/slog"
+	"testing"
+	"time"
+)
+
+type statelessMachine struct{}
+
+func (statelessMachine) Replay(int64, Record) error { return nil }
+func (statelessMachine) Loaded(int64)               {}
+func (statelessMachine) Unloaded(error)             {}
+
+func TestLedgerDividesMemoryAndReleasesIt(t *testing.T) {
+	const recordBytes = 400
+	l := NewLedger(LedgerOptions{Capacity: 8 * recordBytes, Now: time.Now, Log: slog.New(slog.DiscardHandler)})
+	m := newMetered(statelessMachine{}, l)
+	value, open := []byte("v"), Txn{Kind: InTransaction, ProducerID: 7}
+	for i, step := range []struct {
+		user, id string
+		record   Record
+		refused  bool
+		records  int64 // that are counted afterwards
+	}{
+		{"mallory", "a", Record{Value: value}, false, 1},
+		{"mallory", "b", Record{Value: value, Txn: open}, false, 2},
+		{"mallory", "b", Record{Txn: Txn{Kind: Aborts, ProducerID: 7}}, false, 1},
+		{"mallory", "b", Record{Value: value, Txn: open}, false, 2},
+		{"mallory", "b", Record{Txn: Txn{Kind: Commits, ProducerID: 7}}, false, 2},
+		{"mallory", "c", Record{Value: value}, false, 3},
+		{"mallory", "d", Record{Value: value}, false, 4},
+		{"mallory", "e", Record{Value: value}, true, 4},
+		{"mallory", "a", Record{Value: make([]byte, 300)}, true, 4},
+		{"alice", "e", Record{Value: value}, false, 5},
+		{"mallory", "a", Record{Value: []byte("replaced")}, false, 5},
+		{"mallory", "b", Record{}, false, 4},
+	} {
+		done := l.Use(step.id, step.user)
+		step.record.Key = []byte("\x00\x01\x00\x01" + step.id)
+		admitted := m.admits([]Record{step.record})
+		if admitted {
+			m.Replay(0, step.record)
+		}
+		done()
+		if admitted == step.refused || l.used != step.records*recordBytes {
+			t.Fatalf("step %d: admitted is %t, and %d bytes are used", i, admitted, l.used)
+		}
+	}
+	m.Unloaded(ErrNotLeader)
+	if l.used != 0 || len(l.accounts) != 0 {
+		t.Errorf("%d bytes and %d accounts remain", l.used, len(l.accounts))
+	}
+}
