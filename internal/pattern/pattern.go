@@ -6,8 +6,10 @@ package pattern
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
 	"regexp/syntax"
+	"strings"
 )
 
 const (
@@ -17,12 +19,19 @@ const (
 	MaxBytes = 32 << 20
 	// MaxSteps limits Pattern.Steps for one value to about a second.
 	MaxSteps = 1 << 27
-// maxParseCost limits the text of one pattern, even if it shares a larger budget.
-maxParseCost = 2*MaxCost
+	// maxParseCost limits the text of one pattern, even if it shares a larger budget.
+	maxParseCost = 2 * MaxCost
 )
 
 // ErrTooLarge is returned for a pattern that exceeds its budget.
 var ErrTooLarge = errors.New("the regular expression is too large; use fewer repetitions, groups or Unicode ranges")
+
+// Limits of a pattern that needs backtracking.
+const maxAlternatives, maxNesting, maxRepetitions = 28, 8, 1_000_000
+
+// ErrTooComplex is returned by ChargeBacktracking for a pattern that must not be compiled, whatever the budget.
+var ErrTooComplex = fmt.Errorf("it needs backtracking, so it can have at most %d alternatives, %d nested groups and %d repetitions",
+	maxAlternatives, maxNesting, maxRepetitions)
 
 // Budget is the cost that is left for a set of patterns, such as those of one schema.
 type Budget int
@@ -58,10 +67,10 @@ func Compile(expr string) (*regexp.Regexp, error) {
 
 // Parse parses a pattern and charges its cost.
 func (b *Budget) Parse(expr string) (*Pattern, error) {
-cost := parseCost(expr)
-if cost > maxParseCost {
-return nil, ErrTooLarge
-}
+	cost := parseCost(expr)
+	if cost > maxParseCost {
+		return nil, ErrTooLarge
+	}
 	if err := b.spend(cost); err != nil {
 		return nil, err
 	}
@@ -87,12 +96,20 @@ func (b *Budget) Check(expr string) error {
 	return err
 }
 
-// ChargeBacktracking charges a pattern that the caller is about to compile with regexp2, which does not expand repetitions. The
-// caller must limit the time and the stack of each match.
+// ChargeBacktracking charges a pattern that the caller is about to compile with regexp2. The caller must
+// limit the time and the stack of each match.
 func (b *Budget) ChargeBacktracking(expr string) error {
-	cost := 200 + 10*len(expr) + 4*parseCost(expr)
+	// Its optimizer takes exponential time for nested loops and for nested alternatives, which it also forms from common prefixes.
+	// It spells out required repetitions to search for a prefix.
+	alternatives, depth, repeated := strings.Count(expr, "|"), nesting(expr), requiredRepetitions(expr)
+	if alternatives > maxAlternatives || depth > maxNesting || repeated > maxRepetitions {
+		return ErrTooComplex
+	}
+	groups := strings.Count(expr, "(")
+	cost := 200 + (10+1<<depth)*len(expr) + 4*parseCost(expr) + 5<<(alternatives/2) + groups*groups/16 + repeated/16
 	if ignoresCase(expr) { // this engine also folds the ranges of negated classes
-		cost += countAll(expr, `\W`, `\S`, `\D`, `\P`, `\p`, `[:^`) * lastFolded / foldsPerUnit
+		cost += 40 * len(expr)
+		cost += countAll(expr, `\W`, `\S`, `\D`, `\P`, `\p`, `[:^`, ".") * lastFolded / foldsPerUnit
 	}
 	ranges := countRanges(expr)
 	return b.spend(cost + ranges*ranges/64) // it sorts a class again for each range

@@ -1,6 +1,7 @@
 package pattern
 
 import (
+	"errors"
 	"regexp"
 	"runtime"
 	"slices"
@@ -68,4 +69,18 @@ func FuzzCompile(f *testing.F) {
 			t.Errorf("%.40q matches at %v, want %v", expr, got, want)
 		}
 	})
+}
+
+func TestBacktrackingLimits(t *testing.T) {
+	for expr, want := range map[string]error{
+		strings.Repeat("(a[)]", 9) + strings.Repeat(")+", 9): ErrTooComplex,
+		strings.Repeat("(?=a)", 20):                          nil,
+		`(?i)a{2000000000}`:                                  ErrTooComplex,
+		`(?:(?:1{999}){999}){999}`:                           ErrTooComplex,
+		`^(?!0)\d{8}(-\d{4}){3}-\d{12}.{0,2000000000}$`:      nil,
+	} {
+		if err := new(Budget(MaxCost)).ChargeBacktracking(expr); !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", expr, err, want)
+		}
+	}
 }

@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-// These estimates do not tokenize a pattern, so they hold for every dialect, and for invalid patterns. They err on the high side.
+// These estimates hold for every dialect, and for invalid patterns. They err on the high side.
 
 const (
 	// unicodeClassCost is the cost of a class such as \pL, which has hundreds of ranges.
@@ -56,10 +56,12 @@ func countRanges(expr string) int {
 }
 
 // ignoresCase reports whether a pattern may set the flag i.
-func ignoresCase(expr string) bool {
+func ignoresCase(expr string) bool { return setsFlag(expr, "iI") }
+
+func setsFlag(expr, letters string) bool {
 	for _, rest, found := strings.Cut(expr, "(?"); found; _, rest, found = strings.Cut(rest, "(?") {
 		end := strings.IndexFunc(rest, func(r rune) bool { return !unicode.IsLetter(r) && r != '-' && r != '+' })
-		if end > 0 && strings.ContainsAny(rest[:end], "iI") {
+		if end > 0 && strings.ContainsAny(rest[:end], letters) {
 			return true
 		}
 	}
@@ -85,4 +87,47 @@ func rangeEnd(text string) int {
 		return lastFolded
 	}
 	return max(int(r), 0o777)
+}
+
+// requiredRepetitions estimates how many characters the minimum counts of a pattern require, up to just above maxRepetitions. It
+// takes all repeated groups to be nested.
+func requiredRepetitions(expr string) int {
+	sum, product := 1, 1
+	for before, rest, found := strings.Cut(expr, "{"); found; before, rest, found = strings.Cut(rest, "{") {
+		digits := len(rest) - len(strings.TrimLeft(rest, "0123456789"))
+		count, _ := strconv.Atoi(rest[:digits]) // 0 without digits, and the largest int for too many
+		count = min(count, maxRepetitions+1)
+		if last, _ := utf8.DecodeLastRuneInString(before); last == ')' || unicode.IsSpace(last) {
+			product = min(product*max(count, 1), maxRepetitions+1)
+		} else {
+			sum = min(sum+count, maxRepetitions+1)
+		}
+	}
+	return min(sum*product, maxRepetitions+1)
+}
+
+// nesting returns the depth of a pattern's groups. If dialects could disagree about where they end, it returns their number.
+func nesting(expr string) (deepest int) {
+	ambiguous := setsFlag(expr, "xX") || countAll(expr, "[]", "[^]", "(?#", `\c`, `\Q`) > 0
+	depth, inClass := 0, false
+	for i := 0; i < len(expr); i++ {
+		switch c := expr[i]; {
+		case c == '\\':
+			i++
+		case inClass:
+			ambiguous = ambiguous || c == '['
+			inClass = c != ']'
+		case c == '[':
+			inClass = true
+		case c == '(':
+			depth++
+			deepest = max(deepest, depth)
+		case c == ')':
+			depth = max(depth-1, 0)
+		}
+	}
+	if ambiguous {
+		return strings.Count(expr, "(")
+	}
+	return deepest
 }

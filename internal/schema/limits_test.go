@@ -272,11 +272,22 @@ func TestSizeCoversTheHeap(t *testing.T) {
 
 func TestSlowPatternsAreRejected(t *testing.T) {
 	for _, engine := range []string{"", "(?=a)"} {
-		for _, expr := range []string{"(?i)[" + strings.Repeat("B-\U0001e942", 200) + "]", strings.Repeat("(a?)", 20_000)} {
+		for _, expr := range []string{"(?i)[" + strings.Repeat("B-\U0001e942", 200) + "]", strings.Repeat("(a?)", 25_000)} {
 			_, err := schema.Parse(schema.Source{Type: schema.JSON, Text: `{"pattern":"` + engine + expr + `"}`})
 			if !errors.Is(err, schema.ErrLimit) {
 				t.Errorf("%.20q: %v", engine+expr, err)
 			}
 		}
+	}
+}
+
+func TestNestedAlternativesAreNotCompiledForBacktracking(t *testing.T) {
+	expr := "(?=b)" + strings.Repeat("(?:a|b", 32) + strings.Repeat(")", 32)
+	s, err := schema.Parse(schema.Source{Type: schema.JSON, Text: `{"pattern":"` + expr + `"}`})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.Encode([]byte(`"ba"`), nil); err == nil || !strings.Contains(err.Error(), "at most 28 alternatives") {
+		t.Errorf("got %v, want an error that names the limit", err)
 	}
 }

@@ -117,7 +117,12 @@ func (g *generator) pattern() string {
 	atom := fmt.Sprintf(pick(g, "[%s]", "[%s]", "[^%s]", "(%s)", "(?:%s|.)", "(?=[%s])"), items.String())
 	count := pick(g, 30, 500+g.IntN(500), 500+g.IntN(500))
 	atom += pick(g, "", "?", "*", fmt.Sprintf("{%d}", count), fmt.Sprintf("{%d}", count), fmt.Sprintf("{0,%d}", count))
-	return pick(g, "", "^", "(?i)") + strings.Repeat(atom, min(pick(g, 1, 15, 5000), 30_000/len(atom))) + pick(g, "", "$")
+	expr := pick(g, "", "^", "(?i)") + strings.Repeat(atom, min(pick(g, 1, 15, 5000), 30_000/len(atom))) + pick(g, "", "$")
+	if len(expr) < 1000 {
+		depth := pick(g, 0, 20, 40, 400)
+		expr += strings.Repeat(pick(g, "(a", "(?:a|b"), depth) + strings.Repeat(pick(g, ")", ")*", "{99999999})"), depth)
+	}
+	return expr
 }
 
 func quote(s string) string { return string(must(json.Marshal(s))) }

@@ -48,7 +48,7 @@ func typeOf(t reflect.Type) *jsonType {
 		for f := range t.Fields() {
 			if name, _, omitted := strings.Cut(f.Tag.Get("json"), ","); name != "" {
 				object.Properties[name] = typeOf(f.Type)
-				if !omitted || name == "schemaType" || name == "type" {
+				if !omitted || name == "schemaType" || name == "type" || name == "normalize" {
 					object.Required = append(object.Required, name)
 				}
 			}
@@ -149,7 +149,7 @@ func (r *httpRoute) target(name string, root func(*node) string, prepare func(*n
 	}
 	if slices.Contains(t.survey(0).texts, "body.schema.namespace") {
 		t.variants = []int{0, 1, 2}
-t.parsesSchemas = true
+		t.parsesSchemas = true
 	}
 	return t
 }

@@ -179,7 +179,7 @@ func (c *checker) applicable(s *shape, name string, reading bool) []*lib.Schema 
 	}
 	var uncertain []*lib.Schema
 	for _, source := range sortedKeys(s.patterns) {
-		if p := s.patterns[source]; p.Regexp.(*pattern).unsupported {
+		if p := s.patterns[source]; p.Regexp.(*pattern).unsupported != nil {
 			c.budget.Spend(1)
 			uncertain = append(uncertain, p.schema)
 		} else if p.MatchString(name) {

@@ -23,7 +23,7 @@ type pattern struct {
 	source      string
 	tree        *syntax.Regexp     // nil if the pattern needs backtracking
 	parsed      *costmodel.Pattern // likewise
-	unsupported bool               // neither engine understands it
+	unsupported error              // why neither engine can evaluate it
 
 	// One of these is set on first use.
 	compiled    *regexp.Regexp
@@ -62,14 +62,19 @@ func (re *pattern) parse() (err error) {
 	if errors.Is(err, costmodel.ErrTooLarge) {
 		return err
 	}
-	if err := p.patternBudget.ChargeBacktracking(re.source); err != nil {
+	if err := p.patternBudget.ChargeBacktracking(re.source); errors.Is(err, costmodel.ErrTooComplex) {
+		re.unsupported = err
+		return nil
+	} else if err != nil {
 		return err
 	}
 	p.backtrackers++
 	if _, err = compileBacktracking(re.source, backtrackingSlots); err != nil && !looksLikeJava(re.source) {
 		return err
 	}
-	re.unsupported = err != nil
+	if err != nil {
+		re.unsupported = errors.New("use ECMA-262 syntax")
+	}
 	return nil
 }
 
@@ -85,14 +90,14 @@ func (re *pattern) MatchString(s string) bool {
 	if !p.budget.Spend(steps) {
 		return false
 	}
-	if re.tree == nil && !re.unsupported {
+	if re.tree == nil && re.unsupported == nil {
 		return re.backtrack(s)
 	}
 	if re.compiled == nil && re.tree != nil {
-		re.compiled, _ = re.parsed.Compile()
+		re.compiled, re.unsupported = re.parsed.Compile()
 	}
 	if re.compiled == nil {
-		p.unsupported = fmt.Errorf("the pattern %q cannot be evaluated: use ECMA-262 syntax", limit.Abbreviate(re.source))
+		p.unsupported = fmt.Errorf("the pattern %q cannot be evaluated: %w", limit.Abbreviate(re.source), re.unsupported)
 		return false
 	}
 	return re.compiled.MatchString(s)
