@@ -134,7 +134,7 @@ func (s source) Permissions(ctx context.Context, from netip.Addr, topics []strin
 	// Without an authorizer, there is nothing to enforce, so schemas stay readable while the brokers are down.
 	open := k.openAt.Load()
 	if open != nil {
-		if now.Sub(*open) < openLifetime || !k.openAt.CompareAndSwap(open, &now) {
+		if now.Sub(*open) < openLifetime {
 			return registry.Permissions{Unrestricted: true}, nil
 		}
 		var cancel context.CancelFunc
@@ -145,6 +145,7 @@ func (s source) Permissions(ctx context.Context, from netip.Addr, topics []strin
 	switch {
 	case err == nil:
 	case open != nil && k.openAt.Load() != nil && !errors.Is(err, registry.ErrCredentials):
+		k.openAt.CompareAndSwap(open, new(k.o.Now())) // not earlier, or concurrent requests would miss a new authorizer
 		return registry.Permissions{Unrestricted: true}, nil
 	case k.warnings.Allow():
 		k.o.Log.Warn("The schema registry rejects requests because it cannot determine their permissions", "err", err)

@@ -1,0 +1,41 @@
+package clusterauth
+
+import (
+	"log/slog"
+	"net/netip"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// A request must not rely on an old answer that there is no authorizer just because another one is already asking.
+func TestConcurrentRequestsNoticeANewAuthorizer(t *testing.T) {
+	broker := kfake.MustCluster(kfake.NumBrokers(1))
+	defer broker.Close()
+	now := time.Now()
+	k := New(Options{
+		Own: []kgo.Opt{kgo.SeedBrokers(broker.ListenAddrs()...)}, Now: func() time.Time { return now }, Log: slog.New(slog.DiscardHandler),
+	})
+	defer k.Close()
+	old := now.Add(-time.Hour)
+	k.openAt.Store(&old)
+	var trusted atomic.Bool
+	broker.ControlKey(int16(kmsg.DescribeACLs), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		broker.KeepControl()
+		if at := k.openAt.Load(); at != nil && now.Sub(*at) < openLifetime {
+			trusted.Store(true)
+		}
+		return req.ResponseKind(), nil, true
+	})
+	found, err := k.Unsecured().Permissions(t.Context(), netip.Addr{}, nil)
+	if found.Unrestricted || err == nil {
+		t.Errorf("got %+v, %v", found, err)
+	}
+	if trusted.Load() {
+		t.Error("other requests were unrestricted until the broker answered")
+	}
+}
