@@ -191,6 +191,6 @@ func fileLogin(path string) (loginFunc, error) {
 		if err == nil && !ok {
 			err = registry.ErrCredentials
 		}
-		return registry.User{Principal: auth.Anonymous, ReadOnly: readOnly}, err
+		return registry.User{Principal: auth.Anonymous, Login: user, ReadOnly: readOnly}, err
 	}, err
 }

@@ -211,3 +211,15 @@ func TestStandaloneRegistryReadsCommandConfig(t *testing.T) {
 	mustEqual(t, cmdline.Run(cmd, args, io.Discard, t.Output()), exitOK)
 	mustEqual(t, got, "map[kafkastore.bootstrap.servers:k:1 kafkastore.sasl.mechanism:M kafkastore.security.protocol:SASL_SSL]")
 }
+
+func TestRegistryAuditNamesFileUsersAndDeletedVersions(t *testing.T) {
+	t.Parallel()
+	audit := filepath.Join(t.TempDir(), "audit.json")
+	n := start(t, t.TempDir(), anyRegistryPort, "console.users.file="+writeUsers(t), "audit.log.file="+audit)
+	n.expectRegistry("editor:pw", "POST /subjects/s/versions", 200, "")
+	n.expectRegistry("editor:pw", "DELETE /subjects/s/versions/latest", 200, "")
+	n.stop()
+	events := string(must(os.ReadFile(audit))(t))
+	mustEqual(t, strings.Count(events, `"principal":"User:editor"`), 3) // the login and both changes
+	mustEqual(t, strings.Contains(events, `"result":{"versions":"1"}`), true)
+}

@@ -30,6 +30,8 @@ var ErrCredentials = errors.New("invalid credentials")
 // User is an authenticated client.
 type User struct {
 	Principal auth.Principal
+	// Login is the name in a users file, whose users share one Principal. The audit log names it instead.
+	Login string
 	// ReadOnly denies all changes, regardless of ACLs.
 	ReadOnly bool
 	// Source, if set, replaces Options.Authorize.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/schema/registry/store"
 )
@@ -17,6 +18,9 @@ import (
 const auditListener = "schema-registry"
 
 func auditClient(user User, from netip.Addr) logging.Client {
+	if user.Login != "" {
+		user.Principal = auth.User(user.Login)
+	}
 	return logging.Client{Principal: user.Principal.String(), Host: from.String(), Listener: auditListener}
 }
 
@@ -47,6 +51,9 @@ func auditedFields(result any) map[string]string {
 		body = store.Marshal(result)
 	}
 	fields := map[string]string{}
+	if deleted := gjson.ParseBytes(body); deleted.Type == gjson.Number || deleted.IsArray() {
+		fields["versions"] = logging.Clip(deleted.Raw) // the path may only say "latest"
+	}
 	for _, name := range []string{"id", "version", "mode", "compatibility", "compatibilityGroup", "normalize", "alias"} {
 		if value := gjson.GetBytes(body, name); value.Exists() {
 			fields[name] = logging.Clip(value.String())
