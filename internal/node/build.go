@@ -30,6 +30,7 @@ func (n *Node) build() error {
 		return err
 	}
 	n.publisher = newPublisher(n.log)
+	n.security.SetScramUsers(n.hasScramCredential)
 	n.publisher.failed = func(err error) {
 		n.metrics.Controller.MetadataErrors.Inc()
 		n.fail(err)

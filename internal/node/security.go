@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/api"
 	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/server/security"
 )
@@ -14,6 +15,11 @@ import (
 func (n *Node) openSecurity() (err error) {
 	n.security, err = security.Open(n.effective.Load, n.log)
 	return err
+}
+
+// hasScramCredential reports whether the metadata has a user's credential for a mechanism.
+func (n *Node) hasScramCredential(mechanism int8, user string) bool {
+	return n.publisher.Image().ScramCredential(metadata.ScramKey{User: user, Mechanism: mechanism}) != nil
 }
 
 // openAudit opens audit.log.file if it is configured.

@@ -36,6 +36,8 @@ type Listeners struct {
 	logins map[string]*listenerLogins
 	// authorizer is nil without authorizer.class.name.
 	authorizer *auth.Authorizer
+	// hasScram is nil until SetScramUsers.
+	hasScram func(mechanism int8, user string) bool
 
 	mu        sync.Mutex // held while settings are reloaded
 	unapplied []string   // the unapplied dynamic configs that were last logged

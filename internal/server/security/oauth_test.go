@@ -152,3 +152,21 @@ func TestTokensCannotHaveTheNamesOfNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestTokensCannotHaveTheNamesOfOtherNodes(t *testing.T) {
+	t.Parallel()
+	s := must(open(t, "listeners=SASL_PLAINTEXT://127.0.0.1:0", "inter.broker.listener.name=SASL_PLAINTEXT",
+		"sasl.enabled.mechanisms=PLAIN,OAUTHBEARER", "sasl.mechanism.inter.broker.protocol=PLAIN",
+		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:n1;User:n2;User:n3;User:carol",
+		"listener.name.sasl_plaintext.oauthbearer.sasl.server.callback.handler.class="+
+			"org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler",
+		"listener.name.sasl_plaintext.plain.sasl.jaas.config="+auth.PlainModule+
+			` required username="n1" password="pw" user_n1="pw" user_n2="pw" user_alice="pw";`))(t)
+	s.SetScramUsers(func(_ int8, user string) bool { return user == "n3" || user == "alice" })
+	for user, want := range map[string]bool{"n1": false, "n2": false, "n3": false, "alice": true, "carol": true} {
+		token := must(oauth.UnsecuredToken(map[string]string{"unsecuredLoginStringClaim_sub": user}, time.Now()))(t)
+		if _, _, err := s.Logins("SASL_PLAINTEXT").Tokens(token); (err == nil) != want {
+			t.Errorf("%s: got %v", user, err)
+		}
+	}
+}

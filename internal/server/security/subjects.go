@@ -69,7 +69,7 @@ func (s *Listeners) reserveNodeNames() {
 		l.current.Tokens = func(token string) (auth.Principal, int64, error) {
 			user, untilMs, err := check(token)
 			if err == nil {
-				err = checkSubject(user.Name, provider, reserved, own)
+				err = checkSubject(user.Name, provider, slices.Contains(reserved, user.Name) || s.mayBeOtherNode(user), own)
 			}
 			if err != nil {
 				return auth.Principal{}, 0, err
@@ -80,9 +80,8 @@ func (s *Listeners) reserveNodeNames() {
 }
 
 // checkSubject returns an error if a provider may not issue tokens for a user. Only the provider of this node's own tokens
-// may issue them for the node's name.
-func checkSubject(user string, provider [3]string, reserved []string, own []*tokenIdentity) error {
-	taken := slices.Contains(reserved, user)
+// may issue them for the node's name. taken is set if the name is reserved for another reason.
+func checkSubject(user string, provider [3]string, taken bool, own []*tokenIdentity) error {
 	if !taken && !slices.ContainsFunc(own, func(id *tokenIdentity) bool { return id.provider != provider }) {
 		return nil
 	}
@@ -98,9 +97,30 @@ func checkSubject(user string, provider [3]string, reserved []string, own []*tok
 		}
 	}
 	if taken {
-		return fmt.Errorf("%w: the nodes use it, or it is in %s", auth.ReservedNameError(user), reservedSubjectsKey)
+		return fmt.Errorf("%w: it belongs to a node or to a super user with a password, or it is in %s",
+			auth.ReservedNameError(user), reservedSubjectsKey)
 	}
 	return nil
+}
+
+// SetScramUsers sets the function that reports whether the metadata has a SCRAM credential for a user. It must not be
+// called while a listener is being served.
+func (s *Listeners) SetScramUsers(has func(mechanism int8, user string) bool) { s.hasScram = has }
+
+// mayBeOtherNode reports whether a super user has a password for a listener on which nodes log in with passwords. Each node
+// may have a name of its own, and nothing distinguishes those names from an administrator's.
+func (s *Listeners) mayBeOtherNode(user auth.Principal) bool {
+	if s.authorizer == nil || !s.authorizer.IsSuper(user) {
+		return false
+	}
+	hasScram := func(mechanism string) bool { return s.hasScram != nil && s.hasScram(auth.ScramNumber(mechanism), user.Name) }
+	for _, l := range s.logins {
+		_, hasPlain := l.current.Plain[user.Name]
+		if len(l.nodeUsers) > 0 && (hasPlain || hasScram(auth.ScramSHA256) || hasScram(auth.ScramSHA512)) {
+			return true
+		}
+	}
+	return false
 }
 
 // nodeNames returns the users as which nodes authenticate without a token, as far as this node can know them.
