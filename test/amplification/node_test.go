@@ -161,11 +161,18 @@ func (n *node) retained() int {
 	return heap
 }
 
-func (n *node) logs() []string { return must(filepath.Glob(n.dir + "/*/*.log")) }
+func (n *node) partitions() (count int) {
+	var resp wire.MetadataResponse
+	n.ask("admin", &wire.MetadataRequest{}, 0, &resp)
+	for _, topic := range resp.Topics {
+		count += len(topic.Partitions)
+	}
+	return count
+}
 
 // stored returns the size of all logs.
 func (n *node) stored() (bytes int64) {
-	for _, path := range n.logs() {
+	for _, path := range must(filepath.Glob(n.dir + "/*/*.log")) {
 		if info, err := os.Stat(path); err == nil {
 			bytes += info.Size()
 		}

@@ -31,7 +31,7 @@ return 40<<20 + 512*inputBytes
 // maxRetained is how much a request may add to the live heap.
 func maxRetained(inputBytes int) int { return 8<<20 + 64*inputBytes }
 
-// partitionBytes is added to both for each partition that a request creates, which controller_mutation_rate limits instead.
+// partitionBytes is added to both for each partition, because controller_mutation_rate limits their creation instead.
 const partitionBytes = 64 << 10
 
 // target is an API or a route.
@@ -165,7 +165,7 @@ func (s *search) try(n *node, target target, shape shape, first bool) bool {
 	in := target.build(newGenerator(shape, n.known))
 	stored, heap := n.stored(), n.baseline
 	check := func(verb string, bytes, limit int) {
-		if bytes > limit && bytes > limit+partitionBytes*(len(n.logs())-len(s.template.logs())) {
+		if bytes > limit && bytes > limit+partitionBytes*n.partitions() {
 			n.t.Errorf("%s: an input of %d bytes %s %d MiB", n.doing, in.bytes, verb, bytes>>20)
 		}
 	}
