@@ -97,8 +97,8 @@ func (l *Ledger) update(id uint64, change func(*account)) {
 	}
 }
 
-// admits reports whether an ID may grow by bytes.
-func (l *Ledger) admits(id uint64, bytes int64) bool {
+// admits reports whether an ID may grow by bytes, if its limit is raised by margin.
+func (l *Ledger) admits(id uint64, bytes, margin int64) bool {
 	if bytes <= 0 {
 		return true
 	}
@@ -108,6 +108,7 @@ func (l *Ledger) admits(id uint64, bytes int64) bool {
 		user = a.user
 		room = fair.Room(l.o.Capacity, l.used, l.users[user])
 	}
+	room += margin
 	warn := bytes > room && l.warnings.Allow()
 	l.mu.Unlock()
 	if warn {
@@ -216,6 +217,8 @@ func (m *metered) admits(records []Record) bool {
 	if m == nil {
 		return true
 	}
+	// Updates get a margin, so that a user at its share can still rebalance its groups and finish its transactions.
+	margin := m.ledger.o.Capacity / 16
 	var growth entry
 	replaced := map[uint64]int64{} // a request can repeat a key
 	for _, r := range records {
@@ -227,16 +230,26 @@ func (m *metered) admits(records []Record) bool {
 		if !repeated {
 			before = m.entriesFor(r)[key].bytes
 		}
+		if e.bytes > 0 && m.live[key].bytes == 0 {
+			margin = 0
+		}
 		replaced[key] = e.bytes
 		growth = entry{e.id, growth.bytes + e.bytes - before}
 	}
-	return m.ledger.admits(growth.id, growth.bytes)
+	return m.ledger.admits(growth.id, growth.bytes, margin)
 }
+
+// HasLedger reports whether a Ledger limits the state.
+func (ts *Operations) HasLedger() bool { return ts.metered != nil }
+
+// Fits reports whether there is memory for records of one ID. A timer that can add much state must ask, because only requests
+// are rejected.
+func (ts *Operations) Fits(records ...Record) bool { return ts.metered.admits(records) }
 
 // Admits reports whether the soft state of an ID may grow by bytes.
 func (ts *Operations) Admits(id string, bytes int) bool {
 	m := ts.metered
-	return m == nil || m.ledger.admits(maphash.String(m.ledger.seed, id), int64(bytes))
+	return m == nil || m.ledger.admits(maphash.String(m.ledger.seed, id), int64(bytes), 0)
 }
 
 // SetSoftBytes enters the memory of an ID that is not in any record in the Ledger.

@@ -52,3 +52,21 @@ func TestLedgerDividesMemoryAndReleasesIt(t *testing.T) {
 		t.Errorf("%d bytes and %d accounts remain", l.used, len(l.accounts))
 	}
 }
+
+func TestUserAtItsShareCanUpdateItsState(t *testing.T) {
+	l := NewLedger(LedgerOptions{Capacity: 64_000, Now: time.Now, Log: slog.New(slog.DiscardHandler)})
+	m := newMetered(statelessMachine{}, l)
+	defer l.Use("g", "alice")()
+	record := func(key byte, size int, txn Txn) []Record {
+		return []Record{{Key: []byte{0, 1, 0, 1, 'g', key}, Value: make([]byte, size), Txn: txn}}
+	}
+	for key := byte(0); m.admits(record(key, 1, Txn{})); key++ {
+		m.Replay(0, record(key, 1, Txn{})[0])
+	}
+	if !m.admits(record(0, 300, Txn{})) || !m.admits(record(0, 1, Txn{Kind: InTransaction, ProducerID: 7})) {
+		t.Error("an update was refused")
+	}
+	if m.admits(record(0, 3000, Txn{})) {
+		t.Error("an update exceeded the margin")
+	}
+}
