@@ -18,7 +18,7 @@ func (g *classicGroup) addPending(t *shard.Operation, j *joinRequest, id string)
 	case len(g.pendingJoins) >= maxPendingJoins:
 		j.reject(t, "", wire.GroupMaxSizeReached)
 		return
-	case g.m.pendingJoins >= maxPendingJoinsTotal:
+	case g.m.pendingJoins >= maxPendingJoinsTotal && !g.m.HasLedger(): // a ledger limits each user instead
 		j.reject(t, "", wire.CoordinatorNotAvailable)
 		return
 	}

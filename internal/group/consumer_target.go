@@ -81,10 +81,18 @@ func (c *groupChange) postponeTarget() bool {
 	return true
 }
 
+// Under a memory limit, a partition computes at most maxAssigning target assignments at once, and other groups try again after
+// assigningPauseMs. One new topic can outdate the targets of thousands of groups.
+const maxAssigning, assigningPauseMs = 16, 250
+
 // computeTarget computes the target assignment on a separate goroutine, because this is slow for large groups.
 func (m *machine) computeTarget(t *shard.Operation, id string) {
 	g := m.modernGroup(id)
 	if g == nil || g.epoch == g.targetEpoch || len(g.members) == 0 || m.assigning[id] {
+		return
+	}
+	if len(m.assigning) >= maxAssigning && m.HasLedger() {
+		m.Shard.Schedule(targetKey(id), assigningPauseMs, m.Decision(nil, func(t *shard.Operation) { m.computeTarget(t, id) }))
 		return
 	}
 	c := g.groupChange(t)
@@ -128,6 +136,10 @@ func (g *consumerGroup) setTargets(t *shard.Operation, epoch int32, targets map[
 		t.Records = nil
 		g.m.log.Error("Target assignment is too large to store; keeping the previous assignment", "group", g.id, "bytes", size,
 			"limit", shard.MaxBatchBytes)
+		return
+	}
+	if !g.m.Fits(t.Records...) {
+		t.Records = nil // the next heartbeat schedules another attempt
 		return
 	}
 	t.Append(end)

@@ -1,6 +1,8 @@
 package group
 
 import (
+	"slices"
+
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -11,6 +13,8 @@ const (
 	subscriptionBytes = 300
 	// memberBytes covers a member or a pending member, with its timers.
 	memberBytes = 1 << 10
+	// sharePartitionBytes covers a share partition in its coordinator and its leader, which each keep the group ID too.
+	sharePartitionBytes = 1 << 10
 )
 
 // Use notes that a user is making a request about a group, until done is called. See shard.Ledger.
@@ -27,6 +31,14 @@ func extraBytes(r shard.Record) int64 {
 		var member wire.ShareGroupMemberMetadataValue
 		_ = decodeValue(&member, r.Value)
 		return memberBytes + subscriptionBytes*int64(len(member.SubscribedTopicNames))
+	case new(wire.ShareGroupStatePartitionMetadataKey).RecordType():
+		var topics wire.ShareGroupStatePartitionMetadataValue
+		_ = decodeValue(&topics, r.Value)
+		partitions := 0
+		for _, topic := range slices.Concat(topics.InitializingTopics, topics.InitializedTopics) {
+			partitions += len(topic.Partitions)
+		}
+		return int64(partitions) * int64(sharePartitionBytes+3*len(r.Key))
 	case new(wire.StreamsGroupTopologyKey).RecordType(), new(wire.StreamsGroupMemberMetadataKey).RecordType():
 		const factor = 16 // these are lists of short names
 		return factor * int64(len(r.Value))

@@ -116,7 +116,10 @@ func (g *shareGroup) heartbeat(t *shard.Operation, h *shareHeartbeat, before *co
 	if before == nil || !sameSubscription(old, mem.meta) {
 		c.newEpoch()
 	}
-	c.initialize(false)
+	if fits := c.initialize(false); !fits && before == nil { // existing members keep consuming the partitions that they have
+		t.Records = nil
+		return rejectShare(wire.CoordinatorNotAvailable, "The coordinator has no memory left for this user's share partitions.")
+	}
 	targetEpoch := c.target(&mem)
 	had := mem.current
 	if had.epoch != targetEpoch || before == nil {

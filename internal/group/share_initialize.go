@@ -30,10 +30,10 @@ func (c *groupChange) initializing() bool { return c.m.initializing[c.id] }
 
 // initialize requests initialization of the share partitions to which the group has newly subscribed. The intent is
 // recorded first, so that a new coordinator can resume. again is set if this is an immediate retry after
-// FENCED_STATE_EPOCH.
-func (c *groupChange) initialize(again bool) {
+// FENCED_STATE_EPOCH. It returns false if there is no memory for the share partitions.
+func (c *groupChange) initialize(again bool) (fits bool) {
 	if c.share == nil || c.initializing() {
-		return
+		return true
 	}
 	next, wanted, changed := c.share.clone(), map[wire.UUID]sharedTopic{}, false
 	for mem := range c.each {
@@ -55,10 +55,14 @@ func (c *groupChange) initialize(again bool) {
 		}
 	}
 	if len(wanted) == 0 {
-		return
+		return true
 	}
 	if changed {
-		c.t.Append(sharedTopicsRecord(c.id, next))
+		record := sharedTopicsRecord(c.id, next)
+		if !c.m.Fits(record) {
+			return false
+		}
+		c.t.Append(record)
 	}
 	req := &wire.InitializeShareGroupStateRequest{GroupId: c.id}
 	for _, id := range slices.SortedFunc(maps.Keys(wanted), compareIDs) {
@@ -90,6 +94,7 @@ func (c *groupChange) initialize(again bool) {
 			})
 		})
 	})
+	return true
 }
 
 // initResult is the result of an InitializeShareGroupState request.

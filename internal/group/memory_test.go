@@ -1,0 +1,64 @@
+package group
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+func TestSharePartitionsMustFitIntoMemory(t *testing.T) {
+	withEnv(t, func(o *Options) { o.Capacity = 100 << 10 }, func(w *testEnv) {
+		a := w.newShareMember("g", "a", "t", "large")
+		w.shareHeartbeat(2*time.Second, a)
+		w.topics.put("large", 3, 1000)
+		w.c.topicsChanged(w.topics.Version(), []string{"large"})
+		w.shareHeartbeat(7*time.Second, a)
+		w.expectShares("t:0,1,2,3", a)
+		req := &wire.ShareGroupHeartbeatRequest{GroupId: "h", MemberId: "b", SubscribedTopicNames: []string{"large"}}
+		wantCode(t, "join", w.c.ShareGroupHeartbeat(Client{}, req).ErrorCode, wire.CoordinatorNotAvailable)
+	})
+}
+
+func TestAssignmentsOfLaterTopicsMustFitIntoMemory(t *testing.T) {
+	withEnv(t, func(o *Options) { o.Capacity = 50 << 10 }, func(w *testEnv) {
+		wantCode(t, "join", w.newConsumer("g", "a", "large").heartbeat(), wire.None)
+		w.topics.put("large", 3, 9000)
+		w.c.topicsChanged(w.topics.Version(), []string{"large"})
+		w.advance(5 * time.Second)
+		wantCode(t, "another group", w.newConsumer("h", "b", "t").heartbeat(), wire.None)
+	})
+}
+
+func TestAssignmentWaitsForAFreeSlot(t *testing.T) {
+	withEnv(t, func(o *Options) { o.Capacity = 1 << 20 }, func(w *testEnv) {
+		w.newConsumer("g", "a", "t").heartbeat()
+		for _, busy := range []int{maxAssigning, 0} {
+			shard.Execute(w.c.partitions, "g", func(m *machine, _ *shard.Operation) bool {
+				clear(m.assigning)
+				for i := range busy {
+					m.assigning[fmt.Sprint(i)] = true
+				}
+				return true
+			})
+			if busy > 0 {
+				w.newConsumer("g", "b", "t").heartbeat()
+			}
+			w.advance(3 * time.Second)
+			if g := w.machine().modernGroup("g"); (g.targetEpoch < g.epoch) != (busy > 0) {
+				t.Errorf("with %d slots in use, the target has epoch %d of %d", busy, g.targetEpoch, g.epoch)
+			}
+		}
+	})
+}
+
+func TestPendingMembersDoNotBlockOtherGroups(t *testing.T) {
+	withEnv(t, func(o *Options) { o.Capacity = 100 << 20 }, func(w *testEnv) {
+		for i := range maxPendingJoinsTotal {
+			w.c.JoinGroup(Client{ID: "c"}, 9, w.newClient(fmt.Sprint(i%2), "c").joinRequest())
+		}
+		wantCode(t, "join", w.newClient("new", "c").join().result().ErrorCode, wire.MemberIdRequired)
+	})
+}
