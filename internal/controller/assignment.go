@@ -126,6 +126,9 @@ func (d *decision) clientAssignment(partition int, replicas []int32, want int) (
 
 // addPartition adds the record of a new partition.
 func (d *decision) addPartition(topic wire.UUID, id int, a assignment) {
+	if slices.Contains(a.replicas, d.NodeID) {
+		d.newLocalReplicas++
+	}
 	r := &wire.PartitionRecord{
 		TopicId: topic, PartitionId: int32(id), Replicas: a.replicas, Isr: a.isr, Leader: a.isr[0],
 	}

@@ -42,6 +42,8 @@ type Options struct {
 	// SharedShutdownMs is how long a controlled shutdown is delayed, so that brokers that stop together leave the ISRs
 	// together.
 	SharedShutdownMs int64
+	// ReplicaCapacity limits the memory of the replicas on this node's own broker, in bytes. 0 means no limit.
+	ReplicaCapacity int64
 	// Metrics may be nil.
 	Metrics *metrics.Controller
 	// Active, if not nil, is called on the loop whenever this node becomes the active controller, after the log is

@@ -35,6 +35,9 @@ type decision struct {
 	// modes caches the broker modes once modesRead is set.
 	modes     metadata.BrokerModes
 	modesRead bool
+	// localReplicas caches the number of replicas that image has on this node. newLocalReplicas counts those in records.
+	localReplicas    *int
+	newLocalReplicas int
 
 	// choices maps the record of each unclean election to a description of the candidates, for logging.
 	choices map[*wire.PartitionChangeRecord]string

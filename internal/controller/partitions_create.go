@@ -100,7 +100,7 @@ func (d *decision) addPartitions(requested *wire.CreatePartitionsRequestCreatePa
 	replicas := reassignedSize(t.Partition(0))
 	added, f := d.assignAdditional(requested, has, want-has, replicas)
 	if f == nil {
-		f = d.chargeMutations(want - has)
+		f = d.admitPartitions(added)
 	}
 	if f != nil {
 		return f

@@ -118,7 +118,7 @@ func (d *decision) planTopic(caller Caller, t *wire.CreateTopicsRequestCreatable
 		f = checkPartitionNames(t.Name, len(partitions))
 	}
 	if f == nil && !isCoordinatorTopic(t.Name) { // all clients depend on these topics, whichever one causes their creation
-		f = d.chargeMutations(len(partitions))
+		f = d.admitPartitions(partitions)
 	}
 	return configs, partitions, f
 }

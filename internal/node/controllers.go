@@ -83,6 +83,7 @@ func (n *Node) openController(plan bootstrap.Plan) (err error) {
 	n.controller = controller.New(controller.Options{
 		Runtime: n.runtime, MetadataLog: n.quorum, Quorum: n.quorum, NodeID: n.cfg.NodeID(), ClusterID: n.clusterID, Static: n.cfg,
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), NewUUID: bootstrap.NewUUID, Bootstrap: first,
+		ReplicaCapacity:  partOfMemory(3),
 		SharedShutdownMs: clusterStopDelay.Milliseconds(),
 		Probe:            n.probes.Begin, Active: n.becameActive, Metrics: &n.metrics.Controller, Log: n.logger(logging.Controller),
 	})
