@@ -46,6 +46,7 @@ var logErrors = []struct {
 	{replica.ErrCoordinatorFenced, wire.TransactionCoordinatorFenced},
 	{replica.ErrUnverifiedTxn, wire.NotEnoughReplicas},       // the transaction ended or the leader changed in the meantime
 	{replica.ErrTooManyTransactions, wire.NotEnoughReplicas}, // retriable once other transactions end
+	{replica.ErrTooManyProducers, wire.PolicyViolation},      // not retriable: producer IDs take a day to expire
 	{replica.ErrStorage, wire.KafkaStorageError},
 	{replica.ErrLogCorrupt, wire.CorruptMessage},
 	{replica.ErrClosed, wire.NotLeaderOrFollower}, // the log is being deleted, or the broker is shutting down

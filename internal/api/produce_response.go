@@ -123,6 +123,10 @@ func (r *produceRun) appendRecordErrors(b []byte, t *produceTopic, index int32, 
 	if errors.Is(err, replica.ErrDiskFull) {
 		return r.appendMessage(r.appendLength(b, 0), "The broker's disk is full (log.dir.reserve.bytes). Retry when space has been freed.")
 	}
+	if errors.Is(err, replica.ErrTooManyProducers) {
+		return r.appendMessage(r.appendLength(b, 0), "The broker has no memory left for more producer IDs in this topic. Reuse producers, "+
+			"lower producer.id.expiration.ms, or raise the broker's memory limit.")
+	}
 	if errors.Is(err, replica.ErrSchemaValidation) { // the cause may contain internal addresses
 		return r.appendMessage(r.appendLength(b, 0), "The topic requires schema validation, but the broker's schema registry is "+
 			"unavailable or not configured. See the broker's log.")

@@ -55,6 +55,7 @@ func (l *Log) Close(clean bool) error {
 		}
 	}
 	l.closed = true
+	l.chargeProducersLocked()
 	l.loaded.Store(false)
 	if l.loadedState != nil {
 		l.staged = staged{}

@@ -16,6 +16,8 @@ type Env struct {
 	// MaxProducerIDs limits the number of producer IDs tracked per log; 0 means 100,000. The least recently used IDs
 	// are evicted first.
 	MaxProducerIDs int
+	// Producers, if set, limits the producer IDs of all logs together.
+	Producers *ProducerBudget
 
 	// LowerRecoveryPoint, if set, is called before a log is truncated below its recovery point, and must persist the
 	// new recovery point. Otherwise a crash after the truncation would look like a loss of flushed data.

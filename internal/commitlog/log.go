@@ -82,6 +82,7 @@ type Log struct {
 	closed bool
 	hint   tierHint
 	pins   *Pin // linked list
+	charge *producerCharge
 	// syncing is non-nil while a sync is in progress and is closed when it completes. If layoutMu is needed, acquire it
 	// before waiting on syncing.
 	syncing      chan struct{}

@@ -25,6 +25,7 @@ func (l *Log) loadProducersLocked() error {
 		return err
 	}
 	l.producers = ps
+	l.chargeProducersLocked()
 	l.updateTxnStateLocked()
 	return nil
 }

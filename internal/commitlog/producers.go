@@ -320,4 +320,5 @@ func (l *Log) ExpireProducers(uptimeMs int64) {
 	if l.loadedState != nil && l.producers != nil {
 		l.producers.expire(uptimeMs, l.env.producerExpiration())
 	}
+	l.chargeProducersLocked()
 }

@@ -106,6 +106,9 @@ func (l *Log) Stage(epoch int32, b []byte, check AppendCheck) (AppendInfo, error
 		if marker, err = l.checkProducerLocked(&h, b, &check); err != nil {
 			return AppendInfo{}, err
 		}
+		if check.Origin == Client && !l.admitsProducerLocked(h.ProducerID) {
+			return AppendInfo{}, ErrTooManyProducers
+		}
 		if check.Origin == Client && h.IsTransactional() {
 			if err := l.checkBeginLocked(epoch, &h, check.Guarded); err != nil {
 				return AppendInfo{}, err
@@ -234,6 +237,7 @@ func (l *Log) addLocked(b []byte, h *batch.Header, marker *markerInfo) {
 	s.ix.Load().addBatch(s.base, h, s.size.Load()+l.staged.bytes, l.Config().IndexIntervalBytes)
 	if h.HasProducerID() {
 		l.updateProducersLocked(h, marker)
+		l.chargeProducersLocked()
 	}
 	l.staged.add(b)
 	l.next = h.NextOffset()

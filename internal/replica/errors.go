@@ -43,6 +43,7 @@ var (
 	ErrCoordinatorFenced    = commitlog.ErrCoordinatorFenced
 	ErrUnverifiedTxn        = commitlog.ErrUnverifiedTxn
 	ErrTooManyTransactions  = commitlog.ErrTooManyTransactions
+	ErrTooManyProducers     = commitlog.ErrTooManyProducers
 	ErrStorage              = commitlog.ErrStorage
 	ErrLogCorrupt           = commitlog.ErrCorrupt
 	ErrClosed               = commitlog.ErrClosed
