@@ -90,6 +90,9 @@ func (d *decision) alter(caller Caller, r metadata.Resource, prepare func() (*al
 	if f := d.checkExists(r); f != nil {
 		return f
 	}
+	if f := d.admitConfigs(a); f != nil {
+		return f
+	}
 	d.records = append(d.records, d.redirectSearches(a.records())...)
 	d.records = append(d.records, d.clearELR(a)...)
 	d.records = append(d.records, d.removeRemoteLogs(a)...)

@@ -44,6 +44,8 @@ type Options struct {
 	SharedShutdownMs int64
 	// ReplicaCapacity limits the memory of the replicas on this node's own broker, in bytes. 0 means no limit.
 	ReplicaCapacity int64
+	// ConfigCapacity limits the memory of dynamic configs, in bytes. 0 means no limit.
+	ConfigCapacity int64
 	// Metrics may be nil.
 	Metrics *metrics.Controller
 	// Active, if not nil, is called on the loop whenever this node becomes the active controller, after the log is

@@ -38,6 +38,7 @@ type decision struct {
 	// localReplicas caches the number of replicas that image has on this node. newLocalReplicas counts those in records.
 	localReplicas    *int
 	newLocalReplicas int
+	newConfigBytes   int64 // see admitConfigs
 
 	// choices maps the record of each unclean election to a description of the candidates, for logging.
 	choices map[*wire.PartitionChangeRecord]string

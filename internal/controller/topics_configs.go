@@ -30,7 +30,7 @@ func (d *decision) newTopicConfigs(caller Caller, t *wire.CreateTopicsRequestCre
 	if f := d.checkAlteration(caller, a); f != nil {
 		return nil, f
 	}
-	return a.records(), nil
+	return a.records(), d.admitConfigs(a)
 }
 
 // describeNewTopic returns the effective configs of a new topic and the source of each (KIP-525), sorted by name.

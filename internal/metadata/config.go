@@ -41,3 +41,20 @@ func (c *overrides) own(o *owner) *overrides {
 	}
 	return &overrides{owner: o, values: maps.Clone(c.values)}
 }
+
+// ConfigBytes estimates the memory that a broker needs for all dynamic configs.
+func (i *Image) ConfigBytes() int64 { return i.configBytes }
+
+// ConfigBytes estimates the memory of the configs of one resource.
+func (r Resource) ConfigBytes(values map[string]string) (bytes int64) {
+	for key, value := range values {
+		bytes += r.entryBytes(key, value)
+	}
+	return bytes
+}
+
+// entryBytes allows for the parsed form of a list, which is several times as large as its text.
+func (r Resource) entryBytes(key, value string) int64 {
+	const overhead, expansion = 256, 8
+	return int64(overhead + len(r.Name) + len(key) + expansion*len(value))
+}

@@ -17,7 +17,11 @@ func (e *Editor) setConfig(r *wire.ConfigRecord) {
 		return
 	}
 	c := old.own(e.owner)
+	if value, ok := c.values[r.Name]; ok {
+		e.next.configBytes -= resource.entryBytes(r.Name, value)
+	}
 	if r.Value != nil {
+		e.next.configBytes += resource.entryBytes(r.Name, *r.Value)
 		c.values[r.Name] = *r.Value
 	} else {
 		delete(c.values, r.Name)

@@ -38,6 +38,7 @@ func (e *Editor) removeTopic(r *wire.RemoveTopicRecord) error {
 		touch(&e.touched.restored, t.ID)
 	}
 	resource := Resource{TopicResource, t.Name}
+	e.next.configBytes -= resource.ConfigBytes(e.next.Config(TopicResource, t.Name))
 	if e.next.configs.remove(e.owner, resource) {
 		touch(&e.touched.configs, resource)
 	}

@@ -19,6 +19,7 @@ type Image struct {
 	topicsByName tree[string, *Topic]
 	topicsByID   tree[wire.UUID, *Topic]
 	partitions   int
+	configBytes  int64
 	configs      tree[Resource, *overrides]
 	quotas       tree[string, *ClientQuota]
 	acls         tree[wire.UUID, *ACL]

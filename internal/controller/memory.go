@@ -46,3 +46,25 @@ func (d *decision) checkReplicaMemory(added []assignment) *apiError {
 	}
 	return nil
 }
+
+// usualTopicConfigBytes is the memory of about ten short configs.
+const usualTopicConfigBytes = 4 << 10
+
+// admitConfigs rejects an alteration that would exceed the memory for configs. Broker configs, and the usual configs of a topic,
+// are always admitted, so that a user who has used up that memory cannot obstruct administrators or other teams.
+func (d *decision) admitConfigs(a *alteration) *apiError {
+	if d.ConfigCapacity == 0 || a.resource.Type == metadata.BrokerResource {
+		return nil
+	}
+	bytes := a.resource.ConfigBytes(a.after())
+	growth := bytes - a.resource.ConfigBytes(a.old)
+	if growth <= 0 || a.resource.Type == metadata.TopicResource && bytes <= usualTopicConfigBytes {
+		return nil
+	}
+	if d.image.ConfigBytes()+d.newConfigBytes+growth > d.ConfigCapacity {
+		return reject(wire.PolicyViolation, "Node %d has no memory for more configs. Delete unused topic or group configs, "+
+			"or raise its memory limit.", d.NodeID)
+	}
+	d.newConfigBytes += growth
+	return nil
+}

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -24,4 +25,27 @@ func TestPartitionsMustFitIntoMemory(t *testing.T) {
 		t.Errorf("adding a partition: %s, %v", describe(grown), err)
 	}
 	f.create(metadata.OffsetsTopic, 50, 1)
+}
+
+func TestConfigsMustFitIntoMemory(t *testing.T) {
+	f := newFixtureWith(t, func(o *Options) { o.ConfigCapacity = 40_000 })
+	f.start(1)
+	create := func(name string, entries int, want wire.ErrorCode) {
+		t.Helper()
+		created, err := f.c.CreateTopics(Caller{}, &wire.CreateTopicsRequest{Topics: []wire.CreateTopicsRequestCreatableTopic{{
+			Name: name, NumPartitions: 1, ReplicationFactor: 1, Configs: []wire.CreateTopicsRequestCreatableTopicConfig{
+				{Name: "leader.replication.throttled.replicas", Value: new(strings.Repeat("0:1,", entries) + "0:1")},
+			},
+		}}})
+		if err != nil || created.Topics[0].ErrorCode != want {
+			t.Fatalf("%s: %s, %v", name, describe(created), err)
+		}
+	}
+	create("large", 1200, wire.None)
+	create("second", 1000, wire.PolicyViolation)
+	create("usual", 100, wire.None)
+	if _, err := f.c.DeleteTopics(Caller{}, &wire.DeleteTopicsRequest{TopicNames: []string{"large"}}); err != nil {
+		t.Fatal(err)
+	}
+	create("second", 1000, wire.None)
 }
