@@ -1,0 +1,137 @@
+package journal
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/vfs"
+)
+
+// MinBytes is the size of the smallest journal.
+const MinBytes = 16 * blockBytes
+
+// ErrCanceled indicates that work on a journal was interrupted by a shutdown.
+var ErrCanceled = errors.New("canceled by a shutdown")
+
+// Create allocates a journal of size bytes, at least MinBytes, in a directory that has none. salt must be unpredictable. If stop is
+// closed first, Create removes its files and returns ErrCanceled.
+func Create(fsys vfs.FS, dir string, size int64, salt [16]byte, stop <-chan struct{}) (*Journal, error) {
+	j := &Journal{fs: fsys, dir: dir, salt: salt, fileBytes: size / 2 / blockBytes * blockBytes, writing: make(chan struct{}, 1),
+		pending: make([]byte, frameHeaderSize), spare: make([]byte, frameHeaderSize),
+		position: blockBytes, next: 1, first: 1, current: map[string]int64{}}
+	j.saved = checkpoint{Active: true, Salt: salt, FileBytes: j.fileBytes, First: 1, Synced: 1}
+	j.synced.Store(1)
+	if err := j.createFiles(stop); err != nil {
+		return nil, errors.Join(err, j.Remove())
+	}
+	return j, nil
+}
+
+func (j *Journal) createFiles(stop <-chan struct{}) error {
+	if err := writeCheckpoint(j.fs, j.dir, checkpoint{}); err != nil {
+		return err
+	}
+	for i := range j.files {
+		f, err := j.fs.Open(filePath(j.dir, uint8(i)), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o640)
+		if err != nil {
+			return err
+		}
+		j.files[i] = f
+		if err := j.allocate(f, stop); err != nil {
+			return err
+		}
+	}
+	if err := j.fs.SyncDir(j.dir); err != nil {
+		return err
+	}
+	return writeCheckpoint(j.fs, j.dir, j.saved)
+}
+
+// allocate writes a whole file. After fallocate, the first sync of each block would also have to commit file system metadata.
+func (j *Journal) allocate(f vfs.File, stop <-chan struct{}) error {
+	// Large writes create large folios in the page cache, which make each later sync of one block expensive. Frequent syncs keep
+	// the allocation from delaying those of the logs.
+	const writeBytes, syncBytes = 32 << 10, 4 << 20
+	zeros := make([]byte, writeBytes)
+	for at := int64(0); at < j.fileBytes; at += writeBytes {
+		if sched.Closed(stop) {
+			return ErrCanceled
+		}
+		if _, err := f.WriteAt(zeros[:min(writeBytes, j.fileBytes-at)], at); err != nil {
+			return err
+		}
+		if (at+writeBytes)%syncBytes != 0 {
+			continue
+		}
+		if err := f.Datasync(); err != nil {
+			return err
+		}
+	}
+	if _, err := f.WriteAt(encode(frameHeader{Salt: j.salt}), 0); err != nil {
+		return err
+	}
+	return f.Sync()
+}
+
+func writeCheckpoint(fsys vfs.FS, dir string, c checkpoint) error {
+	c.Version = formatVersion
+	return vfs.WriteFileAtomic(fsys, filepath.Join(dir, CheckpointName), encode(c))
+}
+
+// Missing reports whether a file has been deleted or truncated while the journal was open.
+func (j *Journal) Missing() bool {
+	for _, name := range []string{CheckpointName, fileNames[0], fileNames[1]} {
+		if info, err := j.fs.Stat(filepath.Join(j.dir, name)); err != nil || name != CheckpointName && info.Size() < j.fileBytes {
+			return true
+		}
+	}
+	return false
+}
+
+// Exists reports whether dir may have any file of a journal.
+func Exists(fsys vfs.FS, dir string) bool {
+	for _, name := range []string{CheckpointName, fileNames[0], fileNames[1]} {
+		if _, err := fsys.Stat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
+			return true
+		}
+	}
+	return false
+}
+
+// Remove durably removes the journal of dir, which must not be open. The caller must have synced its records in their logs.
+func Remove(fsys vfs.FS, dir string) error {
+	if err := writeCheckpoint(fsys, dir, checkpoint{}); err != nil {
+		return err
+	}
+	for _, name := range []string{fileNames[0], fileNames[1], CheckpointName} {
+		if err := fsys.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		if err := fsys.SyncDir(dir); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Abandon is like Remove, but keeps the two files with the suffix ".lost". It is for a journal that is damaged.
+func Abandon(fsys vfs.FS, dir string) error {
+	for i := range fileNames {
+		name := filePath(dir, uint8(i))
+		if err := fsys.Rename(name, name+".lost"); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return Remove(fsys, dir)
+}
+
+func closeFiles(files [2]vfs.File) {
+	for _, f := range files {
+		if f != nil {
+			_ = f.Close() // durability is established by Sync
+		}
+	}
+}
