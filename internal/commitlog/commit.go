@@ -51,6 +51,7 @@ func (l *Log) commitLocked() error {
 	if err != nil {
 		return l.failLocked("append to", err)
 	}
+	h.tail.Load().add(l.staged.bufs, size, l.staged.bytes)
 	// Update the transaction index before advancing the log end, so that a read_committed reader that sees the marker
 	// also finds the aborted transaction.
 	if len(l.staged.aborted) > 0 {

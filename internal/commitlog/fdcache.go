@@ -42,7 +42,8 @@ type handle struct {
 	f    vfs.File
 	refs atomic.Int32
 	used atomic.Bool // accessed since the clock hand last passed
-	slot int         // index in FDCache.open, or -1 if evicted; guarded by FDCache.mu
+	tail atomic.Pointer[tailCache]
+	slot int // index in FDCache.open, or -1 if evicted; guarded by FDCache.mu
 }
 
 // acquire adds a reference, unless the file is already closed.

@@ -41,7 +41,8 @@ func (x *readHintCache) find(s *segment, offset int64) (int64, bool) {
 	return 0, false
 }
 
-// put replaces the hint from which the read started, or the oldest one.
+// put adds a hint in place of the oldest one. A reader of old records passes its first offset as from and replaces that hint
+// instead, so that it cannot evict the others. A reader of the tail passes Unknown, because followers and consumers share its hints.
 func (x *readHintCache) put(s *segment, from, offset, pos int64) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -50,9 +51,13 @@ func (x *readHintCache) put(s *segment, from, offset, pos int64) {
 	}
 	i := x.at
 	for k := range x.ring {
-		if h := &x.ring[k]; h.seg == s && (h.offset == from || h.offset == offset) {
+		switch h := &x.ring[k]; {
+		case h.seg != s:
+		case h.offset == offset:
+			h.pos = pos
+			return
+		case h.offset == from:
 			i = k
-			break
 		}
 	}
 	if i == x.at {

@@ -158,9 +158,9 @@ func (v *segmentView) readSegment(q *readQuery) (_ Slice, found bool, err error)
 	marked := v.s.corrupt.Load() != nil
 	if pos, found := v.l.readHints.find(v.s, q.offset); found && !marked && !v.s.needsVerification(pos) && v.includesAll(pos, q) {
 		// Fast path: a tailing reader resumes where its last read ended and receives the rest of the segment.
-		v.l.readHints.put(v.s, q.offset, v.end, v.size)
+		v.l.readHints.put(v.s, Unknown, v.end, v.size)
 		keep = true
-		return Slice{h: h, seg: v.s, pos: pos, n: int(v.size - pos), FirstOffset: q.offset, NextOffset: v.end}, true, nil
+		return Slice{h: h, seg: v.s, tail: h.cacheTail(), pos: pos, n: int(v.size - pos), FirstOffset: q.offset, NextOffset: v.end}, true, nil
 	}
 	first, pos, ok, err := v.l.locate(v.s, h.f, q.offset, v.size)
 	switch {
@@ -193,7 +193,11 @@ func (v *segmentView) readSegment(q *readQuery) (_ Slice, found bool, err error)
 	if to == pos {
 		return Slice{FirstOffset: q.offset, NextOffset: q.offset}, true, nil
 	}
-	v.l.readHints.put(v.s, q.offset, next, to)
+	from := q.offset
+	if next >= v.bound {
+		from = Unknown
+	}
+	v.l.readHints.put(v.s, from, next, to)
 	keep = true
 	return Slice{h: h, seg: v.s, pos: pos, n: int(to - pos), FirstOffset: first.BaseOffset, NextOffset: next}, true, nil
 }

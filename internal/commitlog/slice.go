@@ -11,11 +11,12 @@ import (
 // Slice is a range of whole batches in one segment. It keeps the file open until Release is called, even if the segment
 // is deleted. If any of its batches is truncated, reads fail with ErrTruncated. See also MemorySlice.
 type Slice struct {
-	h   *handle
-	mem *memory // replaces h and seg in a MemorySlice
-	seg *segment
-	pos int64
-	n   int
+	h    *handle
+	mem  *memory // replaces h and seg in a MemorySlice
+	seg  *segment
+	tail *tailCache // may have the batches; nil unless the reader follows the end of the log
+	pos  int64
+	n    int
 
 	// FirstOffset is the base offset of the first batch, or the requested offset if no records lie between the two.
 	// NextOffset is the offset after the last batch. In an empty slice, both equal the requested offset.
@@ -73,7 +74,10 @@ func (s *Slice) ReadAt(p []byte, off int64) (int, error) {
 	if short {
 		p = p[:int64(s.n)-off]
 	}
-	n, err := s.source().ReadAt(p, s.pos+off)
+	n, err := len(p), error(nil)
+	if !s.tail.read(p, s.pos+off) {
+		n, err = s.source().ReadAt(p, s.pos+off)
+	}
 	if s.truncated() {
 		return 0, ErrTruncated
 	}
@@ -93,7 +97,10 @@ func (s *Slice) CopyTo(dst []byte) error {
 
 // copyAt fills dst with the slice's contents from the given position on.
 func (s *Slice) copyAt(dst []byte, at int) error {
-	err := vfs.ReadFull(s.source(), dst, s.pos+int64(at))
+	var err error
+	if !s.tail.read(dst, s.pos+int64(at)) {
+		err = vfs.ReadFull(s.source(), dst, s.pos+int64(at))
+	}
 	if s.truncated() {
 		return ErrTruncated
 	}
