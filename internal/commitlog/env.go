@@ -23,6 +23,10 @@ type Env struct {
 	// new recovery point. Otherwise a crash after the truncation would look like a loss of flushed data.
 	LowerRecoveryPoint func(dir string, offset int64) error
 
+	// Truncating, if set, is called with the log locked before every truncation. It must durably discard the copies that CopyTail
+	// has made of the batches from offset on.
+	Truncating func(dir string, offset int64) error
+
 	// VerifyFiles makes logs keep a manifest of their files, and verify the files that an earlier process wrote before using
 	// them. The owner must call Flush after Dirty, and checkpoint every start offset other than 0.
 	VerifyFiles bool

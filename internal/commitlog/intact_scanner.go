@@ -51,15 +51,17 @@ func (sc *intactScanner) next() (batch.Header, int64, error) {
 }
 
 // mayHoldCommitted reports whether the data that recovery is about to remove, from position at of the first segment on, is more
-// than an interrupted write: it has an intact batch, or starts with one that was written to its end.
+// than an interrupted write: it has an intact batch, or starts with one that was written to its end. Batches that the journal
+// will restore do not count.
 func (l *Log) mayHoldCommitted(list []*segment, at int64) (bool, error) {
 	for _, s := range list {
 		h, err := l.openLog(s)
 		if err != nil {
 			return false, l.storage("open segment in", err)
 		}
-		if !isFullyWritten(h.f, at, s.size.Load()) {
-			_, _, err = newIntactScanner(h.f, s.base, at, s.size.Load()).next()
+		b, found := fullyWritten(h.f, at, s.size.Load())
+		for sc := newIntactScanner(h.f, s.base, at, s.size.Load()); err == nil && (!found || l.isJournaled(b.BaseOffset)); found = true {
+			b, _, err = sc.next()
 		}
 		h.release()
 		if !errors.Is(err, io.EOF) {
@@ -70,14 +72,15 @@ func (l *Log) mayHoldCommitted(list []*segment, at int64) (bool, error) {
 	return false, nil
 }
 
-// isFullyWritten reports whether there is a whole batch at pos that does not end in the zeros of an unwritten block.
-func isFullyWritten(r io.ReaderAt, pos, size int64) bool {
+// fullyWritten returns the header at pos, and whether its batch is whole and does not end in the zeros of an unwritten block.
+func fullyWritten(r io.ReaderAt, pos, size int64) (batch.Header, bool) {
 	p := newHeaderScanner(r, pos, size)
 	defer p.free()
-	if _, err := p.next(); err != nil {
-		return false
+	h, err := p.next()
+	if err != nil {
+		return h, false
 	}
 	var last [4]byte
 	n, _ := r.ReadAt(last[:], p.pos-int64(len(last)))
-	return n == len(last) && last != [4]byte{}
+	return h, n == len(last) && last != [4]byte{}
 }

@@ -27,6 +27,9 @@ type Options struct {
 	// Adopt indicates that Kafka or an earlier release may have changed the files. Open discards the manifest, loads the log
 	// and accepts its files as they are.
 	Adopt bool
+	// Journaled, if set, reports whether the owner's journal has the batches from offset on. Recovery then takes a gap at that offset
+	// for a lost tail, even in a compacted segment. It is not used after Open returns.
+	Journaled func(offset int64) bool
 }
 
 // Log is the log of a partition.
@@ -43,6 +46,7 @@ type Log struct {
 	start              atomic.Int64
 	end                atomic.Int64 // log end offset visible to readers
 	recoveryPoint      atomic.Int64
+	journaled          atomic.Int64 // see DurableEnd; changed under mu
 	fence              atomic.Int32 // lowest leader epoch that may append
 	segments           atomic.Pointer[[]*segment]
 	truncations        atomic.Int32 // number of truncations
@@ -116,6 +120,7 @@ type openState struct {
 	recoveryPoint, logStart    int64
 	clean, salvage, dirPending bool
 	adopt                      bool
+	journaled                  func(offset int64) bool
 }
 
 // Dir returns the directory of the log.

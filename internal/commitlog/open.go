@@ -38,6 +38,8 @@ func Open(dir string, o Options) (*Log, error) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.opts.journaled = o.Journaled
+	defer func() { l.opts.journaled = nil }()
 	if err := l.loadFromLocked(entries); err != nil {
 		return nil, err
 	}

@@ -88,6 +88,9 @@ func (sc *scan) follows(prev, s *segment) (string, error) {
 	if s.base == sc.next {
 		return "", nil
 	}
+	if s.base > sc.next && sc.l.isJournaled(sc.next) {
+		return "the end of the previous segment is only in the journal", nil
+	}
 	if s.base > sc.next {
 		h, err := sc.l.openLog(prev)
 		if err != nil {

@@ -13,6 +13,7 @@ import (
 type flushState struct {
 	dirDirty      bool    // files were created, renamed or removed
 	parentDirty   bool    // the log's directory may be new
+	parentSyncing bool    // a running Sync has taken over parentDirty
 	records       int64   // appended records
 	bytes         int64   // appended bytes
 	sinceSnapshot int64   // appended bytes since the last producer snapshot
@@ -80,6 +81,7 @@ func (l *Log) Sync() error {
 	if err != nil {
 		return l.failLocked("sync", err)
 	}
+	l.flush.parentSyncing = false
 	if job.dir {
 		l.flush.durable = job.created
 	}
@@ -141,6 +143,7 @@ func (l *Log) beginSync() (*syncJob, error) {
 	}
 	l.flush.dirDirty = false
 	l.flush.parentDirty = false
+	l.flush.parentSyncing = job.parent
 	l.flush.txnDirty = nil
 	l.flush.records = 0
 	l.flush.bytes = 0
@@ -270,6 +273,12 @@ func (l *Log) syncFile(name string) error {
 func (l *Log) lowerRecoveryPointLocked(offset int64) error {
 	// A truncation above the recovery point counts too, because a running Sync may be about to advance the point past it.
 	l.flush.truncations++
+	l.journaled.Store(min(l.journaled.Load(), offset))
+	if f := l.env.Truncating; f != nil {
+		if err := f(l.Dir(), offset); err != nil {
+			return l.failLocked("truncate the journal of", err)
+		}
+	}
 	if offset >= l.recoveryPoint.Load() {
 		return nil
 	}

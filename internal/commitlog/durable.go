@@ -1,0 +1,77 @@
+package commitlog
+
+import (
+	"os"
+	"path/filepath"
+
+	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/vfs"
+)
+
+// DurableEnd returns the offset below which all records survive a power failure, because they have been synced either in the
+// log or in its owner's journal. It is at least RecoveryPoint.
+func (l *Log) DurableEnd() int64 {
+	if l.Load() != nil {
+		return Unknown
+	}
+	return max(l.recoveryPoint.Load(), l.journaled.Load())
+}
+
+// Tail identifies the batches of a log from offset From, its durable end, to the exclusive offset End.
+type Tail struct {
+	From, End   int64
+	truncations int
+}
+
+// CopyTail reads the batches above DurableEnd into buf and passes them to add, which copies them to a journal. add is called with
+// the log locked, which orders it with Env.Truncating, and not at all if there are no such batches. Once the copy is durable, the
+// caller passes the result to MarkJournaled.
+//
+// If ok is false, the caller must use Sync instead. That is the case if the batches do not fit in buf, span segments, follow a gap
+// or cannot be read, if the log's directory and topic ID are not durable yet, or if add returns false.
+func (l *Log) CopyTail(buf []byte, add func(t Tail, batches []byte) bool) (t Tail, ok bool) {
+	l.mu.Lock()
+	ok = l.loaded.Load() && l.failed == nil && !l.flush.parentDirty && !l.flush.parentSyncing
+	if ok {
+		t = Tail{From: l.DurableEnd(), End: l.end.Load(), truncations: l.flush.truncations}
+	}
+	l.mu.Unlock()
+	if !ok || t.From == t.End {
+		return t, ok
+	}
+	// Read may acquire mu to repair an index.
+	s, err := l.Read(t.From, maxSegmentBytes, t.End, true)
+	defer s.Release()
+	if err != nil || s.NextOffset != t.End || s.Len() > len(buf) || s.CopyTo(buf) != nil {
+		return t, false
+	}
+	batches := buf[:s.Len()]
+	if h, err := batch.ParseHeader(batches); err != nil || h.BaseOffset != t.From {
+		return t, false
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return t, !l.closed && l.flush.truncations == t.truncations && add(t, batches)
+}
+
+// MarkJournaled advances DurableEnd to the end of a tail. It returns false, and does nothing, if the log has been truncated since
+// CopyTail.
+func (l *Log) MarkJournaled(t Tail) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.loadedState == nil || l.flush.truncations != t.truncations {
+		return false
+	}
+	l.journaled.Store(max(l.journaled.Load(), t.End))
+	return true
+}
+
+// isJournaled reports, during recovery, whether the journal has the batch at offset.
+func (l *Log) isJournaled(offset int64) bool {
+	return l.opts.journaled != nil && l.opts.journaled(offset)
+}
+
+// CreateLostFile creates a file in the log directory dir for journaled batches from offset on that cannot be appended.
+func CreateLostFile(fsys vfs.FS, dir string, offset int64) (vfs.File, error) {
+	return fsys.Open(filepath.Join(dir, offsetName(offset, ".journal"+lostSuffix)), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
+}
