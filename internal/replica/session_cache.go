@@ -34,6 +34,9 @@ type Sessions struct {
 	byID        map[int32]*Session
 	ofFollowers int
 	partitions  int // sum of the peak sizes of all consumer sessions
+	// The size for which evictLocked last found nothing to evict, and when.
+	rejectedSize int
+	rejectedMs   int64
 }
 
 func newSessions(max int, random func() int32) *Sessions {
@@ -155,6 +158,10 @@ func (c *Sessions) newIDLocked() int32 {
 // the least recently used session if that has been idle for sessionEvictionMs. Otherwise it picks the smallest session
 // older than sessionEvictionMs, if that is smaller than the new one.
 func (c *Sessions) evictLocked(size int, nowMs int64) bool {
+	// While the cache is full, every fetch of the remaining consumers gets here, and the search would limit the broker's fetch rate.
+	if size <= c.rejectedSize && nowMs == c.rejectedMs {
+		return false
+	}
 	var oldest, smallest *Session
 	for _, s := range c.byID {
 		if s.busy || s.feed != nil {
@@ -173,6 +180,7 @@ func (c *Sessions) evictLocked(size int, nowMs int64) bool {
 	case smallest != nil && smallest.size() < size:
 		c.removeLocked(smallest)
 	default:
+		c.rejectedSize, c.rejectedMs = size, nowMs
 		return false
 	}
 	return true

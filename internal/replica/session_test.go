@@ -1,10 +1,13 @@
 package replica
 
 import (
+	"math/rand/v2"
 	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 func TestSessionEpochWrapsAround(t *testing.T) {
@@ -55,4 +58,35 @@ func TestSessionIsChargedForItsLargestSize(t *testing.T) {
 	if cache.partitions != maxCachedPartitions {
 		t.Errorf("the cache counts %d partitions, want %d", cache.partitions, maxCachedPartitions)
 	}
+}
+
+// BenchmarkSessionCache measures the time that one fetch spends under Sessions.mu. It assumes a thousand fetches per millisecond.
+func BenchmarkSessionCache(b *testing.B) {
+	c := newSessions(1000, rand.Int32)
+	var s *Session
+	for range c.max {
+		s = c.create(true, 1, 0)
+		s.pushBack(&FetchPart{})
+		c.finish(s, 0)
+	}
+	b.Run("incremental", func(b *testing.B) {
+		req := &wire.FetchRequest{SessionId: s.id, ReplicaId: -1, ReplicaState: wire.FetchRequestReplicaState{ReplicaId: -1}}
+		for b.Loop() {
+			req.SessionEpoch = s.epoch
+			if _, err := c.continueSession(nil, true, req, 0); err != nil {
+				b.Fatal(err)
+			}
+			c.finish(s, 0)
+		}
+	})
+	b.Run("full", func(b *testing.B) {
+		for i := int64(0); b.Loop(); i++ {
+			c.create(true, 1, i/1000%sessionEvictionMs)
+		}
+	})
+	b.Run("search", func(b *testing.B) {
+		for i := int64(0); b.Loop(); i++ {
+			c.create(true, 1, i%sessionEvictionMs)
+		}
+	})
 }
