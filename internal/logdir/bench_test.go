@@ -1,10 +1,12 @@
 package logdir
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"runtime"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -93,6 +95,33 @@ func BenchmarkOpen(b *testing.B) {
 				b.StartTimer()
 			}
 			b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(b.N)/benchPartitions, "µs/partition")
+		})
+	}
+}
+
+// BenchmarkGroupCommit measures a round that makes one small append to each of 300 logs durable, on the real file system.
+func BenchmarkGroupCommit(b *testing.B) {
+	w := newTestEnv(b, b.TempDir())
+	w.fs, w.cfg.Stepped = vfs.OS, true
+	w.cfg.JournalBytes = func(string) int64 { return 128 << 20 }
+	d := w.open()
+	defer w.close(d, false)
+	var logs []*commitlog.Log
+	for i := range int32(300) {
+		logs = append(logs, w.create(d, tp("t", i), id(1)))
+	}
+	for _, journaled := range []bool{false, true} {
+		d.SetJournal(journaled)
+		b.Run(fmt.Sprint("journal=", journaled), func(b *testing.B) {
+			for b.Loop() {
+				b.StopTimer()
+				d.StepJournals()
+				for _, l := range logs {
+					w.fill(l, 1)
+				}
+				b.StartTimer()
+				w.commit(d, logs...)
+			}
 		})
 	}
 }

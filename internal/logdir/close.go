@@ -38,6 +38,9 @@ func (d *Dirs) CloseUntil(late func() bool) error {
 		if err := d.closeDir(dd, func() bool { return dd.offline() || late() }); err != nil {
 			errs = append(errs, err)
 		}
+		if j := dd.journal.Load(); j != nil {
+			j.Close()
+		}
 		if err := dd.unlock(); err != nil {
 			errs = append(errs, err)
 		}
@@ -65,6 +68,11 @@ func (d *Dirs) closeDir(dd *dataDir, late func() bool) error {
 		d.cfg.Logger.Warn("Shutdown timed out before all logs were synced; the remaining logs will be recovered on the next start",
 			"dir", dd.path, "partitions", unsynced)
 		return nil
+	}
+	if j := dd.journal.Swap(nil); j != nil {
+		if err := j.Remove(); err != nil {
+			return err
+		}
 	}
 	d.mu.RLock()
 	epoch := d.brokerEpoch

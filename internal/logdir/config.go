@@ -32,7 +32,7 @@ type Config struct {
 	// LateTransactionMs is how long a transaction may stay open before it is reported as hanging; 0 means no limit.
 	LateTransactionMs int64
 
-	FlushInterval     time.Duration // how long appended data may stay unsynced; 0 means 5 s
+	FlushInterval     time.Duration // interval between background flushes of up to flushBudget logs; 0 means 5 s
 	RetentionInterval time.Duration // log.retention.check.interval.ms; 0 means 5 min
 	// FirstRetention is the time from Open to the first retention check
 	// (log.initial.task.delay.ms), at most RetentionInterval.
@@ -47,6 +47,9 @@ type Config struct {
 	ScrubInterval       time.Duration // log.scrub.interval.ms; required with ScrubBytesPerSecond
 
 	Cleaner CleanerConfig // compaction; see SetCleaner
+
+	// JournalBytes returns the size of a new journal in a directory. It is required for SetJournal.
+	JournalBytes func(dir string) int64
 
 	// FlushTimes records the duration of each flush; may be nil.
 	FlushTimes *metrics.Histogram

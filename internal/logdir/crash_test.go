@@ -19,7 +19,13 @@ type guarantee struct {
 	first  uint32 // value of the record at offset 0
 	end    int64
 	synced int64 // all offsets below this were synced
-	start  int64 // persisted start offset; all records below it are deleted
+	// rewritten counts the truncations of each offset, so that its records have different values.
+	rewritten map[int64]uint32
+	start     int64 // persisted start offset; all records below it are deleted
+}
+
+func (g *guarantee) value(offset int64) uint32 {
+	return g.first + uint32(offset) + g.rewritten[offset]<<20
 }
 
 // crashRun runs a script against a data directory. Before each mutating file operation, it checks the state that a
@@ -36,12 +42,18 @@ type crashRun struct {
 	serial   uint32
 	lastID   byte
 	rotation int
+	fsync    bool // appends are made durable through the journal
 }
 
 func newCrashRun(t testing.TB, seed uint64) *crashRun {
 	f := &crashRun{testEnv: newTestEnv(t), r: rand.New(rand.NewPCG(seed, 7)), want: map[commitlog.TopicPartition]*guarantee{}, orderly: true}
 	f.cfg.Stepped, f.cfg.RecoveryThreads = true, 1
 	f.cfg.Log.SegmentBytes, f.cfg.Log.IndexIntervalBytes, f.cfg.Log.FileDeleteDelayMs = 900, 100, 0
+	f.intercept()
+	return f
+}
+
+func (f *crashRun) intercept() {
 	f.fs = vfs.NewErrorFS(f.mem, func(op vfs.Op, _ string) error {
 		if op.Changes() && !f.checking {
 			f.checking = true
@@ -51,11 +63,11 @@ func newCrashRun(t testing.TB, seed uint64) *crashRun {
 		}
 		return nil
 	})
-	return f
 }
 
 func (f *crashRun) begin() {
 	f.d = f.open()
+	f.d.SetJournal(f.fsync)
 	f.d.SetHighWatermarks(func(p commitlog.TopicPartition) (int64, bool) {
 		l, err := f.d.Get(p)
 		if err != nil {
@@ -72,7 +84,7 @@ func (f *crashRun) some() (commitlog.TopicPartition, *commitlog.Log, *guarantee)
 	if f.want[p] == nil {
 		f.lastID++
 		// A crash may undo the creation until the partition has synced records.
-		f.want[p] = &guarantee{id: id(f.lastID), first: f.serial}
+		f.want[p] = &guarantee{id: id(f.lastID), first: f.serial, rewritten: map[int64]uint32{}}
 		f.create(f.d, p, f.want[p].id)
 	}
 	return p, f.get(f.d, p), f.want[p]
@@ -82,7 +94,7 @@ func (f *crashRun) append() {
 	_, l, want := f.some()
 	for range 1 + f.r.IntN(4) {
 		b := batch.NewBuilder(batch.NoProducer())
-		value := binary.BigEndian.AppendUint32(nil, want.first+uint32(want.end))
+		value := binary.BigEndian.AppendUint32(nil, want.value(want.end))
 		b.Append(f.now(), []byte("key"), append(value, make([]byte, 60)...))
 		f.serial = max(f.serial, want.first+uint32(want.end)+1)
 		want.end++
@@ -99,11 +111,11 @@ func (f *crashRun) flush() {
 
 func (f *crashRun) noteSynced() {
 	for p, want := range f.want {
-		want.synced = f.get(f.d, p).RecoveryPoint()
+		want.synced = max(want.synced, f.get(f.d, p).DurableEnd())
 	}
 }
 
-// truncate removes records from the end of the log. Later appends write the same values again in the same order.
+// truncate removes records from the end of the log.
 func (f *crashRun) truncate() {
 	_, l, want := f.some()
 	to := l.StartOffset() + f.r.Int64N(want.end-l.StartOffset()+1)
@@ -114,6 +126,9 @@ func (f *crashRun) truncate() {
 	}
 	if err := l.TruncateTo(to); err != nil {
 		f.t.Fatal(err)
+	}
+	for offset := l.EndOffset(); offset < want.end; offset++ {
+		want.rewritten[offset]++
 	}
 	want.end, want.synced = l.EndOffset(), synced
 }
@@ -167,10 +182,49 @@ func (f *crashRun) awaitIdle() {
 	}
 }
 
+// useJournal runs some group commits and journal ticks, and rarely a mode change or a power failure.
+func (f *crashRun) useJournal() {
+	for range f.r.IntN(6) {
+		f.append()
+		if f.r.IntN(3) > 0 {
+			f.commit(f.d, f.get(f.d, f.busy))
+			f.want[f.busy].synced = f.want[f.busy].end
+		}
+	}
+	f.d.SetJournal(f.r.IntN(30) > 0)
+	if f.r.IntN(3) > 0 {
+		f.d.StepJournals()
+	}
+	if f.r.IntN(20) == 0 {
+		f.losePower()
+	}
+}
+
+// losePower continues without the unsynced data, so that the replay is checked too.
+func (f *crashRun) losePower() {
+	for i := range int32(3) {
+		if want := f.want[tp("t", i)]; want != nil {
+			f.commit(f.d, f.get(f.d, tp("t", i)))
+			want.synced = want.end
+		}
+	}
+	f.mem = f.mem.CrashClone(vfs.CrashOptions{})
+	f.intercept()
+	f.begin()
+	for i := range int32(3) {
+		if want := f.want[tp("t", i)]; want != nil {
+			f.create(f.d, tp("t", i), want.id) // an empty partition may be lost
+		}
+	}
+}
+
 func (f *crashRun) script(steps int) {
 	f.begin()
 	f.orderly = false
 	for range steps {
+		if f.fsync {
+			f.useJournal()
+		}
 		switch n := f.r.IntN(40); {
 		case n < 16:
 			f.append()
@@ -270,7 +324,7 @@ func (f *crashRun) compare(l *commitlog.Log, want *guarantee, what string) {
 					return err
 				}
 				for r.Next() {
-					if got := binary.BigEndian.Uint32(r.Record().Value); got != want.first+uint32(r.Record().Offset) {
+					if got := binary.BigEndian.Uint32(r.Record().Value); got != want.value(r.Record().Offset) {
 						return fmt.Errorf("offset %d holds %d", r.Record().Offset, got)
 					}
 				}
@@ -295,6 +349,11 @@ func TestPowerLossAtEveryOperation(t *testing.T) {
 			f := newCrashRun(t, uint64(seed))
 			f.script(200)
 			t.Logf("200 steps, %d operations on files", f.ops)
+		})
+		t.Run(fmt.Sprint("journal seed ", seed), func(t *testing.T) {
+			f := newCrashRun(t, uint64(seed))
+			f.fsync = true
+			f.script(80)
 		})
 	}
 }

@@ -44,6 +44,10 @@ func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home DirAssignm
 		d.fail(dd, err)
 		return nil, err
 	}
+	if err := d.truncateJournal(filepath.Join(dd.path, tp.String()), 0); err != nil {
+		d.fail(dd, err)
+		return nil, err
+	}
 	if cfg == nil {
 		cfg = d.cfg.logConfig(tp)
 	}

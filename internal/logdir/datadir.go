@@ -34,6 +34,7 @@ type dataDir struct {
 	copies []foundCopy                // future replicas found at startup
 
 	commits groupCommit
+	journal dirJournal
 
 	synced atomic.Bool // a log was synced, but its recovery point is not in the checkpoint yet
 

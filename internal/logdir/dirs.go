@@ -47,6 +47,9 @@ type Dirs struct {
 	replicas    Replicas // nil until SetReplicas
 	brokerEpoch int64
 
+	journalsRunning bool        // guarded by mu
+	useJournal      atomic.Bool // see SetJournal
+
 	cleanerMu    sync.Mutex   // held while cleaners start and stop; acquired before mu
 	cleaners     *cleaners    // nil while no cleaners are running
 	cleanerState cleanerState // state left by the previous cleaners
@@ -217,14 +220,16 @@ func (d *Dirs) SetHighWatermarks(of func(commitlog.TopicPartition) (int64, bool)
 	d.watermarks = of
 }
 
-// Replicas is the part of the replication layer that the cleaner and the scrubber use. Its methods are called without
-// locks held.
+// Replicas is the part of the replication layer that the flusher, the cleaner and the scrubber use. Its methods are called
+// without locks held.
 type Replicas interface {
 	// ReportCorrupt handles a commitlog.ErrCorrupt found in a partition's log.
 	ReportCorrupt(tp commitlog.TopicPartition, err error)
 	// CatchingUp reports whether a follower is fetching below offset, and so still needs the log's
 	// tombstones and transaction markers.
 	CatchingUp(tp commitlog.TopicPartition, offset int64) bool
+	// OnlyReplica reports whether no other broker has a replica of the partition.
+	OnlyReplica(tp commitlog.TopicPartition) bool
 }
 
 // SetReplicas connects the replication layer.

@@ -1,7 +1,9 @@
 package logdir
 
 import (
+	"cmp"
 	"maps"
+	"math"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,6 +16,10 @@ import (
 
 // flushTick is the interval at which the flusher checks for logs that must be synced before the flush interval ends.
 const flushTick = time.Second
+
+// flushBudget is the number of logs per directory that are synced in each flush interval, in addition to those that are due.
+// Each sync costs several disk writes, so without a limit, thousands of slow partitions would exhaust a volume's IOPS.
+const flushBudget = 256
 
 // markDirty records that a log has unsynced data. It is called with the log's mutex held.
 func (d *Dirs) markDirty(l *commitlog.Log) {
@@ -76,27 +82,59 @@ func (d *Dirs) drainIdle(sinceMs int64) []*commitlog.Log {
 	return idle
 }
 
-// drainDirty returns the dirty logs to sync. Unless all is set, it returns only those that have reached maxUnflushed or
-// whose flush.ms would expire before the next tick.
-func (d *Dirs) drainDirty(all bool) []*commitlog.Log {
+// dirtyLog is a log that has had unsynced data since sinceMs.
+type dirtyLog struct {
+	*commitlog.Log
+	sinceMs int64
+}
+
+// selectDirty returns the dirty logs to sync: those that have reached maxUnflushed or whose flush.ms would expire before the next
+// tick, and up to budget others in each directory.
+func (d *Dirs) selectDirty(budget int) (logs []*commitlog.Log) {
 	next := d.now() + flushTick.Milliseconds()
 	d.dirtyMu.Lock()
-	logs := make([]*commitlog.Log, 0, len(d.dirty))
-	var waiting []*commitlog.Log
-	for l, since := range d.dirty {
-		if all || next-since >= l.Config().FlushMs {
+	dirty := maps.Clone(d.dirty) // UnflushedBytes locks the log, so it cannot be called under dirtyMu
+	d.dirtyMu.Unlock()
+	waiting := map[*dataDir][]dirtyLog{}
+	for l, sinceMs := range dirty {
+		if next-sinceMs >= l.Config().FlushMs || l.UnflushedBytes() >= maxUnflushed {
 			logs = append(logs, l)
-		} else {
-			waiting = append(waiting, l)
+		} else if budget > 0 {
+			if sinceMs > next {
+				sinceMs = 0 // the clock was set back, which must not starve the log
+			}
+			dd := d.dirOf(l)
+			waiting[dd] = append(waiting[dd], dirtyLog{l, sinceMs})
 		}
 	}
-	d.dirtyMu.Unlock()
-	for _, l := range waiting { // outside dirtyMu, because UnflushedBytes locks the log
-		if l.UnflushedBytes() >= maxUnflushed {
-			logs = append(logs, l)
+	for _, candidates := range waiting {
+		for _, l := range d.mostUrgent(candidates, budget) {
+			logs = append(logs, l.Log)
 		}
 	}
 	return logs
+}
+
+// mostUrgent returns the n logs that have been dirty the longest. Up to half of the places are reserved for unreplicated logs, whose
+// records a power failure would lose permanently.
+func (d *Dirs) mostUrgent(logs []dirtyLog, n int) []dirtyLog {
+	if len(logs) <= n {
+		return logs
+	}
+	slices.SortFunc(logs, func(a, b dirtyLog) int {
+		return cmp.Or(cmp.Compare(a.sinceMs, b.sinceMs), strings.Compare(a.Dir(), b.Dir()))
+	})
+	replicas := d.replicaLayer()
+	var reserved, others []dirtyLog
+	for _, l := range logs {
+		tp, _ := commitlog.ParseTopicPartition(filepath.Base(l.Dir()))
+		if len(reserved) < n/2 && replicas != nil && replicas.OnlyReplica(tp) {
+			reserved = append(reserved, l)
+		} else {
+			others = append(others, l)
+		}
+	}
+	return append(reserved, others[:n-len(reserved)]...)
 }
 
 // runFlusher syncs appended data in the background, which shortens recovery after a crash. Its ticker runs only while a
@@ -136,20 +174,20 @@ func (d *Dirs) anyDirty() bool {
 	return len(d.dirty) > 0
 }
 
-// flushDue syncs the logs that are due, and all dirty logs once per flush interval. It returns the time of the last
-// full flush, in ms.
+// flushDue syncs the logs that are due, and others within the budget once per flush interval. last and the result are the time at
+// which the budget was last used, in ms.
 func (d *Dirs) flushDue(last int64) int64 {
 	now := d.now()
-	all := now-last >= d.cfg.FlushInterval.Milliseconds() || now < last // also flush if the clock was set back
-	if all {
-		last = now
+	budget := 0
+	if now-last >= d.cfg.FlushInterval.Milliseconds() || now < last { // also flush if the clock was set back
+		budget, last = flushBudget, now
 	}
-	d.flush(d.drainDirty(all))
+	d.flush(d.selectDirty(budget))
 	return last
 }
 
 // Flush syncs every log with unsynced bytes and writes the recovery points.
-func (d *Dirs) Flush() { d.flush(d.drainDirty(true)) }
+func (d *Dirs) Flush() { d.flush(d.selectDirty(math.MaxInt)) }
 
 // flush syncs logs and checkpoints the directories whose recovery points have advanced.
 func (d *Dirs) flush(logs []*commitlog.Log) {
@@ -181,22 +219,28 @@ func (d *Dirs) syncEach(logs []*commitlog.Log) {
 			d.forgetDirty(l)
 			continue
 		}
-		d.beginFlush(l)
-		begin := time.Now()
-		err := l.Flush()
-		d.cfg.FlushTimes.Observe(time.Since(begin))
-		if err != nil {
-			if !isClosed(err) {
-				d.fail(dd, err)
-			}
-			continue
+		if err := d.flushLog(dd, l); err != nil && !isClosed(err) {
+			d.fail(dd, err)
 		}
-		dd.synced.Store(true)
 	}
 }
 
-func (d *Dirs) dirOf(l *commitlog.Log) *dataDir {
-	parent := filepath.Dir(l.Dir())
+func (d *Dirs) flushLog(dd *dataDir, l *commitlog.Log) error {
+	d.beginFlush(l)
+	begin := time.Now()
+	err := l.Flush()
+	d.cfg.FlushTimes.Observe(time.Since(begin))
+	if err == nil {
+		dd.synced.Store(true)
+	}
+	return err
+}
+
+func (d *Dirs) dirOf(l *commitlog.Log) *dataDir { return d.parentOf(l.Dir()) }
+
+// parentOf returns the data directory that contains the log directory dir, or nil.
+func (d *Dirs) parentOf(dir string) *dataDir {
+	parent := filepath.Dir(dir)
 	for _, dd := range d.dirs {
 		if filepath.Clean(dd.path) == parent {
 			return dd

@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/logdir/journal"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -35,8 +36,9 @@ func newTestEnv(t testing.TB, dirs ...string) *testEnv {
 	w.nowMs.Store(1_795_400_000_000)
 	lc := commitlog.DefaultConfig()
 	w.cfg = Config{Dirs: dirs, NodeID: 1, ClusterID: "AAAAAAAAAAAAAAAAAAAAAQ", Format: true, Log: &lc,
-		NewID:     func() UUID { w.ids++; return UUID{0xee, 15: w.ids} },
-		OnFailure: func(f Failure) { w.fails = append(w.fails, f) },
+		NewID:        func() UUID { w.ids++; return UUID{0xee, 15: w.ids} },
+		JournalBytes: func(string) int64 { return journal.MinBytes },
+		OnFailure:    func(f Failure) { w.fails = append(w.fails, f) },
 		// Background work runs only when a test triggers it.
 		NewTicker: func(time.Duration) (<-chan time.Time, func()) { return nil, func() {} }}
 	return w

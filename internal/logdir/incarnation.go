@@ -98,8 +98,11 @@ func (d *Dirs) intactSince(dd *dataDir) int64 {
 }
 
 // keptWrites reports whether all writes of the previous process have survived, because it synced them or the machine kept running.
-func (dd *dataDir) keptWrites() bool {
-	return dd.clean || dd.previous != nil && dd.previous.Machine != "" && dd.previous.Machine == dd.machine
+func (dd *dataDir) keptWrites() bool { return dd.clean || dd.sameBoot() }
+
+// sameBoot reports whether the machine is known to have kept running since the previous process registered.
+func (dd *dataDir) sameBoot() bool {
+	return dd.previous != nil && dd.previous.Machine != "" && dd.previous.Machine == dd.machine
 }
 
 // checkReplaced detects whether files in dd were deleted or restored from a copy, which invalidates its clean shutdown

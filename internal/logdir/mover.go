@@ -94,6 +94,9 @@ func (d *Dirs) takeOver(f *future) error {
 		return errors.Join(commitlog.ErrStorage, err)
 	}
 	live := filepath.Join(f.dir.path, f.tp.String())
+	if err := d.truncateJournal(live, 0); err != nil {
+		return errors.Join(commitlog.ErrTarget, err)
+	}
 	err := f.copy.TakeOver(live, func() (taken bool, err error) {
 		if err := vfs.WriteFileAtomic(d.fs, filepath.Join(f.copy.Dir(), movedName), nil); err != nil {
 			return false, err

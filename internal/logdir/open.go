@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/logdir/journal"
 	"github.com/brolga-io/brolga/internal/ratelimit"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
@@ -21,7 +22,7 @@ import (
 // remains online. Logs that are damaged below their recovery point stay closed; see Damaged.
 func Open(cfg Config, fsys vfs.FS, now func() int64) (*Dirs, error) {
 	d := newDirs(cfg, fsys, now)
-	if err := d.openAll(d.findLogs, d.checkReplaced, d.openLogs); err != nil {
+	if err := d.openAll(d.findLogs, d.checkReplaced, d.recoverLogs); err != nil {
 		d.unlockAll()
 		return nil, err
 	}
@@ -42,7 +43,8 @@ func newDirs(cfg Config, fsys vfs.FS, now func() int64) *Dirs {
 	d.createQueue.limiter = d.newLimiter(syncCreatesPerSecond, time.Second)
 	d.env = commitlog.Env{FS: fsys, Now: now, FDs: commitlog.NewFDCache(d.cfg.MaxOpenFiles),
 		ProducerIDExpirationMs: cfg.ProducerIDExpirationMs, LowerRecoveryPoint: d.lowerRecoveryPoint, Dirty: d.markDirty,
-		Rolled: d.markRolled, DeleteDue: d.markDeleteDue, MakeDir: d.createDir, VerifyFiles: true, SaveStartOffset: d.saveStartOffsetOf}
+		Rolled: d.markRolled, DeleteDue: d.markDeleteDue, MakeDir: d.createDir, VerifyFiles: true, SaveStartOffset: d.saveStartOffsetOf,
+		Truncating: d.truncateJournal}
 	d.env.Producers = commitlog.NewProducerBudget(cfg.ProducerCapacity)
 	if cfg.ProducerIDExpirationMs > 0 {
 		d.idExpirationMs.Store(cfg.ProducerIDExpirationMs)
@@ -148,14 +150,14 @@ func (d *Dirs) findLogs(dd *dataDir) error {
 }
 
 // openLogs opens the partitions of a directory in parallel.
-func (d *Dirs) openLogs(dd *dataDir) error {
+func (d *Dirs) openLogs(dd *dataDir, journaled *journal.Contents) error {
 	work := make(chan *partition)
 	errs := make(chan error, d.cfg.RecoveryThreads)
 	var wg sync.WaitGroup
 	for range d.cfg.RecoveryThreads {
 		wg.Go(func() {
 			for p := range work {
-				if err := d.openLog(p); err != nil {
+				if err := d.openLog(p, journaled); err != nil {
 					select {
 					case errs <- err:
 					default:
@@ -205,15 +207,15 @@ func lookup(o offsets, tp commitlog.TopicPartition) int64 {
 }
 
 // openLog opens the log of p. Corruption is recorded in p.err; a returned error means that the directory has failed.
-func (d *Dirs) openLog(p *partition) error {
-	log, err := commitlog.Open(filepath.Join(p.dir.path, p.tp.String()), commitlog.Options{
+func (d *Dirs) openLog(p *partition, journaled *journal.Contents) error {
+	log, err := openReplayed(filepath.Join(p.dir.path, p.tp.String()), commitlog.Options{
 		Env:            &d.env,
 		Config:         d.cfg.logConfig(p.tp),
 		RecoveryPoint:  p.dir.recoveryPoint(p.tp),
 		LogStartOffset: lookup(p.dir.startOffsets, p.tp),
 		CleanShutdown:  p.dir.clean,
 		Adopt:          p.dir.foreign,
-	})
+	}, journaled)
 	if err == nil && d.cfg.Replicated && !log.Unused() {
 		err = log.Load()
 	}
@@ -221,7 +223,7 @@ func (d *Dirs) openLog(p *partition) error {
 		d.cfg.Logger.Error("Failed to open log: it is corrupt below its recovery point",
 			"topic", p.tp.Topic, "partition", p.tp.Partition, "err", err)
 		p.err = err
-		return nil
+		return d.keepUnreplayed(p, journaled)
 	}
 	if err != nil {
 		p.err = err

@@ -100,12 +100,16 @@ func (d *Dirs) exchange(p *partition, replacement *commitlog.Log) (*partition, e
 	if err != nil {
 		return nil, err
 	}
+	if err := syncIfJournaled(p.log); err != nil {
+		return nil, err
+	}
 	d.closeQuietly(p.log)
 	// The new log may have duplicate keys below the old one's cleaner checkpoint.
 	dd.checkpointMu.Lock()
 	p.cleaned = commitlog.Unknown
 	dd.checkpointMu.Unlock()
 	for _, step := range []func() error{
+		func() error { return d.truncateJournal(live, 0) },
 		func() error { return d.writeCleanerCheckpoint(dd) },
 		func() error { return d.fs.SyncDir(replacement.Dir()) },
 		func() error {

@@ -69,6 +69,9 @@ func (d *Dirs) markStray(tp commitlog.TopicPartition) error {
 	if duplicate {
 		return d.markDuplicatesStray(tp, nil)
 	}
+	if log, err := d.Get(tp); err == nil {
+		d.Report(log, syncIfJournaled(log))
+	}
 	_, _, _, err := d.retire(tp, straySuffix)
 	return err
 }

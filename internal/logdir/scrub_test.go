@@ -16,6 +16,7 @@ type fakeReplicas struct {
 }
 
 func (r *fakeReplicas) ReportCorrupt(tp commitlog.TopicPartition, _ error) { r.corrupt <- tp }
+func (r *fakeReplicas) OnlyReplica(tp commitlog.TopicPartition) bool       { return tp.Topic == "solo" }
 func (r *fakeReplicas) CatchingUp(commitlog.TopicPartition, int64) bool    { return r.catchingUp }
 
 // flip changes a bit of a file in place.

@@ -44,3 +44,10 @@ func (d *Dirs) StepCommits() {
 		}
 	}
 }
+
+// StepJournals runs one tick of the journals' background work.
+func (d *Dirs) StepJournals() {
+	for _, dd := range d.dirs {
+		d.stepJournal(dd)
+	}
+}

@@ -2,9 +2,9 @@ package logdir
 
 import (
 	"errors"
-	"sync"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // syncAllThreads is the number of logs per directory that SyncAll syncs concurrently, so that the file system can batch
@@ -50,31 +50,19 @@ func (d *Dirs) syncDir(dd *dataDir) error {
 
 // syncLogs syncs logs and their directories concurrently.
 func (d *Dirs) syncLogs(logs []*commitlog.Log) error {
-	work := make(chan *commitlog.Log, len(logs))
-	for _, l := range logs {
-		work <- l
-	}
-	close(work)
-	errs := make(chan error, len(logs))
-	var running sync.WaitGroup
-	threads := min(syncAllThreads, len(logs))
+	return d.syncConcurrently(len(logs), func(i int) error {
+		if err := d.fs.SyncDir(logs[i].Dir()); err != nil {
+			return err
+		}
+		return logs[i].Sync()
+	})
+}
+
+// syncConcurrently calls sync for 0 to n-1 on syncAllThreads goroutines, or in order if the directories are stepped.
+func (d *Dirs) syncConcurrently(n int, sync func(i int) error) error {
+	threads := syncAllThreads
 	if d.cfg.Stepped {
-		threads = min(1, len(logs))
+		threads = 1
 	}
-	for range threads {
-		running.Go(func() {
-			for l := range work {
-				err := d.fs.SyncDir(l.Dir())
-				if err == nil {
-					err = l.Sync()
-				}
-				if err != nil {
-					errs <- err
-				}
-			}
-		})
-	}
-	running.Wait()
-	close(errs)
-	return <-errs // nil if there were no errors
+	return sched.Scheduler{}.Parallel(n, threads, sync)
 }

@@ -60,13 +60,13 @@ func (p *Partition) ackedEnd() int64 {
 	if p.topic.set.flusher() == nil {
 		return p.log.EndOffset()
 	}
-	return p.log.RecoveryPoint()
+	return p.log.DurableEnd()
 }
 
 // syncSoon requests a sync of the leader's log if it has unsynced records. Followers are notified first, so that all
 // disks sync in parallel.
 func (p *Partition) syncSoon() {
-	if f := p.topic.set.flusher(); f != nil && p.log.RecoveryPoint() < p.log.EndOffset() {
+	if f := p.topic.set.flusher(); f != nil && p.log.DurableEnd() < p.log.EndOffset() {
 		f.SyncSoon(p.log, p)
 	}
 }
@@ -105,7 +105,7 @@ func (f *fetcher) syncAppended() {
 	f.unsynced = f.unsynced[:0]
 	for ; w.n > 0; w.n-- {
 		select {
-		case <-w.done: //nolint:errcheck // a failed sync does not advance the recovery point
+		case <-w.done: //nolint:errcheck // a failed sync does not advance the durable end
 		case <-f.stop:
 			return
 		}
@@ -127,7 +127,7 @@ func (f *fetcher) checkDurability() {
 		f.session.reset()
 		f.markAllDue()
 		for _, fp := range f.parts {
-			if fsync && fp.p.log.RecoveryPoint() < fp.p.log.EndOffset() {
+			if fsync && fp.p.log.DurableEnd() < fp.p.log.EndOffset() {
 				f.unsynced = append(f.unsynced, fp)
 			}
 		}
@@ -140,5 +140,15 @@ func (f *fetcher) durableEnd(fp *followedPartition) int64 {
 	if !f.reportsDurable {
 		return noHighWatermark
 	}
-	return fp.p.log.RecoveryPoint()
+	return fp.p.log.DurableEnd()
+}
+
+// OnlyReplica implements logdir.Replicas.
+func (s *Set) OnlyReplica(tp commitlog.TopicPartition) bool {
+	p := s.partitionOf(tp)
+	if p == nil {
+		return false
+	}
+	lead := p.lead.Load()
+	return lead != nil && lead.unreplicated
 }

@@ -116,6 +116,8 @@ func (p *process) openDirs() error {
 			Enable: true, Threads: 1, Backoff: time.Second, DedupeBufferBytes: 1 << 16, LoadFactor: 0.9, MaxBytesPerSecond: 1e18,
 		},
 		OnFailure: p.directoryFailed,
+		// The journal is small, so that it is often reused and sometimes full.
+		JournalBytes: func(string) int64 { return 256 << 10 },
 	}
 	var err error
 	if p.dirs, err = logdir.Open(o, p.files, p.wallMs); err != nil {
@@ -217,6 +219,10 @@ func (p *process) buildReplicas() {
 // background schedules the periodic work that goroutines perform in a real node.
 func (p *process) background() {
 	p.w.every(1000*time.Millisecond, p, "flush", p.dirs.StepFlusher)
+	if p.w.run.Fsync {
+		p.dirs.SetJournal(true)
+		p.w.every(100*time.Millisecond, p, "journal", p.dirs.StepJournals)
+	}
 	p.w.every(1000*time.Millisecond, p, "housekeep", p.dirs.StepHousekeeper)
 	p.w.every(700*time.Millisecond, p, "clean", p.dirs.StepCleaner)
 	p.w.every(p.w.run.lag()/2, p, "review", p.replicas.ReviewISR)

@@ -17,13 +17,15 @@ import (
 func RunLog(env *process.Env, args []string) int {
 	var dryRun, yes bool
 	acceptLoss := &cobra.Command{
-		Use:   "accept-loss PARTITION-DIRECTORY",
+		Use:   "accept-loss PARTITION-DIRECTORY | DATA-DIRECTORY",
 		Short: "Give up the unreadable records of a partition that has no intact replica",
 		Long: `Reads a partition's log on a stopped broker, shows the offsets that are missing or corrupt, and
 asks whether to give them up. All intact records keep their offsets, and consumers skip the gap.
 A copy of each damaged file is kept with the suffix .lost.
 
-You do not need this command if another replica is intact: the broker repairs the log itself.`,
+You do not need this command if another replica is intact: the broker repairs the log itself.
+
+With a directory of log.dirs, the command gives up that directory's damaged journal instead.`,
 		Example: "  brolga log accept-loss /var/lib/brolga/orders-0 --dry-run",
 		Args:    cobra.ExactArgs(1),
 		RunE:    func(_ *cobra.Command, args []string) error { return acceptLogLoss(env, args[0], dryRun, yes) },
@@ -35,6 +37,13 @@ You do not need this command if another replica is intact: the broker repairs th
 	return admin.RunCommand(env, cmd, args)
 }
 
+const journalLoss = `Cannot replay the journal of %s: %v
+
+If the machine lost power, any partition in this directory may lack the records of its last
+30 seconds or so. The broker copies them from other replicas. Where there is none, they are
+lost, and their offsets are used again. The journal files are kept with the suffix .lost.
+`
+
 func acceptLogLoss(env *process.Env, dir string, dryRun, yes bool) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -42,13 +51,7 @@ func acceptLogLoss(env *process.Env, dir string, dryRun, yes bool) error {
 	}
 	var declined error
 	accepted := false
-	now := func() int64 { return time.Now().UnixMilli() }
-	err = logdir.AcceptLoss(vfs.OS, dir, now, func(plan *commitlog.LossPlan) bool {
-		if plan.Empty() {
-			env.Outf("The log of %s is intact. Nothing was changed.\n", filepath.Base(dir))
-			return false
-		}
-		printLossPlan(env, filepath.Base(dir), plan)
+	confirm := func() bool {
 		if dryRun {
 			env.Outln("\nThis was a dry run: nothing was changed.")
 			return false
@@ -56,7 +59,23 @@ func acceptLogLoss(env *process.Env, dir string, dryRun, yes bool) error {
 		declined = admin.Confirm(env.UntilStopped(), env, yes, "Accept this loss?")
 		accepted = declined == nil
 		return accepted
-	})
+	}
+	if logdir.IsDataDir(vfs.OS, dir) {
+		err = logdir.AcceptJournalLoss(vfs.OS, dir, func(damage error) bool {
+			env.Outf(journalLoss, dir, damage)
+			return confirm()
+		})
+	} else {
+		now := func() int64 { return time.Now().UnixMilli() }
+		err = logdir.AcceptLoss(vfs.OS, dir, now, func(plan *commitlog.LossPlan) bool {
+			if plan.Empty() {
+				env.Outf("The log of %s is intact. Nothing was changed.\n", filepath.Base(dir))
+				return false
+			}
+			printLossPlan(env, filepath.Base(dir), plan)
+			return confirm()
+		})
+	}
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,277 @@
+package logdir
+
+import (
+	"encoding/binary"
+	"errors"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/logdir/journal"
+	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/vfs"
+)
+
+// commit requests durability for logs and waits for it.
+func (w *testEnv) commit(d *Dirs, logs ...*commitlog.Log) {
+	w.t.Helper()
+	done := make(synced, len(logs))
+	for _, l := range logs {
+		d.SyncSoon(l, done)
+	}
+	d.StepCommits()
+	for _, l := range logs {
+		if err := <-done; err != nil || l.DurableEnd() != l.EndOffset() {
+			w.t.Fatalf("%s is durable up to %d of %d: %v", l.Dir(), l.DurableEnd(), l.EndOffset(), err)
+		}
+	}
+}
+
+// openJournaled returns the log of t-0, with one synced record and five that are only in the journal.
+func (w *testEnv) openJournaled() (*Dirs, *commitlog.Log) {
+	w.t.Helper()
+	w.cfg.Stepped = true
+	d := w.open()
+	d.SetJournal(true)
+	d.StepJournals()
+	l := w.create(d, tp("t", 0), id(1))
+	for _, n := range []int{1, 5} {
+		w.fill(l, n)
+		w.commit(d, l)
+	}
+	if l.RecoveryPoint() != 1 {
+		w.t.Fatalf("the recovery point is %d, want 1", l.RecoveryPoint())
+	}
+	return d, l
+}
+
+func (w *testEnv) must(err error) {
+	w.t.Helper()
+	if err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+func TestJournalSyncsManyLogsOnce(t *testing.T) {
+	w := newTestEnv(t)
+	syncs := 0
+	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
+		if op == vfs.OpSync {
+			syncs++
+		}
+		return nil
+	})
+	d, _ := w.openJournaled()
+	for range 2 {
+		var logs []*commitlog.Log
+		for i := range int32(100) {
+			logs = append(logs, w.create(d, tp("many", i), id(2)))
+			w.fill(logs[i], 1)
+		}
+		syncs = 0
+		w.commit(d, logs...)
+	}
+	if syncs != 1 {
+		t.Errorf("%d syncs, want 1", syncs)
+	}
+	w.loseUnsynced()
+	d = w.open()
+	for i := range int32(100) {
+		w.end(d, tp("many", i), 2)
+	}
+}
+
+func TestJournalIsRemoved(t *testing.T) {
+	for name, end := range map[string]func(*testEnv, *Dirs){
+		"by a clean shutdown": func(w *testEnv, d *Dirs) { w.close(d, true) },
+		"after a file was deleted": func(w *testEnv, d *Dirs) {
+			w.must(w.fs.Remove("data/.brolga_journal_0"))
+			for range journalProgressTicks {
+				d.StepJournals()
+			}
+		},
+		"in the default mode": func(_ *testEnv, d *Dirs) { d.SetJournal(false); d.StepJournals() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newTestEnv(t)
+			d, _ := w.openJournaled()
+			end(w, d)
+			w.loseUnsynced()
+			if journal.Exists(w.fs, "data") {
+				t.Error("the journal still exists")
+			}
+			w.end(w.open(), tp("t", 0), 6)
+		})
+	}
+}
+
+func TestJournalRestoresNothingThatWasRemoved(t *testing.T) {
+	move := func(w *testEnv, d *Dirs, to string) {
+		w.must(d.MoveTo(tp("t", 0), to))
+		w.must(d.takeOver(d.futures.claim()))
+	}
+	for name, shorten := range map[string]func(*testEnv, *Dirs, *commitlog.Log){
+		"truncation": func(w *testEnv, _ *Dirs, l *commitlog.Log) { w.must(l.TruncateTo(2)) },
+		"re-creation": func(w *testEnv, d *Dirs, _ *commitlog.Log) {
+			w.must(d.Delete(tp("t", 0), id(1)))
+			l := w.create(d, tp("t", 0), id(2))
+			w.fill(l, 2)
+			w.commit(d, l)
+		},
+		"rebuild": func(w *testEnv, d *Dirs, _ *commitlog.Log) {
+			l, err := d.BeginRebuild(tp("t", 0))
+			w.must(err)
+			w.fill(l, 2)
+			w.must(d.FinishRebuild(tp("t", 0), l))
+		},
+		"truncation in another directory": func(w *testEnv, d *Dirs, l *commitlog.Log) {
+			move(w, d, "other")
+			w.must(l.TruncateTo(2))
+			move(w, d, "data")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newTestEnv(t, "data", "other")
+			d, l := w.openJournaled()
+			shorten(w, d, l)
+			w.loseUnsynced()
+			w.end(w.open(), tp("t", 0), 2)
+		})
+	}
+}
+
+// Recovery would otherwise take the lost tail of a compacted segment for another gap.
+func TestJournalFillsTheTailOfACompactedSegment(t *testing.T) {
+	w := newTestEnv(t)
+	d, l := w.openJournaled()
+	b := batch.NewBuilder(batch.NoProducer())
+	b.Append(w.now(), nil, nil)
+	raw := b.Build(nil)
+	binary.BigEndian.PutUint64(raw, 10)
+	binary.BigEndian.PutUint32(raw[12:], 0)
+	_, err := l.AppendAsFollower(raw)
+	w.must(err)
+	w.commit(d, l)
+	w.fill(l, 4)
+	w.commit(d, l)
+	w.loseUnsynced()
+	w.put("data/t-0/00000000000000000015.log", "")
+	s, err := w.get(w.open(), tp("t", 0)).Read(11, 1<<20, 15, true)
+	if err != nil || s.Len() == 0 {
+		t.Errorf("offsets 11 to 14 are missing: %v", err)
+	}
+}
+
+func TestRecordsThatTheJournalRestoresAreNotReportedAsLost(t *testing.T) {
+	w := newTestEnv(t)
+	w.openJournaled()
+	w.fs = w.mem.CrashClone(vfs.CrashOptions{KeepSector: func(_ string, sector int64) bool { return sector > 0 }})
+	d := w.open()
+	w.end(d, tp("t", 0), 6)
+	if lost := w.get(d, tp("t", 0)).LostFiles(); len(lost) > 0 {
+		t.Error(lost)
+	}
+}
+
+func TestDamagedJournalNeedsTheOperator(t *testing.T) {
+	for name, damage := range map[string]func(*testEnv){
+		"deleted": func(w *testEnv) {
+			w.must(errors.Join(w.fs.Remove("data/.brolga_journal_0"), w.fs.Remove("data/.brolga_journal_1")))
+		},
+		"used by Kafka": func(w *testEnv) { w.must(MarkForeign(w.fs, "data")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newTestEnv(t)
+			d, _ := w.openJournaled()
+			w.must(d.Registered(7, true))
+			w.loseUnsynced()
+			if err := AcceptJournalLoss(w.fs, "data", func(error) bool { return true }); err == nil {
+				t.Fatal("an intact journal was given up")
+			}
+			damage(w)
+			for _, accept := range []bool{false, true} {
+				if _, err := Open(w.cfg, w.fs, w.now); err == nil || !strings.Contains(err.Error(), "brolga log accept-loss") {
+					t.Fatalf("Open: %v", err)
+				}
+				w.must(AcceptJournalLoss(w.fs, "data", func(error) bool { return accept }))
+			}
+			d = w.open()
+			w.end(d, tp("t", 0), 1)
+			if d.PreviousBrokerEpoch() != UnknownBrokerEpoch {
+				t.Error("the broker claims to have all its records")
+			}
+		})
+	}
+}
+
+func TestJournalOfADamagedLogIsKept(t *testing.T) {
+	w := newTestEnv(t)
+	w.openJournaled()
+	w.loseUnsynced()
+	w.put("data/t-0/00000000000000000000.log", "")
+	for range 2 {
+		d := w.open()
+		if len(d.Damaged()) != 1 || !w.exists("data/t-0/00000000000000000001.journal.lost") {
+			t.Fatalf("damaged: %v", d.Damaged())
+		}
+		w.close(d, false)
+	}
+}
+
+func TestJournalFailureAcknowledgesNothing(t *testing.T) {
+	for _, op := range []vfs.Op{vfs.OpWrite, vfs.OpSync} {
+		w := newTestEnv(t)
+		armed := false
+		w.failUnder("data/.brolga_journal", op, &armed)
+		d, l := w.openJournaled()
+		armed = true
+		w.fill(l, 1)
+		done := make(synced, 1)
+		d.SyncSoon(l, done)
+		d.StepCommits()
+		if err := <-done; !errors.Is(err, commitlog.ErrStorage) || len(w.fails) != 1 || l.DurableEnd() > 6 {
+			t.Errorf("%v: result %v, failures %v", op, err, w.fails)
+		}
+		w.close(d, true)
+		w.loseUnsynced()
+		w.end(w.open(), tp("t", 0), 6)
+	}
+}
+
+// Both sync paths and the release of journal files race with truncations.
+func TestJournalRacesWithTruncation(t *testing.T) {
+	w := newTestEnv(t)
+	w.cfg.NewTicker = func(time.Duration) (<-chan time.Time, func()) {
+		ticker := time.NewTicker(time.Millisecond)
+		return ticker.C, ticker.Stop
+	}
+	w.cfg.Log.SegmentBytes = 2000
+	d := w.open()
+	defer w.close(d, false)
+	var logs []*commitlog.Log
+	for i := range int32(8) {
+		logs = append(logs, w.create(d, tp("t", i), id(1)))
+	}
+	d.SetJournal(true)
+	for range 40 {
+		w.must(sched.Scheduler{}.Parallel(len(logs), len(logs), func(i int) error {
+			l, done := logs[i], make(synced, 2)
+			w.fill(l, 4)
+			d.SyncSoon(l, done)
+			runtime.Gosched()
+			err := l.TruncateTo(l.EndOffset() - 3)
+			w.fill(l, 1)
+			d.SyncSoon(l, done)
+			return errors.Join(err, <-done, <-done)
+		}))
+		after, err := Open(w.cfg, w.mem.CrashClone(vfs.CrashOptions{}), w.now)
+		w.must(err)
+		for i, l := range logs {
+			w.end(after, tp("t", int32(i)), l.EndOffset())
+		}
+		w.close(after, false)
+	}
+}
