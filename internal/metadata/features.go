@@ -27,6 +27,8 @@ const (
 	RepairLevel int16 = 3
 	// RolesLevel stores roles in the metadata, and forwards the groups of a principal to the controller.
 	RolesLevel int16 = 4
+	// JournalLevel lets brokers with log.durability=fsync keep a journal in their data directories.
+	JournalLevel = RolesLevel
 	// LatestBrolgaLevel is the highest level that this release supports. New clusters start with it.
 	LatestBrolgaLevel = RolesLevel
 )

@@ -9,14 +9,16 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logdir/journal"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
 const (
-	durabilityKey = "log.durability"
-	durableFsync  = "fsync"
+	durabilityKey   = "log.durability"
+	journalBytesKey = "log.journal.bytes"
+	durableFsync    = "fsync"
 	// recordBackoff is the backoff between attempts to store log.durability in the cluster metadata.
 	recordBackoff = time.Second
 )
@@ -92,6 +94,22 @@ func (n *Node) applyDurability(image *metadata.Image, e *config.Effective) {
 	if fsync := value == durableFsync; fsync != n.fsyncs() {
 		n.switchDurability(fsync, image)
 	}
+}
+
+// applyJournal enables or disables the journals. An earlier release cannot replay them, so they are used only once a rollback is
+// no longer possible.
+func (n *Node) applyJournal(image *metadata.Image) {
+	n.dirs.SetJournal(n.durability.effective.Load() && n.isBroker() && n.cfg.Long(journalBytesKey) > 0 &&
+		image.BrolgaLevel() >= metadata.JournalLevel)
+}
+
+// journalBytes returns the size of a new journal in dir: log.journal.bytes, but at most 5% of the available space.
+func (n *Node) journalBytes(dir string) int64 {
+	size := max(n.cfg.Long(journalBytesKey), journal.MinBytes)
+	if available, known := n.space.Space(dir); known {
+		return min(size, available/20)
+	}
+	return size
 }
 
 // switchDurability turns fsync on or off. The marker in the directories that says all acknowledged records are synced

@@ -81,6 +81,9 @@ var logKeys = []keyCheck{
 	{"log.cleaner.io.buffer.load.factor", passes("0.7", "dirs.cleaners.cfg.LoadFactor", "0.7")},
 	{"log.cleaner.io.buffer.size", passes("70000", "dirs.cleaners.cfg.BufferBytes", "70000")},
 	{"log.cleaner.io.max.bytes.per.second", passes("7000", "dirs.cleaners.cfg.MaxBytesPerSecond", "7000")},
+	{"log.journal.bytes", withNode("1048576", func(t *testing.T, n *testNode) {
+		waittest.Until(t, "a journal of that size exists", func() bool { return strings.Contains(n.text.String(), "bytes=1048576") })
+	}, "log.durability=fsync")},
 	{"log.scrub.interval.ms", passes("7000", "dirs.cfg.ScrubInterval", "7s")},
 	{"log.scrub.bytes.per.second", passes("7000", "dirs.cfg.ScrubBytesPerSecond", "7000")},
 	{"log.retention.check.interval.ms", withNode("20", deletesRepeatedly)},

@@ -18,6 +18,7 @@ import (
 // reconfigure updates the effective configuration. It is the first publisher step, so that later steps see the new
 // values.
 func (n *Node) reconfigure(image *metadata.Image, _ *metadata.Delta) {
+	defer n.applyJournal(image) // also depends on the feature level
 	stored := n.brokerConfigsIn(image)
 	e := &stored.effective
 	if e == n.effective.Load() {

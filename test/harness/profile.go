@@ -43,7 +43,7 @@ func Nodes() int {
 // everything enables the features of the profile, together with the security settings, the store and grantAccess. Add each new
 // feature here.
 var everything = []string{
-	"log.durability=fsync", "default.replication.factor=3", "min.insync.replicas=2", "quota.window.num=2",
+	"log.durability=fsync", "default.replication.factor=3", "min.insync.replicas=2", "quota.window.num=2", "log.journal.bytes=4194304",
 	"log.local.retention.ms=1", "log.retention.check.interval.ms=300", "log.initial.task.delay.ms=0",
 	"remote.log.manager.task.interval.ms=200",
 	"log.retention.ms=-1", // tests use old timestamps

@@ -118,7 +118,7 @@ func (m *Member) settings() []string {
 		"controller.listener.names=CONTROLLER", "inter.broker.listener.name=PLAINTEXT",
 		"log.dirs=" + dataDir, "offsets.topic.num.partitions=2", "offsets.topic.replication.factor=3",
 		"default.replication.factor=3", "min.insync.replicas=2", "group.initial.rebalance.delay.ms=0",
-		"replica.lag.time.max.ms=5000", "metrics.listener=none", "console.listener=none",
+		"replica.lag.time.max.ms=5000", "metrics.listener=none", "console.listener=none", "log.journal.bytes=262144",
 	}, m.c.overrides, m.Overrides)
 }
 

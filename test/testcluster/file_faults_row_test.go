@@ -69,6 +69,9 @@ func (r *sweepRow) begin() {
 	time.Sleep(time.Until(r.stoppedAt))
 	for i, m := range r.c.Members {
 		m.files = copyOf(r.disks[i])
+		if r.power {
+			m.boots++
+		}
 		if m != r.victim {
 			m.Start()
 		}
@@ -184,6 +187,13 @@ func (r *sweepRow) follow(message string) bool {
 	says := func(pattern string) bool { return regexp.MustCompile("(?i)" + pattern).MatchString(message) }
 	r.c.logf("the operator reads: %s", message)
 	switch files := r.victim.files; {
+	case says("without the journal.*brolga log accept-loss"):
+		dir := path.Dir(r.file)
+		r.c.must(logdir.AcceptJournalLoss(files, dir, func(error) bool { return true }))
+		if dir == dataDir { // the command warns that any unreplicated partition there may have lost its tail
+			r.outcome = faultsweep.Reported
+			delete(r.expected, soloTopic)
+		}
 	case says("repair or replace the disk"):
 		r.victim.inject.Store(nil)
 	case says("meta.properties.*kafka-storage format --ignore-formatted"):

@@ -32,7 +32,7 @@ var (
 	sweepRegressions = []string{
 		"kill/plain-0:partition.metadata/read-error", "running/plain-0:middle.timeindex/read-error", "term/data:meta.properties/zeros",
 		"term-single/__cluster_metadata-0:directory/delete", "kill-single/__cluster_metadata-0:directory/stale",
-		"term-all/plain-0:partition.metadata/delete",
+		"term-all/plain-0:partition.metadata/delete", "power-single/data:journal-checkpoint/delete",
 	}
 	ioFaults = map[string]vfs.Op{"read-error": vfs.OpRead, "write-error": vfs.OpWrite}
 )
@@ -42,6 +42,7 @@ type sweepState struct {
 	name    string
 	nodes   int
 	kill    bool // the victim is killed instead of stopped
+	power   bool // the nodes run with log.durability=fsync and lose power; only the journal has faults
 	all     bool // the other nodes stop with it
 	running bool // the fault happens after the victim has started again
 
@@ -69,6 +70,8 @@ func TestFileFaults(t *testing.T) {
 		{name: "running", nodes: 3, all: true, running: true},
 		{name: "term-single", nodes: 1, all: true},
 		{name: "kill-single", nodes: 1, all: true, kill: true},
+		{name: "power-all", nodes: 3, all: true, kill: true, power: true},
+		{name: "power-single", nodes: 1, all: true, kill: true, power: true},
 	} {
 		t.Run(s.name, func(t *testing.T) {
 			run(t, s.cluster(), s.nodes, s.prepare)
@@ -102,11 +105,16 @@ func (s *sweepState) cluster() *Cluster {
 	if s.nodes == 1 {
 		c.overrides = append(slices.Clone(sweepSettings), "controller.quorum.voters=") // standalone
 	}
+	if s.power {
+		c.overrides = append(slices.Clone(c.overrides), "log.durability=fsync")
+	}
 	return c
 }
 
 func (s *sweepState) groupOf(kind string) string {
 	switch {
+	case s.power:
+		return "Journal, after a power failure of all nodes"
 	case strings.HasPrefix(kind, path.Base(metadataLogDir)):
 		return "Metadata log"
 	case strings.HasPrefix(kind, "__"):
@@ -121,6 +129,9 @@ func (s *sweepState) groupOf(kind string) string {
 
 // faults returns the faults to run for a kind of file.
 func (s *sweepState) faults(kind, file string) []string {
+	if s.power && !strings.Contains(kind, "journal") {
+		return nil
+	}
 	topic, _, _ := strings.Cut(kind, "-0:")
 	if s.nodes == 1 && (s.histories[topic] != nil || topic == lateTopic) && topic != soloTopic {
 		return nil // only the history of soloTopic can account for an accepted loss
@@ -159,7 +170,11 @@ func (s *sweepState) prepare(c *Cluster) {
 	c.AwaitBrokers(s.nodes)
 	// The topics alternate between the data directories. The loss of an unflushed tail looks like a power failure, so the only
 	// copy is flushed.
-	c.must(client.Create(soloTopic, replicas[:1], append([]string{"flush.messages=1"}, faultsweep.SmallSegments...)...))
+	soloConfigs := append([]string{"flush.messages=1"}, faultsweep.SmallSegments...)
+	if s.power {
+		soloConfigs = nil
+	}
+	c.must(client.Create(soloTopic, replicas[:1], soloConfigs...))
 	c.must(client.Create("plain", replicas, faultsweep.SmallSegments...))
 	for _, topic := range []string{faultsweep.OffsetsTopic, "compacted", faultsweep.TransactionsTopic} {
 		c.must(client.Create(topic, replicas, faultsweep.Compacted...))
@@ -191,6 +206,10 @@ func (s *sweepState) prepare(c *Cluster) {
 	}
 	c.must(client.Create(lateTopic, replicas))
 	time.Sleep(6 * time.Second) // for compaction and the checkpoints
+	if s.power {                // these records are only in the journal
+		c.must(s.histories[soloTopic].Write(client, faultsweep.Rounds))
+		time.Sleep(300 * time.Millisecond)
+	}
 	s.stop(c)
 	remember()
 	for _, topic := range []string{"plain", "compacted"} {
@@ -210,9 +229,12 @@ func (s *sweepState) stop(c *Cluster) {
 		}
 	}
 	for _, m := range stopping {
-		if s.kill {
+		switch {
+		case s.power:
+			m.LosePower()
+		case s.kill:
 			m.Kill()
-		} else {
+		default:
 			m.Stop()
 		}
 	}

@@ -190,6 +190,7 @@ func (r *round) clusterOptions() cluster.Options {
 		Dir: r.dir, Binary: r.binary, Nodes: r.config.nodes, Isolated: cluster.InWorld(), Secured: r.config.secured,
 		Dynamic: r.config.has("quorum"), Say: r.logf, Before: r.dryRunRecovery,
 		Properties: map[string]string{"log.durability": r.config.durability, "min.insync.replicas": fmt.Sprint(minISR),
+			"log.journal.bytes":         "16777216", // small enough to be reused within a round
 			"offsets.retention.minutes": fmt.Sprint(math.MaxInt32),
 			"metadata.max.retention.ms": fmt.Sprint(math.MaxInt64)},
 	}

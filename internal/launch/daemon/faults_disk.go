@@ -36,7 +36,8 @@ type diskFault struct {
 // diskOperations maps the names in commands to operations.
 var diskOperations = map[string][]vfs.Op{
 	"read": {vfs.OpRead}, "write": {vfs.OpWrite, vfs.OpTruncate}, "sync": {vfs.OpSync}, "open": {vfs.OpOpen},
-	"dir": {vfs.OpOpen, vfs.OpMkdir, vfs.OpRename, vfs.OpRemove, vfs.OpReadDir, vfs.OpStat, vfs.OpSyncDir},
+	"syncdir": {vfs.OpSyncDir},
+	"dir":     {vfs.OpOpen, vfs.OpMkdir, vfs.OpRename, vfs.OpRemove, vfs.OpReadDir, vfs.OpStat, vfs.OpSyncDir},
 }
 
 var diskErrors = map[string]error{

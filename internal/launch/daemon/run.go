@@ -9,7 +9,9 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -84,6 +86,14 @@ func serve(cfg *config.Static, s Options, logTo, stderr io.Writer, ready func(*i
 		return exitFailed
 	}
 	defer stopFaults()
+	profiler, err := startProfiler(cfg.String(profilerKey), log)
+	if err != nil {
+		fmt.Fprintln(stderr, err)
+		return exitFailed
+	}
+	if profiler != nil {
+		defer profiler.Close()
+	}
 	for {
 		err := runOnce(cfg, o, s, ready)
 		switch {
@@ -200,7 +210,17 @@ func Load(args []string) (*config.Static, error) {
 			return nil, err
 		}
 	}
+	scaleFetchers(props, runtime.GOMAXPROCS(0))
 	return config.LoadFrom(props, overrides, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
+}
+
+// scaleFetchers sets num.replica.fetchers on a large machine, unless it is configured. One goroutine appends all that a fetcher
+// receives, so Kafka's default of 1 would limit the replication from each leader to one core.
+func scaleFetchers(props config.Properties, cores int) {
+	const key, coresPerFetcher, maxFetchers = "num.replica.fetchers", 4, 16
+	if _, set := props[key]; !set && cores >= 4*coresPerFetcher {
+		props[key] = strconv.Itoa(min(cores/coresPerFetcher, maxFetchers))
+	}
 }
 
 func parseArgs(args []string) (file string, overrides []string, err error) {
