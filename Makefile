@@ -156,10 +156,10 @@ bench-kafka: build
 	$(GO) build -o bin/bench ./bench
 	bin/bench kafka -pairs $(or $(REPEATS),5) $(if $(QUICK),-quick) $(if $(REPORT),-report $(REPORT)) $(BENCHMARKS)
 
-## bench-workload: compare three-broker clusters of brolga and Kafka under real clients (12 minutes); THOROUGH=1 REPORT=file
+## bench-workload: compare brolga and Kafka under real clients (45 minutes); REPORT=directory ARGS="-bootstrap-server host:9092"
 bench-workload: build
 	$(GO) build -o bin/bench ./bench
-	bin/bench workload $(if $(THOROUGH),-thorough) $(if $(REPORT),-report $(REPORT))
+	bin/bench workload $(if $(REPORT),-report $(REPORT)) $(ARGS)
 
 ## bench-guard: fail if a benchmark has regressed against bench/baseline.json
 bench-guard: build

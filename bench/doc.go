@@ -1,7 +1,7 @@
 // Command bench compares brolga with a minimal Go broker (package baseline) and with Apache Kafka, interleaving the
 // runs on one machine.
 //
-//	bench workload [-thorough] [-report FILE]       compare clusters under real clients (make bench-workload)
+//	bench workload [-cases LIST] [-report DIR]      compare clusters under real clients (make bench-workload)
 //	bench [-brolga bin/brolga] [-pairs 5] [name …]  compare with the baseline broker (make bench)
 //	bench kafka [-pairs 5] [-warm 1m] [name …]      compare with Apache Kafka (make bench-kafka)
 //	bench guard                                     check for regressions (make bench-guard)
@@ -27,8 +27,8 @@
 //
 // # Subcommands
 //
-// The workload subcommand runs the load of package workload against one three-broker cluster of brolga and then one of
-// Kafka. It prints the results sections of README.md and docs/benchmarks.md, which also describes its method.
+// The workload subcommand runs the load of package workload against brolga, brolga with fsync and Kafka in turn, or
+// against an existing cluster. docs/benchmarks.md describes its method.
 //
 // The kafka subcommand measures each row against brolga, Apache Kafka and, where possible, the baseline broker in turn.
 // The brokers keep running across all single-broker rows, and the clusters across all three-broker rows. The JVMs are

@@ -1,15 +1,16 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"os/signal"
+	"runtime"
 	"runtime/debug"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -23,15 +24,28 @@ import (
 type workloadOptions struct {
 	brolga, dir, jars, logging, report string
 
-	brokers     []string
-	partitions  []int // ascending
-	compression string
-	rate        float64 // records per second at which CPU time is compared
-	requestRate float64 // Produce requests per second at which partition counts are compared
-	linger      time.Duration
+	bootstrap, commandConfig string // of an existing cluster
 
-	warm, measure, trial, search, limit time.Duration
+	brokers     []string
+	overrides   []string
+	cases       []workloadCase // ascending
+	nodes, runs int
+	tls         bool
+	compression string
+
+	linger, warm, duration, maxP99, syncDelay time.Duration
 }
+
+// workloadCase is a partition count and a rate in records per second.
+type workloadCase struct{ Partitions, Rate int }
+
+func (c workloadCase) String() string { return fmt.Sprintf("%dx%d", c.Partitions, c.Rate) }
+
+// existingCluster is the name under which the cluster of -bootstrap-server is reported.
+const existingCluster = "cluster"
+
+// coresPerNode is the number of cores that a Kafka broker and its share of the clients need to run without starving each other.
+const coresPerNode = 2
 
 func codecs() map[string]kgo.CompressionCodec {
 	return map[string]kgo.CompressionCodec{
@@ -46,70 +60,105 @@ func parseWorkloadOptions(args []string) (*workloadOptions, error) {
 	flags.StringVar(&o.dir, "dir", os.TempDir(), "parent directory for broker data")
 	flags.StringVar(&o.jars, "jars", "test/compat/java/target/broker", "directory of the Kafka broker JARs")
 	flags.StringVar(&o.logging, "logging", "test/compat/java/log4j2-broker.xml", "Log4j configuration for the Kafka broker")
-	flags.StringVar(&o.report, "report", "", "also write the report to this file, after every measurement")
-	brokers := flags.String("brokers", "brolga,kafka", "brokers to measure, in this order")
-	counts := flags.String("partitions", "6,300,3000", "partition counts")
+	flags.StringVar(&o.report, "report", "", "directory for the report, its chart and the raw results; a second run adds the missing results")
+	flags.StringVar(&o.bootstrap, "bootstrap-server", "", "measure this existing cluster, using a temporary topic and group")
+	flags.StringVar(&o.commandConfig, "command-config", "", "client properties file with the TLS and SASL settings for -bootstrap-server")
+	brokers := flags.String("brokers", "brolga,brolga-fsync,kafka", "brokers to start and measure, in this order")
+	cases := flags.String("cases", "300x5000,300x10000,300x20000,3000x5000", "list of PARTITIONSxRATE, with rates in records per second")
+	flags.IntVar(&o.nodes, "nodes", 0, "brokers to start, which is also the replication factor (default 3 with six or more cores, else 1)")
+	flags.IntVar(&o.runs, "runs", 3, "runs of each case")
+	flags.BoolVar(&o.tls, "tls", false, "connect to the started brokers over TLS")
 	flags.StringVar(&o.compression, "compression", "lz4", "producer compression: gzip, lz4, snappy or zstd")
-	flags.Float64Var(&o.rate, "rate", 1000, "records per second at which CPU time is compared")
-	flags.Float64Var(&o.requestRate, "request-rate", 200, "Produce requests per second at which partition counts are compared")
 	flags.DurationVar(&o.linger, "linger", 10*time.Millisecond, "producer linger time")
-	flags.DurationVar(&o.warm, "warm", 180*time.Second, "warm-up of the Kafka cluster")
-	flags.DurationVar(&o.measure, "measure", 5*time.Second, "duration of each CPU measurement")
-	flags.DurationVar(&o.trial, "trial", 3*time.Second, "time for which a rate must be sustained")
-	flags.DurationVar(&o.search, "search", 10*time.Second, "time to search for each highest rate; 0 skips the searches")
-	flags.DurationVar(&o.limit, "limit", 11*time.Minute+30*time.Second, "stop after this time and report what has been measured")
-	thorough := flags.Bool("thorough", false, "default to -warm 10m -measure 1m -trial 30s -search 5m -limit 3h")
+	flags.DurationVar(&o.warm, "warm", 3*time.Minute, "warm-up of a started Kafka; other clusters get at most 5s")
+	flags.DurationVar(&o.duration, "duration", time.Minute, "duration of each run")
+	flags.DurationVar(&o.maxP99, "max-p99", 500*time.Millisecond, "p99 latency above which a run counts as overloaded")
+	flags.DurationVar(&o.syncDelay, "sync-delay", 0, "time to add to each of brolga's syncs; requires a binary built with -tags faults")
+	flags.Func("override", "key=value for the started brokers; may be repeated", func(s string) error {
+		o.overrides = append(o.overrides, s)
+		return nil
+	})
 	if err := flags.Parse(args); err != nil {
 		return nil, err
 	}
-	if *thorough {
-		o.warm, o.measure, o.trial, o.search, o.limit = 10*time.Minute, time.Minute, 30*time.Second, 5*time.Minute, 3*time.Hour
-		_ = flags.Parse(args) // explicit flags take precedence; they have been parsed successfully above
+	if flags.NArg() > 0 {
+		return nil, fmt.Errorf("unexpected argument %q", flags.Arg(0))
 	}
 	o.brokers = strings.Split(*brokers, ",")
-	for text := range strings.SplitSeq(*counts, ",") {
-		n, err := strconv.Atoi(text)
-		if err != nil || n < workload.Consumers {
-			return nil, fmt.Errorf("invalid partition count %q: must be at least %d", text, workload.Consumers)
+	var conflict error
+	if o.bootstrap != "" {
+		o.brokers = []string{existingCluster}
+		flags.Visit(func(f *flag.Flag) {
+			if slices.Contains([]string{"brokers", "nodes", "tls", "sync-delay", "override"}, f.Name) {
+				conflict = fmt.Errorf("-%s cannot be used with -bootstrap-server", f.Name)
+			}
+		})
+	}
+	if o.nodes == 0 {
+		o.nodes = 1
+		if runtime.NumCPU() >= 3*coresPerNode {
+			o.nodes = 3
 		}
-		o.partitions = append(o.partitions, n)
 	}
-	slices.Sort(o.partitions)
-	o.partitions = slices.Compact(o.partitions)
+	return o, errors.Join(conflict, o.parseCases(*cases), o.validate())
+}
+
+func (o *workloadOptions) parseCases(list string) error {
+	for text := range strings.SplitSeq(list, ",") {
+		var c workloadCase
+		_, err := fmt.Sscanf(text, "%dx%d", &c.Partitions, &c.Rate)
+		if err != nil || c.String() != text || c.Partitions < workload.Consumers || c.Rate <= 0 {
+			return fmt.Errorf("invalid case %q: expected at least %d partitions and a rate, such as 300x5000", text, workload.Consumers)
+		}
+		o.cases = append(o.cases, c)
+	}
+	slices.SortFunc(o.cases, func(a, b workloadCase) int { return cmp.Or(a.Partitions-b.Partitions, a.Rate-b.Rate) })
+	o.cases = slices.Compact(o.cases)
+	return nil
+}
+
+func (o *workloadOptions) validate() error {
 	switch _, known := codecs()[o.compression]; {
-	case flags.NArg() > 0:
-		return nil, fmt.Errorf("unexpected argument %q", flags.Arg(0))
 	case !known:
-		return nil, fmt.Errorf("invalid compression %q: must be gzip, lz4, snappy or zstd", o.compression)
-	case o.rate <= 0 || o.requestRate <= 0 || o.measure <= 0 || o.trial <= 0:
-		return nil, errors.New("-rate, -request-rate, -measure and -trial must be positive")
+		return fmt.Errorf("invalid compression %q: must be gzip, lz4, snappy or zstd", o.compression)
+	case o.nodes <= 0 || o.runs <= 0 || o.duration <= 0 || o.maxP99 <= 0:
+		return errors.New("-nodes, -runs, -duration and -max-p99 must be positive")
+	case o.commandConfig != "" && o.bootstrap == "":
+		return errors.New("-command-config requires -bootstrap-server")
 	}
-	return o, nil
+	return nil
 }
 
 // kinds returns the brokers to measure, and Kafka's version if it is one of them.
 func (o *workloadOptions) kinds() (kinds []kind, version string, err error) {
+	if o.bootstrap != "" {
+		return []kind{{name: existingCluster}}, "", nil
+	}
 	for _, name := range o.brokers {
+		k := brolgaKind(o.brolga).with("schema.registry.listener=none")
 		switch name {
 		case "brolga":
-			if _, err := os.Stat(o.brolga); err != nil {
-				return nil, "", fmt.Errorf("%w (run make build)", err)
-			}
-			kinds = append(kinds, brolgaKind(o.brolga))
+		case "brolga-fsync":
+			k = k.with("log.durability=fsync")
 		case "kafka":
 			if version, err = kafkaVersion(o.jars); err != nil {
 				return nil, "", err
 			}
-			kinds = append(kinds, kafkaKind(o.jars, o.logging))
+			k = kafkaKind(o.jars, o.logging)
 		default:
-			return nil, "", fmt.Errorf("invalid broker %q: must be brolga or kafka", name)
+			return nil, "", fmt.Errorf("invalid broker %q: must be brolga, brolga-fsync or kafka", name)
 		}
+		if _, err := os.Stat(o.brolga); err != nil && name != "kafka" {
+			return nil, "", fmt.Errorf("%w (run make build)", err)
+		}
+		k.name = name
+		kinds = append(kinds, k)
 	}
 	return kinds, version, nil
 }
 
 // runWorkload implements `bench workload`. It prints each result to standard error as it is measured, and the report to
-// standard output at the end, even after a failure, an interrupt or the time limit.
+// standard output at the end, even after a failure or an interrupt.
 func runWorkload(args []string) error {
 	o, err := parseWorkloadOptions(args)
 	if err != nil {
@@ -119,25 +168,20 @@ func runWorkload(args []string) error {
 	if err != nil {
 		return err
 	}
-	report := newWorkloadReport(o, version)
-	if err := report.save(); err != nil {
-		return err
-	}
-	dir, err := os.MkdirTemp(o.dir, "workload")
+	report, err := openWorkloadReport(o, version)
 	if err != nil {
 		return err
 	}
-	debug.SetGCPercent(400) // the clients share the CPUs with the brokers
+	debug.SetGCPercent(400) // the clients may share the CPUs with the brokers
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	deadline := time.Now().Add(o.limit)
-	for i, k := range kinds {
-		// A broker that hangs cannot use up the time of the next one.
-		ctx, cancel := context.WithTimeout(ctx, time.Until(deadline)/time.Duration(len(kinds)-i))
-		s := &suite{workloadOptions: o, kind: k, dir: dir, report: report}
-		s.run(ctx)
-		cancel()
+	var errs []error
+	for _, k := range kinds {
+		s := &suite{workloadOptions: o, kind: k, report: report}
+		if err := s.run(ctx); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", k.name, err))
+		}
 	}
 	fmt.Print(report)
-	return errors.Join(report.save(), report.err(), os.RemoveAll(dir))
+	return errors.Join(append(errs, report.save())...)
 }

@@ -2,10 +2,8 @@ package workload
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -21,7 +19,7 @@ const Consumers = 3
 // Config describes the clients of one topic. The consumer group has the same name as the topic.
 type Config struct {
 	Brokers     []string
-	TLS         bool // the brokers' certificates are not verified
+	Security    []kgo.Opt // TLS and SASL options, if any
 	Topic       string
 	Partitions  int // the topic's partition count, at least Consumers
 	Linger      time.Duration
@@ -55,10 +53,7 @@ func Connect(ctx context.Context, cfg Config) (_ *Clients, err error) {
 	// The short retry intervals matter only while a new topic's partitions come online.
 	common := []kgo.Opt{kgo.SeedBrokers(cfg.Brokers...), kgo.MetadataMinAge(time.Second),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 250 * time.Millisecond })}
-	if cfg.TLS {
-		dialer := &tls.Dialer{NetDialer: &net.Dialer{}, Config: &tls.Config{InsecureSkipVerify: true}}
-		common = append(common, kgo.Dialer(dialer.DialContext))
-	}
+	common = append(common, cfg.Security...)
 	c.producer, err = kgo.NewClient(slices.Concat(common, []kgo.Opt{
 		kgo.DefaultProduceTopic(cfg.Topic), kgo.RequiredAcks(kgo.AllISRAcks()), kgo.RecordPartitioner(kgo.StickyKeyPartitioner(nil)),
 		kgo.ProducerLinger(cfg.Linger), kgo.ProducerBatchCompression(cfg.Compression), kgo.UnknownTopicRetries(-1),

@@ -23,7 +23,7 @@ type Result struct {
 	Records  int           // records produced and consumed
 	Requests int           // Produce requests sent
 	Elapsed  time.Duration // from the first scheduled record until the last was consumed
-	P99      time.Duration // end-to-end latency, measured from each record's scheduled time
+	P50, P99 time.Duration // end-to-end latency, measured from each record's scheduled time
 	// Sustained reports whether the trial ran to its end with P99 below Trial.MaxP99.
 	Sustained bool
 }
@@ -32,12 +32,6 @@ type Result struct {
 func (c *Clients) Run(ctx context.Context, t Trial) (Result, error) {
 	r := &recorder{count: max(1, int(t.Rate*t.Duration.Seconds())), interval: float64(time.Second) / t.Rate, maxP99: t.MaxP99}
 	return c.run(ctx, r, func(int) []byte { return c.payloads.randomKey() })
-}
-
-// Burst sends records as fast as possible and returns the resulting records per second, regardless of latency.
-func (c *Clients) Burst(ctx context.Context, records int) (float64, error) {
-	res, err := c.run(ctx, &recorder{count: records}, func(int) []byte { return c.payloads.randomKey() })
-	return float64(res.Records) / res.Elapsed.Seconds(), err
 }
 
 // Fill sends the given number of records to every partition and waits until they have been consumed.
@@ -138,7 +132,8 @@ func (r *recorder) result(sent int) Result {
 	defer r.mu.Unlock()
 	res := Result{Records: sent}
 	if sent > 0 {
-		res.P99 = slices.Sorted(slices.Values(r.latencies[:sent]))[sent-1-sent/100]
+		sorted := slices.Sorted(slices.Values(r.latencies[:sent]))
+		res.P50, res.P99 = sorted[sent/2], sorted[sent-1-sent/100]
 	}
 	res.Sustained = sent == r.count && res.P99 < r.maxP99
 	return res

@@ -69,28 +69,6 @@ func TestMissingRecordsEndATrial(t *testing.T) {
 	}
 }
 
-func TestSearchFindsTheCapacity(t *testing.T) {
-	const capacity = 10_000
-	for _, estimate := range []float64{3000, 12_000, 80_000} {
-		for _, stalled := range []int{-1, 0, 2} { // a trial that fails regardless of its rate
-			s := NewSearch(estimate)
-			for i := range 20 {
-				s.Record(s.Next <= capacity && i != stalled)
-			}
-			if s.Best > capacity || s.Best < capacity/1.06 || s.Ceiling() <= s.Best || s.Ceiling() > s.Best*1.11 {
-				t.Errorf("estimate %v, stall in trial %d: best %.0f, ceiling %.0f", estimate, stalled, s.Best, s.Ceiling())
-			}
-		}
-	}
-	s := NewSearch(1000)
-	for range 20 {
-		s.Record(false)
-	}
-	if s.Best != 0 || s.Ceiling() != MinRate {
-		t.Errorf("without a sustained trial: best %v, ceiling %v", s.Best, s.Ceiling())
-	}
-}
-
 func TestClientsDeliverEveryRecordAndReportRejections(t *testing.T) {
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(6, "orders"))
 	if err != nil {
