@@ -1,11 +1,7 @@
 package commitlog
 
 import (
-	"os"
-	"path/filepath"
-
 	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/vfs"
 )
 
 // DurableEnd returns the offset below which all records survive a power failure, because they have been synced either in the
@@ -71,7 +67,21 @@ func (l *Log) isJournaled(offset int64) bool {
 	return l.opts.journaled != nil && l.opts.journaled(offset)
 }
 
-// CreateLostFile creates a file in the log directory dir for journaled batches from offset on that cannot be appended.
-func CreateLostFile(fsys vfs.FS, dir string, offset int64) (vfs.File, error) {
-	return fsys.Open(filepath.Join(dir, offsetName(offset, ".journal"+lostSuffix)), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
+// syncSegmentsLocked syncs the batches above the recovery point of a log that uses a journal. It is called before old records are
+// deleted: recovery precedes the journal's replay, and would discard the producer state of those records if the log ended below its
+// start offset or its last snapshot.
+func (l *Log) syncSegmentsLocked() error {
+	if l.journaled.Load() == 0 || l.end.Load() == l.recoveryPoint.Load() {
+		return nil
+	}
+	job := &syncJob{l: l, dir: l.flush.durable != l.flush.created}
+	defer job.release()
+	err := l.collectDirtyLocked(job)
+	if err == nil {
+		err = job.run()
+	}
+	if err != nil {
+		return l.failLocked("sync", err)
+	}
+	return nil
 }

@@ -174,7 +174,7 @@ func (l *Log) persistProducersLocked(n int) error {
 	if err := l.syncSnapshotLocked(l.lastSnapshot()); err != nil {
 		return l.failLocked("sync snapshot in", err)
 	}
-	return nil
+	return l.syncSegmentsLocked()
 }
 
 // deleteLaterLocked renames the files of s and schedules their removal. Readers that have them open are unaffected.
@@ -293,6 +293,11 @@ func (l *Log) AdvanceStartOffset(offset int64) error {
 func (l *Log) moveStartLocked(offset int64) error {
 	if err := l.loadEpochsLocked(); err != nil {
 		return err
+	}
+	if offset > l.recoveryPoint.Load() {
+		if err := l.syncSegmentsLocked(); err != nil {
+			return err
+		}
 	}
 	l.start.Store(offset)
 	l.truncateEpochsLocked(offset)

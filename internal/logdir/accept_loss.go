@@ -49,7 +49,7 @@ func AcceptJournalLoss(fsys vfs.FS, dir string, confirm func(damage error) bool)
 	return whileStopped(fsys, dir, func(points, _ offsets, foreign bool) error {
 		intact := fmt.Errorf("%s is not a partition directory, and has no damaged journal; specify a partition directory, such as %s",
 			dir, filepath.Join(dir, "orders-0"))
-		if !journal.Exists(fsys, dir) {
+		if !hasJournal(fsys, dir, points, exists(fsys, dir, cleanShutdownName)) {
 			return intact
 		}
 		c, damage := readJournal(fsys, dir, points, foreign)

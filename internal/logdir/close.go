@@ -61,6 +61,9 @@ func (d *Dirs) closeDir(dd *dataDir, late func() bool) error {
 	if err != nil || !clean {
 		return err
 	}
+	if unsynced == 0 {
+		dd.journal.listed.Store(false)
+	}
 	if err := d.writeRecoveryPoints(dd); err != nil {
 		return err
 	}
@@ -73,6 +76,9 @@ func (d *Dirs) closeDir(dd *dataDir, late func() bool) error {
 		if err := j.Remove(); err != nil {
 			return err
 		}
+	}
+	if d.hasPending(dd) {
+		return nil
 	}
 	d.mu.RLock()
 	epoch := d.brokerEpoch

@@ -110,7 +110,7 @@ func (d *Dirs) markDuplicatesStray(tp commitlog.TopicPartition, keep []duplicate
 // openDuplicate opens the remaining directory as Open would have done.
 func (d *Dirs) openDuplicate(t duplicateDir, topicID UUID) error {
 	p := t.partition
-	log, err := commitlog.Open(filepath.Join(p.dir.path, p.tp.String()), commitlog.Options{Env: &d.env, Config: d.cfg.logConfig(p.tp),
+	log, err := openPending(filepath.Join(p.dir.path, p.tp.String()), commitlog.Options{Env: &d.env, Config: d.cfg.logConfig(p.tp),
 		RecoveryPoint: t.recoveryPoint, LogStartOffset: t.startOffset, CleanShutdown: t.clean, Adopt: p.dir.foreign})
 	p.log = log
 	p.err = err

@@ -300,6 +300,9 @@ func (d *Dirs) writeRecoveryPoints(dd *dataDir) error {
 			c.add(p.tp, point)
 		}
 	}
+	if dd.journal.listed.Load() {
+		c.add(journalRow, 0)
+	}
 	if err := vfs.WriteFileAtomic(d.fs, filepath.Join(dd.path, recoveryPointName), c.bytes()); err != nil {
 		return err
 	}

@@ -24,6 +24,7 @@ func RaiseRecoveryPoints(fsys vfs.FS, dir string, raise func(tp commitlog.TopicP
 	if err != nil && !errors.Is(err, errBadCheckpoint) {
 		return err
 	}
+	delete(points, journalRow)
 	raised := offsets{}
 	maps.Copy(raised, points)
 	for _, tp := range Partitions(fsys, dir) {

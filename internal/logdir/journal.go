@@ -24,7 +24,8 @@ const (
 
 // dirJournal is the journal of a data directory and the state of its background work.
 type dirJournal struct {
-	atomic.Pointer[journal.Journal] // nil while the directory has no journal
+	atomic.Pointer[journal.Journal]             // nil while the directory has no journal
+	listed                          atomic.Bool // the recovery point checkpoint gets journalRow
 
 	ticks    int
 	unsynced []string // logs of the full file that have not been synced yet; nil if no file is full
@@ -94,6 +95,11 @@ func (d *Dirs) createJournal(dd *dataDir) error {
 	if err != nil {
 		return err
 	}
+	dd.journal.listed.Store(true)
+	if err := d.writeRecoveryPoints(dd); err != nil {
+		j.Close()
+		return err
+	}
 	dd.journal.unsynced = nil
 	dd.journal.Store(j)
 	d.cfg.Logger.Info("Created the journal", "dir", dd.path, "bytes", size)
@@ -144,6 +150,7 @@ func (d *Dirs) removeJournal(dd *dataDir, j *journal.Journal) error {
 	if err := d.syncJournaled(dd, slices.Sorted(maps.Keys(ends)), ends); err != nil {
 		return err
 	}
+	dd.journal.listed.Store(false)
 	if err := d.writeRecoveryPoints(dd); err != nil {
 		return err
 	}

@@ -3,15 +3,25 @@ package logdir
 import (
 	"errors"
 	"fmt"
-	"io"
+	"math"
 	"path/filepath"
 	"slices"
 	"sort"
 
+	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/logdir/journal"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
+
+// journalRow is in the recovery point checkpoint while the journal is in use, which reveals the loss of all its files.
+var journalRow = commitlog.TopicPartition{Topic: "brolga:journal"}
+
+// hasJournal reports whether dir has a journal, or should have one according to its recovery points.
+func hasJournal(fsys vfs.FS, dir string, points offsets, clean bool) bool {
+	_, listed := points[journalRow]
+	return listed && !clean || journal.Exists(fsys, dir)
+}
 
 // readJournal reads the journal of dir. foreign indicates that Kafka or an earlier release has written the checkpoints.
 func readJournal(fsys vfs.FS, dir string, points offsets, foreign bool) (*journal.Contents, error) {
@@ -30,7 +40,7 @@ func readJournal(fsys vfs.FS, dir string, points offsets, foreign bool) (*journa
 
 // recoverLogs opens the logs of a directory. If the previous process has left a journal, it replays and removes it.
 func (d *Dirs) recoverLogs(dd *dataDir) error {
-	if !journal.Exists(d.fs, dd.path) {
+	if !hasJournal(d.fs, dd.path, dd.recoveryPoints, dd.clean) {
 		return d.openLogs(dd, new(journal.Contents))
 	}
 	c, err := readJournal(d.fs, dd.path, dd.recoveryPoints, dd.foreign)
@@ -50,7 +60,7 @@ func (d *Dirs) recoverLogs(dd *dataDir) error {
 	if err := d.openLogs(dd, c); err != nil {
 		return err
 	}
-	if err := d.replayDuplicates(dd, c); err != nil {
+	if err := d.deferDuplicates(dd, c); err != nil {
 		return err
 	}
 	if err := d.syncDir(dd); err != nil {
@@ -67,16 +77,13 @@ func (d *Dirs) recoverLogs(dd *dataDir) error {
 // not continue the log.
 func openReplayed(dir string, o commitlog.Options, c *journal.Contents) (*commitlog.Log, error) {
 	entries := c.Logs[filepath.Base(dir)]
-	o.Journaled = func(offset int64) bool {
-		i := sort.Search(len(entries), func(i int) bool { return entries[i].End > offset })
-		return i < len(entries) && entries[i].From <= offset
-	}
-	log, err := commitlog.Open(dir, o)
+	o.Journaled = covers(entries)
+	log, err := openPending(dir, o)
 	if err != nil {
 		return nil, err
 	}
 	for _, e := range entries {
-		if err := replayEntry(log, c, e); err != nil {
+		if err := replayEntry(log, e, c.Batches); err != nil {
 			log.Close(false)
 			return nil, err
 		}
@@ -84,7 +91,16 @@ func openReplayed(dir string, o commitlog.Options, c *journal.Contents) (*commit
 	return log, nil
 }
 
-func replayEntry(log *commitlog.Log, c *journal.Contents, e journal.Entry) error {
+// covers returns a function for commitlog.Options.Journaled.
+func covers(entries []journal.Entry) func(offset int64) bool {
+	return func(offset int64) bool {
+		i := sort.Search(len(entries), func(i int) bool { return entries[i].End > offset })
+		return i < len(entries) && entries[i].From <= offset
+	}
+}
+
+// replayEntry appends the part of e that the log lacks. read returns the batches of e that end above an offset.
+func replayEntry(log *commitlog.Log, e journal.Entry, read func(journal.Entry, int64) ([]byte, error)) error {
 	if err := log.Load(); err != nil {
 		return err
 	}
@@ -95,7 +111,7 @@ func replayEntry(log *commitlog.Log, c *journal.Contents, e journal.Entry) error
 	if e.From > end {
 		return &commitlog.CorruptError{File: log.Dir(), Offset: end, End: e.From, Reason: "the log ends before its records in the journal"}
 	}
-	batches, err := c.Batches(e, end)
+	batches, err := read(e, end)
 	if err != nil {
 		return err
 	}
@@ -106,52 +122,98 @@ func replayEntry(log *commitlog.Log, c *journal.Contents, e journal.Entry) error
 	return err
 }
 
-// keepUnreplayed saves the journaled batches of a damaged log in a .lost file. It also raises the recovery point to their end, so
-// that a repair of the log accounts for them.
-func (d *Dirs) keepUnreplayed(p *partition, c *journal.Contents) error {
+// deferReplay moves the journaled batches of a log that cannot be opened yet to its pendingName file.
+func (d *Dirs) deferReplay(p *partition, c *journal.Contents) error {
 	entries := c.Logs[p.tp.String()]
 	if len(entries) == 0 {
 		return nil
 	}
-	dir := filepath.Join(p.dir.path, p.tp.String())
-	f, err := commitlog.CreateLostFile(d.fs, dir, entries[0].From)
-	if err != nil {
-		return err
+	// Everything before the last contiguous entries was synced in the log, so a repair must account for it.
+	first := len(entries) - 1
+	for first > 0 && entries[first-1].End == entries[first].From {
+		first--
 	}
-	defer f.Close()
-	w := io.NewOffsetWriter(f, 0)
-	for _, e := range entries {
+	p.written = max(p.written, entries[first].From)
+	var pending []byte
+	for _, e := range entries[first:] {
 		batches, err := c.Batches(e, e.From)
 		if err != nil {
 			return err
 		}
-		if _, err := w.Write(batches); err != nil {
-			return err
-		}
+		pending = append(pending, batches...)
 	}
-	p.written = max(p.written, entries[len(entries)-1].End)
-	return errors.Join(f.Sync(), d.fs.SyncDir(dir))
+	return vfs.WriteFileAtomic(d.fs, filepath.Join(p.dir.path, p.tp.String(), pendingName), pending)
 }
 
-// replayDuplicates replays the journal into the partitions of dd that also exist in another directory, and so stay closed.
-func (d *Dirs) replayDuplicates(dd *dataDir, c *journal.Contents) error {
-	for tp, copies := range d.duplicates {
-		i := slices.IndexFunc(copies, func(t duplicateDir) bool { return t.dir == dd })
-		if i < 0 || len(c.Logs[tp.String()]) == 0 {
-			continue
-		}
-		t := &copies[i]
-		log, err := openReplayed(filepath.Join(dd.path, tp.String()), commitlog.Options{Env: &d.env, Config: d.cfg.logConfig(tp),
-			RecoveryPoint: t.recoveryPoint, LogStartOffset: t.startOffset}, c)
-		if errors.Is(err, commitlog.ErrCorrupt) {
-			err = d.keepUnreplayed(t.partition, c)
-			t.recoveryPoint = t.written
-		} else if err == nil {
-			err = log.Close(true)
-		}
-		if err != nil {
-			return err
+// deferDuplicates calls deferReplay for the partitions of dd that also exist in another directory.
+func (d *Dirs) deferDuplicates(dd *dataDir, c *journal.Contents) error {
+	for _, copies := range d.duplicates {
+		if i := slices.IndexFunc(copies, func(t duplicateDir) bool { return t.dir == dd }); i >= 0 {
+			if err := d.deferReplay(copies[i].partition, c); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
+}
+
+// openPending opens the log in dir, and completes a replay that was deferred.
+func openPending(dir string, o commitlog.Options) (*commitlog.Log, error) {
+	if o.CleanShutdown || !exists(o.FS, dir, pendingName) {
+		return commitlog.Open(dir, o)
+	}
+	path := filepath.Join(dir, pendingName)
+	pending, err := vfs.ReadFile(o.FS, path, math.MaxInt32)
+	if err != nil {
+		return nil, err
+	}
+	e := journal.Entry{From: math.MaxInt64}
+	err = batch.ForEach(pending, func(h batch.Header, _ []byte) error {
+		e.From, e.End = min(e.From, h.BaseOffset), h.NextOffset()
+		return nil
+	})
+	if err != nil {
+		return nil, &commitlog.CorruptError{File: path, Reason: "the file is invalid; delete it to give up its records"}
+	}
+	o.Journaled = covers([]journal.Entry{e})
+	log, err := commitlog.Open(dir, o)
+	if err != nil {
+		return nil, err
+	}
+	err = replayEntry(log, e, func(_ journal.Entry, offset int64) ([]byte, error) {
+		selected, _, err := journal.Select(pending, offset, e.End)
+		return selected, err
+	})
+	if err == nil {
+		err = log.Sync()
+	}
+	if err == nil {
+		err = errors.Join(o.FS.Remove(path), o.FS.SyncDir(dir))
+	}
+	if err != nil {
+		log.Close(false)
+		return nil, err
+	}
+	return log, nil
+}
+
+// abandonPending turns the deferred batches of the log in dir into a .lost file, before the log is copied from another replica.
+func (d *Dirs) abandonPending(dir string) error {
+	if !exists(d.fs, dir, pendingName) {
+		return nil
+	}
+	return errors.Join(d.fs.Rename(filepath.Join(dir, pendingName), filepath.Join(dir, "journal.lost")), d.fs.SyncDir(dir))
+}
+
+// hasPending reports whether a replay in dd is still deferred. The directory must then not be marked as shut down cleanly,
+// because the next start would not look for the file.
+func (d *Dirs) hasPending(dd *dataDir) bool {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	for tp, p := range d.partitions {
+		if p.log == nil && exists(d.fs, filepath.Join(dd.path, tp.String()), pendingName) {
+			return true
+		}
+	}
+	return false
 }

@@ -178,9 +178,7 @@ func TestRecordsThatTheJournalRestoresAreNotReportedAsLost(t *testing.T) {
 
 func TestDamagedJournalNeedsTheOperator(t *testing.T) {
 	for name, damage := range map[string]func(*testEnv){
-		"deleted": func(w *testEnv) {
-			w.must(errors.Join(w.fs.Remove("data/.brolga_journal_0"), w.fs.Remove("data/.brolga_journal_1")))
-		},
+		"deleted":       func(w *testEnv) { w.must(journal.Remove(w.fs, "data")) },
 		"used by Kafka": func(w *testEnv) { w.must(MarkForeign(w.fs, "data")) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -207,17 +205,63 @@ func TestDamagedJournalNeedsTheOperator(t *testing.T) {
 	}
 }
 
-func TestJournalOfADamagedLogIsKept(t *testing.T) {
-	w := newTestEnv(t)
-	w.openJournaled()
-	w.loseUnsynced()
-	w.put("data/t-0/00000000000000000000.log", "")
-	for range 2 {
-		d := w.open()
-		if len(d.Damaged()) != 1 || !w.exists("data/t-0/00000000000000000001.journal.lost") {
-			t.Fatalf("damaged: %v", d.Damaged())
+func TestReplayWaitsForTheRepairOfADamagedLog(t *testing.T) {
+	const segment = "data/t-0/00000000000000000000.log"
+	for _, repair := range []string{"restore", "accept", "salvage"} {
+		t.Run(repair, func(t *testing.T) {
+			w := newTestEnv(t)
+			w.openJournaled()
+			w.loseUnsynced()
+			intact := w.readFile(segment)
+			w.flip(segment, 100)
+			w.close(w.open(), true)
+			want := int64(6)
+			switch repair {
+			case "restore":
+				w.put(segment, intact)
+			case "accept":
+				w.must(AcceptLoss(w.fs, "data/t-0", w.now, func(*commitlog.LossPlan) bool { return true }))
+			default:
+				d := w.open()
+				l, _, err := d.Salvage(tp("t", 0))
+				w.must(err)
+				want = 2
+				w.fill(l, 2)
+				w.close(d, false)
+			}
+			w.end(w.open(), tp("t", 0), want)
+		})
+	}
+}
+
+func TestJournalKeepsTheProducersOfDeletedRecords(t *testing.T) {
+	for _, retention := range []bool{false, true} {
+		w := newTestEnv(t)
+		w.cfg.Log.SegmentBytes = 1500
+		d, l := w.openJournaled()
+		send := func(l *commitlog.Log) {
+			h := batch.NoProducer()
+			h.ProducerID, h.ProducerEpoch, h.BaseSequence = 7, 0, 0
+			b := batch.NewBuilder(h)
+			b.Append(w.now(), nil, nil)
+			_, _ = l.Append(0, b.Build(nil), commitlog.AppendCheck{}) // the end offset shows the result
 		}
-		w.close(d, false)
+		send(l)
+		for range 5 {
+			w.commit(d, l)
+			w.fill(l, 1)
+		}
+		w.commit(d, l)
+		w.must(l.AdvanceStartOffset(11))
+		if retention {
+			_, err := l.EnforceRetention(w.now(), 12)
+			w.must(err)
+		}
+		w.must(d.checkpoint(d.dirs[0]))
+		w.loseUnsynced()
+		d = w.open()
+		send(w.get(d, tp("t", 0)))
+		w.end(d, tp("t", 0), 12)
 	}
 }
 

@@ -20,6 +20,7 @@ const (
 	cleanerOffsetName     = "cleaner-offset-checkpoint"
 	replacedName          = ".brolga_replaced" // a partition's old directory while a rebuild is being completed
 	partitionNameFile     = "partition.name"   // inside replacedName; holds the partition's name
+	pendingName           = "journal.pending"  // in a partition directory; see deferReplay
 	clusterMetadataPrefix = "__cluster_metadata-"
 	metadataLogName       = clusterMetadataPrefix + "0"
 	kafkaVoteName         = "quorum-state" // in the metadata log directory of Apache Kafka

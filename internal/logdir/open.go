@@ -223,7 +223,7 @@ func (d *Dirs) openLog(p *partition, journaled *journal.Contents) error {
 		d.cfg.Logger.Error("Failed to open log: it is corrupt below its recovery point",
 			"topic", p.tp.Topic, "partition", p.tp.Partition, "err", err)
 		p.err = err
-		return d.keepUnreplayed(p, journaled)
+		return d.deferReplay(p, journaled)
 	}
 	if err != nil {
 		p.err = err

@@ -217,6 +217,9 @@ func (d *Dirs) Salvage(tp commitlog.TopicPartition) (*commitlog.Log, commitlog.R
 	case p.log != nil:
 		return p.log, p.log.Recovered(), nil
 	}
+	if err := d.abandonPending(filepath.Join(p.dir.path, tp.String())); err != nil {
+		return nil, commitlog.Recovery{}, err
+	}
 	log, err := commitlog.Open(filepath.Join(p.dir.path, tp.String()), commitlog.Options{Env: &d.env,
 		Config: d.cfg.logConfig(tp), RecoveryPoint: p.written, LogStartOffset: p.start, Salvage: true})
 	if err != nil {

@@ -117,7 +117,7 @@ func Remove(fsys vfs.FS, dir string) error {
 	return nil
 }
 
-// Abandon is like Remove, but keeps the two files with the suffix ".lost". It is for a journal that is damaged.
+// Abandon replaces a damaged journal with an empty one, and keeps its two files with the suffix ".lost".
 func Abandon(fsys vfs.FS, dir string) error {
 	for i := range fileNames {
 		name := filePath(dir, uint8(i))
@@ -125,7 +125,7 @@ func Abandon(fsys vfs.FS, dir string) error {
 			return err
 		}
 	}
-	return Remove(fsys, dir)
+	return writeCheckpoint(fsys, dir, checkpoint{})
 }
 
 func closeFiles(files [2]vfs.File) {

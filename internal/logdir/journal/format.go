@@ -7,8 +7,7 @@ import (
 	"path/filepath"
 )
 
-// CheckpointName is the name of the checkpoint file in a data directory. It has no prefix in common with the other files, so
-// that deleting them with a wildcard leaves evidence.
+// CheckpointName is the name of the checkpoint file in a data directory.
 const CheckpointName = "journal-checkpoint"
 
 var fileNames = [2]string{".brolga_journal_0", ".brolga_journal_1"}

@@ -34,7 +34,7 @@ type Contents struct {
 	files [2]vfs.File
 }
 
-// Read validates the journal of a directory for which Exists is true, and lists its entries. It omits those that end at or below
+// Read validates the journal of a directory that must have one, and lists its entries. It omits those that end at or below
 // the offset that synced returns for their log. The error is ErrDamaged or an I/O error. The caller must close the result.
 func Read(fsys vfs.FS, dir string, synced func(log string) int64) (*Contents, error) {
 	r := &reader{Contents: &Contents{Logs: map[string][]Entry{}}, synced: synced}
@@ -62,9 +62,15 @@ func (c *Contents) batches(e Entry, offset int64) (selected []byte, end int64, e
 	if err := vfs.ReadFull(c.files[e.file], b, e.position); err != nil {
 		return nil, 0, err
 	}
+	return Select(b, offset, e.End)
+}
+
+// Select returns the batches in b that end above offset and at or below limit, and the offset after the last of them, or offset if
+// there is none.
+func Select(b []byte, offset, limit int64) (selected []byte, end int64, err error) {
 	end = offset
 	err = batch.ForEach(b, func(h batch.Header, raw []byte) error {
-		if h.NextOffset() > offset && h.NextOffset() <= e.End {
+		if h.NextOffset() > offset && h.NextOffset() <= limit {
 			selected = append(selected, raw...)
 			end = h.NextOffset()
 		}
