@@ -42,6 +42,10 @@ type Env struct {
 	// log locked and must not call back into the log.
 	Dirty func(*Log)
 
+	// DeferIndexes, if set, reports whether Sync should leave the index entries of the active segment in memory, which saves several
+	// disk writes. They are still written when enough have accumulated, and recovery rebuilds the missing ones.
+	DeferIndexes func() bool
+
 	// Rolled, if set, is called when a log with cleanup.policy=compact or remote.storage.enable=true rolls a segment.
 	// The previous segment should be synced soon, so that it can be compacted or uploaded. Rolled is called with the log
 	// locked and must not call back into the log.

@@ -169,7 +169,7 @@ func (l *Log) collectDirtyLocked(job *syncJob) error {
 		}
 		job.files = append(job.files, h)
 		ix := s.ix.Load()
-		if ix == nil {
+		if ix == nil || active && l.env.DeferIndexes != nil && l.env.DeferIndexes() {
 			continue
 		}
 		if err := l.writeIndexes(s, ix, !active); err != nil {

@@ -62,6 +62,7 @@ type Dirs struct {
 
 	rolls       chan struct{} // capacity 1: signals a new entry in rolled
 	wakeFlusher chan struct{} // capacity 1: signals that a log is dirty
+	overBudget  atomic.Bool   // the last periodic flush found more than flushBudget dirty logs
 	syncMu      sync.Mutex    // held by syncEach; acquired before a log's mutex
 
 	busyMu sync.Mutex

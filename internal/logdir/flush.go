@@ -89,12 +89,15 @@ type dirtyLog struct {
 }
 
 // selectDirty returns the dirty logs to sync: those that have reached maxUnflushed or whose flush.ms would expire before the next
-// tick, and up to budget others in each directory.
+// tick, and up to budget others in each directory. A directory with a journal leaves those of the periodic flush to flushPaced.
 func (d *Dirs) selectDirty(budget int) (logs []*commitlog.Log) {
 	next := d.now() + flushTick.Milliseconds()
 	d.dirtyMu.Lock()
 	dirty := maps.Clone(d.dirty) // UnflushedBytes locks the log, so it cannot be called under dirtyMu
 	d.dirtyMu.Unlock()
+	if budget > 0 {
+		d.overBudget.Store(len(dirty) > flushBudget)
+	}
 	waiting := map[*dataDir][]dirtyLog{}
 	for l, sinceMs := range dirty {
 		if next-sinceMs >= l.Config().FlushMs || l.UnflushedBytes() >= maxUnflushed {
@@ -107,8 +110,13 @@ func (d *Dirs) selectDirty(budget int) (logs []*commitlog.Log) {
 			waiting[dd] = append(waiting[dd], dirtyLog{l, sinceMs})
 		}
 	}
-	for _, candidates := range waiting {
-		for _, l := range d.mostUrgent(candidates, budget) {
+	for dd, candidates := range waiting {
+		selected := d.mostUrgent(candidates, budget)
+		if budget == flushBudget && dd != nil && dd.journal.Load() != nil {
+			dd.journal.toFlush.Store(&selected)
+			continue
+		}
+		for _, l := range selected {
 			logs = append(logs, l.Log)
 		}
 	}
@@ -118,9 +126,7 @@ func (d *Dirs) selectDirty(budget int) (logs []*commitlog.Log) {
 // mostUrgent returns the n logs that have been dirty the longest. Up to half of the places are reserved for unreplicated logs, whose
 // records a power failure would lose permanently.
 func (d *Dirs) mostUrgent(logs []dirtyLog, n int) []dirtyLog {
-	if len(logs) <= n {
-		return logs
-	}
+	n = min(n, len(logs))
 	slices.SortFunc(logs, func(a, b dirtyLog) int {
 		return cmp.Or(cmp.Compare(a.sinceMs, b.sinceMs), strings.Compare(a.Dir(), b.Dir()))
 	})

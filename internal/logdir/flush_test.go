@@ -38,4 +38,24 @@ func TestFlushBudget(t *testing.T) {
 			t.Fatalf("pass %d flushed %d logs, want %d", pass, flushed, flushBudget+1)
 		}
 	}
+	// The index entries of these records are not written.
+	w.fill(logs[1], 100)
+	d.StepFlusher()
+	if w.exists("data/explicit-0/00000000000000000000.index") {
+		t.Error("the flush wrote the index")
+	}
+	w.loseUnsynced()
+	w.end(w.open(), tp("explicit", 0), 2*passes+100)
+}
+
+func TestFlushIsPacedWithAJournal(t *testing.T) {
+	w := newTestEnv(t)
+	d, l := w.openJournaled()
+	w.nowMs.Add(5000)
+	d.StepFlusher()
+	before := l.RecoveryPoint()
+	d.StepJournals()
+	if after := l.RecoveryPoint(); before != 1 || after != 6 {
+		t.Errorf("the recovery point went from %d to %d, want 1 to 6", before, after)
+	}
 }

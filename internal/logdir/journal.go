@@ -24,8 +24,9 @@ const (
 
 // dirJournal is the journal of a data directory and the state of its background work.
 type dirJournal struct {
-	atomic.Pointer[journal.Journal]             // nil while the directory has no journal
-	listed                          atomic.Bool // the recovery point checkpoint gets journalRow
+	atomic.Pointer[journal.Journal]                            // nil while the directory has no journal
+	listed                          atomic.Bool                // the recovery point checkpoint gets journalRow
+	toFlush                         atomic.Pointer[[]dirtyLog] // the flusher replaces the list, and only flushPaced modifies it
 
 	ticks    int
 	unsynced []string // logs of the full file that have not been synced yet; nil if no file is full
@@ -113,6 +114,9 @@ func (d *Dirs) maintainJournal(dd *dataDir, j *journal.Journal) error {
 	if err := j.ConfirmIfIdle(); err != nil {
 		return err
 	}
+	if err := d.flushPaced(dd); err != nil {
+		return err
+	}
 	state.ticks++
 	if state.ticks%journalProgressTicks == 0 {
 		if j.Missing() {
@@ -143,6 +147,24 @@ func (d *Dirs) maintainJournal(dd *dataDir, j *journal.Journal) error {
 		return err
 	}
 	return j.Release()
+}
+
+// flushPaced does one tick's share of the periodic flush. A burst of writes, whether from the flusher or from the kernel's own
+// writeback, would delay the journal's syncs and so every acknowledgement.
+func (d *Dirs) flushPaced(dd *dataDir) error {
+	logs := dd.journal.toFlush.Load()
+	for n := 1 + flushBudget*journalTick/d.cfg.FlushInterval; n > 0 && logs != nil && len(*logs) > 0; n-- {
+		l := (*logs)[0].Log
+		*logs = (*logs)[1:]
+		if d.dirOf(l) != dd {
+			continue
+		}
+		if err := d.flushLog(dd, l); err != nil && !isClosed(err) {
+			return err
+		}
+		sched.Notify(d.wakeFlusher) // it writes the recovery points
+	}
+	return nil
 }
 
 func (d *Dirs) removeJournal(dd *dataDir, j *journal.Journal) error {

@@ -40,7 +40,7 @@ With a directory of log.dirs, the command gives up that directory's damaged jour
 const journalLoss = `Cannot replay the journal of %s: %v
 
 If the machine lost power, any partition in this directory may lack the records of its last
-30 seconds or so. The broker copies them from other replicas. Where there is none, they are
+35 seconds or so. The broker copies them from other replicas. Where there is none, they are
 lost, and their offsets are used again. The journal files are kept with the suffix .lost.
 `
 
