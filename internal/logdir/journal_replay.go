@@ -3,10 +3,12 @@ package logdir
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"math"
 	"path/filepath"
 	"slices"
 	"sort"
+	"sync"
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
@@ -157,33 +159,52 @@ func (d *Dirs) deferDuplicates(dd *dataDir, c *journal.Contents) error {
 	return nil
 }
 
-// openPending opens the log in dir, and completes a replay that was deferred.
-func openPending(dir string, o commitlog.Options) (*commitlog.Log, error) {
-	if o.CleanShutdown || !exists(o.FS, dir, pendingName) {
-		return commitlog.Open(dir, o)
+// pendingBatches is the content of a pendingName file.
+type pendingBatches struct {
+	journal.Entry
+	batches []byte
+}
+
+func readPending(fsys vfs.FS, path string) (p pendingBatches, err error) {
+	p.From = math.MaxInt64
+	if p.batches, err = vfs.ReadFile(fsys, path, math.MaxInt32); err != nil {
+		return p, err
 	}
-	path := filepath.Join(dir, pendingName)
-	pending, err := vfs.ReadFile(o.FS, path, math.MaxInt32)
-	if err != nil {
-		return nil, err
-	}
-	e := journal.Entry{From: math.MaxInt64}
-	err = batch.ForEach(pending, func(h batch.Header, _ []byte) error {
-		e.From, e.End = min(e.From, h.BaseOffset), h.NextOffset()
+	err = batch.ForEach(p.batches, func(h batch.Header, _ []byte) error {
+		p.From, p.End = min(p.From, h.BaseOffset), h.NextOffset()
 		return nil
 	})
-	if err != nil {
-		return nil, &commitlog.CorruptError{File: path, Reason: "the file is invalid; delete it to give up its records"}
+	if err != nil || len(p.batches) == 0 {
+		return p, &commitlog.CorruptError{File: path, Reason: "the file is invalid; delete it to give up its records"}
 	}
-	o.Journaled = covers([]journal.Entry{e})
+	return p, nil
+}
+
+func (p pendingBatches) read(e journal.Entry, offset int64) ([]byte, error) {
+	selected, _, err := journal.Select(p.batches, offset, e.End)
+	return selected, err
+}
+
+// openPending opens the log in dir, and completes a replay that was deferred. A log that needs no recovery costs no further I/O.
+func openPending(dir string, o commitlog.Options) (*commitlog.Log, error) {
+	path := filepath.Join(dir, pendingName)
+	pending := sync.OnceValues(func() (pendingBatches, error) { return readPending(o.FS, path) })
+	journaled := o.Journaled
+	o.Journaled = func(offset int64) bool {
+		p, err := pending()
+		return err == nil && p.From <= offset && offset < p.End || journaled != nil && journaled(offset)
+	}
 	log, err := commitlog.Open(dir, o)
-	if err != nil {
-		return nil, err
+	if err != nil || !log.Loaded() {
+		return log, err
 	}
-	err = replayEntry(log, e, func(_ journal.Entry, offset int64) ([]byte, error) {
-		selected, _, err := journal.Select(pending, offset, e.End)
-		return selected, err
-	})
+	p, err := pending()
+	if errors.Is(err, fs.ErrNotExist) {
+		return log, nil
+	}
+	if err == nil {
+		err = replayEntry(log, p.Entry, p.read)
+	}
 	if err == nil {
 		err = log.Sync()
 	}
