@@ -29,7 +29,7 @@ var configSubjects = map[string][]string{
 		"node.", "broker.", "initial.", "sasl.mechanism.controller.", "unstable.", "controlled.", "server."},
 	"Quotas": {"quota.", "alter.log.dirs.replication.quota.", "client.quota.", "quota",
 		"leader.replication.throttled.rate", "follower.replication.throttled.rate"},
-	"Console and metrics": {"console.", "metrics.", "kafka.metrics.", "metric.", "log.format", "client.metrics.",
+	"Console and metrics": {"console.", "metrics.", "profiler.", "kafka.metrics.", "metric.", "log.format", "client.metrics.",
 		"telemetry.", "auto.include.jmx."},
 }
 
