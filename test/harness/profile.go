@@ -21,6 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/auth/provision"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
@@ -69,7 +70,8 @@ type Cluster struct {
 	*Broker
 	Store *SlowStore
 
-	admin *kadm.Client // a super user
+	admin  *kadm.Client // a super user
+	client *kgo.Client  // the client of admin
 }
 
 // clusters maps the address of each running Cluster to it.
@@ -100,7 +102,7 @@ func StartEverything(t testing.TB, overrides ...string) *Cluster {
 		others := ",INTERNAL://" + internal + ",WEB://" + address()
 		security := strings.Split(strings.TrimSpace(keys.NodeProperties(id, "INTERNAL", "CONTROLLER")), "\n")
 		b.set(slices.Concat(proctest.CombinedNode(id, controllers, "CLIENT://"+client+others), security, c.Store.properties(), everything))
-		b.set(append(overrides, "advertised.listeners=CLIENT://"+b.Address+others, "log.dirs="+b.Dir+"/data"))
+		b.set(append(overrides, "advertised.listeners=CLIENT://"+b.Address+others, "log.dirs="+b.Dir+"/data", "audit.log.file="+b.Dir+"/audit.log"))
 		startGateway(t, b.Address, client, trust, scram.Auth{User: profileUser, Pass: profileUser}.AsSha512Mechanism())
 		if id == 1 {
 			if front, ok := strings.CutPrefix(b.overrides["schema.registry.listener"], "http://"); ok {
@@ -109,8 +111,9 @@ func StartEverything(t testing.TB, overrides ...string) *Cluster {
 				startRegistryGateway(t, front, registry)
 			}
 			login := plain.Auth{User: provision.AdminUser, Pass: superUser.Options["password"]}
-			c.Broker, c.admin = b, kadm.NewClient(NewFranz(t, internal, kgo.DialTLSConfig(trust), kgo.SASL(login.AsMechanism()),
-				kgo.MetadataMinAge(50*time.Millisecond), kgo.DisableClientMetrics()))
+			c.client = NewFranz(t, internal, append(adminapi.ClientOptions(), kgo.DialTLSConfig(trust), kgo.SASL(login.AsMechanism()),
+				kgo.MetadataMinAge(50*time.Millisecond), kgo.DisableClientMetrics())...)
+			c.Broker, c.admin = b, kadm.NewClient(c.client)
 		} else {
 			b.set([]string{"console.listener=none", "metrics.listener=none", "schema.registry.listener=none"})
 			c.peers = append(c.peers, b)
@@ -146,13 +149,17 @@ func writeConfig(t testing.TB, dir string, props map[string]string) (file string
 	return file
 }
 
-// grantAccess creates the ACLs, the quotas and then the user, so that a gateway works only once all are in force.
+// grantAccess creates the role, the ACLs, the quotas and then the user, so that a gateway works only once all are in force.
 func (c *Cluster) grantAccess(ctx context.Context) error {
 	if brokers, err := c.admin.ListBrokers(ctx); len(brokers) != 1+len(c.peers) {
 		return fmt.Errorf("%d brokers are ready: %w", len(brokers), err)
 	}
 	for _, user := range []string{profileUser, "ANONYMOUS"} {
-		acls := kadm.NewACLs().Allow("User:" + user).Operations(kadm.OpAll).ResourcePatternType(kadm.ACLPatternLiteral)
+		member := adminapi.RoleChange{Role: "applications", Add: []string{"User:" + user}}
+		if _, err := adminapi.Call[adminapi.RoleChanged](ctx, c.client, adminapi.RoleChangeOperation, member); err != nil {
+			return err
+		}
+		acls := kadm.NewACLs().Allow("Role:" + member.Role).Operations(kadm.OpAll).ResourcePatternType(kadm.ACLPatternLiteral)
 		if _, err := c.admin.CreateACLs(ctx, acls.Topics("*").Groups("*").TransactionalIDs("*").Clusters()); err != nil {
 			return err
 		}
