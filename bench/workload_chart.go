@@ -46,7 +46,8 @@ func (r *workloadReport) chart() string {
 
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	title := fmt.Sprintf("End-to-end p99 latency in ms with %s partitions: median and range of the runs", rounded(float64(cases[0].Partitions)))
+	title := fmt.Sprintf("End-to-end p99 latency in ms with %s partitions: median and range of the runs",
+		rounded(float64(cases[0].Partitions)))
 	line(`<svg xmlns="http://www.w3.org/2000/svg" width="760" height="372" viewBox="0 0 760 372" role="img" aria-label="%s">`, title)
 	line(`%s<rect width="760" height="372" fill="#fff"/><text x="%d" y="22">%s</text>`, chartStyle, chartLeft, title)
 	for i := range chartGridLines + 1 {

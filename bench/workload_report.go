@@ -85,7 +85,8 @@ func (o *workloadOptions) describe() string {
 	if o.bootstrap != "" {
 		text = fmt.Sprintf("Cluster: %s, with up to three replicas.", o.bootstrap)
 	}
-	text += fmt.Sprintf("\nMachine: %s.\nRuns last %g s, with %s compression and a linger time of %d ms, and are overloaded if p99 exceeds %d ms.",
+	text += fmt.Sprintf("\nMachine: %s.\nRuns last %g s, with %s compression and a linger time of %d ms, "+
+		"and are overloaded if p99 exceeds %d ms.",
 		machine(), o.duration.Seconds(), o.compression, o.linger.Milliseconds(), o.maxP99.Milliseconds())
 	if o.tls {
 		text += "\nThe clients use TLS."

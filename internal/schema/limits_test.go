@@ -243,7 +243,8 @@ func TestCompatibilityChecksAreBounded(t *testing.T) {
 func TestSizeCoversTheHeap(t *testing.T) {
 	long := strings.Repeat("n", 500)
 	for name, source := range map[string]schema.Source{
-		"Avro fields":       {Text: `{"type":"record","name":"R","fields":[` + series(2000, `{"name":"f%[1]d","type":["null","int"]}`, ",") + `]}`},
+		"Avro fields": {Text: `{"type":"record","name":"R","fields":[` +
+			series(2000, `{"name":"f%[1]d","type":["null","int"]}`, ",") + `]}`},
 		"Avro names":        {Text: `{"type":"fixed","size":1,"name":"` + long + `.R","aliases":[` + series(2000, `"a%[1]d"`, ",") + `]}`},
 		"Avro properties":   {Text: `{"type":"int","x":[` + strings.Repeat(`{"":0},`, 10_000) + `0]}`},
 		"Protobuf fields":   {Type: schema.Protobuf, Text: `syntax="proto3";message M{` + series(2000, `map<int32,M>f%[1]d=%[2]d;`, "") + `}`},

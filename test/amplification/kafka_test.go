@@ -27,7 +27,7 @@ var usual = map[string]any{
 	"ProtocolType": "consumer", "Configs.Name": "cleanup.policy", "Configs.Value": "delete", "Configs.Key": "cleanup.policy",
 	"InitProducerId.TransactionalId": own, "ProcessId": own, "GroupId": own, "MemberId": own, "ProtocolName": own, "Topics.Name": own,
 	"JoinGroup.MemberId": "", "OffsetCommit.MemberId": "", "TxnOffsetCommit.MemberId": "", "JoinGroup.GroupInstanceId": own,
-"Resources.Configs.Value": "compact,delete", "StateChangelogTopics.Name": own + "-changelog",
+	"Resources.Configs.Value": "compact,delete", "StateChangelogTopics.Name": own + "-changelog",
 }
 
 // optional matches the lists that are empty unless they are inflated, because a typical request is invalid with them.

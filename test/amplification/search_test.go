@@ -22,10 +22,10 @@ import (
 
 // maxAllocated is what a request, or one that displays its data, may allocate in total, including garbage.
 func maxAllocated(t target, inputBytes int) int {
-if t.parsesSchemas {
-return 64<<20 + 2048*inputBytes // a registration compiles a schema up to six times, one after the other
-}
-return 40<<20 + 512*inputBytes
+	if t.parsesSchemas {
+		return 64<<20 + 2048*inputBytes // a registration compiles a schema up to six times, one after the other
+	}
+	return 40<<20 + 512*inputBytes
 }
 
 // maxRetained is how much a request may add to the live heap.
@@ -39,8 +39,8 @@ type target struct {
 	name     string
 	displays bool // it only reads
 	variants []int
-// parsesSchemas is set if the variants are the schema languages.
-parsesSchemas bool
+	// parsesSchemas is set if the variants are the schema languages.
+	parsesSchemas bool
 	// prepare establishes what a user needs before the request, such as a session.
 	prepare func(n *node, user string)
 	build   func(*generator) input

@@ -102,7 +102,8 @@ func StartEverything(t testing.TB, overrides ...string) *Cluster {
 		others := ",INTERNAL://" + internal + ",WEB://" + address()
 		security := strings.Split(strings.TrimSpace(keys.NodeProperties(id, "INTERNAL", "CONTROLLER")), "\n")
 		b.set(slices.Concat(proctest.CombinedNode(id, controllers, "CLIENT://"+client+others), security, c.Store.properties(), everything))
-		b.set(append(overrides, "advertised.listeners=CLIENT://"+b.Address+others, "log.dirs="+b.Dir+"/data", "audit.log.file="+b.Dir+"/audit.log"))
+		b.set(append(overrides, "advertised.listeners=CLIENT://"+b.Address+others, "log.dirs="+b.Dir+"/data",
+			"audit.log.file="+b.Dir+"/audit.log"))
 		startGateway(t, b.Address, client, trust, scram.Auth{User: profileUser, Pass: profileUser}.AsSha512Mechanism())
 		if id == 1 {
 			if front, ok := strings.CutPrefix(b.overrides["schema.registry.listener"], "http://"); ok {

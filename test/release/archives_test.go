@@ -36,7 +36,8 @@ func TestChecksumsCoverEveryFile(t *testing.T) {
 	t.Parallel()
 	verified := shell(t, distDir(t), "LC_ALL=C sha256sum --check SHA256SUMS")
 	for _, arch := range []string{"amd64", "arm64"} {
-		for _, suffix := range []string{"linux_%.tar.gz", "darwin_%.tar.gz", "linux_%.deb", "linux_%.rpm", "linux_%.spdx.json", "darwin_%.spdx.json"} {
+		for _, suffix := range []string{"linux_%.tar.gz", "darwin_%.tar.gz", "linux_%.deb", "linux_%.rpm",
+			"linux_%.spdx.json", "darwin_%.spdx.json"} {
 			name := filepath.Base(artifact(t, distDir(t), strings.Replace(suffix, "%", arch, 1)))
 			if !strings.Contains(verified, name+": OK") {
 				t.Errorf("SHA256SUMS does not list %s", name)

@@ -89,7 +89,8 @@ func (s *service) commonArguments(port int, user string) ([]string, error) {
 		scheme = "https"
 	}
 	file, err := s.writeClient(clientFile, user)
-	return []string{"--bootstrap-server=" + s.bootstrap, "--command-config=" + file, fmt.Sprintf("--listener=%s://0.0.0.0:%d", scheme, port)}, err
+	listenerFlag := fmt.Sprintf("--listener=%s://0.0.0.0:%d", scheme, port)
+	return []string{"--bootstrap-server=" + s.bootstrap, "--command-config=" + file, listenerFlag}, err
 }
 
 func (s *service) writeClient(name, user string) (path string, _ error) {

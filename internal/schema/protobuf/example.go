@@ -81,7 +81,7 @@ func (g *generator) message(m protoreflect.MessageDescriptor) bool {
 			return false
 		default:
 			brief = brief || len(g.out) > limit.ExampleSize
-g.out = g.out[:start]
+			g.out = g.out[:start]
 		}
 	}
 	g.out = append(g.out, '}')

@@ -55,7 +55,7 @@ type Client struct {
 	*sr.Client
 	now func() time.Time
 
-parsing sync.Mutex
+	parsing sync.Mutex
 
 	mu    sync.Mutex
 	cache map[cacheKey]cacheEntry
@@ -163,9 +163,9 @@ func (c *Client) Parse(ctx context.Context, d Definition) (*schema.Schema, error
 
 // parseSource parses one schema at a time, because that can take hundreds of times the memory of its text.
 func (c *Client) parseSource(source schema.Source) (*schema.Schema, error) {
-c.parsing.Lock()
-defer c.parsing.Unlock()
-return schema.Parse(source)
+	c.parsing.Lock()
+	defer c.parsing.Unlock()
+	return schema.Parse(source)
 }
 
 // Source fetches the transitive references of d, including soft-deleted ones. If d has an ID, it is parsed leniently.

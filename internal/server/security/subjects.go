@@ -113,7 +113,9 @@ func (s *Listeners) mayBeOtherNode(user auth.Principal) bool {
 	if s.authorizer == nil || !s.authorizer.IsSuper(user) {
 		return false
 	}
-	hasScram := func(mechanism string) bool { return s.hasScram != nil && s.hasScram(auth.ScramNumber(mechanism), user.Name) }
+	hasScram := func(mechanism string) bool {
+		return s.hasScram != nil && s.hasScram(auth.ScramNumber(mechanism), user.Name)
+	}
 	for _, l := range s.logins {
 		_, hasPlain := l.current.Plain[user.Name]
 		if len(l.nodeUsers) > 0 && (hasPlain || hasScram(auth.ScramSHA256) || hasScram(auth.ScramSHA512)) {
