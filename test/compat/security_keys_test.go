@@ -192,7 +192,7 @@ var uncomparedKeys = map[string][]string{
 	"a wrong value prevents start-up":              {"ssl.key.password=", "ssl.keystore.password=", "ssl.truststore.password="},
 	"reloading":                                    {"sasl.oauthbearer.jwks.endpoint.re", "ssl.allow."},
 	"selects a Java implementation":                {"ssl.keymanager.", "ssl.provider=", "ssl.secure.random.", "ssl.trustmanager."},
-	"not a Kafka key":                              {"sasl.node."},
+	"not a Kafka key":                              {"sasl.node.", "sasl.oauthbearer.groups.", "sasl.oauthbearer.reserved."},
 }
 
 // checkAllKeysCompared fails for each security key that is neither among the settings nor in uncomparedKeys.
