@@ -23,7 +23,7 @@ const (
 const (
 	// requestMemory is the budget shared by the bodies, responses and subscriptions of all requests. Fetched records
 	// have a separate budget, sampler.ReadBudget.
-	requestMemory = 240 << 20
+	requestMemory = 192 << 20
 	// userMemory is the part of it that one user can hold. It has room for the largest body.
 	userMemory = 176 << 20
 	// perRequestAllowance is the amount that each request may use without drawing on requestMemory, so that large requests never
