@@ -32,6 +32,10 @@ type Delta struct {
 	Backups []wire.UUID
 	// RestoredTopics are the topics for which Image.RetentionSuspended has changed.
 	RestoredTopics []wire.UUID
+	// Mirrors are the mirrors that were created, changed or removed.
+	Mirrors []string
+	// MirrorTopics are the topics whose MirrorTopic, MirrorPartition or Image.MirrorSuspendsRetention has changed.
+	MirrorTopics []wire.UUID
 	// These flags report changes without listing keys, because the data is small or is reloaded as a whole.
 	ClientQuotas     bool
 	DelegationTokens bool
@@ -52,6 +56,7 @@ func (d *Delta) Empty() bool {
 	return len(d.CreatedTopics) == 0 && len(d.DeletedTopics) == 0 && len(d.ChangedTopics) == 0 &&
 		len(d.Configs) == 0 && len(d.Brokers) == 0 && len(d.Controllers) == 0 && len(d.Features) == 0 &&
 		len(d.ACLs) == 0 && len(d.ScramCredentials) == 0 && len(d.RemoteLogs) == 0 && len(d.Backups) == 0 && len(d.RestoredTopics) == 0 &&
+		len(d.Mirrors) == 0 && len(d.MirrorTopics) == 0 &&
 		!d.ClientQuotas && !d.DelegationTokens && !d.ProducerIDs && !d.Storage && !d.Restore
 }
 
@@ -72,6 +77,9 @@ type touched struct {
 	quotas      bool
 	tokens      bool
 	producerIDs bool
+
+	mirrors      map[string]struct{}
+	mirrorTopics map[wire.UUID]struct{}
 }
 
 // touchedTopic tracks the changes to one topic ID. old is nil for a topic that was not in the last image, in which case
@@ -142,6 +150,7 @@ func (t *touched) delta(from, to *Image) *Delta {
 		}
 	}
 	d.sortTopics()
+	d.listMirrors(t)
 	return d
 }
 

@@ -14,6 +14,7 @@ import (
 func Diff(from, to *Image) *Delta {
 	d := &Delta{From: from, To: to, ProducerIDs: from.producerIDs != to.producerIDs}
 	d.diffTopics()
+	d.diffMirrors()
 	d.Configs = diffKeys(from.configs.all(), to.configs.all(), compareResources, func(a, b *overrides) bool {
 		return a == b || maps.Equal(a.values, b.values)
 	})

@@ -34,6 +34,7 @@ func (e *Editor) removeTopic(r *wire.RemoveTopicRecord) error {
 	e.next.topicsByName.remove(e.owner, t.Name)
 	e.next.topicsByID.remove(e.owner, t.ID)
 	e.removeRemoteLogs(t.ID)
+	e.removeMirrorTopic(t)
 	if e.next.restored.remove(e.owner, t.ID) {
 		touch(&e.touched.restored, t.ID)
 	}

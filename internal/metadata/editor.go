@@ -91,6 +91,8 @@ func (e *Editor) apply(r wire.Record) error {
 		e.setStorage(r)
 	case *wire.BackupRecord, *wire.RemoveBackupRecord, *wire.RemoveRemoteLogRecord, *wire.RestoreRecord, *wire.RestoredTopicRecord:
 		return e.applyBackup(r)
+	case *wire.MirrorRecord, *wire.MirrorTopicRecord, *wire.MirrorPartitionRecord, *wire.MirrorReleaseRecord, *wire.ProducerIdJumpRecord:
+		return e.applyMirror(r)
 	case *wire.BeginTransactionRecord:
 		e.beginTransaction(r)
 	case *wire.EndTransactionRecord, *wire.AbortTransactionRecord:

@@ -29,8 +29,10 @@ const (
 	RolesLevel int16 = 4
 	// JournalLevel lets brokers with log.durability=fsync keep a journal in their data directories.
 	JournalLevel = RolesLevel
+	// MirrorLevel allows cluster mirroring. An earlier release would accept writes to the copies.
+	MirrorLevel int16 = 5
 	// LatestBrolgaLevel is the highest level that this release supports. New clusters start with it.
-	LatestBrolgaLevel = RolesLevel
+	LatestBrolgaLevel = MirrorLevel
 )
 
 // BrolgaLevel returns the finalized level of BrolgaVersion.

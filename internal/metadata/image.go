@@ -34,6 +34,7 @@ type Image struct {
 	backups      tree[wire.UUID, *Backup]
 	restore      Restore
 	restored     tree[wire.UUID, struct{}]
+	mirrors      mirrors
 	transaction  *transaction
 }
 
@@ -61,6 +62,7 @@ func Empty() *Image {
 		scram:        newTree[ScramKey, *ScramCredential](compareScramKeys),
 		tokens:       newTree[string, *DelegationToken](strings.Compare),
 		schemas:      newSchemaIDs(),
+		mirrors:      newMirrors(),
 		producerIDs:  ProducerIDs{Broker: -1, BrokerEpoch: -1},
 		remoteLogs:   newTree[RemoteLogKey, *RemoteLog](compareRemoteLogKeys),
 	}

@@ -133,7 +133,7 @@ func SchemaIDGap(lost time.Duration) int64 {
 // SchemaIDFloor returns a number that new schema IDs must exceed. It accounts for the restores and recoveries below RepairLevel,
 // which could not record a gap. Their only trace is that each has skipped at least a billion producer IDs.
 func (i *Image) SchemaIDFloor() int32 {
-	return int32(min(i.NextProducerID()/1_000_000_000, 1000) * minSchemaIDGap)
+	return int32(min((i.NextProducerID()-i.mirrors.jump.Skipped)/1_000_000_000, 1000) * minSchemaIDGap)
 }
 
 func (e *Editor) setSchemaTopic(r *wire.SchemaTopicRecord) {

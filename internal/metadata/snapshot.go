@@ -14,7 +14,7 @@ func (i *Image) Records() iter.Seq[wire.Record] {
 	return func(yield func(wire.Record) bool) {
 		_ = i.writeFeatures(yield) && i.writeNodes(yield) && i.writeTopics(yield) && i.writeConfigs(yield) &&
 			i.writeQuotas(yield) && i.writeProducerIDs(yield) && i.writeSecurity(yield) && i.writeStorage(yield) &&
-			i.writeSchemaIDs(yield) && i.writeTransaction(yield)
+			i.writeSchemaIDs(yield) && i.writeMirrors(yield) && i.writeTransaction(yield)
 	}
 }
 

@@ -2,9 +2,10 @@
 
 package wire
 
-import "slices"
-
-import "strconv"
+import (
+	"slices"
+	"strconv"
+)
 
 // API keys.
 const (
@@ -58,6 +59,16 @@ func newPrivateRecord(recordType int16) Record {
 		return new(SchemaUsageRecord)
 	case 10016:
 		return new(RoleMemberRecord)
+	case 10020:
+		return new(MirrorRecord)
+	case 10021:
+		return new(MirrorTopicRecord)
+	case 10022:
+		return new(MirrorPartitionRecord)
+	case 10023:
+		return new(MirrorReleaseRecord)
+	case 10024:
+		return new(ProducerIdJumpRecord)
 	}
 	return nil
 }
@@ -523,6 +534,489 @@ func (m *DocumentResponse) Append(dst []byte, version int16) []byte {
 	dst = appendBytes(dst, m.Body, true, true)
 	dst = append(dst, 0)
 	return dst
+}
+
+// MirrorPartitionRecord is the record of type 10022 in the metadata log (version 0, flexible from version 0).
+// It sets a metadata.MirrorPartition.
+type MirrorPartitionRecord struct {
+	TopicId        UUID
+	PartitionId    int32
+	BaseEpoch      int32
+	LogStart       int64
+	RestartOffset  int64
+	SkippedFrom    int64
+	RestartEpoch   int32
+	StoppingEpoch  int32
+	ExpectedOffset int64
+	StopOffset     int64
+	ResetOffset    int64
+	ResetEpoch     int32
+	Writable       bool
+}
+
+// RecordType implements Record.
+func (*MirrorPartitionRecord) RecordType() int16 { return 10022 }
+
+// RecordVersions implements Record.
+func (*MirrorPartitionRecord) RecordVersions() (lowest, highest int16) { return 0, 0 }
+
+// SetDefaults implements Message.
+func (m *MirrorPartitionRecord) SetDefaults() {
+	m.TopicId = ZeroUUID
+	m.PartitionId = 0
+	m.BaseEpoch = 0
+	m.LogStart = 0
+	m.RestartOffset = 0
+	m.SkippedFrom = 0
+	m.RestartEpoch = 0
+	m.StoppingEpoch = 0
+	m.ExpectedOffset = 0
+	m.StopOffset = 0
+	m.ResetOffset = 0
+	m.ResetEpoch = 0
+	m.Writable = false
+}
+
+// Decode implements Message.
+func (m *MirrorPartitionRecord) Decode(r *Reader, version int16) {
+	m.SetDefaults()
+	m.TopicId = r.UUID()
+	m.PartitionId = r.Int32()
+	m.BaseEpoch = r.Int32()
+	m.LogStart = r.Int64()
+	m.RestartOffset = r.Int64()
+	m.SkippedFrom = r.Int64()
+	m.RestartEpoch = r.Int32()
+	m.StoppingEpoch = r.Int32()
+	m.ExpectedOffset = r.Int64()
+	m.StopOffset = r.Int64()
+	m.ResetOffset = r.Int64()
+	m.ResetEpoch = r.Int32()
+	m.Writable = r.Bool()
+	r.skipTags()
+}
+
+// Append implements Message.
+func (m *MirrorPartitionRecord) Append(dst []byte, version int16) []byte {
+	dst = AppendUUID(dst, m.TopicId)
+	dst = AppendInt32(dst, m.PartitionId)
+	dst = AppendInt32(dst, m.BaseEpoch)
+	dst = AppendInt64(dst, m.LogStart)
+	dst = AppendInt64(dst, m.RestartOffset)
+	dst = AppendInt64(dst, m.SkippedFrom)
+	dst = AppendInt32(dst, m.RestartEpoch)
+	dst = AppendInt32(dst, m.StoppingEpoch)
+	dst = AppendInt64(dst, m.ExpectedOffset)
+	dst = AppendInt64(dst, m.StopOffset)
+	dst = AppendInt64(dst, m.ResetOffset)
+	dst = AppendInt32(dst, m.ResetEpoch)
+	dst = AppendBool(dst, m.Writable)
+	dst = append(dst, 0)
+	return dst
+}
+
+// AppendJSON appends the message as Kafka's tools print it.
+func (m *MirrorPartitionRecord) AppendJSON(dst []byte, version int16) []byte {
+	dst = append(dst, '{')
+	dst = jsonKey(dst, "topicId")
+	dst = jsonString(dst, m.TopicId.String())
+	dst = jsonKey(dst, "partitionId")
+	dst = strconv.AppendInt(dst, int64(m.PartitionId), 10)
+	dst = jsonKey(dst, "baseEpoch")
+	dst = strconv.AppendInt(dst, int64(m.BaseEpoch), 10)
+	dst = jsonKey(dst, "logStart")
+	dst = strconv.AppendInt(dst, int64(m.LogStart), 10)
+	dst = jsonKey(dst, "restartOffset")
+	dst = strconv.AppendInt(dst, int64(m.RestartOffset), 10)
+	dst = jsonKey(dst, "skippedFrom")
+	dst = strconv.AppendInt(dst, int64(m.SkippedFrom), 10)
+	dst = jsonKey(dst, "restartEpoch")
+	dst = strconv.AppendInt(dst, int64(m.RestartEpoch), 10)
+	dst = jsonKey(dst, "stoppingEpoch")
+	dst = strconv.AppendInt(dst, int64(m.StoppingEpoch), 10)
+	dst = jsonKey(dst, "expectedOffset")
+	dst = strconv.AppendInt(dst, int64(m.ExpectedOffset), 10)
+	dst = jsonKey(dst, "stopOffset")
+	dst = strconv.AppendInt(dst, int64(m.StopOffset), 10)
+	dst = jsonKey(dst, "resetOffset")
+	dst = strconv.AppendInt(dst, int64(m.ResetOffset), 10)
+	dst = jsonKey(dst, "resetEpoch")
+	dst = strconv.AppendInt(dst, int64(m.ResetEpoch), 10)
+	dst = jsonKey(dst, "writable")
+	dst = strconv.AppendBool(dst, m.Writable)
+	return append(dst, '}')
+}
+
+// MirrorRecord is the record of type 10020 in the metadata log (version 0, flexible from version 0).
+// It sets a metadata.Mirror, or removes it and its released names.
+type MirrorRecord struct {
+	Name              string
+	Removed           bool
+	SourceClusterId   string
+	Topics            []string
+	ExcludeTopics     []string
+	PermittedTopics   []string
+	Groups            []string
+	ExcludeGroups     []string
+	Configs           []string
+	ReplicationFactor int16
+	Throttle          int64
+	Reverse           bool
+	Paused            bool
+	Ended             bool
+	Unreachable       bool
+	Coordinator       int32
+	Version           int64
+	CreatedMs         int64
+	SnapshotMs        int64
+}
+
+// RecordType implements Record.
+func (*MirrorRecord) RecordType() int16 { return 10020 }
+
+// RecordVersions implements Record.
+func (*MirrorRecord) RecordVersions() (lowest, highest int16) { return 0, 0 }
+
+// SetDefaults implements Message.
+func (m *MirrorRecord) SetDefaults() {
+	m.Name = ""
+	m.Removed = false
+	m.SourceClusterId = ""
+	m.Topics = m.Topics[:0]
+	m.ExcludeTopics = m.ExcludeTopics[:0]
+	m.PermittedTopics = m.PermittedTopics[:0]
+	m.Groups = m.Groups[:0]
+	m.ExcludeGroups = m.ExcludeGroups[:0]
+	m.Configs = m.Configs[:0]
+	m.ReplicationFactor = 0
+	m.Throttle = 0
+	m.Reverse = false
+	m.Paused = false
+	m.Ended = false
+	m.Unreachable = false
+	m.Coordinator = 0
+	m.Version = 0
+	m.CreatedMs = 0
+	m.SnapshotMs = 0
+}
+
+// Decode implements Message.
+func (m *MirrorRecord) Decode(r *Reader, version int16) {
+	m.SetDefaults()
+	m.Name = r.string(true)
+	m.Removed = r.Bool()
+	m.SourceClusterId = r.string(true)
+	m.Topics = r.strings(m.Topics, true, false)
+	m.ExcludeTopics = r.strings(m.ExcludeTopics, true, false)
+	m.PermittedTopics = r.strings(m.PermittedTopics, true, false)
+	m.Groups = r.strings(m.Groups, true, false)
+	m.ExcludeGroups = r.strings(m.ExcludeGroups, true, false)
+	m.Configs = r.strings(m.Configs, true, false)
+	m.ReplicationFactor = r.Int16()
+	m.Throttle = r.Int64()
+	m.Reverse = r.Bool()
+	m.Paused = r.Bool()
+	m.Ended = r.Bool()
+	m.Unreachable = r.Bool()
+	m.Coordinator = r.Int32()
+	m.Version = r.Int64()
+	m.CreatedMs = r.Int64()
+	m.SnapshotMs = r.Int64()
+	r.skipTags()
+}
+
+// Append implements Message.
+func (m *MirrorRecord) Append(dst []byte, version int16) []byte {
+	dst = appendString(dst, m.Name, true)
+	dst = AppendBool(dst, m.Removed)
+	dst = appendString(dst, m.SourceClusterId, true)
+	dst = appendStrings(dst, m.Topics, true, false)
+	dst = appendStrings(dst, m.ExcludeTopics, true, false)
+	dst = appendStrings(dst, m.PermittedTopics, true, false)
+	dst = appendStrings(dst, m.Groups, true, false)
+	dst = appendStrings(dst, m.ExcludeGroups, true, false)
+	dst = appendStrings(dst, m.Configs, true, false)
+	dst = AppendInt16(dst, m.ReplicationFactor)
+	dst = AppendInt64(dst, m.Throttle)
+	dst = AppendBool(dst, m.Reverse)
+	dst = AppendBool(dst, m.Paused)
+	dst = AppendBool(dst, m.Ended)
+	dst = AppendBool(dst, m.Unreachable)
+	dst = AppendInt32(dst, m.Coordinator)
+	dst = AppendInt64(dst, m.Version)
+	dst = AppendInt64(dst, m.CreatedMs)
+	dst = AppendInt64(dst, m.SnapshotMs)
+	dst = append(dst, 0)
+	return dst
+}
+
+// AppendJSON appends the message as Kafka's tools print it.
+func (m *MirrorRecord) AppendJSON(dst []byte, version int16) []byte {
+	dst = append(dst, '{')
+	dst = jsonKey(dst, "name")
+	dst = jsonString(dst, m.Name)
+	dst = jsonKey(dst, "removed")
+	dst = strconv.AppendBool(dst, m.Removed)
+	dst = jsonKey(dst, "sourceClusterId")
+	dst = jsonString(dst, m.SourceClusterId)
+	dst = jsonKey(dst, "topics")
+	dst = jsonStrings(dst, m.Topics, false)
+	dst = jsonKey(dst, "excludeTopics")
+	dst = jsonStrings(dst, m.ExcludeTopics, false)
+	dst = jsonKey(dst, "permittedTopics")
+	dst = jsonStrings(dst, m.PermittedTopics, false)
+	dst = jsonKey(dst, "groups")
+	dst = jsonStrings(dst, m.Groups, false)
+	dst = jsonKey(dst, "excludeGroups")
+	dst = jsonStrings(dst, m.ExcludeGroups, false)
+	dst = jsonKey(dst, "configs")
+	dst = jsonStrings(dst, m.Configs, false)
+	dst = jsonKey(dst, "replicationFactor")
+	dst = strconv.AppendInt(dst, int64(m.ReplicationFactor), 10)
+	dst = jsonKey(dst, "throttle")
+	dst = strconv.AppendInt(dst, int64(m.Throttle), 10)
+	dst = jsonKey(dst, "reverse")
+	dst = strconv.AppendBool(dst, m.Reverse)
+	dst = jsonKey(dst, "paused")
+	dst = strconv.AppendBool(dst, m.Paused)
+	dst = jsonKey(dst, "ended")
+	dst = strconv.AppendBool(dst, m.Ended)
+	dst = jsonKey(dst, "unreachable")
+	dst = strconv.AppendBool(dst, m.Unreachable)
+	dst = jsonKey(dst, "coordinator")
+	dst = strconv.AppendInt(dst, int64(m.Coordinator), 10)
+	dst = jsonKey(dst, "version")
+	dst = strconv.AppendInt(dst, int64(m.Version), 10)
+	dst = jsonKey(dst, "createdMs")
+	dst = strconv.AppendInt(dst, int64(m.CreatedMs), 10)
+	dst = jsonKey(dst, "snapshotMs")
+	dst = strconv.AppendInt(dst, int64(m.SnapshotMs), 10)
+	return append(dst, '}')
+}
+
+// MirrorReleaseRecord is the record of type 10023 in the metadata log (version 0, flexible from version 0).
+// It takes a topic name out of a mirror's filter, or returns it if Released is not set.
+type MirrorReleaseRecord struct {
+	Mirror   string
+	Topic    string
+	Released bool
+}
+
+// RecordType implements Record.
+func (*MirrorReleaseRecord) RecordType() int16 { return 10023 }
+
+// RecordVersions implements Record.
+func (*MirrorReleaseRecord) RecordVersions() (lowest, highest int16) { return 0, 0 }
+
+// SetDefaults implements Message.
+func (m *MirrorReleaseRecord) SetDefaults() {
+	m.Mirror = ""
+	m.Topic = ""
+	m.Released = false
+}
+
+// Decode implements Message.
+func (m *MirrorReleaseRecord) Decode(r *Reader, version int16) {
+	m.SetDefaults()
+	m.Mirror = r.string(true)
+	m.Topic = r.string(true)
+	m.Released = r.Bool()
+	r.skipTags()
+}
+
+// Append implements Message.
+func (m *MirrorReleaseRecord) Append(dst []byte, version int16) []byte {
+	dst = appendString(dst, m.Mirror, true)
+	dst = appendString(dst, m.Topic, true)
+	dst = AppendBool(dst, m.Released)
+	dst = append(dst, 0)
+	return dst
+}
+
+// AppendJSON appends the message as Kafka's tools print it.
+func (m *MirrorReleaseRecord) AppendJSON(dst []byte, version int16) []byte {
+	dst = append(dst, '{')
+	dst = jsonKey(dst, "mirror")
+	dst = jsonString(dst, m.Mirror)
+	dst = jsonKey(dst, "topic")
+	dst = jsonString(dst, m.Topic)
+	dst = jsonKey(dst, "released")
+	dst = strconv.AppendBool(dst, m.Released)
+	return append(dst, '}')
+}
+
+// MirrorTopicRecord is the record of type 10021 in the metadata log (version 0, flexible from version 0).
+// It sets a metadata.MirrorTopic. State 0 removes it and its partitions.
+type MirrorTopicRecord struct {
+	TopicId            UUID
+	Mirror             string
+	FormerMirror       string
+	SourceClusterId    string
+	SourceId           UUID
+	State              int8
+	Cause              string
+	Unverified         string
+	UnverifiedAt       int64
+	IncompleteAt       int64
+	StartedMs          int64
+	CopiedMs           int64
+	DeleteRetentionMs  int64
+	RetentionChangedMs int64
+	StoppedMs          int64
+	Failover           bool
+}
+
+// RecordType implements Record.
+func (*MirrorTopicRecord) RecordType() int16 { return 10021 }
+
+// RecordVersions implements Record.
+func (*MirrorTopicRecord) RecordVersions() (lowest, highest int16) { return 0, 0 }
+
+// SetDefaults implements Message.
+func (m *MirrorTopicRecord) SetDefaults() {
+	m.TopicId = ZeroUUID
+	m.Mirror = ""
+	m.FormerMirror = ""
+	m.SourceClusterId = ""
+	m.SourceId = ZeroUUID
+	m.State = 0
+	m.Cause = ""
+	m.Unverified = ""
+	m.UnverifiedAt = 0
+	m.IncompleteAt = 0
+	m.StartedMs = 0
+	m.CopiedMs = 0
+	m.DeleteRetentionMs = 0
+	m.RetentionChangedMs = 0
+	m.StoppedMs = 0
+	m.Failover = false
+}
+
+// Decode implements Message.
+func (m *MirrorTopicRecord) Decode(r *Reader, version int16) {
+	m.SetDefaults()
+	m.TopicId = r.UUID()
+	m.Mirror = r.string(true)
+	m.FormerMirror = r.string(true)
+	m.SourceClusterId = r.string(true)
+	m.SourceId = r.UUID()
+	m.State = r.Int8()
+	m.Cause = r.string(true)
+	m.Unverified = r.string(true)
+	m.UnverifiedAt = r.Int64()
+	m.IncompleteAt = r.Int64()
+	m.StartedMs = r.Int64()
+	m.CopiedMs = r.Int64()
+	m.DeleteRetentionMs = r.Int64()
+	m.RetentionChangedMs = r.Int64()
+	m.StoppedMs = r.Int64()
+	m.Failover = r.Bool()
+	r.skipTags()
+}
+
+// Append implements Message.
+func (m *MirrorTopicRecord) Append(dst []byte, version int16) []byte {
+	dst = AppendUUID(dst, m.TopicId)
+	dst = appendString(dst, m.Mirror, true)
+	dst = appendString(dst, m.FormerMirror, true)
+	dst = appendString(dst, m.SourceClusterId, true)
+	dst = AppendUUID(dst, m.SourceId)
+	dst = AppendInt8(dst, m.State)
+	dst = appendString(dst, m.Cause, true)
+	dst = appendString(dst, m.Unverified, true)
+	dst = AppendInt64(dst, m.UnverifiedAt)
+	dst = AppendInt64(dst, m.IncompleteAt)
+	dst = AppendInt64(dst, m.StartedMs)
+	dst = AppendInt64(dst, m.CopiedMs)
+	dst = AppendInt64(dst, m.DeleteRetentionMs)
+	dst = AppendInt64(dst, m.RetentionChangedMs)
+	dst = AppendInt64(dst, m.StoppedMs)
+	dst = AppendBool(dst, m.Failover)
+	dst = append(dst, 0)
+	return dst
+}
+
+// AppendJSON appends the message as Kafka's tools print it.
+func (m *MirrorTopicRecord) AppendJSON(dst []byte, version int16) []byte {
+	dst = append(dst, '{')
+	dst = jsonKey(dst, "topicId")
+	dst = jsonString(dst, m.TopicId.String())
+	dst = jsonKey(dst, "mirror")
+	dst = jsonString(dst, m.Mirror)
+	dst = jsonKey(dst, "formerMirror")
+	dst = jsonString(dst, m.FormerMirror)
+	dst = jsonKey(dst, "sourceClusterId")
+	dst = jsonString(dst, m.SourceClusterId)
+	dst = jsonKey(dst, "sourceId")
+	dst = jsonString(dst, m.SourceId.String())
+	dst = jsonKey(dst, "state")
+	dst = strconv.AppendInt(dst, int64(m.State), 10)
+	dst = jsonKey(dst, "cause")
+	dst = jsonString(dst, m.Cause)
+	dst = jsonKey(dst, "unverified")
+	dst = jsonString(dst, m.Unverified)
+	dst = jsonKey(dst, "unverifiedAt")
+	dst = strconv.AppendInt(dst, int64(m.UnverifiedAt), 10)
+	dst = jsonKey(dst, "incompleteAt")
+	dst = strconv.AppendInt(dst, int64(m.IncompleteAt), 10)
+	dst = jsonKey(dst, "startedMs")
+	dst = strconv.AppendInt(dst, int64(m.StartedMs), 10)
+	dst = jsonKey(dst, "copiedMs")
+	dst = strconv.AppendInt(dst, int64(m.CopiedMs), 10)
+	dst = jsonKey(dst, "deleteRetentionMs")
+	dst = strconv.AppendInt(dst, int64(m.DeleteRetentionMs), 10)
+	dst = jsonKey(dst, "retentionChangedMs")
+	dst = strconv.AppendInt(dst, int64(m.RetentionChangedMs), 10)
+	dst = jsonKey(dst, "stoppedMs")
+	dst = strconv.AppendInt(dst, int64(m.StoppedMs), 10)
+	dst = jsonKey(dst, "failover")
+	dst = strconv.AppendBool(dst, m.Failover)
+	return append(dst, '}')
+}
+
+// ProducerIdJumpRecord is the record of type 10024 in the metadata log (version 0, flexible from version 0).
+// It sets the metadata.ProducerIDJump.
+type ProducerIdJumpRecord struct {
+	Floor   int64
+	Skipped int64
+}
+
+// RecordType implements Record.
+func (*ProducerIdJumpRecord) RecordType() int16 { return 10024 }
+
+// RecordVersions implements Record.
+func (*ProducerIdJumpRecord) RecordVersions() (lowest, highest int16) { return 0, 0 }
+
+// SetDefaults implements Message.
+func (m *ProducerIdJumpRecord) SetDefaults() {
+	m.Floor = 0
+	m.Skipped = 0
+}
+
+// Decode implements Message.
+func (m *ProducerIdJumpRecord) Decode(r *Reader, version int16) {
+	m.SetDefaults()
+	m.Floor = r.Int64()
+	m.Skipped = r.Int64()
+	r.skipTags()
+}
+
+// Append implements Message.
+func (m *ProducerIdJumpRecord) Append(dst []byte, version int16) []byte {
+	dst = AppendInt64(dst, m.Floor)
+	dst = AppendInt64(dst, m.Skipped)
+	dst = append(dst, 0)
+	return dst
+}
+
+// AppendJSON appends the message as Kafka's tools print it.
+func (m *ProducerIdJumpRecord) AppendJSON(dst []byte, version int16) []byte {
+	dst = append(dst, '{')
+	dst = jsonKey(dst, "floor")
+	dst = strconv.AppendInt(dst, int64(m.Floor), 10)
+	dst = jsonKey(dst, "skipped")
+	dst = strconv.AppendInt(dst, int64(m.Skipped), 10)
+	return append(dst, '}')
 }
 
 // RaftMessagesRequest is the request body for API key 10000 (version 0, flexible from version 0).

@@ -12,6 +12,11 @@ var allPrivateMessages = []messageInfo{
 	{"BalanceRequest", "request", 10020, 0, 0, 0, func() Message { return new(BalanceRequest) }},
 	{"ChangeStorageRequest", "request", 10042, 0, 0, 0, func() Message { return new(ChangeStorageRequest) }},
 	{"DocumentResponse", "response", 10030, 0, 0, 0, func() Message { return new(DocumentResponse) }},
+	{"MirrorPartitionRecord", "metadata", 10022, 0, 0, 0, func() Message { return new(MirrorPartitionRecord) }},
+	{"MirrorRecord", "metadata", 10020, 0, 0, 0, func() Message { return new(MirrorRecord) }},
+	{"MirrorReleaseRecord", "metadata", 10023, 0, 0, 0, func() Message { return new(MirrorReleaseRecord) }},
+	{"MirrorTopicRecord", "metadata", 10021, 0, 0, 0, func() Message { return new(MirrorTopicRecord) }},
+	{"ProducerIdJumpRecord", "metadata", 10024, 0, 0, 0, func() Message { return new(ProducerIdJumpRecord) }},
 	{"RaftMessagesRequest", "request", 10000, 0, 0, 0, func() Message { return new(RaftMessagesRequest) }},
 	{"RaftMessagesResponse", "response", 10000, 0, 0, 0, func() Message { return new(RaftMessagesResponse) }},
 	{"RemoteLogRecord", "metadata", 10000, 0, 0, 0, func() Message { return new(RemoteLogRecord) }},
@@ -42,6 +47,11 @@ func FuzzBackupRequest(f *testing.F)            { fuzzMessage(f, "BackupRequest"
 func FuzzBalanceRequest(f *testing.F)           { fuzzMessage(f, "BalanceRequest") }
 func FuzzChangeStorageRequest(f *testing.F)     { fuzzMessage(f, "ChangeStorageRequest") }
 func FuzzDocumentResponse(f *testing.F)         { fuzzMessage(f, "DocumentResponse") }
+func FuzzMirrorPartitionRecord(f *testing.F)    { fuzzMessage(f, "MirrorPartitionRecord") }
+func FuzzMirrorRecord(f *testing.F)             { fuzzMessage(f, "MirrorRecord") }
+func FuzzMirrorReleaseRecord(f *testing.F)      { fuzzMessage(f, "MirrorReleaseRecord") }
+func FuzzMirrorTopicRecord(f *testing.F)        { fuzzMessage(f, "MirrorTopicRecord") }
+func FuzzProducerIdJumpRecord(f *testing.F)     { fuzzMessage(f, "ProducerIdJumpRecord") }
 func FuzzRaftMessagesRequest(f *testing.F)      { fuzzMessage(f, "RaftMessagesRequest") }
 func FuzzRaftMessagesResponse(f *testing.F)     { fuzzMessage(f, "RaftMessagesResponse") }
 func FuzzRemoteLogRecord(f *testing.F)          { fuzzMessage(f, "RemoteLogRecord") }

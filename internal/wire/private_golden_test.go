@@ -59,6 +59,27 @@ func goldenMessages() []Message {
 		},
 		&SchemaIdsRecord{Topic: "t", Context: ".", Highest: 1, Skipped: 2, Ids: []SchemaFingerprint{{Id: 3, Fingerprint: UUID{4}}}},
 		&SchemaUsageRecord{Principal: "User:a", Topics: 1, Contexts: 2, Fingerprints: 3},
+		&MirrorRecord{
+			Name: "a", Removed: true, SourceClusterId: "c", Topics: []string{"d"}, ExcludeTopics: []string{"e"},
+			PermittedTopics: []string{"f"}, Groups: []string{"g"}, ExcludeGroups: []string{"h"}, Configs: []string{"i"},
+			ReplicationFactor: 10, Throttle: 11, Reverse: true, Paused: true, Ended: true, Unreachable: true, Coordinator: 16,
+			Version: 17, CreatedMs: 18, SnapshotMs: 19,
+		},
+		&MirrorTopicRecord{
+			TopicId: UUID{1}, Mirror: "b", FormerMirror: "c", SourceClusterId: "d", SourceId: UUID{5}, State: 6, Cause: "g",
+			Unverified: "h", UnverifiedAt: 9, IncompleteAt: 10, StartedMs: 11, CopiedMs: 12, DeleteRetentionMs: 13,
+			RetentionChangedMs: 14, StoppedMs: 15, Failover: true,
+		},
+		&MirrorPartitionRecord{
+			TopicId: UUID{1}, PartitionId: 2, BaseEpoch: 3, LogStart: 4, RestartOffset: 5, SkippedFrom: 6, RestartEpoch: 7,
+			StoppingEpoch: 8, ExpectedOffset: 9, StopOffset: 10, ResetOffset: 11, ResetEpoch: 12, Writable: true,
+		},
+		&MirrorReleaseRecord{
+			Mirror: "a", Topic: "b", Released: true,
+		},
+		&ProducerIdJumpRecord{
+			Floor: 1, Skipped: 2,
+		},
 		&RoleMemberRecord{Role: "r", Member: "User:u", Removed: true},
 		&SchemaTopicRecord{Topic: "t", TopicId: UUID{1}, LeaderEpoch: 2, StartOffset: 3, EndOffset: 4, Truncated: true, Unread: true},
 		&RestoredTopicRecord{TopicId: UUID{1}, Finished: true},

@@ -46,7 +46,7 @@ func expectExit(t *testing.T, n *fleet.Node, want string) {
 
 func TestFinalizingNeedsEveryNodeAndPreventsARollback(t *testing.T) {
 	t.Parallel()
-	const finalize = "kafka-features upgrade --feature brolga.version=4"
+	const finalize = "kafka-features upgrade --feature brolga.version=5"
 	f, older := fleet.New(t, 3), olderBinary(t, baseline)
 	startAll(t, f, older)
 	f.Server.Binary = harness.Binary(t)
@@ -73,7 +73,7 @@ func TestFinalizingNeedsEveryNodeAndPreventsARollback(t *testing.T) {
 	logged := len(n.Log())
 	n.Start(t)
 	waittest.Until(t, "the controller's messages are rejected", func() bool {
-		return strings.Contains(n.Log()[logged:], "does not support the finalized brolga.version 4")
+		return strings.Contains(n.Log()[logged:], "does not support the finalized brolga.version 5")
 	})
 }
 
