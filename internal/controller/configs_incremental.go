@@ -87,6 +87,9 @@ func (d *decision) alter(caller Caller, r metadata.Resource, prepare func() (*al
 	if f := d.checkAlteration(caller, a); f != nil {
 		return f
 	}
+	if f := d.checkMirroredConfigs(a); f != nil {
+		return f
+	}
 	if f := d.checkExists(r); f != nil {
 		return f
 	}

@@ -64,7 +64,10 @@ func (d *decision) createPartitions(req *wire.CreatePartitionsRequest, resp *wir
 			continue
 		}
 		before := len(d.records)
-		f := d.addPartitions(requested)
+		f := d.checkNotMirrored(requested.Name)
+		if f == nil {
+			f = d.addPartitions(requested)
+		}
 		if f != nil {
 			d.records = d.records[:before]
 		}

@@ -3,6 +3,7 @@ package controller
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -33,6 +34,24 @@ func storageHandlers() map[string]storageHandler {
 		// Restores.
 		CreateRestoredTopic:    storageOperation((*decision).createRestoredTopic),
 		FinishRestoreOperation: storageOperation((*decision).finishRestore),
+
+		// Mirrors.
+		createMirrorOperation:    mirrorOperation((*decision).createMirror),
+		updateMirrorOperation:    mirrorOperation((*decision).updateMirror),
+		pauseMirrorOperation:     mirrorOperation((*decision).pauseMirror),
+		resumeMirrorOperation:    mirrorOperation((*decision).resumeMirror),
+		deleteMirrorOperation:    mirrorOperation((*decision).deleteMirror),
+		claimMirrorOperation:     mirrorOperation((*decision).claimMirror),
+		syncMirrorTopicOperation: mirrorOperation((*decision).syncMirrorTopic),
+		mirrorProgressOperation:  mirrorOperation((*decision).recordMirrorProgress),
+		mirrorProblemOperation:   mirrorOperation((*decision).recordMirrorProblem),
+		mirrorVerifiedOperation:  mirrorOperation((*decision).recordMirrorVerified),
+		restartMirrorOperation:   mirrorOperation((*decision).restartMirror),
+		stopMirrorOperation:      mirrorOperation((*decision).stopMirror),
+		mirrorStoppedOperation:   mirrorOperation((*decision).recordMirrorStops),
+		beginReverseOperation:    mirrorOperation((*decision).beginReverse),
+		cancelReverseOperation:   mirrorOperation((*decision).cancelReverse),
+		finishReverseOperation:   mirrorOperation((*decision).finishReverse),
 	}
 }
 
@@ -50,8 +69,8 @@ func (f storageFunc[A, R]) serve(d *decision, broker int32, text []byte) (any, *
 	return f(d, broker, arguments)
 }
 
-// ChangeStorage runs an operation of backup or restore. A rejected operation changes nothing. The result is
-// UNSUPPORTED_VERSION below metadata.BackupLevel, and STALE_BROKER_EPOCH if the sender is not the registered broker.
+// ChangeStorage runs an operation of backup, restore or mirroring. A rejected operation changes nothing. The result is
+// UNSUPPORTED_VERSION below its feature level, and STALE_BROKER_EPOCH if the sender is not the registered broker.
 func (c *Controller) ChangeStorage(_ Caller, req *wire.ChangeStorageRequest) (*wire.DocumentResponse, error) {
 	return decide(c, func(d *decision) (*wire.DocumentResponse, error) {
 		var (
@@ -74,7 +93,7 @@ func (d *decision) changeStorage(req *wire.ChangeStorageRequest) (any, *apiError
 	}
 	handler := storageHandlers()[req.Operation]
 	switch {
-	case d.image.Feature(metadata.StorageVersion) < metadata.BackupLevel:
+	case d.image.Feature(metadata.StorageVersion) < metadata.BackupLevel && !strings.HasPrefix(req.Operation, mirrorOperationPrefix):
 		return nil, reject(wire.UnsupportedVersion, "Backups require the feature %[1]s. Upgrade all nodes, then run "+
 			"kafka-features upgrade --feature %[1]s=%[2]d.", metadata.StorageVersion, metadata.BackupLevel)
 	case handler == nil:
