@@ -2,6 +2,7 @@ package commitlog
 
 import (
 	"fmt"
+	"math"
 
 	"github.com/brolga-io/brolga/internal/batch"
 )
@@ -18,10 +19,10 @@ func (l *Log) AppendAsFollower(b []byte) (int, error) {
 	if err := l.checkWritableLocked(); err != nil {
 		return 0, err
 	}
-	return l.appendFetchedLocked(b, 0)
+	return l.appendFetchedLocked(b, 0, math.MaxInt64)
 }
 
-func (l *Log) appendFetchedLocked(b []byte, gapsFrom int64) (int, error) {
+func (l *Log) appendFetchedLocked(b []byte, gapsFrom, purgedTo int64) (int, error) {
 	if err := l.commitLocked(); err != nil {
 		return 0, err
 	}
@@ -37,7 +38,7 @@ func (l *Log) appendFetchedLocked(b []byte, gapsFrom int64) (int, error) {
 	}
 	// Staging changes the producer state, epochs and indexes and cannot be undone, so all batches are checked before the first
 	// is staged.
-	n, err := l.checkFetchedLocked(b, gapsFrom)
+	n, err := l.checkFetchedLocked(b, gapsFrom, purgedTo)
 	if err != nil {
 		return 0, err
 	}
@@ -93,8 +94,8 @@ func (l *Log) alignToFirstBatchLocked(b []byte) error {
 }
 
 // checkFetchedLocked validates all complete batches in b and returns their total size. Gaps below gapsFrom are
-// rejected.
-func (l *Log) checkFetchedLocked(b []byte, gapsFrom int64) (int, error) {
+// rejected, and those below purgedTo count as purges.
+func (l *Log) checkFetchedLocked(b []byte, gapsFrom, purgedTo int64) (int, error) {
 	next := l.next
 	epoch, _ := l.epochs.latest()
 	at := 0
@@ -127,7 +128,7 @@ func (l *Log) checkFetchedLocked(b []byte, gapsFrom int64) (int, error) {
 			if next < gapsFrom {
 				return 0, fmt.Errorf("offsets %d to %d: %w", next, h.LastOffset(), ErrGap)
 			}
-			l.recordPurgedLocked(h.NextOffset()) // the leader may have purged the missing offsets
+			l.recordPurgedLocked(min(h.NextOffset(), purgedTo)) // the leader may have purged the missing offsets
 		}
 		next, epoch = h.NextOffset(), max(epoch, h.PartitionLeaderEpoch)
 		at += h.Size()

@@ -11,7 +11,7 @@ import (
 // original topic may still be running, and their sequence numbers in the new one are unrelated to those in the restored records.
 //
 // To clients, the marker aborts an empty transaction. Stage rejects the ID, so a marker can enter a log only through
-// replication or from a remote log. Compaction retains it, because a replay of the log must always reach the same state.
+// replication, AppendReset or a remote log. Compaction retains it, because a replay of the log must always reach the same state.
 const ResetProducerID int64 = 0x7fff_6272_6f6c_6761
 
 // ResetMarker returns the batch after which a log has no state for any producer, except those with an open transaction.

@@ -1,6 +1,9 @@
 package commitlog
 
-import "fmt"
+import (
+	"fmt"
+	"math"
+)
 
 // BeginLeading starts a new leader epoch at the log end offset and returns that offset. Batches from older epochs are
 // rejected from then on: a concurrent append in an older epoch either precedes the returned offset or fails.
@@ -57,6 +60,12 @@ func (l *Log) checkFenceLocked(epoch int32) error {
 // appends nothing and returns ErrGap. In all these cases it also returns the log end offset and the epoch of the last
 // batch.
 func (l *Log) Replicate(epoch int32, b []byte, gapsFrom int64) (end int64, lastEpoch int32, err error) {
+	return l.ReplicatePurgedTo(epoch, b, gapsFrom, math.MaxInt64)
+}
+
+// ReplicatePurgedTo is like Replicate, for a leader that has purged nothing from the offset purgedTo on. Later gaps are the same on
+// all replicas, so they do not make the others rebuild their logs if this one becomes the leader.
+func (l *Log) ReplicatePurgedTo(epoch int32, b []byte, gapsFrom, purgedTo int64) (end int64, lastEpoch int32, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err = l.checkWritableLocked(); err != nil {
@@ -65,7 +74,7 @@ func (l *Log) Replicate(epoch int32, b []byte, gapsFrom int64) (end int64, lastE
 	// The check and the append share one critical section, so a late response from the old leader cannot land after
 	// BeginLeading or BeginFollowing has returned the log end offset.
 	if err = l.checkFenceLocked(epoch); err == nil {
-		_, err = l.appendFetchedLocked(b, gapsFrom)
+		_, err = l.appendFetchedLocked(b, gapsFrom, purgedTo)
 	}
 	lastEpoch, _ = l.epochs.latest()
 	return l.next, lastEpoch, err
