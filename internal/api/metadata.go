@@ -68,7 +68,7 @@ func (a *API) metadataNamed(c *Call, req *wire.MetadataRequest) []wire.MetadataR
 			row.IsInternal = metadata.InternalTopic(key.name)
 		}
 		row.Partitions = []wire.MetadataResponsePartition{}
-		if code == wire.UnknownTopicOrPartition {
+		if code == wire.UnknownTopicOrPartition && !c.Image.ReservedByMirror(key.name) {
 			missing = append(missing, len(out))
 		}
 		out = append(out, row)

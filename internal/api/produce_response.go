@@ -123,6 +123,9 @@ func (r *produceRun) appendRecordErrors(b []byte, t *produceTopic, index int32, 
 	if errors.Is(err, replica.ErrDiskFull) {
 		return r.appendMessage(r.appendLength(b, 0), "The broker's disk is full (log.dir.reserve.bytes). Retry when space has been freed.")
 	}
+	if errors.Is(err, replica.ErrMirrorTopic) || errors.Is(err, replica.ErrMirrorStopping) {
+		return r.appendMessage(r.appendLength(b, 0), err.Error())
+	}
 	if errors.Is(err, replica.ErrTooManyProducers) {
 		return r.appendMessage(r.appendLength(b, 0), "The broker has no memory left for more producer IDs in this topic. Reuse producers, "+
 			"lower producer.id.expiration.ms, or raise the broker's memory limit.")

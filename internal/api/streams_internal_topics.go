@@ -53,6 +53,9 @@ func (a *API) createInternalTopics(
 func (a *API) createAsClient(c *Call, topics []wire.CreateTopicsRequestCreatableTopic) string {
 	req, partitions := a.autoRequest(), 0
 	for _, t := range topics {
+		if c.Image.ReservedByMirror(t.Name) {
+			return "Topic " + t.Name + " is not created, because a mirror may copy it. If it is new, exclude it with brolga mirror update."
+		}
 		if partitions += int(t.NumPartitions); partitions > partitionsPerCreation && len(req.Topics) > 0 {
 			break
 		}

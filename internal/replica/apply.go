@@ -45,7 +45,7 @@ func (s *Set) apply(img *metadata.Image, d *metadata.Delta) (recovering []*Parti
 			}
 		}
 	}
-	for _, id := range d.RestoredTopics {
+	for _, id := range slices.Concat(d.RestoredTopics, d.MirrorTopics) {
 		if t := img.TopicByID(id); t != nil {
 			s.reconfigure(img, t.Name)
 		}

@@ -59,10 +59,12 @@ func (s *Set) sorted(match func(*Partition) bool) (all []*Partition) {
 			all = append(all, p)
 		}
 	})
-	slices.SortFunc(all, func(a, b *Partition) int {
-		return cmp.Or(bytes.Compare(a.topic.ID[:], b.topic.ID[:]), cmp.Compare(a.number, b.number))
-	})
+	slices.SortFunc(all, compareKeys)
 	return all
+}
+
+func compareKeys(a, b *Partition) int {
+	return cmp.Or(bytes.Compare(a.topic.ID[:], b.topic.ID[:]), cmp.Compare(a.number, b.number))
 }
 
 // NewCheckpoint pins the logs that this broker leads, except those that have failed. It may perform I/O. The caller must

@@ -16,8 +16,12 @@ const ToHighWatermark int64 = -1
 // a crash would restore the records. For a topic with cleanup.policy=compact alone, DeleteRecords returns
 // ErrCompactedOnly. On a tiered partition, it blocks until the controller has committed the offset.
 func (p *Partition) DeleteRecords(before int64) (logStart int64, err error) {
-	if _, err := p.leaderFor(-1); err != nil {
+	l, err := p.leaderFor(-1)
+	if err != nil {
 		return unknownOffset, err
+	}
+	if l.mirror.checkWritable() != nil {
+		return unknownOffset, ErrMirrorTopic
 	}
 	if err := p.load(); err != nil {
 		return unknownOffset, err

@@ -154,7 +154,7 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 	}
 	fp.recordRead(&r.Records)
 	r.Bytes = r.Records.Len()
-	r.HasPurges = r.Purges.Version > 0 || p.log.Config().Compact
+	r.HasPurges = r.Purges.Version > 0 || p.log.Config().Compact || l.mirror != nil
 	if throttled {
 		f.throttledBytes += r.Bytes
 	}

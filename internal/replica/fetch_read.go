@@ -123,11 +123,11 @@ func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err 
 	}
 	offset := r.Part.offset
 	if offset >= r.LogStart {
-		if err := r.checkDivergence(p); err != nil || r.Diverging {
+		if err := r.checkConsumerDivergence(p); err != nil || r.Diverging {
 			return r.Diverging, err
 		}
 	}
-	if offset < r.LogStart || offset > p.log.EndOffset() {
+	if offset < r.LogStart || offset > p.log.EndOffset() && !p.isCopy() {
 		return false, ErrOffsetOutOfRange
 	}
 	if f.rack != "" && r.lead != nil {

@@ -80,7 +80,7 @@ func (f *fetcher) appendFetched(fp *followedPartition, d *wire.FetchResponsePart
 		}
 	}
 	if len(d.Records) > 0 {
-		end, epoch, err := log.Replicate(fp.role.epoch, d.Records, fp.gapsAllowedFrom(d))
+		end, epoch, err := log.ReplicatePurgedTo(fp.role.epoch, d.Records, fp.gapsAllowedFrom(d), fp.p.leaderPurgedTo(d))
 		switch {
 		case errors.Is(err, commitlog.ErrStaleEpoch):
 			return // the role has changed, and a command for the new role is queued

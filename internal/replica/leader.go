@@ -79,6 +79,9 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 	if !p.topic.set.alive() {
 		return ErrNotLeader
 	}
+	if err := l.mirror.checkWritable(); err != nil {
+		return err
+	}
 	if o.AllAcks && len(l.isr) < l.minISR {
 		return ErrNotEnoughReplicas
 	}
@@ -134,7 +137,7 @@ func (p *Partition) validateSchemas(v SchemaValidator, l *leadership, b []byte) 
 // guard.
 func (p *Partition) Guard(b []byte) (producerID int64, producerEpoch int16, needed bool) {
 	l, err := p.leaderFor(-1)
-	if err != nil {
+	if err != nil || l.mirror.checkWritable() != nil {
 		return 0, 0, false
 	}
 	h, err := batch.ParseHeader(b)

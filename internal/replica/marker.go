@@ -29,6 +29,9 @@ func (p *Partition) AppendMarker(m Marker, nowMs int64) (required int64, epoch i
 	if !p.topic.set.alive() {
 		return 0, 0, ErrNotLeader
 	}
+	if skip, err := p.skipsMarker(l, m.ProducerID); skip || err != nil {
+		return p.skippedMarkerEnd(l), l.epoch, err
+	}
 	b := batch.BuildMarker(m.ProducerID, m.ProducerEpoch, batch.EndTxnMarker{Commit: m.Commit, CoordinatorEpoch: m.CoordinatorEpoch}, nowMs)
 	info, err := p.log.Append(l.epoch, b, commitlog.AppendCheck{Origin: commitlog.Coordinator, Bumped: m.Bumped})
 	switch {

@@ -120,6 +120,9 @@ func (p *Partition) EndOfEpoch(clientEpoch, epoch int32) (found int32, endOffset
 	if epoch == l.epoch {
 		return epoch, p.log.EndOffset(), nil
 	}
+	if m := l.mirror; m != nil && epoch >= 0 && epoch < m.BaseEpoch {
+		return epoch, m.sourceEnd(p.log.EndOffset()), nil
+	}
 	found, endOffset = p.log.EndOffsetForEpoch(epoch)
 	return found, endOffset, nil
 }

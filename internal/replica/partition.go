@@ -74,6 +74,7 @@ type leadership struct {
 	unreplicated   bool                     // there is no other replica
 	// epochStart is the log end offset at the start of the epoch. It is set only if there are other replicas.
 	epochStart int64
+	mirror     *mirrorRole // nil unless the partition is or was mirrored
 }
 
 // followerState is the follower role in one epoch. It is immutable.

@@ -220,9 +220,9 @@ func (s *shardLog) Prepared(retry func()) bool {
 }
 
 // suspendRetention returns a copy of the settings without time and size limits, if the topic has been restored and its
-// retention has not been resumed.
+// retention has not been resumed, or if it may be the last copy of a mirrored topic.
 func suspendRetention(c *topicConfig, img *metadata.Image, topic string) *topicConfig {
-	if t := img.TopicByName(topic); t == nil || !img.RetentionSuspended(t.ID) {
+	if t := img.TopicByName(topic); t == nil || !img.RetentionSuspended(t.ID) && !img.MirrorSuspendsRetention(t.ID) {
 		return c
 	}
 	suspended := *c

@@ -12,10 +12,12 @@ func (p *Partition) setRole(mp *metadata.Partition, settings *topicConfig) {
 	if len(settings.LeaderThrottledReplicas)+len(settings.FollowerThrottledReplicas) > 0 || p.throttled.Load() != 0 {
 		p.applyThrottles(settings)
 	}
+	p.restartMirror(mp.LeaderEpoch)
 	switch {
 	case p.log == nil:
 	case mp.Leader == p.topic.set.o.BrokerID:
 		p.applyLeadership(mp, settings)
+		p.trackMirrorStop()
 	default:
 		p.becomeFollower(mp)
 	}
@@ -39,6 +41,7 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 	if !sameEpoch && !p.mayLead(next.epoch) {
 		return
 	}
+	next.mirror = p.leadMirror(next.epoch, settings)
 	switch {
 	case sameEpoch:
 		next.epochStart = old.epochStart

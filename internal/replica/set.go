@@ -122,6 +122,8 @@ type Set struct {
 
 	durable atomic.Pointer[Flusher] // nil for log.durability=os
 
+	stops mirrorStops
+
 	pauseMu sync.Mutex // held by Checkpoint.Pause
 
 	// applyMu guards the fields of this group and serializes all role changes, including those that complete a rebuild or a

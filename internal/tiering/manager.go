@@ -277,7 +277,7 @@ func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
 	for _, c := range d.ChangedTopics {
 		m.trackLocked(c.New, c.Partitions)
 	}
-	for _, id := range d.RestoredTopics {
+	for _, id := range slices.Concat(d.RestoredTopics, d.MirrorTopics) {
 		if t := image.TopicByID(id); t != nil {
 			m.trackLocked(t, nil)
 		}
@@ -379,7 +379,7 @@ func (m *Manager) policyLocked(id wire.UUID, t *topic) policy {
 	if !t.tiered || m.image.Restore().Lazy {
 		p.local, p.copyDisabled, p.readOnly = limits{-1, -1}, true, true
 	}
-	if m.image.RetentionSuspended(id) {
+	if m.image.RetentionSuspended(id) || m.image.MirrorSuspendsRetention(id) {
 		p.total = limits{-1, -1}
 	}
 	return p
