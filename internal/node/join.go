@@ -48,7 +48,7 @@ func (n *Node) join(ctx context.Context) error {
 		n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
 			n.reconfigure, strays.Step, n.replicas.Apply, n.notifyCoordinators,
 			n.countElections, n.logReplicaChanges, n.snapshots.step, n.confirmShutdowns,
-			n.assigner.Step, n.logEnds.Step, n.logIneffectiveConfigs, n.diskUsage.Step, n.orphans.Apply,
+			n.assigner.Step, n.logEnds.Step, n.logIneffectiveConfigs, n.diskUsage.Step, n.orphans.Apply, n.discardProducerIDs,
 		}
 	}
 	n.publisher.steps = append(n.publisher.steps, n.quotas.Apply, bootstrap.RestoreStep(n.bootstrapOptions(), n.identity, n.fail))

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/txn"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -20,4 +21,9 @@ func (n *Node) allocateProducerIDs() (txn.Block, error) {
 		return txn.Block{}, resp.ErrorCode
 	}
 	return txn.Block{First: resp.ProducerIdStart, Count: resp.ProducerIdLen}, nil
+}
+
+// discardProducerIDs is a publisher step. It drops the IDs that may collide with those of a new mirror's source.
+func (n *Node) discardProducerIDs(image *metadata.Image, _ *metadata.Delta) {
+	n.producerIDs.DiscardBelow(image.ProducerIDJump().Floor)
 }

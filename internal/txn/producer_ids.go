@@ -18,6 +18,7 @@ type ProducerIDs struct {
 	mu       sync.Mutex
 	next     int64
 	end      int64         // exclusive
+	floor    int64         // see DiscardBelow
 	fetching chan struct{} // closed when the current fetch ends; nil if none is in progress
 	err      error         // error of the last fetch
 }
@@ -70,6 +71,14 @@ func (p *ProducerIDs) TryNext() int64 {
 	return noProducerID
 }
 
+// DiscardBelow drops the unused IDs below floor, including those of a block that is being fetched.
+func (p *ProducerIDs) DiscardBelow(floor int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.floor = floor
+	p.next = max(p.next, floor)
+}
+
 func (p *ProducerIDs) lastError() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -86,7 +95,7 @@ func (p *ProducerIDs) fetch() error {
 	defer p.mu.Unlock()
 	p.err = err
 	if err == nil {
-		p.next, p.end = block.First, block.First+int64(block.Count)
+		p.next, p.end = max(block.First, p.floor), block.First+int64(block.Count)
 	}
 	close(p.fetching)
 	p.fetching = nil

@@ -74,3 +74,13 @@ func TestInvalidBlockIsRejected(t *testing.T) {
 		}
 	}
 }
+
+func TestIDsBelowTheFloorAreDiscarded(t *testing.T) {
+	ids := txn.NewProducerIDs((&fakeAllocator{size: 10}).allocate)
+	for _, floor := range []int64{0, 30} {
+		ids.DiscardBelow(floor)
+		if id, err := ids.Next(); err != nil || id != floor {
+			t.Errorf("ID %d with floor %d: %v", id, floor, err)
+		}
+	}
+}
