@@ -100,6 +100,7 @@ func NewPlan(d *catalog.Descriptor, o Options) (*Plan, error) {
 	p.addConfigs()
 	p.addPrincipals()
 	p.addSchemaIDs()
+	p.dropMirrors()
 	p.add(&wire.ProducerIdsRecord{BrokerId: -1, BrokerEpoch: -1, NextProducerId: p.state.FirstProducerId})
 	// The controller fills in the storage ID. It accepts new objects of the previous generation too.
 	p.add(&wire.StorageRecord{Generation: p.state.SourceGeneration + 2, Version: 1})
@@ -213,6 +214,7 @@ func (p *planner) addTopic(t *metadata.Topic) error {
 	if len(p.addResource(metadata.Resource{Type: metadata.TopicResource, Name: t.Name}, configs)) > 0 {
 		p.lowerMinISR = append(p.lowerMinISR, t.Name)
 	}
+	p.stopMirrorTopic(t)
 	p.Summary.Topics++
 	if config.IsTiered(configs) {
 		p.Summary.Tiered = append(p.Summary.Tiered, t.Name)

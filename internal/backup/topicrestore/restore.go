@@ -248,7 +248,7 @@ func (j *job) create(q *adminapi.RestoreTopic) (id wire.UUID, err error) {
 		adopted[i], err = j.log(j.original, i, j.logs[i]).Adopt(j.ctx, remotelog.Adoption{
 			TopicID: id, LeaderEpoch: lastEpoch + 1, TimestampMs: j.backup.TimeMs, Generation: generation,
 			Commits: func(producerID int64, epoch int16) bool {
-				return j.prepared.commits(producerID, epoch, j.original.Name, int32(i))
+				return !j.hasSourceProducers(i) && j.prepared.commits(producerID, epoch, j.original.Name, int32(i))
 			},
 		})
 		return j.storeError(j.original, i, err)
@@ -345,7 +345,7 @@ func (j *job) decideTransactions() error {
 	open := make([]bool, len(j.logs))
 	err := j.o.Sched.Parallel(len(j.logs), workers, func(i int) error {
 		producers, err := j.log(j.original, i, j.logs[i]).OpenTransactions(j.ctx)
-		open[i] = len(producers) > 0
+		open[i] = len(producers) > 0 && !j.hasSourceProducers(i)
 		return j.storeError(j.original, i, err)
 	})
 	if err != nil || !slices.Contains(open, true) {

@@ -119,3 +119,10 @@ func eachRecord(raw []byte, fn func(offset int64, key, value []byte) error) erro
 	}
 	return r.Err()
 }
+
+// hasSourceProducers reports whether a partition was backed up as a mirror's copy. Its producer IDs are then those of another cluster,
+// and may collide with the ones in the transaction log.
+func (j *job) hasSourceProducers(partition int) bool {
+	m, mirrored := j.backup.Image.MirrorPartition(j.original.ID, int32(partition))
+	return mirrored && (!m.Writable || j.logs[partition].EndOffset <= m.ResetOffset)
+}
