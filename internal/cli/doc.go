@@ -2,7 +2,7 @@
 //
 // table.go lists the tools. They have Kafka's options, messages and exit codes, and are implemented in one package per
 // family: topics, groups, configs, acls, tokens, clientmetrics, transactions, reassign, cluster, messages, schemas, dumplog,
-// backup, balance, doctor, roles and ops. Families do not import each other. They share admin (the admin client and output
+// backup, balance, doctor, mirror, roles and ops. Families do not import each other. They share admin (the admin client and output
 // formatting), client (connections), inspect (the cluster and the local node, for brolga's own commands), backupstore (access
 // to backups), joptsimple and argparse (option parsers), java (Java formats and exceptions) and process (streams and
 // signals). Package clitest provides test fixtures.

@@ -9,8 +9,8 @@ import (
 
 func TestToolFamiliesDoNotImportEachOther(t *testing.T) {
 	families := []string{
-		"acls", "backup", "balance", "clientmetrics", "cluster", "configs", "doctor", "dumplog", "groups", "messages", "ops", "reassign",
-		"roles", "schemas", "tokens", "topics", "transactions",
+		"acls", "backup", "balance", "clientmetrics", "cluster", "configs", "doctor", "dumplog", "groups", "messages", "mirror", "ops",
+		"reassign", "roles", "schemas", "tokens", "topics", "transactions",
 	}
 	for _, dir := range append([]string{"admin", "inspect"}, families...) {
 		pkg, err := build.ImportDir(dir, 0)

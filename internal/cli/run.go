@@ -75,6 +75,7 @@ func printOverview(env *process.Env) {
   brolga config [server.properties]                             show a node's effective configuration and its sources
   brolga doctor [server.properties]                             diagnose connectivity, safety and capacity problems
   brolga log accept-loss PARTITION-DIRECTORY                    give up the unreadable records of a damaged partition
+  brolga mirror COMMAND                                         migrate from Kafka, or fail over between clusters
   brolga restore cluster | topic | status | finish              restore a cluster or a topic from a backup
   brolga role list | add | remove | delete | explain            manage roles, and explain a user's access
   brolga secure                                                 generate certificates and credentials; --check audits access

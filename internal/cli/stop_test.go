@@ -69,6 +69,7 @@ var stopCommands = map[string][]string{
 	"health":                          {"http://ADDRESS"},
 	"config":                          {"--bootstrap-server ADDRESS"},
 	"role":                            {"add r User:a --bootstrap-server ADDRESS"},
+	"mirror":                          {"promote m --bootstrap-server ADDRESS"},
 	"backup":                          {"create --bootstrap-server ADDRESS", "verify --bootstrap-server ADDRESS"},
 	"doctor":                          {"--bootstrap-server ADDRESS", "DIR/server.properties"},
 	"kafka-leader-election":           {"--bootstrap-server ADDRESS --election-type preferred --all-topic-partitions"},

@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/dumplog"
 	"github.com/brolga-io/brolga/internal/cli/groups"
 	"github.com/brolga-io/brolga/internal/cli/messages"
+	"github.com/brolga-io/brolga/internal/cli/mirror"
 	"github.com/brolga-io/brolga/internal/cli/ops"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/cli/reassign"
@@ -80,6 +81,7 @@ func tools() []tool {
 		{name: "health", about: "exit with 0 if a node is ready for clients", run: ops.RunHealth, noShort: true},
 		{name: "config", about: "show a node's effective configuration and its sources", run: ops.RunConfig, noShort: true},
 		{name: "log", about: "repair the log of a partition on a stopped broker", run: ops.RunLog, noShort: true},
+		{name: "mirror", about: "migrate from Kafka, or fail over between clusters", run: mirror.Run, noShort: true},
 		{name: "restore", about: "restore a cluster or a topic from a backup", run: backup.RunRestore, noShort: true},
 		{name: "role", about: "manage roles, and explain a user's access", run: roles.Run, noShort: true},
 		{name: "secure", about: "generate certificates and credentials, or audit access", run: ops.RunSecure, noShort: true},

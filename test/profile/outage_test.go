@@ -58,6 +58,20 @@ var arguments = map[string]string{
 	"leader-election":            "--election-type preferred --all-topic-partitions" + bootstrap,
 	"log-dirs":                   "--describe" + bootstrap,
 	"metadata-quorum":            bootstrap + " describe --status",
+	"mirror assess":              "DIR/m.properties" + bootstrap,
+	"mirror copy-access":         "DIR/m.properties" + bootstrap,
+	"mirror copy-back":           "DIR/m.properties --topics t" + bootstrap,
+	"mirror create":              "m --yes" + bootstrap,
+	"mirror delete":              "m" + bootstrap,
+	"mirror failover":            "m --yes" + bootstrap,
+	"mirror list":                bootstrap,
+	"mirror pause":               "m" + bootstrap,
+	"mirror promote":             "m" + bootstrap,
+	"mirror resume":              "m" + bootstrap,
+	"mirror status":              "m" + bootstrap,
+	"mirror sync-group":          "m g" + bootstrap,
+	"mirror update":              "m --throttle 1M --yes" + bootstrap,
+	"mirror verify":              "DIR/m.properties" + bootstrap,
 	"reassign-partitions":        "--list" + bootstrap,
 	"replica-verification":       "--topics-include t --broker-list ADDRESS",
 	"restore cluster":            "CONFIG --override log.dirs=DIR/new --from " + harness.StoreURL,
@@ -177,6 +191,7 @@ func (c *cluster) prepareCommands() func(line string) []string {
 		}
 	}
 	write("offsets.json", `{"version":1,"partitions":[{"topic":"copy","partition":0,"offset":0}]}`)
+	write("m.properties", "bootstrap.servers="+c.Address)
 	write("s.avsc", `"string"`)
 	run("schema register s DIR/s.avsc" + registry)
 	write("export.json", run("schema export"+registry))

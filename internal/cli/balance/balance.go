@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -124,20 +123,6 @@ func (b *balancing) operation(kind adminapi.BalanceKind, use, about string) *cob
 	return cmd
 }
 
-// parseRate parses a number of bytes with an optional binary unit, such as 50M, 50MiB or 50MB/s.
-func parseRate(text string) (int64, error) {
-	number := strings.TrimSuffix(strings.TrimSuffix(strings.TrimSuffix(strings.ToUpper(text), "/S"), "B"), "I")
-	unit := 1.0
-	if i := strings.LastIndexAny(number, "KMG"); i >= 0 && i == len(number)-1 {
-		number, unit = number[:i], math.Pow(1024, float64(1+strings.IndexByte("KMG", number[i])))
-	}
-	n, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
-	if n *= unit; err != nil || !(n >= adminapi.MinThrottle && n < 1<<60) {
-		return 0, fmt.Errorf("Invalid throttle %q: use at least 1K, in bytes per second, such as 50M or 1G.", text)
-	}
-	return int64(n), nil
-}
-
 func (b *balancing) connect() error {
 	if !b.connection.Given() {
 		return errors.New("--bootstrap-server is required, for example --bootstrap-server localhost:9092")
@@ -217,7 +202,7 @@ func (b *balancing) options(kind adminapi.BalanceKind, args []string) (o adminap
 	case b.json && !b.dryRun:
 		return o, errors.New("--json requires --dry-run. For the progress as JSON, use brolga cluster status --json.")
 	case b.throttle != "":
-		o.Throttle, err = parseRate(b.throttle)
+		o.Throttle, err = admin.ParseRate(b.throttle)
 	}
 	return o, err
 }
@@ -397,7 +382,7 @@ func (b *balancing) cancel([]string) error {
 }
 
 func (b *balancing) changeThrottle(args []string) error {
-	rate, err := parseRate(args[0])
+	rate, err := admin.ParseRate(args[0])
 	if err != nil {
 		return err
 	}

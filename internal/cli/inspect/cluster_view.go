@@ -61,7 +61,7 @@ func (a *ConnectionArgs) Open(env *process.Env, opts ...kgo.Opt) (*ClusterView, 
 	if err != nil {
 		return nil, err
 	}
-	if err := reachable(a.Servers, props); err != nil {
+	if err := Reachable(a.Servers, props); err != nil {
 		return nil, err
 	}
 	props.OrDefault("default.api.timeout.ms", "10000")
@@ -95,8 +95,8 @@ func (a *ConnectionArgs) Open(env *process.Env, opts ...kgo.Opt) (*ClusterView, 
 	return t, nil
 }
 
-// reachable returns nil if a Kafka broker responds at any of the addresses.
-func reachable(servers string, props client.Props) error {
+// Reachable returns nil if a Kafka broker responds at any of the addresses.
+func Reachable(servers string, props client.Props) error {
 	var reasons []string
 	for _, address := range strings.Split(servers, ",") {
 		p := Probe(context.Background(), strings.TrimSpace(address), props)

@@ -1,0 +1,381 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/rangeread"
+	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// assessedTopic is a topic that a mirror would copy.
+type assessedTopic struct {
+	Topic      string `json:"topic"`
+	Partitions int    `json:"partitions"`
+	// Offsets includes transaction markers and records that compaction has removed. Bytes covers one local replica.
+	Offsets *int64 `json:"offsets"`
+	Bytes   *int64 `json:"bytes"`
+
+	detail kadm.TopicDetail
+}
+
+// assessment is a run of assess.
+type assessment struct {
+	*tool
+	findings
+	selected []*assessedTopic
+	groups   int
+}
+
+const useMirrorMaker = "Exclude the topic and copy it with MirrorMaker, or wait until all records in the old format have expired."
+
+func (t *tool) assess([]string) error {
+	a := &assessment{tool: t, selected: []*assessedTopic{}}
+	wanted := t.selectedTopics().permit(t.source, adminapi.MirrorTopicsKey)
+	all, err := t.source.topics()
+	if err := cmp.Or(wanted.err, t.permittedGroups().err, err); err != nil {
+		return err
+	}
+	for _, topic := range wanted.matchingTopics(all) {
+		a.selected = append(a.selected, &assessedTopic{Topic: topic.Topic, Partitions: len(topic.Partitions), detail: topic})
+	}
+	a.add(warning, "source", "Kafka omits the topics and groups that the principal may not describe.",
+		"Check that this report has everything that you expect.")
+	if len(a.selected) == 0 {
+		a.add(warning, "source", "No topic is visible and selected.", "Grant READ on the topics, and check --topics and mirror.topics.")
+	}
+	a.checkConnection()
+	a.measure()
+	inParallel(a.selected, func(topic *assessedTopic) {
+		a.require("topic "+topic.Topic, a.checkConfigs(topic.Topic), "Grant DESCRIBE_CONFIGS on the topic.")
+		a.require("topic "+topic.Topic, a.checkRecords(topic), "Grant READ on the topic.")
+	})
+	a.require("groups", a.checkGroups(), "Grant DESCRIBE on the groups.")
+	a.checkUsers()
+	if t.destination != nil {
+		a.checkDestination()
+	}
+	return a.conclude()
+}
+
+// remedyFor returns grant if err is an authorization failure.
+func remedyFor(err error, grant string) string {
+	for _, denied := range []error{
+		kerr.TopicAuthorizationFailed, kerr.GroupAuthorizationFailed, kerr.ClusterAuthorizationFailed, wire.ClusterAuthorizationFailed,
+	} {
+		if errors.Is(err, denied) {
+			return grant
+		}
+	}
+	return "Check the health of the cluster, and run assess again."
+}
+
+// require reports the failure of a request that a mirror also needs.
+func (a *assessment) require(subject string, err error, grant string) {
+	if err != nil {
+		a.add(blocker, subject, err.Error(), remedyFor(err, grant))
+	}
+}
+
+// unchecked reports the failure of a request that only assess needs.
+func (a *assessment) unchecked(subject string, err error) {
+	if err != nil {
+		a.add(warning, subject, "Not checked. "+err.Error(),
+			remedyFor(err, "Run assess as a principal with DESCRIBE and DESCRIBE_CONFIGS on the cluster. The mirror does not need them."))
+	}
+}
+
+// The versions of the Metadata request that Kafka 2.4 and Kafka 2.8 introduced.
+const (
+	oldestMetadataVersion  = 9
+	topicIDMetadataVersion = 10
+)
+
+func (a *assessment) checkConnection() {
+	props := a.source.props
+	if !strings.HasSuffix(strings.ToUpper(props["security.protocol"]), "SSL") {
+		a.add(warning, "source", "The connection is not encrypted.", "Use a listener with security.protocol=SASL_SSL or SSL.")
+	}
+	for _, key := range []string{adminapi.MirrorTopicsKey, adminapi.MirrorGroupsKey} {
+		if _, ok := props[key]; !ok {
+			a.add(note, "file", "It does not list what a mirror may copy in "+key+".", "Add "+key+"=REGEX before you install it on the brokers.")
+		}
+	}
+	inParallel(a.source.brokers, func(id int32) {
+		subject := fmt.Sprint("broker ", id)
+		resp, err := call(a.source, "reach the broker", func(ctx context.Context) (*kmsg.MetadataResponse, error) {
+			req := kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}
+			return req.RequestWith(ctx, a.source.conn.Broker(int(id)))
+		})
+		switch {
+		case err != nil:
+			a.add(blocker, subject, err.Error(), "Start it, or make its advertised address reachable.")
+		case resp.Version < oldestMetadataVersion:
+			a.add(blocker, subject, "It runs a release before Kafka 2.4.", "Upgrade it, or migrate with MirrorMaker.")
+		case resp.Version < topicIDMetadataVersion:
+			a.add(warning, subject, "Kafka before 2.8 has no topic IDs, so a topic fails if its last copied records expire during an outage.",
+				"Keep outages shorter than the retention, or delete the failed copy to start it again.")
+		}
+	})
+}
+
+func (c *cluster) logDirs() (kadm.DescribedAllLogDirs, error) {
+	return call(c, "describe the log directories", func(ctx context.Context) (kadm.DescribedAllLogDirs, error) {
+		dirs, err := c.admin.DescribeAllLogDirs(ctx, nil)
+		if err == nil && len(dirs.Sorted()) == 0 { // Kafka before 3.2 has no error code for this
+			err = kerr.ClusterAuthorizationFailed
+		}
+		return dirs, err
+	})
+}
+
+// measure sets the size of each topic from the largest replica of each partition.
+func (a *assessment) measure() {
+	dirs, err := a.source.logDirs()
+	if err != nil {
+		a.unchecked("sizes", err)
+		return
+	}
+	for _, topic := range a.selected {
+		topic.Bytes = new(int64)
+		for p := range topic.detail.Partitions {
+			var largest int64
+			dirs.Each(func(d kadm.DescribedLogDir) { largest = max(largest, d.Topics[topic.Topic][p].Size) })
+			*topic.Bytes += largest
+		}
+	}
+}
+
+var oldFormatVersion = regexp.MustCompile(`^0\.(8|9|10)\b`)
+
+func (a *assessment) checkConfigs(topic string) error {
+	configs, err := a.source.configs(topic)
+	if err != nil {
+		return err
+	}
+	subject := "topic " + topic
+	copied := maps.Clone(configs.values)
+	maps.DeleteFunc(copied, func(key, _ string) bool { return !config.MirroredTopicConfig(key) })
+	if err := config.ValidateTopic(copied, func(string) (string, bool) { return "", false }); err != nil {
+		a.add(blocker, subject, "brolga does not support its configuration: "+err.Error(), "Change the value in the source with kafka-configs.")
+	}
+	for _, key := range configs.overrides {
+		setting := key + "=" + configs.values[key]
+		switch _, known := config.Topic(key); {
+		case !known:
+			a.add(warning, subject, "brolga does not support "+setting+", so it is not copied.", "Check that no application depends on it.")
+		case !config.MirroredTopicConfig(key):
+			a.add(warning, subject, setting+" is not copied.", "If you need it, set it on the copy, or pass it to create with --config.")
+		}
+	}
+	if format := configs.values["message.format.version"]; oldFormatVersion.MatchString(format) {
+		a.add(blocker, subject, "It uses the message format of Kafka "+format+".", useMirrorMaker)
+	}
+	if config.IsTiered(configs.values) {
+		a.add(warning, subject, "It is tiered. The mirror also copies its remote records, which its size omits.",
+			"Provide the disk space, or create the mirror with --config remote.storage.enable=true.")
+	}
+	if kept := configs.number("delete.retention.ms"); configs.hasPolicy("compact") && kept < time.Hour.Milliseconds() {
+		a.add(warning, subject, fmt.Sprintf("With delete.retention.ms=%d, the copy can fail if it takes or lags longer than that.", kept),
+			"Raise it in the source until the migration is complete.")
+	}
+	return nil
+}
+
+var errOldFormat = errors.New("a message has format v0 or v1")
+
+// checkFormat is a rangeread decoder that only looks at the format of each batch.
+func checkFormat(o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition) (kgo.FetchPartition, int64) {
+	const lengthAt, lengthEnd, magicAt = 8, 12, 16 // the same in every format
+	next := o.Offset
+	for b := p.RecordBatches; len(b) > magicAt; {
+		if b[magicAt] < 2 {
+			return kgo.FetchPartition{Err: errOldFormat}, o.Offset
+		}
+		b = b[min(int64(len(b)), lengthEnd+int64(binary.BigEndian.Uint32(b[lengthAt:]))):]
+		next++
+	}
+	return kgo.FetchPartition{}, next
+}
+
+// checkRecords reads the start and the end of each partition, and looks for hanging transactions.
+func (a *assessment) checkRecords(topic *assessedTopic) error {
+	for _, p := range topic.detail.Partitions.Sorted() {
+		if p.Leader < 0 {
+			return fmt.Errorf("Partition %d has no leader.", p.Partition)
+		}
+	}
+	all, err := a.source.bounds(topic.Topic)
+	if err != nil {
+		return err
+	}
+	topic.Offsets = new(int64)
+	var oldest, newest []rangeread.Position
+	for p, b := range all {
+		*topic.Offsets += b.end - b.start
+		oldest = append(oldest, rangeread.Position{Partition: p, Offset: b.start})
+		newest = append(newest, rangeread.Position{Partition: p, Offset: max(b.start, b.end-1)})
+	}
+	reader := a.source.reader(topic.detail)
+	reader.Decode, reader.MaxBytes, reader.MaxWait = checkFormat, 64<<10, 10*time.Millisecond
+	for _, positions := range [][]rangeread.Position{oldest, newest} {
+		for p, got := range reader.Read(context.Background(), positions) {
+			switch {
+			case errors.Is(got.Err, errOldFormat):
+				a.add(blocker, "topic "+topic.Topic, fmt.Sprintf("Partition %d has messages in format v0 or v1.", p), useMirrorMaker)
+				return nil
+			case got.Err != nil && !errors.Is(got.Err, rangeread.ErrDeleted):
+				return fmt.Errorf("Partition %d: %w", p, got.Err)
+			}
+		}
+	}
+	return a.checkTransactions(topic.detail, all)
+}
+
+// longestTransaction is the default of transaction.max.timeout.ms.
+const longestTransaction = 15 * time.Minute
+
+// checkTransactions reports the transactions that are open in before and do not end within a few seconds.
+func (a *assessment) checkTransactions(topic kadm.TopicDetail, before map[int32]bounds) error {
+	open := where(sortedKeys(before), func(p int32) bool { return before[p].stable < before[p].end })
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+	defer cancel()
+	for len(open) > 0 && sched.Sleep(ctx, 200*time.Millisecond) == nil {
+		after, err := a.source.bounds(topic.Topic)
+		if err != nil {
+			return err
+		}
+		open = where(open, func(p int32) bool { return after[p].stable == before[p].stable })
+	}
+	for _, p := range open {
+		log := partitionLog{a.source, topic, p}
+		records := log.read(before[p].stable, before[p].end, everything)
+		first := records.next()
+		hanging := first != nil && (a.env.Now().Sub(first.Timestamp) > longestTransaction || a.hasEnded(first.ProducerID))
+		after, err := log.bounds()
+		if err := cmp.Or(records.err, err); err != nil {
+			return err
+		}
+		if first == nil || after.stable != before[p].stable {
+			continue
+		}
+		kind, verdict := warning, "is open"
+		if hanging {
+			kind, verdict = blocker, "appears to be hanging"
+		}
+		a.add(kind, "partition "+log.String(), fmt.Sprintf("The transaction of producer %d at offset %d %s; its first record is %s old. "+
+			"It delays all group offsets and the promotion.", first.ProducerID, first.Offset, verdict,
+			health.FormatDuration(a.env.Now().Sub(first.Timestamp))),
+			"If it does not end, confirm it with kafka-transactions find-hanging and end it with kafka-transactions abort.")
+	}
+	return nil
+}
+
+// hasEnded reports whether a producer's coordinator says that it has no open transaction, and so will never write a marker.
+func (a *assessment) hasEnded(producer int64) bool {
+	ended, err := call(a.source, "list the transactions", func(ctx context.Context) (kadm.ListedTransactions, error) {
+		return a.source.admin.ListTransactions(ctx, []int64{producer}, []string{"Empty", "CompleteCommit", "CompleteAbort"})
+	})
+	return err == nil && len(ended) > 0 // the request needs Kafka 3.0 and permission for the transactional ID
+}
+
+func (a *assessment) checkGroups() error {
+	listed, err := a.source.groups()
+	if err != nil {
+		return err
+	}
+	permitted := a.permittedGroups()
+	groups := where(listed.Sorted(), func(g kadm.ListedGroup) bool { return permitted.matches(g.Group) })
+	a.groups = len(groups)
+	inParallel(groups, func(g kadm.ListedGroup) {
+		if isShareGroup(g) {
+			a.add(warning, "share group "+g.Group, "Its state is not copied, so it would skip its backlog.",
+				"Before you start it in the destination, set its start offsets with kafka-share-groups --reset-offsets.")
+			return
+		}
+		_, err := a.source.committed(g.Group, false)
+		a.require("group "+g.Group, err, "Grant DESCRIBE on the group.")
+	})
+	return nil
+}
+
+func (a *assessment) checkUsers() {
+	const remedy = "Create them in the destination with kafka-configs --alter --user NAME, and issue new delegation tokens."
+	users, err := call(a.source, "list the SCRAM users", func(ctx context.Context) (kadm.DescribedUserSCRAMs, error) {
+		return a.source.admin.DescribeUserSCRAMs(ctx)
+	})
+	switch {
+	case errors.Is(err, errors.ErrUnsupported):
+		a.add(warning, "users", "SCRAM credentials are not copied, and Kafka before 2.7 cannot list them.", remedy)
+	case err != nil:
+		a.unchecked("users", err)
+	case len(users) > 0:
+		a.add(warning, "users", "These SCRAM credentials are not copied: "+strings.Join(sortedKeys(users), ", ")+".", remedy)
+	}
+	entries, err := a.source.acls()
+	if !errors.Is(err, kerr.SecurityDisabled) {
+		a.unchecked("ACLs", err)
+	}
+	principals := map[string]bool{}
+	for _, entry := range entries {
+		principals[entry.Principal] = true
+	}
+	if len(principals) > 0 {
+		a.add(note, "ACLs", "They name "+strings.Join(sortedKeys(principals), ", ")+".",
+			"Give these principals the same names in the destination, and run brolga mirror copy-access.")
+	}
+}
+
+func bytesText(n *int64) string {
+	if n == nil {
+		return unknown
+	}
+	return health.FormatBytes(*n)
+}
+
+func (a *assessment) conclude() error {
+	blockers := a.count(blocker)
+	exit := &process.ExitError{Code: min(blockers, 1)}
+	if a.json {
+		return cmp.Or[error](admin.PrintJSON(a.env, map[string]any{
+			"clusterId": a.source.id, "brokers": len(a.source.brokers), "topics": a.selected, "groups": a.groups, "findings": a.sorted(),
+		}), exit)
+	}
+	a.env.Outf("Cluster %s has %s. A mirror would copy %s and %s.\n\n", printable(a.source.id),
+		adminapi.Count(len(a.source.brokers), "broker"), adminapi.Count(len(a.selected), "topic"), adminapi.Count(a.groups, "group"))
+	rows := []string{"TOPIC\tPARTITIONS\tOFFSETS\tSIZE"}
+	var total int64
+	for _, topic := range a.selected {
+		rows = append(rows, fmt.Sprintf("%s\t%d\t%s\t%s", printable(topic.Topic), topic.Partitions,
+			numberText(topic.Offsets), bytesText(topic.Bytes)))
+		if topic.Bytes != nil {
+			total += *topic.Bytes
+		}
+	}
+	admin.PrintTable(a.env, rows)
+	if total > 0 {
+		a.env.Outf("Total: %s before replication\n", health.FormatBytes(total))
+	}
+	a.env.Outln("")
+	a.print(a.env)
+	a.env.Outf("\nFound %s and %s.\n", adminapi.Count(blockers, "blocker"), adminapi.Count(a.count(warning), "warning"))
+	return exit
+}

@@ -1,0 +1,327 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/cli/admin"
+)
+
+// returnedTopic is what copy-back reports about a topic.
+type returnedTopic struct {
+	Topic   string   `json:"topic"`
+	Records int      `json:"records"`
+	Groups  []string `json:"groups"`
+	Notes   []string `json:"notes,omitempty"`
+}
+
+// returningTopic copies a stopped topic back to the source.
+type returningTopic struct {
+	*tool
+	mirrored       adminapi.MirrorTopic
+	original, copy kadm.TopicDetail
+	groups         map[string]map[int32]kadm.Offset // their offsets in the destination
+	compacted      bool
+	result         returnedTopic
+}
+
+func (t *tool) copyBack([]string) error {
+	topics, err := t.returningTopics()
+	if err != nil {
+		return err
+	}
+	// Every topic is checked before any is written, because an application's topics belong together.
+	var rejected []error
+	for _, r := range topics {
+		rejected = append(rejected, r.open(r.preview))
+	}
+	if err := errors.Join(rejected...); err != nil {
+		return fmt.Errorf("%w\nNothing was copied.", err)
+	}
+	var results []returnedTopic
+	for _, r := range topics {
+		if !t.dryRun {
+			if err := r.open(r.run); err != nil {
+				return fmt.Errorf("%w\nThe copy is incomplete; keep the applications stopped. If you repeat the command, it continues.", err)
+			}
+		}
+		results = append(results, r.result)
+	}
+	if t.json {
+		return admin.PrintJSON(t.env, results)
+	}
+	rows := []string{"TOPIC\tRECORDS\tGROUPS"}
+	var notes []string
+	for _, r := range results {
+		rows = append(rows, fmt.Sprintf("%s\t%d\t%s", r.Topic, r.Records, printable(cmp.Or(strings.Join(r.Groups, ", "), "-"))))
+		notes = append(notes, r.Notes...)
+	}
+	admin.PrintTable(t.env, rows)
+	t.printLines(notes)
+	if t.dryRun {
+		t.env.Outln(dryRunText)
+	} else {
+		t.env.Outln("The source is up to date. The copied records have new offsets, so delete any local Kafka Streams state.")
+	}
+	return nil
+}
+
+// returningTopics returns the selected topics, all of which must have been promoted and be unused.
+func (t *tool) returningTopics() ([]*returningTopic, error) {
+	if len(t.topics) == 0 {
+		return nil, errors.New("--topics is required. To select all topics, use --topics '.*'.")
+	}
+	_, mirrored, err := t.copies()
+	if err != nil {
+		return nil, err
+	}
+	originals, sourceErr := t.source.topics()
+	copies, localErr := t.destination.topics()
+	if err := cmp.Or(sourceErr, localErr); err != nil {
+		return nil, err
+	}
+	for _, expr := range t.topics {
+		if f := new(filter).require([]string{expr}); f.err != nil || len(f.matchingTopics(copies)) == 0 {
+			return nil, fmt.Errorf("No topic in the destination matches %q.", expr)
+		}
+	}
+	var topics []*returningTopic
+	var rejected []error
+	for _, local := range t.selectedTopics().matchingTopics(copies) {
+		r := &returningTopic{tool: t, mirrored: mirrored[local.Topic], original: originals[local.Topic], copy: local,
+			groups: map[string]map[int32]kadm.Offset{}, result: returnedTopic{Topic: local.Topic, Groups: []string{}}}
+		topics = append(topics, r)
+		rejected = append(rejected, r.checkIdentity())
+	}
+	if err := errors.Join(rejected...); err != nil {
+		return nil, err
+	}
+	return topics, t.findGroups(topics)
+}
+
+func (r *returningTopic) checkIdentity() error {
+	switch name, partitions := r.copy.Topic, len(r.copy.Partitions); {
+	case r.mirrored.Topic == "":
+		return fmt.Errorf("Topic %s was not mirrored from this source. Narrow --topics, and copy it with MirrorMaker if you need it.", name)
+	case r.mirrored.State != adminapi.MirrorStopped:
+		return fmt.Errorf("Topic %s has not been promoted, so it has no new records. Narrow --topics.", name)
+	case r.original.Topic == "":
+		return fmt.Errorf("Topic %s does not exist in the source, or the principal may not describe it.", name)
+	case wasRecreated(r.original, r.mirrored):
+		return fmt.Errorf("Topic %s was deleted and re-created in the source. Copy all its records with MirrorMaker instead.", name)
+	case len(r.original.Partitions) != partitions:
+		return fmt.Errorf("Topic %s has %s in the source and %d in the destination. Add the missing ones with kafka-topics --alter "+
+			"--partitions %d.", name, adminapi.Count(len(r.original.Partitions), "partition"), partitions,
+			max(partitions, len(r.original.Partitions)))
+	}
+	return nil
+}
+
+// findGroups assigns the destination's committed offsets to the topics.
+func (t *tool) findGroups(topics []*returningTopic) error {
+	local, localErr := t.destination.groups()
+	remote, sourceErr := t.source.groups()
+	if err := cmp.Or(localErr, sourceErr); err != nil {
+		return err
+	}
+	for _, g := range local.Sorted() {
+		if isShareGroup(g) || strings.HasPrefix(g.Group, adminapi.CopyBackGroupPrefix) {
+			continue
+		}
+		offsets, err := t.destination.committed(g.Group, !hasMembers(g))
+		if err != nil {
+			return err
+		}
+		for _, r := range where(topics, func(r *returningTopic) bool { return len(offsets[r.copy.Topic]) > 0 }) {
+			for c, listed := range map[*cluster]kadm.ListedGroups{t.destination: local, t.source: remote} {
+				if hasMembers(listed[g.Group]) {
+					return fmt.Errorf("Group %s has offsets for %s and members in the %s. Stop them, and wait until their sessions have expired.",
+						printable(g.Group), r.copy.Topic, c.role)
+				}
+			}
+			r.groups[g.Group] = offsets[r.copy.Topic]
+			r.result.Groups = append(r.result.Groups, g.Group)
+		}
+	}
+	return nil
+}
+
+// open ends the transaction of an interrupted run, loads its progress, checks both logs and calls use. A dry run has no writer.
+func (r *returningTopic) open(use func(*transactionWriter, []*returningPartition) error) error {
+	name := adminapi.CopyBackGroupPrefix + r.mirrored.TopicID
+	configs, err := r.source.configs(r.copy.Topic)
+	if err != nil {
+		return err
+	}
+	r.compacted = configs.hasPolicy("compact")
+	var w *transactionWriter
+	if !r.dryRun {
+		if w, err = newTransactionWriter(r.source, name, configs.number("max.message.bytes")); err != nil {
+			return err
+		}
+		defer w.close()
+	}
+	stored, storedErr := r.source.committed(name, !r.dryRun)
+	there, sourceErr := r.source.bounds(r.copy.Topic)
+	here, localErr := r.destination.bounds(r.copy.Topic)
+	if err := cmp.Or(storedErr, sourceErr, localErr); err != nil {
+		return err
+	}
+	var partitions []*returningPartition
+	for _, id := range sortedKeys(here) {
+		p := &returningPartition{
+			source: partitionLog{r.source, r.original, id}, destination: partitionLog{r.destination, r.copy, id}, span: here[id],
+		}
+		if p.span.stable < p.span.end {
+			return fmt.Errorf("%s has an open transaction in the destination. Stop its producer and wait until it ends.", p.destination)
+		}
+		for _, offsets := range r.groups {
+			if o, ok := offsets[id]; ok {
+				p.groupOffsets = append(p.groupOffsets, o.At)
+			}
+		}
+		if p.stop, err = stopOffset(r.mirrored, id); err != nil {
+			return err
+		}
+		if err := p.resume(stored); err != nil {
+			return err
+		}
+		if err := p.checkSource(there[id]); err != nil {
+			return err
+		}
+		partitions = append(partitions, p)
+	}
+	return use(w, partitions)
+}
+
+func (r *returningTopic) notef(format string, args ...any) {
+	r.result.Notes = append(r.result.Notes, fmt.Sprintf(format, args...))
+}
+
+// noteDeleted reports if the destination no longer has all offsets from the given one on.
+func (r *returningTopic) noteDeleted(p *returningPartition, from int64) {
+	if p.span.start > from {
+		r.notef("%s: offsets %d to %d cannot be copied, because the destination has deleted them.", p.destination, from, p.span.start-1)
+	}
+}
+
+// preview counts the records for a dry run.
+func (r *returningTopic) preview(_ *transactionWriter, partitions []*returningPartition) error {
+	if !r.dryRun {
+		return nil
+	}
+	for _, p := range partitions {
+		n, err := p.destination.read(p.Next, p.span.end, committedData).count()
+		if err != nil {
+			return err
+		}
+		r.result.Records += n
+		r.noteDeleted(p, p.Next)
+	}
+	return nil
+}
+
+func (r *returningTopic) run(w *transactionWriter, partitions []*returningPartition) error {
+	for _, p := range partitions {
+		from := p.Next
+		n, err := p.copyRecords(w)
+		if err != nil {
+			return err
+		}
+		r.result.Records += n
+		r.noteDeleted(p, from)
+	}
+	if err := r.checkUnchanged(partitions); err != nil {
+		return err
+	}
+	if r.compacted {
+		if err := r.restoreTombstones(w, partitions); err != nil {
+			return err
+		}
+	}
+	var failed []error
+	for _, group := range r.result.Groups {
+		if err := r.moveGroup(group, partitions); err != nil {
+			failed = append(failed, fmt.Errorf("Group %s: %w", printable(group), err))
+		}
+	}
+	return errors.Join(failed...)
+}
+
+func (r *returningTopic) restoreTombstones(w *transactionWriter, partitions []*returningPartition) error {
+	for _, p := range partitions {
+		n, err := p.restoreTombstones(w)
+		if err != nil {
+			return err
+		}
+		if n > 0 {
+			r.notef("%s: wrote %s that compaction had removed from the destination.", p.source, adminapi.Count(n, "tombstone"))
+		}
+	}
+	return r.checkUnchanged(partitions)
+}
+
+// checkUnchanged waits for the markers of the copy, and verifies that no one else has written to either cluster meanwhile.
+func (r *returningTopic) checkUnchanged(partitions []*returningPartition) error {
+	there, sourceErr := call(r.source, "wait for the transactions in "+r.copy.Topic, func(context.Context) (map[int32]bounds, error) {
+		all, err := r.source.bounds(r.copy.Topic)
+		open := func(p *returningPartition) bool { return all[p.source.partition].stable < p.sourceEnd }
+		if err == nil && slices.ContainsFunc(partitions, open) {
+			err = kerr.RequestTimedOut
+		}
+		return all, err
+	})
+	here, localErr := r.destination.bounds(r.copy.Topic)
+	if err := cmp.Or(sourceErr, localErr); err != nil {
+		return err
+	}
+	for _, p := range partitions {
+		if err := p.checkSource(there[p.source.partition]); err != nil {
+			return err
+		}
+		if here[p.destination.partition].end != p.span.end {
+			return p.stillWritten()
+		}
+	}
+	return nil
+}
+
+// moveGroup commits a group's translated offsets in the source, except where it has already consumed copied records beyond them.
+func (r *returningTopic) moveGroup(group string, partitions []*returningPartition) error {
+	current, err := r.source.committed(group, true)
+	if err != nil {
+		return err
+	}
+	var offsets kadm.Offsets
+	for _, p := range partitions {
+		o, ok := r.groups[group][p.source.partition]
+		if !ok {
+			continue
+		}
+		at, err := p.translate(o.At)
+		if err != nil {
+			return err
+		}
+		if old := current[o.Topic][o.Partition].At; old > max(at, p.stop) && old <= p.sourceEnd {
+			r.notef("%s: group %s keeps offset %d, which is ahead of its translated offset %d.", p.source, printable(group), old, at)
+			continue
+		}
+		offsets.Add(kadm.Offset{Topic: o.Topic, Partition: o.Partition, At: at, LeaderEpoch: -1, Metadata: o.Metadata})
+	}
+	if len(offsets) == 0 {
+		return nil
+	}
+	err = r.source.do("commit the offsets", func(ctx context.Context) error { return r.source.admin.CommitAllOffsets(ctx, group, offsets) })
+	if errors.Is(err, kerr.UnknownMemberID) {
+		return errors.New("It has members in the source. Stop them.")
+	}
+	return err
+}
