@@ -16,7 +16,7 @@
 #   docker    a Docker engine and Compose
 #   s3        MinIO in bin/tools/s3; needs micromamba
 #   compose   Compose v2, for the tutorial; SeaweedFS in bin/tools/seaweedfs (make nightly only)
-#   brokers   Kafka 3.3 and 3.9, for test/takeover; a tiered storage plug-in for Kafka (make nightly only)
+#   brokers   Kafka 2.4, 3.3 and 3.9, for test/takeover and test/mirror; a tiered storage plug-in for Kafka (make nightly only)
 #   versions  the client releases in test/compat/releases.txt; needs micromamba (make nightly only)
 #   release   docker; GoReleaser in bin/tools; qemu-user (make nightly only)
 #   apps      Spring Kafka, MirrorMaker 2 and Flink in test/apps/java/target (make nightly only)
@@ -67,6 +67,7 @@ jars() {
 # The test programs that run on each profile's jars.
 declare -A programs=(
   [broker]="java/src/Driver.java java/src/AdminDriver.java java/src/SchemaStore.java java/src/AuthOracle.java java/src/ShareWorker.java java/src/TelemetryPlugin.java"
+  [broker-2.4]=""
   [broker-3.3]=""
   [broker-3.9]=""
   [tiered]=""
@@ -126,7 +127,7 @@ install_lint() {
 
 install_kafka() { profiles java broker tools connect streams old avro testcontainers; }
 
-install_brokers() { profiles java broker-3.3 broker-3.9 tiered; }
+install_brokers() { profiles java broker-2.4 broker-3.3 broker-3.9 tiered; }
 
 install_python() {
   python3 -c 'import ensurepip' 2>/dev/null || packages "Python's venv" python3 python3-venv

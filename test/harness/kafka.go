@@ -61,12 +61,28 @@ const (
 	KafkaPinned KafkaRelease = "broker"
 	Kafka39     KafkaRelease = "broker-3.9"
 	Kafka33     KafkaRelease = "broker-3.3"
+	Kafka24     KafkaRelease = "broker-2.4"
 )
 
 // Run starts a node with a formatted directory.
 func (r KafkaRelease) Run(t testing.TB, properties string) *Process {
 	t.Helper()
 	return start(t, java(t, string(r), brokerClass, properties))
+}
+
+// StartZooKeeper starts the ZooKeeper server that a release before 4.0 includes, and returns its address.
+func (r KafkaRelease) StartZooKeeper(t testing.TB) string {
+	t.Helper()
+	dir, port := t.TempDir(), fmt.Sprint(FreePort(t))
+	file := writeConfig(t, dir, map[string]string{
+		"dataDir": dir, "clientPortAddress": "127.0.0.1", "clientPort": port, "admin.enableServer": "false", "forceSync": "no",
+	})
+	p := start(t, java(t, string(r), "org.apache.zookeeper.server.ZooKeeperServerMain", file))
+	address := "127.0.0.1:" + port
+	if err := p.AwaitReady(t.Context(), func(context.Context) error { return proctest.Connect(address) }); err != nil {
+		t.Fatalf("ZooKeeper did not start: %v\n%s%s", err, p.Stdout, p.Stderr)
+	}
+	return address
 }
 
 // Format runs kafka-storage format.
@@ -106,7 +122,7 @@ func java(t testing.TB, profile, class string, args ...string) *exec.Cmd {
 		"-cp", filepath.Join(jars, "*") + ":" + filepath.Join(jars, "..", "driver-"+profile),
 		class,
 	}
-	if strings.HasPrefix(profile, "broker-3.") { // these releases use Log4j 1
+	if strings.HasPrefix(profile, "broker-") { // these releases use Log4j 1
 		options = slices.Insert(options, 0, "-Dlog4j.configuration=file:"+filepath.Join(Root(t), "test", "compat", "java", "log4j.properties"))
 	}
 	return exec.CommandContext(context.WithoutCancel(t.Context()), command(t, "java"), append(options, args...)...)

@@ -19,17 +19,17 @@ type DocumentedCommand struct {
 // Readme returns the commands below a heading of the README.
 func Readme(t testing.TB, heading string) []DocumentedCommand {
 	t.Helper()
-	return documentedCommands(t, "README.md", heading)
+	return DocumentedCommands(t, "README.md", heading)
 }
 
 // Tutorial returns the commands below a heading of the tutorial.
 func Tutorial(t testing.TB, heading string) []DocumentedCommand {
 	t.Helper()
-	return documentedCommands(t, "docs/tutorial.md", heading)
+	return DocumentedCommands(t, "docs/tutorial.md", heading)
 }
 
-// documentedCommands parses the indented lines that start with "$ " in one section of a document.
-func documentedCommands(t testing.TB, file, heading string) []DocumentedCommand {
+// DocumentedCommands parses the indented lines that start with "$ " in one section of a document.
+func DocumentedCommands(t testing.TB, file, heading string) []DocumentedCommand {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(Root(t), file))
 	if err != nil {

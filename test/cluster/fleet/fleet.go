@@ -29,7 +29,7 @@ type Node struct {
 	Controller string // controller address; "" without the controller role
 	Dir        string
 
-	server  *harness.Server // points to Fleet.Server
+	fleet   *Fleet
 	props   map[string]string
 	process *harness.Process
 	log     string // output of earlier processes
@@ -39,7 +39,8 @@ type Node struct {
 type Fleet struct {
 	Nodes     []*Node
 	ClusterID string
-	Server    harness.Server // applies to the next start of each node
+	Server    harness.Server       // applies to the next start of each node
+	Kafka     harness.KafkaRelease // if set, the nodes run this instead of brolga
 }
 
 // New prepares n combined nodes with controller.quorum.voters. Overrides are key=value for
@@ -47,9 +48,12 @@ type Fleet struct {
 func New(t testing.TB, n int, overrides ...string) *Fleet {
 	t.Helper()
 	f := &Fleet{ClusterID: "4L6g3nShT-eMCtK--X86sw"}
+	if harness.Kafka() {
+		f.Kafka = harness.KafkaPinned
+	}
 	var voters []string
 	for id := 1; id <= n; id++ {
-		node := &Node{ID: id, Dir: t.TempDir(), server: &f.Server,
+		node := &Node{ID: id, Dir: t.TempDir(), fleet: f,
 			Address:    fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t)),
 			Controller: fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t)),
 		}
@@ -81,14 +85,21 @@ func External(address string) *Fleet { return &Fleet{Nodes: []*Node{{ID: 1, Addr
 // Start starts n formatted nodes and waits until all brokers are registered.
 func Start(t testing.TB, n int, overrides ...string) *Fleet {
 	t.Helper()
-	f := New(t, n, overrides...)
+	return New(t, n, overrides...).Launch(t)
+}
+
+// Launch formats and starts the nodes of a new Fleet, waits until all brokers are registered and returns f.
+func (f *Fleet) Launch(t testing.TB) *Fleet {
+	t.Helper()
 	for _, node := range f.Nodes {
-		f.Format(t, node)
+		if node.Get("zookeeper.connect") == "" {
+			f.Format(t, node)
+		}
 	}
 	for _, node := range f.Nodes {
 		node.Start(t)
 	}
-	f.AwaitBrokers(t, n)
+	f.AwaitBrokers(t, len(f.Nodes))
 	return f
 }
 
@@ -137,8 +148,8 @@ func (n *Node) Config(t testing.TB) string {
 func (f *Fleet) Format(t testing.TB, n *Node, args ...string) {
 	t.Helper()
 	args = append([]string{"--cluster-id", f.ClusterID, "--config", n.Config(t)}, args...)
-	if harness.Kafka() {
-		harness.FormatKafka(t, args...)
+	if f.Kafka != "" {
+		f.Kafka.Format(t, args...)
 		return
 	}
 	args = append([]string{"format"}, args...)
@@ -159,10 +170,10 @@ func (n *Node) Start(t testing.TB) {
 			}
 		})
 	}
-	if harness.Kafka() {
-		n.process = harness.RunKafkaServer(t, n.Config(t))
+	if n.fleet.Kafka != "" {
+		n.process = n.fleet.Kafka.Run(t, n.Config(t))
 	} else {
-		n.process = n.server.Run(t, n.Dir, n.Config(t))
+		n.process = n.fleet.Server.Run(t, n.Dir, n.Config(t))
 	}
 }
 
@@ -208,7 +219,7 @@ func (n *Node) Stop(t testing.TB) {
 	t.Helper()
 	n.process.Signal(syscall.SIGTERM)
 	want := 0
-	if harness.Kafka() {
+	if n.fleet.Kafka != "" {
 		want = 143 // exit code of a JVM after SIGTERM
 	}
 	if code := n.process.Wait(t, 20*time.Second); code != want {

@@ -9,6 +9,7 @@
     streams  Kafka Streams
     old      the Kafka 3.1 clients
     broker-3.9, broker-3.3  earlier brokers, whose data directories test/takeover imports
+    broker-2.4  the oldest source of a mirror, for test/mirror
     testcontainers  Testcontainers with its two Kafka containers, for test/docker
     avro     Apache Avro, the reference for compatibility decisions
   scripts/deps.sh copies each into target/<profile>, which git ignores.
@@ -73,6 +74,21 @@
           <groupId>org.apache.kafka</groupId>
           <artifactId>kafka_2.13</artifactId>
           <version>3.9.1</version>
+        </dependency>
+        <dependency>
+          <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-reload4j</artifactId>
+          <version>1.7.36</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>broker-2.4</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka_2.12</artifactId>
+          <version>2.4.1</version>
         </dependency>
         <dependency>
           <groupId>org.slf4j</groupId>
