@@ -44,7 +44,7 @@ func NewConn(o Options, address func() (string, bool)) *Conn {
 	o = o.withDefaults()
 	return &Conn{
 		o: o, address: address, sem: make(chan struct{}, 1), done: make(chan struct{}),
-		in:      frameReader{maxBytes: o.MaxResponseBytes},
+		in:      frameReader{maxBytes: o.MaxResponseBytes, borrow: o.Buffer},
 		backoff: sched.Backoff{Min: o.MinBackoff, Max: o.MaxBackoff},
 	}
 }
@@ -101,7 +101,7 @@ func (c *Conn) exchange(nc net.Conn, h *wire.RequestHeader, resp wire.Message) e
 	if c.in.rest() > 0 {
 		return fmt.Errorf("%w: unexpected data after the response", errResponse)
 	}
-	return decodeResponse(frame, h, resp)
+	return decodeResponse(frame, h, resp, c.o.MaxElements)
 }
 
 // connect returns the open connection, or dials after the backoff.

@@ -26,6 +26,7 @@ func appendRequest(dst []byte, h wire.RequestHeader, req wire.Request) []byte {
 // single system call.
 type frameReader struct {
 	maxBytes int
+	borrow   func(size int) ([]byte, error) // see Options.Buffer
 	buf      []byte
 	at, have int // range of the unconsumed bytes
 }
@@ -48,6 +49,9 @@ func (f *frameReader) next(r io.Reader) ([]byte, error) {
 	if n < 4 || n > f.maxBytes {
 		return nil, fmt.Errorf("%w: size %d is out of range (maximum %d)", errResponse, n, f.maxBytes)
 	}
+	if f.borrow != nil && frameSizeBytes+n > len(f.buf) {
+		return f.readBorrowed(r, n)
+	}
 	if err := f.fill(r, frameSizeBytes+n); err != nil {
 		if errors.Is(err, io.EOF) {
 			err = io.ErrUnexpectedEOF
@@ -56,6 +60,18 @@ func (f *frameReader) next(r io.Reader) ([]byte, error) {
 	}
 	f.at = frameSizeBytes + n
 	return f.buf[frameSizeBytes:f.at], nil
+}
+
+// readBorrowed reads the rest of a response of n bytes, which do not fit into the buffer.
+func (f *frameReader) readBorrowed(r io.Reader, n int) ([]byte, error) {
+	frame, err := f.borrow(n)
+	if err != nil {
+		return nil, err
+	}
+	have := copy(frame, f.buf[frameSizeBytes:f.have])
+	f.reset()
+	_, err = io.ReadFull(r, frame[have:])
+	return frame, err
 }
 
 // fill reads until at least n bytes are buffered.
@@ -80,8 +96,9 @@ func (f *frameReader) rest() int { return f.have - f.at }
 func (f *frameReader) reset() { f.at, f.have = 0, 0 }
 
 // decodeResponse decodes the header and body of a response.
-func decodeResponse(frame []byte, h *wire.RequestHeader, resp wire.Message) error {
+func decodeResponse(frame []byte, h *wire.RequestHeader, resp wire.Message, maxElements int) error {
 	r := wire.NewReader(frame)
+	r.LimitElements(maxElements)
 	id, err := wire.DecodeResponseHeader(r, h.APIKey, h.APIVersion)
 	switch {
 	case err != nil:

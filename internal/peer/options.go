@@ -49,6 +49,13 @@ type Options struct {
 	MinBackoff, MaxBackoff time.Duration
 	// MaxResponseBytes limits the size of a response.
 	MaxResponseBytes int
+	// MaxElements limits the total length of the arrays in a response to a Conn, unless it is 0.
+	MaxElements int
+	// Buffer, if not nil, provides the memory for each response to a Conn that exceeds a few kilobytes. It may block. The Conn does
+	// not retain the memory, but the decoded response refers to it.
+	Buffer func(size int) ([]byte, error)
+	// SoftwareName is sent in ApiVersions. By default, it identifies a node of the peer's cluster.
+	SoftwareName string
 	// Repeatable indicates that all requests are safe to retry. A Conn then skips the system call that checks, before
 	// each request, whether the peer has closed the connection.
 	Repeatable bool

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -32,7 +33,7 @@ func (c *Conn) negotiate(nc net.Conn) error {
 	}
 	req := &wire.ApiVersionsRequest{}
 	req.SetDefaults()
-	req.ClientSoftwareName, req.ClientSoftwareVersion = wire.NodeSoftwareName, "1"
+	req.ClientSoftwareName, req.ClientSoftwareVersion = cmp.Or(c.o.SoftwareName, wire.NodeSoftwareName), "1"
 	c.next++
 	h := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: apiVersionsVersion, CorrelationID: c.next, ClientID: &c.o.ClientID}
 	c.out = appendRequest(c.out[:0], h, req)

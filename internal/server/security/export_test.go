@@ -5,9 +5,10 @@ import (
 	"time"
 )
 
-// LogIn exposes authenticateSASL to the tests in package security_test.
+// LogIn exposes the node's SASL authentication to the tests in package security_test.
 func (s *Listeners) LogIn(listener string, nc net.Conn) (time.Duration, error) {
-	return s.authenticateSASL(listener, nc)
+	security := s.outgoing(listener)
+	return security.Login.Do(nc, security.ClientID)
 }
 
 // TokenSetting returns the value of a key as package oauth gets it for a listener.

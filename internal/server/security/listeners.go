@@ -8,7 +8,6 @@ import (
 	"io"
 	"log/slog"
 	"maps"
-	"net"
 	"os"
 	"slices"
 	"strings"
@@ -337,40 +336,16 @@ func (s *Listeners) DialBroker(plain peer.Dial) peer.Dial {
 // dial returns a function that connects to a listener on other nodes. plain opens the TCP
 // connection.
 func (s *Listeners) dial(listener string, plain peer.Dial) peer.Dial {
-	if s.tls[listener] == nil && s.logins[listener] == nil {
-		return plain
-	}
-	return func(address string, timeout time.Duration) (net.Conn, error) {
-		nc, err := plain(address, timeout)
-		if err != nil {
-			return nil, err
-		}
-		if err = nc.SetDeadline(time.Now().Add(timeout)); err == nil {
-			var known net.Conn
-			if known, err = s.authenticate(listener, address, nc); err == nil {
-				if err = nc.SetDeadline(time.Time{}); err == nil {
-					return known, nil
-				}
-			}
-		}
-		nc.Close()
-		return nil, err
-	}
+	return s.outgoing(listener).Wrap(plain)
 }
 
-// authenticate performs the TLS handshake and SASL authentication on a new connection to another node.
-func (s *Listeners) authenticate(listener, address string, nc net.Conn) (net.Conn, error) {
+func (s *Listeners) outgoing(listener string) peer.Security {
+	security := peer.Security{ClientID: fmt.Sprintf("node-%d", s.cfg.NodeID())}
 	if l := s.tls[listener]; l != nil {
-		host, _, err := net.SplitHostPort(address)
-		if err != nil {
-			return nil, err
-		}
-		secured := tls.Client(nc, l.current.Load().Client(host))
-		if err := secured.Handshake(); err != nil {
-			return nil, fmt.Errorf("SSL handshake with %s failed: %w", address, err)
-		}
-		nc = secured
+		security.TLS = func(host string) *tls.Config { return l.current.Load().Client(host) }
 	}
-	life, err := s.authenticateSASL(listener, nc)
-	return peer.Limited(nc, life), err
+	if l := s.logins[listener]; l != nil {
+		security.Login = l.own
+	}
+	return security
 }

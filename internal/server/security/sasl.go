@@ -3,12 +3,10 @@ package security
 import (
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/config"
@@ -182,13 +180,4 @@ func (s *Listeners) Logins(listener string) *auth.Logins {
 		return l.current
 	}
 	return nil
-}
-
-// authenticateSASL authenticates this node on a new connection.
-func (s *Listeners) authenticateSASL(listener string, nc net.Conn) (life time.Duration, err error) {
-	l := s.logins[listener]
-	if l == nil {
-		return 0, nil
-	}
-	return l.own.Do(nc, fmt.Sprintf("node-%d", s.cfg.NodeID()))
 }
