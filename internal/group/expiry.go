@@ -63,7 +63,7 @@ func (m *machine) expireGroup(id string, nowMs int64, batch *tombstones) {
 	}
 	kept := len(gs.pending)
 	for topic, partitions := range gs.offsets {
-		if g.subscribesTo(topic) || m.topics().RetentionSuspended(topic) {
+		if g.subscribesTo(topic) || m.keptForMirror(topic, nowMs) || m.topics().RetentionSuspended(topic) {
 			kept += len(partitions)
 			continue
 		}

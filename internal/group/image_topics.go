@@ -24,6 +24,8 @@ type Topics interface {
 	Racks(topic wire.UUID) [][]string
 	// RetentionSuspended reports whether the offsets of a topic must not expire, because it has been restored.
 	RetentionSuspended(name string) bool
+	// Mirror returns the state of a topic, which is zero if it has never been mirrored, and its mirror or nil.
+	Mirror(name string) (metadata.MirrorTopic, *metadata.Mirror)
 	// Version increases with each image.
 	Version() int64
 }
@@ -52,6 +54,14 @@ func topicOf(t *metadata.Topic) (Topic, bool) {
 func (i imageTopics) RetentionSuspended(name string) bool {
 	t := i.image.TopicByName(name)
 	return t != nil && i.image.RetentionSuspended(t.ID)
+}
+
+// Mirror implements Topics.
+func (i imageTopics) Mirror(name string) (topic metadata.MirrorTopic, _ *metadata.Mirror) {
+	if t := i.image.TopicByName(name); t != nil {
+		topic, _ = i.image.MirrorTopic(t.ID)
+	}
+	return topic, i.image.Mirror(topic.Mirror)
 }
 
 // Version implements Topics.

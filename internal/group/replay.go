@@ -75,7 +75,7 @@ func (s *state) applyOffsetCommit(offset int64, r *wire.Reader, value []byte, t 
 	}
 	committed := committedOffset{
 		offset: v.Offset, leaderEpoch: v.LeaderEpoch, metadata: v.Metadata,
-		commitMs: v.CommitTimestamp, expireMs: v.ExpireTimestamp, topicID: v.TopicId,
+		commitMs: v.CommitTimestamp, expireMs: v.ExpireTimestamp, topicID: v.TopicId, stamp: wire.MirrorStampOf(value),
 	}
 	if t.Kind == shard.InTransaction {
 		s.addPending(&key, pendingOffset{t.ProducerID, offset, committed})

@@ -42,6 +42,7 @@ type committedOffset struct {
 	commitMs    int64
 	expireMs    int64 // noExpiry unless the client sent a retention time
 	topicID     wire.UUID
+	stamp       wire.MirrorStamp
 }
 
 // noExpiry is the expire timestamp of an offset that expires with its group.

@@ -6,12 +6,14 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // fakeTopics is a metadata image with topics.
 type fakeTopics struct {
 	suspended sync.Map // names of restored topics
+	mirrors   sync.Map // a fakeMirror by topic name
 
 	mu     sync.Mutex
 	byName map[string]Topic
@@ -88,4 +90,15 @@ func (f *fakeTopics) Version() int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.version
+}
+
+type fakeMirror struct {
+	topic  metadata.MirrorTopic
+	mirror *metadata.Mirror
+}
+
+func (f *fakeTopics) Mirror(name string) (metadata.MirrorTopic, *metadata.Mirror) {
+	stored, _ := f.mirrors.Load(name)
+	m, _ := stored.(fakeMirror)
+	return m.topic, m.mirror
 }

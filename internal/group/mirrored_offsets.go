@@ -1,0 +1,96 @@
+package group
+
+import (
+	"cmp"
+
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// MirroredOffsets are offsets of one group that a mirror has read from its source.
+type MirroredOffsets struct {
+	Group   string           `json:"group"`
+	Stamp   wire.MirrorStamp `json:"stamp"`
+	Offsets []MirroredOffset `json:"offsets"`
+	// Final also writes the offsets that are unchanged, so that no older snapshot can replace them.
+	Final  bool `json:"final,omitempty"`
+	DryRun bool `json:"dryRun,omitempty"`
+}
+
+// MirroredOffset is the offset for one partition of a local topic. The caller has capped it at the high watermark.
+type MirroredOffset struct {
+	Topic     string    `json:"topic"`
+	TopicID   wire.UUID `json:"topicId"`
+	Partition int32     `json:"partition"`
+	Offset    int64     `json:"offset"`
+	Metadata  []byte    `json:"metadata,omitempty"`
+}
+
+type mirroredResult struct {
+	skipped string
+	err     error
+}
+
+var errStaleSnapshot = wire.Errorf(wire.InvalidUpdateVersion, "The mirror has a newer coordinator or snapshot.")
+
+// StoreMirrored commits the offsets that do not belong to local consumers. If it leaves any out, it returns the reason.
+func (c *Coordinator) StoreMirrored(q MirroredOffsets) (skipped string, _ error) {
+	result, code := shard.Execute(c.partitions, q.Group, func(m *machine, t *shard.Operation) mirroredResult {
+		result := m.storeMirrored(t, &q)
+		if result.err != nil || q.DryRun {
+			t.Records = nil
+		}
+		return result
+	})
+	if code != wire.None {
+		return "", code
+	}
+	return result.skipped, result.err
+}
+
+func (m *machine) storeMirrored(t *shard.Operation, q *MirroredOffsets) (result mirroredResult) {
+	if g := m.groupKind(q.Group); g != nil && !g.idle() {
+		if _, shares := g.(*shareGroup); shares {
+			return mirroredResult{skipped: "a share group in this cluster has the same name"}
+		}
+		return mirroredResult{skipped: "the group has members in this cluster"}
+	}
+	gs, topics, size := cmp.Or(m.state.groups[q.Group], new(groupState)), m.topics(), 0
+	for _, o := range q.Offsets {
+		topic, mirror := topics.Mirror(o.Topic)
+		if topic.State != metadata.Mirroring || topic.ID != o.TopicID || mirror == nil {
+			result.skipped = "one of the group's topics is not being mirrored"
+			continue
+		}
+		old, exists := gs.offsets.find(o.Topic, o.Partition)
+		// Clocks decide only where the topic ID cannot: a reversed topic has offsets from before it was mirrored.
+		exists = exists && sameTopic(old.topicID, topic.ID) && (old.commitMs >= topic.StartedMs || !mirror.Reverse && !old.topicID.IsZero())
+		unchanged := exists && old.offset == o.Offset && old.metadata == string(o.Metadata)
+		newer := exists && old.stamp.After(q.Stamp)
+		switch {
+		case mirror.Version > q.Stamp.Version, newer && q.Final && !unchanged:
+			return mirroredResult{err: errStaleSnapshot}
+		case exists && old.stamp == wire.MirrorStamp{}, gs.pending.has(o.Topic, o.Partition):
+			result.skipped = "the group has committed offsets in this cluster; delete them to have the source's copied"
+		case newer, unchanged && !q.Final:
+		default:
+			value := wire.OffsetCommitValue{Offset: o.Offset, LeaderEpoch: -1, Metadata: string(o.Metadata), TopicId: topic.ID}
+			value.CommitTimestamp = max(t.NowMs, topic.StartedMs)
+			record := shard.Record{Key: offsetCommitKey(q.Group, o.Topic, o.Partition), Value: value.AppendStamped(nil, q.Stamp)}
+			size += recordBytes(record)
+			t.Append(record)
+		}
+	}
+	if !m.batchFits(size) {
+		result.err = wire.InvalidCommitOffsetSize
+	}
+	return result
+}
+
+// keptForMirror reports whether a topic's offsets must not expire. A mirror does not rewrite unchanged offsets, so their retention
+// starts when it stops.
+func (m *machine) keptForMirror(name string, nowMs int64) bool {
+	topic, _ := m.topics().Mirror(name)
+	return topic.State.Attached() || topic.State == metadata.MirrorStopped && nowMs-topic.StoppedMs < m.config.OffsetsRetentionMs
+}

@@ -1,0 +1,54 @@
+package wire
+
+// MirrorStamp identifies the snapshot from which a mirror has copied a committed offset. It is zero for a local commit.
+type MirrorStamp struct {
+	Version  int64 `json:"version"`
+	Snapshot int64 `json:"snapshot"`
+}
+
+// After reports whether s is from a later snapshot than other.
+func (s MirrorStamp) After(other MirrorStamp) bool {
+	return s.Version > other.Version || s.Version == other.Version && s.Snapshot > other.Snapshot
+}
+
+const (
+	// stampedVersion is the version of OffsetCommitValue that has tagged fields.
+	stampedVersion = 4
+	// mirrorStampTag is far above Kafka's tags. Readers that do not know it skip it.
+	mirrorStampTag = 10000
+)
+
+// AppendStamped appends a whole record value, including its version, with the stamp in a tagged field.
+func (m *OffsetCommitValue) AppendStamped(dst []byte, stamp MirrorStamp) []byte {
+	untagged := *m
+	untagged.TopicId = ZeroUUID
+	dst = untagged.Append(AppendInt16(dst, stampedVersion), stampedVersion)
+	dst[len(dst)-1] = 2 // the number of tagged fields
+	dst, field := beginTag(dst, 0)
+	dst = endTag(AppendUUID(dst, m.TopicId), field)
+	dst, field = beginTag(dst, mirrorStampTag)
+	return endTag(AppendInt64(AppendInt64(dst, stamp.Version), stamp.Snapshot), field)
+}
+
+// MirrorStampOf returns the stamp in the value of an offset commit record. It is zero if there is no valid one.
+func MirrorStampOf(value []byte) (stamp MirrorStamp) {
+	r := Reader{buf: value, aliasStrings: true}
+	if r.Int16() != stampedVersion {
+		return stamp
+	}
+	r.Int64()      // Offset
+	r.Int32()      // LeaderEpoch
+	r.string(true) // Metadata
+	r.Int64()      // CommitTimestamp
+	for tags := r.tags(); tags.next(&r); {
+		if tags.tag == mirrorStampTag {
+			stamp = MirrorStamp{Version: r.Int64(), Snapshot: r.Int64()}
+		} else {
+			tags.skip(&r)
+		}
+	}
+	if r.Err() != nil {
+		return MirrorStamp{}
+	}
+	return stamp
+}
