@@ -33,6 +33,11 @@ const (
 	MirrorSyncGroupOperation = "mirror.sync-group"
 	// MirrorVerifiedOperation takes a VerifiedMirror, and clears MirrorTopic.Unverified.
 	MirrorVerifiedOperation = "mirror.verified"
+	// MirrorOriginOperation takes a MirrorOrigin and returns a MirrorTopic without observations, whose State is empty if it has never
+	// been mirrored. A reverse mirror calls it on its source. It requires DESCRIBE on the topic.
+	MirrorOriginOperation = "mirror.origin"
+	// MirrorPeerOperation carries the documents of package mirror between brokers. It requires CLUSTER_ACTION.
+	MirrorPeerOperation = "mirror.peer"
 )
 
 // The keys of a mirror's connection file that list what it may copy. Each is a list of regular expressions, separated by commas.
@@ -67,6 +72,14 @@ type MirrorQuery struct {
 	// CoordinatorOnly returns no mirrors.
 	CoordinatorOnly bool `json:"coordinatorOnly,omitempty"`
 }
+
+// MirrorOrigin asks from where a topic was mirrored.
+type MirrorOrigin struct {
+	Topic string `json:"topic"`
+}
+
+// TopicName returns the topic on which the operation is authorized.
+func (q MirrorOrigin) TopicName() string { return q.Topic }
 
 // MirrorStatus describes the cluster's mirrors. In it and its parts, a nil number is unknown, and times are in Unix milliseconds.
 type MirrorStatus struct {

@@ -8,6 +8,8 @@ import (
 const (
 	// SchemaStatusOperation takes a SchemaTopic and returns a SchemaStatus. Every broker serves it. It requires DESCRIBE.
 	SchemaStatusOperation = "schema.status"
+	// SchemaHighestOperation takes a SchemaTopic and returns HighestSchemaIDs. A mirror calls it on its source. It requires READ.
+	SchemaHighestOperation = "schema.highest"
 	// SchemaReserveOperation takes a SchemaReservation and returns a SchemaReserved. It requires WRITE.
 	SchemaReserveOperation = "schema.reserve"
 	// SchemaRecordOperation takes SchemaIDs and returns an empty document. It requires WRITE.
@@ -90,4 +92,9 @@ type SchemaCheckpoint struct {
 	Log SchemaLog `json:"log"`
 	// AcceptLoss clears SchemaStatus.Loss.
 	AcceptLoss bool `json:"acceptLoss,omitempty"`
+}
+
+// HighestSchemaIDs has the highest ID that may be in use for each context of a registry.
+type HighestSchemaIDs struct {
+	Contexts map[string]int32 `json:"contexts"`
 }

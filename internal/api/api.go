@@ -42,6 +42,8 @@ type Options struct {
 	Balancer Balancer
 	// Tiering is nil without storage.url.
 	Tiering Tiering
+	// Mirrors is nil on a controller-only node.
+	Mirrors Mirrors
 	// Backups is nil without storage.url, but BackupStatus is not.
 	Backups      Backups
 	BackupStatus func() adminapi.BackupStatus

@@ -171,6 +171,12 @@ func documentLimit(outcome logging.Outcome) int {
 // auditAdmin records an operation of the Admin API, whose documents contain no secrets.
 func (a *API) auditAdmin(c *Call, req *wire.AdminRequest, resp *wire.DocumentResponse) {
 	outcome, truncated := outcomeOf(resp.ErrorCode), false
+	if resp.ErrorCode == wire.None && strings.HasPrefix(req.Operation, "mirror.") {
+		var dryRun bool
+		if outcome, dryRun = auditMirror(req, resp); dryRun {
+			return
+		}
+	}
 	var fields []slog.Attr
 	add := func(name string, document []byte) {
 		if len(document) > documentLimit(outcome) {

@@ -30,3 +30,7 @@ func (a *API) schemaCheckpoint(c *Call, q adminapi.SchemaCheckpoint) (struct{}, 
 	q.Principal = c.principal().String()
 	return a.controller(c).CheckpointSchemas(q)
 }
+
+func (a *API) schemaHighest(_ *Call, q adminapi.SchemaTopic) (adminapi.HighestSchemaIDs, error) {
+	return adminapi.HighestSchemaIDs{Contexts: a.Image().HighestSchemaIDs(q.Topic)}, nil
+}

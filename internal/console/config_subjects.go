@@ -17,6 +17,7 @@ var configSubjects = map[string][]string{
 		"confluent.key.", "confluent.value.", "confluent.schema.", "confluent.basic.auth.", "confluent.ssl.", "schema.registry.",
 	},
 	"Backups":        {"backup."},
+	"Mirroring":      {"mirror."},
 	"Tiered storage": {"remote.", "local.", "log.local.", "storage."},
 	"Topics":         {"auto.create.", "delete.topic.", "num.partitions", "create.topic.", "alter.config.", "confluent.topic."},
 	"Network": {"listeners", "listener.", "advertised.", "socket.", "num.network.", "num.io.", "queued.",

@@ -90,6 +90,18 @@ func (i *Image) SchemaContexts(topic string) (n int) {
 	return n
 }
 
+// HighestSchemaIDs returns, for each context of a registry, the highest ID that is reserved or that the next reservation skips.
+func (i *Image) HighestSchemaIDs(topic string) map[string]int32 {
+	highest := map[string]int32{}
+	for context, c := range i.schemas.counters.from(SchemaContext{Topic: topic}) {
+		if context.Topic != topic {
+			break
+		}
+		highest[context.Name] = int32(min(int64(c.Highest)+i.schemas.skipped-c.Skipped, math.MaxInt32))
+	}
+	return highest
+}
+
 // SchemaCounter returns the counter of a context, or an empty one and false.
 func (i *Image) SchemaCounter(context SchemaContext) (SchemaCounter, bool) {
 	c, ok := i.schemas.counters.get(context)

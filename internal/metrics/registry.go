@@ -23,6 +23,7 @@ type Registry struct {
 	Log        Log
 	Storage    Storage
 	Backup     Backup
+	Mirror     Mirror
 	Server     Server
 	Clients    ClientTelemetry
 	Health     Source[[]Finding]
@@ -88,6 +89,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	c.r.Requests.collect(out, now)
 	c.r.Storage.collect(out, &c.r.Topics)
 	c.r.Backup.collect(out)
+	c.r.Mirror.collect(out)
 	if c.only != nil && !slices.ContainsFunc(c.only, isComputedAtScrape) {
 		return
 	}

@@ -44,6 +44,7 @@ func (n *Node) build() error {
 		return err
 	}
 	n.buildBroker()
+	n.buildMirrors()
 	n.buildServers()
 	n.connectMetrics()
 	return nil
@@ -119,7 +120,7 @@ func (n *Node) buildServers() {
 	}
 	if n.isBroker() {
 		o.FinishRestore = controller.StorageClient{BrokerID: o.BrokerID, BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}.FinishRestore
-		o.ReplicaStatus = n.replicaStatus
+		o.ReplicaStatus, o.Mirrors = n.replicaStatus, n.mirrors
 	}
 	if n.balancer != nil {
 		o.Balancer = n.balancer

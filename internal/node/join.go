@@ -55,6 +55,9 @@ func (n *Node) join(ctx context.Context) error {
 	if n.remote != nil {
 		n.publisher.steps = append(n.publisher.steps, n.remote.Apply)
 	}
+	if n.mirrors != nil {
+		n.publisher.steps = append(n.publisher.steps, n.mirrors.Apply)
+	}
 	if n.backups != nil {
 		n.publisher.steps = append(n.publisher.steps, n.backups.Apply)
 	}

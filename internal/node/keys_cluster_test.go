@@ -23,6 +23,10 @@ import (
 // clusterKeys are the keys for replication, membership and the metadata quorum.
 var clusterKeys = []keyCheck{
 	// Replication keys.
+	{"mirror.discovery.interval.ms", passes("70", "mirrors.o.Config.DiscoveryInterval", "70ms")},
+	{"mirror.fetch.memory.bytes", passes("7000000", "mirrors.o.Config.MemoryBytes", "7000000")},
+	{"mirror.offsets.interval.ms", passes("70", "mirrors.o.Config.OffsetsInterval", "70ms")},
+	{"mirror.promote.quiet.ms", passes("70", "mirrors.o.Config.Quiet", "70ms")},
 	{"num.replica.fetchers", passes("2", "replicas.o.Replication.Fetchers", "2", singleVoter...)},
 	{"replica.fetch.backoff.ms", passes("7", "replicas.o.Replication.BackoffMax", "7ms", singleVoter...)},
 	{"replica.fetch.max.bytes", passes("7", "replicas.o.Replication.FetchMaxBytes", "7", singleVoter...)},

@@ -29,6 +29,7 @@ import (
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
+	"github.com/brolga-io/brolga/internal/mirror"
 	"github.com/brolga-io/brolga/internal/quorum"
 	"github.com/brolga-io/brolga/internal/quota"
 	"github.com/brolga-io/brolga/internal/replica"
@@ -98,6 +99,8 @@ type Node struct {
 	remote, tiering *tiering.Manager // the same on a broker, except that tiering is nil without storage.url
 	backups         *backup.Manager  // nil without storage.url
 	backupConns     *brokerConns
+	mirrors         *mirror.Manager // nil on a controller-only node
+	mirrorPeers     mirrorPeers
 	topicRestorer   *topicrestore.Restorer
 	// throttled is written by reconfigure, before any replica sees an image.
 	throttled throttledRates

@@ -135,6 +135,7 @@ func (n *Node) Close() error {
 	if n.unobserve != nil {
 		n.stopBroker()
 	}
+	n.interruptMirrors() // the node may never have started
 	if n.logEnds != nil {
 		n.logEnds.Close()
 		n.diskUsage.Close()
@@ -178,6 +179,7 @@ func (n *Node) stopServer(grace time.Duration) {
 	if n.topicRestorer != nil {
 		n.topicRestorer.Close() // a restore can be repeated on the next coordinator
 	}
+	n.interruptMirrors()
 	if n.forwarder != nil {
 		late := time.AfterFunc(forwardGrace, n.forwarder.Close)
 		defer n.forwarder.Close()
@@ -213,6 +215,9 @@ func (n *Node) stopBroker() {
 		n.durability.close()
 	}
 	n.unobserve()
+	if n.mirrors != nil {
+		n.mirrors.Close()
+	}
 	if n.backups != nil {
 		n.backupConns.close()
 		n.backups.Close()

@@ -1,0 +1,218 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/controller"
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// probe connects to a source, and to at least one address that it advertises, and returns its cluster ID.
+func (m *Manager) probe(name string) (clusterID string, _ error) {
+	source := m.newClient(identity{name: name})
+	defer source.close()
+	v, err := source.metadata([]string{})
+	if err != nil {
+		return "", err
+	}
+	source.clusterID = v.clusterID
+	errs := source.withEach(v.addresses, func(int, *link) error { return nil })
+	if !slices.Contains(errs, nil) {
+		return "", fmt.Errorf("no address in the source's advertised.listeners can be used: %w", errs[0])
+	}
+	return v.clusterID, nil
+}
+
+// settingsWith applies the fields that are set in q. It rejects a filter that names something which the loaded file forbids.
+func (c *client) settingsWith(s metadata.MirrorSettings, q *adminapi.MirrorSettings) (metadata.MirrorSettings, error) {
+	replace := func(old *[]string, value []string) {
+		if value != nil {
+			*old = value
+		}
+	}
+	replace(&s.Topics, q.Topics)
+	replace(&s.ExcludeTopics, q.ExcludeTopics)
+	replace(&s.Groups, q.Groups)
+	replace(&s.ExcludeGroups, q.ExcludeGroups)
+	if q.Configs != nil {
+		s.Configs = q.Configs
+	}
+	s.ReplicationFactor, s.Throttle = *cmp.Or(q.ReplicationFactor, &s.ReplicationFactor), *cmp.Or(q.Throttle, &s.Throttle)
+	s.PermittedTopics = c.file.Topics
+	if len(s.Topics) == 0 {
+		return s, wire.Errorf(wire.InvalidRequest, "A mirror needs a filter for its topics, such as --topics '.*'.")
+	}
+	if err := s.CheckFilters(); err != nil {
+		return s, wire.Errorf(wire.InvalidRequest, "Invalid %v.", err)
+	}
+	check := func(exprs []string, permitted filter, key string) error {
+		for _, expr := range exprs {
+			if isName := metadata.InvalidTopicNameReason(expr) == ""; isName && !permitted.matches(expr) {
+				return wire.Errorf(wire.PolicyViolation, "%s.properties does not permit %s. Add it to %s on every broker.", c.name, expr, key)
+			}
+		}
+		return nil
+	}
+	return s, cmp.Or(check(q.Topics, c.topics, adminapi.MirrorTopicsKey), check(q.Groups, c.groups, adminapi.MirrorGroupsKey))
+}
+
+// preview lists the source topics that valid settings select.
+func (c *client) preview(image *metadata.Image, v *view, d *controller.MirrorDefinition) result {
+	r := result{SourceClusterID: v.clusterID}
+	include, _ := newFilter(d.Settings.Topics)
+	exclude, _ := newFilter(d.Settings.ExcludeTopics)
+	permitted := slices.DeleteFunc(sortedKeys(v.topics), func(name string) bool {
+		return v.topics[name].internal || metadata.InternalTopic(name) || !c.topics.matches(name)
+	})
+	for _, name := range permitted {
+		switch t, mt := localTopic(image, name); {
+		case !include.matches(name) || exclude.matches(name):
+		case t != nil && mt.Mirror != c.name && !d.Reverse:
+			r.Warnings = append(r.Warnings, issue{Topic: name, Reason: nameConflict})
+		default:
+			r.Topics = append(r.Topics, name)
+		}
+	}
+	for i, re := range include {
+		if !slices.ContainsFunc(permitted, re.MatchString) {
+			r.Warnings = append(r.Warnings, topicIssue("", "the filter %q matches no source topic that %s.properties permits and its "+
+				"principal may describe", d.Settings.Topics[i], c.name))
+		}
+	}
+	return r
+}
+
+func unusable(broker int32, err error) error {
+	return wire.Errorf(wire.InvalidConfig, "Broker %d cannot read from the source: %s.", broker, textOf(err))
+}
+
+// define validates a definition, and stores it unless the request is a dry run or lacks a confirmation.
+func (m *Manager) define(
+	q *adminapi.DefineMirror, d controller.MirrorDefinition, exposure []string, r *result, call func(controller.MirrorDefinition) (int64, error),
+) error {
+	switch {
+	case q.Confirmed:
+	case q.DryRun:
+		for _, reason := range exposure {
+			r.Warnings = append(r.Warnings, issue{Reason: reason})
+		}
+	default:
+		r.Confirm = exposure
+	}
+	r.Done = len(r.Confirm) == 0
+	d.ValidateOnly = q.DryRun || !r.Done
+	return m.published(call(d))
+}
+
+// Create implements adminapi.MirrorCreateOperation. exposure lists the reasons why copies could be read without a new ACL.
+func (m *Manager) Create(ctx context.Context, q adminapi.DefineMirror, exposure []string) (adminapi.MirrorResult, error) {
+	r, v, err := m.create(&q, exposure)
+	if err != nil || !r.Done || q.DryRun {
+		return r, err
+	}
+	return m.operate(ctx, q.Name, q.TimeoutMs, func(o *operation) (result, error) {
+		if err := o.source.load(); err != nil {
+			return r, unusable(m.o.BrokerID, err)
+		}
+		if q.Reverse {
+			if r.Obstacles, err = o.reverse(r.Topics); err != nil {
+				return r, err
+			}
+			r.Done, r.Partial = len(r.Obstacles) == 0, len(r.Obstacles) > 0
+		}
+		// The coordinator would do the same, but this way the topics exist when the command returns.
+		unsynced, err := o.discover(o.source, v, nil)
+		if err != nil {
+			unsynced = failedTo("create the topics, which will be retried", err)
+		}
+		r.Warnings = append(r.Warnings, slices.DeleteFunc(unsynced, func(i issue) bool { return i.Reason == nameConflict })...)
+		return r, m.published(m.image.Load().EndOffset(), nil)
+	})
+}
+
+func (m *Manager) create(q *adminapi.DefineMirror, exposure []string) (r result, _ *view, _ error) {
+	image := m.image.Load()
+	if !m.coordinates(image) {
+		return r, nil, errDeposed
+	}
+	if image.BrolgaLevel() < metadata.MirrorLevel { // older nodes do not know the requests below
+		return r, nil, wire.Errorf(wire.UnsupportedVersion, "Mirroring requires the feature %[1]s. Upgrade all nodes, then run "+
+			"kafka-features upgrade --feature %[1]s=%[2]d.", metadata.BrolgaVersion, metadata.MirrorLevel)
+	}
+	release, err := m.admit()
+	if err != nil {
+		return r, nil, err
+	}
+	defer release()
+	source := m.newClient(identity{name: q.Name})
+	defer source.close()
+	v, err := source.metadata(nil)
+	if err != nil {
+		return r, nil, unusable(m.o.BrokerID, err)
+	}
+	d := controller.MirrorDefinition{Name: q.Name, SourceClusterID: v.clusterID, Reverse: q.Reverse}
+	if d.Settings, err = source.settingsWith(d.Settings, &q.Settings); err != nil {
+		return r, nil, err
+	}
+	for _, probed := range m.broadcast(image, PeerRequest{Mirror: q.Name, Probe: true}) {
+		if probed.err != nil {
+			return r, nil, unusable(probed.broker, probed.err)
+		}
+		if probed.SourceClusterID != v.clusterID {
+			return r, nil, wire.Errorf(wire.InconsistentClusterId, "%s.properties leads to cluster %s on broker %d, but to %s on broker %d.",
+				q.Name, v.clusterID, m.o.BrokerID, probed.SourceClusterID, probed.broker)
+		}
+	}
+	r = source.preview(image, v, &d)
+	if q.Reverse {
+		candidates, obstacles, err := source.reversible(image, r.Topics)
+		if err != nil {
+			return r, nil, err
+		}
+		if q.DryRun {
+			r.Obstacles = append(obstacles, source.previewReverse(candidates)...)
+		}
+	}
+	err = m.define(q, d, exposure, &r, m.o.Controller.Create)
+	r.Done = r.Done && len(r.Obstacles) == 0
+	return r, v, err
+}
+
+// Update implements adminapi.MirrorUpdateOperation. It does not need the source. For exposure, see Create.
+func (m *Manager) Update(_ context.Context, q adminapi.DefineMirror, exposure []string) (adminapi.MirrorResult, error) {
+	image := m.image.Load()
+	def, err := findMirror(image, q.Name)
+	if err != nil {
+		return result{}, err
+	}
+	if q.Reverse || def.Ended {
+		return result{}, wire.Errorf(wire.InvalidRequest, "An update cannot reverse a mirror, or restart it after a failover. Create a new one.")
+	}
+	release, err := m.admit()
+	if err != nil {
+		return result{}, err
+	}
+	defer release()
+	source := m.newClient(identityOf(def))
+	defer source.close()
+	if err := source.load(); err != nil {
+		return result{}, unusable(m.o.BrokerID, err)
+	}
+	d := controller.MirrorDefinition{Name: q.Name, SourceClusterID: def.SourceClusterID}
+	if d.Settings, err = source.settingsWith(def.MirrorSettings, &q.Settings); err != nil {
+		return result{}, err
+	}
+	r := result{SourceClusterID: def.SourceClusterID}
+	if v, err := source.metadata(nil); err == nil {
+		r = source.preview(image, v, &d)
+	} else {
+		r.Warnings = failedTo("list the matching topics", err)
+	}
+	err = m.define(&q, d, exposure, &r, m.o.Controller.Update)
+	return r, err
+}
