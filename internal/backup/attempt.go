@@ -305,7 +305,8 @@ func (a *attempt) plan() (first error) {
 func (a *attempt) isNew(key metadata.RemoteLogKey, p *metadata.Partition) bool {
 	t := a.began.TopicByID(key.TopicID)
 	remote, _ := a.image.RemoteLog(key.TopicID, key.Partition)
-	return (t == nil || t.Partition(key.Partition) == nil) && p.LeaderEpoch == 0 && remote.EndOffset == 0
+	mirrored, _ := a.image.MirrorPartition(key.TopicID, key.Partition) // other partitions start at epoch 0
+	return (t == nil || t.Partition(key.Partition) == nil) && p.LeaderEpoch == mirrored.BaseEpoch && remote.EndOffset == 0
 }
 
 // upload has the brokers upload their partitions. It returns nil if all have reached the checkpoint.

@@ -42,7 +42,7 @@ func (o *cleanedSegment) control(h *batch.Header, raw []byte, keepEmpty bool) er
 	switch {
 	case h.Count == 0, idle && p.purge(h):
 		return o.empty(h, raw, keepEmpty)
-	case idle && !h.HasDeleteHorizon():
+	case idle && !p.hasHorizon(h):
 		w := &p.walker
 		if err := w.Open(h, raw); err != nil {
 			return err
@@ -92,7 +92,7 @@ func (o *cleanedSegment) filter(h *batch.Header, raw []byte, keepEmpty bool) err
 		return o.empty(h, raw, keepEmpty)
 	}
 	// A batch that extends beyond the key map gets its delete horizon in the next compaction.
-	horizon := tombstones && !h.HasDeleteHorizon() && h.LastOffset() <= p.latest
+	horizon := tombstones && !p.hasHorizon(h) && h.LastOffset() <= p.latest
 	if to.Count == h.Count && !horizon {
 		return o.verbatim(h, raw)
 	}
@@ -117,9 +117,15 @@ func (p *compactionPass) keep(h *batch.Header, r *batch.RecordSummary, key keyHa
 	return r.HasValue || !p.purge(h)
 }
 
+// hasHorizon reports whether a batch has a delete horizon that applies. One from a mirror's source does not, because it may pass before
+// this log's consumers have stopped seeing the deleted records.
+func (p *compactionPass) hasHorizon(h *batch.Header) bool {
+	return h.HasDeleteHorizon() && (!p.cfg.Mirrored || h.LastOffset() < p.cleanable.From)
+}
+
 // purge reports whether a tombstone or marker in batch h is due for removal and, if so, records the purged offset.
 func (p *compactionPass) purge(h *batch.Header) bool {
-	if p.cleanable.NoPurge || !h.HasDeleteHorizon() || p.nowMs < h.BaseTimestamp {
+	if p.cleanable.NoPurge || !p.hasHorizon(h) || p.nowMs < h.BaseTimestamp {
 		return false
 	}
 	p.purged = h.NextOffset()

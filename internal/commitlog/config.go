@@ -27,6 +27,8 @@ type Config struct {
 	Delete  bool // cleanup.policy contains delete
 	Compact bool // cleanup.policy contains compact
 	Remote  bool // remote.storage.enable; disables local retention and compaction
+	// Mirrored is set if batches may have the delete horizons of another cluster.
+	Mirrored bool
 
 	MinCleanableDirtyRatio float64 // min.cleanable.dirty.ratio
 	DeleteRetentionMs      int64   // delete.retention.ms

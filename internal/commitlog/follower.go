@@ -119,7 +119,7 @@ func (l *Log) checkFetchedLocked(b []byte, gapsFrom, purgedTo int64) (int, error
 		case h.PartitionLeaderEpoch >= 0 && h.PartitionLeaderEpoch < epoch:
 			return 0, fmt.Errorf("%w at offset %d: leader epoch %d follows epoch "+
 				"%d", ErrInvalidBatch, h.BaseOffset, h.PartitionLeaderEpoch, epoch)
-		case h.IsControl() && h.HasProducerID():
+		case h.IsControl():
 			if _, _, _, err := batch.ParseMarker(raw); err != nil {
 				return 0, fmt.Errorf("%w at offset %d: %w", ErrInvalidBatch, h.BaseOffset, err)
 			}
@@ -129,6 +129,9 @@ func (l *Log) checkFetchedLocked(b []byte, gapsFrom, purgedTo int64) (int, error
 				return 0, fmt.Errorf("offsets %d to %d: %w", next, h.LastOffset(), ErrGap)
 			}
 			l.recordPurgedLocked(min(h.NextOffset(), purgedTo)) // the leader may have purged the missing offsets
+		}
+		if h.BaseOffset > next && h.PartitionLeaderEpoch > epoch {
+			l.recordPurgedLocked(h.BaseOffset) // the epoch may have started earlier, so a log that ends in the gap may have diverged
 		}
 		next, epoch = h.NextOffset(), max(epoch, h.PartitionLeaderEpoch)
 		at += h.Size()

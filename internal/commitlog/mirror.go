@@ -16,7 +16,7 @@ const maxGapFillers = 512
 func (l *Log) AppendMirrored(epoch int32, b []byte) (end int64, err error) {
 	l.mu.Lock()
 	if err = l.enterEpochLocked(epoch); err == nil {
-		b, err = adoptBatches(b, l.next, epoch)
+		b, err = l.adoptBatchesLocked(b, epoch)
 	}
 	if err == nil {
 		_, err = l.appendFetchedLocked(b, 0, 0)
@@ -28,11 +28,14 @@ func (l *Log) AppendMirrored(epoch int32, b []byte) (end int64, err error) {
 	return l.end.Load(), err
 }
 
-// adoptBatches sets the leader epoch of the complete batches in b, which follow the offset next.
+// adoptBatchesLocked sets the leader epoch of the complete batches in b, and fills two kinds of gaps with empty batches.
 //
 // A gap normally lies inside a segment. One that exceeds the range of an index would lie between two, where recovery takes it for lost
-// records, so the result has empty batches in its place.
-func adoptBatches(b []byte, next int64, epoch int32) ([]byte, error) {
+// records. A gap at the start of an epoch would make the epoch start later on the followers, which then would not tell a deposed leader to
+// truncate the records that it has there.
+func (l *Log) adoptBatchesLocked(b []byte, epoch int32) ([]byte, error) {
+	next := l.next
+	previous, _ := l.epochs.at(next - 1)
 	var filled []byte
 	copied, fillers := 0, 0
 	for at := 0; len(b)-at >= batch.HeaderSize; {
@@ -43,16 +46,21 @@ func adoptBatches(b []byte, next int64, epoch int32) ([]byte, error) {
 		if h.BaseOffset < 0 || h.NextOffset() <= h.BaseOffset {
 			return nil, fmt.Errorf("%w: its offsets are %d to %d", ErrInvalidBatch, h.BaseOffset, h.LastOffset())
 		}
+		if h.ProducerID == ResetProducerID && !h.IsControl() {
+			return nil, fmt.Errorf("%w at offset %d: its producer ID is reserved", ErrInvalidBatch, h.BaseOffset)
+		}
 		batch.SetLeaderEpoch(b[at:], epoch)
-		for next < h.BaseOffset && h.LastOffset()-next > math.MaxInt32 {
-			if fillers++; fillers > maxGapFillers {
+		for next < h.BaseOffset && (h.LastOffset()-next > math.MaxInt32 || at == 0 && previous != epoch) {
+			fillers++
+			if fillers > maxGapFillers {
 				return nil, fmt.Errorf("%w: offset %d is implausibly far beyond the previous batch", ErrInvalidBatch, h.BaseOffset)
 			}
 			to := next + min(h.BaseOffset-next, math.MaxInt32)
-			filler := batch.NoProducer()
-			filler.BaseOffset, filler.LeaderEpoch = to-1, epoch
 			filled = append(filled, b[copied:at]...)
-			filled = append(filled, batch.NewBuilder(filler).Build(nil)...)
+			filled = batch.AppendEmpty(filled, batch.Header{
+				BaseOffset: next, LastOffsetDelta: int32(to - next - 1), PartitionLeaderEpoch: epoch, MaxTimestamp: h.MaxTimestamp,
+				ProducerID: batch.NoProducerID, ProducerEpoch: batch.NoProducerEpoch, BaseSequence: batch.NoSequence,
+			})
 			copied, next = at, to
 		}
 		next = h.NextOffset()

@@ -46,12 +46,16 @@ func FuzzAppendMirrored(f *testing.F) {
 	for _, offset := range []int64{0, 2, 9, -5, 1 << 33, 1 << 60, math.MaxInt64 - 1} {
 		f.Add(append(mirroredAt(offset), mirroredAt(offset+5)...))
 	}
+	h, raw, _, _ := batch.Next(mirroredAt(4))
+	marker, _ := batch.ParseHeader(ResetMarker(0))
+	h.Attributes = marker.Attributes // a control batch with neither a producer nor a valid key
+	f.Add(batch.AppendBatch(mirroredAt(2), h, raw[batch.HeaderSize:], batch.DefaultLevel))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		l := newTestEnv(t).open()
 		if _, err := l.AppendMirrored(3, mirroredAt(0)); err != nil {
 			t.Fatal(err)
 		}
-		if end, err := l.AppendMirrored(3, bytes.Clone(b)); end < 2 || err != nil && end != 2 {
+		if end, err := l.AppendMirrored(3, bytes.Clone(b)); end < 2 || err != nil && l.next != 2 {
 			t.Fatalf("the log ends at %d: %v", end, err)
 		}
 		if _, err := l.AppendReset(4); err != nil {

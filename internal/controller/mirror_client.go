@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"errors"
+
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -16,6 +18,7 @@ const (
 	deleteMirrorOperation    = "mirror.delete"
 	claimMirrorOperation     = "mirror.claim"
 	syncMirrorTopicOperation = "mirror.topic"
+	mirrorOutdatedOperation  = "mirror.outdated"
 	mirrorProgressOperation  = "mirror.progress"
 	mirrorProblemOperation   = "mirror.problem"
 	mirrorVerifiedOperation  = "mirror.verified"
@@ -116,9 +119,14 @@ type MirrorSourceTopic struct {
 	StoppedMs int64 `json:"stoppedMs"`
 }
 
-// SyncTopic creates a mirror topic, or updates its partitions and configs. It fails with TOPIC_ALREADY_EXISTS for a conflict.
+// SyncTopic creates a mirror topic, or updates its partitions and configs. It fails with TOPIC_ALREADY_EXISTS for a conflict. If an
+// update is rejected, the topic is metadata.MirrorTopic.Outdated until one succeeds.
 func (c MirrorClient) SyncTopic(q MirrorSourceTopic) (int64, error) {
-	return c.call(syncMirrorTopicOperation, q)
+	offset, err := c.call(syncMirrorTopicOperation, q)
+	if rejection, ok := errors.AsType[*wire.Error](err); ok && !rejection.Code.Retriable() {
+		_, _ = c.call(mirrorOutdatedOperation, q) // the next discovery repeats both calls
+	}
+	return offset, err
 }
 
 // MirrorProgress is the coordinator's report about a mirror. Absent values remain as they are.
@@ -136,6 +144,8 @@ type MirrorProgress struct {
 type MirrorTopicProgress struct {
 	TopicID  wire.UUID `json:"topicId"`
 	CopiedMs int64     `json:"copiedMs"`
+	// CopiedOffsets has the high watermark of each partition that CopiedMs relies on.
+	CopiedOffsets []int64 `json:"copiedOffsets"`
 	// SnapshotAt is the EndOffset of the coordinator's image before it read a snapshot that is now stored. A copy that became
 	// incomplete before then is complete.
 	SnapshotAt int64 `json:"snapshotAt"`

@@ -76,7 +76,19 @@ func (d *decision) syncMirrorTopic(broker int32, q MirrorSourceTopic) *apiError 
 		return reject(wire.InconsistentTopicId, "The source's topic %s has ID %v instead of %v.", q.Name, q.SourceID, mt.SourceID)
 	}
 	mt.SourceID = q.SourceID // the source may have been upgraded to a version with topic IDs
+	mt.Outdated = false
 	return d.updateMirrorTopic(t, mt, &q)
+}
+
+func (d *decision) markMirrorOutdated(broker int32, q MirrorSourceTopic) *apiError {
+	if _, f := d.coordinatedMirror(broker, q.Mirror, q.Version); f != nil {
+		return f
+	}
+	if _, mt := d.mirrorTopicNamed(q.Name); mt.Mirror == q.Mirror && mt.State == metadata.Mirroring {
+		mt.Outdated = true
+		d.setMirrorTopic(mt)
+	}
+	return nil
 }
 
 func (d *decision) newMirrorTopic(m *metadata.Mirror, id wire.UUID, q *MirrorSourceTopic) metadata.MirrorTopic {
@@ -203,14 +215,25 @@ func (d *decision) recordMirrorProgress(broker int32, q MirrorProgress) *apiErro
 			mt.IncompleteAt = 0
 		}
 		d.setMirrorTopic(mt)
-		for number, start := range progress.LogStarts {
-			if p, ok := d.image.MirrorPartition(mt.ID, int32(number)); ok && start > p.LogStart {
-				p.LogStart = start
-				d.add(p.Record(mt.ID, int32(number)))
-			}
-		}
+		d.raiseMirrorOffsets(&progress)
 	}
 	return nil
+}
+
+func (d *decision) raiseMirrorOffsets(progress *MirrorTopicProgress) {
+	for number := range d.image.TopicByID(progress.TopicID).Partitions() {
+		old, _ := d.image.MirrorPartition(progress.TopicID, number)
+		p := old
+		if int(number) < len(progress.LogStarts) {
+			p.LogStart = max(p.LogStart, progress.LogStarts[number])
+		}
+		if int(number) < len(progress.CopiedOffsets) {
+			p.CopiedOffset = max(p.CopiedOffset, progress.CopiedOffsets[number])
+		}
+		if p != old {
+			d.add(p.Record(progress.TopicID, number))
+		}
+	}
 }
 
 // raiseSchemaIDs reserves the IDs that the source's registry has used, if the mirror copies its topic.

@@ -276,3 +276,16 @@ func TestMirrorRoundTrips(t *testing.T) {
 	}
 	f.check()
 }
+
+func TestRejectedMirrorUpdateSuspendsRetention(t *testing.T) {
+	f := newMirrorFixture(t)
+	f.ok(f.SyncTopic(f.source("tiered", 0)))
+	compacted := f.source("tiered", 0)
+	compacted.Configs["cleanup.policy"] = "compact"
+	for _, q := range []MirrorSourceTopic{compacted, f.source("tiered", 0)} {
+		_, err := f.SyncTopic(q)
+		if suspended := f.image().MirrorSuspendsRetention(f.topic("tiered").ID); suspended != (q.Configs["cleanup.policy"] != "") {
+			t.Errorf("with %v, suspended is %v: %v", q.Configs, suspended, err)
+		}
+	}
+}

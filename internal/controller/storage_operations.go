@@ -43,6 +43,7 @@ func storageHandlers() map[string]storageHandler {
 		deleteMirrorOperation:    mirrorOperation((*decision).deleteMirror),
 		claimMirrorOperation:     mirrorOperation((*decision).claimMirror),
 		syncMirrorTopicOperation: mirrorOperation((*decision).syncMirrorTopic),
+		mirrorOutdatedOperation:  mirrorOperation((*decision).markMirrorOutdated),
 		mirrorProgressOperation:  mirrorOperation((*decision).recordMirrorProgress),
 		mirrorProblemOperation:   mirrorOperation((*decision).recordMirrorProblem),
 		mirrorVerifiedOperation:  mirrorOperation((*decision).recordMirrorVerified),

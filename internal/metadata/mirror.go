@@ -149,6 +149,8 @@ type MirrorTopic struct {
 	// StoppedMs is when the stop began, and Failover is set unless it is a promotion.
 	StoppedMs int64
 	Failover  bool
+	// Outdated is set while the source's configs or partitions cannot be applied.
+	Outdated bool
 }
 
 // MirrorPartition describes a partition of a MirrorTopic. Partitions that were added after the stop have none.
@@ -171,6 +173,8 @@ type MirrorPartition struct {
 	ResetEpoch              int32
 	// Writable is set once the partition belongs to local clients.
 	Writable bool
+	// CopiedOffset is the end of the records that MirrorTopic.CopiedMs refers to. After an unclean election, the log may be shorter.
+	CopiedOffset int64
 }
 
 // NewMirrorPartition returns the state in which a copy begins.
@@ -265,14 +269,15 @@ func (i *Image) ReservedByMirror(topic string) bool {
 	return false
 }
 
-// MirrorSuspendsRetention reports whether a mirror topic may be the last copy of its records.
+// MirrorSuspendsRetention reports whether a mirror topic may be the last copy of its records, or may have a shorter retention than
+// its source.
 func (i *Image) MirrorSuspendsRetention(topicID wire.UUID) bool {
 	t, _ := i.MirrorTopic(topicID)
 	if !t.State.Attached() {
 		return false
 	}
 	m := i.Mirror(t.Mirror)
-	return t.Cause != "" || t.State == MirrorStopping || m != nil && m.Unreachable
+	return t.Cause != "" || t.Outdated || t.State == MirrorStopping || m != nil && m.Unreachable
 }
 
 // MirrorCoordinator returns the broker that coordinates all mirrors: the unfenced one with the lowest ID.

@@ -57,7 +57,7 @@ func (m *Mirror) Equal(other *Mirror) bool {
 // Record returns the record that sets the topic's state.
 func (t MirrorTopic) Record() *wire.MirrorTopicRecord {
 	return &wire.MirrorTopicRecord{
-		TopicId: t.ID, State: int8(t.State), RetentionChangedMs: t.RetentionChangedMs,
+		TopicId: t.ID, State: int8(t.State), RetentionChangedMs: t.RetentionChangedMs, Outdated: t.Outdated,
 		Mirror: t.Mirror, FormerMirror: t.FormerMirror, SourceClusterId: t.SourceClusterID, SourceId: t.SourceID, Cause: t.Cause,
 		Unverified: t.Unverified, UnverifiedAt: t.UnverifiedAt, IncompleteAt: t.IncompleteAt, StartedMs: t.StartedMs,
 		CopiedMs: t.CopiedMs, DeleteRetentionMs: t.DeleteRetentionMs, StoppedMs: t.StoppedMs, Failover: t.Failover,
@@ -70,7 +70,7 @@ func (p MirrorPartition) Record(topicID wire.UUID, partition int32) *wire.Mirror
 		TopicId: topicID, PartitionId: partition,
 		BaseEpoch: p.BaseEpoch, LogStart: p.LogStart, RestartOffset: p.RestartOffset, SkippedFrom: p.SkippedFrom,
 		RestartEpoch: p.RestartEpoch, StoppingEpoch: p.StoppingEpoch, ExpectedOffset: p.ExpectedOffset, StopOffset: p.StopOffset,
-		ResetOffset: p.ResetOffset, ResetEpoch: p.ResetEpoch, Writable: p.Writable,
+		ResetOffset: p.ResetOffset, ResetEpoch: p.ResetEpoch, Writable: p.Writable, CopiedOffset: p.CopiedOffset,
 	}
 }
 
@@ -173,7 +173,7 @@ func (e *Editor) setMirrorTopic(r *wire.MirrorTopicRecord) error {
 	}
 	touch(&e.touched.mirrorTopics, t.ID)
 	e.next.mirrors.topics.set(e.owner, t.ID, &MirrorTopic{
-		ID: t.ID, State: state, RetentionChangedMs: r.RetentionChangedMs,
+		ID: t.ID, State: state, RetentionChangedMs: r.RetentionChangedMs, Outdated: r.Outdated,
 		Mirror: r.Mirror, FormerMirror: r.FormerMirror, SourceClusterID: r.SourceClusterId, SourceID: r.SourceId, Cause: r.Cause,
 		Unverified: r.Unverified, UnverifiedAt: r.UnverifiedAt, IncompleteAt: r.IncompleteAt, StartedMs: r.StartedMs,
 		CopiedMs: r.CopiedMs, DeleteRetentionMs: r.DeleteRetentionMs, StoppedMs: r.StoppedMs, Failover: r.Failover,
@@ -199,7 +199,7 @@ func (e *Editor) setMirrorPartition(r *wire.MirrorPartitionRecord) error {
 	e.next.mirrors.partitions.set(e.owner, RemoteLogKey{r.TopicId, r.PartitionId}, MirrorPartition{
 		BaseEpoch: r.BaseEpoch, LogStart: r.LogStart, RestartOffset: r.RestartOffset, SkippedFrom: r.SkippedFrom,
 		RestartEpoch: r.RestartEpoch, StoppingEpoch: r.StoppingEpoch, ExpectedOffset: r.ExpectedOffset, StopOffset: r.StopOffset,
-		ResetOffset: r.ResetOffset, ResetEpoch: r.ResetEpoch, Writable: r.Writable,
+		ResetOffset: r.ResetOffset, ResetEpoch: r.ResetEpoch, Writable: r.Writable, CopiedOffset: r.CopiedOffset,
 	})
 	return nil
 }

@@ -27,6 +27,9 @@ func (d deadLetters) WriteDeadLetters(topic string, source int32, batch []byte) 
 		return errNoDeadLetters(topic, "its name does not start with "+prefix+" (errors.deadletterqueue.topic.name.prefix)")
 	}
 	t := n.publisher.Image().TopicByName(topic)
+	if awaitsMirror(n.publisher.Image(), topic) {
+		return wire.LeaderNotAvailable
+	}
 	if t == nil {
 		return d.create(topic)
 	}
@@ -49,10 +52,20 @@ func (d deadLetters) WriteDeadLetters(topic string, source int32, batch []byte) 
 	if len(resp.Responses) != 1 || len(resp.Responses[0].PartitionResponses) != 1 {
 		return wire.UnknownServerError
 	}
-	if code := resp.Responses[0].PartitionResponses[0].ErrorCode; code != wire.None {
+	switch code := resp.Responses[0].PartitionResponses[0].ErrorCode; code {
+	case wire.None:
+		return nil
+	case wire.PolicyViolation: // the leader's metadata has a mirror topic
+		return wire.LeaderNotAvailable
+	default:
 		return code
 	}
-	return nil
+}
+
+// awaitsMirror reports whether a topic is or may become a read-only copy. Consumers move before their topics are promoted, so their dead
+// letters must wait instead of being dropped.
+func awaitsMirror(image *metadata.Image, topic string) bool {
+	return image.MirrorState(topic).Attached() || image.TopicByName(topic) == nil && image.ReservedByMirror(topic)
 }
 
 // create creates a missing dead-letter topic if the cluster allows it.

@@ -54,6 +54,16 @@ func (p *Partition) mirrored() (metadata.MirrorPartition, bool) {
 	return p.topic.set.image.Load().MirrorPartition(p.topic.ID, p.number)
 }
 
+// markMirrored sets commitlog.Config.Mirrored in a copy of the settings, if the topic is or was mirrored.
+func markMirrored(c *topicConfig, img *metadata.Image, topic string) *topicConfig {
+	if img.MirrorState(topic) == metadata.NotMirrored {
+		return c
+	}
+	marked := *c
+	marked.log.Mirrored = true
+	return &marked
+}
+
 // isCopy reports whether the partition's offsets are assigned by another cluster.
 func (p *Partition) isCopy() bool {
 	m, ok := p.mirrored()
@@ -62,7 +72,8 @@ func (p *Partition) isCopy() bool {
 
 // leadMirror returns the mirrorRole for a leadership that is about to be installed, or nil for an ordinary partition. If the mirror has
 // been stopped, it first ends the copy. The caller holds applyMu.
-func (p *Partition) leadMirror(epoch int32, settings *topicConfig) *mirrorRole {
+func (p *Partition) leadMirror(next *leadership, settings *topicConfig) *mirrorRole {
+	epoch := next.epoch
 	t, _ := p.topic.set.image.Load().MirrorTopic(p.topic.ID)
 	state, ok := p.mirrored()
 	if !ok && t.State != metadata.MirrorReversing {
@@ -77,6 +88,8 @@ func (p *Partition) leadMirror(epoch int32, settings *topicConfig) *mirrorRole {
 	switch old := p.lead.Load(); {
 	case old != nil && old.epoch == epoch && old.mirror != nil:
 		m.stop = old.mirror.stop
+	case m.Writable && next.unreplicated && !p.log.Loaded() && p.closedAfter(m.ResetOffset):
+		m.stop = new(recordedStop(&state)) // there may be many idle logs, which need not be loaded
 	case m.StoppingEpoch >= 0:
 		m.stop, err = p.endCopy(epoch, &state)
 	case t.State == metadata.MirrorReversing:
@@ -162,11 +175,18 @@ func (p *Partition) leaderPurgedTo(d *wire.FetchResponsePartitionData) int64 {
 }
 
 // restartMirror empties a log that precedes the partition's restart offset. The caller holds applyMu, and assigns a role afterwards.
-func (p *Partition) restartMirror(epoch int32) {
+func (p *Partition) restartMirror(mp *metadata.Partition) {
 	m, _ := p.mirrored()
-	if m.RestartOffset == 0 || p.log == nil || p.log.StartOffset() >= m.RestartOffset {
+	if m.RestartOffset == 0 || p.log == nil {
 		return
 	}
+	if _, saved := p.log.Checkpoints(); saved >= m.RestartOffset || p.log.StartOffset() >= m.RestartOffset {
+		return
+	}
+	if mp.Leader != p.topic.set.o.BrokerID && p.log.EndOffset() == 0 {
+		return // the fetcher restarts an empty log at the leader's start, without delaying metadata updates
+	}
+	epoch := mp.LeaderEpoch
 	if f := p.follow.Load(); f != nil && f.epoch == epoch {
 		return // the log has been checked in this role, and now belongs to the fetcher
 	}

@@ -26,9 +26,24 @@ func (m *mirrorRole) mustReport() bool {
 	return m != nil && m.stop != nil && *m.stop != recordedStop(&m.MirrorPartition)
 }
 
-// endCopy returns the stop in the log of a new leader. It appends the markers if they are missing, which an unclean election can cause
-// at any time after the stop.
+// closedAfter reports whether an unloaded log had passed an offset when it was closed.
+func (p *Partition) closedAfter(offset int64) bool {
+	end, _ := p.log.Checkpoints()
+	return end > offset
+}
+
+// endCopy makes sure that the source's transactions have ended in the log of a new leader, and returns its stop.
 func (p *Partition) endCopy(epoch int32, m *metadata.MirrorPartition) (*mirrorStop, error) {
+	stop, err := p.findOrAppendStop(epoch, m)
+	if err != nil {
+		return nil, err
+	}
+	// The leader that wrote the markers may not have known a transaction that began below the log start offset.
+	return stop, p.abortOpenTransactions(epoch, stop.offset)
+}
+
+// findOrAppendStop appends the markers if they are missing, which an unclean election can cause at any time after the stop.
+func (p *Partition) findOrAppendStop(epoch int32, m *metadata.MirrorPartition) (*mirrorStop, error) {
 	recorded := p.hasRecordedStop(m)
 	end, err := p.log.BeginLeading(epoch)
 	if err != nil {

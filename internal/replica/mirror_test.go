@@ -317,3 +317,55 @@ func TestReversingTopicOnlyEndsItsTransactions(t *testing.T) {
 		l.wantProduceError(nil)
 	}, 1)
 }
+
+func TestMirroredGapDoesNotHideDivergence(t *testing.T) {
+	inMirrorLab(t, func(_ *testing.T, l *lab) {
+		l.mirror(0, 0, "a")
+		l.disconnect(2, 1)
+		l.disconnect(3, 1)
+		time.Sleep(time.Second)
+		l.mirror(1, 5, "aborted and compacted in the source")
+		l.kill(1)
+		l.mirror(2, 0, "b")
+		l.change("t", 3, 2, 3)
+		l.reconnect()
+		l.restart(1, false)
+		l.awaitIdle("t")
+	}, 1, 2, 3)
+}
+
+func TestMirrorStopEndsTransactionsThatOnlySomeReplicasKnow(t *testing.T) {
+	inMirrorLab(t, func(t *testing.T, l *lab) {
+		l.kill(2)
+		l.mirror(0, 5, "hanging")
+		l.mirror(1, 0, "a")
+		l.must(l.leaderOf("t").log.AdvanceStartOffset(1))
+		l.restart(2, false)
+		time.Sleep(time.Minute)
+		l.change("t", 2, 1, 2)
+		l.beginStop()
+		l.finishStop(2, 2)
+		l.change("t", 1, 1, 2)
+		if open, _ := l.leaderOf("t").log.OpenTransactions(); len(open) > 0 {
+			t.Errorf("open transactions: %v", open)
+		}
+	}, 1, 2)
+}
+
+func TestMirroredTombstoneGetsALocalHorizon(t *testing.T) {
+	inMirrorLab(t, func(t *testing.T, l *lab) {
+		builder := batch.NewBuilder(batch.NoProducer())
+		builder.Append(testNowMs, []byte("key"), nil)
+		h, raw, _, err := batch.Next(builder.Build(nil))
+		l.must(err)
+		h.SetDeleteHorizon(testNowMs)
+		l.apply(&wire.ConfigRecord{ResourceType: topicResource, ResourceName: "t", Name: "cleanup.policy", Value: new("compact")})
+		_, err = l.leaderOf("t").AppendMirrored(testBaseEpoch, batch.AppendBatch(nil, h, raw[batch.HeaderSize:], batch.DefaultLevel))
+		l.must(err)
+		l.roll("t")
+		l.compact(1, 10)
+		if h, _ := stored(t, l.leaderOf("t"), 0); h.Count != 1 || h.BaseTimestamp <= testNowMs+10_000 {
+			t.Errorf("after the first compaction: %+v", h)
+		}
+	}, 1)
+}

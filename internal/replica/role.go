@@ -12,7 +12,7 @@ func (p *Partition) setRole(mp *metadata.Partition, settings *topicConfig) {
 	if len(settings.LeaderThrottledReplicas)+len(settings.FollowerThrottledReplicas) > 0 || p.throttled.Load() != 0 {
 		p.applyThrottles(settings)
 	}
-	p.restartMirror(mp.LeaderEpoch)
+	p.restartMirror(mp)
 	switch {
 	case p.log == nil:
 	case mp.Leader == p.topic.set.o.BrokerID:
@@ -41,7 +41,7 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 	if !sameEpoch && !p.mayLead(next.epoch) {
 		return
 	}
-	next.mirror = p.leadMirror(next.epoch, settings)
+	next.mirror = p.leadMirror(next, settings)
 	switch {
 	case sameEpoch:
 		next.epochStart = old.epochStart

@@ -231,18 +231,18 @@ func (p *Partition) resumeAt(epoch int32, r *pointer, state commitlog.RemoteStat
 	if p.isCopy() {
 		return nil // the mirror fetches the markers again
 	}
-	return p.report(p.abortOpenTransactions(epoch))
+	return p.report(p.abortOpenTransactions(epoch, state.Offset))
 }
 
 // abortOpenTransactions ends the transactions whose markers may have been among the records that a new leader has lost. They would
 // otherwise block read_committed consumers, or share the outcome of their producer's next transaction.
-func (p *Partition) abortOpenTransactions(epoch int32) error {
+func (p *Partition) abortOpenTransactions(epoch int32, begunBefore int64) error {
 	producers, err := p.log.ActiveProducers()
 	if err != nil {
 		return err
 	}
 	for _, t := range producers {
-		if t.TxnStartOffset < 0 {
+		if t.TxnStartOffset < 0 || t.TxnStartOffset >= begunBefore {
 			continue
 		}
 		p.topic.set.log.Error("Aborting a transaction whose end may have been lost", "topic", p.topic.Name, "partition", p.number,

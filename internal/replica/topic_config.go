@@ -28,7 +28,7 @@ func (c *configCache) outdated(d *metadata.Delta) bool {
 
 // of returns the settings of a topic.
 func (c *configCache) of(s *Set, img *metadata.Image, topic string) *topicConfig {
-	return suspendRetention(c.configured(s, img, topic), img, topic)
+	return suspendRetention(markMirrored(c.configured(s, img, topic), img, topic), img, topic)
 }
 
 func (c *configCache) configured(s *Set, img *metadata.Image, topic string) *topicConfig {

@@ -2,10 +2,9 @@
 
 package wire
 
-import (
-	"slices"
-	"strconv"
-)
+import "slices"
+
+import "strconv"
 
 // API keys.
 const (
@@ -552,6 +551,7 @@ type MirrorPartitionRecord struct {
 	ResetOffset    int64
 	ResetEpoch     int32
 	Writable       bool
+	CopiedOffset   int64
 }
 
 // RecordType implements Record.
@@ -575,6 +575,7 @@ func (m *MirrorPartitionRecord) SetDefaults() {
 	m.ResetOffset = 0
 	m.ResetEpoch = 0
 	m.Writable = false
+	m.CopiedOffset = 0
 }
 
 // Decode implements Message.
@@ -593,6 +594,7 @@ func (m *MirrorPartitionRecord) Decode(r *Reader, version int16) {
 	m.ResetOffset = r.Int64()
 	m.ResetEpoch = r.Int32()
 	m.Writable = r.Bool()
+	m.CopiedOffset = r.Int64()
 	r.skipTags()
 }
 
@@ -611,6 +613,7 @@ func (m *MirrorPartitionRecord) Append(dst []byte, version int16) []byte {
 	dst = AppendInt64(dst, m.ResetOffset)
 	dst = AppendInt32(dst, m.ResetEpoch)
 	dst = AppendBool(dst, m.Writable)
+	dst = AppendInt64(dst, m.CopiedOffset)
 	dst = append(dst, 0)
 	return dst
 }
@@ -644,6 +647,8 @@ func (m *MirrorPartitionRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = strconv.AppendInt(dst, int64(m.ResetEpoch), 10)
 	dst = jsonKey(dst, "writable")
 	dst = strconv.AppendBool(dst, m.Writable)
+	dst = jsonKey(dst, "copiedOffset")
+	dst = strconv.AppendInt(dst, int64(m.CopiedOffset), 10)
 	return append(dst, '}')
 }
 
@@ -864,6 +869,7 @@ type MirrorTopicRecord struct {
 	RetentionChangedMs int64
 	StoppedMs          int64
 	Failover           bool
+	Outdated           bool
 }
 
 // RecordType implements Record.
@@ -890,6 +896,7 @@ func (m *MirrorTopicRecord) SetDefaults() {
 	m.RetentionChangedMs = 0
 	m.StoppedMs = 0
 	m.Failover = false
+	m.Outdated = false
 }
 
 // Decode implements Message.
@@ -911,6 +918,7 @@ func (m *MirrorTopicRecord) Decode(r *Reader, version int16) {
 	m.RetentionChangedMs = r.Int64()
 	m.StoppedMs = r.Int64()
 	m.Failover = r.Bool()
+	m.Outdated = r.Bool()
 	r.skipTags()
 }
 
@@ -932,6 +940,7 @@ func (m *MirrorTopicRecord) Append(dst []byte, version int16) []byte {
 	dst = AppendInt64(dst, m.RetentionChangedMs)
 	dst = AppendInt64(dst, m.StoppedMs)
 	dst = AppendBool(dst, m.Failover)
+	dst = AppendBool(dst, m.Outdated)
 	dst = append(dst, 0)
 	return dst
 }
@@ -971,6 +980,8 @@ func (m *MirrorTopicRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = strconv.AppendInt(dst, int64(m.StoppedMs), 10)
 	dst = jsonKey(dst, "failover")
 	dst = strconv.AppendBool(dst, m.Failover)
+	dst = jsonKey(dst, "outdated")
+	dst = strconv.AppendBool(dst, m.Outdated)
 	return append(dst, '}')
 }
 

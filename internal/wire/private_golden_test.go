@@ -69,10 +69,11 @@ func goldenMessages() []Message {
 			TopicId: UUID{1}, Mirror: "b", FormerMirror: "c", SourceClusterId: "d", SourceId: UUID{5}, State: 6, Cause: "g",
 			Unverified: "h", UnverifiedAt: 9, IncompleteAt: 10, StartedMs: 11, CopiedMs: 12, DeleteRetentionMs: 13,
 			RetentionChangedMs: 14, StoppedMs: 15, Failover: true,
+			Outdated: true,
 		},
 		&MirrorPartitionRecord{
 			TopicId: UUID{1}, PartitionId: 2, BaseEpoch: 3, LogStart: 4, RestartOffset: 5, SkippedFrom: 6, RestartEpoch: 7,
-			StoppingEpoch: 8, ExpectedOffset: 9, StopOffset: 10, ResetOffset: 11, ResetEpoch: 12, Writable: true,
+			StoppingEpoch: 8, ExpectedOffset: 9, StopOffset: 10, ResetOffset: 11, ResetEpoch: 12, Writable: true, CopiedOffset: 14,
 		},
 		&MirrorReleaseRecord{
 			Mirror: "a", Topic: "b", Released: true,
