@@ -233,13 +233,21 @@ func (c *coordinator) recordCopied(r *reports) error {
 		}
 		copiedMs := r.copiedMs(t, &mt)
 		if mt.State == metadata.Mirroring && copiedMs-mt.CopiedMs > min(interval.Milliseconds(), mt.DeleteRetentionMs/10) {
-			p.Topics = append(p.Topics, controller.MirrorTopicProgress{TopicID: t.ID, CopiedMs: copiedMs})
+			p.Topics = append(p.Topics, controller.MirrorTopicProgress{TopicID: t.ID, CopiedMs: copiedMs, CopiedOffsets: r.highWatermarks(t)})
 		}
 	}
 	if len(p.Topics) == 0 {
 		return nil
 	}
 	return c.progress(p)
+}
+
+// highWatermarks requires a report for each partition of the topic.
+func (r *reports) highWatermarks(t *metadata.Topic) (offsets []int64) {
+	for number := range t.Partitions() {
+		offsets = append(offsets, r.partitions[partitionID{t.ID, number}].HighWatermark)
+	}
+	return offsets
 }
 
 // copiedMs returns a time at which the source had no record of a topic that is now missing here.

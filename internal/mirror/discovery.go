@@ -113,7 +113,7 @@ func (c *coordinator) syncTopic(q controller.MirrorSourceTopic, s *sourceTopic, 
 			have, set := local[key]
 			same = same && set && have == value
 		}
-		if err := s.continues(t, mt); err != nil || same {
+		if err := s.continues(t, mt); err != nil || same && !mt.Outdated {
 			return 0, err
 		}
 		if mt.SourceID.IsZero() && !c.confirmed(t, read) {

@@ -64,6 +64,9 @@ func (f *fetcher) admitGap(t *task, sparse []byte, wasEmpty bool) error {
 	mt, _ := image.MirrorTopic(t.local.TopicID())
 	state, _ := image.MirrorPartition(mt.ID, t.number)
 	ageMs, initial := f.m.o.Sched.WallMs()-mt.CopiedMs, mt.IncompleteAt != 0
+	if end < state.CopiedOffset { // an unclean election has lost records that CopiedMs counts on
+		ageMs, initial = f.m.o.Sched.WallMs()-mt.StartedMs, true
+	}
 	f.update(t, func(p *progress) {
 		if !p.caughtUp.IsZero() {
 			ageMs, initial = f.m.o.Sched.Since(p.caughtUp).Milliseconds(), false
