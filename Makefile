@@ -223,7 +223,7 @@ torture-short: build
 ## simulate: run the deterministic simulator, plain, with tiered storage and with backups; SEEDS=1000 FIRST=1
 simulate:
 	BROLGA_SIM_SEEDS=$(or $(SEEDS),1000) BROLGA_SIM_FIRST_SEED=$(or $(FIRST),1) \
-	  $(GO) test -count 1 -timeout 120m -run '^Test(Tiered|Backup)?Seeds$$' -v ./test/simulator
+	  $(GO) test -count 1 -timeout 120m -run '^Test(Tiered|Backup|Mirror)?Seeds$$' -v ./test/simulator
 
 ## mutants: apply each bug in test/mutation/testdata and check that its test fails; MUTANTS="name..." selects some
 mutants:

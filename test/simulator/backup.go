@@ -165,7 +165,7 @@ func (b *backups) load() {
 	c := b.w.clients
 	for number := range int32(tellers) {
 		c.addProducer(ordersTopic, number, true, true, 0)
-		b.tellers = append(b.tellers, c.addTeller(number))
+		b.tellers = append(b.tellers, c.addTeller(b.bank, number))
 	}
 	c.addProducer(shortTopic, 0, true, true, 0)
 	c.addShareMember(steadyTopic)

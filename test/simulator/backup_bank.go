@@ -131,6 +131,7 @@ func balancesOf(teller int32, changelog map[string][]byte) (balances [accounts]i
 // teller processes one partition of orders. Teller 0 uses the new transaction protocol (KIP-890, part 2), and teller 1 the old.
 type teller struct {
 	script
+	bank   *bank
 	number int32
 	id     string
 
@@ -143,8 +144,8 @@ type teller struct {
 	idle      bool // the state is loaded and no transaction is open
 }
 
-func (c *clients) addTeller(number int32) *teller {
-	t := &teller{number: number, id: fmt.Sprint("teller ", number)}
+func (c *clients) addTeller(b *bank, number int32) *teller {
+	t := &teller{bank: b, number: number, id: fmt.Sprint("teller ", number)}
 	c.perform(&t.script, func() {
 		for {
 			t.update()
@@ -234,7 +235,7 @@ func (p *process) currentLeader(topic string, number int32) (*replica.Partition,
 	if err != nil {
 		return nil, wire.NotLeaderOrFollower
 	}
-	t := p.w.backups.image.TopicByID(part.TopicID())
+	t := p.w.seen.latest.TopicByID(part.TopicID())
 	if epoch, leads := part.Leads(); !leads || t == nil || t.Partition(number).LeaderEpoch != epoch {
 		return nil, wire.NotLeaderOrFollower
 	}
@@ -332,7 +333,7 @@ func (t *teller) transact() bool {
 		orders, next = orders[:maxOrders], orders[maxOrders].Offset
 	}
 	t.idle = false
-	b, balances, retries := t.w.backups.bank, t.balances, t.retries
+	b, balances, retries := t.bank, t.balances, t.retries
 	one := &bankTxn{postings: 2 * len(orders)}
 	b.txns = append(b.txns, one)
 	var debits, credits, changes []batch.Record
@@ -464,7 +465,7 @@ func (t *teller) purge() {
 	t.w.send(t.script.id, t.leader(ordersTopic, t.number), "purge", func(p *process) {
 		if part, err := p.replicas.Find(p.feed.image, ordersTopic, t.number); err == nil {
 			p.call(func() {
-				if _, err := part.DeleteRecords(before); err == nil {
+				if _, err := part.DeleteRecords(before); err == nil && t.w.backups != nil {
 					t.w.backups.counts.Purges++
 				}
 				p.wakeFetches()

@@ -33,20 +33,7 @@ func (p *process) buildBackups() {
 	if b == nil {
 		return
 	}
-	p.backups = backup.New(backup.Options{
-		BrokerID: p.node.id, Tiering: p.tiering, Replicas: func() *replica.Set { return p.replicas }, Controller: p.storageClient(),
-		Send: p.sendBackupStep, ClusterID: clusterID, Metrics: metrics.New(time.Now), Log: p.traceLog(),
-		Config: func() backup.Config {
-			c := backup.ConfigOf(&config.Effective{Static: p.static})
-			c.Interval, c.Retention = b.params.interval, b.params.retention // below the limits of the settings
-			return c
-		},
-		Timing: backup.Timing{
-			Backoff: 15 * time.Millisecond, Poll: 200 * time.Millisecond, Wait: stepLimit / 2, Lease: 2 * time.Second, Stall: 4 * time.Second,
-			Backlog: time.Second, Retry: 500 * time.Millisecond, Maintenance: 400 * time.Millisecond, Day: 4 * time.Second,
-		},
-		Sched: p.skewedScheduler(),
-	})
+	p.buildBackupManager(b.params.interval, b.params.retention)
 	p.topicRestorer = topicrestore.New(topicrestore.Options{
 		Image: func() *metadata.Image { return p.feed.image }, Storage: p.tiering.Storage(), Controller: p.storageClient(),
 		Config: func() config.Effective { return config.Effective{Static: p.static} },
@@ -63,7 +50,24 @@ func (p *process) buildBackups() {
 	}
 }
 
-// publishBackups is the last step of publish.
+func (p *process) buildBackupManager(interval, retention time.Duration) {
+	p.backups = backup.New(backup.Options{
+		BrokerID: p.node.id, Tiering: p.tiering, Replicas: func() *replica.Set { return p.replicas }, Controller: p.storageClient(),
+		Send: p.sendBackupStep, ClusterID: p.w.clusterID, Metrics: metrics.New(time.Now), Log: p.traceLog(),
+		Config: func() backup.Config {
+			c := backup.ConfigOf(&config.Effective{Static: p.static})
+			c.Interval, c.Retention = interval, retention // below the limits of the settings
+			return c
+		},
+		Timing: backup.Timing{
+			Backoff: 15 * time.Millisecond, Poll: 200 * time.Millisecond, Wait: stepLimit / 2, Lease: 2 * time.Second, Stall: 4 * time.Second,
+			Backlog: time.Second, Retry: 500 * time.Millisecond, Maintenance: 400 * time.Millisecond, Day: 4 * time.Second,
+		},
+		Sched: p.skewedScheduler(),
+	})
+}
+
+// publishBackups is a step of publish.
 func (p *process) publishBackups(image *metadata.Image, delta *metadata.Delta) {
 	if b := p.w.backups; b != nil {
 		p.backups.Apply(image, delta)
@@ -74,6 +78,9 @@ func (p *process) publishBackups(image *metadata.Image, delta *metadata.Delta) {
 
 // bootstrapRecords returns the first records of the metadata log, or nil for the defaults.
 func (w *simulation) bootstrapRecords() []wire.Record {
+	if w.mirror != nil {
+		return w.mirror.bootstrap
+	}
 	if w.backups == nil || w.backups.restoration == nil {
 		return nil
 	}
@@ -81,6 +88,9 @@ func (w *simulation) bootstrapRecords() []wire.Record {
 }
 
 func (p *process) openSource(string) (objstore.Store, error) {
+	if p.w.mirror != nil {
+		return p.w.tier.client(p, p.w.tier.bucket), nil
+	}
 	return p.w.tier.client(p, p.w.backups.sourceBucket), nil
 }
 
@@ -98,7 +108,9 @@ const stepLimit = 1200 * time.Millisecond
 // sendBackupStep sends a request of the backup coordinator.
 func (p *process) sendBackupStep(broker int32, req *wire.BackupRequest) (resp *wire.DocumentResponse, err error) {
 	b, done := p.w.backups, false
-	b.injectAimed(req.Operation)
+	if b != nil {
+		b.injectAimed(req.Operation)
+	}
 	p.w.request(p.node.id, p, broker, "backup", stepLimit, func(to *process, reply func(any)) {
 		p.w.after(b.stepDelay(req.Operation), to, "backup step", func() {
 			if !to.feed.published {
@@ -125,6 +137,8 @@ func (p *process) sendBackupStep(broker int32, req *wire.BackupRequest) (resp *w
 func (b *backups) stepDelay(operation string) time.Duration {
 	most := 3 * time.Millisecond
 	switch {
+	case b == nil:
+		return most
 	case b.w.stopped:
 	case operation == "pause":
 		most = oneOf[time.Duration](b.rng, 6, 6, 6, 6, 6, 25) * backup.PauseLimit / 10

@@ -35,7 +35,7 @@ func newRegistrar(p *process) *registrar {
 	r := &registrar{p: p, epoch: -1, lastHeartbeat: -1}
 	previous := p.dirs.PreviousBrokerEpoch()
 	id, _ := p.dirs.Registering(logdir.UUID(p.newUUID())) // a failure is reported through OnFailure
-	r.request = wire.BrokerRegistrationRequest{BrokerId: p.node.id, ClusterId: clusterID, IncarnationId: wire.UUID(id),
+	r.request = wire.BrokerRegistrationRequest{BrokerId: p.node.id, ClusterId: p.w.clusterID, IncarnationId: wire.UUID(id),
 		PreviousBrokerEpoch: previous,
 		Listeners:           []wire.BrokerRegistrationRequestListener{{Name: "PLAINTEXT", Host: "node", Port: uint16(9000 + p.node.id)}}}
 	for _, d := range p.dirs.Dirs() {
@@ -198,6 +198,7 @@ func (p *process) publish(image *metadata.Image, delta *metadata.Delta) {
 	}
 	p.coordinate(image, delta)
 	p.publishBackups(image, delta)
+	p.publishMirrors(image, delta)
 	p.wrongDirs = true
 	for _, f := range p.followers {
 		f.kick()

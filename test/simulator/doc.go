@@ -27,6 +27,9 @@
 // TestBackupSeeds takes backups of a transactional application and compares each with the committed logs. It then restores one
 // into a new cluster, in which the application continues. Its invariants are listed in backup.go.
 //
+// TestMirrorSeeds moves that application to a second cluster through a mirror, with faults in both. Its invariants are listed in
+// mirror_checks.go.
+//
 // # Scope
 //
 // The simulator does not detect data races, deadlocks or incorrect socket timeouts; packages testcluster and

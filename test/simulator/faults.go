@@ -32,7 +32,9 @@ func faults() []fault {
 func (w *simulation) plan() {
 	rng := w.rng("plan")
 	all := faults()
-	if w.backups != nil {
+	if w.mirror != nil {
+		all = w.mirrorFaults()
+	} else if w.backups != nil {
 		all = backupFaults()
 	} else if w.tier != nil {
 		all = append(all, tieredFaults()...)
@@ -43,7 +45,6 @@ func (w *simulation) plan() {
 	for _, f := range all {
 		weights += f.weight
 	}
-	w.effective = map[string]int{}
 	at := time.Duration(0)
 	for place := 0; ; place++ {
 		at += 10*time.Millisecond + time.Duration(rng.ExpFloat64()*float64(w.run.seedParams.faultInterval))

@@ -106,6 +106,9 @@ func (w *simulation) unfinished() string {
 			}
 		}
 	}
+	if w.mirror != nil {
+		return ""
+	}
 	if reason := w.unfinishedTransactions(); reason != "" {
 		return reason
 	}

@@ -51,7 +51,7 @@ func (n *node) wipe() {
 		err = n.mem.SyncDir("/")
 	}
 	if err == nil {
-		err = logdir.WriteMetaProperties(n.mem, dataDir, logdir.MetaProperties{NodeID: n.id, ClusterID: clusterID, DirectoryID: id})
+		err = logdir.WriteMetaProperties(n.mem, dataDir, logdir.MetaProperties{NodeID: n.id, ClusterID: n.w.clusterID, DirectoryID: id})
 	}
 	must(err)
 }

@@ -29,6 +29,11 @@ func (r Run) withHandover() Run {
 	return r
 }
 
+func (r Run) mirrored() Run {
+	r.Mirrored = true
+	return r
+}
+
 func (r Run) lasting(d time.Duration) Run {
 	r.Span = d
 	return r

@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/mirror"
 	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/share"
@@ -62,6 +63,7 @@ type process struct {
 	// reportingDirs that a report to the controller is in progress.
 	wrongDirs, reportingDirs bool
 	backupParts
+	mirrors *mirror.Manager // nil unless the run mirrors between clusters
 }
 
 // start starts a process on the node's files. A failed start is retried.
@@ -107,7 +109,7 @@ func (w *simulation) settings(id int32) []string {
 
 func (p *process) openDirs() error {
 	o := logdir.Config{
-		Dirs: []string{dataDir}, NodeID: p.node.id, ClusterID: clusterID, RecoveryThreads: 1, Stepped: true,
+		Dirs: []string{dataDir}, NodeID: p.node.id, ClusterID: p.w.clusterID, RecoveryThreads: 1, Stepped: true,
 		Log: replica.LogConfig(config.ResolveTopic(nil, p.static.Lookup)), Machine: p.node.bootID, NewID: func() logdir.UUID {
 			return logdir.UUID(p.newUUID())
 		},
@@ -149,10 +151,11 @@ func (p *process) build() {
 	p.groups = p.newGroups()
 	p.buildTransactions()
 	p.buildBackups()
+	p.buildMirrors()
 	if p.node.id <= voters {
 		p.controller = controller.New(controller.Options{
 			UncleanWaitMs: 150,
-			Runtime:       p.runtime, MetadataLog: p.quorum, NodeID: p.node.id, ClusterID: clusterID, Static: p.static,
+			Runtime:       p.runtime, MetadataLog: p.quorum, NodeID: p.node.id, ClusterID: p.w.clusterID, Static: p.static,
 			Rand: rand.New(rand.NewPCG(p.rng.Uint64(), 1)), NewUUID: p.newUUID, Bootstrap: p.w.bootstrapRecords(),
 		})
 	}

@@ -185,7 +185,7 @@ func (p *process) serveConsumer(req *wire.FetchRequest) *wire.FetchResponse {
 	f.Finish(p.wallMs())
 	if p.w.backups != nil {
 		p.w.backups.served(p, req, resp)
-	} else if p.w.tier != nil {
+	} else if p.w.run.Tiered {
 		p.w.tier.served(p, req, resp)
 	}
 	return resp

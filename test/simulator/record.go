@@ -23,6 +23,8 @@ type record struct {
 	count map[string]int
 	state int64                       // metadata offset up to which states were recorded
 	last  map[history.Partition]int32 // the last recorded partition epoch
+	// latest is the newest image that any node has had.
+	latest *metadata.Image
 	// handovers holds the times at which leaders were replaced although their sessions had not expired.
 	handovers map[term]time.Duration
 }
@@ -36,7 +38,7 @@ type term struct {
 func newRecord(w *simulation) *record {
 	return &record{
 		w: w, h: history.History{MinISR: 2}, names: map[wire.UUID]string{}, count: map[string]int{}, last: map[history.Partition]int32{},
-		handovers: map[term]time.Duration{},
+		handovers: map[term]time.Duration{}, latest: metadata.Empty(),
 	}
 }
 
@@ -53,7 +55,7 @@ func (r *record) at(name string, id wire.UUID, number int32) history.Partition {
 
 // image records a sample of a node's metadata images in the history.
 func (r *record) image(p *process, source string, image *metadata.Image) {
-	if r.w.backups != nil || (image.EndOffset()/entryOffsets)%16 != 0 && !r.w.stopped {
+	if r.w.backups != nil || r.w.mirror != nil || (image.EndOffset()/entryOffsets)%16 != 0 && !r.w.stopped {
 		return
 	}
 	h := sha256.New()
@@ -71,7 +73,10 @@ func (r *record) states(image *metadata.Image, delta *metadata.Delta) {
 		return
 	}
 	r.state = image.EndOffset()
-	if r.w.backups != nil {
+	r.latest = image
+	if r.w.mirror != nil {
+		defer r.w.aimAtStop(image, delta)
+	} else if r.w.backups != nil {
 		defer r.w.backups.committed(image)
 	} else if r.w.tier != nil {
 		defer r.w.tier.committed(image)
@@ -121,7 +126,7 @@ func (r *record) addState(image *metadata.Image, t *metadata.Topic, number int32
 
 // dump records the content of a process's logs.
 func (r *record) dump(p *process, when string, final bool) {
-	if p.replicas == nil || r.w.backups != nil {
+	if p.replicas == nil || r.w.backups != nil || r.w.mirror != nil {
 		return
 	}
 	for _, part := range p.replicas.Sorted() {

@@ -30,6 +30,8 @@ type Run struct {
 	Backups bool
 	// Handover adds full disks and groundless disputes, and ends with the rollback of a volume.
 	Handover bool
+	// Mirrored replaces the workload by one that moves to a second cluster. It excludes the three above.
+	Mirrored bool
 
 	Nodes      int  // 3 to 5
 	Fsync      bool // log.durability=fsync
@@ -79,6 +81,9 @@ func (r Run) String() string {
 	}
 	if r.Handover {
 		s += ".withHandover()"
+	}
+	if r.Mirrored {
+		s += ".mirrored()"
 	}
 	if r.Only != nil {
 		s += ".only(" + strings.Trim(strings.ReplaceAll(fmt.Sprint(r.Only), " ", ", "), "[]") + ")"
@@ -133,6 +138,10 @@ func (w *simulation) reportPanics(fn func()) {
 
 // runPhases executes the phases of a run: startup, load with faults, and the final checks.
 func (w *simulation) runPhases() {
+	if w.run.Mirrored {
+		runMirrored(w)
+		return
+	}
 	w.startNodes()
 	w.clients = &clients{w: w, nextPID: 1000, keys: map[string]string{}}
 	w.clients.begin()

@@ -13,7 +13,8 @@ type script struct {
 	client
 	p        *process // pseudo-process that owns the script's coroutine; it runs on no node
 	finished bool
-	retries  int // number of requests that retry has repeated
+	obstacle string // why it has not finished
+	retries  int    // number of requests that retry has repeated
 }
 
 // perform starts a script. The script must return soon after all faults have ended.

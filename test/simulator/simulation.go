@@ -8,35 +8,42 @@ import (
 	"time"
 )
 
-// simulation is the state of one run: the scheduled events and the history so far.
-type simulation struct {
-	run   Run
+// timeline holds the events and findings of a run. Clusters that run side by side share it.
+type timeline struct {
 	begin time.Time
 	events
 	hash   uint64
 	count  int // number of events so far
 	parked []*call
+	found  []string
+	sink   func(line string) // nil if tracing is disabled
+}
 
+// simulation is the state of one cluster and its clients.
+type simulation struct {
+	run Run
+	*timeline
+
+	clusterID       string
+	mirror          *mirrorSide // nil unless the run mirrors between clusters
 	nodes           []*node
 	net             network
 	clients         *clients
 	seen            *record
 	shared          *sharedRecords
-	tier            *tier    // nil unless the run has tiered topics
-	backups         *backups // nil unless the run takes backups
-	producerIDs     int64    // highest producer ID block allocated to a broker
-	stopped         bool     // the run is ending, so no new faults or records are generated
-	found           []string
+	tier            *tier          // nil unless the run has tiered topics
+	backups         *backups       // nil unless the run takes backups
+	producerIDs     int64          // highest producer ID block allocated to a broker
+	stopped         bool           // the run is ending, so no new faults or records are generated
 	planned         int            // number of planned faults
 	effective       map[string]int // faults that had an effect
 	effectiveFaults []int          // plan indexes of the faults that had an effect
-
-	sink func(line string) // nil if tracing is disabled
 }
 
 // newSimulation returns a simulation without events. It must be called in a synctest bubble.
 func newSimulation(r Run) *simulation {
-	w := &simulation{run: r, begin: time.Now(), hash: fnvOffset}
+	w := &simulation{run: r, timeline: &timeline{begin: time.Now(), hash: fnvOffset}, clusterID: clusterID}
+	w.effective = map[string]int{}
 	w.net.rng = w.rng("network")
 	w.seen, w.shared = newRecord(w), newSharedRecords(w)
 	if r.Tiered || r.Backups {
@@ -69,6 +76,9 @@ func (w *simulation) now() time.Duration { return time.Since(w.begin) }
 // note adds an event to the hash, and to the trace if there is one.
 func (w *simulation) note(format string, args ...any) {
 	line := fmt.Sprintf(format, args...)
+	if w.mirror != nil {
+		line = w.clusterID[:1] + ": " + line
+	}
 	w.mix(uint64(w.now()))
 	for i := range len(line) {
 		w.hash = (w.hash ^ uint64(line[i])) * fnvPrime

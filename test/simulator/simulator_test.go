@@ -124,7 +124,7 @@ func TestBackupReplay(t *testing.T) {
 
 // TestTrace prints the events of the seed in BROLGA_SIM_TRACE. BROLGA_SIM_MILLIS and BROLGA_SIM_ONLY restrict it to a
 // shrunk run. BROLGA_SIM_TIERED=1 selects the run of TestTieredSeeds, and BROLGA_SIM_BACKUPS=1 that of TestBackupSeeds.
-// BROLGA_SIM_HANDOVER=1 selects that of TestHandoverSeeds.
+// BROLGA_SIM_HANDOVER=1 selects that of TestHandoverSeeds, and BROLGA_SIM_MIRROR=1 that of TestMirrorSeeds.
 func TestTrace(t *testing.T) {
 	seed := number(t, "BROLGA_SIM_TRACE", 0)
 	if seed == 0 {
@@ -134,6 +134,7 @@ func TestTrace(t *testing.T) {
 	r.MoreTxns = int(number(t, "BROLGA_SIM_TXNS", 0))
 	r.Tiered = number(t, "BROLGA_SIM_TIERED", 0) == 1
 	r.Handover = number(t, "BROLGA_SIM_HANDOVER", 0) == 1
+	r.Mirrored = number(t, "BROLGA_SIM_MIRROR", 0) == 1
 	r.Backups = number(t, "BROLGA_SIM_BACKUPS", 0) == 1
 	if span := number(t, "BROLGA_SIM_MILLIS", 0); span > 0 {
 		r.Span = time.Duration(span) * time.Millisecond

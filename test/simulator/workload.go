@@ -33,7 +33,9 @@ func (w *simulation) spec(name string) topicSpec {
 		s.configs["cleanup.policy"] = "compact"
 		s.configs["min.cleanable.dirty.ratio"] = "0.01"
 	}
-	if w.backups != nil {
+	if w.mirror != nil {
+		w.mirror.adjust(&s)
+	} else if w.backups != nil {
 		w.backups.adjust(&s)
 	} else if w.tier != nil {
 		w.tier.adjust(&s)
