@@ -156,6 +156,8 @@ type MirrorTopic struct {
 	Error string `json:"error,omitempty"`
 	// Unverified is the reason why the topic must be verified before it is promoted, or empty.
 	Unverified string `json:"unverified,omitempty"`
+	// RetentionSuspended is set while this may be the last copy of the records.
+	RetentionSuspended bool `json:"retentionSuspended"`
 	// Incomplete is set until the copy has caught up with a snapshot of group offsets.
 	Incomplete bool `json:"incomplete,omitempty"`
 	MirrorLag

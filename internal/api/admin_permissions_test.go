@@ -17,6 +17,7 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 		auth.Describe: {
 			adminapi.StorageStatusOperation, adminapi.BackupStatusOperation, adminapi.RestoreStatusOperation, adminapi.DenialsOperation,
 			adminapi.BalanceStatusOperation, adminapi.ReplicaStatusOperation, adminapi.RoleListOperation, adminapi.ExplainOperation,
+			adminapi.MirrorStatusOperation,
 		},
 		auth.DescribeConfigs: {adminapi.TelemetryClientsOperation, adminapi.TelemetrySeriesOperation, adminapi.QuotaUsageOperation},
 		auth.Alter: {
@@ -26,8 +27,11 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 			adminapi.RestoreTopicOperation, adminapi.RestoreFinishOperation,
 			adminapi.BackupCheckOperation, adminapi.RestorePlanOperation, adminapi.RestoreExpiryOperation,
 			adminapi.BalancePlanOperation, adminapi.BalanceStartOperation, adminapi.BalanceCancelOperation, adminapi.BalanceThrottleOperation,
+			adminapi.MirrorCreateOperation, adminapi.MirrorUpdateOperation, adminapi.MirrorDeleteOperation,
+			adminapi.MirrorPauseOperation, adminapi.MirrorResumeOperation, adminapi.MirrorVerifiedOperation,
+			adminapi.MirrorPromoteOperation, adminapi.MirrorFailoverOperation, adminapi.MirrorSyncGroupOperation,
 		},
-		auth.ClusterAction: {txn.SettledOperation, adminapi.RestoreSpaceOperation},
+		auth.ClusterAction: {txn.SettledOperation, adminapi.RestoreSpaceOperation, adminapi.MirrorPeerOperation},
 	}
 	untested := adminOperations()
 	for permission, operations := range required {
@@ -57,6 +61,7 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 	for operation, permission := range map[string]auth.Operation{
 		adminapi.SchemaStatusOperation: auth.Describe, adminapi.SchemaReserveOperation: auth.Write,
 		adminapi.SchemaRecordOperation: auth.Write, adminapi.SchemaCheckpointOperation: auth.Write,
+		adminapi.SchemaHighestOperation: auth.Read, adminapi.MirrorOriginOperation: auth.Describe,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			const topic = 2

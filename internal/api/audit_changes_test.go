@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/txn"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -42,6 +44,7 @@ func (b *auditBuffer) take() string {
 func TestEveryAdminOperationIsAudited(t *testing.T) {
 	exempt := []string{
 		adminapi.BackupTopicsOperation, adminapi.RestorePlanOperation, adminapi.RestoreExpiryOperation, adminapi.RestoreSpaceOperation,
+		adminapi.MirrorPeerOperation, adminapi.SchemaHighestOperation,
 		txn.SettledOperation,
 		// The schema registry audits the requests that lead to these.
 		adminapi.SchemaReserveOperation, adminapi.SchemaRecordOperation, adminapi.SchemaCheckpointOperation,
@@ -79,5 +82,26 @@ func TestRejectedChangesCannotHideAnother(t *testing.T) {
 	got := events.take()
 	if !strings.Contains(got, `"outcome":"Partial","resourceName":"t"`) || !strings.Contains(got, `"omitted":979`) || len(got) > 32<<10 {
 		t.Error(got)
+	}
+}
+
+// blockedMirrors is a Mirrors whose promotions meet an obstacle unless the mirror is named "ready".
+type blockedMirrors struct{ Mirrors }
+
+func (blockedMirrors) Promote(_ context.Context, q adminapi.MirrorChange) (adminapi.MirrorResult, error) {
+	return adminapi.MirrorResult{Done: q.Name == "ready"}, nil
+}
+
+func TestMirrorEventsShowWhetherAnythingChanged(t *testing.T) {
+	var events auditBuffer
+	b := newDataBroker(t)
+	b.api.Mirrors, b.api.Events = blockedMirrors{}, events.logger()
+	for arguments, want := range map[string]logging.Outcome{
+		`{"name":"ready"}`: logging.Succeeded, `{"name":"lagging"}`: logging.Failed, `{"name":"ready","dryRun":true}`: "",
+	} {
+		b.client().roundTrip(&wire.AdminRequest{Operation: adminapi.MirrorPromoteOperation, Arguments: []byte(arguments)}, 0, &wire.DocumentResponse{})
+		if got := events.take(); !strings.Contains(got, string(want)) || want == "" && got != "" {
+			t.Errorf("%s: got %q, want the outcome %q", arguments, got, want)
+		}
 	}
 }

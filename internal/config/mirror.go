@@ -1,6 +1,11 @@
 package config
 
-import "strings"
+import (
+	"maps"
+	"math"
+	"strconv"
+	"strings"
+)
 
 // MirroredTopicConfig reports whether a mirror copies a topic config from its source. Replication, throttle, tiering and vendor
 // settings stay local, and unknown ones are not copied.
@@ -15,4 +20,19 @@ func MirroredTopicConfig(name string) bool {
 		}
 	}
 	return true
+}
+
+// MirroredValues returns the configs of a copy, given the effective configs of its source.
+func MirroredValues(source map[string]string) map[string]string {
+	values := maps.Clone(source)
+	// Kafka 3.6 split this config in two, which take precedence unless they have their default.
+	if both, ok := source["message.timestamp.difference.max.ms"]; ok {
+		for _, key := range []string{"message.timestamp.before.max.ms", "message.timestamp.after.max.ms"} {
+			if values[key] == "" || values[key] == strconv.FormatInt(math.MaxInt64, 10) {
+				values[key] = both
+			}
+		}
+	}
+	maps.DeleteFunc(values, func(key, _ string) bool { return !MirroredTopicConfig(key) })
+	return values
 }

@@ -151,6 +151,8 @@ type MirrorTopicProgress struct {
 	SnapshotAt int64 `json:"snapshotAt"`
 	// LogStarts has that snapshot's log start offset for each partition.
 	LogStarts []int64 `json:"logStarts"`
+	// Unreachable is sent without the other values, and also applies to a paused topic.
+	Unreachable *bool `json:"unreachable"`
 }
 
 // Progress records a report. It writes only what has changed.

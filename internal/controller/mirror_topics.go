@@ -202,6 +202,11 @@ func (d *decision) recordMirrorProgress(broker int32, q MirrorProgress) *apiErro
 	d.raiseSchemaIDs(m, q.SchemaIDs)
 	for _, progress := range q.Topics {
 		mt, _ := d.image.MirrorTopic(progress.TopicID)
+		if progress.Unreachable != nil && mt.Mirror == m.Name && !d.full() {
+			mt.Unreachable = *progress.Unreachable
+			d.setMirrorTopic(mt)
+			continue
+		}
 		if mt.Mirror != m.Name || mt.State != metadata.Mirroring || d.full() {
 			continue
 		}

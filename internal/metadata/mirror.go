@@ -151,6 +151,8 @@ type MirrorTopic struct {
 	Failover  bool
 	// Outdated is set while the source's configs or partitions cannot be applied.
 	Outdated bool
+	// Unreachable is set while the source responds, but hides the topic or has no leader for a partition.
+	Unreachable bool
 }
 
 // MirrorPartition describes a partition of a MirrorTopic. Partitions that were added after the stop have none.
@@ -277,7 +279,7 @@ func (i *Image) MirrorSuspendsRetention(topicID wire.UUID) bool {
 		return false
 	}
 	m := i.Mirror(t.Mirror)
-	return t.Cause != "" || t.Outdated || t.State == MirrorStopping || m != nil && m.Unreachable
+	return t.Cause != "" || t.Outdated || t.Unreachable || t.State == MirrorStopping || m != nil && m.Unreachable
 }
 
 // MirrorCoordinator returns the broker that coordinates all mirrors: the unfenced one with the lowest ID.

@@ -57,7 +57,7 @@ func (m *Mirror) Equal(other *Mirror) bool {
 // Record returns the record that sets the topic's state.
 func (t MirrorTopic) Record() *wire.MirrorTopicRecord {
 	return &wire.MirrorTopicRecord{
-		TopicId: t.ID, State: int8(t.State), RetentionChangedMs: t.RetentionChangedMs, Outdated: t.Outdated,
+		TopicId: t.ID, State: int8(t.State), RetentionChangedMs: t.RetentionChangedMs, Outdated: t.Outdated, Unreachable: t.Unreachable,
 		Mirror: t.Mirror, FormerMirror: t.FormerMirror, SourceClusterId: t.SourceClusterID, SourceId: t.SourceID, Cause: t.Cause,
 		Unverified: t.Unverified, UnverifiedAt: t.UnverifiedAt, IncompleteAt: t.IncompleteAt, StartedMs: t.StartedMs,
 		CopiedMs: t.CopiedMs, DeleteRetentionMs: t.DeleteRetentionMs, StoppedMs: t.StoppedMs, Failover: t.Failover,
@@ -173,7 +173,7 @@ func (e *Editor) setMirrorTopic(r *wire.MirrorTopicRecord) error {
 	}
 	touch(&e.touched.mirrorTopics, t.ID)
 	e.next.mirrors.topics.set(e.owner, t.ID, &MirrorTopic{
-		ID: t.ID, State: state, RetentionChangedMs: r.RetentionChangedMs, Outdated: r.Outdated,
+		ID: t.ID, State: state, RetentionChangedMs: r.RetentionChangedMs, Outdated: r.Outdated, Unreachable: r.Unreachable,
 		Mirror: r.Mirror, FormerMirror: r.FormerMirror, SourceClusterID: r.SourceClusterId, SourceID: r.SourceId, Cause: r.Cause,
 		Unverified: r.Unverified, UnverifiedAt: r.UnverifiedAt, IncompleteAt: r.IncompleteAt, StartedMs: r.StartedMs,
 		CopiedMs: r.CopiedMs, DeleteRetentionMs: r.DeleteRetentionMs, StoppedMs: r.StoppedMs, Failover: r.Failover,

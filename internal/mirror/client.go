@@ -35,7 +35,8 @@ type client struct {
 	file           *Source
 	topics, groups filter
 	advertised     []string
-	next           int // selects the address that is tried first
+	next           int         // selects the address that is tried first
+	abandoned      func() bool // see link
 
 	mu    sync.Mutex
 	links map[string]*link // the idle ones, by address
@@ -85,6 +86,7 @@ func (c *client) with(address string, f func(*link) error) (err error) {
 		if l, err = c.m.connect(c.identity, address, false); err != nil {
 			return err
 		}
+		l.abandoned = c.abandoned
 		err = f(l)
 	}
 	c.mu.Lock()
@@ -167,6 +169,11 @@ func (v *view) topic(name string) *sourceTopic {
 		return t
 	}
 	return &sourceTopic{err: errNotListed}
+}
+
+// offline reports whether a partition has no leader.
+func (s *sourceTopic) offline() bool {
+	return slices.ContainsFunc(s.partitions, func(l sourceLeader) bool { return l.address == "" })
 }
 
 // continues returns an error unless the metadata allows s to be the source of a copy.
@@ -338,12 +345,7 @@ func configsOf(r *wire.DescribeConfigsResponseDescribeConfigsResult) topicConfig
 			values[entry.Name] = *entry.Value
 		}
 	}
-	if both, ok := values["message.timestamp.difference.max.ms"]; ok { // Kafka 3.6 split it in two
-		for _, key := range []string{"message.timestamp.before.max.ms", "message.timestamp.after.max.ms"} {
-			values[key] = cmp.Or(values[key], both)
-		}
-	}
-	maps.DeleteFunc(values, func(key, _ string) bool { return !config.MirroredTopicConfig(key) })
+	values = config.MirroredValues(values)
 	err := sourceError(r.ErrorCode)
 	for _, key := range []string{"cleanup.policy", "retention.ms", "retention.bytes", "delete.retention.ms"} {
 		if _, ok := values[key]; !ok && err == nil { // the local default could delete records

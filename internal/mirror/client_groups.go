@@ -20,6 +20,7 @@ type sourceGroup struct {
 	name, address string // the address is that of its coordinator
 	kind, state   string // in lowercase; empty if the source does not list them
 	offsets       []group.MirroredOffset
+	unlisted      bool
 	// unstable lists the topics whose offsets an open transaction may change.
 	unstable []string
 	members  int
@@ -82,7 +83,7 @@ func (c *client) findGroup(name string) *sourceGroup {
 	err := c.withAny(func(l *link) error {
 		return l.call(&wire.FindCoordinatorRequest{Key: name}, findCoordinatorVersion, &resp)
 	})
-	return &sourceGroup{name: name, address: addressOf(resp.Host, resp.Port), err: cmp.Or(err, sourceError(resp.ErrorCode))}
+	return &sourceGroup{name: name, unlisted: true, address: addressOf(resp.Host, resp.Port), err: cmp.Or(err, sourceError(resp.ErrorCode))}
 }
 
 // readGroups reads the members of the groups, and then the offsets of those that are wanted. The offsets of a group without members

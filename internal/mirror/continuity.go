@@ -120,6 +120,14 @@ func tailCursor(t *task, tail [][]byte, result *comparison) *cursor {
 				result.matched = result.matched || matched
 			}
 		}
+		// Compaction may have left the batches far apart here, but not in the source.
+		for _, ours := range tail {
+			if h, _ := batch.ParseHeader(ours); h.NextOffset() > c.at {
+				c.at = max(c.at, h.BaseOffset)
+				return nil
+			}
+		}
+		c.at = c.until
 		return nil
 	}
 	return c

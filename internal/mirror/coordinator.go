@@ -29,6 +29,8 @@ type Findings struct {
 	Waiting []string `json:"waiting,omitempty"`
 	// Unsynced are the source topics that discovery could not create or update.
 	Unsynced []issue `json:"unsynced,omitempty"`
+	// Uncreated are the source topics with partitions that have no copy, and so no known lag.
+	Uncreated []string `json:"uncreated,omitempty"`
 	// Activity describes the source's clients that would delay a promotion. It is known if Observed is set.
 	Activity []issue `json:"activity,omitempty"`
 	Observed bool    `json:"observed,omitempty"`
@@ -74,6 +76,7 @@ func newCoordinator(m *Manager, id identity) *coordinator {
 
 func (c *coordinator) run() {
 	defer c.client.close()
+	c.client.abandoned = func() bool { return c.ctx.Err() != nil }
 	c.m.loop(c.ctx, c.step)
 }
 
@@ -135,8 +138,11 @@ func (c *coordinator) observe() error {
 	if err := cmp.Or(unreachable, err); err != nil {
 		return err
 	}
+	if err := c.markUnreachableTopics(image, v); err != nil {
+		return err
+	}
 	c.failLostTopics(image, v)
-	if c.m.o.Sched.Since(c.discovered) >= c.m.o.Config.DiscoveryInterval || c.client.hasNews(image, def, v) {
+	if c.m.o.Sched.Since(c.discovered) >= c.m.o.Config.DiscoveryInterval || len(c.client.uncreated(image, def, v)) > 0 {
 		c.discovered = c.m.o.Sched.Now()
 		unsynced, err := c.discover(c.client, v, nil)
 		if err != nil {
@@ -144,6 +150,8 @@ func (c *coordinator) observe() error {
 		}
 		c.note(func(f *Findings) { f.Unsynced = unsynced })
 	}
+	uncreated := c.client.uncreated(c.m.image.Load(), def, v)
+	c.note(func(f *Findings) { f.Uncreated = uncreated })
 	c.measureGrowth(image, v)
 	s, err := c.read(c.client, v, scope{})
 	if err != nil {

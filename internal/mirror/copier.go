@@ -107,6 +107,7 @@ type task struct {
 	sourceID wire.UUID
 	source   sourceLeader
 	configs  map[string]string // the source's, when the task began
+	began    time.Time
 	// canceled asks the fetcher to end the task, and recheck to repeat the continuity check.
 	canceled, recheck atomic.Bool
 
@@ -134,6 +135,7 @@ func newCopier(m *Manager, id identity) *copier {
 
 func (c *copier) run() {
 	defer c.client.close()
+	c.client.abandoned = func() bool { return c.ctx.Err() != nil }
 	c.m.loop(c.ctx, c.step)
 }
 
@@ -271,7 +273,7 @@ func (m *Manager) newTask(image *metadata.Image, p *progress, source *sourceTopi
 	}
 	return &task{
 		partitionName: partitionName{local.Topic(), p.id.number}, progress: p, local: local, epoch: epoch,
-		sourceID: source.id, source: leader, configs: configs,
+		sourceID: source.id, source: leader, configs: configs, began: m.o.Sched.Now(),
 	}, nil
 }
 

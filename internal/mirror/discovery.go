@@ -3,6 +3,7 @@ package mirror
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -37,11 +38,11 @@ func (c *client) matching(image *metadata.Image, def *metadata.Mirror, v *view, 
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return !only.selects(name) })
 }
 
-// hasNews reports whether the source has topics or partitions that the next snapshot would have to wait for.
-func (c *client) hasNews(image *metadata.Image, def *metadata.Mirror, v *view) bool {
-	return slices.ContainsFunc(c.matching(image, def, v, nil), func(name string) bool {
+// uncreated returns the sorted names of the source topics that have partitions without a copy.
+func (c *client) uncreated(image *metadata.Image, def *metadata.Mirror, v *view) []string {
+	return slices.DeleteFunc(c.matching(image, def, v, nil), func(name string) bool {
 		t, mt := localTopic(image, name)
-		return t == nil || mt.Mirror == def.Name && mt.State == metadata.Mirroring && len(v.topic(name).partitions) > t.PartitionCount()
+		return t != nil && (mt.Mirror != def.Name || len(v.topic(name).partitions) <= t.PartitionCount())
 	})
 }
 
@@ -120,7 +121,16 @@ func (c *coordinator) syncTopic(q controller.MirrorSourceTopic, s *sourceTopic, 
 			return 0, errors.New("changes of the source topic are not copied until all its partitions pass the continuity check")
 		}
 	}
-	return c.m.o.Controller.SyncTopic(q)
+	offset, err = c.m.o.Controller.SyncTopic(q)
+	if t := image.TopicByName(q.Name); errors.Is(err, wire.InvalidConfig) && t != nil && t.PartitionCount() < len(q.Epochs) {
+		// A config that is invalid here must not keep new partitions from being copied.
+		partitions := q
+		partitions.Configs = maps.Clone(image.Config(metadata.TopicResource, q.Name))
+		if offset, err = c.m.o.Controller.SyncTopic(partitions); err == nil {
+			_, err = c.m.o.Controller.SyncTopic(q) // marks the topic as outdated again
+		}
+	}
+	return offset, err
 }
 
 // confirmed waits briefly for all leaders of a topic to read from the source. Without topic IDs, only they can identify it.
@@ -162,4 +172,21 @@ func (c *coordinator) failLostTopics(image *metadata.Image, v *view) {
 			c.m.fail(t.Name, problem)
 		}
 	}
+}
+
+// markUnreachableTopics suspends the retention of copies whose source is hidden or offline, although its cluster responds. A topic that
+// is deleted together with its ACLs looks like that forever.
+func (c *coordinator) markUnreachableTopics(image *metadata.Image, v *view) error {
+	var p controller.MirrorProgress
+	for t, mt := range image.MirrorTopics(c.name) {
+		s := v.topic(t.Name)
+		unreachable := s.continues(t, mt) != nil || s.offline()
+		if mt.State.Copy() && mt.Unreachable != unreachable {
+			p.Topics = append(p.Topics, controller.MirrorTopicProgress{TopicID: t.ID, Unreachable: &unreachable})
+		}
+	}
+	if len(p.Topics) == 0 {
+		return nil
+	}
+	return c.progress(p)
 }

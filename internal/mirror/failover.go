@@ -118,8 +118,13 @@ func (r *reports) recordLosses(t *adminapi.MirrorTopic) (losses []issue) {
 // mirrorLosses describes the topics and group offsets that a failover lacks.
 func (r *reports) mirrorLosses(def *metadata.Mirror, only filter) (losses []issue) {
 	for _, i := range r.findings.Unsynced {
-		if _, mt := localTopic(r.image, i.Topic); mt.Mirror != def.Name && only.selects(i.Topic) {
-			losses = append(losses, topicIssue(i.Topic, "it was never copied: %s", i.Reason))
+		if only.selects(i.Topic) {
+			losses = append(losses, topicIssue(i.Topic, "it could not be created or updated: %s", i.Reason))
+		}
+	}
+	for _, name := range r.findings.Uncreated {
+		if only.selects(name) {
+			losses = append(losses, topicIssue(name, "some or all of its partitions were never copied"))
 		}
 	}
 	switch ms := max(def.SnapshotMs, r.findings.SnapshotMs); {

@@ -39,6 +39,7 @@ type fetcher struct {
 
 func (f *fetcher) run() {
 	defer f.client.close()
+	f.client.abandoned = f.abandoned
 	for f.takeTasks() {
 		err := cmp.Or(f.copier.ctx.Err(), f.step())
 		f.link.release()
@@ -112,12 +113,13 @@ func (f *fetcher) step() (err error) {
 	}
 	if delay > 0 {
 		f.m.o.Sched.Sleep(f.copier.ctx, min(delay, pollInterval))
-		return nil
+		return f.keepWatching(ready)
 	}
 	if !f.link.usable() {
 		if f.link, err = f.m.connect(f.copier.identity, f.address, true); err != nil {
 			return err
 		}
+		f.link.abandoned = f.abandoned
 		f.session.reset()
 		for _, t := range f.tasks {
 			t.continuous = false
@@ -128,7 +130,8 @@ func (f *fetcher) step() (err error) {
 	var unchecked []*task
 	for _, t := range ready {
 		if !req.byID && f.m.o.Sched.Since(t.answered) > maxBlindTime {
-			t.continuous = false
+			t.continuous = t.continuous && f.hasID // the check compares the ID
+			t.recheck.Store(true)
 		}
 		if t.recheck.Swap(false) || !t.continuous {
 			unchecked = append(unchecked, t)
@@ -143,12 +146,56 @@ func (f *fetcher) step() (err error) {
 	return f.fetch(req, slices.DeleteFunc(ready, func(t *task) bool { return t.err != nil }))
 }
 
+// keepWatching reads the source's ends while the throttle delays a fetch, which keeps the lag known and the tasks continuous.
+func (f *fetcher) keepWatching(tasks []*task) error {
+	sent := f.m.o.Sched.Now()
+	tasks = slices.DeleteFunc(tasks, func(t *task) bool {
+		return !t.continuous || sent.Sub(t.answered) < fetchWait || sent.Sub(t.answered) > maxBlindTime
+	})
+	if len(tasks) == 0 || !f.link.usable() {
+		return nil
+	}
+	var ends []*offsetQuery
+	for _, t := range tasks {
+		ends = append(ends, &offsetQuery{partitionName: t.partitionName, epoch: t.source.epoch})
+	}
+	if err := f.link.listOffsets(replica.LatestTimestamp, ends); err != nil {
+		return err
+	}
+	for i, t := range tasks {
+		if ends[i].err != nil || ends[i].offset < t.end {
+			t.err = cmp.Or(ends[i].err, errReassign)
+			continue
+		}
+		t.end = ends[i].offset
+		f.observe(t, sent)
+	}
+	return nil
+}
+
+// observe records the source's response to a request that was sent at the given time.
+func (f *fetcher) observe(t *task, sent time.Time) {
+	t.answered = f.m.o.Sched.Now()
+	committed := t.local.HighWatermark()
+	f.update(t, func(p *progress) { p.observe(reading{sent, t.fetchedStart, t.end}, committed) })
+}
+
+// abandoned reports whether none of the tasks is needed any longer.
+func (f *fetcher) abandoned() bool {
+	return !slices.ContainsFunc(f.tasks, func(t *task) bool { return !t.outdated(t.local.MirrorReady(t.epoch)) })
+}
+
+// outdated reports whether a task must end, given the result of MirrorReady.
+func (t *task) outdated(ready error) bool {
+	return t.canceled.Load() || t.local.Gone() || superseded(ready)
+}
+
 // readyTasks returns the tasks whose partitions can take records, and how soon the others should be reconsidered.
 func (f *fetcher) readyTasks() (ready []*task, wait time.Duration) {
 	wait = min(fetchWait, f.m.o.Config.OffsetsInterval) // a snapshot waits for the next fetch
 	for _, t := range f.tasks {
 		switch err := t.local.MirrorReady(t.epoch); {
-		case t.canceled.Load() || t.local.Gone() || superseded(err):
+		case t.outdated(err):
 			t.err, wait = errReassign, busyWait
 		case err == nil:
 			ready = append(ready, t)
@@ -195,9 +242,7 @@ func (f *fetcher) fetch(req *fetchRequest, tasks []*task) error {
 			copied += n
 		}
 		if t.err == nil {
-			t.answered = answered
-			committed := t.local.HighWatermark()
-			f.update(t, func(p *progress) { p.observe(reading{sent, t.fetchedStart, t.end}, committed) })
+			f.observe(t, sent)
 		}
 	}
 	f.link.release()

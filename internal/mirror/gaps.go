@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"strconv"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -49,7 +50,7 @@ func (f *fetcher) admitGap(t *task, sparse []byte, wasEmpty bool) error {
 	first, _ := batch.ParseHeader(sparse) // splitAtGap has parsed it
 	if !compacted(t.configs) && first.BaseOffset > end {
 		// The topic may once have been compacted. But the CRC does not cover offsets, so the gap must appear twice.
-		again, err := f.refetch(t, max(end, t.start))
+		again, err := f.client.header(t, max(end, t.start))
 		if err != nil {
 			return err
 		}
@@ -64,17 +65,17 @@ func (f *fetcher) admitGap(t *task, sparse []byte, wasEmpty bool) error {
 	mt, _ := image.MirrorTopic(t.local.TopicID())
 	state, _ := image.MirrorPartition(mt.ID, t.number)
 	ageMs, initial := f.m.o.Sched.WallMs()-mt.CopiedMs, mt.IncompleteAt != 0
-	if end < state.CopiedOffset { // an unclean election has lost records that CopiedMs counts on
+	if end < state.CopiedOffset { // an unclean election has lost records that CopiedMs relied on
 		ageMs, initial = f.m.o.Sched.WallMs()-mt.StartedMs, true
 	}
-	f.update(t, func(p *progress) {
-		if !p.caughtUp.IsZero() {
-			ageMs, initial = f.m.o.Sched.Since(p.caughtUp).Milliseconds(), false
-		}
-	})
 	limitMs := mt.DeleteRetentionMs
-	if current, err := strconv.ParseInt(t.configs["delete.retention.ms"], 10, 64); err == nil {
-		limitMs = min(limitMs, current) // it may have been lowered during an outage or a pause
+	var caughtUp time.Time
+	f.update(t, func(p *progress) { caughtUp = p.caughtUp })
+	if !caughtUp.IsZero() {
+		ageMs, initial = f.m.o.Sched.Since(caughtUp).Milliseconds(), false
+	}
+	if atStart, err := strconv.ParseInt(t.configs["delete.retention.ms"], 10, 64); err == nil && caughtUp.Before(t.began) {
+		limitMs = min(limitMs, atStart) // it may have been lowered during an outage or a pause
 	}
 	if ageMs > limitMs {
 		return fatal("the source has compacted offsets from %d on, and the copy is %v behind, which exceeds delete.retention.ms=%d; "+
@@ -99,7 +100,7 @@ func (f *fetcher) admitUnprotectedGap(t *task, mt *metadata.MirrorTopic, reason 
 		return err
 	}
 	for _, producer := range sortedKeys(open) {
-		h, err := f.refetch(t, max(open[producer], t.start))
+		h, err := f.client.header(t, max(open[producer], t.start))
 		if err != nil {
 			return err
 		}
@@ -113,9 +114,9 @@ func (f *fetcher) admitUnprotectedGap(t *task, mt *metadata.MirrorTopic, reason 
 	return f.unverify(t, reason)
 }
 
-// refetch returns the header of the source's first batch that ends after offset. Its BaseOffset is -1 if there is none.
-func (f *fetcher) refetch(t *task, offset int64) (batch.Header, error) {
+// header returns the header of the source's first batch that ends after offset. Its BaseOffset is -1 if there is none.
+func (c *client) header(t *task, offset int64) (batch.Header, error) {
 	h := batch.Header{BaseOffset: -1}
-	err := f.client.with(f.address, func(l *link) error { return l.scan([]*cursor{headerAt(t, offset, &h)}) })
+	err := c.with(t.source.address, func(l *link) error { return l.scan([]*cursor{headerAt(t, offset, &h)}) })
 	return h, cmp.Or(err, t.err)
 }

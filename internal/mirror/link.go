@@ -34,6 +34,8 @@ type link struct {
 	conn      Conn
 	clusterID string
 	broken    bool
+	// abandoned, if not nil, reports that waiting for a quota has become pointless.
+	abandoned func() bool
 	// giveBack returns the memory of the last response, or is nil.
 	giveBack func()
 }
@@ -130,11 +132,13 @@ func (l *link) close() {
 // maxQuotaDelay keeps an absurd throttle time from stopping a mirror for good.
 const maxQuotaDelay = 5 * time.Minute
 
-// obey waits for as long as the source's quota demands.
+// obey waits for as long as the source's quota demands. If it gives up, it closes the link.
 func (l *link) obey(throttleMs int32) {
-	if throttleMs > 0 {
+	for left := min(millis(int64(throttleMs)), maxQuotaDelay); left > 0 && l.usable(); left -= pollInterval {
 		l.release()
-		l.m.o.Sched.Sleep(l.m.ctx, min(millis(int64(throttleMs)), maxQuotaDelay))
+		if !l.m.o.Sched.Sleep(l.m.ctx, min(left, pollInterval)) || l.abandoned != nil && l.abandoned() {
+			l.close()
+		}
 	}
 }
 

@@ -74,6 +74,7 @@ func (m *Manager) operate(ctx context.Context, name string, timeoutMs int64, run
 		}
 	}
 	o.source = m.newClient(o.identity)
+	o.source.abandoned = func() bool { return ctx.Err() != nil || m.o.Sched.Since(o.began) > o.timeout }
 	defer o.source.close()
 	return run(o)
 }

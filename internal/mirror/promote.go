@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -25,10 +26,10 @@ type promotion struct {
 	quiet   *snapshot
 	changes []issue
 
-	// The results of the last attempt: the selected topics, the ends of those that are still mirrored, and the skipped groups.
-	names   []string
-	ends    map[string][]int64
-	skipped []issue
+	// The results of the last attempt: the selected topics, the ends of those that are still mirrored, and the warnings.
+	names    []string
+	ends     map[string][]int64
+	warnings []issue
 }
 
 // dryRunWait is the time beyond the quiet period for which a dry run waits.
@@ -46,7 +47,7 @@ func (m *Manager) Promote(ctx context.Context, q adminapi.MirrorChange) (adminap
 		}
 		p := &promotion{operation: o, request: q, only: only}
 		obstacles, err := o.retry(p.attempt)
-		r := result{Done: len(obstacles) == 0, Obstacles: obstacles, Topics: p.names, Warnings: p.skipped, SourceClusterID: o.clusterID}
+		r := result{Done: len(obstacles) == 0, Obstacles: obstacles, Topics: p.names, Warnings: p.warnings, SourceClusterID: o.clusterID}
 		if err != nil || !r.Done || q.DryRun {
 			return r, err
 		}
@@ -75,6 +76,7 @@ func (p *promotion) attempt() (obstacles []issue, permanent bool) {
 	case len(obstacles) > 0:
 		return obstacles, true
 	case len(unsynced) > 0:
+		p.source.next++ // its metadata may be stale
 		return unsynced, false
 	case err != nil && (len(copying) > 0 || len(p.names) == 0):
 		return failedTo("read from the source", err), false
@@ -113,6 +115,7 @@ func (p *promotion) observe(def *metadata.Mirror, v *view) (*snapshot, []issue) 
 		return nil, failedTo("read from the source", err)
 	}
 	if unread := s.unread(); len(unread) > 0 {
+		p.source.next++ // its metadata may be stale
 		return nil, append(unread, s.consumers()...)
 	}
 	changes := slices.Concat(s.growthSince(p.quiet), s.commitsSince(p.quiet))
@@ -146,18 +149,21 @@ func (p *promotion) synchronize(def *metadata.Mirror, v *view, copying []string)
 	if !slices.Equal(sortedKeys(reached), copying) || !slices.Equal(sortedKeys(s.topics), copying) {
 		return []issue{{Reason: "the selected topics are changing"}}
 	}
-	p.ends = map[string][]int64{}
+	p.ends, p.warnings = map[string][]int64{}, nil
 	for _, name := range copying {
 		p.ends[name] = s.topics[name].endOffsets()
-		if reason := p.differs(reached[name], s.topics[name], r); reason != "" {
+		if reason := p.differs(reached[name], s.topics[name], v, r); reason != "" {
 			obstacles = append(obstacles, issue{Topic: name, Reason: reason})
 		}
+	}
+	if len(obstacles) == 0 {
+		obstacles = p.outdated(s, def, v)
 	}
 	if len(obstacles) > 0 || p.request.DryRun {
 		return obstacles
 	}
 	stored := p.store(s, reached, true)
-	p.skipped = stored.skipped
+	p.warnings = append(p.warnings, stored.skipped...)
 	if len(stored.failed) > 0 {
 		return stored.failed
 	}
@@ -173,8 +179,8 @@ func (p *promotion) synchronize(def *metadata.Mirror, v *view, copying []string)
 }
 
 // differs returns the reason why a topic that has reached the quiet snapshot is not known to equal its source, or "".
-func (p *promotion) differs(t *metadata.Topic, source *topicSnapshot, r *reports) string {
-	if t.PartitionCount() != len(source.ends) {
+func (p *promotion) differs(t *metadata.Topic, source *topicSnapshot, v *view, r *reports) string {
+	if t.PartitionCount() != len(source.ends) || t.PartitionCount() != len(source.starts) {
 		return "its partitions are changing"
 	}
 	for i, end := range source.ends {
@@ -185,11 +191,61 @@ func (p *promotion) differs(t *metadata.Topic, source *topicSnapshot, r *reports
 			return fmt.Sprintf("partition %d has an open transaction", i)
 		case local.CheckAge > r.asked.Sub(p.began) || local.SourceEpoch != end.epoch:
 			return fmt.Sprintf("partition %d: %s", i, cmp.Or(local.Error, "the continuity check has not been repeated yet"))
-		case i < len(source.starts):
+		case local.Start > source.starts[i]:
+			if err := p.checkExpired(v.topic(t.Name), end.partitionName, local.Start-1); err != nil {
+				return fmt.Sprintf("partition %d starts at offset %d, and in the source at %d: %v", i, local.Start, source.starts[i], err)
+			}
+			p.warnings = append(p.warnings,
+				topicIssue(t.Name, "partition %d: offsets %d to %d have expired here, but not yet in the source", i, source.starts[i], local.Start-1))
+		default:
 			source.starts[i] = min(source.starts[i], local.SourceStart)
 		}
 	}
 	return ""
+}
+
+// checkExpired returns an error if a topic's current retention would have kept the source's record at an offset. The copy may have
+// applied an older one, for example while it was paused.
+func (p *promotion) checkExpired(source *sourceTopic, name partitionName, offset int64) error {
+	configs := p.m.image.Load().Config(metadata.TopicResource, name.topic)
+	retention := config.ResolveTopic(configs, func(string) (string, bool) { return "", false })
+	if retention.Delete && retention.RetentionBytes >= 0 {
+		return nil
+	}
+	t := &task{partitionName: name, sourceID: source.id, source: source.partitions[name.number], configs: configs}
+	h, err := p.source.header(t, offset)
+	// After a gap, the batch is a later one that says nothing about the age.
+	expired := h.BaseOffset > offset || h.MaxTimestamp < p.m.o.Sched.WallMs()-retention.RetentionMs
+	if err != nil || retention.Delete && retention.RetentionMs >= 0 && expired {
+		return err
+	}
+	return errors.New("an earlier retention setting has deleted records here; delete the topic to copy it again, or fail it over")
+}
+
+// outdated returns an obstacle if any source broker knows a leader, a partition or a topic that a snapshot lacks. A broker that has lost
+// its controller keeps serving the end offsets that it had.
+func (p *promotion) outdated(s *snapshot, def *metadata.Mirror, v *view) []issue {
+	image := p.m.image.Load()
+	errs := p.source.withEach(v.addresses, func(_ int, l *link) error {
+		other, err := l.metadata(nil)
+		if err != nil {
+			return err
+		}
+		for _, name := range p.source.matching(image, def, other, p.only) {
+			for i, leader := range other.topic(name).partitions {
+				if t := s.topics[name]; t == nil || i >= len(t.ends) || leader.epoch > t.ends[i].epoch {
+					return errors.New("the source's brokers disagree about its topics or leaders")
+				}
+			}
+		}
+		return nil
+	})
+	if err := cmp.Or(errs...); err != nil {
+		p.source.next++
+		p.quiet = nil
+		return failedTo("confirm the end offsets", err)
+	}
+	return nil
 }
 
 // stop makes the checked topics writable, the registry's last.

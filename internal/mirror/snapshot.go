@@ -83,6 +83,9 @@ func (c *coordinator) read(source *client, v *view, sc scope) (*snapshot, error)
 		if t.err == nil && before.err == nil && (before.id != now.id || len(before.partitions) > len(now.partitions)) {
 			t.err = errRecreated
 		}
+		if local, mt := localTopic(image, name); t.err == nil && mt.Mirror == c.name {
+			t.err = now.continues(local, mt) // stale metadata may lack partitions
+		}
 		for i, q := range starts[name] {
 			if t.err == nil && (i >= len(t.ends) || q.offset > t.ends[i].offset) {
 				t.err = fmt.Errorf("%w: partition %d starts after its end", errMalformed, i)
@@ -102,8 +105,11 @@ func (g *sourceGroup) hasOffsets(topic string) bool {
 func (c *coordinator) readGroups(source *client, def *metadata.Mirror, v *view, topics []string, sc scope, s *snapshot) (err error) {
 	expected := []string{sc.group}
 	if sc.group == "" {
-		c.note(func(f *Findings) { expected = slices.Clone(f.Groups) })
+		c.note(func(f *Findings) { expected = slices.Concat(f.Groups, f.Waiting) })
 		expected = slices.DeleteFunc(expected, func(name string) bool { return !source.copiesGroup(def, name) })
+	}
+	if sc.stable && sc.group == "" && v.topic(metadata.OffsetsTopic).offline() {
+		return errors.New("some of its groups have no coordinator")
 	}
 	if s.groups, err = source.listGroups(v.addresses, expected); err != nil {
 		return err
@@ -124,6 +130,9 @@ func (c *coordinator) readGroups(source *client, def *metadata.Mirror, v *view, 
 		slices.SortFunc(g.offsets, func(a, b group.MirroredOffset) int {
 			return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 		})
+		if sc.stable && g.unlisted && g.err == nil && len(g.offsets) > 0 { // without its type, its members are unknown
+			g.err = errors.New("its coordinator in the source is changing")
+		}
 		if source.copiesGroup(def, g.name) {
 			s.copied = append(s.copied, g)
 		}

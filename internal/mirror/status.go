@@ -97,7 +97,9 @@ func (r *reports) describeMirror(def *metadata.Mirror, only filter, partitions b
 			lags = append(lags, t.MirrorLag)
 		}
 	}
-	d.MirrorLag = totalLag(lags)
+	if !slices.ContainsFunc(f.Uncreated, only.selects) {
+		d.MirrorLag = totalLag(lags)
+	}
 	return d
 }
 
@@ -181,7 +183,7 @@ func (r *reports) describeTopic(t *metadata.Topic, mt *metadata.MirrorTopic) adm
 	d := adminapi.MirrorTopic{
 		Topic: t.Name, TopicID: t.ID.String(), SourceClusterID: mt.SourceClusterID, State: mt.State.String(), Cause: mt.Cause,
 		Unverified: mt.Unverified, Incomplete: mt.IncompleteAt != 0, StoppedMs: mt.StoppedMs, Failover: mt.Failover,
-		PartitionCount: t.PartitionCount(), CopiedRecords: new(int64),
+		PartitionCount: t.PartitionCount(), CopiedRecords: new(int64), RetentionSuspended: r.image.MirrorSuspendsRetention(t.ID),
 	}
 	if !mt.SourceID.IsZero() {
 		d.SourceTopicID = mt.SourceID.String()
@@ -212,11 +214,15 @@ func (r *reports) describeTopic(t *metadata.Topic, mt *metadata.MirrorTopic) adm
 		d.AbortedTransactions += p.AbortedTransactions
 		d.Partitions, lags = append(d.Partitions, p), append(lags, p.MirrorLag)
 	}
-	d.MirrorLag = totalLag(lags)
+	if _, partial := slices.BinarySearch(r.findings.Uncreated, t.Name); !partial {
+		d.MirrorLag = totalLag(lags)
+	}
 	return d
 }
 
-func (r *reports) describePartition(mt *metadata.MirrorTopic, state *metadata.MirrorPartition, p *PartitionReport) adminapi.MirrorPartition {
+func (r *reports) describePartition(
+	mt *metadata.MirrorTopic, state *metadata.MirrorPartition, p *PartitionReport,
+) adminapi.MirrorPartition {
 	d := adminapi.MirrorPartition{SkippedFrom: state.SkippedFrom, SkippedTo: state.RestartOffset}
 	d.Writable = state.Writable && mt.State != metadata.MirrorReversing
 	if state.StopOffset >= 0 {

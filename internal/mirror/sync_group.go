@@ -49,6 +49,7 @@ func (y *groupSync) attempt() (obstacles []issue, permanent bool) {
 	if err != nil || def.Ended {
 		return y.obstacle("the mirror has failed over"), true
 	}
+	y.source.next++ // do not depend on one broker's metadata
 	v, err := y.source.metadata(nil)
 	if err != nil {
 		return failedTo("read from the source", err), false

@@ -870,6 +870,7 @@ type MirrorTopicRecord struct {
 	StoppedMs          int64
 	Failover           bool
 	Outdated           bool
+	Unreachable        bool
 }
 
 // RecordType implements Record.
@@ -897,6 +898,7 @@ func (m *MirrorTopicRecord) SetDefaults() {
 	m.StoppedMs = 0
 	m.Failover = false
 	m.Outdated = false
+	m.Unreachable = false
 }
 
 // Decode implements Message.
@@ -919,6 +921,7 @@ func (m *MirrorTopicRecord) Decode(r *Reader, version int16) {
 	m.StoppedMs = r.Int64()
 	m.Failover = r.Bool()
 	m.Outdated = r.Bool()
+	m.Unreachable = r.Bool()
 	r.skipTags()
 }
 
@@ -941,6 +944,7 @@ func (m *MirrorTopicRecord) Append(dst []byte, version int16) []byte {
 	dst = AppendInt64(dst, m.StoppedMs)
 	dst = AppendBool(dst, m.Failover)
 	dst = AppendBool(dst, m.Outdated)
+	dst = AppendBool(dst, m.Unreachable)
 	dst = append(dst, 0)
 	return dst
 }
@@ -982,6 +986,8 @@ func (m *MirrorTopicRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = strconv.AppendBool(dst, m.Failover)
 	dst = jsonKey(dst, "outdated")
 	dst = strconv.AppendBool(dst, m.Outdated)
+	dst = jsonKey(dst, "unreachable")
+	dst = strconv.AppendBool(dst, m.Unreachable)
 	return append(dst, '}')
 }
 

@@ -69,7 +69,7 @@ func goldenMessages() []Message {
 			TopicId: UUID{1}, Mirror: "b", FormerMirror: "c", SourceClusterId: "d", SourceId: UUID{5}, State: 6, Cause: "g",
 			Unverified: "h", UnverifiedAt: 9, IncompleteAt: 10, StartedMs: 11, CopiedMs: 12, DeleteRetentionMs: 13,
 			RetentionChangedMs: 14, StoppedMs: 15, Failover: true,
-			Outdated: true,
+			Outdated: true, Unreachable: true,
 		},
 		&MirrorPartitionRecord{
 			TopicId: UUID{1}, PartitionId: 2, BaseEpoch: 3, LogStart: 4, RestartOffset: 5, SkippedFrom: 6, RestartEpoch: 7,

@@ -175,8 +175,9 @@ func (v *verification) compareTopic(c *copiedTopic, found *findings) error {
 		return err
 	}
 	c.configs = original
-	for _, key := range where(sortedKeys(original.values), config.MirroredTopicConfig) {
-		if there, here := original.values[key], local.values[key]; there != here {
+	mirrored := config.MirroredValues(original.values)
+	for _, key := range sortedKeys(mirrored) {
+		if there, here := mirrored[key], local.values[key]; there != here {
 			found.addError(subject, mismatchf("%s is %s in the source and %s in the destination.", key, there, here))
 		}
 	}

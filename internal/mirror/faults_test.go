@@ -1,0 +1,298 @@
+package mirror_test
+
+import (
+	"cmp"
+	"encoding/binary"
+	"hash/crc32"
+	"net"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+func TestWrongClusterIsReportedAndRetried(t *testing.T) {
+	source, dest, p := newPair(t, false)
+	other := newCluster(t)
+	other.createTopic("t", 1)
+	other.produce("t", "x", "y", "z")
+	other.deleteRecords("t", 3)
+	p.reconnect(func() { p.target = other.BootstrapServers() })
+	dest.expectStatus(`"unreachable":true,"error":"wrong cluster.*"state":"MIRRORING","error":"partition 0: wrong cluster`)
+	dest.expectObstacle("wrong cluster")
+	p.reconnect(func() { p.target = source.BootstrapServers() })
+	source.produce("t", "c")
+	dest.expect("t", "0:a 1:b 2:c")
+
+	other.install(other.BootstrapServers())
+	other.run("create", everything(), "a cluster with another ID")
+}
+
+func TestFrozenSourceMakesTheLagUnknown(t *testing.T) {
+	source, dest, p := newPair(t, false)
+	dest.install(p.listener.Addr().String(), "request.timeout.ms=1000")
+	p.reconnect(func() {})
+	source.produce("t", "c")
+	dest.expect("t", "0:a 1:b 2:c")
+	p.locked(func() { p.frozen = true })
+	dest.expectStatus(`"error":"partition 0: [^"]*timeout[^{]*"lagRecords":null`)
+	p.reconnect(func() { p.frozen = false })
+	source.produce("t", "d")
+	dest.expect("t", "0:a 1:b 2:c 3:d")
+}
+
+// Without topic IDs, a re-created topic looks like one that has lost its tail.
+func TestRecreatedOrDivergedTopicFailsAndKeepsItsRecords(t *testing.T) {
+	forBothVersions(t, func(t *testing.T, legacy bool) {
+		t.Parallel()
+		for name, c := range map[string]struct {
+			values []string
+			start  int64
+			cause  string
+		}{
+			"longer":  {[]string{"x", "y", "z"}, 1, "records differ at offset 1"},
+			"shorter": {[]string{"x"}, 1, "losing records"},
+			"trimmed": {[]string{"w", "x", "y", "z"}, 3, "no topic IDs"},
+		} {
+			t.Run(name, func(t *testing.T) {
+				source, dest, p := newPair(t, legacy)
+				p.reconnect(func() { p.target = "" })
+				source.deleteTopic("t")
+				source.createTopic("t", 1, "retention.bytes=12345")
+				source.produce("t", c.values...)
+				source.deleteRecords("t", c.start)
+				source.commit("g", "t", 1)
+				p.reconnect(func() { p.target = source.BootstrapServers() })
+				if !legacy {
+					c.cause = "re-created"
+				}
+				dest.expectStatus(`"offsetObstacles".*"state":"FAILED","cause":"[^"]*` + c.cause)
+				dest.run("promote", topics(), "it has failed")
+				dest.run("failover", topics(), done+".*it had failed")
+				dest.expect("t", "0:a 1:b")
+				dest.expectOffset("g", "t", -1)
+				configs, err := dest.admin.DescribeTopicConfigs(dest.ctx(), "t")
+				check(t, cmp.Or(err, matches(`"retention.bytes","Value":"-1"`, configs)))
+			})
+		}
+	})
+}
+
+func TestDeletedTopicFailsUntilItIsCopiedAgain(t *testing.T) {
+	source, dest, _ := newPair(t, false)
+	source.deleteTopic("t")
+	dest.expectStatus(`"state":"FAILED","cause":"the source topic has been deleted`)
+	dest.expect("t", "0:a 1:b")
+	source.createTopic("t", 1) // fails if the mirror's requests have created it
+	source.produce("t", "x")
+	dest.deleteTopic("t")
+	dest.expect("t", "0:x")
+}
+
+func TestNothingToCompareNeedsVerification(t *testing.T) {
+	source, dest, _ := newPair(t, false)
+	before, err := dest.status()
+	check(t, err)
+	dest.run("pause", topics(), done)
+	source.produce("t", "c")
+	source.deleteRecords("t", 2)
+	dest.run("resume", topics(), done)
+	dest.expect("t", "2:c")
+	dest.run("promote", topics(), "it is unverified")
+	after, err := dest.status()
+	check(t, err)
+	dest.run("verified", adminapi.VerifiedMirror{Name: "m", Topics: []string{"t"}, StartedAt: before.MetadataOffset}, "during the comparison")
+	dest.run("verified", adminapi.VerifiedMirror{Name: "m", Topics: []string{"t"}, StartedAt: after.MetadataOffset}, done)
+	dest.run("promote", topics(), done)
+}
+
+type partitionData = wire.FetchResponsePartitionData
+
+func TestMalformedResponsesAreReportedAndRetried(t *testing.T) {
+	t.Parallel()
+	for name, damage := range map[string]func(*partitionData){
+		"flipped bit":     func(d *partitionData) { d.Records[len(d.Records)-1] ^= 1 },
+		"cut off":         func(d *partitionData) { d.Records = d.Records[:30] },
+		"zeros":           func(d *partitionData) { clear(d.Records) },
+		"wrong magic":     func(d *partitionData) { d.Records[16] = 1 },
+		"negative length": func(d *partitionData) { d.Records[8] = 0x80 },
+		"far offset":      func(d *partitionData) { batch.SetBaseOffset(d.Records, 1<<40) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			source, dest, p := newPair(t, false)
+			p.set(onRecords(damage))
+			source.produce("t", "c")
+			dest.expectStatus(`"state":"MIRRORING","error":"partition 0: malformed`)
+			dest.expect("t", "0:a 1:b")
+			p.set(nil)
+			dest.expect("t", "0:a 1:b 2:c")
+			dest.run("promote", topics(), done)
+		})
+	}
+}
+
+func TestFalseLogStartDeletesNothing(t *testing.T) {
+	source, dest, p := newPair(t, false)
+	lie := func(offset int64) func(_, resp wire.Message) {
+		return func(_, resp wire.Message) {
+			if r, ok := resp.(*wire.ListOffsetsResponse); ok {
+				r.Topics[0].Partitions[0].Offset = offset
+			}
+		}
+	}
+	p.set(lie(2))
+	for offset := range int64(2) {
+		source.commit("g", "t", offset)
+		dest.expectOffset("g", "t", offset)
+	}
+	p.reconnect(func() { p.tamper = lie(1000) })
+	dest.expectStatus(`"error":"partition 0: malformed`)
+	p.set(nil)
+	dest.run("promote", topics(), done)
+	dest.expect("t", "0:a 1:b")
+}
+
+// without removes the batches at some offsets from responses, as compaction would.
+func without(offsets ...int64) func(req, resp wire.Message) {
+	return onRecords(func(d *partitionData) {
+		kept := []byte{}
+		_ = batch.ForEach(d.Records, func(h batch.Header, raw []byte) error {
+			if !slices.Contains(offsets, h.BaseOffset) {
+				kept = append(kept, raw...)
+			}
+			return nil
+		})
+		d.Records = kept
+	})
+}
+
+func TestGapIsAcceptedOnlyWithinDeleteRetention(t *testing.T) {
+	source, dest, p := newPair(t, false, "cleanup.policy=compact")
+	p.set(without(2, 4))
+	source.produce("t", "c", "d")
+	dest.expect("t", "0:a 1:b 3:d")
+	dest.run("pause", topics(), done)
+	_, err := source.admin.AlterTopicConfigs(source.ctx(), []kadm.AlterConfig{{Name: "delete.retention.ms", Value: new("0")}}, "t")
+	check(t, err)
+	source.produce("t", "e", "f")
+	dest.run("resume", topics(), done)
+	dest.expectStatus(`"state":"FAILED","cause":"[^"]*delete.retention.ms=0`)
+	dest.expect("t", "0:a 1:b 3:d")
+}
+
+func TestGapInInitialCopyFromOldKafka(t *testing.T) {
+	t.Parallel()
+	for want, removed := range map[string][]int64{`"unverified":"[^"]*Kafka 3.1`: {2}, `"cause":"[^"]*transaction at offset 0`: {0, 2, 3}} {
+		source, dest := newCluster(t), newCluster(t)
+		source.createTopic("t", 1, "cleanup.policy=compact")
+		end := source.begin("t", "aborted")
+		source.produce("t", "a", "b")
+		end(kgo.TryAbort)
+		source.produce("t", "c")
+		p := newProxy(t, source.BootstrapServers())
+		p.locked(func() { p.legacy, p.tamper = true, without(2, 3, 4) })
+		dest.install(p.listener.Addr().String())
+		dest.run("create", everything(), done)
+		dest.expectStatus(`"highWatermark":2`)
+		p.set(without(removed...))
+		dest.expectStatus(want)
+	}
+}
+
+func TestOldMessageFormatFailsTheTopic(t *testing.T) {
+	source, dest, p := newPair(t, false)
+	old := (&kmsg.MessageV1{Offset: 2, MessageSize: 23, Magic: 1, Value: []byte("c")}).AppendTo(nil)
+	binary.BigEndian.PutUint32(old[12:], crc32.ChecksumIEEE(old[16:]))
+	p.set(onRecords(func(d *partitionData) { d.Records = old }))
+	source.produce("t", "c")
+	dest.expectStatus(`"state":"FAILED","cause":"[^"]*format v1[^"]*MirrorMaker`)
+}
+
+func TestFetchesUseASessionAndObeyQuotas(t *testing.T) {
+	_, _, p := newPair(t, false)
+	const quota = 300 * time.Millisecond
+	times := make(chan time.Time, 2)
+	p.set(func(req, resp wire.Message) {
+		if r, ok := req.(*wire.FetchRequest); ok && r.SessionEpoch > 0 && len(r.Topics) == 0 && len(times) < cap(times) {
+			resp.(*wire.FetchResponse).ThrottleTimeMs = int32(quota.Milliseconds())
+			times <- time.Now()
+		}
+	})
+	waittest.Until(t, "two incremental fetches", func() bool { return len(times) == 2 })
+	if first, second := <-times, <-times; second.Sub(first) < quota {
+		t.Fatalf("the next fetch came after %v", second.Sub(first))
+	}
+}
+
+// onConfig returns a tamper function that replaces the value of a topic config.
+func onConfig(name, value string) func(req, resp wire.Message) {
+	return func(_, resp wire.Message) {
+		if r, ok := resp.(*wire.DescribeConfigsResponse); ok {
+			for _, topic := range r.Results {
+				for i := range topic.Configs {
+					if topic.Configs[i].Name == name {
+						topic.Configs[i].Value = &value
+					}
+				}
+			}
+		}
+	}
+}
+
+func TestPromotionNoticesRecordsThatOnlyTheCopyHasExpired(t *testing.T) {
+	_, dest, p := newPair(t, false)
+	p.set(onConfig("retention.ms", "1"))
+	dest.expect("t", "")
+	dest.run("promote", adminapi.MirrorChange{Name: "m", DryRun: true}, done+".*offsets 0 to 1 have expired here")
+	p.set(nil)
+	dest.expectObstacle("an earlier retention setting")
+}
+
+func TestRejectedConfigHidesNoPartitions(t *testing.T) {
+	source, dest, p := newPair(t, false)
+	p.set(onConfig("segment.bytes", "1000"))
+	_, err := source.admin.CreatePartitions(source.ctx(), 1, "t")
+	check(t, err)
+	source.createTopic("new", 1)
+	dest.expectStatus(`"state":"MIRRORING","lagRecords":null.*"conflicts".*segment.bytes.*"partitionCount":2`)
+	dest.run("failover", topics(), `"topic":"new","reason":"some or all of its partitions were never copied`)
+}
+
+func TestHiddenSourceTopicSuspendsRetention(t *testing.T) {
+	_, dest, p := newPair(t, false)
+	p.set(func(_, resp wire.Message) {
+		if r, ok := resp.(*wire.MetadataResponse); ok {
+			r.Topics = nil
+		}
+	})
+	dest.expectStatus(`"retentionSuspended":true`)
+	p.set(nil)
+	dest.expectStatus(`"retentionSuspended":false`)
+}
+
+func TestPromotionAsksEverySourceBroker(t *testing.T) {
+	source, dest, stale := newPair(t, false)
+	current := newProxy(t, source.BootstrapServers())
+	current.set(func(_, resp wire.Message) {
+		if r, ok := resp.(*wire.MetadataResponse); ok {
+			for _, topic := range r.Topics {
+				topic.Partitions[0].LeaderEpoch++
+			}
+		}
+	})
+	stale.set(func(_, resp wire.Message) {
+		if r, ok := resp.(*wire.MetadataResponse); ok {
+			port := int32(current.listener.Addr().(*net.TCPAddr).Port)
+			r.Brokers = append(r.Brokers, wire.MetadataResponseBroker{NodeId: 2, Host: "127.0.0.1", Port: port})
+		}
+	})
+	dest.run("promote", adminapi.MirrorChange{Name: "m", TimeoutMs: 1000}, `"done":false`)
+}
