@@ -167,7 +167,7 @@ func (c *cluster) end(topic string) int64 { return c.offset(c.admin.ListEndOffse
 // expect waits until the committed records of partition 0 are as given, in the form "0:a 1:b".
 func (c *cluster) expect(topic, want string) {
 	c.t.Helper()
-	c.eventually("^"+want+"$", func() any {
+	c.expectMatch("^"+want+"$", func() any {
 		start, end := c.offset(c.admin.ListStartOffsets, topic), c.offset(c.admin.ListCommittedOffsets, topic)
 		client := c.connect(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: kgo.NewOffset().AtStart()}}),
 			kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords())
@@ -204,7 +204,7 @@ func (c *cluster) committed(group, topic string) int64 {
 
 func (c *cluster) expectOffset(group, topic string, want int64) {
 	c.t.Helper()
-	c.eventually(fmt.Sprintf("^%d$", want), func() any { return c.committed(group, topic) })
+	c.expectMatch(fmt.Sprintf("^%d$", want), func() any { return c.committed(group, topic) })
 }
 
 // matches compares a string, an error or the JSON of another value with a regular expression.
@@ -220,7 +220,7 @@ func matches(want string, got any) error {
 	return nil
 }
 
-func (c *cluster) eventually(want string, get func() any) {
+func (c *cluster) expectMatch(want string, get func() any) {
 	c.t.Helper()
 	waittest.EventuallyEvery(c.t, waittest.Timeout, 20*time.Millisecond, func() error { return matches(want, get()) })
 }
@@ -253,7 +253,7 @@ func topics(filters ...string) adminapi.MirrorChange {
 func (c *cluster) expectObstacle(want string) {
 	c.t.Helper()
 	q := topics()
-	c.eventually(want, func() any {
+	c.expectMatch(want, func() any {
 		q.TimeoutMs += 400
 		result, err := adminapi.ChangeMirror(c.ctx(), c.client, adminapi.MirrorPromoteOperation, q)
 		check(c.t, cmp.Or(err, matches(`"done":false`, result)))
@@ -273,7 +273,7 @@ func (c *cluster) status() (*adminapi.MirrorStatus, error) {
 
 func (c *cluster) expectStatus(want string) {
 	c.t.Helper()
-	c.eventually(want, func() any {
+	c.expectMatch(want, func() any {
 		status, err := c.status()
 		return cmp.Or[any](err, status)
 	})

@@ -38,7 +38,8 @@ type fetchRequest struct {
 func (l *link) newFetch(hasID bool, maxBytes int32) *fetchRequest {
 	r := &fetchRequest{link: l, byID: hasID && l.serves(wire.APIKeyFetch, fetchVersion)}
 	r.SetDefaults()
-	r.MaxWaitMs, r.MinBytes, r.MaxBytes, r.SessionEpoch = int32(fetchWait.Milliseconds()), 1, maxBytes, noSession
+	r.MaxWaitMs, r.MinBytes = int32(fetchWait.Milliseconds()), 1
+	r.MaxBytes, r.SessionEpoch = maxBytes, noSession
 	return r
 }
 
@@ -57,7 +58,8 @@ func (r *fetchRequest) add(t *task, offset int64, maxBytes int32) {
 	}
 	var p wire.FetchRequestFetchPartition
 	p.SetDefaults()
-	p.Partition, p.CurrentLeaderEpoch, p.FetchOffset, p.PartitionMaxBytes = t.number, t.source.epoch, offset, maxBytes
+	p.Partition, p.CurrentLeaderEpoch = t.number, t.source.epoch
+	p.FetchOffset, p.PartitionMaxBytes = offset, maxBytes
 	topic := &r.Topics[len(r.Topics)-1]
 	topic.Partitions = append(topic.Partitions, p)
 }

@@ -3,6 +3,7 @@ package mirror
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -122,21 +123,53 @@ func (f Files) parse(name string, text []byte) (*Source, error) {
 			return nil, fmt.Errorf("invalid %s.properties: %w", name, err)
 		}
 		own := o
-		own.Dial, own.Buffer = dialOnce(dial), buffer
-		return peer.NewConn(own, func() (string, bool) { return address, true }), nil
+		own.Buffer = buffer
+		return newSingleConn(own, address, dial), nil
 	}
 	return s, nil
 }
 
-func dialOnce(dial peer.Dial) peer.Dial {
+// singleConn dials only once. Close also abandons that dial, so that a frozen source cannot delay the broker's shutdown.
+type singleConn struct {
+	*peer.Conn
+	cancel context.CancelFunc
+}
+
+func newSingleConn(o peer.Options, address string, dial peer.Dial) singleConn {
+	ctx, cancel := context.WithCancel(context.Background())
 	used := false
-	return func(address string, timeout time.Duration) (net.Conn, error) {
+	o.Dial = func(address string, timeout time.Duration) (net.Conn, error) {
 		if used {
 			return nil, errSessionEnded
 		}
 		used = true
-		return dial(address, timeout)
+		var nc net.Conn
+		dialed := make(chan error)
+		go func() {
+			var err error
+			nc, err = dial(address, timeout)
+			select {
+			case dialed <- err:
+			case <-ctx.Done():
+				if err == nil {
+					nc.Close()
+				}
+			}
+		}()
+		select {
+		case err := <-dialed:
+			return nc, err
+		case <-ctx.Done():
+			return nil, peer.ErrClosed
+		}
 	}
+	return singleConn{peer.NewConn(o, func() (string, bool) { return address, true }), cancel}
+}
+
+// Close implements Conn.
+func (c singleConn) Close() error {
+	c.cancel()
+	return c.Conn.Close()
 }
 
 func (f Files) dialer(props config.Properties, clientID string) (_ peer.Dial, err error) {

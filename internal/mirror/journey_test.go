@@ -9,6 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/brolga-io/brolga/embedded"
 	"github.com/brolga-io/brolga/internal/adminapi"
@@ -34,7 +36,7 @@ func TestMigration(t *testing.T) {
 		check(t, matches(`"retention.ms","Value":"-1"`, configs()))
 		_, err := source.admin.AlterTopicConfigs(source.ctx(), []kadm.AlterConfig{{Name: "segment.ms", Value: new("777777")}}, "t")
 		check(t, err)
-		dest.eventually(`"segment.ms","Value":"777777"`, configs)
+		dest.expectMatch(`"segment.ms","Value":"777777"`, configs)
 
 		source.commit("g", "t", 5)
 		dest.run("sync-group", adminapi.SyncMirrorGroup{Name: "m", Group: "g"}, done+`.*"offset":5`)
@@ -139,7 +141,7 @@ func TestOffsetsAndLogStartsWaitForOutput(t *testing.T) {
 	source.commit("moving", "t", 2)
 	source.deleteRecords("t", 1)
 	dest.run("sync-group", adminapi.SyncMirrorGroup{Name: "m", Group: "moving"}, done)
-	dest.eventually(`"group":"g","reason":"its offsets may be missing`, func() any {
+	dest.expectMatch(`"group":"g","reason":"its offsets may be missing`, func() any {
 		r, _ := adminapi.ChangeMirror(dest.ctx(), dest.client, adminapi.MirrorFailoverOperation, adminapi.MirrorChange{Name: "m", DryRun: true})
 		return r
 	})
@@ -224,6 +226,7 @@ func TestCopyingSurvivesRestartsOnBothSides(t *testing.T) {
 	dest.mirror(source)
 	for id := 1; id <= 3; id++ {
 		check(t, cmp.Or(source.StopNode(id), dest.StopNode(id)))
+		source, dest = source.with(), dest.with() // the old clients keep dialing a stopped group coordinator
 		source.produce("t", fmt.Sprint(id))
 		source.commit("g", "t", int64(id))
 		dest.expectOffset("g", "t", int64(id))
@@ -263,8 +266,48 @@ func TestSchemaIDsOfTheSourceAreReserved(t *testing.T) {
 		ids, err := adminapi.Call[adminapi.HighestSchemaIDs](dest.ctx(), dest.client, adminapi.SchemaHighestOperation, topic)
 		return cmp.Or[any](err, ids)
 	}
-	dest.eventually(`:42}`, highest)
+	dest.expectMatch(`:42}`, highest)
 	dest.run("failover", topics(), done)
 	dest.run("failover", topics(), done)
 	check(t, matches(`:10042}`, highest()))
+}
+
+func TestPromotionSeesMembersOfTheNewerProtocols(t *testing.T) {
+	source, dest, _ := newPair(t, false)
+	source.commit("g", "t", 0) // creates __consumer_offsets
+	for _, join := range []kmsg.Request{
+		&kmsg.ConsumerGroupHeartbeatRequest{
+			Group: "modern", MemberID: "m", RebalanceTimeoutMillis: 1000, SubscribedTopicNames: []string{"t"},
+			Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{},
+		},
+		&kmsg.ShareGroupHeartbeatRequest{GroupID: "queue", MemberID: "m", SubscribedTopicNames: []string{"t"}},
+	} {
+		source.expectMatch(`"ErrorCode":0`, func() any {
+			resp, err := source.client.Request(source.ctx(), join)
+			return cmp.Or[any](err, resp)
+		})
+	}
+	dest.expectObstacle(`"modern","reason":"the group is still consuming.*"queue","reason":"the group is still consuming`)
+}
+
+func TestPendingTransactionalOffsetsDelayTheMove(t *testing.T) {
+	source, dest, _ := newPair(t, false)
+	producer := source.connect(kgo.TransactionalID("x"), kgo.MaxVersions(kversion.V3_0_0()))
+	id, epoch, err := producer.ProducerID(source.ctx())
+	check(t, err)
+	send := func(req kmsg.Request) {
+		source.expectMatch(`"ErrorCode":0`, func() any {
+			resp, err := producer.Request(source.ctx(), req)
+			return cmp.Or[any](err, resp)
+		})
+	}
+	source.commit("other", "t", 0) // creates __consumer_offsets
+	send(&kmsg.AddOffsetsToTxnRequest{TransactionalID: "x", ProducerID: id, ProducerEpoch: epoch, Group: "g"})
+	send(&kmsg.TxnOffsetCommitRequest{
+		TransactionalID: "x", ProducerID: id, ProducerEpoch: epoch, Group: "g", Generation: -1,
+		Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: "t", Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: 2}}}},
+	})
+	dest.run("sync-group", adminapi.SyncMirrorGroup{Name: "m", Group: "g", TimeoutMs: 1}, "UNSTABLE_OFFSET_COMMIT")
+	send(&kmsg.EndTxnRequest{TransactionalID: "x", ProducerID: id, ProducerEpoch: epoch, Commit: true})
+	dest.run("sync-group", adminapi.SyncMirrorGroup{Name: "m", Group: "g"}, `"offset":2`)
 }

@@ -211,7 +211,8 @@ func (m *Manager) reportPartition(image *metadata.Image, id partitionID, q *Peer
 		return r, nil
 	}
 	p := c.partitions[id]
-	r.SourceStart, r.SourceEnd, r.ContactAge, r.Error = p.last.start, p.last.end, m.age(p.last.at), textOf(p.err)
+	r.SourceStart, r.SourceEnd = p.last.start, p.last.end
+	r.ContactAge, r.Error = m.age(p.last.at), textOf(p.err)
 	if p.epoch != epoch {
 		return r, nil
 	}

@@ -85,7 +85,8 @@ func (r *reports) describeMirror(def *metadata.Mirror, only filter, partitions b
 	if def.Paused {
 		d.State = adminapi.MirrorPaused
 	}
-	d.Unreachable, d.Error, d.OffsetObstacles, d.SkippedGroups = def.Unreachable, f.Error, f.OffsetObstacles, f.SkippedGroups
+	d.Unreachable, d.Error = def.Unreachable, f.Error
+	d.OffsetObstacles, d.SkippedGroups = f.OffsetObstacles, f.SkippedGroups
 	for _, i := range f.Unsynced {
 		if _, mt := localTopic(r.image, i.Topic); mt.Mirror != def.Name && only.selects(i.Topic) && r.image.MirrorWants(def, i.Topic) {
 			d.Conflicts = append(d.Conflicts, i)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"net"
 	"reflect"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -277,5 +279,23 @@ func TestLagInSecondsStaysAccurateUnderSteadyLag(t *testing.T) {
 func TestPeerDocumentsMatchGolden(t *testing.T) {
 	wiretest.Golden(t, "testdata/peer.golden", map[string]string{
 		"request": wiretest.Documents(t, reflect.TypeFor[PeerRequest]()), "response": wiretest.Documents(t, reflect.TypeFor[PeerResponse]()),
+	})
+}
+
+func TestCloseAbandonsADial(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		near, far := net.Pipe()
+		c := newSingleConn(peer.Options{}, "a:1", func(string, time.Duration) (net.Conn, error) {
+			time.Sleep(time.Minute)
+			return near, nil
+		})
+		began := time.Now()
+		time.AfterFunc(time.Second, func() { c.Close() })
+		if err := c.RoundTrip(&wire.MetadataRequest{}, 0, nil); !errors.Is(err, peer.ErrClosed) || time.Since(began) != time.Second {
+			t.Errorf("got %v after %v", err, time.Since(began))
+		}
+		if _, err := far.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
+			t.Errorf("the late connection was not closed: %v", err)
+		}
 	})
 }
