@@ -8,7 +8,7 @@ GOTEST = $(GO) tool gotestsum --format-hide-empty-pkg --hide-summary skipped -- 
 WITH_BINARY = BROLGA="$(CURDIR)/bin/brolga"
 EXTERNAL = $(WITH_BINARY) scripts/test-external.sh
 
-RACE_PACKAGES = $(patsubst %,./internal/%/...,api auth/oauth backup balancer cluster/membership commitlog console controller group \
+RACE_PACKAGES = $(patsubst %,./internal/%/...,api auth/oauth backup balancer cluster/membership commitlog console controller group mirror \
 	launch/container launch/daemon launch/lab logdir logging node peer quorum quota remote replica schema/registry schema/validation \
 	server shard share telemetry tiering txn) ./test/testcluster ./embedded
 INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/upgrade ./test/takeover ./test/harness \

@@ -99,7 +99,8 @@ func TestMirrorEventsShowWhetherAnythingChanged(t *testing.T) {
 	for arguments, want := range map[string]logging.Outcome{
 		`{"name":"ready"}`: logging.Succeeded, `{"name":"lagging"}`: logging.Failed, `{"name":"ready","dryRun":true}`: "",
 	} {
-		b.client().roundTrip(&wire.AdminRequest{Operation: adminapi.MirrorPromoteOperation, Arguments: []byte(arguments)}, 0, &wire.DocumentResponse{})
+		req := &wire.AdminRequest{Operation: adminapi.MirrorPromoteOperation, Arguments: []byte(arguments)}
+		b.client().roundTrip(req, 0, &wire.DocumentResponse{})
 		if got := events.take(); !strings.Contains(got, string(want)) || want == "" && got != "" {
 			t.Errorf("%s: got %q, want the outcome %q", arguments, got, want)
 		}

@@ -93,7 +93,8 @@ func unusable(broker int32, err error) error {
 
 // define validates a definition, and stores it unless the request is a dry run or lacks a confirmation.
 func (m *Manager) define(
-	q *adminapi.DefineMirror, d controller.MirrorDefinition, exposure []string, r *result, call func(controller.MirrorDefinition) (int64, error),
+	q *adminapi.DefineMirror, d controller.MirrorDefinition, exposure []string, r *result,
+	call func(controller.MirrorDefinition) (int64, error),
 ) error {
 	switch {
 	case q.Confirmed:
