@@ -71,6 +71,8 @@ type MirrorQuery struct {
 	MetadataOnly bool `json:"metadataOnly,omitempty"`
 	// CoordinatorOnly returns no mirrors.
 	CoordinatorOnly bool `json:"coordinatorOnly,omitempty"`
+	// Candidates are up to MaxMirrorCandidates names for MirrorStatus.Unselected. They require Name.
+	Candidates []string `json:"candidates,omitempty"`
 }
 
 // MirrorOrigin asks from where a topic was mirrored.
@@ -81,6 +83,15 @@ type MirrorOrigin struct {
 // TopicName returns the topic on which the operation is authorized.
 func (q MirrorOrigin) TopicName() string { return q.Topic }
 
+// MaxMirrorCandidates limits MirrorQuery.Candidates.
+const MaxMirrorCandidates = 100
+
+// MirrorNames are the names of topics and groups.
+type MirrorNames struct {
+	Topics []string `json:"topics,omitempty"`
+	Groups []string `json:"groups,omitempty"`
+}
+
 // MirrorStatus describes the cluster's mirrors. In it and its parts, a nil number is unknown, and times are in Unix milliseconds.
 type MirrorStatus struct {
 	// Coordinator is the broker that coordinates all mirrors, or -1.
@@ -90,6 +101,8 @@ type MirrorStatus struct {
 	Mirrors        []Mirror `json:"mirrors"`
 	// Detached are the stopped topics of mirrors that no longer exist. It is set only if the query has no name.
 	Detached []MirrorTopic `json:"detached,omitempty"`
+	// Unselected are the candidates that the mirror would not copy as a new topic, and as a group.
+	Unselected MirrorNames `json:"unselected,omitzero"`
 }
 
 // MirrorSettings are chosen by the operator. Filters are regular expressions that match whole names. In DefineMirror, a nil field

@@ -98,6 +98,8 @@ func (a *API) mirrorStatus(c *Call, q adminapi.MirrorQuery) (adminapi.MirrorStat
 	}
 	status, err := a.Mirrors.Status(q)
 	v := mirrorViewer{a, c}
+	status.Unselected.Topics = v.names(auth.Topic, status.Unselected.Topics)
+	status.Unselected.Groups = v.names(auth.Group, status.Unselected.Groups)
 	status.Detached = v.topics(status.Detached)
 	for i := range status.Mirrors {
 		m := &status.Mirrors[i]

@@ -28,6 +28,9 @@ func (m *Manager) Status(q adminapi.MirrorQuery) (adminapi.MirrorStatus, error) 
 	status := adminapi.MirrorStatus{MetadataOffset: local.image.EndOffset(), Mirrors: []adminapi.Mirror{}}
 	status.Coordinator, _ = local.image.MirrorCoordinator()
 	only, err := newFilter(q.Topics)
+	if err == nil && len(q.Candidates) > 0 {
+		status.Unselected, err = m.unselected(local.image, q.Name, q.Candidates)
+	}
 	if err != nil || q.CoordinatorOnly {
 		return status, err
 	}
@@ -51,6 +54,31 @@ func (m *Manager) Status(q adminapi.MirrorQuery) (adminapi.MirrorStatus, error) 
 		return nil
 	})
 	return status, nil
+}
+
+// unselected returns the names that a mirror's filters or its connection file omit.
+func (m *Manager) unselected(image *metadata.Image, mirror string, names []string) (omitted adminapi.MirrorNames, _ error) {
+	def, err := findMirror(image, mirror)
+	if err != nil {
+		return omitted, err
+	}
+	if len(names) > adminapi.MaxMirrorCandidates {
+		return omitted, wire.Errorf(wire.InvalidRequest, "A query may have at most %d candidates.", adminapi.MaxMirrorCandidates)
+	}
+	source := m.newClient(identityOf(def))
+	defer source.close()
+	if err := source.load(); err != nil {
+		return omitted, unusable(m.o.BrokerID, err)
+	}
+	for _, name := range names {
+		if metadata.InvalidTopicNameReason(name) != "" || !source.topics.matches(name) || !image.MirrorWants(def, name) {
+			omitted.Topics = append(omitted.Topics, name)
+		}
+		if !source.copiesGroup(def, name) {
+			omitted.Groups = append(omitted.Groups, name)
+		}
+	}
+	return omitted, nil
 }
 
 // Origin implements adminapi.MirrorOriginOperation.
