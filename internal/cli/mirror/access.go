@@ -70,12 +70,12 @@ func where[T any](items []T, keep func(T) bool) []T {
 }
 
 // without returns the entries of a that are not in b.
-func without(a, b []acl) []acl {
-	excluded := map[acl]bool{}
+func without[T comparable](a, b []T) []T {
+	excluded := map[T]bool{}
 	for _, entry := range b {
 		excluded[entry] = true
 	}
-	return where(a, func(entry acl) bool { return !excluded[entry] })
+	return where(a, func(entry T) bool { return !excluded[entry] })
 }
 
 func (c *cluster) createACLs(entries []acl) error {

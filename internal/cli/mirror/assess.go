@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -103,11 +104,8 @@ func (a *assessment) unchecked(subject string, err error) {
 	}
 }
 
-// The versions of the Metadata request that Kafka 2.4 and Kafka 2.8 introduced.
-const (
-	oldestMetadataVersion  = 9
-	topicIDMetadataVersion = 10
-)
+// oldestMetadataVersion is the version of the Metadata request that Kafka 2.4 introduced.
+const oldestMetadataVersion = 9
 
 func (a *assessment) checkConnection() {
 	props := a.source.props
@@ -130,11 +128,12 @@ func (a *assessment) checkConnection() {
 			a.add(blocker, subject, err.Error(), "Start it, or make its advertised address reachable.")
 		case resp.Version < oldestMetadataVersion:
 			a.add(blocker, subject, "It runs a release before Kafka 2.4.", "Upgrade it, or migrate with MirrorMaker.")
-		case resp.Version < topicIDMetadataVersion:
-			a.add(warning, subject, "Kafka before 2.8 has no topic IDs, so a topic fails if its last copied records expire during an outage.",
-				"Keep outages shorter than the retention, or delete the failed copy to start it again.")
 		}
 	})
+	if slices.ContainsFunc(a.selected, func(topic *assessedTopic) bool { return topic.detail.ID == kadm.TopicID{} }) {
+		a.add(warning, "source", "It has no topic IDs (Kafka 2.8), so a topic fails if its last copied records expire during an outage.",
+			"Keep outages shorter than the retention, or delete the failed copy to start it again.")
+	}
 }
 
 func (c *cluster) logDirs() (kadm.DescribedAllLogDirs, error) {
@@ -269,7 +268,7 @@ func (a *assessment) checkTransactions(topic kadm.TopicDetail, before map[int32]
 		log := partitionLog{a.source, topic, p}
 		records := log.read(before[p].stable, before[p].end, everything)
 		first := records.next()
-		hanging := first != nil && (a.env.Now().Sub(first.Timestamp) > longestTransaction || a.hasEnded(first.ProducerID))
+		hanging := first != nil && a.isHanging(first)
 		after, err := log.bounds()
 		if err := cmp.Or(records.err, err); err != nil {
 			return err
@@ -289,12 +288,16 @@ func (a *assessment) checkTransactions(topic kadm.TopicDetail, before map[int32]
 	return nil
 }
 
-// hasEnded reports whether a producer's coordinator says that it has no open transaction, and so will never write a marker.
-func (a *assessment) hasEnded(producer int64) bool {
-	ended, err := call(a.source, "list the transactions", func(ctx context.Context) (kadm.ListedTransactions, error) {
-		return a.source.admin.ListTransactions(ctx, []int64{producer}, []string{"Empty", "CompleteCommit", "CompleteAbort"})
+// isHanging reports whether the coordinator of a record's open transaction will never write a marker. Asking it needs Kafka 3.0 and
+// permission for the transactional ID. Otherwise the record's timestamp decides, although a producer can choose that.
+func (a *assessment) isHanging(first *kgo.Record) bool {
+	listed, _ := call(a.source, "list the transactions", func(ctx context.Context) (kadm.ListedTransactions, error) {
+		return a.source.admin.ListTransactions(ctx, []int64{first.ProducerID}, nil)
 	})
-	return err == nil && len(ended) > 0 // the request needs Kafka 3.0 and permission for the transactional ID
+	if len(listed) == 0 {
+		return a.env.Now().Sub(first.Timestamp) > longestTransaction
+	}
+	return slices.Contains([]string{"Empty", "CompleteCommit", "CompleteAbort"}, listed.Sorted()[0].State)
 }
 
 func (a *assessment) checkGroups() error {
@@ -319,8 +322,18 @@ func (a *assessment) checkGroups() error {
 
 func (a *assessment) checkUsers() {
 	const remedy = "Create them in the destination with kafka-configs --alter --user NAME, and issue new delegation tokens."
-	users, err := call(a.source, "list the SCRAM users", func(ctx context.Context) (kadm.DescribedUserSCRAMs, error) {
-		return a.source.admin.DescribeUserSCRAMs(ctx)
+	users, err := call(a.source, "list the SCRAM users", func(ctx context.Context) (names []string, _ error) {
+		// With a null list, Kafka fails to build its response to an unauthorized request.
+		req := kmsg.DescribeUserSCRAMCredentialsRequest{Users: []kmsg.DescribeUserSCRAMCredentialsRequestUser{}}
+		resp, err := req.RequestWith(ctx, a.source.conn)
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range resp.Results {
+			names = append(names, r.User)
+		}
+		slices.Sort(names)
+		return names, kerr.ErrorForCode(resp.ErrorCode)
 	})
 	switch {
 	case errors.Is(err, errors.ErrUnsupported):
@@ -328,7 +341,7 @@ func (a *assessment) checkUsers() {
 	case err != nil:
 		a.unchecked("users", err)
 	case len(users) > 0:
-		a.add(warning, "users", "These SCRAM credentials are not copied: "+strings.Join(sortedKeys(users), ", ")+".", remedy)
+		a.add(warning, "users", "These SCRAM credentials are not copied: "+strings.Join(users, ", ")+".", remedy)
 	}
 	entries, err := a.source.acls()
 	if !errors.Is(err, kerr.SecurityDisabled) {

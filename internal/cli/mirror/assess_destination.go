@@ -23,7 +23,7 @@ import (
 // checkDestination looks for name conflicts, missing capacity and weaker access control.
 func (a *assessment) checkDestination() {
 	const subject = "destination"
-	_, mirrored, err := a.copies()
+	status, mirrored, err := a.copies()
 	if adminapi.IsUnsupported(err) {
 		a.add(blocker, subject, "It does not support mirroring.", "Check --bootstrap-server, or upgrade brolga.")
 		return
@@ -36,10 +36,23 @@ func (a *assessment) checkDestination() {
 		a.require(subject, err, "Grant DESCRIBE on the destination cluster.")
 		return
 	}
+	for _, topic := range status.Detached {
+		delete(mirrored, topic.Topic)
+	}
+	taken := map[string]string{} // names that differ only in periods and underscores also collide
+	for name := range existing {
+		taken[strings.ReplaceAll(name, ".", "_")] = name
+	}
 	uncopied := where(a.selected, func(topic *assessedTopic) bool { return mirrored[topic.Topic].Topic == "" })
 	for _, topic := range uncopied {
-		if existing.Has(topic.Topic) {
-			a.add(blocker, "topic "+topic.Topic, "Its name conflicts with a topic in the destination.", "Delete that topic, or exclude this one.")
+		if other, ok := taken[strings.ReplaceAll(topic.Topic, ".", "_")]; ok {
+			a.add(blocker, "topic "+topic.Topic, "It conflicts with the destination's topic "+other+".", "Delete that topic, or exclude this one.")
+		}
+	}
+	for name, topic := range mirrored {
+		if topic.State == adminapi.MirrorStopped {
+			a.add(warning, "topic "+name, "It has already been promoted or failed over, and is no longer copied.",
+				"To start again, delete the copy and the mirror.")
 		}
 	}
 	a.unchecked("capacity", a.checkCapacity(uncopied))
@@ -51,13 +64,20 @@ func (a *assessment) checkFeatureLevel() error {
 		req := kmsg.ApiVersionsRequest{ClientSoftwareName: wire.AdminSoftwareName, ClientSoftwareVersion: "1"}
 		return req.RequestWith(ctx, a.destination.conn)
 	})
-	if err == nil && !slices.ContainsFunc(resp.FinalizedFeatures, func(f kmsg.ApiVersionsResponseFinalizedFeature) bool {
+	if err != nil {
+		return err
+	}
+	// Brokers list the feature only while an upgrade is pending.
+	pending := slices.ContainsFunc(resp.SupportedFeatures, func(f kmsg.ApiVersionsResponseSupportedFeature) bool {
+		return f.Name == metadata.BrolgaVersion
+	})
+	if pending && !slices.ContainsFunc(resp.FinalizedFeatures, func(f kmsg.ApiVersionsResponseFinalizedFeature) bool {
 		return f.Name == metadata.BrolgaVersion && f.MaxVersionLevel >= metadata.MirrorLevel
 	}) {
 		a.add(blocker, "destination", "Its last upgrade has not been finalized.",
 			fmt.Sprintf("Run kafka-features upgrade --feature %s=%d.", metadata.BrolgaVersion, metadata.MirrorLevel))
 	}
-	return err
+	return nil
 }
 
 func (a *assessment) checkCapacity(topics []*assessedTopic) error {
@@ -111,7 +131,7 @@ func (a *assessment) checkAccess() error {
 	for _, topic := range a.selected {
 		names = append(names, topic.Topic)
 	}
-	applies := func(entry acl) bool { return entry.covers(kmsg.ACLResourceTypeTopic, names) }
+	applies := func(entry acl) bool { return sourceErr == nil && entry.covers(kmsg.ACLResourceTypeTopic, names) }
 	for _, entry := range where(without(where(copies, acl.allows), originals), applies) {
 		a.add(warning, subject, "The destination's ACL "+entry.String()+" would apply to the copies.", "Delete it unless that is intended.")
 	}
@@ -128,5 +148,5 @@ func (a *assessment) checkAccess() error {
 			break
 		}
 	}
-	return nil
+	return sourceErr
 }

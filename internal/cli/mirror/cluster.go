@@ -12,15 +12,19 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/rangeread"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // cluster is a connection to the source or the destination. Its methods use only requests that Kafka 2.4 has.
@@ -52,7 +56,10 @@ func openSource(env *process.Env, file string) (*cluster, error) {
 	quiet := *env
 	quiet.Stderr = io.Discard // errors report the outcome instead of each attempt
 	props.OrDefault("client.id", "brolga-mirror-tool")
-	conn, err := admin.New(&quiet, props, servers)
+	versions := kversion.Stable()
+	versions.SetMaxKeyVersion(wire.APIKeyAdmin, 0)
+	versions.SetMaxKeyVersion(kmsg.Fetch.Int16(), 12) // later versions need topic IDs, which a broker may offer without having them
+	conn, err := admin.New(&quiet, props, servers, append(adminapi.ClientOptions(), kgo.MaxVersions(versions))...)
 	if err != nil {
 		return nil, err
 	}
@@ -176,12 +183,23 @@ func (t topicConfigs) number(key string) int64 {
 }
 
 func (c *cluster) groups() (kadm.ListedGroups, error) {
-	return call(c, "list the groups", func(ctx context.Context) (kadm.ListedGroups, error) { return c.admin.ListGroups(ctx) })
+	return call(c, "list the groups", func(ctx context.Context) (kadm.ListedGroups, error) {
+		listed, err := c.admin.ListGroups(ctx)
+		for _, g := range where(listed.Sorted(), func(g kadm.ListedGroup) bool { return g.State == "" }) { // before Kafka 2.6
+			described, describeErr := c.admin.DescribeGroups(ctx, g.Group)
+			if !errors.Is(describeErr, kerr.GroupAuthorizationFailed) { // reading its offsets reports that
+				err = cmp.Or(err, describeErr)
+			}
+			g.State = described[g.Group].State
+			listed[g.Group] = g
+		}
+		return listed, err
+	})
 }
 
 func isShareGroup(g kadm.ListedGroup) bool { return g.ProtocolType == "share" }
 
-// hasMembers reports whether a group is known to be in use. Kafka lists the state only since version 2.6.
+// hasMembers reports whether a group is known to be in use.
 func hasMembers(g kadm.ListedGroup) bool {
 	return !slices.Contains([]string{"", "Empty", "Dead"}, g.State)
 }

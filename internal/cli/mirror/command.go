@@ -128,6 +128,7 @@ func (t *tool) clientCommands() []*cobra.Command {
 	copyBack := t.changing("copy-back FILE", "copy new records of promoted topics back to the source",
 		"Produces the records that were committed since the promotion to the source, and translates group offsets.\n"+
 			"Stop the applications first. --topics is required. If the command is interrupted, run it again.", t.copyBack)
+	copyBack.Flags().BoolVarP(&t.yes, "yes", "y", false, "proceed without asking if the destination has deleted some of the new records")
 	t.topicsFlag(assess, verify, copyBack)
 	return []*cobra.Command{assess, verify, copyAccess, copyBack}
 }

@@ -1,6 +1,8 @@
 package mirror
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/inspect"
 )
 
 // accessPlan lists the changes that copy-access makes in the destination.
@@ -36,6 +39,10 @@ func (t *tool) copyAccess([]string) error {
 		plan.Notes = append(plan.Notes, fmt.Sprintf("Keeping %s and %s that only the destination has. To delete them, add --prune.",
 			adminapi.Count(len(plan.DeleteACLs), "ACL"), adminapi.Count(len(plan.DeleteQuotas), "quota")))
 		plan.DeleteACLs, plan.DeleteQuotas = nil, nil
+	}
+	if len(plan.DeleteACLs) > 0 {
+		plan.Notes = append(plan.Notes, "Warning: applications that have already moved may need the deleted ACLs. With "+
+			inspect.AllowEveryoneKey+"=true, a resource without ACLs is open to everyone.")
 	}
 	if t.json {
 		return admin.PrintJSON(t.env, plan)
@@ -82,7 +89,54 @@ func (p *accessPlan) compareACLs(source, destination *cluster) error {
 		return errors.New("The source has an authorizer, but the destination has none. Set authorizer.class.name on its nodes first.")
 	}
 	p.CreateACLs, p.DeleteACLs = without(wanted, existing), without(existing, wanted)
-	return err
+	if err != nil {
+		return err
+	}
+	return p.checkRoles(source, destination)
+}
+
+// checkRoles looks for entries that would have another effect in the destination, because they name a group or a role.
+func (p *accessPlan) checkRoles(source, destination *cluster) error {
+	entries := where(p.CreateACLs, func(a acl) bool {
+		return strings.HasPrefix(a.Principal, "Role:") || strings.HasPrefix(a.Principal, "Group:")
+	})
+	if len(entries) == 0 {
+		return nil
+	}
+	there, sourceErr := source.roleMembers()
+	if adminapi.IsUnsupported(sourceErr) {
+		p.Notes = append(p.Notes, describeEach("Warning: Apache Kafka ignores groups and roles, but the destination enforces ", entries)...)
+		return nil
+	}
+	here, localErr := destination.roleMembers()
+	if err := cmp.Or(sourceErr, localErr); err != nil {
+		return err
+	}
+	for _, a := range entries {
+		missing, extra := without(there[a.Principal], here[a.Principal]), without(here[a.Principal], there[a.Principal])
+		if a.denies() && len(missing) > 0 {
+			return fmt.Errorf("%q would not apply to %q in the destination. Add these members with brolga role add first.", a, missing)
+		}
+		if a.allows() && len(extra) > 0 {
+			p.Notes = append(p.Notes, fmt.Sprintf("Warning: in the destination, %q also applies to %q.", a, extra))
+		}
+	}
+	return nil
+}
+
+// roleMembers returns the members of a brolga cluster's roles, by the role's principal.
+func (c *cluster) roleMembers() (map[string][]string, error) {
+	return call(c, "list the roles", func(ctx context.Context) (map[string][]string, error) {
+		listed, err := adminapi.Call[adminapi.Roles](ctx, c.conn, adminapi.RoleListOperation, nil)
+		if err != nil {
+			return nil, err
+		}
+		members := map[string][]string{}
+		for _, role := range listed.Roles {
+			members["Role:"+role.Name] = role.Members
+		}
+		return members, nil
+	})
 }
 
 func (p *accessPlan) compareQuotas(source, destination *cluster) error {

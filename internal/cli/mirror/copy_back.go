@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -17,10 +18,12 @@ import (
 
 // returnedTopic is what copy-back reports about a topic.
 type returnedTopic struct {
-	Topic   string   `json:"topic"`
-	Records int      `json:"records"`
-	Groups  []string `json:"groups"`
-	Notes   []string `json:"notes,omitempty"`
+	Topic   string `json:"topic"`
+	Records int    `json:"records"`
+	// LostOffsets were deleted in the destination before they could be copied.
+	LostOffsets int64    `json:"lostOffsets"`
+	Groups      []string `json:"groups"`
+	Notes       []string `json:"notes,omitempty"`
 }
 
 // returningTopic copies a stopped topic back to the source.
@@ -29,6 +32,7 @@ type returningTopic struct {
 	mirrored       adminapi.MirrorTopic
 	original, copy kadm.TopicDetail
 	groups         map[string]map[int32]kadm.Offset // their offsets in the destination
+	ends           map[int32]bounds                 // of the destination, before anything was copied
 	compacted      bool
 	result         returnedTopic
 }
@@ -46,12 +50,18 @@ func (t *tool) copyBack([]string) error {
 	if err := errors.Join(rejected...); err != nil {
 		return fmt.Errorf("%w\nNothing was copied.", err)
 	}
+	if !t.dryRun {
+		if err := t.confirmLosses(topics); err != nil {
+			return err
+		}
+		if err := t.copyTopics(topics); err != nil {
+			return fmt.Errorf("%w\nThe copy is incomplete; keep the applications stopped. If you repeat the command, it continues.", err)
+		}
+	}
 	var results []returnedTopic
 	for _, r := range topics {
-		if !t.dryRun {
-			if err := r.open(r.run); err != nil {
-				return fmt.Errorf("%w\nThe copy is incomplete; keep the applications stopped. If you repeat the command, it continues.", err)
-			}
+		if r.result.LostOffsets > 0 {
+			r.notef("%s", r.lossText())
 		}
 		results = append(results, r.result)
 	}
@@ -69,7 +79,48 @@ func (t *tool) copyBack([]string) error {
 	if t.dryRun {
 		t.env.Outln(dryRunText)
 	} else {
-		t.env.Outln("The source is up to date. The copied records have new offsets, so delete any local Kafka Streams state.")
+		t.env.Outln("The copied records have new offsets, so delete any local Kafka Streams state.")
+	}
+	return nil
+}
+
+func (r *returningTopic) lossText() string {
+	return fmt.Sprintf("%s: %s cannot be copied, because the destination has deleted the records.", r.copy.Topic,
+		adminapi.Count(int(r.result.LostOffsets), "offset"))
+}
+
+// confirmLosses asks before an incomplete copy, except for repartition topics, whose records Kafka Streams deletes once it is done.
+func (t *tool) confirmLosses(topics []*returningTopic) error {
+	topics = where(topics, func(r *returningTopic) bool {
+		return r.result.LostOffsets > 0 && !strings.HasSuffix(r.copy.Topic, "-repartition")
+	})
+	if len(topics) == 0 || t.yes {
+		return nil
+	}
+	for _, r := range topics {
+		t.env.Errln(r.lossText())
+	}
+	return t.confirm("Copy the remaining records?")
+}
+
+// copyTopics copies each topic, and then verifies that no application has used any of them in the meantime.
+func (t *tool) copyTopics(topics []*returningTopic) error {
+	for _, r := range topics {
+		if err := r.open(r.run); err != nil {
+			return err
+		}
+	}
+	again, err := t.returningTopics()
+	if err != nil {
+		return err
+	}
+	if !slices.EqualFunc(topics, again, func(a, b *returningTopic) bool { return maps.EqualFunc(a.groups, b.groups, maps.Equal) }) {
+		return errors.New("A consumer is still committing offsets in the destination. Stop it and run the command again.")
+	}
+	for _, r := range topics {
+		if err := r.open(func(*transactionWriter, []*returningPartition) error { return nil }); err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -175,6 +226,9 @@ func (r *returningTopic) open(use func(*transactionWriter, []*returningPartition
 	if err := cmp.Or(storedErr, sourceErr, localErr); err != nil {
 		return err
 	}
+	if r.ends == nil {
+		r.ends = here
+	}
 	var partitions []*returningPartition
 	for _, id := range sortedKeys(here) {
 		p := &returningPartition{
@@ -182,6 +236,9 @@ func (r *returningTopic) open(use func(*transactionWriter, []*returningPartition
 		}
 		if p.span.stable < p.span.end {
 			return fmt.Errorf("%s has an open transaction in the destination. Stop its producer and wait until it ends.", p.destination)
+		}
+		if p.span.end != r.ends[id].end {
+			return p.stillWritten()
 		}
 		for _, offsets := range r.groups {
 			if o, ok := offsets[id]; ok {
@@ -206,38 +263,54 @@ func (r *returningTopic) notef(format string, args ...any) {
 	r.result.Notes = append(r.result.Notes, fmt.Sprintf(format, args...))
 }
 
-// noteDeleted reports if the destination no longer has all offsets from the given one on.
-func (r *returningTopic) noteDeleted(p *returningPartition, from int64) {
-	if p.span.start > from {
-		r.notef("%s: offsets %d to %d cannot be copied, because the destination has deleted them.", p.destination, from, p.span.start-1)
-	}
-}
-
-// preview counts the records for a dry run.
+// preview compares the histories and finds the losses. For a dry run, it also counts the records.
 func (r *returningTopic) preview(_ *transactionWriter, partitions []*returningPartition) error {
-	if !r.dryRun {
-		return nil
-	}
 	for _, p := range partitions {
+		if err := p.checkHistory(); err != nil {
+			return err
+		}
+		r.result.LostOffsets += p.lost()
+		if !r.dryRun {
+			continue
+		}
 		n, err := p.destination.read(p.Next, p.span.end, committedData).count()
 		if err != nil {
 			return err
 		}
 		r.result.Records += n
-		r.noteDeleted(p, p.Next)
 	}
 	return nil
 }
 
-func (r *returningTopic) run(w *transactionWriter, partitions []*returningPartition) error {
+// capOffsets lowers a group's offsets that are beyond the source's end. After the copy, they would look like progress.
+func (r *returningTopic) capOffsets(group string, partitions []*returningPartition) error {
+	current, err := r.source.committed(group, true)
+	if err != nil {
+		return err
+	}
+	var capped kadm.Offsets
 	for _, p := range partitions {
-		from := p.Next
+		if current[r.copy.Topic][p.source.partition].At > p.sourceEnd {
+			capped.AddOffset(r.copy.Topic, p.source.partition, p.sourceEnd, -1)
+		}
+	}
+	return r.commit(group, capped)
+}
+
+func (r *returningTopic) run(w *transactionWriter, partitions []*returningPartition) error {
+	for _, group := range r.result.Groups {
+		if err := r.capOffsets(group, partitions); err != nil {
+			return err
+		}
+	}
+	r.result.LostOffsets = 0
+	for _, p := range partitions {
 		n, err := p.copyRecords(w)
 		if err != nil {
 			return err
 		}
 		r.result.Records += n
-		r.noteDeleted(p, from)
+		r.result.LostOffsets += p.lost()
 	}
 	if err := r.checkUnchanged(partitions); err != nil {
 		return err
@@ -249,9 +322,7 @@ func (r *returningTopic) run(w *transactionWriter, partitions []*returningPartit
 	}
 	var failed []error
 	for _, group := range r.result.Groups {
-		if err := r.moveGroup(group, partitions); err != nil {
-			failed = append(failed, fmt.Errorf("Group %s: %w", printable(group), err))
-		}
+		failed = append(failed, r.moveGroup(group, partitions))
 	}
 	return errors.Join(failed...)
 }
@@ -307,21 +378,30 @@ func (r *returningTopic) moveGroup(group string, partitions []*returningPartitio
 			continue
 		}
 		at, err := p.translate(o.At)
-		if err != nil {
+		if errors.Is(err, errUntranslatable) {
+			at = p.translateDown(o.At)
+			r.notef("%s: group %s may repeat records, because %v.", p.source, printable(group), err)
+		} else if err != nil {
 			return err
 		}
-		if old := current[o.Topic][o.Partition].At; old > max(at, p.stop) && old <= p.sourceEnd {
+		if old := current[o.Topic][o.Partition].At; old > max(at, p.stop) {
 			r.notef("%s: group %s keeps offset %d, which is ahead of its translated offset %d.", p.source, printable(group), old, at)
 			continue
 		}
 		offsets.Add(kadm.Offset{Topic: o.Topic, Partition: o.Partition, At: at, LeaderEpoch: -1, Metadata: o.Metadata})
 	}
+	return r.commit(group, offsets)
+}
+
+func (r *returningTopic) commit(group string, offsets kadm.Offsets) error {
 	if len(offsets) == 0 {
 		return nil
 	}
-	err = r.source.do("commit the offsets", func(ctx context.Context) error { return r.source.admin.CommitAllOffsets(ctx, group, offsets) })
-	if errors.Is(err, kerr.UnknownMemberID) {
-		return errors.New("It has members in the source. Stop them.")
-	}
-	return err
+	return r.source.do("commit the offsets of group "+printable(group), func(ctx context.Context) error {
+		err := r.source.admin.CommitAllOffsets(ctx, group, offsets)
+		if errors.Is(err, kerr.UnknownMemberID) {
+			return errors.New("it has members; stop them")
+		}
+		return err
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -18,6 +19,8 @@ import (
 type progress struct {
 	// Next is the offset in the destination after the last copied record.
 	Next int64 `json:"next"`
+	// Lost counts the offsets below Next that the destination had deleted before they could be copied.
+	Lost int64 `json:"lost,omitempty"`
 	// Translated maps the offsets that groups have in the destination to offsets in the source.
 	Translated map[int64]int64 `json:"translated,omitempty"`
 }
@@ -26,7 +29,7 @@ type progress struct {
 const maxStoredTranslations = 90
 
 func (p progress) encode() (string, error) {
-	stored := progress{Next: p.Next, Translated: map[int64]int64{}}
+	stored := progress{Next: p.Next, Lost: p.Lost, Translated: map[int64]int64{}}
 	for _, offset := range sortedKeys(p.Translated)[:min(len(p.Translated), maxStoredTranslations)] {
 		stored.Translated[offset] = p.Translated[offset]
 	}
@@ -58,7 +61,8 @@ func (p *returningPartition) resume(stored kadm.Offsets) error {
 	if err != nil || earlier.Next < p.stop || earlier.Next > p.span.end || offset.At < p.stop {
 		return fmt.Errorf("The progress that an earlier copy-back stored for %s does not match the destination's log.", p.source)
 	}
-	p.begun, p.Next, p.sourceEnd = true, earlier.Next, offset.At
+	p.Next, p.Lost = earlier.Next, earlier.Lost
+	p.begun, p.sourceEnd = true, offset.At
 	for _, at := range p.groupOffsets {
 		if translated, ok := earlier.Translated[at]; ok {
 			p.Translated[at] = translated
@@ -102,25 +106,32 @@ func (p *returningPartition) checkSource(current bounds) error {
 	return err
 }
 
-// The limits of one transaction.
-const (
-	transactionRecords = 20_000
-	transactionBytes   = 8 << 20
-)
+// checkHistory verifies that the last records below the stop offset are equal, where both logs still have them.
+func (p *returningPartition) checkHistory() error {
+	const offsets = 100
+	c := comparison{source: p.source, copy: p.destination, span: bounds{start: max(0, p.stop-offsets)}}
+	err := c.walk(p.stop, everything, func(_, _ *kgo.Record) error { return nil })
+	if errors.As(err, new(mismatch)) {
+		return fmt.Errorf("%s was truncated or re-created in the source. %w", p.source, err)
+	}
+	return err
+}
+
+// lost returns the number of offsets after the stop that the destination has deleted before they were copied.
+func (p *returningPartition) lost() int64 { return p.Lost + max(0, p.span.start-p.Next) }
 
 // copyRecords copies the committed records from Next on, and returns their number.
 func (p *returningPartition) copyRecords(w *transactionWriter) (int, error) {
 	var pending []*kgo.Record
 	count, size := 0, 0
-	records := p.destination.read(max(p.Next, p.span.start), p.span.end, committedData)
+	records := p.destination.read(p.Next, p.span.end, committedData)
 	err := records.each(func(r *kgo.Record) error {
-		pending = append(pending, r)
+		pending = append(pending, detached(r))
 		count++
-		size += len(r.Key) + len(r.Value)
-		for _, h := range r.Headers {
-			size += len(h.Key) + len(h.Value)
-		}
-		if len(pending) < transactionRecords && size < transactionBytes {
+		size += recordSize(r)
+		p.Lost += records.deleted
+		records.deleted = 0
+		if len(pending) < transactionRecords && size < w.maxBytes {
 			return nil
 		}
 		full := pending
@@ -275,11 +286,23 @@ func (p *returningPartition) countBack(offset int64) (int64, error) {
 	err := unread().each(func(original *kgo.Record) error {
 		r := copies.next()
 		if r == nil || contentDifference(original, r) != "" {
-			return cmp.Or(copies.err, fmt.Errorf("Offset %d of %s cannot be translated, because records were compacted or deleted "+
-				"after an earlier copy-back. Set the group's offsets in the source with kafka-consumer-groups --reset-offsets.", offset, p.source))
+			return cmp.Or(copies.err, errUntranslatable)
 		}
 		first = min(first, r.Offset)
 		return nil
 	})
 	return first, err
+}
+
+var errUntranslatable = errors.New("the logs have changed since an earlier copy-back")
+
+// translateDown returns the translation of the nearest known offset that is not above the given one.
+func (p *returningPartition) translateDown(offset int64) int64 {
+	nearest := p.stop
+	for at, translated := range p.Translated {
+		if at <= offset {
+			nearest = max(nearest, translated)
+		}
+	}
+	return nearest
 }

@@ -117,6 +117,13 @@ func TestComparison(t *testing.T) {
 	}
 }
 
+func TestCopyBackRejectsAnotherHistoryOfTheSameLength(t *testing.T) {
+	p := returningPartition{source: startFake(t, "a=1 b=9").log, destination: startFake(t, "a=1 b=2").log, stop: 2}
+	if err := p.checkHistory(); !errors.As(err, new(mismatch)) {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestCountBackRejectsCompactedRecords(t *testing.T) {
 	destination := startFake(t, "a=0 - a=1 b=2 b=3").log
 	for source, want := range map[string]int64{"a=0 a=1 b=2 b=3": 2, "a=0 a=1 - b=3": -1} {

@@ -9,12 +9,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/rangeread"
 )
 
@@ -43,7 +45,42 @@ func (l *leaders) Refresh(context.Context) error {
 func (c *cluster) reader(topic kadm.TopicDetail) *rangeread.Reader {
 	return &rangeread.Reader{
 		Topic: &leaders{c, topic}, Name: topic.Topic, ID: topic.ID, MaxBytes: 1 << 20, MaxWait: 500 * time.Millisecond, Patience: c.conn.Timeout,
+		Decode: func(o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition) (kgo.FetchPartition, int64) {
+			return kgo.ProcessFetchPartition(o, p, &limitedDecompressor{left: 16 << 20}, nil)
+		},
 	}
+}
+
+// limitedDecompressor ends the decoding of a response after the batch that exhausts its budget. The reader fetches the rest again.
+type limitedDecompressor struct{ left int }
+
+func (d *limitedDecompressor) Decompress(src []byte, codec kgo.CompressionCodecType) ([]byte, error) {
+	if d.left <= 0 {
+		return nil, errors.New("the response is too large after decompression")
+	}
+	const maxBatchBytes = 1 << 30
+	out, err := batch.Decompress(batch.Codec(codec), src, maxBatchBytes)
+	d.left -= len(out)
+	return out, err
+}
+
+// recordSize returns an upper bound for the bytes that a record takes in a log, even if it has a batch of its own.
+func recordSize(r *kgo.Record) int {
+	const batchOverhead, headerOverhead = 128, 10
+	size := batchOverhead + len(r.Key) + len(r.Value)
+	for _, h := range r.Headers {
+		size += headerOverhead + len(h.Key) + len(h.Value)
+	}
+	return size
+}
+
+// detached returns a copy of a record that does not keep its response in memory.
+func detached(r *kgo.Record) *kgo.Record {
+	c := &kgo.Record{Key: bytes.Clone(r.Key), Value: bytes.Clone(r.Value), Timestamp: r.Timestamp, Offset: r.Offset}
+	for _, h := range r.Headers {
+		c.Headers = append(c.Headers, kgo.RecordHeader{Key: strings.Clone(h.Key), Value: bytes.Clone(h.Value)})
+	}
+	return c
 }
 
 // partitionLog is a partition in one of the clusters.
@@ -76,6 +113,7 @@ type cursor struct {
 	at       rangeread.Position
 	buffered []*kgo.Record
 	floor    int64 // unread records below this offset have been deleted
+	deleted  int64 // the number of offsets that were skipped for that reason
 	err      error
 }
 
@@ -96,6 +134,7 @@ func (c *cursor) next() *kgo.Record {
 		switch {
 		case errors.Is(got.Err, rangeread.ErrDeleted):
 			c.floor = got.Next
+			c.deleted += got.Next - c.at.Offset
 		case got.Err != nil:
 			c.err = fmt.Errorf("Failed to read %s in the %s: %w", c.log, c.log.cluster.role, got.Err)
 		}

@@ -18,7 +18,16 @@ import (
 type transactionWriter struct {
 	*cluster
 	name string // its transactional ID, and the group of its offsets
+	// maxBytes is the size at which a transaction should end. It follows the throughput, which a quota may limit.
+	maxBytes int
 }
+
+// The limits of one transaction.
+const (
+	transactionRecords  = 20_000
+	minTransactionBytes = 256 << 10
+	maxTransactionBytes = 8 << 20
+)
 
 // newTransactionWriter fences any earlier writer with the same name, and waits for its transaction to end.
 func newTransactionWriter(source *cluster, name string, maxBatchBytes int64) (*transactionWriter, error) {
@@ -49,7 +58,7 @@ func newTransactionWriter(source *cluster, name string, maxBatchBytes int64) (*t
 		conn.Close()
 		return nil, err
 	}
-	return &transactionWriter{c, name}, nil
+	return &transactionWriter{c, name, minTransactionBytes}, nil
 }
 
 // begin starts a transaction with copies of records, and returns their offsets.
@@ -65,12 +74,19 @@ func (w *transactionWriter) begin(to partitionLog, records []*kgo.Record) ([]int
 	}
 	// A context does not end the retries of a batch whose outcome is unknown, but closing the client does.
 	deadline := time.AfterFunc(w.conn.Timeout, w.conn.Close)
+	began := time.Now()
 	err := w.conn.ProduceSync(context.Background(), copies...).FirstErr()
+	w.maxBytes = min(w.maxBytes+minTransactionBytes, maxTransactionBytes)
+	if time.Since(began) > 2*time.Second {
+		w.maxBytes = minTransactionBytes
+	}
 	switch {
 	case !deadline.Stop():
 		return nil, fmt.Errorf("The source did not acknowledge the records for %s within %s.", to, w.conn.Timeout)
 	case errors.Is(err, kerr.MessageTooLarge):
 		return nil, fmt.Errorf("A record of %s is too large before compression. Raise the topic's max.message.bytes in the source: %w", to, err)
+	case errors.Is(err, kerr.InvalidTimestamp):
+		return nil, fmt.Errorf("The source rejects a timestamp in %s. Raise the topic's message.timestamp.*.max.ms there: %w", to, err)
 	case err != nil:
 		return nil, fmt.Errorf("Failed to write to %s in the source: %w", to, err)
 	}

@@ -124,16 +124,20 @@ func (v *verification) compareTopics(found *findings) (pending bool, err error) 
 	}
 	v.mirrors, v.copied = status, map[string]*copiedTopic{}
 	for _, m := range status.Mirrors {
-		wanted := v.selectedTopics().permit(v.source, adminapi.MirrorTopicsKey).require(m.Settings.Topics).exclude(m.Settings.ExcludeTopics)
-		if wanted.err != nil {
-			return false, wanted.err
-		}
-		for _, topic := range wanted.matchingTopics(originals) {
+		var absent []string
+		for _, topic := range v.selectedTopics().matchingTopics(originals) {
 			if _, ok := mirrored[topic.Topic]; !ok {
-				found.add(difference, "topic "+topic.Topic, "It matches mirror "+m.Name+", but is not copied.",
-					"Check brolga mirror status for a conflict, and that the brokers' connection file and principal permit the topic.")
-				pending = pending || m.State == adminapi.MirrorMirroring
+				absent = append(absent, topic.Topic)
 			}
+		}
+		unselected, err := v.unselected(m.Name, absent)
+		if err != nil {
+			return false, err
+		}
+		for _, name := range without(absent, unselected.Topics) {
+			found.add(difference, "topic "+name, "It matches mirror "+m.Name+", but the destination lists no copy.",
+				"Check brolga mirror status for a conflict, and that both you and the mirror's principal may describe the topic.")
+			pending = pending || m.State == adminapi.MirrorMirroring
 		}
 	}
 	for name, topic := range mirrored {
@@ -147,6 +151,19 @@ func (v *verification) compareTopics(found *findings) (pending bool, err error) 
 		pending = pending || c.mirroring() && (err == nil && len(found.all) > before || c.copy.Topic == "")
 	}
 	return pending, nil
+}
+
+// unselected returns those names that a mirror is not meant to copy. Only the brokers know all its filters.
+func (v *verification) unselected(mirror string, names []string) (all adminapi.MirrorNames, _ error) {
+	for part := range slices.Chunk(names, adminapi.MaxMirrorCandidates) {
+		status, err := v.query(adminapi.MirrorQuery{Name: mirror, CoordinatorOnly: true, Candidates: part})
+		if err != nil {
+			return all, err
+		}
+		all.Topics = append(all.Topics, status.Unselected.Topics...)
+		all.Groups = append(all.Groups, status.Unselected.Groups...)
+	}
+	return all, nil
 }
 
 // compareTopic returns an error if the topic's records cannot be compared.
@@ -239,6 +256,9 @@ func (v *verification) comparePartition(topic *copiedTopic, partition int32) err
 	c.span = bounds{source.start, min(source.stable, local.stable), min(source.end, local.end)}
 	err := c.run()
 	v.records.Add(c.compared)
+	if local.start < min(source.start, local.end) && (stopped || topic.Unverified != "") {
+		v.add(note, subject, fmt.Sprintf("The source no longer has the offsets below %d, so they were not compared.", source.start), "")
+	}
 	if c.expired {
 		v.add(note, subject, "The destination has already deleted some of the source's oldest records, as the retention settings allow.", "")
 	}
@@ -267,21 +287,23 @@ func (v *verification) compareGroups() error {
 	if err := cmp.Or(sourceErr, localErr); err != nil {
 		return err
 	}
+	if slices.ContainsFunc(v.mirrors.Detached, func(t adminapi.MirrorTopic) bool { return v.copied[t.Topic] != nil }) {
+		v.add(note, "group offsets", "They were not compared for the topics of deleted mirrors.", "")
+	}
 	awaited := map[string]kadm.Offsets{} // a group's topics can belong to several mirrors
+	maps.Copy(listed, local)             // the source does not list a group that the principal may not describe
+	names := where(listed.Groups(), func(name string) bool { return !isShareGroup(listed[name]) })
 	for _, m := range v.mirrors.Mirrors {
-		wanted := v.permittedGroups().require(m.Settings.Groups).exclude(m.Settings.ExcludeGroups)
-		if wanted.err != nil {
-			return wanted.err
+		unselected, err := v.unselected(m.Name, names)
+		if err != nil {
+			return err
 		}
-		for _, g := range where(listed.Sorted(), func(g kadm.ListedGroup) bool { return wanted.matches(g.Group) && !isShareGroup(g) }) {
-			offsets, err := v.source.committed(g.Group, false)
-			v.addError("group "+g.Group, err)
-			maps.DeleteFunc(offsets, func(name string, _ map[int32]kadm.Offset) bool {
-				return v.copied[name] == nil || !slices.ContainsFunc(m.Topics, func(t adminapi.MirrorTopic) bool { return t.Topic == name })
-			})
+		for _, group := range without(names, unselected.Groups) {
+			offsets, err := v.sourceOffsets(m, group)
+			v.addError("group "+group, err)
 			if len(offsets) > 0 {
-				maps.Copy(offsets, awaited[g.Group])
-				awaited[g.Group] = offsets
+				maps.Copy(offsets, awaited[group])
+				awaited[group] = offsets
 			}
 		}
 	}
@@ -300,6 +322,26 @@ func (v *verification) compareGroups() error {
 		}
 		return pending, nil
 	})
+}
+
+// sourceOffsets returns a group's offsets for the compared topics of a mirror, and reports any that only the destination has.
+func (v *verification) sourceOffsets(m adminapi.Mirror, group string) (kadm.Offsets, error) {
+	local, localErr := v.destination.committed(group, false)
+	offsets, sourceErr := v.source.committed(group, false)
+	if err := cmp.Or(localErr, sourceErr); err != nil {
+		return nil, err
+	}
+	unrelated := func(name string, _ map[int32]kadm.Offset) bool {
+		return v.copied[name] == nil || !slices.ContainsFunc(m.Topics, func(t adminapi.MirrorTopic) bool { return t.Topic == name })
+	}
+	maps.DeleteFunc(offsets, unrelated)
+	maps.DeleteFunc(local, unrelated)
+	offsets.Each(func(o kadm.Offset) { local.Delete(o.Topic, o.Partition) })
+	if len(local) > 0 {
+		v.add(note, "group "+group, "It has offsets for "+listTopics(sortedKeys(local))+" that the source does not have.",
+			"They have expired there, or were committed in the destination. Check that its consumers should resume at them.")
+	}
+	return offsets, nil
 }
 
 // compareGroup removes the offsets that have been copied from awaited, and reports the others. The group may be running, so any offset
@@ -321,6 +363,10 @@ func (v *verification) compareGroup(group string, awaited kadm.Offsets, found *f
 				return err
 			}
 			lowest = min(lowest, ends[first.Partition].end)
+		}
+		if exists && first == last && got.At == last.At && got.Metadata != last.Metadata {
+			found.addError("group "+group, mismatchf("The offsets for %s-%d have different metadata.", first.Topic, first.Partition))
+			continue
 		}
 		if !remains || exists && lowest <= got.At && got.At <= max(first.At, last.At) {
 			awaited.Delete(first.Topic, first.Partition)
@@ -365,8 +411,13 @@ func (v *verification) compareACLs() {
 			v.add(difference, subject, "Only the source has "+a.String()+".", "Run brolga mirror copy-access.")
 		}
 	}
+	stopped := where(topics, func(name string) bool { return v.copied[name].State == adminapi.MirrorStopped })
 	for _, a := range where(without(copies, originals), applies) {
-		v.add(difference, subject, "Only the destination has "+a.String()+".", "Delete it, or add --skip-acls if it is intended.")
+		if a.allows() && a.Operation == kmsg.ACLOperationWrite && a.covers(kmsg.ACLResourceTypeTopic, stopped) {
+			v.add(note, subject, "Only the destination has "+a.String()+", as is usual once producers have moved.", "")
+			continue
+		}
+		v.add(difference, subject, "Only the destination has "+a.String()+".", "If that is intended, add --skip-acls.")
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -66,7 +67,7 @@ func (c *comparison) compareRecords(end int64, v visibility) error {
 // walk checks that records at the same offset are equal, and calls visit for each offset that neither side has expired.
 func (c *comparison) walk(end int64, v visibility, visit func(original, copied *kgo.Record) error) error {
 	originals, copies := c.source.read(c.span.start, end, v), c.copy.read(c.span.start, end, v)
-	checkedFloor := int64(0)
+	checkedFloor, isFull := int64(0), sync.OnceValues(c.copyIsFull)
 	return pairUp(originals, copies, func(original, copied *kgo.Record) error {
 		if copies.floor > checkedFloor { // the destination may have followed a newer log start of the source
 			current, err := c.source.bounds()
@@ -83,19 +84,31 @@ func (c *comparison) walk(end int64, v visibility, visit func(original, copied *
 			}
 		case cmp.Or(original, copied).Offset < c.span.start:
 			return nil
-		case copied == nil && original.Offset < copies.floor && c.mayHaveExpired(original):
-			c.expired = true
-			return nil
+		case copied == nil && original.Offset < copies.floor && c.configs.hasPolicy("delete"):
+			// The clusters apply retention at different times, because their segments differ.
+			full, err := isFull()
+			retention := c.configs.number("retention.ms")
+			if err != nil || full || retention >= 0 && c.now().Sub(original.Timestamp).Milliseconds() > retention {
+				c.expired = true
+				return err
+			}
 		}
 		return visit(original, copied)
 	})
 }
 
-// mayHaveExpired reports whether retention may delete a record. The clusters do so at different times, because their segments differ.
-func (c *comparison) mayHaveExpired(r *kgo.Record) bool {
-	retention := c.configs.number("retention.ms")
-	tooOld := retention >= 0 && c.now().Sub(r.Timestamp).Milliseconds() > retention
-	return c.configs.hasPolicy("delete") && (tooOld || c.configs.number("retention.bytes") >= 0)
+// copyIsFull reports whether the copy may hold retention.bytes, as it does after that limit has deleted a segment.
+func (c *comparison) copyIsFull() (bool, error) {
+	missing := c.configs.number("retention.bytes")
+	if missing < 0 {
+		return false, nil
+	}
+	current, err := c.copy.bounds()
+	records := c.copy.read(current.start, current.end, everything)
+	for r := records.next(); r != nil && missing > 0; r = records.next() {
+		missing -= int64(recordSize(r))
+	}
+	return missing <= 0, cmp.Or(err, records.err)
 }
 
 // recordDifference names the first part of two records that differs, or returns "".
