@@ -12,7 +12,7 @@ RACE_PACKAGES = $(patsubst %,./internal/%/...,api auth/oauth backup balancer clu
 	launch/container launch/daemon launch/lab logdir logging node peer quorum quota remote replica schema/registry schema/validation \
 	server shard share telemetry tiering txn) ./test/testcluster ./embedded
 INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/upgrade ./test/takeover ./test/harness \
-	./test/torture/cluster ./test/torture/disk ./test/ephemeral ./test/guide ./test/tiering ./test/backup ./test/monitoring
+	./test/torture/cluster ./test/torture/disk ./test/ephemeral ./test/guide ./test/tiering ./test/backup ./test/monitoring ./test/mirror
 BROWSER_FLOWS = TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork|TestSchemaFlow|TestDenialsAndPresets
 PROFILE_SAMPLE = TestExactlyOnce|TestGroupAdmin|TestSerializersEvolveAndReadEachOthersRecords
 PROFILE_SUITES = BROLGA_TEST_FULL=1 $(EXTERNAL) './test/profile ./test/compat ./test/lab ./test/console' -p 1 -parallel 2 -timeout 90m
@@ -20,7 +20,7 @@ NIGHTLY = test-full test-race-full test-integration-full test-browser test-apps 
 	mutants mutants-keys amplification fuzz simulate-new bench-guard test-release vulncheck test-profile-full
 
 .PHONY: run build help deps test lint test-race test-integration test-profile smoke nightly $(NIGHTLY) dist generate console screenshots \
-	bench bench-kafka bench-workload bench-tiered bench-backup bench-controller bench-packages soak churn build-torture torture torture-long torture-tiered simulate crash-points clean \
+	bench bench-kafka bench-workload bench-tiered bench-backup bench-mirror bench-controller bench-packages soak churn build-torture torture torture-long torture-tiered simulate crash-points clean \
 	sweep sweep-kafka
 
 ## run: build and start a broker on localhost:9092, with data in ./brolga-data
@@ -174,6 +174,10 @@ bench-tiered: build
 ## bench-backup: measure backup and restore against their targets (make deps DEPS=s3)
 bench-backup: build
 	$(WITH_BINARY) $(GO) test -trimpath -tags integration -run '^$$' -bench . -benchtime 1x -timeout 20m ./test/backup
+
+## bench-mirror: measure mirroring against its targets and against MirrorMaker 2 (make deps DEPS="kafka apps")
+bench-mirror: build
+	$(WITH_BINARY) $(GO) test -trimpath -tags integration -run '^$$' -bench . -benchtime 1x -timeout 30m ./test/mirror
 
 ## bench-controller: benchmark the controller; BROKERS=1000 PARTITIONS=1000000
 bench-controller:

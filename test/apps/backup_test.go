@@ -200,8 +200,9 @@ func perform(ctx context.Context, teller *kgo.Client, n int) error {
 // run performs transfers until stop is called. After an error, the outcome of a transfer is unknown.
 func (b *bank) run(t *testing.T, f *fleet.Fleet) (stop func() int) {
 	teller := newTeller(t, f)
-	return repeatCalls(func(n int) {
-		b.next = n + 1
+	return repeatCalls(func(int) {
+		n := b.next
+		b.next++
 		if err := perform(t.Context(), teller, n); err != nil {
 			teller.Close()
 			teller = newTeller(t, f)
