@@ -44,8 +44,7 @@ func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home DirAssignm
 		d.fail(dd, err)
 		return nil, err
 	}
-	if err := d.truncateJournal(filepath.Join(dd.path, tp.String()), 0); err != nil {
-		d.fail(dd, err)
+	if err := d.forgetJournaled(dd, tp); err != nil {
 		return nil, err
 	}
 	if cfg == nil {
@@ -138,7 +137,6 @@ func (d *Dirs) takeMissing(tp commitlog.TopicPartition) *partition {
 // the loss and reuse the offsets.
 func (d *Dirs) reopenMissing(p *partition, topicID UUID) (*commitlog.Log, error) {
 	p.topicID, p.idKnown, p.dirPending = topicID, true, true
-	p.written = max(p.written, p.watermark)
 	if err := d.createDirNow(p); err != nil {
 		d.fail(p.dir, err)
 		return nil, err

@@ -120,13 +120,22 @@ func (d *Dirs) checkReplaced(dd *dataDir) error {
 		dd.replaced = dd.replaced || dd.previous.Files != dd.files
 	}
 	for tp, watermark := range dd.watermarks {
-		if watermark > 0 && d.partitions[tp] == nil && !dd.wasRetired(tp) {
-			d.cfg.Logger.Warn("Partition directory is missing", "dir", dd.path, "topic", tp.Topic, "partition", tp.Partition)
-			dd.replaced = true
-			d.missing[tp] = dd.newPartition(tp)
-		}
+		d.checkPresent(dd, tp, watermark)
 	}
 	return nil
+}
+
+// checkPresent records a partition as missing if it had records up to offset end in dd, but has no directory.
+func (d *Dirs) checkPresent(dd *dataDir, tp commitlog.TopicPartition, end int64) {
+	if end <= 0 || d.partitions[tp] != nil || dd.wasRetired(tp) {
+		return
+	}
+	dd.replaced = true
+	if d.missing[tp] == nil {
+		d.cfg.Logger.Warn("Partition directory is missing", "dir", dd.path, "topic", tp.Topic, "partition", tp.Partition)
+		d.missing[tp] = dd.newPartition(tp)
+	}
+	d.missing[tp].written = max(d.missing[tp].written, end)
 }
 
 // wasRetired reports whether a killed process may have deleted a partition after its last checkpoint.

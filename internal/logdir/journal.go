@@ -217,6 +217,15 @@ func (d *Dirs) truncateJournal(dir string, offset int64) error {
 	return nil
 }
 
+// forgetJournaled durably discards all journaled batches of a partition in dd. An error takes the directory offline.
+func (d *Dirs) forgetJournaled(dd *dataDir, tp commitlog.TopicPartition) error {
+	err := d.truncateJournal(filepath.Join(dd.path, tp.String()), 0)
+	if err != nil {
+		d.fail(dd, err)
+	}
+	return err
+}
+
 // syncIfJournaled syncs a log whose records must outlive its journal entries.
 func syncIfJournaled(l *commitlog.Log) error {
 	if l == nil || !l.Loaded() || l.DurableEnd() == l.RecoveryPoint() {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"math"
 	"path/filepath"
 	"slices"
@@ -45,7 +46,10 @@ func (d *Dirs) recoverLogs(dd *dataDir) error {
 	if !hasJournal(d.fs, dd.path, dd.recoveryPoints, dd.clean) {
 		return d.openLogs(dd, new(journal.Contents))
 	}
-	c, err := readJournal(d.fs, dd.path, dd.recoveryPoints, dd.foreign)
+	// Synced entries need no replay, but they prove that a missing partition had records.
+	synced := maps.Clone(dd.recoveryPoints)
+	maps.DeleteFunc(synced, func(tp commitlog.TopicPartition, _ int64) bool { return d.partitions[tp] == nil })
+	c, err := readJournal(d.fs, dd.path, synced, dd.foreign)
 	switch {
 	case errors.Is(err, journal.ErrDamaged) && dd.sameBoot():
 		d.cfg.Logger.Warn("Discarding the journal, which is not needed because the machine has not restarted", "dir", dd.path, "err", err)
@@ -59,6 +63,11 @@ func (d *Dirs) recoverLogs(dd *dataDir) error {
 	defer c.Close()
 	// A clean shutdown removes the journal, so any clean shutdown file is from a program that did not replay it.
 	dd.clean = false
+	for name, entries := range c.Logs {
+		if tp, ok := commitlog.ParseTopicPartition(name); ok && len(entries) > 0 {
+			d.checkPresent(dd, tp, entries[len(entries)-1].End)
+		}
+	}
 	if err := d.openLogs(dd, c); err != nil {
 		return err
 	}

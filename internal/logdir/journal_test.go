@@ -3,6 +3,7 @@ package logdir
 import (
 	"encoding/binary"
 	"errors"
+	"math"
 	"runtime"
 	"strings"
 	"testing"
@@ -317,5 +318,45 @@ func TestJournalRacesWithTruncation(t *testing.T) {
 			w.end(after, tp("t", int32(i)), l.EndOffset())
 		}
 		w.close(after, false)
+	}
+}
+
+// The high watermark checkpoint, which also reveals a missing directory, is written only every few seconds.
+func TestJournalRevealsAMissingPartition(t *testing.T) {
+	remove := func(w *testEnv) { w.must(errors.Join(w.mem.RemoveAll("data/t-0"), w.mem.SyncDir("data"))) }
+	deleteNow := func(w *testEnv, d *Dirs) {
+		w.must(d.Delete(tp("t", 0), id(1)))
+		for _, dd := range d.dirs {
+			d.removeDue(dd, math.MaxInt64)
+			w.must(w.mem.SyncDir(dd.path))
+		}
+	}
+	for name, c := range map[string]struct {
+		missing bool
+		change  func(*testEnv, *Dirs)
+	}{
+		"lost": {true, func(w *testEnv, _ *Dirs) { remove(w) }},
+		"flushed and lost": {true, func(w *testEnv, d *Dirs) {
+			d.Flush()
+			remove(w)
+		}},
+		"deleted": {false, deleteNow},
+		"stray":   {false, func(w *testEnv, d *Dirs) { w.must(d.MarkStray(tp("t", 0))) }},
+		"moved and deleted": {false, func(w *testEnv, d *Dirs) {
+			w.must(d.MoveTo(tp("t", 0), "other"))
+			w.must(d.takeOver(d.futures.claim()))
+			deleteNow(w, d)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newTestEnv(t, "data", "other")
+			d, _ := w.openJournaled()
+			c.change(w, d)
+			w.loseUnsynced()
+			l, err := w.open().Create(tp("t", 0), id(1), DirAssignment{OnlyReplica: true}, nil)
+			if opened := err == nil && l.Load() == nil; opened == c.missing {
+				t.Errorf("opened: %v, error: %v", opened, err)
+			}
+		})
 	}
 }

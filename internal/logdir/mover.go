@@ -147,6 +147,9 @@ func (d *Dirs) finishMove(f *future, p *partition, old, live string) {
 		err = d.fs.SyncDir(p.dir.path)
 	}
 	if err == nil {
+		err = d.truncateJournal(old, 0)
+	}
+	if err == nil {
 		p.dir.removeLater(name, d.now()+p.log.Config().FileDeleteDelayMs)
 		err = d.writeRecoveryPoints(p.dir)
 	}

@@ -28,6 +28,10 @@ func (d *Dirs) Delete(tp commitlog.TopicPartition, topicID UUID) error {
 	if err != nil || p == nil {
 		return err
 	}
+	// Until it is removed, the renamed directory explains why the journal has entries for a partition that does not exist.
+	if err := d.forgetJournaled(p.dir, tp); err != nil {
+		return err
+	}
 	p.dir.removeLater(name, d.now()+delay)
 	return nil
 }
@@ -70,7 +74,11 @@ func (d *Dirs) markStray(tp commitlog.TopicPartition) error {
 		return d.markDuplicatesStray(tp, nil)
 	}
 	if log, err := d.Get(tp); err == nil {
-		d.Report(log, syncIfJournaled(log))
+		err = syncIfJournaled(log)
+		if err == nil {
+			err = d.forgetJournaled(d.dirOf(log), tp)
+		}
+		d.Report(log, err)
 	}
 	_, _, _, err := d.retire(tp, straySuffix)
 	return err
@@ -120,7 +128,7 @@ func (d *Dirs) retire(tp commitlog.TopicPartition, suffix string) (name string, 
 		err = d.fs.SyncDir(p.dir.path)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", nil, 0, nil // the directory was removed manually
+		return "", nil, 0, d.forgetJournaled(p.dir, tp) // the directory was removed manually
 	}
 	if err != nil {
 		d.fail(p.dir, err)
