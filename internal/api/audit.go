@@ -88,7 +88,7 @@ func AuditCertificates(events *slog.Logger, listener string) func(netip.Addr, au
 	return func(from netip.Addr, p auth.Principal, subject string) {
 		by := logging.Client{Principal: p.String(), Host: hostText(from), Listener: listener}
 		if p == (auth.Principal{}) {
-			logging.AuditRefusedLogin(events, by, "SSL", subject)
+			logging.AuditRejectedLogin(events, by, "SSL", subject)
 			return
 		}
 		logging.AuditLogin(events, by, "SSL")

@@ -244,7 +244,7 @@ func (s *Logins) fail(c *server.Conn, err error, rejected *auth.LoginError) {
 		s.Log.Info("Failed authentication: "+err.Error(), details...)
 	}
 	l := loginOf(c)
-	logging.AuditRefusedLogin(s.Events, logging.Client{Host: hostText(from), Listener: c.Listener()}, l.mechanism, l.exchange.ClaimedUser())
+	logging.AuditRejectedLogin(s.Events, logging.Client{Host: hostText(from), Listener: c.Listener()}, l.mechanism, l.exchange.ClaimedUser())
 	sched.SleepUnless(c.Stopping(), s.failures.next(from, s.FailureDelay, c.NowMs()))
 }
 

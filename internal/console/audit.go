@@ -106,7 +106,7 @@ func countResults(response []byte) (succeeded, failed int) {
 // auditLogin records an attempt to log in.
 func (c *call) auditLogin(mechanism, user string, err error) {
 	if err != nil {
-		logging.AuditRefusedLogin(c.s.o.Audit, c.auditClient(""), mechanism, user)
+		logging.AuditRejectedLogin(c.s.o.Audit, c.auditClient(""), mechanism, user)
 		return
 	}
 	logging.AuditLogin(c.s.o.Audit, c.auditClient(user), mechanism)

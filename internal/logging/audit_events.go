@@ -77,8 +77,8 @@ func AuditLogin(audit *slog.Logger, by Client, mechanism string) {
 	}
 }
 
-// AuditRefusedLogin records a failed authentication. user is the name that the client claimed, or "" if that is unknown.
-func AuditRefusedLogin(audit *slog.Logger, by Client, mechanism, user string) {
+// AuditRejectedLogin records a failed authentication. user is the name that the client claimed, or "" if that is unknown.
+func AuditRejectedLogin(audit *slog.Logger, by Client, mechanism, user string) {
 	if audit == nil {
 		return
 	}

@@ -84,7 +84,7 @@ func (a registryAccess) apply(o *registry.Options, security client.Props, seeds 
 		case certificate != nil:
 			principal, err := a.rules.CertificatePrincipal(tls.ConnectionState{PeerCertificates: []*x509.Certificate{certificate}})
 			if err != nil || principal.Name == "" {
-				return registry.User{}, registry.Refusal("No rule in ssl.principal.mapping.rules derives a name from the client certificate.")
+				return registry.User{}, registry.Rejection("No rule in ssl.principal.mapping.rules derives a name from the client certificate.")
 			}
 			return registry.User{Principal: principal, Source: cluster.Named(principal.Name)}, nil
 		case a.allowAnonymous:

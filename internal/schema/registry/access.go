@@ -231,7 +231,7 @@ type attempt struct {
 // verify checks credentials, unless they were accepted recently.
 func (s *Server) verify(a attempt) (*login, error) {
 	if a.end == nil {
-		logging.AuditRefusedLogin(s.o.Audit, auditClient(User{}, a.from), a.scheme, a.name)
+		logging.AuditRejectedLogin(s.o.Audit, auditClient(User{}, a.from), a.scheme, a.name)
 		return nil, fail(http.StatusTooManyRequests, "Too many failed logins. Try again in a minute.")
 	}
 	if found := s.logins.find(a.digest); found != nil {
@@ -246,7 +246,7 @@ func (s *Server) verify(a attempt) (*login, error) {
 	if errors.Is(err, ErrCredentials) {
 		a.end(false, nil)
 		s.logins.forget(a.digest)
-		logging.AuditRefusedLogin(s.o.Audit, auditClient(User{}, a.from), a.scheme, a.name)
+		logging.AuditRejectedLogin(s.o.Audit, auditClient(User{}, a.from), a.scheme, a.name)
 		s.o.Log.Info("Failed authentication at the schema registry", "scheme", a.scheme, "user", limit.Truncate(a.name, 100),
 			"host", a.from.String())
 		return nil, accessError(err)

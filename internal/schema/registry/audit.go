@@ -70,7 +70,7 @@ func (s *Server) auditCertificate(r *http.Request, from netip.Addr, user User, e
 	onConn, _ := r.Context().Value(connLoginKey{}).(*atomic.Pointer[login])
 	switch {
 	case err != nil:
-		logging.AuditRefusedLogin(s.o.Audit, auditClient(user, from), "SSL", r.TLS.VerifiedChains[0][0].Subject.String())
+		logging.AuditRejectedLogin(s.o.Audit, auditClient(user, from), "SSL", r.TLS.VerifiedChains[0][0].Subject.String())
 	case onConn == nil || onConn.CompareAndSwap(nil, &login{User: user}):
 		logging.AuditLogin(s.o.Audit, auditClient(user, from), "SSL")
 	}

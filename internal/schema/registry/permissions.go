@@ -15,7 +15,7 @@ import (
 // PermissionSource asks the cluster what a user may do.
 type PermissionSource interface {
 	// Permissions returns the user's current permissions at an address, on the cluster and on some topics. The error is
-	// ErrCredentials if the login is no longer valid. Only the text of a Refusal is shown to the client.
+	// ErrCredentials if the login is no longer valid. Only the text of a Rejection is shown to the client.
 	Permissions(ctx context.Context, from netip.Addr, topics []string) (Permissions, error)
 }
 
@@ -27,11 +27,11 @@ type Permissions struct {
 	Topics       map[string]int32
 }
 
-// Refusal is a reason to deny all requests of a user, which only the operator can remove.
-type Refusal string
+// Rejection is a reason to deny all requests of a user, which only the operator can remove.
+type Rejection string
 
 // Error implements error.
-func (r Refusal) Error() string { return string(r) }
+func (r Rejection) Error() string { return string(r) }
 
 // maxPermissionRounds is the number of attempts after which a request asks about all subjects at once. Otherwise, each
 // reference of a schema would need an attempt of its own.
@@ -108,8 +108,8 @@ func (c *call) fetchPermissions() error {
 
 // accessError returns the response to a failure to authenticate a user or to determine the user's permissions.
 func accessError(err error) error {
-	if refusal, ok := errors.AsType[Refusal](err); ok {
-		return fail(codeForbidden, "%s", refusal)
+	if rejection, ok := errors.AsType[Rejection](err); ok {
+		return fail(codeForbidden, "%s", rejection)
 	}
 	if errors.Is(err, ErrCredentials) {
 		return fail(codeUnauthenticated, "Invalid credentials.")

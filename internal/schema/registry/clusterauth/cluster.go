@@ -27,7 +27,7 @@ const (
 )
 
 // ErrAnonymous is the reason why a registry without a login denies all requests.
-const ErrAnonymous registry.Refusal = "The schema registry is locked because its cluster is secured. Connect it to a SASL listener, " +
+const ErrAnonymous registry.Rejection = "The schema registry is locked because its cluster is secured. Connect it to a SASL listener, " +
 	"require client certificates, or set users.file or allow.anonymous."
 
 // Options configure a Cluster.
