@@ -37,10 +37,10 @@ type origin struct {
 
 // receiveLocked validates a message against the local state and passes it to raft.
 func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
-	if !q.started || m.GetTo() != q.opts.RaftID || m.GetFrom() == q.opts.RaftID {
+	if m.GetTo() != q.opts.RaftID || m.GetFrom() == q.opts.RaftID {
 		return fmt.Errorf("%w: from controller %s to controller %s", errMessage, q.members.name(m.GetFrom()), q.members.name(m.GetTo()))
 	}
-	if q.survey.unverified || q.awaitsAdmissionLocked() || m.GetTerm() < q.admission.term && q.hard.Lost {
+	if !q.started || q.survey.unverified || q.awaitsAdmissionLocked() || m.GetTerm() < q.admission.term && q.hard.Lost {
 		return ErrStarting
 	}
 	// The history is checked first, because identifyLocked may durably bind the raft ID to the sender's directory.
