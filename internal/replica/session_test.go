@@ -90,3 +90,26 @@ func BenchmarkSessionCache(b *testing.B) {
 		}
 	})
 }
+
+// BenchmarkSharedLocks measures the other locks that docs/operate/sizing.md lists.
+func BenchmarkSharedLocks(b *testing.B) {
+	b.Run("topic lookup", func(b *testing.B) {
+		s := &Set{byID: map[wire.UUID]*Topic{}}
+		for i := range 10_000 {
+			s.byID[wire.UUID{byte(i), byte(i >> 8)}] = nil
+		}
+		for b.Loop() {
+			s.TopicByID(wire.UUID{1})
+		}
+	})
+	b.Run("ready list", func(b *testing.B) {
+		f, entry := newFeed(watermarkDelay), &feedEntry{}
+		var taken []*feedEntry
+		for b.Loop() {
+			f.queue(entry)
+			f.queueWatermark(entry)
+			taken = f.takeReady(taken[:0])
+			entry.taken = false
+		}
+	})
+}
