@@ -100,6 +100,22 @@ func TestBackupValuesConfigureOnlyBrokers(t *testing.T) {
 	}
 }
 
+func TestMirrorCredentialsReachOnlyBrokers(t *testing.T) {
+	const values = `{"controllers": {"dedicated": true}, "mirroring": {"existingSecret": "sources"}}`
+	out, err := run(values, tool(t, "helm"), "template", "brolga", chart, "--values", "-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	out = strings.Join(strings.Fields(out), " ")
+	for _, want := range []string{
+		`KAFKA_MIRROR_CONFIG_DIR value: "/etc/brolga/mirrors"`, "mountPath: /etc/brolga/mirrors", `secretName: "sources"`,
+	} {
+		if n := strings.Count(out, want); n != 1 {
+			t.Errorf("%s occurs %d times, want once", want, n)
+		}
+	}
+}
+
 // TestAPIServer needs no running pods. Each installation also checks the pod templates against the Pod Security Standard.
 func TestAPIServer(t *testing.T) {
 	base := startControlPlane(t)

@@ -165,6 +165,11 @@ backup:
   # Topics whose records are not backed up, as names or as prefixes that end with *.
   excludeTopics: []
 
+# Mirroring from other clusters. See docs/operate/kubernetes.md#mirroring.
+mirroring:
+  # A Secret with one NAME.properties per source cluster, and any files that they refer to. Brokers mount it at /etc/brolga/mirrors.
+  existingSecret: ""
+
 persistence:
   # Without persistence, the data is lost with the pod. This is allowed only for a single node.
   enabled: true

@@ -33,6 +33,9 @@ restarts no pod. `brolga kubernetes run` adds the settings that differ between p
 {{- with get ($values.backup | default dict) $name }}{{ $_ := set $config (print "backup." $key) . }}{{ end -}}
 {{- end -}}
 {{- end -}}
+{{- if and .broker ($values.mirroring).existingSecret -}}
+{{- $_ := set $config "mirror.config.dir" "/etc/brolga/mirrors" -}}
+{{- end -}}
 {{- if and .broker $values.rack.enabled -}}
 {{- $_ := set $config "replica.selector.class" "org.apache.kafka.common.replica.RackAwareReplicaSelector" -}}
 {{- end -}}

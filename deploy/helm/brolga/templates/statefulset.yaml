@@ -7,6 +7,7 @@
 {{- $broker := eq .component "broker" }}
 {{- $builtIn := not (include "brolga.standalone" $) }}
 {{- $registry := and $broker (get (include "brolga.services" $ | fromJson) "schema-registry") }}
+{{- $mirrors := and $broker ($.Values.mirroring).existingSecret }}
 {{- $selector := printf "%s\napp.kubernetes.io/component: %s" (include "brolga.selector" $) .component }}
 {{- $volume := printf "size=%s, storageClass=%s" .values.persistence.size .values.persistence.storageClass }}
 {{- $installed := dig "metadata" "annotations" "brolga.io/volume" $volume (lookup "apps/v1" "StatefulSet" $.Release.Namespace .name) }}
@@ -200,6 +201,11 @@ spec:
               mountPath: /etc/brolga/schema-registry
               readOnly: true
             {{- end }}
+            {{- if $mirrors }}
+            - name: mirrors
+              mountPath: /etc/brolga/mirrors
+              readOnly: true
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -217,6 +223,13 @@ spec:
         {{- if and $registry .Values.auth.enabled }}
         - name: schema-registry
           {{- include "brolga.passwordVolume" (list . $registry.user) | nindent 10 }}
+        {{- end }}
+        {{- if $mirrors }}
+        - name: mirrors
+          secret:
+            secretName: {{ $mirrors | quote }}
+            # Brokers must still start after the Secret of a finished migration has been deleted.
+            optional: true
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
