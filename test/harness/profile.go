@@ -2,6 +2,7 @@ package harness
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -95,6 +96,7 @@ func StartEverything(t testing.TB, overrides ...string) *Cluster {
 	}
 	address := func() string { return fmt.Sprint("127.0.0.1:", FreePort(t)) }
 	controllers := []string{address(), address(), address()}
+	clusterID := rand.Text()[:21] + "A" // 128 bits in base64; a mirror rejects a source with its own cluster ID
 	c := &Cluster{Store: startSlowStore(t)}
 	for id := 1; id <= len(controllers); id++ {
 		b := &Broker{Address: address(), Dir: t.TempDir(), target: member{}, overrides: map[string]string{}}
@@ -119,7 +121,7 @@ func StartEverything(t testing.TB, overrides ...string) *Cluster {
 			b.set([]string{"console.listener=none", "metrics.listener=none", "schema.registry.listener=none"})
 			c.peers = append(c.peers, b)
 		}
-		if err := proctest.Format(Binary(t), writeConfig(t, b.Dir, b.overrides)); err != nil {
+		if err := proctest.FormatAs(clusterID, Binary(t), writeConfig(t, b.Dir, b.overrides)); err != nil {
 			t.Fatal(err)
 		}
 		b.launch(t)

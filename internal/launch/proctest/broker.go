@@ -51,7 +51,12 @@ func WriteConfig(file string, lines []string) error {
 
 // Format formats the data directories of a properties file with ClusterID. args are passed to kafka-storage format.
 func Format(binary, file string, args ...string) error {
-	args = append([]string{"kafka-storage", "format", "--cluster-id", ClusterID, "--config", file}, args...)
+	return FormatAs(ClusterID, binary, file, args...)
+}
+
+// FormatAs is like Format, for a cluster that needs an ID of its own.
+func FormatAs(clusterID, binary, file string, args ...string) error {
+	args = append([]string{"kafka-storage", "format", "--cluster-id", clusterID, "--config", file}, args...)
 	if out, err := exec.Command(binary, args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("failed to format the directories of %s: %w: %s", file, err, out)
 	}
