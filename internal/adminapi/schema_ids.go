@@ -41,6 +41,8 @@ type SchemaStatus struct {
 	EndOffset int64     `json:"endOffset"`
 	// Loss describes how the topic has lost schemas, such as "has been deleted". It is empty if it has not.
 	Loss string `json:"loss,omitempty"`
+	// Mirrored is set while the topic is a read-only copy of another cluster's.
+	Mirrored bool `json:"mirrored,omitempty"`
 }
 
 // SchemaLog is a registry's topic at a moment when the registry had read all of it.

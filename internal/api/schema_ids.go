@@ -12,7 +12,7 @@ func (a *API) schemaStatus(_ *Call, q adminapi.SchemaTopic) (adminapi.SchemaStat
 	known, _ := image.SchemaTopic(q.Topic)
 	return adminapi.SchemaStatus{
 		Reserves: image.BrolgaLevel() >= metadata.RepairLevel, Floor: image.SchemaIDFloor(),
-		TopicID: known.TopicId, EndOffset: known.EndOffset, Loss: image.SchemaLoss(q.Topic),
+		TopicID: known.TopicId, EndOffset: known.EndOffset, Loss: image.SchemaLoss(q.Topic), Mirrored: image.MirrorState(q.Topic).Attached(),
 	}, nil
 }
 

@@ -177,7 +177,8 @@ func (s *Server) Close() {
 // Counts returns the values of the registry's metrics.
 func (s *Server) Counts() metrics.SchemaRegistryCounts {
 	subjects, bytes := s.store.Size()
-	return metrics.SchemaRegistryCounts{Subjects: subjects, Bytes: int(bytes), ReadOnly: s.log.Status().ReadOnly != ""}
+	status := s.log.Status()
+	return metrics.SchemaRegistryCounts{Subjects: subjects, Bytes: int(bytes), ReadOnly: status.ReadOnly != "" && !status.Mirrored}
 }
 
 // Generation changes whenever a version is deleted, so that callers can cache positive results of Lookup.

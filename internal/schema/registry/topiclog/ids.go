@@ -122,7 +122,8 @@ func (l *Log) keepCheckpoint() {
 		case <-l.settled:
 		}
 		v := l.snapshot()
-		if !v.cluster.Reserves || v.settled == done || v.settled.EndOffset == 0 && v.cluster.EndOffset == 0 {
+		// A mirrored topic gets no checkpoint, so that deleting it to copy it again does not count as a loss.
+		if !v.cluster.Reserves || v.cluster.Mirrored || v.settled == done || v.settled.EndOffset == 0 && v.cluster.EndOffset == 0 {
 			continue
 		}
 		err := l.checkpoint(l.ctx, &v, false)

@@ -265,6 +265,8 @@ type Status struct {
 	Offset int64
 	// ReadOnly explains why writes are rejected and how to fix that. It is empty if they are accepted.
 	ReadOnly string
+	// Mirrored is set if the reason is a mirror, which is not a fault.
+	Mirrored bool
 	// Reserves is set if IDs are reserved in the cluster metadata. Loss is adminapi.SchemaStatus.Loss.
 	Reserves bool
 	Loss     string
@@ -275,7 +277,7 @@ func (l *Log) Status() Status {
 	v := l.snapshot()
 	return Status{
 		ClusterID: v.clusterID, Exists: v.exists, Offset: v.position, ReadOnly: v.readOnly(l.o.Topic),
-		Reserves: v.cluster.Reserves, Loss: v.cluster.Loss,
+		Reserves: v.cluster.Reserves, Loss: v.cluster.Loss, Mirrored: v.cluster.Mirrored,
 	}
 }
 
@@ -283,6 +285,8 @@ func (l *Log) Status() Status {
 func (v *view) readOnly(topic string) string {
 	const takeOver = "run `brolga schema take-over`"
 	switch unfit := v.unfit(topic); {
+	case v.exists && v.cluster.Mirrored:
+		return unfit
 	case v.orphaned, !v.exists && v.position > 0:
 		return "topic " + topic + " has been deleted, and its schemas exist only in this process's memory. Save them with `brolga schema " +
 			"export` before restarting. Then restore the topic from a backup or " + takeOver + " to start a new one, and import them"
@@ -307,6 +311,8 @@ func (v *view) unfit(topic string) string {
 	switch {
 	case !v.exists:
 		return ""
+	case v.cluster.Mirrored:
+		return "topic " + topic + " is mirrored from another cluster. Register schemas there, or run `brolga mirror promote`"
 	case v.partitions != 1:
 		return fmt.Sprintf("topic %s has %d partitions, but must have exactly one. Save the schemas with `brolga schema export`, "+
 			"delete the topic and import them", topic, v.partitions)
