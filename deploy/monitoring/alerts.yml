@@ -187,6 +187,57 @@ groups:
           description: "Run brolga storage status for the cause."
           runbook: "docs/operate/runbook.md#brolgastoragegcsuspended"
 
+      - alert: BrolgaMirrorFailed
+        expr: max by (job) (brolga_health_finding{finding="mirror_failed"}) > 0
+        labels: {severity: warning, finding: mirror_failed}
+        annotations:
+          summary: "A mirrored topic has failed permanently"
+          description: "Run brolga mirror status for the cause."
+          runbook: "docs/operate/runbook.md#brolgamirrorfailed"
+
+      - alert: BrolgaMirrorSourceWritten
+        expr: max by (job) (brolga_health_finding{finding="mirror_source_written"}) > 0
+        labels: {severity: warning, finding: mirror_source_written}
+        annotations:
+          summary: "A producer still writes to the source of a promoted topic"
+          description: "Run brolga mirror status for the cause."
+          runbook: "docs/operate/runbook.md#brolgamirrorsourcewritten"
+
+      - alert: BrolgaMirrorStalled
+        expr: max by (job) (brolga_health_finding{finding="mirror_stalled"}) > 0
+        for: 5m
+        labels: {severity: warning, finding: mirror_stalled}
+        annotations:
+          summary: "A mirror cannot copy from its source"
+          description: "Run brolga mirror status for the cause."
+          runbook: "docs/operate/runbook.md#brolgamirrorstalled"
+
+      - alert: BrolgaMirrorIncomplete
+        expr: max by (job) (brolga_health_finding{finding="mirror_incomplete"}) > 0
+        for: 5m
+        labels: {severity: warning, finding: mirror_incomplete}
+        annotations:
+          summary: "A mirror has a topic that is not copied or not verified"
+          description: "Run brolga mirror status for the cause."
+          runbook: "docs/operate/runbook.md#brolgamirrorincomplete"
+
+      - alert: BrolgaMirrorLagging
+        expr: max by (job) (brolga_health_finding{finding="mirror_lagging"}) > 0
+        for: 1m
+        labels: {severity: warning, finding: mirror_lagging}
+        annotations:
+          summary: "A mirrored topic is far behind its source"
+          description: "Run brolga mirror status for the cause."
+          runbook: "docs/operate/runbook.md#brolgamirrorlagging"
+
+      - alert: BrolgaMirrorOffsetsStale
+        expr: max by (job, mirror, topic) (brolga_mirror_offsets_blocked > 0 and on (job) brolga_health_finding{finding="mirror_offsets_stale"} > 0 or on (job) brolga_health_finding{finding="mirror_offsets_stale"} > 0)
+        labels: {severity: warning, finding: mirror_offsets_stale}
+        annotations:
+          summary: "A mirror has not stored group offsets for five minutes{{ with $labels.topic }} because of topic {{ . }}{{ end }}"
+          description: "Run brolga mirror status for the cause."
+          runbook: "docs/operate/runbook.md#brolgamirroroffsetsstale"
+
       - alert: BrolgaBackupOverdue
         expr: max by (job) (brolga_health_finding{finding="backup_overdue"}) > 0
         for: 5m

@@ -11,4 +11,6 @@ const MaxReplicaProblems = 100
 // ReplicaStatus lists the problems of a broker's replicas.
 type ReplicaStatus struct {
 	Problems []health.ReplicaProblem `json:"problems"`
+	// Mirrors is set by the broker that coordinates mirrors. It does not name the topics that the caller may not describe.
+	Mirrors []health.MirrorProblem `json:"mirrors,omitempty"`
 }

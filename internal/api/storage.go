@@ -66,9 +66,13 @@ func errNoStorage() error {
 	return wire.Errorf(wire.InvalidRequest, "Tiered storage is disabled on this broker. Set storage.url.")
 }
 
-func (a *API) replicaStatus(*Call, struct{}) (status adminapi.ReplicaStatus, _ error) {
+func (a *API) replicaStatus(c *Call, _ struct{}) (status adminapi.ReplicaStatus, _ error) {
 	if a.ReplicaStatus != nil {
 		status = a.ReplicaStatus()
+	}
+	for i, p := range status.Mirrors {
+		issue := mirrorViewer{a, c}.masked([]adminapi.MirrorIssue{{Topic: p.Topic, Reason: p.Detail}})[0]
+		status.Mirrors[i].Topic, status.Mirrors[i].Detail = issue.Topic, issue.Reason
 	}
 	return status, nil
 }

@@ -42,6 +42,8 @@ func Evaluate(o Observations) Report {
 	stores, _ := use(e, "object stores", o.ObjectStores, RemoteDataLost, StorageUnavailable, UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy)
 	replicas, _ := use(e, "replicas", o.Replicas, ReplicaCorrupt, CoordinatorFailed, LostRecords, SchemasLost)
+	mirrors, _ := use(e, "mirrors", o.Mirrors,
+		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale)
 	certificates, _ := use(e, "certificates", o.Certificates, CertificateExpired, CertificateExpiring)
 	groups, _ := use(e, "consumer groups", o.Groups, GroupStalled, LagGrowing)
 	blocked, _ := use(e, "transactions", o.Blocked, GroupBlocked)
@@ -66,6 +68,7 @@ func Evaluate(o Observations) Report {
 		e.checkObjectStores(stores, dirs)
 		e.checkBackups(stores)
 		e.checkRestores(stores)
+		e.checkMirrors(mirrors)
 		e.checkGroups(groups, blocked)
 	}
 	e.checkConnect(connect)

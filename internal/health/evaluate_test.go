@@ -41,6 +41,10 @@ func backups(b Backups) func(*Observations) {
 	return func(o *Observations) { o.ObjectStores.Value[0].Backups = &b }
 }
 
+func mirror(name Name, topic string) func(*Observations) {
+	return func(o *Observations) { o.Mirrors = Current([]MirrorProblem{{name, "old", topic, "why"}}, now) }
+}
+
 func restore(r Restore) func(*Observations) {
 	return func(o *Observations) { o.ObjectStores.Value[0].Restore = r }
 }
@@ -92,6 +96,12 @@ var faults = []struct {
 		"Garbage collection of the object store has stopped on broker 1.", "ownership token"},
 	{func(o *Observations) { o.ObjectStores.Value[0].CollectionError = "unknown format" },
 		"Garbage collection of the object store has stopped on broker 1.", "unknown format"},
+	{mirror(MirrorFailed, "t"), "A topic has failed in mirror old.", "Topic t: why."},
+	{mirror(MirrorSourceWritten, "t"), "The source has new records after the promotion of mirror old.", "Topic t: why."},
+	{mirror(MirrorStalled, ""), "Copying is interrupted in mirror old.", "Mirror old: why."},
+	{mirror(MirrorIncomplete, "t"), "A topic is missing or unverified in mirror old.", "Topic t: why."},
+	{mirror(MirrorLagging, "t"), "A topic is far behind in mirror old.", "Topic t: why."},
+	{mirror(MirrorOffsetsStale, ""), "Group offsets are outdated in mirror old.", "Mirror old: why."},
 	{backups(Backups{}), allWell, ""},
 	{backups(Backups{Last: now.AddDate(-1, 0, 0), ScheduledFor: time.Hour, Obstacle: "No store.", Error: "timeout"}), allWell, ""},
 	{backups(Backups{Interval: time.Hour, Last: now.Add(-2 * time.Hour), ScheduledFor: 9 * time.Hour, Error: "timeout"}), allWell, ""},

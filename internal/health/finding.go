@@ -41,6 +41,12 @@ const (
 	RestoreUnfinished   Name = "restore_unfinished"
 	LazyCopy            Name = "lazy_copy"
 	CertificateExpiring Name = "certificate_expiring"
+	MirrorFailed        Name = "mirror_failed"
+	MirrorSourceWritten Name = "mirror_source_written"
+	MirrorStalled       Name = "mirror_stalled"
+	MirrorIncomplete    Name = "mirror_incomplete"
+	MirrorLagging       Name = "mirror_lagging"
+	MirrorOffsetsStale  Name = "mirror_offsets_stale"
 	GroupBlocked        Name = "group_blocked"
 	GroupStalled        Name = "group_stalled"
 	LagGrowing          Name = "lag_growing"
@@ -57,6 +63,7 @@ func Names() []Name {
 		OfflinePartitions, UnderMinISR, ReplicaCorrupt, CoordinatorFailed, SchemasLost, RemoteDataLost, StorageUnavailable,
 		ControllerDown, BrokerFenced, UnderReplicated, LostRecords, DiskLow, UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy, CertificateExpiring,
+		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale,
 		GroupBlocked, GroupStalled, LagGrowing, ConnectorFailed, ConnectUnreachable,
 		StatusUnknown,
 	}

@@ -25,6 +25,7 @@ type Observations struct {
 	LogDirs      Sample[[]LogDir]
 	ObjectStores Sample[[]ObjectStore]
 	Replicas     Sample[[]ReplicaProblem]
+	Mirrors      Sample[[]MirrorProblem]
 	Certificates Sample[[]Certificate]
 	Groups       Sample[[]Group]
 	Blocked      Sample[[]BlockedGroup]

@@ -28,7 +28,8 @@ func (n *Node) Health() health.Report {
 	o := health.Observations{Now: now, Brokers: health.Current(brokers, now), Quorum: health.Current(n.quorumHealth(now), now),
 		Partitions: health.Current(n.partitionHealth(image), now), LogDirs: health.Current(n.logDirHealth(), now),
 		Certificates: health.Current(n.Certificates(), now), ObjectStores: health.Current(n.storeHealth(image, now), now)}
-	o.Replicas = health.Current(n.replicaStatus().Problems, now)
+	status := n.replicaStatus()
+	o.Replicas, o.Mirrors = health.Current(status.Problems, now), health.Current(status.Mirrors, now)
 	if o.Quorum.Value.Leader < 0 {
 		o.Brokers.At, o.Partitions.At = time.Time{}, time.Time{} // the metadata is no longer being updated
 	}
@@ -109,6 +110,8 @@ func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
 			Detail: "topic " + metadata.SchemasTopic + " " + loss,
 		})
 	}
+	mirrors := n.mirrors.LastStatus()
+	status.Mirrors = mirrors.Observe(time.Now())
 	slices.SortStableFunc(status.Problems, func(a, b health.ReplicaProblem) int { return strings.Compare(a.Partition, b.Partition) })
 	return status
 }

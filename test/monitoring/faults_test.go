@@ -23,6 +23,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/brolga-io/brolga/internal/auth/authtest"
+	"github.com/brolga-io/brolga/internal/launch/proctest"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
 	"github.com/brolga-io/brolga/internal/wire"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
@@ -360,4 +361,29 @@ func TestAlertsForRestores(t *testing.T) {
 	n.Set("log.dirs=" + t.TempDir())
 	s.Restore(t, "--from", "file://"+store, "--lazy")
 	s.fires("BrolgaLazyCopy")
+}
+
+func TestAlertsForMirrors(t *testing.T) {
+	s, source := alertSite(t, 1), newSite(t, 1)
+	source.ClusterID = proctest.ClusterID
+	source.start()
+	_, settings := harness.MirrorSource(t, source.Node(1).Address)
+	s.start(settings...)
+	for _, topic := range []string{"promoted", "deleted", "conflict", "kept"} {
+		source.brolga("topics --create --topic " + topic)
+		source.produce(topic, 1, 10)
+	}
+	source.brolga("topics --create --topic compacted --config cleanup.policy=compact --config delete.retention.ms=60000")
+	s.brolga("topics --create --topic conflict")
+	s.watch()
+	s.brolga("mirror create old --topics .* --groups .* --yes")
+	s.fires("BrolgaMirrorIncomplete")
+	s.brolga("mirror promote old --topics promoted")
+	source.produce("promoted", 1, 10)
+	s.fires("BrolgaMirrorSourceWritten")
+	source.brolga("topics --delete --topic deleted")
+	s.firesWithin(3*time.Minute, "BrolgaMirrorFailed")
+	source.Node(1).Stop(t)
+	s.fires("BrolgaMirrorStalled", "BrolgaMirrorLagging")
+	s.firesWithin(8*time.Minute, "BrolgaMirrorOffsetsStale")
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/console/connectors"
 	"github.com/brolga-io/brolga/internal/console/wording"
 	"github.com/brolga-io/brolga/internal/health"
@@ -189,7 +190,8 @@ func (k *Cluster) observations(ctx context.Context) health.Observations {
 	o := k.observeBrokers(p, m)
 	if p != nil {
 		o.LogDirs, o.ObjectStores, o.Certificates = p.logDirs(), p.objectStores(), k.certificates(p)
-		o.Replicas = health.Current(p.replicaProblems(), o.Now) // LogDirs reports if they are outdated
+		status := p.replicaStatus() // LogDirs reports if it is outdated
+		o.Replicas, o.Mirrors = health.Current(status.Problems, o.Now), health.Current(status.Mirrors, o.Now)
 		countLeaders(o.Brokers.Value.List, m)
 	}
 	o.Partitions.MaxAge = maxSampleAge
@@ -316,10 +318,11 @@ func (p *Probe) logDirs() health.Sample[[]health.LogDir] {
 	return s
 }
 
-func (p *Probe) replicaProblems() (all []health.ReplicaProblem) {
+func (p *Probe) replicaStatus() (all adminapi.ReplicaStatus) {
 	for _, e := range p.sortedEndpoints() {
 		if e.responds() && !e.describeDenied {
-			all = append(all, e.replicas.Problems...)
+			all.Problems = append(all.Problems, e.replicas.Problems...)
+			all.Mirrors = append(all.Mirrors, e.replicas.Mirrors...)
 		}
 	}
 	return all

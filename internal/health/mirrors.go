@@ -1,0 +1,54 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// MirrorProblem is a problem of a mirror, as its coordinator sees it.
+type MirrorProblem struct {
+	// Name is one of the findings that start with Mirror.
+	Name   Name   `json:"name"`
+	Mirror string `json:"mirror"`
+	// Topic is empty if the problem affects the whole mirror. Detail names no other topic.
+	Topic  string `json:"topic,omitempty"`
+	Detail string `json:"detail"`
+}
+
+func (e *evaluation) checkMirrors(problems []MirrorProblem) {
+	for _, f := range []Finding{
+		{Name: MirrorFailed, Summary: "a topic has failed in ",
+			Remedy: "The copied records remain readable. Delete the topic to copy it again, or make it writable with brolga mirror failover."},
+		{Name: MirrorSourceWritten, Summary: "the source has new records after the promotion of ",
+			Remedy: "Move the remaining producers, and revoke their WRITE permission in the source. Those records are not copied."},
+		{Name: MirrorStalled, Summary: "copying is interrupted in ",
+			Remedy: "The brokers keep retrying. Run brolga mirror status, and check the source cluster and the mirror's connection file."},
+		{Name: MirrorIncomplete, Summary: "a topic is missing or unverified in ",
+			Remedy: "Delete or exclude a conflicting topic. For an unverified one, run brolga mirror verify."},
+		{Name: MirrorLagging, Summary: "a topic is far behind in ",
+			Remedy: "Resume paused topics, raise the throttle with brolga mirror update, and check the source's quotas."},
+		{Name: MirrorOffsetsStale, Summary: "group offsets are outdated in ",
+			Remedy: "After a failover, consumers would repeat more work. Remove the obstacle, or exclude its topic with brolga mirror pause."},
+	} {
+		var mirrors, causes []string
+		for _, p := range problems {
+			if p.Name != f.Name {
+				continue
+			}
+			subject := "Mirror " + p.Mirror
+			if p.Topic != "" {
+				subject = "Topic " + p.Topic
+			}
+			causes = append(causes, fmt.Sprintf("%s: %s.", subject, strings.TrimSuffix(p.Detail, ".")))
+			if !slices.Contains(mirrors, p.Mirror) {
+				mirrors = append(mirrors, p.Mirror)
+			}
+		}
+		if len(causes) > 0 {
+			f.Count, f.Cause = len(causes), sentences(causes)
+			f.Summary += pick(len(mirrors), "mirror ", "mirrors ") + list(mirrors)
+			e.add(f)
+		}
+	}
+}
