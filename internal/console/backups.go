@@ -78,6 +78,21 @@ func callAdmin[T any](ctx context.Context, k *cluster, broker int32, operation s
 	return result, adminError(err)
 }
 
+// callAnyBroker runs an operation without arguments on the first broker that responds.
+func callAnyBroker[T any](ctx context.Context, k *cluster, m *sampler.Metadata, operation string) (result *T, broker int32, err error) {
+	const maxTries = 3
+	online := slices.DeleteFunc(slices.Clone(m.Brokers), func(b sampler.Broker) bool { return !b.Online })
+	err = context.DeadlineExceeded
+	for _, b := range online[:min(len(online), maxTries)] {
+		broker = b.ID
+		result, err = callAdmin[T](ctx, k, b.ID, operation, nil)
+		if _, rejected := errors.AsType[*failure.Error](err); err == nil || rejected {
+			break
+		}
+	}
+	return result, broker, err
+}
+
 // readBackup runs a slow operation on the storage coordinator. It uses a connection of its own, because later requests on the
 // cluster's shared one would wait for it.
 func readBackup[T any](c *call, k *cluster, coordinator int32, operation string, arguments any) (*T, error) {
@@ -115,16 +130,7 @@ func (c *call) findBackups() (s backupState, err error) {
 	if s.m, err = s.k.Metadata(c); err != nil {
 		return s, err
 	}
-	const maxTries = 3
-	online := slices.DeleteFunc(slices.Clone(s.m.Brokers), func(b sampler.Broker) bool { return !b.Online })
-	err = context.DeadlineExceeded
-	for _, b := range online[:min(len(online), maxTries)] {
-		s.broker = b.ID
-		s.BackupStatus, err = callAdmin[adminapi.BackupStatus](c, s.k, b.ID, adminapi.BackupStatusOperation, nil)
-		if _, rejected := errors.AsType[*failure.Error](err); err == nil || rejected {
-			break
-		}
-	}
+	s.BackupStatus, s.broker, err = callAnyBroker[adminapi.BackupStatus](c, s.k, s.m, adminapi.BackupStatusOperation)
 	if err != nil || s.Coordinator < 0 || s.Coordinator == s.broker {
 		return s, err
 	}

@@ -34,6 +34,7 @@ func table() []route {
 	t.balancing()
 	t.storage()
 	t.backups()
+	t.mirrors()
 	t.brokerMetrics()
 	t.telemetry()
 	t.connectors()

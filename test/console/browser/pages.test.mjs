@@ -37,6 +37,7 @@ const pages = [
   ["brokers", "brokers", "Brokers"],
   ["balancing", "balancing", "Balancing"],
   ["backups", "backups", "Backups"],
+  ["mirrors", "mirrors", "Mirrors"],
   ["quotas", "quotas", "Quotas"],
   ["broker", "brokers/1/configs", "Broker 1"],
   ["broker-disks", "brokers/1/logdirs", "Broker 1"],

@@ -2421,6 +2421,48 @@ export interface RestoreFinish {
   deletions: string[];
 }
 
+export interface Mirrors {
+  /** Whether the brokers have no mirroring, as with Apache Kafka. */
+  unsupported: boolean;
+  mirrors: Mirror[];
+}
+
+export interface Mirror {
+  name: string;
+  sourceClusterId: string;
+  state: string;
+  /** A problem that is being retried. */
+  error?: string;
+  /** In bytes per second; 0 if there is no limit. */
+  throttle: Int64;
+  lag: MirrorLag;
+  /** The age of the stored group offsets; null if unknown. */
+  offsetAgeSeconds: number | null;
+  /** The topics and groups that are not being copied, and why. */
+  remarks: string[];
+  topics: MirrorTopic[];
+  promoteCommand: string;
+}
+
+export interface MirrorLag {
+  /** Null if unknown. */
+  records: Int64 | null;
+  /** Null if unknown. */
+  seconds: number | null;
+}
+
+export interface MirrorTopic {
+  name: string;
+  state: string;
+  lag: MirrorLag;
+  /** The share of the source's offsets that has been copied; null if unknown. */
+  percent: number | null;
+  /** Whether no obstacle to a promotion is known. The promotion itself checks again. */
+  ready: boolean;
+  /** The obstacles to a promotion, or the problems since it. */
+  problems: string[];
+}
+
 export interface BrokerMetrics {
   /** False if the broker is not a brolga broker or the console cannot reach its metrics.listener. */
   known: boolean;
@@ -3363,6 +3405,7 @@ export const routes = {
   listBackupTopics: { method: "GET", path: "/clusters/{cluster}/backups/topics", form: "application/json", changes: false },
   restoreTopic: { method: "POST", path: "/clusters/{cluster}/restore/topic", form: "application/json", changes: true },
   finishRestore: { method: "POST", path: "/clusters/{cluster}/restore/finish", form: "application/json", changes: true },
+  listMirrors: { method: "GET", path: "/clusters/{cluster}/mirrors", form: "application/json", changes: false },
   getBrokerMetrics: { method: "GET", path: "/clusters/{cluster}/brokers/{broker}/metrics", form: "application/json", changes: false },
   getTelemetry: { method: "GET", path: "/clusters/{cluster}/telemetry", form: "application/json", changes: false },
   getClientSeries: { method: "GET", path: "/clusters/{cluster}/telemetry/series", form: "application/json", changes: false },
@@ -3571,6 +3614,8 @@ export interface Api {
   restoreTopic: { params: { cluster: string }; query: DryRun; body: RestoreTopic; answer: RestorePlan };
   /** Resume retention and offset expiry for all restored topics. */
   finishRestore: { params: { cluster: string }; query: DryRun; body: undefined; answer: RestoreFinish };
+  /** List the mirrors, with their progress, lag and readiness for promotion. */
+  listMirrors: { params: { cluster: string }; query: undefined; body: undefined; answer: Mirrors };
   /** Get a broker's request statistics by API and the values of its /metrics endpoint, except for those of groups and topics. Available for brolga brokers only. */
   getBrokerMetrics: { params: { cluster: string; broker: string }; query: undefined; body: undefined; answer: BrokerMetrics };
   /** List the client metrics subscriptions and the clients that they apply to. */

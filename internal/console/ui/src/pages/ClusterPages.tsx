@@ -14,6 +14,7 @@ const TransactionPage = lazy(() => import("./transactions/TransactionPage.tsx"))
 const BrokersPage = lazy(() => import("./brokers/BrokersPage.tsx"));
 const BrokerPage = lazy(() => import("./brokers/BrokerPage.tsx"));
 const StoragePage = lazy(() => import("./storage/StoragePage.tsx"));
+const MirrorsPage = lazy(() => import("./mirrors/MirrorsPage.tsx"));
 const BackupsPage = lazy(() => import("./backups/BackupsPage.tsx"));
 const BalancingPage = lazy(() => import("./balancing/BalancingPage.tsx"));
 const TelemetryPage = lazy(() => import("./telemetry/TelemetryPage.tsx"));
@@ -61,6 +62,9 @@ export function ClusterPages() {
         </Route>
         <Route path="/clusters/:id/storage">
           <StoragePage />
+        </Route>
+        <Route path="/clusters/:id/mirrors">
+          <MirrorsPage />
         </Route>
         <Route path="/clusters/:id/backups">
           <BackupsPage />

@@ -8,6 +8,7 @@ const paths = {
   brokers: "M2 3h12v4H2zM2 9h12v4H2zM4.5 5h.01M4.5 11h.01",
   balancing: "M8 2v12M5 14h6M3 4h10M3 4L1 9a2.2 2.2 0 004 0zM13 4l-2 5a2.2 2.2 0 004 0z",
   storage: "M3 4c0-2.4 10-2.4 10 0S3 6.4 3 4v8c0 2.4 10 2.4 10 0V4M3 8c0 2.4 10 2.4 10 0",
+  mirrors: "M8 1.5v13M1.5 4.5l4 3.5-4 3.5zM14.5 4.5l-4 3.5 4 3.5z",
   backups: "M1.5 2.5h13v3h-13zM2.5 5.5v8h11v-8M6.5 8.5h3",
   quotas: "M2.8 13a6.5 6.5 0 1110.4 0zM8 9.5l2.8-3.7",
   clusters:

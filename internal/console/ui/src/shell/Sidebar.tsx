@@ -18,6 +18,7 @@ export const navItems: { page: string; name: string; icon: IconName; key: string
   { page: "balancing", name: "Balancing", icon: "balancing", key: "r" },
   { page: "storage", name: "Tiered storage", icon: "storage", key: "d" },
   { page: "backups", name: "Backups", icon: "backups", key: "p" },
+  { page: "mirrors", name: "Mirrors", icon: "mirrors", key: "i" },
   { page: "client-metrics", name: "Client metrics", icon: "pulse", key: "m" },
   { page: "quotas", name: "Quotas", icon: "quotas", key: "q" },
   { page: "access", name: "Access", icon: "key", key: "u" },

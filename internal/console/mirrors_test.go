@@ -1,0 +1,26 @@
+package console
+
+import (
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/console/view"
+)
+
+func TestMirrorsOfApacheKafka(t *testing.T) {
+	t.Parallel()
+	if v := get[view.Mirrors](newTestEnv(t), "GET", "mirrors", nil); !v.Unsupported {
+		t.Errorf("%+v", v)
+	}
+}
+
+func TestMirrorTopicWithUnknownLagIsNotReady(t *testing.T) {
+	topic := adminapi.MirrorTopic{State: adminapi.MirrorMirroring, CopiedRecords: new(int64(5))}
+	if v := mirrorTopicView(&topic); v.Ready || v.Percent != nil || v.Lag.Records != nil {
+		t.Errorf("%+v", v)
+	}
+	topic.LagRecords = new(int64(15))
+	if v := mirrorTopicView(&topic); v.Ready || *v.Percent != 25 {
+		t.Errorf("%+v", v)
+	}
+}
