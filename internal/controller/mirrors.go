@@ -99,7 +99,8 @@ func (d *decision) mirrorTopicNamed(name string) (t *metadata.Topic, mt metadata
 func (d *decision) createMirror(broker int32, q MirrorDefinition) *apiError {
 	if old := d.image.Mirror(q.Name); old != nil {
 		same := *old
-		same.SourceClusterID, same.MirrorSettings, same.Reverse, same.Ended = q.SourceClusterID, q.Settings, q.Reverse, false
+		same.SourceClusterID, same.MirrorSettings, same.Reverse = q.SourceClusterID, q.Settings, q.Reverse
+		same.Ended = false
 		if same.Equal(old) {
 			return nil // a retry
 		}

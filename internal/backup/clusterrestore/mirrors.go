@@ -42,7 +42,8 @@ func (p *planner) stopMirrorTopic(t *metadata.Topic) {
 			next.StoppingEpoch = old.StoppingEpoch
 		}
 		if old.Writable {
-			next.StopOffset, next.ResetOffset, next.ResetEpoch, next.Writable = old.StopOffset, old.ResetOffset, old.ResetEpoch, true
+			next.StopOffset, next.ResetOffset, next.ResetEpoch = old.StopOffset, old.ResetOffset, old.ResetEpoch
+			next.Writable = true
 		}
 		p.add(next.Record(t.ID, number))
 	}
