@@ -180,10 +180,13 @@ type cursor struct {
 	visit func(batches [][]byte) error
 }
 
+// maxDownloadStalls is how often a scan repeats an empty fetch, which a tiered source returns while it waits for its object store.
+const maxDownloadStalls = 10
+
 // scan runs cursors of different partitions to their ends, outside the fetch session.
 func (l *link) scan(cursors []*cursor) error {
 	defer l.release()
-	for {
+	for stalls := 0; ; {
 		cursors = slices.DeleteFunc(cursors, func(c *cursor) bool { return c.err != nil || c.at >= c.until })
 		if len(cursors) == 0 {
 			return nil
@@ -204,11 +207,16 @@ func (l *link) scan(cursors []*cursor) error {
 			}
 			moved = moved || c.at > before || c.err != nil
 		}
+		stalls++
+		if moved {
+			stalls = 0
+		}
 		for _, c := range cursors {
 			switch d := resp.partitions[req.keyOf(c.task)]; {
 			case moved || resp.ThrottleTimeMs > 0:
 			case d != nil && len(d.Records) == 0 && d.HighWatermark >= c.until && compacted(c.configs):
 				c.at = c.until // compaction has removed the rest of the log
+			case d != nil && len(d.Records) == 0 && stalls <= maxDownloadStalls:
 			default:
 				c.err = fmt.Errorf("%w: it has no complete batch at offset %d", errMalformed, c.at)
 			}
