@@ -19,7 +19,7 @@ func TestMessageBeforeStartIsRetried(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer q.Close()
-	m := &raftpb.Message{Type: raftpb.MsgHeartbeat.Enum(), From: new(o.RaftID + 1), To: new(o.RaftID), Term: new(uint64(1))}
+	m := &raftpb.Message{Type: raftpb.MsgHeartbeat.Enum(), From: new(q.opts.RaftID + 1), To: new(q.opts.RaftID), Term: new(uint64(1))}
 	if err := q.Step(wire.UUID{1}, m); !errors.Is(err, ErrStarting) {
 		t.Errorf("got %v, want ErrStarting", err)
 	}
