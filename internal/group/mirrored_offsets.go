@@ -72,7 +72,7 @@ func (m *machine) storeMirrored(t *shard.Operation, q *MirroredOffsets) (result 
 		case mirror.Version > q.Stamp.Version, newer && q.Final && !unchanged:
 			return mirroredResult{err: errStaleSnapshot}
 		case exists && old.stamp == wire.MirrorStamp{}, gs.pending.has(o.Topic, o.Partition):
-			result.skipped = "the group has committed offsets in this cluster; delete them to have the source's copied"
+			result.skipped = "the group has committed offsets in this cluster, which take precedence over the source's"
 		case newer, unchanged && !q.Final:
 		default:
 			value := wire.OffsetCommitValue{Offset: o.Offset, LeaderEpoch: -1, Metadata: string(o.Metadata), TopicId: topic.ID}
