@@ -30,7 +30,7 @@ func (c *client) matching(image *metadata.Image, def *metadata.Mirror, v *view, 
 		}
 	}
 	for t, mt := range image.MirrorTopics(def.Name) {
-		if mt.State.Copy() {
+		if mt.State.Copy() || mt.State == metadata.MirrorReversing {
 			names = append(names, t.Name)
 		}
 	}

@@ -188,10 +188,12 @@ func TestFailoverAndReverse(t *testing.T) {
 	reverse.DryRun = false
 	a.run("create", reverse, `"done":false.*offsets 3 to 4 exist only here.*producer \d+ at offsets 2 to 2.*"partial":true`)
 	a.expect("clean", "0:a 2:b")
-	a.expectOffset("g", "clean", 3)
+	a.expectStatus(`"offsetObstacles":[^]]*not being copied yet`)
+	a.expectOffset("g", "clean", 1) // the group's output may be in t
 	a.expect("t", "0:a 1:b 2:c 4:split")
 	check(t, matches("POLICY_VIOLATION", a.write("t", "x")))
 	a.deleteTopic("t")
+	a.expectOffset("g", "clean", 3)
 	a.run("promote", topics(), done)
 	a.expect("t", "0:a 1:b 5:d")
 

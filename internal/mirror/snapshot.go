@@ -146,7 +146,8 @@ func awaits(image *metadata.Image, def *metadata.Mirror, name string) bool {
 	if t == nil {
 		return image.MirrorWants(def, name)
 	}
-	return mt.Mirror == def.Name && (mt.State == metadata.Mirroring || mt.State == metadata.MirrorFailed)
+	awaited := []metadata.MirrorState{metadata.Mirroring, metadata.MirrorFailed, metadata.MirrorReversing}
+	return mt.Mirror == def.Name && slices.Contains(awaited, mt.State)
 }
 
 // flawed reports whether the snapshot lacks a topic that it must wait for.
@@ -203,6 +204,8 @@ func (s *snapshot) waitsFor(name string, r *reports) string {
 	switch {
 	case mt.State == metadata.MirrorFailed:
 		return "it has failed: " + mt.Cause
+	case mt.State == metadata.MirrorReversing:
+		return "it is not being copied yet; run brolga mirror create --reverse again"
 	case source.err != nil:
 		return textOf(source.err)
 	case t == nil || t.PartitionCount() < len(source.ends):

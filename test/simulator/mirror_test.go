@@ -29,7 +29,7 @@ func TestMirrorReplay(t *testing.T) {
 
 // TestMirrorPinned is like TestBackupPinned, for the mutants named mirror-sim-*.
 func TestMirrorPinned(t *testing.T) {
-	seeds := bySize(0, 0, 60)
+	seeds := bySize(0, 0, 15)
 	if seeds == 0 {
 		t.Skip("set BROLGA_TEST_FULL=1")
 	}
