@@ -2,6 +2,7 @@ package group
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/shard"
@@ -86,6 +87,42 @@ func (m *machine) storeMirrored(t *shard.Operation, q *MirroredOffsets) (result 
 		result.err = wire.InvalidCommitOffsetSize
 	}
 	return result
+}
+
+// MirroredGroups returns the sorted names of this coordinator's groups that have an offset which the named mirror has copied.
+func (c *Coordinator) MirroredGroups(mirror string) (names []string, _ error) {
+	for _, p := range c.partitions.All() {
+		r := shard.NewReply[[]string](c.opts.Runtime)
+		p.Run(r, func(t *shard.Operation) {
+			for name, gs := range p.Machine.state.groups {
+				if p.Machine.hasMirrored(gs, mirror) {
+					r.Value = append(r.Value, name)
+				}
+			}
+			t.Respond(r)
+		})
+		found, code := r.Wait()
+		if code != wire.None && code != wire.NotCoordinator {
+			return nil, code
+		}
+		names = append(names, found...)
+	}
+	slices.Sort(names)
+	return names, nil
+}
+
+func (m *machine) hasMirrored(gs *groupState, mirror string) bool {
+	for name, partitions := range gs.offsets {
+		if topic, _ := m.topics().Mirror(name); topic.Mirror != mirror || !topic.State.Attached() {
+			continue
+		}
+		for _, o := range partitions {
+			if o.stamp != (wire.MirrorStamp{}) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // keptForMirror reports whether a topic's offsets must not expire. A mirror does not rewrite unchanged offsets, so their retention

@@ -296,3 +296,24 @@ func TestPromotionAsksEverySourceBroker(t *testing.T) {
 	})
 	dest.run("promote", adminapi.MirrorChange{Name: "m", TimeoutMs: 1000}, `"done":false`)
 }
+
+func TestPromotionAwaitsAGroupThatTheSourceOmits(t *testing.T) {
+	source, dest, p := newPair(t, false)
+	source.commit("g", "t", 1)
+	dest.expectOffset("g", "t", 1)
+	p.set(func(_, resp wire.Message) {
+		switch r := resp.(type) {
+		case *wire.ListGroupsResponse:
+			r.Groups = nil
+		case *wire.FindCoordinatorResponse:
+			r.ErrorCode = wire.CoordinatorNotAvailable
+		}
+	})
+	check(t, dest.RestartNode(dest.ctx(), 1))
+	source.commit("g", "t", 2)
+	dest.expect("t", "0:a 1:b")
+	dest.expectObstacle(`"group":"g"`)
+	p.set(nil)
+	dest.run("promote", topics(), done)
+	dest.expectOffset("g", "t", 2)
+}

@@ -44,6 +44,7 @@ func millis(ms int64) time.Duration { return time.Duration(ms) * time.Millisecon
 type Groups interface {
 	PartitionFor(groupID string) int32
 	StoreMirrored(group.MirroredOffsets) (skipped string, err error)
+	MirroredGroups(mirror string) ([]string, error)
 }
 
 // Options configures a Manager. Metrics and Log may be nil.

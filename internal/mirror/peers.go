@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// PeerRequest is a request to another broker of this cluster. Unless it has Probe, Store, Compare or Share, it asks for a report.
+// PeerRequest is a request to another broker of this cluster. Unless it has Probe, Store, Groups, Compare or Share, it asks for a report.
 type PeerRequest struct {
 	Mirror string `json:"mirror"`
 	// MetadataOffset is the metadata that the broker must have first.
@@ -17,6 +17,8 @@ type PeerRequest struct {
 	// Probe asks the broker to connect to the source.
 	Probe bool                   `json:"probe,omitempty"`
 	Store *group.MirroredOffsets `json:"store,omitempty"`
+	// Groups asks for the broker's groups that have offsets from the mirror.
+	Groups bool `json:"groups,omitempty"`
 	// Compare asks for a continuity check of the broker's partitions of a topic that is being reversed.
 	Compare string `json:"compare,omitempty"`
 	// Share is the fraction of the throttle that the broker may use.
@@ -38,7 +40,8 @@ func (q *PeerRequest) Slow() bool {
 
 // PeerResponse is the response to a PeerRequest.
 type PeerResponse struct {
-	SourceClusterID string `json:"sourceClusterId,omitempty"`
+	SourceClusterID string   `json:"sourceClusterId,omitempty"`
+	Groups          []string `json:"groups,omitempty"`
 	// Skipped is the reason why some offsets were not stored.
 	Skipped string `json:"skipped,omitempty"`
 	// Compared is the number of partitions that passed the check, and Diverged describes one that never will.
@@ -86,6 +89,8 @@ func (m *Manager) Serve(q PeerRequest) (resp PeerResponse, err error) {
 		resp.SourceClusterID, err = m.probe(q.Mirror)
 	case q.Store != nil:
 		resp.Skipped, err = m.o.Groups.StoreMirrored(*q.Store)
+	case q.Groups:
+		resp.Groups, err = m.o.Groups.MirroredGroups(q.Mirror)
 	case q.Compare != "":
 		return m.compareTopic(q.Mirror, q.Compare)
 	case q.Share > 0:

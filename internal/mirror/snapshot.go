@@ -102,10 +102,28 @@ func (g *sourceGroup) hasOffsets(topic string) bool {
 	return slices.Contains(g.unstable, topic) || slices.ContainsFunc(g.offsets, func(o group.MirroredOffset) bool { return o.Topic == topic })
 }
 
+// knownGroups returns the groups that the source is known to have had. Its ListGroups responses silently omit a group whose coordinator
+// is offline. The findings do not survive a restart, so a final snapshot also consults the stored offsets.
+func (c *coordinator) knownGroups(final bool) (names []string, _ error) {
+	c.note(func(f *Findings) { names = slices.Concat(f.Groups, f.Waiting) })
+	if !final {
+		return names, nil
+	}
+	for _, r := range c.m.broadcast(c.m.image.Load(), PeerRequest{Mirror: c.name, Groups: true}) {
+		if r.err != nil {
+			return nil, fmt.Errorf("failed to list the copied groups on broker %d of this cluster: %w", r.broker, r.err)
+		}
+		names = append(names, r.Groups...)
+	}
+	return names, nil
+}
+
 func (c *coordinator) readGroups(source *client, def *metadata.Mirror, v *view, topics []string, sc scope, s *snapshot) (err error) {
 	expected := []string{sc.group}
 	if sc.group == "" {
-		c.note(func(f *Findings) { expected = slices.Concat(f.Groups, f.Waiting) })
+		if expected, err = c.knownGroups(sc.stable); err != nil {
+			return err
+		}
 		expected = slices.DeleteFunc(expected, func(name string) bool { return !source.copiesGroup(def, name) })
 	}
 	if sc.stable && sc.group == "" && v.topic(metadata.OffsetsTopic).offline() {
