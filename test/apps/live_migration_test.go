@@ -47,8 +47,8 @@ func TestLiveMigration(t *testing.T) {
 	t.Logf("promote exited with %d: %s%s", promotion.Wait(t, growthTimeout), promotion.Stdout, promotion.Stderr)
 	brolga.Nodes[0].Start(t)
 	brolga.AwaitBrokers(t, 3)
+	brolga.Mirror(t, 0, "verify "+file) // an election can leave the purged repartition topic unverified
 	brolga.Mirror(t, 0, "promote old")
-	brolga.Mirror(t, 0, "verify "+file)
 	awaitInSync(t, brolga)
 	b.checkExact(t, brolga)
 

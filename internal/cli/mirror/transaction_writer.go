@@ -113,7 +113,8 @@ func (w *transactionWriter) commit(to partitionLog, offset int64, text string) e
 			return err
 		}
 		req := kmsg.NewPtrTxnOffsetCommitRequest()
-		req.TransactionalID, req.Group, req.ProducerID, req.ProducerEpoch = w.name, w.name, id, epoch
+		req.TransactionalID, req.Group = w.name, w.name
+		req.ProducerID, req.ProducerEpoch = id, epoch
 		req.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: to.topic.Topic, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{
 			{Partition: to.partition, Offset: offset, LeaderEpoch: -1, Metadata: &text},
 		}}}

@@ -4,7 +4,9 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 
@@ -46,7 +48,9 @@ func joinSarama(address, group string, topics []string, done <-chan struct{}) er
 		cancel()
 	}()
 	for ctx.Err() == nil { // a session ends with each rebalance
-		if err := g.Consume(ctx, topics, saramaMember{}); err != nil {
+		// The other libraries wait for an unreachable cluster themselves.
+		err := g.Consume(ctx, topics, saramaMember{})
+		if err != nil && !errors.Is(err, sarama.ErrOutOfBrokers) && !errors.As(err, new(net.Error)) {
 			return err
 		}
 	}
