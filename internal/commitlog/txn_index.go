@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"io/fs"
 	"os"
+	"slices"
 
 	"github.com/brolga-io/brolga/internal/vfs"
 )
@@ -251,7 +252,7 @@ func (l *Log) writeTxnIndex(s *segment, entries []AbortedTxn) error {
 // is the directory listing from before the log was loaded.
 func (l *Log) repairTxnIndexesLocked(entries []fs.DirEntry) error {
 	if l.env.VerifyFiles && !l.opts.adopt {
-		return nil // the checksums reveal such damage
+		return l.checkBareSegmentLocked(entries) // otherwise, the checksums reveal such damage
 	}
 	indexed, aborted := map[int64]bool{}, map[int64]bool{}
 	for _, e := range entries {
@@ -278,6 +279,25 @@ func (l *Log) repairTxnIndexesLocked(entries []fs.DirEntry) error {
 		}
 	}
 	return nil
+}
+
+// checkBareSegmentLocked rebuilds the transaction index of a flushed segment that has neither a manifest nor an offset index. A missing
+// manifest normally means that there are no aborts, but here someone may have kept only the .log file.
+func (l *Log) checkBareSegmentLocked(entries []fs.DirEntry) error {
+	list := l.segmentList()
+	if len(list) != 1 || list[0].size.Load() == 0 || list[0].txnSum.Load() != 0 || l.manifest.written != 0 || l.opts.recoveryPoint == 0 {
+		return nil
+	}
+	index := offsetName(list[0].base, indexSuffix)
+	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == index }) {
+		return nil
+	}
+	_, err := l.rebuildTxnIndex(list[0])
+	if errors.Is(err, ErrCorrupt) { // the intact batches remain readable
+		list[0].txnSum.Store(Unknown)
+		return nil
+	}
+	return err
 }
 
 // truncateTxnIndex removes the entries of s whose marker is at or above end.

@@ -104,3 +104,23 @@ func TestTransactionIndexesAreRebuiltOnLoad(t *testing.T) {
 		}
 	}
 }
+
+func TestAbortsSurviveWhenOnlyTheLogFileIsKept(t *testing.T) {
+	w := newTestEnv(t)
+	l := w.open()
+	w.append(l, 0, transactionalBatch(0, w.nowMs))
+	_, err := l.Append(0, batch.BuildMarker(9, 0, batch.EndTxnMarker{}, w.nowMs), AppendCheck{Origin: Coordinator})
+	w.must(errors.Join(err, l.Close(true)))
+	for name := range w.contents() {
+		if !strings.HasSuffix(name, logSuffix) {
+			w.must(w.mem.Remove(l.join(name)))
+		}
+	}
+	for range 2 {
+		l = w.open(recoveryPoint(2), func(o *Options) { o.CleanShutdown = true })
+		if got, err := committedView(l, 0); len(got) > 0 || err != nil {
+			t.Errorf("%d aborted batches are visible: %v", len(got), err)
+		}
+		w.must(l.Close(true))
+	}
+}
