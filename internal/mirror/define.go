@@ -214,6 +214,14 @@ func (m *Manager) Update(_ context.Context, q adminapi.DefineMirror, exposure []
 	} else {
 		r.Warnings = failedTo("list the matching topics", err)
 	}
+	include, _ := newFilter(d.Settings.Topics) // settingsWith has validated both
+	exclude, _ := newFilter(d.Settings.ExcludeTopics)
+	for t, mt := range image.MirrorTopics(q.Name) {
+		if mt.State.Copy() && (!include.matches(t.Name) || exclude.matches(t.Name)) {
+			r.Warnings = append(r.Warnings, topicIssue(t.Name, "it remains in the mirror until you delete or promote it, because filters "+
+				"only select new topics"))
+		}
+	}
 	err = m.define(&q, d, exposure, &r, m.o.Controller.Update)
 	return r, err
 }

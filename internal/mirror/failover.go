@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // Failover implements adminapi.MirrorFailoverOperation. It needs neither the source nor the coordinator.
@@ -96,9 +97,17 @@ func (r *reports) recordLosses(t *adminapi.MirrorTopic) (losses []issue) {
 		add("its last known lag was %d records, %.0f seconds ago; those and any later records are lost", *t.LastLagRecords,
 			*r.secondsSince(t.LastContactMs))
 	}
+	id, _ := wire.ParseUUID(t.TopicID) // describeTopic has formatted it
 	aborted := t.AbortedTransactions
 	for i := range t.Partitions {
 		aborted += int64(t.Partitions[i].OpenTransactions)
+		switch p := r.partitions[partitionID{id, t.Partitions[i].Partition}]; {
+		case p == nil:
+		case p.Corrupt:
+			add("the copy of partition %d is corrupt", p.Partition)
+		case p.ContactAge >= 0 && p.Start > p.SourceStart:
+			add("partition %d starts at offset %d, but in the source at %d", p.Partition, p.Start, p.SourceStart)
+		}
 	}
 	if aborted > 0 {
 		add("open transactions that are aborted: %d; they may have committed in the source and in other partitions", aborted)

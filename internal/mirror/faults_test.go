@@ -5,7 +5,9 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"net"
+	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -316,4 +318,38 @@ func TestPromotionAwaitsAGroupThatTheSourceOmits(t *testing.T) {
 	p.set(nil)
 	dest.run("promote", topics(), done)
 	dest.expectOffset("g", "t", 2)
+}
+
+func TestDamagedCopyIsNotReady(t *testing.T) {
+	t.Parallel()
+	source, dest := newCluster(t), newCluster(t)
+	for _, topic := range []string{"flipped", "removed"} {
+		source.createTopic(topic, 1)
+		source.produce(topic, strings.Repeat("x", 5000), "a", "b", "c", "d", "e", "f")
+	}
+	dest.mirror(source)
+	waittest.Until(t, "the copies", func() bool { return dest.end("flipped") == 7 && dest.end("removed") == 7 })
+	dirs, err := dest.admin.DescribeBrokerLogDirs(dest.ctx(), 1, nil)
+	check(t, cmp.Or(err, dest.StopNode(1)))
+	dir := dirs.Sorted()[0].Dir
+	f, err := os.OpenFile(dir+"/flipped-0/00000000000000000000.log", os.O_WRONLY, 0)
+	check(t, err)
+	_, err = f.WriteAt([]byte("y"), 1000)
+	check(t, cmp.Or(err, f.Close(), os.RemoveAll(dir+"/removed-0"), dest.StartNode(dest.ctx(), 1)))
+	dest.connect(kgo.ConsumeTopics("flipped"))
+	dest.expectStatus(`"flipped".*the copy is corrupt.*"removed".*its lag is unknown`)
+	dest.deleteTopic("removed")
+	dest.expectObstacle("the copy is corrupt")
+}
+
+func TestCommandsWarnOfWhatTheyLeaveBehind(t *testing.T) {
+	source, dest, _ := newPair(t, false)
+	update := everything()
+	update.Settings.ExcludeTopics, update.DryRun = []string{"t"}, true
+	dest.run("update", update, "it remains in the mirror")
+	dest.run("promote", topics(), done)
+	source.produce("t", "c")
+	dest.expectStatus(`"sourceGrowth":1`)
+	dest.run("promote", topics(), "has grown by 1")
+	dest.run("delete", topics(), "has grown by 1")
 }

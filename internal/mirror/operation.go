@@ -159,7 +159,10 @@ func (m *Manager) Delete(_ context.Context, q adminapi.MirrorChange) (adminapi.M
 	if len(q.Topics) > 0 {
 		return result{}, wire.Errorf(wire.InvalidRequest, "Only a whole mirror can be deleted. Delete topics with kafka-topics.")
 	}
-	return m.change(&q, m.o.Controller.Delete)
+	warnings := sourceGrowth(m.gatherAfter(&q).describeTopics(q.Name, nil, false)) // nothing reports this afterwards
+	r, err := m.change(&q, m.o.Controller.Delete)
+	r.Warnings = append(r.Warnings, warnings...)
+	return r, err
 }
 
 // Verified implements adminapi.MirrorVerifiedOperation.

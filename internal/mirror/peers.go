@@ -68,6 +68,8 @@ type PartitionReport struct {
 	End              int64  `json:"end"`
 	OpenTransactions int    `json:"openTransactions,omitempty"`
 	Error            string `json:"error,omitempty"`
+	// Corrupt is set if the leader has found missing or damaged records in its log.
+	Corrupt bool `json:"corrupt,omitempty"`
 	// SourceStart and SourceEnd were read ContactAge ago.
 	SourceStart int64         `json:"sourceStart"`
 	SourceEnd   int64         `json:"sourceEnd"`
@@ -205,6 +207,7 @@ func (m *Manager) reportPartition(image *metadata.Image, id partitionID, q *Peer
 		return r, err
 	}
 	r.LeaderEpoch, r.OpenTransactions = epoch, len(open)
+	r.Corrupt = local.Log().Corrupt()
 	r.Start, r.HighWatermark, r.End = local.Log().StartOffset(), local.HighWatermark(), local.Log().EndOffset()
 	if r.Stable, err = local.Log().LastStableOffset(r.HighWatermark); err != nil {
 		return r, err

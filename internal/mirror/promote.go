@@ -159,6 +159,9 @@ func (p *promotion) synchronize(def *metadata.Mirror, v *view, copying []string)
 	if len(obstacles) == 0 {
 		obstacles = p.outdated(s, def, v)
 	}
+	if p.request.DryRun {
+		p.warnings = append(p.warnings, r.findings.SkippedGroups...)
+	}
 	if len(obstacles) > 0 || p.request.DryRun {
 		return obstacles
 	}
@@ -185,6 +188,8 @@ func (p *promotion) differs(t *metadata.Topic, source *topicSnapshot, v *view, r
 	}
 	for i, end := range source.ends {
 		switch local := r.partitions[partitionID{t.ID, end.number}]; {
+		case local.Corrupt:
+			return fmt.Sprintf("partition %d: %s", i, corruptCopy)
 		case local.End != end.offset || local.SourceEnd != end.offset:
 			return fmt.Sprintf("partition %d ends at offset %d, and in the source at %d", i, local.End, max(end.offset, local.SourceEnd))
 		case local.OpenTransactions > 0:
@@ -219,7 +224,7 @@ func (p *promotion) checkExpired(source *sourceTopic, name partitionName, offset
 	if err != nil || retention.Delete && retention.RetentionMs >= 0 && expired {
 		return err
 	}
-	return errors.New("an earlier retention setting has deleted records here; delete the topic to copy it again, or fail it over")
+	return errors.New("an earlier retention setting or a repair has deleted records; delete the topic to copy it again, or fail it over")
 }
 
 // outdated returns an obstacle if any source broker knows a leader, a partition or a topic that a snapshot lacks. A broker that has lost
@@ -275,7 +280,19 @@ func (p *promotion) stop(r result) (result, error) {
 			r.Warnings = append(r.Warnings, topicIssue(r.Stopped[i].Topic, "it had already failed over, so it may lack records"))
 		}
 	}
+	r.Warnings = append(r.Warnings, sourceGrowth(r.Stopped)...)
 	return r, nil
+}
+
+// sourceGrowth returns a warning for each promoted topic to which a producer has since written in the source.
+func sourceGrowth(topics []adminapi.MirrorTopic) (warnings []issue) {
+	for i := range topics {
+		if t := &topics[i]; t.SourceGrowth != nil && *t.SourceGrowth > 0 {
+			warnings = append(warnings,
+				topicIssue(t.Topic, "the source has grown by %d offsets since the promotion, which were not copied", *t.SourceGrowth))
+		}
+	}
+	return warnings
 }
 
 // unread returns an issue for each topic or group whose state the snapshot lacks.

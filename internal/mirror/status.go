@@ -15,6 +15,8 @@ import (
 // maxContactAge is the age beyond which the source's end offset no longer gives the lag.
 const maxContactAge = 5 * time.Second
 
+const corruptCopy = "the copy is corrupt; if no other replica can repair it, delete the topic to copy it again"
+
 func findMirror(image *metadata.Image, name string) (*metadata.Mirror, error) {
 	if def := image.Mirror(name); def != nil {
 		return def, nil
@@ -272,7 +274,10 @@ func (r *reports) describePartition(
 		return d
 	}
 	d.Error = p.Error
-	if p.Error != "" || !r.confirms(p, r.asked.Add(-maxContactAge)) {
+	if p.Corrupt {
+		d.Error = corruptCopy
+	}
+	if d.Error != "" || !r.confirms(p, r.asked.Add(-maxContactAge)) {
 		return d
 	}
 	d.LagRecords = d.LastLagRecords

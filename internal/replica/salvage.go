@@ -43,7 +43,11 @@ const acceptLossAdvice = "stop the broker, and either restore the file or run `b
 
 // toleratesDeletion reports whether deleting the oldest segment files by hand amounts to early retention. That is not so if
 // other replicas would delete their copies too, or if the oldest records of a compacted or internal topic are still current.
+// Nor may a mirror topic pass for a complete copy without them.
 func (p *Partition) toleratesDeletion(cfg *commitlog.Config) bool {
+	if p.topic.set.image.Load().MirrorState(p.topic.Name).Attached() {
+		return false
+	}
 	mp := p.topic.set.metadataOf(p)
 	return mp != nil && len(mp.Replicas) == 1 && !cfg.Compact && !cfg.Remote && !p.topic.Internal
 }
