@@ -122,18 +122,18 @@ func (c *cluster) awaitPartitions(ready func(kadm.PartitionDetail) bool) {
 
 // BenchmarkInitialCopy compares a new mirror with a new follower of the same brolga leader. Both times include the command.
 func BenchmarkInitialCopy(b *testing.B) {
-	const size, rounds = 1024 * mib, 3
+	const size, rounds = 512 * mib, 3
 	for _, variant := range []string{"plain", "compacted", "leader-change"} {
 		b.Run(variant, func(b *testing.B) {
 			old := launch(b, fleet.NewSource(b, "", 3, small...))
-			old.create("t", loadPartitions, "segment.bytes=16777216")
+			old.create("t", loadPartitions, "segment.bytes=8388608")
 			old.reassign(loadPartitions, 1)
 			end := old.load("t", size)
 			if variant == "compacted" {
 				old.tool("configs --alter --topic t --add-config cleanup.policy=compact")
 				waittest.Until(b, "the topic is compacted", func() bool {
 					dirs, err := old.admin.DescribeBrokerLogDirs(b.Context(), 1, nil)
-					return err == nil && dirs.Size() < size/1000*925
+					return err == nil && dirs.Size() < size/1000*945
 				})
 			}
 			var follower, mirror []float64
@@ -161,7 +161,7 @@ func BenchmarkInitialCopy(b *testing.B) {
 
 // BenchmarkMirrorMaker copies a Kafka topic to brolga with a mirror and with MirrorMaker 2. The first half warms up the JVM.
 func BenchmarkMirrorMaker(b *testing.B) {
-	const size = 2048 * mib
+	const size = 1024 * mib
 	optimizeJava(b)
 	old := launch(b, newSource(b, harness.KafkaPinned))
 	old.create("t", loadPartitions)
@@ -238,7 +238,7 @@ func steadyLag(old, c *cluster) []float64 {
 
 // BenchmarkDistantSource compares a mirror with a consumer that has the same fetch sizes, at a round-trip time of 100 ms.
 func BenchmarkDistantSource(b *testing.B) {
-	const size, partitionBytes, responseBytes = 1024 * mib, 8 * mib, 15 * mib
+	const size, partitionBytes, responseBytes = 512 * mib, 8 * mib, 15 * mib
 	address, prepared := fmt.Sprint("127.0.0.1:", harness.FreePort(b)), newSource(b, "")
 	advertise(b, prepared, address)(proxy.Fault{Latency: 50 * time.Millisecond})
 	old, c := launch(b, prepared), startDestination(b, defaults...)

@@ -27,7 +27,7 @@ func TestVerifyFindsPlantedDifferences(t *testing.T) {
 	file := c.ConfigureMirror(t, "admin", old.Bootstrap())
 	c.Mirror(t, 0, "verify --json "+file, `"result": "equal"`)
 	verify := "verify --timeout 0s " + file
-	c.Mirror(t, 2, verify+" --topics nothing", "No topic")
+	c.Mirror(t, 2, verify+" --topics orders --topics nothing", "No topic")
 	c.Mirror(t, 2, "verify "+c.ConfigureMirror(t, "self", c.Bootstrap()), "same cluster")
 	c.Mirror(t, 2, "verify "+c.ConfigureMirror(t, "other", harness.Start(t).Address), "no mirror")
 

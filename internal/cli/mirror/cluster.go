@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -235,3 +236,6 @@ func inParallel[T any](items []T, do func(T)) {
 }
 
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
+
+// isRepartitionTopic reports whether Kafka Streams deletes a topic's records as soon as it has processed them.
+func isRepartitionTopic(name string) bool { return strings.HasSuffix(name, "-repartition") }

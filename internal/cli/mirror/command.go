@@ -34,7 +34,7 @@ type tool struct {
 	replicas int16
 	timeout  time.Duration
 
-	json, dryRun, yes, prune, reverse, partitions, skipACLs bool
+	json, dryRun, yes, prune, reverse, partitions, skipACLs, acceptDeleted bool
 }
 
 const dryRunText = "This was a dry run; nothing was changed."
@@ -116,6 +116,7 @@ func (t *tool) clientCommands() []*cobra.Command {
 		"Compares records up to the current end offsets, configs, group offsets and ACLs. Producers may keep running.\n"+
 			"It exits with 1 if it finds a difference, and with 2 if the comparison is incomplete.", t.verify)
 	verify.Flags().BoolVar(&t.skipACLs, "skip-acls", false, "do not compare ACLs")
+	verify.Flags().BoolVar(&t.acceptDeleted, "accept-deleted", false, "pass unverified topics whose oldest records the source has deleted")
 	t.timeoutFlag(verify, "the mirror to catch up")
 	run := verify.RunE
 	verify.RunE = func(cmd *cobra.Command, args []string) error { return t.asIncomplete(run(cmd, args)) }

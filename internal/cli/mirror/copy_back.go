@@ -89,10 +89,10 @@ func (r *returningTopic) lossText() string {
 		adminapi.Count(int(r.result.LostOffsets), "offset"))
 }
 
-// confirmLosses asks before an incomplete copy, except for repartition topics, whose records Kafka Streams deletes once it is done.
+// confirmLosses asks before an incomplete copy.
 func (t *tool) confirmLosses(topics []*returningTopic) error {
 	topics = where(topics, func(r *returningTopic) bool {
-		return r.result.LostOffsets > 0 && !strings.HasSuffix(r.copy.Topic, "-repartition")
+		return r.result.LostOffsets > 0 && !isRepartitionTopic(r.copy.Topic)
 	})
 	if len(topics) == 0 || t.yes {
 		return nil

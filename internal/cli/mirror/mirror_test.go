@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
@@ -121,6 +122,21 @@ func TestCopyBackRejectsAnotherHistoryOfTheSameLength(t *testing.T) {
 	p := returningPartition{source: startFake(t, "a=1 b=9").log, destination: startFake(t, "a=1 b=2").log, stop: 2}
 	if err := p.checkHistory(); !errors.As(err, new(mismatch)) {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestUnverifiedRecordsThatTheSourceLacksNeedConsent(t *testing.T) {
+	source, destination := startFake(t, "- b=2").log, startFake(t, "a=1 b=2").log
+	topic := &copiedTopic{
+		MirrorTopic: adminapi.MirrorTopic{Topic: "t", State: adminapi.MirrorMirroring, Unverified: "nothing to compare"},
+		original:    source.topic, copy: destination.topic, source: map[int32]bounds{0: {1, 2, 2}}, local: map[int32]bounds{0: {0, 2, 2}},
+	}
+	for _, accept := range []bool{false, true} {
+		v := verification{tool: &tool{env: source.cluster.conn.Env, source: source.cluster, destination: destination.cluster}}
+		v.acceptDeleted = accept
+		if err := v.comparePartition(topic, 0); (err == nil) != accept {
+			t.Errorf("with --accept-deleted=%v: %v", accept, err)
+		}
 	}
 }
 

@@ -73,7 +73,7 @@ func (t *tool) verify([]string) error {
 		return err
 	}
 	if len(v.copied) == 0 && len(v.all) == 0 {
-		return errors.New("No topic of the mirror is selected, so nothing was compared.")
+		return errors.New("The mirror has no topics, so nothing was compared.")
 	}
 	v.compareRecords()
 	v.addError("group offsets", v.compareGroups())
@@ -121,6 +121,11 @@ func (v *verification) compareTopics(found *findings) (pending bool, err error) 
 	copies, localErr := v.destination.topics()
 	if err := cmp.Or(sourceErr, localErr); err != nil {
 		return false, err
+	}
+	for _, expr := range v.topics {
+		if f := new(filter).require([]string{expr}); f.err != nil || !slices.ContainsFunc(sortedKeys(mirrored), f.matches) {
+			found.add(incomplete, "--topics", fmt.Sprintf("No topic of the mirror matches %q.", expr), "")
+		}
 	}
 	v.mirrors, v.copied = status, map[string]*copiedTopic{}
 	for _, m := range status.Mirrors {
@@ -256,8 +261,9 @@ func (v *verification) comparePartition(topic *copiedTopic, partition int32) err
 	c.span = bounds{source.start, min(source.stable, local.stable), min(source.end, local.end)}
 	err := c.run()
 	v.records.Add(c.compared)
-	if local.start < min(source.start, local.end) && (stopped || topic.Unverified != "") {
-		v.add(note, subject, fmt.Sprintf("The source no longer has the offsets below %d, so they were not compared.", source.start), "")
+	uncompared := local.start < min(c.span.start, local.end)
+	if uncompared && (stopped || topic.Unverified != "") {
+		v.add(note, subject, fmt.Sprintf("The source no longer has the offsets below %d, so they were not compared.", c.span.start), "")
 	}
 	if c.expired {
 		v.add(note, subject, "The destination has already deleted some of the source's oldest records, as the retention settings allow.", "")
@@ -267,6 +273,9 @@ func (v *verification) comparePartition(topic *copiedTopic, partition int32) err
 		return err
 	case !stopped && (local.end < source.end || local.stable < source.stable):
 		return fmt.Errorf("The copy has only reached offset %d of %d. The topic is %s.", local.stable, source.end, topic.State)
+	case uncompared && !stopped && topic.Unverified != "" && !v.acceptDeleted && !isRepartitionTopic(topic.Topic):
+		return errors.New("It stays unverified, because the copy has records that the source has deleted or lost. To keep them, fail " +
+			"the topic over. If the source was meant to delete them, add --accept-deleted, and the mirror deletes them too.")
 	case source.stable < source.end && local.stable < source.end:
 		v.add(note, subject, fmt.Sprintf("A transaction is open, so committed records were compared up to offset %d.", source.stable), "")
 	}
