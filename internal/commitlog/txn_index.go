@@ -6,7 +6,6 @@ import (
 	"hash/crc32"
 	"io/fs"
 	"os"
-	"slices"
 
 	"github.com/brolga-io/brolga/internal/vfs"
 )
@@ -288,8 +287,7 @@ func (l *Log) checkBareSegmentLocked(entries []fs.DirEntry) error {
 	if len(list) != 1 || list[0].size.Load() == 0 || list[0].txnSum.Load() != 0 || l.manifest.written != 0 || l.opts.recoveryPoint == 0 {
 		return nil
 	}
-	index := offsetName(list[0].base, indexSuffix)
-	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == index }) {
+	if hasFile(entries, offsetName(list[0].base, indexSuffix)) {
 		return nil
 	}
 	_, err := l.rebuildTxnIndex(list[0])

@@ -173,7 +173,9 @@ func (c *cluster) expect(topic, want string) {
 			kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords())
 		defer client.Close()
 		var got []string
-		for ctx := c.ctx(); start >= 0 && start < end && ctx.Err() == nil; {
+		ctx, cancel := context.WithTimeout(c.ctx(), 5*time.Second) // the records may be deleted before they are read
+		defer cancel()
+		for start >= 0 && start < end && ctx.Err() == nil {
 			for _, r := range client.PollFetches(ctx).Records() {
 				start = r.Offset + 1
 				if !r.Attrs.IsControl() {
@@ -181,7 +183,7 @@ func (c *cluster) expect(topic, want string) {
 				}
 			}
 		}
-		return strings.Join(got, " ")
+		return cmp.Or[any](ctx.Err(), strings.Join(got, " "))
 	})
 }
 

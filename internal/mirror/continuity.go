@@ -205,6 +205,8 @@ func (f *fetcher) conclude(t *task, c *comparison) error {
 	end := t.local.Log().EndOffset()
 	unproven := c.hasRecords && !c.matched && !t.continuous
 	switch restart := min(t.start, c.first.BaseOffset); {
+	case t.local.Log().LossAccepted():
+		return fatal("brolga log accept-loss has given up records of the copy, which the source may still have")
 	case unproven && t.sourceID.IsZero():
 		return fatal("the source no longer has the last records of the copy, and has no topic IDs to show that it is the same topic")
 	case t.start >= end && restart < end:
@@ -212,7 +214,8 @@ func (f *fetcher) conclude(t *task, c *comparison) error {
 	case restart > end:
 		return f.restart(t, end, restart)
 	case unproven:
-		return f.unverify(t, "the source no longer had the last records of the copy, so they could not be compared")
+		return f.unverify(t, "the source no longer had the last records of the copy, so they could not be compared; "+
+			"if it has lost them by accident, fail over, because a verified copy deletes them too")
 	}
 	return nil
 }

@@ -216,6 +216,9 @@ func (c *coordinator) recordSnapshot(s *snapshot, topics map[string]*metadata.To
 	for _, name := range sortedKeys(topics) {
 		mt, _ := image.MirrorTopic(topics[name].ID)
 		starts, changed := s.topics[name].starts, mt.IncompleteAt != 0
+		if mt.Unverified != "" { // the source may have lost its files, which makes this the last copy
+			starts = nil
+		}
 		for number, start := range starts {
 			state, _ := image.MirrorPartition(mt.ID, int32(number))
 			changed = changed || start > state.LogStart

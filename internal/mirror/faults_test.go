@@ -17,7 +17,10 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/sched/waittest"
+	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -107,7 +110,7 @@ func TestNothingToCompareNeedsVerification(t *testing.T) {
 	source.produce("t", "c")
 	source.deleteRecords("t", 2)
 	dest.run("resume", topics(), done)
-	dest.expect("t", "2:c")
+	dest.expect("t", "0:a 1:b 2:c")
 	dest.run("promote", topics(), "it is unverified")
 	after, err := dest.status()
 	check(t, err)
@@ -340,6 +343,24 @@ func TestDamagedCopyIsNotReady(t *testing.T) {
 	dest.expectStatus(`"flipped".*the copy is corrupt.*"removed".*its lag is unknown`)
 	dest.deleteTopic("removed")
 	dest.expectObstacle("the copy is corrupt")
+
+	check(t, dest.StopNode(1))
+	now := func() int64 { return time.Now().UnixMilli() }
+	check(t, logdir.AcceptLoss(vfs.OS, dir+"/flipped-0", now, func(*commitlog.LossPlan) bool { return true }))
+	check(t, dest.StartNode(dest.ctx(), 1))
+	dest.expectStatus(`"FAILED".*accept-loss`)
+}
+
+func TestUnverifiedCopyKeepsWhatTheSourceHasLost(t *testing.T) {
+	source, dest, p := newPair(t, false)
+	p.reconnect(func() { source.deleteRecords("t", 2) })
+	dest.expectStatus(`"unverified"`)
+	source.createTopic("u", 1)
+	source.produce("u", "a", "b")
+	dest.expect("u", "0:a 1:b")
+	source.deleteRecords("u", 1)
+	dest.expect("u", "1:b") // log starts are being followed
+	dest.expect("t", "0:a 1:b")
 }
 
 func TestCommandsWarnOfWhatTheyLeaveBehind(t *testing.T) {
