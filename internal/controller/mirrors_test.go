@@ -143,7 +143,8 @@ func TestMirrorTopicFollowsOnlyItsSource(t *testing.T) {
 	f.ok(f.SyncTopic(f.source("a", 4)))
 	grown := f.source("a", 9, 6)
 	grown.Configs["delete.retention.ms"] = "9000"
-	if f.ok(f.SyncTopic(grown)) != f.ok(f.SyncTopic(grown)) {
+	first := f.ok(f.SyncTopic(grown))
+	if f.ok(f.SyncTopic(grown)) != first {
 		t.Error("an unchanged topic has written records")
 	}
 	a := f.image().TopicByName("a")

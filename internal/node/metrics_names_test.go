@@ -109,6 +109,8 @@ func TestDashboardNames(t *testing.T) {
 		"console.listener=https://127.0.0.1:0", "ssl.keystore.type=PEM", "ssl.keystore.location="+store)
 	defer n.stop()
 	n.Metrics().SchemaRegistry.Set(func() metrics.SchemaRegistryCounts { return metrics.SchemaRegistryCounts{} }) // as daemon does
+	mirrors := []metrics.MirrorState{{Name: "m", Topics: []metrics.MirrorTopicState{{Topic: "t"}}}}
+	n.Metrics().Mirror.State.Set(func() []metrics.MirrorState { return mirrors })
 	ctx := limit(t)
 	c := must(kgo.NewClient(kgo.SeedBrokers(n.address()), kgo.DefaultProduceTopic("t"),
 		kgo.ConsumeTopics("t"), kgo.ConsumerGroup("g"), kgo.AllowAutoTopicCreation()))(t)
