@@ -57,7 +57,7 @@ func TestFinalizingNeedsEveryNodeAndPreventsARollback(t *testing.T) {
 		f.AwaitBrokers(t, 3)
 	}
 	expect(t, f, true, "brolga.version", "kafka-features describe")
-	expect(t, f, true, "upgraded to 4", finalize)
+	expect(t, f, true, "upgraded to 5", finalize)
 	expect(t, f, false, "Can't downgrade", "kafka-features disable --feature brolga.version")
 
 	n := f.Nodes[0]
