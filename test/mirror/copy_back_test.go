@@ -54,10 +54,11 @@ func translatesGroups(t *testing.T, old, c *cluster, topic, command string) {
 	for next, at := range offsets {
 		c.commit(fmt.Sprint("g", next), topic, at)
 	}
+	old.commit("g4", topic, 7)
 	old.commit("g20", topic, 28) // beyond the end, and so not to be taken for progress
 	c.Mirror(t, 0, command+" --dry-run", topic+" +20 ")
 	old.expect(topic, 0, 0, 10)
-	for _, copied := range []string{" +20 ", " +0 "} {
+	for _, copied := range []string{" +20 (?s:.*)g4 was moved back from offset 7 to 4", " +0 "} {
 		c.Mirror(t, 0, command, topic+copied)
 		old.expect(topic, 0, 0, 30)
 		for next := range offsets {

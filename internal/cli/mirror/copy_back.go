@@ -384,9 +384,12 @@ func (r *returningTopic) moveGroup(group string, partitions []*returningPartitio
 		} else if err != nil {
 			return err
 		}
-		if old := current[o.Topic][o.Partition].At; old > max(at, p.stop) {
+		switch old := current[o.Topic][o.Partition].At; {
+		case old > max(at, p.stop):
 			r.notef("%s: group %s keeps offset %d, which is ahead of its translated offset %d.", p.source, printable(group), old, at)
 			continue
+		case old > at: // it was either reset in the destination, or kept consuming in the source
+			r.notef("%s: group %s was moved back from offset %d to %d, and will repeat those records.", p.source, printable(group), old, at)
 		}
 		offsets.Add(kadm.Offset{Topic: o.Topic, Partition: o.Partition, At: at, LeaderEpoch: -1, Metadata: o.Metadata})
 	}
