@@ -374,3 +374,13 @@ func TestCommandsWarnOfWhatTheyLeaveBehind(t *testing.T) {
 	dest.run("promote", topics(), "has grown by 1")
 	dest.run("delete", topics(), "has grown by 1")
 }
+
+func TestRemoteRecordsOfACopyCannotBeGivenUp(t *testing.T) {
+	t.Parallel()
+	source, dest := newCluster(t), newCluster(t, settings("storage.url=file://"+t.TempDir())...)
+	source.createTopic("t", 1)
+	dest.mirror(source)
+	q := adminapi.RepairRequest{Topic: "t", Apply: true, Accept: []adminapi.OffsetRange{{To: 1}}}
+	_, err := adminapi.Call[adminapi.RepairPlan](dest.ctx(), dest.client, adminapi.StorageRepairOperation, q)
+	check(t, matches("Topic t is mirrored", err))
+}

@@ -19,6 +19,10 @@ import (
 // Repair examines the remote log of a partition that this broker leads, and repairs it if the request says so. See
 // remotelog.Log.Repair. A store that is unavailable or is not the cluster's results in an error, never in a loss.
 func (m *Manager) Repair(q adminapi.RepairRequest) (adminapi.RepairPlan, error) {
+	if len(q.Accept) > 0 && m.currentImage().MirrorState(q.Topic).Copy() { // a promotion would take the gap for the source's
+		return adminapi.RepairPlan{}, wire.Errorf(wire.PolicyViolation, "Topic %s is mirrored, so its source may still have these "+
+			"records. Delete the topic to copy it again, or fail it over first.", q.Topic)
+	}
 	p, release, err := m.beginRepair(q.Topic, q.Partition, q.Apply)
 	if err != nil {
 		return adminapi.RepairPlan{}, err
