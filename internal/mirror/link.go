@@ -129,7 +129,7 @@ func (l *link) close() {
 	l.m.locked(func() { l.m.links = slices.DeleteFunc(l.m.links, func(other *link) bool { return other == l }) })
 }
 
-// maxQuotaDelay keeps an absurd throttle time from stopping a mirror for good.
+// maxQuotaDelay limits the throttle time that a source can impose on a mirror.
 const maxQuotaDelay = 5 * time.Minute
 
 // obey waits for as long as the source's quota demands. If it gives up, it closes the link.
