@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/version"
 )
@@ -39,6 +40,11 @@ func commandLine(env *process.Env, code *int) *cobra.Command {
 	for _, v := range verbs() {
 		if run := v.of(env); run != nil {
 			root.AddCommand(through(v.name, v.about, func(args []string) int { return run(args, env.Stdout, env.Stderr) }))
+		}
+	}
+	for _, commands := range families(env) {
+		for _, cmd := range commands {
+			root.AddCommand(through(cmd.Name(), cmd.Short, func(args []string) int { return native.Run(env, cmd, args) }))
 		}
 	}
 	for _, t := range tools() {

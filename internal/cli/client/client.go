@@ -110,7 +110,7 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 	}
 	id, bootstrap := nodeID(meta.NodeID)
 	const logger = "org.apache.kafka.clients.NetworkClient"
-	if authErr := authenticationError(err); authErr != nil {
+	if authErr := AuthenticationError(err); authErr != nil {
 		defer c.failAuth(authErr)
 		c.Env.Log("ERROR", fmt.Sprintf("%s Connection to node %d (%s) failed authentication due to: %s",
 			c.Name, id, javaAddress(c.Env.UntilGraceExpires(), meta.Host, meta.Port), authErr.Text), logger)
@@ -133,8 +133,8 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 	}
 }
 
-// authenticationError returns the exception for a SASL or TLS authentication failure, or nil if err is not one.
-func authenticationError(err error) *java.Exception {
+// AuthenticationError returns the exception for a SASL or TLS authentication failure, or nil if err is not one.
+func AuthenticationError(err error) *java.Exception {
 	if authErr := (*java.Exception)(nil); errors.As(err, &authErr) {
 		return authErr
 	}

@@ -21,21 +21,26 @@ import (
 // DefaultRegistry is the default of schema.registry.url.
 const DefaultRegistry = "http://localhost:8081"
 
-const (
-	registryPrefix  = "schema.registry."
-	registryTimeout = time.Minute
-)
+// RegistryTimeout is the default timeout of a request to a schema registry.
+const RegistryTimeout = time.Minute
+
+const registryPrefix = "schema.registry."
 
 // NewRegistry creates a schema registry client from the properties of Confluent's client: schema.registry.url, and
 // basic.auth.credentials.source, basic.auth.user.info, bearer.auth.token and ssl.*, each with or without the prefix
 // "schema.registry.". It does not connect.
 func NewRegistry(props Props, now func() time.Time) (*schemaclient.Client, error) {
+	return NewRegistryWithTimeout(props, now, RegistryTimeout)
+}
+
+// NewRegistryWithTimeout is NewRegistry with another timeout for requests.
+func NewRegistryWithTimeout(props Props, now func() time.Time, timeout time.Duration) (*schemaclient.Client, error) {
 	get := func(key string) string { return cmp.Or(props[registryPrefix+key], props[key]) }
 	urls, err := RegistryURLs(props)
 	if err != nil {
 		return nil, err
 	}
-	o := schemaclient.Options{BearerToken: get("bearer.auth.token"), Timeout: registryTimeout, Now: now}
+	o := schemaclient.Options{BearerToken: get("bearer.auth.token"), Timeout: timeout, Now: now}
 	for _, u := range urls {
 		o.URLs = append(o.URLs, u.String())
 	}

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -22,6 +24,8 @@ import (
 // ConnectionArgs holds the options for connecting to a cluster. They have the same names as in Kafka's tools.
 type ConnectionArgs struct {
 	Servers, CommandConfig string
+	// Props, if not nil, are used instead of the file CommandConfig.
+	Props client.Props
 }
 
 // Register adds --bootstrap-server and --command-config to cmd.
@@ -45,6 +49,9 @@ type ClusterView struct {
 
 // ReadProps reads the file given with --command-config.
 func (a *ConnectionArgs) ReadProps() (client.Props, error) {
+	if a.Props != nil {
+		return maps.Clone(a.Props), nil
+	}
 	if a.CommandConfig == "" {
 		return client.Props{}, nil
 	}
@@ -97,15 +104,47 @@ func (a *ConnectionArgs) Open(env *process.Env, opts ...kgo.Opt) (*ClusterView, 
 
 // Reachable returns nil if a Kafka broker responds at any of the addresses.
 func Reachable(servers string, props client.Props) error {
+	security, err := client.SecurityOptions(props, nil)
+	if err != nil {
+		return err
+	}
+	timeout, err := props.Millis("default.api.timeout.ms", time.Minute)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	addresses := strings.Split(servers, ",")
+	results := make(chan *ProbeResult, len(addresses))
+	for _, address := range addresses { // concurrently, so that a dead broker does not delay every command
+		go func() {
+			p := Probe(ctx, strings.TrimSpace(address), nil)
+			if p.Connected {
+				p.explain(p.fetchMetadata(ctx, security, false))
+			}
+			results <- p
+		}()
+	}
 	var reasons []string
-	for _, address := range strings.Split(servers, ",") {
-		p := Probe(context.Background(), strings.TrimSpace(address), props)
+	summary := "No broker is reachable"
+	for range addresses {
+		p := <-results
 		if p.SpeaksKafka {
 			return nil
 		}
-		reasons = append(reasons, strings.TrimSpace(address)+" "+p.Failure)
+		if p.rejected {
+			summary = "Authentication failed"
+		}
+		reasons = append(reasons, p.address+" "+p.Failure)
 	}
-	return fmt.Errorf("No broker is reachable: %s", strings.Join(reasons, "; "))
+	slices.Sort(reasons)
+	return fmt.Errorf("%s: %s", summary, strings.Join(reasons, "; "))
+}
+
+// IsOwnHost reports whether a host name or address belongs to this machine.
+func IsOwnHost(host string) bool {
+	ips, _ := net.LookupHost(host) // an unknown host has no addresses
+	return slices.ContainsFunc(ips, ownAddress)
 }
 
 // ChooseBroker returns wanted if that broker exists. If wanted is negative, it returns the broker at the bootstrap
@@ -144,7 +183,7 @@ func (t *ClusterView) LocalPort(broker int32) int {
 	}
 	for _, address := range addresses {
 		host, _, _ := net.SplitHostPort(strings.TrimSpace(address))
-		if ips, _ := net.LookupHost(host); slices.ContainsFunc(ips, ownAddress) {
+		if IsOwnHost(host) {
 			return PortOf(strings.TrimSpace(address))
 		}
 	}

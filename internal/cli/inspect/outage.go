@@ -37,6 +37,17 @@ func WatchOutage(env *process.Env, args []string, limit time.Duration, run func(
 	if a.Servers == "" {
 		a.Servers, await = optionValue(args, "--bootstrap-controller"), a.awaitNoController
 	}
+	return a.watch(env, limit, await, run)
+}
+
+// WatchOutage is like the function of that name, for a command whose options have been parsed.
+func (a *ConnectionArgs) WatchOutage(env *process.Env, limit time.Duration, run func() int) int {
+	return a.watch(env, limit, a.awaitOutage, run)
+}
+
+func (a *ConnectionArgs) watch(
+	env *process.Env, limit time.Duration, await func(context.Context, *atomic.Bool) *health.Finding, run func() int,
+) (code int) {
 	if !a.Given() {
 		return run()
 	}

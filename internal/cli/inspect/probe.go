@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -26,6 +27,7 @@ type ProbeResult struct {
 	Resolved    []string // IP addresses of the host name
 	Connected   bool
 	SpeaksKafka bool // the peer responded to a Metadata request
+	rejected    bool // TLS or SASL authentication failed
 	ClusterID   string
 	brokers     []int32 // broker IDs in the Metadata response
 	Node        int32   // ID of the broker at this address; -1 if unknown
@@ -57,11 +59,32 @@ func Probe(ctx context.Context, address string, props client.Props) *ProbeResult
 	if props == nil {
 		return p
 	}
-	if err := p.fetchMetadata(ctx, props); err != nil {
-		p.Failure = "accepts connections but does not respond like a Kafka broker (" + client.RootCause(err) +
-			"): another program may be using the port, or security.protocol does not match"
+	security, err := client.SecurityOptions(props, nil)
+	if err == nil {
+		err = p.fetchMetadata(ctx, security, true)
 	}
+	p.explain(err)
 	return p
+}
+
+// explain records why an open connection was unusable, unless err is nil.
+func (p *ProbeResult) explain(err error) {
+	if err == nil {
+		return
+	}
+	p.rejected = true
+	switch rejection := client.AuthenticationError(err); {
+	case errors.Is(err, kerr.SaslAuthenticationFailed):
+		p.Failure = "rejected the credentials (" + rejection.Text + "): check the user, the password and the SASL mechanism"
+	case errors.Is(err, kerr.UnsupportedSaslMechanism), errors.Is(err, kerr.IllegalSaslState):
+		p.Failure = "does not accept this SASL mechanism: choose another one, or connect without SASL"
+	case rejection != nil:
+		p.Failure = "did not complete a TLS connection (" + client.RootCause(err) + "): check the certificate authority and the host name"
+	default:
+		p.rejected = false
+		p.Failure = "accepts connections but does not respond like a Kafka broker (" + client.RootCause(err) +
+			"): it may require TLS or SASL (security.protocol does not match), or another program may be using the port"
+	}
 }
 
 func notConnected(err error, port string) string {
@@ -75,14 +98,10 @@ func notConnected(err error, port string) string {
 	return "is unreachable: " + client.RootCause(err)
 }
 
-// fetchMetadata sends a Metadata request, which all Kafka versions support, and identifies the broker.
-func (p *ProbeResult) fetchMetadata(ctx context.Context, props client.Props) error {
-	security, err := client.SecurityOptions(props, nil)
-	if err != nil {
-		return err
-	}
-	cl, err := kgo.NewClient(append(security, kgo.SeedBrokers(p.address), kgo.DisableClientMetrics(), kgo.DialTimeout(probeStepTimeout),
-		kgo.RequestTimeoutOverhead(probeStepTimeout), kgo.RequestRetries(0))...)
+// fetchMetadata sends a Metadata request, which all Kafka versions support, and optionally identifies the broker.
+func (p *ProbeResult) fetchMetadata(ctx context.Context, security []kgo.Opt, identify bool) error {
+	cl, err := kgo.NewClient(append(slices.Clip(security), kgo.SeedBrokers(p.address), kgo.DisableClientMetrics(),
+		kgo.WithContext(ctx), kgo.DialTimeout(probeStepTimeout), kgo.RequestTimeoutOverhead(probeStepTimeout), kgo.RequestRetries(0))...)
 	if err != nil {
 		return err
 	}
@@ -103,6 +122,9 @@ func (p *ProbeResult) fetchMetadata(ctx context.Context, props client.Props) err
 	}
 	for _, b := range meta.Brokers {
 		p.brokers = append(p.brokers, b.NodeID)
+	}
+	if !identify {
+		return nil
 	}
 	if id, ok := identifyBroker(ctx, seed, p.brokers); ok {
 		p.Node = id

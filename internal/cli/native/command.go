@@ -1,0 +1,196 @@
+package native
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brolga-io/brolga/internal/cli/inspect"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// Connect says what a command connects to, and so which connection flags it has.
+type Connect int
+
+const (
+	// Offline commands have no connection flags.
+	Offline Connect = iota
+	// Cluster commands connect to the brokers.
+	Cluster
+	// ClusterAndRegistry commands connect to the brokers, the schema registry or both.
+	ClusterAndRegistry
+)
+
+// Effect says what a command does to data, and so which safeguards it has.
+type Effect int
+
+const (
+	// Reads is for commands without a preview, such as those that change nothing.
+	Reads Effect = iota
+	// Changes adds --dry-run.
+	Changes
+	// Destroys adds --dry-run and --yes. The command calls Confirm before its first change.
+	Destroys
+)
+
+// Spec declares a command.
+type Spec struct {
+	Use, Short, Long string
+	// Example has unindented command lines and comments.
+	Example string
+	Aliases []string
+	// Args validates the positional arguments. If it is nil, there must be none.
+	Args cobra.PositionalArgs
+	// Complete has the names for each positional argument. The last entry repeats if Use contains "...".
+	Complete []Names
+	Connect  Connect
+	// Local, if not nil, reports whether this invocation is about local files or the local node. If so, only flags select a
+	// cluster, and without them Target is empty.
+	Local  func(c *Call, args []string) bool
+	Effect Effect
+	// Stream means that --json prints any number of lines instead of one document.
+	Stream bool
+	// ReportsOutages turns off the warning that a slow command prints if the cluster has no quorum or object store.
+	ReportsOutages bool
+	Run            func(c *Call, args []string) error
+}
+
+// Call is one invocation of a command.
+type Call struct {
+	// Env is the environment for text output. With --json, its Stdout is standard error.
+	Env *process.Env
+	// Stdout is standard output, even with --json.
+	Stdout            io.Writer
+	Cmd               *cobra.Command
+	JSON, DryRun, Yes bool
+	// Target is the selected cluster.
+	Target inspect.ConnectionArgs
+	// Timeout is the time to wait for a response.
+	Timeout time.Duration
+
+	flush         func() error
+	profile       string // the name of the profile in use, or ""
+	defaulted     bool   // nothing has selected a cluster
+	registryProps map[string]string
+	unresolved    error // why Target is not set, during completion
+	reached       bool
+	printed       bool
+	closers       []func()
+}
+
+// New builds a command. The caller may add flags to it.
+func New(env *process.Env, s Spec) *cobra.Command {
+	cmd := &cobra.Command{Use: s.Use, Short: s.Short, Long: s.Long, Example: s.Example, Aliases: s.Aliases, Args: s.checkArgs}
+	cmd.ValidArgsFunction = s.completeArgs(env)
+	flags := cmd.Flags()
+	flags.SortFlags = false
+	if s.Effect != Reads {
+		flags.Bool("dry-run", false, "show what would change, and change nothing")
+	}
+	if s.Effect == Destroys {
+		flags.BoolP("yes", "y", false, "do not ask for confirmation")
+	}
+	if s.Stream {
+		flags.Bool("json", false, "print one JSON object per line")
+	} else {
+		flags.Bool("json", false, "print the result as JSON")
+	}
+	if s.Connect != Offline {
+		AddConnectionFlags(env, cmd, s.Connect)
+	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return Exit(process.Run(env, func(env *process.Env) int { return s.run(NewCall(env, cmd), args) }))
+	}
+	return cmd
+}
+
+// NewCall returns the invocation of a command whose flags have been parsed. Commands that New builds do not need it.
+func NewCall(env *process.Env, cmd *cobra.Command) *Call {
+	text := *env
+	c := &Call{Env: &text, Stdout: env.Stdout, Cmd: cmd, flush: env.Flush, Timeout: defaultTimeout}
+	c.JSON, c.DryRun, c.Yes = c.flag("json") == "true", c.flag("dry-run") == "true", c.flag("yes") == "true"
+	if c.JSON {
+		text.Stdout = env.Stderr
+	}
+	return c
+}
+
+func (s *Spec) checkArgs(cmd *cobra.Command, args []string) error {
+	switch {
+	case s.Args == nil && len(args) > 0:
+		return fmt.Errorf("unexpected argument %q", args[0])
+	case s.Args == nil:
+		return nil
+	case slices.Contains(args, ""): // usually an unset shell variable
+		return errors.New("an argument is empty")
+	}
+	err := s.Args(cmd, args)
+	if err != nil && strings.Contains(err.Error(), "arg(s)") { // cobra's messages do not name the arguments
+		_, expected, _ := strings.Cut(s.Use, " ")
+		return fmt.Errorf("wrong number of arguments: expected %s, got %d", expected, len(args))
+	}
+	return err
+}
+
+// streamWatch limits the outage watch of producers and consumers, which can run for days.
+const streamWatch = 15 * time.Second
+
+func (s *Spec) run(c *Call, args []string) int {
+	defer c.close()
+	if s.Connect != Offline {
+		if err := c.Resolve(s.Local != nil && s.Local(c, args)); err != nil {
+			return c.Report(err)
+		}
+	}
+	run := func() int {
+		err := s.Run(c, args)
+		if err == nil && c.JSON && !c.printed && !s.Stream {
+			err = errors.New("the command succeeded, but has no JSON result; please report this as a bug")
+		}
+		return c.Report(err)
+	}
+	switch {
+	case s.ReportsOutages:
+		return run()
+	case s.Stream:
+		return c.Target.WatchOutage(c.Env, streamWatch, run)
+	}
+	return c.Target.WatchOutage(c.Env, math.MaxInt64, run)
+}
+
+func (c *Call) close() {
+	for _, closeClient := range c.closers {
+		closeClient()
+	}
+}
+
+// flag returns the value of a flag, or "" if it was not given.
+func (c *Call) flag(name string) string {
+	if f := c.Cmd.Flags().Lookup(name); f != nil && f.Changed {
+		return f.Value.String()
+	}
+	return ""
+}
+
+// Getenv returns an environment variable.
+func (c *Call) Getenv(name string) string {
+	if c.Env.Getenv == nil {
+		return ""
+	}
+	return c.Env.Getenv(name)
+}
+
+// Context returns a context that ends on SIGINT or SIGTERM. A command that never calls it is terminated at once.
+func (c *Call) Context() context.Context { return c.Env.UntilStopped() }
+
+// RequestContext is Context with a deadline after Timeout.
+func (c *Call) RequestContext() (context.Context, context.CancelFunc) {
+	return context.WithTimeout(c.Context(), c.Timeout)
+}

@@ -1,0 +1,16 @@
+// Package native implements what all of brolga's own commands have in common: connection flags and profiles, --json,
+// --dry-run and --yes, exit codes, help and the completion of names. The kafka-* tools do not use it.
+//
+// A command is declared as a Spec and built by New. Family groups commands, and Execute runs a tree of them.
+//
+// # Invariants
+//
+// With --json, standard output carries only JSON: the command's text is diverted to standard error, and a command that
+// succeeds without printing a document fails. A profile's credentials go only to the profile's addresses, unless one
+// command line names both the profile and another address. A profile that cannot be read is an error, never a reason to
+// use the default address.
+//
+// # Concurrency
+//
+// A Call belongs to the goroutine that runs the command. Processes that change profiles are serialized by a file lock.
+package native

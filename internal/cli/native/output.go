@@ -1,0 +1,115 @@
+package native
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Print prints the result of a command: v with --json, and otherwise whatever text prints.
+func (c *Call) Print(v any, text func()) error {
+	if !c.JSON {
+		text()
+	}
+	return c.Result(v)
+}
+
+// Result prints v if --json was given. Nil slices and maps are printed as empty ones.
+func (c *Call) Result(v any) error {
+	if !c.JSON {
+		return nil
+	}
+	return c.encode(v, "  ")
+}
+
+// PrintJSONLine prints v on one line.
+func (c *Call) PrintJSONLine(v any) error { return c.encode(v, "") }
+
+// Flush writes buffered output. It returns an error if standard output has been closed.
+func (c *Call) Flush() error { return c.flush() }
+
+func (c *Call) encode(v any, indent string) error {
+	c.printed = true
+	fillEmpty(reflect.ValueOf(&v).Elem())
+	out := json.NewEncoder(c.Stdout)
+	out.SetEscapeHTML(false)
+	out.SetIndent("", indent)
+	return out.Encode(v)
+}
+
+// fillEmpty replaces nil slices and maps with empty ones, so that scripts can iterate over them. It copies whatever v refers
+// to. Byte slices are left alone, because a null record value differs from an empty one.
+func fillEmpty(v reflect.Value) {
+	filled := func(original reflect.Value) reflect.Value {
+		clone := reflect.New(original.Type()).Elem()
+		clone.Set(original)
+		fillEmpty(clone)
+		return clone
+	}
+	switch kind := v.Kind(); {
+	case kind == reflect.Struct:
+		for i := range v.NumField() {
+			fillEmpty(v.Field(i))
+		}
+	case !v.CanSet():
+	case kind == reflect.Interface && !v.IsNil():
+		v.Set(filled(v.Elem()))
+	case kind == reflect.Pointer && !v.IsNil():
+		v.Set(filled(v.Elem()).Addr())
+	case kind == reflect.Slice && v.Type().Elem().Kind() != reflect.Uint8:
+		v.Set(reflect.AppendSlice(reflect.MakeSlice(v.Type(), 0, v.Len()), v))
+		for i := range v.Len() {
+			fillEmpty(v.Index(i))
+		}
+	case kind == reflect.Map:
+		clone := reflect.MakeMap(v.Type())
+		for key, value := range v.Seq2() {
+			clone.SetMapIndex(key, filled(value))
+		}
+		v.Set(clone)
+	}
+}
+
+// Table prints aligned rows, below header unless that is nil. Cells are escaped.
+func (c *Call) Table(header []string, rows [][]string) {
+	if header != nil {
+		rows = append([][]string{header}, rows...)
+	}
+	var aligned strings.Builder
+	w := tabwriter.NewWriter(&aligned, 0, 0, 3, ' ', 0)
+	for _, row := range rows {
+		cells := make([]string, len(row))
+		for i, cell := range row {
+			cells[i] = Escape(cell)
+		}
+		fmt.Fprintln(w, strings.Join(cells, "\t"))
+	}
+	_ = w.Flush() // writing to memory cannot fail
+	for line := range strings.Lines(aligned.String()) {
+		c.Env.Outln(strings.TrimRight(line, " \n"))
+	}
+}
+
+// Escape replaces control characters and invalid UTF-8 with Go's escape sequences, so that a name that a client has chosen
+// cannot control the terminal or forge a line.
+func Escape(text string) string { return escapeExcept(text, "") }
+
+func escapeExcept(text, keep string) string {
+	var b strings.Builder
+	for text != "" {
+		r, size := utf8.DecodeRuneInString(text)
+		char := text[:size]
+		unsafe := unicode.In(r, unicode.Cc, unicode.Bidi_Control) || r == utf8.RuneError && size == 1
+		if unsafe && !strings.Contains(keep, char) {
+			char = strings.Trim(strconv.Quote(char), `"`)
+		}
+		b.WriteString(char)
+		text = text[size:]
+	}
+	return b.String()
+}

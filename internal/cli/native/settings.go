@@ -1,0 +1,311 @@
+package native
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/inspect"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/config"
+)
+
+// DefaultServer is the address of the cluster if nothing selects another.
+const DefaultServer = "localhost:9092"
+
+const (
+	defaultTimeout = 30 * time.Second
+	connectionFlag = "connection" // the annotation of connection flags
+)
+
+// Every source of connection settings is converted to client properties.
+const (
+	serversKey       = "bootstrap.servers"
+	timeoutKey       = "default.api.timeout.ms"
+	registryKey      = "schema.registry.url"
+	registryLoginKey = "schema.registry.basic.auth.user.info"
+	// Java's clients have no keys for a certificate and a key in separate files, so these are librdkafka's.
+	certificateKey = "ssl.certificate.location"
+	privateKeyKey  = "ssl.key.location"
+)
+
+var passwordMechanisms = []string{auth.ScramSHA512, auth.ScramSHA256, auth.Plain}
+
+// AddConnectionFlags adds the flags that Resolve reads. Commands that New builds do not need it.
+func AddConnectionFlags(env *process.Env, cmd *cobra.Command, to Connect) {
+	var flags pflag.FlagSet
+	flags.StringP("bootstrap-server", "b", "", "comma-separated `host:port` list of brokers (default "+DefaultServer+")")
+	flags.String("profile", "", "`name` of the saved connection to use; see brolga profile")
+	flags.String("command-config", "", "client properties `file`, as for Kafka's tools")
+	flags.Bool("tls", false, "connect with TLS; implied by the other --tls flags")
+	flags.String("tls-ca", "", "PEM `file` with the certificate authorities to trust")
+	flags.String("tls-cert", "", "PEM `file` with the client certificate")
+	flags.String("tls-key", "", "PEM `file` with the key of the client certificate")
+	flags.String("sasl-user", "", "user `name` for SASL authentication")
+	flags.String("sasl-password-file", "", "`file` with the password (default: $BROLGA_SASL_PASSWORD, or a prompt)")
+	flags.String("sasl-mechanism", "", "`name`: SCRAM-SHA-512 (default), SCRAM-SHA-256 or PLAIN")
+	flags.Duration("request-timeout", 0, "how long to wait for a response, such as 10s")
+	if to == ClusterAndRegistry {
+		flags.String("registry", "", "`URL` of the schema registry (default: the cluster's own)")
+		flags.String("registry-user", "", "user `name` for the registry (default: the SASL user)")
+		flags.String("registry-password-file", "", "`file` with the password (default: $BROLGA_REGISTRY_PASSWORD, or a prompt)")
+	}
+	flags.VisitAll(func(f *pflag.Flag) { f.Annotations = map[string][]string{connectionFlag: {}} })
+	cmd.Flags().AddFlagSet(&flags)
+	CompleteFlag(env, cmd, "profile", Profiles)
+	CompleteFlag(env, cmd, "sasl-mechanism", OneOf(passwordMechanisms...))
+}
+
+// Resolve sets Target from the flags, the environment, the profile and the default, in that order of precedence. If local is
+// set, only the flags count.
+func (c *Call) Resolve(local bool) error {
+	named := c.flag("profile") != ""
+	variable := c.Getenv
+	if local || named { // --profile is a flag, so it overrides the environment
+		variable = func(string) string { return "" }
+	}
+	props, err := c.givenProps(variable)
+	if err != nil {
+		return err
+	}
+	if local && c.flag("bootstrap-server") == "" {
+		delete(props, serversKey)
+	}
+	var saved client.Props
+	if named || !local || props[serversKey] != "" {
+		if saved, err = c.selectProfile(props[serversKey]); err != nil {
+			return err
+		}
+	}
+	// A properties file is complete, so only the addresses are taken from the profile.
+	inherits := saved != nil && cmp.Or(c.flag("command-config"), variable("BROLGA_COMMAND_CONFIG")) == ""
+	foreignRegistry := inherits && !named && props[registryKey] != "" && props[registryKey] != saved[registryKey]
+	for key, value := range saved {
+		if inherits || key == serversKey || key == registryKey {
+			props.OrDefault(key, value)
+		}
+	}
+	if err := c.applyFlags(props); err != nil {
+		return err
+	}
+	if props, err = expand(props); err != nil {
+		return err
+	}
+	if props[serversKey] == "" && !local {
+		props[serversKey], c.defaulted = DefaultServer, true
+	}
+	c.Target = inspect.ConnectionArgs{Servers: props[serversKey], Props: props}
+	c.registryProps = maps.Clone(props)
+	if foreignRegistry {
+		maps.DeleteFunc(c.registryProps, func(key, _ string) bool { return !c.allowedForAnyRegistry(key) })
+	}
+	c.Timeout, err = props.Millis(timeoutKey, defaultTimeout)
+	return err
+}
+
+// allowedForAnyRegistry reports whether a property may be used with a registry that is not the profile's.
+func (c *Call) allowedForAnyRegistry(key string) bool {
+	switch {
+	case key == registryLoginKey:
+		return c.flag("registry-user") != ""
+	case strings.HasPrefix(key, "sasl."):
+		return c.flag("sasl-user") != ""
+	case strings.HasPrefix(key, "ssl.keystore."):
+		return c.flag("tls-cert") != ""
+	}
+	return key == registryKey || strings.Contains(key, "ssl.truststore.")
+}
+
+// givenProps returns the properties file and the addresses that the flags and the variables name.
+func (c *Call) givenProps(variable func(string) string) (props client.Props, err error) {
+	c.Cmd.Flags().Visit(func(f *pflag.Flag) {
+		if f.Annotations[connectionFlag] != nil && f.Value.String() == "" { // an unset shell variable must not select the default
+			err = Usagef("--%s is empty", f.Name)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	props = client.Props{}
+	if path := cmp.Or(c.flag("command-config"), variable("BROLGA_COMMAND_CONFIG")); path != "" {
+		if props, err = client.ReadProps(path); err != nil {
+			return nil, fmt.Errorf("failed to read %s: %s", path, client.RootCause(err))
+		}
+	}
+	for _, address := range []struct{ key, flag, variable string }{
+		{serversKey, "bootstrap-server", "BROLGA_BOOTSTRAP_SERVER"}, {registryKey, "registry", "SCHEMA_REGISTRY_URL"},
+	} {
+		value := cmp.Or(variable(address.variable), props[address.key])
+		if c.flag("command-config") != "" {
+			value = cmp.Or(props[address.key], value)
+		}
+		delete(props, address.key)
+		if value = cmp.Or(c.flag(address.flag), value); value != "" {
+			props[address.key] = value
+		}
+	}
+	return props, nil
+}
+
+// selectProfile returns the properties of the profile that applies, or nil. servers are those that override the profile's.
+func (c *Call) selectProfile(servers string) (client.Props, error) {
+	file, err := c.readProfiles()
+	if err != nil {
+		return nil, err
+	}
+	name := cmp.Or(c.flag("profile"), c.currentProfile(file))
+	if name == "" {
+		return nil, nil
+	}
+	saved, err := file.get(name)
+	if err != nil {
+		return nil, err
+	}
+	own := config.SplitList(saved[serversKey])
+	foreign := slices.ContainsFunc(config.SplitList(servers), func(address string) bool { return !slices.Contains(own, address) })
+	switch {
+	case foreign && c.flag("profile") == "":
+		return nil, nil
+	case foreign && c.flag("bootstrap-server") == "":
+		return nil, Usagef("profile %s and --command-config name different brokers; choose with --bootstrap-server", name)
+	case foreign: // another cluster's schema IDs would decode to the wrong schemas
+		maps.DeleteFunc(saved, func(key, _ string) bool { return key == registryKey || strings.Contains(key, ".auth.") })
+	}
+	c.profile = name
+	return saved, nil
+}
+
+// applyFlags overrides props with the flags for security and the timeout.
+func (c *Call) applyFlags(props client.Props) error {
+	for _, pair := range [][2]string{
+		{"tls-cert", "tls-key"}, {"tls-key", "tls-cert"}, {"sasl-password-file", "sasl-user"}, {"sasl-mechanism", "sasl-user"},
+		{"registry-password-file", "registry-user"},
+	} {
+		if c.flag(pair[0]) != "" && c.flag(pair[1]) == "" {
+			return Usagef("--%s requires --%s", pair[0], pair[1])
+		}
+	}
+	if text := c.flag("request-timeout"); text != "" {
+		timeout, err := time.ParseDuration(text)
+		if err != nil || timeout < time.Millisecond {
+			return Usagef("--request-timeout must be at least 1ms")
+		}
+		props[timeoutKey] = strconv.FormatInt(timeout.Milliseconds(), 10)
+	}
+	if err := cmp.Or(c.applyTLS(props), c.applySASL(props)); err != nil {
+		return err
+	}
+	if user := c.flag("registry-user"); user != "" {
+		password, err := c.Secret(c.flag("registry-password-file"), "BROLGA_REGISTRY_PASSWORD", "Registry password for "+user)
+		if err != nil {
+			return err
+		}
+		maps.DeleteFunc(props, func(key, _ string) bool { return strings.Contains(key, ".auth.") })
+		props[registryLoginKey] = user + ":" + password
+	}
+	return nil
+}
+
+func (c *Call) applyTLS(props client.Props) error {
+	replace := func(prefix string, with client.Props) {
+		maps.DeleteFunc(props, func(key, _ string) bool { return strings.HasPrefix(key, prefix) })
+		props.Merge(with)
+	}
+	ca, certificate := c.flag("tls-ca"), c.flag("tls-cert")
+	if ca != "" {
+		replace("ssl.truststore.", client.Props{"ssl.truststore.type": "PEM", "ssl.truststore.location": ca})
+	}
+	if certificate != "" {
+		replace("ssl.keystore.", client.Props{"ssl.keystore.type": "PEM", certificateKey: certificate, privateKeyKey: c.flag("tls-key")})
+	}
+	switch {
+	case c.flag("tls") == "false" && ca+certificate != "":
+		return Usagef("--tls=false contradicts the other --tls flags")
+	case c.flag("tls") == "false":
+		props["security.protocol"] = strings.Replace(protocolOf(props), "SSL", "PLAINTEXT", 1)
+	case c.flag("tls")+ca+certificate != "":
+		props["security.protocol"] = strings.Replace(protocolOf(props), "PLAINTEXT", "SSL", 1)
+	}
+	return nil
+}
+
+func protocolOf(props client.Props) string {
+	return strings.ToUpper(cmp.Or(props["security.protocol"], "PLAINTEXT"))
+}
+
+func (c *Call) applySASL(props client.Props) error {
+	user := c.flag("sasl-user")
+	if user == "" {
+		return nil
+	}
+	mechanism := strings.ToUpper(cmp.Or(c.flag("sasl-mechanism"), props["sasl.mechanism"], auth.ScramSHA512))
+	if !slices.Contains(passwordMechanisms, mechanism) {
+		return Usagef("--sasl-mechanism must be one of %s; for %s, use --command-config", strings.Join(passwordMechanisms, ", "), auth.OAuthBearer)
+	}
+	password, err := c.Secret(c.flag("sasl-password-file"), "BROLGA_SASL_PASSWORD", "Password for "+user)
+	if err != nil {
+		return err
+	}
+	login := auth.JAAS{Module: auth.ScramModule, Options: map[string]string{"username": user, "password": password}}
+	if mechanism == auth.Plain {
+		login.Module = auth.PlainModule
+	}
+	props["sasl.mechanism"], props["sasl.jaas.config"] = mechanism, login.String()
+	props["security.protocol"] = "SASL_" + strings.TrimPrefix(protocolOf(props), "SASL_")
+	return nil
+}
+
+// expand returns a copy of props for a client: with config providers resolved, the client certificate read and the addresses
+// checked.
+func expand(props client.Props) (client.Props, error) {
+	resolved, err := config.Properties(maps.Clone(props)).Resolve(client.System)
+	if err != nil {
+		return nil, err
+	}
+	for from, to := range map[string]string{certificateKey: "ssl.keystore.certificate.chain", privateKeyKey: "ssl.keystore.key"} {
+		if path := resolved[from]; path != "" {
+			text, err := os.ReadFile(path)
+			if err != nil {
+				return nil, fmt.Errorf("failed to read the client certificate: %w", err)
+			}
+			resolved[to] = string(text)
+			delete(resolved, from)
+		}
+	}
+	if servers, given := resolved[serversKey]; given {
+		resolved[serversKey], err = normalizeServers(servers)
+	}
+	return client.Props(resolved), err
+}
+
+// normalizeServers accepts addresses in the forms that Java's clients do, and returns them as host:port.
+func normalizeServers(list string) (string, error) {
+	addresses := strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ' ' })
+	if len(addresses) == 0 {
+		return "", Usagef("the list of brokers is empty")
+	}
+	for i, address := range addresses {
+		if _, rest, hasProtocol := strings.Cut(address, "://"); hasProtocol {
+			address = rest
+		}
+		host, port, splitErr := net.SplitHostPort(address)
+		_, portErr := strconv.ParseUint(port, 10, 16)
+		if errors.Join(splitErr, portErr) != nil {
+			return "", Usagef("%s is not a valid host:port address, such as %s", addresses[i], DefaultServer)
+		}
+		addresses[i] = net.JoinHostPort(cmp.Or(host, "localhost"), port)
+	}
+	return strings.Join(addresses, ","), nil
+}

@@ -1,0 +1,97 @@
+package native
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// Family returns a command that only groups others. Without arguments, it prints its help.
+func Family(name, short string, commands ...*cobra.Command) *cobra.Command {
+	// Flags are not parsed, so that a mistyped command is reported instead of its flags, even with --help.
+	cmd := &cobra.Command{
+		Use: name, Short: short, Args: cobra.ArbitraryArgs, DisableFlagParsing: true, SuggestionsMinimumDistance: 2, RunE: runFamily,
+		ValidArgsFunction: cobra.NoFileCompletions,
+	}
+	// Shared flags may precede the subcommand. To find it, cobra has to know which of them take no value.
+	for name, short := range map[string]string{"json": "", "dry-run": "", "yes": "y", "tls": "", "help": "h"} {
+		cmd.Flags().BoolP(name, short, false, "")
+		cmd.Flag(name).Hidden = true
+	}
+	cmd.AddCommand(commands...)
+	var examples []string
+	for _, sub := range commands {
+		lines := strings.Split(strings.ReplaceAll(sub.Example, "\\\n", ""), "\n")
+		i := slices.IndexFunc(lines, func(line string) bool { return strings.HasPrefix(line, "brolga ") })
+		if i >= 0 && len(examples) < 4 {
+			examples = append(examples, strings.Join(strings.Fields(lines[i]), " "))
+		}
+	}
+	cmd.Example = strings.Join(examples, "\n")
+	return cmd
+}
+
+func runFamily(cmd *cobra.Command, args []string) error {
+	flags := cmd.Flags()
+	flags.ParseErrorsAllowlist.UnknownFlags = true
+	if err := flags.Parse(args); err != nil {
+		return err
+	}
+	switch {
+	case flags.Arg(0) == "help":
+		return ShowHelp(cmd, flags.Args()[1:])
+	case flags.NArg() > 0:
+		return unknownCommand(cmd, flags.Arg(0))
+	case len(args) == 0 || flags.Changed("help"):
+		return cmd.Help()
+	}
+	return Usagef("%s needs a command, but got only %s%s", cmd.CommandPath(), args[0], suggest(cmd, strings.TrimLeft(args[0], "-")))
+}
+
+// ShowHelp prints the help of the command at a path below parent.
+func ShowHelp(parent *cobra.Command, path []string) error {
+	cmd, rest, err := parent.Find(path)
+	switch {
+	case err != nil:
+		return err
+	case len(rest) > 0 && cmd.HasSubCommands():
+		return unknownCommand(cmd, rest[0])
+	}
+	return cmd.Help()
+}
+
+func unknownCommand(parent *cobra.Command, name string) error {
+	return Usagef("unknown command %q for %q%s", name, parent.CommandPath(), suggest(parent, name))
+}
+
+func suggest(parent *cobra.Command, name string) string {
+	if near := parent.SuggestionsFor(name); len(near) > 0 && len(name) > 1 {
+		return ". Did you mean " + strings.Join(near, " or ") + "?"
+	}
+	return ""
+}
+
+// Execute runs the command that args select in a tree, and returns its exit code.
+func Execute(env *process.Env, root *cobra.Command, args []string) int {
+	root.SilenceErrors, root.SilenceUsage = true, true
+	root.CompletionOptions.DisableDefaultCmd = true
+	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { env.Outf("%s", Help(cmd)) })
+	root.SetOut(env.Stdout)
+	root.SetErr(env.Stderr)
+	root.SetArgs(append([]string{}, args...)) // cobra replaces nil with os.Args
+	cmd, err := root.ExecuteC()
+	// Commands report their own failures, so any other error comes from parsing.
+	if _, reported := errors.AsType[*process.ExitError](err); err != nil && !reported {
+		err = usageError{err}
+	}
+	return NewCall(env, cmd).Report(err)
+}
+
+// Run runs cmd as the only command of brolga. args follow its name.
+func Run(env *process.Env, cmd *cobra.Command, args []string) int {
+	return Execute(env, Family("brolga", "", cmd), append([]string{cmd.Name()}, args...))
+}
