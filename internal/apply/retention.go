@@ -1,0 +1,74 @@
+package apply
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/config"
+)
+
+// Discards compares the effective configs of a topic before and after a change. It returns a phrase for each reason why the
+// brokers would then remove records that they now keep.
+func Discards(before, after map[string]string) []string {
+	var reasons []string
+	for _, policy := range []struct{ name, effect string }{
+		{"delete", "records beyond the retention limits will be deleted"},
+		{"compact", "compaction will discard all but the latest record of each key"},
+	} {
+		uses := func(configs map[string]string) bool {
+			return slices.Contains(config.SplitList(configs["cleanup.policy"]), policy.name)
+		}
+		if uses(after) && !uses(before) {
+			reasons = append(reasons, policy.effect)
+		}
+	}
+	// These count under any policy, because topics with other policies inherit a broker's limits.
+	for _, key := range []string{"retention.ms", "retention.bytes", "delete.retention.ms", "min.compaction.lag.ms"} {
+		if retentionLimit(after[key]) < retentionLimit(before[key]) {
+			reasons = append(reasons, "lowering "+key+" can discard existing records")
+		}
+	}
+	if config.IsTiered(before) && !config.IsTiered(after) {
+		reasons = append(reasons, "the records in tiered storage will be deleted")
+	}
+	return reasons
+}
+
+// retentionLimit treats a negative or unknown limit as infinite.
+func retentionLimit(value string) int64 {
+	n, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
+	if err != nil || n < 0 {
+		return math.MaxInt64
+	}
+	return n
+}
+
+// defaultsDiscard is like Discards for the configs of a broker, which topics inherit.
+func defaultsDiscard(before, after map[string]string) []string {
+	inherited := func(broker map[string]string) map[string]string {
+		values := map[string]string{}
+		for _, def := range config.TopicDefs() {
+			values[def.Name], _ = config.TopicValue(def, nil, func(key string) (string, bool) {
+				value, ok := broker[key]
+				return value, ok
+			})
+		}
+		return values
+	}
+	reasons := Discards(inherited(before), inherited(after))
+	for i := range reasons {
+		reasons[i] += " in topics that use the default"
+	}
+	if key := "backup.retention.ms"; retentionLimit(after[key]) < retentionLimit(before[key]) {
+		reasons = append(reasons, "lowering "+key+" can delete existing backups")
+	}
+	return reasons
+}
+
+// affectsRetention reports whether a topic or broker config has a part in deciding which records are kept.
+func affectsRetention(key string) bool {
+	parts := []string{"retention", "cleanup.policy", "compaction.lag", "remote.storage.enable"}
+	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(key, part) })
+}

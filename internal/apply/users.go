@@ -1,0 +1,217 @@
+package apply
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
+)
+
+const (
+	defaultMechanism  = "SCRAM-SHA-512"
+	defaultIterations = 4096 // as in kafka-configs
+)
+
+// user is an entry of the users section.
+type user struct {
+	Name       string   `yaml:"name"`
+	Mechanisms []string `yaml:"mechanisms,flow"`
+
+	password string // "" if the file does not manage it
+	line     int
+}
+
+func parseUser(o *object) user {
+	o.require("name")
+	u := user{Name: o.text("name"), Mechanisms: o.texts("mechanisms", mechanismNames.match), line: o.node.Line}
+	o.define("user", u.Name)
+	if strings.HasPrefix(u.Name, "User:") {
+		o.reject("name", `write the user's name without "User:"`)
+	}
+	if o.has("password") {
+		o.reject("password", "the file must not contain passwords; use passwordEnv or passwordFile")
+		delete(o.fields, "password")
+	}
+	switch variable, file := o.text("passwordEnv"), o.text("passwordFile"); {
+	case variable != "" && file != "":
+		o.reject("passwordFile", "a user has either passwordEnv or passwordFile")
+	case variable != "":
+		u.password, _ = o.lookupEnv(variable)
+		if u.password == "" {
+			o.reject("passwordEnv", "the environment variable %s is empty or not set", variable)
+		}
+	case file != "":
+		text, err := o.readFile(file)
+		u.password = strings.TrimRight(string(text), "\r\n") // echo and most editors add a newline
+		if err != nil || u.password == "" {
+			o.reject("passwordFile", "failed to read the password: %w", cmp.Or(err, fmt.Errorf("%s is empty", file)))
+		}
+	}
+	return u
+}
+
+// credentials returns the iteration count of each SCRAM credential, by user and mechanism.
+func (c Cluster) credentials(ctx context.Context) (map[string]map[string]int32, error) {
+	resp, err := kmsg.NewPtrDescribeUserSCRAMCredentialsRequest().RequestWith(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	err = brokerError(resp.ErrorCode, resp.ErrorMessage)
+	all := map[string]map[string]int32{}
+	for _, result := range resp.Results {
+		err = cmp.Or(err, brokerError(result.ErrorCode, result.ErrorMessage))
+		all[result.User] = map[string]int32{}
+		for _, info := range result.CredentialInfos {
+			all[result.User][mechanismNames.name(info.Mechanism)] = info.Iterations
+		}
+	}
+	return all, err
+}
+
+func (p *Plan) planUsers(ctx context.Context) error {
+	have, err := p.cluster.credentials(ctx)
+	if err != nil {
+		return err
+	}
+	listed := map[string][]string{}
+	var unknown []string
+	for _, u := range p.file.Users {
+		existing := sortedKeys(have[u.Name])
+		if len(u.Mechanisms) == 0 {
+			u.Mechanisms = existing
+		}
+		if len(u.Mechanisms) == 0 {
+			u.Mechanisms = []string{defaultMechanism}
+		}
+		listed[u.Name] = u.Mechanisms
+		outdated, err := p.isOutdated(ctx, u, existing)
+		if errors.Is(err, errNoSCRAM) {
+			unknown = append(unknown, u.Name)
+		} else if err != nil {
+			return fmt.Errorf("failed to check the password of user %s: %w", u.Name, err)
+		}
+		p.planCredentials(u, have[u.Name], outdated)
+	}
+	if len(unknown) > 0 {
+		p.notef("The passwords of these users were neither compared nor changed, because %v: %s. To set them, use --reset-passwords.",
+			errNoSCRAM, strings.Join(unknown, ", "))
+	}
+	for _, name := range sortedKeys(have) {
+		for _, mechanism := range sortedKeys(have[name]) {
+			if !slices.Contains(listed[name], mechanism) && !isBuiltIn(name) && p.prunes(Users, name+" ("+mechanism+")") {
+				p.planCredentialDeletion(ctx, name, mechanism)
+			}
+		}
+	}
+	return nil
+}
+
+func (p *Plan) planCredentials(u user, have map[string]int32, outdated bool) {
+	for _, mechanism := range mechanismNames[1:] {
+		iterations, exists := have[mechanism]
+		change := &Change{Action: Create, Resource: "user", Name: u.Name, Details: []string{"password for " + mechanism}, Line: u.line}
+		switch {
+		case exists && outdated: // also for a mechanism that the file omits, or the old password would remain valid
+			change.Action = Update
+		case exists || !slices.Contains(u.Mechanisms, mechanism):
+			continue
+		case u.password == "":
+			p.problems.addf(u.line, "user %s has no %s password in this cluster; add passwordEnv or passwordFile", u.Name, mechanism)
+		}
+		upsert := kadm.UpsertSCRAM{
+			User: u.Name, Mechanism: kadm.ScramMechanism(mechanismNames.number(mechanism)),
+			Iterations: max(iterations, defaultIterations), Password: u.password,
+		}
+		p.add(setCredentials, change, func(ctx context.Context) error {
+			return p.cluster.alterCredential(ctx, nil, []kadm.UpsertSCRAM{upsert})
+		})
+	}
+}
+
+func (c Cluster) alterCredential(ctx context.Context, deletions []kadm.DeleteSCRAM, upserts []kadm.UpsertSCRAM) error {
+	ctx, cancel := c.limit(ctx)
+	defer cancel()
+	altered, err := kadm.NewClient(c.Kafka).AlterUserSCRAMs(ctx, deletions, upserts)
+	for _, result := range altered {
+		if code, ok := errors.AsType[*kerr.Error](result.Err); ok {
+			return brokerError(code.Code, &result.ErrMessage)
+		}
+	}
+	return err
+}
+
+var errNoSCRAM = errors.New("this listener does not accept their SCRAM mechanisms")
+
+// isOutdated reports whether the password of an existing user must be set. No API reveals a credential, so the only way to
+// compare a password is to authenticate with it. The error is errNoSCRAM if that is impossible.
+func (p *Plan) isOutdated(ctx context.Context, u user, existing []string) (bool, error) {
+	switch {
+	case u.password == "" || len(existing) == 0 || p.options.KeepPasswords || p.options.CreateOnly:
+		return false, nil
+	case p.options.ResetPasswords:
+		return true, nil
+	}
+	result := errNoSCRAM
+	for _, mechanism := range existing {
+		switch err := p.cluster.authenticate(ctx, u, mechanism); {
+		case err == nil:
+			result = nil
+		case errors.Is(err, kerr.SaslAuthenticationFailed):
+			return true, nil
+		case !errors.Is(err, kerr.UnsupportedSaslMechanism):
+			return false, err
+		}
+	}
+	return false, result
+}
+
+func (c Cluster) saslMechanisms() []sasl.Mechanism {
+	mechanisms, _ := c.Kafka.OptValue(kgo.SASL).([]sasl.Mechanism)
+	return mechanisms
+}
+
+// authenticate opens another connection to the client's listener as a user.
+func (c Cluster) authenticate(ctx context.Context, u user, mechanism string) error {
+	if len(c.saslMechanisms()) == 0 {
+		return kerr.UnsupportedSaslMechanism
+	}
+	credentials := scram.Auth{User: u.Name, Pass: u.password}
+	login := credentials.AsSha512Mechanism()
+	if login.Name() != mechanism {
+		login = credentials.AsSha256Mechanism()
+	}
+	// The dialer includes TLS. The other options are left out, because their hooks would report the failed attempt.
+	dial := c.Kafka.OptValue(kgo.Dialer).(func(context.Context, string, string) (net.Conn, error))
+	seeds := c.Kafka.OptValue(kgo.SeedBrokers).([]string)
+	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.Dialer(dial), kgo.SASL(login), kgo.ClientID("brolga-apply"),
+		kgo.DisableClientMetrics())
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	_, err = Cluster{Kafka: client, Timeout: c.Timeout}.Request(ctx, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
+	return err
+}
+
+func (e *exporter) exportUsers(ctx context.Context) error {
+	have, err := e.cluster.credentials(ctx)
+	for _, name := range sortedKeys(have) {
+		if !isBuiltIn(name) {
+			e.Users = append(e.Users, user{Name: name, Mechanisms: sortedKeys(have[name])})
+		}
+	}
+	if len(e.Users) > 0 {
+		e.warnf("Passwords cannot be exported. To create the users in another cluster, add passwordEnv or passwordFile to each.")
+	}
+	return err
+}
