@@ -3,6 +3,7 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/cli/declare"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -17,7 +18,7 @@ func families(env *process.Env) map[string][]*cobra.Command {
 			// Users and their permissions.
 		},
 		declarative: {
-			// Resources in a YAML file.
+			declare.ApplyCommand(env), declare.DiffCommand(env), declare.ExportCommand(env),
 		},
 		setup: {
 			native.ProfileCommand(env),
