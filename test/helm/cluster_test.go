@@ -31,6 +31,11 @@ topics:
 users:
   - name: shop
     acls: [{resource: topic, name: ord, patternType: prefixed, operations: [Read, Write]}]
+provisioning:
+  updateExisting: true
+  roles: [{name: analysts, members: ["User:shop"]}]
+  acls: [{principal: "Role:analysts", resource: group, name: reports, operations: [Read]}]
+  quotas: [{user: shop, limits: {producer_byte_rate: 104857600}}]
 `
 
 // startCombined installs the default three nodes, with racks, the schema registry, two topics and a user.
@@ -113,6 +118,10 @@ func checkInitialResources(r *release) {
 	out := r.exec("brolga-0", slices.Concat([]string{"kafka-topics", "--describe", "--topic", "orders"}, asAdmin)...)
 	if !strings.Contains(out, "retention.ms=604800000") || !strings.Contains(out, "min.insync.replicas=2") {
 		r.Errorf("unexpected configuration:\n%s", out)
+	}
+	out = r.exec("brolga-0", slices.Concat([]string{"brolga", "export", "--only", "roles,acls,quotas"}, asAdmin)...)
+	if !strings.Contains(out, "- User:shop") || !strings.Contains(out, "Role:analysts") || !strings.Contains(out, "104857600") {
+		r.Errorf("the role, its ACL or the quota is missing:\n%s", out)
 	}
 	shop := r.client("shop", string(r.secret("brolga-user-shop")["password"]))
 	r.check(shop.ProduceSync(r.Context(), &kgo.Record{Topic: "orders"}).FirstErr())

@@ -54,7 +54,7 @@ auth:
   # Users with full access, in addition to node and admin.
   superUsers: []
 
-# Topics to create. Existing topics are never changed or deleted.
+# Topics to create. Existing topics are never deleted, and are changed only with provisioning.updateExisting.
 #   - name: orders
 #     partitions: 6
 #     replicationFactor: 3
@@ -71,6 +71,14 @@ topics: []
 #         patternType: literal  # or prefixed
 #         operations: [Read, Write]
 users: []
+
+provisioning:
+  # Also change existing topics and quotas to match these values. The Job fails if a change could discard records.
+  updateExisting: false
+  # Roles, further ACLs and quotas to create, in the format of brolga apply (docs/use/apply.md).
+  roles: []
+  acls: []
+  quotas: []
 
 # Access from outside Kubernetes, through one Service per broker.
 external:

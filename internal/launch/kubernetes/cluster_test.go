@@ -41,12 +41,16 @@ func TestProvisionCreatesOnlyWhatIsMissing(t *testing.T) {
 	must(t, err)
 	must(t, provisionResources(t, broker.Bootstrap, `{"topics": [{"name": "old", "partitions": 2}]}`))
 
+	err = provisionResources(t, broker.Bootstrap, `{"topics": [{"name": "bad", "replicationFactor": 3}]}`)
+	wantError(t, err, "resources.json:1: cannot create topic bad")
+
 	err = provisionResources(t, broker.Bootstrap, fmt.Sprintf(`{
-		"topics": [{"name": "bad", "config": {"retention": "1"}}, {"name": "old", "partitions": 9}, {"name": "new"}],
-		"users": [{"name": "old", "passwordFile": %q}, {"name": "new", "passwordFile": %[1]q, "acls": [
-			{"resource": "transactionalId", "name": "tx-", "patternType": "prefixed", "operations": ["Write", "Describe"]},
-			{"resource": "cluster", "operations": ["DescribeConfigs"]}]}]}`, filepath.Join(mount(t, "p", "secret"), "p")))
-	wantError(t, err, "failed to create topic bad: Unknown topic config name: retention")
+		"topics": [{"name": "old", "partitions": 9}, {"name": "new"}],
+		"users": [{"name": "old", "passwordFile": %q}, {"name": "new", "passwordFile": %[1]q}], "acls": [
+			{"principal": "User:new", "resource": "transactionalId", "name": "tx-", "patternType": "prefixed", "operations": ["Write", "Describe"]},
+			{"principal": "User:new", "resource": "cluster", "operations": ["DescribeConfigs"]}]}`,
+		filepath.Join(mount(t, "p", "secret"), "p")))
+	must(t, err)
 	waittest.Eventually(t, waittest.Timeout, func() error {
 		ctx := t.Context()
 		topics, err1 := admin.ListTopics(ctx, "old", "new")
@@ -144,7 +148,16 @@ func TestNewControllerJoinsARunningQuorum(t *testing.T) {
 	}
 }
 
-func FuzzResources(f *testing.F) {
-	f.Add(`{"topics": [{"name": "a", "config": {"b": "c"}}], "users": [{"acls": [{"resource": "topic", "operations": ["Read"]}]}]}`)
-	f.Fuzz(func(_ *testing.T, text string) { parseResources([]byte(text)) })
+func TestProvisionUpdatesUnlessRecordsAreAtRisk(t *testing.T) {
+	t.Parallel()
+	broker := clitest.StartBroker(t, 1)
+	update := func(resources string) error {
+		file := filepath.Join(mount(t, "r.yaml", resources), "r.yaml")
+		p := &provisioner{log: discard(), bootstrap: broker.Bootstrap, file: file, brokers: 1, timeout: time.Minute, updateExisting: true}
+		return p.run(t.Context())
+	}
+	must(t, update(`topics: [{name: t, partitions: 1}]`))
+	must(t, update(`topics: [{name: t, partitions: 2}]`))
+	wantError(t, update(`topics: [{name: t, partitions: 3, configs: {retention.ms: 1}}]`), "without confirmation")
+	wantError(t, update(`topics: [{name: t, partitions: 1}]`), "has 2 partitions")
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth/provision"
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/config/cmdline"
@@ -110,7 +111,7 @@ func readRoots(file string) (*x509.CertPool, error) {
 // connect returns a client that authenticates as a node, which only the internal and controller listeners allow. It
 // connects on first use, and the caller must close it.
 func (s secrets) connect(addresses ...string) (*kgo.Client, error) {
-	opts := []kgo.Opt{kgo.SeedBrokers(addresses...), kgo.ClientID("brolga-kubernetes"), kgo.DisableClientMetrics()}
+	opts := append(adminapi.ClientOptions(), kgo.SeedBrokers(addresses...), kgo.ClientID("brolga-kubernetes"), kgo.DisableClientMetrics())
 	if s.usesTLS() {
 		roots, err := readRoots(s.trustFile())
 		if err != nil {

@@ -1,24 +1,36 @@
+{{/* The file for brolga apply. A section without entries is omitted. */}}
 {{- define "brolga.resources" -}}
 {{- $topics := list -}}
 {{- range .Values.topics -}}
-{{- $config := dict -}}
-{{- range $key, $value := .config }}{{ $_ := set $config $key (include "brolga.configValue" $value) }}{{ end -}}
-{{- $topics = append $topics (set (omit . "config") "config" $config) -}}
+{{- $configs := dict -}}
+{{- range $key, $value := .config }}{{ $_ := set $configs $key (include "brolga.configValue" $value) }}{{ end -}}
+{{- $topics = append $topics (set (omit . "config") "configs" $configs) -}}
 {{- end -}}
 {{- $users := list -}}
+{{- $acls := (.Values.provisioning).acls | default list -}}
 {{- range $i, $user := (include "brolga.users" . | fromJsonArray) -}}
-{{- $users = append $users (set (omit $user "existingSecret") "passwordFile" (printf "/etc/brolga/users/%d" $i)) -}}
+{{- $users = append $users (dict "name" $user.name "mechanisms" (list "SCRAM-SHA-512") "passwordFile" (printf "/etc/brolga/users/%d" $i)) -}}
+{{- range $user.acls -}}
+{{- $acl := ternary (omit . "name") . (eq .resource "cluster") -}}
+{{- $acls = append $acls (set $acl "principal" (print "User:" $user.name)) -}}
 {{- end -}}
-{{- toPrettyJson (dict "topics" $topics "users" $users) -}}
+{{- end -}}
+{{- $file := dict -}}
+{{- $sections := dict "topics" $topics "users" $users "acls" $acls "roles" (.Values.provisioning).roles "quotas" (.Values.provisioning).quotas -}}
+{{- range $section, $entries := $sections }}{{ if $entries }}{{ $_ := set $file $section $entries }}{{ end }}{{ end -}}
+{{- if $file }}{{ toYaml $file }}{{ end -}}
 {{- end -}}
 
 {{- define "brolga.provisionPod" -}}
 {{ include "brolga.jobPod" . }}
       command: [brolga, kubernetes, provision]
       args:
-        - --file=/etc/brolga/provision/resources.json
+        - --file=/etc/brolga/provision/resources.yaml
         - --bootstrap-server={{ include "brolga.internalBootstrap" . }}
         - --brokers={{ int .Values.replicas }}
+        {{- if (.Values.provisioning).updateExisting }}
+        - --update-existing
+        {{- end }}
         {{- include "brolga.secretArgs" . | trim | nindent 8 }}
       volumeMounts:
         - name: provision
@@ -49,7 +61,7 @@
     {{- include "brolga.secretVolumes" (dict "root" . "job" true "optional" false) | trim | nindent 4 }}
 {{- end -}}
 
-{{- if or .Values.topics (include "brolga.users" . | fromJsonArray) }}
+{{- if include "brolga.resources" . }}
 {{- $name := include "brolga.fullname" . }}
 {{- $resources := include "brolga.resources" . }}
 {{- $pod := include "brolga.provisionPod" . }}
@@ -59,7 +71,7 @@ metadata:
   name: {{ $name }}-provision
   {{- include "brolga.metadata" . | nindent 2 }}
 data:
-  resources.json: |
+  resources.yaml: |
     {{- $resources | nindent 4 }}
 ---
 # A Job cannot be changed, so its name depends on its contents. It is not a hook, because a slow first start must not fail
