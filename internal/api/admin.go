@@ -63,6 +63,8 @@ func adminOperations() map[string]adminHandler {
 		adminapi.SchemaRecordOperation:     topicOperation(servedByController, auth.Write, (*API).schemaRecord),
 		adminapi.SchemaCheckpointOperation: topicOperation(servedByController, auth.Write, (*API).schemaCheckpoint),
 		adminapi.PermissionsOperation:      selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).listPermissions)),
+		adminapi.FlowTopicsOperation:       selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).flowTopics)),
+		adminapi.FlowClientsOperation:      selfAuthorized(adminOperation(servedLocally, auth.Describe, (*API).flowClients)),
 		txn.SettledOperation:               adminOperation(servedLocally, auth.ClusterAction, (*API).settledTransactions),
 	}
 }

@@ -79,6 +79,8 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 		delete(untested, operation)
 	}
 	delete(untested, adminapi.PermissionsOperation) // see TestClientsCanListOnlyTheirOwnPermissions
+	delete(untested, adminapi.FlowTopicsOperation)  // see TestFlowsAreFilteredByPermissions
+	delete(untested, adminapi.FlowClientsOperation)
 	for operation := range untested {
 		t.Errorf("the permission of %s is not tested", operation)
 	}

@@ -7,12 +7,14 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/fair"
+	"github.com/brolga-io/brolga/internal/flow"
 	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
@@ -145,6 +147,7 @@ type API struct {
 	metadataRepeats  metadataRepeats
 	streamsCreations topicCreations
 	denials          denialLog
+	flows            *flow.Tracker
 	connections      atomic.Uint64 // number of accepted connections
 	log              *slog.Logger
 	// noCoordinators maps a coordinator's topic to the last logged reason why it cannot be created.
@@ -179,6 +182,7 @@ func New(o Options) *API {
 		api, _ := wire.LookupAPI(r.key)
 		a.rows[r.key] = &served{row: r, listeners: api.Listeners}
 	}
+	a.flows = flow.NewTracker(flow.DefaultMemory, time.Now())
 	a.budget = newMemoryBudget()
 	a.pinned = fair.NewSemaphore[budgetOwner](maxPinned, maxPinnedPerClient)
 	a.metadataRepeats.seed = maphash.MakeSeed()

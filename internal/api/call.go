@@ -3,6 +3,7 @@ package api
 import (
 	"time"
 
+	"github.com/brolga-io/brolga/internal/flow"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/server"
@@ -100,6 +101,7 @@ type connState struct {
 	prepareTime     time.Duration // how long the next run of Produce requests has waited in Prepare
 	grants          writeGrants
 	telemetry       telemetry.Session
+	flow            flow.Session
 
 	// The remaining fields are used only while the cluster has client quotas.
 	held           *heldProduce

@@ -33,6 +33,7 @@ import (
 // because the records are sent directly from the log files.
 type fetchCall struct {
 	api   *API
+	conn  *server.Conn
 	image *metadata.Image
 	nowMs int64
 
@@ -92,6 +93,10 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	if limited != nil {
 		f.fetch.Throttle(limited.admit, &stateOf(c.Conn).fetchTurns)
 		defer limited.end(out)
+	}
+	if !f.follower {
+		f.conn = c.Conn
+		f.fetch.Observe(f)
 	}
 	f.fetch.Run(c.Conn.Stopping())
 	c.waited = f.fetch.Waited()
@@ -312,7 +317,7 @@ func (f *fetchCall) Release() {
 		f.fetch.Finish(f.nowMs)
 		f.fetch = nil
 	}
-	f.image = nil
+	f.image, f.conn = nil, nil
 	large := f.reserved.bytes > largeReservation
 	f.reserved.release()
 	if large || cap(f.req.Topics) > maxKeptFetchTopics || cap(f.resp.Responses) > maxKeptFetchTopics {

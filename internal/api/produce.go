@@ -17,6 +17,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/flow"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/server"
@@ -67,6 +68,10 @@ type dirtyPartition struct {
 	part    *replica.Partition
 	traffic replica.Traffic
 	err     error // result of its commit
+
+	topic      wire.UUID
+	clientID   *string
+	duplicates replica.Traffic // the part of traffic that was already in the log
 }
 
 // Values of acks in a Produce request.
@@ -199,17 +204,22 @@ func (r *produceRun) stageWithResponse(b []byte, t *produceTopic, j, responseInd
 // recordStaged records a newly staged batch of size bytes and marks its log as needing a commit. errorAt is the position
 // of its error code in the responses.
 func (r *produceRun) recordStaged(part *replica.Partition, size, responseIndex, errorAt int) {
-	n := len(r.dirty)
-	if n == 0 || r.dirty[n-1].part != part {
+	n, clientID := len(r.dirty), stateOf(r.conn).clientID
+	if n == 0 || r.dirty[n-1].part != part || r.dirty[n-1].clientID != clientID {
 		// The same partition may occur again later in the run. Committing it twice is cheaper than
 		// searching for it among thousands.
-		r.dirty = append(r.dirty, dirtyPartition{part: part})
+		r.dirty = append(r.dirty, dirtyPartition{part: part, topic: r.topic.ID, clientID: clientID})
 		n++
 	}
 	traffic := &r.dirty[n-1].traffic
 	traffic.Batches++
 	traffic.Records += r.at.LastOffset - r.at.BaseOffset + 1
 	traffic.Bytes += int64(size)
+	if r.at.Duplicate {
+		duplicates := &r.dirty[n-1].duplicates
+		duplicates.Records += r.at.LastOffset - r.at.BaseOffset + 1
+		duplicates.Bytes += int64(size)
+	}
 	r.staged = append(r.staged, stagedPart{
 		part: part, dirty: n - 1, required: r.at.Required(), epoch: r.at.Epoch, acks: r.req.promisedAcks(),
 		responseIndex: responseIndex, errorAt: errorAt, waitMs: r.req.waitMs(), version: r.req.version,
@@ -222,6 +232,10 @@ func (r *produceRun) Commit() error {
 		d := &r.dirty[i]
 		d.err = d.part.Commit()
 		d.part.Count(d.traffic)
+		if d.err == nil {
+			counter := r.api.beginFlow(r.conn, d.clientID, r.begin).Counter(flow.Produce, d.topic)
+			counter.Add(d.traffic.Records-d.duplicates.Records, d.traffic.Bytes-d.duplicates.Bytes)
+		}
 	}
 	var failed error
 	for i := range r.staged {

@@ -40,6 +40,7 @@ func shareFetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 			out.Owner = got
 			c.waited = got.Waited
 			a.fillShareFetch(c, &resp, got)
+			a.countShareFetch(c, got)
 			if limited != nil {
 				limited.chargeShareFetch(got)
 			}

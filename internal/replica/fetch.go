@@ -29,6 +29,7 @@ type Fetch struct {
 	mayRead       func(topic string) bool // nil allows all topics
 	admit         func(bytes int) bool    // nil admits every response
 	turns         *Turns                  // set together with admit
+	observer      FetchObserver           // may be nil
 	incremental   bool
 	minBytes      int
 	maxBytes      int
@@ -94,6 +95,15 @@ func (s *Set) BeginFetch(img *metadata.Image, version int16, req *wire.FetchRequ
 // Restrict makes Run reject topics that the client is not authorized to read, before reading them. Rejected partitions
 // are not waited for and do not count toward the response limits.
 func (f *Fetch) Restrict(mayRead func(topic string) bool) { f.mayRead = mayRead }
+
+// FetchObserver is told what a consumer's fetch has read.
+type FetchObserver interface {
+	// ObserveResults receives the final results, including the empty ones that an incremental response omits.
+	ObserveResults([]FetchResult)
+}
+
+// Observe makes Run call o once, unless the response is withheld.
+func (f *Fetch) Observe(o FetchObserver) { f.observer = o }
 
 // Throttle makes Run ask admit whether a consumer may receive the bytes of records that it has read. If not, the response is
 // empty and the session is unchanged, so that the next fetch reports the same partitions. turns belongs to the connection.
@@ -215,7 +225,7 @@ func (f *Fetch) Finish(nowMs int64) {
 	f.Results = f.Results[:0]
 	f.img = nil
 	f.list = partList{}
-	f.mayRead = nil
+	f.mayRead, f.observer = nil, nil
 	f.admit, f.turns = nil, nil
 	clear(f.entries)
 	f.entries = f.entries[:0]

@@ -48,6 +48,15 @@ func (r *FetchResult) Region() (fd uintptr, pos int64, ok bool) {
 	return file.Fd(), pos, true
 }
 
+// Range returns the topic and the offsets that a result without an error delivers to the consumer. to is exclusive.
+func (r *FetchResult) Range() (topic wire.UUID, from, to int64) {
+	topic, from = r.Part.replica.topic.ID, r.Part.offset
+	if r.Bytes == 0 {
+		return topic, from, from
+	}
+	return topic, max(from, r.Records.FirstOffset), r.Records.NextOffset
+}
+
 // Len returns the size of the records in bytes.
 func (r *FetchResult) Len() int { return r.Bytes }
 
@@ -218,6 +227,9 @@ func (f *Fetch) topicName(fp *FetchPart, p *Partition) string {
 
 // keepReported drops the results that an incremental response omits, and updates the session.
 func (f *Fetch) keepReported() {
+	if f.observer != nil {
+		f.observer.ObserveResults(f.Results)
+	}
 	if f.session == nil {
 		if f.turns != nil {
 			f.endTurns()
