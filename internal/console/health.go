@@ -1,8 +1,12 @@
 package console
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
@@ -60,8 +64,9 @@ func (k *cluster) verdict(r health.Report) view.Verdict {
 	if len(r.Unchecked) > 0 {
 		v.Status = view.LevelInfo
 	}
+	bootstrap := k.workingBootstrap(r)
 	for _, f := range r.Findings {
-		v.Findings = append(v.Findings, k.finding(f))
+		v.Findings = append(v.Findings, k.finding(f, bootstrap))
 	}
 	if len(v.Findings) > 0 {
 		v.Status = v.Findings[0].Status
@@ -69,9 +74,9 @@ func (k *cluster) verdict(r health.Report) view.Verdict {
 	return v
 }
 
-func (k *cluster) finding(f health.Finding) view.Finding {
+func (k *cluster) finding(f health.Finding, bootstrap []string) view.Finding {
 	v := view.Finding{Status: view.LevelWarning, Code: string(f.Name), Brief: f.Title(), Sentence: f.Cause, Fix: f.Remedy,
-		Topic: f.Topic, Group: f.Group, Producer: (*view.Int64)(f.Producer)}
+		Topic: cmp.Or(f.Topics...), Group: cmp.Or(f.Groups...), Producer: (*view.Int64)(f.Producer)}
 	switch f.Name.Severity() {
 	case health.Critical:
 		v.Status = view.LevelBad
@@ -82,8 +87,85 @@ func (k *cluster) finding(f health.Finding) view.Finding {
 	if len(f.Brokers) > 0 {
 		v.Broker = &f.Brokers[0]
 	}
+	page, words := findingSubject(f)
+	line := k.brolgaCommand(words...)
 	if f.Command != nil {
-		v.Command = k.command(f.Command[0], f.Command[1:]...).String()
+		line = k.command(f.Command[0], f.Command[1:]...)
+	}
+	line.words[slices.Index(line.words, "--bootstrap-server")+1] = strings.Join(bootstrap, ",")
+	v.Command = line.String()
+	if page == "connect" {
+		v.Command = k.connectStatusCommand()
+	}
+	if page != "" {
+		addAffected(&v, "page", []string{page})
+	}
+	addAffected(&v, "broker", f.Brokers)
+	addAffected(&v, "topic", f.Topics)
+	addAffected(&v, "group", f.Groups)
+	if len(v.Affects) == 0 {
+		addAffected(&v, "page", []string{"brokers"})
 	}
 	return v
+}
+
+func addAffected[T any](v *view.Finding, kind string, all []T) {
+	const limit = 20
+	listed, omitted := firstOf(all, limit)
+	v.Omitted += omitted
+	for _, name := range listed {
+		v.Affects = append(v.Affects, view.Affected{Kind: kind, Name: fmt.Sprint(name)})
+	}
+}
+
+// findingSubject returns the page of the feature that a finding is about, if any, and the brolga command that shows more.
+func findingSubject(f health.Finding) (page string, command []string) {
+	switch f.Name {
+	case health.StorageUnavailable:
+		return "storage", []string{"storage", "check"}
+	case health.RemoteDataLost, health.UploadsLagging, health.StorageGCSuspended:
+		return "storage", []string{"storage", "status"}
+	case health.BackupOverdue, health.BackupDamaged:
+		return "backups", []string{"backup", "list"}
+	case health.RestoreFailing, health.RestoreUnfinished, health.LazyCopy:
+		return "backups", []string{"restore", "status"}
+	case health.MirrorFailed, health.MirrorSourceWritten, health.MirrorStalled, health.MirrorIncomplete, health.MirrorLagging,
+		health.MirrorOffsetsStale:
+		return "mirrors", []string{"mirror", "status", f.Mirror}
+	case health.SchemasLost:
+		return "schemas", []string{"doctor"}
+	case health.ConnectorFailed, health.ConnectUnreachable:
+		return "connect", nil
+	default:
+		return "", []string{"doctor"}
+	}
+}
+
+// connectStatusCommand returns a command that prints the state of all connectors. It contains no credentials.
+func (k *cluster) connectStatusCommand() string {
+	line := new(command).add("curl", "-sS")
+	for _, c := range k.Connect {
+		line.add(strings.TrimSuffix(c.URL, "/") + "/connectors?expand=status")
+	}
+	return line.String()
+}
+
+// workingBootstrap returns the addresses for the commands of findings. The configured ones may be the very brokers that failed.
+func (k *cluster) workingBootstrap(r health.Report) []string {
+	var failed []int32
+	for _, name := range []health.Name{health.BrokerDown, health.BrokerUnreachable, health.BrokerIsolated} {
+		if f := r.Find(name); f != nil {
+			failed = append(failed, f.Brokers...)
+		}
+	}
+	m := k.Meta.Newest.Load()
+	if len(failed) == 0 || m == nil {
+		return k.Bootstrap
+	}
+	for _, b := range m.Brokers {
+		if b.Online && !slices.Contains(failed, b.ID) {
+			return []string{b.Address()}
+		}
+	}
+	return k.Bootstrap
 }

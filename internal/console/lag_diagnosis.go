@@ -20,6 +20,20 @@ const commitPause = 15 * time.Second
 // that block the group. Only conditions that the health model reports are warnings, because a healthy
 // consumer has some lag between commits.
 func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.BlockedGroup, v *view.Group) []view.Finding {
+	all := lagReasons(k, s, e, blocked, v)
+	topics := slices.DeleteFunc(s.Topics(), func(topic string) bool { return v.Lag > 0 && s.Lag(e, topic) <= 0 })
+	for i := range all {
+		line := k.command(health.GroupTool(s.Kind), "--describe", "--group", s.Name)
+		if len(s.Members) > 0 {
+			line.add("--members", "--verbose")
+		}
+		all[i].Command = line.String()
+		addAffected(&all[i], "topic", topics)
+	}
+	return all
+}
+
+func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.BlockedGroup, v *view.Group) []view.Finding {
 	all := blockedFindings(blocked)
 	add := func(level view.Level, code, fix, sentence string, args ...any) {
 		all = append(all, view.Finding{Status: level, Code: code, Group: s.Name, Fix: fix, Sentence: fmt.Sprintf(sentence, args...)})
@@ -96,7 +110,6 @@ func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 		add(view.LevelInfo, "behind", "", "The committed offsets are %s behind. Some lag between commits is normal.",
 			wording.Count(int(v.Lag), "record"))
 	}
-	all[0].Command = k.command(health.GroupTool(s.Kind), "--describe", "--group", s.Name, "--members", "--verbose").String()
 	return all
 }
 

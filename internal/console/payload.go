@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/brolga-io/brolga/internal/console/deadletter"
 	"github.com/brolga-io/brolga/internal/console/filter"
 	"github.com/brolga-io/brolga/internal/console/serde"
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -77,6 +78,7 @@ func message(d decodedRecord, n int) view.Message {
 		LogAppendTime: r.Attrs.TimestampType() == 1, Key: payload(d.key, n), Value: payload(d.value, n),
 		Compression: codecName(r.Attrs.CompressionType()), LeaderEpoch: r.LeaderEpoch,
 		ProducerID: view.Int64(r.ProducerID), ProducerEpoch: int32(r.ProducerEpoch), Transactional: r.Attrs.IsTransactional(),
+		DeadLetter: deadletter.Of(r.Headers) != nil,
 	}
 	const headerOverhead, minHeaderBytes = 128, 8 << 10
 	left := max(n, minHeaderBytes)

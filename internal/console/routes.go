@@ -37,6 +37,7 @@ func table() []route {
 	t.mirrors()
 	t.brokerMetrics()
 	t.telemetry()
+	t.dataFlow()
 	t.connectors()
 	t.schemas()
 	t.access()

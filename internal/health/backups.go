@@ -2,7 +2,6 @@ package health
 
 import (
 	"cmp"
-	"fmt"
 	"time"
 )
 
@@ -86,19 +85,20 @@ func (e *evaluation) checkBackups(stores []ObjectStore) {
 func (e *evaluation) checkRestores(stores []ObjectStore) {
 	var all Restore
 	var failing []int32
-	var causes []string
+	var causes problems
 	for _, s := range stores {
 		r := s.Restore
 		all = Restore{Source: cmp.Or(all.Source, r.Source), Lazy: all.Lazy || r.Lazy,
 			SuspendedTopics: max(all.SuspendedTopics, r.SuspendedTopics), Downloading: max(all.Downloading, r.Downloading)}
 		if r.Error != "" {
-			failing, causes = append(failing, s.Broker), append(causes, fmt.Sprintf("Broker %d: %s.", s.Broker, r.Error))
+			failing = append(failing, s.Broker)
+			causes.add("", "", s.Broker, r.Error)
 		}
 	}
 	if len(failing) > 0 {
 		e.add(Finding{Name: RestoreFailing, Count: len(failing), Brokers: failing,
 			Summary: "the restore is failing on " + nodes("broker", failing),
-			Cause:   sentences(causes) + " Records that have not been downloaded may be unreadable.",
+			Cause:   causes.String() + " Records that have not been downloaded may be unreadable.",
 			Remedy:  "Run brolga restore status. Check that the backup still exists and that the brokers can access its store."})
 	}
 	switch n := all.SuspendedTopics; {

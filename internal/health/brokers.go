@@ -7,28 +7,29 @@ import (
 )
 
 // String describes the failure and its likely cause in a clause that starts with the address.
-func (f *Failure) String() string {
+func (f *Failure) String() string { return f.Address + " " + f.reason() }
+
+func (f *Failure) reason() string {
 	switch f.Kind {
 	case FailedRefused:
-		return f.Address + " refused the connection (nothing is listening on that port)"
+		return "refused the connection (nothing is listening on that port)"
 	case FailedTimeout:
-		return f.Address + " does not respond (the process is frozen or overloaded, or the network is partitioned)"
+		return "does not respond (the process is frozen or overloaded, or the network is partitioned)"
 	case FailedLookup:
-		return f.Address + " cannot be resolved"
+		return "cannot be resolved"
 	case FailedCertificate:
-		return f.Address + " presents an expired certificate"
+		return "presents an expired certificate"
 	}
-	return f.Address + " failed the request (" + f.Detail + ")"
+	return "failed the request (" + f.Detail + ")"
 }
 
 func (e *evaluation) checkUnreachable(b Brokers) {
 	f := Finding{Name: ClusterUnreachable, Count: 1, Summary: "no broker is reachable",
 		Remedy: "Start the brokers. If they are running, check the bootstrap address, the security settings and the network."}
-	var causes []string
+	causes := connectionFailures(b.List)
 	for _, broker := range b.List {
 		if broker.Failure != nil {
 			f.Brokers = append(f.Brokers, broker.ID)
-			causes = append(causes, fmt.Sprintf("Broker %d at %s.", broker.ID, broker.Failure))
 		}
 	}
 	f.Cause = sentences(causes)
@@ -43,15 +44,15 @@ func (e *evaluation) checkUnreachable(b Brokers) {
 
 // checkBrokers reports the brokers that are not online and returns the IDs of all brokers by state.
 func (e *evaluation) checkBrokers(brokers []Broker, hasController bool) map[BrokerState][]int32 {
-	ids, causes, leaders := map[BrokerState][]int32{}, map[BrokerState][]string{}, map[BrokerState]int{}
+	ids, byState, leaders := map[BrokerState][]int32{}, map[BrokerState][]Broker{}, map[BrokerState]int{}
+	var silent []int32
 	for _, b := range brokers {
 		state := b.State(hasController)
 		ids[state] = append(ids[state], b.ID)
 		leaders[state] += b.Leaders
-		if b.Failure != nil {
-			causes[state] = append(causes[state], fmt.Sprintf("Broker %d at %s.", b.ID, b.Failure))
-		} else if state == StateDown {
-			causes[state] = append(causes[state], fmt.Sprintf("Broker %d is not sending heartbeats to the controller.", b.ID))
+		byState[state] = append(byState[state], b)
+		if b.Failure == nil && state == StateDown {
+			silent = append(silent, b.ID)
 		}
 	}
 	add := func(name Name, state BrokerState, predicate, cause, remedy string) {
@@ -60,7 +61,11 @@ func (e *evaluation) checkBrokers(brokers []Broker, hasController bool) map[Brok
 				Cause: cause, Remedy: remedy})
 		}
 	}
-	down := sentences(causes[StateDown])
+	causes := connectionFailures(byState[StateDown])
+	if len(silent) > 0 {
+		causes = append(causes, capitalize(nodesAre("broker", silent))+" not sending heartbeats to the controller.")
+	}
+	down := sentences(causes)
 	if n := leaders[StateDown]; n > 0 {
 		down += fmt.Sprintf(" %s %s unavailable until a new leader is elected.", count(n, "partition"), pick(n, "is", "are"))
 	}
@@ -68,7 +73,7 @@ func (e *evaluation) checkBrokers(brokers []Broker, hasController bool) map[Brok
 		"Start or restart "+nodes("broker", ids[StateDown])+", or repair the network. "+
 			"To remove a broker permanently, reassign its replicas and run kafka-cluster unregister.")
 	add(BrokerUnreachable, StateUnreachable, "running but unreachable",
-		sentences(causes[StateUnreachable]),
+		sentences(connectionFailures(byState[StateUnreachable])),
 		"Check that the advertised address is correct, that its certificate is valid and that no firewall blocks it.")
 	add(BrokerIsolated, StateIsolated, "cut off from the active controller",
 		"Other brokers can reach the active controller, which indicates a network partition.",

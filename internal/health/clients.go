@@ -47,7 +47,7 @@ func GroupTool(groupType string) string {
 
 func (e *evaluation) checkGroups(groups []Group, blocked []BlockedGroup) {
 	add := func(f Finding, names []string, predicate string) {
-		f.Count, f.Group = len(names), names[0]
+		f.Count, f.Groups = len(names), names
 		f.Summary = "group " + names[0] + " is " + predicate
 		if len(names) > 1 {
 			f.Summary = fmt.Sprintf("%d groups are %s", len(names), predicate)

@@ -105,8 +105,9 @@ type Finding struct {
 	// Count is the number of affected brokers, partitions, directories, groups or connectors.
 	Count    int
 	Brokers  []int32
-	Topic    string // the first affected topic
-	Group    string // the first affected group
+	Topics   []string // internal topics come last in findings about the ISR
+	Groups   []string
+	Mirror   string // the first affected mirror
 	Producer *int64 // the producer of a blocking transaction
 }
 
@@ -179,8 +180,9 @@ func joinAnd(items []string) string {
 	return strings.Join(items[:last], ", ") + " and " + items[last]
 }
 
-// sentences joins the first few sentences.
+// sentences joins the first few distinct sentences.
 func sentences(all []string) string {
+	all = distinct(all)
 	if len(all) <= maxListed {
 		return strings.Join(all, " ")
 	}

@@ -1,9 +1,7 @@
 package health
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 )
 
 // MirrorProblem is a problem of a mirror, as its coordinator sees it.
@@ -16,7 +14,7 @@ type MirrorProblem struct {
 	Detail string `json:"detail"`
 }
 
-func (e *evaluation) checkMirrors(problems []MirrorProblem) {
+func (e *evaluation) checkMirrors(all []MirrorProblem) {
 	for _, f := range []Finding{
 		{Name: MirrorFailed, Summary: "a topic has failed in ",
 			Remedy: "The copied records remain readable. Delete the topic to copy it again, or make it writable with brolga mirror failover."},
@@ -31,22 +29,24 @@ func (e *evaluation) checkMirrors(problems []MirrorProblem) {
 		{Name: MirrorOffsetsStale, Summary: "group offsets are outdated in ",
 			Remedy: "After a failover, consumers would repeat more work. Remove the obstacle, or exclude its topic with brolga mirror pause."},
 	} {
-		var mirrors, causes []string
-		for _, p := range problems {
+		var mirrors []string
+		var causes problems
+		for _, p := range all {
 			if p.Name != f.Name {
 				continue
 			}
-			subject := "Mirror " + p.Mirror
 			if p.Topic != "" {
-				subject = "Topic " + p.Topic
+				causes.add("topic", p.Topic, -1, p.Detail)
+			} else {
+				causes.add("mirror", p.Mirror, -1, p.Detail)
 			}
-			causes = append(causes, fmt.Sprintf("%s: %s.", subject, strings.TrimSuffix(p.Detail, ".")))
 			if !slices.Contains(mirrors, p.Mirror) {
 				mirrors = append(mirrors, p.Mirror)
 			}
 		}
-		if len(causes) > 0 {
-			f.Count, f.Cause = len(causes), sentences(causes)
+		if causes.count > 0 {
+			causes.describe(&f)
+			f.Mirror = mirrors[0]
 			f.Summary += pick(len(mirrors), "mirror ", "mirrors ") + list(mirrors)
 			e.add(f)
 		}

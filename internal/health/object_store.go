@@ -34,49 +34,48 @@ type PartitionProblem struct{ Partition, Problem string }
 const MaxUploadLag = 10 * time.Minute
 
 func (e *evaluation) checkObjectStores(stores []ObjectStore, dirs []LogDir) {
-	// add reports the brokers for which causes returns something.
-	add := func(f Finding, summary, effect string, causes func(ObjectStore) []string) {
-		var all []string
+	// add reports the brokers for which collect adds something.
+	add := func(f Finding, summary, effect string, collect func(ObjectStore, *problems)) {
+		var all problems
 		for _, s := range stores {
-			if own := causes(s); len(own) > 0 {
-				f.Brokers, all = append(f.Brokers, s.Broker), append(all, own...)
+			before := all.count
+			collect(s, &all)
+			if all.count > before {
+				f.Brokers = append(f.Brokers, s.Broker)
 			}
 		}
-		if f.Count = len(all); f.Count > 0 {
-			f.Summary, f.Cause = summary+nodes("broker", f.Brokers), sentences(all)+effect
+		if all.count > 0 {
+			all.describe(&f)
+			f.Summary, f.Cause = summary+nodes("broker", f.Brokers), f.Cause+effect
 			e.add(f)
 		}
 	}
 	add(Finding{Name: StorageUnavailable, Remedy: "Run brolga storage check, and repair the store or correct the setting that it names."},
 		"the object store is unavailable on ",
 		" Producing continues, but local disks are not freed and remote records cannot be read."+diskForecast(stores, dirs),
-		func(s ObjectStore) []string {
-			if s.Error == "" {
-				return nil
+		func(s ObjectStore, all *problems) {
+			if s.Error != "" {
+				p := all.add("", "", s.Broker, s.Error)
+				p.period = max(p.period, s.FailingFor)
 			}
-			if s.FailingFor <= 0 {
-				return []string{fmt.Sprintf("Broker %d: %s.", s.Broker, s.Error)}
-			}
-			return []string{fmt.Sprintf("Broker %d, for %s: %s.", s.Broker, FormatDuration(s.FailingFor), s.Error)}
 		})
 	add(Finding{Name: RemoteDataLost, Remedy: "Run brolga storage repair, which shows what can be recovered. " +
 		"Check that no lifecycle rule deletes from the bucket."},
 		"remote data is missing or corrupt according to ", " Consumers that reach these records wait.",
-		func(s ObjectStore) []string { return s.describe(s.Damaged) })
+		func(s ObjectStore, all *problems) { s.collect(all, s.Damaged) })
 	add(Finding{Name: UploadsLagging, Remedy: "Run brolga storage status, and check the bandwidth to the store and " +
 		"remote.log.manager.copy.max.bytes.per.second."},
 		"tiered storage is lagging on ", " Local segments are kept until they are safely in the store.",
-		func(s ObjectStore) []string {
+		func(s ObjectStore, all *problems) {
 			switch {
 			case s.Error != "":
-				return nil
 			case s.Lag > MaxUploadLag:
-				lag := fmt.Sprintf("A segment on broker %d has been waiting for upload for %s.", s.Broker, FormatDuration(s.Lag))
-				return append(s.describe(s.Stalled), lag)
-			case s.Restore.Error != "": // replicas that cannot download are reported as RestoreFailing
-				return nil
+				s.collect(all, s.Stalled)
+				p := all.add("", "", s.Broker, "a segment has been waiting for upload")
+				p.period = max(p.period, s.Lag)
+			case s.Restore.Error == "": // replicas that cannot download are reported as RestoreFailing
+				s.collect(all, s.Stalled)
 			}
-			return s.describe(s.Stalled)
 		})
 	remedy := "Resolve the error. The next run starts within storage.gc.interval.ms."
 	if slices.ContainsFunc(stores, func(s ObjectStore) bool { return s.Contested }) {
@@ -84,23 +83,20 @@ func (e *evaluation) checkObjectStores(stores []ObjectStore, dirs []LogDir) {
 	}
 	add(Finding{Name: StorageGCSuspended, Remedy: remedy},
 		"garbage collection of the object store has stopped on ", " Expired and deleted records stay in the store.",
-		func(s ObjectStore) []string {
+		func(s ObjectStore, all *problems) {
 			switch {
 			case s.Contested:
-				return []string{"The store has an unknown ownership token: a copy of this cluster uses it, or the metadata was rolled back."}
+				all.add("", "", -1, "The store has an unknown ownership token: a copy of this cluster uses it, or the metadata was rolled back.")
 			case s.CollectionError != "" && s.Error == "":
-				return []string{"The last run failed: " + s.CollectionError + "."}
+				all.add("", "", -1, "The last run failed: "+s.CollectionError+".")
 			}
-			return nil
 		})
 }
 
-func (s ObjectStore) describe(problems []PartitionProblem) []string {
-	var all []string
-	for _, p := range problems {
-		all = append(all, fmt.Sprintf("Partition %s on broker %d: %s.", p.Partition, s.Broker, p.Problem))
+func (s ObjectStore) collect(all *problems, own []PartitionProblem) {
+	for _, p := range own {
+		all.add("partition", p.Partition, s.Broker, p.Problem)
 	}
-	return all
 }
 
 // diskForecast returns a sentence that names the broker whose disks an outage of the store will fill first, or "" if

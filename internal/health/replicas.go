@@ -1,7 +1,6 @@
 package health
 
 import (
-	"fmt"
 	"slices"
 )
 
@@ -14,7 +13,7 @@ type ReplicaProblem struct {
 	Detail    string `json:"detail"`
 }
 
-func (e *evaluation) checkReplicas(problems []ReplicaProblem) {
+func (e *evaluation) checkReplicas(all []ReplicaProblem) {
 	for _, f := range []Finding{
 		{Name: CoordinatorFailed, Summary: "a coordinator has failed to load on ",
 			Remedy: "The broker retries, and hands over to an intact replica if there is one. If this persists, " +
@@ -25,18 +24,18 @@ func (e *evaluation) checkReplicas(problems []ReplicaProblem) {
 		{Name: LostRecords, Summary: "copies of removed records are kept on ",
 			Remedy: "Read the .lost files as described in docs/operate/corruption.md, produce what you need again, and delete them."},
 	} {
-		var causes []string
-		for _, p := range problems {
+		var causes problems
+		for _, p := range all {
 			if p.Name != f.Name {
 				continue
 			}
-			causes = append(causes, fmt.Sprintf("Partition %s on broker %d: %s.", p.Partition, p.Broker, p.Detail))
+			causes.add("partition", p.Partition, p.Broker, p.Detail)
 			if !slices.Contains(f.Brokers, p.Broker) {
 				f.Brokers = append(f.Brokers, p.Broker)
 			}
 		}
-		if len(causes) > 0 {
-			f.Count, f.Cause = len(causes), sentences(causes)
+		if causes.count > 0 {
+			causes.describe(&f)
 			f.Summary += nodes("broker", f.Brokers)
 			e.add(f)
 		}

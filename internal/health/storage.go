@@ -8,18 +8,16 @@ import (
 // checkPartitions reports offline and under-replicated partitions.
 func (e *evaluation) checkPartitions(degraded []Partition) {
 	add := func(f Finding, option string, matches func(Partition) bool, describe func(f *Finding, names, brokers string)) {
-		var names []string
-		internal := 0
+		var names, internal []string
 		for _, p := range degraded {
 			if !matches(p) {
 				continue
 			}
-			if len(names) == 0 {
-				f.Topic = p.Topic
-			}
 			names = append(names, fmt.Sprintf("%s-%d", p.Topic, p.Number))
 			if p.Internal {
-				internal++
+				internal = append(internal, p.Topic)
+			} else {
+				f.Topics = append(f.Topics, p.Topic)
 			}
 			for _, id := range p.Replicas {
 				if (p.Leader < 0 && f.Name == OfflinePartitions || !slices.Contains(p.ISR, id)) && !slices.Contains(f.Brokers, id) {
@@ -31,8 +29,9 @@ func (e *evaluation) checkPartitions(degraded []Partition) {
 			slices.Sort(f.Brokers)
 			f.Command = []string{"kafka-topics", "--describe", option}
 			describe(&f, list(names), nodes("broker", f.Brokers))
-			if internal > 0 { // Partitions.Total leaves them out
-				f.Summary += fmt.Sprintf(" (%d in internal topics)", internal)
+			f.Topics = distinct(append(f.Topics, internal...))
+			if len(internal) > 0 { // Partitions.Total leaves them out
+				f.Summary += fmt.Sprintf(" (%d in internal topics)", len(internal))
 			}
 			e.add(f)
 		}

@@ -112,6 +112,7 @@ type Message struct {
 	Control       string    `json:"control,omitempty" doc:"commit or abort, if the record is a transaction marker."`
 	Fields        []*string `json:"fields,omitempty" doc:"The requested fields, in order; null for a missing field."`
 	Note          string    `json:"note,omitempty" doc:"Summary of the record, for internal topics."`
+	DeadLetter    bool      `json:"deadLetter,omitempty" doc:"Whether the headers name a topic to which the record can be redriven."`
 }
 
 // Outcome is the outcome of a transaction.

@@ -54,6 +54,15 @@ type Finding struct {
 	Group    string `json:"group,omitempty"`
 	Broker   *int32 `json:"broker,omitempty"`
 	Producer *Int64 `json:"producer,omitempty" doc:"ID of the producer whose transaction is the cause."`
+
+	Affects []Affected `json:"affects" doc:"What the finding affects: at most 20 brokers, topics and groups each."`
+	Omitted int        `json:"omitted,omitempty" doc:"Number of affected resources that are not listed."`
+}
+
+// Affected is something that a finding affects.
+type Affected struct {
+	Kind string `json:"kind" doc:"broker, topic, group, or page for a feature that has a page in the console."`
+	Name string `json:"name"`
 }
 
 // Level is the severity of a finding or event.

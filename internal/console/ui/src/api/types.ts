@@ -233,6 +233,16 @@ export interface Finding {
   broker?: number;
   /** ID of the producer whose transaction is the cause. */
   producer?: Int64;
+  /** What the finding affects: at most 20 brokers, topics and groups each. */
+  affects: Affected[];
+  /** Number of affected resources that are not listed. */
+  omitted?: number;
+}
+
+export interface Affected {
+  /** broker, topic, group, or page for a feature that has a page in the console. */
+  kind: string;
+  name: string;
 }
 
 export interface BrokerTile {
@@ -814,6 +824,8 @@ export interface Message {
   fields?: (string | null)[];
   /** Summary of the record, for internal topics. */
   note?: string;
+  /** Whether the headers name a topic to which the record can be redriven. */
+  deadLetter?: boolean;
 }
 
 export interface Payload {
@@ -2556,6 +2568,89 @@ export interface ClientValue {
   value: number;
 }
 
+export interface DataFlowQuery {
+  /** Case-insensitive substring of a topic, group, client ID, principal, host or library. */
+  q?: string;
+  /** Return only this topic, with up to 1000 producers and consumers per broker. */
+  topic?: string;
+  /** Include internal topics. */
+  internal?: boolean;
+  /** Default: active, which lists the topics that are in use first, by name. */
+  sort?: DataFlowSort;
+  /** Topics to skip. */
+  offset?: number;
+  /** Default: 20. At most 50. */
+  limit?: number;
+}
+
+export type DataFlowSort = "active" | "traffic" | "lag";
+
+export interface DataFlow {
+  topics: TopicFlow[];
+  matched: number;
+  /** Whether the brokers hide the clients of other users from this one. */
+  restricted: boolean;
+  /** Whether no broker reports its clients, as with Apache Kafka. */
+  unsupported: boolean;
+  /** Reasons why clients or groups are missing and rates may be too low. */
+  warnings: string[];
+}
+
+export interface TopicFlow {
+  topic: TopicRow;
+  /** Sum over the producers. Absent if a broker did not report. */
+  written?: FlowRate;
+  producers: FlowClient[];
+  /** Groups with members come first. */
+  groups: FlowGroup[];
+  omittedGroups: number;
+  /** The consumers that match no member of a group that the user can describe. */
+  consumers: FlowClient[];
+}
+
+export interface FlowRate {
+  /** For consumers outside share groups, an upper bound unless the topic's record count is exact. */
+  records: number;
+  /** Size of the record batches, after compression. */
+  bytes: number;
+}
+
+export interface FlowClient {
+  clientId: string;
+  principal?: string;
+  host?: string;
+  /** Name and version, if the client sends them (KIP-511). */
+  library?: string;
+  /** overflow or hidden, if this is the sum of several clients. */
+  combined?: string;
+  /** Absent for a group member that no broker reports. */
+  rate?: FlowRate;
+  /** Time since the last request. */
+  idleMs: number;
+  /** Offsets not yet fetched. Only for consumers without a group, if all brokers reported. */
+  lag?: Int64;
+  /** Number of members of the group that have this client ID and host. */
+  members?: number;
+  /** Whether the rate also covers members of other groups with this client ID and host. */
+  shared?: boolean;
+  /** Whether this is a consumer with the console's client ID. */
+  console?: boolean;
+}
+
+export interface FlowGroup {
+  name: string;
+  type: string;
+  state: string;
+  /** Lag in this topic; -1 if unknown. */
+  lag: Int64;
+  /** Set if the lag is outdated. */
+  staleSince?: number;
+  /** Records of this topic committed per second; -1 if unknown. */
+  committed: number;
+  clients: FlowClient[];
+  omittedClients: number;
+}
+
 export interface ConnectClusters {
   clusters: ConnectCluster[];
   asOf: number;
@@ -3411,6 +3506,7 @@ export const routes = {
   getClientSeries: { method: "GET", path: "/clusters/{cluster}/telemetry/series", form: "application/json", changes: false },
   saveSubscription: { method: "POST", path: "/clusters/{cluster}/telemetry/subscriptions", form: "application/json", changes: true },
   deleteSubscription: { method: "DELETE", path: "/clusters/{cluster}/telemetry/subscriptions/{subscription}", form: "application/json", changes: true },
+  getDataFlow: { method: "GET", path: "/clusters/{cluster}/data-flow", form: "application/json", changes: false },
   listConnectors: { method: "GET", path: "/clusters/{cluster}/connectors", form: "application/json", changes: false },
   getConnectorConfig: { method: "GET", path: "/clusters/{cluster}/connectors/{connect}/{connector}", form: "application/json", changes: false },
   changeConnector: { method: "POST", path: "/clusters/{cluster}/connectors/{connect}/{connector}", form: "application/json", changes: true },
@@ -3626,6 +3722,8 @@ export interface Api {
   saveSubscription: { params: { cluster: string }; query: DryRun; body: MetricsSubscription; answer: Done };
   /** Delete a client metrics subscription. */
   deleteSubscription: { params: { cluster: string; subscription: string }; query: DryRun; body: undefined; answer: Done };
+  /** List the clients that write and read each topic, with their rates and lag. */
+  getDataFlow: { params: { cluster: string }; query: DataFlowQuery; body: undefined; answer: DataFlow };
   /** List the Kafka Connect clusters and their connectors. On a secured cluster this requires ALTER on the cluster, because Connect does not authorize Kafka principals. */
   listConnectors: { params: { cluster: string }; query: undefined; body: undefined; answer: ConnectClusters };
   /** Get a connector's configuration, with secrets redacted. */

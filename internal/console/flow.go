@@ -1,0 +1,142 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+func (t *routeTable) dataFlow() {
+	t.tag = "topics"
+	t.get("/clusters/{cluster}/data-flow", "getDataFlow", "List the clients that write and read each topic, with their rates and lag.",
+		withQuery((*call).dataFlow))
+}
+
+// dataFlow first asks the brokers which topics are in use, and then for the clients of one page of topics.
+func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
+	search := adminapi.FlowSearch{Search: strings.ToLower(strings.TrimSpace(q.Search))}
+	if len(search.Search) > adminapi.MaxFlowSearchBytes {
+		return v, failure.Invalid("q", "The search text is too long.")
+	}
+	k, err := c.findCluster()
+	if err != nil {
+		return v, err
+	}
+	m, err := k.Metadata(c)
+	if err != nil {
+		return v, err
+	}
+	groups, ends, err := c.latestGroups(k)
+	if err != nil || groups.Incomplete {
+		v.Warnings = append(v.Warnings, "Some groups may be missing, because their coordinator did not respond.")
+	}
+	survey := &flowSurvey{k: k, brokers: m.Brokers, errs: make([]error, len(m.Brokers))}
+	b := flowBuilder{groups: groups, ends: ends, readers: readersByTopic(groups, ends), fresh: k.Freshness(), search: search.Search}
+	var rows []view.TopicRow
+	if q.Topic == "" {
+		topics, _ := matchingTopics(m, view.TopicQuery{Internal: q.Internal})
+		rows = b.selectTopics(k.describeTopics(topics), askBrokers[adminapi.FlowTopics](c, survey, adminapi.FlowTopicsOperation, search), q.Sort)
+	} else if t := m.Topics[q.Topic]; t != nil {
+		rows = k.describeTopics([]*sampler.Topic{t})
+	}
+	const defaultLimit = 20
+	v.Matched, rows = len(rows), pageOf(rows, q.Offset, min(cmp.Or(max(q.Limit, 0), defaultLimit), adminapi.MaxFlowTopics))
+	query := adminapi.FlowQuery{FlowSearch: search}
+	for _, row := range rows {
+		query.Topics = append(query.Topics, row.Name)
+	}
+	b.reports = askBrokers[adminapi.Flows](c, survey, adminapi.FlowClientsOperation, query)
+	b.complete = len(b.reports) == len(m.Brokers)
+	if b.complete {
+		k.addPolicies(c, rows)
+	}
+	for _, row := range rows {
+		t := b.topic(row, adminapi.MaxFlows/len(rows))
+		if err := c.memory.add(flowBytes(&t)); err != nil {
+			return view.DataFlow{}, err
+		}
+		v.Topics = append(v.Topics, t)
+	}
+	v.Restricted = slices.ContainsFunc(b.reports, func(r *adminapi.Flows) bool { return r.Restricted })
+	v.Unsupported = len(b.reports) == 0 && slices.ContainsFunc(survey.errs, reportsNoFlows)
+	if !v.Unsupported {
+		v.Warnings = append(survey.warnings(), v.Warnings...)
+	}
+	return v, nil
+}
+
+// flowBytes estimates the memory that the response for a topic needs.
+func flowBytes(t *view.TopicFlow) int64 {
+	const rowBytes = 1 << 10
+	n := rowBytes * (len(t.Producers) + len(t.Consumers))
+	for _, g := range t.Groups {
+		n += len(g.Name) + rowBytes*(1+len(g.Clients))
+	}
+	return int64(n)
+}
+
+// flowSurvey remembers which brokers have failed, so that a request waits for each at most once.
+type flowSurvey struct {
+	k       *cluster
+	brokers []sampler.Broker
+	errs    []error
+}
+
+// askBrokers runs an operation on the brokers that have not failed yet, and returns the successful results.
+func askBrokers[T any](ctx context.Context, s *flowSurvey, operation string, arguments any) []*T {
+	const timeout = 2 * time.Second
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	results := make([]*T, len(s.brokers))
+	var calls sync.WaitGroup
+	for i, b := range s.brokers {
+		if !b.Online {
+			s.errs[i] = wire.BrokerNotAvailable
+		}
+		if s.errs[i] == nil {
+			calls.Go(func() { results[i], s.errs[i] = sampler.CallBroker[T](ctx, s.k.Cluster, b, operation, arguments) })
+		}
+	}
+	calls.Wait()
+	return slices.DeleteFunc(results, func(r *T) bool { return r == nil })
+}
+
+// reportsNoFlows reports whether a broker lacks the operations. An earlier release requires a cluster permission even to say so.
+func reportsNoFlows(err error) bool {
+	return adminapi.IsUnsupported(err) || errors.Is(err, wire.ClusterAuthorizationFailed)
+}
+
+func (s *flowSurvey) warnings() []string {
+	ids := map[string][]string{}
+	for i, err := range s.errs {
+		reason := "no response"
+		if reportsNoFlows(err) {
+			reason = "earlier release"
+		}
+		if err != nil {
+			ids[reason] = append(ids[reason], text(s.brokers[i].ID))
+		}
+	}
+	var all []string
+	for _, reason := range slices.Sorted(maps.Keys(ids)) {
+		noun := "broker"
+		if len(ids[reason]) > 1 {
+			noun = "brokers"
+		}
+		all = append(all, fmt.Sprintf("The clients of %s %s are missing (%s), so rates may be too low.",
+			noun, strings.Join(ids[reason], ", "), reason))
+	}
+	return all
+}

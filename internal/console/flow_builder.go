@@ -1,0 +1,237 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/console/wording"
+)
+
+// flowBuilder joins the brokers' reports with the groups.
+type flowBuilder struct {
+	groups   *sampler.Groups // may be nil
+	ends     *sampler.Ends
+	readers  map[string]*readers
+	fresh    *sampler.Freshness
+	search   string // in lower case
+	reports  []*adminapi.Flows
+	complete bool // every broker has reported
+}
+
+func (b *flowBuilder) matches(texts ...string) bool {
+	return slices.ContainsFunc(texts, func(s string) bool { return strings.Contains(strings.ToLower(s), b.search) })
+}
+
+func (b *flowBuilder) groupMatches(name string) bool {
+	return b.matches(name) || slices.ContainsFunc(b.groups.Groups[name].Members, func(m sampler.Member) bool {
+		return b.matches(m.ClientID, m.Host)
+	})
+}
+
+func (b *flowBuilder) groupNames(topic string) []string {
+	if r := b.readers[topic]; r != nil {
+		return r.names
+	}
+	return nil
+}
+
+// selectTopics filters and orders rows that are sorted by name.
+func (b *flowBuilder) selectTopics(rows []view.TopicRow, reports []*adminapi.FlowTopics, order view.DataFlowSort) []view.TopicRow {
+	traffic := map[string]int64{} // positive if the topic has a matching client
+	for _, r := range reports {
+		for topic, n := range r.Bytes {
+			traffic[topic] = max(traffic[topic], 1) + n
+		}
+	}
+	rows = slices.DeleteFunc(rows, func(t view.TopicRow) bool {
+		return traffic[t.Name] == 0 && !b.matches(t.Name) && !slices.ContainsFunc(b.groupNames(t.Name), b.groupMatches)
+	})
+	activity := func(t view.TopicRow) int {
+		return slices.Index([]bool{t.In > 0 || traffic[t.Name] > 1, traffic[t.Name] > 0, t.Groups > 0, true}, true)
+	}
+	slices.SortStableFunc(rows, func(x, y view.TopicRow) int {
+		switch order {
+		case "traffic":
+			return cmp.Or(cmp.Compare(y.In, x.In), cmp.Compare(traffic[y.Name], traffic[x.Name]))
+		case "lag":
+			return cmp.Compare(y.Lag, x.Lag)
+		}
+		return cmp.Compare(activity(x), activity(y))
+	})
+	return rows
+}
+
+// flowPart is what one broker has counted for a client.
+type flowPart struct {
+	adminapi.Flow
+	windowMs int64
+}
+
+// flowRate adds up rates. All parts use the age of the oldest, because a client that has just moved to another broker would
+// otherwise count in full on both.
+func flowRate(parts []flowPart) *view.FlowRate {
+	const minAgeMs = 3000 // keeps the first request from looking like a high rate
+	ageMs := int64(minAgeMs)
+	for _, p := range parts {
+		ageMs = max(ageMs, p.AgeMs)
+	}
+	var rate view.FlowRate
+	for _, p := range parts {
+		seconds := float64(min(ageMs, max(p.windowMs, minAgeMs))) / 1000
+		rate.Records += float64(p.Records) / seconds
+		rate.Bytes += float64(p.Bytes) / seconds
+	}
+	return &rate
+}
+
+func (b *flowBuilder) client(parts []flowPart) view.FlowClient {
+	first := parts[0]
+	v := view.FlowClient{
+		ClientID: first.ClientID, Principal: first.Principal, Host: first.Host, Combined: first.Combined,
+		Library: strings.TrimSpace(first.SoftwareName + " " + first.SoftwareVersion), Rate: flowRate(parts), IdleMs: view.Millis(first.IdleMs),
+		Console: first.API == adminapi.FlowFetch && first.ClientID == adminapi.ConsoleClientID,
+	}
+	lag, known := int64(0), b.complete && !v.Console
+	for _, p := range parts {
+		v.IdleMs = min(v.IdleMs, view.Millis(p.IdleMs))
+		lag, known = lag+p.Lag, known && p.Lag >= 0
+	}
+	if known {
+		v.Lag = new(view.Int64(lag))
+	}
+	return v
+}
+
+// memberKey is all that connects a fetch to a group, because Fetch requests do not name one.
+type memberKey struct{ api, clientID, host string }
+
+// topic describes a topic with at most about limit groups, and as many of their clients.
+func (b *flowBuilder) topic(row view.TopicRow, limit int) view.TopicFlow {
+	v := view.TopicFlow{Topic: row}
+	byClient := map[adminapi.FlowClient][]flowPart{}
+	for _, r := range b.reports {
+		for _, f := range r.Topics[row.Name] {
+			byClient[f.FlowClient] = append(byClient[f.FlowClient], flowPart{f, r.WindowMs})
+		}
+	}
+	var written []flowPart
+	consumers := map[memberKey][]view.FlowClient{}
+	for c, parts := range byClient {
+		switch key := (memberKey{c.API, c.ClientID, c.Host}); {
+		case c.API == adminapi.FlowProduce:
+			v.Producers, written = append(v.Producers, b.client(parts)), append(written, parts...)
+		case c.Combined != "":
+			v.Consumers = append(v.Consumers, b.client(parts))
+		default:
+			consumers[key] = append(consumers[key], b.client(parts))
+		}
+	}
+	if b.complete {
+		v.Written = flowRate(written)
+	}
+	claims := b.addGroups(&v, consumers, limit)
+	for key, clients := range consumers {
+		if claims[key] == 0 {
+			v.Consumers = append(v.Consumers, clients...)
+		}
+	}
+	b.sortClients(v.Producers)
+	b.sortClients(v.Consumers)
+	return v
+}
+
+// addGroups lists the groups of a topic, and returns the number of groups that have a member with each key.
+func (b *flowBuilder) addGroups(v *view.TopicFlow, consumers map[memberKey][]view.FlowClient, limit int) map[memberKey]int {
+	claims, members, matching := map[memberKey]int{}, map[string]map[memberKey]int{}, map[string]bool{}
+	for _, name := range b.groupNames(v.Topic.Name) {
+		s := b.groups.Groups[name]
+		v.Groups, members[name], matching[name] = append(v.Groups, b.group(s, v.Topic.Name)), topicMembers(s, v.Topic.Name), b.groupMatches(name)
+		for key := range members[name] {
+			claims[key]++
+		}
+	}
+	slices.SortStableFunc(v.Groups, func(x, y view.FlowGroup) int {
+		return cmp.Or(trueFirst(matching[x.Name], matching[y.Name]), trueFirst(len(members[x.Name]) > 0, len(members[y.Name]) > 0))
+	})
+	v.Groups, v.OmittedGroups = firstOf(v.Groups, limit)
+	for i := range v.Groups {
+		g := &v.Groups[i]
+		for key, n := range members[g.Name] {
+			const maxText = 256
+			if len(consumers[key]) == 0 {
+				g.Clients = append(g.Clients, view.FlowClient{ClientID: wording.Clip(key.clientID, maxText), Host: key.host, Members: n})
+			}
+			for _, c := range consumers[key] {
+				c.Members, c.Shared, c.Lag = n, claims[key] > 1, nil
+				g.Clients = append(g.Clients, c)
+			}
+		}
+		b.sortClients(g.Clients)
+		g.Clients, g.OmittedClients = firstOf(g.Clients, limit/len(v.Groups))
+	}
+	return claims
+}
+
+func (b *flowBuilder) group(s *sampler.Group, topic string) view.FlowGroup {
+	row := view.GroupRow{Lag: view.Int64(s.Lag(b.ends, topic))}
+	markGroupRow(b.fresh, s, &row)
+	g := view.FlowGroup{Name: s.Name, Type: s.Kind, State: s.State, Lag: row.Lag, StaleSince: row.StaleSince}
+	for p, commit := range s.Commits {
+		if p.Topic == topic {
+			g.Committed += commit.Out
+		}
+	}
+	if g.StaleSince != nil {
+		g.Committed = -1
+	}
+	return g
+}
+
+// topicMembers counts the members of a group that may be reading a topic.
+func topicMembers(s *sampler.Group, topic string) map[memberKey]int {
+	api, members := adminapi.FlowFetch, map[memberKey]int{}
+	if s.Kind == kindShare {
+		api = adminapi.FlowShareFetch
+	}
+	for _, m := range s.Members {
+		assigned := slices.ContainsFunc(m.Assigned, func(p sampler.TopicPartition) bool { return p.Topic == topic })
+		rebalancing := len(m.Assigned)+len(m.Subscribed) == 0 // a classic group describes neither until it is stable
+		if assigned || rebalancing || slices.Contains(m.Subscribed, topic) {
+			members[memberKey{api, m.ClientID, strings.TrimPrefix(m.Host, "/")}]++
+		}
+	}
+	return members
+}
+
+// sortClients puts search results, sums and active clients first. It ignores the rates, so that rows do not jump around.
+func (b *flowBuilder) sortClients(all []view.FlowClient) {
+	matches := func(c view.FlowClient) bool {
+		return b.search != "" && b.matches(c.ClientID, c.Principal, c.Host, c.Library)
+	}
+	active := func(c view.FlowClient) bool { return c.Rate != nil && c.Rate.Bytes > 0 }
+	slices.SortFunc(all, func(x, y view.FlowClient) int {
+		return cmp.Or(trueFirst(matches(x), matches(y)), trueFirst(!x.Console, !y.Console), cmp.Compare(y.Combined, x.Combined),
+			trueFirst(active(x), active(y)), cmp.Compare(x.ClientID, y.ClientID), cmp.Compare(x.Host, y.Host),
+			cmp.Compare(x.Principal, y.Principal), cmp.Compare(x.Library, y.Library))
+	})
+}
+
+func trueFirst(x, y bool) int {
+	switch {
+	case x == y:
+		return 0
+	case x:
+		return -1
+	}
+	return 1
+}
+
+// firstOf returns at most limit items, and the number of the others.
+func firstOf[T any](all []T, limit int) (first []T, omitted int) {
+	n := min(len(all), limit)
+	return all[:n], len(all) - n
+}

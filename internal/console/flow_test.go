@@ -1,0 +1,50 @@
+package console
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+func TestDataFlowWithoutBrokerSupportClaimsNoProducerRate(t *testing.T) {
+	w := newTestEnv(t)
+	w.topic("orders", 1)
+	w.topic("other", 1)
+	v := get[view.DataFlow](w, "GET", "/api/v1/clusters/fake/data-flow?q=ORD", nil)
+	if !v.Unsupported || v.Matched != 1 || v.Topics[0].Written != nil {
+		t.Errorf("got %+v", v)
+	}
+}
+
+func TestFlowsOfSeveralBrokersAreAddedUp(t *testing.T) {
+	report := func(records, ageMs int64) *adminapi.Flows {
+		client := adminapi.FlowClient{API: adminapi.FlowFetch, ClientID: "app"}
+		flow := adminapi.Flow{FlowClient: client, Records: records, AgeMs: ageMs, Lag: 4}
+		return &adminapi.Flows{WindowMs: 20_000, Topics: map[string][]adminapi.Flow{"t": {flow}}}
+	}
+	// The consumer reads 100 records per second, and the leader moved five seconds ago.
+	b := flowBuilder{reports: []*adminapi.Flows{report(1500, 90_000), report(500, 5000)}, complete: true}
+	if got := b.topic(view.TopicRow{Name: "t"}, 10).Consumers; len(got) != 1 || got[0].Rate.Records != 100 || *got[0].Lag != 8 {
+		t.Errorf("got %+v, want one consumer with rate 100 and lag 8", got)
+	}
+	b.complete = false
+	if got := b.topic(view.TopicRow{Name: "t"}, 10); got.Written != nil || got.Consumers[0].Lag != nil {
+		t.Errorf("incomplete reports yield totals: %+v", got)
+	}
+}
+
+func TestMissingBrokersAreNamedOncePerReason(t *testing.T) {
+	s := flowSurvey{
+		brokers: []sampler.Broker{{ID: 1}, {ID: 2}, {ID: 3}, {ID: 4}},
+		errs:    []error{nil, context.DeadlineExceeded, wire.UnsupportedVersion, wire.BrokerNotAvailable},
+	}
+	got := s.warnings()
+	if len(got) != 2 || !strings.Contains(got[0], "broker 3 are missing (earlier release)") || !strings.Contains(got[1], "brokers 2, 4") {
+		t.Errorf("got %q", got)
+	}
+}

@@ -1,0 +1,69 @@
+package view
+
+// DataFlowQuery selects a page of topics.
+type DataFlowQuery struct {
+	Search   string       `json:"q,omitempty" doc:"Case-insensitive substring of a topic, group, client ID, principal, host or library."`
+	Topic    string       `json:"topic,omitempty" doc:"Return only this topic, with up to 1000 producers and consumers per broker."`
+	Internal bool         `json:"internal,omitempty" doc:"Include internal topics."`
+	Sort     DataFlowSort `json:"sort,omitempty" doc:"Default: active, which lists the topics that are in use first, by name."`
+	Offset   int          `json:"offset,omitempty" doc:"Topics to skip."`
+	Limit    int          `json:"limit,omitempty" doc:"Default: 20. At most 50."`
+}
+
+// DataFlowSort is an order of topics.
+type DataFlowSort string
+
+// Values implements Enum.
+func (DataFlowSort) Values() []string { return []string{"active", "traffic", "lag"} }
+
+// DataFlow is a page of topics with their clients.
+type DataFlow struct {
+	Topics      []TopicFlow `json:"topics"`
+	Matched     int         `json:"matched"`
+	Restricted  bool        `json:"restricted" doc:"Whether the brokers hide the clients of other users from this one."`
+	Unsupported bool        `json:"unsupported" doc:"Whether no broker reports its clients, as with Apache Kafka."`
+	Warnings    []string    `json:"warnings" doc:"Reasons why clients or groups are missing and rates may be too low."`
+}
+
+// TopicFlow is a topic with the clients that have used it in the last five minutes.
+type TopicFlow struct {
+	Topic         TopicRow     `json:"topic"`
+	Written       *FlowRate    `json:"written,omitempty" doc:"Sum over the producers. Absent if a broker did not report."`
+	Producers     []FlowClient `json:"producers"`
+	Groups        []FlowGroup  `json:"groups" doc:"Groups with members come first."`
+	OmittedGroups int          `json:"omittedGroups"`
+	Consumers     []FlowClient `json:"consumers" doc:"The consumers that match no member of a group that the user can describe."`
+}
+
+// FlowRate is an average per second over the last 15 to 20 seconds, or since the first request if that is more recent.
+type FlowRate struct {
+	Records float64 `json:"records" doc:"For consumers outside share groups, an upper bound unless the topic's record count is exact."`
+	Bytes   float64 `json:"bytes" doc:"Size of the record batches, after compression."`
+}
+
+// FlowClient stands for all connections that have the same principal, client ID, host and library.
+type FlowClient struct {
+	ClientID  string    `json:"clientId"`
+	Principal string    `json:"principal,omitempty"`
+	Host      string    `json:"host,omitempty"`
+	Library   string    `json:"library,omitempty" doc:"Name and version, if the client sends them (KIP-511)."`
+	Combined  string    `json:"combined,omitempty" doc:"overflow or hidden, if this is the sum of several clients."`
+	Rate      *FlowRate `json:"rate,omitempty" doc:"Absent for a group member that no broker reports."`
+	IdleMs    Millis    `json:"idleMs" doc:"Time since the last request."`
+	Lag       *Int64    `json:"lag,omitempty" doc:"Offsets not yet fetched. Only for consumers without a group, if all brokers reported."`
+	Members   int       `json:"members,omitempty" doc:"Number of members of the group that have this client ID and host."`
+	Shared    bool      `json:"shared,omitempty" doc:"Whether the rate also covers members of other groups with this client ID and host."`
+	Console   bool      `json:"console,omitempty" doc:"Whether this is a consumer with the console's client ID."`
+}
+
+// FlowGroup is a group that reads a topic.
+type FlowGroup struct {
+	Name           string       `json:"name"`
+	Type           string       `json:"type"`
+	State          string       `json:"state"`
+	Lag            Int64        `json:"lag" doc:"Lag in this topic; -1 if unknown."`
+	StaleSince     *Millis      `json:"staleSince,omitempty" doc:"Set if the lag is outdated."`
+	Committed      float64      `json:"committed" doc:"Records of this topic committed per second; -1 if unknown."`
+	Clients        []FlowClient `json:"clients"`
+	OmittedClients int          `json:"omittedClients"`
+}

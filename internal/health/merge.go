@@ -1,0 +1,116 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// problems collects errors and merges identical ones, so that a shared cause is stated once.
+type problems struct {
+	count  int
+	merged []*problem
+	byText map[[2]string]*problem
+}
+
+// problem is an error and the places where it occurs.
+type problem struct {
+	text    string
+	noun    string // what the names are, such as "partition"
+	names   []string
+	brokers []int32
+	period  time.Duration // the longest time for which it has occurred
+}
+
+// add records an error of a named resource or, if noun is empty, of a broker. broker is negative if the error is not specific to one.
+func (all *problems) add(noun, name string, broker int32, text string) *problem {
+	key := [2]string{noun, strings.TrimSuffix(text, ".")}
+	p := all.byText[key]
+	if p == nil {
+		p = &problem{noun: noun, text: key[1]}
+		if all.byText == nil {
+			all.byText = map[[2]string]*problem{}
+		}
+		all.byText[key], all.merged = p, append(all.merged, p)
+	}
+	all.count++
+	if noun != "" {
+		p.names = append(p.names, name)
+	}
+	if broker >= 0 && !slices.Contains(p.brokers, broker) {
+		p.brokers = append(p.brokers, broker)
+	}
+	return p
+}
+
+func (p *problem) sentence() string {
+	var places []string
+	if names := distinct(p.names); len(names) > 0 {
+		places = append(places, pick(len(names), p.noun, p.noun+"s")+" "+list(names))
+	}
+	if len(p.brokers) > 0 {
+		places = append(places, nodes("broker", p.brokers))
+	}
+	if len(places) == 0 {
+		return p.text + "."
+	}
+	place := capitalize(strings.Join(places, " on "))
+	if p.period > 0 {
+		place += ", for " + FormatDuration(p.period)
+	}
+	return fmt.Sprintf("%s: %s.", place, p.text)
+}
+
+// String describes the first few errors.
+func (all *problems) String() string {
+	var causes []string
+	for _, p := range all.merged {
+		causes = append(causes, p.sentence())
+	}
+	return sentences(causes)
+}
+
+// describe sets the count, the cause and the topics of a finding.
+func (all *problems) describe(f *Finding) {
+	for _, p := range all.merged {
+		for _, name := range p.names {
+			if end := strings.LastIndexByte(name, '-'); p.noun == "partition" && end > 0 {
+				f.Topics = append(f.Topics, name[:end])
+			} else if p.noun == "topic" {
+				f.Topics = append(f.Topics, name)
+			}
+		}
+	}
+	f.Count, f.Cause, f.Topics = all.count, all.String(), distinct(f.Topics)
+}
+
+// distinct returns the first occurrence of each item.
+func distinct(items []string) []string {
+	var result []string
+	seen := map[string]bool{}
+	for _, item := range items {
+		if !seen[item] {
+			seen[item], result = true, append(result, item)
+		}
+	}
+	return result
+}
+
+// connectionFailures returns a sentence for each way in which brokers fail to respond.
+func connectionFailures(brokers []Broker) []string {
+	var reasons, result []string
+	ids, addresses := map[string][]int32{}, map[string][]string{}
+	for _, b := range brokers {
+		if b.Failure != nil {
+			reason := b.Failure.reason()
+			reasons = append(reasons, reason)
+			ids[reason], addresses[reason] = append(ids[reason], b.ID), append(addresses[reason], b.Failure.Address)
+		}
+	}
+	for _, reason := range distinct(reasons) {
+		subject := nodes("broker", ids[reason]) + " at " + list(addresses[reason])
+		result = append(result, capitalize(pick(len(ids[reason]), "", "each of ")+subject+" "+reason+"."))
+	}
+	return result
+}
