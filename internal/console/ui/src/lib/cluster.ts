@@ -36,15 +36,10 @@ export const Cluster = createContext<ClusterContext>({
 
 export const useCluster = () => useContext(Cluster);
 
-/** Matches the conventional names of dead letter topics. */
-export const deadLetters = /(^|[-._])(dlq|dlt|dead)/i;
-
 /** Builders for page URLs. */
 export const to = {
   cluster: (c: string, page = "overview") => `/clusters/${seg(c)}/${page}`,
   topic: (c: string, topic: string, tab = "messages") => `/clusters/${seg(c)}/topics/${seg(topic)}/${tab}`,
-  /** The default page of a topic: the Dead letters tab for a dead letter topic, otherwise Records. */
-  topicFirst: (c: string, topic: string) => to.topic(c, topic, deadLetters.test(topic) ? "dead-letters" : "messages"),
   group: (c: string, group: string) => `/clusters/${seg(c)}/groups/${seg(group)}`,
   subject: (c: string, subject: string, version?: number, tab = "schema") =>
     `/clusters/${seg(c)}/schemas/${seg(subject)}/${tab}${version ? `?version=${version}` : ""}`,

@@ -38,10 +38,10 @@ export function useLoad<T>(key: string, request: (signal: AbortSignal) => Promis
   const current = state.key === key;
   const denied = current && state.error?.denied;
   useEffect(() => {
-    if (!intervalMs || denied) return;
+    if (!intervalMs || denied || loading) return; // a poll must not abort a request that is slower than the interval
     const timer = setInterval(() => document.visibilityState === "visible" && reload(), intervalMs);
     return () => clearInterval(timer);
-  }, [intervalMs, denied, reload]);
+  }, [intervalMs, denied, loading, reload]);
 
   return { data: current ? state.data : undefined, error: current ? state.error : undefined, loading, reload };
 }

@@ -7,6 +7,7 @@ import { TopicsPage } from "./topics/TopicsPage.tsx";
 
 // Pages that are not needed for the first render are loaded lazily.
 const TopicPage = lazy(() => import("./topic/TopicPage.tsx"));
+const DataFlowPage = lazy(() => import("./flow/DataFlowPage.tsx"));
 const GroupsPage = lazy(() => import("./groups/GroupsPage.tsx"));
 const GroupPage = lazy(() => import("./groups/GroupPage.tsx"));
 const TransactionsPage = lazy(() => import("./transactions/TransactionsPage.tsx"));
@@ -39,6 +40,9 @@ export function ClusterPages() {
         </Route>
         <Route path="/clusters/:id/topics/:topic/:tab?">
           {(p) => <TopicPage key={p.topic} topic={decodeURIComponent(p.topic)} tab={p.tab ?? "messages"} />}
+        </Route>
+        <Route path="/clusters/:id/data-flow">
+          <DataFlowPage />
         </Route>
         <Route path="/clusters/:id/groups">
           <GroupsPage />

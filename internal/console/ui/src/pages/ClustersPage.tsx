@@ -50,11 +50,11 @@ export function ClustersPage({ list, meta }: { list: Live<ClusterList>; meta: Me
             <td>
               <Link href={to.cluster(c.id)}>{c.name}</Link>
             </td>
-            <td>
+            <td className="wrap">
               <Status level={levels[c.status]}>{c.status}</Status>
               {c.problem && <div className="muted">{c.problem}</div>}
             </td>
-            <td className="mono">{c.bootstrapServers.join(", ")}</td>
+            <td className="mono wrap">{c.bootstrapServers.join(", ")}</td>
             <td>{c.version || "–"}</td>
             <td className="num">{count(c.brokers)}</td>
             <td className="num">{count(c.topics)}</td>

@@ -1,15 +1,18 @@
 import { useVirtualizer } from "@tanstack/react-virtual";
 import { type MouseEvent, type ReactNode, useEffect, useRef } from "react";
+import { usePhone } from "../lib/phone.ts";
 import css from "./DataTable.module.css";
 import { Icon } from "./Icon.tsx";
 
 export interface Column<T> {
   id: string;
   title: string;
-  /** A CSS grid track size, such as "160px" or "minmax(200px, 2fr)". */
+  /** A CSS grid track size. A column such as "160px" widens to fit its content, and one such as "minmax(200px, 2fr)" wraps it. */
   width: string;
   cell: (row: T, index: number) => ReactNode;
   num?: boolean;
+  /** Shows only one line, for the contents of records, which can have any length. */
+  preview?: boolean;
   sortable?: boolean;
   /** Custom header content that replaces the title, such as a select-all checkbox. */
   head?: ReactNode;
@@ -39,6 +42,9 @@ interface Props<T> {
   reveal?: { index: number };
   /** Hides the header from everything except screen readers. */
   headless?: boolean;
+  /** The IDs of the columns that a phone shows without scrolling. */
+  phoneColumns?: string[];
+  /** The minimum height of a row. */
   rowHeight?: number;
   /** The width below which the table scrolls horizontally. */
   minWidth?: number;
@@ -66,7 +72,9 @@ export function DataTable<T>(p: Props<T>) {
     const inner = (e.target as HTMLElement).closest("a, button, input, label");
     if (!inner && getSelection()?.isCollapsed !== false) p.onRow?.(row);
   };
-  const template = { gridTemplateColumns: p.columns.map((c) => c.width).join(" ") };
+  const phone = usePhone();
+  const columns = phone && p.phoneColumns ? moveToFront(p.columns, p.phoneColumns) : p.columns;
+  const gridTemplateColumns = columns.map((c) => (isFixed(c) ? `minmax(min-content, ${c.width})` : c.width)).join(" ");
 
   return (
     <div
@@ -77,16 +85,22 @@ export function DataTable<T>(p: Props<T>) {
       aria-label={`${p.label}, scrollable`}
       style={p.height ? ({ "--table-height": p.height } as React.CSSProperties) : undefined}
     >
-      <div className={css.table} role="table" aria-label={p.label} aria-rowcount={p.total + 1} style={{ minWidth: p.minWidth }}>
+      <div
+        className={css.table}
+        role="table"
+        aria-label={p.label}
+        aria-rowcount={p.total + 1}
+        style={{ minWidth: p.minWidth, gridTemplateColumns }}
+      >
         <div className={p.headless ? "sr" : css.head} role="rowgroup">
-          <div role="row" aria-rowindex={1} style={template}>
-            {p.columns.map((c) => (
+          <div role="row" aria-rowindex={1}>
+            {columns.map((c) => (
               <HeadCell key={c.id} column={c} sort={p.sort} onSort={p.onSort} />
             ))}
           </div>
         </div>
         {p.total === 0 ? (
-          <div role="rowgroup">
+          <div className={css.body} role="rowgroup">
             <div role="row">
               <div role="cell" className={css.empty}>
                 {p.empty ?? "No data."}
@@ -94,7 +108,7 @@ export function DataTable<T>(p: Props<T>) {
             </div>
           </div>
         ) : (
-          <div className={css.body} role="rowgroup" style={{ height: virtual.getTotalSize() }}>
+          <div className={css.body} role="rowgroup" style={{ height: virtual.getTotalSize(), paddingTop: items[0]?.start }}>
             {items.map((item) => {
               const row = p.row(item.index);
               return (
@@ -104,10 +118,17 @@ export function DataTable<T>(p: Props<T>) {
                   aria-rowindex={item.index + 2}
                   className={`${css.row} ${row && p.selected?.(row) ? css.selected : ""} ${p.onRow ? css.opens : ""}`}
                   onClick={row && p.onRow ? (e) => click(e, row) : undefined}
-                  style={{ ...template, height: rowHeight, transform: `translateY(${item.start}px)` }}
+                  style={{ minHeight: rowHeight }}
+                  data-index={item.index}
+                  ref={virtual.measureElement}
                 >
-                  {p.columns.map((c) => (
-                    <div key={c.id} role="cell" className={`${css.cell} ${c.num ? css.num : ""}`}>
+                  {columns.map((c) => (
+                    <div
+                      key={c.id}
+                      role="cell"
+                      className={`${isFixed(c) ? css.fixed : css.cell} ${c.num ? css.num : ""}`}
+                      data-preview={c.preview}
+                    >
                       {row ? c.cell(row, item.index) : <div className={css.ghost} />}
                     </div>
                   ))}
@@ -119,6 +140,14 @@ export function DataTable<T>(p: Props<T>) {
       </div>
     </div>
   );
+}
+
+const isFixed = (c: { width: string }) => c.width.endsWith("px");
+
+/** Moves columns to the front, and makes them narrow enough for a phone. */
+function moveToFront<T>(columns: Column<T>[], ids: string[]): Column<T>[] {
+  const front = columns.filter((c) => ids.includes(c.id)).map((c) => ({ ...c, width: isFixed(c) ? "20px" : "calc(100vw - 210px)" }));
+  return [...front, ...columns.filter((c) => !ids.includes(c.id))];
 }
 
 function HeadCell<T>({ column: c, sort, onSort }: { column: Column<T>; sort?: Sort; onSort?: (sort: Sort) => void }) {

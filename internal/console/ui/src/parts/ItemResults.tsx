@@ -21,7 +21,7 @@ export function ItemResults({ label, results, good }: { label: string; results: 
       {sorted.slice(0, maxListed).map((r) => (
         <tr key={r.name}>
           <td className="mono">{r.name}</td>
-          <td>{r.ok ? <Status level="good">{good}</Status> : <Status level="warning">{r.problem ?? "failed"}</Status>}</td>
+          <td className="wrap">{r.ok ? <Status level="good">{good}</Status> : <Status level="warning">{r.problem ?? "failed"}</Status>}</td>
         </tr>
       ))}
       {sorted.length > maxListed && (

@@ -59,7 +59,7 @@ export function Section({ title, aside, end, children }: { title: string; aside?
     <section className={css.section}>
       <div className={css.sectionHead}>
         <h2>{title}</h2>
-        {aside}
+        {typeof aside === "string" ? <span className="muted">{aside}</span> : aside}
         {end && <div className={css.sectionEnd}>{end}</div>}
       </div>
       {children}

@@ -3,7 +3,7 @@ import { Link, useLocation } from "wouter";
 import { useConnection, useLive, usePaused } from "../api/live.ts";
 import type { Overview } from "../api/types.ts";
 import { to, useCluster } from "../lib/cluster.ts";
-import { recent } from "../lib/format.ts";
+import { plural, recent } from "../lib/format.ts";
 import { displayedHealth, type Liveness, staleReason } from "../lib/health.ts";
 import { useSettings } from "../lib/settings.ts";
 import { Note, Status } from "../parts/Status.tsx";
@@ -23,12 +23,16 @@ export function useLiveness(): Liveness & { asOf?: number } {
 export function HealthBanner() {
   const { id } = useCluster();
   const [path] = useLocation();
-  const health = displayedHealth(useLiveness());
+  const liveness = useLiveness();
+  const health = displayedHealth(liveness);
+  const [first, ...others] = health === liveness.verdict ? (liveness.verdict?.findings ?? []) : [];
   if (!health || path === to.cluster(id, "overview")) return null;
   return (
     <Link href={to.cluster(id, "overview")} className={`clip ${css.verdict}`} aria-live="polite" title={health.sentence}>
       <Status level={health.status} pill>
-        <span className="clip">{health.sentence}</span>
+        <span className="clip">
+          {first && others.length > 0 ? `${first.brief}, and ${plural(others.length, "more problem")}` : health.sentence}
+        </span>
       </Status>
     </Link>
   );

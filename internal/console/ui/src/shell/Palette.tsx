@@ -95,7 +95,7 @@ function useEntries(text: string, onClose: () => void): Entry[] {
       if (stop.signal.aborted) return;
       const list: Entry[] = [];
       if (topics.status === "fulfilled")
-        for (const t of topics.value.topics) list.push({ name: t.name, kind: "Topic", icon: "topics", run: go(to.topicFirst(c, t.name)) });
+        for (const t of topics.value.topics) list.push({ name: t.name, kind: "Topic", icon: "topics", run: go(to.topic(c, t.name)) });
       if (groups.status === "fulfilled")
         for (const g of groups.value.groups) list.push({ name: g.name, kind: "Group", icon: "groups", run: go(to.group(c, g.name)) });
       if (brokers.status === "fulfilled")

@@ -101,7 +101,7 @@ export function PresetDialog({ initial, onClose, onDone }: { initial?: Partial<P
                   {dryRun.result.acls.map(({ acl, exists }) => (
                     <tr key={JSON.stringify(acl)}>
                       <td>{resources[acl.resource].name}</td>
-                      <td>{acl.name}</td>
+                      <td className="wrap">{acl.name}</td>
                       <td>{acl.pattern === "PREFIXED" ? "Prefixed" : "Literal"}</td>
                       <td>{acl.operation}</td>
                       <td>{exists ? <span className="muted">Exists</span> : "New"}</td>

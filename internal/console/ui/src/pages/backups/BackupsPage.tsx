@@ -122,7 +122,7 @@ function BackupTable({ backups, selected, onSelect }: { backups: Backup[]; selec
             </td>
             <td className="nowrap">{time(b.at, zone).replace(/\.\d+/, "")}</td>
             <td className="nowrap">{ago(b.at, Date.now())}</td>
-            <td>
+            <td className="wrap">
               <State backup={b} />
             </td>
             <td>

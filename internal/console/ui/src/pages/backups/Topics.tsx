@@ -95,7 +95,7 @@ function TopicTable({ label, topics, onRestore }: { label: string; topics: Backu
             </td>
             <td className="num">{count(t.partitions)}</td>
             <td className="num nowrap">{t.excluded ? "excluded" : bytes(t.bytes)}</td>
-            <td>
+            <td className="wrap">
               {t.backup.name}, {ago(t.backup.at, Date.now())}
             </td>
             <td>

@@ -73,8 +73,8 @@ function Row({ broker: b }: { broker: BrokerRow }) {
         <Link href={to.broker(id, b.id)}>Broker {b.id}</Link>
         {b.controller && <span className="muted"> controller</span>}
       </td>
-      <td>{b.online && b.problem ? <Status level="warning">{b.problem}</Status> : <BrokerStatus state={b.state} />}</td>
-      <td className="mono">
+      <td className="wrap">{b.online && b.problem ? <Status level="warning">{b.problem}</Status> : <BrokerStatus state={b.state} />}</td>
+      <td className="mono wrap">
         {b.host}:{b.port}
       </td>
       <td>{b.rack || "–"}</td>

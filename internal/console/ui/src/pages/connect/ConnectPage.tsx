@@ -188,7 +188,7 @@ function Connectors({
               </td>
               <td>{k.type}</td>
               <td title={k.class}>{k.class.split(".").at(-1)}</td>
-              <td>{k.topics || "–"}</td>
+              <td className="wrap">{k.topics || "–"}</td>
               <td className="num">
                 <Menu
                   label="Actions"
@@ -260,7 +260,7 @@ function Details({
             <td>
               <State state={t.state} />
             </td>
-            <td className="mono">{t.worker}</td>
+            <td className="mono wrap">{t.worker}</td>
             <td className="num">
               <button
                 type="button"
@@ -307,7 +307,7 @@ function Details({
               .map(([name, value]) => (
                 <tr key={name}>
                   <td className="mono">{name}</td>
-                  <td className="mono">{value}</td>
+                  <td className="mono wrap">{value}</td>
                 </tr>
               ))}
           </PlainTable>

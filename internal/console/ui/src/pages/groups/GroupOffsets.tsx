@@ -24,20 +24,20 @@ export function GroupOffsets({ offsets }: { offsets: GroupOffset[] }) {
     {
       id: "committed",
       title: "Committed",
-      width: "104px",
+      width: "72px",
       num: true,
       cell: (o) => <Sampled staleSince={o.staleSince}>{count(o.committed)}</Sampled>,
     },
     {
       id: "end",
       title: "End offset",
-      width: "104px",
+      width: "72px",
       num: true,
       cell: (o) => <Sampled staleSince={o.staleSince}>{o.end === "-1" ? "–" : count(o.end)}</Sampled>,
     },
-    { id: "lag", title: "Lag", width: "96px", num: true, cell: (o) => <Sampled staleSince={o.staleSince}>{count(o.lag)}</Sampled> },
-    { id: "behind", title: "Time lag", width: "96px", num: true, cell: (o) => duration(o.timeBehind) },
-    { id: "rates", title: "In / out", width: "112px", num: true, cell: (o) => `${rate(o.in)} / ${rate(o.out)}` },
+    { id: "lag", title: "Lag", width: "72px", num: true, cell: (o) => <Sampled staleSince={o.staleSince}>{count(o.lag)}</Sampled> },
+    { id: "behind", title: "Time lag", width: "72px", num: true, cell: (o) => duration(o.timeBehind) },
+    { id: "rates", title: "In / out", width: "72px", num: true, cell: (o) => `${rate(o.in)} / ${rate(o.out)}` },
     {
       id: "client",
       title: "Consumer",
@@ -56,7 +56,7 @@ export function GroupOffsets({ offsets }: { offsets: GroupOffset[] }) {
     {
       id: "peek",
       title: "",
-      width: "64px",
+      width: "44px",
       cell: (o) =>
         o.committed !== null && (
           <Link
@@ -76,6 +76,7 @@ export function GroupOffsets({ offsets }: { offsets: GroupOffset[] }) {
       row={(i) => offsets[i]}
       rowKey={(o) => `${o.topic}/${o.partition}`}
       minWidth={940}
+      phoneColumns={["topic", "partition", "lag"]}
       height="480px"
       empty="No committed offsets."
     />

@@ -7,12 +7,11 @@ import { api, to, useCluster } from "../../lib/cluster.ts";
 import { count, duration, rate } from "../../lib/format.ts";
 import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
-import { Command } from "../../parts/Command.tsx";
+import { Findings } from "../../parts/Findings.tsx";
 import { Menu } from "../../parts/Menu.tsx";
 import { NotFound, Page, Section, Show } from "../../parts/Page.tsx";
 import { Facts } from "../../parts/Plain.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
-import { Note } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { Trend } from "../../parts/Trend.tsx";
 import { DeleteOffsetsDialog } from "./DeleteOffsetsDialog.tsx";
@@ -68,18 +67,7 @@ export default function GroupPage({ group }: { group: string }) {
             <Summary group={g} />
             {(g.lag !== "0" || g.why.some((f) => f.status === "warning" || f.status === "bad")) && (
               <Section title="Lag diagnosis">
-                {g.why.map((f) => (
-                  <Note key={f.code + f.sentence} level={f.status}>
-                    {f.sentence} {f.fix}
-                    {f.producer && (
-                      <>
-                        {" "}
-                        <Link href={to.transaction(id, f.producer)}>View transaction</Link>
-                      </>
-                    )}
-                    {f.command && <Command text={f.command} />}
-                  </Note>
-                ))}
+                <Findings findings={g.why} />
               </Section>
             )}
             {g.type === "streams" && <StreamsTopology group={g.name} />}

@@ -42,6 +42,7 @@ export function GroupTable({ selected, onSelect, ...table }: Props) {
       columns={all}
       rowKey={(g) => g.name}
       minWidth={960}
+      phoneColumns={["select", "name", "lag"]}
       selected={(g) => selected?.has(g.name) === true}
       {...table}
     />
@@ -86,7 +87,7 @@ function columns(cluster: string): Column<GroupRow>[] {
     {
       id: "state",
       title: "State",
-      width: "minmax(160px, 1fr)",
+      width: "96px",
       sortable: true,
       cell: (g) => <GroupState state={g.state} stale={g.staleSince !== undefined} />,
     },

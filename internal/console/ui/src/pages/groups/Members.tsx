@@ -32,9 +32,9 @@ export function Members({ group: g }: { group: Group }) {
         head={
           <tr>
             <th>Client ID</th>
-            <th>Host</th>
-            <th>Member ID</th>
-            {epochs && <th>Epoch</th>}
+            <th className="wide-only">Host</th>
+            <th className="wide-only">Member ID</th>
+            {epochs && <th className="wide-only">Epoch</th>}
             <th>Assignment</th>
             {pending && <th>Pending partitions</th>}
             {g.type !== "share" && <th className="num">Lag</th>}
@@ -47,13 +47,13 @@ export function Members({ group: g }: { group: Group }) {
               {m.clientId}
               {m.instanceId && <span className="muted"> static {m.instanceId}</span>}
             </td>
-            <td className="mono">
+            <td className="mono wide-only">
               {m.host}
               {m.rack && <span className="muted"> {m.rack}</span>}
             </td>
-            <td className="mono">{m.id}</td>
+            <td className="mono wrap wide-only">{m.id}</td>
             {epochs && (
-              <td>
+              <td className="wide-only">
                 {m.epoch === g.epoch ? (
                   <Status level="good">{m.epoch}</Status>
                 ) : (
@@ -63,7 +63,7 @@ export function Members({ group: g }: { group: Group }) {
                 )}
               </td>
             )}
-            <td>
+            <td className="wrap">
               {m.partitions > 0 ? (
                 m.assignment.map((a) => (
                   <div key={a.topic}>
@@ -79,7 +79,7 @@ export function Members({ group: g }: { group: Group }) {
               )}
             </td>
             {pending && (
-              <td>
+              <td className="wrap">
                 {m.waitsFor.length === 0
                   ? "–"
                   : countByOwner(m.waitsFor, g.memberList).map(([owner, n]) => (

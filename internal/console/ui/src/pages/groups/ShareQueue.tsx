@@ -61,6 +61,7 @@ export function ShareQueue({ group: g }: { group: Group }) {
         row={(i) => g.offsets[i]}
         rowKey={(o) => `${o.topic}/${o.partition}`}
         minWidth={880}
+        phoneColumns={["topic", "partition", "behind"]}
         height="480px"
         empty="The group has not consumed any records."
       />

@@ -129,7 +129,7 @@ function Topics({ name, topics }: { name: string; topics: MirrorTopic[] }) {
             <State state={t.state} />
           </td>
           <td>{t.state === "STOPPED" ? "–" : <Progress percent={t.percent} />}</td>
-          <td>
+          <td className="wrap">
             <Readiness topic={t} />
             <Lines lines={t.problems} />
           </td>

@@ -3,10 +3,10 @@ import { Link } from "wouter";
 import { useLive } from "../../api/live.ts";
 import type { BrokerTile, Overview } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
-import { bytes, count, duration, rate } from "../../lib/format.ts";
+import { bytes, count, duration, plural, rate } from "../../lib/format.ts";
 import { displayedHealth } from "../../lib/health.ts";
 import { useQuery } from "../../lib/url.ts";
-import { Command } from "../../parts/Command.tsx";
+import { Findings } from "../../parts/Findings.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
 import { Empty, Facts, PlainTable } from "../../parts/Plain.tsx";
 import { BrokerStatus, Sampled } from "../../parts/Sampled.tsx";
@@ -64,35 +64,20 @@ export function OverviewPage() {
   );
 }
 
-/** The health summary, followed by the cause and remedy of each finding. */
+/** The health summary, followed by a card for each finding. */
 function Health({ overview: o }: { overview: Overview }) {
-  const { id } = useCluster();
   const health = displayedHealth(useLiveness()) ?? o.verdict;
   const { findings } = o.verdict;
+  const headline =
+    findings.length > 0 && "findings" in health
+      ? `${plural(findings.length, "problem needs", "problems need")} attention`
+      : health.sentence;
   return (
     <div className={css.verdict}>
       <p>
-        <Status level={health.status}>{health.sentence}</Status>
+        <Status level={health.status}>{headline}</Status>
       </p>
-      {findings.length > 0 && (
-        <details open>
-          <summary>Causes and remedies</summary>
-          <ul className={css.findings}>
-            {findings.map((f) => (
-              <li key={f.code}>
-                <p>
-                  <strong>{f.brief}.</strong> {f.sentence}
-                </p>
-                <p>
-                  {f.fix} {f.group && <Link href={to.group(id, f.group)}>View group</Link>}{" "}
-                  {f.producer && <Link href={to.transaction(id, f.producer)}>View transaction</Link>}
-                </p>
-                {f.command && <Command text={f.command} />}
-              </li>
-            ))}
-          </ul>
-        </details>
-      )}
+      {findings.length > 0 && <Findings findings={findings} />}
     </div>
   );
 }
@@ -212,14 +197,14 @@ function Lagging({ overview: o }: { overview: Overview }) {
         head={
           <tr>
             <th>Group</th>
-            <th>State</th>
+            <th className="wide-only">State</th>
             <th className="num">
               <Term name="lag">Lag</Term>
             </th>
             <th className="num">
               <Term name="timeBehind">Time lag</Term>
             </th>
-            <th>Trend</th>
+            <th className="wide-only">Trend</th>
           </tr>
         }
       >
@@ -228,12 +213,12 @@ function Lagging({ overview: o }: { overview: Overview }) {
             <td>
               <Link href={to.group(id, g.group)}>{g.group}</Link>
             </td>
-            <td>{g.state}</td>
+            <td className="wide-only">{g.state}</td>
             <td className="num">
               <Sampled staleSince={g.staleSince}>{count(g.lag)}</Sampled>
             </td>
             <td className="num">{duration(g.timeBehind)}</td>
-            <td>
+            <td className="wide-only">
               <Trend trend={g.trend} />
             </td>
           </tr>

@@ -70,10 +70,8 @@ export default function QuotasPage() {
   );
 }
 
-const clipped = (text: string) => <span title={text}>{text}</span>;
-
 const quotaColumns = (denied: string | undefined, edit: (q: Quota) => void, remove: (q: Quota) => void): Column<Quota>[] => [
-  { id: "entity", title: "Applies to", width: "minmax(200px, 1fr)", cell: (q) => clipped(describeEntity(q.entity)) },
+  { id: "entity", title: "Applies to", width: "minmax(200px, 1fr)", cell: (q) => describeEntity(q.entity) },
   ...quotaKeys.map((key) => ({
     id: key,
     title: quotaKinds[key].name,
@@ -145,7 +143,7 @@ function Usage() {
 }
 
 const usageColumns: Column<QuotaClient>[] = [
-  { id: "client", title: "Client", width: "minmax(160px, 1fr)", cell: (c) => clipped(describeEntity(c.client, "empty")) },
+  { id: "client", title: "Client", width: "minmax(160px, 1fr)", cell: (c) => describeEntity(c.client, "empty") },
   {
     id: "status",
     title: "Status",
@@ -163,5 +161,5 @@ const usageColumns: Column<QuotaClient>[] = [
     cell: (c) => (c.throttled ? duration(Math.round(Math.max(c.throttleMs, c.remainingMs))) : "–"),
   },
   { id: "broker", title: "Broker", width: "70px", num: true, cell: (c) => c.broker },
-  { id: "entity", title: "Set for", width: "minmax(150px, 1fr)", cell: (c) => clipped(describeEntity(c.entity)) },
+  { id: "entity", title: "Set for", width: "minmax(150px, 1fr)", cell: (c) => describeEntity(c.entity) },
 ];

@@ -135,7 +135,7 @@ function Result({ topic, part, result: r, newTab }: { topic: string; part: Paylo
           {p.examples.map((e) => (
             <div key={messageId(e)} className={css.example}>
               {link(`${to.topic(id, topic)}?message=${messageId(e)}`, `Partition ${e.partition}, offset ${e.offset}`)}
-              <code className="clip" title={e.data}>
+              <code className="clip" data-preview title={e.data}>
                 {e.data}
               </code>
             </div>

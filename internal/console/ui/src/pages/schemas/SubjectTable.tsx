@@ -50,7 +50,7 @@ export function SubjectTable({ subjects }: { subjects: SubjectRow[] }) {
               </td>
             </>
           )}
-          <td>{s.topic ? <Link href={to.topic(id, s.topic)}>{s.topic}</Link> : <span className="muted">–</span>}</td>
+          <td className="wrap">{s.topic ? <Link href={to.topic(id, s.topic)}>{s.topic}</Link> : <span className="muted">–</span>}</td>
         </tr>
       ))}
     </PlainTable>

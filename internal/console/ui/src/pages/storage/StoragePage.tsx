@@ -61,11 +61,13 @@ function Content({ storage: s }: { storage: Storage }) {
             </tr>
           }
         >
-          {s.brokers.map((b) => (
+          {mergeIdentical(s.brokers).map(([b, ids]) => (
             <tr key={b.id}>
-              <td className="nowrap">Broker {b.id}</td>
-              <td>{b.url ? <code>{b.url}</code> : "–"}</td>
               <td>
+                {ids.length > 1 ? "Brokers" : "Broker"} {ids.join(", ")}
+              </td>
+              <td className="wrap">{b.url ? <code>{b.url}</code> : "–"}</td>
+              <td className="wrap">
                 <State broker={b} />
               </td>
             </tr>
@@ -74,6 +76,16 @@ function Content({ storage: s }: { storage: Storage }) {
       </Section>
     </>
   );
+}
+
+/** Returns one broker for each distinct state, with the IDs of all brokers that are in it. */
+function mergeIdentical(brokers: StorageBroker[]): [StorageBroker, number[]][] {
+  const merged = new Map<string, [StorageBroker, number[]]>();
+  for (const b of brokers) {
+    const state = JSON.stringify([b.url, b.error, b.unreachable]);
+    merged.set(state, [b, [...(merged.get(state)?.[1] ?? []), b.id]]);
+  }
+  return [...merged.values()];
 }
 
 function State({ broker: b }: { broker: StorageBroker }) {

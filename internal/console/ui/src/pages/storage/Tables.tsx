@@ -87,7 +87,7 @@ export function ReplicaTable({ label, replicas }: { label: string; replicas: Sto
       >
         {replicas.slice(0, maxRows).map((r) => (
           <tr key={`${r.topic}-${r.partition}/${r.broker}`}>
-            <td className="nowrap">
+            <td>
               {r.topic}-{r.partition}
             </td>
             <td className="nowrap">
@@ -97,7 +97,7 @@ export function ReplicaTable({ label, replicas }: { label: string; replicas: Sto
             <td className="num nowrap">{range(r.startOffset, r.remoteEndOffset)}</td>
             <td className="num nowrap">{range(r.localStartOffset, r.endOffset)}</td>
             <SizeCells sizes={r.sizes} />
-            <td>{r.problem ? <Status level="bad">{r.problem}</Status> : <Status level="good">OK</Status>}</td>
+            <td className="wrap">{r.problem ? <Status level="bad">{r.problem}</Status> : <Status level="good">OK</Status>}</td>
           </tr>
         ))}
       </PlainTable>

@@ -44,8 +44,8 @@ export function Subscriptions({ telemetry, onChange }: { telemetry: Telemetry; o
           {subscriptions.map((s) => (
             <tr key={s.name}>
               <td>{s.name}</td>
-              <td>{s.metrics.includes("*") ? "all" : s.metrics.join(", ") || "none"}</td>
-              <td>{s.match.join(", ") || "all"}</td>
+              <td className="wrap">{s.metrics.includes("*") ? "all" : s.metrics.join(", ") || "none"}</td>
+              <td className="wrap">{s.match.join(", ") || "all"}</td>
               <td>{duration(s.intervalMs)}</td>
               <td>
                 <span className="row">

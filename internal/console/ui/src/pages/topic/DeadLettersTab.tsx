@@ -37,6 +37,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
   const path = api(cluster, `/topics/${seg(topic)}/dead-letters`);
   const deserializers = readDeserializers(cluster, topic);
   const page = useLoad(`${path}/${q}/${cursor}`, (signal) => get<DeadLetterPage>(path, { q, cursor, ...deserializers }, signal));
+  const redrivable = page.data?.next || page.data?.previous || page.data?.letters.some((l) => l.origin);
   const toggle = (l: DeadLetter) => {
     const next = new Map(selected);
     if (!next.delete(id(l))) next.set(id(l), l);
@@ -52,6 +53,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
         <input
           type="checkbox"
           aria-label={`Select partition ${l.partition}, offset ${l.offset}`}
+          disabled={!l.origin}
           checked={selected.has(id(l))}
           onChange={() => toggle(l)}
         />
@@ -63,8 +65,8 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
       width: "minmax(200px, 3fr)",
       cell: (l) =>
         l.origin ? (
-          <button type="button" className="btn text clip" onClick={() => setOpen(l)}>
-            {errorSummary(l.origin)}
+          <button type="button" className="btn text" onClick={() => setOpen(l)}>
+            {errorSummary(l.origin).replace(/^(.{240}).+/su, "$1…")}
           </button>
         ) : (
           <span className="muted">no error headers</span>
@@ -73,21 +75,22 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
     {
       id: "from",
       title: "Source",
-      width: "minmax(140px, 1fr)",
+      width: "minmax(140px, 2fr)",
       cell: (l) => (l.origin ? <SourceLink origin={l.origin} /> : <span className="muted">unknown</span>),
     },
     { id: "time", title: "Failed at", width: "200px", cell: (l) => time(l.timestamp, zone) },
     {
       id: "key",
       title: "Key",
-      width: "minmax(80px, 1fr)",
+      preview: true,
+      width: "fit-content(280px)",
       cell: (l) => <span className="mono">{l.key.null ? "null" : oneLine(l.key)}</span>,
     },
     {
       id: "state",
       title: "State",
       width: "112px",
-      cell: (l) => (l.sentBack ? <Status level="good">redriven</Status> : <Status level="none">pending</Status>),
+      cell: (l) => (l.sentBack ? <Status level="good">redriven</Status> : l.origin ? <Status level="none">pending</Status> : "–"),
     },
   ];
   return (
@@ -111,7 +114,12 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
             Redrive {count(selected.size)}…
           </button>
         )}
-        <button type="button" className="btn" disabled={readOnly} onClick={() => setSending(q ? { q, ...deserializers } : {})}>
+        <button
+          type="button"
+          className="btn"
+          disabled={readOnly || !redrivable}
+          onClick={() => setSending(q ? { q, ...deserializers } : {})}
+        >
           Redrive {q ? "all matching" : "all"}…
         </button>
         {page.data && (

@@ -1,6 +1,6 @@
 import { useState } from "react";
 import { address, get, seg } from "../../api/client.ts";
-import type { Header, Message, Produced } from "../../api/types.ts";
+import type { Header, Message, Produced, Redrive } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { time } from "../../lib/format.ts";
 import { useBootstrap } from "../../lib/bootstrap.ts";
@@ -18,6 +18,7 @@ import css from "./Messages.module.css";
 import { OutcomeBadge } from "./MessageTable.tsx";
 import { PayloadView } from "./PayloadView.tsx";
 import { ProduceDialog } from "./ProduceDialog.tsx";
+import { RedriveDialog } from "./RedriveDialog.tsx";
 import { ResendDialog } from "./ResendDialog.tsx";
 
 /** The size limits for the initial request and for "Show more". */
@@ -35,10 +36,11 @@ interface Props {
 
 /** Shows the details of a record next to the list. */
 export function MessagePanel({ topic, partitions, deserializers, selected, onClose, onWritten }: Props) {
-  const { id, denied } = useCluster();
+  const { id, denied, readOnly } = useCluster();
   const bootstrap = useBootstrap();
   const [maxBytes, setMaxBytes] = useState(initialBytes);
   const [dialog, setDialog] = useState<"resend" | "edit">();
+  const [redrive, setRedrive] = useState<Redrive>();
   const at = selected.lastIndexOf("-");
   const path = api(id, `/topics/${seg(topic)}/messages/${seg(selected.slice(0, at))}/${seg(selected.slice(at + 1))}`);
   const loaded = useLoad(JSON.stringify([path, maxBytes, deserializers]), (signal) =>
@@ -59,6 +61,16 @@ export function MessagePanel({ topic, partitions, deserializers, selected, onClo
         {(m) => (
           <>
             <div className="row">
+              {m.deadLetter && (
+                <button
+                  type="button"
+                  className="btn small primary"
+                  disabled={readOnly}
+                  onClick={() => setRedrive({ records: [{ partition: m.partition, offset: m.offset }] })}
+                >
+                  Redrive…
+                </button>
+              )}
               <button type="button" className="btn small" {...disabledBy(denied("topic", "WRITE"))} onClick={() => setDialog("resend")}>
                 Resend…
               </button>
@@ -74,6 +86,7 @@ export function MessagePanel({ topic, partitions, deserializers, selected, onClo
             <Command
               text={`kafka-console-consumer --bootstrap-server ${bootstrap} --topic ${topic} --partition ${m.partition} --offset ${m.offset} --max-messages 1 --property print.key=true --property print.headers=true`}
             />
+            {redrive && <RedriveDialog topic={topic} request={redrive} onClose={() => setRedrive(undefined)} />}
             {dialog === "resend" && <ResendDialog topic={topic} message={m} onClose={() => setDialog(undefined)} />}
             {dialog === "edit" && (
               <ProduceDialog topic={topic} partitions={partitions} template={m} onClose={() => setDialog(undefined)} onDone={onWritten} />

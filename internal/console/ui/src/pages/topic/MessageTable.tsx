@@ -1,8 +1,9 @@
-import { type ReactNode, useEffect, useState, useSyncExternalStore } from "react";
+import { createContext, type ReactNode, useContext, useEffect, useState } from "react";
 import type { Message, Payload } from "../../api/types.ts";
 import { bytes, time, type Zone } from "../../lib/format.ts";
 import { typing } from "../../lib/keys.ts";
 import { messageId, oneLine } from "../../lib/message.ts";
+import { usePhone } from "../../lib/phone.ts";
 import { useSettings } from "../../lib/settings.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Note } from "../../parts/Status.tsx";
@@ -20,13 +21,22 @@ interface Props {
   empty: ReactNode;
 }
 
+/** Is told when a table has a record whose headers mark it as a dead letter. */
+export const OnDeadLetter = createContext<(found: true) => void>(() => undefined);
+
 /** A table of records. Clicking a row opens its details; the arrow keys move between records and Escape closes the details. */
 export function MessageTable(p: Props) {
   const { zone } = useSettings();
   const phone = usePhone();
   const reveal = useArrowKeys(p);
   const shape = phone ? { rowHeight: 52, headless: true } : p.selected ? {} : { minWidth: 720 + 120 * p.view.fields.length };
-  const problem = schemaProblem(p);
+  const first = Array.from({ length: Math.min(p.total, 500) }, (_, i) => p.row(i));
+  const problem = first.flatMap((m) => [m?.value, m?.key]).find((part) => part?.schema && part.error)?.error;
+  const hasDeadLetter = first.some((m) => m?.deadLetter);
+  const onDeadLetter = useContext(OnDeadLetter);
+  useEffect(() => {
+    if (hasDeadLetter) onDeadLetter(true);
+  }, [hasDeadLetter, onDeadLetter]);
   return (
     <>
       {problem && <Note level="warning">Some records are shown as raw bytes. {problem}</Note>}
@@ -48,26 +58,6 @@ export function MessageTable(p: Props) {
     </>
   );
 }
-
-/** Returns why a schema could not be applied to one of the first records, if that is the case. */
-function schemaProblem({ total, row }: Props): string | undefined {
-  for (let i = 0; i < Math.min(total, 500); i++) {
-    const m = row(i);
-    const failed = [m?.value, m?.key].find((p) => p?.schema && p.error);
-    if (failed) return failed.error;
-  }
-  return undefined;
-}
-
-const small = matchMedia("(max-width: 640px)");
-const usePhone = () =>
-  useSyncExternalStore(
-    (listener) => {
-      small.addEventListener("change", listener);
-      return () => small.removeEventListener("change", listener);
-    },
-    () => small.matches,
-  );
 
 /** Handles keyboard navigation while a record is open. Returns the row to scroll into view. */
 function useArrowKeys({ total, row, selected, onOpen, onClose }: Props): { index: number } | undefined {
@@ -120,6 +110,7 @@ function columns(zone: Zone, { view, selected, onOpen }: Props): Column<Message>
   const value: Column<Message> = {
     id: "value",
     title: "Value",
+    preview: true,
     width: view.fields.length > 0 ? "minmax(136px, 2fr)" : "minmax(200px, 4fr)",
     cell: (m) => <Value message={m} q={view.q} />,
   };
@@ -132,12 +123,13 @@ function columns(zone: Zone, { view, selected, onOpen }: Props): Column<Message>
     { id: "partition", title: "Partition", width: "64px", num: true, cell: (m) => m.partition },
     { id: "offset", title: "Offset", width: "96px", num: true, cell: (m) => <OpenButton message={m} onOpen={onOpen} /> },
     { id: "time", title: "Time", width: "196px", cell: (m) => time(m.timestamp, zone) },
-    { id: "key", title: "Key", width: "minmax(80px, 1fr)", cell: (m) => <Line payload={m.key} q={view.q} /> },
+    { id: "key", title: "Key", preview: true, width: "fit-content(320px)", cell: (m) => <Line payload={m.key} q={view.q} /> },
     ...view.fields.map(
       (name, i): Column<Message> => ({
         id: name,
         title: name.replace(/^value\./, ""),
-        width: "minmax(104px, 1fr)",
+        width: "fit-content(240px)",
+        preview: true,
         cell: (m) => {
           const text = m.fields?.[i];
           return text ? (
@@ -161,6 +153,7 @@ function compactColumns(zone: Zone, { view, onOpen }: Props): Column<Message>[] 
     {
       id: "message",
       title: "Record",
+      preview: true,
       width: "minmax(0, 1fr)",
       cell: (m) => (
         <>
@@ -183,6 +176,7 @@ function Value({ message: m, q }: { message: Message; q: string }) {
   return (
     <>
       <OutcomeBadge message={m} />
+      {m.deadLetter && <span className={`${css.outcome} ${css.aborted}`}>dead letter</span>}
       <Line payload={m.value} q={q} tombstone />
     </>
   );

@@ -20,7 +20,7 @@ export function RedriveDialog({
   topic: string;
   request: Redrive;
   onClose: () => void;
-  onDone: () => void;
+  onDone?: () => void;
 }) {
   const { id } = useCluster();
   const [again, setAgain] = useState(false);
@@ -71,7 +71,7 @@ export function RedriveDialog({
     }
     running.current = null;
     setProgress(undefined);
-    onDone();
+    onDone?.();
   };
   const close = () => {
     running.current?.abort(); // in-flight records are still written and tracked

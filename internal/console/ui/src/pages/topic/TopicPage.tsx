@@ -1,9 +1,9 @@
 import { lazy, Suspense, useState } from "react";
-import { Link, useLocation } from "wouter";
+import { Link, Redirect, useLocation } from "wouter";
 import { useLive } from "../../api/live.ts";
 import { seg } from "../../api/client.ts";
 import type { Produced, Topic } from "../../api/types.ts";
-import { api, deadLetters, to, useCluster } from "../../lib/cluster.ts";
+import { api, to, useCluster } from "../../lib/cluster.ts";
 import { bytes, count, plural, rate } from "../../lib/format.ts";
 import { useQuery } from "../../lib/url.ts";
 import { disabledBy } from "../../lib/permissions.ts";
@@ -21,7 +21,8 @@ import { GroupsTab } from "./GroupsTab.tsx";
 import { MessagesTab } from "./MessagesTab.tsx";
 import { PartitionsTab } from "./PartitionsTab.tsx";
 import { ProduceDialog } from "./ProduceDialog.tsx";
-import { ProducersTab } from "./ProducersTab.tsx";
+import { DataFlowTab } from "./DataFlowTab.tsx";
+import { OnDeadLetter } from "./MessageTable.tsx";
 import { ProduceResult } from "./ProduceResult.tsx";
 
 const StatisticsTab = lazy(() => import("./StatisticsTab.tsx"));
@@ -36,6 +37,7 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
   const [query, set] = useQuery();
   const [open, setOpen] = useState<Open>();
   const [written, setWritten] = useState<Produced>();
+  const [hasDeadLetters, setHasDeadLetters] = useState(false);
   const live = useLive<Topic>({ kind: "topic", cluster: id, topic });
   const t = live.data;
   const address = (name: string) => to.topic(id, topic, name);
@@ -81,18 +83,22 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
         label="Topic tabs"
         tabs={[
           { name: "Records", to: address("messages") },
-          ...(tab === "dead-letters" || deadLetters.test(topic) ? [{ name: "Dead letters", to: address("dead-letters") }] : []),
+          ...(tab === "dead-letters" || hasDeadLetters ? [{ name: "Dead letters", to: address("dead-letters") }] : []),
+          { name: "Data flow", to: address("flow") },
           { name: "Partitions", to: address("partitions") },
           { name: "Groups", to: address("groups") },
           ...(schemaRegistry || tab === "schemas" ? [{ name: "Schemas", to: address("schemas") }] : []),
           { name: "Config", to: address("config") },
-          { name: "Producers", to: address("producers") },
           { name: "Access", to: address("access") },
           { name: "Statistics", to: address("statistics") },
         ]}
       />
       {written && <ProduceResult topic={topic} result={written} onClose={() => setWritten(undefined)} />}
-      {tab === "messages" && <MessagesTab topic={topic} partitions={t?.partitions ?? 0} written={written} onWritten={setWritten} />}
+      {tab === "messages" && (
+        <OnDeadLetter value={setHasDeadLetters}>
+          <MessagesTab topic={topic} partitions={t?.partitions ?? 0} written={written} onWritten={setWritten} />
+        </OnDeadLetter>
+      )}
       {tab === "statistics" && (
         <Suspense fallback={null}>
           <StatisticsTab topic={topic} />
@@ -112,7 +118,8 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
       {tab === "groups" && <GroupsTab topic={topic} />}
       {tab === "config" && <ConfigTab topic={topic} />}
       {tab === "access" && <AccessCheck topic={topic} />}
-      {tab === "producers" && <ProducersTab topic={topic} />}
+      {tab === "flow" && <DataFlowTab topic={topic} />}
+      {tab === "producers" && <Redirect to={address("flow")} replace />}
       {query.get("produce") && (
         <ProduceDialog topic={topic} partitions={t?.partitions ?? 0} onClose={() => set({ produce: null })} onDone={setWritten} />
       )}

@@ -115,6 +115,7 @@ export function TopicsPage() {
         selected={(t) => selected.has(t.name)}
         sort={{ by: filter.sort, descending: filter.desc }}
         minWidth={980}
+        phoneColumns={["select", "name", "lag"]}
         onSort={(s) => set({ sort: s.by === "name" ? null : s.by, desc: s.descending ? "1" : null }, true)}
         empty={
           !live.data
@@ -158,20 +159,20 @@ function columns(cluster: string, selected: ReadonlySet<string>, toggle: (name: 
       sortable: true,
       cell: (t) => (
         <>
-          <Link href={to.topicFirst(cluster, t.name)} title={t.name}>
+          <Link href={to.topic(cluster, t.name)} title={t.name}>
             {t.name}
           </Link>
           {t.internal && <span className="muted"> internal</span>}
         </>
       ),
     },
-    { id: "health", title: "Health", width: "minmax(120px, 1fr)", sortable: true, cell: (t) => <Health topic={t} /> },
+    { id: "health", title: "Health", width: "80px", sortable: true, cell: (t) => <Health topic={t} /> },
     { id: "partitions", title: "Partitions", width: "80px", num: true, sortable: true, cell: (t) => count(t.partitions) },
-    { id: "replicationFactor", title: "Replicas", width: "72px", num: true, sortable: true, cell: (t) => count(t.replicationFactor) },
+    { id: "replicationFactor", title: "Replicas", width: "56px", num: true, sortable: true, cell: (t) => count(t.replicationFactor) },
     {
       id: "records",
       title: "Records",
-      width: "112px",
+      width: "80px",
       num: true,
       sortable: true,
       cell: (t) => (
@@ -185,7 +186,7 @@ function columns(cluster: string, selected: ReadonlySet<string>, toggle: (name: 
     {
       id: "bytes",
       title: "Disk usage",
-      width: "88px",
+      width: "76px",
       num: true,
       sortable: true,
       cell: (t) => <Sampled staleSince={t.staleSince}>{bytes(t.bytes)}</Sampled>,
@@ -193,16 +194,16 @@ function columns(cluster: string, selected: ReadonlySet<string>, toggle: (name: 
     {
       id: "in",
       title: "Records in",
-      width: "88px",
+      width: "76px",
       num: true,
       sortable: true,
       cell: (t) => <span className={t.in > 0 ? undefined : "muted"}>{rate(t.in)}</span>,
     },
-    { id: "groups", title: "Groups", width: "64px", num: true, sortable: true, cell: (t) => count(t.groups) },
+    { id: "groups", title: "Groups", width: "52px", num: true, sortable: true, cell: (t) => count(t.groups) },
     {
       id: "lag",
       title: "Lag",
-      width: "88px",
+      width: "76px",
       num: true,
       sortable: true,
       cell: (t) => <Sampled staleSince={t.staleSince}>{t.lag === "-1" ? "–" : count(t.lag)}</Sampled>,

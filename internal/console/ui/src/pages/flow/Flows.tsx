@@ -1,0 +1,203 @@
+import { type ReactNode, useState } from "react";
+import { Link } from "wouter";
+import { get } from "../../api/client.ts";
+import type { DataFlow, DataFlowQuery, FlowClient, FlowGroup, TopicFlow } from "../../api/types.ts";
+import { api, to, useCluster } from "../../lib/cluster.ts";
+import { bytes, count, duration, plural, rate } from "../../lib/format.ts";
+import { type Loaded, useLoad } from "../../lib/load.ts";
+import { Icon } from "../../parts/Icon.tsx";
+import { Sampled } from "../../parts/Sampled.tsx";
+import { Note, Status } from "../../parts/Status.tsx";
+import css from "./Flow.module.css";
+
+/** A client without a request for this long is shown as idle. It matches the brokers' rate window. */
+const idleMs = 15_000;
+
+/** Polls the data flow. After a failed refresh there is no data, because old rates must not look current. */
+export function useDataFlow(query: DataFlowQuery): Loaded<DataFlow> {
+  const { id } = useCluster();
+  const loaded = useLoad(JSON.stringify([id, query]), (signal) => get<DataFlow>(api(id, "/data-flow"), { ...query }, signal), 3000);
+  return loaded.error ? { ...loaded, data: undefined } : loaded;
+}
+
+/** Shows each topic between its producers and its consumers. Lists are collapsed to the given number of rows. */
+export function Flows({ flow, rows }: { flow: DataFlow; rows: number }) {
+  return (
+    <div className={css.flows}>
+      {flow.unsupported && (
+        <Note level="info">
+          This cluster runs Apache Kafka or an earlier release of brolga, which does not report its clients. Rates come from offsets, and
+          only consumers in a group are listed.
+        </Note>
+      )}
+      {flow.warnings.length > 0 && (
+        <Note level="warning">
+          <strong>Incomplete data.</strong> {flow.warnings.join(" ")}
+        </Note>
+      )}
+      {flow.restricted && (
+        <Note level="info">
+          You see your own clients and the groups that you may describe. To see all clients, you need DESCRIBE and DESCRIBE_CONFIGS on the
+          cluster.
+        </Note>
+      )}
+      {flow.topics.length > 0 && (
+        <div className={css.headings} aria-hidden>
+          <span>Producers</span>
+          <span>Topic</span>
+          <span>Consumers</span>
+        </div>
+      )}
+      {flow.topics.map((t) => (
+        <Topic key={t.topic.name} flow={t} rows={rows} partial={flow.restricted || !t.written} />
+      ))}
+      {flow.topics.length > 0 && !flow.unsupported && (
+        <p className={css.detail}>
+          Rates are records and bytes per second over the last 15 to 20 seconds. Idle clients stay listed for five minutes.
+        </p>
+      )}
+    </div>
+  );
+}
+
+const isActive = (c: FlowClient) => (c.rate?.bytes ?? 0) > 0 && !c.console;
+const keyOf = (c: FlowClient) => JSON.stringify([c.clientId, c.principal, c.host, c.library, c.combined]);
+
+function Topic({ flow: f, rows, partial }: { flow: TopicFlow; rows: number; partial: boolean }) {
+  const { id } = useCluster();
+  const t = f.topic;
+  const written = f.producers.length > 0 ? f.written : undefined;
+  const reading = f.consumers.some(isActive) || f.groups.some((g) => g.committed > 0 || g.clients.some(isActive));
+  const exact = t.exact || t.records === "0";
+  return (
+    <section className={css.flow} aria-label={`Data flow of ${t.name}`}>
+      <List
+        label="Producers"
+        rows={rows}
+        empty={whyNoProducers(f)}
+        items={f.producers.map((c) => <Client key={keyOf(c)} client={c} exact />)}
+      />
+      <div className={css.arrow} data-active={(written?.records ?? t.in) > 0} />
+      <div className={css.topic}>
+        <Link href={to.topic(id, t.name, "flow")}>{t.name}</Link>
+        <div>
+          <Sampled staleSince={t.staleSince}>{rate(written?.records ?? t.in, " records")}</Sampled>
+          {written && written.bytes > 0 && ` · ${bytes(Math.round(written.bytes))}/s`}
+        </div>
+        <div className={css.detail}>{plural(t.partitions, "partition")}</div>
+        {t.offline > 0 && <Status level="bad">{t.offline} offline</Status>}
+      </div>
+      <div className={css.arrow} data-active={reading} />
+      <List
+        label="Consumers"
+        rows={rows}
+        omitted={f.omittedGroups}
+        empty={partial ? "No known consumers" : "No recent consumers"}
+        items={[
+          ...f.groups.map((g) => <Group key={g.name} group={g} rows={rows} exact={exact || g.type === "share"} />),
+          ...f.consumers.map((c, i) => <Client key={keyOf(c) + i} client={c} exact={exact} />),
+        ]}
+      />
+    </section>
+  );
+}
+
+function whyNoProducers({ topic, written }: TopicFlow): string {
+  if (!written) return topic.in > 0 ? "Records are arriving from unidentified producers" : "Producers are unknown";
+  return topic.in > 0 ? "Written by the brokers, such as a mirror or a coordinator" : "No recent producers";
+}
+
+interface ListProps {
+  label: string;
+  items: ReactNode[];
+  rows: number;
+  /** The number of items that the server left out. */
+  omitted?: number;
+  empty?: string;
+}
+
+function List({ label, items, rows, omitted = 0, empty }: ListProps) {
+  const [shown, setShown] = useState(rows);
+  if (items.length === 0) return empty && <p className={css.none}>{empty}</p>;
+  return (
+    <ul className={css.list} aria-label={label}>
+      {items.slice(0, shown)}
+      {items.length > shown ? (
+        <li>
+          <button type="button" className="btn quiet small" onClick={() => setShown(shown * 10)}>
+            Show more ({count(items.length - shown + omitted)})
+          </button>
+        </li>
+      ) : (
+        omitted > 0 && <li className={css.aside}>{count(omitted)} more are not listed. Search to find one.</li>
+      )}
+    </ul>
+  );
+}
+
+function Group({ group: g, rows, exact }: { group: FlowGroup; rows: number; exact: boolean }) {
+  const { id } = useCluster();
+  const measured = g.clients.every((c) => c.rate && !c.shared);
+  const about = [
+    g.type === "share" || g.type === "streams" ? `${g.type} group` : "",
+    g.clients.length === 0 ? "no members" : g.state === "Stable" ? "" : g.state,
+    (!measured || (g.clients.length === 0 && g.committed > 0)) && `commits ${rate(g.committed, " records")}`,
+  ].filter(Boolean);
+  return (
+    <li className={css.group}>
+      <div className={css.line}>
+        <div>
+          <Link href={to.group(id, g.name)} className={css.name}>
+            <Icon name="groups" size={14} /> {g.name}
+          </Link>
+          <div className={css.detail}>{about.join(" · ")}</div>
+        </div>
+        <div className={css.lag}>
+          lag <Sampled staleSince={g.staleSince}>{g.lag === "-1" ? "unknown" : count(g.lag)}</Sampled>
+        </div>
+      </div>
+      <List
+        label={`Members of ${g.name}`}
+        rows={rows}
+        omitted={g.omittedClients}
+        items={g.clients.map((c) => <Client key={keyOf(c)} client={c} exact={exact} />)}
+      />
+    </li>
+  );
+}
+
+const combinedNames: Record<string, string> = { overflow: "More clients than can be listed", hidden: "Clients of other users" };
+
+function Client({ client: c, exact }: { client: FlowClient; exact: boolean }) {
+  const idle = Number(c.idleMs) > idleMs;
+  const user = c.principal !== "User:ANONYMOUS" && c.principal;
+  const volume = `${bytes(Math.round(c.rate?.bytes ?? 0))}/s`;
+  if (c.console) return <li className={css.aside}>{[c.clientId, user, c.host, idle ? "idle" : volume].filter(Boolean).join(" · ")}</li>;
+  const about = [c.library ?? (c.rate && !c.combined && "unknown library"), user, c.host, (c.members ?? 0) > 1 && `${c.members} members`];
+  return (
+    <li className={`${css.client} ${css.line}`} data-idle={idle}>
+      <div>
+        {c.combined ? <em>{combinedNames[c.combined]}</em> : c.clientId || <em>No client ID</em>}
+        <div className={css.detail}>{about.filter(Boolean).join(" · ")}</div>
+        {c.shared && <div className={css.detail}>The rate includes another group that uses this client ID.</div>}
+      </div>
+      <div className="num nowrap">
+        {c.lag !== undefined && (
+          <div className={idle ? css.detail : css.lag} title="Records that this consumer has not fetched yet">
+            lag {count(c.lag)}
+          </div>
+        )}
+        {idle && <div className={css.detail}>idle for {duration(Math.round(Number(c.idleMs) / 1000) * 1000)}</div>}
+        {!idle && c.rate && (
+          <>
+            <div title={exact ? "Records per second" : "Offsets per second, which can include compacted records and transaction markers"}>
+              {!exact && c.rate.records > 0 && "≤ "}
+              {rate(c.rate.records)}
+            </div>
+            <div className={css.detail}>{volume}</div>
+          </>
+        )}
+      </div>
+    </li>
+  );
+}
