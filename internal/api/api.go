@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/fair"
+	"github.com/brolga-io/brolga/internal/fault"
 	"github.com/brolga-io/brolga/internal/flow"
 	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -117,6 +118,8 @@ type Options struct {
 	// Schemas validates records for topics that require registered schemas. If it is nil, those topics reject all records
 	// with a retriable error.
 	Schemas replica.SchemaValidator
+	// Faults is nil except on a test broker.
+	Faults *fault.Injector
 	// Quotas enforces client quotas. If it is nil, there are none.
 	Quotas *quota.Manager
 	// Telemetry receives the metrics that clients push. If it is nil, their requests get UNSUPPORTED_VERSION.

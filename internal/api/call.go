@@ -97,6 +97,7 @@ type connState struct {
 	softwareVersion string
 	heartbeatSource *brokerIncarnation // the broker process whose heartbeats use this connection, or nil
 	number          uint64             // increases with each new connection
+	fault           connFault
 	prepared        preparedProduce
 	prepareTime     time.Duration // how long the next run of Produce requests has waited in Prepare
 	grants          writeGrants

@@ -73,6 +73,9 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		}
 		f.fetch, err = a.Replicas.BeginFetch(c.Image, c.Version, &f.req, c.NowMs)
 	}
+	if a.Faults != nil && err == nil {
+		err = f.injectFault(c)
+	}
 	if err != nil {
 		f.reject(c.Version, fetchErrorCode(c.Version, err))
 		f.resp.ThrottleTimeMs = a.throttleTimeMs(c)

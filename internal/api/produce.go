@@ -98,6 +98,9 @@ func (a *API) NewRun(c *server.Conn, out *server.StagedResponses) server.Run {
 	r.conn, r.out, r.image = c, out, a.Image()
 	r.mayWrite, r.mayTransact = writeDecision{}, writeDecision{}
 	r.begin, r.quotas.table = time.Now(), a.Quotas.Table()
+	if a.Faults != nil {
+		return faultRun{r}
+	}
 	return r
 }
 

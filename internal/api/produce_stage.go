@@ -15,6 +15,11 @@ func (r *produceRun) stagePart(t *produceTopic, j int) (*replica.Partition, erro
 	q := &r.req
 	p := &q.parts[t.first+j]
 	part, err := r.find(t, p.index)
+	if r.api.Faults != nil {
+		if injected := r.injectedError(t, p, part); injected != nil {
+			return nil, injected
+		}
+	}
 	if err != nil {
 		return nil, err
 	}

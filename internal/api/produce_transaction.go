@@ -105,12 +105,15 @@ func (a *API) Prepare(c *server.Conn, frame []byte) {
 	begin := time.Now()
 	defer func() { stateOf(c).prepareTime = time.Since(begin) }()
 	awaitHeld(c)
+	if rule := stateOf(c).fault.rule; rule != nil {
+		prepareFault(c, rule)
+	}
 	r := &produceRun{api: a, conn: c, image: a.Image()}
 	q := &r.req
 	p := preparedProduce{done: true}
 	if q.parse(frame) {
 		if q.transactional == nil {
-			return // the request was only held by its quota
+			return // the request was only held by its quota or by a fault
 		}
 		parts := a.unverifiedParts(q, r)
 		for len(parts) > 0 {

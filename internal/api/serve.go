@@ -77,11 +77,10 @@ func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error
 	if c.quotas.table != nil {
 		a.beginWork(c, len(frame))
 	}
-	if a.mustForward(r, c) {
-		err = a.forwardRequest(r, c, frame, header, out)
-		c.waited = time.Since(begin)
+	if a.Faults != nil {
+		err = a.executeWithFaults(c, frame, header, out)
 	} else {
-		err = r.serve(a, c, &c.reader, out)
+		err = a.execute(c, frame, header, out)
 	}
 	if r.key == wire.APIKeySaslHandshake || r.key == wire.APIKeySaslAuthenticate {
 		c.countEncoded(out.B[header:]) // Logins encodes these, and also runs without an API
@@ -90,6 +89,17 @@ func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error
 	if c.quotas.table != nil {
 		a.endThrottled(c)
 	}
+	return err
+}
+
+// execute handles a request or forwards it to the controller. header is the start of the response header in out.
+func (a *API) execute(c *Call, frame []byte, header int, out *server.Response) error {
+	if !a.mustForward(c.row, c) {
+		return c.row.serve(a, c, &c.reader, out)
+	}
+	begin := time.Now()
+	err := a.forwardRequest(c.row, c, frame, header, out)
+	c.waited = time.Since(begin)
 	return err
 }
 

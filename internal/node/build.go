@@ -102,7 +102,7 @@ func (n *Node) buildServers() {
 		ProducerIDs: n.producerIDs, ShareStates: n.shareStates, Shares: n.shares, Transactions: n.transactions, Verifier: n.verifier,
 		Config: func() config.Effective { return *n.effective.Load() }, AwaitMetadata: n.awaitMetadata,
 		LogDirs: n.logDirs, MoveReplica: n.moveReplica, Quorum: n.metadataLog.Status, QuorumMode: n.metadataLog.Mode,
-		Metrics: &n.metrics.Requests, Schemas: n.o.Schemas, Quotas: n.quotas, BackupStatus: n.backupStatus,
+		Metrics: &n.metrics.Requests, Schemas: n.o.Schemas, Faults: n.o.Faults, Quotas: n.quotas, BackupStatus: n.backupStatus,
 		ControllerListeners: n.cfg.ControllerListenerNames(), ControllerAddress: n.controllerAddress,
 		Loggers: logging.LevelsOf(n.log), Logins: n.apiLogins(), Authorizer: n.security.Authorizer(),
 		Audit: n.logger(logging.Authorizer), Events: n.audit.Logger(), Log: n.logger(logging.API), CheckStores: n.security.CheckStores,

@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/balancer"
 	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/controller"
+	"github.com/brolga-io/brolga/internal/fault"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/peer"
@@ -155,8 +156,12 @@ func (n *Node) newNetwork() *quorum.Network {
 
 // peerOptions returns the options for connections to controllers.
 func (n *Node) peerOptions(purpose string, requestTimeout time.Duration) peer.Options {
+	prefix := "node-"
+	if n.o.Faults != nil {
+		prefix = fault.NodeClientPrefix
+	}
 	return peer.Options{
-		ClientID: fmt.Sprintf("node-%d-%s", n.cfg.NodeID(), purpose), Dial: n.security.DialController(n.o.Dial),
+		ClientID: fmt.Sprintf("%s%d-%s", prefix, n.cfg.NodeID(), purpose), Dial: n.security.DialController(n.o.Dial),
 		ConnectTimeout: connectTimeout(n.cfg), RequestTimeout: requestTimeout, Negotiate: true,
 	}
 }

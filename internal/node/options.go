@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net"
 
+	"github.com/brolga-io/brolga/internal/fault"
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/sched"
@@ -31,6 +32,8 @@ type Options struct {
 
 	// Schemas is passed to api.Options.Schemas.
 	Schemas replica.SchemaValidator
+	// Faults makes the node a test broker. It must be nil unless the whole cluster and its data are disposable.
+	Faults *fault.Injector
 
 	// ClusterID is the configured cluster ID, or "".
 	ClusterID string

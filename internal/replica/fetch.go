@@ -41,6 +41,8 @@ type Fetch struct {
 	held           time.Duration // delay imposed by the replication throttle
 	throttledBytes int           // throttled bytes in Results; recorded when the response is final
 
+	fail func(topic string, partition int32) error // nil except on a test broker
+
 	session   *Session    // nil without a session
 	requested []FetchPart // the partitions of a fetch without a session
 	list      partList    // list of the partitions in requested
@@ -104,6 +106,20 @@ type FetchObserver interface {
 
 // Observe makes Run call o once, unless the response is withheld.
 func (f *Fetch) Observe(o FetchObserver) { f.observer = o }
+
+// EachPartition visits the partitions of a consumer's fetch, including those that only its session lists. Run then reads all of
+// them, even if they were idle.
+func (f *Fetch) EachPartition(visit func(topic string, partition int32)) {
+	if f.session != nil {
+		f.session.resumeAll()
+	}
+	for fp := f.parts().first; fp != nil; fp = fp.next {
+		visit(f.topicName(fp, nil), fp.Number)
+	}
+}
+
+// Fail makes Run report the error that fail returns for a partition, if any, instead of reading it.
+func (f *Fetch) Fail(fail func(topic string, partition int32) error) { f.fail = fail }
 
 // Throttle makes Run ask admit whether a consumer may receive the bytes of records that it has read. If not, the response is
 // empty and the session is unchanged, so that the next fetch reports the same partitions. turns belongs to the connection.
@@ -225,7 +241,7 @@ func (f *Fetch) Finish(nowMs int64) {
 	f.Results = f.Results[:0]
 	f.img = nil
 	f.list = partList{}
-	f.mayRead, f.observer = nil, nil
+	f.mayRead, f.observer, f.fail = nil, nil, nil
 	f.admit, f.turns = nil, nil
 	clear(f.entries)
 	f.entries = f.entries[:0]

@@ -107,6 +107,11 @@ func (f *Fetch) readPartitions() (bytes int, urgent bool) {
 // more is true if the response should be sent immediately: the read stopped at the end of a segment, another replica
 // is preferred, the client's log diverges, or the records occupy the memory budget for remote reads.
 func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err error) {
+	if f.fail != nil {
+		if err := f.fail(f.topicName(r.Part, nil), r.Part.Number); err != nil {
+			return false, err
+		}
+	}
 	p, err := f.resolve(r.Part)
 	if f.mayRead != nil {
 		if name := f.topicName(r.Part, p); name != "" && !f.mayRead(name) {

@@ -51,6 +51,7 @@ type Conn struct {
 	memoryWaitSince  atomic.Int64 // when the request started waiting for memory, in ms, or 0
 	partialSince     atomic.Int64 // when the wait for the rest of a request started, in ms, or 0
 	closing          atomic.Bool
+	discarding       atomic.Bool // see DiscardResponses
 	handshakeStarted atomic.Bool // TLS handshake bytes have been received
 	used             atomic.Bool // a request has arrived since the sweep last found the connection idle
 
@@ -85,6 +86,15 @@ func (c *Conn) Complete(ticket uint64, code int16) {
 	if q := c.queue.Load(); q != nil {
 		q.complete(ticket, code)
 	}
+}
+
+// DiscardResponses waits until the earlier responses have been sent, and discards the staged ones from then on. The handler
+// calls it from Prepare and then returns ErrClose from Stage, which closes the connection when the response would have been sent.
+func (c *Conn) DiscardResponses() {
+	if q := c.queue.Load(); q != nil {
+		q.waitBelow(1)
+	}
+	c.discarding.Store(true)
 }
 
 func newConn(s *Server, nc net.Conn, listener string, security *Security) *Conn {
@@ -254,7 +264,7 @@ func (c *Conn) end(err error) {
 	c.in.release()
 	c.srv.memory.requestDone(c)
 	if q := c.queue.Load(); q != nil {
-		if c.srv.stopped() {
+		if c.srv.stopped() || c.discarding.Load() {
 			q.waitBelow(1) // Shutdown unblocks this by aborting the connection
 		}
 		q.fail()
@@ -272,6 +282,9 @@ func (c *Conn) end(err error) {
 // write sends b. It must not be called concurrently. The write timeout restarts after every writeStepBytes, so it
 // limits the time without progress.
 func (c *Conn) write(b []byte) error {
+	if c.discarding.Load() {
+		return nil
+	}
 	defer c.writingSince.Store(0)
 	if len(b) > readBufBytes && c.raw != nil {
 		return c.writeRaw(b)

@@ -31,8 +31,8 @@ func (c *Conn) serveMute() error {
 	return nil
 }
 
-// Delay blocks until d has passed or lifted is closed. Only the handler may call it, from Prepare. If the connection is closed
-// or the server stops in the meantime, the request is not staged.
+// Delay blocks until d has passed or lifted is closed. Only the handler may call it, from Prepare or Serve. If the connection is
+// closed or the server stops in the meantime, the request is neither staged nor answered.
 func (c *Conn) Delay(d time.Duration, lifted <-chan struct{}) {
 	if !c.pause(d, lifted, true) {
 		c.abort()

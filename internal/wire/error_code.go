@@ -42,3 +42,9 @@ func (e ErrorCode) Retriable() bool {
 	i, _ := e.info()
 	return i.retriable
 }
+
+// Known reports whether Kafka defines the code.
+func (e ErrorCode) Known() bool {
+	_, known := e.info()
+	return known
+}

@@ -1,0 +1,119 @@
+package fault
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+)
+
+// command is a line of the control protocol, which docs/use/fault-injection.md describes.
+type command struct {
+	Op    string          `json:"op"`
+	ID    int             `json:"id"`
+	Fault json.RawMessage `json:"fault"`
+}
+
+type status struct {
+	ID        int `json:"id"`
+	Hits      int `json:"hits"`
+	Remaining int `json:"remaining"`
+}
+
+// Serve reads one JSON command per line and writes one line in reply to each, until the commands end.
+func (in *Injector) Serve(commands io.Reader, replies io.Writer) error {
+	s := session{injector: in}
+	lines := bufio.NewScanner(commands)
+	for lines.Scan() {
+		reply, err := s.execute(lines.Bytes())
+		if err != nil {
+			reply = map[string]string{"error": err.Error()}
+		}
+		if err := json.NewEncoder(replies).Encode(reply); err != nil {
+			return err
+		}
+	}
+	return lines.Err()
+}
+
+type session struct {
+	injector *Injector
+	handles  []*Handle // the ID is the index plus 1
+}
+
+func (s *session) execute(line []byte) (any, error) {
+	var c command
+	if err := decodeStrictly(line, &c); err != nil {
+		return nil, fmt.Errorf("invalid command: %w", err)
+	}
+	switch c.Op {
+	case "clear":
+		s.injector.Clear()
+		return struct{}{}, nil
+	case "inject":
+		rule, err := decodeRule(c.Fault)
+		if err != nil {
+			return nil, fmt.Errorf("invalid fault: %w", err)
+		}
+		h, err := s.injector.Add(rule)
+		if err != nil {
+			return nil, err
+		}
+		s.handles = append(s.handles, h)
+		c.ID = len(s.handles)
+	case "status", "remove":
+		if c.ID < 1 || c.ID > len(s.handles) {
+			return nil, fmt.Errorf("unknown fault %d", c.ID)
+		}
+	default:
+		return nil, fmt.Errorf("unknown op %q: expected inject, status, remove or clear", c.Op)
+	}
+	h := s.handles[c.ID-1]
+	if c.Op == "remove" {
+		h.Remove()
+	}
+	hits, remaining := h.Counts()
+	return status{ID: c.ID, Hits: hits, Remaining: remaining}, nil
+}
+
+func decodeRule(text []byte) (Rule, error) {
+	var j struct {
+		API          string  `json:"api"`
+		Topic        string  `json:"topic"`
+		Partition    *int32  `json:"partition"`
+		ClientID     string  `json:"clientId"`
+		Group        string  `json:"group"`
+		Count        int     `json:"count"`
+		Error        any     `json:"error"` // a name or a number
+		DelayMs      float64 `json:"delayMs"`
+		DropResponse bool    `json:"dropResponse"`
+	}
+	j.Count = 1
+	if err := decodeStrictly(text, &j); err != nil {
+		return Rule{}, err
+	}
+	if j.Count == 0 {
+		return Rule{}, errCount
+	}
+	r := Rule{API: j.API, Topic: j.Topic, Partition: j.Partition, ClientID: j.ClientID, Group: j.Group, Count: j.Count}
+	r.DropResponse = j.DropResponse
+	// The bounds prevent an overflow, and leave an invalid delay invalid.
+	r.Delay = time.Duration(min(max(j.DelayMs*float64(time.Millisecond), -1), float64(maxDelay+1)))
+	if j.Error != nil {
+		r.Error = fmt.Sprint(j.Error)
+	}
+	return r, nil
+}
+
+// decodeStrictly rejects unknown fields, because a misspelled filter would select every request.
+func decodeStrictly(text []byte, into any) error {
+	if !json.Valid(text) {
+		return errors.New("expected one JSON object")
+	}
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.DisallowUnknownFields()
+	return d.Decode(into)
+}
