@@ -7,10 +7,13 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
+	"github.com/brolga-io/brolga/internal/fault"
 	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/schema/registry"
 )
 
 const (
@@ -19,7 +22,7 @@ const (
 	pollInterval = 2 * time.Millisecond
 )
 
-// ErrClosed is returned when a node of a closed cluster is started or stopped.
+// ErrClosed is returned when a node of a closed cluster is started or stopped, or a fault is injected into it.
 var ErrClosed = errors.New("embedded: the cluster is closed")
 
 // Cluster is one or more nodes that run in this process. Its methods are safe for concurrent use; those that start or
@@ -29,8 +32,13 @@ type Cluster struct {
 	members     []*member // in the order of their IDs
 	controllers int       // the first members form the quorum
 
+	faults       fault.Injector
+	registry     *registry.Server // nil without a schema registry
+	registryURL  string
+	seededOffset int64 // end of the metadata that includes the initial topics
+
 	mu     sync.Mutex // held while nodes start or stop
-	closed bool
+	closed atomic.Bool
 }
 
 // Start starts a cluster and returns when all of its brokers are ready for clients. The caller must call [Cluster.Close].
@@ -55,7 +63,7 @@ func (c *Cluster) start(ctx context.Context, opts []Option) error {
 	}
 	c.controllers = o.controllers()
 	for id := 1; id <= o.nodes; id++ {
-		m := &member{id: id}
+		m := &member{id: id, faults: &c.faults}
 		c.members = append(c.members, m)
 		if m.client, err = reservePort(); err == nil && o.nodes > 1 && id <= c.controllers {
 			m.controller, err = reservePort()
@@ -71,10 +79,18 @@ func (c *Cluster) start(ctx context.Context, opts []Option) error {
 		}
 		m.log = logging.New(out, logging.Options{JSON: m.cfg.String("log.format") == "json"}).With("node", m.id)
 	}
+	if o.registry || o.plan.NeedsRegistry() {
+		if err := c.startRegistry(); err != nil {
+			return err
+		}
+	}
 	for _, m := range c.members {
 		m.start(c.id)
 	}
-	return c.awaitReady(ctx)
+	if err := c.awaitReady(ctx); err != nil {
+		return err
+	}
+	return c.seed(ctx, o.plan)
 }
 
 // Addrs returns the host:port of each broker, in the order of their IDs and including stopped ones. The addresses never
@@ -121,10 +137,12 @@ func (c *Cluster) RestartNode(ctx context.Context, id int) error {
 func (c *Cluster) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.closed {
+	if c.closed.Swap(true) {
 		return nil
 	}
-	c.closed = true
+	if c.registry != nil {
+		c.registry.Close()
+	}
 	errs := make([]error, len(c.members))
 	var stopping sync.WaitGroup
 	for i, m := range c.members {
@@ -149,7 +167,7 @@ func (c *Cluster) withMember(id int, f func(*member) error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
-	case c.closed:
+	case c.closed.Load():
 		return ErrClosed
 	case id < 1 || id > len(c.members):
 		return fmt.Errorf("embedded: invalid node %d: the nodes are 1 to %d", id, len(c.members))
@@ -212,7 +230,7 @@ func (c *Cluster) awaitReady(ctx context.Context) error {
 // client could see a smaller cluster, depending on the broker that it asks.
 func (c *Cluster) isReady(m *member) bool {
 	n := m.serving()
-	if n == nil || n.Unready() != "" {
+	if n == nil || n.Unready() != "" || n.Image().EndOffset() < c.seededOffset {
 		return false
 	}
 	own := n.Image().Broker(int32(m.id))

@@ -295,6 +295,7 @@ func TestFailedStartLeavesNothingBehind(t *testing.T) {
 		"unknown keys [num.partition]":          embedded.WithConfig("num.partition", "2"),
 		"Invalid value many":                    embedded.WithConfig("num.partitions", "many"),
 		"log.dirs is set by package embedded":   embedded.WithConfig("log.dirs", "."),
+		"missing.yaml":                          embedded.WithApplyFile("missing.yaml"),
 		"no console":                            embedded.WithNodeConfig(1, "console.listener", "http://localhost:0"),
 		"node 2 failed: Invalid value nonsense": embedded.WithNodeConfig(2, "metrics.listener", "nonsense"),
 	} {

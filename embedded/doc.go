@@ -6,9 +6,12 @@
 //		…
 //	}
 //
-// The brokers are the same code as `brolga server`, without the web console and the schema registry. They listen on free
+// The brokers are the same code as `brolga server`, without the web console. They listen on free
 // ports of 127.0.0.1 and store their data in a temporary directory, so any Kafka client can connect to them, also from
 // another process. [New] ties a cluster to a test; [Start] returns errors instead, for TestMain and other programs.
+//
+// [WithTopic], [WithSchemaRegistry] and [WithApplyFile] prepare what the application needs. [Cluster.Inject] makes requests
+// fail, so that a test can exercise the application's error handling.
 //
 // Clusters share no state. The package installs no signal handlers and leaves the default logger alone, so any number of
 // clusters can run in parallel. It supports Linux and macOS.

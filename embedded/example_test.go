@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -82,4 +83,42 @@ func ExampleCluster_StopNode() {
 	// Output:
 	// produce with two brokers: <nil>
 	// start node 2: <nil>
+}
+
+// A producer that gets no response cannot know whether its record was written, so it sends the record again. Only with
+// idempotence does the broker recognize the second copy.
+func ExampleCluster_Inject() {
+	ctx := context.Background()
+	kafka, err := embedded.Start(ctx, embedded.WithTopic("plain", 1), embedded.WithTopic("idempotent", 1))
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer kafka.Close()
+
+	sendTwo := func(topic string, opts ...kgo.Opt) {
+		client, err := kgo.NewClient(append(opts, kgo.SeedBrokers(kafka.Addrs()...), kgo.MetadataMinAge(100*time.Millisecond))...)
+		if err != nil {
+			log.Fatal(err)
+		}
+		defer client.Close()
+		if err := client.ProduceSync(ctx, &kgo.Record{Topic: topic, Value: []byte("order")}).FirstErr(); err != nil {
+			log.Fatal(err)
+		}
+		fault, err := kafka.Inject(embedded.Fault{API: "Produce", Topic: topic, DropResponse: true})
+		if err != nil {
+			log.Fatal(err)
+		}
+		if err := client.ProduceSync(ctx, &kgo.Record{Topic: topic, Value: []byte("payment")}).FirstErr(); err != nil {
+			log.Fatal(err)
+		}
+		client.AddConsumeTopics(topic)
+		var stored []string
+		client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { stored = append(stored, string(r.Value)) })
+		fmt.Printf("%s: %d response lost, stored %v\n", topic, fault.Hits(), stored)
+	}
+	sendTwo("plain", kgo.DisableIdempotentWrite())
+	sendTwo("idempotent")
+	// Output:
+	// plain: 1 response lost, stored [order payment payment]
+	// idempotent: 1 response lost, stored [order payment]
 }

@@ -9,8 +9,10 @@ import (
 	"sync/atomic"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/fault"
 	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/node"
+	"github.com/brolga-io/brolga/internal/schema/validation"
 )
 
 // member is the part of a node that survives restarts.
@@ -20,7 +22,9 @@ type member struct {
 	controller *port // nil on a node without a controller listener
 	cfg        *config.Static
 	log        *slog.Logger
-	run        atomic.Pointer[run] // nil while the node is stopped
+	faults     *fault.Injector
+	schemas    *validation.Validator // nil without a schema registry
+	run        atomic.Pointer[run]   // nil while the node is stopped
 }
 
 // run is a node from the call that starts it until the call that stops it.
@@ -38,7 +42,10 @@ func (m *member) start(clusterID string) {
 	m.run.Store(r)
 	go func() {
 		defer close(r.done)
-		o := node.Options{Log: m.log, Listen: listen, ClusterID: clusterID}
+		o := node.Options{Log: m.log, Listen: listen, ClusterID: clusterID, Faults: m.faults}
+		if m.schemas != nil {
+			o.Schemas = m.schemas
+		}
 		o.Space = diskspace.FromEnv(os.Getenv, func(message string) { m.log.Warn(message) })
 		err := r.serve(ctx, m.cfg, o)
 		for node.Restarts(err) {

@@ -10,7 +10,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/apply"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/launch/seed"
 )
 
 const (
@@ -27,6 +29,9 @@ type options struct {
 	config     config.Properties
 	nodeConfig map[int]config.Properties
 	log        io.Writer
+	registry   bool
+	files      []string
+	plan       seed.Plan
 }
 
 // WithNodes sets the number of nodes, from 1 (the default) to 100. Their IDs are 1 to n, and each is a broker. The first
@@ -53,10 +58,25 @@ func WithNodeConfig(id int, key, value string) Option {
 // closed. By default, [New] shows the log only if the test fails, and [Start] discards it.
 func WithLog(w io.Writer) Option { return func(o *options) { o.log = w } }
 
+// WithTopic creates a topic before the cluster is returned. It can be used several times.
+func WithTopic(name string, partitions int32) Option {
+	return func(o *options) {
+		o.plan.Topics = append(o.plan.Topics, seed.Topic{Name: name, Partitions: partitions})
+	}
+}
+
+// WithSchemaRegistry starts a schema registry at [Cluster.SchemaRegistryURL], which the brokers also use for schema validation. It
+// requires no login, even if the brokers do.
+func WithSchemaRegistry() Option { return func(o *options) { o.registry = true } }
+
+// WithApplyFile creates the topics, schemas and other resources in a file for `brolga apply` before the cluster is returned. A file
+// with schemas implies [WithSchemaRegistry]. A cluster can have one file.
+func WithApplyFile(path string) Option { return func(o *options) { o.files = append(o.files, path) } }
+
 func newOptions(opts []Option) (*options, error) {
 	o := &options{nodes: 1, config: config.Properties{}, nodeConfig: map[int]config.Properties{}, log: io.Discard}
-	for _, apply := range opts {
-		apply(o)
+	for _, set := range opts {
+		set(o)
 	}
 	if o.nodes < 1 || o.nodes > maxNodes {
 		return nil, fmt.Errorf("invalid number of nodes %d: must be between 1 and %d", o.nodes, maxNodes)
@@ -73,7 +93,14 @@ func newOptions(opts []Option) (*options, error) {
 			return nil, err
 		}
 	}
-	return o, nil
+	if len(o.files) > 1 {
+		return nil, fmt.Errorf("WithApplyFile can be used only once, but got %q", o.files)
+	}
+	var err error
+	if len(o.files) == 1 {
+		o.plan.File, err = apply.Load(o.files[0], os.LookupEnv)
+	}
+	return o, err
 }
 
 // checkKey rejects the keys that would break the cluster or have no effect on it.
@@ -85,7 +112,7 @@ func checkKey(key string) error {
 	}
 	if strings.HasPrefix(key, "console.") || strings.Contains(key, "schema.registry.") || key == "confluent.basic.auth.user.info" ||
 		strings.HasPrefix(key, "confluent.ssl.") {
-		return fmt.Errorf("invalid configuration %s: an embedded cluster has no console or schema registry; use brolga server --ephemeral", key)
+		return fmt.Errorf("invalid configuration %s: an embedded cluster has no console, and WithSchemaRegistry has no settings", key)
 	}
 	return nil
 }

@@ -291,9 +291,13 @@ func TestRejectedStartLeavesNothingBehind(t *testing.T) {
 		"--override log.dir=" + own:          "Remove log.dirs",
 		"--override metadata.log.dir=" + own: "Remove log.dirs",
 		"--override num.partitions=many":     "Invalid value many",
+		"--control " + file:                  "Remove log.dirs",
+		"--control --override typo=1":        "unknown keys [typo]",
+		"--topic a/b":                        "failed to create topic",
+		"--apply missing.yaml":               "missing.yaml",
 		"--unknown":                          "USAGE",
 		"--override listeners=PLAINTEXT://" + busy.Addr().String(): "Failed to listen",
-		"--override controller.quorum.voters=1@127.0.0.1:1 --override controller.listener.names=CONTROLLER " +
+		"--control --override controller.quorum.voters=1@127.0.0.1:1 --override controller.listener.names=CONTROLLER " +
 			"--override listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0": "cannot be part of a cluster",
 	} {
 		cmd, tmp := command(t, strings.Fields(args)...), t.TempDir()

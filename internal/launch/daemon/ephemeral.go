@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/fault"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/version"
 )
@@ -44,7 +46,8 @@ type addresses struct {
 }
 
 // runEphemeral is `brolga server --ephemeral`: a standalone node on free ports and in a temporary directory, which
-// lives no longer than its parent process. Only the addresses are written to stdout; the log goes to stderr.
+// lives no longer than its parent process. Only the addresses and the replies to commands are written to stdout;
+// the log goes to stderr.
 func runEphemeral(args []string, s Options, stdout, stderr io.Writer) int {
 	parent := os.Getppid()
 	if wasAdopted(parent) {
@@ -56,7 +59,10 @@ func runEphemeral(args []string, s Options, stdout, stderr io.Writer) int {
 	s.Signals = make(chan os.Signal, 2)
 	signal.Notify(s.Signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
 	defer signal.Stop(s.Signals)
+	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
+	defer cancel()
 	stop := func() {
+		cancel()
 		select {
 		case s.Signals <- syscall.SIGTERM:
 		default:
@@ -73,22 +79,43 @@ func runEphemeral(args []string, s Options, stdout, stderr io.Writer) int {
 	if !slices.Contains(args, verboseFlag) {
 		s.Levels = map[string]string{logging.Root: "WARN"}
 	}
-	cfg, err := loadEphemeral(args, dir)
+	setup, err := loadEphemeralSetup(args, dir)
 	if err != nil {
 		fmt.Fprintln(stderr, err)
 		return exitFailed
 	}
+	if setup.control {
+		s.faults = &fault.Injector{}
+	}
+	var seedErr error
 	announced := false
-	return serve(cfg, s, stderr, stderr, func(n *instance) {
+	code := serve(setup.cfg, s, stderr, stderr, func(n *instance) {
 		if announced {
 			return
 		}
 		announced = true
+		if seedErr = n.seed(ctx, setup.plan); seedErr != nil {
+			stop()
+			return
+		}
 		if err := json.NewEncoder(stdout).Encode(n.addresses()); err != nil {
 			n.log.Error("Shutting down: failed to print the addresses", "err", err)
 			stop()
 		}
+		if setup.control {
+			go func() {
+				defer stop()
+				if err := s.faults.Serve(os.Stdin, stdout); err != nil {
+					n.log.Error("Shutting down: failed to read or answer a command", "err", err)
+				}
+			}()
+		}
 	})
+	if seedErr != nil {
+		fmt.Fprintln(stderr, "Failed to set up the broker:", seedErr)
+		return exitFailed
+	}
+	return code
 }
 
 // loadEphemeral returns the configuration of an ephemeral server. A properties file and overrides take precedence over

@@ -47,7 +47,7 @@ func startInstance(ctx context.Context, cfg *config.Static, o node.Options) (*in
 		return nil, errors.Join(err, n.Close())
 	}
 	if external == nil && n.registry != nil {
-		schemas.SetRegistry(builtInRegistry{n.registry})
+		schemas.SetRegistry(validation.BuiltIn{Server: n.registry})
 	}
 	if err := n.serveConsole(); err != nil {
 		return nil, errors.Join(err, n.Close())

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/fault"
 	"github.com/brolga-io/brolga/internal/logdir/diskspace"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/node"
@@ -47,6 +48,9 @@ type Options struct {
 	Levels map[string]string
 	// AutoFormatted is passed to node.Options.
 	AutoFormatted bool
+
+	// faults is not exported, because only an ephemeral server may set it.
+	faults *fault.Injector
 }
 
 // RunWith is Run with Options.
@@ -79,6 +83,7 @@ func serve(cfg *config.Static, s Options, logTo, stderr io.Writer, ready func(*i
 	signal.Notify(s.Signals, syscall.SIGTERM, syscall.SIGINT)
 	defer signal.Stop(s.Signals)
 	o := node.Options{Log: log, Listen: s.Listen, ClusterID: strings.TrimSpace(os.Getenv("CLUSTER_ID")), AutoFormatted: s.AutoFormatted}
+	o.Faults = s.faults
 	o.Space = diskspace.FromEnv(os.Getenv, func(message string) { log.Warn(message) })
 	stopFaults, err := enableFaults(os.Getenv(faultsVariable), &o)
 	if err != nil {
@@ -186,6 +191,10 @@ The properties file has the same format as for kafka-server-start.
                               directory, print the addresses as one line of JSON when ready, and
                               delete the data when this process or its parent exits
   --verbose                   with --ephemeral, log at level INFO instead of WARN (to standard error)
+  --topic name[:partitions]   with --ephemeral, create a topic; may be repeated
+  --apply file                with --ephemeral, create the resources in a file for brolga apply
+  --control                   with --ephemeral, read fault injection commands from standard input,
+                              and exit when it is closed
 
   brolga server --override log.dirs=/tmp/data --override listeners=PLAINTEXT://:19092
 
@@ -235,6 +244,8 @@ func parseArgs(args []string) (file string, overrides []string, err error) {
 				return "", nil, errors.New("Option override requires an argument\n" + usage)
 			}
 			overrides = append(overrides, args[i])
+		case isEphemeralOnly(arg):
+			return "", nil, fmt.Errorf("Option %s requires %s", arg, ephemeralFlag)
 		case strings.HasPrefix(arg, "-") || file != "":
 			return "", nil, fmt.Errorf("Found non argument parameter: %s\n%s", arg, usage)
 		default:

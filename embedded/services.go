@@ -1,0 +1,74 @@
+package embedded
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"syscall"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/launch/seed"
+	"github.com/brolga-io/brolga/internal/schema/registry"
+	"github.com/brolga-io/brolga/internal/schema/validation"
+	"github.com/brolga-io/brolga/internal/web"
+)
+
+// SchemaRegistryURL returns the URL of the schema registry, for the serializer setting schema.registry.url. It is "" unless the
+// cluster was started with [WithSchemaRegistry] or with a file that has schemas.
+func (c *Cluster) SchemaRegistryURL() string { return c.registryURL }
+
+// startRegistry starts the schema registry, which connects to the brokers on first use. It belongs to no node, so that it stays
+// available while nodes are stopped.
+func (c *Cluster) startRegistry() error {
+	address, err := web.ParseAddress("http://127.0.0.1:0")
+	if err != nil {
+		return err
+	}
+	c.registry, err = registry.New(registry.Options{Client: c.clientOptions(), Log: c.members[0].log})
+	if err == nil {
+		c.registryURL, err = c.registry.Listen(address)
+	}
+	if err != nil {
+		return fmt.Errorf("failed to start the schema registry: %w", err)
+	}
+	for _, m := range c.members {
+		m.schemas = validation.New(m.log, time.Now)
+		m.schemas.SetRegistry(validation.BuiltIn{Server: c.registry})
+	}
+	return nil
+}
+
+// seed carries out a plan and waits until every broker knows the result.
+func (c *Cluster) seed(ctx context.Context, plan seed.Plan) error {
+	if err := plan.Run(ctx, c.clientOptions(), c.registry, auth.Anonymous, c.members[0].log); err != nil {
+		return err
+	}
+	for _, m := range c.members {
+		if n := m.serving(); n != nil {
+			c.seededOffset = max(c.seededOffset, n.Image().EndOffset())
+		}
+	}
+	return c.awaitReady(ctx)
+}
+
+func (c *Cluster) clientOptions() []kgo.Opt {
+	return []kgo.Opt{kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.dial)}
+}
+
+// dial connects to a broker in-process and with the node's own identity, which needs no credentials.
+func (c *Cluster) dial(_ context.Context, network, address string) (net.Conn, error) {
+	for _, m := range c.members {
+		if n := m.serving(); n != nil && m.client.address == address {
+			principal, _ := n.Security().NodePrincipal()
+			conn, err := n.Server().AttachAs(clientListener, principal)
+			if err != nil {
+				return nil, &net.OpError{Op: "dial", Net: network, Err: err}
+			}
+			return conn, nil
+		}
+	}
+	return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.ECONNREFUSED}
+}

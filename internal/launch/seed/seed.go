@@ -1,0 +1,71 @@
+// Package seed creates the initial topics and other resources of a test broker.
+package seed
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/apply"
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/schema/registry"
+	"github.com/brolga-io/brolga/internal/schema/schemaclient"
+)
+
+const timeout = time.Minute
+
+// Topic is a topic with the default replication factor.
+type Topic struct {
+	Name       string
+	Partitions int32 // -1 selects num.partitions
+}
+
+// Plan is what a test broker contains when it becomes ready.
+type Plan struct {
+	Topics []Topic
+	File   *apply.File // may be nil
+}
+
+// NeedsRegistry reports whether the plan has schemas.
+func (p Plan) NeedsRegistry() bool { return p.File != nil && p.File.HasSchemas() }
+
+// Run creates the topics and then applies the file. schemas may be nil, and is otherwise used as principal.
+func (p Plan) Run(ctx context.Context, connect []kgo.Opt, schemas *registry.Server, principal auth.Principal, log *slog.Logger) error {
+	if len(p.Topics) == 0 && p.File == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	own := []kgo.Opt{kgo.ClientID("brolga-seed"), kgo.DisableClientMetrics(), kgo.MetadataMinAge(10 * time.Millisecond)}
+	client, err := kgo.NewClient(slices.Concat(adminapi.ClientOptions(), own, connect)...)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	for _, t := range p.Topics {
+		if created, err := kadm.NewClient(client).CreateTopic(ctx, t.Partitions, -1, nil, t.Name); err != nil {
+			return fmt.Errorf("failed to create topic %q: %w %s", t.Name, err, created.ErrMessage)
+		}
+	}
+	if p.File == nil {
+		return nil
+	}
+	cluster := apply.Cluster{Kafka: client}
+	if schemas != nil {
+		cluster.Registry, err = schemaclient.New(schemaclient.Options{
+			URLs: []string{"http://localhost"}, Transport: schemas.Transport(principal, netip.AddrFrom4([4]byte{127, 0, 0, 1})),
+			Timeout: timeout, Now: time.Now,
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return apply.Seed(ctx, p.File, cluster, log)
+}
