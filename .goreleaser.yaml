@@ -25,6 +25,9 @@ builds:
       - -s -w
       - -X github.com/brolga-io/brolga/internal/version.linkedVersion={{ envOrDefault "BROLGA_VERSION" .Version }}
       - -X github.com/brolga-io/brolga/internal/version.linkedCommit={{ envOrDefault "BROLGA_COMMIT" (replace .FullCommit "none" "") }}
+    hooks:
+      post: # the Python wheel and the npm package
+        - cmd: bin/release/testbroker -binary "{{ .Path }}" -version {{ .Version }} -out dist
   - <<: *build
     id: darwin
     goos: [darwin]
@@ -112,6 +115,9 @@ sboms:
 
 checksum:
   name_template: SHA256SUMS
+  extra_files: &test_brokers
+    - glob: dist/*.whl
+    - glob: dist/*.tgz
 
 dockers:
   - &image
@@ -148,3 +154,4 @@ release:
   github: { owner: brolga-io, name: brolga }
   draft: true
   prerelease: auto
+  extra_files: *test_brokers

@@ -8,7 +8,7 @@ GOTEST = $(GO) tool gotestsum --format-hide-empty-pkg --hide-summary skipped -- 
 WITH_BINARY = BROLGA="$(CURDIR)/bin/brolga"
 EXTERNAL = $(WITH_BINARY) scripts/test-external.sh
 
-RACE_PACKAGES = $(patsubst %,./internal/%/...,api auth/oauth backup balancer cluster/membership commitlog console controller group mirror \
+RACE_PACKAGES = $(patsubst %,./internal/%/...,api auth/oauth backup balancer cluster/membership commitlog console controller fault group mirror \
 	launch/container launch/daemon launch/lab logdir logging node peer quorum quota remote replica schema/registry schema/validation \
 	server shard share telemetry tiering txn) ./test/testcluster ./embedded
 INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/upgrade ./test/takeover ./test/harness \
@@ -19,7 +19,7 @@ PROFILE_SUITES = BROLGA_TEST_FULL=1 $(EXTERNAL) './test/profile ./test/compat ./
 NIGHTLY = test-full test-race-full test-integration-full test-browser test-apps test-images test-helm torture-short \
 	mutants mutants-keys amplification fuzz simulate-new bench-guard test-release vulncheck test-profile-full
 
-.PHONY: run build help deps test lint test-race test-integration test-profile smoke nightly $(NIGHTLY) dist generate console screenshots \
+.PHONY: run build help deps test lint test-race test-integration test-profile smoke nightly $(NIGHTLY) dist packages generate console screenshots \
 	bench bench-kafka bench-workload bench-tiered bench-backup bench-mirror bench-controller bench-packages soak churn build-torture torture torture-long torture-tiered simulate crash-points clean \
 	sweep sweep-kafka
 
@@ -125,13 +125,20 @@ simulate-new:
 vulncheck:
 	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 $(if $(VULNDB),-db $(VULNDB)) ./cmd/...
 
-## dist: build archives for Linux and macOS, deb and rpm packages (amd64 and arm64) and checksums in dist/; needs Node.js
+## dist: build archives for Linux and macOS, deb, rpm, Python and npm packages (amd64 and arm64) and checksums in dist/; needs Node.js
 dist:
 	scripts/goreleaser.sh release --clean --snapshot --skip=docker
+
+## packages: build the Python wheel and the npm package for this machine in bin/packages; needs Node.js
+packages: build
+	rm -rf bin/packages
+	scripts/licenses.sh >bin/THIRD_PARTY_LICENSES
+	$(GO) run -trimpath ./deploy/testbroker -version $$(scripts/version.sh version) -notices bin/THIRD_PARTY_LICENSES -out bin/packages
 
 ## test-release: test the archives and packages of make dist, and the lab on arm64 (make deps DEPS=release)
 test-release: dist
 	scripts/test-external.sh ./test/release -timeout 30m
+	BROLGA_TEST_PACKAGES="$(CURDIR)/dist" scripts/test-external.sh ./test/ephemeral -run '^TestPackages$$'
 	scripts/test-arm64.sh
 
 ## generate: regenerate internal/wire from Kafka's message definitions; KAFKA_VERSION selects the release

@@ -18,7 +18,7 @@
 #   compose   Compose v2, for the tutorial; SeaweedFS in bin/tools/seaweedfs (make nightly only)
 #   brokers   Kafka 2.4, 3.3 and 3.9, for test/takeover and test/mirror; a tiered storage plug-in for Kafka (make nightly only)
 #   versions  the client releases in test/compat/releases.txt; needs micromamba (make nightly only)
-#   release   docker; GoReleaser in bin/tools; qemu-user (make nightly only)
+#   release   docker, python, console and kafkajs; GoReleaser in bin/tools; qemu-user (make nightly only)
 #   apps      Spring Kafka, MirrorMaker 2 and Flink in test/apps/java/target (make nightly only)
 #   prometheus  Prometheus and promtool in bin/tools/prometheus (make nightly only)
 #   helm      prometheus; Helm and a Kubernetes control plane in bin/tools/helm; needs micromamba (make nightly only)
@@ -218,6 +218,9 @@ install_release() {
   "$root/scripts/goreleaser.sh" install
   program debootstrap debootstrap
   program qemu-aarch64 --no-install-recommends qemu-user # the recommended package registers binfmt handlers
+  install_python
+  install_console
+  node_modules kafkajs
   install_docker
 }
 

@@ -8,6 +8,7 @@ stage=bin/release
 rm -rf $stage
 mkdir -p $stage/bin $stage/completions/{bash,zsh,fish}
 CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags '-s -w' -o $stage/bin/brolga ./cmd/brolga
+CGO_ENABLED=0 go build -trimpath -buildvcs=false -o $stage/testbroker ./deploy/testbroker # runs after each build
 scripts/link-tools.sh $stage/bin
 scripts/licenses.sh >$stage/THIRD_PARTY_LICENSES
 

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
+import { startBroker } from "brolga";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
-import { startBrolga } from "./brolga.mjs";
 
 let brolga;
 before(async () => {
-  brolga = await startBrolga({ "num.partitions": 3 });
+  brolga = await startBroker({ topics: { orders: 3 } });
 });
 after(() => brolga?.stop());
 
 test("an order reaches the kitchen", { timeout: 120_000 }, async (t) => {
-  const kafka = new Kafka({ brokers: [brolga.bootstrapServers], logLevel: logLevel.NOTHING });
+  const kafka = new Kafka({ brokers: brolga.brokers, logLevel: logLevel.NOTHING });
 
   const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
   await producer.connect();

@@ -1,3 +1,3 @@
-// Package ephemeral tests `brolga server --ephemeral` as a process, and runs the pytest, JUnit and Node.js fixtures in
-// the directory examples. The tests of the fixtures have the integration build tag.
+// Package ephemeral tests `brolga server --ephemeral` as a process. With the integration build tag, it also installs the Python
+// and npm packages and runs the tests in the directory examples.
 package ephemeral

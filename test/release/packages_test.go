@@ -26,6 +26,7 @@ func buildOldPackages(t *testing.T) string {
 	dir := t.TempDir()
 	text := strings.NewReplacer(
 		"goarch: [amd64, arm64]", "goarch: ["+runtime.GOARCH+"]", "goos: [darwin]", "skip: true",
+		"-out dist", "-out "+dir+"/dist",
 		"- src: deploy/package/server.properties", "- src: "+dir+"/server.properties",
 	).Replace(shell(t, harness.Root(t), "cat .goreleaser.yaml")) + "\ndist: " + dir + "/dist\n"
 	if err := os.WriteFile(filepath.Join(dir, "config.yaml"), []byte(text), 0o600); err != nil {

@@ -1,0 +1,77 @@
+/// <reference lib="esnext.disposable" />
+
+/** The path of the brolga executable in this package. */
+export const binaryPath: string;
+
+/** The count of a fault that applies until it is removed. */
+export const UNLIMITED: -1;
+
+/**
+ * Starts a broker with free ports and a temporary directory, and resolves when it is ready. If it cannot start, the error contains
+ * its message. The broker also stops, and deletes its data, when this process ends for any reason.
+ */
+export function startBroker(options?: BrokerOptions): Promise<Broker>;
+
+export interface BrokerOptions {
+  /** Broker configuration keys, as in server.properties. */
+  config?: Readonly<Record<string, string | number | boolean>>;
+  /** The topics to create: names, or numbers of partitions by name. */
+  topics?: readonly string[] | Readonly<Record<string, number>>;
+  /** Whether to run a schema registry. The default is true. A file with schemas always gets one. */
+  schemaRegistry?: boolean;
+  /** The path or file URL of a file for `brolga apply`, whose resources are created. */
+  apply?: string | { readonly href: string };
+  /** How long to wait for the start. The default is two minutes. */
+  timeoutMs?: number;
+}
+
+export interface Broker extends AsyncDisposable {
+  /** The value for the client setting `bootstrap.servers`. */
+  readonly bootstrapServers: string;
+  /** The same as a list, for KafkaJS. */
+  readonly brokers: string[];
+  readonly schemaRegistryUrl?: string;
+  readonly consoleUrl?: string;
+  readonly metricsUrl?: string;
+  /** The `host:port` of each listener, by name. */
+  readonly listeners: Readonly<Record<string, string>>;
+  readonly clusterId: string;
+  readonly dataDir: string;
+  readonly pid: number;
+  readonly version: string;
+  /** The most recent warnings and errors of the broker. */
+  readonly log: string;
+  /** Applies a fault to the next matching requests. Rejects if the fault is invalid or not supported. */
+  inject(fault: Fault): Promise<InjectedFault>;
+  /** Removes all faults. */
+  clearFaults(): Promise<void>;
+  /** Stops the broker and deletes its data. Further calls do nothing. */
+  stop(): Promise<void>;
+}
+
+/** A fault needs at least one of `error`, `delayMs` and `dropResponse`. A filter that is not set matches everything. */
+export interface Fault {
+  /** The request's name in the Kafka protocol, such as "Produce", "Fetch" or "OffsetCommit". */
+  api: string;
+  topic?: string;
+  partition?: number;
+  clientId?: string;
+  group?: string;
+  /** The number of requests to affect, or UNLIMITED. The default is 1. */
+  count?: number;
+  /** The name or number of a Kafka error to return instead of executing the request, such as "NOT_ENOUGH_REPLICAS". */
+  error?: string | number;
+  /** Holds the request, and those after it on the same connection, before it is handled. */
+  delayMs?: number;
+  /** Executes the request and then closes the connection instead of responding. */
+  dropResponse?: boolean;
+}
+
+export interface InjectedFault extends AsyncDisposable {
+  /** The number of requests that the fault has matched. */
+  hits(): Promise<number>;
+  /** The number of requests that the fault will still affect, or UNLIMITED. */
+  remaining(): Promise<number>;
+  /** Ends the fault and releases the requests that it is delaying. Further calls do nothing. */
+  remove(): Promise<void>;
+}
