@@ -36,7 +36,8 @@ type Plan struct {
 // NeedsRegistry reports whether the plan has schemas.
 func (p Plan) NeedsRegistry() bool { return p.File != nil && p.File.HasSchemas() }
 
-// Run creates the topics and then applies the file. schemas may be nil, and is otherwise used as principal.
+// Run applies the file and then creates the topics, so that a topic in both is an error and not a silently skipped definition.
+// schemas may be nil, and is otherwise used as principal.
 func (p Plan) Run(ctx context.Context, connect []kgo.Opt, schemas *registry.Server, principal auth.Principal, log *slog.Logger) error {
 	if len(p.Topics) == 0 && p.File == nil {
 		return nil
@@ -49,14 +50,6 @@ func (p Plan) Run(ctx context.Context, connect []kgo.Opt, schemas *registry.Serv
 		return err
 	}
 	defer client.Close()
-	for _, t := range p.Topics {
-		if created, err := kadm.NewClient(client).CreateTopic(ctx, t.Partitions, -1, nil, t.Name); err != nil {
-			return fmt.Errorf("failed to create topic %q: %w %s", t.Name, err, created.ErrMessage)
-		}
-	}
-	if p.File == nil {
-		return nil
-	}
 	cluster := apply.Cluster{Kafka: client}
 	if schemas != nil {
 		cluster.Registry, err = schemaclient.New(schemaclient.Options{
@@ -67,5 +60,15 @@ func (p Plan) Run(ctx context.Context, connect []kgo.Opt, schemas *registry.Serv
 			return err
 		}
 	}
-	return apply.Seed(ctx, p.File, cluster, log)
+	if p.File != nil {
+		if err := apply.Seed(ctx, p.File, cluster, log); err != nil {
+			return err
+		}
+	}
+	for _, t := range p.Topics {
+		if created, err := kadm.NewClient(client).CreateTopic(ctx, t.Partitions, -1, nil, t.Name); err != nil {
+			return fmt.Errorf("failed to create topic %q: %w %s", t.Name, err, created.ErrMessage)
+		}
+	}
+	return nil
 }
