@@ -133,6 +133,8 @@ func (n *Node) Unready() string {
 		return "the broker is fenced"
 	case !n.serving.Load():
 		return "the listeners are not open"
+	case n.o.Seeding != nil && n.o.Seeding():
+		return "the initial resources have not been created yet"
 	}
 	return ""
 }

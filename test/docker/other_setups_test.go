@@ -117,6 +117,7 @@ func TestUnsupportedSettingsAreRejected(t *testing.T) {
 			"KAFKA_LISTENERS=PLAINTEXT://:9092,C://:1", "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=C:PLAINTEXT,PLAINTEXT:PLAINTEXT"},
 			"CLUSTER_ID is required."},
 		{[]string{"BROLGA_TOPICS=a:b"}, "BROLGA_TOPICS has an invalid entry a:b"},
+		{[]string{"BROLGA_APPLY=/missing.yaml"}, "/missing.yaml: no such file"},
 	} {
 		args := []string{"docker", "run", "--rm"}
 		for _, e := range c.env {
@@ -125,5 +126,21 @@ func TestUnsupportedSettingsAreRejected(t *testing.T) {
 		if r := run(t, "", append(args, "brolga/brolga")...); r.code != 1 || !strings.Contains(r.stderr, c.want) {
 			t.Errorf("%v: exited with %d and %q", c.env, r.code, r.stderr)
 		}
+	}
+}
+
+func TestHealthyContainerIsSeeded(t *testing.T) {
+	id := strings.TrimSpace(must(t, "docker", "create", "--env", "BROLGA_APPLY=/seed/kafka.yaml",
+		"--env", "KAFKA_SCHEMA_REGISTRY_LISTENER=http://0.0.0.0:8081", "brolga/brolga"))
+	t.Cleanup(func() {
+		if out, err := exec.Command("docker", "rm", "--force", "--volumes", id).CombinedOutput(); err != nil {
+			t.Errorf("docker rm: %v: %s", err, out)
+		}
+	})
+	must(t, "docker", "cp", "test/ephemeral/testdata/seed", id+":/seed")
+	for _, action := range []string{"start", "restart"} {
+		must(t, "docker", action, id)
+		awaitHealthy(t, id)
+		must(t, "docker", "exec", id, "brolga", "diff", "/seed/kafka.yaml")
 	}
 }

@@ -105,6 +105,8 @@ func serverArguments(pid int) *LocalArgs {
 		case rest[0] == "--override" && len(rest) > 1:
 			a.Overrides = append(a.Overrides, rest[1])
 			rest = rest[1:]
+		case (rest[0] == "--apply" || rest[0] == "--topic") && len(rest) > 1:
+			rest = rest[1:]
 		case !strings.HasPrefix(rest[0], "-"):
 			a.File = rest[0]
 		}

@@ -37,7 +37,7 @@ func (t *translation) fromZooKeeper(o containerHost) {
 	if KindOf(t.env) != Single || t.env.has("ZOOKEEPER_CLIENT_PORT") || configuresBroker(t.env) {
 		return
 	}
-	if !detected && !t.defaults && !t.env.has(clusterIDVariable) && !t.env.has("BROLGA_TOPICS") {
+	if !detected && !t.defaults && !t.env.has(clusterIDVariable) && !t.env.has("BROLGA_TOPICS") && !t.env.has("BROLGA_APPLY") {
 		detected = slices.ContainsFunc(o.names(), likeZooKeeper().MatchString)
 	}
 	if !detected {

@@ -55,7 +55,11 @@ func (c *container) launch() error {
 		s.Listen = newFourLetterHandler(c.properties).listen(strings.TrimLeft(c.env["ZOOKEEPER_CLIENT_PORT"], "0"))
 	}
 	c.println("===> Launching kafka ... ")
-	c.code = c.Server([]string{c.file}, s, c.Stdout, c.Stderr)
+	args := []string{c.file}
+	if file := c.env["BROLGA_APPLY"]; file != "" {
+		args = append(args, "--apply", file)
+	}
+	c.code = c.Server(args, s, c.Stdout, c.Stderr)
 	return nil
 }
 

@@ -1,14 +1,11 @@
 package daemon
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
 	"strconv"
 	"strings"
-
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/apply"
 	"github.com/brolga-io/brolga/internal/config"
@@ -16,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/web"
 )
 
-// Flags that only an ephemeral server accepts.
+// Flags that set up a server. A normal server accepts only applyFlag.
 const (
 	controlFlag = "--control"
 	topicFlag   = "--topic"
@@ -25,7 +22,7 @@ const (
 
 func isEphemeralOnly(arg string) bool {
 	flag, _, _ := strings.Cut(arg, "=")
-	return arg == controlFlag || flag == topicFlag || flag == applyFlag
+	return arg == controlFlag || flag == topicFlag
 }
 
 // ephemeralSetup is the validated command line of an ephemeral server.
@@ -100,12 +97,4 @@ func (e *ephemeralSetup) loadFile(path string) (err error) {
 	}
 	e.plan.File, err = apply.Load(path, os.LookupEnv)
 	return err
-}
-
-// seed carries out a plan with the node's own identity.
-func (n *instance) seed(ctx context.Context, plan seed.Plan) error {
-	principal, _ := n.Security().NodePrincipal()
-	advertised := n.advertised(n.cfg.InterBrokerListener())
-	connect := []kgo.Opt{kgo.SeedBrokers(advertised), kgo.Dialer(n.dialAs(principal, advertised))}
-	return plan.Run(ctx, connect, n.registry, principal, n.log)
 }

@@ -13,9 +13,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/apply"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/fault"
 	"github.com/brolga-io/brolga/internal/logdir/diskspace"
@@ -51,6 +53,7 @@ type Options struct {
 
 	// faults is not exported, because only an ephemeral server may set it.
 	faults *fault.Injector
+	file   *apply.File // applied at every start; may be nil
 }
 
 // RunWith is Run with Options.
@@ -62,11 +65,12 @@ func RunWith(args []string, s Options, stdout, stderr io.Writer) int {
 	if slices.Contains(args, ephemeralFlag) {
 		return runEphemeral(args, s, stdout, stderr)
 	}
-	cfg, err := Load(args)
+	cfg, file, err := loadWithFile(args)
 	if err != nil {
 		fmt.Fprintln(stderr, err)
 		return exitFailed
 	}
+	s.file = file
 	return serve(cfg, s, stdout, stderr, func(*instance) {})
 }
 
@@ -115,19 +119,30 @@ func serve(cfg *config.Static, s Options, logTo, stderr io.Writer, ready func(*i
 // runOnce runs a node until a signal arrives or the node fails.
 func runOnce(cfg *config.Static, o node.Options, s Options, ready func(*instance)) error {
 	log := o.Log
+	var seeding atomic.Bool
+	seeding.Store(s.file != nil)
+	o.Seeding = seeding.Load
 	n, err := startUntil(cfg, o, s.Signals)
 	if err != nil {
 		return err
 	}
 	ready(n)
-	if s.Started != nil {
-		s.Started()
+	seedFailed, stopSeeding := n.startSeeding(s.file, func() {
+		seeding.Store(false)
+		if s.Started != nil {
+			s.Started()
+		}
+	})
+	shutDown := func() error {
+		stopSeeding()
+		return n.Close()
 	}
 	select {
+	case err = <-seedFailed:
 	case got := <-s.Signals:
 		log.Info(fmt.Sprintf("Terminating process due to signal %s", signalName(got)), logging.LoggerKey,
 			"org.apache.kafka.common.utils.LoggingSignalHandler")
-		_, err = closeWithin(stopTimeout, log, n.Close)
+		_, err = closeWithin(stopTimeout, log, shutDown)
 		return err
 	case err = <-n.Failed():
 		if node.Restarts(err) {
@@ -136,7 +151,7 @@ func runOnce(cfg *config.Static, o node.Options, s Options, ready func(*instance
 		}
 		log.Error("Shutting down after a fatal error", "err", err)
 	}
-	ended, closeErr := closeWithin(failedStopTimeout, log, n.Close)
+	ended, closeErr := closeWithin(failedStopTimeout, log, shutDown)
 	switch {
 	case node.Restarts(err) && !ended:
 		return fmt.Errorf("Failed to restart the node (%v): its disk is not responding. Start the node again when the disk has "+
@@ -192,7 +207,7 @@ The properties file has the same format as for kafka-server-start.
                               delete the data when this process or its parent exits
   --verbose                   with --ephemeral, log at level INFO instead of WARN (to standard error)
   --topic name[:partitions]   with --ephemeral, create a topic; may be repeated
-  --apply file                with --ephemeral, create the resources in a file for brolga apply
+  --apply file                at startup, create the missing resources of a file for brolga apply
   --control                   with --ephemeral, read fault injection commands from standard input,
                               and exit when it is closed
 
@@ -244,8 +259,6 @@ func parseArgs(args []string) (file string, overrides []string, err error) {
 				return "", nil, errors.New("Option override requires an argument\n" + usage)
 			}
 			overrides = append(overrides, args[i])
-		case isEphemeralOnly(arg):
-			return "", nil, fmt.Errorf("Option %s requires %s", arg, ephemeralFlag)
 		case strings.HasPrefix(arg, "-") || file != "":
 			return "", nil, fmt.Errorf("Found non argument parameter: %s\n%s", arg, usage)
 		default:

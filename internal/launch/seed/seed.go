@@ -1,4 +1,4 @@
-// Package seed creates the initial topics and other resources of a test broker.
+// Package seed creates the initial topics and other resources of a server or a test broker.
 package seed
 
 import (
@@ -27,7 +27,7 @@ type Topic struct {
 	Partitions int32 // -1 selects num.partitions
 }
 
-// Plan is what a test broker contains when it becomes ready.
+// Plan is what a broker contains when it becomes ready.
 type Plan struct {
 	Topics []Topic
 	File   *apply.File // may be nil

@@ -1,0 +1,88 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/apply"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/launch/seed"
+	"github.com/brolga-io/brolga/internal/sched"
+)
+
+// seed carries out a plan with the node's own identity.
+func (n *instance) seed(ctx context.Context, plan seed.Plan) error {
+	principal, _ := n.Security().NodePrincipal()
+	advertised := n.advertised(n.cfg.InterBrokerListener())
+	connect := []kgo.Opt{kgo.SeedBrokers(advertised), kgo.Dialer(n.dialAs(principal, advertised))}
+	return plan.Run(ctx, connect, n.registry, principal, n.log)
+}
+
+// applyFile seeds the cluster of a normal server. It keeps waiting for other nodes, because exiting would only make a
+// degraded cluster worse.
+func (n *instance) applyFile(ctx context.Context, file *apply.File) error {
+	switch {
+	case n.advertised(n.cfg.InterBrokerListener()) == "":
+		n.log.Warn(applyFlag + " has no effect on a node that is not a broker")
+		return nil
+	case file.HasSchemas() && n.registry == nil:
+		return errors.New("The file to apply has schemas, but this node has no schema registry. Set " + registryKey +
+			" (KAFKA_SCHEMA_REGISTRY_LISTENER in a container), for example to " + defaultRegistryListener)
+	}
+	for {
+		err := n.seed(ctx, seed.Plan{File: file})
+		needsBrokers := errors.Is(err, kerr.InvalidReplicationFactor) && !n.cfg.IsStandalone()
+		switch {
+		case err == nil:
+			return nil
+		case !needsBrokers && !apply.IsTransient(err):
+			return fmt.Errorf("Failed to apply the file: %w", err)
+		}
+		n.log.Warn("The file cannot be applied yet; retrying", "reason", err)
+		if err := sched.Sleep(ctx, time.Second); err != nil {
+			return err
+		}
+	}
+}
+
+// startSeeding applies a file, which may be nil, and then calls done. The channel reports a failure, and stop waits for the goroutine.
+func (n *instance) startSeeding(file *apply.File, done func()) (failed <-chan error, stop func()) {
+	if file == nil {
+		done()
+		return nil, func() {}
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	failure, ended := make(chan error, 1), make(chan struct{})
+	go func() {
+		defer close(ended)
+		if err := n.applyFile(ctx, file); err != nil {
+			failure <- err
+			return
+		}
+		done()
+	}()
+	return failure, func() {
+		cancel()
+		<-ended
+	}
+}
+
+// loadWithFile is Load for a command line that may name a file to apply.
+func loadWithFile(args []string) (*config.Static, *apply.File, error) {
+	if i := slices.IndexFunc(args, isEphemeralOnly); i >= 0 {
+		return nil, nil, fmt.Errorf("Option %s requires %s", args[i], ephemeralFlag)
+	}
+	var setup ephemeralSetup
+	rest, err := setup.takeFlags(args)
+	if err != nil {
+		return nil, nil, err
+	}
+	cfg, err := Load(rest)
+	return cfg, setup.plan.File, err
+}
