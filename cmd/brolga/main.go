@@ -5,18 +5,16 @@ package main
 import (
 	"io"
 	"os"
-	"time"
+
+	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/cli"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/cluster/recovery"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/launch/container"
 	"github.com/brolga-io/brolga/internal/launch/daemon"
 	"github.com/brolga-io/brolga/internal/launch/kubernetes"
 	"github.com/brolga-io/brolga/internal/launch/lab"
-	"github.com/brolga-io/brolga/internal/peer"
-	"github.com/brolga-io/brolga/internal/vfs"
 )
 
 func main() {
@@ -26,34 +24,19 @@ func main() {
 	if container.InContainer() {
 		env.ContainerConfig = containerConfig
 	}
-	env.WebConsole = daemon.RunConsole
-	env.SchemaRegistry = runRegistry
-	env.Lab = lab.Run
-	env.Quorum = runQuorum
-	env.Container = runContainer
-	env.Kubernetes = runKubernetes
-	os.Exit(cli.Run(env, os.Args[0], os.Args[1:]))
+	os.Exit(cli.Run(env, os.Args[0], os.Args[1:], launchers(env)...))
 }
 
-func runQuorum(args []string, stdout, stderr io.Writer) int {
-	return recovery.Run(args, recovery.Host{
-		Stdin: os.Stdin, Stdout: stdout, Stderr: stderr, Load: loadServerConfig, FS: vfs.OS, Dial: peer.DialTCP, Now: time.Now,
-	})
-}
-
-// loadServerConfig is like daemon.Load, but in a container it defaults to the configuration from the environment.
-func loadServerConfig(args []string) (*config.Static, error) {
-	if len(args) > 0 || !container.InContainer() {
-		return daemon.Load(args)
+// launchers returns the commands that package cli cannot import.
+func launchers(env *process.Env) []*cobra.Command {
+	return []*cobra.Command{
+		daemon.ServerCommand(env), daemon.ConsoleCommand(env), daemon.RegistryCommand(env, nil), lab.Command(env),
+		quorumCommand(env), containerCommand(env),
+		kubernetes.Command(kubernetes.Host{
+			Stdout: env.Stdout, Stderr: env.Stderr, Environ: os.Environ(),
+			Server: runContainerServer, Console: daemon.RunConsole, Registry: runRegistry,
+		}),
 	}
-	props, _, err := containerConfig()
-	if err != nil {
-		return nil, err
-	}
-	if props == nil {
-		return daemon.Load(nil)
-	}
-	return config.LoadFrom(props, nil, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
 }
 
 // containerConfig returns the properties of the node in this container, and the variables that set them.
@@ -62,12 +45,6 @@ func containerConfig() (config.Properties, map[string]string, error) {
 		return props, nil, err
 	}
 	return container.Configuration(os.Environ())
-}
-
-func runKubernetes(args []string, stdout, stderr io.Writer) int {
-	return kubernetes.Run(args, kubernetes.Host{
-		Stdout: stdout, Stderr: stderr, Environ: os.Environ(), Server: runContainerServer, Console: daemon.RunConsole, Registry: runRegistry,
-	})
 }
 
 func runRegistry(args []string, stdout, stderr io.Writer) int {
@@ -87,9 +64,7 @@ func runContainer(args []string, stdout, stderr io.Writer) int {
 		Console:  daemon.RunConsole,
 		Registry: daemon.RunRegistry,
 		Tool: func(stdout, stderr io.Writer, args ...string) int {
-			tool := process.SystemEnv()
-			tool.Stdout, tool.Stderr, tool.Console = stdout, stderr, false
-			return cli.Run(tool, args[0], args[1:])
+			return cli.Run(process.EnvWithOutput(stdout, stderr), args[0], args[1:])
 		},
 	})
 }

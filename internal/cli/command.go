@@ -1,78 +1,111 @@
 package cli
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/cli/argparse"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/version"
 )
 
-// commandLine builds brolga's root command, with a subcommand for each verb and tool. Arguments are passed through
-// unparsed. The exit code is stored in code.
-func commandLine(env *process.Env, code *int) *cobra.Command {
-	root := &cobra.Command{
-		Use: "brolga", Version: process.Version, Args: cobra.ArbitraryArgs, SilenceErrors: true, SilenceUsage: true,
-		SuggestionsMinimumDistance: 2,
-		Run: func(cmd *cobra.Command, args []string) {
-			if len(args) == 0 {
-				printOverview(env)
-				return
-			}
-			text := "brolga: unknown command " + args[0] + " (run brolga help to list the commands)"
-			if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
-				text += ". Did you mean " + strings.Join(near, " or ") + "?"
-			}
-			env.Errln(text)
-			*code = 1
-		},
+// Root builds the tree of all commands. more has those that are implemented in higher layers, such as the server. They are listed
+// under Servers unless they have a GroupID.
+func Root(env *process.Env, more ...*cobra.Command) *cobra.Command {
+	root := native.Family("brolga", "brolga is an Apache Kafka-compatible broker, with a command line for any Kafka cluster")
+	root.Example = `brolga server
+brolga topic create orders
+echo hello | brolga produce orders
+brolga topic list -b kafka.example.com:9092 --json`
+	answerVersion(env, root, version.Banner())
+	for _, title := range []string{everyday, access, declarative, Servers, Operations, setup, kafkaTools} {
+		root.AddGroup(&cobra.Group{ID: title, Title: title})
 	}
-	banner := version.Banner()
-	root.SetVersionTemplate(banner + "\n")
-	root.SetHelpFunc(func(*cobra.Command, []string) { printOverview(env) })
-	root.SetOut(env.Stdout)
-	root.SetErr(env.Stderr)
-	through := func(name, about string, run func(args []string) int) *cobra.Command {
-		return &cobra.Command{Use: name, Short: about, DisableFlagParsing: true, Run: func(_ *cobra.Command, args []string) { *code = run(args) }}
-	}
-	for _, v := range verbs() {
-		if run := v.of(env); run != nil {
-			root.AddCommand(through(v.name, v.about, func(args []string) int { return run(args, env.Stdout, env.Stderr) }))
-		}
-	}
-	for _, commands := range families(env) {
+	add := func(section string, commands ...*cobra.Command) {
 		for _, cmd := range commands {
-			root.AddCommand(through(cmd.Name(), cmd.Short, func(args []string) int { return native.Run(env, cmd, args) }))
-		}
-	}
-	for _, t := range tools() {
-		add := func(t tool, name string, aliases ...string) {
-			cmd := through(name, t.about, func(args []string) int { return t.watched().start(env, args) })
-			cmd.Aliases, cmd.ValidArgsFunction, cmd.Hidden = aliases, t.complete(env), t.short != nil
+			cmd.GroupID = cmp.Or(cmd.GroupID, section)
 			root.AddCommand(cmd)
 		}
-		switch short := strings.TrimPrefix(t.name, "kafka-"); {
-		case t.noShort:
-			add(t, t.name)
-		case t.short != nil:
-			add(t, t.name, t.name+".sh")
-			add(tool{about: t.about, run: t.short}, short)
-		default:
-			add(t, short, t.name, t.name+".sh")
-		}
 	}
-	root.AddCommand(completionCommand(env, root), through("version", "print the version", func([]string) int {
-		env.Outln(banner)
-		return 0
-	}))
-	root.SetHelpCommand(through("help", "show help for a command", func(args []string) int {
-		if len(args) == 0 {
-			printOverview(env)
-			return 0
-		}
-		return Run(env, "brolga", []string{args[0], "--help"})
-	}))
+	for section, commands := range families(env) {
+		add(section, commands...)
+	}
+	add(Servers, more...)
+	for _, t := range tools() {
+		add(kafkaTools, t.command(env))
+	}
+	root.SetHelpCommand(helpCommand(root))
+	root.InitDefaultHelpCmd()
 	return root
+}
+
+// answerVersion makes a family print text for --version.
+func answerVersion(env *process.Env, family *cobra.Command, text string) {
+	run := family.RunE
+	family.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 1 && (args[0] == "--version" || args[0] == "-v") {
+			env.Outln(text)
+			return nil
+		}
+		return run(cmd, args)
+	}
+}
+
+func (t tool) command(env *process.Env) *cobra.Command {
+	short := strings.ToUpper(t.about[:1]) + t.about[1:]
+	cmd := native.KafkaTool(t.name, t.name, short, func(args []string) int { return t.watched().start(env, args) })
+	cmd.Aliases, cmd.ValidArgsFunction = []string{t.name + ".sh"}, t.complete(env)
+	if !t.noShort && !t.extended {
+		cmd.Use, cmd.Aliases = strings.TrimPrefix(t.name, "kafka-"), append(cmd.Aliases, t.name)
+	}
+	return cmd
+}
+
+// withKafkaTool adds the subcommands of the tool that has the same short name as a family.
+func withKafkaTool(env *process.Env, family *cobra.Command, subcommands []*argparse.Parser) *cobra.Command {
+	t, _ := find(family.Name())
+	family.AddGroup(&cobra.Group{ID: t.name, Title: "Commands with Kafka's options and output"})
+	answerVersion(env, family, process.Version)
+	for _, sub := range subcommands {
+		short, _, _ := strings.Cut(sub.About, ".")
+		cmd := native.KafkaTool(sub.Command, sub.Command, short, func(args []string) int {
+			return t.watched().start(env, append([]string{sub.Command}, args...))
+		})
+		cmd.GroupID = t.name
+		cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, started string) ([]string, cobra.ShellCompDirective) {
+			return t.complete(env)(cmd, append([]string{sub.Command}, args...), started)
+		}
+		family.AddCommand(cmd)
+	}
+	return family
+}
+
+func helpCommand(root *cobra.Command) *cobra.Command {
+	return &cobra.Command{
+		Use: "help [COMMAND...]", Short: "Show the help of a command", Example: "brolga help topic create", GroupID: setup,
+		RunE: func(_ *cobra.Command, path []string) error { return native.ShowHelp(root, path) },
+		ValidArgsFunction: func(_ *cobra.Command, path []string, started string) (names []string, _ cobra.ShellCompDirective) {
+			parent, _, _ := root.Find(path) // a family accepts any arguments
+			for _, cmd := range parent.Commands() {
+				if !cmd.Hidden && strings.HasPrefix(cmd.Name(), started) {
+					names = append(names, cmd.Name())
+				}
+			}
+			return names, cobra.ShellCompDirectiveNoFileComp
+		},
+	}
+}
+
+func versionCommand(env *process.Env) *cobra.Command {
+	return native.New(env, native.Spec{
+		Use: "version", Short: "Print the version and the commit", Example: "brolga version",
+		Run: func(c *native.Call, _ []string) error {
+			build := version.Current()
+			result := map[string]string{"version": build.Version, "commit": build.Commit, "kafkaVersion": version.Kafka}
+			return c.Print(result, func() { c.Env.Outln(version.Banner()) })
+		},
+	})
 }

@@ -17,10 +17,12 @@ func TestCommandLine(t *testing.T) {
 		code int
 		want string
 	}{
-		{"", 0, "brolga TOOL [options]"}, {"--help", 0, "brolga TOOL [options]"}, {"help", 0, "brolga TOOL [options]"},
-		{"help topics", 1, "--under-replicated-partitions"}, {"version", 0, "Kafka " + process.Version},
-		{"--version", 0, "Kafka " + process.Version}, {"help", 0, "brolga storage check"},
-		{"topcs", 1, "Did you mean topics?"}, {"kafka-topics.sh --version", 0, process.Version}, {"completion tcsh", 1, "Unsupported shell tcsh"},
+		{"", 0, "Everyday tasks:"}, {"--help", 0, "Everyday tasks:"}, {"help", 0, "Everyday tasks:"},
+		{"help topics", 0, "--under-replicated-partitions"}, {"version", 0, "Kafka " + process.Version},
+		{"--version", 0, "Kafka " + process.Version}, {"help storage check", 0, "brolga storage check"},
+		{"cluster --help", 0, "cluster-id"}, {"storage format --help", 0, "--cluster-id"}, {"storage --version", 0, process.Version},
+		{"help role lst", 2, "Did you mean list?"}, {"role --list", 2, "Did you mean list?"}, {"--json version", 0, `"kafkaVersion"`},
+		{"bakup", 2, "Did you mean backup?"}, {"kafka-topics.sh --version", 0, process.Version}, {"completion tcsh", 2, "Unsupported shell tcsh"},
 		{"completion bash", 0, "complete -o default -o nospace -F __start_brolga kafka-topics\n"},
 		{"completion zsh", 0, "compdef _brolga kafka-topics\n"}, {"completion fish", 0, "complete -c kafka-topics -n"},
 	} {

@@ -15,24 +15,25 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/client"
-	"github.com/brolga-io/brolga/internal/cli/joptsimple"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
 // completionCommand returns the command that prints a shell completion script for brolga and for the kafka-* tool
 // names.
-func completionCommand(env *process.Env, root *cobra.Command) *cobra.Command {
+func completionCommand(env *process.Env) *cobra.Command {
 	names := func(line string) {
 		for _, t := range tools() {
-			if strings.HasPrefix(t.name, "kafka-") {
-				env.Outln(strings.ReplaceAll(line, "TOOL", t.name))
-			}
+			env.Outln(strings.ReplaceAll(line, "TOOL", t.name))
 		}
 	}
 	return &cobra.Command{
-		Use: "completion bash|zsh|fish", Short: "generate a shell completion script", Args: cobra.ExactArgs(1),
-		Example: "  source <(brolga completion bash)", ValidArgs: []string{"bash", "zsh", "fish"},
-		RunE: func(_ *cobra.Command, args []string) error {
+		Use: "completion bash|zsh|fish", Short: "Generate a shell completion script", Args: cobra.ExactArgs(1),
+		Long:      "Prints a script that completes commands, flags, and names such as those of topics and groups.",
+		Example:   "# In ~/.bashrc\nsource <(brolga completion bash)\n\n# For fish\nbrolga completion fish | source",
+		ValidArgs: []string{"bash", "zsh", "fish"},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			root := cmd.Root()
 			switch args[0] {
 			case "bash":
 				defer names("complete -o default -o nospace -F __start_brolga TOOL")
@@ -44,7 +45,7 @@ func completionCommand(env *process.Env, root *cobra.Command) *cobra.Command {
 				defer names("complete -c TOOL -n '__brolga_prepare_completions' -f -a '$__brolga_comp_results'")
 				return root.GenFishCompletion(env.Stdout, true)
 			}
-			return joptsimple.Usage("Unsupported shell %s: use bash, zsh or fish", args[0])
+			return native.Usagef("Unsupported shell %s: use bash, zsh or fish", args[0])
 		},
 	}
 }
@@ -54,7 +55,7 @@ var (
 	helpOption = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?m)^ *(?:-\w(?: \S+)?, )?(--[a-zA-Z][\w.-]*)( <| [A-Z])?`)
 	})
-	helpCommand = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^    ([a-z][a-zA-Z-]+)(?: {2,}|$)`) })
+	helpSubcommand = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^    ([a-z][a-zA-Z-]+)(?: {2,}|$)`) })
 )
 
 // completionTimeout is the timeout for fetching names from a cluster. It is short because the user is waiting at the
@@ -66,7 +67,7 @@ const completionTimeout = 2 * time.Second
 func (t tool) complete(env *process.Env) cobra.CompletionFunc {
 	return func(_ *cobra.Command, args []string, started string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		help := t.help(env)
-		commands := helpCommand().FindAllStringSubmatch(help, -1)
+		commands := helpSubcommand().FindAllStringSubmatch(help, -1)
 		chosen := ""
 		for _, c := range commands {
 			if slices.Contains(args, c[1]) {

@@ -12,7 +12,7 @@ func TestToolFamiliesDoNotImportEachOther(t *testing.T) {
 		"acls", "backup", "balance", "clientmetrics", "cluster", "configs", "doctor", "dumplog", "groups", "messages", "mirror", "ops",
 		"reassign", "roles", "schemas", "tokens", "topics", "transactions",
 	}
-	for _, dir := range append([]string{"admin", "inspect"}, families...) {
+	for _, dir := range append([]string{"admin", "inspect", "native"}, families...) {
 		pkg, err := build.ImportDir(dir, 0)
 		if err != nil {
 			t.Fatal(err)

@@ -12,14 +12,14 @@ import (
 
 func TestRunUnknown(t *testing.T) {
 	env, stdout, stderr := clitest.Env("")
-	if code := Run(env, "brolga", []string{"nonsense"}); code != 1 || !strings.Contains(stderr.String(), "unknown command nonsense") {
+	if code := Run(env, "brolga", []string{"nonsense"}); code != 2 || !strings.Contains(stderr.String(), `unknown command "nonsense"`) {
 		t.Errorf("exit %d, %q", code, stderr)
 	}
 	if code := Run(env, "/usr/bin/brolga", []string{}); code != 0 {
 		t.Errorf("exit %d", code)
 	}
 	for _, tool := range tools() {
-		if !strings.Contains(stdout.String(), " "+tool.name+" ") {
+		if !strings.Contains(stdout.String(), "\n  "+tool.name+" ") { // scripts/link-tools.sh depends on this format
 			t.Errorf("the help does not list %s", tool.name)
 		}
 	}

@@ -66,6 +66,8 @@ var stopCommands = map[string][]string{
 	"kafka-verifiable-consumer":       {"--bootstrap-server ADDRESS --topic t --group-id g"},
 	"kafka-verifiable-share-consumer": {"--bootstrap-server ADDRESS --topic t --group-id g"},
 	"kafka-e2e-latency":               {"--bootstrap-server ADDRESS --topic t --num-records 1000000 --producer-acks 1 --record-size 10"},
+	"cluster":                         {"status --bootstrap-server ADDRESS"},
+	"storage":                         {"status --bootstrap-server ADDRESS"},
 	"health":                          {"http://ADDRESS"},
 	"config":                          {"--bootstrap-server ADDRESS"},
 	"role":                            {"add r User:a --bootstrap-server ADDRESS"},
@@ -218,8 +220,16 @@ func TestEveryToolStops(t *testing.T) {
 	for _, tool := range tools() {
 		add(tool.name)
 	}
-	for _, v := range verbs() {
-		add(v.name)
+	env, _, _ := clitest.Env("")
+	for section, commands := range families(env) {
+		for _, cmd := range commands {
+			if section != setup { // these never wait
+				add(cmd.Name())
+			}
+		}
+	}
+	for _, name := range []string{"server", "lab", "console", "schema-registry", "quorum", "container", "kubernetes"} {
+		add(name)
 	}
 	for name, begin := range clusterFaults {
 		for _, signal := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM} {

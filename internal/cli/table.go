@@ -5,20 +5,15 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/cli/acls"
-	"github.com/brolga-io/brolga/internal/cli/backup"
 	"github.com/brolga-io/brolga/internal/cli/clientmetrics"
 	"github.com/brolga-io/brolga/internal/cli/cluster"
 	"github.com/brolga-io/brolga/internal/cli/configs"
-	"github.com/brolga-io/brolga/internal/cli/doctor"
 	"github.com/brolga-io/brolga/internal/cli/dumplog"
 	"github.com/brolga-io/brolga/internal/cli/groups"
 	"github.com/brolga-io/brolga/internal/cli/messages"
-	"github.com/brolga-io/brolga/internal/cli/mirror"
 	"github.com/brolga-io/brolga/internal/cli/ops"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/cli/reassign"
-	"github.com/brolga-io/brolga/internal/cli/roles"
-	"github.com/brolga-io/brolga/internal/cli/schemas"
 	"github.com/brolga-io/brolga/internal/cli/tokens"
 	"github.com/brolga-io/brolga/internal/cli/topics"
 	"github.com/brolga-io/brolga/internal/cli/transactions"
@@ -30,9 +25,9 @@ type tool struct {
 	name  string // the Kafka name, such as kafka-topics
 	about string
 	run   func(*process.Env, []string) int
-	// short, if not nil, replaces run if the tool is invoked by its short name.
-	short   func(*process.Env, []string) int
-	noShort bool // true if the tool has no short name (without the kafka- prefix)
+	// extended is true if the short name is a native command, which includes the subcommands of the tool.
+	extended bool
+	noShort  bool // true if the tool has no short name (without the kafka- prefix)
 }
 
 // tools returns all tools, in the order in which the help lists them.
@@ -47,7 +42,6 @@ func tools() []tool {
 		{name: "kafka-protobuf-console-consumer", about: "print Protobuf records as JSON", run: messages.SchemaConsumer(schema.Protobuf)},
 		{name: "kafka-json-schema-console-producer", about: "produce JSON lines with a JSON Schema", run: messages.SchemaProducer(schema.JSON)},
 		{name: "kafka-json-schema-console-consumer", about: "print records that have a JSON Schema", run: messages.SchemaConsumer(schema.JSON)},
-		{name: "schema", about: "list, register, check, export and import schemas", run: schemas.Run, noShort: true},
 		{name: "kafka-consumer-groups", about: "list, describe, reset and delete consumer groups", run: groups.RunConsumerGroups},
 		{name: "kafka-share-groups", about: "list, describe, reset and delete share groups", run: groups.RunShareGroups},
 		{name: "kafka-console-share-consumer", about: "consume records in a share group and print " +
@@ -56,7 +50,7 @@ func tools() []tool {
 		{name: "kafka-streams-application-reset", about: "reset a Kafka Streams application to reprocess its input",
 			run: groups.RunApplicationReset},
 		{name: "kafka-get-offsets", about: "print partition offsets", run: topics.RunGetOffsets},
-		{name: "kafka-storage", about: "format and inspect log directories", run: cluster.RunStorage, short: runStorage},
+		{name: "kafka-storage", about: "format and inspect log directories", run: cluster.RunStorage, extended: true},
 		{name: "kafka-server-start", about: "start a broker from a properties file", run: ops.RunServerStart},
 		{name: "kafka-server-stop", about: "stop the brokers on this host", run: ops.RunServerStop},
 		{name: "kafka-configs", about: "describe and alter configs, quotas and credentials", run: configs.Run},
@@ -78,16 +72,6 @@ func tools() []tool {
 		{name: "kafka-verifiable-share-consumer", about: "consume in a share group and print events as JSON",
 			run: messages.RunVerifiableShareConsumer},
 		{name: "kafka-e2e-latency", about: "measure end-to-end latency from producer to consumer", run: messages.RunE2ELatency},
-		{name: "health", about: "exit with 0 if a node is ready for clients", run: ops.RunHealth, noShort: true},
-		{name: "config", about: "show a node's effective configuration and its sources", run: ops.RunConfig, noShort: true},
-		{name: "log", about: "repair the log of a partition on a stopped broker", run: ops.RunLog, noShort: true},
-		{name: "mirror", about: "migrate from Kafka, or fail over between clusters", run: mirror.Run, noShort: true},
-		{name: "restore", about: "restore a cluster or a topic from a backup", run: backup.RunRestore, noShort: true},
-		{name: "role", about: "manage roles, and explain a user's access", run: roles.Run, noShort: true},
-		{name: "secure", about: "generate certificates and credentials, or audit access", run: ops.RunSecure, noShort: true},
-		{name: "backup", about: "create, list, delete, verify and copy backups", run: backup.Run, noShort: true},
-		{name: "doctor", about: "diagnose connectivity, safety and capacity problems", run: doctor.Run,
-			noShort: true},
 		{name: "kafka-leader-election", about: "trigger a preferred or unclean leader election",
 			run: reassign.RunLeaderElection},
 		{name: "kafka-features", about: "describe, upgrade and downgrade feature versions", run: cluster.RunFeatures},
@@ -96,19 +80,16 @@ func tools() []tool {
 		{name: "kafka-transactions", about: "describe transactions, and find and abort hanging ones", run: transactions.Run},
 		{name: "kafka-replica-verification", about: "verify that the replicas of partitions are " +
 			"consistent", run: reassign.RunReplicaVerification},
-		{name: "kafka-cluster", about: "show the cluster ID, endpoints and APIs, or unregister nodes", run: cluster.Run,
-			short: runCluster},
+		{name: "kafka-cluster", about: "show the cluster ID, endpoints and APIs, or unregister nodes", run: cluster.Run, extended: true},
 		{name: "kafka-run-class", about: "run a tool by its Java class name", run: runClass, noShort: true},
 	}
 }
 
-// KafkaTools returns the description of each tool whose name starts with kafka-, by name.
+// KafkaTools returns the description of each tool, by name.
 func KafkaTools() map[string]string {
 	about := map[string]string{}
 	for _, t := range tools() {
-		if strings.HasPrefix(t.name, "kafka-") {
-			about[t.name] = t.about
-		}
+		about[t.name] = t.about
 	}
 	return about
 }

@@ -41,11 +41,9 @@ type arguments struct {
 	invalid        error // the first invalid option of a cluster
 }
 
-// Run implements `brolga console`, which serves a standalone console for remote clusters. It runs until SIGTERM or
-// SIGINT and returns the exit code.
-func Run(args []string, stdout, stderr io.Writer) int {
-	cmd := consoleCommand(os.Environ(), os.Getenv, func(a *arguments) error { return a.serve(stdout, stderr) })
-	return cmdline.Run(cmd, args, stdout, stderr)
+// Command returns `brolga console`, which serves a standalone console for remote clusters until SIGTERM or SIGINT.
+func Command(stdout, stderr io.Writer) *cobra.Command {
+	return consoleCommand(os.Environ(), os.Getenv, func(a *arguments) error { return a.serve(stdout, stderr) })
 }
 
 func (a *arguments) serve(stdout, stderr io.Writer) error {
@@ -82,7 +80,8 @@ func (a *arguments) serve(stdout, stderr io.Writer) error {
 func consoleCommand(environ []string, getenv func(string) string, run func(*arguments) error) *cobra.Command {
 	a := &arguments{commandConfigs: map[int]config.Properties{}}
 	cmd := &cobra.Command{
-		Use: "console --bootstrap-server host:9092[,host:9092…]", Args: cobra.NoArgs,
+		Use: "console", Short: "Run the web console for any Kafka cluster", Args: cobra.NoArgs,
+		Example: "brolga console -b localhost:9092\nbrolga console --profile prod --read-only",
 		Long: `Runs the web console for any Kafka cluster. Clusters can also be defined with KAFKA_CLUSTERS_0_NAME,
 KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS and related variables.
 
@@ -95,8 +94,9 @@ The --oidc options configure single sign-on with OpenID Connect, for a cluster t
 		},
 	}
 	cmd.AddCommand(&cobra.Command{
-		Use: "hash-password", Short: "read a password from standard input and print its hash", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return hashPassword(cmd.InOrStdin(), cmd.OutOrStdout()) },
+		Use: "hash-password", Short: "Read a password from standard input and print its hash", Args: cobra.NoArgs,
+		Example: "brolga console hash-password < password.txt",
+		RunE:    func(cmd *cobra.Command, _ []string) error { return hashPassword(cmd.InOrStdin(), cmd.OutOrStdout()) },
 	})
 	f := cmd.Flags()
 	f.SortFlags = false
@@ -109,7 +109,9 @@ The --oidc options configure single sign-on with OpenID Connect, for a cluster t
 	f.StringVar(&a.UsersFile, "users-file", "", "`file` of console users, one name:bcrypt-hash[:read-only][:connectors] per line")
 	f.BoolVar(&a.ReadOnly, "read-only", false, "reject all changes")
 	f.StringArrayVar(&a.Hosts, "allowed-host", nil, "host `name` to accept in addition to localhost and IP addresses")
-	f.StringVar(&a.StateFile, "state-file", defaultStateFile(), "`file` that stores the clusters added in the console")
+	f.StringVar(&a.StateFile, "state-file", defaultStateFile(), "`file` that stores the clusters added in the console "+
+		"(default: in your configuration directory)")
+	f.Lookup("state-file").DefValue = "" // the help is the same for all users
 	f.StringVar(&a.auditFile, "audit-log-file", "", "`file` to which logins and changes are appended as JSON")
 	f.StringVar(&a.UIDir, "ui-dir", "", "serve the UI from a `directory` instead of the embedded files")
 	addSSOFlags(f, &a.SSO)
@@ -117,7 +119,7 @@ The --oidc options configure single sign-on with OpenID Connect, for a cluster t
 }
 
 func (a *arguments) addClusterFlags(f *pflag.FlagSet) {
-	f.Func("bootstrap-server", "comma-separated `host:port` list of a cluster; repeat for each (alias: --bootstrap)", func(v string) error {
+	f.FuncP("bootstrap-server", "b", "comma-separated `host:port` list of a cluster; repeat for each", func(v string) error {
 		servers := splitServers(v)
 		if len(servers) == 0 {
 			return errors.New("must not be empty")

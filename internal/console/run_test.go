@@ -1,7 +1,6 @@
 package console
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -14,11 +13,11 @@ import (
 
 // parseArguments returns the settings that brolga console would serve.
 func parseArguments(args, environ []string, getenv func(string) string) (parsed arguments, err error) {
-	var stderr strings.Builder
 	cmd := consoleCommand(environ, getenv, func(a *arguments) error { parsed = *a; return nil })
-	if cmdline.Run(cmd, args, io.Discard, &stderr) != 0 {
-		err = errors.New(stderr.String())
-	}
+	cmd.SetArgs(append([]string{}, cmdline.Normalize(cmd.Flags(), args)...))
+	cmd.SetOut(io.Discard)
+	cmd.SetErr(io.Discard)
+	err = cmd.Execute()
 	return parsed, err
 }
 

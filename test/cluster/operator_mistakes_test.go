@@ -236,7 +236,7 @@ func TestGrowAndRecover(t *testing.T) {
 		shell(t, `rm -r "$1"`, dataOf(n))
 	}
 	survivor.Stop(t)
-	out := mustRun(t, "yes\n", "brolga", "quorum", "recover", survivor.Config(t))
+	out := mustRun(t, "", "brolga", "quorum", "recover", "--yes", survivor.Config(t))
 	for _, text := range []string{"1, 2, 3 (dynamic quorum)", "What may be lost", "Type yes", "add-controller"} {
 		if !strings.Contains(out, text) {
 			t.Errorf("the output lacks %q:\n%s", text, out)

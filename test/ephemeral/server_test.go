@@ -295,7 +295,7 @@ func TestRejectedStartLeavesNothingBehind(t *testing.T) {
 		"--control --override typo=1":        "unknown keys [typo]",
 		"--topic a/b":                        "failed to create topic",
 		"--apply missing.yaml":               "missing.yaml",
-		"--unknown":                          "USAGE",
+		"one two":                            "USAGE",
 		"--override listeners=PLAINTEXT://" + busy.Addr().String(): "Failed to listen",
 		"--control --override controller.quorum.voters=1@127.0.0.1:1 --override controller.listener.names=CONTROLLER " +
 			"--override listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0": "cannot be part of a cluster",

@@ -42,7 +42,7 @@ func TestVerifyFindsPlantedDifferences(t *testing.T) {
 	c.Mirror(t, 0, "update old --throttle 2MiB --yes")
 	c.Mirror(t, 0, "list", "old .* 2.0 MiB/s")
 	c.Mirror(t, 0, "verify "+file)
-	c.Mirror(t, 1, "delete old")
+	c.Mirror(t, 1, "delete old --yes")
 
 	c.Mirror(t, 1, "failover old", "--yes")
 	c.Mirror(t, 0, "failover old --yes", "orders: .*aborted: 1")
@@ -61,7 +61,7 @@ func TestVerifyFindsPlantedDifferences(t *testing.T) {
 	old.tool("configs --alter --topic trimmed --add-config retention.bytes=100")
 	c.Mirror(t, 0, verify+" --topics trimmed", "as the retention settings allow")
 	c.Mirror(t, 1, "copy-back --topics orders "+file, "Another producer")
-	c.Mirror(t, 0, "delete old")
+	c.Mirror(t, 0, "delete old --yes")
 }
 
 func TestCopyAccess(t *testing.T) {

@@ -62,7 +62,7 @@ var arguments = map[string]string{
 	"mirror copy-access":         "DIR/m.properties" + bootstrap,
 	"mirror copy-back":           "DIR/m.properties --topics t" + bootstrap,
 	"mirror create":              "m --yes" + bootstrap,
-	"mirror delete":              "m" + bootstrap,
+	"mirror delete":              "m --yes" + bootstrap,
 	"mirror failover":            "m --yes" + bootstrap,
 	"mirror list":                bootstrap,
 	"mirror pause":               "m" + bootstrap,
@@ -82,7 +82,7 @@ var arguments = map[string]string{
 	"role delete":                "r --yes" + bootstrap,
 	"role explain":               "a --operation Read --topic t" + bootstrap,
 	"role list":                  bootstrap,
-	"role remove":                "r User:a" + bootstrap,
+	"role remove":                "r User:a --yes" + bootstrap,
 	"schema check":               "DIR/s.avsc --topic t" + registry + bootstrap,
 	"schema delete":              "s --yes" + registry,
 	"schema diff":                "s" + registry,
@@ -108,7 +108,7 @@ var arguments = map[string]string{
 
 // exempt matches the commands that are servers, need no cluster, or are variants of the console producer and consumer.
 var exempt = regexp.MustCompile(`^(server.*|console|schema-registry|lab|container|kubernetes|` +
-	`completion|dump-log|health|help|kafka-run-class|log|quorum|version|` +
+	`completion|dump-log|health|help|kafka-.*|profile|log|quorum|version|` +
 	`.*-console-.*|console-share-consumer|verifiable-.*|.*-perf-test|e2e-latency)$`)
 
 // commands returns the commands and subcommands that the binary lists.
@@ -124,6 +124,7 @@ func commands(t *testing.T) (all []string) {
 			all = append(all, name)
 			continue
 		}
+		subcommands, _, _ = strings.Cut(subcommands, "\n\n")
 		for _, m := range listed.FindAllStringSubmatch(subcommands, -1) {
 			if m[1][0] != '-' {
 				all = append(all, name+" "+m[1])

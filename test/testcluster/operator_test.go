@@ -98,10 +98,21 @@ func (m *Member) contents(dir string) map[string]string {
 func (m *Member) recoverQuorum(stdin string, args ...string) (int, string) {
 	var out bytes.Buffer
 	m.c.Net.PowerOn(m.Host)
-	code := recovery.Run(append([]string{"recover"}, args...), recovery.Host{
-		Stdin: strings.NewReader(stdin), Stdout: &out, Stderr: &out, FS: m.files, Now: time.Now, Dial: (&process{m: m}).dial,
-		Load: func([]string) (*config.Static, error) { return config.Load(config.Standalone(), m.settings()) },
-	})
+	cfg, err := config.Load(config.Standalone(), m.settings())
+	if err != nil {
+		m.c.T.Fatal(err)
+	}
+	host := recovery.Host{Stdout: &out, FS: m.files, Now: time.Now, Dial: (&process{m: m}).dial, Confirm: func(string) error {
+		if stdin != "yes\n" {
+			return errors.New("not confirmed")
+		}
+		return nil
+	}}
+	code := 0
+	if _, err := host.Recover(cfg, slices.Contains(args, "--dry-run")); err != nil {
+		out.WriteString(err.Error())
+		code = 1
+	}
 	m.c.logf("brolga quorum recover on node %d:\n%s", m.ID, &out)
 	return code, out.String()
 }

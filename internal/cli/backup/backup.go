@@ -11,19 +11,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/backupstore"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/health"
-	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
 const (
-	// backupStatusTimeout limits the operations that do not access the store.
-	backupStatusTimeout = 10 * time.Second
 	// backupReadTimeout limits those that check every object of a backup or a topic.
 	backupReadTimeout = time.Hour
 	// coordinatorTimeout is how long a command waits for a storage coordinator that responds.
@@ -42,81 +39,78 @@ type backups struct {
 	responsive []int32 // the broker that last returned its status, if any
 }
 
-// Run runs `brolga backup`.
-func Run(env *process.Env, args []string) int {
+// Command returns `brolga backup`.
+func Command(env *process.Env) *cobra.Command {
 	b := &backups{storage: &storage{env: env}}
-	create := b.clusterCommand("create [NAME]", "take a backup and wait for it",
-		`Takes a consistent backup of the cluster and waits until it is complete. Only records that no
+	create := b.clusterCommand(b.create, native.Spec{
+		Use: "create [NAME]", Short: "Take a backup and wait for it",
+		Long: `Takes a consistent backup of the cluster and waits until it is complete. Only records that no
 earlier backup has are uploaded. A backup with a NAME never expires. The exit code is 0 only if the
 backup is complete.`,
-		optionalName, b.create)
-	create.Flags().BoolVar(&b.json, "json", false, "print the result as JSON")
-	remove := b.clusterCommand("delete NAME", "delete a backup",
-		`Deletes a backup. Garbage collection later deletes the objects that no other backup needs.`,
-		cobra.ExactArgs(1), b.delete)
-	remove.Flags().BoolVarP(&b.yes, "yes", "y", false, "proceed without asking")
-
-	list := b.storeCommand("list", "list the backups",
-		`Lists the backups that a running cluster has registered or, with --from or --config, those in a
+		Example: `brolga backup create
+brolga backup create before-upgrade`,
+		Args: cobra.MaximumNArgs(1),
+	})
+	remove := b.clusterCommand(b.delete, native.Spec{
+		Use: "delete NAME", Short: "Delete a backup",
+		Long:    `Deletes a backup. Garbage collection later deletes the objects that no other backup needs.`,
+		Example: "brolga backup delete before-upgrade --dry-run",
+		Args:    cobra.ExactArgs(1), Complete: []native.Names{native.Backups}, Effect: native.Destroys,
+	})
+	list := b.storeCommand(b.list, native.Spec{
+		Use: "list", Short: "List the backups",
+		Long: `Lists the backups that a running cluster has registered or, with --from or --config, those in a
 store. Times are in UTC.`,
-		cobra.NoArgs, b.list)
-	list.Flags().BoolVar(&b.json, "json", false, "print the backups as JSON")
-	verify := b.storeCommand("verify [NAME|TIME]", "check that a backup is intact",
-		`Downloads a backup, by default the newest complete one, and checks every byte. A TIME selects the
-last complete backup up to then. The exit code is 1 if anything is missing or corrupt. With
---bootstrap-server, the cluster confirms the result in its own store, and sets or clears the
-backup's damage flag.`,
-		optionalName, b.verify)
+		Example: `brolga backup list
+
+# Without a running cluster
+brolga backup list --from s3://bucket/prefix`,
+	})
+	verify := b.storeCommand(b.verify, native.Spec{
+		Use: "verify [NAME|TIME]", Short: "Check that a backup is intact",
+		Long: `Downloads a backup, by default the newest complete one, and checks every byte. A TIME selects the
+last complete backup up to then. The exit code is 1 if anything is missing or corrupt. The
+cluster confirms the result in its own store, and sets or clears the
+backup's damage flag. With --from or --config, a cluster takes part only if
+--bootstrap-server or --profile names it.`,
+		Example: `brolga backup verify
+brolga backup verify --all --quick --from s3://bucket/prefix`,
+		Args: cobra.MaximumNArgs(1), Complete: []native.Names{native.Backups},
+	})
 	verify.Flags().BoolVar(&b.all, "all", false, "verify all backups; shared objects are downloaded once")
 	verify.Flags().BoolVar(&b.quick, "quick", false, "read only the manifests, and check that the other objects exist")
-	verify.Flags().BoolVar(&b.json, "json", false, "print the results as JSON")
-	duplicate := b.storeCommand("copy [NAME|TIME] --to URL", "copy backups to another store",
-		`Copies the complete backups that another store lacks, or the selected one. It verifies what it
+	duplicate := b.storeCommand(b.copy, native.Spec{
+		Use: "copy [NAME|TIME] --to URL", Short: "Copy backups to another store",
+		Long: `Copies the complete backups that another store lacks, or the selected one. It verifies what it
 copies, overwrites and deletes nothing, and continues where an interrupted copy stopped. The copy
 can be restored without the original.`,
-		optionalName, b.copy)
+		Example: "brolga backup copy --to s3://offsite/prefix",
+		Args:    cobra.MaximumNArgs(1), Complete: []native.Names{native.Backups},
+	})
 	f := duplicate.Flags()
 	f.StringVar(&b.to.URL, "to", "", "`URL` of the destination: s3://bucket/prefix or file:///path")
 	f.StringVar(&b.to.Endpoint, "to-endpoint", "", "`URL` of the destination's S3-compatible server (default: that of the source)")
 	f.StringVar(&b.to.Region, "to-region", "", "`region` of the destination's bucket")
 	f.StringVar(&b.to.ConfigFile, "to-config", "", "properties `file` with the destination's storage.s3.* keys, such as its credentials")
-
-	cmd := &cobra.Command{Use: "backup", Long: "Takes and manages backups. To restore one, use brolga restore.", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			_ = cmd.Help() // it only fails if the output does
-			return &process.ExitError{Code: 1}
-		}}
-	cmd.AddCommand(create, list, remove, verify, duplicate)
-	return admin.RunCommand(env, cmd, args)
+	return native.Family("backup", "Take, verify and copy backups", create, list, remove, verify, duplicate)
 }
 
-// clusterCommand returns a command that needs a running cluster.
-func (b *backups) clusterCommand(use, short, about string, args cobra.PositionalArgs, run func([]string) error) *cobra.Command {
-	cmd := b.command(use, about, args, func(args []string) error {
-		b.meter, b.brokers = backupstore.NewMeter(b.env), viewBrokers{b.view}
+// clusterCommand returns a command that needs a running cluster, unless spec.Local says otherwise.
+func (b *backups) clusterCommand(run func([]string) error, spec native.Spec) *cobra.Command {
+	return b.command(func(args []string) error {
+		if b.view != nil {
+			b.brokers = viewBrokers{b.view}
+		}
+		b.meter = backupstore.NewMeter(b.env)
 		defer b.meter.Clear()
 		return run(args)
-	})
-	cmd.Short = short
-	return cmd
+	}, spec)
 }
 
-// storeCommand returns a command that needs a store, and connects to a cluster only if one is given.
-func (b *backups) storeCommand(use, short, about string, args cobra.PositionalArgs, run func([]string) error) *cobra.Command {
-	cmd := b.clusterCommand(use, short, about, args, run)
-	withCluster := cmd.RunE
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		switch {
-		case b.connection.Given():
-			return withCluster(cmd, args)
-		case !b.from.Given():
-			return errors.New("Specify the store with --from URL or --config FILE, or a running cluster with --bootstrap-server.")
-		}
-		b.ctx, b.meter = objstore.WithRetries(b.env.UntilStopped()), backupstore.NewMeter(b.env)
-		defer b.meter.Clear()
-		err := run(args)
-		return cmp.Or(b.env.Stopped(), err)
-	}
+// storeCommand returns a command that needs no cluster if it is given a store.
+func (b *backups) storeCommand(run func([]string) error, spec native.Spec) *cobra.Command {
+	spec.Local = func(*native.Call, []string) bool { return b.from.Given() }
+	cmd := b.clusterCommand(run, spec)
 	b.from.Register(cmd)
 	b.from.RegisterConfig(cmd)
 	return cmd
@@ -142,12 +136,12 @@ func (v viewBrokers) ids() []int32 {
 }
 
 func (v viewBrokers) status(ctx context.Context, broker int32) (*adminapi.BackupStatus, error) {
-	return callBroker[adminapi.BackupStatus](ctx, v.view, broker, backupStatusTimeout, adminapi.BackupStatusOperation, nil)
+	return callBroker[adminapi.BackupStatus](ctx, v.view, broker, v.view.Timeout, adminapi.BackupStatusOperation, nil)
 }
 
 func (v viewBrokers) create(ctx context.Context, broker int32, name string) (*adminapi.BackupJob, error) {
 	req := adminapi.CreateBackup{Name: name}
-	return callBroker[adminapi.BackupJob](ctx, v.view, broker, backupStatusTimeout, adminapi.BackupCreateOperation, req)
+	return callBroker[adminapi.BackupJob](ctx, v.view, broker, v.view.Timeout, adminapi.BackupCreateOperation, req)
 }
 
 func (v viewBrokers) delete(ctx context.Context, broker int32, name string) error {
@@ -231,14 +225,6 @@ func callCoordinator[T any](b *backups, progress, operation string, arguments an
 	return result, err
 }
 
-// optionalName accepts at most one argument. An empty one, as from an unset shell variable, must not select the default.
-func optionalName(cmd *cobra.Command, args []string) error {
-	if slices.Contains(args, "") {
-		return errEmptyName
-	}
-	return cobra.MaximumNArgs(1)(cmd, args)
-}
-
 var errEmptyName = errors.New("The name of the backup is empty. Run brolga backup list to see the names.")
 
 func findBackup(status *adminapi.BackupStatus, name string) *adminapi.Backup {
@@ -300,8 +286,8 @@ func (b *backups) create(args []string) error {
 	if err != nil {
 		return err
 	}
-	if b.json {
-		if err := admin.PrintJSON(b.env, job); err != nil {
+	if b.cli.JSON {
+		if err := b.cli.Result(job); err != nil {
 			return err
 		}
 	}
@@ -311,7 +297,7 @@ func (b *backups) create(args []string) error {
 	case !job.Backup.Complete || job.Error != "":
 		return fmt.Errorf("The backup is incomplete: %s.\nWhat could be uploaded was saved as %s. Fix the cause and run the command again.",
 			job.Error, job.Backup.Name)
-	case !b.json:
+	case !b.cli.JSON:
 		b.env.Outf("Created backup %s of %s: %s, %s uploaded in %s.\n", job.Backup.Name, backupTime(job.Backup.TimeMs),
 			adminapi.Count(job.Partitions, "partition"), health.FormatBytes(job.UploadedBytes), b.env.Now().Sub(began).Round(10*time.Millisecond))
 	}
@@ -327,6 +313,7 @@ func firstArg(args []string) string {
 
 func (b *backups) delete(args []string) error {
 	name := args[0]
+	b.cli.Set("name", name)
 	status, _, err := b.clusterStatus()
 	if err != nil {
 		return err
@@ -339,10 +326,10 @@ func (b *backups) delete(args []string) error {
 		if usable(*found) && !slices.ContainsFunc(status.Backups, func(o adminapi.Backup) bool { return o.ID != found.ID && usable(o) }) {
 			b.env.Outln("It is the cluster's only complete backup.")
 		}
-	} else if !b.yes {
+	} else if !b.cli.Yes || b.cli.DryRun {
 		b.env.Outf("The cluster has not registered a backup named %s. If its store has one, that will be deleted permanently.\n", name)
 	}
-	if err := admin.Confirm(b.ctx, b.env, b.yes, "Delete the backup?"); err != nil {
+	if proceed, err := b.cli.Confirm("Delete the backup?"); !proceed {
 		return err
 	}
 	uncertain := false
@@ -356,6 +343,7 @@ func (b *backups) delete(args []string) error {
 	})
 	b.meter.Clear()
 	if err == nil {
+		b.cli.Set("changed", true)
 		b.env.Outf("Deleted backup %s.\n", name)
 	}
 	return err

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/backupstore"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/remote/catalog"
 )
@@ -98,8 +98,8 @@ func (b *backups) list([]string) error {
 		l := listedBackup{Backup: backup, StorageID: status.StorageID}
 		listed, rows = append(listed, l), append(rows, l.cells())
 	}
-	if b.json {
-		return admin.PrintJSON(b.env, listed)
+	if b.cli.JSON {
+		return b.cli.Result(listed)
 	}
 	b.env.Outf("Store: %s\n", cmp.Or(status.URL, "not set"))
 	if status.StorageID != "" {
@@ -111,7 +111,7 @@ func (b *backups) list([]string) error {
 		b.env.Outf("Schedule: none; set backup.interval.ms\n\n")
 	}
 	if len(listed) > 0 {
-		admin.PrintTable(b.env, rows)
+		native.PrintRows(b.env, rows)
 	} else if status.Unavailable == "" {
 		b.env.Outln("The cluster has no backups. Take one with brolga backup create.")
 	}
@@ -152,8 +152,8 @@ func (b *backups) listStore() error {
 		listed = append(listed, l)
 	}
 	switch {
-	case b.json:
-		if err := admin.PrintJSON(b.env, listed); err != nil {
+	case b.cli.JSON:
+		if err := b.cli.Result(listed); err != nil {
 			return err
 		}
 	case len(listed) == 0:
@@ -180,35 +180,31 @@ func (b *backups) printStored(listed []listedBackup) {
 			rows = append(rows, l.cells()+"\t"+sizes)
 		}
 		b.env.Outf("\nStorage ID: %s%s\n", id, cluster)
-		admin.PrintTable(b.env, rows)
+		native.PrintRows(b.env, rows)
 	}
 }
 
 // eachBackup calls process for the entries, newest first, and prints the text that it returns. It continues after a damaged
 // backup, and returns the number of them. If skipExpired is set, a backup that has disappeared is not an error.
 func (b *backups) eachBackup(entries []catalog.Entry, skipExpired bool, process func(catalog.Entry) (string, error)) (failed int, _ error) {
-	printf := b.env.Outf
-	if b.json {
-		printf = func(string, ...any) {} // the caller prints the results
-	}
 	for _, e := range slices.Backward(entries) {
 		text, err := process(e)
 		b.meter.Clear()
 		damage, hasProblems := errors.AsType[*catalog.DamageError](err)
 		switch {
 		case err == nil:
-			printf("%s: %s\n", e.ListedName(), text)
+			b.env.Outf("%s: %s\n", e.ListedName(), text)
 		case errors.Is(err, catalog.ErrNotFound) && skipExpired:
-			printf("%s: skipped, because it has just expired or been deleted\n", e.ListedName())
+			b.env.Outf("%s: skipped, because it has just expired or been deleted\n", e.ListedName())
 		case hasProblems:
 			failed++
-			printf("%s: DAMAGED\n", e.ListedName())
+			b.env.Outf("%s: DAMAGED\n", e.ListedName())
 			for _, p := range damage.Problems {
-				printf("  %v\n", p)
+				b.env.Outf("  %v\n", p)
 			}
 		case errors.Is(err, catalog.ErrDamaged), errors.Is(err, catalog.ErrNewerFormat):
 			failed++
-			printf("%s: UNREADABLE: %v\n", e.ListedName(), err)
+			b.env.Outf("%s: UNREADABLE: %v\n", e.ListedName(), err)
 		default:
 			return failed, fmt.Errorf("backup %s: %w", e.ListedName(), backupstore.Advise(err))
 		}
@@ -219,7 +215,7 @@ func (b *backups) eachBackup(entries []catalog.Entry, skipExpired bool, process 
 
 func (b *backups) copy(args []string) error {
 	if !b.to.Given() {
-		return errors.New("--to is required, for example --to s3://bucket/prefix")
+		return native.Usagef("--to is required, for example --to s3://bucket/prefix")
 	}
 	store, entries, err := b.openStore()
 	if err != nil {
@@ -248,14 +244,14 @@ func (b *backups) copy(args []string) error {
 		summary = fmt.Sprintf(", which already had %d.", complete-len(selected))
 	}
 	var label string
-	copied := 0
+	var copied []string
 	b.meter.ExpectBytes()
 	c := catalog.NewCopier(store.Store, to.Store, catalog.Options{Progress: func(p catalog.Progress) { b.meter.ShowBytes(label, p) }})
 	failed, err := b.eachBackup(selected, len(args) == 0, func(e catalog.Entry) (string, error) {
 		label = "Copying " + e.ListedName()
 		p, err := c.Copy(b.ctx, e)
 		if err == nil {
-			copied++
+			copied = append(copied, e.ListedName())
 		}
 		return fmt.Sprintf("copied (%s in %s)", health.FormatBytes(p.DownloadedBytes), adminapi.Count(p.DownloadedObjects, "new segment")), err
 	})
@@ -266,14 +262,14 @@ func (b *backups) copy(args []string) error {
 	case err != nil:
 		return fmt.Errorf("Failed to copy %w.\nRun the command again to continue the copy.", err)
 	}
-	b.env.Outf("Copied %s to %s%s\n", adminapi.Count(copied, "backup"), to.URL, summary)
-	if len(args) > 0 && copied > 0 {
+	b.env.Outf("Copied %s to %s%s\n", adminapi.Count(len(copied), "backup"), to.URL, summary)
+	if len(args) > 0 && len(copied) > 0 {
 		b.env.Outln("Objects that the destination already had were not checked or replaced. Run brolga backup verify to check them.")
 	}
 	if failed > 0 {
 		return fmt.Errorf("%s could not be copied.", adminapi.Count(failed, "backup"))
 	}
-	return nil
+	return b.cli.Result(map[string]any{"to": to.URL, "copied": copied})
 }
 
 // missingFrom returns the entries that are not published in a store with the same size. They must be sorted by storage ID.

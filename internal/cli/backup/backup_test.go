@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/backupstore"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/remote/catalog"
 	"github.com/brolga-io/brolga/internal/remote/catalog/catalogtest"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
@@ -26,7 +27,7 @@ import (
 func expectBackup(t *testing.T, line string, code int, texts ...string) string {
 	t.Helper()
 	env, stdout, stderr := clitest.Env("")
-	got := Run(env, strings.Fields(line))
+	got := runBackup(env, strings.Fields(line))
 	output := stdout.String() + stderr.String()
 	if got != code || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(output, text) }) {
 		t.Errorf("%s: exit code %d, want %d with %q:\n%s", line, got, code, texts, output)
@@ -176,7 +177,8 @@ func onFirstJob(change func(*fakeBackups, *adminapi.BackupJob)) func(*fakeBackup
 func (c *fakeBackups) run(ctx context.Context, yes bool, command func(*backups, []string) error) (string, error) {
 	env, stdout, stderr := clitest.Env("")
 	env.Now = time.Now
-	err := command(&backups{storage: &storage{env: env, ctx: ctx, yes: yes}, meter: backupstore.NewMeter(env), brokers: c}, []string{"n"})
+	s := &storage{env: env, ctx: ctx, cli: &native.Call{Env: env, Yes: yes}}
+	err := command(&backups{storage: s, meter: backupstore.NewMeter(env), brokers: c}, []string{"n"})
 	if err != nil {
 		stderr.WriteString(err.Error())
 	}

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/backupstore"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/catalog"
@@ -46,7 +46,7 @@ func newVerifiedBackup(e catalog.Entry, p catalog.Progress, err error) verifiedB
 
 func (b *backups) verify(args []string) error {
 	if b.all && len(args) > 0 {
-		return errors.New("--all cannot be combined with a name or a time.")
+		return native.Usagef("--all cannot be combined with a name or a time.")
 	}
 	// The registrations are read first, so that the listing has every backup that was published by then.
 	status := new(adminapi.BackupStatus)
@@ -93,9 +93,9 @@ func (b *backups) verify(args []string) error {
 	if err := b.updateFlags(status, verified, v.Corrupt()); err != nil {
 		b.env.Errf("Warning: The cluster's damage flags were not updated: %v\n", err)
 	}
-	if b.json {
+	if b.cli.JSON {
 		ok := err == nil && failed == 0
-		if err := admin.PrintJSON(b.env, map[string]any{"ok": ok, "quick": b.quick, "backups": verified}); err != nil {
+		if err := b.cli.Result(map[string]any{"ok": ok, "quick": b.quick, "backups": verified}); err != nil {
 			return err
 		}
 	}
@@ -178,7 +178,7 @@ func (b *backups) updateFlags(status *adminapi.BackupStatus, verified []verified
 		for _, c := range checked {
 			if v := byID[c.ID]; v != nil {
 				v.Flagged = new(c.Problem != "")
-				if !b.json {
+				if !b.cli.JSON {
 					b.env.Outln(describeCheck(v, c))
 				}
 			}

@@ -89,7 +89,7 @@ func (c *storeCluster) expectState(name string, records int, intact bool) {
 	c.restores++
 	as := fmt.Sprint("restored-", c.restores)
 	// A topic can be restored if the damage is in a part of an object that it does not need.
-	if code, output := runTool(RunRestore, "topic t --as "+as+" --at "+name+c.server); code != 0 {
+	if code, output := runTool(runRestore, "topic t --as "+as+" --at "+name+c.server); code != 0 {
 		if intact || !strings.Contains(output, "damaged") {
 			t.Errorf("restoring %s:\n%s", name, output)
 		}
@@ -160,7 +160,7 @@ func (c *storeCluster) harm(name string, harm func(content, earlier []byte) []by
 	}
 	// With one intact copy of the descriptor, the periodic check may be the first to repair the other.
 	repairable := name == "published" || name == "descriptor"
-	if code, output := runTool(Run, "verify"+c.server); !strings.Contains(output, name+": ") ||
+	if code, output := runTool(runBackup, "verify"+c.server); !strings.Contains(output, name+": ") ||
 		!repairable && (code != 1 || !strings.Contains(output, "Take a new backup")) {
 		t.Fatalf("%s: verify exited with %d:\n%s", name, code, output)
 	}

@@ -3,7 +3,19 @@ package backup
 import (
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
 func TestMain(m *testing.M) { proctest.Main(m) }
+
+func runBackup(env *process.Env, args []string) int { return native.Run(env, Command(env), args) }
+
+func runRestore(env *process.Env, args []string) int {
+	return native.Run(env, RestoreCommand(env), args)
+}
+
+func runStorage(env *process.Env, args []string) int {
+	return native.Run(env, StorageCommand(env), args)
+}

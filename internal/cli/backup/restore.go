@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/health"
 )
@@ -19,7 +19,6 @@ import (
 const restoreTimeout = 30 * time.Second
 
 const (
-	dryRunUsage        = "show the plan and change nothing"
 	allowDamagedUsage  = "restore although objects are missing or corrupt; run brolga storage repair afterwards"
 	dryRunResult       = "Nothing was changed, because of --dry-run."
 	skipDiskCheckUsage = "restore although the disks are too small; records that do not fit are read from the store"
@@ -33,32 +32,31 @@ func checkAt(cmd *cobra.Command, _ []string) error {
 	return nil
 }
 
-// RunRestore runs `brolga restore`.
-func RunRestore(env *process.Env, args []string) int {
+// RestoreCommand returns `brolga restore`.
+func RestoreCommand(env *process.Env) *cobra.Command {
 	s := &storage{env: env}
-	status := s.command("status", `Shows how much of the restored data the brokers have yet to download and copy, and whether
-retention is still suspended. The exit code is 1 if there is a problem.`, cobra.NoArgs, s.restoreStatus)
-	status.Short = "show the progress of a restore"
-	status.Flags().BoolVar(&s.json, "json", false, "print each broker's status as JSON")
-	finish := s.command("finish", `Resumes retention and offset expiry for all restored topics. Records and committed offsets that are
+	status := s.command(s.restoreStatus, native.Spec{
+		Use: "status", Short: "Show the progress of a restore",
+		Long: `Shows how much of the restored data the brokers have yet to download and copy, and whether
+retention is still suspended. The exit code is 1 if there is a problem.`,
+		Example: "brolga restore status",
+	})
+	finish := s.command(s.restoreFinish, native.Spec{
+		Use: "finish", Short: "Resume retention after a restore",
+		Long: `Resumes retention and offset expiry for all restored topics. Records and committed offsets that are
 older than their retention time are then deleted, so check the applications first. The command
-lists the topics that will lose records before it asks for confirmation.`, cobra.NoArgs, s.restoreFinish)
-	finish.Short = "resume retention after a restore"
-	finish.Flags().BoolVarP(&s.yes, "yes", "y", false, "proceed without asking")
-	finish.Flags().BoolVar(&s.dryRun, "dry-run", false, dryRunUsage)
-	cmd := &cobra.Command{Use: "restore", Long: "Restores a cluster or a topic from a backup.", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			_ = cmd.Help() // it only fails if the output does
-			return &process.ExitError{Code: 1}
-		}}
-	cmd.AddCommand(restoreClusterCommand(env), (&backups{storage: s}).restoreTopicCommand(), status, finish)
-	return admin.RunCommand(env, cmd, args)
+lists the topics that will lose records before it asks for confirmation.`,
+		Example: "brolga restore finish --dry-run",
+		Effect:  native.Destroys,
+	})
+	return native.Family("restore", "Restore a cluster or a topic from a backup",
+		restoreClusterCommand(env), (&backups{storage: s}).restoreTopicCommand(), status, finish)
 }
 
 // restoreProgress combines the brokers' views. Of the values that every broker reports, it takes the least advanced.
 func (s *storage) restoreProgress() (total adminapi.RestoreStatus, byBroker map[int32]*adminapi.RestoreStatus, problems []string) {
 	byBroker = map[int32]*adminapi.RestoreStatus{}
-	for _, r := range callBrokers[adminapi.RestoreStatus](s, restoreTimeout, adminapi.RestoreStatusOperation, nil) {
+	for _, r := range callBrokers[adminapi.RestoreStatus](s, s.cli.TimeoutOr(restoreTimeout), adminapi.RestoreStatusOperation, nil) {
 		if r.err != nil {
 			problems = append(problems, fmt.Sprintf("Broker %d did not report: %v", r.id, r.err))
 			continue
@@ -79,8 +77,8 @@ func (s *storage) restoreProgress() (total adminapi.RestoreStatus, byBroker map[
 func (s *storage) restoreStatus([]string) error {
 	total, byBroker, problems := s.restoreProgress()
 	switch {
-	case s.json:
-		if err := admin.PrintJSON(s.env, byBroker); err != nil {
+	case s.cli.JSON:
+		if err := s.cli.Result(byBroker); err != nil {
 			return err
 		}
 	case len(byBroker) > 0:
@@ -123,6 +121,7 @@ func (s *storage) restoreFinish([]string) error {
 	if len(byBroker) == 0 {
 		return errors.New(strings.Join(problems, "\n"))
 	}
+	s.cli.Set("topics", total.SuspendedTopics)
 	if total.SuspendedTopics == 0 {
 		s.env.Outln("No topic's retention is suspended.")
 		return nil
@@ -130,7 +129,7 @@ func (s *storage) restoreFinish([]string) error {
 	s.env.Outf("This resumes retention and offset expiry for %s. Records and committed offsets that are older than\n"+
 		"their retention time will be deleted permanently.\n", adminapi.Count(total.SuspendedTopics, "restored topic"))
 	var reports []*adminapi.RestoreExpiry
-	for _, r := range callBrokers[adminapi.RestoreExpiry](s, restoreTimeout, adminapi.RestoreExpiryOperation, nil) {
+	for _, r := range callBrokers[adminapi.RestoreExpiry](s, s.cli.TimeoutOr(restoreTimeout), adminapi.RestoreExpiryOperation, nil) {
 		if r.err != nil {
 			s.env.Outf("Warning: Broker %d did not report: %v\n", r.id, r.err)
 		} else {
@@ -138,11 +137,13 @@ func (s *storage) restoreFinish([]string) error {
 		}
 	}
 	s.env.Outf("\n%s\n", strings.Join(adminapi.DescribeExpiry(reports), "\n"))
-	if s.dryRun {
+	s.cli.Set("expiry", reports)
+	s.cli.Set("allBrokersReported", len(reports) == len(s.view.Cluster.Nodes)+len(s.view.Fenced))
+	if s.cli.DryRun {
 		s.env.Outln(dryRunResult)
 		return nil
 	}
-	if err := admin.Confirm(s.ctx, s.env, s.yes, "Finish the restore?"); err != nil {
+	if proceed, err := s.cli.Confirm("Finish the restore?"); !proceed {
 		return err
 	}
 	broker := int32(-1)
@@ -153,6 +154,7 @@ func (s *storage) restoreFinish([]string) error {
 	if err != nil {
 		return fmt.Errorf("Failed to finish the restore; it is safe to run the command again: %w", err)
 	}
+	s.cli.Set("changed", true)
 	s.env.Outf("Retention has resumed for %s.\n", adminapi.Count(result.Topics, "topic"))
 	return nil
 }

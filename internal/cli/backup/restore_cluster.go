@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/backup/clusterrestore"
 	"github.com/brolga-io/brolga/internal/cli/backupstore"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/health"
@@ -27,35 +28,36 @@ import (
 
 // clusterRestore holds the arguments of `brolga restore cluster`.
 type clusterRestore struct {
-	env                   *process.Env
-	local                 inspect.LocalArgs
-	from                  backupstore.Flags
-	at, topics            string
-	brokers               []int32
-	lazy, noSecurity      bool
-	dryRun, skipDiskCheck bool
-	allowDamaged          bool
+	env              *process.Env
+	cli              *native.Call
+	local            inspect.LocalArgs
+	from             backupstore.Flags
+	at, topics       string
+	brokers          []int32
+	lazy, noSecurity bool
+	skipDiskCheck    bool
+	allowDamaged     bool
 }
 
 func restoreClusterCommand(env *process.Env) *cobra.Command {
-	r := &clusterRestore{env: env}
-	cmd := &cobra.Command{
-		Use: "cluster FILE --from URL", Short: "prepare a node of a new cluster to start from a backup", DisableFlagsInUseLine: true,
+	r := &clusterRestore{}
+	cmd := native.New(env, native.Spec{
+		Use: "cluster [FILE] --from URL", Short: "Prepare a node of a new cluster to start from a backup",
 		Long: `Prepares a node of a new cluster to start from a backup. FILE is the node's server.properties, and
 its data directories must be empty. Run the same command for every node, then start the nodes as
 usual. The cluster serves clients at once, and downloads the records in the background.
 In a container, omit FILE to use the configuration from the environment.`,
-		PreRunE: checkAt,
-		RunE: func(_ *cobra.Command, args []string) error {
-			if err := r.local.Parse(args); err != nil {
-				return err
-			}
+		Example: `brolga restore cluster server.properties --from s3://bucket/prefix --dry-run
+brolga restore cluster server.properties --from s3://bucket/prefix --at before-upgrade`,
+		Args: r.local.Args, Complete: []native.Names{native.Files}, Effect: native.Changes,
+		Run: func(c *native.Call, _ []string) error {
+			r.cli, r.env = c, c.Env
 			err := r.run()
-			return cmp.Or(env.Stopped(), err)
+			return cmp.Or(c.Env.Stopped(), err)
 		},
-	}
+	})
+	cmd.PreRunE = checkAt
 	f := cmd.Flags()
-	f.SortFlags = false
 	r.from.Register(cmd)
 	f.StringVar(&r.at, "at", "", "a backup's `name`, or a time that selects the last complete backup up to then (default: the newest)")
 	f.Int32SliceVar(&r.brokers, "brokers", nil, "comma-separated `IDs` of the new brokers (default: the voters if they are also brokers, "+
@@ -65,7 +67,6 @@ In a container, omit FILE to use the configuration from the environment.`,
 	f.BoolVar(&r.lazy, "lazy", false, "create a test cluster that reads from the backup on demand and never writes to the store")
 	f.BoolVar(&r.noSecurity, "no-security", false, "omit ACLs, roles and SCRAM users")
 	f.BoolVar(&r.skipDiskCheck, "skip-disk-check", false, skipDiskCheckUsage)
-	f.BoolVar(&r.dryRun, "dry-run", false, dryRunUsage)
 	f.BoolVar(&r.allowDamaged, "allow-damaged", false, allowDamagedUsage)
 	r.local.Register(cmd)
 	return cmd
@@ -77,9 +78,9 @@ func (r *clusterRestore) run() error {
 	case err != nil:
 		return err
 	case !local.Given:
-		return errors.New("The node's configuration is required: brolga restore cluster server.properties --from URL")
+		return native.Usagef("The node's configuration is required: brolga restore cluster server.properties --from URL")
 	case r.from.URL == "":
-		return errors.New("--from is required, for example --from s3://bucket/prefix")
+		return native.Usagef("--from is required, for example --from s3://bucket/prefix")
 	}
 	req := clusterrestore.Request{
 		Config: local.Static, FS: vfs.OS, Brokers: r.brokers, Lazy: r.lazy, NoSecurity: r.noSecurity, AllowDamaged: r.allowDamaged,
@@ -90,10 +91,10 @@ func (r *clusterRestore) run() error {
 	}
 	if r.topics != "" {
 		if _, err := regexp.Compile(r.topics); err != nil {
-			return fmt.Errorf("Invalid --topics: %w", err)
+			return native.Usagef("Invalid --topics: %w", err)
 		}
 		if req.Topics, err = regexp.Compile("^(?:" + r.topics + ")$"); err != nil {
-			return fmt.Errorf("Invalid --topics: %w", err)
+			return native.Usagef("Invalid --topics: %w", err)
 		}
 	}
 	if err := clusterrestore.CheckEmpty(req.FS, req.Config); err != nil {
@@ -124,6 +125,7 @@ func (r *clusterRestore) run() error {
 	if err != nil {
 		return fmt.Errorf("Nothing was restored: %w.", backupstore.Advise(err))
 	}
+	r.cli.Set("changed", true)
 	r.env.Outf("\nNode %d is ready to start from backup %s.\n", req.Config.NodeID(), req.Entry.ListedName())
 	r.printNextSteps(local.Static, req.Entry, result.Brokers)
 	return nil
@@ -145,7 +147,7 @@ func (r *clusterRestore) approve(req clusterrestore.Request, result clusterresto
 	case room.Known && needed > room.Bytes && !r.skipDiskCheck:
 		return errors.New("the node has too little disk space for its replicas. Enlarge log.dirs, add brokers, or select fewer topics with " +
 			"--topics. With --skip-disk-check, the records that do not fit are read from the store")
-	case r.dryRun:
+	case r.cli.DryRun:
 		return errDryRun
 	}
 	return nil
@@ -180,7 +182,13 @@ func (r *clusterRestore) printSummary(req clusterrestore.Request, result cluster
 			warnings = append(warnings, fmt.Sprintf("The broker reads the backup with its own settings. It may need %s=%s.", o[0], o[1]))
 		}
 	}
-	if warnings = append(warnings, s.Warnings...); len(warnings) > 0 {
+	warnings = append(warnings, s.Warnings...)
+	r.cli.Set("plan", map[string]any{
+		"backup": e.ListedName(), "timeMs": e.TimeMs, "complete": e.Complete, "node": req.Config.NodeID(), "brokers": result.Brokers,
+		"topics": s.Topics, "partitions": s.Partitions, "bytes": s.Bytes, "acls": s.ACLs, "users": s.Users, "quotas": s.Quotas,
+		"warnings": warnings,
+	})
+	if len(warnings) > 0 {
 		r.env.Outln("\nWarning: " + strings.Join(warnings, "\nWarning: "))
 	}
 }
@@ -206,6 +214,7 @@ func (r *clusterRestore) printNextSteps(cfg *config.Static, e catalog.Entry, bro
 		steps = append(steps, "Follow the download with brolga restore status.",
 			"Check the applications, then resume retention with brolga restore finish.")
 	}
+	r.cli.Set("nextSteps", steps)
 	r.env.Outln("\nNext steps:")
 	for i, step := range steps {
 		r.env.Outf("  %d. %s\n", i+1, step)

@@ -57,7 +57,7 @@ func TestRestoreClusterUsesAnIncompleteBackupOnlyByName(t *testing.T) {
 		env, out := process.SystemEnv(), new(bytes.Buffer)
 		env.Stdout, env.Stderr = out, out
 		args := append([]string{"cluster", file, "--from", url, "--lazy"}, strings.Fields(c.args)...)
-		code := process.Run(env, func(env *process.Env) int { return RunRestore(env, args) })
+		code := process.Run(env, func(env *process.Env) int { return runRestore(env, args) })
 		for _, want := range c.want {
 			if code != c.code || !strings.Contains(out.String(), want) {
 				t.Errorf("%q: exit code %d, want %d and %q in\n%s", c.args, code, c.code, want, out)
@@ -79,7 +79,7 @@ func TestRestoreClusterSaysHowToStartTheNode(t *testing.T) {
 		env.Stdout, env.Stderr = out, out
 		env.ContainerConfig = func() (config.Properties, map[string]string, error) { return config.Standalone(), nil, nil }
 		args = append([]string{"cluster", "--from", url, "--lazy", "--at", "partial", "--override", dirs}, args...)
-		if code := process.Run(env, func(env *process.Env) int { return RunRestore(env, args) }); code != 0 ||
+		if code := process.Run(env, func(env *process.Env) int { return runRestore(env, args) }); code != 0 ||
 			!strings.Contains(out.String(), want) {
 			t.Errorf("exit code %d, want 0 and %q in\n%s", code, want, out)
 		}
@@ -102,7 +102,7 @@ func TestRestoreClusterMentionsOtherNodesOnlyIfThereAreAny(t *testing.T) {
 		env, out := process.SystemEnv(), new(bytes.Buffer)
 		env.Stdout, env.Stderr = out, out
 		args := []string{"cluster", file, "--from", url, "--lazy", "--at", "partial", "--brokers", c.brokers}
-		code := process.Run(env, func(env *process.Env) int { return RunRestore(env, args) })
+		code := process.Run(env, func(env *process.Env) int { return runRestore(env, args) })
 		if code != 0 || strings.Contains(out.String(), "every other node") != c.others {
 			t.Errorf("%+v: exit code %d with\n%s", c, code, out)
 		}

@@ -26,7 +26,7 @@ func runTool(tool func(*process.Env, []string) int, line string) (int, string) {
 
 func expectRestore(t *testing.T, line string, code int, texts ...string) {
 	t.Helper()
-	if got, output := runTool(RunRestore, line); got != code ||
+	if got, output := runTool(runRestore, line); got != code ||
 		slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(output, text) }) {
 		t.Errorf("%s: exit code %d, want %d with %q:\n%s", line, got, code, texts, output)
 	}
@@ -96,7 +96,7 @@ func TestVerifyValidatesNames(t *testing.T) {
 	c := catalogtest.New(t, store, wire.UUID{1})
 	d := c.Backup("nightly", true)
 	expectBackup(t, "verify nihgtly --from file://"+dir, 1, "neither a name")
-	if env, _, _ := clitest.Env(""); Run(env, []string{"verify", "", "--from", "file://" + dir}) == 0 {
+	if env, _, _ := clitest.Env(""); runBackup(env, []string{"verify", "", "--from", "file://" + dir}) == 0 {
 		t.Error("an empty name selected a backup")
 	}
 	c.Apply(&wire.TopicRecord{Name: "../outside", TopicId: wire.UUID{9}})

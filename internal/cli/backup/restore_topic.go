@@ -10,28 +10,36 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
 func (b *backups) restoreTopicCommand() *cobra.Command {
 	var q adminapi.RestoreTopic
-	cmd := b.clusterCommand("topic TOPIC", "restore one topic into the running cluster",
-		`Restores a topic from a backup of this cluster, under a name that is not in use. The new topic
+	run := func(args []string) error {
+		q.Topic = args[0]
+		return b.restoreTopic(q)
+	}
+	cmd := b.clusterCommand(run, native.Spec{
+		Use: "topic TOPIC", Short: "Restore one topic into the running cluster",
+		Long: `Restores a topic from a backup of this cluster, under a name that is not in use. The new topic
 can be read and written at once. By default, the newest complete backup is used. The command prints
 its plan first, and asks you to choose a backup if several topics have had the name. If it is
 interrupted, run it again.`,
-		cobra.ExactArgs(1), func(args []string) error {
-			q.Topic = args[0]
-			return b.restoreTopic(q)
-		})
+		Example: `brolga restore topic orders --as orders-restored
+
+# Undo the deletion of a topic
+brolga restore topic orders --deleted --with-offsets`,
+		Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics}, Effect: native.Changes,
+	})
 	cmd.Flags().StringVar(&q.At, "at", "", "use the backup with this name, or the last complete one up to this time (`TIME|NAME`)")
 	cmd.Flags().BoolVar(&q.Deleted, "deleted", false, "use the newest complete backup that has a deleted topic of this name")
 	cmd.Flags().StringVar(&q.As, "as", "", "`name` of the new topic (default: TOPIC)")
 	cmd.Flags().BoolVar(&q.WithOffsets, "with-offsets", false, "also restore the committed offsets of groups that have no members")
 	cmd.Flags().BoolVar(&q.SkipDiskCheck, "skip-disk-check", false, skipDiskCheckUsage)
-	cmd.Flags().BoolVar(&b.dryRun, "dry-run", false, dryRunUsage)
 	cmd.Flags().BoolVar(&q.AllowDamaged, "allow-damaged", false, allowDamagedUsage)
+	native.CompleteFlag(b.env, cmd, "at", native.Backups)
 	cmd.PreRunE = checkAt
 	return cmd
 }
@@ -40,7 +48,7 @@ interrupted, run it again.`,
 func (b *backups) showPlan(q adminapi.RestoreTopic) (*adminapi.RestorePlan, error) {
 	plan, err := callCoordinator[adminapi.RestorePlan](b, "Reading the backups", adminapi.RestorePlanOperation, q)
 	switch {
-	case errors.Is(err, wire.UnsupportedVersion) && q.At != "" && !b.dryRun:
+	case errors.Is(err, wire.UnsupportedVersion) && q.At != "" && !b.cli.DryRun:
 		b.env.Outln("Warning: The storage coordinator runs an earlier release, so there is no plan and no check of the disk space.")
 		return new(adminapi.RestorePlan), nil
 	case errors.Is(err, wire.UnsupportedVersion):
@@ -67,7 +75,8 @@ func (b *backups) restoreTopic(q adminapi.RestoreTopic) error {
 	if err != nil {
 		return err
 	}
-	if b.dryRun {
+	b.cli.Set("plan", plan)
+	if b.cli.DryRun {
 		b.env.Outln(dryRunResult)
 		return nil
 	}
@@ -79,6 +88,8 @@ func (b *backups) restoreTopic(q adminapi.RestoreTopic) error {
 		}
 		return err
 	}
+	b.cli.Set("changed", true)
+	b.cli.Set("restored", r)
 	name := q.Topic
 	if r.Topic != q.Topic {
 		name += " as " + r.Topic

@@ -44,15 +44,15 @@ func TestRestoreTopicCommand(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	run(RunRestore, "topic orders --as copy", 1, "no backups")
-	run(Run, "create nightly", 0, "nightly")
-	run(RunRestore, "topic orders", 1, "Topic orders already exists", "--as")
-	run(RunRestore, "topic orders --as copy --at 2001-01-01T00:00Z", 1, "Failed to select a backup")
-	run(RunRestore, "topic orders --as copy --at nightly", 0, "Restored topic orders as copy from backup nightly (1 partition, ")
+	run(runRestore, "topic orders --as copy", 1, "no backups")
+	run(runBackup, "create nightly", 0, "nightly")
+	run(runRestore, "topic orders", 1, "Topic orders already exists", "--as")
+	run(runRestore, "topic orders --as copy --at 2001-01-01T00:00Z", 1, "Failed to select a backup")
+	run(runRestore, "topic orders --as copy --at nightly", 0, "Restored topic orders as copy from backup nightly (1 partition, ")
 	if _, err := admin.DeleteTopic(t.Context(), "orders"); err != nil {
 		t.Fatal(err)
 	}
 	const deleted = "topic orders --deleted --with-offsets"
-	run(RunRestore, deleted, 0, "are not recovered", "Restored the offsets of 1 group: billing", "brolga restore finish")
-	run(RunRestore, deleted, 0, "had already been restored")
+	run(runRestore, deleted, 0, "are not recovered", "Restored the offsets of 1 group: billing", "brolga restore finish")
+	run(runRestore, deleted, 0, "had already been restored")
 }

@@ -13,104 +13,107 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/sched"
 )
 
-// StorageHelp lists the subcommands that `brolga storage` has in addition to those of kafka-storage.
-const StorageHelp = `tiered storage commands:
-    check                Test every broker's access to the object store.
-    status               Show local and remote sizes, upload lag and problems.
-    claim                Resume garbage collection after an ownership conflict.
-    adopt                Use a store that lacks the cluster's identity.
-    repair               Find missing and corrupt objects, and repair what has a copy.
-    accept-loss          Abandon remote records that can no longer be read.`
-
-// IsStorageCommand reports whether name is one of the subcommands in StorageHelp.
-func IsStorageCommand(name string) bool {
-	return slices.ContainsFunc((&storage{}).commands(), func(cmd *cobra.Command) bool { return cmd.Name() == name })
-}
-
 // storage holds the state of one invocation of a tiered storage command.
 type storage struct {
-	env        *process.Env
-	connection inspect.ConnectionArgs
-	topic      string
-	yes, json  bool
+	env   *process.Env
+	cli   *native.Call
+	topic string
 
-	dryRun, quick, allowMissing, ignoreOffline bool
+	quick, allowMissing, ignoreOffline bool
 
 	ctx  context.Context
 	view *inspect.ClusterView
 	// unreachable describes a broker that did not report its partitions, if there is one.
 	unreachable error
+	examined    []*examinedPartition
 }
 
 // storageTimeout limits an operation, which may wait for several requests to the store.
 const storageTimeout = 5 * time.Minute
 
-// statusTimeout limits a request for a broker's status.
-const statusTimeout = 10 * time.Second
-
-// RunStorage runs the tiered storage subcommand of `brolga storage` that args start with.
-func RunStorage(env *process.Env, args []string) int {
-	cmd := &cobra.Command{Use: "storage"}
-	cmd.AddCommand((&storage{env: env}).commands()...)
-	return admin.RunCommand(env, cmd, args)
-}
-
-func (s *storage) commands() []*cobra.Command {
-	check := s.command("check", `Makes every broker write, read, list and delete a test object in its store, and checks that all
-of them share the cluster's store. The exit code is 0 only if all brokers succeed.`, cobra.NoArgs, s.check)
-	check.Flags().BoolVar(&s.json, "json", false, "print each broker's result as JSON")
-	status := s.command("status", `Shows the size and upload lag of each tiered topic, and any problems.
-The exit code is 1 if there is a problem.`, cobra.NoArgs, s.status)
+// StorageCommand returns `brolga storage`, without the subcommands of kafka-storage.
+func StorageCommand(env *process.Env) *cobra.Command {
+	s := &storage{env: env}
+	check := s.command(s.check, native.Spec{
+		Use: "check", Short: "Test every broker's access to the object store",
+		Long: `Makes every broker write, read, list and delete a test object in its store, and checks that all
+of them share the cluster's store. The exit code is 0 only if all brokers succeed.`,
+		Example: "brolga storage check",
+	})
+	status := s.command(s.status, native.Spec{
+		Use: "status", Short: "Show local and remote sizes, upload lag and problems",
+		Long: `Shows the size and upload lag of each tiered topic, and any problems.
+The exit code is 1 if there is a problem.`,
+		Example: `brolga storage status
+brolga storage status --topic orders`,
+	})
 	status.Flags().StringVar(&s.topic, "topic", "", "list the replicas of this `topic`")
-	status.Flags().BoolVar(&s.json, "json", false, "print each broker's status as JSON")
-	claim := s.command("claim", `Declares this cluster the only user of its directory in the store, so that garbage collection
-resumes. Objects that only a copy of this cluster refers to will be deleted.`, cobra.NoArgs, s.claim)
-	adopt := s.command("adopt", `Makes the store that the brokers see the cluster's store, although it lacks the cluster's identity.
-Use it after the store was lost or was restored from an older copy.`, cobra.NoArgs, s.adopt)
+	claim := s.command(s.claim, native.Spec{
+		Use: "claim", Short: "Resume garbage collection after an ownership conflict",
+		Long: `Declares this cluster the only user of its directory in the store, so that garbage collection
+resumes. Objects that only a copy of this cluster refers to will be deleted.`,
+		Example: "brolga storage claim --dry-run",
+		Effect:  native.Destroys,
+	})
+	adopt := s.command(s.adopt, native.Spec{
+		Use: "adopt", Short: "Use a store that lacks the cluster's identity",
+		Long: `Makes the store that the brokers see the cluster's store, although it lacks the cluster's identity.
+Use it after the store was lost or was restored from an older copy.`,
+		Example: "brolga storage adopt --dry-run",
+		Effect:  native.Destroys,
+	})
 	adopt.Flags().BoolVar(&s.allowMissing, "allow-missing", false, "adopt the store even if it lacks the cluster's newest objects")
-	repair := s.command("repair [TOPIC-N ...]",
-		`Reads the remote records of the given partitions, or of all tiered ones, and shows a plan for any
+	repair := s.command(s.reportingRepairs(s.repair), native.Spec{
+		Use: "repair [TOPIC-N...]", Short: "Find missing and corrupt objects, and repair what has a copy",
+		Long: `Reads the remote records of the given partitions, or of all tiered ones, and shows a plan for any
 damage. It then rebuilds the partition from intact objects, replicas and backups. It deletes no
-records. The exit code is 1 if damage remains.`, cobra.ArbitraryArgs, s.repair)
+records. The exit code is 1 if damage remains.`,
+		Example: `brolga storage repair --topic orders --dry-run
+brolga storage repair orders-0`,
+		Args: cobra.ArbitraryArgs, Complete: []native.Names{native.Partitions}, Effect: native.Destroys,
+	})
 	repair.Flags().StringVar(&s.topic, "topic", "", "examine all partitions of this `topic`")
-	acceptLoss := s.command("accept-loss TOPIC-N", `Repairs a partition, and permanently abandons the remote records of which there is no copy.
-Consumers then skip their offsets. All other records are kept.`, cobra.ExactArgs(1), s.acceptLoss)
+	acceptLoss := s.command(s.reportingRepairs(s.acceptLoss), native.Spec{
+		Use: "accept-loss TOPIC-N", Short: "Abandon remote records that can no longer be read",
+		Long: `Repairs a partition, and permanently abandons the remote records of which there is no copy.
+Consumers then skip their offsets. All other records are kept. The exit code is 1 if damage remains,
+also after --dry-run.`,
+		Example: "brolga storage accept-loss orders-0 --dry-run",
+		Args:    cobra.ExactArgs(1), Complete: []native.Names{native.Partitions}, Effect: native.Destroys,
+	})
 	acceptLoss.Flags().BoolVar(&s.ignoreOffline, "ignore-offline-replicas", false, "proceed although an offline replica may have the records")
 	for _, cmd := range []*cobra.Command{repair, acceptLoss} {
-		cmd.Flags().BoolVar(&s.dryRun, "dry-run", false, "only show the plan")
 		cmd.Flags().BoolVar(&s.quick, "quick", false, "read only the indexes of the objects, and the records on which a consumer has failed")
 	}
-	for _, cmd := range []*cobra.Command{claim, adopt, repair, acceptLoss} {
-		cmd.Flags().BoolVarP(&s.yes, "yes", "y", false, "proceed without asking")
-	}
-	return []*cobra.Command{check, status, claim, adopt, repair, acceptLoss}
+	native.CompleteFlag(env, status, "topic", native.Topics)
+	native.CompleteFlag(env, repair, "topic", native.Topics)
+	return native.Family("storage", "Check and repair tiered storage, and format log directories",
+		check, status, repair, claim, adopt, acceptLoss)
 }
 
-func (s *storage) command(use, about string, args cobra.PositionalArgs, run func(args []string) error) *cobra.Command {
-	cmd := &cobra.Command{Use: use, Long: about, Args: args, DisableFlagsInUseLine: true}
-	cmd.RunE = func(_ *cobra.Command, args []string) (err error) {
-		if !s.connection.Given() {
-			return errors.New("--bootstrap-server is required, for example --bootstrap-server localhost:9092")
+// command returns a command that connects to the selected cluster, if there is one, and then calls run.
+func (s *storage) command(run func(args []string) error, spec native.Spec) *cobra.Command {
+	spec.Connect = native.Cluster
+	spec.Run = func(c *native.Call, args []string) (err error) {
+		s.cli, s.env = c, c.Env
+		if c.Target.Given() {
+			if s.view, err = c.Open(); err != nil {
+				return err
+			}
 		}
-		if s.view, err = s.connection.Open(s.env, adminapi.ClientOptions()...); err != nil {
-			return err
-		}
-		defer s.view.Close()
-		s.ctx = objstore.WithRetries(s.env.UntilStopped())
+		s.ctx = objstore.WithRetries(c.Context())
 		err = run(args)
 		return cmp.Or(s.env.Stopped(), err)
 	}
-	cmd.Flags().SortFlags = false
-	s.connection.Register(cmd)
-	return cmd
+	return native.New(s.env, spec)
 }
 
 // callBroker runs an operation of the Admin API on a broker.
@@ -227,8 +230,8 @@ func (s *storage) check([]string) error {
 	case len(urls) > 1:
 		err = errors.New("The brokers have different values of storage.url. All brokers must use the same store.")
 	}
-	if s.json {
-		return cmp.Or(err, admin.PrintJSON(s.env, map[string]any{"ok": err == nil, "brokers": checked}))
+	if s.cli.JSON {
+		return cmp.Or(err, s.cli.Result(map[string]any{"ok": err == nil, "brokers": checked}))
 	}
 	for _, c := range checked {
 		s.env.Outln(c.String())
@@ -239,8 +242,8 @@ func (s *storage) check([]string) error {
 func (s *storage) statuses() []brokerResult[adminapi.StorageStatus] {
 	testing := func(r brokerResult[adminapi.StorageStatus]) bool { return r.value != nil && r.value.Testing }
 	for began := time.Now(); ; {
-		all := callBrokers[adminapi.StorageStatus](s, statusTimeout, adminapi.StorageStatusOperation, adminapi.StorageStatusQuery{Topic: s.topic})
-		if !slices.ContainsFunc(all, testing) || time.Since(began) > statusTimeout/2 || sched.Sleep(s.ctx, 100*time.Millisecond) != nil {
+		all := callBrokers[adminapi.StorageStatus](s, s.view.Timeout, adminapi.StorageStatusOperation, adminapi.StorageStatusQuery{Topic: s.topic})
+		if !slices.ContainsFunc(all, testing) || time.Since(began) > s.view.Timeout/2 || sched.Sleep(s.ctx, 100*time.Millisecond) != nil {
 			return all
 		}
 	}
@@ -263,8 +266,8 @@ func (s *storage) status([]string) error {
 		problems = append(problems, f.Title()+". "+f.Cause+" "+f.Remedy)
 	}
 	switch i := slices.IndexFunc(statuses, (*adminapi.StorageStatus).InUse); {
-	case s.json:
-		if err := admin.PrintJSON(s.env, byBroker); err != nil {
+	case s.cli.JSON:
+		if err := s.cli.Result(byBroker); err != nil {
 			return err
 		}
 	case len(statuses) == 0:
@@ -311,7 +314,7 @@ func (s *storage) printTopics(first *adminapi.StorageStatus, statuses []*adminap
 	for _, t := range topics {
 		rows = append(rows, fmt.Sprintf("%s\t%d\t%s", t.Topic, t.Partitions, sizeCells(t.TieredSizes)))
 	}
-	admin.PrintTable(s.env, rows)
+	native.PrintRows(s.env, rows)
 }
 
 func (s *storage) printReplicas(results []brokerResult[adminapi.StorageStatus]) {
@@ -342,12 +345,12 @@ func (s *storage) printReplicas(results []brokerResult[adminapi.StorageStatus]) 
 	for _, r := range all {
 		rows = append(rows, r.text)
 	}
-	admin.PrintTable(s.env, rows)
+	native.PrintRows(s.env, rows)
 }
 
 func (s *storage) claim([]string) error {
 	// A check makes the coordinator look for foreign tokens now, instead of within five minutes.
-	callBrokers[adminapi.StorageCheck](s, statusTimeout, adminapi.StorageCheckOperation, nil)
+	callBrokers[adminapi.StorageCheck](s, s.view.Timeout, adminapi.StorageCheckOperation, nil)
 	results := s.statuses()
 	i := slices.IndexFunc(results, func(r brokerResult[adminapi.StorageStatus]) bool { return r.err == nil && r.value.Collection != nil })
 	if i < 0 {
@@ -356,18 +359,20 @@ func (s *storage) claim([]string) error {
 		}
 		return errors.New("The cluster does not use tiered storage.")
 	}
+	s.cli.Set("contested", results[i].value.Collection.Contested)
 	if !results[i].value.Collection.Contested {
 		s.env.Outln("There is no ownership conflict. Nothing was changed.")
 		return nil
 	}
 	s.env.Outf("Another cluster has written to %s under the storage ID %s.\n", results[i].value.URL, results[i].value.StorageID)
 	s.env.Outln("If this cluster claims the store, the objects that only the other cluster refers to will be deleted.")
-	if err := admin.Confirm(s.ctx, s.env, s.yes, "Claim the store?"); err != nil {
+	if proceed, err := s.cli.Confirm("Claim the store?"); !proceed {
 		return err
 	}
 	if _, err := callBroker[struct{}](s.ctx, s.view, results[i].id, storageTimeout, adminapi.StorageClaimOperation, nil); err != nil {
 		return err
 	}
+	s.cli.Set("changed", true)
 	s.env.Outln("Claimed the store. Garbage collection resumes with its next run.")
 	return nil
 }

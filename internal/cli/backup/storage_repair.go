@@ -12,7 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/backup/clusterrestore"
-	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/native"
 )
 
 // tieredPartition is a partition with a remote log, and the state of its replicas on the brokers that have responded.
@@ -29,7 +29,7 @@ func (p *tieredPartition) String() string { return fmt.Sprintf("%s-%d", p.topic,
 func (s *storage) partitionsOf(topic string) []*tieredPartition {
 	byNumber := map[int32]*tieredPartition{}
 	q := adminapi.StorageStatusQuery{Topic: topic}
-	for _, r := range callBrokers[adminapi.StorageStatus](s, statusTimeout, adminapi.StorageStatusOperation, q) {
+	for _, r := range callBrokers[adminapi.StorageStatus](s, s.view.Timeout, adminapi.StorageStatusOperation, q) {
 		if r.err != nil {
 			s.unreachable = fmt.Errorf("Broker %d did not respond: %w", r.id, r.err)
 			continue
@@ -52,7 +52,7 @@ func (s *storage) findPartition(name string) (*tieredPartition, error) {
 	cut := strings.LastIndexByte(name, '-')
 	number, err := strconv.ParseInt(name[cut+1:], 10, 32)
 	if cut < 1 || err != nil {
-		return nil, fmt.Errorf("Invalid partition %q: use TOPIC-N, such as orders-0.", name)
+		return nil, native.Usagef("Invalid partition %q: use TOPIC-N, such as orders-0.", name)
 	}
 	for _, p := range s.partitionsOf(name[:cut]) {
 		if p.number == int32(number) {
@@ -97,6 +97,24 @@ func (s *storage) selectPartitions(names []string) (all []*tieredPartition, _ er
 		all = append(all, s.partitionsOf(topic)...)
 	}
 	return all, nil
+}
+
+// examinedPartition is an element of the JSON output of repair and accept-loss.
+type examinedPartition struct {
+	Topic     string               `json:"topic"`
+	Partition int32                `json:"partition"`
+	Intact    bool                 `json:"intact"` // before the repair
+	Plan      *adminapi.RepairPlan `json:"plan"`
+	// Result is the broker's response to the repair, if one was attempted.
+	Result *adminapi.RepairPlan `json:"result,omitempty"`
+}
+
+// reportingRepairs adds JSON output to run. It is printed even if run fails, because that is how damage is reported.
+func (s *storage) reportingRepairs(run func([]string) error) func([]string) error {
+	return func(args []string) error {
+		err := run(args)
+		return cmp.Or(err, s.cli.Result(map[string]any{"ok": err == nil, "dryRun": s.cli.DryRun, "partitions": s.examined}))
+	}
 }
 
 func (s *storage) repair(names []string) error {
@@ -174,10 +192,10 @@ func (s *storage) acceptLoss(args []string) error {
 		return errors.New("Nothing was changed. Start those brokers or, if they are lost, add --ignore-offline-replicas.")
 	}
 	s.env.Outln("Accepting the loss is permanent. Consumers will skip the lost offsets; all other records are kept.")
-	if s.dryRun {
+	if s.cli.DryRun {
 		return errors.New("Nothing was changed, because of --dry-run.")
 	}
-	if err := admin.Confirm(s.ctx, s.env, s.yes, "Abandon the lost records?"); err != nil {
+	if proceed, err := s.cli.Confirm("Abandon the lost records?"); !proceed {
 		return err
 	}
 	accepted := r.plan.Lost
@@ -200,8 +218,9 @@ func (s *storage) acceptLoss(args []string) error {
 // repair is the repair of one partition.
 type repair struct {
 	*storage
-	p    *tieredPartition
-	plan *adminapi.RepairPlan
+	p      *tieredPartition
+	plan   *adminapi.RepairPlan
+	report *examinedPartition
 }
 
 func (r *repair) call(q adminapi.RepairRequest) (err error) {
@@ -221,16 +240,18 @@ func (r *repair) examine() error {
 	if err := r.call(q); err != nil {
 		return fmt.Errorf("Failed to examine %v on broker %d: %w", r.p, r.p.leader, err)
 	}
+	r.report = &examinedPartition{Topic: r.p.topic, Partition: r.p.number, Intact: r.plan.Intact(), Plan: r.plan}
+	r.examined = append(r.examined, r.report)
 	return nil
 }
 
 func (r *repair) repair() error {
 	r.printPlan()
-	if r.dryRun {
+	if r.cli.DryRun {
 		return errors.New("The partition needs a repair. Nothing was changed, because of --dry-run.")
 	}
 	if len(r.plan.Found)+len(r.plan.Rebuilt)+len(r.followerCopies()) > 0 {
-		if err := admin.Confirm(r.ctx, r.env, r.yes, "Repair the partition? No records are deleted."); err != nil {
+		if proceed, err := r.cli.Confirm("Repair the partition? No records are deleted."); !proceed {
 			return err
 		}
 		if err := r.apply(nil); err != nil {
@@ -273,7 +294,9 @@ func (r *repair) apply(accept []adminapi.OffsetRange) error {
 		}
 		q.Copies = append(q.Copies, *copied)
 	}
-	return r.call(q)
+	err := r.call(q)
+	r.report.Result = r.plan
+	return err
 }
 
 func (r *repair) printPlan() {
@@ -337,6 +360,7 @@ func (s *storage) adopt([]string) error {
 			others = append(others, r)
 		}
 	}
+	s.cli.Set("needed", len(others) > 0)
 	if len(others) == 0 {
 		s.env.Outln("The brokers already use the cluster's store. Nothing was changed.")
 		return nil
@@ -346,13 +370,14 @@ func (s *storage) adopt([]string) error {
 	}
 	best := slices.MinFunc(others, func(a, b brokerResult[adminapi.StoreContents]) int { return a.value.Missing - b.value.Missing })
 	c := best.value
+	s.cli.Set("store", c)
 	s.env.Outf("On broker %d, %s has the newest objects of %d of the cluster's %d tiered partitions and backups.\n",
 		best.id, c.URL, c.Expected-c.Missing, c.Expected)
 	if c.Missing > 0 && !s.allowMissing {
 		return errors.New("Nothing was changed, because objects are missing. Mount the store, correct storage.url or finish copying it. " +
 			"Only if the objects are permanently lost, add --allow-missing.")
 	}
-	if err := admin.Confirm(s.ctx, s.env, s.yes, "Use this store from now on?"); err != nil {
+	if proceed, err := s.cli.Confirm("Use this store from now on?"); !proceed {
 		return err
 	}
 	q := adminapi.AdoptStore{Apply: true, AllowedMissing: c.Missing}
@@ -360,6 +385,7 @@ func (s *storage) adopt([]string) error {
 	if err != nil {
 		return err
 	}
+	s.cli.Set("changed", true)
 	s.env.Outln("Adopted the store. Check its contents with brolga storage repair and brolga backup verify.")
 	return nil
 }

@@ -11,7 +11,7 @@ func TestStorageCheckAsJSON(t *testing.T) {
 	t.Parallel()
 	for url, wantOK := range map[string]bool{"file://" + t.TempDir(): true, "": false} {
 		broker := clitest.StartBroker(t, 1, "storage.url="+url)
-		code, out, errs := clitest.RunOwnCommand(t, RunStorage, nil, "check", "--json", "--bootstrap-server", broker.Bootstrap)
+		code, out, errs := clitest.RunOwnCommand(t, runStorage, nil, "check", "--json", "--bootstrap-server", broker.Bootstrap)
 		var got struct {
 			OK      bool
 			Brokers []checkedBroker

@@ -14,120 +14,126 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/admin"
-	"github.com/brolga-io/brolga/internal/cli/inspect"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Help lists the subcommands that `brolga cluster` has in addition to those of kafka-cluster.
-const Help = `balancing commands:
-    rebalance            Even out disk use, replicas and leaders.
-    replication-factor   Change the number of replicas of topics.
-    decommission         Move all replicas off a broker and remove its vote.
-    maintenance          Move leadership off a broker, or back with --end.
-    recommission         Return a decommissioned broker to service.
-    status               Show the brokers and the current or last operation.
-    throttle             Change the throttle of the running operation.
-    cancel               Cancel the running operation.`
-
-// IsCommand reports whether name is one of the subcommands in Help.
-func IsCommand(name string) bool {
-	return slices.ContainsFunc((&balancing{}).commands(), func(cmd *cobra.Command) bool { return cmd.Name() == name })
-}
-
 // balancing holds the state of one invocation of a balancing command.
 type balancing struct {
-	env        *process.Env
-	connection inspect.ConnectionArgs
-	throttle   string
-	topics     []string
-	allTopics  bool
+	env       *process.Env
+	cli       *native.Call
+	throttle  string
+	topics    []string
+	allTopics bool
 
-	yes, dryRun, noWait, wait, verbose, force, end, json bool
+	noWait, wait, verbose, force, end bool
 
 	ctx    context.Context
 	admin  *admin.Client
 	client adminapi.Balancer
 }
 
-// Run runs the balancing subcommand of `brolga cluster` that args start with. The exit code is 0 only if the
-// operation was unnecessary, has completed or, with --no-wait, has started.
-func Run(env *process.Env, args []string) int {
-	cmd := &cobra.Command{Use: "cluster"}
-	cmd.AddCommand((&balancing{env: env}).commands()...)
-	return admin.RunCommand(env, cmd, args)
-}
-
-func (b *balancing) commands() []*cobra.Command {
-	rebalance := b.operation(adminapi.Rebalance, "rebalance",
-		`Moves replicas and leaders until disk use, replica counts and leader counts are even,
+// Command returns `brolga cluster`, without the subcommands of kafka-cluster. The exit code of an operation is 0 only if it was
+// unnecessary, has completed or, with --no-wait, has started.
+func Command(env *process.Env) *cobra.Command {
+	b := &balancing{env: env}
+	rebalance := b.operation(adminapi.Rebalance, native.Spec{
+		Use: "rebalance", Short: "Even out disk use, replicas and leaders",
+		Long: `Moves replicas and leaders until disk use, replica counts and leader counts are even,
 and each topic is spread over the brokers. A cluster whose brokers are all within 10%
-of their share is left as it is.`)
-	factor := b.operation(adminapi.ReplicationFactor, "replication-factor N (--topic NAME... | --all-topics)",
-		`Adds or removes replicas until each partition of the topics has N, and spreads their leaders.
-The topics stay available.`)
+of their share is left as it is.`,
+		Example: `brolga cluster rebalance --dry-run
+brolga cluster rebalance --throttle 100M`,
+	})
+	factor := b.operation(adminapi.ReplicationFactor, native.Spec{
+		Use: "replication-factor N (--topic NAME... | --all-topics)", Short: "Change the number of replicas of topics",
+		Long: `Adds or removes replicas until each partition of the topics has N, and spreads their leaders.
+The topics stay available.`,
+		Example: "brolga cluster replication-factor 3 --topic orders",
+	})
 	factor.Flags().StringSliceVar(&b.topics, "topic", nil, "`name` of a topic; repeat the option or separate names with commas")
+	native.CompleteFlag(env, factor, "topic", native.Topics)
 	factor.Flags().BoolVar(&b.allTopics, "all-topics", false, "raise all topics with fewer replicas, including internal ones")
-	decommission := b.operation(adminapi.Decommission, "decommission ID...",
-		`Moves all replicas off the brokers, and removes the nodes from the controller quorum
-if they are voters. Afterwards, you can shut them down permanently.`)
-	maintenance := b.operation(adminapi.Maintenance, "maintenance ID...",
-		`Moves leadership off the brokers and keeps it away, so that you can stop them without
-affecting clients. The replicas stay. Use --end when the brokers are back.`)
+	decommission := b.operation(adminapi.Decommission, native.Spec{
+		Use: "decommission ID...", Short: "Move all replicas off a broker and remove its vote",
+		Long: `Moves all replicas off the brokers, and removes the nodes from the controller quorum
+if they are voters. Afterwards, you can shut them down permanently.`,
+		Example: "brolga cluster decommission 4 --dry-run",
+	})
+	maintenance := b.operation(adminapi.Maintenance, native.Spec{
+		Use: "maintenance ID...", Short: "Move leadership off a broker, or back with --end",
+		Long: `Moves leadership off the brokers and keeps it away, so that you can stop them without
+affecting clients. The replicas stay. Use --end when the brokers are back.`,
+		Example: `brolga cluster maintenance 2
+brolga cluster maintenance 2 --end`,
+	})
 	maintenance.Flags().BoolVar(&b.end, "end", false, "end the maintenance and move leadership back")
 	maintenance.Flags().BoolVar(&b.force, "force", false, "proceed even if stopping the broker violates min.insync.replicas or the quorum")
-	recommission := b.operation(adminapi.Recommission, "recommission ID...", `Allows new replicas on decommissioned brokers again.`)
+	recommission := b.operation(adminapi.Recommission, native.Spec{
+		Use: "recommission ID...", Short: "Return a decommissioned broker to service",
+		Long:    `Allows new replicas on decommissioned brokers again.`,
+		Example: "brolga cluster recommission 4",
+	})
 
-	status := b.command("status", "Shows the brokers and the running or last operation.", cobra.NoArgs, b.status)
+	status := b.command(b.status, native.Spec{
+		Use: "status", Short: "Show the brokers and the running or last operation",
+		Example: `brolga cluster status
+brolga cluster status --wait`,
+	})
 	status.Flags().BoolVar(&b.wait, "wait", false, "show the progress until the running operation ends")
-	status.Flags().BoolVar(&b.json, "json", false, "print the status as JSON")
-	throttle := b.command("throttle RATE", "Changes the throttle of the running operation, in bytes per second and broker, such as 100M.",
-		cobra.ExactArgs(1), b.changeThrottle)
-	cancel := b.command("cancel", "Cancels the running operation. Moves in progress are reverted, and completed ones stay.",
-		cobra.NoArgs, b.cancel)
-	return []*cobra.Command{rebalance, factor, decommission, maintenance, recommission, status, throttle, cancel}
+	throttle := b.command(b.changeThrottle, native.Spec{
+		Use: "throttle RATE", Short: "Change the throttle of the running operation",
+		Long:    "Changes the throttle of the running operation, in bytes per second and broker.",
+		Example: "brolga cluster throttle 100M",
+		Args:    cobra.ExactArgs(1),
+	})
+	cancel := b.command(b.cancel, native.Spec{
+		Use: "cancel", Short: "Cancel the running operation",
+		Long:    "Cancels the running operation. Moves in progress are reverted, and completed ones stay.",
+		Example: "brolga cluster cancel",
+		Effect:  native.Changes,
+	})
+	return native.Family("cluster", "Balance the cluster, and remove or service brokers",
+		status, rebalance, decommission, maintenance, factor, recommission, throttle, cancel)
 }
 
-func (b *balancing) command(use, about string, args cobra.PositionalArgs, run func(args []string) error) *cobra.Command {
-	cmd := &cobra.Command{Use: use, Long: about, Args: args, DisableFlagsInUseLine: true, RunE: func(_ *cobra.Command, args []string) error {
-		defer func() {
-			if b.admin != nil {
-				b.admin.Close()
-			}
-		}()
+func (b *balancing) command(run func(args []string) error, spec native.Spec) *cobra.Command {
+	spec.Connect = native.Cluster
+	spec.Run = func(c *native.Call, args []string) error {
+		b.cli, b.env = c, c.Env
 		return run(args)
-	}}
-	cmd.Flags().SortFlags = false
-	b.connection.Register(cmd)
-	return cmd
+	}
+	return native.New(b.env, spec)
 }
 
 // operation returns a command that shows a plan and executes it once it is confirmed.
-func (b *balancing) operation(kind adminapi.BalanceKind, use, about string) *cobra.Command {
-	args := cobra.NoArgs
+func (b *balancing) operation(kind adminapi.BalanceKind, spec native.Spec) *cobra.Command {
+	spec.Effect = native.Destroys
+	spec.Long += "\n\nWith --json, it prints the cluster's status afterwards or, with --dry-run, the plan."
 	if kind != adminapi.Rebalance {
-		args = cobra.ArbitraryArgs
+		spec.Args = cobra.ArbitraryArgs
 	}
-	cmd := b.command(use, about, args, func(args []string) error { return b.operate(kind, args) })
+	if kind.TakesBrokers() {
+		spec.Complete = []native.Names{native.Brokers}
+	}
+	cmd := b.command(func(args []string) error { return b.operate(kind, args) }, spec)
 	f := cmd.Flags()
-	f.BoolVar(&b.dryRun, "dry-run", false, "show the plan and exit")
-	f.BoolVarP(&b.yes, "yes", "y", false, "execute the plan without asking")
 	if kind.IsJob() {
 		f.StringVar(&b.throttle, "throttle", "", "`bytes` per second and broker, such as 100M (default: balancer.throttle.bytes.per.second)")
 		f.BoolVar(&b.noWait, "no-wait", false, "exit once the operation has started")
 	}
 	f.BoolVar(&b.verbose, "verbose", false, "list the partitions that change")
-	f.BoolVar(&b.json, "json", false, "with --dry-run, print the plan as JSON")
 	return cmd
 }
 
 func (b *balancing) connect() error {
-	if !b.connection.Given() {
-		return errors.New("--bootstrap-server is required, for example --bootstrap-server localhost:9092")
+	if b.admin != nil {
+		return nil
 	}
-	view, err := b.connection.Open(b.env, adminapi.ClientOptions()...)
+	view, err := b.cli.Open()
 	if err != nil {
 		return err
 	}
@@ -159,6 +165,7 @@ const patience = 2 * time.Minute
 
 // retry repeats a request until the balancer answers it.
 func retry[T any](b *balancing, request func(context.Context) (*T, error)) (*T, error) {
+	patience := b.cli.TimeoutOr(patience)
 	ctx, cancel := context.WithTimeout(b.ctx, patience)
 	defer cancel()
 	for {
@@ -199,8 +206,6 @@ func (b *balancing) options(kind adminapi.BalanceKind, args []string) (o adminap
 	switch {
 	case kind.TakesBrokers() && len(args) == 0:
 		return o, fmt.Errorf("Specify a broker ID, for example: brolga cluster %s 4", kind)
-	case b.json && !b.dryRun:
-		return o, errors.New("--json requires --dry-run. For the progress as JSON, use brolga cluster status --json.")
 	case b.throttle != "":
 		o.Throttle, err = admin.ParseRate(b.throttle)
 	}
@@ -220,10 +225,10 @@ func (b *balancing) factorChange(args []string) (c adminapi.FactorChange, err er
 
 func (b *balancing) operate(kind adminapi.BalanceKind, args []string) error {
 	o, err := b.options(kind, args)
-	if err == nil {
-		err = b.connect()
-	}
 	if err != nil {
+		return native.Usagef("%w", err)
+	}
+	if err := b.connect(); err != nil {
 		return err
 	}
 	// With --yes, a plan that has become stale is replaced, because nobody has reviewed it.
@@ -231,29 +236,32 @@ func (b *balancing) operate(kind adminapi.BalanceKind, args []string) error {
 	for attempt := 1; ; attempt++ {
 		plan, err := retry(b, func(ctx context.Context) (*adminapi.BalancePlan, error) { return b.client.Plan(ctx, o) })
 		switch {
-		case errors.Is(err, wire.ReassignmentInProgress) && !b.dryRun:
+		case errors.Is(err, wire.ReassignmentInProgress) && !b.cli.DryRun:
 			return b.rejoin(o, err)
 		case err != nil:
-			return errors.New(strings.ReplaceAll(err.Error(), "--bootstrap-server HOST:PORT", b.connectionFlags()))
-		case b.json:
-			return admin.PrintJSON(b.env, plan)
+			return errors.New(strings.ReplaceAll(err.Error(), "--bootstrap-server HOST:PORT", b.cli.ConnectionFlags()))
+		case b.cli.JSON && b.cli.DryRun:
+			return b.cli.Result(plan)
 		}
 		b.printPlan(plan)
-		if plan.ID == "" || b.dryRun {
+		if plan.ID == "" && b.cli.JSON {
+			return b.status(nil)
+		}
+		if plan.ID == "" || b.cli.DryRun {
 			return nil
 		}
-		if err := admin.Confirm(b.ctx, b.env, b.yes, "Execute this plan?"); err != nil {
+		if proceed, err := b.cli.Confirm("Execute this plan?"); !proceed {
 			return err
 		}
 		status, err := retry(b, func(ctx context.Context) (*adminapi.BalanceStatus, error) { return b.client.Start(ctx, plan.ID) })
 		switch {
-		case errors.Is(err, adminapi.StalePlan) && (!b.yes || attempt < attempts):
+		case errors.Is(err, adminapi.StalePlan) && (!b.cli.Yes || attempt < attempts):
 			b.env.Outf("\n%s Planning again.\n\n", err)
 		case err != nil:
 			return err
 		case !o.Kind.IsJob():
 			b.printModes(o, status)
-			return nil
+			return b.cli.Result(status)
 		default:
 			b.env.Outf("\nStarted the %s. It continues in the cluster if this command exits.\n", status.Job.Title())
 			return b.follow(status)
@@ -279,14 +287,6 @@ func (b *balancing) rejoin(o adminapi.PlanOptions, busy error) error {
 	return b.follow(status)
 }
 
-func (b *balancing) connectionFlags() string {
-	flags := "--bootstrap-server " + b.connection.Servers
-	if b.connection.CommandConfig != "" {
-		flags += " --command-config " + b.connection.CommandConfig
-	}
-	return flags
-}
-
 const (
 	pollInterval = 500 * time.Millisecond
 	// logInterval is the time between progress lines if the output is not a terminal.
@@ -297,13 +297,13 @@ const (
 func (b *balancing) follow(status *adminapi.BalanceStatus) error {
 	job, out := status.Job, b.env.UnbufferedStdout()
 	if b.noWait {
-		b.env.Outf("To follow it: %s --wait %s\n", admin.BrolgaCommand("cluster status"), b.connectionFlags())
-		return nil
+		b.env.Outf("To follow it: %s --wait %s\n", admin.BrolgaCommand("cluster status"), b.cli.ConnectionFlags())
+		return b.cli.Result(status)
 	}
 	var printed time.Time
 	for job.State == adminapi.Running {
 		switch {
-		case b.json:
+		case b.cli.JSON:
 		case b.env.Console:
 			fmt.Fprintf(out, "\r\x1b[K\x1b[?7l%s\x1b[?7h", progressText(job)) // redraws the line without wrapping it
 		case b.env.Now().Sub(printed) >= logInterval:
@@ -322,8 +322,8 @@ func (b *balancing) follow(status *adminapi.BalanceStatus) error {
 		status, job = next, next.Job
 	}
 	var err error
-	if b.json {
-		err = admin.PrintJSON(b.env, status)
+	if b.cli.JSON {
+		err = b.cli.Result(status)
 	} else {
 		if b.env.Console {
 			b.env.Outf("\r\x1b[K")
@@ -331,7 +331,7 @@ func (b *balancing) follow(status *adminapi.BalanceStatus) error {
 		b.env.Outln(outcomeText(job))
 	}
 	if job.State != adminapi.Completed || job.Incomplete {
-		return &process.ExitError{Code: 1}
+		return native.Exit(native.ExitFailure)
 	}
 	return err
 }
@@ -350,8 +350,8 @@ func (b *balancing) status([]string) error {
 		return err
 	case b.wait && running(status):
 		return b.follow(status)
-	case b.json:
-		return admin.PrintJSON(b.env, status)
+	case b.cli.JSON:
+		return b.cli.Result(status)
 	}
 	b.printStatus(status)
 	return nil
@@ -364,6 +364,7 @@ func (b *balancing) cancel([]string) error {
 	if err != nil {
 		return err
 	}
+	b.cli.Set("job", status.Job)
 	if !running(status) {
 		b.env.Outln("No operation is running.")
 		for _, broker := range status.Brokers {
@@ -373,10 +374,16 @@ func (b *balancing) cancel([]string) error {
 		}
 		return nil
 	}
+	if b.cli.DryRun {
+		b.env.Outf("Would cancel the %s. Nothing was changed, because of --dry-run.\n", status.Job.Title())
+		return nil
+	}
 	id := status.Job.ID
 	if status, err = retry(b, func(ctx context.Context) (*adminapi.BalanceStatus, error) { return b.client.Cancel(ctx, id) }); err != nil {
 		return err
 	}
+	b.cli.Set("changed", true)
+	b.cli.Set("job", status.Job)
 	b.env.Outln(outcomeText(status.Job))
 	return nil
 }
@@ -384,7 +391,7 @@ func (b *balancing) cancel([]string) error {
 func (b *balancing) changeThrottle(args []string) error {
 	rate, err := admin.ParseRate(args[0])
 	if err != nil {
-		return err
+		return native.Usagef("%w", err)
 	}
 	status, err := b.currentStatus()
 	switch {
@@ -394,12 +401,12 @@ func (b *balancing) changeThrottle(args []string) error {
 		return errors.New("No operation is running. The default throttle is the setting balancer.throttle.bytes.per.second.")
 	}
 	job := status.Job
-	_, err = retry(b, func(ctx context.Context) (*adminapi.BalanceStatus, error) {
+	status, err = retry(b, func(ctx context.Context) (*adminapi.BalanceStatus, error) {
 		return b.client.SetThrottle(ctx, job.ID, rate)
 	})
 	if err != nil {
 		return err
 	}
 	b.env.Outf("The %s is now throttled to %s/s per broker.\n", job.Title(), health.FormatBytes(rate))
-	return nil
+	return b.cli.Result(status)
 }

@@ -1,18 +1,16 @@
 package balance
 
 import (
-	"bytes"
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/cli/native"
 )
 
 func TestBalanceCommandsRejectMistakesBeforeConnecting(t *testing.T) {
 	for args, want := range map[string]string{
-		"rebalance":                      "--bootstrap-server is required",
-		"rebalance 4":                    `unknown command "4"`,
-		"rebalance --json":               "--json requires --dry-run",
+		"rebalance 4":                    `unexpected argument "4"`,
 		"rebalance --throttle 50":        "Invalid throttle",
 		"decommission":                   "Specify a broker ID",
 		"maintenance four":               "Invalid broker ID",
@@ -20,10 +18,9 @@ func TestBalanceCommandsRejectMistakesBeforeConnecting(t *testing.T) {
 		"replication-factor 0 --topic t": "Invalid replication factor",
 		"throttle fast":                  "Invalid throttle",
 	} {
-		env, out := process.SystemEnv(), new(bytes.Buffer)
-		env.Stdout, env.Stderr = out, out
-		code := process.Run(env, func(env *process.Env) int { return Run(env, strings.Fields(args)) })
-		if code != 1 || !strings.Contains(out.String(), want) {
+		env, _, out := clitest.Env("")
+		code := native.Run(env, Command(env), strings.Fields(args))
+		if code != native.ExitUsage || !strings.Contains(out.String(), want) {
 			t.Errorf("%s: exit code %d and %q, want %q", args, code, out, want)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/health"
 )
 
@@ -42,7 +43,7 @@ func (b *balancing) printPlan(p *adminapi.BalancePlan) {
 		}
 		rows = append(rows, row)
 	}
-	admin.PrintTable(b.env, rows)
+	native.PrintRows(b.env, rows)
 	b.env.Outln("")
 	if b.verbose && len(p.Moves) > 0 {
 		b.printMoves(p.Moves, func(m adminapi.Move) string { return health.FormatBytes(m.Bytes) })
@@ -62,7 +63,7 @@ func (b *balancing) printMoves(moves []adminapi.Move, size func(adminapi.Move) s
 	for _, m := range moves {
 		rows = append(rows, fmt.Sprintf("%s-%d\t%s\t%s\t%s", m.Topic, m.Partition, admin.JoinIDs(m.From, ","), admin.JoinIDs(m.To, ","), size(m)))
 	}
-	admin.PrintTable(b.env, rows)
+	native.PrintRows(b.env, rows)
 }
 
 // printModes prints the outcome of an operation that is not a job.
@@ -75,7 +76,7 @@ func (b *balancing) printModes(o adminapi.PlanOptions, s *adminapi.BalanceStatus
 		}
 		if o.Kind == adminapi.Maintenance {
 			b.env.Outf("Broker %d is in maintenance and leads %s. To end the maintenance: %s %[1]d --end %[4]s\n",
-				id, adminapi.Count(leaders, "partition"), admin.BrolgaCommand("cluster maintenance"), b.connectionFlags())
+				id, adminapi.Count(leaders, "partition"), admin.BrolgaCommand("cluster maintenance"), b.cli.ConnectionFlags())
 		} else {
 			b.env.Outf("Broker %d is in service and leads %s.\n", id, adminapi.Count(leaders, "partition"))
 		}
@@ -113,7 +114,7 @@ func (b *balancing) printStatus(s *adminapi.BalanceStatus) {
 	for _, broker := range s.Brokers {
 		rows = append(rows, fmt.Sprintf("%s\t%d\t%d", brokerCells(broker.Broker), broker.Replicas, broker.Leaders))
 	}
-	admin.PrintTable(b.env, rows)
+	native.PrintRows(b.env, rows)
 	b.env.Outln("")
 	switch j := s.Job; {
 	case running(s):

@@ -39,6 +39,12 @@ func RunOwnCommand(
 	env := process.SystemEnv()
 	var out, errs bytes.Buffer
 	env.Stdout, env.Stderr = &out, &errs
+	env.Getenv = func(name string) string {
+		if name == "BROLGA_CONFIG_DIR" { // hides the user's profiles
+			return os.DevNull
+		}
+		return os.Getenv(name)
+	}
 	if change != nil {
 		change(env)
 	}

@@ -70,3 +70,6 @@ func (p *clusterArgs) props(env *process.Env, given *argparse.Result) (client.Pr
 }
 
 func capital(word string) string { return strings.ToUpper(word[:1]) + word[1:] }
+
+// Subcommands returns the subcommands of kafka-cluster.
+func Subcommands() []*argparse.Parser { return newClusterArgs().Subcommands }

@@ -112,3 +112,6 @@ func RunStorage(env *process.Env, args []string) int {
 	}
 	return code
 }
+
+// StorageSubcommands returns the subcommands of kafka-storage.
+func StorageSubcommands() []*argparse.Parser { return newStorageArgs().Subcommands }

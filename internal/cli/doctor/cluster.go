@@ -24,7 +24,7 @@ func (d *doctor) diagnoseCluster() error {
 	if err != nil || server == "" {
 		return err
 	}
-	t, err := (&inspect.ConnectionArgs{Servers: server, CommandConfig: d.connection.CommandConfig}).Open(d.env, adminapi.ClientOptions()...)
+	t, err := (&inspect.ConnectionArgs{Servers: server, Props: d.connection.Props}).Open(d.env, adminapi.ClientOptions()...)
 	if err != nil {
 		d.addIncomplete(err)
 		return nil

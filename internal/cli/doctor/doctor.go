@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/health"
 )
@@ -34,10 +36,10 @@ type finding struct {
 // doctor holds the state of one invocation of `brolga doctor`.
 type doctor struct {
 	env         *process.Env
+	cli         *native.Call
 	local       inspect.LocalArgs
 	connection  inspect.ConnectionArgs
 	connectURLs string
-	json        bool
 
 	observed       health.Observations
 	extraFixes     map[health.Name][]string // commands to add to findings of the health model
@@ -54,11 +56,11 @@ type doctor struct {
 	}
 }
 
-// Run runs `brolga doctor`. The exit code is 1 if there is a serious finding.
-func Run(env *process.Env, args []string) int {
+// Command returns `brolga doctor`. The exit code is 1 if there is a serious finding.
+func Command(env *process.Env) *cobra.Command {
 	d := doctor{env: env, maxConnections: map[int32]int{}, extraFixes: map[health.Name][]string{}}
 	d.report.Listeners, d.report.Findings = []*clientRoute{}, []*finding{}
-	cmd := &cobra.Command{
+	cmd := native.New(env, native.Spec{
 		Use:   "doctor [server.properties]",
 		Short: "Diagnose outages, connection problems, unsafe settings and resource limits",
 		Long: `Checks a running brolga or Apache Kafka cluster, or a configuration file before startup:
@@ -68,22 +70,29 @@ func Run(env *process.Env, args []string) int {
   safety        replication, leader election, controllers, data directories, clocks, security
   capacity      memory, file descriptors, connections, partitions
 
+Without arguments, it checks the cluster of the current profile or at localhost:9092. If there is
+neither, it checks whether brolga server could start with its defaults.
 In the container of a running broker, it checks both the configuration and the cluster.
 Each finding includes a remedy. The exit code is 1 if any finding is serious.`,
-		Example: `  brolga doctor --bootstrap-server localhost:9092
-  brolga doctor server.properties`,
-		RunE: func(_ *cobra.Command, args []string) error {
-			if err := d.local.Parse(args); err != nil {
-				return err
+		Example: `brolga doctor --bootstrap-server localhost:9092
+brolga doctor server.properties`,
+		Args: d.local.Args, Complete: []native.Names{native.Files}, Connect: native.Cluster,
+		ReportsOutages: true,
+		Local: func(_ *native.Call, args []string) bool {
+			return len(args)+len(d.local.Overrides) > 0 || env.ContainerConfig != nil
+		},
+		Run: func(c *native.Call, _ []string) error {
+			d.cli, d.env, d.connection = c, c.Env, c.Target
+			if c.Defaulted && c.Reachable() != nil {
+				c.Env.Errln("No broker responds at " + native.DefaultServer + ", so this checks the default configuration instead.")
+				d.connection.Servers = ""
 			}
 			return d.run()
 		},
-	}
-	d.connection.Register(cmd)
+	})
 	d.local.Register(cmd)
-	cmd.Flags().BoolVar(&d.json, "json", false, "print the report as JSON")
 	cmd.Flags().StringVar(&d.connectURLs, "connect-url", "", "comma-separated `URLs` of Kafka Connect clusters to check")
-	return admin.RunCommand(env, cmd, args)
+	return cmd
 }
 
 func (d *doctor) run() error {
@@ -100,7 +109,7 @@ func (d *doctor) run() error {
 		return err
 	}
 	if slices.ContainsFunc(d.report.Findings, func(f *finding) bool { return f.Level == serious }) {
-		return &process.ExitError{Code: 1}
+		return native.Exit(native.ExitFailure)
 	}
 	return nil
 }
@@ -118,8 +127,8 @@ func (d *doctor) addFinding(level string, brokers []int32, what string, fix ...s
 }
 
 func (d *doctor) print() error {
-	if d.json {
-		return admin.PrintJSON(d.env, d.report)
+	if d.cli.JSON {
+		return d.cli.Result(d.report)
 	}
 	d.env.Outln(d.report.About)
 	if d.report.Health != "" {
@@ -161,6 +170,8 @@ func (d *doctor) tool(name string) string {
 	command := admin.BrolgaCommand(name) + " --bootstrap-server " + d.connection.Servers
 	if d.connection.CommandConfig != "" {
 		command += " --command-config " + d.connection.CommandConfig
+	} else if cmp.Or(d.connection.Props["security.protocol"], "PLAINTEXT") != "PLAINTEXT" {
+		command += " --command-config client.properties" // Kafka's tools do not read profiles
 	}
 	return command
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 )
@@ -26,7 +27,7 @@ type report struct {
 
 func runDoctor(t *testing.T, args ...string) (int, report) {
 	t.Helper()
-	code, out, errs := clitest.RunOwnCommand(t, Run, nil, append([]string{"--json"}, args...)...)
+	code, out, errs := clitest.RunOwnCommand(t, runDoctor, nil, append([]string{"--json"}, args...)...)
 	var r report
 	if err := json.Unmarshal([]byte(out), &r); err != nil {
 		t.Fatalf("exit %d, %v: %s%s", code, err, out, errs)
@@ -243,7 +244,7 @@ func TestDoctorInAContainer(t *testing.T) {
 
 func TestDoctorTextOutput(t *testing.T) {
 	var out bytes.Buffer
-	d := doctor{env: &process.Env{Stdout: &out}}
+	d := doctor{env: &process.Env{Stdout: &out}, cli: &native.Call{}}
 	d.report.About = "Cluster x"
 	d.addFinding(warning, []int32{1}, "It is slow", "make it fast")
 	d.addFinding(warning, []int32{2}, "It is slow", "make it fast")

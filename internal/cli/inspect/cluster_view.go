@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -26,12 +25,6 @@ type ConnectionArgs struct {
 	Servers, CommandConfig string
 	// Props, if not nil, are used instead of the file CommandConfig.
 	Props client.Props
-}
-
-// Register adds --bootstrap-server and --command-config to cmd.
-func (a *ConnectionArgs) Register(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&a.Servers, "bootstrap-server", "", "comma-separated `host:port` list of running brokers")
-	cmd.Flags().StringVar(&a.CommandConfig, "command-config", "", "client properties `file` with security settings and timeouts")
 }
 
 // Given reports whether --bootstrap-server was specified.

@@ -26,8 +26,8 @@ func (a *LocalArgs) Register(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&a.Overrides, "override", nil, "`key=value` that overrides the file, as in brolga server; may be repeated")
 }
 
-// Parse takes the file, if any, from the positional arguments.
-func (a *LocalArgs) Parse(args []string) error {
+// Args validates the positional arguments of a command, and takes the file, if any, from them.
+func (a *LocalArgs) Args(_ *cobra.Command, args []string) error {
 	if len(args) > 1 {
 		return fmt.Errorf("Expected at most one configuration file, got %d: %s", len(args), strings.Join(args, " "))
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/health"
@@ -367,8 +367,8 @@ func bytesText(n *int64) string {
 func (a *assessment) conclude() error {
 	blockers := a.count(blocker)
 	exit := &process.ExitError{Code: min(blockers, 1)}
-	if a.json {
-		return cmp.Or[error](admin.PrintJSON(a.env, map[string]any{
+	if a.cli.JSON {
+		return cmp.Or[error](a.cli.Result(map[string]any{
 			"clusterId": a.source.id, "brokers": len(a.source.brokers), "topics": a.selected, "groups": a.groups, "findings": a.sorted(),
 		}), exit)
 	}
@@ -383,7 +383,7 @@ func (a *assessment) conclude() error {
 			total += *topic.Bytes
 		}
 	}
-	admin.PrintTable(a.env, rows)
+	native.PrintRows(a.env, rows)
 	if total > 0 {
 		a.env.Outf("Total: %s before replication\n", health.FormatBytes(total))
 	}

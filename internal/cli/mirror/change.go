@@ -11,7 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/admin"
-	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/rangeread"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -39,16 +39,16 @@ func (t *tool) change(operation string, arguments any) (*adminapi.MirrorResult, 
 func (t *tool) timeoutMs() int64 { return max(1, t.timeout.Milliseconds()) }
 
 func (t *tool) selection(name string) adminapi.MirrorChange {
-	return adminapi.MirrorChange{Name: name, Topics: t.topics, DryRun: t.dryRun, TimeoutMs: t.timeoutMs()}
+	return adminapi.MirrorChange{Name: name, Topics: t.topics, DryRun: t.cli.DryRun, TimeoutMs: t.timeoutMs()}
 }
 
 // report prints the result of a change. did and do are the forms of its verb, as in "Paused" and "pause".
 func (t *tool) report(r *adminapi.MirrorResult, did, do, object string) error {
-	if t.json {
-		if err := admin.PrintJSON(t.env, r); err != nil || r.Done {
+	if t.cli.JSON {
+		if err := t.cli.Result(r); err != nil || r.Done {
 			return err
 		}
-		return &process.ExitError{Code: 1}
+		return native.Exit(native.ExitFailure)
 	}
 	t.printLines(describeEach("Warning: ", r.Warnings))
 	for _, o := range r.Offsets {
@@ -61,7 +61,7 @@ func (t *tool) report(r *adminapi.MirrorResult, did, do, object string) error {
 			outcome = "The change has begun. Remove the obstacles and run the command again."
 		}
 		return fmt.Errorf("Cannot %s %s:\n%s\n%s", do, object, strings.Join(describeEach("  ", r.Obstacles), "\n"), outcome)
-	case t.dryRun:
+	case t.cli.DryRun:
 		t.env.Outf("Would %s %s. %s\n", do, object, dryRunText)
 	default:
 		t.env.Outf("%s %s.\n", did, object)
@@ -128,7 +128,7 @@ func (t *tool) update(args []string) error {
 	s := t.settings
 	if len(slices.Concat(s.Topics, s.ExcludeTopics, s.Groups, s.ExcludeGroups, t.configs)) == 0 && t.throttle == "" &&
 		s.ReplicationFactor == nil {
-		return errors.New("Specify a setting to change, for example --throttle 50MiB.")
+		return native.Usagef("Specify a setting to change, for example --throttle 50MiB.")
 	}
 	r, err := t.define(adminapi.MirrorUpdateOperation, args[0])
 	if err != nil {
@@ -142,7 +142,7 @@ func (t *tool) define(operation, name string) (*adminapi.MirrorResult, error) {
 	if err := t.parseSettings(); err != nil {
 		return nil, err
 	}
-	arguments := adminapi.DefineMirror{Name: name, Settings: t.settings, Reverse: t.reverse, DryRun: t.dryRun, TimeoutMs: t.timeoutMs()}
+	arguments := adminapi.DefineMirror{Name: name, Settings: t.settings, Reverse: t.reverse, DryRun: t.cli.DryRun, TimeoutMs: t.timeoutMs()}
 	r, err := t.change(operation, arguments)
 	if err != nil || len(r.Confirm) == 0 {
 		return r, err
@@ -150,8 +150,8 @@ func (t *tool) define(operation, name string) (*adminapi.MirrorResult, error) {
 	for _, reason := range r.Confirm {
 		t.env.Errln("Warning: " + printable(reason))
 	}
-	if !t.dryRun {
-		if err := t.confirm("Copy the topics anyway?"); err != nil {
+	if !t.cli.DryRun {
+		if proceed, err := t.cli.Confirm("Copy the topics anyway?"); !proceed {
 			return nil, err
 		}
 	}
@@ -171,7 +171,7 @@ func (t *tool) parseSettings() error {
 	for _, pair := range t.configs {
 		key, value, ok := strings.Cut(pair, "=")
 		if !ok {
-			return fmt.Errorf("Invalid --config %q: use key=value.", pair)
+			return native.Usagef("Invalid --config %q: use key=value.", pair)
 		}
 		s.Configs[key] = value
 	}
@@ -182,7 +182,7 @@ func (t *tool) parseSettings() error {
 	default:
 		rate, err := admin.ParseRate(t.throttle)
 		if err != nil {
-			return fmt.Errorf("%w For no limit, use none.", err)
+			return native.Usagef("%w For no limit, use none.", err)
 		}
 		s.Throttle = &rate
 	}
@@ -192,7 +192,7 @@ func (t *tool) parseSettings() error {
 func (t *tool) syncGroup(args []string) error {
 	defer t.explainWait(args[0]).Stop()
 	r, err := t.change(adminapi.MirrorSyncGroupOperation,
-		adminapi.SyncMirrorGroup{Name: args[0], Group: args[1], DryRun: t.dryRun, TimeoutMs: t.timeoutMs()})
+		adminapi.SyncMirrorGroup{Name: args[0], Group: args[1], DryRun: t.cli.DryRun, TimeoutMs: t.timeoutMs()})
 	if err != nil {
 		return err
 	}
@@ -213,7 +213,7 @@ func (t *tool) promote(args []string) error {
 
 func (t *tool) failover(args []string) error {
 	t.env.Errln(failoverRisks)
-	if !t.yes && !t.dryRun {
+	if !t.cli.Yes && !t.cli.DryRun {
 		preview := t.selection(args[0])
 		preview.DryRun = true
 		r, err := t.change(adminapi.MirrorFailoverOperation, preview)
@@ -223,9 +223,18 @@ func (t *tool) failover(args []string) error {
 		for _, line := range describeEach("Warning: ", r.Warnings) {
 			t.env.Errln(line)
 		}
-		if err := t.confirm("Fail over " + scope(args[0], r) + "?"); err != nil {
+		if proceed, err := t.cli.Confirm("Fail over " + scope(args[0], r) + "?"); !proceed {
 			return err
 		}
 	}
 	return t.simple(adminapi.MirrorFailoverOperation, "Failed over", "fail over")(args)
+}
+
+func (t *tool) delete(args []string) error {
+	if !t.cli.DryRun {
+		if proceed, err := t.cli.Confirm("Delete mirror " + args[0] + "? Its topics and records are kept."); !proceed {
+			return err
+		}
+	}
+	return t.simple(adminapi.MirrorDeleteOperation, "Deleted", "delete")(args)
 }

@@ -1,8 +1,6 @@
 package mirror
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -13,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -23,7 +21,7 @@ import (
 // tool holds the options and connections of one command.
 type tool struct {
 	env                 *process.Env
-	connection          inspect.ConnectionArgs
+	cli                 *native.Call
 	view                *inspect.ClusterView // of the destination
 	source, destination *cluster
 
@@ -34,34 +32,37 @@ type tool struct {
 	replicas int16
 	timeout  time.Duration
 
-	json, dryRun, yes, prune, reverse, partitions, skipACLs, acceptDeleted bool
+	prune, reverse, partitions, skipACLs, acceptDeleted bool
 }
 
 const dryRunText = "This was a dry run; nothing was changed."
 
-// Run runs `brolga mirror`.
-func Run(env *process.Env, args []string) int {
+// Command returns `brolga mirror`.
+func Command(env *process.Env) *cobra.Command {
 	t := &tool{env: env}
-	defer t.close()
-	cmd := &cobra.Command{Use: "mirror", Args: cobra.NoArgs,
-		Long: "Copies topics and group offsets from Kafka or another brolga cluster, the source, and keeps their offsets.\n" +
-			"--bootstrap-server always names the destination. A FILE is a Kafka client configuration for the source.",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			_ = cmd.Help() // it only fails if the output does
-			return &process.ExitError{Code: 1}
-		}}
-	cmd.AddCommand(slices.Concat(t.definingCommands(), t.operatingCommands(), t.clientCommands())...)
-	return admin.RunCommand(env, cmd, args)
+	cmd := native.Family("mirror", "Migrate from Kafka, or fail over between clusters",
+		slices.Concat(t.definingCommands(), t.operatingCommands(), t.clientCommands())...)
+	cmd.Long = "Copies topics and group offsets from Kafka or another brolga cluster, the source, and keeps their offsets. " +
+		"The connection flags always select the destination. A FILE is a Kafka client configuration for the source."
+	return cmd
 }
 
 func (t *tool) definingCommands() []*cobra.Command {
-	create := t.changing("create NAME", "start mirroring a cluster",
-		"Starts a mirror. Every broker must have NAME.properties in its mirror.config.dir. Matching topics, including\n"+
-			"future ones, appear read-only. By default, it copies all topics and groups that the file permits.", t.create)
+	create := t.command(t.create, native.Spec{
+		Use: "create NAME", Short: "Start mirroring a cluster",
+		Long: "Starts a mirror. Every broker must have NAME.properties in its mirror.config.dir. Matching topics, including\n" +
+			"future ones, appear read-only. By default, it copies all topics and groups that the file permits.",
+		Example: "brolga mirror create old --topics 'orders.*'",
+		Effect:  native.Destroys,
+	})
 	create.Flags().BoolVar(&t.reverse, "reverse", false, "reuse the local topics that the source once mirrored from this cluster")
 	t.timeoutFlag(create, "local transactions to end when reversing")
-	update := t.changing("update NAME", "change a mirror's filters or throttle",
-		"Replaces the settings that you give, and keeps the others. An empty value clears a list.", t.update)
+	update := t.command(t.update, native.Spec{
+		Use: "update NAME", Short: "Change a mirror's filters or throttle",
+		Long:    "Replaces the settings that you give, and keeps the others. An empty value clears a list.",
+		Example: "brolga mirror update old --throttle 50MiB",
+		Effect:  native.Destroys,
+	})
 	for _, cmd := range []*cobra.Command{create, update} {
 		f := cmd.Flags()
 		f.StringArrayVar(&t.settings.Topics, "topics", nil, "copy the topics whose whole name matches this `regex`; repeatable")
@@ -71,106 +72,144 @@ func (t *tool) definingCommands() []*cobra.Command {
 		f.StringVar(&t.throttle, "throttle", "", "`bytes` per second for the whole mirror, such as 50MiB, or none")
 		f.StringArrayVar(&t.configs, "config", nil, "local `key=value` for new topics, such as remote.storage.enable=true; repeatable")
 		f.Int16Var(&t.replicas, "replication-factor", 0, "`replicas` of new topics; 0 derives the number from the source")
-		t.yesFlag(cmd)
+		cmd.Flag("yes").Usage = "proceed without asking if there is a warning about who can read the copies"
 		cmd.PreRun = func(*cobra.Command, []string) {
 			if f.Changed("replication-factor") {
 				t.settings.ReplicationFactor = &t.replicas
 			}
 		}
 	}
-	return []*cobra.Command{create, update, t.changing("delete NAME", "delete a mirror whose topics have stopped",
-		"Deletes a mirror, but no records. First promote, fail over or delete its topics.",
-		t.simple(adminapi.MirrorDeleteOperation, "Deleted", "delete"))}
+	return []*cobra.Command{create, update, t.command(t.delete, native.Spec{
+		Use: "delete NAME", Short: "Delete a mirror whose topics have stopped",
+		Long:    "Deletes a mirror, but no records. First promote, fail over or delete its topics.",
+		Example: "brolga mirror delete old --dry-run",
+		Effect:  native.Destroys,
+	})}
 }
 
 func (t *tool) operatingCommands() []*cobra.Command {
-	list := t.command("list", "list the mirrors", "Lists the mirrors with their state and lag.", t.list)
-	status := t.command("status NAME", "show a mirror's progress",
-		"Shows the state and lag of each topic, the age of the group offsets, and what would delay a promotion.", t.status)
+	list := t.command(t.list, native.Spec{
+		Use: "list", Short: "List the mirrors",
+		Long:    "Lists the mirrors with their state and lag.",
+		Example: "brolga mirror list",
+	})
+	status := t.command(t.status, native.Spec{
+		Use: "status NAME", Short: "Show a mirror's progress",
+		Long:    "Shows the state and lag of each topic, the age of the group offsets, and what would delay a promotion.",
+		Example: "brolga mirror status old --partitions",
+	})
 	status.Flags().BoolVar(&t.partitions, "partitions", false, "also show each partition")
-	pause := t.changing("pause NAME", "pause a mirror or some of its topics",
-		"Stops copying until resume. The topics stay read-only, and no longer delay the group offsets of other topics.",
-		t.simple(adminapi.MirrorPauseOperation, "Paused", "pause"))
-	resume := t.changing("resume NAME", "resume a mirror or some of its topics", "Continues copying after pause.",
-		t.simple(adminapi.MirrorResumeOperation, "Resumed", "resume"))
-	syncGroup := t.changing("sync-group NAME GROUP", "copy the final offsets of a stopped group",
-		"Returns once the destination has the group's final offsets. Stop its consumers first.", t.syncGroup)
+	pause := t.command(t.simple(adminapi.MirrorPauseOperation, "Paused", "pause"), native.Spec{
+		Use: "pause NAME", Short: "Pause a mirror or some of its topics",
+		Long:    "Stops copying until resume. The topics stay read-only, and no longer delay the group offsets of other topics.",
+		Example: "brolga mirror pause old --topics orders",
+		Effect:  native.Changes,
+	})
+	resume := t.command(t.simple(adminapi.MirrorResumeOperation, "Resumed", "resume"), native.Spec{
+		Use: "resume NAME", Short: "Resume a mirror or some of its topics",
+		Long:    "Continues copying after pause.",
+		Example: "brolga mirror resume old",
+		Effect:  native.Changes,
+	})
+	syncGroup := t.command(t.syncGroup, native.Spec{
+		Use: "sync-group NAME GROUP", Short: "Copy the final offsets of a stopped group",
+		Long:    "Returns once the destination has the group's final offsets. Stop its consumers first.",
+		Example: "brolga mirror sync-group old billing",
+		Effect:  native.Changes,
+	})
 	t.timeoutFlag(syncGroup, "the offsets")
-	promote := t.changing("promote NAME", "make topics writable without losing records",
-		"Waits until the source is idle and everything has been copied, and then makes the topics writable. Otherwise it\n"+
-			"names the obstacle and changes nothing. Stop the topics' producers and consumers in the source first.", t.promote)
+	promote := t.command(t.promote, native.Spec{
+		Use: "promote NAME", Short: "Make topics writable without losing records",
+		Long: "Waits until the source is idle and everything has been copied, and then makes the topics writable. Otherwise it\n" +
+			"names the obstacle and changes nothing. Stop the topics' producers and consumers in the source first.",
+		Example: "brolga mirror promote old --topics 'orders.*' --dry-run",
+		Effect:  native.Changes,
+	})
 	t.timeoutFlag(promote, "obstacles to disappear")
-	failover := t.changing("failover NAME", "make topics writable without the source",
-		"Makes the topics writable in any state, without contacting the source.\n"+failoverRisks, t.failover)
+	failover := t.command(t.failover, native.Spec{
+		Use: "failover NAME", Short: "Make topics writable without the source",
+		Long:    "Makes the topics writable in any state, without contacting the source.\n" + failoverRisks,
+		Example: "brolga mirror failover old --dry-run",
+		Effect:  native.Destroys,
+	})
 	t.timeoutFlag(failover, "the partitions to become writable")
-	t.yesFlag(failover)
 	t.topicsFlag(status, pause, resume, promote, failover)
 	return []*cobra.Command{list, status, pause, resume, syncGroup, promote, failover}
 }
 
 func (t *tool) clientCommands() []*cobra.Command {
-	assess := t.command("assess FILE", "report what would block a migration",
-		"Reads the source and reports its size and problems, with remedies. With --bootstrap-server, it also checks the\n"+
-			"destination. It changes nothing, and exits with 1 if it finds a blocker.", t.assess)
-	verify := t.command("verify FILE", "compare the copy with its source",
-		"Compares records up to the current end offsets, configs, group offsets and ACLs. Producers may keep running.\n"+
-			"It exits with 1 if it finds a difference, and with 2 if the comparison is incomplete.", t.verify)
+	assess := t.command(t.assess, native.Spec{
+		Use: "assess FILE", Short: "Report what would block a migration",
+		Long: "Reads the source and reports its size and problems, with remedies. If you select a destination, it also checks\n" +
+			"that. It changes nothing, and exits with 1 if it finds a blocker.",
+		Example: "brolga mirror assess source.properties",
+	})
+	verify := t.command(t.verify, native.Spec{
+		Use: "verify FILE", Short: "Compare the copy with its source",
+		Long: "Compares records up to the current end offsets, configs, group offsets and ACLs. Producers may keep running.\n" +
+			"It exits with 1 if it finds a difference, and with 2 if the comparison is incomplete.",
+		Example:     "brolga mirror verify source.properties --topics orders",
+		FailureCode: exitIncomplete, // a failure must not be mistaken for a difference
+	})
 	verify.Flags().BoolVar(&t.skipACLs, "skip-acls", false, "do not compare ACLs")
 	verify.Flags().BoolVar(&t.acceptDeleted, "accept-deleted", false, "pass unverified topics whose oldest records the source has deleted")
 	t.timeoutFlag(verify, "the mirror to catch up")
-	run := verify.RunE
-	verify.RunE = func(cmd *cobra.Command, args []string) error { return t.asIncomplete(run(cmd, args)) }
-	verify.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return t.asIncomplete(err) })
-	copyAccess := t.changing("copy-access FILE", "copy ACLs and quotas from the source",
-		"Shows the ACLs and quotas that the destination lacks, and creates them once you confirm. It omits cluster ACLs.\n"+
-			"Do not run it unattended: whoever controls the source's ACLs would control the destination's.", t.copyAccess)
+	copyAccess := t.command(t.copyAccess, native.Spec{
+		Use: "copy-access FILE", Short: "Copy ACLs and quotas from the source",
+		Long: "Shows the ACLs and quotas that the destination lacks, and creates them once you confirm. It omits cluster ACLs.\n" +
+			"Do not run it unattended: whoever controls the source's ACLs would control the destination's.",
+		Example: "brolga mirror copy-access source.properties --dry-run",
+		Effect:  native.Destroys,
+	})
 	copyAccess.Flags().BoolVar(&t.prune, "prune", false, "also delete the ACLs and quotas that only the destination has")
-	t.yesFlag(copyAccess)
-	copyBack := t.changing("copy-back FILE", "copy new records of promoted topics back to the source",
-		"Produces the records that were committed since the promotion to the source, and translates group offsets.\n"+
-			"Stop the applications first. --topics is required. If the command is interrupted, run it again.", t.copyBack)
-	copyBack.Flags().BoolVarP(&t.yes, "yes", "y", false, "proceed without asking if the destination has deleted some of the new records")
+	copyBack := t.command(t.copyBack, native.Spec{
+		Use: "copy-back FILE", Short: "Copy new records of promoted topics back to the source",
+		Long: "Produces the records that were committed since the promotion to the source, and translates group offsets.\n" +
+			"Stop the applications first. --topics is required. If the command is interrupted, run it again.",
+		Example: "brolga mirror copy-back source.properties --topics orders --dry-run",
+		Effect:  native.Destroys,
+	})
+	copyBack.Flag("yes").Usage = "proceed without asking if the destination has deleted some of the new records"
 	t.topicsFlag(assess, verify, copyBack)
 	return []*cobra.Command{assess, verify, copyAccess, copyBack}
 }
 
-// command returns a subcommand that takes the arguments named in use, and connects to the clusters before it runs.
-func (t *tool) command(use, short, about string, run func(args []string) error) *cobra.Command {
-	cmd := &cobra.Command{Use: use, Short: short, Long: about, DisableFlagsInUseLine: true}
-	cmd.RunE = func(_ *cobra.Command, args []string) error {
-		switch {
-		case len(args) != strings.Count(use, " "):
-			return fmt.Errorf("Usage: brolga mirror %s [options]. Quote regular expressions, and see --help for the options.", use)
-		case !t.connection.Given() && cmd.Name() != "assess":
-			return errors.New("--bootstrap-server is required and names the destination, for example --bootstrap-server localhost:9092")
-		case t.timeout < 0:
-			return errors.New("--timeout must not be negative.")
+// command returns a subcommand that takes the arguments named in spec.Use, and connects to the clusters before it runs.
+func (t *tool) command(run func(args []string) error, spec native.Spec) *cobra.Command {
+	words := strings.Fields(spec.Use)
+	for _, argument := range words[1:] {
+		names := map[string]native.Names{"NAME": native.Mirrors, "GROUP": native.Groups, "FILE": native.Files}
+		spec.Complete = append(spec.Complete, names[argument])
+	}
+	if len(words) > 1 {
+		spec.Args = cobra.ExactArgs(len(words) - 1)
+	}
+	spec.Connect = native.Cluster
+	spec.Run = func(c *native.Call, args []string) error {
+		t.cli, t.env = c, c.Env
+		if t.timeout < 0 {
+			return native.Usagef("--timeout must not be negative.")
 		}
-		err := t.connectToDestination()
-		if err == nil && strings.HasSuffix(use, " FILE") {
-			err = t.connectToSource(args[0])
+		if words[0] != "assess" || !c.Defaulted { // a source can be assessed before the destination exists
+			if err := t.connectToDestination(); err != nil {
+				return err
+			}
 		}
-		if err != nil {
-			return err
+		if slices.Contains(words, "FILE") {
+			if err := t.connectToSource(args[0]); err != nil {
+				return err
+			}
+			defer t.source.conn.Close()
 		}
 		return run(args)
 	}
-	cmd.Flags().SortFlags = false
-	t.connection.Register(cmd)
-	cmd.Flags().BoolVar(&t.json, "json", false, "print the result as JSON")
-	return cmd
-}
-
-// changing is command with --dry-run.
-func (t *tool) changing(use, short, about string, run func(args []string) error) *cobra.Command {
-	cmd := t.command(use, short, about, run)
-	cmd.Flags().BoolVar(&t.dryRun, "dry-run", false, "show what would happen, and change nothing")
-	return cmd
+	return native.New(t.env, spec)
 }
 
 func (t *tool) topicsFlag(commands ...*cobra.Command) {
 	for _, cmd := range commands {
 		cmd.Flags().StringArrayVar(&t.topics, "topics", nil, "select the topics whose whole name matches this `regex`; repeatable")
+		native.CompleteFlag(t.env, cmd, "topics", native.Topics)
 	}
 }
 
@@ -178,24 +217,13 @@ func (t *tool) timeoutFlag(cmd *cobra.Command, awaited string) {
 	cmd.Flags().DurationVar(&t.timeout, "timeout", time.Minute, "how long to wait for "+awaited)
 }
 
-func (t *tool) yesFlag(cmd *cobra.Command) {
-	cmd.Flags().BoolVarP(&t.yes, "yes", "y", false, "proceed without asking")
-}
-
-func (t *tool) confirm(question string) error {
-	return admin.Confirm(context.Background(), t.env, t.yes, question)
-}
-
 func (t *tool) connectToDestination() error {
-	if !t.connection.Given() {
-		return nil
-	}
-	view, err := t.connection.Open(t.env, adminapi.ClientOptions()...)
+	view, err := t.cli.Open()
 	if err != nil {
 		return err
 	}
 	t.view = view
-	view.Timeout = max(view.Timeout, 30*time.Second) // outlasts the failure of a broker
+	view.Timeout = t.cli.Timeout // by default, it outlasts the failure of a broker
 	t.destination, err = newCluster("destination", view.Client, view.Props)
 	return err
 }
@@ -203,18 +231,11 @@ func (t *tool) connectToDestination() error {
 func (t *tool) connectToSource(file string) (err error) {
 	t.source, err = openSource(t.env, file)
 	if err == nil && t.destination != nil && t.source.id == t.destination.id {
+		t.source.conn.Close()
 		return fmt.Errorf("%s and --bootstrap-server lead to the same cluster ID, %s. The file must describe the source, "+
 			"and the destination needs an ID of its own.", file, t.source.id)
 	}
 	return err
-}
-
-func (t *tool) close() {
-	for _, c := range []*cluster{t.source, t.destination} {
-		if c != nil {
-			c.conn.Close()
-		}
-	}
 }
 
 // filter selects the names that match every expression in required and none in excluded.

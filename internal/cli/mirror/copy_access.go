@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
 )
 
@@ -25,9 +24,6 @@ type accessPlan struct {
 }
 
 func (t *tool) copyAccess([]string) error {
-	if t.json && !t.dryRun {
-		return errors.New("--json requires --dry-run.")
-	}
 	plan := &accessPlan{Notes: []string{"Cluster ACLs, SCRAM credentials, delegation tokens and role members are not copied."}}
 	if err := plan.compareACLs(t.source, t.destination); err != nil {
 		return err
@@ -44,9 +40,14 @@ func (t *tool) copyAccess([]string) error {
 		plan.Notes = append(plan.Notes, "Warning: applications that have already moved may need the deleted ACLs. With "+
 			inspect.AllowEveryoneKey+"=true, a resource without ACLs is open to everyone.")
 	}
-	if t.json {
-		return admin.PrintJSON(t.env, plan)
+	if err := t.applyAccess(plan); err != nil {
+		return err
 	}
+	return t.cli.Result(plan)
+}
+
+// applyAccess prints a plan, and applies it once it is confirmed.
+func (t *tool) applyAccess(plan *accessPlan) error {
 	changes := slices.Concat(describeEach("Create ACL: ", plan.CreateACLs), describeEach("Delete ACL: ", plan.DeleteACLs),
 		describeEach("Set quota: ", plan.SetQuotas), describeEach("Delete quota: ", plan.DeleteQuotas))
 	t.env.Outln(strings.Join(slices.Concat(changes, plan.Notes), "\n"))
@@ -54,11 +55,11 @@ func (t *tool) copyAccess([]string) error {
 	case len(changes) == 0:
 		t.env.Outln("There is nothing to change.")
 		return nil
-	case t.dryRun:
+	case t.cli.DryRun:
 		t.env.Outln(dryRunText)
 		return nil
 	}
-	if err := t.confirm("Apply these changes to the destination?"); err != nil {
+	if proceed, err := t.cli.Confirm("Apply these changes to the destination?"); !proceed {
 		return err
 	}
 	if err := plan.apply(t.destination); err != nil {

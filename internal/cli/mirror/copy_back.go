@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/native"
 )
 
 // returnedTopic is what copy-back reports about a topic.
@@ -50,7 +50,7 @@ func (t *tool) copyBack([]string) error {
 	if err := errors.Join(rejected...); err != nil {
 		return fmt.Errorf("%w\nNothing was copied.", err)
 	}
-	if !t.dryRun {
+	if !t.cli.DryRun {
 		if err := t.confirmLosses(topics); err != nil {
 			return err
 		}
@@ -65,8 +65,8 @@ func (t *tool) copyBack([]string) error {
 		}
 		results = append(results, r.result)
 	}
-	if t.json {
-		return admin.PrintJSON(t.env, results)
+	if t.cli.JSON {
+		return t.cli.Result(results)
 	}
 	rows := []string{"TOPIC\tRECORDS\tGROUPS"}
 	var notes []string
@@ -74,9 +74,9 @@ func (t *tool) copyBack([]string) error {
 		rows = append(rows, fmt.Sprintf("%s\t%d\t%s", r.Topic, r.Records, printable(cmp.Or(strings.Join(r.Groups, ", "), "-"))))
 		notes = append(notes, r.Notes...)
 	}
-	admin.PrintTable(t.env, rows)
+	native.PrintRows(t.env, rows)
 	t.printLines(notes)
-	if t.dryRun {
+	if t.cli.DryRun {
 		t.env.Outln(dryRunText)
 	} else {
 		t.env.Outln("The copied records have new offsets, so delete any local Kafka Streams state.")
@@ -94,13 +94,14 @@ func (t *tool) confirmLosses(topics []*returningTopic) error {
 	topics = where(topics, func(r *returningTopic) bool {
 		return r.result.LostOffsets > 0 && !isRepartitionTopic(r.copy.Topic)
 	})
-	if len(topics) == 0 || t.yes {
+	if len(topics) == 0 || t.cli.Yes {
 		return nil
 	}
 	for _, r := range topics {
 		t.env.Errln(r.lossText())
 	}
-	return t.confirm("Copy the remaining records?")
+	_, err := t.cli.Confirm("Copy the remaining records?") // this is not a dry run, so a "no" is an error
+	return err
 }
 
 // copyTopics copies each topic, and then verifies that no application has used any of them in the meantime.
@@ -214,13 +215,13 @@ func (r *returningTopic) open(use func(*transactionWriter, []*returningPartition
 	}
 	r.compacted = configs.hasPolicy("compact")
 	var w *transactionWriter
-	if !r.dryRun {
+	if !r.cli.DryRun {
 		if w, err = newTransactionWriter(r.source, name, configs.number("max.message.bytes")); err != nil {
 			return err
 		}
 		defer w.close()
 	}
-	stored, storedErr := r.source.committed(name, !r.dryRun)
+	stored, storedErr := r.source.committed(name, !r.cli.DryRun)
 	there, sourceErr := r.source.bounds(r.copy.Topic)
 	here, localErr := r.destination.bounds(r.copy.Topic)
 	if err := cmp.Or(storedErr, sourceErr, localErr); err != nil {
@@ -270,7 +271,7 @@ func (r *returningTopic) preview(_ *transactionWriter, partitions []*returningPa
 			return err
 		}
 		r.result.LostOffsets += p.lost()
-		if !r.dryRun {
+		if !r.cli.DryRun {
 			continue
 		}
 		n, err := p.destination.read(p.Next, p.span.end, committedData).count()

@@ -18,6 +18,8 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
 // fake is an in-process broker with the topic t. The tests in test/mirror use real ones.
@@ -185,7 +187,7 @@ func TestAssessBlocksOldReleasesAndUnsupportedValues(t *testing.T) {
 		}}}
 		return resp, nil, true
 	})
-	code, out, errs := clitest.RunOwnCommand(t, Run, nil, "assess", f.file)
+	code, out, errs := clitest.RunOwnCommand(t, runMirror, nil, "assess", f.file)
 	for _, want := range []string{"before Kafka 2.4", "brotli", `vendor.setting=\x1b`, "2 blockers"} {
 		if code != 1 || !strings.Contains(out, want) {
 			t.Fatalf("exit code %d, want 1 and %q in:\n%s%s", code, want, out, errs)
@@ -212,7 +214,7 @@ func TestCapacity(t *testing.T) {
 
 func TestVerifyDoesNotReportAFailureAsADifference(t *testing.T) {
 	for _, args := range []string{"", "f", "f --wrong", "f --bootstrap-server 127.0.0.1:" + clitest.ClosedPort(t)} {
-		if code, _, errs := clitest.RunOwnCommand(t, Run, nil, strings.Fields("verify "+args)...); code != exitIncomplete || errs == "" {
+		if code, _, errs := clitest.RunOwnCommand(t, runMirror, nil, strings.Fields("verify "+args)...); code != exitIncomplete || errs == "" {
 			t.Errorf("verify %s: exit code %d, %q", args, code, errs)
 		}
 	}
@@ -238,3 +240,5 @@ func FuzzCheckFormat(f *testing.F) {
 		}
 	})
 }
+
+func runMirror(env *process.Env, args []string) int { return native.Run(env, Command(env), args) }

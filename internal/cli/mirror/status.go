@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -121,8 +121,8 @@ func (t *tool) list([]string) error {
 	switch {
 	case err != nil:
 		return err
-	case t.json:
-		return admin.PrintJSON(t.env, append([]adminapi.Mirror{}, status.Mirrors...))
+	case t.cli.JSON:
+		return t.cli.Result(append([]adminapi.Mirror{}, status.Mirrors...))
 	case len(status.Mirrors) == 0:
 		t.env.Outln("There are no mirrors.")
 		return nil
@@ -132,7 +132,7 @@ func (t *tool) list([]string) error {
 		rows = append(rows, fmt.Sprintf("%s\t%s\t%s\t%d\t%s\t%s\t%s", m.Name, stateText(m), printable(m.SourceClusterID), len(m.Topics),
 			lagCells(m.State, m.MirrorLag), secondsText(m.OffsetAgeSeconds), throttleText(m.Settings.Throttle)))
 	}
-	admin.PrintTable(t.env, rows)
+	native.PrintRows(t.env, rows)
 	return nil
 }
 
@@ -143,11 +143,11 @@ func (t *tool) status(args []string) error {
 		return err
 	case len(status.Mirrors) != 1:
 		return fmt.Errorf("There is no mirror named %q.", args[0])
-	case t.json:
-		return admin.PrintJSON(t.env, status.Mirrors[0])
+	case t.cli.JSON:
+		return t.cli.Result(status.Mirrors[0])
 	}
 	m := status.Mirrors[0]
-	admin.PrintTable(t.env, []string{
+	native.PrintRows(t.env, []string{
 		"State:\t" + stateText(m),
 		"Source cluster:\t" + printable(m.SourceClusterID),
 		"Topics:\t" + filterText(m.Settings.Topics, m.Settings.ExcludeTopics),
@@ -169,9 +169,9 @@ func (t *tool) status(args []string) error {
 				numberText(p.HighWatermark), numberText(p.SourceEnd), lagCells(topic.State, p.MirrorLag), stop))
 		}
 	}
-	admin.PrintTable(t.env, topics)
+	native.PrintRows(t.env, topics)
 	if t.partitions {
-		admin.PrintTable(t.env, partitions)
+		native.PrintRows(t.env, partitions)
 	}
 	if lines := remarks(m); len(lines) > 0 {
 		t.env.Outln("")

@@ -28,15 +28,6 @@ const (
 	exitIncomplete = 2
 )
 
-// asIncomplete keeps a failure of verify from being mistaken for a difference.
-func (t *tool) asIncomplete(err error) error {
-	if err == nil || errors.As(err, new(*process.ExitError)) {
-		return err
-	}
-	t.env.Errln(err.Error())
-	return &process.ExitError{Code: exitIncomplete}
-}
-
 // verification is a run of verify.
 type verification struct {
 	*tool
@@ -461,8 +452,8 @@ func (v *verification) conclude() error {
 	if n := v.count(difference); n > 0 {
 		result, text, code = "different", "Found "+adminapi.Count(n, "difference")+".", exitDifferent
 	}
-	if v.json {
-		err := admin.PrintJSON(v.env, map[string]any{
+	if v.cli.JSON {
+		err := v.cli.Result(map[string]any{
 			"result": result, "topics": len(v.copied), "records": v.records.Load(), "groups": len(v.groups), "findings": v.sorted(),
 		})
 		if err != nil {

@@ -59,7 +59,9 @@ type Spec struct {
 	Stream bool
 	// ReportsOutages turns off the warning that a slow command prints if the cluster has no quorum or object store.
 	ReportsOutages bool
-	Run            func(c *Call, args []string) error
+	// FailureCode, if not 0, replaces ExitFailure as the exit code for errors.
+	FailureCode int
+	Run         func(c *Call, args []string) error
 }
 
 // Call is one invocation of a command.
@@ -72,14 +74,17 @@ type Call struct {
 	JSON, DryRun, Yes bool
 	// Target is the selected cluster.
 	Target inspect.ConnectionArgs
+	// Defaulted is true if Target is DefaultServer because nothing has selected a cluster.
+	Defaulted bool
 	// Timeout is the time to wait for a response.
 	Timeout time.Duration
 
 	flush         func() error
-	profile       string // the name of the profile in use, or ""
-	defaulted     bool   // nothing has selected a cluster
+	profile       string         // the name of the profile in use, or ""
+	fields        map[string]any // see Set
 	registryProps map[string]string
 	unresolved    error // why Target is not set, during completion
+	failureCode   int
 	reached       bool
 	printed       bool
 	closers       []func()
@@ -104,6 +109,9 @@ func New(env *process.Env, s Spec) *cobra.Command {
 	}
 	if s.Connect != Offline {
 		AddConnectionFlags(env, cmd, s.Connect)
+	}
+	if s.Local != nil {
+		cmd.Flag("bootstrap-server").Usage = serversUsage
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return Exit(process.Run(env, func(env *process.Env) int { return s.run(NewCall(env, cmd), args) }))
@@ -144,6 +152,7 @@ const streamWatch = 15 * time.Second
 
 func (s *Spec) run(c *Call, args []string) int {
 	defer c.close()
+	c.failureCode = s.FailureCode
 	if s.Connect != Offline {
 		if err := c.Resolve(s.Local != nil && s.Local(c, args)); err != nil {
 			return c.Report(err)
@@ -151,6 +160,9 @@ func (s *Spec) run(c *Call, args []string) int {
 	}
 	run := func() int {
 		err := s.Run(c, args)
+		if err == nil && c.fields != nil && !c.printed {
+			err = c.Result(c.fields)
+		}
 		if err == nil && c.JSON && !c.printed && !s.Stream {
 			err = errors.New("the command succeeded, but has no JSON result; please report this as a bug")
 		}

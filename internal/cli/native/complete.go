@@ -101,6 +101,17 @@ func Topics(ctx context.Context, c *Call) ([]string, error) {
 	return keysOf(ctx, c, (*kadm.Client).ListTopics)
 }
 
+// Partitions lists the cluster's partitions as TOPIC-N.
+func Partitions(ctx context.Context, c *Call) (names []string, _ error) {
+	admin, err := c.Admin()
+	if err != nil {
+		return nil, err
+	}
+	topics, err := admin.ListTopics(ctx)
+	topics.EachPartition(func(p kadm.PartitionDetail) { names = append(names, p.Topic+"-"+strconv.Itoa(int(p.Partition))) })
+	return names, err
+}
+
 // Groups lists the cluster's groups.
 func Groups(ctx context.Context, c *Call) ([]string, error) {
 	return keysOf(ctx, c, (*kadm.Client).ListGroups)

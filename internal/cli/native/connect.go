@@ -40,7 +40,7 @@ func (c *Call) withOrigin(err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case c.defaulted:
+	case c.Defaulted:
 		return fmt.Errorf("%w\nThis is the default address. Select a cluster with --bootstrap-server or --profile, or start one "+
 			"with brolga server.", err)
 	case c.profile != "":
@@ -106,7 +106,7 @@ func (c *Call) Registry() (*schemaclient.Client, error) {
 		return c.registryAt(given)
 	}
 	registry, err := c.builtInRegistry()
-	if err == nil || !c.defaulted || errors.Is(err, errOtherCluster) {
+	if err == nil || !c.Defaulted || errors.Is(err, errOtherCluster) {
 		return registry, err
 	}
 	if !inspect.Probe(context.Background(), strings.TrimPrefix(client.DefaultRegistry, "http://"), nil).Connected {

@@ -5,7 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
+	"regexp"
 
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
@@ -16,8 +16,10 @@ const (
 	ExitFailure = 1
 	// ExitUsage means that the command line is invalid.
 	ExitUsage = 2
-	// ExitDifferences means that `brolga diff` found differences.
+	// ExitDifferences means that a comparison was completed and found differences.
 	ExitDifferences = 3
+	// ExitDenied means that `brolga role explain` found that the operation is denied.
+	ExitDenied = 3
 )
 
 // Exit returns an error that ends the command with this code, without a message. It returns nil for 0.
@@ -43,13 +45,16 @@ func (c *Call) Report(err error) int {
 	if silent || stopped != nil && isOnlyCancellation(err) {
 		return process.ExitCode(cmp.Or(stopped, err))
 	}
-	text := strings.ReplaceAll(err.Error(), context.DeadlineExceeded.Error(), "timed out waiting for a response")
+	// Package admin words its timeouts like Java's client.
+	timeout := regexp.MustCompile(`context deadline exceeded|Call\(callName=.* attempt\(s\)|` +
+		`Timed out waiting for a node assignment\. Call: \S+`)
+	text := timeout.ReplaceAllString(err.Error(), "timed out waiting for a response")
 	c.Env.Errln("Error: " + escapeExcept(text, "\n\t"))
 	if _, ok := errors.AsType[usageError](err); ok {
 		c.Env.Errf("\nUsage: %s\nRun '%s --help' for details and examples.\n", usageLine(c.Cmd), c.Cmd.CommandPath())
 		return ExitUsage
 	}
-	return process.ExitCode(cmp.Or(stopped, err))
+	return process.ExitCode(cmp.Or(stopped, Exit(c.failureCode), err))
 }
 
 // isOnlyCancellation is false for wrapped errors, which may say how far an interrupted command got.

@@ -79,7 +79,7 @@ func FlagHelp(cmd *cobra.Command) (own, connection string) {
 }
 
 func usageLine(cmd *cobra.Command) string {
-	if cmd.HasSubCommands() {
+	if cmd.HasSubCommands() && cmd.DisableFlagParsing {
 		return cmd.CommandPath() + " COMMAND [flags]"
 	}
 	return cmd.UseLine()
@@ -91,15 +91,17 @@ func commandList(parent *cobra.Command, group string) string {
 	for _, cmd := range parent.Commands() {
 		if cmd.GroupID == group && !cmd.Hidden {
 			listed = append(listed, cmd)
-			width = max(width, len(cmd.Name()))
+			width = max(width, len(listedName(cmd)))
 		}
 	}
 	var b strings.Builder
 	for _, cmd := range listed {
-		fmt.Fprintf(&b, "  %-*s  %s\n", max(width, 15), cmd.Name(), cmd.Short)
+		fmt.Fprintf(&b, "  %-*s  %s\n", max(width, 15), listedName(cmd), cmd.Short)
 	}
 	return b.String()
 }
+
+func listedName(cmd *cobra.Command) string { return cmp.Or(cmd.Annotations[toolKey], cmd.Name()) }
 
 func indent(text string) string {
 	var b strings.Builder

@@ -9,6 +9,8 @@ import (
 	"text/tabwriter"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
 // Print prints the result of a command: v with --json, and otherwise whatever text prints.
@@ -25,6 +27,15 @@ func (c *Call) Result(v any) error {
 		return nil
 	}
 	return c.encode(v, "  ")
+}
+
+// Set adds a field to the object that --json prints if a command that makes a change succeeds. The object starts with the
+// fields dryRun and changed, which is false.
+func (c *Call) Set(field string, value any) {
+	if c.fields == nil {
+		c.fields = map[string]any{"dryRun": c.DryRun, "changed": false}
+	}
+	c.fields[field] = value
 }
 
 // PrintJSONLine prints v on one line.
@@ -80,6 +91,19 @@ func (c *Call) Table(header []string, rows [][]string) {
 	if header != nil {
 		rows = append([][]string{header}, rows...)
 	}
+	printTable(c.Env, rows)
+}
+
+// PrintRows is Table for lines whose cells are separated by tabs. The cells themselves must not contain tabs or newlines.
+func PrintRows(env *process.Env, lines []string) {
+	var rows [][]string
+	for line := range strings.SplitSeq(strings.Join(lines, "\n"), "\n") {
+		rows = append(rows, strings.Split(line, "\t"))
+	}
+	printTable(env, rows)
+}
+
+func printTable(env *process.Env, rows [][]string) {
 	var aligned strings.Builder
 	w := tabwriter.NewWriter(&aligned, 0, 0, 3, ' ', 0)
 	for _, row := range rows {
@@ -91,7 +115,7 @@ func (c *Call) Table(header []string, rows [][]string) {
 	}
 	_ = w.Flush() // writing to memory cannot fail
 	for line := range strings.Lines(aligned.String()) {
-		c.Env.Outln(strings.TrimRight(line, " \n"))
+		env.Outln(strings.TrimRight(line, " \n"))
 	}
 }
 

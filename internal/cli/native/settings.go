@@ -27,6 +27,7 @@ const DefaultServer = "localhost:9092"
 
 const (
 	defaultTimeout = 30 * time.Second
+	serversUsage   = "comma-separated `host:port` list of brokers"
 	connectionFlag = "connection" // the annotation of connection flags
 )
 
@@ -46,7 +47,7 @@ var passwordMechanisms = []string{auth.ScramSHA512, auth.ScramSHA256, auth.Plain
 // AddConnectionFlags adds the flags that Resolve reads. Commands that New builds do not need it.
 func AddConnectionFlags(env *process.Env, cmd *cobra.Command, to Connect) {
 	var flags pflag.FlagSet
-	flags.StringP("bootstrap-server", "b", "", "comma-separated `host:port` list of brokers (default "+DefaultServer+")")
+	flags.StringP("bootstrap-server", "b", "", serversUsage+" (default "+DefaultServer+")")
 	flags.String("profile", "", "`name` of the saved connection to use; see brolga profile")
 	flags.String("command-config", "", "client properties `file`, as for Kafka's tools")
 	flags.Bool("tls", false, "connect with TLS; implied by the other --tls flags")
@@ -90,7 +91,8 @@ func (c *Call) Resolve(local bool) error {
 		}
 	}
 	// A properties file is complete, so only the addresses are taken from the profile.
-	inherits := saved != nil && cmp.Or(c.flag("command-config"), variable("BROLGA_COMMAND_CONFIG")) == ""
+	file := cmp.Or(c.flag("command-config"), variable("BROLGA_COMMAND_CONFIG"))
+	inherits := saved != nil && file == ""
 	foreignRegistry := inherits && !named && props[registryKey] != "" && props[registryKey] != saved[registryKey]
 	for key, value := range saved {
 		if inherits || key == serversKey || key == registryKey {
@@ -104,15 +106,33 @@ func (c *Call) Resolve(local bool) error {
 		return err
 	}
 	if props[serversKey] == "" && !local {
-		props[serversKey], c.defaulted = DefaultServer, true
+		props[serversKey], c.Defaulted = DefaultServer, true
 	}
-	c.Target = inspect.ConnectionArgs{Servers: props[serversKey], Props: props}
+	c.Target = inspect.ConnectionArgs{Servers: props[serversKey], CommandConfig: file, Props: props}
 	c.registryProps = maps.Clone(props)
 	if foreignRegistry {
 		maps.DeleteFunc(c.registryProps, func(key, _ string) bool { return !c.allowedForAnyRegistry(key) })
 	}
 	c.Timeout, err = props.Millis(timeoutKey, defaultTimeout)
 	return err
+}
+
+// ConnectionFlags returns the flags that select the same cluster, for a command that the output suggests.
+func (c *Call) ConnectionFlags() string {
+	flags := "--bootstrap-server " + c.Target.Servers
+	if c.profile != "" {
+		flags += " --profile " + c.profile
+	}
+	c.Cmd.Flags().Visit(func(f *pflag.Flag) {
+		switch {
+		case f.Annotations[connectionFlag] == nil, f.Name == "bootstrap-server", f.Name == "profile", f.Name == "registry":
+		case f.Name == "tls":
+			flags += " --tls=" + f.Value.String()
+		default:
+			flags += " --" + f.Name + " " + f.Value.String()
+		}
+	})
+	return flags
 }
 
 // allowedForAnyRegistry reports whether a property may be used with a registry that is not the profile's.

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/config/cmdline"
 )
 
 // Family returns a command that only groups others. Without arguments, it prints its help.
@@ -82,6 +83,9 @@ func Execute(env *process.Env, root *cobra.Command, args []string) int {
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { env.Outf("%s", Help(cmd)) })
 	root.SetOut(env.Stdout)
 	root.SetErr(env.Stderr)
+	if cmd, _, err := root.Find(args); err == nil && cmd.Annotations[serviceKey] != "" {
+		args = cmdline.Normalize(cmd.Flags(), args)
+	}
 	root.SetArgs(append([]string{}, args...)) // cobra replaces nil with os.Args
 	cmd, err := root.ExecuteC()
 	// Commands report their own failures, so any other error comes from parsing.

@@ -1,60 +1,58 @@
 package ops
 
 import (
-	"errors"
 	"fmt"
 	"path"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
 // configArgs holds the options of `brolga config`.
 type configArgs struct {
-	local      inspect.LocalArgs
-	connection inspect.ConnectionArgs
-	broker     int32
-	changed    bool
-	names      []string
-	json       bool
+	local   inspect.LocalArgs
+	cli     *native.Call
+	broker  int32
+	changed bool
+	names   []string
 }
 
-// RunConfig runs `brolga config`, which prints every key of a node's configuration with its
+// ConfigCommand returns `brolga config`, which prints every key of a node's configuration with its
 // value and its source.
-func RunConfig(env *process.Env, args []string) int {
+func ConfigCommand(env *process.Env) *cobra.Command {
 	a := configArgs{broker: -1}
-	cmd := &cobra.Command{
+	cmd := native.New(env, native.Spec{
 		Use:   "config [server.properties]",
 		Short: "Show a node's effective configuration and the source of each value",
 		Long: `Shows each configuration key of a node with its value and its source: the default, the
 properties file, the container environment, the command line, or a per-broker or cluster-wide
 dynamic config.
 
-Without --bootstrap-server, shows the configuration that brolga server would start with, given
+By default, it shows the configuration that brolga server would start with, given
 the same file and --override arguments. In a container, the environment is used if no file is
-given. With --bootstrap-server, shows the configuration of a running brolga or Kafka broker.`,
-		Example: `  brolga config server.properties --changed
-  brolga config --bootstrap-server localhost:9092 --name 'log.retention.*'
-  brolga config --bootstrap-server localhost:9092 --broker 2 --json`,
-		RunE: func(_ *cobra.Command, args []string) error {
-			if err := a.local.Parse(args); err != nil {
-				return err
-			}
-			return a.run(env)
+given. With --bootstrap-server, --profile or --broker, it shows the configuration of a running brolga or Kafka broker.`,
+		Example: `brolga config server.properties --changed
+brolga config --bootstrap-server localhost:9092 --name 'log.retention.*'
+brolga config --bootstrap-server localhost:9092 --broker 2 --json`,
+		Args: a.local.Args, Complete: []native.Names{native.Files}, Connect: native.Cluster,
+		Local: func(*native.Call, []string) bool { return a.broker < 0 },
+		Run: func(c *native.Call, _ []string) error {
+			a.cli = c
+			return a.run(c.Env)
 		},
-	}
+	})
 	f := cmd.Flags()
 	a.local.Register(cmd)
-	a.connection.Register(cmd)
 	f.Int32Var(&a.broker, "broker", a.broker, "`node.id` of the broker to describe; defaults to the bootstrap broker")
 	f.BoolVar(&a.changed, "changed", false, "show only keys that are explicitly set")
 	f.StringArrayVar(&a.names, "name", nil, "show only keys that contain `text` or match a pattern such as 'log.*.ms'; may be repeated")
-	f.BoolVar(&a.json, "json", false, "print JSON")
-	return admin.RunCommand(env, cmd, args)
+	f.Lookup("broker").DefValue = "0" // keeps the default out of the help
+	native.CompleteFlag(env, cmd, "broker", native.Brokers)
+	return cmd
 }
 
 func (a *configArgs) run(env *process.Env) error {
@@ -68,8 +66,8 @@ func (a *configArgs) run(env *process.Env) error {
 			shown = append(shown, s)
 		}
 	}
-	if a.json {
-		return admin.PrintJSON(env, shown)
+	if a.cli.JSON {
+		return a.cli.Result(shown)
 	}
 	env.Outln("# " + about)
 	printSettings(env, shown)
@@ -79,21 +77,17 @@ func (a *configArgs) run(env *process.Env) error {
 // settings returns the configuration of a running broker, or the configuration that a server on this host would start
 // with.
 func (a *configArgs) settings(env *process.Env) (all []inspect.Setting, about string, err error) {
-	if !a.connection.Given() {
-		if a.broker >= 0 {
-			return nil, "", errors.New("--broker requires --bootstrap-server")
-		}
+	if !a.cli.Target.Given() {
 		cfg, err := inspect.LoadLocal(env, &a.local)
 		if err != nil {
 			return nil, "", err
 		}
 		return cfg.Settings(), "Startup configuration from " + cfg.About, nil
 	}
-	t, err := a.connection.Open(env)
+	t, err := a.cli.Open()
 	if err != nil {
 		return nil, "", err
 	}
-	defer t.Close()
 	broker, err := t.ChooseBroker(a.broker)
 	if err != nil {
 		return nil, "", err

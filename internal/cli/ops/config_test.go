@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/clitest"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
@@ -18,7 +19,7 @@ func TestMain(m *testing.M) { proctest.Main(m) }
 // jsonSettings runs `brolga config --json` and returns the settings by name.
 func jsonSettings(t *testing.T, change func(*process.Env), args ...string) map[string]inspect.Setting {
 	t.Helper()
-	code, out, errs := clitest.RunOwnCommand(t, RunConfig, change, append([]string{"--json"}, args...)...)
+	code, out, errs := clitest.RunOwnCommand(t, runConfig, change, append([]string{"--json"}, args...)...)
 	if code != 0 {
 		t.Fatalf("exit %d: %s", code, errs)
 	}
@@ -58,7 +59,7 @@ func TestConfigFromFile(t *testing.T) {
 	if want := len(config.BrokerDefs()); len(all) < want/2 {
 		t.Errorf("%d keys of %d", len(all), want)
 	}
-	_, text, _ := clitest.RunOwnCommand(t, RunConfig, nil, file, "--changed", "--name", "log.*.hours", "--name", "secret")
+	_, text, _ := clitest.RunOwnCommand(t, runConfig, nil, file, "--changed", "--name", "log.*.hours", "--name", "secret")
 	if strings.Count(text, "\n") != 3 || strings.Contains(text, "geheim") || !strings.Contains(text, "(unknown, ignored)") {
 		t.Errorf("changed: %s", text)
 	}
@@ -93,7 +94,7 @@ func TestConfigReportsErrorsWithoutUsage(t *testing.T) {
 		{[]string{"--bootstrap-server", "localhost:1"}, "No broker is reachable: localhost:1 refuses connections"},
 		{[]string{"--bootstrap-server", "no.such.host.invalid:1"}, "unknown host no.such.host.invalid"},
 	} {
-		code, out, errs := clitest.RunOwnCommand(t, RunConfig, nil, c.args...)
+		code, out, errs := clitest.RunOwnCommand(t, runConfig, nil, c.args...)
 		if code != 1 || out != "" || strings.Count(errs, "\n") != 1 || !strings.Contains(errs, c.want) {
 			t.Errorf("%v: exit %d, %q, %q", c.args, code, out, errs)
 		}
@@ -114,8 +115,10 @@ func TestConfigFromRunningBroker(t *testing.T) {
 	if s := all["log.dirs"]; s.Source != inspect.FromFile || filepath.Base(s.From) != "server.properties" {
 		t.Errorf("%+v", s) // the source is found by inspecting the broker's process
 	}
-	code, _, errs := clitest.RunOwnCommand(t, RunConfig, nil, "--bootstrap-server", b.Bootstrap, "--broker", "5")
+	code, _, errs := clitest.RunOwnCommand(t, runConfig, nil, "--bootstrap-server", b.Bootstrap, "--broker", "5")
 	if code != 1 || !strings.Contains(errs, "Broker 5 not found") {
 		t.Errorf("exit %d, %s", code, errs)
 	}
 }
+
+func runConfig(env *process.Env, args []string) int { return native.Run(env, ConfigCommand(env), args) }

@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -13,38 +14,50 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/spf13/cobra"
+
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
-// healthUsage is printed for invalid arguments of `brolga health`.
-const healthUsage = "USAGE: brolga health [--watch 1m] [http://host:port]"
-
-// RunHealth runs `brolga health`, which requests /readyz from a node's metrics.listener. It exits with 0 if the node is
+// HealthCommand returns `brolga health`, which requests /readyz from a node's metrics.listener. It exits with 0 if the node is
 // ready for clients, and otherwise prints the reason to stderr and exits with 1. Containers use it as their health
 // check, so the default address comes from KAFKA_METRICS_LISTENER.
 //
 // With --watch, it keeps polling for the given duration, provided that the previous health check also succeeded.
 // Starting a process in a container is far more expensive than an HTTP request. This lets a container engine with a
 // two-second interval detect changes promptly while starting only about one process per minute on a healthy node.
-func RunHealth(env *process.Env, args []string) int {
+func HealthCommand(env *process.Env) *cobra.Command {
 	var watch time.Duration
-	if len(args) >= 2 && args[0] == "--watch" {
-		d, err := time.ParseDuration(args[1])
-		if err != nil || d <= 0 {
-			fmt.Fprintln(env.Stderr, healthUsage)
-			return 1
-		}
-		watch, args = d, args[2:]
-	}
+	cmd := native.New(env, native.Spec{
+		Use: "health [URL]", Short: "Exit with 0 if the local node is ready for clients",
+		Long: `Asks a node's metrics listener whether the node is ready for clients, and prints the reason if it is not. The
+default URL is $KAFKA_METRICS_LISTENER or http://localhost:9404. Profiles do not apply. To check a whole cluster, use brolga doctor.`,
+		Example: `brolga health
+brolga health http://broker-2:9404`,
+		Args: cobra.MaximumNArgs(1),
+		Run: func(c *native.Call, args []string) error {
+			if c.Cmd.Flags().Changed("watch") && watch <= 0 {
+				return native.Usagef("--watch must be positive")
+			}
+			err := checkHealth(c.Env, args, watch)
+			result := map[string]any{"ready": err == nil}
+			if err != nil {
+				result["reason"] = err.Error()
+			}
+			return cmp.Or(err, c.Result(result))
+		},
+	})
+	cmd.Flags().DurationVar(&watch, "watch", 0, "if the previous check succeeded too, keep checking for this long, such as 1m")
+	return cmd
+}
+
+func checkHealth(env *process.Env, args []string, watch time.Duration) error {
 	address := "http://localhost:9404"
 	if a := env.Getenv("KAFKA_METRICS_LISTENER"); a != "" {
 		address = a
 	}
-	switch {
-	case len(args) > 1 || len(args) == 1 && strings.HasPrefix(args[0], "-"):
-		fmt.Fprintln(env.Stderr, healthUsage)
-		return 1
-	case len(args) == 1:
+	if len(args) == 1 {
 		address = args[0]
 	}
 	check := func() error {
@@ -64,11 +77,7 @@ func RunHealth(env *process.Env, args []string) int {
 	if watch > 0 {
 		err = watchHealth(err, watch, check)
 	}
-	if err != nil {
-		fmt.Fprintln(env.Stderr, err)
-		return 1
-	}
-	return 0
+	return err
 }
 
 // watchHealth repeats check for the watch duration or until it fails, provided that the previous health check also

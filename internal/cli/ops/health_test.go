@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
@@ -23,7 +25,7 @@ func TestHealth(t *testing.T) {
 	health := func(fromEnv string, args ...string) (int, string) {
 		var stdout, stderr bytes.Buffer
 		env := &process.Env{Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return fromEnv }}
-		code := RunHealth(env, args)
+		code := runHealth(env, args)
 		return code, stdout.String() + stderr.String()
 	}
 	for _, args := range [][]string{{srv.URL}, {srv.URL + "/"}} {
@@ -39,8 +41,13 @@ func TestHealth(t *testing.T) {
 		t.Errorf("node that is not ready: %d %q", code, out)
 	}
 	srv.Close()
+	for _, args := range [][]string{{"--x"}, {"a", "b"}, {"--watch", "x"}, {"--watch", "0s"}} {
+		if code, out := health("", args...); code != native.ExitUsage {
+			t.Errorf("%s: %d %q", args, code, out)
+		}
+	}
 	for what, args := range map[string][]string{
-		"no node": {srv.URL}, "no address": {"::"}, "an option": {"--x"}, "too much": {"a", "b"}, "no time": {"--watch", "x"},
+		"no node": {srv.URL}, "no address": {"::"},
 	} {
 		if code, out := health("", args...); code != 1 || strings.Count(out, "\n") != 1 {
 			t.Errorf("%s: %d %q", what, code, out)
@@ -79,7 +86,7 @@ func testHealthWatches(t *testing.T) {
 		var stderr bytes.Buffer
 		begin := time.Now()
 		const watch = time.Minute
-		code = RunHealth(&process.Env{Stdout: &stderr, Stderr: &stderr, Getenv: func(string) string { return "" }},
+		code = runHealth(&process.Env{Stdout: &stderr, Stderr: &stderr, Getenv: func(string) string { return "" }},
 			[]string{"--watch", watch.String(), "http://node"})
 		return code, requests, time.Since(begin) >= watch
 	}
@@ -120,12 +127,17 @@ func TestHealthOfConsole(t *testing.T) {
 		var stderr bytes.Buffer
 		env := &process.Env{Stdout: &stderr, Stderr: &stderr, Getenv: func(name string) string { return vars[name] }}
 		ready = true
-		if code := RunHealth(env, nil); code != 0 {
+		if code := runHealth(env, nil); code != 0 {
 			t.Errorf("%s: %d %s", what, code, stderr.String())
 		}
 		ready = false
-		if code := RunHealth(env, nil); code != 1 {
+		if code := runHealth(env, nil); code != 1 {
 			t.Errorf("%s, not ready: %d", what, code)
 		}
 	}
+}
+
+func runHealth(env *process.Env, args []string) int {
+	env.Interrupts = func() (<-chan os.Signal, func()) { return nil, func() {} }
+	return native.Run(env, HealthCommand(env), args)
 }

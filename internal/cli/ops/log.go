@@ -6,17 +6,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// RunLog runs `brolga log`, which works on the partition directories of a stopped broker.
-func RunLog(env *process.Env, args []string) int {
-	var dryRun, yes bool
-	acceptLoss := &cobra.Command{
+// LogCommand returns `brolga log`, which works on the partition directories of a stopped broker.
+func LogCommand(env *process.Env) *cobra.Command {
+	acceptLoss := native.New(env, native.Spec{
 		Use:   "accept-loss PARTITION-DIRECTORY | DATA-DIRECTORY",
 		Short: "Give up the unreadable records of a partition that has no intact replica",
 		Long: `Reads a partition's log on a stopped broker, shows the offsets that are missing or corrupt, and
@@ -26,15 +25,11 @@ A copy of each damaged file is kept with the suffix .lost.
 You do not need this command if another replica is intact: the broker repairs the log itself.
 
 With a directory of log.dirs, the command gives up that directory's damaged journal instead.`,
-		Example: "  brolga log accept-loss /var/lib/brolga/orders-0 --dry-run",
-		Args:    cobra.ExactArgs(1),
-		RunE:    func(_ *cobra.Command, args []string) error { return acceptLogLoss(env, args[0], dryRun, yes) },
-	}
-	acceptLoss.Flags().BoolVar(&dryRun, "dry-run", false, "only show what is lost")
-	acceptLoss.Flags().BoolVarP(&yes, "yes", "y", false, "proceed without asking")
-	cmd := &cobra.Command{Use: "log", Short: "Repair the log of a partition on a stopped broker"}
-	cmd.AddCommand(acceptLoss)
-	return admin.RunCommand(env, cmd, args)
+		Example:  "brolga log accept-loss /var/lib/brolga/orders-0 --dry-run",
+		Args:     cobra.ExactArgs(1),
+		Complete: []native.Names{native.Files}, Effect: native.Destroys, Run: acceptLogLoss,
+	})
+	return native.Family("log", "Repair the log of a partition on a stopped broker", acceptLoss)
 }
 
 const journalLoss = `Cannot replay the journal of %s: %v
@@ -44,20 +39,19 @@ If the machine lost power, any partition in this directory may lack the records 
 lost, and their offsets are used again. The journal files are kept with the suffix .lost.
 `
 
-func acceptLogLoss(env *process.Env, dir string, dryRun, yes bool) error {
-	dir, err := filepath.Abs(dir)
+func acceptLogLoss(c *native.Call, args []string) error {
+	env := c.Env
+	dir, err := filepath.Abs(args[0])
 	if err != nil {
 		return err
 	}
+	c.Set("directory", dir)
+	c.Set("damaged", false)
 	var declined error
 	accepted := false
 	confirm := func() bool {
-		if dryRun {
-			env.Outln("\nThis was a dry run: nothing was changed.")
-			return false
-		}
-		declined = admin.Confirm(env.UntilStopped(), env, yes, "Accept this loss?")
-		accepted = declined == nil
+		c.Set("damaged", true)
+		accepted, declined = c.ConfirmAt(dir, "Accept this loss?")
 		return accepted
 	}
 	if logdir.IsDataDir(vfs.OS, dir) {
@@ -72,6 +66,7 @@ func acceptLogLoss(env *process.Env, dir string, dryRun, yes bool) error {
 				env.Outf("The log of %s is intact. Nothing was changed.\n", filepath.Base(dir))
 				return false
 			}
+			c.Set("plan", lossDocument(plan))
 			printLossPlan(env, filepath.Base(dir), plan)
 			return confirm()
 		})
@@ -79,6 +74,7 @@ func acceptLogLoss(env *process.Env, dir string, dryRun, yes bool) error {
 	if err != nil {
 		return err
 	}
+	c.Set("changed", accepted)
 	if accepted {
 		env.Outln("\nThe loss was accepted. You can start the broker.")
 	}
@@ -102,5 +98,19 @@ func printLossPlan(env *process.Env, partition string, plan *commitlog.LossPlan)
 	}
 	for _, name := range plan.Unexpected {
 		env.Outf("%s is not the expected version and will be used as it is. In a compacted topic, deleted keys may reappear.\n", name)
+	}
+}
+
+func lossDocument(plan *commitlog.LossPlan) map[string]any {
+	var lost, aborted []map[string]any
+	for _, r := range plan.Lost {
+		lost = append(lost, map[string]any{"firstOffset": r.From, "lastOffset": r.To - 1})
+	}
+	for _, t := range plan.Aborted {
+		aborted = append(aborted, map[string]any{"producerId": t.ProducerID, "firstOffset": t.FirstOffset})
+	}
+	return map[string]any{
+		"startOffset": plan.Start, "endOffset": plan.End, "lost": lost, "abortedTransactions": aborted,
+		"rewrittenFiles": plan.Rewritten, "unexpectedFiles": plan.Unexpected,
 	}
 }

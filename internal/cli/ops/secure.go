@@ -1,7 +1,6 @@
 package ops
 
 import (
-	"errors"
 	"fmt"
 	"net"
 	"path/filepath"
@@ -13,28 +12,28 @@ import (
 	"github.com/brolga-io/brolga/internal/auth/provision"
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 )
 
 // secureArgs holds the options of `brolga secure`.
 type secureArgs struct {
-	local      inspect.LocalArgs
-	connection inspect.ConnectionArgs
-	dir        string
-	hosts      []string
-	port       int
-	nodeCount  int
-	check      bool
-	json       bool
+	local     inspect.LocalArgs
+	cli       *native.Call
+	dir       string
+	hosts     []string
+	port      int
+	nodeCount int
+	check     bool
 }
 
-// RunSecure runs `brolga secure`, which generates certificates, credentials and client configuration files.
-func RunSecure(env *process.Env, args []string) int {
+// SecureCommand returns `brolga secure`, which generates certificates, credentials and client configuration files.
+func SecureCommand(env *process.Env) *cobra.Command {
 	a := secureArgs{}
-	cmd := &cobra.Command{
-		Use:   "secure",
-		Short: "Generate certificates, an admin user and client configurations for a secured cluster",
+	cmd := native.New(env, native.Spec{
+		Use:   "secure [--check [server.properties]]",
+		Short: "Generate certificates and credentials, or audit access",
 		Long: `Generates everything a node needs for encryption, authentication and authorization: a certificate
 authority, a certificate, an admin user, a server configuration, and client configurations for
 Java, Python, Node.js, Go and kcat. An existing data directory is reused.
@@ -42,27 +41,24 @@ Java, Python, Node.js, Go and kcat. An existing data directory is reused.
 Run it again to renew the certificate, even while the node is running. Nothing else is changed.
 
 With --check, generates nothing and instead reports who can access each endpoint and which are
-exposed. It checks a server.properties file or, with --bootstrap-server, every running broker.`,
-		Example: `  brolga secure && brolga server brolga-secure/server.properties
-  brolga secure --host broker.example.com
-  brolga secure --check server.properties
-  brolga lab --secure`,
-		RunE: func(_ *cobra.Command, args []string) error {
-			if a.check {
-				if err := a.local.Parse(args); err != nil {
-					return err
-				}
-				return a.runCheck(env)
+exposed. It checks a server.properties file or, with --bootstrap-server or --profile, every running broker.`,
+		Example: `brolga secure && brolga server brolga-secure/server.properties
+brolga secure --host broker.example.com
+brolga secure --check server.properties
+brolga lab --secure`,
+		Args: a.local.Args, Complete: []native.Names{native.Files}, Connect: native.Cluster,
+		Local: func(*native.Call, []string) bool { return true },
+		Run: func(c *native.Call, args []string) error {
+			a.cli = c
+			switch {
+			case a.check:
+				return a.runCheck(c.Env)
+			case len(args) > 0 || c.Target.Given() || len(c.Target.Props) > 0 || a.local.Overrides != nil:
+				return native.Usagef("A server.properties file, connection flags and --override can only be used with --check")
 			}
-			if len(args) > 0 || a.connection.Given() || a.local.Overrides != nil {
-				return errors.New("A server.properties file, --bootstrap-server and --override can only be used with --check")
-			}
-			if a.json {
-				return errors.New("--json can only be used with --check")
-			}
-			return a.make(env)
+			return a.make(c.Env)
 		},
-	}
+	})
 	f := cmd.Flags()
 	f.StringVar(&a.dir, "dir", "brolga-secure", "output `directory`")
 	f.StringArrayVar(&a.hosts, "host", []string{"localhost"}, "host `name` or IP address that clients use to reach the node; may be "+
@@ -70,19 +66,17 @@ exposed. It checks a server.properties file or, with --bootstrap-server, every r
 	f.IntVar(&a.port, "port", 9092, "client listener `port`")
 	f.IntVar(&a.nodeCount, "nodes", 3, "`number` of nodes to generate private keys for; at least 3")
 	f.BoolVar(&a.check, "check", false, "report who can access each endpoint and which are exposed")
-	f.BoolVar(&a.json, "json", false, "with --check, print the report as JSON")
-	a.connection.Register(cmd)
 	a.local.Register(cmd)
-	return admin.RunCommand(env, cmd, args)
+	return cmd
 }
 
 func (a *secureArgs) make(env *process.Env) error {
 	if a.port < 1 || a.port > 65535 {
-		return fmt.Errorf("Invalid port %d: must be between 1 and 65535", a.port)
+		return native.Usagef("Invalid port %d: must be between 1 and 65535", a.port)
 	}
 	for _, host := range a.hosts {
 		if host == "" || strings.ContainsAny(host, " ,/\"'`\\") {
-			return fmt.Errorf("Invalid host name %q", host)
+			return native.Usagef("Invalid host name %q", host)
 		}
 	}
 	data, err := filepath.Abs(config.Standalone()["log.dirs"])
@@ -95,11 +89,12 @@ func (a *secureArgs) make(env *process.Env) error {
 	if err != nil {
 		return err
 	}
+	result := map[string]any{"directory": a.dir, "renewed": d.Renewed, "validUntil": d.Until}
 	if d.Renewed {
 		env.Outf("Renewed the certificate in %s; it is valid until %s. Running nodes will load it within ten seconds.\nNothing else was "+
 			"changed.\n",
 			a.dir, d.Until.Format(time.DateOnly))
-		return nil
+		return a.cli.Result(result)
 	}
 	at := func(name string) string { return filepath.Join(a.dir, name) }
 	env.Outf(`Created %s, with certificates valid until %s.
@@ -115,5 +110,5 @@ Connect as the admin user:
 Client configurations for Python, Node.js and Go are in %s.
 `, a.dir, d.Until.Format(time.DateOnly), admin.BrolgaCommand("server"), at("server.properties"), at("docker-compose.yml"),
 		net.JoinHostPort(a.hosts[0], fmt.Sprint(a.port)), at("clients/client.properties"), at("clients/kcat.conf"), at("clients"))
-	return nil
+	return a.cli.Result(result)
 }

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
@@ -41,30 +41,29 @@ func (a *secureArgs) runCheck(env *process.Env) error {
 		}
 		report.Nodes = append(report.Nodes, r)
 	}
-	if a.json {
-		err = admin.PrintJSON(env, report)
+	if a.cli.JSON {
+		err = a.cli.Result(report)
 	} else {
 		report.print(env)
 	}
 	if !report.OK {
-		return &process.ExitError{Code: 1}
+		return native.Exit(native.ExitFailure)
 	}
 	return err
 }
 
 func (a *secureArgs) nodes(env *process.Env) ([]inspect.NodeAccess, error) {
-	if !a.connection.Given() {
+	if !a.cli.Target.Given() {
 		cfg, err := inspect.LoadLocal(env, &a.local)
 		if err != nil {
 			return nil, err
 		}
 		return []inspect.NodeAccess{inspect.NewLocalAccess(cfg)}, nil
 	}
-	t, err := a.connection.Open(env)
+	t, err := a.cli.Open()
 	if err != nil {
 		return nil, err
 	}
-	defer t.Close()
 	var all []inspect.NodeAccess
 	for _, broker := range t.Cluster.Nodes {
 		entries, err := t.BrokerConfigs(broker.ID)
@@ -110,7 +109,7 @@ func (r accessReport) print(env *process.Env) {
 			}
 			rows = append(rows, strings.Join([]string{e.Name, e.Address, encrypted, e.Access}, "\t"))
 		}
-		admin.PrintTable(env, rows)
+		native.PrintRows(env, rows)
 		env.Outln("\n" + n.Authorization)
 		for _, e := range n.Endpoints {
 			if e.Open != "" {

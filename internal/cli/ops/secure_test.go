@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
 // TestSecureCheck verifies that --check lists every endpoint of a node and fails if one is exposed to other hosts.
@@ -46,7 +48,7 @@ func TestSecureCheck(t *testing.T) {
 		{"process.roles=broker\nnode.id=1\ncontroller.listener.names=C\nlistener.security.protocol.map=C:PLAINTEXT,SSL:SSL\n" +
 			"controller.quorum.bootstrap.servers=zoo1:2181\n" + mutualTLS, 1, []string{"OPEN     controller:", "zoo1:2181"}},
 	} {
-		code, out, errs := clitest.RunOwnCommand(t, RunSecure, nil, "--check", clitest.WriteProperties(t, c.file))
+		code, out, errs := clitest.RunOwnCommand(t, runSecure, nil, "--check", clitest.WriteProperties(t, c.file))
 		if code != c.code {
 			t.Errorf("exit %d, want %d, of\n%s%s", code, c.code, out, errs)
 		}
@@ -55,7 +57,7 @@ func TestSecureCheck(t *testing.T) {
 				t.Errorf("%q is not in\n%s", want, out)
 			}
 		}
-		code, out, _ = clitest.RunOwnCommand(t, RunSecure, nil, "--check", "--json", clitest.WriteProperties(t, c.file))
+		code, out, _ = clitest.RunOwnCommand(t, runSecure, nil, "--check", "--json", clitest.WriteProperties(t, c.file))
 		var r accessReport
 		err := json.Unmarshal([]byte(out), &r)
 		if err != nil || code != c.code || r.OK != (code == 0) || r.OK == strings.Contains(out, `"open"`) {
@@ -67,9 +69,11 @@ func TestSecureCheck(t *testing.T) {
 func TestSecureRejectsInvalidArguments(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "s")
 	for _, args := range [][]string{{"--json"}, {"--port", "0"}, {"--host", "a b"}, {"server.properties"}, {"--override", "a=b"}} {
-		if code, _, errs := clitest.RunOwnCommand(t, RunSecure, nil, append([]string{"--dir", dir}, args...)...); code != 1 ||
+		if code, _, errs := clitest.RunOwnCommand(t, runSecure, nil, append([]string{"--dir", dir}, args...)...); code != 1 ||
 			strings.Count(errs, "\n") != 1 {
 			t.Errorf("%v: exit %d, %q", args, code, errs)
 		}
 	}
 }
+
+func runSecure(env *process.Env, args []string) int { return native.Run(env, SecureCommand(env), args) }

@@ -33,18 +33,6 @@ type Env struct {
 	// Server runs "brolga server" with these arguments and returns the exit code. It is nil in a
 	// binary without the server.
 	Server func(args []string, stdout, stderr io.Writer) int
-	// SchemaRegistry is like Server for "brolga schema-registry".
-	SchemaRegistry func(args []string, stdout, stderr io.Writer) int
-	// WebConsole is like Server for "brolga console".
-	WebConsole func(args []string, stdout, stderr io.Writer) int
-	// Lab is like Server for "brolga lab".
-	Lab func(args []string, stdout, stderr io.Writer) int
-	// Quorum is like Server for "brolga quorum".
-	Quorum func(args []string, stdout, stderr io.Writer) int
-	// Container is like Server for "brolga container".
-	Container func(args []string, stdout, stderr io.Writer) int
-	// Kubernetes is like Server for "brolga kubernetes".
-	Kubernetes func(args []string, stdout, stderr io.Writer) int
 	// ServerConfig returns the validated configuration of "brolga server" with these arguments. It
 	// is nil in a binary without the server.
 	ServerConfig func(args []string) (*config.Static, error)
@@ -76,6 +64,13 @@ func SystemEnv() *Env {
 
 		IgnoreSIGPIPE: func() { signal.Ignore(syscall.SIGPIPE) },
 	}
+}
+
+// EnvWithOutput is SystemEnv with other output streams, for a command that another one runs.
+func EnvWithOutput(stdout, stderr io.Writer) *Env {
+	env := SystemEnv()
+	env.Stdout, env.Stderr, env.Console = stdout, stderr, false
+	return env
 }
 
 func systemInterrupts() (<-chan os.Signal, func()) {

@@ -9,12 +9,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/cli/admin"
-	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/cli/native"
 )
-
-// exitDenied distinguishes a denial from a failure of the command.
-const exitDenied = 2
 
 // resourceOptions are the options that select a resource, as in kafka-acls.
 var resourceOptions = []struct {
@@ -30,11 +26,14 @@ var resourceOptions = []struct {
 
 func (t *tool) explainCommand() *cobra.Command {
 	q := adminapi.AccessQuestion{ResourceType: int8(auth.Cluster), ResourceName: auth.ClusterName}
-	cmd := t.command("explain [USER] --operation OPERATION --topic NAME", "explain why a user may or may not perform an operation",
-		`Asks a broker whether a user may perform an operation, and why. The cluster does not store a user's
+	cmd := t.command(func(args []string) error { return t.explain(q, args) }, native.Spec{
+		Use: "explain [USER] --operation OPERATION --topic NAME", Short: "Explain why a user may or may not perform an operation",
+		Long: `Asks a broker whether a user may perform an operation, and why. The cluster does not store a user's
 groups, so name them with --member-of. Without USER, it explains your own access, with your groups
-and address. The exit code is 0 if the operation is allowed, and 2 if it is denied.`,
-		cobra.MaximumNArgs(1), func(args []string) error { return t.explain(q, args) })
+and address. The exit code is 0 if the operation is allowed, and 3 if it is denied.`,
+		Example: "brolga role explain alice --operation Read --topic orders",
+		Args:    cobra.MaximumNArgs(1), Complete: []native.Names{native.Users},
+	})
 	f := cmd.Flags()
 	f.Func("operation", "the `operation`, such as Read, Write or DescribeConfigs", func(name string) error {
 		for op := auth.Read; op <= auth.TwoPhaseCommit; op++ {
@@ -59,7 +58,8 @@ and address. The exit code is 0 if the operation is allowed, and 2 if it is deni
 		return nil
 	})
 	f.StringVar(&q.Host, "host", "", "IP `address` of the client (default: only the ACLs for all hosts apply)")
-	f.BoolVar(&t.json, "json", false, "print the explanation as JSON")
+	native.CompleteFlag(t.env, cmd, "topic", native.Topics)
+	native.CompleteFlag(t.env, cmd, "group", native.Groups)
 	cmd.MarkFlagsOneRequired("operation")
 	cmd.MarkFlagsOneRequired(resources...)
 	cmd.MarkFlagsMutuallyExclusive(resources...)
@@ -77,13 +77,13 @@ func (t *tool) explain(q adminapi.AccessQuestion, args []string) error {
 	if err != nil {
 		return err
 	}
-	if t.json {
-		err = admin.PrintJSON(t.env, e)
+	if t.cli.JSON {
+		err = t.cli.Result(e)
 	} else {
 		t.printExplanation(&q, e)
 	}
 	if err == nil && !e.Allowed {
-		return &process.ExitError{Code: exitDenied}
+		return native.Exit(native.ExitDenied)
 	}
 	return err
 }

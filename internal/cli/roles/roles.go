@@ -3,7 +3,6 @@ package roles
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,8 +12,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
@@ -23,66 +22,71 @@ const requestTimeout = 40 * time.Second
 
 // tool holds the state of one invocation.
 type tool struct {
-	env        *process.Env
-	connection inspect.ConnectionArgs
-	view       *inspect.ClusterView
-	ctx        context.Context
-	json, yes  bool
+	env  *process.Env
+	cli  *native.Call
+	view *inspect.ClusterView
+	ctx  context.Context
 }
 
-// Run runs `brolga role`.
-func Run(env *process.Env, args []string) int {
+// Command returns `brolga role`.
+func Command(env *process.Env) *cobra.Command {
 	t := &tool{env: env}
-	list := t.command("list [ROLE]", "list roles and their members",
-		"Lists the roles that have members or ACLs. To see a role's ACLs, run kafka-acls --list --principal Role:ROLE.",
-		cobra.MaximumNArgs(1), t.list)
-	list.Flags().BoolVar(&t.json, "json", false, "print the roles as JSON")
-	add := t.command("add ROLE MEMBER...", "add users and groups to a role",
-		"Adds members, such as User:alice or Group:payments, to a role. The first member creates the role.",
-		cobra.MinimumNArgs(2), func(args []string) error { return t.change(adminapi.RoleChange{Role: roleName(args), Add: args[1:]}) })
-	remove := t.command("remove ROLE MEMBER...", "remove members from a role",
-		"Removes members from a role. This also applies to their open connections.",
-		cobra.MinimumNArgs(2), func(args []string) error {
-			return t.change(adminapi.RoleChange{Role: roleName(args), Remove: args[1:]})
-		})
-	deleteRole := t.command("delete ROLE", "remove all members of a role",
-		"Removes all members of a role. Its ACLs remain, and apply to any members that are added later.", cobra.ExactArgs(1), t.delete)
-	deleteRole.Flags().BoolVarP(&t.yes, "yes", "y", false, "proceed without asking")
+	list := t.command(t.list, native.Spec{
+		Use: "list [ROLE]", Short: "List roles and their members",
+		Long:    "Lists the roles that have members or ACLs. To see a role's ACLs, run brolga acl list --principal Role:ROLE.",
+		Example: "brolga role list",
+		Args:    cobra.MaximumNArgs(1), Complete: []native.Names{native.Roles},
+	})
+	add := t.command(t.add, native.Spec{
+		Use: "add ROLE MEMBER...", Short: "Add users and groups to a role",
+		Long:    "Adds members, such as User:alice or Group:payments, to a role. The first member creates the role.",
+		Example: "brolga role add readers User:alice Group:payments",
+		Args:    cobra.MinimumNArgs(2), Complete: []native.Names{native.Roles, principals},
+	})
+	remove := t.command(t.remove, native.Spec{
+		Use: "remove ROLE MEMBER...", Short: "Remove members from a role",
+		Long:    "Removes members from a role. This also applies to their open connections.",
+		Example: "brolga role remove readers User:alice",
+		Args:    cobra.MinimumNArgs(2), Complete: []native.Names{native.Roles, principals}, Effect: native.Destroys,
+	})
+	deleteRole := t.command(t.remove, native.Spec{
+		Use: "delete ROLE", Short: "Remove all members of a role",
+		Long:    "Removes all members of a role. Its ACLs remain, and apply to any members that are added later.",
+		Example: "brolga role delete readers --dry-run",
+		Args:    cobra.ExactArgs(1), Complete: []native.Names{native.Roles}, Effect: native.Destroys,
+	})
+	cmd := native.Family("role", "Manage roles, and explain a user's access", list, add, t.explainCommand(), remove, deleteRole)
+	cmd.Long = "Manages roles: sets of users and groups that ACLs name as Role:NAME."
+	return cmd
+}
 
-	cmd := &cobra.Command{Use: "role", Long: "Manages roles: sets of users and groups that ACLs name as Role:NAME.", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			_ = cmd.Help() // it only fails if the output does
-			return &process.ExitError{Code: 1}
-		}}
-	cmd.AddCommand(list, add, remove, deleteRole, t.explainCommand())
-	return admin.RunCommand(env, cmd, args)
+// principals lists the SCRAM users as members.
+func principals(ctx context.Context, c *native.Call) ([]string, error) {
+	users, err := native.Users(ctx, c)
+	for i, user := range users {
+		users[i] = auth.User(user).String()
+	}
+	return users, err
 }
 
 // roleName returns the role in the first argument, which may be written as in an ACL.
 func roleName(args []string) string { return strings.TrimPrefix(args[0], auth.RoleType+":") }
 
-func (t *tool) command(use, short, about string, args cobra.PositionalArgs, run func(args []string) error) *cobra.Command {
-	cmd := &cobra.Command{Use: use, Short: short, Long: about, Args: args, DisableFlagsInUseLine: true}
-	cmd.RunE = func(_ *cobra.Command, args []string) (err error) {
-		if !t.connection.Given() {
-			return errors.New("--bootstrap-server is required, for example --bootstrap-server localhost:9092")
-		}
-		if t.view, err = t.connection.Open(t.env, adminapi.ClientOptions()...); err != nil {
+func (t *tool) command(run func(args []string) error, spec native.Spec) *cobra.Command {
+	spec.Connect = native.Cluster
+	spec.Run = func(c *native.Call, args []string) (err error) {
+		if t.view, err = c.Open(); err != nil {
 			return err
 		}
-		defer t.view.Close()
-		t.ctx = t.env.UntilStopped()
-		err = run(args)
-		return cmp.Or(t.env.Stopped(), err)
+		t.cli, t.env, t.ctx = c, c.Env, c.Context()
+		return run(args)
 	}
-	cmd.Flags().SortFlags = false
-	t.connection.Register(cmd)
-	return cmd
+	return native.New(t.env, spec)
 }
 
 // call runs an operation on any broker.
 func call[T any](t *tool, operation string, arguments any) (*T, error) {
-	ctx, cancel := context.WithTimeout(t.ctx, requestTimeout)
+	ctx, cancel := context.WithTimeout(t.ctx, t.cli.TimeoutOr(requestTimeout))
 	defer cancel()
 	return adminapi.Call[T](ctx, t.view.Client, operation, arguments)
 }
@@ -99,29 +103,70 @@ func (t *tool) list(args []string) error {
 		}
 	}
 	switch {
-	case t.json:
-		return admin.PrintJSON(t.env, all)
+	case t.cli.JSON:
+		return t.cli.Result(all)
 	case len(all.Roles) == 0:
 		t.env.Outln("There are no roles. Create one with: brolga role add ROLE User:NAME")
 		return nil
 	}
-	rows := []string{"ROLE\tALLOW-ACLS\tDENY-ACLS\tMEMBERS"}
+	var rows [][]string
 	for _, r := range all.Roles {
-		rows = append(rows, fmt.Sprintf("%s\t%d\t%d\t%s", r.Name, r.Allows, r.Denies, joined(r.Members)))
+		rows = append(rows, []string{r.Name, fmt.Sprint(r.Allows), fmt.Sprint(r.Denies), joined(r.Members)})
 	}
-	admin.PrintTable(t.env, rows)
+	t.cli.Table([]string{"ROLE", "ALLOW-ACLS", "DENY-ACLS", "MEMBERS"}, rows)
 	return nil
 }
 
-func joined(names []string) string { return cmp.Or(strings.Join(names, ", "), "none") }
+func joined(names []string) string { return cmp.Or(native.Escape(strings.Join(names, ", ")), "none") }
 
-func (t *tool) delete(args []string) error {
-	role := roleName(args)
-	question := fmt.Sprintf("Remove all members of role %s? Its ALLOW and DENY ACLs will no longer apply to them.", role)
-	if err := admin.Confirm(t.ctx, t.env, t.yes, question); err != nil {
+func (t *tool) add(args []string) error {
+	return t.change(adminapi.RoleChange{Role: roleName(args), Add: args[1:]})
+}
+
+// remove removes the members that follow the role or, if there are none, all of them.
+func (t *tool) remove(args []string) error {
+	q := adminapi.RoleChange{Role: roleName(args), Remove: args[1:], Delete: len(args) == 1}
+	if t.cli.DryRun {
+		if err := t.preview(q); err != nil {
+			return err
+		}
+	}
+	members := cmp.Or(strings.Join(q.Remove, ", "), "all members")
+	question := fmt.Sprintf("Remove %s from role %s? Its ALLOW and DENY ACLs will no longer apply to them.", members, q.Role)
+	if proceed, err := t.cli.Confirm(question); !proceed {
 		return err
 	}
-	return t.change(adminapi.RoleChange{Role: role, Delete: true})
+	return t.change(q)
+}
+
+// preview prints the members that q would remove.
+func (t *tool) preview(q adminapi.RoleChange) error {
+	all, err := call[adminapi.Roles](t, adminapi.RoleListOperation, nil)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(all.Roles, func(r adminapi.Role) bool { return r.Name == q.Role && len(r.Members) > 0 })
+	if i < 0 {
+		return fmt.Errorf("Role %s has no members.", q.Role)
+	}
+	if q.Delete {
+		q.Remove = all.Roles[i].Members
+	}
+	for _, member := range q.Remove {
+		if !slices.Contains(all.Roles[i].Members, member) {
+			return fmt.Errorf("%s is not a member of role %s.", member, q.Role)
+		}
+	}
+	t.setResult(q.Role, nil, q.Remove)
+	t.env.Outf("Would remove %s from role %s.\n", joined(q.Remove), q.Role)
+	return nil
+}
+
+func (t *tool) setResult(role string, added, removed []string) {
+	t.cli.Set("role", role)
+	t.cli.Set("added", added)
+	t.cli.Set("removed", removed)
+	t.cli.Set("changed", !t.cli.DryRun && len(added)+len(removed) > 0)
 }
 
 func (t *tool) change(q adminapi.RoleChange) error {
@@ -136,5 +181,6 @@ func (t *tool) change(q adminapi.RoleChange) error {
 	default:
 		t.env.Outf("Role %s already has these members.\n", q.Role)
 	}
+	t.setResult(q.Role, changed.Added, changed.Removed)
 	return nil
 }

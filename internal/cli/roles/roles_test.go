@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/cli/clitest"
-	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
@@ -26,18 +26,20 @@ func TestRoleCommand(t *testing.T) {
 		{"add r alice", 1, "a member is User:NAME or Group:NAME"},
 		{"add Role:r User:bob Group:g", 0, "Added Group:g, User:bob to role r"},
 		{"add r User:bob", 0, "already has"},
-		{"explain alice --operation read --topic t", exitDenied, "(?s)denied READ.*can change the result.*Role:r"},
+		{"explain alice --operation read --topic t", native.ExitDenied, "(?s)denied READ.*can change the result.*Role:r"},
 		{"explain alice --member-of g --operation Describe --topic t", 0, "Role:r through Group:g"},
 		{"explain --operation AlterConfigs --cluster", 0, "super.users"},
-		{"explain bob --operation Read", 1, "required"},
-		{"remove r User:alice", 1, "not a member"},
-		{"remove r User:bob", 0, "Removed User:bob"},
+		{"explain bob --operation Read", 2, "required"},
+		{"remove r User:alice --dry-run", 1, "not a member"},
+		{"remove r User:bob --dry-run", 0, "Would remove User:bob"},
+		{"remove r User:alice -y", 1, "not a member"},
+		{"remove r User:bob -y", 0, "Removed User:bob"},
 		{"delete r", 1, "--yes"},
 		{"delete r --yes", 0, "Removed Group:g"},
 	} {
 		env, stdout, stderr := clitest.Env("")
 		args := append(strings.Fields(step.command), "--bootstrap-server", broker.Bootstrap)
-		code := process.Run(env, func(env *process.Env) int { return Run(env, args) })
+		code := native.Run(env, Command(env), args)
 		if output := stdout.String() + stderr.String(); code != step.code || !regexp.MustCompile(step.output).MatchString(output) {
 			t.Errorf("%s exited with %d, want %d and %q:\n%s", step.command, code, step.code, step.output, output)
 		}

@@ -3,17 +3,16 @@ package schemas
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/sr"
 
-	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
@@ -23,9 +22,9 @@ const maxCheckedRecords = 1_000_000
 
 type checkFlags struct {
 	schemaFlags
-	topic, bootstrap string
-	records          int
-	key              bool
+	topic   string
+	records int
+	key     bool
 }
 
 // checkResult is the output of `brolga schema check`.
@@ -44,7 +43,7 @@ type checkResult struct {
 
 func (t *tool) checkCommand() *cobra.Command {
 	var f checkFlags
-	cmd := &cobra.Command{
+	cmd := t.command(native.Spec{
 		Use: "check [SUBJECT] FILE [--topic TOPIC]", Short: "Check a schema against a subject's versions and a topic's records",
 		Long: `Checks whether the registry would accept the schema in FILE, without registering it.
 
@@ -52,16 +51,18 @@ With --topic, it also reports which of the topic's most recent records a consume
 read, and which groups consume the topic. SUBJECT then defaults to TOPIC-value, or TOPIC-key with --key.
 
 The exit code is 1 if the schema is incompatible or a record is unreadable.`,
-		Args: arguments(1, 2),
-	}
-	cmd.RunE = t.run(func(args []string) error {
-		switch flags := cmd.Flags(); {
+		Args: cobra.RangeArgs(1, 2),
+		Example: `brolga schema check orders-value order-v2.avsc
+brolga schema check order-v2.avsc --topic orders`,
+		Complete: []native.Names{subjectOrFile, native.Files},
+	}, func(args []string) error {
+		switch flags := t.cli.Cmd.Flags(); {
 		case f.topic == "" && len(args) == 1:
-			return errors.New("Specify a subject or --topic.")
-		case f.topic == "" && (flags.Changed("records") || flags.Changed("key") || flags.Changed("bootstrap-server")):
-			return errors.New("--records, --key and --bootstrap-server require --topic.")
+			return native.Usagef("Specify a subject or --topic.")
+		case f.topic == "" && (flags.Changed("records") || flags.Changed("key")):
+			return native.Usagef("--records and --key require --topic.")
 		case f.records < 1 || f.records > maxCheckedRecords:
-			return fmt.Errorf("--records must be between 1 and %d.", maxCheckedRecords)
+			return native.Usagef("--records must be between 1 and %d.", maxCheckedRecords)
 		case len(args) == 1:
 			args = []string{schema.TopicSubject(f.topic, f.key), args[0]}
 		}
@@ -71,9 +72,16 @@ The exit code is 1 if the schema is incompatible or a record is unreadable.`,
 	cmd.Flags().StringVar(&f.topic, "topic", "", "check the records of this `topic`")
 	cmd.Flags().IntVar(&f.records, "records", 1000, "`number` of records to check")
 	cmd.Flags().BoolVar(&f.key, "key", false, "check keys instead of values")
-	cmd.Flags().StringVar(&f.bootstrap, "bootstrap-server", "", "comma-separated `host:port` list of brokers (default localhost:9092)")
-	t.jsonFlag(cmd)
+	native.CompleteFlag(t.env, cmd, "topic", native.Topics)
 	return cmd
+}
+
+// subjectOrFile completes the first argument, which is usually the file if --topic is given.
+func subjectOrFile(ctx context.Context, c *native.Call) ([]string, error) {
+	if c.Cmd.Flags().Changed("topic") {
+		return native.Files(ctx, c)
+	}
+	return native.Subjects(ctx, c)
 }
 
 func (t *tool) check(subject, path string, f checkFlags) error {
@@ -96,13 +104,13 @@ func (t *tool) check(subject, path string, f checkFlags) error {
 			return err
 		}
 	}
-	if t.json {
-		err = t.printJSON(result)
+	if t.cli.JSON {
+		err = t.cli.Result(result)
 	} else {
 		result.print(t.env)
 	}
 	if !result.Compatible || result.Records != nil && result.Records.Unreadable > 0 {
-		return &process.ExitError{Code: 1}
+		return native.Exit(native.ExitFailure)
 	}
 	return err
 }
@@ -128,13 +136,12 @@ func (t *tool) checkCompatibility(d schemaclient.Definition, r *checkResult) err
 }
 
 func (t *tool) checkRecords(reader *schema.Schema, f checkFlags, r *checkResult) error {
-	props := maps.Clone(t.props)
-	props.OrDefault("default.api.timeout.ms", "15000")
-	cluster, err := admin.New(t.env, props, cmp.Or(f.bootstrap, props["bootstrap.servers"], "localhost:9092"))
+	view, err := t.cli.Open()
 	if err != nil {
 		return err
 	}
-	defer cluster.Close()
+	cluster := view.Client
+	cluster.Timeout = t.cli.TimeoutOr(15 * time.Second)
 	records, err := lastRecords(t.ctx, cluster, f.topic, f.records)
 	if err != nil {
 		return fmt.Errorf("Failed to read topic %s: %w", f.topic, err)

@@ -4,17 +4,16 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/aymanbagabas/go-udiff"
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
@@ -24,12 +23,14 @@ const allContexts = ":*:"
 
 func (t *tool) listCommand() *cobra.Command {
 	var deleted bool
-	cmd := &cobra.Command{
-		Use: "list [SUBJECT]", Short: "List the subjects with their latest versions, or all versions of one subject", Args: arguments(0, 1),
-		RunE: t.run(func(args []string) error { return t.list(args, deleted) }),
-	}
+	cmd := t.command(native.Spec{
+		Use: "list [SUBJECT]", Short: "List the subjects with their latest versions, or all versions of one subject",
+		Args: cobra.RangeArgs(0, 1),
+		Example: `brolga schema list
+brolga schema list orders-value --deleted`,
+		Complete: []native.Names{native.Subjects},
+	}, func(args []string) error { return t.list(args, deleted) })
 	cmd.Flags().BoolVar(&deleted, "deleted", false, "include soft-deleted subjects and versions")
-	t.jsonFlag(cmd)
 	return cmd
 }
 
@@ -48,19 +49,19 @@ func (t *tool) list(subjects []string, deleted bool) (err error) {
 		}
 		rows = append(rows, versions...)
 	}
-	if t.json {
-		return t.printJSON(rows)
+	if t.cli.JSON {
+		return t.cli.Result(rows)
 	}
-	w := tabwriter.NewWriter(t.env.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "SUBJECT\tVERSION\tID\tTYPE")
+	var table [][]string
 	for _, d := range rows {
 		note := ""
 		if d.Deleted {
 			note = " (deleted)"
 		}
-		fmt.Fprintf(w, "%s\t%d%s\t%d\t%s\n", d.Subject, d.Version, note, d.ID, cmp.Or(d.Type, schema.Avro))
+		table = append(table, []string{d.Subject, fmt.Sprint(d.Version, note), fmt.Sprint(d.ID), string(cmp.Or(d.Type, schema.Avro))})
 	}
-	return w.Flush()
+	t.cli.Table([]string{"SUBJECT", "VERSION", "ID", "TYPE"}, table)
+	return nil
 }
 
 // subjects returns the sorted subjects of all contexts.
@@ -111,14 +112,17 @@ func (t *tool) versions(subject string, deleted, lastOnly bool) ([]schemaclient.
 func (t *tool) getCommand() *cobra.Command {
 	var version string
 	var id int32
-	cmd := &cobra.Command{
-		Use: "get SUBJECT [--version N] | --id N", Short: "Print a schema", Args: arguments(0, 1),
-	}
-	cmd.RunE = t.run(func(args []string) (err error) {
+	cmd := t.command(native.Spec{
+		Use: "get SUBJECT [--version N] | --id N", Short: "Print a schema",
+		Args: cobra.RangeArgs(0, 1),
+		Example: `brolga schema get orders-value --version 2
+brolga schema get --id 7`,
+		Complete: []native.Names{native.Subjects},
+	}, func(args []string) (err error) {
 		var d schemaclient.Definition
-		switch byID := cmd.Flags().Changed("id"); {
-		case byID == (len(args) == 1) || byID && cmd.Flags().Changed("version"):
-			return errors.New("Specify either a subject or --id.")
+		switch byID := t.cli.Cmd.Flags().Changed("id"); {
+		case byID == (len(args) == 1) || byID && t.cli.Cmd.Flags().Changed("version"):
+			return native.Usagef("Specify either a subject or --id.")
 		case byID:
 			d, err = t.registry.Definition(t.ctx, schema.ID{Number: id}, "")
 		default:
@@ -127,15 +131,14 @@ func (t *tool) getCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if t.json {
-			return t.printJSON(d)
+		if t.cli.JSON {
+			return t.cli.Result(d)
 		}
 		t.env.Outf("%s", format(d.Schema))
 		return nil
 	})
 	cmd.Flags().StringVar(&version, "version", "latest", "`version` of the subject")
 	cmd.Flags().Int32Var(&id, "id", 0, "schema `ID`")
-	t.jsonFlag(cmd)
 	return cmd
 }
 
@@ -143,7 +146,7 @@ func (t *tool) getCommand() *cobra.Command {
 func (t *tool) version(subject, text string) (schemaclient.Definition, error) {
 	n, ok := parseVersion(text)
 	if !ok {
-		return schemaclient.Definition{}, fmt.Errorf("Invalid version %s: expected a positive number or latest", text)
+		return schemaclient.Definition{}, native.Usagef("Invalid version %s: expected a positive number or latest", text)
 	}
 	return t.registry.Version(t.ctx, subject, n)
 }
@@ -166,14 +169,17 @@ func format(text string) string {
 }
 
 func (t *tool) diffCommand() *cobra.Command {
-	return &cobra.Command{
-		Use: "diff SUBJECT [FROM] [TO]", Short: "Compare two versions of a subject, or a version and a file", Args: arguments(1, 3),
+	return t.command(native.Spec{
+		Use: "diff SUBJECT [FROM] [TO]", Short: "Compare two versions of a subject, or a version and a file",
+		Args: cobra.RangeArgs(1, 3),
 		Long: `Prints a unified diff. FROM and TO are version numbers, latest or files.
 
 Without them, the last two versions are compared. A single version is compared with the latest,
 and the latest is compared with a single file.`,
-		RunE: t.run(func(args []string) error { return t.diff(args[0], args[1:]) }),
-	}
+		Example: `brolga schema diff orders-value
+brolga schema diff orders-value order-v2.avsc`,
+		Complete: []native.Names{native.Subjects, native.Files, native.Files},
+	}, func(args []string) error { return t.diff(args[0], args[1:]) })
 }
 
 func (t *tool) diff(subject string, sides []string) error {
@@ -201,8 +207,10 @@ func (t *tool) diff(subject string, sides []string) error {
 			return err
 		}
 	}
-	t.env.Outf("%s", cmp.Or(udiff.Unified(labels[0], labels[1], texts[0], texts[1]), "The schemas are identical.\n"))
-	return nil
+	diff := udiff.Unified(labels[0], labels[1], texts[0], texts[1])
+	return t.cli.Print(map[string]any{"from": labels[0], "to": labels[1], "identical": diff == "", "diff": diff}, func() {
+		t.env.Outf("%s", cmp.Or(diff, "The schemas are identical.\n"))
+	})
 }
 
 // diffSide returns the label and the formatted text of a version or a file.

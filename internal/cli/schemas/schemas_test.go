@@ -179,9 +179,9 @@ func TestSchemaLifecycle(t *testing.T) {
 	n.expect(0, "schema get --id 1", `"name": "Order"`)
 	n.expect(0, "schema diff a/b", "--- a/b version 1", `+      "name": "note"`)
 	n.expect(0, "schema diff a/b v2.json", "identical")
-	n.expect(1, "schema delete a/b --version=", "Invalid version") // an unset shell variable must not delete the subject
+	n.expect(2, "schema delete a/b --version=", "Invalid version") // an unset shell variable must not delete the subject
 	n.expect(1, "schema delete a/b --permanent", "--yes")
-	n.expect(0, "schema delete a/b --version 2", "Soft-deleted version 2")
+	n.expect(0, "schema delete -y a/b --version 2", "Soft-deleted version 2")
 	n.expect(0, "schema list a/b --deleted", "2 (deleted)")
 	n.expect(0, "schema delete a/b --permanent --yes", "Permanently deleted")
 	n.expect(1, "schema get --id 1", "40403")
@@ -283,7 +283,7 @@ func TestExportAndImportPreserveIDs(t *testing.T) {
 	for _, line := range []string{
 		"register gone gone.avsc", "delete gone --permanent --yes", "register z-money money.proto",
 		"register a-order order.proto --reference money.proto=z-money:1", "register orders v1.avsc", "register orders v2.avsc",
-		"delete orders --version 1", "register :.dev:orders v2.avsc", "register old v1.avsc", "delete old",
+		"delete -y orders --version 1", "register :.dev:orders v2.avsc", "register old v1.avsc", "delete -y old",
 	} {
 		source.expect(0, "schema "+line)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
 
@@ -20,20 +21,21 @@ type registryStatus struct {
 }
 
 func (t *tool) takeOverCommand() *cobra.Command {
-	var yes bool
-	cmd := &cobra.Command{
-		Use: "take-over", Short: "Let brolga write to a _schemas topic that another registry has used", Args: arguments(0, 0),
+	return t.command(native.Spec{
+		Use: "take-over", Short: "Let brolga write to a _schemas topic that another registry has used",
 		Long: `brolga's registry is read-only if it did not create its topic, or if another registry has written to it since.
 Stop the other registry, then run this command. All subjects, versions and IDs are kept.
 If the topic was deleted or has lost records, this command accepts the loss: export the schemas first.
 
 Before it asks for confirmation, it lists the schemas that brolga cannot decode or check for compatibility.`,
-	}
-	cmd.RunE = t.run(func([]string) error {
+		Example: "brolga schema take-over --dry-run",
+		Effect:  native.Destroys,
+	}, func([]string) error {
 		var status registryStatus
 		if err := t.registry.Do(t.ctx, http.MethodGet, "/brolga/status", nil, &status); err != nil {
 			return err
 		}
+		t.cli.Set("before", status)
 		if status.Reason == "" && status.Loss == "" {
 			t.env.Outf("The registry already accepts changes; there is nothing to take over.\n")
 			return nil
@@ -48,17 +50,17 @@ Before it asks for confirmation, it lists the schemas that brolga cannot decode 
 		if err := t.listUnusable(); err != nil {
 			return fmt.Errorf("Failed to check the stored schemas: %w", err)
 		}
-		if err := t.confirm(yes, risk); err != nil {
+		t.env.Outln(risk)
+		if proceed, err := t.cli.ConfirmAt(t.cli.RegistryName(), "Take over topic "+status.Topic+"?"); !proceed {
 			return err
 		}
 		if err := t.registry.Do(t.ctx, http.MethodPost, "/brolga/take-over", nil, &status); err != nil {
 			return err
 		}
+		t.cli.Set("changed", true)
 		t.env.Outf("Took over topic %s. The registry accepts changes.\n", status.Topic)
 		return nil
 	})
-	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
-	return cmd
 }
 
 // listUnusable prints the stored versions that cannot be decoded or evolved. It includes soft-deleted ones, because
@@ -89,6 +91,7 @@ func (t *tool) listUnusable() error {
 		}
 	}
 	t.env.Outf("Checked %s that you may read, and found %s.\n", count(len(versions), "version"), count(unusable, "problem"))
+	t.cli.Set("unusableVersions", unusable)
 	if unusable > 0 {
 		t.env.Outf("Clients can still use these schemas. To register a later version, set the subject's compatibility level to NONE.\n")
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
@@ -38,12 +39,11 @@ type modeBody struct {
 }
 
 func (t *tool) exportCommand() *cobra.Command {
-	return &cobra.Command{
-		Use: "export", Short: "Print all schemas with their IDs, and the compatibility settings, as JSON", Args: arguments(0, 0),
+	return t.command(native.Spec{
+		Use: "export", Short: "Print all schemas with their IDs, and the compatibility settings, as JSON",
 		Long:    "Prints all subjects that you may read, in all contexts, including soft-deleted versions.",
-		Example: "  brolga schema export --registry http://old:8081 > schemas.json",
-		RunE:    t.run(func([]string) error { return t.export() }),
-	}
+		Example: "brolga schema export --registry http://old:8081 > schemas.json",
+	}, func([]string) error { return t.export() })
 }
 
 func (t *tool) export() error {
@@ -78,10 +78,11 @@ func (t *tool) export() error {
 			return err
 		}
 	}
-	if err := t.printJSON(a); err != nil {
+	t.cli.JSON = true // the export has no other format
+	if err := t.cli.Result(a); err != nil {
 		return err
 	}
-	if err := t.env.Flush(); err != nil {
+	if err := t.cli.Flush(); err != nil {
 		return err
 	}
 	t.env.Errf("Exported %s of %s.\n", count(len(a.Versions), "version"), count(len(subjects), "subject"))
@@ -99,20 +100,19 @@ func (t *tool) ownMode(subject string) (string, error) {
 }
 
 func (t *tool) importCommand() *cobra.Command {
-	var dryRun bool
-	cmd := &cobra.Command{
-		Use: "import FILE", Short: "Import an export, preserving schema IDs and version numbers", Args: arguments(1, 1),
+	return t.command(native.Spec{
+		Use: "import FILE", Short: "Import an export, preserving schema IDs and version numbers",
+		Args: cobra.ExactArgs(1),
 		Long: `Imports the output of brolga schema export from FILE, or - for standard input.
 
 If an ID or a version number is in use for a different schema, nothing is imported. Versions that already exist
 are skipped, so an interrupted import can be run again. The compatibility settings in the file replace existing ones.`,
-		RunE: t.run(func(args []string) error { return t.importArchive(args[0], dryRun) }),
-	}
-	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only check for conflicts")
-	return cmd
+		Example:  "brolga schema import schemas.json --dry-run",
+		Complete: []native.Names{native.Files}, Effect: native.Changes,
+	}, func(args []string) error { return t.importArchive(args[0]) })
 }
 
-func (t *tool) importArchive(path string, dryRun bool) error {
+func (t *tool) importArchive(path string) error {
 	text, err := t.readFile(path)
 	if err != nil {
 		return err
@@ -126,7 +126,9 @@ func (t *tool) importArchive(path string, dryRun bool) error {
 		return err
 	}
 	existing := len(a.Versions) - len(missing)
-	if dryRun {
+	t.cli.Set("newVersions", len(missing))
+	t.cli.Set("existingVersions", existing)
+	if t.cli.DryRun {
 		t.env.Outf("No conflicts. %s would be imported; %d already exist.\n", count(len(missing), "version"), existing)
 		return nil
 	}
@@ -137,6 +139,7 @@ func (t *tool) importArchive(path string, dryRun bool) error {
 		}
 		return cmp.Or(t.env.Stopped(), err)
 	}
+	t.cli.Set("changed", true)
 	t.env.Outf("Imported %s; %d already existed.\n", count(len(missing), "version"), existing)
 	return nil
 }

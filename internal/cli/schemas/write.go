@@ -1,9 +1,7 @@
 package schemas
 
 import (
-	"bufio"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -15,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/schema"
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
 )
@@ -50,14 +49,14 @@ func (t *tool) readSchema(path string, f schemaFlags) (d schemaclient.Definition
 		d.Type = detectType(path, d.Schema)
 	case schema.Avro, schema.Protobuf, schema.JSON:
 	default:
-		return d, fmt.Errorf("Invalid type %s: use avro, protobuf or json", f.schemaType)
+		return d, native.Usagef("Invalid type %s: use avro, protobuf or json", f.schemaType)
 	}
 	for _, text := range f.references {
 		name, rest, _ := strings.Cut(text, "=")
 		i := strings.LastIndexByte(rest, ':')
 		version, err := strconv.Atoi(rest[i+1:])
 		if name == "" || i <= 0 || err != nil || version < 1 {
-			return d, fmt.Errorf("Invalid reference %s: expected name=subject:version", text)
+			return d, native.Usagef("Invalid reference %s: expected name=subject:version", text)
 		}
 		d.References = append(d.References, sr.SchemaReference{Name: name, Subject: rest[:i], Version: version})
 	}
@@ -89,93 +88,99 @@ func detectType(path, text string) schema.Type {
 func (t *tool) registerCommand() *cobra.Command {
 	var flags schemaFlags
 	var normalize bool
-	cmd := &cobra.Command{
-		Use: "register SUBJECT FILE", Short: "Register a schema as a new version of a subject", Args: arguments(2, 2),
-		Long: "Registers the schema in FILE, or - for standard input. If the subject already has this schema, nothing changes.",
-		RunE: t.run(func(args []string) error {
-			d, err := t.readSchema(args[1], flags)
-			if err != nil {
-				return err
-			}
-			ctx := t.ctx
-			if normalize {
-				ctx = sr.WithParams(ctx, sr.Normalize)
-			}
-			registered, err := t.registry.Register(ctx, args[0], d)
-			switch {
-			case err != nil:
-				return err
-			case t.json:
-				return t.printJSON(registered)
-			}
-			t.env.Outf("Registered %s version %d with schema ID %d (%s).\n", args[0], registered.Version, registered.ID, d.Type)
-			return nil
-		}),
-	}
+	cmd := t.command(native.Spec{
+		Use: "register SUBJECT FILE", Short: "Register a schema as a new version of a subject",
+		Args:     cobra.ExactArgs(2),
+		Long:     "Registers the schema in FILE, or - for standard input. If the subject already has this schema, nothing changes.",
+		Example:  "brolga schema register orders-value order.avsc",
+		Complete: []native.Names{native.Subjects, native.Files},
+	}, func(args []string) error {
+		d, err := t.readSchema(args[1], flags)
+		if err != nil {
+			return err
+		}
+		ctx := t.ctx
+		if normalize {
+			ctx = sr.WithParams(ctx, sr.Normalize)
+		}
+		registered, err := t.registry.Register(ctx, args[0], d)
+		switch {
+		case err != nil:
+			return err
+		case t.cli.JSON:
+			return t.cli.Result(registered)
+		}
+		t.env.Outf("Registered %s version %d with schema ID %d (%s).\n", args[0], registered.Version, registered.ID, d.Type)
+		return nil
+	})
 	flags.add(cmd)
 	cmd.Flags().BoolVar(&normalize, "normalize", false, "normalize the schema first")
-	t.jsonFlag(cmd)
 	return cmd
 }
 
 func (t *tool) deleteCommand() *cobra.Command {
 	var version string
-	var permanent, yes bool
-	cmd := &cobra.Command{
-		Use: "delete SUBJECT [--version N]", Short: "Delete a subject or one of its versions", Args: arguments(1, 1),
+	var permanent bool
+	cmd := t.command(native.Spec{
+		Use: "delete SUBJECT [--version N]", Short: "Delete a subject or one of its versions",
+		Args: cobra.ExactArgs(1),
 		Long: `Soft-deletes a subject or a version. Consumers can still fetch its schemas by ID.
 
 With --permanent, the schemas are removed, and records that were written with them can no longer be read.`,
-	}
-	cmd.RunE = t.run(func(args []string) error {
-		subject, what := args[0], "subject "+args[0]
-		remove := func(how sr.DeleteHow) error { _, err := t.registry.DeleteSubject(t.ctx, subject, how); return err }
-		if cmd.Flags().Changed("version") {
-			n, err := strconv.Atoi(version)
-			if err != nil || n < 1 {
-				return fmt.Errorf("Invalid version %q: expected a positive number", version)
-			}
-			what = fmt.Sprintf("version %d of %s", n, what)
-			remove = func(how sr.DeleteHow) error { return t.registry.DeleteSchema(t.ctx, subject, n, how) }
+		Example:  "brolga schema delete orders-value --version 1 --dry-run",
+		Complete: []native.Names{native.Subjects}, Effect: native.Destroys,
+	}, func(args []string) error {
+		n, err := strconv.Atoi(version)
+		if t.cli.Cmd.Flags().Changed("version") && (err != nil || n < 1) {
+			return native.Usagef("Invalid version %q: expected a positive number", version)
 		}
-		if !permanent {
-			if err := remove(sr.SoftDelete); err != nil {
-				return err
-			}
-			t.env.Outf("Soft-deleted %s. Consumers can still fetch its schemas by ID.\n", what)
-			return nil
-		}
-		if err := t.confirm(yes, "Records that were written with "+what+" may become unreadable."); err != nil {
-			return err
-		}
-		if err := remove(sr.SoftDelete); err != nil && !schemaclient.IsNotFound(err) { // it may be soft-deleted already
-			return err
-		}
-		if err := remove(sr.HardDelete); err != nil {
-			return err
-		}
-		t.env.Outf("Permanently deleted %s.\n", what)
-		return nil
+		return t.delete(args[0], n, permanent)
 	})
 	cmd.Flags().StringVar(&version, "version", "", "delete only this `version`")
 	cmd.Flags().BoolVar(&permanent, "permanent", false, "delete permanently")
-	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return cmd
 }
 
-// confirm returns nil if the user accepts a warning, on the terminal or with --yes.
-func (t *tool) confirm(yes bool, warning string) error {
-	if yes {
-		return nil
+// delete deletes one version of a subject, or all of them if version is 0.
+func (t *tool) delete(subject string, version int, permanent bool) error {
+	what := "subject " + subject
+	remove := func(how sr.DeleteHow) error { _, err := t.registry.DeleteSubject(t.ctx, subject, how); return err }
+	listing := t.ctx
+	if permanent {
+		listing = sr.WithParams(listing, sr.ShowDeleted)
 	}
-	if !t.env.Console {
-		return errors.New(warning + " Add --yes to proceed.")
+	versions, err := t.registry.SubjectVersions(listing, subject)
+	if err != nil {
+		return err
 	}
-	t.env.Outf("%s Proceed? [y/N] ", warning)
-	_ = t.env.Flush()
-	line, _ := bufio.NewReader(t.env.Stdin).ReadString('\n')
-	if answer := strings.ToLower(strings.TrimSpace(line)); answer == "y" || answer == "yes" {
-		return nil
+	if version > 0 {
+		if !slices.Contains(versions, version) {
+			return fmt.Errorf("Subject %s has no version %d.", subject, version)
+		}
+		versions, what = []int{version}, fmt.Sprintf("version %d of %s", version, what)
+		remove = func(how sr.DeleteHow) error { return t.registry.DeleteSchema(t.ctx, subject, version, how) }
 	}
-	return errors.New("Nothing was changed.")
+	t.cli.Set("subject", subject)
+	t.cli.Set("versions", versions)
+	t.cli.Set("permanent", permanent)
+	verb, consequence := "Soft-delete", "Consumers can still fetch its schemas by ID."
+	if permanent {
+		verb, consequence = "Permanently delete", "Records that were written with it may become unreadable."
+	}
+	if t.cli.DryRun {
+		t.env.Outf("Would %s %s. %s\n", strings.ToLower(verb), what, consequence)
+	}
+	if proceed, err := t.cli.ConfirmAt(t.cli.RegistryName(), verb+" "+what+"? "+consequence); !proceed {
+		return err
+	}
+	err = remove(sr.SoftDelete)
+	if permanent && (err == nil || schemaclient.IsNotFound(err)) { // it may be soft-deleted already
+		err = remove(sr.HardDelete)
+	}
+	if err != nil {
+		return err
+	}
+	t.cli.Set("changed", true)
+	t.env.Outf("%sd %s. %s\n", verb, what, consequence)
+	return nil
 }

@@ -1,32 +1,25 @@
 package cmdline
 
 import (
-	"fmt"
-	"io"
 	"strings"
 	"testing"
 
-	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
-func TestSpellingsAndExitCodes(t *testing.T) {
+func TestNormalize(t *testing.T) {
+	var flags pflag.FlagSet
+	flags.StringP("bootstrap-server", "b", "", "")
+	flags.Bool("all", false, "")
 	for line, want := range map[string]string{
-		"sub --bootstrap-server a":    "0 a false",
-		"sub --bootstrap a --all":     "0 a true",
-		"sub -all -bootstrap a":       "0 a true",
-		"sub -bootstrap=a -all=false": "0 a false",
-		"sub -bootstrap -all":         "0 -all false",
-		"sub -help":                   "0  false",
-		"sub -h":                      "0  false",
-		"sub -- -all":                 "1  false",
-		"sub -unknown":                "1  false",
-		"sub -bootstrap":              "1  false",
+		"--bootstrap a --all":     "--bootstrap-server a --all",
+		"-all -bootstrap a":       "--all --bootstrap-server a",
+		"-bootstrap=a -all=false": "--bootstrap-server=a --all=false",
+		"-bootstrap -all":         "--bootstrap-server -all",
+		"-help -h -b=a":           "--help -h -b=a",
+		"-- -all":                 "-- -all",
 	} {
-		cmd, sub := &cobra.Command{Use: "cmd"}, &cobra.Command{Use: "sub", Args: cobra.NoArgs, Run: func(*cobra.Command, []string) {}}
-		cmd.AddCommand(sub)
-		servers, all := sub.Flags().String("bootstrap-server", "", ""), sub.Flags().Bool("all", false, "")
-		code := Run(cmd, strings.Fields(line), io.Discard, io.Discard)
-		if got := fmt.Sprintf("%d %s %t", code, *servers, *all); got != want {
+		if got := strings.Join(Normalize(&flags, strings.Fields(line)), " "); got != want {
 			t.Errorf("%s: %q, want %q", line, got, want)
 		}
 	}

@@ -1,2 +1,2 @@
-// Package cmdline parses the command lines of brolga console, brolga schema-registry and brolga kubernetes.
+// Package cmdline has helpers for the options of brolga console, brolga schema-registry and brolga kubernetes.
 package cmdline

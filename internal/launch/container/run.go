@@ -36,13 +36,6 @@ type Options struct {
 	Levels map[string]string
 }
 
-const usage = `USAGE: brolga container COMMAND [arguments]
-
-  run [--image confluent|apache] [NAME=VALUE …]   run the entry point of a Kafka image
-  configure, ensure, launch                       run a single step of the entry point
-  zookeeper-server-start zookeeper.properties     start a controller that replaces ZooKeeper
-  cub, dub, ub, nc                                utilities found in Kafka images`
-
 // Run is `brolga container`; it returns the exit code.
 func Run(args []string, h Host) int {
 	command := ""
@@ -65,7 +58,7 @@ func Run(args []string, h Host) int {
 	case "nc":
 		return netcat(h, args)
 	default:
-		fmt.Fprintln(h.Stderr, usage)
+		fmt.Fprintln(h.Stderr, "Unknown command", command)
 		return 1
 	}
 	// The kernel discards signals that PID 1 does not handle, so install the handlers first.

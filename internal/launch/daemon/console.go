@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/connectors"
@@ -35,8 +37,8 @@ const consoleKey = "console.listener"
 
 // RunConsole is `brolga console`: it runs a standalone console within the process's memory limit, and returns the exit code.
 func RunConsole(args []string, stdout, stderr io.Writer) int {
-	limitMemory()
-	return console.Run(args, stdout, stderr)
+	env := process.EnvWithOutput(stdout, stderr)
+	return native.Run(env, ConsoleCommand(env), args)
 }
 
 // consoleServices are the external services that the console uses with this node's cluster.

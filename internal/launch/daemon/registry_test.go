@@ -17,8 +17,9 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/auth/authtest"
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/config/cmdline"
 )
 
 const anyRegistryPort = registryKey + "=http://127.0.0.1:0"
@@ -208,7 +209,8 @@ func TestStandaloneRegistryReadsCommandConfig(t *testing.T) {
 	var got string
 	cmd := registryCommand(func(props config.Properties) error { got = fmt.Sprint(props); return nil })
 	args := []string{"-override", "kafkastore.sasl.mechanism=M", "--command-config", file, "--bootstrap-server", "k:1"}
-	mustEqual(t, cmdline.Run(cmd, args, io.Discard, t.Output()), exitOK)
+	env := process.EnvWithOutput(io.Discard, t.Output())
+	mustEqual(t, native.Run(env, native.Service(env, cmd), args), exitOK)
 	mustEqual(t, got, "map[kafkastore.bootstrap.servers:k:1 kafkastore.sasl.mechanism:M kafkastore.security.protocol:SASL_SSL]")
 }
 

@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/apply"
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/fault"
 	"github.com/brolga-io/brolga/internal/logdir/diskspace"
@@ -59,8 +61,8 @@ type Options struct {
 // RunWith is Run with Options.
 func RunWith(args []string, s Options, stdout, stderr io.Writer) int {
 	if len(args) > 0 && (args[0] == "--help" || args[0] == "-h") {
-		fmt.Fprint(stdout, help)
-		return 0
+		env := process.EnvWithOutput(stdout, stderr)
+		return native.Run(env, ServerCommand(env), args[:1])
 	}
 	if slices.Contains(args, ephemeralFlag) {
 		return runEphemeral(args, s, stdout, stderr)
@@ -192,30 +194,6 @@ func startUntil(cfg *config.Static, o node.Options, signals chan os.Signal) (*in
 		return nil, context.Canceled
 	}
 }
-
-// help is the output of brolga server --help.
-const help = `Starts a broker. Without a properties file, it runs standalone: it listens on localhost:9092,
-serves the web console at http://localhost:8080 and a schema registry at http://localhost:8081,
-and stores its data in ./brolga-data.
-The properties file has the same format as for kafka-server-start.
-
-` + usage + `
-
-  --override property=value   override a property of the file; may be repeated
-  --ephemeral                 run a disposable broker for tests: use free ports and a temporary
-                              directory, print the addresses as one line of JSON when ready, and
-                              delete the data when this process or its parent exits
-  --verbose                   with --ephemeral, log at level INFO instead of WARN (to standard error)
-  --topic name[:partitions]   with --ephemeral, create a topic; may be repeated
-  --apply file                at startup, create the missing resources of a file for brolga apply
-  --control                   with --ephemeral, read fault injection commands from standard input,
-                              and exit when it is closed
-
-  brolga server --override log.dirs=/tmp/data --override listeners=PLAINTEXT://:19092
-
-Run brolga config to list all properties, and brolga doctor to check the advertised addresses.
-Ctrl-C or SIGTERM shuts the broker down gracefully.
-`
 
 // usage is printed after an invalid command line.
 const usage = "USAGE: brolga server [server.properties] [--override property=value]*"

@@ -23,6 +23,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/config/cmdline"
 	"github.com/brolga-io/brolga/internal/logging"
@@ -34,8 +36,8 @@ import (
 // RunRegistry is `brolga schema-registry`: it runs a standalone schema registry until SIGTERM or SIGINT, and returns the
 // exit code. signals may be nil, or contain a signal that arrived earlier.
 func RunRegistry(args []string, signals chan os.Signal, stdout, stderr io.Writer) int {
-	cmd := registryCommand(func(props config.Properties) error { return serveStandaloneRegistry(props, signals, stdout) })
-	return cmdline.Run(cmd, args, stdout, stderr)
+	env := process.EnvWithOutput(stdout, stderr)
+	return native.Run(env, RegistryCommand(env, signals), args)
 }
 
 // registryCommand returns a command that passes the properties from its command line to run.
@@ -44,7 +46,9 @@ func registryCommand(run func(config.Properties) error) *cobra.Command {
 	overrides := config.Properties{}
 	cmd := &cobra.Command{
 		Use: "schema-registry [schema-registry.properties]", Args: cobra.MaximumNArgs(1),
-		Long: "Runs a schema registry for any Kafka cluster. The properties have the same names as in Confluent's registry.",
+		Short:   "Run a schema registry for any Kafka cluster",
+		Example: "brolga schema-registry -b localhost:9092\nbrolga schema-registry schema-registry.properties",
+		Long:    "Runs a schema registry for any Kafka cluster. The properties have the same names as in Confluent's registry.",
 		RunE: func(_ *cobra.Command, args []string) (err error) {
 			props := config.Properties{}
 			if len(args) > 0 {
@@ -60,7 +64,7 @@ func registryCommand(run func(config.Properties) error) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.Func("bootstrap-server", "comma-separated `host:port` list of brokers (kafkastore.bootstrap.servers; alias: --bootstrap)",
+	f.FuncP("bootstrap-server", "b", "comma-separated `host:port` list of brokers (kafkastore.bootstrap.servers)",
 		func(v string) error { overrides["kafkastore.bootstrap.servers"] = v; return nil })
 	f.Func("command-config", "client properties `file` with the security settings for the brokers",
 		func(v string) (err error) { security, err = cmdline.ReadSecurity(v); return err })

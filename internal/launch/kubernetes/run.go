@@ -14,7 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brolga-io/brolga/internal/config/cmdline"
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/launch/container"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/sched"
@@ -40,32 +41,29 @@ type command interface {
 // errServerFailed means that the server has exited with an error, which it has already printed.
 var errServerFailed = errors.New("the server failed")
 
-// Run is `brolga kubernetes`; it returns the exit code.
-func Run(args []string, h Host) int {
+// Command returns `brolga kubernetes`.
+func Command(h Host) *cobra.Command {
 	env := container.ParseEnviron(h.Environ)
 	log := logging.New(h.Stdout, logging.Options{JSON: env["KAFKA_LOG_FORMAT"] == "json"}).With(logging.LoggerKey, "brolga.kubernetes")
 	signals := make(chan os.Signal, 2) // the buffer keeps a signal for a server that has not started yet
-	root := &cobra.Command{
-		Use: "kubernetes", Long: "The pods of the Helm chart run these commands.", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return errors.New(strings.TrimSpace(cmd.UsageString())) },
-	}
-	code := 0
-	add := func(name, about string, c command) {
-		cmd := &cobra.Command{Use: name, Short: about, Args: cobra.NoArgs}
-		cmd.Run = func(*cobra.Command, []string) { code = runUntilSignal(c, signals, h.Stderr) }
+	var commands []*cobra.Command
+	add := func(example, about string, c command) {
+		cmd := &cobra.Command{Use: strings.Fields(example)[0], Short: about, Example: "brolga kubernetes " + example, Args: cobra.NoArgs}
+		cmd.RunE = func(*cobra.Command, []string) error { return native.Exit(runUntilSignal(c, signals, h.Stderr)) }
 		c.declare(cmd)
-		root.AddCommand(cmd)
+		commands = append(commands, native.Service(process.EnvWithOutput(h.Stdout, h.Stderr), cmd))
 	}
-	add("run", "start the node of a StatefulSet's pod",
+	add("run --broker --domain brolga-headless --controllers 0@brolga-0.brolga-headless:9093", "Start the node of a StatefulSet's pod",
 		&pod{host: h, env: env, log: log, signals: signals, runDir: runDir, dataDir: dataDir, accountDir: accountDir})
-	add("console", "start a standalone console", &service{host: h, env: env, log: log, runDir: runDir, user: consoleUser})
-	add("schema-registry", "start a standalone schema registry", &service{host: h, env: env, log: log, runDir: runDir, user: registryUser})
-	add("provision", "create the initial topics and users", &provisioner{log: log})
-	add("check-scale", "exit with 1 if a scale-down would remove replicas or voters", &scaleCheck{log: log})
-	if invalid := cmdline.Run(root, args, h.Stdout, h.Stderr); invalid != 0 {
-		return invalid
-	}
-	return code
+	add("console --bootstrap-server brolga:9092", "Start a standalone console",
+		&service{host: h, env: env, log: log, runDir: runDir, user: consoleUser})
+	add("schema-registry --bootstrap-server brolga:9092", "Start a standalone schema registry",
+		&service{host: h, env: env, log: log, runDir: runDir, user: registryUser})
+	add("provision --bootstrap-server brolga:9092 --file resources.yaml", "Create the initial topics and users",
+		&provisioner{log: log})
+	add("check-scale --bootstrap-server brolga:9092 --brokers 3", "Exit with 1 if a scale-down would remove replicas or voters",
+		&scaleCheck{log: log})
+	return native.Family("kubernetes", "Run the pods and jobs of the Helm chart", commands...)
 }
 
 // runUntilSignal runs a command and returns its exit code.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"os"
@@ -14,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
@@ -187,15 +190,15 @@ func TestControlSocket(t *testing.T) {
 		t.Fatalf("a second lab: %v", err)
 	}
 	var out, errOut bytes.Buffer
-	if code := Run([]string{"--dir", l.o.Dir, "status"}, &out, &errOut); code != 0 || !strings.Contains(out.String(), "stopped") {
+	if code := runCommand([]string{"--dir", l.o.Dir, "status"}, &out, &errOut); code != 0 || !strings.Contains(out.String(), "stopped") {
 		t.Fatalf("%d %s %s", code, &out, &errOut)
 	}
 }
 
 func TestNoLabIsRunning(t *testing.T) {
 	var out, errOut bytes.Buffer
-	code := Run([]string{"stop", "1", "--dir", t.TempDir()}, &out, &errOut)
-	if code != 1 || !strings.HasPrefix(errOut.String(), "No lab is running in ") || strings.Count(errOut.String(), "\n") != 1 {
+	code := runCommand([]string{"stop", "1", "--dir", t.TempDir()}, &out, &errOut)
+	if code != 1 || !strings.HasPrefix(errOut.String(), "Error: No lab is running in ") || strings.Count(errOut.String(), "\n") != 1 {
 		t.Fatalf("%d %s %s", code, &out, &errOut)
 	}
 }
@@ -289,4 +292,9 @@ func TestChangedBrokerCountIsExplained(t *testing.T) {
 			t.Errorf("%d brokers after 3: got %q and the error %v, want %q", brokers, got, err, want)
 		}
 	}
+}
+
+func runCommand(args []string, stdout, stderr io.Writer) int {
+	env := process.EnvWithOutput(stdout, stderr)
+	return native.Run(env, Command(env), args)
 }

@@ -15,13 +15,16 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/auth/provision"
-	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/spf13/cobra"
+
+	"github.com/brolga-io/brolga/internal/auth/provision"
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// Run is `brolga lab`; it returns the exit code.
-func Run(args []string, stdout, stderr io.Writer) int {
+// Command returns `brolga lab`.
+func Command(env *process.Env) *cobra.Command {
 	o := defaults()
 	root := &cobra.Command{
 		Use:   "lab",
@@ -29,10 +32,10 @@ func Run(args []string, stdout, stderr io.Writer) int {
 		Long: `Starts a cluster on this machine, with one process per broker, and the web console.
 It runs until you press Ctrl-C, and keeps its data for the next run.
 You can stop, kill, pause and start brokers from a second terminal.`,
-		Args: cobra.NoArgs, SilenceUsage: true, SilenceErrors: true,
-		RunE: func(*cobra.Command, []string) error { return runLab(o, stdout) },
+		Example: "brolga lab --brokers 3\n\n# In a second terminal\nbrolga lab kill 2",
+		RunE:    func(*cobra.Command, []string) error { return runLab(o, env.Stdout) },
 	}
-	root.PersistentFlags().StringVar(&o.Dir, "dir", o.Dir, "directory for the lab's configuration and data")
+	root.Flags().StringVar(&o.Dir, "dir", o.Dir, "`directory` for the lab's configuration and data")
 	root.Flags().IntVar(&o.Brokers, "brokers", o.Brokers, "number of brokers")
 	root.Flags().IntVar(&o.Port, "port", o.Port, "port of the first broker")
 	root.Flags().IntVar(&o.ControllerPort, "controller-port", o.ControllerPort, "port of the first controller")
@@ -49,27 +52,43 @@ You can stop, kill, pause and start brokers from a second terminal.`,
 			"broker"},
 		{view.LabPause, "Pause a broker (SIGSTOP)"}, {view.LabResume, "Resume a paused broker (SIGCONT)"},
 	} {
-		root.AddCommand(&cobra.Command{Use: string(v.verb) + " BROKER", Short: v.does, Args: cobra.ExactArgs(1),
-			RunE: func(_ *cobra.Command, args []string) error { return sendVerb(o.Dir, v.verb, args[0], stdout) }})
+		root.AddCommand(native.New(env, native.Spec{
+			Use: string(v.verb) + " BROKER", Short: v.does, Example: "brolga lab " + string(v.verb) + " 2",
+			Args: cobra.ExactArgs(1), Complete: []native.Names{o.brokerIDs},
+			Run: func(c *native.Call, args []string) error { return sendVerb(c, o.Dir, v.verb, args[0]) },
+		}))
 	}
-	root.AddCommand(&cobra.Command{Use: "status", Short: "Show the state of the brokers", Args: cobra.NoArgs,
-		RunE: func(*cobra.Command, []string) error { return sendVerb(o.Dir, "", "0", stdout) }})
-	root.CompletionOptions.DisableDefaultCmd = true
-	root.SetArgs(args)
-	root.SetOut(stdout)
-	root.SetErr(stderr)
-	if err := root.Execute(); err != nil {
-		fmt.Fprintln(stderr, err)
-		return 1
+	root.AddCommand(native.New(env, native.Spec{
+		Use: "status", Short: "Show the state of the brokers", Example: "brolga lab status",
+		Run: func(c *native.Call, _ []string) error { return sendVerb(c, o.Dir, "", "0") },
+	}))
+	for _, cmd := range root.Commands() {
+		cmd.Flags().AddFlag(root.Flag("dir"))
 	}
-	return 0
+	return native.Service(env, root)
+}
+
+// brokerIDs lists the brokers of the running lab.
+func (o *Options) brokerIDs(context.Context, *native.Call) (ids []string, _ error) {
+	dir, err := filepath.Abs(o.Dir)
+	if err != nil {
+		return nil, err
+	}
+	resp, err := send(dir, request{})
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range resp.Brokers {
+		ids = append(ids, fmt.Sprint(b.ID))
+	}
+	return ids, nil
 }
 
 // sendVerb sends a command to the running lab and prints the brokers' states.
-func sendVerb(dir string, verb view.LabVerb, broker string, stdout io.Writer) error {
+func sendVerb(c *native.Call, dir string, verb view.LabVerb, broker string) error {
 	id, err := strconv.ParseInt(broker, 10, 32)
 	if err != nil {
-		return fmt.Errorf("Invalid broker ID %s: expected a number such as 1, 2 or 3", broker)
+		return native.Usagef("Invalid broker ID %s: expected a number such as 1, 2 or 3", broker)
 	}
 	dir, err = filepath.Abs(dir)
 	if err != nil {
@@ -79,8 +98,7 @@ func sendVerb(dir string, verb view.LabVerb, broker string, stdout io.Writer) er
 	if err != nil {
 		return err
 	}
-	printStatus(stdout, resp.Brokers)
-	return nil
+	return c.Print(resp.Brokers, func() { printStatus(c.Env.Stdout, resp.Brokers) })
 }
 
 // printStatus prints a line for each broker.

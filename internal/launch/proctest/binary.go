@@ -26,7 +26,7 @@ var built struct {
 func Main(m interface{ Run() int }) {
 	dir, err := os.MkdirTemp(os.Getenv("GOTMPDIR"), "brolga-bin") // where t.TempDir creates its directories
 	if err == nil {
-		err = os.Setenv(diskspace.FakeVariable, dir)
+		err = errors.Join(os.Setenv(diskspace.FakeVariable, dir), os.Setenv("BROLGA_CONFIG_DIR", dir)) // hides the user's profiles
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -1,0 +1,96 @@
+package native
+
+import (
+	"cmp"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/config/cmdline"
+)
+
+// Annotations of commands.
+const (
+	serviceKey = "service"
+	toolKey    = "tool"
+)
+
+// Service adapts a command that runs a server, and its subcommands. They handle signals and write their output themselves,
+// and also accept the spellings that cmdline.Normalize describes.
+func Service(env *process.Env, cmd *cobra.Command) *cobra.Command {
+	cmd.Annotations = map[string]string{serviceKey: "true"}
+	cmd.SuggestionsMinimumDistance = 2
+	if cmd.HasSubCommands() {
+		cmd.Args = func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return unknownCommand(cmd, args[0])
+			}
+			return nil
+		}
+	}
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error { return Exit(NewCall(env, cmd).Report(run(cmd, args))) }
+	for _, sub := range cmd.Commands() {
+		Service(env, sub)
+	}
+	return cmd
+}
+
+// AddServiceProfile adds --profile to a Service. The flag sets --bootstrap-server, and passes each security property of the
+// profile to another flag as key=value, after prefix. A server never uses the current profile implicitly.
+func AddServiceProfile(env *process.Env, cmd *cobra.Command, propertyFlag, prefix string) {
+	cmd.Flags().Func("profile", "connect to the brokers of the profile with this `name`, with its credentials", func(name string) error {
+		file, err := NewCall(env, cmd).readProfiles()
+		if err != nil {
+			return err
+		}
+		props, err := file.get(name)
+		if err != nil {
+			return err
+		}
+		if props, err = expand(props); err != nil {
+			return err
+		}
+		err = cmd.Flags().Set("bootstrap-server", props[serversKey])
+		for key, value := range props {
+			if cmdline.IsSecurity(key) {
+				err = cmp.Or(err, cmd.Flag(propertyFlag).Value.Set(prefix+key+"="+value))
+			}
+		}
+		return err
+	})
+	CompleteFlag(env, cmd, "profile", Profiles)
+}
+
+// PassThrough makes cmd pass its arguments unchanged to run, which returns the exit code, unless they ask for help. If cmd
+// declares flags, the arguments are checked against them first.
+func PassThrough(cmd *cobra.Command, run func(args []string) int) *cobra.Command {
+	checked := cmd.HasFlags()
+	cmd.DisableFlagParsing, cmd.DisableFlagsInUseLine = true, !checked
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if checked {
+			if err := cmd.Flags().Parse(args); err != nil {
+				return err
+			}
+		}
+		if cmd.Flags().Changed("help") || len(args) > 0 && (args[0] == "--help" || args[0] == "-h") {
+			return cmd.Help()
+		}
+		return Exit(run(args))
+	}
+	return cmd
+}
+
+// KafkaTool returns a command that leaves everything, including its help, to one of Kafka's tools. Its parent's help lists it
+// as listedAs.
+func KafkaTool(name, listedAs, short string, run func(args []string) int) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: name, Short: short, DisableFlagParsing: true, Annotations: map[string]string{toolKey: listedAs},
+		RunE: func(_ *cobra.Command, args []string) error { return Exit(run(args)) },
+	}
+	cmd.SetHelpFunc(func(*cobra.Command, []string) { run([]string{"--help"}) })
+	return cmd
+}
+
+// IsKafkaTool reports whether KafkaTool has built cmd.
+func IsKafkaTool(cmd *cobra.Command) bool { return cmd.Annotations[toolKey] != "" }

@@ -1,0 +1,54 @@
+package daemon
+
+import (
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/console"
+)
+
+// ServerCommand returns `brolga server`. Its flags serve the help and reject mistakes. Run interprets them, because
+// kafka-server-start and the container entry point call it directly.
+func ServerCommand(env *process.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "server [server.properties]", Short: "Start a broker",
+		Long: `Starts a broker. Without a properties file, it runs standalone: it listens on localhost:9092, serves the web console
+at http://localhost:8080 and a schema registry at http://localhost:8081, and stores its data in ./brolga-data. The properties file
+has the same format as for kafka-server-start.
+
+Run brolga config to list all properties, and brolga doctor to check the advertised addresses. Ctrl-C or SIGTERM shuts the broker
+down gracefully.`,
+		Example: `brolga server
+brolga server --override log.dirs=/tmp/data --override listeners=PLAINTEXT://:19092
+brolga server --ephemeral --topic orders:3`,
+	}
+	f := cmd.Flags()
+	f.SortFlags = false
+	f.StringArray("override", nil, "`property=value` that overrides the file; may be repeated")
+	f.Bool("ephemeral", false, "run a disposable broker for tests: use free ports and a temporary directory, print the addresses as "+
+		"one line of JSON when ready, and delete the data when this process or its parent exits")
+	f.Bool("verbose", false, "with --ephemeral, log at level INFO instead of WARN (to standard error)")
+	f.StringArray("topic", nil, "with --ephemeral, create a topic, given as `name[:partitions]`; may be repeated")
+	f.String("apply", "", "at startup, create the missing resources of a `file` for brolga apply")
+	f.Bool("control", false, "with --ephemeral, read fault injection commands from standard input, and exit when it is closed")
+	return native.PassThrough(cmd, func(args []string) int { return Run(args, env.Stdout, env.Stderr) })
+}
+
+// ConsoleCommand returns `brolga console`.
+func ConsoleCommand(env *process.Env) *cobra.Command {
+	cmd := console.Command(env.Stdout, env.Stderr)
+	cmd.PreRun = func(*cobra.Command, []string) { limitMemory() }
+	native.AddServiceProfile(env, cmd, "property", "")
+	return native.Service(env, cmd)
+}
+
+// RegistryCommand returns `brolga schema-registry`. signals is as for RunRegistry.
+func RegistryCommand(env *process.Env, signals chan os.Signal) *cobra.Command {
+	cmd := registryCommand(func(props config.Properties) error { return serveStandaloneRegistry(props, signals, env.Stdout) })
+	native.AddServiceProfile(env, cmd, "override", "kafkastore.")
+	return native.Service(env, cmd)
+}
