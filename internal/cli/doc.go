@@ -1,6 +1,7 @@
-// Package cli implements the command table of the brolga binary, including help and shell completion.
+// Package cli assembles the command tree of the brolga binary.
 //
-// table.go lists the tools. They have Kafka's options, messages and exit codes, and are implemented in one package per
+// families.go lists brolga's own commands, which are built with package native; the tests in cmd/brolga enforce their conventions.
+// table.go lists Kafka's tools, which have Kafka's options, messages and exit codes. Both kinds are implemented in one package per
 // family: topics, groups, configs, acls, tokens, clientmetrics, transactions, reassign, cluster, messages, schemas, dumplog,
 // backup, balance, doctor, mirror, roles and ops. Families do not import each other. They share admin (the admin client and output
 // formatting), client (connections), inspect (the cluster and the local node, for brolga's own commands), backupstore (access

@@ -111,6 +111,12 @@ func (b *backups) clusterCommand(run func([]string) error, spec native.Spec) *co
 func (b *backups) storeCommand(run func([]string) error, spec native.Spec) *cobra.Command {
 	spec.Local = func(*native.Call, []string) bool { return b.from.Given() }
 	cmd := b.clusterCommand(run, spec)
+	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
+		if !b.from.Given() && (cmd.Flags().Changed("from") || cmd.Flags().Changed("config")) {
+			return native.Usagef("--from or --config is empty") // an unset shell variable must not select the cluster's store
+		}
+		return nil
+	}
 	b.from.Register(cmd)
 	b.from.RegisterConfig(cmd)
 	return cmd

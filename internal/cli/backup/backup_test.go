@@ -47,7 +47,7 @@ func TestBackupCommandsOnAStore(t *testing.T) {
 	expectBackup(t, "copy"+from+to, 1, "no backups")
 	expectBackup(t, "list --from file://"+copyDir, 1, "no such file or directory")
 	expectBackup(t, "list --from "+dir, 1, "file:///")
-	expectBackup(t, "verify", 1, "--from", "--bootstrap-server")
+	expectBackup(t, "verify --from=", 2, "is empty")
 
 	c := catalogtest.New(t, objstore.NewDir(dir, 0), wire.UUID{1})
 	c.Upload(0, 2)

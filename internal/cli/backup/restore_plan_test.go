@@ -48,7 +48,7 @@ func TestClusterRestoreShowsItsPlan(t *testing.T) {
 	c.Defaults = map[string]string{"retention.ms": "-1", "cleanup.policy": "delete"}
 	c.Backup("new", true)
 	line, logDir := restoreLine(t, dir)
-	expectRestore(t, line+" --at=", 1, "is empty")
+	expectRestore(t, line+" --at=", 2, "is empty")
 	full := line + " --override log.dir.reserve.bytes=1000000000000000"
 	expectRestore(t, full, 1, "76 bytes needed, 0 bytes available", "too little disk space")
 	expectRestore(t, full+" --dry-run --lazy", 0, "nothing to download")

@@ -27,7 +27,7 @@ type report struct {
 
 func runDoctor(t *testing.T, args ...string) (int, report) {
 	t.Helper()
-	code, out, errs := clitest.RunOwnCommand(t, runDoctor, nil, append([]string{"--json"}, args...)...)
+	code, out, errs := clitest.RunOwnCommand(t, runCommand, nil, append([]string{"--json"}, args...)...)
 	var r report
 	if err := json.Unmarshal([]byte(out), &r); err != nil {
 		t.Fatalf("exit %d, %v: %s%s", code, err, out, errs)

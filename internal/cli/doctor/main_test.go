@@ -10,4 +10,4 @@ import (
 
 func TestMain(m *testing.M) { proctest.Main(m) }
 
-func runDoctor(env *process.Env, args []string) int { return native.Run(env, Command(env), args) }
+func runCommand(env *process.Env, args []string) int { return native.Run(env, Command(env), args) }

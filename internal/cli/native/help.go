@@ -14,6 +14,7 @@ const helpWidth = 100
 
 // Help returns the help of a command.
 func Help(cmd *cobra.Command) string {
+	cmd.InitDefaultHelpFlag() // affects the usage line
 	var b strings.Builder
 	section := func(title, text string) {
 		if text != "" {

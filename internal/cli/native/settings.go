@@ -70,11 +70,11 @@ func AddConnectionFlags(env *process.Env, cmd *cobra.Command, to Connect) {
 }
 
 // Resolve sets Target from the flags, the environment, the profile and the default, in that order of precedence. If local is
-// set, only the flags count.
+// set, only a flag can select a cluster.
 func (c *Call) Resolve(local bool) error {
 	named := c.flag("profile") != ""
 	variable := c.Getenv
-	if local || named { // --profile is a flag, so it overrides the environment
+	if named || local && c.flag("bootstrap-server") == "" { // --profile is a flag, so it overrides the environment
 		variable = func(string) string { return "" }
 	}
 	props, err := c.givenProps(variable)

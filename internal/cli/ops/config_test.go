@@ -88,9 +88,6 @@ func TestConfigReportsErrorsWithoutUsage(t *testing.T) {
 	}{
 		{[]string{filepath.Join(t.TempDir(), "missing")}, "File not found"},
 		{[]string{clitest.WriteProperties(t, "node.id=1\n")}, `Missing required configuration "process.roles"`},
-		{[]string{"--broker", "1"}, "--broker requires --bootstrap-server"},
-		{[]string{"--loud"}, "unknown flag: --loud"},
-		{[]string{"a", "b"}, "Expected at most one configuration file, got 2: a b"},
 		{[]string{"--bootstrap-server", "localhost:1"}, "No broker is reachable: localhost:1 refuses connections"},
 		{[]string{"--bootstrap-server", "no.such.host.invalid:1"}, "unknown host no.such.host.invalid"},
 	} {

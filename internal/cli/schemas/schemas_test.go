@@ -186,7 +186,7 @@ func TestSchemaLifecycle(t *testing.T) {
 	n.expect(0, "schema delete a/b --permanent --yes", "Permanently deleted")
 	n.expect(1, "schema get --id 1", "40403")
 	n.expect(1, "schema list --registry 127.0.0.1:"+clitest.ClosedPort(t), "failed to reach the schema registry")
-	n.expect(1, "schema lsit", "unknown command")
+	n.expect(2, "schema lsit", "unknown command")
 }
 
 func TestCheckAgainstRecords(t *testing.T) {

@@ -1,0 +1,276 @@
+package native
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kfake"
+
+	"github.com/brolga-io/brolga/internal/cli/clitest"
+)
+
+// shell runs `brolga profile` and `brolga try`, with a home directory of its own.
+type shell struct {
+	t        *testing.T
+	home     string
+	stdin    string
+	terminal bool
+	try      func(*Call) error
+}
+
+func newShell(t *testing.T) *shell {
+	s := &shell{t: t, home: t.TempDir()}
+	s.try = func(c *Call) error {
+		c.Env.Outf("<%s %s>%s", c.Target.Servers, protocolOf(c.Target.Props), c.Target.Props["sasl.jaas.config"])
+		return nil
+	}
+	t.Chdir(t.TempDir())
+	return s
+}
+
+// expect runs a line, which may start with variables, and returns its standard output and error.
+func (s *shell) expect(line string, code int, want string) (string, string) {
+	s.t.Helper()
+	env, stdout, stderr := clitest.Env(s.stdin)
+	variables, args := map[string]string{"HOME": s.home}, strings.Fields(line)
+	for ; strings.Contains(args[0], "="); args = args[1:] {
+		name, value, _ := strings.Cut(args[0], "=")
+		variables[name] = value
+	}
+	env.Console, env.Getenv = s.terminal, func(name string) string { return variables[name] }
+	try := New(env, Spec{
+		Use: "try [local]", Args: cobra.MaximumNArgs(1), Connect: ClusterAndRegistry, Effect: Destroys,
+		Local: func(_ *Call, args []string) bool { return len(args) > 0 },
+		Run:   func(c *Call, _ []string) error { return s.try(c) },
+	})
+	got := Execute(env, Family("brolga", "", try, ProfileCommand(env)), args)
+	if output := stdout.String() + stderr.String(); got != code || !strings.Contains(output, want) {
+		s.t.Errorf("%s: exit code %d, want %d and %q:\n%s", line, got, code, want, output)
+	}
+	return stdout.String(), stderr.String()
+}
+
+func (s *shell) write(name, text string) {
+	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *shell) profiles() string { return filepath.Join(s.home, ".config/brolga/profiles.json") }
+
+func TestPrecedence(t *testing.T) {
+	s := newShell(t)
+	s.expect("try", 0, "<localhost:9092 PLAINTEXT>")
+	s.expect("BROLGA_SASL_PASSWORD=pw profile create prod -b p:1,p:2 --sasl-user u --use", 0, "Saved")
+	s.expect("profile create dev -b d:1 --tls", 0, "--profile dev")
+	s.write("other", "bootstrap.servers=f:1")
+	s.write("tls", "security.protocol=SSL")
+	for line, want := range map[string]string{
+		"try":                                           "<p:1,p:2 SASL_PLAINTEXT>",
+		"try --tls":                                     "<p:1,p:2 SASL_SSL>",
+		"try -b p:2":                                    "<p:2 SASL_PLAINTEXT>",
+		"try -b p:2,x:1":                                "<p:2,x:1 PLAINTEXT>",
+		"try -b PLAINTEXT://:1":                         "<localhost:1 PLAINTEXT>",
+		"try -b x:1 --profile prod":                     "<x:1 SASL_PLAINTEXT>",
+		"--profile dev try":                             "<d:1 SSL>",
+		"try --command-config other":                    "<f:1 PLAINTEXT>",
+		"try --command-config tls":                      "<p:1,p:2 SSL>",
+		"BROLGA_PROFILE=dev try":                        "<d:1 SSL>",
+		"BROLGA_PROFILE=prod try -b x:1":                "<x:1 PLAINTEXT>",
+		"BROLGA_BOOTSTRAP_SERVER=e:1 try":               "<e:1 PLAINTEXT>",
+		"BROLGA_BOOTSTRAP_SERVER=e:1 try -b x:1":        "<x:1 PLAINTEXT>",
+		"BROLGA_BOOTSTRAP_SERVER=e:1 try --profile dev": "<d:1 SSL>",
+		"BROLGA_BOOTSTRAP_SERVER=e:1 try local":         "< PLAINTEXT>",
+		"BROLGA_COMMAND_CONFIG=tls try local -b x:1":    "<x:1 SSL>",
+		"try local --profile dev":                       "<d:1 SSL>",
+	} {
+		if out, _ := s.expect(line, 0, want); strings.Contains(out, `"pw"`) != strings.Contains(want, "SASL") {
+			t.Errorf("%s has the wrong credentials: %s", line, out)
+		}
+	}
+	for _, flags := range []string{
+		"--bootstrap-server=", "--profile=", "-b ,", "-b host", "--sasl-user u", "--tls-key k", "--request-timeout 0s",
+		"--profile prod --command-config other",
+	} {
+		s.expect("try "+flags, ExitUsage, "Usage:")
+	}
+}
+
+func TestBadProfilesNeverSelectTheDefault(t *testing.T) {
+	s := newShell(t)
+	s.expect("profile create a", 0, "")
+	s.expect("profile create a", 1, "already exists")
+	for _, line := range []string{"try --profile b", "BROLGA_PROFILE=b try", "profile use b", "profile delete b -y"} {
+		s.expect(line, 1, "does not exist")
+	}
+	for _, text := range []string{"", "{}", "null", `{"profiles":{"a":{}}}`, `{"profiles":{},"curent":"a"}`, `{"profiles":{}}}`} {
+		s.write(s.profiles(), text)
+		s.expect("try", 1, "damaged")
+		s.expect("profile create b", 1, "damaged")
+		s.expect("try local", 0, "")
+	}
+}
+
+func TestProfilesArePrivateAndWorkFromAnyDirectory(t *testing.T) {
+	s := newShell(t)
+	s.write("secrets", "password=hunter2")
+	s.write("client", `security.protocol=SASL_PLAINTEXT
+sasl.mechanism=PLAIN
+sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="u" password="${file:secrets:password}";
+config.providers=file
+config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider
+ssl.truststore.location=ca.pem
+vendor.token=hunter2`)
+	s.expect("profile create a --command-config client --registry https://u:hunter2@r", 1, "ca.pem")
+	s.expect("profile create a --command-config client --registry http://u:hunter2@r --use", 0, "")
+	ca, _ := filepath.Abs("ca.pem")
+	t.Chdir(t.TempDir())
+	s.expect("try", 0, "hunter2")
+	for _, line := range []string{"profile show", "profile show a --json", "profile list --json"} {
+		if out, _ := s.expect(line, 0, ca); strings.Contains(out, "hunter2") {
+			t.Errorf("%s prints a secret:\n%s", line, out)
+		}
+	}
+	for path, want := range map[string]os.FileMode{s.profiles(): 0o600, filepath.Dir(s.profiles()): 0o700} {
+		if info, err := os.Stat(path); err != nil || info.Mode().Perm() != want {
+			t.Errorf("%s does not have mode %v: %v, %v", path, want, info, err)
+		}
+	}
+	s.expect("profile delete a -y", 0, "current profile")
+	s.expect("profile list --json", 0, "[]")
+}
+
+func TestConcurrentChangesKeepAllProfiles(t *testing.T) {
+	s := newShell(t)
+	var creating sync.WaitGroup
+	for i := range 8 {
+		creating.Go(func() { s.expect(fmt.Sprint("profile create p", i), 0, "") })
+	}
+	creating.Wait()
+	for i := range 8 {
+		s.expect(fmt.Sprint("profile show p", i), 0, "")
+	}
+}
+
+func FuzzParseProfiles(f *testing.F) {
+	f.Add([]byte(`{"current":"a","profiles":{"a":{"bootstrap.servers":"a:1"}}}`))
+	f.Fuzz(func(t *testing.T, text []byte) {
+		file, err := parseProfiles(text)
+		if err != nil {
+			return
+		}
+		written, _ := json.Marshal(file)
+		if _, err := parseProfiles(written); err != nil {
+			t.Errorf("%s cannot be read back: %v", written, err)
+		}
+	})
+}
+
+// startRegistry serves a registry whose only subject is the caller's password.
+func startRegistry(t *testing.T, clusterID string) string {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if _, password, _ := r.BasicAuth(); r.URL.Path == "/subjects" {
+			fmt.Fprintf(w, "[%q]", password)
+		} else {
+			fmt.Fprintf(w, `{"scope":{"clusters":{"kafka-cluster":%q}}}`, clusterID)
+		}
+	}))
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
+func printSubjects(c *Call) error {
+	subjects, err := Subjects(c.Context(), c)
+	c.Env.Outf("%q", subjects)
+	return err
+}
+
+func TestOtherRegistriesDoNotGetTheProfilesPassword(t *testing.T) {
+	s, own, other := newShell(t), startRegistry(t, ""), startRegistry(t, "")
+	s.try = printSubjects
+	for _, login := range []string{"--sasl-user", "--registry-user"} {
+		s.expect("BROLGA_SASL_PASSWORD=pw BROLGA_REGISTRY_PASSWORD=pw profile create a --use --replace "+login+" u --registry "+own, 0, "")
+		s.expect("try", 0, `["pw"]`)
+		s.expect("try --registry "+other, 0, `[""]`)
+		s.expect("SCHEMA_REGISTRY_URL="+other+" try", 0, `[""]`)
+	}
+}
+
+func startFake(t *testing.T, opts ...kfake.Opt) string {
+	cluster, err := kfake.NewCluster(append(opts, kfake.NumBrokers(1), kfake.ClusterID("own"))...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(cluster.Close)
+	return cluster.ListenAddrs()[0]
+}
+
+func TestOnlyTheClustersOwnRegistryIsDiscovered(t *testing.T) {
+	s := newShell(t)
+	s.try = printSubjects
+	with := func(listener string) string {
+		return "try -b " + startFake(t, kfake.BrokerConfigs(map[string]string{"schema.registry.listener": listener}))
+	}
+	s.expect(with(strings.Replace(startRegistry(t, "own"), "127.0.0.1", "0.0.0.0", 1)), 0, `[""]`)
+	s.expect(with(startRegistry(t, "other")), 1, "belongs to another cluster")
+	s.expect(with("none"), 1, "--registry")
+}
+
+func TestOnlyYesConfirms(t *testing.T) {
+	s := newShell(t)
+	s.try = func(c *Call) error {
+		proceed, err := c.Confirm("Proceed?")
+		c.Env.Outf("%t", proceed)
+		return err
+	}
+	s.stdin = "y\n"
+	s.expect("try", 1, "falseError: confirmation is required")
+	s.expect("try -y", 0, "true")
+	s.expect("try -y --dry-run", 0, "false")
+	s.terminal = true
+	for answer, code := range map[string]int{"y\n": 0, " YES \n": 0, "\n": 1, "": 1, "yet\n": 1} {
+		s.stdin = answer
+		s.expect("try -b k:1", code, fmt.Sprint(code == 0)+"This changes the cluster at k:1")
+	}
+}
+
+func TestJSONIsAloneOnStandardOutput(t *testing.T) {
+	s := newShell(t)
+	s.expect("try --json", 1, "no JSON result")
+	type embedded struct{ List []int }
+	type document struct {
+		embedded
+		Value []byte
+		Map   map[string]int
+		Time  time.Time `json:",omitzero"`
+	}
+	original := &document{}
+	s.try = func(c *Call) error {
+		c.Env.Outln("progress")
+		c.Set("all", []*document{original})
+		return nil
+	}
+	out, _ := s.expect("--json try", 0, "progress")
+	const want = `{"all":[{"List":[],"Value":null,"Map":{}}],"changed":false,"dryRun":false}`
+	if got := strings.Join(strings.Fields(out), ""); got != want || original.List != nil {
+		t.Errorf("got %s from %#v, want %s", got, original, want)
+	}
+}
+
+func TestTablesEscapeControlCharacters(t *testing.T) {
+	s := newShell(t)
+	s.try = func(c *Call) error {
+		c.Table(nil, [][]string{{"é\x1b[2J\n\t\xff\u202e", "b"}})
+		return nil
+	}
+	s.expect("try", 0, `é\x1b[2J\n\t\xff\u202e   b`)
+}
