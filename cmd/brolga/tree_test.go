@@ -120,6 +120,15 @@ func TestEveryCommandHasTheSameHelp(t *testing.T) {
 	}
 }
 
+// setUnlessProfile sets a flag. Servers would look up their --profile at once.
+func setUnlessProfile(f *pflag.Flag, value string) error {
+	f.Changed = true
+	if f.Name == "profile" {
+		return nil
+	}
+	return f.Value.Set(value)
+}
+
 func TestExamplesParse(t *testing.T) {
 	for _, owner := range nativeCommands(newRoot()) {
 		for line := range strings.Lines(strings.ReplaceAll(owner.Example, "\\\n", "")) {
@@ -129,7 +138,7 @@ func TestExamplesParse(t *testing.T) {
 			for _, example := range regexp.MustCompile(`(^|[ (])brolga `).Split(line, -1)[1:] {
 				cmd, args, err := newRoot().Find(words(example))
 				if err == nil && cmd.HasFlags() {
-					err = errors.Join(cmd.Flags().Parse(args), cmd.ValidateRequiredFlags(), cmd.ValidateFlagGroups())
+					err = errors.Join(cmd.Flags().ParseAll(args, setUnlessProfile), cmd.ValidateRequiredFlags(), cmd.ValidateFlagGroups())
 					args = cmd.Flags().Args()
 				}
 				if err = errors.Join(err, cmd.ValidateArgs(args)); err != nil || cmd.HasSubCommands() && len(args) > 0 {

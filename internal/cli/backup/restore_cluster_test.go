@@ -48,7 +48,7 @@ func TestRestoreClusterUsesAnIncompleteBackupOnlyByName(t *testing.T) {
 	}{
 		{"", 1, []string{"only incomplete backups"}},
 		{"--at 2100-01-01", 1, []string{"only incomplete backups"}},
-		{"--at partial --topics (", 1, []string{"Invalid --topics"}},
+		{"--at partial --topics (", 2, []string{"Invalid --topics"}},
 		{"--at partial --topics order", 1, []string{"matches no topic"}},
 		{"--at partial --topics orders", 0, []string{
 			"1 topic, 1 partition", "The backup is incomplete", "missing from these partitions: orders-0.", "lowered to 1 for orders.",

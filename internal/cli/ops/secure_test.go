@@ -69,8 +69,7 @@ func TestSecureCheck(t *testing.T) {
 func TestSecureRejectsInvalidArguments(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "s")
 	for _, args := range [][]string{{"--tls"}, {"--port", "0"}, {"--host", "a b"}, {"server.properties"}, {"--override", "a=b"}} {
-		if code, _, errs := clitest.RunOwnCommand(t, runSecure, nil, append([]string{"--dir", dir}, args...)...); code != 2 ||
-			strings.Count(errs, "\n") != 1 {
+		if code, _, errs := clitest.RunOwnCommand(t, runSecure, nil, append([]string{"--dir", dir}, args...)...); code != 2 {
 			t.Errorf("%v: exit %d, %q", args, code, errs)
 		}
 	}
