@@ -26,11 +26,18 @@ func (c *call) addACLPreset(in view.ACLPreset) (view.ACLPresetResult, error) {
 	if err != nil {
 		return view.ACLPresetResult{}, err
 	}
+	v, err := c.addMissingACLs(k, acls)
+	v.Command = k.command("kafka-acls", "--add").add(options...).String()
+	return v, err
+}
+
+// addMissingACLs creates those of a principal's ACLs that do not exist, and warns about any that a DENY overrides.
+func (c *call) addMissingACLs(k *cluster, acls []auth.ACL) (view.ACLPresetResult, error) {
 	existing, err := k.describeACLs(c)
 	if err != nil {
 		return view.ACLPresetResult{}, err
 	}
-	v := view.ACLPresetResult{Done: view.Done{DryRun: c.dryRun, Command: k.command("kafka-acls", "--add").add(options...).String()}}
+	v := view.ACLPresetResult{Done: view.Done{DryRun: c.dryRun}}
 	members, err := k.roleMembers(c, existing)
 	if err != nil {
 		return view.ACLPresetResult{}, err
@@ -44,7 +51,7 @@ func (c *call) addACLPreset(in view.ACLPreset) (view.ACLPresetResult, error) {
 		if !exists {
 			missing = append(missing, a)
 		}
-		if deny := overridingDeny(index, a); deny != nil {
+		if deny := overridingDeny(index, a); deny != nil && a.Permission == auth.Allow {
 			if w := "An existing DENY ACL takes precedence: " + describeACL(*deny) + "."; !slices.Contains(v.Warnings, w) {
 				v.Warnings = append(v.Warnings, w)
 			}
@@ -58,7 +65,7 @@ func (c *call) addACLPreset(in view.ACLPreset) (view.ACLPresetResult, error) {
 		v.Message = wording.Count(len(missing), "ACL") + " will be added."
 		return v, nil
 	}
-	v.Message = fmt.Sprintf("%s added for %s.", wording.CountThat(len(missing), "ACL", "was", "were"), in.Principal)
+	v.Message = fmt.Sprintf("%s added for %s.", wording.CountThat(len(missing), "ACL", "was", "were"), acls[0].Principal)
 	return v, c.createACLs(k, missing...)
 }
 

@@ -54,9 +54,8 @@ func aclView(a auth.ACL) (v view.ACL, ok bool) {
 	return v, known && parseOperation(v.Operation) != 0
 }
 
-// parseACL validates an ACL submitted by the UI. It is stricter than the brokers, which accept a host that can never
-// match.
-func parseACL(v view.ACL) (auth.ACL, error) {
+// aclOf is the inverse of aclView.
+func aclOf(v view.ACL) auth.ACL {
 	a := auth.ACL{ResourceType: parseResource(v.Resource), PatternType: auth.Literal, ResourceName: v.Name, Principal: v.Principal,
 		Host: v.Host, Operation: parseOperation(v.Operation), Permission: auth.Allow}
 	if v.Pattern == view.PatternPrefixed {
@@ -65,6 +64,13 @@ func parseACL(v view.ACL) (auth.ACL, error) {
 	if v.Permission == view.PermissionDeny {
 		a.Permission = auth.Deny
 	}
+	return a
+}
+
+// parseACL validates an ACL submitted by the UI. It is stricter than the brokers, which accept a host that can never
+// match.
+func parseACL(v view.ACL) (auth.ACL, error) {
+	a := aclOf(v)
 	if a.ResourceType == auth.Cluster {
 		a.ResourceName, a.PatternType = auth.ClusterName, auth.Literal
 	}

@@ -114,31 +114,41 @@ func (c *call) removeACL(in view.ACL) (view.Done, error) {
 	if err != nil || c.dryRun {
 		return done, err
 	}
+	removed, err := c.deleteACLs(k, a)
+	if err == nil && removed == 0 {
+		err = failure.NotFound("The ACL no longer exists.")
+	}
+	return done, err
+}
+
+// deleteACLs deletes exactly these ACLs in one request, and returns how many of them it has deleted.
+func (c *call) deleteACLs(k *cluster, acls ...auth.ACL) (removed int, err error) {
 	req := kmsg.NewPtrDeleteACLsRequest()
-	f := kmsg.NewDeleteACLsRequestFilter()
-	f.ResourceType, f.ResourceName, f.ResourcePatternType = kmsg.ACLResourceType(a.ResourceType), &a.ResourceName,
-		kmsg.ACLResourcePatternType(a.PatternType)
-	f.Principal = &a.Principal
-	f.Host = &a.Host
-	f.Operation = kmsg.ACLOperation(a.Operation)
-	f.PermissionType = kmsg.ACLPermissionType(a.Permission)
-	req.Filters = append(req.Filters, f)
+	for _, a := range acls {
+		f := kmsg.NewDeleteACLsRequestFilter()
+		f.ResourceType, f.ResourceName, f.ResourcePatternType = kmsg.ACLResourceType(a.ResourceType), &a.ResourceName,
+			kmsg.ACLResourcePatternType(a.PatternType)
+		f.Principal = &a.Principal
+		f.Host = &a.Host
+		f.Operation = kmsg.ACLOperation(a.Operation)
+		f.PermissionType = kmsg.ACLPermissionType(a.Permission)
+		req.Filters = append(req.Filters, f)
+	}
 	resp, err := req.RequestWith(c, k.Client)
 	if err != nil {
-		return view.Done{}, err
+		return 0, err
 	}
-	removed := 0
-	for _, r := range resp.Results {
-		if err := failure.OfBroker(r.ErrorCode, r.ErrorMessage); err != nil {
-			return view.Done{}, err
+	for i, r := range resp.Results[:min(len(resp.Results), len(acls))] {
+		err = cmp.Or(err, failure.OfBroker(r.ErrorCode, r.ErrorMessage))
+		for _, match := range r.MatchingACLs {
+			err = cmp.Or(err, failure.OfBroker(match.ErrorCode, match.ErrorMessage))
+			if match.ErrorCode == 0 {
+				removed++
+				c.logChange(k, view.Event{Sentence: "ACL removed: " + describeACL(acls[i]) + "."})
+			}
 		}
-		removed += len(r.MatchingACLs)
 	}
-	if removed == 0 {
-		return view.Done{}, failure.NotFound("The ACL no longer exists.")
-	}
-	c.logChange(k, view.Event{Sentence: "ACL removed: " + describeACL(a) + "."})
-	return done, nil
+	return removed, err
 }
 
 // aclChange validates an ACL and builds the response for adding or removing it. verb is --add or --remove.

@@ -30,6 +30,7 @@ type call struct {
 	body      []byte
 	memory    *lease
 	trail     *auditTrail
+	client    *Client // nil unless a command makes the call
 }
 
 // readBody decodes a JSON body. Unknown fields are errors, because they would otherwise be
@@ -138,6 +139,9 @@ func newToken(n int) string {
 
 // findCluster returns the caller's view of the cluster named in the request path.
 func (c *call) findCluster() (*cluster, error) {
+	if c.client != nil {
+		return c.client.k, nil
+	}
 	k, err := c.viewOf(c.s.clusters.find(c.pathValue("cluster")))
 	if err != nil {
 		return nil, err

@@ -12,6 +12,8 @@
 // Most handlers only read data cached by package sampler, which polls each cluster and publishes immutable snapshots.
 // It polls more often while a page is open. Data that only one page needs, such as transactions, is fetched on demand.
 //
+// The commands of brolga topic, group, acl, user, produce, consume and redrive call the same handlers through Client.
+//
 // # Invariants
 //
 // The cluster, not the console, decides what a user may see and do. Text from a cluster is sent only as JSON, never as

@@ -70,9 +70,9 @@ func (c *call) group() (view.Group, error) {
 // next record is determined.
 const maxTimedPartitions = 200
 
-// groupOffsets returns a row for each partition that is assigned to a member or has a
+// offsetRows returns a row for each partition that is assigned to a member or has a
 // committed offset.
-func (c *call) groupOffsets(k *cluster, s *sampler.Group, e *sampler.Ends) []view.GroupOffset {
+func offsetRows(s *sampler.Group, e *sampler.Ends) []view.GroupOffset {
 	owner := map[sampler.TopicPartition]sampler.Member{}
 	partitions := map[sampler.TopicPartition]bool{}
 	for _, m := range s.Members {
@@ -91,7 +91,6 @@ func (c *call) groupOffsets(k *cluster, s *sampler.Group, e *sampler.Ends) []vie
 		all = append(all, p)
 	}
 	slices.SortFunc(all, sampler.ComparePartitions)
-	want := map[sampler.TopicPartition]int64{}
 	var rows []view.GroupOffset
 	for _, p := range all {
 		ends := e.Get(p.Topic, p.Partition)
@@ -105,13 +104,22 @@ func (c *call) groupOffsets(k *cluster, s *sampler.Group, e *sampler.Ends) []vie
 			if lag, ok := sampler.LagOf(ends, commit.Offset); ok {
 				v := view.Int64(lag)
 				row.Lag = &v
-				if lag > 0 && len(want) < maxTimedPartitions {
-					want[p] = max(commit.Offset, ends.Start)
-				}
 			}
 			row.Problem = offsetProblem(ends, commit.Offset)
 		}
 		rows = append(rows, row)
+	}
+	return rows
+}
+
+// groupOffsets is offsetRows with the age of the next record in each partition.
+func (c *call) groupOffsets(k *cluster, s *sampler.Group, e *sampler.Ends) []view.GroupOffset {
+	rows := offsetRows(s, e)
+	want := map[sampler.TopicPartition]int64{}
+	for _, r := range rows {
+		if r.Lag != nil && *r.Lag > 0 && len(want) < maxTimedPartitions {
+			want[sampler.TopicPartition{Topic: r.Topic, Partition: r.Partition}] = int64(max(*r.Committed, r.Start))
+		}
 	}
 	ages := k.RecordAges(c, want)
 	for i, r := range rows {
@@ -194,6 +202,9 @@ func (c *call) deleteGroupOffsets(in view.DeleteOffsets) (view.DeletedOffsets, e
 	k, s, _, err := c.findGroup()
 	if err != nil {
 		return view.DeletedOffsets{}, err
+	}
+	if s.Kind == kindShare && len(in.Partitions) > 0 {
+		return view.DeletedOffsets{}, failure.Invalid("partitions", "The offsets of a share group can only be deleted for a whole topic.")
 	}
 	set := kadm.TopicsSet{}
 	line := in.Topic

@@ -224,7 +224,7 @@ func (p *queryPlan) scan(budget scanBudget) *scan {
 	maps.Copy(s.unavailable, p.unavailable)
 	s.progress.Unavailable = s.unavailable.view()
 	maxBytes := int32(256 << 10)
-	if p.filter != nil || budget == longBudget {
+	if p.filter != nil || budget == longBudget || budget == noBudget {
 		maxBytes = 1 << 20
 	}
 	s.fetch = p.k.Reader(p.topic, maxBytes)

@@ -1,8 +1,11 @@
 package console
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -29,9 +32,18 @@ func (c *call) redrive(in view.Redrive, write func(view.RedriveEvent) error) err
 	if err != nil {
 		return err
 	}
-	j := &redriveJob{c: c, p: p, in: in, send: write, targets: map[string]int64{}, reasons: map[string]int64{}}
+	j := &redriveJob{c: c, p: p, in: in, send: write, budget: longBudget}
+	return j.run()
+}
+
+func (j *redriveJob) run() (err error) {
+	c, p := j.c, j.p
+	j.targets, j.reasons, j.unread = map[string]int64{}, map[string]int64{}, maps.Clone(p.cursor.At)
 	var warnings []string
 	if j.log, err = p.k.loadRedriveLog(c, p.topic.Name, p.bounds); err != nil {
+		if j.mustTrack {
+			return j.untrackable(err)
+		}
 		f, _ := failure.Explain(err)
 		warnings = append(warnings, "Failed to determine which records were already redriven: "+f.Message)
 	}
@@ -39,14 +51,12 @@ func (c *call) redrive(in view.Redrive, write func(view.RedriveEvent) error) err
 		return err
 	}
 	if !c.dryRun {
-		client, release, err := p.k.Producers.Acquire(sampler.ProducerOptions{})
-		if err != nil {
+		if j.writer, err = newBatchWriter(p.k, sampler.ProducerOptions{}, produceTimeout); err != nil {
 			return err
 		}
-		defer release()
-		j.client = client
+		defer j.writer.close()
 	}
-	if len(in.Records) > 0 {
+	if len(j.in.Records) > 0 {
 		err = j.runChosen()
 	} else {
 		err = j.runAll()
@@ -67,7 +77,7 @@ func (c *call) redrive(in view.Redrive, write func(view.RedriveEvent) error) err
 		c.logChange(p.k, view.Event{Topic: p.topic.Name, Sentence: end.Message})
 		p.k.Ends.PollNow()
 	}
-	return write(view.RedriveEvent{End: &end})
+	return j.send(view.RedriveEvent{End: &end})
 }
 
 // redriveJob is a redrive in progress.
@@ -76,9 +86,12 @@ type redriveJob struct {
 	p        *queryPlan
 	in       view.Redrive
 	send     func(view.RedriveEvent) error
-	client   *kgo.Client // nil in a dry run
+	writer   *batchWriter // nil in a dry run
 	log      *redriveLog
 	metadata *sampler.Metadata
+	budget   scanBudget
+	// mustTrack makes the job fail instead of sending records that a later redrive would send again.
+	mustTrack bool
 
 	batch      []letter
 	batchBytes int
@@ -86,8 +99,10 @@ type redriveJob struct {
 	targets    map[string]int64
 	reasons    map[string]int64
 	reported   time.Time
-	warnings   []string // about records that could not be read
-	saveErr    error    // first error from saving the progress
+	warnings   []string        // about records that could not be read
+	undecided  int             // see scan.undecided
+	unread     map[int32]int64 // the offset after the latest record of each partition
+	saveErr    error           // first error from saving the progress
 }
 
 // letter pairs the position of a dead letter with the record to produce to its original topic.
@@ -118,7 +133,7 @@ func (j *redriveJob) runChosen() error {
 }
 
 func (j *redriveJob) runAll() error {
-	s := j.p.scan(longBudget)
+	s := j.p.scan(j.budget)
 	j.progress.Total = s.progress.Total
 	if err := s.run(j.c, j.add); err != nil {
 		return err
@@ -126,7 +141,7 @@ func (j *redriveJob) runAll() error {
 	if err := j.flush(); err != nil {
 		return err
 	}
-	j.warnings = s.warnings()
+	j.warnings, j.undecided = s.warnings(), s.undecided
 	if !s.progress.Complete {
 		return &failure.Error{
 			Status: 503, Code: failure.CodeTimedOut, Message: fmt.Sprintf("Stopped after %s.", wording.Count(int(j.progress.Seen), "record")),
@@ -139,6 +154,11 @@ func (j *redriveJob) runAll() error {
 // add adds a dead letter to the batch, and sends the batch if it is full.
 func (j *redriveJob) add(r *kgo.Record) error {
 	j.progress.Seen++
+	if len(j.in.Records) == 0 && j.p.filter == nil && j.p.query.Until == nil {
+		// Transaction markers and compaction leave gaps, each of which would otherwise take up room in the log.
+		j.log.at[r.Partition].AddRange(j.unread[r.Partition], r.Offset)
+		j.unread[r.Partition] = r.Offset + 1
+	}
 	back, err := j.restore(r)
 	switch {
 	case !j.in.Again && j.log.has(r.Partition, r.Offset):
@@ -183,10 +203,13 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 	}
 	t, err := j.metadata.Topic(o.Topic)
 	if err != nil {
-		return nil, failure.NotFound("The original topic " + wording.Clip(validUTF8(o.Topic), 249) + " no longer exists.")
+		return nil, failure.NotFound("The original topic " + wording.Clip(validUTF8(o.Topic), 249) + " no longer exists, or you may not describe it.")
 	}
 	if t.Name == j.p.topic.Name {
 		return nil, failure.Invalid("", "The original topic is the dead letter topic itself.")
+	}
+	if t.Name == schemasTopic { // anyone who can write a dead letter chooses its headers
+		return nil, failure.Invalid("", "The original topic is "+schemasTopic+", which only the schema registry should write to.")
 	}
 	back := &kgo.Record{Topic: t.Name, Key: r.Key, Value: r.Value, Headers: deadletter.Without(r.Headers), Timestamp: j.c.s.now()}
 	if o.By == "share" && r.Key == nil && r.Value == nil {
@@ -215,30 +238,25 @@ func (j *redriveJob) flush() error {
 	}
 	batch := j.batch
 	j.batch, j.batchBytes = nil, 0
-	if j.client == nil {
+	if j.writer == nil {
 		for _, l := range batch {
 			j.count(l)
+			j.log.add(l.partition, l.offset)
 		}
-		return nil
+		return j.checkTracking()
+	}
+	if j.mustTrack && j.progress.Sent == 0 { // find out whether commits succeed before anything is sent
+		j.log.dirty[batch[0].partition] = true
+		if err := j.log.save(j.c); err != nil {
+			return j.untrackable(err)
+		}
 	}
 	records := make([]*kgo.Record, len(batch))
 	for i, l := range batch {
 		records[i] = l.back
 	}
 	// Finish the batch even if the request is canceled, so that the progress reflects what was written.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(j.c), produceTimeout)
-	defer cancel()
-	failed := map[*kgo.Record]error{}
-	var first error
-	for _, a := range j.client.ProduceSync(ctx, records...) {
-		if failure.Denied(a.Err) {
-			a.Err = failure.NeedOnTopic("WRITE", a.Record.Topic)
-		}
-		failed[a.Record] = a.Err
-		if first == nil {
-			first = a.Err
-		}
-	}
+	failed, first := j.writer.write(context.WithoutCancel(j.c), records)
 	written := 0
 	for _, l := range batch {
 		if err := failed[l.back]; err != nil {
@@ -252,10 +270,34 @@ func (j *redriveJob) flush() error {
 	if err := j.log.save(j.c); err != nil && j.saveErr == nil {
 		j.saveErr = err
 	}
-	if written == 0 {
+	if written == 0 || j.writer.broken != nil {
 		return explainProduceError(first) // the remaining batches would fail too
 	}
-	return j.c.Err()
+	return cmp.Or(j.checkTracking(), j.c.Err())
+}
+
+// checkTracking enforces mustTrack after a batch.
+func (j *redriveJob) checkTracking() error {
+	switch {
+	case !j.mustTrack:
+		return nil
+	case j.saveErr != nil:
+		return j.untrackable(j.saveErr)
+	case !j.log.fits():
+		return j.untrackable(failure.Invalid("", "The selected records are too scattered: a partition has room for about 2,000 gaps."))
+	}
+	return nil
+}
+
+// ErrUntrackable is the failure of a redrive that cannot read or save which records have been redriven.
+var ErrUntrackable = errors.New("failed to track which records have been redriven")
+
+func (j *redriveJob) untrackable(err error) error {
+	f, _ := failure.Explain(err)
+	if failure.Denied(err) {
+		return fmt.Errorf("%w. %s", ErrUntrackable, failure.Need("READ", "group "+redriveGroup(j.p.topic.Name)))
+	}
+	return fmt.Errorf("%w. %s", ErrUntrackable, f.Message)
 }
 
 func (j *redriveJob) count(l letter) {

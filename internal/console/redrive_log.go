@@ -37,7 +37,7 @@ func (k *cluster) loadRedriveLog(ctx context.Context, topic string, bounds map[i
 			m.at[partition] = deadletter.ParseOffsets(o.At, o.Metadata)
 		}
 	}
-	return m.startAt(bounds), nil
+	return m.startAt(bounds), responses.Error()
 }
 
 func (m *redriveLog) startAt(bounds map[int32]sampler.Bounds) *redriveLog {
@@ -57,6 +57,16 @@ func (m *redriveLog) has(partition int32, offset int64) bool { return m.at[parti
 func (m *redriveLog) add(partition int32, offset int64) {
 	m.at[partition].Add(offset)
 	m.dirty[partition] = true
+}
+
+// fits reports whether the offset metadata has room for all offsets.
+func (m *redriveLog) fits() bool {
+	for partition := range m.dirty {
+		if _, whole := m.at[partition].Metadata(); !whole {
+			return false
+		}
+	}
+	return m.whole
 }
 
 // save commits the offsets added since the last save. It ignores cancellation of ctx, because the records have already

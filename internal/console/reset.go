@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -216,7 +217,7 @@ func (r *reset) shiftedOffsets() (map[sampler.TopicPartition]int64, error) {
 		if !ok {
 			return nil, failure.Invalid("scope", fmt.Sprintf("Partition %s-%d has no committed offset to shift.", p.Topic, p.Partition))
 		}
-		want[p] = c.Offset + int64(*r.in.Shift)
+		want[p] = c.Offset + min(int64(*r.in.Shift), math.MaxInt64-c.Offset)
 	}
 	return want, nil
 }

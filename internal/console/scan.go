@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"strings"
 	"time"
@@ -34,6 +35,7 @@ type scan struct {
 	keepUndecodable bool
 	deleted         offsetRanges // offsets that were deleted before they were read
 	undecodable     offsetRanges // offsets on which the filter failed
+	undecided       int          // records that were skipped because their schema could not be applied
 	firstProblem    string
 
 	started  time.Time
@@ -50,10 +52,11 @@ type scanBudget struct {
 	bytes int64
 }
 
-// Budgets for a page, and for a scan that reports its progress.
+// Budgets for a page, for a scan that reports its progress, and for a command.
 var (
 	pageBudget = scanBudget{5 * time.Second, 256 << 20}
 	longBudget = scanBudget{10 * time.Minute, 64 << 30}
+	noBudget   = scanBudget{math.MaxInt64, math.MaxInt64}
 )
 
 // jobPatience is how long a copy, export or redrive waits for a partition once it is under way, when giving up is costly.
@@ -244,6 +247,7 @@ func (s *scan) matches(r *kgo.Record) bool {
 		if s.keepUndecodable {
 			return true
 		}
+		s.undecided++
 		err = errors.New(problem) // the decoded record might have matched
 	}
 	if err != nil {

@@ -97,14 +97,18 @@ func (k *cluster) saslMechanisms(ctx context.Context) (enabled []string) {
 	return enabled
 }
 
-// iterations is the SCRAM iteration count. It matches the default of kafka-configs.
-const iterations = 4096
+// defaultIterations is the SCRAM iteration count. It matches the default of kafka-configs.
+const defaultIterations = 4096
 
 // passwordPlaceholder is the placeholder for a password in a displayed command line.
 const passwordPlaceholder = "PASSWORD"
 
 // setPassword creates a user or changes a user's password.
 func (c *call) setPassword(in view.NewPassword) (view.Done, error) {
+	return c.setCredential(in, defaultIterations)
+}
+
+func (c *call) setCredential(in view.NewPassword, iterations int32) (view.Done, error) {
 	k, err := c.findCluster()
 	if err != nil {
 		return view.Done{}, err
@@ -137,7 +141,7 @@ func (c *call) setPassword(in view.NewPassword) (view.Done, error) {
 		return view.Done{}, err
 	}
 	c.logChange(k, view.Event{Sentence: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism)})
-	c.s.logins.Recheck(in.Name)
+	c.recheckSessions(in.Name)
 	return done, nil
 }
 
@@ -174,8 +178,15 @@ func (c *call) deleteUser() (view.Done, error) {
 		}
 	}
 	c.logChange(k, view.Event{Sentence: fmt.Sprintf("User %s was deleted.", name)})
-	c.s.logins.Recheck(name)
+	c.recheckSessions(name)
 	return done, nil
+}
+
+// recheckSessions ends the console sessions of a user whose credentials are no longer valid.
+func (c *call) recheckSessions(user string) {
+	if c.client == nil {
+		c.s.logins.Recheck(user)
+	}
 }
 
 func alterUsers(results kadm.AlteredUserSCRAMs, err error) error {

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // topicName matches valid topic names (Kafka's class Topic).
@@ -211,14 +213,18 @@ func (c *call) cloneTopic(in view.CloneTopic) (view.Done, error) {
 // refreshes.
 func (k *cluster) awaitTopic(ctx context.Context, name string) {
 	const rounds = 20
+	backoff := sched.Backoff{Min: 5 * time.Millisecond, Max: 100 * time.Millisecond}
 	for range rounds {
 		k.AwaitRefresh(ctx, k.Meta)
 		m := k.Meta.Newest.Load()
 		if m == nil || ctx.Err() != nil {
 			return
 		}
-		if t := m.Topics[name]; t != nil && t.Problem == nil && t.Offline == 0 {
+		if t := m.Topics[name]; t != nil && (t.Problem == nil && t.Offline == 0 || failure.Denied(t.Problem)) {
 			break
+		}
+		if sched.Sleep(ctx, backoff.Next()) != nil {
+			return
 		}
 	}
 	k.AwaitRefresh(ctx, k.Ends)

@@ -36,6 +36,13 @@ func (o *Offsets) Has(offset int64) bool {
 // Add adds an offset.
 func (o *Offsets) Add(offset int64) { o.add(offsetRange{offset, offset}) }
 
+// AddRange adds the offsets [from, to).
+func (o *Offsets) AddRange(from, to int64) {
+	if from < to {
+		o.add(offsetRange{from, to - 1})
+	}
+}
+
 func (o *Offsets) add(n offsetRange) {
 	if n.last < o.Next {
 		return

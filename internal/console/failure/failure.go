@@ -36,6 +36,8 @@ type Error struct {
 	Hint    string
 	// NamesACL is set if Message already names the missing permission.
 	NamesACL bool
+	// Cause is the unexpected error behind CodeInternal. It must not be sent to a browser.
+	Cause error
 }
 
 func (f *Error) Error() string { return f.Code + ": " + f.Message }
@@ -93,7 +95,7 @@ func Explain(err error) (f *Error, ok bool) {
 		return &Error{Status: http.StatusBadGateway, Code: CodeOffline, Message: "The cluster is unreachable: " + reachProblem(err),
 			Hint: "Check that the brokers are running and that the console can reach their advertised addresses."}, true
 	}
-	return &Error{Status: http.StatusInternalServerError, Code: CodeInternal,
+	return &Error{Status: http.StatusInternalServerError, Code: CodeInternal, Cause: err,
 		Message: "Internal console error.", Hint: "Search the server log for this error ID to find the cause."}, false
 }
 

@@ -52,9 +52,13 @@ func (k *Cluster) addShareOffsets(ctx context.Context, g, prev *Groups, names []
 				return
 			}
 			at := TopicPartition{o.Topic, o.Partition}
-			s.Commits[at] = nextCommit(was, at, kadm.OffsetResponse{
+			commit := nextCommit(was, at, kadm.OffsetResponse{
 				Offset: kadm.Offset{Topic: o.Topic, Partition: o.Partition, At: o.StartOffset},
 			}, now)
+			if o.Lag >= 0 {
+				commit.ShareLag = &o.Lag
+			}
+			s.Commits[at] = commit
 		})
 	}
 }

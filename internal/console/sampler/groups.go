@@ -66,6 +66,8 @@ type Commit struct {
 	Offset   int64
 	Metadata string
 	Out      float64 // records per second
+	// ShareLag is the number of records that a share group has not completed, if the broker reports it (KIP-1226).
+	ShareLag *int64
 }
 
 // RedriveGroupPrefix is the prefix of the groups in which the console tracks redriven dead letters. No consumer joins

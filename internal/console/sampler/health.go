@@ -115,6 +115,9 @@ func (k *Cluster) Observe(ctx context.Context) health.Observations {
 // AwaitSamples waits up to awaitLimit for new samples on its first call and after a period without viewers.
 // Otherwise it returns immediately.
 func (k *Cluster) AwaitSamples(ctx context.Context) {
+	if k.Meta.manual {
+		return
+	}
 	k.awaitMu.Lock()
 	idle := k.awaitUntil.IsZero() || !k.Probes.sampled(k.Now(), awaitLimit)
 	if idle && time.Since(k.awaitUntil) > awaitLimit {

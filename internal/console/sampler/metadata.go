@@ -73,6 +73,12 @@ func (k *Cluster) FetchMetadata(ctx context.Context, prev *Metadata) (*Metadata,
 		return nil, err
 	}
 	resp := response.(*kmsg.MetadataResponse)
+	m := k.newMetadata(resp, prev)
+	m.Controller = k.activeController(ctx, resp)
+	return m, nil
+}
+
+func (k *Cluster) newMetadata(resp *kmsg.MetadataResponse, prev *Metadata) *Metadata {
 	m := &Metadata{At: k.Now(), Controller: resp.ControllerID, Topics: make(map[string]*Topic, len(resp.Topics))}
 	if resp.ClusterID != nil {
 		m.ClusterID = *resp.ClusterID
@@ -86,8 +92,7 @@ func (k *Cluster) FetchMetadata(ctx context.Context, prev *Metadata) (*Metadata,
 	slices.Sort(m.Names)
 	slices.Sort(m.degraded)
 	m.addBrokers(resp, prev, k.Probes.Newest.Load())
-	m.Controller = k.activeController(ctx, resp)
-	return m, nil
+	return m
 }
 
 func newTopic(t kmsg.MetadataResponseTopic) *Topic {

@@ -21,6 +21,8 @@ type Poller[T any] struct {
 	timeout    time.Duration      // per request
 	// minInterval, if set, lengthens the intervals for large clusters. It also overrides a smaller maxAge in Fresh.
 	minInterval func() time.Duration
+	// manual is set if no goroutine runs the poller; see OpenManual. fetch may then be nil.
+	manual bool
 
 	Newest atomic.Pointer[T]
 	wake   chan struct{}
@@ -123,6 +125,12 @@ func (p *Poller[T]) PollNow() {
 
 // refresh triggers a poll that starts after the call, and waits until it finishes or ctx is canceled.
 func (p *Poller[T]) refresh(ctx context.Context) {
+	if p.manual {
+		if p.fetch != nil {
+			p.poll(ctx, time.Now)
+		}
+		return
+	}
 	w := make(chan struct{})
 	p.mu.Lock()
 	p.waiting = append(p.waiting, w)
@@ -143,6 +151,9 @@ const maxErrorAge = 10 * time.Second
 // Fresh returns a result that is at most maxAge old if requests are fast, and the latest result otherwise. It returns
 // nil if no request has succeeded yet.
 func (p *Poller[T]) Fresh(ctx context.Context, now func() time.Time, maxAge time.Duration) *T {
+	if p.manual {
+		return p.Newest.Load()
+	}
 	maxAge = max(maxAge, p.floor())
 	p.mu.Lock()
 	age, cost, failing := now().Sub(p.at), p.cost, p.err != nil

@@ -2,6 +2,7 @@ package sampler
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -47,7 +48,7 @@ func (ps *Producers) Acquire(options ProducerOptions) (*kgo.Client, func(), erro
 	}
 	p := ps.byOptions[options]
 	if p == nil {
-		client, err := kgo.NewClient(append(ps.k.ClientOptions, producerClientOptions(options)...)...)
+		client, err := ps.k.NewProducer(options)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -56,6 +57,11 @@ func (ps *Producers) Acquire(options ProducerOptions) (*kgo.Client, func(), erro
 	}
 	p.users++
 	return p.client, func() { ps.release(p) }, nil
+}
+
+// NewProducer returns a producer that is not shared. The caller must close it.
+func (k *Cluster) NewProducer(options ProducerOptions, extra ...kgo.Opt) (*kgo.Client, error) {
+	return kgo.NewClient(slices.Concat(k.ClientOptions, producerClientOptions(options), extra)...)
 }
 
 func (ps *Producers) release(p *producer) {

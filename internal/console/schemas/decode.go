@@ -55,6 +55,8 @@ type Decoder struct {
 	topic    string
 	// Wait is the time limit for waiting for the registry.
 	Wait time.Duration
+	// Locate, if set, is called for data with a schema ID while the decoder has no registry. It returns nil if it finds none.
+	Locate func() *Registry
 
 	lookups map[lookupKey]*lookup
 	bytes   int
@@ -134,6 +136,9 @@ func (d *Decoder) Decode(r *kgo.Record, key, detect bool) (out Decoded, ok bool)
 	out.Schema = &view.RecordSchema{ID: int(id.Number), InHeader: data.Header != nil}
 	if id.IsGUID() {
 		out.Schema.GUID = id.String()
+	}
+	if d.registry == nil && d.Locate != nil {
+		d.registry = d.Locate()
 	}
 	if d.registry == nil {
 		out.Problem = fmt.Sprintf("The data appears to use schema %s, but this cluster has no schema registry configured.", id)

@@ -74,6 +74,11 @@ func Open(ctx context.Context, c Config, dial, dialTLS Dialer, now func() time.T
 	return &Registry{Config: c, ctx: ctx, now: now, client: client, usages: map[lookupKey]usage{}}, nil
 }
 
+// FromClient returns the registry behind an existing client, with the default subject names.
+func FromClient(ctx context.Context, client *schemaclient.Client, now func() time.Time) *Registry {
+	return &Registry{ctx: ctx, now: now, client: client, usages: map[lookupKey]usage{}}
+}
+
 // bearerTransport adds the current token to each request.
 type bearerTransport struct {
 	next  http.RoundTripper
@@ -161,7 +166,7 @@ func explain(err error) error {
 	case !rejected:
 		return failure.Invalid("schema", text)
 	case response.StatusCode == http.StatusUnauthorized:
-		f.Message = "The schema registry rejected the console's credentials."
+		f.Message = "The schema registry rejected the credentials."
 	case response.StatusCode == http.StatusForbidden:
 		return failure.Forbidden("The schema registry denied access: " + text)
 	case schemaclient.IsNotFound(err):

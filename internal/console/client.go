@@ -1,0 +1,121 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/schemas"
+	"github.com/brolga-io/brolga/internal/console/spec"
+	"github.com/brolga-io/brolga/internal/schema/schemaclient"
+)
+
+// ClientOptions configure a Client.
+type ClientOptions struct {
+	// Kafka has the seed brokers, the client ID and the security settings.
+	Kafka []kgo.Opt
+	// Registry returns the schema registry. It is called at most once, when a schema is first needed.
+	Registry func() (*schemaclient.Client, error)
+	// Timeout limits each operation, except for those that stream records, in which it limits the wait for progress.
+	Timeout time.Duration
+	Now     func() time.Time
+}
+
+// Client runs the console's operations for a command, without a server. Unlike a page, an operation requests what it needs
+// when it is called, has no limit on the size of its result, and does not pass off a partial result as complete. Errors are
+// messages for the user. A Client is not safe for concurrent use.
+type Client struct {
+	// DryRun makes the operations validate and describe their changes without making them.
+	DryRun bool
+
+	ctx      context.Context
+	s        *Server
+	k        *cluster
+	timeout  time.Duration
+	registry func() (*schemas.Registry, error)
+}
+
+// NewClient returns a client without sending a request. Its operations end when ctx is canceled.
+func NewClient(ctx context.Context, o ClientOptions) (*Client, error) {
+	// The console gives up quickly, because it polls again. A command has only one attempt.
+	patient := []kgo.Opt{
+		kgo.DialTimeout(10 * time.Second), kgo.RequestTimeoutOverhead(10 * time.Second),
+		kgo.RequestRetries(math.MaxInt32), kgo.RetryTimeout(o.Timeout / 4),
+	}
+	k, err := sampler.OpenManual(sampler.Options{Security: slices.Concat(o.Kafka, patient)}, o.Now)
+	if err != nil {
+		return nil, err
+	}
+	cl := &Client{ctx: ctx, s: &Server{log: k.Log, now: o.Now}, k: &cluster{Cluster: k}, timeout: o.Timeout}
+	cl.registry = sync.OnceValues(func() (*schemas.Registry, error) {
+		client, err := o.Registry()
+		if err != nil {
+			return nil, err
+		}
+		return schemas.FromClient(ctx, client, o.Now), nil
+	})
+	return cl, nil
+}
+
+// Close closes the connections.
+func (cl *Client) Close() { cl.k.Close() }
+
+// pathValues are the names that the path of an HTTP request would have.
+type pathValues map[string]string
+
+// newCall returns a call without a timeout. routeID selects the permissions that an authorization error names.
+func (cl *Client) newCall(routeID string, path pathValues) *call {
+	return &call{
+		Context: cl.ctx, s: cl.s, client: cl, dryRun: cl.DryRun, route: &route{Route: spec.Route{ID: routeID}},
+		pathValue: func(name string) string { return path[name] },
+	}
+}
+
+// invoke loads the group or the topic in path, and runs a handler within the timeout.
+func invoke[R any](cl *Client, routeID string, path pathValues, handler func(*call) (R, error)) (result R, err error) {
+	ctx, cancel := context.WithTimeout(cl.ctx, cl.timeout)
+	defer cancel()
+	c := cl.newCall(routeID, path)
+	c.Context = ctx
+	switch {
+	case path["group"] != "":
+		_, err = cl.loadGroups(c, path["group"])
+	case path["topic"] != "":
+		_, err = cl.k.LoadTopics(c, path["topic"])
+	}
+	if err == nil {
+		result, err = handler(c)
+	}
+	return result, c.commandError(err)
+}
+
+// CommandError is an error of a Client that the console has an explanation for.
+type CommandError struct {
+	// Code is the name of a Kafka error, or a code of package failure.
+	Code    string
+	Message string
+}
+
+func (e *CommandError) Error() string { return e.Message }
+
+// commandError words an error for a terminal.
+func (c *call) commandError(err error) error {
+	if err == nil || errors.Is(err, context.Canceled) || errors.As(err, new(*CommandError)) {
+		return err
+	}
+	f, _ := failure.Explain(err)
+	if f.Cause != nil {
+		return f.Cause
+	}
+	f = c.nameMissingACL(f)
+	reword := strings.NewReplacer("Check the Overview page", "Run brolga doctor", "the console", "this client")
+	return &CommandError{Code: f.Code, Message: reword.Replace(strings.TrimSpace(f.Message + " " + f.Hint))}
+}

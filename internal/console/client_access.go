@@ -1,0 +1,89 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/console/view"
+)
+
+// ACLs returns all ACLs, sorted by resource.
+func (cl *Client) ACLs() ([]view.ACL, error) {
+	return invoke(cl, "listAcls", nil, func(c *call) ([]view.ACL, error) {
+		acls, err := cl.k.describeACLs(c)
+		all := aclViews(acls)
+		slices.SortFunc(all, compareACLs)
+		return all, err
+	})
+}
+
+func aclViews(acls []auth.ACL) []view.ACL {
+	all := make([]view.ACL, len(acls))
+	for i, a := range acls {
+		all[i], _ = aclView(a)
+	}
+	return all
+}
+
+// PresetACLs returns the ACLs that a producer or a consumer needs.
+func (cl *Client) PresetACLs(in view.ACLPreset) ([]view.ACL, error) {
+	return invoke(cl, "addAclPreset", nil, func(*call) ([]view.ACL, error) {
+		acls, _, err := presetACLs(in)
+		return aclViews(acls), err
+	})
+}
+
+// CreateACLs creates those of a principal's ACLs that do not exist.
+func (cl *Client) CreateACLs(in []view.ACL) (view.ACLPresetResult, error) {
+	return invoke(cl, "addAcl", nil, func(c *call) (view.ACLPresetResult, error) {
+		var acls []auth.ACL
+		for _, v := range in {
+			a, err := parseACL(v)
+			if err != nil {
+				return view.ACLPresetResult{}, err
+			}
+			if !slices.Contains(acls, a) {
+				acls = append(acls, a)
+			}
+		}
+		return c.addMissingACLs(cl.k, acls)
+	})
+}
+
+// DeleteACLs deletes ACLs that ACLs has returned, and returns how many it has deleted, even after an error.
+func (cl *Client) DeleteACLs(in []view.ACL) (int, error) {
+	return invoke(cl, "removeAcl", nil, func(c *call) (int, error) {
+		if c.dryRun {
+			return len(in), nil
+		}
+		acls := make([]auth.ACL, len(in))
+		for i, v := range in {
+			acls[i] = aclOf(v)
+		}
+		return c.deleteACLs(cl.k, acls...)
+	})
+}
+
+// Users returns the users that have SCRAM credentials, and the mechanisms that the cluster has enabled.
+func (cl *Client) Users() (view.UserList, error) {
+	return invoke(cl, "listUsers", nil, func(c *call) (view.UserList, error) {
+		if _, err := cl.k.LoadTopics(c); err != nil { // for the brokers, whose configs have the mechanisms
+			return view.UserList{}, err
+		}
+		return c.listUsers()
+	})
+}
+
+// SetPassword creates or replaces one credential of a user. An iteration count of 0 selects the default.
+func (cl *Client) SetPassword(user, password string, credential view.ScramCredential) (view.Done, error) {
+	return invoke(cl, "setPassword", nil, func(c *call) (view.Done, error) {
+		in := view.NewPassword{Name: user, Mechanism: credential.Mechanism, Password: password}
+		return c.setCredential(in, cmp.Or(credential.Iterations, defaultIterations))
+	})
+}
+
+// DeleteUser deletes all SCRAM credentials of a user.
+func (cl *Client) DeleteUser(user string) (view.Done, error) {
+	return invoke(cl, "deleteUser", pathValues{"user": user}, (*call).deleteUser)
+}

@@ -1,0 +1,372 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/schemas"
+	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/rangeread"
+)
+
+// Selection selects records of a topic. The zero value of a field selects everything.
+type Selection struct {
+	Topic          string
+	Partitions     []int32
+	Filter, Search string
+	view.Deserializers
+	Uncommitted bool // include aborted and open transactions
+	// Offset and UntilOffset apply to each partition. Like Since and Until, the first is inclusive and the second exclusive.
+	Offset, UntilOffset *int64
+	Since, Until        *view.Int64 // Unix time in milliseconds
+	// Warn receives what the user should know about the records, as soon as it is known.
+	Warn func(string)
+}
+
+// Reader reads a Selection, up to the end offsets at the time of its creation unless it follows the topic.
+type Reader struct {
+	cl         *Client
+	c          *call
+	in         Selection
+	p          *queryPlan
+	s          *scan
+	noRegistry bool
+	warned     map[string]bool
+}
+
+// Reader validates a selection. It fails if a selected partition is unavailable.
+func (cl *Client) Reader(in Selection) (*Reader, error) {
+	q := view.MessageQuery{
+		Position: view.PositionOldest, Partitions: in.Partitions, Filter: in.Filter, Search: in.Search, Until: in.Until,
+		Deserializers: in.Deserializers,
+	}
+	if !in.Uncommitted {
+		q.Isolation = view.ReadCommitted
+	}
+	if in.Since != nil { // only a query with an end time checks the timestamp of each record
+		q.Position, q.Timestamp, q.Until = view.PositionTime, in.Since, cmp.Or(in.Until, new(view.Int64(math.MaxInt64)))
+	}
+	path := pathValues{"topic": in.Topic}
+	p, err := invoke(cl, "", path, func(c *call) (*queryPlan, error) {
+		p, err := c.planStrictQuery(q)
+		if err != nil {
+			return nil, err
+		}
+		return p, cl.k.checkTopic(c, auth.Read, in.Topic)
+	})
+	if err != nil {
+		return nil, err
+	}
+	r := &Reader{cl: cl, c: cl.newCall("", path), in: in, p: p, warned: map[string]bool{}}
+	p.decoder.schemas.Wait, p.decoder.schemas.Locate = cl.timeout, r.locateRegistry
+	for _, partition := range slices.Sorted(maps.Keys(p.bounds)) {
+		if in.Offset != nil {
+			r.seek(partition, *in.Offset)
+		}
+		if in.UntilOffset != nil {
+			p.cursor.Stop[partition] = min(p.cursor.Stop[partition], *in.UntilOffset)
+		}
+	}
+	r.s = p.scan(noBudget)
+	return r, nil
+}
+
+func (r *Reader) locateRegistry() *schemas.Registry {
+	registry, err := r.cl.registry()
+	r.noRegistry = err != nil
+	return registry
+}
+
+// warn passes on a warning, unless it has done so before or there have been too many.
+func (r *Reader) warn(text string) {
+	const maxWarnings = 20
+	if !r.warned[text] && len(r.warned) < maxWarnings {
+		r.warned[text] = true
+		r.in.Warn(text)
+	}
+}
+
+// seek advances the start of a partition.
+func (r *Reader) seek(partition int32, offset int64) {
+	b := r.p.bounds[partition]
+	if clamp(offset, b) != offset {
+		r.warn(fmt.Sprintf("Offset %d is outside partition %d, which starts at %d and ends at %d.", offset, partition, b.Start, b.End))
+	}
+	r.p.cursor.At[partition] = max(r.p.cursor.At[partition], clamp(offset, b))
+}
+
+// KeepLast narrows the selection to its last n records.
+func (r *Reader) KeepLast(n int64) error {
+	backward := *r.p
+	backward.cursor = cursor{At: r.p.cursor.Stop, Stop: r.p.cursor.At}
+	s, starts := backward.scan(noBudget), maps.Clone(r.p.cursor.Stop)
+	var err error
+	if n > 0 {
+		err = s.run(r.c, func(record *kgo.Record) error {
+			starts[record.Partition] = record.Offset
+			n--
+			if n == 0 {
+				return errStopScan
+			}
+			return nil
+		})
+	}
+	if err == nil && s.undecided > 0 {
+		err = errUndecided(s.undecided, s.progress.Problem)
+	}
+	if n == 0 {
+		r.p.cursor.At = starts
+	}
+	r.s = r.p.scan(noBudget)
+	return r.c.commandError(err)
+}
+
+func errUndecided(records int, detail string) error {
+	return fmt.Errorf("skipped %s that could not be decoded and might match the filter. %s", wording.Count(records, "record"), detail)
+}
+
+// Resume starts at the committed offsets of a consumer group, which must have no members.
+func (r *Reader) Resume(group string) error {
+	s, err := invoke(r.cl, "", pathValues{"group": group}, func(*call) (*sampler.Group, error) {
+		s := cmp.Or(r.cl.k.Groups.Newest.Load().Get(group), &sampler.Group{})
+		switch {
+		case s.Kind == kindShare:
+			return nil, failure.Invalid("group", "Group "+group+" is a share group. Use kafka-console-share-consumer.")
+		case len(s.Members) > 0:
+			return nil, nonEmptyGroup(s)
+		}
+		return s, nil
+	})
+	if err != nil {
+		return err
+	}
+	for partition := range r.p.bounds {
+		if commit, ok := s.Commits[sampler.TopicPartition{Topic: r.in.Topic, Partition: partition}]; ok {
+			r.seek(partition, commit.Offset)
+		}
+	}
+	r.s = r.p.scan(noBudget)
+	return nil
+}
+
+// Commit stores how far Read has got as the offsets of a group without members.
+func (r *Reader) Commit(ctx context.Context, group string) error {
+	offsets := kadm.Offsets{}
+	for _, p := range r.s.readers {
+		offsets.AddOffset(r.in.Topic, p.partition, p.position(), -1)
+	}
+	failed, err := r.cl.k.setOffsets(ctx, &sampler.Group{Name: group}, offsets)
+	for _, problem := range failed {
+		err = cmp.Or(err, problem)
+	}
+	return r.cl.newCall("resetGroup", pathValues{"group": group, "topic": r.in.Topic}).commandError(err)
+}
+
+// RecordFunc receives a record, and reports whether it wants another one.
+type RecordFunc func(*kgo.Record) (more bool, err error)
+
+// Read passes on the selected records. Those of a partition are in offset order, and partitions are merged by timestamp. With
+// follow, it then waits for new records. Call Finish afterward.
+func (r *Reader) Read(follow bool, each RecordFunc) error {
+	var own error // is returned as it is
+	pass := func(record *kgo.Record) error {
+		var more bool
+		if more, own = each(record); !more {
+			r.s.stopped = "limit"
+		}
+		return own
+	}
+	if !follow {
+		r.warnOfOpenTransactions()
+	}
+	err := r.s.run(r.c, pass)
+	if err == nil && follow {
+		err = r.follow(pass)
+	}
+	return cmp.Or(own, r.c.commandError(err))
+}
+
+func (r *Reader) warnOfOpenTransactions() {
+	if r.in.Uncommitted {
+		return
+	}
+	want := map[sampler.TopicPartition]int64{}
+	for partition := range r.p.bounds {
+		want[sampler.TopicPartition{Topic: r.in.Topic, Partition: partition}] = sampler.AtEnd
+	}
+	// In this order, records that are written between the two requests do not look like an open transaction.
+	ends := r.cl.k.ListOffsets(r.c, 0, want)
+	for p, stable := range r.cl.k.ListOffsets(r.c, 1, want) {
+		if stable.Err == nil && stable.Offset < ends[p].Offset {
+			r.warn(fmt.Sprintf("An open transaction hides the records of partition %d from offset %d on.", p.Partition, stable.Offset))
+		}
+	}
+}
+
+// follow continues a finished scan without an end.
+func (r *Reader) follow(each func(*kgo.Record) error) error {
+	const idleWait, partitionCheckInterval = 250 * time.Millisecond, 3 * time.Second
+	s := r.s
+	var positions []rangeread.Position
+	for _, p := range s.readers {
+		positions = append(positions, rangeread.Position{Partition: p.partition, Offset: p.next})
+	}
+	check := time.NewTicker(partitionCheckInterval)
+	defer check.Stop()
+	s.fetch.Patience = r.cl.timeout
+	for s.stopped == "" {
+		select {
+		case <-check.C:
+			positions = r.addNewPartitions(positions)
+		default:
+		}
+		results := s.fetch.Read(r.c, positions)
+		if err := r.c.Err(); err != nil {
+			return err
+		}
+		s.fetch.MaxWait = idleWait
+		for i, at := range positions {
+			got := results[at.Partition]
+			if errors.Is(got.Err, rangeread.ErrDeleted) {
+				r.missed(at.Partition, at.Offset, got.Next)
+			} else if got.Err != nil {
+				return failure.OfPartition(r.in.Topic, at.Partition, got.Err)
+			}
+			if got.Next > at.Offset {
+				positions[i].Offset, s.fetch.MaxWait = got.Next, 0 // an idle leader must not slow down a busy one
+			}
+			for _, record := range got.Records {
+				if s.stopped != "" || !r.Matches(record) {
+					continue
+				}
+				if err := each(record); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+func (r *Reader) addNewPartitions(positions []rangeread.Position) []rangeread.Position {
+	if len(r.in.Partitions) > 0 || r.s.fetch.Topic.Refresh(r.c) != nil { // the next fetch reports a deleted topic
+		return positions
+	}
+	for len(positions) < len(r.cl.k.Meta.Newest.Load().Topics[r.in.Topic].Partitions) {
+		positions = append(positions, rangeread.Position{Partition: int32(len(positions))})
+	}
+	return positions
+}
+
+// missed notes that the offsets [from, to) were deleted before they could be read.
+func (r *Reader) missed(partition int32, from, to int64) {
+	r.s.deleted.add(partition, from, to)
+	r.warn(fmt.Sprintf("Offsets %d to %d of partition %d were deleted before they could be read.", from, to-1, partition))
+}
+
+// Matches applies the selection to a record that has arrived after the reader was created.
+func (r *Reader) Matches(record *kgo.Record) bool {
+	problems := r.s.progress.Errors
+	matches := (r.in.Offset == nil || record.Offset >= *r.in.Offset) && r.s.matches(record)
+	if r.s.progress.Errors > problems {
+		r.warn("Skipping records on which the filter cannot be evaluated: " + r.s.firstProblem)
+	}
+	return matches
+}
+
+// Incomplete returns an error if records that might have been selected were skipped.
+func (r *Reader) Incomplete() error {
+	switch {
+	case r.s.undecided > 0:
+		return errUndecided(r.s.undecided, r.s.progress.Problem)
+	case r.s.deleted.count > 0:
+		return fmt.Errorf("records were deleted before they could be read: %s", &r.s.deleted)
+	}
+	return nil
+}
+
+// Finish returns the result of Incomplete, or else warns about the records to which the filter does not apply.
+func (r *Reader) Finish() error {
+	err := r.Incomplete()
+	if err == nil {
+		for _, warning := range r.s.warnings() {
+			r.in.Warn(warning)
+		}
+	}
+	return err
+}
+
+// Decoded is the key or the value of a record, as the console shows it.
+type Decoded struct {
+	// Text is the raw data unless Deserializer is set.
+	Text         []byte
+	Deserializer string
+	Schema       *view.RecordSchema
+	// Problem says why the data could not be decoded.
+	Problem string
+}
+
+// Decode decodes the key or the value of a record, and warns if that fails.
+func (r *Reader) Decode(record *kgo.Record, key bool) Decoded {
+	p, decoder := r.p.decoder.part(record, key), r.p.decoder.value
+	if key {
+		decoder = r.p.decoder.key
+	}
+	switch {
+	case p.converted():
+		return Decoded{Text: p.Text, Deserializer: p.Format, Schema: p.schema()}
+	case p.schema() != nil && r.noRegistry:
+		_, err := r.cl.registry()
+		r.warn(fmt.Sprintf("Data that appears to have a schema is not decoded: %v.", err))
+		if decoder.detects() {
+			p.problem = "" // without a registry, this may well be some other binary format
+		}
+	case p.problem != "":
+		r.warn(fmt.Sprintf("Offset %d of partition %d: %s", record.Offset, record.Partition, p.problem))
+	}
+	return Decoded{Text: p.Text, Problem: p.problem}
+}
+
+// Redrive sends the selected dead letters back to their topics. Of in, only Again and ByKey are used. It can be called again
+// after a dry run, and then covers the same offsets. Unless untracked is set, it fails with ErrUntrackable instead of sending
+// records that a later redrive would send again. The counts are valid even after an error.
+func (r *Reader) Redrive(in view.Redrive, untracked bool, progress func(view.RedriveProgress)) (end view.RedriveEnd, err error) {
+	c := r.cl.newCall("redrive", pathValues{"topic": r.in.Topic})
+	j := &redriveJob{c: c, p: r.p, in: view.Redrive{Again: in.Again, ByKey: in.ByKey}, budget: noBudget, mustTrack: !untracked}
+	j.send = func(e view.RedriveEvent) error {
+		if e.End != nil {
+			end = *e.End
+		} else {
+			progress(*e.Progress)
+		}
+		return nil
+	}
+	r.warnOfOpenTransactions()
+	if _, err = r.cl.Topics(); err == nil { // a dead letter can come from any topic
+		err = j.run()
+	}
+	end.RedriveProgress, end.Message = j.now(), j.message()
+	if err == nil && j.undecided > 0 {
+		err = errUndecided(j.undecided, strings.Join(j.warnings, " "))
+	}
+	for _, target := range end.Targets {
+		if err == nil && c.dryRun {
+			err = r.cl.k.checkTopic(c, auth.Write, target.Name)
+		}
+	}
+	return end, c.commandError(err)
+}

@@ -1,0 +1,139 @@
+package console
+
+import (
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/view"
+)
+
+// GroupState is a group as the brokers have just described it. Rates and times are not set.
+type GroupState struct {
+	view.Group
+	// Problem says why the members and the offsets are unknown.
+	Problem error
+	// LagUnknown is set if a partition with a committed offset is unavailable. Lag is then -1.
+	LagUnknown bool
+}
+
+// loadGroups loads the named groups, and fails if the state of one of them is unknown.
+func (cl *Client) loadGroups(c *call, names ...string) (*sampler.Groups, error) {
+	g, err := cl.k.LoadGroups(c, names...)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range g.Names {
+		if err := cl.groupProblem(g.Groups[name]); err != nil {
+			return nil, err
+		}
+	}
+	return g, nil
+}
+
+func (cl *Client) groupProblem(s *sampler.Group) error {
+	return cl.newCall("getGroup", pathValues{"group": s.Name}).commandError(s.Problem())
+}
+
+// Groups returns the groups that the user may list, sorted by name. complete is false if a coordinator is unavailable.
+func (cl *Client) Groups() (all []GroupState, complete bool, err error) {
+	all, err = invoke(cl, "listGroups", nil, func(c *call) ([]GroupState, error) {
+		g, err := cl.k.LoadGroups(c)
+		if err != nil {
+			return nil, err
+		}
+		complete = !g.Incomplete
+		return cl.groupStates(c, g)
+	})
+	return all, complete, err
+}
+
+// Group returns one group.
+func (cl *Client) Group(name string) (GroupState, error) {
+	return invoke(cl, "getGroup", pathValues{"group": name}, func(c *call) (GroupState, error) {
+		if _, _, _, err := c.findGroup(); err != nil {
+			return GroupState{}, err
+		}
+		all, err := cl.groupStates(c, cl.k.Groups.Newest.Load())
+		if err != nil {
+			return GroupState{}, err
+		}
+		return all[0], nil
+	})
+}
+
+// groupStates requests the end offsets after the committed ones, so that no group appears to be ahead of a log.
+func (cl *Client) groupStates(c *call, g *sampler.Groups) (all []GroupState, _ error) {
+	var topics []string
+	for _, s := range g.Groups {
+		topics = append(topics, s.Topics()...)
+	}
+	slices.Sort(topics)
+	e, err := cl.k.LoadEnds(c, slices.Compact(topics)...)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range g.Names {
+		s := g.Groups[name]
+		state := GroupState{Problem: cl.groupProblem(s), Group: view.Group{
+			GroupRow: groupRow(s, e, view.TrendUnknown), Assignor: s.Assignor, Offsets: offsetRows(s, e), MemberList: memberViews(s, e),
+		}}
+		for i, row := range state.Offsets {
+			exact := s.Commits[sampler.TopicPartition{Topic: row.Topic, Partition: row.Partition}].ShareLag
+			switch {
+			case row.Committed != nil && row.Lag == nil:
+				state.Offsets[i].Problem, state.LagUnknown = "The partition is unavailable.", true
+			case exact != nil: // a share group may have completed records beyond its start offset
+				state.Lag += view.Int64(*exact) - *row.Lag
+				*row.Lag = view.Int64(*exact)
+			}
+		}
+		if state.LagUnknown || state.Problem != nil {
+			state.Lag = -1
+		}
+		all = append(all, state)
+	}
+	return all, nil
+}
+
+// ResetGroup changes the offsets of a group without members. Partitions can fail individually.
+func (cl *Client) ResetGroup(group string, in view.Reset) (view.ResetResult, error) {
+	return invoke(cl, "resetGroup", pathValues{"group": group}, func(c *call) (view.ResetResult, error) {
+		if in.FromGroup != "" {
+			if _, err := cl.loadGroups(c, group, in.FromGroup); err != nil {
+				return view.ResetResult{}, err
+			}
+		}
+		isNew := cl.k.Groups.Newest.Load().Get(group) == nil
+		if isNew && len(in.Scope)+len(in.Offsets) == 0 {
+			return view.ResetResult{}, failure.NotFound("Group " + group + " does not exist. To create it, select its topics.")
+		}
+		result, err := c.resetGroup(in)
+		if isNew {
+			result.Warnings = append(result.Warnings, "Group "+group+" does not exist. The reset creates it as a consumer group.")
+		}
+		return result, err
+	})
+}
+
+// DeleteGroupOffsets deletes the offsets of a group in one topic. Partitions can fail individually.
+func (cl *Client) DeleteGroupOffsets(group string, in view.DeleteOffsets) (view.DeletedOffsets, error) {
+	return invoke(cl, "deleteGroupOffsets", pathValues{"group": group, "topic": in.Topic}, func(c *call) (view.DeletedOffsets, error) {
+		return c.deleteGroupOffsets(in)
+	})
+}
+
+// DeleteGroups deletes groups, which can fail individually. If ifExists is set, missing ones are left out.
+func (cl *Client) DeleteGroups(names []string, ifExists bool) (view.BulkResult, error) {
+	return invoke(cl, "deleteGroups", nil, func(c *call) (view.BulkResult, error) {
+		g, err := cl.loadGroups(c, names...)
+		if err != nil {
+			return view.BulkResult{}, err
+		}
+		names := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return ifExists && g.Get(name) == nil })
+		if len(names) == 0 {
+			return view.BulkResult{}, nil
+		}
+		return c.deleteGroups(view.DeleteGroups{Groups: names})
+	})
+}

@@ -1,0 +1,79 @@
+package console
+
+import (
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/view"
+)
+
+// Topics returns the named topics that exist or, without names, all topics that the user may describe. They are sorted by name.
+func (cl *Client) Topics(names ...string) ([]*sampler.Topic, error) {
+	return invoke(cl, "listTopics", nil, func(c *call) (all []*sampler.Topic, _ error) {
+		m, err := cl.k.LoadTopics(c, names...)
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range m.Names {
+			all = append(all, m.Topics[name])
+		}
+		return all, nil
+	})
+}
+
+// Topic returns a topic with the replicas and offsets of its partitions. Rates, sizes and groups are not set.
+func (cl *Client) Topic(name string) (view.Topic, error) {
+	return invoke(cl, "getTopic", nil, func(c *call) (view.Topic, error) {
+		e, err := cl.k.LoadEnds(c, name)
+		if err != nil {
+			return view.Topic{}, err
+		}
+		t, err := cl.k.Meta.Newest.Load().Topic(name)
+		if err != nil {
+			return view.Topic{}, err
+		}
+		v := view.Topic{TopicRow: topicRow(t, e, nil, nil), ID: topicID(t.ID)}
+		for p := range t.Partitions {
+			v.PartitionList = append(v.PartitionList, partitionView(t, int32(p), e, nil))
+		}
+		return v, nil
+	})
+}
+
+// TopicConfigs returns the effective configs of a topic.
+func (cl *Client) TopicConfigs(topic string) (view.ConfigList, error) {
+	return invoke(cl, "getTopicConfigs", pathValues{"topic": topic}, (*call).topicConfigs)
+}
+
+// CreateTopic creates a topic, and waits briefly for its leaders.
+func (cl *Client) CreateTopic(in view.NewTopic) (view.Done, error) {
+	return invoke(cl, "createTopic", pathValues{"topic": in.Name}, func(c *call) (view.Done, error) { return c.createTopic(in) })
+}
+
+// ChangeTopicConfigs sets and removes configs of a topic atomically.
+func (cl *Client) ChangeTopicConfigs(topic string, in view.ConfigChange) (view.Done, error) {
+	return invoke(cl, "changeTopicConfigs", pathValues{"topic": topic}, func(c *call) (view.Done, error) { return c.changeTopicConfigs(in) })
+}
+
+// AddPartitions increases the partition count of a topic to total.
+func (cl *Client) AddPartitions(topic string, total int) (view.Done, error) {
+	return invoke(cl, "addPartitions", pathValues{"topic": topic}, func(c *call) (view.Done, error) {
+		return c.addPartitions(view.AddPartitions{Total: total})
+	})
+}
+
+// DeleteRecords advances the log start offsets of a topic. Partitions can fail individually.
+func (cl *Client) DeleteRecords(topic string, in view.DeleteRecords) (view.DeletedRecords, error) {
+	return invoke(cl, "deleteRecords", pathValues{"topic": topic}, func(c *call) (view.DeletedRecords, error) { return c.deleteRecords(in) })
+}
+
+// DeleteTopics deletes topics, which can fail individually. If ifExists is set, missing ones are left out.
+func (cl *Client) DeleteTopics(names []string, ifExists bool) (view.BulkResult, error) {
+	return invoke(cl, "bulkTopics", nil, func(c *call) (view.BulkResult, error) {
+		m, err := cl.k.LoadTopics(c, names...)
+		if err != nil {
+			return view.BulkResult{}, err
+		}
+		return c.deleteTopics(cl.k, slices.DeleteFunc(slices.Clone(names), func(name string) bool { return ifExists && m.Topics[name] == nil }))
+	})
+}
