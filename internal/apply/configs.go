@@ -163,7 +163,7 @@ func (c configChange) after(before map[string]string) map[string]string {
 func (c configChange) risk(reasons []string) string {
 	if len(c.unset) > 0 {
 		reason := "the defaults replace the removed configs"
-		if slices.ContainsFunc(c.unset, affectsRetention) {
+		if slices.ContainsFunc(c.unset, AffectsRetention) {
 			reason += ", and may discard records"
 		}
 		reasons = append(reasons, reason)

@@ -90,7 +90,7 @@ func TestDiscards(t *testing.T) {
 		{"remote.storage.enable", "true", "false"},
 	} {
 		safer, riskier := map[string]string{c.key: c.safer}, map[string]string{c.key: c.riskier}
-		if len(Discards(safer, riskier)) != 1 || len(Discards(riskier, safer)) != 0 || !affectsRetention(c.key) {
+		if len(Discards(safer, riskier)) != 1 || len(Discards(riskier, safer)) != 0 || !AffectsRetention(c.key) {
 			t.Errorf("%v: got %q, and %q in reverse", c, Discards(safer, riskier), Discards(riskier, safer))
 		}
 	}

@@ -67,8 +67,8 @@ func defaultsDiscard(before, after map[string]string) []string {
 	return reasons
 }
 
-// affectsRetention reports whether a topic or broker config has a part in deciding which records are kept.
-func affectsRetention(key string) bool {
+// AffectsRetention reports whether a topic or broker config has a part in deciding which records are kept.
+func AffectsRetention(key string) bool {
 	parts := []string{"retention", "cleanup.policy", "compaction.lag", "remote.storage.enable"}
 	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(key, part) })
 }

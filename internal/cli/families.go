@@ -14,18 +14,18 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/cli/roles"
 	"github.com/brolga-io/brolga/internal/cli/schemas"
+	"github.com/brolga-io/brolga/internal/cli/tasks"
 )
 
 // families returns brolga's own commands by their section of the help.
 func families(env *process.Env) map[string][]*cobra.Command {
 	return map[string][]*cobra.Command{
 		everyday: {
-			schemas.Command(env),
-			// Topics, groups and records.
+			tasks.TopicCommand(env), tasks.ProduceCommand(env), tasks.ConsumeCommand(env), tasks.GroupCommand(env),
+			tasks.RedriveCommand(env), schemas.Command(env),
 		},
 		access: {
-			roles.Command(env), ops.SecureCommand(env),
-			// Users and their permissions.
+			tasks.UserCommand(env), tasks.ACLCommand(env), roles.Command(env), ops.SecureCommand(env),
 		},
 		declarative: {
 			declare.ApplyCommand(env), declare.DiffCommand(env), declare.ExportCommand(env),

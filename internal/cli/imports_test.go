@@ -10,7 +10,7 @@ import (
 func TestToolFamiliesDoNotImportEachOther(t *testing.T) {
 	families := []string{
 		"acls", "backup", "balance", "clientmetrics", "cluster", "configs", "doctor", "dumplog", "groups", "messages", "mirror", "ops",
-		"reassign", "roles", "schemas", "tokens", "topics", "transactions",
+		"reassign", "roles", "schemas", "tasks", "tokens", "topics", "transactions",
 	}
 	for _, dir := range append([]string{"admin", "inspect", "native"}, families...) {
 		pkg, err := build.ImportDir(dir, 0)

@@ -86,6 +86,9 @@ func (cl *Client) encoder(c *call, in *view.RecordSchema, key bool) (*schemas.En
 // Close closes the producer's connections.
 func (p *Producer) Close() { p.writer.close() }
 
+// Partitions returns the partition count of the topic.
+func (p *Producer) Partitions() int { return len(p.topic.Partitions) }
+
 // PartitionOf returns the partition that the Java producer selects for a serialized key.
 func (p *Producer) PartitionOf(key []byte) int32 { return partitionOf(key, len(p.topic.Partitions)) }
 

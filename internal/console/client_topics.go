@@ -7,10 +7,10 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// Topics returns the named topics that exist or, without names, all topics that the user may describe. They are sorted by name.
-func (cl *Client) Topics(names ...string) ([]*sampler.Topic, error) {
+// Topics returns the topics that the user may describe, sorted by name.
+func (cl *Client) Topics() ([]*sampler.Topic, error) {
 	return invoke(cl, "listTopics", nil, func(c *call) (all []*sampler.Topic, _ error) {
-		m, err := cl.k.LoadTopics(c, names...)
+		m, err := cl.k.LoadTopics(c)
 		if err != nil {
 			return nil, err
 		}

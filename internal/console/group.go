@@ -224,6 +224,9 @@ func (c *call) deleteGroupOffsets(in view.DeleteOffsets) (view.DeletedOffsets, e
 		Command: k.command(health.GroupTool(s.Kind), "--delete-offsets", "--group", s.Name, topicOption, line).String()}}
 	if c.dryRun {
 		result.Message = fmt.Sprintf("%s will be removed.", wording.Count(len(set[in.Topic]), "committed offset"))
+		for _, p := range slices.Sorted(maps.Keys(set[in.Topic])) {
+			result.Partitions = append(result.Partitions, view.PartitionResult{Topic: in.Topic, Partition: p, OK: true})
+		}
 		return result, nil
 	}
 	responses, err := k.deleteOffsets(c, s, in.Topic, set)

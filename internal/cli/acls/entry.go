@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/admin"
 )
 
 // aclPattern is a resource pattern, which selects the resources that ACLs apply to.
@@ -110,19 +112,11 @@ func (o aclOperation) String() string {
 
 // aclOperationsOf returns the operations that are valid for a resource type.
 func aclOperationsOf(kind kmsg.ACLResourceType) []aclOperation {
-	switch kind {
-	case kmsg.ACLResourceTypeTopic:
-		return []aclOperation{aclAll, aclRead, aclWrite, aclCreate, aclDescribe, aclDelete, aclAlter, aclDescribeConfigs, aclAlterConfigs}
-	case kmsg.ACLResourceTypeGroup:
-		return []aclOperation{aclAll, aclRead, aclDescribe, aclDelete, aclDescribeConfigs, aclAlterConfigs}
-	case kmsg.ACLResourceTypeCluster:
-		return []aclOperation{aclAll, aclCreate, aclClusterAction, aclDescribeConfigs, aclAlterConfigs, aclIdempotentWrite, aclAlter, aclDescribe}
-	case kmsg.ACLResourceTypeTransactionalId:
-		return []aclOperation{aclAll, aclDescribe, aclWrite, aclTwoPhaseCommit}
-	case kmsg.ACLResourceTypeDelegationToken:
-		return []aclOperation{aclAll, aclDescribe}
+	var valid []aclOperation
+	for _, operation := range admin.ACLOperations(kind) {
+		valid = append(valid, aclOperation(operation))
 	}
-	return []aclOperation{aclAll, aclCreateTokens, aclDescribeTokens}
+	return valid
 }
 
 func joinACLOperations(all []aclOperation) string {

@@ -123,6 +123,9 @@ func printTable(env *process.Env, rows [][]string) {
 // cannot control the terminal or forge a line.
 func Escape(text string) string { return escapeExcept(text, "") }
 
+// EscapeText is like Escape, but keeps line breaks and tabs.
+func EscapeText(text string) string { return escapeExcept(text, "\n\t") }
+
 func escapeExcept(text, keep string) string {
 	var b strings.Builder
 	for text != "" {

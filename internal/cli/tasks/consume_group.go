@@ -1,0 +1,72 @@
+package tasks
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// catchUpGroup reads from a group's offsets to the end. It does not join the group, because a member could not tell whether the
+// topic has been read completely.
+func (s *consumer) catchUpGroup() error {
+	if err := s.in.Resume(s.group); err != nil {
+		return err
+	}
+	err := s.in.Read(false, s.print)
+	committed := s.commit(func(ctx context.Context) error { return s.in.Commit(ctx, s.group) })
+	return cmp.Or(err, committed)
+}
+
+// joinGroup reads as a member of the group.
+func (s *consumer) joinGroup(topic string) error {
+	isolation := kgo.ReadCommitted()
+	if s.selection.Uncommitted {
+		isolation = kgo.ReadUncommitted()
+	}
+	member, err := s.Kafka(
+		kgo.ConsumerGroup(s.group), kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(isolation), kgo.FetchMaxBytes(8<<20),
+		kgo.Balancers(kgo.RangeBalancer(), kgo.CooperativeStickyBalancer()), // those of the Java consumer
+		kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(), kgo.MetadataMaxAge(10*time.Second),
+		kgo.KeepControlRecords(), // committing past a transaction marker lets the lag reach 0
+	)
+	if err != nil {
+		return err
+	}
+	for more := true; more; member.AllowRebalance() {
+		const maxUncommitted = 5000
+		fetches := member.PollRecords(s.Context(), maxUncommitted)
+		if err := cmp.Or(s.Context().Err(), fetches.Err()); err != nil {
+			return err
+		}
+		records, done := fetches.Records(), 0
+		for ; more && done < len(records); done++ {
+			if r := records[done]; !r.Attrs.IsControl() && s.in.Matches(r) {
+				if more, err = s.print(r); err != nil {
+					break
+				}
+			}
+		}
+		committed := s.commit(func(ctx context.Context) error { return member.CommitRecords(ctx, records[:done]...) })
+		if err := cmp.Or(err, committed); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// commit calls send only if everything that was read has reached standard output in its intended form.
+func (s *consumer) commit(send func(context.Context) error) error {
+	err := cmp.Or(s.Flush(), s.in.Incomplete(), s.decodingError())
+	if err == nil {
+		ctx, cancel := context.WithTimeout(s.Env.UntilGraceExpires(), s.Timeout)
+		defer cancel()
+		err = send(ctx)
+	}
+	if err != nil {
+		return fmt.Errorf("the latest offsets of group %s were not committed: %w", s.group, err)
+	}
+	return nil
+}
