@@ -294,8 +294,8 @@ func (r *reset) result() view.ResetResult {
 		}
 		v.Partitions = append(v.Partitions, row)
 	}
-	v.Message = fmt.Sprintf("%s will be reset: %d records will be consumed again and %d skipped.",
-		wording.Count(len(r.after), "committed offset"), v.Reread, v.Skip)
+	v.Message = fmt.Sprintf("%s will be reset: %s will be consumed again and %d skipped.",
+		wording.Count(len(r.after), "committed offset"), wording.Count(int(v.Reread), "record"), v.Skip)
 	return v
 }
 
@@ -323,8 +323,8 @@ func (r *reset) commit(v *view.ResetResult) error {
 	if failed > 0 && failed == len(r.after) {
 		return problems[slices.SortedFunc(maps.Keys(problems), sampler.ComparePartitions)[0]]
 	}
-	v.Message = fmt.Sprintf("%s reset: %d records will be consumed again and %d skipped.",
-		wording.Count(len(r.after)-failed, "committed offset"), v.Reread, v.Skip)
+	v.Message = fmt.Sprintf("%s reset: %s will be consumed again and %d skipped.",
+		wording.Count(len(r.after)-failed, "committed offset"), wording.Count(int(v.Reread), "record"), v.Skip)
 	r.c.logChange(r.k, view.Event{Group: r.s.Name, Sentence: "Group " + r.s.Name + ": " + v.Message})
 	r.k.AwaitRefresh(r.c, r.k.Groups)
 	return nil

@@ -1,0 +1,51 @@
+//go:build integration
+
+package tasks
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/brolga-io/brolga/test/harness"
+)
+
+// TestLostBroker checks that streams survive a failover, and that no command passes off the remaining partitions as all.
+func TestLostBroker(t *testing.T) {
+	harness.NightlyOnly(t)
+	cluster := harness.StartEverything(t)
+	s := newShell(t, cluster.Address)
+	s.run(`brolga topic create single -p 3 -r 1 -c min.insync.replicas=1; brolga topic create safe -p 3 -r 3
+		seq -f %g:v 30 | brolga produce single --key-separator :; brolga consume single -g g`)
+	follower, out := s.background("consume safe --follow -n 200 2> warnings")
+	producer := s.command("brolga produce safe --key-separator : > produced 2>&1")
+	input, err := producer.StdinPipe()
+	s.check(cmp.Or(err, producer.Start()))
+	var want []string
+	for i := range 200 {
+		if i == 100 {
+			out.WaitLines(100)
+			cluster.Peers()[0].Kill()
+		}
+		want = append(want, fmt.Sprintf("%03d", i))
+		fmt.Fprintf(input, "%d:%s\n", i, want[i])
+	}
+	err = errors.Join(input.Close(), producer.Wait(), follower.Wait())
+	if got := slices.Sorted(strings.FieldsSeq(out.String())); err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %v, %v\n%s", got, err, s.run("cat produced warnings"))
+	}
+
+	s.eventually(0, "brolga topic list", "single 3 1 1 offline partition")
+	s.eventually(1, "brolga group describe g --json", `"memberCount": 0, "lag": null.*lag is unknown`)
+	for command, pattern := range map[string]string{
+		"group list": "g classic Empty 0 - .*incomplete", "topic describe single": "- - The partition has no leader",
+		"consume single": `^Error: Partition \d`, "redrive single -y": `^Error: Partition \d`,
+		"group reset-offsets g --to-earliest -y": `^Error: Partition \d`, "topic delete-records single --all -y": `^Error: Partition \d`,
+		"produce single --key-separator : < <(seq -f %g:v 30)": "not acknowledged",
+	} {
+		s.exits(1, "brolga "+command+" --request-timeout 4s", pattern)
+	}
+}
