@@ -47,7 +47,7 @@ func TestCompletion(t *testing.T) {
 		args    []string
 		want    []string
 	}{
-		{"brolga", []string{"topi"}, []string{"topics"}},
+		{"brolga", []string{"topi"}, []string{"topic", "topics"}},
 		{"brolga", []string{"topics", "--al"}, []string{"--alter"}},
 		{"kafka-topics.sh", []string{"--al"}, []string{"--alter"}},
 		{"kafka-features", []string{"d"}, []string{"describe", "disable", "downgrade"}},

@@ -221,6 +221,9 @@ func (r *Reader) warnOfOpenTransactions() {
 func (r *Reader) follow(each func(*kgo.Record) error) error {
 	const idleWait, partitionCheckInterval = 250 * time.Millisecond, 3 * time.Second
 	s := r.s
+	for _, warning := range s.warnings() {
+		r.warn(warning)
+	}
 	var positions []rangeread.Position
 	for _, p := range s.readers {
 		positions = append(positions, rangeread.Position{Partition: p.partition, Offset: p.next})

@@ -250,6 +250,7 @@ func aclCreate(env *process.Env) *cobra.Command {
 			}
 			ch := changeOf(result.Done, aclHeader...)
 			for _, a := range result.ACLs {
+				ch.Changed = ch.Changed || !a.Exists
 				ch.add(createdACL{a.ACL, a.Exists}, aclCells(a.ACL)...)
 			}
 			return c.report(ch)
@@ -310,7 +311,7 @@ func (c call) deleteACLs(f *aclFlags, ifExists bool) error {
 		if err != nil && n > 0 {
 			err = fmt.Errorf("only %d of %d ACLs were deleted: %w", n, len(acls), err)
 		}
-		ch := &change{Message: wording.Count(n, "ACL") + tense(dryRun, " will be deleted.", " deleted."), header: aclHeader}
+		ch := &change{Message: wording.Count(n, "ACL") + tense(dryRun, " will be deleted.", " deleted."), Changed: n > 0, header: aclHeader}
 		for _, a := range acls {
 			ch.add(a, aclCells(a)...)
 		}

@@ -14,6 +14,7 @@ import (
 // change is the plan or the outcome of a command that changes something.
 type change struct {
 	DryRun   bool     `json:"dryRun"`
+	Changed  bool     `json:"changed"`
 	Message  string   `json:"message"`
 	Warnings []string `json:"warnings"`
 	// Results has an element for each topic, partition, group or ACL.
@@ -73,6 +74,7 @@ func (c call) deleteAll(kind, contents string, names []string, ifExists bool, re
 			ch.add(namedResult{r.Name, r.Problem})
 			ch.fail(r.Name, r.Problem)
 			if r.OK {
+				ch.Changed = true
 				ch.say(fmt.Sprintf("%s %s %s deleted.", kind, r.Name, tense(dryRun, "will be", "was")))
 			}
 		}
@@ -105,7 +107,7 @@ func (c call) show(ch *change) {
 
 // report prints the result of a command and returns its errors.
 func (c call) report(ch *change) error {
-	ch.DryRun = c.DryRun
+	ch.DryRun, ch.Changed = c.DryRun, ch.Changed && !c.DryRun
 	err := c.Print(ch, func() { c.show(ch) })
 	if c.DryRun {
 		c.Env.Errln("Dry run: nothing was changed.")

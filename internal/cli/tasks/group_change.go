@@ -109,6 +109,7 @@ func (c call) resetGroup(group string, in view.Reset) error {
 			if p.Problem != "" {
 				v.After = v.Before
 			}
+			ch.Changed = ch.Changed || valueOr(v.Before, -1) != valueOr(v.After, -1)
 			ch.add(v, v.Topic, v.Partition, v.Before, v.After, v.Note)
 			ch.fail(name, p.Problem)
 		}
@@ -152,6 +153,7 @@ func (c call) deleteOffsets(group string, scope []view.TopicPartitions) error {
 				if !p.OK {
 					v.After = v.Before
 				}
+				ch.Changed = ch.Changed || p.OK
 				ch.add(v, v.Topic, v.Partition, v.Before, v.After)
 				ch.fail(name, p.Problem)
 			}

@@ -157,7 +157,7 @@ func (p *producer) run(c call, args []string) (err error) {
 	} else {
 		err = p.copyInput(&result)
 	}
-	ch, total := &change{}, 0
+	ch, total := &change{Changed: result.Written > 0}, 0
 	for _, w := range result.Partitions {
 		ch.add(writtenRange{w.Partition, int64(w.Count), known(w.First), known(w.Last)})
 		total += int(w.Count)

@@ -78,6 +78,7 @@ func (c call) redriveProgress() func(view.RedriveProgress) {
 
 func redriveChange(end view.RedriveEnd, dryRun bool) *change {
 	ch := changeOf(end.Done, "RECORDS", "DESTINATION")
+	ch.Changed = end.Sent > 0
 	for _, t := range end.Targets {
 		ch.add(redriveCount{Outcome: "redriven", Records: int64(t.Count), Topic: t.Name}, t.Count, t.Name)
 	}

@@ -38,6 +38,7 @@ func topicCreate(env *process.Env) *cobra.Command {
 				} else if err != nil {
 					result.Error = err.Error()
 				}
+				ch.Changed = ch.Changed || err == nil
 				ch.add(result)
 				ch.fail(name, result.Error)
 				ch.say(done.Message)
@@ -117,9 +118,11 @@ func (c call) alterTopic(topic string, in view.ConfigChange) error {
 		done, err := c.cluster.ChangeTopicConfigs(topic, in)
 		ch := changeOf(done, "CONFIG", "BEFORE", "AFTER")
 		for _, name := range slices.Sorted(maps.Keys(in.Set)) {
+			ch.Changed = ch.Changed || byName[name].Source != "topic" || before[name] != in.Set[name]
 			ch.add(configChange{name, byName[name].Value, new(in.Set[name])}, name, before[name], cmp.Or(in.Set[name], `""`))
 		}
 		for _, name := range in.Unset {
+			ch.Changed = ch.Changed || byName[name].Source == "topic"
 			ch.add(configChange{name, byName[name].Value, nil}, name, before[name], "(default)")
 		}
 		for _, risk := range risks {
@@ -142,6 +145,7 @@ func topicAddPartitions(env *process.Env) *cobra.Command {
 			return c.confirm("Add partitions to topic "+args[0]+"?", func(bool) (*change, error) {
 				done, err := c.cluster.AddPartitions(args[0], int(*total))
 				ch := changeOf(done)
+				ch.Changed = true
 				ch.add(namedResult{Name: args[0]})
 				return ch, err
 			})
@@ -202,6 +206,7 @@ func (c call) deleteRecords(topic string, in view.DeleteRecords, before *int64) 
 			if p.Problem != "" {
 				p.To = p.From
 			}
+			ch.Changed = ch.Changed || p.To > p.From
 			ch.add(deletedRange{p.Partition, int64(p.From), int64(p.To), p.Problem}, p.Partition, p.From, p.To)
 			ch.fail(partitionName(topic, p.Partition), p.Problem)
 		}

@@ -132,7 +132,7 @@ func (c call) setPassword(user, file string, credentials []view.ScramCredential,
 	if err != nil {
 		return err
 	}
-	ch := &change{Message: message}
+	ch := &change{Message: message, Changed: true}
 	ch.add(namedResult{Name: user})
 	for i, credential := range credentials { // Kafka rejects two changes to a user in one request
 		done, err := c.cluster.SetPassword(user, password, credential)
