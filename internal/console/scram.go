@@ -21,25 +21,31 @@ func (c *call) listUsers() (view.UserList, error) {
 	if err != nil {
 		return view.UserList{}, err
 	}
-	all, err := k.Admin.DescribeUserSCRAMs(c)
+	req := kmsg.NewPtrDescribeUserSCRAMCredentialsRequest()
+	req.Users = []kmsg.DescribeUserSCRAMCredentialsRequestUser{} // if the list is null, Kafka sends no response to deny access
+	resp, err := req.RequestWith(c, k.Client)
+	if err == nil {
+		err = failure.OfBroker(resp.ErrorCode, resp.ErrorMessage)
+	}
 	if err != nil {
 		return view.UserList{}, err
 	}
 	list := view.UserList{Command: k.command("kafka-configs", "--describe", "--entity-type", "users").String()}
 	list.Mechanisms = k.enabledScramMechanisms(c)
-	for _, u := range all.Sorted() {
-		if u.Err != nil {
-			return view.UserList{}, u.Err
+	for _, u := range resp.Results {
+		if err := failure.OfBroker(u.ErrorCode, u.ErrorMessage); err != nil {
+			return view.UserList{}, err
 		}
 		row := view.User{Name: u.User}
-		for _, i := range u.CredInfos {
+		for _, i := range u.CredentialInfos {
 			row.Credentials = append(row.Credentials, view.ScramCredential{
-				Mechanism: view.ScramMechanism(i.Mechanism.String()), Iterations: i.Iterations,
+				Mechanism: view.ScramMechanism(kadm.ScramMechanism(i.Mechanism).String()), Iterations: i.Iterations,
 			})
 		}
 		slices.SortFunc(row.Credentials, func(a, b view.ScramCredential) int { return cmp.Compare(a.Mechanism, b.Mechanism) })
 		list.Users = append(list.Users, row)
 	}
+	slices.SortFunc(list.Users, func(a, b view.User) int { return cmp.Compare(a.Name, b.Name) })
 	return list, nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"strconv"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -122,7 +123,9 @@ func redriving(s shell) {
 	s.exits(0, "brolga redrive work-dlq -y --again -o 7 --until-offset 8", "1 record from")
 }
 
-func schemas(s shell) {
+func TestSchemas(t *testing.T) {
+	t.Parallel()
+	s := startWithRegistry(t)
 	s.run(`brolga topic create proto proto-copy
 		echo 'syntax = "proto3"; message A { string a = 1; } message B { int32 n = 1; }' > s.proto
 		brolga schema register proto-value s.proto

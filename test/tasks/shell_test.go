@@ -26,15 +26,20 @@ type shell struct {
 	env          []string
 }
 
-func start(t *testing.T, launch func(testing.TB, ...string) *harness.Broker, settings ...string) shell {
+const (
+	authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+	superUser  = "super.users=User:ANONYMOUS"
+)
+
+func start(t *testing.T, launch func(testing.TB, ...string) *harness.Broker) shell {
 	plain, sasl := freeAddress(t), freeAddress(t)
-	launch(t, append(settings, "listeners=PLAINTEXT://"+plain+",SASL_PLAINTEXT://"+sasl,
+	launch(t, "listeners=PLAINTEXT://"+plain+",SASL_PLAINTEXT://"+sasl,
 		"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
 		"sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512", "share.coordinator.state.topic.num.partitions=1",
 		"listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config="+auth.ScramModule+" required;",
 		"listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config="+auth.ScramModule+" required;",
 		"transaction.state.log.num.partitions=1", "log.retention.ms=604800000", "log.initial.task.delay.ms=3600000",
-		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS")...)
+		authorizer, superUser)
 	s := newShell(t, plain)
 	s.env = append(s.env, "SASL="+sasl)
 	return s
@@ -47,7 +52,10 @@ func newShell(t *testing.T, address string) shell {
 }
 
 func startWithRegistry(t *testing.T) shell {
-	return start(t, harness.Start, "schema.registry.listener=http://"+freeAddress(t))
+	if harness.Kafka() {
+		t.Skip("Kafka has no schema registry")
+	}
+	return newShell(t, harness.Start(t, authorizer, superUser, "schema.registry.listener=http://"+freeAddress(t)).Address)
 }
 
 func freeAddress(t *testing.T) string { return fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t)) }
@@ -127,9 +135,7 @@ func (s shell) check(err error) {
 
 func TestBrolga(t *testing.T) {
 	t.Parallel()
-	s := startWithRegistry(t)
-	runScenarios(s)
-	schemas(s)
+	runScenarios(start(t, harness.Start))
 }
 
 func TestKafka(t *testing.T) {
@@ -148,7 +154,10 @@ func runScenarios(s shell) {
 		"least privilege": leastPrivilege, "round trip": roundTrip, "producing": producing, "following": following,
 		"transactions": transactions, "redriving": redriving, "many groups": manyGroups,
 	} {
-		s.Run(name, func(t *testing.T) { scenario(shell{t, s.address, t.TempDir(), s.env}) })
+		s.Run(name, func(t *testing.T) {
+			t.Parallel()
+			scenario(shell{t, s.address, t.TempDir(), s.env})
+		})
 	}
 }
 
