@@ -55,7 +55,8 @@ func startWithRegistry(t *testing.T) shell {
 	if harness.Kafka() {
 		t.Skip("Kafka has no schema registry")
 	}
-	return newShell(t, harness.Start(t, authorizer, superUser, "schema.registry.listener=http://"+freeAddress(t)).Address)
+	broker := harness.Start(t, authorizer, superUser, "console.allow.anonymous=true", "schema.registry.listener=http://"+freeAddress(t))
+	return newShell(t, broker.Address)
 }
 
 func freeAddress(t *testing.T) string { return fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t)) }
