@@ -154,7 +154,8 @@ func (p *Plan) planACLs(ctx context.Context) error {
 	}
 	p.addACLs(addDenials, missing["deny"], lines, Change{Action: Create})
 	p.addACLs(addGrants, missing["allow"], lines, Change{Action: Create})
-	p.addACLs(deleteGrants, extra["allow"], lines, Change{Action: Delete, Risk: "clients may lose access"})
+	const revocation = "clients may lose access; with allow.everyone.if.no.acl.found=true, a resource without ACLs is open to everyone"
+	p.addACLs(deleteGrants, extra["allow"], lines, Change{Action: Delete, Risk: revocation})
 	p.addACLs(deleteDenials, extra["deny"], lines, Change{Action: Delete, Risk: "clients may gain access"})
 	return nil
 }

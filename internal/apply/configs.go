@@ -101,11 +101,11 @@ type configChange struct {
 	name    string
 	set     map[string]string
 	unset   []string
-	details []string
+	details map[string]string // by key
 }
 
 func (p *Plan) compareConfigs(kind kmsg.ConfigResourceType, name string, want map[string]string, have configSet) configChange {
-	c := configChange{cluster: p.cluster, kind: kind, name: name, set: map[string]string{}}
+	c := configChange{cluster: p.cluster, kind: kind, name: name, set: map[string]string{}, details: map[string]string{}}
 	for _, key := range sortedKeys(want) {
 		before, isSet := have.own[key]
 		if canonical, err := checkConfig(kind, key, before); isSet && err == nil && canonical == want[key] {
@@ -115,7 +115,7 @@ func (p *Plan) compareConfigs(kind kmsg.ConfigResourceType, name string, want ma
 			before = strings.TrimSpace(have.effective[key] + " (default)")
 		}
 		c.set[key] = want[key]
-		c.details = append(c.details, key+": "+before+" -> "+want[key])
+		c.details[key] = key + ": " + before + " -> " + want[key]
 	}
 	for _, key := range sortedKeys(have.own) {
 		_, listed := want[key]
@@ -124,7 +124,7 @@ func (p *Plan) compareConfigs(kind kmsg.ConfigResourceType, name string, want ma
 			continue
 		}
 		c.unset = append(c.unset, key)
-		c.details = append(c.details, key+": "+have.own[key]+" -> (default)")
+		c.details[key] = key + ": " + have.own[key] + " -> (default)"
 	}
 	return c
 }
@@ -149,6 +149,17 @@ func (c configChange) send(ctx context.Context, validateOnly bool) error {
 		err = cmp.Or(err, brokerError(result.ErrorCode, result.ErrorMessage))
 	}
 	return err
+}
+
+func (c configChange) describe() []string { return slices.Sorted(maps.Values(c.details)) }
+
+// only returns the part of the change for the keys that satisfy keep.
+func (c configChange) only(keep func(key string) bool) configChange {
+	c.set, c.details = maps.Clone(c.set), maps.Clone(c.details)
+	c.unset = slices.DeleteFunc(slices.Clone(c.unset), func(key string) bool { return !keep(key) })
+	maps.DeleteFunc(c.set, func(key, _ string) bool { return !keep(key) })
+	maps.DeleteFunc(c.details, func(key, _ string) bool { return !keep(key) })
+	return c
 }
 
 // after returns a copy of before with the values that the change sets.
@@ -185,25 +196,44 @@ func (p *Plan) planConfigs(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c := p.compareConfigs(kmsg.ConfigResourceTypeBroker, "", p.file.Configs, have[""])
-	if len(c.details) == 0 {
-		return nil
+	all := p.compareConfigs(kmsg.ConfigResourceTypeBroker, "", p.file.Configs, have[""])
+	isNew := p.options.CreateOnly && len(metadata.Topics) == 0 // such a cluster has no records to lose
+	risk := func(c configChange) string {
+		var reasons []string
+		for _, broker := range names[1:] {
+			before := have[broker].effective
+			reasons = append(reasons, defaultsDiscard(before, c.after(before))...)
+		}
+		return c.risk(reasons)
 	}
-	change := &Change{Action: Update, Resource: "configs", Name: "of the cluster", Details: c.details, Line: p.file.sections[Configs]}
-	if p.options.CreateOnly && !slices.ContainsFunc(metadata.Topics, isUserTopic) {
-		change.Action = Create // a cluster without topics is new, and has no records to lose
-		return p.addValidated(ctx, setDefaults, change, c.send)
+	isSafe := func(key string) bool {
+		if _, isSet := have[""].own[key]; isSet && p.options.CreateOnly {
+			return isNew && key == minISR
+		}
+		return isNew || risk(all.only(func(other string) bool { return other == key })) == ""
 	}
-	var reasons []string
-	for _, broker := range names[1:] {
-		before := have[broker].effective
-		reasons = append(reasons, defaultsDiscard(before, c.after(before))...)
+	safe, rest := all.only(isSafe), all.only(func(key string) bool { return !isSafe(key) })
+	add := func(when phase, action Action, part configChange, risk string) error {
+		if len(part.details) == 0 {
+			return nil
+		}
+		change := &Change{Action: action, Resource: "configs", Name: "of the cluster", Details: part.describe(), Risk: risk}
+		change.Line = p.file.sections[Configs]
+		return p.addValidated(ctx, when, change, func(ctx context.Context, validateOnly bool) error {
+			if validateOnly && when == shortenDefaults {
+				return all.send(ctx, true) // by then, the safe part will have been applied
+			}
+			return part.send(ctx, validateOnly)
+		})
 	}
-	change.Risk = c.risk(reasons)
-	if change.Risk != "" {
-		return p.addValidated(ctx, shortenDefaults, change, c.send)
+	action := Update
+	if p.options.CreateOnly {
+		action = Create
 	}
-	return p.addValidated(ctx, setDefaults, change, c.send)
+	if err := add(setDefaults, action, safe, ""); err != nil {
+		return err
+	}
+	return add(shortenDefaults, Update, rest, risk(rest))
 }
 
 // exportable returns the configs of a resource that a file can contain.

@@ -66,10 +66,13 @@ func (e *exporter) exportSchemas(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		latest.Compatibility, err = e.cluster.setting(ctx, "config", subject)
+		latest.Compatibility, err = e.cluster.ownLevel(ctx, subject)
 		if err != nil {
 			return err
 		}
+	}
+	if level, err := e.cluster.setting(ctx, "config", ""); err == nil && level != "BACKWARD" {
+		e.warnf("The registry's default compatibility level is %s, which a file cannot describe.", level)
 	}
 	added := map[*schemaEntry]bool{}
 	var add func(*schemaEntry)
@@ -131,8 +134,23 @@ func (v schemaVersions) fetch(ctx context.Context, registry *schemaclient.Client
 		if err != nil {
 			return nil, err
 		}
+		if err := v.fetchLater(ctx, registry, imported.Subject, r.Version); err != nil {
+			return nil, err
+		}
 		imported.Label = cmp.Or(imported.Label, fmt.Sprint("v", r.Version))
 		entry.References = append(entry.References, reference{Name: r.Name, Subject: r.Subject, Label: imported.Label, entry: imported})
 	}
 	return entry, nil
+}
+
+// fetchLater adds the versions after a referenced one, because each may be compatible only with its predecessor.
+func (v schemaVersions) fetchLater(ctx context.Context, registry *schemaclient.Client, subject string, after int) error {
+	var versions []int
+	err := registry.Do(ctx, http.MethodGet, schemaclient.SubjectPath(subject)+"/versions", nil, &versions)
+	for _, version := range versions {
+		if err == nil && version > after && v[subject][version] == nil {
+			_, err = v.fetch(ctx, registry, subject, version)
+		}
+	}
+	return err
 }

@@ -3,6 +3,8 @@ package apply
 import (
 	"bytes"
 	"cmp"
+	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -54,6 +56,12 @@ type document struct {
 
 // HasSchemas reports whether applying the file requires a schema registry.
 func (f *File) HasSchemas() bool { return len(f.Schemas) > 0 }
+
+// Digest identifies the resources in the file. It does not depend on comments, formatting or passwords.
+func (f *File) Digest() string {
+	text, _ := json.Marshal(f.document) // it consists of strings and numbers
+	return fmt.Sprintf("%x", sha256.Sum256(text))
+}
 
 func (f *File) has(kind Kind) bool { return f.sections[kind] > 0 }
 

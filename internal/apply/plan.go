@@ -52,8 +52,8 @@ type Change struct {
 // String returns a phrase such as "create topic orders".
 func (c *Change) String() string { return string(c.Action) + " " + c.Resource + " " + c.Name }
 
-// phase orders the changes so that a failure partway through neither discards records that the file would keep, nor grants
-// access that it would deny.
+// phase orders the changes so that a failure partway through does not discard records that the file would keep, and so that DENY
+// ACLs cover all other changes of access. Grants are added before others are deleted, or the client could lock itself out.
 type phase int
 
 const (
@@ -62,11 +62,11 @@ const (
 	shortenDefaults // after the topic configs that override them
 	registerSchemas
 	changeQuotas
+	deleteTopics
 	addDenials
 	addMembers
 	addGrants
 	setCredentials
-	deleteTopics
 	deleteCredentials
 	deleteGrants
 	deleteMembers
@@ -118,7 +118,7 @@ func NewPlan(ctx context.Context, f *File, c Cluster, o Options) (*Plan, error) 
 		}
 	}
 	slices.SortStableFunc(p.steps, func(a, b step) int { return cmp.Compare(a.phase, b.phase) })
-	if i := slices.IndexFunc(p.steps, func(s step) bool { return s.phase >= addDenials && s.phase != deleteTopics }); i >= 0 {
+	if i := slices.IndexFunc(p.steps, func(s step) bool { return s.phase >= addDenials }); i >= 0 {
 		if err := c.checkAlter(ctx); err != nil {
 			p.problems.addf(p.steps[i].changes[0].Line, "%w", err)
 		}

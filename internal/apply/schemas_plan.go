@@ -50,6 +50,16 @@ func (c Cluster) setting(ctx context.Context, name, subject string) (string, err
 	return value, err
 }
 
+// ownLevel returns the compatibility level of a subject, or "" if it inherits one.
+func (c Cluster) ownLevel(ctx context.Context, subject string) (string, error) {
+	var body struct{ CompatibilityLevel string }
+	err := c.Registry.Do(ctx, http.MethodGet, schemaclient.SettingPath("config", subject), nil, &body)
+	if schemaclient.IsNotFound(err) {
+		return "", nil
+	}
+	return body.CompatibilityLevel, err
+}
+
 func (p *Plan) planSchemas(ctx context.Context) error {
 	if p.file.HasSchemas() && p.cluster.Registry == nil {
 		return errNoRegistry
@@ -88,17 +98,21 @@ func (s schemaPlanner) subject(ctx context.Context, name string) (*subjectState,
 	}
 	s.subjects[name] = state
 	i := slices.IndexFunc(s.file.Schemas, func(e *schemaEntry) bool { return e.Subject == name && e.Compatibility != "" })
-	if i < 0 || s.file.Schemas[i].Compatibility == state.level {
+	if i < 0 {
 		return state, nil
 	}
 	level := s.file.Schemas[i].Compatibility
+	own, err := s.cluster.ownLevel(ctx, name)
+	if err != nil || own == level {
+		return state, err
+	}
 	change := &Change{Action: Update, Resource: "subject", Name: name, Line: s.file.Schemas[i].line}
-	change.Details = []string{"compatibility: " + state.level + " -> " + level}
+	change.Details = []string{"compatibility: " + cmp.Or(own, state.level+" (default)") + " -> " + level}
 	if len(state.versions) == 0 {
 		change.Action = Create
 	}
 	if !s.skips(change) {
-		state.level, state.levelChanges = level, true
+		state.level, state.levelChanges = level, level != state.level
 		s.add(registerSchemas, change, func(ctx context.Context) error {
 			return s.registry.Do(ctx, http.MethodPut, schemaclient.SettingPath("config", name), map[string]string{"compatibility": level}, nil)
 		})

@@ -11,9 +11,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/internal/schema/schemaclient"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Seed creates the resources that a cluster lacks and changes no others, so it is safe to call at every start.
+// Seed creates the resources that a cluster lacks and changes no others.
 func Seed(ctx context.Context, f *File, c Cluster, log *slog.Logger) error {
 	return Unattended(ctx, f, c, Options{CreateOnly: true}, log)
 }
@@ -43,6 +44,9 @@ func Unattended(ctx context.Context, f *File, c Cluster, o Options, log *slog.Lo
 // IsTransient reports whether an error of Seed or Unattended is typical of a cluster that is still starting, or that
 // several nodes are seeding at once.
 func IsTransient(err error) bool {
+	if code, ok := errors.AsType[wire.ErrorCode](err); ok {
+		return code.Retriable()
+	}
 	_, network := errors.AsType[net.Error](err) // includes time-outs
 	return network || kerr.IsRetriable(err) || errors.Is(err, kerr.TopicAlreadyExists) || schemaclient.IsOutage(err)
 }

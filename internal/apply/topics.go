@@ -169,7 +169,7 @@ func (t topic) update(details ...string) *Change {
 func (p *Plan) planTopicUpdate(ctx context.Context, want, have topic, configs configSet) error {
 	p.checkReplicationFactor(ctx, want, have)
 	if c := p.compareConfigs(kmsg.ConfigResourceTypeTopic, want.Name, want.Configs, configs); len(c.details) > 0 {
-		change := want.update(c.details...)
+		change := want.update(c.describe()...)
 		change.Risk = c.risk(Discards(configs.effective, c.after(configs.effective)))
 		if err := p.addValidated(ctx, changeTopics, change, c.send); err != nil {
 			return err

@@ -62,7 +62,9 @@ func parseUser(o *object) user {
 
 // credentials returns the iteration count of each SCRAM credential, by user and mechanism.
 func (c Cluster) credentials(ctx context.Context) (map[string]map[string]int32, error) {
-	resp, err := kmsg.NewPtrDescribeUserSCRAMCredentialsRequest().RequestWith(ctx, c)
+	// Both null and an empty list select all users, but Apache Kafka does not respond if it denies a request with null.
+	req := &kmsg.DescribeUserSCRAMCredentialsRequest{Users: []kmsg.DescribeUserSCRAMCredentialsRequestUser{}}
+	resp, err := req.RequestWith(ctx, c)
 	if err != nil {
 		return nil, err
 	}

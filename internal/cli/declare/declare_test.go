@@ -131,6 +131,10 @@ func TestDiscardingRecordsNeedsConfirmation(t *testing.T) {
 	if !strings.HasPrefix(out, "~ topic t") {
 		t.Errorf("the default was lowered before the topic was protected:\n%s", out)
 	}
+	out = c.run("apply - --yes --prune configs", "{configs: {log.retention.ms: -1, log.retention.bytes: 9}, topics: [{name: t}]}", 0)
+	if !regexp.MustCompile(`(?s)log.retention.ms.*~ topic t.*log.retention.bytes`).MatchString(out) {
+		t.Errorf("the topic inherited the default before it was raised:\n%s", out)
+	}
 }
 
 func TestOnlyPruneDeletes(t *testing.T) {
@@ -179,17 +183,18 @@ func TestReferencesSurviveOtherVersionNumbers(t *testing.T) {
 - {subject: z, type: protobuf, schema: 'syntax = "proto3"; message Z {}'}
 - {subject: z, type: protobuf, schema: 'syntax = "proto3"; message Z { int32 a = 1; }', label: second}
 - {subject: z, type: protobuf, schema: 'syntax = "proto3"; message Z { int32 a = 1; int32 b = 2; }'}
+- {subject: z, type: protobuf, schema: 'syntax = "proto3"; message Z { int32 a = 1; int32 c = 3; }', compatibility: BACKWARD}
 - subject: a/b
   type: protobuf
   schema: 'syntax = "proto3"; import "z.proto"; message A { Z z = 1; }'
   references: [{name: z.proto, subject: z, label: second}]
   metadata: '{"properties": {"owner": "shop"}}'
 `
-	c.run("apply -", file, 0, "Applied 4 changes")
+	c.run("apply -", file, 0, "Applied 6 changes")
 	c.run("diff -", file, 0)
-	c.run("diff -", strings.Join(strings.Split(file, "\n")[:2], "\n"), 0, "latest version remains 3")
+	c.run("diff -", strings.Join(strings.Split(file, "\n")[:2], "\n"), 0, "latest version remains 4")
 	exported := c.run("export", "", 0, "label: v2", "owner")
 	other := startAnother(t)
-	other.run("apply -", exported, 0, "Applied 3 changes")
+	other.run("apply -", exported, 0, "Applied 5 changes")
 	other.run("export", "", 0, strings.ReplaceAll(exported, "label: v2", "label: v1"))
 }
