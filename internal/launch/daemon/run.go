@@ -55,7 +55,7 @@ type Options struct {
 
 	// faults is not exported, because only an ephemeral server may set it.
 	faults *fault.Injector
-	file   *apply.File // applied at every start; may be nil
+	file   *apply.File // applied at startup; may be nil
 }
 
 // RunWith is Run with Options.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -14,7 +16,12 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/launch/seed"
 	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/vfs"
 )
+
+// appliedMarker is the file in the metadata directory that holds the digest of the last applied file. Without it, every restart
+// would bring back the users and ACLs that an operator has since deleted.
+const appliedMarker = "applied.sha256"
 
 // seed carries out a plan with the node's own identity.
 func (n *instance) seed(ctx context.Context, plan seed.Plan) error {
@@ -27,7 +34,12 @@ func (n *instance) seed(ctx context.Context, plan seed.Plan) error {
 // applyFile seeds the cluster of a normal server. It keeps waiting for other nodes, because exiting would only make a
 // degraded cluster worse.
 func (n *instance) applyFile(ctx context.Context, file *apply.File) error {
+	marker := filepath.Join(n.cfg.MetadataLogDir(), appliedMarker)
+	applied, _ := os.ReadFile(marker) // without it, the file is applied again
 	switch {
+	case string(applied) == file.Digest():
+		n.log.Info("The file has not changed since this node applied it")
+		return nil
 	case n.advertised(n.cfg.InterBrokerListener()) == "":
 		n.log.Warn(applyFlag + " has no effect on a node that is not a broker")
 		return nil
@@ -40,7 +52,7 @@ func (n *instance) applyFile(ctx context.Context, file *apply.File) error {
 		needsBrokers := errors.Is(err, kerr.InvalidReplicationFactor) && !n.cfg.IsStandalone()
 		switch {
 		case err == nil:
-			return nil
+			return vfs.WriteFileAtomic(vfs.OS, marker, []byte(file.Digest()))
 		case !needsBrokers && !apply.IsTransient(err):
 			return fmt.Errorf("Failed to apply the file: %w", err)
 		}

@@ -30,6 +30,8 @@ func TestSeedingOnlyAddsWhatIsMissing(t *testing.T) {
 		{"{topics: [{name: t, partitions: 2}], configs: {log.retention.ms: 9000}}", "Applied: create configs", 0},
 		{"topics: [{name: t, partitions: 1, configs: {retention.ms: 1}}]", "Left the existing topic t unchanged", 0},
 		{"configs: {log.retention.ms: 1}", "would change log.retention.ms: 9000 -> 1", 0},
+		{"configs: {log.retention.ms: 1} # again", "has not changed since", 0},
+		{"configs: {log.retention.bytes: 1, message.max.bytes: 9000}", "Applied: create configs", 0},
 		{`schemas: [{subject: s, type: avro, schema: '"int"'}]`, "Applied: create schema s", 0},
 		{"topics: [{name: u, replicationFactor: 3}]", "seed.yaml:1: cannot create topic u", 1},
 	} {
