@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/auth"
@@ -196,6 +197,9 @@ func (r *Reader) Read(follow bool, each RecordFunc) error {
 	err := r.s.run(r.c, pass)
 	if err == nil && follow {
 		err = r.follow(pass)
+	}
+	if err != nil && own == nil && errors.Is(r.s.fetch.Topic.Refresh(r.c), kerr.UnknownTopicID) {
+		return fmt.Errorf("topic %s was deleted while it was being read", r.in.Topic)
 	}
 	return cmp.Or(own, r.c.commandError(err))
 }

@@ -24,6 +24,9 @@ func (c *call) listUsers() (view.UserList, error) {
 	req := kmsg.NewPtrDescribeUserSCRAMCredentialsRequest()
 	req.Users = []kmsg.DescribeUserSCRAMCredentialsRequestUser{} // if the list is null, Kafka sends no response to deny access
 	resp, err := req.RequestWith(c, k.Client)
+	if err == nil && resp.ErrorCode == 0 && len(resp.Results) == 0 { // other implementations take an empty list literally
+		resp, err = kmsg.NewPtrDescribeUserSCRAMCredentialsRequest().RequestWith(c, k.Client)
+	}
 	if err == nil {
 		err = failure.OfBroker(resp.ErrorCode, resp.ErrorMessage)
 	}

@@ -38,8 +38,8 @@ func TestLostBroker(t *testing.T) {
 		t.Errorf("got %v, %v\n%s", got, err, s.run("cat produced warnings"))
 	}
 
-	s.eventually(0, "brolga topic list", "single 3 1 1 offline partition")
-	s.eventually(1, "brolga group describe g --json", `"memberCount": 0, "lag": null.*lag is unknown`)
+	s.soonExits(0, "brolga topic list", "single 3 1 1 offline partition")
+	s.soonExits(1, "brolga group describe g --json", `"memberCount": 0, "lag": null.*lag is unknown`)
 	for command, pattern := range map[string]string{
 		"group list": "g classic Empty 0 - .*incomplete", "topic describe single": "- - The partition has no leader",
 		"consume single": `^Error: Partition \d`, "redrive single -y": `^Error: Partition \d`,

@@ -82,10 +82,16 @@ func following(s shell) {
 	follower, out := s.background("consume live --tail 1 --follow --filter 'value != 4' -n 3")
 	out.WaitLines(1)
 	s.run("seq 4 5 | brolga produce live; brolga topic add-partitions live --total 2 -y")
-	s.eventually(0, "brolga produce live -p 1 --value 6", "")
+	s.soonExits(0, "brolga produce live -p 1 --value 6", "")
 	s.check(follower.Wait())
 	if got := oneLine(out.String()); got != "3 5 6" {
 		s.Errorf("got %q", got)
+	}
+	follower, out = s.background("consume live --follow")
+	out.WaitLines(6)
+	s.run("brolga topic delete live -y")
+	if err := follower.Wait(); err == nil || !strings.Contains(out.String(), "live was deleted") {
+		s.Errorf("got %v: %s", err, out)
 	}
 }
 

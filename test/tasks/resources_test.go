@@ -21,7 +21,7 @@ func topics(s shell) {
 	s.exits(1, "brolga topic alter t1 --unset cleanup.policy", "may discard.*--yes")
 	s.exits(1, "brolga topic alter t1 --unset retention.mss", "no config")
 	s.run("brolga topic alter t1 --set retention.ms=-1; brolga topic add-partitions t1 --total 3 -y")
-	s.eventually(0, "brolga topic describe t1", "3 partitions.*compact,delete topic retention.ms -1 topic")
+	s.soonExits(0, "brolga topic describe t1", "3 partitions.*compact,delete topic retention.ms -1 topic")
 	s.exits(0, "brolga topic delete-records t1 --all --dry-run -y", "5 records will be")
 	s.exits(0, "brolga topic delete-records t1 --before-time 1h -y", "0 records deleted")
 	s.run("brolga topic delete-records t1 -p 1 --before-offset 3 -y")
@@ -31,7 +31,7 @@ func topics(s shell) {
 	s.exits(1, "brolga topic delete t1", "--yes")
 	s.exits(1, "brolga topic delete t1 t. -y", "Nothing was changed")
 	s.prints("brolga topic delete t1 t. --if-exists -y", "Topic t1 was deleted.")
-	s.eventually(1, "brolga topic describe t1", "does not exist")
+	s.soonExits(1, "brolga topic describe t1", "does not exist")
 }
 
 func groups(s shell) {
@@ -52,7 +52,7 @@ func groups(s shell) {
 
 	member, out := s.background("consume g -g g1 --follow -n 3")
 	out.WaitLines(2)
-	s.eventually(0, "brolga group describe g1", "g1 classic Stable 1 0.*g:0,1")
+	s.soonExits(0, "brolga group describe g1", "g1 classic Stable 1 0.*g:0,1")
 	for _, command := range []string{"group reset-offsets g1 --to-earliest -y", "group delete g1 g2 -y", "consume g -g g1"} {
 		s.exits(1, "brolga "+command, "has 1 member")
 	}
@@ -87,10 +87,10 @@ func otherGroupTypes(s shell) {
 		"consumer": harness.NewFranz(s.T, s.address, topic, kgo.ConsumerGroup("consumer"), kgo.ServerSideBalancer()).Close,
 		"streams":  clitest.StreamsMember{Group: "streams", Process: "p", Topology: topology}.Join(s.T, s.address),
 	} {
-		s.eventually(0, "brolga group list --type "+kind, kind+" "+kind+` \w+ 1`)
+		s.soonExits(0, "brolga group list --type "+kind, kind+" "+kind+` \w+ 1`)
 		leave()
-		s.eventually(0, "brolga group reset-offsets --topic kinds --to-offset 1 -y "+kind, "reset")
-		s.eventually(0, "brolga group describe "+kind, kind+" Empty 0 3 .* kinds 0 1 4 3")
+		s.soonExits(0, "brolga group reset-offsets --topic kinds --to-offset 1 -y "+kind, "reset")
+		s.soonExits(0, "brolga group describe "+kind, kind+" Empty 0 3 .* kinds 0 1 4 3")
 	}
 	s.exits(1, "brolga group delete-offsets share --topic kinds:0 -y", "whole topic")
 	s.run("for g in share consumer streams; do brolga group delete-offsets $g --topic kinds -y; done")
@@ -103,15 +103,15 @@ func acls(s shell) {
 		brolga acl create --principal a --producer --topic sales. --transactional-id tx --prefixed
 		brolga acl create --principal a --operation write --topic sales.eu --deny
 		brolga acl create --principal many --operation read,DescribeConfigs --topic $(seq -s, 600)`)
-	s.eventually(0, "brolga acl list --principal many | grep -c User:many", "^1200$")
+	s.soonExits(0, "brolga acl list --principal many | grep -c User:many", "^1200$")
 	s.exits(0, "brolga acl create --principal a --operation write --topic sales.eu", "DENY ACL takes precedence")
 	s.exits(2, "brolga acl create --principal a --operation write --group g", "no effect")
-	s.eventually(0, "brolga acl list --topic sales.eu | grep -c User:a", "^5$")
+	s.soonExits(0, "brolga acl list --topic sales.eu | grep -c User:a", "^5$")
 	s.exits(1, "brolga acl delete --topic sales.us -y", "no ACL matches")
 	s.exits(0, "brolga acl delete --principal a --dry-run", "6 ACLs will be")
 	s.exits(0, "brolga acl delete --principal a --producer --topic sales. --transactional-id tx --prefixed -y", "5 ACLs deleted")
 	s.run("brolga acl delete --principal many -y; brolga acl delete --principal a -y")
-	s.eventually(0, "brolga acl list --principal a | tail -n +2", `^User:a DENY WRITE TOPIC sales.eu LITERAL \*$`)
+	s.soonExits(0, "brolga acl list --principal a | tail -n +2", `^User:a DENY WRITE TOPIC sales.eu LITERAL \*$`)
 }
 
 func users(s shell) {
@@ -119,13 +119,13 @@ func users(s shell) {
 	s.exits(1, "BROLGA_USER_PASSWORD=x brolga user set-password u", "does not exist")
 	s.run("echo secret > file; brolga user create u --password-file file --dry-run")
 	s.run("brolga user create u --password-file file --mechanism scram-sha-256")
-	s.eventually(0, "as u topic list --sasl-mechanism SCRAM-SHA-256", "No topics")
+	s.soonExits(0, "as u topic list --sasl-mechanism SCRAM-SHA-256", "No topics")
 	s.exits(1, "BROLGA_USER_PASSWORD=x brolga user create u", "already exists")
 	s.run("echo new | brolga user set-password u --password-file - --mechanism SCRAM-SHA-512")
-	s.eventually(0, "PASSWORD=new; as u topic list; as u topic list --sasl-mechanism SCRAM-SHA-256", "No topics")
+	s.soonExits(0, "PASSWORD=new; as u topic list; as u topic list --sasl-mechanism SCRAM-SHA-256", "No topics")
 	s.exits(1, "brolga user delete u nobody -y", "nobody: User not found. Nothing was changed")
 	s.prints("brolga user delete u nobody --if-exists -y", "User u was deleted.")
-	s.eventually(1, "brolga user list | grep '^u '", "")
+	s.soonExits(1, "brolga user list | grep '^u '", "")
 }
 
 func leastPrivilege(s shell) {
@@ -136,7 +136,7 @@ func leastPrivilege(s shell) {
 		brolga acl create --principal writer --operation describe --group sent-back.own-dlq
 		brolga acl create --principal reader --operation read --topic own --group own
 		brolga user create reader; brolga user create writer`)
-	s.eventually(0, "as writer produce own --value v", "1 record written")
+	s.soonExits(0, "as writer produce own --value v", "1 record written")
 	s.exits(1, "as writer redrive own-dlq -y", "READ on group sent-back.own-dlq")
 	s.prints("as reader consume own; as reader consume own -g own", "v v")
 	s.exits(0, "as reader group reset-offsets own --to-earliest -y; as reader group list", "LAG own classic Empty 0 1$")
