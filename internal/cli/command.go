@@ -17,7 +17,9 @@ import (
 func Root(env *process.Env, more ...*cobra.Command) *cobra.Command {
 	root := native.Family("brolga", "brolga is an Apache Kafka-compatible broker, with a command line for any Kafka cluster")
 	root.Example = `brolga server
-brolga doctor -b kafka.example.com:9092 --json`
+brolga topic create orders
+echo hello | brolga produce orders
+brolga topic list -b kafka.example.com:9092 --json`
 	answerVersion(env, root, version.Banner())
 	for _, title := range []string{everyday, access, declarative, Servers, Operations, setup, kafkaTools} {
 		root.AddGroup(&cobra.Group{ID: title, Title: title})

@@ -41,7 +41,7 @@ func export(c *native.Call, only []string) error {
 	if err == nil && slices.Contains(kinds, apply.Schemas) {
 		cluster.Registry, err = c.Registry()
 	}
-	if errors.Is(err, native.ErrNoRegistry) && len(only) == 0 {
+	if errors.Is(err, native.ErrNoRegistry) && !errors.Is(err, native.ErrRegistryUnusable) && len(only) == 0 {
 		c.Env.Errln("Warning: No schemas were exported, because no schema registry was found. To name one, use --registry.")
 		kinds = slices.DeleteFunc(kinds, func(kind apply.Kind) bool { return kind == apply.Schemas })
 	} else if err != nil {

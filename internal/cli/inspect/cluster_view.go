@@ -110,13 +110,7 @@ func Reachable(servers string, props client.Props) error {
 	addresses := strings.Split(servers, ",")
 	results := make(chan *ProbeResult, len(addresses))
 	for _, address := range addresses { // concurrently, so that a dead broker does not delay every command
-		go func() {
-			p := Probe(ctx, strings.TrimSpace(address), nil)
-			if p.Connected {
-				p.explain(p.fetchMetadata(ctx, security, false))
-			}
-			results <- p
-		}()
+		go func() { results <- tryBroker(ctx, strings.TrimSpace(address), security) }()
 	}
 	var reasons []string
 	summary := "No broker is reachable"

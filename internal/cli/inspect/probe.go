@@ -67,6 +67,28 @@ func Probe(ctx context.Context, address string, props client.Props) *ProbeResult
 	return p
 }
 
+// tryBroker is a Probe with a single connection. A TLS listener would log one that is only opened as a failed authentication.
+func tryBroker(ctx context.Context, address string, security []kgo.Opt) *ProbeResult {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return Probe(ctx, address, nil)
+	}
+	p := &ProbeResult{address: address}
+	err = p.fetchMetadata(ctx, security, false)
+	_, unresolved := errors.AsType[*net.DNSError](err)
+	switch failed, _ := errors.AsType[*net.OpError](err); {
+	case unresolved:
+		p.Failure = "cannot be resolved: unknown host " + host
+	case failed != nil && failed.Op == "dial":
+		p.Failure = notConnected(err, port)
+	case errors.Is(err, context.DeadlineExceeded), err != nil && ctx.Err() != nil:
+		p.Failure = "did not respond in time: it may be overloaded or behind a firewall, or another program may be using the port"
+	default:
+		p.explain(err)
+	}
+	return p
+}
+
 // explain records why an open connection was unusable, unless err is nil.
 func (p *ProbeResult) explain(err error) {
 	if err == nil {

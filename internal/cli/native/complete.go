@@ -29,7 +29,7 @@ func CompleteFlag(env *process.Env, cmd *cobra.Command, flag string, names Names
 		return names.complete(env, cmd, nil, started)
 	})
 	if err != nil {
-		panic(err)
+		panic("BUG: " + err.Error())
 	}
 }
 
@@ -49,7 +49,8 @@ func (s *Spec) completeArgs(env *process.Env) cobra.CompletionFunc {
 // complete never prompts or prints, and offers nothing if the names cannot be listed in time.
 func (n Names) complete(env *process.Env, cmd *cobra.Command, given []string, started string) ([]string, cobra.ShellCompDirective) {
 	quiet := *env
-	quiet.Stdin, quiet.Stdout, quiet.Stderr, quiet.Console = strings.NewReader(""), io.Discard, io.Discard, false
+	quiet.Stdin, quiet.Console = strings.NewReader(""), false
+	quiet.Stdout, quiet.Stderr = io.Discard, io.Discard
 	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()
 	var names []string

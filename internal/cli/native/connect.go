@@ -99,6 +99,9 @@ func (c *Call) Open(opts ...kgo.Opt) (*inspect.ClusterView, error) {
 // ErrNoRegistry means that no schema registry was given, and none was found.
 var ErrNoRegistry = errors.New("no schema registry was found")
 
+// ErrRegistryUnusable accompanies ErrNoRegistry if the cluster has a built-in registry, but it cannot be used from here.
+var ErrRegistryUnusable = errors.New("cannot use the cluster's registry")
+
 // Registry returns a client for the schema registry that was given, or else for the cluster's built-in one. Only if no cluster
 // was selected either does it try the default address.
 func (c *Call) Registry() (*schemaclient.Client, error) {
@@ -106,7 +109,7 @@ func (c *Call) Registry() (*schemaclient.Client, error) {
 		return c.registryAt(given)
 	}
 	registry, err := c.builtInRegistry()
-	if err == nil || !c.Defaulted || errors.Is(err, errOtherCluster) {
+	if err == nil || !c.Defaulted || errors.Is(err, ErrRegistryUnusable) {
 		return registry, err
 	}
 	if !inspect.Probe(context.Background(), strings.TrimPrefix(client.DefaultRegistry, "http://"), nil).Connected {
@@ -141,8 +144,6 @@ func exposesPassword(u *url.URL) bool {
 	return u.User != nil || u.Scheme != "https" && !inspect.Loopback(net.JoinHostPort(u.Hostname(), "0"))
 }
 
-var errOtherCluster = errors.New("it belongs to another cluster")
-
 // builtInRegistry finds a registry in the configuration of the brokers.
 func (c *Call) builtInRegistry() (*schemaclient.Client, error) {
 	admin, err := c.Admin()
@@ -159,7 +160,9 @@ func (c *Call) builtInRegistry() (*schemaclient.Client, error) {
 	for _, broker := range cluster.Brokers {
 		address, err := registryAddress(ctx, admin, broker)
 		if address == "" {
-			failure = cmp.Or(err, failure)
+			if err != nil && !errors.Is(failure, ErrRegistryUnusable) {
+				failure = err
+			}
 			continue
 		}
 		registry, err := c.registryAt(address)
@@ -167,7 +170,7 @@ func (c *Call) builtInRegistry() (*schemaclient.Client, error) {
 			return nil, err
 		}
 		if err := checkOwner(ctx, registry, cluster.Cluster); err != nil {
-			failure = fmt.Errorf("cannot use %s: %w", address, err)
+			failure = fmt.Errorf("%w at %s: %w", ErrRegistryUnusable, address, err)
 			continue
 		}
 		c.registryProps[registryKey] = address
@@ -203,7 +206,7 @@ func registryAddress(ctx context.Context, admin *kadm.Client, broker kadm.Broker
 	case address.IsWildcard():
 		address.Host = broker.Host
 	case address.IsLoopback() && !inspect.IsOwnHost(broker.Host):
-		return "", fmt.Errorf("the registry of broker %d only accepts connections from its own host", broker.NodeID)
+		return "", fmt.Errorf("%w: it only accepts connections from the host of broker %d", ErrRegistryUnusable, broker.NodeID)
 	}
 	return address.String(), nil
 }
@@ -218,7 +221,7 @@ func checkOwner(ctx context.Context, registry *schemaclient.Client, clusterID st
 		return client.ExplainRegistryError(err)
 	}
 	if id.Scope.Clusters["kafka-cluster"] != clusterID {
-		return errOtherCluster
+		return errors.New("that address belongs to another cluster")
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ func AddServiceProfile(env *process.Env, cmd *cobra.Command, propertyFlag, prefi
 		if props, err = expand(props); err != nil {
 			return err
 		}
-		err = cmd.Flags().Set("bootstrap-server", props[serversKey])
+		err = cmd.Flag("bootstrap-server").Value.Set(props[serversKey])
 		for key, value := range props {
 			if cmdline.IsSecurity(key) {
 				err = cmp.Or(err, cmd.Flag(propertyFlag).Value.Set(prefix+key+"="+value))

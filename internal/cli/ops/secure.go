@@ -105,7 +105,8 @@ or, with Docker:
   docker compose -f docker-compose.yml -f %s up --detach
 
 Connect as the admin user:
-  kafka-topics --bootstrap-server %s --command-config %s --list
+  brolga profile create secure --use --bootstrap-server %s --command-config %s
+  kafka-topics --bootstrap-server %[6]s --command-config %[7]s --list
   kcat -F %s -L
 Client configurations for Python, Node.js and Go are in %s.
 `, a.dir, d.Until.Format(time.DateOnly), admin.BrolgaCommand("server"), at("server.properties"), at("docker-compose.yml"),
