@@ -97,6 +97,9 @@ var stopCommands = map[string][]string{
 	"produce":    {"t -b ADDRESS"},
 	"consume":    {"t --follow -b ADDRESS", "t --follow --group g -b ADDRESS"},
 	"redrive":    {"t --yes -b ADDRESS"},
+	"apply":      {"-f DIR/cluster.yaml -b ADDRESS"},
+	"diff":       {"-f DIR/cluster.yaml -b ADDRESS"},
+	"export":     {"-b ADDRESS"},
 	"log":        {"accept-loss DIR/t-0 --dry-run"},
 	"secure":     {"--check --bootstrap-server ADDRESS"},
 	"quorum":     {"recover DIR/server.properties --dry-run"},
@@ -109,6 +112,7 @@ const stopRegistry = " --property schema.registry.url=ADDRESS"
 // stopInputs holds the input files of those commands. The server's quorum includes a second voter that does not exist.
 var stopInputs = map[string]string{
 	"resources.json": `{}`,
+	"cluster.yaml":   "topics: [{name: t}]",
 	"offsets.json":   `{"version":1,"partitions":[{"topic":"t","partition":0,"offset":0}]}`,
 	"server.properties": "process.roles=broker,controller\nnode.id=1\ncontroller.quorum.voters=1@127.0.0.1:CLOSED1,2@127.0.0.1:CLOSED2\n" +
 		"controller.listener.names=CONTROLLER\nlisteners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:CLOSED1\n" +

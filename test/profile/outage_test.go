@@ -108,6 +108,9 @@ var arguments = map[string]string{
 	"acl create":           "--principal a --producer --topic t" + bootstrap,
 	"acl delete":           "--principal a --yes" + bootstrap,
 	"acl list":             bootstrap,
+	"apply":                "-f DIR/cluster.yaml" + bootstrap,
+	"diff":                 "-f DIR/cluster.yaml" + bootstrap,
+	"export":               bootstrap,
 	"consume":              "t" + bootstrap,
 	"group delete":         "moved --yes" + bootstrap,
 	"group delete-offsets": "moved --topic t --yes" + bootstrap,
@@ -187,6 +190,7 @@ func TestNothingWaitsSilently(t *testing.T) {
 			for _, name := range names {
 				if arguments[name] == "" {
 					t.Errorf("brolga %s has no entry in arguments", name)
+					continue
 				}
 				<-time.After(100 * time.Millisecond) // starting all at once would overload a small machine
 				running.Go(func() { c.checkCommand(fill(name+" "+arguments[name]), named) })
@@ -216,6 +220,7 @@ func (c *cluster) prepareCommands() func(line string) []string {
 	}
 	write("offsets.json", `{"version":1,"partitions":[{"topic":"copy","partition":0,"offset":0}]}`)
 	write("m.properties", "bootstrap.servers="+c.Address)
+	write("cluster.yaml", "topics: [{name: applied}]")
 	write("s.avsc", `"string"`)
 	run("schema register s DIR/s.avsc" + registry)
 	write("export.json", run("schema export"+registry))
