@@ -237,7 +237,7 @@ func TestGrowAndRecover(t *testing.T) {
 	}
 	survivor.Stop(t)
 	out := mustRun(t, "", "brolga", "quorum", "recover", "--yes", survivor.Config(t))
-	for _, text := range []string{"1, 2, 3 (dynamic quorum)", "What may be lost", "Type yes", "add-controller"} {
+	for _, text := range []string{"1, 2, 3 (dynamic quorum)", "What may be lost", "add-controller"} {
 		if !strings.Contains(out, text) {
 			t.Errorf("the output lacks %q:\n%s", text, out)
 		}

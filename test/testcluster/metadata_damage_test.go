@@ -32,7 +32,7 @@ func TestDamagedMetadataOfSingleNode(t *testing.T) {
 				if !maps.Equal(before, m.contents(metadataLogDir)) {
 					t.Error("the node changed the damaged log")
 				}
-				if out := m.mustRecoverQuorum(); !regexp.MustCompile(`(?s)offsets \d+ to \d+.*second-0.*Type yes`).MatchString(out) {
+				if out := m.mustRecoverQuorum(); !regexp.MustCompile(`(?s)offsets \d+ to \d+.*second-0.*Continue with`).MatchString(out) {
 					t.Errorf("the loss is not shown before the prompt:\n%s", out)
 				}
 				startAll(m)

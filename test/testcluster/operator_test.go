@@ -102,7 +102,8 @@ func (m *Member) recoverQuorum(stdin string, args ...string) (int, string) {
 	if err != nil {
 		m.c.T.Fatal(err)
 	}
-	host := recovery.Host{Stdout: &out, FS: m.files, Now: time.Now, Dial: (&process{m: m}).dial, Confirm: func(string) error {
+	host := recovery.Host{Stdout: &out, FS: m.files, Now: time.Now, Dial: (&process{m: m}).dial, Confirm: func(question string) error {
+		out.WriteString(question)
 		if stdin != "yes\n" {
 			return errors.New("not confirmed")
 		}
