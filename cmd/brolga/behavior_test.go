@@ -115,7 +115,7 @@ var steps = []step{
 	{line: "cluster recommission 1"},
 	{line: "cluster maintenance 1 --end"},
 	{line: "cluster cancel"},
-	{line: "config --broker 1"},
+	{line: "config --broker 1 --profile test"},
 	{line: "doctor", code: anyCode},
 	{line: "secure --check"},
 	{line: "health http://$CLOSED", code: native.ExitFailure},
@@ -128,7 +128,20 @@ var withoutStep = exemptions{
 	"log accept-loss|quorum recover": "it needs a stopped node; see TestCommandsOnAStoppedNode",
 }
 
+// notAsking lists the commands with --yes whose steps do not reach the question.
+var notAsking = exemptions{
+	"apply|mirror (create|update)": "it asks only about some changes",
+	"schema take-over|storage .*":  "a healthy cluster gives it nothing to do",
+	"cluster .*":                   "a single broker gives it nothing to do",
+}
+
 func TestEveryCommandHasAStep(t *testing.T) {
+	root := newRoot()
+	for _, s := range steps {
+		if cmd, _, _ := root.Find(words(s.line)); hasFlag(cmd, "yes") && s.asks == notAsking.cover(pathOf(cmd)) {
+			t.Errorf("brolga %s must either ask or have an exemption", s.line)
+		}
+	}
 	for _, cmd := range nativeCommands(newRoot()) {
 		path := pathOf(cmd)
 		has := slices.ContainsFunc(steps, func(s step) bool { return strings.HasPrefix(s.line+" ", path+" ") })
@@ -229,6 +242,9 @@ func (s step) check(t *testing.T, state func() string) {
 				t.Errorf("brolga %s%s must fail with %q: %+v", s.line, flags, want, r)
 			}
 		}
+	}
+	if cmd.Parent().Name() == "schema" && run(line+os.ExpandEnv(" --registry $CLOSED")).code != native.ExitFailure {
+		t.Errorf("brolga %s ignores --registry", s.line)
 	}
 	flags, before := " --json", ""
 	if hasFlag(cmd, "yes") {

@@ -38,7 +38,8 @@ var (
 		"log accept-loss|quorum recover|restore cluster":                               "it works on the files of a stopped node",
 		"health|lab .*": "it contacts a local process, not over the Kafka protocol",
 	}
-	// destructive matches the names of the commands that must have --dry-run and --yes.
+	// destructive matches the names of the commands that must have --dry-run and --yes. mirror promote, cluster cancel and schema import
+	// discard no records, so they have only --dry-run.
 	destructive = regexp.MustCompile(`delete|remove|reset|purge|loss|recover|decommission|failover|finish|claim|adopt|take-over|apply`)
 )
 

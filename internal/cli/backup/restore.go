@@ -110,7 +110,8 @@ func (s *storage) printRestore(r adminapi.RestoreStatus) {
 		s.env.Outf("Copy to this cluster's store: %s left\n", health.FormatBytes(r.CopyBytes))
 	}
 	if r.SuspendedTopics > 0 {
-		s.env.Outf("Retention: suspended for %s until you run brolga restore finish\n", adminapi.Count(r.SuspendedTopics, "topic"))
+		s.env.Outf("Retention: suspended for %s until you run brolga restore finish %s\n",
+			adminapi.Count(r.SuspendedTopics, "topic"), s.cli.ConnectionFlags())
 	} else {
 		s.env.Outln("Retention: active")
 	}

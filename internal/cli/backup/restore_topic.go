@@ -108,6 +108,6 @@ func (b *backups) restoreTopic(q adminapi.RestoreTopic) error {
 			b.env.Outln("Warning: " + warning)
 		}
 	}
-	b.env.Outf("Retention is suspended for %s until you run brolga restore finish.\n", r.Topic)
+	b.env.Outf("Retention is suspended for %s until you run brolga restore finish %s\n", r.Topic, b.cli.ConnectionFlags())
 	return nil
 }

@@ -260,7 +260,7 @@ func (r *repair) repair() error {
 	}
 	if len(r.plan.Lost) > 0 {
 		return fmt.Errorf("There is no copy of %s, so the partition is still damaged. Restore the objects and repair again, or "+
-			"abandon those records with: brolga storage accept-loss %v", formatRanges(r.plan.Lost), r.p)
+			"abandon those records with: brolga storage accept-loss %v %s", formatRanges(r.plan.Lost), r.p, r.cli.ConnectionFlags())
 	}
 	r.env.Outf("Repaired %v. No records were lost.\n", r.p)
 	return nil

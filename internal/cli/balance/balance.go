@@ -282,7 +282,8 @@ func (b *balancing) rejoin(o adminapi.PlanOptions, busy error) error {
 	}
 	b.env.Outf("The %s has already started.\n", status.Job.Title())
 	if o.Throttle != 0 && o.Throttle != status.Job.Throttle {
-		b.env.Outf("Its throttle stays at %s/s. To change it, use brolga cluster throttle.\n", health.FormatBytes(status.Job.Throttle))
+		b.env.Outf("Its throttle stays at %s/s. To change it, run: brolga cluster throttle RATE %s\n",
+			health.FormatBytes(status.Job.Throttle), b.cli.ConnectionFlags())
 	}
 	return b.follow(status)
 }
@@ -313,7 +314,8 @@ func (b *balancing) follow(status *adminapi.BalanceStatus) error {
 		_ = sched.Sleep(b.ctx, pollInterval) // retry notices a signal
 		next, err := retry(b, b.client.Status)
 		if err != nil {
-			b.env.Errf("\nThe %s continues in the cluster. Use brolga cluster status or brolga cluster cancel.\n", job.Title())
+			b.env.Errf("\nThe %s continues in the cluster. To follow or cancel it:\n  brolga cluster status %s\n  brolga cluster cancel %[2]s\n",
+				job.Title(), b.cli.ConnectionFlags())
 			return err
 		}
 		if next.Job == nil || next.Job.ID != job.ID {
@@ -369,7 +371,8 @@ func (b *balancing) cancel([]string) error {
 		b.env.Outln("No operation is running.")
 		for _, broker := range status.Brokers {
 			if broker.Mode == "maintenance" {
-				b.env.Outf("Broker %d is in maintenance. To end that, run brolga cluster maintenance %[1]d --end.\n", broker.ID)
+				b.env.Outf("Broker %d is in maintenance. To end that, run: brolga cluster maintenance %[1]d --end %s\n",
+					broker.ID, b.cli.ConnectionFlags())
 			}
 		}
 		return nil

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -78,12 +79,14 @@ Each finding includes a remedy. The exit code is 1 if any finding is serious.`,
 brolga doctor server.properties`,
 		Args: d.local.Args, Complete: []native.Names{native.Files}, Connect: native.Cluster,
 		ReportsOutages: true,
-		Local: func(_ *native.Call, args []string) bool {
-			return len(args)+len(d.local.Overrides) > 0 || env.ContainerConfig != nil
+		Local: func(c *native.Call, args []string) bool {
+			selected := c.Getenv("BROLGA_BOOTSTRAP_SERVER")+c.Getenv("BROLGA_PROFILE") != ""
+			return len(args)+len(d.local.Overrides) > 0 || env.ContainerConfig != nil && !selected
 		},
 		Run: func(c *native.Call, _ []string) error {
 			d.cli, d.env, d.connection = c, c.Env, c.Target
-			if c.Defaulted && c.Reachable() != nil {
+			// Any property besides the address shows that the user means a cluster.
+			if c.Defaulted && len(c.Target.Props) == 1 && !inspect.Probe(context.Background(), native.DefaultServer, nil).Connected {
 				c.Env.Errln("No broker responds at " + native.DefaultServer + ", so this checks the default configuration instead.")
 				d.connection.Servers = ""
 			}
@@ -167,6 +170,9 @@ func brokersText(ids []int32) string {
 
 // tool is like brolgaCommand, and adds the options that connect to the same cluster.
 func (d *doctor) tool(name string) string {
+	if strings.HasPrefix(name, "cluster ") && d.cli.Target.Given() { // not one of Kafka's tools
+		return admin.BrolgaCommand(name) + " " + d.cli.ConnectionFlags()
+	}
 	command := admin.BrolgaCommand(name) + " --bootstrap-server " + d.connection.Servers
 	if d.connection.CommandConfig != "" {
 		command += " --command-config " + d.connection.CommandConfig

@@ -101,7 +101,7 @@ func Reachable(servers string, props client.Props) error {
 	if err != nil {
 		return err
 	}
-	timeout, err := props.Millis("default.api.timeout.ms", time.Minute)
+	timeout, err := props.Millis("default.api.timeout.ms", 8*time.Second)
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func Reachable(servers string, props client.Props) error {
 	addresses := strings.Split(servers, ",")
 	results := make(chan *ProbeResult, len(addresses))
 	for _, address := range addresses { // concurrently, so that a dead broker does not delay every command
-		go func() { results <- tryBroker(ctx, strings.TrimSpace(address), security) }()
+		go func() { results <- tryBroker(ctx, strings.TrimSpace(address), security, timeout) }()
 	}
 	var reasons []string
 	summary := "No broker is reachable"

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"slices"
 	"strings"
 	"syscall"
@@ -61,27 +62,27 @@ func Probe(ctx context.Context, address string, props client.Props) *ProbeResult
 	}
 	security, err := client.SecurityOptions(props, nil)
 	if err == nil {
-		err = p.fetchMetadata(ctx, security, true)
+		err = p.fetchMetadata(ctx, security, probeStepTimeout, true)
 	}
 	p.explain(err)
 	return p
 }
 
 // tryBroker is a Probe with a single connection. A TLS listener would log one that is only opened as a failed authentication.
-func tryBroker(ctx context.Context, address string, security []kgo.Opt) *ProbeResult {
+func tryBroker(ctx context.Context, address string, security []kgo.Opt, timeout time.Duration) *ProbeResult {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return Probe(ctx, address, nil)
 	}
 	p := &ProbeResult{address: address}
-	err = p.fetchMetadata(ctx, security, false)
+	err = p.fetchMetadata(ctx, security, timeout, false)
 	_, unresolved := errors.AsType[*net.DNSError](err)
 	switch failed, _ := errors.AsType[*net.OpError](err); {
 	case unresolved:
 		p.Failure = "cannot be resolved: unknown host " + host
 	case failed != nil && failed.Op == "dial":
 		p.Failure = notConnected(err, port)
-	case errors.Is(err, context.DeadlineExceeded), err != nil && ctx.Err() != nil:
+	case errors.Is(err, os.ErrDeadlineExceeded), err != nil && ctx.Err() != nil:
 		p.Failure = "did not respond in time: it may be overloaded or behind a firewall, or another program may be using the port"
 	default:
 		p.explain(err)
@@ -121,14 +122,15 @@ func notConnected(err error, port string) string {
 }
 
 // fetchMetadata sends a Metadata request, which all Kafka versions support, and optionally identifies the broker.
-func (p *ProbeResult) fetchMetadata(ctx context.Context, security []kgo.Opt, identify bool) error {
+func (p *ProbeResult) fetchMetadata(ctx context.Context, security []kgo.Opt, step time.Duration, identify bool) error {
+	overhead := min(max(step, time.Second), 15*time.Minute) // the range that the library accepts
 	cl, err := kgo.NewClient(append(slices.Clip(security), kgo.SeedBrokers(p.address), kgo.DisableClientMetrics(),
-		kgo.WithContext(ctx), kgo.DialTimeout(probeStepTimeout), kgo.RequestTimeoutOverhead(probeStepTimeout), kgo.RequestRetries(0))...)
+		kgo.WithContext(ctx), kgo.DialTimeout(probeStepTimeout), kgo.RequestTimeoutOverhead(overhead), kgo.RequestRetries(0))...)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	ctx, cancel := context.WithTimeout(ctx, 2*probeStepTimeout)
+	ctx, cancel := context.WithTimeout(ctx, 2*step)
 	defer cancel()
 	seed := cl.SeedBrokers()[0]
 	req := kmsg.NewPtrMetadataRequest()

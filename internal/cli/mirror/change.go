@@ -202,7 +202,7 @@ func (t *tool) syncGroup(args []string) error {
 // explainWait says why a command is silent, if it takes longer than an unobstructed promotion.
 func (t *tool) explainWait(name string) *time.Timer {
 	return time.AfterFunc(8*time.Second, func() {
-		t.env.Errf("Waiting for up to %s. To see for what, run brolga mirror status %s.\n", t.timeout, name)
+		t.env.Errf("Waiting for up to %s. To see for what, run brolga mirror status %s %s\n", t.timeout, name, t.cli.ConnectionFlags())
 	})
 }
 

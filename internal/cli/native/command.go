@@ -85,6 +85,7 @@ type Call struct {
 	registryProps map[string]string
 	unresolved    error // why Target is not set, during completion
 	failureCode   int
+	doubtRegistry bool // the registry and the brokers were selected separately, so they may not belong together
 	reached       bool
 	printed       bool
 	closers       []func()

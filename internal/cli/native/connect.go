@@ -15,6 +15,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/client"
@@ -99,24 +100,48 @@ func (c *Call) Open(opts ...kgo.Opt) (*inspect.ClusterView, error) {
 // ErrNoRegistry means that no schema registry was given, and none was found.
 var ErrNoRegistry = errors.New("no schema registry was found")
 
-// ErrRegistryUnusable accompanies ErrNoRegistry if the cluster has a built-in registry, but it cannot be used from here.
+// ErrRegistryUnusable accompanies ErrNoRegistry if the cluster may have a built-in registry, but it cannot be used from here.
 var ErrRegistryUnusable = errors.New("cannot use the cluster's registry")
 
 // Registry returns a client for the schema registry that was given, or else for the cluster's built-in one. Only if no cluster
 // was selected either does it try the default address.
 func (c *Call) Registry() (*schemaclient.Client, error) {
-	if given := c.registryProps[registryKey]; given != "" {
+	given := c.registryProps[registryKey]
+	if given != "" && (!c.doubtRegistry || c.Defaulted) {
 		return c.registryAt(given)
 	}
-	registry, err := c.builtInRegistry()
-	if err == nil || !c.Defaulted || errors.Is(err, ErrRegistryUnusable) {
-		return registry, err
+	hasDefault := func() bool {
+		return c.Defaulted && inspect.Probe(context.Background(), strings.TrimPrefix(client.DefaultRegistry, "http://"), nil).Connected
 	}
-	if !inspect.Probe(context.Background(), strings.TrimPrefix(client.DefaultRegistry, "http://"), nil).Connected {
-		return nil, fmt.Errorf("%w: nothing is listening at %s; name one with --registry", ErrNoRegistry, client.DefaultRegistry)
+	admin, err := c.Admin()
+	if err != nil {
+		if hasDefault() { // there is no cluster that it could be confused with
+			c.registryProps[registryKey] = client.DefaultRegistry
+			return c.registryAt(client.DefaultRegistry)
+		}
+		return nil, err
 	}
-	c.registryProps[registryKey] = client.DefaultRegistry
-	return c.registryAt(client.DefaultRegistry)
+	ctx, cancel := c.RequestContext()
+	defer cancel()
+	cluster, err := admin.BrokerMetadata(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if given != "" {
+		registry, err := c.registryOf(ctx, cluster.Cluster, given)
+		if err != nil {
+			return nil, fmt.Errorf("cannot use the schema registry at %s with %s: %w; check SCHEMA_REGISTRY_URL and the properties file, "+
+				"or name the registry with --registry", redactURLs(given), c.clusterName(), err)
+		}
+		return registry, nil
+	}
+	registry, err := c.builtInRegistry(ctx, admin, cluster)
+	if err != nil && hasDefault() {
+		if registry, err := c.registryOf(ctx, cluster.Cluster, client.DefaultRegistry); err == nil {
+			return registry, nil
+		}
+	}
+	return registry, err
 }
 
 // RegistryName describes the registry that Registry has returned, for ConfirmAt.
@@ -145,36 +170,21 @@ func exposesPassword(u *url.URL) bool {
 }
 
 // builtInRegistry finds a registry in the configuration of the brokers.
-func (c *Call) builtInRegistry() (*schemaclient.Client, error) {
-	admin, err := c.Admin()
-	if err != nil {
-		return nil, err
-	}
-	ctx, cancel := c.RequestContext()
-	defer cancel()
-	cluster, err := admin.BrokerMetadata(ctx)
-	if err != nil {
-		return nil, err
-	}
+func (c *Call) builtInRegistry(ctx context.Context, admin *kadm.Client, cluster kadm.Metadata) (*schemaclient.Client, error) {
 	failure := errors.New("the cluster has no built-in registry")
 	for _, broker := range cluster.Brokers {
 		address, err := registryAddress(ctx, admin, broker)
-		if address == "" {
-			if err != nil && !errors.Is(failure, ErrRegistryUnusable) {
-				failure = err
-			}
-			continue
-		}
-		registry, err := c.registryAt(address)
 		if err != nil {
-			return nil, err
+			failure = fmt.Errorf("%w: %w", ErrRegistryUnusable, err)
 		}
-		if err := checkOwner(ctx, registry, cluster.Cluster); err != nil {
-			failure = fmt.Errorf("%w at %s: %w", ErrRegistryUnusable, address, err)
+		if address == "" {
 			continue
 		}
-		c.registryProps[registryKey] = address
-		return registry, nil
+		registry, err := c.registryOf(ctx, cluster.Cluster, address)
+		if err == nil {
+			return registry, nil
+		}
+		failure = fmt.Errorf("%w at %s: %w", ErrRegistryUnusable, address, err)
 	}
 	return nil, fmt.Errorf("%w: %w; name one with --registry", ErrNoRegistry, failure)
 }
@@ -206,24 +216,43 @@ func registryAddress(ctx context.Context, admin *kadm.Client, broker kadm.Broker
 	case address.IsWildcard():
 		address.Host = broker.Host
 	case address.IsLoopback() && !inspect.IsOwnHost(broker.Host):
-		return "", fmt.Errorf("%w: it only accepts connections from the host of broker %d", ErrRegistryUnusable, broker.NodeID)
+		return "", fmt.Errorf("it only accepts connections from the host of broker %d", broker.NodeID)
 	}
 	return address.String(), nil
 }
 
-// checkOwner verifies that a registry serves the cluster. If a container's ports are mapped, the configured port may lead to
-// another registry, in which the same IDs stand for other schemas.
-func checkOwner(ctx context.Context, registry *schemaclient.Client, clusterID string) error {
+// registryOf returns a client for a registry, unless that says that it serves another cluster. A mapped port or a leftover variable
+// can lead to one in which the same IDs stand for other schemas. Credentials are sent only if the registry demands them.
+func (c *Call) registryOf(ctx context.Context, clusterID, address string) (*schemaclient.Client, error) {
+	withoutLogin := maps.Clone(c.registryProps)
+	maps.DeleteFunc(withoutLogin, func(key, _ string) bool { return !strings.Contains(key, "ssl.") })
+	withoutLogin[registryKey] = address
+	anonymous, anonymousErr := client.NewRegistry(withoutLogin, c.Env.Now)
+	registry, err := c.registryAt(address)
+	if err = cmp.Or(err, anonymousErr); err != nil {
+		return nil, err
+	}
 	var id struct {
 		Scope struct{ Clusters map[string]string }
 	}
-	if err := registry.Do(ctx, http.MethodGet, "/v1/metadata/id", nil, &id); err != nil {
-		return client.ExplainRegistryError(err)
+	const path = "/v1/metadata/id"
+	err = anonymous.Do(ctx, http.MethodGet, path, nil, &id)
+	if hasStatus(err, http.StatusUnauthorized, http.StatusForbidden) {
+		err = registry.Do(ctx, http.MethodGet, path, nil, &id)
 	}
-	if id.Scope.Clusters["kafka-cluster"] != clusterID {
-		return errors.New("that address belongs to another cluster")
+	switch {
+	case err != nil && !hasStatus(err, http.StatusNotFound): // not every registry has the route
+		return nil, client.ExplainRegistryError(err)
+	case cmp.Or(id.Scope.Clusters["kafka-cluster"], clusterID) != clusterID:
+		return nil, errors.New("that address belongs to another cluster")
 	}
-	return nil
+	c.registryProps[registryKey] = address
+	return registry, nil
+}
+
+func hasStatus(err error, statuses ...int) bool {
+	e, ok := errors.AsType[*sr.ResponseError](err)
+	return ok && slices.Contains(statuses, e.StatusCode)
 }
 
 // TimeoutOr returns Timeout if the user has set it, and otherwise usual, for requests that differ from the default.

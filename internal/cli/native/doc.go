@@ -6,9 +6,9 @@
 // # Invariants
 //
 // With --json, standard output carries only JSON: the command's text is diverted to standard error, and a command that
-// succeeds without printing a document fails. A profile's credentials go only to the profile's addresses, unless one
-// command line names both the profile and another address. A profile that cannot be read is an error, never a reason to
-// use the default address.
+// succeeds without printing a document fails. A profile's credentials go only to its addresses and those that its brokers
+// name, unless one command line has both the profile and another address. A profile that cannot be read is an error, never a
+// reason to use the default address.
 //
 // # Concurrency
 //

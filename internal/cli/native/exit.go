@@ -8,8 +8,6 @@ import (
 	"net/http"
 	"regexp"
 
-	"github.com/twmb/franz-go/pkg/sr"
-
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
@@ -53,7 +51,7 @@ func (c *Call) Report(err error) int {
 		`Timed out waiting for a node assignment\. Call: \S+`)
 	text := timeout.ReplaceAllString(err.Error(), "timed out waiting for a response")
 	c.Env.Errln("Error: " + escapeExcept(text, "\n\t"))
-	if e, ok := errors.AsType[*sr.ResponseError](err); ok && e.StatusCode == http.StatusUnauthorized {
+	if hasStatus(err, http.StatusUnauthorized) {
 		c.Env.Errln("To log in to the schema registry without a properties file, use --registry-user.")
 	}
 	if _, ok := errors.AsType[usageError](err); ok {

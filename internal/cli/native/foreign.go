@@ -2,9 +2,13 @@ package native
 
 import (
 	"cmp"
+	"net/url"
+	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
+	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config/cmdline"
 )
@@ -57,9 +61,29 @@ func AddServiceProfile(env *process.Env, cmd *cobra.Command, propertyFlag, prefi
 				err = cmp.Or(err, cmd.Flag(propertyFlag).Value.Set(prefix+key+"="+value))
 			}
 		}
+		if registry := cmd.Flag("schema-registry"); err == nil && registry != nil && props[registryKey] != "" {
+			return setRegistry(registry, props)
+		}
 		return err
 	})
+	cmd.MarkFlagsMutuallyExclusive("profile", "bootstrap-server")
+	cmd.MarkFlagsMutuallyExclusive("profile", "command-config")
 	CompleteFlag(env, cmd, "profile", Profiles)
+}
+
+// setRegistry sets a flag to the URLs of a profile's registry, including its login.
+func setRegistry(flag *pflag.Flag, props client.Props) error {
+	urls, err := client.RegistryURLs(props)
+	if err != nil {
+		return err
+	}
+	if user, password, ok := strings.Cut(cmp.Or(props[registryLoginKey], props["basic.auth.user.info"]), ":"); ok {
+		for _, u := range urls {
+			u.User = url.UserPassword(user, password)
+		}
+	}
+	escaped := func(u *url.URL) string { return strings.ReplaceAll(u.String(), ",", "%2C") }
+	return flag.Value.Set(strings.Join(namesOf(urls, escaped), ","))
 }
 
 // PassThrough makes cmd pass its arguments unchanged to run, which returns the exit code, unless they ask for help. If cmd

@@ -73,9 +73,12 @@ func TestPrecedence(t *testing.T) {
 	s.expect("BROLGA_SASL_PASSWORD=pw profile create prod -b p:1,p:2 --sasl-user u --use", 0, "Saved")
 	s.expect("profile create dev -b d:1 --tls", 0, "--profile dev")
 	s.write("other", "bootstrap.servers=f:1")
+	s.write("secured", "bootstrap.servers=f:1\nsecurity.protocol=SSL")
 	s.write("tls", "security.protocol=SSL")
 	for line, want := range map[string]string{
-		"try":                                           "<p:1,p:2 SASL_PLAINTEXT>",
+		"try":              "<p:1,p:2 SASL_PLAINTEXT>",
+		"try -b SSL://p:1": "<p:1 SASL_PLAINTEXT>",
+		"BROLGA_COMMAND_CONFIG=secured try -b x:1": "<x:1 PLAINTEXT>",
 		"try --tls":                                     "<p:1,p:2 SASL_SSL>",
 		"try -b p:2":                                    "<p:2 SASL_PLAINTEXT>",
 		"try -b p:2,x:1":                                "<p:2,x:1 PLAINTEXT>",
@@ -201,8 +204,8 @@ func TestOtherRegistriesDoNotGetTheProfilesPassword(t *testing.T) {
 		s.expect("BROLGA_SASL_PASSWORD=pw BROLGA_REGISTRY_PASSWORD=pw profile create a --use --replace "+login+" u --registry "+own, 0, "")
 		s.expect("try", 0, `["pw"]`)
 		s.expect("try --registry "+other, 0, `[""]`)
-		s.expect("SCHEMA_REGISTRY_URL="+other+" try", 0, `[""]`)
 	}
+	s.expect("try --profile a --registry "+other, 0, `[""]`)
 }
 
 func startFake(t *testing.T, opts ...kfake.Opt) string {
@@ -273,4 +276,23 @@ func TestTablesEscapeControlCharacters(t *testing.T) {
 		return nil
 	}
 	s.expect("try", 0, `é\x1b[2J\n\t\xff\u202e   b`)
+}
+
+func TestARegistryFromAnotherSourceMustServeTheCluster(t *testing.T) {
+	s, broker := newShell(t), startFake(t)
+	s.try = printSubjects
+	s.expect("profile create a --use -b "+broker, 0, "")
+	for owner, code := range map[string]int{"own": 0, "other": 1} {
+		registry := startRegistry(t, owner)
+		s.write("registry", "schema.registry.url="+registry)
+		s.write("both", "bootstrap.servers=x:1\nschema.registry.url="+registry)
+		variable := "SCHEMA_REGISTRY_URL=" + registry
+		for _, line := range []string{
+			variable + " try", variable + " try -b " + broker, "try --command-config registry", "try --command-config both -b " + broker,
+		} {
+			s.expect(line, code, "")
+		}
+		s.expect("try --command-config both", 0, "")
+		s.expect("try --registry "+registry, 0, "")
+	}
 }

@@ -89,7 +89,7 @@ func createProfile(c *Call, args []string) error {
 
 // newProfile returns the validated settings of the flags, in a form that works from any directory.
 func (c *Call) newProfile() (client.Props, error) {
-	props, err := c.givenProps(func(string) string { return "" })
+	props, file, err := c.givenProps(func(string) string { return "" })
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +98,7 @@ func (c *Call) newProfile() (client.Props, error) {
 		if err != nil {
 			return nil, err
 		}
-		props = base.Merge(props)
+		inherit(props, base, file != "")
 	}
 	props.OrDefault(serversKey, DefaultServer)
 	if err := c.applyFlags(props); err != nil {
@@ -142,7 +142,7 @@ func makePathsAbsolute(props client.Props, dir string) {
 
 func (c *Call) setCurrent(f *profileFile, name string) {
 	f.Current = name
-	for _, variable := range []string{"BROLGA_PROFILE", "BROLGA_BOOTSTRAP_SERVER", "BROLGA_COMMAND_CONFIG"} {
+	for _, variable := range []string{"BROLGA_PROFILE", "BROLGA_BOOTSTRAP_SERVER", "BROLGA_COMMAND_CONFIG", "SCHEMA_REGISTRY_URL"} {
 		if c.Getenv(variable) != "" {
 			c.Env.Errf("Warning: %s is set, and takes precedence over the current profile.\n", variable)
 		}

@@ -26,7 +26,7 @@ func (c *Call) ConfirmAt(place, question string) (proceed bool, err error) {
 		return false, nil
 	case c.Yes:
 		return true, nil
-	case !c.Env.Console:
+	case !c.canAsk():
 		return false, fmt.Errorf("confirmation is required: %s\nNothing was changed. To proceed without a terminal, add --yes.", question)
 	case place != "":
 		c.Env.Errf("This changes %s.\n", place)
@@ -36,6 +36,11 @@ func (c *Call) ConfirmAt(place, question string) (proceed bool, err error) {
 		return false, errors.New("not confirmed. Nothing was changed.")
 	}
 	return true, nil
+}
+
+// canAsk reports whether the user can see the plan and answer. With --json, the plan is on standard error.
+func (c *Call) canAsk() bool {
+	return c.Env.Console || c.JSON && c.Env.Stdin == os.Stdin && term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stderr.Fd()))
 }
 
 func (c *Call) clusterName() string {

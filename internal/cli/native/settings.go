@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -77,7 +78,7 @@ func (c *Call) Resolve(local bool) error {
 	if named || local && c.flag("bootstrap-server") == "" { // --profile is a flag, so it overrides the environment
 		variable = func(string) string { return "" }
 	}
-	props, err := c.givenProps(variable)
+	props, file, err := c.givenProps(variable)
 	if err != nil {
 		return err
 	}
@@ -90,15 +91,12 @@ func (c *Call) Resolve(local bool) error {
 			return err
 		}
 	}
-	// A properties file is complete, so only the addresses are taken from the profile.
-	file := cmp.Or(c.flag("command-config"), variable("BROLGA_COMMAND_CONFIG"))
-	inherits := saved != nil && file == ""
-	foreignRegistry := inherits && !named && props[registryKey] != "" && props[registryKey] != saved[registryKey]
-	for key, value := range saved {
-		if inherits || key == serversKey || key == registryKey {
-			props.OrDefault(key, value)
-		}
+	otherRegistry := props[registryKey] != "" && props[registryKey] != saved[registryKey]
+	foreignRegistry := saved != nil && file == "" && !named && otherRegistry
+	if props[serversKey] == "" && otherRegistry && c.flag("registry") == "" {
+		c.doubtRegistry = true // the brokers are the profile's, but the registry is not
 	}
+	inherit(props, saved, file != "")
 	if err := c.applyFlags(props); err != nil {
 		return err
 	}
@@ -117,22 +115,55 @@ func (c *Call) Resolve(local bool) error {
 	return err
 }
 
+// inherit adds the settings of a profile that props lacks. A properties file is complete, so it gets only the addresses.
+func inherit(props, saved client.Props, hasFile bool) {
+	otherRegistry := saved[registryKey] != "" && cmp.Or(props[registryKey], saved[registryKey]) != saved[registryKey]
+	for key, value := range saved {
+		if otherRegistry && strings.Contains(key, ".auth.") {
+			continue
+		}
+		if !hasFile || key == serversKey || key == registryKey {
+			props.OrDefault(key, value)
+		}
+	}
+}
+
+// isForeign reports whether servers has an address that is not in own.
+func isForeign(servers, own string) bool {
+	addresses := func(list string) []string {
+		normalized, _ := normalizeServers(list) // expand reports an invalid address
+		return config.SplitList(cmp.Or(normalized, list))
+	}
+	return slices.ContainsFunc(addresses(servers), func(address string) bool { return !slices.Contains(addresses(own), address) })
+}
+
 // ConnectionFlags returns the flags that select the same cluster, for a command that the output suggests.
 func (c *Call) ConnectionFlags() string {
 	flags := "--bootstrap-server " + c.Target.Servers
 	if c.profile != "" {
 		flags += " --profile " + c.profile
 	}
+	if c.Target.CommandConfig != "" {
+		flags += " --command-config " + shellQuote(c.Target.CommandConfig)
+	}
 	c.Cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch {
-		case f.Annotations[connectionFlag] == nil, f.Name == "bootstrap-server", f.Name == "profile", f.Name == "registry":
+		case f.Annotations[connectionFlag] == nil, strings.HasPrefix(f.Name, "registry"):
+		case f.Name == "bootstrap-server", f.Name == "profile", f.Name == "command-config":
 		case f.Name == "tls":
 			flags += " --tls=" + f.Value.String()
 		default:
-			flags += " --" + f.Name + " " + f.Value.String()
+			flags += " --" + f.Name + " " + shellQuote(f.Value.String())
 		}
 	})
 	return flags
+}
+
+func shellQuote(word string) string {
+	if regexp.MustCompile(`^[\w./:,@=-]+$`).MatchString(word) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
 // allowedForAnyRegistry reports whether a property may be used with a registry that is not the profile's.
@@ -149,21 +180,26 @@ func (c *Call) allowedForAnyRegistry(key string) bool {
 }
 
 // givenProps returns the properties file and the addresses that the flags and the variables name.
-func (c *Call) givenProps(variable func(string) string) (props client.Props, err error) {
+func (c *Call) givenProps(variable func(string) string) (props client.Props, path string, err error) {
 	c.Cmd.Flags().Visit(func(f *pflag.Flag) {
 		if f.Annotations[connectionFlag] != nil && f.Value.String() == "" { // an unset shell variable must not select the default
 			err = Usagef("--%s is empty", f.Name)
 		}
 	})
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	props = client.Props{}
-	if path := cmp.Or(c.flag("command-config"), variable("BROLGA_COMMAND_CONFIG")); path != "" {
+	if path = cmp.Or(c.flag("command-config"), variable("BROLGA_COMMAND_CONFIG")); path != "" {
 		if props, err = client.ReadProps(path); err != nil {
-			return nil, fmt.Errorf("failed to read %s: %s", path, client.RootCause(err))
+			return nil, "", fmt.Errorf("failed to read %s: %s", path, client.RootCause(err))
 		}
 	}
+	servers := cmp.Or(c.flag("bootstrap-server"), variable("BROLGA_BOOTSTRAP_SERVER"))
+	if c.flag("command-config") == "" && props[serversKey] != "" && isForeign(servers, props[serversKey]) {
+		props, path = client.Props{}, "" // the variable names the file of another cluster
+	}
+	file := maps.Clone(props)
 	for _, address := range []struct{ key, flag, variable string }{
 		{serversKey, "bootstrap-server", "BROLGA_BOOTSTRAP_SERVER"}, {registryKey, "registry", "SCHEMA_REGISTRY_URL"},
 	} {
@@ -176,7 +212,14 @@ func (c *Call) givenProps(variable func(string) string) (props client.Props, err
 			props[address.key] = value
 		}
 	}
-	return props, nil
+	switch {
+	case c.flag("registry") != "", props[serversKey] == "", props[registryKey] == "":
+	case props[registryKey] != file[registryKey]: // it comes from the variable
+		c.doubtRegistry = isForeign(props[serversKey], variable("BROLGA_BOOTSTRAP_SERVER"))
+	case file[serversKey] != "" || c.flag("command-config") == "":
+		c.doubtRegistry = isForeign(props[serversKey], file[serversKey])
+	}
+	return props, path, nil
 }
 
 // selectProfile returns the properties of the profile that applies, or nil. servers are those that override the profile's.
@@ -193,8 +236,7 @@ func (c *Call) selectProfile(servers string) (client.Props, error) {
 	if err != nil {
 		return nil, err
 	}
-	own := config.SplitList(saved[serversKey])
-	foreign := slices.ContainsFunc(config.SplitList(servers), func(address string) bool { return !slices.Contains(own, address) })
+	foreign := isForeign(servers, saved[serversKey])
 	switch {
 	case foreign && c.flag("profile") == "":
 		return nil, nil

@@ -34,12 +34,12 @@ dynamic config.
 
 By default, it shows the configuration that brolga server would start with, given
 the same file and --override arguments. In a container, the environment is used if no file is
-given. With --bootstrap-server, --profile or --broker, it shows the configuration of a running brolga or Kafka broker.`,
+given. With --bootstrap-server or --profile, it shows the configuration of a running brolga or Kafka broker.`,
 		Example: `brolga config server.properties --changed
 brolga config --bootstrap-server localhost:9092 --name 'log.retention.*'
 brolga config --bootstrap-server localhost:9092 --broker 2 --json`,
 		Args: a.local.Args, Complete: []native.Names{native.Files}, Connect: native.Cluster,
-		Local: func(*native.Call, []string) bool { return a.broker < 0 },
+		Local: func(*native.Call, []string) bool { return true },
 		Run: func(c *native.Call, _ []string) error {
 			a.cli = c
 			return a.run(c.Env)
@@ -78,6 +78,9 @@ func (a *configArgs) run(env *process.Env) error {
 // with.
 func (a *configArgs) settings(env *process.Env) (all []inspect.Setting, about string, err error) {
 	if !a.cli.Target.Given() {
+		if a.broker >= 0 || len(a.cli.Target.Props) > 0 || a.cli.Target.CommandConfig != "" {
+			return nil, "", native.Usagef("--broker and the connection flags require --bootstrap-server or --profile")
+		}
 		cfg, err := inspect.LoadLocal(env, &a.local)
 		if err != nil {
 			return nil, "", err

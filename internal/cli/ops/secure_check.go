@@ -54,6 +54,9 @@ func (a *secureArgs) runCheck(env *process.Env) error {
 
 func (a *secureArgs) nodes(env *process.Env) ([]inspect.NodeAccess, error) {
 	if !a.cli.Target.Given() {
+		if len(a.cli.Target.Props) > 0 || a.cli.Target.CommandConfig != "" {
+			return nil, native.Usagef("the connection flags require --bootstrap-server or --profile")
+		}
 		cfg, err := inspect.LoadLocal(env, &a.local)
 		if err != nil {
 			return nil, err

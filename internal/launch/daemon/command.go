@@ -50,7 +50,5 @@ func ConsoleCommand(env *process.Env) *cobra.Command {
 func RegistryCommand(env *process.Env, signals chan os.Signal) *cobra.Command {
 	cmd := registryCommand(func(props config.Properties) error { return serveStandaloneRegistry(props, signals, env.Stdout) })
 	native.AddServiceProfile(env, cmd, "override", "kafkastore.")
-	cmd.MarkFlagsMutuallyExclusive("profile", "bootstrap-server")
-	cmd.MarkFlagsMutuallyExclusive("profile", "command-config")
 	return native.Service(env, cmd)
 }
