@@ -8,7 +8,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -20,7 +19,6 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
 	"github.com/brolga-io/brolga/internal/rangeread"
 )
 
@@ -31,6 +29,9 @@ type Selection struct {
 	Filter, Search string
 	view.Deserializers
 	Uncommitted bool // include aborted and open transactions
+	Raw         bool // apply the filter to the stored bytes
+	// KeepUndecodable selects the records that might match the filter if they could be decoded.
+	KeepUndecodable bool
 	// Offset and UntilOffset apply to each partition. Like Since and Until, the first is inclusive and the second exclusive.
 	Offset, UntilOffset *int64
 	Since, Until        *view.Int64 // Unix time in milliseconds
@@ -45,7 +46,8 @@ type Reader struct {
 	in         Selection
 	p          *queryPlan
 	s          *scan
-	noRegistry bool
+	noRegistry error
+	resumed    map[int32]int64 // the committed offsets that Resume has found
 	warned     map[string]bool
 }
 
@@ -74,6 +76,8 @@ func (cl *Client) Reader(in Selection) (*Reader, error) {
 	}
 	r := &Reader{cl: cl, c: cl.newCall("", path), in: in, p: p, warned: map[string]bool{}}
 	p.decoder.schemas.Wait, p.decoder.schemas.Locate = cl.timeout, r.locateRegistry
+	p.patience, p.decoder.raw = cl.timeout, in.Raw
+	p.exact, p.decoder.schemas.Strict = true, true
 	for _, partition := range slices.Sorted(maps.Keys(p.bounds)) {
 		if in.Offset != nil {
 			r.seek(partition, *in.Offset)
@@ -82,13 +86,18 @@ func (cl *Client) Reader(in Selection) (*Reader, error) {
 			p.cursor.Stop[partition] = min(p.cursor.Stop[partition], *in.UntilOffset)
 		}
 	}
-	r.s = p.scan(noBudget)
+	r.startScan()
 	return r, nil
+}
+
+func (r *Reader) startScan() {
+	r.s = r.p.scan(noBudget)
+	r.s.keepUndecodable = r.in.KeepUndecodable
 }
 
 func (r *Reader) locateRegistry() *schemas.Registry {
 	registry, err := r.cl.registry()
-	r.noRegistry = err != nil
+	r.noRegistry = err
 	return registry
 }
 
@@ -126,18 +135,12 @@ func (r *Reader) KeepLast(n int64) error {
 			return nil
 		})
 	}
-	if err == nil && s.undecided > 0 {
-		err = errUndecided(s.undecided, s.progress.Problem)
-	}
+	err = cmp.Or(err, s.incomplete())
 	if n == 0 {
 		r.p.cursor.At = starts
 	}
-	r.s = r.p.scan(noBudget)
+	r.startScan()
 	return r.c.commandError(err)
-}
-
-func errUndecided(records int, detail string) error {
-	return fmt.Errorf("skipped %s that could not be decoded and might match the filter. %s", wording.Count(records, "record"), detail)
 }
 
 // Resume starts at the committed offsets of a consumer group, which must have no members.
@@ -155,12 +158,14 @@ func (r *Reader) Resume(group string) error {
 	if err != nil {
 		return err
 	}
+	r.resumed = map[int32]int64{}
 	for partition := range r.p.bounds {
 		if commit, ok := s.Commits[sampler.TopicPartition{Topic: r.in.Topic, Partition: partition}]; ok {
 			r.seek(partition, commit.Offset)
+			r.resumed[partition] = commit.Offset
 		}
 	}
-	r.s = r.p.scan(noBudget)
+	r.startScan()
 	return nil
 }
 
@@ -168,7 +173,13 @@ func (r *Reader) Resume(group string) error {
 func (r *Reader) Commit(ctx context.Context, group string) error {
 	offsets := kadm.Offsets{}
 	for _, p := range r.s.readers {
-		offsets.AddOffset(r.in.Topic, p.partition, p.position(), -1)
+		// The group can be beyond the last stable offset, and must not be moved back.
+		if before, ok := r.resumed[p.partition]; !ok || p.position() > before {
+			offsets.AddOffset(r.in.Topic, p.partition, p.position(), -1)
+		}
+	}
+	if len(offsets) == 0 {
+		return nil
 	}
 	failed, err := r.cl.k.setOffsets(ctx, &sampler.Group{Name: group}, offsets)
 	for _, problem := range failed {
@@ -234,7 +245,6 @@ func (r *Reader) follow(each func(*kgo.Record) error) error {
 	}
 	check := time.NewTicker(partitionCheckInterval)
 	defer check.Stop()
-	s.fetch.Patience = r.cl.timeout
 	for s.stopped == "" {
 		select {
 		case <-check.C:
@@ -249,7 +259,7 @@ func (r *Reader) follow(each func(*kgo.Record) error) error {
 		for i, at := range positions {
 			got := results[at.Partition]
 			if errors.Is(got.Err, rangeread.ErrDeleted) {
-				r.missed(at.Partition, at.Offset, got.Next)
+				r.Missed(at.Partition, at.Offset, got.Next)
 			} else if got.Err != nil {
 				return failure.OfPartition(r.in.Topic, at.Partition, got.Err)
 			}
@@ -279,8 +289,8 @@ func (r *Reader) addNewPartitions(positions []rangeread.Position) []rangeread.Po
 	return positions
 }
 
-// missed notes that the offsets [from, to) were deleted before they could be read.
-func (r *Reader) missed(partition int32, from, to int64) {
+// Missed notes that the offsets [from, to) were deleted before they could be read.
+func (r *Reader) Missed(partition int32, from, to int64) {
 	r.s.deleted.add(partition, from, to)
 	r.warn(fmt.Sprintf("Offsets %d to %d of partition %d were deleted before they could be read.", from, to-1, partition))
 }
@@ -295,20 +305,10 @@ func (r *Reader) Matches(record *kgo.Record) bool {
 	return matches
 }
 
-// Incomplete returns an error if records that might have been selected were skipped.
-func (r *Reader) Incomplete() error {
-	switch {
-	case r.s.undecided > 0:
-		return errUndecided(r.s.undecided, r.s.progress.Problem)
-	case r.s.deleted.count > 0:
-		return fmt.Errorf("records were deleted before they could be read: %s", &r.s.deleted)
-	}
-	return nil
-}
-
-// Finish returns the result of Incomplete, or else warns about the records to which the filter does not apply.
+// Finish returns an error if records that might have been selected were skipped. Otherwise it warns about those to which
+// the filter does not apply.
 func (r *Reader) Finish() error {
-	err := r.Incomplete()
+	err := r.s.incomplete()
 	if err == nil {
 		for _, warning := range r.s.warnings() {
 			r.in.Warn(warning)
@@ -325,6 +325,10 @@ type Decoded struct {
 	Schema       *view.RecordSchema
 	// Problem says why the data could not be decoded.
 	Problem string
+	// NoRegistry is the cause of Problem if the data only appears to have a schema, and no registry was available to ask.
+	NoRegistry error
+	// Exact, which is set with Schema, returns JSON that is serialized to the same data. Unlike Text, it names the branches of unions.
+	Exact func() []byte
 }
 
 // Decode decodes the key or the value of a record, and warns if that fails.
@@ -334,13 +338,18 @@ func (r *Reader) Decode(record *kgo.Record, key bool) Decoded {
 		decoder = r.p.decoder.key
 	}
 	switch {
+	case p.converted() && p.framed != nil:
+		return Decoded{Text: p.Text, Deserializer: p.Format, Schema: p.schema(), Exact: p.framed.Editable}
 	case p.converted():
-		return Decoded{Text: p.Text, Deserializer: p.Format, Schema: p.schema()}
-	case p.schema() != nil && r.noRegistry:
-		_, err := r.cl.registry()
-		r.warn(fmt.Sprintf("Data that appears to have a schema is not decoded: %v.", err))
 		if decoder.detects() {
-			p.problem = "" // without a registry, this may well be some other binary format
+			r.warn("Some binary data looks like the format " + p.Format + ", and is decoded as such. See --raw and the deserializer flags.")
+		}
+		return Decoded{Text: p.Text, Deserializer: p.Format}
+	case p.schema() != nil && r.noRegistry != nil:
+		p.problem = fmt.Sprintf("Data that appears to have a schema is not decoded: %v.", r.noRegistry)
+		r.warn(p.problem)
+		if decoder.detects() {
+			return Decoded{Text: p.Text, Problem: p.problem, NoRegistry: r.noRegistry}
 		}
 	case p.problem != "":
 		r.warn(fmt.Sprintf("Offset %d of partition %d: %s", record.Offset, record.Partition, p.problem))
@@ -367,13 +376,5 @@ func (r *Reader) Redrive(in view.Redrive, untracked bool, progress func(view.Red
 		err = j.run()
 	}
 	end.RedriveProgress, end.Message = j.now(), j.message()
-	if err == nil && j.undecided > 0 {
-		err = errUndecided(j.undecided, strings.Join(j.warnings, " "))
-	}
-	for _, target := range end.Targets {
-		if err == nil && c.dryRun {
-			err = r.cl.k.checkTopic(c, auth.Write, target.Name)
-		}
-	}
-	return end, c.commandError(err)
+	return end, c.commandError(cmp.Or(err, j.incomplete))
 }

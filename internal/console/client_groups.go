@@ -100,8 +100,16 @@ func (cl *Client) groupStates(c *call, g *sampler.Groups) (all []GroupState, _ e
 func (cl *Client) ResetGroup(group string, in view.Reset) (view.ResetResult, error) {
 	return invoke(cl, "resetGroup", pathValues{"group": group}, func(c *call) (view.ResetResult, error) {
 		if in.FromGroup != "" {
-			if _, err := cl.loadGroups(c, group, in.FromGroup); err != nil {
+			g, err := cl.loadGroups(c, group, in.FromGroup)
+			if err != nil {
 				return view.ResetResult{}, err
+			}
+			if source := g.Get(in.FromGroup); source != nil && len(in.Scope) == 0 {
+				for p := range source.Commits {
+					if !source.Topology.Repartitions(p.Topic) {
+						in.Scope = append(in.Scope, view.TopicPartitions{Topic: p.Topic, Partitions: []int32{p.Partition}})
+					}
+				}
 			}
 		}
 		isNew := cl.k.Groups.Newest.Load().Get(group) == nil
@@ -109,6 +117,9 @@ func (cl *Client) ResetGroup(group string, in view.Reset) (view.ResetResult, err
 			return view.ResetResult{}, failure.NotFound("Group " + group + " does not exist. To create it, select its topics.")
 		}
 		result, err := c.resetGroup(in)
+		if slices.ContainsFunc(result.Partitions, func(p view.ResetRow) bool { return p.Before == nil && p.End > p.Start }) {
+			result.Warnings = append(result.Warnings, "The record counts leave out the partitions that had no committed offset.")
+		}
 		if isNew {
 			result.Warnings = append(result.Warnings, "Group "+group+" does not exist. The reset creates it as a consumer group.")
 		}

@@ -86,6 +86,9 @@ func (cl *Client) encoder(c *call, in *view.RecordSchema, key bool) (*schemas.En
 // Close closes the producer's connections.
 func (p *Producer) Close() { p.writer.close() }
 
+// Encoders returns the serializers of the keys and the values. Each is nil without a schema.
+func (p *Producer) Encoders() (key, value *schemas.Encoder) { return p.key, p.value }
+
 // Partitions returns the partition count of the topic.
 func (p *Producer) Partitions() int { return len(p.topic.Partitions) }
 

@@ -79,11 +79,11 @@ func deleteAt(offsets []view.BeforeOffset, to, from map[int32]int64) error {
 		switch {
 		case at == -1:
 			continue // -1 means the current end offset
-		case at < from[o.Partition] || at > to[o.Partition]:
+		case at < 0 || at > to[o.Partition]:
 			return failure.Invalid("offsets", fmt.Sprintf("The offset for partition %d must be between %d and %d.",
 				o.Partition, from[o.Partition], to[o.Partition]))
 		}
-		to[o.Partition] = at
+		to[o.Partition] = max(at, from[o.Partition]) // earlier records are already gone
 	}
 	return nil
 }

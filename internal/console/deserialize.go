@@ -19,6 +19,7 @@ import (
 type recordDecoder struct {
 	key, value partDecoder
 	schemas    *schemas.Decoder
+	raw        bool // decode leaves records as they are
 }
 
 // partDecoder is the deserializer for a key, a value or a header. The zero value detects the format.
@@ -119,7 +120,7 @@ type decodedRecord struct {
 const maxDecodedHeaderBytes = 64 << 10
 
 func (d recordDecoder) decode(r *kgo.Record) decodedRecord {
-	if r.Attrs.IsControl() {
+	if d.raw || r.Attrs.IsControl() {
 		return rawRecord(r)
 	}
 	decoded := decodedRecord{record: r, key: d.part(r, true), value: d.part(r, false)}

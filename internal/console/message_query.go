@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -27,8 +28,10 @@ type queryPlan struct {
 	query  view.MessageQuery
 
 	decoder     recordDecoder
-	unavailable unavailable // selected partitions that are not read
-	strict      bool        // fail instead of skipping a partition
+	unavailable unavailable   // selected partitions that are not read
+	strict      bool          // fail instead of skipping a partition
+	patience    time.Duration // how long to wait for a broker; 0 for the console's defaults
+	exact       bool          // the filter must not compare a key or a value that could not be decoded
 }
 
 // planQuery determines where a query starts and ends in each available partition.
@@ -220,7 +223,7 @@ func (c *call) offsetsForTime(p *queryPlan, timestamp int64) map[sampler.TopicPa
 // scan creates a scan for a plan.
 func (p *queryPlan) scan(budget scanBudget) *scan {
 	s := &scan{forward: p.cursor.Forward, filter: p.filter, budget: budget, now: p.k.Now,
-		decoder: p.decoder, unavailable: unavailable{}, strict: p.strict}
+		decoder: p.decoder, unavailable: unavailable{}, strict: p.strict, exact: p.exact}
 	maps.Copy(s.unavailable, p.unavailable)
 	s.progress.Unavailable = s.unavailable.view()
 	maxBytes := int32(256 << 10)
@@ -229,6 +232,7 @@ func (p *queryPlan) scan(budget scanBudget) *scan {
 	}
 	s.fetch = p.k.Reader(p.topic, maxBytes)
 	s.fetch.Committed, s.fetch.Control = p.query.Isolation == view.ReadCommitted, p.query.Control
+	s.patience, s.fetch.Patience = p.patience, cmp.Or(p.patience, s.fetch.Patience)
 	s.times = newTimeRange(p.query)
 	for _, number := range slices.Sorted(maps.Keys(p.cursor.At)) {
 		at, stop := p.cursor.At[number], p.cursor.Stop[number]

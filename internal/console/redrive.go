@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/deadletter"
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/sampler"
@@ -39,6 +40,7 @@ func (c *call) redrive(in view.Redrive, write func(view.RedriveEvent) error) err
 func (j *redriveJob) run() (err error) {
 	c, p := j.c, j.p
 	j.targets, j.reasons, j.unread = map[string]int64{}, map[string]int64{}, maps.Clone(p.cursor.At)
+	j.denied = map[string]error{}
 	var warnings []string
 	if j.log, err = p.k.loadRedriveLog(c, p.topic.Name, p.bounds); err != nil {
 		if j.mustTrack {
@@ -51,7 +53,7 @@ func (j *redriveJob) run() (err error) {
 		return err
 	}
 	if !c.dryRun {
-		if j.writer, err = newBatchWriter(p.k, sampler.ProducerOptions{}, produceTimeout); err != nil {
+		if j.writer, err = newBatchWriter(p.k, sampler.ProducerOptions{}, cmp.Or(p.patience, produceTimeout)); err != nil {
 			return err
 		}
 		defer j.writer.close()
@@ -99,10 +101,11 @@ type redriveJob struct {
 	targets    map[string]int64
 	reasons    map[string]int64
 	reported   time.Time
-	warnings   []string        // about records that could not be read
-	undecided  int             // see scan.undecided
-	unread     map[int32]int64 // the offset after the latest record of each partition
-	saveErr    error           // first error from saving the progress
+	warnings   []string         // about records that could not be read
+	incomplete error            // see scan.incomplete
+	denied     map[string]error // by target; the result of checking WRITE
+	unread     map[int32]int64  // the offset after the latest record of each partition
+	saveErr    error            // first error from saving the progress
 }
 
 // letter pairs the position of a dead letter with the record to produce to its original topic.
@@ -141,7 +144,7 @@ func (j *redriveJob) runAll() error {
 	if err := j.flush(); err != nil {
 		return err
 	}
-	j.warnings, j.undecided = s.warnings(), s.undecided
+	j.warnings, j.incomplete = s.warnings(), s.incomplete()
 	if !s.progress.Complete {
 		return &failure.Error{
 			Status: 503, Code: failure.CodeTimedOut, Message: fmt.Sprintf("Stopped after %s.", wording.Count(int(j.progress.Seen), "record")),
@@ -159,13 +162,11 @@ func (j *redriveJob) add(r *kgo.Record) error {
 		j.log.at[r.Partition].AddRange(j.unread[r.Partition], r.Offset)
 		j.unread[r.Partition] = r.Offset + 1
 	}
-	back, err := j.restore(r)
-	switch {
-	case !j.in.Again && j.log.has(r.Partition, r.Offset):
+	if !j.in.Again && j.log.has(r.Partition, r.Offset) {
 		j.progress.Before++
-	case err != nil:
+	} else if back, err := j.restore(r); err != nil {
 		j.fail(err)
-	default:
+	} else {
 		j.batch = append(j.batch, letter{r.Partition, r.Offset, back})
 		j.batchBytes += recordBytes(r)
 	}
@@ -188,6 +189,8 @@ func (j *redriveJob) fail(err error) {
 	j.progress.Failed++
 	if _, known := j.reasons[f.Message]; known || len(j.reasons) < maxReasons {
 		j.reasons[f.Message]++
+	} else {
+		j.reasons["Other reasons."]++
 	}
 }
 
@@ -210,6 +213,12 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 	}
 	if t.Name == schemasTopic { // anyone who can write a dead letter chooses its headers
 		return nil, failure.Invalid("", "The original topic is "+schemasTopic+", which only the schema registry should write to.")
+	}
+	if _, checked := j.denied[t.Name]; !checked {
+		j.denied[t.Name] = j.p.k.checkTopic(j.c, auth.Write, t.Name)
+	}
+	if err := j.denied[t.Name]; err != nil {
+		return nil, err
 	}
 	back := &kgo.Record{Topic: t.Name, Key: r.Key, Value: r.Value, Headers: deadletter.Without(r.Headers), Timestamp: j.c.s.now()}
 	if o.By == "share" && r.Key == nil && r.Value == nil {
@@ -257,20 +266,18 @@ func (j *redriveJob) flush() error {
 	}
 	// Finish the batch even if the request is canceled, so that the progress reflects what was written.
 	failed, first := j.writer.write(context.WithoutCancel(j.c), records)
-	written := 0
 	for _, l := range batch {
 		if err := failed[l.back]; err != nil {
 			j.fail(explainProduceError(err))
 			continue
 		}
-		written++
 		j.count(l)
 		j.log.add(l.partition, l.offset)
 	}
 	if err := j.log.save(j.c); err != nil && j.saveErr == nil {
 		j.saveErr = err
 	}
-	if written == 0 || j.writer.broken != nil {
+	if j.writer.broken != nil {
 		return explainProduceError(first) // the remaining batches would fail too
 	}
 	return cmp.Or(j.checkTracking(), j.c.Err())
@@ -303,7 +310,7 @@ func (j *redriveJob) untrackable(err error) error {
 func (j *redriveJob) count(l letter) {
 	const maxTargets = 100
 	j.progress.Sent++
-	if _, known := j.targets[l.back.Topic]; known || len(j.targets) < maxTargets {
+	if _, known := j.targets[l.back.Topic]; known || len(j.targets) < maxTargets || j.c.client != nil {
 		j.targets[l.back.Topic]++
 	}
 }

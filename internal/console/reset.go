@@ -285,7 +285,7 @@ func (r *reset) result() view.ResetResult {
 		}
 		row.After, row.Lag = view.Int64(after), view.Int64(max(0, r.bounds[p].End-after))
 		if had {
-			row.Change = view.Int64(after - before.Offset)
+			row.Change = view.Int64(clamp(after, r.bounds[p]) - clamp(before.Offset, r.bounds[p]))
 			if row.Change > 0 {
 				v.Skip += row.Change
 			} else {
@@ -318,6 +318,8 @@ func (r *reset) commit(v *view.ResetResult) error {
 			f, _ := r.c.explainError(err)
 			v.Partitions[i].Problem = f.Message
 			failed++
+			v.Skip -= max(0, row.Change)
+			v.Reread -= max(0, -row.Change)
 		}
 	}
 	if failed > 0 && failed == len(r.after) {

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,13 +21,15 @@ import (
 
 // scan reads the partitions of a topic in parallel and merges the records by time.
 type scan struct {
-	fetch   *rangeread.Reader
-	readers []*partitionReader
-	forward bool
-	times   *timeRange // nil without an end time
-	filter  *filter.Program
-	budget  scanBudget
-	now     func() time.Time
+	fetch    *rangeread.Reader
+	readers  []*partitionReader
+	forward  bool
+	times    *timeRange // nil without an end time
+	filter   *filter.Program
+	budget   scanBudget
+	patience time.Duration // see queryPlan
+	exact    bool          // see queryPlan
+	now      func() time.Time
 
 	decoder     recordDecoder
 	unavailable unavailable
@@ -35,7 +38,7 @@ type scan struct {
 	keepUndecodable bool
 	deleted         offsetRanges // offsets that were deleted before they were read
 	undecodable     offsetRanges // offsets on which the filter failed
-	undecided       int          // records that were skipped because their schema could not be applied
+	undecided       int          // records that were skipped because they could not be decoded
 	firstProblem    string
 
 	started  time.Time
@@ -161,7 +164,7 @@ func (s *scan) fetchMissing(ctx context.Context) error {
 			}
 		}
 		if s.strict {
-			s.fetch.Patience = jobPatience
+			s.fetch.Patience = cmp.Or(s.patience, jobPatience)
 		}
 	}
 }
@@ -242,8 +245,8 @@ func (s *scan) matches(r *kgo.Record) bool {
 		return true
 	}
 	decoded := s.decoder.decode(r)
-	hit, err := s.filter.Match(decoded.forFilter())
-	if problem := decoded.schemaProblem(); problem != "" && !hit {
+	hit, problem, err := s.applyFilter(decoded)
+	if problem != "" {
 		if s.keepUndecodable {
 			return true
 		}
@@ -265,6 +268,34 @@ func (s *scan) matches(r *kgo.Record) bool {
 		s.progress.Matched++
 	}
 	return hit
+}
+
+// applyFilter returns a problem if the result is unknown because the record could not be decoded.
+func (s *scan) applyFilter(d decodedRecord) (hit bool, problem string, err error) {
+	in := d.forFilter()
+	if s.exact { // a page may show a match in the raw bytes, because the user sees them
+		in.KeyUndecoded, in.ValueUndecoded = d.key.problem != "", d.value.problem != ""
+	}
+	hit, err = s.filter.Match(in)
+	switch {
+	case errors.Is(err, filter.ErrUndecoded):
+		problem = cmp.Or(d.value.problem, d.key.problem)
+	case !hit && !s.exact:
+		problem = d.schemaProblem()
+	}
+	return hit, problem, err
+}
+
+// incomplete returns an error if the scan has skipped records that might have been selected.
+func (s *scan) incomplete() error {
+	switch {
+	case s.undecided > 0:
+		return fmt.Errorf("skipped %s that could not be decoded and might match the filter; to filter the stored bytes, add --raw. %s",
+			wording.Count(s.undecided, "record"), s.progress.Problem)
+	case s.deleted.count > 0:
+		return fmt.Errorf("records were deleted before they could be read: %s", &s.deleted)
+	}
+	return nil
 }
 
 // cursor returns the position at which a later scan can resume, and whether any records remain.

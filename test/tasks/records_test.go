@@ -49,7 +49,7 @@ func producing(s shell) {
 	s.run("brolga produce small -k gone --tombstone -H a=b=c,d --compression zstd")
 	s.prints(`brolga consume small --tail 4 --format '%k=%v%h{;%k:%v}\n'`, "null=a null=b k= gone=null;a:b=c,d")
 
-	s.run("(echo; seq 30) | brolga produce keyed --tombstone")
+	s.run("seq 30 | brolga produce keyed --tombstone; brolga produce keyed -k '' --tombstone")
 	java := kgo.StickyKeyPartitioner(nil).ForTopic("keyed")
 	for line := range strings.Lines(s.run(`brolga consume keyed --format '%p %k\n'`)) {
 		got, key, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
@@ -59,6 +59,11 @@ func producing(s shell) {
 	}
 	s.exits(1, "brolga consume keyed --json > all; brolga produce small --dry-run < all", "--repartition")
 	s.exits(0, "brolga produce small --repartition < all", "31 records written")
+	s.exits(2, `echo '{"key":"k","value":"v"}' | brolga produce small`, "0 records written.*--input json")
+	s.run(`printf 'a\r\nb' | tee file | brolga produce small --value-file -; brolga consume small --tail 1 --format %v | cmp - file`)
+	s.prints(`echo '{"value":"\ud83d\ude00"}' | brolga produce small --input json >&2; brolga consume small --tail 1`, "\U0001F600")
+	s.exits(1, `printf '\0\0\0\0\1data' | brolga produce small; brolga consume small --tail 1`, "--registry.*--raw")
+	s.exits(0, "brolga consume small --tail 1 --json", "valueError")
 }
 
 func ranges(s shell) {
@@ -109,6 +114,8 @@ func transactions(s shell) {
 	s.exits(0, "brolga consume txn-dlq", "open transaction.* offset 6 on. first second$")
 	s.prints("brolga consume txn-dlq --tail 1", "second")
 	s.prints("brolga consume txn-dlq --isolation read_uncommitted", "first aborted second open")
+	s.run("brolga consume txn-dlq -g ahead --isolation read_uncommitted; brolga consume txn-dlq -g ahead")
+	s.exits(0, "brolga group describe ahead", "txn-dlq 0 7 7 0")
 	s.prints("brolga redrive txn-dlq -y >&2; brolga consume txn", "first second")
 	progress, err := harness.Admin(s.T, s.address).FetchOffsets(s.Context(), "sent-back.txn-dlq")
 	if at := progress["txn-dlq"][0].At; err != nil || at != 5 {
@@ -127,6 +134,7 @@ func redriving(s shell) {
 	s.exits(1, "brolga redrive work-dlq -y", "4990 records from work-dlq redriven. 10 already redriven. 1 cannot")
 	s.run("brolga consume work | cmp - want")
 	s.exits(0, "brolga redrive work-dlq -y --again -o 7 --until-offset 8", "1 record from")
+	s.exits(1, "brolga group delete sent-back.work-dlq -y; brolga redrive work-dlq --dry-run", "5000 records from.*1 cannot")
 }
 
 func TestSchemas(t *testing.T) {
@@ -145,6 +153,22 @@ func TestSchemas(t *testing.T) {
 	s.exits(1, down, "failed to decode 1 record")
 	s.exits(1, down+" --filter 'value.n == 7'", "might match")
 	s.exits(0, down+" --raw", "")
+	s.exits(1, down+` --filter 'not value contains "n"'`, "might match")
+	s.exits(0, down+" --filter 'offset == 9'", "^$")
+	s.exits(0, down+" --raw --search missing", "^$")
+	s.exits(1, "brolga produce proto-copy --value-schema 1 < line", "type B, not A")
+
+	s.run(`brolga topic create union; fields='"type":"record","fields":[{"name":"id","type":"int"}]'
+		echo '[{"name":"Created",'$fields'},{"name":"Deleted",'$fields'}]' > s.avsc; brolga schema register union-value s.avsc
+		echo '{"Deleted":{"id":100}}' | brolga produce union --value-schema latest
+		brolga consume union --json | brolga produce union --value-schema latest
+		cmp <(brolga consume union --raw -n 1) <(brolga consume union --raw -o 1)
+		printf '\0\0\0\0\77poison' | brolga produce union`)
+	s.exits(1, strings.Replace(down, "proto", "union -n 1", 1), "failed to decode") // it has the size of a long
+	for _, group := range []string{"plain", "member --follow", "filtered --filter 'value.id == 1'"} {
+		s.exits(1, "brolga consume union -g "+group, "stays at offset 2")
+		s.exits(0, "brolga group describe "+strings.Fields(group)[0], "union 0 2 3 1")
+	}
 	s.exits(1, "brolga topic delete _schemas", "stores the schemas.*--yes")
 	s.exits(1, "brolga produce _schemas -k k --value v", "--force")
 	s.exits(1, "brolga produce proto -k k --value v -H __connect.errors.topic=_schemas; brolga redrive proto -y", "only the schema registry")

@@ -24,7 +24,8 @@ func topics(s shell) {
 	s.soonExits(0, "brolga topic describe t1", "3 partitions.*compact,delete topic retention.ms -1 topic")
 	s.exits(0, "brolga topic delete-records t1 --all --dry-run -y", "5 records will be")
 	s.exits(0, "brolga topic delete-records t1 --before-time 1h -y", "0 records deleted")
-	s.run("brolga topic delete-records t1 -p 1 --before-offset 3 -y")
+	s.run("brolga consume t1 -g slow -n 1; for n in 3 2; do brolga topic delete-records t1 -p 1 --before-offset $n -y; done")
+	s.exits(1, "brolga consume t1 -g slow --follow -n 1", "Offsets 1 to 2 of partition 1 were deleted")
 	s.prints("brolga consume t1", "4 5")
 	s.run("brolga topic create t3 -c cleanup.policy=compact; brolga produce t3 -k k --value v")
 	s.exits(1, "brolga topic delete-records t3 --all -y", "0 records deleted.*t3-0")
@@ -41,7 +42,7 @@ func groups(s shell) {
 	s.exits(1, "brolga group reset-offsets g1 --to-latest", "--yes")
 	s.exits(0, "brolga group reset-offsets g1 --to-latest --dry-run", "6 skipped")
 	s.prints("brolga group list --topic g | tail -n +2", "g1 classic Empty 0 6")
-	s.exits(0, "brolga group reset-offsets g2 --topic g --to-group g1 -y", "g 0 - 3.*does not exist")
+	s.exits(0, "brolga group reset-offsets g2 --to-group g1 -y", "g 0 - 3.*does not exist")
 	s.run("echo g,0,6 > plan.csv")
 	for _, c := range [][2]string{
 		{"--topic g:0 --shift-by -2", "2"}, {"--to-offset 7", "8"}, {"--to-time 1h", "1"}, {"--to-latest", ""}, {"--to-earliest", "1"},
@@ -107,6 +108,7 @@ func acls(s shell) {
 	s.exits(0, "brolga acl create --principal a --operation write --topic sales.eu", "DENY ACL takes precedence")
 	s.exits(2, "brolga acl create --principal a --operation write --group g", "no effect")
 	s.soonExits(0, "brolga acl list --topic sales.eu | grep -c User:a", "^5$")
+	s.prints("brolga acl list --topic sales.eu --operation describe | grep -c User:a", "3")
 	s.exits(1, "brolga acl delete --topic sales.us -y", "no ACL matches")
 	s.exits(0, "brolga acl delete --principal a --dry-run", "6 ACLs will be")
 	s.exits(0, "brolga acl delete --principal a --producer --topic sales. --transactional-id tx --prefixed -y", "5 ACLs deleted")

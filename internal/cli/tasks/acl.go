@@ -173,6 +173,11 @@ func (f *aclFlags) selects(a view.ACL) bool {
 		(len(f.operations) == 0 || slices.Contains(f.operations, a.Operation))
 }
 
+// impliedBy lists the operations whose ALLOW rules also allow another operation.
+var impliedBy = map[view.ACLOperation][]view.ACLOperation{
+	"DESCRIBE": {"READ", "WRITE", "DELETE", "ALTER"}, "DESCRIBE_CONFIGS": {"ALTER_CONFIGS"},
+}
+
 // covers is like selects, but also accepts an ACL whose wildcards or prefix include those values.
 func (f *aclFlags) covers(a view.ACL) bool {
 	for _, name := range f.names[a.Resource] {
@@ -189,8 +194,11 @@ func (f *aclFlags) covers(a view.ACL) bool {
 	if a.Host == auth.Wildcard || network.Contains(address) {
 		a.Host = f.host
 	}
-	if a.Operation == "ALL" {
-		a.Operation = cmp.Or(f.operations...)
+	for _, wanted := range f.operations {
+		implied := a.Permission == view.PermissionAllow && slices.Contains(impliedBy[wanted], a.Operation)
+		if implied || a.Operation == "ALL" {
+			a.Operation = wanted
+		}
 	}
 	return f.selects(a)
 }
@@ -273,7 +281,7 @@ func aclDelete(env *process.Env) *cobra.Command {
 	cmd := native.New(env, native.Spec{
 		Use: "delete", Short: "Delete ACLs", Connect: native.Cluster, Effect: native.Destroys,
 		Long: "Delete the ACLs that have exactly the given values. Flags that are left out match everything, except that rules " +
-			"that deny access are deleted only with --deny. The flags of a create command undo that command.",
+			"that deny access are deleted only with --deny. Without --host, the rules for all hosts are deleted.",
 		Example: "brolga acl delete --principal shop --producer --topic orders\n\n# Everything that a user has been allowed\n" +
 			"brolga acl delete --principal alice --dry-run",
 		Run: connected(func(c call, _ []string) error { return c.deleteACLs(&f, ifExists) },

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"os"
 	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/term"
 
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -36,6 +38,7 @@ func selectionFlags(env *process.Env, cmd *cobra.Command, in *console.Selection)
 	flags.Var(offset(&in.UntilOffset), "until-offset", "stop before this `offset` in each partition")
 	flags.Var(instant(env, &in.Since), "since", "only records with a timestamp at or after this `time`")
 	flags.Var(instant(env, &in.Until), "until", "only records with a timestamp before this `time`")
+	flags.BoolVar(&in.Raw, "raw", false, "use the stored bytes of keys and values instead of decoding them")
 	choiceFlag(env, cmd, &in.KeyDeserializer, "key-deserializer", "`format` of the keys", in.KeyDeserializer.Values()...)
 	choiceFlag(env, cmd, &in.ValueDeserializer, "value-deserializer", "`format` of the values", in.ValueDeserializer.Values()...)
 }
@@ -43,6 +46,9 @@ func selectionFlags(env *process.Env, cmd *cobra.Command, in *console.Selection)
 func (c call) reader(topic string, in console.Selection) (*console.Reader, error) {
 	if in.Since != nil && in.Until != nil && *in.Since > *in.Until || valueOr(in.Offset, 0) > valueOr(in.UntilOffset, math.MaxInt64) {
 		return nil, native.Usagef("the range ends before it starts")
+	}
+	if err := excludes("raw", "key-deserializer", "value-deserializer")(c.Call); err != nil {
+		return nil, err
 	}
 	in.Topic, in.Warn = topic, c.warn
 	return c.cluster.Reader(in)
@@ -52,7 +58,7 @@ func (c call) reader(topic string, in console.Selection) (*console.Reader, error
 type consumer struct {
 	selection        console.Selection
 	count, tail      *int64
-	follow, raw      bool
+	follow, terminal bool
 	group, isolation string
 	format           *kgo.RecordFormatter // nil to print only the values
 
@@ -67,13 +73,17 @@ type consumer struct {
 // ConsumeCommand returns brolga consume.
 func ConsumeCommand(env *process.Env) *cobra.Command {
 	s := &consumer{isolation: "read_committed"}
+	if out, ok := env.Stdout.(*os.File); ok {
+		s.terminal = term.IsTerminal(int(out.Fd()))
+	}
 	cmd := native.New(env, native.Spec{
 		Use: "consume TOPIC", Short: "Print, search or follow the records of a topic", Connect: native.ClusterAndRegistry, Stream: true,
 		Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics},
 		Long: "Print the values of a topic, from the oldest record to the newest, and exit. Avro, Protobuf, JSON Schema and other " +
 			"formats are decoded as in the console. --json prints whole records, which brolga produce can write back exactly.\n\n" +
 			"Without --group, no offsets are committed. With --group, reading continues at the group's offsets and commits new ones, " +
-			"also for records that the filter skips. The group must have no members, unless --follow is given, which joins it.\n\n" + timeHelp,
+			"also for records that the filter skips. The group must have no members, unless --follow is given, which joins it. " +
+			"A record is committed once it has been written to standard output, so use --count instead of a pipe to head.\n\n" + timeHelp,
 		Example: "brolga consume orders\n\n# The last ten records, and then new ones\nbrolga consume orders --tail 10 --follow\n\n" +
 			"brolga consume orders --since 2h --filter 'value.total > 100' --json\nbrolga consume orders -p 0 --offset 42 --count 1\n" +
 			`brolga consume orders --format '%p:%o %k %v\n'`,
@@ -85,9 +95,8 @@ func ConsumeCommand(env *process.Env) *cobra.Command {
 	flags.VarP(number(&s.count, 1, math.MaxInt64), "count", "n", "exit after this `number` of records")
 	flags.Var(offset(&s.tail), "tail", "start with this `number` of the newest records; 0 with --follow prints only new ones")
 	selectionFlags(env, cmd, &s.selection)
-	flags.BoolVar(&s.raw, "raw", false, "print keys and values without decoding them")
 	flags.Var(&parsedFlag{parse: s.setFormat}, "format",
-		"`template` for each line: %k key, %v value, %p partition, %o offset, %d timestamp, %h{%k=%v } headers")
+		"`template` for each record: %k key, %v value, %p partition, %o offset, %d timestamp, %h{%k=%v } headers, \\n line break")
 	flags.StringVarP(&s.group, "group", "g", "", "continue at the offsets of this consumer `group`, and commit new ones")
 	choiceFlag(env, cmd, &s.isolation, "isolation", "isolation `level`", "read_committed", "read_uncommitted")
 	native.CompleteFlag(env, cmd, "group", native.Groups)
@@ -104,7 +113,8 @@ func (s *consumer) setFormat(template string) (err error) {
 
 func (s *consumer) run(c call, args []string) (err error) {
 	s.call, s.selection.Uncommitted = c, s.isolation == "read_uncommitted"
-	s.encoder = json.NewEncoder(c.Stdout) // PrintJSONLine would copy each record
+	s.selection.KeepUndecodable = s.group != "" // print stops at them
+	s.encoder = json.NewEncoder(c.Stdout)       // PrintJSONLine would copy each record
 	s.encoder.SetEscapeHTML(false)
 	if s.in, err = c.reader(args[0], s.selection); err != nil {
 		return err
@@ -140,19 +150,29 @@ func (s *consumer) decodingError() error {
 	return fmt.Errorf("failed to decode %s; if the stored bytes are what you want, add --raw", wording.Count(s.undecodable, "record"))
 }
 
+// failed reports whether a key or a value should have been decoded, but was not. Without a registry, data that appears to have a
+// schema may well be in some other format, so it is enough that a JSON record says so.
+func (s *consumer) failed(d console.Decoded) bool {
+	absent := errors.Is(d.NoRegistry, native.ErrNoRegistry) && !errors.Is(d.NoRegistry, native.ErrRegistryUnusable)
+	return d.Problem != "" && !(absent && s.JSON && s.group == "")
+}
+
 func (s *consumer) print(r *kgo.Record) (more bool, err error) {
 	if err := s.Context().Err(); err != nil {
 		return false, err
 	}
 	key, value := console.Decoded{Text: r.Key}, console.Decoded{Text: r.Value}
-	if !s.raw {
+	if !s.selection.Raw {
 		value = s.in.Decode(r, false)
 	}
-	if !s.raw && (s.JSON || s.format != nil) {
+	if !s.selection.Raw && (s.JSON || s.format != nil || s.group != "" && s.selection.Filter+s.selection.Search != "") {
 		key = s.in.Decode(r, true)
 	}
-	if key.Problem != "" || value.Problem != "" {
+	if s.failed(key) || s.failed(value) {
 		s.undecodable++
+		if s.group != "" {
+			return false, fmt.Errorf("the group stays at offset %d of partition %d: %w", r.Offset, r.Partition, s.decodingError())
+		}
 	}
 	s.printed++
 	more = s.printed != valueOr(s.count, 0)
@@ -166,7 +186,7 @@ func (s *consumer) print(r *kgo.Record) (more bool, err error) {
 	default:
 		s.line = append(append(s.line[:0], orNull(value.Text)...), '\n')
 	}
-	if s.Env.Console { // a record must not be able to control the terminal
+	if s.terminal { // a record must not be able to control the terminal
 		s.line = []byte(native.EscapeText(string(s.line)))
 	}
 	_, err = s.Stdout.Write(s.line)

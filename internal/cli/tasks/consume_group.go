@@ -41,6 +41,7 @@ func (s *consumer) joinGroup(topic string) error {
 		if err := cmp.Or(s.Context().Err(), fetches.Err()); err != nil {
 			return err
 		}
+		s.noteDeleted(fetches, member.CommittedOffsets()[topic])
 		records, done := fetches.Records(), 0
 		for ; more && done < len(records); done++ {
 			if r := records[done]; !r.Attrs.IsControl() && s.in.Matches(r) {
@@ -57,9 +58,19 @@ func (s *consumer) joinGroup(topic string) error {
 	return nil
 }
 
-// commit calls send only if everything that was read has reached standard output in its intended form.
+// noteDeleted reports the offsets that the client has skipped because the log no longer has them.
+func (s *consumer) noteDeleted(fetches kgo.Fetches, committed map[int32]kgo.EpochOffset) {
+	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
+		at := committed[p.Partition].Offset // 0 without a commit
+		if at > 0 && at < p.LogStartOffset && len(p.Records) > 0 && p.Records[0].Offset >= p.LogStartOffset {
+			s.in.Missed(p.Partition, at, p.LogStartOffset)
+		}
+	})
+}
+
+// commit calls send only if everything that was printed has reached standard output.
 func (s *consumer) commit(send func(context.Context) error) error {
-	err := cmp.Or(s.Flush(), s.in.Incomplete(), s.decodingError())
+	err := s.Flush()
 	if err == nil {
 		ctx, cancel := context.WithTimeout(s.Env.UntilGraceExpires(), s.Timeout)
 		defer cancel()

@@ -30,6 +30,7 @@ const (
 type producer struct {
 	input, separator, keyMessage, valueMessage   string
 	key, value                                   []byte // nil unless given
+	valueFile                                    string
 	headers                                      []kgo.RecordHeader
 	partition                                    *int64
 	keySchema, valueSchema                       *view.RecordSchema
@@ -55,8 +56,8 @@ func ProduceCommand(env *process.Env) *cobra.Command {
 			"brolga produce orders --key-separator : < orders.txt\n\n# Serialize JSON with the latest schema of orders-value\n" +
 			"brolga produce orders --value-schema latest < orders.jsonl\n\n# Delete a key from a compacted topic\n" +
 			"brolga produce customers --key alice --tombstone",
-		Run: connected(p.run, atMostOne("key", "key-separator"), atMostOne("value", "tombstone", "key-separator"),
-			atMostOne("partition", "repartition"), p.checkFlags),
+		Run: connected(p.run, atMostOne("key", "key-separator"), atMostOne("value", "value-file", "tombstone", "key-separator"),
+			atMostOne("partition", "repartition"), p.checkFlags, p.readValueFile),
 	})
 	literal := func(into *[]byte) pflag.Value {
 		return &parsedFlag{parse: func(text string) error {
@@ -73,6 +74,7 @@ func ProduceCommand(env *process.Env) *cobra.Command {
 	flags := cmd.Flags()
 	flags.VarP(literal(&p.key), "key", "k", "`key` of all records")
 	flags.Var(literal(&p.value), "value", "write one record with this `value` instead of reading standard input")
+	flags.StringVar(&p.valueFile, "value-file", "", "write one record whose value is this whole `file`, or - for standard input")
 	flags.StringVar(&p.separator, "key-separator", "", "`text` between the key and the value in each line; \\t is a tab")
 	flags.BoolVar(&p.tombstone, "tombstone", false, "write a null value for --key, or else for each key on standard input")
 	flags.VarP(pairs(addHeader), "header", "H", "header for all records as `name=value`; can be repeated")
@@ -116,7 +118,7 @@ func (p *producer) checkFlags(c *native.Call) error {
 	if p.keyMessage != "" && p.keySchema == nil || p.valueMessage != "" && p.valueSchema == nil {
 		return native.Usagef("--key-message requires --key-schema, and --value-message requires --value-schema")
 	}
-	if forLines := given(c, "value", "key-separator", "tombstone"); p.input == inputJSON && len(forLines) > 0 {
+	if forLines := given(c, "value", "value-file", "key-separator", "tombstone"); p.input == inputJSON && len(forLines) > 0 {
 		return native.Usagef("--%s cannot be combined with JSON records; to treat them as text, add --input lines", forLines[0])
 	}
 	if forJSON := given(c, "repartition", "new-timestamps"); p.input == inputLines && len(forJSON) > 0 {

@@ -7,10 +7,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"os"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/semaphore"
 
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -102,9 +105,11 @@ func (p *producer) readInput(ctx context.Context, queue chan<- inputRecord, memo
 
 func (p *producer) parseLine(line []byte) (*kgo.Record, error) {
 	if p.input == "" {
-		p.input = inputLines
-		if isConsumed(line) {
-			p.input = inputJSON
+		var err error
+		if p.input, err = detectInput(line); err != nil {
+			return nil, err
+		}
+		if p.input == inputJSON {
 			p.Env.Errln("Reading records in the format of brolga consume --json.")
 		}
 		if err := p.checkFlags(p.Call); err != nil {
@@ -112,10 +117,13 @@ func (p *producer) parseLine(line []byte) (*kgo.Record, error) {
 		}
 	}
 	if p.input == inputJSON {
-		return fromJSON(line, p.keySchema != nil, p.valueSchema != nil)
+		key, value := p.out.Encoders()
+		return fromJSON(line, key, value)
 	}
 	r := &kgo.Record{Value: append([]byte{}, line...), Partition: console.AnyPartition}
 	switch {
+	case p.tombstone && len(line) == 0:
+		return nil, errors.New("the key is empty")
 	case p.tombstone:
 		r.Key, r.Value = r.Value, nil
 	case p.separator != "":
@@ -125,4 +133,25 @@ func (p *producer) parseLine(line []byte) (*kgo.Record, error) {
 		}
 	}
 	return r, nil
+}
+
+// readValueFile reads --value-file before the command connects, so that Ctrl-C still ends it at once.
+func (p *producer) readValueFile(c *native.Call) (err error) {
+	if p.valueFile == "" {
+		return nil
+	}
+	in := c.Env.Stdin
+	if p.valueFile != "-" {
+		file, err := os.Open(p.valueFile)
+		if err != nil {
+			return err
+		}
+		defer file.Close()
+		in = file
+	}
+	p.value, err = io.ReadAll(io.LimitReader(in, sampler.MaxBatchBytes+1))
+	if len(p.value) > sampler.MaxBatchBytes {
+		return fmt.Errorf("the value is larger than %d MiB", sampler.MaxBatchBytes>>20)
+	}
+	return err
 }

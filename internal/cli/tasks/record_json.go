@@ -9,13 +9,17 @@ import (
 	"fmt"
 	"hash/crc32"
 	"math"
+	"regexp"
 	"slices"
+	"sync"
 	"time"
 	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/console"
+	"github.com/brolga-io/brolga/internal/console/schemas"
 	"github.com/brolga-io/brolga/internal/console/serde"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
@@ -46,9 +50,13 @@ type original struct {
 	Bytes        []byte             `json:"base64"`
 	Deserializer string             `json:"deserializer"`
 	Schema       *view.RecordSchema `json:"schema,omitempty"`
+	// Exact is the text with the branches of Avro unions, if that differs. It is used to serialize the data with another schema.
+	Exact string `json:"exact,omitempty"`
 	// TextCRC reveals an edit of the decoded text, which producing Bytes would silently drop.
 	TextCRC uint32 `json:"textCrc"`
 }
+
+func (o *original) hasSchema() bool { return o != nil && o.Schema != nil }
 
 type jsonHeader struct {
 	Name          *string `json:"name"`
@@ -78,7 +86,13 @@ func originalOf(raw []byte, d console.Decoded) *original {
 	if d.Deserializer == "" {
 		return nil
 	}
-	return &original{raw, d.Deserializer, d.Schema, crc32.ChecksumIEEE(d.Text)}
+	o := &original{Bytes: raw, Deserializer: d.Deserializer, Schema: d.Schema, TextCRC: crc32.ChecksumIEEE(d.Text)}
+	if d.Exact != nil {
+		if exact := d.Exact(); !bytes.Equal(exact, d.Text) {
+			o.Exact = string(exact)
+		}
+	}
+	return o
 }
 
 func encodeBytes(b []byte) (text *string, encoding string) {
@@ -103,18 +117,43 @@ func decodeBytes(text *string, encoding string) ([]byte, error) {
 	return base64.StdEncoding.DecodeString(*text)
 }
 
-// isConsumed reports whether a line has the fields of consume --json.
-func isConsumed(line []byte) bool {
-	var fields map[string]json.RawMessage
-	if json.Unmarshal(line, &fields) != nil {
-		return false
+// detectInput returns the format of an input by its first line, or an error if the user has to choose.
+func detectInput(line []byte) (string, error) {
+	if string(bytes.TrimSpace(line)) == "{" {
+		return "", native.Usagef("each line would become a record; use jq -c to put JSON on one line, or --value-file, or --input lines")
 	}
-	required := []string{"topic", "partition", "offset", "timestamp", "key", "value", "headers"}
-	return !slices.ContainsFunc(required, func(name string) bool { return fields[name] == nil })
+	var fields map[string]json.RawMessage
+	_ = json.Unmarshal(line, &fields) // other text has no fields
+	count := func(names ...string) int {
+		return len(slices.DeleteFunc(names, func(name string) bool { return fields[name] == nil }))
+	}
+	all := []string{"topic", "partition", "offset", "timestamp", "key", "value", "headers"}
+	switch {
+	case count(all...) == len(all):
+		return inputJSON, nil
+	case count("value") > 0 && count("key", "headers", "partition", "valueEncoding", "valueOriginal") > 0:
+		return "", native.Usagef("this looks like a whole record; add --input json if it is, or --input lines to write it as a value")
+	}
+	return inputLines, nil
 }
 
-// fromJSON parses a line. keySchema and valueSchema say which parts will be serialized, and are therefore needed as text.
-func fromJSON(line []byte, keySchema, valueSchema bool) (*kgo.Record, error) {
+// escapes matches the escape sequences of JSON. The group is half of a surrogate pair without its other half.
+var escapes = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)\\(?:ud[89ab]..\\ud[c-f]..|(ud[89a-f]..)|.)`)
+})
+
+// isUnicode reports whether a line of JSON can be decoded without replacing characters.
+func isUnicode(line []byte) bool {
+	if bytes.Contains(line, []byte(`\ud`)) || bytes.Contains(line, []byte(`\uD`)) {
+		if slices.ContainsFunc(escapes().FindAllSubmatch(line, -1), func(match [][]byte) bool { return match[1] != nil }) {
+			return false
+		}
+	}
+	return utf8.Valid(line)
+}
+
+// fromJSON parses a line. The parts that have a schema are returned as text, to be serialized.
+func fromJSON(line []byte, keySchema, valueSchema *schemas.Encoder) (*kgo.Record, error) {
 	var j jsonRecord[json.RawMessage]
 	in := json.NewDecoder(bytes.NewReader(line))
 	in.DisallowUnknownFields()
@@ -123,10 +162,12 @@ func fromJSON(line []byte, keySchema, valueSchema bool) (*kgo.Record, error) {
 		return nil, fmt.Errorf(`%w; expected a record such as {"key": "k", "value": "v", "headers": [{"name": "n", "value": "v"}]}`, err)
 	case len(bytes.TrimSpace(line[in.InputOffset():])) > 0:
 		return nil, errors.New("there is more text after the record")
-	case !utf8.Valid(line): // the decoder would replace the bytes
-		return nil, errors.New("invalid UTF-8; use base64 for binary data")
+	case !isUnicode(line):
+		return nil, errors.New("invalid Unicode; use base64 for binary data")
 	case j.Value == nil:
 		return nil, errors.New(`the record has no value; for a tombstone, write "value": null`)
+	case (keySchema == nil) != (valueSchema == nil) && j.KeyOriginal.hasSchema() && j.ValueOriginal.hasSchema():
+		return nil, errors.New("give both --key-schema and --value-schema, because the original schema IDs may be another registry's")
 	case j.Partition != nil && *j.Partition < 0:
 		return nil, errors.New("the partition is negative")
 	}
@@ -160,7 +201,7 @@ func fromJSON(line []byte, keySchema, valueSchema bool) (*kgo.Record, error) {
 }
 
 // partBytes returns the bytes of a key or a value. JSON other than a string or null stands for its own text.
-func partBytes(part string, field json.RawMessage, encoding string, was *original, hasSchema bool) ([]byte, error) {
+func partBytes(part string, field json.RawMessage, encoding string, was *original, schema *schemas.Encoder) ([]byte, error) {
 	var text *string
 	if field != nil && json.Unmarshal(field, &text) != nil {
 		text = new(string(field))
@@ -169,11 +210,25 @@ func partBytes(part string, field json.RawMessage, encoding string, was *origina
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("invalid %s: %w", part, err)
-	case b == nil || was == nil || hasSchema:
+	case b == nil || was == nil:
 		return b, nil
+	case schema != nil:
+		return was.textFor(schema, part, b)
 	case crc32.ChecksumIEEE(b) != was.TextCRC || was.Bytes == nil:
 		return nil, fmt.Errorf("the %[1]s was edited after it was decoded; serialize it with --%[1]s-schema, or remove %[1]sOriginal to "+
 			"write it as text", part)
 	}
 	return was.Bytes, nil
+}
+
+// textFor returns the JSON to serialize in place of the original bytes.
+func (o *original) textFor(schema *schemas.Encoder, part string, text []byte) ([]byte, error) {
+	switch {
+	case !o.hasSchema() || string(o.Schema.Type) != string(schema.Type()):
+	case o.Schema.Message != schema.Message():
+		return nil, fmt.Errorf("the %[1]s is a message of type %[2]s, not %[3]s; see --%[1]s-message", part, o.Schema.Message, schema.Message())
+	case o.Exact != "" && crc32.ChecksumIEEE(text) == o.TextCRC:
+		return []byte(o.Exact), nil
+	}
+	return text, nil
 }

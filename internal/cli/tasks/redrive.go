@@ -50,7 +50,7 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 				if err != nil && dryRun {
 					return nil, err
 				}
-				ch := redriveChange(end, dryRun)
+				ch := redriveChange(end, dryRun && !c.DryRun)
 				if err != nil {
 					ch.Errors = append(ch.Errors, err.Error())
 				}
@@ -76,7 +76,7 @@ func (c call) redriveProgress() func(view.RedriveProgress) {
 	}
 }
 
-func redriveChange(end view.RedriveEnd, dryRun bool) *change {
+func redriveChange(end view.RedriveEnd, beforeConfirmation bool) *change {
 	ch := changeOf(end.Done, "RECORDS", "DESTINATION")
 	ch.Changed = end.Sent > 0
 	for _, t := range end.Targets {
@@ -87,7 +87,7 @@ func redriveChange(end view.RedriveEnd, dryRun bool) *change {
 	}
 	for _, r := range end.Reasons {
 		ch.add(redriveCount{Outcome: "failed", Records: int64(r.Count), Error: r.Name}, r.Count, "None: "+r.Name)
-		if !dryRun || end.Sent == 0 { // a record that cannot be redriven must not hold up the others
+		if !beforeConfirmation || end.Sent == 0 { // a record that cannot be redriven must not hold up the others
 			ch.fail(wording.Count(int(r.Count), "record"), r.Name)
 		}
 	}

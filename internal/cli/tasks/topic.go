@@ -50,6 +50,7 @@ func topicList(env *process.Env) *cobra.Command {
 				switch {
 				case t.Problem != nil:
 					err = errors.Join(err, fmt.Errorf("topic %s: %w", t.Name, t.Problem))
+					continue // its partitions are unknown
 				case t.Offline > 0:
 					note = wording.Count(t.Offline, "offline partition")
 				case t.UnderReplicated > 0:

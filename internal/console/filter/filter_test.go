@@ -259,3 +259,20 @@ func TestFields(t *testing.T) {
 		}
 	}
 }
+
+func TestUndecodedValueMattersOnlyIfTheResultDependsOnIt(t *testing.T) {
+	for text, decided := range map[string]bool{
+		`offset == 1`: true, `key == "x"`: true, `value.a == 1 && offset == 1`: true, `value.a == 1 || offset == 0`: true, `"raw"`: true,
+		`not value contains "x"`: false, `not has(value.a)`: false, `value.a in [1]`: false, `value matches "x"`: false, `"other"`: false,
+		`key.a == 1 || value.a == 1`: false, `key == value`: false, `size(value) > 1`: false,
+	} {
+		p, err := filter.Compile(text)
+		if err != nil {
+			t.Fatal(text, err)
+		}
+		_, err = p.Match(&filter.Record{Key: []byte("k"), Value: []byte("raw"), ValueUndecoded: true})
+		if errors.Is(err, filter.ErrUndecoded) == decided {
+			t.Errorf("%s: got %v", text, err)
+		}
+	}
+}

@@ -49,6 +49,8 @@ func (f field) each(r *Record, fn func(value) bool) error {
 	}
 	b, there := f.bytes(r)
 	switch {
+	case f.name == "key" && r.KeyUndecoded, f.name == "value" && r.ValueUndecoded:
+		return ErrUndecoded
 	case !there:
 		fn(value{})
 		return nil

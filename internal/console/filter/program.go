@@ -3,6 +3,7 @@ package filter
 import (
 	"bytes"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -17,7 +18,12 @@ type Record struct {
 	Timestamp  int64 // milliseconds
 	Key, Value []byte
 	Headers    []Header
+	// KeyUndecoded and ValueUndecoded make Match fail with ErrUndecoded if the result depends on that part.
+	KeyUndecoded, ValueUndecoded bool
 }
+
+// ErrUndecoded means that a record might or might not match if it could be decoded.
+var ErrUndecoded = errors.New("the record could not be decoded")
 
 // Header is a record header.
 type Header struct {
@@ -56,7 +62,7 @@ func (n orNode) test(r *Record) (bool, error) {
 	if err2 == nil && b {
 		return true, nil
 	}
-	if err != nil {
+	if err != nil && !errors.Is(err2, ErrUndecoded) {
 		return false, err
 	}
 	return false, err2
@@ -65,7 +71,13 @@ func (n orNode) test(r *Record) (bool, error) {
 func (n orNode) String() string { return "(" + n.a.String() + " || " + n.b.String() + ")" }
 
 func (n andNode) test(r *Record) (bool, error) {
-	if a, err := n.a.test(r); err != nil || !a {
+	a, err := n.a.test(r)
+	if errors.Is(err, ErrUndecoded) {
+		if b, err2 := n.b.test(r); err2 == nil && !b {
+			return false, nil
+		}
+	}
+	if err != nil || !a {
 		return false, err
 	}
 	return n.b.test(r)
@@ -121,6 +133,9 @@ func (n anywhereNode) test(r *Record) (bool, error) {
 		if containsFold([]byte(h.Name), n.lower) || n.occursIn(h.Value) {
 			return true, nil
 		}
+	}
+	if r.KeyUndecoded || r.ValueUndecoded {
+		return false, ErrUndecoded
 	}
 	return false, nil
 }

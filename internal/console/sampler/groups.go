@@ -25,6 +25,7 @@ type Groups struct {
 	Incomplete bool
 	completeAt time.Time // time of the latest complete list; zero if there has been none
 	leaders    []int32   // of the partitions of __consumer_offsets; nil if unknown
+	requested  []string  // the names that were passed to LoadGroups
 }
 
 // Group describes a consumer, share or streams group.

@@ -82,7 +82,7 @@ func (k *Cluster) LoadGroups(ctx context.Context, names ...string) (*Groups, err
 	if _, err := k.LoadTopics(ctx); err != nil {
 		return nil, err
 	}
-	g := &Groups{At: k.Now(), Groups: map[string]*Group{}}
+	g := &Groups{At: k.Now(), Groups: map[string]*Group{}, requested: names}
 	if err := k.listGroups(ctx, g, nil); err != nil {
 		return nil, err
 	}

@@ -57,6 +57,8 @@ type Decoder struct {
 	Wait time.Duration
 	// Locate, if set, is called for data with a schema ID while the decoder has no registry. It returns nil if it finds none.
 	Locate func() *Registry
+	// Strict also reports a problem for data of the size of a long or a UUID, where the registry could have settled the format.
+	Strict bool
 
 	lookups map[lookupKey]*lookup
 	bytes   int
@@ -142,13 +144,14 @@ func (d *Decoder) Decode(r *kgo.Record, key, detect bool) (out Decoded, ok bool)
 	}
 	if d.registry == nil {
 		out.Problem = fmt.Sprintf("The data appears to use schema %s, but this cluster has no schema registry configured.", id)
-		return out, strength == explicit || strength == likely && len(data.Bytes) != 16
+		return out, strength == explicit || strength == likely && (len(data.Bytes) != 16 || d.Strict && !isUUID(data.Bytes))
 	}
 	data.Subject = d.registry.SubjectOf(d.topic, key)
 	l, problem := d.find(lookupKey{id, data.Subject}, budgetKey{key, strength})
 	if l == nil {
 		out.Problem = problem
-		return out, strength == explicit || strength == likely && !isUUID(data.Bytes)
+		unsettled := d.Strict && d.outage != "" && !id.IsGUID() && id.Number < maxLikelyID
+		return out, unsettled || strength == explicit || strength == likely && !isUUID(data.Bytes)
 	}
 	own := d.decodeWith(l, data, &out)
 	if out.Text == nil {

@@ -88,6 +88,14 @@ func (e *Encoder) Type() schema.Type { return e.schema.Type() }
 // ID returns the ID or GUID that is written with each record.
 func (e *Encoder) ID() schema.ID { return e.id }
 
+// Message returns the full name of the Protobuf message, or "" for another type of schema.
+func (e *Encoder) Message() string {
+	if e.Type() != schema.Protobuf {
+		return ""
+	}
+	return e.schema.RecordName(e.message)
+}
+
 // IsFirstMessage reports whether the encoder uses the first message of a Protobuf schema, or another type of schema.
 func (e *Encoder) IsFirstMessage() bool {
 	return len(e.message) == 0 || slices.Equal(e.message, []int{0})
