@@ -53,8 +53,9 @@ test("a broker can be stopped and started", { timeout: 240_000 }, async (t) => {
 
     // The health summary appears once, and the ISR changes are grouped under one event.
     await page.getByRole("link", { name: "Overview", exact: true }).click();
-    const verdict = page.getByText(/Broker 2 is down; \d+ under-replicated partitions/);
+    const verdict = page.getByText("Broker 2 is down");
     await verdict.waitFor(slow);
+    await page.getByText(/^\d+ under-replicated partitions/).waitFor(slow);
     assert.equal(await verdict.count(), 1);
     const event = page.getByText(/^Broker 2 went offline: .*replicas left the ISR/);
     await event.waitFor(slow);

@@ -39,7 +39,7 @@ const harmless = /status of 4\d\d|net::ERR_NETWORK_CHANGED/;
  */
 export async function withPage(t, options, run) {
   const context = await (await open()).newContext({
-    viewport: { width: 1280, height: 800 },
+    viewport: { width: 1400, height: 860 },
     bypassCSP: options.axe === true,
     ...options.context,
   });
@@ -107,8 +107,20 @@ export async function assertCommand(place, text) {
 export const settled = (page) =>
   page.waitForFunction(() => ![...document.querySelectorAll("main [role=status]")].some((e) => e.textContent === "Loading…"));
 
-/** Saves a screenshot if SCREENSHOTS is set. */
+/** Returns the text of the table cells that are cut off or need horizontal scrolling. Previews of records are exempt. */
+export const clippedCells = (page) =>
+  page.locator("td, th, [role=cell], [role=columnheader]").evaluateAll((cells) => {
+    const overflows = (e) => e.clientWidth > 0 && e.scrollWidth > e.clientWidth + 1 && !e.closest(".sr, [data-preview], pre, input");
+    const outside = (e) => e.getBoundingClientRect().right > e.closest("[role=region], dialog, body").getBoundingClientRect().right + 1;
+    return cells
+      .filter((c) => outside(c) || [c, ...c.querySelectorAll("*")].some(overflows))
+      .map((c) => c.textContent)
+      .slice(0, 5);
+  });
+
+/** Marks a state that is worth looking at: fails if a cell is clipped at 1,400 px, and saves a screenshot if SCREENSHOTS is set. */
 export async function shot(page, name) {
+  if (page.viewportSize().width >= 1400) assert.deepEqual(await clippedCells(page), [], `${name} has clipped cells`);
   if (!screenshots) return;
   mkdirSync(screenshots, { recursive: true });
   await page.screenshot({ path: join(screenshots, `${name}.png`) });

@@ -22,7 +22,8 @@ const pages = [
   ["partitions", "topics/orders/partitions", "orders"],
   ["topic-groups", "topics/orders/groups", "orders"],
   ["topic-config", "topics/orders/config", "orders"],
-  ["producers", "topics/orders/producers", "orders"],
+  ["producers", "topics/orders/flow", "orders"],
+  ["idle-flow", "data-flow", "Data flow"],
   ["groups", "groups", "Consumer groups"],
   ["group", "groups/Pizza", "Pizza"],
   [
