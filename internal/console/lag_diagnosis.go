@@ -54,7 +54,7 @@ func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 	case len(all) > 0 && v.Lag <= 0:
 		return all
 	case v.Lag < 0:
-		add(view.LevelInfo, "no_offsets", "", "The group has no committed offsets. It has not committed yet, or it stores offsets externally.")
+		add(view.LevelInfo, "no_offsets", "", "The group has no committed offsets: it has not committed yet, or it stores them externally.")
 		return all
 	case v.Lag == 0:
 		add(view.LevelGood, "caught_up", "", "The group is caught up.")

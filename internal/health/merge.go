@@ -17,6 +17,7 @@ type problems struct {
 // problem is an error and the places where it occurs.
 type problem struct {
 	text    string
+	varies  bool   // text is one example, and the others name different paths
 	noun    string // what the names are, such as "partition"
 	names   []string
 	brokers []int32
@@ -25,16 +26,18 @@ type problem struct {
 
 // add records an error of a named resource or, if noun is empty, of a broker. broker is negative if the error is not specific to one.
 func (all *problems) add(noun, name string, broker int32, text string) *problem {
-	key := [2]string{noun, strings.TrimSuffix(text, ".")}
+	text = strings.TrimSuffix(text, ".")
+	key := [2]string{noun, withoutPaths(text)}
 	p := all.byText[key]
 	if p == nil {
-		p = &problem{noun: noun, text: key[1]}
+		p = &problem{noun: noun, text: text}
 		if all.byText == nil {
 			all.byText = map[[2]string]*problem{}
 		}
 		all.byText[key], all.merged = p, append(all.merged, p)
 	}
 	all.count++
+	p.varies = p.varies || p.text != text
 	if noun != "" {
 		p.names = append(p.names, name)
 	}
@@ -42,6 +45,11 @@ func (all *problems) add(noun, name string, broker int32, text string) *problem 
 		p.brokers = append(p.brokers, broker)
 	}
 	return p
+}
+
+// withoutPaths removes paths and URLs, because one failure of a store shows up with a different object each time.
+func withoutPaths(text string) string {
+	return strings.Join(slices.DeleteFunc(strings.Fields(text), func(word string) bool { return strings.Count(word, "/") > 1 }), " ")
 }
 
 func (p *problem) sentence() string {
@@ -58,6 +66,9 @@ func (p *problem) sentence() string {
 	place := capitalize(strings.Join(places, " on "))
 	if p.period > 0 {
 		place += ", for " + FormatDuration(p.period)
+	}
+	if p.varies {
+		place += " (the paths differ)"
 	}
 	return fmt.Sprintf("%s: %s.", place, p.text)
 }

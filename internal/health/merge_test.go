@@ -30,3 +30,14 @@ func TestIdenticalErrorsAreMerged(t *testing.T) {
 		t.Errorf("got %+v, want 9 replicas of two topics", f)
 	}
 }
+
+func TestErrorsThatDifferInTheirPathsAreMerged(t *testing.T) {
+	var all problems
+	all.add("", "", 1, "failed to write s3://b/x: denied")
+	all.add("", "", 2, "failed to write s3://b/y: denied")
+	all.add("", "", 3, "failed to write s3://b/z: timeout")
+	want := "Brokers 1, 2 (the paths differ): failed to write s3://b/x: denied. Broker 3: failed to write s3://b/z: timeout."
+	if got := all.String(); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

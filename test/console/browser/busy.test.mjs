@@ -166,10 +166,10 @@ test("an incident is shown as cards whose commands work", slow, async (t) => {
     assert.equal(await cause.isVisible(), false);
     await store.getByText("Cause and remedy").click();
     await shot(page, "busy-store");
-    t.diagnostic(await cause.textContent());
+    assert.match(await cause.textContent(), /^Brokers \d, \d/);
     assert.match(await runCommand(store), /Broker 2: .*FAILED/);
     await visit(page, "storage", "Tiered storage");
-    await page.getByRole("table", { name: "Object store" }).waitFor();
+    await page.getByText(/^Error 1, on [23] replicas/).waitFor();
     await shot(page, "busy-storage");
 
     process.kill(Number(process.env.BROKER_3), "SIGKILL");

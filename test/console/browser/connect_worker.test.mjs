@@ -86,7 +86,7 @@ test("a connector is validated, created, edited and deleted", { timeout: 400_000
     await dialog.getByText("already exists").waitFor();
     await click("Form");
     await assertFits(page, "connector-edit");
-    await page.setViewportSize({ width: 1280, height: 800 });
+    await page.setViewportSize({ width: 1400, height: 860 });
     await click("Cancel");
 
     await action("Delete…");

@@ -135,7 +135,7 @@ test("the Lab page is accessible in both themes with a broker offline", { timeou
     await toLab(page);
     await inTheme(page, "light");
     await assertFits(page, "lab");
-    await page.setViewportSize({ width: 1280, height: 800 });
+    await page.setViewportSize({ width: 1400, height: 860 });
     await page.getByRole("button", { name: "Start broker 3" }).click();
     await row(page, 3).getByText("running").waitFor(slow);
   });

@@ -49,3 +49,15 @@ test("10,000 topics", { timeout: 180_000 }, async (t) => {
     }
   });
 });
+
+test("the data flow pages through and searches 10,000 topics", { timeout: 180_000 }, async (t) => {
+  await withPage(t, {}, async (page) => {
+    await visit(page, "data-flow", "Data flow");
+    await page.getByRole("button", { name: "Next" }).click();
+    await page.getByText("21–40 of 10,000").waitFor();
+    const response = page.waitForResponse(/q=many-9999/);
+    await page.getByLabel("Search the data flow").fill("many-9999");
+    await page.getByRole("region", { name: "Data flow of many-9999" }).waitFor();
+    t.diagnostic(`a search takes ${Math.round((await response).request().timing().responseStart)} ms`);
+  });
+});

@@ -23,7 +23,7 @@ const pages = [
   ["topic-groups", "topics/orders/groups", "orders"],
   ["topic-config", "topics/orders/config", "orders"],
   ["producers", "topics/orders/flow", "orders"],
-  ["idle-flow", "data-flow", "Data flow"],
+  ["data-flow-idle", "data-flow", "Data flow"],
   ["groups", "groups", "Consumer groups"],
   ["group", "groups/Pizza", "Pizza"],
   [

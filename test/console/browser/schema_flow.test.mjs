@@ -20,7 +20,7 @@ test("a schema is registered, used and evolved", { timeout: 180_000 }, async (t)
     await dialog.getByRole("button", { name: "Register", exact: true }).click();
     await page.getByRole("region", { name: "Schema text" }).getByText('"Order"').waitFor();
 
-    await page.getByRole("link", { name: "Topic orders" }).click();
+    await page.getByRole("link", { name: "View topic" }).click();
     await page.getByRole("button", { name: "Produce", exact: true }).click();
     const value = dialog.getByLabel("Value", { exact: true });
     await dialog.locator("textarea", { hasText: '"note"' }).waitFor(); // the generated example

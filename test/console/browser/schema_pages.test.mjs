@@ -48,7 +48,7 @@ async function review(page, name) {
   }
   await inTheme(page, "light");
   await assertFits(page, name);
-  await page.setViewportSize({ width: 1280, height: 800 });
+  await page.setViewportSize({ width: 1400, height: 860 });
 }
 
 const flow = (name, run) =>

@@ -44,6 +44,19 @@ test("each user sees only authorized topics", { timeout: 90_000 }, async (t) => 
   });
 });
 
+test("the data flow hides the topics, groups and clients of other users", { timeout: 90_000 }, async (t) => {
+  await withPage(t, {}, async (page) => {
+    await page.goto(base);
+    await enter(page, "ada", "pw");
+    await visit(page, place("data-flow"), "Data flow");
+    await page.getByText("Clients of other users").waitFor();
+    const response = await page.request.get(`${base}/api/v1${place("data-flow")}?internal=true`);
+    assert.equal(response.status(), 200);
+    assert.doesNotMatch(await response.text(), /tail|Pizza|ANONYMOUS|"kgo"/);
+    await shot(page, "data-flow-restricted");
+  });
+});
+
 test("denied actions are disabled and name the missing ACL", { timeout: 90_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await page.goto(base);
@@ -68,7 +81,7 @@ test("the Access pages are accessible in both themes, on a phone and at 400% zoo
     await page.goto(base);
     await enter(page, "root", "pw");
     for (const [name, at, heading, text] of pages) {
-      await page.setViewportSize({ width: 1280, height: 800 });
+      await page.setViewportSize({ width: 1400, height: 860 });
       await visit(page, place(at), heading);
       await page.getByRole("cell", { name: text, exact: true }).first().waitFor();
       await settled(page);

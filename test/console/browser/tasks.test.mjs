@@ -49,10 +49,10 @@ const tasks = [
     0,
     async (p, page) => {
       await open(p, page, "Topics", "payments-dlt");
-      await p.click(page.getByRole("button", { name: "IllegalStateException: no such account 3" }));
-      await p.click(button(dialogOf(page), "Redrive…"));
+      await p.click(page.getByText("value-3"));
+      await p.click(button(page, "Redrive…"));
       await p.click(button(dialogOf(page), "Redrive"));
-      await page.getByText("6 records, 1 redriven").waitFor();
+      await page.getByText("1 record from payments-dlt redriven.").waitFor();
     },
   ],
   [

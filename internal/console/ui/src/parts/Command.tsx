@@ -48,7 +48,17 @@ export function CommandLine({ text }: { text: string }) {
   return (
     <div className={css.command}>
       <Icon name="terminal" />
-      <code className={css.text}>{text}</code>
+      <code className={css.text}>
+        {text.split(/(--[\w-]+)/).map((part, i) =>
+          i % 2 ? (
+            <span key={i} className={css.option}>
+              {part}
+            </span>
+          ) : (
+            part
+          ),
+        )}
+      </code>
       <CopyButton text={text} label="Copy command" />
     </div>
   );

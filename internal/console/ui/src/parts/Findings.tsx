@@ -10,7 +10,7 @@ import { Icon, type IconName } from "./Icon.tsx";
 import { Status } from "./Status.tsx";
 
 const severities = { bad: "Critical", warning: "Warning", unknown: "Unknown", info: "Note", good: "OK" };
-const initialLinks = 5;
+const initialLinks = 4;
 
 /** Shows each finding as a card: one sentence, links to what it affects, a command and collapsed details. */
 export function Findings({ findings }: { findings: Finding[] }) {

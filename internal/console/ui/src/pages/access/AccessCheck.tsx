@@ -133,7 +133,7 @@ const columns = (complete: boolean): Column<AccessVerdict>[] => [
     width: "minmax(140px, 1fr)",
     cell: (v) => <span title={v.principal}>{v.principal === "User:*" ? "All other users" : v.principal}</span>,
   },
-  { id: "host", title: "Host", width: "140px", cell: (v) => (v.host === "*" ? <span className="muted">any</span> : v.host) },
+  { id: "host", title: "Host", width: "80px", cell: (v) => (v.host === "*" ? <span className="muted">any</span> : v.host) },
   {
     id: "verdict",
     title: "Result",

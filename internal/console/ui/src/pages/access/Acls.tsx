@@ -94,17 +94,17 @@ export function Acls() {
 }
 
 const columns = (denied: string | undefined, remove: (a: ACL) => void): Column<ACL>[] => [
-  { id: "resource", title: "Resource", width: "130px", cell: (a) => resources[a.resource].name },
-  { id: "name", title: "Name", width: "minmax(160px, 2fr)", cell: (a) => <span title={a.name}>{target(a)}</span> },
+  { id: "resource", title: "Resource", width: "80px", cell: (a) => resources[a.resource].name },
+  { id: "name", title: "Name", width: "minmax(160px, 1fr)", cell: (a) => <span title={a.name}>{target(a)}</span> },
   { id: "principal", title: "Principal", width: "minmax(140px, 1fr)", cell: (a) => <span title={a.principal}>{a.principal}</span> },
-  { id: "host", title: "Host", width: "130px", cell: (a) => (a.host === "*" ? <span className="muted">any</span> : a.host) },
+  { id: "host", title: "Host", width: "80px", cell: (a) => (a.host === "*" ? <span className="muted">any</span> : a.host) },
   {
     id: "permission",
     title: "Permission",
     width: "90px",
     cell: (a) => (a.permission === "ALLOW" ? <Status level="good">Allow</Status> : <Status level="bad">Deny</Status>),
   },
-  { id: "operation", title: "Operation", width: "150px", cell: (a) => a.operation },
+  { id: "operation", title: "Operation", width: "80px", cell: (a) => a.operation },
   {
     id: "remove",
     title: "",

@@ -78,7 +78,7 @@ const columns = (denied: string | undefined, remove: (m: Membership) => void): C
     width: "minmax(200px, 2fr)",
     cell: (m) => (m.member ? <span title={m.member}>{m.member}</span> : <span className="muted">no members</span>),
   },
-  { id: "acls", title: "ACLs", width: "170px", cell: (m) => `${count(m.role.allows)} allow, ${count(m.role.denies)} deny` },
+  { id: "acls", title: "ACLs", width: "80px", cell: (m) => `${count(m.role.allows)} allow, ${count(m.role.denies)} deny` },
   {
     id: "actions",
     title: "",

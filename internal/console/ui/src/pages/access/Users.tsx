@@ -68,7 +68,7 @@ const columns = (denied: string | undefined, change: (name: string) => void, rem
   {
     id: "mechanisms",
     title: "Mechanisms",
-    width: "minmax(240px, 2fr)",
+    width: "minmax(240px, 1fr)",
     cell: (u) => u.credentials.map((c) => `${c.mechanism} (${count(c.iterations)} iterations)`).join(", "),
   },
   {

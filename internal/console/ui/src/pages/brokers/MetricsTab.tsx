@@ -2,7 +2,7 @@ import { useRef, useState } from "react";
 import { get } from "../../api/client.ts";
 import type { Broker, BrokerMetrics, Metric } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
-import { bytes, count, rate } from "../../lib/format.ts";
+import { bytes, count, duration, rate } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Section, Show } from "../../parts/Page.tsx";
@@ -64,7 +64,7 @@ function useRates(now: BrokerMetrics | undefined): (name: string) => number | un
 }
 
 const ms = (n: number | undefined) =>
-  n === undefined ? "–" : n > 0 && n < 0.1 ? "< 0.1 ms" : `${n < 10 ? n.toFixed(1) : Math.round(n)} ms`;
+  n === undefined || n >= 10_000 ? duration(n) : n > 0 && n < 0.1 ? "< 0.1 ms" : `${n < 10 ? n.toFixed(1) : Math.round(n)} ms`;
 
 function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (name: string) => number | undefined }) {
   const [q, setQ] = useState("");

@@ -9,6 +9,7 @@ import { Icon } from "../../parts/Icon.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import css from "./Flow.module.css";
+import { Name } from "../../parts/Name.tsx";
 
 /** A client without a request for this long is shown as idle. It matches the brokers' rate window. */
 const idleMs = 15_000;
@@ -49,7 +50,7 @@ export function Flows({ flow, rows }: { flow: DataFlow; rows: number }) {
         </div>
       )}
       {flow.topics.map((t) => (
-        <Topic key={t.topic.name} flow={t} rows={rows} partial={flow.restricted || !t.written} />
+        <Topic key={t.topic.name} flow={t} rows={rows} partial={flow.restricted || !t.written || flow.warnings.length > 0} />
       ))}
       {flow.topics.length > 0 && !flow.unsupported && (
         <p className={css.detail}>
@@ -79,7 +80,9 @@ function Topic({ flow: f, rows, partial }: { flow: TopicFlow; rows: number; part
       />
       <div className={css.arrow} data-active={(written?.records ?? t.in) > 0} />
       <div className={css.topic}>
-        <Link href={to.topic(id, t.name, "flow")}>{t.name}</Link>
+        <Link href={to.topic(id, t.name, "flow")}>
+          <Name of={t.name} />
+        </Link>
         <div>
           <Sampled staleSince={t.staleSince}>{rate(written?.records ?? t.in, " records")}</Sampled>
           {written && written.bytes > 0 && ` · ${bytes(Math.round(written.bytes))}/s`}
@@ -95,7 +98,9 @@ function Topic({ flow: f, rows, partial }: { flow: TopicFlow; rows: number; part
         empty={partial ? "No known consumers" : "No recent consumers"}
         items={[
           ...f.groups.map((g) => <Group key={g.name} group={g} rows={rows} exact={exact || g.type === "share"} />),
-          ...f.consumers.map((c, i) => <Client key={keyOf(c) + i} client={c} exact={exact} />),
+          ...f.consumers.map((c, i) => (
+            <Client key={keyOf(c) + i} client={c} exact={exact} note={partial ? "no known group" : "no group"} />
+          )),
         ]}
       />
     </section>
@@ -148,7 +153,7 @@ function Group({ group: g, rows, exact }: { group: FlowGroup; rows: number; exac
       <div className={css.line}>
         <div>
           <Link href={to.group(id, g.name)} className={css.name}>
-            <Icon name="groups" size={14} /> {g.name}
+            <Icon name="groups" size={14} /> <Name of={g.name} />
           </Link>
           <div className={css.detail}>{about.join(" · ")}</div>
         </div>
@@ -168,7 +173,7 @@ function Group({ group: g, rows, exact }: { group: FlowGroup; rows: number; exac
 
 const combinedNames: Record<string, string> = { overflow: "More clients than can be listed", hidden: "Clients of other users" };
 
-function Client({ client: c, exact }: { client: FlowClient; exact: boolean }) {
+function Client({ client: c, exact, note }: { client: FlowClient; exact: boolean; note?: string }) {
   const idle = Number(c.idleMs) > idleMs;
   const user = c.principal !== "User:ANONYMOUS" && c.principal;
   const volume = `${bytes(Math.round(c.rate?.bytes ?? 0))}/s`;
@@ -177,8 +182,9 @@ function Client({ client: c, exact }: { client: FlowClient; exact: boolean }) {
   return (
     <li className={`${css.client} ${css.line}`} data-idle={idle}>
       <div>
-        {c.combined ? <em>{combinedNames[c.combined]}</em> : c.clientId || <em>No client ID</em>}
+        {c.combined ? <em>{combinedNames[c.combined]}</em> : c.clientId ? <Name of={c.clientId} /> : <em>No client ID</em>}
         <div className={css.detail}>{about.filter(Boolean).join(" · ")}</div>
+        {note && !idle && !c.combined && <div className={css.detail}>{note}</div>}
         {c.shared && <div className={css.detail}>The rate includes another group that uses this client ID.</div>}
       </div>
       <div className="num nowrap">

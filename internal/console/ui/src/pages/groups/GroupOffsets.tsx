@@ -5,6 +5,7 @@ import { count, duration, rate } from "../../lib/format.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
 import { Status } from "../../parts/Status.tsx";
+import { Name } from "../../parts/Name.tsx";
 
 /** Lists a group's committed offsets by partition. */
 export function GroupOffsets({ offsets }: { offsets: GroupOffset[] }) {
@@ -16,7 +17,7 @@ export function GroupOffsets({ offsets }: { offsets: GroupOffset[] }) {
       width: "minmax(140px, 2fr)",
       cell: (o) => (
         <Link href={to.topic(id, o.topic)} title={o.topic}>
-          {o.topic}
+          <Name of={o.topic} />
         </Link>
       ),
     },

@@ -65,7 +65,7 @@ export default function GroupPage({ group }: { group: string }) {
         {(g) => (
           <>
             <Summary group={g} />
-            {(g.lag !== "0" || g.why.some((f) => f.status === "warning" || f.status === "bad")) && (
+            {((g.lag !== "0" && g.why[0]?.code !== "behind") || g.why.some((f) => f.status === "warning" || f.status === "bad")) && (
               <Section title="Lag diagnosis">
                 <Findings findings={g.why} />
               </Section>

@@ -8,6 +8,7 @@ import { Sampled } from "../../parts/Sampled.tsx";
 import { Sparkline } from "../../parts/Sparkline.tsx";
 import { type Level, Status } from "../../parts/Status.tsx";
 import { Trend } from "../../parts/Trend.tsx";
+import { Name } from "../../parts/Name.tsx";
 
 interface Props {
   total: number;
@@ -24,7 +25,7 @@ interface Props {
 /** A table of groups. */
 export function GroupTable({ selected, onSelect, ...table }: Props) {
   const { id } = useCluster();
-  const all = columns(id);
+  const all = columns(id).filter((c) => c.id !== "history" || onSelect); // only the list of all groups has the history
   if (selected && onSelect) {
     all.unshift({
       id: "select",
@@ -80,7 +81,7 @@ function columns(cluster: string): Column<GroupRow>[] {
       sortable: true,
       cell: (g) => (
         <Link href={to.group(cluster, g.name)} title={g.name}>
-          {g.name}
+          <Name of={g.name} />
         </Link>
       ),
     },

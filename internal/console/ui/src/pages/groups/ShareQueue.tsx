@@ -6,6 +6,7 @@ import { count, duration } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Section } from "../../parts/Page.tsx";
+import { Name } from "../../parts/Name.tsx";
 
 const intervalMs = 3000;
 
@@ -23,7 +24,7 @@ export function ShareQueue({ group: g }: { group: Group }) {
       width: "minmax(140px, 2fr)",
       cell: (o) => (
         <Link href={to.topic(id, o.topic)} title={o.topic}>
-          {o.topic}
+          <Name of={o.topic} />
         </Link>
       ),
     },

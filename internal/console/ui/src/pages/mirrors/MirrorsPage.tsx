@@ -3,6 +3,7 @@ import { Link } from "wouter";
 import { get } from "../../api/client.ts";
 import type { Mirror, MirrorLag, Mirrors, MirrorTopic } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
+import { groupBy } from "../../lib/errors.ts";
 import { bytes, count, duration, plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { CommandLine } from "../../parts/Command.tsx";
@@ -10,6 +11,7 @@ import { Page, Section, Show } from "../../parts/Page.tsx";
 import { Empty, Facts, PlainTable } from "../../parts/Plain.tsx";
 import { type Level, Note, Status } from "../../parts/Status.tsx";
 import css from "../brokers/ReassignmentList.module.css";
+import { Name } from "../../parts/Name.tsx";
 
 /** The Mirrors page: the progress and lag of each mirrored topic, and whether it is ready to be promoted. */
 export default function MirrorsPage() {
@@ -62,6 +64,10 @@ function MirrorSection({ mirror: m }: { mirror: Mirror }) {
   const topics = [...m.topics].sort((a, b) => rank(a) - rank(b));
   const remaining = topics.filter((t) => t.state !== "STOPPED").length;
   const ready = topics.filter((t) => t.ready).length;
+  const shared = groupBy(
+    topics.flatMap((t) => [...new Set(t.problems)]),
+    String,
+  ).filter((same) => same.length > 1);
   const facts: [string, string][] = [["Source cluster", m.sourceClusterId]];
   if (remaining > 0)
     facts.push(
@@ -73,6 +79,16 @@ function MirrorSection({ mirror: m }: { mirror: Mirror }) {
   return (
     <Section title={m.name} aside={<State state={m.state} />}>
       {m.error && <Note level="bad">The brokers keep retrying: {m.error}</Note>}
+      {shared.map((same) => (
+        <Note key={same[0]} level="warning">
+          <details>
+            <summary>
+              {plural(same.length, "topic")}: {same[0]}
+            </summary>
+            {topics.flatMap((t) => (t.problems.includes(same[0]) ? t.name : [])).join(", ")}
+          </details>
+        </Note>
+      ))}
       <Facts facts={facts} />
       {m.remarks.length > 0 && (
         <details open={m.remarks.length <= 3}>
@@ -83,7 +99,7 @@ function MirrorSection({ mirror: m }: { mirror: Mirror }) {
       {topics.length === 0 ? (
         <p className="muted">No topics have been copied.</p>
       ) : (
-        <Topics name={m.name} topics={topics.slice(0, shown)} />
+        <Topics name={m.name} topics={topics.slice(0, shown)} shared={shared.map((same) => same[0])} />
       )}
       {topics.length > shown && (
         <div>
@@ -104,7 +120,7 @@ function MirrorSection({ mirror: m }: { mirror: Mirror }) {
 
 const Lines = ({ lines }: { lines: string[] }) => [...new Set(lines)].map((line) => <div key={line}>{line}</div>);
 
-function Topics({ name, topics }: { name: string; topics: MirrorTopic[] }) {
+function Topics({ name, topics, shared }: { name: string; shared: string[]; topics: MirrorTopic[] }) {
   const { id } = useCluster();
   return (
     <PlainTable
@@ -122,7 +138,9 @@ function Topics({ name, topics }: { name: string; topics: MirrorTopic[] }) {
       {topics.map((t) => (
         <tr key={t.name}>
           <td>
-            <Link href={to.topic(id, t.name)}>{t.name}</Link>
+            <Link href={to.topic(id, t.name)}>
+              <Name of={t.name} />
+            </Link>
           </td>
           <td className="nowrap">{t.state === "STOPPED" ? "–" : lagText(t.lag)}</td>
           <td>
@@ -131,7 +149,7 @@ function Topics({ name, topics }: { name: string; topics: MirrorTopic[] }) {
           <td>{t.state === "STOPPED" ? "–" : <Progress percent={t.percent} />}</td>
           <td className="wrap">
             <Readiness topic={t} />
-            <Lines lines={t.problems} />
+            <Lines lines={t.problems.filter((p) => !shared.includes(p))} />
           </td>
         </tr>
       ))}

@@ -17,6 +17,7 @@ import { useLiveness } from "../../shell/Health.tsx";
 import { ConnectCard } from "./ConnectCard.tsx";
 import { EventList } from "./EventList.tsx";
 import css from "./Overview.module.css";
+import { Name } from "../../parts/Name.tsx";
 
 const Charts = lazy(() => import("./Charts.tsx")); // loaded separately, so that the page renders sooner
 
@@ -211,7 +212,9 @@ function Lagging({ overview: o }: { overview: Overview }) {
         {o.laggingGroups.map((g) => (
           <tr key={g.group}>
             <td>
-              <Link href={to.group(id, g.group)}>{g.group}</Link>
+              <Link href={to.group(id, g.group)}>
+                <Name of={g.group} />
+              </Link>
             </td>
             <td className="wide-only">{g.state}</td>
             <td className="num">

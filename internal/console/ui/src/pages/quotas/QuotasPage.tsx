@@ -75,7 +75,7 @@ const quotaColumns = (denied: string | undefined, edit: (q: Quota) => void, remo
   ...quotaKeys.map((key) => ({
     id: key,
     title: quotaKinds[key].name,
-    width: "120px",
+    width: "80px",
     num: true,
     cell: (q: Quota) => {
       const set = q.values.find((v) => v.key === key);
@@ -85,7 +85,7 @@ const quotaColumns = (denied: string | undefined, edit: (q: Quota) => void, remo
   {
     id: "actions",
     title: "",
-    width: "160px",
+    width: "80px",
     cell: (q) => (
       <span className="row">
         <button
@@ -143,20 +143,20 @@ function Usage() {
 }
 
 const usageColumns: Column<QuotaClient>[] = [
-  { id: "client", title: "Client", width: "minmax(160px, 1fr)", cell: (c) => describeEntity(c.client, "empty") },
+  { id: "client", title: "Client", width: "minmax(160px, 2fr)", cell: (c) => describeEntity(c.client, "empty") },
   {
     id: "status",
     title: "Status",
-    width: "130px",
+    width: "80px",
     cell: (c) => (c.throttled ? <Status level="warning">Throttled</Status> : <Status level="good">Within quota</Status>),
   },
-  { id: "key", title: "Quota", width: "125px", cell: (c) => quotaKinds[c.key].name },
-  { id: "rate", title: "Usage", width: "105px", num: true, cell: (c) => formatQuota(c.key, c.rate) },
-  { id: "limit", title: "Limit", width: "105px", num: true, cell: (c) => formatQuota(c.key, c.limit) },
+  { id: "key", title: "Quota", width: "80px", cell: (c) => quotaKinds[c.key].name },
+  { id: "rate", title: "Usage", width: "80px", num: true, cell: (c) => formatQuota(c.key, c.rate) },
+  { id: "limit", title: "Limit", width: "80px", num: true, cell: (c) => formatQuota(c.key, c.limit) },
   {
     id: "throttle",
     title: "Throttle time",
-    width: "115px",
+    width: "80px",
     num: true,
     cell: (c) => (c.throttled ? duration(Math.round(Math.max(c.throttleMs, c.remainingMs))) : "–"),
   },

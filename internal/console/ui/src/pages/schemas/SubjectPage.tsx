@@ -64,7 +64,7 @@ function Loaded({ subject: s, tab, crumbs, reload }: { subject: Subject; tab: st
         <>
           {s.topic && (
             <Link className="btn" href={to.topic(id, s.topic)}>
-              Topic {s.topic}
+              View topic
             </Link>
           )}
           <button type="button" className="btn primary" {...disabledBy(restriction)} onClick={() => setOpen("register")}>

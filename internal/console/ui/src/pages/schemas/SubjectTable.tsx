@@ -6,6 +6,7 @@ import { Empty, PlainTable } from "../../parts/Plain.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import css from "./Schemas.module.css";
 import { typeLabels } from "./schemas.ts";
+import { Name } from "../../parts/Name.tsx";
 
 /** Lists subjects with their latest versions. */
 export function SubjectTable({ subjects }: { subjects: SubjectRow[] }) {
@@ -50,7 +51,15 @@ export function SubjectTable({ subjects }: { subjects: SubjectRow[] }) {
               </td>
             </>
           )}
-          <td className="wrap">{s.topic ? <Link href={to.topic(id, s.topic)}>{s.topic}</Link> : <span className="muted">–</span>}</td>
+          <td className="wrap">
+            {s.topic ? (
+              <Link href={to.topic(id, s.topic)}>
+                <Name of={s.topic} />
+              </Link>
+            ) : (
+              <span className="muted">–</span>
+            )}
+          </td>
         </tr>
       ))}
     </PlainTable>

@@ -1,6 +1,7 @@
 import { get } from "../../api/client.ts";
 import type { Storage, StorageBroker } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
+import { errorKind, groupBy } from "../../lib/errors.ts";
 import { ago } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { Page, Section, Show } from "../../parts/Page.tsx";
@@ -61,10 +62,10 @@ function Content({ storage: s }: { storage: Storage }) {
             </tr>
           }
         >
-          {mergeIdentical(s.brokers).map(([b, ids]) => (
+          {groupBy(s.brokers, (b) => JSON.stringify([b.url, errorKind(b.error), b.unreachable])).map(([b, ...same]) => (
             <tr key={b.id}>
               <td>
-                {ids.length > 1 ? "Brokers" : "Broker"} {ids.join(", ")}
+                {same.length > 0 ? "Brokers" : "Broker"} {[b, ...same].map((each) => each.id).join(", ")}
               </td>
               <td className="wrap">{b.url ? <code>{b.url}</code> : "–"}</td>
               <td className="wrap">
@@ -76,16 +77,6 @@ function Content({ storage: s }: { storage: Storage }) {
       </Section>
     </>
   );
-}
-
-/** Returns one broker for each distinct state, with the IDs of all brokers that are in it. */
-function mergeIdentical(brokers: StorageBroker[]): [StorageBroker, number[]][] {
-  const merged = new Map<string, [StorageBroker, number[]]>();
-  for (const b of brokers) {
-    const state = JSON.stringify([b.url, b.error, b.unreachable]);
-    merged.set(state, [b, [...(merged.get(state)?.[1] ?? []), b.id]]);
-  }
-  return [...merged.values()];
 }
 
 function State({ broker: b }: { broker: StorageBroker }) {

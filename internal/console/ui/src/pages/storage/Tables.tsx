@@ -2,11 +2,12 @@ import { Link } from "wouter";
 import { get } from "../../api/client.ts";
 import type { Storage, StorageReplica, StorageSizes, StorageTopic } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
-import { bytes, count, duration } from "../../lib/format.ts";
+import { errorKind, groupBy } from "../../lib/errors.ts";
+import { bytes, count, duration, plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { Section } from "../../parts/Page.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
-import { Status } from "../../parts/Status.tsx";
+import { Note, Status } from "../../parts/Status.tsx";
 
 const maxRows = 500;
 
@@ -70,8 +71,28 @@ const range = (start: string, end: string) => (BigInt(start) >= BigInt(end) ? "n
 
 /** Lists where the records of each replica are stored. */
 export function ReplicaTable({ label, replicas }: { label: string; replicas: StorageReplica[] }) {
+  const listed = replicas.slice(0, maxRows);
+  const errors = groupBy(
+    listed.filter((r) => r.problem),
+    (r) => errorKind(r.problem),
+  );
+  const shared = errors.filter((same) => same.length > 1).slice(0, 3);
+  const problemOf = (r: StorageReplica) => {
+    const i = shared.findIndex((same) => same.includes(r));
+    return i < 0 ? r.problem : `error ${i + 1}`;
+  };
   return (
     <>
+      {shared.map((same, i) => (
+        <Note key={i} level="bad">
+          <details>
+            <summary>
+              Error {i + 1}, on {plural(same.length, "replica")}: {errorKind(same[0].problem)}
+            </summary>
+            {same[0].problem}
+          </details>
+        </Note>
+      ))}
       <PlainTable
         label={label}
         head={
@@ -85,7 +106,7 @@ export function ReplicaTable({ label, replicas }: { label: string; replicas: Sto
           </tr>
         }
       >
-        {replicas.slice(0, maxRows).map((r) => (
+        {listed.map((r) => (
           <tr key={`${r.topic}-${r.partition}/${r.broker}`}>
             <td>
               {r.topic}-{r.partition}
@@ -97,7 +118,7 @@ export function ReplicaTable({ label, replicas }: { label: string; replicas: Sto
             <td className="num nowrap">{range(r.startOffset, r.remoteEndOffset)}</td>
             <td className="num nowrap">{range(r.localStartOffset, r.endOffset)}</td>
             <SizeCells sizes={r.sizes} />
-            <td className="wrap">{r.problem ? <Status level="bad">{r.problem}</Status> : <Status level="good">OK</Status>}</td>
+            <td className="wrap">{r.problem ? <Status level="bad">{problemOf(r)}</Status> : <Status level="good">OK</Status>}</td>
           </tr>
         ))}
       </PlainTable>

@@ -35,7 +35,7 @@ function ProducerState({ topic }: { topic: string }) {
         producers.length > 0 && (
           <Section
             title="Producer IDs"
-            aside={<span className="muted">Idempotent and transactional producers, by default of the last day</span>}
+            aside={<span className="muted">Idempotent and transactional producers whose state has not expired</span>}
           >
             <PlainTable
               label="Producer IDs"

@@ -16,6 +16,7 @@ import { Sampled } from "../../parts/Sampled.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import { BulkDialog } from "./BulkDialog.tsx";
 import { CreateTopic } from "./CreateTopic.tsx";
+import { Name } from "../../parts/Name.tsx";
 
 type Bulk = "delete" | "purge" | "config";
 
@@ -160,7 +161,7 @@ function columns(cluster: string, selected: ReadonlySet<string>, toggle: (name: 
       cell: (t) => (
         <>
           <Link href={to.topic(cluster, t.name)} title={t.name}>
-            {t.name}
+            <Name of={t.name} />
           </Link>
           {t.internal && <span className="muted"> internal</span>}
         </>

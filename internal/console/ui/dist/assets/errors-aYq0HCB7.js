@@ -1,0 +1,1 @@
+var e=(e=``)=>e.replace(/\S*\/\S*\/\S*/g,`…`);function t(e,t){let n=new Map;for(let r of e){let e=n.get(t(r));e?e.push(r):n.set(t(r),[r])}return[...n.values()]}export{t as n,e as t};
