@@ -29,8 +29,8 @@ type FlowSearch struct {
 type FlowTopics struct {
 	// Bytes is the recent traffic of those clients, by topic.
 	Bytes map[string]int64 `json:"bytes"`
-	// Restricted is true if the caller may not see the clients of other users.
-	Restricted bool `json:"restricted"`
+	// Overflow is true if some clients are counted without their identity, so that a search can miss them.
+	Overflow bool `json:"overflow"`
 }
 
 // FlowQuery selects topics. If a topic has too many clients to list, those that match the search are preferred.
@@ -86,10 +86,21 @@ type Flow struct {
 	IdleMs int64 `json:"idleMs"`
 	// Lag is the number of offsets that the client has yet to fetch from the partitions that it reads here, or -1 if unknown.
 	Lag int64 `json:"lag"`
+	// LagPartitions is the number of partitions that Lag covers.
+	LagPartitions int `json:"lagPartitions,omitempty"`
 }
 
 // Matches reports whether a FlowSearch, which must be in lower case, selects the client.
 func (c *FlowClient) Matches(search string) bool {
 	has := func(s string) bool { return strings.Contains(strings.ToLower(s), search) }
 	return search == "" || has(c.ClientID) || has(c.Principal) || has(c.Host) || has(c.SoftwareName+" "+c.SoftwareVersion)
+}
+
+// ClipFlowText returns a client ID or principal as the flow operations report it.
+func ClipFlowText(s string) string {
+	const limit = 256
+	if len(s) > limit {
+		s = s[:limit] + "…"
+	}
+	return strings.ToValidUTF8(s, "?")
 }

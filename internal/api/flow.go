@@ -54,6 +54,15 @@ func (f *fetchCall) ObserveResults(results []replica.FetchResult) {
 	}
 }
 
+// admitShareReader authorizes a topic of a share session, and lists the client as its consumer even if it receives no records.
+func (a *API) admitShareReader(c *Call, topic string) bool {
+	allowed := a.checkTopicAccess(c, auth.Read, topic)
+	if t := c.Image.TopicByName(topic); allowed && t != nil {
+		a.beginFlow(c.Conn, c.Header.ClientID, time.Now()).Counter(flow.ShareFetch, t.ID)
+	}
+	return allowed
+}
+
 // countShareFetch counts the records that a member of a share group has acquired.
 func (a *API) countShareFetch(c *Call, got *share.Fetch) {
 	session := a.beginFlow(c.Conn, c.Header.ClientID, time.Now())

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
@@ -77,5 +78,23 @@ func TestFlowsAreFilteredByPermissions(t *testing.T) {
 		expect(true)
 		b.apply(allow(3, cluster, auth.ClusterName, auth.DescribeConfigs))
 		expect(false)
+	})
+}
+
+func TestCaughtUpFetchSessionStaysInTheFlows(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newDataBroker(t)
+		b.topic("t", 1)
+		c, req := b.client(), fetchFrom("t", 0, 0)
+		for epoch := range int32(40) {
+			time.Sleep(10 * time.Second)
+			var resp wire.FetchResponse
+			req.SessionEpoch = epoch
+			c.roundTrip(req, 12, &resp)
+			req.SessionId, req.Topics = resp.SessionId, nil
+		}
+		if got := flowsOf(t, b, "t").Topics["t"]; len(got) != 1 || got[0].IdleMs != 0 || got[0].LagPartitions != 1 {
+			t.Errorf("got %+v, want one active consumer", got)
+		}
 	})
 }

@@ -34,7 +34,7 @@ func shareFetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 			limited.restrictShareFetch(&req)
 			defer limited.end(out)
 		}
-		got, err := a.Shares.Fetch(c.Conn, &req, func(topic string) bool { return a.checkTopicAccess(c, auth.Read, topic) })
+		got, err := a.Shares.Fetch(c.Conn, &req, func(topic string) bool { return a.admitShareReader(c, topic) })
 		code = errorCode(err)
 		if err == nil {
 			out.Owner = got

@@ -47,7 +47,11 @@ func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
 	var rows []view.TopicRow
 	if q.Topic == "" {
 		topics, _ := matchingTopics(m, view.TopicQuery{Internal: q.Internal})
-		rows = b.selectTopics(k.describeTopics(topics), askBrokers[adminapi.FlowTopics](c, survey, adminapi.FlowTopicsOperation, search), q.Sort)
+		used := askBrokers[adminapi.FlowTopics](c, survey, adminapi.FlowTopicsOperation, search)
+		if b.search != "" && slices.ContainsFunc(used, func(r *adminapi.FlowTopics) bool { return r.Overflow }) {
+			v.Warnings = append(v.Warnings, "The search may miss clients, because there are more than the brokers can track.")
+		}
+		rows = b.selectTopics(k.describeTopics(topics), used, q.Sort)
 	} else if t := m.Topics[q.Topic]; t != nil {
 		rows = k.describeTopics([]*sampler.Topic{t})
 	}

@@ -2,13 +2,13 @@ package console
 
 import (
 	"cmp"
+	"net/netip"
 	"slices"
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
 // flowBuilder joins the brokers' reports with the groups.
@@ -28,7 +28,7 @@ func (b *flowBuilder) matches(texts ...string) bool {
 
 func (b *flowBuilder) groupMatches(name string) bool {
 	return b.matches(name) || slices.ContainsFunc(b.groups.Groups[name].Members, func(m sampler.Member) bool {
-		return b.matches(m.ClientID, m.Host)
+		return b.matches(m.ClientID, memberHost(m))
 	})
 }
 
@@ -69,6 +69,7 @@ func (b *flowBuilder) selectTopics(rows []view.TopicRow, reports []*adminapi.Flo
 type flowPart struct {
 	adminapi.Flow
 	windowMs int64
+	report   int // index in flowBuilder.reports
 }
 
 // flowRate adds up rates. All parts use the age of the oldest, because a client that has just moved to another broker would
@@ -88,22 +89,47 @@ func flowRate(parts []flowPart) *view.FlowRate {
 	return &rate
 }
 
-func (b *flowBuilder) client(parts []flowPart) view.FlowClient {
+// client adds up the parts of one client. all holds the parts of every client of the topic.
+func (b *flowBuilder) client(parts []flowPart, all map[adminapi.FlowClient][]flowPart) view.FlowClient {
 	first := parts[0]
 	v := view.FlowClient{
 		ClientID: first.ClientID, Principal: first.Principal, Host: first.Host, Combined: first.Combined,
 		Library: strings.TrimSpace(first.SoftwareName + " " + first.SoftwareVersion), Rate: flowRate(parts), IdleMs: view.Millis(first.IdleMs),
 		Console: first.API == adminapi.FlowFetch && first.ClientID == adminapi.ConsoleClientID,
 	}
-	lag, known := int64(0), b.complete && !v.Console
+	v.Partial = !b.complete || first.Combined == "" && mayHaveOverflowed(parts, all)
+	lag, known := int64(0), !v.Partial
 	for _, p := range parts {
 		v.IdleMs = min(v.IdleMs, view.Millis(p.IdleMs))
 		lag, known = lag+p.Lag, known && p.Lag >= 0
+		v.LagPartitions += p.LagPartitions
 	}
-	if known {
+	if known && v.LagPartitions > 0 {
 		v.Lag = new(view.Int64(lag))
 	}
 	return v
+}
+
+// mayHaveOverflowed reports whether a broker that does not list a client has a sum that could include it.
+func mayHaveOverflowed(parts []flowPart, all map[adminapi.FlowClient][]flowPart) bool {
+	sums := func(principal, host string) []flowPart {
+		return all[adminapi.FlowClient{API: parts[0].API, Principal: principal, Host: host, Combined: adminapi.FlowOverflow}]
+	}
+	for _, sum := range slices.Concat(sums("", ""), sums(parts[0].Principal, ""), sums(parts[0].Principal, parts[0].Host)) {
+		if !slices.ContainsFunc(parts, func(p flowPart) bool { return p.report == sum.report }) {
+			return true
+		}
+	}
+	return false
+}
+
+// memberHost converts a member's host from Java's format, such as /0:0:0:0:0:0:0:1, to that of a flow.
+func memberHost(m sampler.Member) string {
+	host := strings.TrimPrefix(m.Host, "/")
+	if ip, err := netip.ParseAddr(host); err == nil {
+		return ip.Unmap().String()
+	}
+	return host
 }
 
 // memberKey is all that connects a fetch to a group, because Fetch requests do not name one.
@@ -113,9 +139,9 @@ type memberKey struct{ api, clientID, host string }
 func (b *flowBuilder) topic(row view.TopicRow, limit int) view.TopicFlow {
 	v := view.TopicFlow{Topic: row}
 	byClient := map[adminapi.FlowClient][]flowPart{}
-	for _, r := range b.reports {
+	for i, r := range b.reports {
 		for _, f := range r.Topics[row.Name] {
-			byClient[f.FlowClient] = append(byClient[f.FlowClient], flowPart{f, r.WindowMs})
+			byClient[f.FlowClient] = append(byClient[f.FlowClient], flowPart{f, r.WindowMs, i})
 		}
 	}
 	var written []flowPart
@@ -123,11 +149,11 @@ func (b *flowBuilder) topic(row view.TopicRow, limit int) view.TopicFlow {
 	for c, parts := range byClient {
 		switch key := (memberKey{c.API, c.ClientID, c.Host}); {
 		case c.API == adminapi.FlowProduce:
-			v.Producers, written = append(v.Producers, b.client(parts)), append(written, parts...)
+			v.Producers, written = append(v.Producers, b.client(parts, byClient)), append(written, parts...)
 		case c.Combined != "":
-			v.Consumers = append(v.Consumers, b.client(parts))
+			v.Consumers = append(v.Consumers, b.client(parts, byClient))
 		default:
-			consumers[key] = append(consumers[key], b.client(parts))
+			consumers[key] = append(consumers[key], b.client(parts, byClient))
 		}
 	}
 	if b.complete {
@@ -147,9 +173,14 @@ func (b *flowBuilder) topic(row view.TopicRow, limit int) view.TopicFlow {
 // addGroups lists the groups of a topic, and returns the number of groups that have a member with each key.
 func (b *flowBuilder) addGroups(v *view.TopicFlow, consumers map[memberKey][]view.FlowClient, limit int) map[memberKey]int {
 	claims, members, matching := map[memberKey]int{}, map[string]map[memberKey]int{}, map[string]bool{}
+	hosts := map[string][]string{}
+	for key := range consumers {
+		hosts[key.clientID] = append(hosts[key.clientID], key.host)
+	}
 	for _, name := range b.groupNames(v.Topic.Name) {
 		s := b.groups.Groups[name]
-		v.Groups, members[name], matching[name] = append(v.Groups, b.group(s, v.Topic.Name)), topicMembers(s, v.Topic.Name), b.groupMatches(name)
+		v.Groups = append(v.Groups, b.group(s, v.Topic.Name))
+		members[name], matching[name] = topicMembers(s, v.Topic.Name, hosts), b.groupMatches(name)
 		for key := range members[name] {
 			claims[key]++
 		}
@@ -161,12 +192,11 @@ func (b *flowBuilder) addGroups(v *view.TopicFlow, consumers map[memberKey][]vie
 	for i := range v.Groups {
 		g := &v.Groups[i]
 		for key, n := range members[g.Name] {
-			const maxText = 256
 			if len(consumers[key]) == 0 {
-				g.Clients = append(g.Clients, view.FlowClient{ClientID: wording.Clip(key.clientID, maxText), Host: key.host, Members: n})
+				g.Clients = append(g.Clients, view.FlowClient{ClientID: key.clientID, Host: key.host, Members: n})
 			}
 			for _, c := range consumers[key] {
-				c.Members, c.Shared, c.Lag = n, claims[key] > 1, nil
+				c.Members, c.Shared, c.Lag = n, claims[key] > 1 || len(consumers[key]) > 1, nil
 				g.Clients = append(g.Clients, c)
 			}
 		}
@@ -191,17 +221,21 @@ func (b *flowBuilder) group(s *sampler.Group, topic string) view.FlowGroup {
 	return g
 }
 
-// topicMembers counts the members of a group that may be reading a topic.
-func topicMembers(s *sampler.Group, topic string) map[memberKey]int {
+// topicMembers counts the members of a group that may be reading a topic. hosts lists where each client ID fetches from.
+func topicMembers(s *sampler.Group, topic string, hosts map[string][]string) map[memberKey]int {
 	api, members := adminapi.FlowFetch, map[memberKey]int{}
 	if s.Kind == kindShare {
 		api = adminapi.FlowShareFetch
 	}
 	for _, m := range s.Members {
 		assigned := slices.ContainsFunc(m.Assigned, func(p sampler.TopicPartition) bool { return p.Topic == topic })
-		rebalancing := len(m.Assigned)+len(m.Subscribed) == 0 // a classic group describes neither until it is stable
+		rebalancing := s.State != "Stable" && len(m.Assigned)+len(m.Subscribed) == 0 // a classic group describes neither until it is stable
 		if assigned || rebalancing || slices.Contains(m.Subscribed, topic) {
-			members[memberKey{api, m.ClientID, strings.TrimPrefix(m.Host, "/")}]++
+			key := memberKey{api, adminapi.ClipFlowText(m.ClientID), memberHost(m)}
+			if seen := hosts[key.clientID]; m.Instance != "" && len(seen) == 1 {
+				key.host = seen[0] // a static member that has restarted elsewhere is described with its first host
+			}
+			members[key]++
 		}
 	}
 	return members

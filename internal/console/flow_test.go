@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"maps"
 	"strings"
 	"testing"
 
@@ -24,13 +25,17 @@ func TestDataFlowWithoutBrokerSupportClaimsNoProducerRate(t *testing.T) {
 func TestFlowsOfSeveralBrokersAreAddedUp(t *testing.T) {
 	report := func(records, ageMs int64) *adminapi.Flows {
 		client := adminapi.FlowClient{API: adminapi.FlowFetch, ClientID: "app"}
-		flow := adminapi.Flow{FlowClient: client, Records: records, AgeMs: ageMs, Lag: 4}
+		flow := adminapi.Flow{FlowClient: client, Records: records, AgeMs: ageMs, Lag: 4, LagPartitions: 1}
 		return &adminapi.Flows{WindowMs: 20_000, Topics: map[string][]adminapi.Flow{"t": {flow}}}
 	}
 	// The consumer reads 100 records per second, and the leader moved five seconds ago.
 	b := flowBuilder{reports: []*adminapi.Flows{report(1500, 90_000), report(500, 5000)}, complete: true}
 	if got := b.topic(view.TopicRow{Name: "t"}, 10).Consumers; len(got) != 1 || got[0].Rate.Records != 100 || *got[0].Lag != 8 {
 		t.Errorf("got %+v, want one consumer with rate 100 and lag 8", got)
+	}
+	b.reports[1].Topics["t"][0].FlowClient = adminapi.FlowClient{API: adminapi.FlowFetch, Combined: adminapi.FlowOverflow}
+	if got := b.topic(view.TopicRow{Name: "t"}, 10).Consumers[1]; !got.Partial || got.Lag != nil {
+		t.Errorf("a client that one broker could not list looks exact: %+v", got)
 	}
 	b.complete = false
 	if got := b.topic(view.TopicRow{Name: "t"}, 10); got.Written != nil || got.Consumers[0].Lag != nil {
@@ -46,5 +51,17 @@ func TestMissingBrokersAreNamedOncePerReason(t *testing.T) {
 	got := s.warnings()
 	if len(got) != 2 || !strings.Contains(got[0], "broker 3 are missing (earlier release)") || !strings.Contains(got[1], "brokers 2, 4") {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestMembersAreMatchedToFlows(t *testing.T) {
+	group := &sampler.Group{State: "Stable", Members: []sampler.Member{
+		{ClientID: "ipv6", Host: "/0:0:0:0:0:0:0:1", Subscribed: []string{"t"}},
+		{ClientID: "moved", Host: "/10.0.0.1", Instance: "pod-0", Subscribed: []string{"t"}},
+		{ClientID: "unrelated", Host: "/10.0.0.1"},
+	}}
+	want := map[memberKey]int{{adminapi.FlowFetch, "ipv6", "::1"}: 1, {adminapi.FlowFetch, "moved", "10.0.0.2"}: 1}
+	if got := topicMembers(group, "t", map[string][]string{"moved": {"10.0.0.2"}}); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -141,10 +141,16 @@ func findingSubject(f health.Finding) (page string, command []string) {
 	}
 }
 
-// connectStatusCommand returns a command that prints the state of all connectors. It contains no credentials.
+// connectStatusCommand returns a command that prints the state of all connectors. curl asks for any password.
 func (k *cluster) connectStatusCommand() string {
 	line := new(command).add("curl", "-sS")
-	for _, c := range k.Connect {
+	for i, c := range k.Connect {
+		if i > 0 {
+			line.add("--next")
+		}
+		if c.User != "" {
+			line.add("-u", c.User)
+		}
 		line.add(strings.TrimSuffix(c.URL, "/") + "/connectors?expand=status")
 	}
 	return line.String()

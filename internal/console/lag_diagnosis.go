@@ -24,7 +24,9 @@ func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 	topics := slices.DeleteFunc(s.Topics(), func(topic string) bool { return v.Lag > 0 && s.Lag(e, topic) <= 0 })
 	for i := range all {
 		line := k.command(health.GroupTool(s.Kind), "--describe", "--group", s.Name)
-		if len(s.Members) > 0 {
+		if all[i].Code == "open_transaction" {
+			line = k.command("kafka-transactions", "list")
+		} else if len(s.Members) > 0 {
 			line.add("--members", "--verbose")
 		}
 		all[i].Command = line.String()

@@ -38,6 +38,7 @@ type position struct {
 	offset      atomic.Int64
 	expiresMs   atomic.Int64
 	leaderEpoch atomic.Int32
+	session     atomic.Uint32
 }
 
 // Add counts records.
@@ -86,13 +87,12 @@ func (c *Counter) loadPositions() []position {
 	return nil
 }
 
-// lag returns the number of offsets after the consumer's positions, or -1 if it has none.
-func (c *Counter) lag(v *Viewer) int64 {
+// lag returns the number of offsets after the consumer's positions, or -1 if they are not tracked, and how many are current.
+func (c *Counter) lag(v *Viewer) (lag int64, partitions int) {
 	positions := c.loadPositions()
 	if positions == nil {
-		return -1
+		return -1, 0
 	}
-	var lag int64
 	for i := range positions {
 		p := &positions[i]
 		if p.expiresMs.Load() <= c.lastMs.Load() {
@@ -101,7 +101,8 @@ func (c *Counter) lag(v *Viewer) int64 {
 		// After an election the consumer may continue on another broker, which then reports the partition.
 		if end, epoch := v.End(c.key.topic, int32(i)); epoch == p.leaderEpoch.Load() {
 			lag += max(0, end-p.offset.Load())
+			partitions++
 		}
 	}
-	return lag
+	return lag, partitions
 }

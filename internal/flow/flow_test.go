@@ -78,8 +78,11 @@ func TestLagCoversThePartitionsThatAreStillReadHere(t *testing.T) {
 	s.Fetched(&Read{Partition: 0, Partitions: 4, LeaderEpoch: 7, NextOffset: 90})
 	s.Fetched(&Read{Partition: 1, Partitions: 4, LeaderEpoch: 7, NextOffset: 95})
 	s.Fetched(&Read{Partition: 2, Partitions: 4, LeaderEpoch: 6, NextOffset: 0})
-	if got := report(tr, admin(), 100)[0].Lag; got != 15 {
-		t.Errorf("a stalled consumer has lag %d, want 15", got)
+	var twin Session
+	twin.Begin(tr, client("alice", "app"), at(1))
+	twin.Fetched(&Read{Partition: 0, Partitions: 4, LeaderEpoch: 7, NextOffset: 100})
+	if got := report(tr, admin(), 100)[0]; got.Lag != 15 || got.LagPartitions != 2 {
+		t.Errorf("a stalled consumer: got %+v, want lag 15 in two partitions", got)
 	}
 	s.Begin(tr, client("alice", "app"), at(100))
 	s.Fetched(&Read{Partition: 1, Partitions: 4, LeaderEpoch: 7, NextOffset: 98})
@@ -115,6 +118,9 @@ func TestFloodOfClientIDs(t *testing.T) {
 		return f.Combined == adminapi.FlowOverflow && f.Principal == "User:mallory"
 	}) {
 		t.Error("the overflow does not name its user")
+	}
+	if !tr.Topics(admin(), adminapi.FlowSearch{Search: "absent"}, at(3)).Overflow {
+		t.Error("a search does not mention the overflow")
 	}
 	send(tr, client("mallory", "reformed"), Produce, 30)
 	if got := report(tr, admin(), 30); !hasClient(got, "reformed") || !hasClient(got, "earlier") {

@@ -2,6 +2,7 @@ package flow
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
 	"time"
@@ -35,7 +36,7 @@ func (v *Viewer) describe(k key) (adminapi.FlowClient, bool) {
 		d.Combined = adminapi.FlowOverflow
 	}
 	if k.detail != perTopic {
-		d.Principal = clip(c.Principal.String(), maxClientIDBytes)
+		d.Principal = adminapi.ClipFlowText(c.Principal.String())
 	}
 	if c.Host.IsValid() {
 		d.Host = c.Host.String()
@@ -65,13 +66,20 @@ func (t *Tracker) each(v *Viewer, nowMs int64, wanted func(topic string) bool, v
 	}
 }
 
+// takeTurn waits behind at most one report of each other user.
+func (t *Tracker) takeTurn(v *Viewer) (done func()) {
+	u := v.Client.user()
+	_ = t.reporting.Acquire(context.Background(), u, 1) // fails only if the context ends
+	return func() { t.reporting.Release(u, 1) }
+}
+
 // Topics serves adminapi.FlowTopicsOperation.
 func (t *Tracker) Topics(v *Viewer, q adminapi.FlowSearch, now time.Time) adminapi.FlowTopics {
-	t.reporting.Lock()
-	defer t.reporting.Unlock()
+	defer t.takeTurn(v)()
 	nowMs, search := t.elapsedMs(now), strings.ToLower(q.Search)
-	result := adminapi.FlowTopics{Bytes: map[string]int64{}, Restricted: !v.AllUsers}
+	result := adminapi.FlowTopics{Bytes: map[string]int64{}}
 	t.each(v, nowMs, func(string) bool { return true }, func(topic string, c *Counter, client adminapi.FlowClient) {
+		result.Overflow = result.Overflow || client.Combined == adminapi.FlowOverflow
 		if client.Matches(search) {
 			result.Bytes[topic] += c.advance(nowMs).bytes
 		}
@@ -88,8 +96,7 @@ type candidate struct {
 
 // Clients serves adminapi.FlowClientsOperation.
 func (t *Tracker) Clients(v *Viewer, q adminapi.FlowQuery, now time.Time) adminapi.Flows {
-	t.reporting.Lock()
-	defer t.reporting.Unlock()
+	defer t.takeTurn(v)()
 	type side struct {
 		topic     string
 		producers bool
@@ -135,7 +142,7 @@ func (v *Viewer) list(all []*candidate, limit int) []adminapi.Flow {
 	var listed, sums []adminapi.Flow
 	for _, c := range all {
 		if c.Principal != "" && len(listed) < limit {
-			c.Lag = c.counter.lag(v)
+			c.Lag, c.LagPartitions = c.counter.lag(v)
 			listed = append(listed, c.Flow)
 			continue
 		}

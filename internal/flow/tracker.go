@@ -2,11 +2,12 @@ package flow
 
 import (
 	"net/netip"
-	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 	"unique"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/fair"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -18,9 +19,6 @@ const (
 	shortRetentionMs = slots * slotMs
 	// sweepMs is the shortest interval between two searches for expired counters.
 	sweepMs = 10_000
-
-	maxClientIDBytes = 256
-	maxSoftwareBytes = 64
 
 	// counterBytes is the memory of a counter with its map entries and its client, excluding the strings.
 	counterBytes  = 700
@@ -115,10 +113,11 @@ type Tracker struct {
 	mu        sync.Mutex
 	budgets   [perTopic]budget // by detail; the number of topics bounds the perTopic counters
 	positions budget
-	full      map[user]bool // users with counters who were denied another since the last sweep
+	full      map[user]bool // users with counters who were denied more memory since the last sweep
 	sweptMs   int64
 
-	reporting sync.Mutex // keeps reports, which any user may request, to one core
+	sessions  atomic.Uint32
+	reporting *fair.Semaphore[user] // any user may request reports, so they take turns on one core
 }
 
 // DefaultMemory is the memory limit of a broker's tracker.
@@ -128,7 +127,7 @@ const DefaultMemory = 32 << 20
 func NewTracker(memory int, now time.Time) *Tracker {
 	return &Tracker{
 		start: now, budgets: [...]budget{newBudget(memory / 4 * 3), newBudget(memory / 8)}, positions: newBudget(memory / 8),
-		full: map[user]bool{},
+		full: map[user]bool{}, reporting: fair.NewSemaphore[user](1, 1),
 	}
 }
 
@@ -173,6 +172,7 @@ func (t *Tracker) growPositions(c *Counter, partitions int) []position {
 	}
 	t.dropPositionsLocked(c)
 	if c.lastMs.Load() == removed || !t.positions.take(u, partitions*positionBytes) {
+		t.full[u] = true
 		return nil
 	}
 	grown := make([]position, partitions) // the next fetches fill in the other partitions again
@@ -214,6 +214,7 @@ func (t *Tracker) sweepLocked(nowMs int64) {
 // Session is a connection's access to a tracker. It is not safe for concurrent use.
 type Session struct {
 	tracker *Tracker
+	id      uint32
 	client  Client
 	handles [perTopic + 1]unique.Handle[Client] // by detail
 	nowMs   int64
@@ -231,20 +232,14 @@ func (s *Session) Begin(t *Tracker, c *Client, now time.Time) {
 		return
 	}
 	s.tracker, s.client, s.last = t, *c, nil
+	s.id = t.sessions.Add(1)
 	u := c.user()
 	s.handles[perClient] = unique.Make(Client{
-		Principal: u.principal, Host: c.Host, ID: clip(c.ID, maxClientIDBytes),
-		SoftwareName: clip(c.SoftwareName, maxSoftwareBytes), SoftwareVersion: clip(c.SoftwareVersion, maxSoftwareBytes),
+		Principal: u.principal, Host: c.Host, ID: adminapi.ClipFlowText(c.ID),
+		SoftwareName: adminapi.ClipFlowText(c.SoftwareName), SoftwareVersion: adminapi.ClipFlowText(c.SoftwareVersion),
 	})
 	s.handles[perUser] = unique.Make(Client{Principal: u.principal, Host: u.host})
 	s.handles[perTopic] = unique.Make(Client{})
-}
-
-func clip(s string, limit int) string {
-	if len(s) > limit {
-		s = s[:limit] + "…"
-	}
-	return strings.ToValidUTF8(s, "?")
 }
 
 // Counter lists the client as a user of a topic, and returns the most detailed counter that there is memory for.
@@ -295,6 +290,11 @@ func (s *Session) Fetched(r *Read) {
 		}
 	}
 	p := &positions[r.Partition]
+	recent := s.nowMs+positionAgeMs-p.expiresMs.Load() < shortRetentionMs
+	if recent && p.session.Load() != s.id && p.offset.Load() < r.NextOffset {
+		return // of several consumers with one identity, the slowest determines the lag
+	}
+	p.session.Store(s.id)
 	p.offset.Store(r.NextOffset)
 	p.leaderEpoch.Store(r.LeaderEpoch)
 	p.expiresMs.Store(s.nowMs + positionAgeMs)

@@ -2,7 +2,6 @@ package health
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 )
@@ -20,17 +19,20 @@ type problem struct {
 	varies  bool   // text is one example, and the others name different paths
 	noun    string // what the names are, such as "partition"
 	names   []string
-	brokers []int32
-	period  time.Duration // the longest time for which it has occurred
+	brokers map[string][]int32 // by name
+	period  time.Duration      // the longest time for which it has occurred
 }
 
 // add records an error of a named resource or, if noun is empty, of a broker. broker is negative if the error is not specific to one.
 func (all *problems) add(noun, name string, broker int32, text string) *problem {
 	text = strings.TrimSuffix(text, ".")
-	key := [2]string{noun, withoutPaths(text)}
+	key := [2]string{noun, text}
+	if noun == "" { // for a partition, the path says which file is damaged
+		key[1] = withoutPaths(text)
+	}
 	p := all.byText[key]
 	if p == nil {
-		p = &problem{noun: noun, text: text}
+		p = &problem{noun: noun, text: text, brokers: map[string][]int32{}}
 		if all.byText == nil {
 			all.byText = map[[2]string]*problem{}
 		}
@@ -38,34 +40,52 @@ func (all *problems) add(noun, name string, broker int32, text string) *problem 
 	}
 	all.count++
 	p.varies = p.varies || p.text != text
-	if noun != "" {
-		p.names = append(p.names, name)
-	}
-	if broker >= 0 && !slices.Contains(p.brokers, broker) {
-		p.brokers = append(p.brokers, broker)
+	p.names = append(p.names, name)
+	if broker >= 0 {
+		p.brokers[name] = append(p.brokers[name], broker)
 	}
 	return p
 }
 
-// withoutPaths removes paths and URLs, because one failure of a store shows up with a different object each time.
+// withoutPaths cuts URLs off after the host, because one failure of a store shows up with a different object each time.
 func withoutPaths(text string) string {
-	return strings.Join(slices.DeleteFunc(strings.Fields(text), func(word string) bool { return strings.Count(word, "/") > 1 }), " ")
+	words := strings.Fields(text)
+	for i, word := range words {
+		if parts := strings.SplitN(word, "/", 4); len(parts) == 4 {
+			words[i] = strings.Join(parts[:3], "/")
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// place says where the error occurs. Only names on the same brokers are combined, so that no intact replica is implicated.
+func (p *problem) place() string {
+	var order, places []string
+	names := map[string][]string{}
+	for _, name := range distinct(p.names) {
+		on := ""
+		if ids := p.brokers[name]; len(ids) > 0 {
+			on = " on " + nodes("broker", ids)
+		}
+		order, names[on] = append(order, on), append(names[on], name)
+	}
+	if p.noun == "" {
+		return strings.TrimPrefix(order[0], " on ")
+	}
+	for _, on := range distinct(order) {
+		places = append(places, pick(len(names[on]), p.noun, p.noun+"s")+" "+list(names[on])+on)
+	}
+	return list(places)
 }
 
 func (p *problem) sentence() string {
-	var places []string
-	if names := distinct(p.names); len(names) > 0 {
-		places = append(places, pick(len(names), p.noun, p.noun+"s")+" "+list(names))
-	}
-	if len(p.brokers) > 0 {
-		places = append(places, nodes("broker", p.brokers))
-	}
-	if len(places) == 0 {
+	place := p.place()
+	if place == "" {
 		return p.text + "."
 	}
-	place := capitalize(strings.Join(places, " on "))
+	place = capitalize(place)
 	if p.period > 0 {
-		place += ", for " + FormatDuration(p.period)
+		place += pick(len(p.names), ", for ", ", for up to ") + FormatDuration(p.period)
 	}
 	if p.varies {
 		place += " (the paths differ)"

@@ -18,7 +18,7 @@ func TestIdenticalErrorsAreMerged(t *testing.T) {
 	o.Brokers.Value.List[2].Failure = &Failure{Kind: FailedRefused, Address: "c:1"}
 	r := Evaluate(o)
 	for name, want := range map[Name]string{
-		StorageUnavailable: "Brokers 1, 2, 3, for 3 seconds: denied. Producing",
+		StorageUnavailable: "Brokers 1, 2, 3, for up to 3 seconds: denied. Producing",
 		RemoteDataLost:     "Partitions a-b-0, a-b-1 on brokers 1, 2, 3: missing. Partition c-0 on brokers 1, 2, 3: corrupt.",
 		BrokerDown:         "Each of brokers 2, 3 at b:1, c:1 refused the connection",
 	} {
@@ -38,6 +38,15 @@ func TestErrorsThatDifferInTheirPathsAreMerged(t *testing.T) {
 	all.add("", "", 3, "failed to write s3://b/z: timeout")
 	want := "Brokers 1, 2 (the paths differ): failed to write s3://b/x: denied. Broker 3: failed to write s3://b/z: timeout."
 	if got := all.String(); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestMergingImplicatesNoIntactReplica(t *testing.T) {
+	var all problems
+	all.add("partition", "a-0", 1, "corrupt")
+	all.add("partition", "b-0", 2, "corrupt")
+	if got, want := all.String(), "Partition a-0 on broker 1, partition b-0 on broker 2: corrupt."; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -71,7 +71,7 @@ func (e *evaluation) checkObjectStores(stores []ObjectStore, dirs []LogDir) {
 			case s.Error != "":
 			case s.Lag > MaxUploadLag:
 				s.collect(all, s.Stalled)
-				p := all.add("", "", s.Broker, "a segment has been waiting for upload")
+				p := all.add("", "", s.Broker, "an upload is overdue")
 				p.period = max(p.period, s.Lag)
 			case s.Restore.Error == "": // replicas that cannot download are reported as RestoreFailing
 				s.collect(all, s.Stalled)

@@ -75,6 +75,7 @@ func startClients(t *testing.T, f *fleet.Fleet) {
 	consume("billing-1", "orders", kgo.ConsumerGroup("billing"))
 	consume("search-indexer", "orders")
 	consume("mailer-1", "emails", kgo.ShareGroup("mailers"))
+	consume("idle-worker", "parked", kgo.ShareGroup("workers"))
 	consume(longClient, longTopic, kgo.ConsumerGroup(longGroup))
 
 	letter := &kgo.Record{Topic: "parked", Key: []byte("3f2a9c1e-77b0-4c55-9d1e-0a8b6c4d2e1f"), Value: []byte("{}"), Headers: []kgo.RecordHeader{
@@ -88,4 +89,11 @@ func startClients(t *testing.T, f *fleet.Fleet) {
 	if err := errors.Join(open.BeginTransaction(), open.ProduceSync(t.Context(), &kgo.Record{Topic: longTopic}).FirstErr()); err != nil {
 		t.Fatal(err)
 	}
+}
+
+func TestDataFlowOfABusyTopic(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.fill()
+	runBrowser(t, "flow.test.mjs", w.env()...)
 }

@@ -43,17 +43,19 @@ type FlowRate struct {
 
 // FlowClient stands for all connections that have the same principal, client ID, host and library.
 type FlowClient struct {
-	ClientID  string    `json:"clientId"`
-	Principal string    `json:"principal,omitempty"`
-	Host      string    `json:"host,omitempty"`
-	Library   string    `json:"library,omitempty" doc:"Name and version, if the client sends them (KIP-511)."`
-	Combined  string    `json:"combined,omitempty" doc:"overflow or hidden, if this is the sum of several clients."`
-	Rate      *FlowRate `json:"rate,omitempty" doc:"Absent for a group member that no broker reports."`
-	IdleMs    Millis    `json:"idleMs" doc:"Time since the last request."`
-	Lag       *Int64    `json:"lag,omitempty" doc:"Offsets not yet fetched. Only for consumers without a group, if all brokers reported."`
-	Members   int       `json:"members,omitempty" doc:"Number of members of the group that have this client ID and host."`
-	Shared    bool      `json:"shared,omitempty" doc:"Whether the rate also covers members of other groups with this client ID and host."`
-	Console   bool      `json:"console,omitempty" doc:"Whether this is a consumer with the console's client ID."`
+	ClientID      string    `json:"clientId"`
+	Principal     string    `json:"principal,omitempty"`
+	Host          string    `json:"host,omitempty"`
+	Library       string    `json:"library,omitempty" doc:"Name and version, if the client sends them (KIP-511)."`
+	Combined      string    `json:"combined,omitempty" doc:"overflow or hidden, if this is the sum of several clients."`
+	Rate          *FlowRate `json:"rate,omitempty" doc:"Absent for a group member that no broker reports."`
+	IdleMs        Millis    `json:"idleMs" doc:"Time since the last request."`
+	Lag           *Int64    `json:"lag,omitempty" doc:"Offsets not yet fetched. Only for consumers without a group, if all brokers reported."`
+	LagPartitions int       `json:"lagPartitions,omitempty" doc:"Number of partitions that the lag covers."`
+	Partial       bool      `json:"partial,omitempty" doc:"Whether the traffic on some broker may be missing from the rate."`
+	Members       int       `json:"members,omitempty" doc:"Number of members of the group that have this client ID and host."`
+	Shared        bool      `json:"shared,omitempty" doc:"Whether another group, user or library has the same client ID and host."`
+	Console       bool      `json:"console,omitempty" doc:"Whether this is a consumer with the console's client ID."`
 }
 
 // FlowGroup is a group that reads a topic.

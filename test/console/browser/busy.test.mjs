@@ -65,7 +65,9 @@ test("no cell is clipped on any page or tab", slow, async (t) => {
     assert.ok(places.size > 35, `only ${places.size} pages were found`);
 
     await visit(page, "topics", "Topics");
-    await page.getByRole("link", { name: topic, exact: true }).evaluate((a) => a.style.setProperty("white-space", "nowrap"));
+    await page
+      .getByRole("link", { name: topic, exact: true })
+      .evaluate((a) => a.replaceWith(Object.assign(document.createElement("nobr"), { textContent: a.text })));
     assert.notDeepEqual(await clippedCells(page), [], "the check does not notice a clipped cell");
   });
 });
@@ -93,6 +95,7 @@ test("the data flow shows every kind of client with its rate", slow, async (t) =
     await client(flowOf(page, "orders"), "search-indexer")
       .getByText(/^lag \d/)
       .waitFor();
+    await client(flowOf(page, "parked"), "idle-worker").getByTitle("per second").waitFor(); // it polls without receiving records
     await client(flowOf(page, "deadlines"), "console-producer").waitFor();
     await flowOf(page, "deadlines").getByText("No recent consumers").waitFor(); // its two followers are not consumers
     await inBothThemes(page, "data-flow");
@@ -177,7 +180,7 @@ test("an incident is shown as cards whose commands work", slow, async (t) => {
     await page.getByText("The clients of broker 3 are missing (no response)").waitFor();
     await shot(page, "busy-incomplete");
     await visit(page, "overview", "Overview");
-    await card("under-replicated").getByRole("link", { name: "orders" }).waitFor();
+    await card("under-replicated").getByRole("link", { name: "emails" }).waitFor();
     assert.match(await runCommand(card("Broker 3 is down.")), /Broker 3 is down/);
     assert.match(await runCommand(card("under-replicated")), /Topic: orders/);
 

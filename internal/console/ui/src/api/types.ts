@@ -2629,9 +2629,13 @@ export interface FlowClient {
   idleMs: number;
   /** Offsets not yet fetched. Only for consumers without a group, if all brokers reported. */
   lag?: Int64;
+  /** Number of partitions that the lag covers. */
+  lagPartitions?: number;
+  /** Whether the traffic on some broker may be missing from the rate. */
+  partial?: boolean;
   /** Number of members of the group that have this client ID and host. */
   members?: number;
-  /** Whether the rate also covers members of other groups with this client ID and host. */
+  /** Whether another group, user or library has the same client ID and host. */
   shared?: boolean;
   /** Whether this is a consumer with the console's client ID. */
   console?: boolean;

@@ -54,7 +54,8 @@ export function Flows({ flow, rows }: { flow: DataFlow; rows: number }) {
       ))}
       {flow.topics.length > 0 && !flow.unsupported && (
         <p className={css.detail}>
-          Rates are records and bytes per second over the last 15 to 20 seconds. Idle clients stay listed for five minutes.
+          Rates are records and bytes per second over the last 15 to 20 seconds, or since a newer client started. Idle clients stay listed
+          for five minutes.
         </p>
       )}
     </div>
@@ -78,13 +79,13 @@ function Topic({ flow: f, rows, partial }: { flow: TopicFlow; rows: number; part
         empty={whyNoProducers(f)}
         items={f.producers.map((c) => <Client key={keyOf(c)} client={c} exact />)}
       />
-      <div className={css.arrow} data-active={(written?.records ?? t.in) > 0} />
+      <div className={css.arrow} data-active={written ? written.records > 0 : t.in > 0 || f.producers.some(isActive)} />
       <div className={css.topic}>
         <Link href={to.topic(id, t.name, "flow")}>
           <Name of={t.name} />
         </Link>
         <div>
-          <Sampled staleSince={t.staleSince}>{rate(written?.records ?? t.in, " records")}</Sampled>
+          <Sampled staleSince={t.staleSince}>{written || t.in >= 0 ? rate(written?.records ?? t.in, " records") : "rate unknown"}</Sampled>
           {written && written.bytes > 0 && ` · ${bytes(Math.round(written.bytes))}/s`}
         </div>
         <div className={css.detail}>{plural(t.partitions, "partition")}</div>
@@ -98,9 +99,7 @@ function Topic({ flow: f, rows, partial }: { flow: TopicFlow; rows: number; part
         empty={partial ? "No known consumers" : "No recent consumers"}
         items={[
           ...f.groups.map((g) => <Group key={g.name} group={g} rows={rows} exact={exact || g.type === "share"} />),
-          ...f.consumers.map((c, i) => (
-            <Client key={keyOf(c) + i} client={c} exact={exact} note={partial ? "no known group" : "no group"} />
-          )),
+          ...f.consumers.map((c, i) => <Client key={keyOf(c) + i} client={c} exact={exact} partitions={t.partitions} />),
         ]}
       />
     </section>
@@ -173,31 +172,36 @@ function Group({ group: g, rows, exact }: { group: FlowGroup; rows: number; exac
 
 const combinedNames: Record<string, string> = { overflow: "More clients than can be listed", hidden: "Clients of other users" };
 
-function Client({ client: c, exact, note }: { client: FlowClient; exact: boolean; note?: string }) {
+/** Shows a client. partitions is the size of the topic, and is set only for a consumer without a group. */
+function Client({ client: c, exact, partitions }: { client: FlowClient; exact: boolean; partitions?: number }) {
   const idle = Number(c.idleMs) > idleMs;
   const user = c.principal !== "User:ANONYMOUS" && c.principal;
   const volume = `${bytes(Math.round(c.rate?.bytes ?? 0))}/s`;
-  if (c.console) return <li className={css.aside}>{[c.clientId, user, c.host, idle ? "idle" : volume].filter(Boolean).join(" · ")}</li>;
+  if (c.console)
+    return <li className={css.aside}>{[c.clientId, c.library, user, c.host, idle ? "idle" : volume].filter(Boolean).join(" · ")}</li>;
+  const alone = partitions !== undefined && !c.combined;
+  const coverage =
+    alone && c.lag !== undefined && c.lagPartitions !== partitions && `lag of ${c.lagPartitions} of ${partitions} partitions`;
   const about = [c.library ?? (c.rate && !c.combined && "unknown library"), user, c.host, (c.members ?? 0) > 1 && `${c.members} members`];
   return (
     <li className={`${css.client} ${css.line}`} data-idle={idle}>
       <div>
         {c.combined ? <em>{combinedNames[c.combined]}</em> : c.clientId ? <Name of={c.clientId} /> : <em>No client ID</em>}
         <div className={css.detail}>{about.filter(Boolean).join(" · ")}</div>
-        {note && !idle && !c.combined && <div className={css.detail}>{note}</div>}
-        {c.shared && <div className={css.detail}>The rate includes another group that uses this client ID.</div>}
+        {alone && <div className={css.detail}>no known group{coverage && ` · ${coverage}`}</div>}
+        {c.shared && <div className={css.detail}>Another application on this host uses the same client ID.</div>}
       </div>
       <div className="num nowrap">
-        {c.lag !== undefined && (
-          <div className={idle ? css.detail : css.lag} title="Records that this consumer has not fetched yet">
-            lag {count(c.lag)}
+        {alone && (
+          <div className={idle || c.lag === undefined ? css.detail : css.lag} title="Records that this consumer has not fetched yet">
+            lag {c.lag === undefined ? "unknown" : count(c.lag)}
           </div>
         )}
         {idle && <div className={css.detail}>idle for {duration(Math.round(Number(c.idleMs) / 1000) * 1000)}</div>}
         {!idle && c.rate && (
           <>
             <div title={exact ? "Records per second" : "Offsets per second, which can include compacted records and transaction markers"}>
-              {!exact && c.rate.records > 0 && "≤ "}
+              {c.partial ? <span className={css.detail}>partial </span> : !exact && c.rate.records > 0 && "≤ "}
               {rate(c.rate.records)}
             </div>
             <div className={css.detail}>{volume}</div>

@@ -42,7 +42,7 @@ export function GroupOffsets({ offsets }: { offsets: GroupOffset[] }) {
     {
       id: "client",
       title: "Consumer",
-      width: "minmax(120px, 1.5fr)",
+      width: "minmax(120px, 2.3fr)",
       cell: (o) =>
         o.problem ? (
           <Status level="warning">

@@ -89,7 +89,9 @@ export function ReplicaTable({ label, replicas }: { label: string; replicas: Sto
             <summary>
               Error {i + 1}, on {plural(same.length, "replica")}: {errorKind(same[0].problem)}
             </summary>
-            {same[0].problem}
+            {[...new Set(same.map((r) => r.problem))].map((text) => (
+              <p key={text}>{text}</p>
+            ))}
           </details>
         </Note>
       ))}
