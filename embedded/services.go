@@ -35,6 +35,7 @@ func (c *Cluster) startRegistry() error {
 		return fmt.Errorf("failed to start the schema registry: %w", err)
 	}
 	for _, m := range c.members {
+		m.registryURL = c.registryURL
 		m.schemas = validation.New(m.log, time.Now)
 		m.schemas.SetRegistry(validation.BuiltIn{Server: c.registry})
 	}

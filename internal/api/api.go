@@ -133,6 +133,9 @@ type Options struct {
 // API implements server.Handler.
 type API struct {
 	Options
+	// RegistryURL, if set, is described as schema.registry.listener, so that tools find a registry whose port the system chose.
+	RegistryURL atomic.Pointer[string]
+
 	rows       map[int16]*served
 	sorted     []*served // the rows, sorted by API key
 	produceRow *served   // cached for the produce hot path

@@ -33,6 +33,9 @@ func (d configDescription) broker(name string) ([]configRow, error) {
 			// The key has no effect, but it is listed so that tools can delete it.
 			value, source, set = v, config.SourceDynamicBroker, true
 		}
+		if url := d.a.RegistryURL.Load(); url != nil && def.Name == "schema.registry.listener" {
+			value = *url
+		}
 		if def.DynamicOnly && source == config.SourceDefault {
 			continue
 		}

@@ -241,3 +241,6 @@ func (n *Node) Metrics() *metrics.Registry { return n.metrics }
 
 // AuditLog returns the logger whose records become events in audit.log.file, or nil if there is none.
 func (n *Node) AuditLog() *slog.Logger { return n.audit.Logger() }
+
+// AdvertiseRegistry makes DescribeConfigs report url as schema.registry.listener.
+func (n *Node) AdvertiseRegistry(url string) { n.api.RegistryURL.Store(&url) }

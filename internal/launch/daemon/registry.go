@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -86,6 +87,9 @@ func (n *instance) serveRegistry() error {
 		return nil
 	} else if err != nil {
 		return err
+	}
+	if strings.HasSuffix(where, ":0") {
+		n.AdvertiseRegistry(n.registryURL)
 	}
 	n.log.Info("The schema registry is available at " + n.registryURL)
 	if (o.Authenticate != nil || o.AuthenticateToken != nil) && !address.TLS && !address.IsLoopback() {
