@@ -76,11 +76,13 @@ func parseACL(o *object) aclEntry {
 
 // checkEffective rejects mistakes that brokers accept although the ACL never matches, which is dangerous if it denies access.
 func (s aclScope) checkEffective() error {
-	kind, _, _ := strings.Cut(s.Principal, ":")
+	kind, name, _ := strings.Cut(s.Principal, ":")
 	spelled, unknownKind := names{"User", "Group", "Role"}.match(kind)
 	_, notAddress := netip.ParseAddr(s.Host)
 	_, notRange := netip.ParsePrefix(s.Host)
 	switch {
+	case slices.ContainsFunc([]string{kind, name, s.Name}, func(part string) bool { return strings.TrimSpace(part) != part }):
+		return fmt.Errorf("the principal %q or the name %q has a stray space", s.Principal, s.Name)
 	case unknownKind == nil && spelled != kind:
 		return fmt.Errorf("principals are case-sensitive; write %s: instead of %s:", spelled, kind)
 	case s.Host != auth.Wildcard && notAddress != nil && notRange != nil:
@@ -133,6 +135,7 @@ func (p *Plan) planACLs(ctx context.Context) error {
 	}
 	lines := map[acl]int{}
 	missing, extra := map[string][]acl{}, map[string][]acl{} // by permission
+	var administrators []acl
 	for _, entry := range p.file.ACLs {
 		isNew := false
 		for _, operation := range entry.Operations {
@@ -148,7 +151,11 @@ func (p *Plan) planACLs(ctx context.Context) error {
 		}
 	}
 	for _, a := range have {
-		if lines[a] == 0 && p.prunes(ACLs, a.String()) {
+		switch {
+		case lines[a] > 0 || !p.prunes(ACLs, a.String()):
+		case a.Permission == "allow" && a.Resource == "cluster" && (a.operation == "Alter" || a.operation == "All"):
+			administrators = append(administrators, a)
+		default:
 			extra[a.Permission] = append(extra[a.Permission], a)
 		}
 	}
@@ -156,6 +163,8 @@ func (p *Plan) planACLs(ctx context.Context) error {
 	p.addACLs(addGrants, missing["allow"], lines, Change{Action: Create})
 	const revocation = "clients may lose access; with allow.everyone.if.no.acl.found=true, a resource without ACLs is open to everyone"
 	p.addACLs(deleteGrants, extra["allow"], lines, Change{Action: Delete, Risk: revocation})
+	const lockout = "this principal can no longer change ACLs, so you may lock yourself out; "
+	p.addACLs(deleteAdministrators, administrators, lines, Change{Action: Delete, Risk: lockout + revocation})
 	p.addACLs(deleteDenials, extra["deny"], lines, Change{Action: Delete, Risk: "clients may gain access"})
 	return nil
 }

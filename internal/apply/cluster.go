@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -42,6 +43,8 @@ func (c Cluster) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, 
 	resp, err := c.Kafka.Request(ctx, req)
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("no response to %s: %w", kmsg.NameForKey(req.Key()), err)
+	} else if _, closed := errors.AsType[*kgo.ErrFirstReadEOF](err); closed { // the library's message suspects the security settings
+		err = fmt.Errorf("the broker closed the connection, but may have executed %s: %w", kmsg.NameForKey(req.Key()), net.ErrClosed)
 	}
 	return resp, err
 }

@@ -70,6 +70,7 @@ const (
 	deleteCredentials
 	deleteGrants
 	deleteMembers
+	deleteAdministrators
 	deleteDenials
 )
 

@@ -169,7 +169,7 @@ func (f *planFlags) apply(c *native.Call, args []string) error {
 		err = plan.Execute(c.Context())
 		applied := len(slices.DeleteFunc(slices.Clone(plan.Changes), func(c *apply.Change) bool { return !c.Applied }))
 		if err != nil {
-			err = fmt.Errorf("%w\nApplied %d of %s; run brolga diff to see what remains", err, applied, changes(len(plan.Changes)))
+			err = fmt.Errorf("%w\nApplied %d of %s; repeat the command with --dry-run to see what remains", err, applied, changes(len(plan.Changes)))
 		} else if !c.JSON {
 			c.Env.Outf("Applied %s.\n", changes(applied))
 		}

@@ -175,6 +175,8 @@ acls:
 	c.run("export --only acls --sasl-user shop", "", 1, "CLUSTER_AUTHORIZATION_FAILED")
 	c.run("apply - --reset-passwords", shop, 0, "Applied 2 changes")
 	c.run("apply - --sasl-user ops --prune users --yes", "users: []", 0, "ops is not pruned", "root is not pruned", "Applied 3 changes")
+	c.run("diff - --sasl-user ops --prune acls", "acls: []", native.ExitDifferences, "lock yourself out")
+	c.run("diff -", `acls: [{principal: "User: ops", resource: cluster, operations: [All], permission: deny}]`, 1, "stray space")
 }
 
 func TestReferencesSurviveOtherVersionNumbers(t *testing.T) {
