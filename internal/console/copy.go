@@ -155,11 +155,11 @@ type copyJob struct {
 const copyBatch = 500
 
 func (j *copyJob) run(s *scan) error {
-	client, release, err := j.p.k.Producers.Acquire(sampler.ProducerOptions{})
+	client, err := j.p.k.NewProducer(sampler.ProducerOptions{}, kgo.StopProducerOnDataLossDetected()) // see newBatchWriter
 	if err != nil {
 		return err
 	}
-	defer release()
+	defer client.Close()
 	s.report = func(p view.Progress) error {
 		return j.send(view.CopyEvent{Progress: &view.CopyProgress{Progress: p, Written: j.written}})
 	}

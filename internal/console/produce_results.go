@@ -51,9 +51,19 @@ func explainProduceError(err error) error {
 		return &failure.Error{Status: 413, Code: kerr.MessageTooLarge.Message,
 			Message: "The record exceeds the topic's maximum size.",
 			Hint:    "The limit is the topic config max.message.bytes, which defaults to the broker config message.max.bytes."}
+	case lostSequence(err):
+		return &failure.Error{Status: 502, Code: kerr.OutOfOrderSequenceNumber.Message,
+			Message: "The broker has lost track of this producer. " + unknownOutcome}
 	case errors.Is(err, kgo.ErrRecordTimeout), errors.Is(err, kgo.ErrRecordRetries), errors.Is(err, context.DeadlineExceeded):
-		return &failure.Error{Status: 504, Code: failure.CodeTimedOut, Message: "The produce request timed out.",
+		return &failure.Error{Status: 504, Code: failure.CodeTimedOut, Message: "The produce request timed out. " + unknownOutcome,
 			Hint: "Check the topic for partitions that have no leader or too few in-sync replicas."}
 	}
 	return err
+}
+
+const unknownOutcome = "Unacknowledged records may have been written; check the topic before you send them again."
+
+// lostSequence reports whether the broker can no longer tell a retry from new records.
+func lostSequence(err error) bool {
+	return errors.Is(err, kerr.OutOfOrderSequenceNumber) || errors.Is(err, kerr.UnknownProducerID)
 }

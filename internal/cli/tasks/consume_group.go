@@ -41,7 +41,7 @@ func (s *consumer) joinGroup(topic string) error {
 		if err := cmp.Or(s.Context().Err(), fetches.Err()); err != nil {
 			return err
 		}
-		s.noteDeleted(fetches, member.CommittedOffsets()[topic])
+		s.noteResets(fetches, member.CommittedOffsets()[topic])
 		records, done := fetches.Records(), 0
 		for ; more && done < len(records); done++ {
 			if r := records[done]; !r.Attrs.IsControl() && s.in.Matches(r) {
@@ -58,12 +58,16 @@ func (s *consumer) joinGroup(topic string) error {
 	return nil
 }
 
-// noteDeleted reports the offsets that the client has skipped because the log no longer has them.
-func (s *consumer) noteDeleted(fetches kgo.Fetches, committed map[int32]kgo.EpochOffset) {
+// noteResets reports the offsets that the client has skipped because the log no longer has them, or that it repeats.
+func (s *consumer) noteResets(fetches kgo.Fetches, committed map[int32]kgo.EpochOffset) {
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
 		at := committed[p.Partition].Offset // 0 without a commit
 		if at > 0 && at < p.LogStartOffset && len(p.Records) > 0 && p.Records[0].Offset >= p.LogStartOffset {
 			s.in.Missed(p.Partition, at, p.LogStartOffset)
+		}
+		if len(p.Records) > 0 && p.Records[0].Offset < at {
+			s.warn(fmt.Sprintf("The group's offset %d is out of range in partition %d, so reading restarts at offset %d.",
+				at, p.Partition, p.Records[0].Offset))
 		}
 	})
 }
