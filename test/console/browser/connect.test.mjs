@@ -8,7 +8,7 @@ after(close);
 test("a failed task shows its stack trace and can be restarted", { timeout: 180_000 }, async (t) => {
   await withPage(t, { axe: true }, async (page) => {
     await visit(page, "overview", "Overview");
-    await page.getByRole("link", { name: "Connect", exact: true }).click();
+    await page.getByRole("navigation").getByRole("link", { name: "Connect", exact: true }).click();
     const table = page.getByRole("table", { name: "Connectors of warehouse" });
     await table.getByText("1 failed").waitFor();
     for (const theme of themes) {

@@ -61,7 +61,8 @@ const rank = (t: MirrorTopic) => [t.state === "FAILED", t.problems.length > 0, t
 
 function MirrorSection({ mirror: m }: { mirror: Mirror }) {
   const [shown, setShown] = useState(pageSize);
-  const topics = [...m.topics].sort((a, b) => rank(a) - rank(b));
+  const brief = (lines: string[]) => lines.map((line) => (m.error ? line.replace(m.error, "see the error above") : line));
+  const topics = m.topics.map((t) => ({ ...t, problems: brief(t.problems) })).sort((a, b) => rank(a) - rank(b));
   const remaining = topics.filter((t) => t.state !== "STOPPED").length;
   const ready = topics.filter((t) => t.ready).length;
   const shared = groupBy(
@@ -93,7 +94,7 @@ function MirrorSection({ mirror: m }: { mirror: Mirror }) {
       {m.remarks.length > 0 && (
         <details open={m.remarks.length <= 3}>
           <summary>Skipped or delayed ({count(m.remarks.length)})</summary>
-          <Lines lines={m.remarks} />
+          <Lines lines={brief(m.remarks)} />
         </details>
       )}
       {topics.length === 0 ? (
