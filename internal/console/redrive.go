@@ -206,7 +206,8 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 	}
 	t, err := j.metadata.Topic(o.Topic)
 	if err != nil {
-		return nil, failure.NotFound("The original topic " + wording.Clip(validUTF8(o.Topic), 249) + " no longer exists, or you may not describe it.")
+		return nil, failure.NotFound("The original topic " + wording.Clip(validUTF8(o.Topic), 249) +
+			" no longer exists, or you may not describe it.")
 	}
 	if t.Name == j.p.topic.Name {
 		return nil, failure.Invalid("", "The original topic is the dead letter topic itself.")

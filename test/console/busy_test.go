@@ -34,7 +34,8 @@ func TestBusyCluster(t *testing.T) {
 	f.Node(1).Set(append(withMetrics(t), "console.listener="+url, "console.allow.anonymous=true", "schema.registry.listener="+registry)...)
 	f.Launch(t)
 	tiered := map[string]*string{"remote.storage.enable": new("true"), "segment.ms": new("5000")}
-	for topic, configs := range map[string]map[string]*string{longTopic: tiered, "orders": nil, "emails": nil, "parked": nil, "deadlines": nil} {
+	topics := map[string]map[string]*string{longTopic: tiered, "orders": nil, "emails": nil, "parked": nil, "deadlines": nil}
+	for topic, configs := range topics {
 		if _, err := f.Admin(t).CreateTopic(t.Context(), 3, 3, configs, topic); err != nil {
 			t.Fatal(err)
 		}
@@ -78,10 +79,11 @@ func startClients(t *testing.T, f *fleet.Fleet) {
 	consume("idle-worker", "parked", kgo.ShareGroup("workers"))
 	consume(longClient, longTopic, kgo.ConsumerGroup(longGroup))
 
-	letter := &kgo.Record{Topic: "parked", Key: []byte("3f2a9c1e-77b0-4c55-9d1e-0a8b6c4d2e1f"), Value: []byte("{}"), Headers: []kgo.RecordHeader{
-		{Key: "kafka_dlt-original-topic", Value: []byte(longTopic)},
-		{Key: "kafka_dlt-exception-message", Value: []byte("Cannot deserialize value of type java.math.BigDecimal from String \"12,50\"")},
-	}}
+	letter := &kgo.Record{Topic: "parked", Key: []byte("3f2a9c1e-77b0-4c55-9d1e-0a8b6c4d2e1f"), Value: []byte("{}"),
+		Headers: []kgo.RecordHeader{
+			{Key: "kafka_dlt-original-topic", Value: []byte(longTopic)},
+			{Key: "kafka_dlt-exception-message", Value: []byte("Cannot deserialize value of type java.math.BigDecimal from String \"12,50\"")},
+		}}
 	if err := f.Client(t).ProduceSync(t.Context(), letter).FirstErr(); err != nil {
 		t.Fatal(err)
 	}

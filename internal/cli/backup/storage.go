@@ -242,7 +242,8 @@ func (s *storage) check([]string) error {
 func (s *storage) statuses() []brokerResult[adminapi.StorageStatus] {
 	testing := func(r brokerResult[adminapi.StorageStatus]) bool { return r.value != nil && r.value.Testing }
 	for began := time.Now(); ; {
-		all := callBrokers[adminapi.StorageStatus](s, s.view.Timeout, adminapi.StorageStatusOperation, adminapi.StorageStatusQuery{Topic: s.topic})
+		all := callBrokers[adminapi.StorageStatus](s, s.view.Timeout, adminapi.StorageStatusOperation,
+			adminapi.StorageStatusQuery{Topic: s.topic})
 		if !slices.ContainsFunc(all, testing) || time.Since(began) > s.view.Timeout/2 || sched.Sleep(s.ctx, 100*time.Millisecond) != nil {
 			return all
 		}

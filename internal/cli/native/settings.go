@@ -314,7 +314,8 @@ func (c *Call) applySASL(props client.Props) error {
 	}
 	mechanism := strings.ToUpper(cmp.Or(c.flag("sasl-mechanism"), props["sasl.mechanism"], auth.ScramSHA512))
 	if !slices.Contains(passwordMechanisms, mechanism) {
-		return Usagef("--sasl-mechanism must be one of %s; for %s, use --command-config", strings.Join(passwordMechanisms, ", "), auth.OAuthBearer)
+		return Usagef("--sasl-mechanism must be one of %s; for %s, use --command-config",
+			strings.Join(passwordMechanisms, ", "), auth.OAuthBearer)
 	}
 	password, err := c.Secret(c.flag("sasl-password-file"), "BROLGA_SASL_PASSWORD", "Password for "+user)
 	if err != nil {
