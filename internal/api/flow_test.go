@@ -31,6 +31,7 @@ func TestFlowsCountWhatClientsSendAndReceive(t *testing.T) {
 		b.topic("t", 1)
 		c := b.client()
 		c.write(c.encode(produceTo("t", 0, acksNone, records("a", "b", "c")), 9))
+		synctest.Wait() // write is asynchronous
 		c.produce(9, produceTo("t", 0, acksOne, []byte("rejected")))
 		c.fetchOne(12, fetchFrom("t", 0, 1))
 		idempotent := batch.NoProducer()
