@@ -25,6 +25,8 @@ type ConnectionArgs struct {
 	Servers, CommandConfig string
 	// Props, if not nil, are used instead of the file CommandConfig.
 	Props client.Props
+	// BrokerLost makes WatchOutage look for the cause even if the command has failed quickly.
+	BrokerLost bool
 }
 
 // Given reports whether --bootstrap-server was specified.

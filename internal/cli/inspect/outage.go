@@ -65,7 +65,12 @@ func (a *ConnectionArgs) watch(
 		}
 	})
 	code = run()
-	if !watcher.Stop() && code == 1 { // other codes stand for success, a signal or wrong usage
+	started := !watcher.Stop()
+	if !started && code == 1 && a.BrokerLost {
+		watcher.Reset(0)
+		started = true
+	}
+	if started && code == 1 { // other codes stand for success, a signal or wrong usage
 		failed.Store(true)
 		sched.SleepUnless(done, explainWithin-time.Since(began))
 	}

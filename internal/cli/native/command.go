@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -167,6 +168,9 @@ func (s *Spec) run(c *Call, args []string) int {
 		if err == nil && c.JSON && !c.printed && !s.Stream {
 			err = errors.New("the command succeeded, but has no JSON result; please report this as a bug")
 		}
+		// Errors of several partitions or groups have been merged as text by now.
+		symptom := regexp.MustCompile(`unreachable|unavailable|unable to dial|run brolga doctor`)
+		c.Target.BrokerLost = c.reached && err != nil && symptom.MatchString(err.Error())
 		return c.Report(err)
 	}
 	switch {

@@ -60,6 +60,7 @@ func (c *Call) KafkaOptions() ([]kgo.Opt, error) {
 		kgo.SeedBrokers(config.SplitList(c.Target.Servers)...),
 		kgo.ClientID(cmp.Or(c.Target.Props["client.id"], "brolga-cli")),
 		kgo.RetryTimeout(c.Timeout),
+		kgo.AlwaysRetryEOF(), // the security settings work, so an EOF means a stopped broker behind a proxy or a mapped port
 		kgo.DisableClientMetrics(),
 	}), err
 }
