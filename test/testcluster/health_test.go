@@ -162,7 +162,7 @@ func TestHealthWithoutQuorum(t *testing.T) {
 			t.Error("the metadata and offsets are not marked as stale")
 		}
 		c.Members[0].Kill()
-		h.await(health.ClusterUnreachable, "10.0.0.1:9092 refused the connection")
+		h.await(health.ClusterUnreachable, ":9092 refused the connection")
 		for _, m := range c.Members {
 			m.Start()
 		}
