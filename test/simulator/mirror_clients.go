@@ -205,6 +205,7 @@ func (s *script) promote() bool {
 	s.w.mirror.source.stopBank()
 	q := adminapi.MirrorChange{Name: bankMirror, TimeoutMs: operationMs}
 	for !operate(s, "promote", (*mirror.Manager).Promote, q) {
+		s.w.mirror.source.repeatPurges()
 		image := s.w.seen.latest
 		for t, mt := range image.MirrorTopics(bankMirror) {
 			if mt.State == metadata.MirrorFailed || stoppedElsewhere(image, t) {
@@ -219,6 +220,18 @@ func (s *script) promote() bool {
 	}
 	s.w.effective["promotion"]++
 	return true
+}
+
+// repeatPurges deletes the processed orders again. A crash of the source can undo a purge that the mirror has already followed, and
+// promote rejects a copy that starts later than its source.
+func (w *simulation) repeatPurges() {
+	for _, t := range w.mirror.tellers {
+		again := &teller{number: t.number, position: w.mirror.starts[partitionName{ordersTopic, t.number}]}
+		w.clients.perform(&again.script, func() {
+			again.update()
+			again.purge()
+		})
+	}
 }
 
 // stoppedElsewhere reports whether a late marker was copied between a promotion's check and its stop.
