@@ -86,7 +86,7 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 			seen := p.decoder.decode(r)
 			decoded.key.problem, decoded.value.problem = seen.key.problem, seen.value.problem
 		}
-		encoded := escapedFactor * int64(decoded.size()+16*len(r.Headers))
+		encoded := exportMemory(decoded)
 		if err := c.memory.add(encoded); err != nil {
 			return err
 		}
@@ -110,6 +110,30 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 		return ignoreDisconnect(out.control.SetWriteDeadline(time.Unix(1, 0)))
 	}
 	return nil
+}
+
+// exportMemory estimates the memory for writing a record. Escapes make the encoder's buffer grow repeatedly, which leaves several
+// copies of it. That surcharge is limited, so that it prevents concurrent exports of such a record but not a single one.
+func exportMemory(d decodedRecord) int64 {
+	const bytesPerEscape, exclusive = 12, requestMemory * 3 / 4
+	var escapes int64
+	count := func(part decodedPart) {
+		if !utf8.Valid(part.Text) {
+			return // it is written in base64
+		}
+		for _, b := range part.Text {
+			if b < ' ' {
+				escapes++
+			}
+		}
+	}
+	count(d.key)
+	count(d.value)
+	for _, header := range d.headers {
+		count(header)
+	}
+	usual := escapedFactor * int64(d.size()+16*len(d.record.Headers))
+	return max(usual, min(usual+bytesPerEscape*escapes, exclusive))
 }
 
 // exporter writes records as NDJSON or CSV.

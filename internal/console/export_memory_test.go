@@ -1,0 +1,15 @@
+package console
+
+import (
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+func TestRecordsFullOfEscapesAreExportedOneAtATime(t *testing.T) {
+	t.Parallel()
+	got := exportMemory(rawRecord(&kgo.Record{Value: make([]byte, 8<<20)}))
+	if got > userMemory || 2*got <= requestMemory {
+		t.Errorf("got %d MiB, which does not admit exactly one export", got>>20)
+	}
+}
