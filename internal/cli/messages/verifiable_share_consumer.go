@@ -75,6 +75,9 @@ func runVerifiableShareConsumer(env *process.Env, plan *verifiableShareConsumerP
 
 // end closes the client. As in Kafka's tool, an error is logged but the exit code is 0.
 func (c *verifiableShareConsumer) end(err error) error {
+	if errors.Is(err, context.Canceled) && c.env.Stopped() != nil { // the signal arrived during a request
+		err = context.Cause(c.env.UntilStopped())
+	}
 	var stopped *process.SignalError
 	interrupted := errors.As(err, &stopped)
 	switch {
