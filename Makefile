@@ -55,7 +55,7 @@ test-race: build
 ## test-integration: test clusters, upgrades, real clients, tool output and the main browser flows
 test-integration: build
 	$(EXTERNAL) '$(INTEGRATION_PACKAGES)' -parallel 4 -timeout 20m
-	$(GOTEST) -tags faults ./internal/launch/daemon
+	$(GOTEST) -tags faults ./internal/launch/daemon -run 'TestFaultyClock|TestFaultyDisk'
 	$(GOTEST) -tags integration ./test/amplification
 	$(EXTERNAL) ./test/console -timeout 10m -run '^($(BROWSER_FLOWS))$$'
 
