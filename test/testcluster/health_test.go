@@ -163,6 +163,7 @@ func TestHealthWithoutQuorum(t *testing.T) {
 		}
 		c.Members[0].Kill()
 		h.await(health.ClusterUnreachable, ":9092 refused the connection")
+		h.await(health.ClusterUnreachable, "10.0.0.1:9092") // the console lists it together with the other brokers
 		for _, m := range c.Members {
 			m.Start()
 		}
