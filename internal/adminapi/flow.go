@@ -46,6 +46,8 @@ type Flows struct {
 	WindowMs int64 `json:"windowMs"`
 	// Restricted is true if the caller may not see the clients of other users.
 	Restricted bool `json:"restricted"`
+	// Unattributed is true if such a caller's own clients may be among the traffic that is counted without a user.
+	Unattributed bool `json:"unattributed,omitempty"`
 }
 
 // Values of FlowClient.API.

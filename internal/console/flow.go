@@ -74,6 +74,9 @@ func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
 		v.Topics = append(v.Topics, t)
 	}
 	v.Restricted = slices.ContainsFunc(b.reports, func(r *adminapi.Flows) bool { return r.Restricted })
+	if slices.ContainsFunc(b.reports, func(r *adminapi.Flows) bool { return r.Unattributed }) {
+		v.Warnings = append(v.Warnings, "Some of your clients may be missing, because there are more clients than the brokers can track.")
+	}
 	v.Unsupported = len(b.reports) == 0 && slices.ContainsFunc(survey.errs, reportsNoFlows)
 	if !v.Unsupported {
 		v.Warnings = append(survey.warnings(), v.Warnings...)

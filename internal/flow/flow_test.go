@@ -196,3 +196,18 @@ func BenchmarkCount(b *testing.B) {
 		})
 	}
 }
+
+func TestRestrictedViewerIsToldThatItsClientsMayBeMissing(t *testing.T) {
+	v := admin()
+	v.AllUsers, v.Client = false, *client("alice", "console")
+	for memory, want := range map[int]bool{0: true, DefaultMemory: false} {
+		tr := NewTracker(memory, at(0))
+		send(tr, client("alice", "own"), Fetch, 0)
+		if got := tr.Clients(v, adminapi.FlowQuery{Topics: []string{"t"}}, at(1)); got.Unattributed != want {
+			t.Errorf("with %d bytes of memory: %+v", memory, got)
+		}
+		if got := tr.Topics(v, adminapi.FlowSearch{Search: "own"}, at(1)); got.Overflow != want {
+			t.Errorf("a search with %d bytes of memory: %+v", memory, got)
+		}
+	}
+}

@@ -44,8 +44,11 @@ func (v *Viewer) describe(k key) (adminapi.FlowClient, bool) {
 	return d, true
 }
 
-// each visits the counters of the wanted topics that the viewer may see.
-func (t *Tracker) each(v *Viewer, nowMs int64, wanted func(topic string) bool, visit func(string, *Counter, adminapi.FlowClient)) {
+// each visits the counters of the wanted topics that the viewer may see. It reports whether any traffic of those topics is
+// counted without a user.
+func (t *Tracker) each(
+	v *Viewer, nowMs int64, wanted func(topic string) bool, visit func(string, *Counter, adminapi.FlowClient),
+) (unattributed bool) {
 	t.mu.Lock()
 	t.sweepLocked(nowMs)
 	t.mu.Unlock()
@@ -60,10 +63,12 @@ func (t *Tracker) each(v *Viewer, nowMs int64, wanted func(topic string) bool, v
 		if name == "" || !wanted(name) {
 			continue
 		}
+		unattributed = unattributed || c.key.detail == perTopic
 		if client, ok := v.describe(c.key); ok {
 			visit(name, c, client)
 		}
 	}
+	return unattributed
 }
 
 // takeTurn waits behind at most one report of each other user.
@@ -78,12 +83,13 @@ func (t *Tracker) Topics(v *Viewer, q adminapi.FlowSearch, now time.Time) admina
 	defer t.takeTurn(v)()
 	nowMs, search := t.elapsedMs(now), strings.ToLower(q.Search)
 	result := adminapi.FlowTopics{Bytes: map[string]int64{}}
-	t.each(v, nowMs, func(string) bool { return true }, func(topic string, c *Counter, client adminapi.FlowClient) {
+	unattributed := t.each(v, nowMs, func(string) bool { return true }, func(topic string, c *Counter, client adminapi.FlowClient) {
 		result.Overflow = result.Overflow || client.Combined == adminapi.FlowOverflow
 		if client.Matches(search) {
 			result.Bytes[topic] += c.advance(nowMs).bytes
 		}
 	})
+	result.Overflow = result.Overflow || unattributed
 	return result
 }
 
@@ -103,7 +109,7 @@ func (t *Tracker) Clients(v *Viewer, q adminapi.FlowQuery, now time.Time) admina
 	}
 	nowMs, sides := t.elapsedMs(now), map[side][]*candidate{}
 	wanted := func(topic string) bool { return slices.Contains(q.Topics, topic) }
-	t.each(v, nowMs, wanted, func(topic string, c *Counter, client adminapi.FlowClient) {
+	unattributed := t.each(v, nowMs, wanted, func(topic string, c *Counter, client adminapi.FlowClient) {
 		recent, s := c.advance(nowMs), side{topic, c.key.kind == Produce}
 		sides[s] = append(sides[s], &candidate{counter: c, Flow: adminapi.Flow{
 			FlowClient: client, Records: recent.records, Bytes: recent.bytes,
@@ -111,6 +117,7 @@ func (t *Tracker) Clients(v *Viewer, q adminapi.FlowQuery, now time.Time) admina
 		}})
 	})
 	result := adminapi.Flows{Topics: map[string][]adminapi.Flow{}, WindowMs: (slots-1)*slotMs + nowMs%slotMs, Restricted: !v.AllUsers}
+	result.Unattributed = result.Restricted && unattributed
 	for s, all := range sides {
 		prioritize(all, strings.ToLower(q.Search))
 		result.Topics[s.topic] = append(result.Topics[s.topic], v.list(all, adminapi.MaxFlows/2/len(q.Topics))...)
