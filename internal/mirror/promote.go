@@ -224,7 +224,8 @@ func (p *promotion) checkExpired(source *sourceTopic, name partitionName, offset
 	if err != nil || retention.Delete && retention.RetentionMs >= 0 && expired {
 		return err
 	}
-	return errors.New("an earlier retention setting or a repair has deleted records; delete the topic to copy it again, or fail it over")
+	return errors.New("an earlier retention setting or a repair has deleted records; delete the topic to copy it again, or fail it over; " +
+		"if a crash has undone a deletion of these records in the source, delete them there again")
 }
 
 // outdated returns an obstacle if any source broker knows a leader, a partition or a topic that a snapshot lacks. A broker that has lost
