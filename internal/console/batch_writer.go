@@ -35,7 +35,6 @@ func newBatchWriter(k *cluster, options sampler.ProducerOptions, timeout time.Du
 	// Retries end shortly before the timeout, so that the error is the broker's.
 	const backoff = 250 * time.Millisecond
 	client, err := k.NewProducer(options, kgo.ManualFlushing(), kgo.MaxBufferedRecords(maxRoundBytes),
-		kgo.StopProducerOnDataLossDetected(), // by default the client resends with a new producer epoch, which can duplicate records
 		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }), kgo.RecordRetries(1+int(timeout/backoff)*3/4))
 	return &batchWriter{client: client, timeout: timeout, limit: maxRoundBytes, known: map[string]bool{}}, err
 }

@@ -155,7 +155,7 @@ type copyJob struct {
 const copyBatch = 500
 
 func (j *copyJob) run(s *scan) error {
-	client, err := j.p.k.NewProducer(sampler.ProducerOptions{}, kgo.StopProducerOnDataLossDetected()) // see newBatchWriter
+	client, err := j.p.k.NewProducer(sampler.ProducerOptions{})
 	if err != nil {
 		return err
 	}

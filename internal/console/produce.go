@@ -211,10 +211,10 @@ func (c *call) writeRecords(k *cluster, records []*kgo.Record, options sampler.P
 	if err != nil {
 		return err
 	}
-	defer release()
 	writeCtx, cancel := context.WithTimeout(c, produceTimeout)
 	defer cancel()
 	responses := client.ProduceSync(writeCtx, records...)
+	release(responses.FirstErr() != nil)
 	var first error
 	// Results arrive in the order of the brokers' responses, but the UI needs them in request order.
 	failed := make(map[*kgo.Record]error, len(responses))
@@ -233,7 +233,7 @@ func (c *call) writeRecords(k *cluster, records []*kgo.Record, options sampler.P
 	}
 	result.Message = fmt.Sprintf("%s written.", wording.Count(result.Written, "record"))
 	if result.Failed > 0 {
-		f, _ := failure.Explain(first)
+		f, _ := failure.Explain(explainProduceError(first))
 		result.Problem = f.Message
 		result.Message += fmt.Sprintf(" %s failed.", wording.Count(result.Failed, "record"))
 	}

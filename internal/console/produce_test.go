@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -108,5 +110,25 @@ func TestProduceCommand(t *testing.T) {
 		if got := produceCommand(k, "t", view.Produce{Copies: c.copies}, c.records); got != c.want {
 			t.Errorf("%s\nnot\n%s", got, c.want)
 		}
+	}
+}
+
+func TestProduceDoesNotResendWithANewSequence(t *testing.T) {
+	w := newTestEnv(t)
+	w.topic("t", 1)
+	w.fake.ControlKey(kmsg.Produce.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		resp := r.ResponseKind().(*kmsg.ProduceResponse)
+		topic := r.(*kmsg.ProduceRequest).Topics[0]
+		resp.Topics = []kmsg.ProduceResponseTopic{{Topic: topic.Topic, TopicID: topic.TopicID,
+			Partitions: []kmsg.ProduceResponseTopicPartition{{ErrorCode: kerr.UnknownProducerID.Code}}}}
+		return resp, nil, true
+	})
+	in := view.Produce{Messages: []view.NewMessage{{Value: new("v")}}}
+	problem := w.rejected("POST", "topics/t/messages", in, 502, kerr.OutOfOrderSequenceNumber.Message)
+	if !strings.Contains(problem.Message, "may have been written") {
+		t.Errorf("got %q", problem.Message)
+	}
+	if got := get[view.Produced](w, "POST", "topics/t/messages", in); got.Written != 1 {
+		t.Errorf("the next request: %+v", got)
 	}
 }

@@ -26,7 +26,7 @@ func TestListOffsetsOfManyPartitions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer release()
+	defer release(false)
 	if err := producer.ProduceSync(t.Context(), &kgo.Record{Topic: "t", Partition: 7}).FirstErr(); err != nil {
 		t.Fatal(err)
 	}

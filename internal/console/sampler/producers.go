@@ -28,6 +28,8 @@ type producer struct {
 	client *kgo.Client
 	users  int
 	idle   time.Time // when it was last released
+	// discarded is set once it has left the pool. Its last user closes it.
+	discarded bool
 }
 
 const producerIdleTime = time.Minute
@@ -39,8 +41,9 @@ func newProducers(k *Cluster) *Producers {
 	return &Producers{k: k, byOptions: map[ProducerOptions]*producer{}}
 }
 
-// Acquire returns a client with the given options, and a function that releases it.
-func (ps *Producers) Acquire(options ProducerOptions) (*kgo.Client, func(), error) {
+// Acquire returns a client with the given options, and a function that releases it. A client that is released as failed is not
+// used again, because some errors stop a producer for good.
+func (ps *Producers) Acquire(options ProducerOptions) (client *kgo.Client, release func(failed bool), err error) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	if ps.closed {
@@ -56,7 +59,7 @@ func (ps *Producers) Acquire(options ProducerOptions) (*kgo.Client, func(), erro
 		ps.byOptions[options] = p
 	}
 	p.users++
-	return p.client, func() { ps.release(p) }, nil
+	return p.client, func(failed bool) { ps.release(options, p, failed) }, nil
 }
 
 // NewProducer returns a producer that is not shared. The caller must close it.
@@ -64,11 +67,19 @@ func (k *Cluster) NewProducer(options ProducerOptions, extra ...kgo.Opt) (*kgo.C
 	return kgo.NewClient(slices.Concat(k.ClientOptions, producerClientOptions(options), extra)...)
 }
 
-func (ps *Producers) release(p *producer) {
+func (ps *Producers) release(options ProducerOptions, p *producer, failed bool) {
 	ps.mu.Lock()
-	defer ps.mu.Unlock()
 	p.users--
 	p.idle = ps.k.Now()
+	if failed && ps.byOptions[options] == p {
+		delete(ps.byOptions, options)
+		p.discarded = true
+	}
+	unused := p.discarded && p.users == 0
+	ps.mu.Unlock()
+	if unused {
+		p.client.Close()
+	}
 }
 
 func producerClientOptions(options ProducerOptions) []kgo.Opt {
@@ -78,6 +89,8 @@ func producerClientOptions(options ProducerOptions) []kgo.Opt {
 		// Limit retries instead of setting a delivery timeout, which would be measured from the record's timestamp,
 		// possibly years ago.
 		kgo.RecordRetries(8),
+		// By default the client resends with a new producer epoch, which can duplicate records.
+		kgo.StopProducerOnDataLossDetected(),
 		kgo.ProducerBatchMaxBytes(MaxBatchBytes),
 		kgo.MaxBufferedBytes(2 * MaxBatchBytes),
 		kgo.ProducerLinger(0),
