@@ -31,7 +31,7 @@ func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, err
 		limit = min(50, pageSize)
 	}
 	page := view.DeadLetterPage{Memory: redriveGroup(p.topic.Name)}
-	memory, err := p.k.loadRedriveLog(c, p.topic.Name, p.bounds)
+	memory, err := p.k.loadRedriveLog(c, p.topic, p.bounds)
 	if err != nil {
 		f, _ := failure.Explain(err)
 		page.Problem = f.Message

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/auth"
@@ -42,13 +43,28 @@ func (j *redriveJob) run() (err error) {
 	j.targets, j.reasons, j.unread = map[string]int64{}, map[string]int64{}, maps.Clone(p.cursor.At)
 	j.denied = map[string]error{}
 	var warnings []string
-	if j.log, err = p.k.loadRedriveLog(c, p.topic.Name, p.bounds); err != nil {
+	var lock *redriveLock
+	if !c.dryRun {
+		switch lock, err = p.k.lockRedrive(c, p.topic.Name); {
+		case err == nil:
+			defer lock.release()
+		case errors.Is(err, kerr.InconsistentGroupProtocol):
+			return redriveRunning(p.topic.Name)
+		case j.mustTrack:
+			return j.untrackable(err)
+		case !failure.Denied(err): // a denial also prevents saving the progress, which has its own warning
+			f, _ := failure.Explain(err)
+			warnings = append(warnings, "Failed to check for another redrive of this topic: "+f.Message)
+		}
+	}
+	if j.log, err = p.k.loadRedriveLog(c, p.topic, p.bounds); err != nil {
 		if j.mustTrack {
 			return j.untrackable(err)
 		}
 		f, _ := failure.Explain(err)
 		warnings = append(warnings, "Failed to determine which records were already redriven: "+f.Message)
 	}
+	j.log.lock = lock
 	if j.metadata, err = p.k.Metadata(c); err != nil {
 		return err
 	}
@@ -275,9 +291,11 @@ func (j *redriveJob) flush() error {
 		j.count(l)
 		j.log.add(l.partition, l.offset)
 	}
-	if err := j.log.save(j.c); err != nil && j.saveErr == nil {
-		j.saveErr = err
+	err := j.log.save(j.c)
+	if j.log.lock != nil && lostLock(err) {
+		return redriveLockLost()
 	}
+	j.saveErr = cmp.Or(j.saveErr, err)
 	if j.writer.broken != nil {
 		return explainProduceError(first) // the remaining batches would fail too
 	}

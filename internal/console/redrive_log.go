@@ -5,18 +5,19 @@ import (
 	"errors"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/console/deadletter"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 )
 
 // redriveLog tracks which records of a dead letter topic have been redriven. It is stored as the committed offsets
-// of a group without members, so all consoles share it.
+// of a group, so all consoles share it.
 type redriveLog struct {
 	k     *cluster
-	topic string
+	topic *sampler.Topic
+	lock  *redriveLock // nil if it is not held
 	at    map[int32]*deadletter.Offsets
 	dirty map[int32]bool
 	whole bool // false if the offset metadata had to be truncated
@@ -26,14 +27,14 @@ type redriveLog struct {
 func redriveGroup(topic string) string { return sampler.RedriveGroupPrefix + topic }
 
 // loadRedriveLog fetches the redrive progress of the partitions in bounds.
-func (k *cluster) loadRedriveLog(ctx context.Context, topic string, bounds map[int32]sampler.Bounds) (*redriveLog, error) {
+func (k *cluster) loadRedriveLog(ctx context.Context, topic *sampler.Topic, bounds map[int32]sampler.Bounds) (*redriveLog, error) {
 	m := &redriveLog{k: k, topic: topic, at: map[int32]*deadletter.Offsets{}, dirty: map[int32]bool{}, whole: true}
-	responses, err := k.Admin.FetchOffsets(ctx, redriveGroup(topic))
+	responses, err := k.Admin.FetchOffsets(ctx, redriveGroup(topic.Name))
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 		return m.startAt(bounds), err
 	}
 	for partition := range bounds {
-		if o, ok := responses.Lookup(topic, partition); ok && o.Err == nil && o.At >= 0 {
+		if o, ok := responses.Lookup(topic.Name, partition); ok && o.Err == nil && o.At >= 0 {
 			m.at[partition] = deadletter.ParseOffsets(o.At, o.Metadata)
 		}
 	}
@@ -78,18 +79,30 @@ func (m *redriveLog) save(ctx context.Context) error {
 	const timeout = 10 * time.Second
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
-	offsets := kadm.Offsets{}
+	topic := kmsg.OffsetCommitRequestTopic{Topic: m.topic.Name, TopicID: m.topic.ID}
 	for partition := range m.dirty {
 		text, whole := m.at[partition].Metadata()
 		m.whole = m.whole && whole
-		offsets.Add(kadm.Offset{Topic: m.topic, Partition: partition, At: m.at[partition].Next, LeaderEpoch: -1, Metadata: text})
+		offset := kmsg.NewOffsetCommitRequestTopicPartition()
+		offset.Partition, offset.Offset, offset.Metadata = partition, m.at[partition].Next, &text
+		topic.Partitions = append(topic.Partitions, offset)
 	}
-	responses, err := m.k.Admin.CommitOffsets(ctx, redriveGroup(m.topic), offsets)
-	if err == nil {
-		err = responses.Error()
+	req := kmsg.NewPtrOffsetCommitRequest()
+	req.Group, req.Topics = redriveGroup(m.topic.Name), []kmsg.OffsetCommitRequestTopic{topic}
+	if m.lock != nil {
+		req.MemberID, req.Generation = m.lock.member, m.lock.generation
 	}
-	if err == nil {
-		clear(m.dirty)
+	resp, err := req.RequestWith(ctx, m.k.Client)
+	if err != nil {
+		return err
 	}
-	return err
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
+				return err
+			}
+		}
+	}
+	clear(m.dirty)
+	return nil
 }

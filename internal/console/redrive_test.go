@@ -2,9 +2,13 @@ package console
 
 import (
 	"fmt"
+	"strings"
+	"sync"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/console/view"
 )
@@ -80,5 +84,51 @@ func TestRedrive(t *testing.T) {
 	if l := letters.Letters[len(letters.Letters)-1]; l.Origin != nil &&
 		(!l.SentBack || l.Origin.Topic != "orders" || l.Origin.Message != "no") {
 		t.Errorf("letter: %+v", l)
+	}
+}
+
+func TestOnlyOneRedriveOfATopicRunsAtATime(t *testing.T) {
+	w := newTestEnv(t)
+	w.topic("orders", 3)
+	w.topic("orders-dlq", 1)
+	w.letters("orders-dlq", 1)
+	writing, resume := make(chan struct{}), make(chan struct{})
+	w.fake.ControlKey(kmsg.Produce.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
+		w.fake.DropControl()
+		close(writing)
+		w.fake.SleepControl(func() { <-resume })
+		return nil, nil, false
+	})
+	var first sync.WaitGroup
+	first.Go(func() { w.send("POST", "topics/orders-dlq/redrive", view.Redrive{}) })
+	<-writing
+	_, text := w.send("POST", "topics/orders-dlq/redrive", view.Redrive{})
+	close(resume)
+	first.Wait()
+	if !strings.Contains(text, "Another redrive of orders-dlq is running") {
+		t.Errorf("the second redrive returned %s", text)
+	}
+	if later := w.redrive("", view.Redrive{}); later.Sent != 0 || later.Before != 1 {
+		t.Errorf("a later redrive: %+v", later)
+	}
+	if page := get[view.MessagePage](w, "GET", "topics/orders/messages", nil); len(page.Messages) != 1 {
+		t.Errorf("got %d records, want 1", len(page.Messages))
+	}
+}
+
+func TestRedriveFailsIfItLosesItsLock(t *testing.T) {
+	w := newTestEnv(t)
+	w.topic("orders", 3)
+	w.topic("orders-dlq", 1)
+	w.letters("orders-dlq", 2*redriveBatch)
+	w.fake.ControlKey(kmsg.OffsetCommit.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		resp := r.ResponseKind().(*kmsg.OffsetCommitResponse)
+		topic := r.(*kmsg.OffsetCommitRequest).Topics[0]
+		resp.Topics = []kmsg.OffsetCommitResponseTopic{{Topic: topic.Topic, TopicID: topic.TopicID,
+			Partitions: []kmsg.OffsetCommitResponseTopicPartition{{ErrorCode: kerr.UnknownMemberID.Code}}}}
+		return resp, nil, true
+	})
+	if _, text := w.send("POST", "topics/orders-dlq/redrive", view.Redrive{}); !strings.Contains(text, "lost its lock") {
+		t.Errorf("the redrive returned %s", text)
 	}
 }

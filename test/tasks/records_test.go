@@ -134,6 +134,9 @@ func redriving(s shell) {
 	s.exits(1, "brolga redrive work-dlq -y", "4990 records from work-dlq redriven. 10 already redriven. 1 cannot")
 	s.run("brolga consume work | cmp - want")
 	s.exits(0, "brolga redrive work-dlq -y --again -o 7 --until-offset 8", "1 record from")
+	s.run(`brolga topic create race race-dlq; seq 3000 | tee sent | brolga produce race-dlq -H __connect.errors.topic=race
+		for i in 1 2 3; do brolga redrive race-dlq -y & done; wait
+		brolga consume race | cmp - sent`)
 	s.exits(1, "brolga group delete sent-back.work-dlq -y; brolga redrive work-dlq --dry-run", "5000 records from.*1 cannot")
 }
 

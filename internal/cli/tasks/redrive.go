@@ -34,7 +34,7 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 		Long: "Send the records of a dead letter topic back to the topics that their headers name. The headers of Kafka Connect, " +
 			"Kafka Streams, Spring and share groups are understood. The dead letters are not deleted.\n\n" +
 			"Records that this command or the console has already redriven are skipped. They are tracked in the offsets of the group " +
-			"sent-back.TOPIC, which expire like those of any unused group. Do not run two redrives of a topic at once.\n\n" + timeHelp,
+			"sent-back.TOPIC, which expire like those of any unused group. Only one redrive of a topic can run at a time.\n\n" + timeHelp,
 		Example: "brolga redrive orders-dlq --dry-run\nbrolga redrive orders-dlq --since 2h --search TimeoutException\n\n# One record\n" +
 			"brolga redrive orders-dlq --filter 'partition == 0 && offset == 42' --yes",
 		Run: connected(func(c call, args []string) error {

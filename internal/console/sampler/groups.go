@@ -75,6 +75,9 @@ type Commit struct {
 // these groups, so Groups omits them.
 const RedriveGroupPrefix = "sent-back."
 
+// RedriveProtocolType is the protocol type with which a redrive joins such a group to lock it.
+const RedriveProtocolType = "brolga-redrive"
+
 // groupsPerRound is the maximum number of groups that are described in one poll.
 const groupsPerRound = 300
 

@@ -79,7 +79,8 @@ func (k *Cluster) addListedGroups(ctx context.Context, g, prev *Groups) (respond
 		}
 		responded = append(responded, shard.Meta.NodeID)
 		for _, l := range shard.Resp.(*kmsg.ListGroupsResponse).Groups {
-			if strings.HasPrefix(l.Group, RedriveGroupPrefix) && l.ProtocolType == "" && !slices.Contains(g.requested, l.Group) {
+			redrive := strings.HasPrefix(l.Group, RedriveGroupPrefix) && (l.ProtocolType == "" || l.ProtocolType == RedriveProtocolType)
+			if redrive && !slices.Contains(g.requested, l.Group) {
 				continue
 			}
 			s := &Group{Name: l.Group, Kind: strings.ToLower(l.GroupType), State: l.GroupState,
