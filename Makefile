@@ -4,7 +4,8 @@ GO ?= go
 
 # The tests are compiled like the binary, so that they share the build cache and need no C compiler.
 export CGO_ENABLED := 0
-GOTEST = $(GO) tool gotestsum --format-hide-empty-pkg --hide-summary skipped -- -trimpath -count=1
+export GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
+GOTEST = $(GO) tool gotestsum --format-hide-empty-pkg --hide-summary skipped -- -count=1
 WITH_BINARY = BROLGA="$(CURDIR)/bin/brolga"
 EXTERNAL = $(WITH_BINARY) scripts/test-external.sh
 
@@ -29,7 +30,7 @@ run: build
 
 ## build: build bin/brolga and the tool symlinks
 build:
-	$(GO) build -trimpath -ldflags "-s -w $$(scripts/version.sh ldflags)" -o bin/brolga ./cmd/brolga
+	$(GO) build -ldflags "-s -w $$(scripts/version.sh ldflags)" -o bin/brolga ./cmd/brolga
 	scripts/link-tools.sh bin
 
 ## help: list the targets
@@ -133,7 +134,7 @@ dist:
 packages: build
 	rm -rf bin/packages
 	scripts/licenses.sh >bin/THIRD_PARTY_LICENSES
-	$(GO) run -trimpath ./deploy/testbroker -version $$(scripts/version.sh version) -notices bin/THIRD_PARTY_LICENSES -out bin/packages
+	$(GO) run ./deploy/testbroker -version $$(scripts/version.sh version) -notices bin/THIRD_PARTY_LICENSES -out bin/packages
 
 ## test-release: test the archives and packages of make dist, and the lab on arm64 (make deps DEPS=release)
 test-release: dist
@@ -175,16 +176,16 @@ bench-guard: build
 
 ## bench-tiered: measure tiered storage against its targets and against Kafka (make deps DEPS="s3 kafka brokers")
 bench-tiered: build
-	$(WITH_BINARY) $(GO) test -trimpath -tags integration -p 1 -run '^$$' -bench . -benchtime 1x -timeout 20m ./test/tiering ./internal/remote/remotelog
-	$(GO) test -trimpath -run '^$$' -bench Pointers -benchtime 1x ./internal/controller
+	$(WITH_BINARY) $(GO) test -tags integration -p 1 -run '^$$' -bench . -benchtime 1x -timeout 20m ./test/tiering ./internal/remote/remotelog
+	$(GO) test -run '^$$' -bench Pointers -benchtime 1x ./internal/controller
 
 ## bench-backup: measure backup and restore against their targets (make deps DEPS=s3)
 bench-backup: build
-	$(WITH_BINARY) $(GO) test -trimpath -tags integration -run '^$$' -bench . -benchtime 1x -timeout 20m ./test/backup
+	$(WITH_BINARY) $(GO) test -tags integration -run '^$$' -bench . -benchtime 1x -timeout 20m ./test/backup
 
 ## bench-mirror: measure mirroring against its targets and against MirrorMaker 2 (make deps DEPS="kafka apps")
 bench-mirror: build
-	$(WITH_BINARY) $(GO) test -trimpath -tags integration -run '^$$' -bench . -benchtime 1x -timeout 30m ./test/mirror
+	$(WITH_BINARY) $(GO) test -tags integration -run '^$$' -bench . -benchtime 1x -timeout 30m ./test/mirror
 
 ## bench-controller: benchmark the controller; BROKERS=1000 PARTITIONS=1000000
 bench-controller:
@@ -208,7 +209,7 @@ bench-packages:
 # Builds the torture harness and a broker binary with fault injection hooks.
 build-torture: build
 	$(GO) build -o bin/torture ./test/torture
-	CGO_ENABLED=0 $(GO) build -trimpath -tags faults -o bin/brolga-faults ./cmd/brolga
+	CGO_ENABLED=0 $(GO) build -tags faults -o bin/brolga-faults ./cmd/brolga
 
 TORTURE = bin/torture -tagged bin/brolga-faults -seconds $(or $(SECONDS),60) -seed $(or $(SEED),1) -faults "$(FAULTS)" \
 	$(if $(NODES),-nodes $(NODES)) $(if $(OLDER),-older $(OLDER)) $(if $(RESULTS),-results $(RESULTS))
@@ -223,7 +224,7 @@ torture-long: build-torture
 
 ## torture-tiered: run torture rounds on tiered topics, killing and pausing a real S3 server; ROUNDS=20 SECONDS=30
 torture-tiered: build
-	$(GO) build -trimpath -o bin/torture ./test/torture
+	$(GO) build -o bin/torture ./test/torture
 	bin/torture -seconds $(or $(SECONDS),30) -seed $(or $(SEED),1) -rounds $(or $(ROUNDS),20) -parallel $(or $(PARALLEL),2) -tries 2 \
 	  -rate 500 -members -faults store,kill/store,pause/store,kill,partition/store,reassign,kill
 
