@@ -16,7 +16,7 @@ func TestIdleProducersAreClosed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	give()
+	give(false)
 	ps.closeIdle()
 	if len(ps.byOptions) != 1 {
 		t.Error("the client was closed too early")
