@@ -128,7 +128,12 @@ func TestThrottledReplicasAllMakeProgress(t *testing.T) {
 					for i, name := range topics {
 						copied = append(copied, l.part(pairs[i%2][1], name).log.EndOffset())
 					}
-					if 2*slices.Min(copied) <= slices.Max(copied) {
+					// One fetcher serves its partitions in turn, but the scheduler decides which of two fetchers gets the quota.
+					spread := int64(2)
+					if pairs[0] != pairs[1] {
+						spread = 4
+					}
+					if spread*slices.Min(copied) <= slices.Max(copied) {
 						t.Errorf("the partitions have copied %v records", copied)
 					}
 				}, 1, 2, 3)
