@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/auth"
@@ -48,7 +47,7 @@ func (j *redriveJob) run() (err error) {
 		switch lock, err = p.k.lockRedrive(c, p.topic.Name); {
 		case err == nil:
 			defer lock.release()
-		case errors.Is(err, kerr.InconsistentGroupProtocol):
+		case errors.Is(err, errRedriveLocked):
 			return redriveRunning(p.topic.Name)
 		case j.mustTrack:
 			return j.untrackable(err)

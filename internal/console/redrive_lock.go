@@ -20,12 +20,18 @@ import (
 // redriveSessionTimeout is how long the lock outlives a process that was killed.
 const redriveSessionTimeout = 30 * time.Second
 
+var errRedriveLocked = errors.New("the redrive lock is held")
+
 // redriveLock keeps two redrives of a topic from sending the same records. Its holder is the only member of the topic's redrive
 // group: every redrive joins with a random protocol name, and a coordinator rejects a member that has no protocol in common with
 // the others. The coordinator also rejects the commits of a holder whose session has expired.
+//
+// The member is static (KIP-345), with a random instance ID. It therefore joins with one request, and can leave before that has
+// been answered. A dynamic member that loses the race would stay pending, and Kafka rebalances the group when it leaves.
 type redriveLock struct {
 	client     *kgo.Client
 	group      string
+	instance   string
 	member     string
 	generation int32
 	stop       context.CancelFunc
@@ -33,20 +39,21 @@ type redriveLock struct {
 }
 
 // lockRedrive acquires the lock of a dead letter topic, which takes as long as the brokers' group.initial.rebalance.delay.ms. It
-// returns kerr.InconsistentGroupProtocol if the lock is held. The caller must call release.
+// returns errRedriveLocked if the lock is held. The caller must call release.
 func (k *cluster) lockRedrive(ctx context.Context, topic string) (*redriveLock, error) {
 	// A JoinGroup request blocks its connection, so the shared client would delay the redrives of other topics.
 	client, err := kgo.NewClient(k.ClientOptions...)
 	if err != nil {
 		return nil, err
 	}
-	l := &redriveLock{client: client, group: redriveGroup(topic)}
-	ctx, l.stop = context.WithCancel(context.WithoutCancel(ctx)) // an abandoned join would leave the lock held
-	if err := l.join(ctx); err != nil {
+	l := &redriveLock{client: client, group: redriveGroup(topic), instance: "redrive-" + rand.Text()}
+	held, stop := context.WithCancel(context.WithoutCancel(ctx)) // a canceled redrive still commits its last batch
+	l.stop = stop
+	if err := awaitCoordinator(ctx, l.join); err != nil {
 		l.release()
 		return nil, err
 	}
-	l.heartbeats.Go(func() { l.heartbeat(ctx) })
+	l.heartbeats.Go(func() { l.heartbeat(held) })
 	return l, nil
 }
 
@@ -54,17 +61,16 @@ func (l *redriveLock) join(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, redriveSessionTimeout)
 	defer cancel()
 	join := kmsg.NewPtrJoinGroupRequest()
-	join.Group, join.ProtocolType = l.group, sampler.RedriveProtocolType
-	join.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: rand.Text()}}
+	join.Group, join.InstanceID, join.ProtocolType = l.group, &l.instance, sampler.RedriveProtocolType
+	join.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: l.instance}}
 	join.SessionTimeoutMillis = int32(redriveSessionTimeout.Milliseconds())
 	join.RebalanceTimeoutMillis = join.SessionTimeoutMillis
 	joined, err := join.RequestWith(ctx, l.client)
-	if err == nil && joined.ErrorCode == kerr.MemberIDRequired.Code {
-		l.member, join.MemberID = joined.MemberID, joined.MemberID
-		joined, err = join.RequestWith(ctx, l.client)
-	}
 	if err != nil {
 		return err
+	}
+	if joined.ErrorCode == kerr.InconsistentGroupProtocol.Code {
+		return errRedriveLocked
 	}
 	if err := kerr.ErrorForCode(joined.ErrorCode); err != nil {
 		return err
@@ -73,7 +79,7 @@ func (l *redriveLock) join(ctx context.Context) error {
 
 	assign := kmsg.NewPtrSyncGroupRequest()
 	assign.Group, assign.MemberID, assign.Generation = l.group, l.member, l.generation
-	assign.ProtocolType, assign.Protocol = &join.ProtocolType, &join.Protocols[0].Name
+	assign.InstanceID, assign.ProtocolType, assign.Protocol = &l.instance, &join.ProtocolType, &l.instance
 	assign.GroupAssignment = []kmsg.SyncGroupRequestGroupAssignment{{MemberID: l.member}}
 	assigned, err := assign.RequestWith(ctx, l.client)
 	if err != nil {
@@ -91,7 +97,8 @@ func (l *redriveLock) heartbeat(ctx context.Context) {
 			return
 		case <-tick.C:
 			req := kmsg.NewPtrHeartbeatRequest()
-			req.Group, req.MemberID, req.Generation = l.group, l.member, l.generation
+			req.Group, req.Generation = l.group, l.generation
+			req.InstanceID, req.MemberID = &l.instance, l.member
 			_, _ = req.RequestWith(ctx, l.client) // if the session expires, the next commit fails
 		}
 	}
@@ -102,15 +109,11 @@ func (l *redriveLock) release() {
 	l.stop()
 	l.heartbeats.Wait()
 	defer l.client.Close()
-	if l.member == "" {
-		return
-	}
-	const timeout = 5 * time.Second
+	const timeout = 2 * time.Second
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	req := kmsg.NewPtrLeaveGroupRequest()
-	req.Group, req.MemberID = l.group, l.member
-	req.Members = []kmsg.LeaveGroupRequestMember{{MemberID: l.member}}
+	req.Group, req.Members = l.group, []kmsg.LeaveGroupRequestMember{{InstanceID: &l.instance}}
 	_, _ = req.RequestWith(ctx, l.client) // otherwise the session expires
 }
 

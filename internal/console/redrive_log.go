@@ -5,11 +5,13 @@ import (
 	"errors"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/console/deadletter"
 	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/sched"
 )
 
 // redriveLog tracks which records of a dead letter topic have been redriven. It is stored as the committed offsets
@@ -26,10 +28,28 @@ type redriveLog struct {
 // redriveGroup returns the name of the group that stores a topic's redrive progress.
 func redriveGroup(topic string) string { return sampler.RedriveGroupPrefix + topic }
 
+// awaitCoordinator repeats a request for a few seconds while the group's coordinator is starting or moving. The cluster's client
+// gives up sooner than Kafka needs to create __consumer_offsets for the first group.
+func awaitCoordinator(ctx context.Context, request func(context.Context) error) error {
+	const attempts, backoff = 8, 400 * time.Millisecond
+	for attempt := 1; ; attempt++ {
+		err := request(ctx)
+		unavailable := errors.Is(err, kerr.CoordinatorNotAvailable) || errors.Is(err, kerr.CoordinatorLoadInProgress) ||
+			errors.Is(err, kerr.NotCoordinator)
+		if !unavailable || attempt == attempts || sched.Sleep(ctx, backoff) != nil {
+			return err
+		}
+	}
+}
+
 // loadRedriveLog fetches the redrive progress of the partitions in bounds.
 func (k *cluster) loadRedriveLog(ctx context.Context, topic *sampler.Topic, bounds map[int32]sampler.Bounds) (*redriveLog, error) {
 	m := &redriveLog{k: k, topic: topic, at: map[int32]*deadletter.Offsets{}, dirty: map[int32]bool{}, whole: true}
-	responses, err := k.Admin.FetchOffsets(ctx, redriveGroup(topic.Name))
+	var responses kadm.OffsetResponses
+	err := awaitCoordinator(ctx, func(ctx context.Context) (err error) {
+		responses, err = k.Admin.FetchOffsets(ctx, redriveGroup(topic.Name))
+		return err
+	})
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 		return m.startAt(bounds), err
 	}
@@ -92,6 +112,14 @@ func (m *redriveLog) save(ctx context.Context) error {
 	if m.lock != nil {
 		req.MemberID, req.Generation = m.lock.member, m.lock.generation
 	}
+	if err := awaitCoordinator(ctx, func(ctx context.Context) error { return m.commit(ctx, req) }); err != nil {
+		return err
+	}
+	clear(m.dirty)
+	return nil
+}
+
+func (m *redriveLog) commit(ctx context.Context, req *kmsg.OffsetCommitRequest) error {
 	resp, err := req.RequestWith(ctx, m.k.Client)
 	if err != nil {
 		return err
@@ -103,6 +131,5 @@ func (m *redriveLog) save(ctx context.Context) error {
 			}
 		}
 	}
-	clear(m.dirty)
 	return nil
 }
