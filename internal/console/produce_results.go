@@ -51,6 +51,10 @@ func explainProduceError(err error) error {
 		return &failure.Error{Status: 413, Code: kerr.MessageTooLarge.Message,
 			Message: "The record exceeds the topic's maximum size.",
 			Hint:    "The limit is the topic config max.message.bytes, which defaults to the broker config message.max.bytes."}
+	case errors.Is(err, kerr.InvalidRecord): // the client does not pass on the broker's reason
+		return &failure.Error{Status: 400, Code: kerr.InvalidRecord.Message, Message: "The broker rejected the record as invalid.",
+			Hint: "A compacted topic requires a key. A topic with schema validation requires a registered schema, " +
+				"which brolga produce uses with --value-schema or --key-schema."}
 	case lostSequence(err):
 		return &failure.Error{Status: 502, Code: kerr.OutOfOrderSequenceNumber.Message,
 			Message: "The broker has lost track of this producer. " + unknownOutcome}
