@@ -152,6 +152,9 @@ func (p *parser) root(text []byte) *yaml.Node {
 		case err != nil:
 			p.addSyntaxError(err)
 			return nil
+		case expandedBytes(&doc) > maxFileBytes:
+			p.addf(doc.Line, "the file is larger than %d MiB with its aliases expanded", maxFileBytes>>20)
+			return nil
 		case isNull(doc.Content[0]):
 		case root != nil:
 			p.addf(doc.Line, "the file has a second YAML document; remove the --- and merge their sections")

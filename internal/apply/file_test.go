@@ -96,6 +96,23 @@ func TestDiscards(t *testing.T) {
 	}
 }
 
+func TestUnparsedLimitNeedsConfirmation(t *testing.T) {
+	t.Parallel()
+	week, fullWidth := map[string]string{"retention.ms": "604800000"}, map[string]string{"retention.ms": "１０００"}
+	if len(Discards(week, fullWidth)) != 1 || len(Discards(fullWidth, fullWidth)) != 0 {
+		t.Errorf("got %q for the change, and %q for none", Discards(week, fullWidth), Discards(fullWidth, fullWidth))
+	}
+}
+
+func TestAliasesCountTowardsTheFileSize(t *testing.T) {
+	t.Parallel()
+	policy := "[&s " + strings.Repeat("x", 100_000) + strings.Repeat(",*s", 400) + "]"
+	_, err := parseText("topics:\n- name: a\n  configs:\n    cleanup.policy: " + policy)
+	if err == nil || !strings.Contains(err.Error(), "with its aliases expanded") {
+		t.Errorf("got %.200v", err)
+	}
+}
+
 func FuzzParse(f *testing.F) {
 	for text := range mistakes {
 		f.Add(text)

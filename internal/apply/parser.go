@@ -33,6 +33,17 @@ func resolve(n *yaml.Node) *yaml.Node {
 	return n
 }
 
+// expandedBytes returns the length of the scalars below n, counting each use of an alias. The YAML library limits only the number
+// of nodes that aliases expand to.
+func expandedBytes(n *yaml.Node) int64 {
+	n = resolve(n)
+	size := int64(len(n.Value))
+	for _, child := range n.Content {
+		size += expandedBytes(child)
+	}
+	return size
+}
+
 func isNull(n *yaml.Node) bool { return resolve(n).ShortTag() == "!!null" }
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

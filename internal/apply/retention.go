@@ -26,7 +26,7 @@ func Discards(before, after map[string]string) []string {
 	}
 	// These count under any policy, because topics with other policies inherit a broker's limits.
 	for _, key := range []string{"retention.ms", "retention.bytes", "delete.retention.ms", "min.compaction.lag.ms"} {
-		if retentionLimit(after[key]) < retentionLimit(before[key]) {
+		if lowers(before[key], after[key]) {
 			reasons = append(reasons, "lowering "+key+" can discard existing records")
 		}
 	}
@@ -36,11 +36,20 @@ func Discards(before, after map[string]string) []string {
 	return reasons
 }
 
-// retentionLimit treats a negative or unknown limit as infinite.
-func retentionLimit(value string) int64 {
+// lowers reports whether a limit may become lower. Kafka accepts numbers that brolga does not, such as those with full-width digits,
+// so a new value that cannot be parsed counts as lower.
+func lowers(before, after string) bool {
+	return before != after && retentionLimit(after, 0) < retentionLimit(before, math.MaxInt64)
+}
+
+// retentionLimit treats a negative or missing limit as infinite. It returns invalid if the value is not a number.
+func retentionLimit(value string, invalid int64) int64 {
 	n, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
-	if err != nil || n < 0 {
+	switch {
+	case value == "" || n < 0:
 		return math.MaxInt64
+	case err != nil:
+		return invalid
 	}
 	return n
 }
@@ -61,7 +70,7 @@ func defaultsDiscard(before, after map[string]string) []string {
 	for i := range reasons {
 		reasons[i] += " in topics that use the default"
 	}
-	if key := "backup.retention.ms"; retentionLimit(after[key]) < retentionLimit(before[key]) {
+	if key := "backup.retention.ms"; lowers(before[key], after[key]) {
 		reasons = append(reasons, "lowering "+key+" can delete existing backups")
 	}
 	return reasons
