@@ -61,6 +61,8 @@ func moveCheckpoints(t *testing.T, from, to *harness.Broker, topics []string) {
 			return slices.Contains(topics, topic)
 		}
 		lines := slices.DeleteFunc(checkpoint(t, to, name), about)
+		// Kafka writes no checksum, and brolga ignores a file whose checksum is outdated.
+		lines = slices.DeleteFunc(lines, func(line string) bool { return strings.HasPrefix(line, "brolga:crc:") })
 		for _, line := range checkpoint(t, from, name) {
 			if about(line) {
 				lines = append(lines, line)

@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -21,6 +22,7 @@ import (
 // closed.
 func TestOpensKafkasDirectories(t *testing.T) {
 	harness.NightlyOnly(t)
+	harness.NotInProfile(t, "it moves the directories of a single node")
 	t.Parallel()
 	from, to := harness.StartKafka(t, diskOverrides...), harness.Start(t, diskOverrides...)
 	d := fillDisk(t, from)
@@ -36,6 +38,7 @@ func TestOpensKafkasDirectories(t *testing.T) {
 // closed, and finds nothing to repair.
 func TestKafkaOpensOurDirectories(t *testing.T) {
 	harness.NightlyOnly(t)
+	harness.NotInProfile(t, "it moves the directories of a single node")
 	t.Parallel()
 	from, to := harness.Start(t, diskOverrides...), harness.StartKafka(t, diskOverrides...)
 	d := fillDisk(t, from)
@@ -148,9 +151,11 @@ func committed(t *testing.T, b *harness.Broker, topic string, end int64) []strin
 	client := harness.NewFranz(t, b.Address, kgo.KeepControlRecords(), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: kgo.NewOffset().AtStart()}}))
 	defer client.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
 	var lines []string
 	for {
-		fetches := client.PollFetches(t.Context())
+		fetches := client.PollFetches(ctx)
 		if err := fetches.Err0(); err != nil {
 			t.Fatal(err)
 		}

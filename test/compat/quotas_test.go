@@ -395,6 +395,7 @@ func TestShareConsumerUnderQuota(t *testing.T) {
 	if harness.Kafka() {
 		t.Skip("the test reads brolga's metrics")
 	}
+	harness.NotInProfile(t, "it sends raw requests to one broker, which must lead the partition")
 	const count = 30
 	metrics := fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t))
 	b := harness.Start(t, "quota.window.num=2", "metrics.listener=http://"+metrics)

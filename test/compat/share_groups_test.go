@@ -71,6 +71,7 @@ func abortText(t *testing.T, b *harness.Broker, topic, text string) {
 // TestShareGroupLimits verifies the group configs that limit the number of acquired records per partition, lock
 // renewal, and the session timeout of a dead member.
 func TestShareGroupLimits(t *testing.T) {
+	harness.NotInProfile(t, "the first fetch must reach the limit, but the profile rolls and evicts segments meanwhile")
 	t.Parallel()
 	b := harness.Start(t, "group.share.min.session.timeout.ms=1000", "group.share.min.heartbeat.interval.ms=100")
 	harness.CreateTopic(t, b.Address, "pile", 1)
