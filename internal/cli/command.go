@@ -60,8 +60,21 @@ func (t tool) command(env *process.Env) *cobra.Command {
 	cmd.Aliases, cmd.ValidArgsFunction = []string{t.name + ".sh"}, t.complete(env)
 	if !t.noShort && !t.extended {
 		cmd.Use, cmd.Aliases = strings.TrimPrefix(t.name, "kafka-"), append(cmd.Aliases, t.name)
+		cmd.Args = rejectPluralFamily
 	}
 	return cmd
+}
+
+// rejectPluralFamily catches `brolga topics list`, for which kafka-topics would only print its options.
+func rejectPluralFamily(tool *cobra.Command, args []string) error {
+	if len(args) == 0 || tool.CalledAs() != tool.Name() {
+		return nil
+	}
+	meant, rest, _ := tool.Root().Find([]string{strings.TrimSuffix(tool.Name(), "s"), args[0]}) // a family accepts any arguments
+	if len(rest) > 0 || native.IsKafkaTool(meant) {
+		return nil
+	}
+	return native.Usagef("%s is kafka-%s, which has no subcommands. Did you mean %s?", tool.CommandPath(), tool.Name(), meant.CommandPath())
 }
 
 // withKafkaTool adds the subcommands of the tool that has the same short name as a family.

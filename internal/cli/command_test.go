@@ -23,6 +23,10 @@ func TestCommandLine(t *testing.T) {
 		{"cluster --help", 0, "cluster-id"}, {"storage format --help", 0, "--cluster-id"}, {"storage --version", 0, process.Version},
 		{"help role lst", 2, "Did you mean list?"}, {"role --list", 2, "Did you mean list?"}, {"--json version", 0, `"kafkaVersion"`},
 		{"bakup", 2, "Did you mean backup?"}, {"kafka-topics.sh --version", 0, process.Version}, {"completion tcsh", 2, "Unsupported shell tcsh"},
+		{"topics list", 2, "Did you mean brolga topic list?"}, {"acls create", 2, "Did you mean brolga acl create?"},
+		{"topics --version", 0, process.Version}, {"kafka-topics list --version", 0, process.Version}, {"completion", 2, "Specify a shell"},
+		{"topic create t --partition 3", 2, "Did you mean --partitions?"}, {"consume --topic t", 2, "Give the topic as an argument"},
+		{"consume t --from-beginning", 2, "oldest record by default"}, {"consume t --folow", 2, "Did you mean --follow?"},
 		{"completion bash", 0, "complete -o default -o nospace -F __start_brolga kafka-topics\n"},
 		{"completion zsh", 0, "compdef _brolga kafka-topics\n"}, {"completion fish", 0, "complete -c kafka-topics -n"},
 	} {

@@ -28,11 +28,15 @@ func completionCommand(env *process.Env) *cobra.Command {
 		}
 	}
 	return &cobra.Command{
-		Use: "completion bash|zsh|fish", Short: "Generate a shell completion script", Args: cobra.ExactArgs(1),
-		Long:      "Prints a script that completes commands, flags, and names such as those of topics and groups.",
+		Use: "completion bash|zsh|fish", Short: "Generate a shell completion script", Args: cobra.MaximumNArgs(1),
+		Long: "Prints a script that completes commands, flags, and names such as those of topics and groups. " +
+			"The script for bash needs the bash-completion package.",
 		Example:   "# In ~/.bashrc\nsource <(brolga completion bash)\n\n# For fish\nbrolga completion fish | source",
 		ValidArgs: []string{"bash", "zsh", "fish"},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return native.Usagef("Specify a shell: bash, zsh or fish")
+			}
 			root := cmd.Root()
 			switch args[0] {
 			case "bash":

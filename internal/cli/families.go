@@ -50,6 +50,6 @@ const (
 	declarative = "Configuration as code"
 	Servers     = "Servers"
 	Operations  = "Operations"
-	kafkaTools  = "Kafka's tools (run as brolga kafka-topics, or through a link of that name)"
+	kafkaTools  = "Kafka's tools (run as brolga kafka-topics, as brolga topics, or through a link of that name)"
 	setup       = "Setup"
 )

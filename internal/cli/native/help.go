@@ -95,6 +95,7 @@ func commandList(parent *cobra.Command, group string) string {
 			width = max(width, len(listedName(cmd)))
 		}
 	}
+	slices.SortFunc(listed, func(a, b *cobra.Command) int { return strings.Compare(listedName(a), listedName(b)) })
 	var b strings.Builder
 	for _, cmd := range listed {
 		fmt.Fprintf(&b, "  %-*s  %s\n", max(width, 15), listedName(cmd), cmd.Short)

@@ -57,7 +57,7 @@ func AddConnectionFlags(env *process.Env, cmd *cobra.Command, to Connect) {
 	flags.String("tls-key", "", "PEM `file` with the key of the client certificate")
 	flags.String("sasl-user", "", "user `name` for SASL authentication")
 	flags.String("sasl-password-file", "", "`file` with the password (default: $BROLGA_SASL_PASSWORD, or a prompt)")
-	flags.String("sasl-mechanism", "", "`name`: SCRAM-SHA-512 (default), SCRAM-SHA-256 or PLAIN")
+	flags.String("sasl-mechanism", "", "SASL `mechanism`: SCRAM-SHA-512 (default), SCRAM-SHA-256 or PLAIN")
 	flags.Duration("request-timeout", 0, "how long to wait for a response, such as 10s")
 	if to == ClusterAndRegistry {
 		flags.String("registry", "", "`URL` of the schema registry (default: the cluster's own)")

@@ -2,10 +2,12 @@ package native
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/config/cmdline"
@@ -76,11 +78,35 @@ func suggest(parent *cobra.Command, name string) string {
 	return ""
 }
 
+// explainFlag adds to the error about an unknown flag what the user may have meant. Many come from habits with Kafka's tools.
+func explainFlag(cmd *cobra.Command, err error) error {
+	unknown, ok := errors.AsType[*pflag.NotExistError](err)
+	if !ok || unknown.GetSpecifiedShortnames() != "" {
+		return err
+	}
+	name := unknown.GetSpecifiedName()
+	switch argument := strings.ToUpper(name); {
+	case name == "from-beginning" && cmd.Name() == "consume":
+		return fmt.Errorf("%w. Reading starts at the oldest record by default", err)
+	case slices.ContainsFunc(strings.Fields(cmd.Use)[1:], func(word string) bool { return strings.Trim(word, "[].") == argument }):
+		return fmt.Errorf("%w. Give the %s as an argument, without a flag", err, name)
+	}
+	// cobra compares only the names of commands, so each flag is offered as one.
+	flags := &cobra.Command{SuggestionsMinimumDistance: 2}
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			flags.AddCommand(&cobra.Command{Use: "--" + f.Name, Run: func(*cobra.Command, []string) {}})
+		}
+	})
+	return fmt.Errorf("%w%s", err, suggest(flags, "--"+name))
+}
+
 // Execute runs the command that args select in a tree, and returns its exit code.
 func Execute(env *process.Env, root *cobra.Command, args []string) int {
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.CompletionOptions.DisableDefaultCmd = true
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { env.Outf("%s", Help(cmd)) })
+	root.SetFlagErrorFunc(explainFlag)
 	root.SetOut(env.Stdout)
 	root.SetErr(env.Stderr)
 	if cmd, _, err := root.Find(args); err == nil && cmd.Annotations[serviceKey] != "" {

@@ -151,6 +151,10 @@ func checkReady(ctx context.Context, address string) error {
 		return fmt.Errorf("Invalid address %s: expected http://host:port", address)
 	}
 	resp, err := healthClient.Do(req)
+	if errors.Is(err, syscall.ECONNREFUSED) {
+		return fmt.Errorf("The node is unreachable at %s (%w). Check that it is running and that this is its metrics.listener",
+			address, syscall.ECONNREFUSED)
+	}
 	if err != nil {
 		return fmt.Errorf("The node is unreachable: %w", err)
 	}

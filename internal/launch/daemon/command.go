@@ -15,7 +15,7 @@ import (
 // kafka-server-start and the container entry point call it directly.
 func ServerCommand(env *process.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "server [server.properties]", Short: "Start a broker",
+		Use: "server [server.properties]", Short: "Start a broker", SuggestFor: []string{"start", "run", "broker"},
 		Long: `Starts a broker. Without a properties file, it runs standalone: it listens on localhost:9092, serves the web console
 at http://localhost:8080 and a schema registry at http://localhost:8081, and stores its data in ./brolga-data. The properties file
 has the same format as for kafka-server-start.
