@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"slices"
 	"strings"
 
@@ -74,23 +73,9 @@ func parseACL(o *object) aclEntry {
 	return entry
 }
 
-// checkEffective rejects mistakes that brokers accept although the ACL never matches, which is dangerous if it denies access.
 func (s aclScope) checkEffective() error {
-	kind, name, _ := strings.Cut(s.Principal, ":")
-	spelled, unknownKind := names{"User", "Group", "Role"}.match(kind)
-	_, notAddress := netip.ParseAddr(s.Host)
-	_, notRange := netip.ParsePrefix(s.Host)
-	switch {
-	case slices.ContainsFunc([]string{kind, name, s.Name}, func(part string) bool { return strings.TrimSpace(part) != part }):
-		return fmt.Errorf("the principal %q or the name %q has a stray space", s.Principal, s.Name)
-	case unknownKind == nil && spelled != kind:
-		return fmt.Errorf("principals are case-sensitive; write %s: instead of %s:", spelled, kind)
-	case s.Host != auth.Wildcard && notAddress != nil && notRange != nil:
-		return fmt.Errorf("host %q is neither an IP address nor a range such as 10.0.0.0/8", s.Host)
-	case strings.HasSuffix(s.Name, auth.Wildcard) && (s.Name != auth.Wildcard || s.PatternType != "literal"):
-		return fmt.Errorf(`%q is not a pattern; use a prefix without "*" and patternType: prefixed, or "*" alone as a literal name`, s.Name)
-	}
-	return nil
+	a := auth.ACL{Principal: s.Principal, Host: s.Host, ResourceName: s.Name, PatternType: auth.PatternType(patternNames.number(s.PatternType))}
+	return a.CheckEffective()
 }
 
 // acls returns all ACLs in sorted order. Without an authorizer, the error is kerr.SecurityDisabled.

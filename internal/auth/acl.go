@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"fmt"
 	"net/netip"
 	"strings"
 )
@@ -176,6 +177,32 @@ func (o Operation) String() string {
 		return "UNKNOWN"
 	}
 	return names[o]
+}
+
+// CheckEffective returns an error for a mistake in the principal, the host or the resource name that brokers accept although the ACL
+// never matches, which is dangerous if it denies access. Tools call it before they create an ACL.
+func (a *ACL) CheckEffective() error {
+	kind, name, _ := strings.Cut(a.Principal, ":")
+	for _, part := range []string{kind, name, a.ResourceName} {
+		if strings.TrimSpace(part) != part {
+			return fmt.Errorf("the principal %q or the name %q has a stray space", a.Principal, a.ResourceName)
+		}
+	}
+	for _, known := range []string{UserType, GroupType, RoleType} {
+		if kind != known && strings.EqualFold(kind, known) {
+			return fmt.Errorf("principals are case-sensitive; write %s: instead of %s:", known, kind)
+		}
+	}
+	_, notAddress := netip.ParseAddr(a.Host)
+	_, notRange := netip.ParsePrefix(a.Host)
+	if a.Host != Wildcard && notAddress != nil && notRange != nil {
+		return fmt.Errorf("host %q is neither an IP address nor a range such as 10.0.0.0/8", a.Host)
+	}
+	if strings.HasSuffix(a.ResourceName, Wildcard) && (a.ResourceName != Wildcard || a.PatternType != Literal) {
+		return fmt.Errorf(`%q is not a pattern; use a prefix without "*" and the pattern type prefixed, or "*" alone as a literal name`,
+			a.ResourceName)
+	}
+	return nil
 }
 
 // String formats an ACL as Kafka's authorizer does, which prints a Java record.

@@ -45,6 +45,9 @@ func (c *call) addMissingACLs(k *cluster, acls []auth.ACL) (view.ACLPresetResult
 	index := new(auth.Index).Change(nil, existing).ChangeRoles(nil, members)
 	var missing []auth.ACL
 	for _, a := range acls {
+		if err := checkEffective(a); err != nil {
+			return view.ACLPresetResult{}, err
+		}
 		shown, _ := aclView(a)
 		exists := slices.Contains(existing, a)
 		v.ACLs = append(v.ACLs, view.PresetACL{ACL: shown, Exists: exists})

@@ -77,10 +77,21 @@ func (c *call) listACLs(q view.ACLQuery) (view.ACLPage, error) {
 
 func (c *call) addACL(in view.ACL) (view.Done, error) {
 	k, a, done, err := c.aclChange("--add", in)
-	if err != nil || c.dryRun {
+	if err != nil {
+		return done, err
+	}
+	if err := checkEffective(a); err != nil || c.dryRun {
 		return done, err
 	}
 	return done, c.createACLs(k, a)
+}
+
+// checkEffective applies only to new ACLs, so that an ineffective one can still be removed.
+func checkEffective(a auth.ACL) error {
+	if err := a.CheckEffective(); err != nil {
+		return failure.Invalid("", "The ACL would never match: "+err.Error()+".")
+	}
+	return nil
 }
 
 // createACLs creates ACLs in one request and logs each one that was created.

@@ -107,6 +107,9 @@ func acls(s shell) {
 	s.soonExits(0, "brolga acl list --principal many | grep -c User:many", "^1200$")
 	s.exits(0, "brolga acl create --principal a --operation write --topic sales.eu", "DENY ACL takes precedence")
 	s.exits(2, "brolga acl create --principal a --operation write --group g", "no effect")
+	for _, mistake := range []string{"a --topic 'sec*'", "a --topic 'pub, secret'", "role:r --topic t", "'User: a' --topic t"} {
+		s.exits(1, "brolga acl create --deny --operation read --principal "+mistake, "would never match")
+	}
 	s.soonExits(0, "brolga acl list --topic sales.eu | grep -c User:a", "^5$")
 	s.prints("brolga acl list --topic sales.eu --operation describe | grep -c User:a", "3")
 	s.exits(1, "brolga acl delete --topic sales.us -y", "no ACL matches")
