@@ -20,11 +20,12 @@ const maxRoundBytes = 900 << 10
 
 // batchWriter produces any number of records in order, and reports the outcome of each. It sends them in rounds, with one batch
 // per partition, and makes the rounds smaller if a topic rejects their size. It therefore needs no permission to read
-// max.message.bytes.
+// max.message.bytes. A broker rejects a whole batch for one invalid record, so the rounds also shrink until that record is alone.
 type batchWriter struct {
 	client  *kgo.Client
 	timeout time.Duration // for a round
 	limit   int           // bytes in a round with more than one record
+	count   int           // records in a round
 	known   map[string]bool
 	// stopsAtFailure makes the first rejected record the end of all writes.
 	stopsAtFailure bool
@@ -36,7 +37,7 @@ func newBatchWriter(k *cluster, options sampler.ProducerOptions, timeout time.Du
 	const backoff = 250 * time.Millisecond
 	client, err := k.NewProducer(options, kgo.ManualFlushing(), kgo.MaxBufferedRecords(maxRoundBytes),
 		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }), kgo.RecordRetries(1+int(timeout/backoff)*3/4))
-	return &batchWriter{client: client, timeout: timeout, limit: maxRoundBytes, known: map[string]bool{}}, err
+	return &batchWriter{client: client, timeout: timeout, limit: maxRoundBytes, count: maxRoundBytes, known: map[string]bool{}}, err
 }
 
 func (w *batchWriter) close() { w.client.Close() }
@@ -47,6 +48,7 @@ func (w *batchWriter) write(ctx context.Context, records []*kgo.Record) (failed 
 	for len(records) > 0 && w.broken == nil {
 		round, size := w.nextRound(records)
 		var again []*kgo.Record
+		w.count = min(2*w.count, maxRoundBytes)
 		for i, err := range w.send(ctx, round) {
 			r := round[i]
 			if failure.Denied(err) {
@@ -56,14 +58,16 @@ func (w *batchWriter) write(ctx context.Context, records []*kgo.Record) (failed 
 			case err == nil:
 				w.known[r.Topic] = true
 			case len(round) > 1 && (errors.Is(err, kerr.MessageTooLarge) || errors.Is(err, kerr.RecordListTooLarge)):
-				again = append(again, r)
+				again, w.limit = append(again, r), size/2
+			case len(round) > 1 && (errors.Is(err, kerr.InvalidRecord) || errors.Is(err, kerr.InvalidTimestamp)):
+				again, w.count = append(again, r), len(round)/2
 			default:
 				failed[r], first = err, cmp.Or(first, err)
 			}
 		}
 		records = records[len(round):]
 		if len(again) > 0 {
-			records, w.limit = append(again, records...), size/2
+			records = append(again, records...)
 		}
 		if w.stopsAtFailure {
 			w.broken = cmp.Or(w.broken, first)
@@ -79,7 +83,7 @@ func (w *batchWriter) write(ctx context.Context, records []*kgo.Record) (failed 
 // topic it may form several batches, and one of them could overtake another that is rejected.
 func (w *batchWriter) nextRound(records []*kgo.Record) (round []*kgo.Record, size int) {
 	for i, r := range records {
-		if i > 0 && (size+recordBytes(r) > w.limit || !w.known[records[i-1].Topic]) {
+		if i > 0 && (i == w.count || size+recordBytes(r) > w.limit || !w.known[records[i-1].Topic]) {
 			return records[:i], size
 		}
 		size += recordBytes(r)

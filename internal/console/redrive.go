@@ -27,6 +27,13 @@ func (c *call) redrive(in view.Redrive, write func(view.RedriveEvent) error) err
 	if len(in.Records) > maxRecords {
 		return failure.Invalid("records", fmt.Sprintf("At most %d records can be selected.", maxRecords))
 	}
+	var distinct []view.RecordRef
+	for _, ref := range in.Records {
+		if !slices.Contains(distinct, ref) {
+			distinct = append(distinct, ref)
+		}
+	}
+	in.Records = distinct
 	p, err := c.planStrictQuery(view.MessageQuery{
 		Position: view.PositionOldest, Search: in.Search, Isolation: view.ReadCommitted, Deserializers: in.Deserializers,
 	})

@@ -47,7 +47,7 @@ func TestRedrive(t *testing.T) {
 	w.letters("orders-dlq", 7)
 	w.fill("orders-dlq", 1, 1, func(int) string { return "no dead letter" })
 
-	one := w.redrive("", view.Redrive{Records: []view.RecordRef{{Offset: 5}}})
+	one := w.redrive("", view.Redrive{Records: []view.RecordRef{{Offset: 5}, {Offset: 5}}})
 	if one.Sent != 1 || one.Command == "" {
 		t.Errorf("one: %+v", one)
 	}

@@ -137,6 +137,12 @@ func redriving(s shell) {
 	s.run(`brolga topic create race race-dlq; seq 3000 | tee sent | brolga produce race-dlq -H __connect.errors.topic=race
 		for i in 1 2 3; do brolga redrive race-dlq -y & done; wait
 		brolga consume race | cmp - sent`)
+	s.run(`brolga topic create table -c cleanup.policy=compact; brolga topic create table-dlq
+		seq -f k:%g 600 | brolga produce table-dlq --key-separator : -H __connect.errors.topic=table
+		brolga produce table-dlq --value 'no key' -H __connect.errors.topic=table
+		seq -f k:%g 601 1200 | brolga produce table-dlq --key-separator : -H __connect.errors.topic=table`)
+	s.exits(1, "brolga redrive table-dlq -y", "1200 records from table-dlq redriven. 1 cannot")
+	s.run("brolga consume table | cmp - <(seq 1200)")
 	s.exits(1, "brolga group delete sent-back.work-dlq -y; brolga redrive work-dlq --dry-run", "5000 records from.*1 cannot")
 }
 
