@@ -53,6 +53,9 @@ type AccessQuestion struct {
 	ResourceName string `json:"resourceName"`
 }
 
+// ReasonSuperUser is the Reason of every Explanation for a super user.
+const ReasonSuperUser = "The principal is listed in super.users."
+
 // Explanation is the decision of a broker's authorizer, and the reason for it.
 type Explanation struct {
 	Principal string   `json:"principal"`

@@ -88,7 +88,7 @@ func (a *API) explainAccess(c *Call, question adminapi.AccessQuestion) (adminapi
 	e.Allowed, e.Rule = v.Allowed, aclDocument(v.By)
 	switch {
 	case a.Authorizer.IsSuper(q.Principal):
-		e.Reason = "The principal is listed in super.users."
+		e.Reason = adminapi.ReasonSuperUser
 	case v.By != nil && !v.Allowed:
 		e.Reason = strings.TrimSpace("An ACL denies it, and DENY takes precedence over ALLOW. " + index.ExplainMembership(q.Principal, v.By))
 	case v.By != nil:

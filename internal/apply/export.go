@@ -71,8 +71,8 @@ func (e *exporter) exportSchemas(ctx context.Context) error {
 			return err
 		}
 	}
-	if level, err := e.cluster.setting(ctx, "config", ""); err == nil && level != "BACKWARD" {
-		e.warnf("The registry's default compatibility level is %s, which a file cannot describe.", level)
+	if err := e.warnAboutSettings(ctx, subjects); err != nil {
+		return err
 	}
 	added := map[*schemaEntry]bool{}
 	var add func(*schemaEntry)
@@ -95,6 +95,39 @@ func (e *exporter) exportSchemas(ctx context.Context) error {
 	for _, subject := range subjects {
 		for _, entry := range versions.of(subject) {
 			add(entry)
+		}
+	}
+	return nil
+}
+
+// warnAboutSettings names the settings of the registry, its contexts and its subjects that the file omits.
+func (e *exporter) warnAboutSettings(ctx context.Context, subjects []string) error {
+	scopes := map[string]string{"": "the registry"}
+	for _, subject := range subjects {
+		scopes[subject] = "subject " + subject
+		if prefix, _ := schemaclient.SplitContext(subject); prefix != "" {
+			scopes[prefix] = "context " + prefix
+		}
+	}
+	for _, scope := range sortedKeys(scopes) {
+		settings := map[string]any{}
+		for _, name := range []string{"config", "mode"} {
+			// Other errors mean that the scope has no settings of its own, or that the registry does not have this kind.
+			if err := e.cluster.Registry.Do(ctx, http.MethodGet, schemaclient.SettingPath(name, scope), nil, &settings); schemaclient.IsOutage(err) {
+				return err
+			}
+		}
+		if _, isSubject := slices.BinarySearch(subjects, scope); isSubject || scope == "" && settings["compatibilityLevel"] == "BACKWARD" {
+			delete(settings, "compatibilityLevel")
+		}
+		var omitted []string
+		for _, key := range sortedKeys(settings) {
+			if value := settings[key]; value != nil && value != "READWRITE" {
+				omitted = append(omitted, fmt.Sprint(key, "=", value))
+			}
+		}
+		if len(omitted) > 0 {
+			e.warnf("A file cannot describe these settings of %s: %s.", scopes[scope], strings.Join(omitted, ", "))
 		}
 	}
 	return nil

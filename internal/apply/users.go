@@ -111,7 +111,9 @@ func (p *Plan) planUsers(ctx context.Context) error {
 	for _, name := range sortedKeys(have) {
 		for _, mechanism := range sortedKeys(have[name]) {
 			if !slices.Contains(listed[name], mechanism) && !isBuiltIn(name) && p.prunes(Users, name+" ("+mechanism+")") {
-				p.planCredentialDeletion(ctx, name, mechanism)
+				if err := p.planCredentialDeletion(ctx, name, mechanism); err != nil {
+					return err
+				}
 			}
 		}
 	}

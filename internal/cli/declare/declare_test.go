@@ -2,6 +2,7 @@ package declare
 
 import (
 	"encoding/json"
+	"net/http"
 	"os"
 	"regexp"
 	"strings"
@@ -161,8 +162,10 @@ users:
 - {name: root, passwordEnv: BROLGA_SASL_PASSWORD}
 - {name: ops, passwordEnv: BROLGA_SASL_PASSWORD}
 - {name: viewer, passwordEnv: BROLGA_SASL_PASSWORD}
+- {name: peer, passwordEnv: BROLGA_SASL_PASSWORD}
 - {name: shop, passwordEnv: SHOP_PASSWORD, mechanisms: [SCRAM-SHA-256, SCRAM-SHA-512]}
 acls:
+- {principal: "User:peer", resource: cluster, operations: [ClusterAction], host: 10.0.0.1}
 - {principal: "User:ops", resource: cluster, operations: [Alter]}
 - {principal: "User:viewer", resource: cluster, operations: [Describe, Create]}`, 0)
 	const shop = "users: [{name: shop, passwordEnv: SHOP_PASSWORD, mechanisms: [SCRAM-SHA-512]}]"
@@ -175,8 +178,28 @@ acls:
 	c.run("export --only acls --sasl-user shop", "", 1, "CLUSTER_AUTHORIZATION_FAILED")
 	c.run("apply - --reset-passwords", shop, 0, "Applied 2 changes")
 	c.run("apply - --sasl-user ops --prune users --yes", "users: []", 0, "ops is not pruned", "root is not pruned", "Applied 3 changes")
+	c.run("diff - --prune users", "users: []", native.ExitDifferences, "peer is not pruned")
+	c.run("apply -", `acls: [{principal: "User:*", resource: cluster, operations: [ClusterAction]}]`, 0)
+	c.run("diff - --prune users", "users: []", native.ExitDifferences, "root is not pruned", "- user ops")
 	c.run("diff - --sasl-user ops --prune acls", "acls: []", native.ExitDifferences, "lock yourself out")
 	c.run("diff -", `acls: [{principal: "User: ops", resource: cluster, operations: [All], permission: deny}]`, 1, "stray space")
+}
+
+func TestExportWarnsAboutRegistrySettings(t *testing.T) {
+	c := start(t)
+	c.run("apply -", `schemas: [{subject: s, type: avro, schema: '"int"', compatibility: FULL}, {subject: ":.c:s", type: avro, schema: '"int"'}]`, 0)
+	for path, body := range map[string]string{
+		"config/:.c:": `{"compatibility":"NONE"}`, "config/s": `{"normalize":true}`, "mode/s": `{"mode":"READONLY"}`,
+	} {
+		req, _ := http.NewRequestWithContext(t.Context(), http.MethodPut, "http://"+c.registry+"/"+path, strings.NewReader(body))
+		req.Header.Set("Content-Type", "application/json")
+		resp, err := http.DefaultClient.Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp.Body.Close()
+	}
+	c.run("export", "", 0, "context :.c:: compatibilityLevel=NONE", "subject s: mode=READONLY, normalize=true.")
 }
 
 func TestReferencesSurviveOtherVersionNumbers(t *testing.T) {
