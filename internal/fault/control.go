@@ -10,6 +10,8 @@ import (
 	"time"
 )
 
+const maxCommandBytes = 64 << 10
+
 // command is a line of the control protocol, which docs/use/fault-injection.md describes.
 type command struct {
 	Op    string          `json:"op"`
@@ -26,9 +28,23 @@ type status struct {
 // Serve reads one JSON command per line and writes one line in reply to each, until the commands end.
 func (in *Injector) Serve(commands io.Reader, replies io.Writer) error {
 	s := session{injector: in}
-	lines := bufio.NewScanner(commands)
-	for lines.Scan() {
-		reply, err := s.execute(lines.Bytes())
+	lines := bufio.NewReaderSize(commands, maxCommandBytes)
+	for {
+		line, tooLong, err := lines.ReadLine()
+		for more := tooLong; more && err == nil; {
+			_, more, err = lines.ReadLine()
+		}
+		if errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		var reply any
+		if tooLong {
+			err = fmt.Errorf("invalid command: it is longer than %d bytes", maxCommandBytes)
+		} else {
+			reply, err = s.execute(line)
+		}
 		if err != nil {
 			reply = map[string]string{"error": err.Error()}
 		}
@@ -36,7 +52,6 @@ func (in *Injector) Serve(commands io.Reader, replies io.Writer) error {
 			return err
 		}
 	}
-	return lines.Err()
 }
 
 type session struct {

@@ -94,10 +94,11 @@ func FuzzCommands(f *testing.F) {
 {"op":"clear"}
 {"op":"remove","id":1}
 {"op":"remove","id":2}`)
+	f.Add(strings.Repeat("x", 2*maxCommandBytes) + "\n{}")
 	f.Fuzz(func(t *testing.T, commands string) {
 		var replies bytes.Buffer
-		if new(Injector).Serve(strings.NewReader(commands+"\n"), &replies) != nil {
-			return // a line is too long
+		if err := new(Injector).Serve(strings.NewReader(commands+"\n"), &replies); err != nil {
+			t.Fatal(err)
 		}
 		unanswered := strings.Count(commands, "\n") + 1
 		for line := range bytes.Lines(replies.Bytes()) {
