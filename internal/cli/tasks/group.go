@@ -68,6 +68,9 @@ func (c call) listGroups(kind, topic string) error {
 	var all []groupSummary
 	var rows [][]string
 	for _, g := range groups {
+		if hasCode(g.Problem, kerr.GroupIDNotFound) { // deleted after it was listed
+			continue
+		}
 		s := summarizeGroup(g)
 		mayRead := g.Problem != nil || slices.ContainsFunc(g.Offsets, func(o view.GroupOffset) bool { return o.Topic == topic })
 		if kind != "" && s.Type != kind || topic != "" && !mayRead {
