@@ -37,7 +37,7 @@ func TestClientReleases(t *testing.T) {
 			if !slices.Equal(got, want) {
 				t.Errorf("got %.10q, want %.10q", got, want)
 			}
-			if harness.Kafka() {
+			if harness.Kafka() || harness.Nodes() > 1 { // the rest scrapes one broker, and a client may push to any
 				return
 			}
 			if n := harness.Scrape(t, url).Sum("kafka_network_requestmetrics_requests_total", "Telemetry"); n > 0 {
