@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
@@ -205,7 +206,7 @@ func (s *script) promote() bool {
 	s.w.mirror.source.stopBank()
 	q := adminapi.MirrorChange{Name: bankMirror, TimeoutMs: operationMs}
 	for !operate(s, "promote", (*mirror.Manager).Promote, q) {
-		s.w.mirror.source.repeatPurges()
+		s.w.mirror.source.repeatPurges(s.obstacle)
 		image := s.w.seen.latest
 		for t, mt := range image.MirrorTopics(bankMirror) {
 			if mt.State == metadata.MirrorFailed || stoppedElsewhere(image, t) {
@@ -222,11 +223,18 @@ func (s *script) promote() bool {
 	return true
 }
 
-// repeatPurges deletes the processed orders again. A crash of the source can undo a purge that the mirror has already followed, and
-// promote rejects a copy that starts later than its source.
-func (w *simulation) repeatPurges() {
+// repeatPurges deletes the processed orders again, up to the offsets that an obstacle names. Promote rejects a copy that starts later
+// than its source. That happens if a crash of the source undoes a purge that the mirror has already followed, and on the way back if
+// such a purge has returned with the replica that had applied it.
+func (w *simulation) repeatPurges(obstacle string) {
 	for _, t := range w.mirror.tellers {
-		again := &teller{number: t.number, position: w.mirror.starts[partitionName{ordersTopic, t.number}]}
+		_, rest, found := strings.Cut(obstacle, fmt.Sprintf("%s: partition %d starts at offset ", ordersTopic, t.number))
+		if !found {
+			continue
+		}
+		again := &teller{number: t.number}
+		_, err := fmt.Sscanf(rest, "%d,", &again.position)
+		must(err)
 		w.clients.perform(&again.script, func() {
 			again.update()
 			again.purge()
