@@ -148,6 +148,7 @@ flow("an added cluster has an external registry, or explains how to get one", as
   await visit(page, "/clusters/plain/schemas", "Schemas");
   await page.getByText("No schema registry is configured").waitFor();
   await review(page, "schemas-empty");
+  if (process.env.BROLGA_TEST_PROFILE) return; // the console of a secured cluster refuses to add that cluster again
   await visit(page, "/clusters", "Clusters");
   await page.getByRole("button", { name: "Add cluster" }).click();
   await dialog.getByLabel("Name", { exact: true }).fill("external");
