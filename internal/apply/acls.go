@@ -74,7 +74,8 @@ func parseACL(o *object) aclEntry {
 }
 
 func (s aclScope) checkEffective() error {
-	a := auth.ACL{Principal: s.Principal, Host: s.Host, ResourceName: s.Name, PatternType: auth.PatternType(patternNames.number(s.PatternType))}
+	pattern := auth.PatternType(patternNames.number(s.PatternType))
+	a := auth.ACL{Principal: s.Principal, Host: s.Host, ResourceName: s.Name, PatternType: pattern}
 	return a.CheckEffective()
 }
 

@@ -187,7 +187,9 @@ acls:
 
 func TestExportWarnsAboutRegistrySettings(t *testing.T) {
 	c := start(t)
-	c.run("apply -", `schemas: [{subject: s, type: avro, schema: '"int"', compatibility: FULL}, {subject: ":.c:s", type: avro, schema: '"int"'}]`, 0)
+	c.run("apply -", `schemas:
+- {subject: s, type: avro, schema: '"int"', compatibility: FULL}
+- {subject: ":.c:s", type: avro, schema: '"int"'}`, 0)
 	for path, body := range map[string]string{
 		"config/:.c:": `{"compatibility":"NONE"}`, "config/s": `{"normalize":true}`, "mode/s": `{"mode":"READONLY"}`,
 	} {
