@@ -74,3 +74,25 @@ func TestEpochWithoutBatches(t *testing.T) {
 		t.Errorf("truncated at its end: %v", got)
 	}
 }
+
+// TestReplicatedGapCountsAsPurge uses a gap within one leader epoch, because a gap before a new epoch counts for another reason.
+func TestReplicatedGapCountsAsPurge(t *testing.T) {
+	w := newTestEnv(t)
+	leader, follower := w.open(), newTestEnv(t).open()
+	for range 3 {
+		w.append(leader, 3, records(1, 10, 0))
+	}
+	all := readAll(t, leader, 0, 1<<20)
+	size := len(all) / 3
+	if _, _, err := follower.Replicate(3, slices.Concat(all[:size], all[2*size:]), 0); err != nil {
+		t.Fatal(err)
+	}
+	s, purges, err := follower.ReadForReplica(0, 1<<20, 3, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Release()
+	if purges.End != 3 {
+		t.Errorf("purged up to offset %d, want 3", purges.End)
+	}
+}
