@@ -79,7 +79,7 @@ func TestServerToleratesUnknownKeys(t *testing.T) {
 			}
 		}
 	}
-	if lines != 1 {
+	if starts := strings.Count(b.Log(), "Starting brolga"); lines != starts { // a restored cluster has started twice
 		t.Errorf("%d lines about unknown keys in\n%s", lines, b.Log())
 	}
 }

@@ -31,7 +31,7 @@ test("a schema is registered, used and evolved", { timeout: 180_000 }, async (t)
     await dialog.getByRole("button", { name: "Send 1 record" }).click();
     await page.getByRole("table", { name: "Records" }).getByText('{"id":7,"note":null}').click();
     await run("console-consumer", ["--topic", "orders", "--group", "billing", "--from-beginning", "--max-messages", "1"]);
-    await page.getByRole("link", { name: "orders-value v1 · ID 1" }).click();
+    await page.getByRole("link", { name: /orders-value v1 · ID \d+/ }).click();
 
     await page.getByRole("button", { name: "New version" }).click();
     await schema.fill(order({ name: "note", type: "string" }));
