@@ -197,5 +197,15 @@ func (l *Log) decodeSnapshot(offset int64, b []byte) (*producers, error) {
 	if known && sum != crc32.ChecksumIEEE(b) {
 		return nil, errBadSnapshot
 	}
-	return decodeProducers(b, l.env.maxProducers())
+	ps, err := decodeProducers(b, l.env.maxProducers())
+	if err != nil || known {
+		return ps, err
+	}
+	// Only its name ties an unlisted snapshot to an offset. State from a later one would make new batches look like duplicates.
+	for _, p := range ps.byID {
+		if p.n > 0 && p.last().lastOffset >= offset || p.txnFirstOffset >= offset {
+			return nil, errBadSnapshot
+		}
+	}
+	return ps, nil
 }
