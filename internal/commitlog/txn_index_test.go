@@ -70,9 +70,10 @@ func TestTransactionIndexesAreRebuiltOnLoad(t *testing.T) {
 		},
 	}
 	for name, damage := range damages {
-		for start, option := range map[string]func(int64) func(*Options){"clean": cleanAt, "unclean": recoveryPoint} {
+		for start, option := range map[string]func(int64) func(*Options){"clean": cleanAt, "unclean": recoveryPoint, "unverified": cleanAt} {
 			t.Run(name+"/"+start, func(t *testing.T) {
 				w := newTestEnv(t)
+				w.env.VerifyFiles = start != "unverified" // otherwise the checksums reveal the damage
 				w.cfg.SegmentBytes = 800
 				abort := func(l *Log, producer int64) {
 					w.append(l, 0, txnBatch(producer, 0, 0, 1, true))
