@@ -163,7 +163,11 @@ func TestObserverBeginsWithASnapshot(t *testing.T) {
 		leader, epoch := c.leader()
 		for i := range 3 {
 			leader.fill(epoch, i*50, 50)
-			leader.snapshot()
+			// The observer may fetch from any controller, so none of them may retain the start of the log.
+			c.converge()
+			for _, n := range c.nodes {
+				n.snapshot()
+			}
 		}
 		leader.fill(epoch, 150, 5)
 		disk := vfs.NewMem()
