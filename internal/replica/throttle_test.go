@@ -113,7 +113,7 @@ func TestThrottledReplicasAllMakeProgress(t *testing.T) {
 					topics := []string{"a", "b", "c", "d"}
 					for i, name := range topics {
 						l.topic(name, pairs[i%2][0])
-						for range 60 {
+						for range 400 {
 							l.mustProduce(pairs[i%2][0], name, strings.Repeat("x", 1000))
 						}
 						for _, side := range sides {
@@ -123,17 +123,13 @@ func TestThrottledReplicasAllMakeProgress(t *testing.T) {
 					for i, name := range topics {
 						l.moveTo(name, keepLeader, nil, pairs[i%2][:]...)
 					}
-					<-time.After(40 * time.Second)
+					// Two fetchers compete for each turn of the quota, so their shares even out only over many turns.
+					<-time.After(200 * time.Second)
 					var copied []int64
 					for i, name := range topics {
 						copied = append(copied, l.part(pairs[i%2][1], name).log.EndOffset())
 					}
-					// One fetcher serves its partitions in turn, but the scheduler decides which of two fetchers gets the quota.
-					spread := int64(2)
-					if pairs[0] != pairs[1] {
-						spread = 4
-					}
-					if spread*slices.Min(copied) <= slices.Max(copied) {
+					if 2*slices.Min(copied) <= slices.Max(copied) {
 						t.Errorf("the partitions have copied %v records", copied)
 					}
 				}, 1, 2, 3)
