@@ -185,6 +185,10 @@ func TestPastMembershipDoesNotCount(t *testing.T) {
 		mustChange(t, func(done func(error)) { leader.q.AddLearner(m, done) })
 		past := leader.q.HighWatermark()
 		time.Sleep(time.Second)
+		// The leader announces the commit of the removal only once. Delay the commit, so that this message cannot
+		// overtake the entry in the test network.
+		c.net.isolate(leader.id(), c.ids, true)
+		time.AfterFunc(10*time.Millisecond, func() { c.net.isolate(leader.id(), c.ids, false) })
 		mustChange(t, func(done func(error)) { leader.q.Remove(m.RaftID, done) })
 		leader.write(epoch, "a")
 		time.Sleep(time.Second)
