@@ -87,12 +87,19 @@ func TestDiscards(t *testing.T) {
 	for _, c := range []struct{ key, safer, riskier string }{
 		{"retention.ms", "-1", "9000"}, {"retention.ms", "10000", "9000"}, {"retention.bytes", "-1", "0"}, {"delete.retention.ms", "2", "1"},
 		{"min.compaction.lag.ms", "1", "0"}, {"cleanup.policy", "delete", "compact,delete"}, {"cleanup.policy", "", "delete"},
-		{"remote.storage.enable", "true", "false"},
+		{"remote.storage.enable", "true", "false"}, {"unclean.leader.election.enable", "false", " TRUE"},
 	} {
 		safer, riskier := map[string]string{c.key: c.safer}, map[string]string{c.key: c.riskier}
 		if len(Discards(safer, riskier)) != 1 || len(Discards(riskier, safer)) != 0 || !AffectsRetention(c.key) {
 			t.Errorf("%v: got %q, and %q in reverse", c, Discards(safer, riskier), Discards(riskier, safer))
 		}
+	}
+}
+
+func TestUncleanElectionsByDefaultNeedConfirmation(t *testing.T) {
+	t.Parallel()
+	if reasons := defaultsDiscard(nil, map[string]string{"unclean.leader.election.enable": "true"}); len(reasons) != 1 {
+		t.Errorf("got %q", reasons)
 	}
 }
 

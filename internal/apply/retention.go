@@ -33,6 +33,9 @@ func Discards(before, after map[string]string) []string {
 	if config.IsTiered(before) && !config.IsTiered(after) {
 		reasons = append(reasons, "the records in tiered storage will be deleted")
 	}
+	if key := "unclean.leader.election.enable"; !config.IsTrue(before[key]) && config.IsTrue(after[key]) {
+		reasons = append(reasons, "an unclean leader election can discard acknowledged records")
+	}
 	return reasons
 }
 
@@ -78,6 +81,6 @@ func defaultsDiscard(before, after map[string]string) []string {
 
 // AffectsRetention reports whether a topic or broker config has a part in deciding which records are kept.
 func AffectsRetention(key string) bool {
-	parts := []string{"retention", "cleanup.policy", "compaction.lag", "remote.storage.enable"}
+	parts := []string{"retention", "cleanup.policy", "compaction.lag", "remote.storage.enable", "unclean.leader.election.enable"}
 	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(key, part) })
 }

@@ -42,14 +42,15 @@ func validateTiered(t TopicSettings, r resolver) error {
 }
 
 // IsTiered reports whether a topic's overrides enable tiered storage. No broker config provides a default.
-func IsTiered(overrides map[string]string) bool { return isTrue(overrides["remote.storage.enable"]) }
+func IsTiered(overrides map[string]string) bool { return IsTrue(overrides["remote.storage.enable"]) }
 
-func isTrue(value string) bool { return strings.EqualFold(strings.TrimSpace(value), "true") }
+// IsTrue reports whether value is true for a boolean config. As in Kafka, case and surrounding spaces are ignored.
+func IsTrue(value string) bool { return strings.EqualFold(strings.TrimSpace(value), "true") }
 
 // ValidateTieringChange rejects a change of a topic's overrides that disables tiered storage without confirming that the
 // remote records are to be deleted (KIP-950). The error is an *InvalidError with the code INVALID_CONFIG.
 func ValidateTieringChange(before, after map[string]string) error {
-	if !IsTiered(before) || IsTiered(after) || isTrue(after["remote.log.delete.on.disable"]) {
+	if !IsTiered(before) || IsTiered(after) || IsTrue(after["remote.log.delete.on.disable"]) {
 		return nil
 	}
 	return invalid("It is invalid to disable remote storage without deleting remote data. If you want to keep the remote data and turn ",
