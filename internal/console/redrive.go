@@ -325,6 +325,9 @@ func (j *redriveJob) checkTracking() error {
 var ErrUntrackable = errors.New("failed to track which records have been redriven")
 
 func (j *redriveJob) untrackable(err error) error {
+	if errors.Is(err, context.Canceled) {
+		return err
+	}
 	f, _ := failure.Explain(err)
 	if failure.Denied(err) {
 		return fmt.Errorf("%w. %s", ErrUntrackable, failure.Need("READ", "group "+redriveGroup(j.p.topic.Name)))

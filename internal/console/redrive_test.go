@@ -1,10 +1,13 @@
 package console
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -113,6 +116,34 @@ func TestOnlyOneRedriveOfATopicRunsAtATime(t *testing.T) {
 	}
 	if page := get[view.MessagePage](w, "GET", "topics/orders/messages", nil); len(page.Messages) != 1 {
 		t.Errorf("got %d records, want 1", len(page.Messages))
+	}
+}
+
+// The command suggests --untracked for ErrUntrackable, which is the wrong advice after Ctrl-C.
+func TestInterruptedRedriveIsNotUntrackable(t *testing.T) {
+	w := newTestEnv(t)
+	w.topic("orders", 3)
+	w.topic("orders-dlq", 1)
+	w.letters("orders-dlq", 1)
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	w.fake.ControlKey(kmsg.JoinGroup.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
+		interrupt()
+		return nil, nil, true
+	})
+	client, err := NewClient(ctx, ClientOptions{
+		Kafka: []kgo.Opt{kgo.SeedBrokers(w.fake.ListenAddrs()...)}, Timeout: time.Minute, Now: time.Now,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	letters, err := client.Reader(Selection{Topic: "orders-dlq", Raw: true, Warn: func(string) {}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := letters.Redrive(view.Redrive{}, false, func(view.RedriveProgress) {}); err == nil || errors.Is(err, ErrUntrackable) {
+		t.Errorf("got %v", err)
 	}
 }
 
