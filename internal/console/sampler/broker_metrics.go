@@ -188,7 +188,7 @@ func (k *Cluster) AllBrokerMetrics(ctx context.Context) *BrokerMetrics {
 		return m
 	}
 	k.AwaitRefresh(ctx, k.BrokerMetrics)
-	if m := k.BrokerMetrics.Newest.Load(); !m.Charts {
+	if m := k.BrokerMetrics.Newest.Load(); m == nil || !m.Charts {
 		return m
 	}
 	return nil // the refresh failed

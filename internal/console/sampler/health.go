@@ -133,7 +133,7 @@ func (k *Cluster) AwaitSamples(ctx context.Context) {
 func (k *Cluster) hasRecentSamples() bool {
 	now, p := k.Now(), k.Probes.Newest.Load()
 	switch {
-	case !k.Probes.sampled(now, awaitLimit):
+	case p == nil || !k.Probes.sampled(now, awaitLimit): // the first probe may have finished since p was loaded
 		return false
 	case p.source == nil:
 		return true
