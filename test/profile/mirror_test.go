@@ -3,6 +3,8 @@
 package profile
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -15,23 +17,23 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// request sends a request to a schema registry, and returns an error unless the response contains want.
-func request(t *testing.T, method, url, body, want string) error {
+// request sends a request to a schema registry and returns the response. It returns an error unless the response contains want.
+func request(t *testing.T, method, url, body, want string) ([]byte, error) {
 	req, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	req.Header.Set("Content-Type", "application/json")
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
 	if !strings.Contains(string(text), want) {
-		return fmt.Errorf("%s %s returned %s, want %s", method, url, text, want)
+		return nil, fmt.Errorf("%s %s returned %s, want %s", method, url, text, want)
 	}
-	return err
+	return text, err
 }
 
 // TestMirror moves remote records, transactions, offsets and schemas between two clusters that have every feature enabled. The copy
@@ -42,13 +44,26 @@ func TestMirror(t *testing.T) {
 	transform := func(address string) {
 		harness.Franz{}.Transform(t, address, harness.Transformation{Count: transformed, Group: "g", From: "t", To: "copy", TransactionalID: "x"})
 	}
-	register := func(registry, kind, want string) {
+	register := func(registry, kind, want string) (id int) {
 		t.Helper()
 		body := fmt.Sprintf(`{"schema": "\"%s\""}`, kind)
-		waittest.Eventually(t, time.Minute, func() error { return request(t, "POST", registry+"/subjects/"+kind+"/versions", body, want) })
+		var schema struct{ ID int }
+		waittest.Eventually(t, time.Minute, func() error {
+			text, err := request(t, "POST", registry+"/subjects/"+kind+"/versions", body, want)
+			return cmp.Or(err, json.Unmarshal(text, &schema))
+		})
+		return schema.ID
+	}
+	// A restored cluster skips the IDs that it may have issued after its backup.
+	checkNext := func(id, previous int) {
+		t.Helper()
+		if skipped := id - previous - 1; skipped < 0 || skipped > 0 && harness.Profile() != "restored" {
+			t.Errorf("schema ID %d follows %d", id, previous)
+		}
 	}
 	transform(source.Address)
-	register(source.registry, "string", `"id":1`)
+	first := register(source.registry, "string", `"id"`)
+	checkNext(first, 0)
 
 	file, settings := harness.MirrorSource(t, source.Address)
 	registry := fmt.Sprint("http://127.0.0.1:", harness.FreePort(t))
@@ -61,20 +76,23 @@ func TestMirror(t *testing.T) {
 	}
 	brolga("mirror create old --topics .* --groups .* --config remote.storage.enable=true --yes")
 	brolga("mirror sync-group old g")
-	waittest.Eventually(t, time.Minute, func() error { return request(t, "GET", registry+"/schemas/ids/1", "", "string") })
+	waittest.Eventually(t, time.Minute, func() error {
+		_, err := request(t, "GET", fmt.Sprint(registry, "/schemas/ids/", first), "", "string")
+		return err
+	})
 	register(registry, "int", "is mirrored from another cluster")
 	if !harness.AwaitEviction(t, c.Address, "t") {
 		t.Error("the copy was not evicted")
 	}
 	brolga("backup create")
 	c.Kill()
-	register(source.registry, "long", `"id":2`)
+	register(source.registry, "long", fmt.Sprint(`"id":`, first+1))
 	c.Restart(t)
 	brolga("mirror verify " + file)
 	brolga("mirror promote old")
 	source.Kill()
 
-	register(registry, "int", `"id":3`)
+	checkNext(register(registry, "int", `"id"`), first+1)
 	transform(c.Address)
 	committed := func(topic string) []string {
 		all := harness.Values(harness.AllRecords(t, c.Address, topic))

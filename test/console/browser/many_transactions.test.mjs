@@ -18,6 +18,7 @@ test("10,000 transactional IDs", { timeout: 180_000 }, async (t) => {
     await page.getByRole("link", { name: "many-9999", exact: true }).waitFor();
     await page.getByRole("searchbox").fill("many-1234");
     await page.getByRole("link", { name: "many-1234", exact: true }).waitFor();
-    assert.match(await page.locator("main").innerText(), /1 of 10,00[01]/); // a restored cluster has one of its own
+    const restored = process.env.BROLGA_TEST_PROFILE === "restored"; // such a cluster has a transactional ID of its own
+    assert.match(await page.locator("main").innerText(), restored ? /1 of 10,001/ : /1 of 10,000/);
   });
 });

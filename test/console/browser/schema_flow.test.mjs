@@ -31,7 +31,8 @@ test("a schema is registered, used and evolved", { timeout: 180_000 }, async (t)
     await dialog.getByRole("button", { name: "Send 1 record" }).click();
     await page.getByRole("table", { name: "Records" }).getByText('{"id":7,"note":null}').click();
     await run("console-consumer", ["--topic", "orders", "--group", "billing", "--from-beginning", "--max-messages", "1"]);
-    await page.getByRole("link", { name: /orders-value v1 · ID \d+/ }).click();
+    const restored = process.env.BROLGA_TEST_PROFILE === "restored"; // a restore skips at least a million IDs
+    await page.getByRole("link", { name: restored ? /orders-value v1 · ID \d{7}/ : "orders-value v1 · ID 1" }).click();
 
     await page.getByRole("button", { name: "New version" }).click();
     await schema.fill(order({ name: "note", type: "string" }));
