@@ -285,7 +285,7 @@ func (c *client) unanimous(topic string, agrees func(*sourceTopic) bool) bool {
 }
 
 // offsets lists an offset for each partition of the named topics.
-func (c *client) offsets(v *view, names []string, timestamp int64) map[string][]*offsetQuery {
+func (c *client) offsets(v *view, names []string, kind offsetKind) map[string][]*offsetQuery {
 	byTopic, byLeader := map[string][]*offsetQuery{}, map[string][]*offsetQuery{}
 	for _, name := range names {
 		for number, leader := range v.topic(name).partitions {
@@ -297,7 +297,7 @@ func (c *client) offsets(v *view, names []string, timestamp int64) map[string][]
 		}
 	}
 	addresses := sortedKeys(byLeader)
-	for i, err := range c.withEach(addresses, func(i int, l *link) error { return l.listOffsets(timestamp, byLeader[addresses[i]]) }) {
+	for i, err := range c.withEach(addresses, func(i int, l *link) error { return l.listOffsets(kind, byLeader[addresses[i]]) }) {
 		for _, q := range byLeader[addresses[i]] {
 			q.err = cmp.Or(err, q.err)
 		}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/controller"
-	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -68,7 +67,7 @@ func (l *link) readBounds(tasks []*task) error {
 		q := offsetQuery{partitionName: t.partitionName, epoch: t.source.epoch}
 		starts, ends = append(starts, new(q)), append(ends, new(q))
 	}
-	if err := cmp.Or(l.listOffsets(replica.EarliestTimestamp, starts), l.listOffsets(replica.LatestTimestamp, ends)); err != nil {
+	if err := cmp.Or(l.listOffsets(logStart, starts), l.listOffsets(highWatermark, ends)); err != nil {
 		return err
 	}
 	for i, t := range tasks {

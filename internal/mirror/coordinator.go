@@ -13,7 +13,6 @@ import (
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -157,7 +156,7 @@ func (c *coordinator) observe() error {
 	if err != nil {
 		return err
 	}
-	activity := slices.Concat(s.consumers(), s.growthSince(c.latest))
+	activity := slices.Concat(s.consumers(), s.growthSince(c.latest), s.unreplicatedSince(c.latest))
 	c.note(func(f *Findings) { f.Activity, f.Waiting = activity, s.newGroups(f) })
 	c.latest = s
 	if c.pending == nil || c.pending.obsolete(c.m.image.Load(), def, s) {
@@ -283,7 +282,7 @@ func (c *coordinator) measureGrowth(image *metadata.Image, v *view) {
 			names = append(names, t.Name)
 		}
 	}
-	ends, growth := c.client.offsets(v, names, replica.LatestTimestamp), map[string]int64{}
+	ends, growth := c.client.offsets(v, names, logEnd), map[string]int64{}
 	for _, name := range names {
 		var grown int64
 		for _, q := range ends[name] {

@@ -384,3 +384,23 @@ func TestRemoteRecordsOfACopyCannotBeGivenUp(t *testing.T) {
 	_, err := adminapi.Call[adminapi.RepairPlan](dest.ctx(), dest.client, adminapi.StorageRepairOperation, q)
 	check(t, matches("Topic t is mirrored", err))
 }
+
+// A producer with acks=1 may commit its input offsets while its output is still beyond the high watermark.
+func TestUnreplicatedRecordsDelayOffsetsAndPromotion(t *testing.T) {
+	source, dest, p := newPair(t, false)
+	p.set(func(req, resp wire.Message) {
+		if q, ok := req.(*wire.ListOffsetsRequest); ok && q.ReplicaId != -1 {
+			resp.(*wire.ListOffsetsResponse).Topics[0].Partitions[0].Offset++
+		}
+	})
+	const obstacle = `\[{"topic":"t","reason":"partition 0: offsets 2 to 2 have not been replicated`
+	dest.expectStatus(`"offsetObstacles":` + obstacle)
+	dest.expectStatus(`"obstacles":` + obstacle)
+	source.commit("g", "t", 1)
+	dest.expectObstacle(obstacle)
+	dest.run("sync-group", adminapi.SyncMirrorGroup{Name: "m", Group: "g", TimeoutMs: 300}, `"done":false`)
+	dest.expectOffset("g", "t", -1)
+	p.set(nil)
+	dest.run("promote", topics(), done)
+	dest.expectOffset("g", "t", 1)
+}

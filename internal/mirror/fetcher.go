@@ -159,7 +159,7 @@ func (f *fetcher) keepWatching(tasks []*task) error {
 	for _, t := range tasks {
 		ends = append(ends, &offsetQuery{partitionName: t.partitionName, epoch: t.source.epoch})
 	}
-	if err := f.link.listOffsets(replica.LatestTimestamp, ends); err != nil {
+	if err := f.link.listOffsets(highWatermark, ends); err != nil {
 		return err
 	}
 	for i, t := range tasks {

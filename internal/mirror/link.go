@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -177,10 +178,23 @@ type offsetQuery struct {
 
 var errOmitted = fmt.Errorf("%w: a requested entry is missing", errMalformed)
 
-// listOffsets answers queries for replica.EarliestTimestamp or replica.LatestTimestamp. A new leader whose high watermark may be
-// behind rejects the latter.
-func (l *link) listOffsets(timestamp int64, queries []*offsetQuery) error {
-	req := &wire.ListOffsetsRequest{ReplicaId: -1}
+// offsetKind holds the ListOffsets arguments that select an offset of a partition.
+type offsetKind struct {
+	replicaID int32
+	timestamp int64
+}
+
+var (
+	logStart = offsetKind{replicaID: -1, timestamp: replica.EarliestTimestamp}
+	// A new leader whose high watermark may be behind rejects a query for it.
+	highWatermark = offsetKind{replicaID: -1, timestamp: replica.LatestTimestamp}
+	// The log end includes records that the leader has acknowledged with acks=1, but not yet replicated. The replica ID is Kafka's
+	// ListOffsetsRequest.DEBUGGING_REPLICA_ID, which needs only DESCRIBE on the topic.
+	logEnd = offsetKind{replicaID: -2, timestamp: replica.LatestTimestamp}
+)
+
+func (l *link) listOffsets(kind offsetKind, queries []*offsetQuery) error {
+	req := &wire.ListOffsetsRequest{ReplicaId: kind.replicaID}
 	byName, index := map[partitionName]*offsetQuery{}, map[string]int{}
 	for _, q := range queries {
 		byName[q.partitionName], q.err = q, errOmitted
@@ -190,7 +204,7 @@ func (l *link) listOffsets(timestamp int64, queries []*offsetQuery) error {
 		}
 		t := &req.Topics[index[q.topic]]
 		t.Partitions = append(t.Partitions,
-			wire.ListOffsetsRequestListOffsetsPartition{PartitionIndex: q.number, CurrentLeaderEpoch: q.epoch, Timestamp: timestamp})
+			wire.ListOffsetsRequestListOffsetsPartition{PartitionIndex: q.number, CurrentLeaderEpoch: q.epoch, Timestamp: kind.timestamp})
 	}
 	var resp wire.ListOffsetsResponse
 	if err := l.call(req, listOffsetsVersion, &resp); err != nil {

@@ -10,12 +10,11 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// snapshot is the source's log starts, group offsets and high watermarks, read in that order. A copy that has reached the high
-// watermarks therefore has all output that applications wrote before they committed those offsets.
+// snapshot is the source's log starts, group offsets and log ends, read in that order. A copy that has reached the log ends therefore
+// has all output that applications wrote before they committed those offsets, even with acks=1.
 type snapshot struct {
 	stamp          wire.MirrorStamp
 	began, ended   time.Time
@@ -33,6 +32,8 @@ type topicSnapshot struct {
 	// starts lacks the partitions that appeared while the snapshot was read.
 	starts []int64
 	ends   []*offsetQuery
+	// watermarks are read after the ends, and are lower while the source has not replicated all records.
+	watermarks []*offsetQuery
 }
 
 // scope limits a snapshot for an operation. The zero value covers the whole mirror.
@@ -64,7 +65,7 @@ func (c *coordinator) read(source *client, v *view, sc scope) (*snapshot, error)
 		metadataOffset: image.EndOffset(), topics: map[string]*topicSnapshot{},
 	}
 	names := source.matching(image, def, v, sc.topics)
-	starts := source.offsets(v, names, replica.EarliestTimestamp)
+	starts := source.offsets(v, names, logStart)
 	if err := c.readGroups(source, def, v, names, sc, s); err != nil {
 		return nil, err
 	}
@@ -76,10 +77,12 @@ func (c *coordinator) read(source *client, v *view, sc scope) (*snapshot, error)
 	if sc.group != "" {
 		names = slices.DeleteFunc(names, func(name string) bool { return !s.groups[0].hasOffsets(name) })
 	}
-	ends := source.offsets(after, names, replica.LatestTimestamp)
+	ends := source.offsets(after, names, logEnd)
+	watermarks := source.offsets(after, names, highWatermark)
 	for _, name := range names {
 		now, before := after.topic(name), v.topic(name)
-		t := &topicSnapshot{id: now.id, ends: ends[name], err: cmp.Or(now.err, firstError(starts[name]), firstError(ends[name]))}
+		t := &topicSnapshot{id: now.id, ends: ends[name], watermarks: watermarks[name]}
+		t.err = cmp.Or(now.err, firstError(starts[name]), firstError(t.ends), firstError(t.watermarks))
 		if t.err == nil && before.err == nil && (before.id != now.id || len(before.partitions) > len(now.partitions)) {
 			t.err = errRecreated
 		}
@@ -237,6 +240,9 @@ func (s *snapshot) waitsFor(name string, r *reports) string {
 		if confirmed && p.SourceEpoch > end.epoch { // the end may have come from a deposed leader
 			end.offset, end.epoch = p.SourceEnd, p.SourceEpoch
 		}
+		if confirmed && p.SourceEnd < end.offset && p.HighWatermark >= p.SourceEnd {
+			return unreplicated(end.number, p.SourceEnd, end.offset)
+		}
 		if reason := behind(p, end.number, end.offset); reason != "" {
 			return reason
 		}
@@ -264,6 +270,34 @@ func behind(p *PartitionReport, number int32, end int64) string {
 			number, p.Stable)
 	}
 	return ""
+}
+
+// unreplicated describes the records between a source partition's high watermark and its log end, which cannot be fetched.
+func unreplicated(number int32, watermark, end int64) string {
+	return fmt.Sprintf("partition %d: offsets %d to %d have not been replicated in the source, so they cannot be copied; "+
+		"bring its followers back in sync", number, watermark, end-1)
+}
+
+// unreplicatedSince returns an issue for each topic with records that the source had in an older snapshot, which may be nil, and has
+// still not replicated.
+func (s *snapshot) unreplicatedSince(older *snapshot) (issues []issue) {
+	if older == nil {
+		return nil
+	}
+	for _, name := range sortedKeys(s.topics) {
+		now, before := s.topics[name], older.topics[name]
+		if before == nil || before.err != nil || now.err != nil {
+			continue
+		}
+		for i := range min(len(now.ends), len(before.ends)) {
+			watermark, end := now.watermarks[i].offset, now.ends[i].offset
+			if watermark < min(end, before.ends[i].offset) {
+				issues = append(issues, issue{Topic: name, Reason: unreplicated(now.ends[i].number, watermark, end)})
+				break
+			}
+		}
+	}
+	return issues
 }
 
 // consumers returns an issue for each source group and each of the snapshot's topics that it is reading.
@@ -299,7 +333,7 @@ func (t *topicSnapshot) endOffsets() (offsets []int64) {
 	return offsets
 }
 
-// offsetsOf returns a group's offsets for the topics that have reached the snapshot, capped at its high watermarks.
+// offsetsOf returns a group's offsets for the topics that have reached the snapshot, capped at its log ends.
 func (s *snapshot) offsetsOf(g *sourceGroup, topics map[string]*metadata.Topic) (offsets []group.MirroredOffset) {
 	for _, o := range g.offsets {
 		if t := topics[o.Topic]; t != nil && int(o.Partition) < len(s.topics[o.Topic].ends) {

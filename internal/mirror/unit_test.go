@@ -19,7 +19,6 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/peer"
-	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 	"github.com/brolga-io/brolga/internal/wire/wiretest"
@@ -164,7 +163,7 @@ func readEverything(t *testing.T, described, other []byte) {
 	if err != nil {
 		return
 	}
-	for _, q := range c.offsets(v, sortedKeys(v.topics), replica.LatestTimestamp)["t"] {
+	for _, q := range c.offsets(v, sortedKeys(v.topics), highWatermark)["t"] {
 		if q.err == nil && q.offset < 0 {
 			t.Errorf("accepted offset %d", q.offset)
 		}

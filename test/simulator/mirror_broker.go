@@ -228,7 +228,7 @@ func (p *process) serveListOffsets(req *wire.ListOffsetsRequest) *wire.ListOffse
 			part, err := p.replicas.Find(p.feed.image, t.Name, q.PartitionIndex)
 			if err == nil {
 				found, err = part.OffsetFor(replica.OffsetQuery{Timestamp: q.Timestamp, LeaderEpoch: q.CurrentLeaderEpoch,
-					CommittedOnly: req.IsolationLevel == readCommitted})
+					CommittedOnly: req.IsolationLevel == readCommitted, ToLogEnd: req.ReplicaId != -1})
 			}
 			if err == nil && q.Timestamp == replica.EarliestTimestamp {
 				p.w.mirror.starts[nameOf(part)] = max(p.w.mirror.starts[nameOf(part)], found.Offset)
