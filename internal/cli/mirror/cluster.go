@@ -142,6 +142,49 @@ func (c *cluster) bounds(topic string) (map[int32]bounds, error) {
 	})
 }
 
+// logEnds returns the log end offset of each partition of a topic. Unlike the high watermark, it includes records that the leader has
+// acknowledged with acks=1, but not yet replicated.
+func (c *cluster) logEnds(topic string) (map[int32]int64, error) {
+	// This is Kafka's ListOffsetsRequest.DEBUGGING_REPLICA_ID. Followers also respond to it, so the library must not choose the broker.
+	const debuggingReplica = -2
+	return call(c, "list the log ends of "+topic, func(ctx context.Context) (map[int32]int64, error) {
+		described, err := c.admin.Metadata(kadm.WithAuthorizedOps(ctx), topic) // this option bypasses the library's cache
+		if err := cmp.Or(err, described.Topics.Error()); err != nil {
+			return nil, err
+		}
+		partitions := described.Topics[topic].Partitions
+		byLeader := map[int32][]kmsg.ListOffsetsRequestTopicPartition{}
+		for _, p := range partitions {
+			if p.Leader < 0 {
+				return nil, kerr.LeaderNotAvailable
+			}
+			byLeader[p.Leader] = append(byLeader[p.Leader],
+				kmsg.ListOffsetsRequestTopicPartition{Partition: p.Partition, CurrentLeaderEpoch: p.LeaderEpoch, Timestamp: admin.LatestOffset})
+		}
+		ends := map[int32]int64{}
+		for leader, queries := range byLeader {
+			req := kmsg.NewPtrListOffsetsRequest()
+			req.ReplicaID, req.Topics = debuggingReplica, []kmsg.ListOffsetsRequestTopic{{Topic: topic, Partitions: queries}}
+			resp, err := req.RequestWith(ctx, c.conn.Client.Broker(int(leader)))
+			if err != nil {
+				return nil, err
+			}
+			for _, t := range resp.Topics {
+				for _, p := range t.Partitions {
+					if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
+						return nil, err
+					}
+					ends[p.Partition] = p.Offset
+				}
+			}
+		}
+		if len(ends) != len(partitions) {
+			return nil, errors.New("the response omits a partition")
+		}
+		return ends, nil
+	})
+}
+
 // topicConfigs holds the effective configuration of a topic.
 type topicConfigs struct {
 	values    map[string]string

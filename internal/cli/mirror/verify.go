@@ -201,9 +201,7 @@ func (v *verification) compareTopic(c *copiedTopic, found *findings) error {
 func (v *verification) compareRecords() {
 	topics := slices.Collect(maps.Values(v.copied))
 	inParallel(topics, func(c *copiedTopic) {
-		var err error
-		c.source, err = v.source.bounds(c.Topic)
-		v.addError("topic "+c.Topic, err)
+		v.addError("topic "+c.Topic, v.fixEnds(c))
 	})
 	awaited := func(c *copiedTopic) bool { return c.mirroring() && c.behind() }
 	v.addError("records", v.settle(func(found *findings) (bool, error) {
@@ -229,6 +227,20 @@ func (v *verification) compareRecords() {
 		}
 		v.addError("partition "+p.String(), err)
 	})
+}
+
+// fixEnds sets c.source. Its ends include the records that the source has acknowledged, but not yet replicated.
+func (v *verification) fixEnds(c *copiedTopic) error {
+	logEnds, err := v.source.logEnds(c.Topic)
+	if err != nil {
+		return err
+	}
+	c.source, err = v.source.bounds(c.Topic)
+	for p, b := range c.source {
+		b.end = max(b.end, logEnds[p])
+		c.source[p] = b
+	}
+	return err
 }
 
 func (v *verification) comparePartition(topic *copiedTopic, partition int32) error {
@@ -263,6 +275,9 @@ func (v *verification) comparePartition(topic *copiedTopic, partition int32) err
 	case err != nil:
 		return err
 	case !stopped && (local.end < source.end || local.stable < source.stable):
+		if current, err := c.source.bounds(); err == nil && current.end < source.end {
+			return fmt.Errorf("Its offsets %d to %d have not been replicated in the source, so they cannot be copied.", current.end, source.end-1)
+		}
 		return fmt.Errorf("The copy has only reached offset %d of %d. The topic is %s.", local.stable, source.end, topic.State)
 	case uncompared && !stopped && topic.Unverified != "" && !v.acceptDeleted && !isRepartitionTopic(topic.Topic):
 		return errors.New("It stays unverified, because the copy has records that the source has deleted or lost. To keep them, fail " +
