@@ -64,7 +64,7 @@ func (s *Set) apply(img *metadata.Image, d *metadata.Delta) (recovering []*Parti
 	// Pruning after all assignments keeps the connection and session of a fetcher that loses some partitions and gains others.
 	s.fetchers.prune()
 	if len(d.Brokers) > 0 && s.o.AlterPartition != nil {
-		s.All((*Partition).reviewISR) // the set of brokers eligible for the ISR may have changed
+		s.All((*Partition).reviewFollowers) // the set of brokers eligible for the ISR may have changed
 	}
 	recovering, s.recovering = s.recovering, nil
 	return recovering

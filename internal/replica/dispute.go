@@ -80,3 +80,35 @@ func (p *Partition) proposeDispute(role *followerState, partitionEpoch int32) {
 		isr: []wire.AlterPartitionRequestBrokerState{{BrokerId: s.o.BrokerID, BrokerEpoch: s.o.BrokerEpoch()}}}
 	s.isr.enqueue(p)
 }
+
+// disputedLeaderLocked returns the leader that this follower has disputed, or noReplica.
+func (p *Partition) disputedLeaderLocked() int32 {
+	if role := p.follow.Load(); role != nil && p.pending != nil {
+		return role.leader
+	}
+	return noReplica
+}
+
+// reviewFollowers is reviewISR for callers that may also advance the high watermark.
+//
+// A dispute removes the old leader from the ISR before that broker knows of it. As for one that stays in the ISR, the high watermark
+// waits until it has fetched, has been fenced, or has exceeded firstFetchTimeoutMs.
+func (p *Partition) reviewFollowers() {
+	s := p.topic.set
+	released := false
+	p.mu.Lock()
+	for i := range p.remotes {
+		r := &p.remotes[i]
+		if r.deposedMs == never {
+			continue
+		}
+		if b := s.image.Load().Broker(r.id); b == nil || b.Fenced || s.monotonicMs()-r.deposedMs > s.firstFetchTimeoutMs() {
+			r.deposedMs, released = never, true
+		}
+	}
+	p.mu.Unlock()
+	if released {
+		p.advance()
+	}
+	p.reviewISR()
+}

@@ -136,3 +136,39 @@ func TestRecordsMissingOnAllReplicasAreReported(t *testing.T) {
 		}
 	}, 1, 2)
 }
+
+// A disputed leader leaves the ISR at once, but serves clients until it learns of the election. It would reject the offsets that its
+// successor commits as out of range.
+func TestHighWatermarkWaitsForADisputedLeader(t *testing.T) {
+	for name, release := range map[string]func(*lab){
+		"it fetches":   func(l *lab) { l.thaw(1) },
+		"it is fenced": func(l *lab) { l.fence(1) },
+		"time passes":  func(*lab) { time.Sleep(time.Minute) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inLab(t, func(t *testing.T, l *lab) {
+				l.enableHandover()
+				l.topic("t", 1, 2, 3)
+				l.fill(1, 3)
+				time.Sleep(time.Second)
+				l.freeze(1)
+				p := l.part(2, "t")
+				l.onAlter(func(*wire.AlterPartitionRequest) error { return errors.New("the response is lost") })
+				p.proposeDispute(p.follow.Load(), l.state("t").PartitionEpoch)
+				l.change("t", 2, 2)
+				l.onAlter(nil)
+				l.stageOnly(2, "t", "x")
+				time.Sleep(5 * time.Second)
+				l.wantISR(2, 3)
+				if got := p.HighWatermark(); got != 3 {
+					t.Fatalf("the high watermark is %d while broker 1 still leads, want 3", got)
+				}
+				release(l)
+				time.Sleep(time.Second)
+				if got := p.HighWatermark(); got != 4 {
+					t.Errorf("the high watermark is %d, want 4", got)
+				}
+			}, 1, 2, 3)
+		})
+	}
+}

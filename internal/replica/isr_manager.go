@@ -63,7 +63,7 @@ func (k *isrManager) runISRManager() {
 		case <-k.s.stop:
 			return
 		case <-review.C:
-			k.s.All((*Partition).reviewISR)
+			k.s.All((*Partition).reviewFollowers)
 			continue
 		case <-k.wake:
 		case <-retry.C:

@@ -29,6 +29,9 @@ type remoteReplica struct {
 	full bool
 	// movedMs is when endOffset last changed.
 	movedMs int64
+	// deposedMs is when this broker replaced the replica as leader by a dispute, or never. The high watermark waits for such a
+	// replica until its first fetch; see Partition.reviewFollowers.
+	deposedMs int64
 
 	// caughtUpMs is the last time at which the replica is known to have been fully caught up.
 	caughtUpMs int64
@@ -45,7 +48,7 @@ const never = math.MinInt64
 func newRemote(id int32) remoteReplica {
 	return remoteReplica{id: id, endOffset: unknownOffset, ackedOffset: unknownOffset, durable: noHighWatermark,
 		logStart: unknownOffset, brokerEpoch: -1,
-		caughtUpMs: never, fetchMs: never, fetchEnd: unknownOffset}
+		deposedMs: never, caughtUpMs: never, fetchMs: never, fetchEnd: unknownOffset}
 }
 
 func find(remotes []remoteReplica, id int32) *remoteReplica {
@@ -69,6 +72,7 @@ func (r *remoteReplica) recordFetch(offset, end, nowMs int64) {
 		r.movedMs = nowMs
 	}
 	r.endOffset, r.fetchMs, r.fetchEnd = offset, nowMs, end
+	r.deposedMs = never
 }
 
 // updateAckedOffset updates ackedOffset. With fsync, it is the replica's synced offset, or unknown if the replica does not report

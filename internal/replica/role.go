@@ -99,7 +99,7 @@ func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, replicas []in
 			notifyWatchers(watchers)
 		}
 	}()
-	known := p.remotes
+	known, disputed := p.remotes, p.disputedLeaderLocked()
 	p.remotes = nil
 	for _, id := range replicas {
 		if id == me {
@@ -108,6 +108,9 @@ func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, replicas []in
 		r := newRemote(id)
 		if slices.Contains(next.isr, id) {
 			r.caughtUpMs = nowMs // grace period for the first fetch
+		}
+		if id == disputed {
+			r.deposedMs = nowMs
 		}
 		if sameEpoch {
 			if k := find(known, id); k != nil {

@@ -53,7 +53,7 @@ func (s *Set) ISRRequest() (req *wire.AlterPartitionRequest, handle func(*wire.A
 // ReviewISR checks for replicas that lag or have caught up.
 func (s *Set) ReviewISR() {
 	for _, p := range s.Sorted() {
-		p.reviewISR()
+		p.reviewFollowers()
 	}
 }
 

@@ -106,9 +106,10 @@ func (p *Partition) raiseLocked(l *leadership) (moved bool) {
 }
 
 // waitsForLocked reports whether the high watermark must wait for r. That is the case if r is in the ISR, has been
-// proposed for it, or is about to join it (Kafka's maximal ISR and shouldWaitForReplicaToJoinIsr).
+// proposed for it, or is about to join it (Kafka's maximal ISR and shouldWaitForReplicaToJoinIsr), and while r may still act as
+// the leader.
 func (p *Partition) waitsForLocked(l *leadership, r *remoteReplica) bool {
-	if slices.Contains(l.isr, r.id) || p.pending != nil && p.pending.joining == r.id {
+	if slices.Contains(l.isr, r.id) || p.pending != nil && p.pending.joining == r.id || r.deposedMs != never {
 		return true
 	}
 	s := p.topic.set
