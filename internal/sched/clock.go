@@ -23,7 +23,8 @@ func WallMs(c Clock) int64 {
 	return c.Now().UnixMilli()
 }
 
-// Timer is the result of Clock.AfterFunc. *time.Timer implements it.
+// Timer is the result of Clock.AfterFunc. *time.Timer implements it. Both methods report whether the timer had neither fired nor been
+// stopped.
 type Timer interface {
 	Reset(d time.Duration) bool
 	Stop() bool

@@ -119,16 +119,17 @@ type timer struct {
 
 // Reset implements sched.Timer.
 func (t *timer) Reset(d time.Duration) bool {
-	t.Stop()
+	pending := t.Stop()
 	t.e = t.p.w.after(d, t.p, "timer", t.f)
-	return true
+	return pending
 }
 
 // Stop implements sched.Timer.
 func (t *timer) Stop() bool {
+	pending := t.e != nil && t.e.index >= 0
 	t.p.w.cancel(t.e)
 	t.e = nil
-	return true
+	return pending
 }
 
 // checkerScheduler lets a checker read the store without adding events to the simulation.
