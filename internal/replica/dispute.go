@@ -24,13 +24,16 @@ func (s *Set) handsOver() bool {
 // protectTail returns nil once the records from offset to on may be truncated.
 func (f *fetcher) protectTail(fp *followedPartition, to int64) error {
 	p := fp.p
-	committed := max(to, p.log.LocalStartOffset()) < p.HighWatermark()
 	// After a restart, the high watermark comes from a checkpoint that may be several seconds old.
-	if !committed && p.watermarkCurrent.Load() {
-		return nil
-	}
-	if f.awaitElection(fp, to, committed) {
+	watermark, current := p.HighWatermark(), p.watermarkCurrent.Load()
+	// A leader that lacks committed offsets is outdated, even if this replica has since deleted their records.
+	outdated := to < watermark
+	if (outdated || !current) && f.awaitElection(fp, to, outdated) {
 		return errDisputed
+	}
+	committed := max(to, p.log.LocalStartOffset()) < watermark
+	if !committed && current {
+		return nil
 	}
 	if err := p.log.SaveTail(to, committed, p.admit); err != nil {
 		return p.report(err)

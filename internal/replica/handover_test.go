@@ -172,3 +172,29 @@ func TestHighWatermarkWaitsForADisputedLeader(t *testing.T) {
 		})
 	}
 }
+
+// Coordinators delete old records all the time, so a follower may have none below its high watermark.
+func TestLeaderThatEndsBelowTheLogStartIsDisputed(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.enableHandover()
+		l.topic("t", 2, 1)
+		l.fill(2, 1)
+		l.disconnect(1, 2)
+		l.change("t", 2, 2)
+		time.Sleep(time.Minute)
+		l.fill(2, 3)
+		_, err := l.part(2, "t").DeleteRecords(4)
+		l.must(err)
+		var disputed atomic.Bool
+		l.onAlter(func(req *wire.AlterPartitionRequest) error {
+			disputed.Store(disputed.Load() || req.BrokerId == 2)
+			return errors.New("no controller")
+		})
+		l.reconnect()
+		l.change("t", 1, 1, 2) // as if broker 1 had been rolled back
+		time.Sleep(5 * time.Second)
+		if end := l.part(2, "t").log.EndOffset(); !disputed.Load() || end != 4 {
+			t.Errorf("broker 2 disputed the leader: %t; its log ends at %d, want 4", disputed.Load(), end)
+		}
+	}, 1, 2)
+}
