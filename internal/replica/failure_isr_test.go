@@ -316,3 +316,24 @@ func TestUnresponsiveReplicaStaysOutOfISR(t *testing.T) {
 		l.awaitIdle("t")
 	}, 1, 2)
 }
+
+// Below min.insync.replicas, the high watermark says nothing about how far a follower is behind. If it joined there, a preferred
+// election or a reassignment would discard what the leader has acknowledged with acks=1.
+func TestFollowerCopiesTheUncommittedTailBeforeItJoins(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.topic("t", 1, 2)
+		l.apply(&wire.ConfigRecord{ResourceType: 2, ResourceName: "t", Name: "min.insync.replicas", Value: new("2")})
+		l.fill(1, 1)
+		l.kill(2)
+		for range 10 {
+			l.stageOnly(1, "t", "x")
+		}
+		time.Sleep(5 * time.Second)
+		l.slowFetches()
+		l.restart(2, false)
+		time.Sleep(5 * time.Second)
+		l.wantISR(1)
+		time.Sleep(10 * time.Second)
+		l.wantISR(1, 2)
+	}, 1, 2)
+}

@@ -37,7 +37,7 @@ func (s *Set) eligible(r *remoteReplica) bool {
 }
 
 // proposeJoinLocked proposes adding r to the ISR if it is eligible and has reached both the high watermark and the
-// start offset of this leader epoch.
+// start offset of this leader epoch. While the high watermark is stalled, r must also be close to the log end.
 func (p *Partition) proposeJoinLocked(l *leadership, r *remoteReplica) (proposed bool) {
 	s := p.topic.set
 	switch {
@@ -45,6 +45,8 @@ func (p *Partition) proposeJoinLocked(l *leadership, r *remoteReplica) (proposed
 		return false
 	case r.ackedOffset < p.watermark.Load() || r.ackedOffset < l.epochStart || !s.eligible(r):
 		return false
+	case len(l.isr) < l.minISR && !r.caughtUp(p.seenEnd, s.monotonicMs(), s.lagMs()/10):
+		return false // if elected, the replica would discard any number of records that were acknowledged with acks=1
 	case r.full && p.excludesFullLocked(l):
 		return false
 	case r.logStart != unknownOffset && r.logStart < p.log.StartOffset():
