@@ -93,6 +93,8 @@ type BackupJob struct {
 	Backup *Backup `json:"backup,omitempty"`
 	// Error explains why the last attempt failed, or why the backup is incomplete.
 	Error string `json:"error,omitempty"`
+	// Warning describes acknowledged records that even a complete backup may lack.
+	Warning string `json:"warning,omitempty"`
 }
 
 // BackupQuery selects a backup.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/catalog"
@@ -193,6 +194,7 @@ func (a *attempt) run() error {
 		return cmp.Or(failure, err)
 	}
 	a.image = image
+	a.warnOfStalledPartitions()
 	if stop(a.plan()) {
 		return failure
 	}
@@ -202,6 +204,24 @@ func (a *attempt) run() error {
 		a.exact = nil
 	}
 	return failure
+}
+
+// warnOfStalledPartitions notes the partitions whose high watermarks, at which the backup ends, may be far behind their logs.
+func (a *attempt) warnOfStalledPartitions() {
+	var first, warning string
+	stalled := 0
+	a.eachPartition(func(t *metadata.Topic, key metadata.RemoteLogKey, p *metadata.Partition, excluded bool) {
+		if !excluded && a.m.o.Replicas().UnderMinISR(a.image, t.Name, p) {
+			first = cmp.Or(first, fmt.Sprintf("%s-%d", t.Name, key.Partition))
+			stalled++
+		}
+	})
+	if stalled > 0 {
+		warning = fmt.Sprintf("The ISR is below min.insync.replicas in %s, including %s. The backup lacks any records that producers "+
+			"with acks=0 or acks=1 have written there since. Bring the replicas back in sync, and take another backup.",
+			adminapi.Count(stalled, "partition"), first)
+	}
+	a.m.update(func() { a.job.status.Warning = warning })
 }
 
 // uploadBacklog begins the attempt on all leaders.

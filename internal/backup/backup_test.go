@@ -176,6 +176,21 @@ func TestUncommittedOffsetMakesTheBackupIncomplete(t *testing.T) {
 	})
 }
 
+func TestPartitionBelowMinISRCausesAWarning(t *testing.T) {
+	run(t, "", func(c *cluster) {
+		c.both()
+		c.create("small", "", 2, 1)
+		if job := c.complete(1); job.Warning != "" {
+			t.Errorf("warning with a sufficient ISR: %s", job.Warning)
+		}
+		c.create("stalled", "min.insync.replicas=2", 2, 1)
+		c.produce("stalled", "k=1")
+		if job := c.complete(1); !strings.Contains(job.Warning, "1 partition, including stalled-0") {
+			t.Errorf("warning: %q", job.Warning)
+		}
+	})
+}
+
 func TestOfflinePartitionKeepsItsManifest(t *testing.T) {
 	run(t, "", func(c *cluster) {
 		c.both()

@@ -90,6 +90,9 @@ func (m *Manager) run(ctx context.Context, j *job) {
 			"durationMs", m.o.Sched.Since(began).Milliseconds())
 	}
 	m.update(func() {
+		if err == nil && j.status.Warning != "" {
+			m.o.Log.Warn("A backup may lack acknowledged records", "name", catalog.ListedName(result), "reason", j.status.Warning)
+		}
 		j.from, j.damage = baseline{}, nil
 		j.status.Done = true
 		j.status.Phase = "done"

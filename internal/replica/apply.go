@@ -272,6 +272,11 @@ func (s *Set) reconfigure(img *metadata.Image, name string) {
 	}
 }
 
+// UnderMinISR reports whether a partition of the topic has too few in-sync replicas to commit records. This broker need not have it.
+func (s *Set) UnderMinISR(img *metadata.Image, topic string, mp *metadata.Partition) bool {
+	return len(mp.ISR) < len(mp.Replicas) && len(mp.ISR) < minISR(new(s.o.Settings(img, topic)), len(mp.Replicas))
+}
+
 // minISR returns the effective min.insync.replicas: at most the number of replicas (KIP-966).
 func minISR(settings *config.TopicSettings, replicas int) int {
 	return min(int(settings.MinInsyncReplicas), replicas)

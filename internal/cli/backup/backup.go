@@ -307,6 +307,9 @@ func (b *backups) create(args []string) error {
 		b.env.Outf("Created backup %s of %s: %s, %s uploaded in %s.\n", job.Backup.Name, backupTime(job.Backup.TimeMs),
 			adminapi.Count(job.Partitions, "partition"), health.FormatBytes(job.UploadedBytes), b.env.Now().Sub(began).Round(10*time.Millisecond))
 	}
+	if job.Warning != "" {
+		b.env.Errln("Warning: " + job.Warning)
+	}
 	return nil
 }
 

@@ -199,6 +199,10 @@ func TestBackupCreateSucceedsOnlyWithACompleteBackup(t *testing.T) {
 				c.finish(j)
 			}
 		}}, true, "Backup: uploading, ", []string{"n"}},
+		"warning": {fakeBackups{poll: func(c *fakeBackups, j *job) {
+			j.Warning = "The ISR is small."
+			c.finish(j)
+		}}, true, "Warning: The ISR is small.", []string{"n"}},
 		"incomplete": {fakeBackups{poll: func(_ *fakeBackups, j *job) {
 			j.Done, j.Error, j.Backup = true, "t-0 has no leader", &adminapi.Backup{Name: "partial"}
 		}}, false, "incomplete: t-0 has no leader", []string{"n"}},
