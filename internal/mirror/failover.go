@@ -131,6 +131,11 @@ func (r *reports) mirrorLosses(def *metadata.Mirror, only filter) (losses []issu
 			losses = append(losses, topicIssue(i.Topic, "it could not be created or updated: %s", i.Reason))
 		}
 	}
+	for _, i := range r.findings.Activity {
+		if only.selects(i.Topic) && strings.HasSuffix(i.Reason, notReplicated) { // the lag does not count these records
+			losses = append(losses, i)
+		}
+	}
 	for _, name := range r.findings.Uncreated {
 		if only.selects(name) {
 			losses = append(losses, topicIssue(name, "some or all of its partitions were never copied"))

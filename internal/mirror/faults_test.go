@@ -398,6 +398,7 @@ func TestUnreplicatedRecordsDelayOffsetsAndPromotion(t *testing.T) {
 	dest.expectStatus(`"obstacles":` + obstacle)
 	source.commit("g", "t", 1)
 	dest.expectObstacle(obstacle)
+	dest.run("failover", adminapi.MirrorChange{Name: "m", DryRun: true}, `"warnings":.*offsets 2 to 2 have not been replicated`)
 	dest.run("sync-group", adminapi.SyncMirrorGroup{Name: "m", Group: "g", TimeoutMs: 300}, `"done":false`)
 	dest.expectOffset("g", "t", -1)
 	p.set(nil)

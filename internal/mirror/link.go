@@ -156,6 +156,8 @@ func sourceError(code wire.ErrorCode) error {
 		advice = "; grant the mirror's principal READ and DESCRIBE_CONFIGS on the topic"
 	case wire.GroupAuthorizationFailed:
 		advice = "; grant the mirror's principal DESCRIBE on the group"
+	case wire.OffsetNotAvailable:
+		advice = "; its new leader has unreplicated records; if this lasts, bring its followers back in sync"
 	case wire.UnstableOffsetCommit:
 		advice = "; an open transaction is committing offsets"
 	}

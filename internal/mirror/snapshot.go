@@ -274,9 +274,10 @@ func behind(p *PartitionReport, number int32, end int64) string {
 
 // unreplicated describes the records between a source partition's high watermark and its log end, which cannot be fetched.
 func unreplicated(number int32, watermark, end int64) string {
-	return fmt.Sprintf("partition %d: offsets %d to %d have not been replicated in the source, so they cannot be copied; "+
-		"bring its followers back in sync", number, watermark, end-1)
+	return fmt.Sprintf("partition %d: offsets %d to %d %s", number, watermark, end-1, notReplicated)
 }
+
+const notReplicated = "have not been replicated in the source, so they cannot be copied; bring its followers back in sync"
 
 // unreplicatedSince returns an issue for each topic with records that the source had in an older snapshot, which may be nil, and has
 // still not replicated.

@@ -4,6 +4,7 @@ package mirror
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -66,7 +67,10 @@ func TestUnreplicatedRecordsAreNotLeftInTheSource(t *testing.T) {
 
 	// A producer that was left behind must not go unnoticed either.
 	old.withhold(numbered("orders", 12, 13)...)
-	c.Mirror(t, 1, "verify "+file, "offsets 12 to 12, which come after the mirror stopped")
+	if output := c.Mirror(t, 1, "verify "+file, "offsets 12 to 12, which come after"); strings.Contains(output, "transaction") {
+		t.Errorf("no transaction is open:\n%s", output)
+	}
+	c.Mirror(t, 1, "copy-back "+file+" --topics orders", "offsets 12 to 12 have not been replicated in the source")
 	c.AwaitMirror(t, 0, "status old --json", `"sourceGrowth": *1\b`)
 }
 

@@ -123,7 +123,11 @@ func (c *cluster) topics(names ...string) (kadm.TopicDetails, error) {
 }
 
 // bounds holds the log start offset, the last stable offset and the high watermark of a partition.
-type bounds struct{ start, stable, end int64 }
+type bounds struct {
+	start, stable, end int64
+	// logEnd is the log end offset. Only fullBounds sets it.
+	logEnd int64
+}
 
 // bounds returns the offsets of each partition of a topic.
 func (c *cluster) bounds(topic string) (map[int32]bounds, error) {
@@ -136,10 +140,25 @@ func (c *cluster) bounds(topic string) (map[int32]bounds, error) {
 		}
 		all := map[int32]bounds{}
 		for p, start := range starts[topic] {
-			all[p] = bounds{start.Offset, stable[topic][p].Offset, ends[topic][p].Offset}
+			all[p] = bounds{start: start.Offset, stable: stable[topic][p].Offset, end: ends[topic][p].Offset}
 		}
 		return all, nil
 	})
+}
+
+// fullBounds is like bounds, but includes the log ends. They are read first, so one exceeds the high watermark only if records that
+// were written before the call have not been replicated.
+func (c *cluster) fullBounds(topic string) (map[int32]bounds, error) {
+	logEnds, err := c.logEnds(topic)
+	if err != nil {
+		return nil, err
+	}
+	all, err := c.bounds(topic)
+	for p, b := range all {
+		b.logEnd = max(b.end, logEnds[p])
+		all[p] = b
+	}
+	return all, err
 }
 
 // logEnds returns the log end offset of each partition of a topic. Unlike the high watermark, it includes records that the leader has

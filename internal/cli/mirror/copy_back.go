@@ -222,10 +222,9 @@ func (r *returningTopic) open(use func(*transactionWriter, []*returningPartition
 		defer w.close()
 	}
 	stored, storedErr := r.source.committed(name, !r.cli.DryRun)
-	there, sourceErr := r.source.bounds(r.copy.Topic)
-	logEnds, endsErr := r.destination.logEnds(r.copy.Topic)
-	here, localErr := r.destination.bounds(r.copy.Topic)
-	if err := cmp.Or(storedErr, sourceErr, endsErr, localErr); err != nil {
+	there, sourceErr := r.source.fullBounds(r.copy.Topic)
+	here, localErr := r.destination.fullBounds(r.copy.Topic)
+	if err := cmp.Or(storedErr, sourceErr, localErr); err != nil {
 		return err
 	}
 	if r.ends == nil {
@@ -242,9 +241,8 @@ func (r *returningTopic) open(use func(*transactionWriter, []*returningPartition
 		if p.span.end != r.ends[id].end {
 			return p.stillWritten()
 		}
-		if p.span.end < logEnds[id] {
-			return fmt.Errorf("%s: offsets %d to %d have not been replicated in the destination, so they cannot be copied. "+
-				"Stop its producers, and bring its followers back in sync.", p.destination, p.span.end, logEnds[id]-1)
+		if err := cmp.Or(p.destination.checkReplicated(here[id]), p.source.checkReplicated(there[id])); err != nil {
+			return fmt.Errorf("%s: %w Stop its producers, and bring its followers back in sync.", p.destination, err)
 		}
 		for _, offsets := range r.groups {
 			if o, ok := offsets[id]; ok {

@@ -109,7 +109,7 @@ func TestComparison(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			compared := comparison{
-				source: startFake(t, c.source).log, copy: startFake(t, c.copy).log, span: bounds{0, 3, 3}, now: time.Now, maxKeys: 1,
+				source: startFake(t, c.source).log, copy: startFake(t, c.copy).log, span: bounds{stable: 3, end: 3}, now: time.Now, maxKeys: 1,
 				configs: topicConfigs{values: map[string]string{"cleanup.policy": c.policy}},
 			}
 			err := compared.run()
@@ -131,7 +131,8 @@ func TestUnverifiedRecordsThatTheSourceLacksNeedConsent(t *testing.T) {
 	source, destination := startFake(t, "- b=2").log, startFake(t, "a=1 b=2").log
 	topic := &copiedTopic{
 		MirrorTopic: adminapi.MirrorTopic{Topic: "t", State: adminapi.MirrorMirroring, Unverified: "nothing to compare"},
-		original:    source.topic, copy: destination.topic, source: map[int32]bounds{0: {1, 2, 2}}, local: map[int32]bounds{0: {0, 2, 2}},
+		original:    source.topic, copy: destination.topic,
+		source: map[int32]bounds{0: {start: 1, stable: 2, end: 2, logEnd: 2}}, local: map[int32]bounds{0: {stable: 2, end: 2}},
 	}
 	for _, accept := range []bool{false, true} {
 		v := verification{tool: &tool{env: source.cluster.conn.Env, source: source.cluster, destination: destination.cluster}}

@@ -97,6 +97,14 @@ func (l partitionLog) bounds() (bounds, error) {
 	return all[l.partition], err
 }
 
+// checkReplicated returns an error if the partition has records above its high watermark.
+func (l partitionLog) checkReplicated(b bounds) error {
+	if b.logEnd <= b.end {
+		return nil
+	}
+	return fmt.Errorf("The offsets %d to %d have not been replicated in the %s.", b.end, b.logEnd-1, l.cluster.role)
+}
+
 // visibility selects the records that a cursor returns.
 type visibility int
 

@@ -51,7 +51,7 @@ func (c *copiedTopic) mirroring() bool { return c.State == adminapi.MirrorMirror
 
 func (c *copiedTopic) behind() bool {
 	for p, wanted := range c.source {
-		if got, ok := c.local[p]; ok && (got.end < wanted.end || got.stable < wanted.stable) {
+		if got, ok := c.local[p]; ok && (got.end < wanted.logEnd || got.stable < wanted.stable) {
 			return true
 		}
 	}
@@ -201,7 +201,9 @@ func (v *verification) compareTopic(c *copiedTopic, found *findings) error {
 func (v *verification) compareRecords() {
 	topics := slices.Collect(maps.Values(v.copied))
 	inParallel(topics, func(c *copiedTopic) {
-		v.addError("topic "+c.Topic, v.fixEnds(c))
+		var err error
+		c.source, err = v.source.fullBounds(c.Topic)
+		v.addError("topic "+c.Topic, err)
 	})
 	awaited := func(c *copiedTopic) bool { return c.mirroring() && c.behind() }
 	v.addError("records", v.settle(func(found *findings) (bool, error) {
@@ -229,20 +231,6 @@ func (v *verification) compareRecords() {
 	})
 }
 
-// fixEnds sets c.source. Its ends include the records that the source has acknowledged, but not yet replicated.
-func (v *verification) fixEnds(c *copiedTopic) error {
-	logEnds, err := v.source.logEnds(c.Topic)
-	if err != nil {
-		return err
-	}
-	c.source, err = v.source.bounds(c.Topic)
-	for p, b := range c.source {
-		b.end = max(b.end, logEnds[p])
-		c.source[p] = b
-	}
-	return err
-}
-
 func (v *verification) comparePartition(topic *copiedTopic, partition int32) error {
 	source, local := topic.source[partition], topic.local[partition]
 	c := comparison{
@@ -257,11 +245,11 @@ func (v *verification) comparePartition(topic *copiedTopic, partition int32) err
 			return err
 		}
 		local.end, local.stable = stop, stop
-		if source.end > stop {
-			v.addError(subject, mismatchf("The source has offsets %d to %d, which come after the mirror stopped.", stop, source.end-1))
+		if source.logEnd > stop {
+			v.addError(subject, mismatchf("The source has offsets %d to %d, which come after the mirror stopped.", stop, source.logEnd-1))
 		}
 	}
-	c.span = bounds{source.start, min(source.stable, local.stable), min(source.end, local.end)}
+	c.span = bounds{start: source.start, stable: min(source.stable, local.stable), end: min(source.logEnd, local.end)}
 	err := c.run()
 	v.records.Add(c.compared)
 	uncompared := local.start < min(c.span.start, local.end)
@@ -274,11 +262,8 @@ func (v *verification) comparePartition(topic *copiedTopic, partition int32) err
 	switch {
 	case err != nil:
 		return err
-	case !stopped && (local.end < source.end || local.stable < source.stable):
-		if current, err := c.source.bounds(); err == nil && current.end < source.end {
-			return fmt.Errorf("Its offsets %d to %d have not been replicated in the source, so they cannot be copied.", current.end, source.end-1)
-		}
-		return fmt.Errorf("The copy has only reached offset %d of %d. The topic is %s.", local.stable, source.end, topic.State)
+	case !stopped && (local.end < source.logEnd || local.stable < source.stable):
+		return explainLag(c.source, source, local, topic.State)
 	case uncompared && !stopped && topic.Unverified != "" && !v.acceptDeleted && !isRepartitionTopic(topic.Topic):
 		return errors.New("It stays unverified, because the copy has records that the source has deleted or lost. To keep them, fail " +
 			"the topic over. If the source was meant to delete them, add --accept-deleted, and the mirror deletes them too.")
@@ -293,6 +278,19 @@ func (v *verification) comparePartition(topic *copiedTopic, partition int32) err
 		return mismatchf("The source ends at offset %d, but the copy at %d.", current.end, local.end)
 	}
 	return err
+}
+
+// explainLag returns the reason why a copy has not reached the offsets that its source had when the comparison began.
+func explainLag(log partitionLog, source, local bounds, state string) error {
+	all, err := log.cluster.fullBounds(log.topic.Topic)
+	switch current := all[log.partition]; {
+	case err != nil:
+	case current.logEnd < source.logEnd:
+		return fmt.Errorf("The source has lost the offsets %d to %d during the comparison. Run verify again.", current.logEnd, source.logEnd-1)
+	case current.end < source.logEnd:
+		return fmt.Errorf("%w Bring its followers back in sync.", log.checkReplicated(current))
+	}
+	return fmt.Errorf("The copy has only reached offset %d of %d. The topic is %s.", local.stable, source.logEnd, state)
 }
 
 // compareGroups compares the offsets that mirrored groups have for the topics.
