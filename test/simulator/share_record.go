@@ -219,6 +219,8 @@ func (r *sharedRecords) one(s *shareSession, at history.Partition, h *batch.Head
 			at, got.Offset, s.member, when.at, rec.recordState, rec.since)
 	case when.number < rec.last.number:
 		return // a later delivery has already been recorded
+	case when.epoch < rec.last.epoch:
+		return // a deposed leader's locks do not affect those of its successor
 	case rec.until > when.at && !rec.by.ended && rec.last.leader == when.leader && rec.last.epoch == when.epoch:
 		w.fail("I30 one lock: %v@%d was delivered to %s at %v, but %s holds its lock until "+
 			"%v", at, got.Offset, s.member, when.at, rec.by.member, rec.until)
