@@ -159,6 +159,7 @@ func (j *redriveJob) runChosen() error {
 
 func (j *redriveJob) runAll() error {
 	s := j.p.scan(j.budget)
+	s.expand = j.withPayload
 	j.progress.Total = s.progress.Total
 	if err := s.run(j.c, j.add); err != nil {
 		return err
@@ -244,14 +245,10 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 		return nil, err
 	}
 	back := &kgo.Record{Topic: t.Name, Key: r.Key, Value: r.Value, Headers: deadletter.Without(r.Headers), Timestamp: j.c.s.now()}
-	if o.By == "share" && r.Key == nil && r.Value == nil {
-		// Unless errors.deadletterqueue.copy.record.enable is set, the key and value exist only in the original topic.
-		original, err := j.c.readRecord(j.p.k, t, o.Partition, o.Offset)
+	if lacksPayload(r, o) {
+		original, err := j.original(r, o, t)
 		if err != nil {
-			if f, _ := failure.Explain(err); f.Code != failure.CodeNotFound {
-				return nil, err
-			}
-			return nil, failure.NotFound("The dead letter has no payload, and the original record no longer exists.")
+			return nil, err
 		}
 		back.Key, back.Value, back.Headers = original.Key, original.Value, original.Headers
 	}
@@ -261,6 +258,54 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 	}
 	back.Partition = j.p.k.choosePartition(t, partition, back.Key)
 	return back, nil
+}
+
+// lacksPayload reports whether the key and value of a dead letter exist only in the original topic. That is the case for share
+// groups, unless errors.deadletterqueue.copy.record.enable is set.
+func lacksPayload(r *kgo.Record, o *deadletter.Origin) bool {
+	return o != nil && o.By == "share" && r.Key == nil && r.Value == nil
+}
+
+// original reads the record to which a dead letter without a payload points.
+func (j *redriveJob) original(r *kgo.Record, o *deadletter.Origin, t *sampler.Topic) (*kgo.Record, error) {
+	original, err := j.c.readRecord(j.p.k, t, o.Partition, o.Offset)
+	if err != nil {
+		if f, _ := failure.Explain(err); f.Code != failure.CodeNotFound {
+			return nil, err
+		}
+		return nil, failure.NotFound("The dead letter has no payload, and the original record no longer exists.")
+	}
+	// The headers have no topic ID, so only the time can show that the offset now belongs to another record.
+	const clockSkew = time.Second
+	if r.Timestamp.UnixMilli() > 0 && original.Timestamp.Sub(r.Timestamp) > clockSkew {
+		return nil, failure.NotFound("The dead letter has no payload, and the record at its original offset is newer than the failure. " +
+			"The topic " + t.Name + " was re-created, or its producer's clock is ahead.")
+	}
+	return original, nil
+}
+
+// withPayload returns a dead letter as the filter should see it: with the key, value and headers that would be sent. It counts a
+// failure and returns nil if they cannot be read.
+func (j *redriveJob) withPayload(r *kgo.Record) *kgo.Record {
+	o := deadletter.Of(r.Headers)
+	if !lacksPayload(r, o) {
+		return r
+	}
+	t, err := j.metadata.Topic(o.Topic)
+	if err != nil {
+		return r // restore reports this if the record matches
+	}
+	original, err := j.original(r, o, t)
+	if err != nil {
+		if f, _ := failure.Explain(err); f.Code == failure.CodeNotFound {
+			return r // the same
+		}
+		j.fail(err)
+		return nil
+	}
+	whole := *r
+	whole.Key, whole.Value, whole.Headers = original.Key, original.Value, slices.Concat(original.Headers, r.Headers)
+	return &whole
 }
 
 // flush produces the batch and saves the progress.

@@ -90,6 +90,34 @@ func TestRedrive(t *testing.T) {
 	}
 }
 
+// By default, the dead letters of a share group only point to their records.
+func TestRedriveOfDeadLettersWithoutAPayload(t *testing.T) {
+	w := newTestEnv(t)
+	w.topic("orders", 1)
+	w.topic("orders-dlq", 1)
+	failed := time.Now().Add(-time.Hour)
+	records := []*kgo.Record{
+		{Topic: "orders", Value: []byte("wanted"), Timestamp: failed},
+		{Topic: "orders", Value: []byte("poison"), Timestamp: failed},
+		{Topic: "orders", Value: []byte("written after the topic was re-created")},
+	}
+	for offset := range 3 {
+		records = append(records, &kgo.Record{Topic: "orders-dlq", Timestamp: failed, Headers: []kgo.RecordHeader{
+			{Key: "__dlq.errors.topic", Value: []byte("orders")}, {Key: "__dlq.errors.partition", Value: []byte("0")},
+			{Key: "__dlq.errors.offset", Value: fmt.Append(nil, offset)},
+		}})
+	}
+	if err := w.client().ProduceSync(w.t.Context(), records...).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	if end := w.redrive("", view.Redrive{Search: "wanted"}); end.Sent != 1 || end.Failed != 0 {
+		t.Errorf("with a search: %+v", end)
+	}
+	if end := w.redrive("", view.Redrive{}); end.Sent != 1 || end.Failed != 1 || !strings.Contains(end.Reasons[0].Name, "re-created") {
+		t.Errorf("the rest: %+v", end)
+	}
+}
+
 func TestOnlyOneRedriveOfATopicRunsAtATime(t *testing.T) {
 	w := newTestEnv(t)
 	w.topic("orders", 3)

@@ -31,6 +31,8 @@ type scan struct {
 	exact    bool          // see queryPlan
 	now      func() time.Time
 
+	// expand, if not nil, returns the record that the filter sees instead of a stored one, or nil to skip it.
+	expand      func(*kgo.Record) *kgo.Record
 	decoder     recordDecoder
 	unavailable unavailable
 	strict      bool // fail instead of skipping a partition that becomes unavailable
@@ -243,6 +245,11 @@ func (s *scan) matches(r *kgo.Record) bool {
 	if s.filter == nil {
 		s.progress.Matched++
 		return true
+	}
+	if s.expand != nil {
+		if r = s.expand(r); r == nil {
+			return false
+		}
 	}
 	decoded := s.decoder.decode(r)
 	hit, problem, err := s.applyFilter(decoded)

@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -46,6 +47,9 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 				end, err := letters.Redrive(in, untracked, c.redriveProgress())
 				if errors.Is(err, console.ErrUntrackable) {
 					err = fmt.Errorf("%w\nWith --untracked, the records are sent anyway, and may be sent twice.", err)
+				}
+				if errors.Is(err, context.Canceled) && !dryRun {
+					err = errors.New("the redrive was interrupted; run the command again to continue")
 				}
 				if err != nil && dryRun {
 					return nil, err

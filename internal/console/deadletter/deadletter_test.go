@@ -36,6 +36,16 @@ func TestOrigin(t *testing.T) {
 			t.Errorf("%s keeps %v", by, kept)
 		}
 	}
+	// A record can fail again while another framework processes its dead letter topic.
+	for _, older := range []string{"__connect.errors.topic", "kafka_dlt-original-topic", "__streams.errors.topic"} {
+		headers := header(older, "first", "__dlq.errors.topic", "second")
+		if o, kept := Of(headers), Without(headers); o.Topic != "second" || len(kept) != 1 || kept[0].Key != older {
+			t.Errorf("after %s: %+v, keeping %v", older, o, kept)
+		}
+		if o := Of(header("__dlq.errors.topic", "first", older, "second")); o.Topic != "second" {
+			t.Errorf("before %s: %+v", older, o)
+		}
+	}
 	if o := Of(header("topic", "orders")); o != nil {
 		t.Errorf("regular record: got %+v", o)
 	}

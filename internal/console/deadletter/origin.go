@@ -2,6 +2,7 @@ package deadletter
 
 import (
 	"encoding/binary"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -43,30 +44,44 @@ func families() []family {
 	}
 }
 
-// Of returns the origin described by a record's headers, or nil if there is none. If the record has failed several
-// times, the last header with each name is used.
-func Of(headers []kgo.RecordHeader) *Origin {
-	for _, f := range families() {
-		at := map[string][]byte{}
-		for _, h := range headers {
-			if name, ok := strings.CutPrefix(h.Key, f.prefix); ok {
-				at[name] = h.Value
+// latest returns the framework that has handled a record's latest failure. Each appends its headers to the existing ones.
+func latest(headers []kgo.RecordHeader) (family, bool) {
+	all := families()
+	for _, h := range slices.Backward(headers) {
+		for _, f := range all {
+			if name, ok := strings.CutPrefix(h.Key, f.prefix); ok && name == f.topic && len(h.Value) > 0 {
+				return f, true
 			}
 		}
-		if len(at[f.topic]) == 0 {
-			continue
-		}
-		o := &Origin{By: f.by, Topic: string(at[f.topic]), Partition: int32(number(at[f.partition], 4)), Offset: number(at[f.offset], 8),
-			Reader: string(at[f.reader]), Error: string(at[f.class]), Message: string(at[f.message]), Trace: string(at[f.trace])}
-		if f.by == "spring" && o.Error == "" {
-			o.Error = string(at["exception-fqcn"])
-		}
-		if n := number(at[f.at], 2); f.at != "" && n > 0 {
-			o.Attempts = int(n)
-		}
-		return o
 	}
-	return nil
+	return family{}, false
+}
+
+// Of returns the origin described by a record's headers, or nil if there is none. If the record has failed several
+// times, it describes the latest failure.
+func Of(headers []kgo.RecordHeader) *Origin {
+	f, ok := latest(headers)
+	if !ok {
+		return nil
+	}
+	at := map[string][]byte{}
+	for _, h := range headers {
+		if name, ok := strings.CutPrefix(h.Key, f.prefix); ok {
+			at[name] = h.Value
+		}
+	}
+	if len(at[f.topic]) == 0 {
+		return nil
+	}
+	o := &Origin{By: f.by, Topic: string(at[f.topic]), Partition: int32(number(at[f.partition], 4)), Offset: number(at[f.offset], 8),
+		Reader: string(at[f.reader]), Error: string(at[f.class]), Message: string(at[f.message]), Trace: string(at[f.trace])}
+	if f.by == "spring" && o.Error == "" {
+		o.Error = string(at["exception-fqcn"])
+	}
+	if n := number(at[f.at], 2); f.at != "" && n > 0 {
+		o.Attempts = int(n)
+	}
+	return o
 }
 
 // number decodes a number written as decimal text or, as Spring does, as size big-endian bytes. It returns -1 if b is
@@ -84,18 +99,11 @@ func number(b []byte, size int) int64 {
 	return -1
 }
 
-// Without returns headers with the dead letter headers removed. If they were kept, a second failure would be mistaken
-// for the first, and Spring would not retry the record.
+// Without returns the headers except those of the framework that has handled the latest failure. If they were kept, Spring would
+// not retry the record. The headers of other frameworks were part of the record that failed.
 func Without(headers []kgo.RecordHeader) []kgo.RecordHeader {
-	var kept []kgo.RecordHeader
-next:
-	for _, h := range headers {
-		for _, f := range families() {
-			if strings.HasPrefix(h.Key, f.prefix) || f.more != "" && strings.HasPrefix(h.Key, f.more) {
-				continue next
-			}
-		}
-		kept = append(kept, h)
-	}
-	return kept
+	f, ok := latest(headers)
+	return slices.DeleteFunc(slices.Clone(headers), func(h kgo.RecordHeader) bool {
+		return ok && (strings.HasPrefix(h.Key, f.prefix) || f.more != "" && strings.HasPrefix(h.Key, f.more))
+	})
 }
