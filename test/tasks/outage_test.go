@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -47,5 +48,22 @@ func TestLostBroker(t *testing.T) {
 		"produce single --key-separator : < <(seq -f %g:v 30)": "not acknowledged",
 	} {
 		s.exits(1, "brolga "+command+" --request-timeout 4s", pattern)
+	}
+}
+
+func TestGroupMemberSurvivesARestart(t *testing.T) {
+	t.Parallel()
+	cluster := fleet.Start(t, 1, "offsets.topic.replication.factor=1")
+	s := newShell(t, cluster.Bootstrap())
+	s.run("brolga topic create live; brolga produce live --value 1")
+	member, out := s.background("consume live --follow --group g -n 2")
+	t.Cleanup(func() { _ = member.Process.Kill() })
+	s.soonExits(0, "brolga group describe g --json", `"lag": 0`)
+	cluster.Node(1).Stop(t)
+	out.WaitLines(2) // a warning, once a heartbeat has failed
+	cluster.Node(1).Start(t)
+	s.soonExits(0, "brolga produce live --value 2", "")
+	if err := member.Wait(); err != nil || !strings.HasSuffix(out.String(), "\n2\n") {
+		t.Errorf("got %v: %s", err, out)
 	}
 }

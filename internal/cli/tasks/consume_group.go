@@ -3,9 +3,12 @@ package tasks
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"net"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -35,12 +38,24 @@ func (s *consumer) joinGroup(topic string) error {
 	if err != nil {
 		return err
 	}
-	for more := true; more; member.AllowRebalance() {
+	for more, warned := true, false; more; member.AllowRebalance() {
 		const maxUncommitted = 5000
 		fetches := member.PollRecords(s.Context(), maxUncommitted)
-		if err := cmp.Or(s.Context().Err(), fetches.Err()); err != nil {
+		if err := s.Context().Err(); err != nil {
 			return err
 		}
+		for _, e := range fetches.Errors() {
+			switch {
+			case errors.Is(e.Err, kerr.UnknownTopicID):
+				return fmt.Errorf("topic %s was deleted while it was being read", topic)
+			case !rejoins(e.Err):
+				return e.Err
+			case !warned:
+				s.warn(fmt.Sprintf("Lost the membership of group %s; rejoining (%v).", s.group, errors.Unwrap(e.Err)))
+				warned = true
+			}
+		}
+		warned = warned && fetches.NumRecords() == 0
 		s.noteResets(fetches, member.CommittedOffsets()[topic])
 		records, done := fetches.Records(), 0
 		for ; more && done < len(records); done++ {
@@ -56,6 +71,13 @@ func (s *consumer) joinGroup(topic string) error {
 		}
 	}
 	return nil
+}
+
+// rejoins reports whether an outage has ended the group session. The client then joins again, and continues at the committed offsets.
+func rejoins(err error) bool {
+	_, session := errors.AsType[*kgo.ErrGroupSession](err)
+	_, network := errors.AsType[net.Error](err)
+	return session && (network || kgo.IsRetryableBrokerErr(err) || kerr.IsRetriable(err) || errors.Is(err, kerr.UnknownMemberID))
 }
 
 // noteResets reports the offsets that the client has skipped because the log no longer has them, or that it repeats.
