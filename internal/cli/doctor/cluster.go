@@ -12,8 +12,10 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
+	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // diagnoseCluster examines a running cluster over the Kafka protocol. For brokers on this machine, it
@@ -43,7 +45,11 @@ func (d *doctor) diagnoseCluster() error {
 			continue
 		}
 		if err := d.diagnoseBroker(t, n); err != nil {
-			d.addFinding(serious, []int32{n.ID}, "Failed to read the broker configuration: "+firstLine(err),
+			level := serious
+			if java.HasCode(err, wire.ClusterAuthorizationFailed) {
+				level = unknown
+			}
+			d.addFinding(level, []int32{n.ID}, "Failed to read the broker configuration: "+firstLine(err),
 				d.tool("configs")+fmt.Sprintf(" --describe --all --entity-type brokers --entity-name %d", n.ID))
 		}
 	}

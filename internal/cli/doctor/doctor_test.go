@@ -265,6 +265,13 @@ WARNING  It is slow (brokers 1, 2)
 	}
 }
 
+func TestMissingPermissionIsNotSerious(t *testing.T) {
+	t.Parallel()
+	b := clitest.StartBroker(t, 1, "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:root")
+	_, r := runDoctor(t, "--bootstrap-server", b.Bootstrap)
+	r.finding(t, unknown, "Failed to read the broker configuration")
+}
+
 func TestDoctorRecognizesARunningSecuredNode(t *testing.T) {
 	t.Parallel()
 	address, controller := "127.0.0.1:"+clitest.ClosedPort(t), "127.0.0.1:"+clitest.ClosedPort(t)
