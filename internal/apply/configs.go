@@ -61,6 +61,10 @@ func isToolState(key string) bool {
 
 // configs describes topics or brokers. The broker "" stands for the cluster-wide defaults.
 func (c Cluster) configs(ctx context.Context, kind kmsg.ConfigResourceType, names ...string) (map[string]configSet, error) {
+	return describeConfigs(ctx, c, kind, names...)
+}
+
+func describeConfigs(ctx context.Context, c kmsg.Requestor, kind kmsg.ConfigResourceType, names ...string) (map[string]configSet, error) {
 	own := kmsg.ConfigSourceDynamicDefaultBrokerConfig
 	if kind == kmsg.ConfigResourceTypeTopic {
 		own = kmsg.ConfigSourceDynamicTopicConfig

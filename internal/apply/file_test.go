@@ -90,8 +90,8 @@ func TestDiscards(t *testing.T) {
 		{"remote.storage.enable", "true", "false"}, {"unclean.leader.election.enable", "false", " TRUE"},
 	} {
 		safer, riskier := map[string]string{c.key: c.safer}, map[string]string{c.key: c.riskier}
-		if len(Discards(safer, riskier)) != 1 || len(Discards(riskier, safer)) != 0 || !AffectsRetention(c.key) {
-			t.Errorf("%v: got %q, and %q in reverse", c, Discards(safer, riskier), Discards(riskier, safer))
+		if len(discards(safer, riskier)) != 1 || len(discards(riskier, safer)) != 0 || !AffectsRetention(c.key) {
+			t.Errorf("%v: got %q, and %q in reverse", c, discards(safer, riskier), discards(riskier, safer))
 		}
 	}
 }
@@ -106,8 +106,8 @@ func TestUncleanElectionsByDefaultNeedConfirmation(t *testing.T) {
 func TestUnparsedLimitNeedsConfirmation(t *testing.T) {
 	t.Parallel()
 	week, fullWidth := map[string]string{"retention.ms": "604800000"}, map[string]string{"retention.ms": "１０００"}
-	if len(Discards(week, fullWidth)) != 1 || len(Discards(fullWidth, fullWidth)) != 0 {
-		t.Errorf("got %q for the change, and %q for none", Discards(week, fullWidth), Discards(fullWidth, fullWidth))
+	if len(discards(week, fullWidth)) != 1 || len(discards(fullWidth, fullWidth)) != 0 {
+		t.Errorf("got %q for the change, and %q for none", discards(week, fullWidth), discards(fullWidth, fullWidth))
 	}
 }
 

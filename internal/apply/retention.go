@@ -1,17 +1,20 @@
 package apply
 
 import (
+	"context"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-// Discards compares the effective configs of a topic before and after a change. It returns a phrase for each reason why the
+// discards compares the effective configs of a topic before and after a change. It returns a phrase for each reason why the
 // brokers would then remove records that they now keep.
-func Discards(before, after map[string]string) []string {
+func discards(before, after map[string]string) []string {
 	var reasons []string
 	for _, policy := range []struct{ name, effect string }{
 		{"delete", "records beyond the retention limits will be deleted"},
@@ -39,6 +42,57 @@ func Discards(before, after map[string]string) []string {
 	return reasons
 }
 
+// Discards returns a phrase for each reason why setting configs of a topic would make the brokers remove records that they now keep.
+// It asks every live broker that has a replica, because each applies its own defaults.
+func (c Cluster) Discards(ctx context.Context, topic string, set map[string]string) ([]string, error) {
+	if !slices.ContainsFunc(sortedKeys(set), AffectsRetention) {
+		return nil, nil
+	}
+	views, err := c.replicaConfigs(ctx, topic)
+	var reasons []string
+	for _, view := range views {
+		reasons = append(reasons, discards(view.effective, configChange{set: set}.after(view.effective))...)
+	}
+	slices.Sort(reasons)
+	return slices.Compact(reasons), err
+}
+
+// replicaConfigs returns a topic's configs as each live broker with a replica sees them. If all of those are down, it returns the
+// view of any broker.
+func (c Cluster) replicaConfigs(ctx context.Context, topic string) (views []configSet, _ error) {
+	req := kmsg.NewPtrMetadataRequest()
+	req.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
+	resp, err := req.RequestWith(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	var replicas []int32
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			replicas = append(replicas, p.Replicas...)
+		}
+	}
+	var brokers []kmsg.Requestor
+	for _, b := range resp.Brokers {
+		if slices.Contains(replicas, b.NodeID) {
+			brokers = append(brokers, c.Kafka.Broker(int(b.NodeID)))
+		}
+	}
+	if len(brokers) == 0 {
+		brokers = append(brokers, c)
+	}
+	ctx, cancel := c.limit(ctx)
+	defer cancel()
+	for _, broker := range brokers {
+		found, err := describeConfigs(ctx, broker, kmsg.ConfigResourceTypeTopic, topic)
+		if err != nil {
+			return nil, err
+		}
+		views = append(views, found[topic])
+	}
+	return views, nil
+}
+
 // lowers reports whether a limit may become lower. Kafka accepts numbers that brolga does not, such as those with full-width digits,
 // so a new value that cannot be parsed counts as lower.
 func lowers(before, after string) bool {
@@ -57,7 +111,7 @@ func retentionLimit(value string, invalid int64) int64 {
 	return n
 }
 
-// defaultsDiscard is like Discards for the configs of a broker, which topics inherit.
+// defaultsDiscard is like discards for the configs of a broker, which topics inherit.
 func defaultsDiscard(before, after map[string]string) []string {
 	inherited := func(broker map[string]string) map[string]string {
 		values := map[string]string{}
@@ -69,7 +123,7 @@ func defaultsDiscard(before, after map[string]string) []string {
 		}
 		return values
 	}
-	reasons := Discards(inherited(before), inherited(after))
+	reasons := discards(inherited(before), inherited(after))
 	for i := range reasons {
 		reasons[i] += " in topics that use the default"
 	}

@@ -170,7 +170,13 @@ func (p *Plan) planTopicUpdate(ctx context.Context, want, have topic, configs co
 	p.checkReplicationFactor(ctx, want, have)
 	if c := p.compareConfigs(kmsg.ConfigResourceTypeTopic, want.Name, want.Configs, configs); len(c.details) > 0 {
 		change := want.update(c.describe()...)
-		change.Risk = c.risk(Discards(configs.effective, c.after(configs.effective)))
+		if !p.options.CreateOnly { // otherwise, the change is only reported
+			reasons, err := p.cluster.Discards(ctx, want.Name, c.set)
+			if err != nil {
+				return err
+			}
+			change.Risk = c.risk(reasons)
+		}
 		if err := p.addValidated(ctx, changeTopics, change, c.send); err != nil {
 			return err
 		}

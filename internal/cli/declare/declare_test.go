@@ -2,6 +2,7 @@ package declare
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"os"
 	"regexp"
@@ -9,11 +10,15 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/embedded"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
+	"github.com/brolga-io/brolga/internal/sched/waittest"
 )
 
 func TestMain(m *testing.M) { proctest.Main(m) }
@@ -135,6 +140,37 @@ func TestDiscardingRecordsNeedsConfirmation(t *testing.T) {
 	out = c.run("apply - --yes --prune configs", "{configs: {log.retention.ms: -1, log.retention.bytes: 9}, topics: [{name: t}]}", 0)
 	if !regexp.MustCompile(`(?s)log.retention.ms.*~ topic t.*log.retention.bytes`).MatchString(out) {
 		t.Errorf("the topic inherited the default before it was raised:\n%s", out)
+	}
+}
+
+// A broker describes a topic with its own defaults, even if it has no replica of it.
+func TestRiskIsJudgedByTheDefaultsOfTheReplicas(t *testing.T) {
+	t.Parallel()
+	nodes := embedded.New(t, embedded.WithNodes(3), embedded.WithNodeConfig(2, "log.retention.ms", "1000"),
+		embedded.WithNodeConfig(3, "log.retention.ms", "1000"))
+	client, err := kgo.NewClient(kgo.SeedBrokers(nodes.Addrs()...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	create := kmsg.NewPtrCreateTopicsRequest()
+	create.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: "t", NumPartitions: -1, ReplicationFactor: -1,
+		ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{2, 1}}}}}
+	if resp, err := create.RequestWith(t.Context(), client); err != nil || resp.Topics[0].ErrorCode != 0 {
+		t.Fatal(resp, err)
+	}
+	for _, address := range nodes.Addrs() {
+		waittest.Eventually(t, waittest.Timeout, func() error {
+			env, _, _ := clitest.Env("topics: [{name: t}]")
+			if code := native.Run(env, DiffCommand(env), []string{"-", "-b", address}); code != 0 {
+				return fmt.Errorf("exit code %d", code)
+			}
+			return nil
+		})
+	}
+	for i := range 12 {
+		c := &cluster{t: t, plain: nodes.Addrs()[i%3], registry: "localhost:1", variables: map[string]string{"BROLGA_CONFIG_DIR": t.TempDir()}}
+		c.run("apply -", "topics: [{name: t, configs: {retention.ms: 86400000}}]", 1, "DESTRUCTIVE")
 	}
 }
 

@@ -102,9 +102,14 @@ func (c call) alterTopic(topic string, in view.ConfigChange) error {
 			before[entry.Name] = *entry.Value
 		}
 	}
-	after := maps.Clone(before)
-	maps.Copy(after, in.Set)
-	risks := apply.Discards(before, after)
+	kafka, err := c.Kafka()
+	if err != nil {
+		return err
+	}
+	risks, err := apply.Cluster{Kafka: kafka, Timeout: c.Timeout}.Discards(c.Context(), topic, in.Set)
+	if err != nil {
+		return err
+	}
 	for _, name := range in.Unset {
 		entry, exists := byName[name]
 		if !exists { // brokers ignore this mistake
