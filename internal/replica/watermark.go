@@ -109,7 +109,10 @@ func (p *Partition) raiseLocked(l *leadership) (moved bool) {
 // proposed for it, or is about to join it (Kafka's maximal ISR and shouldWaitForReplicaToJoinIsr), and while r may still act as
 // the leader.
 func (p *Partition) waitsForLocked(l *leadership, r *remoteReplica) bool {
-	if slices.Contains(l.isr, r.id) || p.pending != nil && p.pending.joining == r.id || r.deposedMs != never {
+	if slices.Contains(l.isr, r.id) || p.pending != nil && p.pending.joining == r.id {
+		return true
+	}
+	if r.deposedMs != never {
 		return true
 	}
 	s := p.topic.set
