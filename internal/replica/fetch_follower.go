@@ -2,6 +2,7 @@ package replica
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
@@ -182,6 +183,11 @@ func (f *Fetch) checkFollowerPosition(r *FetchResult, p *Partition, l *leadershi
 	if fp.offset > end {
 		return ErrOffsetOutOfRange
 	}
+	empty := fp.lastEpoch < 0 && fp.logStart >= fp.offset && fp.condition != reportRebuilding
+	if empty && fp.offset > r.LogStart && !p.trustsEmptyLog(l, f.replica, fp.offset) {
+		r.Diverging, r.Epoch, r.EndOffset = true, -1, r.LogStart
+		return nil
+	}
 	// The offset counts toward the high watermark only now that the follower is known to have this leader's records below it.
 	p.recordFollowerFetch(l, &fetchReport{replica: f.replica, brokerEpoch: f.brokerEpoch, endOffset: fp.offset,
 		durable: fp.durable, logStart: fp.logStart, condition: fp.condition, feed: f.session.feed})
@@ -237,4 +243,16 @@ func (s *Set) shortenFollowerWaits() {
 	if until := now + shortWaitPeriod.Milliseconds(); s.shortWaitsUntilMs.Swap(until) < now+shortFollowerWait.Milliseconds() {
 		s.sessions.followers(func(session *Session) { session.feed.shortenWait() })
 	}
+}
+
+// trustsEmptyLog reports whether a follower may keep an empty log that starts at an offset above this leader's log start. Such a log
+// has no epoch to compare. If its offsets are from a history that was lost, the follower would hide this leader's records below its
+// start once it is elected.
+func (p *Partition) trustsEmptyLog(l *leadership, id int32, offset int64) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if r := find(p.remotes, id); r != nil && r.endOffset != unknownOffset && !r.rebuilding {
+		return true // it has already matched this leader
+	}
+	return slices.Contains(l.isr, id) && offset <= l.epochStart
 }

@@ -164,6 +164,7 @@ func (f *fetcher) truncate(fp *followedPartition, epoch int32, endOffset int64) 
 func (f *fetcher) truncateTo(fp *followedPartition, to int64, how func(epoch int32, offset int64) (int64, int32, error)) {
 	p := fp.p
 	from := fp.offset
+	empty := p.log.StartOffset() >= from
 	if fp.rebuild == nil && to < from {
 		if err := f.protectTail(fp, to); err != nil {
 			f.backOff(fp, err)
@@ -184,7 +185,7 @@ func (f *fetcher) truncateTo(fp *followedPartition, to int64, how func(epoch int
 		return
 	}
 	level := f.s.log.Info
-	lost := p.lowerWatermark(end)
+	lost := p.lowerWatermark(end) && !empty
 	if lost {
 		level = f.s.log.Error
 		f.s.o.ReplicaMetrics.CommittedTruncations.Inc()

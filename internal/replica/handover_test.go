@@ -198,3 +198,31 @@ func TestLeaderThatEndsBelowTheLogStartIsDisputed(t *testing.T) {
 		}
 	}, 1, 2)
 }
+
+// A log without records has no leader epoch to compare. If the follower kept its start offset, that would hide the records that the
+// new leader has written below it.
+func TestEmptyFollowerDoesNotKeepTheStartOfAnotherHistory(t *testing.T) {
+	for name, isr := range map[string][]int32{"unclean election": {1}, "rollback": {1, 2}} {
+		t.Run(name, func(t *testing.T) {
+			inLab(t, func(t *testing.T, l *lab) {
+				l.topic("t", 2, 1)
+				l.fill(2, 1)
+				l.disconnect(1, 2)
+				l.change("t", 2, 2)
+				time.Sleep(time.Minute)
+				l.fill(2, 3)
+				_, err := l.part(2, "t").DeleteRecords(4)
+				l.must(err)
+				l.disconnect(2, 1)
+				l.change("t", 1, isr...)
+				for range 5 {
+					l.stageOnly(1, "t", "new")
+				}
+				l.reconnect()
+				time.Sleep(time.Minute)
+				l.wantOffsets(2, 0, 0, 6)
+				l.wantISR(1, 2)
+			}, 1, 2)
+		})
+	}
+}
