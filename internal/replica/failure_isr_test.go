@@ -337,3 +337,27 @@ func TestFollowerCopiesTheUncommittedTailBeforeItJoins(t *testing.T) {
 		l.wantISR(1, 2)
 	}, 1, 2)
 }
+
+func TestSlowFollowerEndsAStall(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.topic("t", 1, 2)
+		l.apply(&wire.ConfigRecord{ResourceType: 2, ResourceName: "t", Name: "min.insync.replicas", Value: new("2")},
+			&wire.ConfigRecord{ResourceType: 2, ResourceName: "t", Name: "leader.replication.throttled.replicas", Value: new("*")})
+		l.fill(1, 1)
+		l.kill(2)
+		for range 10 {
+			l.stageOnly(1, "t", "x")
+		}
+		time.Sleep(5 * time.Second)
+		l.slowFetches()
+		l.restart(2, false)
+		for i := range 30 { // twice as fast as the follower
+			l.stageOnly(1, "t", "x")
+			time.Sleep(500 * time.Millisecond)
+			if i == 10 && l.part(1, "t").throttles(2) {
+				t.Error("the follower that can end the stall is throttled")
+			}
+		}
+		l.wantISR(1, 2)
+	}, 1, 2)
+}

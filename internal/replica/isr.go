@@ -37,7 +37,7 @@ func (s *Set) eligible(r *remoteReplica) bool {
 }
 
 // proposeJoinLocked proposes adding r to the ISR if it is eligible and has reached both the high watermark and the
-// start offset of this leader epoch. While the high watermark is stalled, r must also be close to the log end.
+// start offset of this leader epoch. If the high watermark is stalled, r must also copy the records that are above it by then.
 func (p *Partition) proposeJoinLocked(l *leadership, r *remoteReplica) (proposed bool) {
 	s := p.topic.set
 	switch {
@@ -45,13 +45,20 @@ func (p *Partition) proposeJoinLocked(l *leadership, r *remoteReplica) (proposed
 		return false
 	case r.ackedOffset < p.watermark.Load() || r.ackedOffset < l.epochStart || !s.eligible(r):
 		return false
-	case len(l.isr) < l.minISR && !r.caughtUp(p.seenEnd, s.monotonicMs(), s.lagMs()/10):
-		return false // if elected, the replica would discard any number of records that were acknowledged with acks=1
 	case r.full && p.excludesFullLocked(l):
 		return false
 	case r.logStart != unknownOffset && r.logStart < p.log.StartOffset():
 		return false // if elected, the replica would restore records that were deleted while it was out of sync
 	}
+	if len(l.isr) < l.minISR {
+		if r.joinOffset == unknownOffset {
+			r.joinOffset = p.seenEnd // a moving target would keep a slow follower out, and the partition stalled
+		}
+		if r.endOffset < r.joinOffset {
+			return false // if elected, the replica would discard any number of records that were acknowledged with acks=1
+		}
+	}
+	r.joinOffset = unknownOffset
 	c := p.newChangeLocked(l, func(int32) bool { return true })
 	c.isr = append(c.isr, wire.AlterPartitionRequestBrokerState{BrokerId: r.id, BrokerEpoch: r.brokerEpoch})
 	c.joining = r.id

@@ -32,6 +32,8 @@ type remoteReplica struct {
 	// deposedMs is when this broker replaced the replica as leader by a dispute, or never. The high watermark waits for such a
 	// replica until its first fetch; see Partition.reviewFollowers.
 	deposedMs int64
+	// joinOffset is the leader's log end offset at the time when the replica reached a stalled high watermark, or unknownOffset.
+	joinOffset int64
 
 	// caughtUpMs is the last time at which the replica is known to have been fully caught up.
 	caughtUpMs int64
@@ -47,7 +49,7 @@ const never = math.MinInt64
 
 func newRemote(id int32) remoteReplica {
 	return remoteReplica{id: id, endOffset: unknownOffset, ackedOffset: unknownOffset, durable: noHighWatermark,
-		logStart: unknownOffset, brokerEpoch: -1,
+		logStart: unknownOffset, joinOffset: unknownOffset, brokerEpoch: -1,
 		deposedMs: never, caughtUpMs: never, fetchMs: never, fetchEnd: unknownOffset}
 }
 
@@ -146,6 +148,9 @@ func (p *Partition) recordFollowerFetch(lead *leadership, n *fetchReport) {
 	r.updateAckedOffset(p.topic.set.flusher() != nil)
 	if r.logStart != n.logStart {
 		p.notifyStartMovedLocked()
+	}
+	if r.brokerEpoch != n.brokerEpoch {
+		r.joinOffset = unknownOffset // the log may have grown while the broker was down
 	}
 	r.logStart, r.brokerEpoch, r.feed = n.logStart, n.brokerEpoch, n.feed
 	joins := p.proposeJoinLocked(l, r)

@@ -69,11 +69,20 @@ func matchesReplica(list []string, replica string) bool {
 }
 
 // throttles reports whether the leader throttle applies to a replica. In-sync replicas are neither throttled nor
-// counted, because producers wait for them.
+// counted, because producers wait for them. The same applies to one that has reached a stalled high watermark.
 func (p *Partition) throttles(replica int32) bool {
 	if p.throttled.Load()&throttledLeader == 0 {
 		return false
 	}
 	l := p.lead.Load()
-	return l != nil && !slices.Contains(l.isr, replica)
+	if l == nil || slices.Contains(l.isr, replica) {
+		return false
+	}
+	if len(l.isr) >= l.minISR {
+		return true
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	r := find(p.remotes, replica)
+	return r == nil || r.joinOffset == unknownOffset
 }
