@@ -2,6 +2,7 @@ package apply
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -86,7 +87,7 @@ func (c Cluster) replicaConfigs(ctx context.Context, topic string) (views []conf
 	for _, broker := range brokers {
 		found, err := describeConfigs(ctx, broker, kmsg.ConfigResourceTypeTopic, topic)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("failed to ask a broker with a replica of %s whether the change discards records: %w", topic, err)
 		}
 		views = append(views, found[topic])
 	}
