@@ -357,12 +357,12 @@ func (r *Reader) Decode(record *kgo.Record, key bool) Decoded {
 	return Decoded{Text: p.Text, Problem: p.problem}
 }
 
-// Redrive sends the selected dead letters back to their topics. Of in, only Again and ByKey are used. It can be called again
-// after a dry run, and then covers the same offsets. Unless untracked is set, it fails with ErrUntrackable instead of sending
-// records that a later redrive would send again. The counts are valid even after an error.
+// Redrive sends the selected dead letters back to their topics. The Records and Search of in must be empty. It can be
+// called again after a dry run, and then covers the same offsets. Unless untracked is set, it fails with ErrUntrackable instead of
+// sending records that a later redrive would send again. The counts are valid even after an error.
 func (r *Reader) Redrive(in view.Redrive, untracked bool, progress func(view.RedriveProgress)) (end view.RedriveEnd, err error) {
 	c := r.cl.newCall("redrive", pathValues{"topic": r.in.Topic})
-	j := &redriveJob{c: c, p: r.p, in: view.Redrive{Again: in.Again, ByKey: in.ByKey}, budget: noBudget, mustTrack: !untracked}
+	j := &redriveJob{c: c, p: r.p, in: in, budget: noBudget, mustTrack: !untracked}
 	j.send = func(e view.RedriveEvent) error {
 		if e.End != nil {
 			end = *e.End

@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/deadletter"
 	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/filter"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
@@ -227,10 +228,9 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 	if o == nil {
 		return nil, failure.Invalid("", "The record has no header that identifies its original topic.")
 	}
-	t, err := j.metadata.Topic(o.Topic)
+	t, err := j.originalTopic(o)
 	if err != nil {
-		return nil, failure.NotFound("The original topic " + wording.Clip(validUTF8(o.Topic), 249) +
-			" no longer exists, or you may not describe it.")
+		return nil, err
 	}
 	if t.Name == j.p.topic.Name {
 		return nil, failure.Invalid("", "The original topic is the dead letter topic itself.")
@@ -246,7 +246,7 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 	}
 	back := &kgo.Record{Topic: t.Name, Key: r.Key, Value: r.Value, Headers: deadletter.Without(r.Headers), Timestamp: j.c.s.now()}
 	if lacksPayload(r, o) {
-		original, err := j.original(r, o, t)
+		original, err := j.original(r, o)
 		if err != nil {
 			return nil, err
 		}
@@ -260,6 +260,15 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 	return back, nil
 }
 
+func (j *redriveJob) originalTopic(o *deadletter.Origin) (*sampler.Topic, error) {
+	t, err := j.metadata.Topic(o.Topic)
+	if err != nil {
+		return nil, failure.NotFound("The original topic " + wording.Clip(validUTF8(o.Topic), 249) +
+			" no longer exists, or you may not describe it.")
+	}
+	return t, nil
+}
+
 // lacksPayload reports whether the key and value of a dead letter exist only in the original topic. That is the case for share
 // groups, unless errors.deadletterqueue.copy.record.enable is set.
 func lacksPayload(r *kgo.Record, o *deadletter.Origin) bool {
@@ -267,7 +276,11 @@ func lacksPayload(r *kgo.Record, o *deadletter.Origin) bool {
 }
 
 // original reads the record to which a dead letter without a payload points.
-func (j *redriveJob) original(r *kgo.Record, o *deadletter.Origin, t *sampler.Topic) (*kgo.Record, error) {
+func (j *redriveJob) original(r *kgo.Record, o *deadletter.Origin) (*kgo.Record, error) {
+	t, err := j.originalTopic(o)
+	if err != nil {
+		return nil, err
+	}
 	original, err := j.c.readRecord(j.p.k, t, o.Partition, o.Offset)
 	if err != nil {
 		if f, _ := failure.Explain(err); f.Code != failure.CodeNotFound {
@@ -277,35 +290,35 @@ func (j *redriveJob) original(r *kgo.Record, o *deadletter.Origin, t *sampler.To
 	}
 	// The headers have no topic ID, so only the time can show that the offset now belongs to another record.
 	const clockSkew = time.Second
-	if r.Timestamp.UnixMilli() > 0 && original.Timestamp.Sub(r.Timestamp) > clockSkew {
+	if !j.in.IgnoreTimestamps && r.Timestamp.UnixMilli() > 0 && original.Timestamp.Sub(r.Timestamp) > clockSkew {
 		return nil, failure.NotFound("The dead letter has no payload, and the record at its original offset is newer than the failure. " +
-			"The topic " + t.Name + " was re-created, or its producer's clock is ahead.")
+			"The topic " + t.Name + " was probably re-created. If its timestamps are in the future instead, use brolga redrive --ignore-timestamps.")
 	}
 	return original, nil
 }
 
-// withPayload returns a dead letter as the filter should see it: with the key, value and headers that would be sent. It counts a
-// failure and returns nil if they cannot be read.
+// withPayload returns a dead letter as the filter should see it: with the key, value and headers that would be sent. If the filter
+// needs them and they cannot be read, it counts a failure and returns nil.
 func (j *redriveJob) withPayload(r *kgo.Record) *kgo.Record {
 	o := deadletter.Of(r.Headers)
 	if !lacksPayload(r, o) {
 		return r
 	}
-	t, err := j.metadata.Topic(o.Topic)
-	if err != nil {
-		return r // restore reports this if the record matches
+	original, err := j.original(r, o)
+	if err == nil {
+		whole := *r
+		whole.Key, whole.Value, whole.Headers = original.Key, original.Value, slices.Concat(original.Headers, r.Headers)
+		return &whole
 	}
-	original, err := j.original(r, o, t)
-	if err != nil {
-		if f, _ := failure.Explain(err); f.Code == failure.CodeNotFound {
-			return r // the same
-		}
+	in := j.p.decoder.decode(r).forFilter()
+	in.KeyUndecoded, in.ValueUndecoded = true, true
+	if _, undecided := j.p.filter.Match(in); !errors.Is(undecided, filter.ErrUndecoded) {
+		return r
+	}
+	if j.in.Again || !j.log.has(r.Partition, r.Offset) {
 		j.fail(err)
-		return nil
 	}
-	whole := *r
-	whole.Key, whole.Value, whole.Headers = original.Key, original.Value, slices.Concat(original.Headers, r.Headers)
-	return &whole
+	return nil
 }
 
 // flush produces the batch and saves the progress.

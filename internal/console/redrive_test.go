@@ -110,11 +110,14 @@ func TestRedriveOfDeadLettersWithoutAPayload(t *testing.T) {
 	if err := w.client().ProduceSync(w.t.Context(), records...).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	if end := w.redrive("", view.Redrive{Search: "wanted"}); end.Sent != 1 || end.Failed != 0 {
+	if end := w.redrive("", view.Redrive{Search: "wanted"}); end.Sent != 1 || end.Failed != 1 { // the third might have matched
 		t.Errorf("with a search: %+v", end)
 	}
 	if end := w.redrive("", view.Redrive{}); end.Sent != 1 || end.Failed != 1 || !strings.Contains(end.Reasons[0].Name, "re-created") {
 		t.Errorf("the rest: %+v", end)
+	}
+	if end := w.redrive("", view.Redrive{IgnoreTimestamps: true}); end.Sent != 1 || end.Failed != 0 {
+		t.Errorf("ignoring timestamps: %+v", end)
 	}
 }
 

@@ -65,6 +65,7 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 	selectionFlags(env, cmd, &selection)
 	cmd.Flags().BoolVar(&in.Again, "again", false, "include records that have already been redriven")
 	cmd.Flags().BoolVar(&in.ByKey, "repartition", false, "choose partitions by key instead of using the original ones")
+	cmd.Flags().BoolVar(&in.IgnoreTimestamps, "ignore-timestamps", false, "accept an original record that is newer than its dead letter")
 	cmd.Flags().BoolVar(&untracked, "untracked", false, "continue even if the redriven records cannot be tracked")
 	return cmd
 }

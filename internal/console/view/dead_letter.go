@@ -57,6 +57,8 @@ type Redrive struct {
 	Search  string      `json:"q,omitempty" doc:"Redrive only records that contain this text in the key, value or headers."`
 	Again   bool        `json:"again,omitempty" doc:"Include records that have already been redriven."`
 	ByKey   bool        `json:"byKey,omitempty" doc:"Partition by key instead of using the original partition."`
+
+	IgnoreTimestamps bool `json:"ignoreTimestamps,omitempty" doc:"Accept an original record that is newer than its dead letter."`
 	Deserializers
 }
 

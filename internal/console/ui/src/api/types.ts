@@ -1342,6 +1342,8 @@ export interface Redrive {
   again?: boolean;
   /** Partition by key instead of using the original partition. */
   byKey?: boolean;
+  /** Accept an original record that is newer than its dead letter. */
+  ignoreTimestamps?: boolean;
   /** Default: auto, unless the cluster is configured with another. */
   keyDeserializer?: Deserializer;
   /** Default: auto, unless the cluster is configured with another. */
