@@ -236,9 +236,9 @@ func (r *sharedRecords) one(s *shareSession, at history.Partition, h *batch.Head
 func (r *sharedRecords) check() {
 	var reason string
 	for before := r.deliveredCount(); !r.w.await(healLimit, func() bool { reason = r.missing(); return reason == "" }); {
-		// A remote fetch may return only a few records, so a long tiered partition gets more time while the group advances.
+		// Members are slow, and a remote fetch may return only a few records, so the group gets more time while it advances.
 		after := r.deliveredCount()
-		if r.w.tier == nil || after == before {
+		if after == before {
 			r.w.fail("%s", reason)
 			return
 		}
