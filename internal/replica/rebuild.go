@@ -146,7 +146,8 @@ func (f *fetcher) handleGap(fp *followedPartition) {
 		f.truncateTo(fp, 0, fp.rebuild.log.RestartForLeader)
 		return
 	}
-	f.startRebuild(fp, rebuild{target: fp.offset, matched: true},
+	// The rebuild must pass the gap. If the high watermark is stalled there, it would otherwise end at the gap and start again.
+	f.startRebuild(fp, rebuild{target: fp.offset + 1, matched: true},
 		"compaction may have removed tombstones or transaction markers that this replica has not fetched")
 }
 
@@ -180,7 +181,7 @@ func (f *fetcher) copyFromOldLog(fp *followedPartition) bool {
 	if old.Config().Compact {
 		return false
 	}
-	s, err := old.Read(fp.offset, oldLogCopyBytes, fp.rebuild.target, true)
+	s, err := old.Read(fp.offset, oldLogCopyBytes, min(fp.rebuild.target, old.EndOffset()), true)
 	if err != nil {
 		return false
 	}

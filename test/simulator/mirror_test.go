@@ -27,6 +27,14 @@ func TestMirrorReplay(t *testing.T) {
 	}
 }
 
+// TestMirrorRegressions is like TestPinned, for mirrored runs.
+func TestMirrorRegressions(t *testing.T) {
+	r := pinned(2026122900391).mirrored().only(0, 1, 2, 3, 4, 5, 6, 10) // followers meet a gap at a stalled high watermark
+	for _, f := range r.Do(t, nil).Found {
+		t.Errorf("%v: %s", r, f)
+	}
+}
+
 // TestMirrorPinned is like TestBackupPinned, for the mutants named mirror-sim-*.
 func TestMirrorPinned(t *testing.T) {
 	seeds := bySize(0, 0, 15)
