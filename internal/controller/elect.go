@@ -170,7 +170,7 @@ func (c *partitionChange) lastLeader() int32 {
 // valid reports whether the broker can lead without losing records. ELR members are only considered if the ISR is
 // empty.
 func (c *partitionChange) valid(b int32) bool {
-	has := slices.Contains(c.isr, b) || len(c.isr) == 0 && slices.Contains(c.eligible, b)
+	has := slices.Contains(c.isr, b) || len(c.isr) == 0 && slices.Contains(c.eligible, b) && !c.d.beingFenced(b)
 	return has && c.acceptable(b)
 }
 

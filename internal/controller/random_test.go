@@ -99,8 +99,13 @@ func (w *model) step() string {
 // runUntilIdle waits until nothing is running, because each batch of a longer operation adds
 // to the log.
 func (w *model) runUntilIdle() {
+	const endless = 20_000
+	first := w.log.End()
 	for quiet, end := 0, int64(-1); quiet < 2; {
 		w.image()
+		if end-first > endless {
+			w.rt.Fatalf("the controller has written %d records without becoming idle", end-first)
+		}
 		if now := w.log.End(); now != end {
 			quiet, end = 0, now
 			continue
