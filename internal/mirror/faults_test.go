@@ -103,10 +103,11 @@ func TestDeletedTopicFailsUntilItIsCopiedAgain(t *testing.T) {
 }
 
 func TestNothingToCompareNeedsVerification(t *testing.T) {
-	source, dest, _ := newPair(t, false)
+	source, dest, p := newPair(t, false)
 	before, err := dest.status()
 	check(t, err)
 	dest.run("pause", topics(), done)
+	p.reconnect(func() {}) // a waiting fetch could otherwise continue the copy after the resume, which proves continuity
 	source.produce("t", "c")
 	source.deleteRecords("t", 2)
 	dest.run("resume", topics(), done)
