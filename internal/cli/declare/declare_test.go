@@ -226,16 +226,21 @@ func TestExportWarnsAboutRegistrySettings(t *testing.T) {
 	c.run("apply -", `schemas:
 - {subject: s, type: avro, schema: '"int"', compatibility: FULL}
 - {subject: ":.c:s", type: avro, schema: '"int"'}`, 0)
-	for path, body := range map[string]string{
-		"config/:.c:": `{"compatibility":"NONE"}`, "config/s": `{"normalize":true}`, "mode/s": `{"mode":"READONLY"}`,
+	for _, put := range []struct{ path, body string }{
+		{"config/:.c:", `{"compatibility":"NONE"}`},
+		{"config/s", `{"normalize":true}`},
+		{"mode/s", `{"mode":"READONLY"}`}, // last, because a read-only subject rejects configuration changes
 	} {
-		req, _ := http.NewRequestWithContext(t.Context(), http.MethodPut, "http://"+c.registry+"/"+path, strings.NewReader(body))
+		req, _ := http.NewRequestWithContext(t.Context(), http.MethodPut, "http://"+c.registry+"/"+put.path, strings.NewReader(put.body))
 		req.Header.Set("Content-Type", "application/json")
 		resp, err := http.DefaultClient.Do(req)
 		if err != nil {
 			t.Fatal(err)
 		}
 		resp.Body.Close()
+		if resp.StatusCode != http.StatusOK {
+			t.Fatalf("PUT /%s: %s", put.path, resp.Status)
+		}
 	}
 	c.run("export", "", 0, "context :.c:: compatibilityLevel=NONE", "subject s: mode=READONLY, normalize=true.")
 }
