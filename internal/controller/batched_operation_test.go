@@ -2,11 +2,13 @@ package controller
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -163,6 +165,86 @@ func TestBatchedOperationIsRetriedWhenOverloaded(t *testing.T) {
 			if !b.Fenced {
 				t.Errorf("broker %d is not fenced", b.ID)
 			}
+		}
+	})
+}
+
+// newLeaderOnlyFixture returns a cluster in which every partition of the topic "many" has only its leader in the ISR, and its
+// other replica, if any, in the ELR. All brokers are active, and a batch holds two records.
+func newLeaderOnlyFixture(t *testing.T, replicas int16) *partitionFixture {
+	l := newPartitionFixture(t, []int32{1, 2})
+	l.create("many", 40, replicas, "min.insync.replicas", "2")
+	_, err := decide(l.c, func(d *decision) (bool, error) {
+		return d.changePartitions(everyPartition, func(c *partitionChange) { c.isr = []int32{c.from.Leader} }), nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.limitBatches(2)
+	return l
+}
+
+// A broker is active until the last batch of its removal. If it were elected in between, the removal would never end.
+func TestLeavingBrokerIsNotElected(t *testing.T) {
+	// Each operation adds one batch and reports whether more remain.
+	for name, batch := range map[string]func(d *decision, b *metadata.Broker) bool{
+		"fencing":        (*decision).fence,
+		"unregistration": (*decision).unregister,
+		"registration": func(d *decision, b *metadata.Broker) bool {
+			req := registration(b.ID, 9)
+			req.PreviousBrokerEpoch = b.Epoch
+			_, more, _ := d.register(Caller{InProcess: true}, req)
+			return more
+		},
+		"directory failure": func(d *decision, b *metadata.Broker) bool {
+			withSpare := *b
+			withSpare.LogDirs = append([]wire.UUID{{3, byte(b.ID)}}, b.LogDirs...)
+			d.failDirectories(&withSpare, b.LogDirs)
+			_, done := d.records[len(d.records)-1].(*wire.BrokerRegistrationChangeRecord)
+			return !done
+		},
+	} {
+		for _, replicas := range []int16{1, 2} {
+			t.Run(fmt.Sprintf("%s/%d replicas", name, replicas), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					l := newLeaderOnlyFixture(t, replicas)
+					leaving := []int32{1, 2}
+					for round := 0; len(leaving) > 0; round++ {
+						if round == 100 {
+							t.Fatalf("brokers %v are still leaving:\n%s", leaving, l.states())
+						}
+						leaving = slices.DeleteFunc(leaving, func(id int32) bool {
+							more, _ := decide(l.c, func(d *decision) (bool, error) { return batch(d, d.image.Broker(id)), nil })
+							return !more
+						})
+						_, _ = decide(l.c, func(d *decision) (bool, error) {
+							d.batchLimit = maxRecords
+							return d.electLeaderless(), nil
+						})
+					}
+					l.check()
+				})
+			})
+		}
+	}
+}
+
+// If a removal is abandoned, for example because its request failed, the broker leads its partitions again.
+func TestAbandonedRemovalRestoresLeaders(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLeaderOnlyFixture(t, 1)
+		_, _ = decide(l.c, func(d *decision) (bool, error) { return d.unregister(d.image.Broker(1)), nil })
+		if !strings.Contains(l.states(), "leader -1") {
+			t.Fatalf("the removal has not begun:\n%s", l.states())
+		}
+		for range 4 {
+			for id, epoch := range l.epochs {
+				l.heartbeat(id, epoch)
+			}
+			time.Sleep(time.Second)
+		}
+		if strings.Contains(l.states(), "leader -1") {
+			t.Error(l.states())
 		}
 	})
 }

@@ -25,10 +25,6 @@ func (d *decision) fenceIfExpired(id int32, s *session) (more bool) {
 	b := d.image.Broker(id)
 	switch {
 	case s.alive(d.sessionNow()):
-		if _, begun := d.partlyFenced[id]; begun {
-			delete(d.partlyFenced, id)
-			d.begin((*decision).electLeaderless) // it may be the only candidate of some partitions
-		}
 		return false
 	case b == nil || b.Epoch != s.epoch || b.Fenced:
 		s.deadlineMs = 0
@@ -45,19 +41,10 @@ func (d *decision) fenceIfExpired(id int32, s *session) (more bool) {
 // the operation is interrupted, the next controller sees an unfenced broker and repeats it.
 func (d *decision) fence(b *metadata.Broker) (more bool) {
 	if d.removeBroker(b.ID, true, everyPartition) {
-		d.partlyFenced[b.ID] = b.Epoch
 		return true
 	}
-	delete(d.partlyFenced, b.ID)
 	d.add(&wire.BrokerRegistrationChangeRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch, Fenced: 1})
 	return false
-}
-
-// beingFenced reports whether the broker's current registration is in partlyFenced.
-func (d *decision) beingFenced(id int32) bool {
-	epoch, begun := d.partlyFenced[id]
-	b := d.image.Broker(id)
-	return begun && b != nil && b.Epoch == epoch
 }
 
 // continueFencing finishes fencing a broker that requested it and has too many partitions for one batch.

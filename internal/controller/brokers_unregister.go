@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -17,14 +18,21 @@ func (c *Controller) UnregisterBroker(_ Caller, req *wire.UnregisterBrokerReques
 					"Broker ID %d is not currently registered", req.BrokerId).parts()
 				return resp, nil
 			}
-			if more = d.removeBroker(b.ID, true, everyPartition); !more {
-				d.add(&wire.UnregisterBrokerRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch})
-				d.Log.Info("Unregistering broker", "broker", b.ID, "epoch", b.Epoch)
-			}
+			more = d.unregister(b)
 			return resp, nil
 		})
 		if err != nil || !more {
 			return resp, err
 		}
 	}
+}
+
+// unregister adds the next batch of records that remove the broker. The unregistration record comes last.
+func (d *decision) unregister(b *metadata.Broker) (more bool) {
+	if d.removeBroker(b.ID, true, everyPartition) {
+		return true
+	}
+	d.add(&wire.UnregisterBrokerRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch})
+	d.Log.Info("Unregistering broker", "broker", b.ID, "epoch", b.Epoch)
+	return false
 }

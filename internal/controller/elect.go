@@ -77,6 +77,11 @@ func (c *partitionChange) record() *wire.PartitionChangeRecord {
 	c.completeReassignment()
 	c.findEligible()
 	leader, unclean := c.elect()
+	if c.returnsToLeavingBroker(leader) {
+		// No other replica is elected instead, because it might lack records that the leaving broker has.
+		c.d.retryElectionsSoon()
+		leader, unclean = metadata.NoLeader, false
+	}
 	switch {
 	case leader != c.from.Leader:
 		c.setLeader(r, leader, unclean)
@@ -159,6 +164,12 @@ func (c *partitionChange) elect() (leader int32, unclean bool) {
 	return leader, leader != metadata.NoLeader
 }
 
+// returnsToLeavingBroker reports whether electing the broker could undo a batch of its removal. Passing the leadership
+// to it within the ISR cannot, because its removal has not reached that partition yet.
+func (c *partitionChange) returnsToLeavingBroker(leader int32) bool {
+	return c.d.leaving(leader) && (c.from.Leader == metadata.NoLeader || !slices.Contains(c.isr, leader))
+}
+
 // lastLeader returns the last leader of a leaderless partition if it is still a replica.
 func (c *partitionChange) lastLeader() int32 {
 	if last := c.from.LastKnownELR; len(last) == 1 && slices.Contains(c.replicas, last[0]) {
@@ -170,7 +181,7 @@ func (c *partitionChange) lastLeader() int32 {
 // valid reports whether the broker can lead without losing records. ELR members are only considered if the ISR is
 // empty.
 func (c *partitionChange) valid(b int32) bool {
-	has := slices.Contains(c.isr, b) || len(c.isr) == 0 && slices.Contains(c.eligible, b) && !c.d.beingFenced(b)
+	has := slices.Contains(c.isr, b) || len(c.isr) == 0 && slices.Contains(c.eligible, b)
 	return has && c.acceptable(b)
 }
 

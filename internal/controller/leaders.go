@@ -10,7 +10,7 @@ import (
 // directory is unavailable. If intact is set, its replicas remain eligible to lead; otherwise they may lack
 // acknowledged records. It returns true if the changes do not all fit into the batch.
 func (d *decision) removeBroker(broker int32, intact bool, match func(p *metadata.Partition) bool) (more bool) {
-	return d.changePartitionsOf(broker, func(p *metadata.Partition) bool {
+	return d.changeLeavingBroker(broker, func(p *metadata.Partition) bool {
 		has := p.Leader == broker || slices.Contains(p.ISR, broker) || !intact && slices.Contains(p.ELR, broker)
 		return has && match(p)
 	}, func(c *partitionChange) {
@@ -29,7 +29,7 @@ func (d *decision) removeBroker(broker int32, intact bool, match func(p *metadat
 // removeWipedReplicas is like removeBroker, for replicas whose directory no longer exists. Such a replica is not even
 // kept as the last known leader, because electing it would make the other replicas truncate their data.
 func (d *decision) removeWipedReplicas(broker int32, match func(p *metadata.Partition) bool) (more bool) {
-	return d.changePartitionsOf(broker, func(p *metadata.Partition) bool {
+	return d.changeLeavingBroker(broker, func(p *metadata.Partition) bool {
 		has := p.Leader == broker || slices.Contains(p.ISR, broker) || slices.Contains(p.ELR, broker) || slices.Contains(p.LastKnownELR, broker)
 		return has && match(p)
 	}, func(c *partitionChange) {
@@ -40,6 +40,30 @@ func (d *decision) removeWipedReplicas(broker int32, match func(p *metadata.Part
 		c.isr = without(c.isr, broker)
 		c.incomplete, c.wiped = broker, broker
 	})
+}
+
+// changeLeavingBroker is like changePartitionsOf, for changes that take partitions away from the broker. If they need
+// several batches, the broker stays active in the image until the last one. An election in between could give it back the
+// partitions of the earlier batches, and the operation would never end, so such elections wait. The wait is limited to a
+// session timeout after the latest batch, because the operation may be abandoned.
+func (d *decision) changeLeavingBroker(broker int32, match func(p *metadata.Partition) bool, prepare func(c *partitionChange)) (more bool) {
+	more = d.changePartitionsOf(broker, match, prepare)
+	if !d.active(broker) {
+		return more
+	}
+	s := d.session(d.image.Broker(broker))
+	s.leavingUntilMs = 0
+	if more {
+		s.leavingUntilMs = d.Runtime.MonotonicMs() + d.sessionTimeoutMs()
+		d.retryElectionsSoon()
+	}
+	return more
+}
+
+// leaving reports whether an operation has taken some partitions away from the broker and needs further batches.
+func (d *decision) leaving(broker int32) bool {
+	s := d.sessions[broker]
+	return s != nil && s.leavingUntilMs > 0 && d.Runtime.MonotonicMs() < s.leavingUntilMs
 }
 
 // electForLeaderless elects the broker as leader of the leaderless partitions for which it is eligible. The broker must

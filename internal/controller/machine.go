@@ -32,10 +32,7 @@ type machine struct {
 
 	// Soft state, lost with leadership.
 	sessions map[int32]*session
-	// partlyFenced holds the epoch of each broker whose fencing has begun but needs further batches. Such a broker is still unfenced
-	// in the image. If it could be elected from the ELR, two of them would hand their partitions to each other for ever.
-	partlyFenced map[int32]int64
-	clock        sessionClock
+	clock    sessionClock
 	// watching reports whether the session timer is running. It is stopped while no session can expire.
 	watching bool
 	// uncleanElections holds the reported log ends. retryingElections is set while uncleanTimer is pending.
@@ -63,7 +60,6 @@ func (m *machine) reset() {
 	m.brokerIndex = nil
 	m.tokens = newTokenIndex(m.Static.String("delegation.token.secret.key"))
 	m.sessions = make(map[int32]*session)
-	m.partlyFenced = make(map[int32]int64)
 	m.clock, m.watching = sessionClock{}, false
 	m.downloads = make(map[metadata.RemoteLogKey]downloads)
 	m.uncleanElections, m.retryingElections = make(map[partitionKey]*uncleanElection), false

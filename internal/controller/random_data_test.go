@@ -77,8 +77,9 @@ func (w *model) checkData(key partitionKey, p *metadata.Partition) {
 		d.committed = min(d.committed, d.has[p.Replicas[0]])
 		return
 	case p.LeaderRecoveryState == metadata.Recovering:
-		w.checkUncleanElection(d, key, p)
-		for _, id := range p.ISR { // the ISR has at most one member
+		// The elected replica is in the ELR if its session has expired since.
+		for _, id := range slices.Concat(p.ISR, p.ELR) {
+			w.checkUncleanElection(d, key, p, id)
 			d.committed = min(d.committed, d.has[id])
 		}
 	}
@@ -91,9 +92,9 @@ func (w *model) checkData(key partitionKey, p *metadata.Partition) {
 
 // checkUncleanElection verifies that an unclean election only happens if it is allowed, or if the ISR and ELR are empty
 // and the last leader is elected.
-func (w *model) checkUncleanElection(d *acknowledged, key partitionKey, p *metadata.Partition) {
+func (w *model) checkUncleanElection(d *acknowledged, key partitionKey, p *metadata.Partition, elected int32) {
 	was, ok := w.seen[key]
-	if !ok || p.Leader == metadata.NoLeader || was.Leader == p.Leader || was.LeaderRecoveryState == metadata.Recovering || d.uncleanAllowed {
+	if !ok || was.Leader == elected || was.LeaderRecoveryState == metadata.Recovering || d.uncleanAllowed {
 		return
 	}
 	t := w.image().TopicByID(key.topic)
@@ -101,7 +102,7 @@ func (w *model) checkUncleanElection(d *acknowledged, key partitionKey, p *metad
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	if !unclean && !slices.Equal(was.LastKnownELR, []int32{p.Leader}) {
+	if !unclean && !slices.Equal(was.LastKnownELR, []int32{elected}) {
 		w.rt.Fatalf("%v: %s was elected uncleanly, before it was %s", key, partitionState(p), partitionState(&was))
 	}
 }

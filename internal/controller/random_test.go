@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -20,27 +22,41 @@ const modelBrokers = 5
 // records may lead. At the end the current state must equal the replayed one.
 func TestRandomOperations(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		f := newFixture(t, "num.partitions=2")
-		seed := rapid.Uint64().Draw(rt, "seed")
-		w := &model{
-			fixture: f, rt: rt, rand: rand.New(rand.NewPCG(seed, 1)), epochs: map[int32]int64{}, process: map[int32]byte{},
-			seen: map[partitionKey]metadata.Partition{}, data: map[partitionKey]*acknowledged{},
-		}
-		for id := range int32(modelBrokers) {
-			w.registerAny(id + 1)
-			w.heartbeat(id+1, w.epochs[id+1])
-		}
-		w.create("t0", 3, 3, "min.insync.replicas", "2")
-		w.limitBatches([]int{maxRecords, 1, 2, 5}[w.number(0, 3)])
-		w.enableIndex([]int{indexFromPartitions, 0}[w.number(0, 1)])
-		for i := range 200 - rapid.IntRange(0, 199).Draw(rt, "fewer steps") {
-			rt.Logf("step %d: %s", i, w.step())
-			w.runUntilIdle()
-			w.checkInvariants()
-		}
-		f.check()
-		f.c.Close()
+		// With a real clock, sessions would expire in the middle of a step or a check on a slow machine.
+		rapid.SyncTest(rt, func(rt *rapid.T) { runModel(bubble{t, rt}, rt) })
 	})
+}
+
+// bubble makes a fixture fail and clean up with the current run of a property, inside its synctest bubble.
+type bubble struct {
+	testing.TB
+	rt *rapid.T
+}
+
+func (b bubble) Cleanup(f func())                  { b.rt.Cleanup(f) }
+func (b bubble) Fatal(args ...any)                 { b.rt.Fatal(args...) }
+func (b bubble) Fatalf(format string, args ...any) { b.rt.Fatalf(format, args...) }
+
+func runModel(t testing.TB, rt *rapid.T) {
+	f := newFixture(t, "num.partitions=2")
+	seed := rapid.Uint64().Draw(rt, "seed")
+	w := &model{
+		fixture: f, rt: rt, rand: rand.New(rand.NewPCG(seed, 1)), epochs: map[int32]int64{}, process: map[int32]byte{},
+		seen: map[partitionKey]metadata.Partition{}, data: map[partitionKey]*acknowledged{},
+	}
+	for id := range int32(modelBrokers) {
+		w.registerAny(id + 1)
+		w.heartbeat(id+1, w.epochs[id+1])
+	}
+	w.create("t0", 3, 3, "min.insync.replicas", "2")
+	w.limitBatches([]int{maxRecords, 1, 2, 5}[w.number(0, 3)])
+	w.enableIndex([]int{indexFromPartitions, 0}[w.number(0, 1)])
+	for i := range 200 - rapid.IntRange(0, 199).Draw(rt, "fewer steps") {
+		rt.Logf("step %d: %s", i, w.step())
+		w.runUntilIdle()
+		w.checkInvariants()
+	}
+	f.check()
 }
 
 type model struct {
@@ -77,6 +93,7 @@ func (w *model) step() string {
 		{2, "die", func() { w.killAny(id) }},
 		{1, "unregister", func() { w.checkResponse(w.c.UnregisterBroker(Caller{}, &wire.UnregisterBrokerRequest{BrokerId: id})) }},
 		{1, "failover", w.failover},
+		{2, "wait", w.wait},
 		{12, "write", func() { w.write(name) }},
 		{16, "alter", func() { w.alterAny(name) }},
 		{5, "reassign", func() { w.reassignAny(name) }},
@@ -111,6 +128,16 @@ func (w *model) runUntilIdle() {
 			continue
 		}
 		quiet++
+	}
+	synctest.Wait()
+}
+
+// wait lets up to four seconds pass, in which sessions may expire, several at once.
+func (w *model) wait() {
+	for range w.number(1, 4000/sessionTickMs) {
+		time.Sleep(sessionTickMs * time.Millisecond)
+		w.runUntilIdle()
+		w.checkInvariants()
 	}
 }
 
@@ -319,7 +346,7 @@ func (w *model) checkPartition(image *metadata.Image, key partitionKey, p *metad
 		w.rt.Fatalf("%s: no replica can ever be elected", state)
 	case p.Leader == metadata.NoLeader && slices.ContainsFunc(p.ISR, active):
 		w.rt.Fatalf("%s: an active replica is in sync and does not lead", state)
-	case p.LeaderRecoveryState == metadata.Recovering && len(p.ISR) > 1:
+	case p.LeaderRecoveryState == metadata.Recovering && len(p.ISR)+len(p.ELR) > 1:
 		w.rt.Fatalf("%s: others follow a leader that recovers", state)
 	case containsOther(slices.Concat(p.AddingReplicas, p.RemovingReplicas, p.ISR, p.ELR), p.Replicas) || repeats(p.Replicas):
 		w.rt.Fatalf("%s: the lists do not fit", state)

@@ -42,7 +42,9 @@ type session struct {
 	shutdownOffset int64
 	// shutdownRequestedMs is the session time of the broker's first shutdown request.
 	shutdownRequestedMs int64
-	loss                connectionLoss
+	// leavingUntilMs is the monotonic time until which the broker counts as leaving; see changeLeavingBroker.
+	leavingUntilMs int64
+	loss           connectionLoss
 }
 
 // sessionClock counts only the time during which this process could receive heartbeats. While the process is stalled,
