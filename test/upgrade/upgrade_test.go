@@ -47,7 +47,7 @@ func TestRollingUpgrade(t *testing.T) {
 				harness.NightlyOnly(t)
 			}
 			t.Parallel()
-			upgrade(t, olderBinary(t, release), harness.Binary(t))
+			upgrade(t, release)
 		})
 	}
 }
@@ -65,7 +65,12 @@ func olderBinary(t *testing.T, release string) string {
 	return strings.TrimSpace(string(out))
 }
 
-func upgrade(t *testing.T, from, to string) {
+// earlyRejection is logged by the sender of a message that reaches a baseline controller before it has started. The baseline
+// reports such a message as invalid, and the sender retries it.
+var earlyRejection = regexp.MustCompile(`err="invalid raft message: from controller \d+ to controller \d+"`)
+
+func upgrade(t *testing.T, release string) {
+	from, to := olderBinary(t, release), harness.Binary(t)
 	f := fleet.New(t, 3, "min.insync.replicas=2")
 	f.ExportClusterID(f.ClusterID)
 	f.Server.Binary = from
@@ -100,6 +105,9 @@ func upgrade(t *testing.T, from, to string) {
 	load.check(t, ctx, f)
 	for _, n := range f.Nodes {
 		for line := range strings.Lines(n.Log()) {
+			if release == baseline && earlyRejection.MatchString(line) {
+				continue
+			}
 			if strings.Contains(line, " ERROR ") || strings.Contains(line, "BUG") {
 				t.Errorf("node %d: %s", n.ID, line)
 			}
