@@ -226,3 +226,37 @@ func TestEmptyFollowerDoesNotKeepTheStartOfAnotherHistory(t *testing.T) {
 		})
 	}
 }
+
+// Retention runs at different times on each broker, so an eligible follower may be empty while the leader is not. If it were told to
+// restart its log, it would dispute the leader, which would then lose its records above the high watermark.
+func TestEmptyEligibleFollowerDoesNotDisputeItsLeader(t *testing.T) {
+	for name, state := range map[string]struct{ isr, elr []int32 }{"ISR": {isr: []int32{1, 2}}, "ELR": {isr: []int32{1}, elr: []int32{2}}} {
+		t.Run(name, func(t *testing.T) {
+			inLab(t, func(t *testing.T, l *lab) {
+				l.enableHandover()
+				l.topic("t", 1, 2)
+				l.fill(1, 4)
+				time.Sleep(5 * time.Second)
+				l.disconnect(2, 1)
+				l.must(l.part(2, "t").log.AdvanceStartOffset(4))
+				l.onAlter(func(req *wire.AlterPartitionRequest) error {
+					if req.BrokerId == 2 {
+						t.Error("broker 2 disputed the leader")
+					}
+					return errors.New("no controller")
+				})
+				election := &wire.PartitionChangeRecord{}
+				election.SetDefaults()
+				election.TopicId, election.PartitionId, election.Leader = id("t"), 0, 1
+				election.Isr, election.EligibleLeaderReplicas = state.isr, state.elr
+				l.apply(election)
+				l.stageOnly(1, "t", "x")
+				l.reconnect()
+				time.Sleep(3 * time.Second)
+				if log := l.part(2, "t").log; log.StartOffset() != 4 || log.EndOffset() != 5 {
+					t.Errorf("broker 2 has the offsets from %d to %d, want 4 to 5", log.StartOffset(), log.EndOffset())
+				}
+			}, 1, 2)
+		})
+	}
+}

@@ -67,7 +67,7 @@ type Partition struct {
 type leadership struct {
 	epoch          int32
 	partitionEpoch int32
-	isr            []int32                  // from the metadata
+	isr, elr       []int32                  // from the metadata
 	minISR         int                      // effective min.insync.replicas (KIP-966)
 	compression    *compression             // nil for compression.type=producer
 	schemas        *config.SchemaValidation // nil unless keys or values are validated

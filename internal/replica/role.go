@@ -29,6 +29,7 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 		epoch:          mp.LeaderEpoch,
 		partitionEpoch: mp.PartitionEpoch,
 		isr:            mp.ISR,
+		elr:            mp.ELR,
 		minISR:         minISR(&settings.TopicSettings, len(mp.Replicas)),
 		compression:    compressionOf(&settings.TopicSettings),
 		unreplicated:   len(mp.Replicas) == 1,
