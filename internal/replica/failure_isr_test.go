@@ -361,3 +361,47 @@ func TestSlowFollowerEndsAStall(t *testing.T) {
 		l.wantISR(1, 2)
 	}, 1, 2)
 }
+
+// The offset that a follower must reach to end a stall is chosen again after an interruption, because the log has grown since.
+func TestJoinOffsetIsRenewed(t *testing.T) {
+	setMinISR := func(l *lab, n string) {
+		l.apply(&wire.ConfigRecord{ResourceType: 2, ResourceName: "t", Name: "min.insync.replicas", Value: &n})
+	}
+	for name, interrupt := range map[string]func(*lab){
+		"the follower stops fetching": func(*lab) { time.Sleep(time.Minute) },
+		"another stall begins": func(l *lab) {
+			setMinISR(l, "1")
+			setMinISR(l, "2")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inLab(t, func(t *testing.T, l *lab) {
+				l.topic("t", 1, 2)
+				setMinISR(l, "2")
+				l.fill(1, 1)
+				l.kill(2)
+				for range 5 {
+					l.stageOnly(1, "t", "x")
+				}
+				time.Sleep(time.Minute)
+				l.slowFetches()
+				l.restart(2, false)
+				time.Sleep(2500 * time.Millisecond)
+				l.disconnect(2, 1)
+				time.Sleep(time.Second)
+				interrupt(l)
+				for range 30 {
+					l.stageOnly(1, "t", "y")
+				}
+				l.reconnect()
+				for i := 0; len(l.state("t").ISR) < 2 && i < 1000; i++ {
+					time.Sleep(100 * time.Millisecond)
+				}
+				l.wantISR(1, 2)
+				if end := l.part(2, "t").log.EndOffset(); end != 36 {
+					t.Errorf("the follower joined with %d of 36 records", end)
+				}
+			}, 1, 2)
+		})
+	}
+}

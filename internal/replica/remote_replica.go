@@ -142,15 +142,15 @@ func (p *Partition) recordFollowerFetch(lead *leadership, n *fetchReport) {
 	// offset after this call.
 	p.notifyFeedsLocked()
 	end := p.seenEnd
+	if r.brokerEpoch != n.brokerEpoch || r.fetchMs < nowMs-p.topic.set.lagMs() {
+		r.joinOffset = unknownOffset // the log may have grown while the follower was away
+	}
 	r.recordFetch(n.endOffset, end, nowMs)
 	r.durable, r.corrupt, r.rebuilding = n.durable, n.condition == reportCorrupt, n.condition == reportRebuilding
 	r.full = n.condition == reportFull
 	r.updateAckedOffset(p.topic.set.flusher() != nil)
 	if r.logStart != n.logStart {
 		p.notifyStartMovedLocked()
-	}
-	if r.brokerEpoch != n.brokerEpoch {
-		r.joinOffset = unknownOffset // the log may have grown while the broker was down
 	}
 	r.logStart, r.brokerEpoch, r.feed = n.logStart, n.brokerEpoch, n.feed
 	joins := p.proposeJoinLocked(l, r)

@@ -118,6 +118,9 @@ func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, replicas []in
 				r = *k
 			}
 		}
+		if len(next.isr) >= next.minISR {
+			r.joinOffset = unknownOffset // the stall has ended
+		}
 		p.remotes = append(p.remotes, r)
 	}
 	// The proposal is dropped in the critical section that installs the new ISR. In between, the high watermark would not wait
