@@ -311,7 +311,7 @@ func (j *redriveJob) withPayload(r *kgo.Record) *kgo.Record {
 		return &whole
 	}
 	in := j.p.decoder.decode(r).forFilter()
-	in.KeyUndecoded, in.ValueUndecoded = true, true
+	in.KeyUndecoded, in.ValueUndecoded, in.HeadersIncomplete = true, true, true
 	if _, undecided := j.p.filter.Match(in); !errors.Is(undecided, filter.ErrUndecoded) {
 		return r
 	}

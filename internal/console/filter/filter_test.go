@@ -276,3 +276,19 @@ func TestUndecodedValueMattersOnlyIfTheResultDependsOnIt(t *testing.T) {
 		}
 	}
 }
+
+func TestMissingHeaderIsUndecidedIfHeadersAreIncomplete(t *testing.T) {
+	for text, decided := range map[string]bool{
+		`headers.known == "x"`: true, `value == "x"`: true, `headers.other == "x" && offset == 1`: true,
+		`headers.other == "x"`: false, `not has(headers.other)`: false, `"text"`: false,
+	} {
+		p, err := filter.Compile(text)
+		if err != nil {
+			t.Fatal(text, err)
+		}
+		_, err = p.Match(&filter.Record{Headers: []filter.Header{{Name: "known"}}, HeadersIncomplete: true})
+		if errors.Is(err, filter.ErrUndecoded) == decided {
+			t.Errorf("%s: got %v", text, err)
+		}
+	}
+}

@@ -49,7 +49,7 @@ func (f field) each(r *Record, fn func(value) bool) error {
 	}
 	b, there := f.bytes(r)
 	switch {
-	case f.name == "key" && r.KeyUndecoded, f.name == "value" && r.ValueUndecoded:
+	case f.name == "key" && r.KeyUndecoded, f.name == "value" && r.ValueUndecoded, !there && r.HeadersIncomplete:
 		return ErrUndecoded
 	case !there:
 		fn(value{})

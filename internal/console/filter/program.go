@@ -20,6 +20,8 @@ type Record struct {
 	Headers    []Header
 	// KeyUndecoded and ValueUndecoded make Match fail with ErrUndecoded if the result depends on that part.
 	KeyUndecoded, ValueUndecoded bool
+	// HeadersIncomplete does the same if the result depends on a header that is not in Headers.
+	HeadersIncomplete bool
 }
 
 // ErrUndecoded means that a record might or might not match if it could be decoded.
@@ -134,7 +136,7 @@ func (n anywhereNode) test(r *Record) (bool, error) {
 			return true, nil
 		}
 	}
-	if r.KeyUndecoded || r.ValueUndecoded {
+	if r.KeyUndecoded || r.ValueUndecoded || r.HeadersIncomplete {
 		return false, ErrUndecoded
 	}
 	return false, nil
