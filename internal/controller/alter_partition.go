@@ -98,7 +98,7 @@ func (d *decision) alterPartition(
 	if d.isDispute(broker, p, requested, idsOf(members)) {
 		return none, d.dispute(broker, t, requested.PartitionIndex)
 	}
-	if code == wire.None && !d.mayJoinISR(members) {
+	if code == wire.None && !d.mayJoinISR(p, members) {
 		code = wire.IneligibleReplica
 	}
 	if code != wire.None {
@@ -224,9 +224,12 @@ func repeats(ids []int32) bool {
 }
 
 // mayJoinISR reports whether all members are eligible for the ISR: each has the broker epoch that the leader observed,
-// and is neither fenced nor shutting down.
-func (d *decision) mayJoinISR(members []isrMember) bool {
+// and is neither fenced nor shutting down. A new member must not be in the middle of a removal.
+func (d *decision) mayJoinISR(p *metadata.Partition, members []isrMember) bool {
 	return !slices.ContainsFunc(members, func(m isrMember) bool {
+		if d.leaving(m.BrokerId) && !slices.Contains(p.ISR, m.BrokerId) {
+			return true // adding it would undo a batch of its removal
+		}
 		b := d.image.Broker(m.BrokerId)
 		return b == nil || !b.Active() || m.BrokerEpoch != unknownBrokerEpoch && m.BrokerEpoch != b.Epoch
 	})

@@ -248,3 +248,35 @@ func TestAbandonedRemovalRestoresLeaders(t *testing.T) {
 		}
 	})
 }
+
+func TestLateHeartbeatRestoresLeaders(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLeaderOnlyFixture(t, 1)
+		fenceBatch := func(d *decision) (bool, error) { return d.fenceIfExpired(1, d.sessions[1]), nil }
+		_, _ = decide(l.c, func(d *decision) (bool, error) {
+			d.sessions[1].deadlineMs = 0
+			return fenceBatch(d)
+		})
+		l.heartbeat(1, l.epochs[1])
+		_, _ = decide(l.c, fenceBatch)
+		time.Sleep(time.Second)
+		if strings.Contains(l.states(), "leader -1") {
+			t.Error(l.states())
+		}
+	})
+}
+
+// A broker that is being unregistered may still fetch, so its leaders try to undo each batch.
+func TestLeavingBrokerDoesNotJoinTheISR(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLargeFixture(t, 4)
+		l.mustAlter(1, 2)
+		_, _ = decide(l.c, func(d *decision) (bool, error) { return d.unregister(d.image.Broker(3)), nil })
+		if _, code := l.alterISR([]int32{1, 2, 3}); code != wire.IneligibleReplica {
+			t.Errorf("got %s, want INELIGIBLE_REPLICA", code.Name())
+		}
+		// A member that the removal has not reached yet does not block other changes.
+		_, _ = decide(l.c, func(d *decision) (bool, error) { return d.unregister(d.image.Broker(1)), nil })
+		l.mustAlter(1)
+	})
+}

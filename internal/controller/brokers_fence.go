@@ -25,6 +25,7 @@ func (d *decision) fenceIfExpired(id int32, s *session) (more bool) {
 	b := d.image.Broker(id)
 	switch {
 	case s.alive(d.sessionNow()):
+		s.leavingUntilMs = 0 // the broker may lead the partitions of earlier batches again
 		return false
 	case b == nil || b.Epoch != s.epoch || b.Fenced:
 		s.deadlineMs = 0

@@ -333,6 +333,15 @@ func (w *model) checkInvariants() {
 	}
 }
 
+// staysActive reports whether the broker is active and has not requested a shutdown.
+func (w *model) staysActive(id int32) bool {
+	stays, err := decide(w.c, func(d *decision) (bool, error) { return d.active(id) && !d.wantsShutdown(id), nil })
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return stays
+}
+
 func (w *model) checkPartition(image *metadata.Image, key partitionKey, p *metadata.Partition) {
 	state := fmt.Sprintf("%v on %v adding %v removing %v: %s", key, p.Replicas, p.AddingReplicas, p.RemovingReplicas, partitionState(p))
 	active := func(id int32) bool { b := image.Broker(id); return b != nil && b.Active() }
@@ -346,6 +355,8 @@ func (w *model) checkPartition(image *metadata.Image, key partitionKey, p *metad
 		w.rt.Fatalf("%s: no replica can ever be elected", state)
 	case p.Leader == metadata.NoLeader && slices.ContainsFunc(p.ISR, active):
 		w.rt.Fatalf("%s: an active replica is in sync and does not lead", state)
+	case p.Leader == metadata.NoLeader && len(p.ISR) == 0 && slices.ContainsFunc(p.ELR, w.staysActive):
+		w.rt.Fatalf("%s: an active replica is eligible and does not lead", state)
 	case p.LeaderRecoveryState == metadata.Recovering && len(p.ISR)+len(p.ELR) > 1:
 		w.rt.Fatalf("%s: others follow a leader that recovers", state)
 	case containsOther(slices.Concat(p.AddingReplicas, p.RemovingReplicas, p.ISR, p.ELR), p.Replicas) || repeats(p.Replicas):
