@@ -6,10 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/controller"
-	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/vfs"
-	"github.com/brolga-io/brolga/internal/wire"
 )
 
 func fullDisk(w *simulation, rng *rand.Rand) bool {
@@ -19,27 +16,14 @@ func fullDisk(w *simulation, rng *rand.Rand) bool {
 	return true
 }
 
-// groundlessDispute makes a broker dispute all its leaders, however far behind it is. The controller alone must keep that safe.
+// groundlessDispute makes a broker dispute all its leaders, however far behind it is. That must be safe.
 func groundlessDispute(w *simulation, rng *rand.Rand) bool {
 	p := w.anyNode(rng).proc
-	if p == nil || p.feed == nil {
+	if p == nil || p.feed == nil || p.replicas == nil {
 		return false
 	}
-	req := &wire.AlterPartitionRequest{BrokerId: p.node.id, BrokerEpoch: p.registrar.epoch}
-	self := []wire.AlterPartitionRequestBrokerState{{BrokerId: req.BrokerId, BrokerEpoch: req.BrokerEpoch}}
-	for t := range p.feed.image.Topics() {
-		topic := wire.AlterPartitionRequestTopicData{TopicId: t.ID}
-		for number, mp := range t.Partitions() {
-			if mp.Leader != p.node.id && slices.Contains(mp.Replicas, p.node.id) {
-				topic.Partitions = append(topic.Partitions, wire.AlterPartitionRequestPartitionData{PartitionIndex: number,
-					LeaderEpoch: mp.LeaderEpoch, PartitionEpoch: mp.PartitionEpoch, LeaderRecoveryState: metadata.Recovering, NewIsrWithEpochs: self})
-			}
-		}
-		req.Topics = append(req.Topics, topic)
-	}
-	p.callController("dispute", func(c *controller.Controller, caller controller.Caller) (any, error) {
-		return c.AlterPartition(caller, req)
-	}, func(any, error) {})
+	p.replicas.DisputeLeaders()
+	p.sendAlterPartition()
 	return true
 }
 
