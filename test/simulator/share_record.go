@@ -145,8 +145,8 @@ func (r *sharedRecords) acksCompleted(s *shareSession, at sharedPartition, resul
 			continue
 		case err != nil || rec.recordState == accepted || rec.recordState == archived || rec.recordState == maybeAcknowledged && !d.open:
 			continue // records below the start offset may be acknowledged again
-		case d.late && rec.count >= shareDeliveries:
-			continue // the record may have been archived when its lock expired
+		case (d.late || rec.by.ended) && rec.count >= shareDeliveries:
+			continue // the record may have been archived when its lock expired or its holder's session ended
 		case d.kind == renewRecord && d.stillOwned && rec.by != s &&
 			(rec.last.at >= renewedUntil || s.ended || rec.last.epoch != d.acquired.epoch):
 			continue // the renewed lock ended while the response was waiting for the coordinator
