@@ -405,3 +405,29 @@ func TestJoinOffsetIsRenewed(t *testing.T) {
 		})
 	}
 }
+
+// A follower whose every fetch takes longer than replica.lag.time.max.ms has not been away, and keeps its join offset.
+func TestFollowerOnAVerySlowLinkEndsAStall(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.topic("t", 1, 2)
+		l.apply(&wire.ConfigRecord{ResourceType: 2, ResourceName: "t", Name: "min.insync.replicas", Value: new("2")})
+		l.fill(1, 1)
+		l.kill(2)
+		l.stageOnly(1, "t", "x")
+		time.Sleep(time.Minute)
+		leader := l.part(1, "t")
+		l.fetched = func(resp *wire.FetchResponse) {
+			if len(resp.Responses) > 0 && len(resp.Responses[0].Partitions[0].Records) > 0 {
+				time.Sleep(leader.topic.set.o.Replication.LagTimeMax + time.Second)
+			}
+		}
+		l.restart(2, false)
+		for range 300 {
+			l.stageOnly(1, "t", "x")
+			time.Sleep(time.Second)
+		}
+		if leader.HighWatermark() == 1 {
+			t.Error("the high watermark is still stalled")
+		}
+	}, 1, 2)
+}

@@ -142,7 +142,8 @@ func (p *Partition) recordFollowerFetch(lead *leadership, n *fetchReport) {
 	// offset after this call.
 	p.notifyFeedsLocked()
 	end := p.seenEnd
-	if r.brokerEpoch != n.brokerEpoch || r.fetchMs < nowMs-p.topic.set.lagMs() {
+	reconnected := r.feed != n.feed && r.fetchMs < nowMs-p.topic.set.lagMs()
+	if reconnected || r.brokerEpoch != n.brokerEpoch {
 		r.joinOffset = unknownOffset // the log may have grown while the follower was away
 	}
 	r.recordFetch(n.endOffset, end, nowMs)
