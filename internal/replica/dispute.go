@@ -31,8 +31,9 @@ func (f *fetcher) protectTail(fp *followedPartition, to int64) error {
 	if (outdated || !current) && f.awaitElection(fp, to, outdated) {
 		return errDisputed
 	}
+	p.withdrawDispute(fp.role)
 	committed := max(to, p.log.LocalStartOffset()) < watermark
-	if !committed && current {
+	if !committed && current || fp.empty() {
 		return nil
 	}
 	if err := p.log.SaveTail(to, committed, p.admit); err != nil {
@@ -56,8 +57,14 @@ func (f *fetcher) awaitElection(fp *followedPartition, to int64, committed bool)
 	switch eligible := slices.Contains(slices.Concat(mp.ISR, mp.ELR), f.s.o.BrokerID); {
 	case nowMs-fp.disputedMs > disputeWaitMs:
 		return false
+	case !eligible && (!committed || len(mp.ELR) == 0):
+		return false
+	case !eligible && fp.empty():
+		// A leader restarts an empty log because it cannot compare it. That is suspicious only if its own log is shorter.
+		end, err := f.leaderEnd(fp)
+		return err != nil || end < fp.offset
 	case !eligible:
-		return committed && len(mp.ELR) > 0 // joining the ISR would end the eligibility of those replicas
+		return true // joining the ISR would end the eligibility of the replicas in the ELR
 	case !committed:
 		// This is most likely an ordinary crash. An election is free only if it truncates nothing from the leader.
 		if end, err := f.leaderEnd(fp); err != nil || end > to {
@@ -74,7 +81,7 @@ func (p *Partition) proposeDispute(role *followerState, partitionEpoch int32) {
 	s.isr.start()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.follow.Load() != role || p.pending != nil {
+	if p.follow.Load() != role || p.pending != nil && !p.pending.withdrawn {
 		return
 	}
 	s.log.Info("Requesting leadership, because the leader lacks records that may have been committed",
@@ -82,6 +89,15 @@ func (p *Partition) proposeDispute(role *followerState, partitionEpoch int32) {
 	p.pending = &isrChange{leaderEpoch: role.epoch, partitionEpoch: partitionEpoch, joining: noReplica, resigns: true,
 		isr: []wire.AlterPartitionRequestBrokerState{{BrokerId: s.o.BrokerID, BrokerEpoch: s.o.BrokerEpoch()}}}
 	s.isr.enqueue(p)
+}
+
+// withdrawDispute stops the retries of a dispute. It stays pending, because an earlier attempt may still succeed.
+func (p *Partition) withdrawDispute(role *followerState) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.follow.Load() == role && p.pending != nil {
+		p.pending.withdrawn = true
+	}
 }
 
 // disputedLeaderLocked returns the leader that this follower has disputed, or noReplica.

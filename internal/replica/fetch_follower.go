@@ -254,7 +254,7 @@ func (p *Partition) trustsEmptyLog(l *leadership, id int32, offset int64) bool {
 	if r := find(p.remotes, id); r != nil && r.endOffset != unknownOffset && !r.rebuilding {
 		return true // it has already matched this leader
 	}
-	// An eligible replica shares this leader's history. It would also dispute the truncation, and be elected.
+	// An eligible replica would dispute the truncation, and be elected. See DESIGN.md for the case that this misses.
 	eligible := slices.Contains(l.isr, id) || slices.Contains(l.elr, id)
 	return eligible && offset <= l.epochStart
 }

@@ -160,11 +160,14 @@ func (f *fetcher) truncate(fp *followedPartition, epoch int32, endOffset int64) 
 	f.truncateTo(fp, to, fp.log().TruncateForLeader)
 }
 
+// empty reports whether the replica has no records, either locally or in remote storage.
+func (fp *followedPartition) empty() bool { return fp.p.log.StartOffset() >= fp.offset }
+
 // truncateTo truncates the log to offset to and resumes fetching from there.
 func (f *fetcher) truncateTo(fp *followedPartition, to int64, how func(epoch int32, offset int64) (int64, int32, error)) {
 	p := fp.p
 	from := fp.offset
-	empty := p.log.StartOffset() >= from
+	empty := fp.empty()
 	if fp.rebuild == nil && to < from {
 		if err := f.protectTail(fp, to); err != nil {
 			f.backOff(fp, err)

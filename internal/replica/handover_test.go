@@ -245,11 +245,7 @@ func TestEmptyEligibleFollowerDoesNotDisputeItsLeader(t *testing.T) {
 					}
 					return errors.New("no controller")
 				})
-				election := &wire.PartitionChangeRecord{}
-				election.SetDefaults()
-				election.TopicId, election.PartitionId, election.Leader = id("t"), 0, 1
-				election.Isr, election.EligibleLeaderReplicas = state.isr, state.elr
-				l.apply(election)
+				l.elect(1, state.isr, state.elr)
 				l.stageOnly(1, "t", "x")
 				l.reconnect()
 				time.Sleep(3 * time.Second)
@@ -259,4 +255,66 @@ func TestEmptyEligibleFollowerDoesNotDisputeItsLeader(t *testing.T) {
 			}, 1, 2)
 		})
 	}
+}
+
+// elect makes a broker the leader of topic t with the given ISR and ELR.
+func (l *lab) elect(leader int32, isr, elr []int32) {
+	r := &wire.PartitionChangeRecord{}
+	r.SetDefaults()
+	r.TopicId, r.PartitionId, r.Leader = id("t"), 0, leader
+	r.Isr, r.EligibleLeaderReplicas = isr, elr
+	l.apply(r)
+}
+
+// An empty follower outside the ELR must restart its log. That is no sign of an outdated leader, and the partition needs it.
+func TestEmptyFollowerDoesNotAwaitAnElection(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.enableHandover()
+		l.topic("t", 1, 2, 3)
+		l.fill(1, 4)
+		time.Sleep(5 * time.Second)
+		l.disconnect(2, 1)
+		l.disconnect(3, 1)
+		l.must(l.part(3, "t").log.AdvanceStartOffset(4))
+		l.onAlter(func(*wire.AlterPartitionRequest) error { return errors.New("no controller") })
+		l.elect(1, []int32{1}, []int32{2})
+		l.reconnect()
+		time.Sleep(3 * time.Second)
+		l.wantOffsets(3, 0, 0, 4)
+	}, 1, 2, 3)
+}
+
+// Once the follower has truncated its log, its election would save nothing, and would discard the leader's unreplicated records.
+func TestDisputeEndsWithTheTruncation(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.enableHandover()
+		l.topic("t", 2, 1)
+		l.fill(2, 4)
+		time.Sleep(10 * time.Second)
+		l.disconnect(1, 2)
+		time.Sleep(time.Second)
+		l.stageOnly(2, "t", "tail")
+		time.Sleep(time.Second)
+		l.kill(2)
+		var disputes atomic.Int32
+		l.onAlter(func(req *wire.AlterPartitionRequest) error {
+			if req.BrokerId == 2 {
+				disputes.Add(1)
+			}
+			return errors.New("no controller")
+		})
+		l.elect(1, []int32{1}, []int32{2})
+		l.reconnect()
+		l.restart(2, false)
+		time.Sleep(time.Second)
+		l.stageOnly(1, "t", "new")
+		time.Sleep(time.Minute)
+		if disputes.Swap(0) == 0 {
+			t.Fatal("broker 2 did not dispute the idle leader")
+		}
+		time.Sleep(10 * time.Second)
+		if n := disputes.Load(); n > 0 {
+			t.Errorf("%d disputes after the truncation", n)
+		}
+	}, 1, 2)
 }

@@ -18,8 +18,10 @@ type isrChange struct {
 	shrinks bool
 	// resigns is set if the leader is to be replaced: it cannot serve, or this follower disputes it.
 	resigns bool
+	// withdrawn is set once a follower has given up its dispute. Partition.mu guards it.
+	withdrawn bool
 	// settled is set once the request needs no retry. The outcome will appear in the metadata. Only the isrManager uses it,
-	// and the other fields do not change once proposed, so it reads them all without Partition.mu.
+	// and the fields other than withdrawn do not change once proposed, so it reads them without Partition.mu.
 	settled bool
 }
 

@@ -139,8 +139,9 @@ func (k *isrManager) request(queue []*Partition) (*wire.AlterPartitionRequest, [
 	for _, p := range queue {
 		p.mu.Lock()
 		c := p.pending
+		due := c != nil && !c.settled && !c.withdrawn
 		p.mu.Unlock()
-		if c == nil || c.settled || seen[p] {
+		if !due || seen[p] {
 			continue
 		}
 		seen[p] = true
