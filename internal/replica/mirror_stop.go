@@ -83,11 +83,16 @@ func (p *Partition) hasRecordedStop(m *metadata.MirrorPartition) bool {
 	if m.ResetOffset < 0 || m.ResetOffset >= p.log.EndOffset() {
 		return false
 	}
-	if start := p.log.StartOffset(); start > m.ResetOffset {
-		epoch := p.log.EpochAt(start)
-		return epoch < 0 || epoch >= m.StoppingEpoch
+	start := p.log.StartOffset()
+	if start <= m.ResetOffset {
+		return p.log.EpochAt(m.ResetOffset) == m.ResetEpoch
 	}
-	return p.log.EpochAt(m.ResetOffset) == m.ResetEpoch
+	// The epoch of an empty log may come from a checkpoint that predates the marker. A cleanly elected replica has passed it anyway.
+	if mp := p.topic.set.metadataOf(p); start == p.log.EndOffset() && mp != nil && mp.LeaderRecoveryState != metadata.Recovering {
+		return true
+	}
+	epoch := p.log.EpochAt(start)
+	return epoch < 0 || epoch >= m.StoppingEpoch
 }
 
 func (p *Partition) headerAt(offset, end int64) (batch.Header, error) {

@@ -166,6 +166,37 @@ func TestMirrorStopIsRepeatedAfterUncleanElection(t *testing.T) {
 	}
 }
 
+// After a crash, the last epoch of an empty log comes from a checkpoint that may predate the stop. Stopping again would move the stop
+// offset and forget the local producers. Only an unclean election can elect an empty log that has not passed the markers.
+func TestMirrorStopOfAnEmptiedLog(t *testing.T) {
+	for recovery, repeated := range map[int8]bool{metadata.Recovered: false, metadata.Recovering: true} {
+		inMirrorLab(t, func(t *testing.T, l *lab) {
+			l.mirror(0, 0, "a")
+			l.must(l.part(2, "t").log.Sync())
+			l.beginStop()
+			l.finishStop(1, 1)
+			l.wantProduceError(nil)
+			_, err := l.part(1, "t").DeleteRecords(3)
+			l.must(err)
+			time.Sleep(time.Second)
+			_, err = l.part(2, "t").log.EnforceRetention(testNowMs, 3)
+			l.must(err)
+			l.kill(2)
+			l.change("t", metadata.NoLeader, 1)
+			l.kill(1)
+			l.restart(2, false)
+			election := &wire.PartitionChangeRecord{}
+			election.SetDefaults()
+			election.TopicId, election.PartitionId, election.Leader = id("t"), 0, 2
+			election.Isr, election.LeaderRecoveryState = []int32{2}, recovery
+			l.apply(election)
+			if end := l.part(2, "t").log.EndOffset(); (end > 3) != repeated {
+				t.Errorf("recovery state %d: the log ends at %d", recovery, end)
+			}
+		}, 1, 2)
+	}
+}
+
 func TestMirroredGapsDoNotCauseRebuilds(t *testing.T) {
 	inMirrorLab(t, func(t *testing.T, l *lab) {
 		l.mirror(3, 0, "a")
