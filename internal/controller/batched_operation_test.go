@@ -229,23 +229,27 @@ func TestLeavingBrokerIsNotElected(t *testing.T) {
 	}
 }
 
+// wantLeaderless checks whether any partition has no leader.
+func (f *fixture) wantLeaderless(want bool) {
+	f.t.Helper()
+	if states := f.states(); strings.Contains(states, "leader -1") != want {
+		f.t.Fatalf("want a leaderless partition: %t, got:\n%s", want, states)
+	}
+}
+
 // If a removal is abandoned, for example because its request failed, the broker leads its partitions again.
 func TestAbandonedRemovalRestoresLeaders(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLeaderOnlyFixture(t, 1)
 		_, _ = decide(l.c, func(d *decision) (bool, error) { return d.unregister(d.image.Broker(1)), nil })
-		if !strings.Contains(l.states(), "leader -1") {
-			t.Fatalf("the removal has not begun:\n%s", l.states())
-		}
+		l.wantLeaderless(true)
 		for range 4 {
 			for id, epoch := range l.epochs {
 				l.heartbeat(id, epoch)
 			}
 			time.Sleep(time.Second)
 		}
-		if strings.Contains(l.states(), "leader -1") {
-			t.Error(l.states())
-		}
+		l.wantLeaderless(false)
 	})
 }
 
@@ -257,12 +261,11 @@ func TestLateHeartbeatRestoresLeaders(t *testing.T) {
 			d.sessions[1].deadlineMs = 0
 			return fenceBatch(d)
 		})
+		l.wantLeaderless(true)
 		l.heartbeat(1, l.epochs[1])
 		_, _ = decide(l.c, fenceBatch)
 		time.Sleep(time.Second)
-		if strings.Contains(l.states(), "leader -1") {
-			t.Error(l.states())
-		}
+		l.wantLeaderless(false)
 	})
 }
 

@@ -144,6 +144,10 @@ func redriving(s shell) {
 	s.exits(1, "brolga redrive table-dlq -y", "1200 records from table-dlq redriven. 1 cannot")
 	s.run("brolga consume table | cmp - <(seq 1200)")
 	s.exits(1, "brolga group delete sent-back.work-dlq -y; brolga redrive work-dlq --dry-run", "5000 records from.*1 cannot")
+	// A share group's dead letter has only a pointer. Its original is gone, and might have had the header.
+	s.run(`brolga topic create gone gone-dlq; echo '{"value":null}' |
+		brolga produce gone-dlq --input json -H __dlq.errors.topic=gone -H __dlq.errors.partition=0 -H __dlq.errors.offset=0`)
+	s.exits(1, `brolga redrive gone-dlq -y --filter 'headers.tenant == "acme"'`, "original record no longer exists")
 }
 
 func TestSchemas(t *testing.T) {
