@@ -21,6 +21,7 @@
 #   release   docker, python, console and kafkajs; GoReleaser in bin/tools; qemu-user (make nightly only)
 #   apps      Spring Kafka, MirrorMaker 2 and Flink in test/apps/java/target (make nightly only)
 #   prometheus  Prometheus and promtool in bin/tools/prometheus (make nightly only)
+#   spin      the Spin model checker and a C compiler (make nightly only)
 #   helm      prometheus; Helm and a Kubernetes control plane in bin/tools/helm; needs micromamba (make nightly only)
 #
 # Missing system programs are installed from Debian's packages, which needs root or sudo.
@@ -167,6 +168,11 @@ install_browser() {
 install_network() {
   program ip iproute2
   program nft nftables
+}
+
+install_spin() {
+  program spin spin
+  program gcc gcc
 }
 
 install_docker() { "$root/scripts/docker.sh" install; }
