@@ -83,6 +83,7 @@ type AlterPartitionRequestPartitionData struct {
 	NewIsrWithEpochs    []AlterPartitionRequestBrokerState // versions 3+
 	LeaderRecoveryState int8
 	PartitionEpoch      int32
+	ReplacesLeader      bool // versions 3+, tag 10000
 }
 
 // SetDefaults sets every field to its default value.
@@ -93,6 +94,7 @@ func (m *AlterPartitionRequestPartitionData) SetDefaults() {
 	m.NewIsrWithEpochs = m.NewIsrWithEpochs[:0]
 	m.LeaderRecoveryState = 0
 	m.PartitionEpoch = 0
+	m.ReplacesLeader = false
 }
 
 func (m *AlterPartitionRequestPartitionData) decode(r *Reader, version int16) {
@@ -110,7 +112,18 @@ func (m *AlterPartitionRequestPartitionData) decode(r *Reader, version int16) {
 	}
 	m.LeaderRecoveryState = r.Int8()
 	m.PartitionEpoch = r.Int32()
-	r.skipTags()
+	for tags := r.tags(); tags.next(r); {
+		switch tags.tag {
+		case 10000:
+			if version == 3 {
+				m.ReplacesLeader = r.Bool()
+			} else {
+				tags.skip(r)
+			}
+		default:
+			tags.skip(r)
+		}
+	}
 }
 
 func (m *AlterPartitionRequestPartitionData) append(dst []byte, version int16) []byte {
@@ -127,7 +140,14 @@ func (m *AlterPartitionRequestPartitionData) append(dst []byte, version int16) [
 	}
 	dst = AppendInt8(dst, m.LeaderRecoveryState)
 	dst = AppendInt32(dst, m.PartitionEpoch)
+	count, field := len(dst), 0
 	dst = append(dst, 0)
+	if version == 3 && m.ReplacesLeader {
+		dst[count]++
+		dst, field = beginTag(dst, 10000)
+		dst = AppendBool(dst, m.ReplacesLeader)
+		dst = endTag(dst, field)
+	}
 	return dst
 }
 

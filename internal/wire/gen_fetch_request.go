@@ -230,6 +230,8 @@ type FetchRequestFetchPartition struct {
 	PartitionMaxBytes  int32
 	ReplicaDirectoryId UUID  // versions 17+, tag 0
 	HighWatermark      int64 // versions 18+, tag 1, default 9223372036854775807
+	ReplicaCondition   int8  // versions 18+, tag 10000
+	DurableEndOffset   int64 // versions 18+, tag 10001, default -1
 }
 
 // SetDefaults sets every field to its default value.
@@ -242,6 +244,8 @@ func (m *FetchRequestFetchPartition) SetDefaults() {
 	m.PartitionMaxBytes = 0
 	m.ReplicaDirectoryId = ZeroUUID
 	m.HighWatermark = 9223372036854775807
+	m.ReplicaCondition = 0
+	m.DurableEndOffset = -1
 }
 
 func (m *FetchRequestFetchPartition) decode(r *Reader, version int16) {
@@ -271,6 +275,18 @@ func (m *FetchRequestFetchPartition) decode(r *Reader, version int16) {
 			case 1:
 				if version == 18 {
 					m.HighWatermark = r.Int64()
+				} else {
+					tags.skip(r)
+				}
+			case 10000:
+				if version == 18 {
+					m.ReplicaCondition = r.Int8()
+				} else {
+					tags.skip(r)
+				}
+			case 10001:
+				if version == 18 {
+					m.DurableEndOffset = r.Int64()
 				} else {
 					tags.skip(r)
 				}
@@ -308,6 +324,18 @@ func (m *FetchRequestFetchPartition) append(dst []byte, version int16) []byte {
 			dst[count]++
 			dst, field = beginTag(dst, 1)
 			dst = AppendInt64(dst, m.HighWatermark)
+			dst = endTag(dst, field)
+		}
+		if version == 18 && m.ReplicaCondition != 0 {
+			dst[count]++
+			dst, field = beginTag(dst, 10000)
+			dst = AppendInt8(dst, m.ReplicaCondition)
+			dst = endTag(dst, field)
+		}
+		if version == 18 && m.DurableEndOffset != -1 {
+			dst[count]++
+			dst, field = beginTag(dst, 10001)
+			dst = AppendInt64(dst, m.DurableEndOffset)
 			dst = endTag(dst, field)
 		}
 	}

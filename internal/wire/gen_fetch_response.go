@@ -146,8 +146,13 @@ type FetchResponsePartitionData struct {
 	// RecordsSize is the size of Records if it is not held in memory. If Records is
 	// nil and the size is not 0, Append writes only the length, and sets
 	// RecordsAt to the position at which the bytes must be inserted.
-	RecordsSize int32
-	RecordsAt   int
+	RecordsSize         int32
+	RecordsAt           int
+	PurgedEndOffset     int64 // versions 18+, tag 10000, default -1
+	PurgeVersion        int32 // versions 18+, tag 10001
+	LogStartEpoch       int32 // versions 18+, tag 10002, default -1
+	LocalLogStartOffset int64 // versions 18+, tag 10003, default -1
+	LogBytes            int64 // versions 18+, tag 10004
 }
 
 // SetDefaults sets every field to its default value.
@@ -164,6 +169,11 @@ func (m *FetchResponsePartitionData) SetDefaults() {
 	m.PreferredReadReplica = -1
 	m.RecordsSize, m.RecordsAt = 0, 0
 	m.Records = nil
+	m.PurgedEndOffset = -1
+	m.PurgeVersion = 0
+	m.LogStartEpoch = -1
+	m.LocalLogStartOffset = -1
+	m.LogBytes = 0
 }
 
 func (m *FetchResponsePartitionData) decode(r *Reader, version int16) {
@@ -198,6 +208,36 @@ func (m *FetchResponsePartitionData) decode(r *Reader, version int16) {
 				m.CurrentLeader.decode(r, version)
 			case 2:
 				m.SnapshotId.decode(r, version)
+			case 10000:
+				if version == 18 {
+					m.PurgedEndOffset = r.Int64()
+				} else {
+					tags.skip(r)
+				}
+			case 10001:
+				if version == 18 {
+					m.PurgeVersion = r.Int32()
+				} else {
+					tags.skip(r)
+				}
+			case 10002:
+				if version == 18 {
+					m.LogStartEpoch = r.Int32()
+				} else {
+					tags.skip(r)
+				}
+			case 10003:
+				if version == 18 {
+					m.LocalLogStartOffset = r.Int64()
+				} else {
+					tags.skip(r)
+				}
+			case 10004:
+				if version == 18 {
+					m.LogBytes = r.Int64()
+				} else {
+					tags.skip(r)
+				}
 			default:
 				tags.skip(r)
 			}
@@ -241,6 +281,36 @@ func (m *FetchResponsePartitionData) append(dst []byte, version int16) []byte {
 			dst[count]++
 			dst, field = beginTag(dst, 2)
 			dst = m.SnapshotId.append(dst, version)
+			dst = endTag(dst, field)
+		}
+		if version == 18 && m.PurgedEndOffset != -1 {
+			dst[count]++
+			dst, field = beginTag(dst, 10000)
+			dst = AppendInt64(dst, m.PurgedEndOffset)
+			dst = endTag(dst, field)
+		}
+		if version == 18 && m.PurgeVersion != 0 {
+			dst[count]++
+			dst, field = beginTag(dst, 10001)
+			dst = AppendInt32(dst, m.PurgeVersion)
+			dst = endTag(dst, field)
+		}
+		if version == 18 && m.LogStartEpoch != -1 {
+			dst[count]++
+			dst, field = beginTag(dst, 10002)
+			dst = AppendInt32(dst, m.LogStartEpoch)
+			dst = endTag(dst, field)
+		}
+		if version == 18 && m.LocalLogStartOffset != -1 {
+			dst[count]++
+			dst, field = beginTag(dst, 10003)
+			dst = AppendInt64(dst, m.LocalLogStartOffset)
+			dst = endTag(dst, field)
+		}
+		if version == 18 && m.LogBytes != 0 {
+			dst[count]++
+			dst, field = beginTag(dst, 10004)
+			dst = AppendInt64(dst, m.LogBytes)
 			dst = endTag(dst, field)
 		}
 	}

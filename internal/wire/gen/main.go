@@ -41,6 +41,9 @@ func run(jars, errorsFile, kafka, out string) error {
 	if err != nil {
 		return err
 	}
+	if err := addTaggedFields(definitions, filepath.Join(out, "private", "tagged")); err != nil {
+		return err
+	}
 	codes, err := loadErrorCodes(errorsFile)
 	if err != nil {
 		return err

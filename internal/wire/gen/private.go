@@ -10,6 +10,15 @@ import (
 
 // loadPrivate reads and resolves the definitions of brolga's own messages. private/README.md describes how they extend Kafka's format.
 func loadPrivate(dir string) ([]*message, error) {
+	definitions, err := readDefinitions(dir)
+	if err != nil {
+		return nil, err
+	}
+	return resolveAll(definitions)
+}
+
+// readDefinitions reads the JSON files in dir.
+func readDefinitions(dir string) ([]definition, error) {
 	names, err := filepath.Glob(filepath.Join(dir, "*.json"))
 	if err != nil || len(names) == 0 {
 		return nil, fmt.Errorf("no message definitions found in %s", dir)
@@ -30,7 +39,7 @@ func loadPrivate(dir string) ([]*message, error) {
 		siblings[d.Name] = d
 		definitions = append(definitions, d)
 	}
-	return resolveAll(definitions)
+	return definitions, nil
 }
 
 // writePrivate generates the code for the definitions in the directory from.

@@ -43,3 +43,21 @@ func TestInvalidPrivateDefinitionsAreRejected(t *testing.T) {
 		}
 	}
 }
+
+func TestTaggedFieldsCannotCollideWithKafkas(t *testing.T) {
+	existing := func() []fieldDefinition {
+		return []fieldDefinition{{Name: "Topics", Fields: []fieldDefinition{{Name: "Name"}}}}
+	}
+	inTopics := func(f fieldDefinition) []fieldDefinition {
+		return []fieldDefinition{{Name: "Topics", Fields: []fieldDefinition{f}}}
+	}
+	merged, err := mergeFields(existing(), inTopics(fieldDefinition{Name: "Own", Tag: new(firstPrivateTag)}))
+	if err != nil || len(merged) != 1 || len(merged[0].Fields) != 2 {
+		t.Errorf("got %+v, %v", merged, err)
+	}
+	for _, f := range []fieldDefinition{{Name: "Untagged"}, {Name: "LowTag", Tag: new(2)}, {Name: "Name", Tag: new(firstPrivateTag)}} {
+		if _, err := mergeFields(existing(), inTopics(f)); err == nil {
+			t.Errorf("%s was accepted", f.Name)
+		}
+	}
+}
