@@ -126,8 +126,9 @@ type compactionPass struct {
 	latest         int64 // last offset whose key is in the map
 	txns           *cleanedTxns
 	last           map[int64]producerTail
-	remainingBytes int64 // bytes of the group that remain to be read
-	purged         int64 // offset after the last tombstone or marker purged from the group, or 0
+	epochStarts    map[int64]bool // the offsets at which one leader epoch follows another
+	remainingBytes int64          // bytes of the group that remain to be read
+	purged         int64          // offset after the last tombstone or marker purged from the group, or 0
 	done           Compaction
 }
 
@@ -153,6 +154,10 @@ func (p *compactionPass) run() error {
 		return err
 	}
 	p.txns = newCleanedTxns(aborted)
+	p.epochStarts = map[int64]bool{}
+	for i, e := range p.l.Epochs() {
+		p.epochStarts[e.StartOffset] = i > 0
+	}
 	for len(sources) > 0 && sources[0].base <= p.latest {
 		n, err := p.group(sources)
 		if err != nil {

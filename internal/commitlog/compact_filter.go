@@ -10,7 +10,7 @@ func (o *cleanedSegment) batch(h *batch.Header, raw []byte) error {
 	p.done.Records += int64(h.Count)
 	// Always retain the header of a segment's last batch, so that the end of the segment can be distinguished from a
 	// lost tail.
-	keepEmpty := p.remainingBytes == 0 || h.HasProducerID() && o.isProducerTail(h)
+	keepEmpty := p.remainingBytes == 0 || h.HasProducerID() && o.isProducerTail(h) || p.atEpochBoundary(h)
 	if h.IsControl() {
 		return o.control(h, raw, keepEmpty)
 	}
@@ -21,6 +21,13 @@ func (o *cleanedSegment) batch(h *batch.Header, raw []byte) error {
 		return o.verbatim(h, raw)
 	}
 	return o.filter(h, raw, keepEmpty)
+}
+
+// atEpochBoundary reports whether h is the first or last batch of a leader epoch, other than at the start of the log. A replica
+// derives its epochs from the batches that it copies. Without these two, it would misplace the boundary, and as the leader it would
+// tell other replicas to truncate committed records.
+func (p *compactionPass) atEpochBoundary(h *batch.Header) bool {
+	return p.epochStarts[h.BaseOffset] || p.epochStarts[h.NextOffset()]
 }
 
 func (o *cleanedSegment) isProducerTail(h *batch.Header) bool {
