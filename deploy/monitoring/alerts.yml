@@ -106,6 +106,15 @@ groups:
           description: "The topic _schemas was deleted or has lost records. Run brolga schema export before you restart any broker."
           runbook: "docs/operate/runbook.md#brolgaschemaslost"
 
+      - alert: BrolgaRebuildBlocked
+        expr: brolga_health_finding{finding="rebuild_blocked"} > 0
+        for: 1m
+        labels: {severity: warning, finding: rebuild_blocked}
+        annotations:
+          summary: "{{ $labels.instance }} cannot rebuild a replica"
+          description: "Run brolga doctor for the cause. Usually the disk has no space for a second copy of the partition."
+          runbook: "docs/operate/runbook.md#brolgarebuildblocked"
+
       - alert: BrolgaLostRecordsKept
         expr: brolga_health_finding{finding="lost_records"} > 0
         for: 1m

@@ -130,6 +130,7 @@ var faults = []struct {
 	{replicaProblem(ReplicaCorrupt), "Records are missing or corrupt on broker 2.", "t-0 on broker 2: detail"},
 	{replicaProblem(SchemasLost), "The schema registry has lost schemas.", "cannot be decoded: detail"},
 	{replicaProblem(CoordinatorFailed), "A coordinator has failed to load on broker 2.", "t-0 on broker 2: detail"},
+	{replicaProblem(RebuildBlocked), "Replicas cannot be rebuilt on broker 2.", "t-0 on broker 2: detail"},
 	{replicaProblem(LostRecords), "Copies of removed records are kept on broker 2.", "t-0 on broker 2: detail"},
 	{func(o *Observations) { o.Groups.Value[0].Growing = true }, "Group g is falling behind.", "commits"},
 	{func(o *Observations) { o.Groups.Value[0].Stalled = StalledAfter }, "Group g is stalled.", "2 minutes"},

@@ -27,6 +27,7 @@ const (
 	CoordinatorFailed   Name = "coordinator_failed"
 	SchemasLost         Name = "schemas_lost"
 	LostRecords         Name = "lost_records"
+	RebuildBlocked      Name = "rebuild_blocked"
 	RemoteDataLost      Name = "remote_data_lost"
 	StorageUnavailable  Name = "storage_unavailable"
 	ControllerDown      Name = "controller_down"
@@ -61,7 +62,7 @@ func Names() []Name {
 	return []Name{
 		ClusterUnreachable, CertificateExpired, BrokerDown, NoQuorum, BrokerIsolated, BrokerUnreachable, LogDirOffline, DiskFull,
 		OfflinePartitions, UnderMinISR, ReplicaCorrupt, CoordinatorFailed, SchemasLost, RemoteDataLost, StorageUnavailable,
-		ControllerDown, BrokerFenced, UnderReplicated, LostRecords, DiskLow, UploadsLagging, StorageGCSuspended,
+		ControllerDown, BrokerFenced, RebuildBlocked, UnderReplicated, LostRecords, DiskLow, UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy, CertificateExpiring,
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale,
 		GroupBlocked, GroupStalled, LagGrowing, ConnectorFailed, ConnectUnreachable,

@@ -6,7 +6,7 @@ import (
 
 // ReplicaProblem is a problem that a broker has with one of its replicas.
 type ReplicaProblem struct {
-	// Name is CoordinatorFailed, ReplicaCorrupt, LostRecords or SchemasLost. Every broker reports the last one.
+	// Name is CoordinatorFailed, ReplicaCorrupt, RebuildBlocked, LostRecords or SchemasLost. Every broker reports the last one.
 	Name      Name   `json:"name"`
 	Broker    int32  `json:"broker"`
 	Partition string `json:"partition"` // TOPIC-N
@@ -21,6 +21,9 @@ func (e *evaluation) checkReplicas(all []ReplicaProblem) {
 		{Name: ReplicaCorrupt, Summary: "records are missing or corrupt on ",
 			Remedy: "Check the disk. The broker rebuilds the log if an intact replica is in sync. Otherwise stop the broker, and " +
 				"restore the file or run brolga log accept-loss."},
+		{Name: RebuildBlocked, Summary: "replicas cannot be rebuilt on ",
+			Remedy: "If disk space is short, free some or reassign the partition. Otherwise see the leader's findings and log. " +
+				"The rebuild continues automatically."},
 		{Name: LostRecords, Summary: "copies of removed records are kept on ",
 			Remedy: "Read the .lost files as described in docs/operate/corruption.md, produce what you need again, and delete them."},
 	} {
