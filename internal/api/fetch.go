@@ -12,12 +12,10 @@ package api
 //	v16  leader hints (KIP-951)
 //	v18  high watermark of the fetching replica (KIP-1166)
 //
-// Differences from Kafka: an out-of-range response to a follower includes the leader's log start offset, and
-// OFFSET_MOVED_TO_TIERED_STORAGE its local start offset in LastStableOffset, which saves a request. A failed remote read is
-// KAFKA_STORAGE_ERROR.
-// Followers must use version 15 or later. Batches are never truncated. An unknown isolation level is
-// INVALID_REQUEST. The maximum wait time is capped. Between brokers, ReplicaDirectoryId and SnapshotId report
-// corruption and purges (replica/DESIGN.md).
+// Differences from Kafka: an out-of-range response to a follower includes the leader's log start offset, which saves a request. A
+// failed remote read is KAFKA_STORAGE_ERROR. Followers must use version 15 or later. Batches are never truncated. An unknown isolation
+// level is INVALID_REQUEST. The maximum wait time is capped. Brokers report their condition to each other in tagged fields
+// (wire/private/tagged).
 
 import (
 	"slices"
@@ -229,9 +227,7 @@ func (f *fetchCall) fillPartition(c *Call, p *wire.FetchResponsePartitionData, r
 	if r.Diverging {
 		p.DivergingEpoch.Epoch, p.DivergingEpoch.EndOffset = r.Epoch, r.EndOffset
 	}
-	if r.HasPurges {
-		p.SnapshotId.EndOffset, p.SnapshotId.Epoch = r.Purges.End, r.Purges.Version
-	}
+	r.FillTaggedFields(p)
 	p.RecordsSize = int32(r.Bytes)
 	if r.Bytes > 0 {
 		p.Records = nil // the records are sent from the file

@@ -26,6 +26,7 @@ func (l *Log) swapIn(group []source, o *cleanedSegment) error {
 	for _, g := range group {
 		g.compacting = true
 	}
+	l.recordPurgedLocked(o.p.purged) // durable before the swap, which a crash may complete
 	l.mu.Unlock()
 	if err := l.saveManifest(true); err != nil {
 		return err
@@ -124,7 +125,6 @@ func (l *Log) replaceGroup(group []source, s *segment, purged int64) error {
 		// the purge state from before the compaction.
 		l.purgeVersion.Add(1)
 		defer l.purgeVersion.Add(1)
-		l.recordPurgedLocked(purged)
 	}
 	l.segments.Store(&list)
 	for _, g := range group {

@@ -2,7 +2,6 @@ package commitlog
 
 import (
 	"fmt"
-	"math"
 
 	"github.com/brolga-io/brolga/internal/batch"
 )
@@ -19,7 +18,7 @@ func (l *Log) AppendAsFollower(b []byte) (int, error) {
 	if err := l.checkWritableLocked(); err != nil {
 		return 0, err
 	}
-	return l.appendFetchedLocked(b, 0, math.MaxInt64)
+	return l.appendFetchedLocked(b, 0, Unknown)
 }
 
 func (l *Log) appendFetchedLocked(b []byte, gapsFrom, purgedTo int64) (int, error) {
@@ -38,9 +37,15 @@ func (l *Log) appendFetchedLocked(b []byte, gapsFrom, purgedTo int64) (int, erro
 	}
 	// Staging changes the producer state, epochs and indexes and cannot be undone, so all batches are checked before the first
 	// is staged.
-	n, err := l.checkFetchedLocked(b, gapsFrom, purgedTo)
+	n, purged, err := l.checkFetchedLocked(b, gapsFrom, purgedTo)
 	if err != nil {
 		return 0, err
+	}
+	if purged > l.purgedTo.Load() {
+		l.recordPurgedLocked(purged)
+		if err := l.saveManifestLocked(); err != nil { // the gaps must not reach the disk first
+			return 0, err
+		}
 	}
 	if err := l.stageFetchedLocked(b[:n]); err != nil {
 		l.staged.reset()
@@ -94,8 +99,8 @@ func (l *Log) alignToFirstBatchLocked(b []byte) error {
 }
 
 // checkFetchedLocked validates all complete batches in b and returns their total size. Gaps below gapsFrom are
-// rejected, and those below purgedTo count as purges.
-func (l *Log) checkFetchedLocked(b []byte, gapsFrom, purgedTo int64) (int, error) {
+// rejected. Those below purgedTo may be purges, and purged is the PurgeState.End that covers them.
+func (l *Log) checkFetchedLocked(b []byte, gapsFrom, purgedTo int64) (size int, purged int64, err error) {
 	next := l.next
 	epoch, _ := l.epochs.latest()
 	at := 0
@@ -105,7 +110,7 @@ func (l *Log) checkFetchedLocked(b []byte, gapsFrom, purgedTo int64) (int, error
 		}
 		h, err := batch.ParseHeader(b[at:])
 		if err != nil {
-			return 0, fmt.Errorf("%w at offset %d: %w", ErrInvalidBatch, next, err)
+			return 0, 0, fmt.Errorf("%w at offset %d: %w", ErrInvalidBatch, next, err)
 		}
 		if h.Size() > len(b)-at {
 			break
@@ -113,28 +118,29 @@ func (l *Log) checkFetchedLocked(b []byte, gapsFrom, purgedTo int64) (int, error
 		raw := b[at : at+h.Size()]
 		switch {
 		case !batch.CheckCRC(raw):
-			return 0, fmt.Errorf("%w at offset %d: CRC mismatch", ErrInvalidBatch, h.BaseOffset)
+			return 0, 0, fmt.Errorf("%w at offset %d: CRC mismatch", ErrInvalidBatch, h.BaseOffset)
 		case h.BaseOffset < next:
-			return 0, fmt.Errorf("batch at offset %d, log end offset %d: %w", h.BaseOffset, next, ErrUnexpectedOffset)
+			return 0, 0, fmt.Errorf("batch at offset %d, log end offset %d: %w", h.BaseOffset, next, ErrUnexpectedOffset)
 		case h.PartitionLeaderEpoch >= 0 && h.PartitionLeaderEpoch < epoch:
-			return 0, fmt.Errorf("%w at offset %d: leader epoch %d follows epoch "+
+			return 0, 0, fmt.Errorf("%w at offset %d: leader epoch %d follows epoch "+
 				"%d", ErrInvalidBatch, h.BaseOffset, h.PartitionLeaderEpoch, epoch)
 		case h.IsControl():
 			if _, _, _, err := batch.ParseMarker(raw); err != nil {
-				return 0, fmt.Errorf("%w at offset %d: %w", ErrInvalidBatch, h.BaseOffset, err)
+				return 0, 0, fmt.Errorf("%w at offset %d: %w", ErrInvalidBatch, h.BaseOffset, err)
 			}
 		}
 		if h.BaseOffset > next || h.Count != h.LastOffsetDelta+1 {
 			if next < gapsFrom {
-				return 0, fmt.Errorf("offsets %d to %d: %w", next, h.LastOffset(), ErrGap)
+				return 0, 0, fmt.Errorf("offsets %d to %d: %w", next, h.LastOffset(), ErrGap)
 			}
-			l.recordPurgedLocked(min(h.NextOffset(), purgedTo)) // the leader may have purged the missing offsets
-		}
-		if h.BaseOffset > next && h.PartitionLeaderEpoch > epoch {
-			l.recordPurgedLocked(h.BaseOffset) // the epoch may have started earlier, so a log that ends in the gap may have diverged
+			if purgedTo == Unknown {
+				purged = h.NextOffset()
+			} else if next < purgedTo {
+				purged = max(purged, purgedTo)
+			}
 		}
 		next, epoch = h.NextOffset(), max(epoch, h.PartitionLeaderEpoch)
 		at += h.Size()
 	}
-	return at, nil
+	return at, purged, nil
 }

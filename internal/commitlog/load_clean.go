@@ -84,7 +84,6 @@ func (l *Log) publishLoadedFromLocked(start, end, recoveryPoint int64) {
 		l.epochs.unchecked = end
 	}
 	l.next = end
-	l.recordPurgedLocked(end)
 	l.recoveryPoint.Store(min(recoveryPoint, end))
 	l.publish(end, tail, size)
 }

@@ -61,7 +61,7 @@ type Log struct {
 	lossAccepted       atomic.Bool                  // see LossAccepted
 	anyCopies          atomic.Bool                  // there may be files for LostFiles
 	purgeVersion       atomic.Uint32                // twice PurgeState.Version; odd while a purge is replacing segments
-	purgedTo           atomic.Int64                 // Purges.End
+	purgedTo           atomic.Int64                 // PurgeState.End
 	tiered             atomic.Bool                  // see Tiered
 
 	// pub lets readers see the end offset and the size of the active segment change atomically.
@@ -95,9 +95,11 @@ type Log struct {
 
 // loadedState holds the state that is allocated when a log is loaded. It is guarded by Log.mu.
 type loadedState struct {
-	next      int64 // offset of the next batch, including staged batches
-	epochs    epochCache
-	producers *producers // loaded on demand
+	next   int64 // offset of the next batch, including staged batches
+	epochs epochCache
+	// knownStart applies only while its offset is the log start offset.
+	knownStart LogStart
+	producers  *producers // loaded on demand
 	// unreplicated holds the completed transactions whose marker is at or above the last known high watermark. Their
 	// outcome must not be visible to consumers yet.
 	unreplicated    []completedTxn

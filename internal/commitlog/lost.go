@@ -9,12 +9,6 @@ import (
 	"strings"
 )
 
-const (
-	// unconfirmedSuffix marks a copy of truncated records that were probably never committed. It expires after unconfirmedMs.
-	unconfirmedSuffix = ".unconfirmed"
-	unconfirmedMs     = 7 * 24 * 3600 * 1000
-)
-
 // IsLostFile reports whether a file in a partition directory is a copy of removed records that only an operator may delete.
 func IsLostFile(name string) bool { return strings.HasSuffix(name, lostSuffix) }
 
@@ -22,16 +16,12 @@ func IsLostFile(name string) bool { return strings.HasSuffix(name, lostSuffix) }
 var ErrNoSpaceToCopy = errors.New("not enough disk space for a copy of the records that must be truncated")
 
 // SaveTail durably copies the local batches from offset on, which are about to be truncated, to files in the log's directory.
-// If committed is set, LostFiles lists them. Otherwise they expire after a week. admit reports whether the disk has space.
-func (l *Log) SaveTail(offset int64, committed bool, admit func(bytes int) bool) error {
+// LostFiles lists them. admit reports whether the disk has space.
+func (l *Log) SaveTail(offset int64, admit func(bytes int) bool) error {
 	l.layoutMu.RLock()
 	defer l.layoutMu.RUnlock()
 	if err := l.Load(); err != nil {
 		return err
-	}
-	suffix := unconfirmedSuffix
-	if committed {
-		suffix = lostSuffix
 	}
 	offset = max(offset, l.start.Load())
 	list := l.segmentList()
@@ -50,7 +40,7 @@ func (l *Log) SaveTail(offset int64, committed bool, admit func(bytes int) bool)
 	defer l.anyCopies.Store(true)
 	for _, s := range list {
 		if at < s.size.Load() {
-			name := l.path(max(s.base, offset), fmt.Sprintf(".truncated-%d%s", l.fence.Load(), suffix))
+			name := l.path(max(s.base, offset), fmt.Sprintf(".truncated-%d%s", l.fence.Load(), lostSuffix))
 			if err := l.copyTail(s, at, name); err != nil {
 				return l.storage("copy the tail of", err)
 			}
@@ -62,16 +52,12 @@ func (l *Log) SaveTail(offset int64, committed bool, admit func(bytes int) bool)
 
 // noteCopies records whether a listing of the directory has files for LostFiles.
 func (l *Log) noteCopies(entries []fs.DirEntry) {
-	isCopy := func(e fs.DirEntry) bool {
-		return IsLostFile(e.Name()) || strings.HasSuffix(e.Name(), unconfirmedSuffix)
-	}
-	if slices.ContainsFunc(entries, isCopy) {
+	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return IsLostFile(e.Name()) }) {
 		l.anyCopies.Store(true)
 	}
 }
 
-// LostFiles returns the paths of the copies of removed records, and deletes expired ones. It does not load the log, and usually
-// does no I/O.
+// LostFiles returns the paths of the copies of removed records. It does not load the log, and usually does no I/O.
 func (l *Log) LostFiles() (paths []string) {
 	if !l.loaded.Load() {
 		l.Overview() // lists the directory once
@@ -83,10 +69,6 @@ func (l *Log) LostFiles() (paths []string) {
 	for _, e := range entries {
 		if IsLostFile(e.Name()) {
 			paths = append(paths, l.join(e.Name()))
-		} else if strings.HasSuffix(e.Name(), unconfirmedSuffix) {
-			if info, err := e.Info(); err == nil && l.env.Now()-info.ModTime().UnixMilli() > unconfirmedMs {
-				_ = l.removeIfExists(l.join(e.Name())) // the next call tries again
-			}
 		}
 	}
 	return paths

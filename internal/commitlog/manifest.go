@@ -85,7 +85,8 @@ func (l *Log) prepareManifestLocked(m *manifest) (write func() error) {
 	state := &l.manifest
 	state.outdated = l.env.VerifyFiles && m.tail < l.activeBase()
 	var b []byte
-	if l.env.VerifyFiles && (state.written != 0 || !m.trivial()) {
+	// Without a manifest, a compacted log would not know after a restart that nothing has been purged from it.
+	if l.env.VerifyFiles && (state.written != 0 || !m.trivial() || l.Config().Compact && l.next > 0) {
 		b = m.encode()
 	}
 	changed := b != nil && state.written != hashManifest(b)
@@ -119,6 +120,7 @@ func (l *Log) describeLocked() *manifest {
 	if !l.env.VerifyFiles {
 		return m
 	}
+	m.history = &history{purgedTo: l.purgedTo.Load(), startEpoch: l.startEpochLocked()}
 	list := l.segmentList()
 	for i, s := range list {
 		// Damage to a segment without an entry is found again by the next load, as long as the tail does not pass it.

@@ -13,20 +13,28 @@ import (
 
 const (
 	manifestName    = "brolga.manifest"
-	manifestVersion = 1
+	manifestVersion = 2
 	maxManifestFile = 64 << 20
 )
 
 // manifest lists the files that a log's directory must contain. See DESIGN.md.
 //
 // The file is a sequence of big-endian int64 values, followed by their CRC-32C: the version, start, tail, tailTxnSum, the
-// number of sealed segments, the five fields of each, and then pairs of a snapshot's offset and checksum.
+// number of sealed segments, the two fields of history, the five fields of each segment, and then pairs of a snapshot's offset and
+// checksum. Version 1 has no history.
 type manifest struct {
 	start      int64           // log start offset
 	sealed     []sealedSegment // ascending
 	tail       int64           // base offset of the first segment that was not yet sealed and synced
 	tailTxnSum int64
 	snapshots  map[int64]uint32 // checksums of producer snapshots, by offset
+	history    *history         // nil if it is unknown
+}
+
+// history is what a log remembers about the records that it has removed.
+type history struct {
+	purgedTo   int64 // PurgeState.End
+	startEpoch int32 // LogStart.Epoch for the manifest's start offset
 }
 
 // sealedSegment is the manifest's entry for a segment that is complete and synced.
@@ -51,7 +59,11 @@ func (m *manifest) first() int64 {
 func (m *manifest) trivial() bool { return m.start == 0 && m.tail == 0 && m.tailTxnSum == 0 }
 
 func (m *manifest) encode() []byte {
-	values := []int64{manifestVersion, m.start, m.tail, m.tailTxnSum, int64(len(m.sealed))}
+	values := []int64{1, m.start, m.tail, m.tailTxnSum, int64(len(m.sealed))}
+	if h := m.history; h != nil {
+		values[0] = manifestVersion
+		values = append(values, h.purgedTo, int64(h.startEpoch))
+	}
 	for _, s := range m.sealed {
 		values = append(values, s.base, s.end, s.size, s.firstCRC, s.txnSum)
 	}
@@ -78,7 +90,13 @@ func decodeManifest(b []byte) (*manifest, error) {
 	m := &manifest{start: v[1], tail: v[2], tailTxnSum: v[3], snapshots: map[int64]uint32{}}
 	version, count := v[0], v[4]
 	v = v[headerValues:]
-	if version != manifestVersion || m.start < 0 || count < 0 || count > int64(len(v)/segmentValues) {
+	if version == manifestVersion && len(v) >= 2 && v[0] >= 0 {
+		m.history = &history{purgedTo: v[0], startEpoch: int32(v[1])}
+		v = v[2:]
+	} else if version != 1 {
+		return nil, errBadManifest
+	}
+	if m.start < 0 || count < 0 || count > int64(len(v)/segmentValues) {
 		return nil, errBadManifest
 	}
 	end := int64(0)

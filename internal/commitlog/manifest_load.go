@@ -45,6 +45,15 @@ func (l *Log) compareFilesLocked(m *manifest) error {
 	return nil
 }
 
+// restoreHistoryLocked takes what the manifest m, which may be nil, knows about removed records.
+func (l *Log) restoreHistoryLocked(m *manifest) {
+	l.purgedTo.Store(purgesUnknown)
+	if m != nil && m.history != nil && l.env.VerifyFiles {
+		l.purgedTo.Store(m.history.purgedTo)
+		l.knownStart = LogStart{Offset: m.start, Epoch: m.history.startEpoch}
+	}
+}
+
 // compareSealedLocked checks the segments for which m has an entry.
 func (l *Log) compareSealedLocked(m *manifest, list []*segment) ([]*segment, error) {
 	for k := range m.sealed {

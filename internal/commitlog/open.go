@@ -108,6 +108,7 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 	l.segments.Store(&list)
 	l.flush.parentDirty = len(list) == 0
 	l.snapshots = files.snapshots
+	l.restoreHistoryLocked(m)
 	err = l.compareFilesLocked(m)
 	if err == nil && l.opts.clean {
 		err = l.loadCleanLocked()
@@ -115,6 +116,7 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 		err = l.recoverLocked()
 	}
 	if err == nil {
+		l.estimatePurgesLocked()
 		err = l.repairTxnIndexesLocked(entries)
 	}
 	if err == nil {

@@ -117,10 +117,13 @@ func (l *Log) pinReleased() <-chan struct{} {
 	return l.pins.done
 }
 
-// truncateEpochsLocked forgets the leader epochs below a new log start offset, except in the pins.
+// truncateEpochsLocked forgets the leader epochs below a new log start offset, except the last one and those in the pins.
 func (l *Log) truncateEpochsLocked(start int64) {
 	for p := l.pins; p != nil; p = p.next {
 		p.epochs = p.epochsLocked()
+	}
+	if epoch, ok := l.epochs.at(start - 1); ok {
+		l.knownStart = LogStart{Offset: start, Epoch: epoch}
 	}
 	l.epochs.truncateStart(start)
 }

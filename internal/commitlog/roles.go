@@ -1,9 +1,6 @@
 package commitlog
 
-import (
-	"fmt"
-	"math"
-)
+import "fmt"
 
 // BeginLeading starts a new leader epoch at the log end offset and returns that offset. Batches from older epochs are
 // rejected from then on: a concurrent append in an older epoch either precedes the returned offset or fails.
@@ -17,8 +14,7 @@ func (l *Log) BeginLeading(epoch int32) (start int64, err error) {
 	return l.next, nil
 }
 
-// BeginFollowing starts following the leader of the given epoch. It returns the log end offset and the epoch of the
-// last batch, or -1 if the log is empty.
+// BeginFollowing starts following the leader of the given epoch. It returns the log end offset and LastEpoch.
 func (l *Log) BeginFollowing(epoch int32) (end int64, lastEpoch int32, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -28,8 +24,7 @@ func (l *Log) BeginFollowing(epoch int32) (end int64, lastEpoch int32, err error
 	// Drop any epoch in which this broker led without appending. It is irrelevant to log divergence, and other brokers
 	// may not have seen it.
 	l.epochs.truncateEnd(l.next)
-	lastEpoch, _ = l.epochs.latest()
-	return l.next, lastEpoch, nil
+	return l.next, l.followerEpochLocked(), nil
 }
 
 // enterEpochLocked fences older epochs and commits the batches staged in them.
@@ -44,6 +39,7 @@ func (l *Log) enterEpochLocked(epoch int32) error {
 	if err := l.commitLocked(); err != nil {
 		return err
 	}
+	l.recoverStartEpochLocked()
 	return l.loadEpochsLocked()
 }
 
@@ -57,14 +53,13 @@ func (l *Log) checkFenceLocked(epoch int32) error {
 
 // Replicate is like AppendAsFollower, for batches fetched from the leader of the given epoch. It returns ErrStaleEpoch
 // if FenceEpoch, BeginLeading or BeginFollowing has set a newer epoch. If the batches have a gap below gapsFrom, it
-// appends nothing and returns ErrGap. In all these cases it also returns the log end offset and the epoch of the last
-// batch.
+// appends nothing and returns ErrGap. In all these cases it also returns the log end offset and LastEpoch.
 func (l *Log) Replicate(epoch int32, b []byte, gapsFrom int64) (end int64, lastEpoch int32, err error) {
-	return l.ReplicatePurgedTo(epoch, b, gapsFrom, math.MaxInt64)
+	return l.ReplicatePurgedTo(epoch, b, gapsFrom, Unknown)
 }
 
-// ReplicatePurgedTo is like Replicate, for a leader that has purged nothing from the offset purgedTo on. Later gaps are the same on
-// all replicas, so they do not make the others rebuild their logs if this one becomes the leader.
+// ReplicatePurgedTo is like Replicate, for a leader that has purged nothing from the offset purgedTo on. Later gaps do not make
+// other replicas rebuild their logs if this one becomes the leader. If purgedTo is Unknown, every gap counts as a purge.
 func (l *Log) ReplicatePurgedTo(epoch int32, b []byte, gapsFrom, purgedTo int64) (end int64, lastEpoch int32, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -76,8 +71,7 @@ func (l *Log) ReplicatePurgedTo(epoch int32, b []byte, gapsFrom, purgedTo int64)
 	if err = l.checkFenceLocked(epoch); err == nil {
 		_, err = l.appendFetchedLocked(b, gapsFrom, purgedTo)
 	}
-	lastEpoch, _ = l.epochs.latest()
-	return l.next, lastEpoch, err
+	return l.next, l.followerEpochLocked(), err
 }
 
 // TruncateForLeader is like TruncateTo, but is fenced by the leader epoch. It returns the same values as Replicate.
@@ -87,8 +81,8 @@ func (l *Log) TruncateForLeader(epoch int32, offset int64) (end int64, lastEpoch
 
 // RestartForLeader is like TruncateFullyAndStartAt, but is fenced by the leader epoch. It is used when the log does not
 // overlap the leader's.
-func (l *Log) RestartForLeader(epoch int32, offset int64) (end int64, lastEpoch int32, err error) {
-	return l.truncateForLeader(epoch, func() error { return l.truncateFullyLocked(offset) })
+func (l *Log) RestartForLeader(epoch int32, start LogStart) (end int64, lastEpoch int32, err error) {
+	return l.truncateForLeader(epoch, func() error { return l.restartLocked(start) })
 }
 
 func (l *Log) truncateForLeader(epoch int32, cut func() error) (end int64, lastEpoch int32, err error) {
@@ -102,6 +96,5 @@ func (l *Log) truncateForLeader(epoch int32, cut func() error) (end int64, lastE
 	if err = l.checkFenceLocked(epoch); err == nil {
 		err = cut()
 	}
-	lastEpoch, _ = l.epochs.latest()
-	return l.next, lastEpoch, err
+	return l.next, l.followerEpochLocked(), err
 }

@@ -26,7 +26,7 @@ func TestRolesFenceEachOther(t *testing.T) {
 	for what, do := range map[string]func() (int64, int32, error){
 		"replicate": func() (int64, int32, error) { return l.Replicate(4, sent, 0) },
 		"truncate":  func() (int64, int32, error) { return l.TruncateForLeader(4, 0) },
-		"restart":   func() (int64, int32, error) { return l.RestartForLeader(4, 9) },
+		"restart":   func() (int64, int32, error) { return l.RestartForLeader(4, LogStart{9, -1}) },
 	} {
 		if end, epoch, err := do(); !errors.Is(err, ErrStaleEpoch) || end != 1 || epoch != 3 {
 			t.Errorf("%s for an older leader: end %d epoch %d %v", what, end, epoch, err)
@@ -38,7 +38,7 @@ func TestRolesFenceEachOther(t *testing.T) {
 	if end, epoch, err := l.Replicate(5, sent, 0); end != 1 || epoch != 3 || err != nil {
 		t.Errorf("replicate: end %d epoch %d %v", end, epoch, err)
 	}
-	if end, epoch, err := l.RestartForLeader(5, 9); end != 9 || epoch != -1 || err != nil {
+	if end, epoch, err := l.RestartForLeader(5, LogStart{9, -1}); end != 9 || epoch != -1 || err != nil {
 		t.Errorf("restart: end %d epoch %d %v", end, epoch, err)
 	}
 	if err := l.Check(); err != nil {
@@ -75,7 +75,6 @@ func TestEpochWithoutBatches(t *testing.T) {
 	}
 }
 
-// TestReplicatedGapCountsAsPurge uses a gap within one leader epoch, because a gap before a new epoch counts for another reason.
 func TestReplicatedGapCountsAsPurge(t *testing.T) {
 	w := newTestEnv(t)
 	leader, follower := w.open(), newTestEnv(t).open()

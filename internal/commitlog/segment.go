@@ -123,6 +123,9 @@ func (l *Log) createSegmentLocked(base int64) (*segment, error) {
 func (l *Log) activeLocked() (*segment, error) {
 	list := l.segmentList()
 	if len(list) == 0 {
+		if l.Config().Compact {
+			l.markManifestOutdatedLocked() // see prepareManifestLocked
+		}
 		return l.createSegmentLocked(l.next)
 	}
 	s := list[len(list)-1]

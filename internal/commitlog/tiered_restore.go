@@ -80,7 +80,8 @@ func (l *Log) restore(epoch int32, start int64, state RemoteState, keep, ifEmpty
 			return kept, err
 		}
 	}
-	if err := l.truncateFullyLocked(start); err != nil {
+	startEpoch, _ := epochs.at(start - 1)
+	if err := l.restartLocked(LogStart{Offset: start, Epoch: startEpoch}); err != nil {
 		return kept, err
 	}
 	l.tier.checked, l.tier.lacking = true, false

@@ -240,7 +240,7 @@ func TestAttachKeepsAnExplicitStartOffset(t *testing.T) {
 	wantOffsets(t, "restarted", w.withDisk(w.mem.CrashClone(crashNothingKept)).open(), 5, 5, historyEnd)
 
 	// A leader with an older start offset makes the follower start again.
-	_, _, err := l.RestartForLeader(3, 2)
+	_, _, err := l.RestartForLeader(3, LogStart{2, -1})
 	w.must(err)
 	wantOffsets(t, "truncated", w.withDisk(w.mem.CrashClone(crashNothingKept)).open(recoveryPoint(0)), 2, 2, 2)
 }

@@ -194,7 +194,13 @@ func (l *Log) TruncateFullyAndStartAt(offset int64) error {
 	if l.tier != nil {
 		offset = min(offset, l.start.Load())
 	}
-	return l.truncateFullyLocked(offset)
+	return l.restartLocked(LogStart{Offset: offset, Epoch: -1})
+}
+
+// restartLocked is like truncateFullyLocked, for a log whose deleted records may be from another history too.
+func (l *Log) restartLocked(start LogStart) error {
+	l.knownStart = start
+	return l.truncateFullyLocked(start.Offset)
 }
 
 // truncateFullyLocked empties the log and restarts it at offset. It creates and syncs the new segment before removing
@@ -219,7 +225,9 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 	}
 	// Until the new segment exists, a lower start offset would look like the loss of the oldest segments.
 	oldStart := l.start.Load()
-	if err := l.writeManifestLocked(&manifest{start: max(oldStart, offset), tail: max(l.activeBase(), offset)}); err != nil {
+	m := &manifest{start: max(oldStart, offset), tail: max(l.activeBase(), offset)}
+	m.history = &history{purgedTo: l.purgedTo.Load(), startEpoch: -1}
+	if err := l.writeManifestLocked(m); err != nil {
 		return err
 	}
 	none := []*segment{}

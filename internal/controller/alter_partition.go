@@ -172,7 +172,7 @@ func checkAlterPartition(broker int32, p *metadata.Partition, requested *partiti
 	case requested.PartitionEpoch < p.PartitionEpoch:
 		return wire.InvalidUpdateVersion
 	case isResignation(p, requested, isr):
-	case !slices.Contains(isr, p.Leader) || containsOther(isr, p.Replicas) || repeats(isr):
+	case requested.ReplacesLeader || !slices.Contains(isr, p.Leader) || containsOther(isr, p.Replicas) || repeats(isr):
 		return wire.InvalidRequest
 	case requested.LeaderRecoveryState != metadata.Recovered && requested.LeaderRecoveryState != metadata.Recovering:
 		return wire.InvalidRequest
@@ -185,14 +185,14 @@ func checkAlterPartition(broker int32, p *metadata.Partition, requested *partiti
 
 // isResignation reports whether the leader is requesting to be replaced by one of the in-sync replicas in isr.
 func isResignation(p *metadata.Partition, requested *partitionRequest, isr []int32) bool {
-	return requested.LeaderRecoveryState == metadata.Recovering && len(isr) > 0 && !slices.Contains(isr, p.Leader) &&
+	return requested.ReplacesLeader && len(isr) > 0 && !slices.Contains(isr, p.Leader) &&
 		!containsOther(isr, p.ISR) && !repeats(isr)
 }
 
 // isDispute reports whether a follower is requesting to replace the current leader, which lacks some of its records. The
 // partition epoch is irrelevant, because dispute depends only on the current state.
 func (d *decision) isDispute(broker int32, p *metadata.Partition, requested *partitionRequest, isr []int32) bool {
-	return requested.LeaderRecoveryState == metadata.Recovering && broker != p.Leader && slices.Equal(isr, []int32{broker}) &&
+	return requested.ReplacesLeader && broker != p.Leader && slices.Equal(isr, []int32{broker}) &&
 		requested.LeaderEpoch == p.LeaderEpoch && d.image.BrolgaLevel() >= metadata.HandoverLevel
 }
 

@@ -248,7 +248,7 @@ func TestLeaderRecoveryCompletes(t *testing.T) {
 func TestLeaderResigns(t *testing.T) {
 	l := newPartitionFixture(t, []int32{1, 2, 3}, "min.insync.replicas", "2", "unclean.leader.election.enable", "true")
 	l.mustAlter(1, 3)
-	resign := func(_ *wire.AlterPartitionRequest, p *partitionRequest) { p.LeaderRecoveryState = metadata.Recovering }
+	resign := func(_ *wire.AlterPartitionRequest, p *partitionRequest) { p.ReplacesLeader = true }
 	for _, isr := range [][]int32{{}, {2}, {2, 3}, {3, 3}, {1, 3}} {
 		if _, code := l.alterISR(isr, resign); code != wire.InvalidRequest {
 			t.Errorf("resigning in favour of %v: %s", isr, code.Name())

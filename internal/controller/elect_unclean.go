@@ -130,7 +130,7 @@ func (a *uncleanCandidate) outranks(b *uncleanCandidate) bool {
 	case a.log.lastEpoch != b.log.lastEpoch && a.log.lastEpoch >= 0 && b.log.lastEpoch >= 0:
 		return a.log.lastEpoch > b.log.lastEpoch
 	}
-	return a.log.end > b.log.end // a log that retention has emptied has no epoch
+	return a.log.end > b.log.end // an empty log may have no stored epoch
 }
 
 func (a *uncleanCandidate) String() string {

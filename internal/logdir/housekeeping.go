@@ -107,7 +107,6 @@ func (d *Dirs) Retain(nowMs int64) {
 				continue
 			}
 			d.reportCorrupt(p.tp, p.log.CheckFiles())
-			p.log.LostFiles() // deletes expired copies
 			done, err := retain(p, watermarks, nowMs)
 			d.logRetained(p, &done)
 			if d.logLate(p, nowMs) {

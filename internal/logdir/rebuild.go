@@ -54,7 +54,7 @@ func (d *Dirs) closeQuietly(l *commitlog.Log) {
 }
 
 // FinishRebuild replaces the partition's log with one returned by BeginRebuild, and closes both. Afterwards, Get
-// returns a new Log. The old files are deleted after file.delete.delay.ms. After a crash, the partition has either the
+// returns a new Log. The old files are deleted at once, because the next rebuild may need their space. After a crash, the partition has either the
 // complete old log or the complete new one. On error, the replacement is discarded, and either the old log is still
 // usable or the data directory is offline.
 func (d *Dirs) FinishRebuild(tp commitlog.TopicPartition, replacement *commitlog.Log) error {
@@ -146,7 +146,7 @@ func (d *Dirs) exchange(p *partition, replacement *commitlog.Log) (*partition, e
 	if err := d.renameDurably(dd, replaced, filepath.Join(dd.path, name)); err != nil {
 		return nil, err
 	}
-	dd.removeLater(name, d.now()+log.Config().FileDeleteDelayMs)
+	dd.removeLater(name, d.now())
 	return next, nil
 }
 

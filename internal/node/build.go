@@ -58,6 +58,7 @@ func (n *Node) buildBroker() {
 		MaxSessions:    n.cfg.Int("max.incremental.fetch.session.cache.slots"),
 		FetchLimits:    replica.FetchLimits{MaxBytes: n.cfg.Int("fetch.max.bytes")},
 		ReplicaMetrics: &n.metrics.Replica, Metrics: &n.metrics.Topics, Log: n.logger(logging.Replica), Admit: n.space.Admit,
+		FreeBytes:    n.space.FreeBytes,
 		RemoteConfig: func() replica.RemoteConfig { return replica.RemoteConfigOf(n.effective.Load()) },
 	}
 	if !n.cfg.IsStandalone() {

@@ -98,6 +98,9 @@ func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
 		if found.Load != nil {
 			add(health.CoordinatorFailed, p, found.Load.Error())
 		}
+		if found.Rebuild != nil {
+			add(health.RebuildBlocked, p, found.Rebuild.Error())
+		}
 		if files := found.LostFiles; len(files) == 1 {
 			add(health.LostRecords, p, files[0])
 		} else if len(files) > 1 {

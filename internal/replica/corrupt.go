@@ -12,7 +12,6 @@ import (
 func (s *Set) ReportCorrupt(tp commitlog.TopicPartition, err error) {
 	if p := s.partitionOf(tp); p != nil && p.log != nil {
 		p.recordCorrupt(err)
-		p.wakeFetcher() // retries a postponed rebuild of an idle partition
 	}
 }
 
@@ -177,14 +176,14 @@ func (p *Partition) proposeResignationLocked(l *leadership) (proposed bool) {
 	// Another replica may have the records that an operator gave up. It gets one chance, so that leadership cannot circle.
 	offersLoss := p.log.LossAccepted() && (!p.lossOffered || p.lossOfferedIn == l.epoch)
 	corrupt := p.needsRebuild() || offersLoss
-	if !p.mayResign() || !corrupt && (p.admit(0) || !p.topic.set.handsOver()) {
+	if !p.mayResign() || !corrupt && p.admit(0) {
 		return false
 	}
 	c := &isrChange{leaderEpoch: l.epoch, partitionEpoch: l.partitionEpoch, joining: noReplica, shrinks: true, resigns: true}
 	for i := range p.remotes {
 		r := &p.remotes[i]
 		switch {
-		case !slices.Contains(l.isr, r.id) || !r.intact() || r.full && !corrupt:
+		case !slices.Contains(l.isr, r.id) || !r.intact() || r.full() && !corrupt:
 		case r.endOffset == unknownOffset:
 			return false // wait until the follower reports its condition in a fetch or leaves the ISR
 		case p.topic.set.eligible(r):

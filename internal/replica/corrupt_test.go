@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -226,7 +225,7 @@ func TestRebuildKeepsRecordsAboveTheHighWatermark(t *testing.T) {
 // the replica is still in the ISR.
 func TestRebuildDoesNotAcknowledge(t *testing.T) {
 	r := newRemote(2)
-	r.endOffset, r.rebuilding = 10, true
+	r.endOffset, r.condition = 10, wire.ReplicaRebuilding
 	if r.updateAckedOffset(false); r.ackedOffset != unknownOffset {
 		t.Errorf("offset %d counts", r.ackedOffset)
 	}
@@ -306,31 +305,6 @@ func TestCorruptLeaderWaitsForAnInSyncReplica(t *testing.T) {
 		if err := l.fetchError(1, 4); err != wire.CorruptMessage || l.state("t").Leader != 1 {
 			t.Errorf("a fetch returns %v", err)
 		}
-	}, 1, 2)
-}
-
-// TestRebuildWithoutDiskSpace verifies that a rebuild is discarded if the disk is full, and that the replica keeps its
-// old log until space is available.
-func TestRebuildWithoutDiskSpace(t *testing.T) {
-	inLab(t, func(t *testing.T, l *lab) {
-		var full atomic.Bool
-		l.brokers[2].set.o.Admit = func(string, int) bool { return !full.Load() || !l.rebuilding(2) }
-		l.slowFetches()
-		l.topic("t", 1, 2)
-		l.fill(1, 10)
-		l.corrupt(2, 4, recordBytes)
-		l.scrub(2)
-		time.Sleep(3500 * time.Millisecond)
-		full.Store(true)
-		time.Sleep(5 * time.Second)
-		if isr := l.state("t").ISR; l.rebuilding(2) || len(isr) != 2 {
-			t.Fatalf("replacement log still exists, or ISR is %v", isr)
-		}
-		full.Store(false)
-		time.Sleep(noSpaceRetry)
-		l.scrub(2)
-		l.awaitIdle("t")
-		l.wantRepaired(2)
 	}, 1, 2)
 }
 

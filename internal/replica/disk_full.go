@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -13,13 +14,9 @@ import (
 // KAFKA_STORAGE_ERROR, is retriable.
 var ErrDiskFull = fmt.Errorf("the broker's disk is full: %w", wire.KafkaStorageError)
 
-const (
-	// spacePause is the interval at which a follower with a full disk checks for free space.
-	spacePause = 500 * time.Millisecond
-	// spacePausesPerFetch is the number of pauses between the fetches of a follower with a full disk. The fetches
-	// update its high watermark and log start offset, so that it can delete old segments.
-	spacePausesPerFetch = 20
-)
+// diskFullFetchInterval is the time between the fetches of a follower with a full disk. They update its high watermark and log start
+// offset, so that it can delete old segments.
+const diskFullFetchInterval = 10 * time.Second
 
 // admit reports whether the disk has space for bytes of client data. Internal topics may use the reserve.
 func (p *Partition) admit(bytes int) bool {
@@ -27,12 +24,21 @@ func (p *Partition) admit(bytes int) bool {
 	return admit == nil || p.topic.Internal || admit(p.log.Dir(), bytes)
 }
 
-// admit is like Partition.admit, for fetched bytes. A rebuild never uses the reserve.
-func (fp *followedPartition) admit(bytes int) bool {
-	if admit := fp.p.topic.set.o.Admit; admit != nil && fp.rebuild != nil {
-		return admit(fp.p.log.Dir(), bytes)
+// admitReplacement is like admit, for a replacement log. A rebuild never uses the reserve.
+func (p *Partition) admitReplacement(bytes int) bool {
+	admit := p.topic.set.o.Admit
+	return admit == nil || admit(p.log.Dir(), bytes)
+}
+
+// freeBytes returns the space that the replica's disk has for client data.
+func (p *Partition) freeBytes() int64 {
+	if !p.admitReplacement(0) {
+		return 0
 	}
-	return fp.p.admit(bytes)
+	if free := p.topic.set.o.FreeBytes; free != nil {
+		return free(p.log.Dir())
+	}
+	return math.MaxInt64
 }
 
 // leadingMarkers returns the control batches at the start of records. A follower appends them even if its disk is full,
@@ -50,54 +56,12 @@ func leadingMarkers(records []byte) []byte {
 
 // pauseForSpace pauses a partition because there is no disk space for its next batch.
 func (f *fetcher) pauseForSpace(fp *followedPartition) {
-	if f.markFull(fp) {
+	if f.fire(fp, eventDiskFull) {
 		f.restart(fp) // tells the leader first, which would otherwise wait for this replica
 		return
 	}
-	fp.spacePauses = spacePausesPerFetch
-	fp.backoff.pause(spacePause)
-	if !fp.paused {
-		f.pause(fp)
-	}
-}
-
-// extendSpacePause renews an expired disk-full pause, unless space is available again or the next fetch is due.
-func (fp *followedPartition) extendSpacePause() {
-	if fp.spacePauses == 0 || !fp.backoff.expired() {
-		return
-	}
-	fp.spacePauses--
-	if fp.admit(0) {
-		fp.spacePauses = 0
-	}
-	if fp.spacePauses > 0 {
-		fp.backoff.pause(spacePause)
-	}
-}
-
-// markFull makes the partition's fetches report a full disk. It returns false if that changes nothing.
-func (f *fetcher) markFull(fp *followedPartition) bool {
-	if fp.full || !f.s.handsOver() {
-		return false
-	}
-	fp.full = true
-	f.full = append(f.full, fp)
-	return true
-}
-
-// checkFull tells the leader about the partitions that have space again, even if they are idle.
-func (f *fetcher) checkFull() {
-	if len(f.full) == 0 || f.s.monotonicMs() < f.checkFullMs {
-		return
-	}
-	f.checkFullMs = f.s.monotonicMs() + spacePause.Milliseconds()
-	f.full = slices.DeleteFunc(f.full, func(fp *followedPartition) bool {
-		fp.full = !fp.p.admit(0)
-		if !fp.full && fp.inSession {
-			f.markDue(fp)
-		}
-		return !fp.full
-	})
+	fp.backoff.pause(diskFullFetchInterval)
+	f.pause(fp)
 }
 
 // excludesFullLocked reports whether followers with a full disk should be kept out of the ISR, where they would hold up
@@ -105,7 +69,7 @@ func (f *fetcher) checkFull() {
 func (p *Partition) excludesFullLocked(l *leadership) bool {
 	withSpace := len(l.isr)
 	for i := range p.remotes {
-		if r := &p.remotes[i]; r.full && slices.Contains(l.isr, r.id) {
+		if r := &p.remotes[i]; r.full() && slices.Contains(l.isr, r.id) {
 			withSpace--
 		}
 	}

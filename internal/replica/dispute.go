@@ -4,7 +4,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -16,67 +15,41 @@ const disputeWaitMs = 15_000
 
 var errDisputed = errors.New("the leader lacks records that this replica has; waiting for an election")
 
-// handsOver reports whether all brokers understand disputes and reports of a full disk.
-func (s *Set) handsOver() bool {
-	return s.o.AlterPartition != nil && s.image.Load().BrolgaLevel() >= metadata.HandoverLevel
-}
-
-// protectTail returns nil once the records from offset to on may be truncated.
-func (f *fetcher) protectTail(fp *followedPartition, to int64) error {
+// protectCommitted returns nil once the log may be truncated to an offset below the high watermark. A leader that lacks committed
+// offsets is outdated, even if this replica has since deleted their records.
+func (f *fetcher) protectCommitted(fp *followedPartition, to int64) error {
 	p := fp.p
-	// After a restart, the high watermark comes from a checkpoint that may be several seconds old.
-	watermark, current := p.HighWatermark(), p.watermarkCurrent.Load()
-	// A leader that lacks committed offsets is outdated, even if this replica has since deleted their records.
-	outdated := to < watermark
-	if (outdated || !current) && f.awaitElection(fp, to, outdated) {
+	f.fire(fp, eventLeaderOutdated)
+	if fp.state == stateDisputing && f.s.monotonicMs() < fp.disputeEndMs && f.seekElection(fp) {
 		return errDisputed
 	}
-	p.withdrawDispute(fp.role)
-	committed := max(to, p.log.LocalStartOffset()) < watermark
-	if !committed && current || fp.empty() {
-		return nil
+	f.fire(fp, eventDisputeEnded)
+	if p.log.LocalStartOffset() >= p.HighWatermark() {
+		return nil // no committed records are left to copy
 	}
-	if err := p.log.SaveTail(to, committed, p.admit); err != nil {
+	if err := p.log.SaveTail(to, p.admit); err != nil {
 		return p.report(err)
 	}
 	f.s.log.Info("Copied the records that will be truncated to the partition directory; see docs/operate/corruption.md",
-		"topic", p.topic.Name, "partition", p.number, "offset", to, "knownToBeCommitted", committed)
+		"topic", p.topic.Name, "partition", p.number, "offset", to)
 	return nil
 }
 
-// awaitElection disputes the leader if this replica is eligible, and reports whether an election may yet save the records.
-func (f *fetcher) awaitElection(fp *followedPartition, to int64, committed bool) bool {
+// seekElection disputes the leader if this replica is eligible, and reports whether an election may yet save the records.
+func (f *fetcher) seekElection(fp *followedPartition) bool {
 	mp := f.s.metadataOf(fp.p)
-	if mp == nil || !f.s.handsOver() {
+	if mp == nil || f.s.o.AlterPartition == nil {
 		return false
 	}
-	nowMs := f.s.monotonicMs()
-	if fp.disputed != fp.role {
-		fp.disputed, fp.disputedMs = fp.role, nowMs
-	}
-	switch eligible := slices.Contains(slices.Concat(mp.ISR, mp.ELR), f.s.o.BrokerID); {
-	case nowMs-fp.disputedMs > disputeWaitMs:
-		return false
-	case !eligible && (!committed || len(mp.ELR) == 0):
-		return false
-	case !eligible && fp.empty():
-		// A leader restarts an empty log because it cannot compare it. That is suspicious only if its own log is shorter.
-		end, err := f.leaderEnd(fp)
-		return err != nil || end < fp.offset
-	case !eligible:
-		return true // joining the ISR would end the eligibility of the replicas in the ELR
-	case !committed:
-		// This is most likely an ordinary crash. An election is free only if it truncates nothing from the leader.
-		if end, err := f.leaderEnd(fp); err != nil || end > to {
-			return err != nil
-		}
+	if !slices.Contains(slices.Concat(mp.ISR, mp.ELR), f.s.o.BrokerID) {
+		return len(mp.ELR) > 0 // joining the ISR would end the eligibility of those replicas
 	}
 	fp.p.proposeDispute(fp.role, mp.PartitionEpoch)
 	return true
 }
 
 // proposeDispute asks the controller to elect this follower. The request is dropped when the role changes.
-func (p *Partition) proposeDispute(role *followerState, partitionEpoch int32) {
+func (p *Partition) proposeDispute(role *followerRole, partitionEpoch int32) {
 	s := p.topic.set
 	s.isr.start()
 	p.mu.Lock()
@@ -84,7 +57,7 @@ func (p *Partition) proposeDispute(role *followerState, partitionEpoch int32) {
 	if p.follow.Load() != role || p.pending != nil && !p.pending.withdrawn {
 		return
 	}
-	s.log.Info("Requesting leadership, because the leader lacks records that may have been committed",
+	s.log.Warn("Requesting leadership, because the leader lacks committed records",
 		"topic", p.topic.Name, "partition", p.number, "broker", role.leader, "highWatermark", p.watermark.Load())
 	p.pending = &isrChange{leaderEpoch: role.epoch, partitionEpoch: partitionEpoch, joining: noReplica, resigns: true,
 		isr: []wire.AlterPartitionRequestBrokerState{{BrokerId: s.o.BrokerID, BrokerEpoch: s.o.BrokerEpoch()}}}
@@ -92,7 +65,7 @@ func (p *Partition) proposeDispute(role *followerState, partitionEpoch int32) {
 }
 
 // withdrawDispute stops the retries of a dispute. It stays pending, because an earlier attempt may still succeed.
-func (p *Partition) withdrawDispute(role *followerState) {
+func (p *Partition) withdrawDispute(role *followerRole) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.follow.Load() == role && p.pending != nil {

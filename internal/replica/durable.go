@@ -9,10 +9,7 @@ import (
 // only synced records count as replicated, including on the leader. The high watermark therefore never covers a record
 // that a power failure of all brokers could lose.
 //
-// A follower reports its synced offset in the HighWatermark field of its fetch requests (tag 1 in version 18,
-// KIP-1166). Kafka uses that field only for the metadata log and ignores it elsewhere. The default value,
-// math.MaxInt64, means that the follower does not report a synced offset, and none of its records count. Reusing the
-// field avoids a private tag, so the codec stays as generated from Kafka's definitions.
+// A follower reports its synced offset in the DurableEndOffset field of its fetch requests. Without it, none of its records count.
 type Flusher interface {
 	// SyncSoon schedules a sync of the log, batched with other requests, and notifies the waiter when it completes. It
 	// does not block.
@@ -138,7 +135,7 @@ func (f *fetcher) checkDurability() {
 // durableEnd returns the synced offset to report in a fetch request.
 func (f *fetcher) durableEnd(fp *followedPartition) int64 {
 	if !f.reportsDurable {
-		return noHighWatermark
+		return unknownOffset
 	}
 	return fp.p.log.DurableEnd()
 }

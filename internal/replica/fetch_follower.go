@@ -120,9 +120,13 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 	r.LogStart = p.log.StartOffset()
 	if fp.fresh {
 		if err := f.checkFollowerPosition(r, p, l); err != nil || r.Diverging {
+			r.leader.start = p.log.Start()
 			return err
 		}
 		fp.fresh = false
+	}
+	if fp.condition == wire.ReplicaRebuilding {
+		r.leader.logBytes = p.log.Size()
 	}
 	// This is read after the position has been recorded, so that the response includes any advance that this fetch has caused.
 	r.HighWatermark = p.HighWatermark()
@@ -142,12 +146,12 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 	}
 	limit = max(min(limit, int(fp.maxBytes)), 0)
 	r.source = p
-	r.Records, r.Purges, err = p.log.ReadForReplica(fp.offset, limit, end, first)
+	r.Records, r.leader.purges, err = p.log.ReadForReplica(fp.offset, limit, end, first)
 	if err == nil && !fp.sequential && !p.spotCheck(&r.Records, true) {
-		r.Records, r.Purges, err = p.log.ReadForReplica(fp.offset, limit, end, first)
+		r.Records, r.leader.purges, err = p.log.ReadForReplica(fp.offset, limit, end, first)
 	}
 	if errors.Is(err, commitlog.ErrNotLocal) {
-		r.LastStable = p.log.LocalStartOffset()
+		r.leader.localStart = p.log.LocalStartOffset()
 		return wire.OffsetMovedToTieredStorage
 	}
 	if err != nil {
@@ -155,7 +159,6 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 	}
 	fp.recordRead(&r.Records)
 	r.Bytes = r.Records.Len()
-	r.HasPurges = r.Purges.Version > 0 || p.log.Config().Compact || l.mirror != nil
 	if throttled {
 		f.throttledBytes += r.Bytes
 	}
@@ -177,20 +180,38 @@ func (f *Fetch) checkFollowerPosition(r *FetchResult, p *Partition, l *leadershi
 	if fp.offset < r.LogStart {
 		return ErrOffsetOutOfRange
 	}
-	if err := r.checkDivergence(p); err != nil || r.Diverging {
+	if err := r.checkFollowerDivergence(p); err != nil || r.Diverging {
 		return err
 	}
 	if fp.offset > end {
 		return ErrOffsetOutOfRange
 	}
-	empty := fp.lastEpoch < 0 && fp.logStart >= fp.offset && fp.condition != reportRebuilding
-	if empty && fp.offset > r.LogStart && !p.trustsEmptyLog(l, f.replica, fp.offset) {
+	// An empty log without a stored epoch cannot be compared. If it is from a lost history, it would hide this leader's records below
+	// its start once it is elected, so it starts again unless it is known to have this history.
+	if fp.lastEpoch < 0 && fp.logStart >= fp.offset && fp.offset > r.LogStart && !p.sharesHistory(l, f.replica) {
 		r.Diverging, r.Epoch, r.EndOffset = true, -1, r.LogStart
 		return nil
 	}
 	// The offset counts toward the high watermark only now that the follower is known to have this leader's records below it.
 	p.recordFollowerFetch(l, &fetchReport{replica: f.replica, brokerEpoch: f.brokerEpoch, endOffset: fp.offset,
 		durable: fp.durable, logStart: fp.logStart, condition: fp.condition, feed: f.session.feed})
+	return nil
+}
+
+// checkFollowerDivergence is like checkDivergence, but also compares a log that ends at this one's start offset, which the epoch
+// history does not cover. Such a follower would otherwise store the epoch of a diverged record, and dispute a later leader with it.
+func (r *FetchResult) checkFollowerDivergence(p *Partition) error {
+	fp := r.Part
+	if fp.offset != r.LogStart || fp.lastEpoch < 0 {
+		return r.checkDivergence(p)
+	}
+	start := p.log.Start()
+	if start.Offset != fp.offset || start.Epoch < 0 {
+		return r.checkDivergence(p)
+	}
+	if fp.lastEpoch != start.Epoch {
+		r.Diverging, r.Epoch, r.EndOffset = true, fp.lastEpoch, fp.offset-1
+	}
 	return nil
 }
 
@@ -245,16 +266,10 @@ func (s *Set) shortenFollowerWaits() {
 	}
 }
 
-// trustsEmptyLog reports whether a follower may keep an empty log that starts at an offset above this leader's log start. Such a log
-// has no epoch to compare. If its offsets are from a history that was lost, the follower would hide this leader's records below its
-// start once it is elected.
-func (p *Partition) trustsEmptyLog(l *leadership, id int32, offset int64) bool {
+// sharesHistory reports whether a follower is in the ISR or the ELR, or has already matched this leader and may be about to join.
+func (p *Partition) sharesHistory(l *leadership, id int32) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if r := find(p.remotes, id); r != nil && r.endOffset != unknownOffset && !r.rebuilding {
-		return true // it has already matched this leader
-	}
-	// An eligible replica would dispute the truncation, and be elected. See DESIGN.md for the case that this misses.
-	eligible := slices.Contains(l.isr, id) || slices.Contains(l.elr, id)
-	return eligible && offset <= l.epochStart
+	r := find(p.remotes, id)
+	return slices.Contains(l.isr, id) || slices.Contains(l.elr, id) || r != nil && r.endOffset != unknownOffset
 }

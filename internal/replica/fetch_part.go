@@ -19,10 +19,10 @@ type FetchPart struct {
 	sequential  bool  // offset equals readTo
 
 	// The following fields are used only for followers.
-	condition wire.UUID // see reportCorrupt
-	logStart  int64     // the follower's log start offset
-	durable   int64     // see Flusher
-	fresh     bool      // offset has not been recorded yet
+	condition int8  // see wire.ReplicaHealthy
+	logStart  int64 // the follower's log start offset
+	durable   int64 // see Flusher
+	fresh     bool  // offset has not been recorded yet
 	feedEntry *feedEntry
 
 	replica *Partition // cached lookup; validated before each use
@@ -57,9 +57,10 @@ func (fp *FetchPart) update(p *wire.FetchRequestFetchPartition) {
 	fp.offset, fp.maxBytes, fp.leaderEpoch = p.FetchOffset, p.PartitionMaxBytes, p.CurrentLeaderEpoch
 	fp.lastEpoch = p.LastFetchedEpoch
 	fp.logStart = p.LogStartOffset
-	fp.durable = p.HighWatermark
+	fp.durable = p.DurableEndOffset
+	fp.condition = p.ReplicaCondition
 	fp.fresh = true
-	fp.sequential, fp.condition = fp.readTo > 0 && fp.offset == fp.readTo, p.ReplicaDirectoryId
+	fp.sequential = fp.readTo > 0 && fp.offset == fp.readTo
 }
 
 // recordRead records a read. It clears sequential, because an incremental fetch that retries the same offset does not

@@ -11,10 +11,8 @@ type FetchResult struct {
 	Part          *FetchPart
 	Err           error
 	HighWatermark int64
-	// LastStable is not used by followers, except that with OFFSET_MOVED_TO_TIERED_STORAGE it holds the leader's local
-	// start offset.
-	LastStable int64
-	LogStart   int64
+	LastStable    int64 // not used by followers
+	LogStart      int64
 	// Records holds the batches to send, and Bytes is their size.
 	Records commitlog.Slice
 	Bytes   int
@@ -29,14 +27,37 @@ type FetchResult struct {
 	Diverging bool
 	Epoch     int32
 	EndOffset int64
-	// Purges describes the offsets that compaction may have purged; it is valid if HasPurges is set. It is sent to
-	// followers in the SnapshotId field, which is otherwise used only by the metadata quorum.
-	Purges    commitlog.PurgeState
-	HasPurges bool
+
+	leader leaderReport // set only for a follower
 
 	source *Partition
 	lead   *leadership
-	follow *followerState
+	follow *followerRole
+}
+
+// leaderReport is what a leader tells a follower about its log, beyond Kafka's fields. The zero value tells nothing.
+type leaderReport struct {
+	purges     commitlog.PurgeState // valid if the result has records
+	start      commitlog.LogStart   // set if the follower's position is rejected
+	localStart int64                // set with OFFSET_MOVED_TO_TIERED_STORAGE
+	logBytes   int64                // set if the follower is rebuilding its log
+}
+
+// FillTaggedFields sets the fields of a response that only followers use. See wire/private/tagged/FetchResponse.json.
+func (r *FetchResult) FillTaggedFields(d *wire.FetchResponsePartitionData) {
+	if r.Part.feedEntry == nil {
+		return
+	}
+	if r.Bytes > 0 {
+		d.PurgedEndOffset, d.PurgeVersion = r.leader.purges.End, r.leader.purges.Version
+	}
+	if start := r.leader.start; start.Offset > 0 && start.Offset == r.LogStart {
+		d.LogStartEpoch = start.Epoch
+	}
+	if r.leader.localStart > 0 {
+		d.LocalLogStartOffset = r.leader.localStart
+	}
+	d.LogBytes = r.leader.logBytes
 }
 
 // Region returns the file descriptor and position of the records, for sendfile.

@@ -24,16 +24,16 @@ type fetcher struct {
 	wake    chan struct{} // capacity 1
 
 	// Owned by the fetcher's goroutine.
-	parts         map[partKey]*followedPartition
-	due           []*followedPartition // offset or epoch must be sent in the next request
-	paused        []*followedPartition // backing off after a failure
-	throttled     []*followedPartition // delayed by the follower throttle
-	full          []*followedPartition // reported as having a full disk
-	checkFullMs   int64                // when to check them again
-	forget        []*followedPartition // to be removed from the leader's session
-	unsynced      []*followedPartition // appended to by the current response
-	startAdvanced []*followedPartition // log start offset advanced by the current response
-	session       fetcherSession
+	parts          map[partKey]*followedPartition
+	due            []*followedPartition // offset or epoch must be sent in the next request
+	paused         []*followedPartition // backing off after a failure
+	throttled      []*followedPartition // delayed by the follower throttle
+	waiting        []waitingPartition   // see checkWaiting
+	checkWaitingMs int64                // when to check them again
+	forget         []*followedPartition // to be removed from the leader's session
+	unsynced       []*followedPartition // appended to by the current response
+	startAdvanced  []*followedPartition // log start offset advanced by the current response
+	session        fetcherSession
 	// reportsDurable is set if the session reports synced offsets.
 	reportsDurable bool
 	failed         backoff // backoff after failed requests
@@ -44,7 +44,7 @@ type fetcher struct {
 // fetcherCommand instructs a fetcher to follow a partition in the given role, or to stop following it if role is nil.
 type fetcherCommand struct {
 	p    *Partition
-	role *followerState
+	role *followerRole
 	// recheck triggers an immediate fetch without changing the role. It is set when the log is found to be corrupt.
 	recheck bool
 }
@@ -56,8 +56,8 @@ func newFetcher(s *Set, key fetcherKey) *fetcher {
 	return f
 }
 
-func (f *fetcher) add(p *Partition, role *followerState) { f.send(fetcherCommand{p: p, role: role}) }
-func (f *fetcher) remove(p *Partition)                   { f.send(fetcherCommand{p: p}) }
+func (f *fetcher) follow(p *Partition, role *followerRole) { f.send(fetcherCommand{p: p, role: role}) }
+func (f *fetcher) unfollow(p *Partition)                   { f.send(fetcherCommand{p: p}) }
 
 func (f *fetcher) send(o fetcherCommand) {
 	f.mu.Lock()
@@ -83,7 +83,7 @@ func (f *fetcher) runFetcher() {
 	defer timer.Stop()
 	defer func() {
 		for _, fp := range f.parts {
-			f.cancelRebuild(fp)
+			f.remove(fp)
 		}
 	}()
 	for {
@@ -110,10 +110,13 @@ func (f *fetcher) runFetcher() {
 // wait instead.
 func (f *fetcher) prepare() (send bool, wait time.Duration) {
 	f.applyCommands()
-	f.checkFull()
+	f.checkWaiting()
 	rest := f.resumePaused()
 	if next := f.admitThrottled(); next > 0 && (rest == 0 || next < rest) {
 		rest = next
+	}
+	if check := waitingCheckMs * time.Millisecond; len(f.waiting) > 0 && (rest == 0 || check < rest) {
+		rest = check
 	}
 	f.syncAppended()
 	if f.session.count+len(f.due) > 0 && f.failed.expired() {
@@ -137,47 +140,44 @@ func (f *fetcher) applyCommands() {
 	f.inbox = nil
 	f.mu.Unlock()
 	for _, o := range commands {
-		key := partKey{id: o.p.topic.ID, number: o.p.number}
-		fp := f.parts[key]
-		if o.recheck {
-			if fp != nil && fp.p == o.p && !fp.paused {
+		fp := f.parts[o.p.key()]
+		switch {
+		case o.recheck:
+			if fp != nil && fp.p == o.p && fp.queue != queuePaused {
 				f.restart(fp)
 			}
-			continue
-		}
-		if fp != nil && fp.role != o.role {
-			// A new leader may have purged different tombstones, and its log may be intact.
-			f.cancelRebuild(fp)
-			fp.copiedSince = nil
-			fp.repairAfterMs = 0
-			fp.download = nil
-			fp.start = nil
-		}
-		if fp != nil && fp.p != o.p {
-			f.drop(fp) // the replica was recreated with a new log
-			fp = nil
-		}
-		switch {
-		case o.role == nil && fp != nil:
-			f.drop(fp)
-			delete(f.parts, key)
-		case o.role != nil && fp == nil:
-			fp = &followedPartition{p: o.p, role: o.role}
-			fp.backoff.max = f.s.o.Replication.BackoffMax
-			f.parts[key] = fp
-			f.begin(fp)
-		case o.role != nil:
-			// A response for the previous role may have been discarded, and the leader does not resend it within the
-			// session.
-			f.drop(fp)
-			fp.role = o.role
-			f.begin(fp)
+		case fp != nil && fp.role == o.role:
+			f.restart(fp) // the metadata has changed, so a failed fetch may now succeed
+		default:
+			// Nothing carries over to a new role. The new leader may have purged other tombstones, and its log may be intact.
+			if fp != nil {
+				f.remove(fp)
+			}
+			if o.role != nil {
+				f.add(o.p, o.role)
+			}
 		}
 	}
 }
 
-// begin starts fetching the partition from its log end offset.
-func (f *fetcher) begin(fp *followedPartition) {
+// add starts following a partition.
+func (f *fetcher) add(p *Partition, role *followerRole) {
+	fp := &followedPartition{p: p, role: role, state: stateReplicating}
+	fp.backoff.max = f.s.o.Replication.BackoffMax
+	f.parts[p.key()] = fp
+	f.locate(fp)
+}
+
+// remove stops following a partition.
+func (f *fetcher) remove(fp *followedPartition) {
+	f.enter(fp, stateReplicating)
+	f.drop(fp)
+	delete(f.parts, fp.p.key())
+}
+
+// restart adds the partition to the session again, so that the leader includes it in a response even if nothing has changed.
+func (f *fetcher) restart(fp *followedPartition) {
+	f.drop(fp)
 	fp.backoff.reset()
 	fp.caughtUp = false
 	f.locate(fp)
@@ -185,7 +185,7 @@ func (f *fetcher) begin(fp *followedPartition) {
 
 // locate determines the log end offset. On error, the partition is paused.
 func (f *fetcher) locate(fp *followedPartition) {
-	if f.awaitRestored(fp) {
+	if fp.state == stateAwaitingRebuild || f.awaitRestored(fp) {
 		return
 	}
 	end, epoch, err := fp.log().BeginFollowing(fp.role.epoch)
@@ -193,9 +193,9 @@ func (f *fetcher) locate(fp *followedPartition) {
 		f.failPart(fp, fp.p.report(err))
 		return
 	}
-	fp.offset, fp.lastEpoch, fp.located = end, epoch, true
+	fp.offset, fp.lastEpoch = end, epoch
 	if !fp.p.admit(0) {
-		f.markFull(fp)
+		f.fire(fp, eventDiskFull)
 	}
 	f.markUnsynced(fp)   // recovered records may not be synced yet
 	fp.p.HighWatermark() // initializes the high watermark

@@ -63,7 +63,7 @@ func (f *fetcher) buildRequest(rest time.Duration) {
 
 // addToRequest adds a partition to the request.
 func (f *fetcher) addToRequest(fp *followedPartition) {
-	fp.isDue = false
+	fp.queue = queueNone
 	if !fp.inSession {
 		fp.inSession = true
 		f.session.count++
@@ -79,12 +79,11 @@ func (f *fetcher) addToRequest(fp *followedPartition) {
 	t.Partitions = append(t.Partitions, wire.FetchRequestFetchPartition{
 		Partition: fp.p.number, CurrentLeaderEpoch: fp.role.epoch, FetchOffset: fp.offset, LastFetchedEpoch: fp.lastEpoch,
 		LogStartOffset: fp.reportedStart, PartitionMaxBytes: f.s.o.Replication.FetchMaxBytes,
-		HighWatermark: f.durableEnd(fp), ReplicaDirectoryId: fp.condition(),
+		HighWatermark: noHighWatermark, DurableEndOffset: f.durableEnd(fp), ReplicaCondition: fp.condition(),
 	})
 }
 
-// noHighWatermark is the default of a field that otherwise only the metadata quorum uses
-// (KIP-1166).
+// noHighWatermark is the default of a field that only the metadata quorum uses (KIP-1166).
 const noHighWatermark = 1<<63 - 1
 
 func (f *fetcher) forgetPart(fp *followedPartition) {
@@ -110,10 +109,10 @@ func extend[T any](s []T) []T {
 	return append(s, zero)
 }
 
-// markDue makes the next request report the partition's position.
+// markDue makes the next request report the partition's position, unless it is paused or throttled.
 func (f *fetcher) markDue(fp *followedPartition) {
-	if !fp.isDue {
-		fp.isDue = true
+	if fp.queue == queueNone {
+		fp.queue = queueDue
 		f.due = append(f.due, fp)
 	}
 }
@@ -122,8 +121,8 @@ func (f *fetcher) markDue(fp *followedPartition) {
 func (f *fetcher) markAllDue() {
 	f.forget = f.forget[:0]
 	for _, fp := range f.parts {
-		fp.inSession = false
-		if fp.located && !fp.paused && !fp.isThrottled {
+		if fp.inSession {
+			fp.inSession = false
 			f.markDue(fp)
 		}
 	}
@@ -138,18 +137,15 @@ func comparePartitions(a, b *Partition) int {
 
 // drop removes a partition from the fetcher's queues and from the session.
 func (f *fetcher) drop(fp *followedPartition) {
-	if fp.isDue {
+	switch fp.queue {
+	case queueDue:
 		f.due = without(f.due, fp)
-		fp.isDue = false
-	}
-	if fp.paused {
+	case queuePaused:
 		f.paused = without(f.paused, fp)
-		fp.paused = false
-	}
-	if fp.isThrottled {
+	case queueThrottled:
 		f.throttled = without(f.throttled, fp)
-		fp.isThrottled = false
 	}
+	fp.queue = queueNone
 	f.leaveSession(fp)
 }
 

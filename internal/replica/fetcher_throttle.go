@@ -34,7 +34,7 @@ func (f *fetcher) admitThrottled() time.Duration {
 		if !f.throttles(fp) {
 			return false
 		}
-		fp.isDue, fp.isThrottled = false, true
+		fp.queue = queueThrottled
 		f.throttled = append(f.throttled, fp)
 		return true
 	})
@@ -52,7 +52,7 @@ func (f *fetcher) admitThrottled() time.Duration {
 			return false
 		}
 		admitted--
-		fp.isThrottled = false
+		fp.queue = queueNone
 		f.markDue(fp)
 		return true
 	})

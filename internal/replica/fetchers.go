@@ -70,7 +70,7 @@ func (x *fetchers) assign(p *Partition) {
 	had := x.of[p]
 	if role == nil || role.leader == metadata.NoLeader || p.Gone() || x.s.o.Connect == nil {
 		if had != nil {
-			had.remove(p)
+			had.unfollow(p)
 			delete(x.of, p)
 			p.fetcher.Store(nil)
 		}
@@ -88,10 +88,10 @@ func (x *fetchers) assign(p *Partition) {
 		}
 	}
 	if had != nil && had != f {
-		had.remove(p)
+		had.unfollow(p)
 	}
 	p.fetcher.Store(f)
-	f.add(p, role)
+	f.follow(p, role)
 	x.of[p] = f
 }
 

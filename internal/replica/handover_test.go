@@ -7,18 +7,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-func (l *lab) enableHandover() {
-	l.apply(&wire.FeatureLevelRecord{Name: "brolga.version", FeatureLevel: metadata.HandoverLevel})
-}
-
 func TestTruncatedCommittedRecordsAreCopied(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
-		l.enableHandover()
 		l.topic("t", 1, 2)
 		l.fill(1, 3)
 		l.disconnect(2, 1)
@@ -46,7 +40,6 @@ func TestFullLeaderHandsOverWithoutFlapping(t *testing.T) {
 		for id, b := range l.brokers {
 			b.set.o.Admit = func(string, int) bool { return !full[id].Load() }
 		}
-		l.enableHandover()
 		l.topic("t", 1, 2, 3)
 		l.fill(1, 3)
 		produceFor := func(seconds int) (err error) {
@@ -147,7 +140,6 @@ func TestHighWatermarkWaitsForADisputedLeader(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inLab(t, func(t *testing.T, l *lab) {
-				l.enableHandover()
 				l.topic("t", 1, 2, 3)
 				l.fill(1, 3)
 				time.Sleep(time.Second)
@@ -176,13 +168,7 @@ func TestHighWatermarkWaitsForADisputedLeader(t *testing.T) {
 // Coordinators delete old records all the time, so a follower may have none below its high watermark.
 func TestLeaderThatEndsBelowTheLogStartIsDisputed(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
-		l.enableHandover()
-		l.topic("t", 2, 1)
-		l.fill(2, 1)
-		l.disconnect(1, 2)
-		l.change("t", 2, 2)
-		time.Sleep(time.Minute)
-		l.fill(2, 3)
+		l.commitWithoutBroker1()
 		_, err := l.part(2, "t").DeleteRecords(4)
 		l.must(err)
 		var disputed atomic.Bool
@@ -199,18 +185,12 @@ func TestLeaderThatEndsBelowTheLogStartIsDisputed(t *testing.T) {
 	}, 1, 2)
 }
 
-// A log without records has no leader epoch to compare. If the follower kept its start offset, that would hide the records that the
-// new leader has written below it.
+// If an empty follower kept the start offset of another history, that would hide the records that the new leader has written below it.
 func TestEmptyFollowerDoesNotKeepTheStartOfAnotherHistory(t *testing.T) {
 	for name, isr := range map[string][]int32{"unclean election": {1}, "rollback": {1, 2}} {
 		t.Run(name, func(t *testing.T) {
 			inLab(t, func(t *testing.T, l *lab) {
-				l.topic("t", 2, 1)
-				l.fill(2, 1)
-				l.disconnect(1, 2)
-				l.change("t", 2, 2)
-				time.Sleep(time.Minute)
-				l.fill(2, 3)
+				l.commitWithoutBroker1()
 				_, err := l.part(2, "t").DeleteRecords(4)
 				l.must(err)
 				l.disconnect(2, 1)
@@ -218,7 +198,10 @@ func TestEmptyFollowerDoesNotKeepTheStartOfAnotherHistory(t *testing.T) {
 				for range 5 {
 					l.stageOnly(1, "t", "new")
 				}
+				l.countDisputes(2)
 				l.reconnect()
+				time.Sleep(disputeWaitMs*time.Millisecond + 5*time.Second)
+				l.onAlter(nil)
 				time.Sleep(time.Minute)
 				l.wantOffsets(2, 0, 0, 6)
 				l.wantISR(1, 2)
@@ -233,7 +216,6 @@ func TestEmptyEligibleFollowerDoesNotDisputeItsLeader(t *testing.T) {
 	for name, state := range map[string]struct{ isr, elr []int32 }{"ISR": {isr: []int32{1, 2}}, "ELR": {isr: []int32{1}, elr: []int32{2}}} {
 		t.Run(name, func(t *testing.T) {
 			inLab(t, func(t *testing.T, l *lab) {
-				l.enableHandover()
 				l.topic("t", 1, 2)
 				l.fill(1, 4)
 				time.Sleep(5 * time.Second)
@@ -266,55 +248,169 @@ func (l *lab) elect(leader int32, isr, elr []int32) {
 	l.apply(r)
 }
 
-// An empty follower outside the ELR must restart its log. That is no sign of an outdated leader, and the partition needs it.
-func TestEmptyFollowerDoesNotAwaitAnElection(t *testing.T) {
-	inLab(t, func(t *testing.T, l *lab) {
-		l.enableHandover()
-		l.topic("t", 1, 2, 3)
-		l.fill(1, 4)
-		time.Sleep(5 * time.Second)
-		l.disconnect(2, 1)
-		l.disconnect(3, 1)
-		l.must(l.part(3, "t").log.AdvanceStartOffset(4))
-		l.onAlter(func(*wire.AlterPartitionRequest) error { return errors.New("no controller") })
-		l.elect(1, []int32{1}, []int32{2})
-		l.reconnect()
-		time.Sleep(3 * time.Second)
-		l.wantOffsets(3, 0, 0, 4)
-	}, 1, 2, 3)
+// countDisputes counts the AlterPartition requests of a follower, and makes all requests fail.
+func (l *lab) countDisputes(broker int32) *atomic.Int32 {
+	disputes := new(atomic.Int32)
+	l.onAlter(func(req *wire.AlterPartitionRequest) error {
+		if req.BrokerId == broker {
+			disputes.Add(1)
+		}
+		return errors.New("no controller")
+	})
+	return disputes
 }
 
-// Once the follower has truncated its log, its election would save nothing, and would discard the leader's unreplicated records.
-func TestDisputeEndsWithTheTruncation(t *testing.T) {
+// Any former leader may return with records that were never committed. Its election would discard the current leader's.
+func TestRestartedFollowerTruncatesUncommittedRecordsQuietly(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
-		l.enableHandover()
 		l.topic("t", 2, 1)
 		l.fill(2, 4)
 		time.Sleep(10 * time.Second)
 		l.disconnect(1, 2)
 		time.Sleep(time.Second)
 		l.stageOnly(2, "t", "tail")
-		time.Sleep(time.Second)
 		l.kill(2)
-		var disputes atomic.Int32
-		l.onAlter(func(req *wire.AlterPartitionRequest) error {
-			if req.BrokerId == 2 {
-				disputes.Add(1)
-			}
-			return errors.New("no controller")
-		})
+		disputes := l.countDisputes(2)
 		l.elect(1, []int32{1}, []int32{2})
 		l.reconnect()
 		l.restart(2, false)
 		time.Sleep(time.Second)
-		l.stageOnly(1, "t", "new")
-		time.Sleep(time.Minute)
-		if disputes.Swap(0) == 0 {
-			t.Fatal("broker 2 did not dispute the idle leader")
+		l.wantOffsets(2, 0, 0, 4)
+		if n, copies := disputes.Load(), l.part(2, "t").Problems().LostFiles; n > 0 || len(copies) > 0 {
+			t.Errorf("%d disputes, copies %v", n, copies)
+		}
+	}, 1, 2)
+}
+
+// Once the follower has truncated its log, its election would save nothing, and would discard the leader's unreplicated records.
+func TestDisputeEndsWithTheTruncation(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.commitWithoutBroker1()
+		disputes := l.countDisputes(2)
+		l.elect(1, []int32{1}, []int32{2}) // as if broker 1 had been rolled back
+		time.Sleep(disputeWaitMs*time.Millisecond - time.Second)
+		l.wantOffsets(2, 0, 0, 4)
+		time.Sleep(5 * time.Second)
+		l.wantOffsets(2, 0, 0, 1)
+		if disputes.Swap(0) == 0 || len(l.part(2, "t").Problems().LostFiles) != 1 {
+			t.Fatal("broker 2 did not dispute the leader and copy the records")
 		}
 		time.Sleep(10 * time.Second)
 		if n := disputes.Load(); n > 0 {
 			t.Errorf("%d disputes after the truncation", n)
 		}
 	}, 1, 2)
+}
+
+// commitWithoutBroker1 creates topic t with four committed records on broker 2, of which broker 1 has only the first.
+func (l *lab) commitWithoutBroker1() {
+	l.topic("t", 2, 1)
+	l.fill(2, 1)
+	l.disconnect(1, 2)
+	l.change("t", 2, 2)
+	time.Sleep(time.Minute)
+	l.fill(2, 3)
+}
+
+// A rolled-back leader that has written past an empty follower's offset, and has then begun another epoch, differs from a healthy one
+// only in the epoch of the record before that offset.
+func TestEmptyFollowerIsComparedByItsLastEpoch(t *testing.T) {
+	for name, removeBatches := range map[string]bool{"the batches are on disk": false, "the segments are gone": true} {
+		t.Run(name, func(t *testing.T) {
+			inLab(t, func(t *testing.T, l *lab) {
+				l.commitWithoutBroker1()
+				_, err := l.part(2, "t").DeleteRecords(4)
+				l.must(err)
+				if removeBatches {
+					_, err = l.part(2, "t").log.EnforceRetention(testNowMs, 4)
+					l.must(err)
+				}
+				l.kill(2)
+				l.reconnect()
+				l.elect(1, []int32{1}, []int32{2})
+				for range 5 {
+					l.stageOnly(1, "t", "new")
+				}
+				l.elect(1, []int32{1}, []int32{2})
+				disputes := l.countDisputes(2)
+				l.restart(2, false)
+				time.Sleep(time.Minute)
+				if disputes.Load() == 0 {
+					t.Error("broker 2 did not dispute the leader")
+				}
+				if log := l.part(2, "t").log; log.StartOffset() != 0 || log.EndOffset() != 6 {
+					t.Errorf("broker 2 has the offsets from %d to %d, want 0 to 6", log.StartOffset(), log.EndOffset())
+				}
+			}, 1, 2)
+		})
+	}
+}
+
+// A diverged log that ends exactly at the leader's start must not be accepted, or its last epoch would outlive its records.
+func TestFollowerThatEndsAtTheLeadersStartIsCompared(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.topic("t", 2, 1)
+		l.fill(2, 1)
+		l.disconnect(1, 2)
+		time.Sleep(time.Second)
+		l.stageOnly(2, "t", "uncommitted")
+		l.kill(2)
+		l.fill(1, 1)
+		_, err := l.part(1, "t").DeleteRecords(2)
+		l.must(err)
+		disputes := l.countDisputes(2)
+		l.restart(2, false)
+		time.Sleep(5 * time.Second)
+		l.wantOffsets(2, 2, 2, 2)
+		if got, want := l.part(2, "t").log.LastEpoch(), l.state("t").LeaderEpoch; got != want || disputes.Load() > 0 {
+			t.Errorf("the last epoch is %d after %d disputes, want %d", got, disputes.Load(), want)
+		}
+	}, 1, 2)
+}
+
+// A follower that starts at the end of the leader's log has no batch from which to learn the last epoch.
+func TestNewEmptyFollowerLearnsTheLastEpoch(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.commitWithoutBroker1()
+		_, err := l.part(2, "t").DeleteRecords(4)
+		l.must(err)
+		l.reconnect()
+		time.Sleep(5 * time.Second)
+		l.wantISR(1, 2)
+		l.kill(1)
+		l.restart(1, false)
+		if got, want := l.part(1, "t").log.LastEpoch(), l.state("t").LeaderEpoch; got != want {
+			t.Errorf("the last epoch is %d, want %d", got, want)
+		}
+	}, 1, 2)
+}
+
+// Data of earlier builds has empty logs without a stored epoch. Only the ISR and the ELR vouch for those.
+func TestEmptyFollowerWithoutAnEpoch(t *testing.T) {
+	for name, c := range map[string]struct {
+		isr, elr []int32
+		start    int64
+	}{
+		"in the ISR": {isr: []int32{1, 2}, start: 4},
+		"in the ELR": {isr: []int32{1}, elr: []int32{2}, start: 4},
+		"in neither": {isr: []int32{1}, elr: []int32{3}, start: 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inLab(t, func(t *testing.T, l *lab) {
+				l.topic("t", 1, 2, 3)
+				l.fill(1, 4)
+				time.Sleep(5 * time.Second)
+				l.disconnect(2, 1)
+				l.must(l.part(2, "t").log.TruncateFullyAndStartAt(4))
+				disputes := l.countDisputes(2)
+				l.elect(1, c.isr, c.elr)
+				l.reconnect()
+				time.Sleep(3 * time.Second)
+				l.wantOffsets(2, c.start, c.start, 4)
+				if n := disputes.Load(); n > 0 {
+					t.Errorf("%d disputes", n)
+				}
+			}, 1, 2, 3)
+		})
+	}
 }

@@ -47,7 +47,7 @@ func (p *Partition) proposeJoinLocked(l *leadership, r *remoteReplica) (proposed
 		return false
 	case r.ackedOffset < p.watermark.Load() || r.ackedOffset < l.epochStart || !s.eligible(r):
 		return false
-	case r.full && p.excludesFullLocked(l):
+	case r.full() && p.excludesFullLocked(l):
 		return false
 	case r.logStart != unknownOffset && r.logStart < p.log.StartOffset():
 		return false // if elected, the replica would restore records that were deleted while it was out of sync
@@ -113,7 +113,7 @@ func (p *Partition) reviewISR() {
 		switch {
 		case r == nil:
 			return id == s.o.BrokerID
-		case r.rebuilding, r.full && p.excludesFullLocked(l):
+		case r.rebuilding(), r.full() && p.excludesFullLocked(l):
 			return false
 		case r.endOffset == unknownOffset:
 			return r.caughtUp(end, nowMs, s.firstFetchTimeoutMs())

@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/sched"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -110,7 +109,7 @@ func (k *isrManager) handleResponse(sent []sentChange, resp *wire.AlterPartition
 	codes := errorCodes(resp)
 	done = true
 	for _, a := range sent {
-		code, ok := codes[partKey{id: a.p.topic.ID, number: a.p.number}]
+		code, ok := codes[a.p.key()]
 		if !ok || a.p.handleChangeResult(a.c, code) {
 			done = false
 			// enqueue would wake the manager at once and so skip the backoff.
@@ -152,10 +151,7 @@ func (k *isrManager) request(queue []*Partition) (*wire.AlterPartitionRequest, [
 			req.Topics = append(req.Topics, wire.AlterPartitionRequestTopicData{TopicId: p.topic.ID})
 		}
 		d := wire.AlterPartitionRequestPartitionData{PartitionIndex: p.number, LeaderEpoch: c.leaderEpoch,
-			PartitionEpoch: c.partitionEpoch, NewIsrWithEpochs: c.isr}
-		if c.resigns {
-			d.LeaderRecoveryState = metadata.Recovering
-		}
+			PartitionEpoch: c.partitionEpoch, NewIsrWithEpochs: c.isr, ReplacesLeader: c.resigns}
 		req.Topics[i].Partitions = append(req.Topics[i].Partitions, d)
 		sent = append(sent, sentChange{p, c})
 	}

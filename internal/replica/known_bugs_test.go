@@ -195,7 +195,7 @@ func TestKAFKA14704WatermarkAfterTruncation(t *testing.T) {
 		if hw := p.HighWatermark(); hw != 3 {
 			t.Errorf("watermark %d with 3 records", hw)
 		}
-		p.followWatermark(&followerState{epoch: 9}, 2, 3)
+		p.followWatermark(&followerRole{epoch: 9}, 2, 3)
 		p.followWatermark(role, 1, 3)
 		if hw := p.HighWatermark(); hw != 3 {
 			t.Errorf("high watermark decreased to %d", hw)

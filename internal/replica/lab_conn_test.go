@@ -48,11 +48,6 @@ func (c *labConn) Fetch(req *wire.FetchRequest, resp *wire.FetchResponse) error 
 	if r.Err() != nil {
 		return r.Err()
 	}
-	for _, t := range c.req.Topics {
-		for i := 0; c.lab.oldLeaders && i < len(t.Partitions); i++ {
-			t.Partitions[i].ReplicaDirectoryId = wire.UUID{}
-		}
-	}
 	var result wire.FetchResponse
 	result.SetDefaults()
 	f, err := set.BeginFetch(set.image.Load(), fetchVersion, &c.req, testNowMs)
@@ -65,7 +60,6 @@ func (c *labConn) Fetch(req *wire.FetchRequest, resp *wire.FetchResponse) error 
 		c.lab.waited.Add(int64(f.Waited()))
 		result.SessionId = f.SessionID()
 		for i := range f.Results {
-			f.Results[i].HasPurges = f.Results[i].HasPurges && !c.lab.oldLeaders
 			fillResponse(&result, &f.Results[i])
 		}
 		f.Finish(testNowMs)
@@ -94,9 +88,7 @@ func fillResponse(result *wire.FetchResponse, r *FetchResult) {
 	if r.Diverging {
 		p.DivergingEpoch.Epoch, p.DivergingEpoch.EndOffset = r.Epoch, r.EndOffset
 	}
-	if r.HasPurges {
-		p.SnapshotId.EndOffset, p.SnapshotId.Epoch = r.Purges.End, r.Purges.Version
-	}
+	r.FillTaggedFields(&p)
 	if r.Err != nil {
 		p.ErrorCode = wire.KafkaStorageError
 		if errors.Is(r.Err, ErrOffsetOutOfRange) {

@@ -22,10 +22,9 @@ import (
 // lab is a cluster of replica sets in one process with in-memory files and connections. Its
 // controller makes the same decisions as Kafka's. Use it in a synctest bubble.
 type lab struct {
-	t          testing.TB
-	unclean    bool // unclean.leader.election.enable
-	fsync      bool // log.durability=fsync
-	oldLeaders bool // leaders ignore follower conditions and do not report purges
+	t       testing.TB
+	unclean bool // unclean.leader.election.enable
+	fsync   bool // log.durability=fsync
 
 	store labStore
 

@@ -2,7 +2,7 @@ package replica
 
 import "github.com/brolga-io/brolga/internal/wire"
 
-// LogEnd returns the leader epoch of the last batch in the local replica (-1 if the log is empty) and its log end
+// LogEnd returns the leader epoch of the last record in the local replica (-1 if it is unknown) and its log end
 // offset (-1 if there is no usable log).
 func (s *Set) LogEnd(topicID wire.UUID, number int32) (lastEpoch int32, end int64) {
 	var p *Partition
@@ -12,6 +12,5 @@ func (s *Set) LogEnd(topicID wire.UUID, number int32) (lastEpoch int32, end int6
 	if p == nil || p.log == nil || p.log.Load() != nil {
 		return -1, unknownOffset
 	}
-	end = p.log.EndOffset()
-	return p.log.EpochAt(end - 1), end
+	return p.log.LastEpoch(), p.log.EndOffset()
 }

@@ -3,7 +3,6 @@ package replica
 import (
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
@@ -166,14 +165,6 @@ func (r *FetchResult) checkConsumerDivergence(p *Partition) error {
 	return nil
 }
 
-// leaderPurgedTo returns the offset from which the gaps in a leader's response come from the source of a mirror.
-func (p *Partition) leaderPurgedTo(d *wire.FetchResponsePartitionData) int64 {
-	if _, ok := p.mirrored(); ok && d.SnapshotId.EndOffset >= 0 {
-		return d.SnapshotId.EndOffset
-	}
-	return math.MaxInt64
-}
-
 // restartMirror empties a log that precedes the partition's restart offset. The caller holds applyMu, and assigns a role afterwards.
 func (p *Partition) restartMirror(mp *metadata.Partition) {
 	m, _ := p.mirrored()
@@ -196,7 +187,7 @@ func (p *Partition) restartMirror(mp *metadata.Partition) {
 	}
 	p.log.FenceEpoch(epoch)
 	p.endRole(ErrNotLeader, nil)
-	if _, _, err := p.log.RestartForLeader(epoch, m.RestartOffset); p.report(err) == nil {
+	if _, _, err := p.log.RestartForLeader(epoch, commitlog.LogStart{Offset: m.RestartOffset, Epoch: -1}); p.report(err) == nil {
 		p.watermark.Store(m.RestartOffset)
 	}
 }

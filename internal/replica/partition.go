@@ -22,18 +22,18 @@ type Partition struct {
 
 	// At most one of lead and follow is set. They change only under both Set.applyMu and mu, so holding either keeps the role
 	// stable.
-	lead   atomic.Pointer[leadership]    // nil unless this broker is the leader
-	follow atomic.Pointer[followerState] // nil while this broker leads
+	lead   atomic.Pointer[leadership]   // nil unless this broker is the leader
+	follow atomic.Pointer[followerRole] // nil while this broker leads
 	// watermark is the high watermark, the exclusive offset up to which records are committed. It is unknownOffset
 	// until first use.
 	watermark atomic.Int64
 	throttled atomic.Uint32
 	removed   atomic.Bool // deleted, reassigned or rebuilt; callers must look up the partition again
 	confirmed atomic.Bool // ConfirmDownload has returned true for the current pointer or a predecessor
-	// watermarkCurrent is set once this process has learned the high watermark from a leader, or has raised it as the leader.
-	watermarkCurrent      atomic.Bool
+
 	unreplayable, rebuilt atomic.Bool // see shardLog.LoadEnded
 	loadError             atomic.Pointer[error]
+	rebuildBlocked        atomic.Pointer[error] // why a rebuild cannot proceed, or nil
 	rejected              rejectedBatches
 	fetcher               atomic.Pointer[fetcher]  // nil unless the replica is following a leader
 	remote                atomic.Pointer[pointer]  // nil unless the partition is tiered or being restored
@@ -77,8 +77,8 @@ type leadership struct {
 	mirror     *mirrorRole // nil unless the partition is or was mirrored
 }
 
-// followerState is the follower role in one epoch. It is immutable.
-type followerState struct {
+// followerRole is the follower role in one epoch. It is immutable.
+type followerRole struct {
 	epoch  int32
 	leader int32 // metadata.NoLeader if there is no leader
 }
@@ -87,6 +87,9 @@ type followerState struct {
 func (p *Partition) id() commitlog.TopicPartition {
 	return commitlog.TopicPartition{Topic: p.topic.Name, Partition: p.number}
 }
+
+// key returns the partition's key in a fetch session.
+func (p *Partition) key() partKey { return partKey{id: p.topic.ID, number: p.number} }
 
 // report forwards a log error to the log directory layer, because a disk failure affects other partitions too. It also
 // starts a repair if the log is corrupt.
@@ -140,7 +143,7 @@ func (p *Partition) leaderFor(clientEpoch int32) (*leadership, error) {
 }
 
 // followerFor is like leaderFor, for clients that fetch from a follower.
-func (p *Partition) followerFor(clientEpoch int32) (*followerState, error) {
+func (p *Partition) followerFor(clientEpoch int32) (*followerRole, error) {
 	f := p.follow.Load()
 	switch {
 	case f == nil && p.removed.Load():

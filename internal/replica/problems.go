@@ -26,11 +26,16 @@ func (s *shardLog) LoadEnded(err error) {
 // needsRebuild reports whether the replica's log should be replaced by that of another replica.
 func (p *Partition) needsRebuild() bool { return p.log.Corrupt() || p.unreplayable.Load() }
 
+// wantsRepair is like needsRebuild, but includes a log whose lost records another replica may still have.
+func (p *Partition) wantsRepair() bool { return p.needsRebuild() || p.log.LossAccepted() }
+
 // Problems describes what is wrong with a replica. The zero value means nothing.
 type Problems struct {
 	Corrupt error
 	// Load is why the partition's coordinator has failed to load on this broker.
 	Load error
+	// Rebuild is why a rebuild of the replica cannot proceed.
+	Rebuild error
 	// LostFiles holds the paths of copies of records that were removed from the log.
 	LostFiles []string
 }
@@ -50,6 +55,9 @@ func (p *Partition) Problems() (found Problems) {
 	}
 	if err := p.loadError.Load(); err != nil && (p.lead.Load() != nil || p.unreplayable.Load()) {
 		found.Load = *err
+	}
+	if err := p.rebuildBlocked.Load(); err != nil && p.fetcher.Load() != nil {
+		found.Rebuild = *err
 	}
 	found.LostFiles = p.log.LostFiles()
 	return found

@@ -91,7 +91,6 @@ func (l *lab) missPurge() {
 func TestReplicaThatMissedAPurgeIsRebuilt(t *testing.T) {
 	for name, meanwhile := range map[string]func(l *lab){
 		"same leader":    func(*lab) {},
-		"old release":    func(*lab) {},
 		"another leader": func(l *lab) { l.purge(2); l.change("t", 2) },
 		"restarted leader": func(l *lab) {
 			l.kill(1)
@@ -114,7 +113,6 @@ func TestReplicaThatMissedAPurgeIsRebuilt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inLab(t, func(t *testing.T, l *lab) {
-				l.oldLeaders = name == "old release"
 				l.missPurge()
 				meanwhile(l)
 				l.restart(3, false)
@@ -148,6 +146,82 @@ func TestShortOutageNeedsNoRebuild(t *testing.T) {
 			t.Errorf("%d rebuilds, ISR %v", n, l.state("t").ISR)
 		}
 	}, 1, 2)
+}
+
+// TestLeaderRestartCausesNoRebuild verifies that a leader remembers that it has never purged anything.
+func TestLeaderRestartCausesNoRebuild(t *testing.T) {
+	for _, when := range []string{"before compaction", "after compaction", "and another replica copies the gaps"} {
+		t.Run(when, func(t *testing.T) {
+			inLab(t, func(t *testing.T, l *lab) {
+				restart := func(id int32) {
+					l.kill(id)
+					l.restart(id, false)
+					time.Sleep(5 * time.Second)
+					l.change("t", id)
+				}
+				l.compactedTopic(1, 2, 3)
+				l.put(0, "a", "1")
+				l.kill(3)
+				if when == "and another replica copies the gaps" {
+					l.disconnect(2, 1)
+				}
+				for i := range 6 {
+					l.put(0, "b", fmt.Sprint(i))
+				}
+				time.Sleep(time.Minute)
+				l.must(l.part(1, "t").log.Flush())
+				switch when {
+				case "before compaction":
+					restart(1)
+					l.compact(1, 0)
+				case "after compaction":
+					l.compact(1, 0)
+					restart(1)
+				default:
+					l.compact(1, 0)
+					l.reconnect()
+					time.Sleep(5 * time.Second)
+					l.must(l.part(2, "t").log.Flush())
+					restart(2)
+				}
+				l.restart(3, false)
+				time.Sleep(10 * time.Second)
+				if got, n := l.values(3, "t"), l.brokers[3].metrics.Rebuilds.Value(); n > 0 || len(got) != 3 || len(l.state("t").ISR) != 3 {
+					t.Errorf("%q after %d rebuilds, ISR %v", got, n, l.state("t").ISR)
+				}
+			}, 1, 2, 3)
+		})
+	}
+}
+
+// A leader that has copied a compacted log must still know the epochs whose records are all gone. It would otherwise tell a follower
+// that ends in such an epoch to truncate committed records.
+func TestCompactionDoesNotHideLeaderEpochs(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.compactedTopic(1, 2, 3)
+		l.put(0, "a", "kept")
+		l.kill(2)
+		l.change("t", 1)
+		l.put(0, "b", "superseded")
+		l.put(0, "b", "superseded")
+		l.kill(3)
+		l.put(0, "b", "superseded")
+		l.change("t", 1)
+		for i := range 4 {
+			l.put(0, "b", fmt.Sprint(i))
+		}
+		l.compact(1, 0)
+		l.restart(2, false)
+		time.Sleep(5 * time.Second)
+		l.change("t", 2)
+		l.restart(3, false)
+		time.Sleep(time.Minute)
+		m := &l.brokers[3].metrics
+		if m.Rebuilds.Value() > 0 || m.CommittedTruncations.Value() > 0 || len(l.state("t").ISR) != 3 {
+			t.Errorf("%d rebuilds, %d truncations of committed records, ISR %v",
+				m.Rebuilds.Value(), m.CommittedTruncations.Value(), l.state("t").ISR)
+		}
+	}, 1, 2, 3)
 }
 
 // TestPurgeDuringCatchUp covers a replica that has fetched a record but not yet its tombstone. The leader keeps the

@@ -2,12 +2,11 @@ package replica
 
 import (
 	"errors"
+	"fmt"
 	"math"
 	"slices"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -19,99 +18,98 @@ type Rebuilder interface {
 	CancelRebuild(replacement *commitlog.Log)
 }
 
-// rebuild is a replacement log that a follower fetches from scratch. The old log remains the replica, for elections and
-// restarts, until the replacement has caught up. A rebuild is limited to one leader epoch.
+// rebuild is a plan to fetch a replacement log from scratch. The old log remains the replica, for elections and restarts, until the
+// replacement has caught up. A rebuild is limited to one leader epoch.
 type rebuild struct {
-	log *commitlog.Log
+	log    *commitlog.Log // nil until the rebuild starts
+	reason string
 	// target is the offset that the replacement must reach, in addition to the high watermark. A new leader's high
 	// watermark can be below committed records in the old log.
 	target int64
 	// matched is set if the leader has confirmed that the old log is a prefix of its own.
 	matched bool
-	// optional is set if the old log can keep following this leader if the rebuild fails.
-	optional bool
+	// bytes is the size of the leader's log at the monotonicMs measuredMs, or 0 until the leader has reported it.
+	bytes      int64
+	measuredMs int64
 }
 
-// Followers report their condition in the ReplicaDirectoryId field of a fetch request, which is otherwise used only by
-// the metadata quorum.
-var (
-	reportCorrupt    = metadata.LostDir       // the log is complete, but has a corrupt batch
-	reportRebuilding = metadata.UnassignedDir // the fetch offset is that of a replacement log
-	reportFull       = wire.UUID{15: 3}       // the disk is full; since metadata.HandoverLevel
-)
+// remeasureMs is how long a rebuild waits for disk space before it asks again how much it needs. The leader's log may have shrunk.
+const remeasureMs = 10 * 60 * 1000
 
-// log returns the log that fetched batches are appended to.
-func (fp *followedPartition) log() *commitlog.Log {
-	if fp.rebuild != nil {
-		return fp.rebuild.log
+// planRebuild applies an event that calls for a rebuild, and reports whether that has started at once.
+func (f *fetcher) planRebuild(fp *followedPartition, event followerEvent, r rebuild) (started bool) {
+	if !f.fire(fp, event) {
+		return false
 	}
-	return fp.p.log
+	fp.rebuild = new(r)
+	return f.startRebuild(fp)
 }
 
-// condition returns the ReplicaDirectoryId of the next fetch.
-func (fp *followedPartition) condition() wire.UUID {
-	switch {
-	case fp.rebuild != nil:
-		return reportRebuilding
-	case fp.p.needsRebuild():
-		return reportCorrupt
-	case fp.full:
-		return reportFull
+// startRebuild starts an awaited rebuild if it has its turn and enough disk space, and reports whether it did.
+func (f *fetcher) startRebuild(fp *followedPartition) (started bool) {
+	p, r := fp.p, fp.rebuild
+	if f.s.monotonicMs()-r.measuredMs > remeasureMs {
+		r.bytes = 0
 	}
-	return wire.UUID{}
-}
-
-// startRebuild starts replicating the partition from scratch into a replacement log.
-func (f *fetcher) startRebuild(fp *followedPartition, r rebuild, reason string) {
-	var err error
-	if r.log, err = f.s.o.Rebuilder.BeginRebuild(fp.p.id()); err != nil {
-		f.backOff(fp, err)
-		return
+	err := f.s.rebuilds.claim(p, max(r.bytes, 1))
+	if err == nil {
+		r.log, err = f.s.o.Rebuilder.BeginRebuild(p.id())
+	}
+	if err != nil {
+		f.s.rebuilds.release(p)
+		p.reportRebuildBlocked(err)
+		return false
 	}
 	f.s.log.Warn("Rebuilding replica from the leader; the old log is kept until the new one has caught up",
-		"topic", fp.p.topic.Name, "partition", fp.p.number, "broker", f.key.leader, "reason", reason)
-	fp.rebuild = &r
+		"topic", p.topic.Name, "partition", p.number, "broker", f.key.leader, "reason", r.reason)
+	if r.matched {
+		r.target = max(r.target, p.log.EndOffset())
+	}
+	fp.copiedSince = nil
+	f.fire(fp, eventRebuildStarted)
 	f.restart(fp)
+	return true
 }
 
-// restart re-adds the partition to the session, so that the leader includes it in a response even if nothing has
-// changed.
-func (f *fetcher) restart(fp *followedPartition) {
-	f.drop(fp)
-	f.begin(fp)
-}
-
-// cancelRebuild discards the replacement log, if there is one.
-func (f *fetcher) cancelRebuild(fp *followedPartition) {
-	if fp.rebuild != nil {
-		f.s.o.Rebuilder.CancelRebuild(fp.rebuild.log)
-		fp.rebuild, fp.copiedSince = nil, nil
+// discardReplacement deletes the replacement log, unless it has been handed to finishRebuild, and lets another rebuild start.
+func (f *fetcher) discardReplacement(fp *followedPartition) {
+	if r := fp.rebuild; r.log != nil {
+		f.s.o.Rebuilder.CancelRebuild(r.log)
+		r.log = nil
 	}
+	fp.copiedSince, fp.download = nil, nil
+	f.s.rebuilds.release(fp.p)
 }
 
-// noSpaceRetry is the delay before retrying a rebuild that ran out of disk space.
-const noSpaceRetry = 10 * time.Minute
-
-// postponeRebuild discards a replacement that does not fit on the disk. It would otherwise keep the disk
-// full, and block the writes of all other partitions.
-func (f *fetcher) postponeRebuild(fp *followedPartition) {
-	f.s.log.Error("Replica rebuild postponed: not enough disk space for a second copy. Free up space or reassign the "+
-		"partition", "topic", fp.p.topic.Name, "partition", fp.p.number, "oldLogBytes", fp.p.log.Size())
-	optional := fp.rebuild.optional
-	f.cancelRebuild(fp)
-	if optional {
-		fp.repairAfterMs = f.s.monotonicMs() + noSpaceRetry.Milliseconds()
+// deferRebuild discards the replacement and makes the rebuild wait again. A replacement that does not fit would otherwise keep the
+// disk full, and block the writes of all other partitions.
+func (f *fetcher) deferRebuild(fp *followedPartition, cause error) {
+	f.fire(fp, eventRebuildDeferred)
+	fp.p.reportRebuildBlocked(cause)
+	if fp.state == stateAwaitingRepair {
 		f.restart(fp)
-		return
 	}
-	fp.backoff.pause(noSpaceRetry)
-	f.pause(fp)
 }
 
-// rebuildUnusable starts a rebuild for a log that is too corrupt to be appended to or compared with the
-// leader's. It waits until the replica has left the ISR, so that the replacement's offsets cannot be
-// counted as replicated.
-func (f *fetcher) rebuildUnusable(fp *followedPartition) (started bool) {
+// stallRebuild reports a rebuild whose fetches keep failing. It keeps what it has copied, but no longer holds up the others.
+func (f *fetcher) stallRebuild(fp *followedPartition, cause error) {
+	f.s.rebuilds.release(fp.p)
+	fp.p.reportRebuildBlocked(fmt.Errorf("failed to fetch offset %d from broker %d: %w", fp.offset, f.key.leader, cause))
+}
+
+// reportRebuildBlocked records why a rebuild cannot proceed, for Problems. Waiting for its turn is not a problem.
+func (p *Partition) reportRebuildBlocked(cause error) {
+	if cause == nil || errors.Is(cause, errNotItsTurn) || errors.Is(cause, errRoleChanged) {
+		p.rebuildBlocked.Store(nil)
+	} else if p.rebuildBlocked.Swap(new(cause)) == nil {
+		p.topic.set.log.Warn("Replica rebuild cannot proceed; it continues once the cause is removed",
+			"topic", p.topic.Name, "partition", p.number, "err", cause)
+	}
+}
+
+// rebuildUnusable plans a rebuild for a log that is too corrupt to be appended to or compared with the leader's, and reports whether
+// it did. It waits until the replica has left the ISR, so that the replacement's offsets cannot be counted as replicated.
+func (f *fetcher) rebuildUnusable(fp *followedPartition) (planned bool) {
 	mp := f.s.metadataOf(fp.p)
 	if mp == nil || mp.LeaderEpoch != fp.role.epoch || slices.Contains(mp.ISR, f.s.o.BrokerID) {
 		return false
@@ -120,35 +118,34 @@ func (f *fetcher) rebuildUnusable(fp *followedPartition) (started bool) {
 	if err != nil {
 		return false
 	}
-	f.startRebuild(fp, rebuild{target: end}, "the log is corrupt")
+	f.planRebuild(fp, eventLogUnusable, rebuild{target: end, reason: "the log is corrupt"})
 	return true
 }
 
 // gapsAllowedFrom returns the lowest offset at which the batches of a response may have a gap. A gap below it may be a
 // purged tombstone or marker for records in this log.
 func (fp *followedPartition) gapsAllowedFrom(d *wire.FetchResponsePartitionData) int64 {
-	leader := commitlog.PurgeState{End: d.SnapshotId.EndOffset, Version: d.SnapshotId.Epoch}
 	if fp.log().LocalStartOffset() == fp.offset {
-		fp.copiedSince = new(leader.Version)
+		fp.copiedSince = new(d.PurgeVersion)
 	}
 	switch {
-	case fp.copiedSince != nil && *fp.copiedSince == leader.Version:
+	case fp.copiedSince != nil && *fp.copiedSince == d.PurgeVersion:
 		return 0 // the whole log was fetched from this leader after its last purge
-	case leader.End < 0:
+	case d.PurgedEndOffset < 0:
 		return math.MaxInt64 // the leader does not report its purges
 	}
-	return leader.End
+	return d.PurgedEndOffset
 }
 
 // handleGap handles a response with a gap that may hide a purged tombstone or marker.
-func (f *fetcher) handleGap(fp *followedPartition) {
-	if fp.rebuild != nil {
-		f.truncateTo(fp, 0, fp.rebuild.log.RestartForLeader)
+func (f *fetcher) handleGap(fp *followedPartition, d *wire.FetchResponsePartitionData) {
+	if fp.state.hasReplacement() {
+		f.restartLog(fp, commitlog.LogStart{Epoch: -1})
 		return
 	}
-	// The rebuild must pass the gap. If the high watermark is stalled there, it would otherwise end at the gap and start again.
-	f.startRebuild(fp, rebuild{target: fp.offset + 1, matched: true},
-		"compaction may have removed tombstones or transaction markers that this replica has not fetched")
+	// The rebuild must pass all such gaps. If the high watermark is stalled below one, it would otherwise end there and start again.
+	f.planRebuild(fp, eventLogUnusable, rebuild{target: max(fp.offset+1, d.PurgedEndOffset), matched: true,
+		reason: "compaction may have removed tombstones or transaction markers that this replica has not fetched"})
 }
 
 // oldLogCopyBytes is the number of bytes copied from the old log before the fetch from the leader is retried.
@@ -157,19 +154,16 @@ const oldLogCopyBytes = 64 << 10
 // handleCorruptLeader handles a leader that cannot read a batch needed for a rebuild and cannot transfer leadership to
 // an intact replica.
 func (f *fetcher) handleCorruptLeader(fp *followedPartition) {
-	r := fp.rebuild
-	if r.matched && f.copyFromOldLog(fp) {
+	if fp.rebuild.matched && f.copyFromOldLog(fp) {
 		return
 	}
-	if !r.optional {
+	if !f.fire(fp, eventLeaderCorrupt) {
 		f.backOff(fp, wire.CorruptMessage)
 		return
 	}
 	f.s.log.Error("Cannot rebuild corrupt replica because the leader's log is also corrupt; keeping the existing log and continuing to "+
 		"replicate",
 		"topic", fp.p.topic.Name, "partition", fp.p.number, "broker", f.key.leader, "offset", fp.offset)
-	f.cancelRebuild(fp)
-	fp.repairAfterMs = math.MaxInt64
 	f.restart(fp)
 }
 
@@ -202,34 +196,49 @@ func (f *fetcher) copyFromOldLog(fp *followedPartition) bool {
 // continueRebuild handles a successful response during a rebuild. Once the replacement has caught up, the logs are
 // swapped, before the next fetch can report an offset that the old log does not contain.
 func (f *fetcher) continueRebuild(fp *followedPartition, d *wire.FetchResponsePartitionData) {
-	r := fp.rebuild
-	err := r.log.AdvanceStartOffset(min(d.LogStartOffset, fp.offset))
+	p, r := fp.p, fp.rebuild
+	r.bytes, r.measuredMs = d.LogBytes, f.s.monotonicMs()
+	err := f.s.rebuilds.claim(p, max(r.bytes-r.log.Size(), int64(len(d.Records))))
+	if err == nil && !p.admitReplacement(len(d.Records)) {
+		err = ErrDiskFull
+	}
+	if err != nil {
+		f.deferRebuild(fp, err)
+		return
+	}
+	if !f.appendFetched(fp, d) {
+		return
+	}
+	p.reportRebuildBlocked(nil)
+	err = r.log.AdvanceStartOffset(min(d.LogStartOffset, fp.offset))
 	if err == nil && (fp.offset < d.HighWatermark || fp.offset < r.target) {
 		return
 	}
-	if err == nil && fp.p.watermark.Load() > fp.offset {
-		err = fp.p.log.SaveTail(fp.offset, true, fp.p.admit) // the leader has lost these records
+	if err == nil && p.watermark.Load() > fp.offset {
+		err = p.log.SaveTail(fp.offset, p.admit) // the leader has lost these records
 	}
 	if err == nil {
 		err = r.log.Sync() // sync before finishRebuild blocks metadata updates
 	}
 	if err != nil {
-		f.backOff(fp, fp.p.report(err))
+		f.backOff(fp, p.report(err))
 		return
 	}
-	fp.rebuild, fp.copiedSince = nil, nil
-	if err := f.s.finishRebuild(fp.p, fp.role, r.log, d.HighWatermark); err != nil {
-		f.backOff(fp, err)
+	replacement := r.log
+	r.log = nil
+	if err := f.s.finishRebuild(p, fp.role, replacement, d.HighWatermark); err != nil {
+		f.deferRebuild(fp, err)
 		return
 	}
-	f.drop(fp) // the new Partition is added by its own command
+	f.remove(fp)         // the new Partition is added by its own command
+	f.checkWaitingMs = 0 // the next rebuild can start
 }
 
 // errRoleChanged aborts a rebuild after a metadata update has changed the replica's role.
 var errRoleChanged = errors.New("the replica's role has changed")
 
 // finishRebuild replaces p by a new Partition with the replacement log, unless its role has changed.
-func (s *Set) finishRebuild(p *Partition, role *followerState, replacement *commitlog.Log, watermark int64) error {
+func (s *Set) finishRebuild(p *Partition, role *followerRole, replacement *commitlog.Log, watermark int64) error {
 	// applyMu keeps the replica from being elected, and its download from being confirmed, between these checks and the swap.
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()

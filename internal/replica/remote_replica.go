@@ -16,17 +16,15 @@ type remoteReplica struct {
 	// ackedOffset is the offset up to which the replica counts as replicated: endOffset, or the synced offset with
 	// log.durability=fsync.
 	ackedOffset int64
-	// durable is the replica's last reported synced offset, or noHighWatermark if it does not report one.
+	// durable is the replica's last reported synced offset, or unknownOffset if it does not report one.
 	durable int64
 	// logStart is the replica's log start offset, or unknownOffset.
 	logStart int64
 	// brokerEpoch is the broker epoch in the replica's last fetch (KIP-903).
 	brokerEpoch int64
-	// corrupt and rebuilding hold the condition reported in the last fetch. During a rebuild, endOffset refers to the
-	// replacement log, which a crash would discard, so it does not count as replicated.
-	corrupt, rebuilding bool
-	// full is set if the replica has reported a full disk.
-	full bool
+	// condition is the ReplicaCondition of the last fetch. During a rebuild, endOffset refers to the replacement log, which a crash
+	// would discard, so it does not count as replicated.
+	condition int8
 	// movedMs is when endOffset last changed.
 	movedMs int64
 	// deposedMs is when this broker replaced the replica as leader by a dispute, or never. The high watermark waits for such a
@@ -48,7 +46,7 @@ type remoteReplica struct {
 const never = math.MinInt64
 
 func newRemote(id int32) remoteReplica {
-	return remoteReplica{id: id, endOffset: unknownOffset, ackedOffset: unknownOffset, durable: noHighWatermark,
+	return remoteReplica{id: id, endOffset: unknownOffset, ackedOffset: unknownOffset, durable: unknownOffset,
 		logStart: unknownOffset, joinOffset: unknownOffset, brokerEpoch: -1,
 		deposedMs: never, caughtUpMs: never, fetchMs: never, fetchEnd: unknownOffset}
 }
@@ -81,11 +79,11 @@ func (r *remoteReplica) recordFetch(offset, end, nowMs int64) {
 // one.
 func (r *remoteReplica) updateAckedOffset(fsync bool) {
 	switch {
-	case r.rebuilding:
+	case r.rebuilding():
 		r.ackedOffset = unknownOffset
 	case !fsync:
 		r.ackedOffset = r.endOffset
-	case r.durable == noHighWatermark:
+	case r.durable == unknownOffset:
 		r.ackedOffset = unknownOffset
 	default:
 		r.ackedOffset = min(r.durable, r.endOffset)
@@ -93,7 +91,10 @@ func (r *remoteReplica) updateAckedOffset(fsync bool) {
 }
 
 // intact reports whether the replica has reported no problem with its log.
-func (r *remoteReplica) intact() bool { return !r.corrupt && !r.rebuilding }
+func (r *remoteReplica) intact() bool { return r.condition != wire.ReplicaCorrupt && !r.rebuilding() }
+
+func (r *remoteReplica) rebuilding() bool { return r.condition == wire.ReplicaRebuilding }
+func (r *remoteReplica) full() bool       { return r.condition == wire.ReplicaDiskFull }
 
 // caughtUp reports whether the replica has reached offset end or was caught up within the last lagMs.
 func (r *remoteReplica) caughtUp(end, nowMs, lagMs int64) bool {
@@ -119,9 +120,9 @@ type fetchReport struct {
 	replica     int32
 	brokerEpoch int64
 	endOffset   int64 // log end offset
-	durable     int64 // synced offset, or noHighWatermark if not reported
+	durable     int64 // synced offset, or unknownOffset if not reported
 	logStart    int64
-	condition   wire.UUID // see reportCorrupt
+	condition   int8 // see wire.ReplicaHealthy
 	feed        *feed
 }
 
@@ -147,15 +148,14 @@ func (p *Partition) recordFollowerFetch(lead *leadership, n *fetchReport) {
 		r.joinOffset = unknownOffset // the log may have grown while the follower was away
 	}
 	r.recordFetch(n.endOffset, end, nowMs)
-	r.durable, r.corrupt, r.rebuilding = n.durable, n.condition == reportCorrupt, n.condition == reportRebuilding
-	r.full = n.condition == reportFull
+	r.durable, r.condition = n.durable, n.condition
 	r.updateAckedOffset(p.topic.set.flusher() != nil)
 	if r.logStart != n.logStart {
 		p.notifyStartMovedLocked()
 	}
 	r.logStart, r.brokerEpoch, r.feed = n.logStart, n.brokerEpoch, n.feed
 	joins := p.proposeJoinLocked(l, r)
-	review := (r.rebuilding || r.full) && slices.Contains(l.isr, r.id) || p.needsRebuild()
+	review := (r.rebuilding() || r.full()) && slices.Contains(l.isr, r.id) || p.needsRebuild()
 	p.mu.Unlock()
 	if joins {
 		p.topic.set.isr.enqueue(p)

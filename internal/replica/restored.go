@@ -94,18 +94,20 @@ func (p *Partition) startRestored(epoch int32, r *pointer, state commitlog.Remot
 func (f *fetcher) awaitRestored(fp *followedPartition) (paused bool) {
 	p, epoch := fp.p, fp.role.epoch
 	r := p.remote.Load()
-	if r == nil || !r.restored || r.empty() || fp.rebuild != nil {
+	if r == nil || !r.restored || r.empty() || fp.state.hasReplacement() {
 		return false
 	}
-	switch start := fp.start; {
+	switch start := fp.download; {
+	case start != nil && !start.starts:
+		return false
 	case start != nil && start.done.Load():
-		fp.start = nil
+		fp.download = nil
 		return false
 	case start == nil && !p.unstarted(r):
 		return false
 	case start == nil:
-		start = new(stateDownload)
-		fp.start = start
+		start = &stateDownload{starts: true}
+		fp.download = start
 		p.goDownload(func() {
 			defer start.done.Store(true)
 			if state, err := p.downloadState(r, r.EndOffset); err == nil {

@@ -138,7 +138,7 @@ func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, replicas []in
 
 // becomeFollower makes this broker a follower of the partition's leader, if there is one.
 func (p *Partition) becomeFollower(mp *metadata.Partition) {
-	next := &followerState{epoch: mp.LeaderEpoch, leader: mp.Leader}
+	next := &followerRole{epoch: mp.LeaderEpoch, leader: mp.Leader}
 	if old := p.follow.Load(); old != nil && *old == *next {
 		return
 	}
@@ -149,7 +149,7 @@ func (p *Partition) becomeFollower(mp *metadata.Partition) {
 
 // endRole ends the current role and starts the follower role next, unless it is nil. It wakes waiting fetches, and
 // fails waiting produce requests with code, because this broker can no longer guarantee their records.
-func (p *Partition) endRole(code wire.ErrorCode, next *followerState) {
+func (p *Partition) endRole(code wire.ErrorCode, next *followerRole) {
 	p.mu.Lock()
 	p.lead.Store(nil)
 	p.follow.Store(next)

@@ -72,6 +72,9 @@ type Options struct {
 	// Admit reports whether the disk that holds a log directory has space for bytes of client data. If it is nil, all
 	// writes are admitted.
 	Admit func(dir string, bytes int) bool
+	// FreeBytes returns how many bytes of client data the disk that holds a log directory has space for. If it is nil, rebuilds
+	// assume that there is enough.
+	FreeBytes func(dir string) int64
 	// Storage holds the remote logs. If it is nil, reads of remote records fail with ErrRemoteStorage.
 	Storage *remotelog.Storage
 	// AdvanceRemoteStart commits a new log start offset to the manifest pointer of a partition that this broker leads. It
@@ -122,7 +125,8 @@ type Set struct {
 
 	durable atomic.Pointer[Flusher] // nil for log.durability=os
 
-	stops mirrorStops
+	stops    mirrorStops
+	rebuilds rebuildSlots
 
 	pauseMu sync.Mutex // held by Checkpoint.Pause
 

@@ -15,6 +15,8 @@ type stateDownload struct {
 	done  atomic.Bool // the fields below are valid
 	state commitlog.RemoteState
 	err   error
+	// starts is set if the download itself starts a restored log, in which case only done is used.
+	starts bool
 }
 
 // downloadPoll is how long a partition is paused between checks of its download.
@@ -24,9 +26,8 @@ const downloadPoll = 20 * time.Millisecond
 var errPointerBehind = errors.New("the leader's local log starts beyond the remote log")
 
 // skipRemote handles OFFSET_MOVED_TO_TIERED_STORAGE. The log restarts at the first remote segment boundary that the leader
-// has locally. Nothing that it contains is lost, because all records below that offset are in the remote log.
-func (f *fetcher) skipRemote(fp *followedPartition, d *wire.FetchResponsePartitionData) {
-	leaderFirst := d.LastStableOffset // see FetchResult.LastStable
+// has locally, from leaderFirst on. Nothing that it contains is lost, because all records below that offset are in the remote log.
+func (f *fetcher) skipRemote(fp *followedPartition, leaderStart, leaderFirst int64) {
 	r, got := fp.p.remote.Load(), fp.download
 	if r == nil || r.empty() || r.EndOffset < leaderFirst || r.EndOffset <= fp.offset {
 		f.backOff(fp, errPointerBehind)
@@ -43,7 +44,7 @@ func (f *fetcher) skipRemote(fp *followedPartition, d *wire.FetchResponsePartiti
 	case got.state.Offset < leaderFirst || got.state.Offset <= fp.offset:
 		f.awaitDownload(fp, r, r.EndOffset) // the leader evicts faster than the store responds
 	default:
-		f.resumeFrom(fp, max(r.StartOffset, d.LogStartOffset), got.state)
+		f.resumeFrom(fp, max(r.StartOffset, leaderStart), got.state)
 	}
 }
 
@@ -58,9 +59,7 @@ func (f *fetcher) skipUploaded(fp *followedPartition, d *wire.FetchResponseParti
 		fp.download = nil
 		return false
 	}
-	moved := *d
-	moved.LastStableOffset = fp.offset
-	f.skipRemote(fp, &moved)
+	f.skipRemote(fp, d.LogStartOffset, fp.offset)
 	return true
 }
 
@@ -87,7 +86,7 @@ func (f *fetcher) awaitDownload(fp *followedPartition, r *pointer, offset int64)
 
 // downloading reports whether the partition should stay paused because its download is still running.
 func (fp *followedPartition) downloading() bool {
-	return fp.download != nil && !fp.download.done.Load() || fp.start != nil && !fp.start.done.Load()
+	return fp.download != nil && !fp.download.done.Load()
 }
 
 // resumeFrom replaces the contents of the log by the downloaded state and continues to fetch from there.
@@ -101,7 +100,7 @@ func (f *fetcher) resumeFrom(fp *followedPartition, start int64, state commitlog
 		f.failPart(fp, p.report(err))
 		return
 	}
-	if fp.rebuild == nil {
+	if !fp.state.hasReplacement() {
 		p.followWatermark(fp.role, state.Offset, state.Offset) // only committed records are uploaded
 	}
 	f.s.log.Info("Skipped the records in remote storage; replicating the rest from the leader", "topic", p.topic.Name,

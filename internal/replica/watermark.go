@@ -101,7 +101,6 @@ func (p *Partition) raiseLocked(l *leadership) (moved bool) {
 		return false
 	}
 	p.watermark.Store(hw)
-	p.markWatermarkCurrent()
 	return true
 }
 
@@ -116,19 +115,12 @@ func (p *Partition) waitsForLocked(l *leadership, r *remoteReplica) bool {
 		return true
 	}
 	s := p.topic.set
-	return !r.full && r.ackedOffset != unknownOffset && r.caughtUp(p.seenEnd, s.monotonicMs(), s.lagMs()) && s.eligible(r)
-}
-
-func (p *Partition) markWatermarkCurrent() {
-	if !p.watermarkCurrent.Load() { // a load is cheaper than a store
-		p.watermarkCurrent.Store(true)
-	}
+	return !r.full() && r.ackedOffset != unknownOffset && r.caughtUp(p.seenEnd, s.monotonicMs(), s.lagMs()) && s.eligible(r)
 }
 
 // followWatermark raises a follower's high watermark to the leader's, capped at its own log end offset. It never lowers
 // it.
-func (p *Partition) followWatermark(role *followerState, leaders, end int64) {
-	p.markWatermarkCurrent()
+func (p *Partition) followWatermark(role *followerRole, leaders, end int64) {
 	hw := min(leaders, end)
 	if hw <= p.watermark.Load() {
 		return

@@ -205,6 +205,17 @@ func TestAlertForDamagedLog(t *testing.T) {
 	s.fires("BrolgaLogDamaged")
 }
 
+func TestAlertForBlockedRebuild(t *testing.T) {
+	s := alertSite(t, 3)
+	s.start("log.scrub.interval.ms=1000", "log.initial.task.delay.ms=0")
+	s.brolga("topics --create --topic t --replica-assignment 1:2 --config segment.bytes=1048576")
+	s.produce("t", 30, 100_000)
+	s.watch()
+	s.restart(s.Node(2), fmt.Sprint("log.dir.reserve.bytes=", int64(1)<<60))
+	s.flip(s.glob(s.Node(2).Dir + "/data/t-0/*.log")[0], 1000)
+	s.fires("BrolgaRebuildBlocked")
+}
+
 func TestAlertsForDisks(t *testing.T) {
 	s := alertSite(t, 1)
 	n := s.Node(1)

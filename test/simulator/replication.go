@@ -161,9 +161,7 @@ func (p *process) fetchResponse(f *replica.Fetch) *wire.FetchResponse {
 		if r.Diverging {
 			d.DivergingEpoch = wire.FetchResponseEpochEndOffset{Epoch: r.Epoch, EndOffset: r.EndOffset}
 		}
-		if r.HasPurges {
-			d.SnapshotId.EndOffset, d.SnapshotId.Epoch = r.Purges.End, r.Purges.Version
-		}
+		r.FillTaggedFields(&d)
 		for _, t := range r.Aborted {
 			d.AbortedTransactions = append(d.AbortedTransactions, wire.FetchResponseAbortedTransaction{
 				ProducerId: t.ProducerID, FirstOffset: t.FirstOffset,

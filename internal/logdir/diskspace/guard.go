@@ -2,6 +2,7 @@ package diskspace
 
 import (
 	"log/slog"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -138,6 +139,17 @@ func (g *Guard) Admit(path string, bytes int) bool {
 	g.updateLocked(d, u, ok)
 	d.budget.Add(-int64(bytes))
 	return !d.full.Load() && (!ok || int64(bytes) <= u.Usable)
+}
+
+// FreeBytes returns how many bytes of client data fit under path, as of the last measurement. It returns math.MaxInt64 if the free
+// space is unknown.
+func (g *Guard) FreeBytes(path string) int64 {
+	if d := g.dirOf(path); d != nil {
+		if u := d.volume.Load(); u != nil {
+			return max(u.Usable-g.reserve(*u), 0)
+		}
+	}
+	return math.MaxInt64
 }
 
 // Spaces returns the current state of the directories whose free space is known.
