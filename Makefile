@@ -18,11 +18,11 @@ BROWSER_FLOWS = TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork|TestSchemaFl
 PROFILE_SAMPLE = TestExactlyOnce|TestGroupAdmin|TestSerializersEvolveAndReadEachOthersRecords
 PROFILE_SUITES = BROLGA_TEST_FULL=1 $(EXTERNAL) './test/profile ./test/compat ./test/lab ./test/console' -p 1 -parallel 2 -timeout 90m
 NIGHTLY = test-full test-race-full test-integration-full test-browser test-apps test-images test-helm torture-short \
-	mutants mutants-keys amplification fuzz simulate-new bench-guard test-release vulncheck test-profile-full
+	models mutants mutants-keys amplification fuzz simulate-new bench-guard test-release vulncheck test-profile-full
 
 .PHONY: run build help deps test lint test-race test-integration test-profile smoke nightly $(NIGHTLY) dist packages generate console screenshots \
 	bench bench-kafka bench-workload bench-tiered bench-backup bench-mirror bench-controller bench-packages soak churn build-torture torture torture-long torture-tiered simulate crash-points clean \
-	sweep sweep-kafka
+	sweep sweep-kafka ordinary-faults
 
 ## run: build and start a broker on localhost:9092, with data in ./brolga-data
 run: build
@@ -79,7 +79,7 @@ smoke: build
 ## nightly: run everything that is too slow for CI; each part is also a target
 nightly:
 	$(MAKE) deps
-	$(MAKE) deps DEPS="apps brokers compose helm prometheus release versions"
+	$(MAKE) deps DEPS="apps brokers compose helm prometheus release spin versions"
 	$(MAKE) -j 1 --keep-going $(NIGHTLY)
 
 ## test-full: run make test with full matrices instead of samples
@@ -89,6 +89,14 @@ test-full: build
 ## sweep: run the complete file fault sweep, which is also part of test-full, and print its results
 sweep:
 	BROLGA_TEST_FULL=1 $(GO) test ./test/testcluster -count 1 -v -timeout 30m -run '^TestFileFaults$$'
+
+## ordinary-faults: inject 300 ordinary faults and check that no protection reacts; also part of test-full
+ordinary-faults:
+	BROLGA_TEST_FULL=1 $(GO) test ./test/testcluster -count 1 -v -timeout 30m -run '^TestOrdinaryFaults$$'
+
+## models: check the models of the replication protocol with Spin (make deps DEPS=spin)
+models:
+	$(GO) test -tags integration ./test/models -count 1 -v -parallel 2 -timeout 30m
 
 ## sweep-kafka: measure Apache Kafka with the segment, index and checkpoint faults of the sweep
 sweep-kafka:

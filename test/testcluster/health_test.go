@@ -88,7 +88,7 @@ func (h *healthObserver) awaitMetric(m *Member, name health.Name) {
 
 // problems returns an error if the console or a node has a finding.
 func (h *healthObserver) problems() error {
-	if r := h.report(); !strings.HasPrefix(r.Summary, "Healthy: 3 brokers") {
+	if r := h.report(); !strings.HasPrefix(r.Summary, fmt.Sprintf("Healthy: %d brokers", len(h.c.Members))) {
 		return fmt.Errorf("console: %s %+v", r.Summary, r.Findings)
 	}
 	for _, m := range h.c.Members {

@@ -68,19 +68,22 @@ func (j *journal) tail() string {
 // note adds a line from the test itself.
 func (j *journal) note(text string) { j.add(0, slog.LevelInfo, text) }
 
-// of returns the log handler for a node.
-func (j *journal) of(id int32) slog.Handler { return &journalHandler{j: j, id: id} }
+// of returns the log handler for a process of a node. It drops what the process logs after it has been killed.
+func (j *journal) of(id int32, killed func() bool) slog.Handler {
+	return &journalHandler{j: j, id: id, killed: killed}
+}
 
 // journalHandler writes a node's log records to the journal.
 type journalHandler struct {
-	j     *journal
-	id    int32
-	attrs []slog.Attr
+	j      *journal
+	id     int32
+	killed func() bool
+	attrs  []slog.Attr
 }
 
 // Enabled implements slog.Handler.
 func (h *journalHandler) Enabled(_ context.Context, level slog.Level) bool {
-	return level >= slog.LevelInfo
+	return level >= slog.LevelInfo && !h.killed()
 }
 
 // Handle implements slog.Handler.
@@ -101,7 +104,7 @@ func (h *journalHandler) Handle(_ context.Context, r slog.Record) error {
 
 // WithAttrs implements slog.Handler.
 func (h *journalHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return &journalHandler{j: h.j, id: h.id, attrs: append(append([]slog.Attr{}, h.attrs...), attrs...)}
+	return &journalHandler{j: h.j, id: h.id, killed: h.killed, attrs: append(append([]slog.Attr{}, h.attrs...), attrs...)}
 }
 
 // WithGroup implements slog.Handler. Groups are not used.

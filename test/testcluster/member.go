@@ -179,7 +179,7 @@ func (p *process) runOnce(begun func()) error {
 		return err
 	}
 	n, err := node.Start(p.ctx, cfg, node.Options{
-		Log: slog.New(p.m.c.log.of(p.m.ID)), FS: p.disk,
+		Log: slog.New(p.m.c.log.of(p.m.ID, p.killed)), FS: p.disk,
 		Listen: p.listen, Dial: p.dial, Machine: p.m.bootID, ClusterID: p.clusterID, Space: p.files.Space,
 	})
 	if err != nil {
