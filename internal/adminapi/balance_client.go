@@ -44,9 +44,5 @@ func callBalancer[T any](ctx context.Context, c Balancer, operation string, argu
 	if err != nil {
 		return nil, err
 	}
-	result, err := send[T](ctx, c.Kafka, req, timeout)
-	if IsUnsupported(err) {
-		return sendAsBalance[T](ctx, c.Kafka, req, timeout)
-	}
-	return result, err
+	return send[T](ctx, c.Kafka, req, timeout)
 }

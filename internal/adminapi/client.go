@@ -25,7 +25,6 @@ const MaxArgumentBytes = 64 << 10
 func ClientOptions() []kgo.Opt {
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(wire.APIKeyAdmin, 0)
-	versions.SetMaxKeyVersion(wire.APIKeyBalance, 0)
 	return []kgo.Opt{kgo.MaxVersions(versions), kgo.SoftwareNameAndVersion(wire.AdminSoftwareName, "1")}
 }
 

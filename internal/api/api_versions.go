@@ -103,8 +103,7 @@ func (a *API) servedVersions(c *Call) []wire.ApiVersionsResponseApiVersion {
 	keys := make([]wire.ApiVersionsResponseApiVersion, 0, len(a.rows))
 	for _, r := range a.sorted {
 		key := r.key
-		forTools := key == wire.APIKeyAdmin || key == wire.APIKeyBalance
-		if !r.listeners.Has(kind) || key >= wire.PrivateAPIKeys && !node && !(admin && forTools) {
+		if !r.listeners.Has(kind) || key >= wire.PrivateAPIKeys && !node && !(admin && key == wire.APIKeyAdmin) {
 			continue
 		}
 		if isTelemetryAPI(key) && (a.Telemetry == nil || !a.Telemetry.Advertised()) {

@@ -62,7 +62,6 @@ var changeAudits = map[int16]changeAudit{
 	wire.APIKeyAddRaftVoter:                {},
 	wire.APIKeyRemoveRaftVoter:             {},
 	wire.APIKeyAdmin:                       {},
-	wire.APIKeyBalance:                     {},
 }
 
 // Limits on the documents of an event. Those of rejected changes are small, because they need no permission.
@@ -89,8 +88,6 @@ func (a *API) isAudited(c *Call, req wire.Request) bool {
 		})
 	case *wire.WriteTxnMarkersRequest:
 		return !a.fromNode(c)
-	case *wire.BalanceRequest:
-		return a.isAudited(c, adminapi.FromBalance(req))
 	case *wire.AdminRequest:
 		permission := a.adminOperations[req.Operation].permission
 		readOnly := []string{adminapi.BackupTopicsOperation, adminapi.RestorePlanOperation, adminapi.RestoreExpiryOperation}
@@ -124,11 +121,7 @@ func (a *API) auditChange(c *Call, req wire.Request, resp wire.Message) {
 	if a.Events == nil {
 		return
 	}
-	switch req := req.(type) {
-	case *wire.BalanceRequest:
-		a.auditChange(c, adminapi.FromBalance(req), resp)
-		return
-	case *wire.AdminRequest:
+	if req, ok := req.(*wire.AdminRequest); ok {
 		a.auditAdmin(c, req, resp.(*wire.DocumentResponse))
 		return
 	}

@@ -45,11 +45,6 @@ func (a *API) balanceChanged(err error) (*adminapi.BalanceStatus, error) {
 	return a.Balancer.Status()
 }
 
-// Balance (key 10020, private), version 0, is authorized and served as an Admin request; see adminapi/balance_compat.go.
-func (a *API) balance(c *Call, req *wire.BalanceRequest) *wire.DocumentResponse {
-	return authorized(authorizeAdmin, (*API).admin)(a, c, adminapi.FromBalance(req))
-}
-
 // ReportDiskUsage (key 10021, private), version 0.
 func (a *API) reportDiskUsage(_ *Call, req *wire.ReportDiskUsageRequest) *wire.ReportDiskUsageResponse {
 	resp := &wire.ReportDiskUsageResponse{ErrorCode: wire.NotController}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"encoding/json"
 	"testing"
 	"testing/synctest"
 
@@ -23,34 +24,37 @@ func (echoBalancer) Plan(o adminapi.PlanOptions) (*adminapi.BalancePlan, error) 
 }
 
 // balanceRequests returns a request for each operation, by the response of echoBalancer.
-func balanceRequests() map[string]*wire.BalanceRequest {
-	return map[string]*wire.BalanceRequest{
-		"[status]": {Action: "status"},
-		"[plan {maintenance [1 2] 3 true {0 []}}]": {Action: "plan", Kind: "maintenance", BrokerIds: []int32{1, 2}, Throttle: 3, Force: true},
-		"[start x User:ANONYMOUS]":                 {Action: "start", Id: "x"},
-		"[cancel x]":                               {Action: "cancel", Id: "x"},
-		"[throttle x 3]":                           {Action: "throttle", Id: "x", Throttle: 3},
+func balanceRequests() map[string]*wire.AdminRequest {
+	request := func(operation string, arguments any) *wire.AdminRequest {
+		text, _ := json.Marshal(arguments)
+		return &wire.AdminRequest{Operation: operation, Arguments: text}
+	}
+	plan := adminapi.PlanOptions{Kind: adminapi.Maintenance, Targets: []int32{1, 2}, Throttle: 3, Force: true}
+	return map[string]*wire.AdminRequest{
+		"[status]": request(adminapi.BalanceStatusOperation, nil),
+		"[plan {maintenance [1 2] 3 true {0 []}}]": request(adminapi.BalancePlanOperation, plan),
+		"[start x User:ANONYMOUS]":                 request(adminapi.BalanceStartOperation, adminapi.PlanID{ID: "x"}),
+		"[cancel x]":                               request(adminapi.BalanceCancelOperation, adminapi.PlanID{ID: "x"}),
+		"[throttle x 3]":                           request(adminapi.BalanceThrottleOperation, adminapi.JobThrottle{ID: "x", Throttle: 3}),
 	}
 }
 
-func TestControllerServesBalancingUnderBothKeys(t *testing.T) {
+func TestControllerServesBalancing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, b := newForwardingPair(t)
 		n.api.Balancer = echoBalancer{}
 		c := b.client()
-		for want, old := range balanceRequests() {
-			for _, req := range []wire.Request{old, adminapi.FromBalance(old)} {
-				var resp wire.DocumentResponse
-				c.roundTrip(req, 0, &resp)
-				if resp.ErrorCode != wire.PolicyViolation || *resp.ErrorMessage != want {
-					t.Errorf("%T: got %v, want %s", req, resp.Err(), want)
-				}
+		for want, req := range balanceRequests() {
+			var resp wire.DocumentResponse
+			c.roundTrip(req, 0, &resp)
+			if resp.ErrorCode != wire.PolicyViolation || *resp.ErrorMessage != want {
+				t.Errorf("got %v, want %s", resp.Err(), want)
 			}
 		}
 	})
 }
 
-func TestBalanceKeyRequiresThePermissionOfTheOperation(t *testing.T) {
+func TestBalancingRequiresThePermissionOfTheOperation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.api.Authorizer, b.api.Balancer = &auth.Authorizer{}, echoBalancer{}
@@ -60,13 +64,13 @@ func TestBalanceKeyRequiresThePermissionOfTheOperation(t *testing.T) {
 			b.apply(allow(byte(i+1), cluster, auth.ClusterName, granted))
 			for _, req := range balanceRequests() {
 				want := wire.ClusterAuthorizationFailed
-				if granted == auth.Alter || granted == auth.Describe && req.Action == "status" {
+				if granted == auth.Alter || granted == auth.Describe && req.Operation == adminapi.BalanceStatusOperation {
 					want = wire.PolicyViolation
 				}
 				var resp wire.DocumentResponse
 				c.roundTrip(req, 0, &resp)
 				if resp.ErrorCode != want {
-					t.Errorf("%s with %v: got %v, want %s", req.Action, granted, resp.Err(), want.Name())
+					t.Errorf("%s with %v: got %v, want %s", req.Operation, granted, resp.Err(), want.Name())
 				}
 			}
 		}

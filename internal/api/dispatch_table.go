@@ -115,7 +115,6 @@ func table() []row {
 		{94, 0, 0, servedByController, typed(onCluster(auth.Alter, (*API).unregisterController))},
 		{wire.APIKeyRaftMessages, 0, 0, servedLocally, typed(onCluster(auth.ClusterAction, (*API).raftMessages))},
 		{wire.APIKeyReportLogEnds, 0, 0, servedLocally, typed(onCluster(auth.ClusterAction, (*API).reportLogEnds))},
-		{wire.APIKeyBalance, 0, 0, servedByController, typed((*API).balance)},
 		{wire.APIKeyReportDiskUsage, 0, 0, servedLocally, typed(onCluster(auth.ClusterAction, (*API).reportDiskUsage))},
 		{wire.APIKeyAdmin, 0, 0, servedLocally, typed(authorized(authorizeAdmin, (*API).admin))},
 		{wire.APIKeyUpdateRemoteLogs, 0, 0, servedLocally, typed(onCluster(auth.ClusterAction, (*API).updateRemoteLogs))},

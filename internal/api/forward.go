@@ -49,9 +49,6 @@ var errBecameActive = errors.New("the active controller is in this process")
 // sendEnvelope sends the request, header and body, in an envelope to the active controller and
 // returns the response, header and body.
 func (a *API) sendEnvelope(c *Call, request []byte) ([]byte, error) {
-	if err := a.checkForwardable(c); err != nil {
-		return nil, err
-	}
 	from := forwarded{principal: c.principal(), broker: a.BrokerID}
 	if c.asBroker {
 		from.principal, from.onBehalfOf = auth.Principal{}, from.principal.Name // an empty principal stands for the envelope's sender

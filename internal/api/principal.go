@@ -28,7 +28,7 @@ const (
 	brokerTagBytes = 4
 	// onBehalfTag holds forwarded.onBehalfOf.
 	onBehalfTag = 10_001
-	// groupsTag holds the principal's groups, if its login reports them. Earlier releases skip it; see checkForwardable.
+	// groupsTag holds the principal's groups, if its login reports them.
 	groupsTag = 10_002
 )
 

@@ -9,7 +9,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -153,37 +152,6 @@ func conditionalACLs(image *metadata.Image, q *auth.Request, permission auth.Per
 		}
 	}
 	return found
-}
-
-// checkForwardable returns an error if the active controller may run a release that ignores groups and roles, and the request
-// would then escape a DENY or create an ACL that is not enforced.
-func (a *API) checkForwardable(c *Call) error {
-	if a.Authorizer == nil || c.asBroker || c.Image.BrolgaLevel() >= metadata.RolesLevel {
-		return nil
-	}
-	if c.Header.APIKey == wire.APIKeyCreateAcls {
-		var req wire.CreateAclsRequest
-		body := c.reader // a copy, so that the handler can still read the request
-		err := a.decode(c, &body, &req)
-		c.reserved.release()
-		if err != nil {
-			return wire.InvalidRequest
-		}
-		if slices.ContainsFunc(req.Creations, func(acl wire.CreateAclsRequestAclCreation) bool { return auth.IsGroupOrRole(acl.Principal) }) {
-			return controller.CheckRolesLevel(c.Image)
-		}
-	}
-	p := c.principal()
-	if !p.Groups.Reported() || a.Authorizer.IsSuper(p) {
-		return nil
-	}
-	applies := c.Image.ACLIndex().ACLPrincipals(p)
-	for acl := range c.Image.ACLs() {
-		if auth.Permission(acl.Permission) == auth.Deny && auth.IsGroupOrRole(acl.Principal) && applies[acl.Principal] {
-			return wire.Errorf(wire.ClusterAuthorizationFailed, "One of your groups has a DENY ACL. %v", controller.CheckRolesLevel(c.Image))
-		}
-	}
-	return nil
 }
 
 // warnOfIgnoredGroups is called when a listener has accepted a token without reading its groups. It logs a warning if groups

@@ -7,7 +7,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -92,17 +91,6 @@ func TestForwardedRequestsKeepTheirGroups(t *testing.T) {
 		}
 	}
 
-	// Before the upgrade is finalized, the controller may ignore groups, so these requests must not reach it.
-	create(wire.TopicAuthorizationFailed, "sales", "interns")
-	var acls wire.CreateAclsResponse
-	b.client().roundTrip(&wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{{
-		ResourceType: 2, ResourceName: "t", ResourcePatternType: 3, Principal: "Group:g", Host: "*", Operation: 3, PermissionType: 2,
-	}}}, 3, &acls)
-	if reached := atController.take(); acls.Results[0].ErrorCode != wire.InvalidRequest || reached != "" {
-		t.Errorf("got %+v, and the controller saw %s", acls, reached)
-	}
-
-	b.apply(&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion, FeatureLevel: metadata.RolesLevel})
 	create(wire.TopicAuthorizationFailed, "sales", "interns")
 	create(wire.None, "sales")
 	for _, events := range []string{atController.take(), atBroker.take()} {

@@ -28,9 +28,6 @@ type attemptID struct {
 	Coordinator int32
 	// Offset is the end offset of the coordinator's metadata when the attempt began.
 	Offset int64
-	// Verify is set if the manifests to extend may be damaged. Only the coordinators of earlier releases set it, which do not
-	// verify a backup themselves.
-	Verify bool
 }
 
 // entry is the state of one partition.
@@ -61,7 +58,7 @@ func (m *message) encode() []byte {
 	id := m.attempt
 	w := wire.BackupMessage{Progress: m.progress, Entries: make([]wire.BackupEntry, len(m.entries)), Attempt: wire.BackupAttempt{
 		StorageId: id.StorageID, ProbeId: id.Probe.ID, ProbeGeneration: id.Probe.Generation,
-		Coordinator: id.Coordinator, Offset: id.Offset, Verify: id.Verify,
+		Coordinator: id.Coordinator, Offset: id.Offset,
 	}}
 	for i, e := range m.entries {
 		l, at := e.Log, e.Log.Manifest
@@ -87,7 +84,7 @@ func decodeMessage(b []byte) (*message, error) {
 	id := w.Attempt
 	m := &message{progress: w.Progress, entries: make([]entry, len(w.Entries)), problem: string(r.Rest()), attempt: attemptID{
 		StorageID: id.StorageId, Probe: remotelog.Object{ID: id.ProbeId, Generation: id.ProbeGeneration},
-		Coordinator: id.Coordinator, Offset: id.Offset, Verify: id.Verify,
+		Coordinator: id.Coordinator, Offset: id.Offset,
 	}}
 	for i, e := range w.Entries {
 		l := metadata.RemoteLog{StartOffset: e.StartOffset, EndOffset: e.EndOffset, LastEpoch: e.LastEpoch, Bytes: e.Bytes, Version: e.Version}

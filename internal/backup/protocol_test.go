@@ -23,7 +23,7 @@ func exampleMessage() *message {
 		RewrittenMs: 20, Epoch: 21, Complete: true,
 	}, {Epoch: -1}}}
 	m.attempt = attemptID{
-		StorageID: wire.UUID{1}, Probe: remotelog.Object{ID: wire.UUID{2}, Generation: 3}, Coordinator: 4, Offset: 5, Verify: true,
+		StorageID: wire.UUID{1}, Probe: remotelog.Object{ID: wire.UUID{2}, Generation: 3}, Coordinator: 4, Offset: 5,
 	}
 	m.progress = wire.BackupProgress{Done: true, PauseMicros: 6, Partitions: 7, Bytes: 8}
 	return m

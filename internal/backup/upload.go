@@ -320,14 +320,6 @@ func (src source) extend(e *entry, dense bool) error {
 		return err
 	}
 	e.Log = trimmed
-	if s.id.Verify {
-		damage, err := src.log(e.Log).FindDamage(s.ctx, e.Log.EndOffset, 0)
-		if damage != nil {
-			return damage
-		} else if err != nil {
-			return err
-		}
-	}
 	if e.Log.EndOffset == src.End {
 		return src.check()
 	}

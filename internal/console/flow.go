@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -77,7 +76,7 @@ func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
 	if slices.ContainsFunc(b.reports, func(r *adminapi.Flows) bool { return r.Unattributed }) {
 		v.Warnings = append(v.Warnings, "Some of your clients may be missing, because there are more clients than the brokers can track.")
 	}
-	v.Unsupported = len(b.reports) == 0 && slices.ContainsFunc(survey.errs, reportsNoFlows)
+	v.Unsupported = len(b.reports) == 0 && slices.ContainsFunc(survey.errs, adminapi.IsUnsupported)
 	if !v.Unsupported {
 		v.Warnings = append(survey.warnings(), v.Warnings...)
 	}
@@ -120,16 +119,11 @@ func askBrokers[T any](ctx context.Context, s *flowSurvey, operation string, arg
 	return slices.DeleteFunc(results, func(r *T) bool { return r == nil })
 }
 
-// reportsNoFlows reports whether a broker lacks the operations. An earlier release requires a cluster permission even to say so.
-func reportsNoFlows(err error) bool {
-	return adminapi.IsUnsupported(err) || errors.Is(err, wire.ClusterAuthorizationFailed)
-}
-
 func (s *flowSurvey) warnings() []string {
 	ids := map[string][]string{}
 	for i, err := range s.errs {
 		reason := "no response"
-		if reportsNoFlows(err) {
+		if adminapi.IsUnsupported(err) {
 			reason = "earlier release"
 		}
 		if err != nil {

@@ -16,12 +16,6 @@ func (c *Controller) BrokerHeartbeat(caller Caller, req *wire.BrokerHeartbeatReq
 		if f != nil {
 			return &wire.BrokerHeartbeatResponse{ErrorCode: f.code, IsFenced: true}, nil
 		}
-		// The broker may have registered before the controllers were upgraded.
-		if !slices.ContainsFunc(b.Features, func(f metadata.FeatureRange) bool { return marksSupportedBuild(f.Name, f.Max) }) {
-			f := unsupportedBuild(b.ID)
-			d.Log.Warn("Rejected broker heartbeat", "broker", b.ID, "err", *f.text)
-			return &wire.BrokerHeartbeatResponse{ErrorCode: f.code, IsFenced: true}, nil
-		}
 		d.session(b).local = caller.InProcess
 		return d.heartbeat(b, req), nil
 	})

@@ -147,21 +147,7 @@ func (d *decision) checkFeatures(req *wire.BrokerRegistrationRequest) *apiError 
 			return unsupportedLevel(name, level, 0, 0)
 		}
 	}
-	if !slices.ContainsFunc(req.Features, func(f wire.BrokerRegistrationRequestFeature) bool {
-		return marksSupportedBuild(f.Name, f.MaxSupportedVersion)
-	}) {
-		return unsupportedBuild(req.BrokerId)
-	}
 	return nil
-}
-
-// marksSupportedBuild reports whether an entry of a registration is the newest feature level that all supported builds have.
-func marksSupportedBuild(feature string, maxLevel int16) bool {
-	return feature == metadata.StorageVersion && maxLevel >= metadata.BackupLevel
-}
-
-func unsupportedBuild(node int32) *apiError {
-	return reject(wire.UnsupportedVersion, "Node %d runs a build older than commit 055cb387. Restart it with this build.", node)
 }
 
 func unsupportedLevel(name string, level, low, high int16) *apiError {

@@ -1,8 +1,6 @@
 package controller
 
 import (
-	"slices"
-
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -16,13 +14,6 @@ func (c *Controller) ControllerRegistration(
 		if !metadata.ControllersRegister(d.image.Feature(metadata.MetadataVersion)) {
 			f := reject(wire.UnsupportedVersion, "The current MetadataVersion is too old to support controller registrations.")
 			resp.ErrorCode, resp.ErrorMessage = f.parts()
-			return resp, nil
-		}
-		if !slices.ContainsFunc(req.Features, func(f wire.ControllerRegistrationRequestFeature) bool {
-			return marksSupportedBuild(f.Name, f.MaxSupportedVersion)
-		}) {
-			resp.ErrorCode, resp.ErrorMessage = unsupportedBuild(req.ControllerId).parts()
-			d.Log.Warn("Rejected controller registration", "controller", req.ControllerId, "err", *resp.ErrorMessage)
 			return resp, nil
 		}
 		// A controller retries its request until it sees its registration in the log.

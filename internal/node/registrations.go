@@ -6,13 +6,6 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// levelZeroCapabilities are advertised only for nodes that run commit 055cb387. Those disable transactions, groups and other
-// features while any node lacks the matching name, which would interrupt clients during a rolling upgrade.
-var levelZeroCapabilities = []string{
-	"brolga.transactions", "brolga.consumer.groups", "brolga.share.groups", "brolga.log.ends",
-	"brolga.quorum.mode", "brolga.balancer", "brolga.streams.groups", "brolga.delegation.tokens",
-}
-
 // controllerRegistration returns the request that registers this controller.
 func (n *Node) controllerRegistration() (wire.ControllerRegistrationRequest, error) {
 	req := wire.ControllerRegistrationRequest{ControllerId: n.cfg.NodeID(), IncarnationId: bootstrap.NewUUID()}
@@ -26,9 +19,6 @@ func (n *Node) controllerRegistration() (wire.ControllerRegistrationRequest, err
 		req.Features = append(req.Features, wire.ControllerRegistrationRequestFeature{
 			Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max,
 		})
-	}
-	for _, name := range levelZeroCapabilities {
-		req.Features = append(req.Features, wire.ControllerRegistrationRequestFeature{Name: name, MaxSupportedVersion: 1})
 	}
 	return req, err
 }
@@ -50,9 +40,6 @@ func (n *Node) registration() wire.BrokerRegistrationRequest {
 		req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{
 			Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max,
 		})
-	}
-	for _, name := range levelZeroCapabilities {
-		req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: name, MaxSupportedVersion: 1})
 	}
 	if n.tiering != nil {
 		req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: metadata.StorageConfigured, MaxSupportedVersion: 1})

@@ -13,10 +13,6 @@ import (
 // ErrVersion indicates that the two nodes have no version of the API in common. The request was not sent.
 var ErrVersion = errors.New("the nodes run incompatible releases")
 
-// ErrUnsupportedBuild indicates that another node is too old to share a cluster with this one.
-var ErrUnsupportedBuild = errors.New("it runs a build older than commit 055cb387, from which there is no rolling upgrade; " +
-	"stop all nodes that run such a build, and then start them with this one")
-
 // versionRange is the range of supported versions of an API.
 type versionRange struct{ min, max int16 }
 

@@ -17,7 +17,7 @@ type Envelope struct {
 	To wire.UUID
 	// Replicated is an index up to which every member has stored the log.
 	Replicated uint64
-	// MaxLevel is the highest level of brolga.version that the sender supports. Commit 055cb387 omits it.
+	// MaxLevel is the highest level of brolga.version that the sender supports.
 	MaxLevel int16
 }
 
@@ -31,10 +31,7 @@ func decodeEnvelope(b []byte) (Envelope, error) {
 		return Envelope{}, nil
 	}
 	r := wire.NewReader(b)
-	e := Envelope{To: r.UUID(), Replicated: uint64(r.Int64())}
-	if r.Remaining() > 0 {
-		e.MaxLevel = r.Int16()
-	}
+	e := Envelope{To: r.UUID(), Replicated: uint64(r.Int64()), MaxLevel: r.Int16()}
 	if r.Err() != nil {
 		return Envelope{}, fmt.Errorf("%w: envelope: %w", errMessage, r.Err())
 	}
@@ -48,8 +45,6 @@ func CheckSender(req *wire.RaftMessagesRequest, finalized int16) error {
 	switch {
 	case err != nil:
 		return err
-	case req.Context == nil:
-		return fmt.Errorf("controller %d runs a build older than commit 055cb387; upgrade it", req.NodeId)
 	case e.MaxLevel < finalized:
 		return fmt.Errorf("controller %d does not support the finalized brolga.version %d; upgrade it", req.NodeId, finalized)
 	}
@@ -170,8 +165,8 @@ func (s *PeerState) Wire() *wire.RaftMessagesResponse {
 
 // decodePeerState is the inverse of Wire.
 func decodePeerState(w *wire.RaftMessagesResponse) (s PeerState, err error) {
-	if w.State == nil || w.Detail == nil {
-		return PeerState{}, peer.ErrUnsupportedBuild
+	if w.State == nil {
+		return PeerState{}, fmt.Errorf("%w: the controller state is missing", errMessage)
 	}
 	s = PeerState{LeaderID: w.State.LeaderId, LastEpoch: w.State.LastEpoch, LastIndex: uint64(w.State.LastIndex)}
 	r := wire.NewReader(w.Detail)
@@ -202,7 +197,7 @@ func decodePeerState(w *wire.RaftMessagesResponse) (s PeerState, err error) {
 }
 
 // QueryPeer sends a query to the controller at the other end of conn. It returns an error if that node is neither a
-// member of a quorum nor about to form one, and peer.ErrUnsupportedBuild if it is too old to report its state.
+// member of a quorum nor about to form one.
 func QueryPeer(conn *peer.Conn, nodeID int32, directoryID wire.UUID, query Query) (PeerState, error) {
 	// The request carries no cluster ID, so that a controller of another cluster responds with its own ID instead of an
 	// error.
@@ -210,8 +205,6 @@ func QueryPeer(conn *peer.Conn, nodeID int32, directoryID wire.UUID, query Query
 	var resp wire.RaftMessagesResponse
 	err := conn.RoundTrip(req, 0, &resp)
 	switch {
-	case err == nil && resp.ErrorCode == wire.InconsistentClusterId:
-		return PeerState{}, peer.ErrUnsupportedBuild // it does not know queries
 	case err != nil:
 		return PeerState{}, err
 	case resp.ErrorCode != wire.None:

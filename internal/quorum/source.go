@@ -156,9 +156,6 @@ func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
 	if err == error(wire.NotController) { // the node is an observer, possibly this node itself
 		s.observers[address] = true
 	}
-	if errors.Is(err, peer.ErrUnsupportedBuild) {
-		s.log.Error("Skipping a controller", "controller", address, "err", err)
-	}
 	if !errors.Is(err, ErrDiverged) && !errors.Is(err, ErrOtherVoters) {
 		return err
 	}

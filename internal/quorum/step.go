@@ -135,8 +135,7 @@ func (q *Quorum) directoryLocked(raftID uint64) wire.UUID {
 	return q.hard.Bindings[raftID]
 }
 
-// rebindLocked updates the bindings of members whose directory the log has changed. Earlier releases prefer a binding to
-// the log, so this keeps a rollback possible.
+// rebindLocked updates the bindings of members whose directory the log has changed. A binding must not contradict the log.
 func (q *Quorum) rebindLocked() {
 	for _, m := range q.members {
 		if dir, bound := q.hard.Bindings[m.RaftID]; bound && dir != m.DirectoryID && !m.DirectoryID.IsZero() {

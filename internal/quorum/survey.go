@@ -9,7 +9,6 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
-	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/sched"
 )
 
@@ -153,9 +152,6 @@ func (q *Quorum) surveyOnce(others members, query Query) {
 		}
 		leader := uint64(0)
 		_ = q.drive(func() error { // nothing to do if the quorum has stopped
-			if errors.Is(r.err, peer.ErrUnsupportedBuild) {
-				q.rejectPeerLocked(fmt.Errorf("cannot form a quorum with controller %d: %w", r.member.NodeID, r.err))
-			}
 			if r.err != nil {
 				q.recordUnreachableLocked(r.member.RaftID)
 			}
@@ -167,16 +163,6 @@ func (q *Quorum) surveyOnce(others members, query Query) {
 			return
 		}
 	}
-}
-
-// rejectPeerLocked stops a controller that is still starting. One that has joined the quorum only warns, because a single
-// outdated process must not stop a running cluster.
-func (q *Quorum) rejectPeerLocked(err error) {
-	if q.survey.holding {
-		q.failLocked(err)
-		return
-	}
-	q.logWaitLocked(err.Error())
 }
 
 // evaluateLocked acts on the responses received so far; complete means that no more will arrive. It returns the raft ID

@@ -10,7 +10,6 @@ import "strconv"
 const (
 	APIKeyRaftMessages     int16 = 10000
 	APIKeyReportLogEnds    int16 = 10010
-	APIKeyBalance          int16 = 10020
 	APIKeyReportDiskUsage  int16 = 10021
 	APIKeyAdmin            int16 = 10030
 	APIKeyUpdateRemoteLogs int16 = 10040
@@ -23,7 +22,6 @@ const (
 var privateAPIs = [...]API{
 	{APIKeyRaftMessages, "RaftMessages", 0, 0, 0, ControllerListener, false},
 	{APIKeyReportLogEnds, "ReportLogEnds", 0, 0, 0, ControllerListener, false},
-	{APIKeyBalance, "Balance", 0, 0, 0, BrokerListener | ControllerListener, false},
 	{APIKeyReportDiskUsage, "ReportDiskUsage", 0, 0, 0, ControllerListener, false},
 	{APIKeyAdmin, "Admin", 0, 0, 0, BrokerListener, false},
 	{APIKeyUpdateRemoteLogs, "UpdateRemoteLogs", 0, 0, 0, ControllerListener, false},
@@ -155,7 +153,6 @@ type BackupAttempt struct {
 	ProbeGeneration int32
 	Coordinator     int32
 	Offset          int64
-	Verify          bool
 }
 
 // SetDefaults sets every field to its default value.
@@ -165,7 +162,6 @@ func (m *BackupAttempt) SetDefaults() {
 	m.ProbeGeneration = 0
 	m.Coordinator = 0
 	m.Offset = 0
-	m.Verify = false
 }
 
 func (m *BackupAttempt) decode(r *Reader, version int16) {
@@ -175,7 +171,6 @@ func (m *BackupAttempt) decode(r *Reader, version int16) {
 	m.ProbeGeneration = r.Int32()
 	m.Coordinator = r.Int32()
 	m.Offset = r.Int64()
-	m.Verify = r.Bool()
 }
 
 func (m *BackupAttempt) append(dst []byte, version int16) []byte {
@@ -184,7 +179,6 @@ func (m *BackupAttempt) append(dst []byte, version int16) []byte {
 	dst = AppendInt32(dst, m.ProbeGeneration)
 	dst = AppendInt32(dst, m.Coordinator)
 	dst = AppendInt64(dst, m.Offset)
-	dst = AppendBool(dst, m.Verify)
 	return dst
 }
 
@@ -412,54 +406,6 @@ func (m *BackupRequest) Append(dst []byte, version int16) []byte {
 	return dst
 }
 
-// BalanceRequest is the request body for API key 10020 (version 0, flexible from version 0).
-// It is the form in which 055cb387 sends the balancing operations of Admin. The response is a DocumentResponse.
-type BalanceRequest struct {
-	Action    string
-	Kind      string
-	Id        string
-	BrokerIds []int32
-	Throttle  int64
-	Force     bool
-}
-
-// APIKey implements Request.
-func (*BalanceRequest) APIKey() int16 { return 10020 }
-
-// SetDefaults implements Message.
-func (m *BalanceRequest) SetDefaults() {
-	m.Action = ""
-	m.Kind = ""
-	m.Id = ""
-	m.BrokerIds = m.BrokerIds[:0]
-	m.Throttle = 0
-	m.Force = false
-}
-
-// Decode implements Message.
-func (m *BalanceRequest) Decode(r *Reader, version int16) {
-	m.SetDefaults()
-	m.Action = r.string(true)
-	m.Kind = r.string(true)
-	m.Id = r.string(true)
-	m.BrokerIds = r.int32s(m.BrokerIds, true, false)
-	m.Throttle = r.Int64()
-	m.Force = r.Bool()
-	r.skipTags()
-}
-
-// Append implements Message.
-func (m *BalanceRequest) Append(dst []byte, version int16) []byte {
-	dst = appendString(dst, m.Action, true)
-	dst = appendString(dst, m.Kind, true)
-	dst = appendString(dst, m.Id, true)
-	dst = appendInt32s(dst, m.BrokerIds, true, false)
-	dst = AppendInt64(dst, m.Throttle)
-	dst = AppendBool(dst, m.Force)
-	dst = append(dst, 0)
-	return dst
-}
-
 // ChangeStorageRequest is the request body for API key 10042 (version 0, flexible from version 0).
 // It runs an operation of backup or restore that package controller defines. The response is a DocumentResponse.
 type ChangeStorageRequest struct {
@@ -502,7 +448,7 @@ func (m *ChangeStorageRequest) Append(dst []byte, version int16) []byte {
 }
 
 // DocumentResponse is the response body for API key 10030 (version 0, flexible from version 0).
-// Balance, ChangeStorage and Backup use it too.
+// ChangeStorage and Backup use it too.
 type DocumentResponse struct {
 	ErrorCode    ErrorCode
 	ErrorMessage *string // nullable, default null

@@ -9,7 +9,6 @@ var allPrivateMessages = []messageInfo{
 	{"BackupMessage", "data", -1, 0, 0, -1, func() Message { return new(BackupMessage) }},
 	{"BackupRecord", "metadata", 10003, 0, 0, 0, func() Message { return new(BackupRecord) }},
 	{"BackupRequest", "request", 10043, 0, 0, 0, func() Message { return new(BackupRequest) }},
-	{"BalanceRequest", "request", 10020, 0, 0, 0, func() Message { return new(BalanceRequest) }},
 	{"ChangeStorageRequest", "request", 10042, 0, 0, 0, func() Message { return new(ChangeStorageRequest) }},
 	{"DocumentResponse", "response", 10030, 0, 0, 0, func() Message { return new(DocumentResponse) }},
 	{"MirrorPartitionRecord", "metadata", 10022, 0, 0, 0, func() Message { return new(MirrorPartitionRecord) }},
@@ -44,7 +43,6 @@ func FuzzAdminRequest(f *testing.F)             { fuzzMessage(f, "AdminRequest")
 func FuzzBackupMessage(f *testing.F)            { fuzzMessage(f, "BackupMessage") }
 func FuzzBackupRecord(f *testing.F)             { fuzzMessage(f, "BackupRecord") }
 func FuzzBackupRequest(f *testing.F)            { fuzzMessage(f, "BackupRequest") }
-func FuzzBalanceRequest(f *testing.F)           { fuzzMessage(f, "BalanceRequest") }
 func FuzzChangeStorageRequest(f *testing.F)     { fuzzMessage(f, "ChangeStorageRequest") }
 func FuzzDocumentResponse(f *testing.F)         { fuzzMessage(f, "DocumentResponse") }
 func FuzzMirrorPartitionRecord(f *testing.F)    { fuzzMessage(f, "MirrorPartitionRecord") }

@@ -10,7 +10,7 @@ const PrivateAPIKeys int16 = 10000
 const (
 	// NodeSoftwareName is sent by nodes, which see all of them.
 	NodeSoftwareName = "brolga-node"
-	// AdminSoftwareName is sent by brolga's tools, which see APIKeyAdmin and APIKeyBalance.
+	// AdminSoftwareName is sent by brolga's tools, which see APIKeyAdmin.
 	AdminSoftwareName = "brolga-admin"
 )
 

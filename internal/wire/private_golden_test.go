@@ -26,7 +26,6 @@ func goldenMessages() []Message {
 			{TopicId: UUID{3}, Partition: 4, CurrentLeaderEpoch: 5, LastEpoch: 6, EndOffset: 7}, {},
 		}},
 		&ReportLogEndsResponse{ErrorCode: StaleBrokerEpoch},
-		&BalanceRequest{Action: "plan", Kind: "decommission", Id: "x", BrokerIds: []int32{4, 5}, Throttle: 6, Force: true},
 		&ReportDiskUsageRequest{BrokerId: 1, Survey: "s", FreeBytes: -1, Replicas: []ReplicaSize{{TopicId: UUID{2}, Partition: 3, Bytes: 4}, {}}},
 		&ReportDiskUsageResponse{ErrorCode: NotController},
 		&AdminRequest{Operation: "storage.status", Arguments: []byte("{}")},
@@ -40,7 +39,7 @@ func goldenMessages() []Message {
 		&ChangeStorageRequest{BrokerId: 1, BrokerEpoch: 2, Operation: "backup.register", Arguments: []byte("{}")},
 		&BackupRequest{Operation: "pause", Arguments: []byte{1}},
 		&BackupMessage{
-			Attempt:  BackupAttempt{StorageId: UUID{1}, ProbeId: UUID{2}, ProbeGeneration: 3, Coordinator: 4, Offset: 5, Verify: true},
+			Attempt:  BackupAttempt{StorageId: UUID{1}, ProbeId: UUID{2}, ProbeGeneration: 3, Coordinator: 4, Offset: 5},
 			Progress: BackupProgress{Done: true, PauseMicros: 6, Partitions: 7, Bytes: 8},
 			Entries: []BackupEntry{{
 				TopicId: UUID{9}, Partition: 10, ManifestObject: UUID{11}, ManifestGeneration: 12, ManifestOffset: 13, ManifestLength: 14,

@@ -11,7 +11,6 @@ func privateMessages() []Message {
 	state := StorageRecord{UUID{1}, 2, 3, 4, []UUID{{5}, {6}}, UUID{}}
 	return []Message{
 		&AdminRequest{Operation: "storage.status", Arguments: []byte("{}")},
-		&BalanceRequest{Action: "plan", Kind: "decommission", Id: "x", BrokerIds: []int32{4, 5}, Throttle: 6, Force: true},
 		&DocumentResponse{ErrorCode: InvalidRequest, ErrorMessage: new("no"), Body: []byte("{}")},
 		&ReportDiskUsageRequest{BrokerId: 1, Survey: "s", FreeBytes: -1, Replicas: []ReplicaSize{{UUID{2}, 3, 4}}},
 		&ReportDiskUsageResponse{ErrorCode: NotController},

@@ -128,10 +128,7 @@ func (g *generator) batch(site string) []byte {
 func (g *generator) request(key int16) wire.Request {
 	api, _ := wire.LookupAPI(key)
 	req := wire.NewRequest(key)
-	switch key {
-	case wire.APIKeyBalance:
-		req = new(wire.BalanceRequest)
-	case wire.APIKeyAdmin:
+	if key == wire.APIKeyAdmin {
 		req = new(wire.AdminRequest)
 	}
 	g.fill(reflect.ValueOf(req).Elem(), api.Name)
@@ -169,7 +166,7 @@ func kafkaTargets(n *node) (all []target) {
 	if !n.ask("admin", &wire.ApiVersionsRequest{}, 0, &listed) {
 		n.t.Fatal("failed to list the APIs")
 	}
-	newest := map[int16]int16{wire.APIKeyAdmin: 0, wire.APIKeyBalance: 0}
+	newest := map[int16]int16{wire.APIKeyAdmin: 0}
 	for _, api := range listed.ApiKeys {
 		newest[api.ApiKey] = api.MaxVersion
 	}

@@ -199,8 +199,7 @@ func (n *attackedNode) attackAPIs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Any client can send Balance, although it is listed only to brolga's tools.
-	for _, api := range append(served.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: wire.APIKeyBalance}) {
+	for _, api := range served.ApiKeys {
 		for i, a := range amplifiers {
 			if (i == 1 || i == 3) && !harness.Full() && api.ApiKey > wire.APIKeyOffsetFetch && api.ApiKey%8 != 7 {
 				continue // skip the slowest cases
@@ -215,10 +214,7 @@ func (n *attackedNode) attackAPIs(t *testing.T) {
 				version = 4 // the coordinator responds with a member ID instead of waiting for a rebalance
 			}
 			req := wire.NewRequest(api.ApiKey)
-			switch api.ApiKey {
-			case wire.APIKeyBalance:
-				req = new(wire.BalanceRequest)
-			case wire.APIKeyAdmin:
+			if api.ApiKey == wire.APIKeyAdmin {
 				req = new(wire.AdminRequest)
 			}
 			a.fill(reflect.ValueOf(req).Elem(), 0, 0)

@@ -2,7 +2,6 @@ package bootstrap
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -81,9 +80,6 @@ func (o Options) query(address string) (quorum.PeerState, error) {
 	conn := peer.NewConn(o.Peer, func() (string, bool) { return address, true })
 	defer conn.Close()
 	state, err := quorum.QueryPeer(conn, o.Config.NodeID(), wire.ZeroUUID, quorum.Query{})
-	if errors.Is(err, peer.ErrUnsupportedBuild) {
-		o.Log.Error("Cannot use a controller", "controller", address, "err", err)
-	}
 	if err != error(wire.NotController) {
 		return state, err
 	}

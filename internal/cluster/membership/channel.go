@@ -66,14 +66,6 @@ func (c *Channel) register(req *wire.BrokerRegistrationRequest) (*wire.BrokerReg
 	return callController(c, c.Heartbeats, req, c.Local.BrokerRegistration)
 }
 
-// controllerIsUnsupported reports whether the remote controller that was last contacted is older than any supported build.
-// ChangeStorage is the newest API that all of those serve.
-func (c *Channel) controllerIsUnsupported() bool {
-	_, _, negotiated := c.Heartbeats.Serves(wire.APIKeyBrokerRegistration)
-	_, _, supported := c.Heartbeats.Serves(wire.APIKeyChangeStorage)
-	return negotiated && !supported
-}
-
 func (c *Channel) heartbeat(req *wire.BrokerHeartbeatRequest) (*wire.BrokerHeartbeatResponse, error) {
 	return callController(c, c.Heartbeats, req, c.Local.BrokerHeartbeat)
 }

@@ -125,8 +125,6 @@ func (r *Registrar) register() (epoch int64, err error) {
 		pause := backoff.Next()
 		resp, err := r.tryRegister()
 		switch {
-		case r.Channel.controllerIsUnsupported():
-			return 0, fmt.Errorf("cannot register with the active controller: %w", peer.ErrUnsupportedBuild)
 		case err == nil && resp.ErrorCode == wire.None:
 			r.duplicate.Store(false)
 			return resp.BrokerEpoch, nil

@@ -127,8 +127,7 @@ func (s *survivor) checkOthersStopped(dial peer.Dial) error {
 		conn := peer.NewConn(o, func() (string, bool) { return address, true })
 		state, err := quorum.QueryPeer(conn, s.cfg.NodeID(), wire.ZeroUUID, quorum.Query{})
 		_ = conn.Close() // the error is ignored because no data can be lost
-		hasLog := err == nil && state.LastIndex > 0 && !state.Rejoining && state.ClusterID == s.meta.ClusterID
-		if hasLog || errors.Is(err, peer.ErrUnsupportedBuild) { // an unsupported build may have a log too
+		if err == nil && state.LastIndex > 0 && !state.Rejoining && state.ClusterID == s.meta.ClusterID {
 			return fmt.Errorf("Controller %d is running at %s and has a metadata log: stop it first. If the quorum has a majority, it "+
 				"needs no recovery. Nothing was changed", m.NodeID, address)
 		}

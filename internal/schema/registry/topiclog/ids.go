@@ -54,12 +54,11 @@ func callController[T any](ctx context.Context, l *Log, operation string, argume
 	return result, err
 }
 
-// clusterStatus returns what the cluster metadata says about the topic. It is zero on Apache Kafka and on earlier releases.
+// clusterStatus returns what the cluster metadata says about the topic. It is zero on Apache Kafka.
 func (l *Log) clusterStatus(ctx context.Context, leader int32) (adminapi.SchemaStatus, error) {
 	status, err := call[adminapi.SchemaStatus](ctx, l, leader, adminapi.SchemaStatusOperation, adminapi.SchemaTopic{Topic: l.o.Topic})
 	switch {
-	// Only a release that does not know the operation asks for a permission on the cluster.
-	case adminapi.IsUnsupported(err), errors.Is(err, wire.ClusterAuthorizationFailed):
+	case adminapi.IsUnsupported(err):
 		return adminapi.SchemaStatus{}, nil
 	case err != nil:
 		return adminapi.SchemaStatus{}, err
