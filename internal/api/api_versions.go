@@ -83,16 +83,12 @@ func (a *API) fillApiVersions(c *Call, resp *wire.ApiVersionsResponse) {
 }
 
 // listedFeatures returns the features that clients see. So that the output of kafka-features is normally the same as with Kafka,
-// brolga's own features are omitted unless the cluster has an object store, or an upgrade of brolga has yet to be finalized.
+// brolga.version is listed only while it can be raised.
 func (a *API) listedFeatures(image *metadata.Image) []metadata.FeatureSpec {
-	if _, ok := image.StorageCoordinator(); ok || image.Storage().ID != wire.ZeroUUID {
+	if image.BrolgaLevel() < metadata.LatestBrolgaLevel {
 		return a.features
 	}
-	// A cluster that was imported from Kafka has neither feature, and is not in the middle of an upgrade.
-	pending := image.Feature(metadata.StorageVersion) > 0 && image.BrolgaLevel() < metadata.LatestBrolgaLevel
-	return slices.DeleteFunc(slices.Clone(a.features), func(f metadata.FeatureSpec) bool {
-		return f.Name == metadata.StorageVersion || f.Name == metadata.BrolgaVersion && !pending
-	})
+	return slices.DeleteFunc(slices.Clone(a.features), func(f metadata.FeatureSpec) bool { return f.Name == metadata.BrolgaVersion })
 }
 
 // servedVersions lists the APIs that the connection's listener serves, by key.

@@ -2,7 +2,6 @@ package api
 
 import (
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/metadata"
 )
 
 // The Admin operations of schema registries. The logic is in controller/schema_ids.go.
@@ -11,7 +10,7 @@ func (a *API) schemaStatus(_ *Call, q adminapi.SchemaTopic) (adminapi.SchemaStat
 	image := a.Image()
 	known, _ := image.SchemaTopic(q.Topic)
 	return adminapi.SchemaStatus{
-		Reserves: image.BrolgaLevel() >= metadata.RepairLevel, Floor: image.SchemaIDFloor(),
+		Reserves: image.HasOwnFormats(), Floor: image.SchemaIDFloor(),
 		TopicID: known.TopicId, EndOffset: known.EndOffset, Loss: image.SchemaLoss(q.Topic), Mirrored: image.MirrorState(q.Topic).Attached(),
 	}, nil
 }

@@ -420,11 +420,8 @@ const maxClockSkew = time.Minute
 // describe returns the descriptor. A partition that has not reached the checkpoint keeps its latest manifest.
 func (a *attempt) describe(complete bool) (*catalog.Descriptor, error) {
 	from := &a.job.from
-	d := &catalog.Descriptor{StorageID: from.storageID, ClusterID: a.m.o.ClusterID, Image: a.image}
+	d := &catalog.Descriptor{StorageID: from.storageID, ClusterID: a.m.o.ClusterID, Image: a.image, Defaults: a.config.Defaults}
 	d.Generation, d.TimeMs, d.Complete = from.generation, a.timeMs, complete
-	if a.image.BrolgaLevel() >= metadata.RepairLevel {
-		d.Defaults = a.config.Defaults
-	}
 	if ahead := from.backup.TimeMs - d.TimeMs; ahead >= 0 && ahead < maxClockSkew.Milliseconds() {
 		d.TimeMs += ahead + 1
 	}

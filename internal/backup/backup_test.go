@@ -519,7 +519,7 @@ func TestRequestsAreChecked(t *testing.T) {
 		}
 		c.apply(&wire.RestoreRecord{BackupId: wire.UUID{1}})
 		expect(m, "", wire.InvalidRequest)
-		c.apply(&wire.RestoreRecord{}, &wire.FeatureLevelRecord{Name: metadata.StorageVersion, FeatureLevel: 1})
+		c.apply(&wire.RestoreRecord{}, &wire.FeatureLevelRecord{Name: metadata.BrolgaVersion})
 		expect(m, "", wire.InvalidRequest)
 	})
 }

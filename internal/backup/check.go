@@ -160,13 +160,9 @@ func (c *checker) run(image *metadata.Image, backups []metadata.Backup) (results
 	for _, o := range objects {
 		sizes[o.Name] = o.Size
 	}
-	// A store without an identity is recognized by its descriptors.
-	rightStore := image.BrolgaLevel() >= metadata.RepairLevel ||
-		slices.ContainsFunc(image.Backups(), func(b metadata.Backup) bool { return sizes[catalog.PublishedName(id, b)] > 0 })
 	for _, b := range slices.Backward(backups) {
 		result := adminapi.CheckedBackup{ID: b.ID.String()}
 		copies, err := catalog.LoadCopies(c.ctx, c.store, id, b, sizes[catalog.PublishedName(id, b)])
-		rightStore = rightStore || err == nil
 		if err == nil && copies.Broken != "" {
 			result.Repaired, err = c.repair(copies)
 		}
@@ -177,8 +173,6 @@ func (c *checker) run(image *metadata.Image, backups []metadata.Backup) (results
 		case err == nil:
 		case !errors.Is(err, catalog.ErrDamaged):
 			return nil, fmt.Errorf("backup %s: %w", catalog.ListedName(b), err)
-		case !rightStore:
-			return nil, errors.New("the store has none of this cluster's backups; check that it is mounted and that storage.url is correct")
 		default:
 			result.Problem = err.Error()
 		}

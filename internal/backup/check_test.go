@@ -108,10 +108,6 @@ func TestPeriodicCheckSetsAndClearsFlags(t *testing.T) {
 		c.pass(time.Hour)
 		c.expectFlags(false, false)
 		c.expect("t", 0, 2, "k=1 k=2")
-
-		c.emptyBucket() // like an unmounted directory
-		c.pass(time.Hour)
-		c.expectFlags(false, false)
 	})
 }
 

@@ -57,9 +57,8 @@ type coordinator struct {
 // unavailable returns why the cluster cannot take backups, or "".
 func unavailable(image *metadata.Image) string {
 	switch r := image.Restore(); {
-	case image.Feature(metadata.StorageVersion) < metadata.BackupLevel:
-		return fmt.Sprintf("Backups require the feature %[1]s. Upgrade all nodes, then run kafka-features upgrade --feature %[1]s=%[2]d.",
-			metadata.StorageVersion, metadata.BackupLevel)
+	case !image.HasOwnFormats():
+		return metadata.OwnFormatsRequired("backups")
 	case r.Lazy:
 		return "The cluster was restored with --lazy, so it never writes to an object store."
 	case r.NeedsSource():

@@ -74,7 +74,7 @@ func run(t *testing.T, settings string, test func(c *cluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{t: t, image: metadata.Empty(), bucket: new(objstoretest.Bucket)}
 		c.static = must(config.Load(config.Standalone(), strings.Fields("storage.url=file:///unused "+settings)))
-		records := []wire.Record{&wire.FeatureLevelRecord{Name: metadata.StorageVersion, FeatureLevel: metadata.BackupLevel}}
+		records := []wire.Record{&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion, FeatureLevel: metadata.OwnFormatsLevel}}
 		for id := int32(1); id <= 2; id++ {
 			defer c.start(id)()
 			r := new(wire.RegisterBrokerRecord)

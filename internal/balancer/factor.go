@@ -18,10 +18,6 @@ func (b *Balancer) checkFactor(image *metadata.Image, p *plan) error {
 		return nil
 	}
 	switch brokers := len(b.count(image).brokers(image, nil)); {
-	case image.BrolgaLevel() == 0:
-		// A build without brolga.version that took over the job would block writes while it adds replicas.
-		return reject("Changing the replication factor requires a finalized upgrade. Once all nodes run this release, run: "+
-			"kafka-features --bootstrap-server HOST:PORT upgrade --feature %s=%d", metadata.BrolgaVersion, metadata.LatestBrolgaLevel)
 	case p.Factor < 1 || p.Factor > brokers:
 		return reject("The replication factor must be between 1 and %d, the number of brokers.", brokers)
 	case len(p.Topics) > adminapi.MaxTopics:

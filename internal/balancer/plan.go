@@ -44,6 +44,9 @@ func (b *Balancer) newPlan(o adminapi.PlanOptions) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	if !image.HasOwnFormats() { // even a plan stores records
+		return nil, reject("%s", metadata.OwnFormatsRequired("balancing"))
+	}
 	p := &plan{force: o.Force, lastJob: loadJob(image).id(), modes: maps.Clone(image.BrokerModes()), BalancePlan: adminapi.BalancePlan{
 		Kind: o.Kind, Targets: slices.Compact(slices.Sorted(slices.Values(o.Targets))), Throttle: o.Throttle,
 		FactorChange: adminapi.FactorChange{Factor: o.Factor, Topics: slices.Compact(slices.Sorted(slices.Values(o.Topics)))},

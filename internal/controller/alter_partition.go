@@ -21,7 +21,7 @@ type (
 // other in-sync replicas. One of them is elected, and the response is NEW_LEADER_ELECTED. Kafka controllers
 // reject such a request with INVALID_REQUEST.
 //
-// From metadata.HandoverLevel on, a follower disputes the leader in the same way, with an ISR that contains only itself.
+// A follower disputes the leader in the same way, with an ISR that contains only itself.
 func (c *Controller) AlterPartition(caller Caller, req *wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error) {
 	resp := &wire.AlterPartitionResponse{}
 	// A request that does not fit into one batch is split across several.
@@ -95,7 +95,7 @@ func (d *decision) alterPartition(
 	}
 	members := requestedISR(caller.Version, requested)
 	code := checkAlterPartition(broker, p, requested, members)
-	if d.isDispute(broker, p, requested, idsOf(members)) {
+	if isDispute(broker, p, requested, idsOf(members)) {
 		return none, d.dispute(broker, t, requested.PartitionIndex)
 	}
 	if code == wire.None && !d.mayJoinISR(p, members) {
@@ -191,9 +191,8 @@ func isResignation(p *metadata.Partition, requested *partitionRequest, isr []int
 
 // isDispute reports whether a follower is requesting to replace the current leader, which lacks some of its records. The
 // partition epoch is irrelevant, because dispute depends only on the current state.
-func (d *decision) isDispute(broker int32, p *metadata.Partition, requested *partitionRequest, isr []int32) bool {
-	return requested.ReplacesLeader && broker != p.Leader && slices.Equal(isr, []int32{broker}) &&
-		requested.LeaderEpoch == p.LeaderEpoch && d.image.BrolgaLevel() >= metadata.HandoverLevel
+func isDispute(broker int32, p *metadata.Partition, requested *partitionRequest, isr []int32) bool {
+	return requested.ReplacesLeader && broker != p.Leader && slices.Equal(isr, []int32{broker}) && requested.LeaderEpoch == p.LeaderEpoch
 }
 
 // dispute elects the broker as the only member of the ISR, if it is in the ISR or the ELR. Nothing has then been committed

@@ -53,7 +53,7 @@ func (d *decision) bootstrap() int16 {
 	if len(first) == 0 {
 		first = DefaultFeatures(metadata.LastMetadataVersion)
 	}
-	level, elr, storage := metadata.MinMetadataVersion, false, false
+	level, elr := metadata.MinMetadataVersion, false
 	for _, r := range first {
 		f, ok := r.(*wire.FeatureLevelRecord)
 		switch {
@@ -61,13 +61,7 @@ func (d *decision) bootstrap() int16 {
 			level = f.FeatureLevel
 		case ok && f.Name == metadata.ELRVersion:
 			elr = f.FeatureLevel > 0
-		case ok && f.Name == metadata.StorageVersion:
-			storage = true
 		}
-	}
-	if !storage {
-		first = append(first[:len(first):len(first)],
-			&wire.FeatureLevelRecord{Name: metadata.StorageVersion, FeatureLevel: metadata.BackupLevel})
 	}
 	if !d.restores() { // the records of a backup are in the formats of its own level
 		first = append(first[:len(first):len(first)],

@@ -149,7 +149,6 @@ func TestUnregisterController(t *testing.T) {
 	f := newFixture(t)
 	for id := range int32(2) {
 		req := &wire.ControllerRegistrationRequest{ControllerId: id + 1}
-		req.Features = []wire.ControllerRegistrationRequestFeature{{Name: metadata.StorageVersion, MaxSupportedVersion: metadata.BackupLevel}}
 		if _, err := f.c.ControllerRegistration(Caller{}, req); err != nil {
 			t.Fatal(err)
 		}

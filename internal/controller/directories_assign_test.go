@@ -92,7 +92,6 @@ func TestControllerRegistration(t *testing.T) {
 	req.Listeners = []wire.ControllerRegistrationRequestListener{{Name: "CONTROLLER", Host: "h", Port: 9093}}
 	req.Features = []wire.ControllerRegistrationRequestFeature{
 		{Name: metadata.MetadataVersion, MinSupportedVersion: 7, MaxSupportedVersion: 33},
-		{Name: metadata.StorageVersion, MaxSupportedVersion: metadata.BackupLevel},
 	}
 	resp, err := f.c.ControllerRegistration(Caller{}, req)
 	c := f.image().Controller(2)

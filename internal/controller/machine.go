@@ -125,7 +125,7 @@ func (m *machine) Loaded(int64) {
 		return
 	}
 	m.begin((*decision).electLeaderless)
-	m.shard.Submit(func(int64) shard.Result { return shard.Result{Done: m.becameActive} }, nil)
+	m.shard.Submit(m.activate, nil)
 }
 
 // becameActive calls Options.Active, unless leadership was lost in the meantime.

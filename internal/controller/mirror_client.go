@@ -33,7 +33,7 @@ const (
 // MirrorClient changes mirrors on behalf of one broker. Every method can be repeated after an unknown outcome, and returns a metadata
 // offset: the change is visible in each image whose EndOffset has reached it. Rejections are of type *wire.Error:
 //
-//   - UNSUPPORTED_VERSION: metadata.MirrorLevel is not finalized.
+//   - UNSUPPORTED_VERSION: brolga.version is 0.
 //   - RESOURCE_NOT_FOUND or UNKNOWN_TOPIC_OR_PARTITION: there is no such mirror, or it has no such topic.
 //   - INVALID_UPDATE_VERSION or FENCED_LEADER_EPOCH: the coordinator or leader has been replaced.
 //   - POLICY_VIOLATION: the current state does not allow the change.

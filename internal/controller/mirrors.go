@@ -22,10 +22,6 @@ const (
 // repeated. It must therefore add no records for what is already done.
 func mirrorOperation[A any](decide func(d *decision, broker int32, arguments A) *apiError) storageHandler {
 	return storageOperation(func(d *decision, broker int32, arguments A) (MirrorResult, *apiError) {
-		if d.image.BrolgaLevel() < metadata.MirrorLevel {
-			return MirrorResult{}, reject(wire.UnsupportedVersion, "Mirroring requires the feature %[1]s. Upgrade all nodes, then run "+
-				"kafka-features upgrade --feature %[1]s=%[2]d.", metadata.BrolgaVersion, metadata.MirrorLevel)
-		}
 		f := decide(d, broker, arguments)
 		if q, ok := any(arguments).(interface{ validateOnly() bool }); ok && q.validateOnly() {
 			d.records = nil

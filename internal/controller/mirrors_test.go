@@ -132,7 +132,7 @@ func TestMirrorCreation(t *testing.T) {
 func TestMirrorRequiresItsFeatureLevel(t *testing.T) {
 	f := newMirrorFixture(t)
 	f.ok(decide(f.c, func(d *decision) (int64, error) {
-		d.add(&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion, FeatureLevel: metadata.MirrorLevel - 1})
+		d.add(&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion})
 		return 0, nil
 	}))
 	f.rejected(wire.UnsupportedVersion)(f.Create(MirrorDefinition{Name: "n", SourceClusterID: "other"}))

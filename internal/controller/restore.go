@@ -54,6 +54,8 @@ func (m *machine) restoreBatch(records []shard.Record, limit int) shard.Decide {
 			m.shard.Submit(m.restoreBatch(records, n/2), nil)
 		case err == nil && n < len(records):
 			m.shard.Submit(m.restoreBatch(records[n:], limit), nil)
+		case err == nil:
+			m.shard.Submit(m.activate, nil)
 		default:
 			m.becameActive(err)
 		}

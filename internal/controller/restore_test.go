@@ -15,7 +15,8 @@ import (
 
 // restoredRecords returns bootstrap records like those of package clusterrestore, with topics whose replicas are on brokers 1 to 3.
 func restoredRecords(topics, partitions int) []wire.Record {
-	records := append(DefaultFeatures(metadata.LastMetadataVersion), clusterConfig(minISRKey, "2"))
+	records := append(DefaultFeatures(metadata.LastMetadataVersion), clusterConfig(minISRKey, "2"),
+		&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion, FeatureLevel: metadata.OwnFormatsLevel})
 	for i := range topics {
 		id := wire.UUID{7, byte(i), byte(i >> 8)}
 		records = append(records, &wire.TopicRecord{Name: fmt.Sprint("t", i), TopicId: id}, &wire.RestoredTopicRecord{TopicId: id})

@@ -17,22 +17,13 @@ const (
 	maxRolesPerMember = 200
 )
 
-// CheckRolesLevel returns an error while a node may still run a release that ignores groups and roles.
-func CheckRolesLevel(image *metadata.Image) error {
-	if image.BrolgaLevel() >= metadata.RolesLevel {
-		return nil
-	}
-	return wire.Errorf(wire.InvalidRequest, "Groups and roles require %s=%d, because earlier releases ignore them. Upgrade all nodes, "+
-		"then run kafka-features upgrade --feature %[1]s=%[2]d.", metadata.BrolgaVersion, metadata.RolesLevel)
-}
-
 // checkACLPrincipal rejects an ACL for a group or a role that would not be enforced.
 func (d *decision) checkACLPrincipal(principal string) *apiError {
 	if !auth.IsGroupOrRole(principal) {
 		return nil
 	}
-	if err := CheckRolesLevel(d.image); err != nil {
-		return reject(wire.InvalidRequest, "%v", err)
+	if !d.image.HasOwnFormats() { // Kafka would store the ACL and ignore it
+		return reject(wire.InvalidRequest, "%s", metadata.OwnFormatsRequired("ACLs for groups and roles"))
 	}
 	err := auth.CheckMember(principal)
 	if role, ok := strings.CutPrefix(principal, auth.RoleType+":"); ok {
@@ -50,8 +41,8 @@ func (c *Controller) ChangeRole(q adminapi.RoleChange) (adminapi.RoleChanged, er
 		return adminapi.RoleChanged{}, err
 	}
 	return decide(c, func(d *decision) (changed adminapi.RoleChanged, err error) {
-		if err := CheckRolesLevel(d.image); err != nil {
-			return changed, err
+		if !d.image.HasOwnFormats() {
+			return changed, wire.Errorf(wire.InvalidRequest, "%s", metadata.OwnFormatsRequired("roles"))
 		}
 		members := d.image.MembersOf(q.Role)
 		isMember := func(principal string) bool {

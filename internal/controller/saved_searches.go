@@ -12,7 +12,7 @@ import (
 // redirectSearches makes the records of saved searches apply to metadata.SearchResource, if the feature level allows it. Consoles
 // always submit a search as a cluster-wide broker config, because only the controller can order it against a change of the level.
 func (d *decision) redirectSearches(records []wire.Record) []wire.Record {
-	if d.image.BrolgaLevel() < metadata.PrivateSearchesLevel {
+	if !d.image.HasOwnFormats() {
 		return records
 	}
 	for _, r := range records {
@@ -25,7 +25,7 @@ func (d *decision) redirectSearches(records []wire.Record) []wire.Record {
 }
 
 // moveSearches adds the records that move the saved searches out of the broker configs. They must be in the batch that finalizes
-// metadata.PrivateSearchesLevel, so that no image lacks them.
+// metadata.OwnFormatsLevel, so that no image lacks them.
 func (d *decision) moveSearches() {
 	configs := d.image.Config(metadata.BrokerResource, "")
 	for _, key := range slices.Sorted(maps.Keys(configs)) {

@@ -16,10 +16,10 @@ func TestFinalizingMovesSavedSearches(t *testing.T) {
 	f.inject(&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion})
 	f.alter(cluster, first, "a")
 	if image := f.image(); image.SavedSearches()[first] != "a" || len(image.Config(metadata.SearchResource, "")) > 0 {
-		t.Fatal("at level 0, the search is not where the previous release looks for it")
+		t.Fatal("at level 0, the search is in a record that Kafka does not know")
 	}
 
-	upgrade := featureUpdate{Feature: metadata.BrolgaVersion, MaxVersionLevel: metadata.PrivateSearchesLevel, UpgradeType: upgradeOnly}
+	upgrade := featureUpdate{Feature: metadata.BrolgaVersion, MaxVersionLevel: metadata.OwnFormatsLevel, UpgradeType: upgradeOnly}
 	f.expectCode("upgrade", f.update(false, upgrade).ErrorCode, wire.None)
 	f.alter(cluster, second, "b")
 	if got := f.image().SavedSearches(); !maps.Equal(got, map[string]string{first: "a", second: "b"}) {

@@ -99,8 +99,8 @@ func (c *Controller) CheckpointSchemas(q adminapi.SchemaCheckpoint) (struct{}, e
 func (d *decision) checkSchemaTopic(q adminapi.SchemaTopic) error {
 	name := q.Topic
 	switch _, known := d.image.SchemaTopic(name); {
-	case d.image.BrolgaLevel() < metadata.RepairLevel:
-		return wire.Errorf(wire.UnsupportedVersion, "Reserving schema IDs requires %s=%d.", metadata.BrolgaVersion, metadata.RepairLevel)
+	case !d.image.HasOwnFormats():
+		return wire.Errorf(wire.UnsupportedVersion, "%s", metadata.OwnFormatsRequired("reserved schema IDs"))
 	case known:
 	case d.image.TopicByName(name) == nil:
 		return wire.Errorf(wire.UnknownTopicOrPartition, "The schema registry's topic does not exist.")
@@ -185,10 +185,11 @@ func (d *decision) setSchemaTopic(t wire.SchemaTopicRecord) {
 	}
 }
 
-// noteSchemasTopic belongs to the batch that finalizes metadata.RepairLevel. It protects the existing IDs until a registry has
-// reported them.
+// noteSchemasTopic belongs to the batch that finalizes metadata.OwnFormatsLevel. It protects the existing IDs until a registry
+// has reported them.
 func (d *decision) noteSchemasTopic() {
-	if t := d.image.TopicByName(metadata.SchemasTopic); t != nil {
+	_, reported := d.image.SchemaTopic(metadata.SchemasTopic)
+	if t := d.image.TopicByName(metadata.SchemasTopic); t != nil && !reported {
 		d.add(&wire.SchemaTopicRecord{Topic: t.Name, TopicId: t.ID, Unread: true})
 	}
 }
@@ -196,7 +197,7 @@ func (d *decision) noteSchemasTopic() {
 // restoreSchemaTopic makes a restored topic the successor of the registry's topic with its name, if there was one.
 func (d *decision) restoreSchemaTopic(r *TopicRestore) {
 	lost, ok := d.image.SchemaTopic(r.Name)
-	if !ok && r.Name == metadata.SchemasTopic && d.image.BrolgaLevel() >= metadata.RepairLevel {
+	if !ok && r.Name == metadata.SchemasTopic {
 		// The topic was lost before IDs were reserved, so nothing is known of those that are newer than the backup.
 		lost.Unread = true
 	}

@@ -61,9 +61,9 @@ func TestSchemaIDsSurviveATruncation(t *testing.T) {
 
 func TestSchemaIDsAreSkippedIfTheTopicIsLostRightAfterFinalizing(t *testing.T) {
 	f := newSchemaFixture(t)
-	f.inject(&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion, FeatureLevel: metadata.HandoverLevel})
+	f.inject(&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion})
 	f.reserve(".", 1, 0, wire.UnsupportedVersion)
-	upgrade := featureUpdate{Feature: metadata.BrolgaVersion, MaxVersionLevel: metadata.RepairLevel, UpgradeType: upgradeOnly}
+	upgrade := featureUpdate{Feature: metadata.BrolgaVersion, MaxVersionLevel: metadata.OwnFormatsLevel, UpgradeType: upgradeOnly}
 	f.expectCode("upgrade", f.update(false, upgrade).ErrorCode, wire.None)
 	f.inject(&wire.RemoveTopicRecord{TopicId: f.log.TopicID})
 	f.reserve(".", 1, 0, wire.UnknownTopicOrPartition)

@@ -13,15 +13,13 @@ import (
 // maxContextsPerCustomTopic also separates registries that have the same principal.
 const maxContextsPerCustomTopic = maxSchemaContexts / 4
 
-func (d *decision) dividesSchemaLimits(topic string) bool {
-	return topic != metadata.SchemasTopic && d.image.BrolgaLevel() >= metadata.RolesLevel
-}
+func dividesSchemaLimits(topic string) bool { return topic != metadata.SchemasTopic }
 
 // schemaRoom returns the entries that a request may add.
 func (d *decision) schemaRoom(q adminapi.SchemaTopic) metadata.SchemaUsage {
 	used, own := d.image.SchemaUsage(q.Topic), d.image.SchemaUsageOf(q.Principal)
 	room := func(capacity, used int, own int32) int {
-		if d.dividesSchemaLimits(q.Topic) {
+		if dividesSchemaLimits(q.Topic) {
 			return fair.Room(capacity, used, int(own))
 		}
 		return capacity - used
@@ -50,7 +48,7 @@ func (d *decision) chargeSchemaUsage(q adminapi.SchemaTopic) {
 			}
 		}
 	}
-	if after != before && d.dividesSchemaLimits(q.Topic) {
+	if after != before && dividesSchemaLimits(q.Topic) {
 		d.add(&after)
 	}
 }

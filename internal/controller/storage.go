@@ -46,7 +46,7 @@ func (d *decision) checkStorageRequest(broker int32, epoch int64) wire.ErrorCode
 	if _, f := d.brokerOf(broker, epoch); f != nil {
 		return f.code
 	}
-	if d.image.Feature(metadata.StorageVersion) < 1 {
+	if !d.image.HasOwnFormats() {
 		return wire.UnsupportedVersion
 	}
 	return wire.None
@@ -125,8 +125,6 @@ type StoreIdentity struct {
 func (d *decision) identifyStore(_ int32, q StoreIdentity) (StoreIdentity, *apiError) {
 	state := d.image.Storage().Record()
 	switch {
-	case d.image.BrolgaLevel() < metadata.RepairLevel:
-		return q, reject(wire.UnsupportedVersion, "The store identity requires %s=%d.", metadata.BrolgaVersion, metadata.RepairLevel)
 	case state.StorageId.IsZero() || q.ID.IsZero():
 		return q, reject(wire.InvalidRequest, "The storage ID or the identity is missing.")
 	case state.StoreId == q.Previous:
@@ -149,9 +147,8 @@ func (d *decision) checkTiering(a *alteration) *apiError {
 		return reject(wire.InvalidConfig,
 			"Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.")
 	}
-	if d.image.Feature(metadata.StorageVersion) < 1 {
-		return reject(wire.InvalidConfig, "Tiered storage requires the feature %[1]s. Upgrade all nodes, then run "+
-			"kafka-features upgrade --feature %[1]s=1.", metadata.StorageVersion)
+	if !d.image.HasOwnFormats() {
+		return reject(wire.InvalidConfig, "%s", metadata.OwnFormatsRequired("tiered storage"))
 	}
 	for b := range d.image.Brokers() {
 		if !b.Fenced && !b.HasStorage() {
@@ -170,20 +167,4 @@ func (d *decision) removeRemoteLogs(a *alteration) []wire.Record {
 		return nil
 	}
 	return []wire.Record{&wire.RemoveRemoteLogsRecord{TopicId: d.image.TopicByName(a.resource.Name).ID}}
-}
-
-// downgradeStorage prepares a downgrade of the storage feature. It returns the reason if that is impossible.
-func (d *decision) downgradeStorage(level int16) string {
-	if reason := d.backupLevelInUse(); reason != "" || level > 0 {
-		return reason
-	}
-	for resource, configs := range d.image.Configs() {
-		if resource.Type == metadata.TopicResource && config.IsTiered(configs) {
-			return "Topic " + resource.Name + " uses tiered storage. Disable tiered storage on all topics first."
-		}
-	}
-	if d.image.Storage().ID != wire.ZeroUUID {
-		d.add(&wire.StorageRecord{})
-	}
-	return ""
 }

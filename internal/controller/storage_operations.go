@@ -3,7 +3,6 @@ package controller
 import (
 	"encoding/json"
 	"fmt"
-	"strings"
 
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -71,7 +70,7 @@ func (f storageFunc[A, R]) serve(d *decision, broker int32, text []byte) (any, *
 }
 
 // ChangeStorage runs an operation of backup, restore or mirroring. A rejected operation changes nothing. The result is
-// UNSUPPORTED_VERSION below its feature level, and STALE_BROKER_EPOCH if the sender is not the registered broker.
+// UNSUPPORTED_VERSION while brolga.version is 0, and STALE_BROKER_EPOCH if the sender is not the registered broker.
 func (c *Controller) ChangeStorage(_ Caller, req *wire.ChangeStorageRequest) (*wire.DocumentResponse, error) {
 	return decide(c, func(d *decision) (*wire.DocumentResponse, error) {
 		var (
@@ -94,36 +93,12 @@ func (d *decision) changeStorage(req *wire.ChangeStorageRequest) (any, *apiError
 	}
 	handler := storageHandlers()[req.Operation]
 	switch {
-	case d.image.Feature(metadata.StorageVersion) < metadata.BackupLevel && !strings.HasPrefix(req.Operation, mirrorOperationPrefix):
-		return nil, reject(wire.UnsupportedVersion, "Backups require the feature %[1]s. Upgrade all nodes, then run "+
-			"kafka-features upgrade --feature %[1]s=%[2]d.", metadata.StorageVersion, metadata.BackupLevel)
+	case !d.image.HasOwnFormats():
+		return nil, reject(wire.UnsupportedVersion, "%s", metadata.OwnFormatsRequired("backups or mirroring"))
 	case handler == nil:
 		return nil, reject(wire.UnsupportedVersion, "The controller does not support this operation. It may run an earlier release.")
 	}
 	return handler.serve(d, req.BrokerId, req.Arguments)
-}
-
-// backupLevelInUse returns the reason why the storage feature cannot be downgraded below metadata.BackupLevel, or "". In that
-// case, it removes what remains of a finished restore.
-func (d *decision) backupLevelInUse() string {
-	if n := len(d.image.Backups()); n > 0 {
-		return fmt.Sprintf("The cluster has %d backups. Delete them first.", n)
-	}
-	for id := range d.image.SuspendedTopics() {
-		return "Topic " + d.image.TopicByID(id).Name + " has been restored. Run brolga restore finish first."
-	}
-	for key := range d.image.RemoteLogs() {
-		if d.image.Restoring(key.TopicID, key.Partition) {
-			return "Topic " + d.image.TopicByID(key.TopicID).Name + " is still being restored."
-		}
-	}
-	switch r := d.image.Restore(); {
-	case r.NeedsSource() || !r.HoldID.IsZero():
-		return "The cluster still depends on the backup from which it was restored."
-	case !r.BackupID.IsZero():
-		d.add(&wire.RestoreRecord{})
-	}
-	return ""
 }
 
 // StorageClient sends the operations of ChangeStorage on behalf of one broker.

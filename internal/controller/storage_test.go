@@ -170,10 +170,6 @@ func TestDisablingTieringRequiresConfirmationAndRemovesPointers(t *testing.T) {
 			t.Errorf("value %q: %q", value, got)
 		}
 	}
-	downgrade := featureUpdate{Feature: metadata.StorageVersion, UpgradeType: unsafeDowngrade}
-	if resp := f.update(false, downgrade); resp.ErrorCode != wire.InvalidUpdateVersion {
-		t.Errorf("downgrade with a tiered topic: %s", describe(resp))
-	}
 	disable := func() {
 		t.Helper()
 		if got := f.alterTopic("t", "remote.storage.enable", "false", "remote.log.delete.on.disable", "true"); got != "" {
@@ -190,15 +186,8 @@ func TestDisablingTieringRequiresConfirmationAndRemovesPointers(t *testing.T) {
 		t.Errorf("update from before tiering was disabled: %v", code)
 	}
 	disable()
-	if resp := f.update(false, downgrade); resp.ErrorCode != wire.None {
-		t.Fatal(describe(resp))
-	}
-	for r := range f.image().Records() {
-		if wire.NewMetadataRecord(r.RecordType()) == nil {
-			t.Errorf("after the downgrade, snapshots still contain %T", r)
-		}
-	}
-	if got := f.alterTopic("t", "remote.storage.enable", "true"); !strings.Contains(got, "--feature brolga.storage.version=1") {
+	f.inject(&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion})
+	if got := f.alterTopic("t", "remote.storage.enable", "true"); !strings.Contains(got, "--feature brolga.version=6") {
 		t.Errorf("enabling at level 0: %q", got)
 	}
 }

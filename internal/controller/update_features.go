@@ -101,22 +101,13 @@ func (d *decision) updateFeature(u *wire.UpdateFeaturesRequestFeatureUpdateKey, 
 		return nil // kraft.version is stored by the quorum
 	case u.Feature == metadata.MetadataVersion:
 		return d.updateMetadataVersion(current, u)
-	case u.Feature == metadata.StorageVersion && u.MaxVersionLevel < current:
-		if reason := d.downgradeStorage(u.MaxVersionLevel); reason != "" {
-			return invalid(reason)
-		}
 	case u.Feature == metadata.BrolgaVersion && u.MaxVersionLevel < current:
 		return invalid("Can't downgrade the version of this feature.")
+	case u.Feature == metadata.BrolgaVersion && u.MaxVersionLevel < metadata.OwnFormatsLevel:
+		return invalid(fmt.Sprintf("The lowest level above 0 is %d.", metadata.OwnFormatsLevel))
 	case u.Feature == metadata.BrolgaVersion:
-		if current < metadata.PrivateSearchesLevel {
-			d.moveSearches()
-		}
-		if current < metadata.RepairLevel && u.MaxVersionLevel >= metadata.RepairLevel {
-			d.noteSchemasTopic()
-		}
-		if f := d.tooLarge(); f != nil {
-			return f
-		}
+		d.raiseBrolgaLevel(u.MaxVersionLevel)
+		return d.tooLarge()
 	case u.MaxVersionLevel > 0 && proposed[metadata.MetadataVersion] < spec.Needs:
 		return invalid(fmt.Sprintf("%s could not be set to %d because it depends on %s level %d",
 			u.Feature, u.MaxVersionLevel, metadata.MetadataVersion, spec.Needs))

@@ -10,9 +10,6 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// BackupLevel is the level of StorageVersion that enables backup and restore.
-const BackupLevel = 2
-
 // Backup is the registration of a backup. It keeps garbage collection from deleting the backup's objects.
 type Backup struct {
 	// ID identifies the backup. Its descriptor is the data object with this ID and Generation, and has Length bytes.

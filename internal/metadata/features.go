@@ -13,39 +13,66 @@ const (
 	KRaftVersion       = "kraft.version"
 )
 
-// BrolgaVersion is the feature that gates every new metadata record, file format and inter-node message that is specific to
-// brolga. Level 0 has the formats of commit 055cb387. A level cannot be lowered. See docs/releasing.md for adding one.
+// BrolgaVersion is the only feature that is specific to brolga. At level 0, which an import from Apache Kafka leaves, nodes write
+// nothing that Kafka cannot read. A level cannot be lowered. See docs/releasing.md for adding one.
 const BrolgaVersion = "brolga.version"
 
-// The levels of BrolgaVersion.
+// The levels of BrolgaVersion above 0.
 const (
-	// PrivateSearchesLevel stores the console's saved searches in SearchResource.
-	PrivateSearchesLevel int16 = 1
-	// HandoverLevel lets a follower dispute a leader that has lost records, and report that its disk is full.
-	HandoverLevel int16 = 2
-	// RepairLevel identifies the object store, allows remote logs to be repaired, and reserves schema IDs in the metadata.
-	RepairLevel int16 = 3
-	// RolesLevel stores roles in the metadata, and forwards the groups of a principal to the controller.
-	RolesLevel int16 = 4
-	// JournalLevel lets brokers with log.durability=fsync keep a journal in their data directories.
-	JournalLevel = RolesLevel
-	// MirrorLevel allows cluster mirroring. An earlier release would accept writes to the copies.
-	MirrorLevel int16 = 5
+	// OwnFormatsLevel allows brolga's own metadata records and files. The levels below it were used by development builds.
+	OwnFormatsLevel int16 = 6
 	// LatestBrolgaLevel is the highest level that this release supports. New clusters start with it.
-	LatestBrolgaLevel = MirrorLevel
+	LatestBrolgaLevel = OwnFormatsLevel
 )
+
+// RetiredStorageVersion is a second feature that development builds finalized, up to lastStorageLevel. The active controller
+// replaces it, and the levels of BrolgaVersion that those builds used, with OwnFormatsLevel.
+const (
+	RetiredStorageVersion = "brolga.storage.version"
+	lastStorageLevel      = 2
+)
+
+// OwnFormatsFeatures lists, for operators, what is disabled unless Image.HasOwnFormats.
+const OwnFormatsFeatures = "tiered storage, backups, mirroring, balancing, roles and group ACLs, the journal of log.durability=fsync, " +
+	"and the protection against reused schema IDs"
+
+// EnableOwnFormats returns the arguments with which kafka-features raises BrolgaVersion to OwnFormatsLevel.
+func EnableOwnFormats() string {
+	return fmt.Sprintf("upgrade --feature %s=%d", BrolgaVersion, OwnFormatsLevel)
+}
+
+// OwnFormatsRequired returns the sentences that tell an operator why something, such as "backups", is disabled and how to enable it.
+func OwnFormatsRequired(what string) string {
+	return "Cannot use " + what + " while the data stays readable by Apache Kafka. To end that permanently, run: " +
+		"kafka-features --bootstrap-server HOST:PORT " + EnableOwnFormats()
+}
 
 // BrolgaLevel returns the finalized level of BrolgaVersion.
 func (i *Image) BrolgaLevel() int16 { return i.Feature(BrolgaVersion) }
 
-// CheckBrolgaFeatures returns an error if one of brolga's own features is finalized at a level that this release does not support.
+// HasOwnFormats reports whether the cluster may write what Apache Kafka cannot read. Any level of a development build counts,
+// because Kafka does not start with a feature that it does not know.
+func (i *Image) HasOwnFormats() bool {
+	return i.BrolgaLevel() > 0 || i.Feature(RetiredStorageVersion) > 0
+}
+
+// CheckBrolgaFeatures returns an error if one of brolga's own features is finalized at a level that this release cannot read.
 func (i *Image) CheckBrolgaFeatures() error {
-	for _, name := range []string{StorageVersion, BrolgaVersion} {
-		if spec, _ := LookupFeature(name); i.Feature(name) > spec.Max {
+	for _, name := range []string{RetiredStorageVersion, BrolgaVersion} {
+		if !CanRead(name, i.Feature(name)) {
 			return fmt.Errorf("%s is %d", name, i.Feature(name))
 		}
 	}
 	return nil
+}
+
+// CanRead reports whether this release can use metadata in which the feature is finalized at the given level.
+func CanRead(feature string, level int16) bool {
+	if feature == RetiredStorageVersion {
+		return level <= lastStorageLevel
+	}
+	spec, _ := LookupFeature(feature)
+	return level >= spec.Min && level <= spec.Max
 }
 
 // The levels of metadata.version that this release supports: 3.3-IV3 to 4.4-IV2.
@@ -66,9 +93,8 @@ type FeatureSpec struct {
 	Needs int16
 }
 
-// featureSpecs is sorted by name and has the levels of Kafka 4.4. The controller finalizes brolga's features for every new cluster.
+// featureSpecs is sorted by name and has the levels of Kafka 4.4. The controller finalizes BrolgaVersion for every new cluster.
 var featureSpecs = []FeatureSpec{
-	{Name: StorageVersion, Max: BackupLevel},
 	{Name: BrolgaVersion, Max: LatestBrolgaLevel},
 	{Name: ELRVersion, Max: 1, Since: []int16{26}, Needs: 23},
 	{Name: GroupVersion, Max: 1, Since: []int16{22}},

@@ -7,10 +7,10 @@ const SearchResource int8 = 101
 // SearchKeyPrefix begins the config key of every saved search.
 const SearchKeyPrefix = "console.saved.search."
 
-// SavedSearches returns the configs that contain the saved searches. Below PrivateSearchesLevel these are the cluster-wide
+// SavedSearches returns the configs that contain the saved searches. Without HasOwnFormats these are the cluster-wide
 // broker configs, so the caller must skip keys without SearchKeyPrefix. It must not modify the result.
 func (i *Image) SavedSearches() map[string]string {
-	if i.BrolgaLevel() < PrivateSearchesLevel {
+	if !i.HasOwnFormats() {
 		return i.Config(BrokerResource, "")
 	}
 	return i.Config(SearchResource, "")

@@ -142,8 +142,8 @@ func SchemaIDGap(lost time.Duration) int64 {
 	return minSchemaIDGap + int64(10_000*math.Sqrt(max(0, lost.Seconds())))
 }
 
-// SchemaIDFloor returns a number that new schema IDs must exceed. It accounts for the restores and recoveries below RepairLevel,
-// which could not record a gap. Their only trace is that each has skipped at least a billion producer IDs.
+// SchemaIDFloor returns a number that new schema IDs must exceed. It accounts for the restores and recoveries that could not
+// record a gap; see HasOwnFormats. Their only trace is that each has skipped at least a billion producer IDs.
 func (i *Image) SchemaIDFloor() int32 {
 	return int32(min((i.NextProducerID()-i.mirrors.jump.Skipped)/1_000_000_000, 1000) * minSchemaIDGap)
 }

@@ -9,11 +9,6 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// StorageVersion is the feature that gates the metadata records and object formats of the object store. Level 1 enables
-// tiering, and BackupLevel enables backup and restore. Kafka does not have this feature. It gets no further levels:
-// new formats are gated by BrolgaVersion.
-const StorageVersion = "brolga.storage.version"
-
 // StorageConfigured is advertised by brokers that have an object store (storage.url). It describes a broker's configuration,
 // so it is never finalized and is not visible to clients.
 const StorageConfigured = "brolga.storage"
@@ -101,7 +96,7 @@ type Storage struct {
 	CollectedMs int64
 	// Tokens are the ownership tokens that this cluster may have written to the store. They must not be modified.
 	Tokens []wire.UUID
-	// StoreID names the object by which brokers recognize the cluster's store. It is zero until the first use at RepairLevel.
+	// StoreID names the object by which brokers recognize the cluster's store. It is zero until the first use.
 	StoreID wire.UUID
 }
 

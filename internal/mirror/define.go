@@ -141,9 +141,8 @@ func (m *Manager) create(q *adminapi.DefineMirror, exposure []string) (r result,
 	if !m.coordinates(image) {
 		return r, nil, errDeposed
 	}
-	if image.BrolgaLevel() < metadata.MirrorLevel { // older nodes do not know the requests below
-		return r, nil, wire.Errorf(wire.UnsupportedVersion, "Mirroring requires the feature %[1]s. Upgrade all nodes, then run "+
-			"kafka-features upgrade --feature %[1]s=%[2]d.", metadata.BrolgaVersion, metadata.MirrorLevel)
+	if !image.HasOwnFormats() {
+		return r, nil, wire.Errorf(wire.UnsupportedVersion, "%s", metadata.OwnFormatsRequired("mirroring"))
 	}
 	release, err := m.admit()
 	if err != nil {

@@ -96,11 +96,9 @@ func (n *Node) applyDurability(image *metadata.Image, e *config.Effective) {
 	}
 }
 
-// applyJournal enables or disables the journals. An earlier release cannot replay them, so they are used only once a rollback is
-// no longer possible.
+// applyJournal enables or disables the journals. Apache Kafka cannot replay them.
 func (n *Node) applyJournal(image *metadata.Image) {
-	n.dirs.SetJournal(n.durability.effective.Load() && n.isBroker() && n.cfg.Long(journalBytesKey) > 0 &&
-		image.BrolgaLevel() >= metadata.JournalLevel)
+	n.dirs.SetJournal(n.durability.effective.Load() && n.isBroker() && n.cfg.Long(journalBytesKey) > 0 && image.HasOwnFormats())
 }
 
 // journalBytes returns the size of a new journal in dir: log.journal.bytes, but at most 5% of the available space.

@@ -93,6 +93,9 @@ func (n *Node) join(ctx context.Context) error {
 	if err := n.awaitUnfenced(ctx); err != nil {
 		return err
 	}
+	if !n.publisher.Image().HasOwnFormats() {
+		n.log.Warn(metadata.OwnFormatsRequired(metadata.OwnFormatsFeatures))
+	}
 	n.dirs.StartScrubber()
 	if !n.cfg.IsStandalone() {
 		n.hanging.Start()

@@ -183,16 +183,14 @@ func TestFirstUploadIsNotCommittedInAnotherStore(t *testing.T) {
 		b.create(2, "local.retention.bytes=1")
 		b.produce(1, 15)
 		b.pass(2 * tick)
-		b.lose(b.stored()...)
+		b.lose(b.store.Names("")...)
 		b.produce(0, 15)
 		b.pass(time.Minute)
 		b.expect(0, 0, 0)
-		if s := b.status(); s.Damaged || !strings.Contains(s.Problem, "does not have this cluster's data") {
+		if s := b.status(); s.Damaged || !strings.Contains(s.Problem, "not the cluster's store") {
 			t.Errorf("got the status %+v", s)
 		}
-		q := accepting(0, 10)
-		q.Partition = 1
-		must(b.m.Repair(q))
+		must(b.m.Adopt(adminapi.AdoptStore{Apply: true, AllowedMissing: 1}))
 		b.pass(time.Minute)
 		b.expect(0, 10, 10)
 	})

@@ -51,8 +51,7 @@ func identityName(storageID, id wire.UUID) string {
 
 // identifies reports whether the cluster's store has an identity, or gets one on first use.
 func identifies(image *metadata.Image) bool {
-	return image.BrolgaLevel() >= metadata.RepairLevel && image.Feature(metadata.StorageVersion) >= metadata.BackupLevel &&
-		!image.Storage().ID.IsZero() && !image.Restore().Lazy
+	return !image.Storage().ID.IsZero() && !image.Restore().Lazy
 }
 
 // exists reports whether the store has an object, whatever its contents.
@@ -246,8 +245,7 @@ func (m *Manager) Adopt(q adminapi.AdoptStore) (adminapi.StoreContents, error) {
 	image := m.currentImage()
 	state, result := image.Storage(), adminapi.StoreContents{URL: m.url()}
 	if !identifies(image) {
-		return result, wire.Errorf(wire.InvalidRequest, "The cluster's store has no identity. It gets one with the first tiered topic or "+
-			"backup, once %s=%d is finalized.", metadata.BrolgaVersion, metadata.RepairLevel)
+		return result, wire.Errorf(wire.InvalidRequest, "The cluster's store has no identity. It gets one with the first tiered topic or backup.")
 	}
 	ctx, cancel := m.withTimeout(adminapi.RepairTimeout)
 	defer cancel()

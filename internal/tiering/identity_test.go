@@ -9,21 +9,14 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/adminapi"
-	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/remote/objstore"
 	"github.com/brolga-io/brolga/internal/wire"
 )
-
-func (b *broker) enableIdentity() {
-	b.apply(&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion, FeatureLevel: metadata.RepairLevel},
-		&wire.FeatureLevelRecord{Name: metadata.StorageVersion, FeatureLevel: metadata.BackupLevel})
-}
 
 func (b *broker) storeError() string { return b.m.Status(adminapi.StorageStatusQuery{}).Error }
 
 func TestStoreWithoutIdentityIsLeftAlone(t *testing.T) {
 	run(t, "", func(b *broker) {
-		b.enableIdentity()
 		b.create(1, "")
 		b.produce(0, 25)
 		b.pass(5 * tick)
@@ -61,8 +54,8 @@ func TestUpgradeDoesNotIdentifyAnEmptyStore(t *testing.T) {
 		b.create(1, "")
 		b.produce(0, 25)
 		b.pass(5 * tick)
-		b.lose(b.stored()...)
-		b.enableIdentity()
+		b.lose(b.store.Names("")...)
+		b.apply(&wire.StorageRecord{StorageId: storageID, Version: 2}) // as a development build without identities left it
 		b.pass(2 * time.Minute)
 		_, err := b.m.Adopt(adminapi.AdoptStore{Apply: true})
 		if names := b.store.Names(""); len(names) > 0 || err == nil || !strings.Contains(b.storeError(), "not the cluster's store") {

@@ -142,10 +142,8 @@ func TestUploadsDoNotContinueInAnotherStore(t *testing.T) {
 		b.produce(0, 20)
 		b.pass(time.Minute + tick)
 		b.expect(0, 20, 0)
-		check := b.m.Check(adminapi.StorageCheckQuery{})
-		if s := b.m.Status(adminapi.StorageStatusQuery{}); !strings.Contains(check.Error, "same on all brokers") ||
-			s.Error != check.Error || !b.status().Damaged {
-			t.Errorf("got %+v and the status %+v", check, s)
+		if s := b.status(); !s.Damaged {
+			t.Errorf("got the status %+v", s)
 		}
 	})
 }

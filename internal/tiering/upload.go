@@ -57,13 +57,10 @@ func (m *Manager) upload(v *view, epoch int32, to int64) (*update, error) {
 
 // checkSameStore returns an error unless the store has the newest or the oldest object of a remote log. An upload takes
 // the manifest from the cache, so it would otherwise continue the log in a bucket that has been replaced, or under the
-// mount point of a missing file system. For an empty remote log, it looks for the store's identity or, without one, for
-// the objects of other partitions.
+// mount point of a missing file system. For an empty remote log, it looks for the store's identity.
 func (m *Manager) checkSameStore(v *view) error {
-	if v.remote.Empty() && identifies(m.currentImage()) {
+	if v.remote.Empty() {
 		return m.identity.verify(m.ctx, 0)
-	} else if v.remote.Empty() {
-		return m.storage.CheckFirstUpload(m.ctx, m.currentImage())
 	}
 	probe := func(o remotelog.Object) error {
 		return m.storage.Store().Get(m.ctx, o.Name(v.storage.ID), 0, make([]byte, 1))

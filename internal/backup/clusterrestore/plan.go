@@ -136,15 +136,13 @@ func (p *planner) restoreRecord() wire.RestoreRecord {
 }
 
 func (p *planner) addFeatures() error {
-	levels := map[string]int16{}
-	maps.Copy(levels, p.from.Image.FinalizedFeatures())
-	levels[metadata.StorageVersion] = max(levels[metadata.StorageVersion], metadata.BackupLevel)
+	levels := p.from.Image.FinalizedFeatures()
 	if levels[metadata.MetadataVersion] == 0 {
 		return errors.New("invalid backup: it has no " + metadata.MetadataVersion)
 	}
 	p.add(&wire.FeatureLevelRecord{Name: metadata.MetadataVersion, FeatureLevel: levels[metadata.MetadataVersion]})
 	for _, name := range slices.Sorted(maps.Keys(levels)) {
-		if f, _ := metadata.LookupFeature(name); levels[name] > f.Max {
+		if !metadata.CanRead(name, levels[name]) {
 			return fmt.Errorf("the backup uses level %d of the feature %s, which this release does not support; restore it with a newer "+
 				"release", levels[name], name)
 		}
@@ -331,9 +329,6 @@ func (p *planner) addPrincipals() {
 // addSchemaIDs adds the reservations of the schema registries.
 func (p *planner) addSchemaIDs() {
 	image := p.from.Image
-	if image.BrolgaLevel() < metadata.RepairLevel {
-		return
-	}
 	for r := range image.SchemaRecords() {
 		if t, ok := r.(*wire.SchemaTopicRecord); ok {
 			// The metadata may be slightly newer than the records. Only an empty topic, as in a metadata export, counts as a loss.

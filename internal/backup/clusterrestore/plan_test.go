@@ -34,7 +34,7 @@ func testBackup(t testing.TB, more ...wire.Record) *catalog.Descriptor {
 	records := []wire.Record{
 		&wire.FeatureLevelRecord{Name: metadata.MetadataVersion, FeatureLevel: 30},
 		&wire.FeatureLevelRecord{Name: metadata.TransactionVersion, FeatureLevel: 1},
-		&wire.FeatureLevelRecord{Name: metadata.StorageVersion, FeatureLevel: 1},
+		&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion, FeatureLevel: metadata.OwnFormatsLevel},
 		&wire.StorageRecord{StorageId: wire.UUID{9}, Generation: 7, Version: 40, Tokens: []wire.UUID{{8}}},
 		&wire.BackupRecord{Id: wire.UUID{5}, Generation: 6, Length: 1},
 		&wire.ProducerIdsRecord{NextProducerId: 5000},
@@ -124,7 +124,7 @@ func TestPlanKeepsClusterStateAndDropsNodeState(t *testing.T) {
 {16 m} map[interval.ms:1000]
 {32 g} map[consumer.session.timeout.ms:50000]
 {101 } map[console.saved.search.1:query]`)
-	want(t, "features", image.FinalizedFeatures(), "map[brolga.storage.version:2 metadata.version:30 transaction.version:1]")
+	want(t, "features", image.FinalizedFeatures(), "map[brolga.version:6 metadata.version:30 transaction.version:1]")
 	want(t, "role members", image.MembersOf("readers"), "[Group:sales]")
 	want(t, "ACLs, users and quotas", []int{
 		len(slices.Collect(image.ACLs())), len(slices.Collect(image.ScramCredentials())), len(slices.Collect(image.ClientQuotas())),

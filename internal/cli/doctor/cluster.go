@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -59,7 +61,7 @@ func (d *doctor) diagnoseCluster() error {
 		r.explain(t.Cluster.ID)
 		d.checkRoute(r, t.Self)
 	}
-	checks := []func(*inspect.ClusterView) error{d.diagnoseTopics}
+	checks := []func(*inspect.ClusterView) error{d.diagnoseTopics, d.diagnoseFeatures}
 	if outage.Find(health.NoQuorum) == nil && outage.Find(health.BrokerIsolated) == nil {
 		checks = append(checks, d.diagnoseQuorum)
 	}
@@ -75,6 +77,19 @@ func (d *doctor) diagnoseCluster() error {
 		}
 	}
 	return nil
+}
+
+// diagnoseFeatures reports what a cluster lacks after a takeover from Kafka. That is the operator's choice, so it is not a finding
+// of the health model, which would raise an alert.
+func (d *doctor) diagnoseFeatures(t *inspect.ClusterView) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	disabled, err := inspect.OwnFormatsDisabled(ctx, t.SeedBrokers()[0])
+	if disabled {
+		d.addFinding(warning, nil, "The data stays readable by Apache Kafka, which disables "+metadata.OwnFormatsFeatures,
+			"# After this command, you cannot return to Kafka:", d.tool("features")+" "+metadata.EnableOwnFormats())
+	}
+	return err
 }
 
 // addIncomplete reports a check that failed to run.

@@ -151,7 +151,7 @@ func (d *doctor) checkSingleReplicas(t *inspect.ClusterView, all []*partitionVie
 		". A broker failure takes them offline; a disk failure loses data", d.addReplicas(t, single)...)
 }
 
-// addReplicas returns the commands that replicate partitions. Apache Kafka and earlier builds need a reassignment.
+// addReplicas returns the commands that replicate partitions. Apache Kafka needs a reassignment.
 func (d *doctor) addReplicas(t *inspect.ClusterView, single []*partitionView) []string {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -17,7 +16,6 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/inspect"
 	"github.com/brolga-io/brolga/internal/health"
 	"github.com/brolga-io/brolga/internal/metadata"
-	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // checkDestination looks for name conflicts, missing capacity and weaker access control.
@@ -60,24 +58,13 @@ func (a *assessment) checkDestination() {
 }
 
 func (a *assessment) checkFeatureLevel() error {
-	resp, err := call(a.destination, "read the feature levels", func(ctx context.Context) (*kmsg.ApiVersionsResponse, error) {
-		req := kmsg.ApiVersionsRequest{ClientSoftwareName: wire.AdminSoftwareName, ClientSoftwareVersion: "1"}
-		return req.RequestWith(ctx, a.destination.conn)
+	disabled, err := call(a.destination, "read the feature levels", func(ctx context.Context) (bool, error) {
+		return inspect.OwnFormatsDisabled(ctx, a.destination.conn)
 	})
-	if err != nil {
-		return err
+	if disabled {
+		a.add(blocker, "destination", "Mirroring is disabled.", metadata.OwnFormatsRequired("mirroring"))
 	}
-	// Brokers list the feature only while an upgrade is pending.
-	pending := slices.ContainsFunc(resp.SupportedFeatures, func(f kmsg.ApiVersionsResponseSupportedFeature) bool {
-		return f.Name == metadata.BrolgaVersion
-	})
-	if pending && !slices.ContainsFunc(resp.FinalizedFeatures, func(f kmsg.ApiVersionsResponseFinalizedFeature) bool {
-		return f.Name == metadata.BrolgaVersion && f.MaxVersionLevel >= metadata.MirrorLevel
-	}) {
-		a.add(blocker, "destination", "Its last upgrade has not been finalized.",
-			fmt.Sprintf("Run kafka-features upgrade --feature %s=%d.", metadata.BrolgaVersion, metadata.MirrorLevel))
-	}
-	return nil
+	return err
 }
 
 func (a *assessment) checkCapacity(topics []*assessedTopic) error {

@@ -77,7 +77,7 @@ func (v *volume) checkFeatures() error {
 	}
 	features := v.image.FinalizedFeatures()
 	for _, name := range slices.Sorted(maps.Keys(features)) {
-		if spec, _ := metadata.LookupFeature(name); features[name] < spec.Min || features[name] > spec.Max {
+		if !metadata.CanRead(name, features[name]) {
 			return fmt.Errorf("this release does not support level %d of the feature %s", features[name], name)
 		}
 	}

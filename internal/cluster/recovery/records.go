@@ -93,7 +93,7 @@ func writeRecovered(image *metadata.Image, lost []int32, age time.Duration, add 
 			return err
 		}
 	}
-	if image.BrolgaLevel() >= metadata.RepairLevel {
+	if image.HasOwnFormats() {
 		if err := write(&wire.SchemaIdsRecord{Skipped: image.SkippedSchemaIDs() + metadata.SchemaIDGap(age)}); err != nil {
 			return err
 		}

@@ -106,7 +106,7 @@ func TestNewerFormatsAreNotDamage(t *testing.T) {
 	header, body := split(t, catalog.Encode(c.Backup("", true)))
 	version := slices.Clone(header)
 	version[5] = 3
-	c.Apply(&wire.FeatureLevelRecord{Name: metadata.StorageVersion, FeatureLevel: metadata.BackupLevel + 1})
+	c.Apply(&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion, FeatureLevel: metadata.LatestBrolgaLevel + 1})
 	for name, b := range map[string][]byte{
 		"version":       join(version, body),
 		"record type":   join(header, append(body, 0, 0, 0, 4, 1, 0xff, 0x7f, 0)),

@@ -26,7 +26,7 @@ type Descriptor struct {
 	// Partitions has one entry for each partition of Image, sorted by topic ID and partition.
 	Partitions []Partition
 	// Defaults is the coordinator's config.RetentionDefaults, which may come from server.properties. It is nil in an export, and
-	// below metadata.RepairLevel.
+	// in version 1 of the format.
 	Defaults map[string]string
 	// Export is set if the descriptor was derived from a metadata export. It is then incomplete, has only the records that were
 	// tiered, and has no ClusterID.

@@ -130,9 +130,6 @@ func (c *Collector) RefreshOwner(ctx context.Context) error {
 
 // disown starts a generation in which all existing objects are too old to be taken for this cluster's latest uploads.
 func (c *Collector) disown(ctx context.Context) error {
-	if c.o.Image().BrolgaLevel() < metadata.RepairLevel {
-		return nil
-	}
 	id, newest := c.state().ID, int32(0)
 	err := c.o.Storage.Store().List(ctx, remotelog.DataPrefix(id), func(listed objstore.Object) error {
 		if o, ok := remotelog.ParseObject(id, listed.Name); ok && o.Generation < math.MaxInt32/2 {

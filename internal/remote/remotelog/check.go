@@ -97,25 +97,6 @@ func (s *Storage) CheckShared(ctx context.Context, image *metadata.Image) error 
 	return nil
 }
 
-// CheckFirstUpload returns an error if the store has none of the cluster's remote logs, judging by a sample. A new remote
-// log must not be started there, because its records would be unreadable once storage.url is corrected.
-func (s *Storage) CheckFirstUpload(ctx context.Context, image *metadata.Image) error {
-	var sample []metadata.RemoteLogKey
-	for key, p := range image.RemoteLogs() {
-		if p.Empty() {
-			continue
-		}
-		if sample = append(sample, key); len(sample) == checkedLogs {
-			break
-		}
-	}
-	err := s.findAnyManifest(ctx, image, sample)
-	if _, damaged := errors.AsType[*DamageError](err); damaged {
-		return nil // the object exists, and its corruption affects another partition
-	}
-	return advise(err)
-}
-
 // findAnyManifest reads the manifests of remote logs until it finds one that is not missing. Only a corrupt manifest
 // results in a *DamageError.
 func (s *Storage) findAnyManifest(ctx context.Context, image *metadata.Image, keys []metadata.RemoteLogKey) (err error) {
