@@ -220,13 +220,13 @@ build-torture: build
 	CGO_ENABLED=0 $(GO) build -tags faults -o bin/brolga-faults ./cmd/brolga
 
 TORTURE = bin/torture -tagged bin/brolga-faults -seconds $(or $(SECONDS),60) -seed $(or $(SEED),1) -faults "$(FAULTS)" \
-	$(if $(NODES),-nodes $(NODES)) $(if $(OLDER),-older $(OLDER)) $(if $(RESULTS),-results $(RESULTS))
+	$(if $(NODES),-nodes $(NODES)) $(if $(RESULTS),-results $(RESULTS))
 
 ## torture: inject faults into a real cluster and verify every record; SECONDS=60 SEED=1 FAULTS=kill,pause
 torture: build-torture
 	$(TORTURE)
 
-## torture-long: run torture rounds with consecutive seeds; ROUNDS=200 PARALLEL=2 SECONDS=60 SEED=1 RESULTS=file OLDER=binary
+## torture-long: run torture rounds with consecutive seeds; ROUNDS=200 PARALLEL=2 SECONDS=60 SEED=1 RESULTS=file
 torture-long: build-torture
 	$(TORTURE) -rounds $(or $(ROUNDS),200) -parallel $(or $(PARALLEL),2) -tries 2
 

@@ -58,9 +58,9 @@ func mixes() []mix {
 		{families: "full kill"}, {families: "eio"}, {families: "damage"},
 		{families: "damage kill"}, {families: "rolling"}, {families: "rolling reassign"}, {families: "reassign kill"},
 		{families: "reassign partition"}, {families: "topics kill"}, {families: "topics pause"}, {families: "quorum"},
-		{families: "quorum partition"}, {families: "upgrade"}, {families: "clock kill"}, {families: "clock pause"},
+		{families: "quorum partition"}, {families: "clock kill"}, {families: "clock pause"},
 		{families: "hang"}, {families: "hang kill"}, {families: "hang pause"}, {families: "hang clock"}, {families: "hang partition"},
-		{families: "errors kill"}, {families: "scarce kill"}, {families: "far kill"}, {families: "far hang"}, {families: "mixed"},
+		{families: "errors kill"}, {families: "scarce kill"}, {families: "far kill"}, {families: "far hang"},
 		{families: "store kill"}, {families: "store pause partition"}, {families: "store reassign kill"},
 	}
 }
@@ -94,10 +94,6 @@ func (o *options) unavailableReason(family string) string {
 	case "store":
 		if _, err := s3.Binary("."); err != nil {
 			return err.Error()
-		}
-	case "upgrade", "mixed":
-		if o.older == "" || o.secured {
-			return "upgrades require an older binary (-older) and cannot be combined with -secured"
 		}
 	}
 	return ""

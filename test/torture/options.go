@@ -29,7 +29,6 @@ type options struct {
 	members    bool
 	library    string
 	binary     string
-	older      string
 	tagged     string
 	dir        string
 	results    string
@@ -56,7 +55,6 @@ func parse(args []string) (*options, error) {
 	flags.BoolVar(&o.members, "members", false, "add a KIP-848 consumer group and a share group with changing membership")
 	flags.StringVar(&o.library, "library", "", "producer client library: franz-go, librdkafka or java (default: chosen by the seed)")
 	flags.StringVar(&o.binary, "binary", "bin/brolga", "path to the brolga binary")
-	flags.StringVar(&o.older, "older", "", "path to an older brolga binary, for rolling upgrades")
 	flags.StringVar(&o.tagged, "tagged", "", "path to a brolga binary built with -tags faults, for clock and file I/O faults")
 	flags.StringVar(&o.dir, "dir", os.TempDir(), "parent directory for the data of each round")
 	flags.StringVar(&o.results, "results", "", "file to which each round appends its result as a line of JSON")
@@ -74,11 +72,9 @@ func parse(args []string) (*options, error) {
 	if o.binary, err = absBinary(o.binary); err != nil {
 		return nil, fmt.Errorf("%w (run make build)", err)
 	}
-	for _, other := range []*string{&o.older, &o.tagged} {
-		if *other != "" {
-			if *other, err = absBinary(*other); err != nil {
-				return nil, err
-			}
+	if o.tagged != "" {
+		if o.tagged, err = absBinary(o.tagged); err != nil {
+			return nil, err
 		}
 	}
 	return o, o.check()
@@ -125,6 +121,6 @@ func (o *options) args(seed uint64, dir string) []string {
 	return []string{"-seconds", fmt.Sprint(o.seconds), "-seed", fmt.Sprint(seed), "-faults", o.faults,
 		"-nodes", fmt.Sprint(o.nodes), "-roles", o.roles,
 		"-rate", fmt.Sprint(o.rate), "-durability", o.durability, fmt.Sprint("-secured=", o.secured),
-		fmt.Sprint("-members=", o.members), "-library", o.library, "-binary", o.binary, "-older", o.older, "-tagged", o.tagged, "-dir", dir,
+		fmt.Sprint("-members=", o.members), "-library", o.library, "-binary", o.binary, "-tagged", o.tagged, "-dir", dir,
 		"-results", o.results}
 }

@@ -169,16 +169,15 @@ func (r *round) start(ctx context.Context) error {
 	// Sample idle resource usage now, for comparison with a sample taken after the load.
 	r.sample(true)
 	r.load, err = load.Start(load.Options{Seeds: r.cluster.Addresses(), TLS: r.cluster.TLS, Login: r.cluster.Login(), Topic: topic,
-		Partitions: partitions, Rate: r.rate, Library: r.config.library, Logs: r.dir, Transactions: !r.config.has("upgrade", "mixed"),
-		Members: r.members && !r.config.has("upgrade", "mixed"),
-		Reread:  r.tiered(), Begin: r.begin, Say: r.logf}, r.h)
+		Partitions: partitions, Rate: r.rate, Library: r.config.library, Logs: r.dir, Members: r.members,
+		Reread: r.tiered(), Begin: r.begin, Say: r.logf}, r.h)
 	if err != nil {
 		return err
 	}
 	r.nemesis = &schedule.Nemesis{Seed: r.seed, Families: r.config.families, Begin: r.begin, World: schedule.World{
 		Cluster: r.cluster, Client: r.client, Admin: r.admin, Topic: topic, Partitions: partitions, Groups: load.Groups(), Say: r.logf,
-		Socket: r.socket, Disks: r.disks, Proxy: r.proxy, Durable: r.config.durability == "fsync", Older: r.older,
-		Newer: r.binary, Store: r.store, ReportViolation: r.reportViolation,
+		Socket: r.socket, Disks: r.disks, Proxy: r.proxy, Durable: r.config.durability == "fsync",
+		Store: r.store, ReportViolation: r.reportViolation,
 		ConsumedOffset: r.load.ConsumedOffset, History: r.h, Now: func() time.Duration { return time.Since(r.begin) },
 	}}
 	return nil
@@ -201,9 +200,7 @@ func (r *round) clusterOptions() cluster.Options {
 		o.Binary = r.tagged
 		o.Env = func(id int) []string { return []string{faults.Variable + "=" + r.socket(id)} }
 	}
-	if r.config.has("upgrade", "mixed") {
-		o.Binary = r.older
-	} else if r.members {
+	if r.members {
 		maps.Copy(o.Properties, map[string]string{
 			"group.consumer.min.session.timeout.ms": "5000", "group.consumer.session.timeout.ms": fmt.Sprint(sessionTimeout.Milliseconds()),
 			"group.consumer.min.heartbeat.interval.ms": "500", "group.consumer.heartbeat.interval.ms": "1000",

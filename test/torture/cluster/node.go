@@ -226,13 +226,6 @@ func (n *Node) StartUnwatched() error {
 	return err
 }
 
-// SetBinary sets the executable for the next start.
-func (n *Node) SetBinary(binary string) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.binary = binary
-}
-
 // Pid returns the process ID, or 0 if the node is not running.
 func (n *Node) Pid() int {
 	n.mu.Lock()

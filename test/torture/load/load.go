@@ -24,15 +24,13 @@ type Options struct {
 	Partitions int32
 	Rate       int // records per second that the idempotent producers try to send
 	Library    string
-	// Transactions adds transactional producers. Older releases may be unable to complete their transactions.
-	Transactions bool
-	Members      bool        // adds a KIP-848 consumer group and a share group, which older releases do not support
-	Reread       bool        // adds a consumer that repeatedly reads the topic from its start
-	TLS          *tls.Config // nil for plaintext connections
-	Login        []kgo.Opt
-	Logs         string // directory for the output of client programs
-	Begin        time.Time
-	Say          func(format string, args ...any)
+	Members    bool        // adds a KIP-848 consumer group and a share group
+	Reread     bool        // adds a consumer that repeatedly reads the topic from its start
+	TLS        *tls.Config // nil for plaintext connections
+	Login      []kgo.Opt
+	Logs       string // directory for the output of client programs
+	Begin      time.Time
+	Say        func(format string, args ...any)
 }
 
 // Client libraries for additional producers.
@@ -97,9 +95,7 @@ func Start(o Options, h *history.History) (*Load, error) {
 	}
 	l.running.Go(l.pollOffsets)
 	l.senders.Go(l.runChanges)
-	if l.Transactions {
-		l.startTransactions()
-	}
+	l.startTransactions()
 	if l.Members {
 		l.startMembers()
 		return l, l.startShareGroup()

@@ -139,9 +139,6 @@ func (l *Load) readCommitted(fetches kgo.Fetches, into *[]history.Poll, next map
 
 // finishTransactions waits until no transaction is open and reads all committed records.
 func (l *Load) finishTransactions(admin *kadm.Client) error {
-	if !l.Transactions {
-		return nil
-	}
 	begin, ends := time.Now(), map[int32]int64{}
 	for open := true; open; {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)

@@ -32,8 +32,6 @@ type World struct {
 	Store           *s3.Server          // nil without tiered storage
 	Durable         bool                // log.durability=fsync
 	Socket          func(id int) string // path of a node's fault control socket
-	Older           string              // binary of an earlier version, or ""
-	Newer           string              // binary under test
 	ConsumedOffset  func(p int32) int64 // returns an offset that all consumers have passed
 	History         *history.History
 	Now             func() time.Duration

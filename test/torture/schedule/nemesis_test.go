@@ -93,7 +93,7 @@ func TestKinds(t *testing.T) {
 		}
 	}
 	for _, want := range []string{
-		"kill", "pause", "partition", "slow", "power", "blackout", "full", "eio", "damage", "clock", "rolling", "upgrade",
+		"kill", "pause", "partition", "slow", "power", "blackout", "full", "eio", "damage", "clock", "rolling",
 		"quorum", "reassign", "topics", "proxy",
 	} {
 		if !slices.Contains(Families(), want) {
