@@ -9,6 +9,7 @@ import (
 	"math"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -133,13 +134,16 @@ func printBaseline(a, b kind, o *options, c calibration) error {
 	return encoder.Encode(ratios)
 }
 
+// firstReference is the commit to compare with until there is a release.
+const firstReference = "93bce1a8"
+
 // lastRelease builds the newest release in test/upgrade on first use.
 func lastRelease() (kind, error) {
 	text, err := os.ReadFile("test/upgrade/releases.txt")
 	if err != nil {
 		return kind{}, err
 	}
-	names := strings.Fields(string(text))
+	names := append([]string{firstReference}, regexp.MustCompile(`(?m)^[^#\s]+`).FindAllString(string(text), -1)...)
 	build := exec.Command("scripts/build-commit.sh", names[len(names)-1])
 	build.Stderr = os.Stderr
 	path, err := build.Output()

@@ -31,18 +31,17 @@ type readers struct {
 }
 
 // TestGroupAcrossAnUpgrade verifies that a group keeps consuming, and that members can join with the consumer protocol and
-// producers can use transactions, at every step of an upgrade and a rollback. The baseline disables both while any broker lacks
-// their capabilities.
+// producers can use transactions, at every step of an upgrade and a rollback.
 func TestGroupAcrossAnUpgrade(t *testing.T) {
 	t.Parallel()
-	f := fleet.New(t, 3, "min.insync.replicas=2")
-	f.ExportClusterID(f.ClusterID)
-	newer, older := harness.Binary(t), olderBinary(t, baseline)
-	f.Server.Binary = older
-	for _, n := range f.Nodes {
-		n.Start(t)
+	all := releases(t)
+	latest := all[len(all)-1]
+	if latest == thisBuild {
+		harness.NightlyOnly(t)
 	}
-	f.AwaitBrokers(t, 3)
+	from, to := olderBinary(t, latest), harness.Binary(t)
+	f := fleet.New(t, 3, "min.insync.replicas=2")
+	startAll(t, f, from)
 	ctx, cancel := context.WithTimeout(t.Context(), 6*timeout)
 	defer cancel()
 	admin := f.Admin(t)
@@ -52,7 +51,7 @@ func TestGroupAcrossAnUpgrade(t *testing.T) {
 	load, r := begin(t, ctx, f), &readers{f: f}
 	r.replace(t, ctx, kgo.ServerSideBalancer())
 	r.awaitProgress(t)
-	for _, program := range []string{newer, older} {
+	for _, program := range upgradeAndRollBack(from, to) {
 		f.Server.Binary = program
 		for _, n := range f.Nodes {
 			n.Stop(t)

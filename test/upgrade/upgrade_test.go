@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -24,26 +25,35 @@ import (
 )
 
 const (
-	baseline   = "055cb387" // the oldest build that can share a cluster with this one
+	thisBuild  = "current" // stands in for an earlier release until there is one
 	partitions = 3
 	topic      = "load"
 	timeout    = 90 * time.Second
 )
 
-// TestRollingUpgrade verifies a rolling upgrade from each release in releases.txt to this one, and the rollback.
-func TestRollingUpgrade(t *testing.T) {
-	t.Parallel()
+// releases returns the contents of releases.txt, oldest first.
+func releases(t *testing.T) []string {
+	t.Helper()
 	text, err := os.ReadFile("releases.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	releases := regexp.MustCompile(`(?m)^[^#\s]+`).FindAllString(string(text), -1)
-	if len(releases) == 0 {
-		t.Fatal("releases.txt names no release")
+	if listed := regexp.MustCompile(`(?m)^[^#\s]+`).FindAllString(string(text), -1); len(listed) > 0 {
+		return listed
 	}
-	for i, release := range releases {
+	return []string{thisBuild}
+}
+
+// upgradeAndRollBack returns the executables with which all nodes restart in turn. Between equal builds, one round is enough.
+func upgradeAndRollBack(from, to string) []string { return slices.Compact([]string{to, from}) }
+
+// TestRollingUpgrade verifies a rolling upgrade from each release to this one, and the rollback.
+func TestRollingUpgrade(t *testing.T) {
+	t.Parallel()
+	all := releases(t)
+	for i, release := range all {
 		t.Run(release, func(t *testing.T) {
-			if i < len(releases)-1 {
+			if i < len(all)-1 {
 				harness.NightlyOnly(t)
 			}
 			t.Parallel()
@@ -55,6 +65,9 @@ func TestRollingUpgrade(t *testing.T) {
 // olderBinary returns the executable of an earlier release.
 func olderBinary(t *testing.T, release string) string {
 	t.Helper()
+	if release == thisBuild {
+		return harness.Binary(t)
+	}
 	var reason strings.Builder
 	c := exec.CommandContext(t.Context(), filepath.Join(harness.Root(t), "scripts", "build-commit.sh"), release)
 	c.Stderr = &reason
@@ -65,19 +78,10 @@ func olderBinary(t *testing.T, release string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// earlyRejection is logged by the sender of a message that reaches a baseline controller before it has started. The baseline
-// reports such a message as invalid, and the sender retries it.
-var earlyRejection = regexp.MustCompile(`err="invalid raft message: from controller \d+ to controller \d+"`)
-
 func upgrade(t *testing.T, release string) {
 	from, to := olderBinary(t, release), harness.Binary(t)
 	f := fleet.New(t, 3, "min.insync.replicas=2")
-	f.ExportClusterID(f.ClusterID)
-	f.Server.Binary = from
-	for _, n := range f.Nodes {
-		n.Start(t)
-	}
-	f.AwaitBrokers(t, 3)
+	startAll(t, f, from)
 	ctx, cancel := context.WithTimeout(t.Context(), 4*timeout)
 	defer cancel()
 	admin := f.Admin(t)
@@ -85,7 +89,7 @@ func upgrade(t *testing.T, release string) {
 		t.Fatal(err)
 	}
 	load := begin(t, ctx, f)
-	for step, program := range []string{to, from} {
+	for step, program := range upgradeAndRollBack(from, to) {
 		f.Server.Binary = program
 		for _, n := range f.Nodes {
 			n.Stop(t)
@@ -105,9 +109,6 @@ func upgrade(t *testing.T, release string) {
 	load.check(t, ctx, f)
 	for _, n := range f.Nodes {
 		for line := range strings.Lines(n.Log()) {
-			if release == baseline && earlyRejection.MatchString(line) {
-				continue
-			}
 			if strings.Contains(line, " ERROR ") || strings.Contains(line, "BUG") {
 				t.Errorf("node %d: %s", n.ID, line)
 			}
