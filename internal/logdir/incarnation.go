@@ -84,7 +84,7 @@ func (d *Dirs) intactSince(dd *dataDir) int64 {
 		return UnknownBrokerEpoch
 	}
 	for _, p := range d.inDir(dd) {
-		if p.lostRecords(!dd.clean && last != nil && !last.Fsync) {
+		if p.lostRecords(!dd.clean && last != nil && (!last.Fsync || dd.sameBoot())) {
 			return UnknownBrokerEpoch
 		}
 	}

@@ -43,6 +43,10 @@ func TestPreviousBrokerEpochAfterAKill(t *testing.T) {
 			b := w.readFile("a/t-0/" + firstLog)
 			w.put("a/t-0/"+firstLog, b[:len(b)-1]+"?")
 		}},
+		"a record is damaged, fsync": {machine: "m", fsync: true, lost: 1, want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
+			b := w.readFile("a/t-0/" + firstLog)
+			w.put("a/t-0/"+firstLog, b[:len(b)-1]+"?")
+		}},
 		"log end below high watermark": {machine: "m", fsync: true, want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
 			w.put("a/replication-offset-checkpoint", "0\n1\nt 0 4\n")
 		}},
