@@ -361,12 +361,49 @@ func TestRecoveryKeepsWhatMayHaveBeenCommitted(t *testing.T) {
 		}
 		kept := 0
 		for file, b := range w.contents() {
-			if strings.HasSuffix(file, lostSuffix) {
+			if strings.HasSuffix(file, unflushedSuffix) {
 				kept += len(b)
 			}
 		}
 		if kept != 2*c.kept {
 			t.Errorf("%s: kept %d bytes, want %d", name, kept, 2*c.kept)
+		}
+	}
+}
+
+// TestUnflushedRecordsAreLostOnlyIfCommitted removes offsets 1 and 2 of leader epoch 0, and lets the replica catch up.
+func TestUnflushedRecordsAreLostOnlyIfCommitted(t *testing.T) {
+	for name, c := range map[string]struct {
+		watermark      int64
+		fetched        []int32 // leader epochs of the records from offset 1 on
+		onlyCopy, lost bool
+	}{
+		"committed and fetched again": {watermark: 3, fetched: []int32{0, 0}},
+		"uncommitted and gone":        {watermark: 1},
+		"uncommitted and replaced":    {watermark: 2, fetched: []int32{0, 1}},
+		"committed and gone":          {watermark: 3, fetched: []int32{0}, lost: true},
+		"committed and replaced":      {watermark: 3, fetched: []int32{1, 1, 1}, lost: true},
+		"only copy":                   {watermark: Unknown, onlyCopy: true, lost: true},
+	} {
+		w := newTestEnv(t)
+		l := w.open()
+		for range 3 {
+			w.append(l, 0, records(1, 10, w.nowMs))
+		}
+		b := w.contents()[logFileName(0)]
+		b[len(b)/2] ^= 1
+		w.put(logFileName(0), b)
+		w.open(recoveryPoint(0), func(o *Options) { o.HighWatermark = c.watermark })
+		l = w.open(recoveryPoint(0)) // the decision survives a restart
+		for _, epoch := range c.fetched {
+			w.append(l, epoch, records(1, 10, w.nowMs))
+		}
+		if early := l.LostFiles(); len(early) > 0 {
+			t.Errorf("%s: reported %v before the release", name, early)
+		}
+		lost, err := l.ReleaseSalvaged(c.onlyCopy)
+		if err != nil || (len(lost) > 0) != c.lost || !slices.Equal(lost, l.LostFiles()) || len(w.filesWith(unflushedSuffix)) > 0 {
+			t.Errorf("%s: lost %v, error %v, files %v", name, lost, err, w.filesWith(lostSuffix, unflushedSuffix))
 		}
 	}
 }

@@ -17,6 +17,8 @@ type Options struct {
 	RecoveryPoint int64
 	// LogStartOffset is the checkpointed log start offset. It is Unknown or 0 if there is none.
 	LogStartOffset int64
+	// HighWatermark is the checkpointed high watermark, or Unknown. See ReleaseSalvaged.
+	HighWatermark int64
 	// CleanShutdown indicates that the log was closed cleanly, so it needs no recovery and is loaded on first use.
 	CleanShutdown bool
 	// CreateOnFirstUse indicates that the directory may not exist yet. Env.MakeDir is called before its first use.
@@ -120,6 +122,7 @@ type loadedState struct {
 // openState holds the Options that are needed to load the log.
 type openState struct {
 	recoveryPoint, logStart    int64
+	watermark                  int64
 	clean, salvage, dirPending bool
 	adopt                      bool
 	journaled                  func(offset int64) bool

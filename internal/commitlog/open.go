@@ -11,7 +11,7 @@ import (
 // the log has no segments, loading is deferred until first use. Otherwise Open recovers the log: it verifies the
 // unsynced data, truncates a torn tail, and returns ErrCorrupt if it finds damage below the recovery point.
 func Open(dir string, o Options) (*Log, error) {
-	l := &Log{env: o.Env, opts: openState{recoveryPoint: o.RecoveryPoint, logStart: o.LogStartOffset,
+	l := &Log{env: o.Env, opts: openState{recoveryPoint: o.RecoveryPoint, logStart: o.LogStartOffset, watermark: o.HighWatermark,
 		clean: o.CleanShutdown, salvage: o.Salvage, dirPending: o.CreateOnFirstUse, adopt: o.Adopt}}
 	l.dir.Store(&dir)
 	l.cfg.Store(o.Config)

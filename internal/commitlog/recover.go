@@ -16,8 +16,6 @@ type Recovery struct {
 	TruncatedReason string // why the first truncated batch was invalid
 	// Torn is set if the truncated tail was a single partial batch, as left by an interrupted write.
 	Torn bool
-	// Kept is set if the truncated tail may have had committed records, and was saved in files with the suffix ".lost".
-	Kept bool
 	// LostFrom and LostTo delimit the flushed offsets that were lost. The range is empty unless the log was salvaged.
 	LostFrom, LostTo int64
 }

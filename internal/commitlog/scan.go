@@ -275,7 +275,7 @@ func (l *Log) truncateRecoveredLocked(list []*segment, i int, at int64, reason s
 // keepDiscardedLocked saves the data that recovery is about to remove, unless it is only an interrupted write.
 func (l *Log) keepDiscardedLocked(list []*segment, at int64) error {
 	if l.opts.salvage {
-		return l.keepSalvagedLocked(list, at, keptSuffix)
+		return l.keepSalvagedLocked(list, at, l.flushedLocked(), keptSuffix)
 	}
 	if !l.env.VerifyFiles {
 		return nil
@@ -284,8 +284,7 @@ func (l *Log) keepDiscardedLocked(list []*segment, at int64) error {
 		return err
 	}
 	l.recovery.Torn = false // a corrupt length makes a batch look torn
-	l.recovery.Kept = true
-	return l.keepSalvagedLocked(list, at, lostSuffix)
+	return l.keepSalvagedLocked(list, at, l.opts.watermark, unflushedSuffix)
 }
 
 // truncateFile truncates and syncs the log file of s, so that the removed bytes cannot

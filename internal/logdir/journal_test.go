@@ -172,8 +172,8 @@ func TestRecordsThatTheJournalRestoresAreNotReportedAsLost(t *testing.T) {
 	w.fs = w.mem.CrashClone(vfs.CrashOptions{KeepSector: func(_ string, sector int64) bool { return sector > 0 }})
 	d := w.open()
 	w.end(d, tp("t", 0), 6)
-	if lost := w.get(d, tp("t", 0)).LostFiles(); len(lost) > 0 {
-		t.Error(lost)
+	if lost, err := w.get(d, tp("t", 0)).ReleaseSalvaged(true); len(lost) > 0 || err != nil {
+		t.Error(lost, err)
 	}
 }
 

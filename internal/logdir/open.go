@@ -213,6 +213,7 @@ func (d *Dirs) openLog(p *partition, journaled *journal.Contents) error {
 		Config:         d.cfg.logConfig(p.tp),
 		RecoveryPoint:  p.dir.recoveryPoint(p.tp),
 		LogStartOffset: lookup(p.dir.startOffsets, p.tp),
+		HighWatermark:  p.watermark,
 		CleanShutdown:  p.dir.clean,
 		Adopt:          p.dir.foreign,
 	}, journaled)
@@ -238,11 +239,7 @@ func (d *Dirs) logRecovery(tp commitlog.TopicPartition, log *commitlog.Log) {
 	if !log.Loaded() {
 		return
 	}
-	if r := log.Recovered(); r.Kept {
-		d.cfg.Logger.Error("Truncated the log at damaged unflushed data; the removed records are kept in .lost files in its directory",
-			"topic", tp.Topic, "partition", tp.Partition, "bytes", r.TruncatedBytes, "reason", r.TruncatedReason,
-			"endOffset", log.EndOffset())
-	} else if r.TruncatedBytes > 0 {
+	if r := log.Recovered(); r.TruncatedBytes > 0 {
 		d.cfg.Logger.Warn("Truncated invalid unflushed data at the end of the log", "topic", tp.Topic, "partition", tp.Partition,
 			"bytes", r.TruncatedBytes, "reason", r.TruncatedReason, "endOffset", log.EndOffset())
 	}

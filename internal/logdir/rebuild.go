@@ -154,7 +154,7 @@ func (d *Dirs) exchange(p *partition, replacement *commitlog.Log) (*partition, e
 func (d *Dirs) moveLostFiles(from, to string) error {
 	entries, err := d.fs.ReadDir(from)
 	for _, e := range entries {
-		if commitlog.IsLostFile(e.Name()) {
+		if commitlog.IsLostFile(e.Name()) || commitlog.AwaitsRelease(e.Name()) {
 			err = errors.Join(err, d.fs.Rename(filepath.Join(from, e.Name()), filepath.Join(to, e.Name())), d.fs.SyncDir(to))
 		}
 	}

@@ -108,9 +108,6 @@ func (f *fetcher) replicate(fp *followedPartition, d *wire.FetchResponsePartitio
 		return
 	}
 	p.followWatermark(fp.role, d.HighWatermark, fp.offset)
-	if fp.offset >= d.HighWatermark {
-		p.releaseSalvaged()
-	}
 	if d.LogStartOffset > p.log.StartOffset() {
 		start := min(d.LogStartOffset, p.HighWatermark())
 		if err := p.log.AdvanceStartOffset(start); err != nil {

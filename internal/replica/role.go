@@ -20,6 +20,7 @@ func (p *Partition) setRole(mp *metadata.Partition, settings *topicConfig) {
 		p.trackMirrorStop()
 	default:
 		p.becomeFollower(mp)
+		p.releaseSalvaged(mp)
 	}
 }
 
@@ -66,7 +67,7 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 	if !sameEpoch {
 		p.coverRemote()
 	}
-	p.releaseSalvaged()
+	p.releaseSalvaged(mp)
 	// Requests use the role as soon as it is stored, so the log's epoch and the offsets above must be in place by then.
 	p.becomeLeader(next, sameEpoch, mp.Replicas)
 	if next.unreplicated && !sameEpoch && p.watermark.Load() != unknownOffset {

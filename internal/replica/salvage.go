@@ -112,12 +112,15 @@ func (s *Set) metadataOf(p *Partition) *metadata.Partition {
 	return topic.Partition(p.number)
 }
 
-// releaseSalvaged releases the data preserved by salvage. It is called once the replica has caught up or become the
-// leader.
-func (p *Partition) releaseSalvaged() {
-	lost, err := p.log.ReleaseSalvaged()
+// releaseSalvaged releases the data that recovery or salvage removed from the log, once the replica is in sync. Reaching the
+// leader's high watermark is not enough, because that of a new leader can be outdated.
+func (p *Partition) releaseSalvaged(mp *metadata.Partition) {
+	if mp.Leader == metadata.NoLeader || !slices.Contains(mp.ISR, p.topic.set.o.BrokerID) {
+		return
+	}
+	lost, err := p.log.ReleaseSalvaged(len(mp.ISR)+len(mp.ELR) == 1)
 	if p.report(err) == nil && len(lost) > 0 {
-		p.topic.set.log.Error("Some records removed from a corrupt log could not be recovered from any replica; the removed data is "+
+		p.topic.set.log.Error("Some records removed from a damaged log could not be recovered from any replica; the removed data is "+
 			"preserved in the listed files",
 			"topic", p.topic.Name, "partition", p.number, "files", lost)
 	}
