@@ -41,6 +41,19 @@ func (e Effective) IsSet(name string) bool {
 	return e.Static.IsSet(name)
 }
 
+// Overridden returns the sorted keys whose static value has no effect because the cluster has another default. A cluster stores some
+// defaults by itself, such as log.durability and min.insync.replicas. Sensitive keys are omitted.
+func (e Effective) Overridden() (names []string) {
+	for _, name := range sortedKeys(e.Cluster) {
+		value, source, _ := e.Get(name)
+		if d, ok := Broker(name); ok && !d.Sensitive() && source == SourceDynamicDefaultBroker &&
+			e.Static.IsSet(name) && value != e.Static.String(name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // level is a source of dynamic values.
 type level struct {
 	configs map[string]string

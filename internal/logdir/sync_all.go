@@ -29,6 +29,25 @@ func (d *Dirs) SyncAll() error {
 	return errors.Join(errs...)
 }
 
+// SyncLoaded syncs all records that the logs have at the time of the call. Unlike SyncAll, it may run while they are in use. A directory
+// that fails goes offline.
+func (d *Dirs) SyncLoaded() {
+	for _, dd := range d.dirs {
+		all := d.inDir(dd)
+		err := d.syncConcurrently(len(all), func(i int) error {
+			if l := all[i].log; l != nil && l.Loaded() {
+				if err := l.Sync(); !isClosed(err) { // a closed log has been deleted, or replaced by a synced one
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			d.fail(dd, err)
+		}
+	}
+}
+
 func (d *Dirs) syncDir(dd *dataDir) error {
 	var tails []*commitlog.Log
 	for _, p := range d.inDir(dd) {

@@ -26,16 +26,17 @@ const (
 // durability tracks the effective log.durability. The setting is recorded once for the whole cluster, because an
 // acknowledgement also depends on the followers' disks. Until it is recorded, each node uses its own configuration.
 type durability struct {
-	logged bool          // the current setting was logged
 	record chan struct{} // capacity 1; signaled if the setting is in this node's file but not yet recorded
 	stop   chan struct{}
 	done   chan struct{}
 
-	effective atomic.Bool // mirrors fsync for readers that must not block on mu
+	effective atomic.Bool    // log.durability is fsync
+	syncing   sync.WaitGroup // calls of claimOnceSynced
 
-	mu    sync.Mutex // held while the directories are updated
-	fsync bool
-	epoch int64 // this process's broker epoch, once known
+	mu       sync.Mutex // held while the directories are updated
+	switches int        // number of times that the setting has changed
+	synced   bool       // all acknowledged records are synced, including those from before fsync was enabled
+	epoch    int64      // this process's broker epoch, once known
 }
 
 func newDurability() *durability {
@@ -43,11 +44,7 @@ func newDurability() *durability {
 }
 
 // fsyncs reports whether acknowledged records are synced (log.durability=fsync).
-func (n *Node) fsyncs() bool {
-	n.durability.mu.Lock()
-	defer n.durability.mu.Unlock()
-	return n.durability.fsync
-}
+func (n *Node) fsyncs() bool { return n.durability.effective.Load() }
 
 // syncBeforeRegistration syncs the data written by earlier processes. With log.durability=fsync, all records in the
 // logs can then be acknowledged. The sync also makes the records that a killed process acknowledged durable; a
@@ -80,17 +77,9 @@ func (n *Node) incarnation() wire.UUID {
 func (n *Node) applyDurability(image *metadata.Image, e *config.Effective) {
 	value, source, _ := e.Get(durabilityKey)
 	recorded := source == config.SourceDynamicDefaultBroker
-	own := n.cfg.String(durabilityKey)
-	d := n.durability
-	switch set := n.cfg.IsSet(durabilityKey); {
-	case d.logged || !n.isBroker():
-	case recorded && set && own != value:
-		n.log.Warn(fmt.Sprintf("Ignoring %s=%s in this node's configuration because the cluster uses %s. To change it for all nodes, run: "+
-			"kafka-configs --alter --entity-type brokers --entity-default --add-config %s=%s", durabilityKey, own, value, durabilityKey, own))
-	case !recorded && set:
-		sched.Notify(d.record)
+	if !recorded && n.cfg.IsSet(durabilityKey) {
+		sched.Notify(n.durability.record)
 	}
-	d.logged = true
 	if fsync := value == durableFsync; fsync != n.fsyncs() {
 		n.switchDurability(fsync, image)
 	}
@@ -98,7 +87,7 @@ func (n *Node) applyDurability(image *metadata.Image, e *config.Effective) {
 
 // applyJournal enables or disables the journals. Apache Kafka cannot replay them.
 func (n *Node) applyJournal(image *metadata.Image) {
-	n.dirs.SetJournal(n.durability.effective.Load() && n.isBroker() && n.cfg.Long(journalBytesKey) > 0 && image.HasOwnFormats())
+	n.dirs.SetJournal(n.fsyncs() && n.isBroker() && n.cfg.Long(journalBytesKey) > 0 && image.HasOwnFormats())
 }
 
 // journalBytes returns the size of a new journal in dir: log.journal.bytes, but at most 5% of the available space.
@@ -125,12 +114,13 @@ func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
 	d := n.durability
 	d.effective.Store(fsync)
 	d.mu.Lock()
-	d.fsync = fsync
+	d.switches++
+	switches := d.switches
+	d.synced = fsync && first
 	if b := image.Broker(n.cfg.NodeID()); b != nil {
 		d.epoch = b.Epoch
 	}
-	// If fsync is enabled at run time, the marker is not written until the next start.
-	if err := n.claimLocked(fsync && first); err != nil {
+	if err := n.claimLocked(); err != nil {
 		n.log.Error("Failed to write the broker epoch to every data directory", "err", err)
 	}
 	d.mu.Unlock()
@@ -139,6 +129,27 @@ func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
 	} else {
 		n.replicas.SetFlusher(nil)
 	}
+	if fsync && !first {
+		d.syncing.Go(func() { n.claimOnceSynced(switches) })
+	}
+}
+
+// claimOnceSynced syncs the records that were acknowledged before fsync was enabled, which takes too long for the metadata publisher.
+// It then writes the marker, unless the setting has changed again.
+func (n *Node) claimOnceSynced(switches int) {
+	n.dirs.SyncLoaded()
+	d := n.durability
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.switches != switches {
+		return
+	}
+	d.synced = true
+	if err := n.claimLocked(); err != nil {
+		n.log.Error("Failed to write the broker epoch to every data directory", "err", err)
+		return
+	}
+	n.log.Info("The records from before log.durability=fsync was enabled are on disk")
 }
 
 // noteRegistration saves this process's broker epoch in the data directories before the
@@ -148,17 +159,17 @@ func (n *Node) noteRegistration(epoch int64) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.epoch = epoch
-	return n.claimLocked(d.fsync)
+	return n.claimLocked()
 }
 
 // claimLocked stores the broker epoch and whether all records acknowledged in that epoch are synced. The caller must
 // hold durability.mu.
-func (n *Node) claimLocked(fsync bool) error {
+func (n *Node) claimLocked() error {
 	if n.cfg.IsStandalone() {
 		n.dirs.SetBrokerEpoch(n.durability.epoch)
 		return nil
 	}
-	return n.dirs.Registered(n.durability.epoch, fsync)
+	return n.dirs.Registered(n.durability.epoch, n.durability.synced)
 }
 
 // runRecordDurability stores this node's log.durability as the cluster default, unless one exists.

@@ -118,3 +118,14 @@ func TestDurabilityIsClusterWide(t *testing.T) {
 	defer n.stop()
 	recorded("fsync")
 }
+
+func TestEditedMinISRIsReportedAsIgnored(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	start(t, dir).stop()
+	n := start(t, dir, "min.insync.replicas=2")
+	defer n.stop()
+	if !strings.Contains(n.text.String(), "Ignoring min.insync.replicas=2 in this node's configuration because the cluster uses 1.") {
+		t.Errorf("nobody was told that the file does not count:\n%s", n.text)
+	}
+}

@@ -46,7 +46,7 @@ func (n *Node) watchDisks() {
 				n.quorum.ProbeDisk()
 			}
 		},
-		Syncs: n.durability.effective.Load, Fenced: func() bool { return n.registrar.Fenced.Load() },
+		Syncs: n.fsyncs, Fenced: func() bool { return n.registrar.Fenced.Load() },
 		Disconnect: func() { n.server.Disconnect() }, SendHeartbeat: n.heartbeatNow,
 	})
 }

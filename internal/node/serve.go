@@ -215,6 +215,7 @@ func (n *Node) stopBroker() {
 		n.durability.close()
 	}
 	n.unobserve()
+	n.durability.syncing.Wait()
 	if n.mirrors != nil {
 		n.mirrors.Close()
 	}

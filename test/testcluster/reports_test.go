@@ -10,9 +10,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/health"
+	"github.com/brolga-io/brolga/internal/vfs"
 )
 
 // copiesOfRemovedRecords returns the suffixes of the files in which m keeps records that it removed from t-0.
@@ -130,4 +132,79 @@ func TestPowerFailuresUnderLoadAreNotReported(t *testing.T) {
 			})
 		})
 	}
+}
+
+func (c *Cluster) setDurability(value string) {
+	resps, err := c.Admin().AlterBrokerConfigs(context.Background(), []kadm.AlterConfig{{Name: "log.durability", Value: &value}})
+	c.noError(err)
+	c.noError(resps[0].Err)
+	time.Sleep(100 * time.Millisecond)
+}
+
+// TestDurabilityChangedAtRunTime cuts the power of all nodes, which lose everything that is not synced. They may claim to have all
+// records only if that is true.
+func TestDurabilityChangedAtRunTime(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		change func(c *Cluster)
+		intact bool
+	}{
+		"enabled": {func(c *Cluster) { c.setDurability("fsync") }, true},
+		"enabled, but not synced yet": {func(c *Cluster) {
+			for _, m := range c.Members {
+				m.inject.Store(new(vfs.Injector(delayPartitionSyncs)))
+			}
+			c.setDurability("fsync")
+		}, false},
+		"disabled": {func(c *Cluster) {
+			c.setDurability("fsync")
+			c.setDurability("os")
+			c.produceValues("unsynced")
+		}, false},
+		"disabled while syncing": {func(c *Cluster) {
+			for _, m := range c.Members {
+				m.inject.Store(new(vfs.Injector(delayPartitionSyncs)))
+			}
+			c.setDurability("fsync")
+			c.setDurability("os")
+			time.Sleep(3 * time.Second)
+			c.produceValues("unsynced")
+		}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			Run(t, 1, 3, nil, func(c *Cluster) {
+				c.CreateTopic("t", 1)
+				c.produceValues("first", "last")
+				tc.change(c)
+				for _, m := range c.Members {
+					synced := m.files.CrashClone(vfs.CrashOptions{})
+					m.LosePower()
+					m.files = synced
+					m.inject.Store(nil)
+				}
+				c.Members[0].Start()
+				c.Members[1].Start()
+				c.AwaitBrokers(2)
+				registrations := c.log.matching(regexp.MustCompile(`Registering broker .* intact=(\w+)`))
+				for _, r := range registrations[len(c.Members):] {
+					if r[1] != fmt.Sprint(tc.intact) {
+						t.Errorf("after the power failure: %s", r[0])
+					}
+				}
+				if !tc.intact {
+					return
+				}
+				if got := c.committedValues("last"); len(got) != 2 {
+					t.Errorf("read %q", got)
+				}
+			})
+		})
+	}
+}
+
+func delayPartitionSyncs(op vfs.Op, name string) error {
+	if op == vfs.OpSync && name == firstSegment {
+		time.Sleep(time.Second) // simulated time
+	}
+	return nil
 }
