@@ -141,6 +141,7 @@ func (d *doctor) diagnoseBroker(t *inspect.ClusterView, n admin.Node) error {
 		return errors.Is(err, fs.ErrNotExist) || d.env.ContainerConfig != nil
 	}
 	d.checkSettings(s)
+	d.checkOverridden(s, entries)
 	routes := d.brokerRoutes(values, n)
 	var open []string
 	for _, r := range routes {

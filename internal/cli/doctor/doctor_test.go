@@ -161,6 +161,24 @@ func TestDoctorFixesApplyToRunningBroker(t *testing.T) {
 	r.lacks(t, "min.insync.replicas exceeds")
 }
 
+func TestDoctorFindsSettingsThatTheClusterOverrides(t *testing.T) {
+	t.Parallel()
+	b := clitest.StartBroker(t, 1, "log.durability=fsync", "min.insync.replicas=1", "message.max.bytes=5000")
+	_, r := runDoctor(t, "--bootstrap-server", b.Bootstrap)
+	r.lacks(t, "has no effect")
+	clitest.RunBrolga(t, "configs", "--alter", "--entity-type", "brokers", "--entity-default", "--bootstrap-server", b.Bootstrap,
+		"--add-config", "log.durability=os,min.insync.replicas=2,message.max.bytes=6000,log.retention.ms=1000000")
+	_, r = runDoctor(t, "--bootstrap-server", b.Bootstrap)
+	r.lacks(t, "log.retention.ms")
+	for _, own := range []string{"log.durability=fsync", "min.insync.replicas=1", "message.max.bytes=5000"} {
+		for _, line := range r.finding(t, warning, own+" in the broker's configuration has no effect").Fix[1:] {
+			clitest.RunBrolga(t, strings.Fields(line)[1:]...)
+		}
+	}
+	_, r = runDoctor(t, "--bootstrap-server", b.Bootstrap)
+	r.lacks(t, "has no effect")
+}
+
 func TestDoctorFindsUnresolvableAdvertisedAddress(t *testing.T) {
 	t.Parallel()
 	bootstrap, controller := "127.0.0.1:"+clitest.ClosedPort(t), "127.0.0.1:"+clitest.ClosedPort(t)

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
 	"github.com/brolga-io/brolga/internal/config"
@@ -45,6 +47,24 @@ func (d *doctor) checkSettings(s *nodeSettings) {
 	d.checkReplication(s)
 	d.checkControllers(s)
 	d.checkTemporaryDirs(s)
+}
+
+// checkOverridden reports the values in a broker's file that have no effect because the cluster has another default. A cluster stores
+// some defaults by itself, so the operator may not know about them.
+func (d *doctor) checkOverridden(s *nodeSettings, entries []kmsg.DescribeConfigsResponseResourceConfig) {
+	for _, e := range entries {
+		if e.Source != kmsg.ConfigSourceDynamicDefaultBrokerConfig || e.Value == nil {
+			continue
+		}
+		for _, own := range e.ConfigSynonyms {
+			if own.Source != kmsg.ConfigSourceStaticBrokerConfig || own.Name != e.Name || own.Value == nil || *own.Value == *e.Value {
+				continue
+			}
+			what := fmt.Sprintf("%s=%s in the broker's configuration has no effect, because the cluster uses %s", e.Name, *own.Value, *e.Value)
+			fix := append([]string{"# Correct the configuration, or apply its value to all brokers:"}, s.set(e.Name, *own.Value)...)
+			d.addFinding(warning, s.brokerIDs, what, fix...)
+		}
+	}
 }
 
 // checkTemporaryDirs reports data directories whose path is in a temporary directory.

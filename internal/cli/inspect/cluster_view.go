@@ -211,6 +211,7 @@ func describeConfigsRequest(broker int32, names ...string) *kmsg.DescribeConfigs
 	resource := kmsg.NewDescribeConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeBroker, fmt.Sprint(broker)
 	resource.ConfigNames = names
+	req.IncludeSynonyms = true
 	req.Resources = append(req.Resources, resource)
 	return req
 }
