@@ -308,6 +308,13 @@ func TestCommandsOnAStoppedNode(t *testing.T) {
 	for _, line := range []string{"log accept-loss " + dir + "/t-0", "quorum recover " + settings} {
 		step{line: line, asks: true}.check(t, func() string { return fileState(dir) })
 	}
+	if err := os.Truncate(filepath.Join(dir, "t-0", "00000000000000000000.log"), 20); err != nil {
+		t.Fatal(err)
+	}
+	step{line: "log accept-loss " + dir, asks: true}.check(t, func() string { return fileState(dir) })
+	if out := run("log accept-loss " + dir); out.code != 0 {
+		t.Errorf("the directory still needs a repair: %+v", out)
+	}
 }
 
 func TestSecurityFlags(t *testing.T) {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"io"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -8,11 +9,21 @@ import (
 	"github.com/brolga-io/brolga/internal/cli"
 	"github.com/brolga-io/brolga/internal/cli/inspect"
 	"github.com/brolga-io/brolga/internal/cli/native"
+	"github.com/brolga-io/brolga/internal/cli/ops"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/cluster/recovery"
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
+
+// logCommand returns `brolga log`.
+func logCommand(env *process.Env) *cobra.Command {
+	cmd := ops.LogCommand(env, func(out io.Writer, dir string, dryRun bool) (bool, error) {
+		return recovery.Host{Stdout: out, FS: vfs.OS, Now: time.Now}.RecoverOnlyVoter(dir, dryRun)
+	})
+	cmd.GroupID = cli.Operations
+	return cmd
+}
 
 // quorumCommand returns `brolga quorum`.
 func quorumCommand(env *process.Env) *cobra.Command {

@@ -31,7 +31,7 @@ func main() {
 func launchers(env *process.Env) []*cobra.Command {
 	return []*cobra.Command{
 		daemon.ServerCommand(env), daemon.ConsoleCommand(env), daemon.RegistryCommand(env, nil), lab.Command(env),
-		quorumCommand(env), containerCommand(env),
+		logCommand(env), quorumCommand(env), containerCommand(env),
 		kubernetes.Command(kubernetes.Host{
 			Stdout: env.Stdout, Stderr: env.Stderr, Environ: os.Environ(),
 			Server: runContainerServer, Console: daemon.RunConsole, Registry: runRegistry,

@@ -34,7 +34,7 @@ func families(env *process.Env) map[string][]*cobra.Command {
 			withKafkaTool(env, balance.Command(env), cluster.Subcommands()),
 			withKafkaTool(env, backup.StorageCommand(env), cluster.StorageSubcommands()),
 			backup.Command(env), backup.RestoreCommand(env), mirror.Command(env),
-			doctor.Command(env), ops.HealthCommand(env), ops.ConfigCommand(env), ops.LogCommand(env),
+			doctor.Command(env), ops.HealthCommand(env), ops.ConfigCommand(env),
 		},
 		setup: {
 			completionCommand(env), versionCommand(env),

@@ -24,10 +24,9 @@ func AcceptLoss(fsys vfs.FS, path string, now func() int64, confirm func(*commit
 	}
 	return whileStopped(fsys, dir, func(points, starts offsets, foreign bool) error {
 		if journal.Exists(fsys, dir) {
-			return fmt.Errorf("%s has a journal that has not been replayed; start the broker, stop it normally, and try again", dir)
+			return fmt.Errorf("%s has a journal that has not been replayed; specify that directory instead of the partition", dir)
 		}
-		plan, err := commitlog.PlanLoss(path, commitlog.Options{
-			Env:           &commitlog.Env{FS: fsys, Now: now, FDs: commitlog.NewFDCache(0)},
+		plan, err := planLoss(fsys, path, now, commitlog.Options{
 			RecoveryPoint: lookup(points, tp), LogStartOffset: lookup(starts, tp), Adopt: foreign,
 		})
 		if err != nil || !confirm(plan) || plan.Empty() {
@@ -40,23 +39,26 @@ func AcceptLoss(fsys vfs.FS, path string, now func() int64, confirm func(*commit
 	})
 }
 
+func planLoss(fsys vfs.FS, path string, now func() int64, o commitlog.Options) (*commitlog.LossPlan, error) {
+	o.Env = &commitlog.Env{FS: fsys, Now: now, FDs: commitlog.NewFDCache(0)}
+	return commitlog.PlanLoss(path, o)
+}
+
 // IsDataDir reports whether path is a formatted data directory.
 func IsDataDir(fsys vfs.FS, path string) bool { return exists(fsys, path, metaName) }
 
 // AcceptJournalLoss gives up the damaged journal of the data directory dir if confirm, which is told about the damage, returns true.
-// It fails if the journal is not damaged, or if a broker is using the directory.
+// It does nothing if the journal is not damaged, and fails if a broker is using the directory.
 func AcceptJournalLoss(fsys vfs.FS, dir string, confirm func(damage error) bool) error {
 	return whileStopped(fsys, dir, func(points, _ offsets, foreign bool) error {
-		intact := fmt.Errorf("%s is not a partition directory, and has no damaged journal; specify a partition directory, such as %s",
-			dir, filepath.Join(dir, "orders-0"))
 		if !hasJournal(fsys, dir, points, exists(fsys, dir, cleanShutdownName)) {
-			return intact
+			return nil
 		}
 		c, damage := readJournal(fsys, dir, points, foreign)
 		switch {
 		case damage == nil:
 			c.Close()
-			return intact
+			return nil
 		case errors.Is(damage, fs.ErrPermission):
 			return damage
 		case !confirm(damage):

@@ -187,9 +187,10 @@ func TestDamagedJournalNeedsTheOperator(t *testing.T) {
 			d, _ := w.openJournaled()
 			w.must(d.Registered(7, true))
 			w.loseUnsynced()
-			if err := AcceptJournalLoss(w.fs, "data", func(error) bool { return true }); err == nil {
+			w.must(AcceptJournalLoss(w.fs, "data", func(error) bool {
 				t.Fatal("an intact journal was given up")
-			}
+				return true
+			}))
 			damage(w)
 			for _, accept := range []bool{false, true} {
 				if _, err := Open(w.cfg, w.fs, w.now); err == nil || !strings.Contains(err.Error(), "brolga log accept-loss") {

@@ -39,6 +39,8 @@ func Salvage(fsys vfs.FS, dir string, o Observer) (Stored, error) {
 	}
 	s, err = inspect(overlay, dir, o)
 	s.Term, s.Damage = max(old.Term, mark.term, uint64(s.LastEpoch)), damage
+	s.RaftID = old.RaftID
+	s.HadPeers = len(old.Bindings) > 0
 	s.LostEndOffset = max(old.SyncedOffset, mark.offset, r.snapshotEnd, s.EndOffset)
 	return s, err
 }

@@ -39,7 +39,7 @@ func (s *Set) salvage(p *Partition, home logdir.DirAssignment, settings *topicCo
 
 // acceptLossAdvice says how to repair a log that has no intact replica.
 const acceptLossAdvice = "stop the broker, and either restore the file or run `brolga log accept-loss PARTITION-DIRECTORY`, " +
-	"which shows the lost offsets first"
+	"which shows the lost offsets first; given the data directory, it repairs all partitions"
 
 // toleratesDeletion reports whether deleting the oldest segment files by hand amounts to early retention. That is not so if
 // other replicas would delete their copies too, or if the oldest records of a compacted or internal topic are still current.

@@ -1,7 +1,11 @@
 package ops
 
 import (
+	"crypto/rand"
+	"io"
+	"maps"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,8 +17,12 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// LogCommand returns `brolga log`, which works on the partition directories of a stopped broker.
-func LogCommand(env *process.Env) *cobra.Command {
+// MetadataRepair repairs the metadata log of a single node in a data directory, and reports whether it was damaged. A dry run
+// describes the loss to out instead.
+type MetadataRepair func(out io.Writer, dir string, dryRun bool) (damaged bool, err error)
+
+// LogCommand returns `brolga log`, which works on the directories of a stopped broker.
+func LogCommand(env *process.Env, repair MetadataRepair) *cobra.Command {
 	acceptLoss := native.New(env, native.Spec{
 		Use:   "accept-loss PARTITION-DIRECTORY | DATA-DIRECTORY",
 		Short: "Give up the unreadable records of a partition that has no intact replica",
@@ -24,10 +32,12 @@ A copy of each damaged file is kept with the suffix .lost.
 
 You do not need this command if another replica is intact: the broker repairs the log itself.
 
-With a directory of log.dirs, the command gives up that directory's damaged journal instead.`,
+With a directory of log.dirs, the command repairs all its partitions, its journal and the metadata
+log of a single node. That makes a copy of a running node usable.`,
 		Example:  "brolga log accept-loss /var/lib/brolga/orders-0 --dry-run",
 		Args:     cobra.ExactArgs(1),
-		Complete: []native.Names{native.Files}, Effect: native.Destroys, Run: acceptLogLoss,
+		Complete: []native.Names{native.Files}, Effect: native.Destroys,
+		Run: func(c *native.Call, args []string) error { return acceptLogLoss(c, args[0], repair) },
 	})
 	return native.Family("log", "Repair the log of a partition on a stopped broker", acceptLoss)
 }
@@ -39,9 +49,9 @@ If the machine lost power, any partition in this directory may lack the records 
 lost, and their offsets are used again. The journal files are kept with the suffix .lost.
 `
 
-func acceptLogLoss(c *native.Call, args []string) error {
+func acceptLogLoss(c *native.Call, path string, repair MetadataRepair) error {
 	env := c.Env
-	dir, err := filepath.Abs(args[0])
+	dir, err := filepath.Abs(path)
 	if err != nil {
 		return err
 	}
@@ -55,13 +65,9 @@ func acceptLogLoss(c *native.Call, args []string) error {
 		return accepted
 	}
 	if logdir.IsDataDir(vfs.OS, dir) {
-		err = logdir.AcceptJournalLoss(vfs.OS, dir, func(damage error) bool {
-			env.Outf(journalLoss, dir, damage)
-			return confirm()
-		})
+		err = acceptDirLoss(c, dir, repair, confirm)
 	} else {
-		now := func() int64 { return time.Now().UnixMilli() }
-		err = logdir.AcceptLoss(vfs.OS, dir, now, func(plan *commitlog.LossPlan) bool {
+		err = logdir.AcceptLoss(vfs.OS, dir, nowMs, func(plan *commitlog.LossPlan) bool {
 			if plan.Empty() {
 				env.Outf("The log of %s is intact. Nothing was changed.\n", filepath.Base(dir))
 				return false
@@ -79,6 +85,46 @@ func acceptLogLoss(c *native.Call, args []string) error {
 		env.Outln("\nThe loss was accepted. You can start the broker.")
 	}
 	return declined
+}
+
+func nowMs() int64 { return time.Now().UnixMilli() }
+
+// acceptDirLoss shows everything that a data directory has lost, and gives it up if confirm returns true.
+func acceptDirLoss(c *native.Call, dir string, repair MetadataRepair, confirm func() bool) error {
+	env := c.Env
+	stopped := logdir.StoppedDir{FS: vfs.OS, Path: dir, Now: nowMs, NewID: func() (id logdir.UUID) {
+		_, _ = rand.Read(id[:]) // crypto/rand.Read never returns an error
+		return id
+	}}
+	loss, err := stopped.PlanLoss()
+	if err != nil {
+		return err
+	}
+	if loss.Journal != nil {
+		env.Outf(journalLoss+"\n", dir, loss.Journal)
+	}
+	plans := map[string]any{}
+	for _, name := range slices.Sorted(maps.Keys(loss.Logs)) {
+		plans[name] = lossDocument(loss.Logs[name])
+		printLossPlan(env, name, loss.Logs[name])
+		env.Outln("")
+	}
+	c.Set("plans", plans)
+	metadataDamaged, err := repair(env.Stdout, dir, true)
+	switch {
+	case err != nil:
+		return err
+	case loss.Empty() && !metadataDamaged:
+		env.Outf("The partitions in %s are intact. Nothing was changed.\n", dir)
+		return nil
+	case !confirm():
+		return nil
+	}
+	if err := stopped.AcceptLoss(loss); err != nil || !metadataDamaged {
+		return err
+	}
+	_, err = repair(env.Stdout, dir, false)
+	return err
 }
 
 func printLossPlan(env *process.Env, partition string, plan *commitlog.LossPlan) {

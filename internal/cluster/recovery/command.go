@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/quorum"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -60,17 +62,50 @@ func (h Host) Recover(cfg *config.Static, dryRun bool) (summary Summary, err err
 	if err := h.Confirm(s.question()); err != nil {
 		return summary, err
 	}
-	backup, err := s.backUp(h.Now())
-	if err != nil {
-		return summary, fmt.Errorf("Failed to back up the metadata log, so nothing was changed: %w", err)
+	if summary.Backup, err = s.replaceLog(h.Now()); err != nil {
+		return summary, err
 	}
-	if err := s.recover(h.Now()); err != nil {
-		return summary, fmt.Errorf("The recovery failed; the old metadata log is in %s. Fix the cause and run the command again: %w",
-			backup, err)
-	}
-	summary.Backup = backup
-	s.reportNextSteps(h.Stdout, backup)
+	s.reportNextSteps(h.Stdout, summary.Backup)
 	return summary, nil
+}
+
+// RecoverOnlyVoter is Recover for the data directory of a single node, without its configuration and without a question. It does nothing
+// unless dir has partitions and the damaged metadata log of a controller that has never had a peer, and reports whether it has.
+func (h Host) RecoverOnlyVoter(dir string, dryRun bool) (damaged bool, err error) {
+	meta, err := logdir.ReadMetaProperties(h.FS, dir)
+	if err != nil || !logdir.HoldsMetadataLog(h.FS, dir) || len(logdir.Partitions(h.FS, dir)) == 0 {
+		return false, err
+	}
+	cfg, err := config.Load(config.Standalone(), []string{fmt.Sprint("node.id=", meta.NodeID), "log.dirs=" + dir})
+	if err != nil {
+		return false, err
+	}
+	s, err := openSurvivor(h.FS, cfg, dryRun)
+	if err != nil {
+		return false, err
+	}
+	defer func() { err = errors.Join(err, s.lock.Close()) }()
+	alone := s.stored.RaftID == quorum.InitialRaftID(meta.NodeID) && !s.stored.HadPeers && len(s.otherVoters()) == 0
+	if s.stored.Damage == nil || !alone {
+		return false, nil
+	}
+	if dryRun {
+		s.report(h.Stdout)
+		return true, nil
+	}
+	_, err = s.replaceLog(h.Now())
+	return true, err
+}
+
+// replaceLog backs up the metadata log, recovers it, and returns the path of the backup.
+func (s *survivor) replaceLog(now time.Time) (backup string, err error) {
+	if backup, err = s.backUp(now); err != nil {
+		return "", fmt.Errorf("Failed to back up the metadata log, so nothing was changed: %w", err)
+	}
+	if err := s.recover(now); err != nil {
+		return "", fmt.Errorf("The recovery failed; the old metadata log is in %s. Fix the cause and run the command again: %w", backup, err)
+	}
+	return backup, nil
 }
 
 func (s *survivor) question() string {
