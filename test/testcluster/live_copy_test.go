@@ -100,7 +100,8 @@ func TestCopyOfRunningNode(t *testing.T) {
 			c.Heal("t")
 			c.produceValues("after")
 			got := c.committedValues("after")
-			if slices.ContainsFunc(want, func(v string) bool { return !slices.Contains(got, v) }) || strings.Contains(fmt.Sprint(got), "aborted") {
+			missing := slices.ContainsFunc(want, func(v string) bool { return !slices.Contains(got, v) })
+			if missing || strings.Contains(fmt.Sprint(got), "aborted") {
 				c.T.Errorf("seed %d: read %q", seed, got)
 			}
 			offsets, err := c.Admin().FetchOffsets(ctx, "g")
