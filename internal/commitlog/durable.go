@@ -74,14 +74,19 @@ func (l *Log) syncSegmentsLocked() error {
 	if l.journaled.Load() == 0 || l.end.Load() == l.recoveryPoint.Load() {
 		return nil
 	}
-	job := &syncJob{l: l, dir: l.flush.durable != l.flush.created}
-	defer job.release()
-	err := l.collectDirtyLocked(job)
-	if err == nil {
-		err = job.run()
+	for point := l.recoveryPoint.Load(); ; {
+		job := &syncJob{l: l}
+		if err := l.collectDirtyLocked(job, point); err != nil {
+			job.release()
+			return l.failLocked("sync", err)
+		}
+		job.dir = !job.partial && l.flush.durable != l.flush.created
+		if err := job.run(); err != nil {
+			return l.failLocked("sync", err)
+		}
+		if !job.partial {
+			return nil
+		}
+		point = job.end
 	}
-	if err != nil {
-		return l.failLocked("sync", err)
-	}
-	return nil
 }

@@ -69,10 +69,17 @@ func (l *Log) Sync() error {
 	l.acquireSync()
 	defer l.releaseSync()
 	job, err := l.beginSync()
-	if err != nil || job == nil {
-		return err
+	for target := l.end.Load(); job != nil; job, err = l.beginSync() {
+		if err := l.finishSync(job); err != nil || !job.partial || job.end >= target {
+			return err
+		}
 	}
-	err = job.run()
+	return err
+}
+
+// finishSync runs a job and advances the recovery point.
+func (l *Log) finishSync(job *syncJob) error {
+	err := job.run()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed && errors.Is(err, fs.ErrNotExist) {
@@ -106,6 +113,7 @@ type syncJob struct {
 	epochs      []byte // new contents of the leader epoch checkpoint, or nil
 	dir, parent bool
 	end         int64
+	partial     bool // end is the base offset of a segment that is left for the next job
 	truncations int
 	created     int
 }
@@ -137,7 +145,7 @@ func (l *Log) beginSync() (*syncJob, error) {
 	}
 	job := &syncJob{l: l, end: end, dir: l.flush.dirDirty, parent: l.flush.parentDirty, txns: l.flush.txnDirty,
 		truncations: l.flush.truncations, created: l.flush.created, epochs: l.epochsToWriteLocked()}
-	if err := l.collectDirtyLocked(job); err != nil {
+	if err := l.collectDirtyLocked(job, l.recoveryPoint.Load()); err != nil {
 		job.release()
 		return nil, l.failLocked("open segment in", err)
 	}
@@ -150,15 +158,22 @@ func (l *Log) beginSync() (*syncJob, error) {
 	return job, nil
 }
 
-// collectDirtyLocked opens the segments that extend beyond the recovery point. Indexes are synced once, after their
+// maxSyncFiles is the number of open files at which a job takes no further segment. It allows for a sealed segment with its indexes,
+// and the active one.
+const maxSyncFiles = 4
+
+// collectDirtyLocked opens the first few segments that extend beyond point. Indexes are synced once, after their
 // segment is sealed; those of the active segment are verified during recovery.
-func (l *Log) collectDirtyLocked(job *syncJob) error {
+func (l *Log) collectDirtyLocked(job *syncJob, point int64) error {
 	list := l.segmentList()
-	point := l.recoveryPoint.Load()
 	for i, s := range list {
 		active := i == len(list)-1
 		if !active && list[i+1].base <= point {
 			continue
+		}
+		if len(job.files) >= maxSyncFiles {
+			job.end, job.partial = s.base, true
+			return nil
 		}
 		h, err := l.openLog(s)
 		if !active && errors.Is(err, ErrCorrupt) {
@@ -215,6 +230,7 @@ func (j *syncJob) run() error {
 			return err
 		}
 	}
+	j.release()
 	if j.parent {
 		if err := j.l.syncPartitionMetadata(); err != nil {
 			return err
