@@ -156,10 +156,10 @@ func (l *Log) VerifySlice(s *Slice) error {
 		return nil
 	}
 	v := segmentView{l: l, s: s.seg, size: s.pos + int64(s.n), bound: noTruncation}
-	_, _, err := v.intactPrefix(s.h.f, s.pos, s.FirstOffset, int64(s.n))
+	_, _, err := v.intactPrefix(s.source(), s.pos, s.FirstOffset, int64(s.n))
 	// This is checked after the read, because a truncation during the read makes intact batches look corrupt.
-	if s.truncated() {
-		return nil // sending a truncated slice fails anyway
+	if s.truncated() || errors.Is(err, ErrSegmentRemoved) {
+		return nil // sending such a slice fails anyway
 	}
 	return err
 }

@@ -40,6 +40,8 @@ var (
 	ErrInvalidBatch = errors.New("invalid batch")
 	// ErrTruncated indicates that the batches of a Slice were truncated after the Slice was returned.
 	ErrTruncated = errors.New("the log was truncated during the read")
+	// ErrSegmentRemoved indicates that the segment of a Slice was removed after Park had closed its file.
+	ErrSegmentRemoved = errors.New("the segment was removed during the read")
 	// ErrClosed indicates that the log was closed or deleted.
 	ErrClosed = errors.New("log is closed")
 )

@@ -2,6 +2,7 @@ package commitlog
 
 import (
 	"io/fs"
+	"math"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -11,8 +12,14 @@ import (
 
 // FDCache limits the number of file descriptors that a set of logs keeps open. Evicted files are reopened on demand.
 // Eviction uses CLOCK, an approximation of LRU that needs no lock on access.
+//
+// Files in use cannot be evicted, so their number is limited too: parked slices get half of the descriptors, and the file
+// operations of clients about a quarter. The rest is left for replication and background work. See DESIGN.md.
 type FDCache struct {
-	max int
+	max     int
+	files   atomic.Int32 // open descriptors, including those that were removed from the cache while in use
+	parked  atomic.Int32 // descriptors that parked slices keep open
+	clients gate
 
 	// mu guards open, hand and handle.slot. All logs share it, so files are opened and closed outside it.
 	mu   sync.Mutex
@@ -20,13 +27,35 @@ type FDCache struct {
 	hand int
 }
 
-// NewFDCache returns a cache that holds up to max descriptors (at least 8). Files that are in use stay open even if
-// they are evicted.
-func NewFDCache(max int) *FDCache {
-	if max < 8 {
-		max = 8
+// NewFDCache returns a cache that holds up to size descriptors (at least 8). It exceeds that size only while all of its files are
+// in use.
+func NewFDCache(size int) *FDCache {
+	const minClients = 8
+	c := &FDCache{max: max(size, 8)}
+	c.clients.free.Store(int32(max(size/8, minClients))) // an operation typically uses a log file and an index
+	c.clients.turn = make(chan struct{}, math.MaxInt32)
+	return c
+}
+
+// gate is a semaphore that takes no lock unless it is full.
+type gate struct {
+	free atomic.Int32 // negative if goroutines are waiting
+	turn chan struct{}
+}
+
+// BeginClientIO waits until the file operations of other clients leave enough descriptors for one more. The caller must hold no lock
+// or descriptor of a log. Until it calls EndClientIO, it must not wait for the network, call BeginClientIO or read a parked slice.
+func (l *Log) BeginClientIO() {
+	if g := &l.env.FDs.clients; g.free.Add(-1) < 0 {
+		<-g.turn
 	}
-	return &FDCache{max: max}
+}
+
+// EndClientIO ends the operation that BeginClientIO began.
+func (l *Log) EndClientIO() {
+	if g := &l.env.FDs.clients; g.free.Add(1) <= 0 {
+		g.turn <- struct{}{}
+	}
 }
 
 // Len returns the number of descriptors that the cache keeps open.
@@ -39,11 +68,13 @@ func (c *FDCache) Len() int {
 // handle is a reference-counted open file. The cache holds one reference, and releasing the last reference closes the
 // file.
 type handle struct {
-	f    vfs.File
-	refs atomic.Int32
-	used atomic.Bool // accessed since the clock hand last passed
-	tail atomic.Pointer[tailCache]
-	slot int // index in FDCache.open, or -1 if evicted; guarded by FDCache.mu
+	f      vfs.File
+	cache  *FDCache
+	refs   atomic.Int32
+	parked atomic.Int32 // the references that belong to parked slices
+	used   atomic.Bool  // accessed since the clock hand last passed
+	tail   atomic.Pointer[tailCache]
+	slot   int // index in FDCache.open, or -1 if evicted; guarded by FDCache.mu
 }
 
 // acquire adds a reference, unless the file is already closed.
@@ -66,41 +97,61 @@ func (h *handle) acquire() bool {
 func (h *handle) release() {
 	if h.refs.Add(-1) == 0 {
 		h.f.Close()
+		h.cache.files.Add(-1)
+	}
+}
+
+// park counts a parked slice of the file. It returns false, and counts nothing, if parked slices keep too many files open.
+func (h *handle) park() bool {
+	if h.parked.Add(1) == 1 {
+		h.cache.parked.Add(1)
+	}
+	if int(h.cache.parked.Load()) > h.cache.max/2 {
+		h.unpark()
+		return false
+	}
+	return true
+}
+
+func (h *handle) unpark() {
+	if h.parked.Add(-1) == 0 {
+		h.cache.parked.Add(-1)
 	}
 }
 
 // add registers f and returns it with one reference for the caller.
 func (c *FDCache) add(f vfs.File) *handle {
-	h := &handle{f: f}
+	h := &handle{f: f, cache: c}
 	// The caller's reference is counted before the handle enters the cache, where another goroutine could evict and close it.
 	h.refs.Store(2)
 	h.used.Store(true)
 	c.mu.Lock()
-	var victim *handle
-	if len(c.open) >= c.max {
-		victim = c.evictLocked()
-	}
 	h.slot = len(c.open)
 	c.open = append(c.open, h)
 	c.mu.Unlock()
-	if victim != nil {
+	c.files.Add(1)
+	for int(c.files.Load()) > c.max {
+		victim := c.evict()
+		if victim == nil {
+			break
+		}
 		victim.release()
 	}
 	return h
 }
 
-// evictLocked evicts and returns a file that has not been used for a full revolution of the clock hand.
-func (c *FDCache) evictLocked() *handle {
-	for range 2*len(c.open) + 1 {
+// evict removes and returns a file that has not been used for a full revolution of the clock hand, or nil if all files are in use.
+func (c *FDCache) evict() *handle {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for range 2 * len(c.open) {
 		c.hand = (c.hand + 1) % len(c.open)
-		if h := c.open[c.hand]; !h.used.Swap(false) {
+		if h := c.open[c.hand]; !h.used.Swap(false) && h.refs.Load() == 1 {
 			c.dropLocked(h)
 			return h
 		}
 	}
-	h := c.open[c.hand]
-	c.dropLocked(h)
-	return h
+	return nil
 }
 
 func (c *FDCache) dropLocked(h *handle) {

@@ -246,7 +246,7 @@ func readSome(t *testing.T, l *Log, offset int64) int64 {
 	return s.NextOffset
 }
 
-// TestFDCache verifies that the limit is enforced, files in use stay open, and evicted files are reopened.
+// TestFDCache verifies that the limit is enforced, that parked slices stay readable, and that evicted files are reopened.
 func TestFDCache(t *testing.T) {
 	w := newTestEnv(t)
 	w.cfg.SegmentBytes = 150
@@ -261,8 +261,9 @@ func TestFDCache(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		l.Park(&s, ClientReader)
 		slices = append(slices, s)
-		if n := w.env.FDs.Len(); n > 8 {
+		if n := w.env.FDs.files.Load(); n > 8 {
 			t.Fatalf("%d descriptors", n)
 		}
 	}
@@ -272,8 +273,11 @@ func TestFDCache(t *testing.T) {
 		}
 		slices[i].Release()
 	}
-	if err := l.Close(false); err != nil || w.env.FDs.Len() != 0 {
-		t.Errorf("%d descriptors after close, %v", w.env.FDs.Len(), err)
+	if n := w.env.FDs.parked.Load(); n != 0 {
+		t.Errorf("%d files count as parked after all slices were released", n)
+	}
+	if err := l.Close(false); err != nil || w.env.FDs.files.Load() != 0 {
+		t.Errorf("%d descriptors after close, %v", w.env.FDs.files.Load(), err)
 	}
 }
 

@@ -2,21 +2,25 @@ package commitlog
 
 import (
 	"bytes"
+	"errors"
 	"io"
+	"io/fs"
 	"os"
 
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// Slice is a range of whole batches in one segment. It keeps the file open until Release is called, even if the segment
+// Slice is a range of whole batches in one segment. It keeps the file open until Release or Park is called, even if the segment
 // is deleted. If any of its batches is truncated, reads fail with ErrTruncated. See also MemorySlice.
 type Slice struct {
-	h    *handle
-	mem  *memory // replaces h and seg in a MemorySlice
-	seg  *segment
-	tail *tailCache // may have the batches; nil unless the reader follows the end of the log
-	pos  int64
-	n    int
+	h        *handle // nil if Park has given up the descriptor
+	parkedIn *Log    // set by Park
+	reader   Reader  // set by Park
+	mem      *memory // replaces h and seg in a MemorySlice
+	seg      *segment
+	tail     *tailCache // may have the batches; nil unless the reader follows the end of the log
+	pos      int64
+	n        int
 
 	// FirstOffset is the base offset of the first batch, or the requested offset if no records lie between the two.
 	// NextOffset is the offset after the last batch. In an empty slice, both equal the requested offset.
@@ -39,10 +43,66 @@ func MemorySlice(b []byte, firstOffset, nextOffset int64, release func()) Slice 
 // InMemory reports whether s is an unreleased MemorySlice.
 func (s *Slice) InMemory() bool { return s.mem != nil }
 
+// Reader is the recipient of a parked slice.
+type Reader bool
+
+// The reads of a ClientReader wait for their turn, as in BeginClientIO. Those of a FollowerReader do not.
+const (
+	ClientReader   Reader = false
+	FollowerReader Reader = true
+)
+
+// Park must be called once for a slice of l that is kept while other slices are read, or while waiting for the network. If parked
+// slices already keep too many files open, s gives up its descriptor and opens the file for each read. It then offers no File, and
+// reads fail with ErrSegmentRemoved once the segment has been removed.
+func (l *Log) Park(s *Slice, reader Reader) {
+	if s.h == nil {
+		return
+	}
+	s.parkedIn, s.reader = l, reader
+	if !s.h.park() {
+		s.h.release()
+		s.h = nil
+	}
+}
+
+// reopener reads the segment of a slice that has no descriptor.
+type reopener struct {
+	l      *Log
+	seg    *segment
+	reader Reader
+}
+
+// ReadAt implements io.ReaderAt.
+func (r reopener) ReadAt(p []byte, pos int64) (int, error) {
+	if r.reader == ClientReader {
+		r.l.BeginClientIO()
+		defer r.l.EndClientIO()
+	}
+	h, err := r.seg.log.acquire(r.l, r.seg.base, logSuffix, 0) // the slice may be the intact part of a damaged segment
+	if errors.Is(err, fs.ErrNotExist) {
+		return 0, ErrSegmentRemoved
+	}
+	if err != nil {
+		return 0, err
+	}
+	defer h.release()
+	// Another file can take the name once the segment has left the list, so this is checked after the file has been opened.
+	list := r.l.segmentList()
+	if i := segmentFor(list, r.seg.base); i < 0 || list[i] != r.seg {
+		r.seg.log.close(r.l)
+		return 0, ErrSegmentRemoved
+	}
+	return h.f.ReadAt(p, pos)
+}
+
 // source returns the file or memory that contains the slice.
 func (s *Slice) source() io.ReaderAt {
-	if s.mem != nil {
+	switch {
+	case s.mem != nil:
 		return s.mem
+	case s.h == nil:
+		return reopener{s.parkedIn, s.seg, s.reader}
 	}
 	return s.h.f
 }
@@ -113,7 +173,7 @@ func (s *Slice) Bytes() ([]byte, error) {
 	return b, s.CopyTo(b)
 }
 
-// File returns the file and byte range to pass to sendfile. f is nil if the slice is not backed by an OS file or was
+// File returns the file and byte range to pass to sendfile. f is nil if the slice has no open OS file or was
 // truncated.
 func (s *Slice) File() (f *os.File, off int64, n int) {
 	if s.h == nil || s.truncated() {
@@ -126,6 +186,9 @@ func (s *Slice) File() (f *os.File, off int64, n int) {
 // empty ones.
 func (s *Slice) Release() {
 	if s.h != nil {
+		if s.parkedIn != nil {
+			s.h.unpark()
+		}
 		s.h.release()
 		s.h = nil
 	}

@@ -157,6 +157,7 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 	if err != nil {
 		return p.readError(err)
 	}
+	p.log.Park(&r.Records, commitlog.FollowerReader)
 	fp.recordRead(&r.Records)
 	r.Bytes = r.Records.Len()
 	if throttled {

@@ -145,6 +145,8 @@ func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err 
 	if err := f.checkRole(r, p); err != nil {
 		return false, err
 	}
+	p.log.BeginClientIO()
+	defer p.log.EndClientIO()
 	if err := p.load(); err != nil {
 		return false, err
 	}
@@ -184,6 +186,7 @@ func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err 
 	if err != nil {
 		return false, err
 	}
+	p.log.Park(&r.Records, commitlog.ClientReader)
 	r.Part.recordRead(&r.Records)
 	r.Bytes = r.Records.Len()
 	return r.Bytes > 0 && r.Bytes < limit && r.Records.NextOffset < end || r.Records.InMemory(), nil

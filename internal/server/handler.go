@@ -52,7 +52,7 @@ type Run interface {
 	OnQueued()
 }
 
-// FileSlice is a range of a file to send. Its descriptor stays open until the response's owner is released.
+// FileSlice is a range of a file to send. A descriptor from Region stays open until the response's owner is released.
 // Implementations should be pointers, so that passing one does not allocate.
 type FileSlice interface {
 	// Len returns the number of bytes.

@@ -1,6 +1,9 @@
 package server
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+)
 
 // copyMaxBytes is the largest response that is copied into one buffer and sent with a single write. On loopback,
 // copying is cheaper than sendfile for the reader and no more expensive for the broker. Above this size, a write wakes
@@ -67,6 +70,9 @@ func (c *Conn) sendParts(r *Response) error {
 	return c.write(r.B[at:])
 }
 
+// copyStepBytes is the buffer size for a slice that cannot use sendfile. It is small, because a client that does not read keeps it.
+const copyStepBytes = 64 << 10
+
 // sendSlice writes head and then the slice.
 func (c *Conn) sendSlice(head []byte, s FileSlice) error {
 	if fd, pos, ok := s.Region(); ok && c.raw != nil {
@@ -77,7 +83,7 @@ func (c *Conn) sendSlice(head []byte, s FileSlice) error {
 	if err := c.write(head); err != nil {
 		return err
 	}
-	buf := c.srv.buffers.get(min(s.Len(), copyMaxBytes))
+	buf := c.srv.buffers.get(min(s.Len(), copyStepBytes))
 	defer c.srv.buffers.put(buf)
 	for off := 0; off < s.Len(); {
 		chunk := buf.b[:min(s.Len()-off, len(buf.b))]
@@ -92,13 +98,15 @@ func (c *Conn) sendSlice(head []byte, s FileSlice) error {
 	return nil
 }
 
+var errResponseData = errors.New("failed to read response data")
+
 // readSlice fills p from the file slice. A short read is an error, because the file must contain the whole slice.
 func readSlice(s FileSlice, p []byte, off int64) error {
 	n, err := s.ReadAt(p, off)
 	if n == len(p) {
 		return nil
 	}
-	return fmt.Errorf("failed to read response data (got %d of %d bytes): %w", n, len(p), err)
+	return fmt.Errorf("%w (got %d of %d bytes): %w", errResponseData, n, len(p), err)
 }
 
 // recycle returns a Response to the pool.

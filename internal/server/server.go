@@ -234,6 +234,8 @@ func (s *Server) logClose(c *Conn, err error) {
 		s.log.Warn("Closed connection: client is not using the Kafka protocol", "protocol", wrong.name, "listener", c.listener, "from", c.ip)
 	case errors.As(err, &handshake):
 		s.log.Info("Failed authentication (SSL handshake failed)", "listener", c.listener, "from", c.ip, "err", handshake.err)
+	case errors.Is(err, errResponseData):
+		s.log.Info("Closed connection: records became unavailable while they were sent", "listener", c.listener, "from", c.ip, "err", err)
 	case err == io.EOF, errors.Is(err, net.ErrClosed), errors.Is(err, os.ErrDeadlineExceeded),
 		errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE), errors.Is(err, ErrClose):
 		// A client disconnect is normal and is not logged.

@@ -26,6 +26,9 @@ type claim struct {
 // claim reads the batches that a member could acquire. ok is false if there are none or if another fetch holds the
 // claim. A returned error is reported to the member and does not close the partition.
 func (p *partition) claim(f *fetchState, maxBytes int) (c claim, ok bool, reason error) {
+	log := p.source.Log()
+	log.BeginClientIO()
+	defer log.EndClientIO()
 	epoch, start, end, err := p.source.Readable(f.c.CommittedOnly)
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -76,6 +79,7 @@ func (p *partition) claim(f *fetchState, maxBytes int) (c claim, ok bool, reason
 		p.unclaimLocked(&f.waiter, false)
 		return c, false, nil
 	}
+	log.Park(&records, commitlog.ClientReader)
 	return claim{p: p, records: records, aborted: aborted, from: from, end: end}, true, nil
 }
 
