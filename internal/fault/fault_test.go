@@ -51,7 +51,7 @@ func TestOnlySelectedRequestsMatch(t *testing.T) {
 	selected := []Target{{"g", "t", 0}}
 	for clientID, targets := range map[string][]Target{
 		"other parts": {{"h", "t", 0}, {"g", "u", 0}, {"g", "t", 1}}, "no parts": nil,
-		adminapi.ConsoleClientID: selected, NodeClientPrefix + "1-fetcher": selected,
+		adminapi.ConsoleClientID: selected, wire.NodeClientPrefix + "1-fetcher": selected,
 	} {
 		if in.Match(wire.APIKeyOffsetCommit, clientID, targets) != nil {
 			t.Errorf("matched %s", clientID)

@@ -16,10 +16,6 @@ const Unlimited = -1
 // maxDelay is below the default of connections.max.idle.ms, because a delayed connection counts as idle.
 const maxDelay = 5 * time.Minute
 
-// NodeClientPrefix starts the client IDs of the nodes of a test cluster. Their usual IDs, such as node-1-fetcher, could also be
-// those of an application.
-const NodeClientPrefix = "brolga-node-"
-
 // Rule selects requests and says what happens to them. embedded.Fault documents the fields.
 type Rule struct {
 	API          string
@@ -41,7 +37,7 @@ type Target struct {
 
 // isInternal reports whether a client ID belongs to a node, the console or the schema registry.
 func isInternal(clientID string) bool {
-	return clientID == "brolga-console" || clientID == "brolga-schema-registry" || strings.HasPrefix(clientID, NodeClientPrefix)
+	return clientID == "brolga-console" || clientID == "brolga-schema-registry" || strings.HasPrefix(clientID, wire.NodeClientPrefix)
 }
 
 // check rejects a rule that could not take effect as written.

@@ -13,7 +13,7 @@ type brokerConns struct{ pool *peer.Pool }
 
 // newBrokerConns returns a connection pool with the given request timeout.
 func newBrokerConns(n *Node, timeout time.Duration) *brokerConns {
-	return &brokerConns{peer.NewPool(func(broker int32, purpose string) *peer.Conn {
+	return &brokerConns{peer.NewPool(n.descriptors.pooled, func(broker int32, purpose string) *peer.Conn {
 		o := n.peerOptions(purpose, timeout)
 		o.Dial = n.security.DialBroker(n.o.Dial)
 		return peer.NewConn(o, func() (string, bool) { return n.brokerAddress(broker) })

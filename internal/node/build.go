@@ -141,10 +141,14 @@ func (n *Node) buildServers() {
 		Log:             n.logger(logging.Server),
 	}
 	if len(n.controllerListeners) > 0 {
-		cfg.MaxOpen = n.descriptors.controllers
+		cfg.MaxOpen, cfg.Reserved = n.descriptors.controllers/2, n.descriptors.controllers/2
+		for _, l := range n.cfg.ControllerListeners() {
+			cfg.ReservedListeners = append(cfg.ReservedListeners, l.Name)
+		}
 		n.controllerServer = server.New(cfg, n.api)
 	}
-	cfg.MaxOpen = n.descriptors.clients
+	cfg.MaxOpen, cfg.Reserved = n.descriptors.clients, n.descriptors.brokers
+	cfg.ReservedListeners = []string{n.cfg.InterBrokerListener()}
 	cfg.SendBufferBytes = bufferBytes(n.cfg, "socket.send.buffer.bytes")
 	cfg.ReceiveBufferBytes = bufferBytes(n.cfg, "socket.receive.buffer.bytes")
 	cfg.Metrics, cfg.AdmitConnection = &n.metrics.Server, n.quotas.AdmitConnection

@@ -11,11 +11,11 @@ import (
 	"github.com/brolga-io/brolga/internal/balancer"
 	"github.com/brolga-io/brolga/internal/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/controller"
-	"github.com/brolga-io/brolga/internal/fault"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/quorum"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // metadataLog is this node's source of committed metadata: its quorum replica, or an observer's copy of the log.
@@ -156,12 +156,8 @@ func (n *Node) newNetwork() *quorum.Network {
 
 // peerOptions returns the options for connections to controllers.
 func (n *Node) peerOptions(purpose string, requestTimeout time.Duration) peer.Options {
-	prefix := "node-"
-	if n.o.Faults != nil {
-		prefix = fault.NodeClientPrefix
-	}
 	return peer.Options{
-		ClientID: fmt.Sprintf("%s%d-%s", prefix, n.cfg.NodeID(), purpose), Dial: n.security.DialController(n.o.Dial),
+		ClientID: fmt.Sprintf("%s%d-%s", wire.NodeClientPrefix, n.cfg.NodeID(), purpose), Dial: n.security.DialController(n.o.Dial),
 		ConnectTimeout: connectTimeout(n.cfg), RequestTimeout: requestTimeout, Negotiate: true,
 	}
 }

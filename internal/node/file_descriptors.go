@@ -10,24 +10,25 @@ import (
 // descriptors is the budget of the process's file descriptors (ulimit -n; Go has already raised the soft limit to the
 // hard limit). Client connections get the remainder, so they never prevent the logs from opening a file.
 type descriptors struct {
-	files       int // log segments that stay open
+	files       int // files of the partition logs; see commitlog.FDCache
 	clients     int // connections to the listeners
-	controllers int // connections to the controller listeners
+	brokers     int // further connections to the inter-broker listener, which only other nodes may use
+	controllers int // connections to the controller listeners, of which only other nodes may use the second half
 	web         int // connections to the console, and the same number to the metrics listener
+	pooled      int // connections to one broker for one purpose; they are part of the spare descriptors
 }
-
-// spareDescriptors is the reserve for sockets to other nodes, short-lived files and directories, and log files in use
-// beyond their budget.
-const spareDescriptors = 64
 
 // budgetDescriptors divides limit among the users of file descriptors.
 func budgetDescriptors(limit int, controller bool) descriptors {
-	const maxFiles, maxControllers, maxWeb = 4096, 1024, 256
-	d := descriptors{files: min(limit/4, maxFiles), web: min(limit/32, maxWeb)}
+	const maxFiles, maxBrokers, maxControllers, maxWeb, minSpare = 4096, 1024, 1024, 256, 64
+	d := descriptors{files: min(limit/4, maxFiles), brokers: min(limit/16, maxBrokers), web: min(limit/32, maxWeb)}
 	if controller {
 		d.controllers = min(limit/8, maxControllers)
 	}
-	d.clients = max(1, limit-d.files-d.controllers-2*d.web-min(spareDescriptors, limit/4))
+	// The spare descriptors are for the metadata log, sockets to other nodes, and short-lived files and directories.
+	spare := max(d.brokers, min(minSpare, limit/4))
+	d.pooled = max(1, spare/8)
+	d.clients = max(1, limit-d.files-d.brokers-d.controllers-2*d.web-spare)
 	return d
 }
 

@@ -26,6 +26,8 @@ type Options struct {
 	Machine func(dir string) string
 	// Space is passed to diskspace.Options.Space. It defaults to vfs.Space, unless FS is set.
 	Space func(dir string) (vfs.Usage, error)
+	// DescriptorLimit is the number of file descriptors that the node may use. It defaults to the limit of the process.
+	DescriptorLimit int
 
 	// Preflight, if not nil, runs the caller's own checks before the first write. An error aborts the start.
 	Preflight func(*security.Listeners) error

@@ -6,17 +6,14 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Limits of a Pool.
-const (
-	maxPoolConns   = 128 // per node and purpose
-	maxConnsPerKey = 4
-)
+const maxConnsPerKey = 4
 
 // Pool holds connections to other nodes for requests that may block on a partition. A connection carries one request at
-// a time, so the pool opens more on demand: up to 4 per key, and up to 128 per node and purpose. Blocked requests
+// a time, so the pool opens more on demand: up to 4 per key, and up to a limit per node and purpose. Blocked requests
 // therefore delay only requests with the same key. A Pool is safe for concurrent use.
 type Pool struct {
-	connect func(node int32, purpose string) *Conn
+	connect  func(node int32, purpose string) *Conn
+	maxConns int
 
 	mu       sync.Mutex
 	released sync.Cond
@@ -35,9 +32,9 @@ type connGroup struct {
 	inFlight  map[string]int // number of requests per key
 }
 
-// NewPool returns an empty pool. connect returns a new Conn and must not block.
-func NewPool(connect func(node int32, purpose string) *Conn) *Pool {
-	p := &Pool{connect: connect, groups: map[poolTarget]*connGroup{}}
+// NewPool returns an empty pool of up to maxConns connections per node and purpose. connect returns a new Conn and must not block.
+func NewPool(maxConns int, connect func(node int32, purpose string) *Conn) *Pool {
+	p := &Pool{connect: connect, maxConns: maxConns, groups: map[poolTarget]*connGroup{}}
 	p.released.L = &p.mu
 	return p
 }
@@ -63,7 +60,7 @@ func (p *Pool) acquire(target poolTarget, key string) (*connGroup, *Conn) {
 		g = &connGroup{inFlight: map[string]int{}}
 		p.groups[target] = g
 	}
-	for !p.closed && (g.inFlight[key] >= maxConnsPerKey || len(g.idle) == 0 && len(g.all) >= maxPoolConns) {
+	for !p.closed && (g.inFlight[key] >= maxConnsPerKey || len(g.idle) == 0 && len(g.all) >= p.maxConns) {
 		p.released.Wait()
 	}
 	if p.closed {

@@ -21,7 +21,8 @@ func TestPoolIsolatesKeysAndLimitsConnections(t *testing.T) {
 			}
 			return a.echo(nc, h, req)
 		})
-		p := NewPool(func(int32, string) *Conn { return NewConn(Options{Dial: a.dial, RequestTimeout: time.Hour}, at("x")) })
+		const maxPoolConns = 128
+		p := NewPool(maxPoolConns, func(int32, string) *Conn { return NewConn(Options{Dial: a.dial, RequestTimeout: time.Hour}, at("x")) })
 		request := func(key string) error {
 			return p.RoundTrip(1, "test", key, &wire.FindCoordinatorRequest{Key: key}, testVersion, &wire.FindCoordinatorResponse{})
 		}

@@ -51,8 +51,7 @@ func (s *Server) start(nc net.Conn, listener string, security *Security) {
 	}
 	c := newConn(s, nc, listener, security)
 	if reason := s.admit(c); reason != "" {
-		s.cfg.Metrics.ConnectionsRefused.Inc()
-		s.log.Info("Rejected connection", "listener", listener, "from", c.ip, "reason", reason)
+		s.logRejected(listener, c.ip, reason)
 		if err := nc.Close(); err != nil {
 			s.log.Debug("Failed to close rejected connection", "remote", c.remote, "err", err)
 		}

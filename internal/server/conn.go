@@ -28,6 +28,7 @@ type Conn struct {
 	secured    *tls.Conn       // nc if the connection uses TLS, otherwise nil
 	raw        syscall.RawConn // nil if nc has no descriptor
 	listener   string
+	reserved   bool // admitted beyond Config.MaxOpen; only another node may keep it
 	security   *Security
 	session    session
 	remote     netip.AddrPort

@@ -32,6 +32,11 @@ func (c *Conn) dispatch() error {
 		if frame == nil {
 			break
 		}
+		if c.reserved && !sentByNode(frame) {
+			c.srv.logRejected(c.listener, c.ip, reasonNoDescriptors)
+			failed = ErrClose
+			break
+		}
 		c.enterPhase(phaseBusy)
 		if c.Open() && c.srv.handler.Stages(int16(binary.BigEndian.Uint16(frame))) {
 			if run == nil {

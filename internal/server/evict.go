@@ -47,7 +47,7 @@ func (s *Server) evictIdleLocked(spared string) bool {
 	}
 	var idle []idleConn
 	for c := range s.open {
-		if c.listener != spared {
+		if c.listener != spared && !c.reserved { // a client must not take the place of a reserved connection
 			if i, ok := c.idleConn(now.UnixMilli()); ok {
 				idle = append(idle, i)
 			}

@@ -1,11 +1,14 @@
 package server
 
 import (
+	"bytes"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/ratelimit"
 	"github.com/brolga-io/brolga/internal/sched"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // Limits holds the connection limits, where zero means unlimited. They can be changed at run time with SetLimits.
@@ -52,7 +55,7 @@ func (s *Server) hasSlotLocked(listener string) bool {
 	if most := s.limits.PerListener[listener].MaxConnections; most > 0 && s.perListener[listener] >= most {
 		return false
 	}
-	if most := s.cfg.MaxOpen; most > 0 && len(s.open) >= most+closingSlack {
+	if most := s.cfg.MaxOpen; most > 0 && len(s.open)-s.reserved >= most+closingSlack {
 		return false // evicted connections are still closing
 	}
 	return s.limits.MaxConnections <= 0 || len(s.open) < s.limits.MaxConnections || listener == s.limits.Protected
@@ -99,8 +102,12 @@ func (s *Server) admit(c *Conn) string {
 	if c.ip.IsValid() && (override || limit > 0) && s.perIP[c.ip] >= limit {
 		return "max.connections.per.ip"
 	}
-	if s.cfg.MaxOpen > 0 && len(s.open) >= s.cfg.MaxOpen && !s.evictIdleLocked("") {
-		return "file descriptor limit reached"
+	if s.cfg.MaxOpen > 0 && len(s.open)-s.reserved >= s.cfg.MaxOpen && !s.evictIdleLocked("") {
+		if s.reserved >= s.cfg.Reserved || !slices.Contains(s.cfg.ReservedListeners, c.listener) {
+			return reasonNoDescriptors
+		}
+		c.reserved = true
+		s.reserved++
 	}
 	if most := s.limits.MaxConnections; most > 0 && len(s.open) >= most {
 		s.evictIdleLocked(c.listener) // only the protected listener accepts beyond the limit
@@ -111,6 +118,20 @@ func (s *Server) admit(c *Conn) string {
 	s.trackUnauthLocked(c)
 	s.conns.Add(1)
 	return ""
+}
+
+const reasonNoDescriptors = "file descriptor limit reached"
+
+// logRejected counts and logs a rejected connection.
+func (s *Server) logRejected(listener string, from netip.Addr, reason string) {
+	s.cfg.Metrics.ConnectionsRefused.Inc()
+	s.log.Info("Rejected connection", "listener", listener, "from", from, "reason", reason)
+}
+
+// sentByNode reports whether the client ID of a request is that of a node.
+func sentByNode(frame []byte) bool {
+	const clientIDAt = 10 // after the API key, the version, the correlation ID and the length of the client ID
+	return len(frame) > clientIDAt && bytes.HasPrefix(frame[clientIDAt:], []byte(wire.NodeClientPrefix))
 }
 
 // WaitingResponses returns the total number of queued responses, which are either delayed or behind a delayed one.

@@ -69,7 +69,7 @@ func (c *Conn) pause(d time.Duration, lifted <-chan struct{}, holdsMemory bool) 
 	return true
 }
 
-// maxDelayedCloses limits the sockets that are kept open only to slow their clients down.
+// maxDelayedCloses limits the sockets that are kept open only to slow their clients down. The limit is lower if descriptors are scarce.
 const maxDelayedCloses = 128
 
 // rejectOverQuota reports whether a new connection exceeds the quota of its address. As in Kafka, it is then closed after a
@@ -89,9 +89,8 @@ func (s *Server) rejectOverQuota(nc net.Conn, listener string) bool {
 	if delay <= 0 {
 		return false
 	}
-	s.cfg.Metrics.ConnectionsRefused.Inc()
-	s.log.Info("Rejected connection", "listener", listener, "from", from, "reason", "connection_creation_rate")
-	if s.delayedCloses.Add(1) > maxDelayedCloses {
+	s.logRejected(listener, from, "connection_creation_rate")
+	if n := int(s.delayedCloses.Add(1)); n > maxDelayedCloses || s.cfg.MaxOpen > 0 && n > s.cfg.MaxOpen/32 {
 		delay = 0
 	}
 	s.conns.Go(func() {

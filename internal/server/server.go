@@ -27,6 +27,10 @@ type Config struct {
 	ReceiveBufferBytes  int           // socket.receive.buffer.bytes; 0 uses the OS default
 	Limits              Limits
 	MaxOpen             int // connection limit derived from the file descriptor limit; 0 means none
+	// Reserved is the number of connections beyond MaxOpen that ReservedListeners accept from other nodes. Nodes are recognized by their
+	// client ID.
+	Reserved          int
+	ReservedListeners []string
 
 	// AdmitConnection, if not nil, is called for each accepted connection; protected is true on Limits.Protected. A positive
 	// result rejects the connection, which is closed after that delay. It must not block.
@@ -89,6 +93,7 @@ type Server struct {
 
 	mu            sync.Mutex
 	open          map[*Conn]struct{}
+	reserved      int // the connections in open that use Config.Reserved
 	perIP         map[netip.Addr]int
 	perListener   map[string]int
 	unauth        map[string]*unauthList // keyed by listener name
@@ -217,6 +222,9 @@ func (s *Server) forget(c *Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.open, c)
+	if c.reserved {
+		s.reserved--
+	}
 	if s.perIP[c.ip]--; s.perIP[c.ip] <= 0 {
 		delete(s.perIP, c.ip)
 	}

@@ -35,6 +35,9 @@ func (c *Conn) enterPhase(p phase) {
 	c.phase.Store(c.nowMs<<phaseBits | int64(p))
 }
 
+// reservedGraceMs is how long a reserved connection may take to authenticate and send its first request.
+const reservedGraceMs = 3000
+
 // overdue returns the reason to close the connection now, or "". The limits are stricter while other connections are
 // waiting for memory.
 func (c *Conn) overdue(nowMs int64, cfg *Config, memoryAwaited bool) string {
@@ -42,7 +45,7 @@ func (c *Conn) overdue(nowMs int64, cfg *Config, memoryAwaited bool) string {
 	ageMs := nowMs - v>>phaseBits
 	switch phase(v & (1<<phaseBits - 1)) {
 	case phaseFirst:
-		if ageMs > cfg.FirstRequestTimeout.Milliseconds() {
+		if ageMs > cfg.FirstRequestTimeout.Milliseconds() || c.reserved && ageMs > reservedGraceMs {
 			return "timed out waiting for the first request"
 		}
 	case phaseParked:

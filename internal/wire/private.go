@@ -14,6 +14,9 @@ const (
 	AdminSoftwareName = "brolga-admin"
 )
 
+// NodeClientPrefix starts the client IDs of nodes, such as brolga-node-1-fetcher. Any client can claim one, so it grants no permission.
+const NodeClientPrefix = "brolga-node-"
+
 // Limits that the controller applies to private requests.
 const (
 	// MaxLogEnds is the maximum number of partitions in a ReportLogEndsRequest.

@@ -2,6 +2,7 @@ package testcluster
 
 import (
 	"io"
+	"io/fs"
 	"math/rand/v2"
 	"strings"
 	"sync"
@@ -23,6 +24,8 @@ type disk struct {
 	stalled chan struct{} // if not nil, syncs block until it is closed
 	held    int           // number of syncs that were delayed
 	locks   []io.Closer
+	// open is the number of open files, and mostOpen its maximum.
+	open, mostOpen int
 }
 
 func newDisk(files *vfs.Mem) *disk {
@@ -57,6 +60,33 @@ func (d *disk) before(op vfs.Op, name string) error {
 		return syscall.EIO
 	}
 	return nil
+}
+
+// Open implements vfs.FS, and counts the open files.
+func (d *disk) Open(name string, flag int, perm fs.FileMode) (vfs.File, error) {
+	f, err := d.FS.Open(name, flag, perm)
+	if err != nil {
+		return nil, err
+	}
+	d.countOpen(1)
+	return countedFile{f, sync.OnceFunc(func() { d.countOpen(-1) })}, nil
+}
+
+func (d *disk) countOpen(change int) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.open += change
+	d.mostOpen = max(d.mostOpen, d.open)
+}
+
+type countedFile struct {
+	vfs.File
+	closed func()
+}
+
+func (f countedFile) Close() error {
+	f.closed()
+	return f.File.Close()
 }
 
 // Lock implements vfs.FS. The lock is released when the process dies.

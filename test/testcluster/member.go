@@ -37,6 +37,8 @@ type Member struct {
 	// Overrides are key=value for this member's next start, and ClusterID is its CLUSTER_ID.
 	Overrides []string
 	ClusterID string
+	// DescriptorLimit, unless 0, is the limit with which the next process plans. It is not enforced; see disk.mostOpen.
+	DescriptorLimit int
 
 	c          *Cluster
 	files      *vfs.Mem
@@ -55,6 +57,7 @@ type process struct {
 	files     *vfs.Mem
 	settings  []string
 	clusterID string
+	limit     int // see Member.DescriptorLimit
 	disk      *disk
 	ctx       context.Context // canceled when the process is asked to stop
 	cancel    context.CancelFunc
@@ -139,6 +142,7 @@ func (m *Member) start(mayExit bool) {
 		return nil
 	})
 	p.settings, p.clusterID = m.settings(), m.ClusterID
+	p.limit = m.DescriptorLimit
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	m.proc = p
 	m.generation.Add(1)
@@ -179,7 +183,7 @@ func (p *process) runOnce(begun func()) error {
 		return err
 	}
 	n, err := node.Start(p.ctx, cfg, node.Options{
-		Log: slog.New(p.m.c.log.of(p.m.ID, p.killed)), FS: p.disk,
+		Log: slog.New(p.m.c.log.of(p.m.ID, p.killed)), FS: p.disk, DescriptorLimit: p.limit,
 		Listen: p.listen, Dial: p.dial, Machine: p.m.bootID, ClusterID: p.clusterID, Space: p.files.Space,
 	})
 	if err != nil {

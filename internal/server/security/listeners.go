@@ -21,6 +21,7 @@ import (
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/web"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // Listeners holds the TLS and SASL settings of this node's listeners and of those that it
@@ -340,7 +341,7 @@ func (s *Listeners) dial(listener string, plain peer.Dial) peer.Dial {
 }
 
 func (s *Listeners) outgoing(listener string) peer.Security {
-	security := peer.Security{ClientID: fmt.Sprintf("node-%d", s.cfg.NodeID())}
+	security := peer.Security{ClientID: fmt.Sprint(wire.NodeClientPrefix, s.cfg.NodeID())}
 	if l := s.tls[listener]; l != nil {
 		security.TLS = func(host string) *tls.Config { return l.current.Load().Client(host) }
 	}
