@@ -68,6 +68,7 @@ func (l *Log) Sync() error {
 	// point while the directory or the epochs that the first has taken over are still unsynced.
 	l.acquireSync()
 	defer l.releaseSync()
+	// A job takes only a few segments. Those that are rolled meanwhile are left for the next Sync, so that this one ends.
 	job, err := l.beginSync()
 	for target := l.end.Load(); job != nil; job, err = l.beginSync() {
 		if err := l.finishSync(job); err != nil || !job.partial || job.end >= target {

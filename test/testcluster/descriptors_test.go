@@ -86,7 +86,8 @@ func encodeFetch(topic string, partitions int32) []byte {
 	req.Version, req.MinBytes, req.MaxWaitMillis = 4, 1, 500
 	req.Topics = []kmsg.FetchRequestTopic{{Topic: topic}}
 	for p := range partitions {
-		req.Topics[0].Partitions = append(req.Topics[0].Partitions, kmsg.FetchRequestTopicPartition{Partition: p, PartitionMaxBytes: 1 << 20})
+		part := kmsg.FetchRequestTopicPartition{Partition: p, PartitionMaxBytes: 1 << 20}
+		req.Topics[0].Partitions = append(req.Topics[0].Partitions, part)
 	}
 	return kmsg.NewRequestFormatter().AppendRequest(nil, req, 1)
 }
