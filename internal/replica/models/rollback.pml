@@ -5,7 +5,7 @@
    - Without a rollback, no follower disputes its leader, and no leader serves records whose deletion was acknowledged.
    - A follower that the leader accepts has the leader's history, even where it has deleted the records.
    - A record that both other replicas knew to be committed at the rollback stays committed, unless a follower then leaves
-     the ISR, or the winner of a dispute stops.
+     the ISR, a dispute times out, or its winner stops.
    - Even then, such a record remains in a log or a .lost file until it is deleted.
 
    A log of an earlier build has no stored epoch. The last two properties are not checked for it. The first two do not hold once it has been
@@ -142,7 +142,7 @@ inline truncate() {
   checkSurvivors()
 }
 
-/* diverged handles a response that asks for a truncation to the offset to. Disputes do not time out. */
+/* diverged handles a response that asks for a truncation to the offset to. A dispute times out only in the last epoch. */
 inline diverged() {
   assert(rolledBack || blindTrust || !LEADER_OUTDATED);
   if
@@ -153,7 +153,9 @@ inline diverged() {
         setIsr(BIT(b));
         elect();
         disputed = (known > 0)
-     :: else
+     :: else ->
+        laterFault = (known > 0);
+        truncate()
      fi
 #endif
 #ifndef WITHOUT_AWAITING_THE_ELR
@@ -261,5 +263,7 @@ active [3] proctype broker() {
   /* The replicas are symmetric, so only one needs to be rolled back. */
   :: d_step { b == 0 && !rolledBack && epoch < MAX_EPOCH && end[b] > 0 -> rollBack(0) }
   :: d_step { b == 0 && !rolledBack && epoch < MAX_EPOCH && end[b] > 1 -> rollBack(1) }
+  /* The snapshot has an uncommitted record of the first epoch, which was later replaced. */
+  :: d_step { b == 0 && !rolledBack && epoch < MAX_EPOCH && LOG(b, 0) > 1 -> rollBack(1); LOG(b, 0) = 1; hw[b] = 0 }
   od
 }
