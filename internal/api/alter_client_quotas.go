@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
 
 	"github.com/brolga-io/brolga/internal/quota"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -14,9 +13,6 @@ func (a *API) alterClientQuotas(c *Call, req *wire.AlterClientQuotasRequest) *wi
 	if err == nil {
 		a.AwaitMetadata()
 		return resp
-	}
-	if errors.Is(err, wire.InvalidRequest) { // the active controller rejected the envelope
-		err = wire.Errorf(wire.UnsupportedVersion, "The active controller does not support client quotas. Upgrade all controllers first.")
 	}
 	resp = &wire.AlterClientQuotasResponse{}
 	code, message := controllerError(err)

@@ -355,8 +355,7 @@ func TestAutomaticCreationIsChargedToTheClient(t *testing.T) {
 	}
 }
 
-// TestAlterClientQuotas verifies authorization, and the error from an earlier release's controller.
-// test/compat compares the validation errors with Kafka's.
+// TestAlterClientQuotas verifies authorization. test/compat compares the validation errors with Kafka's.
 func TestAlterClientQuotas(t *testing.T) {
 	n, b := newForwardingPair(t)
 	req := &wire.AlterClientQuotasRequest{Entries: []wire.AlterClientQuotasRequestEntryData{{
@@ -376,6 +375,4 @@ func TestAlterClientQuotas(t *testing.T) {
 	check(wire.ClusterAuthorizationFailed)
 	n.apply(allow(3, int8(auth.Cluster), auth.ClusterName, auth.AlterConfigs))
 	check(wire.None)
-	delete(n.api.rows, wire.APIKeyAlterClientQuotas)
-	check(wire.UnsupportedVersion)
 }

@@ -1,9 +1,7 @@
 package backup
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -12,7 +10,6 @@ import (
 	"github.com/brolga-io/brolga/internal/adminapi"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/health"
-	"github.com/brolga-io/brolga/internal/wire"
 )
 
 func (b *backups) restoreTopicCommand() *cobra.Command {
@@ -47,13 +44,7 @@ brolga restore topic orders --deleted --with-offsets`,
 // showPlan prints the plan of a restore, and returns an error if it cannot be carried out.
 func (b *backups) showPlan(q adminapi.RestoreTopic) (*adminapi.RestorePlan, error) {
 	plan, err := callCoordinator[adminapi.RestorePlan](b, "Reading the backups", adminapi.RestorePlanOperation, q)
-	switch {
-	case errors.Is(err, wire.UnsupportedVersion) && q.At != "" && !b.cli.DryRun:
-		b.env.Outln("Warning: The storage coordinator runs an earlier release, so there is no plan and no check of the disk space.")
-		return new(adminapi.RestorePlan), nil
-	case errors.Is(err, wire.UnsupportedVersion):
-		return nil, fmt.Errorf("Failed to get a plan: %w To restore without one, choose the backup with --at.", err)
-	case err != nil:
+	if err != nil {
 		return nil, err
 	}
 	for _, fact := range plan.Facts() {
@@ -80,7 +71,7 @@ func (b *backups) restoreTopic(q adminapi.RestoreTopic) error {
 		b.env.Outln(dryRunResult)
 		return nil
 	}
-	q.At, q.Deleted = cmp.Or(plan.Source.Backup.Name, q.At), false // a newer backup must not replace the one in the plan
+	q.At, q.Deleted = plan.Source.Backup.Name, false // a newer backup must not replace the one in the plan
 	r, err := callCoordinator[adminapi.RestoredTopic](b, "Checking and restoring "+q.Topic, adminapi.RestoreTopicOperation, q)
 	if err != nil {
 		if !isRejection(err) {
