@@ -9,8 +9,6 @@ import (
 
 // The operations of ChangeStorage for mirrors. MirrorClient describes them.
 const (
-	mirrorOperationPrefix = "mirror."
-
 	createMirrorOperation    = "mirror.create"
 	updateMirrorOperation    = "mirror.update"
 	pauseMirrorOperation     = "mirror.pause"

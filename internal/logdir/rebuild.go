@@ -54,9 +54,9 @@ func (d *Dirs) closeQuietly(l *commitlog.Log) {
 }
 
 // FinishRebuild replaces the partition's log with one returned by BeginRebuild, and closes both. Afterwards, Get
-// returns a new Log. The old files are deleted at once, because the next rebuild may need their space. After a crash, the partition has either the
-// complete old log or the complete new one. On error, the replacement is discarded, and either the old log is still
-// usable or the data directory is offline.
+// returns a new Log. The old files are deleted at once, because the next rebuild may need their space. After a crash, the
+// partition has either the complete old log or the complete new one. On error, the replacement is discarded, and either the old
+// log is still usable or the data directory is offline.
 func (d *Dirs) FinishRebuild(tp commitlog.TopicPartition, replacement *commitlog.Log) error {
 	defer d.lockPartition(tp)()
 	d.mu.RLock()
